@@ -2,6 +2,8 @@
 
 #include "client/folders/folders.h"
 #include "client/space.h"
+#include "roles/storage/queries.h"
+#include "sinks/buckets/needs.h"
 #include "tests/simulator/platform/private.h"
 
 #include <stdio.h>
@@ -60,10 +62,58 @@ static int begin(struct command *c, struct dsdn *client, const struct test_file 
     return folder_resolve(&c->folders, address, writes ? FOLDER_NEW : 0, &c->place, error);
 }
 
+/* A volume's pieces have one copy each, so of a bucket with a code only the loose packs are compared. */
+static void check_place(const struct dsdn_state *s, struct bucket *b, struct needed_place place)
+{
+    const struct bucket_id *id = bucket_id(b);
+    uint8_t name[32];
+    if (place.volume)
+        bucket_volume_name(id, place.volume, name);
+    else
+        bucket_container_name(id, place.pack, name);
+    uint32_t row = dsdn_query_object(s, id->owner, name);
+    SIM_CHECK(row != DSDN_NO_ROW, "the head needs a pack that the log lacks");
+    const struct dsdn_row_object *object = dsdn_object_at(s, row);
+    uint32_t first = place.volume ? 0 : (uint32_t)(place.pack % BUCKET_SLOTS);
+    for (uint32_t i = 0; i < (place.volume ? object->chunk_count : 1); i++)
+        SIM_CHECK(dsdn_query_chunk(s, row, first + i) != DSDN_NO_ROW, "the head needs a chunk that the log lacks");
+    if (!place.volume || !bucket_settings(b)->features.erasure.data)
+        SIM_CHECK(object->rf >= bucket_copies(bucket_settings(b)), "a pack has only %u copies", object->rf);
+}
+
+/* After a write, the log has all that the head needs, with the copies that the bucket asks for.  This never
+ * waits, so it changes no schedule; it ends early if a part of the index is not in the writer's cache. */
+static void check_invariants(struct client_space *s)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct bucket *b = NULL;
+    if (space_find(s->space, "files", &b, &why)) return;
+    struct bucket_needs *needs = bucket_needs_new(b);
+    struct bucket_cursor *cursor = bucket_cursor_new(b);
+    int rc = DSDN_OK;
+    while (!rc) {
+        struct bucket_entry *entry = NULL;
+        rc = bucket_cursor_next(cursor, &entry, &why);
+        if (!rc) rc = bucket_needs_add(needs, entry, &why);
+        free(entry);
+    }
+    if (rc == DSDN_E_NOT_FOUND) rc = DSDN_OK;
+    while (!rc) {
+        struct needed_place place;
+        rc = bucket_needs_next(needs, &place, &why);
+        if (!rc) check_place(follower_state(&s->client->follower), b, place);
+    }
+    SIM_CHECK(rc != DSDN_E_INCOMPLETE, "the head cannot be read: %s", why.message);
+    bucket_cursor_free(cursor);
+    bucket_needs_free(needs);
+    bucket_release(b);
+}
+
 static int end(struct command *c, int rc, struct dsdn_error *error)
 {
     if (!rc && c->space->options.writes) rc = folder_finish(&c->folders, error);
     if (!rc) rc = folder_check_complete(&c->folders, error);
+    if (!rc && c->space->options.writes) check_invariants(c->space);
     folder_release(&c->place);
     client_space_close(c->space);
     return rc;
