@@ -62,7 +62,9 @@ static enum dsdn_guest_ending execute(const struct guest *g, const struct comman
     sigprocmask(SIG_SETMASK, &none, NULL);
     if (!set_descriptors(command) || !confine(g)) return DSDN_GUEST_FAILED;
     if (g->prepare_command && !g->prepare_command()) return DSDN_GUEST_FAILED;
-    close(g->disk); /* no path may lead through it */
+    close(g->disk); /* no path may lead through these */
+    if (g->data >= 0) close(g->data);
+    if (g->store >= 0) close(g->store);
     if (!make_directories(g->directory) || chdir(g->directory) != 0) return DSDN_GUEST_BAD_IMAGE;
     environ = command->environment->items;
     execvp(command->arguments->items[0], command->arguments->items);

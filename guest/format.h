@@ -1,7 +1,8 @@
 /* format.h: the window, a region of memory that the host shares with dsdn-guest (docs/formats/guest.md).
  *
  * The host writes the job before the guest starts, and reads the report after it has ended.  A machine's
- * snapshot contains its guest, so any change here or in streams.h needs a new DSDN_GUEST_VERSION. */
+ * snapshot contains its guest, so a change here or in streams.h needs a new DSDN_GUEST_VERSION, unless an
+ * older guest ignores or refuses it and the host can tell. */
 #ifndef DSDN_GUEST_FORMAT_H
 #define DSDN_GUEST_FORMAT_H
 
@@ -13,6 +14,7 @@
 #define DSDN_GUEST_USER       1000u /* user and group of the command, and of every file in a layer */
 #define DSDN_GUEST_LAYERS_MAX 4u
 #define DSDN_GUEST_LAYERS     "/layers" /* layer N is mounted at /layers/N; 0 is the lowest */
+#define DSDN_GUEST_STORE      "/store"  /* where the disk of a service is mounted */
 
 #define DSDN_GUEST_WINDOW_BYTES (128u << 20)
 #define DSDN_GUEST_STRINGS_MAX  (1u << 20)
@@ -23,14 +25,15 @@
 
 /* In the sandbox, the guest starts with this argument and these descriptors. */
 #define DSDN_GUEST_SANDBOX "sandbox"
-enum { DSDN_GUEST_WINDOW_FD = 3, DSDN_GUEST_CHANNEL_FD };
+enum { DSDN_GUEST_WINDOW_FD = 3, DSDN_GUEST_CHANNEL_FD, DSDN_GUEST_FUSE_FD };
 
 enum dsdn_guest_flag {
     DSDN_GUEST_SERVICE = 1,   /* serve streams.h on the channel instead of running the command once */
     DSDN_GUEST_WITH_DATA = 2, /* /data is the store */
     DSDN_GUEST_EXACT = 4,
     DSDN_GUEST_CGROUP = 8,  /* the host's kernel limits memory too */
-    DSDN_GUEST_PID_MAX = 16 /* RLIMIT_NPROC does not bind this user, so limit the process IDs */
+    DSDN_GUEST_PID_MAX = 16, /* RLIMIT_NPROC does not bind this user, so limit the process IDs */
+    DSDN_GUEST_DISK = 32 /* the host provides a disk for /data */
 };
 
 struct dsdn_guest_job {
@@ -45,7 +48,7 @@ struct dsdn_guest_job {
     uint32_t layer_cnt;
     uint32_t argument_cnt, environment_cnt;
     uint32_t files_len, stdin_len, store_len;
-    uint32_t zero;
+    uint32_t data_mb; /* the limit of /data on its disk; 0: it needs none */
 };
 
 enum dsdn_guest_ending {

@@ -124,7 +124,7 @@ static bool prepare(struct guest *g)
 
 void guest_run(struct dsdn_guest_window *window, int channel, bool own_kernel)
 {
-    struct guest g = {.window = window, .job = window->job, .own_kernel = own_kernel};
+    struct guest g = {.window = window, .job = window->job, .own_kernel = own_kernel, .data = -1, .store = -1};
     if (read_job(&g) && prepare(&g) && root_enter(&g)) {
         if (g.job.flags & DSDN_GUEST_SERVICE)
             service_run(&g, channel);

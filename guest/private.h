@@ -30,9 +30,12 @@ struct guest {
     bool own_kernel;
     const char *directory;
     struct words arguments, environment;
-    int children; /* a signalfd for SIGCHLD */
-    int disk;     /* the file system of all written files */
+    int children;                  /* a signalfd for SIGCHLD */
     bool (*prepare_command)(void); /* NULL, or called in a confined command before it is executed */
+    int disk;           /* the file system of all written files, except those of a /data on a disk */
+    int data;           /* the folder with the files of a service's /data, or -1 */
+    int store;          /* the disk that has it, or -1 */
+    char no_store[128]; /* why a service has none */
     /* The watchdog's. */
     uint64_t oom_kills, overcounted;
     int64_t precise_due_ms;

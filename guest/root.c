@@ -1,5 +1,5 @@
 /* root.c: builds the root file system of the command. */
-#include "guest/private.h"
+#include "guest/disk/disk.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -59,6 +59,15 @@ static bool mount_overlay(const struct guest *g)
     }
     stpcpy(end, g->own_kernel ? DISK "/empty" : DISK "/empty,userxattr");
     return make_directories(ROOT) && mount("overlay", ROOT, "overlay", SAFE | MS_NOATIME, how) == 0;
+}
+
+static bool mount_data(struct guest *g)
+{
+    if (g->job.data_mb) disk_mount(g, ROOT "/data");
+    if (g->store >= 0) return true;
+    if (g->job.flags & DSDN_GUEST_SERVICE && (g->data = open(DISK "/data", O_RDONLY | O_CLOEXEC)) < 0)
+        return false;
+    return bind_mount(DISK "/data", ROOT "/data", false);
 }
 
 static bool make_devices(void)
@@ -127,7 +136,7 @@ bool root_enter(struct guest *g)
 {
     if (!make_disk(g)) return guest_fail(g, "mounting a file system in memory");
     if (!mount_overlay(g)) return guest_fail(g, "mounting the layers with overlayfs");
-    if (has_data(g) && !bind_mount(DISK "/data", ROOT "/data", false)) return guest_fail(g, "mounting /data");
+    if (has_data(g) && !mount_data(g)) return guest_fail(g, "mounting /data");
     if (!fill_root(g)) return false;
     if (!g->own_kernel && !proc_mask(&g->job, "/masks")) return guest_fail(g, "masking /proc");
     if (chdir(ROOT) != 0 || !make_devices()) return guest_fail(g, "creating /dev");

@@ -18,11 +18,15 @@ enum dsdn_guest_stream {
      * terminal), START; then INPUT, WINDOW and SIGNAL.  Guest: OUTPUT and ERROR, then EXITED, and it closes.
      * If the host closes first, the command is killed. */
     DSDN_GUEST_STREAM_EXEC,
-    /* Applies changes to /data while no program runs.  Host: changes, END.  Guest: END, and it closes. */
+    /* Applies changes to /data while no program runs.  Host: changes, or RESUME for what the disk has already;
+     * then END, with the u64 ID of that state.  Guest: END, and it closes.  If the job asks for a disk, that END
+     * has the u64 ID of the state that the next save is relative to, and then why there is no disk, if so.  A
+     * guest of 0.2.0 leaves it empty, and keeps /data in memory. */
     DSDN_GUEST_STREAM_RESTORE,
     /* Host: START, or FULL for everything.  Guest: the changes since the last restore or acknowledged save,
-     * and END.  The host acknowledges with END, and the guest closes.  The program is frozen only while the
-     * guest copies the changes, not while it sends them.  One at a time.
+     * and END.  The host acknowledges with END, and the guest closes.  That END may have the u64 ID of the new
+     * state, and a byte that says whether the disk should remember it for a RESUME.  The program is frozen only
+     * while the guest finds the changes, not while it sends them.  One at a time.
      *
      * Changes are DELETED records, children first; then an ENTRY for each new or changed path, parents first,
      * each followed by its changed BLOCKs in ascending order.  A path whose type changed is deleted first. */
@@ -51,7 +55,8 @@ enum dsdn_guest_record {
     DSDN_GUEST_RECORD_DELETED, /* a path relative to /data */
     DSDN_GUEST_RECORD_ENTRY,   /* struct dsdn_guest_entry, then the path */
     DSDN_GUEST_RECORD_BLOCK,   /* u32 index, then DSDN_GUEST_BLOCK bytes, or the rest of the file */
-    DSDN_GUEST_RECORD_END
+    DSDN_GUEST_RECORD_END,
+    DSDN_GUEST_RECORD_RESUME
 };
 
 #define DSDN_GUEST_RECORD_HEAD 5u

@@ -22,6 +22,7 @@ static const struct {
     [SETTING_MEMORY] = {"memory", "a size of at least 32 MiB, such as 512M or 2G"},
     [SETTING_ENV] = {"env", "followed by indented lines, such as `NAME: value`"},
     [SETTING_MODEL] = {"model", "the name of a model, or a folder"},
+    [SETTING_DISK] = {"disk", "a size of at least 32 MiB, such as 512M or 2G"},
     [SETTING_PROCESSORS] = {"processors", "a number from 1 to 64"},
     [SETTING_OUTBOUND] = {"outbound", "a list of hosts, such as [api.example.com, example.net:8443]"},
     [SETTING_PORT] = {"port", "a number from 1 to 65535, or none"},
@@ -89,6 +90,7 @@ static bool read_value(struct settings *s, enum setting key, const char *value)
     case SETTING_COMMAND:
     case SETTING_MODEL: return *value || s->words[key].cnt;
     case SETTING_IMAGE: return local_image_is_reference(value);
+    case SETTING_DISK:
     case SETTING_MEMORY: return read_memory(value, number);
     case SETTING_ENV: return *value != '=' && value[variable_name_len(value)] == '=';
     case SETTING_OUTBOUND: return *value && !destinations_check(value, NULL);

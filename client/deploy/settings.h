@@ -13,6 +13,7 @@ enum setting {
     SETTING_ENV,
     /* The others are only for services. */
     SETTING_MODEL,
+    SETTING_DISK, /* MiB */
     SETTING_PROCESSORS,
     SETTING_OUTBOUND,
     SETTING_PORT,

@@ -1,6 +1,8 @@
 /* program.c: the RUN stream, which keeps the program running. */
 #include "guest/service/service.h"
 
+#include "guest/disk/disk.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -238,6 +240,28 @@ void program_accept(struct service *s, struct mux_stream *stream)
     mux_watch(stream, on_stream, p);
 }
 
+static void report_shortage(struct program *p, bool memory_is_full)
+{
+    const struct guest *g = p->s->g;
+    disk_lock();
+    enum disk_shortage shortage = disk_take_shortage();
+    const struct disk_room room = disk_room();
+    disk_unlock();
+    if ((!shortage && !memory_is_full) || now_ms() < p->warning_ms) return;
+    p->warning_ms = now_ms() + WARNING_MS;
+    if (shortage == DISK_NO_BYTES)
+        note(p, "/data is full: a write would have exceeded %u MiB; delete files, or raise `disk`",
+             g->job.data_mb);
+    else if (shortage == DISK_NO_FILES)
+        note(p, "/data is full: it has %u files; delete some, or raise `memory`", (unsigned)room.files);
+    else if (shortage)
+        note(p, "a write to /data has failed, because the node's own disk is full");
+    if (memory_is_full)
+        note(p, "the disk is full: %s may take %u MiB, which is half of `memory`",
+             g->store < 0 ? "/data and other written files" : "/tmp and other files outside /data",
+             (unsigned)(g->job.disk_bytes >> 20));
+}
+
 /* A full disk only fails the program's writes: a restart would free nothing. */
 static void enforce_limits(struct service *s)
 {
@@ -246,10 +270,8 @@ static void enforce_limits(struct service *s)
     if (broken && broken != DSDN_GUEST_DISK_FULL) {
         kill(-1, SIGKILL);
         if (p && !p->broken) p->broken = broken;
-    } else if (broken && p && now_ms() >= p->warning_ms) {
-        note(p, "the disk is full: /data and other written files may take %u MiB",
-             (unsigned)(s->g->job.disk_bytes >> 20));
-        p->warning_ms = now_ms() + WARNING_MS;
+    } else if (p) {
+        report_shortage(p, broken);
     }
 }
 

@@ -16,6 +16,8 @@ struct restore {
     char path[DSDN_GUEST_PATH_MAX + 1];
     const char *name;
     int parent, file;
+    bool resumes;
+    uint64_t id;
 };
 
 static bool invalid(void)
@@ -108,7 +110,10 @@ static bool apply(struct restore *r, int type, struct dsdn_view body)
     case DSDN_GUEST_RECORD_BLOCK: return write_block(r, body);
     case DSDN_GUEST_RECORD_ENTRY: return finish_entry(r) && begin_entry(r, body);
     case DSDN_GUEST_RECORD_DELETED: return finish_entry(r) && delete_path(r, body);
-    case DSDN_GUEST_RECORD_END: return finish_entry(r);
+    case DSDN_GUEST_RECORD_RESUME: return r->resumes = true;
+    case DSDN_GUEST_RECORD_END:
+        if (body.len >= sizeof r->id) r->id = dsdn_load64(body.bytes);
+        return finish_entry(r);
     default: return invalid();
     }
 }
@@ -116,11 +121,12 @@ static bool apply(struct restore *r, int type, struct dsdn_view body)
 static void complete(struct restore *r, struct dsdn_error *error)
 {
     struct service *s = r->s;
-    tree_free(s->saved);
-    s->saved = tree_take(NULL, s->g->job.disk_bytes, NULL, error);
-    if (!s->saved) return;
+    const struct guest *g = s->g;
+    if (r->resumes ? baseline_resume(s, &r->id, error) : baseline_begin(s, r->id, error)) return;
     s->data_incomplete = false;
-    records_put(&r->records, DSDN_GUEST_RECORD_END, NULL, 0);
+    size_t len = strlen(g->no_store);
+    uint8_t *body = records_add(&r->records, DSDN_GUEST_RECORD_END, g->job.data_mb ? sizeof r->id + len : 0);
+    if (g->job.data_mb) memcpy(mempcpy(body, &r->id, sizeof r->id), g->no_store, len);
     (void)records_flush(&r->records);
 }
 

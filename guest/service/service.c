@@ -55,6 +55,7 @@ static void serve(struct service *s)
         if (left <= 0) {
             on_children(s, true);
             program_tick(s);
+            save_tick(s);
             proxy_resume(s);
             processors_balance();
             left = WATCH_MS;

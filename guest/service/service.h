@@ -79,7 +79,8 @@ struct service {
     struct exec *execs;
     struct transfer transfer;
     bool data_incomplete; /* a restore has not succeeded, so nothing may run or be saved */
-    struct tree *saved;
+    struct tree *saved;   /* what the host has acknowledged */
+    struct tree *latest;  /* what /data held when it was last read */
 };
 
 /* ---- program.c ---- */
@@ -166,6 +167,8 @@ void thaw(struct frozen *frozen);
 /* ---- save.c, restore.c ---- */
 
 void save_accept(struct service *s, struct mux_stream *stream);
+/* save_tick reads large changes ahead, so that no save keeps the program waiting for long. */
+void save_tick(struct service *s);
 void restore_accept(struct service *s, struct mux_stream *stream);
 
 #endif

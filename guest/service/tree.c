@@ -1,48 +1,69 @@
+/* tree.c: reads /data.  A disk knows which blocks were written.  In memory, the times of a file have to tell.
+ */
 #include "guest/service/tree.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <sodium/crypto_shorthash_siphash24.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/random.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
-#define DATA "/data/"
-
 enum {
     BLOCK = DSDN_GUEST_BLOCK,
-    HASH = crypto_shorthash_siphashx24_BYTES,
     SETTLE_NS =
         100000000, /* a file's times are coarse, so a recent one may stay the same at the next change */
     THOROUGH_EVERY = 16
 };
 
-struct item {
-    char *path; /* absolute */
-    struct stat st;
-    bool at_rest; /* it cannot change without getting a new ctime or atime */
-    uint8_t (*hashes)[HASH];
+_Static_assert(TREE_HASH == crypto_shorthash_siphashx24_BYTES, "a hash");
+_Static_assert(TREE_KEY == crypto_shorthash_siphashx24_KEYBYTES, "its key");
+
+struct reading {
+    const struct guest *g;
+    struct tree *tree;
+    const struct tree *old;
+    const struct item **by_inode; /* those of `old` */
+    uint64_t room;
+    bool thorough;
 };
 
-struct tree {
-    struct item *items; /* by path, and so parents first */
-    size_t cnt, cap;
-    uint8_t
-        key[crypto_shorthash_siphashx24_KEYBYTES]; /* secret, so that no visitor can make blocks collide */
-    unsigned generation;
-};
-
-static int64_t ns_of(struct timespec t)
+struct tree *tree_new(const struct tree *like)
 {
-    return (int64_t)((uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec);
+    struct tree *tree = must(calloc(1, sizeof *tree));
+    tree->users = 1;
+    tree->generation = like ? like->generation + 1 : 0;
+    if (like)
+        memcpy(tree->key, like->key, sizeof tree->key);
+    else if (getrandom(tree->key, sizeof tree->key, 0) != sizeof tree->key)
+        _exit(1);
+    return tree;
 }
 
-static size_t block_cnt(const struct item *item)
+struct item *tree_add(struct tree *tree, struct item_facts is, const char *path)
 {
-    return ((size_t)item->st.st_size + BLOCK - 1) / BLOCK;
+    if (tree->cnt == tree->cap) {
+        tree->cap = 2 * tree->cap + 64;
+        tree->items = must(reallocarray(tree->items, tree->cap, sizeof *tree->items));
+    }
+    struct item *item = &tree->items[tree->cnt++];
+    *item = (struct item){.is = is};
+    item->hashes = must(calloc(1, item_block_cnt(item) * TREE_HASH + is.path_len + 1));
+    item->path = memcpy(item->hashes + item_block_cnt(item), path, is.path_len);
+    return item;
+}
+
+void tree_assign(struct tree **slot, struct tree *tree)
+{
+    struct tree *old = *slot;
+    if (tree) tree->users++;
+    *slot = tree;
+    if (!old || --old->users) return;
+    for (size_t i = 0; i < old->cnt; i++) free(old->items[i].hashes);
+    free(old->items);
+    free(old);
 }
 
 static int by_path(const void *a, const void *b)
@@ -50,62 +71,128 @@ static int by_path(const void *a, const void *b)
     return strcmp(((const struct item *)a)->path, ((const struct item *)b)->path);
 }
 
-/* Returns the item of a tree with the same path and type. */
-static const struct item *counterpart(const struct tree *tree, const struct item *item)
+const struct item *tree_counterpart(const struct tree *tree, const struct item *item)
 {
     const struct item *found =
         tree && tree->cnt ? bsearch(item, tree->items, tree->cnt, sizeof *item, by_path) : NULL;
-    return found && !((found->st.st_mode ^ item->st.st_mode) & S_IFMT) ? found : NULL;
-}
-
-/* Sockets and pipes are left out.  Holes and hard links count in full, because a restore fills them in. */
-static int add_item(struct tree *tree, const FTSENT *e, uint64_t *room, struct dsdn_error *error)
-{
-    if (e->fts_errno) return dsdn_fail_errno(error, e->fts_errno, "reading %.150s", e->fts_path);
-    if (!e->fts_level || e->fts_info == FTS_DP || e->fts_info == FTS_DEFAULT) return DSDN_OK;
-    if (e->fts_pathlen > strlen(DATA) + DSDN_GUEST_PATH_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "a path has more than %u bytes: %.150s",
-                         DSDN_GUEST_PATH_MAX, e->fts_path);
-    struct stat st = *e->fts_statp;
-    uint64_t bytes = S_ISREG(st.st_mode) ? (uint64_t)st.st_size : 0;
-    if (bytes > *room)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE,
-                         "with its holes and hard links, /data exceeds the disk at %.150s", e->fts_path);
-    *room -= bytes;
-    if (S_ISDIR(st.st_mode)) st.st_size = 0;
-    if (tree->cnt == tree->cap) {
-        tree->cap = 2 * tree->cap + 64;
-        tree->items = must(reallocarray(tree->items, tree->cap, sizeof *tree->items));
-    }
-    tree->items[tree->cnt++] = (struct item){.path = must(strdup(e->fts_path)), .st = st};
-    return DSDN_OK;
-}
-
-static int list(struct tree *tree, uint64_t room, struct dsdn_error *error)
-{
-    int rc = DSDN_OK;
-    FTS *walk = must(fts_open((char *[]){"/data", NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL));
-    for (const FTSENT *e; !rc && (errno = 0, e = fts_read(walk));) rc = add_item(tree, e, &room, error);
-    if (!rc && errno) rc = dsdn_fail_errno(error, errno, "reading /data");
-    (void)fts_close(walk);
-    if (tree->cnt) qsort(tree->items, tree->cnt, sizeof *tree->items, by_path);
-    return rc;
-}
-
-static void put_entry(struct records *changes, const struct item *item)
-{
-    const struct dsdn_guest_entry entry = {(uint64_t)item->st.st_size, ns_of(item->st.st_mtim),
-                                           item->st.st_mode, 0};
-    size_t len = strlen(item->path) - strlen(DATA);
-    uint8_t *body = records_add(changes, DSDN_GUEST_RECORD_ENTRY, sizeof entry + len);
-    memcpy(mempcpy(body, &entry, sizeof entry), item->path + strlen(DATA), len);
+    return found && !((found->is.mode ^ item->is.mode) & S_IFMT) ? found : NULL;
 }
 
 /* A directory's time changes with every temporary file, which is not worth a save. */
-static bool has_same_entry(const struct item *a, const struct item *b)
+bool item_has_same_entry(const struct item *a, const struct item *b)
 {
-    return a->st.st_mode == b->st.st_mode && a->st.st_size == b->st.st_size &&
-           (S_ISDIR(a->st.st_mode) || ns_of(a->st.st_mtim) == ns_of(b->st.st_mtim));
+    return a->is.mode == b->is.mode && a->is.size == b->is.size &&
+           (S_ISDIR(a->is.mode) || a->is.mtime_ns == b->is.mtime_ns);
+}
+
+/* ---- listing ---- */
+
+static int64_t ns_of(struct timespec t)
+{
+    return (int64_t)((uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec);
+}
+
+/* Sockets and pipes are left out.  Holes and hard links count in full, because a restore fills them in. */
+static bool add_item(void *self, const char *path, const struct stat *st)
+{
+    struct reading *r = self;
+    if (!S_ISREG(st->st_mode) && !S_ISDIR(st->st_mode) && !S_ISLNK(st->st_mode)) return true;
+    uint64_t size = S_ISDIR(st->st_mode) ? 0 : (uint64_t)st->st_size, bytes = S_ISREG(st->st_mode) ? size : 0;
+    if (bytes > r->room) return errno = EFBIG, false;
+    r->room -= bytes;
+    const struct item_facts is = {st->st_ino, size, ns_of(st->st_mtim), st->st_mode, (uint32_t)strlen(path)};
+    struct item *item = tree_add(r->tree, is, path);
+    item->ctime_ns = ns_of(st->st_ctim);
+    item->atime_ns = ns_of(st->st_atim);
+    return true;
+}
+
+static int list(struct reading *r, struct dsdn_error *error)
+{
+    char path[DSDN_GUEST_PATH_MAX + 1] = "";
+    if (walk(r->g->data, path, add_item, r)) {
+        if (r->tree->cnt) qsort(r->tree->items, r->tree->cnt, sizeof *r->tree->items, by_path);
+        return DSDN_OK;
+    }
+    if (errno == ENAMETOOLONG)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "a path has more than %u bytes: /data/%.150s",
+                         DSDN_GUEST_PATH_MAX, path);
+    if (errno == EFBIG)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE,
+                         "with its holes and hard links, /data exceeds the disk at /data/%.150s", path);
+    return dsdn_fail_errno(error, errno, "reading /data/%.150s", path);
+}
+
+/* The paths are the same as before. */
+static int list_again(struct reading *r, struct dsdn_error *error)
+{
+    for (size_t i = 0; i < r->old->cnt; i++) {
+        const struct item *old = &r->old->items[i];
+        struct stat st;
+        if (!disk_written(old->is.inode))
+            tree_add(r->tree, old->is, old->path);
+        else if (fstatat(r->g->data, old->path, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+                 !add_item(r, old->path, &st))
+            return dsdn_fail_errno(error, errno, "reading /data/%.150s", old->path);
+    }
+    return DSDN_OK;
+}
+
+/* ---- hashing ---- */
+
+/* *fd is opened when it is first needed. */
+static bool hash_block(const struct reading *r, struct item *item, int *fd, size_t index)
+{
+    static uint8_t block[BLOCK];
+    size_t len = MIN(BLOCK, item->is.size - index * BLOCK);
+    bool is_link = S_ISLNK(item->is.mode);
+    if (!is_link && *fd < 0 &&
+        (*fd = openat(r->g->data, item->path, O_RDONLY | O_NOATIME | O_NONBLOCK | O_CLOEXEC)) < 0)
+        return false;
+    errno = EIO; /* of a short read */
+    if ((is_link ? readlinkat(r->g->data, item->path, (char *)block, len)
+                 : pread(*fd, block, len, (off_t)(index * BLOCK))) != (ssize_t)len)
+        return false;
+    crypto_shorthash_siphashx24(item->hashes[index], block, len, r->tree->key);
+    return true;
+}
+
+static int by_inode(const void *a, const void *b)
+{
+    uint64_t left = (*(const struct item *const *)a)->is.inode,
+             right = (*(const struct item *const *)b)->is.inode;
+    return (left > right) - (left < right);
+}
+
+/* A file is recognised by its inode, so that renaming it costs no reading. */
+static const struct item *predecessor(struct reading *r, const struct item *item)
+{
+    const size_t size = sizeof(const struct item *), at = (size_t)(item - r->tree->items), cnt = r->old->cnt;
+    if (at < cnt && r->old->items[at].is.inode == item->is.inode) return &r->old->items[at];
+    if (!r->by_inode) {
+        r->by_inode = must(calloc(cnt + 1, size));
+        for (size_t i = 0; i < cnt; i++) r->by_inode[i] = &r->old->items[i];
+        qsort(r->by_inode, cnt, size, by_inode);
+    }
+    const struct item **found = bsearch(&item, r->by_inode, cnt, size, by_inode);
+    return found ? *found : NULL;
+}
+
+static bool hash_on_disk(struct reading *r, struct item *item, int *fd)
+{
+    const struct item *old = predecessor(r, item);
+    const struct written *written = disk_written(item->is.inode);
+    size_t known = 0;
+    if (old && (written || item_has_same_entry(item, old)))
+        known =
+            old->is.size == item->is.size ? item_block_cnt(old) : MIN(old->is.size, item->is.size) / BLOCK;
+    for (size_t i = 0; i < item_block_cnt(item); i++) {
+        if (i < known && !written_has(written, i))
+            memcpy(item->hashes[i], old->hashes[i], TREE_HASH);
+        else if (!hash_block(r, item, fd, i))
+            return false;
+    }
+    return true;
 }
 
 /* A write through a mapping sets no time, but making the mapping sets atime.  The kernel grants a lease only
@@ -115,107 +202,52 @@ static bool is_at_rest(const struct item *item, int fd)
     struct timespec now;
     clock_gettime(CLOCK_REALTIME_COARSE, &now);
     int64_t settled = ns_of(now) - SETTLE_NS;
-    return ns_of(item->st.st_ctim) < settled && ns_of(item->st.st_atim) < settled &&
-           fcntl(fd, F_SETLEASE, F_RDLCK) == 0;
+    return item->ctime_ns < settled && item->atime_ns < settled && fcntl(fd, F_SETLEASE, F_RDLCK) == 0;
 }
 
 static bool is_untouched(const struct item *item, const struct item *old)
 {
-    return old->at_rest && has_same_entry(item, old) && item->st.st_ino == old->st.st_ino &&
-           ns_of(item->st.st_ctim) == ns_of(old->st.st_ctim) &&
-           ns_of(item->st.st_atim) == ns_of(old->st.st_atim);
+    return old->at_rest && item_has_same_entry(item, old) && item->is.inode == old->is.inode &&
+           item->ctime_ns == old->ctime_ns && item->atime_ns == old->atime_ns;
 }
 
-/* fd is -1 for anything but a file. */
-static bool compare_blocks(const struct tree *tree, struct item *item, int fd, const struct item *old,
-                           struct records *changes)
+/* O_NOATIME hides a mapping, so all is read now and then. */
+static bool hash_in_memory(const struct reading *r, struct item *item, int *fd)
 {
-    static uint8_t record[DSDN_GUEST_RECORD_MAX];
-    uint8_t *block = record + sizeof(uint32_t);
-    bool announced = changes && !(old && has_same_entry(item, old));
-    if (announced) put_entry(changes, item);
-    for (size_t i = 0; i < block_cnt(item); i++) {
-        ssize_t len = fd < 0 ? readlink(item->path, (char *)block, BLOCK) : read(fd, block, BLOCK);
-        if (len <= 0) return false;
-        crypto_shorthash_siphashx24(item->hashes[i], block, (size_t)len, tree->key);
-        if (!changes || (old && i < block_cnt(old) && memcmp(item->hashes[i], old->hashes[i], HASH) == 0))
-            continue;
-        if (!announced) put_entry(changes, item);
-        announced = true;
-        dsdn_store32(record, (uint32_t)i);
-        records_put(changes, DSDN_GUEST_RECORD_BLOCK, record, sizeof(uint32_t) + (size_t)len);
+    const struct item *old = tree_counterpart(r->old, item);
+    if (S_ISREG(item->is.mode)) {
+        *fd = openat(r->g->data, item->path, O_RDONLY | O_NOATIME | O_NONBLOCK | O_CLOEXEC);
+        item->at_rest = *fd >= 0 && is_at_rest(item, *fd);
     }
+    bool thorough = r->thorough || r->tree->generation % THOROUGH_EVERY == 0;
+    bool skipped = old && !thorough && item->at_rest && is_untouched(item, old);
+    if (skipped) memcpy(item->hashes, old->hashes, item_block_cnt(item) * TREE_HASH);
+    for (size_t i = 0; !skipped && i < item_block_cnt(item); i++)
+        if (!hash_block(r, item, fd, i)) return false;
     return true;
 }
 
-static bool compare_item(const struct tree *tree, struct item *item, const struct item *old, bool thorough,
-                         struct records *changes)
+int tree_update(struct service *s, bool thorough, struct dsdn_error *error)
 {
-    item->hashes = must(calloc(block_cnt(item) + 1, HASH));
-    if (!S_ISREG(item->st.st_mode)) return compare_blocks(tree, item, -1, old, changes);
-    int fd = open(item->path, O_RDONLY | O_NOATIME | O_NONBLOCK | O_CLOEXEC);
-    if (fd < 0) return false;
-    item->at_rest = is_at_rest(item, fd);
-    bool skipped = old && !thorough && item->at_rest && is_untouched(item, old);
-    if (skipped) memcpy(item->hashes, old->hashes, block_cnt(item) * HASH);
-    bool done = skipped || compare_blocks(tree, item, fd, old, changes);
-    close_fd(&fd);
-    return done;
-}
-
-static int compare(struct tree *tree, const struct tree *old, bool thorough, struct records *changes,
-                   struct dsdn_error *error)
-{
-    for (size_t i = old && changes ? old->cnt : 0; i--;) {
-        const char *path = old->items[i].path + strlen(DATA);
-        if (!counterpart(tree, &old->items[i]))
-            records_put(changes, DSDN_GUEST_RECORD_DELETED, path, strlen(path));
+    const struct guest *g = s->g;
+    bool on_disk = g->store >= 0, lists = !on_disk || thorough || !s->latest || disk_changes().names;
+    if (!lists && !disk_changes().any) return DSDN_OK;
+    struct reading r = {.g = g,
+                        .tree = tree_new(s->latest),
+                        .old = s->latest ? s->latest : &(const struct tree){0},
+                        .room = on_disk ? UINT64_MAX : g->job.disk_bytes,
+                        .thorough = thorough};
+    int rc = lists ? list(&r, error) : list_again(&r, error);
+    for (size_t i = 0; !rc && i < r.tree->cnt; i++) {
+        struct item *item = &r.tree->items[i];
+        int fd = -1;
+        if (!(on_disk ? hash_on_disk(&r, item, &fd) : hash_in_memory(&r, item, &fd)))
+            rc = dsdn_fail_errno(error, errno, "reading /data/%.150s", item->path);
+        close_fd(&fd);
     }
-    for (size_t i = 0; i < tree->cnt; i++)
-        if (!compare_item(tree, &tree->items[i], counterpart(old, &tree->items[i]), thorough, changes))
-            return dsdn_fail_errno(error, errno, "reading %.150s", tree->items[i].path);
-    return DSDN_OK;
-}
-
-static bool data_is_empty(void)
-{
-    size_t cnt = 0;
-    DIR *data = must(opendir(DATA));
-    while (cnt <= 2 && readdir(data)) cnt++;
-    closedir(data);
-    return cnt == 2; /* "." and ".." */
-}
-
-struct tree *tree_take(const struct tree *old, uint64_t bytes_max, struct records *changes,
-                       struct dsdn_error *error)
-{
-    struct tree *tree = must(calloc(1, sizeof *tree));
-    struct frozen frozen = {0};
-    int rc = DSDN_OK;
-    tree->generation = old ? old->generation + 1 : 0;
-    if (old)
-        memcpy(tree->key, old->key, sizeof tree->key);
-    else if (getrandom(tree->key, sizeof tree->key, 0) < 0)
-        rc = dsdn_fail_errno(error, errno, "choosing a key");
-    if (!rc && (!old || !old->cnt) && data_is_empty()) return tree;
-    if (!rc && !freeze(&frozen))
-        rc = dsdn_fail(error, DSDN_E_AGAIN, "the processes of the service could not be paused");
-    if (!rc) rc = list(tree, bytes_max, error);
-    /* O_NOATIME hides a mapping.  So all is read now and then, and whenever no process has to wait for that.
-     */
-    if (!rc) rc = compare(tree, old, !frozen.cnt || tree->generation % THOROUGH_EVERY == 0, changes, error);
-    thaw(&frozen);
-    if (rc) tree_free(tree);
-    return rc ? NULL : tree;
-}
-
-void tree_free(struct tree *tree)
-{
-    if (!tree) return;
-    for (size_t i = 0; i < tree->cnt; i++) {
-        free(tree->items[i].path);
-        free(tree->items[i].hashes);
-    }
-    free(tree->items);
-    free(tree);
+    if (!rc) tree_assign(&s->latest, r.tree);
+    if (!rc) disk_forget_changes();
+    tree_assign(&r.tree, NULL);
+    free(r.by_inode);
+    return rc;
 }

@@ -101,10 +101,12 @@ static bool copy_tree(int from, const char *name, int to, const char *copy, int 
 
 /* ---- filling ---- */
 
+static int store; /* syncfs does not reach it through /data */
+
 static bool fill(int data, int from, const char *name, int to, const char *copy)
 {
     remove_tree(data, FILLING, 0);
-    if (copy_tree(from, name, data, FILLING, 0) && syncfs(data) == 0 &&
+    if (copy_tree(from, name, data, FILLING, 0) && (store < 0 || syncfs(store) == 0) &&
         renameat(data, FILLING, to, copy) == 0)
         return true;
     int cause = errno;
@@ -226,6 +228,7 @@ bool volumes_attach(const struct guest *g, char why[VOLUMES_WHY_CAP])
 {
     const char *list = words_get(&g->environment, DSDN_GUEST_VOLUMES);
     if (!list) return true;
+    store = g->store;
     char *paths = must(strdup(list)), *rest = NULL, *path = strtok_r(paths, ":", &rest);
     int data = open(DATA, FOLDER);
     while (path && data >= 0 && (is_in_data(path) ? keep_in_place(data, path) : keep_by_mount(data, path)))

@@ -46,6 +46,7 @@ struct task_run {
     enum dsdn_run_mode mode;
     struct task_machine machine;
     char layers[DSDN_IMAGE_LAYERS_MAX][DSDN_CACHE_PATH_CAP];
+    uint32_t data_mb; /* of a service, whose disk is in `folder` */
 };
 
 struct image_task {

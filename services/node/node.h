@@ -24,6 +24,7 @@ struct node_options {
     bool by_hand;                  /* the operator claims receipts */
     uint64_t collect_s;            /* between rent collections; 0: on request; UINT64_MAX: the network's default */
     uint64_t computes, compute_mb; /* concurrent workloads, and the memory limit of each */
+    uint64_t compute_disk_mb;      /* the most for the /data of one service; 0: the default */
     bool programs;                 /* workloads may be Linux programs */
     const char *cgroup;            /* parent cgroup for Linux programs; may be NULL */
     bool images;                   /* workloads may also be images, and slots may run services */

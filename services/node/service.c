@@ -18,6 +18,7 @@
 enum {
     ADMIT_EVERY_MS = 100, /* each admission syncs the disk */
     ENDED_MAX = 16,       /* services that have used one contract, beyond its slots */
+    DISK_MB = 4096,
     DRAIN_MS = 75000,     /* systemd waits for 90 s */
 };
 
@@ -162,13 +163,19 @@ static int load(struct hosting *all, const char *name, struct dsdn_error *error)
         return DSDN_OK;
     struct hosted *h = hosted_new(all, id);
     if (!h) return no_memory(error);
-    if (!load_file(h, "program", &why) && !load_file(h, "ending", &why)) return DSDN_OK;
+    if (!load_file(h, "program", &why) && !load_file(h, "ending", &why)) return hosted_disk_load(h), DSDN_OK;
     dsdn_line(&all->node->host.lines, DSDN_WARN, "service", "ignoring services/%s: %s", name, why.message);
     hosted_free(h);
     return DSDN_OK;
 }
 
 /* ---- admission ---- */
+
+uint64_t hosting_disk_mb(const struct node_service *p)
+{
+    const struct node_options *o = p->options;
+    return o->compute_disk_mb ? o->compute_disk_mb : o->compute_mb > DISK_MB ? o->compute_mb : DISK_MB;
+}
 
 int hosting_check_body(const struct node_service *p, const struct service_body *body,
                        struct dsdn_image_manifest *manifest, struct dsdn_error *error)
@@ -177,6 +184,10 @@ int hosting_check_body(const struct node_service *p, const struct service_body *
         return dsdn_fail(error, DSDN_E_USAGE,
                          "the service needs %u MiB of memory, but a slot of this node has %" PRIu64,
                          body->memory_mb, p->options->compute_mb);
+    if (service_disk_mb(body->disk_mb, body->memory_mb) > hosting_disk_mb(p))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "the service needs a `disk` of %u MiB, but this node allows %" PRIu64,
+                         service_disk_mb(body->disk_mb, body->memory_mb), hosting_disk_mb(p));
     int rc = dsdn_image_manifest_read(body->manifest, manifest, error);
     if (!rc) rc = destinations_check(body->outbound, error);
     return rc ? rc : images_status(p, error);
@@ -282,6 +293,7 @@ void hosting_step(struct node_service *p)
     if (!all || (!all->woken && clock_ticks() - all->stepped_ms < LOOP_TICK_MS - 1)) return;
     all->woken = false;
     all->stepped_ms = clock_ticks();
+    workers_done(all->removals);
     for (struct hosted *h = TAILQ_FIRST(&all->services), *next; h && p->host.has_state; h = next) {
         next = TAILQ_NEXT(h, link);
         hosted_log_store(h, false);
@@ -344,6 +356,7 @@ int hosting_open(struct node_service *p, struct dsdn_error *error)
     all->node = p;
     TAILQ_INIT(&all->services);
     TAILQ_INIT(&all->callers);
+    if ((rc = hosting_disks_open(all, path, error))) return rc;
     DIR *dir = opendir(path);
     if (!dir) return dsdn_fail_errno(error, errno, "opening %s", path);
     for (const struct dirent *entry; !rc && (entry = readdir(dir));) rc = load(all, entry->d_name, error);
@@ -360,12 +373,15 @@ void hosting_close(struct node_service *p)
     hosting_requests_close(all);
     for (struct hosted *h = TAILQ_FIRST(&all->services), *next; h; h = next) {
         next = TAILQ_NEXT(h, link);
-        if (h->instance) hosted_log(h, DSDN_WARN, "changes to /data since the last save are lost");
+        if (h->instance)
+            hosted_log(h, DSDN_WARN, "changes to /data since the last save are %s",
+                       hosted_disk_term(h) ? "only on this node's disk" : "lost");
         if (hosted_holds(h) && h->data.lease.spooled.save_id != h->data.lease.published.save_id)
             hosted_log(h, DSDN_WARN,
                        "the last save is only on this node's disk, and is lost if the standby takes over");
         hosted_free(h);
     }
+    workers_free(all->removals);
     free(all);
     p->hosting = NULL;
 }

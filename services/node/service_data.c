@@ -10,6 +10,18 @@
 
 enum { STALL_MS = 120000 /* without progress, after which a restore or save has failed */ };
 
+static uint32_t disk_mb(const struct version *v)
+{
+    return service_disk_mb(v->body->disk_mb, v->body->memory_mb);
+}
+
+/* The guest is silent while it reads or syncs the whole disk, which may do only 10 MiB a second. */
+static uint64_t stall_ms(const struct instance *i)
+{
+    bool is_whole = i->save ? i->last_save : !i->restore;
+    return STALL_MS + (is_whole ? UINT64_C(100) * disk_mb(i->version) : 0);
+}
+
 static void on_data(void *self, struct mux_stream *s)
 {
     (void)s;
@@ -41,8 +53,13 @@ int instance_restore_begin(struct instance *i, struct dsdn_error *error)
 {
     const struct hosted_space *data = &i->service->data;
     i->save_id = data->lease.spooled.save_id;
-    i->restore = service_restore_new(data->bucket, data->lease.spooled.usage);
     open_stream(i, DSDN_GUEST_STREAM_RESTORE);
+    if (i->reused) {
+        record_stream_add(&i->data, DSDN_GUEST_RECORD_RESUME, NULL, 0);
+        record_stream_add(&i->data, DSDN_GUEST_RECORD_END, NULL, 0);
+        return DSDN_OK;
+    }
+    i->restore = service_restore_new(data->bucket, data->lease.spooled.usage);
     return i->restore ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for restoring /data");
 }
 
@@ -54,6 +71,8 @@ static int send_next_record(struct instance *i, struct dsdn_error *error)
                  : dsdn_fail(error, DSDN_E_IO, "the bucket has changed meanwhile");
     i->unreadable = rc != DSDN_OK;
     if (rc) return rc;
+    if (record.type == DSDN_GUEST_RECORD_END)
+        record.bytes = (struct dsdn_view){(const uint8_t *)&i->save_id, sizeof i->save_id};
     record_stream_add(&i->data, record.type, record.bytes.bytes, record.bytes.len);
     if (record.type != DSDN_GUEST_RECORD_END) return DSDN_OK;
     service_restore_free(i->restore);
@@ -69,6 +88,7 @@ static int restore_some(struct instance *i, struct dsdn_error *error)
     if (rc) return rc == DSDN_E_AGAIN && flushed && i->restore ? send_next_record(i, error) : rc;
     if (reply.type != DSDN_GUEST_RECORD_END || i->restore)
         return dsdn_fail(error, DSDN_E_MALFORMED, "the guest answered out of turn");
+    if ((rc = instance_restored(i, reply.bytes, error))) return rc;
     instance_data_close(i);
     instance_run(i);
     return DSDN_OK;
@@ -108,7 +128,7 @@ void instance_save_begin(struct instance *i)
     struct hosted *h = i->service;
     const struct service_lease *lease = &h->data.lease.spooled;
     bool full = lease->save_id != i->save_id; /* the log has dropped a save */
-    uint64_t bytes_max = (uint64_t)MAX(i->version->body->memory_mb, h->next->body->memory_mb) << 20;
+    uint64_t bytes_max = (uint64_t)MAX(disk_mb(i->version), i->version->body->memory_mb) << 20;
     i->last_save = i->phase == INSTANCE_STOPPED;
     h->save_ms = clock_ticks() + (i->last_save ? HOSTED_RETRY_MS : UINT64_C(1000) * i->version->body->save_s);
     if (!(i->save = service_save_new(h->data.bucket, lease->usage, bytes_max, full))) {
@@ -138,7 +158,9 @@ static int commit(struct instance *i, struct dsdn_error *error)
     }
     i->base_id = change.lease.save_id;
     i->acknowledged = true;
-    record_stream_add(&i->data, DSDN_GUEST_RECORD_END, NULL, 0);
+    uint8_t kept[] = {[sizeof i->base_id] = true};
+    dsdn_store64(kept, i->base_id);
+    record_stream_add(&i->data, DSDN_GUEST_RECORD_END, kept, sizeof kept);
     (void)record_stream_flush(&i->data);
     return DSDN_OK;
 }
@@ -185,7 +207,7 @@ void instance_data_step(struct instance *i)
     struct dsdn_error error = DSDN_ERROR_INIT;
     for (uint64_t begun_ms = clock_ticks(); i->save || i->phase == INSTANCE_RESTORING;) {
         int rc = i->save ? save_some(i, &error) : restore_some(i, &error);
-        if (rc && (rc != DSDN_E_AGAIN || clock_ticks() - i->active_ms > STALL_MS)) give_up(i, &error);
+        if (rc && (rc != DSDN_E_AGAIN || clock_ticks() - i->active_ms > stall_ms(i))) give_up(i, &error);
         if (rc) return;
         i->active_ms = clock_ticks();
         if (i->active_ms - begun_ms < INSTANCE_STEP_MS) continue;

@@ -114,6 +114,11 @@ static void enter(struct instance *i, enum instance_phase phase)
 void instance_run(struct instance *i)
 {
     const struct dsdn_view secrets = i->version->body->secrets;
+    if (i->only_saves && i->phase == INSTANCE_RESTORING) {
+        enter(i, INSTANCE_STOPPED);
+        i->service->save_ms = 0;
+        return;
+    }
     i->program.stream = mux_link_open(i->link, DSDN_GUEST_STREAM_RUN, NULL, 0);
     for (size_t at = 0, len; at < secrets.len; at += len + 1) {
         len = strlen((const char *)secrets.bytes + at);
@@ -215,6 +220,7 @@ int instance_new(struct hosted *h, struct version *v, bool on_copy, struct insta
                                           .accept = accept_from_guest,
                                           .silence_ms = MUX_LINK_PATIENT,
                                           .self = i};
+    char disk[HOSTED_PATH_CAP];
     int channel;
     i->service = h;
     i->on_copy = on_copy;
@@ -222,7 +228,8 @@ int instance_new(struct hosted *h, struct version *v, bool on_copy, struct insta
     i->host_mb = host_mb;
     i->linked_ms = clock_ticks();
     version_assign(&i->version, v);
-    int rc = guest_process_start(h->node, v, &i->process, &channel, error);
+    int rc = instance_disk_open(i, disk, error);
+    if (!rc) rc = guest_process_start(h->node, v, disk, &i->process, &channel, error);
     if (!rc && !(i->link = mux_link_over(&link, channel, true)))
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a service");
     if (!rc) rc = instance_restore_begin(i, error);
@@ -241,6 +248,7 @@ void instance_free(struct instance *i)
     record_stream_close(&i->program);
     mux_link_close(i->link);
     image_process_free(i->process);
+    instance_disk_close(i);
     images_release_memory(i->service->node, i->host_mb);
     version_assign(&i->version, NULL);
     free(i);
@@ -260,7 +268,8 @@ void instance_end(struct hosted *h)
 
 int instance_keep_data(struct instance *i, struct dsdn_error *error)
 {
-    (void)error;
-    i->on_trial = false;
-    return DSDN_OK;
+    struct hosted *h = i->service;
+    int rc = i->has_disk ? hosted_disk_stamp(h, h->data.lease.published.term, error) : DSDN_OK;
+    if (!rc) i->on_trial = false;
+    return rc;
 }

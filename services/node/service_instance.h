@@ -56,6 +56,10 @@ struct instance {
     struct checks checks;
     struct jobs jobs;
 
+    bool reused;   /* its disk had /data already */
+    bool only_saves; /* it starts in order to save what that disk has, not to run the program */
+    bool has_disk; /* known after the restore; otherwise /data is in memory */
+
     uint64_t host_mb; /* that are reserved for it */
     struct image_process *process;
     struct mux_link *link;
@@ -138,9 +142,18 @@ void instance_save_begin(struct instance *i);
 void instance_data_step(struct instance *i);
 void instance_data_close(struct instance *i);
 
+/* ---- service_disk.c ---- */
+
+/* It chooses between the node's disk and an empty one, and gives its folder. */
+int instance_disk_open(struct instance *i, char path[HOSTED_PATH_CAP], struct dsdn_error *error);
+/* It takes the guest's END of the restore, before the program starts. */
+int instance_restored(struct instance *i, struct dsdn_view reply, struct dsdn_error *error);
+/* The guest has been killed. */
+void instance_disk_close(struct instance *i);
+
 /* ---- service_process.c ---- */
 
-int guest_process_start(struct node_service *p, const struct version *v, struct image_process **process,
-                        int *channel, struct dsdn_error *error);
+int guest_process_start(struct node_service *p, const struct version *v, const char *disk,
+                        struct image_process **process, int *channel, struct dsdn_error *error);
 
 #endif

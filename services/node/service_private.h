@@ -5,6 +5,7 @@
  *                      ending    the newest one that does not
  *                      seen      the last generation under which the bucket existed
  *                      log       and log.old: the service's log, encrypted
+ *                      disk/     /data itself, and copy/ that of a rehearsal
  *                      space/    the spool and the cache of the bucket */
 #ifndef DSDN_SERVICES_NODE_SERVICE_PRIVATE_H
 #define DSDN_SERVICES_NODE_SERVICE_PRIVATE_H
@@ -71,6 +72,14 @@ struct hosted_kept_log {
     bool is_cut, has_failed;
 };
 
+struct hosted_disk {
+    struct disk_stamp {
+        uint64_t term;              /* 0: there is no disk to use again */
+        uint64_t save_id, is_saved; /* 1: it has nothing that this save lacks */
+    } stamp;
+    bool rescues; /* an instance uses it, whatever the lease says */
+};
+
 struct hosted {
     TAILQ_ENTRY(hosted) link;
     struct node_service *node;
@@ -86,6 +95,7 @@ struct hosted {
     char failure[SERVICE_TEXT_CAP];
 
     struct hosted_space data;
+    struct hosted_disk disk;
     uint64_t erased_head; /* of remote_erased_head, when the spool was last discarded for it */
     struct hosted_peer peer;
     struct failover failover;
@@ -120,6 +130,7 @@ struct hosting {
     TAILQ_HEAD(, hosted) services;
     TAILQ_HEAD(, caller) callers;
     LIST_HEAD(, pending) requests;
+    struct workers *removals; /* of disks */
     uint32_t caller_cnt;
     bool woken;
     uint64_t stepped_ms, admit_ms, stopping_ms;
@@ -144,6 +155,8 @@ int hosted_open_description(const struct hosted *h, struct dsdn_view sealed, str
 /* LOCKED: the contract is in order, but its slots are in use. */
 int hosting_check_slot(const struct hosting *all, const struct service_description *d,
                        struct dsdn_error *error);
+/* The largest `disk` that it admits. */
+uint64_t hosting_disk_mb(const struct node_service *p);
 /* Whether this node can run such a program.  AGAIN: it does not know yet. */
 int hosting_check_body(const struct node_service *p, const struct service_body *body,
                        struct dsdn_image_manifest *manifest, struct dsdn_error *error);
@@ -156,6 +169,19 @@ void hosted_step(struct hosted *h);
 void hosted_rest(struct hosted *h);
 void hosted_peer_step(struct hosted *h);
 void hosted_peer_close(struct hosted *h);
+
+/* ---- service_disk.c ---- */
+
+/* It removes what was discarded before the node's last stop. */
+int hosting_disks_open(struct hosting *all, const char *folder, struct dsdn_error *error);
+void hosted_disk_load(struct hosted *h);
+void hosted_disk_step(struct hosted *h);
+/* There must be no instance. */
+void hosted_disk_discard(struct hosted *h);
+int hosted_disk_stamp(struct hosted *h, uint64_t term, struct dsdn_error *error);
+uint64_t hosted_disk_term(const struct hosted *h);
+/* It may have changes that were not saved. */
+bool hosted_disk_is_ahead(const struct hosted *h);
 
 /* ---- service_space.c ---- */
 
@@ -183,6 +209,8 @@ void hosted_fetch_versions(struct hosted *h);
 /* The version that should run. */
 struct version *hosted_target(const struct hosted *h);
 void hosted_run(struct hosted *h);
+/* The disk may have unsaved changes, and a guest can be started to save them. */
+bool hosted_awaits_disk(const struct hosted *h);
 /* Stops the program, and saves.  It is done when h->instance is NULL. */
 void hosted_wind_down(struct hosted *h);
 void hosted_rehearsal_end(struct hosted *h);

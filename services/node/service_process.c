@@ -15,7 +15,7 @@ enum { MANIFEST_FD = IMAGE_TASK_FIRST_PART_FD, CHANNEL_FD };
 
 /* ---- in the node ---- */
 
-static int start_task(struct node_service *p, const struct version *v, int channel,
+static int start_task(struct node_service *p, const struct version *v, const char *disk, int channel,
                       struct image_process **process, struct dsdn_error *error)
 {
     struct image_task task = {.kind = IMAGE_TASK_SERVICE,
@@ -24,6 +24,8 @@ static int start_task(struct node_service *p, const struct version *v, int chann
     int rc = hosting_check_body(p, v->body, &manifest, error);
     if (rc) return rc;
     task.run.order.processors = (uint32_t)MIN(MAX(1u, v->body->processors), p->options->computes);
+    task.run.data_mb = service_disk_mb(v->body->disk_mb, v->body->memory_mb);
+    (void)snprintf(task.run.folder, sizeof task.run.folder, "%s", disk);
     if (images_fast_machine(p))
         (void)snprintf(task.run.machine.file, sizeof task.run.machine.file, "%s", images_fast_machine(p));
     for (uint32_t i = 0; i < manifest.layer_cnt; i++)
@@ -38,13 +40,13 @@ static int start_task(struct node_service *p, const struct version *v, int chann
     return rc;
 }
 
-int guest_process_start(struct node_service *p, const struct version *v, struct image_process **process,
-                        int *channel, struct dsdn_error *error)
+int guest_process_start(struct node_service *p, const struct version *v, const char *disk,
+                        struct image_process **process, int *channel, struct dsdn_error *error)
 {
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) != 0)
         return dsdn_fail_errno(error, errno, "cannot create the channel to a guest");
-    int rc = start_task(p, v, ends[1], process, error);
+    int rc = start_task(p, v, disk, ends[1], process, error);
     close(ends[1]);
     if (rc) close(ends[0]);
     *channel = ends[0];
@@ -84,6 +86,8 @@ int image_task_serve(const struct image_task *task, struct dsdn_error *error)
     struct dsdn_run_spec spec = dsdn_run_request_spec(&request);
     spec.service = true;
     spec.disk_bytes = service_data_max(request.memory_mb);
+    spec.disk = *task->run.folder ? task->run.folder : NULL;
+    spec.data_mb = task->run.data_mb;
     spec.channel = CHANNEL_FD;
     rc = image_task_complete_spec(task, &spec, &machine, error);
     if (!rc) rc = run_guest(&spec, error);

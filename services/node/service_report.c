@@ -54,21 +54,24 @@ static uint64_t saved_ms(const struct hosted *h)
     return MAX(h->data.lease.published.saved_ms, is_published(h) ? h->checked_ms : 0);
 }
 
-static void watch_size(struct hosted *h, uint32_t memory_mb)
+static void watch_size(struct hosted *h, const struct instance *i)
 {
+    const struct service_body *body = i->version->body;
+    uint64_t room_mb = i->has_disk ? service_disk_mb(body->disk_mb, body->memory_mb)
+                                   : service_data_max(body->memory_mb) >> 20;
     uint64_t bytes = h->data.lease.spooled.usage.bytes;
     bool was_tight = h->is_tight;
-    h->is_tight = service_data_is_tight(bytes, memory_mb);
+    h->is_tight = service_data_is_tight(bytes, room_mb);
     if (h->is_tight && !was_tight)
         hosted_log(h, DSDN_WARN,
-                   "/data has %" PRIu64 " of at most %" PRIu64 " MiB; delete files, or raise `memory`",
-                   bytes >> 20, service_data_max(memory_mb) >> 20);
+                   "/data has %" PRIu64 " of at most %" PRIu64 " MiB; delete files, or raise `%s`",
+                   bytes >> 20, room_mb, i->has_disk ? "disk" : "memory");
 }
 
 void hosted_watch_saves(struct hosted *h)
 {
     const char *why = save_failure(h);
-    if (h->instance) watch_size(h, h->instance->version->body->memory_mb);
+    if (h->instance && h->instance->phase != INSTANCE_RESTORING) watch_size(h, h->instance);
     if (!*why) {
         if (h->instance && h->instance->save) return;
         if (h->alarm_ms && hosted_holds(h)) hosted_log(h, DSDN_INFO, "/data is being saved again");

@@ -91,7 +91,7 @@ static int write_lease(struct hosted *h, struct dsdn_error *error)
     case FAILOVER_ASK: return service_lease_ask(h->data.bucket, &h->data.lease.published, error);
     case FAILOVER_CLAIM: return claim(h, error);
     case FAILOVER_RUN: return update(h, false, error);
-    case FAILOVER_RELEASE: return update(h, !h->instance, error);
+    case FAILOVER_RELEASE: return update(h, !h->instance && (h->broken.code || !hosted_awaits_disk(h)), error);
     case FAILOVER_PAUSE: return h->node->host.loop.stopped ? DSDN_OK : update(h, false, error);
     default: return DSDN_OK;
     }
@@ -178,6 +178,7 @@ void hosted_step(struct hosted *h)
     h->decision = failover_step(&h->failover, &facts);
     if (h->decision.role != before) announce(h, before);
     act(h, &facts);
+    hosted_disk_step(h);
     hosted_watch_saves(h);
     if (h->decision.role != SERVICE_ENDED) {
         hosted_fetch_versions(h);
@@ -191,5 +192,6 @@ void hosted_step(struct hosted *h)
     if (hosted_holds(h))
         hosted_log(h, DSDN_WARN, "giving up the last save; changes to /data that were not saved are lost");
     hosted_rest(h);
+    hosted_disk_discard(h);
     hosted_space_discard(h);
 }

@@ -85,7 +85,7 @@ static int open_space(struct hosted *h, struct dsdn_error *error)
                                     .dir = d->dir,
                                     .public_network =
                                         host->follower.genesis.event.chain_profile != DSDN_PROFILE_DEVNET,
-                                    .spool_max = MAX(SPOOL_MIN_MB, 2 * h->node->options->compute_mb) << 20,
+                                    .spool_max = MAX(SPOOL_MIN_MB, 2 * hosting_disk_mb(h->node)) << 20,
                                     .cache_max = h->node->options->compute_mb << 20,
                                     .memory_max = MEMORY_MAX,
                                     .entry_max = ENTRY_MAX,
@@ -169,6 +169,7 @@ static void forget_erased_data(struct hosted *h)
     if (!erased || erased == h->erased_head) return;
     h->erased_head = erased;
     h->held_term = 0;
+    hosted_disk_discard(h);
     hosted_space_discard(h);
     h->data.lease = (struct service_lease_state){.asked = false};
 }

@@ -301,7 +301,7 @@ static bool rehearse(struct hosted *h, const struct instance *i, const struct ve
 /* What a version does to /data before it has come up, such as half a migration, is dropped. */
 static bool has_data_to_keep(const struct instance *i)
 {
-    return i->phase != INSTANCE_RESTORING && !i->on_trial;
+    return (i->phase != INSTANCE_RESTORING || i->only_saves) && !i->on_trial;
 }
 
 static void note_broken(struct hosted *h, const struct dsdn_error *why)
@@ -319,7 +319,8 @@ static void bury(struct hosted *h, const struct instance *i)
     if (i->phase == INSTANCE_RESTORING) {
         note_broken(h, &i->failure);
     } else if (!i->on_trial) {
-        hosted_log(h, DSDN_WARN, "%s; changes to /data since the last save are lost", i->failure.message);
+        hosted_log(h, DSDN_WARN, "%s%s", i->failure.message,
+                   i->has_disk ? "" : "; changes to /data since the last save are lost");
         h->crashes++;
     }
     instance_end(h);
@@ -347,12 +348,6 @@ static void retire(struct hosted *h, struct instance *i)
     h->launch_ms = 0;
 }
 
-void hosted_wind_down(struct hosted *h)
-{
-    struct instance *i = step_instance(h);
-    if (i) retire(h, i);
-}
-
 static void launch(struct hosted *h, struct version *v)
 {
     if (v->layers && v->form != form_of(h->node)) version_unload(v);
@@ -362,9 +357,33 @@ static void launch(struct hosted *h, struct version *v)
     h->launch_ms = clock_ticks() + HOSTED_RETRY_MS;
     if (error.code || instance_start(h, v, &error))
         note_broken(h, &error);
+    else if (!h->broken.code && h->instance->reused)
+        hosted_log(h, DSDN_INFO, "starting generation %" PRIu64 " with the /data on this node's disk",
+                   v->generation);
     else if (!h->broken.code)
         hosted_log(h, DSDN_INFO, "starting generation %" PRIu64 " with %" PRIu64 " bytes in /data",
                    v->generation, h->data.lease.spooled.usage.bytes);
+}
+
+bool hosted_awaits_disk(const struct hosted *h)
+{
+    return hosted_disk_is_ahead(h) && h->good && !version_is_unusable(h->good);
+}
+
+/* What a crash has left on the disk is saved before a trial could change it, and before the node leaves. */
+static void launch_to_save(struct hosted *h)
+{
+    launch(h, h->good);
+    if (h->instance) h->instance->only_saves = h->instance->reused;
+}
+
+void hosted_wind_down(struct hosted *h)
+{
+    struct instance *i = step_instance(h);
+    if (i)
+        retire(h, i);
+    else if (hosted_awaits_disk(h) && !h->node->host.loop.stopped)
+        launch_to_save(h);
 }
 
 static void change_settings(struct hosted *h, struct instance *i, struct version *v)
@@ -403,7 +422,9 @@ void hosted_run(struct hosted *h)
     if (i && i->phase == INSTANCE_RUNNING) supervise(h, i);
     struct version *target = hosted_target(h);
     bool replaces = rehearse(h, i, target) && i && i->version != target && !target->lacks.code;
-    if (!i)
+    if (!i && hosted_awaits_disk(h) && has_fallback(h, target))
+        launch_to_save(h);
+    else if (!i)
         launch(h, target);
     else if (replaces && service_same_program(i->version->body, target->body))
         change_settings(h, i, target);

@@ -58,7 +58,7 @@ static int too_large(const struct service_save *s, struct dsdn_error *error)
 {
     return dsdn_fail(error, DSDN_E_TOO_LARGE,
                      "the files in /data exceed %" PRIu64
-                     " MiB, counting holes; delete some, or give the service more memory",
+                     " MiB, counting holes; delete some, or raise `disk`",
                      s->bytes_max >> 20);
 }
 

@@ -42,6 +42,7 @@ static const struct extension {
     BYTES(4, release, "`release`", RESTARTS),
     BYTES(5, workers, "`workers`", RESTARTS),
     BYTES(6, schedule, "`schedule`", RESTARTS),
+    NUMBER(10, disk_mb, "`disk`", RESTARTS),
 };
 
 #define EXTENSIONS_END (EXTENSIONS + sizeof EXTENSIONS / sizeof *EXTENSIONS)
@@ -195,6 +196,8 @@ static int check_body(const struct service_body *b, struct dsdn_error *error)
     if (b->memory_mb < SERVICE_MEMORY_MIN_MB)
         return dsdn_fail(error, DSDN_E_USAGE, "a service needs at least %d MiB of memory",
                          SERVICE_MEMORY_MIN_MB);
+    if (b->disk_mb > SERVICE_DISK_MAX_MB)
+        return dsdn_fail(error, DSDN_E_USAGE, "`disk` can be at most %d MiB", SERVICE_DISK_MAX_MB);
     if (b->copies > COPIES_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "/data can have at most %d copies", COPIES_MAX);
     return are_variables(b->secrets)

@@ -19,6 +19,8 @@ enum {
     SERVICE_NODES_MAX = 2,
     SERVICE_DESCRIPTION_MAX = 64 << 10, /* bytes, with the manifest and the secrets */
     SERVICE_MEMORY_MIN_MB = 32,
+    SERVICE_DISK_MB = 1024, /* the least default */
+    SERVICE_DISK_MAX_MB = 1 << 20,
     SERVICE_HEALTH_MAX = 255, /* bytes of the path */
     SERVICE_LINES_MAX = 2047, /* bytes of the release command, of all workers, and of the schedule */
     SERVICE_WORKERS_MAX = 8,
@@ -70,6 +72,7 @@ struct service_body {
     struct dsdn_view release;  /* a line for the shell, which runs before a new version starts */
     struct dsdn_view workers;  /* such lines, which run beside the program; line feeds separate them */
     struct dsdn_view schedule; /* lines of sinks/service/schedule.h, likewise */
+    uint64_t disk_mb;          /* the limit of /data; see service_disk_mb */
 };
 
 struct service_description {
@@ -80,15 +83,21 @@ struct service_description {
     struct dsdn_view sealed; /* as it was signed */
 };
 
-/* The room for /data, which it shares with all other files that the program writes. */
+/* The default has room for whatever release 0.2.0 could keep in that memory. */
+static inline uint32_t service_disk_mb(uint64_t disk_mb, uint64_t memory_mb)
+{
+    return (uint32_t)(disk_mb ? disk_mb : memory_mb > SERVICE_DISK_MB ? memory_mb : SERVICE_DISK_MB);
+}
+
+/* The room for the written files that are in memory.  On a node that has no disk for it, /data is among them. */
 static inline uint64_t service_data_max(uint32_t memory_mb)
 {
     return ((uint64_t)memory_mb << 20) / 2;
 }
 
-static inline bool service_data_is_tight(uint64_t bytes, uint32_t memory_mb)
+static inline bool service_data_is_tight(uint64_t bytes, uint64_t room_mb)
 {
-    return bytes >= service_data_max(memory_mb) / 5 * 4;
+    return bytes >= (room_mb << 20) / 5 * 4;
 }
 
 void service_id(const uint8_t owner[32], const char *name, uint8_t id[32]);

@@ -74,6 +74,7 @@ static const struct field fields[] = {
     RANGE("collect DSDN_NODE_COLLECT", node.collect_s, 0, 31536000),
     PLAIN("claim-by-hand DSDN_NODE_CLAIM_BY_HAND", node.by_hand),
     RANGE("compute DSDN_NODE_COMPUTE", node.computes, 0, 16),
+    RANGE("compute-disk DSDN_NODE_COMPUTE_DISK", node.compute_disk_mb, 32, 1 << 20),
     RANGE("compute-memory DSDN_NODE_COMPUTE_MEMORY", node.compute_mb, 1, 1 << 20),
     PLAIN("compute-linux DSDN_NODE_COMPUTE_LINUX", node.programs),
     PLAIN("compute-cgroup DSDN_NODE_COMPUTE_CGROUP", node.cgroup),

@@ -61,6 +61,20 @@ set_note() { await visit "/set/$1" || fail "cannot set the note"; }
 is_saved() { service_on "$active" && [ "$(number saved_ms status)" -gt "$1" ]; } # MILLISECONDS
 await_save() { await is_saved "$(date +%s%3N)" || fail "no save: $(<status)"; }
 
+# Makes saves fail.  A disk refuses the file that is too large, so it gets a path that is too long behind the guest's back.
+spoil_data() {
+    local data long
+    long=$(printf '%0250d' 0)
+    for data in "$dev"/node-*/services/*/disk/files/data; do
+        [ ! -d "$data" ] || mkdir -p "$data/deep/$long/$long/$long/$long/$long"
+    done
+    ends 0 dsdn exec notes -- sh -c 'truncate -s 100G /data/huge; true'
+}
+mend_data() {
+    rm -rf "$dev"/node-*/services/*/disk/files/data/deep
+    ends 0 dsdn exec notes -- rm /data/huge
+}
+
 has_ended() { ! file_has --data "/proc/$1/cmdline"; } # PID
 end_node() {                                          # SIGNAL N
     local pid

@@ -86,5 +86,15 @@ random=$(grep ^random out)
 ends 0 elsewhere machine serve small emulation -l programs /workload system
 says "processors 1"
 [ "$(grep ^random out)" != "$random" ] || fail "two boots drew the same random bytes"
+if [ -x /usr/sbin/mke2fs ]; then # the machine is killed, and the second disk is larger than the first one's file
+    mkdir disk
+    ends 0 machine serve small emulation -l programs -d disk -s 32 /workload data one
+    says "31 MiB;"
+    ends 0 elsewhere machine serve small emulation -l programs -d disk -s 400 /workload data two
+    says "399 MiB;"
+    says "one;two;"
+else
+    skip_part "the disk of a service" "needs e2fsprogs"
+fi
 ends 0 machine slowdown small emulation
 [ "$(cat out)" -gt 150 ] || fail "emulation would pass the trial of KVM: $(cat out) %"

@@ -27,10 +27,10 @@ answers v1:kept
 
 # ---- its bucket is deleted only once /data is saved ----
 set_note last
-ends 0 dsdn exec notes -- truncate -s 100G /data/huge
+spoil_data
 refuses 6 'cannot be saved' dsdn bucket delete notes --force
 answers v1:last
-ends 0 dsdn exec notes -- rm /data/huge
+mend_data
 ends 0 dsdn bucket delete notes --force
 ends 0 dsdn service download notes -o saved
 says last saved/note

@@ -55,12 +55,12 @@ says "$secret"
 # ---- saves that fail are reported, and made up for ----
 sed -i 's/3600/5/' notes/dsdn.yaml
 ends 0 dsdn deploy notes --yes
-inside 'truncate -s 100G /data/huge'
+spoil_data
 await save_failures 1 || fail "no metric for a save that is too large"
 ends 0 dsdn logs notes
 says '/data is not being saved'
 refuses 6 'cannot be saved' dsdn service stop notes
-inside 'rm /data/huge'
+mend_data
 await save_failures 0 || fail "the save still fails"
 
 balance() { ends 0 dsdn balance --full --key data.key --json && text balance out; }

@@ -1,9 +1,13 @@
 /* link: dsdn_exec */
 /* The streams of a service, with the real dsdn-guest in the sandbox. */
 #include "guest/streams.h"
+#include "log/hash.h"
+#include "log/store/remove_tree.h"
 #include "net/mux/join.h"
 #include "tests/support/image_rig.h"
 
+#include <fcntl.h>
+#include <ftw.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
@@ -20,6 +24,8 @@ static size_t body_len;
 static char text[8192]; /* a transcript of the records that came */
 static uint8_t saved[5 << 20];
 static size_t saved_len;
+static struct path disk;
+static uint32_t data_mb; /* 0: /data is in memory */
 
 static bool tunnels; /* outbound streams begin with CONNECT */
 
@@ -60,6 +66,9 @@ static void boot_with(const char *variable, const char *command)
     spec.environment = &variable;
     spec.environment_cnt = variable != NULL;
     tunnels = false;
+    spec.disk = data_mb ? disk.text : NULL;
+    spec.data_mb = data_mb;
+    if (data_mb && access("/dev/fuse", R_OK | W_OK) != 0) skip();
     start(spec);
     mux_free(mux, MUX_LOST, "");
     mux = mux_new(&(struct mux_options){.initiator = true, .accept = on_outbound});
@@ -524,6 +533,242 @@ static void the_image_names_the_stop_signal(void **state)
     assert_non_null(strstr(stop_program(program, PATIENCE_MS), "[exit 130]"));
 }
 
+/* ---- /data on a disk ---- */
+
+static int make_disk(void **state)
+{
+    (void)state;
+    disk = put(&scratch, "disk", NULL);
+    data_mb = 16;
+    return 0;
+}
+
+static int remove_disk(void **state)
+{
+    (void)state;
+    dsdn_run_end(run);
+    run = NULL;
+    data_mb = 0;
+    return dsdn_remove_tree(disk.text, NULL) || dsdn_remove_tree(sub(&scratch, "mirror").text, NULL);
+}
+
+/* Kills the guest, and returns the ID that the next one's saves are relative to. */
+static uint64_t begin_on_disk(bool resumes, uint64_t id)
+{
+    boot("do" FOREVER);
+    struct mux_stream *s = OPEN(RESTORE);
+    *text = 0;
+    if (resumes) tell(s, RECORD(RESUME), "", 0);
+    tell(s, RECORD(END), &id, sizeof id);
+    if (next(s) != RECORD(END)) return finish(s), UINT64_MAX;
+    if (body_len != sizeof id) fail_msg("there is no disk: %s", body + sizeof id);
+    id = dsdn_load64(body);
+    finish(s);
+    return id;
+}
+
+static const char *acknowledge(struct mux_stream *s, uint64_t id, bool keeps)
+{
+    uint8_t end[] = {[sizeof id] = keeps};
+    dsdn_store64(end, id);
+    tell(s, RECORD(END), end, sizeof end);
+    return finish(s);
+}
+
+static const char *save_as(uint64_t id, bool keeps)
+{
+    struct mux_stream *s = OPEN(SAVE);
+    *text = 0;
+    tell(s, RECORD(START), "", 0);
+    for (int type; (type = next(s)) && type != RECORD(END);) continue;
+    return acknowledge(s, id, keeps);
+}
+
+/* The number of bytes that the guest, with its threads, has read so far. */
+static uint64_t bytes_read(void)
+{
+    char path[64], line[64];
+    pid_t guest = 0;
+    (void)snprintf(path, sizeof path, "/proc/self/task/%d/children", (int)getpid());
+    FILE *file = fopen(path, "re");
+    if (!file) skip();
+    if (fgets(line, sizeof line, file)) guest = (pid_t)strtol(line, NULL, 10);
+    (void)fclose(file);
+    (void)snprintf(path, sizeof path, "/proc/%d/io", (int)guest);
+    file = fopen(path, "re");
+    bool good = file && fgets(line, sizeof line, file);
+    if (file) (void)fclose(file);
+    if (!good) skip();
+    return strtoull(line + strlen("rchar:"), NULL, 10);
+}
+
+static void a_disk_outlives_its_guest_and_remembers_the_last_kept_save(void **state)
+{
+    (void)state;
+    assert_int_equal(begin_on_disk(false, 1), 1);
+    execute("do open /data/f fill 1 open /data/gone");
+    save_as(2, true);
+    execute("do open /data/f seek 70000 write x");
+    assert_string_equal(save_as(3, false), " f:1048576#1");
+    execute("do open /data/f seek 140000 write y remove /data/gone open /data/new write z sync 0");
+    for (int crashes = 0; crashes < 2; crashes++) {
+        assert_int_equal(begin_on_disk(true, 0), 2);
+        assert_string_equal(execute("do cat /data/new"), "z[exit 0]");
+        assert_string_equal(save_as(4, false), " -gone f:1048576#1#2 new:1#0");
+    }
+    /* The content changes, but neither the size nor the time. */
+    execute("do open /data/f map 1 poke 200000");
+    assert_int_equal(begin_on_disk(true, 0), 2);
+    assert_string_equal(save_as(5, true), " -gone f:1048576#1#2#3 new:1#0");
+    assert_int_equal(truncate(sub(&disk, "files/baseline").text, 100), 0);
+    assert_true(begin_on_disk(true, 0) > 5);
+    assert_string_equal(execute("do cat /data/new"), "z[exit 0]");
+}
+
+static void a_volume_on_a_disk_outlives_its_guest(void **state)
+{
+    (void)state;
+    put(&lower, "var", NULL);
+    put(&lower, "var/db", NULL);
+    put(&lower, "var/db/seed", "seed;");
+    boot_with(DSDN_GUEST_VOLUMES "=/var/db", "do");
+    assert_string_equal(execute("do open /var/db/row write row; sync 0"), "[exit 0]");
+    boot_with(DSDN_GUEST_VOLUMES "=/var/db", "do");
+    assert_string_equal(execute("do cat /var/db/seed cat /var/db/row"), "seed;row;[exit 0]");
+}
+
+static void a_disk_has_its_own_limit(void **state)
+{
+    (void)state;
+    data_mb = 48; /* more than the memory */
+    begin_on_disk(false, 1);
+    struct mux_stream *program = run_program("A=1");
+    assert_string_equal(execute("do open /tmp/a fill 9 room /data"), "!ENOSPC;49152 KiB;[exit 0]");
+    await(program, "outside /data may take 8 MiB");
+    stop_program(program, 0);
+    assert_string_equal(execute("do remove /tmp/a open /data/a fill 47 room /data"), "1020 KiB;[exit 0]");
+    program = run_program("A=1");
+    assert_string_equal(execute("do open /data/b cut 2000000"), "!ENOSPC;[exit 0]");
+    await(program, "/data is full: a write would have exceeded 48 MiB");
+    assert_string_equal(execute("do open /data/a remove /data/a open /data/b fill 2"), "!ENOSPC;[exit 0]");
+    for (int tries = 0; strstr(execute("do open /data/b fill 40"), "ENOSPC"); tries++)
+        assert_true(tries < 10000); /* the kernel reports the closing of a file later */
+    data_mb = 32;
+    assert_int_equal(begin_on_disk(true, 0), UINT64_MAX);
+    assert_string_equal(text, "it takes 41 MiB, but `disk` is 32 MiB");
+}
+
+static void a_save_reads_only_what_was_written(void **state)
+{
+    (void)state;
+    begin_on_disk(false, 1);
+    execute("do open /data/f fill 15");
+    struct mux_stream *s = begin("do open /data/f say up read 1 seek 9000000 write x say done" FOREVER, false);
+    await(s, "up;");
+    save_as(2, true);
+    tell(s, RECORD(INPUT), "x", 1);
+    await(s, "done;");
+    uint64_t before = bytes_read();
+    assert_string_equal(save_as(3, true), " f:15728640#137");
+    assert_in_range(bytes_read() - before, 0, 1 << 20);
+    assert_int_equal(begin_on_disk(true, 0), 3);
+    assert_string_equal(save_as(4, true), "");
+    assert_in_range(bytes_read(), 0, 1 << 20);
+}
+
+static size_t digest_skip;
+static uint64_t digest_sum, digest_kib;
+
+static int add_to_digest(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+    uint8_t hashes[3][32] = {{0}};
+    size_t len = 0;
+    uint8_t *bytes = kind == FTW_F ? slurp(path, &len) : NULL;
+    if (!at->level) return 0;
+    dsdn_sha256(path + digest_skip, strlen(path + digest_skip), hashes[0]);
+    if (len) dsdn_sha256(bytes, len, hashes[1]);
+    dsdn_store32(hashes[2], st->st_mode);
+    dsdn_sha256(hashes, sizeof hashes, hashes[2]);
+    digest_sum += dsdn_load64(hashes[2]);
+    digest_kib += 4 + (len + 4095) / 4096 * 4;
+    free(bytes);
+    return 0;
+}
+
+static uint64_t digest(struct path folder)
+{
+    digest_skip = strlen(folder.text);
+    digest_sum = digest_kib = 0;
+    assert_int_equal(nftw(folder.text, add_to_digest, 8, FTW_PHYS), 0);
+    return digest_sum;
+}
+
+static void apply(int folder, int type)
+{
+    static char path[64];
+    static struct dsdn_guest_entry entry;
+    if (type == RECORD(DELETED))
+        assert_true(unlinkat(folder, (char *)body, 0) == 0 || unlinkat(folder, (char *)body, AT_REMOVEDIR) == 0);
+    if (type == RECORD(ENTRY)) {
+        memcpy(&entry, body, sizeof entry);
+        (void)snprintf(path, sizeof path, "%.60s", (char *)body + sizeof entry);
+        if (S_ISDIR(entry.mode)) (void)mkdirat(folder, path, 0755);
+        if (S_ISLNK(entry.mode)) (void)!symlinkat("nowhere", folder, path);
+    }
+    if ((type != RECORD(ENTRY) && type != RECORD(BLOCK)) || !S_ISREG(entry.mode)) return;
+    int fd = openat(folder, path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    assert_false(ftruncate(fd, (off_t)entry.size) || fchmod(fd, entry.mode & ACCESSPERMS));
+    if (type == RECORD(BLOCK))
+        assert_true(pwrite(fd, body + 4, body_len - 4, (off_t)dsdn_load32(body) * DSDN_GUEST_BLOCK) > 0);
+    close(fd);
+}
+
+static void scramble(unsigned seed)
+{
+    char command[64];
+    (void)snprintf(command, sizeof command, "do scramble %u", seed);
+    assert_string_equal(execute(command), "[exit 0]");
+}
+
+/* A large first file keeps the guest from sending the others before they are changed again. */
+static void saves_mirror_random_changes_as_they_were_when_each_began(void **state)
+{
+    const struct path mirror = put(&scratch, "mirror", NULL), data = sub(&disk, "files/data");
+    const unsigned first = getenv("DSDN_SEED") ? (unsigned)strtoul(getenv("DSDN_SEED"), NULL, 10) : 1;
+    int folder = open(mirror.text, O_RDONLY | O_CLOEXEC);
+    char command[64];
+    (void)state;
+    print_message("seed %u\n", first);
+    umask(022);
+    begin_on_disk(false, 0);
+    struct mux_stream *program = run_program("A=1");
+    for (unsigned seed = first; seed < first + 30; seed++) {
+        scramble(2 * seed);
+        execute("do open /data/0 fill 1");
+        for (unsigned block = 0; block < 16; block++) {
+            (void)snprintf(command, sizeof command, "do open /data/0 seek %u write %u", block << 16, seed);
+            execute(command);
+        }
+        uint64_t expected = digest(data);
+        struct mux_stream *s = OPEN(SAVE);
+        tell(s, RECORD(START), "", 0);
+        int type = next(s);
+        apply(folder, type);
+        scramble(2 * seed + 1);
+        while ((type = next(s)) && type != RECORD(END)) apply(folder, type);
+        *text = 0;
+        assert_string_equal(acknowledge(s, seed, false), "");
+        assert_int_equal(digest(mirror), expected);
+    }
+    (void)digest(data);
+    (void)snprintf(command, sizeof command, "%u KiB;[exit 0]", (unsigned)((data_mb << 10) - digest_kib));
+    for (int tries = 0; strcmp(execute("do room /data"), command) != 0; tries++) assert_true(tries < 1000);
+    mux_close(program);
+    close(folder);
+}
+
+#define ON_DISK(test) {#test " on a disk", test, make_disk, remove_disk, NULL}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -544,6 +789,14 @@ int main(void)
         cmocka_unit_test(a_volume_in_data_is_filled_too),
         cmocka_unit_test(nothing_runs_without_its_volumes),
         cmocka_unit_test(the_image_names_the_stop_signal),
+        ON_DISK(writes_through_a_mapping_are_saved),
+        ON_DISK(a_save_shows_one_moment),
+        ON_DISK(a_restore_stays_in_data),
+        ON_DISK(a_volume_on_a_disk_outlives_its_guest),
+        ON_DISK(a_disk_outlives_its_guest_and_remembers_the_last_kept_save),
+        ON_DISK(a_disk_has_its_own_limit),
+        ON_DISK(a_save_reads_only_what_was_written),
+        ON_DISK(saves_mirror_random_changes_as_they_were_when_each_began),
     };
     return cmocka_run_group_tests(tests, make_layers, remove_layers);
 }

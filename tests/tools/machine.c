@@ -6,11 +6,11 @@
  *     machine slowdown FILE MODE         in percent
  *     machine boot|restore FILE          does only that, and prints the CPU time in milliseconds
  *     machine run|serve FILE MODE [-l LAYER]... [-m MIB] [-c CPUS] [-i INSTRUCTIONS] [-t MS]
- *                                 [-e NAME=VALUE] COMMAND...
+ *                                 [-e NAME=VALUE] [-d DISK -s MIB] COMMAND...
  *
  * `run` prints the ending, the instruction count and the output.  `serve` prints a service's log up to the
- * first exit of its command, and answers each call to another host with that host's name.  DSDN_CGROUP names a
- * cgroup.  The exit status is 0 for any result, and 1 for an error. */
+ * first exit of its command, and answers each call to another host with that host's name.  DSDN_CGROUP names
+ * a cgroup.  The exit status is 0 for any result, and 1 for an error. */
 #include "guest/streams.h"
 #include "net/mux/mux.h"
 #include "sinks/exec/qemu/file.h"
@@ -31,6 +31,7 @@ static const char *const modes[] = {[DSDN_RUN_SANDBOX] = "sandbox",
                                     [DSDN_RUN_EXACT] = "exact",
                                     [DSDN_RUN_EMULATED] = "emulation"};
 static struct dsdn_error error = DSDN_ERROR_INIT;
+static bool has_disk;
 
 static void must(int rc)
 {
@@ -63,7 +64,7 @@ static struct dsdn_run *start(const struct dsdn_machine *machine, bool service, 
                                  .memory_bytes = 256 << 20,
                                  .instructions_max = UINT64_MAX,
                                  .cgroup = getenv("DSDN_CGROUP")};
-    for (int option; (option = getopt(argc, argv, "+l:m:c:i:t:e:")) != -1;) {
+    for (int option; (option = getopt(argc, argv, "+l:m:c:i:t:e:d:s:")) != -1;) {
         require(option != '?', "unknown option");
         uint64_t number = strtoull(optarg, NULL, 10);
         if (option == 'm') spec.memory_bytes = number << 20;
@@ -71,6 +72,8 @@ static struct dsdn_run *start(const struct dsdn_machine *machine, bool service, 
         if (option == 'i') spec.instructions_max = number;
         if (option == 't') spec.deadline_ms = (uint32_t)number;
         if (option == 'e') variable = optarg;
+        if (option == 'd') spec.disk = optarg;
+        if (option == 's') spec.data_mb = (uint32_t)number;
         if (option != 'l') continue;
         require(spec.layer_cnt < DSDN_GUEST_LAYERS_MAX, "too many layers");
         char *folder = folders[spec.layer_cnt];
@@ -81,6 +84,7 @@ static struct dsdn_run *start(const struct dsdn_machine *machine, bool service, 
     spec.environment_cnt = variable != NULL;
     spec.command = (const char *const *)argv + optind;
     spec.command_cnt = (size_t)(argc - optind);
+    has_disk = spec.disk;
     struct dsdn_run *run;
     must(dsdn_run_start(&spec, &run, &error));
     return run;
@@ -127,20 +131,31 @@ static void answer_call(void *self, struct mux_stream *stream)
     mux_close(stream);
 }
 
-static void accept_call(void *self, struct mux_stream *stream, uint8_t kind, const uint8_t *head, size_t head_len)
+static void accept_call(void *self, struct mux_stream *stream, uint8_t kind, const uint8_t *head,
+                        size_t head_len)
 {
     (void)kind, (void)head, (void)head_len;
     mux_watch(stream, answer_call, self);
     answer_call(self, stream);
 }
 
+static void resume_disk(struct mux *mux, int channel)
+{
+    uint8_t records[2][DSDN_GUEST_RECORD_HEAD] = {{DSDN_GUEST_RECORD_RESUME}, {DSDN_GUEST_RECORD_END}};
+    struct mux_stream *stream = mux_open(mux, DSDN_GUEST_STREAM_RESTORE, "", 0);
+    mux_write(stream, records, sizeof records);
+    read_stream(mux, channel, stream, records[0], sizeof records[0]);
+    mux_close(stream);
+}
+
 static void print_service_log(struct dsdn_run *run)
 {
     int channel = dsdn_run_channel(run);
     struct mux *mux = mux_new(&(struct mux_options){.initiator = true, .accept = accept_call});
-    struct mux_stream *stream = mux_open(mux, DSDN_GUEST_STREAM_RUN, "", 0);
     uint8_t head[DSDN_GUEST_RECORD_HEAD] = {DSDN_GUEST_RECORD_START}, body[DSDN_GUEST_CHUNK];
     require(fcntl(channel, F_SETFL, 0) == 0, "cannot make the channel block");
+    if (has_disk) resume_disk(mux, channel);
+    struct mux_stream *stream = mux_open(mux, DSDN_GUEST_STREAM_RUN, "", 0);
     mux_write(stream, head, sizeof head);
     while (head[0] != DSDN_GUEST_RECORD_EXITED) {
         read_stream(mux, channel, stream, head, sizeof head);

@@ -14,6 +14,7 @@
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -198,6 +199,75 @@ static long print_variable(void)
     return dprintf(STDOUT_FILENO, "%s;", value ? value : "unset");
 }
 
+static long print_room(void)
+{
+    struct statvfs about;
+    return statvfs(operand, &about) != 0
+               ? -1
+               : dprintf(STDOUT_FILENO, "%lu KiB;", (unsigned long)(about.f_bavail * about.f_frsize >> 10));
+}
+
+static long sum_of(int fd)
+{
+    unsigned long sum = 0;
+    ssize_t len = pread(fd, bytes, MIB, 0);
+    for (ssize_t i = 0; i < len; i += 61) sum = sum * 31 + (unsigned char)bytes[i];
+    return len < 0 ? -1 : (long)(sum >> 1);
+}
+
+static long poke_at(int fd, long at)
+{
+    if (lseek(fd, 0, SEEK_END) <= at) return 0;
+    char *page = mmap(NULL, MIB, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    return page == MAP_FAILED ? -1 : (page[at]++, munmap(page, MIB));
+}
+
+/* *fd stays open across later changes, including the removal of its file. */
+static long change_randomly(int folder, int *fd, unsigned seed)
+{
+    static const char *const names[] = {"a", "b", "c", "d", "d/a", "d/b", "e", "e/a"};
+    const char *name = names[rand_r(&seed) % 8], *other = names[rand_r(&seed) % 8];
+    long at = rand_r(&seed) % 2 ? rand_r(&seed) % 600000 : rand_r(&seed) % 9 << 16;
+    long len = 1 + rand_r(&seed) % 70000;
+    struct stat st;
+    switch (rand_r(&seed) % 16) {
+    case 0:
+    case 1:
+    case 2:
+        close(*fd);
+        return -((*fd = openat(folder, name, O_RDWR | O_CREAT | O_NOFOLLOW, 0644)) < 0);
+    case 3:
+    case 4:
+    case 5: return pwrite(*fd, memset(bytes, (int)seed, (size_t)len), (size_t)len, at);
+    case 6: return ftruncate(*fd, at);
+    case 7: return poke_at(*fd, at);
+    case 8: return sum_of(*fd);
+    case 9: return renameat(folder, name, folder, other);
+    case 10: return linkat(folder, name, folder, other, 0);
+    case 11: return unlinkat(folder, name, 0) == 0 ? 0 : unlinkat(folder, name, AT_REMOVEDIR);
+    case 12: return len % 4 ? mkdirat(folder, len % 2 ? "d" : "e", 0755) : symlinkat("nowhere", folder, name);
+    case 13: return len % 2 ? fchmod(*fd, 0600 | (mode_t)len % 64) : fallocate(*fd, 0, at, len);
+    case 14: return fsync(*fd);
+    default:
+        if (fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0) return -1;
+        return S_ISDIR(st.st_mode) ? st.st_mode : st.st_mode + st.st_size * 8 + (long)st.st_nlink;
+    }
+}
+
+/* Makes the same changes in /data and in /dev/shm, and says where the results differ. */
+static long scramble(void)
+{
+    int data = open("/data", O_RDONLY), model = open("/dev/shm", O_RDONLY), fds[2] = {-1, -1};
+    for (unsigned seed = (unsigned)number, i = 0; i < 40; i++) {
+        unsigned step = (unsigned)rand_r(&seed);
+        long expected = change_randomly(model, &fds[0], step), cause = errno;
+        long found = change_randomly(data, &fds[1], step);
+        if (found != expected || (found == -1 && errno != cause))
+            dprintf(STDOUT_FILENO, "step %u gave %ld (%d), not %ld (%ld);", i, found, errno, expected, cause);
+    }
+    return 0;
+}
+
 static long act(const char *name)
 {
 #define ACTION(word, result)                                                                                 \
@@ -210,6 +280,9 @@ static long act(const char *name)
     ACTION("seek", lseek(file, number, SEEK_SET));
     ACTION("write", write(file, operand, strlen(operand)));
     ACTION("cut", ftruncate(file, number));
+    ACTION("sync", fsync(file));
+    ACTION("room", print_room());
+    ACTION("scramble", scramble());
     ACTION("mkdir", mkdir(operand, 0750));
     ACTION("remove", remove(operand));
     ACTION("link", symlink("/tmp", operand));

@@ -240,8 +240,8 @@ static void tell_plan(const struct market *m, const struct slot_plan *plan)
         agent_info(
             a,
             TR(a,
-               "/data holds up to %llu MiB (`memory`), and changes are saved every %llu seconds (`save_seconds`); constant changes cost up to %s tokens a day in fees and deposits"),
-            (unsigned long long)(service_data_max((uint32_t)s->version.memory_mb) >> 20),
+               "/data holds up to %llu MiB (`disk`), and changes are saved every %llu seconds (`save_seconds`); constant changes cost up to %s tokens a day in fees and deposits"),
+            (unsigned long long)service_disk_mb(s->version.disk_mb, s->version.memory_mb),
             (unsigned long long)s->version.save_s, OWNED_TOKENS(owned_busy_day_fees(s)));
     if (live < m->wish.nodes && explain_shortage(m, &why))
         agent_warn(a, TR(a, "warning: %s has no standby, so it is down whenever its node is: %s"), s->name,

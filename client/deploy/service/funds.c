@@ -50,11 +50,10 @@ uint64_t owned_busy_day_fees(const struct owned *s)
     return s->commit_fee * (DAY_S / MAX(s->version.save_s, SERVICE_TIME_MIN_S));
 }
 
-/* /data is in the guest's memory. */
 static uint64_t rent_when_full(const struct owned *s, uint64_t days)
 {
     const struct dsdn_rent_view view = client_rent_view(s->client, s->data_key.public_key);
-    uint64_t mb = s->version.memory_mb * s->deployment.spec.copies;
+    uint64_t mb = (uint64_t)service_disk_mb(s->version.disk_mb, s->version.memory_mb) * s->deployment.spec.copies;
     return dsdn_rent_forecast(&view, (mb ? mb : UNDEPLOYED_MB) << 20, days * DAY_S);
 }
 

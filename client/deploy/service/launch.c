@@ -50,6 +50,7 @@ static int apply_settings(const struct launch *l, struct service_version *v, str
     const char *health = settings_text(settings, SETTING_HEALTH) ? settings_text(settings, SETTING_HEALTH)
                                                                  : l->needs.ready_path;
     v->memory_mb = number_of(l, SETTING_MEMORY, l->needs.memory_mb, MEMORY_MB);
+    v->disk_mb = settings->numbers[SETTING_DISK];
     v->processors = number_of(l, SETTING_PROCESSORS, l->needs.processors, 1);
     v->max_price = number_of(l, SETTING_MAX_PRICE, 0, MAX_PRICE);
     v->save_s = number_of(l, SETTING_SAVE_S, 0, SERVICE_SAVE_S);

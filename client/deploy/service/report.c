@@ -47,8 +47,8 @@ void owned_warn_of_data(const struct owned *s, const struct service_status *acti
     const struct dsdn *a = s->client;
     if (*active->save_failure)
         agent_warn(a, TR(a, "warning: /data of %s is not being saved: %s"), s->name, active->save_failure);
-    if (service_data_is_tight(active->data_bytes, (uint32_t)s->version.memory_mb))
-        agent_warn(a, TR(a, "warning: /data of %s is nearly full; raise `memory` in dsdn.yaml"), s->name);
+    if (service_data_is_tight(active->data_bytes, service_disk_mb(s->version.disk_mb, s->version.memory_mb)))
+        agent_warn(a, TR(a, "warning: /data of %s is nearly full; raise `disk` in dsdn.yaml"), s->name);
 }
 
 static int gather(struct contact *c, struct services_report *r, struct dsdn_error *error)

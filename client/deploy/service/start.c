@@ -40,6 +40,7 @@ static struct service_body body_of(const struct owned *s)
                                 .probe_s = (uint32_t)v->probe_s,
                                 .start_s = (uint32_t)v->start_s};
     body.speaks_http = !v->has_no_port;
+    body.disk_mb = v->disk_mb;
     body.has_no_port = v->has_no_port;
     body.health = bucket_key_of(v->health);
     body.release = bucket_key_of(v->release);

@@ -112,7 +112,8 @@ int dsdn_job_write(const struct dsdn_run_spec *spec, struct dsdn_guest_window *w
         .layer_cnt = (uint32_t)spec->layer_cnt,
         .files_len = e.header.image_len,
         .stdin_len = (uint32_t)e.rest.len - e.header.image_len,
-        .store_len = with_data ? (uint32_t)spec->store.len : 0};
+        .store_len = with_data ? (uint32_t)spec->store.len : 0,
+        .data_mb = spec->disk ? spec->data_mb : 0};
     memcpy(window->job.seed, e.header.seed, sizeof e.header.seed);
     if (e.rest.len) memcpy(window->input, e.rest.bytes, e.rest.len);
     if (window->job.store_len) memcpy(window->store, spec->store.bytes, spec->store.len);

@@ -63,7 +63,7 @@ static int measure_layers(const struct dsdn_run_spec *spec, struct dsdn_guest_jo
     return DSDN_OK;
 }
 
-/* The guest copies /data: once to save that of a service, and twice to pack a store. */
+/* The guest copies /data: once to save that of a service if it is in memory, and twice to pack a store. */
 static uint64_t memory_with_guest(const struct dsdn_guest_job *job)
 {
     uint64_t bytes = job->memory_bytes + GUEST_BYTES;

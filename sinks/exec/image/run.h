@@ -1,7 +1,7 @@
 /* run.h: runs an image, once or as a service, in any mode (docs/formats/guest.md).
  *
  * The root is an overlay of the layers and a file system in memory.  The command runs as user 1000 without
- * privileges, and has no network but loopback.  Nothing remains of a run except extracted layers. */
+ * privileges, and has no network but loopback.  Nothing remains of a run except extracted layers and a service's disk. */
 #ifndef DSDN_SINKS_EXEC_IMAGE_RUN_H
 #define DSDN_SINKS_EXEC_IMAGE_RUN_H
 
@@ -46,9 +46,13 @@ struct dsdn_run_spec {
     struct dsdn_view store; /* the image of /data, if the envelope has that flag */
     bool service;           /* see dsdn_run_channel; a service has no input, store or deadline */
     int channel;            /* if above 0, a socket of the caller that the service uses as its channel */
+    /* An existing folder in which a service keeps /data, also for a later run in the same kind of mode, and the
+     * limit of that.  NULL and 0: /data is in memory, as it is if the guest reports that it has no disk. */
+    const char *disk;
+    uint32_t data_mb;
 
     uint64_t memory_bytes;     /* of all processes and written files */
-    uint64_t disk_bytes;       /* of written files, including /data; 0: half of the memory */
+    uint64_t disk_bytes;       /* of written files that are in memory; 0: half of the memory */
     uint32_t tasks;            /* 0: DSDN_RUN_TASKS */
     uint32_t processors;       /* 0: one */
     uint32_t deadline_ms;      /* fast: the time limit.  Exact: when the host gives up.  0: none */
@@ -93,6 +97,9 @@ void dsdn_run_commit(struct dsdn_view input, struct dsdn_view store_before,
 /* dsdn_run_host_mb returns how much of the host's memory a run with this limit can take, apart from the page
  * cache.  The limit of an exact run is the memory of its machine. */
 uint64_t dsdn_run_host_mb(enum dsdn_run_mode mode, uint64_t memory_mb, bool service);
+
+/* dsdn_run_disk_name returns what a run in this mode creates in the folder `disk`. */
+const char *dsdn_run_disk_name(enum dsdn_run_mode mode);
 
 /* dsdn_run_able checks with a trial run that this machine can run images in the sandbox. */
 int dsdn_run_able(const char *cgroup, struct dsdn_error *error);

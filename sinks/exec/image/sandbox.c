@@ -1,8 +1,10 @@
 /* sandbox.c: runs dsdn-guest on the host's kernel, in the namespaces of vm.h. */
 #include "sinks/exec/image/backend.h"
+#include "sinks/exec/image/disk.h"
 #include "sinks/exec/image/extract.h"
 #include "sinks/exec/vm/identity.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,13 +69,26 @@ static int start_guest(struct sandbox *s, const struct dsdn_run_spec *spec, cons
     return dsdn_vm_start(&options, &s->vm, error);
 }
 
+/* Without /dev/fuse, the guest reports that it has no disk. */
+static int add_disk(const struct dsdn_run_launch *launch, char path[PATH_MAX], struct dsdn_vm_tool *tool,
+                    struct dsdn_error *error)
+{
+    int fuse = open("/dev/fuse", O_RDWR | O_CLOEXEC);
+    if (fuse < 0) return DSDN_OK;
+    close(fuse);
+    launch->window->job.flags |= DSDN_GUEST_DISK;
+    tool->device = "/dev/fuse";
+    tool->files[tool->file_cnt++] = (struct dsdn_vm_file){path, DSDN_GUEST_STORE, true};
+    return dsdn_disk_folder(launch->options, path, error);
+}
+
 static int start(const struct dsdn_run_launch *launch, void **self, struct dsdn_error *error)
 {
     static const char *const devices[] = {"/dev/zero", "/dev/full", "/dev/random", "/dev/tty"};
     static const char *const layers[DSDN_GUEST_LAYERS_MAX] = {DSDN_GUEST_LAYERS "/0", DSDN_GUEST_LAYERS "/1",
                                                               DSDN_GUEST_LAYERS "/2", DSDN_GUEST_LAYERS "/3"};
     const struct dsdn_run_spec *spec = launch->options;
-    char program[PATH_MAX], folders[DSDN_GUEST_LAYERS_MAX][PATH_MAX];
+    char program[PATH_MAX], disk[PATH_MAX], folders[DSDN_GUEST_LAYERS_MAX][PATH_MAX];
     struct dsdn_vm_tool tool = {.arguments = (const char *[]){program, DSDN_GUEST_SANDBOX, NULL},
                                 .descriptors = {launch->window_fd, launch->channel},
                                 .descriptor_cnt = launch->channel < 0 ? 1 : 2,
@@ -85,6 +100,7 @@ static int start(const struct dsdn_run_launch *launch, void **self, struct dsdn_
         tool.files[tool.file_cnt++] = (struct dsdn_vm_file){devices[i], devices[i], false};
     int rc = dsdn_run_find_guest(program, sizeof program, error);
     if (!rc) rc = choose_limits(spec->cgroup, &launch->window->job, error);
+    if (!rc && spec->disk) rc = add_disk(launch, disk, &tool, error);
     for (size_t i = 0; !rc && i < spec->layer_cnt; i++) {
         rc = dsdn_extracted_layer(&spec->layers[i], spec->cgroup, folders[i], error);
         tool.files[tool.file_cnt++] = (struct dsdn_vm_file){folders[i], layers[i], false};

@@ -140,6 +140,12 @@ static void add_job(struct dsdn_qemu_command *command, const struct dsdn_qemu_ha
     add(command, "-chardev", "socket,id=channel,fd=%d", FD(STREAM));
     add(command, "-device", "virtio-serial-pci,max_ports=2");
     add(command, "-device", "virtserialport,chardev=channel,nr=1");
+    if (!(job->flags & DSDN_GUEST_DISK)) return;
+    add(command, "-object", "main-loop,id=main,thread-pool-max=8"); /* within its limit of threads */
+    add(command, "-drive",
+        "id=disk,if=none,format=raw,file=" DSDN_QEMU_DISK
+        ",file.locking=off,cache=writeback,discard=unmap,werror=report");
+    add(command, "-device", "virtio-blk-pci,drive=disk");
 }
 
 void dsdn_qemu_command(const char *program, const struct dsdn_qemu_hardware *hardware,

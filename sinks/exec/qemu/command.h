@@ -15,8 +15,11 @@ enum dsdn_qemu_descriptor {
     DSDN_QEMU_WINDOW,
     DSDN_QEMU_STREAM, /* the snapshot of an exact run, or the channel of a service */
     DSDN_QEMU_LAYER,  /* and the following ones, for layers that have no name */
-    DSDN_QEMU_DESCRIPTORS = DSDN_QEMU_LAYER + DSDN_GUEST_LAYERS_MAX
+    DSDN_QEMU_DISK_LOCK = DSDN_QEMU_LAYER + DSDN_GUEST_LAYERS_MAX,
+    DSDN_QEMU_DESCRIPTORS
 };
+
+#define DSDN_QEMU_DISK "/disk" /* as QEMU sees it */
 
 enum { DSDN_QEMU_FIRST_FD = 3, DSDN_QEMU_PATH_CAP = 32 };
 

@@ -27,6 +27,8 @@ static const char *const modules[] = {
     "drivers/virtio/virtio_pci_legacy_dev",
     "drivers/virtio/virtio_pci",
     "drivers/char/virtio_console",
+    "drivers/block/virtio_blk",
+    "fs/fuse/fuse",
 };
 
 /* Finds the first match of `pattern` below a folder, whose own name is taken literally. */

@@ -1,6 +1,7 @@
 #include "sinks/exec/qemu/process.h"
 
 #include "guest/machine.h"
+#include "sinks/exec/image/disk.h"
 #include "sinks/exec/qemu/command.h"
 #include "sinks/exec/qemu/file.h"
 #include "sinks/exec/vm/tool.h"
@@ -103,6 +104,21 @@ static int show_layer(const char *path, int number, char *inside, struct dsdn_vm
     return fds[slot] < 0 ? dsdn_fail_errno(error, errno, "cannot open the layer %s", path) : DSDN_OK;
 }
 
+/* The limit on the size of files then no longer bounds the console, so that becomes a pipe. */
+static int show_disk(struct dsdn_qemu *qemu, const struct dsdn_run_launch *launch, char path[PATH_MAX],
+                     struct dsdn_vm_tool *tool, int *fds, struct dsdn_error *error)
+{
+    int ends[2];
+    if (pipe2(ends, O_CLOEXEC | O_NONBLOCK)) return dsdn_fail_errno(error, errno, "cannot create a pipe");
+    close(qemu->console);
+    qemu->console = ends[0];
+    fds[DSDN_QEMU_CONSOLE] = ends[1];
+    if (fchmod(ends[1], 0622)) return dsdn_fail_errno(error, errno, "cannot let QEMU open its console");
+    launch->window->job.flags |= DSDN_GUEST_DISK;
+    tool->files[tool->file_cnt++] = (struct dsdn_vm_file){path, DSDN_QEMU_DISK, true};
+    return dsdn_disk_image(launch->options, path, &fds[DSDN_QEMU_DISK_LOCK], &tool->file_bytes_max, error);
+}
+
 /* The caller closes what this puts into `fds`. */
 static int spawn(struct dsdn_qemu *qemu, const struct dsdn_run_launch *launch, int *fds,
                  struct dsdn_error *error)
@@ -111,12 +127,13 @@ static int spawn(struct dsdn_qemu *qemu, const struct dsdn_run_launch *launch, i
     struct dsdn_qemu_hardware hardware = hardware_for(launch);
     struct dsdn_qemu_command command;
     struct dsdn_vm_tool tool = {.arguments = command.words, .descriptor_cnt = DSDN_QEMU_DESCRIPTORS};
-    char program[PATH_MAX];
+    char program[PATH_MAX], disk[PATH_MAX];
     int rc = dsdn_machine_find_qemu(program, sizeof program, error);
     if (!rc) rc = find_board(program, spec->machine, &hardware, error);
     if (!rc) rc = open_descriptors(qemu, spec->machine, dsdn_qemu_restores(&hardware), fds, error);
     for (size_t i = 0; !rc && i < spec->layer_cnt; i++)
         rc = show_layer(spec->layers[i].file, (int)i, hardware.layers[i], &tool, fds, error);
+    if (!rc && spec->disk) rc = show_disk(qemu, launch, disk, &tool, fds, error);
     if (rc) return rc;
 
     /* The console also fills the unused places. */
@@ -162,6 +179,17 @@ bool dsdn_qemu_console_line(const struct dsdn_qemu *qemu, const char *text, char
     return true;
 }
 
+/* A pipe can be read only once, so its start is moved to a file. */
+static void keep_console(struct dsdn_qemu *qemu)
+{
+    if (lseek(qemu->console, 0, SEEK_CUR) >= 0) return;
+    int file = memfd_create("dsdn-console", MFD_CLOEXEC);
+    if (file < 0) return;
+    (void)splice(qemu->console, NULL, file, NULL, CONSOLE_READ, SPLICE_F_NONBLOCK); /* it may be empty */
+    close(qemu->console);
+    qemu->console = file;
+}
+
 static void explain(const struct dsdn_qemu *qemu, struct dsdn_view log, struct dsdn_error *error)
 {
     char said[sizeof error->message];
@@ -180,6 +208,7 @@ int dsdn_qemu_finish(struct dsdn_qemu *qemu, int rc, struct dsdn_run_outcome *us
     dsdn_vm_stop(qemu->sandbox);
     int waited = dsdn_vm_wait(qemu->sandbox, &result, error);
     if (waited) return waited;
+    keep_console(qemu);
     if (rc && error) explain(qemu, result.log, error);
     if (used) {
         used->processor_ns = result.processor_ns;

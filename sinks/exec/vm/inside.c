@@ -125,10 +125,11 @@ static bool close_root(void)
 }
 
 /* 0 is the input, 1 the output and 2 the log.  Those of a tool follow, and then `talk` until the program runs; all others close. */
-static bool set_descriptors(const struct dsdn_vm_tool *tool, struct dsdn_vm_ends *ends)
+static bool set_descriptors(const struct dsdn_vm_tool *tool, int device, struct dsdn_vm_ends *ends)
 {
-    int from[DSDN_VM_DESCRIPTORS_MAX + 4] = {open("/input", O_RDONLY | O_CLOEXEC), ends->output, ends->log}, last = 3;
+    int from[DSDN_VM_DESCRIPTORS_MAX + 5] = {open("/input", O_RDONLY | O_CLOEXEC), ends->output, ends->log}, last = 3;
     for (size_t i = 0; tool && i < tool->descriptor_cnt; i++) from[last++] = tool->descriptors[i];
+    if (tool && tool->device) from[last++] = device;
     from[last] = ends->talk;
     for (int i = 0; i <= last; i++) { /* out of the way first */
         from[i] = fcntl(from[i], F_DUPFD_CLOEXEC, last + 1);
@@ -166,7 +167,7 @@ static bool set_limits(const struct dsdn_vm_options *o, const struct dsdn_vm_all
         {RLIMIT_AS, allowed->address_space},
         {RLIMIT_DATA, allowed->data},
         {RLIMIT_NPROC, allowed->tasks}, /* of this user in this namespace */
-        {RLIMIT_FSIZE, is_guest(o) ? RLIM_INFINITY : o->disk_bytes},
+        {RLIMIT_FSIZE, is_guest(o) ? RLIM_INFINITY : o->tool && o->tool->file_bytes_max ? o->tool->file_bytes_max : o->disk_bytes},
         {RLIMIT_NOFILE, is_guest(o) ? OPEN_FILES_OF_GUEST : OPEN_FILES},
         {RLIMIT_SIGPENDING, 256},
         {RLIMIT_CORE, 0},
@@ -219,7 +220,7 @@ static bool step(enum dsdn_vm_step which, const struct dsdn_vm_options *o, const
     case DSDN_VM_STEP_PIVOT: return enter_root();
     case DSDN_VM_STEP_FILES: return fill_root(o, mounts);
     case DSDN_VM_STEP_READ_ONLY: return is_guest(o) || close_root();
-    case DSDN_VM_STEP_DESCRIPTORS: return set_descriptors(o->tool, ends);
+    case DSDN_VM_STEP_DESCRIPTORS: return set_descriptors(o->tool, mounts->device, ends);
     case DSDN_VM_STEP_PROCESSORS: return limit_processors(o->processors);
     case DSDN_VM_STEP_LIMITS: return set_limits(o, allowed);
     case DSDN_VM_STEP_PRIVILEGES: return (is_guest(o) ? dsdn_vm_keep_privileges() : dsdn_vm_drop_privileges()) && setsid() >= 0;

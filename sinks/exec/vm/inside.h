@@ -64,6 +64,7 @@ struct dsdn_vm_mounts {
         const char *inside;
     } items[DSDN_VM_FILES_MAX + 8];
     size_t cnt;
+    int device;
 };
 bool dsdn_vm_take_mounts(const struct dsdn_vm_tool *tool, struct dsdn_vm_mounts *mounts);
 bool dsdn_vm_attach_mounts(const struct dsdn_vm_mounts *mounts);

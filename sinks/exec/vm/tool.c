@@ -62,6 +62,7 @@ bool dsdn_vm_take_mounts(const struct dsdn_vm_tool *tool, struct dsdn_vm_mounts 
 {
     static const char *const libraries[] = {"/usr", "/lib", "/lib64", "/etc/ld.so.cache"};
     if (unshare(CLONE_NEWNS) != 0) return false;
+    if (tool->device && (mounts->device = open(tool->device, O_RDWR | O_CLOEXEC)) < 0) return false;
     for (size_t i = 0; !tool->is_guest && i < sizeof libraries / sizeof *libraries; i++)
         if (!take(mounts, libraries[i], libraries[i], false) && errno != ENOENT) return false;
     for (size_t i = 0; i < tool->file_cnt; i++)

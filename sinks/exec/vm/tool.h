@@ -26,6 +26,8 @@ struct dsdn_vm_tool {
     size_t file_cnt;
     int descriptors[DSDN_VM_DESCRIPTORS_MAX]; /* the program gets copies as 3, 4 and so on */
     size_t descriptor_cnt;
+    const char *device;      /* it is opened within the user namespace, and follows those; NULL: none */
+    uint64_t file_bytes_max; /* the size to which it may write a file; 0: disk_bytes */
     /* For dsdn-guest, which completes the sandbox itself.  It sees no libraries, has no system call filter,
      * and keeps its capabilities within the namespaces. */
     bool is_guest;

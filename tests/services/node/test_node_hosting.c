@@ -16,6 +16,7 @@
 #include "tests/support/running_clock.h"
 #include "tests/support/scratch.h"
 
+#include <glob.h>
 #include <sys/statvfs.h>
 
 enum { ME = NODE_0, OTHER, OWNER = BOB, STRANGER = CAROL, SLOT_MB = 128 };
@@ -349,6 +350,11 @@ static void a_version_must_fit_and_keep_its_data_key(void **unused)
     expect("cannot change");
     t.body.manifest.len--;
     expect("manifest");
+    t.body.disk_mb = 4097;
+    expect("a `disk` of 4097 MiB, but this node allows 4096");
+    t.body.disk_mb = 0;
+    t.options.compute_disk_mb = 1000;
+    expect("a `disk` of 1024 MiB, but this node allows 1000");
     t.body.memory_mb++;
     expect("MiB of memory");
 }
@@ -487,6 +493,8 @@ static void lose_spool(void)
     hosted_path(service(), "space", spool);
     restart_hosting();
     assert_int_equal(dsdn_remove_tree(spool, NULL), 0);
+    hosted_path(service(), "disk", spool);
+    assert_int_equal(dsdn_remove_tree(spool, NULL), 0);
 }
 
 static void a_version_that_fails_leaves_the_previous_one_and_its_data(void **unused)
@@ -574,6 +582,76 @@ static void the_data_of_a_version_is_kept_once_it_takes_visitors(void **unused)
     stop();
     AWAIT(status().probe.role == SERVICE_ENDED);
     serve("new", "two+");
+}
+
+/* ---- the disk ---- */
+
+static struct path on_disk(const char *name)
+{
+    char disk[HOSTED_PATH_CAP];
+    struct path path;
+    hosted_path(service(), "disk", disk);
+    assert_true(snprintf(path.text, sizeof path.text, "%s/%s", disk, name) < (int)sizeof path.text);
+    return path;
+}
+
+/* The node dies with a note that only its disk has. */
+static void crash_with(const char *note)
+{
+    const struct path file = on_disk("files/data/note"), seal = on_disk("files/unchanged");
+    if (!service()->instance->has_disk) skip();
+    restart_hosting();
+    (void)unlink(seal.text);
+    spew(file.text, (const uint8_t *)note, strlen(note));
+}
+
+static void comes_back_with(const char *printed)
+{
+    t.log_position = service()->output.end;
+    AWAIT(status().probe.role == SERVICE_SERVING && has_printed("+secret;"));
+    if (!has_printed(printed)) fail_msg("the program did not print %s\n%s", printed, logged_text);
+}
+
+static bool has_trash(void)
+{
+    glob_t found;
+    bool any = glob(sub(&t.dir, "services/trash-*").text, 0, NULL, &found) == 0;
+    if (any) globfree(&found);
+    return any;
+}
+
+static void what_only_the_disk_has_survives_crashes_a_bad_version_and_a_stop(void **unused)
+{
+    (void)unused;
+    serve("one", "");
+    crash_with("1st");
+    comes_back_with("1st+");
+    crash_with("2nd");
+    deploy("bad", false);
+    AWAIT(status().failed);
+    comes_back_with("2nd+");
+    crash_with("3rd");
+    stop();
+    AWAIT(status().probe.role == SERVICE_ENDED && !hosted_disk_term(service()) && !has_trash());
+    assert_int_equal(access(on_disk("").text, F_OK), -1);
+    lose_spool();
+    serve("new", "3rd+");
+}
+
+static void a_disk_without_a_stamp_or_of_another_term_is_not_used(void **unused)
+{
+    (void)unused;
+    serve("one", "");
+    t.body.restarts++;
+    serve("one", "one+");
+    assert_int_equal(status().probe.term, 1);
+    for (uint64_t term = 0; term < 3; term += 2) {
+        const struct disk_stamp stamp = {.term = term};
+        crash_with("old");
+        spew(on_disk("stamp").text, (const uint8_t *)&stamp, sizeof stamp);
+        restart_hosting();
+        comes_back_with("one+");
+    }
 }
 
 /* ---- supervision ---- */
@@ -784,6 +862,8 @@ int main(int argc, char **argv)
         TEST(data_is_saved_at_a_stop_a_shutdown_and_the_end_of_the_contract),
         TEST(a_periodic_save_waits_for_tokens_and_survives_a_crash),
         TEST(a_service_whose_data_is_gone_does_not_start_empty),
+        TEST(what_only_the_disk_has_survives_crashes_a_bad_version_and_a_stop),
+        TEST(a_disk_without_a_stamp_or_of_another_term_is_not_used),
         TEST(outbound_calls_need_the_consent_of_the_operator),
         TEST(the_data_of_a_version_is_kept_once_it_takes_visitors),
         TEST(a_bad_version_fails_on_a_copy_while_the_old_one_serves),

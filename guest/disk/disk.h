@@ -1,0 +1,79 @@
+/* disk.h: /data of a service, on the node's disk (docs/explanation/services.md).
+ *
+ * /data is a FUSE file system.  Threads of process 1 pass each request on to the folder `data` of the store,
+ * without delaying any write, and fsync likewise.  On the way they enforce the limit, note which blocks are
+ * written, and put aside blocks that a save has yet to send.  Every change holds one lock, so whoever has
+ * that sees what a power cut could leave.
+ *
+ * The threads have their own descriptors.  When the guest is killed, their end closes /dev/fuse, which frees
+ * whoever waits for an answer, even the main thread. */
+#ifndef DSDN_GUEST_DISK_DISK_H
+#define DSDN_GUEST_DISK_DISK_H
+
+#include "guest/private.h"
+#include "guest/streams.h"
+
+#include <sys/stat.h>
+
+/* In the store: a description of `data` that is removed before anything changes. */
+#define DISK_SEAL "unchanged"
+
+/* ---- fuse.c ---- */
+
+/* disk_mount sets g->store, or else g->no_store. */
+void disk_mount(struct guest *g, const char *where);
+
+/* ---- walk.c ---- */
+
+typedef bool walk_fn(void *self, const char *path, const struct stat *st);
+/* walk visits all below a folder, parents first, until `visit` returns false.  `path` holds the relative path
+ * of the folder, and after a failure that of the entry. */
+bool walk(int root, char path[DSDN_GUEST_PATH_MAX + 1], walk_fn *visit, void *self);
+
+/* ---- room.c ---- */
+
+enum disk_shortage { DISK_HAS_ROOM, DISK_NO_BYTES, DISK_NO_FILES, DISK_HOST_FULL };
+
+struct disk_room {
+    uint64_t bytes, bytes_max, files, files_max;
+};
+
+struct disk_room disk_room(void);
+/* disk_take_shortage returns why a change was refused since the last call. */
+enum disk_shortage disk_take_shortage(void);
+
+/* ---- nodes.c ---- */
+
+/* disk_flush_mappings writes back what /data's shared mappings hold.  Do not hold the lock. */
+void disk_flush_mappings(void);
+
+/* ---- changes.c ---- */
+
+void disk_lock(void);
+void disk_unlock(void);
+
+/* What has happened since disk_forget_changes.  All that follows needs the lock. */
+struct disk_changes {
+    bool any;
+    bool names;      /* a path was created, removed or renamed */
+    uint64_t blocks; /* that were written */
+};
+
+struct disk_changes disk_changes(void);
+/* disk_written returns NULL if neither the content nor the attributes of an inode have changed. */
+const struct written *disk_written(uint64_t inode);
+bool written_has(const struct written *written, uint64_t block);
+void disk_forget_changes(void);
+/* disk_sealed says that DISK_SEAL has been written. */
+void disk_sealed(void);
+
+/* ---- hold.c ---- */
+
+/* hold_new keeps blocks of a file or link as they are now, until hold_free.  `blocks` has a byte for each,
+ * which says whether it is wanted.  These two need the lock.  NULL: errno. */
+struct hold *hold_new(const struct guest *g, const char *path, const struct stat *st, const uint8_t *blocks);
+void hold_free(struct hold *hold);
+/* hold_read takes the lock itself.  Each block can be read once. */
+bool hold_read(struct hold *hold, uint64_t block, uint8_t *to, size_t len);
+
+#endif
