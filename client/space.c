@@ -4,11 +4,13 @@
 #include "client/bucket_lock.h"
 #include "client/light.h"
 #include "client/servers.h"
+#include "client/space_as.h"
 #include "client/space_rent.h"
 #include "client/trail.h"
 #include "log/external_key.h"
 #include "log/key_file.h"
 #include "log/private_dir.h"
+#include "log/store/remove_tree.h"
 #include "net/waker.h"
 #include "services/host/bucket_spending.h"
 #include "services/host/bucket_writer.h"
@@ -29,6 +31,7 @@ struct client_space_loop {
     int lock;           /* descriptor; -1: none */
     struct waker waker; /* for jobs that end */
     bool begun;
+    bool has_own_key;   /* client_space_open_as */
     uint64_t mark, progress_ms; /* a sum of counters, and when it last changed */
     uint64_t waited_ms;         /* when the last wait ended */
     char told[sizeof((struct dsdn_error *)0)->message];
@@ -75,22 +78,23 @@ static int choose_dir(struct client_space *s, struct dsdn_error *error)
 {
     struct dsdn *a = s->client;
     char parent[AGENT_PATH_LEN], name[64], key[17] = "";
-    if (a->options.key_file) dsdn_hex_encode(a->key.public_key, 8, key);
+    if (a->options.key_file || s->loop->has_own_key) dsdn_hex_encode((s->loop->has_own_key ? &s->key : &a->key)->public_key, 8, key);
     int len = snprintf(name, sizeof name, "buckets/%s%s%u", key, *key ? "-" : "", s->options.number);
     int rc = client_path(a->options.home, name, s->dir, error);
     if (rc) return rc;
     memcpy(s->own_dir, s->dir, sizeof s->dir);
     if (!s->options.writes) {
         if (*s->gateway && !client_path(s->gateway, "buckets", parent, NULL) && access(parent, F_OK) == 0) memcpy(s->dir, parent, sizeof parent);
-        if (access(s->dir, F_OK) != 0) s->dir[0] = 0;
+        if (s->loop->has_own_key || access(s->dir, F_OK) != 0) s->dir[0] = 0;
         return DSDN_OK;
     }
     (void)snprintf(name + len, sizeof name - (size_t)len, ".lock");
     rc = client_path(a->options.home, "buckets", parent, error);
     if (!rc) rc = dsdn_private_dir_make(parent, error);
+    if (!rc && s->loop->has_own_key) rc = dsdn_remove_tree(s->dir, error); /* the caller has a lock of its own */
     if (!rc) rc = dsdn_private_dir_make(s->dir, error);
     if (!rc) rc = bucket_writer_load(a->options.home, &s->writer, error);
-    return rc ? rc : agent_lock_file(a, name, false, &s->loop->lock, error);
+    return rc || s->loop->has_own_key ? rc : agent_lock_file(a, name, false, &s->loop->lock, error);
 }
 
 /* ---- opening ---- */
@@ -166,7 +170,8 @@ static int await_current_log(struct client_space *s, struct dsdn_error *error)
     return rc;
 }
 
-int client_space_open(struct dsdn *a, const struct client_space_options *options, struct client_space **space, struct dsdn_error *error)
+static int open_with_key(struct dsdn *a, const struct dsdn_sign_key *key, const struct client_space_options *options, struct client_space **space,
+                         struct dsdn_error *error)
 {
     struct client_space *s = calloc(1, sizeof *s);
     struct client_space_loop *loop = calloc(1, sizeof *loop);
@@ -182,6 +187,7 @@ int client_space_open(struct dsdn *a, const struct client_space_options *options
     s->loop = loop;
     char server[SERVER_NAME_MAX + 1];
     int rc = choose_key(s, server, error);
+    if ((loop->has_own_key = key != NULL)) s->key = *key;
     if (!rc) rc = find_gateway(s, error);
     if (!rc) rc = choose_dir(s, error);
     if (!rc) rc = open_remote(s, error);
@@ -196,6 +202,16 @@ int client_space_open(struct dsdn *a, const struct client_space_options *options
     else
         *space = s;
     return rc;
+}
+
+int client_space_open(struct dsdn *a, const struct client_space_options *options, struct client_space **space, struct dsdn_error *error)
+{
+    return open_with_key(a, NULL, options, space, error);
+}
+
+int client_space_open_as(struct dsdn *a, const struct dsdn_sign_key *key, bool writes, struct client_space **space, struct dsdn_error *error)
+{
+    return open_with_key(a, key, &(struct client_space_options){.writes = writes}, space, error);
 }
 
 /* A command that reads shows the spool on top of what the network has. */
@@ -217,10 +233,11 @@ void client_space_close(struct client_space *s)
 {
     if (!s) return;
     struct dsdn *a = s->client;
-    client_space_rent_end(s);
+    if (!s->loop->has_own_key) client_space_rent_end(s);
     if (s->space && !s->options.writes) warn_of_spool(s);
     if (s->jobs) workers_free(s->jobs);
     if (s->space) space_close(s->space);
+    if (s->loop->has_own_key && *s->dir) (void)dsdn_remove_tree(s->dir, NULL); /* the next command tries again */
     remote_close(s->remote);
     if (s->loop->begun) {
         agent_close_transfers(a);

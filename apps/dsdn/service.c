@@ -6,6 +6,7 @@
 #include "client/deploy/service/service.h"
 #include "views/tokens.h"
 
+#include <stdlib.h>
 #include <unistd.h>
 
 #define DATE(ms)      report_date(spoken, (ms), (char[REPORT_DATE_LEN]){0})
@@ -54,6 +55,8 @@ static void describe(struct dsdn_text *t, const struct services_report *r)
     client_describe_name(t, "data", *r->data_link ? r->data_link : NULL);
     dsdn_text_member_decimal(t, "data_balance", r->data_balance);
     client_describe_time(t, "data_ends_ms", r->data_ends_ms);
+    dsdn_text_member_decimal(t, "node_limit", r->node_limit);
+    dsdn_text_member_decimal(t, "data_limit", r->data_limit);
     dsdn_text_key(t, "nodes");
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; i < d->service.place_cnt; i++) describe_node(t, &d->service.places[i], &r->nodes[i]);
@@ -86,7 +89,12 @@ static void print_details(const struct services_report *r)
     if (active && active->saved_ms)
         say_line(spoken("/data has %s, saved as of %s"), meter_size(active->data_bytes, size),
                  DATE(active->saved_ms));
-    if (*r->data_link && r->data_ends_ms != UINT64_MAX)
+    if (r->node_limit)
+        say_line(spoken("it renews from your account, for at most %s tokens in 30 days for nodes, and %s for saves"),
+                 TOKENS(r->node_limit), TOKENS(r->data_limit));
+    else if (r->data_limit)
+        say_line("%s", spoken("the rent of /data renews from your account"));
+    if (*r->data_link && !r->data_limit && r->data_ends_ms != UINT64_MAX)
         say_line(spoken("/data is kept until %s, and has %s tokens for saves and rent"),
                  DATE(r->data_ends_ms), TOKENS(r->data_balance));
 }
@@ -146,6 +154,10 @@ void print_service_end(struct session *s, const struct deployment *d)
 {
     struct schedule schedule;
     client_describe_time(answer_details(), "ends_ms", d->ends_ms);
+    if (!dsdn_zero32(d->service.order)) return;
+    agent_warn(
+        s->client, "%s",
+        spoken("before protocol 7.0.0, the network neither renews a service, nor pays for its /data, nor replaces its nodes"));
     if (!schedule_open_renewal(s->client, s->options->space, &schedule, NULL) && schedule_is_on(&schedule))
         agent_info(s->client, spoken("its nodes are paid until %s, and this machine's timer renews them"),
                    DATE(d->ends_ms));
@@ -212,6 +224,35 @@ static int stop(struct session *s, const struct deploy_options *options, struct 
     return rc ? rc : list_one(s, options, error);
 }
 
+static int snapshots(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
+{
+    struct services_snapshot *list;
+    char date[32];
+    size_t cnt;
+    int rc = services_snapshots(s->client, options, &list, &cnt, error);
+    if (!rc) answer_list("snapshots");
+    for (size_t i = 0; i < cnt && !rc; i++) {
+        struct dsdn_text *t = answer_item("snapshots");
+        dsdn_text_member_string(t, "name", list[i].name);
+        client_describe_time(t, "time_ms", list[i].time_ms);
+        format_date((time_t)(list[i].time_ms / 1000), date);
+        printf("%-26s %s\n", list[i].name, date);
+    }
+    free(list);
+    return rc;
+}
+
+static int restore(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
+{
+    char undo[SERVICES_MOMENT_CAP];
+    int rc = services_restore(s->client, options, s->options->at, undo, error);
+    if (rc) return rc;
+    client_describe_name(answer_details(), "restored", options->name);
+    client_describe_name(answer_details(), "undo", undo);
+    say_line(spoken("restored /data; `dsdn service restore %s --at %s` undoes that"), options->name, undo);
+    return DSDN_OK;
+}
+
 static int confirm_deletion(const char *name, struct dsdn_error *error)
 {
     char answer[64];
@@ -239,21 +280,27 @@ static int erase(struct session *s, const struct deploy_options *options, struct
 
 static int download(const struct options *o, const char *name, struct dsdn_error *error)
 {
-    char link[SERVICES_LINK_CAP];
+    char link[SERVICES_LINK_CAP], moment[SERVICES_MOMENT_CAP];
+    struct options get = *o;
     struct session s;
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "name a folder for the files with -o");
     int rc = session_open(&s, o, error);
     const struct deploy_options options = options_for_deploy(&s, name);
-    rc = session_close(&s, rc ? rc : services_save(s.client, &options, link, error));
-    return rc ? rc : get_from_bucket(o, link, error);
+    if (!rc)
+        rc = o->at ? services_find_moment(s.client, &options, o->at, link, moment, error)
+                   : services_save(s.client, &options, link, error);
+    rc = session_close(&s, rc);
+    if (o->at) get.at = moment;
+    return rc ? rc : get_from_bucket(&get, link, error);
 }
 
 static const struct action {
     const char *word;
     uint32_t least, most; /* names */
     int (*run)(struct session *s, const struct deploy_options *options, struct dsdn_error *error);
-} actions[] = {{"list", 0, 0, list},     {"status", 1, 1, status},   {"renew", 0, 1, renew},
-               {"start", 1, 1, start},   {"stop", 1, 1, stop},       {"delete", 1, 1, erase},
+} actions[] = {{"list", 0, 0, list},     {"status", 1, 1, status}, {"renew", 0, 1, renew},
+               {"start", 1, 1, start},   {"stop", 1, 1, stop},     {"delete", 1, 1, erase},
+               {"snapshots", 1, 1, snapshots}, {"restore", 1, 1, restore},
                {"download", 1, 1, NULL}, {"restart", 1, 1, restart}, {NULL, 0, 0, NULL}};
 
 static int command_service(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -265,8 +312,10 @@ static int command_service(void *options, const struct cli_arguments *arguments,
     if (!action->word || arguments->cnt - 1 < action->least || arguments->cnt - 1 > action->most)
         return dsdn_fail(
             error, DSDN_E_USAGE,
-            "`service` takes list or renew; or status, renew, start, restart, stop, download or delete with the name of a service");
+            "`service` takes list or renew; or status, renew, start, restart, stop, snapshots, restore, download or delete with the name of a service");
     if (!action->run) return download(options, name, error);
+    if (action->run == restore && !((const struct options *)options)->at)
+        return dsdn_fail(error, DSDN_E_USAGE, "name a snapshot or a time with --at; `dsdn service snapshots %s` lists them", name);
     int rc = session_open(&s, options, error);
     const struct deploy_options deploy = options_for_deploy(&s, name);
     return session_close(&s, rc ? rc : action->run(&s, &deploy, error));
@@ -279,6 +328,7 @@ static const struct cli_option service_options[] = {
      .doc = "also repeat the renewal every hour, through systemd or cron"},
     {"no-timer", 0, CLI_FLAG, NULL, CLI_OWN(own, no_timer), .doc = "only remove that timer"},
     {"output", 'o', CLI_TEXT, "FOLDER", AT(output), .words = "DIR", .doc = "where the files of /data go"},
+    {"at", 0, CLI_TEXT, "WHEN", AT(at), .doc = "take /data from this snapshot, or as it was last kept before this time"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "start even though /data is lost, or stop though it cannot be saved; download over existing files"},
     {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "delete without asking"},
@@ -289,9 +339,10 @@ static const struct cli_scope service_scopes[] = {
     {.options = "--hourly", .only_with = "renew", .not_with = "--no-timer"},
     {.options = "--no-timer", .only_with = "renew"},
     {.options = "--output", .only_with = "download"},
+    {.options = "--at", .only_with = "restore download"},
     {.options = "--force", .only_with = "start stop download"},
     {.options = "--yes", .only_with = "delete"},
-    {.options = "--gas-price", .only_with = "renew start stop delete"},
+    {.options = "--gas-price", .only_with = "renew start stop restore delete"},
     {.options = NULL}};
 
 const struct cli_command service_command = {
@@ -299,13 +350,14 @@ const struct cli_command service_command = {
     .least = 1,
     .most = 2,
     .usage = "service list\n"
-             "service status|start|restart|stop|delete NAME\n"
+             "service status|start|restart|stop|snapshots|delete NAME\n"
              "service renew [NAME | --hourly | --no-timer]\n"
-             "service download NAME -o FOLDER",
+             "service restore NAME --at WHEN\n"
+             "service download NAME -o FOLDER [--at WHEN]",
     .doc =
-        "Manages the servers that `dsdn deploy` has started.  `renew` replaces dead nodes and expiring contracts, and pays for /data; a\n"
-        "service that is not renewed ends.  `stop` cancels its contracts and keeps /data, and `delete` removes all of it.  `download` saves\n"
-        "/data and copies it to a folder.  `status` exits with 6 unless the service is serving.",
+        "Manages the servers that `dsdn deploy` has started.  They renew from your account; `renew` repairs one now, and locks out nodes\n"
+        "that have left.  `stop` cancels its contracts and keeps /data, and `delete` removes all of it.  `restore` brings an earlier state\n"
+        "of /data back, and `download` copies /data to a folder.  `status` exits with 6 unless the service is serving.",
     .options = {service_options, gateway_option, space_option, gas_price_option, NETWORK_OPTIONS},
     .scopes = service_scopes,
     .own = &own,

@@ -96,7 +96,7 @@ static const struct cli_option rows[] = {
     {"offer-price", 0, CLI_TEXT, "NUSA", AT(offer_price), 0, 0, RUN, "DSDN_NODE_OFFER_PRICE", NULL,
      "sell slots in the order book, at this price for a slot and an hour (docs/how-to/sell-compute.md)", NULL},
     {"offer-slots", 0, CLI_NUMBER, "N", AT(offer_slots), 1, DSDN_NODE_COMPUTES_MAX, RUN, "DSDN_NODE_OFFER_SLOTS", NULL, "the most slots to sell (all)", NULL},
-    {"offer-hours", 0, CLI_NUMBER, "N", AT(offer_hours), 1, 720, RUN, "DSDN_NODE_OFFER_HOURS", NULL, "longest contract: 1, 24, 168 or 720 (24)", NULL},
+    {"offer-hours", 0, CLI_NUMBER, "N", AT(offer_hours), 1, 720, RUN, "DSDN_NODE_OFFER_HOURS", NULL, "longest contract: 1, 24, 168 or 720 (24; images: 720)", NULL},
     {"offer-tier", 0, CLI_TEXT, "TIER", AT(offer_tier), 0, 0, RUN, "DSDN_NODE_OFFER_TIER", "bronze silver gold",
      "service level to promise: bronze, silver or gold (bronze)", NULL},
     {"offer-linux", 0, CLI_FLAG, NULL, AT(offer_programs), 0, 0, RUN, "DSDN_NODE_OFFER_LINUX", NULL, "sell slots that also run Linux programs", NULL},

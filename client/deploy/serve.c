@@ -81,6 +81,11 @@ static bool find_node(void *self, const uint8_t node[32], char *out, size_t cap)
     return follower_address(&((const struct dsdn *)self)->follower, node, out, cap);
 }
 
+static const struct dsdn_state *find_state(void *self)
+{
+    return follower_state(&((const struct dsdn *)self)->follower);
+}
+
 static void on_line(void *self, const char *line)
 {
     agent_info(((struct serving *)self)->store.client, "%s", line);
@@ -118,7 +123,8 @@ static int open_services(struct serving *v, struct dsdn_error *error)
 {
     struct dsdn *client = v->store.client;
     const struct service_proxy_options options = {
-        .loop = &v->loop.uv, .sites = v->sites, .dialer = p2p_dialer(client->peers.p2p), .key = &client->key, .address = find_node, .self = client};
+        .loop = &v->loop.uv, .sites = v->sites, .dialer = p2p_dialer(client->peers.p2p), .key = &client->key, .address = find_node,
+        .state = find_state, .self = client};
     return service_proxy_open(&options, &v->services, error);
 }
 

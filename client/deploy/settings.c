@@ -28,6 +28,7 @@ static const struct {
     [SETTING_PORT] = {"port", "a number from 1 to 65535, or none"},
     [SETTING_HEALTH] = {"health", "a path without spaces, such as /health"},
     [SETTING_MAX_PRICE] = {"max_price", "tokens for one node and one hour, such as 0.05"},
+    [SETTING_SAVE_LIMIT] = {"save_limit", "tokens for 30 days, such as 500"},
     [SETTING_SAVE_S] = {"save_seconds", SECONDS},
     [SETTING_PROBE_S] = {"probe_seconds", SECONDS},
     [SETTING_START_S] = {"start_seconds", SECONDS},
@@ -103,6 +104,7 @@ static bool read_value(struct settings *s, enum setting key, const char *value)
         return is_schedule(value) && !strchr(value, '\n') && s->words[key].cnt < SERVICE_SCHEDULE_MAX;
     case SETTING_HEALTH: return is_path(value);
     case SETTING_MAX_PRICE: return cli_tokens(value, number);
+    case SETTING_SAVE_LIMIT: return cli_tokens(value, number) && *number;
     default:
         return text_number(value, number) && *number >= SERVICE_TIME_MIN_S && *number <= SERVICE_TIME_MAX_S;
     }

@@ -19,6 +19,7 @@ enum setting {
     SETTING_PORT,
     SETTING_HEALTH,
     SETTING_MAX_PRICE, /* base units */
+    SETTING_SAVE_LIMIT, /* base units */
     SETTING_SAVE_S,
     SETTING_PROBE_S,
     SETTING_START_S,

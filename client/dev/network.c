@@ -74,8 +74,7 @@ static _Noreturn void become_script(const struct dev_network *n, const char *com
                                               {"DSDN_INGRESS_APPS", "1"}, {"DSDN_INGRESS_RATE", "0"}, {"DSDN_PLAYGROUND", "1"},
                                               {"DSDN_FUND_NODES", "1"},   {"DSDN_NODE_BID", "100"},   {"DSDN_NODE_OFFER_PRICE", "0.05"},
                                               {"DSDN_ECONOMY", "1"},      {"DSDN_ENV_FILE", "/dev/null"},
-                                              {"DSDN_NODE_COMPUTE_IMAGES", "1"}, {"DSDN_NODE_COMPUTE_MEMORY", "4096"},
-                                              {"DSDN_NODE_OFFER_HOURS", "720"}};
+                                              {"DSDN_NODE_COMPUTE_IMAGES", "1"}, {"DSDN_NODE_COMPUTE_MEMORY", "4096"}};
     char **kept = environ;
     for (char **at = environ; *at; at++)
         if (!is_foreign_variable(*at)) *kept++ = *at;

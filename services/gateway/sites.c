@@ -25,6 +25,12 @@ static bool find_node(void *self, const uint8_t node[32], char *out, size_t cap)
     return h->has_state && follower_address(&h->follower, node, out, cap);
 }
 
+static const struct dsdn_state *find_state(void *self)
+{
+    const struct host *h = self;
+    return h->has_state ? host_state(h) : NULL;
+}
+
 static int open_services(struct gateway *p, uint64_t seed, struct dsdn_error *error)
 {
     const struct service_proxy_options options = {.loop = &p->host.loop.uv,
@@ -33,6 +39,7 @@ static int open_services(struct gateway *p, uint64_t seed, struct dsdn_error *er
                                                   .rate = (uint32_t)p->options->rate,
                                                   .seed = seed,
                                                   .address = find_node,
+                                                  .state = find_state,
                                                   .self = &p->host};
     return service_proxy_open(&options, &p->services, error);
 }

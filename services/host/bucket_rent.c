@@ -217,6 +217,9 @@ static int fail_limit(const struct remote *r, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "the rent would exceed the limit of %s tokens in 30 days; the owner can raise it with `dsdn backup enrol %s --limit TOKENS`",
                          cli_tokens_text(renewal_of(r).limit, tokens), r->server);
+    if (r->funding)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the service has reached its limit of %s tokens in 30 days; raise `save_limit` in dsdn.yaml",
+                         cli_tokens_text(renewal_of(r).limit, tokens));
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "the space has reached its limit of %s tokens in 30 days; its owner can raise that with "
                      "`dsdn rent limit TOKENS`",

@@ -8,8 +8,9 @@
 int offer_policy(const struct node_options *o, struct dsdn_node_offer *out, struct dsdn_error *error)
 {
     struct amount price;
+    uint16_t usual_hours = o->offer_images ? DSDN_BOOK_HOURS_MAX : 24; /* services stay for long */
     *out = (struct dsdn_node_offer){.slots = (uint8_t)o->offer_slots,
-                                    .hours = o->offer_hours ? (uint16_t)o->offer_hours : 24,
+                                    .hours = o->offer_hours ? (uint16_t)o->offer_hours : usual_hours,
                                     .programs = o->offer_programs,
                                     .images = o->offer_images};
     if (!o->offer_price) {

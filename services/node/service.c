@@ -6,6 +6,7 @@
 #include "net/proxy/destinations.h"
 #include "net/rpc/services.h"
 #include "roles/book/queries.h"
+#include "roles/rules.h"
 #include "roles/work/queries.h"
 
 #include <dirent.h>
@@ -67,6 +68,7 @@ static void hosted_free(struct hosted *h)
 {
     hosted_rest(h);
     hosted_log_store(h, true);
+    hosted_places_close(h);
     version_assign(&h->next, NULL);
     version_assign(&h->good, NULL);
     service_description_free(h->newest);
@@ -83,6 +85,7 @@ int hosted_open_description(const struct hosted *h, struct dsdn_view sealed, str
         service_place_of(&(*d)->header, h->node->key.public_key) != NULL; /* the node may be the owner */
     if (!dsdn_equal32((*d)->id, h->id))
         return dsdn_fail(error, DSDN_E_MALFORMED, "the description is that of another service");
+    if ((rc = service_description_unlock(*d, h->places.pass, &h->node->key, error))) return rc;
     if ((*d)->has_body && h->next && sodium_memcmp((*d)->body.data_seed, h->next->body->data_seed, 32))
         return dsdn_fail(error, DSDN_E_USAGE, "the key of a service's data cannot change");
     return DSDN_OK;
@@ -94,23 +97,47 @@ static int store(const struct hosted *h, const struct service_description *d, st
     hosted_path(h, "", path);
     int rc = h->next ? DSDN_OK : dsdn_private_dir_make(path, error);
     if (!rc && !h->next) rc = dsdn_io_sync_parent(&dsdn_io_system, path, error);
+    if (!rc && d->has_body && !service_place_of(&d->named, h->node->key.public_key))
+        rc = hosted_store_pass(h, error);
     hosted_path(h, d->has_body ? "program" : "ending", path);
     return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, d->sealed.bytes, d->sealed.len, error);
 }
 
+void hosted_wake(struct hosted *h)
+{
+    h->rests = false;
+    h->placed_ms = 0;
+    if (h->decision.role == SERVICE_ENDED) h->decision.role = SERVICE_PREPARING;
+}
+
+/* Its header always has this node, if need be without a contract. */
 static int set_next(struct hosted *h, struct dsdn_view sealed, struct dsdn_error *error)
 {
     struct service_description *d;
     int rc = service_description_open(sealed, h->node->host.follower.genesis.hash, &h->node->key, &d, error);
-    struct version *v = rc ? NULL : version_new(d);
-    if (!v) return rc ? rc : no_memory(error);
+    if (!rc) rc = service_description_unlock(d, h->places.pass, &h->node->key, error);
+    if (rc) {
+        service_description_free(d);
+        return rc;
+    }
+    if (!hosting_find_place(h->node, d)) {
+        d->header.places[0] = (struct service_place){.contract = {0}};
+        memcpy(d->header.places[0].node, h->node->key.public_key, 32);
+    }
+    struct version *v = version_new(d);
+    if (!v) return no_memory(error);
     if (h->instance && h->next->body->is_public && !v->body->is_public)
         instance_isolate(h->instance, "the service is now private");
     version_assign(&h->next, v);
-    h->rests = false;
-    h->placed_ms = 0;
-    if (h->decision.role == SERVICE_ENDED) h->decision.role = SERVICE_PREPARING;
+    hosted_wake(h);
     return DSDN_OK;
+}
+
+/* A pass can open a description that this node has had without its body. */
+static bool supersedes(const struct service_description *d, const struct service_description *old)
+{
+    return !old || d->header.generation > old->header.generation ||
+           (d->has_body && !old->has_body && !bucket_key_compare(d->sealed, old->sealed));
 }
 
 static int adopt(struct hosted *h, struct dsdn_view sealed, bool stores, struct dsdn_error *error)
@@ -118,7 +145,7 @@ static int adopt(struct hosted *h, struct dsdn_view sealed, bool stores, struct 
     struct service_description *d;
     char missing[DESTINATION_HOST_CAP];
     int rc = hosted_open_description(h, sealed, &d, error);
-    bool is_newer = !rc && (!h->newest || d->header.generation > h->newest->header.generation);
+    bool is_newer = !rc && supersedes(d, h->newest);
     if (is_newer && !d->has_body && !h->next)
         rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "this node does not have the service");
     if (is_newer && !rc && stores) rc = store(h, d, error);
@@ -163,6 +190,7 @@ static int load(struct hosting *all, const char *name, struct dsdn_error *error)
         return DSDN_OK;
     struct hosted *h = hosted_new(all, id);
     if (!h) return no_memory(error);
+    hosted_load_pass(h);
     if (!load_file(h, "program", &why) && !load_file(h, "ending", &why)) return hosted_disk_load(h), DSDN_OK;
     dsdn_line(&all->node->host.lines, DSDN_WARN, "service", "ignoring services/%s: %s", name, why.message);
     hosted_free(h);
@@ -220,8 +248,10 @@ int hosting_check_slot(const struct hosting *all, const struct service_descripti
     const struct dsdn_state *s = host_state(&all->node->host);
     const uint8_t *key = contract_of(all, d);
     const struct dsdn_row_contract *k = dsdn_contract_running(s, key);
+    const struct hosted *h = hosting_find(all, d->id);
     char id[65];
     dsdn_hex_encode(key, 32, id);
+    if (!k && h && h->next->description == d && hosted_bridges(h)) return DSDN_OK;
     if (!k && dsdn_contract_find(s, key) == DSDN_NO_ROW)
         return dsdn_fail(error, DSDN_E_AGAIN, "the log has no contract %.16s", id);
     if (!k) return dsdn_fail(error, DSDN_E_USAGE, "contract %.16s has ended", id);
@@ -239,29 +269,72 @@ int hosting_check_slot(const struct hosting *all, const struct service_descripti
     return DSDN_OK;
 }
 
-static int check_admission(const struct hosting *all, const struct service_description *d,
-                           struct dsdn_error *error)
+static int check_admission(const struct hosting *all, struct service_description *d, struct dsdn_error *error)
 {
     const struct node_service *p = all->node;
     struct dsdn_image_manifest manifest;
     if (!p->host.has_state || p->host.loop.stopped || clock_ticks() < all->admit_ms)
         return dsdn_fail(error, DSDN_E_AGAIN, "the node is starting, stopping or busy");
-    if (!service_place_of(&d->header, p->key.public_key)) return DSDN_OK;
+    if (!d->has_body) return DSDN_OK;
+    if (!hosting_find_place(p, d))
+        return dsdn_fail(error, DSDN_E_AGAIN, "the log has not rented this node for the service");
     int rc = hosting_check_slot(all, d, error);
     return rc ? rc : hosting_check_body(p, &d->body, &manifest, error);
 }
 
-int hosting_admit(struct hosting *all, const struct service_description *d, struct dsdn_error *error)
+static void remove_service(struct hosted *h)
+{
+    char path[HOSTED_PATH_CAP];
+    struct dsdn_error error;
+    hosted_rest(h);
+    hosted_log_store(h, true);
+    hosted_disk_discard(h);
+    hosted_path(h, "", path);
+    if (dsdn_remove_tree(path, &error)) hosted_log(h, DSDN_WARN, "%s", error.message);
+    hosted_free(h);
+}
+
+/* The owner has copied /data to the space of the new key, or begins without any. */
+static bool has_new_data_key(const struct hosted *h, const struct service_description *d)
+{
+    return d->has_body && dsdn_state_rule(host_state(&h->node->host), contracts_can_renew) &&
+           sodium_memcmp(d->body.data_seed, h->next->body->data_seed, 32);
+}
+
+static int adopt_with_pass(struct hosted *h, struct dsdn_view sealed, const uint8_t *pass,
+                           struct dsdn_error *error)
+{
+    uint8_t before[SERVICE_PASS_LEN];
+    memcpy(before, h->places.pass, sizeof before);
+    if (pass) memcpy(h->places.pass, pass, sizeof before);
+    int rc = hosted_adopt(h, sealed, error);
+    if (rc) memcpy(h->places.pass, before, sizeof before);
+    return rc;
+}
+
+int hosting_admit(struct hosting *all, struct service_description *d, const uint8_t *pass,
+                  struct dsdn_error *error)
 {
     struct hosted *h = hosting_find(all, d->id);
-    if (h && !bucket_key_compare(h->newest->sealed, d->sealed)) return DSDN_OK;
-    if (h && d->header.generation <= h->newest->header.generation)
-        return dsdn_fail(error, DSDN_E_EXISTS, "this node has generation %" PRIu64 " of the service already",
-                         h->newest->header.generation);
-    int rc = check_admission(all, d, error);
+    bool is_named = service_place_of(&d->named, all->node->key.public_key);
+    d->has_body &= is_named; /* the node may be the owner */
+    int rc = pass ? service_description_unlock(d, pass, &all->node->key, error) : DSDN_OK;
     if (rc) return rc;
+    if (h && !supersedes(d, h->newest))
+        return !bucket_key_compare(h->newest->sealed, d->sealed)
+                   ? DSDN_OK
+                   : dsdn_fail(error, DSDN_E_EXISTS,
+                               "this node has generation %" PRIu64 " of the service already",
+                               h->newest->header.generation);
+    if ((rc = check_admission(all, d, error))) return rc;
+    if (h && has_new_data_key(h, d)) {
+        if (hosted_holds(h) || h->instance)
+            return dsdn_fail(error, DSDN_E_AGAIN, "this node still runs the service with another key for /data");
+        remove_service(h);
+        h = NULL;
+    }
     if (!h && !(h = hosted_new(all, d->id))) return no_memory(error);
-    rc = hosted_adopt(h, d->sealed, error);
+    rc = adopt_with_pass(h, d->sealed, d->has_body && !is_named ? pass : NULL, error);
     if (!rc) all->admit_ms = clock_ticks() + ADMIT_EVERY_MS;
     if (!h->newest) hosted_free(h);
     return rc;
@@ -269,21 +342,18 @@ int hosting_admit(struct hosting *all, const struct service_description *d, stru
 
 /* ---- all services ---- */
 
-/* An old description could be replayed for as long as its owner has a contract with this node. */
+/* An old description could be replayed for as long as its owner has a contract with this node.  And while the
+ * log looks for nodes, this one may be the last that has the service. */
 static void remove_if_expired(struct hosted *h)
 {
     const struct dsdn_state *s = host_state(&h->node->host);
-    char path[HOSTED_PATH_CAP];
-    struct dsdn_error error;
     struct dsdn_walk walk;
+    if (h->places.renews && !h->places.has_handed_over) return;
     dsdn_contracts_of_node(&walk, s, h->node->key.public_key);
     for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW &&
                        dsdn_contract_at(s, row)->state == DSDN_CONTRACT_RUNNING;)
         if (dsdn_equal32(dsdn_contract_at(s, row)->buyer, h->newest->header.owner)) return;
-    hosted_path(h, "", path);
-    hosted_log_store(h, true);
-    if (dsdn_remove_tree(path, &error)) hosted_log(h, DSDN_WARN, "%s", error.message);
-    hosted_free(h);
+    remove_service(h);
 }
 
 /* Requests that only pass through wake the loop too, and must not cost a step each. */
@@ -297,6 +367,7 @@ void hosting_step(struct node_service *p)
     for (struct hosted *h = TAILQ_FIRST(&all->services), *next; h && p->host.has_state; h = next) {
         next = TAILQ_NEXT(h, link);
         hosted_log_store(h, false);
+        hosted_places_step(h);
         if (h->rests)
             remove_if_expired(h);
         else

@@ -104,7 +104,7 @@ static uint64_t pace_ms(struct hosted *h, uint32_t save_s)
     struct remote_status status;
     remote_status(h->data.remote, &status);
     if (!k || !status.commit_fees) return 0;
-    uint64_t saves = status.balance / status.commit_fees;
+    uint64_t saves = hosted_funds(h) / status.commit_fees;
     uint64_t left_ms = dsdn_capped_sub(dsdn_contract_ends(k), dsdn_clock_latest(s));
     h->data.most_saves = MAX(h->data.most_saves, saves);
     return service_pace_ms((struct service_funds){saves, h->data.most_saves, left_ms, save_s});

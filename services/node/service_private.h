@@ -3,6 +3,7 @@
  *
  *     DATA/services/ID/program   the newest description that lists this node, as it was signed
  *                      ending    the newest one that does not
+ *                      pass      with which this node reads those that do not name it
  *                      seen      the last generation under which the bucket existed
  *                      log       and log.old: the service's log, encrypted
  *                      disk/     /data itself, and copy/ that of a rehearsal
@@ -16,6 +17,7 @@
 #include "services/node/images.h"
 #include "services/node/private.h"
 #include "services/node/service.h"
+#include "sinks/buckets/history.h"
 #include "sinks/service/data.h"
 #include "sinks/service/failover.h"
 #include "sinks/service/output.h"
@@ -52,6 +54,9 @@ struct hosted_space {
     uint64_t seen;               /* the file of that name */
     uint64_t most_saves;         /* as in sinks/service/pace.h */
     uint64_t retry_ms;
+    struct bucket_history history; /* while it is being read */
+    uint64_t snapshot_ms;          /* when that is next due */
+    uint64_t snapshot_generation;  /* the last that has had its snapshot, or needed none */
 };
 
 /* The other node. */
@@ -80,12 +85,27 @@ struct hosted_disk {
     bool rescues; /* an instance uses it, whatever the lease says */
 };
 
+struct hosted_places {
+    bool renews;          /* the log renews the contracts of `newest` */
+    bool has_handed_over; /* since this node lost its place */
+    uint64_t paid_ms;     /* when it last had one */
+    uint8_t pass[SERVICE_PASS_LEN];
+    struct hosted_successor {
+        struct service_place place;
+        struct mux_link *link;
+        struct mux_call *call;
+        uint64_t generation, next_ms, pause_ms;
+        bool has_answered;
+    } successors[SERVICE_NODES_MAX];
+};
+
 struct hosted {
     TAILQ_ENTRY(hosted) link;
     struct node_service *node;
     uint8_t id[32];
     struct service_description *newest;
     uint64_t described_ms;
+    struct hosted_places places;
     struct version *next; /* the newest that lists this node; never NULL */
     struct version *good; /* of generation `running`; NULL: there is none that this node can read */
     uint64_t good_sought;
@@ -146,8 +166,11 @@ static inline bool hosted_holds(const struct hosted *h)
 /* There is work at hand for the next turn of the loop. */
 void hosting_wake(struct node_service *p);
 struct hosted *hosting_find(const struct hosting *all, const uint8_t id[32]);
-/* AGAIN: the node has not seen the contract yet. */
-int hosting_admit(struct hosting *all, const struct service_description *d, struct dsdn_error *error);
+/* `pass` may be NULL.  AGAIN: the node has not seen the contract yet. */
+int hosting_admit(struct hosting *all, struct service_description *d, const uint8_t *pass,
+                  struct dsdn_error *error);
+/* A service that rests is stepped again. */
+void hosted_wake(struct hosted *h);
 /* hosted_adopt stores a description of this service, unless it has a newer one. */
 int hosted_adopt(struct hosted *h, struct dsdn_view sealed, struct dsdn_error *error);
 int hosted_open_description(const struct hosted *h, struct dsdn_view sealed, struct service_description **d,
@@ -183,12 +206,29 @@ uint64_t hosted_disk_term(const struct hosted *h);
 /* It may have changes that were not saved. */
 bool hosted_disk_is_ahead(const struct hosted *h);
 
+/* ---- service_places.c ---- */
+
+void hosted_places_step(struct hosted *h);
+void hosted_places_close(struct hosted *h);
+/* It gives the header the present places if this node is among them.  False: it is in neither. */
+bool hosting_find_place(const struct node_service *p, struct service_description *d);
+/* The node goes on for some minutes without a contract, so that a successor can take over without a gap. */
+bool hosted_bridges(const struct hosted *h);
+void hosted_load_pass(struct hosted *h);
+int hosted_store_pass(const struct hosted *h, struct dsdn_error *error);
+
+/* ---- service_snapshots.c ---- */
+
+void hosted_snapshots_step(struct hosted *h);
+
 /* ---- service_space.c ---- */
 
 void hosted_space_step(struct hosted *h);
 void hosted_space_close(struct hosted *h);
 /* It also deletes the spool. */
 void hosted_space_discard(struct hosted *h);
+/* What the space can spend, including what it may draw from the owner's account. */
+uint64_t hosted_funds(const struct hosted *h);
 int hosted_space_create(struct hosted *h, struct dsdn_error *error);
 /* The lease as this node would write it now. */
 struct service_lease_change hosted_lease_change(const struct hosted *h);

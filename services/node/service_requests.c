@@ -30,6 +30,8 @@ struct pending {
     bool was_active;
     uint64_t begun_ms;
     struct service_description *description;
+    bool has_pass;
+    uint8_t pass[SERVICE_PASS_LEN];
     size_t len;
     uint8_t bytes[];
 };
@@ -59,7 +61,7 @@ static void respond_status(const struct hosted *h, struct mux_stream *s)
 
 /* ---- requests that take time ---- */
 
-static void defer(struct caller *c, struct mux_stream *s, enum service_request kind, const uint8_t id[32],
+static void defer(struct caller *c, struct mux_stream *s, enum service_request kind, struct dsdn_view head,
                   uint64_t log_end)
 {
     size_t room = kind == SERVICE_LOGS ? 0 : SERVICE_DESCRIPTION_MAX + 1;
@@ -69,7 +71,9 @@ static void defer(struct caller *c, struct mux_stream *s, enum service_request k
         return;
     }
     *r = (struct pending){.caller = c, .stream = s, .kind = kind, .end = log_end, .begun_ms = clock_ticks()};
-    memcpy(r->id, id, 32);
+    memcpy(r->id, head.bytes, 32);
+    r->has_pass = head.len >= 32 + SERVICE_PASS_LEN;
+    if (r->has_pass) memcpy(r->pass, head.bytes + 32, SERVICE_PASS_LEN);
     LIST_INSERT_HEAD(&c->all->requests, r, link);
     c->request_cnt++;
 }
@@ -99,7 +103,7 @@ static void step_description(struct hosting *all, struct pending *r)
 {
     struct dsdn_error error;
     int rc = r->description ? DSDN_OK : receive_description(all->node, r, &error);
-    if (!rc) rc = hosting_admit(all, r->description, &error);
+    if (!rc) rc = hosting_admit(all, r->description, r->has_pass ? r->pass : NULL, &error);
     if (rc == DSDN_E_AGAIN && clock_ticks() - r->begun_ms < DESCRIPTION_MS) return;
     if (rc)
         mux_reset(r->stream,
@@ -210,7 +214,9 @@ static void serve(struct caller *c, struct hosted *h, struct mux_stream *s, uint
     case SERVICE_PROBE: respond_probe(h, s); break;
     case SERVICE_STATUS: respond_status(h, s); break;
     case SERVICE_DESCRIBE: describe(h, s, flag); break;
-    case SERVICE_LOGS: defer(c, s, SERVICE_LOGS, h->id, flag ? UINT64_MAX : h->output.end); break;
+    case SERVICE_LOGS:
+        defer(c, s, SERVICE_LOGS, (struct dsdn_view){h->id, 32}, flag ? UINT64_MAX : h->output.end);
+        break;
     default: pass_to_guest(h, s, (enum service_request)kind);
     }
 }
@@ -224,7 +230,7 @@ static void on_stream(void *self, struct mux_stream *s, uint8_t kind, const uint
     if (head_len < 32 || kind < SERVICE_PROBE || kind > SERVICE_RESTART)
         mux_reset(s, MUX_REFUSED, "this node does not know the request");
     else if (kind == SERVICE_START || kind == SERVICE_STOP)
-        defer(c, s, (enum service_request)kind, head, 0);
+        defer(c, s, (enum service_request)kind, (struct dsdn_view){head, head_len}, 0);
     else if (!h)
         mux_reset(s, MUX_ELSEWHERE, "this node does not have the service");
     else if (!is_allowed(c, h, kind))

@@ -3,9 +3,13 @@
 
 #include "log/private_dir.h"
 #include "log/store/remove_tree.h"
+#include "roles/amount.h"
+#include "roles/chain/queries.h"
 #include "services/host/bucket_remote_beside.h"
+#include "services/host/payer.h"
 #include "sinks/buckets/takeover.h"
 #include "sinks/files/format.h"
+#include "sinks/files/renewal.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -101,6 +105,7 @@ void hosted_space_close(struct hosted *h)
 {
     struct hosted_space *d = &h->data;
     workers_free(d->jobs);
+    bucket_history_free(&d->history);
     if (d->bucket) bucket_release(d->bucket);
     if (d->space) space_close(d->space);
     fd_watch_end(&d->watch);
@@ -117,6 +122,15 @@ void hosted_space_discard(struct hosted *h)
     hosted_space_close(h);
     hosted_path(h, "space", dir);
     if (dsdn_remove_tree(dir, &error)) hosted_log(h, DSDN_WARN, "%s", error.message);
+}
+
+uint64_t hosted_funds(const struct hosted *h)
+{
+    const struct dsdn_rent_view view = {.state = host_state(&h->node->host),
+                                        .owner = h->data.key.public_key,
+                                        .now_ms = payer_now(&h->node->host.follower)};
+    return dsdn_capped_add(dsdn_chain_spendable(view.state, view.owner, view.now_ms),
+                           dsdn_renewal_drawable(&view));
 }
 
 int hosted_space_create(struct hosted *h, struct dsdn_error *error)
@@ -192,6 +206,7 @@ void hosted_space_step(struct hosted *h)
     if (d->bucket) d->late.code = bucket_hurry(d->bucket, &d->late);
     d->unread.code = read_lease(h, &d->unread);
     if (!d->unread.code) d->unread.code = hosted_follow_versions(h, &d->unread);
+    hosted_snapshots_step(h);
     if (remote_turn(d->remote, now_ms) || changed) hosting_wake(h->node);
 }
 

@@ -4,6 +4,7 @@
 #include "sinks/gateway/limit.h"
 #include "sinks/gateway/site_kind.h"
 #include "sinks/gateway/upstream.h"
+#include "sinks/service/places.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@ enum {
     SITES_MAX = 4096, /* beyond that, unused ones are forgotten */
     LOOKUP_MS = 500,  /* between two looks at the log for a service in use */
     SWEEP_MS = 100,
+    RELIST_MS = 1000,
     UNUSED_MS = 60000, /* after which a service's nodes are no longer probed */
 };
 
@@ -32,7 +34,7 @@ struct site {
     TAILQ_ENTRY(site) link;
     bool is_active, has_waiting;
     uint8_t key[32], last_visitor[16];
-    uint64_t used_ms, lookup_due_ms;
+    uint64_t used_ms, lookup_due_ms, relist_ms;
     struct site_kind kind;
     struct upstream *upstream;
     uint32_t epoch, open_cnt;
@@ -111,11 +113,21 @@ static struct site *add_site(struct service_proxy *p, const uint8_t key[32])
     return s;
 }
 
+/* Renewals replace a service's nodes without changing its record. */
+static void relist(struct site *s)
+{
+    const struct service_proxy_options *o = &s->proxy->options;
+    const struct dsdn_state *state = o->state ? o->state(o->self) : NULL;
+    struct service_listing listing = {.place_cnt = 0};
+    if (s->kind.verdict == SITE_HAS_SERVICE) listing = s->kind.listing;
+    if (state) service_listing_follow(state, &listing);
+    upstream_relist(s->upstream, &listing);
+    s->relist_ms = s->proxy->now_ms + RELIST_MS;
+}
+
 static void step_kind(struct site *s)
 {
-    static const struct service_listing none;
-    if (site_kind_step(&s->kind, s->proxy->now_ms) && s->upstream)
-        upstream_relist(s->upstream, s->kind.verdict == SITE_HAS_SERVICE ? &s->kind.listing : &none);
+    if (site_kind_step(&s->kind, s->proxy->now_ms) && s->upstream) relist(s);
 }
 
 static void refresh(struct site *s, const uint8_t root[32])
@@ -221,7 +233,7 @@ static void admit(struct visit *v)
     dsdn_request_address(r, address);
     uint32_t *of_address = &p->open_of_address[slot_of(p, dsdn_address_network(address))];
     p->counts.requests++;
-    if (!s->upstream) s->upstream = upstream_new(&p->upstreams, &s->kind.listing);
+    if (!s->upstream && (s->upstream = upstream_new(&p->upstreams, &s->kind.listing))) relist(s);
     if (p->limit &&
         (*of_address >= PROXY_ADDRESS_REQUESTS || !dsdn_limit_take(p->limit, address, p->now_ms, &wait_s))) {
         p->counts.refused++;
@@ -330,6 +342,7 @@ static void step_site(struct site *s, bool has_state)
     struct service_proxy *p = s->proxy;
     if (has_state && s->open_cnt && p->now_ms >= s->lookup_due_ms) look_up_again(s);
     step_kind(s);
+    if (has_state && s->upstream && !dsdn_zero32(s->kind.listing.order) && p->now_ms >= s->relist_ms) relist(s);
     step_visits(s);
     if (s->upstream) {
         upstream_step(s->upstream, s->has_waiting);

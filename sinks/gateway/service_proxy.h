@@ -17,6 +17,7 @@ enum {
 };
 
 struct dialer;
+struct dsdn_state;
 
 struct service_proxy_options {
     uv_loop_t *loop;
@@ -27,6 +28,8 @@ struct service_proxy_options {
     uint64_t seed;                   /* random */
     /* Writes a node's HOST:PORT.  False: the log has no such node. */
     bool (*address)(void *self, const uint8_t node[32], char *out, size_t cap);
+    /* The log's state, for the nodes that renewals have chosen.  It may be NULL, and may return NULL. */
+    const struct dsdn_state *(*state)(void *self);
     void *self;
 };
 

@@ -380,34 +380,68 @@ static int get_body(struct bytes_in in, struct service_body *b, struct dsdn_erro
     return rc ? rc : check_body(b, error);
 }
 
-static bool unlock(const uint8_t lock[LOCK_LEN], const struct dsdn_sign_key *reader, uint8_t key[32])
+static bool unlock(struct dsdn_view lock, const struct dsdn_sign_key *reader, uint8_t *keys)
 {
     uint8_t public_box[32], secret_box[32];
     bool opened = !crypto_sign_ed25519_pk_to_curve25519(public_box, reader->public_key) &&
                   !crypto_sign_ed25519_sk_to_curve25519(secret_box, reader->secret) &&
-                  !crypto_box_seal_open(key, lock, LOCK_LEN, public_box, secret_box);
+                  !crypto_box_seal_open(keys, lock.bytes, lock.len, public_box, secret_box);
     sodium_memzero(secret_box, sizeof secret_box);
     return opened;
 }
 
-static int get_sealed_body(struct bytes_in *in, const struct dsdn_sign_key *reader, uint8_t *text,
+/* The text goes behind the sealed bytes.  has_body stays false if d->key is not the right one. */
+static int decrypt_body(struct service_description *d, struct dsdn_error *error)
+{
+    uint8_t *text = (uint8_t *)(d + 1) + d->sealed.len;
+    unsigned long long len = 0;
+    d->has_body = !crypto_aead_xchacha20poly1305_ietf_decrypt(
+        text, &len, NULL, d->sealed.bytes + d->body_at, d->sealed.len - DSDN_SIGNATURE_LEN - d->body_at,
+        d->sealed.bytes, d->body_at, NONCE, d->key);
+    return d->has_body ? get_body((struct bytes_in){text, text + len, false}, &d->body, error) : DSDN_OK;
+}
+
+static int get_sealed_body(struct bytes_in *in, const struct dsdn_sign_key *reader,
                            struct service_description *d, struct dsdn_error *error)
 {
     const struct service_place *place = service_place_of(&d->header, reader->public_key);
     const uint8_t *locks = bytes_take(in, (size_t)(1 + d->header.place_cnt) * LOCK_LEN);
-    uint8_t key[32];
-    unsigned long long len = 0;
     if (!locks) return malformed(error);
+    d->body_at = (size_t)(in->at - d->sealed.bytes);
     if (!place && !dsdn_equal32(reader->public_key, d->header.owner)) return DSDN_OK;
-    d->has_body = unlock(locks + (place ? 1 + (place - d->header.places) : 0) * LOCK_LEN, reader, key) &&
-                  !crypto_aead_xchacha20poly1305_ietf_decrypt(text, &len, NULL, in->at,
-                                                              (size_t)(in->end - in->at), d->sealed.bytes,
-                                                              (size_t)(in->at - d->sealed.bytes), NONCE, key);
-    sodium_memzero(key, sizeof key);
-    if (!d->has_body)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the description of %s cannot be decrypted with this key",
-                         d->header.name);
-    return get_body((struct bytes_in){text, text + len, false}, &d->body, error);
+    const uint8_t *lock = locks + (place ? 1 + (place - d->header.places) : 0) * LOCK_LEN;
+    int rc = unlock((struct dsdn_view){lock, LOCK_LEN}, reader, d->key) ? decrypt_body(d, error) : DSDN_OK;
+    if (rc || d->has_body) return rc;
+    return dsdn_fail(error, DSDN_E_MALFORMED, "the description of %s cannot be decrypted with this key",
+                     d->header.name);
+}
+
+bool service_pass_seal(const struct service_description *newest, const struct service_description *running,
+                       const uint8_t node[32], uint8_t pass[SERVICE_PASS_LEN])
+{
+    uint8_t keys[64], box[32];
+    _Static_assert(SERVICE_PASS_LEN == sizeof keys + crypto_box_SEALBYTES, "it is a sealed box");
+    memcpy(keys, newest->key, 32);
+    memcpy(keys + 32, running ? running->key : newest->key, 32);
+    bool sealed =
+        !crypto_sign_ed25519_pk_to_curve25519(box, node) && !crypto_box_seal(pass, keys, sizeof keys, box);
+    sodium_memzero(keys, sizeof keys);
+    return sealed;
+}
+
+int service_description_unlock(struct service_description *d, const uint8_t pass[SERVICE_PASS_LEN],
+                               const struct dsdn_sign_key *reader, struct dsdn_error *error)
+{
+    uint8_t keys[64];
+    int rc = DSDN_OK;
+    if (d->has_body || !d->body_at || !unlock((struct dsdn_view){pass, SERVICE_PASS_LEN}, reader, keys))
+        return DSDN_OK;
+    for (size_t at = 0; at < sizeof keys && !d->has_body; at += 32) {
+        memcpy(d->key, keys + at, 32);
+        rc = decrypt_body(d, error);
+    }
+    sodium_memzero(keys, sizeof keys);
+    return rc;
 }
 
 /* One block of memory holds the struct, the sealed bytes and the decrypted body. */
@@ -437,12 +471,13 @@ int service_description_open(struct dsdn_view sealed, const uint8_t genesis[32],
     if (!rc && !dsdn_verify(NULL, d->header.owner, digest, in.end))
         rc = dsdn_fail(error, DSDN_E_SIGNATURE,
                        "the description of %s is not signed by its owner for this network", d->header.name);
-    if (!rc && d->header.place_cnt) rc = get_sealed_body(&in, reader, copy + sealed.len, d, error);
+    if (!rc && d->header.place_cnt) rc = get_sealed_body(&in, reader, d, error);
     if (rc) {
         service_description_free(d);
         return rc;
     }
     service_id(d->header.owner, d->header.name, d->id);
+    d->named = d->header;
     *description = d;
     return DSDN_OK;
 }

@@ -81,6 +81,10 @@ struct service_description {
     bool has_body; /* it is encrypted for the reader */
     struct service_body body;
     struct dsdn_view sealed; /* as it was signed */
+    /* The header as it was signed.  A node keeps the places of the other one up to date (places.h). */
+    struct service_header named;
+    uint8_t key[32]; /* of the body, with has_body */
+    size_t body_at;  /* in `sealed` */
 };
 
 /* The default has room for whatever release 0.2.0 could keep in that memory. */
@@ -102,9 +106,7 @@ static inline bool service_data_is_tight(uint64_t bytes, uint64_t room_mb)
 
 void service_id(const uint8_t owner[32], const char *name, uint8_t id[32]);
 
-/* service_data_key derives the key of the space that holds /data.  It reveals no other key.  The client
- * transfers tokens to it, and must never become the payer of its lease, because the nodes could then draw
- * from the owner's account. */
+/* service_data_key derives the key of the space that holds /data.  It reveals no other key. */
 void service_data_key(const struct dsdn_sign_key *master, const char *name, struct dsdn_sign_key *key);
 
 /* body is NULL exactly if there are no places.  USAGE, TOO_LARGE. */
@@ -117,6 +119,14 @@ int service_description_seal(const struct service_header *header, const struct s
 int service_description_open(struct dsdn_view sealed, const uint8_t genesis[32],
                              const struct dsdn_sign_key *reader, struct service_description **description,
                              struct dsdn_error *error);
+/* A pass lets a node that the log has chosen read up to two descriptions that do not name it.  Both have a
+ * body, and `running` may be NULL.  False: the node's key is not valid. */
+enum { SERVICE_PASS_LEN = 112 };
+bool service_pass_seal(const struct service_description *newest, const struct service_description *running,
+                       const uint8_t node[32], uint8_t pass[SERVICE_PASS_LEN]);
+/* service_description_unlock sets has_body if the pass fits.  It fails only as service_description_open. */
+int service_description_unlock(struct service_description *description, const uint8_t pass[SERVICE_PASS_LEN],
+                               const struct dsdn_sign_key *reader, struct dsdn_error *error);
 /* It wipes the secrets.  Accepts NULL. */
 void service_description_free(struct service_description *description);
 

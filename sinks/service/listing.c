@@ -2,6 +2,13 @@
 
 #include "log/json_value.h"
 
+static void write_renewal(const struct service_listing *listing, struct dsdn_text *t)
+{
+    dsdn_text_member_hex(t, "order", listing->order, 32);
+    dsdn_text_member_decimal(t, "key_number", listing->key_number);
+    dsdn_text_member_hex(t, "key_holders", (const uint8_t *)listing->holders, (size_t)listing->holder_cnt * 32);
+}
+
 void service_listing_write(const struct service_listing *listing, struct dsdn_text *t)
 {
     dsdn_text_key(t, "service");
@@ -16,7 +23,22 @@ void service_listing_write(const struct service_listing *listing, struct dsdn_te
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
+    if (!dsdn_zero32(listing->order)) write_renewal(listing, t);
     dsdn_text_close(t, '}');
+}
+
+static bool read_renewal(const json_t *service, struct service_listing *listing)
+{
+    const json_t *order = json_object_get(service, "order"), *holders = json_object_get(service, "key_holders");
+    size_t cnt = json_string_length(holders) / 64;
+    uint64_t number = 0;
+    if (!order) return true;
+    if (cnt > SERVICE_HOLDERS_MAX || !dsdn_json_hex(holders, (uint8_t *)listing->holders, cnt * 32) ||
+        !dsdn_json_decimal(json_object_get(service, "key_number"), false, &number) || number > UINT32_MAX)
+        return false;
+    listing->holder_cnt = (uint32_t)cnt;
+    listing->key_number = (uint32_t)number;
+    return dsdn_json_hex(order, listing->order, 32);
 }
 
 static bool read_members(const json_t *service, struct service_listing *listing)
@@ -30,7 +52,7 @@ static bool read_members(const json_t *service, struct service_listing *listing)
             return false;
     }
     listing->place_cnt = (uint32_t)json_array_size(places);
-    return dsdn_json_hex(json_object_get(service, "id"), listing->id, 32);
+    return dsdn_json_hex(json_object_get(service, "id"), listing->id, 32) && read_renewal(service, listing);
 }
 
 int service_listing_read(const uint8_t *text, size_t len, struct service_listing *listing,

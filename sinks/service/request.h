@@ -14,7 +14,7 @@ enum service_request {
     SERVICE_HTTP,      /* the bytes of one connection to $PORT.  For a private service, only the owner. */
     /* The owner's signature authorizes these.  The body is a description, for STOP one without places.  The
      * response is a service_probe, sent once the description is on the disk; STATUS shows what comes of it.
-     * They can be repeated. */
+     * They can be repeated.  The head of START may add a pass (description.h). */
     SERVICE_START,
     SERVICE_STOP,
     /* The owner. */

@@ -187,7 +187,7 @@ static void the_script_gets_defaults_and_nothing_of_other_networks(void **unused
     assert_int_equal(dev_inspect(&n, &why), DSDN_OK);
     assert_calls("PWD=/ BIN=b BLOCK_MS=x CAPACITY=x DEV=/.dsdn-dev ECONOMY=1 ENV_FILE=/dev/null FUND_NODES=1 "
                  "IDLE_MS=x INGRESS_APPS=1 INGRESS_RATE=0 MEMBERS=x NODE_BID=100 NODE_COMPUTE=8 "
-                 "NODE_COMPUTE_IMAGES=1 NODE_COMPUTE_MEMORY=4096 NODE_COMPUTE_X=x NODE_OFFER_HOURS=720 "
+                 "NODE_COMPUTE_IMAGES=1 NODE_COMPUTE_MEMORY=4096 NODE_COMPUTE_X=x "
                  "NODE_OFFER_IMAGES=1 NODE_OFFER_PRICE=0.05 NODE_WATCH=1 OPERATORS=x "
                  "PARAMETERS=liveness_timeout_ms=86400000 answer_ms=5 PLAYGROUND=1 PORTS=x PROTOCOL=x S3=x ");
     assert_false(unsetenv("DSDN_PARAMETERS") || setenv("SCRIPT", "echo $DSDN_PARAMETERS >~/calls", 1) ||

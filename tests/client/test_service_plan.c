@@ -92,8 +92,9 @@ static void nodes_and_contracts(void **state)
 
 static void only_the_owner_reads_a_version(void **state)
 {
-    static struct service_version version = {"layers",          6,     512, 2, 7, 24, 60, 30, 120,
-                                             "api.example.com", "/up", "ab"},
+    static struct service_version version = {.manifest = "layers", .manifest_len = 6, .memory_mb = 512, .processors = 2,
+                                             .max_price = 7, .hours = 24, .save_limit = 9, .save_s = 60, .probe_s = 30,
+                                             .start_s = 120, .outbound = "api.example.com", .health = "/up", .on = "ab"},
                                   back;
     struct dsdn_buffer file = {0}, other = {0};
     struct dsdn_sign_key owner, stranger;

@@ -17,13 +17,13 @@ start_storage_journey() {
     mkdir -m 700 laptop && cp "$DSDN_HOME"/{network,genesis.json,key} laptop
 }
 
-# start_image_journey DIRECTORY: start_image_network of images.sh, with an empty cache and without downloads.  The base `node` gets
+# start_image_journey DIRECTORY [VARIABLE=VALUE...]: start_image_network of images.sh, with an empty cache and without downloads.  The base `node` gets
 # journey_runtime.c in place of the Debian packages that client/images/base.sh would fetch.  All later steps are the real ones.
 start_image_journey() {
     needs cc
     [ "$(uname -m)" = x86_64 ] || skip "needs x86-64"
     export DSDN_FAIL_FAST=1 DSDN_BLOCK_MS=100
-    start_image_network "$1" DSDN_OPERATORS=2 DSDN_NODE_COMPUTE_ISOLATION=sandbox DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts"
+    start_image_network "$1" DSDN_OPERATORS=2 DSDN_NODE_COMPUTE_ISOLATION=sandbox DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts" "${@:2}"
     mkdir -p tools base/usr/bin
     succeeds cc -static -s -o base/usr/bin/node "$tests_folder/e2e/journey_runtime.c"
     cat >tools/bash <<END

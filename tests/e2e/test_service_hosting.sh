@@ -5,7 +5,8 @@ set -u
 # shellcheck source=tests/e2e/hosted.sh
 . "$(dirname "$0")/hosted.sh"
 public_prices="storage_price=66666666 row_deposit=1000000 row_fee=1000000 gas_price_min=8"
-start_image_network "$1" DSDN_ECONOMY=1 DSDN_PARAMETERS="$no_storage_receipts $no_missed_challenges $public_prices"
+# Before protocol 7.0.0, the space of /data lives on transfers and can run dry.  test_service_lasts.sh has the later way.
+start_image_network "$1" DSDN_PROTOCOL=6.0.0 DSDN_ECONOMY=1 DSDN_PARAMETERS="$no_storage_receipts $no_missed_challenges $public_prices"
 deploy_notes 'save_seconds: 3600'
 answers v1:empty
 inside() { ends 0 dsdn exec notes -- sh -c "$1"; }

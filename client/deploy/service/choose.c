@@ -23,7 +23,8 @@ enum {
     SHELF_ROWS = 1024,     /* ... among so many offers */
     OFFERS_MS = 15000,
     RESTART_MS = 5000, /* that a listed node gets to answer again */
-    PAYLOAD_LEN = 120, /* no event here is longer */
+    PAYLOAD_LEN = 120, /* of an order, at most */
+    RENEWAL_LEN = 640,
     SPARE_COMMITS = 4  /* for the deployment's own bucket */
 };
 
@@ -90,17 +91,29 @@ static void add_offers(struct market *m, struct dsdn_walk *walk)
     }
 }
 
+static bool is_renewed(const struct owned *s, const struct dsdn_row_contract *k)
+{
+    for (uint32_t place = 0; place < SERVICE_NODES_MAX; place++) {
+        const struct dsdn_row_renewal *r = service_renewal(owned_state(s), k->order_key, place);
+        if (r && dsdn_equal32(r->contract, k->contract)) return r->asked <= r->price;
+    }
+    return false;
+}
+
 static void gather(struct market *m)
 {
-    const struct owned *s = m->service;
+    struct owned *s = m->service;
     struct dsdn_row_contract contracts[OWNED_NODES_MAX];
     struct dsdn_walk walk;
     m->cnt = 0;
+    service_listing_follow(owned_state(s), &s->listed);
     for (uint32_t i = 0; i < s->listed.place_cnt; i++) (void)candidate_of(m, s->listed.places[i].node);
     for (uint32_t i = owned_contracts(s, contracts); i--;) {
         struct slot_candidate *c = candidate_of(m, contracts[i].node);
         if (!c || owned_hours_left(s, &contracts[i]) <= c->hours_left) continue;
         c->hours = contracts[i].hours;
+        c->price = contracts[i].price;
+        c->renews = is_renewed(s, &contracts[i]);
         c->hours_left = owned_hours_left(s, &contracts[i]);
     }
     for (size_t i = 0; i < m->cnt; i++) {
@@ -211,6 +224,30 @@ static int explain_shortage(const struct market *m, struct dsdn_error *error)
         *v->on ? ", among those of --on," : "");
 }
 
+static void tell_renewal(const struct market *m, const struct slot_plan *plan)
+{
+    const struct owned *s = m->service;
+    const struct dsdn *a = s->client;
+    uint64_t hourly = 0, most = 0;
+    if (!owned_can_renew(s) || owned_renewals(s).cnt) return;
+    for (const struct slot_choice *c = plan->choices; c < plan->choices + plan->cnt; c++) {
+        uint64_t price = c->hours ? c->candidate.offer.price : c->candidate.price;
+        hourly += price;
+        most = MAX(most, owned_renewal_price(s, price));
+    }
+    agent_info(
+        a,
+        TR(a,
+           "it will renew from your account: the nodes cost %s tokens in 30 days, and at most %s if prices rise to %s an hour (`max_price`)"),
+        OWNED_TOKENS(hourly * DSDN_BOOK_HOURS_MAX), OWNED_TOKENS(m->wish.nodes * owned_renewal_limit(most)),
+        OWNED_TOKENS(most));
+    agent_info(
+        a,
+        TR(a,
+           "its nodes may draw %s tokens in 30 days for saves (`save_limit`), and cause as much rent; a dishonest one could take both"),
+        OWNED_TOKENS(owned_wanted_limit(s, true)));
+}
+
 static void tell_plan(const struct market *m, const struct slot_plan *plan)
 {
     const struct owned *s = m->service;
@@ -243,6 +280,7 @@ static void tell_plan(const struct market *m, const struct slot_plan *plan)
                "/data holds up to %llu MiB (`disk`), and changes are saved every %llu seconds (`save_seconds`); constant changes cost up to %s tokens a day in fees and deposits"),
             (unsigned long long)service_disk_mb(s->version.disk_mb, s->version.memory_mb),
             (unsigned long long)s->version.save_s, OWNED_TOKENS(owned_busy_day_fees(s)));
+    tell_renewal(m, plan);
     if (live < m->wish.nodes && explain_shortage(m, &why))
         agent_warn(a, TR(a, "warning: %s has no standby, so it is down whenever its node is: %s"), s->name,
                    why.message);
@@ -253,8 +291,9 @@ static int confirm(const struct market *m, const struct slot_plan *plan, uint64_
 {
     const struct owned *s = m->service;
     uint64_t data = owned_data_need(s, 1);
-    uint64_t fees = dsdn_row_price(owned_state(s), plan->cnt + 1) + SPARE_COMMITS * s->commit_fee +
+    uint64_t fees = dsdn_row_price(owned_state(s), 2 * plan->cnt + 2) + SPARE_COMMITS * s->commit_fee +
                     client_fee_bound(s->client, dsdn_EVENT_order_posted, PAYLOAD_LEN, 2ull * plan->cnt);
+    if (owned_can_renew(s)) fees += client_fee_bound(s->client, dsdn_EVENT_renewal_set, RENEWAL_LEN, m->wish.nodes);
     const struct dsdn_price price = {.amount = plan->cost + data + fees, .balance = balance};
     if (plan->cost && price.amount > balance)
         return dsdn_fail(

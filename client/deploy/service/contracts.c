@@ -13,7 +13,7 @@ uint32_t owned_contracts(const struct owned *s, struct dsdn_row_contract contrac
     struct dsdn_walk walk;
     uint8_t order[32];
     uint32_t cnt = 0;
-    dsdn_quote_key(s->client->key.public_key, s->id, order);
+    owned_order(s, order);
     dsdn_contracts_of_buyer(&walk, owned_state(s), s->client->key.public_key);
     for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
         const struct dsdn_row_contract *k = dsdn_contract_at(owned_state(s), row);
@@ -39,10 +39,26 @@ uint32_t owned_hours_left(const struct owned *s, const struct dsdn_row_contract 
 
 /* ---- buying ---- */
 
+/* The nodes of earlier attempts and versions have had the key too. */
+static void list_holders(const struct owned *s, const struct service_listing *before, struct service_listing *now)
+{
+    const struct service_listing *const earlier[] = {&s->listed, before};
+    owned_order(s, now->order);
+    now->key_number = s->key_number;
+    for (size_t i = 0; i < sizeof earlier / sizeof(struct service_listing *); i++) {
+        if (earlier[i]->key_number != s->key_number) continue;
+        for (uint32_t j = 0; j < earlier[i]->holder_cnt; j++) owned_add_holder(now, earlier[i]->holders[j]);
+    }
+    for (uint32_t i = 0; s->listed.key_number == s->key_number && i < s->listed.place_cnt; i++)
+        owned_add_holder(now, s->listed.places[i].node);
+    for (uint32_t i = 0; i < now->place_cnt; i++) owned_add_holder(now, now->places[i].node);
+}
+
 static void list_places(struct owned *s, const struct slot_plan *plan)
 {
     struct dsdn_row_contract contracts[OWNED_NODES_MAX];
     struct service_listing *listing = &s->deployment.service;
+    const struct service_listing before = *listing;
     uint32_t cnt = owned_contracts(s, contracts);
     *listing = (struct service_listing){.place_cnt = 0};
     memcpy(listing->id, s->id, 32);
@@ -58,6 +74,7 @@ static void list_places(struct owned *s, const struct slot_plan *plan)
         memcpy(listing->places[listing->place_cnt].node, longest->node, 32);
         memcpy(listing->places[listing->place_cnt++].contract, longest->contract, 32);
     }
+    if (owned_can_renew(s)) list_holders(s, &before, listing);
 }
 
 static int order(struct owned *s, void *argument, struct dsdn_error *error)
@@ -130,5 +147,10 @@ static int cancel(struct owned *s, struct dsdn_error *error)
 int owned_cancel_unlisted(struct owned *s, struct dsdn_error *error)
 {
     int rc = agent_begin_light(s->client, AGENT_WRITES, error);
-    return rc ? rc : agent_end_light(s->client, cancel(s, error), error);
+    if (rc) return rc;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int unset = owned_set_renewals(s, &why); /* the refund may have to pay for this */
+    rc = cancel(s, error);
+    if (!rc && unset) rc = unset == DSDN_E_INTERRUPTED ? client_fail(error, &why) : owned_set_renewals(s, error);
+    return agent_end_light(s->client, rc, error);
 }

@@ -1,4 +1,5 @@
-/* funds.c: the tokens of the space that holds /data.  The nodes have its key, so it gets little at a time. */
+/* funds.c: the tokens of the space that holds /data.  The nodes have its key, so it gets little at a time: it
+ * draws from the owner's account within a limit, or before protocol 7.0.0 gets transfers. */
 #include "client/deploy/service/owned.h"
 
 #include "client/fee.h"
@@ -9,6 +10,7 @@
 #include "roles/dsdn.h"
 #include "roles/storage/owned.h"
 #include "roles/storage/queries.h"
+#include "sinks/files/renewal.h"
 
 #include <sys/param.h>
 
@@ -18,6 +20,10 @@ enum {
     BALANCE_SHARE = 10,     /* a transfer takes at most this part of the owner's balance */
     LARGE_SAVE_COMMITS = 4, /* what an honest node may spend on a save */
     STOPPED_DAYS = 60,
+    LIMIT_DAYS = 30,
+    LEAST_LIMIT = 1000000000, /* ten tokens */
+    KEPT_STATES = 4,          /* times the size of /data that it may take with its history and snapshots */
+    RETIRED_KEYS = 4,         /* whose deposits may still return */
     UNDEPLOYED_MB = 2048, /* assumed for all copies of /data once its settings are gone */
     TRANSIT_MS = 60000,   /* rent runs on while a withdrawal is on its way */
     PAYLOAD_LEN = 120     /* no event here is longer */
@@ -38,8 +44,11 @@ uint64_t owned_data_balance(const struct owned *s)
 
 uint64_t owned_data_end(const struct owned *s)
 {
-    const struct dsdn_rent_view view = client_rent_view(s->client, s->data_key.public_key);
+    struct dsdn_rent_view view = client_rent_view(s->client, s->data_key.public_key);
+    const struct dsdn_renewal renewal = dsdn_renewal_of(&view);
+    const struct dsdn_rent_pool pool = {renewal.payer, 1, 0};
     struct dsdn_lease_now lease;
+    if (renewal.on) view.pool = &pool;
     return dsdn_rent_foresee(&view, &lease) ? lease.deletion_ms : UINT64_MAX;
 }
 
@@ -57,10 +66,18 @@ static uint64_t rent_when_full(const struct owned *s, uint64_t days)
     return dsdn_rent_forecast(&view, (mb ? mb : UNDEPLOYED_MB) << 20, days * DAY_S);
 }
 
+uint64_t owned_wanted_limit(const struct owned *s, bool runs)
+{
+    uint64_t month = LIMIT_DAYS * owned_busy_day_fees(s) + KEPT_STATES * rent_when_full(s, LIMIT_DAYS);
+    return !runs ? 1 : s->version.save_limit ? s->version.save_limit : MAX(month + month / 4, LEAST_LIMIT);
+}
+
+/* A space that draws needs only the gas for that. */
 uint64_t owned_data_need(const struct owned *s, uint32_t days)
 {
     uint64_t own = dsdn_chain_spendable(owned_state(s), s->client->key.public_key, agent_now(s->client)),
              balance = owned_data_balance(s);
+    if (owned_can_renew(s)) return balance < s->commit_fee ? LEAST_COMMITS / 2 * s->commit_fee : 0;
     uint64_t target =
         MAX(LEAST_COMMITS * s->commit_fee,
             MIN(days * owned_busy_day_fees(s) + rent_when_full(s, RENT_WRITE_DAYS), own / BALANCE_SHARE));
@@ -88,7 +105,9 @@ static int transfer(struct owned *s, uint32_t days, struct dsdn_error *error)
 int owned_fund_data(struct owned *s, uint32_t days, struct dsdn_error *error)
 {
     int rc = agent_begin_light(s->client, AGENT_WRITES, error);
-    return rc ? rc : agent_end_light(s->client, transfer(s, days, error), error);
+    if (rc) return rc;
+    if (owned_can_renew(s)) rc = owned_set_data_limit(s, owned_wanted_limit(s, true), NULL, error);
+    return agent_end_light(s->client, rc ? rc : transfer(s, days, error), error);
 }
 
 /* There is a limit, because a node could store other data with the key, and withdraw the rent for that. */
@@ -96,6 +115,11 @@ static int pay_rent(struct owned *s, struct dsdn_error *error)
 {
     struct owned_note note;
     uint64_t now_ms = agent_now(s->client);
+    if (owned_can_renew(s) && owned_has_data(s) && !owned_data_limit(s)) {
+        int rc = owned_set_data_limit(s, owned_wanted_limit(s, s->listed.place_cnt), NULL, error);
+        if (rc) return rc;
+    }
+    if (owned_data_limit(s)) return DSDN_OK;
     (void)owned_read_note(s, &note);
     if (!owned_has_data(s) || !client_rent_is_due(s->client, s->data_key.public_key, STOPPED_DAYS) ||
         (s->unattended && now_ms < note.funded_ms))
@@ -196,10 +220,14 @@ static int refund(struct owned *s, struct dsdn_error *error)
     return rc;
 }
 
-/* A node that has just stopped may still have a transaction under way, with the same nonce. */
+/* The limit comes first, or the nodes would draw again.  A node that has just stopped may still have a
+ * transaction under way, with the same nonce. */
 static int take_back(struct owned *s, bool deletes, struct dsdn_error *error)
 {
     enum { ATTEMPTS = 5 };
+    uint64_t limit = deletes || !owned_has_data(s) ? 0 : owned_wanted_limit(s, false);
+    int failed = owned_data_limit(s) ? owned_set_data_limit(s, limit, NULL, error) : DSDN_OK;
+    if (failed) return failed;
     for (int attempt = 1;; attempt++) {
         int rc = deletes ? delete_objects(s, error) : DSDN_OK;
         if (!rc) rc = refund(s, error);
@@ -213,4 +241,16 @@ int owned_refund_data(struct owned *s, bool deletes, struct dsdn_error *error)
     if (rc) return rc;
     if (deletes) rc = agent_need_owner(s->client, s->data_key.public_key, error);
     return agent_end_light(s->client, rc ? rc : take_back(s, deletes, error), error);
+}
+
+int owned_retire_keys(struct owned *s, bool all, struct dsdn_error *error)
+{
+    const uint32_t present = s->key_number, end = all ? s->key_cnt : present;
+    int rc = DSDN_OK;
+    for (uint32_t number = MAX(present, RETIRED_KEYS) - RETIRED_KEYS; number < end && !rc; number++) {
+        owned_use_key(s, number);
+        if (number != present) rc = owned_refund_data(s, true, error);
+    }
+    owned_use_key(s, present);
+    return rc;
 }

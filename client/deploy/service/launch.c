@@ -4,12 +4,13 @@
 #include "client/catalog/source.h"
 #include "client/deploy/layout.h"
 #include "client/deploy/private.h"
+#include "client/deploy/service/data.h"
 #include "client/light.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum { MEMORY_MB = 512, MAX_PRICE = 100000000 /* one token an hour */ };
+enum { MEMORY_MB = 512 };
 
 struct launch {
     struct owned service;
@@ -52,7 +53,8 @@ static int apply_settings(const struct launch *l, struct service_version *v, str
     v->memory_mb = number_of(l, SETTING_MEMORY, l->needs.memory_mb, MEMORY_MB);
     v->disk_mb = settings->numbers[SETTING_DISK];
     v->processors = number_of(l, SETTING_PROCESSORS, l->needs.processors, 1);
-    v->max_price = number_of(l, SETTING_MAX_PRICE, 0, MAX_PRICE);
+    v->max_price = number_of(l, SETTING_MAX_PRICE, 0, OWNED_MAX_PRICE);
+    v->save_limit = number_of(l, SETTING_SAVE_LIMIT, 0, 0);
     v->save_s = number_of(l, SETTING_SAVE_S, 0, SERVICE_SAVE_S);
     v->probe_s = number_of(l, SETTING_PROBE_S, 0, SERVICE_PROBE_S);
     v->start_s = number_of(l, SETTING_START_S, l->needs.start_s, SERVICE_START_S);
@@ -157,6 +159,15 @@ static enum owned_change set_time(struct owned *s, const struct deployment *old,
     return OWNED_VERSION;
 }
 
+/* The deployment has succeeded whatever comes of this. */
+static void lock_out_former_nodes(struct owned *s)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const struct deployment deployed = s->deployment;
+    if (owned_change_key(s, &why)) agent_warn(s->client, TR(s->client, "warning: %s: %s"), s->name, why.message);
+    s->deployment = deployed;
+}
+
 static int launch(struct launch *l, struct replaced *old, struct deployment *d, struct dsdn_error *error)
 {
     struct owned *s = &l->service;
@@ -174,8 +185,10 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
     deploy_stage(s->client, &s->options, DEPLOY_SCHEDULING);
     deploy_stage(s->client, &s->options, DEPLOY_WAITING);
     if ((rc = owned_roll_out(s, &plan, set_time(s, &old->deployment, &old_version), error))) return rc;
+    if (s->options.privacy) lock_out_former_nodes(s);
     *d = s->deployment;
     owned_tidy_layers(s, UINT64_MAX);
+    owned_tell_limits(s);
     return DSDN_OK;
 }
 
@@ -220,5 +233,6 @@ int deploy_restore_service(struct dsdn *client, const struct deploy_options *opt
         agent_warn(client, TR(client, "warning: /data of %s is no longer stored, and starts empty"), s.name);
     if (!rc) rc = owned_restart(&s, OWNED_VERSION, error);
     if (!rc) *d = s.deployment;
+    if (!rc) owned_tell_limits(&s);
     return owned_close(&s, rc);
 }

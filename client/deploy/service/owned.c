@@ -28,7 +28,7 @@ int owned_init(struct owned *s, struct dsdn *client, const struct deploy_options
                          "%s is too long for a service in space %u; choose a shorter --name", s->name,
                          options->space);
     service_id(client->key.public_key, s->label, s->id);
-    service_data_key(&client->key, s->label, &s->data_key);
+    owned_use_key(s, 0);
     return DSDN_OK;
 }
 
@@ -59,6 +59,15 @@ int owned_read_version(struct store *store, struct bucket *bucket, struct servic
     return rc;
 }
 
+/* The record still names the nodes that renewals have replaced. */
+static void follow_log(struct owned *s)
+{
+    struct service_listing *listing = &s->deployment.service;
+    service_listing_follow(owned_state(s), listing);
+    for (uint32_t i = 0; !dsdn_zero32(listing->order) && i < listing->place_cnt; i++)
+        owned_add_holder(listing, listing->places[i].node);
+}
+
 /* The record of a bucket that was copied names another service. */
 static int read_bucket(struct owned *s, struct store *store, struct dsdn_error *error)
 {
@@ -74,6 +83,8 @@ static int read_bucket(struct owned *s, struct store *store, struct dsdn_error *
     if (rc == DSDN_E_NOT_FOUND && s->replaced.serial) /* a renewal would stop the service */
         return dsdn_fail(error, DSDN_E_IO, "the record of %s cannot be read now", s->name);
     s->deployed = !rc && dsdn_equal32(s->deployment.service.id, s->id);
+    owned_find_key(s);
+    if (s->deployed) follow_log(s);
     s->listed = s->deployed ? s->deployment.service : (struct service_listing){.place_cnt = 0};
     if (s->deployed && (rc = owned_read_version(store, store->bucket, &s->version, &why)) == DSDN_E_MALFORMED)
         return DSDN_OK;
@@ -156,7 +167,7 @@ static int collect_changes(struct store *store, const struct store_content *vers
 static void warn_of_former_nodes(const struct owned *s)
 {
     const struct dsdn *a = s->client;
-    for (uint32_t i = 0; i < s->listed.place_cnt; i++)
+    for (uint32_t i = 0; dsdn_zero32(s->deployment.service.order) && i < s->listed.place_cnt; i++)
         if (!owned_lists(&s->deployment.service, s->listed.places[i].node))
             agent_warn(
                 a,

@@ -12,9 +12,11 @@
 #include "client/deploy/store.h"
 #include "roles/book/queries.h"
 #include "sinks/images/manifest.h"
+#include "sinks/service/places.h"
 #include "views/tokens.h"
 
 enum { OWNED_NODES_MAX = 32, OWNED_SECRETS_MAX = 32 << 10, OWNED_FILE_CAP = 96, OWNED_SHORT_CAP = 17 };
+enum { OWNED_MAX_PRICE = 100000000 /* one token an hour, unless `max_price` is set */ };
 
 /* For the arguments of messages. */
 #define OWNED_TOKENS(units) cli_tokens_text((units), (char[CLI_TOKENS_LEN]){0})
@@ -28,12 +30,13 @@ struct owned {
     char label[SERVICE_NAME_MAX + 1]; /* unique for the key: NAME, or NAME@SPACE */
     uint8_t id[32];
     struct dsdn_sign_key data_key;
+    uint32_t key_number, key_cnt; /* of data_key, and of those that the log knows (payer.c) */
     uint32_t days; /* of the contracts, as asked; options.days is for rent, which has to outlast them */
     int lock;      /* -1: it is only read */
 
     /* From owned_load.  The caller of owned_roll_out changes the second group. */
     bool deployed; /* as a service */
-    struct service_listing listed;
+    struct service_listing listed; /* with the present places */
     struct bucket_version replaced;
     uint64_t commit_fee;
 
@@ -41,6 +44,7 @@ struct owned {
     struct service_version version; /* without a manifest if it cannot be read */
     struct dsdn_buffer secrets;     /* from owned_read_secrets; as in struct service_body */
     bool creates_data, unattended;
+    bool stays_stopped; /* a step of owned_while_stopped has left it unknown what may be started */
 
     /* What this command has learned from nodes. */
     struct owned_node {
@@ -93,15 +97,48 @@ uint64_t owned_contract_end(const struct owned *s, const struct dsdn_row_contrac
 uint32_t owned_hours_left(const struct owned *s, const struct dsdn_row_contract *k);
 /* owned_buy sets the places of the deployment.  AGAIN: an offer has been taken meanwhile. */
 int owned_buy(struct owned *s, const struct slot_plan *plan, struct dsdn_error *error);
-/* owned_cancel_unlisted ends the contracts that the bucket does not list. */
+/* owned_cancel_unlisted ends the contracts that the bucket does not list, and has the others renewed. */
 int owned_cancel_unlisted(struct owned *s, struct dsdn_error *error);
+
+/* ---- renewals.c; all but the last work within a call ---- */
+
+/* The network has protocol 7.0.0.  Otherwise the owner's commands renew contracts and fund /data. */
+bool owned_can_renew(const struct owned *s);
+void owned_order(const struct owned *s, uint8_t order[32]);
+/* The highest price at which a slot of today's price is renewed, and the limit for 30 days of it. */
+uint64_t owned_renewal_price(const struct owned *s, uint64_t price);
+uint64_t owned_renewal_limit(uint64_t price);
+/* owned_set_renewals brings the renewals in line with `listed`. */
+int owned_set_renewals(struct owned *s, struct dsdn_error *error);
+struct owned_renewals {
+    uint32_t cnt, vacant_cnt;
+    uint64_t limit, price; /* of all, and the highest */
+    bool is_outbid;        /* a node asks for more, and will be left */
+};
+struct owned_renewals owned_renewals(const struct owned *s);
+/* owned_tell_limits says what the log will take from the account. */
+void owned_tell_limits(struct owned *s);
+
+/* ---- payer.c; all but the first work within a call ---- */
+
+void owned_use_key(struct owned *s, uint32_t number);
+void owned_find_key(struct owned *s);
+void owned_add_holder(struct service_listing *listing, const uint8_t node[32]);
+/* A node that has the present key and no place; NULL: there is none. */
+const uint8_t *owned_former_holder(const struct owned *s);
+void owned_warn_of_key(const struct owned *s);
+/* 0: our account is not the payer. */
+uint64_t owned_data_limit(const struct owned *s);
+uint64_t owned_data_drawable(const struct owned *s);
+/* 0 removes the payer.  The same transaction removes it from the space `replaced`, which may be NULL. */
+int owned_set_data_limit(struct owned *s, uint64_t limit, const uint8_t *replaced, struct dsdn_error *error);
 
 /* ---- choose.c ---- */
 
 /* owned_choose plans with nodes that answer, and states the price.  It pays nothing. */
 int owned_choose(struct owned *s, struct slot_plan *plan, struct dsdn_error *error);
 
-/* ---- funds.c: the space of /data.  The first five work within a call. ---- */
+/* ---- funds.c: the space of /data.  The first six work within a call. ---- */
 
 bool owned_has_data(const struct owned *s);
 uint64_t owned_data_balance(const struct owned *s);
@@ -111,10 +148,14 @@ uint64_t owned_data_end(const struct owned *s);
 uint64_t owned_busy_day_fees(const struct owned *s);
 /* What is to be transferred for so many such days. */
 uint64_t owned_data_need(const struct owned *s, uint32_t days);
+/* The limit that it should have while the service runs, or while it does not. */
+uint64_t owned_wanted_limit(const struct owned *s, bool runs);
 int owned_fund_data(struct owned *s, uint32_t days, struct dsdn_error *error);
 int owned_pay_data_rent(struct owned *s, struct dsdn_error *error);
 /* owned_refund_data takes the balance back, and if it `deletes` /data, also the rent. */
 int owned_refund_data(struct owned *s, bool deletes, struct dsdn_error *error);
+/* owned_retire_keys does that for the last keys before the present one, and with `all` for later ones. */
+int owned_retire_keys(struct owned *s, bool all, struct dsdn_error *error);
 
 /* ---- files.c: layers and secrets are private files of the owner, named service:LABEL:KIND ---- */
 
@@ -131,6 +172,7 @@ bool owned_is_stored(const struct owned *s, const uint8_t key[32]);
 int owned_check_layers(const struct owned *s, struct dsdn_error *error);
 
 /* report.c */
+void owned_write_link(const struct owned *s, char link[SERVICES_LINK_CAP]);
 void owned_warn_of_data(const struct owned *s, const struct service_status *active);
 /* Has the active node save /data, and waits for that. */
 int owned_save(struct owned *s, struct dsdn_error *error);
@@ -168,6 +210,10 @@ int owned_roll_out(struct owned *s, struct slot_plan *plan, enum owned_change ch
 /* owned_restart (launch.c) also makes the plan. */
 int owned_restart(struct owned *s, enum owned_change change, struct dsdn_error *error);
 int owned_await_server(struct owned *s, struct dsdn_error *error);
+/* owned_while_stopped has the nodes save /data and stop, runs the step, and starts them again whatever its
+ * result.  The contracts stay.  The secrets have been read. */
+int owned_while_stopped(struct owned *s, int (*step)(struct owned *s, void *argument, struct dsdn_error *error),
+                        void *argument, struct dsdn_error *error);
 /* owned_release ends all contracts, and waits until the nodes have saved /data and stopped. */
 int owned_release(struct owned *s, struct dsdn_error *error);
 

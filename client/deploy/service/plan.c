@@ -9,7 +9,7 @@ enum merit { STAYS, PAID_ALREADY, TRIED, FOR_SALE, ENDING, FAULTY, SILENT, UNUSA
 
 static bool is_half_over(const struct slot_candidate *c)
 {
-    return c->hours_left <= MAX(LAST_HOURS, c->hours / 2);
+    return !c->renews && c->hours_left <= MAX(LAST_HOURS, c->hours / 2);
 }
 
 bool slot_lasts(const struct slot_candidate *c)

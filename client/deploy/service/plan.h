@@ -20,7 +20,9 @@ struct slot_candidate {
     uint8_t node[32], operator[32];
     enum slot_health health;
     bool listed;                /* the service has it now */
+    bool renews;                /* the log buys its next contract */
     uint32_t hours, hours_left; /* of the service's longest contract with it; 0: there is none */
+    uint64_t price;             /* of that contract */
     struct slot_offer offer;
     uint32_t sold; /* slots */
 };
@@ -43,7 +45,7 @@ struct slot_plan {
     uint64_t cost;
 };
 
-/* More than half of its contract is left, or more than a week. */
+/* It renews, or more than half of its contract is left, or more than a week. */
 bool slot_lasts(const struct slot_candidate *c);
 bool slot_offer_is_better(const struct slot_offer *a, const struct slot_offer *b,
                           const struct slot_wish *wish);

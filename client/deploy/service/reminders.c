@@ -99,13 +99,31 @@ static void each_noted(struct dsdn *client, void (*each)(const struct owned *s, 
         struct deploy_options options = {.name = name};
         struct owned s;
         owned_split_label(labels.items[i], name, &options.space);
-        if (!owned_init(&s, client, &options, NULL)) each(&s, text);
+        if (!owned_init(&s, client, &options, NULL)) {
+            owned_find_key(&s);
+            each(&s, text);
+        }
         (void)owned_close(&s, DSDN_OK);
     }
     word_list_free(&labels);
 }
 
 /* ---- warnings ---- */
+
+static void warn_of_renewals(const struct owned *s, const struct owned_renewals *r, uint32_t hours_left,
+                             const char *words)
+{
+    const struct dsdn *a = s->client;
+    uint64_t available = dsdn_payer_available(owned_state(s), a->key.public_key, agent_now(a));
+    if (hours_left <= WARNING_HOURS && available < r->price * r->cnt * WARNING_HOURS)
+        agent_warn(a, TR(a, "warning: your account may not pay for the nodes of %s for another week"), s->name);
+    else if (r->vacant_cnt == r->cnt || (r->is_outbid && hours_left <= WARNING_HOURS))
+        agent_warn(
+            a,
+            TR(a,
+               "warning: the network is looking for nodes for %s at up to %s tokens an hour; `dsdn service renew %s` says what is missing"),
+            s->name, OWNED_TOKENS(r->price), words);
+}
 
 /* It begins after the time at which `renew` would have acted. */
 static void warn_of_contracts(const struct owned *s, bool running, const char *words)
@@ -116,7 +134,10 @@ static void warn_of_contracts(const struct owned *s, bool running, const char *w
     for (uint32_t i = owned_contracts(s, contracts); i--;)
         if (!last || dsdn_contract_ends(&contracts[i]) > dsdn_contract_ends(last)) last = &contracts[i];
     uint32_t left = last ? owned_hours_left(s, last) : 0;
-    if (!running && left > 1)
+    const struct owned_renewals renewals = owned_renewals(s);
+    if (renewals.cnt)
+        warn_of_renewals(s, &renewals, left, words);
+    else if (!running && left > 1)
         agent_warn(
             a,
             TR(a,
@@ -145,11 +166,22 @@ static void warn_of_end(const struct owned *s, const char *unused)
     warn_of_contracts(s, note.running, words);
     if (!owned_has_data(s)) return;
     uint64_t deletion_ms = owned_data_end(s);
-    if (deletion_ms < agent_now(a) + DATA_WARNING_DAYS * DSDN_DAY_MS)
+    bool ends_soon = deletion_ms < agent_now(a) + DATA_WARNING_DAYS * DSDN_DAY_MS;
+    bool is_short = note.running && owned_data_balance(s) + owned_data_drawable(s) < WARNING_COMMITS * note.commit_fee;
+    if (owned_data_limit(s) && ends_soon)
+        agent_warn(a, TR(a, "warning: /data of %s will be deleted on %s, unless your account gets more tokens"),
+                   s->name, OWNED_DATE(s, deletion_ms));
+    else if (owned_data_limit(s) && is_short)
+        agent_warn(
+            a,
+            TR(a,
+               "warning: %s is running out of tokens for saving /data; your account has too few, or `save_limit` is too low"),
+            s->name);
+    else if (ends_soon)
         agent_warn(a,
                    TR(a, "warning: /data of %s will be deleted on %s; `dsdn service renew %s` pays its rent"),
                    s->name, OWNED_DATE(s, deletion_ms), words);
-    else if (note.running && owned_data_balance(s) < WARNING_COMMITS * note.commit_fee)
+    else if (is_short)
         agent_warn(
             a, TR(a, "warning: %s is running out of tokens for saving /data; run `dsdn service renew %s`"),
             s->name, words);

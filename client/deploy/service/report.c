@@ -5,7 +5,7 @@
 
 #include <sys/param.h>
 
-static void write_link(const struct owned *s, char link[SERVICES_LINK_CAP])
+void owned_write_link(const struct owned *s, char link[SERVICES_LINK_CAP])
 {
     char owner[65], head[65];
     struct bucket_id id;
@@ -66,8 +66,11 @@ static int gather(struct contact *c, struct services_report *r, struct dsdn_erro
     add_contracts(s, r);
     r->state = state_of(r);
     r->data_balance = owned_data_balance(s);
+    r->node_limit = owned_renewals(s).limit;
+    r->data_limit = owned_data_limit(s);
+    owned_warn_of_key(s);
     if (!owned_has_data(s)) return r->price ? DSDN_OK : owned_check_deployed(s, error);
-    write_link(s, r->data_link);
+    owned_write_link(s, r->data_link);
     r->data_ends_ms = owned_data_end(s);
     return DSDN_OK;
 }
@@ -142,7 +145,7 @@ int services_save(struct dsdn *client, const struct deploy_options *options, cha
     struct owned s;
     int rc = owned_open(&s, client, options, false, error);
     if (rc) return owned_close(&s, rc);
-    write_link(&s, link);
+    owned_write_link(&s, link);
     rc = contact_open(&contact, &s, error);
     return owned_close(&s, contact_close(&contact, rc ? rc : prepare_download(&contact, error)));
 }

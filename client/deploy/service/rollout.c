@@ -5,6 +5,16 @@
 
 enum { ATTEMPTS = 3 };
 
+/* Without data, a key that earlier nodes have had is replaced for free.  The nodes of an interrupted command
+ * may be about to store some. */
+static void take_unused_key(struct owned *s)
+{
+    struct dsdn_row_contract contracts[OWNED_NODES_MAX];
+    for (uint32_t i = owned_contracts(s, contracts); i--;)
+        if (owned_hours_left(s, &contracts[i]) > 1) return;
+    if (!owned_data_limit(s)) owned_use_key(s, s->key_cnt);
+}
+
 int owned_prepare(struct owned *s, struct dsdn_error *error)
 {
     int rc = agent_begin_light(s->client, AGENT_READS, error);
@@ -15,6 +25,7 @@ int owned_prepare(struct owned *s, struct dsdn_error *error)
             error, DSDN_E_NOT_FOUND,
             "/data of %s has been deleted, for lack of rent or by a node; `dsdn service start %s --force` starts it with an empty one",
             s->name, s->name);
+    if (s->creates_data) take_unused_key(s);
     rc = agent_end_light(s->client, rc, error);
     return rc ? rc : owned_read_secrets(s, error);
 }
@@ -81,6 +92,42 @@ static void go_back(struct owned *s, bool waits)
                    s->name, why.message);
     else if (s->listed.place_cnt)
         agent_warn(a, TR(a, "the previous version of %s stays deployed"), s->name);
+}
+
+/* ---- pausing ---- */
+
+/* A silent node gets the description from the other one when it returns. */
+static int resume(struct owned *s, void *unused, struct dsdn_error *error)
+{
+    int rc = announce(s, NULL, error);
+    (void)unused;
+    return rc == DSDN_E_AGAIN ? DSDN_OK : rc;
+}
+
+int owned_while_stopped(struct owned *s, int (*step)(struct owned *s, void *argument, struct dsdn_error *error),
+                        void *argument, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const struct dsdn *a = s->client;
+    const uint32_t place_cnt = s->deployment.service.place_cnt;
+    if (!s->listed.place_cnt) return step(s, argument, error);
+    owned_remember_generation(s, 0);
+    agent_info(a, TR(a, "stopping %s..."), s->name);
+    s->deployment.service.place_cnt = 0;
+    int rc = announce(s, contact_await_end, error);
+    s->deployment.service.place_cnt = place_cnt;
+    if (!rc) rc = step(s, argument, error);
+
+    int down = s->stays_stopped ? dsdn_fail(&why, DSDN_E_IO, "the log does not answer")
+                                : owned_shielded(s, resume, NULL, &why);
+    if (!down && rc != DSDN_E_INTERRUPTED && !(down = owned_await_server(s, &why)))
+        owned_remember_generation(s, s->generation);
+    if (down && rc)
+        agent_warn(a, TR(a, "warning: %s is not serving; run `dsdn service renew %s`: %s"), s->name, s->name,
+                   why.message);
+    if (rc || !down) return rc;
+    return dsdn_fail(error, down == DSDN_E_AGAIN ? DSDN_E_INCOMPLETE : down,
+                     "/data of %s is in place, but the service does not answer: %.300s", s->name, why.message);
 }
 
 /* ---- going forward ---- */

@@ -31,6 +31,8 @@ struct services_report {
     uint32_t memory_mb;
     char data_link[SERVICES_LINK_CAP]; /* "": there is no /data */
     uint64_t data_balance, data_ends_ms;
+    /* What the account pays at most in 30 days; 0: that does not renew from it. */
+    uint64_t node_limit, data_limit;
 };
 
 /* NOT_FOUND: it has neither a deployment nor contracts nor data. */
@@ -39,6 +41,26 @@ int services_report(struct dsdn *client, const struct deploy_options *options, s
 /* services_save has a running service save /data, and only warns if it cannot.  NOT_FOUND: there is none. */
 int services_save(struct dsdn *client, const struct deploy_options *options, char link[SERVICES_LINK_CAP],
                   struct dsdn_error *error);
+
+/* ---- restore.c: `when` is the name of a snapshot, or a time ---- */
+
+enum { SERVICES_MOMENT_CAP = 64 };
+
+struct services_snapshot {
+    char name[SERVICES_MOMENT_CAP];
+    uint64_t time_ms;
+};
+
+/* Oldest first.  *list is for free(), after a failure too. */
+int services_snapshots(struct dsdn *client, const struct deploy_options *options,
+                       struct services_snapshot **list, size_t *cnt, struct dsdn_error *error);
+/* `moment` names that state of the bucket for client_moment_parse. */
+int services_find_moment(struct dsdn *client, const struct deploy_options *options, const char *when,
+                         char link[SERVICES_LINK_CAP], char moment[SERVICES_MOMENT_CAP],
+                         struct dsdn_error *error);
+/* A running service is stopped meanwhile.  `undo` gets the name of a snapshot of the replaced state. */
+int services_restore(struct dsdn *client, const struct deploy_options *options, const char *when,
+                     char undo[SERVICES_MOMENT_CAP], struct dsdn_error *error);
 
 /* ---- reminders.c: the home remembers the services that it has seen.  The client is connected. ---- */
 

@@ -1,6 +1,7 @@
 /* upkeep.c: renews, starts, stops and deletes a service. */
 #include "client/deploy/service/contact.h"
 
+#include "client/deploy/service/data.h"
 #include "client/light.h"
 #include "roles/amount.h"
 #include "sinks/files/outlook.h"
@@ -16,8 +17,9 @@ bool services_exists(struct dsdn *client, const struct deploy_options *options)
 {
     struct dsdn_row_contract contracts[OWNED_NODES_MAX];
     struct owned s;
-    bool exists =
-        !owned_init(&s, client, options, NULL) && (owned_has_data(&s) || owned_contracts(&s, contracts));
+    bool exists = !owned_init(&s, client, options, NULL);
+    if (exists) owned_find_key(&s);
+    exists = exists && (owned_has_data(&s) || owned_contracts(&s, contracts) || owned_renewals(&s).cnt);
     (void)owned_close(&s, DSDN_OK);
     return exists;
 }
@@ -27,6 +29,7 @@ bool services_exists(struct dsdn *client, const struct deploy_options *options)
 struct condition {
     bool serves, is_unsaved, is_busy, is_changing;
     bool has_contracts, has_data, has_lease;
+    bool lacks_renewals; /* the network has them, but the service was deployed before that */
     uint64_t now_ms;
 };
 
@@ -36,7 +39,10 @@ static void judge(const struct owned *s, const struct service_status *active, st
     struct dsdn_lease_now lease;
     uint32_t cnt = owned_contracts(s, contracts);
     *c = (struct condition){
-        .has_contracts = cnt > 0, .has_data = owned_has_data(s), .now_ms = agent_now(s->client)};
+        .has_contracts = cnt || owned_renewals(s).cnt,
+        .has_data = owned_has_data(s),
+        .lacks_renewals = owned_can_renew(s) && dsdn_zero32(s->listed.order),
+        .now_ms = agent_now(s->client)};
     c->has_lease = dsdn_rent_lease(owned_state(s), s->data_key.public_key, c->now_ms, &lease) &&
                    lease.left > lease.spare;
     c->serves = active && active->probe.role == SERVICE_SERVING;
@@ -88,7 +94,7 @@ static int renew_running(struct owned *s, const struct condition *c, struct dsdn
     if (rc) return rc;
     bool is_known =
         s->unattended && c->serves && owned_read_note(s, &note) && note.generation == s->generation;
-    if (changes_nothing(s, &plan) && (is_known || c->is_changing)) {
+    if (changes_nothing(s, &plan) && ((is_known && !c->lacks_renewals) || c->is_changing)) {
         rc = c->is_changing ? DSDN_OK : owned_cancel_unlisted(s, error);
         if (!rc) rc = owned_fund_data(s, 1, error);
     } else {
@@ -118,6 +124,18 @@ static void keep_data(struct owned *s)
         agent_warn(s->client, TR(s->client, "warning: %s: %s"), s->name, why.message);
 }
 
+/* Each attempt copies /data and stops the service, so a timer repeats one that has failed only daily. */
+static int change_key(struct owned *s, uint64_t now_ms, struct dsdn_error *error)
+{
+    struct owned_note note;
+    if (s->unattended && owned_read_note(s, &note) && now_ms < note.funded_ms) return DSDN_OK;
+    int rc = owned_change_key(s, error);
+    if (!rc || !owned_read_note(s, &note)) return rc;
+    note.funded_ms = now_ms + DSDN_DAY_MS;
+    owned_write_note(s, &note);
+    return rc;
+}
+
 int services_renew(struct dsdn *client, const struct deploy_options *options, bool unattended,
                    struct dsdn_error *error)
 {
@@ -129,6 +147,9 @@ int services_renew(struct dsdn *client, const struct deploy_options *options, bo
     if (!unattended && !c.has_contracts && !c.has_data) rc = owned_check_deployed(&s, error);
     if (!rc) rc = s.listed.place_cnt ? renew_running(&s, &c, error) : renew_idle(&s, &c, error);
     if (rc && rc != DSDN_E_INTERRUPTED && s.listed.place_cnt && !c.serves) keep_data(&s);
+    if (!rc && !c.is_changing) rc = owned_retire_keys(&s, false, error);
+    if (!rc && !c.is_changing && (s.listed.place_cnt || !unattended)) rc = change_key(&s, c.now_ms, error);
+    if (!rc && !unattended && s.listed.place_cnt) owned_tell_limits(&s);
     /* The layers of a failed deployment stay for a day, for the next attempt. */
     if (!rc) owned_tidy_layers(&s, MAX(s.deployment.time_ms, dsdn_capped_sub(c.now_ms, DSDN_DAY_MS)));
     return owned_close(&s, rc);
@@ -142,7 +163,9 @@ int services_start(struct dsdn *client, const struct deploy_options *options, st
     int rc = owned_open(&s, client, options, true, error);
     if (!rc) rc = owned_check_deployed(&s, error);
     if (!rc) rc = owned_prepare(&s, error);
-    return owned_close(&s, rc ? rc : owned_restart(&s, OWNED_RESTART, error));
+    if (!rc) rc = owned_restart(&s, OWNED_RESTART, error);
+    if (!rc) owned_tell_limits(&s);
+    return owned_close(&s, rc);
 }
 
 static int tell_data_end(struct owned *s, struct dsdn_error *error)
@@ -150,7 +173,13 @@ static int tell_data_end(struct owned *s, struct dsdn_error *error)
     const struct dsdn *a = s->client;
     int rc = agent_begin_light(s->client, AGENT_READS, error);
     if (rc) return rc;
-    if (owned_has_data(s) && owned_data_end(s) != UINT64_MAX)
+    if (owned_has_data(s) && owned_data_limit(s))
+        agent_warn(
+            a,
+            TR(a,
+               "%s is stopped; the rent of its /data renews from your account; `dsdn service delete %s` deletes it and the secrets"),
+            s->name, s->name);
+    else if (owned_has_data(s) && owned_data_end(s) != UINT64_MAX)
         agent_warn(
             a,
             TR(a,
@@ -247,5 +276,6 @@ int services_delete(struct dsdn *client, const struct deploy_options *options, s
     if (!rc && was_known) owned_remember(&s, false); /* `renew` collects the deposits later */
     if (!rc) rc = owned_delete_files(&s, "", NULL, &files, error);
     if (!rc) rc = owned_refund_data(&s, true, error);
+    if (!rc) rc = owned_retire_keys(&s, true, error);
     return owned_close(&s, rc || was_known || files ? rc : owned_check_deployed(&s, error));
 }

@@ -13,7 +13,7 @@ enum { NONCE = crypto_secretbox_NONCEBYTES, OVERHEAD = NONCE + crypto_secretbox_
 #define TEXTS(X)   X(outbound) X(health) X(on)
 /* These are written only if they are set.  Release 0.2.0 would ignore them and restart the service without
  * them, so such a file has its manifest under another key. */
-#define LATER_NUMBERS(X) X(has_no_port) X(disk_mb)
+#define LATER_NUMBERS(X) X(has_no_port) X(disk_mb) X(save_limit)
 #define LATER_TEXTS(X)   X(release) X(workers) X(schedule)
 #define LATER_MANIFEST   "manifest2"
 

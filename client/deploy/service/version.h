@@ -14,6 +14,7 @@ struct service_version {
     size_t manifest_len;
     uint64_t memory_mb, processors, max_price, hours;
     uint64_t disk_mb; /* 0: the default */
+    uint64_t save_limit; /* 0: it follows from the other settings */
     uint64_t save_s, probe_s, start_s;
     char outbound[VERSION_TEXT_CAP], health[VERSION_TEXT_CAP]; /* "": none */
     char on[VERSION_TEXT_CAP];                                 /* nodes, separated by commas; "": any */

@@ -1,0 +1,47 @@
+/* data.h: the bucket of /data, as the owner's commands read and change it.
+ *
+ * The owner derives its key, and so can write like a node.  It does so only while the service is stopped, and
+ * through the lease, so that a node which has missed the stop can change nothing afterwards. */
+#ifndef DSDN_CLIENT_DEPLOY_SERVICE_DATA_H
+#define DSDN_CLIENT_DEPLOY_SERVICE_DATA_H
+
+#include "client/bucket_history.h"
+#include "client/deploy/private.h"
+#include "client/deploy/service/owned.h"
+
+#include "sinks/service/lease.h"
+
+/* It starts zeroed. */
+struct owned_data {
+    struct owned *service;
+    struct client_space *space;
+    struct bucket *bucket; /* NULL: there is none yet */
+};
+
+/* owned_data_open uses the service's data_key.  owned_data_close is due after a failure too, and returns rc.
+ */
+int owned_data_open(struct owned_data *d, struct owned *s, bool writes, struct dsdn_error *error);
+int owned_data_close(struct owned_data *d, int rc);
+/* owned_data_flush returns when the log has all writes.  EXISTS: a node has changed the lease meanwhile. */
+int owned_data_flush(struct owned_data *d, struct dsdn_error *error);
+/* With root NULL it follows the head. */
+int owned_data_visit(struct owned_data *d, const struct bucket_id *id, const uint8_t *root,
+                     struct bucket **bucket, struct dsdn_error *error);
+/* owned_data_await_release gives a node that has stopped some seconds to show in the log as that. */
+int owned_data_await_release(struct owned_data *d, struct bucket *bucket, struct service_lease *lease,
+                             struct dsdn_error *error);
+
+/* Either entry may be NULL.  The function may take *wanted, by setting it to NULL. */
+typedef int owned_difference_fn(void *self, struct bucket_entry **wanted, const struct bucket_entry *present,
+                                struct dsdn_error *error);
+/* owned_data_compare calls `each` for the files of `wanted` and of d->bucket that differ, and measures the
+ * former. */
+int owned_data_compare(struct owned_data *d, struct bucket *wanted, owned_difference_fn *each, void *self,
+                       struct service_usage *usage, struct dsdn_error *error);
+
+/* ---- rekey.c ---- */
+
+/* owned_change_key locks out the nodes that have left, if there are any. */
+int owned_change_key(struct owned *s, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,230 @@
+/* renewals.c: has the log renew a service's contracts from the owner's account (docs/rules/book.md).
+ *
+ * There is one renewal for each node that the service should have.  They are set only once the bucket lists
+ * the contracts, so a command that is killed never leaves one behind that pays for nothing. */
+#include "client/deploy/service/owned.h"
+
+#include "client/light.h"
+#include "roles/amount.h"
+#include "roles/dsdn.h"
+#include "roles/registry/queries.h"
+#include "roles/rules.h"
+#include "roles/work/queries.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+enum { PRICE_RISE = 2, NODES_MAX = 16, ATTEMPTS = 3 };
+
+struct wish {
+    uint8_t order[32];
+    uint64_t price;
+    uint8_t nodes[NODES_MAX][32];
+    uint32_t node_cnt, cnt;
+    uint8_t tier;
+    const struct dsdn_row_contract *contracts[SERVICE_NODES_MAX]; /* by place; NULL: the log finds one */
+};
+
+struct changes {
+    struct dsdn_ev_renewal_set sets[2 * SERVICE_NODES_MAX];
+    struct agent_event events[2 * SERVICE_NODES_MAX];
+    uint8_t contracts[SERVICE_NODES_MAX][32];
+    uint32_t cnt;
+};
+
+bool owned_can_renew(const struct owned *s)
+{
+    return dsdn_state_rule(owned_state(s), contracts_can_renew);
+}
+
+void owned_order(const struct owned *s, uint8_t order[32])
+{
+    dsdn_quote_key(s->client->key.public_key, s->id, order);
+}
+
+/* ---- terms ---- */
+
+uint64_t owned_renewal_price(const struct owned *s, uint64_t price)
+{
+    uint64_t most = MIN(s->version.max_price, DSDN_BOOK_PRICE_MAX);
+    return MAX(price, most == OWNED_MAX_PRICE ? MIN(most, PRICE_RISE * price) : most);
+}
+
+/* The quarter pays for the hours that are lost when nodes are replaced. */
+uint64_t owned_renewal_limit(uint64_t price)
+{
+    return price * DSDN_BOOK_HOURS_MAX / 4 * 5;
+}
+
+static int compare_nodes(const void *a, const void *b)
+{
+    return memcmp(a, b, 32);
+}
+
+static void accept_node(struct wish *w, const uint8_t node[32])
+{
+    for (uint32_t i = 0; i < w->node_cnt; i++)
+        if (dsdn_equal32(w->nodes[i], node)) return;
+    if (w->node_cnt < NODES_MAX) memcpy(w->nodes[w->node_cnt++], node, 32);
+}
+
+/* Without a standby, nobody could hand the service to another node. */
+static void list_nodes(const struct owned *s, struct wish *w)
+{
+    const char *on = s->version.on;
+    uint8_t node[32];
+    if (w->cnt > 1 && !*on) return;
+    for (uint32_t i = 0; i < s->listed.place_cnt; i++) accept_node(w, s->listed.places[i].node);
+    for (size_t at = 0; w->cnt > 1 && at + 64 <= strlen(on); at += 65)
+        if (dsdn_hex_decode(on + at, 32, node) && dsdn_node_find(owned_state(s), node) != DSDN_NO_ROW)
+            accept_node(w, node);
+    qsort(w->nodes, w->node_cnt, sizeof *w->nodes, compare_nodes);
+    w->cnt = MIN(w->cnt, w->node_cnt);
+}
+
+/* A contract keeps the renewal that it has.  One in its last hour may have been left, and is not taken up. */
+static void assign(const struct owned *s, struct wish *w)
+{
+    const struct dsdn_state *state = owned_state(s);
+    for (int is_new = 0; is_new < 2; is_new++)
+        for (uint32_t i = 0; i < s->listed.place_cnt; i++) {
+            const struct dsdn_row_contract *k = dsdn_contract_running(state, s->listed.places[i].contract);
+            uint32_t place = 0;
+            if (!k) continue;
+            w->price = MAX(w->price, owned_renewal_price(s, k->price));
+            w->tier = k->tier;
+            for (const struct dsdn_row_renewal *r; place < SERVICE_NODES_MAX; place++)
+                if ((r = service_renewal(state, w->order, place)) && dsdn_equal32(r->contract, k->contract))
+                    break;
+            if (is_new != (place == SERVICE_NODES_MAX)) continue;
+            if (is_new && (k->declined || owned_hours_left(s, k) <= 1)) continue;
+            if (is_new) place = w->contracts[0] != NULL;
+            assert(!w->contracts[place]);
+            w->contracts[place] = k;
+        }
+}
+
+/* ---- what has to change ---- */
+
+static struct dsdn_ev_renewal_set *add_change(const struct owned *s, struct changes *c, uint32_t place)
+{
+    static const uint8_t none[32];
+    struct dsdn_ev_renewal_set *e = &c->sets[c->cnt];
+    *e = (struct dsdn_ev_renewal_set){.id = s->id, .place = (uint8_t)place, .contract = none};
+    c->events[c->cnt++] = (struct agent_event){dsdn_EVENT_renewal_set, e};
+    return e;
+}
+
+static bool has_terms(const struct owned *s, const struct dsdn_row_renewal *r, const struct wish *w)
+{
+    bool same = r->price == w->price && r->memory_mb == s->version.memory_mb && r->nodes_cnt == w->node_cnt &&
+                r->limit == owned_renewal_limit(w->price) && r->hours <= s->version.hours;
+    for (uint32_t i = 0; same && i < w->node_cnt; i++) {
+        uint32_t row = dsdn_node_find(owned_state(s), w->nodes[i]), at = 0;
+        while (at < r->nodes_cnt && r->nodes[at] != row) at++;
+        same = at < r->nodes_cnt;
+    }
+    return same;
+}
+
+/* Only offers of at least a renewal's hours suit it, so a vacant one asks for few. */
+static void plan_place(const struct owned *s, const struct wish *w, uint32_t place, struct changes *c)
+{
+    const struct dsdn_row_renewal *r = service_renewal(owned_state(s), w->order, place);
+    const struct dsdn_row_contract *k = w->contracts[place];
+    bool stays = r && (k ? dsdn_equal32(r->contract, k->contract) : dsdn_zero32(r->contract));
+    if (stays && has_terms(s, r, w)) return;
+    if (r && !k && !stays) (void)add_change(s, c, place);
+    uint64_t hours = stays ? r->hours : k ? dsdn_book_term(k->hours) : SLOT_HOURS_MIN;
+    struct dsdn_ev_renewal_set *e = add_change(s, c, place);
+    e->limit.units = owned_renewal_limit(w->price);
+    e->price.units = w->price;
+    e->programs = DSDN_PROGRAMS_IMAGES;
+    e->tier = k ? k->tier : w->tier;
+    e->slots = e->apart = 1;
+    e->hours = (uint16_t)MAX(MIN(hours, s->version.hours), SLOT_HOURS_MIN);
+    e->memory_mb = (uint32_t)s->version.memory_mb;
+    e->nodes = (struct dsdn_list){(const uint8_t *)w->nodes, w->node_cnt, 32 * w->node_cnt};
+    if (k && !stays) e->contract = memcpy(c->contracts[place], k->contract, 32);
+}
+
+static void plan_changes(const struct owned *s, struct wish *w, struct changes *c)
+{
+    *w = (struct wish){.cnt = 0};
+    c->cnt = 0;
+    owned_order(s, w->order);
+    if (s->listed.place_cnt && !dsdn_zero32(s->listed.order)) {
+        w->cnt = MAX(s->listed.place_cnt, MIN(intent_compile(s->deployment.intent).nodes, SERVICE_NODES_MAX));
+        list_nodes(s, w);
+        assign(s, w);
+        if (!w->price || !s->version.manifest_len) return; /* nothing is known to base new terms on */
+    }
+    uint32_t vacant = w->cnt;
+    for (uint32_t place = 0; place < SERVICE_NODES_MAX; place++) vacant -= w->contracts[place] != NULL;
+    for (uint32_t place = 0; place < SERVICE_NODES_MAX; place++) {
+        bool searches = !w->contracts[place] && vacant;
+        vacant -= searches;
+        if (w->contracts[place] || searches)
+            plan_place(s, w, place, c);
+        else if (service_renewal(owned_state(s), w->order, place))
+            (void)add_change(s, c, place);
+    }
+}
+
+/* The log may replace a contract while the transaction is on its way. */
+int owned_set_renewals(struct owned *s, struct dsdn_error *error)
+{
+    struct changes changes;
+    struct wish wish;
+    for (int attempt = 1;; attempt++) {
+        service_listing_follow(owned_state(s), &s->listed);
+        plan_changes(s, &wish, &changes);
+        int rc = changes.cnt ? agent_do_all(s->client, changes.events, changes.cnt, error) : DSDN_OK;
+        if (!rc) service_listing_follow(owned_state(s), &s->listed);
+        if (!rc || !agent_decided(s->client) || attempt == ATTEMPTS) return rc;
+    }
+}
+
+/* ---- reports ---- */
+
+struct owned_renewals owned_renewals(const struct owned *s)
+{
+    struct owned_renewals sum = {.cnt = 0};
+    uint8_t order[32];
+    owned_order(s, order);
+    for (uint32_t place = 0; place < SERVICE_NODES_MAX; place++) {
+        const struct dsdn_row_renewal *r = service_renewal(owned_state(s), order, place);
+        if (!r) continue;
+        sum.cnt++;
+        sum.vacant_cnt += dsdn_zero32(r->contract);
+        sum.limit = dsdn_capped_add(sum.limit, r->limit);
+        sum.price = MAX(sum.price, r->price);
+        sum.is_outbid |= !dsdn_zero32(r->contract) && r->asked > r->price;
+    }
+    return sum;
+}
+
+static void tell_limits(const struct owned *s)
+{
+    const struct dsdn *a = s->client;
+    const struct owned_renewals renewals = owned_renewals(s);
+    if (!owned_can_renew(s)) return;
+    if (!renewals.cnt || !owned_data_limit(s))
+        agent_warn(a, TR(a, "warning: %s does not renew from your account; run `dsdn service renew %s`"),
+                   s->name, s->name);
+    else
+        agent_warn(
+            a,
+            TR(a,
+               "%s renews from your account until you stop it, for at most %s tokens in 30 days for nodes, and %s for saves"),
+            s->name, OWNED_TOKENS(renewals.limit), OWNED_TOKENS(owned_data_limit(s)));
+    owned_warn_of_key(s);
+}
+
+void owned_tell_limits(struct owned *s)
+{
+    if (agent_begin_light(s->client, AGENT_READS, NULL)) return;
+    tell_limits(s);
+    (void)agent_end_light(s->client, DSDN_OK, NULL); /* the command has succeeded without it */
+}

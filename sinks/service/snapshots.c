@@ -1,0 +1,84 @@
+#include "sinks/service/snapshots.h"
+
+#include <stdio.h>
+#include <time.h>
+
+#define STAMP "%Y%m%dT%H%M%SZ"
+
+enum {
+    DAY_MS = 86400000,
+    SAVE_MS = 3600000, /* that a save may have begun before a snapshot which lacks it */
+    STAMP_LEN = sizeof "20270131T120000Z" - 1,
+};
+
+static const struct {
+    const char *prefix;
+    size_t kept;
+} KINDS[SERVICE_SNAPSHOT_KINDS] = {{"daily-", 7}, {"deploy-", 5}, {"restore-", 3}};
+
+void service_snapshot_name(enum service_snapshot_kind kind, uint64_t time_ms,
+                           char name[BUCKET_SNAPSHOT_NAME_MAX + 1])
+{
+    const time_t seconds = (time_t)(time_ms / 1000);
+    char stamp[32] = "";
+    struct tm utc;
+    if (gmtime_r(&seconds, &utc)) (void)strftime(stamp, sizeof stamp, STAMP, &utc);
+    (void)snprintf(name, BUCKET_SNAPSHOT_NAME_MAX + 1, "%s%s", KINDS[kind].prefix, stamp);
+}
+
+static uint64_t time_of_kind(const struct bucket_snapshot *snapshot, enum service_snapshot_kind kind)
+{
+    const size_t len = strlen(KINDS[kind].prefix);
+    struct tm utc = {.tm_year = 0};
+    if (strncmp(snapshot->name, KINDS[kind].prefix, len) != 0 || strlen(snapshot->name) != len + STAMP_LEN)
+        return 0;
+    const char *end = strptime(snapshot->name + len, STAMP, &utc);
+    time_t seconds = end && !*end ? timegm(&utc) : 0;
+    return seconds > 0 ? (uint64_t)seconds * 1000 : 0;
+}
+
+uint64_t service_snapshot_time(const struct bucket_snapshot *snapshot)
+{
+    uint64_t time_ms = 0;
+    for (enum service_snapshot_kind kind = 0; kind < SERVICE_SNAPSHOT_KINDS && !time_ms; kind++)
+        time_ms = time_of_kind(snapshot, kind);
+    return time_ms;
+}
+
+const struct bucket_snapshot *service_snapshot_until(const struct bucket_history *history,
+                                                     enum service_snapshot_kind kind, uint64_t time_ms)
+{
+    const struct bucket_snapshot *newest = NULL;
+    uint64_t newest_ms = 0;
+    for (size_t i = 0; i < history->snapshot_cnt; i++) {
+        const struct bucket_snapshot *snapshot = &history->snapshots[i];
+        uint64_t taken_ms =
+            kind == SERVICE_SNAPSHOT_KINDS ? service_snapshot_time(snapshot) : time_of_kind(snapshot, kind);
+        if (taken_ms <= newest_ms || taken_ms > time_ms) continue;
+        newest = snapshot;
+        newest_ms = taken_ms;
+    }
+    return newest;
+}
+
+/* One from the future, by a node with a wrong clock, must not put off the others. */
+bool service_snapshot_is_due(const struct bucket_history *history, uint64_t saved_ms, uint64_t now_ms)
+{
+    const struct bucket_snapshot *last =
+        service_snapshot_until(history, SERVICE_SNAPSHOT_DAILY, now_ms + DAY_MS);
+    uint64_t last_ms = last ? service_snapshot_time(last) : 0;
+    return saved_ms && now_ms >= last_ms + DAY_MS && saved_ms + SAVE_MS > last_ms;
+}
+
+/* The history is sorted by name, and so by time within each kind. */
+const struct bucket_snapshot *service_snapshot_surplus(const struct bucket_history *history)
+{
+    for (enum service_snapshot_kind kind = 0; kind < SERVICE_SNAPSHOT_KINDS; kind++) {
+        const struct bucket_snapshot *oldest = NULL;
+        size_t cnt = 0;
+        for (size_t i = 0; i < history->snapshot_cnt; i++)
+            if (time_of_kind(&history->snapshots[i], kind) && !cnt++) oldest = &history->snapshots[i];
+        if (cnt > KINDS[kind].kept) return oldest;
+    }
+    return NULL;
+}

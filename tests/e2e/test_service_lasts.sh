@@ -1,0 +1,109 @@
+#!/bin/bash
+# A service begins on protocol 6.0.0, and after the upgrade lasts without its owner: both of its nodes are replaced.  The owner restores
+# snapshots of /data, and locks out the nodes that have left.
+# usage: test_service_lasts.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/hosted.sh
+. "$(dirname "$0")/hosted.sh"
+# shellcheck source=tests/e2e/journey.sh
+. "$(dirname "$0")/journey.sh"
+start_image_journey "$1" DSDN_OPERATORS=4 DSDN_PROTOCOL=6.0.0 DSDN_BLOCK_MS=200 DSDN_IDLE_MS=1000 \
+    DSDN_PARAMETERS="storage_price=66666666 gas_price_min=8 row_fee=10000 row_deposit=1000000 $no_missed_challenges $no_storage_receipts"
+
+deploy() { # VERSION
+    printf %s "$1" >notes/server.js
+    ends 0 dsdn deploy notes --public --yes
+}
+status_holds() { # FILTER
+    dsdn service status notes --json >out 2>err && jq -e ".details | $1" out >/dev/null
+}
+id_of() { dsdn key "$dev/node-$1/key"; } # N
+rows() { dsdn-replay query "$dev/coordinator/log" --table "$1" --format ndjson --quiet; } # TABLE
+runs_7() { rows head | jq -e '.version | tonumber >= 7 * 4294967296' >/dev/null || { sleep 1 && false; }; }
+kept_note() { # WHEN TEXT
+    rm -rf saved
+    ends 0 dsdn service download notes -o saved --at "$1"
+    [ "$(<saved/note)" = "$2" ] || fail "at $1 the note is '$(<saved/note)', not '$2'"
+}
+
+echo "== before protocol 7.0.0"
+mkdir notes
+echo '{}' >notes/package.json
+printf '%s\n' 'type: service' 'command: [node, server.js]' 'memory: 64M' 'probe_seconds: 10' >notes/dsdn.yaml
+deploy v1
+url=$(<out)
+url=${url%/}
+says "720 hours at" err
+says "the network neither renews a service" err
+says "dsdn service renew --hourly" err
+set_note one
+status_holds '.node_limit == "0" and .data_limit == "0"' || fail "it renews: $(<out)"
+
+echo "== the next deployment renews"
+mapfile -d '' coordinator <"/proc/$(<"$dev/coordinator.pid")/cmdline"
+control kill coordinator
+"${coordinator[@]}" --upgrade >"$dev/coordinator.out" 2>>"$dev/coordinator.log" </dev/null &
+echo $! >"$dev/coordinator.pid"
+await runs_7 || fail "7.0.0 is not activated: $(rows head; tail -3 "$dev/coordinator.log")"
+echo 'save_limit: 20' >>notes/dsdn.yaml
+deploy v2
+says "the nodes cost 72.00000000 tokens in 30 days, and at most 180.00000000" err
+says "at most 180.00000000 tokens in 30 days for nodes, and 20.00000000 for saves" err
+answers v2:one
+
+echo "== snapshots"
+set_note two
+ends 0 dsdn service snapshots notes --json
+holds '[.details.snapshots[].name[:7]] == ["deploy-"]'
+first=$(jq -r '.details.snapshots[0].name' out)
+kept_note "$first" one
+refuses 1 "with --at" dsdn service restore notes
+refuses 1 "in the future" dsdn service restore notes --at 2099-01-01
+refuses 2 "no snapshot of /data matches" dsdn service restore notes --at 2020-01-01
+refuses 2 "no snapshot of /data matches" dsdn service restore notes --at daily-none
+answers v2:two
+ends 0 dsdn service restore notes --at "$first" --json
+undo=$(text undo out)
+answers v2:one
+kept_note "$undo" two
+set_note three
+ends 0 dsdn service download notes -o latest
+
+echo "== both nodes die"
+settle
+old=("$active" "$standby")
+for n in "${old[@]}"; do
+    end_node KILL "$n"
+    await status_holds "[.nodes[] | select(.node != \"$(id_of "$n")\").role] | sort == [\"serving\", \"standby\"]" ||
+        fail "node $n is not replaced: $(<out)"
+    answers v2:three
+    control again "$n"
+done
+await status_holds '.state == "serving"'
+says "still has the key of /data" err
+
+echo "== nodes that have left are locked out"
+link=$(jq -r .details.data out)
+set_note four
+ends 0 dsdn service renew notes --json
+says "can no longer reach" err
+holds ".details.services[0] | .state == \"serving\" and .data != \"$link\" and .data_limit == \"2000000000\""
+answers v2:four
+! dsdn get "$link" -o stale >out 2>err || fail "the old key still has /data"
+owner=${link#dsdn://}
+rows lease | jq "select(.owner == \"${owner%/*}\")" >out
+holds '.limit == "0" and .drawn_ms != "0"'
+ends 0 dsdn service renew notes
+! file_has "key of /data" err && ! file_has "new key" err || fail "the key is changed twice: $(<err)"
+
+echo "== a stopped service"
+ends 0 dsdn service stop notes --json
+holds '.details.services[0] | .node_limit == "0" and .data_limit == "1"'
+[ -z "$(rows renewal)" ] || fail "a renewal outlasts the stop: $(rows renewal)"
+ends 0 dsdn service restore notes --at "$undo"
+ends 0 dsdn service start notes
+answers v2:two
+ends 0 dsdn service delete notes --yes
+ends 0 dsdn service list --json
+holds '.details.services == []'
+exit "$failed"

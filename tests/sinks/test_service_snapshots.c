@@ -1,0 +1,92 @@
+/* Which snapshots of /data are taken, kept and found. */
+#include "sinks/service/snapshots.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <cmocka.h>
+
+#define BEGIN_MS UINT64_C(1801396800000) /* 2027-01-31T12:00Z */
+#define HOUR_MS  UINT64_C(3600000)
+#define DAY_MS   (24 * HOUR_MS)
+
+static struct bucket_snapshot snapshots[32];
+static struct bucket_history history;
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(((const struct bucket_snapshot *)a)->name, ((const struct bucket_snapshot *)b)->name);
+}
+
+static void add(enum service_snapshot_kind kind, uint64_t time_ms)
+{
+    service_snapshot_name(kind, time_ms, snapshots[history.snapshot_cnt++].name);
+    qsort(snapshots, history.snapshot_cnt, sizeof *snapshots, compare_names);
+    for (const struct bucket_snapshot *s; (s = service_snapshot_surplus(&history));) {
+        size_t at = (size_t)(s - snapshots);
+        memmove(snapshots + at, s + 1, (--history.snapshot_cnt - at) * sizeof *s);
+    }
+}
+
+static int set_up(void **unused)
+{
+    (void)unused;
+    history = (struct bucket_history){.snapshots = snapshots};
+    return 0;
+}
+
+static const char *name_until(uint64_t time_ms)
+{
+    const struct bucket_snapshot *s = service_snapshot_until(&history, SERVICE_SNAPSHOT_KINDS, time_ms);
+    return s ? s->name : "";
+}
+
+/* /data changes for 20 days, and is then left alone.  Many deployments push out no daily snapshot. */
+static void a_week_of_changes_is_kept_however_old_it_is(void **unused)
+{
+    uint64_t saved_ms = 0, taken = 0;
+    (void)unused;
+    assert_false(service_snapshot_is_due(&history, saved_ms, BEGIN_MS));
+    for (uint64_t now_ms = BEGIN_MS; now_ms < BEGIN_MS + 400 * DAY_MS; now_ms += HOUR_MS) {
+        if (now_ms < BEGIN_MS + 20 * DAY_MS - 2 * HOUR_MS) {
+            saved_ms = now_ms;
+            add(SERVICE_SNAPSHOT_DEPLOY, now_ms + 1000);
+        }
+        if (!service_snapshot_is_due(&history, saved_ms, now_ms)) continue;
+        add(SERVICE_SNAPSHOT_DAILY, now_ms);
+        taken++;
+    }
+    assert_int_equal(taken, 21);
+    assert_int_equal(history.snapshot_cnt, 7 + 5);
+    assert_string_equal(snapshots[0].name, "daily-20270214T120000Z");
+    assert_string_equal(name_until(UINT64_MAX), "daily-20270220T120000Z");
+}
+
+static void a_time_finds_the_last_snapshot_until_then(void **unused)
+{
+    (void)unused;
+    strcpy(snapshots[history.snapshot_cnt++].name, "daily-2027");
+    strcpy(snapshots[history.snapshot_cnt++].name, "mine");
+    add(SERVICE_SNAPSHOT_RESTORE, BEGIN_MS);
+    add(SERVICE_SNAPSHOT_DAILY, BEGIN_MS + HOUR_MS);
+    assert_string_equal(name_until(BEGIN_MS - 1), "");
+    assert_string_equal(name_until(BEGIN_MS), "restore-20270131T120000Z");
+    assert_string_equal(name_until(BEGIN_MS + DAY_MS), "daily-20270131T130000Z");
+}
+
+static void a_wrong_clock_does_not_end_the_daily_snapshots(void **unused)
+{
+    (void)unused;
+    add(SERVICE_SNAPSHOT_DAILY, BEGIN_MS + 1000 * DAY_MS);
+    assert_true(service_snapshot_is_due(&history, BEGIN_MS, BEGIN_MS));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_week_of_changes_is_kept_however_old_it_is, set_up),
+        cmocka_unit_test_setup(a_time_finds_the_last_snapshot_until_then, set_up),
+        cmocka_unit_test_setup(a_wrong_clock_does_not_end_the_daily_snapshots, set_up),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
