@@ -157,7 +157,7 @@ static void begin_checks(struct instance *i)
     *c = (struct checks){.listening_ms = i->listening_ms,
                          .has_passed = i->listening_ms && is_trusted,
                          .due_ms = is_trusted ? clock_ticks() + interval_ms(i) : 0,
-                         .awaited_ms = c->awaited_ms,
+                         .awaited_ms = i->listening_ms ? 0 : c->awaited_ms,
                          .late_starts = c->late_starts};
 }
 

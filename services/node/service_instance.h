@@ -132,6 +132,8 @@ bool instance_has_jobs(struct instance *i);
 bool instance_is_releasing(const struct instance *i);
 /* "": all workers are running steadily. */
 const char *instance_worker_failure(const struct instance *i);
+/* It has some, and none has ended within the last minute. */
+bool instance_has_working_workers(const struct instance *i);
 
 /* ---- service_data.c ---- */
 

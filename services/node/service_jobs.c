@@ -119,7 +119,6 @@ static void step_worker(struct instance *i, struct job *job, struct dsdn_view li
     job->due_ms = clock_ticks() + job->backoff_ms;
     dsdn_fail(&i->jobs.failure, DSDN_E_IO, "the worker `%.*s` %.250s", SHOWN(line), how.message);
     hosted_log(i->service, DSDN_WARN, "%s", i->jobs.failure.message);
-    i->service->crashes += !i->on_copy;
 }
 
 /* The last minute is kept with the service, so that a deployment or a restart only delays a command. */
@@ -221,6 +220,13 @@ const char *instance_worker_failure(const struct instance *i)
         if (job->backoff_ms && (!job->records || clock_ticks() - job->started_ms < INSTANCE_STEADY_MS))
             return i->jobs.failure.message;
     return "";
+}
+
+bool instance_has_working_workers(const struct instance *i)
+{
+    for (const struct job *job = i->jobs.workers; job < i->jobs.workers + SERVICE_WORKERS_MAX; job++)
+        if (job->backoff_ms && (!job->records || clock_ticks() - job->started_ms < STABLE_MS)) return false;
+    return i->version->body->workers.len > 0;
 }
 
 void instance_jobs_close(struct instance *i)

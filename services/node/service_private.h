@@ -133,6 +133,7 @@ struct hosted {
     struct instance *rehearsal; /* of `next`, while `instance` serves */
     uint64_t rehearsal_mb;      /* that it borrows */
     uint64_t rehearsed;         /* the last generation that needs none any more */
+    bool had_workers;           /* that worked, in the version that served last */
     uint64_t steady;            /* the last one that passed it */
 
     bool is_tight;             /* the log has said that /data is nearly full */

@@ -185,13 +185,16 @@ static void approve(struct hosted *h, struct instance *i)
 static bool has_come_up(const struct hosted *h, const struct instance *i)
 {
     bool was_steady = h->steady == i->version->generation && instance_is_checked(i);
-    return instance_is_healthy(i) && !i->checks.failures && (!i->on_trial || !*instance_worker_failure(i)) &&
+    bool awaits_workers = i->on_trial && h->had_workers && *instance_worker_failure(i);
+    return instance_is_healthy(i) && !i->checks.failures && !awaits_workers &&
            (was_steady || clock_ticks() - i->listening_ms >= INSTANCE_STEADY_MS);
 }
 
+/* A project may list a worker that cannot run here, such as one that needs a queue on another host.  So only
+ * a worker that fails where the old ones worked is held against a version. */
 static bool has_failed(const struct instance *i, char why[SERVICE_TEXT_CAP])
 {
-    if (i->jobs.failure.code)
+    if (i->jobs.failure.code && (!i->jobs.has_started || i->service->had_workers))
         (void)snprintf(why, SERVICE_TEXT_CAP, "%.399s", i->jobs.failure.message);
     else if (i->has_exited && i->exit.ending == DSDN_GUEST_NO_MEMORY)
         (void)snprintf(why, SERVICE_TEXT_CAP, "the program ran out of memory");
@@ -212,6 +215,7 @@ void instance_restart(struct instance *i, const char *why)
 static void supervise(struct hosted *h, struct instance *i)
 {
     char why[SERVICE_TEXT_CAP];
+    if (!i->on_trial) h->had_workers = instance_has_working_workers(i);
     if (i->on_trial && has_failed(i, why)) reject(h, i->version, why);
     if (h->failed == i->version->generation && has_fallback(h, i->version)) return;
     if (has_come_up(h, i)) {

@@ -98,6 +98,11 @@ serves "" "Welcome, visitor 6"
 ends 0 elsewhere service download counter -o saved
 [ "$(python3 -c 'import sqlite3; print(*sqlite3.connect("saved/visits.db").execute("SELECT count(*) FROM visits"))')" = "(6,)" ] || fail "the download is old"
 
+ends 0 elsewhere service restart counter --json
+holds '.details.services[0].state == "serving"'
+ends 0 dsdn logs counter
+says "restarting the program, because the owner"
+
 echo "== renewals"
 nodes=$(places node)
 ends 0 elsewhere service renew counter --days 5 --json

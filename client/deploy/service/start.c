@@ -15,7 +15,7 @@ enum {
     REQUEST_MS = 60000,
     NOTICE_MS = 3000,
     END_MS = 120000,
-    START_STAGES = 4, /* the release command and the program, on a copy and then on /data */
+    START_STAGES = 6, /* releasing, listening and answering, on a copy and then on /data */
     STATUS_LINE_LEN = sizeof "HTTP/1.1 200" - 1
 };
 
@@ -115,7 +115,8 @@ static bool adapt_to_old_node(struct owned *s, struct contact_answer *answers, u
     return false;
 }
 
-int contact_announce(struct contact *c, struct dsdn_error *error)
+/* FORMAT: it has to be repeated with a simpler description. */
+static int announce(struct contact *c, struct dsdn_error *error)
 {
     struct owned *s = c->service;
     struct contact_answer answers[OWNED_NODES_MAX];
@@ -128,17 +129,19 @@ int contact_announce(struct contact *c, struct dsdn_error *error)
         rc = contact_ask(c, s->deployment.service.place_cnt ? SERVICE_START : SERVICE_STOP,
                          (struct dsdn_view){sealed, len}, answers, cnt, error);
         if (rc || !(cnt = keep_unconvinced(s, answers, cnt))) break;
-        if (adapt_to_old_node(s, answers, cnt)) {
-            cnt = list_contracted(s, answers);
-            if ((rc = sign(s, sealed, &len, error))) break;
-            continue;
-        }
+        if (adapt_to_old_node(s, answers, cnt)) return DSDN_E_FORMAT;
         bool refused = answers[0].code == MUX_REFUSED && answers[cnt - 1].code == MUX_REFUSED;
         if (clock_ticks() - begun_ms < (refused ? REFUSAL_MS : PATIENCE_MS)) continue;
         while (cnt--) rc = blame(s, answers[cnt].node, answers[cnt].reason, error);
         break;
     }
     return rc;
+}
+
+int contact_announce(struct contact *c, struct dsdn_error *error)
+{
+    int rc = announce(c, error);
+    return rc == DSDN_E_FORMAT ? announce(c, error) : rc;
 }
 
 /* ---- the evidence ---- */
@@ -305,6 +308,10 @@ int contact_await_server(struct contact *c, struct dsdn_error *error)
                 "the nodes did not start the server in time (%.200s); raise --timeout, or choose others with --on",
                 *w.told ? w.told : "they gave no reason");
     }
+    for (uint32_t i = 0; i < w.cnt && !rc; i++)
+        if (*w.answers[i].status.unhealthy)
+            agent_warn(s->client, TR(s->client, "warning: %s is not healthy: %s; `dsdn logs %s` shows why"),
+                       s->name, w.answers[i].status.unhealthy, s->name);
     if (!rc && unready)
         agent_warn(s->client, TR(s->client, "warning: node %s cannot take over yet: %s"),
                    OWNED_NODE(unready->node), unready->status.waiting);
@@ -325,7 +332,7 @@ static int restart(struct contact *c, struct dsdn_error *error)
                          active.code == MUX_REFUSED ? "its release is too old for that" : active.reason);
     const struct service_status *status = &active.status;
     for (uint64_t end = clock_ticks() + PATIENCE_MS + 1000 * s->version.start_s; !rc;) {
-        if (status->started_ms && status->probe.role == SERVICE_SERVING && !*status->unhealthy) break;
+        if (status->started_ms && status->probe.role == SERVICE_SERVING) break;
         if (clock_ticks() > end) {
             contact_show_log(c, active.node);
             return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s was restarted, but has not come up: %.300s",

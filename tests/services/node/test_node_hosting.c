@@ -734,11 +734,22 @@ static void a_bad_version_gets_no_visitor_and_takes_its_changes_with_it(void **u
     deploy_line(ANSWERS(200));
     AWAIT(is_refused(good));
     expect_old_note("the release command ended with status 3");
-    t.body.release.len = 0;
-    t.body.workers = bucket_key_of(WRITES("bad") "exit 4");
+}
+
+static void a_failing_worker_is_reported_and_refused_once_workers_have_run(void **unused)
+{
+    (void)unused;
+    t.body.workers = bucket_key_of("exit 4");
+    serve_with_health();
+    AWAIT(strstr(status().unhealthy, "`exit 4` ended with status 4"));
+    t.body.workers = bucket_key_of("sleep 290000");
+    deploy_line(PRINTS_NOTE ANSWERS(200));
+    AWAIT(is_up());
+    assert_string_equal(status().unhealthy, "");
+    t.body.workers = bucket_key_of(WRITES("bad") "exit 5");
     deploy_line("sleep 290000");
-    AWAIT(is_refused(good));
-    expect_old_note("ended with status 4");
+    AWAIT(status().failed);
+    expect_old_note("ended with status 5");
 }
 
 static void a_release_command_runs_once_and_is_undone_by_a_crash(void **unused)
@@ -868,6 +879,7 @@ int main(int argc, char **argv)
         TEST(the_data_of_a_version_is_kept_once_it_takes_visitors),
         TEST(a_bad_version_fails_on_a_copy_while_the_old_one_serves),
         TEST(a_bad_version_gets_no_visitor_and_takes_its_changes_with_it),
+        TEST(a_failing_worker_is_reported_and_refused_once_workers_have_run),
         TEST(a_release_command_runs_once_and_is_undone_by_a_crash),
         TEST(a_hung_server_is_reported_and_restarted_each_time),
         TEST(workers_and_schedules_need_no_port),
