@@ -1,5 +1,5 @@
 /* command.c: starts and ends the processes of the workload. */
-#include "guest/private.h"
+#include "guest/disk/disk.h"
 
 #include "sinks/exec/vm/inside.h"
 
@@ -51,7 +51,7 @@ static bool confine(const struct guest *g)
     rlim_t tasks = (rlim_t)g->job.tasks + SPARE_TASKS;
     return go_first_without_memory() && processors_bind(0) && set_limit(RLIMIT_NPROC, tasks, tasks) &&
            set_limit(RLIMIT_CORE, 0, 0) && set_limit(RLIMIT_STACK, STACK_BYTES, RLIM_INFINITY) &&
-           dsdn_vm_drop_privileges() &&
+           dsdn_vm_drop_privileges() && disk_guard_threads() &&
            dsdn_vm_filter_image(g->own_kernel || g->job.flags & DSDN_GUEST_CGROUP) == 0;
 }
 

@@ -22,6 +22,10 @@
 
 /* disk_mount sets g->store, or else g->no_store. */
 void disk_mount(struct guest *g, const char *where);
+/* disk_sync_soon has a thread sync the store. */
+void disk_sync_soon(void);
+/* A command calls disk_guard_threads before it is executed. */
+bool disk_guard_threads(void);
 
 /* ---- walk.c ---- */
 

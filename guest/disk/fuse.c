@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <pthread.h>
 #include <sched.h>
 #include <semaphore.h>
@@ -11,6 +13,8 @@
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define DRIVE       "/dev/vda"
@@ -25,7 +29,16 @@ enum {
 };
 
 static int device = -1;
-static sem_t started;
+static sem_t started, sync_due;
+static pid_t last_thread;
+
+static void report_start(void)
+{
+    disk_lock();
+    if (gettid() > last_thread) last_thread = gettid();
+    disk_unlock();
+    sem_post(&started);
+}
 
 static bool greet(struct request *r)
 {
@@ -60,6 +73,7 @@ static void *serve(void *unused)
     uint8_t *in = must(malloc(HEADS + DISK_TRANSFER_MAX + 1));
     struct fuse_out_header *out = must(malloc(sizeof *out + DISK_TRANSFER_MAX));
     (void)unused;
+    report_start();
     for (;;) {
         ssize_t len = read(device, in, HEADS + DISK_TRANSFER_MAX);
         if (len < 0 && (errno == EINTR || errno == ENOENT)) continue;
@@ -69,23 +83,56 @@ static void *serve(void *unused)
     }
 }
 
+static void *sync_store(void *guest)
+{
+    int store = ((const struct guest *)guest)->store;
+    report_start();
+    while (sem_wait(&sync_due) == 0 || errno == EINTR) {
+        while (sem_trywait(&sync_due) == 0) continue;
+        (void)syncfs(store); /* the program's own syncs report failures */
+    }
+    return NULL;
+}
+
+void disk_sync_soon(void)
+{
+    sem_post(&sync_due);
+}
+
 /* The kernel has applied the program's umask already. */
-static void *begin(void *unused)
+static void *begin(void *guest)
 {
     pthread_t thread;
     if (unshare(CLONE_FILES | CLONE_FS) != 0) _exit(1);
     umask(0);
-    for (int i = 1; i < THREADS; i++)
-        if (pthread_create(&thread, NULL, serve, NULL)) _exit(1);
-    sem_post(&started);
-    return serve(unused);
+    for (int i = 0; i < THREADS; i++)
+        if (pthread_create(&thread, NULL, i ? serve : sync_store, guest)) _exit(1);
+    return serve(guest);
 }
 
-static void start_threads(void)
+static void start_threads(struct guest *g)
 {
     pthread_t thread;
-    if (sem_init(&started, 0, 0) != 0 || pthread_create(&thread, NULL, begin, NULL)) _exit(1);
-    while (sem_wait(&started) != 0) continue;
+    if (sem_init(&started, 0, 0) != 0 || sem_init(&sync_due, 0, 0) != 0 ||
+        pthread_create(&thread, NULL, begin, g))
+        _exit(1);
+    for (int cnt = 0; cnt < THREADS + 1;) cnt += sem_wait(&started) == 0;
+}
+
+/* A process's limits can be set through any of its threads, and the sandbox's filter knows only number 1. */
+bool disk_guard_threads(void)
+{
+    struct sock_filter rules[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_prlimit64, 0, 4),
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[0])),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 0, 2, 0),
+        BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, (uint32_t)last_thread, 1, 0),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+    };
+    return !last_thread ||
+           prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){COUNT(rules), rules}, 0, 0) == 0;
 }
 
 /* The host's file is sparse, and should stay so.  It grows when the limit is raised. */
@@ -144,7 +191,7 @@ void disk_mount(struct guest *g, const char *where)
         close_fd(&g->store);
         close_fd(&g->data);
     } else {
-        start_threads();
+        start_threads(g);
     }
     if (device >= 0) close(device);
 }

@@ -7,9 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <pthread.h>
 #include <sodium/crypto_shorthash_siphash24.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -127,27 +125,15 @@ int baseline_resume(struct service *s, uint64_t *id, struct dsdn_error *error)
     return read_all(s, error);
 }
 
-static atomic_bool syncing;
-
-static void *sync_store(void *guest)
-{
-    (void)syncfs(((const struct guest *)guest)->store); /* the program's own syncs report failures */
-    syncing = false;
-    return NULL;
-}
-
 /* The sync keeps a power cut from taking back files that were saved, but that the program never synced. */
 void baseline_keep(const struct service *s, uint64_t id)
 {
-    pthread_t thread;
     if (s->g->store < 0) return;
     (void)store_tree(s->g->store, BASELINE, s->saved, id); /* an older one costs only a larger save */
-    if (!s->program) (void)syncfs(s->g->store);            /* the guest may be killed next */
-    if (!s->program || atomic_exchange(&syncing, true)) return;
-    if (pthread_create(&thread, NULL, sync_store, s->g) == 0)
-        pthread_detach(thread);
+    if (s->program)
+        disk_sync_soon();
     else
-        syncing = false;
+        (void)syncfs(s->g->store); /* for that file, as the guest may be killed next */
 }
 
 int baseline_seal(const struct service *s, struct dsdn_error *error)

@@ -333,8 +333,10 @@ int hosting_admit(struct hosting *all, struct service_description *d, const uint
         remove_service(h);
         h = NULL;
     }
+    bool is_new = !h;
     if (!h && !(h = hosted_new(all, d->id))) return no_memory(error);
     rc = adopt_with_pass(h, d->sealed, d->has_body && !is_named ? pass : NULL, error);
+    if (!rc && is_new) hosted_disk_load(h); /* the node may have ignored it for a damaged description */
     if (!rc) all->admit_ms = clock_ticks() + ADMIT_EVERY_MS;
     if (!h->newest) hosted_free(h);
     return rc;

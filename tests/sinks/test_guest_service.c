@@ -642,6 +642,9 @@ static void a_disk_has_its_own_limit(void **state)
     (void)state;
     data_mb = 48; /* more than the memory */
     begin_on_disk(false, 1);
+    assert_string_equal(execute("do limit 0"), "[exit 0]");
+    assert_string_equal(execute("do limit 2"), "!EPERM;[exit 0]"); /* the threads of the guest */
+    assert_string_equal(execute("do limit 6"), "!EPERM;[exit 0]");
     struct mux_stream *program = run_program("A=1");
     assert_string_equal(execute("do open /tmp/a fill 9 room /data"), "!ENOSPC;49152 KiB;[exit 0]");
     await(program, "outside /data may take 8 MiB");

@@ -630,6 +630,12 @@ static void what_only_the_disk_has_survives_crashes_a_bad_version_and_a_stop(voi
     deploy("bad", false);
     AWAIT(status().failed);
     comes_back_with("2nd+");
+    crash_with("dam");
+    char description[HOSTED_PATH_CAP];
+    hosted_path(service(), "program", description);
+    assert_int_equal(truncate(description, 100), 0);
+    restart_hosting();
+    serve("one", "dam+");
     crash_with("3rd");
     stop();
     AWAIT(status().probe.role == SERVICE_ENDED && !hosted_disk_term(service()) && !has_trash());
