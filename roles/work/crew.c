@@ -78,13 +78,13 @@ static bool can_agree(const struct dsdn_row_workload *w)
     return nodes >= dsdn_work_needed(w);
 }
 
-void dsdn_crew_decline(struct dsdn_context *c, uint32_t row)
+bool dsdn_crew_survives(struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_row_workload *w = dsdn_workload_edit(c->state, row);
     bool assigned = dsdn_equal32(c->author, w->node);
     dsdn_crew_demote(w, c->author);
     if (!assigned) release_author(c, w);
-    if (assigned || !can_agree(w)) dsdn_work_again(c, row);
+    return !assigned && can_agree(w);
 }
 
 /* Nobody can tell who is wrong, so the next attempt prefers other nodes to all of them. */

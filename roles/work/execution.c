@@ -8,6 +8,8 @@
 #include "roles/receipts/effects.h"
 #include "roles/registry/queries.h"
 #include "roles/wasm/machine.h"
+#include "roles/work/effects.h"
+#include "roles/work/failure.h"
 #include "roles/work/score.h"
 #include "roles/work/work.h"
 
@@ -42,6 +44,21 @@ static void open_to_challenges(struct dsdn_context *c, const struct dsdn_row_wor
             dsdn_stake_answers(c->state, dsdn_work_seat_node(w, seat), dsdn_work_seat_operator(w, x, seat), until_ms);
 }
 
+static struct dsdn_row_execution *store_result(struct dsdn_context *c, const struct dsdn_ev_execution_committed *e,
+                                               const uint8_t commitment[32], uint32_t node)
+{
+    struct dsdn_state *s = c->state;
+    struct dsdn_row_execution *x = dsdn_execution_edit(s, dsdn_execution_insert_hashed(s, e->workload, c->hash[1]));
+    memcpy(x->commitment, commitment, 32);
+    memcpy(x->operator, dsdn_node_at(s, node)->operator, 32);
+    memcpy(x->output_hash, e->output_hash, 32);
+    memcpy(x->state_root_after, e->state_root_after, 32);
+    memcpy(x->trace_root, e->trace_root, 32);
+    x->output_bytes = e->output_bytes;
+    x->instructions = e->instructions;
+    return x;
+}
+
 dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struct dsdn_ev_execution_committed *e)
 {
     struct dsdn_state *s = c->state;
@@ -68,7 +85,13 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
     bool drawn = dsdn_work_drawn(s, known);
     if (drawn && consent != DSDN_WORK_AGREES) {
         if (dsdn_work_awaits(known, NULL)) return DSDN_UNMET(RESULTS_MISSING);
-        dsdn_crew_disagree(c, row);
+        if (dsdn_work_exact(known) || !dsdn_work_pays_for_use(s, known)) {
+            dsdn_crew_disagree(c, row);
+            return DSDN_RESULT(OK);
+        }
+        (void)store_result(c, e, commitment, node);
+        dsdn_work_not_due(c, dsdn_workload_edit(s, row));
+        dsdn_work_fail(c, row);
         return DSDN_RESULT(OK);
     }
     if (consent == DSDN_WORK_ALONE && !judged) return DSDN_UNMET(RESULTS_MISSING);
@@ -78,14 +101,7 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
         return DSDN_RESULT(OK);
     }
 
-    struct dsdn_row_execution *x = dsdn_execution_edit(s, dsdn_execution_insert_hashed(s, e->workload, c->hash[1]));
-    memcpy(x->commitment, commitment, 32);
-    memcpy(x->operator, dsdn_node_at(s, node)->operator, 32);
-    memcpy(x->output_hash, e->output_hash, 32);
-    memcpy(x->state_root_after, e->state_root_after, 32);
-    memcpy(x->trace_root, e->trace_root, 32);
-    x->output_bytes = e->output_bytes;
-    x->instructions = e->instructions;
+    struct dsdn_row_execution *x = store_result(c, e, commitment, node);
     if (drawn) x->agreeing = dsdn_work_agreeing(known, &found);
     if (judged && (drawn || consent != DSDN_WORK_AGREES)) open_to_challenges(c, known, x, challenged_until(c, e));
     if (dsdn_work_voted_on(known)) open_to_challenges(c, known, x, dsdn_time_after(dsdn_clock(c), DSDN_SETTING(s, challenge_ms)));

@@ -6,6 +6,7 @@
 #include "roles/book/queries.h"
 #include "roles/chain/queries.h"
 #include "roles/registry/queries.h"
+#include "roles/work/failure.h"
 #include "roles/work/queries.h"
 #include "roles/work/score.h"
 #include "statemachine/ring.h"
@@ -128,7 +129,8 @@ uint32_t dsdn_work_plan(const struct dsdn_state *s, const struct dsdn_row_worklo
     if (w->pricing == DSDN_PRICING_AUCTION) return DSDN_NO_ROW;
     if (w->pricing == DSDN_PRICING_CONTRACT) return dsdn_contract_plan(s, w->contract, w, time_ms);
     if (dsdn_work_drawn(s, w)) return dsdn_work_crew(s, w, time_ms, crew) ? crew[0] : DSDN_NO_ROW;
-    ring_from(&walk, s, w, w->tries); /* a node that failed is not asked first again */
+    /* A node that has failed or refused is not asked first again. */
+    ring_from(&walk, s, w, (uint8_t)(w->tries + (dsdn_work_pays_for_use(s, w) ? w->demoted_len / 32 : 0)));
     for (uint32_t i = 0, row; (k.rank || k.cnt < k.most) && i < PLACES && (row = dsdn_ring_next(&walk)) != DSDN_NO_ROW; i++)
         consider(&k, s, w, time_ms, row, given ? given[row] : 0u);
     return best_of(&k, s, time_ms);

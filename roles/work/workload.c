@@ -12,6 +12,7 @@
 #include "roles/rules.h"
 #include "roles/storage/queries.h"
 #include "roles/work/effects.h"
+#include "roles/work/failure.h"
 #include "roles/work/score.h"
 #include "roles/work/work.h"
 
@@ -183,16 +184,14 @@ dsdn_outcome dsdn_reduce_workload_assigned(struct dsdn_context *c, const struct 
     return DSDN_RESULT(OK);
 }
 
-/* It ends without a result.  WebAssembly always has one, so that is its nodes' fault.  Another program may be made to have none, and
- * to have nodes work for nothing: each try costs a third of its worth.  Not for the nodes, which would then fail on purpose. */
+/* It ends without a result. */
 static void in_vain(struct dsdn_context *c, struct dsdn_row_workload *w, enum dsdn_work_state state)
 {
     struct dsdn_state *s = c->state;
     dsdn_auction_end(c, w);
-    uint64_t worth = w->kind == DSDN_WORK_WASM || w->kind == DSDN_WORK_MATRIX ? 0 : dsdn_work_worth(s, w);
-    dsdn_units_forfeit(s, &w->escrow, dsdn_part_of(worth < w->escrow ? worth : w->escrow, w->tries, DSDN_WORK_TRIES), DSDN_MOVE_forfeit);
-    dsdn_units_free(s, &w->escrow, w->submitter, w->escrow, DSDN_MOVE_refund);
     w->state = (uint8_t)state;
+    dsdn_units_forfeit(s, &w->escrow, dsdn_work_forfeit(s, w, w->escrow), DSDN_MOVE_forfeit);
+    dsdn_units_free(s, &w->escrow, w->submitter, w->escrow, DSDN_MOVE_refund);
 }
 
 void dsdn_work_fail(struct dsdn_context *c, uint32_t row)
@@ -217,6 +216,28 @@ void dsdn_work_again(struct dsdn_context *c, uint32_t row)
     try_again(c, row, DSDN_BLAME_WINNER);
 }
 
+/* The node is demoted already, and that column limits the refusals. */
+static void ask_another(struct dsdn_context *c, uint32_t row)
+{
+    struct dsdn_row_workload *w = dsdn_workload_edit(c->state, row);
+    dsdn_work_not_due(c, w);
+    w->state = DSDN_WORK_QUEUED;
+    dsdn_crew_forget_results(w);
+    if (w->demoted_len == sizeof w->demoted || w->deadline <= c->time_ms) in_vain(c, w, DSDN_WORK_FAILED);
+}
+
+static void node_gives_up(struct dsdn_context *c, uint32_t row, uint16_t code)
+{
+    const struct dsdn_row_workload *known = dsdn_workload_at(c->state, row);
+    bool drawn = dsdn_work_drawn(c->state, known), refuses = code == DSDN_WORK_REFUSAL && dsdn_work_pays_for_use(c->state, known);
+    if (drawn && dsdn_crew_survives(c, row)) return;
+    if (refuses && !drawn) dsdn_crew_demote(dsdn_workload_edit(c->state, row), c->author);
+    if (refuses)
+        ask_another(c, row);
+    else
+        try_again(c, row, drawn ? DSDN_BLAME_WINNER : DSDN_BLAME_EITHER);
+}
+
 dsdn_outcome dsdn_reduce_workload_failed(struct dsdn_context *c, const struct dsdn_ev_workload_failed *e)
 {
     uint32_t row = dsdn_workload_find_hashed(c->state, e->workload, c->hash[0]);
@@ -228,10 +249,10 @@ dsdn_outcome dsdn_reduce_workload_failed(struct dsdn_context *c, const struct ds
     if (known->state != DSDN_WORK_ASSIGNED && !late) return DSDN_UNMET(WORKLOAD_STATE);
     if (late)
         dsdn_work_fail(c, row);
-    else if (dsdn_work_drawn(c->state, known) && !dsdn_from_authority(c))
-        dsdn_crew_decline(c, row);
+    else if (dsdn_from_authority(c))
+        try_again(c, row, DSDN_BLAME_WINNER);
     else
-        try_again(c, row, dsdn_from_authority(c) ? DSDN_BLAME_WINNER : DSDN_BLAME_EITHER);
+        node_gives_up(c, row, e->code);
     return DSDN_RESULT(OK);
 }
 

@@ -3,7 +3,7 @@
 
 #include "roles/dsdn.h"
 #include "roles/game/queries.h"
-#include "roles/work/queries.h"
+#include "roles/work/failure.h"
 #include "sinks/node/results.h"
 
 #include <dirent.h>
@@ -151,7 +151,9 @@ void compute_keep_release(struct compute_keep *k, const struct dsdn_state *s)
     for (struct compute_kept *one = k->list; one < k->list + k->cnt; one++) {
         if (!one->withheld) continue;
         const struct dsdn_row_workload *w = row_of(s, one);
-        one->withheld = !w || w->state == DSDN_WORK_QUEUED || w->state == DSDN_WORK_ASSIGNED;
+        /* An image that a node has refused is free, so what the others computed meanwhile must not be served. */
+        one->withheld = !w || w->state == DSDN_WORK_QUEUED || w->state == DSDN_WORK_ASSIGNED ||
+                        (dsdn_work_pays_for_use(s, w) && dsdn_execution_find(s, w->workload) == DSDN_NO_ROW);
         k->withholds |= one->withheld;
         if (one->withheld) continue;
         compute_keep_folder(k, one->workload, folder);
@@ -168,7 +170,8 @@ static bool tidy(struct compute_keep *k, struct compute_kept *one, const struct 
     char folder[4096];
     bool open = w && (w->state == DSDN_WORK_ASSIGNED || dsdn_work_until(s, w->workload) ||
                       dsdn_game_about(s, w->workload));
-    bool wanted = open || (w && w->state == DSDN_WORK_DONE && dsdn_head(s)->time_ms < w->done_ms + KEPT_MS);
+    bool wanted = open || (w && w->state == DSDN_WORK_DONE && dsdn_head(s)->time_ms < w->done_ms + KEPT_MS) ||
+                  (w && dsdn_work_differing(s, w) && dsdn_head(s)->time_ms < w->due_ms + KEPT_MS);
     if (open || (wanted && !one->parts))
         one->idle_ms = 0;
     else if (!one->idle_ms)

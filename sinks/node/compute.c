@@ -10,7 +10,7 @@
 #include "roles/rent/queries.h"
 #include "roles/rules.h"
 #include "roles/wasm/machine.h"
-#include "roles/work/queries.h"
+#include "roles/work/failure.h"
 #include "sinks/node/checks.h"
 
 #include <stdlib.h>
@@ -23,6 +23,8 @@ enum {
     PLAYS = 2,       /* runs for games, beside the others: a turn that is missed is lost */
     STEPS_A_SECOND = 1000000000
 };
+
+_Static_assert(DSDN_NODE_NOT_TAKEN == DSDN_WORK_REFUSAL, "the rules read this code");
 
 /* ---- what a workload used ---- */
 

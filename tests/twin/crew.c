@@ -175,13 +175,13 @@ static bool can_agree(const struct fact *workload)
     return 1 + sealed_cnt + awaited(workload, nodes) >= needed(workload);
 }
 
-void crew_member_declines(struct twin *t, struct fact *workload)
+bool crew_member_declines(struct twin *t, struct fact *workload)
 {
     bool first = same(t->author, get_bytes(workload, "node"));
     demote(t, workload, t->author);
     if (!first) release(workload, t->author);
     if (!first) saw(t, SEAT_DECLINED);
-    if (first || !can_agree(workload)) try_again(t, workload);
+    return first || !can_agree(workload);
 }
 
 void seals_due(struct twin *t, const uint8_t *subject)

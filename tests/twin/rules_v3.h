@@ -210,7 +210,7 @@ void crew_released(struct twin *t, struct fact *workload);
 void seals_forgotten(struct fact *workload);
 uint32_t awaited(const struct fact *workload, uint8_t nodes[2][32]);
 bool is_awaited(const struct fact *workload, const uint8_t *node);
-void crew_member_declines(struct twin *t, struct fact *workload);
+bool crew_member_declines(struct twin *t, struct fact *workload); /* does that end the attempt? */
 /* The operator's stake behind the node is not paid out before this reading. */
 void answers_until(struct twin *t, const uint8_t *node, const uint8_t *operator, uint64_t until);
 /* Seats are 0 to 2; `liable` has a bit for each. */

@@ -302,6 +302,8 @@ enum {
     X(CONTRACT_MOVED, "a renewal left a node and bought from another")                                       \
     X(BUDGET_SHORT, "the budget allowed fewer hours than wanted")                                            \
     X(SIBLING_AVOIDED, "an offer was passed over for the order's other renewal")                             \
+    X(IMAGE_REFUSED, "a refusal of an image ended an attempt, and did not count")                            \
+    X(FAST_RUN_DIFFERED, "a disagreement ended a fast run")                                                  \
     X(VACANCY_ENDED, "a renewal ended because it stayed vacant")
 enum sight {
 #define X(name, doc) name,

@@ -12,6 +12,11 @@ void wild_plan_v7(struct wild *w)
         w->theme = WILD_OUTAGES;
         w->paid = true;
         w->first_version = 7;
+    } else if (w->seed % 12 == 11) { /* these seeds have images */
+        wild_plan_v5(w);
+        w->theme = WILD_SCORES;
+        w->reaches_5 = w->paid = true;
+        w->first_version = 7;
     } else {
         wild_plan_v6(w);
     }
@@ -96,6 +101,46 @@ static void sometimes(struct wild *w, uint64_t odds, int event, maker *make)
     wild_say(w, &d);
 }
 
+static void make_image(struct wild *w, struct draft *d)
+{
+    struct dsdn_ev_workload_submitted *e = EVENT_OF(d, workload_submitted);
+    make_workload_submitted(w, d);
+    e->workload = random_hash(w);
+    e->kind = 5;
+    e->program = one_in(w, 4) ? thing(w, "machine", 0) : memset(room(w, 32), 0, 32);
+    e->steps_max = 1000ull << below(w, 30);
+    e->replicas = one_in(w, 4) ? 0 : (uint8_t)(2 + one_in(w, 4));
+    e->consensus = 0;
+    e->cpu = 1;
+    e->memory_mb = 1;
+    e->disk_gb = e->gpu = 0;
+    e->deadline = w->now + parameter(w, "claim_ms");
+    e->max_fee.units += 3 * (parameter(w, "work_min") + parameter(w, "receipt_min"));
+}
+
+/* A node of an image posts a result that nobody else has, or refuses it. */
+static bool scene_spoil(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *workload = facts_table(twin_facts(w->twin), "workload")->rows[i];
+    uint8_t nodes[2][32];
+    if (get(workload, "kind") != 5 || get(workload, "state") != 1) return false;
+    bool awaits = twin_further(w->twin, w->now, workload, nodes);
+    if (awaits && workload->key.bytes[0] % 2) {
+        wild_empty(w, d, dsdn_EVENT_redundant_result_posted);
+        EVENT_OF(d, redundant_result_posted)->workload = row_id(w, workload->key.bytes);
+        EVENT_OF(d, redundant_result_posted)->result = random_hash(w);
+    } else if (workload->key.bytes[0] % 2) {
+        return false;
+    } else {
+        wild_empty(w, d, dsdn_EVENT_workload_failed);
+        EVENT_OF(d, workload_failed)->workload = row_id(w, workload->key.bytes);
+        EVENT_OF(d, workload_failed)->code = one_in(w, 8) ? 3 : 2;
+    }
+    bool by_awaited = awaits && (workload->key.bytes[0] % 2 || one_in(w, 2));
+    d->author = who(by_awaited ? nodes[0] : get_bytes(workload, "node"));
+    return true;
+}
+
 void wild_replace(struct wild *w)
 {
     if (head_number(w, "version") < DSDN_PROTOCOL(7, 0, 0) || w->event_target == UINT32_MAX) return;
@@ -104,6 +149,9 @@ void wild_replace(struct wild *w)
         sometimes(w, 1, dsdn_EVENT_offer_posted, make_offer_posted);
         sometimes(w, 2, dsdn_EVENT_renewal_set, make_renewal_set);
         sometimes(w, 4, dsdn_EVENT_renewal_declined, make_renewal_declined);
+    } else if (w->theme == WILD_SCORES) {
+        sometimes(w, 1, dsdn_EVENT_workload_submitted, make_image);
+        play_each(w, "workload", scene_spoil, 90);
     } else if (w->theme == WILD_LOCKS || w->theme == WILD_STRIPES) {
         play_each(w, "chunk", scene_refill, 50);
         for (int i = 0; i < 4; i++) sometimes(w, 1, dsdn_EVENT_replica_removed, make_decline);

@@ -1,7 +1,7 @@
 /* wild_v7.h: wild logs of networks that start at protocol 7.0.0 or upgrade to it.
  *
- * A third are about the order book, a sixth about holders that leave and return, and the others have the
- * themes of 6.0.0.  Early ceremonies are in seats.c. */
+ * A third are about the order book, a sixth about holders that leave and return, a twelfth about images that
+ * fail, and the others have the themes of 6.0.0.  Early ceremonies are in seats.c. */
 #ifndef DSDN_TESTS_TWIN_WILD_V7_H
 #define DSDN_TESTS_TWIN_WILD_V7_H
 

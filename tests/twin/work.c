@@ -1,7 +1,7 @@
 /* work.c: docs/rules/work.md, "Work": what is to be computed, by whom, and what it used. */
 #include "tests/twin/rules_v5.h"
 
-#include "tests/twin/rules_v6.h"
+#include "tests/twin/rules_v7.h"
 
 static const uint8_t nobody[32];
 enum { TRIES = 3 };
@@ -47,6 +47,12 @@ uint64_t least_reward(struct twin *t)
     return larger(setting(t, "receipt_min"), v3(t) ? setting(t, "work_min") : 0);
 }
 
+/* A refusal is free, and a disagreement about a fast run is charged by use. */
+static bool is_lenient(struct twin *t, const struct fact *workload)
+{
+    return v7(t) && get(workload, "kind") == KIND_IMAGE && get(workload, "pricing") == BY_TARIFF;
+}
+
 /* It ends without a result. */
 void in_vain(struct twin *t, struct fact *workload, uint64_t state)
 {
@@ -58,6 +64,13 @@ void in_vain(struct twin *t, struct fact *workload, uint64_t state)
     if (worth > get(workload, "escrow")) worth = get(workload, "escrow");
     auction_ends(t, workload);
     uint64_t lost = get(workload, "kind") == KIND_WASM || get(workload, "kind") == KIND_MATRIX ? 0 : (uint64_t)(worth * get(workload, "tries") / TRIES);
+    const struct fact *differing = get(workload, "kind") == KIND_IMAGE ? facts_by_id(&t->facts, "execution", workload->key.bytes) : NULL;
+    if (differing) {
+        wide each = (wide)(get(differing, "instructions") ? get(differing, "instructions") : 1) * price_in_force(t, "cycle_price") / 1000000000;
+        if (each < least_reward(t)) each = least_reward(t);
+        wide all = lost + each * get(workload, "replicas");
+        lost = (uint64_t)(all < worth ? all : worth);
+    }
     less(workload, "escrow", lost);
     more(supply(t), "treasury", lost);
     set(workload, "state", state);
@@ -247,6 +260,7 @@ static const struct fact *planned(struct twin *t, const struct fact *workload)
     if (has_crew(t, workload)) return crew_of(t, workload, crew) ? crew[0] : NULL;
     memcpy(text, workload->key.bytes, 32);
     text[32] = (uint8_t)get(workload, "tries");
+    if (is_lenient(t, workload)) text[32] += (uint8_t)(get_len(workload, "demoted") / 32);
     dsdn_tagged("dsdn/schedule/2", text, sizeof text, hash);
     candidate_cnt = 0;
     for (rank_wanted = 0; rank_wanted < 8; rank_wanted++) {
@@ -328,6 +342,15 @@ void try_again(struct twin *t, struct fact *workload)
     in_vain(t, workload, WORK_FAILED);
 }
 
+static void image_refused(struct twin *t, struct fact *workload)
+{
+    saw(t, IMAGE_REFUSED);
+    not_due(t, workload);
+    seals_forgotten(workload);
+    set(workload, "state", WORK_QUEUED);
+    if (get_len(workload, "demoted") == 6 * 32 || get(workload, "deadline") <= t->now) in_vain(t, workload, WORK_FAILED);
+}
+
 verdict workload_failed(struct twin *t)
 {
     struct fact *workload = workload_said(t);
@@ -341,8 +364,11 @@ verdict workload_failed(struct twin *t)
     }
     if (get(workload, "state") != WORK_ASSIGNED) return unmet("WORKLOAD_STATE");
     if (!t->from_authority && !input_is_gone(t, workload)) submitter_fined(t, workload);
-    if (has_crew(t, workload) && !t->from_authority)
-        crew_member_declines(t, workload);
+    bool refuses = !t->from_authority && number(t, "code") == 2 && is_lenient(t, workload);
+    if (has_crew(t, workload) && !t->from_authority && !crew_member_declines(t, workload)) return OK;
+    if (refuses && !has_crew(t, workload)) demote(t, workload, t->author);
+    if (refuses)
+        image_refused(t, workload);
     else
         try_again(t, workload);
     return OK;
@@ -463,17 +489,18 @@ verdict execution_committed(struct twin *t)
     uint8_t seal[32];
     enum consent consent = consent_said(t, workload, seal);
     if (consent == AGREES) saw(t, v3(t) ? CREW_AGREED : NODES_AGREED);
-    if (has_crew(t, workload) && consent != AGREES) {
-        uint8_t nodes[2][32];
-        if (awaited(workload, nodes)) return unmet("RESULTS_MISSING");
+    uint8_t nodes[2][32];
+    bool differs = has_crew(t, workload) && consent != AGREES, ends = differs && is_lenient(t, workload) && !is_exact(workload);
+    if (differs && awaited(workload, nodes)) return unmet("RESULTS_MISSING");
+    if (differs && !ends) {
         saw(t, CREW_DIFFERED);
         for (unsigned seat = 0; seat < 3; seat++)
             if (!is_zero(seat_node(workload, seat))) demote(t, workload, seat_node(workload, seat));
         try_again(t, workload);
         return OK;
     }
-    if (!has_judge && consent == ALONE) return unmet("RESULTS_MISSING");
-    if (!has_judge && consent == DIFFERS) {
+    if (!ends && !has_judge && consent == ALONE) return unmet("RESULTS_MISSING");
+    if (!ends && !has_judge && consent == DIFFERS) {
         bool stays = get(workload, "replicas") == 2 && same(get_bytes(workload, "third"), nobody);
         put_bytes(workload, "third", stays ? t->author : nobody, 32);
         put_bytes(workload, "third_result", stays ? seal : nobody, 32);
@@ -491,6 +518,12 @@ verdict execution_committed(struct twin *t)
     put_bytes(execution, "trace_root", bytes(t, "trace_root"), 32);
     set(execution, "output_bytes", number(t, "output_bytes"));
     set(execution, "instructions", number(t, "instructions"));
+    if (ends) {
+        saw(t, FAST_RUN_DIFFERED);
+        not_due(t, workload);
+        in_vain(t, workload, WORK_FAILED);
+        return OK;
+    }
     if (has_crew(t, workload))
         set(execution, "agreeing", 2u * has_same_result(workload, execution, false) + 4u * has_same_result(workload, execution, true));
     if ((has_judge && (v3(t) || consent != AGREES)) || is_put_to_vote(workload)) open_result(t, workload, execution);

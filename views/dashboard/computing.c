@@ -73,7 +73,8 @@ static enum work_state state_of(const struct dsdn_row_workload *row, const struc
     if (row->done_ms) return WORK_REFUTED;
     /* An auction clears done_ms when its result is void. */
     if (w->results) return row->pricing == DSDN_PRICING_AUCTION ? WORK_REFUTED : WORK_DIFFERED;
-    return row->tries ? WORK_MISSED : WORK_EXPIRED;
+    bool refused = row->kind == DSDN_WORK_IMAGE && row->demoted_len; /* which is no attempt */
+    return row->tries || refused ? WORK_MISSED : WORK_EXPIRED;
 }
 
 static struct work_stage stage_of(const struct dsdn_state *s, const struct dsdn_row_workload *row,

@@ -121,6 +121,30 @@ static void a_result_is_withheld_until_its_workload_ends(void **unused)
     }
 }
 
+static void a_failed_image_is_served_only_after_a_disagreement(void **unused)
+{
+    enum { REFUSED = 1, DIFFERING };
+    struct dsdn_state *s = chain_state(&chain);
+    char dir[4096];
+    (void)unused;
+    dsdn_sys_head_edit(s, 0)->version = DSDN_PROTOCOL(7, 0, 0);
+    for (uint32_t i = REFUSED; i <= DIFFERING; i++) {
+        struct dsdn_row_workload *w = work_put(i, BOB, DSDN_WORK_FAILED);
+        w->kind = DSDN_WORK_IMAGE;
+        w->due_ms = chain.time_ms;
+        compute_keep_folder(&keep, key_for(i), dir);
+        assert_int_equal(compute_withhold(dir, NULL), 0);
+        compute_keep_give(&keep, key_for(i), false);
+    }
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_execution], 1, NULL), 0);
+    (void)dsdn_execution_insert(s, key_for(DIFFERING));
+    compute_keep_release(&keep, s);
+    assert_true(has(REFUSED, "withheld") && !has(DIFFERING, "withheld"));
+    tidy_after(0);
+    tidy_after(3600000);
+    assert_true(!has(REFUSED, "answer") && has(DIFFERING, "answer"));
+}
+
 static void parts_stay_while_there_can_be_a_game(void **unused)
 {
     (void)unused;
@@ -329,6 +353,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(parts_stay_while_there_can_be_a_game, begin, end),
         cmocka_unit_test_setup_teardown(a_result_is_withheld_until_its_workload_ends, begin, end),
+        cmocka_unit_test_setup_teardown(a_failed_image_is_served_only_after_a_disagreement, begin, end),
         cmocka_unit_test_setup_teardown(what_a_run_uses_is_left_alone, begin, end),
         cmocka_unit_test_setup_teardown(who_has_most_makes_room, begin, end),
         cmocka_unit_test_setup_teardown(who_ran_it_for_another_fetches_its_parts_again, begin, end),
