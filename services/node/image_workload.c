@@ -1,5 +1,6 @@
 #include "services/node/image_workload.h"
 
+#include "roles/dsdn.h"
 #include "services/node/image_task.h"
 #include "services/node/images.h"
 #include "services/node/memory_fetch.h"
@@ -49,7 +50,7 @@ static int choose_machine(struct image_workload *w, struct dsdn_error *error)
     rc = images_find_machine(p, run->order.program, &machine, error);
     if (rc) return rc;
     w->host_mb = dsdn_run_host_mb(run->mode, machine.memory_mib, false);
-    return layers_acquire(p, &machine.file, 1, LAYERS_UNCHECKED, &w->machine, error);
+    return layers_acquire(p, NULL, &machine.file, 1, LAYERS_UNCHECKED, &w->machine, error);
 }
 
 static int fetch_parts(struct image_workload *w, struct dsdn_error *error)
@@ -79,8 +80,11 @@ static int acquire_layers(struct image_workload *w, struct dsdn_error *error)
         run->is_private ? dsdn_private_header_read(&input, run->workload, module, secret, error) : DSDN_OK;
     if (!rc) rc = dsdn_image_manifest_read(module, &manifest, error);
     if (rc) return rc;
+    const struct dsdn_state *s = host_state(&w->program->host);
+    uint32_t row = dsdn_workload_find(s, run->workload);
+    if (row == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log no longer has it");
     w->layer_cnt = manifest.layer_cnt;
-    return layers_acquire(w->program, manifest.layers, manifest.layer_cnt,
+    return layers_acquire(w->program, dsdn_workload_at(s, row)->submitter, manifest.layers, manifest.layer_cnt,
                           run->mode == DSDN_RUN_SANDBOX ? LAYERS_EXTRACTED : LAYERS_FILES, &w->layers, error);
 }
 

@@ -178,7 +178,7 @@ static void acquire_machines(struct images *im)
     for (const struct dsdn_catalog_machine *one = catalog->machines;
          one < catalog->machines + catalog->machine_cnt; one++)
         if (one == dsdn_catalog_newest_machine(catalog, DSDN_MACHINE_VERSION, one->memory_mib) &&
-            !layers_acquire(im->program, &one->file, 1, LAYERS_UNCHECKED, &m->sets[m->cnt], &im->shortfall))
+            !layers_acquire(im->program, NULL, &one->file, 1, LAYERS_UNCHECKED, &m->sets[m->cnt], &im->shortfall))
             memcpy(m->hashes[m->cnt++], one->file.hash, 32);
     if (!m->cnt && !im->shortfall.code && catalog->machine_cnt && im->is_public_network)
         dsdn_fail(&im->shortfall, DSDN_E_FORMAT, "the catalog has no machine that this release can load");
@@ -244,7 +244,7 @@ static void prefetch_bases(struct images *im)
     struct layers_usage usage = layers_usage(im->program->layers);
     for (uint32_t i = 0; i < base->layer_cnt; i++) usage.bytes += base->layers[i].size;
     if (usage.bytes <= usage.limit)
-        (void)layers_acquire(im->program, base->layers, base->layer_cnt, LAYERS_FILES, &im->prefetch, NULL);
+        (void)layers_acquire(im->program, NULL, base->layers, base->layer_cnt, LAYERS_FILES, &im->prefetch, NULL);
 }
 
 void images_step(struct node_service *p)

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -36,6 +37,7 @@ struct activity {
 struct layer_set {
     struct layer_set *next;
     struct layers *layers;
+    uint8_t owner[32]; /* zeros: the node */
     enum layer_form form;
     struct dsdn_layer wanted[DSDN_IMAGE_LAYERS_MAX];
     struct dsdn_cached *entries[DSDN_IMAGE_LAYERS_MAX];
@@ -245,6 +247,34 @@ static int step_tree(struct activity *a, struct dsdn_error *error)
 
 /* ---- sets ---- */
 
+/* What an owner's sets hold of an entry, or will hold.  Until a tree is measured, it counts as its file. */
+static uint64_t held_bytes(const struct layers *l, const struct dsdn_cached *e, const uint8_t owner[32])
+{
+    uint64_t bytes = 0;
+    for (const struct layer_set *set = l->sets; set; set = set->next) {
+        if (set->error.code || !dsdn_equal32(set->owner, owner)) continue;
+        uint64_t tree = set->form != LAYERS_EXTRACTED ? 0 : e->tree_bytes ? e->tree_bytes : e->layer.size;
+        for (uint32_t i = 0; i < set->cnt; i++)
+            if (set->entries[i] == e) bytes = MAX(bytes, e->layer.size + tree);
+    }
+    return bytes;
+}
+
+static int check_share(const struct layer_set *set, struct dsdn_error *error)
+{
+    const struct layers *l = set->layers;
+    uint64_t held = 0;
+    if (dsdn_zero32(set->owner)) return DSDN_OK;
+    for (const struct dsdn_cached *e = l->cache.entries; e; e = e->next) held += held_bytes(l, e, set->owner);
+    /* A cache that has to shrink still serves what it has. */
+    uint64_t share = MAX(current_limit(l), dsdn_layer_cache_bytes(&l->cache)) / 2;
+    if (held <= share) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_NO_SPACE,
+                     "its owner's layers would take %llu MiB, and one owner gets half of the layer cache, "
+                     "which is %llu MiB",
+                     (unsigned long long)(held >> 20) + 1, (unsigned long long)(share >> 20));
+}
+
 static int step_next_layer(struct layer_set *set, struct dsdn_error *error)
 {
     struct layers *l = set->layers;
@@ -267,6 +297,7 @@ static void step_set(struct layer_set *set)
         struct dsdn_error error = DSDN_ERROR_INIT;
         int rc = step_next_layer(set, &error);
         if (rc == DSDN_E_AGAIN) return;
+        if (!rc && set->form == LAYERS_EXTRACTED) rc = check_share(set, &error);
         if (rc)
             set->error = error;
         else
@@ -274,8 +305,8 @@ static void step_set(struct layer_set *set)
     }
 }
 
-int layers_acquire(struct node_service *p, const struct dsdn_layer *layers, uint32_t cnt,
-                   enum layer_form form, struct layer_set **out, struct dsdn_error *error)
+int layers_acquire(struct node_service *p, const uint8_t *owner, const struct dsdn_layer *layers,
+                   uint32_t cnt, enum layer_form form, struct layer_set **out, struct dsdn_error *error)
 {
     struct layers *l = p->layers;
     *out = NULL;
@@ -292,7 +323,9 @@ int layers_acquire(struct node_service *p, const struct dsdn_layer *layers, uint
         set->wanted[i] = layers[i];
         set->entries[i] = dsdn_layer_cache_pin(&l->cache, &layers[i]);
     }
+    if (owner) memcpy(set->owner, owner, 32);
     *out = l->sets = set;
+    set->error.code = check_share(set, &set->error);
     return DSDN_OK;
 }
 

@@ -1,7 +1,7 @@
 /* layers.h: brings the layers of an image into the node's cache, DATA/layers, for a workload or a service.
  * Everything here is called on the loop's thread and returns at once.
  *
- *     layers_acquire(p, manifest.layers, manifest.layer_cnt, form, &set, &error);
+ *     layers_acquire(p, owner, manifest.layers, manifest.layer_cnt, form, &set, &error);
  *     in every turn, until it is not AGAIN:   layers_status(set, &error);
  *     run with layers_path(set, 0), ...
  *     layers_release(set); */
@@ -19,9 +19,10 @@ enum layer_form {
     LAYERS_EXTRACTED  /* directories, for the sandbox */
 };
 
-/* Copies the list.  The layers stay in the cache until the set is released. */
-int layers_acquire(struct node_service *p, const struct dsdn_layer *layers, uint32_t cnt,
-                   enum layer_form form, struct layer_set **out, struct dsdn_error *error);
+/* Copies the list.  The layers stay in the cache until the set is released.  The sets of one `owner` may hold
+ * half of the cache, and one that exceeds that gets the status NO_SPACE.  NULL: the node itself. */
+int layers_acquire(struct node_service *p, const uint8_t *owner, const struct dsdn_layer *layers,
+                   uint32_t cnt, enum layer_form form, struct layer_set **out, struct dsdn_error *error);
 
 /* OK once all are there and verified, and AGAIN until then.  A failure is final for this set.  FORMAT,
  * MALFORMED, CHECKSUM and TOO_LARGE blame the image; after any other, a new set may succeed. */

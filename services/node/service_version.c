@@ -66,7 +66,7 @@ static int acquire(struct node_service *p, struct version *v, struct dsdn_error 
     struct dsdn_image_manifest manifest;
     v->form = form_of(p);
     int rc = hosting_check_body(p, v->body, &manifest, error);
-    return rc ? rc : layers_acquire(p, manifest.layers, manifest.layer_cnt, v->form, &v->layers, error);
+    return rc ? rc : layers_acquire(p, v->description->header.owner, manifest.layers, manifest.layer_cnt, v->form, &v->layers, error);
 }
 
 static void fetch(struct node_service *p, struct version *v)

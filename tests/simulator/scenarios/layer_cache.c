@@ -41,7 +41,7 @@ static const char *use(struct dsdn_layer layer, enum layer_form form, int expect
     struct dsdn_layer found;
     struct layer_set *set;
     uint64_t before = layers_usage(node()->layers).fetched_bytes;
-    SIM_CHECK(!layers_acquire(node(), &layer, 1, form, &set, &error), "%s", error.message);
+    SIM_CHECK(!layers_acquire(node(), NULL, &layer, 1, form, &set, &error), "%s", error.message);
     for (int seconds = 0; seconds < 600 && layers_status(set, NULL) == DSDN_E_AGAIN; seconds++)
         sim_run(SECOND);
     SIM_CHECK(layers_status(set, &error) == expected, "not %s: %s", dsdn_error_name(expected), error.message);
@@ -79,6 +79,35 @@ static void refuses_false_layers(const struct dsdn_layer *open, const struct dsd
     SIM_CHECK(!layers_usage(node()->layers).bytes, "false layers take space");
 }
 
+/* The cache has 1,024 MiB.  A set is refused before anything is fetched, so its layer need not exist. */
+static struct layer_set *hold(uint8_t owner, uint8_t name, uint64_t mib, enum layer_form form, int expected)
+{
+    const struct dsdn_layer layer = {.object = {name}, .hash = {name}, .size = mib << 20};
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct layer_set *set;
+    SIM_CHECK(!layers_acquire(node(), owner ? (const uint8_t[32]){owner} : NULL, &layer, 1, form, &set, &error),
+              "%s", error.message);
+    SIM_CHECK(layers_status(set, &error) == expected, "layer %u of owner %u is not %s: %s", name, owner,
+              dsdn_error_name(expected), error.message);
+    return set;
+}
+
+static void gives_each_owner_half(void)
+{
+    struct layer_set *first = hold(1, 1, 300, LAYERS_FILES, DSDN_E_AGAIN);
+    struct layer_set *refused = hold(1, 2, 213, LAYERS_FILES, DSDN_E_NO_SPACE);
+    struct layer_set *rest = hold(1, 3, 212, LAYERS_FILES, DSDN_E_AGAIN);
+    layers_release(refused);
+    layers_release(hold(1, 1, 300, LAYERS_FILES, DSDN_E_AGAIN)); /* a layer counts once */
+    layers_release(hold(2, 2, 512, LAYERS_FILES, DSDN_E_AGAIN));
+    layers_release(hold(2, 2, 257, LAYERS_EXTRACTED, DSDN_E_NO_SPACE));
+    layers_release(hold(0, 2, 513, LAYERS_FILES, DSDN_E_AGAIN));
+    layers_release(first);
+    layers_release(hold(1, 2, 300, LAYERS_FILES, DSDN_E_AGAIN));
+    layers_release(rest);
+    sim_run(10 * SECOND);
+}
+
 SCENARIO(layer_cache, 1)
 {
     struct stored_layer open = {.is_private = false}, secret = {.is_private = true};
@@ -88,6 +117,7 @@ SCENARIO(layer_cache, 1)
     USER_DOES(network.users[0], action_store, &secret);
     network.nodes[0]->options.node.layer_cache_gb = 1;
     restart(true);
+    gives_each_owner_half();
     refuses_false_layers(&open.layer, &secret.layer);
     SIM_CHECK(access(use(secret.layer, LAYERS_UNCHECKED, DSDN_OK, SIZE), F_OK) != 0,
               "a private layer lingers");
