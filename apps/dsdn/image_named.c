@@ -1,7 +1,5 @@
 #include "apps/dsdn/image.h"
 
-#include "client/images/javascript.h"
-
 const struct cli_option image_options[] = {
     {"fast", 0, CLI_FLAG, NULL, AT(image.fast),
      .doc = "script or image: run at native speed, with the real clock and real randomness"},
@@ -25,8 +23,7 @@ const struct cli_option publisher_option[] = {
 
 bool names_image(const char *program)
 {
-    return program && (local_image_is_reference(program) || javascript_is_script(program) ||
-                       local_image_is_script(program));
+    return image_run_form(program) != PROGRAM_OTHER;
 }
 
 bool has_image_options(const struct options *o)
@@ -58,14 +55,10 @@ int named_image_open(struct named_image *n, const struct options *o, const struc
                                    : DSDN_IMAGE_PREFERS_NONE;
     int rc = image_source_open(&n->source, &settings, callbacks, client, error);
     if (rc || !program) return rc;
-    bool is_reference = local_image_is_reference(program);
-    if (!is_reference && !javascript_is_script(program))
-        return local_image_of_script(&n->source.builder, program, o->image.requirements, &n->image, error);
-    say_unused("--requirements", o->image.requirements, "Python");
-    if (!is_reference) return local_image_of_javascript(&n->source.builder, program, &n->image, error);
-    rc = local_image_of_reference(&n->source.builder, program, &n->image, error);
-    n->run.defaults = n->image.defaults;
-    if (!rc)
+    enum program_form form = image_run_form(program);
+    say_unused("--requirements", o->image.requirements && form != PROGRAM_PYTHON, "Python");
+    rc = image_run_build(&n->run, program, o->image.requirements, &n->image, error);
+    if (!rc && form == PROGRAM_REFERENCE)
         say_unused("--base", o->image.base && !n->image.base_layer_cnt,
                    spoken("scripts, and images that extend that base"));
     return rc;

@@ -23,6 +23,17 @@ int image_run_submit(const struct image_run *run, const struct dsdn_run_options 
 int image_run_load(const struct image_run *run, const struct dsdn_run_options *options, bool local,
                    struct job *j, struct dsdn_error *error);
 
+/* ---- named.c ---- */
+
+enum program_form { PROGRAM_OTHER, PROGRAM_PYTHON, PROGRAM_JAVASCRIPT, PROGRAM_REFERENCE };
+
+/* Every form but the first becomes an image.  `program` may be NULL. */
+enum program_form image_run_form(const char *program);
+/* Builds *image with the run's source, and makes it the run's.  `requirements` is for Python, and may be
+ * NULL.  Free the image after a failure too. */
+int image_run_build(struct image_run *run, const char *program, const char *requirements,
+                    struct local_image *image, struct dsdn_error *error);
+
 /* ---- here.c ---- */
 
 /* image_run_here is dsdn_run_local for an image.  The source needs no client. */

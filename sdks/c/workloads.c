@@ -1,6 +1,7 @@
 /* workloads.c: `run`, `wait`, `cancel`, `deploy` and `status`. */
 #include "sdks/c/private.h"
 
+#include "client/catalog/run.h"
 #include "client/deploy/deploy.h"
 #include "client/deploy/priority.h"
 #include "client/workloads.h"
@@ -20,11 +21,41 @@ static int apply_priority(struct dsdn *client, const char *name, struct intent_s
     return rc;
 }
 
+static int check_image_options(const struct sdk_options *o, enum program_form form, struct dsdn_error *error)
+{
+    const char *unused = o->mode ? "mode" : o->base ? "base" : o->image_publisher ? "image_publisher" : NULL;
+    if (unused && form == PROGRAM_OTHER) return dsdn_fail(error, DSDN_E_USAGE, "the option \"%s\" is for scripts and images", unused);
+    if (o->requirements && form != PROGRAM_PYTHON) return dsdn_fail(error, DSDN_E_USAGE, "the option \"requirements\" is for Python scripts");
+    if (o->mode && strcmp(o->mode, "exact") != 0 && strcmp(o->mode, "fast") != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "the option \"mode\" must be exact or fast");
+    return DSDN_OK;
+}
+
+static int submit_image(struct dsdn_sdk_call *call, struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32],
+                        struct dsdn_error *error)
+{
+    const struct sdk_options *o = &call->options;
+    struct local_image image = {.layer_cnt = 0};
+    struct image_source source;
+    struct image_run run = {.source = &source};
+    if (o->mode) run.mode = strcmp(o->mode, "fast") == 0 ? DSDN_IMAGE_PREFERS_FAST : DSDN_IMAGE_PREFERS_EXACT;
+    sdk_stage(call, "building", 0, 0);
+    int rc = image_source_open(&source, &(struct image_settings){.publisher = o->image_publisher, .base = o->base}, &client->options, client, error);
+    if (!rc) rc = image_run_build(&run, o->program, o->requirements, &image, error);
+    if (!rc) sdk_stage(call, "submitting", 0, 50);
+    if (!rc) rc = image_run_submit(&run, options, &(struct work_terms){.auction = false}, workload, error);
+    local_image_free(&image);
+    image_source_close(&source);
+    return rc;
+}
+
 int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
 {
     const struct sdk_options *o = &call->options;
     struct intent_spec spec = {.nodes = 0};
-    int rc = o->priority ? apply_priority(client, o->priority, &spec, error) : DSDN_OK;
+    enum program_form form = image_run_form(o->program);
+    int rc = check_image_options(o, form, error);
+    if (!rc && o->priority) rc = apply_priority(client, o->priority, &spec, error);
     if (rc) return rc;
     const struct dsdn_run_options run = {.struct_size = sizeof run,
                                          .program = o->program,
@@ -47,10 +78,10 @@ int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
                                          .folder_cnt = o->dirs.cnt,
                                          .seed = o->seed,
                                          .start_s = o->time};
-    uint8_t workload[32];
+    uint8_t workload[32] = {0};
     char hex[65];
-    sdk_stage(call, "submitting", 0, 50);
-    rc = dsdn_run_workload(client, &run, workload, error);
+    if (form == PROGRAM_OTHER) sdk_stage(call, "submitting", 0, 50);
+    rc = form == PROGRAM_OTHER ? dsdn_run_workload(client, &run, workload, error) : submit_image(call, client, &run, workload, error);
     dsdn_hex_encode(workload, 32, hex);
     if (rc && !dsdn_zero32(workload)) agent_warn(client, "workload %s may have been submitted, and may still run", hex);
     if (!rc) (void)client_describe_workload(&call->json, client, workload);

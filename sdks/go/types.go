@@ -135,6 +135,12 @@ type RunOptions struct {
 	Copies    int               `json:"copies,omitempty"`
 	Days      int               `json:"days,omitempty"`
 	MaxFee    uint64            `json:"max_fee,string,omitempty"`
+
+	// These are for scripts and images.
+	Mode           string `json:"mode,omitempty"` // "exact" or "fast"
+	Requirements   string `json:"requirements,omitempty"`
+	Base           string `json:"base,omitempty"`
+	ImagePublisher string `json:"image_publisher,omitempty"`
 }
 
 // Sent describes a transaction that was applied or promised.

@@ -128,6 +128,11 @@ export interface RunOptions extends CallOptions {
   dirs?: string[];
   seed?: string;
   priority?: 'low' | 'normal' | 'high';
+  /** This and the next three are for scripts and images. */
+  mode?: 'exact' | 'fast';
+  requirements?: string;
+  base?: string;
+  imagePublisher?: string;
   time?: number;
   nodes?: number;
   steps?: number;

@@ -315,6 +315,14 @@ static void run_options_are_passed_on(void **unused)
     }
 }
 
+static void options_of_images_need_one(void **unused)
+{
+    (void)unused;
+    reports(USAGE, "is for scripts and images", call("run", "{'program':'p.wasm','mode':'fast'}"));
+    reports(USAGE, "is for Python scripts", call("run", "{'program':'oci:p','requirements':'r'}"));
+    reports(USAGE, "must be exact or fast", call("run", "{'program':'oci:p','mode':'slow'}"));
+}
+
 static struct dsdn_row_workload *add_workload(void)
 {
     succeeds(dsdn_table_reserve(&rig_state()->tables[dsdn_TABLE_workload], 1, no_error()));
@@ -434,6 +442,7 @@ int main(void)
         TEST(balances_are_read_and_only_send_is_soft),
         TEST(file_options_are_passed_on),
         TEST(run_options_are_passed_on),
+        TEST(options_of_images_need_one),
         TEST(waiting_times_out_in_each_state_and_checks_the_result),
         TEST(deployments_and_workloads_have_a_status),
         TEST(progress_stays_within_its_stage_and_a_hundred_warnings_are_kept),

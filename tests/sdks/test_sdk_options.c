@@ -196,7 +196,7 @@ static void test_each_operation_takes_the_options_of_the_manual(void **state)
                  "copies days force "},
         {"flush", " force "},
         {"run", " program input_path args env dirs seed time nodes steps seconds processes memory copies "
-                "days max_fee "},
+                "days max_fee mode requirements base image_publisher "},
         {"wait", " workload check "},
         {"cancel", " workload "},
         {"deploy", " path name public days force "},

@@ -132,7 +132,8 @@ operations! {
     Sync { public: bool, cipher: &str, copies: u32, days: u32, delete: bool, checksum: bool, dry_run: bool, exclude: &[&str], exclude_from: &str, no_ignore: bool, force: bool }
     Run {
         input_path: impl AsRef<Path> + Serialize, args: &[&str], env: &BTreeMap<&str, &str>, dirs: &[&Path], nodes: u32, steps: u64, seconds: u32,
-        processes: u32, memory: u32, copies: u32, days: u32, max_fee: u64, seed: &str, time: u64, priority: &str
+        processes: u32, memory: u32, copies: u32, days: u32, max_fee: u64, seed: &str, time: u64, priority: &str,
+        mode: &str, requirements: impl AsRef<Path> + Serialize, base: &str, image_publisher: &str
     }
     Wait { check: bool }
     Deploy { name: &str, public: bool, days: u32, force: bool }
