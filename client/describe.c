@@ -9,6 +9,7 @@
 #include "roles/storage/chunk.h"
 #include "roles/work/queries.h"
 #include "sinks/files/format.h"
+#include "views/report_workload.h"
 
 #include <sodium.h>
 #include <sys/stat.h>
@@ -318,7 +319,7 @@ bool client_describe_workload(struct dsdn_text *t, const struct dsdn *client, co
     client_describe_time(t, "time_ms", report_workload_time(s, w));
     client_describe_id(t, "program_hash", w->program);
     if (execution != DSDN_NO_ROW) put_execution(t, s, w, dsdn_execution_at(s, execution), node_cnt);
-    if (w->state > DSDN_WORK_DONE) dsdn_text_member_string(t, "reason", report_workload_failure(NULL, w));
+    if (w->state > DSDN_WORK_DONE) dsdn_text_member_string(t, "reason", report_workload_reason(NULL, s, w));
     if (client_draw_confirm(client->options.home, s, workload, NULL) == DSDN_E_PROOF) client_describe_bool(t, "unconfirmed", true);
     return true;
 }

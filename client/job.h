@@ -22,7 +22,7 @@ struct job_part {
     char name[32];          /* of the upload, if there is no path */
 };
 
-enum { JOB_NODES_MAX = 3 };
+enum { JOB_NODES_MAX = 3, JOB_FAST_SECONDS = 60, JOB_SECONDS_MAX = 1800 /* of an image: its default, and its limit */ };
 
 struct job_image {
     struct dsdn_image_manifest manifest;      /* its strings are in the job's program */
@@ -67,7 +67,7 @@ void client_job_tell_unused(const struct job *j, const char *option, bool given,
 
 /* ---- job_image.c ---- */
 
-#define JOB_NEEDS_COMMAND "scripts and images need programs that the library does not start; use `dsdn run`"
+#define JOB_NEEDS_COMMAND "scripts and images need programs that the library does not start; use `dsdn run` or an SDK"
 
 /* client_job_load_image is the step of client_job_load for a manifest.  client_job_limit_image then fills in j->asks. */
 int client_job_load_image(struct job *j, struct dsdn_error *error);

@@ -8,9 +8,7 @@
 #include <stdlib.h>
 
 enum {
-    FAST_SECONDS = 60,
     EXACT_SECONDS = 300,
-    SECONDS_MAX = 1800,
     MEMORY_MB = DSDN_MACHINE_SMALL_MIB,
     NODES = 2
 };
@@ -61,12 +59,12 @@ int client_job_limit_image(struct job *j, enum dsdn_image_preference mode, struc
     const struct dsdn_run_options *o = &j->options;
     const struct dsdn_image_defaults *d = &j->image->manifest.defaults;
     bool exact = (mode ? mode : d->mode) != DSDN_IMAGE_PREFERS_FAST;
-    uint32_t seconds = first_of(o->seconds, d->seconds, exact ? EXACT_SECONDS : FAST_SECONDS);
+    uint32_t seconds = first_of(o->seconds, d->seconds, exact ? EXACT_SECONDS : JOB_FAST_SECONDS);
     uint32_t nodes = first_of(o->nodes, d->nodes, NODES),
              processors = first_of(o->processes, d->processes, 1);
-    if (seconds > SECONDS_MAX || nodes > JOB_NODES_MAX || processors > UINT16_MAX)
+    if (seconds > JOB_SECONDS_MAX || nodes > JOB_NODES_MAX || processors > UINT16_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "a run has at most --seconds %d, --nodes %d and --processes %d",
-                         SECONDS_MAX, JOB_NODES_MAX, UINT16_MAX);
+                         JOB_SECONDS_MAX, JOB_NODES_MAX, UINT16_MAX);
     j->image->exact = exact;
     j->asks = (struct dsdn_row_workload){.kind = DSDN_WORK_IMAGE,
                                          .replicas = (uint8_t)nodes,

@@ -3,7 +3,7 @@
 #include "guest/format.h"
 #include "log/external_key.h"
 #include "roles/book/queries.h"
-#include "roles/work/queries.h"
+#include "roles/work/failure.h"
 #include "sinks/exec/wasi/image.h"
 #include "sinks/exec/wasi/in_image.h"
 #include "sinks/images/sealing.h"
@@ -235,9 +235,18 @@ int client_privacy_open(const struct dsdn *a, const uint8_t workload[32], struct
     const uint8_t *nodes[DSDN_WORK_SEATS];
     char list[NODE_LIST_CAP] = "";
     uint32_t cnt = dsdn_work_finders(dsdn_workload_at(s, row), dsdn_execution_at(s, done), nodes);
+    const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
+    if (dsdn_work_differing(s, w))
+        for (cnt = 0; cnt < DSDN_WORK_SEATS && !dsdn_zero32(dsdn_work_seat_node(w, cnt)); cnt++)
+            nodes[cnt] = dsdn_work_seat_node(w, cnt);
     for (uint32_t i = 0; i < cnt; i++) list_node(list, nodes[i]);
     agent_warn(a, TR(a, "it ran privately on %s: %s"), TR_COUNTED(a, cnt, "node", "nodes"), list);
+    return client_privacy_decrypt(a, workload, r, error);
+}
 
+int client_privacy_decrypt(const struct dsdn *a, const uint8_t workload[32], struct work_result *r,
+                           struct dsdn_error *error)
+{
     uint8_t secret[32];
     struct dsdn_private_result opened = {.answer = r->answer,
                                          .store = {r->store, r->store ? r->answer.store_len : 0}};

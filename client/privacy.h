@@ -58,5 +58,8 @@ int client_privacy_consent(const struct dsdn *a, const struct work_terms *terms,
  * key's. */
 int client_privacy_open(const struct dsdn *a, const uint8_t workload[32], struct work_result *r,
                         struct dsdn_error *error);
+/* The same for a further result of a workload that the caller has opened. */
+int client_privacy_decrypt(const struct dsdn *a, const uint8_t workload[32], struct work_result *r,
+                           struct dsdn_error *error);
 
 #endif

@@ -157,6 +157,7 @@ int client_raw_store(struct dsdn *a, const struct raw_upload *u, struct dsdn_err
 
 struct fetching {
     uint8_t *bytes;
+    uint32_t size; /* that the node reports */
     bool ended;
     struct dsdn_error error;
 };
@@ -167,24 +168,40 @@ static void on_fetched(void *self, const struct dsdn_client_out *out)
     if (out->what == DSDN_CLIENT_LEAF) memcpy(f->bytes + out->offset, out->bytes.bytes, out->bytes.len);
     if (out->what != DSDN_CLIENT_DONE) return;
     f->ended = true;
+    if (!out->code && out->have) f->size = out->have->size;
     if (out->code && out->error) f->error = *out->error;
     f->error.code = out->code;
 }
 
-int client_raw_transfer(struct dsdn *a, const struct dsdn_fetch *ask, const char *what, uint8_t **bytes, struct dsdn_error *error)
+/* Without f->bytes it asks only for the size. */
+static int transfer(struct dsdn *a, const struct dsdn_fetch *ask, struct fetching *f, struct dsdn_error *error)
 {
     dsdn_transfer_id id = 0;
+    a->out = on_fetched;
+    a->self = f;
+    int rc = agent_open_transfers(a, error);
+    if (!rc) rc = (f->bytes ? dsdn_client_fetch : dsdn_client_have)(a->transfers.client, ask, clock_ticks(), &id, error);
+    bool begun = !rc;
+    while (!rc && !f->ended) rc = agent_turn(a, 1000, error);
+    a->out = NULL;
+    if (begun && !f->ended) dsdn_client_stop(a->transfers.client, id); /* none of it may reach the next transfer */
+    return rc;
+}
+
+int client_raw_transfer(struct dsdn *a, const struct dsdn_fetch *ask, const char *what, uint8_t **bytes, struct dsdn_error *error)
+{
     struct fetching f = {.bytes = *bytes = malloc(ask->size), .error = DSDN_ERROR_INIT};
     if (!f.bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %s of %u bytes", what, ask->size);
-    a->out = on_fetched;
-    a->self = &f;
-    int rc = agent_open_transfers(a, error);
-    if (!rc) rc = dsdn_client_fetch(a->transfers.client, ask, clock_ticks(), &id, error);
-    bool begun = !rc;
-    while (!rc && !f.ended) rc = agent_turn(a, 1000, error);
-    a->out = NULL;
-    if (begun && !f.ended) dsdn_client_stop(a->transfers.client, id); /* none of it may reach the next transfer */
+    int rc = transfer(a, ask, &f, error);
     return rc || !f.error.code ? rc : dsdn_fail(error, f.error.code, "%s: %s", what, f.error.message);
+}
+
+int client_raw_size(struct dsdn *a, const struct dsdn_fetch *ask, uint32_t *size, struct dsdn_error *error)
+{
+    struct fetching f = {.error = DSDN_ERROR_INIT};
+    int rc = transfer(a, ask, &f, error);
+    *size = f.size;
+    return rc || !f.error.code ? rc : client_fail(error, &f.error);
 }
 
 int client_raw_fetch(struct dsdn *a, const uint8_t chunk[32], const char *what, uint8_t **bytes, struct dsdn_error *error)

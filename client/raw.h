@@ -36,7 +36,10 @@ int client_raw_store(struct dsdn *a, const struct raw_upload *u, struct dsdn_err
  * free(), also after a failure. */
 int client_raw_transfer(struct dsdn *a, const struct dsdn_fetch *ask, const char *what, uint8_t **bytes, struct dsdn_error *error);
 
-/* client_raw_fetch does so with the live replicas of a chunk in the log, and verifies the bytes.  NOT_FOUND: it has none. */
+/* client_raw_size asks one node for the size of such a chunk or result; 0: it does not have it. */
+int client_raw_size(struct dsdn *a, const struct dsdn_fetch *ask, uint32_t *size, struct dsdn_error *error);
+
+/* client_raw_fetch is client_raw_transfer with the live replicas of a chunk in the log, and verifies the bytes.  NOT_FOUND: it has none. */
 int client_raw_fetch(struct dsdn *a, const uint8_t chunk[32], const char *what, uint8_t **bytes, struct dsdn_error *error);
 
 #endif

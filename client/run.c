@@ -5,12 +5,16 @@
 #include "client/upload.h"
 #include "views/tokens.h"
 
+#include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
 
+#include <sys/param.h>
+
+#define SECOND_NS UINT64_C(1000000000)
 enum { NEWS_MS = 15000 }; /* in which a node that has just begun tells the log what it computes */
 
 struct running {
@@ -55,10 +59,39 @@ int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill
                      cli_tokens_text(needed - bill->spendable, lacks), key);
 }
 
+static uint64_t cost_of(const struct running *r, uint64_t fee)
+{
+    return dsdn_capped_add(fee, r->bill.files + r->bill.funding.prepaid);
+}
+
+static bool exceeds_ceiling(const struct running *r, uint64_t fee)
+{
+    return r->terms.ceiling && cost_of(r, fee) > r->terms.ceiling;
+}
+
 static int confirm(struct running *r, struct dsdn *a, uint64_t fee, struct dsdn_error *error)
 {
     int rc = client_work_make_room(a, fee, r->bill.files) ? client_job_bill(&r->job, a, &r->bill, error) : DSDN_OK;
+    char cost[CLI_TOKENS_LEN], ceiling[CLI_TOKENS_LEN];
+    if (!rc && exceeds_ceiling(r, fee))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the run and its files may cost %s tokens, and max_cost is %s; nothing was paid for the run",
+                         cli_tokens_text(cost_of(r, fee), cost), cli_tokens_text(r->terms.ceiling, ceiling));
     return rc ? rc : client_job_confirm(a, fee, &r->bill, error);
+}
+
+/* Halves a default limit of time until the ceiling covers it. */
+static int fit_ceiling(struct running *r, struct dsdn *a, struct dsdn_error *error)
+{
+    uint64_t *limit = &r->job.asks.steps_max, given = *limit, least = (r->terms.least_seconds ? r->terms.least_seconds : 1) * SECOND_NS;
+    int rc = DSDN_OK;
+    if (!r->job.image || r->job.options.seconds) return DSDN_OK;
+    while (!rc && *limit > least && exceeds_ceiling(r, r->bill.most)) {
+        *limit = MAX(*limit / SECOND_NS / 2 * SECOND_NS, least);
+        rc = client_job_bill(&r->job, a, &r->bill, error);
+    }
+    if (!rc && *limit < given && !exceeds_ceiling(r, r->bill.most))
+        agent_info(a, TR(a, "max_cost limits the run to %s"), TR_COUNTED(a, *limit / SECOND_NS, "second", "seconds"));
+    return rc;
 }
 
 static int check_money(struct running *r, struct dsdn *a, struct dsdn_error *error)
@@ -69,6 +102,7 @@ static int check_money(struct running *r, struct dsdn *a, struct dsdn_error *err
         r->fee = 0; /* --fee limits the price of the slot */
         return confirm(r, a, r->terms.privacy->contract_price, error);
     }
+    if (!rc) rc = fit_ceiling(r, a, error);
     if (!rc) rc = client_terms_escrow(a, &r->terms, r->bill.least, r->bill.most, &r->fee, error);
     if (!rc && r->terms.royalty) agent_info(a, TR(a, "the fee includes the model's royalty of %s tokens"), cli_tokens_text(r->terms.royalty, royalty));
     if (!rc && r->job.image && !r->job.image->is_private)
@@ -269,7 +303,9 @@ static int prepare_image(struct running *r, struct dsdn_error *error)
     if (r->terms.auction)
         return dsdn_fail(error, DSDN_E_USAGE, "scripts and images cannot be auctioned, because no vote can judge their results; leave out --auction");
     r->job.image->is_private = r->terms.privacy != NULL;
-    return r->terms.prepare_image(r->terms.self, &r->job, error);
+    int rc = r->terms.prepare_image(r->terms.self, &r->job, error);
+    r->job.asks.steps_max = MAX(r->job.asks.steps_max, r->terms.least_seconds * SECOND_NS);
+    return rc;
 }
 
 static int run(struct running *r, struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error)
@@ -300,7 +336,7 @@ int client_run_workload(struct dsdn *client, const struct dsdn_run_options *opti
 int client_run_on_terms(struct dsdn *client, const struct dsdn_run_options *options, const struct work_terms *terms, uint8_t workload[32],
                         struct dsdn_error *error)
 {
-    return run(&(struct running){.terms = *terms}, client, options, true, workload, error);
+    return run(&(struct running){.terms = *terms}, client, options, !terms->keeps_steps, workload, error);
 }
 
 int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32], struct dsdn_error *error)

@@ -15,6 +15,11 @@ struct work_terms {
 
     struct privacy *privacy; /* privacy.h; NULL: the run is public */
 
+    uint64_t ceiling; /* the most that the run and its files may cost, in base units; 0: no limit */
+    bool keeps_steps; /* no trial lowers the limit of a module */
+    /* An image gets this time, or its default if that is more.  Under the ceiling it may get less than its default. */
+    uint32_t least_seconds;
+
     /* Completes a loaded job that is an image (catalog/run.h).  NULL: images are refused. */
     int (*prepare_image)(const void *self, struct job *j, struct dsdn_error *error);
     const void *self;

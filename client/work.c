@@ -1,6 +1,7 @@
 /* work.c: results of workloads, which the nodes that ran them keep. */
 #include "client/workloads.h"
 
+#include "client/differing.h"
 #include "client/privacy.h"
 #include "client/probe.h"
 #include "client/product.h"
@@ -8,7 +9,7 @@
 #include "roles/dsdn.h"
 #include "roles/matrix/queries.h"
 #include "roles/wasm/machine.h"
-#include "roles/work/queries.h"
+#include "roles/work/failure.h"
 #include "sinks/images/sealing.h"
 
 #include <inttypes.h>
@@ -70,10 +71,18 @@ static int download(struct dsdn *a, const uint8_t workload[32], bool store, stru
                      why.message);
 }
 
-/* Nodes serve the result of a redundant workload only once they have seen it accepted, and they may be a little behind us. */
-static bool may_be_withheld(const struct dsdn *a, const uint8_t workload[32])
+static bool differs(const struct dsdn *a, const uint8_t workload[32])
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint32_t row = dsdn_workload_find(s, workload);
+    return row != DSDN_NO_ROW && dsdn_work_differing(s, dsdn_workload_at(s, row));
+}
+
+/* Nodes serve the result of a redundant workload only once they have seen it end, and they may be a little behind us. */
+static bool may_be_withheld(const struct dsdn *a, const uint8_t workload[32], uint64_t waited_ms)
 {
     enum { RELEASE_MS = 30000 };
+    if (differs(a, workload)) return waited_ms < RELEASE_MS; /* the log does not say when that ended */
     const struct dsdn_state *s = follower_state(&a->follower);
     uint32_t row = dsdn_workload_find(s, workload);
     const struct dsdn_row_workload *w = row == DSDN_NO_ROW ? NULL : dsdn_workload_at(s, row);
@@ -89,7 +98,7 @@ static int download_released(struct dsdn *a, const uint8_t workload[32], bool st
         bool absent = false;
         int rc = download(a, workload, store, r, &absent, &why);
         if (!rc) return DSDN_OK;
-        if (rc == DSDN_E_INTERRUPTED || !absent || !may_be_withheld(a, workload) || clock_ticks() - begun > a->timeout_ms)
+        if (rc == DSDN_E_INTERRUPTED || !absent || !may_be_withheld(a, workload, clock_ticks() - begun) || clock_ticks() - begun > a->timeout_ms)
             return client_fail(error, &why);
         for (uint64_t end = clock_ticks() + PAUSE_MS; clock_ticks() < end;)
             if ((rc = agent_turn(a, PAUSE_MS, error))) return rc;
@@ -118,6 +127,18 @@ static void add_doubt(struct dsdn_error *failure, const struct dsdn_error *doubt
     dsdn_fail(failure, doubt->code, "%s%s%s", own.code ? own.message : "", own.code ? "; " : "", doubt->message);
 }
 
+/* A fast run whose nodes disagree has failed, but the assigned node's result is returned, with that failure as the doubt. */
+static int await(struct dsdn *a, const uint8_t workload[32], struct dsdn_error *doubt, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = client_workloads_wait(a, workload, &why);
+    if (!rc) return confirm(a, workload, doubt, error);
+    if (rc != DSDN_E_INCOMPLETE || !differs(a, workload)) return client_fail(error, &why);
+    *doubt = why;
+    doubt->code = DSDN_E_PROOF;
+    return DSDN_OK;
+}
+
 int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_store, struct dsdn_result **result, struct dsdn_error *error)
 {
     struct work_result *r = calloc(1, sizeof *r);
@@ -126,13 +147,14 @@ int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_s
     if (!r) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a result");
     int rc = agent_begin(client, AGENT_READS, error);
     if (!rc) {
-        rc = client_workloads_wait(client, workload, error);
-        if (!rc) rc = confirm(client, workload, &doubt, error);
+        rc = await(client, workload, &doubt, error);
         if (!rc && dsdn_matrix_task_of(follower_state(&client->follower), workload))
             rc = client_product_download(client, workload, r, error);
         else if (!rc)
             rc = download_released(client, workload, with_store, r, error);
         if (!rc && r->is_image && r->answer.status == DSDN_ANSWER_PRIVATE) rc = client_privacy_open(client, workload, r, error);
+        if (!rc && differs(client, workload)) rc = client_differing_tell(client, workload, r, error);
+        if (rc && rc != DSDN_E_INTERRUPTED && differs(client, workload)) agent_warn(client, "%s", doubt.message);
         rc = agent_end(client, rc);
     }
     if (rc) {

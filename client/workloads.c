@@ -9,7 +9,7 @@
 #include "roles/dsdn.h"
 #include "roles/market/queries.h"
 #include "roles/storage/chunk.h"
-#include "roles/work/queries.h"
+#include "roles/work/failure.h"
 #include "views/report_workload.h"
 #include "views/tokens.h"
 
@@ -161,8 +161,18 @@ int client_workloads_report_all(const struct dsdn *a, const struct report *r, st
 
 static int explain_failure(const struct dsdn_state *s, const struct dsdn_row_workload *w, struct dsdn_error *error)
 {
-    const char *failure = report_workload_failure(NULL, w);
+    const char *failure = report_workload_reason(NULL, s, w);
     char tokens[CLI_TOKENS_LEN];
+    if (dsdn_work_differing(s, w))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "%s, %s tokens.  Fast runs differ in time, random numbers and thread order.  Run it with --exact, or trust one node "
+                         "with --nodes 1",
+                         failure, cli_tokens_text(report_workload_forfeit(s, w), tokens));
+    if (dsdn_work_only_refused(s, w) && w->state == DSDN_WORK_FAILED)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "%s.  They may lack room for its layers or memory, or refuse one of its files; try again later, with a smaller "
+                         "image or with less --memory",
+                         failure);
     if (w->kind != DSDN_WORK_IMAGE || w->state != DSDN_WORK_FAILED || !w->tries) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", failure);
     bool may_differ = w->replicas > 1 && !dsdn_work_exact(w);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s, %s tokens in all.  %s", failure, cli_tokens_text(report_workload_forfeit(s, w), tokens),
@@ -184,7 +194,9 @@ int client_workloads_wait(struct dsdn *a, const uint8_t workload[32], struct dsd
         bool queued = w->state == DSDN_WORK_QUEUED;
         if (w->state == DSDN_WORK_DONE) return DSDN_OK;
         if (w->state > DSDN_WORK_DONE) return explain_failure(s, w, error);
-        const char *awaited = w->pricing == DSDN_PRICING_AUCTION ? TR(a, "waiting for bids") : TR(a, "waiting for a node");
+        const char *awaited = w->pricing == DSDN_PRICING_AUCTION ? TR(a, "waiting for bids")
+                              : dsdn_work_only_refused(s, w)     ? TR(a, "a node has declined it, which costs nothing; waiting for another")
+                                                                 : TR(a, "waiting for a node");
         if (told != w->state) agent_info(a, "%s", queued ? awaited : TR(a, "running on a node"));
         told = w->state;
         if (clock_ticks() - begun > a->timeout_ms)

@@ -1,9 +1,8 @@
 /* report_workload.c: how far a workload is, and what it cost. */
 #include "views/report_workload.h"
 
-#include "roles/amount.h"
 #include "roles/dsdn.h"
-#include "roles/work/queries.h"
+#include "roles/work/failure.h"
 #include "views/tokens.h"
 
 enum { NODES_LEN = 64 /* three IDs of 16 digits, with commas */ };
@@ -40,7 +39,7 @@ bool report_image_run(const struct report *r, const struct dsdn_row_workload *w,
 {
     char nodes[NODES_LEN];
     uint32_t row = dsdn_execution_find(r->state, w->workload);
-    if (w->kind != DSDN_WORK_IMAGE || row == DSDN_NO_ROW) return false;
+    if (w->kind != DSDN_WORK_IMAGE || row == DSDN_NO_ROW || dsdn_work_differing(r->state, w)) return false;
     const struct dsdn_row_execution *x = dsdn_execution_at(r->state, row);
     const char *by = name_nodes(w, x, nodes) > 1 ? TR(r, "nodes") : TR(r, "node");
     unsigned long long cycles = x->instructions;
@@ -53,7 +52,7 @@ bool report_image_run(const struct report *r, const struct dsdn_row_workload *w,
 
 uint64_t report_workload_forfeit(const struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
-    return w->pricing == DSDN_PRICING_CONTRACT ? 0 : dsdn_part_of(dsdn_work_worth(s, w), w->tries, DSDN_WORK_TRIES);
+    return w->pricing == DSDN_PRICING_CONTRACT ? 0 : dsdn_work_forfeit(s, w, UINT64_MAX);
 }
 
 /* Of how a program ended the log knows only whether it used up its steps. */
@@ -103,6 +102,14 @@ const char *report_workload_failure(report_words *words, const struct dsdn_row_w
     return costs ? TR(r, "no node completed it; each attempt cost a third of its price") : TR(r, "no node completed it; the fee was refunded");
 }
 
+const char *report_workload_reason(report_words *words, const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    const struct report *r = &(struct report){.words = words};
+    if (dsdn_work_differing(s, w)) return TR(r, "the nodes' results differ, so none is confirmed; it was not repeated, and cost what it used");
+    if (dsdn_work_only_refused(s, w) && w->state == DSDN_WORK_FAILED) return TR(r, "every node that was asked declined it; the fee was refunded");
+    return report_workload_failure(words, w);
+}
+
 /* When it was done, or else submitted: its row stays for claim_ms after that. */
 uint64_t report_workload_time(const struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
@@ -119,6 +126,8 @@ void report_workload(const struct report *r, const struct dsdn_row_workload *w, 
         report_line(r, "%s  %s", id, TR(r, "waiting for bids"));
     else if (w->state == DSDN_WORK_QUEUED && w->tries)
         report_line(r, TR(r, "%s  waiting for another node, attempt %u of %u"), id, w->tries + 1u, DSDN_WORK_TRIES);
+    else if (w->state == DSDN_WORK_QUEUED && dsdn_work_only_refused(r->state, w))
+        report_line(r, "%s  %s", id, TR(r, "a node has declined it, which costs nothing; waiting for another"));
     else if (w->state == DSDN_WORK_QUEUED)
         report_line(r, "%s  %s", id, TR(r, "waiting for a node"));
     else if (w->state == DSDN_WORK_ASSIGNED)
@@ -127,7 +136,7 @@ void report_workload(const struct report *r, const struct dsdn_row_workload *w, 
     else if (w->state == DSDN_WORK_DONE)
         tell_done(r, w, id);
     else
-        report_line(r, "%s  %s", id, report_workload_failure(r->words, w));
+        report_line(r, "%s  %s", id, report_workload_reason(r->words, r->state, w));
     report_line(r, "  %s %s%s%s%s%s", w->done_ms ? TR(r, "ended") : TR(r, "submitted"),
                 report_date(r->words, report_workload_time(r->state, w), date), *program ? "  " : "", program, *input ? " < " : "", input);
 }

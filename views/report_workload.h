@@ -10,6 +10,10 @@ enum { REPORT_RUN_LEN = 200 };
  * with a result. */
 bool report_image_run(const struct report *r, const struct dsdn_row_workload *w, char out[REPORT_RUN_LEN]);
 
+/* report_workload_failure, with the endings that only an image has. */
+const char *report_workload_reason(report_words *words, const struct dsdn_state *s,
+                                   const struct dsdn_row_workload *w);
+
 /* What its failed attempts cost at the present prices, in base units. */
 uint64_t report_workload_forfeit(const struct dsdn_state *s, const struct dsdn_row_workload *w);
 

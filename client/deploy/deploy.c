@@ -65,6 +65,15 @@ static int keep_type(struct dsdn *client, const struct deploy_options *o, struct
     return rc && rc != DSDN_E_NOT_FOUND ? client_fail(error, &why) : DSDN_OK;
 }
 
+static int take_terms(const struct project *p, struct deployment *d, struct dsdn_error *error)
+{
+    d->tier = (uint8_t)p->settings.numbers[SETTING_TIER];
+    d->max_cost = p->settings.numbers[SETTING_MAX_COST];
+    if (p->intent.type != INTENT_SERVICE || (!d->tier && !d->max_cost)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "`%s` in " INTENT_FILE " does not apply to a service, which has `priority`, `max_price` and `save_limit`",
+                     setting_name(d->tier ? SETTING_TIER : SETTING_MAX_COST));
+}
+
 /* A deployment replaces all that its bucket has, so it takes over no bucket with other files. */
 static int check_bucket(struct store *s, const struct deployment *d, struct deployment *current, bool *exists, struct dsdn_error *error)
 {
@@ -172,6 +181,7 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
     if (!rc) recipe_describe(&p);
     if (!rc) rc = choose_visibility(client, &o, &p.intent, error);
     bool is_service = p.intent.type == INTENT_SERVICE;
+    if (!rc) rc = take_terms(&p, d, error);
     if (!rc && !is_service) rc = deploy_check_nodes(&o, intent_compile(p.intent), error);
     if (!rc) deploy_stage(client, &o, DEPLOY_BUILDING);
     if (!rc && !is_service) rc = project_build(&p, error);

@@ -46,10 +46,17 @@ struct deploy_options {
     void (*stage)(void *self, enum deploy_stage stage, const char *line);
 };
 
+/* The limits that an image was found to need (size.h).  Zeros: it has not been measured. */
+struct deploy_size {
+    uint32_t seconds, memory_mb;
+};
+
 struct deployment {
     char name[DEPLOY_NAME_CAP];
     struct intent intent; /* with all keys set */
     struct intent_spec spec;
+    uint8_t tier;      /* enum storage_tier */
+    uint64_t max_cost; /* base units, for a month of rent and for each run; 0: no limit */
     uint64_t time_ms;
     uint64_t files, bytes;
     uint8_t program[32]; /* the hash by which the log and gateways name it; zeros: none */
@@ -59,6 +66,7 @@ struct deployment {
     struct service_listing service; /* of INTENT_SERVICE */
 
     /* Of batch and ai. */
+    struct deploy_size size;
     uint8_t workload[32];           /* zeros: it ran on the user's machine, or not at all */
     char ending[DEPLOY_ENDING_CAP]; /* how the run failed */
     enum { DEPLOY_NOT_RUN, DEPLOY_SUCCEEDED, DEPLOY_FAILED } outcome;

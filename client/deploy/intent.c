@@ -105,7 +105,7 @@ static int read_key(const struct reader *r, enum intent_key *key, struct dsdn_er
     }
     for (enum setting other = 0; other < SETTINGS; other++) dsdn_guess_offer(&guess, setting_name(other));
     if (guess.name) return dsdn_fail(error, DSDN_E_USAGE, "line %zu: unknown key \"%s\"; did you mean %s?", r->line, r->text, guess.name);
-    return dsdn_fail(error, DSDN_E_USAGE, "line %zu: unknown key \"%s\"; the keys are type, priority and visibility, and for a service "
+    return dsdn_fail(error, DSDN_E_USAGE, "line %zu: unknown key \"%s\"; the keys are type, priority, visibility, tier and max_cost, and for a service "
                      "command, image, model, memory, processors, env, outbound, port, health, max_price, save_seconds, probe_seconds and start_seconds", r->line, r->text);
 }
 

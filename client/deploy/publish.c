@@ -3,7 +3,9 @@
 
 #include "client/quote.h"
 #include "client/space_rent.h"
+#include "client/tier.h"
 #include "sinks/gateway/site_path.h"
+#include "views/tokens.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -96,18 +98,50 @@ static uint8_t choose_copies(const struct store *s, const struct deployment *d)
     return present;
 }
 
+/* Without a tier in the intent, the bucket keeps the one that it has. */
+static struct bucket_settings wanted_settings(const struct store *s, const struct deployment *d, unsigned *changes)
+{
+    struct bucket_settings settings = {.copies = choose_copies(s, d), .keep_ms = BUCKET_KEEP_PUBLIC_MS, .features.tier = d->tier};
+    const struct bucket_settings *now = s->bucket ? bucket_settings(s->bucket) : NULL;
+    memcpy(settings.name, d->name, sizeof settings.name);
+    if (now) settings.features.erasure = now->features.erasure;
+    *changes = (now && now->copies != settings.copies ? BUCKET_SET_COPIES : 0u) | (d->tier && (!now || now->features.tier != d->tier) ? BUCKET_SET_TIER : 0u);
+    return settings;
+}
+
+static int check_rent(const struct dsdn *client, const struct deployment *d, uint8_t copies, struct dsdn_error *error)
+{
+    enum { MONTH_DAYS = 30 };
+    char rent[CLI_TOKENS_LEN], ceiling[CLI_TOKENS_LEN];
+    struct quote q = {.paid = d->bytes};
+    if (!d->max_cost) return DSDN_OK;
+    client_quote_money(client, &(struct dsdn_put_options){.copies = copies, .days = MONTH_DAYS}, NULL, &q);
+    uint64_t month = q.cost / q.days * MONTH_DAYS;
+    if (month <= d->max_cost) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the files would cost %s tokens of rent in %d days, and max_cost is %s.  Nothing was paid",
+                     cli_tokens_text(month, rent), MONTH_DAYS, cli_tokens_text(d->max_cost, ceiling));
+}
+
 int publish_prepare_bucket(struct store *s, const struct deployment *d, struct dsdn_error *error)
 {
-    struct bucket_settings settings = {.copies = choose_copies(s, d), .keep_ms = BUCKET_KEEP_PUBLIC_MS};
+    unsigned changes;
+    struct bucket_settings settings = wanted_settings(s, d, &changes);
     const struct space_need need = {d->sent_bytes + DEPLOY_RECORD_MAX, d->sent_files + s->change_cnt + 1, settings.copies, NULL};
-    memcpy(settings.name, d->name, sizeof settings.name);
     int rc = client_cipher(NULL, !d->spec.encrypted, &settings.enc, error);
+    if (!rc) rc = check_rent(s->client, d, settings.copies, error);
+    if (!rc && d->tier) rc = space_check_features(s->space->space, &settings, error);
+    if (!rc) rc = client_tier_offer_bucket(s->space, s->bucket, changes ? changes | BUCKET_SET_COPIES : 0, &settings, error);
     if (!rc) rc = client_space_fund(s->space, &need, error);
     if (!rc && !s->bucket)
         CLIENT_SPACE_AWAIT(rc, s->space, error, space_create(s->space->space, &settings, &s->bucket, NULL, error));
-    else if (!rc && bucket_settings(s->bucket)->copies != settings.copies)
-        CLIENT_SPACE_AWAIT(rc, s->space, error, bucket_configure(s->bucket, BUCKET_SET_COPIES, &settings, NULL, error));
+    else if (!rc && changes)
+        CLIENT_SPACE_AWAIT(rc, s->space, error, bucket_configure(s->bucket, changes, &settings, NULL, error));
     return rc;
+}
+
+static bool has_same_intent(const struct deployment *a, const struct deployment *b)
+{
+    return memcmp(&a->intent, &b->intent, sizeof a->intent) == 0 && a->tier == b->tier && a->max_cost == b->max_cost;
 }
 
 static int publish(struct publishing *u, struct deployment *d, struct dsdn_error *error)
@@ -118,6 +152,7 @@ static int publish(struct publishing *u, struct deployment *d, struct dsdn_error
     struct bucket_version replaced;
     int rc = store_version(s, &replaced, error);
     if (!rc) rc = limit_copies(s->client, &d->spec, error);
+    if (d->tier && d->spec.copies < tier_copies(d->tier)) d->spec.copies = tier_copies(d->tier);
     if (!rc && s->bucket) rc = compare(u, error);
     if (!rc && current) rc = check_origin(u, d, error);
     if (!rc) rc = links_check(s, u->project, u->old, error);
@@ -130,7 +165,7 @@ static int publish(struct publishing *u, struct deployment *d, struct dsdn_error
         d->sent_files += !u->unchanged[i];
         d->sent_bytes += u->unchanged[i] ? 0 : size_of(p, &p->files[i]);
     }
-    bool unchanged = current && !d->sent_files && !s->change_cnt && memcmp(&current->intent, &d->intent, sizeof d->intent) == 0;
+    bool unchanged = current && !d->sent_files && !s->change_cnt && has_same_intent(current, d);
     if (unchanged && memcmp(current->origin, d->origin, sizeof d->origin) == 0) {
         *d = *current;
         return client_space_keep_alive(s->space, error);
@@ -139,6 +174,7 @@ static int publish(struct publishing *u, struct deployment *d, struct dsdn_error
     d->time_ms = agent_now(s->client);
     if (current && d->time_ms <= current->time_ms) d->time_ms = current->time_ms + 1;
     if (unchanged) d->time_ms = current->time_ms;
+    if (current && current->outcome == DEPLOY_SUCCEEDED && d->is_image && has_same_intent(current, d)) d->size = current->size;
     s->total = d->sent_bytes;
     rc = publish_prepare_bucket(s, d, error);
     for (size_t i = 0; i < p->file_cnt && !rc; i++)

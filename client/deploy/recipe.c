@@ -113,7 +113,7 @@ static int check_complete(const struct project *p, struct dsdn_error *error)
 static int check_settings(const struct project *p, struct dsdn_error *error)
 {
     const char *unused =
-        p->intent.type == INTENT_SERVICE ? NULL : first_setting(p, p->is_image ? SETTING_MODEL : 0);
+        p->intent.type == INTENT_SERVICE ? NULL : first_setting(p, p->is_image ? SETTING_MODEL : SETTING_COMMAND);
     if (unused)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "`%s` in " INTENT_FILE

@@ -2,11 +2,12 @@
 
 #include "log/json_value.h"
 #include "log/typed.h"
+#include "roles/duties/tier.h"
 
 #include <sodium.h>
 #include <stdio.h>
 
-enum { FORMAT = 1, OUTCOMES = 3 };
+enum { FORMAT = 1, OUTCOMES = 3, SECONDS_MAX = 1800 };
 static const char *const outcomes[OUTCOMES] = {[DEPLOY_NOT_RUN] = "not_run", [DEPLOY_SUCCEEDED] = "succeeded", [DEPLOY_FAILED] = "failed"};
 static const char *const marks[DEPLOY_MARKS] = {"path", "folder", "package", "remote", "clone"};
 
@@ -24,6 +25,8 @@ static void write_members(const struct deployment *d, struct dsdn_text *t)
     dsdn_text_key(t, "intent");
     dsdn_text_open(t, '{');
     for (enum intent_key key = 0; key < INTENT_KEYS; key++) dsdn_text_member_string(t, intent_key_name(key), intent_value_name(key, values[key]));
+    if (d->tier) dsdn_text_member_string(t, "tier", tier_terms[d->tier].name);
+    if (d->max_cost) dsdn_text_member_decimal(t, "max_cost", d->max_cost);
     dsdn_text_close(t, '}');
     dsdn_text_key(t, "spec");
     dsdn_text_open(t, '{');
@@ -35,6 +38,8 @@ static void write_members(const struct deployment *d, struct dsdn_text *t)
     dsdn_text_member_u64(t, "steps", d->spec.steps);
     member_bool(t, "heavy", d->spec.heavy);
     member_bool(t, "patient", d->spec.patient);
+    if (d->size.seconds) dsdn_text_member_u64(t, "seconds", d->size.seconds);
+    if (d->size.seconds) dsdn_text_member_u64(t, "memory_mb", d->size.memory_mb);
     dsdn_text_close(t, '}');
     dsdn_text_member_u64(t, "time_ms", d->time_ms);
     dsdn_text_member_u64(t, "files", d->files);
@@ -96,7 +101,19 @@ static bool read_hash(const json_t *object, const char *key, uint8_t *hash, size
     return !json_object_get(object, key) || dsdn_json_hex(json_object_get(object, key), hash, len);
 }
 
-/* Of the spec, only what depended on the network is read.  The rest follows from the intent. */
+static bool read_optional(const json_t *intent, const json_t *spec, struct deployment *d)
+{
+    const json_t *max_cost = json_object_get(intent, "max_cost");
+    uint64_t seconds = 0, memory_mb = 0;
+    if (json_object_get(intent, "tier") && tier_parse(text_of(intent, "tier"), &d->tier, NULL)) return false;
+    if (max_cost && !dsdn_json_decimal(max_cost, false, &d->max_cost)) return false;
+    if (json_object_get(spec, "seconds") && !(read_number(spec, "seconds", SECONDS_MAX, &seconds) && read_number(spec, "memory_mb", UINT32_MAX, &memory_mb)))
+        return false;
+    d->size = (struct deploy_size){(uint32_t)seconds, (uint32_t)memory_mb};
+    return true;
+}
+
+/* Of the spec, only what depended on the network or was measured is read.  The rest follows from the intent. */
 static bool read_members(const json_t *root, struct deployment *d)
 {
     const json_t *spec = json_object_get(root, "spec");
@@ -107,6 +124,7 @@ static bool read_members(const json_t *root, struct deployment *d)
     d->intent = (struct intent){values[INTENT_TYPE], values[INTENT_PRIORITY], values[INTENT_VISIBILITY]};
     d->spec = intent_compile(d->intent);
     if (!read_number(spec, "copies", 16, &copies) || !read_number(spec, "nodes", 3, &nodes)) return false;
+    if (!read_optional(json_object_get(root, "intent"), spec, d)) return false;
     d->is_image = json_is_true(json_object_get(root, "image"));
     d->spec.copies = (uint8_t)copies;
     d->spec.nodes = (uint8_t)nodes;

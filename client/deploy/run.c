@@ -3,11 +3,13 @@
 
 #include "client/deploy/priority.h"
 #include "client/catalog/run.h"
+#include "client/deploy/size.h"
 #include "client/deploy/tool.h"
 #include "client/job.h"
 #include "log/typed.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
+#include "sinks/exec/qemu/machine.h"
 #include "sinks/exec/wasi/link.h"
 #include "sinks/files/output.h"
 #include "sinks/handler/handlers.h"
@@ -33,6 +35,7 @@ struct running {
     struct image_source source;
     struct local_image image;
     struct image_run image_run;
+    bool measured, stays_here; /* in this call; it has exceeded every limit, so no node gets it */
 };
 
 /* ---- fetching the files ---- */
@@ -127,6 +130,33 @@ static int open_images(struct running *r, struct dsdn_error *error)
     return rc || !r->deployment->is_image ? rc : build_image(r, error);
 }
 
+/* Only the run that was just measured gets no more than its size.  Others may have other code or input. */
+static void apply_size(struct running *r)
+{
+    const struct deploy_size *size = &r->deployment->size;
+    if (!r->run.memory_mb && size->memory_mb > DSDN_MACHINE_SMALL_MIB) r->run.memory_mb = size->memory_mb;
+    if (r->measured) r->run.seconds = size->seconds;
+    if (!is_on_nodes(r) && size->seconds > JOB_FAST_SECONDS) r->run.seconds = size->seconds;
+}
+
+/* *result is set if this run is the deployment's: it is private, or no limit suffices. */
+static int measure(struct running *r, struct dsdn_result **result, struct dsdn_error *error)
+{
+    struct deploy_size *size = &r->deployment->size;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (is_on_nodes(r)) agent_info(r->client, "%s", TR(r->client, "measuring the program on this machine, to set its limits"));
+    int rc = deploy_measure(&r->image_run, &r->run, size, result, &why);
+    if (rc && (rc == DSDN_E_INTERRUPTED || !is_on_nodes(r))) return client_fail(error, &why);
+    if (rc) agent_info(r->client, TR(r->client, "it gets the default limits, because it cannot be measured here: %s"), why.message);
+    r->measured = !rc;
+    r->stays_here = !rc && is_on_nodes(r) && !size->seconds;
+    if (rc || r->stays_here || !is_on_nodes(r)) return DSDN_OK;
+    agent_info(r->client, TR(r->client, "it gets %s and %u MiB"), TR_COUNTED(r->client, size->seconds, "second", "seconds"), size->memory_mb);
+    dsdn_free_result(*result);
+    *result = NULL;
+    return DSDN_OK;
+}
+
 /* ---- nodes ---- */
 
 /* True also if no node computes at all, which the submission then reports. */
@@ -169,6 +199,15 @@ int deploy_schedule(struct dsdn *client, struct intent_spec *spec, struct dsdn_e
     return agent_end(client, spec->patient ? await_free_processor(client, error) : DSDN_OK);
 }
 
+static int submit(const struct running *r, uint8_t workload[32], struct dsdn_error *error)
+{
+    const struct deployment *d = r->deployment;
+    const struct work_terms terms = {.privacy = r->options->privacy, .ceiling = d->max_cost, .keeps_steps = d->spec.heavy, .least_seconds = d->size.seconds};
+    if (r->image_run.source) return image_run_submit(&r->image_run, &r->run, &terms, workload, error);
+    return terms.ceiling ? client_run_on_terms(r->client, &r->run, &terms, workload, error)
+                         : client_run_workload(r->client, &r->run, !terms.keeps_steps, workload, error);
+}
+
 static int run_on_nodes(struct running *r, uint8_t workload[32], struct dsdn_result **result, struct dsdn_error *error)
 {
     const struct intent_spec *spec = &r->deployment->spec;
@@ -179,9 +218,7 @@ static int run_on_nodes(struct running *r, uint8_t workload[32], struct dsdn_res
     r->run.nodes = r->options->privacy && r->deployment->intent.type != INTENT_AI ? 0 : spec->nodes; /* 0: as --on implies */
     r->run.copies = spec->copies;
     r->run.days = r->announces ? 0 : r->options->days; /* the days of a deployment are for its bucket */
-    if (!rc)
-        rc = r->image_run.source ? image_run_submit(&r->image_run, &r->run, &(struct work_terms){.privacy = r->options->privacy}, workload, error)
-                                 : client_run_workload(r->client, &r->run, !spec->heavy, workload, error);
+    if (!rc) rc = submit(r, workload, error);
     if (rc) return rc;
     dsdn_hex_encode(workload, 32, hex);
     agent_info(r->client, TR(r->client, "workload %s"), hex);
@@ -211,8 +248,10 @@ static int keep_result(const struct dsdn_result *result, struct deploy_run *run,
 static void say_where(const struct running *r)
 {
     const struct intent_spec *spec = &r->deployment->spec;
-    if (r->options->privacy) return; /* the result has named its nodes */
-    if (spec->runs == INTENT_RUNS_HERE)
+    if (r->options->privacy && !r->stays_here) return; /* the result has named its nodes */
+    if (r->stays_here)
+        agent_info(r->client, "%s", TR(r->client, "The program reached a limit on this machine, so it was not sent to nodes."));
+    else if (spec->runs == INTENT_RUNS_HERE)
         agent_info(r->client, "%s", TR(r->client, "The program ran on this machine: it is private, and nodes see what they compute."));
     else if (spec->runs == INTENT_RUNS_AT_GATEWAY)
         agent_info(r->client, "%s", TR(r->client, "The handler ran on this machine, not at a gateway."));
@@ -231,12 +270,17 @@ static int run_fetched(struct running *r, struct deploy_run *run, struct dsdn_er
     bool uses_image = r->deployment->is_image || r->options->privacy;
     r->run.steps = uses_image ? 0 : r->deployment->spec.steps;
     int rc = uses_image ? open_images(r, error) : DSDN_OK;
-    if (!rc)
+    bool is_sized = r->deployment->size.seconds && r->deployment->outcome != DEPLOY_FAILED;
+    if (!rc && r->announces && r->deployment->is_image && !is_sized) rc = measure(r, &result, error);
+    apply_size(r);
+    if (!rc && !result)
         rc = is_on_nodes(r) ? run_on_nodes(r, run->workload, &result, error)
              : uses_image   ? image_run_here(&r->image_run, &r->run, &result, error)
                             : dsdn_run_local(&r->client->options, &r->run, &result, error);
     if (!rc) rc = keep_result(result, run, error);
     if (!rc && (result->exited || result->steps || uses_image)) say_where(r);
+    if (!rc && r->announces && r->deployment->is_image && is_sized && deploy_reached_limit(result))
+        agent_warn(r->client, "%s", TR(r->client, "warning: the limits were measured for an earlier version; deploy again to measure this one"));
     if (!rc && !uses_image && !result->exited && result->failure.code == DSDN_E_INCOMPLETE && result->steps >= r->run.steps) /* a deployment has no --steps */
         dsdn_fail(&run->failure, DSDN_E_INCOMPLETE, "the program used up its steps: type %s allows %llu",
                   intent_value_name(INTENT_TYPE, r->deployment->intent.type), (unsigned long long)r->run.steps);
@@ -307,7 +351,7 @@ int deploy_first_run(struct dsdn *client, const struct deploy_options *options, 
     int rc = fetch(&r, &found, error);
     if (!rc) rc = check_current(d, &found, error);
     if (!rc) rc = run_fetched(&r, run, error);
-    if (!rc && !is_on_nodes(&r)) deploy_stage(client, options, DEPLOY_WAITING); /* for them to store the result */
+    if (!rc && dsdn_zero32(run->workload)) deploy_stage(client, options, DEPLOY_WAITING); /* for them to store the result */
     if (!rc) rc = store_result(&r, run, error);
     return end_running(&r, rc || !run->failure.code ? rc : client_fail(error, &run->failure));
 }

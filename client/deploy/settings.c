@@ -3,6 +3,7 @@
 #include "client/deploy/layout.h"
 #include "log/text/number.h"
 #include "net/proxy/destinations.h"
+#include "roles/duties/tier.h"
 #include "sinks/service/description.h"
 #include "sinks/service/schedule.h"
 #include "views/tokens.h"
@@ -17,6 +18,8 @@ enum { MEMORY_MAX_MB = 1 << 20, PROCESSORS_MAX = 64 };
 static const struct {
     const char *name, *form;
 } keys[SETTINGS] = {
+    [SETTING_TIER] = {"tier", "bronze, silver or gold"},
+    [SETTING_MAX_COST] = {"max_cost", "a number of tokens, such as 5 or 0.25"},
     [SETTING_COMMAND] = {"command", "a line for the shell, or a list of words"},
     [SETTING_IMAGE] = {"image", "docker://NAME, oci:FOLDER, oci-archive:FILE or docker-archive:FILE"},
     [SETTING_MEMORY] = {"memory", "a size of at least 32 MiB, such as 512M or 2G"},
@@ -71,6 +74,13 @@ static bool read_memory(const char *text, uint64_t *mb)
     return in_range;
 }
 
+static bool read_tier(const char *text, uint64_t *number)
+{
+    uint8_t tier = TIER_NONE;
+    *number = tier_parse(text, &tier, NULL) ? TIER_NONE : tier;
+    return *number != TIER_NONE;
+}
+
 static bool is_path(const char *text)
 {
     size_t len = 0;
@@ -103,6 +113,8 @@ static bool read_value(struct settings *s, enum setting key, const char *value)
     case SETTING_SCHEDULE:
         return is_schedule(value) && !strchr(value, '\n') && s->words[key].cnt < SERVICE_SCHEDULE_MAX;
     case SETTING_HEALTH: return is_path(value);
+    case SETTING_TIER: return read_tier(value, number);
+    case SETTING_MAX_COST:
     case SETTING_MAX_PRICE: return cli_tokens(value, number);
     case SETTING_SAVE_LIMIT: return cli_tokens(value, number) && *number;
     default:

@@ -1,5 +1,5 @@
-/* settings.h: the keys of dsdn.yaml for programs that run in an image (docs/reference/services.md).  intent.c
- * reads the YAML.  Pure functions. */
+/* settings.h: the keys of dsdn.yaml other than type, priority and visibility (docs/reference/deploy.md and
+ * services.md).  intent.c reads the YAML.  Pure functions. */
 #ifndef DSDN_CLIENT_DEPLOY_SETTINGS_H
 #define DSDN_CLIENT_DEPLOY_SETTINGS_H
 
@@ -7,6 +7,9 @@
 #include "client/images/image.h"
 
 enum setting {
+    SETTING_TIER,     /* enum storage_tier */
+    SETTING_MAX_COST, /* base units */
+    /* From here on they are for programs that run in an image. */
     SETTING_COMMAND,
     SETTING_IMAGE,
     SETTING_MEMORY, /* MiB */

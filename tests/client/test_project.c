@@ -84,6 +84,8 @@ static void mistakes_are_named(void **state)
         {"type: ai\n\nvisibilty: public\n", "line 3: unknown key \"visibilty\"; did you mean visibility?"},
         {"replicas: 5\n", "line 1: unknown key \"replicas\"; the keys are"},
         {"intent: static\n", "line 1: `intent:` must be followed"},
+        {"tier: none\n", "line 1: tier must be bronze, silver or gold"},
+        {"max_cost: 0\n", "line 1: max_cost must be a number of tokens"},
         {"intent:\n  intent:\n", "line 2: unknown key"},
         {"type: ai\nintent:\n  type: ai\n", "line 3: type is set twice"},
         {"type: webapp\n", "did you mean web_app?"},
@@ -118,10 +120,14 @@ static void records(void **state)
     (void)state;
     d.spec = intent_compile(d.intent);
     d.spec.copies = 2;
+    d.tier = 3;
+    d.max_cost = UINT64_MAX;
+    d.size = (struct deploy_size){70, 1024};
     dsdn_text_init(&t, DEPLOY_RECORD_MAX, 0);
     record_write(&d, &t);
     assert_int_equal(record_read((uint8_t *)t.bytes, t.len, &back, &error), 0);
     assert_true(back.spec.copies == 2 && back.spec.nodes == 2 && back.spec.heavy && back.time_ms == 5 && back.outcome == DEPLOY_FAILED);
+    assert_true(back.tier == 3 && back.max_cost == UINT64_MAX && back.size.seconds == 70 && back.size.memory_mb == 1024);
     assert_memory_equal(back.workload, d.workload, 32);
     assert_string_equal(back.ending, "it ?[2J");
     *strchr(t.bytes, '1') = '2';

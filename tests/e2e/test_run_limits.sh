@@ -57,8 +57,8 @@ ends 0 dsdn run large.py --memory 2048
 says 734003200
 
 echo 'import os; print(os.urandom(16).hex())' >dice.py
-ends 6 dsdn run dice.py --fast
-for text in "too few nodes agreed" "0.00120000 tokens in all" "--nodes 1"; do says "$text" err; done
+ends 3 dsdn run dice.py --fast
+for text in "results differ" "was not repeated" "--nodes 1"; do says "$text" err; done
 ends 0 dsdn run dice.py --fast --nodes 1
 ends 0 dsdn run dice.py --nodes 3
 [[ $before = *,*,*,* && $(standing) = "$before" ]] || fail "the nodes' standing changed from $before to $(standing)"
