@@ -36,7 +36,43 @@ void print_rent_warnings(const struct session *s)
     services_warn(s->client);
 }
 
-static void tell_funds(const struct session *s, const struct dsdn_funds *funds)
+/* Of the account and all its spaces. */
+struct lease_sums {
+    const struct dsdn_state *state;
+    uint64_t deposits, locked_bytes;
+};
+
+static void add_lease(void *self, uint32_t space, const uint8_t owner[32])
+{
+    struct lease_sums *sum = self;
+    uint32_t row = dsdn_lease_find(sum->state, owner);
+    (void)space;
+    if (row == DSDN_NO_ROW) return;
+    sum->deposits += dsdn_lease_at(sum->state, row)->deposits;
+    sum->locked_bytes += dsdn_lease_at(sum->state, row)->locked;
+}
+
+static struct lease_sums sum_leases(const struct session *s)
+{
+    struct lease_sums sum = {.state = session_state(s)};
+    add_lease(&sum, 0, s->owner);
+    client_spaces_each(s->client, add_lease, &sum);
+    return sum;
+}
+
+/* The date counts only what the leases pay for now, and a lock has prepaid its own rent. */
+static void tell_rent_after_locks(const struct session *s)
+{
+    const struct lease_sums sum = sum_leases(s);
+    char tokens[CLI_TOKENS_LEN];
+    uint64_t rent = sum.locked_bytes ? dsdn_rent_cost(sum.state, sum.locked_bytes, 30 * 86400) : 0;
+    if (rent)
+        agent_info(s->client,
+                   spoken("when its locks end, your locked data costs %s tokens in 30 days; that can shorten this time"),
+                   cli_tokens_text(rent, tokens));
+}
+
+static void tell_date_of_funds(const struct session *s, const struct dsdn_funds *funds)
 {
     char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     if (funds->renews && funds->deletion_ms > agent_now(s->client) + CENTURY_MS) {
@@ -53,30 +89,15 @@ static void tell_funds(const struct session *s, const struct dsdn_funds *funds)
         cli_tokens_text(funds->total, tokens), report_date(spoken, funds->deletion_ms, date));
 }
 
+static void tell_funds(const struct session *s, const struct dsdn_funds *funds)
+{
+    tell_date_of_funds(s, funds);
+    tell_rent_after_locks(s);
+}
+
 static bool shows_funds(const struct session *s)
 {
     return dsdn_rent_renews(session_state(s)) && dsdn_equal32(s->owner, dsdn_public_key(s->client));
-}
-
-struct deposits {
-    const struct dsdn_state *state;
-    uint64_t units;
-};
-
-static void add_deposits(void *self, uint32_t space, const uint8_t owner[32])
-{
-    struct deposits *sum = self;
-    uint32_t row = dsdn_lease_find(sum->state, owner);
-    (void)space;
-    if (row != DSDN_NO_ROW) sum->units += dsdn_lease_at(sum->state, row)->deposits;
-}
-
-static uint64_t row_deposits(const struct session *s)
-{
-    struct deposits sum = {session_state(s), 0};
-    add_deposits(&sum, 0, s->owner);
-    client_spaces_each(s->client, add_deposits, &sum);
-    return sum.units;
 }
 
 void print_funds(const struct session *s, bool as_notice)
@@ -84,7 +105,7 @@ void print_funds(const struct session *s, bool as_notice)
     char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     if (!shows_funds(s)) return;
     const struct dsdn_funds funds = client_funds(s->client);
-    const uint64_t deposits = row_deposits(s);
+    const uint64_t deposits = sum_leases(s).deposits;
     bool ends = funds.deletion_ms != UINT64_MAX;
     struct dsdn_text *t = answer_details();
     dsdn_text_key(t, "funds");
@@ -101,6 +122,8 @@ void print_funds(const struct session *s, bool as_notice)
     say_line(spoken("balance      %s tokens in all: the account, its spaces and their unused rent"),
              cli_tokens_text(funds.total, tokens));
     if (ends) say_line(spoken("kept until   %s"), report_date(spoken, funds.deletion_ms, date));
+    fflush(stdout);
+    if (ends) tell_rent_after_locks(s);
     if (deposits)
         say_line(spoken("deposits     %s tokens more are held for your files, and return about a week after their deletion"),
                  cli_tokens_text(deposits, tokens));
