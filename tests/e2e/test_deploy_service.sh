@@ -125,7 +125,7 @@ if [ ! -e /run/systemd/system ]; then # a cron of our own
     # shellcheck disable=SC2016
     printf '#!/bin/sh\ncd "%s"\nif [ $1 = -l ]; then cat table; else cat >new && mv new table; fi\n' "$work" >cron/crontab && chmod +x cron/crontab
     PATH=$work/cron:$PATH ends 0 dsdn service renew --hourly
-    says " * * * * /bin/sh" table
+    says " * * * * timeout -k 60 3300 /bin/sh" table
     ends 0 env -i sh -c "$(cut -d' ' -f6- table)"
     [ -z "$(cat out err)" ] || fail "the timer is not silent: $(cat out err)"
     PATH=$work/cron:$PATH ends 0 dsdn service renew --no-timer
