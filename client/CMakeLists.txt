@@ -12,8 +12,9 @@ add_library(dsdn_images STATIC ${image_sources} subprocess.c)
 target_link_libraries(dsdn_images PUBLIC dsdn_client PRIVATE PkgConfig::SODIUM)
 dsdn_embed(dsdn_images images/base.sh image_base_script)
 dsdn_embed(dsdn_images images/model_convert.py model_convert_script)
-dsdn_embed(dsdn_images images/python_plan.py python_plan_script)
-dsdn_embed(dsdn_images images/python_install.py python_install_script)
+foreach(part target lock plan install interpreter service)
+  dsdn_embed(dsdn_images images/python_${part}.py python_${part}_script)
+endforeach()
 
 # The development network of `dsdn dev`.
 add_library(dsdn_dev STATIC dev/home.c dev/network.c)

@@ -328,7 +328,7 @@ static const struct cli_option deploy_options[] = {
     {"name", 0, CLI_TEXT, "NAME", AT(name),
      .doc = "name of the deployment and its bucket (default: that of the folder)"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
-     .doc = "replace another project, or publish what looks broken, unbuilt or secret"},
+     .doc = "replace another project or a database, or publish what looks broken or secret"},
     {"refresh", 0, CLI_FLAG, NULL, AT(image.refresh), .doc = "resolve packages and tags again instead of using the cache"},
     {"rollback", 0, CLI_FLAG, NULL, CLI_OWN(own, rollback),
      .doc = "restore the deployment before the current one"},
@@ -352,7 +352,7 @@ static const struct cli_option exec_options[] = {
     {.name = NULL}};
 
 static const struct cli_scope deploy_scopes[] = {
-    {.options = "--public --name --force --refresh --on --yes", .not_with = "--rollback"},
+    {.options = "--public --name --refresh --on --yes", .not_with = "--rollback"},
     {.options = NULL}};
 
 const struct cli_command deploy_command = {

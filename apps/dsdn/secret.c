@@ -85,8 +85,16 @@ static int add_value(const char *name, struct word_list *changes, struct dsdn_er
 static int add_file(const char *path, struct word_list *changes, struct dsdn_error *error)
 {
     char *text = NULL;
+    struct word_list doubtful = {.items = NULL};
     int rc = read_text(path, true, &text, error);
-    if (!rc && (rc = dotenv_parse(text, changes, error))) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    if (!rc && (rc = dotenv_parse(text, changes, &doubtful, error)))
+        dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    for (size_t i = 0; !rc && i < doubtful.cnt; i++)
+        answer_warn(
+            spoken(
+                "warning: the value of %s has a $NAME, which is stored as text; single quotes confirm that"),
+            doubtful.items[i]);
+    word_list_free(&doubtful);
     wipe(text);
     free(text);
     return rc;

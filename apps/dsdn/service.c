@@ -330,7 +330,7 @@ static const struct cli_option service_options[] = {
     {"output", 'o', CLI_TEXT, "FOLDER", AT(output), .words = "DIR", .doc = "where the files of /data go"},
     {"at", 0, CLI_TEXT, "WHEN", AT(at), .doc = "take /data from this snapshot, or as it was last kept before this time"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
-     .doc = "start even though /data is lost, or stop though it cannot be saved; download over existing files"},
+     .doc = "go on although data is lost or cannot be saved; download over existing files"},
     {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "delete without asking"},
     {.name = NULL}};
 
@@ -340,7 +340,7 @@ static const struct cli_scope service_scopes[] = {
     {.options = "--no-timer", .only_with = "renew"},
     {.options = "--output", .only_with = "download"},
     {.options = "--at", .only_with = "restore download"},
-    {.options = "--force", .only_with = "start stop download"},
+    {.options = "--force", .only_with = "start stop restore download"},
     {.options = "--yes", .only_with = "delete"},
     {.options = "--gas-price", .only_with = "renew start stop restore delete"},
     {.options = NULL}};

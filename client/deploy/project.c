@@ -113,7 +113,7 @@ static int not_a_project(const char *dir, struct dsdn_error *error)
     if (layout_is_hugo(dir)) return dsdn_fail(error, DSDN_E_USAGE, "%.150s is a Hugo site without public/index.html; run `hugo --baseURL /` there first", dir);
     return dsdn_fail(error, DSDN_E_USAGE,
                      "%.150s is not a project: it has no go.mod, Cargo.toml, package.json with a build script, Node.js server, *.py, *.c, *.wasm or "
-                     "index.html.  Compile a program in another language to a .wasm file first, or name an `image` in " INTENT_FILE, dir);
+                     "index.html.  For another language, add a Dockerfile, compile to a .wasm file, or name an `image` in " INTENT_FILE, dir);
 }
 
 int project_open(struct project *p, const struct dsdn *client, const char *dir, struct dsdn_error *error)
@@ -167,7 +167,8 @@ static bool is_hidden(const struct project *p, const struct source *source, cons
 static int add_file(struct project *p, const char *prefix, const char *name, const struct source *source, struct dsdn_error *error)
 {
     struct artifact_file *file = &p->files[p->file_cnt];
-    if (source && is_hidden(p, source, name)) {
+    bool chooses_python = p->is_image && strcmp(name, ".python-version") == 0;
+    if (source && !chooses_python && is_hidden(p, source, name)) {
         if (!p->hidden_cnt++) p->first_hidden = source->name;
         return DSDN_OK;
     }
@@ -175,6 +176,7 @@ static int add_file(struct project *p, const char *prefix, const char *name, con
         agent_warn(p->client, TR(p->client, "warning: %s is left out: it is a link to something that is not part of the project"), source->name);
         return DSDN_OK;
     }
+    if (source) sources_check_content(&p->sources, p->client, source);
     int rc = source && p->intent.visibility == INTENT_PUBLIC ? project_refuse_secret(p, source, error) : DSDN_OK;
     if (rc) return rc;
     if (p->file_cnt == ARTIFACT_FILES_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a deployment has at most %d files", ARTIFACT_FILES_MAX);
@@ -313,6 +315,7 @@ void project_close(struct project *p)
     free(p->files);
     free(p->program);
     recipe_free(&p->recipe);
+    procfile_free(&p->procfile);
     settings_free(&p->settings);
     sources_free(&p->sources);
 }

@@ -34,7 +34,11 @@ struct project {
     bool has_build_script;
     struct settings settings;
     struct recipe recipe;
+    struct procfile procfile;
+    const char *dockerfile; /* its name, if a service is to be built from it */
+    bool needs_dockerfile;  /* there is no other way, or the user wants none */
     bool is_image;
+    enum intent_type other_type; /* what a service could be instead, and stays if it is deployed as that; 0: nothing */
     bool is_ambiguous; /* it has no type, and either pages and a server, or a script that might be one */
     bool force; /* the caller may set it: see project_object */
 

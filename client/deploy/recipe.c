@@ -1,8 +1,6 @@
-/* recipe.c: decides whether a project runs in an image, and tells the user. */
+/* recipe.c: decides whether a project runs in an image, and how that is built. */
 #include "client/deploy/layout.h"
 #include "client/deploy/project.h"
-
-#include "log/lines.h"
 
 #include <stdlib.h>
 
@@ -12,26 +10,15 @@ void recipe_free(struct recipe *r)
     word_list_free(&r->environment);
 }
 
-/* ---- detecting ---- */
-
-/* *web points into *text, which is for free(). */
-static int read_procfile(struct project *p, char **text, const char **web, struct dsdn_error *error)
+bool recipe_is(const struct recipe *r, const char *base)
 {
-    const struct source *file = sources_find(&p->sources, "Procfile");
-    uint8_t *bytes = NULL;
-    int rc = file ? sources_read(&p->sources, file, INTENT_TEXT_MAX, &bytes, error) : DSDN_OK;
-    if (!rc && file && (rc = dsdn_lines_decode(bytes, (size_t)file->size, text, error)))
-        dsdn_error_at(error, file->name, DSDN_NO_OFFSET);
-    free(bytes);
-    for (char *rest = rc ? NULL : *text; rest;) {
-        char *value = strsep(&rest, "\r\n");
-        if (strcmp(strsep(&value, ":"), "web") == 0 && value) *web = value + strspn(value, " \t");
-    }
-    return rc;
+    return r->base && strcmp(r->base, base) == 0;
 }
 
+/* ---- detecting ---- */
+
 /* A Python project may have a package.json for its styles, and a Node.js project a Python script. */
-static void choose_language(struct project *p, const char *line)
+static void choose_script_language(struct project *p, const char *line)
 {
     static const char *const node_programs[] = {"node", "npm", "yarn", "pnpm", NULL};
     struct recipe python = {.base = NULL}, node = python;
@@ -46,18 +33,45 @@ static void choose_language(struct project *p, const char *line)
     recipe_free(is_node ? &python : &node);
 }
 
-static int detect(struct project *p, struct dsdn_error *error)
+/* Beside a program in a compiled language, scripts count only if the user asks for a service. */
+static void choose_language(struct project *p, const char *line, bool is_asked)
+{
+    if (p->language == PROJECT_NO_PROGRAM || is_asked) choose_script_language(p, line);
+    bool names_program = line && (strncmp(line, "bin/", strlen("bin/")) == 0 ||
+                                  strncmp(line, "./bin/", strlen("./bin/")) == 0);
+    bool is_script =
+        p->recipe.base && (line ? !names_program || layout_has(p->dir, "bin/") : p->recipe.serves);
+    if (p->language != PROJECT_GO || is_script) return;
+    recipe_free(&p->recipe);
+    recipe_of_go(p, line, &p->recipe);
+}
+
+static int detect(struct project *p, bool is_asked, struct dsdn_error *error)
 {
     const char *line = settings_text(&p->settings, SETTING_COMMAND);
-    char *procfile = NULL;
-    int rc = line ? DSDN_OK : read_procfile(p, &procfile, &line, error);
+    int rc = line ? DSDN_OK : procfile_read(p, &p->procfile, error);
+    if (!line) line = p->procfile.web;
     if (!rc && line && strlen(line) >= RECIPE_LINE_CAP)
         rc = dsdn_fail(error, DSDN_E_TOO_LARGE, "a command has less than %d bytes; move it into a script",
                        RECIPE_LINE_CAP);
-    if (!rc) choose_language(p, line);
+    if (!rc) choose_language(p, line, is_asked);
     p->recipe.serves |= line != NULL;
-    free(procfile);
     return rc;
+}
+
+static int find_dockerfile(struct project *p, struct dsdn_error *error)
+{
+    const char *named = settings_text(&p->settings, SETTING_DOCKERFILE);
+    if (named && strcmp(named, "none") == 0) return DSDN_OK;
+    if (named && !layout_has(p->dir, named))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         INTENT_FILE " names the Dockerfile %.150s, which does not exist", named);
+    p->needs_dockerfile = named != NULL;
+    p->dockerfile = named                                        ? named
+                    : sources_find(&p->sources, "Dockerfile")    ? "Dockerfile"
+                    : sources_find(&p->sources, "Containerfile") ? "Containerfile"
+                                                                 : NULL;
+    return DSDN_OK;
 }
 
 /* ---- deciding ---- */
@@ -72,7 +86,7 @@ static const char *first_setting(const struct project *p, enum setting from)
 static bool server_wins(const struct project *p)
 {
     const struct recipe *r = &p->recipe;
-    bool is_python = r->base && strcmp(r->base, "python") == 0;
+    bool is_python = recipe_is(r, "python");
     bool has_pages =
         sources_find(&p->sources, "index.html") || sources_find(&p->sources, "public/index.html");
     return r->serves && *r->line &&
@@ -84,8 +98,7 @@ static bool wants_image(const struct project *p, unsigned plain)
     const struct recipe *r = &p->recipe;
     if (p->intent.type) return r->base != NULL;
     if (plain) return server_wins(p);
-    if (r->base && strcmp(r->base, "node") == 0)
-        return r->serves || (*r->line && !layout_find_output(p->dir));
+    if (recipe_is(r, "node")) return r->serves || (*r->line && !layout_find_output(p->dir));
     return r->serves || (r->base && !layout_find_output(p->dir) && !layout_is_hugo(p->dir) &&
                          (*r->line || !layout_find_manual(p->dir)));
 }
@@ -95,19 +108,27 @@ static int check_complete(const struct project *p, struct dsdn_error *error)
     if (!p->recipe.base)
         return dsdn_fail(
             error, DSDN_E_USAGE,
-            "%.150s is neither a Python nor a Node.js project; for another language, name a container image in " INTENT_FILE
+            "%.150s is not a project in Python, Node.js or Go; add a Dockerfile, or name a container image in " INTENT_FILE
             ", as in `image: oci-archive:app.tar`",
             p->dir);
     if (!*p->recipe.line)
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "it is not clear how to start this %s project; add a line such as `command: %s` to " INTENT_FILE,
-            p->recipe.kind, strcmp(p->recipe.base, "node") == 0 ? "node server.js" : "python3 server.py");
+            p->recipe.kind,
+            recipe_is(&p->recipe, "node") ? "node server.js"
+            : recipe_is(&p->recipe, "go") ? "bin/server"
+                                          : "python3 server.py");
     if (p->recipe.lacks_express)
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "the project imports express, which is not among the dependencies of its package.json; run `npm install --save-prod express`");
     return DSDN_OK;
+}
+
+static bool is_ready_made(const struct project *p)
+{
+    return settings_text(&p->settings, SETTING_IMAGE) || settings_text(&p->settings, SETTING_MODEL);
 }
 
 static int check_settings(const struct project *p, struct dsdn_error *error)
@@ -124,80 +145,114 @@ static int check_settings(const struct project *p, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "`image` in " INTENT_FILE
                          " is for a service without `model`; `dsdn run IMAGE` runs an image once");
+    if (p->needs_dockerfile && settings_text(&p->settings, SETTING_DOCKERFILE) && is_ready_made(p))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         INTENT_FILE " can have only one of `dockerfile`, `image` and `model`");
     return DSDN_OK;
+}
+
+/* What would otherwise be a batch program, a handler or nothing. */
+static bool is_evidently_service(struct project *p, unsigned plain)
+{
+    if (plain == INTENT_STATIC) return false;
+    if (p->procfile.workers.cnt && p->recipe.base) return true;
+    if (recipe_is(&p->recipe, "go") && p->recipe.serves) return true;
+    if (!p->dockerfile) return false;
+    return (!plain && !*p->recipe.line && !layout_find_output(p->dir)) ||
+           recipe_grep(p, sources_find(&p->sources, p->dockerfile), "^\\s*(EXPOSE|expose)\\s", NULL);
+}
+
+static void choose_type(struct project *p, unsigned plain, bool is_asked)
+{
+    const enum intent_type type = p->intent.type;
+    const bool is_script = p->language == PROJECT_NO_PROGRAM;
+    p->is_image = is_asked || (is_script && wants_image(p, plain));
+    p->recipe.serves |= p->is_image && recipe_is(&p->recipe, "node");
+    p->is_ambiguous = is_script && !type && !is_asked && *p->recipe.line && (plain != 0) == p->recipe.serves;
+    if (p->is_image && type != INTENT_BATCH)
+        p->intent.type = is_asked || p->recipe.serves || type == INTENT_WEB_APP ? INTENT_SERVICE
+                         : type                                                 ? type
+                                                                                : INTENT_BATCH;
+    if (type || p->intent.type == INTENT_SERVICE || !is_evidently_service(p, plain)) return;
+    p->other_type = p->is_image ? INTENT_BATCH : plain;
+    p->is_ambiguous = p->other_type != 0;
+    p->is_image = true;
+    p->intent.type = INTENT_SERVICE;
+}
+
+/* Without a server, the first worker is the program. */
+static int apply_procfile(struct project *p, struct dsdn_error *error)
+{
+    struct settings *s = &p->settings;
+    const struct word_list *workers = &p->procfile.workers;
+    const bool has_own_workers = settings_text(s, SETTING_WORKERS) != NULL;
+    const bool is_worker = workers->cnt && !p->recipe.serves && !p->dockerfile;
+    int rc = DSDN_OK;
+    if (is_worker && !settings_text(s, SETTING_PORT)) rc = settings_add(s, SETTING_PORT, "none", error);
+    if (!rc && p->procfile.release && !settings_text(s, SETTING_RELEASE))
+        rc = settings_add(s, SETTING_RELEASE, p->procfile.release, error);
+    for (size_t i = is_worker; !rc && !has_own_workers && i < workers->cnt; i++)
+        rc = procfile_add_worker(p, workers->items[i], error);
+    if (rc) dsdn_error_at(error, "Procfile", DSDN_NO_OFFSET);
+    if (is_worker) (void)snprintf(p->recipe.line, sizeof p->recipe.line, "%s", workers->items[0]);
+    return rc;
+}
+
+static bool asks_for_service(const struct project *p)
+{
+    static const enum setting keys[] = {SETTING_COMMAND, SETTING_RELEASE, SETTING_WORKERS, SETTING_SCHEDULE};
+    bool is_asked = is_ready_made(p) || p->needs_dockerfile || p->intent.type == INTENT_SERVICE;
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        is_asked |= settings_text(&p->settings, keys[i]) != NULL;
+    return is_asked;
 }
 
 int recipe_choose(struct project *p, unsigned plain, struct dsdn_error *error)
 {
     const enum intent_type type = p->intent.type;
-    bool is_ready_made =
-        settings_text(&p->settings, SETTING_IMAGE) || settings_text(&p->settings, SETTING_MODEL);
-    bool is_asked = is_ready_made || type == INTENT_SERVICE || settings_text(&p->settings, SETTING_COMMAND);
-    if (type == INTENT_STATIC || (!is_asked && p->language != PROJECT_NO_PROGRAM))
-        return check_settings(p, error);
-    int rc = is_ready_made ? DSDN_OK : detect(p, error);
-    p->is_image = !rc && (is_asked || wants_image(p, plain));
-    if (p->is_image && !is_ready_made) rc = check_complete(p, error);
-    p->recipe.serves |= p->is_image && p->recipe.base && strcmp(p->recipe.base, "node") == 0;
-    p->is_ambiguous = !type && !is_asked && *p->recipe.line && (plain != 0) == p->recipe.serves;
-    if (p->is_image && type != INTENT_BATCH)
-        p->intent.type = is_asked || p->recipe.serves || type == INTENT_WEB_APP ? INTENT_SERVICE
-                         : type                                                 ? type
-                                                                                : INTENT_BATCH;
-    return rc ? rc : check_settings(p, error);
+    const bool may_be_service =
+        !type || type == INTENT_SERVICE || settings_text(&p->settings, SETTING_DOCKERFILE);
+    int rc = may_be_service ? find_dockerfile(p, error) : DSDN_OK;
+    const bool is_asked = asks_for_service(p);
+    if (rc || type == INTENT_STATIC || (type && !is_asked && p->language != PROJECT_NO_PROGRAM))
+        return rc ? rc : check_settings(p, error);
+    if (!is_ready_made(p) && (rc = detect(p, is_asked, error))) return rc;
+    choose_type(p, plain, is_asked);
+    if ((rc = check_settings(p, error))) return rc;
+    if (is_ready_made(p)) p->dockerfile = NULL;
+    if (p->intent.type == INTENT_SERVICE) rc = apply_procfile(p, error);
+    if (rc || !p->is_image || is_ready_made(p)) return rc;
+    if (p->intent.type != INTENT_SERVICE || !p->dockerfile) return check_complete(p, error);
+    p->needs_dockerfile |= check_complete(p, NULL) != DSDN_OK || !p->recipe.serves;
+    return DSDN_OK;
 }
 
 void recipe_keep_type(struct project *p, unsigned deployed)
 {
+    if (p->other_type) {
+        if (deployed != p->other_type) return;
+        p->intent.type = deployed;
+        p->is_image = p->language == PROJECT_NO_PROGRAM;
+        recipe_free(&p->recipe); /* a worker may have become its command */
+        choose_language(p, p->procfile.web, false);
+        return;
+    }
     if (deployed != INTENT_SERVICE && (deployed != INTENT_STATIC || !p->recipe.serves)) return;
     p->intent.type = deployed;
     p->is_image = deployed == INTENT_SERVICE;
 }
 
-/* ---- telling ---- */
-
-static bool mentions_data(struct project *p)
+void recipe_keep_build(struct project *p, struct dsdn_view manifest)
 {
-    const struct word_list *variables = &p->settings.words[SETTING_ENV];
-    for (size_t i = 0; i < variables->cnt; i++)
-        if (strstr(variables->items[i], "/data")) return true;
-    return recipe_search(p, p->recipe.base, "['\"`]/data[/'\"`]|////data/") != NULL;
-}
-
-static void warn_of_database(struct project *p)
-{
-#define OPENS "(sqlite3?\\.connect|shelve\\.open|TinyDB|new (sqlite3\\.)?Database(Sync)?|JSONFilePreset)\\("
-    /* With an instance folder, only a literal file name is evidently elsewhere. */
-    const char *pattern =
-        *p->recipe.instance ? OPENS "['\"][^:i]" : OPENS "($|[^:][^:])|sqlite(\\+\\w+)?:///[^:]|db\\.sqlite3";
-    const struct source *file = recipe_search(p, p->recipe.base, pattern);
-    if (file && !mentions_data(p))
-        agent_warn(
-            p->client,
-            TR(p->client,
-               "warning: %s keeps a database outside /data, so it is lost at each deployment and whenever the service moves; use a path such as /data/app.db"),
-            file->name);
-}
-
-void recipe_describe(struct project *p)
-{
-    const struct dsdn *a = p->client;
-    const struct recipe *r = &p->recipe;
-    if (!p->is_image && p->is_ambiguous)
-        agent_warn(
-            a, "%s",
-            TR(a,
-               "warning: only the pages are deployed; `type: service` in dsdn.yaml runs the project's server, and `type: static` confirms this choice"));
-    if (!p->is_image || !r->base) return;
-    if (p->intent.type != INTENT_SERVICE) {
-        agent_info(a, TR(a, "detected a %s program that runs once: %s"), r->kind, r->line);
-        return;
-    }
-    agent_info(a, TR(a, "detected a server (%s): %s"), r->kind, r->line);
-    if (*r->instance)
-        agent_info(a, TR(a, "%s/ is kept in /data/instance; the project's copy is used only the first time"),
-                   r->instance);
-    if (recipe_grep(p, sources_find(&p->sources, "Procfile"), "^(worker|release|clock):", NULL))
-        agent_warn(a, "%s", TR(a, "warning: only the `web` process of the Procfile is run"));
-    warn_of_database(p);
+    if (!p->dockerfile || !manifest.len) return;
+    p->needs_dockerfile |=
+        memmem(manifest.bytes, manifest.len, RECIPE_DOCKERFILE_MARK, strlen(RECIPE_DOCKERFILE_MARK)) != NULL;
+    if (p->needs_dockerfile) return;
+    agent_warn(
+        p->client,
+        TR(p->client,
+           "warning: the service was deployed without %s, and stays so; `dockerfile: %s` in dsdn.yaml uses it, and `dockerfile: none` confirms this choice"),
+        p->dockerfile, p->dockerfile);
+    p->dockerfile = NULL;
+    recipe_describe(p);
 }

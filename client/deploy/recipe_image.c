@@ -1,25 +1,80 @@
 /* recipe_image.c: builds the image of a project. */
+#include "client/deploy/layout.h"
 #include "client/deploy/project.h"
+#include "client/deploy/tool.h"
 
+#include <dirent.h>
+#include <errno.h>
 #include <stdlib.h>
 
-/* The folder is copied only once, and as a whole, so that a local database never replaces the service's. */
-#define MAP_INSTANCE                                                                                                                \
-    "i='%s'; [ -d /data/instance ] || { mkdir -p \"$i\" && cp -RT \"$i\" /data/.instance && mv /data/.instance /data/instance; }; " \
-    "[ -L \"$i\" ] || { rm -rf \"$i\" && ln -s /data/instance \"$i\"; } || exit; "
+#define GO_PROGRAMS "bin/" /* in the image's copy of the project */
 
-static int build_sources(struct project *p, struct image_builder *builder, struct local_image *image,
-                         struct dsdn_error *error)
+/* ---- from sources ---- */
+
+/* The pages of a Python or Go server may do without their build, but a Node.js server cannot. */
+static int build_assets(struct project *p, struct dsdn_error *error)
 {
-    struct local_file *files = calloc(p->sources.cnt + 1, sizeof *files);
-    struct local_project project = {.base = p->recipe.base,
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct word_list install = {0};
+    local_node_installation(p->dir, false, &install);
+    const struct tool npm = {.arguments = (const char *const *)install.items, .package = "the package npm"};
+    bool lacks_tools =
+        !layout_has(p->dir, "node_modules") &&
+        recipe_grep(p, sources_find(&p->sources, "package.json"), "\"(devD|d)ependencies\"", NULL);
+    int rc = install.failed ? folder_no_memory(&why)
+             : lacks_tools  ? tool_run(p->client, p->dir, &npm, &why)
+                            : DSDN_OK;
+    word_list_free(&install);
+    if (!rc) rc = project_run_build(p, &why);
+    if (!rc) return DSDN_OK;
+    if (recipe_is(&p->recipe, "node") || (rc != DSDN_E_USAGE && rc != DSDN_E_NOT_FOUND) || !p->sources.cnt)
+        return client_fail(error, &why);
+    agent_warn(p->client,
+               TR(p->client, "warning: the service lacks what the build script of package.json makes: %s"),
+               why.message);
+    return DSDN_OK;
+}
+
+/* `paths` gets the name in the image and the path of each program. */
+static int compile_programs(const struct project *p, const char *folder, struct word_list *paths,
+                            struct dsdn_error *error)
+{
+    int rc = recipe_compile_go(p, folder, error);
+    DIR *programs = rc ? NULL : opendir(folder);
+    if (!programs) return rc ? rc : dsdn_fail_errno(error, errno, "reading %.200s", folder);
+    for (const struct dirent *entry; (entry = readdir(programs));) {
+        if (*entry->d_name == '.') continue;
+        word_list_add(paths, GO_PROGRAMS "%s", entry->d_name);
+        word_list_add(paths, "%s/%s", folder, entry->d_name);
+    }
+    closedir(programs);
+    return paths->failed ? folder_no_memory(error) : DSDN_OK;
+}
+
+static bool is_replaced(const struct source *file, const struct word_list *programs)
+{
+    for (size_t i = 0; i < programs->cnt; i += 2)
+        if (strcmp(file->name, programs->items[i]) == 0) return true;
+    return false;
+}
+
+static int assemble(struct project *p, const struct word_list *programs, struct image_builder *builder,
+                    struct local_image *image, struct dsdn_error *error)
+{
+    const bool is_go = recipe_is(&p->recipe, "go");
+    struct local_file *files = calloc(p->sources.cnt + programs->cnt + 1, sizeof *files);
+    struct local_project project = {.base = is_go ? "python" : p->recipe.base,
                                     .folder = p->dir,
                                     .files = files,
-                                    .packages = (const char *const *)p->recipe.packages.items};
+                                    .packages = (const char *const *)p->recipe.packages.items,
+                                    .is_service = p->intent.type == INTENT_SERVICE,
+                                    .is_compiled = is_go};
     if (!files) return folder_no_memory(error);
+    for (size_t i = 0; i < programs->cnt; i += 2)
+        files[project.file_cnt++] = (struct local_file){programs->items[i], programs->items[i + 1]};
     for (size_t i = 0; i < p->sources.cnt; i++) {
         const struct source *file = &p->sources.files[i];
-        if (recipe_includes(file))
+        if (recipe_includes(file) && !is_replaced(file, programs))
             files[project.file_cnt++] = (struct local_file){file->name, file->real};
         else if (!file->real && *file->name != '.')
             agent_warn(
@@ -31,6 +86,43 @@ static int build_sources(struct project *p, struct image_builder *builder, struc
     int rc = local_image_of_project(builder, &project, image, error);
     free(files);
     return rc;
+}
+
+static int build_sources(struct project *p, struct image_builder *builder, struct local_image *image,
+                         struct dsdn_error *error)
+{
+    char scratch[AGENT_PATH_LEN] = "";
+    struct word_list programs = {0};
+    int rc = p->has_build_script && p->intent.type == INTENT_SERVICE ? build_assets(p, error) : DSDN_OK;
+    if (!rc && recipe_is(&p->recipe, "go") && !(rc = scratch_make(scratch, error)))
+        rc = compile_programs(p, scratch, &programs, error);
+    if (!rc) rc = assemble(p, &programs, builder, image, error);
+    word_list_free(&programs);
+    scratch_remove(scratch);
+    return rc;
+}
+
+/* ---- from a container image ---- */
+
+/* A project that can do without its Dockerfile is not refused for it.  p->dockerfile is then NULL. */
+static int build_dockerfile(struct project *p, struct image_builder *builder, struct local_image *image,
+                            struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = local_image_of_dockerfile(builder, p->dir, p->dockerfile, image, &why);
+    if (!rc) word_list_set(&image->environment, RECIPE_DOCKERFILE_MARK);
+    if (!rc || rc == DSDN_E_INTERRUPTED || p->needs_dockerfile)
+        return rc ? client_fail(error, &why) : DSDN_OK;
+    agent_warn(p->client, TR(p->client, "warning: %s: %s"), p->dockerfile, why.message);
+    agent_warn(
+        p->client,
+        TR(p->client,
+           "warning: the service is built without %s; `dockerfile: %s` in dsdn.yaml insists on it, and `dockerfile: none` skips it"),
+        p->dockerfile, p->dockerfile);
+    local_image_free(image);
+    p->dockerfile = NULL;
+    recipe_describe(p);
+    return build_sources(p, builder, image, error);
 }
 
 /* A path in a reference is relative to the project. */
@@ -48,16 +140,32 @@ static int convert(const struct project *p, const char *reference, struct image_
     return rc;
 }
 
-/* A simple command replaces the shell, and so gets the signals. */
-static void set_command(const struct project *p, struct local_image *image)
+/* ---- the command ---- */
+
+/* NULL: the image's own. */
+static const char *command_line(struct project *p, bool is_container)
 {
-    const char *line = p->recipe.base ? p->recipe.line : settings_text(&p->settings, SETTING_COMMAND);
-    char prelude[sizeof MAP_INSTANCE + FOLDER_KEY_CAP] = "";
+    const char *line = settings_text(&p->settings, SETTING_COMMAND);
+    if (!is_container) return p->recipe.line;
+    if (line || !p->procfile.web) return line;
+    if (!recipe_grep(p, sources_find(&p->sources, p->dockerfile), "^\\s*(CMD|ENTRYPOINT|cmd|entrypoint)\\s",
+                     NULL))
+        return p->procfile.web;
+    agent_warn(p->client,
+               TR(p->client, "warning: the command of %s is used, and not the `web` line of the Procfile"),
+               p->dockerfile);
+    return NULL;
+}
+
+/* A simple command replaces the shell, and so gets the signals. */
+static void set_command(struct project *p, bool is_container, struct local_image *image)
+{
+    const char *line = command_line(p, is_container);
+    const char *prelude = is_container ? "" : p->recipe.prelude;
     if (!line) return;
     word_list_free(&image->command);
     word_list_free(&image->default_arguments);
     image->command = image->default_arguments = (struct word_list){.items = NULL};
-    if (*p->recipe.instance) (void)snprintf(prelude, sizeof prelude, MAP_INSTANCE, p->recipe.instance);
     bool is_list = p->settings.command_is_list,
          is_simple = !strpbrk(line, ";&|\n") && line[variable_name_len(line)] != '=';
     if (!is_list || *prelude) {
@@ -70,7 +178,7 @@ static void set_command(const struct project *p, struct local_image *image)
         word_list_extend(&image->command, (const char *const *)p->settings.words[SETTING_COMMAND].items);
 }
 
-static void set_environment(const struct project *p, struct local_image *image)
+static void set_environment(const struct project *p, bool is_container, struct local_image *image)
 {
     const struct word_list *lists[] = {&p->recipe.environment, &p->settings.words[SETTING_ENV]};
     unsigned port =
@@ -83,7 +191,7 @@ static void set_environment(const struct project *p, struct local_image *image)
         for (const char *const *v = (const char *[]){"PYTHONUNBUFFERED=1", "PYTHONHASHSEED=random", NULL}; *v;
              v++)
             word_list_set(&image->environment, *v);
-    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
+    for (size_t i = is_container; i < sizeof lists / sizeof lists[0]; i++)
         for (size_t j = 0; j < lists[i]->cnt; j++) word_list_set(&image->environment, lists[i]->items[j]);
 }
 
@@ -94,12 +202,20 @@ int recipe_image(struct project *p, struct image_builder *builder, struct local_
                *reference = settings_text(&p->settings, SETTING_IMAGE);
     *image = (struct local_image){.layer_cnt = 0};
     *needs = (struct server_needs){.memory_mb = 0};
-    int rc = model       ? model_server(builder, p->dir, model, image, needs, error)
-             : reference ? convert(p, reference, builder, image, error)
-                         : build_sources(p, builder, image, error);
+    if (p->intent.type != INTENT_SERVICE) p->dockerfile = NULL;
+    if (p->intent.type == INTENT_SERVICE && !model && !reference) {
+        recipe_name_unread_files(p);
+        for (size_t i = 0; i < p->sources.cnt; i++)
+            sources_check_content(&p->sources, p->client, &p->sources.files[i]);
+    }
+    int rc = model           ? model_server(builder, p->dir, model, image, needs, error)
+             : reference     ? convert(p, reference, builder, image, error)
+             : p->dockerfile ? build_dockerfile(p, builder, image, error)
+                             : build_sources(p, builder, image, error);
     if (rc) return rc;
-    set_command(p, image);
-    set_environment(p, image);
+    const bool is_container = model || reference || p->dockerfile;
+    set_command(p, is_container, image);
+    set_environment(p, is_container, image);
     if (image->command.failed || image->environment.failed) return folder_no_memory(error);
     if (!image->command.cnt && !image->default_arguments.cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "the image has no command; set `command` in " INTENT_FILE);

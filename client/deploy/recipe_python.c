@@ -8,6 +8,9 @@
 #define LISTENS                                                                                              \
     "serve_forever|\\brun_app\\(|uvicorn\\.run\\(|\\.listen\\(|\\bstart_server\\(|^(from|import) (bottle|waitress)"
 
+#define STREAMLIT                                                                                            \
+    "streamlit run './%s' --server.port $PORT --server.address 127.0.0.1 --server.headless true --server.fileWatcherType none"
+
 /* Gateways keep idle connections open, and one process lets the application keep state in memory. */
 #define GUNICORN "gunicorn --bind 127.0.0.1:$PORT --threads 16 --keep-alive 75 --timeout 0 --access-logfile -"
 #define UVICORN  "uvicorn --port $PORT --timeout-keep-alive 75"
@@ -97,6 +100,21 @@ static void write_line(struct project *p, const struct application *app, struct 
     if (recipe_search(p, BASE,
                       "instance_path|instance_relative_config|open_instance_resource|flask_sqlalchemy"))
         (void)snprintf(r->instance, sizeof r->instance, "%.*sinstance", (int)root_len, app->file->name);
+    if (*r->instance) word_list_add(&r->environment, "DSDN_INSTANCE=%s", r->instance);
+}
+
+/* python_service.py does what the project's own commands do not. */
+static void prepare_django(struct project *p, struct recipe *r)
+{
+    const struct source *manage = recipe_search(p, BASE, "^ *execute_from_command_line\\(");
+    const char *release = settings_text(&p->settings, SETTING_RELEASE)
+                              ? settings_text(&p->settings, SETTING_RELEASE)
+                              : p->procfile.release;
+    bool migrates = strstr(r->line, " migrate") || (release && strstr(release, " migrate")),
+         collects = strstr(r->line, " collectstatic");
+    if (manage && !(migrates && collects))
+        (void)snprintf(r->prelude, sizeof r->prelude, "python3 -m dsdn_service '%s'%s%s; ", manage->name,
+                       migrates ? "" : " migrate", collects ? "" : " collectstatic");
 }
 
 /* ---- packages ---- */
@@ -141,6 +159,8 @@ static void add_packages(struct project *p, const struct framework *f, bool list
 {
     for (size_t i = 0; f->packages[i] && (!i || !lists_packages); i++) require(p, f->packages[i], r);
     if (f->name && !lists_packages) add_companions(p, r);
+    if (strcmp(r->kind, "Django") == 0 && recipe_search(p, BASE, "django\\.contrib\\.staticfiles"))
+        require(p, "whitenoise", r);
     if (strstr(r->line, "fastapi run")) word_list_add(&r->packages, "fastapi[standard]");
     if (strstr(r->line, "gunicorn")) require(p, "gunicorn", r);
     if (strstr(r->line, "uvicorn") || (f->is_async && recipe_search(p, BASE, "uvicorn\\.run\\(")))
@@ -171,9 +191,31 @@ static const struct source *find_script(struct project *p)
     return cnt == 1 ? only : guarded_cnt == 1 ? guarded : NULL;
 }
 
+/* A dashboard beside a program is not the project's purpose, so only the main script counts. */
+static bool describe_dashboard(struct project *p, const struct source *script, struct recipe *r)
+{
+    static const char *const kinds[][3] = {{"Streamlit", "streamlit", "^(import|from) streamlit\\b"},
+                                           {"Gradio", "gradio", "^(import|from) gradio\\b"},
+                                           {"Dash", "dash", "^(import|from) dash\\b"},
+                                           {"NiceGUI", "nicegui", "^(import|from) nicegui\\b"}};
+    if (!script) script = sources_find(&p->sources, "streamlit_app.py");
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        const struct source *file = script ? script : recipe_search(p, BASE, kinds[i][2]);
+        if (!recipe_grep(p, file, kinds[i][2], NULL)) continue;
+        (void)snprintf(r->line, sizeof r->line, i ? "python3 './%s'" : "python3 -m " STREAMLIT, file->name);
+        require(p, kinds[i][1], r);
+        r->kind = kinds[i][0];
+        return r->serves = true;
+    }
+    return false;
+}
+
 static void describe_script(struct project *p, struct recipe *r)
 {
     const struct source *server = recipe_search(p, BASE, LISTENS), *script = find_script(p);
+    if (p->intent.type != INTENT_BATCH && p->intent.type != INTENT_AI && !server &&
+        describe_dashboard(p, script, r))
+        return;
     if (server && (!script || (!strchr(server->name, '/') && strcmp(script->name, "main.py") != 0)))
         script = server;
     r->serves = server != NULL;
@@ -183,7 +225,8 @@ static void describe_script(struct project *p, struct recipe *r)
 void recipe_of_python(struct project *p, const char *line, struct recipe *r)
 {
     bool lists_packages =
-        sources_find(&p->sources, "requirements.txt") || sources_find(&p->sources, "pyproject.toml");
+        sources_find(&p->sources, "requirements.txt") || sources_find(&p->sources, "pyproject.toml") ||
+        sources_find(&p->sources, "Pipfile.lock") || sources_find(&p->sources, "pylock.toml");
     const struct framework *f = frameworks;
     struct application app;
     if (!lists_packages && !recipe_search(p, BASE, "^") && !(line && strstr(line, BASE))) return;
@@ -194,6 +237,7 @@ void recipe_of_python(struct project *p, const char *line, struct recipe *r)
     else
         describe_script(p, r);
     if (line) (void)snprintf(r->line, sizeof r->line, "%s", line);
+    if (strcmp(r->kind, "Django") == 0 && p->intent.type != INTENT_BATCH) prepare_django(p, r);
     r->has_routes =
         f->name &&
         recipe_search(p, BASE, "^ *@\\w+\\.((route|get|websocket)\\(./\\w|(post|put|delete)\\()|urlpatterns");

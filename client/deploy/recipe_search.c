@@ -27,7 +27,9 @@ bool recipe_includes(const struct source *file)
 {
     static const char *const generated[] = {"__pycache__", "node_modules", "site-packages", NULL};
     static const char *const needed[] = {".well-known", ".next", ".output", ".streamlit", NULL};
+    static const char *const settings[] = {".python-version", ".tool-versions", ".flaskenv", NULL};
     if (!file->real || has_folder(file->name, generated)) return false;
+    if (layout_is_one_of(file->real, settings)) return true;
     return (*file->real != '.' && !strstr(file->real, "/.")) || has_folder(file->real, needed);
 }
 
@@ -73,9 +75,11 @@ static bool is_code(const struct source *file, const char *base)
     static const char *const others[] = {"test",   "tests",  "docs",  "examples", "public", "static",
                                          "assets", "vendor", "build", "dist",     NULL};
     const char *name = layout_last_part(file->name);
-    bool of_base = strcmp(base, "python") == 0 ? strcmp(layout_extension(name), ".py") == 0
-                                               : layout_is_one_of(layout_extension(name), scripts) ||
-                                                     strcmp(file->name, "bin/www") == 0;
+    bool of_base =
+        strcmp(base, "python") == 0 ? strcmp(layout_extension(name), ".py") == 0
+        : strcmp(base, "go") == 0
+            ? strcmp(layout_extension(name), ".go") == 0 && !strstr(name, "_test.go")
+            : layout_is_one_of(layout_extension(name), scripts) || strcmp(file->name, "bin/www") == 0;
     return of_base && recipe_includes(file) && !has_folder(file->name, others) && !strchr(file->name, '\'') &&
            strncmp(name, "test_", strlen("test_")) != 0 && !strstr(name, ".test.") &&
            strcmp(name, "conftest.py") != 0;

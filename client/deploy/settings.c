@@ -35,6 +35,7 @@ static const struct {
     [SETTING_SAVE_S] = {"save_seconds", SECONDS},
     [SETTING_PROBE_S] = {"probe_seconds", SECONDS},
     [SETTING_START_S] = {"start_seconds", SECONDS},
+    [SETTING_DOCKERFILE] = {"dockerfile", "the path of a file in the project, or none"},
     [SETTING_RELEASE] = {"release", "a line for the shell"},
     [SETTING_WORKERS] = {"workers", "a list of at most 8 lines for the shell"},
     [SETTING_SCHEDULE] = {"schedule",
@@ -108,6 +109,7 @@ static bool read_value(struct settings *s, enum setting key, const char *value)
     case SETTING_PROCESSORS: return text_number(value, number) && *number && *number <= PROCESSORS_MAX;
     case SETTING_PORT:
         return strcmp(value, "none") == 0 || (text_number(value, number) && *number && *number <= UINT16_MAX);
+    case SETTING_DOCKERFILE:
     case SETTING_RELEASE: return *value;
     case SETTING_WORKERS: return *value && !strchr(value, '\n') && s->words[key].cnt < SERVICE_WORKERS_MAX;
     case SETTING_SCHEDULE:

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { FILES_MAX = 1 << 20, KEY_FILE_MAX = 256, BUILT_IN_MAX = 16 };
+enum { FILES_MAX = 1 << 20, KEY_FILE_MAX = 256, BUILT_IN_MAX = 16, POINTER_MIN = 100, POINTER_MAX = 400, POINTERS_NAMED = 5 };
 
 struct scanning {
     const struct dsdn *client;
@@ -51,7 +51,8 @@ static void on_doubt(void *self, const char *subject, const char *text)
 static bool is_virtual_environment(const char *dir, const char *name)
 {
     char path[AGENT_PATH_LEN];
-    return name[strspn(name, ".")] && !strpbrk(name, "*?[]{}\\") && !client_path(dir, name, path, NULL) && has_file(path, "pyvenv.cfg");
+    return name[strspn(name, ".")] && !strpbrk(name, "*?[]{}\\") && !client_path(dir, name, path, NULL) &&
+           (has_file(path, "pyvenv.cfg") || has_file(path, "conda-meta/history"));
 }
 
 static int open_exclusions(struct sources *s, const struct dsdn *client, const char *dir,
@@ -163,6 +164,26 @@ static int add_link(struct sources *s, const char *root, const char *name, struc
     return rc || s->cnt > before ? rc : add(s, name, "", NULL, error);
 }
 
+/* The patterns keep the walk out of the environments in the top folder.  This finds the deeper ones. */
+static void drop_environments(struct sources *s)
+{
+    static const char *const marks[] = {"/pyvenv.cfg", "/conda-meta/history"};
+    for (size_t i = 0; i < s->items.cnt; i++) {
+        const char *name = s->items.items[i].file.name;
+        for (size_t m = 0; m < sizeof marks / sizeof *marks; m++) {
+            const char *mark = strstr(name, marks[m]);
+            if (!mark || strcmp(mark, marks[m]) != 0) continue;
+            size_t kept = 0;
+            for (size_t j = 0; j < s->cnt; j++)
+                if (strncmp(s->files[j].name, name, (size_t)(mark - name) + 1) == 0)
+                    free(s->files[j].name);
+                else
+                    s->files[kept++] = s->files[j];
+            s->cnt = kept;
+        }
+    }
+}
+
 static int compare_names(const void *a, const void *b)
 {
     return strcmp(((const struct source *)a)->name, ((const struct source *)b)->name);
@@ -187,6 +208,7 @@ int sources_scan(struct sources *s, const struct dsdn *client, const char *dir, 
         else if (S_ISLNK(file->mode))
             rc = add_link(s, root, file->name, error);
     }
+    drop_environments(s);
     if (s->cnt) qsort(s->files, s->cnt, sizeof *s->files, compare_names);
     return rc;
 }
@@ -248,4 +270,18 @@ int sources_read(struct sources *s, const struct source *file, size_t max, uint8
     rc = *bytes ? dsdn_io_read_at(&dsdn_io_system, fd, *bytes, (size_t)file->size, 0, file->real, error) : folder_no_memory(error);
     close(fd);
     return rc;
+}
+
+void sources_check_content(struct sources *s, const struct dsdn *client, const struct source *file)
+{
+    static const char start[] = "version https://git-lfs.github.com/spec/";
+    uint8_t *text = NULL;
+    bool may_be_pointer = file->real && file->size >= POINTER_MIN && file->size <= POINTER_MAX && s->pointer_cnt <= POINTERS_NAMED;
+    bool is_pointer = may_be_pointer && !sources_read(s, file, POINTER_MAX, &text, &(struct dsdn_error){0}) && memcmp(text, start, strlen(start)) == 0;
+    free(text);
+    if (!is_pointer) return;
+    if (s->pointer_cnt++ < POINTERS_NAMED)
+        agent_warn(client, TR(client, "warning: %s is a pointer of Git LFS, and not the file itself; run `git lfs pull`, and deploy again"), file->name);
+    else
+        agent_warn(client, "%s", TR(client, "warning: further files are pointers of Git LFS"));
 }

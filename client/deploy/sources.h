@@ -21,6 +21,7 @@ struct sources {
     struct folder_items items;
     struct folder_tree tree;
     struct exclusions *exclusions; /* to be checked once the build has made all files */
+    size_t pointer_cnt;            /* found by sources_check_content */
 };
 
 /* sources_scan fails with USAGE if the list would have a secret key, or a file that cannot be stored.  `dir` outlives the list, which is
@@ -37,5 +38,8 @@ const struct source *sources_find(const struct sources *s, const char *name);
 int sources_open(struct sources *s, const struct source *file, int *fd, struct dsdn_error *error);
 /* *bytes is for free(). */
 int sources_read(struct sources *s, const struct source *file, size_t max, uint8_t **bytes, struct dsdn_error *error);
+
+/* sources_check_content warns if a file that is deployed only stands for its content, as in a checkout without Git LFS. */
+void sources_check_content(struct sources *s, const struct dsdn *client, const struct source *file);
 
 #endif

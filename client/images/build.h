@@ -15,6 +15,8 @@
 /* Fails, and names the packages, unless all these programs are in PATH. */
 int build_needs(const char *const *programs, struct dsdn_error *error);
 
+bool build_has_tool(const char *program);
+
 struct build_step {
     const char *failure;       /* "cannot unpack the image"; the tool's last message is appended */
     int code;                  /* of a failure; 0: IO */
@@ -68,8 +70,9 @@ int build_source_path(const char *folder, const struct local_file *file, char pa
 
 /* ---- python.c, node.c: each adds a layer if the project has dependencies ---- */
 
+/* A service also gets python_service.py, in SOURCES/root. */
 int build_python_dependencies(struct image_builder *b, const struct local_project *project,
-                              struct local_image *image, struct dsdn_error *error);
+                              const char *sources, struct local_image *image, struct dsdn_error *error);
 int build_node_dependencies(struct image_builder *b, const struct local_project *project,
                             struct local_image *image, struct dsdn_error *error);
 

@@ -118,7 +118,12 @@ struct local_project {
     size_t file_cnt;
     const char *requirements;    /* Python: a file; NULL: requirements.txt, else pyproject.toml */
     const char *const *packages; /* Python: further requirements, such as a server; NULL, or ends with NULL */
+    bool is_service;             /* Python: its SQLite databases are kept in /data */
+    bool is_compiled; /* it gets no dependencies, and needs the base only for a shell and the like */
 };
+
+/* Adds the words of the command that installs the packages of a Node project as its lock file says. */
+void local_node_installation(const char *folder, bool for_production, struct word_list *command);
 
 /* The caller sets the command. */
 int local_image_of_project(struct image_builder *b, const struct local_project *project,
@@ -133,6 +138,10 @@ int local_image_of_reference(struct image_builder *b, const char *reference, str
 /* Adds the volumes and the stop signal to the command and the environment, which must be complete. */
 int local_image_for_service(const struct image_builder *b, struct local_image *image,
                             struct dsdn_error *error);
+
+/* Builds a Dockerfile, which is named relative to `folder`, with buildah, podman or docker. */
+int local_image_of_dockerfile(struct image_builder *b, const char *folder, const char *dockerfile,
+                              struct local_image *image, struct dsdn_error *error);
 
 /* Adds a layer, such as a model, that has `files` of `folder` below the absolute path `target`. */
 int local_image_add_files(struct image_builder *b, const char *folder, const struct local_file *files,

@@ -1,4 +1,5 @@
-/* The production dependencies of a Node project.  npm runs on a copy of the files that describe them. */
+/* The production dependencies of a Node project.  Its package manager runs on a copy of the files
+ * that describe them. */
 #include "client/images/build.h"
 
 #include "log/io.h"
@@ -8,13 +9,30 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { PACKAGE_JSON_MAX = 16 << 20 };
+enum { PACKAGE_JSON_MAX = 16 << 20, LOCK_START_CAP = 256 };
 
 struct dependencies {
     char node[LOCAL_NAME_CAP];
     char inputs[PATH_MAX]; /* a folder */
-    bool any, locked;
+    bool any;
 };
+
+/* Only the tool that wrote a lock applies all of it.  npm fetches the others from their makers. */
+static const struct manager {
+    const char *lock, *mark; /* in the lock's first lines; "": any */
+    const char *package;     /* NULL: npm itself */
+    const char *const *options;
+    const char *production;
+} managers[] = {{"npm-shrinkwrap.json", "", NULL, NULL, NULL},
+                {"package-lock.json", "", NULL, NULL, NULL},
+                {"pnpm-lock.yaml", "lockfileVersion: '6", "pnpm@8",
+                 WORDS("--no-frozen-lockfile", "--config.node-linker=hoisted"), "--prod"},
+                {"pnpm-lock.yaml", "lockfileVersion: '9", "pnpm@10",
+                 WORDS("--no-frozen-lockfile", "--config.node-linker=hoisted"), "--prod"},
+                {"yarn.lock", "yarn lockfile v1", "yarn@1",
+                 WORDS("--pure-lockfile", "--ignore-engines", "--non-interactive"), "--production"},
+                {"bun.lock", "", "bun@1", WORDS("--no-save"), "--production"},
+                {"bun.lockb", "", "bun@1", WORDS("--no-save"), "--production"}};
 
 static bool is_any_of(const char *name, const char *const *patterns)
 {
@@ -28,7 +46,36 @@ static long major_version(const char *text)
     return strtol(text + strcspn(text, "0123456789"), NULL, 10);
 }
 
-/* ---- npm's inputs ---- */
+static const struct manager *find_manager(const char *folder)
+{
+    for (size_t i = 0; i < sizeof managers / sizeof *managers; i++) {
+        char path[PATH_MAX], start[LOCK_START_CAP] = "";
+        FILE *file = client_path(folder, managers[i].lock, path, NULL) ? NULL : fopen(path, "re");
+        if (!file) continue;
+        start[fread(start, 1, sizeof start - 1, file)] = 0;
+        (void)fclose(file);
+        if (strstr(start, managers[i].mark)) return &managers[i];
+    }
+    return NULL;
+}
+
+void local_node_installation(const char *folder, bool for_production, struct word_list *command)
+{
+    const struct manager *m = find_manager(folder);
+    if (m && m->package) {
+        word_list_extend(command, WORDS("npm", "exec", "--yes", "--", m->package, "install"));
+        word_list_extend(command, m->options);
+        word_list_extend(command, WORDS(for_production ? m->production : NULL));
+        return;
+    }
+    word_list_extend(command, WORDS("npm", m ? "ci" : "install", "--no-audit", "--no-fund",
+                                    "--no-update-notifier", "--no-engine-strict", "--loglevel=error"));
+    word_list_extend(command, for_production ? WORDS("--omit=dev", "--os=linux", "--cpu=x64", "--libc=glibc",
+                                                     "--install-links=false")
+                                             : WORDS("--include=dev", m ? NULL : "--no-package-lock"));
+}
+
+/* ---- the inputs ---- */
 
 static int read_package(const char *path, json_t **package, struct dsdn_error *error)
 {
@@ -93,13 +140,15 @@ static int copy_input(const struct image_builder *b, const char *folder, const s
 {
     char from[PATH_MAX], to[PATH_MAX];
     const bool is_package = strcmp(basename(file->name), "package.json") == 0;
-    const bool is_lock = is_any_of(file->name, WORDS("package-lock.json", "npm-shrinkwrap.json"));
-    if (is_any_of(file->name, WORDS("pnpm-lock.yaml", "bun.lock*")))
-        client_notice(b->options, DSDN_NOTICE_WARNING,
-                      "npm does not read %s; only package-lock.json pins versions", file->name);
-    if (!is_package && !is_lock && !is_any_of(file->name, WORDS("yarn.lock", ".npmrc", "*.tgz")))
+    const bool is_lock = is_any_of(file->name, WORDS("package-lock.json", "npm-shrinkwrap.json",
+                                                     "pnpm-lock.yaml", "yarn.lock", "bun.lock*"));
+    const struct manager *used = is_lock ? find_manager(folder) : NULL;
+    if (is_lock && (!used || strcmp(used->lock, file->name) != 0))
+        client_notice(b->options, DSDN_NOTICE_WARNING, "%s is not applied, because %s", file->name,
+                      used ? "there is another lock file" : "its format is unknown; a Dockerfile can use it");
+    if (!is_package && !is_lock &&
+        !is_any_of(file->name, WORDS("pnpm-workspace.yaml", "patches/*.patch", ".npmrc", "*.tgz")))
         return DSDN_OK;
-    d->locked |= is_lock;
     int rc = build_source_path(folder, file, from, error);
     if (!rc) rc = tree_make_parents(d->inputs, file->name, to, error);
     if (rc) return rc;
@@ -130,20 +179,17 @@ static int choose_target(const struct image_builder *b, const struct dependencie
 static int run_npm(const struct image_builder *b, const struct dependencies *d, const char *app,
                    struct dsdn_error *error)
 {
-    struct word_list environment = {0};
+    struct word_list environment = {0}, command = {0};
     int rc = choose_target(b, d, &environment, error);
-    const struct build_step npm = {
-        .failure = d->locked ? "`npm ci` cannot install the dependencies"
-                             : "`npm install` cannot install the dependencies",
-        .code = DSDN_E_USAGE,
-        .process = {.arguments =
-                        WORDS("npm", d->locked ? "ci" : "install", "--omit=dev", "--os=linux", "--cpu=x64",
-                              "--libc=glibc", "--no-audit", "--no-fund", "--no-update-notifier",
-                              "--no-engine-strict", "--install-links=false", "--loglevel=error"),
-                    .environment = (const char *const *)environment.items,
-                    .folder = app}};
-    if (!rc) rc = build_run(b, &npm, error);
+    local_node_installation(app, true, &command);
+    const struct build_step npm = {.failure = "cannot install the dependencies of package.json",
+                                   .code = DSDN_E_USAGE,
+                                   .process = {.arguments = (const char *const *)command.items,
+                                               .environment = (const char *const *)environment.items,
+                                               .folder = app}};
+    if (!rc) rc = command.failed ? dsdn_fail_errno(error, ENOMEM, "starting npm") : build_run(b, &npm, error);
     word_list_free(&environment);
+    word_list_free(&command);
     return rc;
 }
 
@@ -153,8 +199,10 @@ static int remove_private(void *self, const FTSENT *entry, const char *name)
 {
     (void)self;
     if (entry->fts_info != FTS_F) return 0;
-    const bool keep = strstr(name, "/node_modules/") &&
-                      !is_any_of(entry->fts_name, WORDS(".npmrc", ".package-lock.json", "config.gypi"));
+    const bool keep =
+        strstr(name, "/node_modules/") &&
+        !is_any_of(entry->fts_name, WORDS(".npmrc", ".package-lock.json", "config.gypi", ".modules.yaml",
+                                          ".pnpm-workspace-state*", "lock.yaml", ".yarn-integrity"));
     return !keep && unlink(entry->fts_path) ? errno : 0;
 }
 
@@ -187,7 +235,7 @@ int build_node_dependencies(struct image_builder *b, const struct local_project 
     rc = build_source_path(project->folder, &settings, path, error);
     if (!rc && access(path, F_OK) == 0) rc = copy_input(b, project->folder, &settings, &d, error);
     if (!rc) rc = tree_hash(d.inputs, recipe.key, error);
-    recipe_depends_on_text(&recipe, "npm 1");
+    recipe_depends_on_text(&recipe, "npm 2");
     recipe_depends_on_text(&recipe, image->platform);
     return rc ? rc : build_add_recipe(b, &recipe, image, error);
 }

@@ -23,6 +23,8 @@ static const char *const package_lists[] = {"*requirements*.txt",
                                             "pyproject.toml",
                                             "uv.lock",
                                             "poetry.lock",
+                                            "pdm.lock",
+                                            "pylock*.toml",
                                             "Pipfile",
                                             "Pipfile.lock",
                                             "package.json",
@@ -181,12 +183,13 @@ int local_project_copy(const struct local_project *project, const char *target, 
 
 /* ---- images ---- */
 
-static int add_dependencies(struct image_builder *b, const struct local_project *project,
+static int add_dependencies(struct image_builder *b, const struct local_project *project, const char *work,
                             struct local_image *image, struct dsdn_error *error)
 {
     struct local_project kept;
     int rc = choose_files(project, &kept, error);
-    if (!rc && strcmp(project->base, "python") == 0) rc = build_python_dependencies(b, &kept, image, error);
+    if (!rc && strcmp(project->base, "python") == 0)
+        rc = build_python_dependencies(b, &kept, work, image, error);
     if (!rc && strcmp(project->base, "node") == 0) rc = build_node_dependencies(b, &kept, image, error);
     free((void *)kept.files);
     return rc;
@@ -202,7 +205,7 @@ int local_image_of_project(struct image_builder *b, const struct local_project *
     if (!rc) rc = tree_make_folder(work, "root" LOCAL_APP_FOLDER, app, error);
     if (!rc) rc = local_project_copy(project, app, error);
     if (!rc) rc = local_image_of_base(b, project->base, image, error);
-    if (!rc) rc = add_dependencies(b, project, image, error);
+    if (!rc && !project->is_compiled) rc = add_dependencies(b, project, work, image, error);
     if (!rc) rc = build_add_sources(b, work, image, error);
     (void)snprintf(image->folder, sizeof image->folder, LOCAL_APP_FOLDER);
     (void)dsdn_remove_tree(work, NULL);

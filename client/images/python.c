@@ -1,24 +1,104 @@
-/* Python scripts and their requirements.  python_plan.py and python_install.py do what needs Python's own
- * parsers. */
+/* Python scripts and their requirements.  The scripts python_*.py do what needs Python's own parsers.
+ *
+ * The plan lists the versions of Python that a program allows, and the installer takes the first for which
+ * the packages have wheels.  A version that the base lacks is a layer of its own, below the packages. */
 #include "client/images/build.h"
+
+#include "log/io.h"
+#include "log/lines.h"
+#include "sinks/exec/image/run.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-extern const char python_plan_script[], python_install_script[];
+extern const char python_target_script[], python_lock_script[], python_plan_script[], python_install_script[],
+    python_interpreter_script[], python_service_script[];
 
-enum { MODULE_LIST_MAX = 16 << 20, FIRST_LINE_CAP = 128 };
+#define PYTHON "python3", "-BE", "-Xutf8"
+
+enum { MODULE_LIST_MAX = 16 << 20, FIRST_LINE_CAP = 128, VERSIONS_MAX = 256 };
 
 struct requirements {
     const struct local_image *base;
-    char python[LOCAL_NAME_CAP], glibc[LOCAL_NAME_CAP];
+    char python[LOCAL_NAME_CAP], glibc[LOCAL_NAME_CAP]; /* of the base */
     char plan[PATH_MAX];
+    struct word_list versions; /* such as 3.12, the best first */
 };
 
+static int write_text(const char *folder, const char *name, const char *text, struct dsdn_error *error)
+{
+    char path[PATH_MAX];
+    const int rc = tree_make_parents(folder, name, path, error);
+    return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, (const uint8_t *)text, strlen(text), error);
+}
+
+/* They import each other. */
+static int write_scripts(const char *work, struct dsdn_error *error)
+{
+    int rc = write_text(work, "tools/python_target.py", python_target_script, error);
+    if (!rc) rc = write_text(work, "tools/python_lock.py", python_lock_script, error);
+    if (!rc) rc = write_text(work, "tools/python_plan.py", python_plan_script, error);
+    return rc ? rc : write_text(work, "tools/python_install.py", python_install_script, error);
+}
+
+/* ---- other versions of Python ---- */
+
+static bool base_has(const struct requirements *r, const char *version)
+{
+    const size_t len = strlen(version);
+    return strncmp(r->python, version, len) == 0 && (!r->python[len] || r->python[len] == '.');
+}
+
+static int make_interpreter(struct image_builder *b, const void *version, const char *work, struct built *out,
+                            struct dsdn_error *error)
+{
+    char failure[LOCAL_NAME_CAP];
+    (void)snprintf(failure, sizeof failure, "cannot get Python %.10s", (const char *)version);
+    const struct build_step step = {
+        .failure = failure,
+        .process = {.arguments = WORDS(PYTHON, "-c", python_interpreter_script, version), .folder = work}};
+    const int rc = build_run(b, &step, error);
+    return rc ? rc : build_layer(b, work, (struct tree_style){.time = TREE_TIME}, &out->layer, error);
+}
+
+static int find_interpreter(struct image_builder *b, const char *version, bool again,
+                            struct local_layer *layer, struct dsdn_error *error)
+{
+    char title[LOCAL_NAME_CAP];
+    struct recipe recipe = {.title = title, .again = again, .make = make_interpreter, .input = version};
+    struct built built;
+    (void)snprintf(title, sizeof title, "the layer of Python %.10s", version);
+    recipe_depends_on_text(&recipe, title);
+    recipe_depends_on_text(&recipe, python_interpreter_script);
+    const int rc = build_cache_make(b, &recipe, &built, error);
+    json_decref(built.facts);
+    *layer = built.layer;
+    return rc;
+}
+
+/* Most programs also run with another version than they ask for, so the base's is better than a refusal. */
+static int settle_versions(struct image_builder *b, struct requirements *r, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct local_layer layer;
+    const char *best = r->versions.items[0];
+    const int rc = base_has(r, best) ? DSDN_OK : find_interpreter(b, best, b->refresh, &layer, &why);
+    if (!rc || rc == DSDN_E_INTERRUPTED) return rc ? client_fail(error, &why) : DSDN_OK;
+    client_notice(b->options, DSDN_NOTICE_WARNING,
+                  "the program asks for Python %s, but gets the base's %s: %s", best, r->python, why.message);
+    const char *minor = strchr(r->python, '.') + 1;
+    word_list_free(&r->versions);
+    word_list_add(&r->versions, "%.*s", (int)(minor + strcspn(minor, ".") - r->python), r->python);
+    return r->versions.failed ? dsdn_fail_errno(error, ENOMEM, "choosing Python") : DSDN_OK;
+}
+
+/* ---- packages ---- */
+
 /* The base is its publisher's code.  It runs without the user's files, variables or network. */
-static int run_compiler(const struct image_builder *b, const char *work, struct dsdn_error *error)
+static int run_compiler(const struct image_builder *b, const char *python, const char *work,
+                        struct dsdn_error *error)
 {
     /* Packages may contain files that do not compile, so the result is ignored, as pip does. */
     static const char program[] =
@@ -29,25 +109,40 @@ static int run_compiler(const struct image_builder *b, const char *work, struct 
         .failure = "cannot run the base's Python",
         .process = {.arguments = WORDS("env", "-i", "PYTHONHASHSEED=0", "unshare", "--map-user=1000",
                                        "--map-group=1000", "--net", "--ipc", "--pid", "--kill-child",
-                                       "--root=base", "/usr/bin/python3", "-Wignore", "-c", program),
+                                       "--root=base", python, "-Wignore", "-c", program),
                     .folder = work}};
     return build_run(b, &step, error);
 }
 
+/* Extracts a layer of Python to the new folder /interpreter of a copy of the base. */
+static int add_interpreter(const struct local_layer *layer, const char *work, const char *copy,
+                           struct dsdn_error *error)
+{
+    char extracted[PATH_MAX], inside[PATH_MAX];
+    int rc = client_path(work, "interpreter", extracted, error);
+    if (!rc) rc = client_path(copy, "interpreter", inside, error);
+    if (!rc) rc = dsdn_run_extract(&(struct dsdn_run_layer){layer->path, extracted}, NULL, error);
+    if (!rc && (chmod(extracted, 0755) || rename(extracted, inside)))
+        rc = dsdn_fail_errno(error, errno, "moving %.200s", extracted);
+    return rc;
+}
+
 /* Moves WORK/root into a copy of the base for the time of the compilation.  Only a failure to move it back is
- * fatal. */
-static int compile_packages(struct image_builder *b, const struct local_image *base, const char *work,
-                            struct dsdn_error *error)
+ * fatal.  `interpreter` is NULL for the base's Python. */
+static int compile_packages(struct image_builder *b, const struct local_image *base,
+                            const struct local_layer *interpreter, const char *work, struct dsdn_error *error)
 {
     char root[PATH_MAX], copy[PATH_MAX], inside[PATH_MAX];
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct stat status;
     int rc = client_path(work, "root", root, &why);
     if (!rc) rc = build_extract_base(b, base, work, copy, &why);
+    if (!rc && interpreter) rc = add_interpreter(interpreter, work, copy, &why);
     if (!rc) rc = client_path(copy, "packages", inside, &why);
     if (!rc && rename(root, inside)) rc = dsdn_fail_errno(&why, errno, "moving %.200s", root);
     if (!rc) {
-        rc = run_compiler(b, work, &why);
+        rc = run_compiler(b, interpreter ? "/interpreter/opt/python/bin/python3" : "/usr/bin/python3", work,
+                          &why);
         if (rename(inside, root) || lstat(root, &status) || !S_ISDIR(status.st_mode))
             return dsdn_fail(error, DSDN_E_IO,
                              "the base's Python has removed the packages that it should compile");
@@ -61,20 +156,62 @@ static int compile_packages(struct image_builder *b, const struct local_image *b
     return DSDN_OK;
 }
 
+static int run_installer(const struct image_builder *b, const struct requirements *r, const char *work,
+                         char version[LOCAL_NAME_CAP], struct dsdn_error *error)
+{
+    struct word_list arguments = {0};
+    struct dsdn_text chosen;
+    dsdn_text_init(&chosen, LOCAL_NAME_CAP - 1, 0);
+    word_list_extend(&arguments, WORDS(PYTHON, "tools/python_install.py", r->python, r->glibc, r->plan));
+    word_list_extend(&arguments, (const char *const *)r->versions.items);
+    const struct build_step pip = {
+        .failure = "cannot install the requirements",
+        .code = DSDN_E_USAGE,
+        .warns = true,
+        .process = {.arguments = (const char *const *)arguments.items, .folder = work, .output = &chosen}};
+    int rc = arguments.failed ? dsdn_fail_errno(error, ENOMEM, "starting pip") : write_scripts(work, error);
+    if (!rc) rc = build_run(b, &pip, error);
+    (void)snprintf(version, LOCAL_NAME_CAP, "%s", chosen.len ? chosen.bytes : r->versions.items[0]);
+    dsdn_text_free(&chosen);
+    word_list_free(&arguments);
+    return rc;
+}
+
+/* The fact "python" is the version for which the packages are. */
 static int install(struct image_builder *b, const void *input, const char *work, struct built *out,
                    struct dsdn_error *error)
 {
     const struct requirements *r = input;
-    const struct build_step pip = {
-        .failure = "cannot install the requirements",
-        .code = DSDN_E_USAGE,
-        .process = {.arguments =
-                        WORDS("python3", "-E", "-c", python_install_script, r->python, r->glibc, r->plan),
-                    .folder = work}};
-    int rc = build_run(b, &pip, error);
-    if (!rc) rc = compile_packages(b, r->base, work, error);
+    char version[LOCAL_NAME_CAP];
+    struct local_layer interpreter;
+    int rc = run_installer(b, r, work, version, error);
+    const bool is_other = !base_has(r, version);
+    if (!rc && is_other) rc = find_interpreter(b, version, false, &interpreter, error);
+    if (!rc) rc = compile_packages(b, r->base, is_other ? &interpreter : NULL, work, error);
+    if (!rc && json_object_set_new(out->facts, "python", json_string(version)))
+        rc = dsdn_fail_errno(error, ENOMEM, "describing the layer");
     return rc ? rc : build_layer(b, work, (struct tree_style){.time = TREE_TIME}, &out->layer, error);
 }
+
+static int find_packages(struct image_builder *b, const struct requirements *r, struct local_layer *layer,
+                         char version[LOCAL_NAME_CAP], struct dsdn_error *error)
+{
+    struct recipe recipe = {
+        .title = "the layer of Python requirements", .again = b->refresh, .make = install, .input = r};
+    struct built built = {0};
+    int rc = tree_hash(r->plan, recipe.key, error);
+    recipe_depends_on_text(&recipe, python_install_script);
+    recipe_depends_on(&recipe, r->base->layers[0].hash, sizeof r->base->layers[0].hash);
+    for (size_t i = 0; i < r->versions.cnt; i++) recipe_depends_on_text(&recipe, r->versions.items[i]);
+    if (!rc) rc = build_cache_make(b, &recipe, &built, error);
+    const char *chosen = json_string_value(json_object_get(built.facts, "python"));
+    if (chosen) (void)snprintf(version, LOCAL_NAME_CAP, "%s", chosen);
+    *layer = built.layer;
+    json_decref(built.facts);
+    return rc;
+}
+
+/* ---- programs ---- */
 
 struct python_program {
     const char *kind; /* "script" or "project" */
@@ -91,8 +228,7 @@ static int make_plan(const struct image_builder *b, const struct python_program 
     if (!realpath(program->path, path)) return dsdn_fail_errno(error, errno, "reading %.200s", program->path);
     if (program->requirements && !realpath(program->requirements, named))
         return dsdn_fail_errno(error, errno, "reading %.200s", program->requirements);
-    word_list_extend(&arguments, WORDS("python3", "-E", "-Xutf8", "-c", python_plan_script, version,
-                                       program->kind, path, named));
+    word_list_extend(&arguments, WORDS(PYTHON, "tools/python_plan.py", version, program->kind, path, named));
     word_list_extend(&arguments, program->packages);
     dsdn_text_init(&modules, MODULE_LIST_MAX, 0);
     const struct build_step step = {
@@ -109,32 +245,69 @@ static int make_plan(const struct image_builder *b, const struct python_program 
     return rc;
 }
 
+static int read_versions(const char *work, struct word_list *versions, struct dsdn_error *error)
+{
+    char path[PATH_MAX], *text = NULL;
+    int rc = client_path(work, "versions", path, error);
+    if (!rc) rc = dsdn_lines_read(path, VERSIONS_MAX, &text, error);
+    for (char *rest = text; !rc && rest;) word_list_add(versions, "%s", strsep(&rest, " "));
+    free(text);
+    return !rc && (versions->failed || !versions->cnt) ? dsdn_fail_errno(error, ENOMEM, "choosing Python")
+                                                       : rc;
+}
+
+static int add_layers(struct image_builder *b, const struct requirements *r, struct local_image *image,
+                      char version[LOCAL_NAME_CAP], struct dsdn_error *error)
+{
+    struct local_layer interpreter, packages;
+    const bool has_packages = access(r->plan, F_OK) == 0;
+    (void)snprintf(version, LOCAL_NAME_CAP, "%s", r->versions.items[0]);
+    int rc = has_packages ? find_packages(b, r, &packages, version, error) : DSDN_OK;
+    if (!rc && !base_has(r, version)) {
+        client_notice(b->options, DSDN_NOTICE_INFO, "the program runs with Python %s", version);
+        rc = find_interpreter(b, version, false, &interpreter, error);
+        if (!rc) rc = build_add_layer(image, &interpreter, error);
+    }
+    return rc || !has_packages ? rc : build_add_layer(image, &packages, error);
+}
+
 /* It also leaves a script and its modules in WORK/root. */
 static int add_requirements(struct image_builder *b, const struct python_program *program, const char *work,
-                            struct local_image *image, struct dsdn_error *error)
+                            struct local_image *image, char version[LOCAL_NAME_CAP], struct dsdn_error *error)
 {
     struct requirements r = {.base = image};
-    struct recipe recipe = {
-        .title = "the layer of Python requirements", .again = b->refresh, .make = install, .input = &r};
     int rc = build_base_version(image, "python", r.python, error);
     if (!rc) rc = build_base_version(image, "glibc", r.glibc, error);
     if (!rc) rc = client_path(work, "plan", r.plan, error);
+    if (!rc) rc = write_scripts(work, error);
     if (!rc) rc = make_plan(b, program, r.python, work, error);
-    if (rc || access(r.plan, F_OK)) return rc;
-    rc = tree_hash(r.plan, recipe.key, error);
-    recipe_depends_on_text(&recipe, python_install_script);
-    recipe_depends_on(&recipe, image->layers[0].hash, sizeof image->layers[0].hash);
-    return rc ? rc : build_add_recipe(b, &recipe, image, error);
+    if (!rc) rc = read_versions(work, &r.versions, error);
+    if (!rc) rc = settle_versions(b, &r, error);
+    if (!rc) rc = add_layers(b, &r, image, version, error);
+    word_list_free(&r.versions);
+    return rc;
+}
+
+static int add_service_module(const char *sources, const char *version, struct dsdn_error *error)
+{
+    char name[2 * LOCAL_NAME_CAP], packages[PATH_MAX];
+    (void)snprintf(name, sizeof name, "root/usr/local/lib/python%s/dist-packages", version);
+    int rc = tree_make_folder(sources, name, packages, error);
+    if (!rc) rc = write_text(packages, "dsdn_service.py", python_service_script, error);
+    return rc ? rc
+              : write_text(packages, "dsdn_service.pth", "import dsdn_service; dsdn_service.install()\n",
+                           error);
 }
 
 int build_python_dependencies(struct image_builder *b, const struct local_project *project,
-                              struct local_image *image, struct dsdn_error *error)
+                              const char *sources, struct local_image *image, struct dsdn_error *error)
 {
     const struct python_program program = {"project", project->folder, project->requirements,
                                            project->packages};
-    char work[PATH_MAX];
-    const int rc = build_cache_scratch(b, work, error);
-    return rc ? rc : add_requirements(b, &program, work, image, error);
+    char work[PATH_MAX], version[LOCAL_NAME_CAP];
+    int rc = build_cache_scratch(b, work, error);
+    if (!rc) rc = add_requirements(b, &program, work, image, version, error);
+    return rc || !project->is_service ? rc : add_service_module(sources, version, error);
 }
 
 bool local_image_is_script(const char *path)
@@ -153,7 +326,7 @@ bool local_image_is_script(const char *path)
 int local_image_of_script(struct image_builder *b, const char *script, const char *requirements,
                           struct local_image *image, struct dsdn_error *error)
 {
-    char path[PATH_MAX], work[PATH_MAX];
+    char path[PATH_MAX], work[PATH_MAX], version[LOCAL_NAME_CAP];
     *image = (struct local_image){0};
     if (!realpath(script, path)) return dsdn_fail_errno(error, errno, "reading %.200s", script);
     int rc = build_needs(WORDS("python3", "mkfs.erofs"), error);
@@ -161,7 +334,7 @@ int local_image_of_script(struct image_builder *b, const char *script, const cha
     if (!rc) rc = build_cache_scratch(b, work, error);
     if (!rc)
         rc = add_requirements(b, &(struct python_program){"script", path, requirements, NULL}, work, image,
-                              error);
+                              version, error);
     if (!rc) rc = build_add_sources(b, work, image, error);
     word_list_add(&image->command, "python3");
     word_list_add(&image->command, LOCAL_APP_FOLDER "/%s", basename(path));

@@ -1,12 +1,15 @@
-"""Installs wheels for a base into root/usr/local, with the user's pip and its settings.
+"""Installs the packages of a plan into root/usr/local, with the user's pip and its settings.
 
-    python_install.py VERSION GLIBC PLAN
+    python_install.py BASE GLIBC PLAN VERSION...
 
-PLAN is the folder that python_plan.py wrote. The last line of standard error explains a failure.
+BASE is the base's version of Python, and PLAN the folder that python_plan.py wrote. It takes the first feature version for which the
+packages have wheels, and prints it. A package that has only sources is built here. The last line of standard error explains a failure.
 """
 
 from __future__ import annotations
 
+import csv
+import hashlib
 import importlib.util
 import json
 import os
@@ -16,8 +19,23 @@ import subprocess
 import sys
 from pathlib import Path
 
-SYSTEM_PYTHON = "/usr/bin/python3"
+from python_target import (
+    LOCKED,
+    applies,
+    canonical,
+    feature_version,
+    full_version,
+    marker_values,
+    name_of,
+    packaging,
+    use_python_with_pip,
+    warn,
+    wheel_fits,
+)
+
 OLDEST_GLIBC_MINOR = 5
+BUILT = Path("built")  # wheels that were made from sources
+BINARY_VARIANTS = {"psycopg2": "psycopg2-binary"}  # the same code from the same makers, with the libraries that it needs
 
 # pip's --platform and --python-version select wheels, but it evaluates markers for the interpreter that runs it.
 # Older versions, such as that of Debian 12, do the same with Requires-Python.
@@ -35,91 +53,177 @@ runpy.run_module("pip", run_name="__main__")
 """
 
 
-def feature_version(version: str) -> str:
-    return ".".join(version.split(".")[:2])
+class NoWheel(Exception):
+    """A requirement has wheels, but only for other versions of Python."""
+
+    def __init__(self, requirement: str, files: list[str]) -> None:
+        self.requirement, self.files = requirement, files
 
 
-def marker_values(version: str) -> dict[str, str]:
-    return {
-        "implementation_name": "cpython",
-        "implementation_version": version,
-        "os_name": "posix",
-        "platform_machine": "x86_64",
-        "platform_python_implementation": "CPython",
-        "platform_release": "6.12.0",
-        "platform_system": "Linux",
-        "platform_version": "dsdn",
-        "python_full_version": version,
-        "python_version": feature_version(version),
-        "sys_platform": "linux",
-    }
-
-
-def pip_command(version: str, glibc: str) -> list[str]:
-    platforms = [f"manylinux_2_{minor}" for minor in range(int(glibc.split(".")[1]), OLDEST_GLIBC_MINOR - 1, -1)]
-    platforms += ["manylinux2014", "manylinux2010", "manylinux1", "linux"]
-    # A virtual environment may have no pip.
-    python = sys.executable if importlib.util.find_spec("pip") or not os.path.exists(SYSTEM_PYTHON) else SYSTEM_PYTHON
-    return [
-        *(python, "-X", "utf8", "-c", PIP_WITH_MARKERS, json.dumps(marker_values(version))),
-        *("install", "--no-input", "--no-compile", "--no-user", "--no-warn-conflicts", "--disable-pip-version-check"),
-        *("--only-binary=:all:", "--implementation=cp", f"--python-version={version}"),
-        "--abi=cp" + feature_version(version).replace(".", ""),
-        *(f"--platform={platform}_x86_64" for platform in platforms),
-    ]
-
-
-def explain(messages: str, version: str) -> str:
-    if "No module named 'pip'" in messages:
-        return "pip is not installed; install the package python3-pip"
-    missing = re.search(r"No matching distribution found for (.+)", messages)
-    if missing and re.search(r"Retrying \(|Could not fetch URL", messages):
-        return f"pip cannot reach the package index to look for {missing[1]}"
-    if missing:
-        return (
-            f"{missing[1]} has no wheel for Python {feature_version(version)} on x86-64 Linux. Check the name, allow a newer version, "
-            "or choose a binary variant of it. If it is pure Python, build it with `pip wheel` and list that file"
-        )
-    errors = re.findall(r"(?m)^ERROR: (.+)", messages)
-    return errors[0] if errors else "pip failed"
-
-
-def run_pip(command: list[str], version: str) -> None:
+def run(command: list[str]) -> subprocess.CompletedProcess[str]:
     settings = {"PIP_REQUIRE_VIRTUALENV": "0", "PIP_ROOT_USER_ACTION": "ignore", "TMPDIR": os.getcwd()}
-    done = subprocess.run(command, env={**os.environ, **settings}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace")
-    if done.returncode:
-        sys.exit(done.stdout[max(done.stdout.find("ERROR: "), 0) :] + explain(done.stdout, version))
+    command = [*command, "--no-input", "--disable-pip-version-check"]
+    return subprocess.run(command, env={**os.environ, **settings}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace")
 
 
-def move_programs(packages: Path, programs: Path) -> None:
-    """Makes console scripts start the base's Python. For a long path, pip writes three lines that go through sh."""
-    programs.mkdir(parents=True, exist_ok=True)
-    for path in filter(Path.is_file, packages.glob("bin/*")):
-        target = path.replace(programs / path.name)
-        target.write_bytes(re.sub(rb"\A#!(/bin/sh\n'''exec' .*\n' '''|.*python.*)", b"#!/usr/bin/python3", target.read_bytes()))
-    shutil.rmtree(packages / "bin", ignore_errors=True)
+def errors_of(messages: str) -> str:
+    return messages[max(messages.find("ERROR: "), 0) :]
 
 
-def clean_metadata(info: Path, version: str) -> None:
-    """Removes this machine's paths and URLs, and refuses what pip has compiled for the wrong Python."""
-    tags = re.findall(r"(?m)^Tag: (\S+)", (info / "WHEEL").read_text("utf-8"))
-    usable = rf"-(none|abi3|cp{feature_version(version).replace('.', '')})-(any|.*linux.*x86_64)"
-    if (info / "direct_url.json").exists() and not any(re.search(usable, tag) for tag in tags):
-        sys.exit(f"{info.stem} was compiled for this machine ({', '.join(tags)}); list a wheel for Python {version} on x86-64 instead")
-    (info / "direct_url.json").unlink(missing_ok=True)
-    record = info / "RECORD"
-    record.write_bytes(re.sub(rb"(?m)^(\.\./|.*/direct_url\.json,).*\n", b"", record.read_bytes()))
+def write_list(lines: list[str]) -> list[str]:
+    Path("list.txt").write_text("\n".join(lines), "utf-8")
+    return ["-r", "list.txt"]
 
 
-def main(version: str, glibc: str, plan: str) -> None:
-    packages = Path(f"root/usr/local/lib/python{feature_version(version)}/dist-packages")
-    packages.mkdir(parents=True)
-    for group in sorted(Path(plan).glob("requirements-*.txt")):
-        run_pip([*pip_command(version, glibc), f"--target={packages}", "-r", str(group), "-c", f"{plan}/constraints.txt"], version)
-        move_programs(packages, Path("root/usr/local/bin"))
-    for info in packages.glob("*.dist-info"):
-        clean_metadata(info, version)
+def installed_names(packages: Path) -> dict[str, Path]:
+    return {canonical(info.name.partition("-")[0]): info for info in packages.glob("*.dist-info")}
+
+
+class Installer:
+    def __init__(self, version: str, glibc: str, plan: Path) -> None:
+        self.version, self.plan = version, plan
+        self.packages = Path(f"root/usr/local/lib/python{feature_version(version)}/dist-packages")
+        platforms = [f"manylinux_2_{minor}" for minor in range(int(glibc.split(".")[1]), OLDEST_GLIBC_MINOR - 1, -1)]
+        platforms += ["manylinux2014", "manylinux2010", "manylinux1", "linux"]
+        self.pip = [sys.executable, "-X", "utf8", "-c", PIP_WITH_MARKERS, json.dumps(marker_values(version))]
+        self.target = [
+            *("--only-binary=:all:", "--implementation=cp", f"--python-version={version}"),
+            "--abi=cp" + feature_version(version).replace(".", ""),
+            *(f"--platform={platform}_x86_64" for platform in platforms),
+        ]
+
+    def lacks_wheel(self, requirement: str) -> str:
+        return f"{requirement} has no wheel for Python {feature_version(self.version)} on x86-64 Linux"
+
+    def published_wheels(self, requirement: str, options: list[str]) -> list[str] | None:
+        """Returns None if one of them can be used. Only pip's detailed log names the files that it rejects."""
+        done = run([*self.pip, "download", "-vv", "--no-deps", "--dest=probe", *self.target, *write_list([*options, requirement])])
+        wanted = packaging("requirements").Requirement(requirement)
+        files = re.findall(r"/(([\w.]+)-(\d[\w.!]*)-[-\w.]+\.whl)", done.stdout)
+        found = [file for file, name, version in files if canonical(name) == canonical(wanted.name) and version in wanted.specifier]
+        return found if done.returncode else None
+
+    def build(self, requirement: str, lines: list[str], options: list[str]) -> None:
+        """Makes a wheel from sources that have the list's hash, and adds the wheel's hash to the list."""
+        name = name_of(requirement)
+        own = [i for i, line in enumerate(lines) if name_of(line) == name and "--hash" in line]
+        own = [i for i in own if applies(lines[i].partition("--hash")[0].partition(";")[2].strip(), self.version)]
+        hashes = " ".join(f"--hash={value}" for i in own for value in re.findall(r"--hash[= ]+(\S+)", lines[i]))
+        command = [sys.executable, "-m", "pip", "wheel", "--no-deps", "--use-pep517", "--ignore-requires-python", f"--no-binary={name}"]
+        done = run([*command, f"--wheel-dir={BUILT}", *write_list([*options, f"{requirement} {hashes}"])])
+        wheels = [file for file in BUILT.glob("*.whl") if canonical(file.name.partition("-")[0]) == name]
+        if "No matching distribution found for " + requirement in done.stdout:
+            sys.exit(f"{self.lacks_wheel(requirement)}, and no sources; check its name and version")
+        if done.returncode:
+            sys.exit(
+                f"{done.stdout}{self.lacks_wheel(requirement)}, and its sources cannot be built here; a Dockerfile can add what they need"
+            )
+        if not any(wheel_fits(file.name, self.version) for file in wheels):
+            sys.exit(f"{self.lacks_wheel(requirement)}, and is not pure Python; choose a binary variant of it, or write a Dockerfile")
+        for i in own:
+            lines[i] += "".join(f" --hash=sha256:{hashlib.sha256(file.read_bytes()).hexdigest()}" for file in wheels)
+
+    def provide(self, requirement: str, lines: list[str]) -> bool:
+        """Returns False if this requirement is not the cause of a failure."""
+        name = name_of(requirement)
+        options = [line for line in lines if re.match(r"-(?!r|-require)", line)]
+        files = self.published_wheels(requirement, options)
+        if files is None or name in installed_names(self.packages):
+            return False
+        if any(re.search(r"manylinux.*x86_64", file) for file in files):
+            raise NoWheel(requirement, files)
+        listed = [i for i, line in enumerate(lines) if name_of(line) == name and "--hash" not in line]
+        if name in BINARY_VARIANTS and listed:
+            warn(f"{BINARY_VARIANTS[name]} is installed in place of {name}, which has no wheel")
+            for i in listed:
+                lines[i] = BINARY_VARIANTS[name] + lines[i][len(name) :]
+        else:
+            self.build(requirement, lines, options)
+        return True
+
+    def install_list(self, lines: list[str]) -> None:
+        command = [*self.pip, "install", "--no-compile", "--no-user", "--no-warn-conflicts", *self.target, "--target=new"]
+        command += [f"--find-links={BUILT}", *(["--no-deps"] if lines[0] == LOCKED else ["-c", str(self.plan / "constraints.txt")])]
+        tried: set[str] = set()
+        while (done := run([*command, *write_list(lines)])).returncode:
+            missing = re.findall(r"No matching distribution found for ([^;\n]+)", done.stdout)
+            if missing and re.search(r"Retrying \(|Could not fetch URL", done.stdout):
+                sys.exit(f"{errors_of(done.stdout)}pip cannot reach the package index to look for {missing[0]}")
+            missing += re.findall(r"(?m)^ +(?:\S+ \S+ depends on|The user requested) ([-\w.]+(?:[<>=~!][^;\s]+)?)", done.stdout)
+            untried = [requirement.strip() for requirement in dict.fromkeys(missing) if requirement.strip() not in tried]
+            cause = next((requirement for requirement in untried if self.provide(requirement, lines)), None)
+            if not cause:
+                sys.exit(errors_of(done.stdout) + next(iter(re.findall(r"(?m)^ERROR: (.+)", done.stdout)), "pip failed"))
+            tried.add(cause)
+
+    def merge(self, new: Path) -> None:
+        """A package of an earlier list stays, so that nothing replaces one that is locked."""
+        installed = installed_names(self.packages)
+        for name, info in installed_names(new).items():
+            if name in installed:
+                for row in list(csv.reader((info / "RECORD").read_text("utf-8").splitlines())):
+                    (new / re.sub(r"^(\.\./)+", "", row[0])).unlink(missing_ok=True)
+            else:
+                self.clean_metadata(info)
+        for file in [path for path in new.rglob("*") if not path.is_dir()]:
+            target = self.packages / file.relative_to(new)
+            target.parent.mkdir(parents=True, exist_ok=True)
+            if not target.exists():
+                file.rename(target)
+        shutil.rmtree(new, ignore_errors=True)
+
+    def clean_metadata(self, info: Path) -> None:
+        """Removes this machine's paths and URLs, and refuses what pip has compiled for the wrong Python."""
+        tags = re.findall(r"(?m)^Tag: (\S+)", (info / "WHEEL").read_text("utf-8"))
+        if (info / "direct_url.json").exists() and not any(wheel_fits(f"{tag}.whl", self.version) for tag in tags):
+            python = feature_version(self.version)
+            sys.exit(f"{info.stem} was compiled for this machine ({', '.join(tags)}); list a wheel for Python {python} on x86-64 instead")
+        (info / "direct_url.json").unlink(missing_ok=True)
+        record = info / "RECORD"
+        record.write_bytes(re.sub(rb"(?m)^(\.\./|.*/direct_url\.json,).*\n", b"", record.read_bytes()))
+
+    def move_programs(self, python: bytes) -> None:
+        """Makes console scripts start the image's Python. For a long path, pip writes three lines that go through sh."""
+        programs = Path("root/usr/local/bin")
+        programs.mkdir(parents=True, exist_ok=True)
+        for path in filter(Path.is_file, self.packages.glob("bin/*")):
+            target = path.replace(programs / path.name)
+            target.write_bytes(re.sub(rb"\A#!(/bin/sh\n'''exec' .*\n' '''|.*python.*)", b"#!" + python, target.read_bytes()))
+            target.chmod(0o755)
+        shutil.rmtree(self.packages / "bin", ignore_errors=True)
+
+    def install(self, python: bytes) -> None:
+        shutil.rmtree("root", ignore_errors=True)
+        self.packages.mkdir(parents=True)
+        for group in sorted(self.plan.glob("requirements-*.txt"), key=lambda path: (len(path.name), path.name)):
+            self.install_list(group.read_text("utf-8").splitlines())
+            self.merge(Path("new"))
+        own = self.plan / "own"
+        if own.is_dir() and not installed_names(own).keys() & installed_names(self.packages).keys():
+            shutil.copytree(own, self.packages, dirs_exist_ok=True)
+        self.move_programs(python)
+
+
+def main(base: str, glibc: str, plan: str, *allowed: str) -> None:
+    if not importlib.util.find_spec("pip"):
+        sys.exit("pip is not installed; install the package python3-pip")
+    BUILT.mkdir()
+    versions = list(allowed)
+    while True:
+        version = full_version(versions.pop(0), base)
+        installer = Installer(version, glibc, Path(plan))
+        try:
+            installer.install(b"/usr/bin/python3" if version == base else b"/usr/local/bin/python3")
+            print(feature_version(version), end="")
+            return
+        except NoWheel as lack:
+            reason = installer.lacks_wheel(lack.requirement)
+            versions = [other for other in versions if any(wheel_fits(file, other) for file in lack.files)]
+        if not versions:
+            sys.exit(f"{reason}; allow a newer version of it, or another version of Python, which needs micromamba or uv")
+        warn(f"{reason}, so Python {versions[0]} is tried")
 
 
 if __name__ == "__main__":
+    use_python_with_pip()
     main(*sys.argv[1:])

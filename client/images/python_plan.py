@@ -2,8 +2,9 @@
 
     python_plan.py VERSION script|project PATH REQUIREMENTS [PACKAGE...]
 
-It copies a script and its local modules to root/app. If there are requirements, it writes what python_install.py needs to plan/,
-whose content identifies the layer. Standard output has the names of the modules, and standard error has warnings.
+VERSION is the base's. It copies a script and its local modules to root/app, and writes the feature versions of Python that may be used,
+the best first, to the file `versions`. If there are requirements, it writes what python_install.py needs to plan/, whose content
+identifies the layer. Standard output has the names of the modules, and standard error has warnings.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ import ast
 import codecs
 import hashlib
 import importlib
+import json
 import os
 import re
 import sys
@@ -19,16 +21,34 @@ import warnings
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from urllib.parse import unquote, urlsplit
 
+from python_lock import READERS, Lock, read_lock, uv_project
+from python_target import (
+    LOCKED,
+    applies,
+    canonical,
+    feature_version,
+    full_version,
+    name_of,
+    satisfies,
+    standard_specifiers,
+    use_python_with_pip,
+    warn,
+)
+
+OLDEST_MINOR, NEWEST_MINOR = 8, 14  # newer ones are used only where a project asks for them
 SOURCE_BYTES_MAX = 64 << 20
 INLINE_METADATA = re.compile(r"(?m)^# /// script[ \t]*\n((?:#(?: .*)?\n)*?)# ///[ \t]*$")
 STRING_OR_COMMENT = re.compile(r"""(?s)#[^\n]*|('''|\"\"\")(?:\\.|[^\\])*?\1|(['"])(?:\\.|[^\\\n])*?\2""")
 IMPORT_STATEMENT = re.compile(r"(?m)(?:^|[;:])[ \t]*((?:from[ \t]+[\w.]+[ \t]+)?import\b[ \t]*(?:\([^()]*\)|[^;\n]+))")
+PYTHON_PINS = (
+    (".python-version", r"(?m)^[ \t]*([^#\s]+)"),
+    ("runtime.txt", r"(?m)^[ \t]*([^#\s]+)"),
+    (".tool-versions", r"(?m)^python[ \t]+(\S+)"),
+    ("Pipfile", r"""(?m)^python(?:_full)?_version *= *["']([^"']+)"""),
+)
 PATH_OPTION = re.compile(r"(?:-([rcef])|--(requirement|constraint|editable|find-links))[ \t=]*(.+)")
-
-
-def warn(text: str) -> None:
-    print(text, file=sys.stderr)
 
 
 def read_source(path: Path) -> bytes:
@@ -154,13 +174,21 @@ class Requirements:
         self.lines: list[str] = []
         self.constraints: list[str] = []
         self.included: set[tuple[Path, bool]] = set()
+        self.lock: Lock | None = None
+        self.pyproject: Any = {}
+        self.sourced: set[str] = set()  # names whose source only a lock can pin
+        self.pythons: list[tuple[str, Path]] = []  # the versions that a file allows
 
     def add_file(self, path: Path, constrains: bool = False) -> None:
         if (path.resolve(), constrains) in self.included:
             return
         self.included.add((path.resolve(), constrains))
+        if path.suffix == ".lock" or path.name.startswith("pylock."):
+            self.add_lock(path)
+            return
         if path.suffix == ".toml":
             self.add_pyproject(path)
+            self.find_lock(path.parent)
             return
         for line in re.sub(r"(?m)(^|[ \t])#.*", "", read_text(path)).replace("\\\n", " ").splitlines():
             if line.strip():
@@ -183,64 +211,201 @@ class Requirements:
     def add_path(self, line: str, folder: Path) -> None:
         name = re.split(r"\[|\s*;|\s+--", line)[0]
         path = (folder / name if (folder / name).exists() else self.folder / name).resolve()
-        self.lines.append(f"{path}{line[len(name):]} # {fingerprint(path)}")
+        self.lines.append(f"{path}{line[len(name) :]} # {fingerprint(path)}")
 
     def add_metadata(self, table: Any, origin: Path) -> None:
         dependencies = table.get("dependencies", []) if isinstance(table, dict) else None
         if not isinstance(dependencies, list) or not all(isinstance(item, str) for item in dependencies):
             sys.exit(f"{origin}: dependencies must be a list of strings")
         self.lines += dependencies
-        if "requires-python" in table and not self.has_python(str(table["requires-python"])):
-            warn(f"{origin} asks for Python {table['requires-python']}, but the base has {self.version}")
+        if "requires-python" in table:
+            self.pythons.append((str(table["requires-python"]), origin))
 
-    def has_python(self, wanted: str) -> bool:
-        try:
-            return self.version in importlib.import_module("pip._vendor.packaging.specifiers").SpecifierSet(wanted)
-        except (ImportError, ValueError):
-            return True
+    def add_uv_settings(self, document: Any) -> None:
+        uv = document.get("tool", {}).get("uv", {})
+        indexes = [index for index in uv.get("index", []) if not index.get("explicit")]
+        self.lines += [f"--index-url {index['url']}" for index in indexes if index.get("default")]
+        self.constraints += uv.get("constraint-dependencies", [])
+        self.sourced |= set(map(canonical, uv.get("sources", {})))
+        if uv.get("extra-index-url") or not all(index.get("default") for index in indexes):
+            self.sourced |= set(map(name_of, self.lines)) - {""}
 
-    def add_pyproject(self, path: Path) -> None:
-        document = parse_toml(read_text(path), path)
-        project = document.get("project", {})
+    def add_poetry(self, poetry: Any, origin: Path) -> None:
+        for name, value in poetry.get("dependencies", {}).items():
+            case = {"version": value} if isinstance(value, str) else value[0] if isinstance(value, list) else value
+            if name == "python":
+                self.pythons.append((case["version"], origin))
+            elif not case.get("optional"):
+                is_plain = not isinstance(value, list) and not {"python", "platform", "markers"} & set(case)
+                if is_plain:
+                    self.lines.append(f"{name}[{','.join(case.get('extras', []))}]{standard_specifiers(case.get('version', '*'))}")
+                elif not origin.with_name("poetry.lock").is_file():
+                    warn(f"{origin}: {name} has conditions, and is left out; run `poetry lock`")
+                if {"git", "path", "url", "source"} & set(case) or poetry.get("source"):
+                    self.sourced.add(canonical(name))
+
+    def add_pyproject(self, path: Path, lists_packages: bool = True) -> None:
+        self.pyproject = parse_toml(read_text(path), path)
+        project, poetry = self.pyproject.get("project", {}), self.pyproject.get("tool", {}).get("poetry", {})
+        if not lists_packages:
+            self.add_metadata({key: project[key] for key in project if key == "requires-python"}, path)
+            return
         self.add_metadata(project, path)
-        if not self.lines and ("dependencies" in project.get("dynamic", []) or "poetry" in document.get("tool", {})):
+        self.add_uv_settings(self.pyproject)
+        self.add_poetry(poetry, path)
+        if not self.lines and "dependencies" in project.get("dynamic", []):
             warn(f"{path} lists no dependencies under [project]; if there are any, export them to requirements.txt")
-        for lock in (path.with_name("uv.lock"), path.with_name("poetry.lock")):
-            if lock.is_file():
-                self.add_lock(lock)
-                break
+
+    def open_lock(self, path: Path) -> Lock:
+        try:
+            content = json.loads(read_text(path)) if path.name == "Pipfile.lock" else parse_toml(read_text(path), path)
+        except ValueError as error:
+            sys.exit(f"{path} has invalid JSON: {error}")
+        return Lock(path, content, self.folder, self.pyproject)
 
     def add_lock(self, path: Path) -> None:
-        versions: dict[str, list[str]] = {}
-        for package in parse_toml(read_text(path), path).get("package", []):
-            if "name" in package and "version" in package:
-                versions.setdefault(package["name"], []).append(package["version"])
-        self.constraints += [f"{name}=={found[0]}" for name, found in versions.items() if len(found) == 1]
+        self.lock = self.open_lock(path)
+        if "requires-python" in self.lock.content:
+            self.pythons.append((self.lock.content["requires-python"], path))
+
+    def find_lock(self, folder: Path) -> None:
+        self.folder = folder
+        found = [folder / name for name in READERS if (folder / name).is_file()]
+        if not found and self.pyproject:
+            workspaces = (parent / "uv.lock" for parent in folder.resolve().parents)
+            found = [path for path in workspaces if path.is_file() and uv_project(self.open_lock(path))][:1]
+        for other in found[1:]:
+            warn(f"{other} is not read, because there is {found[0].name}")
+        if found:
+            self.add_lock(found[0])
 
     def discover(self, script: Path | None) -> None:
         if script and (block := INLINE_METADATA.search(read_text(script))):
-            self.add_metadata(parse_toml(re.sub(r"(?m)^# ?", "", block[1]), script), script)
-        elif (self.folder / "requirements.txt").exists():
-            self.add_file(self.folder / "requirements.txt")
-        elif (self.folder / "pyproject.toml").exists():
-            self.add_file(self.folder / "pyproject.toml")
-        elif (self.folder / "Pipfile").exists():
-            warn("Pipfile is not read; run `pipenv requirements >requirements.txt`")
+            metadata = parse_toml(re.sub(r"(?m)^# ?", "", block[1]), script)
+            self.add_metadata(metadata, script)
+            self.add_uv_settings(metadata)
+            if Path(f"{script}.lock").is_file():
+                self.add_lock(Path(f"{script}.lock"))
+            return
+        listed = self.folder / "requirements.txt"
+        if (self.folder / "pyproject.toml").exists():
+            self.add_pyproject(self.folder / "pyproject.toml", not listed.exists())
+        self.find_lock(self.folder)
+        if listed.exists():
+            self.add_file(listed)
+            if self.lock:
+                warn(f"the versions of {self.lock.path.name} apply; requirements.txt only adds the packages that it lacks")
+        elif not self.lock and not self.lines:
+            for name in ("Pipfile", "setup.py", "environment.yml", "requirements.in", "requirements"):
+                if (self.folder / name).exists():
+                    warn(f"{name} is not read; list the packages in requirements.txt, or make a lock file")
 
-    def write(self, packages: list[str]) -> None:
+    # ---- the version of Python ----
+
+    def pinned_python(self) -> tuple[str, str]:
+        """Returns a version as it is written, and the name of its file."""
+        for name, pattern in PYTHON_PINS:
+            if (self.folder / name).is_file() and (found := re.search(pattern, read_text(self.folder / name))):
+                return found[1], name
+        return "", ""
+
+    def allows(self, feature: str) -> bool:
+        try:
+            return all(any(satisfies(f"{feature}.{patch}", wanted) for patch in range(30)) for wanted, _ in self.pythons)
+        except ValueError as error:
+            sys.exit(f"the required version of Python is invalid: {error}")
+
+    def choose_versions(self, is_script: bool) -> list[str]:
+        """Another Python is a large layer, which a script gets only if it cannot do without."""
+        base = feature_version(self.version)
+        written, origin = self.pinned_python()
+        pin = re.fullmatch(r"(?:c?python-?)?(3\.(\d+))(\.\d+)?", written)
+        if pin and int(pin[2]) >= OLDEST_MINOR and (not is_script or pin[1] == base):
+            if pin[3] and not is_script:
+                warn(f"{origin} asks for Python {pin[1]}{pin[3]}; the newest available release of {pin[1]} is used")
+            return [pin[1]]
+        if written:
+            hint = "a script gets another version by requires-python" if is_script else f"name a version from 3.{OLDEST_MINOR} on"
+            warn(f"{origin} asks for Python {written}, which is not used; {hint}")
+        minor = int(base.split(".")[1])
+        known = [f"3.{number}" for number in (*range(minor, OLDEST_MINOR - 1, -1), *range(minor + 1, NEWEST_MINOR + 1))]
+        later = (f"3.{number}" for number in range(NEWEST_MINOR + 1, NEWEST_MINOR + 10))
+        versions = list(filter(self.allows, known)) or list(filter(self.allows, later))[:1] or [base]
+        for wanted, path in self.pythons:
+            if versions[0] == base and not satisfies(self.version, wanted):
+                warn(f"{path} asks for Python {wanted}, but the base has {self.version}")
+        return versions
+
+    # ---- the plan ----
+
+    def locked_groups(self, lock: Lock, versions: list[str]) -> tuple[list[list[str]], set[str]]:
+        """Returns the lines for each call of pip, which takes one index, and hashes for all packages or none. Also returns the names."""
+        pins = {version: read_lock(lock, full_version(version, self.version)) for version in versions}
+        groups: dict[tuple[str, bool], list[str]] = {}
+        for pin in sorted({pin for found in pins.values() for pin in found}):
+            users = [f"python_version == '{version}'" for version in versions if pin in pins[version]]
+            marker = f" ; {' or '.join(users)}" if len(users) < len(versions) else ""
+            line = (f"{pin.name} @ {pin.url}" if pin.url else f"{pin.name}=={pin.version}") + marker
+            line += "".join(f" --hash={value}" for value in pin.hashes)
+            if pin.url.startswith("file:"):
+                line += f" # {fingerprint(Path(unquote(urlsplit(pin.url).path)))}"
+            groups.setdefault(
+                (pin.registry, bool(pin.hashes)), [LOCKED, *([f"--index-url {pin.registry}"] if pin.registry else [])]
+            ).append(line)
+            if not pin.url:
+                self.constraints.append(f"{pin.name}=={pin.version}{marker}")
+        return list(groups.values()), {pin.name for found in pins.values() for pin in found}
+
+    def unlocked_groups(self, packages: list[str]) -> list[list[str]]:
         # If one requirement has a hash, pip demands one of all that it installs together.
         hashed = any("--hash" in line for line in self.lines)
         local = [line for line in self.lines if line.startswith("/") and "--hash" not in line]
-        groups = [self.lines + packages]
-        if hashed and local + packages:
-            options = [line for line in self.lines if line.startswith("-") and line != "--require-hashes"]
-            groups = [[line for line in self.lines if line not in local], options + local + packages]
-        if all(line.startswith("-") and not line.startswith(("-r", "--requirement")) for line in groups[0]):
-            return
-        Path("plan").mkdir()
-        Path("plan/constraints.txt").write_text("\n".join(self.constraints), "utf-8")
-        for number, lines in enumerate(groups):
-            Path(f"plan/requirements-{number}.txt").write_text("\n".join(lines), "utf-8")
+        if not hashed or not local + packages:
+            return [self.lines + packages]
+        options = [line for line in self.lines if line.startswith("-") and line != "--require-hashes"]
+        return [[line for line in self.lines if line not in local], options + local + packages]
+
+    def is_needed(self, line: str, version: str) -> bool:
+        return bool(name_of(line)) and applies(line.partition(";")[2].partition("--hash")[0].strip(), full_version(version, self.version))
+
+    def write(self, versions: list[str], packages: list[str], own: dict[str, str]) -> None:
+        groups: list[list[str]] = []
+        if self.lock:
+            groups, locked = self.locked_groups(self.lock, sorted({*versions, feature_version(self.version)}))
+            self.lines = [line for line in self.lines if name_of(line) not in locked and not line.startswith(f"{self.folder} #")]
+            self.lines = [line for line in self.lines if not name_of(line) or self.is_needed(line, versions[0])]
+            packages = [line for line in packages if name_of(line) not in locked or "[" in line]
+            if lacking := ", ".join(filter(None, map(name_of, self.lines))):
+                warn(f"{self.lock.path.name} lacks {lacking}, so it does not pin that")
+        if unpinned := sorted(self.sourced & set(map(name_of, self.lines))):
+            sys.exit(
+                f"the project has its own source for {', '.join(unpinned)}, which no lock file records; run `uv lock` or `poetry lock`"
+            )
+        groups += [lines for lines in self.unlocked_groups(packages) if any(not re.match(r"-(?!r|-requirement)", line) for line in lines)]
+        files = {f"requirements-{number}.txt": "\n".join(lines) for number, lines in enumerate(groups)}
+        files.update({f"own/{name}": text for name, text in own.items()})
+        if files:
+            files["constraints.txt"] = "\n".join(self.constraints)
+        for name, text in files.items():
+            Path("plan", name).parent.mkdir(parents=True, exist_ok=True)
+            Path("plan", name).write_text(text, "utf-8")
+
+
+def own_package(pyproject: Any, folder: Path) -> dict[str, str]:
+    """Returns the files that an editable installation of the project would add. They stay the same when its code changes."""
+    tools = pyproject.get("tool", {})
+    project = {**tools.get("poetry", {}), **pyproject.get("project", {})}
+    if "name" not in project or not tools.get("uv", {}).get("package", "build-system" in pyproject):
+        return {}
+    name, version = re.sub(r"\W+", "_", project["name"]), re.sub(r"[^\w.+!]", "", str(project.get("version", "0")))
+    files = {
+        f"{name}.pth": "/app/src\n" if (folder / "src").is_dir() else "/app\n",
+        f"{name}-{version}.dist-info/METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n",
+    }
+    for script, target in project.get("scripts", {}).items():
+        if re.fullmatch(r"\w[-\w.]*", script) and (call := re.match(r"([\w.]+) *: *([\w.]+)", str(target))):
+            files[f"bin/{script}"] = f"#!python\nimport sys\nimport {call[1]}\nsys.exit(sys.modules['{call[1]}'].{call[2]}())\n"
+    return files
 
 
 def main(version: str, kind: str, path: str, named: str, *packages: str) -> None:
@@ -251,14 +416,17 @@ def main(version: str, kind: str, path: str, named: str, *packages: str) -> None
         requirements.add_file(Path(named))
     else:
         requirements.discover(script)
-    requirements.write(list(packages))
+    versions = requirements.choose_versions(script is not None)
+    Path("versions").write_text(" ".join(versions), "utf-8")
+    requirements.write(versions, list(packages), {} if script else own_package(requirements.pyproject, Path(path)))
     foreign -= {"__main__", *getattr(sys, "stdlib_module_names", foreign)}
-    if foreign and not requirements.lines:
+    if foreign and not requirements.lines and not requirements.lock:
         warn(f"the script imports {', '.join(sorted(foreign))}, but has no requirements; list its packages in requirements.txt beside it")
 
 
 if __name__ == "__main__":
     warnings.simplefilter("ignore")
+    use_python_with_pip()
     try:
         main(*sys.argv[1:])
     except OSError as failure:

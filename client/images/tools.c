@@ -18,7 +18,7 @@ static const char *package_of(const char *program)
     return program;
 }
 
-static bool is_installed(const char *program)
+bool build_has_tool(const char *program)
 {
     const char *folders = getenv("PATH");
     for (const char *at = folders ? folders : "/bin:/usr/bin"; *at; at += strspn(at, ":")) {
@@ -36,7 +36,7 @@ int build_needs(const char *const *programs, struct dsdn_error *error)
     char packages[128] = "";
     const char *first = NULL;
     for (; *programs; programs++) {
-        if (is_installed(*programs)) continue;
+        if (build_has_tool(*programs)) continue;
         const size_t len = strlen(packages);
         (void)snprintf(packages + len, sizeof packages - len, " %s", package_of(*programs));
         if (!first) first = *programs;

@@ -12,6 +12,7 @@ dsdn_test(check_alerts COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/check_alerts.
 dsdn_test(check_secret_shares COMMAND env PYTHONPATH=${PROJECT_SOURCE_DIR}/examples/federated-averaging
                                       python3 -B ${PROJECT_SOURCE_DIR}/tests/examples/test_shares.py)
 dsdn_test(check_python_plan COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_python_plan.sh)
+dsdn_test(check_python_locks COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_python_locks.sh)
 dsdn_test(check_examples COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_examples.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_suite COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/check_suite.py)
 dsdn_test(check_tiers COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_tiers.sh ${PROJECT_SOURCE_DIR})

@@ -12,7 +12,7 @@ export LC_ALL=C
 
 plan() { # STATUS SCRIPT [REQUIREMENTS]
     rm -rf root plan
-    ends "$1" "$python" "$tests_folder/../client/images/python_plan.py" 3.13.5 script "$work/p/$2" "${3:+$work/p/$3}"
+    ends "$1" "$python" -B "$tests_folder/../client/images/python_plan.py" 3.13.5 script "$work/p/$2" "${3:+$work/p/$3}"
 }
 has_files() {
     local found
@@ -47,12 +47,10 @@ has_files "$imported"
 
 printf 'import importlib\r\nimportlib.import_module("late")\r\n' | tee plain | iconv -t UTF-16 >p/wide.py
 printf '[project]\ndependencies = ["from-project"]\n' >p/pyproject.toml
-printf '[[package]]\nname = "from-project"\nversion = "1.2"\n' >p/uv.lock
 plan 0 wide.py
 has_files late.py wide.py
 cmp -s plain root/app/wide.py || fail "the script is not in UTF-8"
 requires from-project
-says from-project==1.2 plan/constraints.txt
 
 printf 'one==1 # why\r\n-r more\\base.txt\r\n' | iconv -t UTF-16 >p/requirements.txt
 printf '\xef\xbb\xbftwo \\\n >=2\n--requirement=../requirements.txt\n-c pins.txt' >p/more/base.txt

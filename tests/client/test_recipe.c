@@ -18,8 +18,11 @@
 #define PACKAGE(scripts)                                                                                     \
     "package.json", ("{\"dependencies\": {\"express\": \"*\"}, \"scripts\": {" scripts "}}")
 #define YAML "dsdn.yaml"
+#define DJANGO    "manage.py", "execute_from_command_line(argv)", "wsgi.py", "app = get_wsgi_application()"
+#define GO_MAIN   "package main\nfunc main() {\n"
+#define GO_SERVER GO_MAIN "http.ListenAndServe(a, nil)\n"
 
-/* The pattern matches the type, the added packages and the notices, or else the error. */
+/* The pattern matches the type, the added packages, other decisions and the notices, or else the error. */
 /* clang-format off */
 static const struct {
     const char *pattern, *files[10];
@@ -39,10 +42,45 @@ static const struct {
     {"service fastapi?standard?|*", {"main.py", FASTAPI, "requirements.txt", "fastapi", "Procfile", "web: fastapi run"}},
     {"service * uvicorn|*: python3 './main.py'", {"main.py", FASTAPI "uvicorn.run(app)"}},
     {"service *'main:app' --env FLASK_RUN_FROM_CLI=true", {"main.py", FLASK "app.run(debug=True)"}},
-    {"service django gunicorn|*'shop.wsgi:application'|warning: shop/settings.py keeps a database outside /data*",
+    {"service django gunicorn|*'shop.wsgi:application'",
      {"manage.py", "", "shop/__init__.py", "", "shop/wsgi.py", "application = get_wsgi_application()", "shop/settings.py", "BASE / 'db.sqlite3'"}},
     {"service|*(Python): python3 './web.py'", {"web.py", "server.serve_forever()", "util.py", ""}},
-    {"service flask gunicorn|*: gunicorn a:app|warning: only the `web`*", {"a.py", FLASK, "Procfile", "worker: x\r\nweb:  gunicorn a:app\r\n"}},
+    {"service django whitenoise gunicorn prelude=*'manage.py' migrate collectstatic; |*|warning: s.py sets DEBUG*", {DJANGO, "s.py", "DEBUG = True\nA = ['django.contrib.staticfiles']"}},
+    {"service * prelude=*'manage.py' collectstatic;  release=python manage.py migrate|*", {DJANGO, "Procfile", "release: uv run --frozen python manage.py migrate"}},
+    {"service streamlit|*(Streamlit): python3 -m streamlit run './streamlit_app.py' *", {"streamlit_app.py", "import streamlit as st", "util.py", ""}},
+    {"batch|*'./main.py'", {"main.py", "", "dashboard.py", "import streamlit as st"}},
+    {"service|*(Gradio): python3 './app.py'", {"app.py", "import gradio", "requirements.txt", "gradio==5"}},
+
+    {"service flask gunicorn release=r workers=* sh -c 'x'; * workers=* sh -c 'y'; *done|a worker of the Procfile: x|*: y|detected*: gunicorn a:app", {"a.py", FLASK, "Procfile", "worker: x\r\n# web: b\r\n  Web :  gunicorn a:app\r\nrelease:r\ncelery: poetry run y"}},
+    {"service *gunicorn|warning: the line `web gunicorn a:b` *|warning: the line `reset` *|*'a:app'", {"a.py", FLASK, "Procfile", "web gunicorn a:b\nreset: flask drop-db"}},
+    {"service *gunicorn|warning: `rq worker` *|*", {"a.py", FLASK, "Procfile", "worker: rq worker"}},
+    {"service * 'rq worker'; *", {"a.py", FLASK, "Procfile", "worker: rq worker", YAML, "outbound: [q.example:6379]"}},
+    {"service *gunicorn workers=mine|*", {"a.py", FLASK, "Procfile", "worker: x", YAML, "workers: [mine]"}},
+    {"service port=none workers=* 'y'; *|detected a worker (Python): python3 bot.py 1", {"bot.py", "", "Procfile", "worker: python3 bot.py 1\nclock: y"}},
+    {"batch*|warning: *stays of type batch*|*runs once: python3 './bot.py'", {"was-batch", "", "bot.py", "", "Procfile", "worker: python3 bot.py 1"}},
+    {"service port=none|detected a worker*", {"bot.py", "", YAML, "type: service\nport: none"}},
+
+    {"service package=./|*(Go): bin/server", {"go.mod", "", "app.go", GO_SERVER, "tool.py", ""}},
+    {"service package=./cmd/web/|*", {"go.mod", "", "cmd/a/main.go", GO_MAIN, "cmd/web/main.go", GO_MAIN, "serve/a.go", "s.ListenAndServe()"}},
+    {"service|*(Go): bin/shop -v", {"go.mod", "", "app.go", GO_MAIN, "Procfile", "web: bin/shop -v", "package.json", "{}"}},
+    {"service *|warning: app.go keeps a database*", {"go.mod", "", "app.go", GO_SERVER "sql.Open(\"sqlite\", \"a.db\")"}},
+    {"batch", {"go.mod", "", "app.go", GO_MAIN, "app_test.go", GO_SERVER}},
+    {"batch", {"go.mod", "", "app.go", GO_SERVER, YAML, "type: batch"}},
+    {"batch*|warning: *stays of type batch*", {"was-batch", "", "go.mod", "", "app.go", GO_SERVER}},
+    {"web_app", {"go.mod", "", "app.go", "import \"net/http/cgi\"\n" GO_SERVER, "public/index.html", ""}},
+
+    {"service needs Dockerfile", {"Dockerfile", "", "app.rb", ""}},
+    {"service needs Containerfile", {"Containerfile", "EXPOSE 80", "Cargo.toml", ""}},
+    {"service needs ops/web", {"ops/web", "", "Dockerfile", "", "index.html", "", YAML, "dockerfile: ops/web"}},
+    {"service flask gunicorn tries Dockerfile", {"Dockerfile", "", "a.py", FLASK}},
+    {"service flask gunicorn|detected*", {"Dockerfile", "", "a.py", FLASK, YAML, "dockerfile: none"}},
+    {"service flask gunicorn|warning: the service was deployed without Dockerfile*|detected*", {"was-built", "A=1", "Dockerfile", "", "a.py", FLASK}},
+    {"service flask gunicorn needs Dockerfile", {"was-built", "A=1 " RECIPE_DOCKERFILE_MARK, "Dockerfile", "", "a.py", FLASK}},
+    {"static|warning: Dockerfile has no effect*", {"Dockerfile", "EXPOSE 80", "index.html", ""}},
+    {"static", {"Dockerfile", "EXPOSE 80", "index.html", "", YAML, "type: static"}},
+    {"batch|warning: Dockerfile has no effect*|detected*", {"Dockerfile", "CMD python a.py", "a.py", ""}},
+    {"*names the Dockerfile absent*", {YAML, "dockerfile: absent"}},
+    {"*only one of*", {"Dockerfile", "", YAML, "dockerfile: Dockerfile\nimage: oci:a"}},
 
     {"service|*(Express): node './app.js'", {"app.js", EXPRESS, PACKAGE(), "tool.py", ""}},
     {"service|*: node ./bin/www", {"bin/www", "s.listen(p)", "routes/a.js", "express.Router()", "public/index.html", "", PACKAGE("\"start\": \"node ./bin/www\"")}},
@@ -78,13 +116,14 @@ static const struct {
     {"`memory` in dsdn.yaml does not apply*", {"index.html", "", YAML, "memory: 1G"}},
     {"service", {YAML, "image: oci:folder", "main.c", ""}},
     {"service", {YAML, "type: ai\nmodel: a/b"}},
-    {"*name a container image*", {YAML, "type: service", "go.mod", ""}},
+    {"*name a container image*", {YAML, "type: service", "Cargo.toml", ""}},
 
-    {"service *|warning: main.py keeps a database*", {"main.py", FASTAPI "url = f'sqlite:///{name}'"}},
+    {"service *|warning: main.py keeps a database*", {"main.py", FASTAPI "db = TinyDB('db.json')"}},
+    {"service *:app'", {"main.py", FASTAPI "url = f'sqlite:///{name}'"}},
     {"service|*|warning: app.js keeps a database*", {"app.js", EXPRESS "new Database('a.db')", PACKAGE()}},
-    {"service *:app'", {"main.py", FASTAPI "sqlite3.connect('/data/a.db')"}},
-    {"service *:app'", {"main.py", FASTAPI "sqlite3.connect(':memory:')"}},
-    {"service *:app'", {"main.py", FASTAPI "sqlite3.connect(environ['DB'])", YAML, "env: {DB: /data/a.db}"}},
+    {"service *:app'", {"main.py", FASTAPI "shelve.open('/data/a.db')"}},
+    {"service *:app'", {"main.py", FASTAPI "duckdb.connect(':memory:')"}},
+    {"service *:app'", {"main.py", FASTAPI "shelve.open(environ['DB'])", YAML, "env: {DB: /data/a.db}"}},
 };
 /* clang-format on */
 
@@ -110,6 +149,18 @@ static void write_files(const char *folder, const char *const *files)
     }
 }
 
+static void add_decisions(const struct project *p, struct dsdn_text *got)
+{
+    static const enum setting keys[] = {SETTING_PORT, SETTING_RELEASE, SETTING_WORKERS};
+    if (*p->recipe.prelude) dsdn_text_format(got, " prelude=%s", p->recipe.prelude);
+    if (*p->recipe.package) dsdn_text_format(got, " package=%s", p->recipe.package);
+    if (p->dockerfile)
+        dsdn_text_format(got, " %s %s", p->needs_dockerfile ? "needs" : "tries", p->dockerfile);
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        for (size_t j = 0; j < p->settings.words[keys[i]].cnt; j++)
+            dsdn_text_format(got, " %s=%s", setting_name(keys[i]), p->settings.words[keys[i]].items[j]);
+}
+
 static void detection(void **state)
 {
     static struct dsdn client;
@@ -126,10 +177,15 @@ static void detection(void **state)
         int rc = project_open(&p, &client, folder, &error);
         if (p.is_ambiguous && sources_find(&p.sources, "was-site")) recipe_keep_type(&p, INTENT_STATIC);
         if (p.is_ambiguous && sources_find(&p.sources, "was-service")) recipe_keep_type(&p, INTENT_SERVICE);
+        if (p.is_ambiguous && sources_find(&p.sources, "was-batch")) recipe_keep_type(&p, INTENT_BATCH);
         if (!rc) recipe_describe(&p);
+        if (strcmp(projects[i].files[0], "was-built") == 0)
+            recipe_keep_build(
+                &p, (struct dsdn_view){(const uint8_t *)projects[i].files[1], strlen(projects[i].files[1])});
         dsdn_text_format(&got, "%s", rc ? error.message : intent_value_name(INTENT_TYPE, p.intent.type));
         for (size_t j = 0; j < p.recipe.packages.cnt; j++)
             dsdn_text_format(&got, " %s", p.recipe.packages.items[j]);
+        if (!rc && p.intent.type == INTENT_SERVICE) add_decisions(&p, &got);
         dsdn_text_format(&got, "%s", notices.len ? notices.bytes : "");
         project_close(&p);
         scratch_remove(folder);

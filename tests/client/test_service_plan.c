@@ -149,16 +149,19 @@ static void dotenv_files(void **state)
         {"A=1\nhunter2\n", "A=1|line 2"},
         {"\n\nA=\"hunter2\\", "line 3"},
         {"A='hunter2' B=1", "line 1"},
+        {"A=//$B/\nC='$B'\nD=\"\\$B\"\nE=\"$B\"\nF=$1 # $B", "A=//$B/|C=$B|D=$B|E=$B|F=$1|A?E?"},
         {"1A=hunter2", "line 1"},
         {"A=\"\\${B}\"", "A=${B}|"},
         {"A=\"\\\\${B}\"", "line 1"},
         {"A=${hunter2}", "line 1"}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct word_list variables = {0};
+        struct word_list variables = {0}, doubtful = {0};
         char got[128] = "", *at = got;
-        int rc = dotenv_parse(cases[i][0], &variables, &error);
+        int rc = dotenv_parse(cases[i][0], &variables, &doubtful, &error);
         for (size_t j = 0; j < variables.cnt; j++) at += sprintf(at, "%s|", variables.items[j]);
+        for (size_t j = 0; j < doubtful.cnt; j++) at += sprintf(at, "%s?", doubtful.items[j]);
+        word_list_free(&doubtful);
         if (rc) (void)sprintf(at, "%.6s", error.message);
         assert_string_equal(got, cases[i][1]);
         assert_null(strstr(error.message, "hunter2"));

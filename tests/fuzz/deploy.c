@@ -40,9 +40,11 @@ static void check_page(const uint8_t *data, size_t size)
 static void check_dotenv(const uint8_t *data, size_t size)
 {
     char *text = strndup((const char *)data, size);
-    struct word_list variables = {0};
+    struct word_list variables = {0}, doubtful = {0};
     CHECK(text);
-    (void)dotenv_parse(text, &variables, NULL);
+    (void)dotenv_parse(text, &variables, &doubtful, NULL);
+    CHECK(doubtful.cnt <= variables.cnt);
+    word_list_free(&doubtful);
     for (size_t i = 0; i < variables.cnt; i++) CHECK(strchr(variables.items[i] + 1, '=') && strlen(variables.items[i]) <= size);
     word_list_free(&variables);
     free(text);

@@ -59,6 +59,11 @@ static inline bool contact_reached(const struct contact_answer *answer)
 /* logs.c: passes the last lines of a node's log on as warnings. */
 void contact_show_log(struct contact *c, const uint8_t node[32]);
 
+/* exec.c: runs a command without input on the active node, if there is one now.  IO: it has not ended in
+ * time. */
+int contact_run(struct owned *s, const struct services_command *command, uint32_t limit_ms,
+                struct dsdn_error *error);
+
 /* ---- start.c ---- */
 
 /* contact_announce signs a new generation for the deployment's places, and gives it to all nodes with a

@@ -40,7 +40,17 @@ static const char *read_plain(const char *at, char *value)
     return strstr(value, "${") ? NULL : end;
 }
 
-static const char *read_variable(const char *name, char *value, struct word_list *variables)
+/* Shells and some programs replace $NAME, but it is also found in passwords, so it stays as it is. */
+static bool has_reference(const char *at, const char *end)
+{
+    if (*at == '\'') return false;
+    for (; at < end; at += *at == '\\' ? 2 : 1)
+        if (*at == '$' && variable_name_len(at + 1)) return true;
+    return false;
+}
+
+static const char *read_variable(const char *name, char *value, struct word_list *variables,
+                                 struct word_list *doubtful)
 {
     if (strncmp(name, "export ", strlen("export ")) == 0) name = skip_blanks(name + strlen("export "));
     size_t len = variable_name_len(name);
@@ -50,17 +60,19 @@ static const char *read_variable(const char *name, char *value, struct word_list
     const char *end = *at == '"' || *at == '\'' ? read_quoted(at, value) : read_plain(at, value);
     if (!end || !strchr("#\n", *skip_blanks(end))) return NULL;
     word_list_add(variables, "%.*s=%s", (int)len, name, value);
+    if (has_reference(at, end)) word_list_add(doubtful, "%.*s", (int)len, name);
     return end;
 }
 
-int dotenv_parse(const char *text, struct word_list *variables, struct dsdn_error *error)
+int dotenv_parse(const char *text, struct word_list *variables, struct word_list *doubtful,
+                 struct dsdn_error *error)
 {
     size_t cap = strlen(text) + 1, line = 1;
     char *value = malloc(cap);
     const char *at = text;
     if (!value) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for secrets");
     while (*(at += strspn(at, BLANKS "\n"))) {
-        const char *end = *at == '#' ? at + strcspn(at, "\n") : read_variable(at, value, variables);
+        const char *end = *at == '#' ? at + strcspn(at, "\n") : read_variable(at, value, variables, doubtful);
         if (!end) break;
         at = end;
     }

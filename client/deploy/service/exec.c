@@ -19,6 +19,7 @@ struct execution {
     struct winsize window;
     bool input_ended, exited;
     int status;
+    uint64_t deadline; /* in ticks; 0: none */
 };
 
 /* ---- sending ---- */
@@ -100,6 +101,8 @@ static int relay(struct execution *x, struct dsdn_error *error)
 {
     int rc;
     while (!(rc = contact_step(&x->contact, error)) && !(rc = receive(x, error)) && !x->exited) {
+        if (x->deadline && clock_ticks() > x->deadline)
+            return dsdn_fail(error, DSDN_E_IO, "the command has not ended in time");
         send_window(x);
         bool reads = !x->input_ended && mux_room(x->stream) > HEAD;
         struct pollfd waits[] = {{reads ? x->command->input : -1, POLLIN, 0},
@@ -122,6 +125,22 @@ static int relay_raw(struct execution *x, struct dsdn_error *error)
     int rc = relay(x, error);
     (void)tcsetattr(x->command->input, TCSADRAIN, &usual);
     return rc;
+}
+
+int contact_run(struct owned *s, const struct services_command *command, uint32_t limit_ms,
+                struct dsdn_error *error)
+{
+    struct execution x = {.command = command, .input_ended = true};
+    struct contact_answer answers[SERVICE_NODES_MAX];
+    int active = -1, rc = contact_open(&x.contact, s, error);
+    if (!rc) rc = contact_survey(&x.contact, answers, &active, error);
+    if (rc || active < 0) return contact_close(&x.contact, rc);
+    x.deadline = clock_ticks() + limit_ms;
+    rc = contact_stream(&x.contact, answers[active].node, SERVICE_EXEC, false, &x.stream, error);
+    if (!rc) rc = send_command(&x, error);
+    if (!rc) rc = relay(&x, error);
+    mux_close(x.stream);
+    return contact_close(&x.contact, rc);
 }
 
 int services_exec(struct dsdn *client, const struct deploy_options *options,

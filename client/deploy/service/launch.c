@@ -6,6 +6,7 @@
 #include "client/deploy/private.h"
 #include "client/deploy/service/data.h"
 #include "client/light.h"
+#include "roles/storage/chunk.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -87,13 +88,33 @@ static int set_manifest(struct launch *l, struct dsdn_error *error)
                            sizeof v->manifest);
 }
 
+/* Django answers only for the host names that it knows. */
+static void tell_host(struct launch *l)
+{
+    const struct owned *s = &l->service;
+    struct recipe *recipe = &l->project->recipe;
+    struct dsdn_sign_key space;
+    struct bucket_id bucket;
+    uint8_t site[32];
+    char url[DEPLOY_URL_CAP];
+    if (!recipe->kind || strcmp(recipe->kind, "Django") != 0) return;
+    bucket_space_key(&s->client->key, s->options.space, &space);
+    bucket_id_of(&space, s->name, &bucket);
+    dsdn_sign_wipe(&space);
+    dsdn_object_key(bucket.owner, bucket.head, site);
+    if (store_site_url(s->options.gateway, site, url, NULL)) return;
+    const char *host = strchr(url, ':') + strlen("://");
+    word_list_add(&recipe->environment, "DSDN_HOST=%.*s", (int)strcspn(host, ":/"), host);
+}
+
 static int build(struct launch *l, struct dsdn_error *error)
 {
     struct project *p = l->project;
-    bool is_node = p->recipe.base && strcmp(p->recipe.base, "node") == 0;
-    int rc = is_node && p->has_build_script ? project_run_build(p, error) : DSDN_OK;
+    const struct service_version *old = &l->service.version;
+    if (l->service.deployed) recipe_keep_build(p, (struct dsdn_view){old->manifest, old->manifest_len});
+    tell_host(l);
+    int rc = recipe_image(p, &l->source.builder, &l->image, &l->needs, error);
     if (!rc) rc = exclusions_check(p->sources.exclusions, true, error);
-    if (!rc) rc = recipe_image(p, &l->source.builder, &l->image, &l->needs, error);
     if (!rc) rc = image_source_manifest(&l->source, &l->image, &l->manifest, error);
     if (!rc) rc = set_manifest(l, error);
     return rc ? rc : apply_settings(l, &l->service.version, error);
@@ -187,6 +208,7 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
     if ((rc = owned_roll_out(s, &plan, set_time(s, &old->deployment, &old_version), error))) return rc;
     if (s->options.privacy) lock_out_former_nodes(s);
     *d = s->deployment;
+    owned_warn_of_databases(s);
     owned_tidy_layers(s, UINT64_MAX);
     owned_tell_limits(s);
     return DSDN_OK;

@@ -177,6 +177,10 @@ void owned_warn_of_data(const struct owned *s, const struct service_status *acti
 /* Has the active node save /data, and waits for that. */
 int owned_save(struct owned *s, struct dsdn_error *error);
 
+/* databases.c.  owned_check_databases fails, unless it is forced, if a restart would discard a database. */
+int owned_check_databases(struct owned *s, struct dsdn_error *error);
+void owned_warn_of_databases(struct owned *s);
+
 /* secrets.c */
 int owned_write_secrets(struct owned *s, struct dsdn_error *error);
 int owned_read_secrets(struct owned *s, struct dsdn_error *error);

@@ -340,6 +340,7 @@ int owned_change_key(struct owned *s, struct dsdn_error *error)
     if (!rc && s->key_number != c.old_number)
         rc = dsdn_fail(error, DSDN_E_EXISTS, "another machine has changed the key of %s meanwhile", s->name);
     if (!rc) rc = owned_read_secrets(s, error);
+    if (!rc) owned_warn_of_databases(s);
     if (!rc) rc = owned_while_stopped(s, finish_copy, &c, error);
     if (!rc) rc = record_holders(s, error);
     if (!rc) rc = owned_retire_keys(s, false, error);

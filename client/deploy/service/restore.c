@@ -229,6 +229,7 @@ int services_restore(struct dsdn *client, const struct deploy_options *options, 
     if (!rc) rc = find_moment(&s, when, &r.moment, error);
     if (!rc && s.listed.place_cnt) rc = owned_check_layers(&s, error);
     if (!rc) rc = owned_read_secrets(&s, error);
+    if (!rc) rc = owned_check_databases(&s, error);
     if (rc) return owned_close(&s, rc);
 
     rc = owned_fund_data(&s, 1, error);

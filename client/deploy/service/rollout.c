@@ -181,10 +181,11 @@ int owned_roll_out(struct owned *s, struct slot_plan *plan, enum owned_change ch
                    struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = change == OWNED_PLACES ? DSDN_OK : owned_check_databases(s, error);
+    if (rc) return rc;
     owned_remember(s, s->listed.place_cnt > 0);
     owned_remember_generation(s, 0);
-    int rc = owned_fund_data(s, 1, error);
-    if (rc) return rc;
+    if ((rc = owned_fund_data(s, 1, error))) return rc;
     rc = start(s, plan, change, error);
     if (rc == DSDN_E_EXISTS) return rc; /* the other machine's command cleans up, and must not be disturbed */
     if (rc || (rc = owned_shielded(s, commit, &change, error)))

@@ -98,8 +98,10 @@ int services_change_secrets(struct dsdn *client, const struct deploy_options *op
 int services_list_secrets(struct dsdn *client, const struct deploy_options *options, struct word_list *names,
                           struct dsdn_error *error);
 
-/* dotenv.c: adds NAME=VALUE for each variable of a .env file.  MALFORMED names the line, not its text. */
-int dotenv_parse(const char *text, struct word_list *variables, struct dsdn_error *error);
+/* dotenv.c: adds NAME=VALUE for each variable of a .env file.  MALFORMED names the line, not its text.
+ * `doubtful` gets the names of those whose value has a $NAME, which is not replaced. */
+int dotenv_parse(const char *text, struct word_list *variables, struct word_list *doubtful,
+                 struct dsdn_error *error);
 
 /* ---- logs.c, exec.c ---- */
 

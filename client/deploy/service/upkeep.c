@@ -208,6 +208,7 @@ static int stop(struct owned *s, void *unused, struct dsdn_error *error)
 static int prepare_stop(struct owned *s, const struct condition *c, bool forced, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
+    if (c->serves && !forced && owned_check_databases(s, &why)) return client_fail(error, &why);
     if (c->is_busy || c->is_unsaved) (void)owned_fund_data(s, 0, &why); /* for the last save */
     int rc = c->serves && !forced ? owned_save(s, &why) : DSDN_OK;
     if (rc != DSDN_E_IO) return rc ? client_fail(error, &why) : DSDN_OK;

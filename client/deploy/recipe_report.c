@@ -1,0 +1,120 @@
+/* recipe_report.c: tells the user what was detected, and what of the project has no effect. */
+#include "client/deploy/layout.h"
+#include "client/deploy/project.h"
+
+enum { NAMES_MAX = 1024 };
+
+static bool mentions_data(struct project *p)
+{
+    const struct word_list *variables = &p->settings.words[SETTING_ENV];
+    for (size_t i = 0; i < variables->cnt; i++)
+        if (strstr(variables->items[i], "/data")) return true;
+    return recipe_search(p, p->recipe.base, "['\"`]/data[/'\"`]|////data/") != NULL;
+}
+
+/* A Python service keeps its SQLite databases by itself (python_service.py). */
+static void warn_of_database(struct project *p)
+{
+#define OPENS                                                                                                \
+    "(shelve\\.open|TinyDB|duckdb\\.connect|new (sqlite3\\.)?Database(Sync)?|JSONFilePreset|bolt\\.Open|sqlite\\.Open)\\("
+    /* With an instance folder, only a literal file name is evidently elsewhere. */
+    const char *pattern =
+        *p->recipe.instance ? OPENS "['\"][^:i]" : OPENS "($|[^:)][^:])|sql\\.Open\\(\"sqlite3?\", *[^:][^:]";
+    const struct source *file = recipe_search(p, p->recipe.base, pattern);
+    if (file && !mentions_data(p))
+        agent_warn(
+            p->client,
+            TR(p->client,
+               "warning: %s keeps a database outside /data, so it is lost at each deployment and whenever the service moves; use a path such as /data/app.db"),
+            file->name);
+}
+
+/* These tell other platforms and tools how to build or run a project. */
+void recipe_name_unread_files(struct project *p)
+{
+    static const char *const files[] = {"app.json",
+                                        "app.yaml",
+                                        "Aptfile",
+                                        "bin/post_compile",
+                                        "bin/pre_compile",
+                                        "build.sh",
+                                        "compose.yaml",
+                                        "compose.yml",
+                                        "docker-compose.yaml",
+                                        "docker-compose.yml",
+                                        "fly.toml",
+                                        "heroku.yml",
+                                        "nixpacks.toml",
+                                        "packages.txt",
+                                        "railway.json",
+                                        "railway.toml",
+                                        "render.yaml",
+                                        "vercel.json",
+                                        ".nvmrc",
+                                        ".node-version",
+                                        NULL};
+    struct dsdn_text names;
+    dsdn_text_init(&names, NAMES_MAX, 0);
+    for (const char *const *name = files; *name; name++)
+        if (sources_find(&p->sources, *name)) dsdn_text_format(&names, "%s%s", names.len ? ", " : "", *name);
+    if (!p->procfile.text && sources_find(&p->sources, "Procfile"))
+        dsdn_text_format(&names, "%sProcfile", names.len ? ", " : "");
+    if (names.len)
+        agent_warn(
+            p->client,
+            TR(p->client,
+               "warning: these files have no effect: %s; settings belong in dsdn.yaml, and build steps in a Dockerfile"),
+            names.bytes);
+    dsdn_text_free(&names);
+}
+
+static void describe_service(struct project *p)
+{
+    const struct dsdn *a = p->client;
+    const struct recipe *r = &p->recipe;
+    if (settings_has_port(&p->settings))
+        agent_info(a, TR(a, "detected a server (%s): %s"), r->kind, r->line);
+    else
+        agent_info(a, TR(a, "detected a worker (%s): %s"), r->kind, r->line);
+    if (*r->instance)
+        agent_info(a, TR(a, "%s/ is kept in /data/instance; the project's copy is used only the first time"),
+                   r->instance);
+    const struct source *debugs =
+        strcmp(r->kind, "Django") == 0 ? recipe_search(p, "python", "^DEBUG *= *True") : NULL;
+    if (debugs)
+        agent_warn(a, TR(a, "warning: %s sets DEBUG, so error pages show code and settings to visitors"),
+                   debugs->name);
+    warn_of_database(p);
+}
+
+static void describe_other(const struct project *p)
+{
+    const struct dsdn *a = p->client;
+    const char *type = intent_value_name(INTENT_TYPE, p->intent.type);
+    if (p->other_type)
+        agent_warn(
+            a,
+            TR(a,
+               "warning: the project looks like a service, but stays of type %s; `type: service` in dsdn.yaml changes that, and `type: %s` confirms it"),
+            type, type);
+    else if (!p->is_image && p->is_ambiguous)
+        agent_warn(
+            a, "%s",
+            TR(a,
+               "warning: only the pages are deployed; `type: service` in dsdn.yaml runs the project's server, and `type: static` confirms this choice"));
+    else if (p->dockerfile || p->procfile.release || p->procfile.workers.cnt)
+        agent_warn(
+            a,
+            TR(a, "warning: %s has no effect on a project of type %s; `type: service` in dsdn.yaml uses it"),
+            p->dockerfile ? p->dockerfile : "Procfile", type);
+    if (p->is_image && p->recipe.base)
+        agent_info(a, TR(a, "detected a %s program that runs once: %s"), p->recipe.kind, p->recipe.line);
+}
+
+void recipe_describe(struct project *p)
+{
+    if (p->intent.type != INTENT_SERVICE)
+        describe_other(p);
+    else if (!p->dockerfile && p->recipe.base)
+        describe_service(p);
+}
