@@ -43,6 +43,7 @@ static const struct extension {
     BYTES(5, workers, "`workers`", RESTARTS),
     BYTES(6, schedule, "`schedule`", RESTARTS),
     NUMBER(10, disk_mb, "`disk`", RESTARTS),
+    NUMBER(15, has_volumes, "volumes", RESTARTS),
 };
 
 #define EXTENSIONS_END (EXTENSIONS + sizeof EXTENSIONS / sizeof *EXTENSIONS)

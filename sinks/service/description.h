@@ -73,6 +73,7 @@ struct service_body {
     struct dsdn_view workers;  /* such lines, which run beside the program; line feeds separate them */
     struct dsdn_view schedule; /* lines of sinks/service/schedule.h, likewise */
     uint64_t disk_mb;          /* the limit of /data; see service_disk_mb */
+    uint64_t has_volumes;      /* 1: its manifest has volumes outside /data */
 };
 
 struct service_description {

@@ -85,7 +85,10 @@ if can_run "the Debian packages" dpkg-shlibdeps; then
     mkdir -p debian/var/lib/dpkg/{info,updates}
     touch debian/var/lib/dpkg/status
     own() { dpkg --root="$work/debian" --log=/dev/null --force-not-root,depends,script-chrootless "$@"; }
+    install -D /dev/null debian/etc/apparmor.d/abi/4.0 # as on Ubuntu 24.04
     succeeds own --install packages/*.deb
+    says userns "debian$(readlink debian/etc/apparmor.d/dsdn)"
+    rm debian/etc/apparmor.d/abi/4.0
     (cd debian/usr && find . -type f) | sort >packed
     (cd moved && find . -type f) | sort | diff - packed || fail "packages and installation differ"
     # scripts/reproduce compares two whole builds.
@@ -95,6 +98,7 @@ if can_run "the Debian packages" dpkg-shlibdeps; then
     grep -rlF -e "$(LC_ALL=C date -r "$build/bin/dsdn" '+%b %e %Y')" debian/usr/bin && fail "these programs have the date of their build"
     debian/usr/bin/dsdn-replay --verify log.dsdn >/dev/null || fail "the packaged dsdn-replay does not verify"
     succeeds own --remove dsdn dsdn-dev
+    [ ! -L debian/etc/apparmor.d/dsdn ] || fail "removing leaves the AppArmor profile"
     [ -z "$(find debian -path debian/var -prune -o -type f -print)" ] || fail "removing leaves files"
 fi
 exit $failed

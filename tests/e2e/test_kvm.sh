@@ -21,6 +21,9 @@ add "${programs[@]}" /lib/systemd/systemd $(compgen -G '/lib/systemd/systemd-exe
 cp /usr/share/qemu/{linuxboot_dma,kvmvapic}.bin host/usr/share/qemu
 cp "$bin"/{machine,dsdn-guest} small programs tree/workload "$tests_folder/e2e/microvm/host.sh" host/test
 cp -r tree host/test/programs.extracted
+# A machine that has only a probe, of zeros, is quick to open.
+{ head -c 48 small && printf '\0\0\0\0\0\0\0\0\0\0\0\0\0\20\0\0\0\0\0\0' && head -c 4096 /dev/zero; } >hollow
+openssl dgst -sha256 -binary hollow | cat hollow - >host/test/hollow
 for module in irqbypass kvm kvm-amd overlay; do find "$kernel" -name "$module.ko*" -exec cp {} host/test/$module \;; done
 echo 'ID=debian' >host/etc/os-release
 echo 0123456789abcdef0123456789abcdef >host/etc/machine-id
@@ -41,6 +44,7 @@ Restart=no
 WatchdogSec=0
 ExecStart=
 ExecStart=bash /test/host.sh node
+DeviceAllow=/dev/console rw
 StandardOutput=file:/dev/console
 StandardError=inherit
 END

@@ -1,7 +1,9 @@
 /* start.c: gives the nodes a description, and waits for what comes of it. */
 #include "client/deploy/service/contact.h"
 
+#include "guest/streams.h"
 #include "sinks/buckets/entry.h"
+#include "sinks/images/manifest.h"
 
 #include <ctype.h>
 #include <sodium.h>
@@ -22,6 +24,13 @@ enum {
 static const struct dsdn_view NO_BODY = {NULL, 0};
 
 /* ---- announcing ---- */
+
+static bool has_volumes(struct dsdn_view manifest)
+{
+    struct dsdn_image_manifest m;
+    return !dsdn_image_manifest_read(manifest, &m, NULL) && m.entrypoint[0] &&
+           strcmp(m.entrypoint[0], DSDN_GUEST_VOLUMES_GUARD) == 0;
+}
 
 /* It has no key. */
 static struct service_body body_of(const struct owned *s)
@@ -46,6 +55,7 @@ static struct service_body body_of(const struct owned *s)
     body.release = bucket_key_of(v->release);
     body.workers = bucket_key_of(v->workers);
     body.schedule = bucket_key_of(v->schedule);
+    body.has_volumes = has_volumes(body.manifest);
     return body;
 }
 

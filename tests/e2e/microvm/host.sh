@@ -6,7 +6,7 @@ cd /test || exit 1
 # A trial fails at once, and names the cgroup that it lacked.  A time namespace sets the time since the boot.
 try_kvm() { # NAME SECONDS
     local said
-    said=$(DSDN_CGROUP=/missing-$1 unshare --time --boottime "$2" ./machine choose small auto /tmp/memo)
+    said=$(DSDN_CGROUP=/missing-$1 unshare --time --boottime "$2" ./machine choose hollow auto /tmp/memo)
     echo "$1 choice: ${said//$'\n'/: }"
 }
 
