@@ -17,7 +17,8 @@ add() { # PROGRAM...: copies them and their libraries to where they are here
 mkdir -p host/{dev,proc,run,sys,tmp,var/tmp,test,etc/dsdn,usr/{bin,lib,lib64,share/qemu}} "$units/dsdn-node.service.d"
 for folder in bin lib lib64; do ln -s usr/$folder host/$folder; done
 mapfile -t programs < <(type -P bash chmod chown mkdir mknod qemu-system-x86_64 timeout unshare mount)
-add "${programs[@]}" /lib/systemd/systemd $(compgen -G '/lib/systemd/systemd-executor') "$bin/machine"
+add "${programs[@]}" /lib/systemd/systemd "$bin/machine"
+[ ! -e /lib/systemd/systemd-executor ] || add /lib/systemd/systemd-executor
 cp /usr/share/qemu/{linuxboot_dma,kvmvapic}.bin host/usr/share/qemu
 cp "$bin"/{machine,dsdn-guest} small programs tree/workload "$tests_folder/e2e/microvm/host.sh" host/test
 cp -r tree host/test/programs.extracted
@@ -52,11 +53,13 @@ chmod -R a+rX host
 succeeds mke2fs -q -t ext4 -O ^has_journal -d host disk 1G
 [ "$failed" = 0 ] || exit 1
 
-read -ra options <<<"${DSDN_TEST_QEMU:--accel tcg,thread=single -smp 1}"
-timeout --foreground 3000 qemu-system-x86_64 "${options[@]}" -cpu EPYC,+svm,+npt -m 1536 -nodefaults -display none -no-reboot \
+# The host's kernel is told that its counter runs at 20 GHz, so its time passes slowly, and no limit expires on a busy machine.
+# -icount would do that too, but QEMU 7.2 may then deliver an interrupt that KVM injects twice, the second time with interrupts
+# disabled.  A guest with two processors then waits for ever for a lock that it holds.  Turns of emulated processors can cause the same.
+timeout --foreground 3000 qemu-system-x86_64 -accel tcg,thread=multi -cpu EPYC,+svm,+npt -m 1536 -nodefaults -display none -no-reboot \
     -drive file=disk,format=raw,if=none,id=disk,cache=unsafe -device nvme,drive=disk,serial=1 -serial file:out \
-    -kernel "$kernel"/boot/vmlinuz-* -append 'root=/dev/nvme0n1 rw console=ttyS0 loglevel=3 panic=-1 mitigations=off cryptomgr.notests
-        init=/usr/bin/bash -- /test/host.sh boot' 2>err || fail "QEMU failed: $(<err)"
+    -kernel "$kernel"/boot/vmlinuz-* -append "root=/dev/nvme0n1 rw console=ttyS0 loglevel=3 panic=-1 mitigations=off cryptomgr.notests \
+        tsc=reliable tsc_early_khz=20000000 init=/usr/bin/bash -- /test/host.sh boot" 2>err || fail "QEMU failed: $(<err)"
 
 for choice in first:first early:first late:late; do
     grep -q "${choice%:*} choice: sandbox: a trial of KVM failed: .*/missing-${choice#*:}" out || fail "the ${choice%:*} choice is wrong"
