@@ -1,4 +1,5 @@
 /* A static program for test_microvm.sh.  Its argument says how it behaves. */
+#define _GNU_SOURCE
 #include <cpuid.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -53,11 +54,24 @@ static void print_processor(unsigned first)
     }
 }
 
+/* Adds a synced line to /data/log, and then says how many MiB still fit. */
+static int use_data(const char *line)
+{
+    int log = open("/data/log", O_WRONLY | O_CREAT | O_APPEND, 0600), folder = open("/data", O_RDONLY);
+    if (dprintf(log, "%s;", line) < 0 || fsync(log) || fsync(folder)) return 1;
+    long mib = 0;
+    for (int fd = creat("/data/full", 0600); !fallocate(fd, 0, mib << 20, 1 << 20);) mib++;
+    printf("%ld MiB;", mib);
+    fflush(stdout);
+    return unlink("/data/full") || fsync(folder) || print_files((char *[]){"/data/log", NULL});
+}
+
 int main(int argc, char **argv)
 {
     const char *how = argc > 1 ? argv[1] : "";
     if (!strcmp(how, "cat")) return print_files(argv + 2);
     if (!strcmp(how, "system")) return print_system();
+    if (!strcmp(how, "data")) return use_data(argv[2]);
     if (!strcmp(how, "cpuid")) print_processor(0), print_processor(0x80000000);
     if (!strcmp(how, "crash")) abort();
     if (!strcmp(how, "sleep")) pause();
