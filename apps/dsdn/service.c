@@ -4,6 +4,7 @@
 #include "apps/dsdn/places.h"
 #include "client/backup/schedule.h"
 #include "client/deploy/service/service.h"
+#include "roles/amount.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>
@@ -35,12 +36,50 @@ static void describe_node(struct dsdn_text *t, const struct service_place *place
     client_describe_time(t, "ends_ms", node->ends_ms);
     client_describe_time(t, "started_ms", status->started_ms);
     client_describe_time(t, "saved_ms", status->saved_ms);
+    client_describe_time(t, "copied_ms", status->copied_ms);
     dsdn_text_member_u64(t, "crashes", status->crashes);
     dsdn_text_member_u64(t, "data_bytes", status->data_bytes);
     client_describe_name(t, "waiting", *status->waiting ? status->waiting : NULL);
     client_describe_name(t, "unhealthy", *status->unhealthy ? status->unhealthy : NULL);
     client_describe_name(t, "save_failure", *status->save_failure ? status->save_failure : NULL);
     dsdn_text_close(t, '}');
+}
+
+/* Any node that answers has read it from the lease.  NULL: no move has lost anything. */
+static const struct service_loss *last_loss(const struct services_report *r)
+{
+    const struct service_loss *last = NULL;
+    for (int i = 0; i < (int)r->deployment.service.place_cnt; i++) {
+        const struct service_loss *loss = &r->nodes[i].status.loss;
+        if (r->nodes[i].answers && loss->term && (r->active < 0 || r->active == i)) last = loss;
+    }
+    return last;
+}
+
+static void describe_loss(struct dsdn_text *t, const struct service_loss *loss)
+{
+    if (!loss) {
+        client_describe_name(t, "loss", NULL);
+        return;
+    }
+    dsdn_text_key(t, "loss");
+    dsdn_text_open(t, '{');
+    client_describe_id(t, "node", loss->node);
+    client_describe_time(t, "from_ms", loss->from_ms);
+    client_describe_time(t, "until_ms", loss->until_ms);
+    dsdn_text_close(t, '}');
+}
+
+static void print_loss(const struct service_loss *loss)
+{
+    char node[17];
+    if (!loss) return;
+    dsdn_hex_encode(loss->node, 8, node);
+    if (loss->from_ms)
+        say_line(spoken("node %s failed at %s; any changes that it made to /data from %llu seconds before then are lost"), node,
+                 DATE(loss->until_ms), (unsigned long long)(dsdn_capped_sub(loss->until_ms, loss->from_ms) + 999) / 1000);
+    else
+        say_line(spoken("node %s failed at %s, before any of /data was saved"), node, DATE(loss->until_ms));
 }
 
 static void describe(struct dsdn_text *t, const struct services_report *r)
@@ -57,6 +96,8 @@ static void describe(struct dsdn_text *t, const struct services_report *r)
     client_describe_time(t, "data_ends_ms", r->data_ends_ms);
     dsdn_text_member_decimal(t, "node_limit", r->node_limit);
     dsdn_text_member_decimal(t, "data_limit", r->data_limit);
+    describe_loss(t, last_loss(r));
+    client_describe_name(t, "rescued", *r->rescued_link ? r->rescued_link : NULL);
     dsdn_text_key(t, "nodes");
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; i < d->service.place_cnt; i++) describe_node(t, &d->service.places[i], &r->nodes[i]);
@@ -89,6 +130,10 @@ static void print_details(const struct services_report *r)
     if (active && active->saved_ms)
         say_line(spoken("/data has %s, saved as of %s"), meter_size(active->data_bytes, size),
                  DATE(active->saved_ms));
+    if (active && active->copied_ms) say_line(spoken("the standby has /data as of %s"), DATE(active->copied_ms));
+    print_loss(last_loss(r));
+    if (*r->rescued_link)
+        say_line(spoken("a node has returned after a move; to get /data as it had it: dsdn download %s"), r->rescued_link);
     if (r->node_limit)
         say_line(spoken("it renews from your account, for at most %s tokens in 30 days for nodes, and %s for saves"),
                  TOKENS(r->node_limit), TOKENS(r->data_limit));

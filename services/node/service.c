@@ -391,6 +391,7 @@ static bool has_to_save(const struct hosted *h)
     const struct hosted_space *d = &h->data;
     if (!hosted_holds(h) || !d->space) return false;
     if (h->instance) return !h->instance->refused_save;
+    if (hosted_has_unsaved_changes(h) && !h->unsaved.code) return true;
     if (space_reached(d->space, NULL, space_serial(d->space), BUCKET_SPOOL, NULL) == DSDN_E_AGAIN)
         return true;
     bool can_publish = h->node->host.phase != HOST_STALLED && d->late.code != DSDN_E_INCOMPLETE;

@@ -8,6 +8,7 @@
 #include "log/private_dir.h"
 #include "log/store/remove_tree.h"
 #include "log/typed.h"
+#include "services/node/service_changes.h"
 
 #include <assert.h>
 #include <dirent.h>
@@ -186,7 +187,8 @@ void hosted_disk_step(struct hosted *h)
     bool is_ours =
         lease->term == term && !lease->released && dsdn_equal32(lease->holder, h->node->key.public_key);
     bool is_awaited = lease->term < term && h->data.lease.spooled.term == term;
-    if (knows_lease(h) && !is_ours && !is_awaited) give_up(h, "the service has left this node");
+    if (knows_lease(h) && !is_ours && !is_awaited && !hosted_rescue_step(h))
+        give_up(h, "the service has left this node");
 }
 
 /* ---- an instance's disk ---- */

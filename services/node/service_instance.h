@@ -73,15 +73,16 @@ struct instance {
     struct dsdn_guest_exit exit;
 
     struct record_stream data;
+    bool sends_data; /* the restore has records left */
     struct service_restore *restore;
-    struct service_save *save;
-    bool acknowledged;  /* the save is in the spool */
-    bool last_save;     /* it began after the program had stopped */
-    bool refused_save;  /* such a save has failed */
-    uint64_t save_id;   /* of the lease that the guest's changes are relative to */
-    uint64_t base_id;   /* of the lease when this save began */
-    uint64_t began_ms;  /* time of day */
-    uint64_t opened_ms; /* the same by our ticks */
+    struct patch_merge *patches;
+    struct patch_writer *save;
+    bool is_forced, is_due, goes_to_bucket; /* that patch */
+    bool acknowledged, awaits_bucket;       /* it is in the journal; the guest knows that */
+    bool last_save;                         /* it began after the program had stopped */
+    bool refused_save;                      /* such a save has failed */
+    uint64_t save_id;                       /* the state that the guest's changes are relative to */
+    uint64_t base_id; /* the state that the bucket had when the restore began, or that was acknowledged */
     uint64_t active_ms; /* of the last progress of a restore or save */
 };
 
@@ -138,9 +139,11 @@ bool instance_has_working_workers(const struct instance *i);
 /* ---- service_data.c ---- */
 
 int instance_restore_begin(struct instance *i, struct dsdn_error *error);
-/* Returns whether the save that is due has to wait, so that the tokens last. */
+/* Returns whether the patch that is due has to wait for the journal. */
 bool instance_postpone_save(struct instance *i);
 void instance_save_begin(struct instance *i);
+/* Opens i->data as a SAVE stream. */
+void instance_ask_changes(struct instance *i, bool full);
 void instance_data_step(struct instance *i);
 void instance_data_close(struct instance *i);
 

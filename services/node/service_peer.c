@@ -54,6 +54,10 @@ static void on_probed(void *self, const struct mux_response *response)
     peer->outdated =
         answered ? peer->answer.generation < h->newest->header.generation : response->code == MUX_ELSEWHERE;
     if (answered) peer->answered_ms = peer->sent_ms;
+    if (answered)
+        peer->disk_term = response->len < SERVICE_PROBE_LEN + sizeof peer->disk_term
+                              ? 0
+                              : dsdn_load64(response->bytes + SERVICE_PROBE_LEN);
     if (!answered) peer->next_ms = peer->sent_ms + timeout_ms(h) / PROBES_A_TIMEOUT;
     if (!answered && !peer->outdated) hang_up(peer);
     free(response->bytes);

@@ -7,6 +7,7 @@
  *                      seen      the last generation under which the bucket existed
  *                      log       and log.old: the service's log, encrypted
  *                      disk/     /data itself, and copy/ that of a rehearsal
+ *                      changes/  the journal of /data, and in `term` the last term in which it ran here
  *                      space/    the spool and the cache of the bucket */
 #ifndef DSDN_SERVICES_NODE_SERVICE_PRIVATE_H
 #define DSDN_SERVICES_NODE_SERVICE_PRIVATE_H
@@ -54,6 +55,7 @@ struct hosted_space {
     uint64_t seen;               /* the file of that name */
     uint64_t most_saves;         /* as in sinks/service/pace.h */
     uint64_t retry_ms;
+    uint64_t responses, responded_ms; /* of the DA layer, and when the last came that left nothing unread */
     struct bucket_history history; /* while it is being read */
     uint64_t snapshot_ms;          /* when that is next due */
     uint64_t snapshot_generation;  /* the last that has had its snapshot, or needed none */
@@ -66,6 +68,7 @@ struct hosted_peer {
     struct mux_call *probe, *update;
     struct service_probe answer;
     uint64_t answered_ms, sent_ms, next_ms, update_ms;
+    uint64_t disk_term; /* of the /data that it has; 0: none */
     uint32_t misses; /* probes that found no standby */
     bool outdated;   /* it lacks our newest description */
 };
@@ -116,6 +119,7 @@ struct hosted {
 
     struct hosted_space data;
     struct hosted_disk disk;
+    struct hosted_changes *changes; /* NULL: the journal is not open */
     uint64_t erased_head; /* of remote_erased_head, when the spool was last discarded for it */
     struct hosted_peer peer;
     struct failover failover;
@@ -138,7 +142,7 @@ struct hosted {
 
     bool is_tight;             /* the log has said that /data is nearly full */
     struct dsdn_error unsaved; /* why the last save failed */
-    uint64_t save_ms;          /* when the next one is due; 0: at once, even with few tokens */
+    uint64_t save_ms;          /* when the next patch is due; 0: at once, and it is saved even with few tokens */
     uint64_t checked_ms;       /* time of day at which the last good one began */
     uint64_t alarm_ms;         /* when a failure was last logged; 0: there is none */
 
@@ -234,6 +238,18 @@ int hosted_space_create(struct hosted *h, struct dsdn_error *error);
 /* The lease as this node would write it now. */
 struct service_lease_change hosted_lease_change(const struct hosted *h);
 int hosted_lease_write(struct hosted *h, const struct service_lease_change *change, struct dsdn_error *error);
+
+/* ---- service_changes.h has the rest of these ---- */
+
+/* The journal has changes that the bucket's spool lacks. */
+bool hosted_has_unsaved_changes(const struct hosted *h);
+/* Begins to save those.  A failure is in h->unsaved. */
+void hosted_save_changes(struct hosted *h);
+bool hosted_is_saving(const struct hosted *h);
+/* The most that the files in /data may add up to. */
+uint64_t hosted_data_max(const struct hosted *h);
+/* Takes a stream of SERVICE_CHANGES. */
+void hosted_copy_accept(struct hosted *h, struct mux_stream *s, const uint8_t caller[32], struct dsdn_view head);
 
 /* ---- service_version.c ---- */
 

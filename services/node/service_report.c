@@ -1,6 +1,8 @@
 /* service_report.c: tells the owner and the operator how a service is doing. */
 #include "services/node/service_instance.h"
 
+#include "services/node/service_changes.h"
+
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -98,10 +100,12 @@ static const char *waiting_for(const struct hosted *h)
                                                   &h->data.unread, &h->data.unwritten};
     const struct instance *i = h->instance;
     if (h->decision.role == SERVICE_ENDED) return h->newest->has_body ? h->unplaced.message : "";
+    if (hosted_is_rescuing(h)) return "saving the /data that this node had before the service moved";
     if (h->node->host.phase == HOST_STALLED || !h->node->host.has_state)
         return "the node cannot read the newest state of the log";
     for (size_t n = 0; n < sizeof obstacles / sizeof(struct dsdn_error *); n++)
         if (obstacles[n]->code) return obstacles[n]->message;
+    if (h->decision.action == FAILOVER_FENCE) return "waiting until the last active node has certainly stopped";
     if (h->decision.role == SERVICE_CLAIMING)
         return is_late(h) ? h->data.late.message : "waiting for the log";
     if (h->rehearsal) return "trying the new version on a copy of /data, while the old one serves";
@@ -111,6 +115,14 @@ static const char *waiting_for(const struct hosted *h)
     if (instance_is_releasing(i)) return "running the release command";
     return i->listening_ms ? "waiting for the program to be healthy"
                            : "waiting for the program to listen on $PORT";
+}
+
+/* A move that can still be undone has lost nothing yet. */
+static struct service_loss last_loss(const struct hosted *h)
+{
+    const struct service_lease lease = hosted_lease_change(h).lease;
+    bool is_open = lease.loss.term == lease.term && h->decision.role == SERVICE_CLAIMING;
+    return lease.loss.returned || is_open ? lease.earlier : lease.loss;
 }
 
 /* A generation counts as running only once a standby would find it in the bucket. */
@@ -130,7 +142,10 @@ void hosted_status(const struct hosted *h, struct service_status *s)
         .data_bytes = lease->usage.bytes,
         .balance = funds.balance,
         .funded_ms = funds.funded_ms,
-        .saving = hosted_holds(h) && (!is_published(h) || (i && (i->save || clock_ticks() >= h->save_ms))),
+        .saving = hosted_holds(h) && (!is_published(h) || hosted_is_saving(h) ||
+                                     (i && !i->on_trial && (!h->save_ms || (i->save && i->goes_to_bucket)))),
+        .copied_ms = h->changes ? h->changes->sender.copied_ms : 0,
+        .loss = last_loss(h),
         .has_standby = h->decision.has_standby};
     (void)snprintf(s->waiting, sizeof s->waiting, "%s", waiting_for(h));
     (void)snprintf(s->failure, sizeof s->failure, "%s", h->failure);
@@ -160,6 +175,7 @@ void hosting_write_status(const struct node_service *p, struct dsdn_text *t)
         dsdn_text_member_string(t, "role", service_role_name(h->decision.role));
         dsdn_text_member_u64(t, "term", h->data.lease.published.term);
         dsdn_text_member_u64(t, "saved_ms", saved_ms(h));
+        dsdn_text_member_u64(t, "copied_ms", h->changes ? h->changes->sender.copied_ms : 0);
         dsdn_text_member_string(t, "waiting", waiting_for(h));
         dsdn_text_member_string(t, "save_failure", save_failure(h));
         dsdn_text_close(t, '}');

@@ -45,9 +45,10 @@ static void respond(struct mux_stream *s, const void *bytes, size_t len)
 
 static void respond_probe(const struct hosted *h, struct mux_stream *s)
 {
-    uint8_t bytes[SERVICE_PROBE_LEN];
+    uint8_t bytes[SERVICE_PROBE_LEN + sizeof(uint64_t)];
     const struct service_probe probe = hosted_probe(h);
     service_probe_encode(&probe, bytes);
+    dsdn_store64(bytes + SERVICE_PROBE_LEN, hosted_disk_term(h));
     respond(s, bytes, sizeof bytes);
 }
 
@@ -153,8 +154,7 @@ void hosting_requests_step(struct hosting *all)
 /* After the process was frozen, streams arrive before the next decision. */
 static bool is_active(const struct hosted *h)
 {
-    return hosted_holds(h) && h->decision.role != SERVICE_CUT_OFF &&
-           clock_ticks() - h->failover.stepped_ms < FAILOVER_STALE_MS;
+    return clock_ticks() < h->decision.sure_until_ms;
 }
 
 /* Commands get the program's variables, which are in the guest once it or the release command has started. */
@@ -227,12 +227,14 @@ static void on_stream(void *self, struct mux_stream *s, uint8_t kind, const uint
     struct hosted *h = head_len >= 32 ? hosting_find(c->all, head) : NULL;
     TAILQ_REMOVE(&c->all->callers, c, link);
     TAILQ_INSERT_TAIL(&c->all->callers, c, link);
-    if (head_len < 32 || kind < SERVICE_PROBE || kind > SERVICE_RESTART)
+    if (head_len < 32 || kind < SERVICE_PROBE || kind > SERVICE_CHANGES)
         mux_reset(s, MUX_REFUSED, "this node does not know the request");
     else if (kind == SERVICE_START || kind == SERVICE_STOP)
         defer(c, s, (enum service_request)kind, (struct dsdn_view){head, head_len}, 0);
     else if (!h)
         mux_reset(s, MUX_ELSEWHERE, "this node does not have the service");
+    else if (kind == SERVICE_CHANGES && mux_link_remote(c->mux))
+        hosted_copy_accept(h, s, mux_link_remote(c->mux)->key, (struct dsdn_view){head, head_len});
     else if (!is_allowed(c, h, kind))
         mux_reset(s, MUX_REFUSED,
                   kind == SERVICE_HTTP ? "the service is private"

@@ -1,10 +1,15 @@
 /* service_role.c: gathers the facts for sinks/service/failover.h, and carries out its decisions. */
 #include "services/node/service_instance.h"
 
+#include "roles/amount.h"
+#include "services/node/service_changes.h"
+
 #include <inttypes.h>
+#include <sys/param.h>
 
 enum {
     WRITE_RETRY_MS = 1000,
+    PROBE_MS = 1000, /* after its last answer, by which a node would have answered again */
     /* How long a service without a place tries to save, and keeps its spool in case of a rollback. */
     LINGER_MS = 3 * 3600000,
 };
@@ -12,6 +17,29 @@ enum {
 static bool is_ours(const struct hosted *h, const struct service_lease *lease)
 {
     return lease->term && dsdn_equal32(lease->holder, h->node->key.public_key);
+}
+
+/* A DA node that no longer answers leaves the phase HOST_LIVE for half a minute.  Peers and fallback layers
+ * are not polled, so only the phase tells of those. */
+static uint64_t log_read_ms(struct hosted *h)
+{
+    const struct follower *f = &h->node->host.follower;
+    if (!f->da || !f->options.url || follower_away(f)) return 0;
+    uint64_t responses = dsdn_da_health(f->da).responses;
+    if (responses != h->data.responses && !follower_behind(f)) {
+        h->data.responses = responses;
+        h->data.responded_ms = clock_ticks();
+    }
+    return MAX(1, h->data.responded_ms);
+}
+
+/* The writes of a deposed node hide the bucket from it, until the log has rejected them. */
+static bool is_current(const struct hosted *h)
+{
+    const struct service_lease *published = &h->data.lease.published, *spooled = &h->data.lease.spooled;
+    bool obscured =
+        !service_lease_same(published, spooled) && spooled->term <= published->term && !is_ours(h, published);
+    return h->node->host.phase == HOST_LIVE && !h->data.unread.code && !obscured;
 }
 
 static void gather_lease(const struct hosted *h, struct failover_facts *x)
@@ -28,24 +56,28 @@ static void gather_lease(const struct hosted *h, struct failover_facts *x)
     x->claiming = pending && spooled->term > published->term;
     x->rolled_back = x->claiming && spooled->term <= h->held_term;
     x->releasing = pending && spooled->released;
-    /* The writes of a deposed node hide the bucket from it, until the log has rejected them. */
-    bool obscured = pending && !x->claiming && x->holder != FAILOVER_SELF;
-    x->current = h->node->host.phase == HOST_LIVE && !h->data.unread.code && !obscured;
+    x->current = is_current(h);
+    if (x->holder != FAILOVER_SELF || published->released) return;
+    x->forgot = published->has_journal && h->changes && !h->changes->has_claimed;
+    x->forced = published->loss.term == published->term && (!h->changes || h->changes->ran_term != published->term);
+    x->peer_was_holder = dsdn_equal32(h->peer.node, published->loss.node);
+    x->peer_has_disk = h->peer.disk_term && h->peer.disk_term + 1 == published->term;
 }
 
-static struct failover_facts gather(const struct hosted *h)
+static struct failover_facts gather(struct hosted *h)
 {
     const struct service_header *header = &h->newest->header;
     const struct service_place *place = service_place_of(header, h->node->key.public_key);
     struct failover_facts x = {.now_ms = clock_ticks(),
                                .timeout_ms = UINT64_C(1000) * h->next->body->probe_s,
                                .described_ms = h->described_ms,
+                               .read_ms = log_read_ms(h),
                                .listed = place != NULL,
                                .first = place == header->places,
                                .has_peer = header->place_cnt > (place != NULL),
                                .paid = !h->unplaced.code || h->unplaced.code == DSDN_E_LOCKED,
                                .paused = h->node->host.loop.stopped || h->unplaced.code == DSDN_E_LOCKED,
-                               .prepared = !hosted_target(h)->lacks.code,
+                               .prepared = !hosted_target(h)->lacks.code && !hosted_is_rescuing(h),
                                .broken = h->broken.code != DSDN_OK,
                                .listening = instance_admits(h->instance),
                                .peer = h->peer.answer,
@@ -56,11 +88,31 @@ static struct failover_facts gather(const struct hosted *h)
 
 /* ---- writes to the lease ---- */
 
+/* A holder that could not reach this node may have served until now.  A node that was deposed may have gone on
+ * taking patches, which say nothing of what its successor did meanwhile. */
+static struct service_loss loss_of_claim(const struct hosted *h, const struct service_lease *lease)
+{
+    bool was_heard = h->peer.answered_ms && !lease->alone && dsdn_equal32(h->peer.node, lease->holder);
+    uint64_t silent_ms = was_heard ? dsdn_capped_sub(clock_ticks(), h->peer.answered_ms + PROBE_MS) : 0;
+    struct service_loss loss = {.term = lease->term + 1, .from_ms = hosted_changes_time(h)};
+    if (!h->changes->is_copy && lease->loss.term == h->changes->ran_term + 1)
+        loss.from_ms = MIN(loss.from_ms, MAX(lease->loss.from_ms, lease->saved_ms));
+    loss.until_ms = MAX(loss.from_ms, clock_time() - silent_ms);
+    memcpy(loss.node, lease->holder, 32);
+    return loss;
+}
+
 static int claim(struct hosted *h, struct dsdn_error *error)
 {
     struct service_lease_change change = hosted_lease_change(h);
     bool forced = change.lease.term && !change.lease.released;
     int rc = change.lease.term ? DSDN_OK : hosted_space_create(h, error);
+    if (!rc) rc = hosted_note_claim(h, error);
+    if (forced && !change.lease.loss.returned) change.lease.earlier = change.lease.loss;
+    if (forced)
+        change.lease.loss = loss_of_claim(h, &h->data.lease.spooled);
+    else if (service_lease_returns(&change.lease))
+        change.lease.loss.returned = hosted_disk_term(h) && hosted_disk_term(h) + 1 == change.lease.term;
     change.lease.term++;
     change.lease.released = false;
     memcpy(change.lease.holder, h->node->key.public_key, 32);
@@ -75,7 +127,8 @@ static int update(struct hosted *h, bool releases, struct dsdn_error *error)
     struct service_lease_change change = hosted_lease_change(h);
     bool idle = service_lease_same(&lease->published, &lease->spooled);
     bool has_news = change.kept[SERVICE_KEPT_NEWEST].len || change.kept[SERVICE_KEPT_RUNNING].len ||
-                    change.lease.failed != lease->spooled.failed;
+                    change.lease.failed != lease->spooled.failed ||
+                    change.lease.loss.until_ms != lease->spooled.loss.until_ms;
     bool shows_life = idle && h->node->host.phase == HOST_LIVE &&
                       (lease->asked || change.lease.alone != lease->spooled.alone);
     if (lease->spooled.released || !(releases || has_news || shows_life)) return DSDN_OK;
@@ -85,13 +138,30 @@ static int update(struct hosted *h, bool releases, struct dsdn_error *error)
     return hosted_lease_write(h, &change, error);
 }
 
+static int hand_back(struct hosted *h, struct dsdn_error *error)
+{
+    struct service_lease_change change = hosted_lease_change(h);
+    if (change.lease.released) return DSDN_OK;
+    change.lease.released = change.lease.loss.returned = true;
+    int rc = hosted_lease_write(h, &change, error);
+    if (!rc) hosted_log(h, DSDN_INFO, "the last active node is back with its /data; handing the service back");
+    return rc;
+}
+
+static bool has_saved_all(const struct hosted *h)
+{
+    return !h->instance && !hosted_has_unsaved_changes(h) && (h->broken.code || !hosted_awaits_disk(h));
+}
+
 static int write_lease(struct hosted *h, struct dsdn_error *error)
 {
     switch (h->decision.action) {
     case FAILOVER_ASK: return service_lease_ask(h->data.bucket, &h->data.lease.published, error);
     case FAILOVER_CLAIM: return claim(h, error);
+    case FAILOVER_RETURN: return hand_back(h, error);
+    case FAILOVER_FENCE:
     case FAILOVER_RUN: return update(h, false, error);
-    case FAILOVER_RELEASE: return update(h, !h->instance && (h->broken.code || !hosted_awaits_disk(h)), error);
+    case FAILOVER_RELEASE: return update(h, has_saved_all(h), error);
     case FAILOVER_PAUSE: return h->node->host.loop.stopped ? DSDN_OK : update(h, false, error);
     default: return DSDN_OK;
     }
@@ -131,8 +201,7 @@ static void stand_by(struct hosted *h, const struct failover_facts *x)
     h->broken.code = h->unsaved.code = DSDN_OK;
     h->checked_ms = 0;
     if (h->instance && (withdraws || (x->holder != FAILOVER_NOBODY && !x->claiming))) {
-        hosted_log(h, DSDN_WARN,
-                   "the other node has taken over; changes to /data that were not saved are lost");
+        hosted_log(h, DSDN_WARN, "the other node has taken over, without the last changes to /data");
         instance_end(h);
     }
     if (withdraws) hosted_space_discard(h);
@@ -141,7 +210,13 @@ static void stand_by(struct hosted *h, const struct failover_facts *x)
 static void act(struct hosted *h, const struct failover_facts *x)
 {
     struct hosted_space *d = &h->data;
+    struct dsdn_error error;
     if (hosted_holds(h)) h->held_term = x->term;
+    /* Without that record, a restart could hand back a term in which visitors have written. */
+    if (hosted_holds(h) && !h->instance && (!h->changes || hosted_note_run(h, &error))) {
+        h->broken = h->changes ? error : d->unread;
+        if (h->decision.action == FAILOVER_RUN) return;
+    }
     if (h->instance && (!hosted_holds(h) || h->decision.role == SERVICE_CUT_OFF))
         instance_isolate(h->instance, "this node is no longer active");
     if (h->decision.action != FAILOVER_RUN) hosted_rehearsal_end(h);
@@ -161,6 +236,7 @@ void hosted_rest(struct hosted *h)
     instance_end(h);
     hosted_peer_close(h);
     hosted_space_close(h);
+    hosted_changes_close(h);
     version_unload(h->next);
     version_unload(h->good);
     h->decision = (struct failover_decision){.role = SERVICE_ENDED};
@@ -173,14 +249,16 @@ void hosted_step(struct hosted *h)
     enum service_role before = h->decision.role;
     hosted_space_step(h);
     h->unplaced.code = hosting_check_slot(h->node->hosting, h->next->description, &h->unplaced);
+    hosted_changes_follow(h, is_current(h));
     hosted_peer_step(h);
     const struct failover_facts facts = gather(h);
     h->decision = failover_step(&h->failover, &facts);
     if (h->decision.role != before) announce(h, before);
     act(h, &facts);
     hosted_disk_step(h);
+    hosted_changes_step(h);
     hosted_watch_saves(h);
-    if (h->decision.role != SERVICE_ENDED) {
+    if (h->decision.role != SERVICE_ENDED || hosted_disk_term(h)) {
         hosted_fetch_versions(h);
     } else if (!h->instance) {
         version_unload(h->next);
@@ -194,4 +272,5 @@ void hosted_step(struct hosted *h)
     hosted_rest(h);
     hosted_disk_discard(h);
     hosted_space_discard(h);
+    hosted_changes_discard(h);
 }

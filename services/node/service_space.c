@@ -1,5 +1,5 @@
 /* service_space.c: the space that holds a service's /data and its lease. */
-#include "services/node/service_private.h"
+#include "services/node/service_changes.h"
 
 #include "log/private_dir.h"
 #include "log/store/remove_tree.h"
@@ -104,6 +104,8 @@ static int open_space(struct hosted *h, struct dsdn_error *error)
 void hosted_space_close(struct hosted *h)
 {
     struct hosted_space *d = &h->data;
+    hosted_cancel_save(h);
+    hosted_rescue_close(h);
     workers_free(d->jobs);
     bucket_history_free(&d->history);
     if (d->bucket) bucket_release(d->bucket);
@@ -224,6 +226,7 @@ struct service_lease_change hosted_lease_change(const struct hosted *h)
     c.lease.failed = h->failed;
     memcpy(c.lease.failure, h->failure, sizeof h->failure);
     c.lease.alone = h->decision.alone;
+    if (h->changes && c.lease.term && h->changes->loss.term == c.lease.term) c.lease.loss = h->changes->loss;
     return c;
 }
 

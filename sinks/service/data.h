@@ -20,6 +20,9 @@ struct service_record {
 int service_data_next(struct bucket_cursor *cursor, struct bucket_entry **entry, struct dsdn_error *error);
 struct dsdn_guest_entry service_data_describe(const struct bucket_entry *entry);
 
+/* Whether a record's path names something below /data. */
+bool service_path_is_valid(struct dsdn_view path);
+
 struct service_save;
 
 /* `before` is what the bucket holds.  With `full`, the guest sends everything, and whatever else the bucket

@@ -169,7 +169,7 @@ void service_save_result(const struct service_save *s, struct service_lease_chan
 
 /* ---- paths ---- */
 
-static bool is_below_data(struct dsdn_view path)
+bool service_path_is_valid(struct dsdn_view path)
 {
     if (!path.len || path.len > DSDN_GUEST_PATH_MAX || memchr(path.bytes, 0, path.len)) return false;
     for (size_t begin = 0, end = 0; end <= path.len; end++) {
@@ -185,7 +185,7 @@ static int look_up(struct service_save *s, struct dsdn_view path, bool is_folder
                    struct dsdn_error *error)
 {
     *old = NULL;
-    if (!is_below_data(path)) return malformed(error);
+    if (!service_path_is_valid(path)) return malformed(error);
     s->key_len = dsdn_utf8_valid(path.bytes, path.len) ? 0 : RAW_LEN;
     memcpy(s->key, SERVICE_RAW_PATH, s->key_len);
     memcpy(s->key + s->key_len, path.bytes, path.len);

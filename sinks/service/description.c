@@ -364,7 +364,9 @@ static int get_body(struct bytes_in in, struct service_body *b, struct dsdn_erro
 {
     b->memory_mb = (uint32_t)bytes_get_number(&in, 4);
     b->restarts = (uint32_t)bytes_get_number(&in, 4);
-    b->save_s = get_time(&in, SERVICE_SAVE_S);
+    b->save_s = get_time(&in, 0);
+    b->default_saves = !b->save_s;
+    b->save_s = service_save_s(b->save_s, false);
     b->probe_s = get_time(&in, SERVICE_PROBE_S);
     b->start_s = get_time(&in, SERVICE_START_S);
     b->is_public = bytes_get_number(&in, 1);

@@ -13,6 +13,8 @@
 #include "log/sign.h"
 
 #define SERVICE_BUCKET "data" /* in the space of service_data_key */
+/* Beside it: the /data of a node that returned after the service had gone on without it. */
+#define SERVICE_RESCUE_BUCKET "rescued"
 
 enum {
     SERVICE_NAME_MAX = 63,
@@ -27,6 +29,7 @@ enum {
     SERVICE_SCHEDULE_MAX = 16, /* lines */
     /* The defaults of the three times, and their range, in seconds. */
     SERVICE_SAVE_S = 60,
+    SERVICE_COPIED_SAVE_S = 900, /* in place of that default, while the standby has the changes */
     SERVICE_PROBE_S = 30,
     SERVICE_START_S = 120,
     SERVICE_TIME_MIN_S = 5,
@@ -62,6 +65,7 @@ struct service_body {
     uint8_t data_seed[32]; /* the first half of the secret of service_data_key */
     /* 0 is read back as the default. */
     uint32_t save_s;  /* between two saves of /data */
+    bool default_saves; /* save_s was 0; only for reading */
     uint32_t probe_s; /* of failed probes, after which the standby takes over */
     uint32_t start_s; /* that a new version gets to become healthy */
 
@@ -103,6 +107,12 @@ static inline uint64_t service_data_max(uint32_t memory_mb)
 static inline bool service_data_is_tight(uint64_t bytes, uint64_t room_mb)
 {
     return bytes >= (room_mb << 20) / 5 * 4;
+}
+
+/* The time between two saves for a setting, which may be 0. */
+static inline uint32_t service_save_s(uint64_t save_s, bool has_standby)
+{
+    return save_s ? (uint32_t)save_s : has_standby ? SERVICE_COPIED_SAVE_S : SERVICE_SAVE_S;
 }
 
 void service_id(const uint8_t owner[32], const char *name, uint8_t id[32]);

@@ -1,5 +1,8 @@
 #include "sinks/service/failover.h"
 
+#include <assert.h>
+#include <sys/param.h>
+
 static bool within(const struct failover_facts *x, uint64_t then_ms, uint64_t span_ms)
 {
     return then_ms && x->now_ms - then_ms < span_ms;
@@ -49,7 +52,10 @@ static void observe_log(struct failover *f, const struct failover_facts *x)
     f->stepped_ms = x->now_ms;
     bool recovering =
         f->current_ms && f->current_ms < f->awake_ms && within(x, f->awake_ms, FAILOVER_STALE_MS);
-    if (x->current && !recovering) f->current_ms = x->now_ms;
+    if (x->current && !recovering) {
+        f->current_ms = x->now_ms;
+        f->read_ms = x->read_ms ? x->read_ms : x->now_ms;
+    }
 }
 
 static void observe(struct failover *f, const struct failover_facts *x)
@@ -63,6 +69,9 @@ static void observe(struct failover *f, const struct failover_facts *x)
     if (peer_works(x) || x->term != f->term) f->answered = false;
     if (peer_works(x) && x->peer_ms > f->silent_ms) f->silent_ms = x->peer_ms;
     if (!has_log(f, x) || x->term != f->term || !f->silent_ms) f->silent_ms = x->now_ms;
+    if (x->term != f->term) f->forced_ms = 0;
+    track(&f->forced_ms, x->forced, x->now_ms);
+    track(&f->forgot_ms, x->forgot && has_log(f, x), x->now_ms);
     f->term = x->term;
     f->version = x->version;
     track(&f->asked_ms, x->asked && has_log(f, x), x->now_ms);
@@ -75,18 +84,42 @@ static void observe(struct failover *f, const struct failover_facts *x)
 /* ---- the holder ---- */
 
 /* In an outage of the log, the standby's word that it has not taken over is enough. */
-static bool is_sure(const struct failover *f, const struct failover_facts *x)
+static uint64_t sure_until_ms(const struct failover *f, const struct failover_facts *x)
 {
     bool heard = within(x, x->peer_ms, x->timeout_ms);
-    if (heard && x->peer.term > x->term && service_is_active(x->peer.role)) return false;
-    return !x->has_peer || has_log(f, x) ||
-           (heard && x->peer.role < SERVICE_CLAIMING && x->peer.term <= x->term);
+    if (heard && x->peer.term > x->term && service_is_active(x->peer.role)) return 0;
+    if (!x->has_peer) return x->now_ms + FAILOVER_STALE_MS;
+    bool promises = x->peer.role < SERVICE_CLAIMING && x->peer.term <= x->term;
+    uint64_t since_ms = MAX(f->read_ms, promises ? x->peer_ms : 0);
+    return since_ms ? since_ms + FAILOVER_STALE_MS : 0;
+}
+
+/* After a forced claim.  Nothing has been written in this term, so the last holder can still go on without a
+ * loss. */
+static enum failover_action fence(const struct failover *f, const struct failover_facts *x)
+{
+    bool has_yielded = x->peer_was_holder && peer_answers(x) && x->peer.term == x->term &&
+                       x->peer.role < SERVICE_CLAIMING;
+    bool may_resume = has_yielded && x->peer_has_disk && !x->peer.faulty && x->peer.role != SERVICE_ENDED;
+    if (x->releasing || (may_resume && x->peer.role == SERVICE_STANDBY && has_log(f, x)))
+        return FAILOVER_RETURN;
+    return (has_yielded && !may_resume) || lasted(x, f->forced_ms, FAILOVER_FENCE_MS) ? FAILOVER_RUN
+                                                                                      : FAILOVER_FENCE;
+}
+
+/* The standby has newer data than the bucket.  It takes over from a holder that does nothing. */
+static bool defers_to_standby(const struct failover *f, const struct failover_facts *x)
+{
+    return x->forgot && x->has_peer && !lasted(x, f->forgot_ms, FAILOVER_FORGOT_TIMEOUTS * x->timeout_ms);
 }
 
 static enum failover_action holder_action(const struct failover *f, const struct failover_facts *x,
                                           bool has_standby)
 {
     bool can_hand_over = has_standby && has_log(f, x);
+    enum failover_action fenced = x->forced && !x->forgot ? fence(f, x) : FAILOVER_RUN;
+    if (fenced != FAILOVER_RUN) return fenced;
+    if (defers_to_standby(f, x)) return FAILOVER_WAIT;
     if (x->releasing || !x->paid) return FAILOVER_RELEASE;
     if (!x->listed && (!x->has_peer || can_hand_over || x->paused)) return FAILOVER_RELEASE;
     if (x->paused) return can_hand_over ? FAILOVER_RELEASE : FAILOVER_PAUSE;
@@ -97,7 +130,8 @@ static enum failover_action holder_action(const struct failover *f, const struct
 static enum service_role holder_role(const struct failover *f, const struct failover_facts *x,
                                      enum failover_action action)
 {
-    if (!is_sure(f, x)) return SERVICE_CUT_OFF;
+    if (action < FAILOVER_RUN) return action == FAILOVER_WAIT ? SERVICE_PREPARING : SERVICE_CLAIMING;
+    if (x->now_ms >= sure_until_ms(f, x)) return SERVICE_CUT_OFF;
     if (action != FAILOVER_RUN) return SERVICE_LEAVING;
     return x->listening ? SERVICE_SERVING : SERVICE_STARTING;
 }
@@ -156,5 +190,7 @@ struct failover_decision failover_step(struct failover *f, const struct failover
                                       x->has_peer && peer_answers(x) && x->peer.role == SERVICE_STANDBY};
     d.action = holds ? holder_action(f, x, d.has_standby) : standby_action(f, x);
     d.role = holds ? holder_role(f, x, d.action) : standby_role(f, x, d.action);
+    d.sure_until_ms = d.action >= FAILOVER_RUN ? sure_until_ms(f, x) : 0;
+    assert(d.role != SERVICE_SERVING || (holds && x->now_ms < d.sure_until_ms));
     return d;
 }

@@ -2,7 +2,11 @@
  * machine.
  *
  * The lease in the service's bucket names the active node.  Every write to it is conditional, so the log lets
- * only one node hold it. This machine decides when to write it, and when to believe it. */
+ * only one node hold it. This machine decides when to write it, and when to believe it.
+ *
+ * The holder serves only for FAILOVER_STALE_MS after it has read the lease, or after it has sent a probe that
+ * the standby answered without a claim.  A node that has taken the lease by force waits longer than that, or
+ * for the word of the one that had it.  So the two never serve at the same time. */
 #ifndef DSDN_SINKS_SERVICE_FAILOVER_H
 #define DSDN_SINKS_SERVICE_FAILOVER_H
 
@@ -10,6 +14,8 @@
 
 enum {
     FAILOVER_STALE_MS = 10000, /* for which a lease that was current still counts as such */
+    FAILOVER_FENCE_MS = FAILOVER_STALE_MS + 3000, /* the rest is for the log to reach both nodes */
+    FAILOVER_FORGOT_TIMEOUTS = 4, /* for which a holder without its files waits to be replaced */
     FAILOVER_FAULTY_MS =
         3600000,                /* for which a node that could not start the service is not handed it again */
     FAILOVER_ASK_TIMEOUTS = 10, /* between two questions to a node that answers only through the log */
@@ -31,11 +37,14 @@ struct failover_facts {
 
     /* The lease in the log, as it was last read. */
     bool current; /* it has just been read from the newest state */
+    uint64_t read_ms; /* when the source of that state last answered; 0: `current` implies that */
     enum failover_holder holder;
     bool released; /* by that holder */
     bool alone;    /* the holder cannot reach its standby */
     bool asked;    /* the standby waits for the holder to write it again */
     uint64_t term, version;
+    bool forced; /* we took it from a node that had not released it, and have not run the service since */
+    bool forgot; /* it is ours, but this node has lost the files that it had then */
 
     /* What our spool has on its way to the log. */
     bool claiming, releasing, asking;
@@ -45,6 +54,8 @@ struct failover_facts {
      * none. */
     struct service_probe peer;
     uint64_t peer_ms;
+    bool peer_was_holder; /* with `forced`: we took the lease from that node */
+    bool peer_has_disk;   /* and it still has the /data of its term */
 };
 
 enum failover_action {
@@ -52,6 +63,8 @@ enum failover_action {
     FAILOVER_ASK,      /* the holder, through the log, whether it is alive */
     FAILOVER_CLAIM,    /* the lease */
     FAILOVER_WITHDRAW, /* the claim that is in the spool */
+    FAILOVER_FENCE,    /* the lease is ours, but its last holder may still serve */
+    FAILOVER_RETURN,   /* release it unused, because that node is back with newer data */
     /* Only the holder gets these.  Any other node discards the program and its /data. */
     FAILOVER_RUN,
     FAILOVER_PAUSE,   /* stop the program, and save */
@@ -64,15 +77,16 @@ struct failover_decision {
     bool alone;             /* for the lease */
     bool faulty;            /* for probes */
     bool has_standby;
+    uint64_t sure_until_ms; /* the holder passes on no request from then on, unless a later step allows it */
 };
 
 /* Zero at the start.  Nothing of it has to survive a restart. */
 struct failover {
     uint64_t stepped_ms, awake_ms; /* the last step, and the first after a gap */
-    uint64_t current_ms;
+    uint64_t current_ms, read_ms;
     uint64_t term, version, written_ms; /* of the lease, and when that version was first seen */
     uint64_t silent_ms;                 /* since when the holder has not answered, while we had the log */
-    uint64_t vacant_ms, asked_ms, broken_ms; /* since when each has been so; 0: it is not */
+    uint64_t vacant_ms, asked_ms, broken_ms, forced_ms, forgot_ms; /* since when each has been so; 0: it is not */
     uint64_t faulty_until_ms;
     bool answered; /* the holder has answered a question during this silence */
 };

@@ -50,6 +50,8 @@ static size_t encode(const struct service_lease *l, uint8_t out[LEASE_MAX])
     bytes_put_number(&at, l->alone, 1);
     bytes_put_number(&at, len, 2);
     bytes_put(&at, l->failure, len);
+    service_loss_put(&at, &l->loss);
+    service_loss_put(&at, &l->earlier);
     return (size_t)(at - out);
 }
 
@@ -64,6 +66,9 @@ static bool decode(struct bytes_in in, struct service_lease *l)
     size_t len = bytes_get_number(&in, 2);
     if (len >= sizeof l->failure) return false;
     bytes_get(&in, l->failure, len);
+    l->has_journal = in.at < in.end;
+    if (l->has_journal) service_loss_get(&in, &l->loss);
+    if (l->has_journal) service_loss_get(&in, &l->earlier);
     return !in.failed;
 }
 

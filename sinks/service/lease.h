@@ -25,6 +25,8 @@ struct service_lease {
     uint64_t save_id; /* random; it changes with the files */
     struct service_usage usage;
     char failure[SERVICE_TEXT_CAP];
+    bool has_journal; /* a node later than 0.2.0 wrote it */
+    struct service_loss loss, earlier; /* the latter is the last before it that was not returned */
 };
 
 struct service_lease_state {
@@ -53,6 +55,12 @@ int service_lease_ask(struct bucket *bucket, const struct service_lease *lease, 
 
 int service_lease_description(struct bucket *bucket, enum service_kept which,
                               uint8_t out[SERVICE_DESCRIPTION_MAX], size_t *len, struct dsdn_error *error);
+
+/* It was released for the node from which it had been taken (FAILOVER_RETURN). */
+static inline bool service_lease_returns(const struct service_lease *lease)
+{
+    return lease->released && lease->loss.returned && lease->loss.term == lease->term;
+}
 
 static inline bool service_lease_same(const struct service_lease *a, const struct service_lease *b)
 {

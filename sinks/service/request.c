@@ -38,6 +38,23 @@ bool service_probe_decode(struct dsdn_view bytes, struct service_probe *probe)
     return true;
 }
 
+void service_loss_put(uint8_t **out, const struct service_loss *loss)
+{
+    const uint64_t numbers[] = {loss->term, loss->from_ms, loss->until_ms};
+    bytes_put(out, numbers, sizeof numbers);
+    bytes_put(out, loss->node, 32);
+    bytes_put_number(out, loss->returned, 1);
+}
+
+void service_loss_get(struct bytes_in *in, struct service_loss *loss)
+{
+    loss->term = bytes_get_number(in, 8);
+    loss->from_ms = bytes_get_number(in, 8);
+    loss->until_ms = bytes_get_number(in, 8);
+    bytes_get(in, loss->node, 32);
+    loss->returned = bytes_get_number(in, 1);
+}
+
 static void put_text(uint8_t **out, const char text[SERVICE_TEXT_CAP])
 {
     size_t len = strnlen(text, SERVICE_TEXT_CAP - 1);
@@ -67,6 +84,8 @@ size_t service_status_encode(const struct service_status *s, uint8_t out[SERVICE
     put_text(&at, s->failure);
     put_text(&at, s->save_failure);
     put_text(&at, s->unhealthy);
+    bytes_put_number(&at, s->copied_ms, 8);
+    service_loss_put(&at, &s->loss);
     return (size_t)(at - out);
 }
 
@@ -83,6 +102,11 @@ bool service_status_decode(struct dsdn_view bytes, struct service_status *s)
     get_text(&in, s->failure);
     get_text(&in, s->save_failure);
     s->unhealthy[0] = 0;
-    if (in.at < in.end) get_text(&in, s->unhealthy);
+    s->copied_ms = 0;
+    s->loss = (struct service_loss){.term = 0};
+    if (in.at == in.end) return !in.failed;
+    get_text(&in, s->unhealthy);
+    s->copied_ms = bytes_get_number(&in, 8);
+    service_loss_get(&in, &s->loss);
     return !in.failed;
 }

@@ -26,6 +26,8 @@ enum service_request {
     SERVICE_EXEC,     /* the records of DSDN_GUEST_STREAM_EXEC (guest/streams.h) */
     SERVICE_SAVE,     /* saves /data now.  The response is a service_status; wait until `saving` is false. */
     SERVICE_RESTART,  /* restarts the program.  The response is a service_status. */
+    /* The active node. */
+    SERVICE_CHANGES, /* a patch for the standby (chain.h) */
 };
 
 enum service_role {
@@ -50,6 +52,15 @@ struct service_probe {
 
 enum { SERVICE_PROBE_LEN = 18, SERVICE_TEXT_CAP = 400, SERVICE_STATUS_MAX = 4096 };
 
+/* The last move that was not planned.  Times are times of day. */
+struct service_loss {
+    uint64_t term;     /* that began with it; 0: there has been none */
+    uint64_t from_ms;  /* the service has all changes up to this time; 0: it has none */
+    uint64_t until_ms; /* when the node was found silent */
+    uint8_t node[32];  /* that was active before */
+    bool returned;     /* that node got the service back in time, so nothing was lost */
+};
+
 /* A deployment of generation G has succeeded when a node is SERVING with `running` G, and has failed when
  * `failed` is G. */
 struct service_status {
@@ -70,6 +81,8 @@ struct service_status {
     char save_failure[SERVICE_TEXT_CAP]; /* why /data is not being saved */
     /* Release 0.2.0 does not send these. */
     char unhealthy[SERVICE_TEXT_CAP]; /* why the last check has failed, or a worker does not run */
+    uint64_t copied_ms;    /* the standby has /data as it was at this time of day; 0: not known */
+    struct service_loss loss;
 };
 
 const char *service_role_name(enum service_role role);
@@ -82,6 +95,10 @@ static inline bool service_is_active(enum service_role role)
 /* service_choose returns the index of the active node with the latest takeover, or -1.  A node that has not
  * answered is all zeros. */
 int service_choose(const struct service_probe *probes, size_t cnt);
+
+struct bytes_in;
+void service_loss_put(uint8_t **out, const struct service_loss *loss);
+void service_loss_get(struct bytes_in *in, struct service_loss *loss);
 
 /* The decoders ignore bytes after those that they know. */
 void service_probe_encode(const struct service_probe *probe, uint8_t out[SERVICE_PROBE_LEN]);

@@ -28,7 +28,7 @@ while read -r name tier seconds builds packages more; do
     done
 done < <(grep -v '^#\|^$' tests/tiers.txt)
 
-for script in $(grep -LE '^\. .*/(harness|cli|lab|economy|devnet|reports|microvm|images|deployed|hosted)\.sh"' tests/{e2e,phantom}/test_*.sh); do
+for script in $(grep -LE '^\. .*/(harness|cli|lab|economy|devnet|reports|microvm|images|deployed|hosted|apart)\.sh"' tests/{e2e,phantom}/test_*.sh); do
     fail "$script does not source tests/e2e/harness.sh"
 done
 for script in $(grep -lE '^ *(fail|skip) *\(\)' tests/{e2e,phantom}/*.sh); do

@@ -15,7 +15,7 @@ enum { TICK_MS = 1000, TIMEOUT_S = 30, MOVE_S = 3 * TIMEOUT_S, HOUR_S = 3600, SE
 struct lease {
     uint64_t term, version;
     unsigned holder;
-    bool released, alone;
+    bool released, alone, forced;
 };
 
 struct node {
@@ -25,13 +25,13 @@ struct node {
     struct failover_facts facts;
     struct failover_decision decision;
     struct lease seen, write;
-    uint64_t expected, question;
+    uint64_t expected, question, ran_term;
     unsigned write_s, question_s; /* until each is in the log; 0: there is none */
 };
 
 static struct {
     uint64_t now_ms, versions, questioned;
-    unsigned commit_s, commits, forced, both_s, down_s;
+    unsigned commit_s, commits, forced, down_s;
     bool no_batches;
     struct lease lease;
     struct node nodes[2];
@@ -52,7 +52,8 @@ static bool serves(const struct node *n)
 static void write_lease(struct node *n, bool claims, bool releases)
 {
     if (n->write_s) return;
-    n->write = (struct lease){n->seen.term + claims, ++w.versions, n == b, releases, n->decision.alone};
+    n->write = (struct lease){n->seen.term + claims, ++w.versions, n == b, releases, n->decision.alone,
+                              claims ? n->seen.term && !n->seen.released : n->seen.forced};
     n->expected = n->seen.version;
     n->write_s = w.commit_s;
 }
@@ -85,6 +86,8 @@ static void observe(struct node *n, const struct node *other)
     x->alone = n->seen.alone;
     x->term = n->seen.term;
     x->version = n->seen.version;
+    x->forced = x->holder == FAILOVER_SELF && !x->released && n->seen.forced && n->ran_term != x->term;
+    x->peer_was_holder = true;
     x->claiming = n->write_s && n->write.term > n->seen.term;
     x->releasing = n->write_s && n->write.released;
     x->asking = n->question_s;
@@ -108,13 +111,14 @@ static void step(struct node *n, const struct node *other)
     observe(n, other);
     n->decision = failover_step(&n->machine, &n->facts);
     enum failover_action action = n->decision.action;
-    assert_int_equal(action >= FAILOVER_RUN, n->facts.holder == FAILOVER_SELF && !n->seen.released);
+    if (action >= FAILOVER_RUN) n->ran_term = n->seen.term;
+    assert_int_equal(action >= FAILOVER_FENCE, n->facts.holder == FAILOVER_SELF && !n->seen.released);
     if (action == FAILOVER_CLAIM)
         assert_true(n->facts.current && n->facts.prepared && n->facts.paid && n->facts.listed &&
                     !n->facts.paused);
     if (action == FAILOVER_CLAIM || action == FAILOVER_RELEASE)
         write_lease(n, action == FAILOVER_CLAIM, action == FAILOVER_RELEASE);
-    if (action >= FAILOVER_RUN && !n->no_log && (n->facts.asked || n->decision.alone != n->seen.alone))
+    if (action >= FAILOVER_FENCE && !n->no_log && (n->facts.asked || n->decision.alone != n->seen.alone))
         write_lease(n, false, false);
     if (action == FAILOVER_WITHDRAW) n->write_s = 0;
     if (action != FAILOVER_ASK) return;
@@ -129,8 +133,7 @@ static void pass(unsigned seconds)
         step(a, b);
         step(b, a);
         w.down_s += !serves(a) && !serves(b);
-        w.both_s = serves(a) && serves(b) ? w.both_s + 1 : 0;
-        assert_in_range(w.both_s, 0, TIMEOUT_S);
+        assert_false(serves(a) && serves(b));
     }
 }
 
@@ -165,7 +168,7 @@ static void a_dead_frozen_or_isolated_node_is_replaced_and_returns_as_standby(vo
         assert_int_equal(b->decision.role, SERVICE_STANDBY);
         pass(1);
         assert_true(b->decision.role == SERVICE_CLAIMING && !serves(a));
-        pass(w.commit_s + 1);
+        pass(w.commit_s + FAILOVER_FENCE_MS / 1000 + 1);
         assert_true(serves(b));
         a->dead = a->frozen = a->no_log = a->mute = b->mute = false;
         pass(HOUR_S);

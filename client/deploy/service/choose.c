@@ -280,6 +280,9 @@ static void tell_plan(const struct market *m, const struct slot_plan *plan)
                "/data holds up to %llu MiB (`disk`), and changes are saved every %llu seconds (`save_seconds`); constant changes cost up to %s tokens a day in fees and deposits"),
             (unsigned long long)service_disk_mb(s->version.disk_mb, s->version.memory_mb),
             (unsigned long long)s->version.save_s, OWNED_TOKENS(owned_busy_day_fees(s)));
+    if (!s->listed.place_cnt && live > 1 && s->version.default_saves)
+        agent_info(a, "%s",
+                   TR(a, "while the standby keeps up, it gets changes within seconds, and saves cost a fifteenth of that"));
     tell_renewal(m, plan);
     if (live < m->wish.nodes && explain_shortage(m, &why))
         agent_warn(a, TR(a, "warning: %s has no standby, so it is down whenever its node is: %s"), s->name,

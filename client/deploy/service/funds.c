@@ -31,8 +31,13 @@ enum {
 
 bool owned_has_data(const struct owned *s)
 {
+    return owned_has_bucket(s, SERVICE_BUCKET);
+}
+
+bool owned_has_bucket(const struct owned *s, const char *name)
+{
     struct bucket_id id;
-    bucket_id_of(&s->data_key, SERVICE_BUCKET, &id);
+    bucket_id_of(&s->data_key, name, &id);
     uint32_t row = dsdn_query_object(owned_state(s), id.owner, id.head);
     return row != DSDN_NO_ROW && !dsdn_object_gone(owned_state(s), dsdn_object_at(owned_state(s), row));
 }

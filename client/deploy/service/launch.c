@@ -57,6 +57,7 @@ static int apply_settings(const struct launch *l, struct service_version *v, str
     v->max_price = number_of(l, SETTING_MAX_PRICE, 0, OWNED_MAX_PRICE);
     v->save_limit = number_of(l, SETTING_SAVE_LIMIT, 0, 0);
     v->save_s = number_of(l, SETTING_SAVE_S, 0, SERVICE_SAVE_S);
+    v->default_saves = !l->project->settings.numbers[SETTING_SAVE_S];
     v->probe_s = number_of(l, SETTING_PROBE_S, 0, SERVICE_PROBE_S);
     v->start_s = number_of(l, SETTING_START_S, l->needs.start_s, SERVICE_START_S);
     if (!v->hours) v->hours = DSDN_BOOK_HOURS_MAX;

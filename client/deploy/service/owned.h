@@ -141,6 +141,7 @@ int owned_choose(struct owned *s, struct slot_plan *plan, struct dsdn_error *err
 /* ---- funds.c: the space of /data.  The first six work within a call. ---- */
 
 bool owned_has_data(const struct owned *s);
+bool owned_has_bucket(const struct owned *s, const char *name);
 uint64_t owned_data_balance(const struct owned *s);
 /* When it is deleted for lack of rent; UINT64_MAX: never. */
 uint64_t owned_data_end(const struct owned *s);

@@ -5,14 +5,19 @@
 
 #include <sys/param.h>
 
-void owned_write_link(const struct owned *s, char link[SERVICES_LINK_CAP])
+static void write_link_of(const struct owned *s, const char *bucket, char link[SERVICES_LINK_CAP])
 {
     char owner[65], head[65];
     struct bucket_id id;
-    bucket_id_of(&s->data_key, SERVICE_BUCKET, &id);
+    bucket_id_of(&s->data_key, bucket, &id);
     dsdn_hex_encode(id.owner, 32, owner);
     dsdn_hex_encode(id.head, 32, head);
     (void)snprintf(link, SERVICES_LINK_CAP, FOLDER_SCHEME "%s/%s", owner, head);
+}
+
+void owned_write_link(const struct owned *s, char link[SERVICES_LINK_CAP])
+{
+    write_link_of(s, SERVICE_BUCKET, link);
 }
 
 static const char *state_of(const struct services_report *r)
@@ -71,6 +76,7 @@ static int gather(struct contact *c, struct services_report *r, struct dsdn_erro
     owned_warn_of_key(s);
     if (!owned_has_data(s)) return r->price ? DSDN_OK : owned_check_deployed(s, error);
     owned_write_link(s, r->data_link);
+    if (owned_has_bucket(s, SERVICE_RESCUE_BUCKET)) write_link_of(s, SERVICE_RESCUE_BUCKET, r->rescued_link);
     r->data_ends_ms = owned_data_end(s);
     return DSDN_OK;
 }

@@ -30,6 +30,7 @@ struct services_report {
     uint64_t ends_ms, price; /* of all contracts, in base units for an hour */
     uint32_t memory_mb;
     char data_link[SERVICES_LINK_CAP]; /* "": there is no /data */
+    char rescued_link[SERVICES_LINK_CAP]; /* of SERVICE_RESCUE_BUCKET, or "" */
     uint64_t data_balance, data_ends_ms;
     /* What the account pays at most in 30 days; 0: that does not renew from it. */
     uint64_t node_limit, data_limit;

@@ -45,7 +45,7 @@ static struct service_body body_of(const struct owned *s)
                                 .is_public = !d->spec.encrypted,
                                 .creates_data = s->creates_data,
                                 .copies = d->spec.copies,
-                                .save_s = (uint32_t)v->save_s,
+                                .save_s = v->default_saves ? 0 : (uint32_t)v->save_s,
                                 .probe_s = (uint32_t)v->probe_s,
                                 .start_s = (uint32_t)v->start_s};
     body.speaks_http = !v->has_no_port;

@@ -15,6 +15,8 @@ enum { NONCE = crypto_secretbox_NONCEBYTES, OVERHEAD = NONCE + crypto_secretbox_
  * them, so such a file has its manifest under another key. */
 #define LATER_NUMBERS(X) X(has_no_port) X(disk_mb) X(save_limit)
 #define LATER_TEXTS(X)   X(release) X(workers) X(schedule)
+/* Release 0.2.0 may ignore these. */
+#define OPTIONAL_NUMBERS(X) X(default_saves)
 #define LATER_MANIFEST   "manifest2"
 
 struct keys {
@@ -35,12 +37,14 @@ static void write_members(const struct service_version *v, struct dsdn_text *t)
     if (v->name) is_later = true, WRITE_NUMBER(name)
 #define WRITE_LATER_TEXT(name)                                                                               \
     if (*v->name) is_later = true, WRITE_TEXT(name)
+#define WRITE_OPTIONAL_NUMBER(name) if (v->name) WRITE_NUMBER(name)
     bool is_later = false;
     dsdn_text_open(t, '{');
     LATER_NUMBERS(WRITE_LATER_NUMBER)
     LATER_TEXTS(WRITE_LATER_TEXT)
     dsdn_text_member_hex(t, is_later ? LATER_MANIFEST : "manifest", v->manifest, v->manifest_len);
     NUMBERS(WRITE_NUMBER)
+    OPTIONAL_NUMBERS(WRITE_OPTIONAL_NUMBER)
     TEXTS(WRITE_TEXT)
     dsdn_text_close(t, '}');
 }
@@ -87,6 +91,7 @@ static bool read_members(const json_t *root, struct service_version *v)
     NUMBERS(READ_NUMBER)
     TEXTS(READ_TEXT)
     LATER_NUMBERS(READ_LATER_NUMBER)
+    OPTIONAL_NUMBERS(READ_LATER_NUMBER)
     LATER_TEXTS(READ_LATER_TEXT)
     return good;
 }

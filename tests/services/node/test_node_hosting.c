@@ -307,6 +307,7 @@ static void only_the_owner_manages_a_service_or_visits_a_private_one(void **unus
         }
     }
     assert_int_equal(ask(OWNER, UINT8_MAX), MUX_REFUSED);
+    assert_int_equal(ask(OWNER, SERVICE_CHANGES), MUX_ELSEWHERE); /* it does not hold the lease */
     t.header.place_cnt = 0;
     assert_non_null(strstr(describe(STRANGER), "does not match"));
 }
@@ -495,6 +496,8 @@ static void lose_spool(void)
     assert_int_equal(dsdn_remove_tree(spool, NULL), 0);
     hosted_path(service(), "disk", spool);
     assert_int_equal(dsdn_remove_tree(spool, NULL), 0);
+    hosted_path(service(), "changes", spool);
+    assert_int_equal(dsdn_remove_tree(spool, NULL), 0);
 }
 
 static void a_version_that_fails_leaves_the_previous_one_and_its_data(void **unused)
@@ -545,8 +548,10 @@ static void a_periodic_save_waits_for_tokens_and_survives_a_crash(void **unused)
         .to = service()->data.key.public_key, .amount = {0, 100 * TOKEN}, .max_fee = {0, TOKEN}};
     gives(OK, chain_event(&chain, OWNER, dsdn_EVENT_transfer, &funds));
     AWAIT(status().saved_ms);
+    assert_int_equal(status().loss.term, 0);
     lose_spool();
     serve("two", "one+");
+    assert_true(status().loss.term && status().loss.from_ms && status().loss.from_ms <= status().loss.until_ms);
 }
 
 static void a_service_whose_data_is_gone_does_not_start_empty(void **unused)
