@@ -328,8 +328,8 @@ int dsdn_cancel_workload(struct dsdn *client, const uint8_t workload[32], struct
 struct dsdn_result {
     const uint8_t *output, *log, *store;
     size_t output_len, log_len, store_len;
-    /* Code 0: the program exited with status 0.  INCOMPLETE: it did not, and how it ended.  PROOF: several nodes agreed on this
-     * result, but the sequencer may have chosen them, so do not rely on it; if the program failed, the message says that too. */
+    /* Code 0: the program exited with status 0.  INCOMPLETE: it did not, and how it ended.  PROOF: the nodes of a fast run disagreed,
+     * or the sequencer may have chosen those that agreed, so do not rely on it; if the program failed, the message says that too. */
     struct dsdn_error failure;
     bool exited; /* with exit_code; otherwise it trapped, was killed or reached a limit, and has no output */
     uint32_t exit_code;

@@ -92,6 +92,7 @@ DSDN_RULE_SINCE(6, images_are_workloads)
 DSDN_RULE_SINCE(6, modules_are_large)
 DSDN_RULE_SINCE(6, gpu_claims_are_measured)
 DSDN_RULE_BEFORE(6, vote_on_linux_program_slashes)
+DSDN_RULE_SINCE(7, failed_image_pays_for_use)
 
 #undef DSDN_RULE
 #undef DSDN_RULE_SINCE

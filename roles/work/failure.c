@@ -1,11 +1,12 @@
 #include "roles/work/failure.h"
 
 #include "roles/amount.h"
+#include "roles/rules.h"
 
 bool dsdn_work_pays_for_use(const struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
     return w->kind == DSDN_WORK_IMAGE && w->pricing == DSDN_PRICING_TARIFF &&
-           dsdn_head(s)->version >= DSDN_PROTOCOL(7, 0, 0);
+           dsdn_state_rule(s, failed_image_pays_for_use);
 }
 
 /* The result of an image is never voided, so no other one that has failed has a row in `execution`. */
