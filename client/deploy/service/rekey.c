@@ -23,7 +23,7 @@ enum { ENTRY_BYTES = 1024, EXTENT_BYTES = 256 }; /* at most, in the index and in
 
 struct copying {
     struct owned_data to;
-    struct bucket_id from;
+    struct bucket_id from, rescued;
     uint8_t old_owner[32];
     uint32_t old_number, new_number;
     struct bucket *source;
@@ -185,11 +185,9 @@ static int copy_state(struct copying *c, const uint8_t *root, struct service_usa
 static int create_bucket(struct copying *c, const struct bucket_settings *old, struct dsdn_error *error)
 {
     struct owned_data *to = &c->to;
-    struct bucket_settings settings = {.name = SERVICE_BUCKET,
-                                       .enc = old->enc,
-                                       .copies = old->copies,
-                                       .keep_ms = old->keep_ms,
-                                       .reader_cnt = 1};
+    struct bucket_settings settings = {
+        .enc = old->enc, .copies = old->copies, .keep_ms = old->keep_ms, .reader_cnt = 1};
+    memcpy(settings.name, old->name, sizeof settings.name);
     memcpy(settings.readers[0], to->service->client->key.public_key, 32);
     int rc = space_check_features(to->space->space, &settings, error);
     if (!rc) rc = provide(c, &settings, error);
@@ -217,8 +215,9 @@ static int copy_history(struct copying *c, struct dsdn_error *error)
     int rc = owned_data_visit(to, &c->from, NULL, &old, error);
     if (rc) return rc;
     rc = client_bucket_history(to->space, old, &history, error);
-    const struct bucket_settings settings = *bucket_settings(old);
+    struct bucket_settings settings = *bucket_settings(old);
     bucket_release(old);
+    memcpy(settings.name, SERVICE_BUCKET, sizeof SERVICE_BUCKET);
     if (!rc) rc = create_bucket(c, &settings, error);
     if (history.snapshot_cnt)
         qsort(history.snapshots, history.snapshot_cnt, sizeof *history.snapshots, compare_snapshots);
@@ -234,6 +233,24 @@ static int copy_history(struct copying *c, struct dsdn_error *error)
         rc = copy_state(c, history.commits[history.commit_cnt - 1].root, &usage, error);
     bucket_history_free(&history);
     return rc ? rc : owned_data_flush(to, error);
+}
+
+/* It may have the only copy of what the node that has left wrote last. */
+static int copy_rescued(struct copying *c, struct dsdn_error *error)
+{
+    struct copying rescue = {.to = {.service = c->to.service, .space = c->to.space}, .from = c->rescued};
+    struct service_usage usage;
+    struct bucket *old = NULL;
+    int rc = owned_data_visit(&rescue.to, &rescue.from, NULL, &old, error);
+    if (rc) return rc;
+    struct bucket_settings settings = *bucket_settings(old);
+    bucket_release(old);
+    memcpy(settings.name, SERVICE_RESCUE_BUCKET, sizeof SERVICE_RESCUE_BUCKET);
+    rc = create_bucket(&rescue, &settings, error);
+    if (!rc) rc = copy_state(&rescue, NULL, &usage, error);
+    if (!rc) rc = owned_data_flush(&rescue.to, error);
+    if (rescue.to.bucket) bucket_release(rescue.to.bucket);
+    return rc;
 }
 
 /* ---- while it is stopped ---- */
@@ -315,26 +332,29 @@ static int record_holders(struct owned *s, struct dsdn_error *error)
     return owned_commit(s, error);
 }
 
-static int check_due(struct owned *s, bool *is_due, struct dsdn_error *error)
+static int check_due(struct owned *s, bool *is_due, bool *has_rescued, struct dsdn_error *error)
 {
     int rc = owned_load(s, error);
     if (rc || (rc = agent_begin_light(s->client, AGENT_READS, error))) return rc;
     *is_due = owned_former_holder(s) && owned_has_data(s) && s->key_cnt > s->key_number;
+    *has_rescued = owned_has_bucket(s, SERVICE_RESCUE_BUCKET);
     return agent_end_light(s->client, DSDN_OK, error);
 }
 
 int owned_change_key(struct owned *s, struct dsdn_error *error)
 {
     const struct dsdn *a = s->client;
-    bool is_due = owned_former_holder(s);
-    int rc = is_due ? check_due(s, &is_due, error) : DSDN_OK;
+    bool is_due = owned_former_holder(s), has_rescued = false;
+    int rc = is_due ? check_due(s, &is_due, &has_rescued, error) : DSDN_OK;
     if (rc || !is_due) return rc;
     struct copying c = {.old_number = s->key_number, .new_number = s->key_cnt};
     bucket_id_of(&s->data_key, SERVICE_BUCKET, &c.from);
+    bucket_id_of(&s->data_key, SERVICE_RESCUE_BUCKET, &c.rescued);
     memcpy(c.old_owner, s->data_key.public_key, 32);
     agent_info(a, TR(a, "node %s has left, so /data of %s is copied to a new key..."),
                OWNED_NODE(owned_former_holder(s)), s->name);
     rc = with_new_key(&c, s, copy_history, error);
+    if (!rc && has_rescued) rc = with_new_key(&c, s, copy_rescued, error);
     if (!rc) rc = take_surplus(&c, s, error);
     if (!rc) rc = owned_load(s, error); /* the copy may have taken hours */
     if (!rc && s->key_number != c.old_number)
