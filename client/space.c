@@ -15,6 +15,7 @@
 #include "services/host/bucket_spending.h"
 #include "services/host/bucket_writer.h"
 #include "services/host/light_trips.h"
+#include "sinks/transfer/activity.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -262,13 +263,19 @@ static bool nap(const struct client_space *s)
     return due <= now || waker_wait(&s->loop->waker, dsdn_carry_fd(transfers->carrier), due - now < NAP_MS ? (uint32_t)(due - now) : NAP_MS);
 }
 
+static enum light_haste haste_of(const struct client_space *s)
+{
+    const struct dsdn_client *transfers = s->client->transfers.client;
+    if (dsdn_client_due(transfers) == UINT64_MAX) return s->options.writes ? LIGHT_HURRIED : LIGHT_UNHURRIED;
+    return s->client->follower.light && dsdn_client_is_streaming(transfers) ? LIGHT_STREAMING : LIGHT_UNHURRIED;
+}
+
 /* An idle turn reads the log at once; a busy one leaves that to agent_turn's own beat. */
 static int turn(struct client_space *s, bool idle, bool *changed, struct dsdn_error *error)
 {
-    const bool is_transferring = dsdn_client_due(s->client->transfers.client) != UINT64_MAX;
-    light_set_unhurried(&s->client->follower, !s->options.writes || is_transferring);
+    light_set_haste(&s->client->follower, haste_of(s));
     int rc = agent_turn(s->client, idle, error);
-    light_set_unhurried(&s->client->follower, false);
+    light_set_haste(&s->client->follower, LIGHT_HURRIED);
     if (!rc) rc = agent_need_votes(s->client, error);
     if (rc) return rc;
     workers_done(s->jobs);

@@ -5,7 +5,9 @@
 #include "net/rpc/resolve.h"
 
 #include <errno.h>
+#include <linux/sockios.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
 
 enum {
     ADDRESS_CAP = 272,
@@ -351,6 +353,17 @@ static bool is_dead(const struct outbound *o, const struct call *given_up)
     return o->state == OUTBOUND_UP && clock_ticks() - since_ms >= SILENT_MS && ip_scope(&connection_remote(o->wire.connection)->address) != IP_LOOPBACK;
 }
 
+/* The kernel would go on sending megabytes of requests that nobody wants, even after a close.  Only a reset takes them back. */
+static void reset_if_clogged(struct outbound *o)
+{
+    int queued = 0;
+    if (o->call_cnt || o->state != OUTBOUND_UP) return;
+    const int fd = connection_fd(o->wire.connection);
+    if (ioctl(fd, SIOCOUTQ, &queued) != 0 || queued <= (int)DSDN_CARRY_MESSAGE_MAX) return;
+    (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1}, sizeof(struct linger));
+    lose_calls(o, "its requests were cancelled");
+}
+
 void dsdn_carry_cancel(struct dsdn_carry *c, uint64_t tag)
 {
     for (struct outbound *o = c->outbounds; o; o = o->next)
@@ -362,6 +375,7 @@ void dsdn_carry_cancel(struct dsdn_carry *c, uint64_t tag)
             dsdn_wire_drop(&o->wire, call->number, 0);
             (void)outbound_finish(&call->event); /* a late answer does not have the number of the next call here */
             if (is_dead(o, call)) lose_calls(o, "the connection went silent");
+            reset_if_clogged(o);
         }
 }
 

@@ -4,6 +4,7 @@
 #include "net/clock.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/seen.h"
+#include "sinks/transfer/activity.h"
 
 #include <stdlib.h>
 
@@ -36,6 +37,7 @@ struct pushing {
     uint64_t watched_ms;     /* ... at this time; 0: no other node could take its place */
     uint64_t again_ms;
     struct pace pace;
+    dsdn_transfer_id greeting; /* of the node that would take over; 0: there was none */
     uint8_t left[32]; /* the holder before the last trial, which the next round begins with */
     struct dsdn_error why; /* of the last failure */
 };
@@ -57,6 +59,7 @@ static void release_push(struct remote *r, struct pushing *p)
     while (*link != p) link = &(*link)->next;
     *link = p->next;
     stop_attempts(r, p);
+    if (p->greeting) dsdn_client_stop(r->options.transfers, p->greeting);
     p->push->transfer = NULL;
     free(p);
 }
@@ -66,6 +69,16 @@ static bool was_tried(const struct pushing *p, const uint8_t node[32])
     for (uint32_t i = 0; i < p->attempt_cnt; i++)
         if (dsdn_equal32(p->attempts[i].node, node)) return true;
     return false;
+}
+
+/* A session takes four round trips, which the line would spend idle when a slow holder is left.  Any question opens one. */
+static void greet_successor(struct remote *r, struct pushing *p, const struct dsdn_upload_seen *seen, const uint8_t *chunk, uint64_t now_ms)
+{
+    for (uint32_t i = 0; i < seen->node_cnt && !p->greeting; i++) {
+        if (was_tried(p, seen->node[i]) || away_avoided(&r->away, dsdn_load64(seen->node[i]), now_ms)) continue;
+        const struct dsdn_fetch question = {.chunk = chunk, .nodes = seen->node[i], .node_cnt = 1};
+        (void)dsdn_client_have(r->options.transfers, &question, now_ms, &p->greeting, NULL);
+    }
 }
 
 /* Starts the next attempts of this round.  Nodes that did not answer recently come last. */
@@ -85,6 +98,7 @@ static void try_nodes(struct remote *r, struct pushing *p, const struct dsdn_upl
             p->watched_ms = push->read && push->others ? now_ms : 0;
             p->watched_leaves = 0;
             p->pace.since_ms = 0;
+            if (p->watched_ms) greet_successor(r, p, seen, push->chunk, now_ms);
             return;
         }
 }
@@ -154,6 +168,8 @@ static void compare_holders(struct remote *r, struct pushing *p, uint64_t now_ms
     struct dsdn_transfer_status status;
     if (!p->watched_ms || !dsdn_client_status(r->options.transfers, attempt->id, &status)) return;
     enum pace_advice advice = pace_advise(&p->pace, &r->line.pace, status.there, status.leaves, now_ms);
+    const uint64_t silent_ms = dsdn_client_silence_ms(r->options.transfers, attempt->id);
+    if (advice == PACE_STAY) advice = pace_advise_on_silence(&p->pace, &r->line.pace, status.there, status.leaves, silent_ms, now_ms);
     if (advice == PACE_STAY) return;
     stop_attempts(r, p);
     p->attempt_cnt = 0;

@@ -8,8 +8,14 @@
 void light_foresee(const struct follower *f, const uint8_t key[32]);
 /* light_known_at_start is light_known without the batches that came after the servers were first heard. */
 uint64_t light_known_at_start(const struct follower *f);
-/* While the owner is `unhurried` and expects no transaction, a root is kept for some dozen round trips,
- * because each change of it stops the owner for two. */
-void light_set_unhurried(const struct follower *f, bool unhurried);
+
+/* Each change of the root stops the owner for some round trips.  So an owner that expects no transaction
+ * may keep its root. */
+enum light_haste {
+    LIGHT_HURRIED,
+    LIGHT_UNHURRIED, /* for some dozen round trips */
+    LIGHT_STREAMING  /* for a few hundred, because its line is full and would stand idle */
+};
+void light_set_haste(const struct follower *f, enum light_haste haste);
 
 #endif

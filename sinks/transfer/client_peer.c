@@ -1,6 +1,7 @@
 #include "sinks/transfer/client_private.h"
 
 #include "log/hash.h"
+#include "sinks/transfer/activity.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -177,6 +178,10 @@ static void note_overtaken(struct dsdn_client *c, const struct request *fast, ui
     }
 }
 
+/* A window of more than this many leaves can overflow the queue of a long line.  TCP then waits for the lost packets with a full
+ * buffer, and leaves the line idle.  So such a window gets no allowance for losses, and is cut as soon as leaves queue for a round trip. */
+enum { WIDE_WINDOW = 12 };
+
 /* The window grows while the round trip stays near its shortest: then what is sent more does not wait in a
  * queue of the line or the node.  On a lossy link most leaves also wait a few round trips for a retransmission, which is not a
  * sign of a queue. */
@@ -189,6 +194,7 @@ void dsdn_client_good(struct dsdn_client *c, const struct request *r)
     h->busy_ms = 0;
     p->heard_ms = c->now_ms;
     if (!carries_leaf(r)) return;
+    r->transfer->has_moved_leaf = true;
     sample(c, ms);
     if (r->kind == DSDN_ASK_GET) note_overtaken(c, r, ms);
     c->leaf_peer = r->peer;
@@ -196,10 +202,14 @@ void dsdn_client_good(struct dsdn_client *c, const struct request *r)
     p->round_ms = p->round_ms ? p->round_ms - p->round_ms / 8 + ms : ms * 8 + 1;
     uint32_t round = p->round_ms / 8;
     uint32_t slack = p->best_ms < RETRANSMIT_MS / 4 ? 4 * p->best_ms : RETRANSMIT_MS;
+    const bool has_queued = p->best_ms >= FAR_MS && ms > 2 * p->best_ms;
     p->answered++;
-    if (round <= 2 * p->best_ms + 5 + slack) {
+    if (has_queued && p->window > WIDE_WINDOW) {
+        p->window--;
+        p->answered = 0;
+    } else if (round <= 2 * p->best_ms + 5 + slack) {
         bool full = p->under_way + 1 >= p->window; /* with the one that ended */
-        if (full && p->window < DSDN_CLIENT_WINDOW_MAX) p->window++;
+        if (full && p->window < (has_queued ? WIDE_WINDOW : DSDN_CLIENT_WINDOW_MAX)) p->window++;
         p->answered = 0;
     } else if (round > 4 * p->best_ms + 20 + slack && p->answered >= p->window) {
         if (p->window > 1) p->window--;
@@ -212,4 +222,31 @@ bool dsdn_client_is_far(const struct dsdn_client *c)
     if (c->leaf_peer >= c->peer_cnt) return false;
     uint32_t best_ms = c->peers[c->leaf_peer].best_ms;
     return best_ms >= FAR_MS && best_ms < SLOW_MS;
+}
+
+/* A lost packet, or the pause in which TCP measures the round trip, holds a leaf back for a few round trips.  A new or idle connection
+ * needs five for its first leaf. */
+uint64_t dsdn_client_silence_ms(const struct dsdn_client *c, dsdn_transfer_id id)
+{
+    enum { LEAST_MS = 500, TRIPS = 4, FIRST_TRIPS = 8 };
+    uint64_t longest_ms = 0;
+    for (uint32_t i = 0; i < c->request_cnt; i++) {
+        const struct request *r = &c->requests[i];
+        if (r->state != UNDER_WAY || !carries_leaf(r) || r->transfer->id != id) continue;
+        const struct peer *p = &c->peers[r->peer];
+        const uint64_t usual_ms = MAX((uint64_t)(r->transfer->has_moved_leaf ? TRIPS : FIRST_TRIPS) * p->trip_ms, LEAST_MS);
+        const uint64_t since_ms = MAX(r->sent_ms, p->heard_ms);
+        if (c->now_ms > since_ms + usual_ms) longest_ms = MAX(longest_ms, c->now_ms - since_ms);
+    }
+    return longest_ms;
+}
+
+bool dsdn_client_is_streaming(const struct dsdn_client *c)
+{
+    enum { RECENT_MS = 2000 };
+    for (uint32_t i = 0; i < c->peer_cnt; i++) {
+        const struct peer *p = &c->peers[i];
+        if (p->under_way && p->trip_ms >= FAR_MS && c->now_ms < p->heard_ms + RECENT_MS) return true;
+    }
+    return false;
 }

@@ -105,6 +105,7 @@ struct transfer {
     bool rootless;               /* nobody knows the leaf root: that of the first hashes counts */
     struct dsdn_transfer_status status;
     bool others;
+    bool has_moved_leaf;
     bool ended, stopped; /* stopped: without a word */
     int code;
     struct dsdn_error error;

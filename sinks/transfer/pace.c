@@ -4,12 +4,36 @@
 #include <sys/param.h>
 
 enum { MEASURE_MS = 5000, LONG_TO_GO_US = 30000000, TRIAL_EVERY_MS = 60000, LINE_KNOWN_MS = 600000 };
+enum {
+    SILENT_LEAVES = 4,        /* a holder is silent once it should have taken so many */
+    WORTH_MOVING_US = 5000000 /* replaces LONG_TO_GO_US if the line is known to be faster */
+};
 
 static void end_trial(struct pace *p, struct line_pace *line, uint64_t leaf_us, uint64_t now_ms)
 {
     assert(p->in_trial);
+    p->in_trial = false;
+    if (!p->left_leaf_us) return;
     *line = (struct line_pace){MIN(leaf_us, p->left_leaf_us), now_ms + LINE_KNOWN_MS};
-    *p = (struct pace){.next_trial_ms = now_ms + TRIAL_EVERY_MS};
+    p->next_trial_ms = now_ms + TRIAL_EVERY_MS;
+}
+
+static enum pace_advice begin_trial(struct pace *p, uint32_t there, uint64_t leaf_us, uint64_t rest_us)
+{
+    assert(!p->in_trial);
+    p->in_trial = true;
+    p->since_ms = 0;
+    p->left_leaves = there;
+    p->left_leaf_us = leaf_us;
+    p->left_rest_us = rest_us;
+    return PACE_TRY_ANOTHER;
+}
+
+static enum pace_advice go_back(struct pace *p)
+{
+    p->since_ms = 0;
+    p->leaf_us = p->left_leaf_us;
+    return PACE_GO_BACK;
 }
 
 void pace_cancel_trial(struct pace *p, struct line_pace *line, uint64_t now_ms)
@@ -35,14 +59,33 @@ enum pace_advice pace_advise(struct pace *p, struct line_pace *line, uint32_t th
     uint64_t leaf_us = there < leaves ? measure(p, there, now_ms) : 0;
     if (!leaf_us) return PACE_STAY;
     uint64_t rest_us = leaf_us * (leaves - there);
+    p->leaf_us = leaf_us;
     if (p->in_trial) {
-        bool was_better =
-            p->left_rest_us < rest_us - rest_us / 8; /* going back costs the leaves that are under way */
+        const bool was_measured = p->left_leaf_us != 0;
+        /* Going back costs the leaves that are under way. */
+        const bool was_better =
+            was_measured ? p->left_rest_us < rest_us - rest_us / 8 : p->left_leaves > there;
         end_trial(p, line, leaf_us, now_ms);
-        return was_better ? PACE_GO_BACK : PACE_STAY;
+        if (was_better) return go_back(p);
     }
     bool fits_line = now_ms < line->until_ms && leaf_us <= 2 * line->leaf_us;
     if (fits_line || rest_us < LONG_TO_GO_US || now_ms < p->next_trial_ms) return PACE_STAY;
-    *p = (struct pace){.in_trial = true, .left_leaf_us = leaf_us, .left_rest_us = rest_us};
-    return PACE_TRY_ANOTHER;
+    return begin_trial(p, there, leaf_us, rest_us);
+}
+
+enum pace_advice pace_advise_on_silence(struct pace *p, struct line_pace *line, uint32_t there,
+                                        uint32_t leaves, uint64_t silent_ms, uint64_t now_ms)
+{
+    assert(there <= leaves);
+    const uint64_t usual_us = p->leaf_us ? p->leaf_us : now_ms < line->until_ms ? line->leaf_us : 0;
+    const uint64_t silent_us = silent_ms * 1000, rest_us = silent_us * (leaves - there);
+    if (silent_us <= SILENT_LEAVES * usual_us) return PACE_STAY;
+    if (rest_us < (usual_us ? WORTH_MOVING_US : LONG_TO_GO_US)) return PACE_STAY;
+    if (p->in_trial) {
+        pace_cancel_trial(p, line, now_ms);
+        return go_back(p);
+    }
+    if (now_ms < p->next_silence_ms) return PACE_STAY;
+    p->next_silence_ms = now_ms + TRIAL_EVERY_MS;
+    return begin_trial(p, there, 0, 0);
 }

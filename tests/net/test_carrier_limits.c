@@ -427,6 +427,27 @@ static void cancelling_after_four_silent_seconds_ends_a_remote_connection(void *
     }
 }
 
+static void cancelling_the_last_request_takes_back_a_long_queue(void **state)
+{
+    static const uint8_t queued[DSDN_CARRY_MESSAGE_MAX + 1];
+    struct linger linger;
+    (void)state;
+    START(.refusals = true);
+    struct connection *c = server("10.0.0.1");
+    ask(1);
+    ask(2);
+    assert_int_equal(setsockopt(c->fds[0], SOL_SOCKET, SO_SNDBUF, &(int){1 << 20}, sizeof(int)), 0);
+    assert_int_equal(send(c->fds[0], queued, sizeof queued, MSG_DONTWAIT), sizeof queued);
+    dsdn_carry_cancel(carrier, 1);
+    assert_false(c->closed);
+    dsdn_carry_cancel(carrier, 2);
+    assert_int_equal(getsockopt(c->fds[0], SOL_SOCKET, SO_LINGER, &linger, &(socklen_t){sizeof linger}), 0);
+    assert_true(c->closed && linger.l_onoff && !linger.l_linger && !events());
+    c = server("10.0.0.1");
+    ask(3);
+    assert_true(echo(c) == 1 && last.tag == 3);
+}
+
 static void a_connection_carries_128_requests_and_closes_when_it_is_idle(void **state)
 {
     (void)state;
@@ -612,6 +633,7 @@ int main(void)
         TEST(connecting_has_five_seconds_and_a_handshake_is_repeated_after_ten),
         TEST(nothing_is_heard_of_a_cancelled_request),
         TEST(cancelling_after_four_silent_seconds_ends_a_remote_connection),
+        TEST(cancelling_the_last_request_takes_back_a_long_queue),
         TEST(a_connection_carries_128_requests_and_closes_when_it_is_idle),
         TEST(each_expectation_has_its_own_connection),
         TEST(a_failed_write_ends_a_connection_on_either_side),

@@ -2,6 +2,7 @@
  * directly. */
 #include "tests/support/store_util.h"
 
+#include "sinks/transfer/activity.h"
 #include "sinks/transfer/client_private.h"
 
 enum { NOW = 1000000, HOLDERS = 3 };
@@ -116,7 +117,10 @@ static void the_window_follows_the_round_trip(void **unused)
     } cases[] = {{10, 65, 4, 3, 1, 5},    {10, 66, 4, 3, 1, 4},   {10, 65, 4, 2, 1, 4},
                  {10, 10, 31, 40, 2, 32}, {200, 805, 4, 3, 1, 5}, {200, 806, 4, 3, 1, 4},
                  {10, 100, 4, 3, 9, 4},   {10, 101, 4, 3, 3, 4},  {10, 101, 4, 3, 4, 3},
-                 {10, 101, 4, 3, 6, 3},   {10, 101, 4, 3, 20, 1}};
+                 {10, 101, 4, 3, 6, 3},   {10, 101, 4, 3, 20, 1},
+                 /* A long line whose leaves queue. */
+                 {100, 200, 12, 40, 3, 15}, {100, 201, 10, 40, 5, 12}, {100, 201, 32, 40, 5, 27},
+                 {100, 201, 32, 40, 30, 12}, {49, 99, 12, 40, 3, 15}};
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         begin(1);
@@ -333,6 +337,28 @@ static void adjacent_ranges_are_asked_for_in_order(void **unused)
     for (uint32_t i = 0; i < 7; i++) assert_int_equal(c->requests[i].item, i);
 }
 
+static void silence_counts_once_round_trips_do_not_explain_it(void **unused)
+{
+    (void)unused;
+    begin(2);
+    c->peers[0].trip_ms = 150;
+    assert_string_equal(asked(NOW), "00");
+    c->now_ms = NOW + 1200;
+    assert_int_equal(dsdn_client_silence_ms(c, t->id), 0);
+    c->now_ms++;
+    assert_int_equal(dsdn_client_silence_ms(c, t->id), 1201);
+    assert_int_equal(dsdn_client_silence_ms(c, t->id + 1), 0);
+    assert_false(dsdn_client_is_streaming(c));
+    leaf_took(0);
+    c->now_ms += 600;
+    assert_int_equal(dsdn_client_silence_ms(c, t->id), 0);
+    c->now_ms++;
+    assert_int_equal(dsdn_client_silence_ms(c, t->id), 601);
+    assert_true(dsdn_client_is_streaming(c));
+    c->peers[0].trip_ms = 1;
+    assert_false(dsdn_client_is_streaming(c));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -341,6 +367,7 @@ int main(void)
         cmocka_unit_test(a_leaf_is_hedged_again_only_when_its_hedge_is_lost),
         cmocka_unit_test(a_leaf_is_slow_beyond_95_of_the_last_100),
         cmocka_unit_test(the_window_follows_the_round_trip),
+        cmocka_unit_test(silence_counts_once_round_trips_do_not_explain_it),
         cmocka_unit_test(the_fastest_leaf_decides_whether_a_holder_is_far),
         cmocka_unit_test(patience_depends_on_who_has_delivered_since_the_request),
         cmocka_unit_test(pauses_double_up_to_five_seconds_until_a_good_answer),

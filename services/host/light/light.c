@@ -18,8 +18,9 @@ enum {
     SEARCH_MS = 10000,        /* for a server, in a network that had some */
     QUIET_MS = 150000, /* an idle sequencer publishes a batch every minute */
     KEEP_TRIPS = 60,   /* for which an unhurried owner keeps a root, ... */
-    KEEP_MS = 8000,    /* ... but not until votes seem to be missing, ... */
-    KEEP_BATCHES = 24, /* ... or the servers forget it */
+    KEEP_MS = 8000,    /* ... but no longer than this, ... */
+    KEEP_BATCHES = 24, /* ... and not until the servers forget it */
+    STREAMING_FACTOR = 3, /* of the two times */
 };
 
 /* ---- lookups that fail ---- */
@@ -152,10 +153,20 @@ static int start(struct light *l, const struct census *c, struct dsdn_error *err
     return writing_report(l, (struct dsdn_view){NULL, 0}, error);
 }
 
+static bool keeps_root(const struct light *l)
+{
+    const uint64_t age_ms = (clock_ticks() - l->adopted_ms) / (l->haste == LIGHT_STREAMING ? STREAMING_FACTOR : 1);
+    if (l->haste == LIGHT_HURRIED || l->view.mixed || l->expected.buffer.len) return false;
+    if (age_ms >= KEEP_TRIPS * (l->trip_ms - 1) || age_ms >= KEEP_MS || light_unsigned_ms(l) >= KEEP_MS) return false;
+    return servers_progress(l).applied < l->root.head.sequence + KEEP_BATCHES;
+}
+
 static void watch_servers(struct light *l, const struct census *c)
 {
     struct follower *f = l->follower;
-    votes_watch(l, light_is_served(l) ? l->root.head.sequence : 0);
+    /* While newer roots are left unchecked, the servers' word has to do for their votes. */
+    const bool is_kept = l->haste == LIGHT_STREAMING && l->current && keeps_root(l);
+    votes_watch(l, !light_is_served(l) ? 0 : is_kept ? servers_progress(l).signed_cnt : l->root.head.sequence);
     f->why.code = DSDN_OK;
     if (!light_is_served(l))
         dsdn_fail(&f->why, DSDN_E_AGAIN, "%s",
@@ -176,17 +187,9 @@ void light_foresee(const struct follower *f, const uint8_t key[32])
     rows_view_foresee(&f->light->view, dsdn_sys_TABLE_nonce, key);
 }
 
-void light_set_unhurried(const struct follower *f, bool unhurried)
+void light_set_haste(const struct follower *f, enum light_haste haste)
 {
-    if (f->light) f->light->is_unhurried = unhurried;
-}
-
-static bool keeps_root(const struct light *l)
-{
-    const uint64_t age_ms = clock_ticks() - l->adopted_ms;
-    if (!l->is_unhurried || l->view.mixed || l->expected.buffer.len) return false;
-    if (age_ms >= KEEP_TRIPS * (l->trip_ms - 1) || age_ms >= KEEP_MS || light_unsigned_ms(l) >= KEEP_MS) return false;
-    return servers_progress(l).applied < l->root.head.sequence + KEEP_BATCHES;
+    if (f->light) f->light->haste = haste;
 }
 
 /* A root below the goal would have to be replaced before its first use. */

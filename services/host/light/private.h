@@ -71,7 +71,7 @@ struct light {
     uint64_t linked_ms; /* since when it has had a peer with a log; 0: it has none */
     uint64_t waiting_ms; /* since when a lookup is failing, or 0 */
     uint64_t opened_ms, looked_ms, retry_ms, adopted_ms;
-    bool is_unhurried;
+    enum light_haste haste;
     struct dsdn_error doubt; /* why expired validators are not believed; code 0: no reason */
 
     uint64_t awaited, awaited_ms; /* batches whose root is not signed yet, and since when; 0 ms: none */

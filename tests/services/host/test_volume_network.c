@@ -211,7 +211,7 @@ static uint64_t send_beside(uint64_t first_ms, uint64_t other_ms)
 static void a_faster_holder_takes_over_within_seconds(void **unused)
 {
     (void)unused;
-    assert_in_range(send_beside(2000, 100), 4000, 13000);
+    assert_in_range(send_beside(2000, 100), 4000, 5500);
 }
 
 static void a_slower_holder_is_left_again(void **unused)
