@@ -148,8 +148,9 @@ static void claim(struct node *n)
     bool was_deposed = !n->memory.is_copy && l.loss.term == n->disk.ran_term + 1;
     uint64_t from_ms = MIN(changes_time(n), was_deposed ? MAX(l.loss.from_ms, l.saved_ms) : UINT64_MAX);
     if (l.term && !l.released)
-        l.loss =
-            (struct service_loss){l.term + 1, from_ms, x->peer_ms && !l.alone ? x->peer_ms + 1000 : w.now_ms};
+        l.loss = (struct service_loss){.term = l.term + 1,
+                                       .from_ms = from_ms,
+                                       .until_ms = x->peer_ms && !l.alone ? x->peer_ms + 1000 : w.now_ms};
     else if (is_returned(&l))
         l.loss.returned = n->disk.term && n->disk.term + 1 == l.term;
     l.term++;
@@ -167,7 +168,8 @@ static void observe(struct node *n, const struct node *other)
     const struct lease own = spooled(n);
     bool is_ours = l->term && l->holder == (n == b), is_held = is_ours && !l->released;
     if (runs(other) && !other->mute) {
-        x->peer = (struct service_probe){other->memory.decision.role, other->memory.seen.term};
+        x->peer =
+            (struct service_probe){.role = other->memory.decision.role, .term = other->memory.seen.term};
         x->peer_ms = w.now_ms;
         n->memory.peer_disk_term = other->disk.term;
     }
@@ -311,7 +313,8 @@ static void act_as_holder(struct node *n, struct node *other)
 {
     bool leaves = n->memory.decision.action != FAILOVER_RUN;
     if (n->memory.facts.forgot)
-        n->memory.loss = (struct service_loss){n->memory.seen.term, changes_time(n), w.now_ms};
+        n->memory.loss = (struct service_loss){
+            .term = n->memory.seen.term, .from_ms = changes_time(n), .until_ms = w.now_ms};
     n->disk.has_claimed = true;
     n->disk.ran_term = n->memory.seen.term;
     n->memory.is_copy = false;
