@@ -73,8 +73,7 @@ int procfile_read(struct project *p, struct procfile *file, struct dsdn_error *e
         char *line = strsep(&rest, "\r\n");
         line += strspn(line, BLANKS);
         const char *why = *line && *line != '#' ? read_line(a, line, file) : NULL;
-        if (why)
-            agent_warn(a, TR(a, "warning: the line `%.40s` of the Procfile is ignored: %s"), line, why);
+        if (why) agent_warn(a, TR(a, "warning: the line `%.40s` of the Procfile is ignored: %s"), line, why);
     }
     return !rc && file->workers.failed ? folder_no_memory(error) : rc;
 }
