@@ -101,7 +101,7 @@ ends 0 dsdn deploy notes --yes
 nap 6
 set_note last
 ends 0 dsdn service status notes --json
-link=$(grep -o 'dsdn://[0-9a-f/]*' out | tail -1)
+link=$(jq -r .details.data out)
 for contract in $(jq -r '.. | .contract? // empty' out); do ends 0 dsdn market cancel "$contract" --yes; done
 for n in $active $standby; do await has_role "$n" ended || fail "node $n goes on: $(<status)"; done
 has_last_note() { rm -rf saved && dsdn download "$link" -o saved >out 2>err && file_has last saved/note; }
