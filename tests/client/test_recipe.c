@@ -20,7 +20,8 @@
 #define YAML "dsdn.yaml"
 #define DJANGO    "manage.py", "execute_from_command_line(argv)", "wsgi.py", "app = get_wsgi_application()"
 #define GO_MAIN   "package main\nfunc main() {\n"
-#define GO_SERVER GO_MAIN "http.ListenAndServe(a, nil)\n"
+#define GO_SERVING GO_MAIN "http.ListenAndServe(a, nil)\n"
+#define GO_SERVER (GO_SERVING)
 
 /* The pattern matches the type, the added packages, other decisions and the notices, or else the error. */
 /* clang-format off */
@@ -63,11 +64,11 @@ static const struct {
     {"service package=./|*(Go): bin/server", {"go.mod", "", "app.go", GO_SERVER, "tool.py", ""}},
     {"service package=./cmd/web/|*", {"go.mod", "", "cmd/a/main.go", GO_MAIN, "cmd/web/main.go", GO_MAIN, "serve/a.go", "s.ListenAndServe()"}},
     {"service|*(Go): bin/shop -v", {"go.mod", "", "app.go", GO_MAIN, "Procfile", "web: bin/shop -v", "package.json", "{}"}},
-    {"service *|warning: app.go keeps a database*", {"go.mod", "", "app.go", GO_SERVER "sql.Open(\"sqlite\", \"a.db\")"}},
+    {"service *|warning: app.go keeps a database*", {"go.mod", "", "app.go", (GO_SERVING "sql.Open(\"sqlite\", \"a.db\")")}},
     {"batch", {"go.mod", "", "app.go", GO_MAIN, "app_test.go", GO_SERVER}},
     {"batch", {"go.mod", "", "app.go", GO_SERVER, YAML, "type: batch"}},
     {"batch*|warning: *stays of type batch*", {"was-batch", "", "go.mod", "", "app.go", GO_SERVER}},
-    {"web_app", {"go.mod", "", "app.go", "import \"net/http/cgi\"\n" GO_SERVER, "public/index.html", ""}},
+    {"web_app", {"go.mod", "", "app.go", ("import \"net/http/cgi\"\n" GO_SERVING), "public/index.html", ""}},
 
     {"service needs Dockerfile", {"Dockerfile", "", "app.rb", ""}},
     {"service needs Containerfile", {"Containerfile", "EXPOSE 80", "Cargo.toml", ""}},
@@ -75,7 +76,7 @@ static const struct {
     {"service flask gunicorn tries Dockerfile", {"Dockerfile", "", "a.py", FLASK}},
     {"service flask gunicorn|detected*", {"Dockerfile", "", "a.py", FLASK, YAML, "dockerfile: none"}},
     {"service flask gunicorn|warning: the service was deployed without Dockerfile*|detected*", {"was-built", "A=1", "Dockerfile", "", "a.py", FLASK}},
-    {"service flask gunicorn needs Dockerfile", {"was-built", "A=1 " RECIPE_DOCKERFILE_MARK, "Dockerfile", "", "a.py", FLASK}},
+    {"service flask gunicorn needs Dockerfile", {"was-built", ("A=1 " RECIPE_DOCKERFILE_MARK), "Dockerfile", "", "a.py", FLASK}},
     {"static|warning: Dockerfile has no effect*", {"Dockerfile", "EXPOSE 80", "index.html", ""}},
     {"static", {"Dockerfile", "EXPOSE 80", "index.html", "", YAML, "type: static"}},
     {"batch|warning: Dockerfile has no effect*|detected*", {"Dockerfile", "CMD python a.py", "a.py", ""}},

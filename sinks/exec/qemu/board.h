@@ -5,6 +5,7 @@
 #ifndef DSDN_SINKS_EXEC_QEMU_BOARD_H
 #define DSDN_SINKS_EXEC_QEMU_BOARD_H
 
+#include "log/base.h"
 #include "log/error.h"
 
 #define DSDN_BOARD_NEWEST "pc"
