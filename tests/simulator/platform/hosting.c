@@ -33,6 +33,14 @@ WRAP(const char *, mux_link_failure, (const struct mux_link *link))
     return NULL;
 }
 
+/* No guest runs here, so there are only calls. */
+WRAP(struct mux_stream *, mux_link_open,
+     (struct mux_link * link, uint8_t kind, const void *head, size_t head_len))
+{
+    (void)link, (void)kind, (void)head, (void)head_len;
+    return NULL;
+}
+
 WRAP(void, mux_link_close, (struct mux_link * link))
 {
     free(link);
