@@ -65,7 +65,7 @@ bool hosted_is_rescuing(const struct hosted *h)
     return r->instance || (is_over && !is_ours && !r->serial && !r->retry_ms && !may_return(h, r));
 }
 
-/* An earlier rescue stays in the bucket's history. */
+/* An earlier rescue, which another node may have written, stays in the bucket's history. */
 static int open_bucket(struct hosted *h, struct rescue *r, struct dsdn_error *error)
 {
     const struct bucket_settings *data = bucket_settings(h->data.bucket);
@@ -78,6 +78,7 @@ static int open_bucket(struct hosted *h, struct rescue *r, struct dsdn_error *er
     int rc = r->bucket ? DSDN_OK : space_create(h->data.space, &settings, NULL, NULL, error);
     if (rc && rc != DSDN_E_EXISTS) return rc;
     rc = r->bucket ? DSDN_OK : space_find(h->data.space, settings.name, &r->bucket, error);
+    if (!rc) rc = bucket_replace_writer(r->bucket, error);
     if (!rc && !bucket_settings(r->bucket)->reader_cnt)
         rc = bucket_configure(r->bucket, BUCKET_ADD_READERS, &settings, NULL, error);
     return rc;

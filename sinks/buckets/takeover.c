@@ -5,6 +5,14 @@
 
 enum { LAST_COPIES_MS = 2000 };
 
+int bucket_replace_writer(struct bucket *b, struct dsdn_error *error)
+{
+    const struct bucket_settings settings = {.writer = b->space->options.writer};
+    int rc = bucket_follow(b, error);
+    if (rc || !bucket_check_writer(b, NULL)) return rc;
+    return bucket_configure(b, BUCKET_SET_WRITER, &settings, NULL, error);
+}
+
 int bucket_write_as_guest(struct bucket *b, const struct bucket_change *change, struct dsdn_error *error)
 {
     return bucket_write(b, change, 1, BUCKET_NO_RESCUE | TRANSACTION_AS_GUEST, NULL, error);

@@ -8,6 +8,8 @@
  * neither happens. */
 int bucket_take_over(struct bucket *bucket, const struct bucket_change *changes, uint32_t cnt,
                      struct dsdn_error *error);
+/* Makes us the writer if another one is, so that uploads can begin. */
+int bucket_replace_writer(struct bucket *bucket, struct dsdn_error *error);
 /* As bucket_write, whoever the writer is. */
 int bucket_write_as_guest(struct bucket *bucket, const struct bucket_change *change,
                           struct dsdn_error *error);

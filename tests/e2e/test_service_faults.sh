@@ -11,7 +11,7 @@ base=python
 needs jq
 all=(crash kill restart stall late deploy refuse freeze isolate destroy standby link)
 events=("${@:2}") loss_ms=20000
-[ $# -gt 1 ] || events=(kill isolate destroy)
+[ $# -gt 1 ] || events=(kill isolate freeze destroy)
 if [[ ${2:-} == [0-9]* ]]; then
     RANDOM=${3:-1} events=() loss_ms=5000
     echo "seed ${3:-1}"
