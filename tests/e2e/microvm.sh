@@ -25,6 +25,7 @@ prepare_machine() { # DIRECTORY
     [ -n "${DSDN_TEST_OTHER_ROOT:-}" ] || skip_part "a second version of QEMU" "needs DSDN_TEST_OTHER_ROOT"
     mkdir tree
     cp "$bin/dsdn-guest" tree
+    ends 0 cc -O1 -static -D_GNU_SOURCE "$tests_folder/vm/command.c" -o tree/command
     ends 0 cc -O1 -static "$tests_folder/e2e/microvm/workload.c" -o tree/workload
     ends 0 mkfs.erofs -Enoinline_data programs tree
     ends 0 machine build small "$kernel" 512

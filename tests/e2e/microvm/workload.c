@@ -1,4 +1,4 @@
-/* A static program for test_microvm.sh.  Its argument says how it behaves. */
+/* A static program for test_microvm.sh and test_kvm.sh.  Its argument says how it behaves. */
 #define _GNU_SOURCE
 #include <cpuid.h>
 #include <fcntl.h>
@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/random.h>
+#include <sys/syscall.h>
 #include <sys/sysinfo.h>
 #include <time.h>
 #include <unistd.h>
@@ -54,6 +55,15 @@ static void print_processor(unsigned first)
     }
 }
 
+/* The first call is for a compressed module. */
+static int load_module(const char *path)
+{
+    int fd = open(path, O_RDONLY);
+    if (syscall(SYS_finit_module, fd, "", 4) == 0 || syscall(SYS_finit_module, fd, "", 0) == 0) return 0;
+    perror(path);
+    return 1;
+}
+
 /* Adds a synced line to /data/log, and then says how many MiB still fit. */
 static int use_data(const char *line)
 {
@@ -71,6 +81,7 @@ int main(int argc, char **argv)
     const char *how = argc > 1 ? argv[1] : "";
     if (!strcmp(how, "cat")) return print_files(argv + 2);
     if (!strcmp(how, "system")) return print_system();
+    if (!strcmp(how, "module")) return load_module(argv[2]);
     if (!strcmp(how, "data")) return use_data(argv[2]);
     if (!strcmp(how, "cpuid")) print_processor(0), print_processor(0x80000000);
     if (!strcmp(how, "crash")) abort();
