@@ -1,5 +1,6 @@
 #include "client/job.h"
 
+#include "client/layer_reads.h"
 #include "client/fee.h"
 #include "client/local.h"
 #include "client/old_ids.h"
@@ -412,6 +413,7 @@ int client_job_bill(const struct job *j, struct dsdn *a, struct job_bill *bill, 
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     uint64_t least = dsdn_work_worth(s, &j->asks), most = most_of_one(s, &j->asks) * j->asks.replicas;
+    const struct layer_reads reads = client_job_layer_reads(j);
     struct work_visit visit;
     *bill = (struct job_bill){.least = least,
                               .most = most > least ? most : least,
@@ -420,5 +422,6 @@ int client_job_bill(const struct job *j, struct dsdn *a, struct job_bill *bill, 
     if (!rc) rc = bill_files(j, a, bill, error);
     bill->files = bill->funding.total + dsdn_row_price(s, 1) +
                   gas_fees(a, 1); /* with the workload's own row and event */
+    bill->files += client_layer_reads_price(a, &reads);
     return client_work_leave(a, &visit, rc);
 }

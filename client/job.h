@@ -77,6 +77,8 @@ int client_job_write_manifest(struct job *j, struct dsdn_error *error);
 /* client_job_has_layers: it stores some, on these terms. */
 bool client_job_has_layers(const struct job *j);
 struct layer_terms client_job_layer_terms(const struct job *j, const struct dsdn *a);
+/* The layers that its nodes have to fetch (layer_reads.h). */
+struct layer_reads client_job_layer_reads(const struct job *j);
 /* client_job_transfer_ms: how long a node may need for the layers that it cannot have yet; 0 if reads are not throttled. */
 uint64_t client_job_transfer_ms(const struct job *j, const struct dsdn *a);
 /* client_job_find_layers puts those that are stored already into the manifest.  client_job_store_layers, during a visit to the

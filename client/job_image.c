@@ -1,6 +1,7 @@
 /* job_image.c: a job whose program is the manifest of an image: its limits and its layers. */
 #include "client/job.h"
 
+#include "client/layer_reads.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/qemu/machine.h"
 #include "sinks/transfer/credit.h"
@@ -109,14 +110,20 @@ bool client_job_has_layers(const struct job *j)
     return false;
 }
 
-/* Nodes do not pay for reads.  They fetch only bases in advance. */
+struct layer_reads client_job_layer_reads(const struct job *j)
+{
+    uint32_t first = j->image && !j->image->files[0] ? 1 : 0; /* nodes fetch bases in advance */
+    if (!j->image || j->image->manifest.layer_cnt <= first) return (struct layer_reads){.layer_cnt = 0};
+    return (struct layer_reads){j->image->manifest.layers + first, j->image->manifest.layer_cnt - first, j->asks.replicas};
+}
+
 uint64_t client_job_transfer_ms(const struct job *j, const struct dsdn *a)
 {
     enum { FREE_BYTES_PER_MS = 1250 }; /* the default --free-mbit of one holder */
+    const struct layer_reads reads = client_job_layer_reads(j);
     uint64_t bytes = 0;
-    if (!j->image || !dsdn_read_price(follower_state(&a->follower))) return 0;
-    for (uint32_t i = j->image->files[0] ? 0 : 1; i < j->image->manifest.layer_cnt; i++)
-        bytes += j->image->manifest.layers[i].size;
+    if (!dsdn_read_price(follower_state(&a->follower)) || client_layer_reads_price(a, &reads)) return 0;
+    for (uint32_t i = 0; i < reads.layer_cnt; i++) bytes += reads.layers[i].size;
     return bytes / FREE_BYTES_PER_MS;
 }
 

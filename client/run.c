@@ -1,5 +1,6 @@
 /* run.c: submits a workload: checks that nodes would take it and that it can be paid, and uploads its files. */
 #include "client/job.h"
+#include "client/layer_reads.h"
 
 #include "client/privacy.h"
 #include "client/upload.h"
@@ -278,6 +279,8 @@ static int store_and_submit(struct running *r, struct dsdn *a, uint8_t key[32], 
     if (rc && a->sent.rejected_cnt && has_lost_a_file(r, a) && !(rc = restore_files(r, a, error)))
         rc = submit(r, a, key, error);
     if (!rc && !r->terms.privacy) rc = restore_files(r, a, error); /* a private file would get a new key */
+    const struct layer_reads reads = client_job_layer_reads(&r->job);
+    if (!rc) client_layer_reads_pay(a, &reads);
     if (!rc) client_work_tidy(a);
     if (!rc && !r->terms.privacy) client_work_tell_stay(a, r->job.options.days);
     return rc;

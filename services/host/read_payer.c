@@ -32,6 +32,7 @@ enum {
     PENDING_MAX = 32,
     PAYLOAD_MAX = 96,
     KEPT_FEES = 8, /* the gas of so many transactions stays in the account */
+    MIB = 1 << 20,
     GIB = 1 << 30,
 };
 
@@ -42,6 +43,8 @@ struct source {
     int64_t stated;  /* what the node says we owe, with what it has charged since */
     bool has_stated, is_due;
     uint64_t throttled; /* while we offered to pay */
+    int64_t expected;   /* that others will read; booked as a debt once the node has stated our credit */
+    bool prepays;       /* that debt is paid at once, and not in whole payments */
 };
 
 struct payment {
@@ -125,6 +128,11 @@ static void record_reads(struct read_payer *p, struct read_ledger *l)
         if (!debt) continue;
         read_debt_add(debt, s->charged);
         if (s->has_stated) read_debt_reconcile(debt, s->stated);
+        if (s->has_stated && s->expected) {
+            debt->owed += s->expected;
+            s->expected = 0;
+            s->prepays = true;
+        }
         s->charged = 0;
         s->has_stated = false;
     }
@@ -184,22 +192,26 @@ static int check_can_pay(const struct read_payer *p, const struct read_ledger *l
 /* A transfer stays below the amount that would mark us and the node as related. */
 static void plan_payment(struct read_payer *p, struct read_ledger *l, struct payment *m)
 {
-    uint64_t each = units_of_payment(p), sum = 0,
-             most = MIN(spendable(p), p->options.budget - l->totals.spent);
-    uint64_t unrelated = MAX((dsdn_whole(DSDN_SETTING(state_of(p), affinity_transfer_min)) - 1) / each, 1);
+    uint64_t sum = 0, most = MIN(spendable(p), p->options.budget - l->totals.spent);
     struct source *s;
     m->cnt = 0;
     for (size_t i = 0; m->cnt < TRANSFERS_MAX && (s = source_at(p, i)); i++) {
         const struct read_debt *debt = s->is_due ? read_ledger_debt(l, s->node) : NULL;
-        int64_t due = debt ? debt->owed + (s->throttled >= PREPAY_BYTES ? 2 * DSDN_PAYMENT_BYTES : 0) : 0;
-        s->is_due = due >= DSDN_PAYMENT_BYTES && !dsdn_equal32(s->node, p->options.payer.key->public_key);
+        if (!debt) continue;
+        const int64_t step = s->prepays ? MIB : DSDN_PAYMENT_BYTES;
+        const int64_t due = debt->owed + (s->throttled >= PREPAY_BYTES ? 2 * DSDN_PAYMENT_BYTES : 0);
+        s->is_due = due >= MAX(step, READ_PREPAID_MIN) && !dsdn_equal32(s->node, p->options.payer.key->public_key);
+        s->prepays &= s->is_due;
         if (!s->is_due) continue;
+        uint64_t each = dsdn_mul_div_up(dsdn_read_price(state_of(p)), (uint64_t)step, GIB);
+        uint64_t unrelated = MAX((dsdn_whole(DSDN_SETTING(state_of(p), affinity_transfer_min)) - 1) / each, 1);
         uint64_t fee = payer_transfer_fees(&p->options.payer, s->node, each);
         uint64_t payable = dsdn_capped_sub(most, sum + fee + gas_fee(p, m->cnt + 1)) / each;
-        uint64_t cnt = MIN((uint64_t)(due / DSDN_PAYMENT_BYTES), MIN(payable, unrelated));
+        uint64_t cnt = MIN((uint64_t)(due / step), MIN(payable, unrelated));
         if (!cnt) continue;
+        s->prepays &= (int64_t)cnt < due / step;
         m->shares[m->cnt] =
-            (struct share){.bytes = (int64_t)cnt * DSDN_PAYMENT_BYTES, .units = cnt * each, .fee = fee};
+            (struct share){.bytes = (int64_t)cnt * step, .units = cnt * each, .fee = fee};
         memcpy(m->shares[m->cnt++].node, s->node, 32);
         sum += cnt * each + fee;
     }
@@ -385,6 +397,26 @@ void read_payer_turn(struct read_payer *p, uint64_t now_ms)
                        NULL); /* without memory it is sent again at the next turn */
     if (!p->settled_ms || now_ms >= p->settled_ms + (p->active ? SETTLE_MS : IDLE_SETTLE_MS)) settle(p);
     tell_if_slow(p, now_ms);
+}
+
+int read_payer_prepay(struct read_payer *p, const uint8_t node[32], uint64_t bytes, struct dsdn_error *error)
+{
+    if (!p) return dsdn_fail(error, DSDN_E_USAGE, "this key pays for no reads");
+    if (!p->settled_ms) settle(p);
+    if (p->obstacle.code) return dsdn_fail(error, p->obstacle.code, "%s", p->obstacle.message);
+    struct source *s = touch_source(p, node);
+    if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the payments of downloads");
+    s->expected = (int64_t)bytes;
+    dsdn_client_ask_credit(p->options.transfers, node);
+    return DSDN_OK;
+}
+
+bool read_payer_is_prepaying(const struct read_payer *p)
+{
+    const struct source *s;
+    for (size_t i = 0; p && !p->obstacle.code && (s = source_at(p, i)); i++)
+        if (s->expected || s->prepays) return true;
+    return false;
 }
 
 void read_payer_flush(struct read_payer *p)

@@ -7,6 +7,7 @@
 #include "services/host/payer.h"
 
 #define READ_BUDGET_DEFAULT UINT64_C(25000000000)
+enum { READ_PREPAID_MIN = 16 << 20 }; /* bytes; less costs about as much as the gas of its payment */
 
 struct coordinators;
 struct dsdn_client;
@@ -41,6 +42,12 @@ void read_payer_close(struct read_payer *p);
 void read_payer_applied(struct read_payer *p, const struct dsdn_prepared *batch);
 /* While the follower has a state. */
 void read_payer_turn(struct read_payer *p, uint64_t now_ms);
+
+/* read_payer_prepay raises the account's credit with a node to so many bytes, which others will read.  It
+ * first asks the node what is left.  read_payer_is_prepaying is true while a node has not answered, or its
+ * payment has not been sent.  It fails if nothing can be paid, such as with an empty budget. */
+int read_payer_prepay(struct read_payer *p, const uint8_t node[32], uint64_t bytes, struct dsdn_error *error);
+bool read_payer_is_prepaying(const struct read_payer *p);
 
 /* read_payer_flush pays at once what is due.  read_payer_is_sending is true until a coordinator has answered.
  */

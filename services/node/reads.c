@@ -25,6 +25,7 @@ struct reader {
     struct verdict {
         uint32_t chunk;
         bool is_duty;
+        uint8_t customer[32]; /* zeros: none */
         uint64_t until_ms;
     } verdicts[VERDICTS];
 };
@@ -125,13 +126,24 @@ static bool find_payer(struct node_service *p, struct request *r)
     return true;
 }
 
-static bool is_duty(const struct dsdn_state *s, const struct request *r, uint32_t chunk)
+static const struct verdict *verdict_on(const struct dsdn_state *s, const struct request *r, uint32_t chunk)
 {
     struct verdict *v = &reader_of(r)->verdicts[chunk % VERDICTS];
     uint64_t now_ms = clock_ticks();
-    if (v->chunk != chunk || now_ms >= v->until_ms)
-        *v = (struct verdict){chunk, dsdn_read_is_duty(s, r->job.peer.id, chunk), now_ms + VERDICT_MS};
-    return v->is_duty;
+    if (v->chunk == chunk && now_ms < v->until_ms) return v;
+    *v = (struct verdict){
+        .chunk = chunk, .is_duty = dsdn_read_is_duty(s, r->job.peer.id, chunk), .until_ms = now_ms + VERDICT_MS};
+    const uint8_t *customer = v->is_duty ? NULL : dsdn_read_customer(s, r->job.peer.id, chunk);
+    if (customer) memcpy(v->customer, customer, 32);
+    return v;
+}
+
+/* The customer has signed nothing for this reader, so it gets no advance: it spends only what it has paid. */
+static bool find_customer(struct node_service *p, struct request *r, const struct verdict *v)
+{
+    if (dsdn_zero32(v->customer) || dsdn_credits_of(&p->reads.credits, v->customer) <= 0) return false;
+    memcpy(r->payer, v->customer, 32);
+    return true;
 }
 
 /* ---- requests ---- */
@@ -144,7 +156,11 @@ static bool serve_with_priority(struct node_service *p, struct request *r)
     uint32_t chunk = dsdn_read_price(s) ? dsdn_chunk_find(s, r->job.ask.chunk) : DSDN_NO_ROW;
     bool exempt = chunk == DSDN_NO_ROW || clock_ticks() > r->job.ask.deadline_ms;
     bool charged = !exempt && find_payer(p, r);
-    if (!exempt && !charged && !is_duty(s, r, chunk)) return false;
+    if (!exempt && !charged) {
+        const struct verdict *v = verdict_on(s, r, chunk);
+        charged = find_customer(p, r, v);
+        if (!charged && !v->is_duty) return false;
+    }
     r->job.terms = charged ? DSDN_READ_CHARGED : DSDN_READ_FREE;
     node_request_serve(r, exempt || charged ? WORK_USER : WORK_HEAL);
     return true;

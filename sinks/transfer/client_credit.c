@@ -27,6 +27,13 @@ void dsdn_client_credit_if_due(struct dsdn_client *c, uint32_t peer)
     p->crediting = dsdn_client_credit_begin(c, peer);
 }
 
+void dsdn_client_ask_credit(struct dsdn_client *c, const uint8_t node[32])
+{
+    int peer = dsdn_client_peer(c, node);
+    if (peer != NO_PEER && c->has_vouched && !c->peers[peer].crediting)
+        c->peers[peer].crediting = dsdn_client_credit_begin(c, (uint32_t)peer);
+}
+
 void dsdn_client_count(struct dsdn_client *c, const struct request *r, const struct dsdn_reply *a)
 {
     const uint8_t *node = c->peers[r->peer].node;

@@ -45,5 +45,7 @@ void dsdn_client_meter(struct dsdn_client *client, struct dsdn_meter meter);
 
 /* From now on the client tells the nodes that it reads from that `account` pays; NULL: that nobody does. */
 void dsdn_client_vouch(struct dsdn_client *client, const struct dsdn_sign_key *account);
+/* Asks a node for the credit of that account, without reading from it.  The answer goes to the meter. */
+void dsdn_client_ask_credit(struct dsdn_client *client, const uint8_t node[32]);
 
 #endif

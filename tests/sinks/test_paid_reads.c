@@ -1,6 +1,8 @@
 /* A node's credits, its queue of unpaid reads, and the reads that are exempt. */
 #include "tests/support/rent_util.h"
 
+#include "roles/book/queries.h"
+#include "roles/work/queries.h"
 #include "sinks/node/credits.h"
 #include "sinks/node/duty_read.h"
 #include "sinks/node/throttle.h"
@@ -149,6 +151,52 @@ static void holders_and_workers_read_without_paying(void **unused)
     assert_false(dsdn_read_is_duty(s, key(BOB), 0));
 }
 
+static void expect_customer(int node, const uint8_t *customer)
+{
+    const uint8_t *found = dsdn_read_customer(chain_state(&chain), key(node), 0);
+    assert_true(customer ? found && dsdn_equal32(found, customer) : !found);
+}
+
+static void a_node_reads_only_for_those_who_have_hired_it(void **unused)
+{
+    static struct file layer, foreign;
+    struct dsdn_state *s = chain_state(&chain);
+    (void)unused;
+    gives(OK, rent_pay(&chain, BOB, BOB, TOKEN));
+    gives(OK, rent_pay(&chain, CAROL, CAROL, TOKEN));
+    file_store(&chain, &layer, BOB, 1, 2);
+    file_store(&chain, &foreign, CAROL, 1, 2);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_worker], 3, NULL), 0);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_workload], 1, NULL), 0);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_contract], 1, NULL), 0);
+    for (int i = 0; i < 3; i++) (void)dsdn_worker_insert(s, key(NODE_0 + i));
+
+    struct dsdn_row_workload *w = dsdn_workload_edit(s, dsdn_workload_insert(s, key(ALICE)));
+    w->kind = DSDN_WORK_IMAGE;
+    w->state = DSDN_WORK_ASSIGNED;
+    memcpy(w->submitter, key(DAVE), 32);
+    memcpy(w->node, key(NODE_0), 32);
+    memcpy(w->awaited1, key(NODE_0 + 1), 32);
+    memcpy(w->module, dsdn_object_at(s, 1)->object, 32);
+    expect_customer(NODE_0, NULL); /* the manifest is another owner's */
+    memcpy(w->module, dsdn_object_at(s, 0)->object, 32);
+    expect_customer(NODE_0, key(DAVE));
+    expect_customer(NODE_0 + 1, key(DAVE));
+    expect_customer(NODE_0 + 2, NULL);
+    w->state = DSDN_WORK_DONE;
+    expect_customer(NODE_0, NULL);
+
+    struct dsdn_row_contract *c = dsdn_contract_edit(s, dsdn_contract_insert(s, key(ALICE)));
+    memcpy(c->node, key(NODE_0), 32);
+    memcpy(c->buyer, key(CAROL), 32);
+    expect_customer(NODE_0, NULL);
+    memcpy(c->buyer, key(BOB), 32);
+    expect_customer(NODE_0, key(BOB));
+    expect_customer(NODE_0 + 1, NULL);
+    c->state = DSDN_CONTRACT_FULFILLED;
+    expect_customer(NODE_0, NULL);
+}
+
 static void networks_share_the_free_rate_and_a_newcomer_is_next(void **unused)
 {
     enum { READERS = 4, RUN_MS = 100000, LEAVES = (RUN_MS + DSDN_THROTTLE_BURST_MS) * 1250 / LEAF };
@@ -177,6 +225,7 @@ int main(void)
         TEST(advances_are_bounded),
         TEST(a_voucher_is_for_one_reader),
         TEST(holders_and_workers_read_without_paying),
+        TEST(a_node_reads_only_for_those_who_have_hired_it),
         TEST(networks_share_the_free_rate_and_a_newcomer_is_next),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

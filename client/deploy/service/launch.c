@@ -5,6 +5,7 @@
 #include "client/deploy/layout.h"
 #include "client/deploy/private.h"
 #include "client/deploy/service/data.h"
+#include "client/layer_reads.h"
 #include "client/light.h"
 #include "roles/storage/chunk.h"
 
@@ -134,7 +135,7 @@ static void reuse_layers(struct launch *l, const struct service_version *old)
     }
 }
 
-static int store_layers(struct launch *l, const struct service_version *old, struct dsdn_error *error)
+static int store_layers(struct launch *l, const struct service_version *old, uint32_t nodes, struct dsdn_error *error)
 {
     struct owned *s = &l->service;
     char name[OWNED_FILE_CAP];
@@ -150,6 +151,9 @@ static int store_layers(struct launch *l, const struct service_version *old, str
             rc =
                 client_layer_store(s->client, &l->manifest.layers[i], l->image.layers[i].path, &terms, error);
     }
+    const uint32_t first = l->image.base[0] ? 1 : 0; /* nodes fetch bases in advance */
+    const struct layer_reads reads = {l->manifest.layers + first, l->manifest.layer_cnt - first, nodes};
+    if (!rc) client_layer_reads_pay(s->client, &reads);
     return agent_end_light(s->client, rc ? rc : set_manifest(l, error), error);
 }
 
@@ -203,7 +207,7 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
         (rc = owned_choose(s, &plan, error)))
         return rc;
     deploy_stage(s->client, &s->options, DEPLOY_UPLOADING);
-    if ((rc = store_layers(l, &old_version, error))) return rc;
+    if ((rc = store_layers(l, &old_version, plan.cnt, error))) return rc;
     deploy_stage(s->client, &s->options, DEPLOY_SCHEDULING);
     deploy_stage(s->client, &s->options, DEPLOY_WAITING);
     if ((rc = owned_roll_out(s, &plan, set_time(s, &old->deployment, &old_version), error))) return rc;

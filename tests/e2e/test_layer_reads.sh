@@ -1,0 +1,58 @@
+#!/bin/bash
+# Where reads have a price, a run and a deployment pay the holders of large layers.  At the free rate of these nodes, neither would end in time.
+# usage: test_layer_reads.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/images.sh
+. "$(dirname "$0")/images.sh"
+# shellcheck source=tests/e2e/journey.sh
+. "$(dirname "$0")/journey.sh"
+needs skopeo umoci
+price=20000000 size=$((260 << 20))
+start_image_journey "$1" DSDN_NODE_FREE_MBIT=1 \
+    DSDN_PARAMETERS="$no_storage_receipts $no_missed_challenges network_price=$price contract_hour_ms=3600000"
+
+charged() {
+    local n
+    for n in 1 2; do fetch "$(<"$dev/node-$n/http")/metrics"; done | awk '$1 == "dsdn_reads_charged_bytes_total" { sum += $2 } END { printf "%.0f\n", sum }'
+}
+income() {
+    local n
+    for n in 1 2; do dsdn balance --key "$dev/node-$n/key" --json 2>/dev/null; done | jq -s 'map(.details.balance | tonumber) | add'
+}
+# Bytes that the holders were paid for, against those that they served on that credit.
+paid_bytes() { echo $(($(income) * (1 << 30) / price)); }
+is_covered() { [ "$(charged)" -le $(($(paid_bytes) + (16 << 20))) ]; }
+
+mkdir app archive tree
+cp base/usr/bin/node tree
+echo hello | tee tree/main.js >tree/server.js
+echo '[{"Config": "config.json", "RepoTags": ["app:1"], "Layers": ["layer.tar"]}]' >archive/manifest.json
+write_image() { # SCRIPT
+    head -c $size /dev/urandom >tree/table
+    tar -C tree -cf archive/layer.tar .
+    jq -n --arg script "$1" --arg layer "sha256:$(sha256sum <archive/layer.tar | cut -c1-64)" '{
+        architecture: "amd64", os: "linux", rootfs: {type: "layers", diff_ids: [$layer]}, config: {Cmd: ["/node", $script]}}' >archive/config.json
+    tar -C archive -cf app/image.tar manifest.json config.json layer.tar
+}
+# Each chunk has one copy, so one of the two nodes has to fetch it.
+run() { ends 0 dsdn run docker-archive:app/image.tar --fast --copies 1 && says hello; }
+
+write_image main.js
+run
+says "nodes can download the layers at full speed" err
+# Some leaves come at the free rate while the payment is on its way.
+[ "$(charged)" -ge $((size / 2)) ] || fail "only $(charged) bytes were served on the submitter's credit"
+is_covered || fail "$(charged) bytes were served, and $(paid_bytes) paid for"
+
+# The second run replaces what was read.  Its nodes have the layer, so the third finds the credit unused.
+run
+paid=$(paid_bytes)
+run
+[ "$(paid_bytes)" = "$paid" ] || fail "an unused credit was paid again: $(paid_bytes) bytes after $paid"
+
+write_image server.js
+printf '%s\n' 'type: service' 'image: docker-archive:image.tar' 'memory: 64M' >app/dsdn.yaml
+ends 0 dsdn deploy app --yes
+says "nodes can download the layers at full speed" err
+is_covered || fail "$(charged) bytes were served, and $(paid_bytes) paid for"
+exit "$failed"
