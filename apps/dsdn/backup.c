@@ -1,4 +1,4 @@
-/* backup.c: the command `backup` (docs/how-to/manage-backups.md). */
+/* backup.c: the command `backup` (docs/reference/backups.md). */
 #include "apps/dsdn/bucket_settings.h"
 
 #include "apps/dsdn/backup_keys.h"

@@ -1,4 +1,4 @@
-/* restore_backup.c: the command `restore` (docs/how-to/manage-backups.md#restore). */
+/* restore_backup.c: the command `restore` (docs/reference/backups.md#restoring). */
 #include "apps/dsdn/backup_keys.h"
 #include "apps/dsdn/backup_server.h"
 #include "apps/dsdn/lock.h"

@@ -75,7 +75,7 @@ static const struct cli_option rows[] = {
     {"compute-disk", 0, CLI_NUMBER, "MIB", AT(compute_disk_mb), 32, 1 << 20, RUN, "DSDN_NODE_COMPUTE_DISK", NULL,
      "largest /data of a service (4096, or --compute-memory if that is more)", NULL},
     {"compute-linux", 0, CLI_FLAG, NULL, AT(programs), 0, 0, RUN, "DSDN_NODE_COMPUTE_LINUX", NULL,
-     "also run untrusted Linux programs, in a sandbox (docs/how-to/run-linux-programs.md)", NULL},
+     "also run untrusted Linux programs, in a sandbox (docs/how-to/host-images.md)", NULL},
     {"compute-cgroup", 0, CLI_TEXT, "DIR", AT(cgroup), 0, 0, RUN | COMPUTE, "DSDN_NODE_COMPUTE_CGROUP", "DIR",
      "an empty cgroup (version 2), delegated to this node, to limit Linux programs and images; self: the node's own", NULL},
     {"compute-images", 0, CLI_FLAG, NULL, AT(images), 0, 0, RUN, "DSDN_NODE_COMPUTE_IMAGES", NULL,

@@ -39,7 +39,7 @@ groups:
         expr: dsdn_s3_outlived_objects > 0
         for: 1h
         labels: {severity: ticket}
-        annotations: {summary: "current objects of {{ $labels.instance }} are no longer locked; lock a snapshot", runbook: "how-to/lock-a-bucket.md"}
+        annotations: {summary: "current objects of {{ $labels.instance }} are no longer locked; lock a snapshot", runbook: "reference/backups.md#locking-a-bucket"}
       - alert: DsdnS3RequestsFail
         expr: rate(dsdn_s3_responses_total{status="5xx"}[10m]) > 0.1
         for: 10m

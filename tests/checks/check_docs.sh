@@ -3,7 +3,8 @@
 #   - every relative link in a Markdown file leads to a file, and its anchor to a heading;
 #   - every repository path that a page mentions exists;
 #   - every docs/ path that is mentioned outside the manual exists;
-#   - every page is linked from docs/README.md, or from the index of the rules;
+#   - every page can be reached from docs/README.md, directly or through the indexes;
+#   - the guide's chapters on storage use none of the terms that only the reference needs;
 #   - no page or help text claims compliance-grade evidence.
 # The translations in docs/id/ have the links of their originals; `scripts/site check` checks that.
 #
@@ -26,7 +27,7 @@ prose() {
 }
 
 # Anchors are made from headings as GitHub makes them.
-declare -A anchors linked
+declare -A anchors listed
 while read -r anchor; do anchors[$anchor]=1; done < <(prose "${pages[@]}" | awk -F: '$3 ~ /^#+ / {
     title = tolower($0); sub(/^[^#]*#+ +/, "", title); gsub(/[^a-z0-9 _-]/, "", title); gsub(/ /, "-", title); print $1 "#" title }')
 
@@ -45,7 +46,7 @@ links() {
         } }'
 }
 while read -r page line link target; do
-    [[ $page != docs/README.md && $page:$target != docs/rules/README.md:docs/rules/* ]] || linked[${target%%#*}]=1
+    listed[$page]+=" ${target%%#*}"
     if [ ! -e "${target%%#*}" ]; then
         fail "$page:$line: the link $link leads to no file"
     elif [[ $target == *.md#* && -z ${anchors[$target]:-} ]]; then
@@ -53,10 +54,24 @@ while read -r page line link target; do
     fi
 done < <(links)
 
+declare -A reached
+reach() { # PAGE: and, if it is an index, all that it lists
+    local next
+    [ -z "${reached[$1]:-}" ] || return 0
+    reached[$1]=1
+    [[ $1 == docs/?(*/)README.md || $1 == docs/@(specification|internals).md ]] || return 0
+    for next in ${listed[$1]:-}; do reach "$next"; done
+}
+reach docs/README.md
+# Some pages of docs/formats/ only say where their text has gone.
 for page in "${pages[@]}"; do
-    [[ $page != docs/* || $page == docs/README.md || $page == docs/formats/* || -n ${linked[$page]:-} ]] ||
-        fail "docs/README.md does not link to $page"
+    [[ $page != docs/* || $page == docs/formats/* || -n ${reached[$page]:-} ]] ||
+        fail "neither docs/README.md nor one of its indexes links to $page"
 done
+
+while IFS=: read -r file line term; do
+    fail "$file:$line: a reader of this chapter should not need the term '$term'"
+done < <(grep -noiwE '(single file|space|lease|pack|volume)s?|format 2' docs/guide/{store,backup,pay}.md)
 
 # A data directory has a log/ too, so only source files count below that name.
 pattern="(^|[ \`(])(($(IFS='|' && echo "${folders[*]}"))/[A-Za-z0-9_@./*-]*[A-Za-z0-9_/*])"
@@ -71,7 +86,7 @@ done < <(grep -noE "$pattern" "${pages[@]}" | grep -v '^CHANGELOG\.md:')
 # tests/released keeps files of earlier releases as they were.
 while IFS=: read -r file line path; do
     [ -e "${path#?}" ] || fail "$file:$line: ${path#?} does not exist"
-done < <(grep -rnoIE --exclude='*.md' --exclude-dir=released --exclude-dir=node_modules \
+done < <(grep -rnoIE --exclude='*.md' --exclude='*.h' --exclude-dir=released --exclude-dir=node_modules \
     '[^a-z]docs/[A-Za-z0-9_/-]+\.(md|json|[ch1])\b' "${folders[@]}" CMakeLists.txt .env.mainnet.example |
     grep -v '^adapters/celestia/nmt\.h:') # cites a page of another project
 

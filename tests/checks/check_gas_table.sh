@@ -4,8 +4,8 @@
 set -euo pipefail
 cd "$1"
 events=$(awk -F ', *' '/^EVENT\(/ && FILENAME !~ /neutral/ { print $4 }' roles/*/events.def | sort)
-rows=$(awk '/^#/ { inside = $0 == "### Time per gas" } inside && $1 == "|" && $4 ~ /^[0-9]/ { print $2 }' docs/reference/benchmarks.md | sort)
+rows=$(awk '/^#/ { inside = $0 == "#### Time per gas" } inside && $1 == "|" && $4 ~ /^[0-9]/ { print $2 }' bench/README.md | sort)
 missing=$(comm -23 <(echo "$events") <(echo "$rows") | xargs)
 [ -n "$events" ] || { echo "roles/ declares no event"; exit 1; }
-[ -z "$missing" ] || { echo "docs/reference/benchmarks.md lacks the time per gas of $missing; bench-gas prints it"; exit 1; }
+[ -z "$missing" ] || { echo "bench/README.md lacks the time per gas of $missing; bench-gas prints it"; exit 1; }
 echo "$(wc -l <<<"$events") events"

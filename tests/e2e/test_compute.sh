@@ -42,7 +42,7 @@ int dsdn_run(void)
     return table[local[0]];
 }
 END
-read -ra documented < <(sed -n 's/^ *\(clang .*\) -o words.wasm .*/\1/p' "$examples/../../tutorial/run-a-workload.md")
+read -ra documented < <(sed -n 's/^ *\(clang .*\) -o words.wasm .*/\1/p' "$examples/../../reference/workloads.md")
 for data in '' '={1}'; do
     deep() { "$@" -I"$examples" "-DDATA=$data" -o deep.wasm deep.c || fail "compiling deep.c"; }
     deep "${documented[@]}" -DBYTES=900000

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Linux programs as workloads, on a network with real processes (docs/how-to/run-linux-programs.md): two nodes of different operators come to the same,
+# Linux programs as workloads, on a network with real processes (docs/reference/workloads.md#linux-programs): two nodes of different operators come to the same,
 # whatever the program does, also when they are killed in the middle of it; they are paid for what it took; and a node on a machine that
 # cannot isolate programs says so.
 # usage: test_programs.sh DIRECTORY with dsdn, dsdn-node, dsdn-coordinator, dsdn-devnet, dsdn-ingress and dsdn-replay

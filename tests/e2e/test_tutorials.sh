@@ -1,18 +1,22 @@
 #!/bin/bash
-# Follows the README and every page of docs/tutorial/ as a reader would.  The ```sh blocks of a page run in one shell, in a folder that looks like a
-# built source tree, and every command must succeed.  Each line of a ```text block must occur in the output of the block before it.
-# Usage: test_tutorials.sh BIN [PAGE...]
+# Follows the README and every page of docs/guide/ and docs/tutorial/ as a reader would.  The ```sh blocks of a page run in one shell, in a folder that
+# looks like a built source tree, and every command must succeed.  Each line of a ```text block must occur in the output of the block before it.
+# The guide shows the output of one real run, so its times, IDs and amounts of tokens may differ.  A section after the line <!-- needs images -->
+# is left to test_guide_images.sh, which sets DSDN_IMAGES.
+# Usage: test_tutorials.sh BIN [PAGE...]; with DSDN_SHOW=1 it prints the output of each block
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
 # shellcheck source=tests/e2e/scheduler.sh
 . "$(dirname "$0")/scheduler.sh"
 root=$(realpath "$(dirname "$0")/../..")
-export DSDN_BIN DSDN_DEV DSDN_PORTS=$port_range DSDN_BLOCK_MS=100
+umask 022 # the guide shows the modes of files
+export DSDN_BIN DSDN_DEV DSDN_PORTS=$port_range DSDN_BLOCK_MS=${DSDN_BLOCK_MS:-100}
+export XDG_CACHE_HOME=${XDG_CACHE_HOME:-$HOME/.cache} # has the bases of images
 DSDN_BIN=$(realpath "$1")
 pages=("${@:2}")
-[ $# -gt 1 ] || pages=("$root/README.md" "$root"/docs/tutorial/*.md)
-work=$(in_memory)
+[ $# -gt 1 ] || pages=("$root/README.md" "$root"/docs/{guide,tutorial}/*.md)
+if [ -n "${DSDN_IMAGES:-}" ]; then work=$(mktemp -d); else work=$(in_memory); fi # every node keeps the layers
 DSDN_DEV=$work/dev
 trap '"$root/scripts/dev-run.sh" stop; clean_up' EXIT
 private_scheduler "$work/cron"
@@ -21,11 +25,21 @@ private_scheduler "$work/cron"
 extract() {
     # shellcheck disable=SC2016
     echo 'trap "kill \$(jobs -pr) 2>/dev/null || true" EXIT'
-    awk -v dir="$2" '
+    awk -v dir="$2" -v images="${DSDN_IMAGES:-}" '
+        $0 == "<!-- needs images -->" { marked = 1 }
+        kind == "" && /^## / { skips = marked && !images; marked = 0 }
+        skips { next }
         kind == "" && /^```/ { kind = substr($0, 4) "."; if (kind == "sh.") { n++; print "{" }; next }
         /^```$/ { if (kind == "sh.") print "} >" dir "/out." n " 2>&1"; kind = ""; next }
+        kind == "sh." && $0 == "dsdn dev shell" { print "eval \"$(dsdn dev shell -- bash -c \"export -p\")\""; next }
         kind == "sh." { print }
         kind == "text." && NF && $0 != "..." { print > (dir "/expected." n) }' "$1"
+}
+
+# mask FILE...: replaces what differs from run to run.
+mask() {
+    sed -Ei 's/[0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9:]{8}|[0-9]{8}T[0-9]{6}|at [0-9]{2}:[0-9]{2}/TIME/g; s/\b[0-9a-f]{16,}\b/ID/g
+        s/[0-9]+\.[0-9]{8}\b/AMOUNT/g' "$@"
 }
 
 for page in "${pages[@]}"; do
@@ -35,8 +49,8 @@ for page in "${pages[@]}"; do
         continue
     fi
     [ "$name" != build-a-ledger ] || [ $# -gt 1 ] || continue # test_ledger_tutorial.sh runs it with an installation
-    if [ "$name" = back-up-a-server ] && ! command -v restic >/dev/null; then
-        echo "[  SKIPPED ] the tutorial of backups: needs restic"
+    if [ "$name" = backup ] && ! command -v restic >/dev/null; then
+        echo "[  SKIPPED ] the chapter on backups: needs restic"
         continue
     fi
     dir=$work/$name
@@ -47,7 +61,12 @@ for page in "${pages[@]}"; do
     cp -r "$root/replay-fixtures" "$dir/tree/"
     extract "$page" "$dir" >"$dir/commands"
     grep -qx "{" "$dir/commands" || fail "$name has no commands"
-    if (cd "$dir/tree" && HOME=$dir/home TMPDIR=$dir/tmp LANG=C timeout $((4 * patience)) bash -e -o pipefail "$dir/commands" </dev/null); then
+    path=$PATH limit=$((4 * patience))
+    [[ $page != */guide/* ]] || path=$DSDN_BIN:$PATH # its reader has installed DSDN
+    [ -z "${DSDN_IMAGES:-}" ] || limit=$((20 * patience)) # it may have to build a base
+    if (cd "$dir/tree" && PATH=$path HOME=$dir/home TMPDIR=$dir/tmp LANG=C timeout $limit bash -e -o pipefail "$dir/commands" </dev/null); then
+        [ -z "${DSDN_SHOW:-}" ] || tail -n +1 "$dir"/out.*
+        [[ $page != */guide/* ]] || mask "$dir"/out.* "$dir"/expected.*
         for expected in "$dir"/expected.*; do
             [ -e "$expected" ] || continue
             while IFS= read -r line; do says "$line" "$dir/out.${expected##*.}"; done <"$expected"
