@@ -178,6 +178,14 @@ static void note_backup(const struct options *o, const struct dsdn_sign_key *key
     if (options_home(o, "", home, sizeof home)) (void)client_key_backup_note(home, key->public_key);
 }
 
+/* A user who has no key of their own means the one with which the other commands store files. */
+static int use_dev_key(struct options *o, char path[PATH_LEN], struct dsdn_error *error)
+{
+    if (o->key || access(path, F_OK) == 0) return DSDN_OK;
+    int rc = dev_choose_home(o, error);
+    return rc ? rc : key_path(o, path, error);
+}
+
 static int command_keys(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *name = arguments->cnt ? arguments->items[0] : "show";
@@ -190,6 +198,7 @@ static int command_keys(void *options, const struct cli_arguments *arguments, st
     if (files < actions[i].least || files > actions[i].most)
         return dsdn_fail(error, DSDN_E_USAGE, "keys %s takes %s", name, actions[i].takes);
     int rc = key_path(options, path, error);
+    if (!rc && (actions[i].run == show || actions[i].run == share)) rc = use_dev_key(options, path, error);
     if (!rc) rc = actions[i].run(options, path, arguments->items + 1, files, &key, error);
     if (!rc && (actions[i].run == share || actions[i].run == recover)) note_backup(options, &key);
     if (!rc) print_public(&key);

@@ -203,7 +203,7 @@ static int copy_state(struct call *c, struct folder_place *state, struct dsdn_er
     if (totals->failed && !folder_is_address(c->target))
         agent_warn(v->session.client, "%s",
                    spoken("keys that are not file names, and objects with SSE-C, can be recovered into a bucket with -o dsdn://BUCKET"));
-    if (!rc && base) rc = backup_report_gaps(&(struct backup_source){&v->folders, state, base->snapshot, prefix, NULL}, error);
+    if (!rc && base) rc = backup_report_gaps(&(struct backup_source){&v->folders, state, base->snapshot, prefix, NULL, 0}, error);
     if (rc || (rc = visit_finish(v, false, error)) || totals->copied + totals->updated + totals->unchanged)
         return rc;
     return dsdn_fail(error, DSDN_E_INCOMPLETE,

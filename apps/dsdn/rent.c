@@ -39,7 +39,7 @@ void print_rent_warnings(const struct session *s)
 /* Of the account and all its spaces. */
 struct lease_sums {
     const struct dsdn_state *state;
-    uint64_t deposits, locked_bytes;
+    uint64_t deposits, bytes, locked_bytes;
 };
 
 static void add_lease(void *self, uint32_t space, const uint8_t owner[32])
@@ -49,6 +49,7 @@ static void add_lease(void *self, uint32_t space, const uint8_t owner[32])
     (void)space;
     if (row == DSDN_NO_ROW) return;
     sum->deposits += dsdn_lease_at(sum->state, row)->deposits;
+    sum->bytes += dsdn_lease_at(sum->state, row)->bytes;
     sum->locked_bytes += dsdn_lease_at(sum->state, row)->locked;
 }
 
@@ -105,13 +106,15 @@ void print_funds(const struct session *s, bool as_notice)
     char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     if (!shows_funds(s)) return;
     const struct dsdn_funds funds = client_funds(s->client);
-    const uint64_t deposits = sum_leases(s).deposits;
+    const struct lease_sums sum = sum_leases(s);
+    const uint64_t deposits = sum.deposits, rent = dsdn_rent_cost(sum.state, sum.bytes, 30 * 86400);
     bool ends = funds.deletion_ms != UINT64_MAX;
     struct dsdn_text *t = answer_details();
     dsdn_text_key(t, "funds");
     dsdn_text_open(t, '{');
     dsdn_text_member_decimal(t, "total", funds.total);
     dsdn_text_member_decimal(t, "deposits", deposits);
+    dsdn_text_member_decimal(t, "rent_per_month", rent);
     dsdn_text_member_decimal(t, "fees_per_day", funds.fees_per_day);
     client_describe_time(t, "deletion_ms", funds.deletion_ms);
     client_describe_bool(t, "renews", funds.renews);
@@ -122,6 +125,8 @@ void print_funds(const struct session *s, bool as_notice)
     say_line(spoken("balance      %s tokens in all: the account, its spaces and their unused rent"),
              cli_tokens_text(funds.total, tokens));
     if (ends) say_line(spoken("kept until   %s"), report_date(spoken, funds.deletion_ms, date));
+    say_line(spoken("next month   %s tokens of rent for what you store now, at today's price"),
+             cli_tokens_text(rent, tokens));
     fflush(stdout);
     if (ends) tell_rent_after_locks(s);
     if (deposits)
@@ -409,8 +414,8 @@ const struct cli_command rent_command = {
              "rent renew [LIMIT] [--days N] [--owner KEY]\n"
              "rent withdraw TOKENS|all\n"
              "rent dismiss",
-    .doc = "Shows your balance, and the date on which your data is deleted.  From protocol 6.0.0 on, rent "
-           "renews from your account unless\n"
+    .doc = "Shows your balance, the rent of the next 30 days, and the date on which your data is deleted.\n"
+           "From protocol 6.0.0 on, rent renews from your account unless\n"
            "`auto` is off, and `limit` caps what a space's gateway can spend in 30 days.  Otherwise run "
            "`renew` daily from a timer.\n"
            "`renew` pays any arrears and tops it up to --days once a quarter of them is used, paying at most "

@@ -16,7 +16,7 @@ int restore_state(struct visit *v, struct folder_place *state, const char *snaps
 {
     struct backup_server server;
     const struct backup_source source = {&v->folders, state, snapshot, folder,
-                                         backup_server_init(&server, v)};
+                                         backup_server_init(&server, v), v->space->options.number};
     int rc = backup_restore(&source, target, error);
     if (rc) return rc;
     session_clear_line(&v->session);

@@ -120,8 +120,10 @@ static int find_folder(const struct restoring *r, struct folder_place *place, st
     rc = folder_entry(r->f, place, r->wanted + 1, &file, error);
     free(file);
     if (!rc)
-        return dsdn_fail(error, DSDN_E_USAGE, "that is one file; `dsdn get ADDRESS --at %s` downloads it",
-                         r->source->snapshot);
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "that is one file; restore its folder, or download it with `dsdn get ADDRESS --at %s --space %u`",
+            r->source->snapshot, r->source->space);
     (void)snprintf(place->key, sizeof place->key, "%s/", r->wanted + 1);
     return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }

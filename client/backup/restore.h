@@ -11,6 +11,7 @@ struct backup_source {
     const char *snapshot;
     const char *folder; /* the key of the part that is wanted; "": all */
     const struct restic_host *restic;
+    uint32_t space; /* the number of the bucket's space, for advice */
 };
 
 /* `target` must be missing or empty, unless f->options.force is set.  USAGE: f->options.deletes could remove

@@ -174,7 +174,7 @@ static void play_theft(void)
     RIG_OK(recover_list(&r, &rig.error));
     RIG_OK(recover_open(&r, &(struct recover_options){0}, &rig.error));
     top.bucket = r.state;
-    RIG_OK(backup_restore(&(struct backup_source){&t.f, &top, r.base->snapshot, "", NULL}, "rescued",
+    RIG_OK(backup_restore(&(struct backup_source){&t.f, &top, r.base->snapshot, "", NULL, 0}, "rescued",
                           &rig.error));
     recover_free(&r);
     EXPECT(!t.f.totals.failed && hash_tree(in_folder("rescued", "a")) == good);

@@ -33,6 +33,13 @@ for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator ds
     { grep -oE 'Fl -[a-z][a-z_-]*' "$man/$program.1" | sed 's/Fl /-/'; cat commands; } | grep -vx -- --name | sort -u >written
     diff said written >differ || { echo "FAIL: $program --help (<) and $program.1 (>) differ:"; grep '^[<>]' differ; failed=1; }
 done
+# Each common command has a line of its own.
+own_lines() { # PROGRAM COMMAND...
+    "$bin/$1" --help >help
+    for command in "${@:2}"; do grep -qE "^  $command  +[A-Z]" help || fail "$1 --help has no line for $command alone"; done
+}
+own_lines dsdn init dev keys upload get sync ls delete status backup restore lock estimate rent balance pay run deploy logs
+own_lines dsdn-replay report inspect query why statement diff export record generate fixture
 # No command loses an option.  Each line of the list has a program, commands that are joined by commas, and options.
 released=$man/../../tests/released/options.txt
 cut -d' ' -f1 "$released" | uniq | while read -r program; do "$bin/$program" help --man | sed "s/^/$program /"; done >taken

@@ -164,7 +164,7 @@ static inline int restore_part(const char *folder, const char *target)
     (void)snprintf(b.chosen, sizeof b.chosen, "%s", c.snapshot ? c.snapshot->name : "");
     b.locked_ms = c.locked_ms;
     if (!rc && target)
-        rc = backup_restore(&(struct backup_source){&t.f, &c.state, b.chosen, folder, NULL}, target,
+        rc = backup_restore(&(struct backup_source){&t.f, &c.state, b.chosen, folder, NULL, 0}, target,
                             &rig.error);
     backup_choice_free(&c);
     folder_release(&top);
