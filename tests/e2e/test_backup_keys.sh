@@ -95,6 +95,11 @@ says "of 100.00000000 tokens" out
 # ---- the recovery ----
 refuses 6 "--before" dsdn restore dsdn://web restored --home laptop
 restores mail --home laptop
+inbox=dsdn://mail$work/mail.files/inbox
+refuses 1 "that is one file" dsdn restore "$inbox" one --home laptop
+read -ra advised < <(sed -n 's/.*`dsdn get ADDRESS \(.*\)`.*/\1/p' err)
+ends 0 dsdn get "$inbox" "${advised[@]}" -o - --home laptop
+says letter
 restores mail --before now --home laptop
 ends 0 dsdn backup enrol web --limit 100 -o new.ticket
 ! cmp -s web.ticket new.ticket || fail "the stolen key is used again"

@@ -46,6 +46,8 @@ playground=$(dsdn dev status --json | jq -r .details.playground)
 
 ends 0 dsdn address
 says "$(dsdn address --home "$dev/user")"
+ends 0 dsdn keys share -o share # as the first upload advises
+says "$(dsdn keys --home "$dev/user")"
 
 # ---- two more commands lead to a site
 ends 0 dsdn init --template web-app app

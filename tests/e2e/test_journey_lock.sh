@@ -36,6 +36,11 @@ ends 0 dsdn bucket snapshot create photos kept --lock 30d
 ends 0 dsdn backup server dsdn://web --lock 30d
 ends 0 dsdn rent
 says "when its locks end, your locked data costs" err
+says "next month"
+ends 0 dsdn rent --json
+jq -e '.details | ([., .spaces[]] | map(.bytes | tonumber) | add) as $bytes | $bytes > (.bytes | tonumber) and
+    ((.funds.rent_per_month | tonumber) - $bytes * (.price | tonumber) / 1073741824 | fabs <= 1)' out >/dev/null ||
+    fail "next month's rent is not that of the files and the buckets: $(<out)"
 
 refuses 6 "nobody can delete it" dsdn rm ledger
 refuses 2 "locked until" dsdn bucket snapshot delete photos kept

@@ -1,8 +1,8 @@
 #!/bin/bash
 # Follows the README and every page of docs/guide/ and docs/tutorial/ as a reader would.  The ```sh blocks of a page run in one shell, in a folder that
 # looks like a built source tree, and every command must succeed.  Each line of a ```text block must occur in the output of the block before it.
-# The guide shows the output of one real run, so its times, IDs and amounts of tokens may differ.  A section after the line <!-- needs images -->
-# is left to test_guide_images.sh, which sets DSDN_IMAGES.
+# The guide shows the output of one real run, so its times, IDs and amounts of tokens may differ; "..." stands for what it omits.
+# A section after the line <!-- needs images --> is left to test_guide_images.sh, which sets DSDN_IMAGES.
 # Usage: test_tutorials.sh BIN [PAGE...]; with DSDN_SHOW=1 it prints the output of each block
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -33,7 +33,7 @@ extract() {
         /^```$/ { if (kind == "sh.") print "} >" dir "/out." n " 2>&1"; kind = ""; next }
         kind == "sh." && $0 == "dsdn dev shell" { print "eval \"$(dsdn dev shell -- bash -c \"export -p\")\""; next }
         kind == "sh." { print }
-        kind == "text." && NF && $0 != "..." { print > (dir "/expected." n) }' "$1"
+        kind == "text." && NF && $0 != "..." { gsub(/^\.\.\. | \.\.\.$/, ""); print > (dir "/expected." n) }' "$1"
 }
 
 # mask FILE...: replaces what differs from run to run.
