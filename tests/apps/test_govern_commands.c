@@ -3,12 +3,9 @@
  --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
  --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
- --wrap=dsdn_grant_limit --wrap=isatty
- --wrap=usd_rate_of --wrap=dsdn_version_known */
-/* The governance commands of dsdn-validator, against the reducers (docs/how-to/govern-a-network.md).  ALICE
- * and BOB are validators with 60 % and 40 % of the power.  Where there are founders, they are CAROL, DAVE and
- * ERIN. */
-#include "tests/support/client_rig.h"
+ --wrap=dsdn_grant_limit --wrap=isatty --wrap=usd_rate_of --wrap=dsdn_version_known */
+/* Proposing, voting and deciding with dsdn-validator, and its previews (docs/how-to/govern-a-network.md). */
+#include "tests/apps/govern_rig.h"
 
 #include "apps/validator/govern/govern.h"
 #include "apps/validator/govern/private.h"
@@ -18,322 +15,6 @@
 #include "views/address.h"
 #include "views/proposals.h"
 #include "roles/duty/queries.h"
-
-enum { ERIN = 9, BLOCK_MS = 2000, NOTICE = 500, TEXT_CAP = 1 << 15 };
-
-static struct govern_options options;
-static char out[TEXT_CAP], told[TEXT_CAP]; /* standard output and standard error of the last command */
-
-static void pass_blocks(uint64_t cnt)
-{
-    chain.height += cnt;
-    chain.origin_ms = chain.time_ms + cnt * BLOCK_MS;
-    rig_pass(cnt * BLOCK_MS);
-}
-
-/* founders_needed 0: there are none.  The log is then at height 200. */
-static void open_network(uint8_t version, uint8_t founders_needed, enum dsdn_governance_mode mode)
-{
-    static const int founders[] = {CAROL, DAVE, ERIN};
-    struct dsdn_sign_key keys[DAVE + 1];
-    struct dsdn_rec_validator_entry validators[2];
-    struct chain_options o = {.version = version, .primary = true, .validator_cnt = 2, .validators = validators};
-    for (int i = ALICE; i <= DAVE; i++) {
-        keys[i] = key_of((uint8_t)i);
-        o.allocations[i - 1] = (struct dsdn_rec_allocation){.account = keys[i].public_key, .amount = {0, 100000 * TOKEN}};
-    }
-    validators[0] = (struct dsdn_rec_validator_entry){keys[ALICE].public_key, {0, 90000 * TOKEN}, {(const uint8_t *)"alice", 5}};
-    validators[1] = (struct dsdn_rec_validator_entry){keys[BOB].public_key, {0, 60000 * TOKEN}, {(const uint8_t *)"bob", 3}};
-    rig_begin();
-    chain_open(&chain, &o);
-    chain.unchecked = true;
-    chain_set(&chain, "clock_step_ms", NEVER_LATE);
-    chain_set(&chain, "price_notice", NOTICE);
-    chain_set(&chain, "governance_start", mode);
-    struct dsdn_state *s = rig_state();
-    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_founder], 3, NULL), 0);
-    for (int i = 0; founders_needed && i < 3; i++) dsdn_sys_founder_insert(s, rig_key(founders[i]));
-    dsdn_sys_head_edit(s, 0)->founder_m = founders_needed;
-    dsdn_state_settle(s);
-    pass_blocks(100);
-    rig_become(ALICE); /* for the genesis file */
-    options = (struct govern_options){.yes = true};
-}
-
-/* Runs a command line with `options`, whose members other than `yes` apply only to it. */
-static int run(govern_command *command, int person, const char *line)
-{
-    const struct host_options network = {.coordinator = rig.options.coordinator, .da = rig.options.da};
-    FILE *real_out = stdout, *real_error = stderr;
-    const char *words[16];
-    char copy[1024], *rest = copy;
-    uint32_t cnt = 0;
-    (void)snprintf(copy, sizeof copy, "%s", line);
-    while (*line && rest) words[cnt++] = strsep(&rest, " ");
-    options.network = &network;
-    options.home = rig.home.text;
-    options.key = key_file_of(person);
-    memset(out, 0, sizeof out);
-    memset(told, 0, sizeof told);
-    stdout = fmemopen(out, sizeof out - 1, "w");
-    stderr = fmemopen(told, sizeof told - 1, "w");
-    int rc = command(&options, words, cnt, no_error());
-    fclose(stdout);
-    fclose(stderr);
-    stdout = real_out;
-    stderr = real_error;
-    options = (struct govern_options){.yes = true};
-    return rc;
-}
-
-static int propose(const char *line)
-{
-    return run(govern_propose, ALICE, line);
-}
-
-static int preview(const char *line)
-{
-    options.dry_run = true;
-    return propose(line);
-}
-
-static const struct dsdn_row_proposal *proposal(uint64_t number)
-{
-    const struct dsdn_row_proposal *p = dsdn_proposal_of(rig_state(), number);
-    assert_non_null(p);
-    return p;
-}
-
-/* Proposes, and decodes the action.  Time passes, so that ALICE can propose again. */
-static void propose_event(const char *line, uint32_t event, void *fields)
-{
-    static struct dsdn_row_proposal kept;
-    unsigned long long number = 0;
-    succeeds(propose(line));
-    assert_int_equal(sscanf(out, "Proposal %llu", &number), 1); /* NOLINT(cert-err34-c) */
-    kept = *proposal(number);
-    const struct dsdn_proposed action = dsdn_proposal_action(&kept);
-    const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
-    assert_int_equal(action.type, desc->type);
-    assert_int_equal(dsdn_event_decode(desc, action.version, action.payload.bytes, (uint32_t)action.payload.len, fields, NULL), 0);
-    pass_blocks(DAY_MS / BLOCK_MS);
-}
-
-static void assert_status(const char *number, const char *status)
-{
-    succeeds(run(govern_proposals, DAVE, number));
-    assert_has(out, status);
-}
-
-/* ---- actions ---- */
-
-static void durations_have_a_unit(void **unused)
-{
-    static const char *const wrong[] = {"", "5", "00", "h", "1w", "1.5h", "-1s", "1h ", "1000000000000000000ms", "999999999999999999d"};
-    static const struct {
-        const char *text;
-        uint64_t ms;
-    } right[] = {{"0", 0}, {"7ms", 7}, {"7s", 7000}, {"7m", 420000}, {"2h", 7200000}, {"2d", 172800000}, {"999999999999999999ms", 999999999999999999}};
-    uint64_t ms;
-    (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
-    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) assert_false(govern_duration(wrong[i], &ms));
-    for (size_t i = 0; i < sizeof right / sizeof *right; i++) assert_true(govern_duration(right[i].text, &ms) && ms == right[i].ms);
-}
-
-static void a_malformed_action_is_explained(void **unused)
-{
-    static const struct {
-        const char *line, *reason;
-        struct govern_options options;
-    } cases[] = {
-        {"tax 5", "unknown kind", {0}},
-        {"parameter jail_ms", "the form is `parameter NAME VALUE`", {0}},
-        {"mode full now", "the form is", {0}},
-        {"block", "the form is", {0}},
-        {"parameter jail 5", "no parameter", {0}},
-        {"parameter jail_ms 2nusa", "or a duration", {0}},
-        {"parameter row_fee 2h", "or tokens", {0}},
-        {"parameter row_fee 2.5", "or tokens", {0}},
-        {"parameter slash_first_bps 10001", "a whole number from", {0}},
-        {"parameter max_validators 0", "a whole number from", {0}},
-        {"parameter jail_ms +5", "a whole number from", {0}},
-        {"parameter jail_ms 99999999999999999999", "a whole number from", {0}},
-        {"parameter jail_ms 1h", "only one of", {.height = 900, .delay_ms = 1}},
-        {"parameter jail_ms 1h", "only one of", {.height = 900, .epoch = 1}},
-        {"parameter jail_ms 1h", "height 200 has passed", {.height = 200}},
-        {"parameter jail_ms 1h", "does not take --migration", {.migration = "00"}},
-        {"parameter jail_ms 1h", "does not take --vest", {.cliff_ms = 1000}},
-        {"parameter jail_ms 1h", "needs no founders", {.output = "draft"}},
-        {"parameter jail_ms 1h", "not both", {.description = "a", .description_file = "b"}},
-        {"parameter jail_ms 1h", "must be UTF-8", {.description = "\xff"}},
-        {"parameter jail_ms 1h", "--title must be", {.title = "\xff"}},
-        {"mode full", "does not take --height", {.height = 900}},
-        {"mode full", "does not take --height", {.epoch = 9}},
-        {"mode full", "does not take --height", {.delay_ms = 9}},
-        {"mode bootstrap", "transition or full", {0}},
-        {"upgrade 6", "looks like 4.1.0", {0}},
-        {"upgrade 6.0.0", "needs --height", {0}},
-        {"upgrade 6.0.0", "--migration", {.height = 900, .migration = "00"}},
-        {"treasury somebody 5", "needs --title", {0}},
-        {"treasury somebody 5", "whole seconds", {.title = "t", .vest_ms = 1500}},
-        {"treasury somebody 5", "whole seconds", {.title = "t", .cliff_ms = 1500}},
-        {"treasury somebody 5", "the recipient", {.title = "t"}},
-        {"subsidy 71 5", "from 0 to 70", {0}},
-        {"subsidy 70 4294967296", "from 0 to 70", {0}},
-        {"pause everything 1h", "issuance or tariff", {0}},
-        {"pause tariff 1", "issuance or tariff", {0}},
-        {"block nodot", "is not a hash", {0}},
-        {"list-gpu 10de:22045", "PCI IDs", {0}},
-        {"list-gpu 10de-2204", "PCI IDs", {0}},
-        {"list-gpu 0000:0000", "PCI IDs", {0}},
-        {"list-gpu 10de:2204=50d", "PCI IDs", {0}},
-        {"list-gpu 0000000000000000000000000000000000000000000000000000000000000000", "PCI IDs", {0}},
-        {"unlist-gpu 10de:2204=3s", "PCI IDs", {0}},
-        {"list-gpu a b c d e f g h", "at most 7 entries", {0}},
-        {"list-gpu 10de:2204+3s", "PCI IDs", {0}},
-        {"list-gpu 10de:2204=3", "PCI IDs", {0}},
-        {"parameter row_fee 25usd", "or tokens", {0}},
-        {"parameter row_fee 2,5nusa", "or tokens", {0}},
-        {"parameter jail_ms 1h", "does not take --vest", {.vest_ms = 1000}},
-        {"parameter jail_ms 1h", "needs no founders", {.with = {{"key"}, 1}}},
-        {"parameter jail_ms 1h", "needs no founders", {.approvers = {{"key"}, 1}}},
-        {"subsidy half 5", "from 0 to 70", {0}},
-        {"subsidy 5 may", "from 0 to 70", {0}},
-        {"text", "needs --title", {0}},
-    };
-    (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        options = cases[i].options;
-        fails(USAGE, cases[i].reason, preview(cases[i].line));
-    }
-    fails(NOT_FOUND, "no upgrade to 6.0.0", preview("cancel-upgrade 6.0.0"));
-    fails(AUTHORITY, "the log would reject this", run(govern_propose, CAROL, "parameter jail_ms 1h"));
-    assert_int_equal(rig.submitted_cnt, 0);
-}
-
-static void a_title_has_128_bytes_and_a_description_8192(void **unused)
-{
-    static char text[8194];
-    (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
-    memset(text, 'a', 8193);
-    options = (struct govern_options){.title = text + 8193 - 129};
-    fails(USAGE, "at most 128 bytes", preview("text"));
-    options = (struct govern_options){.title = "t", .description = text};
-    fails(USAGE, "8193 bytes", preview("text"));
-    options = (struct govern_options){.yes = true, .title = text + 8193 - 128, .description = text + 1};
-    succeeds(propose("text"));
-    assert_status("1", text + 1);
-}
-
-static void a_parameter_is_a_number_a_duration_or_tokens(void **unused)
-{
-    struct dsdn_ev_param_changed e;
-    (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
-    propose_event("parameter jail_ms 12h", dsdn_EVENT_param_changed, &e);
-    assert_true(e.old_value == (int64_t)DAY_MS && e.new_value == (int64_t)(12 * HOUR_MS) && !e.effective);
-    assert_has(out, "Proposal 1: change jail_ms from 1 d to 12 h");
-    assert_has(told, "vote          24 hours, then a time lock of 21 days");
-    assert_has(told, "execution     by the running validators");
-    assert_has(told, "deposit       1000 NUSA");
-    assert_has(told, "fee           none\n");
-    assert_lacks(told, "Notice");
-    propose_event("parameter unjail_fee 2.5NUSA", dsdn_EVENT_param_changed, &e);
-    assert_int_equal(e.new_value, 250000000);
-    propose_event("parameter storage_price 6000000", dsdn_EVENT_param_changed, &e);
-    assert_int_equal(e.new_value, 6000000);
-    assert_has(told, "at least 500 heights after");
-}
-
-static void a_time_becomes_a_height_at_the_average_pace(void **unused)
-{
-    struct dsdn_ev_upgrade_scheduled e;
-    (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
-    options.delay_ms = 1001 * SECOND_MS;
-    succeeds(preview("parameter jail_ms 1h"));
-    assert_has(told, "height        701,");
-    options.epoch = 2;
-    succeeds(preview("parameter jail_ms 1h"));
-    assert_has(told, "height        3200,"); /* the genesis was at height 100, after 1,000 seconds */
-    pass_blocks(3000);
-    options.epoch = 2;
-    fails(USAGE, "epoch 2 has begun", preview("parameter jail_ms 1h"));
-
-    options.height = 900000;
-    options.migration = hex_of(rig_key(DAVE), 64);
-    propose_event("upgrade 6.1.2", dsdn_EVENT_upgrade_scheduled, &e);
-    assert_true(e.major == 6 && e.minor == 1 && e.patch == 2 && e.height == 900000);
-    assert_memory_equal(e.migration, rig_key(DAVE), 32);
-    assert_has(told, "this program does not know that version");
-    assert_has(told, "validators do not report");
-}
-
-static void each_kind_becomes_its_event(void **unused)
-{
-    struct dsdn_ev_treasury_spent grant;
-    struct dsdn_ev_emergency_action_taken pause;
-    char line[400], address[ADDRESS_TEXT_LEN];
-    (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
-    (void)snprintf(line, sizeof line, "treasury %s 1.5", address_text(rig_key(DAVE), address));
-    options = (struct govern_options){.yes = true, .title = "docs", .vest_ms = 9000, .cliff_ms = 4000};
-    propose_event(line, dsdn_EVENT_treasury_spent, &grant);
-    assert_true(grant.amount.units == 150000000 && grant.vest_len_s == 9 && grant.vest_cliff_s == 4 && grant.purpose.len == 4);
-    assert_memory_equal(grant.to, rig_key(DAVE), 32);
-    assert_has(told, "the treasury can pay at most");
-
-    propose_event("pause issuance 2h", dsdn_EVENT_emergency_action_taken, &pause);
-    assert_true(pause.pause == DSDN_PAUSE_ISSUANCE && pause.length_ms == 2 * HOUR_MS);
-    assert_has(told, "vote          urgent");
-    assert_has(out, "(urgent)");
-    propose_event("pause tariff 1d", dsdn_EVENT_emergency_action_taken, &pause);
-    assert_int_equal(pause.pause, DSDN_PAUSE_TARIFF);
-    succeeds(preview("subsidy 70 12"));
-    assert_has(told, "a subsidy of 70 % until month 12");
-
-    const struct path file = sub(&rig.home, "event.json");
-    static const char event[] = "{\"type\":\"SubsidyExtended\",\"payload\":{\"last_month\":9,\"percent\":5,\"approvals\":[]}}";
-    char two[400];
-    (void)snprintf(line, sizeof line, "event %.300s", file.text);
-    spew_private(file.text, event);
-    succeeds(preview(line));
-    assert_has(told, "a subsidy of 5 % until month 9");
-    (void)snprintf(two, sizeof two, "[%s,%s]", event, event);
-    spew_private(file.text, two);
-    fails(USAGE, "must hold one event", preview(line));
-}
-
-static void lists_have_their_entries_sorted_and_only_once(void **unused)
-{
-    struct dsdn_ev_whitelist_updated gpus;
-    struct dsdn_ev_pointer_blocked block;
-    struct client_target target;
-    char line[400];
-    (void)unused;
-    open_network(5, 0, DSDN_MODE_FULL);
-    const char *low = hex_of((const uint8_t[32]){1}, 64), *high = hex_of((const uint8_t[32]){2}, 64);
-    (void)snprintf(line, sizeof line, "list-gpu %s 10DE:2204=3s %s 1002:73bf %s", high, low, high);
-    propose_event(line, dsdn_EVENT_whitelist_updated, &gpus);
-    assert_true(gpus.listed && gpus.drivers.count == 2 && gpus.drivers.items[0] == 1 && gpus.devices.count == 2);
-    assert_true(dsdn_load32(gpus.devices.items) == 0x10de2204 && dsdn_load32(gpus.devices.items + 4) == 3000);
-    assert_true(dsdn_load32(gpus.devices.items + 8) == 0x100273bf && dsdn_load32(gpus.devices.items + 12) == 0);
-    propose_event("unlist-gpu 10de:2204", dsdn_EVENT_whitelist_updated, &gpus);
-    assert_false(gpus.listed);
-
-    succeeds(client_target_parse(low, &target, no_error()));
-    (void)snprintf(line, sizeof line, "block %s %s", low, low);
-    propose_event(line, dsdn_EVENT_pointer_blocked, &block);
-    assert_int_equal(block.entries.count, 1);
-    assert_memory_equal(block.entries.items, target.entry, 32);
-    assert_memory_not_equal(block.entries.items, target.hash, 32);
-    propose_event("unblock example.org", dsdn_EVENT_pointer_unblocked, &block);
-}
-
-/* ---- signing ---- */
 
 static void nothing_is_signed_without_consent(void **unused)
 {
@@ -375,8 +56,6 @@ static void a_command_tries_again_if_its_running_validator_took_the_nonce(void *
     fails(AUTHORITY, "says no", run(govern_vote, ALICE, "1 yes"));
     assert_int_equal(rig.submitted_cnt, 2 + 4 + 1);
 }
-
-/* ---- votes ---- */
 
 static void a_proposal_goes_from_the_vote_to_its_execution(void **unused)
 {
@@ -467,18 +146,6 @@ static void a_delegator_gives_advice(void **unused)
     options.community = options.dry_run = true;
     succeeds(run(govern_vote, DAVE, "1 no"));
     assert_has(told, "\nfee           0.0");
-}
-
-/* ---- founders ---- */
-
-static int decide(int founder, const char *line)
-{
-    return run(govern_decide, founder, line);
-}
-
-static void with(int founder)
-{
-    assert_true(govern_list_add(&options.with, key_file_of(founder)));
 }
 
 static void enough_different_founders_must_agree(void **unused)
@@ -631,8 +298,6 @@ static void before_protocol_4_only_the_founders_decide(void **unused)
     succeeds(decide(CAROL, "parameter row_fee 7"));
 }
 
-/* ---- limits, previews and the session ---- */
-
 static void limits_are_inclusive(void **unused)
 {
     static const char *const lines[] = {
@@ -726,13 +391,6 @@ static void a_description_is_that_of_the_same_title_and_action(void **unused)
         &(struct dsdn_ev_proposal_submitted){.title = rejected->title, .description = rejected[1].title});
     chain_apply(&chain);
     assert_status("2", "| ab\n");
-}
-
-static unsigned terminals; /* a bit for each descriptor */
-
-INSTEAD(int, isatty, (int fd))
-{
-    return (terminals >> fd & 1) != 0;
 }
 
 static void a_terminal_is_asked_for_consent(void **unused)
@@ -849,179 +507,9 @@ static void output_that_cannot_be_written_is_a_failure(void **unused)
     }
 }
 
-/* ---- safe values (docs/reference/safe-values.md) ---- */
-
-static void open_public_network(uint8_t founders_needed, enum dsdn_governance_mode mode)
-{
-    open_network(5, founders_needed, mode);
-    chain.log.genesis.event.chain_profile = DSDN_PROFILE_MAINNET;
-    chain_set(&chain, "clock_step_ms", 600000);
-    chain_set(&chain, "turn_ms", 10800000);
-}
-
-static int set_at(uint64_t height, const char *name, int64_t value)
-{
-    char line[128];
-    (void)snprintf(line, sizeof line, "parameter %s %" PRId64, name, value);
-    options.height = height;
-    return run(govern_decide, CAROL, line);
-}
-
-static void a_refusal_names_the_nearest_safe_value(void **unused)
-{
-    static const struct {
-        const char *name;
-        int64_t from, safe;
-    } cases[] = {{"origin_lag_max", 400, 300},
-                 {"origin_lag_max", 1200, 1384},
-                 {"fork_window", 2000, 1200},
-                 {"answer_ms", 3600000, 3120000},
-                 {"vote_ms", 3600000, 3120000},
-                 {"liveness_timeout_ms", 30000000, 21600000},
-                 {"heartbeat_min_interval_ms", 3000000, 3750000},
-                 {"clock_step_ms", 1000000, 1800000},
-                 {"abandon_ms", 90000000, 86400000},
-                 {"batch_bundles", 500, 100},
-                 {"committee_seats", 13, 4},
-                 {"vote_quorum_bps", 3334, 6667},
-                 {"jail_ms", 4001, 2001},
-                 {"jail_ms", 4001, 8002}};
-    char advice[64];
-    (void)unused;
-    open_public_network(1, DSDN_MODE_BOOTSTRAP);
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        bool rises = cases[i].safe > cases[i].from;
-        (void)snprintf(advice, sizeof advice, "at %s %" PRId64 ". --unsafe", rises ? "most" : "least", cases[i].safe);
-        chain_set(&chain, cases[i].name, cases[i].from);
-        fails(USAGE, advice, set_at(900, cases[i].name, cases[i].safe + (rises ? 1 : -1)));
-        options.dry_run = true;
-        succeeds(set_at(900, cases[i].name, cases[i].safe));
-    }
-    assert_int_equal(rig.submitted_cnt, 0);
-    succeeds(set_at(900, "batch_bundles", 0));
-    options.unsafe = true;
-    succeeds(set_at(900, "origin_lag_max", 1));
-    assert_has(told, "origin_lag_max 1 is unsafe");
-}
-
-static void an_upgrade_needs_a_known_version_and_a_day(void **unused)
-{
-    (void)unused;
-    open_public_network(1, DSDN_MODE_BOOTSTRAP);
-    options.delay_ms = 2 * DAY_MS;
-    fails(USAGE, "version 6.1.0 is unsafe", decide(CAROL, "upgrade 6.1.0"));
-    options.delay_ms = 2 * DAY_MS;
-    fails(USAGE, "version 99.0.0 is unsafe", propose("upgrade 99.0.0"));
-    options.delay_ms = DAY_MS - 60000;
-    fails(USAGE, "a day's notice", decide(CAROL, "upgrade 7.0.0"));
-    assert_int_equal(rig.submitted_cnt, 0);
-    options.height = 300; /* the vote and the time lock take two days */
-    succeeds(preview("upgrade 7.0.0"));
-    options.delay_ms = DAY_MS;
-    succeeds(decide(CAROL, "upgrade 7.0.0"));
-    options = (struct govern_options){.yes = true, .unsafe = true, .delay_ms = 2 * DAY_MS};
-    succeeds(decide(CAROL, "upgrade 99.0.0"));
-    fails(USAGE, "from protocol 7.0.0", decide(CAROL, "founder none none"));
-}
-
-static void scheduled_changes_count_at_their_heights(void **unused)
-{
-    (void)unused;
-    open_public_network(1, DSDN_MODE_BOOTSTRAP);
-    succeeds(set_at(900, "fork_window", 1200));
-    fails(USAGE, "height 900, origin_lag_max 1300 is unsafe with fork_window 1200", set_at(500, "origin_lag_max", 1300));
-    succeeds(set_at(1000, "origin_lag_max", 600));
-    fails(USAGE, "at least 1200", set_at(999, "fork_window", 1000));
-    succeeds(set_at(1000, "fork_window", 1000));
-    fails(USAGE, "unsafe step from 1200", set_at(1001, "origin_lag_max", 300));
-    fails(USAGE, "unsafe step from 1000", set_at(1001, "fork_window", 4000));
-}
-
-static void an_unsafe_network_may_become_safer(void **unused)
-{
-    (void)unused;
-    open_public_network(1, DSDN_MODE_BOOTSTRAP);
-    chain_set(&chain, "abandon_ms", 5000);
-    fails(USAGE, "abandon_ms 4999 is unsafe", set_at(900, "abandon_ms", 4999));
-    succeeds(set_at(900, "committee_seats", 5));
-    succeeds(set_at(900, "abandon_ms", 50000));
-    succeeds(set_at(901, "abandon_ms", 604800000));
-}
-
-static void a_higher_stake_needs_notice_and_the_tariff_a_near_target(void **unused)
-{
-    const uint64_t in_three_weeks = 200 + 21 * (DAY_MS / BLOCK_MS);
-    (void)unused;
-    open_public_network(1, DSDN_MODE_BOOTSTRAP);
-    fails(USAGE, "--delay 22d", set_at(in_three_weeks - 1, "stake_min_reguler", 600 * TOKEN));
-    succeeds(set_at(in_three_weeks, "stake_min_reguler", 600 * TOKEN));
-    succeeds(set_at(900, "stake_min_datacenter", 600 * TOKEN));
-
-    fails(USAGE, "without a token price", set_at(900, "tariff_mode", 2));
-    chain_set(&chain, "price_emergency", 50000000);
-    chain_set(&chain, "storage_price", 53333332);
-    fails(USAGE, "raise storage_price to at least 53333333", set_at(900, "tariff_mode", 2));
-    chain_set(&chain, "storage_price", 53333333);
-    fails(USAGE, "raise cycle_price", set_at(900, "tariff_mode", 2));
-    chain_set(&chain, "cycle_price", 0);
-    chain_set(&chain, "network_price", 16000000);
-    succeeds(set_at(900, "tariff_mode", 2));
-    fails(USAGE, "raise storage_price", set_at(800, "usd_storage", 110000000));
-    succeeds(set_at(900, "tariff_mode", 0)); /* withdraws it */
-    succeeds(set_at(800, "usd_storage", 110000000));
-}
-
-static void proposals_and_votes_for_them_are_checked(void **unused)
-{
-    (void)unused;
-    open_public_network(0, DSDN_MODE_FULL);
-    fails(USAGE, "the log stops", propose("parameter origin_lag_max 1"));
-    succeeds(propose("parameter fork_window 1200"));
-    fails(USAGE, "together with proposal 1", run(govern_propose, BOB, "parameter origin_lag_max 1300"));
-    options.unsafe = true;
-    succeeds(run(govern_propose, BOB, "parameter origin_lag_max 1"));
-    fails(USAGE, "the log stops", run(govern_vote, ALICE, "2 yes"));
-    succeeds(run(govern_vote, ALICE, "2 no"));
-    succeeds(run(govern_vote, BOB, "1 yes"));
-}
-
-static void the_library_checks_events_and_signed_transactions(void **unused)
-{
-    static const char json[] = "{\"type\": \"ParamChanged\", \"payload\": {\"key\": \"origin_lag_max\", \"old_value\": \"1200\", "
-                               "\"new_value\": \"1\", \"effective\": \"900\", \"approvals\": []}}";
-    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = 1};
-    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
-    struct dsdn_view bundle;
-    (void)unused;
-    open_public_network(1, DSDN_MODE_BOOTSTRAP);
-    rig_become(CAROL);
-    memcpy(draft.genesis, chain.log.genesis.hash, 32);
-    memcpy(draft.author, rig_key(CAROL), 32);
-    succeeds(dsdn_draft_read(&draft, dsdn_catalogue.version, json, strlen(json), no_error()));
-    succeeds(dsdn_draft_seal(&draft, &rig.client->key, builder, &bundle, no_error()));
-    fails(USAGE, "DSDN_UNSAFE=1", dsdn_submit_events(rig.client, json, strlen(json), NULL, no_error()));
-    fails(USAGE, "DSDN_UNSAFE=1", dsdn_submit_signed(rig.client, bundle.bytes, bundle.len, NULL, no_error()));
-    setenv("DSDN_UNSAFE", "1", 1);
-    rig.client->options.use_environment = true;
-    succeeds(dsdn_submit_signed(rig.client, bundle.bytes, bundle.len, NULL, no_error()));
-    unsetenv("DSDN_UNSAFE");
-    assert_has(rig.notices, "warning: origin_lag_max 1");
-    dsdn_draft_free(&draft);
-    dsdn_batch_builder_free(builder);
-}
-
-#define TEST(name) cmocka_unit_test_teardown(name, rig_end)
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(durations_have_a_unit),
-        TEST(a_malformed_action_is_explained),
-        TEST(a_title_has_128_bytes_and_a_description_8192),
-        TEST(a_parameter_is_a_number_a_duration_or_tokens),
-        TEST(a_time_becomes_a_height_at_the_average_pace),
-        TEST(each_kind_becomes_its_event),
-        TEST(lists_have_their_entries_sorted_and_only_once),
         TEST(nothing_is_signed_without_consent),
         TEST(a_command_tries_again_if_its_running_validator_took_the_nonce),
         TEST(a_proposal_goes_from_the_vote_to_its_execution),
@@ -1042,13 +530,6 @@ int main(void)
         TEST(a_validators_options_name_the_network_and_the_home),
         TEST(a_preview_follows_the_state),
         TEST(output_that_cannot_be_written_is_a_failure),
-        TEST(a_refusal_names_the_nearest_safe_value),
-        TEST(an_upgrade_needs_a_known_version_and_a_day),
-        TEST(scheduled_changes_count_at_their_heights),
-        TEST(an_unsafe_network_may_become_safer),
-        TEST(a_higher_stake_needs_notice_and_the_tariff_a_near_target),
-        TEST(proposals_and_votes_for_them_are_checked),
-        TEST(the_library_checks_events_and_signed_transactions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
