@@ -15,8 +15,8 @@ int restore_state(struct visit *v, struct folder_place *state, const char *snaps
                   const char *target, struct dsdn_error *error)
 {
     struct backup_server server;
-    const struct backup_source source = {&v->folders, state, snapshot, folder,
-                                         backup_server_init(&server, v), v->space->options.number};
+    const struct backup_source source = {
+        &v->folders, state, snapshot, folder, backup_server_init(&server, v), v->space->options.number};
     int rc = backup_restore(&source, target, error);
     if (rc) return rc;
     session_clear_line(&v->session);
