@@ -253,12 +253,14 @@ static void print_deployed(struct session *s, const struct deployment *d, bool r
         agent_info(s->client, spoken("Restored the deployment of %s."), format_date((time_t)(d->time_ms / 1000), date));
     else
         agent_info(s->client, "%s", spoken("Deployed!"));
-    if (*d->url) puts(d->url);
-    if (*d->url && !s->options->ingress)
+    const bool is_visited = d->spec.site && !d->has_no_port;
+    if (is_visited && *d->url) puts(d->url);
+    if (is_visited && *d->url && !s->options->ingress)
         agent_info(
             s->client, "%s",
             spoken("this address needs dsdn-ingress on this machine; --gateway URL names another gateway"));
-    if (d->spec.site && d->spec.encrypted) agent_info(s->client, spoken("It is private; `dsdn open %s` shows it on this machine."), d->name);
+    if (d->has_no_port) agent_info(s->client, spoken("It has no port; `dsdn logs %s` shows what it prints."), d->name);
+    if (is_visited && d->spec.encrypted) agent_info(s->client, spoken("It is private; `dsdn open %s` shows it on this machine."), d->name);
     if (d->spec.runs == INTENT_RUNS_AT_GATEWAY) agent_info(s->client, "%s", spoken("Its handler runs at gateways that were started with --apps, not on nodes."));
     if (d->spec.runs == INTENT_RUNS_HERE && d->spec.site) agent_info(s->client, "%s", spoken("Its handler runs only on this machine, in `dsdn open`."));
     print_space_deletion_date(s);

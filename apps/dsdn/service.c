@@ -16,6 +16,7 @@
 /* Options that only this file reads. */
 static struct {
     bool hourly, no_timer;
+    const char *from;
 } own;
 
 /* ---- reports ---- */
@@ -280,8 +281,10 @@ static int snapshots(struct session *s, const struct deploy_options *options, st
         struct dsdn_text *t = answer_item("snapshots");
         dsdn_text_member_string(t, "name", list[i].name);
         client_describe_time(t, "time_ms", list[i].time_ms);
-        format_date((time_t)(list[i].time_ms / 1000), date);
-        printf("%-26s %s\n", list[i].name, date);
+        client_describe_time(t, "locked_until_ms", list[i].locked_ms);
+        printf("%-26s %s", list[i].name, format_date((time_t)(list[i].time_ms / 1000), date));
+        if (list[i].locked_ms) printf(spoken("  locked until %s"), DATE(list[i].locked_ms));
+        putchar('\n');
     }
     free(list);
     return rc;
@@ -290,11 +293,15 @@ static int snapshots(struct session *s, const struct deploy_options *options, st
 static int restore(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
 {
     char undo[SERVICES_MOMENT_CAP];
-    int rc = services_restore(s->client, options, s->options->at, undo, error);
+    int rc = services_restore(s->client, options, s->options->at, own.from, undo, error);
     if (rc) return rc;
     client_describe_name(answer_details(), "restored", options->name);
-    client_describe_name(answer_details(), "undo", undo);
-    say_line(spoken("restored /data; `dsdn service restore %s --at %s` undoes that"), options->name, undo);
+    client_describe_name(answer_details(), "undo", *undo ? undo : NULL);
+    if (*undo)
+        say_line(spoken("restored /data; `dsdn service restore %s --at %s` undoes that"), options->name,
+                 undo);
+    else
+        say_line("%s", spoken("restored /data"));
     return DSDN_OK;
 }
 
@@ -359,8 +366,11 @@ static int command_service(void *options, const struct cli_arguments *arguments,
             error, DSDN_E_USAGE,
             "`service` takes list or renew; or status, renew, start, restart, stop, snapshots, restore, download or delete with the name of a service");
     if (!action->run) return download(options, name, error);
-    if (action->run == restore && !((const struct options *)options)->at)
-        return dsdn_fail(error, DSDN_E_USAGE, "name a snapshot or a time with --at; `dsdn service snapshots %s` lists them", name);
+    if (action->run == restore && !((const struct options *)options)->at && !own.from)
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "name a snapshot or a time with --at, or a folder with --from; `dsdn service snapshots %s` lists the snapshots",
+            name);
     int rc = session_open(&s, options, error);
     const struct deploy_options deploy = options_for_deploy(&s, name);
     return session_close(&s, rc ? rc : action->run(&s, &deploy, error));
@@ -373,7 +383,10 @@ static const struct cli_option service_options[] = {
      .doc = "also repeat the renewal every hour, through systemd or cron"},
     {"no-timer", 0, CLI_FLAG, NULL, CLI_OWN(own, no_timer), .doc = "only remove that timer"},
     {"output", 'o', CLI_TEXT, "FOLDER", AT(output), .words = "DIR", .doc = "where the files of /data go"},
-    {"at", 0, CLI_TEXT, "WHEN", AT(at), .doc = "take /data from this snapshot, or as it was last kept before this time"},
+    {"at", 0, CLI_TEXT, "WHEN", AT(at),
+     .doc = "take /data from this snapshot, or as it was last kept before this time"},
+    {"from", 0, CLI_TEXT, "FOLDER", CLI_OWN(own, from), .words = "DIR",
+     .doc = "take /data from this folder, such as a download"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "go on although data is lost or cannot be saved; download over existing files"},
     {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "delete without asking"},
@@ -385,6 +398,7 @@ static const struct cli_scope service_scopes[] = {
     {.options = "--no-timer", .only_with = "renew"},
     {.options = "--output", .only_with = "download"},
     {.options = "--at", .only_with = "restore download"},
+    {.options = "--from", .only_with = "restore", .not_with = "--at"},
     {.options = "--force", .only_with = "start stop restore download"},
     {.options = "--yes", .only_with = "delete"},
     {.options = "--gas-price", .only_with = "renew start stop restore delete"},
@@ -397,7 +411,7 @@ const struct cli_command service_command = {
     .usage = "service list\n"
              "service status|start|restart|stop|snapshots|delete NAME\n"
              "service renew [NAME | --hourly | --no-timer]\n"
-             "service restore NAME --at WHEN\n"
+             "service restore NAME --at WHEN | --from FOLDER\n"
              "service download NAME -o FOLDER [--at WHEN]",
     .doc =
         "Manages the servers that `dsdn deploy` has started.  They renew from your account; `renew` repairs one now, and locks out nodes\n"

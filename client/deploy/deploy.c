@@ -4,6 +4,7 @@
 #include "client/bucket_history.h"
 #include "client/deploy/service/service.h"
 #include "client/workloads.h"
+#include "roles/duties/tier.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -65,13 +66,11 @@ static int keep_type(struct dsdn *client, const struct deploy_options *o, struct
     return rc && rc != DSDN_E_NOT_FOUND ? client_fail(error, &why) : DSDN_OK;
 }
 
-static int take_terms(const struct project *p, struct deployment *d, struct dsdn_error *error)
+static void take_terms(const struct project *p, struct deployment *d)
 {
     d->tier = (uint8_t)p->settings.numbers[SETTING_TIER];
     d->max_cost = p->settings.numbers[SETTING_MAX_COST];
-    if (p->intent.type != INTENT_SERVICE || (!d->tier && !d->max_cost)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "`%s` in " INTENT_FILE " does not apply to a service, which has `priority`, `max_price` and `save_limit`",
-                     setting_name(d->tier ? SETTING_TIER : SETTING_MAX_COST));
+    if (d->tier && d->spec.copies < tier_copies(d->tier)) d->spec.copies = tier_copies(d->tier);
 }
 
 /* A deployment replaces all that its bucket has, so it takes over no bucket with other files. */
@@ -181,7 +180,6 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
     if (!rc) recipe_describe(&p);
     if (!rc) rc = choose_visibility(client, &o, &p.intent, error);
     bool is_service = p.intent.type == INTENT_SERVICE;
-    if (!rc) rc = take_terms(&p, d, error);
     if (!rc && !is_service) rc = deploy_check_nodes(&o, intent_compile(p.intent), error);
     if (!rc) deploy_stage(client, &o, DEPLOY_BUILDING);
     if (!rc && !is_service) rc = project_build(&p, error);
@@ -189,6 +187,7 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
         if (!p.intent.priority) p.intent.priority = INTENT_NORMAL;
         d->intent = p.intent;
         d->spec = intent_compile(p.intent);
+        take_terms(&p, d);
         memcpy(d->name, name, sizeof name);
         memcpy(d->program, p.program_hash, 32);
         origin_mark(&p, d);

@@ -76,6 +76,7 @@ struct deployment {
     char url[DEPLOY_URL_CAP]; /* "": it is not a public site */
     uint64_t sent_files, sent_bytes; /* by this call */
     uint64_t ends_ms;                /* of the contracts of a service that it has started */
+    bool has_no_port;                /* of that service */
 };
 
 /* The end of one run.  It starts zeroed, and is freed whatever the call returned. */

@@ -8,6 +8,7 @@
 #include "roles/book/queries.h"
 #include "roles/rules.h"
 #include "roles/work/queries.h"
+#include "sinks/files/renewal.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -301,6 +302,13 @@ static bool has_new_data_key(const struct hosted *h, const struct service_descri
            sodium_memcmp(d->body.data_seed, h->next->body->data_seed, 32);
 }
 
+/* The owner takes the payer from a key that it gives up, and no save with that key counts any more. */
+static bool is_paid_for(const struct hosted *h)
+{
+    const struct dsdn_rent_view view = {.state = host_state(&h->node->host), .owner = h->data.key.public_key};
+    return dsdn_equal32(dsdn_renewal_of(&view).payer, h->newest->header.owner);
+}
+
 static int adopt_with_pass(struct hosted *h, struct dsdn_view sealed, const uint8_t *pass,
                            struct dsdn_error *error)
 {
@@ -328,7 +336,7 @@ int hosting_admit(struct hosting *all, struct service_description *d, const uint
                                h->newest->header.generation);
     if ((rc = check_admission(all, d, error))) return rc;
     if (h && has_new_data_key(h, d)) {
-        if (hosted_holds(h) || h->instance)
+        if ((hosted_holds(h) || h->instance) && is_paid_for(h))
             return dsdn_fail(error, DSDN_E_AGAIN, "this node still runs the service with another key for /data");
         remove_service(h);
         h = NULL;

@@ -121,13 +121,48 @@ static void step_worker(struct instance *i, struct job *job, struct dsdn_view li
     hosted_log(i->service, DSDN_WARN, "%s", i->jobs.failure.message);
 }
 
-/* The last minute is kept with the service, so that a deployment or a restart only delays a command. */
+static uint64_t load_minute(const struct hosted *h)
+{
+    char path[HOSTED_PATH_CAP];
+    uint8_t *bytes;
+    size_t len;
+    hosted_path(h, "scheduled", path);
+    if (dsdn_io_read_file(&dsdn_io_system, path, sizeof(uint64_t), &bytes, &len, NULL)) return 0;
+    uint64_t minute = len == sizeof minute ? dsdn_load64(bytes) : 0;
+    free(bytes);
+    return minute;
+}
+
+static void store_minute(struct hosted *h)
+{
+    char path[HOSTED_PATH_CAP];
+    uint8_t bytes[sizeof h->scheduled_minute];
+    struct dsdn_error error;
+    dsdn_store64(bytes, h->scheduled_minute);
+    hosted_path(h, "scheduled", path);
+    if (dsdn_io_write_file(&dsdn_io_system, path, bytes, sizeof bytes, &error))
+        hosted_log(h, DSDN_WARN, "%s", error.message);
+}
+
+/* A node that has handed over wrote its minute into the lease.  One that has failed may have gone on until it
+ * fell silent, and one that has restarted finds it on its disk. */
+static uint64_t inherited_minute(const struct hosted *h, uint64_t now)
+{
+    const struct service_lease *lease = &h->data.lease.spooled;
+    uint64_t minute = MAX(lease->scheduled_minute, load_minute(h));
+    if (!lease->loss.returned) minute = MAX(minute, lease->loss.until_ms / MINUTE_MS);
+    return minute ? minute : now;
+}
+
+/* The last minute is kept with the service, so that a deployment, a restart or a move only delays a command.
+ */
 static void mark_due(struct instance *i)
 {
     struct hosted *h = i->service;
     uint64_t now = clock_time() / MINUTE_MS;
-    if (h->scheduled_term != h->held_term || h->scheduled_minute > now + CATCH_UP_MINUTES)
-        h->scheduled_minute = now;
+    if (h->scheduled_term != h->held_term)
+        h->scheduled_minute = MAX(h->scheduled_minute, inherited_minute(h, now));
+    if (h->scheduled_minute > now + CATCH_UP_MINUTES) h->scheduled_minute = now;
     h->scheduled_term = h->held_term;
     if (now <= h->scheduled_minute) return;
     struct dsdn_view lines = i->version->body->schedule;
@@ -143,6 +178,7 @@ static void mark_due(struct instance *i)
             job->due_ms = clock_ticks();
     }
     h->scheduled_minute = now;
+    if (i->version->body->schedule.len) store_minute(h);
 }
 
 static void step_schedule(struct instance *i)

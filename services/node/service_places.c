@@ -143,6 +143,7 @@ static void tell_change(struct hosted *h, const struct service_header *now)
         if (service_place_of(&h->newest->header, now->places[i].node)) continue;
         dsdn_hex_encode(now->places[i].node, 32, hex);
         hosted_log(h, DSDN_INFO, "the network has rented node %.16s for the service", hex);
+        h->data.snapshots.due_ms = clock_ticks(); /* the node that it replaces still has the key */
     }
 }
 

@@ -4,6 +4,7 @@
  *     DATA/services/ID/program   the newest description that lists this node, as it was signed
  *                      ending    the newest one that does not
  *                      pass      with which this node reads those that do not name it
+ *                      scheduled the minute up to which this node has followed the schedule
  *                      seen      the last generation under which the bucket existed
  *                      log       and log.old: the service's log, encrypted
  *                      disk/     /data itself, and copy/ that of a rehearsal
@@ -39,6 +40,16 @@ struct version {
     uint64_t retry_ms, failing_ms;
 };
 
+struct hosted_snapshots {
+    struct bucket_history history; /* while it is being read */
+    struct snapshot_plan *plan;    /* while a lock is being priced */
+    uint64_t due_ms;               /* of the next look at them */
+    uint64_t generation;           /* the last that has had its snapshot, or needed none */
+    uint64_t unlocked_ms;          /* until then no lock is tried, because the last was too dear */
+    uint64_t serial;               /* up to which locks are being sealed */
+    bool seals;
+};
+
 struct hosted_space {
     struct dsdn_sign_key key;
     char dir[HOSTED_PATH_CAP], rent_dir[HOSTED_PATH_CAP];
@@ -56,9 +67,8 @@ struct hosted_space {
     uint64_t most_saves;         /* as in sinks/service/pace.h */
     uint64_t retry_ms;
     uint64_t responses, responded_ms; /* of the DA layer, and when the last came that left nothing unread */
-    struct bucket_history history; /* while it is being read */
-    uint64_t snapshot_ms;          /* when that is next due */
-    uint64_t snapshot_generation;  /* the last that has had its snapshot, or needed none */
+    uint64_t tier_generation;         /* the last whose tier the bucket has been given */
+    struct hosted_snapshots snapshots;
 };
 
 /* The other node. */
@@ -225,6 +235,7 @@ int hosted_store_pass(const struct hosted *h, struct dsdn_error *error);
 /* ---- service_snapshots.c ---- */
 
 void hosted_snapshots_step(struct hosted *h);
+void hosted_snapshots_close(struct hosted *h);
 
 /* ---- service_space.c ---- */
 

@@ -1,18 +1,96 @@
-/* service_snapshots.c: the active node takes snapshots of /data daily and before each new version, and
- * deletes the oldest (sinks/service/snapshots.h).  A snapshot names a commit of the bucket, so nothing is
- * copied. */
+/* service_snapshots.c: the active node takes snapshots of /data, and deletes the oldest
+ * (sinks/service/snapshots.h).  A snapshot names a commit of the bucket, so nothing is copied.
+ *
+ * The log locks the daily and weekly ones, so that no holder of the key can destroy them.  A lock is paid in
+ * advance from the tokens for saves, and is left out if it would take much of those. */
 #include "services/node/service_instance.h"
 
+#include "sinks/buckets/seal.h"
 #include "sinks/service/snapshots.h"
 
-enum { LOOK_EVERY_MS = 600000, LOOK_SOON_MS = 30000 };
+enum {
+    LOOK_EVERY_MS = 600000,
+    LOOK_SOON_MS = 30000,
+    UNLOCKED_MS = 6 * 3600000,
+    FUNDS_SHARE = 16, /* one lock takes at most this part */
+};
+
+void hosted_snapshots_close(struct hosted *h)
+{
+    struct hosted_snapshots *s = &h->data.snapshots;
+    bucket_history_free(&s->history);
+    snapshot_plan_free(s->plan);
+    s->history = (struct bucket_history){.commits = NULL};
+    s->plan = NULL;
+}
+
+/* ---- locks ---- */
+
+static bool may_lock(const struct hosted *h)
+{
+    return h->places.renews && bucket_settings(h->data.bucket)->format2 &&
+           clock_ticks() >= h->data.snapshots.unlocked_ms;
+}
+
+static int check_price(struct hosted *h, uint64_t until_ms, struct dsdn_error *error)
+{
+    struct hosted_snapshots *s = &h->data.snapshots;
+    struct seal_quote quote = {.price = 0};
+    int rc = seal_quote_step(h->data.bucket, until_ms, &s->plan, &quote, error);
+    if (rc == DSDN_E_AGAIN) return rc;
+    snapshot_plan_free(s->plan);
+    s->plan = NULL;
+    if (!rc && quote.price > hosted_funds(h) / FUNDS_SHARE)
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "that would leave too little for saves; raise `save_limit`");
+    if (!rc) return DSDN_OK;
+    hosted_log(h, DSDN_WARN, "snapshots of /data are not locked for now: %s", error->message);
+    s->unlocked_ms = clock_ticks() + UNLOCKED_MS;
+    return rc;
+}
+
+static void begin_sealing(struct hosted *h)
+{
+    h->data.snapshots.seals = true;
+    h->data.snapshots.serial = space_serial(h->data.space);
+}
+
+/* The node that took one may have failed before the log had its lock. */
+static void find_unsealed(struct hosted *h)
+{
+    const struct bucket_history *history = &h->data.snapshots.history;
+    for (size_t i = 0; i < history->snapshot_cnt; i++)
+        if (history->snapshots[i].locked_ms > lock_now(h->data.bucket) &&
+            !seal_holds_snapshot(h->data.bucket, &history->snapshots[i]))
+            begin_sealing(h);
+}
+
+static void seal(struct hosted *h)
+{
+    struct hosted_snapshots *s = &h->data.snapshots;
+    struct dsdn_error error;
+    int rc = space_reached(h->data.space, h->data.bucket, s->serial, BUCKET_SEALED, &error);
+    s->seals = rc == DSDN_E_AGAIN;
+    if (!rc)
+        hosted_log(h, DSDN_INFO, "the log has locked the snapshots of /data");
+    else if (!s->seals)
+        hosted_log(h, DSDN_WARN, "the snapshots of /data are not locked yet: %s", error.message);
+}
+
+/* ---- taking and deleting ---- */
 
 static int take(struct hosted *h, enum service_snapshot_kind kind)
 {
     char name[BUCKET_SNAPSHOT_NAME_MAX + 1];
+    struct bucket *bucket = h->data.bucket;
     struct dsdn_error error;
+    const uint64_t until_ms = lock_start(bucket) + service_snapshot_lock_ms(kind);
+    int unlocked =
+        service_snapshot_lock_ms(kind) && may_lock(h) ? check_price(h, until_ms, &error) : DSDN_E_USAGE;
+    if (unlocked == DSDN_E_AGAIN || (unlocked && kind == SERVICE_SNAPSHOT_WEEKLY)) return unlocked;
     service_snapshot_name(kind, clock_time(), name);
-    int rc = bucket_snapshot_create(h->data.bucket, name, NULL, &error);
+    int rc = unlocked ? bucket_snapshot_create(bucket, name, NULL, &error)
+                      : bucket_snapshot_create_locked(bucket, name, until_ms, NULL, &error);
+    if (!rc && !unlocked) begin_sealing(h);
     if (!rc)
         hosted_log(h, DSDN_INFO, "took the snapshot %s of /data", name);
     else if (rc != DSDN_E_AGAIN && rc != DSDN_E_EXISTS)
@@ -25,40 +103,59 @@ static void take_before_new_version(struct hosted *h)
 {
     struct hosted_space *d = &h->data;
     const struct version *v = h->instance ? h->instance->version : NULL;
-    if (!v || v->generation <= d->lease.spooled.running || v->generation == d->snapshot_generation) return;
+    if (!v || v->generation <= d->lease.spooled.running || v->generation == d->snapshots.generation) return;
     bool is_new = !h->good || !service_same_program(h->good->body, v->body);
     if (is_new && d->lease.spooled.usage.entries && take(h, SERVICE_SNAPSHOT_DEPLOY) == DSDN_E_AGAIN) return;
-    d->snapshot_generation = v->generation;
+    d->snapshots.generation = v->generation;
 }
 
-/* Returns AGAIN if it should be called at the next step, and 0 if it has changed something. */
-static int look(struct hosted *h)
+static int delete_surplus(struct hosted *h)
 {
     struct hosted_space *d = &h->data;
     struct dsdn_error error;
-    int rc = bucket_history_read(d->bucket, &d->history, &error);
-    if (rc == DSDN_E_AGAIN) return rc;
-    const struct bucket_snapshot *surplus = rc ? NULL : service_snapshot_surplus(&d->history);
-    if (surplus) rc = bucket_snapshot_delete(d->bucket, surplus->name, NULL, &error);
+    const struct bucket_snapshot *surplus =
+        service_snapshot_surplus(&d->snapshots.history, lock_now(d->bucket));
+    if (!surplus) return DSDN_E_NOT_FOUND;
+    int rc = bucket_snapshot_delete(d->bucket, surplus->name, NULL, &error);
     if (rc && rc != DSDN_E_AGAIN)
         hosted_log(h, DSDN_WARN, "cannot tidy the snapshots of /data: %s", error.message);
-    if (service_snapshot_is_due(&d->history, d->lease.spooled.saved_ms, clock_time()))
+    return rc;
+}
+
+/* Makes one change.  Returns AGAIN if it should be called at the next step, and 0 if it has made one. */
+static int look(struct hosted *h)
+{
+    struct hosted_space *d = &h->data;
+    const struct bucket_history *history = &d->snapshots.history;
+    struct dsdn_error error;
+    int rc = d->snapshots.plan ? DSDN_OK : bucket_history_read(d->bucket, &d->snapshots.history, &error);
+    if (rc && rc != DSDN_E_AGAIN)
+        hosted_log(h, DSDN_WARN, "cannot read the snapshots of /data: %s", error.message);
+    if (rc) return rc;
+    if (!d->snapshots.plan) find_unsealed(h);
+    if (d->lease.spooled.usage.entries && may_lock(h) &&
+        service_snapshot_lock_is_due(history, lock_now(d->bucket)))
+        rc = take(h, SERVICE_SNAPSHOT_WEEKLY);
+    else if (service_snapshot_is_due(history, d->lease.spooled.saved_ms, clock_time()))
         rc = take(h, SERVICE_SNAPSHOT_DAILY);
-    else if (!surplus)
-        rc = DSDN_E_NOT_FOUND;
-    bucket_history_free(&d->history);
-    d->history = (struct bucket_history){.commits = NULL};
+    else
+        rc = delete_surplus(h);
+    if (rc == DSDN_E_AGAIN && !d->snapshots.plan) hosted_snapshots_close(h); /* it is read afresh */
     return rc;
 }
 
 void hosted_snapshots_step(struct hosted *h)
 {
     struct hosted_space *d = &h->data;
+    struct hosted_snapshots *s = &d->snapshots;
     uint64_t now_ms = clock_ticks();
     if (h->decision.action != FAILOVER_RUN || !d->bucket || d->unread.code) return;
     take_before_new_version(h);
-    if (!d->snapshot_ms) d->snapshot_ms = now_ms + LOOK_EVERY_MS;
-    if (now_ms < d->snapshot_ms || d->late.code) return; /* the history shows only what is in the log */
+    if (s->seals) seal(h);
+    if (!s->due_ms) s->due_ms = now_ms + LOOK_EVERY_MS;
+    if (now_ms < s->due_ms || d->late.code) return; /* the history shows only what is in the log */
     int rc = look(h);
-    if (rc != DSDN_E_AGAIN) d->snapshot_ms = now_ms + (rc ? LOOK_EVERY_MS : LOOK_SOON_MS);
+    if (rc == DSDN_E_AGAIN) return;
+    hosted_snapshots_close(h);
+    s->due_ms = now_ms + (rc ? LOOK_EVERY_MS : LOOK_SOON_MS);
 }

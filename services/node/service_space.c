@@ -5,6 +5,7 @@
 #include "log/store/remove_tree.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
+#include "roles/duties/tier.h"
 #include "services/host/bucket_remote_beside.h"
 #include "services/host/payer.h"
 #include "sinks/buckets/takeover.h"
@@ -19,7 +20,6 @@
 enum {
     THREADS = 2, /* of its own, so that storage duties never wait for a service */
     COPIES = 3,
-    KEEP_MS = 3 * 3600000, /* of history: longer than settlement takes */
     UPKEEP_EVERY_MS = 6 * 3600000,
     MEMORY_MAX = 16 << 20,
     ENTRY_MAX = 2 << 20,
@@ -107,7 +107,7 @@ void hosted_space_close(struct hosted *h)
     hosted_cancel_save(h);
     hosted_rescue_close(h);
     workers_free(d->jobs);
-    bucket_history_free(&d->history);
+    hosted_snapshots_close(h);
     if (d->bucket) bucket_release(d->bucket);
     if (d->space) space_close(d->space);
     fd_watch_end(&d->watch);
@@ -142,7 +142,7 @@ int hosted_space_create(struct hosted *h, struct dsdn_error *error)
     struct bucket_settings settings = {.name = SERVICE_BUCKET,
                                        .enc = DSDN_FILE_XCHACHA,
                                        .copies = h->next->body->copies,
-                                       .keep_ms = KEEP_MS,
+                                       .keep_ms = SERVICE_KEEP_MS,
                                        .reader_cnt = 1};
     unsigned operators = remote->operators(remote->self);
     if (!settings.copies) settings.copies = (uint8_t)MAX(1, MIN(COPIES, operators));
@@ -190,6 +190,28 @@ static void forget_erased_data(struct hosted *h)
     h->data.lease = (struct service_lease_state){.asked = false};
 }
 
+/* Upkeep then gives the older data its copies.  As for any deployment, neither tier nor copies are lowered by
+ * a description that names none. */
+static void follow_tier(struct hosted *h)
+{
+    struct hosted_space *d = &h->data;
+    struct dsdn_error error;
+    if (h->decision.action != FAILOVER_RUN || !d->bucket || d->unread.code || !h->good ||
+        d->tier_generation == h->good->generation)
+        return;
+    const struct service_body *body = h->good->body;
+    struct bucket_settings settings = *bucket_settings(d->bucket);
+    int rc = DSDN_OK;
+    if (body->tier && body->tier < TIER_END && body->tier != settings.features.tier) {
+        settings.features.tier = (uint8_t)body->tier;
+        settings.copies = MAX(settings.copies, body->copies);
+        rc = bucket_configure(d->bucket, BUCKET_SET_TIER | BUCKET_SET_COPIES, &settings, NULL, &error);
+    }
+    if (rc == DSDN_E_AGAIN) return;
+    if (rc) hosted_log(h, DSDN_WARN, "cannot give /data its tier: %s", error.message);
+    d->tier_generation = h->good->generation;
+}
+
 void hosted_space_step(struct hosted *h)
 {
     struct hosted_space *d = &h->data;
@@ -208,6 +230,7 @@ void hosted_space_step(struct hosted *h)
     if (d->bucket) d->late.code = bucket_hurry(d->bucket, &d->late);
     d->unread.code = read_lease(h, &d->unread);
     if (!d->unread.code) d->unread.code = hosted_follow_versions(h, &d->unread);
+    follow_tier(h);
     hosted_snapshots_step(h);
     if (remote_turn(d->remote, now_ms) || changed) hosting_wake(h->node);
 }
@@ -226,6 +249,7 @@ struct service_lease_change hosted_lease_change(const struct hosted *h)
     c.lease.failed = h->failed;
     memcpy(c.lease.failure, h->failure, sizeof h->failure);
     c.lease.alone = h->decision.alone;
+    c.lease.scheduled_minute = MAX(c.lease.scheduled_minute, h->scheduled_minute);
     if (h->changes && c.lease.term && h->changes->loss.term == c.lease.term) c.lease.loss = h->changes->loss;
     return c;
 }

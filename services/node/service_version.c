@@ -197,7 +197,7 @@ static bool has_failed(const struct instance *i, char why[SERVICE_TEXT_CAP])
     if (i->jobs.failure.code && (!i->jobs.has_started || i->service->had_workers))
         (void)snprintf(why, SERVICE_TEXT_CAP, "%.399s", i->jobs.failure.message);
     else if (i->has_exited && i->exit.ending == DSDN_GUEST_NO_MEMORY)
-        (void)snprintf(why, SERVICE_TEXT_CAP, "the program ran out of memory");
+        (void)snprintf(why, SERVICE_TEXT_CAP, SERVICE_OUT_OF_MEMORY);
     else if (i->has_exited)
         (void)snprintf(why, SERVICE_TEXT_CAP, "the program ended with status %u", i->exit.status);
     else

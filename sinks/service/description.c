@@ -44,6 +44,7 @@ static const struct extension {
     BYTES(6, schedule, "`schedule`", RESTARTS),
     NUMBER(10, disk_mb, "`disk`", RESTARTS),
     NUMBER(15, has_volumes, "volumes", RESTARTS),
+    NUMBER(16, tier, "`tier`", OPTIONAL),
 };
 
 #define EXTENSIONS_END (EXTENSIONS + sizeof EXTENSIONS / sizeof *EXTENSIONS)

@@ -27,6 +27,7 @@ enum {
     SERVICE_LINES_MAX = 2047, /* bytes of the release command, of all workers, and of the schedule */
     SERVICE_WORKERS_MAX = 8,
     SERVICE_SCHEDULE_MAX = 16, /* lines */
+    SERVICE_KEEP_MS = 3 * 3600000, /* of the bucket's history: longer than settlement takes */
     /* The defaults of the three times, and their range, in seconds. */
     SERVICE_SAVE_S = 60,
     SERVICE_COPIED_SAVE_S = 900, /* in place of that default, while the standby has the changes */
@@ -78,6 +79,7 @@ struct service_body {
     struct dsdn_view schedule; /* lines of sinks/service/schedule.h, likewise */
     uint64_t disk_mb;          /* the limit of /data; see service_disk_mb */
     uint64_t has_volumes;      /* 1: its manifest has volumes outside /data */
+    uint64_t tier;             /* enum storage_tier, of the bucket */
 };
 
 struct service_description {
@@ -147,6 +149,8 @@ bool service_same_program(const struct service_body *a, const struct service_bod
 /* service_next_line removes the first line from a list, and returns it. */
 struct dsdn_view service_next_line(struct dsdn_view *lines);
 
+/* Why a version has failed, if more memory may help. */
+#define SERVICE_OUT_OF_MEMORY "the program ran out of memory"
 /* What a node of release 0.2.0 says to a body with extensions. */
 #define SERVICE_OLD_REFUSAL "the description of the service is malformed"
 /* service_body_simplify clears the extensions that a service can do without, and lists their names.  It

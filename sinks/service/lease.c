@@ -52,6 +52,7 @@ static size_t encode(const struct service_lease *l, uint8_t out[LEASE_MAX])
     bytes_put(&at, l->failure, len);
     service_loss_put(&at, &l->loss);
     service_loss_put(&at, &l->earlier);
+    bytes_put_number(&at, l->scheduled_minute, 8);
     return (size_t)(at - out);
 }
 
@@ -69,6 +70,7 @@ static bool decode(struct bytes_in in, struct service_lease *l)
     l->has_journal = in.at < in.end;
     if (l->has_journal) service_loss_get(&in, &l->loss);
     if (l->has_journal) service_loss_get(&in, &l->earlier);
+    if (in.at < in.end) l->scheduled_minute = bytes_get_number(&in, 8);
     return !in.failed;
 }
 

@@ -27,6 +27,7 @@ struct service_lease {
     char failure[SERVICE_TEXT_CAP];
     bool has_journal; /* a node later than 0.2.0 wrote it */
     struct service_loss loss, earlier; /* the latter is the last before it that was not returned */
+    uint64_t scheduled_minute;         /* up to which the schedule has been followed, at least */
 };
 
 struct service_lease_state {

@@ -7,6 +7,7 @@
 
 enum {
     DAY_MS = 86400000,
+    WEEK_MS = 7 * DAY_MS,
     SAVE_MS = 3600000, /* that a save may have begun before a snapshot which lacks it */
     STAMP_LEN = sizeof "20270131T120000Z" - 1,
 };
@@ -14,7 +15,9 @@ enum {
 static const struct {
     const char *prefix;
     size_t kept;
-} KINDS[SERVICE_SNAPSHOT_KINDS] = {{"daily-", 7}, {"deploy-", 5}, {"restore-", 3}};
+    uint64_t locked_days;
+} KINDS[SERVICE_SNAPSHOT_KINDS] = {
+    {"daily-", 7, 7}, {"deploy-", 5, 0}, {"restore-", 3, 0}, {"weekly-", 1, 30}};
 
 void service_snapshot_name(enum service_snapshot_kind kind, uint64_t time_ms,
                            char name[BUCKET_SNAPSHOT_NAME_MAX + 1])
@@ -45,40 +48,43 @@ uint64_t service_snapshot_time(const struct bucket_snapshot *snapshot)
     return time_ms;
 }
 
-const struct bucket_snapshot *service_snapshot_until(const struct bucket_history *history,
-                                                     enum service_snapshot_kind kind, uint64_t time_ms)
-{
-    const struct bucket_snapshot *newest = NULL;
-    uint64_t newest_ms = 0;
-    for (size_t i = 0; i < history->snapshot_cnt; i++) {
-        const struct bucket_snapshot *snapshot = &history->snapshots[i];
-        uint64_t taken_ms =
-            kind == SERVICE_SNAPSHOT_KINDS ? service_snapshot_time(snapshot) : time_of_kind(snapshot, kind);
-        if (taken_ms <= newest_ms || taken_ms > time_ms) continue;
-        newest = snapshot;
-        newest_ms = taken_ms;
-    }
-    return newest;
-}
-
 /* One from the future, by a node with a wrong clock, must not put off the others. */
 bool service_snapshot_is_due(const struct bucket_history *history, uint64_t saved_ms, uint64_t now_ms)
 {
-    const struct bucket_snapshot *last =
-        service_snapshot_until(history, SERVICE_SNAPSHOT_DAILY, now_ms + DAY_MS);
-    uint64_t last_ms = last ? service_snapshot_time(last) : 0;
+    uint64_t last_ms = 0;
+    for (size_t i = 0; i < history->snapshot_cnt; i++) {
+        uint64_t taken_ms = time_of_kind(&history->snapshots[i], SERVICE_SNAPSHOT_DAILY);
+        if (taken_ms > last_ms && taken_ms <= now_ms + DAY_MS) last_ms = taken_ms;
+    }
     return saved_ms && now_ms >= last_ms + DAY_MS && saved_ms + SAVE_MS > last_ms;
 }
 
+uint64_t service_snapshot_lock_ms(enum service_snapshot_kind kind)
+{
+    return KINDS[kind].locked_days * DAY_MS;
+}
+
+/* A snapshot that is copied to a new key has no lock there. */
+bool service_snapshot_lock_is_due(const struct bucket_history *history, uint64_t now_ms)
+{
+    for (size_t i = 0; i < history->snapshot_cnt; i++)
+        if (history->snapshots[i].locked_ms + WEEK_MS >
+            now_ms + service_snapshot_lock_ms(SERVICE_SNAPSHOT_WEEKLY))
+            return false;
+    return true;
+}
+
 /* The history is sorted by name, and so by time within each kind. */
-const struct bucket_snapshot *service_snapshot_surplus(const struct bucket_history *history)
+const struct bucket_snapshot *service_snapshot_surplus(const struct bucket_history *history, uint64_t now_ms)
 {
     for (enum service_snapshot_kind kind = 0; kind < SERVICE_SNAPSHOT_KINDS; kind++) {
         const struct bucket_snapshot *oldest = NULL;
-        size_t cnt = 0;
-        for (size_t i = 0; i < history->snapshot_cnt; i++)
-            if (time_of_kind(&history->snapshots[i], kind) && !cnt++) oldest = &history->snapshots[i];
-        if (cnt > KINDS[kind].kept) return oldest;
+        for (size_t i = history->snapshot_cnt, cnt = 0; i--;) {
+            const struct bucket_snapshot *snapshot = &history->snapshots[i];
+            if (time_of_kind(snapshot, kind) && ++cnt > KINDS[kind].kept && snapshot->locked_ms <= now_ms)
+                oldest = snapshot;
+        }
+        if (oldest) return oldest;
     }
     return NULL;
 }

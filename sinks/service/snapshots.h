@@ -11,6 +11,7 @@ enum service_snapshot_kind {
     SERVICE_SNAPSHOT_DAILY,
     SERVICE_SNAPSHOT_DEPLOY,  /* before a new version */
     SERVICE_SNAPSHOT_RESTORE, /* before a restore */
+    SERVICE_SNAPSHOT_WEEKLY,  /* exists only for its long lock */
     SERVICE_SNAPSHOT_KINDS
 };
 
@@ -19,13 +20,14 @@ void service_snapshot_name(enum service_snapshot_kind kind, uint64_t time_ms,
 /* 0: it has no such name. */
 uint64_t service_snapshot_time(const struct bucket_snapshot *snapshot);
 
-/* The newest snapshot that is not later than time_ms, of one kind or with SERVICE_SNAPSHOT_KINDS of any;
- * NULL: there is none. */
-const struct bucket_snapshot *service_snapshot_until(const struct bucket_history *history,
-                                                     enum service_snapshot_kind kind, uint64_t time_ms);
 /* A day has passed since the last daily one, and /data has been saved since then. */
 bool service_snapshot_is_due(const struct bucket_history *history, uint64_t saved_ms, uint64_t now_ms);
-/* The oldest of a kind that has too many, or NULL.  They are counted, so none ends merely by its age. */
-const struct bucket_snapshot *service_snapshot_surplus(const struct bucket_history *history);
+/* For how long the log is to lock a new one; 0: not at all. */
+uint64_t service_snapshot_lock_ms(enum service_snapshot_kind kind);
+/* The longest lock has run for a week, or there is none. */
+bool service_snapshot_lock_is_due(const struct bucket_history *history, uint64_t now_ms);
+/* The oldest without a lock, of those that a kind has too many; or NULL.  They are counted, so none ends
+ * merely by its age. */
+const struct bucket_snapshot *service_snapshot_surplus(const struct bucket_history *history, uint64_t now_ms);
 
 #endif

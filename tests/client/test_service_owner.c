@@ -156,6 +156,21 @@ static void the_nodes_get_few_tokens_at_a_time(void **unused)
     assert_int_equal(owned_data_balance(&shop), before / 10);
 }
 
+static void the_default_limit_pays_for_a_save_a_minute_only_without_a_standby(void **unused)
+{
+    const uint64_t every_minute = UINT64_C(30) * 24 * 60 * (shop.commit_fee = TOKEN / 20);
+    (void)unused;
+    shop.version.default_saves = 1;
+    succeeds(owned_choose(&shop, &plan, no_error()));
+    assert_in_range(owned_wanted_limit(&shop, true), 2 * every_minute / 15, every_minute / 4);
+    shop.version.default_saves = 0;
+    assert_in_range(owned_wanted_limit(&shop, true), every_minute, 2 * every_minute);
+    shop.version.default_saves = 1;
+    shop.version.max_price = SLOT_PRICE; /* only one node is so cheap */
+    succeeds(owned_choose(&shop, &plan, no_error()));
+    assert_in_range(owned_wanted_limit(&shop, true), every_minute, 2 * every_minute);
+}
+
 static void a_refund_leaves_the_data_and_its_rent_unless_it_is_to_delete_them(void **unused)
 {
     struct file head, own;
@@ -283,6 +298,7 @@ int main(void)
         TEST(later_commands_keep_to_the_named_nodes),
         TEST(a_plan_needs_memory_a_fair_price_consent_and_tokens),
         TEST(the_nodes_get_few_tokens_at_a_time),
+        TEST(the_default_limit_pays_for_a_save_a_minute_only_without_a_standby),
         TEST(a_refund_leaves_the_data_and_its_rent_unless_it_is_to_delete_them),
         TEST(the_node_gets_a_newer_description_and_is_awaited_at_the_end),
         TEST(a_node_of_0_2_0_gets_a_plain_description_unless_a_setting_would_be_lost),

@@ -2,7 +2,9 @@
  * shows the text of its script instead of running it.
  *
  *     node SCRIPT FILE...   prints the script, $COLOR, standard input and the files
- *     node SCRIPT           with $PORT: answers "SCRIPT:NOTE" over HTTP; GET /set/NOTE writes /data/note */
+ *     node SCRIPT           with $PORT: answers "SCRIPT:NOTE" over HTTP; GET /set/NOTE writes /data/note
+ *
+ * Before it listens, it fills $FILL_MB MiB of memory, and waits for $WAIT_S seconds. */
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <signal.h>
@@ -68,11 +70,28 @@ static void serve(const char *port, const char *script)
     }
 }
 
+static size_t setting(const char *name)
+{
+    const char *text = getenv(name);
+    return text ? strtoul(text, NULL, 10) : 0;
+}
+
+static void prepare(void)
+{
+    const size_t len = setting("FILL_MB") << 20;
+    volatile char *bytes = malloc(len + 1);
+    require(bytes != NULL, "malloc");
+    for (size_t at = 0; at < len; at += TEXT_CAP) bytes[at] = 1;
+    free((void *)bytes);
+    sleep((unsigned)setting("WAIT_S"));
+}
+
 int main(int argc, char **argv)
 {
     const char *port = getenv("PORT"), *color = getenv("COLOR");
     if (argc < 2) return 2;
     (void)fprintf(stderr, "started %s\n", argv[1]);
+    prepare();
     if (port && argc == 2) serve(port, argv[1]);
     copy_file(argv[1], STDOUT_FILENO);
     if (color) (void)dprintf(STDOUT_FILENO, "%s\n", color);

@@ -1,12 +1,13 @@
 #!/bin/bash
 # A service begins on protocol 6.0.0, and after the upgrade lasts without its owner: both of its nodes are replaced.  The owner restores
-# snapshots of /data, and locks out the nodes that have left.
+# snapshots of /data, locks out the nodes that have left, and recovers from a node that has erased the bucket.
 # usage: test_service_lasts.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/hosted.sh
 . "$(dirname "$0")/hosted.sh"
 # shellcheck source=tests/e2e/journey.sh
 . "$(dirname "$0")/journey.sh"
+needs python3
 start_image_journey "$1" DSDN_OPERATORS=4 DSDN_PROTOCOL=6.0.0 DSDN_BLOCK_MS=200 DSDN_IDLE_MS=1000 \
     DSDN_PARAMETERS="storage_price=66666666 gas_price_min=8 row_fee=10000 row_deposit=1000000 $no_missed_challenges $no_storage_receipts"
 
@@ -24,6 +25,18 @@ kept_note() { # WHEN TEXT
     rm -rf saved
     ends 0 dsdn service download notes -o saved --at "$1"
     [ "$(<saved/note)" = "$2" ] || fail "at $1 the note is '$(<saved/note)', not '$2'"
+}
+
+has_lock() { # sets locked
+    dsdn service snapshots notes --json >out 2>err && locked=$(jq -er 'first(.details.snapshots[] | select(.locked_until_ms).name)' out)
+}
+data_key() { # NAME or NAME/NUMBER: the key that the nodes have (docs/formats/service.md)
+    python3 - "$(<"$dev/user/key")" "$(dsdn key "$dev/user/key")" "$1" <<'END'
+import hashlib, sys
+tag = b"DSDN-service-id-v1"
+service = hashlib.sha256(bytes([len(tag)]) + tag + bytes.fromhex(sys.argv[2]) + sys.argv[3].encode()).digest()
+print(hashlib.blake2b(service, key=bytes.fromhex(sys.argv[1]), digest_size=32).hexdigest())
+END
 }
 
 echo "== before protocol 7.0.0"
@@ -81,13 +94,22 @@ for n in "${old[@]}"; do
 done
 await status_holds '.state == "serving"'
 says "still has the key of /data" err
+for n in "${old[@]}"; do
+    until_says "is saved; \`dsdn service status\`" "$dev/node-$n.log"
+done
+await status_holds .rescued || fail "no disk is rescued: $(<out)"
+rescued=$(jq -r .details.rescued out)
+link=$(jq -r .details.data out)
+await has_lock || fail "no snapshot is locked: $(<out)"
 
 echo "== nodes that have left are locked out"
-link=$(jq -r .details.data out)
 set_note four
 ends 0 dsdn service renew notes --json
 says "can no longer reach" err
 holds ".details.services[0] | .state == \"serving\" and .data != \"$link\" and .data_limit == \"2000000000\""
+holds ".details.services[0].rescued | . != null and . != \"$rescued\""
+ends 0 dsdn download "$(jq -r '.details.services[0].rescued' out)" -o rescued
+says three rescued/note
 answers v2:four
 ! dsdn get "$link" -o stale >out 2>err || fail "the old key still has /data"
 owner=${link#dsdn://}
@@ -98,12 +120,34 @@ ends 0 dsdn service renew notes
 
 echo "== a stopped service"
 ends 0 dsdn service stop notes --json
+says "can no longer reach" err
 holds '.details.services[0] | .node_limit == "0" and .data_limit == "1"'
 [ -z "$(rows renewal)" ] || fail "a renewal outlasts the stop: $(rows renewal)"
 ends 0 dsdn service restore notes --at "$undo"
 ends 0 dsdn service start notes
 answers v2:two
+
+echo "== a node erases the bucket"
+status_holds .data
+link=$(jq -r .details.data out)
+cp -a "$dev/user" dishonest && data_key notes/2 >dishonest/key
+erase() { dsdn --home "$work/dishonest" delete "${link##*/}" >out 2>err; } # the active node may use the nonce first
+await erase || fail "cannot erase the bucket: $(<err)"
+ends 0 dsdn service snapshots notes
+says "only the locked snapshots are left" err
+says "$locked"
+refuses 6 "can still bring it back" dsdn service download notes -o gone --at "$locked"
+refuses 6 "gives up that bucket" dsdn service restore notes --at "$locked"
+ends 0 dsdn service restore notes --at "$(date -u +%FT%TZ -d '2 seconds ago')" --force --json
+holds '.details.undo == null'
+answers v2:three
+status_holds ".data != null and .data != \"$link\"" || fail "the key is unchanged: $(<out)"
+set_note five
+ends 0 dsdn service restore notes --at "$locked"
+answers v2:three
+
 ends 0 dsdn service delete notes --yes
+says "locked snapshots of /data until" err
 ends 0 dsdn service list --json
 holds '.details.services == []'
 exit "$failed"

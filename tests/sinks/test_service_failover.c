@@ -331,9 +331,32 @@ static void tokens_last_for_a_move_throughout_the_contract(void **unused)
 
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
 
+/* The standby may have taken over at the moment when the holder last read the log. */
+static void a_holder_that_is_cut_off_stops_before_its_successor_starts(void **unused)
+{
+    enum { BEGIN_MS = 1000, LOG_LAG_MS = 3000 };
+    struct failover holder = {.term = 0};
+    struct failover_facts x = {.now_ms = BEGIN_MS,
+                               .timeout_ms = 30000,
+                               .holder = FAILOVER_SELF,
+                               .term = 1,
+                               .current = true,
+                               .listed = true,
+                               .paid = true,
+                               .has_peer = true,
+                               .listening = true};
+    (void)unused;
+    for (; failover_step(&holder, &x).role == SERVICE_SERVING; x.now_ms += 100) {
+        assert_true(x.now_ms + LOG_LAG_MS < BEGIN_MS + FAILOVER_FENCE_MS);
+        x.current = false;
+    }
+    assert_true(x.now_ms > BEGIN_MS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_holder_that_is_cut_off_stops_before_its_successor_starts),
         TEST(a_dead_frozen_or_isolated_node_is_replaced_and_returns_as_standby),
         TEST(a_thawed_node_distrusts_its_old_view),
         TEST(the_peers_later_term_stops_a_node_whose_log_lags),

@@ -12,6 +12,7 @@
 
 static struct bucket_snapshot snapshots[32];
 static struct bucket_history history;
+static bool locks;
 
 static int compare_names(const void *a, const void *b)
 {
@@ -20,9 +21,12 @@ static int compare_names(const void *a, const void *b)
 
 static void add(enum service_snapshot_kind kind, uint64_t time_ms)
 {
+    const uint64_t lock_ms = locks ? service_snapshot_lock_ms(kind) : 0;
+    snapshots[history.snapshot_cnt].locked_ms = lock_ms ? time_ms + lock_ms : 0;
     service_snapshot_name(kind, time_ms, snapshots[history.snapshot_cnt++].name);
     qsort(snapshots, history.snapshot_cnt, sizeof *snapshots, compare_names);
-    for (const struct bucket_snapshot *s; (s = service_snapshot_surplus(&history));) {
+    for (const struct bucket_snapshot *s; (s = service_snapshot_surplus(&history, time_ms));) {
+        assert_true(s->locked_ms <= time_ms);
         size_t at = (size_t)(s - snapshots);
         memmove(snapshots + at, s + 1, (--history.snapshot_cnt - at) * sizeof *s);
     }
@@ -31,14 +35,9 @@ static void add(enum service_snapshot_kind kind, uint64_t time_ms)
 static int set_up(void **unused)
 {
     (void)unused;
+    locks = false;
     history = (struct bucket_history){.snapshots = snapshots};
     return 0;
-}
-
-static const char *name_until(uint64_t time_ms)
-{
-    const struct bucket_snapshot *s = service_snapshot_until(&history, SERVICE_SNAPSHOT_KINDS, time_ms);
-    return s ? s->name : "";
 }
 
 /* /data changes for 20 days, and is then left alone.  Many deployments push out no daily snapshot. */
@@ -59,19 +58,43 @@ static void a_week_of_changes_is_kept_however_old_it_is(void **unused)
     assert_int_equal(taken, 21);
     assert_int_equal(history.snapshot_cnt, 7 + 5);
     assert_string_equal(snapshots[0].name, "daily-20270214T120000Z");
-    assert_string_equal(name_until(UINT64_MAX), "daily-20270220T120000Z");
+    assert_string_equal(snapshots[6].name, "daily-20270220T120000Z");
 }
 
-static void a_time_finds_the_last_snapshot_until_then(void **unused)
+static void only_names_with_a_kind_and_a_time_count(void **unused)
 {
     (void)unused;
     strcpy(snapshots[history.snapshot_cnt++].name, "daily-2027");
     strcpy(snapshots[history.snapshot_cnt++].name, "mine");
     add(SERVICE_SNAPSHOT_RESTORE, BEGIN_MS);
-    add(SERVICE_SNAPSHOT_DAILY, BEGIN_MS + HOUR_MS);
-    assert_string_equal(name_until(BEGIN_MS - 1), "");
-    assert_string_equal(name_until(BEGIN_MS), "restore-20270131T120000Z");
-    assert_string_equal(name_until(BEGIN_MS + DAY_MS), "daily-20270131T130000Z");
+    assert_int_equal(service_snapshot_time(&snapshots[0]) + service_snapshot_time(&snapshots[1]), 0);
+    assert_string_equal(snapshots[2].name, "restore-20270131T120000Z");
+    assert_int_equal(service_snapshot_time(&snapshots[2]), BEGIN_MS);
+    assert_true(service_snapshot_is_due(&history, BEGIN_MS, BEGIN_MS));
+}
+
+/* /data changes for 40 days.  Afterwards the weekly ones go on, and push out no daily one. */
+static void a_snapshot_is_always_locked_for_23_more_days(void **unused)
+{
+    uint64_t saved_ms = 0;
+    (void)unused;
+    locks = true;
+    for (uint64_t now_ms = BEGIN_MS; now_ms < BEGIN_MS + 400 * DAY_MS; now_ms += HOUR_MS) {
+        if (now_ms < BEGIN_MS + 40 * DAY_MS - 2 * HOUR_MS) saved_ms = now_ms;
+        if (service_snapshot_lock_is_due(&history, now_ms)) add(SERVICE_SNAPSHOT_WEEKLY, now_ms);
+        if (service_snapshot_is_due(&history, saved_ms, now_ms)) add(SERVICE_SNAPSHOT_DAILY, now_ms);
+        assert_true(snapshots[history.snapshot_cnt - 1].locked_ms >= now_ms + 23 * DAY_MS);
+        assert_in_range(history.snapshot_cnt, 2, 7 + 5);
+    }
+    assert_int_equal(history.snapshot_cnt, 7 + 5);
+    assert_string_equal(snapshots[6].name, "daily-20270312T120000Z");
+}
+
+static void a_save_that_was_under_way_gets_the_next_snapshot(void **unused)
+{
+    (void)unused;
+    add(SERVICE_SNAPSHOT_DAILY, BEGIN_MS);
+    assert_true(service_snapshot_is_due(&history, BEGIN_MS - 1000, BEGIN_MS + DAY_MS));
 }
 
 static void a_wrong_clock_does_not_end_the_daily_snapshots(void **unused)
@@ -85,7 +108,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_week_of_changes_is_kept_however_old_it_is, set_up),
-        cmocka_unit_test_setup(a_time_finds_the_last_snapshot_until_then, set_up),
+        cmocka_unit_test_setup(only_names_with_a_kind_and_a_time_count, set_up),
+        cmocka_unit_test_setup(a_snapshot_is_always_locked_for_23_more_days, set_up),
+        cmocka_unit_test_setup(a_save_that_was_under_way_gets_the_next_snapshot, set_up),
         cmocka_unit_test_setup(a_wrong_clock_does_not_end_the_daily_snapshots, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -202,6 +202,33 @@ static int await_plan(struct market *m, struct contact *contact, struct slot_pla
     return rc;
 }
 
+/* A memory that the project does not set gives way to what the nodes have. */
+static int await_sized_plan(struct market *m, struct contact *contact, struct slot_plan *plan,
+                            struct dsdn_error *error)
+{
+    struct owned *s = m->service;
+    int rc = await_plan(m, contact, plan, error);
+    if (rc || plan->cnt || !s->least_memory_mb || m->most_memory_mb < s->least_memory_mb) return rc;
+    s->version.memory_mb = m->most_memory_mb;
+    s->version.is_sized = 1;
+    m->most_memory_mb = 0;
+    agent_info(s->client, TR(s->client, "%s gets %u MiB of memory, the most that a node offers"), s->name,
+               (unsigned)s->version.memory_mb);
+    return await_plan(m, contact, plan, error);
+}
+
+static int apply_terms(struct owned *s, const struct slot_plan *plan, struct dsdn_error *error)
+{
+    uint64_t price = 0;
+    s->planned_cnt = plan->cnt;
+    if (!s->file_bytes) return DSDN_OK;
+    for (const struct slot_choice *c = plan->choices; c < plan->choices + plan->cnt; c++)
+        price = MAX(price, c->hours ? c->candidate.offer.price : c->candidate.price);
+    int rc = owned_fit_max_cost(s, price, error);
+    s->file_bytes = 0;
+    return rc;
+}
+
 /* ---- telling ---- */
 
 static int explain_shortage(const struct market *m, struct dsdn_error *error)
@@ -210,9 +237,10 @@ static int explain_shortage(const struct market *m, struct dsdn_error *error)
     if (m->least_price)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,
-            "the cheapest free slot costs %s tokens an hour, and the limit is %s; raise `max_price` in " INTENT_FILE
+            "the cheapest free slot costs %s tokens an hour, and the limit is %s; raise %s in " INTENT_FILE
             " and deploy",
-            OWNED_TOKENS(m->least_price), OWNED_TOKENS(v->max_price));
+            OWNED_TOKENS(m->least_price), OWNED_TOKENS(v->max_price),
+            m->service->deployment.max_cost ? "`max_cost` or `max_price`" : "`max_price`");
     if (m->most_memory_mb)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,
@@ -329,7 +357,8 @@ static int choose(struct owned *s, struct contact *contact, struct slot_plan *pl
     s->version.hours = m.wish.hours;
     int rc = client_market_admitted(s->client, error);
     if (!rc) rc = resolve_nodes(s, error);
-    if (!rc) rc = await_plan(&m, contact, plan, error);
+    if (!rc) rc = await_sized_plan(&m, contact, plan, error);
+    if (!rc && plan->cnt) rc = apply_terms(s, plan, error);
     return rc ? rc : plan->cnt ? confirm(&m, plan, balance, error) : explain_shortage(&m, error);
 }
 

@@ -1,7 +1,7 @@
 #include "client/deploy/service/data.h"
 
 #include "client/space_as.h"
-#include "sinks/service/data.h"
+#include "roles/amount.h"
 
 #include <stdlib.h>
 
@@ -31,6 +31,20 @@ int owned_data_flush(struct owned_data *d, struct dsdn_error *error)
     CLIENT_SPACE_AWAIT(rc, d->space, error,
                        space_reached(space, NULL, space_serial(space), BUCKET_LOG, error));
     return rc;
+}
+
+int owned_data_provide(struct owned_data *d, uint64_t bytes, const struct bucket_settings *settings,
+                       struct dsdn_error *error)
+{
+    struct owned *s = d->service;
+    const struct remote_quote quote = remote_quote(d->space->remote, bytes, settings);
+    uint64_t needed = dsdn_capped_add(quote.rent, quote.fees + quote.spare), balance = owned_data_balance(s);
+    if (needed <= balance) return DSDN_OK;
+    int rc = agent_lock_home(s->client, true, error);
+    if (!rc)
+        rc = client_transfer(s->client, s->data_key.public_key, needed - balance + quote.spare, NULL, error);
+    agent_unlock_home(s->client);
+    return rc ? rc : client_space_turn(d->space, error);
 }
 
 int owned_data_visit(struct owned_data *d, const struct bucket_id *id, const uint8_t *root,

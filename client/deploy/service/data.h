@@ -6,10 +6,11 @@
 #define DSDN_CLIENT_DEPLOY_SERVICE_DATA_H
 
 #include "client/bucket_history.h"
+#include "client/bucket_recover.h"
 #include "client/deploy/private.h"
 #include "client/deploy/service/owned.h"
 
-#include "sinks/service/lease.h"
+#include "sinks/service/data.h"
 
 /* It starts zeroed. */
 struct owned_data {
@@ -24,6 +25,9 @@ int owned_data_open(struct owned_data *d, struct owned *s, bool writes, struct d
 int owned_data_close(struct owned_data *d, int rc);
 /* owned_data_flush returns when the log has all writes.  EXISTS: a node has changed the lease meanwhile. */
 int owned_data_flush(struct owned_data *d, struct dsdn_error *error);
+/* owned_data_provide gives the space the tokens for storing so many bytes in a bucket with these settings. */
+int owned_data_provide(struct owned_data *d, uint64_t bytes, const struct bucket_settings *settings,
+                       struct dsdn_error *error);
 /* With root NULL it follows the head. */
 int owned_data_visit(struct owned_data *d, const struct bucket_id *id, const uint8_t *root,
                      struct bucket **bucket, struct dsdn_error *error);
@@ -39,9 +43,38 @@ typedef int owned_difference_fn(void *self, struct bucket_entry **wanted, const 
 int owned_data_compare(struct owned_data *d, struct bucket *wanted, owned_difference_fn *each, void *self,
                        struct service_usage *usage, struct dsdn_error *error);
 
+/* ---- records: the files of a state of /data, as a guest would send them all, but without END ---- */
+
+typedef int owned_record_fn(void *self, struct service_record record, struct dsdn_error *error);
+
+/* folder.c.  With `each` NULL it only measures.  USAGE: /data could not hold one of the files. */
+int owned_read_folder(const char *path, owned_record_fn *each, void *self, struct service_usage *usage,
+                      struct dsdn_error *error);
+
+/* ---- seals.c: the snapshots that the log has locked, whatever has become of their bucket ---- */
+
+struct owned_seal {
+    struct services_snapshot snapshot;
+    uint32_t key_number;
+    uint64_t declared_ms;
+};
+
+/* owned_list_seals adds a struct owned_seal for each name. */
+int owned_list_seals(struct owned_data *d, struct dsdn_buffer *seals, struct dsdn_error *error);
+/* As owned_read_folder. */
+int owned_read_seal(struct owned_data *d, const struct owned_seal *seal, owned_record_fn *each, void *self,
+                    struct service_usage *usage, struct dsdn_error *error);
+
 /* ---- rekey.c ---- */
 
 /* owned_change_key locks out the nodes that have left, if there are any. */
 int owned_change_key(struct owned *s, struct dsdn_error *error);
+/* The same at the end of a command that has succeeded whatever comes of this. */
+void owned_lock_out(struct owned *s);
+/* owned_replace_bucket gives up a bucket that cannot be read.  `fill` writes the files and the lease of an
+ * empty one under a new key, and the service then runs on it. */
+int owned_replace_bucket(struct owned *s,
+                         int (*fill)(struct owned_data *d, void *self, struct dsdn_error *error), void *self,
+                         struct dsdn_error *error);
 
 #endif

@@ -96,6 +96,30 @@ int owned_delete_files(struct owned *s, const char *kind, const uint8_t *except,
     return rc;
 }
 
+/* ---- measuring ---- */
+
+struct measure {
+    char prefix[OWNED_FILE_CAP];
+    uint64_t bytes;
+};
+
+static void add_size(void *self, const struct dsdn_entry *entry)
+{
+    struct measure *m = self;
+    if (entry->name && strncmp(entry->name, m->prefix, strlen(m->prefix)) == 0 &&
+        entry->state != DSDN_ENTRY_EXPIRED)
+        m->bytes += owned_paid_bytes(entry->size);
+}
+
+int owned_measure_files(struct owned *s, uint64_t *paid_bytes, struct dsdn_error *error)
+{
+    struct measure m = {.bytes = 0};
+    owned_file_name(s, "", m.prefix);
+    int rc = each_file(s->client, add_size, &m, error);
+    *paid_bytes = m.bytes;
+    return rc;
+}
+
 /* ---- layers ---- */
 
 static int spare_layers_of(struct owned *s, struct store *store, const uint8_t root[32], struct doomed *d,

@@ -21,12 +21,15 @@ enum {
     LARGE_SAVE_COMMITS = 4, /* what an honest node may spend on a save */
     STOPPED_DAYS = 60,
     LIMIT_DAYS = 30,
+    ALONE_DAYS = 3,      /* of those, for which a service may be without its standby */
+    UPKEEP_COMMITS = 16, /* in a day, for snapshots, locks and merging */
+    LEAST_MONTH_COMMITS = 128,
     LEAST_LIMIT = 1000000000, /* ten tokens */
     KEPT_STATES = 4,          /* times the size of /data that it may take with its history and snapshots */
     RETIRED_KEYS = 4,         /* whose deposits may still return */
-    UNDEPLOYED_MB = 2048, /* assumed for all copies of /data once its settings are gone */
-    TRANSIT_MS = 60000,   /* rent runs on while a withdrawal is on its way */
-    PAYLOAD_LEN = 120     /* no event here is longer */
+    UNDEPLOYED_MB = 2048,     /* assumed for all copies of /data once its settings are gone */
+    TRANSIT_MS = 60000,       /* rent runs on while a withdrawal is on its way */
+    PAYLOAD_LEN = 120         /* no event here is longer */
 };
 
 bool owned_has_data(const struct owned *s)
@@ -71,9 +74,24 @@ static uint64_t rent_when_full(const struct owned *s, uint64_t days)
     return dsdn_rent_forecast(&view, (mb ? mb : UNDEPLOYED_MB) << 20, days * DAY_S);
 }
 
+/* A standby that keeps up makes saves rare. */
+static uint64_t busy_month_fees(const struct owned *s)
+{
+    const uint32_t nodes = s->planned_cnt ? s->planned_cnt : s->listed.place_cnt;
+    const uint64_t copied_day = s->commit_fee * (DAY_S / SERVICE_COPIED_SAVE_S + UPKEEP_COMMITS);
+    if (nodes < SERVICE_NODES_MAX || !s->version.default_saves || s->has_old_node)
+        return LIMIT_DAYS * owned_busy_day_fees(s);
+    return ALONE_DAYS * owned_busy_day_fees(s) + (LIMIT_DAYS - ALONE_DAYS) * copied_day;
+}
+
+uint64_t owned_least_limit(const struct owned *s)
+{
+    return LEAST_MONTH_COMMITS * s->commit_fee + rent_when_full(s, LIMIT_DAYS) + 1;
+}
+
 uint64_t owned_wanted_limit(const struct owned *s, bool runs)
 {
-    uint64_t month = LIMIT_DAYS * owned_busy_day_fees(s) + KEPT_STATES * rent_when_full(s, LIMIT_DAYS);
+    uint64_t month = busy_month_fees(s) + KEPT_STATES * rent_when_full(s, LIMIT_DAYS);
     return !runs ? 1 : s->version.save_limit ? s->version.save_limit : MAX(month + month / 4, LEAST_LIMIT);
 }
 

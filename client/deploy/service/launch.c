@@ -52,7 +52,8 @@ static int apply_settings(const struct launch *l, struct service_version *v, str
     const struct settings *settings = &l->project->settings;
     const char *health = settings_text(settings, SETTING_HEALTH) ? settings_text(settings, SETTING_HEALTH)
                                                                  : l->needs.ready_path;
-    v->memory_mb = number_of(l, SETTING_MEMORY, l->needs.memory_mb, MEMORY_MB);
+    v->is_sized = v->is_sized && !settings->numbers[SETTING_MEMORY] && v->memory_mb >= l->needs.memory_mb;
+    if (!v->is_sized) v->memory_mb = number_of(l, SETTING_MEMORY, l->needs.memory_mb, MEMORY_MB);
     v->disk_mb = settings->numbers[SETTING_DISK];
     v->processors = number_of(l, SETTING_PROCESSORS, l->needs.processors, 1);
     v->max_price = number_of(l, SETTING_MAX_PRICE, 0, OWNED_MAX_PRICE);
@@ -177,6 +178,7 @@ static enum owned_change set_time(struct owned *s, const struct deployment *old,
     struct deployment *d = &s->deployment;
     bool same = s->deployed && !memcmp(old_version, &s->version, sizeof s->version) &&
                 !memcmp(&old->intent, &d->intent, sizeof d->intent);
+    same = same && old->tier == d->tier && old->max_cost == d->max_cost;
     if (same && !memcmp(old->origin, d->origin, sizeof d->origin)) {
         *d = *old;
         return OWNED_RESTART;
@@ -185,13 +187,36 @@ static enum owned_change set_time(struct owned *s, const struct deployment *old,
     return OWNED_VERSION;
 }
 
-/* The deployment has succeeded whatever comes of this. */
-static void lock_out_former_nodes(struct owned *s)
+/* The deployment's own bucket counts as two small files. */
+static int measure_files(struct launch *l, const struct service_version *old, struct dsdn_error *error)
 {
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    const struct deployment deployed = s->deployment;
-    if (owned_change_key(s, &why)) agent_warn(s->client, TR(s->client, "warning: %s: %s"), s->name, why.message);
-    s->deployment = deployed;
+    struct owned *s = &l->service;
+    int rc = owned_measure_files(s, &s->file_bytes, error);
+    s->file_bytes += 2 * owned_paid_bytes(VERSION_FILE_MAX);
+    if (rc || (rc = agent_begin_light(s->client, AGENT_READS, error))) return rc;
+    reuse_layers(l, old);
+    for (uint32_t i = 0; i < l->manifest.layer_cnt; i++)
+        if (dsdn_zero32(l->manifest.layers[i].object))
+            s->file_bytes += owned_paid_bytes(l->manifest.layers[i].size);
+    return agent_end_light(s->client, DSDN_OK, error);
+}
+
+static int check_tier(struct owned *s, struct dsdn_error *error)
+{
+    int rc = agent_begin_light(s->client, AGENT_READS, error);
+    return rc ? rc : agent_end_light(s->client, owned_check_tier(s, error), error);
+}
+
+/* It pays nothing. */
+static int plan_launch(struct launch *l, const struct service_version *old, struct slot_plan *plan,
+                       struct dsdn_error *error)
+{
+    struct owned *s = &l->service;
+    if (!l->project->settings.numbers[SETTING_MEMORY])
+        s->least_memory_mb = MAX(l->needs.memory_mb, SERVICE_MEMORY_MIN_MB);
+    int rc = s->deployment.tier ? check_tier(s, error) : DSDN_OK;
+    if (!rc && s->deployment.max_cost) rc = measure_files(l, old, error);
+    return rc ? rc : owned_choose(s, plan, error);
 }
 
 static int launch(struct launch *l, struct replaced *old, struct deployment *d, struct dsdn_error *error)
@@ -204,16 +229,23 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
     if (rc || (rc = owned_prepare(s, error))) return rc;
     mention_dotenv(l);
     if ((rc = build(l, error)) || (rc = image_source_enable(&l->source, error)) ||
-        (rc = owned_choose(s, &plan, error)))
+        (rc = plan_launch(l, &old_version, &plan, error)))
         return rc;
     deploy_stage(s->client, &s->options, DEPLOY_UPLOADING);
     if ((rc = store_layers(l, &old_version, plan.cnt, error))) return rc;
     deploy_stage(s->client, &s->options, DEPLOY_SCHEDULING);
     deploy_stage(s->client, &s->options, DEPLOY_WAITING);
     if ((rc = owned_roll_out(s, &plan, set_time(s, &old->deployment, &old_version), error))) return rc;
-    if (s->options.privacy) lock_out_former_nodes(s);
-    *d = s->deployment;
+    if (s->version.is_sized && s->version.memory_mb != old_version.memory_mb)
+        agent_warn(
+            s->client,
+            TR(s->client,
+               "%s runs with %u MiB of memory, and later deployments begin with that; `memory` sets another size"),
+            s->name, (unsigned)s->version.memory_mb);
     owned_warn_of_databases(s);
+    owned_lock_out(s);
+    *d = s->deployment;
+    d->has_no_port = s->version.has_no_port;
     owned_tidy_layers(s, UINT64_MAX);
     owned_tell_limits(s);
     return DSDN_OK;
@@ -225,7 +257,7 @@ int deploy_service(struct dsdn *client, const struct deploy_options *options, st
     struct launch *l = calloc(1, sizeof *l);
     if (!l) return folder_no_memory(error);
     l->project = p;
-    int rc = owned_open(&l->service, client, options, true, error);
+    int rc = owned_open_current(&l->service, client, options, error);
     if (!rc)
         rc = image_source_open(&l->source, &(struct image_settings){.refresh = options->refresh},
                                &client->options, client, error);
@@ -259,7 +291,10 @@ int deploy_restore_service(struct dsdn *client, const struct deploy_options *opt
     if (!rc && s.creates_data)
         agent_warn(client, TR(client, "warning: /data of %s is no longer stored, and starts empty"), s.name);
     if (!rc) rc = owned_restart(&s, OWNED_VERSION, error);
-    if (!rc) *d = s.deployment;
-    if (!rc) owned_tell_limits(&s);
-    return owned_close(&s, rc);
+    if (rc) return owned_close(&s, rc);
+    owned_lock_out(&s);
+    *d = s.deployment;
+    d->has_no_port = s.version.has_no_port;
+    owned_tell_limits(&s);
+    return owned_close(&s, DSDN_OK);
 }

@@ -44,6 +44,10 @@ struct owned {
     struct service_version version; /* without a manifest if it cannot be read */
     struct dsdn_buffer secrets;     /* from owned_read_secrets; as in struct service_body */
     bool creates_data, unattended;
+    uint32_t planned_cnt; /* the nodes of the last plan; 0: there was none */
+    /* Of a deployment.  The first: its layers and other files, until the plan has been fitted to `max_cost`.
+     * The second: the memory may be chosen, and is at least this; 0: the project sets it. */
+    uint64_t file_bytes, least_memory_mb;
     bool stays_stopped; /* a step of owned_while_stopped has left it unknown what may be started */
 
     /* What this command has learned from nodes. */
@@ -53,6 +57,7 @@ struct owned {
     } nodes[OWNED_NODES_MAX];
     uint32_t node_cnt;
     uint64_t generation; /* the highest */
+    bool has_come_up, lacked_memory; /* what became of the last one that it has signed */
     bool has_old_node;   /* of release 0.2.0, so descriptions have no optional extensions */
 };
 
@@ -88,6 +93,13 @@ static inline const struct dsdn_state *owned_state(const struct owned *s)
 {
     return follower_state(&s->client->follower);
 }
+
+/* ---- unrecorded.c ---- */
+
+/* owned_open_current is owned_open for writing.  It also records a version that came up after its `deploy`
+ * was cut off, so that no command brings older code back on the data of that version. */
+int owned_open_current(struct owned *s, struct dsdn *client, const struct deploy_options *options,
+                       struct dsdn_error *error);
 
 /* ---- contracts.c ---- */
 
@@ -138,7 +150,15 @@ int owned_set_data_limit(struct owned *s, uint64_t limit, const uint8_t *replace
 /* owned_choose plans with nodes that answer, and states the price.  It pays nothing. */
 int owned_choose(struct owned *s, struct slot_plan *plan, struct dsdn_error *error);
 
-/* ---- funds.c: the space of /data.  The first six work within a call. ---- */
+/* ---- terms.c; both work within a call ---- */
+
+/* owned_fit_max_cost sets the version's `max_price` and `save_limit` so that they keep to `max_cost`, with
+ * nodes that cost up to `price` today.  INCOMPLETE: no values do. */
+int owned_fit_max_cost(struct owned *s, uint64_t price, struct dsdn_error *error);
+/* INCOMPLETE, USAGE: the network or the settings cannot give the deployment's tier. */
+int owned_check_tier(const struct owned *s, struct dsdn_error *error);
+
+/* ---- funds.c: the space of /data.  Those without `error` work within a call. ---- */
 
 bool owned_has_data(const struct owned *s);
 bool owned_has_bucket(const struct owned *s, const char *name);
@@ -151,6 +171,8 @@ uint64_t owned_busy_day_fees(const struct owned *s);
 uint64_t owned_data_need(const struct owned *s, uint32_t days);
 /* The limit that it should have while the service runs, or while it does not. */
 uint64_t owned_wanted_limit(const struct owned *s, bool runs);
+/* The least with which a service can keep its data, and save a few times a day. */
+uint64_t owned_least_limit(const struct owned *s);
 int owned_fund_data(struct owned *s, uint32_t days, struct dsdn_error *error);
 int owned_pay_data_rent(struct owned *s, struct dsdn_error *error);
 /* owned_refund_data takes the balance back, and if it `deletes` /data, also the rent. */
@@ -167,6 +189,14 @@ int owned_delete_files(struct owned *s, const char *kind, const uint8_t *except,
 /* owned_tidy_layers deletes those that no kept version needs and that were stored before a time.  A failure
  * is a warning. */
 void owned_tidy_layers(struct owned *s, uint64_t before_ms);
+/* At least the size for which one copy of a file pays rent, with its tags and its manifest. */
+static inline uint64_t owned_paid_bytes(uint64_t size)
+{
+    enum { TAG_SHARE = 1024, SMALL_CHUNKS = 512 << 10 };
+    return size + size / TAG_SHARE + SMALL_CHUNKS;
+}
+/* The sum of that for all of them. */
+int owned_measure_files(struct owned *s, uint64_t *paid_bytes, struct dsdn_error *error);
 /* `key` is that of an object's row.  Within a call. */
 bool owned_is_stored(const struct owned *s, const uint8_t key[32]);
 /* owned_check_layers fails if nodes could not fetch the version. */
@@ -215,6 +245,11 @@ int owned_roll_out(struct owned *s, struct slot_plan *plan, enum owned_change ch
 /* owned_restart (launch.c) also makes the plan. */
 int owned_restart(struct owned *s, enum owned_change change, struct dsdn_error *error);
 int owned_await_server(struct owned *s, struct dsdn_error *error);
+/* owned_resume has the listed nodes run the service, and waits for the server. */
+int owned_resume(struct owned *s, struct dsdn_error *error);
+/* owned_await_takeover returns when no standby is about to replace a silent node.  A standby that is stopped
+ * earlier drops the changes that only it has. */
+int owned_await_takeover(struct owned *s, struct dsdn_error *error);
 /* owned_while_stopped has the nodes save /data and stop, runs the step, and starts them again whatever its
  * result.  The contracts stay.  The secrets have been read. */
 int owned_while_stopped(struct owned *s, int (*step)(struct owned *s, void *argument, struct dsdn_error *error),

@@ -10,8 +10,8 @@
 #include "client/deploy/service/data.h"
 
 #include "client/light.h"
-#include "roles/amount.h"
 #include "sinks/buckets/stream.h"
+#include "sinks/files/format.h"
 #include "sinks/service/snapshots.h"
 
 #include <assert.h>
@@ -28,6 +28,8 @@ struct copying {
     uint32_t old_number, new_number;
     struct bucket *source;
     uint64_t bytes;
+    int (*fill)(struct owned_data *d, void *self, struct dsdn_error *error); /* in place of a copy */
+    void *self;
 };
 
 /* ---- one file ---- */
@@ -153,20 +155,6 @@ static int measure_file(void *self, struct bucket_entry **wanted, const struct b
     return DSDN_OK;
 }
 
-/* No node knows the key yet, so it simply gets the tokens. */
-static int provide(struct copying *c, const struct bucket_settings *settings, struct dsdn_error *error)
-{
-    struct owned *s = c->to.service;
-    const struct remote_quote quote = remote_quote(c->to.space->remote, c->bytes, settings);
-    uint64_t needed = dsdn_capped_add(quote.rent, quote.fees + quote.spare), balance = owned_data_balance(s);
-    if (needed <= balance) return DSDN_OK;
-    int rc = agent_lock_home(s->client, true, error);
-    if (!rc)
-        rc = client_transfer(s->client, s->data_key.public_key, needed - balance + quote.spare, NULL, error);
-    agent_unlock_home(s->client);
-    return rc ? rc : client_space_turn(c->to.space, error);
-}
-
 static int copy_state(struct copying *c, const uint8_t *root, struct service_usage *usage,
                       struct dsdn_error *error)
 {
@@ -174,7 +162,7 @@ static int copy_state(struct copying *c, const uint8_t *root, struct service_usa
     if (rc) return rc;
     c->bytes = 0;
     rc = owned_data_compare(&c->to, c->source, measure_file, c, usage, error);
-    if (!rc) rc = provide(c, bucket_settings(c->to.bucket), error);
+    if (!rc) rc = owned_data_provide(&c->to, c->bytes, bucket_settings(c->to.bucket), error);
     if (!rc) rc = owned_data_compare(&c->to, c->source, copy_file, c, usage, error);
     bucket_release(c->source);
     return rc;
@@ -185,12 +173,15 @@ static int copy_state(struct copying *c, const uint8_t *root, struct service_usa
 static int create_bucket(struct copying *c, const struct bucket_settings *old, struct dsdn_error *error)
 {
     struct owned_data *to = &c->to;
-    struct bucket_settings settings = {
-        .enc = old->enc, .copies = old->copies, .keep_ms = old->keep_ms, .reader_cnt = 1};
+    struct bucket_settings settings = {.enc = old->enc,
+                                       .copies = old->copies,
+                                       .keep_ms = old->keep_ms,
+                                       .features.tier = old->features.tier,
+                                       .reader_cnt = 1};
     memcpy(settings.name, old->name, sizeof settings.name);
     memcpy(settings.readers[0], to->service->client->key.public_key, 32);
     int rc = space_check_features(to->space->space, &settings, error);
-    if (!rc) rc = provide(c, &settings, error);
+    if (!rc) rc = owned_data_provide(to, c->bytes, &settings, error);
     if (!rc)
         CLIENT_SPACE_AWAIT(rc, to->space, error,
                            space_create(to->space->space, &settings, &to->bucket, NULL, error));
@@ -371,4 +362,55 @@ int owned_change_key(struct owned *s, struct dsdn_error *error)
                "nodes that have left %s can no longer reach its /data or your tokens; they still know its secrets, which `dsdn secret set` changes"),
             s->name);
     return rc;
+}
+
+/* The caller's deployment has members that the record lacks. */
+void owned_lock_out(struct owned *s)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const struct dsdn *a = s->client;
+    struct deployment deployed = s->deployment;
+    if (owned_change_key(s, &why))
+        agent_warn(
+            a,
+            TR(a,
+               "warning: nodes that have left %s still have the key of /data; `dsdn service renew %s` tries again: %s"),
+            s->name, s->name, why.message);
+    deployed.service = s->deployment.service;
+    s->deployment = deployed;
+}
+
+/* ---- without the old bucket ---- */
+
+static int fill_new_bucket(struct copying *c, struct dsdn_error *error)
+{
+    const struct deployment *d = &c->to.service->deployment;
+    const struct bucket_settings settings = {.name = SERVICE_BUCKET,
+                                             .enc = DSDN_FILE_XCHACHA,
+                                             .copies = d->spec.copies,
+                                             .keep_ms = SERVICE_KEEP_MS,
+                                             .features.tier = d->tier};
+    int rc = create_bucket(c, &settings, error);
+    return rc ? rc : c->fill(&c->to, c->self, error);
+}
+
+int owned_replace_bucket(struct owned *s,
+                         int (*fill)(struct owned_data *d, void *self, struct dsdn_error *error), void *self,
+                         struct dsdn_error *error)
+{
+    const bool has_keys = s->key_cnt > s->key_number;
+    struct copying c = {.old_number = s->key_number, .new_number = s->key_cnt, .fill = fill, .self = self};
+    memcpy(c.old_owner, s->data_key.public_key, 32);
+    if (!has_keys)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "/data of %s is lost; run `dsdn service start %s --force` first, which gives it an empty one",
+            s->name, s->name);
+    int rc = with_new_key(&c, s, fill_new_bucket, error);
+    if (!rc) rc = take_surplus(&c, s, error);
+    if (!rc) rc = owned_load(s, error);
+    if (!rc) rc = owned_shielded(s, move_payer, &c, error);
+    if (!rc) rc = record_holders(s, error);
+    if (!rc && s->listed.place_cnt) rc = owned_resume(s, error);
+    return rc ? rc : owned_retire_keys(s, false, error);
 }

@@ -81,6 +81,12 @@ static void go_back(struct owned *s, bool waits)
     struct dsdn_error why = DSDN_ERROR_INIT;
     const struct dsdn *a = s->client;
     agent_info(a, "%s", TR(a, "undoing the change..."));
+    if (s->has_come_up && s->deployed && !s->creates_data)
+        agent_warn(
+            a,
+            TR(a,
+               "warning: the change had come up, so what it did to /data stays; `dsdn service snapshots %s` lists the earlier states"),
+            s->name);
     if (owned_shielded(s, restore, NULL, &why))
         agent_warn(
             a,
@@ -104,6 +110,52 @@ static int resume(struct owned *s, void *unused, struct dsdn_error *error)
     return rc == DSDN_E_AGAIN ? DSDN_OK : rc;
 }
 
+static int fail_resuming(const struct owned *s, int rc, const struct dsdn_error *why,
+                         struct dsdn_error *error)
+{
+    return dsdn_fail(error, rc == DSDN_E_AGAIN ? DSDN_E_INCOMPLETE : rc,
+                     "/data of %s is in place, but the service does not answer: %.300s", s->name,
+                     why->message);
+}
+
+int owned_resume(struct owned *s, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = owned_shielded(s, resume, NULL, &why);
+    if (!rc) rc = owned_await_server(s, &why);
+    return rc ? fail_resuming(s, rc, &why, error) : DSDN_OK;
+}
+
+static int await_takeover(struct contact *c, struct dsdn_error *error)
+{
+    const struct owned *s = c->service;
+    struct contact_answer answers[SERVICE_NODES_MAX];
+    bool has_standby = false, has_silent = false;
+    int active, rc = contact_survey(c, answers, &active, error);
+    for (uint32_t i = 0; !rc && i < s->listed.place_cnt; i++) {
+        const enum service_role role = answers[i].status.probe.role;
+        has_standby |= role == SERVICE_STANDBY || role == SERVICE_CLAIMING;
+        has_silent |= !contact_reached(&answers[i]);
+    }
+    if (rc || active >= 0 || !has_standby || !has_silent) return rc;
+    agent_info(s->client, "%s",
+               TR(s->client, "waiting for the standby to take over, so that it saves the last changes..."));
+    rc = contact_find_active(c, answers, error);
+    if (rc != DSDN_E_IO) return rc;
+    return dsdn_fail(
+        error, DSDN_E_INCOMPLETE,
+        "the standby of %s has changes of /data that are not saved, and has not taken over yet; try "
+        "again in some minutes, or give them up with `dsdn service stop %s --force`",
+        s->name, s->name);
+}
+
+int owned_await_takeover(struct owned *s, struct dsdn_error *error)
+{
+    struct contact contact;
+    int rc = contact_open(&contact, s, error);
+    return contact_close(&contact, rc ? rc : await_takeover(&contact, error));
+}
+
 int owned_while_stopped(struct owned *s, int (*step)(struct owned *s, void *argument, struct dsdn_error *error),
                         void *argument, struct dsdn_error *error)
 {
@@ -111,10 +163,12 @@ int owned_while_stopped(struct owned *s, int (*step)(struct owned *s, void *argu
     const struct dsdn *a = s->client;
     const uint32_t place_cnt = s->deployment.service.place_cnt;
     if (!s->listed.place_cnt) return step(s, argument, error);
+    int rc = owned_await_takeover(s, error);
+    if (rc) return rc;
     owned_remember_generation(s, 0);
     agent_info(a, TR(a, "stopping %s..."), s->name);
     s->deployment.service.place_cnt = 0;
-    int rc = announce(s, contact_await_end, error);
+    rc = announce(s, contact_await_end, error);
     s->deployment.service.place_cnt = place_cnt;
     if (!rc) rc = step(s, argument, error);
 
@@ -125,9 +179,7 @@ int owned_while_stopped(struct owned *s, int (*step)(struct owned *s, void *argu
     if (down && rc)
         agent_warn(a, TR(a, "warning: %s is not serving; run `dsdn service renew %s`: %s"), s->name, s->name,
                    why.message);
-    if (rc || !down) return rc;
-    return dsdn_fail(error, down == DSDN_E_AGAIN ? DSDN_E_INCOMPLETE : down,
-                     "/data of %s is in place, but the service does not answer: %.300s", s->name, why.message);
+    return rc || !down ? rc : fail_resuming(s, down, &why, error);
 }
 
 /* ---- going forward ---- */
@@ -156,6 +208,29 @@ static int start(struct owned *s, struct slot_plan *plan, enum owned_change chan
     }
 }
 
+/* If no node has more, the error of the last start stays. */
+static int start_with_enough_memory(struct owned *s, struct slot_plan *plan, enum owned_change change,
+                                    struct dsdn_error *error)
+{
+    const struct dsdn *a = s->client;
+    for (;;) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        int rc = start(s, plan, change, &why);
+        const uint64_t memory_mb = s->version.memory_mb;
+        if (rc != DSDN_E_INCOMPLETE || !s->lacked_memory || !s->least_memory_mb || change != OWNED_VERSION)
+            return rc ? client_fail(error, &why) : DSDN_OK;
+        agent_warn(a, TR(a, "%s ran out of memory with %u MiB; trying more"), s->name, (unsigned)memory_mb);
+        s->least_memory_mb = memory_mb + 1;
+        s->version.memory_mb = 2 * memory_mb;
+        s->version.is_sized = 1;
+        if ((rc = owned_choose(s, plan, &why)) == DSDN_E_INCOMPLETE)
+            return dsdn_fail(error, rc,
+                             "the server ran out of memory with %u MiB, and no node with more can be had",
+                             (unsigned)memory_mb);
+        if (rc) return client_fail(error, &why);
+    }
+}
+
 static int commit(struct owned *s, void *argument, struct dsdn_error *error)
 {
     const enum owned_change *change = argument;
@@ -172,6 +247,7 @@ static int finish(struct owned *s, void *unused, struct dsdn_error *error)
     (void)unused;
     s->creates_data = false;
     int rc = owned_cancel_unlisted(s, error);
+    if (!rc && s->has_old_node) rc = owned_fund_data(s, 1, error); /* it needs a save every minute */
     if (!rc && created) rc = announce(s, NULL, error);
     if (!rc) owned_remember_generation(s, s->generation);
     return rc;
@@ -186,7 +262,12 @@ int owned_roll_out(struct owned *s, struct slot_plan *plan, enum owned_change ch
     owned_remember(s, s->listed.place_cnt > 0);
     owned_remember_generation(s, 0);
     if ((rc = owned_fund_data(s, 1, error))) return rc;
-    rc = start(s, plan, change, error);
+    rc = start_with_enough_memory(s, plan, change, &why);
+    s->has_come_up &= change == OWNED_VERSION;
+    if (rc == DSDN_E_INTERRUPTED && s->has_come_up)
+        rc = DSDN_OK; /* it is too late, since the version has had visitors and may have migrated /data */
+    if (rc) client_fail(error, &why);
+    why = (struct dsdn_error)DSDN_ERROR_INIT;
     if (rc == DSDN_E_EXISTS) return rc; /* the other machine's command cleans up, and must not be disturbed */
     if (rc || (rc = owned_shielded(s, commit, &change, error)))
         go_back(s, rc != DSDN_E_INTERRUPTED && change != OWNED_PLACES);

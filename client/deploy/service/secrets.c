@@ -1,6 +1,6 @@
 /* secrets.c: the secrets of a service.  They are one private file, apart from the bucket, so they can precede
  * the first deployment, and a rollback does not bring old ones back. */
-#include "client/deploy/service/owned.h"
+#include "client/deploy/service/data.h"
 
 #include "client/deploy/settings.h"
 #include "client/light.h"
@@ -106,12 +106,13 @@ int services_change_secrets(struct dsdn *client, const struct deploy_options *op
                             const struct word_list *changes, struct dsdn_error *error)
 {
     struct owned s;
-    int rc = owned_open(&s, client, options, true, error);
+    int rc = owned_open_current(&s, client, options, error);
     bool restarts = s.listed.place_cnt && !options->force;
     if (!rc) rc = restarts ? owned_prepare(&s, error) : owned_read_secrets(&s, error);
     for (size_t i = 0; i < changes->cnt && !rc; i++) rc = apply(&s, changes->items[i], error);
     if (rc) return owned_close(&s, rc);
     rc = restarts ? owned_restart(&s, OWNED_SECRETS, error) : owned_write_secrets(&s, error);
+    if (!rc && restarts) owned_lock_out(&s);
     if (rc == DSDN_E_INCOMPLETE && restarts)
         agent_warn(client, "%s",
                    TR(client, "the secrets are unchanged; --force stores them without trying them"));

@@ -50,6 +50,7 @@ enum { SERVICES_MOMENT_CAP = 64 };
 struct services_snapshot {
     char name[SERVICES_MOMENT_CAP];
     uint64_t time_ms;
+    uint64_t locked_ms; /* until when the log holds it; 0: it does not */
 };
 
 /* Oldest first.  *list is for free(), after a failure too. */
@@ -59,9 +60,10 @@ int services_snapshots(struct dsdn *client, const struct deploy_options *options
 int services_find_moment(struct dsdn *client, const struct deploy_options *options, const char *when,
                          char link[SERVICES_LINK_CAP], char moment[SERVICES_MOMENT_CAP],
                          struct dsdn_error *error);
-/* A running service is stopped meanwhile.  `undo` gets the name of a snapshot of the replaced state. */
+/* Exactly one of `when` and `folder` is not NULL.  A running service is stopped meanwhile.  `undo` gets the
+ * name of a snapshot of the replaced state, or "" if that was lost. */
 int services_restore(struct dsdn *client, const struct deploy_options *options, const char *when,
-                     char undo[SERVICES_MOMENT_CAP], struct dsdn_error *error);
+                     const char *folder, char undo[SERVICES_MOMENT_CAP], struct dsdn_error *error);
 
 /* ---- reminders.c: the home remembers the services that it has seen.  The client is connected. ---- */
 

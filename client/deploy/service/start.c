@@ -55,6 +55,7 @@ static struct service_body body_of(const struct owned *s)
     body.release = bucket_key_of(v->release);
     body.workers = bucket_key_of(v->workers);
     body.schedule = bucket_key_of(v->schedule);
+    body.tier = d->tier;
     body.has_volumes = has_volumes(body.manifest);
     return body;
 }
@@ -65,6 +66,7 @@ static int sign(struct owned *s, uint8_t sealed[SERVICE_DESCRIPTION_MAX], size_t
     const struct deployment *d = &s->deployment;
     struct service_body body = body_of(s);
     s->generation = MAX(s->generation + 1, agent_now(s->client));
+    s->has_come_up = s->lacked_memory = false;
     struct service_header header = {.generation = s->generation, .place_cnt = d->service.place_cnt};
     if (s->has_old_node) (void)service_body_simplify(&body, (char[SERVICE_NAMES_CAP]){0});
     memcpy(header.name, s->label, sizeof header.name);
@@ -278,6 +280,8 @@ static int judge(struct starting *w, uint32_t i, struct dsdn_error *error)
     if (status->probe.faulty && owned_health(s, answer->node) != SLOT_FAULTY)
         return blame(s, answer->node, status->waiting, error);
     if (w->answered_ms) return DSDN_OK;
+    s->has_come_up |= status->running == w->generation;
+    s->lacked_memory = status->failed == w->generation && strcmp(status->failure, SERVICE_OUT_OF_MEMORY) == 0;
     if (status->failed == w->generation) return not_up(w, answer, status->failure, error);
     if (!service_is_active(status->probe.role)) return DSDN_OK;
     return status->running == w->generation ? try_server(w, answer, error) : watch_crashes(w, answer, error);

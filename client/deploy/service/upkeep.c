@@ -1,11 +1,13 @@
 /* upkeep.c: renews, starts, stops and deletes a service. */
 #include "client/deploy/service/contact.h"
 
+#include "client/bucket_lock.h"
 #include "client/deploy/service/data.h"
 #include "client/light.h"
 #include "roles/amount.h"
 #include "sinks/files/outlook.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 enum {
@@ -141,7 +143,7 @@ int services_renew(struct dsdn *client, const struct deploy_options *options, bo
 {
     struct condition c = {0};
     struct owned s;
-    int rc = owned_open(&s, client, options, true, error);
+    int rc = owned_open_current(&s, client, options, error);
     s.unattended = unattended;
     if (rc || (rc = examine(&s, &c, error))) return owned_close(&s, rc);
     if (!unattended && !c.has_contracts && !c.has_data) rc = owned_check_deployed(&s, error);
@@ -160,10 +162,11 @@ int services_renew(struct dsdn *client, const struct deploy_options *options, bo
 int services_start(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
 {
     struct owned s;
-    int rc = owned_open(&s, client, options, true, error);
+    int rc = owned_open_current(&s, client, options, error);
     if (!rc) rc = owned_check_deployed(&s, error);
     if (!rc) rc = owned_prepare(&s, error);
     if (!rc) rc = owned_restart(&s, OWNED_RESTART, error);
+    if (!rc) owned_lock_out(&s);
     if (!rc) owned_tell_limits(&s);
     return owned_close(&s, rc);
 }
@@ -221,11 +224,14 @@ int services_stop(struct dsdn *client, const struct deploy_options *options, str
 {
     struct condition c = {.has_contracts = false};
     struct owned s;
-    int rc = owned_open(&s, client, options, true, error);
+    int rc = owned_open_current(&s, client, options, error);
+    if (!rc && !options->force) rc = owned_await_takeover(&s, error);
     if (!rc) rc = examine(&s, &c, error);
     if (!rc && !c.has_contracts) rc = owned_check_deployed(&s, error);
     if (!rc) rc = prepare_stop(&s, &c, options->force, error);
-    return owned_close(&s, rc ? rc : owned_shielded(&s, stop, NULL, error));
+    if (!rc) rc = owned_shielded(&s, stop, NULL, error);
+    if (!rc && !options->force) owned_lock_out(&s);
+    return owned_close(&s, rc);
 }
 
 int services_check_saved(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
@@ -233,6 +239,7 @@ int services_check_saved(struct dsdn *client, const struct deploy_options *optio
     struct condition c = {0};
     struct owned s;
     int rc = owned_open(&s, client, options, true, error);
+    if (!rc) rc = owned_await_takeover(&s, error);
     if (!rc) rc = examine(&s, &c, error);
     return owned_close(&s, rc ? rc : prepare_stop(&s, &c, false, error));
 }
@@ -263,6 +270,28 @@ static int delete_bucket(struct owned *s, struct dsdn_error *error)
     return store_close(&store, rc ? rc : store_flush(&store, error));
 }
 
+static void tell_locks(struct owned *s)
+{
+    const struct dsdn *a = s->client;
+    struct dsdn_row_object *rows = NULL;
+    uint64_t until_ms = 0;
+    size_t cnt;
+    if (agent_begin_light(s->client, AGENT_READS, NULL)) return;
+    for (uint32_t number = 0; number < s->key_cnt; number++) {
+        owned_use_key(s, number);
+        if (client_locks_in_log(a, s->data_key.public_key, &rows, &cnt, NULL)) continue;
+        while (cnt--) until_ms = MAX(until_ms, rows[cnt].locked_ms);
+        free(rows);
+    }
+    if (until_ms)
+        agent_warn(
+            a,
+            TR(a,
+               "the log holds locked snapshots of /data until %s; they are paid for, and expire after that"),
+            OWNED_DATE(s, until_ms));
+    (void)agent_end_light(s->client, DSDN_OK, NULL); /* the command has succeeded without it */
+}
+
 int services_delete(struct dsdn *client, const struct deploy_options *options, struct dsdn_error *error)
 {
     struct condition c = {0};
@@ -278,5 +307,6 @@ int services_delete(struct dsdn *client, const struct deploy_options *options, s
     if (!rc) rc = owned_delete_files(&s, "", NULL, &files, error);
     if (!rc) rc = owned_refund_data(&s, true, error);
     if (!rc) rc = owned_retire_keys(&s, true, error);
+    if (!rc) tell_locks(&s);
     return owned_close(&s, rc || was_known || files ? rc : owned_check_deployed(&s, error));
 }

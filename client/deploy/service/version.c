@@ -16,7 +16,7 @@ enum { NONCE = crypto_secretbox_NONCEBYTES, OVERHEAD = NONCE + crypto_secretbox_
 #define LATER_NUMBERS(X) X(has_no_port) X(disk_mb) X(save_limit)
 #define LATER_TEXTS(X)   X(release) X(workers) X(schedule)
 /* Release 0.2.0 may ignore these. */
-#define OPTIONAL_NUMBERS(X) X(default_saves)
+#define OPTIONAL_NUMBERS(X) X(default_saves) X(is_sized)
 #define LATER_MANIFEST   "manifest2"
 
 struct keys {

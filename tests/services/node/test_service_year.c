@@ -7,7 +7,9 @@
 
 #include "net/link/identity.h"
 #include "services/node/image_task.h"
+#include "services/node/service_changes.h"
 #include "services/node/service_instance.h"
+#include "sinks/buckets/seal.h"
 #include "sinks/exec/vm/identity.h"
 #include "sinks/service/places.h"
 #include "sinks/service/snapshots.h"
@@ -37,6 +39,7 @@ static struct {
     struct fake_net *net;
     struct dsdn_layer layer;
     struct service_listing listing; /* as the owner has left it for gateways */
+    struct service_body settings;   /* of the next deployment */
     uint8_t seed[32];
     uint32_t offers;
 } t;
@@ -309,6 +312,8 @@ static void deploy(struct dsdn_image_manifest manifest)
     struct service_header header = {.name = "shop", .generation = ++t.generation, .place_cnt = 2};
     struct service_body body = {.secrets = {(const uint8_t *)"TOKEN=+secret", sizeof "TOKEN=+secret"},
                                 .memory_mb = SLOT_MB,
+                                .speaks_http = t.settings.speaks_http,
+                                .schedule = t.settings.schedule,
                                 .creates_data = t.generation == 1};
     size_t len;
     manifest.layers[manifest.layer_cnt++] = t.layer;
@@ -408,7 +413,7 @@ static void a_service_runs_for_a_year_without_its_owner_while_its_nodes_die(void
     for (int quarter = 0; quarter < 4; quarter++) {
         pass_days(days);
         check_service();
-        service_on(find(SERVICE_SERVING))->data.snapshot_ms = 1;
+        service_on(find(SERVICE_SERVING))->data.snapshots.due_ms = 1;
         AWAIT(count_snapshots("daily-"));
         replace(find(quarter == 1 ? SERVICE_STANDBY : SERVICE_SERVING), &machines[2 + quarter],
                 quarter == 2 ? 2 * HOURLY : HOURLY);
@@ -451,6 +456,129 @@ static void a_service_returns_when_its_account_is_refilled(void **unused)
     for (int window = 0; window < 3 && paid_nodes() < 2; window++) pass_window();
     check_service();
     AWAIT(!service_on(machines + 1));
+}
+
+/* ---- single events ---- */
+
+/* The time passes even while a node waits for its guest. */
+static void pass_until(uint64_t time_ms)
+{
+    while (clock_time() < time_ms) {
+        step(running_ms(), "");
+        t.ticks += STEP_MS;
+    }
+}
+
+static size_t count_logged(const char *text)
+{
+    size_t cnt = 0;
+    for (const char *at = logged_text; (at = strstr(at, text)); at++) cnt++;
+    return cnt;
+}
+
+/* The new version listens, but answers no request.  It has no rehearsal, so it runs on the real /data. */
+static void the_writes_of_a_trial_reach_neither_the_standby_nor_the_bucket(void **unused)
+{
+    (void)unused;
+    launch();
+    struct machine *active = find(SERVICE_SERVING);
+    struct hosted *h = service_on(active), *standby = service_on(find(SERVICE_STANDBY));
+    const uint64_t saved = h->data.lease.spooled.save_id;
+    t.settings.speaks_http = 1;
+    h->rehearsed = 4;
+    deploy((struct dsdn_image_manifest){
+        .entrypoint = {"/do", "open", "/data/note", "write", "spoiled", "listen", "0", "sleep", "290000"}});
+    AWAIT(h->instance && h->instance->on_trial && h->instance->listening_ms);
+    for (const uint64_t end = clock_time() + 100000; clock_time() < end; pass_until(clock_time() + 1000)) {
+        assert_null(find(SERVICE_SERVING));
+        assert_int_equal(h->data.lease.spooled.save_id, saved);
+        assert_false(hosted_has_unsaved_changes(h) || hosted_has_unsaved_changes(standby));
+    }
+    pass_until(clock_time() + 30000);
+    AWAIT(standby->failed == 4 && find(SERVICE_SERVING));
+    destroy(active);
+    AWAIT(find(SERVICE_SERVING) && has_printed(find(SERVICE_SERVING), "+secret"));
+    assert_true(has_printed(find(SERVICE_SERVING), "kept+secret"));
+}
+
+static void a_scheduled_run_in_a_move_or_a_restart_comes_late_and_once(void **unused)
+{
+    enum { MINUTE_MS = 60000 };
+    char lines[100];
+    (void)unused;
+    t.ticks = DSDN_DAY_MS; /* the clock begins in 1970 */
+    launch();
+    const uint64_t first = clock_time() / MINUTE_MS + 3;
+    (void)snprintf(lines, sizeof lines, "%u * * * * early\n%u * * * * moved\n%u * * * * restarted",
+                   (unsigned)((first - 1) % 60), (unsigned)(first % 60), (unsigned)((first + 2) % 60));
+    t.settings.schedule = bucket_key_of(lines);
+    deploy((struct dsdn_image_manifest){.entrypoint = {"/do", "listen", "0", "sleep", "290000"}});
+    *logged_text = 0;
+    AWAIT(find(SERVICE_SERVING) && status_of(find(SERVICE_SERVING)).running == 4);
+    pass_until(first * MINUTE_MS - 10000);
+    destroy(find(SERVICE_SERVING));
+    AWAIT(find(SERVICE_SERVING));
+    struct node_service *p = &find(SERVICE_SERVING)->node;
+    pass_until((first + 2) * MINUTE_MS - 10000);
+    assert_int_equal(count_logged("`moved`, as scheduled"), 1);
+
+    for (int restart = 0; restart < 2; restart++) {
+        hosting_close(p);
+        t.ticks += 20000;
+        assert_int_equal(hosting_open(p, NULL), 0);
+        AWAIT(find(SERVICE_SERVING));
+        pass_until(clock_time() + 5000);
+        assert_int_equal(count_logged("`restarted`, as scheduled"), 1);
+    }
+    assert_int_equal(count_logged("as scheduled"), 3);
+}
+
+static size_t count_locked(struct hosted *h)
+{
+    struct bucket_history history = {.commits = NULL};
+    size_t cnt = 0;
+    AWAIT(bucket_history_read(h->data.bucket, &history, NULL) != DSDN_E_AGAIN);
+    for (size_t i = 0; i < history.snapshot_cnt; i++)
+        cnt += seal_holds_snapshot(h->data.bucket, &history.snapshots[i]);
+    bucket_history_free(&history);
+    return cnt;
+}
+
+/* The first node fails before the log has its lock. */
+static void the_log_locks_snapshots_whichever_node_took_them(void **unused)
+{
+    (void)unused;
+    t.net->has_locks = true;
+    t.ticks = DSDN_DAY_MS;
+    launch();
+    struct hosted *h = service_on(find(SERVICE_SERVING));
+    h->data.snapshots.due_ms = 1;
+    AWAIT(count_snapshots("weekly-"));
+    assert_int_equal(count_locked(h), 0);
+    destroy(find(SERVICE_SERVING));
+    AWAIT(find(SERVICE_SERVING));
+    h = service_on(find(SERVICE_SERVING));
+    h->data.snapshots.due_ms = 1;
+    AWAIT(count_locked(h) == 2);
+    assert_true(count_snapshots("weekly-") == 1 && count_snapshots("daily-") == 1);
+}
+
+/* The owner changes the renewals only after the new node has come up. */
+static void a_renewal_does_not_bring_back_a_node_that_the_owner_has_replaced(void **unused)
+{
+    (void)unused;
+    service_id(key_bytes(&chain, OWNER), "shop", t.listing.id);
+    dsdn_quote_key(key_bytes(&chain, OWNER), t.listing.id, t.listing.order);
+    for (uint8_t place = 0; place < 3; place++) {
+        machines[place].node.key = chain.keys[person_of(machines + place)];
+        t.listing.place_cnt = place > 0;
+        chain_at(&chain, chain.time_ms + 1000);
+        rent(place, machines + place);
+    }
+    struct service_listing now = t.listing;
+    service_listing_follow(chain_state(&chain), &now);
+    assert_int_equal(now.place_cnt, 2);
+    assert_memory_equal(now.places, t.listing.places, sizeof now.places);
 }
 
 static int set_up(void **unused)
@@ -496,6 +624,10 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         TEST(a_service_runs_for_a_year_without_its_owner_while_its_nodes_die),
         TEST(a_service_returns_when_its_account_is_refilled),
+        TEST(the_writes_of_a_trial_reach_neither_the_standby_nor_the_bucket),
+        TEST(a_scheduled_run_in_a_move_or_a_restart_comes_late_and_once),
+        TEST(a_renewal_does_not_bring_back_a_node_that_the_owner_has_replaced),
+        TEST(the_log_locks_snapshots_whichever_node_took_them),
     };
     if (argc == 3 && strcmp(argv[2], IMAGE_TASK_ARGUMENT) == 0) return perform_task();
     return cmocka_run_group_tests(tests, NULL, NULL);
