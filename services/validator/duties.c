@@ -2,11 +2,22 @@
  * (sinks/validator/outbox.h). */
 #include "services/validator/private.h"
 
+#include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
 #include "sinks/join/declare.h"
 
 enum { TURN_MS = 100 }; /* between two turns on the same state */
 enum { PAUSED_MS = 3000 }; /* without a turn: the machine was asleep or overloaded */
+
+bool validator_rank(const struct validator *p, const struct dsdn_state *s, uint32_t *rank, uint32_t *cnt)
+{
+    enum { VALIDATORS_MAX = 1024 };
+    const struct dsdn_sys_row_validator *active[VALIDATORS_MAX];
+    *cnt = dsdn_chain_validators(s, active, VALIDATORS_MAX);
+    for (*rank = 0; *rank < *cnt; ++*rank)
+        if (dsdn_equal32(active[*rank]->id, p->key.public_key)) return true;
+    return false;
+}
 
 /* The log records only the declarations of active validators. */
 static void declare_root(struct validator *p, const struct dsdn_state *s)

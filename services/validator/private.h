@@ -61,11 +61,19 @@ struct validator {
     struct dsdn_error failed; /* why the witness cannot sign any more; code 0: it can */
 };
 
+/* A command finds the members at the addresses of --others, or else at those that its --coordinator uses. */
+static inline bool can_find_quorum(const struct validator_options *o)
+{
+    return o->host.fallback || o->host.coordinator;
+}
+
 /* validator_begin reads the log to its end for a one-time command.  *p is zeroed; call host_end afterwards in any case. */
 int validator_begin(struct validator *p, const struct validator_options *options, struct dsdn_error *error);
 
 /* duties.c: submits what the state shows to be due. */
 void validator_do_duties(struct validator *p, uint64_t now_ms);
+/* For duties that one validator can do for all: its place among the *cnt active ones.  False: it is not active. */
+bool validator_rank(const struct validator *p, const struct dsdn_state *s, uint32_t *rank, uint32_t *cnt);
 
 /* execute.c: a duty; submits the events of passed proposals. */
 void validator_execute(struct validator *p, const struct dsdn_state *s);

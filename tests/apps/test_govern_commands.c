@@ -11,6 +11,7 @@
 #include "apps/validator/govern/private.h"
 #include "client/manifest.h"
 #include "roles/governance/queries.h"
+#include "roles/receipts/queries.h"
 #include "services/host/host.h"
 #include "views/address.h"
 #include "views/proposals.h"
@@ -100,6 +101,88 @@ static void a_proposal_goes_from_the_vote_to_its_execution(void **unused)
     assert_has(out, "executed, since 1970-01-03");
     pass_blocks(1);
     assert_int_equal(DSDN_SETTING(rig_state(), row_fee), 7);
+}
+
+/* The keys of the dispute and of its receipt begin with 0xdddddddd and `number`. */
+static struct dsdn_row_receipt *add_dispute(uint8_t number, uint64_t expires_in_ms)
+{
+    const uint8_t key[32] = {0xdd, 0xdd, 0xdd, 0xdd, number};
+    struct dsdn_state *s = rig_state();
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_dispute], 1, NULL), 0);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_receipt], 1, NULL), 0);
+    dsdn_sys_head_edit(s, 0)->feature_level = 2;
+    struct dsdn_row_dispute *d = dsdn_dispute_edit(s, dsdn_dispute_insert(s, key));
+    d->kind = d->result = 3;
+    memcpy(d->receipt, key, 32);
+    struct dsdn_row_receipt *r = dsdn_receipt_edit_indexed(s, dsdn_receipt_insert(s, key));
+    r->kind = DSDN_RECEIPT_COMPUTE;
+    r->reward = 7 * TOKEN;
+    dsdn_supply_edit(s, 0)->held += r->reward;
+    dsdn_supply_edit(s, 0)->issued += r->reward;
+    r->end_ms = chain.time_ms + expires_in_ms;
+    memset(r->node, 0xab, 32);
+    dsdn_state_settle(s);
+    return r;
+}
+
+static uint8_t receipt_state(uint8_t number)
+{
+    const uint8_t key[32] = {0xdd, 0xdd, 0xdd, 0xdd, number};
+    return dsdn_receipt_at(rig_state(), dsdn_receipt_find(rig_state(), key))->state;
+}
+
+static void a_vote_settles_an_undecided_dispute(void **unused)
+{
+    (void)unused;
+    open_network(5, 0, DSDN_MODE_FULL);
+    assert_status("", "There are no proposals.");
+    assert_lacks(out, "dispute");
+    add_dispute(1, 2 * DAY_MS + 3600000);
+    add_dispute(2, 2 * DAY_MS);
+    add_dispute(3, 30 * (uint64_t)DAY_MS)->state = DSDN_RECEIPT_READY;
+    assert_status("", "(`propose dispute KEY uphold|dismiss`):\n  dddddddd01000000  7 NUSA for node abababababababab, until 1970-01-03");
+    assert_has(out, "dddddddd02");
+    assert_lacks(out, "dddddddd03");
+    options.json = true;
+    assert_status("", "\"disputes\":[{\"dispute\":\"dddddddd01");
+    assert_has(out, "\"reward\":\"700000000\"");
+
+    fails(USAGE, "8 to 64 hex digits", propose("dispute ddd uphold"));
+    fails(USAGE, "uphold or dismiss", propose("dispute dddddddd01 yes"));
+    fails(USAGE, "several disputes", propose("dispute dddddddd uphold"));
+    fails(NOT_FOUND, "there is no dispute", propose("dispute dddddddd04 uphold"));
+    fails(USAGE, "before the vote and its time lock would end", propose("dispute dddddddd02 uphold"));
+    fails(NOT_FOUND, "has been signed meanwhile", propose("dispute dddddddd03 uphold"));
+    succeeds(preview("dispute dddddddd02 dismiss"));
+    assert_has(told, "leaves it unsigned");
+    assert_int_equal(rig.submitted_cnt, 0);
+
+    succeeds(propose("dispute DDDDDDDD01 uphold"));
+    assert_status("1", "  | Receipt dddddddd01");
+    assert_has(out, "7 NUSA for a workload");
+    succeeds(run(govern_vote, ALICE, "1 yes"));
+    assert_has(told, "It does not pass a committee's checks"); /* the log has no such workload */
+    pass_blocks(DAY_MS / BLOCK_MS);
+    pass_blocks(DAY_MS / BLOCK_MS);
+    assert_int_equal(receipt_state(1), DSDN_RECEIPT_OPEN);
+    succeeds(run(govern_execute, DAVE, "1"));
+    assert_int_not_equal(receipt_state(1), DSDN_RECEIPT_OPEN);
+    fails(EXISTS, "already decided", propose("dispute dddddddd01 dismiss"));
+}
+
+static void the_founders_settle_a_dispute_without_waiting(void **unused)
+{
+    (void)unused;
+    open_network(5, 1, DSDN_MODE_BOOTSTRAP);
+    add_dispute(1, 3600000);
+    add_dispute(2, 3600000);
+    assert_status("", "`decide dispute KEY");
+    succeeds(run(govern_decide, CAROL, "dispute dddddddd01 uphold"));
+    succeeds(run(govern_decide, CAROL, "dispute dddddddd02 dismiss"));
+    assert_int_not_equal(receipt_state(1), DSDN_RECEIPT_OPEN);
+    assert_int_equal(receipt_state(2), DSDN_RECEIPT_OPEN);
+    assert_status("", "There are no proposals.");
+    assert_lacks(out, "dispute");
 }
 
 static void each_proposal_has_its_own_description_and_only_a_text_is_listed_by_title(void **unused)
@@ -513,6 +596,8 @@ int main(void)
         TEST(nothing_is_signed_without_consent),
         TEST(a_command_tries_again_if_its_running_validator_took_the_nonce),
         TEST(a_proposal_goes_from_the_vote_to_its_execution),
+        TEST(a_vote_settles_an_undecided_dispute),
+        TEST(the_founders_settle_a_dispute_without_waiting),
         TEST(each_proposal_has_its_own_description_and_only_a_text_is_listed_by_title),
         TEST(a_delegator_gives_advice),
         TEST(enough_different_founders_must_agree),

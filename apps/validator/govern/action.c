@@ -323,6 +323,11 @@ static int make_founder(const struct request *r, struct dsdn_error *error)
     return govern_founder_change(r->g, r->words[0], r->words[1], r->action, error);
 }
 
+static int make_decision(const struct request *r, struct dsdn_error *error)
+{
+    return govern_dispute(r->g, r->words, r->by_founders, r->action, error);
+}
+
 static int make_text(const struct request *r, struct dsdn_error *error)
 {
     r->action->event = (struct dsdn_proposed){.payload = {r->action->payload, 0}};
@@ -367,6 +372,7 @@ static const struct kind {
     {"unblock", " TARGET...", DSDN_BLOCK_ENTRIES_PROPOSED, TARGETS, make_unblock},
     {"list-gpu", " DRIVER|PCI[=DURATION]...", GPU_ENTRIES_MAX, TARGETS, make_gpu_listing},
     {"unlist-gpu", " DRIVER|PCI...", GPU_ENTRIES_MAX, TARGETS, make_gpu_removal},
+    {"dispute", " KEY uphold|dismiss", 2, 0, make_decision},
     {"quorum", " KEY...", QUORUM_MEMBERS_MAX, TARGETS, make_quorum},
     {"founder", " OLD|none NEW|none", 2, THRESHOLD, make_founder},
     {"text", "", 0, 0, make_text},
@@ -398,7 +404,7 @@ int govern_action(struct govern *g, const char *const *words, uint32_t cnt, bool
     }
     return dsdn_fail(error, DSDN_E_USAGE,
                      "unknown kind \"%.40s\"; choose parameter, upgrade, cancel-upgrade, treasury, subsidy, mode, pause, block, unblock, "
-                     "list-gpu, unlist-gpu, quorum, founder, text or event",
+                     "list-gpu, unlist-gpu, dispute, quorum, founder, text or event",
                      words[0]);
 }
 

@@ -22,8 +22,9 @@ static int run(step *work, const struct govern_options *o, const char *const *wo
 
 static void tell_action(const struct govern *g, struct dsdn_proposed event)
 {
-    char summary[ACTION_TEXT_LEN];
+    char summary[ACTION_TEXT_LEN], facts[DISPUTE_TEXT_LEN];
     govern_tell("action", "%s", action_text(event, summary));
+    if (govern_describe_dispute(g, event, facts)) govern_tell("dispute", "%s", facts);
     govern_warn(g, event);
 }
 
@@ -130,9 +131,12 @@ static int propose(struct govern *g, const char *const *words, uint32_t cnt, str
     struct action action;
     struct dsdn_view description;
     uint8_t *file = NULL;
+    char drafted[DISPUTE_TEXT_LEN];
     int rc = govern_needs_votes(g, error);
     if (!rc) rc = read_description(g->options, &file, &description, error);
     if (!rc) rc = govern_action(g, words, cnt, false, &action, error);
+    if (!rc && !description.len && govern_describe_dispute(g, action.event, drafted))
+        description = (struct dsdn_view){(const uint8_t *)drafted, strlen(drafted)};
     if (!rc) rc = submit_proposal(g, action.event, description, error);
     free(file);
     return rc;

@@ -252,8 +252,9 @@ static void put_scheduled(struct dsdn_text *t, const struct dsdn_state *s, bool 
 
 /* ---- the list ---- */
 
-static void write_list(struct dsdn_text *t, const struct dsdn_state *s, const char *protocol, uint64_t epoch)
+static void write_list(struct dsdn_text *t, const struct govern *g, const char *protocol, uint64_t epoch)
 {
+    const struct dsdn_state *s = govern_state(g);
     struct dsdn_walk w;
     dsdn_text_open(t, '{');
     dsdn_text_member_string(t, "mode", governance_mode_name(dsdn_governance_mode(s)));
@@ -273,12 +274,17 @@ static void write_list(struct dsdn_text *t, const struct dsdn_state *s, const ch
     dsdn_text_open(t, '[');
     put_scheduled(t, s, true);
     dsdn_text_close(t, ']');
+    dsdn_text_key(t, "disputes");
+    dsdn_text_open(t, '[');
+    govern_put_disputes(t, g);
+    dsdn_text_close(t, ']');
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
 }
 
-static void put_list(struct dsdn_text *t, const struct dsdn_state *s, const char *protocol, uint64_t epoch)
+static void put_list(struct dsdn_text *t, const struct govern *g, const char *protocol, uint64_t epoch)
 {
+    const struct dsdn_state *s = govern_state(g);
     char summary[ACTION_TEXT_LEN], yes[AMOUNT_TEXT_LEN], against[AMOUNT_TEXT_LEN];
     struct dsdn_walk w;
     dsdn_text_format(t, "Governance is in %s mode. Protocol %s, height %" PRIu64 ", epoch %" PRIu64 ".\n",
@@ -295,6 +301,7 @@ static void put_list(struct dsdn_text *t, const struct dsdn_state *s, const char
         if (!p->action_type) put_shown(t, p->title, p->title_len); /* of any other proposal, the title could mislead */
         dsdn_text_format(t, "\n");
     }
+    govern_put_disputes(t, g);
 }
 
 static int list(const struct govern *g, struct dsdn_error *error)
@@ -304,7 +311,7 @@ static int list(const struct govern *g, struct dsdn_error *error)
     char protocol[VALUE_TEXT_LEN];
     struct dsdn_text t;
     dsdn_text_init(&t, OUTPUT_MAX, 0);
-    (g->options->json ? write_list : put_list)(&t, s, protocol_text(version, protocol), epoch);
+    (g->options->json ? write_list : put_list)(&t, g, protocol_text(version, protocol), epoch);
     return govern_print(&t, error);
 }
 

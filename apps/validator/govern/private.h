@@ -70,6 +70,17 @@ int govern_action(struct govern *g, const char *const *words, uint32_t cnt, bool
 /* govern_warn prints what a voter or founder should know about an event, beyond its summary. */
 void govern_warn(const struct govern *g, struct dsdn_proposed event);
 
+/* ---- dispute.c ---- */
+
+enum { DISPUTE_TEXT_LEN = 512 };
+
+/* words: KEY uphold|dismiss. */
+int govern_dispute(struct govern *g, const char *const words[2], bool by_founders, struct action *action, struct dsdn_error *error);
+/* Writes what the state says about the receipt in dispute.  False: the event decides no dispute about an open receipt. */
+bool govern_describe_dispute(const struct govern *g, struct dsdn_proposed action, char out[DISPUTE_TEXT_LEN]);
+/* Lists the disputes that can still be upheld; with --json, into an open array. */
+void govern_put_disputes(struct dsdn_text *t, const struct govern *g);
+
 /* ---- founder.c ---- */
 
 int govern_founder_change(struct govern *g, const char *old_word, const char *new_word, struct action *action, struct dsdn_error *error);

@@ -4,6 +4,7 @@
 
 #include "roles/economy/queries.h"
 #include "roles/governance/queries.h"
+#include "roles/receipts/queries.h"
 #include "services/validator/private.h"
 #include "tests/support/fail_call.h"
 
@@ -13,6 +14,7 @@ static struct chain chain;
 static struct validator validator = {.host = &validator.own};
 static uint64_t now_ms;
 static bool offered;
+static uint32_t proposed;
 
 INSTEAD(uint64_t, clock_time, (void))
 {
@@ -22,7 +24,7 @@ INSTEAD(uint64_t, clock_time, (void))
 INSTEAD(bool, dsdn_outbox_begin, (struct dsdn_outbox * o, const struct dsdn_duty *duty))
 {
     (void)o;
-    assert_true(duty->event == dsdn_EVENT_treasury_spent && duty->subject == 1 && !duty->urgent);
+    assert_true(duty->event == proposed && duty->subject == 1 && !duty->urgent);
     offered = true;
     return false;
 }
@@ -74,16 +76,15 @@ static unsigned submitters(uint64_t waited_ms)
     return bits;
 }
 
-/* Passes a grant of the limit and `excess` more, and returns at the end of its time lock. */
-static struct dsdn_ev_treasury_spent pass_grant(uint64_t excess)
+static const struct dsdn_view title = {(const uint8_t *)"title", 5};
+
+/* Returns at the end of the time lock. */
+static void pass(uint32_t event, const void *fields)
 {
-    const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_treasury_spent];
-    const struct dsdn_view title = {(const uint8_t *)"grant", 5};
-    const struct dsdn_ev_treasury_spent grant = {
-        .to = key_bytes(&chain, STRANGER), .amount = {0, dsdn_grant_limit(chain_state(&chain), chain.time_ms) + excess}, .purpose = title};
+    const struct dsdn_event_desc *desc = &dsdn_event_table.events[proposed = event];
     uint8_t payload[255];
     uint32_t len;
-    assert_int_equal(dsdn_event_encode(desc, desc->version, &grant, payload, sizeof payload, &len, NULL), 0);
+    assert_int_equal(dsdn_event_encode(desc, desc->version, fields, payload, sizeof payload, &len, NULL), 0);
     const struct dsdn_ev_proposal_submitted proposal = {desc->type, desc->version, {payload, len}, title, title};
     gives(OK, chain_event(&chain, ALICE, dsdn_EVENT_proposal_submitted, &proposal));
     gives(OK, chain_event(&chain, ALICE, dsdn_EVENT_vote_cast, &(struct dsdn_ev_vote_cast){1, DSDN_VOTE_YES}));
@@ -92,6 +93,14 @@ static struct dsdn_ev_treasury_spent pass_grant(uint64_t excess)
     assert_int_equal(submitters(100 * TURNS_FOR_MS), 0);
     chain_at(&chain, dsdn_proposal_of(chain_state(&chain), 1)->lock_end);
     assert_true(dsdn_proposal_executable(chain_state(&chain), dsdn_proposal_of(chain_state(&chain), 1)));
+}
+
+/* A grant of the limit and `excess` more. */
+static struct dsdn_ev_treasury_spent pass_grant(uint64_t excess)
+{
+    const struct dsdn_ev_treasury_spent grant = {
+        .to = key_bytes(&chain, STRANGER), .amount = {0, dsdn_grant_limit(chain_state(&chain), chain.time_ms) + excess}, .purpose = title};
+    pass(dsdn_EVENT_treasury_spent, &grant);
     return grant;
 }
 
@@ -122,9 +131,33 @@ static void nobody_pays_for_an_event_that_would_be_rejected(void **state)
     gives(NO(TREASURY_LIMIT), chain_event(&chain, BOB, dsdn_EVENT_treasury_spent, &grant));
 }
 
+static void a_dispute_is_upheld_only_while_its_receipt_is_open(void **state)
+{
+    static const uint8_t key[32] = {7};
+    struct dsdn_state *s = chain_state(&chain);
+    (void)state;
+    pass(dsdn_EVENT_dispute_resolved, &(struct dsdn_ev_dispute_resolved){.dispute = key, .upheld = 1});
+    assert_int_equal(submitters(TURNS_FOR_MS), 0);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_dispute], 1, NULL), 0);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_receipt], 1, NULL), 0);
+    struct dsdn_row_dispute *dispute = dsdn_dispute_edit(s, dsdn_dispute_insert(s, key));
+    dispute->kind = dispute->result = 3;
+    memcpy(dispute->receipt, key, 32);
+    assert_int_equal(submitters(TURNS_FOR_MS), 0);
+    struct dsdn_row_receipt *receipt = dsdn_receipt_edit_indexed(s, dsdn_receipt_insert(s, key));
+    assert_int_not_equal(submitters(TURNS_FOR_MS), 0);
+    dispute->result = 2;
+    assert_int_equal(submitters(TURNS_FOR_MS), 0);
+    dispute->result = 3;
+    receipt->state = DSDN_RECEIPT_READY;
+    assert_int_equal(submitters(TURNS_FOR_MS), 0);
+    dsdn_state_settle(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(validators_take_turns_and_then_all_try, begin, end),
+                                       cmocka_unit_test_setup_teardown(a_dispute_is_upheld_only_while_its_receipt_is_open, begin, end),
                                        cmocka_unit_test_setup_teardown(nobody_pays_for_an_event_that_would_be_rejected, begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
