@@ -2,6 +2,8 @@
 
 #include "roles/amount.h"
 #include "roles/chain/ledger.h"
+#include "roles/chain/price.h"
+#include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
 #include "roles/duty/queries.h"
 #include "statemachine/clock.h"
@@ -9,7 +11,8 @@
 #include "sinks/publish/genuine.h"
 
 enum { REPEATED = 3, DOUBLE_SIGN = 5 }; /* kinds of SlashEvidenceSubmitted */
-enum { SCAN_MS = 60000 };
+enum { SCAN_MS = 60000, TURN_MS = 20000, WAIT_MAX_MS = 600000 };
+enum { TRIES_MAX = 16 }; /* with the outbox's pauses, over two hours */
 
 struct signed_header {
     struct dsdn_certificate certificate;
@@ -25,8 +28,8 @@ static struct accusation *accuse(struct evidence *e, const uint8_t target[32], u
         if (e->pending[i].kind == kind && dsdn_equal32(e->pending[i].target, target)) return NULL;
     if (e->cnt >= (kind == REPEATED ? EVIDENCE_PENDING_MAX / 4 : EVIDENCE_PENDING_MAX)) return NULL;
     struct accusation *a = &e->pending[e->cnt++];
+    *a = (struct accusation){.kind = kind, .seen_ms = clock_ticks()};
     memcpy(a->target, target, 32);
-    a->kind = kind;
     return a;
 }
 
@@ -154,15 +157,30 @@ static bool has_three_faults(const struct dsdn_state *s, uint32_t row)
 static bool is_due(const struct dsdn_state *s, const struct accusation *a)
 {
     if (a->kind == REPEATED) return has_three_faults(s, dsdn_node_find(s, a->target));
-    return !dsdn_validator_closed(s, a->target) &&
+    return a->tries < TRIES_MAX && !dsdn_validator_closed(s, a->target) &&
            dsdn_stake_held(s, dsdn_stake_row(s, a->target, a->target));
 }
 
+/* A third fault takes no stake, so its reporter pays for the row. */
+static bool can_pay(const struct validator *p, const struct dsdn_state *s, const struct accusation *a)
+{
+    return a->kind != REPEATED ||
+           dsdn_chain_spendable(s, p->key.public_key, dsdn_head(s)->time_ms) >= dsdn_row_price(s, 1);
+}
+
+/* Each accusation has another validator first in line. */
+static bool has_waited(const struct accusation *a, uint32_t rank, uint32_t cnt)
+{
+    uint64_t wait_ms = (dsdn_load32(a->target) % cnt + rank) % cnt * (uint64_t)TURN_MS;
+    return clock_ticks() - a->seen_ms >= (wait_ms < WAIT_MAX_MS ? wait_ms : WAIT_MAX_MS);
+}
+
+/* All validators look in the same batch, so that their turns do not overlap. */
 static void update(struct evidence *e, const struct dsdn_state *s)
 {
     const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
-    if (dsdn_head(s)->time_ms >= e->scanned_ms + SCAN_MS) {
-        e->scanned_ms = dsdn_head(s)->time_ms;
+    if (dsdn_head(s)->time_ms / SCAN_MS != e->scanned) {
+        e->scanned = dsdn_head(s)->time_ms / SCAN_MS;
         for (uint32_t row = 0; row < nodes->row_end; row++)
             if (dsdn_table_live(nodes, row) && has_three_faults(s, row))
                 accuse(e, dsdn_node_at(s, row)->id, REPEATED);
@@ -175,10 +193,13 @@ static void update(struct evidence *e, const struct dsdn_state *s)
 void evidence_submit(struct validator *p, const struct dsdn_state *s)
 {
     char target[65];
+    uint32_t rank, cnt;
     if (!dsdn_state_v4(s) || !dsdn_validator_active(s, p->key.public_key)) return;
     update(&p->evidence, s);
+    if (!p->evidence.cnt || !validator_rank(p, s, &rank, &cnt)) return;
     for (uint32_t i = 0; i < p->evidence.cnt; i++) {
-        const struct accusation *a = &p->evidence.pending[i];
+        struct accusation *a = &p->evidence.pending[i];
+        if (!has_waited(a, rank, cnt) || !can_pay(p, s, a)) continue;
         const struct dsdn_duty duty = {.event = dsdn_EVENT_slash_evidence_submitted,
                                        .subject = dsdn_load64(a->target) ^ a->kind,
                                        .force_after_ms = DSDN_DUTY_FORCE_MS};
@@ -187,6 +208,7 @@ void evidence_submit(struct validator *p, const struct dsdn_state *s)
             .kind = a->kind,
             .evidence = {a->pair, a->kind == REPEATED ? 0 : sizeof a->pair}};
         if (!dsdn_outbox_put(p->outbox, &duty, &e)) continue;
+        a->tries++;
         dsdn_hex_encode(a->target, 32, target);
         dsdn_line(&p->host->lines, DSDN_WARN, "evidence", "reporting %s, which %s", target,
                   a->kind == REPEATED ? "has three faults" : "certified two batches for one sequence number");

@@ -2,7 +2,8 @@
  * the quorum set that certified two batches for one sequence number, and nodes with a third fault.
  *
  * Each certificate on the DA layer is compared with the recent ones, and with the one in this validator's
- * log.  Nothing is stored: the other validators see the same. */
+ * log.  Nothing is stored: the other validators see the same.  Only the first report counts, so they
+ * take turns, and none goes on for ever with evidence that the log rejects. */
 #ifndef DSDN_SERVICES_VALIDATOR_EVIDENCE_H
 #define DSDN_SERVICES_VALIDATOR_EVIDENCE_H
 
@@ -17,10 +18,12 @@ struct evidence {
     struct accusation {
         uint8_t target[32], kind;
         uint8_t pair[EVIDENCE_PAIR_LEN]; /* of a double signature */
+        uint64_t seen_ms;
+        uint32_t tries; /* transactions signed */
     } pending[EVIDENCE_PENDING_MAX];
     uint32_t cnt, recent_cnt;
     struct dsdn_buffer recent[EVIDENCE_RECENT]; /* a ring; each has a header and its certificate */
-    uint64_t scanned_ms;
+    uint64_t scanned; /* the minute of the log in which the nodes were last looked at */
 };
 
 struct validator;

@@ -3,9 +3,9 @@ file(GLOB platform_sources CONFIGURE_DEPENDS platform/*.c)
 add_library(dsdn_simulator OBJECT ${platform_sources})
 target_link_libraries(dsdn_simulator PUBLIC dsdn_service_coordinator dsdn_service_validator dsdn_service_node dsdn_service_gateway
                                             dsdn_client dsdn_folders PkgConfig::SODIUM PkgConfig::ZSTD PkgConfig::LMDB)
-# The platform names each function that it replaces in a line WRAP(type, name, ...; so do the invariants and the players.
+# The platform names each function that it replaces in a line WRAP(type, name, ...; so do a few other files.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${platform_sources})
-foreach(source ${platform_sources} faults/invariants.c players/disks.c)
+foreach(source ${platform_sources} faults/invariants.c players/disks.c scenarios/slashing.c)
   file(STRINGS ${source} wraps REGEX "^WRAP\\(")
   foreach(wrap ${wraps})
     string(REGEX REPLACE "^WRAP\\([^,]+, ([A-Za-z0-9_]+),.*" "\\1" name "${wrap}")

@@ -1,5 +1,5 @@
 /* link: --wrap=clock_ticks --wrap=clock_time */
-/* Which quorum set a validator wants next, and when it reports a third fault. */
+/* Which quorum set a validator wants next, and when it reports a fault. */
 #include "tests/support/chain_util.h"
 
 #include "services/validator/private.h"
@@ -110,6 +110,59 @@ static void only_three_recent_faults_are_reported(void **unused)
     chain_close(&chain);
 }
 
+/* The transactions that a validator signs in three days for one accusation, if the log rejects each. */
+static unsigned reports_in_vain(int person, uint8_t kind, const uint8_t target[32], uint64_t *first_ms)
+{
+    static struct validator v;
+    struct dsdn_state *s = chain_state(&chain);
+    struct dsdn_outgoing out;
+    unsigned cnt = 0;
+    v = (struct validator){.host = &v.own, .key = chain.keys[person], .evidence.cnt = 1};
+    v.outbox = dsdn_outbox_new(&v.key);
+    dsdn_lines_init(&v.own.lines, false, DSDN_ERROR_LINE);
+    v.evidence.pending[0].kind = kind;
+    memcpy(v.evidence.pending[0].target, target, 32);
+    if (dsdn_sys_nonce_find(s, v.key.public_key) == DSDN_NO_ROW)
+        (void)ADD_ROW(s, dsdn_sys, nonce, v.key.public_key);
+    struct dsdn_sys_row_nonce *nonce = dsdn_sys_nonce_edit(s, dsdn_sys_nonce_find(s, v.key.public_key));
+    for (ticks_ms = 0; ticks_ms < 3 * 86400000; ticks_ms += ticks_ms < 60000 ? 10000 : 3600000) {
+        dsdn_outbox_turn(v.outbox, &(struct dsdn_outbox_view){s, dsdn_head(s)->time_ms, ticks_ms, false});
+        evidence_submit(&v, s);
+        if (!dsdn_outbox_next(v.outbox, &out)) continue;
+        if (!cnt++) *first_ms = ticks_ms;
+        nonce->highest = dsdn_load64(out.bundle.bytes + DSDN_BUNDLE_AT_NONCE);
+        nonce->window = UINT64_MAX;
+    }
+    dsdn_outbox_free(v.outbox);
+    return cnt;
+}
+
+/* CAROL has no tokens. */
+static void validators_take_turns_and_do_not_report_in_vain_for_ever(void **unused)
+{
+    enum { REPEATED = 3, DOUBLE_SIGN = 5 };
+    const struct dsdn_sign_key keys[] = {key_of(ALICE), key_of(BOB), key_of(CAROL)};
+    const uint8_t node[32] = {9};
+    struct dsdn_rec_validator_entry entries[3];
+    uint64_t first_ms = 0;
+    unsigned turns = 0;
+    for (int i = 0; i < 3; i++)
+        entries[i] = (struct dsdn_rec_validator_entry){.id = keys[i].public_key, .stake = {0, 50000 * TOKEN}};
+    chain_open(&chain, &(struct chain_options){.version = 4, .validator_cnt = 3, .validators = entries});
+    chain_set(&chain, "row_fee", 100);
+    for (int person = ALICE; person <= CAROL; person++) {
+        assert_int_equal(reports_in_vain(person, DOUBLE_SIGN, keys[0].public_key, &first_ms), 16);
+        turns |= 1u << first_ms / 20000;
+    }
+    assert_int_equal(turns, 7);
+
+    struct dsdn_state *s = chain_state(&chain);
+    ADD_ROW(s, dsdn, node, node)->fault3_ms = dsdn_head(s)->time_ms;
+    assert_int_not_equal(reports_in_vain(BOB, REPEATED, node, &first_ms), 0);
+    assert_int_equal(reports_in_vain(CAROL, REPEATED, node, &first_ms), 0);
+    chain_close(&chain);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -118,6 +171,7 @@ int main(void)
         cmocka_unit_test(a_member_leaves_alone_only_if_the_set_can_spare_it),
         cmocka_unit_test(a_set_that_was_chosen_by_hand_stays),
         cmocka_unit_test(only_three_recent_faults_are_reported),
+        cmocka_unit_test(validators_take_turns_and_do_not_report_in_vain_for_ever),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

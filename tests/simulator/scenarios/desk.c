@@ -194,3 +194,23 @@ int desk_write_genesis(void *options, struct dsdn_error *error)
     if (!rc) memcpy(network.genesis, created.hash, 32);
     return rc;
 }
+
+void desk_walk_log(const struct daemon *d, desk_visit *visit, void *self)
+{
+    struct dsdn_store *store = dsdn_follow_store(daemon_host(d)->follower.follow);
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_record record;
+    struct dsdn_batch batch;
+    struct dsdn_bundle b;
+    struct dsdn_frame f;
+    for (uint64_t sequence = daemon_log(d).first; sequence < daemon_log(d).durable; sequence++) {
+        SIM_CHECK(!dsdn_store_read(store, sequence, &buffer, &record, NULL) && !dsdn_batch_decode(record.batch, record.len, &batch, NULL),
+                  "cannot read batch %llu", ULL(sequence));
+        for (const uint8_t *at = batch.body, *end = at + batch.header.body_len; at < end && !dsdn_bundle_next(batch.bytes, &at, end, &b, NULL);)
+            for (const uint8_t *q = b.events, *last = q + b.events_len; b.kind != DSDN_BUNDLE_AUTHORITY && q < last;) {
+                SIM_CHECK(!dsdn_frame_next(b.events, &q, last, &f, NULL), "batch %llu is malformed", ULL(sequence));
+                visit(self, &b, &f);
+            }
+    }
+    dsdn_buffer_free(&buffer);
+}

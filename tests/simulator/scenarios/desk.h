@@ -71,6 +71,10 @@ struct desk_bundle desk_transfer(const struct user *u, uint64_t nonce, uint64_t 
 struct dsdn_view desk_view(const struct desk_bundle *b);
 const char *desk_bundle_hex(const struct desk_bundle *b);
 
+/* Calls `visit` for each event of a signed transaction in the daemon's log, whatever its outcome. */
+typedef void desk_visit(void *self, const struct dsdn_bundle *bundle, const struct dsdn_frame *event);
+void desk_walk_log(const struct daemon *d, desk_visit *visit, void *self);
+
 /* ---- another genesis ---- */
 
 /* The options for a network of the coordinator alone, on a devnet. */
