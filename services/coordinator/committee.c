@@ -6,6 +6,7 @@
 #include "log/typed.h"
 #include "net/service.h"
 #include "sinks/publish/registration.h"
+#include "sinks/validator/outbox.h"
 
 #include <stdlib.h>
 
@@ -148,6 +149,8 @@ int committee_open(struct coordinator *c, struct dsdn_error *error)
     if (c->options->validator) {
         applicant.nonce = c->options->validator->nonce;
         applicant.self = c->options->validator->self;
+    } else {
+        applicant.nonces_left = DSDN_OUTBOX_PLACES; /* what a dsdn-validator with this key can have under way */
     }
     m->applicant = dsdn_applicant_new(&applicant);
     if (!m->applicant) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a key ceremony");

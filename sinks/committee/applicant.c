@@ -31,7 +31,7 @@ struct dsdn_applicant {
     struct dsdn_applicant_options options;
     struct dsdn_batch_builder *builder;
     struct dsdn_buffer blob;
-    uint64_t reserved; /* from options.nonce */
+    uint64_t reserved; /* the nonce of its word, if others sign with the key too; 0: none */
     uint8_t said[32];                     /* SHA-256 of the newest blob that was handed on ... */
     uint64_t said_height, applied_height; /* when it was said; of a registration */
     uint64_t lacks;
@@ -123,13 +123,14 @@ static uint64_t reserved_nonce(struct dsdn_applicant *c, const struct dsdn_state
     uint32_t row = dsdn_sys_nonce_find(s, c->options.key->public_key);
     const struct dsdn_sys_row_nonce *n = row == DSDN_NO_ROW ? NULL : dsdn_sys_nonce_at(s, row);
     bool spent = n && c->reserved <= n->highest && (n->highest - c->reserved >= BEHIND_MAX || n->window >> (n->highest - c->reserved) & 1);
-    if (!c->reserved || spent) c->reserved = c->options.nonce(c->options.self);
+    if (!c->reserved || spent)
+        c->reserved = c->options.nonce ? c->options.nonce(c->options.self) : (n ? n->highest : 0) + 1 + c->options.nonces_left;
     return c->reserved;
 }
 
 static uint64_t next_nonce(struct dsdn_applicant *c, const struct dsdn_state *s)
 {
-    if (c->options.nonce) return reserved_nonce(c, s);
+    if (c->options.nonce || c->options.nonces_left) return reserved_nonce(c, s);
     uint32_t row = dsdn_sys_nonce_find(s, c->options.key->public_key);
     return row == DSDN_NO_ROW ? 1 : dsdn_sys_nonce_at(s, row)->highest + 1;
 }
@@ -282,6 +283,7 @@ int dsdn_applicant_word(struct dsdn_applicant *c, const struct dsdn_state *s, ui
     if (DSDN_SETTING(s, rotation)) rc = stand(c, s, height, time_ms, error);
     if (!rc && !c->blob.len) rc = request(c, s, error);
     if (!rc && !c->blob.len) rc = vouch(c, s, error);
+    if (!c->blob.len && !c->options.nonce) c->reserved = 0; /* the other program does not know of it, and would catch up */
     if (rc || !c->blob.len) return rc;
     dsdn_sha256(c->blob.bytes, c->blob.len, hash);
     if (dsdn_equal32(hash, c->said) && height < c->said_height + REST) return DSDN_OK;

@@ -24,6 +24,7 @@ struct dsdn_applicant_options {
     struct dsdn_seats *seats; /* get its shares */
     uint64_t (*nonce)(void *self); /* reserves one, if others sign with this key too; NULL: it takes the next one */
     void *self;
+    uint32_t nonces_left; /* without `nonce`: so many next ones are left to another program with this key */
 };
 
 struct dsdn_applicant;

@@ -232,3 +232,34 @@ SCENARIO(public_network_waits_for_a_fourth_member, 1)
     SIM_CHECK(metric(survivor, "members_seats") == HOSTS, "the committee has shrunk");
     network_end();
 }
+
+struct nonces {
+    uint32_t cnt, repeated;
+    struct {
+        uint8_t author[32];
+        uint64_t nonce;
+    } used[1024];
+};
+
+static void note_nonce(void *self, const struct dsdn_bundle *b, const struct dsdn_frame *event)
+{
+    struct nonces *n = self;
+    if (event->payload - b->events > 8) return; /* not the first event of its transaction */
+    for (uint32_t i = 0; i < n->cnt; i++) n->repeated += n->used[i].nonce == b->nonce && dsdn_equal32(n->used[i].author, b->author);
+    SIM_CHECK(n->cnt < sizeof n->used / sizeof *n->used, "too many transactions");
+    memcpy(n->used[n->cnt].author, b->author, 32);
+    n->used[n->cnt++].nonce = b->nonce;
+}
+
+/* The coordinator registers and deals while its validator reports, and neither knows the other's transactions. */
+SCENARIO(two_daemons_share_a_key, 2)
+{
+    struct nonces nonces = {.cnt = 0};
+    open_network(seed, 0);
+    survivor = network.coordinator;
+    SIM_AWAIT(epoch() == 1, 70 * MINUTE);
+    sim_run(MINUTE);
+    desk_walk_log(survivor, note_nonce, &nonces);
+    SIM_CHECK(nonces.cnt >= 3 * HOSTS && !nonces.repeated, "%u of %u transactions have a used nonce", nonces.repeated, nonces.cnt);
+    network_end();
+}
