@@ -130,6 +130,36 @@ SCENARIO(coordinator_counts, 1)
     network_end();
 }
 
+SCENARIO(coordinator_starts_without_any_layer, 1)
+{
+    create(seed, (struct network_plan){.validators = 1});
+    network_start();
+    const struct desk_bundle paid = desk_transfer(network.users[0], 1, TOKEN),
+                             refused = desk_transfer(network.users[0], 2, TOKEN);
+    char target[80];
+    (void)snprintf(target, sizeof target, "/nonce/%s", desk_hex(network.users[0]->key.public_key));
+    POST_BYTES(202, "/bundles", desk_view(&paid));
+    SIM_AWAIT(desk_shows(target, "{'nonce':1}"), MINUTE);
+    sim_run(10 * SECOND);
+    daemon_stop(network.validators[0]);
+    celestia.down = true;
+    for (int start = 0; start < 2; start++) {
+        daemon_kill(network.coordinator);
+        daemon_start(network.coordinator);
+        SIM_AWAIT(desk_shows("/nodes", "{'audit':{'stale':true}}"), 2 * MINUTE);
+        GET(200, "%s", target);
+        HAS("{'nonce':1}");
+        GET(503, "/ready");
+        POST_BYTES(503, "/bundles", desk_view(&refused));
+    }
+    celestia.down = false;
+    daemon_start(network.validators[0]);
+    SIM_AWAIT(desk_shows("/ready", "{'ready':true}"), 5 * MINUTE);
+    GET(200, "/nodes");
+    SIM_CHECK(!strstr(desk.response.body, "stale"), "a current answer is marked as stale");
+    network_end();
+}
+
 SCENARIO(coordinator_without_fallback, 1)
 {
     create(seed, (struct network_plan){.validators = 0});
