@@ -202,7 +202,8 @@ int serve_open(struct coordinator *c, struct dsdn_error *error)
     s->lines.behind_max = SERVE_EVENTS_BYTES;
     const struct dsdn_route *routes = c->ledger ? ledger_routes(c) : serve_routes(&s->openapi, c->api != NULL, c->api && c->options->api->mock);
     int rc = open_dashboard(c, error);
-    if (!rc) rc = host_listen(&c->host, c->api && c->options->api->has_port ? "--port" : "--listen", c->options->listen, routes, c->options->proxy, error);
+    const char *option = c->options->validator ? "--http" : c->api && c->options->api->has_port ? "--port" : "--listen";
+    if (!rc) rc = host_listen(&c->host, option, c->options->listen, routes, c->options->proxy, error);
     if (rc == DSDN_E_IO && c->api && error) rc = error->code = DSDN_E_USAGE; /* `serve` exits with 1 if its port is in use */
     if (!rc) rc = peers_set_url(c, dsdn_server_port(c->host.server), error);
     if (rc) return rc;

@@ -28,6 +28,7 @@ interrupt_at() { # TEXT COMMAND
 }
 
 refused "named twice" laptop "dsdn-host create my-network h1.lab h2.lab h3.lab h1.lab:45831"
+refused "port must be 45831" laptop "dsdn-host create my-network h1.lab:45901 h2.lab h3.lab h4.lab"
 refused "has expired" laptop "$create --expires 1s"
 refused "has expired" v1 "dsdn-host join $(sed -n '1s/.* //p' out) $node"
 refused "cannot publish" v1 "dsdn-host run --da $CELESTIA --token-file ../celestia/token.read"
