@@ -49,7 +49,7 @@ static const struct cli_option rows[] = {
     {"moved", 0, CLI_FLAG, NULL, AT(moved), 0, 0, RUN, NULL, NULL,
      "confirm that --data was moved here and its old location is no longer in use", NULL},
     {"others", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, FOLLOWS, "DSDN_FALLBACK", NULL,
-     "addresses of the other members: quorum:HOST:PORT,... emergency:URL", NULL},
+     "addresses of the other members: quorum:HOST:PORT,... emergency:URL (for a command, those that --coordinator uses)", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RUN, "DSDN_VALIDATOR_LISTEN", NULL,
      "address for requests from coordinators and followers (127.0.0.1:45860; once joined, the peer port)", NULL},
     DAEMON_PLAIN(RUN),
@@ -167,11 +167,11 @@ static const struct cli_command commands[] = {
     {"price", PRICE, 0, 0, "price --price-source SOURCE [--price-source SOURCE ...]",
      "Asks the price sources once, and prints as JSON what the validator would report. Fails if a source gives no price.", .run = command_price},
     {"rerun", RERUN, 1, 1, "rerun DIR", "Runs a challenged Linux program in the sandbox. The running validator starts this command.", .run = command_rerun},
-    {"takeover", TAKEOVER, 0, 0, "takeover --genesis FILE --da URL --others quorum:HOST:PORT,... --authority KEY",
+    {"takeover", TAKEOVER, 0, 0, "takeover --genesis FILE --da URL --coordinator URL --authority KEY",
      "Replaces a sequencer that has been silent for authority_timeout_ms. The members whose operators approved the new\n"
      "key certify the failover batch, which is then posted to Celestia.",
      .run = command_takeover},
-    {"dismiss", TAKEOVER, 0, 0, "dismiss --genesis FILE --da URL --others quorum:HOST:PORT,... --authority KEY",
+    {"dismiss", TAKEOVER, 0, 0, "dismiss --genesis FILE --da URL --coordinator URL --authority KEY",
      "Replaces a sequencer that still publishes although its epoch is overdue or one of its seats has been resigned.\n"
      "The members whose operators approved the new key sign a transaction, which is then posted to Celestia.",
      .run = command_dismiss},
@@ -179,7 +179,7 @@ static const struct cli_command commands[] = {
      "Approves the members of the next quorum set, or the next sequencer, for the validator that runs in --data.\n"
      "An earlier approval that is not repeated is withdrawn.",
      .run = command_agree},
-    {"declare", DECLARE, 0, 0, "declare --genesis FILE --da URL --others quorum:HOST:PORT,... --member KEY --member KEY ... [-o FILE]",
+    {"declare", DECLARE, 0, 0, "declare --genesis FILE --da URL --coordinator URL --member KEY --member KEY ... [-o FILE]",
      "Collects the current members' signatures for a quorum set that their operators approved, submits the transaction,\n"
      "and waits until the log has the set. With -o it only writes the transaction, which expires within minutes.",
      .run = command_declare},
@@ -187,13 +187,14 @@ static const struct cli_command commands[] = {
      "propose parameter NAME VALUE\npropose upgrade VERSION --height N|--epoch N|--delay DURATION\npropose cancel-upgrade VERSION\n"
      "propose treasury ADDRESS AMOUNT --title TEXT [--vest DURATION [--cliff DURATION]]\npropose subsidy PERCENT LAST_MONTH\n"
      "propose mode transition|full\npropose pause issuance|tariff DURATION\npropose block|unblock TARGET...\n"
-     "propose list-gpu|unlist-gpu DRIVER|PCI[=DURATION]...\npropose text --title TEXT\npropose event FILE",
+     "propose list-gpu|unlist-gpu DRIVER|PCI[=DURATION]...\npropose dispute KEY uphold|dismiss\npropose text --title TEXT\npropose event FILE",
      "Opens a vote, for a deposit. It first shows the action, the time lock and the cost. The network is that of --genesis, --da\n"
      "and --coordinator, or else the one that `dsdn init` set up.",
      .run = command_propose},
     {"vote", VOTE, 2, 2, "vote NUMBER yes|no|abstain|veto [--community]",
      "Casts or changes a vote. In Full mode, over a third of the power can still veto during the time lock.", .run = command_vote},
-    {"proposals", PROPOSALS, 0, 1, "proposals [NUMBER] [--json]", "Lists the proposals, or shows one with its description and ballots.", .run = command_proposals},
+    {"proposals", PROPOSALS, 0, 1, "proposals [NUMBER] [--json]", "Lists the proposals and the undecided disputes, or shows one proposal with its description and ballots.",
+     .run = command_proposals},
     {"decide", DECIDE, 1, 8, "decide KIND ARGUMENT... [--with FILE ...] [--approver KEY ... -o FILE]\n"
      "decide KIND ARGUMENT... --request FILE --approver KEY ...\ndecide quorum KEY...\ndecide founder OLD|none NEW|none [--threshold N]",
      "Submits an event as the founders, without a vote. It takes the kinds of `propose`. That is possible in Bootstrap mode, and\n"

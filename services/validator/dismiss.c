@@ -48,8 +48,8 @@ int validator_dismiss(const struct validator_options *o, uint64_t *epoch, uint64
 {
     struct validator p = {.options = o};
     uint8_t heir[32];
-    if (!o->authority || !o->host.fallback)
-        return dsdn_fail(error, DSDN_E_USAGE, "%s is missing", o->authority ? "--others" : "--authority");
+    if (!o->authority || !can_find_quorum(o))
+        return dsdn_fail(error, DSDN_E_USAGE, "%s is missing", o->authority ? "--coordinator or --others" : "--authority");
     int rc = dsdn_typed_hex("--authority", o->authority, strlen(o->authority), heir, 32, error);
     if (!rc) rc = validator_begin(&p, o, error);
     if (!rc) rc = dismiss(&p, heir, height, error);

@@ -85,8 +85,8 @@ int validator_declare(struct validator_options *o, struct dsdn_error *error)
 {
     struct validator p = {.options = o};
     struct agreement a = {.asking = false};
-    if (!o->host.fallback || !o->member_cnt)
-        return dsdn_fail(error, DSDN_E_USAGE, "%s is missing", o->host.fallback ? "--member" : "--others");
+    if (!can_find_quorum(o) || !o->member_cnt)
+        return dsdn_fail(error, DSDN_E_USAGE, "%s is missing", can_find_quorum(o) ? "--member" : "--coordinator or --others");
     int rc = members_sort(o, error);
     if (!rc) rc = validator_begin(&p, o, error);
     if (!rc) rc = o->output ? gather(&p, &a, error) : declare(&p, &a, error);

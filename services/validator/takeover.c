@@ -75,8 +75,8 @@ int validator_take_over(const struct validator_options *o, uint64_t *sequence, u
     uint8_t authority[32];
     char path[4096];
     struct dsdn_view batch;
-    if (!o->authority || !o->host.fallback)
-        return dsdn_fail(error, DSDN_E_USAGE, "%s is missing", o->authority ? "--others" : "--authority");
+    if (!o->authority || !can_find_quorum(o))
+        return dsdn_fail(error, DSDN_E_USAGE, "%s is missing", o->authority ? "--coordinator or --others" : "--authority");
     int rc = dsdn_typed_hex("--authority", o->authority, strlen(o->authority), authority, 32, error);
     if (!rc) rc = validator_begin(&p, o, error);
     snprintf(path, sizeof path, "%.4000s/certificates", p.options->host.data);

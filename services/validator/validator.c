@@ -15,7 +15,9 @@
 enum {
     REQUESTS = 16,     /* in progress at once: each may hold a batch */
     HALVES = 64 << 20, /* bytes of incomplete requests: anybody may send them */
-    CATCH_UP_MS = 60000
+    CATCH_UP_MS = 60000,
+    DISCOVERY_MS = 20000,
+    DISCOVERY_TURN_MS = 100
 };
 
 static void on_event(void *self, const struct dsdn_follow_event *e)
@@ -152,7 +154,8 @@ static int open_signer(struct validator *p, struct dsdn_error *error)
     if (access(path, F_OK) != 0 && access(log, F_OK) == 0)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "%.200s is missing, so it is unknown what this key has signed, and it could sign a conflicting batch. Start with "
-                         "a new key and an empty --data, and add the key with `dsdn-validator declare`", path);
+                         "a new key and an empty --data, and add the key with `dsdn-validator declare`%s", path,
+                         p->host == &p->own ? "" : ". If the key ran in dsdn-validator, stop that and move its file `signed` here instead");
     struct dsdn_signer_options signer = {
         .io = &dsdn_io_system, .path = path, .genesis = p->genesis, .key = &p->key, .witness = true};
     int rc = dsdn_signer_open(&signer, &p->signer, &report, error);
@@ -325,6 +328,20 @@ static int open_log_beside(struct validator *p, struct dsdn_error *error)
     return open_log(p, error);
 }
 
+/* The members' signatures are checked, so a coordinator that names wrong addresses can only make the command fail. */
+static int learn_quorum(struct validator *p, struct dsdn_error *error)
+{
+    struct coordinators *c = &p->host->post.coordinators;
+    int rc = DSDN_OK;
+    c->fallback[0] = 0; /* what an earlier command has saved may be out of date */
+    for (uint64_t until = clock_ticks() + DISCOVERY_MS; !rc && !strstr(c->fallback, "quorum:") && clock_ticks() < until;)
+        rc = coordinators_turn(c, DISCOVERY_TURN_MS, clock_ticks(), error);
+    if (!rc && !strstr(c->fallback, "quorum:"))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "no coordinator of --coordinator names the members of the quorum; give their addresses with --others");
+    p->host->follower.hold_fallback = false;
+    return rc;
+}
+
 int validator_begin(struct validator *p, const struct validator_options *options, struct dsdn_error *error)
 {
     p->host = &p->own;
@@ -333,6 +350,7 @@ int validator_begin(struct validator *p, const struct validator_options *options
     if (!rc) rc = open_log(p, error);
     if (rc == DSDN_E_LOCKED) rc = open_log_beside(p, error);
     if (!rc) health_warn_of_clear_text(&p->host->lines, p->host->follower.da);
+    if (!rc && !options->host.fallback && options->host.coordinator) rc = learn_quorum(p, error);
     return rc ? rc : follower_catch_up(&p->host->follower, CATCH_UP_MS, error);
 }
 

@@ -21,7 +21,7 @@ for n in 1 2; do
     until_shows v$((n + 4)) 45831/ready NO_SEAT
 done
 
-export DATA=data HEIR QUORUM=quorum:h1.lab:45831,h2.lab:45831,h3.lab:45831,h4.lab:45831
+export DATA=data HEIR
 run_step "${remedy[0]}" stranger
 HEIR=$(<stranger.out)
 run_step "${remedy[1]} --idle 3000 &" stranger

@@ -122,7 +122,7 @@ static void a_missing_option_is_named(void **unused)
     assert_string_equal(error.message, "--member is missing");
     t.options.host.fallback = NULL, t.options.output = "/dev/null/file", ticks_ms = 0;
     assert_int_equal(validator_declare(&t.options, &error), DSDN_E_USAGE);
-    assert_string_equal(error.message, "--others is missing");
+    assert_string_equal(error.message, "--coordinator or --others is missing");
     expect(validator_dismiss, DSDN_E_USAGE, "--others", 0);
     expect(validator_take_over, DSDN_E_USAGE, "--others", 0);
 }

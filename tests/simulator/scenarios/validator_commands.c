@@ -250,6 +250,35 @@ SCENARIO(validator_submits_a_quorum, 3)
     network_end();
 }
 
+/* The command needs no list of the members, also if one of them has moved since its last run. */
+SCENARIO(validator_asks_a_coordinator_for_the_quorum, 1)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    network_create(seed, (struct network_plan){.validators = 4});
+    struct machine *m = begin_wish();
+    wish.host.fallback = NULL;
+    for (wish.member_cnt = 0; wish.member_cnt < 3; wish.member_cnt++)
+        memcpy(wish.members[wish.member_cnt], network.validators[wish.member_cnt]->key.public_key, 32);
+    REFUSED(m, declare, &wish, DSDN_E_INCOMPLETE, "give their addresses with --others");
+    network_start();
+    for (uint32_t i = 0; i < 3; i++) agrees(i);
+    SIM_CHECK(!process_run(m, declare, &wish, &error), "%s", error.message);
+    SIM_AWAIT(head()->quorum_set == 1, 3 * SECOND);
+
+    daemon_stop(network.coordinator);
+    daemon_stop(network.validators[0]);
+    daemon_renumber(network.validators[0]);
+    (void)sprintf(network.fallback, "quorum:%s,%s,%s", network.validators[0]->address, network.validators[1]->address, network.validators[2]->address);
+    daemon_start(network.validators[0]);
+    daemon_start(network.coordinator);
+    sim_run(MINUTE);
+    memcpy(wish.members[wish.member_cnt++], network.validators[3]->key.public_key, 32);
+    for (uint32_t i = 0; i < 3; i++) agrees(i);
+    SIM_CHECK(!process_run(m, declare, &wish, &error), "%s", error.message);
+    SIM_AWAIT(head()->quorum_set == 2, 3 * SECOND);
+    network_end();
+}
+
 SCENARIO(validator_takes_over, 1)
 {
     network_create(seed, (struct network_plan){.validators = 3, .parameters = "authority_timeout_ms=300000 fork_window=2 origin_lag_max=20"});
