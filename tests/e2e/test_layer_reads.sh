@@ -15,13 +15,9 @@ charged() {
     local n
     for n in 1 2; do fetch "$(<"$dev/node-$n/http")/metrics"; done | awk '$1 == "dsdn_reads_charged_bytes_total" { sum += $2 } END { printf "%.0f\n", sum }'
 }
-income() {
-    local n
-    for n in 1 2; do dsdn balance --key "$dev/node-$n/key" --json 2>/dev/null; done | jq -s 'map(.details.balance | tonumber) | add'
-}
-# Bytes that the holders were paid for, against those that they served on that credit.
-paid_bytes() { echo $(($(income) * (1 << 30) / price)); }
-is_covered() { [ "$(charged)" -le $(($(paid_bytes) + (16 << 20))) ]; }
+paid=0 # the bytes that all payments would buy
+count_payment() { paid=$(awk -v sum="$paid" -v price=$price '/tokens for downloads/ { sum += $2 * 1e8 / price * 2 ^ 30 } END { printf "%.0f", sum }' err); }
+is_covered() { [ "$(charged)" -le "$paid" ]; }
 
 mkdir app archive tree
 cp base/usr/bin/node tree
@@ -35,24 +31,25 @@ write_image() { # SCRIPT
     tar -C archive -cf app/image.tar manifest.json config.json layer.tar
 }
 # Each chunk has one copy, so one of the two nodes has to fetch it.
-run() { ends 0 dsdn run docker-archive:app/image.tar --fast --copies 1 && says hello; }
+run() { ends 0 dsdn run docker-archive:app/image.tar --fast --copies 1 && says hello && count_payment; }
 
 write_image main.js
 run
 says "nodes can download the layers at full speed" err
 # Some leaves come at the free rate while the payment is on its way.
 [ "$(charged)" -ge $((size / 2)) ] || fail "only $(charged) bytes were served on the submitter's credit"
-is_covered || fail "$(charged) bytes were served, and $(paid_bytes) paid for"
+is_covered || fail "$(charged) bytes were served, and $paid paid for"
 
 # The second run replaces what was read.  Its nodes have the layer, so the third finds the credit unused.
 run
-paid=$(paid_bytes)
+before=$paid
 run
-[ "$(paid_bytes)" = "$paid" ] || fail "an unused credit was paid again: $(paid_bytes) bytes after $paid"
+[ "$paid" = "$before" ] || fail "an unused credit was paid again: $paid bytes after $before"
 
 write_image server.js
 printf '%s\n' 'type: service' 'image: docker-archive:image.tar' 'memory: 64M' >app/dsdn.yaml
 ends 0 dsdn deploy app --yes
+count_payment
 says "nodes can download the layers at full speed" err
-is_covered || fail "$(charged) bytes were served, and $(paid_bytes) paid for"
+is_covered || fail "$(charged) bytes were served, and $paid paid for"
 exit "$failed"
