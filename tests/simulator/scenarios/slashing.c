@@ -77,7 +77,7 @@ SCENARIO(slash_liveness_failure, 1)
     sim_run(10 * MINUTE);
     SIM_CHECK(row_of(network.nodes[0])->status == DSDN_NODE_QUARANTINED, "the dead node is in service");
     SIM_CHECK(!reports(LIVENESS), "a program has reported it");
-    for (uint32_t i = 0; i < network.node_cnt; i++) {
+    for (uint32_t i = 0; i < sizeof refusals / sizeof *refusals; i++) {
         struct dsdn_error error = DSDN_ERROR_INIT;
         (void)user_run(network.users[0], action_report_silence, network.nodes[i], &error);
         SIM_CHECK(strstr(error.message, refusals[i]), "the report about node %u: %s", i, error.message);
