@@ -16,7 +16,7 @@ from records import Records
 MIB = 1 << 20
 POINTS = 200  # of a load's curve
 LOADS = ("payments", "s3", "backups", "service")
-LATENCIES = """(SELECT 'payments' AS load, sent + latency AS at, latency FROM payments WHERE latency IS NOT NULL
+LATENCIES = """(SELECT 'payments' AS load, sent + latency AS at, latency FROM payments WHERE acknowledged AND latency IS NOT NULL
                 UNION ALL SELECT load, at + latency, latency FROM writes)"""
 # What the load fills: the log and its proofs, stored data, and caches and histories that have a limit.
 FILLED_BY_LOAD = {"log", "proofs", "heights", "days", "chunks", "blocks", "audit", "events", "cache", "layers", "services"}
