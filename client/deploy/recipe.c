@@ -4,6 +4,9 @@
 
 #include <stdlib.h>
 
+/* A variable of each service whose Procfile applies in full.  Release 0.2.0 ran only `web`. */
+#define PROCFILE_MARK "DSDN_PROCFILE=all"
+
 void recipe_free(struct recipe *r)
 {
     word_list_free(&r->packages);
@@ -133,8 +136,9 @@ static bool is_ready_made(const struct project *p)
 
 static int check_settings(const struct project *p, struct dsdn_error *error)
 {
-    const char *unused =
-        p->intent.type == INTENT_SERVICE ? NULL : first_setting(p, p->is_image ? SETTING_MODEL : SETTING_COMMAND);
+    const char *unused = p->intent.type == INTENT_SERVICE
+                             ? NULL
+                             : first_setting(p, p->is_image ? SETTING_MODEL : SETTING_COMMAND);
     if (unused)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "`%s` in " INTENT_FILE
@@ -180,21 +184,24 @@ static void choose_type(struct project *p, unsigned plain, bool is_asked)
     p->intent.type = INTENT_SERVICE;
 }
 
-/* Without a server, the first worker is the program. */
+/* Without a server, the first worker is the program.  Lines that dsdn.yaml replaces or confirms are then
+ * forgotten, so that those which remain can be taken back. */
 static int apply_procfile(struct project *p, struct dsdn_error *error)
 {
     struct settings *s = &p->settings;
     const struct word_list *workers = &p->procfile.workers;
     const bool has_own_workers = settings_text(s, SETTING_WORKERS) != NULL;
     const bool is_worker = workers->cnt && !p->recipe.serves && !p->dockerfile;
+    const bool are_workers_chosen = has_own_workers || !settings_has_port(s);
     int rc = DSDN_OK;
+    if (settings_text(s, SETTING_RELEASE)) p->procfile.release = NULL;
     if (is_worker && !settings_text(s, SETTING_PORT)) rc = settings_add(s, SETTING_PORT, "none", error);
-    if (!rc && p->procfile.release && !settings_text(s, SETTING_RELEASE))
-        rc = settings_add(s, SETTING_RELEASE, p->procfile.release, error);
+    if (!rc && p->procfile.release) rc = settings_add(s, SETTING_RELEASE, p->procfile.release, error);
     for (size_t i = is_worker; !rc && !has_own_workers && i < workers->cnt; i++)
         rc = procfile_add_worker(p, workers->items[i], error);
     if (rc) dsdn_error_at(error, "Procfile", DSDN_NO_OFFSET);
     if (is_worker) (void)snprintf(p->recipe.line, sizeof p->recipe.line, "%s", workers->items[0]);
+    if (are_workers_chosen) word_list_free(&p->procfile.workers);
     return rc;
 }
 
@@ -242,17 +249,60 @@ void recipe_keep_type(struct project *p, unsigned deployed)
     p->is_image = deployed == INTENT_SERVICE;
 }
 
+/* ---- what a service keeps ---- */
+
+static bool has_mark(struct dsdn_view manifest, const char *mark)
+{
+    return manifest.len && memmem(manifest.bytes, manifest.len, mark, strlen(mark));
+}
+
+/* Its owner may run them elsewhere, or rely on their not running. */
+static void take_back_procfile(struct project *p)
+{
+    struct settings *s = &p->settings;
+    agent_warn(
+        p->client, "%s",
+        TR(p->client,
+           "warning: the service was deployed without the release and worker lines of its Procfile, and stays so; `release` and `workers` in dsdn.yaml run them"));
+    if (p->procfile.release) word_list_free(&s->words[SETTING_RELEASE]);
+    if (p->procfile.workers.cnt) word_list_free(&s->words[SETTING_WORKERS]);
+    if (p->procfile.workers.cnt && !settings_has_port(s)) word_list_free(&s->words[SETTING_PORT]);
+    p->procfile.release = NULL;
+    recipe_free(&p->recipe); /* it depends on both */
+    choose_language(p, p->procfile.web, true);
+}
+
+/* For a project that can do without.  NULL: there is no reason. */
+static const char *reason_against_dockerfile(struct project *p, bool is_deployed)
+{
+    const struct source *file = sources_find(&p->sources, p->dockerfile);
+    if (is_deployed) return TR(p->client, "the service was deployed without it");
+    if (settings_text(&p->settings, SETTING_COMMAND)) return TR(p->client, "dsdn.yaml has a command");
+    if (!recipe_grep(p, file, "^\\s*(COPY|ADD|copy|add)\\s", NULL))
+        return TR(p->client, "it copies no files");
+    if (!p->procfile.web &&
+        !recipe_grep(p, file, "^\\s*(CMD|ENTRYPOINT|EXPOSE|cmd|entrypoint|expose)\\s", NULL))
+        return TR(p->client, "it names neither a command nor a port");
+    return NULL;
+}
+
 void recipe_keep_build(struct project *p, struct dsdn_view manifest)
 {
-    if (!p->dockerfile || !manifest.len) return;
-    p->needs_dockerfile |=
-        memmem(manifest.bytes, manifest.len, RECIPE_DOCKERFILE_MARK, strlen(RECIPE_DOCKERFILE_MARK)) != NULL;
-    if (p->needs_dockerfile) return;
+    if (is_ready_made(p)) return;
+    if (manifest.len && !has_mark(manifest, PROCFILE_MARK) &&
+        (p->procfile.release || p->procfile.workers.cnt))
+        take_back_procfile(p);
+    else
+        word_list_add(&p->settings.words[SETTING_ENV], PROCFILE_MARK);
+    p->needs_dockerfile |= p->dockerfile && has_mark(manifest, RECIPE_DOCKERFILE_MARK);
+    const char *reason =
+        p->dockerfile && !p->needs_dockerfile ? reason_against_dockerfile(p, manifest.len != 0) : NULL;
+    if (!reason) return;
     agent_warn(
         p->client,
         TR(p->client,
-           "warning: the service was deployed without %s, and stays so; `dockerfile: %s` in dsdn.yaml uses it, and `dockerfile: none` confirms this choice"),
-        p->dockerfile, p->dockerfile);
+           "warning: %s is not used, because %s; `dockerfile: %s` in dsdn.yaml uses it, and `dockerfile: none` confirms this choice"),
+        p->dockerfile, reason, p->dockerfile);
     p->dockerfile = NULL;
     recipe_describe(p);
 }

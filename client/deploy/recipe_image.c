@@ -2,6 +2,7 @@
 #include "client/deploy/layout.h"
 #include "client/deploy/project.h"
 #include "client/deploy/tool.h"
+#include "client/images/project.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -104,6 +105,19 @@ static int build_sources(struct project *p, struct image_builder *builder, struc
 
 /* ---- from a container image ---- */
 
+/* The container tool does not know what deployments leave out. */
+static void warn_of_context(const struct project *p)
+{
+    if (layout_has(p->dir, ".dockerignore") || layout_has(p->dir, ".containerignore")) return;
+    for (const char *const *name = (const char *[]){".env", EXCLUSIONS_FILE, NULL}; *name; name++)
+        if (layout_has(p->dir, *name))
+            agent_warn(
+                p->client,
+                TR(p->client,
+                   "warning: the project has %s, but all that %s copies is uploaded; list private files in .dockerignore"),
+                *name, p->dockerfile);
+}
+
 /* A project that can do without its Dockerfile is not refused for it.  p->dockerfile is then NULL. */
 static int build_dockerfile(struct project *p, struct image_builder *builder, struct local_image *image,
                             struct dsdn_error *error)
@@ -111,6 +125,12 @@ static int build_dockerfile(struct project *p, struct image_builder *builder, st
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = local_image_of_dockerfile(builder, p->dir, p->dockerfile, image, &why);
     if (!rc) word_list_set(&image->environment, RECIPE_DOCKERFILE_MARK);
+    if (!rc) warn_of_context(p);
+    if (!rc && !p->needs_dockerfile)
+        agent_info(p->client,
+                   TR(p->client,
+                      "the service runs the image of %s; `dockerfile: none` in dsdn.yaml deploys it without"),
+                   p->dockerfile);
     if (!rc || rc == DSDN_E_INTERRUPTED || p->needs_dockerfile)
         return rc ? client_fail(error, &why) : DSDN_OK;
     agent_warn(p->client, TR(p->client, "warning: %s: %s"), p->dockerfile, why.message);
@@ -195,6 +215,20 @@ static void set_environment(const struct project *p, bool is_container, struct l
         for (size_t j = 0; j < lists[i]->cnt; j++) word_list_set(&image->environment, lists[i]->items[j]);
 }
 
+/* Of the recipe's variables, a container image gets those for python_service.py. */
+static int adapt_python(const struct recipe *r, struct image_builder *builder, struct local_image *image,
+                        struct dsdn_error *error)
+{
+    char instance[PATH_MAX + FOLDER_KEY_CAP + RECIPE_WORD_CAP];
+    for (size_t i = 0; i < r->environment.cnt; i++)
+        if (strncmp(r->environment.items[i], "DSDN_", strlen("DSDN_")) == 0)
+            word_list_set(&image->environment, r->environment.items[i]);
+    (void)snprintf(instance, sizeof instance, "DSDN_INSTANCE=%s/%s",
+                   strcmp(image->folder, "/") == 0 ? "" : image->folder, r->instance);
+    if (*r->instance) word_list_set(&image->environment, instance);
+    return local_image_adapt_python(builder, image, error);
+}
+
 int recipe_image(struct project *p, struct image_builder *builder, struct local_image *image,
                  struct server_needs *needs, struct dsdn_error *error)
 {
@@ -216,6 +250,9 @@ int recipe_image(struct project *p, struct image_builder *builder, struct local_
     const bool is_container = model || reference || p->dockerfile;
     set_command(p, is_container, image);
     set_environment(p, is_container, image);
+    if (p->dockerfile && recipe_is(&p->recipe, "python") &&
+        (rc = adapt_python(&p->recipe, builder, image, error)))
+        return rc;
     if (image->command.failed || image->environment.failed) return folder_no_memory(error);
     if (!image->command.cnt && !image->default_arguments.cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "the image has no command; set `command` in " INTENT_FILE);

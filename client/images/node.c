@@ -100,10 +100,13 @@ static int examine_package(const struct image_builder *b, json_t *package, struc
     if (wanted && *wanted != '<' && major_version(wanted) > major_version(d->node))
         client_notice(b->options, DSDN_NOTICE_WARNING, "package.json asks for Node %s, but the base has %s",
                       wanted, d->node);
-    if (json_object_get(json_object_get(package, "scripts"), "postinstall"))
-        client_notice(
-            b->options, DSDN_NOTICE_WARNING,
-            "the postinstall script of package.json is not run; if the program needs it, build a container image");
+    for (const char *const *name = WORDS("preinstall", "postinstall", "heroku-postbuild", "prestart"); *name;
+         name++)
+        if (json_object_get(json_object_get(package, "scripts"), *name))
+            client_notice(
+                b->options, DSDN_NOTICE_WARNING,
+                "the %s script of package.json is not run; if the program needs it, add it to `command` in dsdn.yaml, or write a Dockerfile",
+                *name);
     d->any = json_object_get(package, "workspaces") != NULL;
     for (const char *const *kind = WORDS("dependencies", "optionalDependencies", "peerDependencies"); *kind;
          kind++) {

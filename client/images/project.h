@@ -7,4 +7,8 @@
 /* Copies a project to `target`, without installed packages and registry credentials. */
 int local_project_copy(const struct local_project *project, const char *target, struct dsdn_error *error);
 
+/* python.c.  Makes every Python of a container image run python_service.py.  The environment must be
+ * complete. */
+int local_image_adapt_python(struct image_builder *b, struct local_image *image, struct dsdn_error *error);
+
 #endif

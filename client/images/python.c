@@ -4,6 +4,7 @@
  * the packages have wheels.  A version that the base lacks is a layer of its own, below the packages. */
 #include "client/images/build.h"
 
+#include "client/images/project.h"
 #include "log/io.h"
 #include "log/lines.h"
 #include "sinks/exec/image/run.h"
@@ -17,6 +18,7 @@ extern const char python_target_script[], python_lock_script[], python_plan_scri
     python_interpreter_script[], python_service_script[];
 
 #define PYTHON "python3", "-BE", "-Xutf8"
+#define HOOKS  "/.dsdn-python" /* in a container image */
 
 enum { MODULE_LIST_MAX = 16 << 20, FIRST_LINE_CAP = 128, VERSIONS_MAX = 256 };
 
@@ -297,6 +299,34 @@ static int add_service_module(const char *sources, const char *version, struct d
     return rc ? rc
               : write_text(packages, "dsdn_service.pth", "import dsdn_service; dsdn_service.install()\n",
                            error);
+}
+
+/* Where the image's Python keeps its packages is unknown, so a .pth file cannot be placed. */
+int local_image_adapt_python(struct image_builder *b, struct local_image *image, struct dsdn_error *error)
+{
+    static const char hook[] = "import sys\n"
+                               "if sys.version_info >= (3, 8):\n"
+                               "    import dsdn_service\n"
+                               "    dsdn_service.install()\n"
+                               "sys.path.remove('" HOOKS "')\n"
+                               "this = sys.modules.pop(__name__)\n"
+                               "try:\n"
+                               "    import sitecustomize  # the image's own\n"
+                               "except ImportError:\n"
+                               "    sys.modules[__name__] = this\n";
+    char work[PATH_MAX], *variable;
+    const char *others = "";
+    for (size_t i = 0; i < image->environment.cnt; i++)
+        if (strncmp(image->environment.items[i], "PYTHONPATH=", strlen("PYTHONPATH=")) == 0)
+            others = image->environment.items[i] + strlen("PYTHONPATH=");
+    if (asprintf(&variable, "PYTHONPATH=" HOOKS "%s%s", *others ? ":" : "", others) < 0)
+        return dsdn_fail_errno(error, ENOMEM, "describing the image");
+    word_list_set(&image->environment, variable);
+    free(variable);
+    int rc = build_cache_scratch(b, work, error);
+    if (!rc) rc = write_text(work, "root" HOOKS "/dsdn_service.py", python_service_script, error);
+    if (!rc) rc = write_text(work, "root" HOOKS "/sitecustomize.py", hook, error);
+    return rc ? rc : build_add_sources(b, work, image, error);
 }
 
 int build_python_dependencies(struct image_builder *b, const struct local_project *project,

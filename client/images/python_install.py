@@ -17,7 +17,10 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
+import zipfile
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from python_target import (
     LOCKED,
@@ -60,8 +63,8 @@ class NoWheel(Exception):
         self.requirement, self.files = requirement, files
 
 
-def run(command: list[str]) -> subprocess.CompletedProcess[str]:
-    settings = {"PIP_REQUIRE_VIRTUALENV": "0", "PIP_ROOT_USER_ACTION": "ignore", "TMPDIR": os.getcwd()}
+def run(command: list[str], **settings: str) -> subprocess.CompletedProcess[str]:
+    settings |= {"PIP_REQUIRE_VIRTUALENV": "0", "PIP_ROOT_USER_ACTION": "ignore", "TMPDIR": os.getcwd()}
     command = [*command, "--no-input", "--disable-pip-version-check"]
     return subprocess.run(command, env={**os.environ, **settings}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace")
 
@@ -77,6 +80,26 @@ def write_list(lines: list[str]) -> list[str]:
 
 def installed_names(packages: Path) -> dict[str, Path]:
     return {canonical(info.name.partition("-")[0]): info for info in packages.glob("*.dist-info")}
+
+
+def requirements_of(wheel: Path) -> list[str]:
+    with zipfile.ZipFile(wheel) as archive:
+        metadata = next(name for name in archive.namelist() if re.fullmatch(r"[^/]+\.dist-info/METADATA", name))
+        return re.findall(r"(?m)^Requires-Dist: *([^\r\n]+)", archive.read(metadata).decode("utf-8", "replace"))
+
+
+def with_credentials(index: str, settings: str) -> str:
+    """Returns the URL that pip's settings have for this index, if they have one. It may include a password."""
+    scheme, _, place = index.rstrip("/").partition("://")
+    found = re.search(rf"{re.escape(scheme)}://[^/\s']*@{re.escape(place)}", settings)
+    return found[0] if found else index
+
+
+def with_place(line: str, constraints: list[str]) -> str:
+    """pip does not apply a constraint's URL to a requirement with extras."""
+    found = re.fullmatch(r"([-\w. ]+\[.*?\])[^;@]*(;.*)?", line)
+    urls = [other.split()[2] for other in constraints if found and other.startswith(f"{name_of(line)} @ ")]
+    return f"{found[1]} @ {urls[0]} {found[2] or ''}" if found and urls else line
 
 
 class Installer:
@@ -141,9 +164,49 @@ class Installer:
             self.build(requirement, lines, options)
         return True
 
+    def download(self, requirement: str, index: str, is_only_source: bool) -> Path | None:
+        """Returns None if the index has no package of that name. Only pip's detailed log tells that from a refusal."""
+        folder, host = Path(tempfile.mkdtemp(dir=".")), urlsplit(index).hostname or index
+        command = [*self.pip, "download", "-vv", "--no-deps", f"--dest={folder}", *self.target]
+        # The option in the list replaces the user's indexes, but not the user's folders.
+        done = run([*command, *write_list([f"--index-url {index}", requirement])], PIP_FIND_LINKS=str(folder))
+        absent = "40[34]" if host.endswith(".pytorch.org") else "404"  # That index answers 403 for names that it lacks.
+        obstacle = re.search(rf"Could not fetch URL \S+ (?!{absent}).*|(Found|Skipping) link", done.stdout)
+        if done.returncode and (is_only_source or obstacle):
+            reason = f"{obstacle[0]}\n" if obstacle and not obstacle[1] else ""
+            sys.exit(f"{reason}pip cannot get a wheel of {requirement} from the project's index at {host}; a lock file allows sources too")
+        return next(folder.glob("*.whl"), None)
+
+    def pins_from_indexes(self, lines: list[str]) -> list[str]:
+        """pip takes the highest version of all indexes, which could be a stranger's. As with uv, the first that has the name counts here."""
+        if not (self.plan / "indexes.json").exists():
+            return []
+        indexes = json.loads((self.plan / "indexes.json").read_text("utf-8"))
+        configured = re.findall(r"(?m)index-url=.*", run([sys.executable, "-m", "pip", "config", "list"]).stdout)
+        waiting = [line for line in lines if name_of(line) and applies(line.partition(";")[2].strip(), self.version)]
+        seen, pins = set(), []
+        while waiting:
+            requirement = re.sub(r"\[.*?\]|;.*", "", waiting.pop(0)).strip()
+            name = name_of(requirement)
+            if name in seen or "@" in requirement:
+                continue
+            seen.add(name)
+            named = [url for key, url in indexes if key == name][:1]
+            for index in filter(None, named or [url for key, url in indexes if not key]):
+                if wheel := self.download(requirement, with_credentials(index, " ".join(configured)), bool(named)):
+                    pins.append(f"{name} @ {wheel.resolve().as_uri()}")
+                    waiting += [line for line in requirements_of(wheel) if applies(line.partition(";")[2].strip(), self.version)]
+                    break
+        return pins
+
     def install_list(self, lines: list[str]) -> None:
+        pins = [] if lines[0] == LOCKED else self.pins_from_indexes(lines)
+        constraints = (self.plan / "constraints.txt").read_text("utf-8").splitlines() + pins
+        Path("constraints.txt").write_text("\n".join(constraints), "utf-8")
+        if lines[0] != LOCKED:
+            lines = [with_place(line, constraints) for line in lines]
         command = [*self.pip, "install", "--no-compile", "--no-user", "--no-warn-conflicts", *self.target, "--target=new"]
-        command += [f"--find-links={BUILT}", *(["--no-deps"] if lines[0] == LOCKED else ["-c", str(self.plan / "constraints.txt")])]
+        command += [f"--find-links={BUILT}", *(["--no-deps"] if lines[0] == LOCKED else ["-c", "constraints.txt"])]
         tried: set[str] = set()
         while (done := run([*command, *write_list(lines)])).returncode:
             missing = re.findall(r"No matching distribution found for ([^;\n]+)", done.stdout)
@@ -204,24 +267,36 @@ class Installer:
         self.move_programs(python)
 
 
+def install_first(versions: list[str], base: str, glibc: str, plan: Path) -> str:
+    while True:
+        version = full_version(versions[0], base)
+        installer = Installer(version, glibc, plan)
+        try:
+            installer.install(b"/usr/bin/python3" if version == base else b"/usr/local/bin/python3")
+            return versions[0]
+        except NoWheel as lack:
+            reason = installer.lacks_wheel(lack.requirement)
+            versions = [other for other in versions[1:] if any(wheel_fits(file, other) for file in lack.files)]
+        if not versions:
+            sys.exit(f"{reason}; allow a newer version of it, or another version of Python, which needs micromamba or uv")
+        warn(f"{reason}, so Python {versions[0]} is tried")
+
+
 def main(base: str, glibc: str, plan: str, *allowed: str) -> None:
     if not importlib.util.find_spec("pip"):
         sys.exit("pip is not installed; install the package python3-pip")
     BUILT.mkdir()
-    versions = list(allowed)
-    while True:
-        version = full_version(versions.pop(0), base)
-        installer = Installer(version, glibc, Path(plan))
+    try:
+        version = install_first(list(allowed), base, glibc, Path(plan))
+    except SystemExit as failure:  # The file that names a version may be older than the list of packages.
+        if feature_version(base) in allowed or "cannot reach" in str(failure):
+            raise
         try:
-            installer.install(b"/usr/bin/python3" if version == base else b"/usr/local/bin/python3")
-            print(feature_version(version), end="")
-            return
-        except NoWheel as lack:
-            reason = installer.lacks_wheel(lack.requirement)
-            versions = [other for other in versions if any(wheel_fits(file, other) for file in lack.files)]
-        if not versions:
-            sys.exit(f"{reason}; allow a newer version of it, or another version of Python, which needs micromamba or uv")
-        warn(f"{reason}, so Python {versions[0]} is tried")
+            version = install_first([feature_version(base)], base, glibc, Path(plan))
+        except SystemExit:
+            raise failure from None
+        warn(f"the packages cannot be installed for Python {allowed[0]}, so the base's {base} is used: {str(failure).splitlines()[-1]}")
+    print(version, end="")
 
 
 if __name__ == "__main__":

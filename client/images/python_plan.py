@@ -23,7 +23,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import unquote, urlsplit
 
-from python_lock import READERS, Lock, read_lock, uv_project
+from python_lock import READERS, Lock, Pin, commit_url, own_index, read_lock, uv_project, with_subdirectory
 from python_target import (
     LOCKED,
     applies,
@@ -31,6 +31,7 @@ from python_target import (
     feature_version,
     full_version,
     name_of,
+    packaging,
     satisfies,
     standard_specifiers,
     use_python_with_pip,
@@ -168,6 +169,20 @@ def fingerprint(path: Path) -> str:
     return hashlib.sha256(ascii(facts).encode()).hexdigest()
 
 
+def workspace_member(name: str, origin: Path) -> Path:
+    for top in (folder / "pyproject.toml" for folder in origin.resolve().parents):
+        workspace = parse_toml(read_text(top), top).get("tool", {}).get("uv", {}).get("workspace", {}) if top.is_file() else {}
+        members = [file for pattern in workspace.get("members", []) for file in top.parent.glob(f"{pattern}/pyproject.toml")]
+        for file in [top, *members] if workspace else []:
+            if canonical(parse_toml(read_text(file), file).get("project", {}).get("name", "")) == name:
+                return file.parent
+    sys.exit(f"{origin} takes {name} from its workspace, which has no such member")
+
+
+def has_own_source(pin: Pin) -> bool:
+    return bool(pin.url or pin.registry)
+
+
 class Requirements:
     def __init__(self, folder: Path, version: str) -> None:
         self.folder, self.version = folder, version
@@ -176,7 +191,9 @@ class Requirements:
         self.included: set[tuple[Path, bool]] = set()
         self.lock: Lock | None = None
         self.pyproject: Any = {}
-        self.sourced: set[str] = set()  # names whose source only a lock can pin
+        self.places: dict[str, str] = {}  # for a name, the URL of its file, folder or commit
+        self.indexes: list[tuple[str, str]] = []  # a name, or "" for all, and the index that is asked before the user's
+        self.has_requirements_txt = self.is_lock_outdated = False
         self.pythons: list[tuple[str, Path]] = []  # the versions that a file allows
 
     def add_file(self, path: Path, constrains: bool = False) -> None:
@@ -221,28 +238,63 @@ class Requirements:
         if "requires-python" in table:
             self.pythons.append((str(table["requires-python"]), origin))
 
-    def add_uv_settings(self, document: Any) -> None:
+    def add_source(self, name: str, source: Any, indexes: list[Any], origin: Path) -> None:
+        """Takes an entry of [tool.uv.sources], or a dependency of Poetry."""
+        name, folder, subdirectory = canonical(name), origin.parent, source.get("subdirectory")
+        if name in self.places:
+            return
+        if wanted := source.get("index") or source.get("source"):
+            urls = [index.get("url", "") for index in indexes if index.get("name") == wanted]
+            if not urls and wanted.lower() != "pypi":
+                sys.exit(f"{origin} takes {name} from the index {wanted}, which it does not define")
+            self.indexes.insert(0, (name, own_index(urls[0]) if urls else ""))
+        elif "git" in source:
+            revision = source.get("rev") or source.get("tag") or source.get("branch") or "HEAD"
+            self.places[name] = commit_url(source["git"], revision, subdirectory)
+        elif "url" in source:
+            self.places[name] = with_subdirectory(source["url"], subdirectory)
+        elif "path" in source or source.get("workspace"):
+            path = (folder / source["path"]).resolve() if "path" in source else workspace_member(name, origin)
+            self.places[name] = f"{path.as_uri()} # {fingerprint(path)}"
+            if (inner := path / "pyproject.toml").is_file():
+                self.add_uv_sources(parse_toml(read_text(inner), inner), inner)
+
+    def add_uv_sources(self, document: Any, origin: Path) -> None:
+        uv = document.get("tool", {}).get("uv", {})
+        for name, cases in uv.get("sources", {}).items():
+            for case in cases if isinstance(cases, list) else [cases]:
+                if applies(case.get("marker"), self.version) and not {"extra", "group"} & set(case):
+                    self.add_source(name, case, uv.get("index", []), origin)
+
+    def add_uv_settings(self, document: Any, origin: Path) -> None:
         uv = document.get("tool", {}).get("uv", {})
         indexes = [index for index in uv.get("index", []) if not index.get("explicit")]
-        self.lines += [f"--index-url {index['url']}" for index in indexes if index.get("default")]
+        defaults = [index["url"] for index in indexes if index.get("default")] or [uv.get("index-url", "")]
+        self.lines += [f"--index-url {url}" for url in defaults[:1] if own_index(url)]
         self.constraints += uv.get("constraint-dependencies", [])
-        self.sourced |= set(map(canonical, uv.get("sources", {})))
-        if uv.get("extra-index-url") or not all(index.get("default") for index in indexes):
-            self.sourced |= set(map(name_of, self.lines)) - {""}
+        self.add_uv_sources(document, origin)
+        urls = [index["url"] for index in indexes if not index.get("default")] + uv.get("extra-index-url", [])
+        self.indexes += [("", url) for url in urls if own_index(url)]
 
     def add_poetry(self, poetry: Any, origin: Path) -> None:
+        indexes = poetry.get("source", [])
+        self.indexes += [("", index["url"]) for index in indexes if own_index(index.get("url", "")) and index.get("priority") != "explicit"]
         for name, value in poetry.get("dependencies", {}).items():
-            case = {"version": value} if isinstance(value, str) else value[0] if isinstance(value, list) else value
+            cases = [{"version": value}] if isinstance(value, str) else value if isinstance(value, list) else [value]
             if name == "python":
-                self.pythons.append((case["version"], origin))
-            elif not case.get("optional"):
-                is_plain = not isinstance(value, list) and not {"python", "platform", "markers"} & set(case)
-                if is_plain:
-                    self.lines.append(f"{name}[{','.join(case.get('extras', []))}]{standard_specifiers(case.get('version', '*'))}")
-                elif not origin.with_name("poetry.lock").is_file():
-                    warn(f"{origin}: {name} has conditions, and is left out; run `poetry lock`")
-                if {"git", "path", "url", "source"} & set(case) or poetry.get("source"):
-                    self.sourced.add(canonical(name))
+                self.pythons.append((cases[0]["version"], origin))
+                continue
+            for case in cases:
+                if not case.get("optional") and applies(case.get("markers"), self.version) and case.get("platform", "linux") == "linux":
+                    self.add_poetry_case(name, case, indexes, origin)
+
+    def add_poetry_case(self, name: str, case: Any, indexes: list[Any], origin: Path) -> None:
+        features = [f"3.{minor}" for minor in range(OLDEST_MINOR, NEWEST_MINOR + 10)]
+        fitting = [feature for feature in features if satisfies(full_version(feature, self.version), case.get("python", "*"))]
+        marker = " ; " + " or ".join(f"python_version == '{feature}'" for feature in fitting) if fitting != features else ""
+        if fitting:
+            self.lines.append(f"{name}[{','.join(case.get('extras', []))}]{standard_specifiers(case.get('version', '*'))}{marker}")
+            self.add_source(name, case, indexes, origin)
 
     def add_pyproject(self, path: Path, lists_packages: bool = True) -> None:
         self.pyproject = parse_toml(read_text(path), path)
@@ -251,7 +303,7 @@ class Requirements:
             self.add_metadata({key: project[key] for key in project if key == "requires-python"}, path)
             return
         self.add_metadata(project, path)
-        self.add_uv_settings(self.pyproject)
+        self.add_uv_settings(self.pyproject, path)
         self.add_poetry(poetry, path)
         if not self.lines and "dependencies" in project.get("dynamic", []):
             warn(f"{path} lists no dependencies under [project]; if there are any, export them to requirements.txt")
@@ -279,23 +331,63 @@ class Requirements:
         if found:
             self.add_lock(found[0])
 
+    def disagreement(self, lock: Lock) -> str:
+        """Returns the first requirement that the lock does not satisfy."""
+        version = full_version(next(iter(self.allowed_versions())), self.version)
+        pins = {pin.name: pin for pin in read_lock(lock, version)}
+        for line in self.lines:
+            text, pin = re.split(r"\s*;|\s+--| #", line)[0], pins.get(name_of(line))
+            if line.startswith(("-", f"{self.folder} #")) or (name_of(line) and not self.is_needed(line, feature_version(version))):
+                continue
+            if not name_of(line):  # a path or a URL, as in an export of the lock
+                agrees = any(pin.url for pin in pins.values())
+            elif not pin or "@" in text:
+                agrees = pin is not None and bool(pin.url)
+            else:
+                wanted = packaging("requirements").Requirement(text).specifier
+                agrees = not pin.version or wanted.contains(pin.version, prereleases=True)
+            if not agrees:
+                return text
+        return ""
+
+    def add_requirements_txt(self, path: Path) -> None:
+        """The other files may be left over from a tool that the project no longer uses, so they cannot refuse or contradict it."""
+        self.add_file(path)
+        self.has_requirements_txt = True
+        try:
+            if (self.folder / "pyproject.toml").exists():
+                self.add_pyproject(self.folder / "pyproject.toml", False)
+            unlocked = list(self.pythons)
+            self.find_lock(self.folder)
+            lacking = self.disagreement(self.lock) if self.lock else ""
+        except (SystemExit, ValueError) as failure:
+            warn(f"only requirements.txt applies: {failure}")
+            self.lock, self.pythons = None, []
+            return
+        if self.lock and lacking:
+            warn(
+                f"{self.lock.path.name} does not provide {lacking} of requirements.txt, so it applies only to packages with their own source"
+            )
+            self.is_lock_outdated, self.pythons = True, unlocked
+        sourced = set(map(canonical, self.pyproject.get("tool", {}).get("uv", {}).get("sources", {})))
+        if not self.lock and (names := sorted(sourced & {name_of(line) for line in self.lines if "@" not in line})):
+            warn(f"the source in pyproject.toml is not used for {', '.join(names)}, which requirements.txt takes from your index")
+
     def discover(self, script: Path | None) -> None:
         if script and (block := INLINE_METADATA.search(read_text(script))):
             metadata = parse_toml(re.sub(r"(?m)^# ?", "", block[1]), script)
             self.add_metadata(metadata, script)
-            self.add_uv_settings(metadata)
+            self.add_uv_settings(metadata, script)
             if Path(f"{script}.lock").is_file():
                 self.add_lock(Path(f"{script}.lock"))
             return
-        listed = self.folder / "requirements.txt"
+        if (self.folder / "requirements.txt").exists():
+            self.add_requirements_txt(self.folder / "requirements.txt")
+            return
         if (self.folder / "pyproject.toml").exists():
-            self.add_pyproject(self.folder / "pyproject.toml", not listed.exists())
+            self.add_pyproject(self.folder / "pyproject.toml")
         self.find_lock(self.folder)
-        if listed.exists():
-            self.add_file(listed)
-            if self.lock:
-                warn(f"the versions of {self.lock.path.name} apply; requirements.txt only adds the packages that it lacks")
-        elif not self.lock and not self.lines:
+        if not self.lock and not self.lines:
             for name in ("Pipfile", "setup.py", "environment.yml", "requirements.in", "requirements"):
                 if (self.folder / name).exists():
                     warn(f"{name} is not read; list the packages in requirements.txt, or make a lock file")
@@ -315,6 +407,13 @@ class Requirements:
         except ValueError as error:
             sys.exit(f"the required version of Python is invalid: {error}")
 
+    def allowed_versions(self) -> list[str]:
+        base = feature_version(self.version)
+        minor = int(base.split(".")[1])
+        known = [f"3.{number}" for number in (*range(minor, OLDEST_MINOR - 1, -1), *range(minor + 1, NEWEST_MINOR + 1))]
+        later = (f"3.{number}" for number in range(NEWEST_MINOR + 1, NEWEST_MINOR + 10))
+        return list(filter(self.allows, known)) or list(filter(self.allows, later))[:1] or [base]
+
     def choose_versions(self, is_script: bool) -> list[str]:
         """Another Python is a large layer, which a script gets only if it cannot do without."""
         base = feature_version(self.version)
@@ -324,13 +423,10 @@ class Requirements:
             if pin[3] and not is_script:
                 warn(f"{origin} asks for Python {pin[1]}{pin[3]}; the newest available release of {pin[1]} is used")
             return [pin[1]]
-        if written:
+        versions = self.allowed_versions()
+        if written and not (pin and pin[1] == versions[0]):
             hint = "a script gets another version by requires-python" if is_script else f"name a version from 3.{OLDEST_MINOR} on"
             warn(f"{origin} asks for Python {written}, which is not used; {hint}")
-        minor = int(base.split(".")[1])
-        known = [f"3.{number}" for number in (*range(minor, OLDEST_MINOR - 1, -1), *range(minor + 1, NEWEST_MINOR + 1))]
-        later = (f"3.{number}" for number in range(NEWEST_MINOR + 1, NEWEST_MINOR + 10))
-        versions = list(filter(self.allows, known)) or list(filter(self.allows, later))[:1] or [base]
         for wanted, path in self.pythons:
             if versions[0] == base and not satisfies(self.version, wanted):
                 warn(f"{path} asks for Python {wanted}, but the base has {self.version}")
@@ -338,13 +434,12 @@ class Requirements:
 
     # ---- the plan ----
 
-    def locked_groups(self, lock: Lock, versions: list[str]) -> tuple[list[list[str]], set[str]]:
-        """Returns the lines for each call of pip, which takes one index, and hashes for all packages or none. Also returns the names."""
-        pins = {version: read_lock(lock, full_version(version, self.version)) for version in versions}
+    def locked_groups(self, pins: dict[str, list[Pin]], has_source: bool) -> list[list[str]]:
+        """Returns the lines for each call of pip, which takes one index, and hashes for all packages or none."""
         groups: dict[tuple[str, bool], list[str]] = {}
-        for pin in sorted({pin for found in pins.values() for pin in found}):
-            users = [f"python_version == '{version}'" for version in versions if pin in pins[version]]
-            marker = f" ; {' or '.join(users)}" if len(users) < len(versions) else ""
+        for pin in sorted({pin for found in pins.values() for pin in found if has_own_source(pin) == has_source}):
+            users = [f"python_version == '{version}'" for version in pins if pin in pins[version]]
+            marker = f" ; {' or '.join(users)}" if len(users) < len(pins) else ""
             line = (f"{pin.name} @ {pin.url}" if pin.url else f"{pin.name}=={pin.version}") + marker
             line += "".join(f" --hash={value}" for value in pin.hashes)
             if pin.url.startswith("file:"):
@@ -352,9 +447,9 @@ class Requirements:
             groups.setdefault(
                 (pin.registry, bool(pin.hashes)), [LOCKED, *([f"--index-url {pin.registry}"] if pin.registry else [])]
             ).append(line)
-            if not pin.url:
+            if not pin.url and not self.is_lock_outdated:
                 self.constraints.append(f"{pin.name}=={pin.version}{marker}")
-        return list(groups.values()), {pin.name for found in pins.values() for pin in found}
+        return list(groups.values())
 
     def unlocked_groups(self, packages: list[str]) -> list[list[str]]:
         # If one requirement has a hash, pip demands one of all that it installs together.
@@ -368,21 +463,36 @@ class Requirements:
     def is_needed(self, line: str, version: str) -> bool:
         return bool(name_of(line)) and applies(line.partition(";")[2].partition("--hash")[0].strip(), full_version(version, self.version))
 
+    def groups_with_lock(self, lock: Lock, versions: list[str], packages: list[str]) -> list[list[str]]:
+        """The first list that has a package wins. An outdated lock comes last, for what its own packages need."""
+        pins = {
+            version: read_lock(lock, full_version(version, self.version)) for version in sorted({*versions, feature_version(self.version)})
+        }
+        locked = {pin.name for found in pins.values() for pin in found}
+        own = {pin.name for found in pins.values() for pin in found if has_own_source(pin)}
+        first, others = self.locked_groups(pins, True), self.locked_groups(pins, False)
+        if self.is_lock_outdated:
+            self.lines = [line for line in self.lines if name_of(line) not in own]
+            return first + self.unlocked_groups([line for line in packages if name_of(line) not in own]) + (others if own else [])
+        self.places = {name: url for name, url in self.places.items() if name not in locked}
+        # A lock that was not made from these lines may lack their extras.
+        extras = [
+            line for line in (self.lines if self.has_requirements_txt else []) + packages if re.match(r"[-\w. ]+\[(?!.*--hash)", line)
+        ]
+        self.lines = [line for line in self.lines if name_of(line) not in locked and not line.startswith(f"{self.folder} #")]
+        self.lines = [line for line in self.lines if not name_of(line) or self.is_needed(line, versions[0])]
+        if lacking := ", ".join(filter(None, map(name_of, self.lines))):
+            warn(f"{lock.path.name} lacks {lacking}, so it does not pin that")
+        packages = [line for line in packages if name_of(line) not in locked] + [line for line in extras if name_of(line) in locked - own]
+        return first + others + self.unlocked_groups(packages)
+
     def write(self, versions: list[str], packages: list[str], own: dict[str, str]) -> None:
-        groups: list[list[str]] = []
-        if self.lock:
-            groups, locked = self.locked_groups(self.lock, sorted({*versions, feature_version(self.version)}))
-            self.lines = [line for line in self.lines if name_of(line) not in locked and not line.startswith(f"{self.folder} #")]
-            self.lines = [line for line in self.lines if not name_of(line) or self.is_needed(line, versions[0])]
-            packages = [line for line in packages if name_of(line) not in locked or "[" in line]
-            if lacking := ", ".join(filter(None, map(name_of, self.lines))):
-                warn(f"{self.lock.path.name} lacks {lacking}, so it does not pin that")
-        if unpinned := sorted(self.sourced & set(map(name_of, self.lines))):
-            sys.exit(
-                f"the project has its own source for {', '.join(unpinned)}, which no lock file records; run `uv lock` or `poetry lock`"
-            )
-        groups += [lines for lines in self.unlocked_groups(packages) if any(not re.match(r"-(?!r|-requirement)", line) for line in lines)]
+        groups = self.groups_with_lock(self.lock, versions, packages) if self.lock else self.unlocked_groups(packages)
+        groups = [lines for lines in groups if any(not re.match(r"-(?!r|-requirement)", line) for line in lines)]
+        self.constraints += [f"{name} @ {url}" for name, url in self.places.items()]
         files = {f"requirements-{number}.txt": "\n".join(lines) for number, lines in enumerate(groups)}
+        if files and self.indexes:
+            files["indexes.json"] = json.dumps([index for index in self.indexes if index[0] not in self.places])
         files.update({f"own/{name}": text for name, text in own.items()})
         if files:
             files["constraints.txt"] = "\n".join(self.constraints)

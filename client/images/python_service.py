@@ -1,6 +1,6 @@
-"""Runs inside a Python service, where a .pth file imports it at every start of the interpreter.
+"""Runs inside a Python service, where a .pth file or sitecustomize imports it at every start of the interpreter.
 
-A SQLite database that the program opens in /app moves to /data/databases, and a link takes its place. Django also gets the service's host
+A SQLite database that the program opens among the image's files moves to /data/databases, and a link takes its place. Django also gets the service's host
 name, and serves its static files. Run as a program, with the path of manage.py, it prepares a Django project.
 """
 
@@ -14,10 +14,30 @@ if TYPE_CHECKING:
     from typing import Any
 
 APP, INSTANCE, KEPT, SEEDS = "/app/", "/data/instance", "/data/databases/", "/data/databases/.seeds/"
+OUTSIDE = ".root"  # the folder of KEPT for paths that are not in APP
 COMPANIONS = ("-wal", "-shm", "-journal")
 
 
 # ---- databases ----
+
+
+def name_of(path: str) -> str:
+    return path[len(APP) :] if path.startswith(APP) else OUTSIDE + path
+
+
+def path_of(name: str) -> str:
+    return name[len(OUTSIDE) :] if name.startswith(f"{OUTSIDE}/") else APP + name
+
+
+def is_in_image(folder: str) -> bool:
+    """Is false for /data and volumes, which are kept anyway."""
+    return os.path.isdir(folder) and os.stat(folder).st_dev == os.stat("/").st_dev
+
+
+def is_dispensable(path: str) -> bool:
+    if path.startswith(APP):
+        return False
+    return path.startswith(("/tmp/", "/var/tmp/", "/var/cache/", "/usr/share/")) or "/.cache/" in path or "-packages/" in path
 
 
 def locked() -> Any:
@@ -68,8 +88,8 @@ def is_unwritten(name: str) -> bool:
 
 
 def link(name: str, at_start: bool) -> None:
-    """At the start, a database that has been written beats the project's copy. Later, a file in /app is the program's newest."""
-    path, kept = APP + name, KEPT + name
+    """At the start, a database that has been written beats the project's copy. Later, a file at its path is the program's newest."""
+    path, kept = path_of(name), KEPT + name
     for file in (path, kept, SEEDS + name):
         os.makedirs(os.path.dirname(file), exist_ok=True)
     with locked():
@@ -94,15 +114,14 @@ def link_kept() -> None:
     for folder, folders, files in os.walk(KEPT):
         folders[:] = [name for name in folders if name != ".seeds"]
         for name in (os.path.join(folder, file)[len(KEPT) :] for file in files if not file.endswith(COMPANIONS)):
-            if not os.path.islink(APP + name):
+            if not os.path.islink(path_of(name)):
                 link(name, True)
 
 
-def link_instance(name: str) -> None:
+def link_instance(path: str) -> None:
     """Flask's folder is copied only once, and as a whole, so that a local database never replaces the service's."""
     import shutil
 
-    path = APP + name
     with locked():
         if not os.path.isdir(INSTANCE):
             os.makedirs(path, exist_ok=True)
@@ -121,15 +140,16 @@ def on_connect(database: str) -> None:
         is_written = not {"mode=ro", "mode=memory", "immutable=1", "vfs=memdb"} & set(parts.query.split("&"))
         database = unquote(parts.path) if is_written else ""
     path = os.path.realpath(database) if database not in ("", ":memory:") else ""
-    if path.startswith(APP) and os.path.isdir(os.path.dirname(path)) and not os.path.isdir(path):
-        link(path[len(APP) :], False)
+    if path and is_in_image(os.path.dirname(path)) and not os.path.isdir(path) and not is_dispensable(path):
+        link(name_of(path), False)
 
 
 def on_event(event: str, arguments: tuple[Any, ...]) -> None:
     if event == "sqlite3.connect":
         on_connect(os.fsdecode(arguments[0]))
-    elif event == "os.remove" and arguments[1] == -1 and (path := os.path.abspath(os.fsdecode(arguments[0]))).startswith(APP):
-        kept = KEPT + path[len(APP) :]
+    elif event == "os.remove" and arguments[1] == -1:
+        path = os.path.abspath(os.fsdecode(arguments[0]))
+        kept = KEPT + name_of(path)
         if os.path.islink(path) and os.readlink(path) == kept:
             remove(kept, *(kept + suffix for suffix in COMPANIONS))
 
@@ -218,13 +238,13 @@ class Watcher:
 
 def install() -> None:
     sys.meta_path.insert(0, Watcher())
-    instance = os.environ.get("DSDN_INSTANCE")
+    instance = os.path.join(APP, os.environ.get("DSDN_INSTANCE", ""))
     try:
-        if instance and not os.path.islink(APP + instance):
+        if instance != APP and is_in_image(os.path.dirname(instance)) and not (os.path.islink(instance) or os.path.ismount(instance)):
             link_instance(instance)
         link_kept()
     except OSError as failure:  # Python would go on, and the program would take its database for empty.
-        print(f"dsdn: cannot link the databases in /data to /app: {failure}", file=sys.stderr, flush=True)
+        print(f"dsdn: cannot link the databases in /data: {failure}", file=sys.stderr, flush=True)
         os._exit(1)
 
 

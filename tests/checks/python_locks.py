@@ -40,6 +40,14 @@ def wheel(folder: Path, name: str, tag: str = "py3-none-any", version: str = "1"
     return path
 
 
+def simple_index(folder: Path, *wheels: Path) -> str:
+    for file in wheels:
+        page = folder / file.name.partition("-")[0] / "index.html"
+        page.parent.mkdir(parents=True)
+        page.write_text(f"<!DOCTYPE html><a href='{file.as_uri()}'>{file.name}</a>")
+    return folder.as_uri()
+
+
 class Projects(unittest.TestCase):
     def setUp(self) -> None:
         scratch = tempfile.TemporaryDirectory()
@@ -50,12 +58,13 @@ class Projects(unittest.TestCase):
         wheel(self.index, "own")
         wheel(self.index, "lib", version="2")
         self.said = ""
+        self.pip = {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": str(self.index)}
 
     def write(self, name: str, text: str) -> None:
         (self.project / name).write_text(text)
 
     def script(self, name: str, *arguments: str) -> bool:
-        settings = {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": str(self.index), "PIP_CONFIG_FILE": os.devnull, "PIP_NO_CACHE_DIR": "1"}
+        settings = {**self.pip, "PIP_CONFIG_FILE": os.devnull, "PIP_NO_CACHE_DIR": "1"}
         command = [sys.executable, "-B", str(SCRIPTS / name), BASE, *arguments]
         done = subprocess.run(command, cwd=self.work, env={**os.environ, **settings}, capture_output=True, text=True)
         self.said += done.stderr
@@ -149,18 +158,68 @@ class Projects(unittest.TestCase):
             f"wheels = [{{ hashes = {{ sha256 = '{lib[7:]}' }} }}]\n"
             "[[packages]]\nname = 'absent'\nmarker = \"'dev' in dependency_groups\"\n",
         }
-        self.write("requirements.txt", "lib==2\n")
+        self.write("requirements.txt", "lib\nown==1\n")
         for name, text in locks.items():
             self.write(name, text)
             self.assert_planned(*self.pins())
             (self.project / name).unlink()
 
-    def test_a_source_needs_a_lock(self) -> None:
-        self.write("pyproject.toml", "[project]\ndependencies = ['own']\n[tool.uv.sources]\nown = { path = 'vendor' }")
-        self.assertEqual(self.plan(), [])
+    def test_a_path_applies_without_a_lock(self) -> None:
+        place = f"{{ path = 'vendor/{self.own.name}' }}"
+        self.write("pyproject.toml", f"[project]\ndependencies = ['own[more]']\n[tool.uv.sources]\nown = {place}")
+        self.assertEqual(self.install(), {"own": "vendor 1"}, self.said)
         self.write("uv.lock", ROOT.format(""))
-        self.assertEqual(self.plan(), [])
-        self.assertEqual(self.said.count("its own source for own"), 2)
+        self.assertEqual(self.install(), {"own": "vendor 1"}, self.said)
+        (self.project / "uv.lock").unlink()
+        cases = "[{ version = '1', python = '>=3.13' }, { version = '2', python = '<3.13' }]"
+        self.write("pyproject.toml", f"[tool.poetry.dependencies]\nown = {place}\nlib = {cases}")
+        self.assertEqual(self.install(), {"own": "vendor 1", "lib": "index 1"}, self.said)
+
+    def test_commits_and_members_apply_without_a_lock(self) -> None:
+        (self.top / "pyproject.toml").write_text("[tool.uv.workspace]\nmembers = ['*']")
+        (self.index / "pyproject.toml").write_text("[project]\nname = 'a'\n[tool.uv.sources]\nb = { git = 'https://g.test/b', tag = 'v1' }")
+        self.write("pyproject.toml", "[project]\ndependencies = ['a']\n[tool.uv.sources]\na = { workspace = true }")
+        self.assert_planned("a")
+        self.assertRegex((self.work / "plan/constraints.txt").read_text(), f"^a @ {self.index.as_uri()} #.*\nb @ git.https://g.test/b@v1$")
+
+    def test_an_index_applies_without_a_lock(self) -> None:
+        private = simple_index(self.top / "first", wheel(self.top / "private", "top", requires="lib"), wheel(self.top / "private", "lib"))
+        public = simple_index(
+            self.top / "second", wheel(self.index, "top", version="9"), wheel(self.index, "own"), wheel(self.index, "lib", version="2")
+        )
+        self.pip = {"PIP_NO_INDEX": "0", "PIP_FIND_LINKS": "", "PIP_INDEX_URL": public, "PIP_EXTRA_INDEX_URL": public}
+        text = f"[project]\ndependencies = ['top', 'own']\n[[tool.uv.index]]\nname = 'mine'\nurl = '{private}'\n"
+        self.write("pyproject.toml", text)
+        self.assertEqual(self.install(), {"top": "private 1", "lib": "private 1", "own": "index 1"}, self.said)
+        self.write("pyproject.toml", text + "explicit = true\n[tool.uv.sources]\ntop = { index = 'mine' }")
+        self.assertEqual(self.install(), {"top": "private 1", "lib": "index 2", "own": "index 1"}, self.said)
+        self.write("pyproject.toml", text + "explicit = true\n[tool.uv.sources]\nown = { index = 'mine' }")
+        self.assertIsNone(self.install())
+        self.assertIn("cannot get a wheel of own from the project's index", self.said)
+
+    def test_the_users_index_does_not_stand_in_for_the_projects(self) -> None:
+        private = simple_index(self.top / "first", wheel(self.top / "private", "own", "cp313-cp313-win_amd64"))
+        self.pip = {"PIP_NO_INDEX": "0", "PIP_FIND_LINKS": str(self.index), "PIP_INDEX_URL": private}
+        self.write("pyproject.toml", f"[tool.poetry]\ndependencies = {{ own = '*' }}\nsource = [{{ name = 'mine', url = '{private}' }}]")
+        self.assertIsNone(self.install())
+        self.assertIn("cannot get a wheel of own from the project's index", self.said)
+
+    def test_requirements_txt_beats_a_lock_that_disagrees(self) -> None:
+        lib = f"[[package]]\nname = 'lib'\nversion = '1'\nfiles = [{{ hash = '{digest(self.lib)}' }}]\n"
+        self.write("pdm.lock", lib + f"[[package]]\nname = 'own'\nversion = '1'\npath = 'vendor/{self.own.name}'\n")
+        self.write("requirements.txt", "own\nlib>=2")
+        self.assertEqual(self.install(), {"own": "vendor 1", "lib": "index 2"}, self.said)
+        self.assertIn("pdm.lock does not provide lib>=2", self.said)
+        self.write("pdm.lock", lib)
+        self.write("requirements.txt", "lib[more]")
+        self.assert_planned(self.pins()[1], "lib[more]")
+        for line in ("other", "lib @ https://f.test/lib.zip", str(self.own)):
+            self.write("requirements.txt", line)
+            self.assert_planned(line)
+        for name in ("pdm.lock", "pyproject.toml"):
+            self.write(name, "<<<<<<< HEAD")
+            self.assert_planned(str(self.own))
+            self.assertIn(f"only requirements.txt applies: {self.project / name} has invalid TOML", self.said)
 
     def test_sources_are_built_if_their_hash_is_right(self) -> None:
         self.write("requirements.txt", f"old==1 --hash={digest(self.sources('old'))}")
@@ -177,6 +236,9 @@ class Projects(unittest.TestCase):
         self.write(".python-version", "3.12")
         self.assertIsNone(self.install())
         self.assertIn("native==1 has no wheel for Python 3.12", self.said)
+        wheel(self.index, "native", "cp313-cp313-manylinux2014_x86_64")
+        self.assertEqual(self.install(), {"native": "index 1"}, self.said)
+        self.assertIn("so the base's 3.13.5 is used", self.said)
 
     def test_versions_of_python(self) -> None:
         for name, text, versions in (

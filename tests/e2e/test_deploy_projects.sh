@@ -78,11 +78,18 @@ END
     says "/app/stray is outside /data, and is discarded" err
     serves "" BUILT
 
+    echo "== the database of a Python project with a Dockerfile"
+    cp notes/main.py notes/prices.db container
+    printf '%s\n' 'FROM oci:base' 'COPY main.py prices.db /srv/' 'WORKDIR /srv' 'CMD ["python3", "main.py"]' >container/Dockerfile
+    deploy_public container --name app
+    serves add "1 notes at 6"
+    ends 0 dsdn secret set app A=3
+    serves add "2 notes at 6"
+
     echo 'RUN false' >>container/Dockerfile
-    cp notes/main.py container
     ends 1 dsdn deploy container --name app --public
     says "buildah cannot build Dockerfile" err
-    serves "" BUILT
+    serves "" "2 notes at 6"
 fi
 
 if can_run "the Go server" go; then

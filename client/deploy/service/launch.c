@@ -114,7 +114,7 @@ static int build(struct launch *l, struct dsdn_error *error)
 {
     struct project *p = l->project;
     const struct service_version *old = &l->service.version;
-    if (l->service.deployed) recipe_keep_build(p, (struct dsdn_view){old->manifest, old->manifest_len});
+    recipe_keep_build(p, (struct dsdn_view){old->manifest, l->service.deployed ? old->manifest_len : 0});
     tell_host(l);
     int rc = recipe_image(p, &l->source.builder, &l->image, &l->needs, error);
     if (!rc) rc = exclusions_check(p->sources.exclusions, true, error);
@@ -163,7 +163,8 @@ static int store_layers(struct launch *l, const struct service_version *old, uin
 static void mention_dotenv(const struct launch *l)
 {
     const struct owned *s = &l->service;
-    if (!s->secrets.len && layout_has(l->project->dir, ".env") && !layout_has(l->project->dir, ".env/"))
+    if (!l->project->dockerfile && !s->secrets.len && layout_has(l->project->dir, ".env") &&
+        !layout_has(l->project->dir, ".env/"))
         agent_warn(
             s->client,
             TR(s->client,
@@ -227,9 +228,9 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
     int rc = deploy_check_replaced(s->client, &s->options, l->project, old, d, error);
     s->deployment = *d;
     if (rc || (rc = owned_prepare(s, error))) return rc;
+    if ((rc = build(l, error))) return rc;
     mention_dotenv(l);
-    if ((rc = build(l, error)) || (rc = image_source_enable(&l->source, error)) ||
-        (rc = plan_launch(l, &old_version, &plan, error)))
+    if ((rc = image_source_enable(&l->source, error)) || (rc = plan_launch(l, &old_version, &plan, error)))
         return rc;
     deploy_stage(s->client, &s->options, DEPLOY_UPLOADING);
     if ((rc = store_layers(l, &old_version, plan.cnt, error))) return rc;
