@@ -1,4 +1,4 @@
-/* bucket_lock.h: the locks of buckets, for a command (docs/how-to/lock-a-bucket.md).  Amounts are base units.
+/* bucket_lock.h: the locks of buckets, for a command (docs/reference/backups.md#locking-a-bucket).  Amounts are base units.
  */
 #ifndef DSDN_CLIENT_BUCKET_LOCK_H
 #define DSDN_CLIENT_BUCKET_LOCK_H

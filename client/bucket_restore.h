@@ -1,5 +1,5 @@
 /* bucket_restore.h: brings back earlier states, deleted files and deleted buckets, without moving content
- * (docs/how-to/restore-and-purge.md).  Calls block, and `error` is never NULL.
+ * (docs/reference/buckets.md#history-and-versions).  Calls block, and `error` is never NULL.
  *
  * The space is open with_deleted.  Unless it is open for writing, a call is a dry run.  A gateway may be the
  * bucket's writer. */

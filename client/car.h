@@ -1,4 +1,4 @@
-/* car.h: CAR files into a bucket and out of it (docs/how-to/import-and-export-car.md).
+/* car.h: CAR files into a bucket and out of it (docs/reference/import-export.md#car-files).
  *
  *     PREFIX/CID      each block, once
  *     PREFIX/.car     the outline: the CARv1 with every block left empty.  It is written last, so it never names a missing block */

@@ -307,7 +307,7 @@ struct dsdn_run_options {
     const void *program_bytes, *input_bytes, *store_bytes;
     size_t program_len, input_len, store_len;
 
-    /* For WASI programs, whose standard input is the input.  All of this is public (docs/how-to/run-wasi-programs.md). */
+    /* For WASI programs, whose standard input is the input.  All of this is public (docs/reference/workloads.md#wasi-programs). */
     const char *const *arguments;   /* argv[1] and the following */
     const char *const *environment; /* NAME=VALUE */
     const char *const *folders;     /* DIR, which is read-only at /in, or DIR::/PATH */

@@ -1,4 +1,4 @@
-/* funds.h: the one balance and the one date of a key and its spaces (docs/how-to/pay-rent.md).  Amounts are
+/* funds.h: the one balance and the one date of a key and its spaces (docs/reference/rent.md).  Amounts are
  * base units. */
 #ifndef DSDN_CLIENT_FUNDS_H
 #define DSDN_CLIENT_FUNDS_H

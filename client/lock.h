@@ -1,4 +1,4 @@
-/* lock.h: retention locks on files (docs/how-to/lock-a-file.md).  Amounts are base units, and include gas. */
+/* lock.h: retention locks on files (docs/reference/files.md#locks).  Amounts are base units, and include gas. */
 #ifndef DSDN_CLIENT_LOCK_H
 #define DSDN_CLIENT_LOCK_H
 

@@ -1,4 +1,4 @@
-/* matrix_file.h: matrices in NumPy's .npy format, or as text with one row on each line (docs/how-to/buy-compute.md). */
+/* matrix_file.h: matrices in NumPy's .npy format, or as text with one row on each line (docs/reference/market.md). */
 #ifndef DSDN_CLIENT_MATRIX_FILE_H
 #define DSDN_CLIENT_MATRIX_FILE_H
 

@@ -1,4 +1,4 @@
-/* privacy.h: private runs (docs/how-to/run-privately.md): who may read one, the user's consent, and its
+/* privacy.h: private runs (docs/reference/workloads.md#private-runs): who may read one, the user's consent, and its
  * encryption.
  *
  * To make one, set work_terms.privacy and call image_run_submit, with any kind of program.  dsdn_get_result

@@ -1,4 +1,4 @@
-/* product.h: matrix products on the network (docs/how-to/buy-compute.md). */
+/* product.h: matrix products on the network (docs/reference/market.md). */
 #ifndef DSDN_CLIENT_PRODUCT_H
 #define DSDN_CLIENT_PRODUCT_H
 

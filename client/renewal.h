@@ -1,4 +1,4 @@
-/* renewal.h: makes the client's account the payer of its leases (docs/how-to/pay-rent.md).  Callers that
+/* renewal.h: makes the client's account the payer of its leases (docs/reference/rent.md).  Callers that
  * submit have the lock of writers.  Amounts are base units. */
 #ifndef DSDN_CLIENT_RENEWAL_H
 #define DSDN_CLIENT_RENEWAL_H

@@ -1,4 +1,4 @@
-/* rent.h: our lease, from which everything that we store is paid (docs/how-to/pay-rent.md). */
+/* rent.h: our lease, from which everything that we store is paid (docs/reference/rent.md). */
 #ifndef DSDN_CLIENT_RENT_H
 #define DSDN_CLIENT_RENT_H
 

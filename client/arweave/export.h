@@ -1,4 +1,4 @@
-/* export.h: publishes stored data on Arweave (docs/how-to/import-and-export-arweave.md).
+/* export.h: publishes stored data on Arweave (docs/reference/import-export.md#arweave).
  *
  *     arweave_export_add_place(&x, ...);   stages the data, so that what is priced is what is sent
  *     arweave_export_quote(&x, error);

@@ -1,5 +1,5 @@
 /* import.h: stores Arweave data as a single file or in a
- * bucket (docs/how-to/import-and-export-arweave.md). */
+ * bucket (docs/reference/import-export.md#arweave). */
 #ifndef DSDN_CLIENT_ARWEAVE_IMPORT_H
 #define DSDN_CLIENT_ARWEAVE_IMPORT_H
 

@@ -1,4 +1,4 @@
-/* plan.h: what a nightly backup covers, and for how long (docs/how-to/manage-backups.md#the-plan).
+/* plan.h: what a nightly backup covers, and for how long (docs/reference/backups.md#the-plan).
  *
  * The timer runs the plan in its home, so nobody who can write to the bucket decides what a server reads or
  * pays for.  Each backup publishes it in the bucket's record, so that any machine can check against it. */

@@ -1,4 +1,4 @@
-/* restic.h: has restic keep a repository at the top of a bucket (docs/how-to/manage-backups.md#with-restic).
+/* restic.h: has restic keep a repository at the top of a bucket (docs/reference/backups.md#with-restic).
  *
  * restic runs as a child, and reaches the bucket through an S3 server in this process.  Each path is one
  * snapshot of restic, and the copies of its busy SQLite databases are a second one.  The record names both.

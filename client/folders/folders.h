@@ -1,4 +1,4 @@
-/* folders.h: copies files between local folders and buckets, and lists, renames and removes keys (docs/how-to/sync-a-folder.md).
+/* folders.h: copies files between local folders and buckets, and lists, renames and removes keys (docs/reference/buckets.md).
  *
  *     folder_resolve(f, "dsdn://photos", FOLDER_PREFIX | FOLDER_NEW, &place, error);
  *     folder_send(f, &(struct folder_source){"photos"}, 1, &place, &bucket, error);

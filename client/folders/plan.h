@@ -1,4 +1,4 @@
-/* plan.h: decides what a copy between a folder and a bucket does (docs/how-to/sync-a-folder.md). */
+/* plan.h: decides what a copy between a folder and a bucket does (docs/reference/buckets.md). */
 #ifndef DSDN_CLIENT_FOLDERS_PLAN_H
 #define DSDN_CLIENT_FOLDERS_PLAN_H
 

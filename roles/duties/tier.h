@@ -1,4 +1,4 @@
-/* tier.h: the service tiers of storage (docs/how-to/choose-a-tier.md).  No reducer knows them.
+/* tier.h: the service tiers of storage (docs/reference/buckets.md#tiers).  No reducer knows them.
  *
  * An owner names a tier in a field of ObjectDeclared that is otherwise unused: `manifest` for a file, and
  * `rf` for the head of a bucket.  The margin of data is the number of nodes that may fail before it is

@@ -1,5 +1,5 @@
 /* read_payer.h: pays nodes for what a transfer client reads, within a monthly budget
- * (docs/how-to/pay-for-downloads.md).  Nodes serve on credit, so no download waits for a payment.  Amounts
+ * (docs/reference/rent.md#downloads).  Nodes serve on credit, so no download waits for a payment.  Amounts
  * are base units.  One thread; every function accepts a NULL payer. */
 #ifndef DSDN_SERVICES_HOST_READ_PAYER_H
 #define DSDN_SERVICES_HOST_READ_PAYER_H

@@ -1,5 +1,5 @@
 /* rent_keeper.h: a write keeps the date to which its lease is paid
- * (docs/how-to/pay-rent.md#how-writes-keep-the-date).
+ * (docs/reference/rent.md#how-writes-keep-the-date).
  *
  * The log shows how long a lease lasts, but not why.  Time that came from a deletion must not be kept, or
  * each rotation of a backup would double the lease.  So a writer records the date that was paid for in

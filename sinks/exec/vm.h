@@ -1,4 +1,4 @@
-/* vm.h: runs a Linux program that nobody trusts, locked into namespaces of its own (workloads of kind 2, docs/how-to/run-linux-programs.md).
+/* vm.h: runs a Linux program that nobody trusts, locked into namespaces of its own (workloads of kind 2, docs/reference/workloads.md).
  *
  * Image and input alone decide what runs: there are no arguments and no environment of the caller's.  An image is
  *   - one static binary (ELF), or

@@ -1,4 +1,4 @@
-/* renewal.h: leases that renew from their payer's account (docs/how-to/pay-rent.md).  No I/O.  Amounts are
+/* renewal.h: leases that renew from their payer's account (docs/reference/rent.md).  No I/O.  Amounts are
  * base units. */
 #ifndef DSDN_SINKS_FILES_RENEWAL_H
 #define DSDN_SINKS_FILES_RENEWAL_H

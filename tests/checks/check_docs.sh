@@ -86,7 +86,7 @@ done < <(grep -noE "$pattern" "${pages[@]}" | grep -v '^CHANGELOG\.md:')
 # tests/released keeps files of earlier releases as they were.
 while IFS=: read -r file line path; do
     [ -e "${path#?}" ] || fail "$file:$line: ${path#?} does not exist"
-done < <(grep -rnoIE --exclude='*.md' --exclude='*.h' --exclude-dir=released --exclude-dir=node_modules \
+done < <(grep -rnoIE --exclude='*.md' --exclude-dir=released --exclude-dir=node_modules \
     '[^a-z]docs/[A-Za-z0-9_/-]+\.(md|json|[ch1])\b' "${folders[@]}" CMakeLists.txt .env.mainnet.example |
     grep -v '^adapters/celestia/nmt\.h:') # cites a page of another project
 

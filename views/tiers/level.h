@@ -1,5 +1,5 @@
 /* level.h: how well the storage of an owner kept its tiers in a period, from the log alone
- * (docs/how-to/choose-a-tier.md).  The invoice and the explorer both use it.
+ * (docs/reference/buckets.md#tiers).  The invoice and the explorer both use it.
  *
  * Whoever replays the log with dsdn_engine_track calls tier_meter_batch after each batch.  The meter looks
  * only at changed rows, and keeps only objects that have a tier.  What it reports does not depend on where

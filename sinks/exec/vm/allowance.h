@@ -1,4 +1,4 @@
-/* allowance.h: what a program may use, derived from its options and its image (docs/how-to/run-linux-programs.md).
+/* allowance.h: what a program may use, derived from its options and its image (docs/reference/workloads.md#linux-programs).
  *
  * A program that stays one process has one address space and one descriptor table.  It can therefore have extra
  * threads, socket pairs and reserved address space without multiplying what it may cost the host. */
