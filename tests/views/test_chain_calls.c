@@ -73,6 +73,39 @@ static void each_kind_of_address(void **unused)
     chain_close(&chain);
 }
 
+static void a_validator_that_is_no_node(void **unused)
+{
+    (void)unused;
+    uint8_t validator[32];
+    char expected[200];
+    chain_open(&chain, &(struct chain_options){.version = 4});
+    made_key(3, validator);
+    gives(OK, chain_stand(&chain, validator, 50000 * TOKEN));
+    assert_string_equal(answer("get_stake", validator), "{\"stake\":\"5000000000000\"}");
+    assert_string_equal(answer("get_node_role", validator), "{\"role\":2}");
+    assert_string_equal(answer("get_node_class", validator), "{\"class\":null}");
+    assert_non_null(strstr(answer("check_slashing_status", validator), "{\"known\":true,\"banned\":false,\"cooling\":false,"));
+
+    struct dsdn_state *s = chain_state(&chain);
+    struct dsdn_row_standing *v = dsdn_standing_edit(s, dsdn_standing_insert(s, validator));
+    uint64_t window_ms = (uint64_t)DSDN_SETTING(s, fault_window_ms);
+    v->offences = 2;
+    v->earlier_offence_ms = chain.time_ms - 1;
+    v->offence_ms = chain.time_ms;
+    v->jailed_until = dsdn_clock_at(s, chain.time_ms + 500);
+    snprintf(expected, sizeof expected, "\"banned\":false,\"cooling\":true,\"banned_until_ms\":\"0\",\"cooldown_until_ms\":\"%llu\",\"faults\":2",
+             (unsigned long long)chain.time_ms + 500);
+    assert_non_null(strstr(answer("check_slashing_status", validator), expected));
+    chain.time_ms += window_ms;
+    assert_non_null(strstr(answer("check_slashing_status", validator), "\"faults\":1"));
+    chain.time_ms++;
+    v->jailed_until = 0;
+    v->closed = 1;
+    assert_non_null(strstr(answer("check_slashing_status", validator),
+                           "\"banned\":true,\"cooling\":false,\"banned_until_ms\":\"18446744073709551615\",\"cooldown_until_ms\":\"0\",\"faults\":0"));
+    chain_close(&chain);
+}
+
 static const uint8_t offender[32] = {0xee};
 
 INSTEAD(struct dsdn_gate_slashing, dsdn_gate_slashing_status,
@@ -102,7 +135,7 @@ static void each_penalty_has_its_own_member(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_kind_of_address),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(each_kind_of_address), cmocka_unit_test(a_validator_that_is_no_node),
                                        cmocka_unit_test(each_penalty_has_its_own_member)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
