@@ -6,6 +6,7 @@
 #include "client/work_account.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
+#include "roles/storage/owned.h"
 #include "sinks/files/renewal.h"
 
 #include <stdlib.h>
@@ -22,8 +23,34 @@ enum {
 struct leases {
     const struct dsdn *client;
     uint8_t *owners;
+    struct dsdn_buffer locks;
     struct dsdn_rent_pool pool;
 };
+
+static bool add_lock(struct leases *l, const uint8_t owner[32], uint64_t bytes, uint64_t end_ms)
+{
+    struct dsdn_rent_lock lock = {.bytes = bytes, .end_ms = end_ms};
+    memcpy(lock.owner, owner, 32);
+    if (dsdn_buffer_add(&l->locks, (const uint8_t *)&lock, sizeof lock, NULL)) return false;
+    l->pool.locks = (const void *)l->locks.bytes;
+    l->pool.lock_cnt++;
+    return true;
+}
+
+static bool add_locks(struct leases *l, const struct dsdn_state *s, const uint8_t owner[32])
+{
+    uint32_t lease = dsdn_rent_known(s) ? dsdn_lease_find(s, owner) : DSDN_NO_ROW;
+    if (lease == DSDN_NO_ROW || !dsdn_lease_at(s, lease)->locked) return true;
+    /* Locks that cannot be listed count as ended, which gives an earlier date. */
+    if (l->client->follower.light && dsdn_lease_at(s, lease)->objects > CLIENT_LIGHT_ROWS_MAX)
+        return add_lock(l, owner, dsdn_lease_at(s, lease)->locked, 0);
+    const struct dsdn_table *objects = dsdn_objects_with(s, owner);
+    for (uint32_t row = 0; row < objects->row_end; row++) {
+        const struct dsdn_row_object *o = dsdn_table_live(objects, row) ? dsdn_object_at(s, row) : NULL;
+        if (o && o->locked_ms && dsdn_equal32(o->owner, owner) && !add_lock(l, owner, o->declared_bytes, o->locked_ms)) return false;
+    }
+    return true;
+}
 
 static void add_lease(void *self, uint32_t space, const uint8_t owner[32])
 {
@@ -31,15 +58,22 @@ static void add_lease(void *self, uint32_t space, const uint8_t owner[32])
     const struct dsdn_rent_view view = client_rent_view(l->client, owner);
     uint8_t *owners = realloc(l->owners, ((size_t)l->pool.owner_cnt + 1) * 32);
     (void)space;
+    bool complete = owners && add_locks(l, view.state, owner);
     /* Without memory, no renewal is counted on. */
     l->pool.fees_per_day =
-        dsdn_capped_add(l->pool.fees_per_day, owners ? dsdn_renewal_drawn_fees(&view) : UINT64_MAX);
+        dsdn_capped_add(l->pool.fees_per_day, complete ? dsdn_renewal_drawn_fees(&view) : UINT64_MAX);
     if (!owners) return;
     memcpy(owners + (size_t)l->pool.owner_cnt++ * 32, owner, 32);
     l->pool.owners = l->owners = owners;
 }
 
-/* The spaces of another account cannot be found.  The caller frees `owners`. */
+static void leases_free(struct leases *l)
+{
+    free(l->owners);
+    dsdn_buffer_free(&l->locks);
+}
+
+/* The spaces of another account cannot be found. */
 static struct leases leases_of(const struct dsdn *a, const uint8_t account[32])
 {
     struct leases l = {.client = a};
@@ -54,17 +88,18 @@ struct dsdn_rent_outlook client_rent_outlook(const struct dsdn *a, const uint8_t
 {
     struct dsdn_rent_view view = client_rent_view(a, owner);
     const struct dsdn_renewal renewal = dsdn_renewal_of(&view);
-    if (!renewal.on) return dsdn_rent_outlook(&view);
-    const struct leases l = leases_of(a, renewal.payer);
+    struct leases l = renewal.on ? leases_of(a, renewal.payer) : (struct leases){.client = a};
     view.pool = &l.pool;
+    /* The owner is not among the leases if it has no payer, or is a space of another account. */
+    if (!dsdn_rent_unlocked_bytes(&view, UINT64_MAX) && !add_locks(&l, view.state, owner)) l.pool.fees_per_day = UINT64_MAX;
     const struct dsdn_rent_outlook outlook = dsdn_rent_outlook(&view);
-    free(l.owners);
+    leases_free(&l);
     return outlook;
 }
 
 struct dsdn_funds client_funds(const struct dsdn *a)
 {
-    const struct leases l = leases_of(a, a->key.public_key);
+    struct leases l = leases_of(a, a->key.public_key);
     struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
     struct dsdn_funds funds = {.total = client_work_holdings(a),
                                .deletion_ms = UINT64_MAX,
@@ -76,11 +111,12 @@ struct dsdn_funds client_funds(const struct dsdn *a)
         view.owner = l.owners + 32 * i;
         (void)dsdn_rent_foresee(&view, &lease);
         funds.total += lease.left + dsdn_chain_spendable(view.state, view.owner, view.now_ms);
-        if (lease.over || !(dsdn_rent_deposits(view.state) ? lease.declared : lease.bytes)) continue;
+        bool pays = !lease.over && (dsdn_rent_deposits(view.state) ? lease.declared : lease.bytes);
+        if (!pays && !dsdn_rent_unlocked_bytes(&view, UINT64_MAX)) continue;
         funds.deletion_ms = MIN(funds.deletion_ms, lease.deletion_ms);
         funds.renews &= dsdn_renewal_of(&view).on;
     }
-    free(l.owners);
+    leases_free(&l);
     return funds;
 }
 

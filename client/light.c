@@ -88,15 +88,14 @@ int agent_need_holdings(struct dsdn *a, struct dsdn_error *error)
 
 int agent_need_owner(struct dsdn *a, const uint8_t owner[32], struct dsdn_error *error)
 {
-    enum { ROWS_MAX = 200000 };
     if (!a->follower.light) return DSDN_OK;
     const struct dsdn_state *s = follower_state(&a->follower);
     const uint32_t lease = dsdn_lease_find(s, owner);
     uint64_t cnt = lease == DSDN_NO_ROW ? 0 : dsdn_lease_at(s, lease)->objects;
-    if (cnt > ROWS_MAX) return agent_need_log(a, error);
+    if (cnt > CLIENT_LIGHT_ROWS_MAX) return agent_need_log(a, error);
     const struct dsdn_table *objects = dsdn_objects_with(s, owner);
     for (uint32_t row = 0; row < objects->row_end; row++)
         if (dsdn_table_live(objects, row) && dsdn_equal32(dsdn_object_at(s, row)->owner, owner))
             cnt += dsdn_object_at(s, row)->chunk_rows;
-    return cnt > ROWS_MAX ? agent_need_log(a, error) : DSDN_OK;
+    return cnt > CLIENT_LIGHT_ROWS_MAX ? agent_need_log(a, error) : DSDN_OK;
 }

@@ -25,6 +25,7 @@ int agent_need_votes(struct dsdn *a, struct dsdn_error *error);
 /* agent_need_holdings fetches the tables in which an account can have tokens (views/account.h), or else calls
  * agent_need_log. */
 int agent_need_holdings(struct dsdn *a, struct dsdn_error *error);
+enum { CLIENT_LIGHT_ROWS_MAX = 200000 };
 /* agent_need_owner calls agent_need_log if an owner has too many objects or chunks to list them by proof. */
 int agent_need_owner(struct dsdn *a, const uint8_t owner[32], struct dsdn_error *error);
 

@@ -61,7 +61,7 @@ static struct lease_sums sum_leases(const struct session *s)
     return sum;
 }
 
-/* The date counts only what the leases pay for now, and a lock has prepaid its own rent. */
+/* A lock has prepaid its own rent, so the date can be much earlier than the present rent suggests. */
 static void tell_rent_after_locks(const struct session *s)
 {
     const struct lease_sums sum = sum_leases(s);
@@ -69,7 +69,7 @@ static void tell_rent_after_locks(const struct session *s)
     uint64_t rent = sum.locked_bytes ? dsdn_rent_cost(sum.state, sum.locked_bytes, 30 * 86400) : 0;
     if (rent)
         agent_info(s->client,
-                   spoken("when its locks end, your locked data costs %s tokens in 30 days; that can shorten this time"),
+                   spoken("when its locks end, your locked data costs %s tokens in 30 days; the date allows for that"),
                    cli_tokens_text(rent, tokens));
 }
 

@@ -568,7 +568,7 @@ void remote_status(const struct remote *r, struct remote_status *status)
                                      .pushed_bytes = r->pushed_bytes,
                                      .trouble = r->trouble};
     const struct dsdn_renewal renewal = renewal_of(r);
-    const struct dsdn_rent_pool pool = {renewal.payer, 1, fees_per_day(r, payer_now(r->options.follower))};
+    const struct dsdn_rent_pool pool = {.owners = renewal.payer, .owner_cnt = 1, .fees_per_day = fees_per_day(r, payer_now(r->options.follower))};
     struct dsdn_rent_view view = view_of(r);
     view.pool = &pool;
     status->reads = read_payer_counts(r->reads);

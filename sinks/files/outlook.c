@@ -119,7 +119,8 @@ uint64_t dsdn_rent_needed(const struct dsdn_rent_view *view, uint64_t bytes, uin
     if (!dsdn_rent_known(view->state)) return 0;
     (void)dsdn_rent_lease(view->state, view->owner, view->now_ms, &lease);
     uint64_t all = committed(view, &lease, bytes);
-    uint64_t funded_s = dsdn_capped_add(seconds, deposit_seconds(view->state)), extra = surcharge(view, all, funded_s);
+    uint64_t funded_s = dsdn_capped_add(seconds, deposit_seconds(view->state));
+    uint64_t extra = dsdn_capped_add(surcharge(view, all, funded_s), dsdn_rent_after_locks(view, seconds));
     uint64_t lacks = dsdn_rent_lacks(view->state, view->owner, bytes, seconds, view->now_ms);
     uint64_t surplus = lacks ? 0 : dsdn_capped_sub(lease.left, dsdn_rent_cost(view->state, all, funded_s));
     return dsdn_capped_add(lacks, dsdn_capped_sub(extra, surplus));
@@ -156,12 +157,14 @@ uint64_t dsdn_rent_paid_until(const struct dsdn_rent_view *view, uint64_t bytes,
     struct dsdn_lease_now lease;
     if (!dsdn_rent_known(view->state)) return UINT64_MAX;
     (void)dsdn_rent_lease(view->state, view->owner, view->now_ms, &lease);
-    uint64_t longest = dsdn_rent_forecast(view, committed(view, &lease, bytes), SECONDS_MAX),
-             funds = dsdn_capped_add(lease.left, units);
-    if (!longest) return UINT64_MAX;
+    uint64_t all = committed(view, &lease, bytes), funds = dsdn_capped_add(lease.left, units);
+    uint64_t longest = dsdn_capped_add(dsdn_rent_forecast(view, all, SECONDS_MAX), dsdn_rent_after_locks(view, SECONDS_MAX));
+    uint64_t later = dsdn_rent_forecast(view, dsdn_capped_add(all, dsdn_rent_unlocked_bytes(view, UINT64_MAX)), SECONDS_MAX);
+    if (!later) return UINT64_MAX;
     if (funds < longest)
         return time_after(view, funded_seconds(view, bytes, &(struct dsdn_rent_budget){.units = units}, 0));
-    return time_after(view, dsdn_mul_div(funds, SECONDS_MAX, longest) - deposit_seconds(view->state));
+    return time_after(view, dsdn_capped_add(SECONDS_MAX, dsdn_mul_div(funds - longest, SECONDS_MAX, later)) -
+                                deposit_seconds(view->state));
 }
 
 uint64_t dsdn_rent_funded_until(const struct dsdn_rent_view *view, const struct dsdn_rent_budget *budget)
@@ -179,15 +182,17 @@ uint64_t dsdn_rent_deletion(const struct dsdn_rent_view *view, uint64_t paid_unt
 bool dsdn_rent_foresee(const struct dsdn_rent_view *view, struct dsdn_lease_now *lease)
 {
     if (!dsdn_rent_lease(view->state, view->owner, view->now_ms, lease)) return false;
-    uint64_t renewed_ms = view->pool && !lease->over ? dsdn_renewal_until(view, view->pool) : 0;
+    bool has_locks = dsdn_rent_unlocked_bytes(view, UINT64_MAX) != 0;
+    if (lease->over && !has_locks) return true; /* the end of a lock opens it again */
+    uint64_t renewed_ms = view->pool ? dsdn_renewal_until(view, view->pool) : 0;
     if (renewed_ms) {
         lease->debt = 0; /* the next review pays it */
         lease->arrears_ms = renewed_ms;
         lease->deletion_ms = dsdn_rent_deletion(view, renewed_ms);
         return true;
     }
-    if (lease->debt || lease->over || !surcharge(view, lease->bytes, SECONDS_MAX)) return true;
-    lease->arrears_ms = MIN(lease->arrears_ms, dsdn_rent_paid_until(view, 0, 0));
+    if (lease->debt || !(has_locks || surcharge(view, lease->bytes, SECONDS_MAX))) return true;
+    lease->arrears_ms = MIN(lease->over ? UINT64_MAX : lease->arrears_ms, dsdn_rent_paid_until(view, 0, 0));
     lease->deletion_ms = dsdn_rent_deletion(view, lease->arrears_ms);
     return true;
 }
@@ -204,7 +209,7 @@ struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view)
     for (uint32_t row = 0; row < objects->row_end; row++) {
         if (!dsdn_table_live(objects, row)) continue;
         const struct dsdn_row_object *o = dsdn_object_at(s, row);
-        if (o->deleted || o->locked_ms || !dsdn_equal32(o->owner, view->owner)) continue;
+        if (o->deleted || (o->locked_ms && !view->pool) || !dsdn_equal32(o->owner, view->owner)) continue;
         if (dsdn_object_gone(s, o))
             outlook.lost_cnt++;
         else if (o->declared_ms > uploaded_ms)

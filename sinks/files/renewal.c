@@ -70,6 +70,42 @@ uint64_t dsdn_renewal_drawn_fees(const struct dsdn_rent_view *view)
                         MAX(r.drawn_for_ms, DRAWS_SPAN_MIN_DAYS * DSDN_DAY_MS));
 }
 
+/* ---- locks that end ---- */
+
+struct unlocked {
+    uint64_t bytes;
+    dsdn_u128 locked_byte_seconds; /* from now on */
+};
+
+static struct unlocked unlocked_within(const struct dsdn_rent_view *view, uint64_t seconds)
+{
+    struct unlocked sum = {0, 0};
+    for (size_t i = 0; view->pool && i < view->pool->lock_cnt; i++) {
+        const struct dsdn_rent_lock *lock = &view->pool->locks[i];
+        uint64_t left_s = dsdn_capped_sub(lock->end_ms, view->now_ms) / 1000;
+        if (left_s >= seconds || !dsdn_equal32(lock->owner, view->owner)) continue;
+        sum.bytes += lock->bytes;
+        sum.locked_byte_seconds += (dsdn_u128)lock->bytes * left_s;
+    }
+    return sum;
+}
+
+uint64_t dsdn_rent_unlocked_bytes(const struct dsdn_rent_view *view, uint64_t seconds)
+{
+    return unlocked_within(view, seconds).bytes;
+}
+
+/* All are taken to end at their mean time.  That is exact at a constant price, and too dear at a rising one. */
+uint64_t dsdn_rent_after_locks(const struct dsdn_rent_view *view, uint64_t seconds)
+{
+    const struct unlocked u = unlocked_within(view, seconds);
+    if (!u.bytes) return 0;
+    uint64_t grace_s = dsdn_whole(DSDN_SETTING(view->state, rent_grace_ms)) / 1000;
+    uint64_t prepaid = dsdn_capped_add(dsdn_rent_forecast(view, u.bytes, (uint64_t)(u.locked_byte_seconds / u.bytes)),
+                                       dsdn_rent_cost(view->state, u.bytes, grace_s));
+    return dsdn_capped_sub(dsdn_rent_forecast(view, u.bytes, dsdn_capped_add(seconds, grace_s)), prepaid);
+}
+
 /* ---- the date ----
  * A lease takes the rent of a whole review period whenever its paid time is over.  So it lasts for a time if,
  * at its last renewal before then, the other leases have left enough.  Times are seconds from now. */
@@ -79,13 +115,14 @@ static uint64_t period_of(const struct dsdn_state *s)
     return MAX(dsdn_whole(DSDN_SETTING(s, rent_review_ms)) / 1000, 1);
 }
 
-/* The last renewal up to a time at which the lease needs one.  A price rise shifts the renewals, so then it
- * may be at that time. */
+/* The last renewal up to a time at which the lease needs one.  A price rise or the end of a lock shifts the
+ * renewals, so then it may be at that time. */
 static uint64_t last_renewal(const struct dsdn_rent_view *view, uint64_t seconds)
 {
     const struct dsdn_lease_now lease = lease_of(view);
     uint64_t first = dsdn_capped_sub(lease.arrears_ms, view->now_ms) / 1000;
     bool regular = !lease.debt && lease.bytes == lease.declared && first <= seconds &&
+                   !dsdn_rent_unlocked_bytes(view, seconds) &&
                    dsdn_rent_forecast(view, lease.bytes, SECONDS_MAX) ==
                        dsdn_rent_cost(view->state, lease.bytes, SECONDS_MAX);
     return regular ? seconds - (seconds - first) % period_of(view->state) : seconds;
@@ -102,7 +139,8 @@ static uint64_t taken_by_others(const struct dsdn_rent_view *view, const struct 
         other.owner = pool->owners + 32 * i;
         const struct dsdn_renewal theirs = dsdn_renewal_of(&other);
         if (dsdn_equal32(other.owner, view->owner) || !dsdn_equal32(theirs.payer, own.payer) ||
-            !lease_of(&other).declared || !dsdn_rent_needed(&other, 0, seconds))
+            !(lease_of(&other).declared || dsdn_rent_unlocked_bytes(&other, seconds)) ||
+            !dsdn_rent_needed(&other, 0, seconds))
             continue;
         taken = dsdn_capped_add(
             taken, dsdn_rent_needed(&other, 0, last_renewal(&other, seconds) + period + period / LATE_SHARE));
@@ -125,7 +163,8 @@ static uint64_t payer_lasts_until(const struct dsdn_rent_view *view, const struc
     uint64_t available = dsdn_renewal_available(view), covered = 0, uncovered = SECONDS_MAX;
     if (!dsdn_renewal_of(view).on || balance_needed(view, pool, 0) > available) return 0;
     if (balance_needed(view, pool, SECONDS_MAX) <= available) {
-        uint64_t own = dsdn_rent_forecast(view, lease_of(view).declared, SECONDS_MAX);
+        uint64_t own = dsdn_capped_add(dsdn_rent_forecast(view, lease_of(view).declared, SECONDS_MAX),
+                                       dsdn_rent_after_locks(view, SECONDS_MAX));
         uint64_t all = dsdn_capped_add(own, taken_by_others(view, pool, SECONDS_MAX));
         uint64_t until_ms =
             dsdn_rent_paid_until(view, 0, all ? dsdn_mul_div(available, own, all) : available);
@@ -143,7 +182,7 @@ static uint64_t own_reserve(const struct dsdn_rent_view *view, const struct dsdn
 {
     if (!dsdn_renewal_of(view).limited) return 0;
     uint64_t reserve = dsdn_payer_available(view->state, view->owner, view->now_ms);
-    uint64_t rent = dsdn_rent_cost(view->state, lease_of(view).declared, DAY_S);
+    uint64_t rent = dsdn_rent_cost(view->state, lease_of(view).declared + dsdn_rent_unlocked_bytes(view, UINT64_MAX), DAY_S);
     return rent ? dsdn_mul_div(reserve, rent, dsdn_capped_add(rent, pool->fees_per_day)) : 0;
 }
 

@@ -28,12 +28,25 @@ uint64_t dsdn_renewal_limit_percent(const struct dsdn_rent_view *view);
 /* What the owner has recently drawn and spent in a day, beyond its rent. */
 uint64_t dsdn_renewal_drawn_fees(const struct dsdn_rent_view *view);
 
-/* What else an account pays for. */
+/* A locked object.  When its lock ends, its owner's lease pays for it again. */
+struct dsdn_rent_lock {
+    uint8_t owner[32];
+    uint64_t bytes, end_ms;
+};
+
+/* What else an account pays for, now or later. */
 struct dsdn_rent_pool {
     const uint8_t *owners; /* 32 bytes each; those whose leases have another payer are ignored */
     uint32_t owner_cnt;
     uint64_t fees_per_day;
+    const struct dsdn_rent_lock *locks; /* of those owners */
+    size_t lock_cnt;
 };
+
+/* The owner's bytes in view->pool whose locks end within so many seconds; UINT64_MAX counts them all. */
+uint64_t dsdn_rent_unlocked_bytes(const struct dsdn_rent_view *view, uint64_t seconds);
+/* Their rent from the ends of their locks until then.  A lock hands its deposit back, so that is not counted. */
+uint64_t dsdn_rent_after_locks(const struct dsdn_rent_view *view, uint64_t seconds);
 
 /* When the lease falls into arrears that its payer cannot pay; UINT64_MAX: never.  0: it has no payer, or is
  * in such arrears. */

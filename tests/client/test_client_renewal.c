@@ -113,6 +113,43 @@ static void the_first_lease_ends_on_the_date(void **unused)
     }
 }
 
+static void lock_file(int owner, uint32_t number, uint64_t days)
+{
+    static struct file file;
+    file_make(&file, owner, number);
+    gives(OK, chain_event(&chain, owner, dsdn_EVENT_object_locked,
+                         &(struct dsdn_ev_object_locked){.object = file.id, .until = chain.time_ms + days * DAY_MS, .max_fee = {0, TOKEN}}));
+}
+
+/* The rounds differ in which files are locked, in the balance, and in whether the rent renews. */
+static void the_date_allows_for_the_ends_of_locks(void **unused)
+{
+    static const struct {
+        uint64_t own_days, space_days[3], balance_days;
+        bool renews;
+    } cases[] = {{0, {40, 40, 40}, 500, true}, {50, {30, 90, 150}, 400, true}, {0, {0, 20, 3000}, 400, true},
+                 {60, {90, 90, 90}, 0, true},  {3000, {10, 10, 45}, 0, false}, {25, {3000, 3000, 3000}, 0, false}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        if (i) rig_end(unused);
+        open_with_files(6);
+        rig_transfer(ALICE, rig_key(SPACE), 10 * TOKEN);
+        if (cases[i].own_days) lock_file(BOB, 1, cases[i].own_days);
+        for (uint32_t k = 0; k < 3; k++)
+            if (cases[i].space_days[k]) lock_file(SPACE, k + 2, cases[i].space_days[k]);
+        rig_transfer(SPACE, rig_key(ALICE), chain_balance(&chain, SPACE) - TOKEN);
+        succeeds(dsdn_set_renewal(rig.client, cases[i].renews, no_error()));
+        leave_for_rent(cases[i].balance_days * DAILY_RENT);
+        uint64_t date_ms = funds().deletion_ms;
+        struct dsdn_rent_info own = {.struct_size = sizeof own}, space = own;
+        succeeds(dsdn_get_rent(rig.client, NULL, &own, no_error()));
+        succeeds(dsdn_get_rent(rig.client, rig_key(SPACE), &space, no_error()));
+        assert_int_equal(date_ms, own.deletion_ms < space.deletion_ms ? own.deletion_ms : space.deletion_ms);
+        while (!lease_of(BOB)->over && !lease_of(SPACE)->over) rig_pass(12 * HOUR_MS);
+        print_message("case %zu: %lld hours\n", i, ((long long)chain.time_ms - (long long)date_ms) / 3600000);
+        assert_in_range(chain.time_ms, date_ms, date_ms + 30 * DAY_MS);
+    }
+}
+
 static void a_space_lasts_on_its_own_tokens_after_the_account(void **unused)
 {
     for (uint64_t days = 0; days < 200; days += 90) {
@@ -257,6 +294,7 @@ int main(void)
         TEST(renewal_stays_off_until_it_is_turned_on),
         TEST(an_older_network_has_no_renewal),
         TEST(the_first_lease_ends_on_the_date),
+        TEST(the_date_allows_for_the_ends_of_locks),
         TEST(a_space_lasts_on_its_own_tokens_after_the_account),
         TEST(a_loss_is_reported_without_the_rows_of_its_files),
         TEST(a_warning_of_deletion_exempts_locked_files),

@@ -54,7 +54,7 @@ uint64_t owned_data_end(const struct owned *s)
 {
     struct dsdn_rent_view view = client_rent_view(s->client, s->data_key.public_key);
     const struct dsdn_renewal renewal = dsdn_renewal_of(&view);
-    const struct dsdn_rent_pool pool = {renewal.payer, 1, 0};
+    const struct dsdn_rent_pool pool = {.owners = renewal.payer, .owner_cnt = 1};
     struct dsdn_lease_now lease;
     if (renewal.on) view.pool = &pool;
     return dsdn_rent_foresee(&view, &lease) ? lease.deletion_ms : UINT64_MAX;
