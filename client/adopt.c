@@ -9,6 +9,7 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
+#include "sinks/node/bond.h"
 #include "views/network_node.h"
 #include "views/tokens.h"
 
@@ -18,7 +19,7 @@ enum {
     CALL_MS = 30000, /* for one address: lookup, connection and response */
     TURN_MS = 20,
     ROWS_MAX = 3, /* that a node adds: its stake, itself and its zone */
-    STAKE_LEN_MAX = 128,
+    STAKE_LEN_MAX = 128, /* also of a transfer */
     FAILURES_CAP = 300,
     MARGIN_PARTS = 5, /* the margin of a stake is a fifth of the minimum */
 };
@@ -183,6 +184,17 @@ static uint64_t fees_of_one(const struct dsdn *a)
     return dsdn_capped_add(gas, dsdn_row_price(s, ROWS_MAX));
 }
 
+/* Returns the most that the transfer costs, with the row of a new account. */
+static uint64_t plan_bond(const struct dsdn *a, struct adopt_node *n)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    if (dsdn_equal32(n->code.node, a->key.public_key)) return 0;
+    n->bond = dsdn_capped_sub(dsdn_watch_funds(s), dsdn_chain_spendable(s, n->code.node, agent_now(a)));
+    uint64_t fees = dsdn_capped_add(client_fee_bound(a, dsdn_EVENT_transfer, STAKE_LEN_MAX, 1),
+                                    dsdn_capped_add(dsdn_whole(DSDN_SETTING(s, transfer_fee)), dsdn_row_price(s, 2)));
+    return n->bond ? dsdn_capped_add(n->bond, fees) : 0;
+}
+
 int client_adopt_plan(struct dsdn *a, const struct adopt_changes *changes, struct adopt_node *nodes, uint32_t cnt, struct dsdn_price *price,
                       struct dsdn_error *error)
 {
@@ -194,6 +206,7 @@ int client_adopt_plan(struct dsdn *a, const struct adopt_changes *changes, struc
                 return dsdn_fail(error, DSDN_E_USAGE, "codes %u and %u are of the same node", k + 1, i + 1);
         int rc = plan_node(a, changes, &nodes[i], error);
         if (rc) return rc;
+        if (changes->watch_bond) price->amount = dsdn_capped_add(price->amount, plan_bond(a, &nodes[i]));
         if (nodes[i].registered) continue;
         /* The stake would be taken although the registration is rejected. */
         if (dsdn_gate_operator(follower_state(&a->follower), a->key.public_key))
@@ -237,15 +250,37 @@ static int add_event(struct dsdn_draft *d, uint32_t event, uint8_t version, cons
     return DSDN_OK;
 }
 
-static int add_stake(const struct dsdn *a, const struct adopt_node *n, struct dsdn_draft *d, struct dsdn_error *error)
+static int add_fields(const struct dsdn *a, uint32_t event, const void *fields, struct dsdn_draft *d, struct dsdn_error *error)
 {
-    const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_stake_deposited];
-    const struct dsdn_ev_stake_deposited e = {
-        .staker = a->key.public_key, .beneficiary = n->code.node, .role = DSDN_NODE_ROLE_STORAGE, .amount = {.units = n->stake}};
+    const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
     uint8_t payload[STAKE_LEN_MAX], version = dsdn_event_newest(desc, dsdn_head(follower_state(&a->follower))->version);
     uint32_t len;
-    int rc = dsdn_event_encode(desc, version, &e, payload, sizeof payload, &len, error);
-    return rc ? rc : add_event(d, dsdn_EVENT_stake_deposited, version, payload, len, error);
+    int rc = dsdn_event_encode(desc, version, fields, payload, sizeof payload, &len, error);
+    return rc ? rc : add_event(d, event, version, payload, len, error);
+}
+
+static int add_stake(const struct dsdn *a, const struct adopt_node *n, struct dsdn_draft *d, struct dsdn_error *error)
+{
+    const struct dsdn_ev_stake_deposited e = {
+        .staker = a->key.public_key, .beneficiary = n->code.node, .role = DSDN_NODE_ROLE_STORAGE, .amount = {.units = n->stake}};
+    return add_fields(a, dsdn_EVENT_stake_deposited, &e, d, error);
+}
+
+/* In a transaction of its own, so that no token goes to a node whose registration was rejected. */
+static int send_bonds(struct dsdn *a, const struct adopt_node *nodes, uint32_t cnt, struct dsdn_error *error)
+{
+    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = agent_nonce(a), .events = calloc(cnt, sizeof *draft.events)};
+    int rc = draft.events ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
+    uint64_t fee = dsdn_whole(DSDN_SETTING(follower_state(&a->follower), transfer_fee));
+    memcpy(draft.genesis, a->follower.genesis.hash, 32);
+    memcpy(draft.author, a->key.public_key, 32);
+    for (uint32_t i = 0; i < cnt && draft.events && !rc; i++) {
+        const struct dsdn_ev_transfer e = {.to = nodes[i].code.node, .amount = {.units = nodes[i].bond}, .max_fee = {.units = fee}};
+        if (nodes[i].bond) rc = add_fields(a, dsdn_EVENT_transfer, &e, &draft, error);
+    }
+    if (!rc && draft.event_cnt) rc = agent_send(a, &draft, error);
+    dsdn_draft_free(&draft);
+    return rc;
 }
 
 static int add_node(struct dsdn *a, struct adopt_node *n, struct dsdn_draft *d, struct dsdn_error *error)
@@ -272,6 +307,8 @@ int client_adopt(struct dsdn *a, struct adopt_node *nodes, uint32_t cnt, struct 
     dsdn_draft_free(&draft);
     uint32_t adopted = 0; /* perhaps through an earlier run that was interrupted */
     for (uint32_t i = 0; i < cnt; i++) adopted += nodes[i].registered = is_ours(a, row_of(a, &nodes[i]));
-    if (adopted == cnt) return DSDN_OK;
+    bool has_bonds = false;
+    for (uint32_t i = 0; i < cnt; i++) has_bonds |= nodes[i].bond != 0;
+    if (adopted == cnt) return has_bonds ? send_bonds(a, nodes, cnt, error) : DSDN_OK;
     return rc ? rc : dsdn_fail(error, DSDN_E_EXISTS, "another operator has registered one of these nodes meanwhile");
 }

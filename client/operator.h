@@ -46,12 +46,14 @@ struct adopt_node {
     bool registered; /* by this operator; if so before the plan, the next two are not set */
     struct adoption_terms terms;
     uint64_t stake; /* that is still needed */
+    uint64_t bond;  /* what its own account gets, so that it can challenge results */
 };
 
 /* What the operator wants in place of the nodes' own terms.  NULL and 0 keep those; texts must fit. */
 struct adopt_changes {
     const char *zone, *address, *label;
     uint64_t capacity_gb;
+    bool watch_bond; /* top up each node's own account, also that of a registered one */
 };
 
 /* client_adopt_plan asks each node for its terms, and checks that the account can pay.  It does not use up a code. */

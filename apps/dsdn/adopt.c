@@ -18,6 +18,10 @@ static void print_plan(const struct adopt_node *nodes, uint32_t cnt, const struc
             report_line(r, spoken("node %s: zone %s, address %s, capacity %u GiB, stake %s tokens"), n->name,
                         report_name((const uint8_t *)n->terms.zone, (uint32_t)strlen(n->terms.zone), zone), n->terms.address, n->terms.capacity_gb,
                         cli_tokens_text(n->stake, tokens));
+    for (const struct adopt_node *n = nodes; n < nodes + cnt; n++)
+        if (n->bond)
+            report_line(r, spoken("node %s: %s tokens go to its own account, as the bond with which it challenges false results"), n->name,
+                        cli_tokens_text(n->bond, tokens));
     if (price->amount)
         report_line(r, spoken("stake and fees take up to %s of your %s tokens"), cli_tokens_text(price->amount, tokens), cli_tokens_text(price->balance, balance));
 }

@@ -17,7 +17,7 @@
 static struct {
     const char *zone, *address, *id, *month, *server_cost, *bandwidth_cost, *node_key;
     uint64_t capacity_gb;
-    bool datacenter;
+    bool datacenter, watch_bond;
 } own;
 
 /* ---- node ---- */
@@ -36,6 +36,7 @@ static int check(const struct options *o, const char *what, const char *name, en
                 {"--addr", own.address != NULL, REGISTER | UPDATE | ADOPT},
                 {"--capacity-gb", own.capacity_gb != 0, REGISTER | UPDATE | ADOPT},
                 {"--datacenter", own.datacenter, REGISTER},
+                {"--watch-bond", own.watch_bond, ADOPT},
                 {"--id", own.id != NULL, REGISTER | ADOPT},
                 {"--node-key", own.node_key != NULL, REGISTER | UPDATE | RETIRE | REBIND},
                 {"--force", o->force, RETIRE | ADOPT},
@@ -152,7 +153,7 @@ static int command_node(void *options, const struct cli_arguments *arguments, st
         return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `node %.40s`; see `dsdn help node`", what);
     int rc = check(options, what, name, command, error);
     if (rc) return rc;
-    const struct adopt_changes changes = {own.zone, own.address, own.id, own.capacity_gb};
+    const struct adopt_changes changes = {own.zone, own.address, own.id, own.capacity_gb, own.watch_bond};
     if (command == ADOPT) return adopt_nodes(options, &changes, arguments->items + 1, arguments->cnt - 1, error);
     if (arguments->cnt > 2) return dsdn_fail(error, DSDN_E_USAGE, "`node %s` takes only one NODE", what);
     if (command == REBIND) return rebind_node(options, name, own.node_key, error);
@@ -269,6 +270,8 @@ static const struct cli_option node_options[] = {
      .doc = "storage that the node offers (register: 100)"},
     {"datacenter", 0, CLI_FLAG, NULL, CLI_OWN(own, datacenter),
      .doc = "register as a DataCenter node, which needs more stake and gets heavy workloads first"},
+    {"watch-bond", 0, CLI_FLAG, NULL, CLI_OWN(own, watch_bond),
+     .doc = "adopt: also send the node the bond that lets it challenge false results"},
     {"id", 0, CLI_TEXT, "NAME", CLI_OWN(own, id), .doc = "the node's display name (default: its zone)"},
     {"month", 0, CLI_TEXT, "YYYY-MM|NAME", CLI_OWN(own, month),
      .doc = "the month for `stats`, in UTC (default: this month)"},
@@ -301,7 +304,7 @@ const struct cli_command node_command = {
     .name = "node",
     .least = 1,
     .most = 1 + ADOPT_CODES_MAX,
-    .usage = "node adopt CODE... [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB] [--yes | --dry-run]\n"
+    .usage = "node adopt CODE... [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB] [--watch-bond] [--yes | --dry-run]\n"
              "node register --zone NAME --addr HOST:PORT [--capacity-gb GB] [--datacenter] [--node-key FILE]\n"
              "node update [NODE] [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB]\n"
              "node rebind --node-key FILE [--yes | --dry-run]\n"

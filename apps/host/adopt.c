@@ -16,12 +16,15 @@ static int register_node(struct organizer *g, void *self, struct dsdn_error *err
     int rc = adoption_code_parse(code, &node.code, error);
     if (!rc && !dsdn_equal32(node.code.node, v->key))
         rc = dsdn_fail(error, DSDN_E_SIGNATURE, "%s sent the code of another node", v->invitation.address);
-    if (!rc)
-        rc = client_adopt_plan(g->client, &(struct adopt_changes){.zone = NULL}, &node, 1, &price, error);
+    const struct adopt_changes changes = {.watch_bond = g->options->watch_bond};
+    if (!rc) rc = client_adopt_plan(g->client, &changes, &node, 1, &price, error);
     if (!rc) rc = client_adopt(g->client, &node, 1, error);
     if (!rc)
         say("%s is registered, with a stake of %s tokens", v->invitation.address,
             cli_tokens_text(node.stake, tokens));
+    if (!rc && node.bond)
+        say("its own account has got %s tokens, as the bond for challenges",
+            cli_tokens_text(node.bond, tokens));
     return rc;
 }
 

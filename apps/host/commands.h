@@ -22,6 +22,7 @@ struct options {
     /* beside the wallet */
     const char *home, *founders;
     uint64_t power, expires_ms;
+    bool watch_bond;
     struct genesis_options network;
 };
 

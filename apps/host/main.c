@@ -96,6 +96,8 @@ static const struct cli_option rows[] = {
      read_expires},
     {"power", 0, CLI_READ, "TOKENS", 0, 0, 0, CREATE | ADMIT, NULL, NULL,
      "what the wallet delegates to each new validator (10000000)", read_power},
+    {"watch-bond", 0, CLI_FLAG, NULL, AT(watch_bond), 0, 0, ADOPT, NULL, NULL,
+     "also send each new node the bond that lets it challenge false results", NULL},
     {"founders", 0, CLI_TEXT, "DIR", AT(founders), 0, 0, CREATE, NULL, "DIR",
      "directory for the five founder keys (./founders)", NULL},
     {"profile", 0, CLI_TEXT, "NAME", AT(network.profile), 0, 0, CREATE, NULL, "mainnet pilot testnet",

@@ -107,7 +107,7 @@ static const struct cli_option rows[] = {
     {"attest", 0, CLI_FLAG, NULL, AT(attests), 0, 0, RUN, "DSDN_NODE_COMPUTE_ATTEST", NULL,
      "describe the GPU and take benchmarks even if the network does not ask for them", NULL},
     {"watch", 0, CLI_NUMBER, "N", AT(watches), 0, 1 << 20, RUN, "DSDN_NODE_WATCH", NULL,
-     "re-execute one in N results of other nodes, and challenge a wrong one; 0: none (0)", NULL},
+     "re-execute one in N results of other nodes, and challenge a wrong one; 0: none (20, with --compute and a bond)", NULL},
     DAEMON_KEEP_LOG(RUN),
     DAEMON_STATE_DIR(RUN),
     DAEMON_LOG_OPTIONS(RUN),
@@ -377,6 +377,7 @@ int main(int argc, char **argv)
                                         .threads = 2,
                                         .post_budget = NODE_POST_BUDGET,
                                         .collect_s = UINT64_MAX,
+                                        .watches = UINT64_MAX,
                                         .compute_mb = 512,
                                         .nonce = 1},
                                .percent = NO_PERCENT};

@@ -7,6 +7,7 @@
 #include "services/host/offer.h"
 #include "services/node/own_cgroup.h"
 #include "services/node/service.h"
+#include "sinks/node/bond.h"
 #include "sinks/exec/program.h"
 
 #include <stdio.h>
@@ -319,7 +320,8 @@ static int on_open(void *self, struct dsdn_error *error)
         .programs = runs_programs(p),
         .attests = p->options->attests,
         .gpu = find_gpu(p),
-        .watches = p->options->watches,
+        .watches = p->options->watches != UINT64_MAX ? p->options->watches : p->options->computes ? DSDN_WATCH_BY_DEFAULT : 0,
+        .watch_unasked = p->options->watches == UINT64_MAX,
         .offer = p->offer,
         .bid = p->bid,
         .recall = node_recall,

@@ -41,7 +41,7 @@ struct node_options {
     bool bid_programs;
     const char *kernel;            /* for matrix products; NULL: "cpu" */
     bool attests;                  /* take benchmarks even if the network does not ask for them */
-    uint64_t watches;              /* one in so many results of other nodes is re-executed; 0: none */
+    uint64_t watches;              /* one in so many results of other nodes is re-executed; 0: none; UINT64_MAX: the default */
 
     const char *invitation; /* services/host/invitation.h; NULL: none */
     /* node_init; a node that has joined also uses zone, label, capacity_gb and datacenter (enrol.h) */

@@ -83,6 +83,7 @@ struct node_service {
 
     struct dsdn_sign_key key;
     struct dsdn_trouble unpaid, unwatched, unrecoverable;
+    enum { WATCH_UNTOLD, WATCH_TOLD_ON, WATCH_TOLD_OFF } watch_told;
     struct {
         uint32_t month;
         dsdn_outcome outcome;

@@ -341,6 +341,22 @@ static struct errand *pick(struct dsdn_node *n, uint64_t now_ms)
     return NULL;
 }
 
+/* A check that nobody asked for gives its slot to paid work, and starts again later. */
+static struct errand *interrupt_watch(struct dsdn_node *n, uint64_t now_ms)
+{
+    struct errand *watch = NULL;
+    bool work_waits = false;
+    if (!n->options.watch_unasked) return NULL;
+    for (struct errand *e = n->compute.errands; e < n->compute.errands + n->compute.cnt; e++) {
+        if (e->purpose == ERRAND_WATCH && e->step == STEP_WORK) watch = e;
+        work_waits |= (e->purpose == ERRAND_OWN || e->purpose == ERRAND_FURTHER) && e->due && e->step == STEP_REST &&
+                      e->next_ms <= now_ms && !running(n, e->workload);
+    }
+    if (!watch || !work_waits) return NULL;
+    watch->step = STEP_REST;
+    return watch;
+}
+
 static void cease(struct compute *c, const struct errand *e, struct dsdn_node_out *out)
 {
     memcpy(c->told, e->workload, 32);
@@ -361,6 +377,7 @@ bool node_compute_next(struct dsdn_node *n, const struct dsdn_node_view *v, stru
     struct errand *e = pick(n, v->now_ms);
     if (!e) {
         const struct errand *slow = node_check_interrupt(n, v);
+        if (!slow) slow = interrupt_watch(n, v->now_ms);
         if (slow) cease(c, slow, out);
         return slow != NULL;
     }

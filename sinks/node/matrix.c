@@ -41,7 +41,7 @@ static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v, 
     if (row == DSDN_NO_ROW || execution == DSDN_NO_ROW || dsdn_equal32(dsdn_workload_at(s, row)->node, me)) return;
     const struct dsdn_row_execution *x = dsdn_execution_at(s, execution);
     bool confirms = dsdn_matrix_keeper_due(task, me), keeps = confirms || dsdn_matrix_keeps(s, task, me);
-    if (!keeps && !n->options.watches) return;
+    if (!keeps && (!n->options.watches || n->options.watch_unasked)) return;
     uint64_t mark = node_mark(n, x->commitment, 0); /* the worker cannot know who will look */
     if (!keeps && mark % n->options.watches) return;
     if (!confirms && n->compute.passed[row].watched == mark) return;

@@ -90,6 +90,7 @@ struct dsdn_node_options {
     bool attests;        /* it describes its GPU and is benchmarked, even if the network does not ask for that */
     struct dsdn_gpu gpu;
     uint64_t watches;    /* of so many results of others one is run again, and challenged when it is false; 0: none */
+    bool watch_unasked;  /* nobody chose `watches`: only WebAssembly, and with slots, memory and tokens that are spare */
     /* Reads the payload of event number `ordinal` of the log; false: not now.  May be NULL: then nobody is challenged. */
     bool (*recall)(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uint32_t *len);
     /* Called by dsdn_node_done if the store failed a job with IO or NO_SPACE; may be NULL. */
@@ -336,6 +337,9 @@ struct dsdn_node_counts {
         declined_bytes; /* the largest assignment for which there was no room; 0 after an hour without one */
 };
 void dsdn_node_counts(const struct dsdn_node *n, struct dsdn_node_counts *counts);
+
+/* What the node's own account must hold for it to watch. */
+uint64_t dsdn_node_watch_needs(const struct dsdn_node *n, const struct dsdn_state *s);
 
 /* Receipts that the log would not pay now, by the newest look. */
 struct dsdn_node_unpaid {

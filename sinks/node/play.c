@@ -8,9 +8,9 @@
 #include "roles/dsdn.h"
 #include "roles/duties/game.h"
 #include "roles/game/queries.h"
-#include "roles/gas/queries.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
+#include "sinks/node/bond.h"
 #include "sinks/node/checks.h"
 
 #include <stdlib.h>
@@ -79,8 +79,11 @@ void node_play_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool he
 
 /* ---- results of others ---- */
 
-/* ChallengeOpened is not a duty, so its whole bundle pays gas, before the bond is taken. */
-enum { CHALLENGE_GAS = 10000000 };
+/* Unasked, a challenge leaves the tokens that the operator has provided for bids. */
+uint64_t dsdn_node_watch_needs(const struct dsdn_node *n, const struct dsdn_state *s)
+{
+    return dsdn_capped_add(dsdn_watch_least(s), n->options.watch_unasked && n->options.bid.percent ? n->options.bid.bonds : 0);
+}
 
 bool dsdn_node_doubts(const struct dsdn_node_computed *r, const struct dsdn_row_execution *x)
 {
@@ -103,7 +106,8 @@ static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v, 
     uint32_t seat = dsdn_equal32(w->second, me) ? 1 : dsdn_equal32(w->third, me) ? 2 : 0;
     if (seat && x->agreeing >> seat & 1) return;
     bool outvoted = seat && x->agreeing; /* it has run the workload, and found something else */
-    if (!outvoted && !n->options.watches) return;
+    if (!outvoted && (!n->options.watches || n->compute.poor)) return;
+    if (!outvoted && n->options.watch_unasked && w->memory_mb > n->options.compute_mb) return;
     uint64_t mark = node_mark(n, x->commitment, 0); /* so no liar knows who will look */
     if ((!outvoted && mark % n->options.watches) || n->compute.passed[row].watched == mark) return;
     dsdn_game_key(me, x->workload, game);
@@ -125,10 +129,9 @@ void node_watch_look(struct dsdn_node *n, const struct dsdn_node_view *v)
     const struct dsdn_state *s = v->state;
     const uint8_t *me = n->options.key->public_key;
     const struct dsdn_table *results = &s->tables[dsdn_TABLE_execution];
-    uint64_t time_ms = dsdn_head(s)->time_ms, bond = (uint64_t)DSDN_SETTING(s, challenge_bond);
-    uint64_t needed = dsdn_capped_add(bond, dsdn_gas_price(s) * CHALLENGE_GAS);
-    bool has_bond = dsdn_chain_spendable(s, me, time_ms) >= needed;
-    n->compute.poor = n->options.watches && !has_bond;
+    uint64_t funds = dsdn_chain_spendable(s, me, dsdn_head(s)->time_ms);
+    bool has_bond = funds >= dsdn_watch_least(s);
+    n->compute.poor = n->options.watches && funds < dsdn_node_watch_needs(n, s);
     /* Who cannot challenge, or could not go on with the game, has no use for knowing. */
     if (!has_bond || !n->options.recall) return;
     for (uint32_t row = 0; row < results->row_end; row++)

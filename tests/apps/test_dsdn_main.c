@@ -155,6 +155,7 @@ static const struct field fields[] = {
     OWN("addr", CLI_TEXT, 0, 0),
     OWN("capacity-gb", CLI_NUMBER, 1, 1 << 24),
     OWN("datacenter", CLI_FLAG, 0, 0),
+    OWN("watch-bond", CLI_FLAG, 0, 0),
     OWN("id", CLI_TEXT, 0, 0),
     OWN("month", CLI_TEXT, 0, 0),
     OWN("server-cost", CLI_TEXT, 0, 0),

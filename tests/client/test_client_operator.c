@@ -11,6 +11,7 @@
 #include "adapters/p2p/discovery.h"
 #include "client/fee.h"
 #include "client/operator.h"
+#include "sinks/node/bond.h"
 #include "client/rebind.h"
 #include "roles/chain/queries.h"
 #include "roles/duties/retire.h"
@@ -211,6 +212,34 @@ static void one_transaction_stakes_what_is_missing_and_registers_all(void **unus
     }
     set_code(1, NODE_0, PUBLIC, PUBLIC);
     fails(EXISTS, "meanwhile", client_adopt(rig.client, t.nodes, 2, no_error()));
+}
+
+static void a_bond_is_sent_once_and_only_to_a_registered_node(void **unused)
+{
+    (void)unused;
+    uint64_t funds = dsdn_watch_funds(rig_state());
+    chain_set(&chain, "stake_min_reguler", TOKEN);
+    succeeds(PLAN(1, .zone = NULL));
+    uint64_t without = t.price.amount;
+    succeeds(PLAN(1, .watch_bond = true));
+    assert_in_range(t.price.amount, without + funds, without + funds + TOKEN);
+    t.cheats = true;
+    fails(SIGNATURE, "signed another", client_adopt(rig.client, t.nodes, 1, no_error()));
+    assert_int_equal(chain_balance(&chain, FIRST), 0);
+    t.cheats = false;
+    uint64_t before = chain_balance(&chain, BOB);
+    succeeds(client_adopt(rig.client, t.nodes, 1, no_error()));
+    assert_int_equal(chain_balance(&chain, FIRST), funds);
+    assert_true(before - chain_balance(&chain, BOB) <= t.price.amount);
+    succeeds(PLAN(1, .watch_bond = true));
+    assert_true(!t.price.amount && !t.nodes[0].bond);
+
+    chain_set(&chain, "challenge_bond", DSDN_SETTING(rig_state(), challenge_bond) + 7);
+    succeeds(PLAN(1, .watch_bond = true));
+    succeeds(client_adopt(rig.client, t.nodes, 1, no_error()));
+    assert_int_equal(chain_balance(&chain, FIRST), funds + 7);
+    chain_set(&chain, "challenge_bond", (int64_t)(2000 * TOKEN));
+    fails(INCOMPLETE, "nothing was done", PLAN(1, .watch_bond = true));
 }
 
 /* ---- retiring ---- */
@@ -472,6 +501,7 @@ int main(void)
         TEST(a_plan_refuses_what_the_log_would),
         TEST(the_operators_terms_replace_the_nodes),
         TEST(one_transaction_stakes_what_is_missing_and_registers_all),
+        TEST(a_bond_is_sent_once_and_only_to_a_registered_node),
         TEST(a_retirement_times_out_only_if_nothing_moves_or_has_a_deadline),
         TEST(a_node_that_has_left_may_still_be_needed),
         TEST(a_datacenter_needs_the_stake_of_its_class),

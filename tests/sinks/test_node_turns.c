@@ -10,6 +10,7 @@
 #include "roles/duties/game.h"
 #include "roles/game/queries.h"
 #include "roles/work/queries.h"
+#include "sinks/node/bond.h"
 #include "sinks/node/private.h"
 #include "tests/support/sink_rows.h"
 
@@ -176,6 +177,30 @@ static void a_pick_without_the_list_is_tried_again_later(void **state)
     }
 }
 
+static void an_unasked_watch_uses_only_what_is_spare(void **state)
+{
+    struct dsdn_row_workload *w = ROW(workload, ID(1));
+    ROW(execution, ID(1))->until_ms = NOW + 1;
+    w->kind = DSDN_WORK_WASM, w->memory_mb = 65;
+    n->options.computes = 1, n->options.watches = 1, n->options.compute_mb = 64, n->options.watch_unasked = true;
+    assert_false(errands());
+    w->memory_mb = 64;
+    n->options.bid = (struct dsdn_node_bid_policy){.percent = 100, .bonds = 7};
+    assert_int_equal(dsdn_node_watch_needs(n, &s), dsdn_watch_least(&s) + 7);
+    assert_true(errands() && starts() == 1 && out.what == DSDN_NODE_COMPUTE && !starts());
+
+    struct errand *own = node_errand_add(n, ERRAND_OWN, ID(2));
+    own->due = true;
+    n->options.watch_unasked = false;
+    assert_int_equal(dsdn_node_watch_needs(n, &s), dsdn_watch_least(&s));
+    assert_false(starts()); /* whoever asks for checks gets them whole */
+    n->options.watch_unasked = true;
+    assert_true(starts() == 1 && out.what == DSDN_NODE_CEASE);
+    assert_true(starts() == 2 && out.what == DSDN_NODE_COMPUTE && !starts());
+    dsdn_node_computed(n, &(struct dsdn_node_computed){.workload = {2}}, NOW);
+    assert_true(starts() == 1 && out.what == DSDN_NODE_COMPUTE);
+}
+
 static void only_an_outvoted_node_watches_beyond_its_sample(void **state)
 {
     struct dsdn_row_workload *w = ROW(workload, ID(1));
@@ -275,6 +300,7 @@ int main(void)
         TEST(a_run_answers_only_for_the_steps_of_its_question),
         TEST(a_pick_without_the_list_is_tried_again_later),
         TEST(only_an_outvoted_node_watches_beyond_its_sample),
+        TEST(an_unasked_watch_uses_only_what_is_spare),
         TEST(the_sample_depends_on_the_secret_key),
         TEST(runs_for_others_take_slots_but_games_do_not),
         TEST(a_seal_covers_the_whole_result),

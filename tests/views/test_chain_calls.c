@@ -6,6 +6,7 @@
 #include "views/chain_calls.h"
 #include "roles/disputes/queries.h"
 #include "roles/registry/queries.h"
+#include "statemachine/clock.h"
 #include "tests/support/fail_call.h"
 
 static struct chain chain;

@@ -2,7 +2,7 @@
    --wrap=dsdn_node_offer_refusal --wrap=dsdn_subsidy_claim --wrap=reach_status --wrap=p2p_reach_text
    --wrap=compute_full --wrap=dsdn_repair_return_ms --wrap=dsdn_node_counts
    --wrap=dsdn_node_bids --wrap=dsdn_serve_counts --wrap=dsdn_chunks_usage --wrap=budget_used
-   --wrap=dsdn_http_start */
+   --wrap=dsdn_http_start --wrap=dsdn_node_watch_needs */
 /* What a node tells its operator about its subsidy, its offer and its reachability. */
 #include "tests/support/chain_util.h"
 
@@ -27,6 +27,7 @@ STUB(const struct dsdn_state *, follower_state, (const struct follower *f), chai
 STUB_VOID(dsdn_node_counts, (const struct dsdn_node *n, struct dsdn_node_counts *counts),
           *counts = (struct dsdn_node_counts){.checked = true})
 STUB(struct dsdn_node_unpaid, dsdn_node_unpaid, (const struct dsdn_node *n), unpaid)
+STUB(uint64_t, dsdn_node_watch_needs, (const struct dsdn_node *n, const struct dsdn_state *s), 101 * TOKEN)
 STUB(struct dsdn_node_bids, dsdn_node_bids, (const struct dsdn_node *n), bids)
 STUB_VOID(dsdn_serve_counts, (const struct dsdn_serve *s, struct dsdn_serve_counts *counts),
           *counts = (struct dsdn_serve_counts){.requests = 2, .refused = 3, .busy = 4, .peers = 5})
@@ -83,6 +84,20 @@ static void each_change_of_the_subsidy_is_logged_once(void **unused)
         pay_tell(&node);
         assert_int_equal(count_in(said, steps[i].line ? steps[i].line : "subsidy"), steps[i].line != NULL);
     }
+}
+
+static void watching_by_default_is_told_with_its_price(void **unused)
+{
+    options.watches = UINT64_MAX, options.computes = 0, outcome = OK;
+    made_key(9, node.key.public_key);
+    pay_tell(&node);
+    assert_lacks(said, "watch");
+    options.computes = 1;
+    for (int i = 0; i < 2; i++) pay_tell(&node);
+    assert_int_equal(count_in(said, "less than 101.00000000 tokens"), 1);
+    gives(OK, chain_transfer(&chain, ALICE, node.key.public_key, 101 * TOKEN));
+    for (int i = 0; i < 2; i++) pay_tell(&node);
+    assert_int_equal(count_in(said, "holds 100.00000000 tokens of this node's account, and loses 5.00000000 if"), 1);
 }
 
 static void an_unlisted_operator_is_warned_once(void **unused)
@@ -250,6 +265,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(each_change_of_the_subsidy_is_logged_once),
+        TEST(watching_by_default_is_told_with_its_price),
         TEST(an_unlisted_operator_is_warned_once),
         TEST(an_offer_has_a_price_in_tokens_and_a_known_term),
         TEST(peers_decide_about_reach_unless_a_probe_succeeded),

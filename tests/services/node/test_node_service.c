@@ -560,13 +560,19 @@ static void options_reach_the_decisions(void **state)
     assert_string_equal(node.options->host.da, "http://b.invalid:1");
     assert_true(node.options->host.peering.datacenter && node.kernel == DSDN_KERNEL_PORTABLE && t.store.quota_bytes == 3 * GIB);
     assert_true(!o->direct && t.post_limit == 50 && o->pin == DSDN_NODE_PIN_OFF && o->by_hand && o->collect_ms == 7000);
-    assert_true(o->computes == 2 && o->compute_mb == 256 && o->programs && o->attests && o->watches == 11 && o->gpu.memory_mb == 4096);
+    assert_true(o->computes == 2 && o->compute_mb == 256 && o->programs && o->attests && o->watches == 11 && !o->watch_unasked && o->gpu.memory_mb == 4096);
     assert_true(o->offer.price == 2814749 * TOKEN && o->offer.hours == 720 && o->offer.slots == 2 && o->offer.programs);
     assert_string_equal(dsdn_tier_name(o->offer.tier), "gold");
     assert_true(o->bid.percent == 90 && o->bid.bonds == 5 * TOKEN / 2 && o->bid.programs);
     t.lacks_isolation = true;
     start();
     assert_true(!o->programs && node.lacks.code && logged("no namespaces"));
+    t.options.watches = UINT64_MAX;
+    start();
+    assert_true(o->watches == 20 && o->watch_unasked);
+    t.options = (struct node_options){.host = t.options.host, .watches = UINT64_MAX};
+    start();
+    assert_int_equal(o->watches, 0);
 }
 
 /* ---- looking at the state ---- */
