@@ -2,6 +2,7 @@
 #ifndef DSDN_NET_PRIVATE_H
 #define DSDN_NET_PRIVATE_H
 
+#include "net/error_meaning.h"
 #include "net/certificate.h"
 #include "net/server.h"
 
@@ -91,6 +92,7 @@ struct dsdn_server {
     uint64_t away_until_ms;
     bool handshakes_moved; /* a connection is in its handshake and not suspended */
     bool again, ending;
+    dsdn_error_meaning_fn *meaning; /* may be NULL */
 };
 
 /* How long a body may take of which so much has come: half a minute, and a second for each KiB.  Once the bodies

@@ -32,15 +32,26 @@ void request_refuse(struct request *r, unsigned status, const char *code, const 
     va_end(args);
 }
 
+void dsdn_server_explain_errors(struct dsdn_server *server, dsdn_error_meaning_fn *meaning)
+{
+    server->meaning = meaning;
+}
+
 /* Sends the message unchanged: the server's own refusals quote the path of the request. */
 static void answer_error(struct dsdn_request *r, unsigned status, const char *code, const char *message)
 {
     struct dsdn_text t;
+    dsdn_error_meaning_fn *explain = of(r)->connection->server->meaning;
     if (r->envelope == DSDN_ENVELOPE_ERRORS) r->envelope = DSDN_ENVELOPE_ALL;
     dsdn_text_init(&t, 4096, 0);
     dsdn_text_open(&t, '{');
     dsdn_text_member_string(&t, "code", code);
     dsdn_text_member_string(&t, "message", message);
+    if (explain) {
+        const struct dsdn_error_meaning meaning = explain(status, code);
+        dsdn_text_member_string(&t, "message_en", meaning.en);
+        dsdn_text_member_string(&t, "message_id", meaning.id);
+    }
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);
     if (t.failed)

@@ -4,6 +4,7 @@
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/ledger_upgrade.h"
 #include "services/coordinator/receipts.h"
+#include "services/host/shapes.h"
 
 #define JSON   "application/json"
 #define BINARY "application/octet-stream"
@@ -35,6 +36,14 @@ static const struct schema schemas[] = {
 
 static const struct page_input events_inputs[] = {{"Last-Event-ID", "header", NULL}, {"last_event_id", "query", NULL}, {NULL, NULL, NULL}};
 
+/* Those that are only `object` vary with the DA layer and the kind of network (docs/reference/status.md). */
+#define STATUS_PARTS \
+    "log:{next:integer settled:integer height:integer head:integer head_age_ms:integer events:integer rollbacks:integer " \
+    "refused:integer trouble:string|null} " \
+    "pool:{waiting:integer waiting_bytes:integer taken:integer settled:integer expired:integer tx_confirmed:integer " \
+    "tx_failed:integer tx_dropped:integer answers:" SHAPE_FIGURES "} " \
+    "publisher:object fees:object? fallback:object? committee:object? validator:object? node:object"
+
 #define FALLBACK_STATUS \
     ANSWERS("status:string " FALLBACK " fallback_active:boolean manual:boolean pending:integer|null", \
             "reason:string|null celestia_last_blob_height:integer since_ms:integer settings:object markers:object drill:object|null layers:[object]")
@@ -45,9 +54,9 @@ static const struct page pages[] = {
      "postBundles", "Submits signed transactions (bundles), concatenated in binary", .type = JSON, .statuses = "202 default",
      .schema = "{" SUBMITTED "}", .failure = "{code:string? message:string? " SUBMITTED "}"},
     {{GET("/status", serve_status), ALWAYS}, "getStatus", "Details of the log, the pool, the publisher and the Celestia node",
-     PAGE_JSON("Ready&{network:string genesis:hex version:string uptime_ms:integer log:object pool:object publisher:object}")},
+     PAGE_JSON("Ready&{network:string genesis:hex version:string uptime_ms:integer " SHAPE_PEERS " " STATUS_PARTS "}")},
     {{GET("/vitals", vitals_route), ALWAYS}, "getVitals", "What the coordinator contributes to the view of the network",
-     PAGE_JSON("{service:string genesis:hex version:string protocol:integer ready:boolean}")},
+     PAGE_JSON("{service:string genesis:hex version:string protocol:integer ready:boolean key:hex? account:object? validators:object? contacts_s:object?}")},
     {{GET("/peers", serve_peers), ALWAYS},
      "getPeers", "URLs of the committee members and addresses of the fallback layers, for clients to fail over to",
      PAGE_JSON("{genesis:hex coordinators:[string] quorum:[string] emergency:string|null}")},
@@ -94,13 +103,13 @@ static const struct page pages[] = {
      PAGE_JSON("Checkpoint&{declarations:[{signer:string root:hex}]}")},
     DASHBOARD_PAGES(serve_dashboard),
     {{GET("/delegator/{address}/delegations", serve_delegator), NAME("address")}, "getDelegations", "An account's delegations",
-     PAGE_JSON(SCHEMA_DELEGATIONS)},
+     PAGE_JSON(SHAPE_DELEGATIONS)},
     {{GET("/delegator/{address}/rewards", serve_delegator), NAME("address")},
      "getDelegatorRewards", "What an account's delegations have earned",
-     PAGE_JSON(SCHEMA_DELEGATOR_REWARDS)},
+     PAGE_JSON(SHAPE_DELEGATOR_REWARDS)},
     {{GET("/delegator/{address}/unbonding", serve_delegator), NAME("address")},
      "getUnbonding", "An account's unbonding tokens, and when they are paid",
-     PAGE_JSON(SCHEMA_UNBONDING)},
+     PAGE_JSON(SHAPE_UNBONDING)},
 
     {{POST("/register", api_register), ADMIN},
      "registerNode", "Registers a storage node, or changes its registration",
@@ -118,14 +127,14 @@ static const struct page pages[] = {
      WRITE("cpu_free:number? ram_free_mb:number? gpu_free:number? latency_ms:number? io_pressure:number?")},
     {{GET("/node/{id}/rewards", api_rewards), NAME("id")},
      "getRewards", "A node's paid, pending and refused rewards, with the reasons",
-     PAGE_JSON("Answer&" SCHEMA_REWARDS)},
+     PAGE_JSON("Answer&{" SHAPE_REWARDS "}")},
     {{GET("/receipt/{id}", api_receipt), KEY("id")}, "getReceipt", "The state of one receipt's reward",
-     PAGE_JSON("Answer&" SCHEMA_STORY)},
+     PAGE_JSON("Answer&{" SHAPE_RECEIPT "}")},
     {{GET("/lease/{id}", api_lease), KEY("id")}, "getLease", "An owner's remaining prepaid rent, and when it runs out",
-     PAGE_JSON("Answer&" SCHEMA_STORY)},
+     PAGE_JSON("Answer&{" SHAPE_LEASE "}")},
     {{GET("/chain/{call}/{address}", api_chain), .params = {{"call", DSDN_PARAM_TEXT}, {"address", DSDN_PARAM_ID}}},
      "callChain", "get_stake, get_node_role, get_node_class or check_slashing_status of a key",
-     PAGE_JSON("Answer&" SCHEMA_CHAIN)},
+     PAGE_JSON("Answer&{" SHAPE_CHAIN "}")},
     {{GET("/placement/{hash}", api_placement), .params = {{"hash", DSDN_PARAM_TEXT}, {"rf", DSDN_PARAM_U64}}},
      "getPlacement", "The nodes that should store an object",
      ANSWERS("rf:integer found:integer", "hash:hex nodes:[Node&{rule:string}]")},

@@ -1,7 +1,9 @@
 /* answer.c: what a gateway tells by HTTP: files, and how it is. */
 #include "net/proxying.h"
 #include "services/host/pages.h"
+#include "services/gateway/meanings.h"
 #include "services/gateway/private.h"
+#include "services/host/shapes.h"
 #include "services/host/light.h"
 #include "sinks/gateway/find.h"
 #include "sinks/handler/logbook.h"
@@ -207,12 +209,13 @@ static const struct page_input object_inputs[] = {{"download", "query", NULL},
                                                   {NULL, NULL, NULL}};
 
 #define JSON "application/json"
+#define AUDITED(shape) "{" shape " audit:{genesis:hex next:integer settled:integer}}"
 /* What is public in the network is open to web pages of any origin; what describes this process is not. */
 #define PUBLIC(verb, where, handler) .method = verb, .path = where, .answer = handler, .any_origin = true
 #define SITE(condition) .applies = condition, .envelope = DSDN_ENVELOPE_NONE
 #define CONTENT(where, handler) PUBLIC("GET", where, handler), .envelope = DSDN_ENVELOPE_ERRORS
 #define CLAIMS(list, key) \
-    .schema = "{" list ":[{event:hex " key ":hex state:string}]?}", .failure = "{code:string? message:string?}"
+    .schema = "{" list ":[{event:hex " key ":hex state:string}]?}", .failure = "{code:string? message:string? message_en:string? message_id:string? advice_en:string? advice_id:string?}"
 static const struct page pages[] = {
     /* These come first and take every request for a site's host, so no other route is in a site's origin. */
     {.route = {SERVICE_PROXY_ROUTE(on_service), SITE(may_be_for_service)}},
@@ -239,19 +242,19 @@ static const struct page pages[] = {
      "A node's paid, pending and refused rewards, with the reasons",
      JSON,
      "200 400 404 429 501 503",
-     .schema = SCHEMA_REWARDS},
+     .schema = AUDITED(SHAPE_REWARDS)},
     {{PUBLIC("GET", "/receipt/{id}", money_one_receipt), .params = {{"id", DSDN_PARAM_ID}}},
      "getReceipt",
      "The state and history of one receipt's reward, and the next step",
      JSON,
      "200 400 404 429 503",
-     .schema = SCHEMA_STORY},
+     .schema = AUDITED(SHAPE_RECEIPT)},
     {{PUBLIC("GET", "/lease/{id}", money_lease), .params = {{"id", DSDN_PARAM_ID}}},
      "getLease",
      "An owner's remaining prepaid rent, and when it runs out",
      JSON,
      "200 400 404 429 503",
-     .schema = SCHEMA_STORY},
+     .schema = AUDITED(SHAPE_LEASE)},
     {{PUBLIC("POST", "/claims", claims_answer), .body_max = 1 << 20},
      "postClaims",
      "Claims the rewards of receipts; the body is a signed transaction (bundle) in binary",
@@ -270,7 +273,7 @@ static const struct page pages[] = {
      "get_stake, get_node_role, get_node_class or check_slashing_status of a key",
      JSON,
      "200 400 404 429 503",
-     .schema = SCHEMA_CHAIN},
+     .schema = AUDITED(SHAPE_CHAIN)},
     {{PUBLIC("GET", "/explorer/{part}", gateway_explorer), .params = {{"part", DSDN_PARAM_TEXT}}},
      "getExplorerData",
      "The explorer's data: search, transactions, validators, subsidy, the market and more",
@@ -282,21 +285,22 @@ static const struct page pages[] = {
      "An account's delegations",
      JSON,
      "200 400 429 501 503",
-     .schema = SCHEMA_DELEGATIONS},
+     .schema = SHAPE_DELEGATIONS},
     {{PUBLIC("GET", "/delegator/{address}/rewards", gateway_delegator), .params = {{"address", DSDN_PARAM_TEXT}}},
      "getDelegatorRewards",
      "What an account's delegations have earned",
      JSON,
      "200 400 429 501 503",
-     .schema = SCHEMA_DELEGATOR_REWARDS},
+     .schema = SHAPE_DELEGATOR_REWARDS},
     {{PUBLIC("GET", "/delegator/{address}/unbonding", gateway_delegator), .params = {{"address", DSDN_PARAM_TEXT}}},
      "getUnbonding",
      "An account's unbonding tokens, and when they are paid",
      JSON,
      "200 400 429 501 503",
-     .schema = SCHEMA_UNBONDING},
+     .schema = SHAPE_UNBONDING},
     {PAGE_ALWAYS("/", on_root), "getRoot", "A description of this service", PAGE_OF("text/plain")},
-    {PAGE_ALWAYS("/status", on_status), "getStatus", "Status and metrics", PAGE_JSON("{summary:Ready details:object audit:{genesis:hex}}")},
+    {PAGE_ALWAYS("/status", on_status), "getStatus", "Status and metrics",
+     PAGE_JSON("{summary:Ready " SHAPE_PEERS " details:{*:" SHAPE_FIGURES "} audit:{genesis:hex *:integer}}")},
     HOST_PAGES,
     {.id = NULL}};
 
@@ -304,6 +308,7 @@ int gateway_listen(struct gateway *p, struct dsdn_error *error)
 {
     const struct dsdn_route *routes = openapi_routes(&p->openapi, "dsdn-ingress", pages, NULL);
     int rc = host_listen(&p->host, "--listen", p->options->listen, routes, p->options->proxy, error);
+    if (!rc) dsdn_server_explain_errors(p->host.server, gateway_error_meaning);
     if (!rc) host_offer(&p->host, "gateway", p->options->listen);
     return rc;
 }

@@ -26,16 +26,23 @@ static bool write_members(struct dsdn_text *t, const char **at)
 {
     char required[MEMBERS_MAX][NAME_CAP];
     size_t cnt = 0;
+    bool has_rest = false;
     dsdn_text_member_string(t, "type", "object");
     dsdn_text_key(t, "properties");
     dsdn_text_open(t, '{');
     while (!take(at, "}")) {
+        if (take(at, " *:") || take(at, "*:")) {
+            has_rest = true;
+            break;
+        }
         if (cnt == MEMBERS_MAX || !take_name(at, required[cnt]) || !take(at, ":")) return false;
         dsdn_text_key(t, required[cnt]);
         if (!write_type(t, at)) return false;
         cnt += !take(at, "?");
     }
     dsdn_text_close(t, '}');
+    if (has_rest) dsdn_text_key(t, "additionalProperties");
+    if (has_rest && !(write_type(t, at) && take(at, "}"))) return false;
     if (!cnt) return true; /* OpenAPI 3.0 forbids an empty list */
     dsdn_text_key(t, "required");
     dsdn_text_open(t, '[');

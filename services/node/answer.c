@@ -3,6 +3,7 @@
 #include "services/host/pages.h"
 #include "services/host/provenance.h"
 #include "services/node/images.h"
+#include "services/host/shapes.h"
 #include "services/node/private.h"
 #include "services/node/service.h"
 
@@ -185,7 +186,12 @@ static void on_collect(void *self, struct dsdn_request *r)
 /* What changes something is a POST; the rest answers to any method, for `dsdn-node errors` too. */
 #define ROUTE(verb, where, handler) {.method = (verb), .path = (where), .answer = (handler), .any_phase = true}
 #define ADMIN(where, handler) {.method = "POST", .path = (where), .answer = (handler), .any_phase = true, .admin = true}
-#define STATUS PAGE_JSON("Ready&{node:hex genesis:hex log:object host:object chunks:object disk:object scrub:object served:object}")
+#define GROUP(name) " " name ":" SHAPE_FIGURES
+#define STATUS \
+    PAGE_JSON("Ready&{node:hex genesis:hex " SHAPE_PEERS GROUP("log") GROUP("host") GROUP("chunks") GROUP("disk") GROUP("scrub") \
+              GROUP("reads") GROUP("shed") GROUP("served") GROUP("pay") GROUP("compute") GROUP("worker") GROUP("bids") GROUP("said") \
+              GROUP("images") " denied:{entries:integer replicas:integer erased:integer shared:integer warning:string?}? " \
+              "barred_until_ms:integer not_bidding:{code:string message:string}|null services:[object]?}")
 #define ERRORS PAGE_JSON("[{chunk:hex code:string message:string tries:integer next_try_ms:integer}]")
 #define PROGRESS PAGE_JSON("{state:string message:string remaining:integer?}")
 static const struct page pages[] = {

@@ -1,5 +1,6 @@
 /* answer.c: what a validator tells by HTTP, and frames of those who come by HTTP: the emergency store is reached so. */
 #include "log/text/paths.h"
+#include "services/host/shapes.h"
 #include "services/host/pages.h"
 #include "services/validator/private.h"
 #include "net/address.h"
@@ -185,7 +186,9 @@ int validator_listen(struct validator *p, struct dsdn_error *error)
         {PAGE_ALWAYS("/ready", host_route_ready), PAGE_READY},
         {PAGE_ALWAYS("/metrics", host_route_metrics), PAGE_METRICS},
         {PAGE_ALWAYS("/status", on_status), "getStatus", "Readiness and counters",
-         PAGE_JSON("Ready&{validator:hex log:object host:object witness:object reports:object disputes:object}")},
+         PAGE_JSON("Ready&{validator:hex set:integer|null warnings:[string]? " SHAPE_PEERS " log:" SHAPE_FIGURES " host:" SHAPE_FIGURES
+                   " witness:" SHAPE_FIGURES " reports:" SHAPE_FIGURES " disputes:" SHAPE_FIGURES " relay:" SHAPE_FIGURES
+                   " audit:" SHAPE_FIGURES " sequencer:" SHAPE_FIGURES " refusal:string|null others:[object]}")},
         /* The witness decides by itself what it may sign before it has caught up. */
         {{.method = "POST", .path = "/witness", .answer = on_witness, .body_max = DSDN_WITNESS_FRAME_MAX, .any_phase = true},
          "askWitness", "Answers one binary frame of the witness protocol", PAGE_OF("application/octet-stream")},

@@ -45,6 +45,8 @@ def misfits(api, schema, value, where):
         for name, member in schema.get('properties', {}).items():
             if name in value:
                 yield from misfits(api, member, value[name], f'{where}.{name}')
+        for name in value.keys() - schema.get('properties', {}).keys():
+            yield from misfits(api, schema.get('additionalProperties', {}), value[name], f'{where}.{name}')
 
 
 def check(api, method, target, status, media_type, read):

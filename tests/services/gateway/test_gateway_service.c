@@ -1,4 +1,5 @@
 /* link: --wrap=host_run --wrap=clock_ticks --wrap=host_find_network --wrap=host_join --wrap=host_open_log
+   --wrap=dsdn_server_explain_errors
    --wrap=host_open_jobs --wrap=host_listen --wrap=host_announce_url --wrap=follower_state
    --wrap=loop_watch --wrap=loop_watch_end --wrap=dsdn_gateway_new --wrap=remote_open --wrap=sites_open
    --wrap=handlers_open --wrap=dsdn_gateway_step --wrap=sites_step --wrap=handlers_step
@@ -12,6 +13,7 @@
 #include "tests/support/chain_util.h"
 
 #include "roles/blocklist/queries.h"
+#include "services/gateway/meanings.h"
 #include "services/gateway/private.h"
 #include "sinks/gateway/find.h"
 #include "tests/support/host_fake.h"
@@ -40,6 +42,13 @@ static struct {
 } seen;
 
 #define ANSWER(...) (void)snprintf(seen.answer, sizeof seen.answer, __VA_ARGS__)
+
+static dsdn_error_meaning_fn *explains;
+INSTEAD(void, dsdn_server_explain_errors, (struct dsdn_server * s, dsdn_error_meaning_fn *meaning))
+{
+    (void)s;
+    explains = meaning;
+}
 
 INSTEAD(const struct dsdn_state *, follower_state, (const struct follower *f))
 {
@@ -271,7 +280,7 @@ SCENARIO(each_part_gets_its_options_and_its_steps)
     start();
     assert_true(fake.proxy && fake.announced && fake.service->prunes);
     assert_true(seen.sites.seed && seen.handlers.seed && seen.sites.more == serve_more &&
-                offered == options.listen);
+                offered == options.listen && explains == gateway_error_meaning);
     fake.service->cancel(fake.host);
     assert_non_null(cancelled);
     assert_true(seen.files.zone == options.zone && seen.remote.zone == options.zone);

@@ -378,9 +378,11 @@ static void the_short_notation_becomes_a_schema(void **unused)
         {"[any]", "{'type':'array','items':{}}"},
         {"{a:integer? b:boolean}", "{'type':'object','properties':{'a':{'type':'integer'},'b':{'type':'boolean'}},'required':['b']}"},
         {"{a:number?}", "{'type':'object','properties':{'a':{'type':'number'}}}"},
+        {"{*:integer}", "{'type':'object','properties':{},'additionalProperties':{'type':'integer'}}"},
+        {"{a:any *:any}", "{'type':'object','properties':{'a':{}},'additionalProperties':{},'required':['a']}"},
         {"Head", "{'$ref':'#/components/schemas/Head'}"},
         {"Head&object", "{'allOf':[{'$ref':'#/components/schemas/Head'},{'type':'object'}]}"}};
-    static const char *const bad[] = {"", "text", "[string", "{a}", "{a:string", "string]", "Head&", "{a:text}"};
+    static const char *const bad[] = {"", "text", "[string", "{a}", "{a:string", "string]", "Head&", "{a:text}", "{*:any a:any}"};
     struct dsdn_text *t;
     (void)unused;
     for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
