@@ -24,6 +24,7 @@
 #   DSDN_NODE_COMPUTE 1: the nodes run workloads (docs/reference/workloads.md).  DSDN_NODE_COMPUTE..., DSDN_NODE_WATCH,
 #                     DSDN_NODE_BID..., DSDN_NODE_OFFER... and DSDN_NODE_SERVICE... are remembered from `start`
 #   DSDN_FUND_NODES   1 at the first start: the nodes have tokens, which watchers and bidders need for their bonds
+#   DSDN_DATACENTER   1 at the first start, as in `dsdn dev`: node 4 is of class DataCenter
 #   DSDN_GATEWAY      0: no HTTP gateway.  `dsdn dev` always has one
 #   DSDN_S3           0: no S3 gateway.  Otherwise s3.port has its port, and s3.env the AWS_* variables for it
 #   DSDN_PLAYGROUND   1: also serve the playground (docs/reference/devnet.md)
@@ -271,15 +272,20 @@ home() { # home NAME: whoever uses it knows the network
 }
 
 stakes() { # stakes K: operator K answers for his nodes before they are registered
-    local n key name
+    local n key name stake
     name=$(operator "$1")
     [ ! -e "$dev/$name/staked" ] || return 0
     home "$name"
     key=$("$bin/dsdn" key "$dev/$name/key")
     for n in $(seq "$1" "$operators" $nodes); do
         install -d -m 700 "$dev/node-$n"
+        stake=50000000000
+        if [ "$n" = 4 ] && [ "${DSDN_DATACENTER:-0}" != 0 ]; then
+            stake=500000000000
+            touch "$dev/node-$n/datacenter"
+        fi
         printf '%s{"type":"StakeDeposited","payload":{"staker":"%s","beneficiary":"%s","role":1,"amount":{"asset":0,"units":"%s"},"proof":null}}' \
-            "$([ "$n" = "$1" ] && echo '[' || echo ',')" "$key" "$("$bin/dsdn" key "$dev/node-$n/key")" 50000000000
+            "$([ "$n" = "$1" ] && echo '[' || echo ',')" "$key" "$("$bin/dsdn" key "$dev/node-$n/key")" "$stake"
     done >"$dev/$name/stakes.json"
     echo ']' >>"$dev/$name/stakes.json"
     "$bin/dsdn" send --home "$dev/$name" --quiet "$dev/$name/stakes.json" >/dev/null
@@ -287,6 +293,7 @@ stakes() { # stakes K: operator K answers for his nodes before they are register
 }
 
 empty_node() { # empty_node N [OPTION...]: a key, unless it has one, and an empty store
+    [ ! -e "$dev/node-$1/datacenter" ] || set -- "$@" --datacenter
     "$bin/dsdn-node" init --data "$dev/node-$1" --genesis "$dev/genesis.json" --zone "${zones[($1 - 1) % 3]}" \
         --address "127.0.0.1:$(cat "$dev/node-$1.port")" --capacity "${DSDN_CAPACITY:-10}" --label "node $1" "${@:2}" >>"$dev/node-$1.log" 2>&1 ||
         fail "node $1 could not be created" "node-$1"
@@ -308,6 +315,7 @@ node() { # node N
         empty_node "$1" --operator-key "$dev/$(operator "$1")/key" --nonce $((($1 - 1) / operators + 2)) --coordinator "$http" --post
     fi
     peering "node-$1"
+    if [ -n "$validators" ] && [ -e "$data/datacenter" ]; then peers+=(--datacenter); fi
     launch "node-$1" "$bin/dsdn-node" run --data "$data" --da "$url" --coordinator "$http" --poll $poll_ms \
         --listen "127.0.0.1:$(cat "$dev/node-$1.port")" --http 127.0.0.1:0 "${peers[@]}"
 }

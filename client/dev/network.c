@@ -53,7 +53,7 @@ static bool is_foreign_variable(const char *assignment)
     static const char *const kept[] = {"DSDN_BLOCK_MS=",   "DSDN_CAPACITY=",    "DSDN_IDLE_MS=",   "DSDN_MEMBERS=",
                                        "DSDN_NODE_COMPUTE", "DSDN_NODE_WATCH=", "DSDN_OPERATORS=", "DSDN_PARAMETERS=",
                                        "DSDN_PLAYGROUND=", "DSDN_PORTS=",       "DSDN_PROTOCOL=",  "DSDN_S3=",
-                                       "DSDN_ECONOMY=",    "DSDN_NODE_SERVICE_OUTBOUND="};
+                                       "DSDN_ECONOMY=",    "DSDN_NODE_SERVICE_OUTBOUND=", "DSDN_DATACENTER="};
     for (size_t i = 0; i < COUNT(kept); i++)
         if (begins_with(assignment, kept[i])) return false;
     return begins_with(assignment, "DSDN_") || begins_with(assignment, "DA_");
@@ -73,7 +73,7 @@ static _Noreturn void become_script(const struct dev_network *n, const char *com
     static const char *const defaults[][2] = {{"DSDN_OPERATORS", "4"},    {"DSDN_NODE_COMPUTE", "8"}, {"DSDN_NODE_WATCH", "1"},
                                               {"DSDN_INGRESS_APPS", "1"}, {"DSDN_INGRESS_RATE", "0"}, {"DSDN_PLAYGROUND", "1"},
                                               {"DSDN_FUND_NODES", "1"},   {"DSDN_NODE_BID", "100"},   {"DSDN_NODE_OFFER_PRICE", "0.05"},
-                                              {"DSDN_ECONOMY", "1"},      {"DSDN_ENV_FILE", "/dev/null"},
+                                              {"DSDN_ECONOMY", "1"},      {"DSDN_ENV_FILE", "/dev/null"}, {"DSDN_DATACENTER", "1"},
                                               {"DSDN_NODE_COMPUTE_IMAGES", "1"}, {"DSDN_NODE_COMPUTE_MEMORY", "4096"}};
     char **kept = environ;
     for (char **at = environ; *at; at++)
