@@ -1,6 +1,7 @@
 /* more.c: --follow: a source that grows. */
 #include "audit/session.h"
 #include "audit/verdict/proven.h"
+#include "log/rollback.h"
 
 int input_grows(const struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
@@ -69,7 +70,7 @@ int session_replay(struct session *s, const struct dsdn_replay_options *replay, 
         /* A signal is the normal end, but not for an audit that has yet to catch up. */
         if (rc == DSDN_E_INTERRUPTED && !(first && options->verify)) return DSDN_OK;
         /* Nothing is wrong with a log whose unsettled end gave way to another. */
-        if (rc == DSDN_E_CHAIN && strstr(error->message, "rolled back")) {
+        if (rc && dsdn_error_is_rollback(error)) {
             in->rolled_back = !rejoin(s);
             if (!in->rolled_back) continue;
             return dsdn_fail(error, DSDN_E_AGAIN, "the latest batches were rolled back; run the command again");

@@ -126,6 +126,22 @@ static void print_usage(const struct bucket_usage *u)
     dsdn_text_member_u64(t, "volumes_incomplete", u->weak_volumes);
 }
 
+/* A backup keeps a folder under its full path.  If the bucket has that, it is the place to compare with. */
+static int prefer_full_path(struct call *c, struct dsdn_error *error)
+{
+    struct visit *v = &c->visit;
+    struct folder_place inner = {.bucket = NULL};
+    char path[PATH_MAX], address[2 * PATH_MAX];
+    size_t len = strlen(c->address);
+    if (*v->place.key || !realpath(c->folder, path) || len >= PATH_MAX || strlen(path) >= FOLDER_KEY_CAP - 1) return DSDN_OK;
+    (void)snprintf(address, sizeof address, "%.*s%s", (int)len - (c->address[len - 1] == '/'), c->address, path);
+    int rc = folder_resolve(&v->folders, address, FOLDER_PREFIX, &inner, error);
+    bool found = !rc && inner.exists;
+    folder_release(found ? &v->place : &inner);
+    if (found) v->place = inner;
+    return rc;
+}
+
 /* It reads a commit, and thereby leaves out the writes in the spool. */
 static int verify_files(struct call *c, struct dsdn_error *error)
 {
@@ -137,6 +153,7 @@ static int verify_files(struct call *c, struct dsdn_error *error)
     folder_release(&v->place);
     int rc = folder_resolve(&v->folders, c->address, c->folder ? FOLDER_PREFIX : 0, &v->place, error);
     if (!rc) rc = folder_check_exists(&v->place, error);
+    if (!rc && c->folder) rc = prefer_full_path(c, error);
     if (!rc) rc = folder_verify(&v->folders, &v->place, c->folder, &proof, error);
     if (rc) return rc;
     session_clear_line(&v->session);

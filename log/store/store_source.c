@@ -1,6 +1,7 @@
 /* The log directory as a source of batches (source.h). */
 #include "log/store.h"
 
+#include "log/rollback.h"
 #include "log/store/segments.h"
 
 #include <fcntl.h>
@@ -18,7 +19,8 @@ struct log_source {
     struct dsdn_segment_cursor cursor;
     uint8_t head[DSDN_RECORD_HEADER_LEN]; /* header of the next record, read with the record before it */
     bool has_head;
-    struct dsdn_buffer marks; /* cursors of every MARK_EVERY-th batch from base.first on, for seeking without an index */
+    struct dsdn_buffer
+        marks; /* cursors of every MARK_EVERY-th batch from base.first on, for seeking without an index */
 };
 
 static const struct dsdn_segment_info *here(const struct log_source *s)
@@ -69,7 +71,7 @@ static int explain(struct log_source *s, int rc, struct dsdn_error *error)
     uint64_t first = s->segments.durable.first_sequence;
     if (!cut) return rc == DSDN_E_NOT_FOUND && s->cursor.sequence < first ? trimmed(s, first, error) : rc;
     return dsdn_fail_at(error, DSDN_E_CHAIN, s->segments.dir, DSDN_NO_OFFSET,
-                        "the log was rolled back while it was being read; open it again");
+                        "the log was " DSDN_ROLLED_BACK " while it was being read; open it again");
 }
 
 /* Make sure that there are bytes at the cursor: enter the next segment, or look whether more became durable.

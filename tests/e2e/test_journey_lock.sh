@@ -34,6 +34,7 @@ ends 0 dsdn lock contract 30d
 ends 0 dsdn sync photos dsdn://photos
 ends 0 dsdn bucket snapshot create photos kept --lock 30d
 ends 0 dsdn backup server dsdn://web --lock 30d
+ends 0 dsdn bucket verify web server
 ends 0 dsdn rent
 says "when its locks end, your locked data costs" err
 says "next month"
