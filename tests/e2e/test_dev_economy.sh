@@ -12,6 +12,7 @@ unset DSDN_HOME
 export HOME=$work LANG=C DSDN_DEV=$work/dev DSDN_PORTS=$port_range DSDN_BLOCK_MS=200 DSDN_PLAYGROUND=0
 
 prints() { "${@:2}" >out 2>err && file_has "$1" out || { nap 1 && false; }; } # TEXT COMMAND...
+has_bond() { prints '"balance"' dsdn balance --key node/key --json && (($(text balance out) >= 10000000000)); }
 govern() { dsdn dev shell -- dsdn-validator "$@"; }
 
 # ---- a network without validators stays as it is
@@ -34,9 +35,13 @@ address=127.0.0.1:$(free_port)
 dsdn-node --join "$ticket" --data node --peers "$address" --address "$address" --capacity 1 --mdns off --port-mapping off >node.log 2>&1 &
 node=$!
 until_says "node adopt" node.log
-ends 0 dsdn node adopt "$(<node/adoption.code)" --dry-run
+code=$(<node/adoption.code)
+ends 0 dsdn node adopt "$code" --dry-run
 prints 20000 dsdn balance || fail "a dry run has left $(cat out)"
-ends 0 dsdn node adopt "$(<node/adoption.code)" --yes
+ends 0 dsdn node adopt "$code" --yes
+ends 0 dsdn node adopt "$code" --watch-bond --yes
+says "go to its own account" out
+await has_bond || fail "the node has $(cat out err)"
 await fetch -f "http://$address/ready" >ready || fail "the new node reports $(fetch "http://$address/ready")"
 ends 0 dsdn init --home second --join "$(dsdn peers invite --data node)"
 : >second/genesis.json # it is fetched again
@@ -51,7 +56,8 @@ await prints ,reward, dsdn delegations history --csv || fail "the delegation ear
 
 # ---- an urgent proposal passes with the last vote, and the validators execute it
 ends 0 govern propose pause tariff 2d --yes
-for n in 1 2 3; do ends 0 govern vote 1 yes --yes --key "$DSDN_DEV/validator-$n/key"; done
+# Once an epoch has counted the delegation, validator 2 and any other have over two thirds, and a later vote would be refused.
+for n in 1 3 2; do ends 0 govern vote 1 yes --yes --key "$DSDN_DEV/validator-$n/key"; done
 await prints '"status":"executed"' govern proposals 1 --json || fail "the proposal is $(cat out err)"
 
 ends 0 dsdn dev clean
