@@ -184,14 +184,19 @@ static uint64_t fees_of_one(const struct dsdn *a)
     return dsdn_capped_add(gas, dsdn_row_price(s, ROWS_MAX));
 }
 
-/* Returns the most that the transfer costs, with the row of a new account. */
+/* A transfer may add an account and a link between the two keys. */
+static uint64_t most_transfer_fee(const struct dsdn_state *s)
+{
+    return dsdn_capped_add(dsdn_whole(DSDN_SETTING(s, transfer_fee)), dsdn_row_price(s, 2));
+}
+
+/* Returns the most that the bond costs, with its fees. */
 static uint64_t plan_bond(const struct dsdn *a, struct adopt_node *n)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     if (dsdn_equal32(n->code.node, a->key.public_key)) return 0;
     n->bond = dsdn_capped_sub(dsdn_watch_funds(s), dsdn_chain_spendable(s, n->code.node, agent_now(a)));
-    uint64_t fees = dsdn_capped_add(client_fee_bound(a, dsdn_EVENT_transfer, STAKE_LEN_MAX, 1),
-                                    dsdn_capped_add(dsdn_whole(DSDN_SETTING(s, transfer_fee)), dsdn_row_price(s, 2)));
+    uint64_t fees = dsdn_capped_add(client_fee_bound(a, dsdn_EVENT_transfer, STAKE_LEN_MAX, 1), most_transfer_fee(s));
     return n->bond ? dsdn_capped_add(n->bond, fees) : 0;
 }
 
@@ -271,7 +276,7 @@ static int send_bonds(struct dsdn *a, const struct adopt_node *nodes, uint32_t c
 {
     struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = agent_nonce(a), .events = calloc(cnt, sizeof *draft.events)};
     int rc = draft.events ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
-    uint64_t fee = dsdn_whole(DSDN_SETTING(follower_state(&a->follower), transfer_fee));
+    uint64_t fee = most_transfer_fee(follower_state(&a->follower));
     memcpy(draft.genesis, a->follower.genesis.hash, 32);
     memcpy(draft.author, a->key.public_key, 32);
     for (uint32_t i = 0; i < cnt && draft.events && !rc; i++) {

@@ -21,6 +21,7 @@
 #define ANSWERS(summary, details)  PAGE_JSON("Answer&{summary:{" summary "} details:{" details "}}")
 #define WRITE(members)             .type = JSON, .statuses = "202 default", .schema = "Write", .body = "{" members " bundle:string?}"
 
+#define API_PARTS "summary:object? details:object? audit:object?" /* only with the management routes */
 #define SUBMITTED "accepted:[hex]? refused:[{index:integer id:hex|null code:string message:string}]?"
 #define FAUCET    "genesis:hex faucet:hex amount:decimal cooldown_ms:decimal"
 #define FALLBACK  "enabled:boolean type:string|null configured:boolean"
@@ -46,7 +47,9 @@ static const struct page_input events_inputs[] = {{"Last-Event-ID", "header", NU
 
 #define FALLBACK_STATUS \
     ANSWERS("status:string " FALLBACK " fallback_active:boolean manual:boolean pending:integer|null", \
-            "reason:string|null celestia_last_blob_height:integer since_ms:integer settings:object markers:object drill:object|null layers:[object]")
+            "reason:string|null celestia_last_blob_height:integer since_ms:integer settings:object markers:object drill:object|null layers:[object] " \
+            "celestia_last_success:integer|null? celestia_latency_ms:integer|null? quorum_validators:any? quorum_threshold:integer|null? " \
+            "emergency_da_url:string|null? message_en:string? message_id:string?")
 
 /* The basic routes come first, up to /register. */
 static const struct page pages[] = {
@@ -67,8 +70,9 @@ static const struct page pages[] = {
      "getOptimisticReceipt", "A workload's receipt, signed by this coordinator alone; id is the workload or the receipt",
      PAGE_JSON("{format:string genesis:hex receipt:hex workload:hex node:hex payer:hex commitment:hex coordinator:hex reward:decimal "
                "made_ms:decimal epoch:decimal challenge_until_ms:decimal signature:string}")},
-    {{GET("/health", serve_health), ALWAYS}, PAGE_HEALTH},
-    {{GET("/ready", serve_ready), ALWAYS}, PAGE_READY},
+    {{GET("/health", serve_health), ALWAYS}, "getHealth", "Liveness check", PAGE_JSON("{alive:boolean " API_PARTS "}")},
+    {{GET("/ready", serve_ready), ALWAYS}, "getReady", "Readiness check, with the reason if it fails", .type = JSON,
+     .statuses = "200 503", .schema = "Ready&{" API_PARTS "}", .failure = "Ready&{" API_PARTS "}"},
     {{GET("/metrics", serve_metrics), ALWAYS}, PAGE_METRICS},
     {{GET("/events", serve_events), ALWAYS}, "getEvents",
      "The log output and the end of each transaction, as server-sent events; after an event's ID, if one is given",
@@ -141,7 +145,7 @@ static const struct page pages[] = {
     {{POST("/schedule", api_schedule)},
      "schedule", "The best node for a workload",
      ANSWERS("id:string node:string node_id:hex warning:string?",
-             "cpu:integer mem:integer disk:integer judged_by:string protocol_node_id:hex? recorded:boolean"), .body = "{id:string cpu:integer mem:integer disk:integer}"},
+             "cpu:integer mem:integer disk:integer judged_by:string score:number|null? protocol_node_id:hex? recorded:boolean"), .body = "{id:string cpu:integer mem:integer disk:integer}"},
     {{POST("/scheduler/config", api_scheduler)}, /* anybody may read the weights; the handler guards a change */
      "configureScheduler", "Changes the scheduler's weights, and returns all of them",
      ANSWERS(WEIGHTS, "recorded:boolean"),
@@ -170,7 +174,8 @@ static const struct page pages[] = {
              "blobs:[{original_sequence:integer hash:hex? bytes:integer? source:string tag:string}]")},
     {{.method = "POST", .path = "/fallback/reconcile", .answer = api_fallback_reconcile, ADMIN},
      "reconcile", "Retries posting the pending batches to Celestia now",
-     ANSWERS("reconciled:integer pending:integer " FALLBACK, "message_en:string failed:integer last_reconcile:integer")},
+     ANSWERS("reconciled:integer pending:integer " FALLBACK, "message_en:string message_id:string failed:integer last_reconcile:integer "
+             "batch_size:integer? max_retries:integer? retry_delay_ms:integer? parallel:boolean?")},
     {{.method = "POST", .path = "/fallback/enter", .answer = api_fallback_enter, ADMIN},
      "enterFallback", "Sends batches to the fallback layers, whether or not Celestia works", FALLBACK_STATUS},
     {{.method = "POST", .path = "/fallback/leave", .answer = api_fallback_leave, ADMIN},
@@ -178,7 +183,7 @@ static const struct page pages[] = {
     {{GET("/fallback/consistency", api_fallback_consistency)},
      "getFallbackConsistency", "Whether the fallback layers agree with this log",
      ANSWERS("layers:integer consistent:boolean|null " FALLBACK,
-             "message_en:string state_root:hex compared:integer differ:integer differ_at:integer|null layers:[object]")},
+             "message_en:string message_id:string state_root:hex compared:integer differ:integer differ_at:integer|null layers:[object]")},
     {{GET("/fallback/proof", api_fallback_proof), ALWAYS},
      "getOutageProof", "Proof that Celestia has every batch of the latest outage, for `dsdn-replay outage`", PAGE_OF(BINARY)},
     {{GET("/system/info", api_system), KEY("author"), ALWAYS}, "getSystemInfo", "Version, network and protocol",

@@ -300,7 +300,8 @@ static const struct page pages[] = {
      .schema = SHAPE_UNBONDING},
     {PAGE_ALWAYS("/", on_root), "getRoot", "A description of this service", PAGE_OF("text/plain")},
     {PAGE_ALWAYS("/status", on_status), "getStatus", "Status and metrics",
-     PAGE_JSON("{summary:Ready " SHAPE_PEERS " details:{*:" SHAPE_FIGURES "} audit:{genesis:hex *:integer}}")},
+     PAGE_JSON("{summary:Ready " SHAPE_PEERS " details:{*:" SHAPE_FIGURES "} "
+               "audit:{genesis:hex next:integer included:integer settled:integer height:integer head:integer}}")},
     HOST_PAGES,
     {.id = NULL}};
 

@@ -118,7 +118,7 @@ static void lock_file(int owner, uint32_t number, uint64_t days)
     static struct file file;
     file_make(&file, owner, number);
     gives(OK, chain_event(&chain, owner, dsdn_EVENT_object_locked,
-                         &(struct dsdn_ev_object_locked){.object = file.id, .until = chain.time_ms + days * DAY_MS, .max_fee = {0, TOKEN}}));
+                         &(struct dsdn_ev_object_locked){.object = file.id, .until = chain.time_ms + days * DAY_MS, .max_fee = {0, 9 * TOKEN}}));
 }
 
 /* The rounds differ in which files are locked, in the balance, and in whether the rent renews. */
@@ -132,7 +132,7 @@ static void the_date_allows_for_the_ends_of_locks(void **unused)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         if (i) rig_end(unused);
         open_with_files(6);
-        rig_transfer(ALICE, rig_key(SPACE), 10 * TOKEN);
+        rig_transfer(ALICE, rig_key(SPACE), 30 * TOKEN);
         if (cases[i].own_days) lock_file(BOB, 1, cases[i].own_days);
         for (uint32_t k = 0; k < 3; k++)
             if (cases[i].space_days[k]) lock_file(SPACE, k + 2, cases[i].space_days[k]);
@@ -145,7 +145,6 @@ static void the_date_allows_for_the_ends_of_locks(void **unused)
         succeeds(dsdn_get_rent(rig.client, rig_key(SPACE), &space, no_error()));
         assert_int_equal(date_ms, own.deletion_ms < space.deletion_ms ? own.deletion_ms : space.deletion_ms);
         while (!lease_of(BOB)->over && !lease_of(SPACE)->over) rig_pass(12 * HOUR_MS);
-        print_message("case %zu: %lld hours\n", i, ((long long)chain.time_ms - (long long)date_ms) / 3600000);
         assert_in_range(chain.time_ms, date_ms, date_ms + 30 * DAY_MS);
     }
 }

@@ -81,13 +81,16 @@ static void a_validator_that_is_no_node(void **unused)
     char expected[200];
     chain_open(&chain, &(struct chain_options){.version = 4});
     made_key(3, validator);
-    gives(OK, chain_stand(&chain, validator, 50000 * TOKEN));
-    assert_string_equal(answer("get_stake", validator), "{\"stake\":\"5000000000000\"}");
+    chain_set(&chain, "stake_min_validator", 500 * TOKEN);
+    gives(OK, chain_transfer(&chain, ALICE, validator, 10 * TOKEN)); /* for row fees */
+    gives(OK, chain_stand(&chain, validator, 500 * TOKEN));
+    assert_string_equal(answer("get_stake", validator), "{\"stake\":\"50000000000\"}");
     assert_string_equal(answer("get_node_role", validator), "{\"role\":2}");
     assert_string_equal(answer("get_node_class", validator), "{\"class\":null}");
     assert_non_null(strstr(answer("check_slashing_status", validator), "{\"known\":true,\"banned\":false,\"cooling\":false,"));
 
     struct dsdn_state *s = chain_state(&chain);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_standing], 1, NULL), 0);
     struct dsdn_row_standing *v = dsdn_standing_edit(s, dsdn_standing_insert(s, validator));
     uint64_t window_ms = (uint64_t)DSDN_SETTING(s, fault_window_ms);
     v->offences = 2;
