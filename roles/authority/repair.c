@@ -304,8 +304,9 @@ static bool release_due(const struct planning *p, struct dsdn_node_health *h, co
 {
     if (h->passes < PASSES_TO_RETURN || dsdn_gate_papers(n->tls_not_after, n->binding_expiry, p->time_ms))
         return false;
-    if (dsdn_liveness_unstable(p->liveness, h) || stays_out_for_declining(p, h, n)) return false;
-    bool too_often = dsdn_repair_return_ms(p->state, n) > p->time_ms || dsdn_repair_overdrawn(p->state, h, n);
+    if (stays_out_for_declining(p, h, n)) return false;
+    bool too_often = dsdn_liveness_unstable(p->liveness, h) || dsdn_repair_return_ms(p->state, n) > p->time_ms ||
+                     dsdn_repair_overdrawn(p->state, h, n);
     if (too_often && p->liveness->up + p->liveness->pending >= NODES_NEEDED) return false;
     if (n->cooldown_until > p->time_ms || dsdn_gate_node_stake(p->state, n)) return false;
     return dsdn_liveness_recent(p->liveness, h);

@@ -525,6 +525,7 @@ static void a_release_needs_every_condition(void **unused)
     PLANS("", quarantined, health->passes = 1);
     PLANS("", quarantined, health->probed_ticks -= 5001);
     PLANS("", quarantined, health->forgiven_ms = T(1) + 24 * HOUR);
+    PLANS("A", quarantined, health->forgiven_ms = T(1) + 24 * HOUR, l.up = 2);
     PLANS("", quarantined, node->tls_not_after = T(0));
     PLANS("", quarantined, node->binding_expiry = T(0));
     PLANS("", quarantined, node->reason = 1, health->isolation.passes = 30);
