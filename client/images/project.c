@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+extern const char npm_script[];
+
 enum { TEXT_BYTES_MAX = 64 << 20 };
 
 /* Patterns for any component of a name. */
@@ -183,6 +185,19 @@ int local_project_copy(const struct local_project *project, const char *target, 
 
 /* ---- images ---- */
 
+static int add_script_runners(const char *work, struct dsdn_error *error)
+{
+    char folder[PATH_MAX], path[PATH_MAX];
+    int rc = tree_make_folder(work, "root/usr/local/bin", folder, error);
+    for (const char *const *name = WORDS("npm", "npx", "pnpm", "yarn"); !rc && *name; name++) {
+        if ((rc = client_path(folder, *name, path, error))) break;
+        rc =
+            dsdn_io_write_file(&dsdn_io_system, path, (const uint8_t *)npm_script, strlen(npm_script), error);
+        if (!rc && chmod(path, 0755)) rc = dsdn_fail_errno(error, errno, "writing %.200s", path);
+    }
+    return rc;
+}
+
 static int add_dependencies(struct image_builder *b, const struct local_project *project, const char *work,
                             struct local_image *image, struct dsdn_error *error)
 {
@@ -191,6 +206,8 @@ static int add_dependencies(struct image_builder *b, const struct local_project 
     if (!rc && strcmp(project->base, "python") == 0)
         rc = build_python_dependencies(b, &kept, work, image, error);
     if (!rc && strcmp(project->base, "node") == 0) rc = build_node_dependencies(b, &kept, image, error);
+    if (!rc && strcmp(project->base, "node") == 0 && project->is_service)
+        rc = add_script_runners(work, error);
     free((void *)kept.files);
     return rc;
 }

@@ -83,10 +83,17 @@ deploy_over fastapi "(FastAPI)"
 serves times/14 '{"product":42}' -X POST
 serves docs swagger
 
-write express/package.json <<<'{"name": "plain", "main": "index.js", "dependencies": {"express": "^5"}}'
+write express/package.json <<'END'
+{"name": "plain", "main": "index.js", "dependencies": {"express": "^5"},
+ "scripts": {"premigrate": "echo before >/data/steps", "migrate": "echo >>/data/steps migrated", "broken": "exit 7"}}
+END
+write express/Procfile <<<'release: npm run --silent migrate -- twice && npx --yes node -v'
 write express/app.js <<<"require('express')().get('/', (_, response) => response.send('a fixed port')).listen(3000)"
 deploy_over express "(Express)"
 serves "" "a fixed port"
+ends 0 dsdn exec app -- cat /data/steps
+[ "$(xargs <out)" = "before migrated twice" ] || fail "the release has done: $(<out)"
+ends 7 dsdn exec app -- yarn broken
 
 ends 0 npm exec --yes express-generator@4 -- views
 deploy_over views "node ./bin/www"
