@@ -59,7 +59,7 @@ file(GLOB rust_files CONFIGURE_DEPENDS RELATIVE ${examples} ${examples}/ledger-r
 foreach(name README.md index.html src/lib.rs stories/resale/story.txt)
   list(APPEND rust_files ledger-rust/${name})
 endforeach()
-list(APPEND template_files ${rust_files})
+list(APPEND template_files ${rust_files} render/README.md render/make-image.sh render/scene/main.pov)
 list(JOIN template_files , names)
 list(TRANSFORM template_files PREPEND ${examples}/)
 add_custom_command(OUTPUT template_files.c DEPENDS ${template_files} ${PROJECT_SOURCE_DIR}/cmake/templates.cmake

@@ -382,7 +382,7 @@ static const struct cli_option init_options[] = {
     {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", CLI_OWN(own, join), .variable = "DSDN_JOIN",
      .doc = "join a peer network: a ticket, a network's name, a peer as HOST[:PORT], or lan"},
     {"template", 0, CLI_TEXT, "NAME", CLI_OWN(own, template_name), .words = TEMPLATE_NAMES,
-     .doc = "create a project instead: web-app, service, ai-inference, classifier, data-pipeline, storage-only, ledger or ledger-rust"},
+     .doc = "create a project instead: web-app, service, ai-inference, classifier, data-pipeline, render, storage-only, ledger or ledger-rust"},
     {"genesis-hash", 0, CLI_TEXT, "HASH", CLI_OWN(own, genesis_hash),
      .doc = "refuse a genesis with a different hash"},
     {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(trusted_header),

@@ -4,7 +4,7 @@
 
 #include "log/error.h"
 
-#define TEMPLATE_NAMES "web-app service ai-inference classifier data-pipeline storage-only ledger ledger-rust"
+#define TEMPLATE_NAMES "web-app service ai-inference classifier data-pipeline render storage-only ledger ledger-rust"
 
 struct template_file {
     const char *path; /* begins with the template's name and a slash; NULL ends the list */

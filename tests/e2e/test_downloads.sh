@@ -82,8 +82,12 @@ s3() { # PATH OPTION...
 mkdir album && ln film album/
 ends 0 dsdn sync album dsdn://album --copies 2
 before=$(incomes)
-has_paid_for_reads() { s3 album/film | cmp -s - film || fail "the S3 download"; earns_more_than "$before"; }
-await has_paid_for_reads || fail "the S3 gateway has not paid"
+# The downloads are counted and not timed, because they take as long as the machine needs.  One of four nodes sends at least a quarter.
+for _ in $(seq $((4 * rounds + 1))); do
+    s3 album/film | cmp -s - film || fail "the S3 download"
+    ! earns_more_than "$before" || break
+done
+await earns_more_than "$before" || fail "the S3 gateway has not paid"
 succeeds s3 album/note -T note -H 'If-None-Match: *'
 
 # ---- a new home pays for a bucket, and repair is not throttled ----

@@ -11,7 +11,7 @@ trap clean_up EXIT
 cd "$work" || exit 1
 dsdn() { "$bin/dsdn" --home "$work/home" "$@"; }
 
-for name in web-app service ai-inference classifier data-pipeline storage-only ledger ledger-rust; do
+for name in web-app service ai-inference classifier data-pipeline render storage-only ledger ledger-rust; do
     dsdn init --template $name --json >out || fail "$name: $(cat out)"
     jq -e --arg name $name '.details.folder == $name and (.details.files | length > 2)' out >/dev/null || fail "$name: $(cat out)"
     diff -r -x run.sh -x Cargo.lock -x target "$root/examples/$name" $name || fail "the template $name is not its example"

@@ -112,14 +112,24 @@ for route in status metrics "lease/$user" "delegator/$user/delegations"; do answ
 start full dsdn-ingress --join "$first" --data full --listen 127.0.0.1:0 --peers 127.0.0.1:0 --full
 full=$(text listening full.out)
 await answers 200 "$full/ready" || fail "the full gateway is not ready: $(<out)"
-body() { fetch "$1" | jq -S 'del(.head, .audit) | walk(if type == "array" then sort else . end)' 2>&1; }
-agree() { body "$web/$1" >light.json && body "$full/$1" >full.json && [ -s full.json ] && cmp -s light.json full.json; }
+# Some responses change with every batch or second, and either gateway may lag behind the other by any number of batches.  So both
+# are asked at once, and a response may equal an earlier one of the other gateway.
+agree() {
+    fetch "$web/$1" >light.raw &
+    fetch "$full/$1" >full.raw
+    wait $! && [ -s light.raw ] && [ -s full.raw ] || return 1
+    for kind in light full; do
+        jq -cS 'del(.head, .audit) | walk(if type == "array" then sort else . end)' $kind.raw >>$kind.json || return 1
+    done
+    grep -qxFf light.json full.json
+}
 answers 200 "$web/explorer/nodes" && says '"count":3' || fail "the explorer: $(<out)"
 node=$(text id out)
 for route in explorer/{head,validators,nodes,subsidy,economy,proposals,committee,fallback,book,auctions,contracts,workers,models} \
     explorer/{"validator?id=$(dsdn key 1.key)","node?id=$node",{delegations,rewards,unbonding}"?id=$user",batches,accounts} \
     "node/$node/rewards" chain/{get_stake,get_node_role,get_node_class,check_slashing_status}/"$node"; do
-    await agree "$route" || fail "$route differs from that of a full gateway: $(diff light.json full.json)"
+    rm -f light.json full.json
+    await agree "$route" || fail "$route differs from that of a full gateway: $(tail -n 1 light.json full.json)"
 done
 stop full
 mkdir site && echo welcome >site/index.html
