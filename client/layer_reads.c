@@ -6,6 +6,7 @@
 #include "client/downloads.h"
 #include "client/fee.h"
 #include "roles/amount.h"
+#include "roles/dsdn.h"
 #include "roles/rules.h"
 #include "roles/storage/queries.h"
 #include "sinks/transfer/credit.h"
