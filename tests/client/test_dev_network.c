@@ -185,7 +185,7 @@ static void the_script_gets_defaults_and_nothing_of_other_networks(void **unused
                "for v in PWD ${!DA_*} ${!DSDN_*}; do printf '%s ' ${v#DSDN_}=${!v#$HOME}; done >~/calls", 1));
     for (size_t i = 0; i < sizeof given / sizeof *given; i++) assert_false(setenv(given[i], "x", 1));
     assert_int_equal(dev_inspect(&n, &why), DSDN_OK);
-    assert_calls("PWD=/ BIN=b BLOCK_MS=x CAPACITY=x DEV=/.dsdn-dev ECONOMY=1 ENV_FILE=/dev/null FUND_NODES=1 "
+    assert_calls("PWD=/ BIN=b BLOCK_MS=x CAPACITY=x DATACENTER=1 DEV=/.dsdn-dev ECONOMY=1 ENV_FILE=/dev/null FUND_NODES=1 "
                  "IDLE_MS=x INGRESS_APPS=1 INGRESS_RATE=0 MEMBERS=x NODE_BID=100 NODE_COMPUTE=8 "
                  "NODE_COMPUTE_IMAGES=1 NODE_COMPUTE_MEMORY=4096 NODE_COMPUTE_X=x "
                  "NODE_OFFER_IMAGES=1 NODE_OFFER_PRICE=0.05 NODE_WATCH=1 OPERATORS=x "
