@@ -3,6 +3,7 @@
  * does costs the node nothing but time that others do not want. */
 #include "services/node/compute.h"
 
+#include "services/node/gpu_memory.h"
 #include "services/node/image_task.h"
 #include "services/node/node.h"
 #include "roles/duties/game.h"
@@ -251,6 +252,7 @@ int node_compute(const struct node_options *options, const char *folder, const u
     struct dsdn_view *const parts[COMPUTE_PARTS] = {&w.module, &w.input, &w.store};
     struct dsdn_node_question question = {.hi = 0};
     if (strcmp(folder, IMAGE_TASK_ARGUMENT) == 0) return image_task_main(error);
+    if (strcmp(folder, GPU_MEMORY_ARGUMENT) == 0) return gpu_memory_main(error);
     if (range) question = (struct dsdn_node_question){.lo = range[0], .hi = range[1], .part = range[2]};
     int rc = compute_order_read(folder, &order, error);
     if (!rc && order.kind == DSDN_WORK_IMAGE) rc = dsdn_fail(error, DSDN_E_USAGE, "an image cannot be run from its folder");

@@ -5,6 +5,7 @@
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
 #include "services/host/offer.h"
+#include "services/node/gpu_memory.h"
 #include "services/node/own_cgroup.h"
 #include "services/node/service.h"
 #include "sinks/node/bond.h"
@@ -286,7 +287,9 @@ static struct dsdn_gpu find_gpu(struct node_service *p)
 {
     struct dsdn_gpu gpu = {.memory_mb = 0};
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (p->options->computes && dsdn_gpu_find(&gpu, &why)) dsdn_line(&p->host.lines, DSDN_WARN, "compute", "%s", why.message);
+    int rc = p->options->computes ? dsdn_gpu_find(&gpu, &why) : DSDN_OK;
+    if (!rc && gpu.name[0] && !gpu.memory_mb) rc = gpu_memory_ask(&gpu.memory_mb, &why);
+    if (rc) dsdn_line(&p->host.lines, DSDN_WARN, "compute", "%s", why.message);
     return gpu;
 }
 

@@ -14,12 +14,20 @@
 
 enum { LIBRARY_MAX = 64 << 20 };
 
+/* A number, or a remark such as [N/A]: a GB10 shares the host's memory, and under MIG the figure needs privileges. */
+static bool is_memory(const char *text)
+{
+    size_t len = strlen(text);
+    return (len <= 9 && strspn(text, "0123456789") == len) || (text[0] == '[' && text[len - 1] == ']');
+}
+
 int dsdn_gpu_parse(const char *line, struct dsdn_gpu *gpu, struct dsdn_error *error)
 {
-    char memory[10], major[4], minor[2], ids[9], domain[9], place[8];
+    char memory[32], major[4], minor[2], ids[9], domain[9], place[8];
     *gpu = (struct dsdn_gpu){.memory_mb = 0};
-    bool valid = sscanf(line, "%64[^,], %9[0-9], %3[0-9].%1[0-9], 0x%8[0-9A-Fa-f], %8[0-9A-Fa-f]:%7[0-9A-Fa-f:.], %31[0-9.]", gpu->name,
-                        memory, major, minor, ids, domain, place, gpu->driver_version) == 8;
+    bool valid = sscanf(line, "%64[^,], %31[^,], %3[0-9].%1[0-9], 0x%8[0-9A-Fa-f], %8[0-9A-Fa-f]:%7[0-9A-Fa-f:.], %31[0-9.]", gpu->name,
+                        memory, major, minor, ids, domain, place, gpu->driver_version) == 8 &&
+                 is_memory(memory);
     for (const char *c = gpu->name; *c; c++) valid = valid && *c >= ' ' && *c <= '~';
     if (!valid) {
         *gpu = (struct dsdn_gpu){.memory_mb = 0};

@@ -9,7 +9,7 @@
 /* All zero: there is none. */
 struct dsdn_gpu {
     char name[65], driver_version[32], bus_address[24];
-    uint32_t memory_mb;
+    uint32_t memory_mb;                 /* 0: nvidia-smi gives no number */
     uint16_t capability;                /* major times 10 plus minor */
     uint32_t pci_by_driver, pci_by_bus; /* vendor times 65,536 plus device */
     uint8_t driver[32];                 /* SHA-256 of libnvidia-ml.so */

@@ -26,10 +26,22 @@ static void a_line_of_nvidia_smi_is_read(void **unused)
     assert_true(gpu.memory_mb == 24564 && gpu.capability == 89 && gpu.pci_by_driver == 0x10DE2684);
 }
 
+static void a_gpu_without_a_figure_for_its_memory_is_kept(void **unused)
+{
+    (void)unused;
+    static const char *const lines[] = {"NVIDIA GB10, [N/A], 12.1, 0x2E1210DE, 0000000F:01:00.0, 580.95.05\n",
+                                        "NVIDIA A100, [Insufficient Permissions], 8.0, 0x20B010DE, 00000000:07:00.0, 550.54.14\n"};
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
+        struct dsdn_gpu gpu;
+        assert_int_equal(dsdn_gpu_parse(lines[i], &gpu, NULL), DSDN_OK);
+        assert_true(gpu.name[0] && !gpu.memory_mb && gpu.capability >= 80);
+    }
+}
+
 static void other_lines_are_refused(void **unused)
 {
     (void)unused;
-    static const char *const lines[] = {"", "No devices were found\n", "A, [N/A], 8.9, 0x268410DE, 0:0A:00.0, 550",
+    static const char *const lines[] = {"", "No devices were found\n", "A, [N/A, 8.9, 0x268410DE, 0:0A:00.0, 550",
                                         "A\033[2J, 1, 8.9, 0x268410DE, 0:0A:00.0, 550", "A, 1, 8.9, 0x268410DE, 0:../x, 550",
                                         "A, 99999999999, 8.9, 0x268410DE, 0:0A:00.0, 550"};
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
@@ -112,6 +124,7 @@ static void nvidia_smi_is_asked_only_if_the_driver_is_loaded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_line_of_nvidia_smi_is_read),
+                                       cmocka_unit_test(a_gpu_without_a_figure_for_its_memory_is_kept),
                                        cmocka_unit_test(other_lines_are_refused),
                                        cmocka_unit_test(the_bus_and_the_driver_are_read_separately),
                                        cmocka_unit_test(nvidia_smi_is_asked_only_if_the_driver_is_loaded)};

@@ -70,6 +70,7 @@ CREATES(CreateCommandQueue, void *a, void *b, uint64_t c)
 CREATES(CreateProgramWithSource, void *a, uint32_t b, const char **c, const size_t *d)
 CREATES(CreateKernel, void *a, const char *b)
 CREATES(CreateBuffer, void *a, uint64_t b, size_t c, void *d)
+STEP(GetDeviceInfo, void *a, uint32_t b, size_t c, void *d, size_t *e)
 STEP(BuildProgram, void *a, uint32_t b, void **c, const char *d, void (*e)(void), void *f)
 STEP(SetKernelArg, void *a, uint32_t b, size_t c, const void *d)
 STEP(EnqueueNDRangeKernel, void *a, void *b, uint32_t c, const size_t *d, const size_t *e, const size_t *f,
@@ -107,7 +108,8 @@ INSTEAD(UNINSTRUMENTED void *, dlsym, (void *library, const char *name))
     } entries[] = {ENTRY(Release),       ENTRY(GetPlatformIDs),       ENTRY(GetDeviceIDs),
                    ENTRY(CreateContext), ENTRY(CreateCommandQueue),   ENTRY(CreateProgramWithSource),
                    ENTRY(CreateKernel),  ENTRY(CreateBuffer),         ENTRY(BuildProgram),
-                   ENTRY(SetKernelArg),  ENTRY(EnqueueNDRangeKernel), ENTRY(EnqueueReadBuffer)};
+                   ENTRY(SetKernelArg),  ENTRY(EnqueueNDRangeKernel), ENTRY(EnqueueReadBuffer),
+                   ENTRY(GetDeviceInfo)};
     for (size_t i = 0; i < sizeof entries / sizeof *entries; i++)
         if (strstr(name, entries[i].prefix) && !call_fails("dlsym", NULL)) return entries[i].as.address;
     return NULL;

@@ -57,6 +57,9 @@ struct dsdn_rounds {
  * device will not finish in that time. */
 int dsdn_product_rounds(const struct dsdn_product *p, const struct dsdn_rounds *rounds, uint8_t *c, struct dsdn_error *error);
 
+/* dsdn_opencl_memory gives the size of the memory of that kernel's device.  It loads the driver too, and fails as the kernel does. */
+int dsdn_opencl_memory(uint64_t *bytes, struct dsdn_error *error);
+
 struct dsdn_wrong_entry {
     uint32_t row, column; /* from 0 */
     int32_t claimed, correct;

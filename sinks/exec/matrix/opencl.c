@@ -58,11 +58,13 @@ static const char source[] =
 /* ---- the part of the OpenCL interface that is used; all its objects are pointers ---- */
 
 enum { CL_DEVICE_TYPE_GPU = 4, CL_MEM_READ_WRITE = 1, CL_MEM_READ_ONLY = 4, CL_MEM_COPY_HOST_PTR = 32 };
+enum { CL_DEVICE_GLOBAL_MEM_SIZE = 0x101F };
 #define CL_DEVICE_TYPE_ALL 0xFFFFFFFFu
 
 #define FUNCTIONS(X)                                                                                                       \
     X(int32_t, GetPlatformIDs, uint32_t, void **, uint32_t *)                                                              \
     X(int32_t, GetDeviceIDs, void *, uint64_t, uint32_t, void **, uint32_t *)                                              \
+    X(int32_t, GetDeviceInfo, void *, uint32_t, size_t, void *, size_t *)                                                  \
     X(void *, CreateContext, const intptr_t *, uint32_t, void **, void (*)(void), void *, int32_t *)                       \
     X(void *, CreateCommandQueue, void *, void *, uint64_t, int32_t *)                                                     \
     X(void *, CreateProgramWithSource, void *, uint32_t, const char **, const size_t *, int32_t *)                         \
@@ -231,4 +233,13 @@ int dsdn_product_rounds(const struct dsdn_product *p, const struct dsdn_rounds *
 {
     int rc = dsdn_product_validate(p, error);
     return rc ? rc : run(p, rounds, c, error);
+}
+
+int dsdn_opencl_memory(uint64_t *bytes, struct dsdn_error *error)
+{
+    struct opencl cl = {.device = NULL};
+    int rc = load_library(&cl, error);
+    if (!rc) rc = find_device(&cl, error);
+    if (rc) return rc;
+    return failed("reading the size of the memory", cl.GetDeviceInfo(cl.device, CL_DEVICE_GLOBAL_MEM_SIZE, sizeof *bytes, bytes, NULL), error);
 }
