@@ -336,7 +336,7 @@ static int write_genesis(void *options, struct dsdn_error *error)
 void network_create(uint64_t seed, struct network_plan plan)
 {
     sim_begin(seed);
-    SIM_CHECK(plan.validators <= VALIDATORS_MAX && plan.reporters <= VALIDATORS_MAX && plan.users <= USERS_MAX &&
+    SIM_CHECK(plan.validators <= VALIDATORS_MAX && plan.reporters <= REPORTERS_MAX && plan.users <= USERS_MAX &&
                   plan.committee <= COMMITTEE_MAX,
               "the plan is too large");
     network = (struct network){.plan = plan};

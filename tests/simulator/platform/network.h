@@ -15,7 +15,7 @@
 #define QUORUM_STAKE (60000 * TOKEN) /* the minimum is 50,000 */
 #define GENESIS_FILE "genesis.json"
 
-enum { VALIDATORS_MAX = 8, COMMITTEE_MAX = 8, USERS_MAX = 32, NODES_MAX = 160, DAEMONS_MAX = 200 };
+enum { VALIDATORS_MAX = 8, REPORTERS_MAX = 100, COMMITTEE_MAX = 8, USERS_MAX = 32, NODES_MAX = 160, DAEMONS_MAX = 200 };
 
 enum daemon_kind { DAEMON_COORDINATOR, DAEMON_VALIDATOR, DAEMON_NODE, DAEMON_GATEWAY };
 
@@ -69,7 +69,7 @@ struct network {
     struct network_plan plan;
     uint8_t genesis[32], ns[DSDN_NAMESPACE_LEN];
     struct daemon *coordinator, *gateway, *emergency;
-    struct daemon *validators[VALIDATORS_MAX], *reporters[VALIDATORS_MAX], *nodes[NODES_MAX];
+    struct daemon *validators[VALIDATORS_MAX], *reporters[REPORTERS_MAX], *nodes[NODES_MAX];
     struct daemon *members[COMMITTEE_MAX]; /* the first is `coordinator` */
     struct daemon *daemons[DAEMONS_MAX]; /* all of them */
     uint32_t node_cnt, daemon_cnt;
