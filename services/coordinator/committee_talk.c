@@ -180,6 +180,7 @@ static void gather(struct committee *m, uint64_t now)
     struct dsdn_pool_filled filled;
     struct dsdn_view batch;
     dsdn_pool_stats(m->c->pool, &pool);
+    if (!m->c->host.has_state) return; /* by an old state, the pool would drop good transactions */
     if (m->bundles.len || !pool.waiting || now - m->forward_ms < FORWARD_MS) return;
     m->forward_ms = now;
     dsdn_batch_builder_reset(m->builder);

@@ -9,16 +9,14 @@ static void forget(struct dsdn_publisher *p)
     p->proposal.len = p->signed_batch.len = 0;
 }
 
-int publisher_group_look(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
-                         struct dsdn_error *error)
+void publisher_group_look(struct dsdn_publisher *p, const struct dsdn_publisher_view *view)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(view->engine));
-    struct dsdn_pool_filled filled;
     if (head->sequence == p->base_next && dsdn_equal32(head->batch_hash, p->base_hash)) {
-        if (!publisher_dead(p, view)) return DSDN_OK;
+        if (!publisher_dead(p, view)) return;
         p->abandoned += p->flight_cnt;
         forget(p);
-        return DSDN_OK;
+        return;
     }
     *(p->flight_cnt && dsdn_equal32(p->flight[0].hash, head->batch_hash) ? &p->included : &p->abandoned) +=
         p->flight_cnt;
@@ -29,10 +27,17 @@ int publisher_group_look(struct dsdn_publisher *p, const struct dsdn_publisher_v
     p->waiting_ms = UINT64_MAX;
     if (view->rollbacks != p->rollbacks) dsdn_pool_rolled_back(p->options.pool, dsdn_signer_floor(p->options.signer));
     p->rollbacks = view->rollbacks;
-    /* What others published is set aside: it does not wait any more. */
+    p->has_new_base = true;
+}
+
+int publisher_group_set_aside(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, struct dsdn_error *error)
+{
+    struct dsdn_pool_filled filled;
+    if (!p->has_new_base) return DSDN_OK;
+    p->has_new_base = false;
     dsdn_batch_builder_reset(p->builder);
-    return dsdn_pool_fill(p->options.pool, view->engine, head->time_ms, SIZE_MAX, UINT32_MAX, p->builder,
-                          &filled, error);
+    return dsdn_pool_fill(p->options.pool, view->engine, dsdn_head(dsdn_engine_state(view->engine))->time_ms, SIZE_MAX, UINT32_MAX,
+                          p->builder, &filled, error);
 }
 
 /* It signed a batch for this place, and may sign no other: so it proposes that, unless it did so on another committee. */

@@ -15,6 +15,9 @@
 #define FREE_KIB       64u /* refused, or of a stranger in one batch */
 #define RESTING_BYTES  ((size_t)1 << 20)
 
+/* Published bundles may take so many times the limits of pending ones: 400 transfers a second for mainnet's 87 minutes until finality. */
+enum { PUBLISHED_BUNDLES = 8, PUBLISHED_BYTES = 2 };
+
 static const char *const answer_names[] = {
 #define X(name, text) #name,
     DSDN_POOL_ANSWER_LIST(X)
@@ -79,6 +82,8 @@ int dsdn_pool_open(const struct dsdn_pool_options *options, struct dsdn_pool **o
     if (!o->author_bytes_max) o->author_bytes_max = DSDN_POOL_AUTHOR_BYTES;
     *report = (struct dsdn_pool_report){0};
     int rc = pool_entries_init(&pool->entries, error);
+    pool->entries.published_max.cnt = o->bundles_max < UINT32_MAX / PUBLISHED_BUNDLES ? PUBLISHED_BUNDLES * o->bundles_max : UINT32_MAX;
+    pool->entries.published_max.bytes = o->bytes_max < SIZE_MAX / PUBLISHED_BYTES ? PUBLISHED_BYTES * o->bytes_max : SIZE_MAX;
     pool->builder = dsdn_batch_builder_new();
     pool->cache = dsdn_key_cache_new(KEY_CACHE_KEYS);
     if (!rc && (!pool->builder || !pool->cache))
@@ -169,12 +174,17 @@ static bool rests(const struct dsdn_pool *pool, const struct pool_author *author
            author->volume_us / 1000 > time_ms + volume_us(pool, DSDN_POOL_VOLUME_BURST) / 1000;
 }
 
-bool pool_full(const struct dsdn_pool *pool, uint32_t bundles, size_t len)
+struct pool_amount pool_pending(const struct dsdn_pool *pool, bool duty)
 {
-    const struct dsdn_pool_options *o = &pool->options;
-    const struct pool_entries *entries = &pool->entries;
-    return entries->waiting.cnt + entries->taken.cnt + bundles > o->bundles_max ||
-           entries->waiting.bytes + entries->taken.bytes + len > o->bytes_max;
+    const struct pool_entries *e = &pool->entries;
+    if (duty) return (struct pool_amount){e->waiting.cnt, e->waiting.bytes};
+    return (struct pool_amount){e->waiting.cnt + e->taken.cnt - e->published.cnt, e->waiting.bytes + e->taken.bytes - e->published.bytes};
+}
+
+bool pool_full(const struct dsdn_pool *pool, bool duty, uint32_t bundles, size_t len)
+{
+    const struct pool_amount pending = pool_pending(pool, duty);
+    return pending.cnt + bundles > pool->options.bundles_max || pending.bytes + len > pool->options.bytes_max;
 }
 
 /* Is there room for `bundles` more bundles of this author, with `len` more bytes? */
@@ -184,7 +194,8 @@ static bool author_has_room(const struct dsdn_pool *pool, const uint8_t author[3
     const struct dsdn_pool_options *o = &pool->options;
     struct pool_author *a = pool_entries_author(&pool->entries, author);
     if (!a) return len <= o->author_bytes_max;
-    if (a->cnt + bundles > o->author_bundles_max || a->bytes + len > o->author_bytes_max) return false;
+    if (a->cnt - a->published.cnt + bundles > o->author_bundles_max) return false;
+    if (a->bytes - a->published.bytes + len > o->author_bytes_max) return false;
     return pays || !rests(pool, a, now_ms) || a->bytes + len <= RESTING_BYTES;
 }
 
@@ -237,7 +248,7 @@ static enum dsdn_pool_answer keep(struct dsdn_pool *pool, const struct dsdn_bund
         return DSDN_POOL_UNAVAILABLE;
     }
     if (old) pool_drop(pool, old, "REPLACED");
-    pool_evict(pool, bundle->author);
+    pool_evict(pool, bundle->author, judged->rank.duty);
     return DSDN_POOL_ACCEPTED;
 }
 
@@ -248,6 +259,8 @@ static enum dsdn_pool_answer offer(struct dsdn_pool *pool, const struct dsdn_eng
     const struct dsdn_state *s = dsdn_engine_state(e);
     size_t room = (size_t)DSDN_SETTING(s, batch_max) - DSDN_BATCH_FIXED_LEN;
     bool priced = pool_priced(pool, s);
+    pool_start_timeouts(pool, s);
+    if (priced) pool_retake(pool, s);
     if (bundle->kind != DSDN_BUNDLE_POOL) return DSDN_POOL_WRONG_KIND;
     if (len > room) return DSDN_POOL_TOO_LARGE;
     if (is_barred(pool, id, error)) return DSDN_POOL_MALFORMED;
@@ -273,7 +286,7 @@ static enum dsdn_pool_answer offer(struct dsdn_pool *pool, const struct dsdn_eng
     uint32_t more = !same;
     size_t growth = !same ? len : len > same->len ? len - same->len : 0;
     if (!author_has_room(pool, bundle->author, pool_pays(pool, &judged), more, growth, now_ms)) return DSDN_POOL_AUTHOR_FULL;
-    if (!priced && pool_full(pool, more, growth)) return DSDN_POOL_POOL_FULL;
+    if (!priced && pool_full(pool, false, more, growth)) return DSDN_POOL_POOL_FULL;
     answer = judge_content(pool, e, bytes, len, id, error);
     if (answer != DSDN_POOL_ACCEPTED) return answer;
     if (!pool_can_make_room(pool, bundle->author, &judged.rank, more, growth)) return DSDN_POOL_POOL_FULL;
@@ -422,9 +435,8 @@ void dsdn_pool_took(struct dsdn_pool *pool, uint64_t next)
 /* The bundles of an author who has to wait would keep the room from others for all that time. */
 static void make_way(struct dsdn_pool *pool, struct pool_author *a, uint64_t time_ms)
 {
-    struct pool_entries *entries = &pool->entries;
     while (a->highest && !pool_pays(pool, a->highest) && rests(pool, a, time_ms) &&
-           entries->waiting.bytes + entries->taken.bytes > pool->options.bytes_max / 2)
+           pool_pending(pool, false).bytes > pool->options.bytes_max / 2)
         pool_drop(pool, a->highest, "EVICTED");
 }
 

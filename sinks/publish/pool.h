@@ -9,7 +9,7 @@
  * lower nonce that arrives after a higher one has left is still good within the window of 64 nonces.)
  *
  * Bounds: bundles and bytes, of one author and altogether; memory is the bytes of the bundles and about 350
- * bytes each.
+ * bytes each.  Paid bundles and duties that the log already has do not count, up to a larger bound of their own.
  *
  * The authority pays for every byte of a batch, also of events that are refused.  So whoever has events
  * refused waits: DSDN_POOL_REFUSED_MS for each KiB of them, after the first 64; an author who answers for

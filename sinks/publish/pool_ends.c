@@ -4,6 +4,7 @@
  * reports it again.  The record is: 0xFF, author[32], nonce u64, id[32]. */
 #include "sinks/publish/pool_private.h"
 
+#include "roles/amount.h"
 #include "sinks/publish/ledger_hooks.h"
 #include "statemachine/clock.h"
 #include "statemachine/undo.h"
@@ -72,6 +73,29 @@ static bool nonce_used(const struct dsdn_state *s, const struct pool_entry *entr
     return pool_judge_nonce(s, entry->author->key, entry->nonce) == DSDN_POOL_NONCE_USED;
 }
 
+void pool_start_timeouts(struct dsdn_pool *pool, const struct dsdn_state *s)
+{
+    if (pool->is_current || !pool->priced) return;
+    struct pool_entry *lists[] = {pool->entries.taken.first, pool->entries.waiting.first};
+    for (int i = 0; i < 2; i++)
+        for (struct pool_entry *entry = lists[i]; entry; entry = entry->next) {
+            struct pool_rank rank = entry->rank;
+            rank.drop_at = dsdn_capped_add(dsdn_clock_latest(s), DSDN_POOL_KEEP_MS);
+            pool_entries_rank(&pool->entries, entry, rank);
+        }
+    pool->is_current = true;
+}
+
+void pool_retake(struct dsdn_pool *pool, const struct dsdn_state *s)
+{
+    for (struct pool_entry *entry = pool->has_returns ? pool->entries.waiting.first : NULL, *next; entry; entry = next) {
+        next = entry->next;
+        if (entry->decided && entry->decided <= dsdn_head(s)->sequence && nonce_used(s, entry))
+            pool_entries_take(&pool->entries, entry, entry->decided);
+    }
+    pool->has_returns = false;
+}
+
 void pool_expire(struct dsdn_pool *pool, const struct dsdn_state *s)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(s);
@@ -83,7 +107,7 @@ void pool_expire(struct dsdn_pool *pool, const struct dsdn_state *s)
         pool->expired += entry->expired;
         pool_entries_take(&pool->entries, entry, head->sequence);
     }
-    while ((entry = first_to_expire(pool, true)) && entry->rank.drop_at < dsdn_clock_latest(s)) {
+    while (pool->is_current && (entry = first_to_expire(pool, true)) && entry->rank.drop_at < dsdn_clock_latest(s)) {
         if (nonce_used(s, entry)) {
             pool_entries_take(&pool->entries, entry, head->sequence);
             continue;
@@ -104,6 +128,7 @@ void dsdn_pool_rolled_back(struct dsdn_pool *pool, uint64_t next)
         entry->vacated = entry->expired = false;
     }
     pool_entries_return(&pool->entries, next);
+    pool->has_returns = true;
 }
 
 /* The follower has replaced its batches from `sequence` on. */
@@ -149,7 +174,10 @@ static void note_outcome(struct dsdn_pool *pool, const struct dsdn_state *s, con
     if (!same && first == DSDN_OUTCOME_EXPIRED) return; /* that one did not use the nonce */
     entry->decided = dsdn_head(s)->sequence;
     entry->outcome = same ? first_failure(pool, batch->outcomes + b->first_op, b->op_cnt) : DSDN_OUTCOME_DUPLICATE;
-    if (!entry->taken) pool_entries_take(&pool->entries, entry, entry->decided);
+    if (entry->taken)
+        pool_entries_publish(&pool->entries, entry);
+    else
+        pool_entries_take(&pool->entries, entry, entry->decided);
 }
 
 void dsdn_pool_set_unsure(struct dsdn_pool *pool, bool unsure)

@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/random.h>
@@ -323,6 +324,30 @@ int pool_entries_add(struct pool_entries *p, const struct dsdn_bundle *bundle, c
     return DSDN_OK;
 }
 
+void pool_entries_publish(struct pool_entries *p, struct pool_entry *entry)
+{
+    assert(entry->taken);
+    bool is_in_log = entry->decided && !entry->vacated && entry->outcome != DSDN_OUTCOME_DUPLICATE;
+    bool has_room = p->published.cnt < p->published_max.cnt && p->published.bytes + entry->len <= p->published_max.bytes;
+    if (entry->published || !is_in_log || !(entry->rank.fee || entry->rank.duty) || !has_room) return;
+    entry->published = true;
+    p->published.cnt++;
+    p->published.bytes += entry->len;
+    entry->author->published.cnt++;
+    entry->author->published.bytes += entry->len;
+}
+
+static void unpublish(struct pool_entries *p, struct pool_entry *entry)
+{
+    if (!entry->published) return;
+    assert(p->published.cnt && entry->author->published.cnt);
+    entry->published = false;
+    p->published.cnt--;
+    p->published.bytes -= entry->len;
+    entry->author->published.cnt--;
+    entry->author->published.bytes -= entry->len;
+}
+
 void pool_entries_drop(struct pool_entries *p, struct pool_entry *entry)
 {
     struct pool_author *author = entry->author;
@@ -331,6 +356,7 @@ void pool_entries_drop(struct pool_entries *p, struct pool_entry *entry)
     *at = entry->hash_next;
     if (!entry->taken) author_remove(p, entry);
     list_remove(entry->taken ? &p->taken : &p->waiting, entry);
+    unpublish(p, entry);
     author->cnt--;
     author->bytes -= entry->len;
     author_release(p, author);
@@ -390,6 +416,7 @@ void pool_entries_take(struct pool_entries *p, struct pool_entry *entry, uint64_
     list_remove(&p->waiting, entry);
     entry->taken = p->taken.last && p->taken.last->taken > next ? p->taken.last->taken : next;
     list_insert(&p->taken, entry, NULL);
+    pool_entries_publish(p, entry);
 }
 
 void pool_entries_take_picked(struct pool_entries *p, uint64_t next)
@@ -418,6 +445,7 @@ void pool_entries_return(struct pool_entries *p, uint64_t next)
     for (uint32_t i = 0; i < cnt; i++) {
         struct pool_entry *entry = p->picked[i];
         while (before && before->arrival < entry->arrival) before = before->next;
+        unpublish(p, entry);
         entry->taken = 0;
         list_insert(&p->waiting, entry, before);
         author_insert(p, entry);

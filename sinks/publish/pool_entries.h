@@ -33,9 +33,15 @@ struct pool_entry {
     dsdn_outcome outcome; /* there: of its first rejected event, or DUPLICATE if another bundle used the nonce */
     bool expired;         /* a batch that is not settled yet has passed its valid_until */
     bool vacated;         /* it has given up its nonce, so pool_entries_find does not see it */
+    bool published;       /* see pool_entries_publish */
     uint8_t id[32];
     uint32_t events, len;
     uint8_t bytes[];
+};
+
+struct pool_amount {
+    uint32_t cnt;
+    size_t bytes;
 };
 
 struct pool_author {
@@ -46,6 +52,7 @@ struct pool_author {
     size_t picked;                       /* bytes, in it */
     uint32_t cnt;                        /* bundles, taken ones included */
     size_t bytes;
+    struct pool_amount published; /* of those */
     uint64_t debt_ms; /* when what was refused of him is forgotten; he is remembered until then */
     uint64_t volume_us; /* when the bytes charged to the author are paid off, in microseconds */
     struct pool_node *by_nonce;
@@ -70,6 +77,7 @@ struct pool_list {
 struct pool_entries {
     struct pool_list waiting; /* by arrival */
     struct pool_list taken;   /* by `taken` */
+    struct pool_amount published, published_max; /* of the taken ones */
     struct pool_node *heads[2];  /* by_rank: the lowest nonce of each author; paying bundles, duties */
     struct pool_node *tails;     /* by_cheapness: the highest nonce of each author; see pool_entries_tails */
     bool has_tails;
@@ -123,6 +131,9 @@ struct pool_entry *pool_entries_spent(struct pool_entries *p);
 /* `next` is at least 1.  If an earlier take had a higher one, that is used. */
 void pool_entries_take(struct pool_entries *p, struct pool_entry *entry, uint64_t next);
 void pool_entries_take_picked(struct pool_entries *p, uint64_t next);
+/* Counts a taken entry as published, if the log has it, it pays gas or is a duty, and published_max leaves room.  It is then kept only
+ * in case of a rollback, and does not count as pending.  pool_entries_take tries this too. */
+void pool_entries_publish(struct pool_entries *p, struct pool_entry *entry);
 /* What was taken above `next` waits again, in its old order of arrival. */
 void pool_entries_return(struct pool_entries *p, uint64_t next);
 

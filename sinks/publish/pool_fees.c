@@ -158,9 +158,9 @@ static struct pool_entry *next_tail(struct dsdn_pool *pool, const uint8_t author
 bool pool_can_make_room(struct dsdn_pool *pool, const uint8_t author[32], const struct pool_rank *rank,
                         uint32_t bundles, size_t bytes)
 {
-    if (!pool_full(pool, bundles, bytes)) return true;
-    bundles += pool->entries.waiting.cnt + pool->entries.taken.cnt;
-    bytes += pool->entries.waiting.bytes + pool->entries.taken.bytes;
+    if (!pool_full(pool, rank->duty, bundles, bytes)) return true;
+    bundles += pool_pending(pool, rank->duty).cnt;
+    bytes += pool_pending(pool, rank->duty).bytes;
     const struct pool_entry *tail = next_tail(pool, author, NULL);
     for (; yields_to(tail, rank); tail = next_tail(pool, author, tail))
         for (const struct pool_entry *entry = tail; yields_to(entry, rank); entry = entry->lower) {
@@ -171,7 +171,7 @@ bool pool_can_make_room(struct dsdn_pool *pool, const uint8_t author[32], const 
     return false;
 }
 
-void pool_evict(struct dsdn_pool *pool, const uint8_t author[32])
+void pool_evict(struct dsdn_pool *pool, const uint8_t author[32], bool duty)
 {
-    while (pool_full(pool, 0, 0)) pool_drop(pool, next_tail(pool, author, NULL), "EVICTED");
+    while (pool_full(pool, duty, 0, 0)) pool_drop(pool, next_tail(pool, author, NULL), "EVICTED");
 }

@@ -173,6 +173,7 @@ int pool_fill_by_price(struct dsdn_pool *pool, const struct dsdn_state *s, const
     f.hard_max = (size_t)DSDN_SETTING(s, batch_max) - DSDN_BATCH_FIXED_LEN;
     f.bytes_max = batch->bytes_max < f.hard_max ? batch->bytes_max : f.hard_max;
     pool_reprice(pool, s, pool_price_at(s, batch->height));
+    pool_start_timeouts(pool, s);
     pool_expire(pool, s);
     for (int i = 0; i < 2; i++)
         f.lanes[i] = (struct lane){pool->entries.heads[i], pool_tree_after(pool->entries.heads[i], NULL, pool_by_rank), NULL};

@@ -20,6 +20,8 @@ struct dsdn_pool {
     uint32_t held_events;
     bool priced;      /* it has seen a state of protocol 3.0.0, and follows those rules from then on */
     bool unsure;      /* see dsdn_pool_set_unsure */
+    bool is_current;  /* it has been given a current state, and no longer only those of the replay after a start */
+    bool has_returns; /* a rollback has made bundles wait again, of which the log may still have many */
     uint64_t least;   /* the minimum gas price by which its bundles are ranked */
     uint64_t applied; /* the follower's next batch, as dsdn_pool_applied last saw it */
     uint64_t shared_us; /* batch time at which the shared rate limit has paid off what was published */
@@ -37,8 +39,10 @@ static inline bool pool_expired(uint64_t valid_until, uint64_t time_ms)
 enum dsdn_pool_answer pool_judge_nonce(const struct dsdn_state *s, const uint8_t author[32], uint64_t nonce);
 /* Must this bundle wait because its author is unknown, new, or over a rate limit? */
 bool pool_throttled(const struct dsdn_pool *pool, const struct dsdn_state *s, const struct pool_entry *entry, uint64_t time_ms);
+/* What counts against the pool's limits for a new bundle.  For a duty that is only what waits, because nothing else can be evicted. */
+struct pool_amount pool_pending(const struct dsdn_pool *pool, bool duty);
 /* Has the pool no room for `bundles` more bundles of `bytes` bytes? */
-bool pool_full(const struct dsdn_pool *pool, uint32_t bundles, size_t bytes);
+bool pool_full(const struct dsdn_pool *pool, bool duty, uint32_t bundles, size_t bytes);
 
 /* ---- pool_fees.c ---- */
 
@@ -63,7 +67,7 @@ enum dsdn_pool_answer pool_judge_fee(const struct dsdn_pool *pool, const struct 
 bool pool_can_make_room(struct dsdn_pool *pool, const uint8_t author[32], const struct pool_rank *rank,
                         uint32_t bundles, size_t bytes);
 /* Drops them, after the bundle for which pool_can_make_room returned true has been added. */
-void pool_evict(struct dsdn_pool *pool, const uint8_t author[32]);
+void pool_evict(struct dsdn_pool *pool, const uint8_t author[32], bool duty);
 
 /* ---- pool_order.c ---- */
 
@@ -76,6 +80,11 @@ int pool_fill_by_price(struct dsdn_pool *pool, const struct dsdn_state *s, const
 void pool_drop(struct dsdn_pool *pool, struct pool_entry *entry, const char *reason);
 /* The same for one whose batch is settled. */
 void pool_settle(struct dsdn_pool *pool, struct pool_entry *entry);
+/* Starts DSDN_POOL_KEEP_MS for the bundles from the journal, at the first current state.  A start replays all batches that are not
+ * final, which can span more than that time. */
+void pool_start_timeouts(struct dsdn_pool *pool, const struct dsdn_state *s);
+/* Takes those bundles again that a rollback has returned although the follower's state still has them. */
+void pool_retake(struct dsdn_pool *pool, const struct dsdn_state *s);
 /* Sets aside what has expired by the time of this state, and drops what has waited too long. */
 void pool_expire(struct dsdn_pool *pool, const struct dsdn_state *s);
 /* Replays a record of the journal if it says that a bundle has ended; false: it is another record. */

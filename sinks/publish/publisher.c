@@ -430,14 +430,16 @@ int dsdn_publisher_step(struct dsdn_publisher *p, const struct dsdn_publisher_vi
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(view->engine));
     /* First, because others may have settled in the place of ours. */
     if (p->ahead && (!on_our_way(p, view) || publisher_dead(p, view))) forget_ahead(p);
-    int rc = o->group ? publisher_group_look(p, view, error) : DSDN_OK;
+    bool catches_up = !view->newest.height ||
+                      (!view->certified && (view->once ? view->read : view->newest.height) + CAUGHT_UP < view->head_height);
+    if (o->group) publisher_group_look(p, view);
+    int rc = o->group && !catches_up ? publisher_group_set_aside(p, view, error) : DSDN_OK;
     if (!rc) rc = dsdn_signer_settled(o->signer, view->settled, error);
     if (!rc && head->sequence == view->settled) dsdn_signer_behind(o->signer, head->sequence, head->batch_hash);
     if (!rc) rc = dsdn_pool_settled(o->pool, view->settled, error);
     if (rc) return rc;
     p->state = DSDN_PUBLISHER_PUBLISHING;
-    if (!view->newest.height ||
-        (!view->certified && (view->once ? view->read : view->newest.height) + CAUGHT_UP < view->head_height)) {
+    if (catches_up) {
         p->state = DSDN_PUBLISHER_CATCHING_UP;
         return DSDN_OK;
     }

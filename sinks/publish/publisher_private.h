@@ -36,6 +36,7 @@ struct dsdn_publisher {
     struct dsdn_buffer proposal, signed_batch; /* made, and to be signed; signed, and in flight */
     uint8_t proposed_by[32];                   /* the group whose proposal it is */
     uint64_t rollbacks;
+    bool has_new_base; /* since publisher_group_set_aside */
 };
 
 static inline uint64_t publisher_lag(const struct dsdn_engine *e)
@@ -65,9 +66,11 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
 
 /* ---- group.c ---- */
 
-/* What the log says of the batch in flight.  Then, where nothing keeps it from that, a batch to propose. */
-int publisher_group_look(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
-                         struct dsdn_error *error);
+/* What the log says of the batch in flight. */
+void publisher_group_look(struct dsdn_publisher *p, const struct dsdn_publisher_view *view);
+/* Has the pool set aside what others have published.  It needs a current state: by an old one, the pool would drop good bundles. */
+int publisher_group_set_aside(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, struct dsdn_error *error);
+/* Then, where nothing keeps it from that, a batch to propose. */
 int publisher_group_step(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
                          struct dsdn_error *error);
 /* The batch in the builder, with this header, is what the group is to sign. */

@@ -84,6 +84,21 @@ static void stop_at_the_sixteenth_forgery(const struct user *u)
     send_body(202);
 }
 
+/* The restart replays two hours of batches that are not final.  The gap before its nonce keeps the transfer out of a batch until then. */
+SCENARIO(intake_survives_a_long_replay, 2)
+{
+    network_create(seed, (struct network_plan){.users = 1, .committee = seed % 2 ? 0 : 4});
+    start();
+    sim_run(2 * HOUR);
+    const uint64_t before = balance(&network.operator->key);
+    add(desk_transfer(network.users[0], 2, 77));
+    send_body(202);
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) machine_lose_power(network.daemons[i]->machine);
+    start();
+    SIM_AWAIT(balance(&network.operator->key) == before + 77, 5 * MINUTE);
+    network_end();
+}
+
 SCENARIO(intake_of_requests, 1)
 {
     network_create(seed, (struct network_plan){.users = 1, .parameters = FREE_GAS});
