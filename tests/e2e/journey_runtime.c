@@ -3,7 +3,9 @@
  *
  *     node SCRIPT FILE...   prints the script, $COLOR, standard input and the files
  *     node SCRIPT           with $PORT: answers "SCRIPT:NOTE" over HTTP; GET /set/NOTE writes /data/note
+ *     node --call HOST:PORT prints what the outbound proxy answers to CONNECT
  *
+ * GET /health has the status $HEALTH, or 200.  GET /log/TEXT writes the text and 600 KB more to the log.
  * Before it listens, it fills $FILL_MB MiB of memory, and waits for $WAIT_S seconds. */
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -37,6 +39,12 @@ static void copy_file(const char *path, int to)
     close(fd);
 }
 
+static size_t setting(const char *name)
+{
+    const char *text = getenv(name);
+    return text ? strtoul(text, NULL, 10) : 0;
+}
+
 static void respond(int client, const char *script)
 {
     char request[TEXT_CAP] = "", note[64];
@@ -49,7 +57,10 @@ static void respond(int client, const char *script)
         int fd = creat("/data/note", 0600);
         require(fd >= 0 && dprintf(fd, "%s", note) > 0 && close(fd) == 0, "/data/note");
     }
-    (void)dprintf(client, "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n");
+    if (sscanf(request, "GET /log/%63s", note) == 1)
+        for (int line = 0; line < 600; line++) (void)dprintf(STDOUT_FILENO, "%-999s\n", line ? "" : note);
+    const size_t status = strstr(request, "GET /health ") && setting("HEALTH") ? setting("HEALTH") : 200;
+    (void)dprintf(client, "HTTP/1.1 %zu OK\r\nConnection: close\r\n\r\n", status);
     copy_file(script, client);
     (void)dprintf(client, ":");
     if (access("/data/note", F_OK) == 0) copy_file("/data/note", client);
@@ -70,10 +81,18 @@ static void serve(const char *port, const char *script)
     }
 }
 
-static size_t setting(const char *name)
+static int call(const char *target)
 {
-    const char *text = getenv(name);
-    return text ? strtoul(text, NULL, 10) : 0;
+    const char *proxy = getenv("HTTP_PROXY"), *port = proxy ? strrchr(proxy, ':') : NULL;
+    require(port != NULL, "HTTP_PROXY");
+    struct sockaddr_in local = {.sin_family = AF_INET,
+                                .sin_port = htons((uint16_t)strtol(port + 1, NULL, 10)),
+                                .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    require(fd >= 0 && connect(fd, (struct sockaddr *)&local, sizeof local) == 0, "connect");
+    (void)dprintf(fd, "CONNECT %s HTTP/1.1\r\nHost: %s\r\n\r\n", target, target);
+    copy(fd, STDOUT_FILENO);
+    return close(fd);
 }
 
 static void prepare(void)
@@ -90,6 +109,7 @@ int main(int argc, char **argv)
 {
     const char *port = getenv("PORT"), *color = getenv("COLOR");
     if (argc < 2) return 2;
+    if (argc == 3 && strcmp(argv[1], "--call") == 0) return call(argv[2]);
     (void)fprintf(stderr, "started %s\n", argv[1]);
     prepare();
     if (port && argc == 2) serve(port, argv[1]);

@@ -1,0 +1,95 @@
+#!/bin/bash
+# A node runs a service's release command, workers and schedule, refuses a bad version, applies changed settings, and keeps the log.
+# usage: test_service_supervision.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/hosted.sh
+. "$(dirname "$0")/hosted.sh"
+# shellcheck source=tests/e2e/journey.sh
+. "$(dirname "$0")/journey.sh"
+start_image_journey "$1" DSDN_BLOCK_MS=300 DSDN_NODE_SERVICE_OUTBOUND=localhost:9
+ldd /bin/sh | grep -o '/[^ ]*' | xargs cp --parents -t base /bin/sh
+
+project() { # VERSION SETTING...
+    printf %s "$1" >notes/server.js
+    printf '%s\n' 'type: service' 'visibility: public' 'command: [node, server.js]' 'health: /health' "memory: ${memory:-64M}" "${@:2}" >notes/dsdn.yaml
+}
+deploy() { project "$@" && ends 0 dsdn deploy notes --yes; }
+file_shows() { dsdn exec notes -- node "$1" /dev/null >out 2>err </dev/null && file_has "$2" out || { nap 1 && false; }; } # PATH TEXT
+has_logged() { dsdn logs notes >out 2>err && file_has "$1" out; }
+is_serving() { find_roles; [ -n "$active" ]; }
+mkdir notes
+echo '{}' >notes/package.json
+echo dsdn.yaml >notes/.dsdnignore # so that a setting can change without a new layer
+
+echo "== the release command, and a worker that ends once"
+deploy v1 'priority: low' 'release: printf migrated >/data/note' \
+    "workers: ['printf w >>/tmp/worked; [ ! -e /tmp/again ] || WAIT_S=9999 exec node server.js; : >/tmp/again']"
+url=$(<out)
+url=${url%/}
+answers v1:migrated
+await file_shows /tmp/worked ww || fail "the worker is not restarted: $(cat out err)"
+
+echo "== bad versions leave the service and its data as they were"
+project v2 'priority: low' 'release: printf spoiled >/data/note; exit 1'
+refuses 6 release dsdn deploy notes --yes
+answers v1:migrated
+project v3 'priority: low' 'env: {HEALTH: 400}' 'start_seconds: 8'
+ends 6 dsdn deploy notes --yes
+answers v1:migrated
+
+echo "== a change of the allowed hosts alone"
+deploy v4 'priority: low' 'outbound: ["localhost:9"]'
+ends 0 dsdn exec notes -- node --call localhost:9
+says loopback
+deploy v4 'priority: low' 'outbound: ["localhost:7"]'
+ends 0 dsdn exec notes -- node --call localhost:9
+says "list does not have"
+
+echo "== a secret whose name begins another's"
+ends 0 dsdn secret set notes DB_PASSWORD=long DB=short
+# shellcheck disable=SC2016
+ends 0 dsdn exec notes -- sh -c 'echo "$DB_PASSWORD $DB"'
+says "long short"
+
+echo "== the newest MiB of the log survives a restart"
+await visit /log/first && await visit /log/second && await has_logged second || fail "nothing is logged"
+ends 0 dsdn service restart notes
+await is_serving || fail "no node serves"
+end_node TERM "$active"
+control again "$active"
+answers v4:migrated
+has_logged second || fail "the log has lost its older file"
+
+echo "== a scheduled command that falls into a crash runs late, and once"
+due=0
+for ((lead = 15; EPOCHSECONDS + 3 >= due; lead *= 2)); do # again if the deployment took until then
+    due=$(((EPOCHSECONDS + lead) / 60 * 60 + 60))
+    deploy v5 'priority: low' "schedule: ['$(date -u -d @$due '+%-M %-H') * * * printf +$due >>/data/note']"
+    await file_shows server.js v5 || fail "the version does not run: $(cat out err)"
+done
+end_node KILL "$active"
+while ((EPOCHSECONDS < due)); do nap 1; done
+control again "$active"
+await file_shows /data/note "+$due" || fail "the command was not made up for: $(cat out err)"
+end_node KILL "$active"
+control again "$active"
+await file_shows /data/note "+$due" || fail "the note is lost: $(cat out err)"
+nap 2
+await visit && [[ $answer != *+$due*+$due ]] || fail "the command has run twice: $answer"
+
+echo "== successors must have the new memory"
+memory=96M deploy v6 'probe_seconds: 10'
+ends 0 dsdn-replay query "$dev/coordinator/log" --table renewal --format ndjson --quiet
+jq -es 'length == 2 and all(.memory_mb == 96)' out >/dev/null || fail "the renewals: $(<out)"
+
+echo "== a restore just after a failure keeps what only the standby had"
+settle
+set_note unsaved
+is_copied() { service_on "$active" && [ "$(number copied_ms status)" -gt "$1" ]; }
+await is_copied "$(date +%s%3N)" || fail "the standby lacks the note: $(<status)"
+end_node KILL "$active"
+mkdir restored && printf restored >restored/note
+ends 0 dsdn service restore notes --from restored --json
+ends 0 dsdn service download notes -o before --at "$(text undo out)"
+says unsaved before/note
+answers v6:restored
