@@ -46,7 +46,6 @@ both bad/exit/ 'line 7: event Counted ended the program with exit(0)'
 both bad/loop/ 'line 7: event Counted does not return'
 both bad/flood/ 'line 7: event Counted does not return'
 both bad/stack/ 'line 7: event Counted crashed'
-both bad/memory/ 'line 7: event Counted was stopped, because the rules took over 64 MiB'
 both bad/in-deadline/ 'line 11: deadline later ended'
 both bad/in-migration/ 'line 11: a migration ended'
 both bad/in-invariant/ 'invariant calm ended'
@@ -56,6 +55,8 @@ says '| verdict: ?[2J<forged>' err
 sed '$d' out | cut -c6- | LC_ALL=C sort -c || fail "the verdicts are out of order"
 says 'tests="13" failures="0" errors="11"' results.xml
 succeeds python3 -c 'import xml.etree.ElementTree as xml; xml.parse("results.xml")'
+ends 3 fixture check bad/memory --timeout 600 --max-memory 64 # on a slow machine, a short time limit comes first
+both bad/memory/ 'line 7: event Counted was stopped, because the rules took over 64 MiB'
 for verb in bless coverage; do refuses 3 'line 7: event Counted ended' fixture $verb bad/exit bad/well; done
 says 'catalogue faulty, 1 story: 1 of'
 [ ! -s bad/exit/expect.txt ] || fail "a crash was blessed"

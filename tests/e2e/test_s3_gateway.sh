@@ -103,7 +103,8 @@ answers 503 "$url/ready"
 answers 200 "$url/metrics"
 says "dsdn_s3_unpublished_changes 2"
 stops gateway 6
-says "2 changes (300" gateway.err
+# A commit that began before the crash has added its index, of under 1,000 bytes.
+grep -Eq '2 changes \(30[01][0-9]{3} bytes' gateway.err || fail "it does not say what is left: $(tail -1 gateway.err)"
 "$run" again devnet
 
 # ---- OpenID Connect ----
