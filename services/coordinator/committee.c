@@ -2,7 +2,6 @@
 
 #include "log/external_key.h"
 #include "views/tokens.h"
-#include "services/coordinator/intake.h"
 #include "log/typed.h"
 #include "net/service.h"
 #include "sinks/publish/registration.h"
@@ -77,12 +76,6 @@ int committee_load(const struct coordinator_options *o, struct dsdn_sign_key *gr
     return DSDN_OK;
 }
 
-static void on_bundles(void *self, struct dsdn_view bundles)
-{
-    struct committee *m = self;
-    intake_member(m->c, bundles);
-}
-
 static void on_lie(void *self, uint16_t id, struct dsdn_view sign, struct dsdn_view partial)
 {
     struct committee *m = self;
@@ -129,7 +122,7 @@ int committee_open(struct coordinator *c, struct dsdn_error *error)
                                        .record = m->record,
                                        .slot_ms = devnet ? SLOT_DEVNET_MS : SLOT_MS,
                                        .first = c->genesis.event.coordinator,
-                                       .bundles = on_bundles,
+                                       .bundles = committee_take_bundles,
                                        .lied = on_lie,
                                        .self = m};
     m->seats = dsdn_seats_new(&seats);
@@ -209,7 +202,8 @@ void committee_close(struct committee *m)
     dsdn_batch_builder_free(m->builder);
     dsdn_buffer_free(&m->answer);
     dsdn_buffer_free(&m->message);
-    dsdn_buffer_free(&m->bundles);
+    dsdn_buffer_free(&m->deferred);
+    forwarder_free(&m->forwarder);
     committee_unlock(&m->lock);
     dsdn_frost_wipe(&m->share, sizeof m->share);
     dsdn_sign_wipe(&m->key);

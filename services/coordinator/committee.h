@@ -67,6 +67,8 @@ bool committee_brings(const struct committee *m);
 bool committee_forwards(const struct committee *m);
 /* A bundle came in here. */
 void committee_share(struct committee *m, const uint8_t *bundle, size_t len);
+/* The log was rolled back, so the members may lack bundles that it had. */
+void committee_rolled_back(struct committee *m);
 /* A batch was applied: what there is of a key ceremony in it is taken. */
 void committee_applied(struct committee *m, const struct dsdn_state *s);
 /* What this coordinator has to tell the log itself, as a blob for the primary; empty: nothing.  Then: it was

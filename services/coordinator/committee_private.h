@@ -1,5 +1,6 @@
 /* committee_private.h: what a coordinator of a committee knows, shared by committee.c, which opens and signs,
- * committee_talk.c, which speaks with the others, and committee_tell.c, which tells people. */
+ * committee_talk.c, which speaks with the others, committee_forward.c, which passes transactions on, and
+ * committee_tell.c, which tells people. */
 #ifndef DSDN_SERVICES_COORDINATOR_COMMITTEE_PRIVATE_H
 #define DSDN_SERVICES_COORDINATOR_COMMITTEE_PRIVATE_H
 
@@ -11,9 +12,11 @@
 #include "sinks/committee/keyring.h"
 #include "sinks/committee/record.h"
 #include "sinks/committee/seats.h"
+#include "sinks/publish/forwarder.h"
 #include "net/rpc/carrier.h"
 
 #define COMMITTEE_ASKS 1024u /* questions to others that are not answered yet */
+#define BUNDLES_TAG    (UINT64_C(1) << 63) /* tags without this bit are the leader's */
 
 struct committee {
     struct coordinator *c;
@@ -47,10 +50,12 @@ struct committee {
     struct peer peers[DSDN_FROST_MEMBERS_MAX];
     uint64_t peers_due_ms;
     struct dsdn_buffer answer, message;
-    struct dsdn_buffer bundles; /* that came in, and are not sent yet */
+    struct forwarder forwarder;
+    struct dsdn_buffer deferred; /* for the answer that is being made: authors whose bundles were not taken */
+    bool defers_all;
     struct dsdn_batch_builder *builder;
     uint32_t tells; /* messages with bundles so far */
-    uint64_t beat_ms, forward_ms;
+    uint64_t beat_ms, repeat_ms;
 
     uint64_t signatures, receipts, failures, lies, sign_ms; /* sign_ms: of the newest batch */
     struct dsdn_trouble lying, poor;
@@ -67,12 +72,21 @@ bool committee_ask(struct committee *m, const uint8_t key[32], uint64_t tag, str
 void committee_give_up_late(struct committee *m, uint64_t now);
 /* Takes all that came; false in *any: nothing. */
 int committee_hear(struct committee *m, bool *any, struct dsdn_error *error);
-/* Bundles for the members, who make the next batches; without any a sign of life, now and then. */
-void committee_tell(struct committee *m, uint64_t now);
 /* Names members who do not sign, and those who do again. */
 void committee_name(struct committee *m, uint64_t now);
 /* How many members of the committee that is the authority are here. */
 uint32_t committee_present(const struct committee *m, const struct dsdn_members *members);
 bool committee_is_present(const struct committee *m, const uint8_t key[32]);
+
+/* ---- committee_forward.c ---- */
+
+/* Bundles for the members, who make the next batches; without any a sign of life, now and then. */
+void committee_tell(struct committee *m, uint64_t now);
+/* The answer to such a message; empty: none came. */
+void committee_told(struct committee *m, const struct ask *ask, struct dsdn_view answer, uint64_t now);
+/* For dsdn_seats_options.bundles; self is the committee. */
+void committee_take_bundles(void *self, struct dsdn_view bundles);
+/* Adds to the seat's answer what committee_take_bundles could not take. */
+int committee_add_deferrals(struct committee *m, struct dsdn_error *error);
 
 #endif

@@ -1,19 +1,13 @@
 /* committee_talk.c: a coordinator and the members of the committee speak with each other. */
 #include "services/coordinator/committee_private.h"
 
-#include "services/coordinator/intake.h"
 #include "roles/tables.h"
 #include "sinks/transfer/pin.h"
 
 enum {
-    LATE_MS = 5000,         /* for an answer */
-    BEAT_MS = 2000,         /* between words to members who have nothing to hear */
-    HEARD_MS = 10000,       /* who said nothing for so long is away */
-    FORWARD_MS = 3000,      /* before members are told again what none of them published */
-    BUNDLES = 65536,        /* bytes of bundles in one message: judging them keeps nobody waiting */
-    BUNDLES_MOST = 4 << 20, /* that wait to be sent; those beyond go out with the batches of this member */
+    LATE_MS = 5000,   /* for an answer */
+    HEARD_MS = 10000, /* who said nothing for so long is away */
 };
-#define BUNDLES_TAG (UINT64_C(1) << 63) /* other tags are the leader's */
 
 static const struct dsdn_state *state_of(const struct committee *m)
 {
@@ -104,6 +98,7 @@ void committee_give_up_late(struct committee *m, uint64_t now)
         ask->late_ms = 0;
         dsdn_carry_cancel(m->carrier, ask->tag);
         if (!(ask->tag & BUNDLES_TAG)) dsdn_lead_lost(dsdn_seats_lead(m->seats), ask->tag, now);
+        if ((ask->tag & PEERS_TAG) == BUNDLES_TAG) committee_told(m, ask, (struct dsdn_view){NULL, 0}, now);
     }
 }
 
@@ -120,6 +115,7 @@ static void note_asker(struct committee *m, struct dsdn_view message)
 static int answer_one(struct committee *m, const struct dsdn_carry_in *in, struct dsdn_error *error)
 {
     int rc = dsdn_seats_hear(m->seats, in->bytes, clock_time(), &m->answer, error);
+    if (!rc) rc = committee_add_deferrals(m, error);
     if (rc || !m->answer.len) {
         dsdn_carry_reply(m->carrier, in->slot, 0);
         return rc;
@@ -140,6 +136,7 @@ static void take_answer(struct committee *m, const struct dsdn_carry_in *in)
         bool as_member = (in->tag & PEERS_TAG) != PEERS_TAG; /* a coordinator without a share also tells its URL */
         if (as_member) heard_of(m, ask->key)->ms = heard ? now : 0;
         if (heard && (as_member || (uint16_t)in->tag == PEERS_PING)) vacancy_heard(&m->vacancy, ask->key, now);
+        if ((in->tag & PEERS_TAG) == BUNDLES_TAG) committee_told(m, ask, heard ? in->bytes : (struct dsdn_view){NULL, 0}, now);
     }
     if (in->tag & BUNDLES_TAG) return;
     if (heard)
@@ -162,83 +159,4 @@ int committee_hear(struct committee *m, bool *any, struct dsdn_error *error)
         dsdn_carry_release(m->carrier, &in);
     }
     return rc;
-}
-
-/* ---- bundles ---- */
-
-void committee_share(struct committee *m, const uint8_t *bundle, size_t len)
-{
-    if (m && m->bundles.len + len <= BUNDLES_MOST) (void)dsdn_buffer_add(&m->bundles, bundle, len, NULL);
-}
-
-/* Who has no seat publishes nothing: what waits here goes to the members until they did. */
-static void gather(struct committee *m, uint64_t now)
-{
-    struct dsdn_engine *engine = dsdn_follow_engine(m->c->follow);
-    struct dsdn_header header = {.sequence = 0};
-    struct dsdn_pool_stats pool;
-    struct dsdn_pool_filled filled;
-    struct dsdn_view batch;
-    dsdn_pool_stats(m->c->pool, &pool);
-    if (!m->c->host.has_state) return; /* by an old state, the pool would drop good transactions */
-    if (m->bundles.len || !pool.waiting || now - m->forward_ms < FORWARD_MS) return;
-    m->forward_ms = now;
-    dsdn_batch_builder_reset(m->builder);
-    if (!dsdn_pool_fill(m->c->pool, engine, dsdn_head(state_of(m))->time_ms, BUNDLES, UINT32_MAX, m->builder,
-                        &filled, NULL) &&
-        filled.bundles && !dsdn_batch_builder_finish(m->builder, &header, NULL, &batch, NULL))
-        committee_share(m, batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN);
-}
-
-/* As many bundles as one message takes, and at least one. */
-static size_t next_bundles(const struct committee *m)
-{
-    size_t len = 0;
-    while (len < m->bundles.len) {
-        size_t next =
-            DSDN_BUNDLE_LEN + (size_t)dsdn_load32(m->bundles.bytes + len + DSDN_BUNDLE_AT_EVENTS_LEN);
-        if (len && len + next > BUNDLES) break;
-        len += next;
-    }
-    return len;
-}
-
-/* Tells the members of one committee, but for those who heard it as members of another. */
-static void tell_members(struct committee *m, const struct dsdn_members *to, const struct dsdn_members *told,
-                         size_t len)
-{
-    uint32_t self = m->lacks_share ? DSDN_NO_MEMBER : dsdn_members_by_key(to, m->key.public_key);
-    uint8_t head[DSDN_MEMBER_HEAD_LEN];
-    struct dsdn_member_message say = {.kind = DSDN_MEMBER_BUNDLES, .about = {.epoch = to->epoch}};
-    m->message.len = 0;
-    if (self != DSDN_NO_MEMBER) say.from = say.about.leader = to->list[self].id;
-    if ((self == DSDN_NO_MEMBER && dsdn_buffer_add(&m->message, m->key.public_key, 32, NULL)) ||
-        (len && dsdn_buffer_add(&m->message, m->bundles.bytes, len, NULL)))
-        return;
-    say.body = (struct dsdn_view){m->message.bytes, m->message.len};
-    memcpy(say.genesis, m->c->genesis.hash, 32);
-    dsdn_member_write(&say, &m->key, head);
-    for (uint32_t i = 0; i < to->cnt; i++)
-        if (!dsdn_equal32(to->list[i].key, m->key.public_key) && dsdn_members_by_key(told, to->list[i].key) == DSDN_NO_MEMBER)
-            (void)committee_ask(m, to->list[i].key, BUNDLES_TAG | (uint64_t)++m->tells << 16 | i,
-                                (struct dsdn_view){head, sizeof head}, say.body);
-}
-
-void committee_tell(struct committee *m, uint64_t now)
-{
-    const struct dsdn_state *s = state_of(m);
-    struct dsdn_members present = {.cnt = 0}, next;
-    uint64_t epoch = dsdn_head(s)->authority_epoch;
-    bool committee = dsdn_members_of(s, epoch, &present);
-    bool is_ready = !m->c->host.health.code; /* otherwise it may miss its turns for longer than the pool keeps a transaction */
-    if (committee && (!is_ready || dsdn_members_by_key(&present, m->key.public_key) == DSDN_NO_MEMBER)) gather(m, now);
-    peers_ask(m, now);
-    if (!m->bundles.len && now - m->beat_ms < BEAT_MS) return;
-    size_t len = next_bundles(m);
-    const struct dsdn_members nobody = {.cnt = 0};
-    if (committee) tell_members(m, &present, &nobody, len);
-    if (dsdn_members_of(s, epoch + 1, &next)) tell_members(m, &next, &present, len);
-    m->bundles.len -= len;
-    if (m->bundles.len) memmove(m->bundles.bytes, m->bundles.bytes + len, m->bundles.len);
-    m->beat_ms = now;
 }

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { CHUNK = 1 << 20, TURN_BUNDLES = 256, SLICE_BUNDLES = 8, TURN_MS = 10, REFUSED_SHOWN = 10, FORGED_MAX = 16, MEMBER_BYTES = 65536 };
+enum { CHUNK = 1 << 20, TURN_BUNDLES = 256, SLICE_BUNDLES = 8, TURN_MS = 10, REFUSED_SHOWN = 10, FORGED_MAX = 16 };
 
 static struct dsdn_engine *engine_of(const struct coordinator *c)
 {
@@ -44,17 +44,32 @@ static enum dsdn_pool_answer offer_and_share(struct coordinator *c, const uint8_
     return answer;
 }
 
-void intake_member(struct coordinator *c, struct dsdn_view bundles)
+/* The length of the bundle at the front of `bytes` if its author is deferred, or else 0. */
+static size_t deferred_len(const struct dsdn_buffer *deferred, const uint8_t *bytes, size_t len)
+{
+    struct dsdn_bundle bundle;
+    const uint8_t *end = bytes;
+    if (!deferred->len || dsdn_bundle_next(bytes, &end, bytes + len, &bundle, NULL)) return 0;
+    for (size_t at = 0; at < deferred->len; at += 32)
+        if (dsdn_equal32(deferred->bytes + at, bundle.author)) return (size_t)(end - bytes);
+    return 0;
+}
+
+bool intake_member(struct coordinator *c, struct dsdn_view bundles, struct dsdn_buffer *deferred)
 {
     enum dsdn_pool_answer answer = DSDN_POOL_ACCEPTED;
-    size_t used = 1, taken = 0;
+    size_t used = 1;
     uint8_t id[32];
+    if (!c->host.has_state) return false;
     /* An honest member sends no more at once, and nothing that is forged. */
-    while (c->host.has_state && taken < bundles.len && taken < MEMBER_BYTES && used && answer != DSDN_POOL_BAD_SIGNATURE) {
+    for (size_t at = 0; at < bundles.len && at < FORWARD_MESSAGE_BYTES && used && answer != DSDN_POOL_BAD_SIGNATURE; at += used) {
         struct dsdn_error why = DSDN_ERROR_INIT;
-        answer = offer(c, bundles.bytes + taken, bundles.len - taken, &used, id, &why);
-        taken += used;
+        used = deferred_len(deferred, bundles.bytes + at, bundles.len - at);
+        if (used) continue;
+        answer = offer(c, bundles.bytes + at, bundles.len - at, &used, id, &why);
+        if (forward_defers(answer) && dsdn_buffer_add(deferred, bundles.bytes + at + DSDN_BUNDLE_AT_AUTHOR, 32, NULL)) return false;
     }
+    return !dsdn_pool_sync(c->pool, NULL);
 }
 
 int intake_own(struct coordinator *c, struct dsdn_view bundle, uint8_t id[32], struct dsdn_error *error)
@@ -187,6 +202,14 @@ static bool judge_one(struct intake_job *job)
     return used && job->at < r->body_len && job->forged < FORGED_MAX;
 }
 
+/* The others can publish an author's later transactions without those that only this coordinator has. */
+static void warn_if_not_ready(const struct coordinator *c, struct dsdn_text *t)
+{
+    static const char warning[] = ",\"warning\":\"this coordinator is not ready, and the others may not have these transactions. "
+                                  "If you change to another one, send it all unconfirmed transactions first\"";
+    if (coordinator_members(c) && c->host.health.code) dsdn_text_put(t, warning, sizeof warning - 1);
+}
+
 static void answer_job(struct intake_job *job, const struct dsdn_error *unsynced)
 {
     struct dsdn_text t;
@@ -201,6 +224,7 @@ static void answer_job(struct intake_job *job, const struct dsdn_error *unsynced
     dsdn_text_put(&t, job->accepted.bytes, job->accepted.len);
     dsdn_text_put(&t, ",\"refused\":", 11);
     dsdn_text_put(&t, job->refused.bytes, job->refused.len);
+    if (job->any) warn_if_not_ready(job->queue->coordinator, &t);
     dsdn_text_put(&t, "}\n", 2);
     if (job->accepted.failed || job->refused.failed) t.failed = DSDN_E_NO_MEMORY;
     dsdn_answer_text(job->request, job->any ? 202 : job->status, "application/json", &t);

@@ -5,6 +5,7 @@
 #include "net/server.h"
 
 struct coordinator;
+struct dsdn_buffer;
 struct dsdn_pool_end;
 
 /* Requests whose bundles are being judged: some at a turn, those of all requests in turn, so that a large one
@@ -21,8 +22,9 @@ void intake_request(struct intake_queue *queue, struct dsdn_request *r);
 /* intake_judge judges some bundles; returns whether there are more. */
 bool intake_judge(struct intake_queue *queue);
 
-/* intake_member takes bundles that another member of the committee took. */
-void intake_member(struct coordinator *c, struct dsdn_view bundles);
+/* intake_member takes bundles that another member of the committee took, and syncs them.  If one cannot be taken yet, its
+ * author's key is added to `deferred`, and the author's later bundles are left out.  False: all must be sent again. */
+bool intake_member(struct coordinator *c, struct dsdn_view bundles, struct dsdn_buffer *deferred);
 
 /* intake_own takes a bundle that this process has signed, and syncs it.  The error may be shown to a client. */
 int intake_own(struct coordinator *c, struct dsdn_view bundle, uint8_t id[32], struct dsdn_error *error);

@@ -52,9 +52,8 @@ void joining_declare(struct coordinator *c)
 {
     const struct dsdn_sign_key *key = c->committee ? &c->committee->key : &c->key;
     struct dsdn_view bundle = dsdn_declarer_next(&c->joining.declarer, c->follow, key, clock_ticks());
-    if (!bundle.len) return;
-    intake_member(c, bundle);
-    committee_share(coordinator_members(c), bundle.bytes, bundle.len);
+    uint8_t id[32];
+    if (bundle.len && c->host.has_state) (void)intake_own(c, bundle, id, NULL); /* the declarer repeats it */
 }
 
 void joining_turn(struct coordinator *c)

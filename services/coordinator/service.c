@@ -82,6 +82,7 @@ static void on_event(void *self, const struct dsdn_follow_event *e)
     const struct companion *v = c->validating.validator;
     if (v) v->service.event(v->self, e);
     rival_look(c, e);
+    if (e->kind == DSDN_FOLLOW_ROLLED_BACK) committee_rolled_back(coordinator_members(c));
     if (c->ledger && e->kind == DSDN_FOLLOW_HALTED) c->ledger->failure = e->error;
     c->evidence += e->kind == DSDN_FOLLOW_EVIDENCE;
     if (e->kind == DSDN_FOLLOW_SETTLED) dsdn_line(c->lines, DSDN_DEBUG, "log", "settled below %llu", (unsigned long long)e->sequence);

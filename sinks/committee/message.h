@@ -30,7 +30,7 @@ enum dsdn_member_kind {
     DSDN_MEMBER_SIGN = 5,      /* body: the signers, ascending, DSDN_MEMBER_SIGNER_LEN each */
     DSDN_MEMBER_PARTIAL = 6,   /* body: partial signature[32], SHA-256 of the body of SIGN */
     DSDN_MEMBER_BUNDLES = 7,   /* body: bundles that came in, one behind the other */
-    DSDN_MEMBER_TAKEN = 8,     /* no body */
+    DSDN_MEMBER_TAKEN = 8,     /* body: the keys of authors whose bundles must be sent again */
     DSDN_MEMBER_WAITS = 9,     /* body: why not yet, as text */
     DSDN_MEMBER_REFUSED = 10,  /* body: why not, as text */
     DSDN_MEMBER_BOARD = 11,    /* ceremony.h; answered by another one */

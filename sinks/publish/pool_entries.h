@@ -34,6 +34,7 @@ struct pool_entry {
     bool expired;         /* a batch that is not settled yet has passed its valid_until */
     bool vacated;         /* it has given up its nonce, so pool_entries_find does not see it */
     bool published;       /* see pool_entries_publish */
+    bool forwarded;       /* the forwarder has queued it */
     uint8_t id[32];
     uint32_t events, len;
     uint8_t bytes[];
