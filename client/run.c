@@ -106,7 +106,7 @@ static int check_money(struct running *r, struct dsdn *a, struct dsdn_error *err
     if (!rc) rc = fit_ceiling(r, a, error);
     if (!rc) rc = client_terms_escrow(a, &r->terms, r->bill.least, r->bill.most, &r->fee, error);
     if (!rc && r->terms.royalty) agent_info(a, TR(a, "the fee includes the model's royalty of %s tokens"), cli_tokens_text(r->terms.royalty, royalty));
-    if (!rc && r->job.image && !r->job.image->is_private)
+    if (!rc && !r->terms.privacy && !(r->job.image && r->job.image->is_private))
         agent_info(a, TR(a, "this run is public: anybody can read its files, arguments and output; %s to upload"), TR_COUNTED(a, r->bill.bytes, "byte", "bytes"));
     return rc ? rc : confirm(r, a, r->fee, error);
 }
