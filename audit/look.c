@@ -1,9 +1,10 @@
 /* look.c: one look at a source that grows (input_more in source.h).
  *
  * A log directory is only waited for.  A source on the network is followed again into the directory of
- * --state, which the caller reads.  That restores a state, so it is done only if the node has a new block,
- * and, if it is costly, at most a tenth of the time. */
+ * --state, which the caller reads.  That is done only if the node has a new block, and, if it is costly, at
+ * most a tenth of the time. */
 #include "audit/celestia.h"
+#include "audit/heights/kept.h"
 #include "audit/heights/trust.h"
 #include "net/clock.h"
 
@@ -49,8 +50,7 @@ static void advance_facts(struct da_facts *facts, struct da_facts *newer)
 static int read_on(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     struct input again;
-    int rc = in->without_root ? input_open(&again, in->name, options, error)
-                              : input_open_watched(&again, in->name, options, NULL, error);
+    int rc = input_open_again(&again, in, options, error);
     if (!rc) rc = trust_review(&again, error);
     if (!rc && in->da->complete != DSDN_HEIGHT_NONE && again.da->complete < in->da->complete)
         rc = dsdn_fail(error, DSDN_E_AGAIN, "the source has fallen behind height %llu",
@@ -59,6 +59,7 @@ static int read_on(struct input *in, const struct audit_options *options, struct
     for (size_t i = 0; !rc && i < again.conduct.cnt; i++)
         rc = conduct_add(&in->conduct, &again.conduct.list[i], NULL, error);
     input_close(&again);
+    if (rc) kept_close(in->kept);
     return rc;
 }
 

@@ -1,4 +1,5 @@
 /* more.c: --follow: a source that grows. */
+#include "audit/heights/kept.h"
 #include "audit/session.h"
 #include "audit/verdict/proven.h"
 #include "log/rollback.h"
@@ -56,12 +57,11 @@ static bool rejoin(struct session *s)
     return !input_batch_hash(in, session_next(s) - 1, hash, NULL) && dsdn_equal32(hash, dsdn_head(dsdn_engine_state(s->engine))->batch_hash);
 }
 
-int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct audit_options *options,
-                   int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error)
+static int keep_replaying(struct session *s, const struct dsdn_replay_options *replay, const struct audit_options *options,
+                          int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error)
 {
     struct input *in = s->input;
     struct dsdn_replay_options pass = *replay;
-    if (!options->follow) return replay_once(s, replay, error);
     for (bool first = true;;) {
         /* A look that failed may have stored batches that in->da does not cover. */
         int rc = in->unanswered ? DSDN_OK : replay_once(s, &pass, error);
@@ -83,4 +83,16 @@ int session_replay(struct session *s, const struct dsdn_replay_options *replay, 
         if ((rc = input_more(in, options, error))) return rc;
         if (in->da && options->verify) pass.interrupted = NULL; /* the report names the height of the last look */
     }
+}
+
+int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct audit_options *options,
+                   int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error)
+{
+    struct kept_follower kept = {.follow = NULL};
+    if (!options->follow) return replay_once(s, replay, error);
+    s->input->kept = &kept;
+    int rc = keep_replaying(s, replay, options, idle, error);
+    s->input->kept = NULL;
+    kept_close(&kept);
+    return rc;
 }

@@ -290,6 +290,12 @@ int input_open_watched(struct input *in, const char *argument, const struct audi
     return open_input(in, error);
 }
 
+int input_open_again(struct input *in, const struct input *first, const struct audit_options *options, struct dsdn_error *error)
+{
+    *in = (struct input){.options = options, .name = first->name, .fd = -1, .kept = first->kept, .without_root = first->without_root};
+    return open_input(in, error);
+}
+
 void input_drop_followed(struct input *in)
 {
     dsdn_engine_free(in->followed);

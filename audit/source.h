@@ -41,6 +41,7 @@ struct input {
     bool untouched; /* input_open failed for the file of --genesis: that says nothing about the log */
     struct watcher *watcher;      /* of the follower that derives the log (heights/watcher.h); may be NULL */
     struct detour *detour;        /* while a source on the network is opened (heights/detour.h) */
+    struct kept_follower *kept;   /* --follow: for the follower between two looks (heights/kept.h); may be NULL */
     struct dsdn_engine *followed; /* the last state that it saw, for it to take; may be NULL */
     uint64_t applied;             /* batches that followers have applied for it, also those taken back */
     bool without_root;            /* da->root stays zero; only input_open_watched computes it */
@@ -73,6 +74,9 @@ void input_log_dir(const char *name, char dir[INPUT_DIR_MAX]);
 
 /* input_proofs_dir finds the Celestia proofs beside such a log.  False: there are none, or the log directory itself was named. */
 bool input_proofs_dir(const struct input *in, char dir[INPUT_DIR_MAX]);
+
+/* input_open_again opens the source of `first` once more, for a look that may use and leave a follower in first->kept. */
+int input_open_again(struct input *in, const struct input *first, const struct audit_options *options, struct dsdn_error *error);
 
 /* input_grows: USAGE for a source that --follow cannot wait for.  input_more waits a moment and looks for
  * what is new: a primary is read on.  Then, or on a signal, it returns; the source goes on with what is

@@ -198,12 +198,13 @@ static int take_detour(struct input *in, source_opener *open, struct dsdn_error 
     return open(in, o, error);
 }
 
-/* Opening the index reads all of it, and an audit that has watched the follower needs none. */
+/* Opening the index reads all of it, and an audit that has watched the follower needs none.  Nor does a
+ * look, whose follower may still have it open. */
 static int open_log(struct input *in, struct dsdn_error *error)
 {
-    const struct dsdn_store_options options = {.no_index = in->followed && !in->options->follow &&
-                                                           !in->options->to && !in->options->trusted_state &&
-                                                           in->da->start <= in->da->da_start};
+    const bool has_watched = in->followed && !in->options->follow && !in->options->to &&
+                             !in->options->trusted_state && in->da->start <= in->da->da_start;
+    const struct dsdn_store_options options = {.no_index = has_watched || in->kept};
     int rc = dsdn_store_open(in->dir, &options, &in->store, NULL, error);
     return rc ? rc : dsdn_store_source(in->store, &in->source, error);
 }

@@ -1,6 +1,7 @@
 /* follow.c: a source of heights through a follower. */
 #include "audit/celestia.h"
 #include "audit/heights/detour.h"
+#include "audit/heights/kept.h"
 #include "audit/heights/source.h"
 #include "audit/heights/watcher.h"
 
@@ -85,6 +86,7 @@ struct pass {
     struct height_source *source;
     struct feed feed;
     struct evidence_file evidence; /* unless the log is temporary */
+    bool was_kept;                 /* the follower comes from the previous look */
     uint64_t committed_ms;
     uint64_t asked_end;   /* the follower got or failed at no height from here on */
     uint64_t trusted_end; /* as the source concluded */
@@ -150,11 +152,14 @@ static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_
 {
     struct input *in = p->in;
     const struct catalogue_module *module = catalogue_module(o.catalogue);
-    const struct dsdn_follow_guide guide = {.module = module ? module->hash : NULL, .restore = restore};
+    const struct dsdn_follow_guide guide = {.module = module ? module->hash : NULL, .restore = in->kept ? NULL : restore};
+    if (in->kept) o.applied = NULL; /* nobody watches a look, and its follower outlives this pass */
     p->evidence = (struct evidence_file){.dir = in->dir, .conduct = &in->conduct};
     memcpy(p->evidence.genesis, p->genesis->hash, 32);
     if (module) memcpy(p->evidence.module, module->hash, 32);
-    int rc = open_follower(o, &guide, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error);
+    if (in->kept) p->feed.follow = kept_take(in->kept, in->dir, p->genesis->hash, p->feed.to);
+    p->was_kept = p->feed.follow != NULL;
+    int rc = p->was_kept ? DSDN_OK : open_follower(o, &guide, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error);
     if (rc == DSDN_E_WRONG_GENESIS && in->detour && in->options->verify && error && strcmp(error->file, in->dir) == 0) return refuse_other_network(in, error);
     if (rc == DSDN_E_INCOMPLETE && in->options->verify && !in->options->trusted_state) detour_renew(in, "has lost the state that it starts from");
     if (!rc) rc = evidence_load(&p->evidence, p->feed.follow, error);
@@ -176,7 +181,9 @@ static int feed_saved(struct pass *p, struct dsdn_error *error)
 {
     p->feed.fed = between_heights;
     p->committed_ms = clock_ticks();
-    int rc = between_heights(p, error);
+    /* The source must still have the header at which the previous look ended, which ascent_pass compares. */
+    int rc = p->was_kept ? get_height(p, p->feed.first - 1, &(struct dsdn_da_height){0}, error) : DSDN_OK;
+    if (!rc) rc = between_heights(p, error);
     if (!rc) rc = feed_run(&p->feed, error);
     int committed = commit(p, rc ? NULL : error);
     if (p->in->options->to) drop_later_evidence(p->in);
@@ -222,6 +229,16 @@ static int open_pass(struct pass *p, struct dsdn_error *error)
     return rc || !p->source->ops->begin ? rc : p->source->ops->begin(p->source, p->feed.follow, error);
 }
 
+/* An alarm is not saved, and must be met again. */
+static void close_pass(struct pass *p, int rc)
+{
+    const struct input *in = p->in;
+    if (!rc && in->kept && p->source->is_live && in->detour->route == ROUTE_SAVED && !in->da->alarm.code && (p->was_kept || in->da->heights))
+        kept_put(in->kept, p->feed.follow, in->dir, p->genesis->hash);
+    else
+        dsdn_follow_close(p->feed.follow);
+}
+
 static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
 {
     struct input *in = p->in;
@@ -248,7 +265,7 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
     }
     if (!rc && is_short_lived(in)) rc = dsdn_settled_save(feed->follow, error);
     if (in->watcher && (!rc || rc == DSDN_E_INTERRUPTED) && feed->follow) in->followed = dsdn_follow_take_engine(feed->follow);
-    dsdn_follow_close(feed->follow);
+    close_pass(p, rc);
     feed->progress = NULL;
     return rc;
 }

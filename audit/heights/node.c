@@ -208,7 +208,7 @@ int node_source_open(const char *name, const struct audit_options *options, stru
     struct node_source *n = calloc(1, sizeof *n);
     *source = (struct height_source *)n;
     if (!n) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    n->base = (struct height_source){.ops = &ops, .last = options->given ? options->given->to : 0};
+    n->base = (struct height_source){.ops = &ops, .last = options->given ? options->given->to : 0, .is_live = true};
     *genesis = &n->celestia.genesis;
     int rc = celestia_bind(&n->celestia, name, options, error);
     n->celestia.own_steps = true;

@@ -12,6 +12,7 @@
 struct height_source {
     const struct height_source_ops *ops;
     uint64_t last; /* the last height to follow; `get` may end earlier */
+    bool is_live;  /* a node or peers: with --follow, the follower is kept for the next look */
 };
 
 struct height_source_ops {

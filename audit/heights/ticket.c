@@ -156,7 +156,7 @@ int peers_source_open(const char *name, const struct audit_options *options, str
     struct ticket_source *t = calloc(1, sizeof *t);
     *source = (struct height_source *)t;
     if (!t) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    t->base.ops = &ops;
+    t->base = (struct height_source){.ops = &ops, .is_live = true};
     *genesis = &t->peers.genesis;
     int rc = peers_connect(&t->peers, name, options, error);
     if (!rc) rc = choose_anchor(t, ticket_is_meant(name), error);
