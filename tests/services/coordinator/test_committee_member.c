@@ -5,10 +5,10 @@
    --wrap=dsdn_keyring_open --wrap=dsdn_keyring_share --wrap=dsdn_keyring_over --wrap=dsdn_applicant_new
    --wrap=dsdn_applicant_lacks --wrap=dsdn_lead_next --wrap=dsdn_lead_shuns --wrap=dsdn_publisher_proposal
    --wrap=dsdn_carry_next --wrap=pin_ask --wrap=host_listen_rpc --wrap=committee_sign
-   --wrap=dsdn_optimistic_issue --wrap=dsdn_pool_fill --wrap=dsdn_seats_free --wrap=dsdn_seats_look
+   --wrap=dsdn_optimistic_issue --wrap=dsdn_seats_free --wrap=dsdn_seats_look
    --wrap=dsdn_applicant_free --wrap=dsdn_applicant_applied --wrap=dsdn_applicant_word
    --wrap=dsdn_lead_lost --wrap=dsdn_authority_anew --wrap=peers_ask --wrap=dsdn_carry_release
-   --wrap=dsdn_carry_reply --wrap=dsdn_carry_answer --wrap=dsdn_pool_stats --wrap=api_refuse
+   --wrap=dsdn_carry_reply --wrap=dsdn_carry_answer --wrap=api_refuse
    --wrap=dsdn_publisher_signed --wrap=dsdn_applicant_said --wrap=dsdn_carry_new --wrap=publish_promises
    --wrap=intake_member --wrap=dsdn_carry_cancel */
 /* A coordinator without a seat, between a mock keyring and a mock carrier.  The committee has one member,
@@ -28,13 +28,14 @@ static const uint8_t member[32] = {2};
 static const struct dsdn_view nothing;
 static struct chain chain;
 static struct coordinator c;
+static struct path dir, journal;
 static struct committee *m;
 static struct {
     struct coordinator_options options;
     struct dsdn_seats_options seats;
     struct dsdn_frost_secret_share shares[2];
     struct dsdn_carry_in in;
-    uint32_t questions, receipts, inputs, answer_len, waiting, bundles;
+    uint32_t questions, receipts, inputs, answer_len;
     uint64_t lacks;
     struct dsdn_lead_end end;
     uint32_t ends;
@@ -103,8 +104,6 @@ STUB(int, host_listen_rpc,
      (struct host * h, const struct dsdn_sign_key *key, const char *address, struct dsdn_carry_options o,
       struct dsdn_carry **carrier, uint16_t *port, ERROR),
      called("%s", address), DSDN_OK)
-STUB_VOID(dsdn_pool_stats, (const struct dsdn_pool *pool, struct dsdn_pool_stats *out),
-          out->waiting = t.waiting)
 STUB(bool, committee_sign, (struct committee * self, struct dsdn_ev_receipt_signed *e), called("notary"),
      t.receipts)
 STUB(int, dsdn_optimistic_issue,
@@ -113,18 +112,6 @@ STUB(int, dsdn_optimistic_issue,
      assert_ptr_equal(key, &m->key), DSDN_E_AUTHORITY)
 STUB_VOID(api_refuse, (struct dsdn_request * r, enum api_error code, const char *detail),
           called(code == API_NO_SEAT ? "no seat" : "other"))
-
-INSTEAD(int, dsdn_pool_fill,
-        (struct dsdn_pool * pool, const struct dsdn_engine *e, uint64_t time_ms, size_t bytes_max,
-         uint32_t events_max, struct dsdn_batch_builder *b, struct dsdn_pool_filled *filled, ERROR))
-{
-    called("fill %zu", bytes_max);
-    filled->bundles = t.bundles;
-    assert_false(dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, key_bytes(&chain, BOB), 1, 0, NULL) ||
-                 dsdn_batch_builder_event(b, 0x0105, 1, member, 1, NULL) ||
-                 dsdn_batch_builder_end(b, member, &chain.keys[BOB], NULL));
-    return call_fails("fill", why);
-}
 
 static int reopen(const char *seat)
 {
@@ -141,6 +128,10 @@ static int set_up(void **unused)
     reset_stubs();
     memset(&t, 0, sizeof t);
     chain_open(&chain, NULL);
+    dir = scratch_make();
+    journal = sub(&dir, "pool");
+    const struct dsdn_pool_options pool = {.io = &dsdn_io_system, .path = journal.text, .catalogue = &dsdn_catalogue, .genesis = c.genesis.hash};
+    assert_int_equal(dsdn_pool_open(&pool, &c.pool, &(struct dsdn_pool_report){0}, NULL), 0);
     t.options.host.data = "data";
     c.options = &t.options, c.lines = noted_lines(), c.host.has_state = true;
     assert_int_equal(reopen("a.test:1"), 0);
@@ -152,6 +143,8 @@ static int tear_down(void **unused)
 {
     committee_close(m);
     m = NULL;
+    dsdn_pool_close(c.pool);
+    scratch_remove(&dir);
     chain_close(&chain);
     return 0;
 }
@@ -257,30 +250,6 @@ static void a_member_whose_request_is_answered_is_present_for_ten_seconds(void *
     assert_false(committee_is_present(m, member));
 }
 
-static void waiting_transactions_are_forwarded_every_three_seconds(void **unused)
-{
-    static const uint8_t bundle[DSDN_BUNDLE_LEN];
-    static const struct {
-        uint32_t ms, waiting, bundles;
-        const char *calls;
-    } steps[] = {{5000, 0, 1, "b:2 empty"},
-                 {5000, 1, 1, "fill 65536 b:2 bundles"},
-                 {7999, 1, 1, "b:2 empty"},
-                 {8000, 1, 0, "fill 65536"},
-                 {11000, 1, 1, "fill 65536 b:2 bundles"}};
-    register_member();
-    for (size_t i = 0; i < COUNT(steps); i++) {
-        t.waiting = steps[i].waiting, t.bundles = steps[i].bundles;
-        committee_tell(m, steps[i].ms);
-        assert_calls(steps[i].calls);
-    }
-    committee_share(m, bundle, sizeof bundle);
-    committee_tell(m, 20000);
-    fail_named("fill", DSDN_E_IO);
-    committee_tell(m, 20000);
-    assert_calls("b:2 bundles fill 65536");
-}
-
 STUB(int, dsdn_publisher_signed, (struct dsdn_publisher * p, const struct dsdn_batch *batch, ERROR),
      called("signed %d", batch->bytes[DSDN_HEADER_LEN + 63]), call_fails("signed", why))
 STUB_VOID(dsdn_applicant_said, (struct dsdn_applicant * self, uint64_t height),
@@ -288,7 +257,8 @@ STUB_VOID(dsdn_applicant_said, (struct dsdn_applicant * self, uint64_t height),
 STUB(int, dsdn_carry_new, (const struct dsdn_carry_options *options, struct dsdn_carry **carrier, ERROR),
      called("carrier"), DSDN_OK)
 STEP_VOID(publish_promises, struct coordinator *self)
-STEP_VOID(intake_member, struct coordinator *self, struct dsdn_view bundles)
+STUB(bool, intake_member, (struct coordinator * self, struct dsdn_view bundles, struct dsdn_buffer *deferred),
+     called("intake_member"), true)
 STEP_VOID(dsdn_carry_cancel, struct dsdn_carry *carrier, uint64_t tag)
 
 static void a_seat_has_the_settings_of_its_network(void **unused)
@@ -302,7 +272,7 @@ static void a_seat_has_the_settings_of_its_network(void **unused)
         assert_true(t.seats.slot_ms == (i ? 5000 : 1000) && t.seats.first == member);
     }
     assert_false(committee_forwards(m)); /* another key began the network */
-    t.seats.bundles(t.seats.self, nothing);
+    t.seats.bundles(t.seats.self, (struct dsdn_view){member, 1});
     committee_said(m, 8);
     assert_calls("intake_member said 8");
     c.key.public_key[31] = 1;
@@ -358,7 +328,6 @@ int main(void)
         TEST(a_turn_forgets_old_epochs_and_passes_on_receipts),
         TEST(at_most_1024_questions_are_open),
         TEST(a_member_whose_request_is_answered_is_present_for_ten_seconds),
-        TEST(waiting_transactions_are_forwarded_every_three_seconds),
         TEST(a_seat_has_the_settings_of_its_network),
         TEST(a_signed_batch_is_counted_published_and_promised),
         TEST(a_former_sequencer_forwards_to_the_committee),

@@ -1,49 +1,52 @@
-/* link: --wrap=dsdn_follow_engine --wrap=dsdn_members_of --wrap=roster_address --wrap=peers_ask --wrap=pin_ask --wrap=dsdn_carry_cancel
+/* link: --wrap=dsdn_verify --wrap=dsdn_sign --wrap=dsdn_journal_append --wrap=dsdn_follow_engine
+ * --wrap=dsdn_members_of --wrap=roster_address --wrap=peers_ask --wrap=pin_ask --wrap=dsdn_carry_cancel
  * --wrap=clock_ticks */
-/* How a member passes transactions on to the others.  Member i has the key {i}; this one is member 1. */
-#include "tests/support/chain_util.h"
-
+/* How a member passes transactions from its pool to that of another.  Member i has the key {i}; the sender is
+ * member 1, and only member 2 answers. */
 #include "services/coordinator/committee_private.h"
 #include "sinks/transfer/pin.h"
-#include "tests/support/fail_call.h"
+#include "tests/support/pool_rig.h"
 
-enum { MESSAGE_MAX = 65536, WAITING_MAX = 4 << 20, BEAT_MS = 2000, LATE_MS = 5000, NOW = 100000 };
+enum { BEAT_MS = 2000, REPEAT_MS = 3000, LATE_MS = 5000, MEMBERS = 5 };
 
-static struct chain chain;
-static struct coordinator c;
-static struct committee m;
+static struct coordinator c, other_coordinator;
+static struct committee m, other;
+static struct path other_file;
 static bool next_is_known;
-static struct dsdn_buffer shared, received[5];
-static size_t messages[5], largest, cancelled;
+static struct dsdn_buffer received[MEMBERS]; /* the last message */
+static size_t messages[MEMBERS], cancelled;
 
 INSTEAD(uint64_t, clock_ticks, (void))
 {
-    return NOW;
+    return now_ms;
 }
 
 INSTEAD(struct dsdn_engine *, dsdn_follow_engine, (struct dsdn_follow * f))
 {
     (void)f;
-    return chain.log.engine;
+    return follower.engine;
 }
 
 /* Members 1, 2 and 3, and then 1, 3 and 4. */
 INSTEAD(bool, dsdn_members_of, (const struct dsdn_state *s, uint64_t epoch, struct dsdn_members *members))
 {
     uint8_t next = epoch != dsdn_head(s)->authority_epoch;
-    *members = (struct dsdn_members){.epoch = epoch, .cnt = 3, .list = {{.key = {1}, .id = 1}, {.key = {2 + next}, .id = 2}, {.key = {3 + next}, .id = 3}}};
+    *members = (struct dsdn_members){
+        .epoch = epoch,
+        .cnt = 3,
+        .list = {{.key = {1}, .id = 1}, {.key = {2 + next}, .id = 2}, {.key = {3 + next}, .id = 3}}};
     return !next || next_is_known;
 }
 
-INSTEAD(const char *, roster_address, (const struct roster *r, const uint8_t key[32]))
+INSTEAD(const char *, roster_address, (const struct roster *r, const uint8_t member[32]))
 {
-    (void)r, (void)key;
+    (void)r, (void)member;
     return "member";
 }
 
-INSTEAD(void, peers_ask, (struct committee * committee, uint64_t now_ms))
+INSTEAD(void, peers_ask, (struct committee * committee, uint64_t ms))
 {
-    (void)committee, (void)now_ms;
+    (void)committee, (void)ms;
 }
 
 INSTEAD(void, dsdn_carry_cancel, (struct dsdn_carry * carrier, uint64_t tag))
@@ -53,103 +56,196 @@ INSTEAD(void, dsdn_carry_cancel, (struct dsdn_carry * carrier, uint64_t tag))
 }
 
 INSTEAD(int, pin_ask,
-        (struct dsdn_carry * carrier, const char *address, const uint8_t key[32], const struct pin *pin, uint64_t tag, struct dsdn_view head,
-         struct dsdn_view body, ERROR))
+        (struct dsdn_carry * carrier, const char *address, const uint8_t member[32], const struct pin *pin,
+         uint64_t tag, struct dsdn_view head, struct dsdn_view body, ERROR))
 {
     (void)carrier, (void)address, (void)pin, (void)tag, (void)head;
-    messages[*key]++;
-    if (body.len > largest) largest = body.len;
-    return body.len ? dsdn_buffer_add(&received[*key], body.bytes, body.len, why) : DSDN_OK;
+    messages[*member]++;
+    received[*member].len = 0;
+    return dsdn_buffer_add(&received[*member], body.bytes, body.len, why);
 }
 
-static int begin(void **state)
+static int set_up(void **state)
 {
-    (void)state;
-    chain_open(&chain, NULL);
-    memset(&m, 0, sizeof m);
+    struct dsdn_pool_report report;
+    begin(state);
+    c = (struct coordinator){.pool = pool, .host.has_state = true};
+    other_coordinator = (struct coordinator){.host.has_state = true};
+    m = (struct committee){.c = &c, .key.public_key = {1}, .builder = dsdn_batch_builder_new()};
+    other = (struct committee){.c = &other_coordinator};
+    other_file = sub(&dir, "other");
+    options.path = other_file.text;
+    must(dsdn_pool_open(&options, &other_coordinator.pool, &report, test_error()));
     memset(messages, 0, sizeof messages);
-    m.c = &c;
-    m.key.public_key[0] = 1;
-    largest = cancelled = shared.len = next_is_known = 0;
-    for (size_t i = 0; i < 5; i++) received[i].len = 0;
+    cancelled = next_is_known = 0;
+    now_ms = 100000;
     return 0;
 }
 
-static int end(void **state)
+static int tear_down(void **state)
 {
-    (void)state;
-    dsdn_buffer_free(&m.bundles);
+    for (size_t i = 0; i < MEMBERS; i++) dsdn_buffer_free(&received[i]);
+    forwarder_free(&m.forwarder);
+    dsdn_batch_builder_free(m.builder);
     dsdn_buffer_free(&m.message);
-    chain_close(&chain);
-    return 0;
+    dsdn_buffer_free(&other.answer);
+    dsdn_buffer_free(&other.deferred);
+    dsdn_pool_close(other_coordinator.pool);
+    return end(state);
 }
 
-static void share(size_t len)
+static size_t share(uint32_t author, uint64_t nonce)
 {
-    static uint8_t bundle[2 * MESSAGE_MAX], number;
-    memset(bundle, ++number, len);
-    dsdn_store32(bundle + DSDN_BUNDLE_AT_EVENTS_LEN, (uint32_t)(len - DSDN_BUNDLE_LEN));
-    committee_share(&m, bundle, len);
-    assert_int_equal(dsdn_buffer_add(&shared, bundle, len, NULL), 0);
+    struct dsdn_view bundle;
+    OFFER(ACCEPTED, author, nonce);
+    assert_true(dsdn_pool_find(pool, key(author), nonce, now_ms, &bundle));
+    committee_share(&m, bundle.bytes, bundle.len);
+    return bundle.len;
 }
 
-static void expect_all(int member, size_t cnt)
+/* Returns the bytes that member 2 was sent. */
+static size_t exchange(void)
 {
-    assert_int_equal(messages[member], cnt);
-    assert_int_equal(received[member].len, shared.len);
-    assert_true(memcmp(received[member].bytes, shared.bytes, shared.len) == 0);
+    uint8_t head[DSDN_MEMBER_HEAD_LEN];
+    received[2].len = other.answer.len = 0;
+    committee_tell(&m, now_ms);
+    committee_take_bundles(&other, (struct dsdn_view){received[2].bytes, received[2].len});
+    dsdn_member_write(&(struct dsdn_member_message){.kind = DSDN_MEMBER_TAKEN, .body = {head, 0}}, &other.key,
+                      head);
+    must(dsdn_buffer_add(&other.answer, head, sizeof head, test_error()));
+    must(committee_add_deferrals(&other, test_error()));
+    for (struct ask *ask = m.asks; ask < m.asks + COMMITTEE_ASKS; ask++) {
+        if (!ask->late_ms || ask->key[0] != 2) continue;
+        ask->late_ms = 0;
+        committee_told(&m, ask, (struct dsdn_view){other.answer.bytes, other.answer.len}, now_ms);
+    }
+    return received[2].len;
 }
 
-static void a_backlog_arrives_whole_and_in_order(void **state)
+static uint32_t arrived(void)
 {
+    struct dsdn_pool_stats stats;
+    dsdn_pool_stats(other_coordinator.pool, &stats);
+    return stats.waiting;
+}
+
+static void a_backlog_arrives_whole_in_messages_of_64_kib(void **state)
+{
+    const size_t len = share(ADA, 1), each = 65536 / len;
     (void)state;
-    share(1000), share(MESSAGE_MAX - 1000), share(300), share(MESSAGE_MAX - 299), share(500);
-    for (int i = 0; i < 5; i++) committee_tell(&m, NOW);
-    assert_int_equal(largest, MESSAGE_MAX);
-    share(MESSAGE_MAX + 1);
-    committee_tell(&m, NOW);
-    expect_all(2, 5);
-    expect_all(3, 5);
-    assert_true(!messages[1] && !messages[4]);
+    for (uint64_t nonce = 2; nonce <= 2 * each + 1; nonce++) share(ADA, nonce);
+    for (int i = 0; i < 2; i++) assert_int_equal(exchange(), each * len);
+    assert_int_equal(exchange(), len);
+    assert_int_equal(arrived(), 2 * each + 1);
+    assert_true(!messages[1] && messages[3] == 1 && !messages[4]);
+}
+
+static void a_larger_bundle_is_sent_alone(void **state)
+{
+    struct dsdn_sign_key author = {0};
+    struct dsdn_view batch;
+    uint8_t id[32];
+    size_t large, small = share(ADA, 1);
+    (void)state;
+    memcpy(author.public_key, key(ADA), 32);
+    log_begin(&follower);
+    log_bundle(&follower, DSDN_BUNDLE_POOL, &author, 2, 0);
+    for (int i = 0; i < 1500; i++)
+        log_event(&follower, dsdn_EVENT_transfer, 1,
+                  &(struct dsdn_ev_transfer){.to = key(BERT), .amount = {0, 1}});
+    log_end(&follower);
+    must(dsdn_batch_builder_finish(follower.builder, &(struct dsdn_header){0}, NULL, &batch, test_error()));
+    assert_int_equal(dsdn_pool_offer(pool, follower.engine, now_ms, batch.bytes + DSDN_BATCH_FIXED_LEN,
+                                     batch.len - DSDN_BATCH_FIXED_LEN, &large, id, NULL),
+                     DSDN_POOL_ACCEPTED);
+    share(ADA, 3);
+    assert_true(large > 65536);
+    for (int i = 0; i < 3; i++) assert_int_equal(exchange(), i == 1 ? large : small);
+    assert_int_equal(arrived(), 3);
 }
 
 static void the_next_committee_hears_everything_once(void **state)
 {
     (void)state;
     next_is_known = true;
-    share(1000);
-    committee_tell(&m, NOW);
-    for (int member = 2; member <= 4; member++) expect_all(member, 1);
+    const size_t len = share(ADA, 1);
+    committee_tell(&m, now_ms);
+    for (int member = 2; member <= 4; member++)
+        assert_true(messages[member] == 1 && received[member].len == len);
 }
 
-static void the_backlog_is_limited(void **state)
+static void a_member_that_catches_up_is_told_again(void **state)
 {
     (void)state;
-    for (int i = 0; i <= WAITING_MAX / MESSAGE_MAX; i++) share(MESSAGE_MAX);
-    assert_int_equal(m.bundles.len, WAITING_MAX);
+    const size_t len = share(ADA, 1);
+    other_coordinator.host.has_state = false;
+    assert_int_equal(exchange(), len);
+    other_coordinator.host.has_state = true;
+    now_ms += FORWARD_RETRY_MS;
+    assert_int_equal(exchange(), len);
+    assert_int_equal(arrived(), 1);
+    committee_rolled_back(&m);
+    assert_int_equal(exchange(), len);
+}
+
+static void a_bundle_that_cannot_be_stored_holds_back_only_its_author(void **state)
+{
+    (void)state;
+    const size_t len = share(ADA, 1) + share(ADA, 2);
+    share(BERT, 1);
+    other_coordinator.lines = &(struct dsdn_lines){0};
+    fail_named("dsdn_journal_append", DSDN_E_NO_SPACE);
+    exchange();
+    assert_int_equal(arrived(), 1);
+    now_ms += FORWARD_RETRY_MS;
+    assert_int_equal(exchange(), len);
+    assert_int_equal(arrived(), 3);
+}
+
+static void a_coordinator_that_cannot_publish_repeats_every_three_seconds(void **state)
+{
+    (void)state;
+    const size_t len = share(ADA, 1);
+    assert_int_equal(exchange(), len);
+    now_ms += REPEAT_MS;
+    assert_int_equal(exchange(), 0);
+    c.host.health.code = "POSTING";
+    assert_int_equal(exchange(), len);
+    now_ms += REPEAT_MS - 1;
+    assert_int_equal(exchange(), 0);
+    now_ms++;
+    c.host.health.code = NULL;
+    m.key.public_key[0] = 9; /* without a seat, its key comes first */
+    committee_tell(&m, now_ms);
+    assert_true(received[2].len == 32 + len && received[2].bytes[0] == 9);
 }
 
 static void an_idle_member_gives_signs_of_life(void **state)
 {
     (void)state;
-    committee_tell(&m, NOW);
-    committee_tell(&m, NOW + BEAT_MS - 1);
+    committee_tell(&m, now_ms);
+    committee_tell(&m, now_ms + BEAT_MS - 1);
     assert_int_equal(messages[2], 1);
-    committee_tell(&m, NOW + BEAT_MS);
+    committee_tell(&m, now_ms + BEAT_MS);
     assert_int_equal(messages[2], 2);
-    committee_give_up_late(&m, NOW + LATE_MS - 1);
+    committee_give_up_late(&m, now_ms + LATE_MS - 1);
     assert_int_equal(cancelled, 0);
-    for (int i = 0; i < 2; i++) committee_give_up_late(&m, NOW + LATE_MS);
+    for (int i = 0; i < 2; i++) committee_give_up_late(&m, now_ms + LATE_MS);
     assert_int_equal(cancelled, 4);
 }
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_backlog_arrives_whole_and_in_order, begin, end),
-        cmocka_unit_test_setup_teardown(the_next_committee_hears_everything_once, begin, end),
-        cmocka_unit_test_setup_teardown(the_backlog_is_limited, begin, end),
-        cmocka_unit_test_setup_teardown(an_idle_member_gives_signs_of_life, begin, end),
+        CASE(a_backlog_arrives_whole_in_messages_of_64_kib),
+        CASE(a_larger_bundle_is_sent_alone),
+        CASE(the_next_committee_hears_everything_once),
+        CASE(a_member_that_catches_up_is_told_again),
+        CASE(a_bundle_that_cannot_be_stored_holds_back_only_its_author),
+        CASE(a_coordinator_that_cannot_publish_repeats_every_three_seconds),
+        CASE(an_idle_member_gives_signs_of_life),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -193,15 +193,19 @@ static void a_member_is_heard_up_to_a_forgery_or_64_kib(void **unused)
                  {DSDN_POOL_BAD_SIGNATURE, 3, 2},
                  {DSDN_POOL_MALFORMED, 3, 2},
                  {DSDN_POOL_ACCEPTED, 1024, (65536 + LEN - 1) / LEN}};
+    struct dsdn_buffer deferred = {0};
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         bundles[1][0] = cases[i].second;
-        intake_member(&c, first(cases[i].cnt));
+        assert_true(intake_member(&c, first(cases[i].cnt), &deferred));
+        assert_true(mock.syncs == i + 1 && !deferred.len);
         assert_int_equal(mock.offers, cases[i].offers);
         mock.offers = 0;
     }
+    fail_named("sync", DSDN_E_IO);
+    assert_false(intake_member(&c, first(0), &deferred));
     c.host.has_state = false;
-    intake_member(&c, first(1));
+    assert_false(intake_member(&c, first(1), &deferred));
     assert_true(!mock.offers && !mock.shares);
 }
 

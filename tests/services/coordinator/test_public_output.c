@@ -1,8 +1,8 @@
 /* link: --wrap=clock_ticks --wrap=clock_time --wrap=follower_state --wrap=dsdn_answer_text
    --wrap=dsdn_answer_header --wrap=dashboard_open --wrap=host_listen --wrap=dsdn_server_port
    --wrap=peers_set_url --wrap=dsdn_feed_tell --wrap=dsdn_answer_stream --wrap=dsdn_answer_error
-   --wrap=checkpoints_path --wrap=checkpoints_open --wrap=dsdn_declarer_next --wrap=intake_member
-   --wrap=committee_share --wrap=dsdn_da_health --wrap=peers_add_members */
+   --wrap=checkpoints_path --wrap=checkpoints_open --wrap=dsdn_declarer_next --wrap=intake_own
+   --wrap=dsdn_da_health --wrap=peers_add_members */
 /* A coordinator's event stream and its lists of snapshots, and how a command reads its errors. */
 #include "tests/support/chain_util.h"
 
@@ -182,10 +182,8 @@ STUB(int, checkpoints_open, (struct checkpoints * k, ERROR), DSDN_OK)
 STUB(struct dsdn_view, dsdn_declarer_next,
      (struct dsdn_declarer * d, struct dsdn_follow *follow, const struct dsdn_sign_key *key, uint64_t now_ms),
      called(key == &c.key ? "sequencer" : "member"), (struct dsdn_view){.len = declaration_len})
-STUB_VOID(intake_member, (struct coordinator * self, struct dsdn_view bundles),
-          called("pool %zu", bundles.len))
-STUB_VOID(committee_share, (struct committee * m, const uint8_t *bundle, size_t len),
-          called("share %zu", m ? len : 0))
+STUB(int, intake_own, (struct coordinator * self, struct dsdn_view bundle, uint8_t id[32], ERROR),
+     called("intake %zu", bundle.len), DSDN_OK)
 STUB(struct dsdn_da_health, dsdn_da_health, (const struct dsdn_da *da),
      (struct dsdn_da_health){.too_old = too_old})
 STUB_VOID(peers_add_members, (const struct coordinator *self, struct coordinators *list),
@@ -258,10 +256,10 @@ static void members_get_declarations_and_are_asked_for_checkpoints(void **unused
     joining_declare(&c);
     joining_turn(&c);
     assert_calls("sequencer");
-    c.committee = &member, declaration_len = 7, too_old = true;
+    c.committee = &member, declaration_len = 7, c.host.has_state = true, too_old = true;
     joining_declare(&c);
     joining_turn(&c);
-    assert_calls("member pool 7 share 7 after 2");
+    assert_calls("member intake 7 after 2");
 }
 
 int main(void)
