@@ -202,7 +202,7 @@ foreach(name guest command)
   target_link_options(vm_${name} PRIVATE -static -fno-sanitize=all)
   target_link_libraries(vm_${name} PRIVATE dsdn_build)
 endforeach()
-foreach(name guest_batch guest_layers guest_service image_task node_hosting service_year)
+foreach(name guest_batch guest_layers guest_service image_task hosting_admission hosting_data hosting_supervision service_year)
   target_compile_definitions(test_${name} PRIVATE DSDN_VM_COMMAND="$<TARGET_FILE:vm_command>")
   add_dependencies(test_${name} vm_command dsdn-guest)
 endforeach()
@@ -232,7 +232,8 @@ endforeach()
 
 # What ThreadSanitizer runs: `cmake --build --preset tsan --target threaded`, then `ctest -L threads`.  A test that starts threads, itself or
 # in a library, belongs here; tests/e2e adds the daemons.
-set(threaded test_node_hosting test_mux_link test_volume test_carrier test_carrier_limits test_celestia_client test_celestia_hostile test_certified_log test_checkpoint test_chunks test_chunks_index test_crash_replay
+set(threaded test_hosting_admission test_hosting_data test_hosting_supervision
+             test_mux_link test_volume test_carrier test_carrier_limits test_celestia_client test_celestia_hostile test_certified_log test_checkpoint test_chunks test_chunks_index test_crash_replay
              test_dashboard_reader test_engine_properties test_fixture_statements test_join_fetch test_join_links test_lines test_outage_span test_packs test_reexecute test_takeover test_tree
              test_s3_api test_s3_stored test_sdk_handle test_wasm_run test_workers test_deploy_runs test_channel test_engine_threads test_s3_answers test_nats_stream
              test_follow_ahead test_ledger_calls test_replay_groups test_s3_screen test_s3_access test_s3_encryption test_s3_post test_s3_versions test_sign test_spool_mirror)
