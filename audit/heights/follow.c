@@ -183,6 +183,7 @@ static int feed_saved(struct pass *p, struct dsdn_error *error)
     p->committed_ms = clock_ticks();
     /* The source must still have the header at which the previous look ended, which ascent_pass compares. */
     int rc = p->was_kept ? get_height(p, p->feed.first - 1, &(struct dsdn_da_height){0}, error) : DSDN_OK;
+    if (rc == DSDN_E_NOT_FOUND) rc = dsdn_fail(error, DSDN_E_AGAIN, "the source has fallen behind height %llu", (unsigned long long)p->feed.first - 1);
     if (!rc) rc = between_heights(p, error);
     if (!rc) rc = feed_run(&p->feed, error);
     int committed = commit(p, rc ? NULL : error);

@@ -32,6 +32,7 @@ bool store_suspend(struct dsdn_store *s, const char *dir, struct store_suspensio
     assert(s->write);
     if (s->poison.code || s->tail.next.sequence != s->segments.durable.next_sequence) return false;
     dsdn_store_index_commit(s, 0);
+    if (s->use_index && !s->index) return false; /* opening the log again restores it */
     out->watch_fd = inotify_init1(IN_CLOEXEC);
     if (out->watch_fd < 0) return false;
     char *lock = dsdn_join(dir, "lock");

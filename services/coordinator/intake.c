@@ -40,7 +40,7 @@ static enum dsdn_pool_answer offer_and_share(struct coordinator *c, const uint8_
                                              uint8_t id[32], struct dsdn_error *why)
 {
     enum dsdn_pool_answer answer = offer(c, bytes, len, used, id, why);
-    if (answer == DSDN_POOL_ACCEPTED) committee_share(coordinator_members(c), bytes, *used);
+    if (answer <= DSDN_POOL_KNOWN) committee_share(coordinator_members(c), bytes, *used);
     return answer;
 }
 

@@ -25,7 +25,7 @@ struct recipient {
     uint64_t resume_ms;          /* after a failure */
     uint64_t retry_ms;           /* of the deferred authors */
     uint64_t used_ms;            /* the least recently used one makes room for a new one */
-    bool has_repeats;            /* the next pass is due, because of forwarder_repeat */
+    uint64_t pass_end;           /* from this serial on, another pass over the queue is due; 0: none is */
     struct dsdn_buffer deferred; /* sorted keys of authors */
 };
 
@@ -89,18 +89,41 @@ static size_t index_of(const struct forwarder *f, uint64_t serial)
     return low;
 }
 
-/* Without memory, nothing is sent until the whole queue can be loaded again. */
-static void enqueue(struct forwarder *f, struct pool_entry *entry)
+static bool needs_queueing(struct forward_source from, const struct pool_entry *entry)
 {
-    struct item item = {.serial = f->next_serial++, .nonce = entry->nonce};
-    memcpy(item.author, entry->author->key, 32);
-    entry->forwarded = true;
-    if (dsdn_buffer_add(&f->queue, (const uint8_t *)&item, sizeof item, NULL)) f->is_loaded = false;
+    return entry && !entry->forwarded && find_unpublished(from, entry->author->key, entry->nonce) == entry;
+}
+
+/* The pool links only an author's waiting bundles, not those that this coordinator has proposed. */
+static struct pool_entry *predecessor(struct forward_source from, const struct pool_entry *entry)
+{
+    struct pool_entry *adjacent =
+        pool_entries_find(&from.pool->entries, entry->author->key, entry->nonce - 1);
+    return adjacent || entry->taken ? adjacent : entry->lower;
+}
+
+/* Queues a bundle behind its author's lower nonces.  Without memory, nothing is sent until the whole queue
+ * can be loaded again. */
+static void enqueue(struct forwarder *f, struct forward_source from, struct pool_entry *entry)
+{
+    const size_t first = item_cnt(f);
+    for (; f->is_loaded && needs_queueing(from, entry); entry = predecessor(from, entry)) {
+        struct item item = {.serial = f->next_serial++, .nonce = entry->nonce};
+        memcpy(item.author, entry->author->key, 32);
+        entry->forwarded = true;
+        f->is_loaded = !dsdn_buffer_add(&f->queue, (const uint8_t *)&item, sizeof item, NULL);
+    }
+    for (size_t low = first, end = item_cnt(f); low + 1 < end; low++, end--) {
+        const uint64_t nonce = items(f)[low].nonce;
+        items(f)[low].nonce = items(f)[end - 1].nonce;
+        items(f)[end - 1].nonce = nonce;
+    }
 }
 
 static void prune(struct forwarder *f, struct forward_source from)
 {
     size_t kept = 0;
+    if (item_cnt(f) < 2 * f->pruned_cnt + PRUNE_SLACK) return;
     for (size_t i = 0; i < item_cnt(f); i++)
         if (find_unpublished(from, items(f)[i].author, items(f)[i].nonce)) items(f)[kept++] = items(f)[i];
     f->queue.len = kept * sizeof(struct item);
@@ -113,8 +136,9 @@ static void load(struct forwarder *f, struct forward_source from)
     f->queue.len = 0;
     f->is_loaded = true;
     for (int i = 0; i < 2; i++)
-        for (struct pool_entry *entry = lists[i]; entry && f->is_loaded; entry = entry->next)
-            if (find_unpublished(from, entry->author->key, entry->nonce) == entry) enqueue(f, entry);
+        for (struct pool_entry *entry = lists[i]; entry; entry = entry->next) entry->forwarded = false;
+    for (int i = 0; i < 2; i++)
+        for (struct pool_entry *entry = lists[i]; entry; entry = entry->next) enqueue(f, from, entry);
     f->pruned_cnt = item_cnt(f);
 }
 
@@ -123,31 +147,32 @@ void forwarder_reload(struct forwarder *f)
     f->is_loaded = false;
 }
 
-static struct pool_entry *find_unqueued(struct forward_source from, const uint8_t author[32], uint64_t nonce)
-{
-    struct pool_entry *entry = find_unpublished(from, author, nonce);
-    return entry && !entry->forwarded ? entry : NULL;
-}
-
 void forwarder_add(struct forwarder *f, struct forward_source from, const uint8_t author[32], uint64_t nonce)
 {
-    uint64_t cnt = 0;
     if (!f->is_loaded) return; /* loading will find it */
-    if (item_cnt(f) >= 2 * f->pruned_cnt + PRUNE_SLACK) prune(f, from);
-    while (cnt <= nonce && find_unqueued(from, author, nonce - cnt)) cnt++;
-    for (; cnt; cnt--) enqueue(f, pool_entries_find(&from.pool->entries, author, nonce - (cnt - 1)));
+    prune(f, from);
+    enqueue(f, from, pool_entries_find(&from.pool->entries, author, nonce));
+}
+
+/* The present pass first takes what is queued by now, so that neither old nor new bundles starve. */
+static void plan_pass(const struct forwarder *f, struct recipient *r)
+{
+    if (!r->pass_end) r->pass_end = f->next_serial;
 }
 
 void forwarder_repeat(struct forwarder *f, struct forward_source from)
 {
     size_t left = REPEAT_BUNDLES;
+    prune(f, from);
+    for (struct pool_entry *entry = from.pool->entries.waiting.first; entry; entry = entry->next)
+        enqueue(f, from, entry);
     for (size_t i = 0; left && i < item_cnt(f); i++) {
         struct item *item = &items(f)[i];
         if (!find_unpublished(from, item->author, item->nonce)) continue;
         memset(item->sent, 0, sizeof item->sent);
         left--;
     }
-    for (size_t i = 0; i < recipient_cnt(f); i++) recipients(f)[i].has_repeats = true;
+    for (size_t i = 0; i < recipient_cnt(f); i++) plan_pass(f, &recipients(f)[i]);
 }
 
 /* ---- recipients ---- */
@@ -179,7 +204,7 @@ static void begin_pass(struct recipient *r)
 {
     assert(!r->tag);
     r->next = r->deferred.len = 0;
-    r->has_repeats = false;
+    r->pass_end = r->retry_ms = 0;
 }
 
 static void forget(const struct forwarder *f, struct recipient *r)
@@ -208,11 +233,6 @@ static struct recipient *add_recipient(struct forwarder *f, const uint8_t key[32
     memcpy(r->key, key, 32);
     forget(f, r);
     return r;
-}
-
-static bool pass_has_ended(const struct forwarder *f, const struct recipient *r)
-{
-    return r->deferred.len / 32 >= DEFERRED_MAX || index_of(f, r->next) == item_cnt(f);
 }
 
 static void fill(const struct forwarder *f, struct forward_source from, struct recipient *r,
@@ -245,11 +265,10 @@ bool forwarder_next(struct forwarder *f, struct forward_source from, const uint8
     if (!r) return false;
     r->used_ms = now_ms;
     if (!f->is_loaded || r->tag || now_ms < r->resume_ms) return false;
-    if (pass_has_ended(f, r)) {
-        if (r->deferred.len ? now_ms < r->retry_ms : !r->has_repeats) return false;
-        begin_pass(r);
-    }
-    fill(f, from, r, message);
+    bool has_ended = r->deferred.len / 32 >= DEFERRED_MAX ||
+                     (r->pass_end && index_of(f, r->next) >= index_of(f, r->pass_end));
+    if (has_ended && now_ms >= r->retry_ms) begin_pass(r);
+    if (r->deferred.len / 32 < DEFERRED_MAX) fill(f, from, r, message);
     if (message->len > before) r->tag = tag;
     return r->tag != 0;
 }
@@ -270,6 +289,7 @@ void forwarder_delivered(struct forwarder *f, const uint8_t key[32], uint64_t ta
     r->tag = 0;
     if (!deferred.len) return;
     if (!r->deferred.len) r->retry_ms = now_ms + FORWARD_RETRY_MS;
+    plan_pass(f, r);
     if (deferred.len % 32 || deferred.len / 32 > MESSAGE_AUTHORS_MAX ||
         dsdn_buffer_add(&r->deferred, deferred.bytes, deferred.len, NULL)) {
         forwarder_failed(f, key, now_ms);

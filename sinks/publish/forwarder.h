@@ -37,11 +37,11 @@ struct forward_source {
 
 void forwarder_free(struct forwarder *f);
 
-/* Queues a bundle of the pool, behind the consecutive lower nonces that came from other coordinators. */
+/* Queues a bundle of the pool, behind its author's lower nonces, wherever they came from. */
 void forwarder_add(struct forwarder *f, struct forward_source from, const uint8_t author[32], uint64_t nonce);
 /* The log was rolled back. */
 void forwarder_reload(struct forwarder *f);
-/* Sends the oldest bundles again, in case the recipients have dropped them. */
+/* Queues all waiting bundles, and sends the oldest again, in case the recipients have dropped them. */
 void forwarder_repeat(struct forwarder *f, struct forward_source from);
 
 /* Appends the next bundles for a recipient to `message`; false: there are none now.  Otherwise one of the

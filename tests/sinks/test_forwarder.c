@@ -117,10 +117,11 @@ static void a_deferred_author_holds_up_nobody_else(void **state)
     assert_string_equal(deliver(first), "4.2");
     assert_string_equal(deliver(first), "");
     now_ms += FORWARD_RETRY_MS;
-    assert_string_equal(send_to(first), "3.2 3.3");
+    submit(BERT, 3); /* the queue never runs empty */
+    assert_string_equal(send_to(first), "3.2 3.3 4.3");
     forwarder_delivered(&forwarder, first, tag, (struct dsdn_view){key(ADA), 31}, now_ms);
     now_ms += FORWARD_RETRY_MS;
-    assert_string_equal(deliver(first), "3.1 3.2 4.1 3.3 4.2");
+    assert_string_equal(deliver(first), "3.1 3.2 4.1 3.3 4.2 4.3");
 }
 
 static void what_others_sent_is_forwarded_only_before_a_later_nonce(void **state)
@@ -130,15 +131,24 @@ static void what_others_sent_is_forwarded_only_before_a_later_nonce(void **state
     OFFER(ACCEPTED, ADA, 2);
     OFFER(ACCEPTED, BERT, 1);
     assert_string_equal(deliver(first), "");
-    submit(ADA, 3);
-    forwarder_add(&forwarder, source(), key(ADA), 3);
-    assert_string_equal(deliver(first), "3.1 3.2 3.3");
+    submit(ADA, 4);
+    forwarder_add(&forwarder, source(), key(ADA), 4);
+    assert_string_equal(deliver(first), "3.1 3.2 3.4");
     forwarder_repeat(&forwarder, source());
-    assert_string_equal(deliver(first), "3.1 3.2 3.3");
+    assert_string_equal(deliver(first), "4.1");
+    assert_string_equal(deliver(first), "3.1 3.2 3.4");
     assert_string_equal(deliver(first), "");
+}
+
+static void a_reloaded_queue_is_in_the_order_of_nonces(void **state)
+{
+    (void)state;
+    submit(BERT, 1);
     publish(1);
+    for (uint64_t nonce = 3; nonce; nonce--) submit(ADA, nonce);
+    deliver(first);
     forwarder_reload(&forwarder);
-    assert_string_equal(deliver(first), "3.1 3.2 4.1 3.3");
+    assert_string_equal(deliver(first), "4.1 3.1 3.2 3.3");
 }
 
 static void an_absent_recipient_costs_no_memory(void **state)
@@ -218,6 +228,7 @@ int main(void)
                                        CASE(after_a_failure_everything_unpublished_is_sent_again),
                                        CASE(a_deferred_author_holds_up_nobody_else),
                                        CASE(what_others_sent_is_forwarded_only_before_a_later_nonce),
+                                       CASE(a_reloaded_queue_is_in_the_order_of_nonces),
                                        CASE(an_absent_recipient_costs_no_memory),
                                        CASE(the_longest_unused_recipient_makes_room),
                                        CASE(a_recipient_never_gets_a_nonce_before_its_predecessor)};

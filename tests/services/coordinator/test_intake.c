@@ -53,7 +53,7 @@ INSTEAD(int, dsdn_pool_sync, (struct dsdn_pool * pool, ERROR))
 INSTEAD(void, committee_share, (struct committee * m, const uint8_t *bundle, size_t len))
 {
     (void)m;
-    assert_true(*bundle == DSDN_POOL_ACCEPTED && len == LEN);
+    assert_true(*bundle <= DSDN_POOL_KNOWN && len == LEN);
     mock.shares++;
 }
 
@@ -148,8 +148,8 @@ static void only_the_operator_sees_local_paths(void **unused)
     assert_has(mock.text, "'code':'UNAVAILABLE','message':'writing pool: failed'");
     assert_has(c.keeping.message, "/srv/dsdn/pool");
     bundles[0][0] = DSDN_POOL_KNOWN;
-    assert_true(post(1) == 202 && c.keeping.on && !mock.shares);
-    assert_true(post(2) == 202 && !c.keeping.on && mock.shares == 1);
+    assert_true(post(1) == 202 && c.keeping.on && mock.shares == 1);
+    assert_true(post(2) == 202 && !c.keeping.on && mock.shares == 3);
     api_refuse(&r, API_UNAVAILABLE, "creating /srv/dsdn/scheduler");
     assert_has(mock.text, "'detail':'creating scheduler'");
     api_refuse(&r, API_NODE_UNKNOWN, "/a/label");
