@@ -87,8 +87,9 @@ wait_line hub.out
 prints CONNECTED dsdn-agent peers list
 for role in storage-compute validator coordinator; do prints " $role " dsdn-agent peers list --role $role; done
 prints reguler dsdn-agent peers list --role storage-compute --class reguler
-ends 0 dsdn-agent peers list --role storage-compute --class datacenter
-[ "$(wc -l <out)" = 1 ] || fail "a DataCenter node is listed: $(cat out)"
+! grep -q datacenter out || fail "a DataCenter node is listed: $(cat out)"
+prints datacenter dsdn-agent peers list --role storage-compute --class datacenter
+[ "$(wc -l <out)" = 2 ] || fail "only node 4 is of class DataCenter: $(cat out)"
 ends 0 dsdn-agent peers add 203.0.113.50
 ends 0 dsdn-agent peers add 203.0.113.50:45831
 ends 0 dsdn-agent peers add-seed seed4.lab
