@@ -267,6 +267,23 @@ static int agree_to_first(struct backup *b, struct dsdn_error *error)
     return rc;
 }
 
+/* A bucket that has lost data has no price until a real run repairs it, which is no reason to fail. */
+static int tell_next_price(struct backup *b, struct dsdn_error *error)
+{
+    struct visit *v = &b->visit;
+    const struct dsdn *a = v->session.client;
+    char tokens[CLI_TOKENS_LEN], term[REPORT_DURATION_LEN];
+    uint64_t cost;
+    int rc = backup_quote_next(v->space, v->place.bucket, &v->folders.totals, b->job.run.lock_s, &cost, error);
+    if (rc == DSDN_E_INTERRUPTED) return rc;
+    if (rc)
+        agent_warn(a, spoken("warning: the price of the lock is unknown: %s"), error->message);
+    else
+        agent_info(a, spoken("this backup and its lock of %s cost about %s tokens; the lock cannot be undone"),
+                   report_duration(spoken, b->job.run.lock_s * 1000, term), cli_tokens_text(cost, tokens));
+    return DSDN_OK;
+}
+
 /* The fees of a schedule can be far higher than the rent. */
 static void tell_night_cost(const struct backup *b)
 {
@@ -405,6 +422,7 @@ static int back_up(struct backup *b, const struct options *o, struct dsdn_error 
     if (!rc && b->job.run.lock_s) backup_prepay_briefly(v->space);
     if (!rc && b->job.run.lock_s && !v->place.bucket) rc = agree_to_first(b, error);
     if (!rc) rc = backup_run(&b->job, error);
+    if (!rc && o->dry_run && b->job.run.lock_s && v->place.bucket) rc = tell_next_price(b, error);
     bool is_stored = *b->job.snapshot;
     if (is_stored) tell_job(b);
     if (rc) return visit_close(v, rc);

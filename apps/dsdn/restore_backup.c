@@ -45,8 +45,11 @@ static int restore(struct visit *v, const struct folder_address *source, const c
 {
     struct backup_home home = {
         .dir = v->session.home, .bucket = source->name, .space = v->session.options->space};
-    struct backup_choice choice = {
-        .f = &v->folders, .top = &v->place, .home = &home, .now_ms = agent_now(v->session.client)};
+    struct backup_choice choice = {.f = &v->folders,
+                                   .top = &v->place,
+                                   .home = &home,
+                                   .space = v->space->options.number,
+                                   .now_ms = agent_now(v->session.client)};
     const char *at = v->session.options->at;
     const char *snapshot = at && v->moment.kind == MOMENT_SNAPSHOT ? at : NULL;
     uint64_t time_ms = at && v->moment.kind == MOMENT_TIME ? v->moment.number : UINT64_MAX;

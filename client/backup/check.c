@@ -5,6 +5,8 @@
 #include "client/folders/private.h"
 #include "sinks/buckets/seal.h"
 
+#include <stdio.h>
+
 /* ---- one snapshot ---- */
 
 static void close_snapshot(struct backup_choice *c)
@@ -152,8 +154,12 @@ int backup_choose_at(struct backup_choice *c, const char *name, uint64_t time_ms
     int rc = read_history(c, error);
     const struct bucket_snapshot *found = rc ? NULL : backup_snapshot_at(&c->history, name, time_ms);
     if (rc || found) return rc ? rc : open_snapshot(c, found, error);
+    char space[32] = "";
+    if (c->space) (void)snprintf(space, sizeof space, " --space %u", c->space);
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                     "there is no such backup; `dsdn bucket snapshot list %s` shows them", c->top->name);
+                     "there is no such backup%s; `dsdn bucket snapshot list %s%s` shows them",
+                     name ? ": --at names neither a snapshot nor a time such as 2030-01-31T12:00" : "",
+                     c->top->name, space);
 }
 
 /* ---- checking ---- */

@@ -11,6 +11,7 @@ struct backup_choice {
     struct folders *f;
     const struct folder_place *top; /* the whole bucket, as it is now */
     const struct backup_home *home; /* loaded */
+    uint32_t space;                 /* the number of the one that has the bucket, for messages */
     uint64_t now_ms;
 
     struct backup_plan plan;

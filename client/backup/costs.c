@@ -13,6 +13,7 @@
 #include "services/host/bucket_spending.h"
 #include "sinks/buckets/fill.h"
 #include "sinks/buckets/redundancy.h"
+#include "sinks/buckets/seal.h"
 #include "sinks/files/renewal.h"
 #include "views/tokens.h"
 
@@ -154,4 +155,19 @@ int backup_quote_first(struct client_space *s, const struct folders *f, const ch
     if (!rc) rc = quote_locked(s, &sum, settings, lock_s, &quote->cost, error);
     sum.bytes /= GOOD_COMPRESSION;
     return rc ? rc : quote_locked(s, &sum, settings, lock_s, &quote->compressed, error);
+}
+
+int backup_quote_next(struct client_space *s, struct bucket *bucket, const struct folder_totals *found,
+                      uint64_t lock_s, uint64_t *cost, struct dsdn_error *error)
+{
+    const struct space_need sum = {.bytes = found->bytes, .files = found->copied};
+    struct snapshot_plan *plan = NULL;
+    struct seal_quote stored;
+    uint64_t until_ms = lock_start(bucket) + lock_s * 1000, added = backup_night_fees(s, true);
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s, error, seal_quote_step(bucket, until_ms, &plan, &stored, error));
+    snapshot_plan_free(plan);
+    if (!rc && sum.bytes) rc = quote_locked(s, &sum, bucket_settings(bucket), lock_s, &added, error);
+    if (!rc) *cost = dsdn_capped_add(stored.price, added);
+    return rc;
 }

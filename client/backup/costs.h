@@ -13,6 +13,9 @@ struct backup_quote {
 int backup_quote_first(struct client_space *s, const struct folders *f, const char *const *paths,
                        const struct bucket_settings *settings, uint64_t lock_s, struct backup_quote *quote,
                        struct dsdn_error *error);
+/* backup_quote_next estimates the lock of what `bucket` has, and the upload and lock of what a dry run has `found`. */
+int backup_quote_next(struct client_space *s, struct bucket *bucket, const struct folder_totals *found,
+                      uint64_t lock_s, uint64_t *cost, struct dsdn_error *error);
 
 /* The fees and deposits of a locked snapshot, beyond its rent. */
 uint64_t backup_lock_fees(const struct client_space *s);

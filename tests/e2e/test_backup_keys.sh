@@ -95,6 +95,7 @@ says "of 100.00000000 tokens" out
 # ---- the recovery ----
 refuses 6 "--before" dsdn restore dsdn://web restored --home laptop
 restores mail --home laptop
+refuses 2 "snapshot list mail --space " dsdn restore dsdn://mail none --at yesterday --home laptop
 inbox=dsdn://mail$work/mail.files/inbox
 refuses 1 "that is one file" dsdn restore "$inbox" one --home laptop
 read -ra advised < <(sed -n 's/.*`dsdn get ADDRESS \(.*\)`.*/\1/p' err)

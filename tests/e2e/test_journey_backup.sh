@@ -26,8 +26,18 @@ echo true >server/tool && chmod 750 server/tool && touch -d 2020-02-02 server/to
 cp -a server monday
 echo excluded >server/cache
 refuses 6 "no bucket named web" dsdn backup --check dsdn://web
+refuses 0 "5 files copied" dsdn backup server dsdn://web --exclude cache --dry-run
 ends 0 dsdn backup server dsdn://web --exclude cache --nightly --json
 first=$(text snapshot out)
+says '"copied":5,'
+
+# A dry run prices the lock of a later backup, with its new data.
+quote() { dsdn backup server dsdn://web --exclude cache --lock 2d --dry-run 2>&1 | sed -n 's/.*cost about \([0-9]*\)\.\([0-9]*\) .*/\1\2/p'; }
+unchanged=$(quote)
+head -c 20M /dev/urandom >server/large
+grown=$(quote)
+rm server/large
+[ "$unchanged" -gt 0 ] && [ "$grown" -gt "$unchanged" ] || fail "the prices are '$unchanged' and '$grown'"
 
 # The second backup is made by the command that cron has.
 echo "and those of Tuesday" >>server/shop/orders
@@ -48,3 +58,6 @@ refuses 2 "is not empty" dsdn restore "dsdn://web$work/server" newest --at "$fir
 ends 0 dsdn restore "dsdn://web$work/server" newest --at "$first" --force --delete --home laptop
 succeeds diff -r --no-dereference monday newest
 refuses 2 "no such backup" dsdn restore dsdn://web older --at 2020-01-01 --home laptop
+refuses 2 "neither a snapshot nor a time such as" dsdn restore dsdn://web older --at yesterday --home laptop
+ends 0 dsdn get "dsdn://web$work/server/shop/orders" --at "$first" -o orders --home laptop
+succeeds cmp monday/shop/orders orders
