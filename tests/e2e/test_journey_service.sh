@@ -17,6 +17,7 @@ mkdir notes
 echo '{}' >notes/package.json
 printf '%s\n' 'type: service' 'command: [node, server.js]' 'memory: 64M' >notes/dsdn.yaml
 deploy v1
+says "plus what the nodes draw" err
 url=$(<out)
 url=${url%/}
 answers v1:
@@ -29,5 +30,6 @@ ends 0 dsdn logs notes
 says "started server.js"
 
 ends 0 dsdn service stop notes
+says "tokens stay with /data" err
 ends 0 dsdn service download notes -o saved
 says remembered saved/note

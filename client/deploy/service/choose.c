@@ -333,11 +333,18 @@ static int confirm(const struct market *m, const struct slot_plan *plan, uint64_
             s->name, OWNED_TOKENS(price.amount), OWNED_TOKENS(balance));
     tell_plan(m, plan);
     if (!plan->cost) return DSDN_OK;
-    agent_info(
-        s->client,
-        TR(s->client,
-           "this takes up to %s tokens, of which %s are set aside for saving /data; `dsdn service stop` returns what is unused"),
-        OWNED_TOKENS(price.amount), OWNED_TOKENS(data));
+    if (owned_can_renew(s))
+        agent_info(
+            s->client,
+            TR(s->client,
+               "this takes up to %s tokens, plus what the nodes draw for the saves and the rent of /data; `dsdn service stop` refunds the unused hours"),
+            OWNED_TOKENS(price.amount));
+    else
+        agent_info(
+            s->client,
+            TR(s->client,
+               "this takes up to %s tokens, of which %s are set aside for saving /data; `dsdn service stop` returns what is unused"),
+            OWNED_TOKENS(price.amount), OWNED_TOKENS(data));
     return agent_confirm(s->client, &price, error);
 }
 

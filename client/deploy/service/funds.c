@@ -60,6 +60,23 @@ uint64_t owned_data_end(const struct owned *s)
     return dsdn_rent_foresee(&view, &lease) ? lease.deletion_ms : UINT64_MAX;
 }
 
+void owned_tell_data_funds(struct owned *s)
+{
+    struct dsdn *a = s->client;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct dsdn_lease_now lease;
+    if (agent_begin_light(a, AGENT_READS, &why)) return;
+    (void)dsdn_rent_lease(owned_state(s), s->data_key.public_key, agent_now(a), &lease);
+    uint64_t units = dsdn_capped_add(owned_data_balance(s), lease.spare);
+    if (units && owned_has_data(s))
+        agent_info(
+            a,
+            TR(a,
+               "%s tokens stay with /data for its rent, outside your balance; `dsdn service delete %s` returns what is unused"),
+            OWNED_TOKENS(units), s->name);
+    (void)agent_end_light(a, DSDN_OK, &why);
+}
+
 /* ---- paying ---- */
 
 uint64_t owned_busy_day_fees(const struct owned *s)

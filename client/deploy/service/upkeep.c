@@ -231,6 +231,7 @@ int services_stop(struct dsdn *client, const struct deploy_options *options, str
     if (!rc) rc = prepare_stop(&s, &c, options->force, error);
     if (!rc) rc = owned_shielded(&s, stop, NULL, error);
     if (!rc && !options->force) owned_lock_out(&s);
+    if (!rc) owned_tell_data_funds(&s);
     return owned_close(&s, rc);
 }
 
