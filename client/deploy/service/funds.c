@@ -72,7 +72,7 @@ void owned_tell_data_funds(struct owned *s)
         agent_info(
             a,
             TR(a,
-               "%s tokens stay with /data for its rent, outside your balance; `dsdn service delete %s` returns what is unused"),
+               "%s tokens stay with /data for its rent; `dsdn service delete %s` returns what is unused"),
             OWNED_TOKENS(units), s->name);
     (void)agent_end_light(a, DSDN_OK, &why);
 }

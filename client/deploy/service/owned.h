@@ -175,7 +175,7 @@ uint64_t owned_wanted_limit(const struct owned *s, bool runs);
 uint64_t owned_least_limit(const struct owned *s);
 int owned_fund_data(struct owned *s, uint32_t days, struct dsdn_error *error);
 int owned_pay_data_rent(struct owned *s, struct dsdn_error *error);
-/* owned_tell_data_funds says what the key of /data holds, which `dsdn balance` does not count. */
+/* owned_tell_data_funds says what the key of /data holds. */
 void owned_tell_data_funds(struct owned *s);
 /* owned_refund_data takes the balance back, and if it `deletes` /data, also the rent. */
 int owned_refund_data(struct owned *s, bool deletes, struct dsdn_error *error);
