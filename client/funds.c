@@ -2,6 +2,7 @@
 
 #include "client/light.h"
 #include "client/rent.h"
+#include "client/service_costs.h"
 #include "client/space.h"
 #include "client/work_account.h"
 #include "roles/amount.h"
@@ -23,7 +24,7 @@ enum {
 struct leases {
     const struct dsdn *client;
     uint8_t *owners;
-    struct dsdn_buffer locks;
+    struct dsdn_buffer locks, charges;
     struct dsdn_rent_pool pool;
 };
 
@@ -71,6 +72,7 @@ static void leases_free(struct leases *l)
 {
     free(l->owners);
     dsdn_buffer_free(&l->locks);
+    dsdn_buffer_free(&l->charges);
 }
 
 /* The spaces of another account cannot be found. */
@@ -78,9 +80,13 @@ static struct leases leases_of(const struct dsdn *a, const uint8_t account[32])
 {
     struct leases l = {.client = a};
     add_lease(&l, 0, account);
+    if (!client_service_charges(a, account, &l.charges)) l.pool.fees_per_day = UINT64_MAX;
+    l.pool.charges = (const void *)l.charges.bytes;
+    l.pool.charge_cnt = l.charges.len / sizeof *l.pool.charges;
     if (!dsdn_equal32(account, a->key.public_key)) return l;
     l.pool.fees_per_day = dsdn_capped_add(l.pool.fees_per_day, client_fees_per_day(a));
     client_spaces_each(a, add_lease, &l);
+    client_service_leases(a, add_lease, &l);
     return l;
 }
 
@@ -124,6 +130,8 @@ int dsdn_get_funds(struct dsdn *client, struct dsdn_funds *funds, struct dsdn_er
 {
     int rc = client_check_out(funds, error);
     if (rc || (rc = agent_begin_light(client, AGENT_READS, error))) return rc;
+    rc = client_services_fetch(client, error);
+    if (rc) return agent_end_light(client, rc, error);
     const struct dsdn_funds ours = client_funds(client);
     client_copy_out(funds, &ours, sizeof ours);
     return agent_end_light(client, DSDN_OK, error);

@@ -5,6 +5,7 @@
 #include "client/events.h"
 #include "client/light.h"
 #include "client/local.h"
+#include "client/service_costs.h"
 #include "client/space.h"
 #include "client/work_account.h"
 #include "log/typed.h"
@@ -52,6 +53,7 @@ static int command_balance(void *options, const struct cli_arguments *arguments,
     (void)arguments;
     int rc = session_begin_light(&s, options, AGENT_READS, error);
     if (!rc) rc = agent_need_holdings(s.client, error);
+    if (!rc) rc = client_services_fetch(s.client, error);
     if (rc) return session_close(&s, rc);
     struct report r = session_account(&s);
     if (!s.options->long_form && !isatty(STDOUT_FILENO)) r.out = NULL;

@@ -6,6 +6,7 @@
 #include "client/funds.h"
 #include "client/renewal.h"
 #include "client/rent.h"
+#include "client/service_costs.h"
 #include "client/space.h"
 #include "client/work_account.h"
 #include "sinks/files/renewal.h"
@@ -36,7 +37,7 @@ void print_rent_warnings(const struct session *s)
     services_warn(s->client);
 }
 
-/* Of the account and all its spaces. */
+/* Of the account, its spaces and its services. */
 struct lease_sums {
     const struct dsdn_state *state;
     uint64_t deposits, bytes, locked_bytes;
@@ -58,6 +59,7 @@ static struct lease_sums sum_leases(const struct session *s)
     struct lease_sums sum = {.state = session_state(s)};
     add_lease(&sum, 0, s->owner);
     client_spaces_each(s->client, add_lease, &sum);
+    client_service_leases(s->client, add_lease, &sum);
     return sum;
 }
 
@@ -108,6 +110,7 @@ void print_funds(const struct session *s, bool as_notice)
     const struct dsdn_funds funds = client_funds(s->client);
     const struct lease_sums sum = sum_leases(s);
     const uint64_t deposits = sum.deposits, rent = dsdn_rent_cost(sum.state, sum.bytes, 30 * 86400);
+    const uint64_t services = client_services_per_month(s->client);
     bool ends = funds.deletion_ms != UINT64_MAX;
     struct dsdn_text *t = answer_details();
     dsdn_text_key(t, "funds");
@@ -115,6 +118,7 @@ void print_funds(const struct session *s, bool as_notice)
     dsdn_text_member_decimal(t, "total", funds.total);
     dsdn_text_member_decimal(t, "deposits", deposits);
     dsdn_text_member_decimal(t, "rent_per_month", rent);
+    dsdn_text_member_decimal(t, "services_per_month", services);
     dsdn_text_member_decimal(t, "fees_per_day", funds.fees_per_day);
     client_describe_time(t, "deletion_ms", funds.deletion_ms);
     client_describe_bool(t, "renews", funds.renews);
@@ -127,6 +131,8 @@ void print_funds(const struct session *s, bool as_notice)
     if (ends) say_line(spoken("kept until   %s"), report_date(spoken, funds.deletion_ms, date));
     say_line(spoken("next month   %s tokens of rent for what you store now, at today's price"),
              cli_tokens_text(rent, tokens));
+    if (services)
+        say_line(spoken("services     %s tokens more a month for their nodes, which that date allows for"), cli_tokens_text(services, tokens));
     fflush(stdout);
     if (ends) tell_rent_after_locks(s);
     if (deposits)
@@ -254,7 +260,8 @@ int check_min_days(const struct session *s, bool with_spaces, struct dsdn_error 
     const struct dsdn *a = s->client;
     char date[REPORT_DATE_LEN];
     uint64_t days = s->options->min_days;
-    if (!days) return DSDN_OK;
+    int rc = days ? client_services_fetch(s->client, error) : DSDN_OK;
+    if (rc || !days) return rc;
     const struct dsdn_rent_outlook outlook = client_rent_outlook(a, s->owner);
     if (dsdn_equal32(s->owner, dsdn_public_key(a)) && client_rent_loss_pending(a, s->owner))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the rent ran out on %s, and files were deleted", report_date(NULL, outlook.lost_ms, date));
@@ -294,7 +301,7 @@ static int print_rent(const struct session *s, struct dsdn_error *error)
     char one[CLI_TOKENS_LEN], two[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     uint64_t balance = 0;
     int rc = dsdn_get_rent(s->client, s->owner, &rent, error);
-    if (rc || (rc = dsdn_get_balance(s->client, NULL, &balance, error))) return rc;
+    if (rc || (rc = dsdn_get_balance(s->client, NULL, &balance, error)) || (rc = client_services_fetch(s->client, error))) return rc;
     client_describe_id(answer_details(), "owner", s->owner);
     dsdn_text_member_decimal(answer_details(), "balance", balance);
     client_describe_rent(answer_details(), &rent);

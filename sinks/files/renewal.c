@@ -128,6 +128,12 @@ static uint64_t last_renewal(const struct dsdn_rent_view *view, uint64_t seconds
     return regular ? seconds - (seconds - first) % period_of(view->state) : seconds;
 }
 
+static uint64_t charged_within(const struct dsdn_rent_view *view, const struct dsdn_rent_charge *charge, uint64_t seconds)
+{
+    uint64_t wait_ms = dsdn_capped_sub(charge->first_ms, view->now_ms), ms = dsdn_capped_mul(seconds, 1000);
+    return ms < wait_ms ? 0 : dsdn_capped_mul(charge->amount, 1 + (ms - wait_ms) / MAX(charge->period_ms, 1));
+}
+
 static uint64_t taken_by_others(const struct dsdn_rent_view *view, const struct dsdn_rent_pool *pool,
                                 uint64_t seconds)
 {
@@ -135,6 +141,7 @@ static uint64_t taken_by_others(const struct dsdn_rent_view *view, const struct 
     struct dsdn_rent_view other = *view;
     uint64_t period = period_of(view->state);
     uint64_t taken = dsdn_capped_mul(pool->fees_per_day, seconds / DAY_S);
+    for (size_t i = 0; i < pool->charge_cnt; i++) taken = dsdn_capped_add(taken, charged_within(view, &pool->charges[i], seconds));
     for (size_t i = 0; i < pool->owner_cnt; i++) {
         other.owner = pool->owners + 32 * i;
         const struct dsdn_renewal theirs = dsdn_renewal_of(&other);

@@ -34,6 +34,11 @@ struct dsdn_rent_lock {
     uint64_t bytes, end_ms;
 };
 
+/* An amount that the log takes from the account again and again, such as for the node of a service. */
+struct dsdn_rent_charge {
+    uint64_t amount, first_ms, period_ms;
+};
+
 /* What else an account pays for, now or later. */
 struct dsdn_rent_pool {
     const uint8_t *owners; /* 32 bytes each; those whose leases have another payer are ignored */
@@ -41,6 +46,8 @@ struct dsdn_rent_pool {
     uint64_t fees_per_day;
     const struct dsdn_rent_lock *locks; /* of those owners */
     size_t lock_cnt;
+    const struct dsdn_rent_charge *charges;
+    size_t charge_cnt;
 };
 
 /* The owner's bytes in view->pool whose locks end within so many seconds; UINT64_MAX counts them all. */

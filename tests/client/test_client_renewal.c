@@ -113,6 +113,29 @@ static void the_first_lease_ends_on_the_date(void **unused)
     }
 }
 
+/* Transfers stand in for the contracts that a service's renewal buys. */
+static void the_date_allows_for_recurring_charges(void **unused)
+{
+    for (uint64_t days = 40; days < 500; days += 110) {
+        if (days > 40) rig_end(unused);
+        open_with_files(6);
+        succeeds(dsdn_set_renewal(rig.client, true, no_error()));
+        gives(OK, rent_pay(&chain, ALICE, SPACE, 3000 * DAILY_RENT));
+        leave_for_rent(days * DAILY_RENT);
+        struct dsdn_rent_charge charge = {100 * DAILY_RENT, chain.time_ms + 25 * DAY_MS, 30 * DAY_MS};
+        const struct dsdn_rent_view view = client_rent_view(rig.client, rig_key(BOB));
+        const uint64_t date_ms = dsdn_renewal_until(&view, &(struct dsdn_rent_pool){.charges = &charge, .charge_cnt = 1}) +
+                                 (uint64_t)DSDN_SETTING(rig_state(), rent_grace_ms);
+        for (; !lease_of(BOB)->over; rig_pass(6 * HOUR_MS)) {
+            const uint64_t available = dsdn_payer_available(rig_state(), rig_key(BOB), chain.time_ms);
+            if (chain.time_ms < charge.first_ms || !available) continue;
+            rig_transfer(BOB, rig_key(ALICE), available < charge.amount ? available : charge.amount);
+            charge.first_ms += charge.period_ms;
+        }
+        assert_in_range(chain.time_ms, date_ms, date_ms + 4 * DAY_MS);
+    }
+}
+
 static void lock_file(int owner, uint32_t number, uint64_t days)
 {
     static struct file file;
@@ -293,6 +316,7 @@ int main(void)
         TEST(renewal_stays_off_until_it_is_turned_on),
         TEST(an_older_network_has_no_renewal),
         TEST(the_first_lease_ends_on_the_date),
+        TEST(the_date_allows_for_recurring_charges),
         TEST(the_date_allows_for_the_ends_of_locks),
         TEST(a_space_lasts_on_its_own_tokens_after_the_account),
         TEST(a_loss_is_reported_without_the_rows_of_its_files),

@@ -29,7 +29,21 @@ answers v2:remembered
 ends 0 dsdn logs notes
 says "started server.js"
 
+# The nodes are paid from the account that also keeps the files.
+funds() { ends 0 dsdn rent --json && jq -r ".details.funds.$1" out; }
+ends 0 dsdn rent
+says "services     72.00000000 tokens"
+lasts_days=$(($(funds total) / $(funds services_per_month) / 2)) # a development network's 720 hours take half a day
+ends 0 dsdn pay "$(dsdn keys make --home other 2>/dev/null)" $(((lasts_days - 200) * 144)) --yes
+says "deleted earlier" err
+mv "$DSDN_HOME/services" notes.kept # as on a new home
+ends 0 dsdn rent --min-days 150
+ends 6 dsdn rent --min-days 270
+mv notes.kept "$DSDN_HOME/services"
+
 ends 0 dsdn service stop notes
 says "tokens stay with /data" err
+ends 0 dsdn rent --min-days 270
+[ "$(funds services_per_month)" = 0 ] || fail "a stopped service costs tokens"
 ends 0 dsdn service download notes -o saved
 says remembered saved/note

@@ -52,12 +52,10 @@ uint64_t owned_data_balance(const struct owned *s)
 
 uint64_t owned_data_end(const struct owned *s)
 {
-    struct dsdn_rent_view view = client_rent_view(s->client, s->data_key.public_key);
-    const struct dsdn_renewal renewal = dsdn_renewal_of(&view);
-    const struct dsdn_rent_pool pool = {.owners = renewal.payer, .owner_cnt = 1};
+    const struct dsdn_rent_view view = client_rent_view(s->client, s->data_key.public_key);
     struct dsdn_lease_now lease;
-    if (renewal.on) view.pool = &pool;
-    return dsdn_rent_foresee(&view, &lease) ? lease.deletion_ms : UINT64_MAX;
+    if (!dsdn_rent_foresee(&view, &lease)) return UINT64_MAX;
+    return dsdn_renewal_of(&view).on && !lease.over ? client_rent_outlook(s->client, view.owner).deletion_ms : lease.deletion_ms;
 }
 
 void owned_tell_data_funds(struct owned *s)

@@ -106,8 +106,8 @@ int owned_load(struct owned *s, struct dsdn_error *error)
 static int take_lock(struct owned *s, struct dsdn_error *error)
 {
     char folder[AGENT_PATH_LEN], name[OWNED_FILE_CAP];
-    (void)snprintf(name, sizeof name, OWNED_NOTES "/.%s.lock", s->label);
-    int rc = client_path(s->client->options.home, OWNED_NOTES, folder, error);
+    (void)snprintf(name, sizeof name, CLIENT_SERVICE_NOTES "/.%s.lock", s->label);
+    int rc = client_path(s->client->options.home, CLIENT_SERVICE_NOTES, folder, error);
     if (!rc) rc = dsdn_private_dir_make(folder, error);
     return rc ? rc : agent_lock_file(s->client, name, false, &s->lock, error);
 }

@@ -10,6 +10,7 @@
 #include "client/deploy/service/service.h"
 #include "client/deploy/service/version.h"
 #include "client/deploy/store.h"
+#include "client/service_costs.h"
 #include "roles/book/queries.h"
 #include "sinks/images/manifest.h"
 #include "sinks/service/places.h"
@@ -220,7 +221,6 @@ int owned_read_secrets(struct owned *s, struct dsdn_error *error);
 
 /* ---- reminders.c ---- */
 
-#define OWNED_NOTES "services" /* a folder of the home, with a file for each label */
 struct owned_note {
     uint64_t running;
     uint64_t commit_fee;

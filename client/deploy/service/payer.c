@@ -18,9 +18,7 @@ enum { PAYLOAD_MAX = 128, EVENTS_MAX = 3 };
 
 void owned_use_key(struct owned *s, uint32_t number)
 {
-    char name[sizeof s->label + sizeof "/4294967295"];
-    (void)snprintf(name, sizeof name, "%s/%" PRIu32, s->label, number);
-    service_data_key(&s->client->key, number ? name : s->label, &s->data_key);
+    client_service_key(s->client, s->label, number, &s->data_key);
     s->key_number = number;
 }
 

@@ -5,7 +5,6 @@
 #include "client/rent.h"
 #include "log/private_dir.h"
 
-#include <dirent.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <sys/param.h>
@@ -18,7 +17,7 @@ enum { WARNING_HOURS = 168, DATA_WARNING_DAYS = 21, WARNING_COMMITS = 16 };
 /* One home can be used with several keys. */
 static bool path_of(const struct dsdn *a, const char *label, char path[AGENT_PATH_LEN])
 {
-    return snprintf(path, AGENT_PATH_LEN, "%s/" OWNED_NOTES "/%s:%s:note", a->options.home,
+    return snprintf(path, AGENT_PATH_LEN, "%s/" CLIENT_SERVICE_NOTES "/%s:%s:note", a->options.home,
                     OWNED_NODE(a->key.public_key), label) < AGENT_PATH_LEN;
 }
 
@@ -40,7 +39,7 @@ void owned_write_note(const struct owned *s, const struct owned_note *note)
 {
     char folder[AGENT_PATH_LEN], path[AGENT_PATH_LEN];
     if (!path_of(s->client, s->label, path) ||
-        client_path(s->client->options.home, OWNED_NOTES, folder, NULL))
+        client_path(s->client->options.home, CLIENT_SERVICE_NOTES, folder, NULL))
         return;
     if (!note)
         (void)unlink(path);
@@ -73,20 +72,14 @@ void services_remember(struct dsdn *client, uint32_t space, const struct deploym
     (void)owned_close(&s, DSDN_OK);
 }
 
+static void add_label(void *labels, const char *label)
+{
+    word_list_add(labels, "%s", label);
+}
+
 void owned_noted_labels(const struct dsdn *client, struct word_list *labels)
 {
-    char folder[AGENT_PATH_LEN];
-    DIR *notes = client->options.home && !client_path(client->options.home, OWNED_NOTES, folder, NULL)
-                     ? opendir(folder)
-                     : NULL;
-    if (!notes) return;
-    for (struct dirent *entry; (entry = readdir(notes));) {
-        char *rest = entry->d_name;
-        const char *key = strsep(&rest, ":"), *label = strsep(&rest, ":");
-        if (rest && strcmp(rest, "note") == 0 && strcmp(key, OWNED_NODE(client->key.public_key)) == 0)
-            word_list_add(labels, "%s", label);
-    }
-    closedir(notes);
+    client_service_labels(client, add_label, labels);
 }
 
 static void each_noted(struct dsdn *client, void (*each)(const struct owned *s, const char *text),
