@@ -43,9 +43,7 @@ void folder_report(struct folders *f, enum folder_action action, const char *nam
 {
     struct folder_totals *t = &f->totals;
     bool copy = action == FOLDER_UPLOAD || action == FOLDER_DOWNLOAD;
-    /* A backup has an entry for every folder, even those above its paths. */
-    bool is_folder = action == FOLDER_UPLOAD && f->options.backup && *name && name[strlen(name) - 1] == '/';
-    t->copied += copy && !is_folder;
+    t->copied += copy;
     t->bytes += copy ? size : 0;
     t->updated += action == FOLDER_UPDATE;
     t->deleted += action == FOLDER_DELETE;

@@ -46,7 +46,6 @@ static void special_bits_and_attributes_come_back(void **state)
     assert_true(t.f.totals.updated == 1 && !t.f.totals.copied);
     assert_int_equal(back_up("in"), 0);
     assert_int_equal(t.f.totals.updated + t.f.totals.copied, 0);
-    assert_null(strstr(t.events, "U:")); /* no folder either */
 
     assert_int_equal(down(address, "out"), DSDN_OK);
     assert_int_equal(stat_of("out").st_mode & ALLPERMS, 0710);

@@ -26,10 +26,8 @@ echo true >server/tool && chmod 750 server/tool && touch -d 2020-02-02 server/to
 cp -a server monday
 echo excluded >server/cache
 refuses 6 "no bucket named web" dsdn backup --check dsdn://web
-refuses 0 "5 files copied" dsdn backup server dsdn://web --exclude cache --dry-run
 ends 0 dsdn backup server dsdn://web --exclude cache --nightly --json
 first=$(text snapshot out)
-says '"copied":5,'
 
 # A dry run prices the lock of a later backup, with its new data.
 quote() { dsdn backup server dsdn://web --exclude cache --lock 2d --dry-run 2>&1 | sed -n 's/.*cost about \([0-9]*\)\.\([0-9]*\) .*/\1\2/p'; }

@@ -43,6 +43,10 @@ mv notes.kept "$DSDN_HOME/services"
 
 ends 0 dsdn service stop notes
 says "tokens stay with /data" err
+with_data=$(funds total)
+mv "$DSDN_HOME/services" notes.kept
+((with_data - $(funds total) > 100000000)) || fail "the balance leaves out the tokens of /data"
+mv notes.kept "$DSDN_HOME/services"
 ends 0 dsdn rent --min-days 270
 [ "$(funds services_per_month)" = 0 ] || fail "a stopped service costs tokens"
 ends 0 dsdn service download notes -o saved
