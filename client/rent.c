@@ -4,6 +4,7 @@
 #include "client/funds.h"
 #include "client/light.h"
 #include "client/renewal.h"
+#include "client/service_costs.h"
 #include "client/space.h"
 #include "client/work_account.h"
 #include "roles/chain/price.h"
@@ -351,6 +352,8 @@ int dsdn_get_rent(struct dsdn *client, const uint8_t *owner, struct dsdn_rent_in
     struct dsdn_lease_now l;
     int rc = client_check_out(info, error);
     if (rc || (rc = begin_rent(client, AGENT_READS, error))) return rc;
+    rc = client_services_fetch(client, error);
+    if (rc) return agent_end_light(client, rc, error);
     const struct dsdn_state *s = follower_state(&client->follower);
     const struct dsdn_rent_outlook outlook = client_rent_outlook(client, agent_owner(client, owner));
     bool known = dsdn_rent_lease(s, agent_owner(client, owner), agent_now(client), &l), used_up = known && l.over;

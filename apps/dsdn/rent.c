@@ -394,6 +394,7 @@ static int command_rent(void *options, const struct cli_arguments *arguments, st
     if (rc) return session_close(&s, rc);
     if (action) rc = run_action(&s, action, units, error);
     if (!rc && !(renews && o->quiet && !o->json)) rc = print_rent(&s, error);
+    if (!rc && own.metrics) rc = client_services_fetch(s.client, error);
     int unwritten = own.metrics ? client_rent_write_metrics(s.client, s.owner, own.metrics, rc ? NULL : error) : DSDN_OK;
     if (!rc) rc = unwritten ? unwritten : check_min_days(&s, true, error);
     return session_close(&s, rc);

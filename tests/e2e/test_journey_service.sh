@@ -6,7 +6,7 @@ set -u
 . "$(dirname "$0")/hosted.sh"
 # shellcheck source=tests/e2e/journey.sh
 . "$(dirname "$0")/journey.sh"
-start_image_journey "$1"
+start_image_journey "$1" DSDN_ECONOMY=1
 
 deploy() { # VERSION
     printf %s "$1" >notes/server.js
@@ -36,10 +36,13 @@ says "services     72.00000000 tokens"
 lasts_days=$(($(funds total) / $(funds services_per_month) / 2)) # a development network's 720 hours take half a day
 ends 0 dsdn pay "$(dsdn keys make --home other 2>/dev/null)" $(((lasts_days - 200) * 144)) --yes
 says "deleted earlier" err
-mv "$DSDN_HOME/services" notes.kept # as on a new home
 ends 0 dsdn rent --min-days 150
 ends 6 dsdn rent --min-days 270
-mv notes.kept "$DSDN_HOME/services"
+mkdir -m 700 light && cp "$DSDN_HOME/key" light # a light client that has never seen the service
+ends 0 dsdn init --join "$(<"$dev/ticket")" --home light
+is_warned() { dsdn rent --min-days 270 --home light >out 2>err; [ $? = 6 ]; }
+await is_warned || fail "a new home has a later date: $(cat out err)"
+says "lasts until  $(sed -n 's/^kept until *\([^ ]*\).*/\1/p' out)"
 
 ends 0 dsdn service stop notes
 says "tokens stay with /data" err
