@@ -23,7 +23,7 @@ struct work_result {
     bool has_store, is_image, is_exact;
     uint8_t store_before[32];
     uint64_t steps, steps_max;
-    uint64_t run_ms; /* of an image on this machine */
+    uint64_t run_ms, peak_bytes; /* of an image on this machine */
     struct product_result product;
 };
 

@@ -47,6 +47,7 @@ static int keep_result(const struct local_run *l, const struct dsdn_run_result *
     r->steps = end->instructions;
     r->steps_max = l->request.steps_max;
     r->run_ms = end->run_ms;
+    r->peak_bytes = end->memory_bytes;
     memcpy(r->store_before, l->commitment.state_root_before, 32);
     int rc = client_result_keep(r, end->store, error);
     if (rc) dsdn_free_result(&r->result);

@@ -12,6 +12,7 @@ enum {
     SLOWER_NODE = 4, /* than this machine, in a fast run */
     EXACT_MARGIN = 2,
     SPARE_SECONDS = 10,
+    SPARE_MEMORY_SHARE = 8,
     LOG_TAIL = 300
 };
 
@@ -37,6 +38,12 @@ static uint32_t seconds_for(const struct work_result *r)
     return (uint32_t)MIN(ms / 1000 + SPARE_SECONDS, (uint64_t)JOB_SECONDS_MAX);
 }
 
+/* A fast run's memory is sampled, so a short peak may pass here and end the run on a node. */
+static bool is_tight(const struct work_result *r, uint32_t memory_mb)
+{
+    return !r->is_exact && r->peak_bytes >> 20 >= memory_mb - memory_mb / SPARE_MEMORY_SHARE;
+}
+
 int deploy_measure(const struct image_run *run, const struct dsdn_run_options *options,
                    struct deploy_size *size, struct dsdn_result **result, struct dsdn_error *error)
 {
@@ -51,7 +58,9 @@ int deploy_measure(const struct image_run *run, const struct dsdn_run_options *o
         const struct work_result *r = (const struct work_result *)*result;
         if (!deploy_reached_limit(*result)) *size = (struct deploy_size){seconds_for(r), o.memory_mb};
         uint32_t most_mb = r->is_exact ? DSDN_MACHINE_LARGE_MIB : FAST_MEMORY_MAX_MB;
-        if (options->memory_mb || o.memory_mb >= most_mb || !lacks_memory(&r->answer)) return DSDN_OK;
+        if (options->memory_mb || o.memory_mb >= most_mb) return DSDN_OK;
+        if (is_tight(r, o.memory_mb)) size->memory_mb *= 2;
+        if (!lacks_memory(&r->answer)) return DSDN_OK;
         dsdn_free_result(*result);
         *result = NULL;
         if (callbacks->cancelled && callbacks->cancelled(callbacks->self))

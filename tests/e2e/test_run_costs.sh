@@ -46,12 +46,14 @@ says "declined it; the fee was refunded" err
 
 echo "== a deployment"
 mkdir large
-echo 'print(len(b"x" * (600 << 20)))' >large/main.py
+echo 'print(len(b"x" * (470 << 20)))' >large/main.py # it fits into 512 MiB, but only just
 printf '%s\n' "type: ai" "visibility: public" "tier: silver" "max_cost: 0.0001" >large/dsdn.yaml
 count=$(row true | wc -l)
 ends 6 dsdn deploy large
 says "max_cost is 0.0001" err
+says "and 1024 MiB" err
 [ "$(row true | wc -l)" -le "$count" ] || fail "a run above max_cost was submitted"
+echo 'print(len(b"x" * (600 << 20)))' >large/main.py
 sed -i 's/max_cost: .*/max_cost: 5/' large/dsdn.yaml
 ends 0 dsdn deploy large --json
 holds '.details | .intent.tier == "silver" and .spec.memory_mb == 1024 and .outcome == "succeeded"'
