@@ -35,6 +35,7 @@ refuses 6 release dsdn deploy notes --yes
 answers v1:migrated
 project v3 'priority: low' 'env: {HEALTH: 400}' 'start_seconds: 8'
 ends 6 dsdn deploy notes --yes
+! file_has "had come up" err || fail "the unhealthy version has had visitors: $(<err)"
 answers v1:migrated
 
 echo "== a change of the allowed hosts alone"
@@ -87,9 +88,19 @@ settle
 set_note unsaved
 is_copied() { service_on "$active" && [ "$(number copied_ms status)" -gt "$1" ]; }
 await is_copied "$(date +%s%3N)" || fail "the standby lacks the note: $(<status)"
+contracts() { dsdn-replay query "$dev/coordinator/log" --table renewal --format ndjson --quiet | jq -r .contract | grep '[1-9a-f]'; }
+is_replaced() { contracts | grep -qvxFf rented; }
+contracts >rented
 end_node KILL "$active"
 mkdir restored && printf restored >restored/note
-ends 0 dsdn service restore notes --from restored --json
+dsdn service restore notes --from restored --json >out 2>err &
+restoring=$!
+# The log replaces the dead node while the command runs.
+await file_has "stopping notes" err || fail "the service is not stopped: $(<err)"
+kill -STOP "$restoring"
+await is_replaced || fail "the dead node keeps its contract"
+kill -CONT "$restoring"
+wait "$restoring" || fail "the restore has failed: $(<err)"
 ends 0 dsdn service download notes -o before --at "$(text undo out)"
 says unsaved before/note
 answers v6:restored

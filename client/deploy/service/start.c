@@ -297,19 +297,30 @@ static const struct contact_answer *find_unready(const struct starting *w)
     return NULL;
 }
 
+/* The log may replace a node at any time, and its successor may be the one that starts the server. */
+static int follow_places(struct starting *w, struct dsdn_error *error)
+{
+    const struct owned *s = w->contact->service;
+    struct service_listing now = s->deployment.service;
+    service_listing_follow(owned_state(s), &now);
+    w->cnt = 0;
+    for (const struct service_place *p = now.places; p < now.places + now.place_cnt; p++) {
+        if (owned_health(s, p->node) == SLOT_SILENT) continue;
+        if (!dsdn_equal32(w->answers[w->cnt].node, p->node)) w->heard_ms[w->cnt] = 0;
+        memcpy(w->answers[w->cnt++].node, p->node, 32);
+    }
+    return w->cnt ? DSDN_OK : dsdn_fail(error, DSDN_E_IO, "none of the service's nodes answers");
+}
+
 int contact_await_server(struct contact *c, struct dsdn_error *error)
 {
     const struct owned *s = c->service;
-    const struct service_listing *wanted = &s->deployment.service;
     struct starting w = {.contact = c, .generation = s->generation, .told_ms = clock_ticks()};
     const struct contact_answer *unready = NULL;
     int rc = DSDN_OK;
-    for (uint32_t i = 0; i < wanted->place_cnt; i++)
-        if (owned_health(s, wanted->places[i].node) != SLOT_SILENT)
-            memcpy(w.answers[w.cnt++].node, wanted->places[i].node, 32);
-    if (!w.cnt) return dsdn_fail(error, DSDN_E_IO, "none of the service's nodes answers");
     for (uint64_t end = clock_ticks() + s->client->timeout_ms + 1000 * s->version.start_s * START_STAGES; !rc;
          rc = contact_pause(c, CONTACT_POLL_MS, error)) {
+        if ((rc = follow_places(&w, error))) break;
         rc = contact_ask(c, SERVICE_STATUS, NO_BODY, w.answers, w.cnt, error);
         for (uint32_t i = 0; i < w.cnt && !rc; i++) rc = judge(&w, i, error);
         unready = find_unready(&w);
