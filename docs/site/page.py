@@ -8,7 +8,7 @@ CODE_BLOCK = re.compile(r"^( *)(`{3,})[^\n`]*\n.*?^ *\2$", re.MULTILINE | re.DOT
 CODE_MARK = "<!-- code -->"
 HEADING = re.compile(r"^#+ +(.+)$", re.MULTILINE)
 # A code span is matched too, so that what looks like a link inside it is passed over.
-LINK = re.compile(r"`[^`\n]*`|(?<=\]\()(?P<target>[^) \n]+)(?=\))")
+LINK = re.compile(r'`[^`\n]*`|(?:(?<=\]\()|(?<= src=")|(?<= srcset="))(?P<target>[^)" \n]+)(?=[)"])')
 LIST_ITEM = re.compile(r"(?:[-*]|\d+\.) +")
 
 
