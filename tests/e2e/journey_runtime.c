@@ -98,10 +98,10 @@ static int call(const char *target)
 static void prepare(void)
 {
     const size_t len = setting("FILL_MB") << 20;
-    volatile char *bytes = malloc(len + 1);
+    static volatile char *bytes; /* kept, because the watchdog can miss a short peak */
+    bytes = malloc(len + 1);
     require(bytes != NULL, "malloc");
     for (size_t at = 0; at < len; at += TEXT_CAP) bytes[at] = 1;
-    free((void *)bytes);
     sleep((unsigned)setting("WAIT_S"));
 }
 
