@@ -122,7 +122,7 @@ static void the_record_lists_the_nodes(void **state)
 {
     struct deployment d = {.intent = {INTENT_SERVICE, INTENT_NORMAL, INTENT_PUBLIC},
                            .is_image = true,
-                           .service = {{9}, 2, {{{1}, {2}}, {{3}, {4}}}}},
+                           .service = {.id = {9}, .place_cnt = 2, .places = {{{1}, {2}}, {{3}, {4}}}}},
                       back;
     struct dsdn_text t;
     (void)state;
