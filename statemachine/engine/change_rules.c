@@ -175,6 +175,7 @@ int dsdn_rules_judge(const struct dsdn_engine *e, const struct dsdn_prepared *p,
 {
     struct dsdn_rules_record next = {0};
     uint32_t changes = 0;
+    if (!p->bundle_cnt) return DSDN_OK;
     for (const struct dsdn_prepared_bundle *b = p->bundles; b < p->bundles + p->bundle_cnt; b++)
         for (uint32_t i = 0; b->bundle.kind == DSDN_BUNDLE_AUTHORITY && i < b->op_cnt; i++) {
             const struct dsdn_op *op = &p->ops[b->first_op + i];
