@@ -653,6 +653,7 @@ static void a_disk_has_its_own_limit(void **state)
     program = run_program("A=1");
     assert_string_equal(execute("do open /data/b cut 2000000"), "!ENOSPC;[exit 0]");
     await(program, "/data is full: a write would have exceeded 48 MiB");
+    stop_program(program, 0);
     assert_string_equal(execute("do open /data/a remove /data/a open /data/b fill 2"), "!ENOSPC;[exit 0]");
     for (int tries = 0; strstr(execute("do open /data/b fill 40"), "ENOSPC"); tries++)
         assert_true(tries < 10000); /* the kernel reports the closing of a file later */
@@ -674,6 +675,7 @@ static void a_save_reads_only_what_was_written(void **state)
     uint64_t before = bytes_read();
     assert_string_equal(save_as(3, true), " f:15728640#137");
     assert_in_range(bytes_read() - before, 0, 1 << 20);
+    mux_close(s);
     assert_int_equal(begin_on_disk(true, 0), 3);
     assert_string_equal(save_as(4, true), "");
     assert_in_range(bytes_read(), 0, 1 << 20);
