@@ -100,23 +100,22 @@ static bool copy_to(struct dsdn_pages *p, struct dsdn_pages grown)
     return true;
 }
 
-/* Advice: failing costs speed. */
-static void use_huge_pages(const struct dsdn_pages *p, bool sparse)
+/* Advice: failing costs speed.  A sparse array must opt out, or khugepaged fills it up in the course of hours. */
+static void choose_page_size(const struct dsdn_pages *p, bool sparse)
 {
-    /* Where a small page exists before the advice, further faults also take small pages. */
-    for (size_t at = 0; sparse && at < p->len; at += HUGE_PAGE) ((volatile uint8_t *)p->start)[at] = 0;
-    madvise(p->start, p->range, MADV_HUGEPAGE);
+    if (p->len >= RANGE_FROM) madvise(p->start, p->range, sparse ? MADV_NOHUGEPAGE : MADV_HUGEPAGE);
 }
 
 static bool grow_into(struct dsdn_pages *p, struct dsdn_pages range, bool sparse)
 {
     if (p->len < RANGE_FROM) {
-        use_huge_pages(&range, sparse);
+        choose_page_size(&range, sparse);
         return copy_to(p, range);
     }
     /* After a failure the range is not unmapped: the kernel may have done that, and another thread may have it by now. */
     if (mremap(p->start, p->range, range.range, MREMAP_MAYMOVE | MREMAP_FIXED, range.start) == MAP_FAILED) return false;
     *p = range;
+    choose_page_size(p, sparse);
     return true;
 }
 
@@ -131,7 +130,7 @@ static bool grow_exactly(struct dsdn_pages *p, size_t want, bool sparse)
         if (!sparse) populate(moved + p->range, want - p->range);
         *p = (struct dsdn_pages){moved, want, want};
     }
-    if (want >= RANGE_FROM && !sparse) use_huge_pages(p, false);
+    choose_page_size(p, sparse);
     return true;
 }
 
@@ -143,6 +142,7 @@ static int grow_in_memory(struct dsdn_pages *p, size_t want, bool sparse, const 
     dsdn_pages_count(more);
     if (want <= p->range) {
         p->len = want;
+        choose_page_size(p, sparse);
         return DSDN_OK;
     }
     struct dsdn_pages range = ample_range(want);

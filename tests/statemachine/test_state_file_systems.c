@@ -5,6 +5,7 @@
 
 #include "statemachine/memory.h"
 #include "statemachine/state/memory_files.h"
+#include "statemachine/state/sparse.h"
 #include "statemachine/state_dir.h"
 #include "tests/support/uninstrumented.h"
 
@@ -126,6 +127,23 @@ UNINSTRUMENTED int __wrap_madvise(void *at, size_t len, int kind)
     return __real_madvise(at, len, kind);
 }
 
+static void test_an_array_gets_huge_pages_only_once_it_is_dense(void **state)
+{
+    (void)state;
+    dsdn_pages_avoid_files(true);
+    for (size_t mib = 3; mib <= 30; mib *= 10) { /* within its range of addresses, and beyond it */
+        struct dsdn_pages pages = {0};
+        advised = 0;
+        assert_int_equal(dsdn_pages_make_room(&pages, 2 << 20, true, "rows", NULL), DSDN_OK);
+        assert_int_equal(advised, 1U << MADV_NOHUGEPAGE);
+        advised = 0;
+        assert_int_equal(dsdn_pages_grow(&pages, mib << 20, "rows", NULL), DSDN_OK);
+        assert_int_equal(advised, 1U << MADV_HUGEPAGE);
+        dsdn_pages_free(&pages);
+    }
+    dsdn_pages_avoid_files(false);
+}
+
 static void test_files_stay_out_of_children_and_core_dumps(void **state)
 {
     static const struct system ext4 = {.type = EXT4_SUPER_MAGIC};
@@ -156,6 +174,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_directory_must_reserve_space_and_stays_empty),
         cmocka_unit_test(test_a_limit_on_address_space),
+        cmocka_unit_test(test_an_array_gets_huge_pages_only_once_it_is_dense),
         cmocka_unit_test(test_files_stay_out_of_children_and_core_dumps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
