@@ -96,7 +96,7 @@ mkdir restored && printf restored >restored/note
 dsdn service restore notes --from restored --json >out 2>err &
 restoring=$!
 # The log replaces the dead node while the command runs.
-await file_has "stopping notes" err || fail "the service is not stopped: $(<err)"
+await file_has "the owner has stopped the service" "$dev/node-$standby.log" || fail "the service is not stopped: $(<err)"
 kill -STOP "$restoring"
 await is_replaced || fail "the dead node keeps its contract"
 kill -CONT "$restoring"
