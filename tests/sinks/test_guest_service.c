@@ -646,7 +646,8 @@ static void a_disk_has_its_own_limit(void **state)
     assert_string_equal(execute("do limit 2"), "!EPERM;[exit 0]"); /* the threads of the guest */
     assert_string_equal(execute("do limit 6"), "!EPERM;[exit 0]");
     struct mux_stream *program = run_program("A=1");
-    assert_string_equal(execute("do open /tmp/a fill 9 room /data"), "!ENOSPC;49152 KiB;[exit 0]");
+    assert_string_equal(execute("do open /tmp/a fill 9"), "!ENOSPC;[exit 0]");
+    assert_string_equal(execute("do room /data"), "49152 KiB;[exit 0]");
     await(program, "outside /data may take 8 MiB");
     stop_program(program, 0);
     assert_string_equal(execute("do remove /tmp/a open /data/a fill 47 room /data"), "1020 KiB;[exit 0]");
