@@ -4,6 +4,7 @@
 #include "sinks/exec/image/extract.h"
 #include "sinks/exec/vm/identity.h"
 
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -18,6 +19,21 @@ struct sandbox {
     const struct dsdn_guest_report *report;
 };
 
+/* With the SDK, the running program is the user's, so only the library shows where DSDN is. */
+static bool find_guest_near_library(char *path, size_t cap)
+{
+    static const char *const places[] = {"../bin", "../libexec/dsdn"};
+    char folder[PATH_MAX];
+    Dl_info library;
+    if (!dladdr(places, &library) || !strstr(library.dli_fname, "/libdsdn")) return false;
+    char *slash = realpath(library.dli_fname, folder) ? strrchr(folder, '/') : NULL;
+    for (size_t i = 0; slash && i < sizeof places / sizeof *places; i++) {
+        int len = snprintf(path, cap, "%.*s/%s/dsdn-guest", (int)(slash - folder), folder, places[i]);
+        if ((size_t)len < cap && access(path, X_OK) == 0) return true;
+    }
+    return false;
+}
+
 int dsdn_run_find_guest(char *path, size_t cap, struct dsdn_error *error)
 {
     static const char *const places[] = {".", "../libexec/dsdn", "/usr/local/libexec/dsdn",
@@ -29,6 +45,7 @@ int dsdn_run_find_guest(char *path, size_t cap, struct dsdn_error *error)
         int len = snprintf(path, cap, "%s%s/dsdn-guest", *places[i] == '/' ? "" : own, places[i]);
         if ((size_t)len < cap && *path == '/' && access(path, X_OK) == 0) return DSDN_OK;
     }
+    if (find_guest_near_library(path, cap)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
                      "the program dsdn-guest is neither in %.200s nor in libexec/dsdn", own);
 }
