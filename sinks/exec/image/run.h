@@ -111,7 +111,7 @@ int dsdn_run_extract(const struct dsdn_run_layer *layer, const char *cgroup, str
 /* dsdn_run_evict removes an extracted layer, so that a crash cannot leave half of it in use. */
 int dsdn_run_evict(const char *folder, struct dsdn_error *error);
 
-/* dsdn_run_find_guest finds dsdn-guest, beside this program or in its installation. */
+/* dsdn_run_find_guest finds dsdn-guest, beside this program or the SDK, or in their installation. */
 int dsdn_run_find_guest(char *path, size_t cap, struct dsdn_error *error);
 
 #endif
