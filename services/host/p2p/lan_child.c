@@ -1,6 +1,7 @@
 #include "services/host/p2p/lan_child.h"
 
 #include "net/clock.h"
+#include "sinks/exec/helper_program.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,25 +9,10 @@
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
-#include <stdio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 enum { READ_MAX = 4096, STOP_MS = 2000, STOP_STEP_MS = 50, PATH_CAP = PATH_MAX + 32 };
-
-/* Beside this program, in its installation, or, for a program that only links the client library, in the usual ones. */
-static bool find_program(char path[PATH_CAP])
-{
-    static const char *const places[] = {".", "../libexec/dsdn", "/usr/local/libexec/dsdn", "/usr/libexec/dsdn"};
-    char own[PATH_MAX] = "";
-    char *slash = readlink("/proc/self/exe", own, sizeof own - 1) > 0 ? strrchr(own, '/') : NULL;
-    if (slash) slash[1] = 0;
-    for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
-        (void)snprintf(path, PATH_CAP, "%s%s/dsdn-lan", *places[i] == '/' ? "" : own, places[i]);
-        if (*path == '/' && access(path, X_OK) == 0) return true;
-    }
-    return false;
-}
 
 /* Returns an errno.  The child closes the descriptors above the standard ones itself. */
 static int spawn(pid_t *pid, const char *path, const char *const *arguments, int output)
@@ -56,7 +42,8 @@ int lan_child_start(struct lan_child *c, const char *const *arguments, struct ds
     char path[PATH_CAP];
     int ends[2];
     pid_t pid = 0;
-    if (!find_program(path)) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the program dsdn-lan is not installed");
+    if (find_helper_program("dsdn-lan", path, sizeof path, NULL))
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "the program dsdn-lan is not installed");
     if (pipe2(ends, O_CLOEXEC) != 0) return dsdn_fail_errno(error, errno, "starting dsdn-lan");
     int number = spawn(&pid, path, arguments, ends[1]);
     (void)close(ends[1]);

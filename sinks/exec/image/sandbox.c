@@ -1,10 +1,10 @@
 /* sandbox.c: runs dsdn-guest on the host's kernel, in the namespaces of vm.h. */
+#include "sinks/exec/helper_program.h"
 #include "sinks/exec/image/backend.h"
 #include "sinks/exec/image/disk.h"
 #include "sinks/exec/image/extract.h"
 #include "sinks/exec/vm/identity.h"
 
-#include <dlfcn.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -19,35 +19,9 @@ struct sandbox {
     const struct dsdn_guest_report *report;
 };
 
-/* With the SDK, the running program is the user's, so only the library shows where DSDN is. */
-static bool find_guest_near_library(char *path, size_t cap)
-{
-    static const char *const places[] = {"../bin", "../libexec/dsdn"};
-    char folder[PATH_MAX];
-    Dl_info library;
-    if (!dladdr(places, &library) || !strstr(library.dli_fname, "/libdsdn")) return false;
-    char *slash = realpath(library.dli_fname, folder) ? strrchr(folder, '/') : NULL;
-    for (size_t i = 0; slash && i < sizeof places / sizeof *places; i++) {
-        int len = snprintf(path, cap, "%.*s/%s/dsdn-guest", (int)(slash - folder), folder, places[i]);
-        if ((size_t)len < cap && access(path, X_OK) == 0) return true;
-    }
-    return false;
-}
-
 int dsdn_run_find_guest(char *path, size_t cap, struct dsdn_error *error)
 {
-    static const char *const places[] = {".", "../libexec/dsdn", "/usr/local/libexec/dsdn",
-                                         "/usr/libexec/dsdn"};
-    char own[PATH_MAX] = "";
-    char *slash = readlink("/proc/self/exe", own, sizeof own - 1) > 0 ? strrchr(own, '/') : NULL;
-    if (slash) slash[1] = 0;
-    for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
-        int len = snprintf(path, cap, "%s%s/dsdn-guest", *places[i] == '/' ? "" : own, places[i]);
-        if ((size_t)len < cap && *path == '/' && access(path, X_OK) == 0) return DSDN_OK;
-    }
-    if (find_guest_near_library(path, cap)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                     "the program dsdn-guest is neither in %.200s nor in libexec/dsdn", own);
+    return find_helper_program("dsdn-guest", path, cap, error);
 }
 
 /* Before Linux 6.14, pid_max is one setting for the whole machine. */
