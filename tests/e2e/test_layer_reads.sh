@@ -12,8 +12,9 @@ start_image_journey "$1" DSDN_NODE_FREE_MBIT=1 \
     DSDN_PARAMETERS="$no_storage_receipts $no_missed_challenges network_price=$price contract_hour_ms=3600000"
 
 charged() {
-    local n
-    for n in 1 2; do fetch "$(<"$dev/node-$n/http")/metrics"; done | awk '$1 == "dsdn_reads_charged_bytes_total" { sum += $2 } END { printf "%.0f\n", sum }'
+    local file
+    for file in "$dev"/node-*/http; do fetch "$(<"$file")/metrics"; done |
+        awk '$1 == "dsdn_reads_charged_bytes_total" { sum += $2 } END { printf "%.0f\n", sum }'
 }
 paid=0 # the bytes that all payments would buy
 count_payment() { paid=$(awk -v sum="$paid" -v price=$price '/tokens for downloads/ { sum += $2 * 1e8 / price * 2 ^ 30 } END { printf "%.0f", sum }' err); }
@@ -30,7 +31,7 @@ write_image() { # SCRIPT
         architecture: "amd64", os: "linux", rootfs: {type: "layers", diff_ids: [$layer]}, config: {Cmd: ["/node", $script]}}' >archive/config.json
     tar -C archive -cf app/image.tar manifest.json config.json layer.tar
 }
-# Each chunk has one copy, so one of the two nodes has to fetch it.
+# Each chunk has one copy, so at least one of a run's two nodes has to fetch it.
 run() { ends 0 dsdn run docker-archive:app/image.tar --fast --copies 1 && says hello && count_payment; }
 
 write_image main.js
@@ -40,10 +41,16 @@ says "nodes can download the layers at full speed" err
 [ "$(charged)" -ge $((size / 2)) ] || fail "only $(charged) bytes were served on the submitter's credit"
 is_covered || fail "$(charged) bytes were served, and $paid paid for"
 
-# The second run replaces what was read.  Its nodes have the layer, so the third finds the credit unused.
-run
-before=$paid
-run
+# Each run draws two of the four nodes, so at most two later runs fetch the layer.  Of two runs in a row that do not, the first replaces
+# what was read, and the second finds the credit unused.
+cached=0
+for _ in {1..6}; do
+    served=$(charged) before=$paid
+    run
+    cached=$(($(charged) == served ? cached + 1 : 0))
+    [ $cached -lt 2 ] || break
+done
+[ $cached = 2 ] || fail "nodes fetch the layer again and again"
 [ "$paid" = "$before" ] || fail "an unused credit was paid again: $paid bytes after $before"
 
 write_image server.js
