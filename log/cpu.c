@@ -28,6 +28,7 @@ unsigned dsdn_cpu_offered(void)
 #elif defined(__aarch64__)
     if (getauxval(AT_HWCAP) & HWCAP_ASIMD) found |= DSDN_CPU_NEON;
     if (getauxval(AT_HWCAP) & HWCAP_SHA2) found |= DSDN_CPU_SHA;
+    if (getauxval(AT_HWCAP) & HWCAP_CRC32) found |= DSDN_CPU_CRC;
 #endif
     return found;
 }

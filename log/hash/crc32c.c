@@ -60,11 +60,19 @@ CRC_TARGET static uint32_t crc_instruction(uint32_t state, const uint8_t *p, siz
     for (; len; len--) state = _mm_crc32_u8(state, *p++);
     return state;
 }
+#elif defined(__aarch64__)
+/* Assembly, because gcc and clang differ in how they let a single function use an extension. */
+static uint32_t crc_instruction(uint32_t state, const uint8_t *p, size_t len)
+{
+    for (; len >= 8; len -= 8, p += 8) __asm__ volatile(".arch_extension crc\ncrc32cx %w0, %w0, %x1" : "+r"(state) : "r"(dsdn_load64(p)));
+    for (; len; len--, p++) __asm__ volatile(".arch_extension crc\ncrc32cb %w0, %w0, %w1" : "+r"(state) : "r"(*p));
+    return state;
+}
 #endif
 
 uint32_t dsdn_crc32c(uint32_t crc, const void *bytes, size_t len)
 {
-#if defined(__x86_64__)
+#if defined(__x86_64__) || defined(__aarch64__)
     if (dsdn_hash_plan()->crc) return ~crc_instruction(~crc, bytes, len);
 #endif
     return ~crc_portable(~crc, bytes, len);
