@@ -1,6 +1,7 @@
 #include "audit/options.h"
 
 #include "log/base.h"
+#include "log/cpu.h"
 #include "log/text/date.h"
 #include "log/text/number.h"
 #include "log/typed.h"
@@ -82,7 +83,6 @@ int options_place(const char *name, const char *text, unsigned allowed, struct p
 
 unsigned options_jobs(const struct audit_options *options)
 {
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
     if (options->jobs) return (unsigned)options->jobs;
-    return cores < 1 ? 1 : cores > (long)JOBS_MAX ? JOBS_MAX : (unsigned)cores;
+    return dsdn_cpu_usable() > JOBS_MAX ? JOBS_MAX : dsdn_cpu_usable();
 }

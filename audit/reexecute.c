@@ -2,6 +2,7 @@
 
 #include "audit/objects.h"
 #include "log/io.h"
+#include "log/machine.h"
 #include "log/source.h"
 #include "roles/dsdn.h"
 #include "roles/reducers.h"
@@ -451,8 +452,7 @@ static int judge(const struct reexecution *r, struct dsdn_error *error)
 
 int reexecution_run(struct reexecution *r, const struct audit_options *options, struct dsdn_error *error)
 {
-    uint64_t memory = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE),
-             room = memory / 2 / RUN_BYTES;
+    uint64_t room = dsdn_machine_memory_bytes() / 2 / RUN_BYTES;
     uint64_t threads = options_jobs(options);
     int rc = add_uncommitted(r, NULL, error);
     if (rc || !r->cnt) return rc;

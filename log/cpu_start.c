@@ -1,5 +1,6 @@
 /* Apart from cpu.c, so that libraries which only ask for features do not import setenv and execv. */
 #include "log/cpu.h"
+#include "log/machine.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -31,6 +32,7 @@ int dsdn_cpu_start(char **argv, struct dsdn_error *error)
 {
     unsigned masked;
     int rc = dsdn_cpu_parse(getenv("DSDN_CPU"), &masked, error);
+    if (!rc) rc = dsdn_machine_reserve_stack(error);
     if (rc || !openssl_mask(masked) || getenv("OPENSSL_ia32cap")) return rc;
     char value[32], program[PATH_MAX] = {0};
     snprintf(value, sizeof value, ":~0x%x", openssl_mask(masked));

@@ -1,4 +1,5 @@
 /* stories.c: plays stories about one catalogue; dsdn_add_stories builds it (dsdn-stories.cmake). */
+#include "log/cpu.h"
 #include "log/sign.h"
 #include "log/typed.h"
 #include "roles/fixture/suite.h"
@@ -81,7 +82,7 @@ int main(int argc, char **argv)
     if (!rc && verb == LIST)
         print_cmake(&suite, argv[2]);
     else if (!rc)
-        rc = dsdn_suite_run(&suite, &job, (unsigned)sysconf(_SC_NPROCESSORS_ONLN), heard, &status, &whole.error);
+        rc = dsdn_suite_run(&suite, &job, dsdn_cpu_usable(), heard, &status, &whole.error);
     if (rc) heard(&status, &whole);
     dsdn_suite_free(&suite);
     return status;

@@ -20,7 +20,7 @@ file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/probe.c "#include <stdio.h>\nint main(voi
 execute_process(COMMAND ${clang} probe.c -o probe.wasm WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR} RESULT_VARIABLE failed
                 OUTPUT_QUIET ERROR_QUIET)
 if(failed)
-  message(STATUS "Left out: the browser verifier and `dsdn-replay capsule` (install clang, lld, wasi-libc and libclang-rt-dev-wasm32)")
+  message(STATUS "Left out: the browser verifier and `dsdn-replay capsule` (`scripts/packages release` installs its tools)")
   return()
 endif()
 set(DSDN_VERIFIER_BUILT ON PARENT_SCOPE)
@@ -28,7 +28,7 @@ set(DSDN_VERIFIER_BUILT ON PARENT_SCOPE)
 # All of the engine but writing, following, fixtures and generated logs; and the parts of dsdn-replay that read one archive.
 set(root ${PROJECT_SOURCE_DIR})
 file(GLOB_RECURSE sources RELATIVE ${root} CONFIGURE_DEPENDS ${root}/log/*.c ${root}/statemachine/*.c ${root}/roles/*.c *.c)
-list(FILTER sources EXCLUDE REGEX "^log/(store/|fork_choice/|cpu_start|private_dir|text/env_file|fallback_message|archive/archive_(write|resume|grow|scan|stream))")
+list(FILTER sources EXCLUDE REGEX "^log/(store/|fork_choice/|cpu_start|machine|private_dir|text/env_file|fallback_message|archive/archive_(write|resume|grow|scan|stream))")
 list(FILTER sources EXCLUDE REGEX "^log/codec/(json_value|json_read|lines|filter|random_event|key_file|key_guard|batch_builder)|/(avx|neon|shani|armv8)")
 list(FILTER sources EXCLUDE REGEX "^statemachine/(follow/|state/memory|engine/(checkpoint|excerpt|reducer_check|nearest|restored))")
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c")

@@ -1,5 +1,7 @@
 /* absent.c: what dsdn-replay calls in every run, for features that the module lacks.  absent.txt lists what it never calls here. */
 #include "audit/run.h"
+#include "log/cpu.h"
+#include "log/machine.h"
 #include "views/saved_state.h"
 
 struct watcher *watch_begin(struct run *run)
@@ -76,4 +78,15 @@ void receipts_free(struct receipts *receipts)
 void reexecution_free(struct reexecution *results)
 {
     (void)results;
+}
+
+unsigned dsdn_cpu_usable(void)
+{
+    return 1;
+}
+
+unsigned dsdn_machine_threads(unsigned wanted)
+{
+    (void)wanted;
+    return 1;
 }

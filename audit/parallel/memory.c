@@ -1,5 +1,7 @@
 #include "audit/parallel/memory.h"
 
+#include "log/machine.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,25 +29,12 @@ static uint64_t number_after(const char *path, const char *label)
     return text ? strtoull(text, NULL, 10) : 0;
 }
 
-static uint64_t within_groups(uint64_t bytes, const char *label, const char *mount, const char *file)
-{
-    char line[LINE_CAP], path[2 * LINE_CAP];
-    char *group = text_after("/proc/self/cgroup", label, line);
-    for (char *end = group ? group + strlen(group) : NULL; end; end = strrchr(group, '/')) {
-        *end = 0;
-        (void)snprintf(path, sizeof path, "%s%s/%s", mount, group, file);
-        const uint64_t limit = number_after(path, "");
-        if (limit && limit < bytes) bytes = limit;
-    }
-    return bytes;
-}
-
 uint64_t memory_for_ranges(void)
 {
     uint64_t bytes = number_after("/proc/meminfo", "MemAvailable:") << 10;
     if (!bytes) bytes = (uint64_t)sysconf(_SC_AVPHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
-    bytes = within_groups(bytes, "0::", "/sys/fs/cgroup", "memory.max");
-    return within_groups(bytes, ":memory:", "/sys/fs/cgroup/memory", "memory.limit_in_bytes") / 4 * 3;
+    const uint64_t limit = dsdn_machine_memory_bytes();
+    return (limit < bytes ? limit : bytes) / 4 * 3;
 }
 
 uint64_t memory_of_process(pid_t pid)

@@ -1,5 +1,6 @@
 #include "phantom/node/download.h"
 
+#include "log/machine.h"
 #include "net/clock.h"
 #include "phantom/node/choice.h"
 #include "phantom/node/node.h"
@@ -145,8 +146,7 @@ static uint64_t room_for_checkpoint(const struct phantom_downloads *d)
 {
     struct statvfs disk;
     uint64_t on_disk = statvfs(d->node->options->dir, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize / 2 : 0;
-    uint64_t memory = uv_get_total_memory(), limit = uv_get_constrained_memory();
-    if (limit && limit < memory) memory = limit;
+    uint64_t memory = dsdn_machine_memory_bytes();
     return on_disk < memory / 4 ? on_disk : memory / 4;
 }
 

@@ -1,6 +1,7 @@
 /* host.c: the life of a daemon: open, follow the log and run the service, close. */
 #include "services/host/host.h"
 
+#include "log/machine.h"
 #include "log/ssh_agent.h"
 #include "log/remedy.h"
 #include "net/service.h"
@@ -9,7 +10,6 @@
 #include "services/host/control/feed.h"
 #include "services/host/light_host.h"
 #include "services/host/log_damage.h"
-#include "services/host/memory_limit.h"
 #include "services/host/p2p/rows.h"
 #include "services/host/service.h"
 #include "statemachine/state_dir.h"
@@ -251,7 +251,7 @@ static void tell_outgrown(const struct host *h)
     told = true;
     dsdn_line(&h->lines, DSDN_WARN, "state",
               "the state has passed half of the %llu MiB of memory, and moves to files in --data where that is possible. "
-              "To do: add memory, or choose a fast disk with --state-dir", (unsigned long long)(memory_limit_bytes() >> 20));
+              "To do: add memory, or choose a fast disk with --state-dir", (unsigned long long)(dsdn_machine_memory_bytes() >> 20));
 }
 
 static int tick(struct host *h, struct dsdn_error *error)
@@ -402,7 +402,7 @@ int host_begin(const struct service *service, struct host *h, const struct host_
     h->full.advice = service->disk_advice;
     int rc = service_lines(&h->lines, o->log_format, o->quiet, o->verbose, error);
     if (!rc) log_signer(&h->lines);
-    if (!o->state_dir && o->data) dsdn_pages_spill_to(o->data, memory_limit_bytes() / 2);
+    if (!o->state_dir && o->data) dsdn_pages_spill_to(o->data, dsdn_machine_memory_bytes() / 2);
     return rc || !o->state_dir ? rc : dsdn_pages_use_files(o->state_dir, DSDN_PAGES_FILES_FROM, error);
 }
 

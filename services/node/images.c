@@ -3,6 +3,7 @@
  */
 #include "services/node/images.h"
 
+#include "log/machine.h"
 #include "services/node/image_task.h"
 #include "services/node/memory_fetch.h"
 #include "services/node/private.h"
@@ -368,9 +369,7 @@ static uint64_t slot_host_mb(uint64_t memory_mb)
 
 static uint64_t shared_memory_mb(struct node_service *p)
 {
-    uint64_t total = uv_get_total_memory(), constrained = uv_get_constrained_memory();
-    uint64_t usable =
-        ((constrained && constrained < total ? constrained : total) >> 20) * MEMORY_PERCENT / 100;
+    uint64_t usable = (dsdn_machine_memory_bytes() >> 20) * MEMORY_PERCENT / 100;
     uint64_t declared = p->options->computes * slot_host_mb(p->options->compute_mb);
     if (!usable || declared <= usable) return declared;
     if (p->images->is_public_network)

@@ -1,4 +1,5 @@
 /* daemon.c: the life of the S3 gateway: opening, stepping the space, taking buckets over, and flushing at the end. */
+#include "log/cpu.h"
 #include "services/s3/daemon_private.h"
 
 #include "log/text/plural.h"
@@ -239,8 +240,8 @@ static void on_close(void *self)
 static int open_space(struct s3_daemon *d, struct dsdn_error *error)
 {
     const struct s3_daemon_options *o = d->options;
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
-    int rc = host_open_jobs(&d->host, cores < THREADS_MIN ? THREADS_MIN : cores > THREADS_MAX ? THREADS_MAX : (uint32_t)cores, error);
+    unsigned cores = dsdn_cpu_usable();
+    int rc = host_open_jobs(&d->host, cores < THREADS_MIN ? THREADS_MIN : cores > THREADS_MAX ? THREADS_MAX : cores, error);
     if (!rc)
         rc = remote_open_on_host(&d->host,
                                  &(struct remote_options){.key = &d->key,

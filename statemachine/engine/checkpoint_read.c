@@ -1,6 +1,7 @@
 /* checkpoint_read.c: restoring a state.  Blocks are independent: each says how many rows it has by its place,
  * so any thread can read, check, decode and enter any block.  Threads take them in order from one counter.  A
  * block stays in the second-level cache from its read to the last of its rows. */
+#include "log/machine.h"
 #include "statemachine/engine/checkpoint_layout.h"
 #include "statemachine/engine/engine_internal.h"
 
@@ -273,7 +274,7 @@ static int run(struct restore *r, unsigned threads, struct dsdn_error *error)
         workers[i].bad_block = NO_BLOCK;
         workers[i].error = workers[i].hash_error = (struct dsdn_error)DSDN_ERROR_INIT;
     }
-    while (started < threads && pthread_create(&workers[started].thread, NULL, work, &workers[started]) == 0)
+    while (started < dsdn_machine_threads(threads) && pthread_create(&workers[started].thread, NULL, work, &workers[started]) == 0)
         started++;
     work(&workers[0]);
     for (unsigned i = 1; i < started; i++) pthread_join(workers[i].thread, NULL);

@@ -1,5 +1,7 @@
 #include "statemachine/workers.h"
 
+#include "log/machine.h"
+
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -196,7 +198,7 @@ struct dsdn_key_pool *dsdn_workers_keys(struct dsdn_workers *w)
 
 struct dsdn_workers *dsdn_workers_new(unsigned jobs)
 {
-    jobs = jobs < 1 ? 1 : jobs > DSDN_WORKERS_MAX ? DSDN_WORKERS_MAX : jobs;
+    jobs = dsdn_machine_threads(jobs < 1 ? 1 : jobs > DSDN_WORKERS_MAX ? DSDN_WORKERS_MAX : jobs);
     struct dsdn_workers *w = calloc(1, sizeof *w + jobs * sizeof *w->workers);
     if (!w) return NULL;
     w->jobs = jobs;

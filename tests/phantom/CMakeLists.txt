@@ -27,7 +27,7 @@ target_link_options(test_phantom_dialling PRIVATE
                     LINKER:--wrap=swarm_add,--wrap=swarm_state,--wrap=swarm_find,--wrap=swarm_dial
                     LINKER:--wrap=swarm_send,--wrap=swarm_disconnect,--wrap=swarm_ban)
 target_link_options(test_phantom_download PRIVATE
-                    LINKER:--wrap=clock_ticks,--wrap=uv_get_total_memory,--wrap=uv_get_constrained_memory
+                    LINKER:--wrap=clock_ticks,--wrap=dsdn_machine_memory_bytes
                     LINKER:--wrap=checkpoint_start,--wrap=dsdn_io_sync,--wrap=phantom_replica_scan)
 target_sources(test_phantom_client PRIVATE
                ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/events.c

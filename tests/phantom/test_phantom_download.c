@@ -1,5 +1,6 @@
 /* link: --wrap=statvfs */
 /* How a light node searches for a checkpoint of shard 1.  The test plays the peers and the hub's log. */
+#include "log/machine.h"
 #include "tests/support/scratch.h"
 
 #include "net/clock.h"
@@ -26,12 +27,7 @@ INSTEAD(uint64_t, clock_ticks, (void))
     return now_ms;
 }
 
-INSTEAD(uint64_t, uv_get_total_memory, (void))
-{
-    return MEMORY;
-}
-
-INSTEAD(uint64_t, uv_get_constrained_memory, (void))
+INSTEAD(uint64_t, dsdn_machine_memory_bytes, (void))
 {
     return memory_limit;
 }
@@ -82,7 +78,7 @@ static int begin(void **state)
         .dir = dir.text, .checkpoint_every = BATCHES / 2, .lines = logged_lines()};
     hub = (struct phantom_replica){.log.engine = net->shards[PHANTOM_HUB]->engine};
     honest = (struct listed_checkpoint){.sequence = phantom_offer_name(1, 11), .bytes = MEMORY / 4};
-    memory_limit = 0;
+    memory_limit = MEMORY;
     node.options = &options;
     node.replicas[PHANTOM_HUB] = &hub;
     node.downloads = phantom_downloads_new(&node);
@@ -164,11 +160,11 @@ static void an_offer_must_match_a_link_and_fit_into_a_quarter_of_the_memory(void
     offers[3].bytes++;
     assert_true(awaits());
     for (size_t i = 0; i < 5; i++) {
-        memory_limit = i < 4 ? 2 * MEMORY : MEMORY - 1;
+        memory_limit = i < 4 ? MEMORY : MEMORY - 1;
         assert_int_equal(offer_after(1, offers[i]), 0);
         assert_int_equal(tick_after(199), 0);
     }
-    memory_limit = 0;
+    memory_limit = MEMORY;
     assert_int_equal(offer_after(1, honest), KIND_MANIFEST);
     assert_int_equal(task->bytes_max, 64);
 }
