@@ -17,5 +17,10 @@ says "verdict: rejected with"
 says "2 of 3 copies"
 says "The repair took"
 says "note 42"
+sed -n '/Audit real proofs/,$p' out >end
+says "private chain" end
+says "anchor:       height 380" end
+says "assurance:    canonical" end
+says "root:         01d989be0726def2ef7a7be26f45e068a81feb4c0568d4fde32ef2c5eb87725e" end
 says "What to try next"
 [ "$(wc -l <out)" -le 80 ] || fail "the demo prints $(wc -l <out) lines"

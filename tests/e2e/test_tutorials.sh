@@ -57,7 +57,7 @@ for page in "${pages[@]}"; do
     mkdir -p "$dir/tree/build/release" "$dir/home" "$dir/tmp"
     ln -s "$DSDN_BIN" "$dir/tree/build/release/bin"
     ln -s release "$dir/tree/build/quick"
-    ln -s "$root/README.md" "$root/scripts" "$root/docs" "$dir/tree/"
+    ln -s "$root/README.md" "$root/scripts" "$root/docs" "$root/examples" "$dir/tree/"
     cp -r "$root/replay-fixtures" "$dir/tree/"
     extract "$page" "$dir" >"$dir/commands"
     grep -qx "{" "$dir/commands" || fail "$name has no commands"
