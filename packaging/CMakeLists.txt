@@ -61,21 +61,20 @@ if(DSDN_PROGRAMS)
   install(FILES ${root}/scripts/replay_json.py DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(FILES ${root}/.env.mainnet.example DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(DIRECTORY ${root}/docs DESTINATION ${doc}/dsdn COMPONENT programs)
+  install(DIRECTORY ${root}/examples/celestia-log DESTINATION ${doc}/dsdn/examples USE_SOURCE_PERMISSIONS COMPONENT programs) # for the README
   install(FILES ${root}/README.md ${root}/CHANGELOG.md ${root}/LICENSE DESTINATION ${doc}/dsdn COMPONENT programs)
   install(FILES ${root}/LICENSE DESTINATION ${doc}/dsdn RENAME copyright COMPONENT programs)
 endif()
 
-# Public headers.  Of the rooms of roles/ these are the lists that make its structs, what reads the network's state, and the
-# catalogue of the example.
-file(GLOB headers RELATIVE ${root} CONFIGURE_DEPENDS ${root}/log/*.h ${root}/log/*.def ${root}/log/lists/*.h ${root}/statemachine/*.h
-     ${root}/statemachine/*.def ${root}/roles/*.h ${root}/roles/*.def ${root}/roles/*/*.def ${root}/roles/*/queries.h
-     ${root}/roles/storage/placement.h ${root}/roles/duties/duties.h ${root}/roles/neutral/neutral.h
-     ${root}/roles/receipts/pot.h ${root}/roles/matrix/proof.h ${root}/roles/fixture/fixture.h ${root}/roles/fixture/suite.h)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS headers.txt)
+file(STRINGS headers.txt headers REGEX "^[^#]")
 foreach(header ${headers})
-  get_filename_component(folder ${header} DIRECTORY)
-  install(FILES ${root}/${header} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn/${folder} COMPONENT development)
+  get_filename_component(folder dsdn/${header} DIRECTORY)
+  string(REPLACE dsdn/sdks/ledger/c dsdn-wasm folder ${folder})
+  install(FILES ${root}/${header} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/${folder} COMPONENT development)
 endforeach()
-install(DIRECTORY ${PROJECT_BINARY_DIR}/include/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn COMPONENT development)
+install(FILES ${PROJECT_BINARY_DIR}/include/statemachine/release.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn/statemachine
+        COMPONENT development)
 install(DIRECTORY ${root}/docs/examples DESTINATION ${doc}/dsdn-dev COMPONENT development)
 install(FILES ${root}/LICENSE DESTINATION ${doc}/dsdn-dev RENAME copyright COMPONENT development)
 
@@ -98,7 +97,6 @@ configure_file(dsdn.pc.in dsdn.pc @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/dsdn.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
 
 # A ledger's rules as WebAssembly: dsdn_add_catalogue with WASM, or dsdn-wasm for pkg-config.
-install(DIRECTORY ${root}/sdks/ledger/c/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn-wasm COMPONENT development)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${root}/sdks/ledger/c/flags.txt)
 file(STRINGS ${root}/sdks/ledger/c/flags.txt wasm_flags)
 list(JOIN wasm_flags " " wasm_flags)
@@ -127,6 +125,7 @@ endif()
 
 # Packages must not depend on the time or the umask (docs/how-to/reproduce-a-build.md).
 configure_file(reproducible.cmake.in reproducible.cmake @ONLY)
+configure_file(whole.cmake.in whole.cmake @ONLY)
 
 # The portable archive (archive/pack).  Its programs are linked with a run path that leads nowhere, which their copies in the archive
 # overwrite and an installation removes.  It is a DT_RPATH, since a DT_RUNPATH would not apply to the libraries' own dependencies.
@@ -158,7 +157,7 @@ if(DSDN_PROGRAMS AND NOT TARGET dsdn-mirror)
 endif()
 set(CPACK_GENERATOR DEB)
 set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_BINARY_DIR}/reproducible.cmake)
-set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/debian/before.cmake)
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_BINARY_DIR}/whole.cmake ${CMAKE_CURRENT_SOURCE_DIR}/debian/before.cmake)
 list(APPEND CPACK_POST_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/debian/after.cmake)
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_CONTROL_STRICT_PERMISSION ON)

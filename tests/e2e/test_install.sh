@@ -2,6 +2,7 @@
 # What `cmake --install` puts into an empty place works there, wherever it is moved to: programs run, and a project of somebody
 # else finds the engine by find_package and by pkg-config.  The Debian packages hold the same files, and leave nothing behind.
 # usage: test_install.sh DIRECTORY with the programs
+# examples: celestia-log
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
@@ -78,6 +79,15 @@ sed 's/.*/#include "&"/' headers | while read -r line; do
     echo "$line" | cc -std=c11 -Wall -Wextra -Wpedantic -Wconversion -Werror -fsyntax-only -Imoved/include/dsdn -x c - || exit 1
 done || fail "a header does not compile alone"
 
+[ ! -e moved/include/dsdn/log/machine.h ] || fail "a header that packaging/headers.txt does not list is installed"
+
+# ---- nothing is packed without the browser verifier; the installation is left out, so that nothing need be built
+succeeds cmake -G Ninja -S "$source_dir" -B partial -DCMAKE_BUILD_TYPE=Release -DDSDN_TESTS=OFF -DDSDN_WASI_CLANG=false
+refuses 1 "lacks the browser verifier" cmake -P partial/packaging/archive.cmake
+: >partial/cmake_install.cmake
+refuses 1 "lacks the browser verifier" cpack --config partial/CPackConfig.cmake -B "$work/refused"
+! compgen -G 'refused/*.deb' || fail "cpack leaves a package that is not whole"
+
 # ---- Debian packages, in a root of their own
 if can_run "the Debian packages" dpkg-shlibdeps; then
     succeeds bash -c 'umask 077 && exec cpack "$@"' - --config "$build/CPackConfig.cmake" -B "$work/packages"
@@ -97,6 +107,9 @@ if can_run "the Debian packages" dpkg-shlibdeps; then
     [ "$(find debian/usr -type f -printf '%T@\n' | sort -u | wc -l)" = 1 ] || fail "the packages record when they were built"
     grep -rlF -e "$(LC_ALL=C date -r "$build/bin/dsdn" '+%b %e %Y')" debian/usr/bin && fail "these programs have the date of their build"
     debian/usr/bin/dsdn-replay --verify log.dsdn >/dev/null || fail "the packaged dsdn-replay does not verify"
+    succeeds debian/usr/bin/dsdn-replay capsule log.dsdn -o capsule.html
+    [ -s debian/usr/share/dsdn/verifier/verifier.html ] || fail "the package lacks the browser verifier"
+    succeeds env PATH="$work/debian/usr/bin:$PATH" debian/usr/share/doc/dsdn/examples/celestia-log/run.sh
     succeeds own --remove dsdn dsdn-dev
     [ ! -L debian/etc/apparmor.d/dsdn ] || fail "removing leaves the AppArmor profile"
     [ -z "$(find debian -path debian/var -prune -o -type f -print)" ] || fail "removing leaves files"

@@ -8,9 +8,8 @@ set -u
 . "$(dirname "$0")/cli.sh"
 # shellcheck source=tests/e2e/scheduler.sh
 . "$(dirname "$0")/scheduler.sh"
-needs namespaces dpkg-query
+needs namespaces dpkg-query "$1/../verifier/dist/verifier.html"
 bin=$(realpath "$1") source_dir=$(realpath "$tests_folder/..") root=${2:+$(realpath "$2")}
-vectors=$(realpath -m "${DSDN_VECTORS:-$source_dir/../shared/vectors}/celestia/private_chain")
 work=$(realpath "$(in_memory)") front=''
 export LC_ALL=C DSDN_BLOCK_MS=200 DSDN_PORTS=$port_range DSDN_BIN=$bin DSDN_DEV=$work/dev
 trap '"$source_dir/scripts/dev-run.sh" stop; clean_up $front' EXIT
@@ -73,11 +72,11 @@ if [ "$(uname -m)" = x86_64 ]; then
 fi
 
 # ---- a log from a real Celestia chain
-if can_run "the recorded log" "$vectors/log.dsdn"; then
-    cp "$vectors"/{log.dsdn,genesis.json} home
-    ends 0 inside dsdn-replay --verify log.dsdn --genesis genesis.json --expect-root 01d989be0726def2ef7a7be26f45e068a81feb4c0568d4fde32ef2c5eb87725e
-    says canonical
-fi
+cp "$source_dir"/examples/celestia-log/{log.dsdn,genesis.json} home
+ends 0 inside dsdn-replay --verify log.dsdn --genesis genesis.json --expect-root 01d989be0726def2ef7a7be26f45e068a81feb4c0568d4fde32ef2c5eb87725e
+says canonical
+ends 0 inside dsdn-replay capsule log.dsdn -o capsule.html
+says WebAssembly home/capsule.html
 
 # ---- a catalogue
 library=$tests_folder/e2e/library
