@@ -8,7 +8,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 
 set(DSDN_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined or thread")
-option(DSDN_WERROR "treat warnings as errors; the presets turn it on" OFF)
+option(DSDN_WERROR "treat warnings as errors; the presets take it from the environment, where CI sets it" OFF)
 option(DSDN_FUZZ "build the fuzzers (needs clang)" OFF)
 option(DSDN_FUZZ_COMPARISONS "let the fuzzers see the operands of comparisons in the libraries" OFF)
 option(DSDN_QUIC "build QUIC and hole punching, if ngtcp2 0.12 or 1.x is installed" ON)
@@ -47,6 +47,11 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
 endif()
 if(CMAKE_C_COMPILER_ID MATCHES "Clang") # gcc looks for changes of sign, and does not take enumerations for unsigned
   add_compile_options(-Wno-gnu-zero-variadic-macro-arguments -Wno-sign-conversion)
+endif()
+# The magic numbers of formats are strings without a terminator.
+if((CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 15) OR
+   (CMAKE_C_COMPILER_ID MATCHES "Clang" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 21))
+  add_compile_options($<$<COMPILE_LANGUAGE:C>:-Wno-unterminated-string-initialization>)
 endif()
 # gcc 14 does not see that a decoder which succeeds has filled its event (statemachine/declare_reducers.h).
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 14)

@@ -67,7 +67,7 @@ endif()
 
 # These make their logs with the helpers of the tests.
 if(DSDN_TESTS)
-  pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
+  include(${PROJECT_SOURCE_DIR}/cmake/cmocka.cmake)
   add_executable(bench-schedule schedule.c workload.c)
   target_link_libraries(bench-schedule PRIVATE dsdn_sinks PkgConfig::CMOCKA OpenSSL::Crypto)
   target_link_options(bench-schedule PRIVATE LINKER:--wrap=dsdn_chain_affinity)

@@ -8,9 +8,10 @@ add_link_options(${DSDN_FAST_LINK})
 add_link_options($<$<CONFIG:Release>:LINKER:--strip-debug>)
 
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
+include(${PROJECT_SOURCE_DIR}/cmake/cmocka.cmake)
 
 include(tiers.cmake)
+set_property(DIRECTORY PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_SOURCE_DIR}/support/scratch.cmake)
 
 # Everything that is installed, and the libraries that it is made of.
 add_custom_target(programs)
@@ -30,6 +31,8 @@ endif()
 add_library(test_entropy OBJECT support/entropy.c)
 target_link_libraries(test_entropy PRIVATE dsdn_build PkgConfig::SODIUM)
 target_link_options(test_entropy INTERFACE LINKER:--wrap=getrandom)
+
+add_library(test_fortified OBJECT support/fortified.c)
 
 # Under clang's AddressSanitizer, every program gets a fast path for short copies.
 if(DSDN_SANITIZE MATCHES "address" AND CMAKE_C_COMPILER_ID MATCHES "Clang" AND CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
@@ -79,6 +82,9 @@ foreach(source ${unit_tests})
   if(first MATCHES "^/\\* link: ([^/]*)\\*/")
     string(REGEX MATCHALL "[^ \n]+" words "${CMAKE_MATCH_1}")
     foreach(word ${words})
+      if(word MATCHES "^--wrap=(open|openat|poll|recv)$")
+        target_link_libraries(${name} PRIVATE test_fortified)
+      endif()
       if(word MATCHES "^--")
         target_link_options(${name} PRIVATE "LINKER:${word}")
       elseif(word MATCHES "^dsdn_")

@@ -15,7 +15,7 @@ jobs:
     container:
       image: debian:12
       # The tests make namespaces and mounts of their own, and keep scratch files in memory.
-      options: --privileged --init --shm-size 4g
+      options: --privileged --init --tmpfs /dev/shm:exec,size=4g
     steps:
       - name: Install what the checkout needs
         run: |

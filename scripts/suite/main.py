@@ -143,6 +143,8 @@ def main() -> int:
     steps = [word for word in words if word == "all" or word in STEPS]
     if (arguments.ci and words) or 0 < len(steps) < len(words):
         parser.error("give either steps, or patterns, or --ci")
+    if arguments.ci or steps:  # a warning stops those who change the code, and nobody else
+        os.environ.setdefault("DSDN_WERROR", "ON")
     if arguments.ci:
         minutes = DEADLINE_MINUTES if arguments.deadline is None else arguments.deadline
         if not minutes >= 0:

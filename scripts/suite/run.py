@@ -22,10 +22,17 @@ from history import History
 from jobs import Job, with_commands
 from pool import Result, children_cpu_seconds, end_group, run_jobs
 
-# Scripts spend most of their time waiting, so there are more jobs than cores.
-WIDTH = min(2 * len(os.sched_getaffinity(0)) + 1, 32)
+WIDTH = min(int(subprocess.check_output(["scripts/jobs", "test"])), 32)
 ROUND_SECONDS = 200  # the queue is prepared in rounds, so that little is built for jobs that will not be reached
 NO_VECTORS = "no test vectors"
+NO_REASON = "no reason given"
+
+
+def reason_in(output: str) -> str:
+    """Why the case of a C program that printed this was skipped (tests/support/skip.h)."""
+    if found := re.search(r"^\[  NEEDS   \] (.+)", output, re.MULTILINE):
+        return f"needs {found[1]}"
+    return NO_VECTORS if NO_VECTORS in output else NO_REASON
 
 
 def may_retry(result: Result) -> bool:
@@ -176,8 +183,8 @@ class Run:
         skips: dict[str, str] = {}
         for found in re.finditer(r"^\[  SKIPPED \] (?!(?:\w+: )?\d+ test)(.+?)(?:(?: \(|: )(.*?)\)?)?$", output, re.MULTILINE):
             said = output[: found.start()].rpartition("[ RUN ")[2]
-            skips.setdefault(found[1], found[2] or (NO_VECTORS if NO_VECTORS in said else "not possible on this machine"))
-        for reason in skips.values() or ["no reason given"] * (status == "Skipped"):
+            skips.setdefault(found[1], found[2] or reason_in(said))
+        for reason in skips.values() or [NO_REASON] * (status == "Skipped"):
             self.skips[reason].append(name)
         cases = output.count("[       OK ]")
         if not cases and status == "Passed" and "[ RUN " not in output:

@@ -1,5 +1,6 @@
 /* The subscription to new heads, against a socket on which the test plays the node.  The clock is the test's. */
 #include "tests/support/scratch.h"
+#include "tests/support/skip.h"
 
 #include "adapters/celestia/reader_private.h"
 
@@ -49,7 +50,7 @@ static void start(const char *scheme_and_host, const char *path)
     char url[DSDN_ENDPOINT_URL_MAX + 1];
     listener = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK, 0);
     const bool bound = bind(listener, address, len) == 0;
-    if (v6 && !bound) skip();
+    if (v6 && !bound) skip_without("IPv6");
     assert_true(bound && !listen(listener, 4) && !getsockname(listener, address, &len));
     port = ntohs(v6 ? six.sin6_port : four.sin_port);
     assert_true(snprintf(url, sizeof url, "%s:%u%s", scheme_and_host, port, path) > 0);

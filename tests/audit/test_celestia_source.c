@@ -755,7 +755,6 @@ static void an_engine_gets_what_is_trusted_about_its_node(void **state)
     (void)state;
     spew_private("engine", formatted("#!/bin/sh\necho \"$@\" >given\necho '{\"root\":\"%s\"}'\n", roots[11]));
     assert_int_equal(chmod("engine", 0700), 0);
-    if (access("engine", X_OK) != 0) skip();
     succeeds(audit_bisect, OPTIONS(.arguments = {{NODE, NODE "@engine=./engine"}, 2}, .genesis = "genesis",
                                    .trusted_header = trusted_header, .trusted_state = trusted_state));
     assert_string_equal(

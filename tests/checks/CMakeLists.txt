@@ -15,6 +15,12 @@ dsdn_test(check_python_plan COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_pytho
 dsdn_test(check_python_locks COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_python_locks.sh)
 dsdn_test(check_examples COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_examples.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_suite COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/check_suite.py)
+dsdn_test(check_packages COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_packages.sh)
+# These need room, run programs from the scratch space, stop daemons, or would use a sandbox.
+set(contained test_guest_service test_output test_replay_commands test_vm)
+dsdn_test(check_container TARGETS programs test-tools ${contained}
+          COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_container.sh ${PROJECT_BINARY_DIR} ${contained}
+                  test_catalogue.sh test_dht_commands.sh test_first_steps.sh test_journey_backup.sh test_verify_data.sh)
 dsdn_test(check_tiers COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_tiers.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_scripts_fail TARGETS programs test-tools COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_scripts_fail.sh $<TARGET_FILE_DIR:dsdn>)
 if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)

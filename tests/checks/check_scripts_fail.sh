@@ -8,7 +8,7 @@ set -u
 needs ip namespaces
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-mkdir "$work/bin"
+mkdir "$work"/{bin,scratch}
 printf '#!/bin/sh\nexit 1\n' >"$work/false"
 chmod +x "$work/false"
 for program in "$1"/*; do [ -d "$program" ] || ln -s ../false "$work/bin/${program##*/}"; done
@@ -19,8 +19,8 @@ isolated=(unshare --net --pid --fork --kill-child --mount-proc)
 [ "$(id -u)" = 0 ] || isolated+=(--map-root-user)
 
 try() { # SCRIPT: a script that waits for ever does not pass either
-    DSDN_PATIENCE=1 DSDN_FAIL_FAST=1 TMPDIR=$work timeout -s KILL 30 "${isolated[@]}" sh -c \
-        'ip link set lo up && mount -t tmpfs shm /dev/shm && : >"$0" && bash "$@"' "$work/${1##*/}.started" "$1" "$work/bin" &>/dev/null </dev/null
+    DSDN_PATIENCE=1 DSDN_FAIL_FAST=1 TMPDIR=$work DSDN_SCRATCH=$work/scratch timeout -s KILL 30 "${isolated[@]}" sh -c \
+        'ip link set lo up && mount -t tmpfs scratch "$DSDN_SCRATCH" && : >"$0" && bash "$@"' "$work/${1##*/}.started" "$1" "$work/bin" &>/dev/null </dev/null
     echo $? >"$work/${1##*/}.status"
 }
 for script in "${scripts[@]}"; do

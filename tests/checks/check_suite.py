@@ -16,6 +16,7 @@ project(small NONE)
 enable_testing()
 include(tests/tiers.cmake)
 add_custom_target(untested ALL COMMAND sh ${PROJECT_SOURCE_DIR}/compile)
+file(WRITE $ENV{TRACE}.werror "${DSDN_WERROR}")
 add_custom_target(dsdn-replay)
 add_custom_target(replay_root)
 file(GLOB tests RELATIVE ${PROJECT_SOURCE_DIR}/tests CONFIGURE_DEPENDS tests/test_*)
@@ -34,10 +35,11 @@ class Suite(unittest.TestCase):
         self.tree, self.trace, self.rows = self.work / "tree", self.work / "trace", {}
         self.env = {"PATH": "/usr/bin:" + os.environ["PATH"], "HOME": str(self.work), "TRACE": str(self.trace)}
         shutil.copytree(ROOT / "scripts/suite", self.tree / "scripts/suite")
-        for path in ".ci/run", ".gitignore", "scripts/test", "scripts/build", "scripts/toolchains", "tests/tiers.cmake":
+        scripts = [f"scripts/{name}" for name in ("test", "build", "jobs", "toolchains")]
+        for path in ".ci/run", ".gitignore", *scripts, "tests/tiers.cmake", "tests/support/scratch.sh":
             self.write(path, (ROOT / path).read_text())
-        presets = [
-            {"name": name, "generator": "Ninja", "binaryDir": f"build/{name}", "cacheVariables": {"CMAKE_BUILD_TYPE": kind}}
+        presets = json.loads((ROOT / "CMakePresets.json").read_text())["configurePresets"][:1] + [
+            {"name": name, "inherits": "base", "cacheVariables": {"CMAKE_BUILD_TYPE": kind}}
             for name, kind in [("quick", "Release"), ("sanitized", "Debug"), ("tsan", "Debug")]
         ]
         self.write("CMakePresets.json", json.dumps({"version": 3, "configurePresets": presets}))
@@ -107,6 +109,16 @@ class Suite(unittest.TestCase):
             self.write(path, "exit 1")
             self.ran(".ci/run", 1)
             self.assertIn(f"FAILED: {failure}", self.output)
+
+    def test_warnings_stop_ci_and_no_user_even_in_the_same_tree(self):
+        for command, setting in ("scripts/test", ""), (".ci/run", "ON"), ("scripts/build quick", ""), ("scripts/test release", "ON"):
+            self.ran(command)
+            self.assertEqual((self.work / "trace.werror").read_text(), setting, command)
+
+    def test_a_skipped_case_is_reported_with_what_it_needs(self):
+        self.add("test_default", "default 1 plain -", r"printf '[ RUN      ] a\n[  NEEDS   ] /dev/fuse\n[  SKIPPED ] a\n'")
+        self.ran("scripts/test")
+        self.assertIn("test_default: needs /dev/fuse", self.output)
 
     def test_the_order_of_the_queue(self):
         for name in "abcde":

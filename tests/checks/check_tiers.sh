@@ -1,6 +1,6 @@
 #!/bin/bash
 # Every row of tests/tiers.txt is well formed, and names a test and groups of packages that exist.  Every script uses the harness,
-# and every fuzzer has a number of executions.
+# every skip has a reason, and every fuzzer has a number of executions.
 # usage: check_tiers.sh SOURCE_DIRECTORY
 set -u
 cd "$1" || exit 1
@@ -33,6 +33,12 @@ for script in $(grep -LE '^\. .*/(harness|cli|lab|economy|devnet|reports|microvm
 done
 for script in $(grep -lE '^ *(fail|skip) *\(\)' tests/{e2e,phantom}/*.sh); do
     [ "$script" = tests/e2e/harness.sh ] || fail "$script replaces a function of the harness; define after_failure instead"
+done
+for file in $(grep -rlE --include='*.[ch]' --exclude-dir=node_modules '\bskip\(\)' tests | grep -vxFf tests/lint/older); do
+    [ "$file" = tests/support/skip.h ] || fail "$file skips a case without saying why; use skip_without"
+done
+for file in $(grep -rlE --exclude-dir={node_modules,corpus} '(-[wp] |access\("|=)/dev/shm' tests); do
+    fail "$file chooses its own scratch space; use DSDN_SCRATCH"
 done
 for corpus in tests/corpus/*; do
     grep -q "^${corpus##*/} [0-9]" tests/fuzz/executions || fail "tests/fuzz/executions has no line for ${corpus##*/}"

@@ -4,6 +4,7 @@
    --wrap=clock_ticks */
 /* Project folders as site generators and long use leave them, deployed to a network in memory. */
 #include "tests/support/client_space_rig.h"
+#include "tests/support/skip.h"
 
 #include "client/deploy/store.h"
 
@@ -297,7 +298,7 @@ static void a_checkout_is_known_by_its_remote(void **state)
          "b/shop/dist", REFUSED},
         {"f shop/docs/dist/index.html '<title>Shop</title>2'", "shop/docs/dist", REFUSED}};
     (void)state;
-    if (access("/usr/bin/git", X_OK) != 0) skip();
+    if (access("/usr/bin/git", X_OK) != 0) skip_without("git");
     for (size_t i = 0; i < COUNT(cases); i++)
         try_clash(&cases[i], "repo shop git@git.invalid:me/shop.git", true);
 }

@@ -3,6 +3,7 @@
 #include "client/backup/snapshots.h"
 #include "client/folders/backup.h"
 #include "tests/support/folders_rig.h"
+#include "tests/support/skip.h"
 
 #include <sys/xattr.h>
 
@@ -61,7 +62,7 @@ static void a_file_that_another_user_has_put_there_gains_no_privilege(void **sta
     (void)state;
     put("in/tool", "text");
     put("in/note", "text");
-    if (chown("in/tool", OWNER, GROUP) != 0) skip();
+    if (chown("in/tool", OWNER, GROUP) != 0) skip_without("the right to change a file's owner");
     assert_false(chmod("in/tool", 04755) || chown("in/note", OWNER, GROUP));
     assert_int_equal(back_up("in"), 0);
     assert_int_equal(down(address, "out"), DSDN_OK);

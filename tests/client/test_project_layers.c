@@ -1,6 +1,7 @@
 /* link: dsdn_images */
 /* The layers of a project, made by the real mkfs.erofs and npm. */
 #include "tests/support/builder_rig.h"
+#include "tests/support/skip.h"
 
 static int published_base(void *self, const char *name, struct local_image *base, struct dsdn_error *error)
 {
@@ -25,7 +26,7 @@ static void equal_files_give_equal_layers(void **state)
     static const struct local_file files[] = {FILE_AT("a"), FILE_AT("d/b"), FILE_AT("z")},
                                    reversed[] = {FILE_AT("z"), FILE_AT("d/b"), FILE_AT("a")};
     (void)state;
-    if (build_needs(WORDS("mkfs.erofs"), NULL)) skip();
+    if (build_needs(WORDS("mkfs.erofs"), NULL)) skip_without("mkfs.erofs");
     SHELL("mkdir -p p/d; echo 1 >p/a; seq 9000 >p/d/b; touch p/z");
     const struct local_layer first = layer_of(PROJECT("node", files), 2);
     SHELL("touch -d @5 p/a; chmod 600 p/z");
@@ -40,7 +41,7 @@ static void node_gets_its_production_dependencies(void **state)
     static const struct local_file files[] = {FILE_AT("package.json"), FILE_AT("used.tgz"),
                                               FILE_AT("tool.tgz"), FILE_AT("main.js"), FILE_AT(".npmrc")};
     (void)state;
-    if (build_needs(WORDS("mkfs.erofs", "npm"), NULL)) skip();
+    if (build_needs(WORDS("mkfs.erofs", "npm"), NULL)) skip_without("mkfs.erofs and npm");
     SHELL(
         "mkdir p package; for name in used tool; do echo $name-code >package/index.js;"
         "echo '{\"name\":\"'$name'\",\"version\":\"1.0.0\"}' >package/package.json; tar -czf p/$name.tgz package; done; touch p/main.js;"

@@ -4,6 +4,8 @@
 
 # shellcheck source=tests/e2e/harness.sh
 . "$(dirname "${BASH_SOURCE[0]}")/harness.sh"
+# shellcheck source=tests/support/scratch.sh
+. "$tests_folder/support/scratch.sh"
 
 patience=${DSDN_PATIENCE:-120} # seconds for what must come: only a test that fails waits for so long, however busy the machine is
 export DSDN_S3=0               # scripts/dev-run.sh starts no S3 gateway, unless a test asks for one
@@ -159,9 +161,9 @@ limited() {
     return "${PIPESTATUS[0]}"
 }
 
-# in_memory: makes a folder there, where the system has that, and prints its name.
+# in_memory: makes a folder in the scratch space, which is in memory where that has room, and prints its name.
 in_memory() {
-    mktemp -d -p "$([ -w /dev/shm ] && echo /dev/shm || echo "${TMPDIR:-/tmp}")"
+    mktemp -d -p "$DSDN_SCRATCH"
 }
 
 # Each test that runs has 30 ports of its own, by a lock that lasts as long as one of its processes.  (scripts/dev-run.sh draws from

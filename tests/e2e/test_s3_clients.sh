@@ -5,5 +5,5 @@ set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
 needs node rclone restic s3cmd
-[ ! -w /dev/shm ] || export TMPDIR=/dev/shm
+export TMPDIR=$DSDN_SCRATCH
 DSDN_BIN=$1 DSDN_PORTS=$port_range "$(dirname "$0")/../../tests/s3/run-clients" --quick javascript rclone restic s3cmd

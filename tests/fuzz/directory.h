@@ -3,6 +3,7 @@
 #define DSDN_TESTS_FUZZ_DIRECTORY_H
 
 #include "tests/fuzz/fuzz.h"
+#include "tests/support/scratch_space.h"
 
 #include <ftw.h>
 #include <limits.h>
@@ -25,7 +26,7 @@ static inline void directory_remove(void)
 static inline const char *directory_get(void)
 {
     if (directory_path[0]) return directory_path;
-    snprintf(directory_path, sizeof directory_path, "%s/dsdn-fuzz-XXXXXX", access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp");
+    snprintf(directory_path, sizeof directory_path, "%s/dsdn-fuzz-XXXXXX", scratch_space());
     CHECK(mkdtemp(directory_path) && atexit(directory_remove) == 0);
     return directory_path;
 }

@@ -1,5 +1,6 @@
 /* The HTTP server: request bodies, their limits and their share of memory. */
 #include "tests/support/http_client.h"
+#include "tests/support/skip.h"
 
 #include "net/private.h"
 
@@ -7,7 +8,7 @@
 static void chunk_extensions_are_ignored(void **state)
 {
     (void)state;
-    if (strcmp(MHD_get_version(), "1.0.1") == 0) skip();
+    if (strcmp(MHD_get_version(), "1.0.1") == 0) skip_without("a libmicrohttpd that accepts chunk extensions");
     struct program p = start(0);
     int fd = dial(p);
     say_text(fd, "POST /echo HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"

@@ -3,6 +3,7 @@
 #include "phantom/crypto/pow.h"
 #include "phantom/crypto/schnorr.h"
 #include "tests/phantom/wallet_vectors.h"
+#include "tests/support/skip.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -42,10 +43,7 @@ static void test_blake3_agrees_with_b3sum(void **state)
 {
     (void)state;
     static const size_t lengths[] = {55, 191, 3000, 7169, 65535, 262144, 300001};
-    if (system("command -v b3sum >/dev/null") != 0) {
-        print_message("b3sum is not installed\n");
-        skip();
-    }
+    if (system("command -v b3sum >/dev/null") != 0) skip_without("b3sum");
     for (size_t i = 0; i < sizeof lengths / sizeof *lengths; i++) {
         uint8_t hash[32];
         char hex[65], command[128];

@@ -20,7 +20,7 @@ static int usage(void)
 {
     (void)fputs("usage: dsdn-simulator SCENARIO|all [SEED [COUNT]]\n"
                 "Plays COUNT seeds from SEED on (1); without SEED, the seeds of the test suite.\n"
-                "SIM_VERBOSE=1 prints all log output, SIM_KEEP=1 keeps the disks, SIM_DIR is where they are created.\n"
+                "SIM_VERBOSE=1 prints all log output, SIM_KEEP=1 keeps the disks, DSDN_SCRATCH is where they are created.\n"
                 "Scenarios:\n",
                 stderr);
     for (const struct scenario *s = scenarios; s; s = s->next) (void)fprintf(stderr, "  %s\n", s->name);

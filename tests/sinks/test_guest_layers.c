@@ -1,6 +1,7 @@
 /* link: dsdn_exec */
 /* Extracting layers with the real erofs-utils. */
 #include "tests/support/image_rig.h"
+#include "tests/support/skip.h"
 
 #include <limits.h>
 #include <spawn.h>
@@ -14,7 +15,8 @@ static void make_file_from(struct path *tree)
     char program[PATH_MAX];
     int status;
     pid_t pid;
-    if (unable || dsdn_vm_find_tool("mkfs.erofs", "erofs-utils", program, sizeof program, &error)) skip();
+    if (unable) skip_without(THE_SANDBOX);
+    if (dsdn_vm_find_tool("mkfs.erofs", "erofs-utils", program, sizeof program, &error)) skip_without("mkfs.erofs");
     file = sub(&scratch, "layer");
     folder = sub(&scratch, "tree");
     assert_int_equal(posix_spawn(&pid, program, NULL, NULL,

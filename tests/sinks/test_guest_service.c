@@ -5,6 +5,7 @@
 #include "log/store/remove_tree.h"
 #include "net/mux/join.h"
 #include "tests/support/image_rig.h"
+#include "tests/support/skip.h"
 
 #include <fcntl.h>
 #include <ftw.h>
@@ -68,7 +69,7 @@ static void boot_with(const char *variable, const char *command)
     tunnels = false;
     spec.disk = data_mb ? disk.text : NULL;
     spec.data_mb = data_mb;
-    if (data_mb && access("/dev/fuse", R_OK | W_OK) != 0) skip();
+    if (data_mb && access("/dev/fuse", R_OK | W_OK) != 0) skip_without("/dev/fuse");
     start(spec);
     mux_free(mux, MUX_LOST, "");
     mux = mux_new(&(struct mux_options){.initiator = true, .accept = on_outbound});
@@ -591,14 +592,14 @@ static uint64_t bytes_read(void)
     pid_t guest = 0;
     (void)snprintf(path, sizeof path, "/proc/self/task/%d/children", (int)getpid());
     FILE *file = fopen(path, "re");
-    if (!file) skip();
+    if (!file) skip_without("/proc/PID/task/TID/children");
     if (fgets(line, sizeof line, file)) guest = (pid_t)strtol(line, NULL, 10);
     (void)fclose(file);
     (void)snprintf(path, sizeof path, "/proc/%d/io", (int)guest);
     file = fopen(path, "re");
     bool good = file && fgets(line, sizeof line, file);
     if (file) (void)fclose(file);
-    if (!good) skip();
+    if (!good) skip_without("/proc/PID/io");
     return strtoull(line + strlen("rchar:"), NULL, 10);
 }
 

@@ -1,6 +1,7 @@
 /* The matrix kernels against the definition of a product, and Freivalds' check. */
 #include "roles/attestation/bench.h"
 #include "sinks/exec/matrix/matrix.h"
+#include "tests/support/skip.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -85,7 +86,7 @@ static void the_opencl_kernel_is_exact(void **unused)
     uint8_t one = 1, c[4];
     int rc = dsdn_product_compute(&(struct dsdn_product){1, 1, 1, {&one, 1}, {&one, 1}}, DSDN_KERNEL_OPENCL, c, &error);
     if (rc) puts(error.message);
-    if (rc == DSDN_E_NOT_FOUND) skip();
+    if (rc == DSDN_E_NOT_FOUND) skip_without("OpenCL");
     compare_edges(DSDN_KERNEL_OPENCL);
 }
 
@@ -100,7 +101,7 @@ static void the_rules_accept_the_rounds_of_the_opencl_kernel(void **unused)
     for (uint32_t round = 0; round < ROUNDS; round++) dsdn_bench_mask(seed, SIDE, round, masks[round]);
     const struct dsdn_product p = {SIDE, SIDE, SIDE, {a, sizeof a}, {bt, sizeof bt}};
     int rc = dsdn_product_rounds(&p, &(struct dsdn_rounds){{masks[0], sizeof masks}, 0}, c, NULL);
-    if (rc == DSDN_E_NOT_FOUND) skip();
+    if (rc == DSDN_E_NOT_FOUND) skip_without("OpenCL");
     assert_int_equal(rc, DSDN_OK);
     dsdn_matrix_root(c, sizeof c, root);
     const struct dsdn_view opening = {proof, dsdn_bench_opening_build(seed, SIDE, c, proof)};

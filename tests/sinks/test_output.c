@@ -4,6 +4,7 @@
 #include "sinks/files/output.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
+#include "tests/support/skip.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -134,7 +135,7 @@ static void access_control_lists_never_widen(void **state)
     static const char access_list[] = "system.posix_acl_access";
     (void)state;
     spew_private(file.text, "old");
-    if (!share_with_one_user(file.text, access_list)) skip();
+    if (!share_with_one_user(file.text, access_list)) skip_without("access control lists");
     uint8_t before[64], after[64];
     ssize_t len = getxattr(file.text, access_list, before, sizeof before);
     assert_int_equal(mode_of(file.text) & 0777, 0640);
@@ -204,7 +205,7 @@ static void directories_that_cannot_be_synced(void **state)
     (void)state;
     bool refuses = fd >= 0 && fsync(fd) != 0 && errno == EINVAL;
     if (fd >= 0) close(fd);
-    if (!refuses) skip();
+    if (!refuses) skip_without("a folder that cannot be synced");
     assert_int_equal(dsdn_io_sync_dir(&dsdn_io_system, "/proc", NULL), 0);
     assert_int_equal(dsdn_io_sync_dir(&dsdn_io_system, file.text, NULL), DSDN_E_NOT_FOUND);
 }
@@ -303,7 +304,7 @@ static void extended_attributes_are_kept(void **state)
     char value[8] = "";
     (void)state;
     spew_private(file.text, "old");
-    if (setxattr(file.text, "user.label", "red", 3, 0) != 0) skip();
+    if (setxattr(file.text, "user.label", "red", 3, 0) != 0) skip_without("extended attributes");
     assert_int_equal(chmod(file.text, 0400), 0);
     put(file.text, FORCE, true, "new");
     assert_int_equal(getxattr(file.text, "user.label", value, sizeof value), 3);

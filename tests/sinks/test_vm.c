@@ -6,6 +6,7 @@
 #include "sinks/exec/program.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
+#include "tests/support/skip.h"
 
 #include <elf.h>
 #include <errno.h>
@@ -53,7 +54,7 @@ static struct dsdn_vm *start(const struct dsdn_vm_options *options)
         assert_int_equal(rc, DSDN_E_IO);
         assert_non_null(strstr(error.message, "this machine lacks "));
         assert_null(getenv("DSDN_CGROUP")); /* who names one wants to see it work */
-        skip();
+        skip_without(THE_SANDBOX);
     }
     return vm;
 }
@@ -460,7 +461,7 @@ static void apparmor(void **state)
               where_forbidden(SYS_unshare, CLONE_NEWNS, 0, "/test_vm\" flags=(unconfined) { userns, }") != 1);
     }
     assert_int_equal(waitpid(pid, &status, 0), pid);
-    if (WIFEXITED(status) && WEXITSTATUS(status) == 77) skip(); /* not root */
+    if (WIFEXITED(status) && WEXITSTATUS(status) == 77) skip_without("the right to mount");
     assert_int_equal(status, 0);
 }
 
@@ -472,7 +473,7 @@ static struct path given;
 static struct dsdn_vm_options in_group(const char *input)
 {
     struct dsdn_vm_options options = options_of(input);
-    if (!*given.text) skip();
+    if (!*given.text) skip_without("a cgroup of version 2 in DSDN_CGROUP");
     options.cgroup = given.text;
     options.processes = 5;
     return options;

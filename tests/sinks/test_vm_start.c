@@ -7,6 +7,7 @@
 #include "sinks/exec/vm/inside.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
+#include "tests/support/skip.h"
 #include "tests/support/uninstrumented.h"
 
 #include <errno.h>
@@ -136,7 +137,7 @@ static void every_step_of_the_sandbox_is_required(void **state)
                                           {"dsdn_vm_filter", 0, 0},
                                           {"dsdn_vm_stay_one_process", 0, 0}};
     (void)state;
-    if (!start_ends_with(ENOEXEC)) skip(); /* there are no namespaces here */
+    if (!start_ends_with(ENOEXEC)) skip_without(THE_SANDBOX);
     for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
         fault = faults[i];
         if (!start_ends_with(EIO))
@@ -147,7 +148,7 @@ static void every_step_of_the_sandbox_is_required(void **state)
 static void a_lower_limit_of_the_node_is_kept(void **state)
 {
     (void)state;
-    if (!start_ends_with(ENOEXEC)) skip();
+    if (!start_ends_with(ENOEXEC)) skip_without(THE_SANDBOX);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){200, 200}), 0);
     assert_true(start_ends_with(ENOEXEC));
 }

@@ -1,5 +1,6 @@
 /* The state's arrays take few more addresses than they use, and none more where addresses are limited. */
 #include "tests/support/scratch.h"
+#include "tests/support/skip.h"
 
 #include "statemachine/state_dir.h"
 
@@ -57,7 +58,7 @@ static void assert_the_rest_is_free(size_t room)
     struct rlimit before;
     struct dsdn_pages p = {0};
     assert_int_equal(getrlimit(RLIMIT_AS, &before), 0);
-    if (before.rlim_max != RLIM_INFINITY) skip();
+    if (before.rlim_max != RLIM_INFINITY) skip_without("an unlimited address space");
     assert_int_equal(setrlimit(RLIMIT_AS, &(struct rlimit){addresses_used() + room, RLIM_INFINITY}), 0);
     grow(&p, 1, 0);
     size_t rest = room - p.len - 4 * MIB;

@@ -6,6 +6,7 @@
 #include "sinks/exec/image/run.h"
 #include "sinks/exec/vm/identity.h"
 #include "tests/support/scratch.h"
+#include "tests/support/skip.h"
 
 static struct path scratch, lower, upper;
 static struct dsdn_error error;
@@ -71,7 +72,7 @@ static inline struct dsdn_run_spec spec_of(const char *command)
                                  .disk_bytes = 8 << 20,
                                  .tasks = 8,
                                  .cgroup = getenv("DSDN_CGROUP")};
-    if (unable) skip();
+    if (unable) skip_without(THE_SANDBOX);
     (void)snprintf(text, sizeof text, "%s", command);
     for (char *rest = text; rest;) words[spec.command_cnt++] = strsep(&rest, " ");
     return spec;

@@ -3,6 +3,7 @@
 #define DSDN_TESTS_SCRATCH_H
 
 #include "log/io.h"
+#include "tests/support/scratch_space.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -24,13 +25,11 @@ struct path {
     char text[PATH_MAX];
 };
 
-/* A fresh directory, in DSDN_SCRATCH, or in memory where the system has that. */
+/* A fresh directory. */
 static inline struct path scratch_make(void)
 {
     struct path path;
-    const char *base = getenv("DSDN_SCRATCH");
-    if (!base) base = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : getenv("TMPDIR");
-    snprintf(path.text, sizeof path.text, "%s/dsdn-test-XXXXXX", base ? base : "/tmp");
+    snprintf(path.text, sizeof path.text, "%s/dsdn-test-XXXXXX", scratch_space());
     assert_non_null(mkdtemp(path.text));
     return path;
 }

@@ -1,5 +1,6 @@
 /* What the commands share: their outputs, the kinds of source, and saved progress. */
 #include "tests/audit/commands/rig.h"
+#include "tests/support/skip.h"
 
 #include "audit/refusal.h"
 #include "audit/run.h"
@@ -651,7 +652,6 @@ static void a_fork_after_the_start_of_a_trimmed_log_is_found(void **state)
                                      ";;\n*) r=" ZEROS "\nesac\necho \"{\\\"root\\\":\\\"$r\\\"}\"\n",
                                      honest.roots[5]));
     assert_int_equal(chmod("engine", 0700), 0);
-    if (access("engine", X_OK) != 0) skip();
     fails(audit_bisect, TWO("trimmed", "log@engine=./engine", .to = "seq:6"), DSDN_E_ROOT,
           "diverge at this batch");
     says(formatted("a: state root %s\nb: state root " ZEROS, honest.roots[6]));
@@ -737,7 +737,7 @@ static void a_terminal_gets_a_story_and_no_archive(void **state)
     succeeds(audit_export, ON("log", .output = "/dev/null"));
     notes("/dev/null: batches 0 to 11");
     struct audit_options o = ON("log", .output = "-", .out = fopen("/dev/ptmx", "r+e"));
-    if (!o.out) skip();
+    if (!o.out) skip_without("pseudo-terminals");
     assert_int_equal(audit_export(&o, &last.error), DSDN_E_USAGE);
     assert_true(!why_format(&o, &format, &people, NULL) && people);
     o.output = "story";

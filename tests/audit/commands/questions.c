@@ -179,7 +179,6 @@ static void make_engine(const char *rest)
 {
     spew_private("engine", formatted("#!/bin/sh\necho '{\"root\":\"%s\"}'\n%s\n", honest.roots[11], rest));
     assert_int_equal(chmod("engine", 0700), 0);
-    if (access("engine", X_OK) != 0) skip();
 }
 
 static void the_root_of_an_engine_that_fails_does_not_count(void **state)

@@ -4,6 +4,7 @@
 #define DSDN_TESTS_SERVICES_NODE_HOSTING_RIG_H
 
 #include "tests/support/rent_util.h"
+#include "tests/support/skip.h"
 
 #include "log/store/remove_tree.h"
 #include "net/link/identity.h"
@@ -222,7 +223,7 @@ static inline int tear_down(void **unused)
 
 static inline void await_self_test(void)
 {
-    if (dsdn_run_able(NULL, NULL)) skip();
+    if (dsdn_run_able(NULL, NULL)) skip_without(THE_SANDBOX);
     while (images_status(&node, NULL) == DSDN_E_AGAIN) uv_run(&node.host.loop.uv, UV_RUN_ONCE);
 }
 

@@ -1,6 +1,7 @@
 /* link: --wrap=follower_state --wrap=clock_ticks --wrap=clock_time --wrap=remote_calls --wrap=statvfs */
 /* What becomes of a service's /data through new versions, stops and crashes. */
 #include "tests/services/node/hosting_rig.h"
+#include "tests/support/skip.h"
 
 #include <glob.h>
 
@@ -132,7 +133,7 @@ static struct path on_disk(const char *name)
 static void crash_with(const char *note)
 {
     const struct path file = on_disk("files/data/note"), seal = on_disk("files/unchanged");
-    if (!service()->instance->has_disk) skip();
+    if (!service()->instance->has_disk) skip_without("/dev/fuse");
     restart_hosting();
     (void)unlink(seal.text);
     spew(file.text, (const uint8_t *)note, strlen(note));

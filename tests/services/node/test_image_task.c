@@ -5,6 +5,7 @@
 #include "sinks/exec/workload.h"
 #include "sinks/images/sealing.h"
 #include "tests/support/image_rig.h"
+#include "tests/support/skip.h"
 
 #include <sys/mman.h>
 
@@ -32,7 +33,7 @@ static void prepare(const char *name, bool is_private)
         .layer_cnt = 1};
     uint8_t *module, *envelope, input[1024];
     size_t module_len, envelope_len, header_len = is_private ? DSDN_PRIVATE_HEADER : 0;
-    if (unable) skip();
+    if (unable) skip_without(THE_SANDBOX);
     folder = put(&scratch, name, NULL);
     task = (struct image_task){
         .kind = IMAGE_TASK_RUN,

@@ -4,6 +4,7 @@
  * guests and the reducers are real, and the storage network is in memory.  The nodes are stepped only while
  * something happens to them, and the days between pass in the log alone. */
 #include "tests/support/rent_util.h"
+#include "tests/support/skip.h"
 
 #include "net/link/identity.h"
 #include "services/node/image_task.h"
@@ -348,7 +349,7 @@ static void pay_for_data(void)
 /* The last version fails, so a successor needs the keys of two descriptions. */
 static void launch(void)
 {
-    if (dsdn_run_able(NULL, NULL)) skip();
+    if (dsdn_run_able(NULL, NULL)) skip_without(THE_SANDBOX);
     service_id(key_bytes(&chain, OWNER), "shop", t.listing.id);
     dsdn_quote_key(key_bytes(&chain, OWNER), t.listing.id, t.listing.order);
     for (uint8_t place = 0; place < 2; place++) {

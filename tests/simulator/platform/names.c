@@ -117,7 +117,7 @@ void names_lose(struct machine *m)
     for (bool all = m->names && sim_chance(50); m->names && (all || sim_chance(70)); drop(&m->names)) {
         const struct name_change *c = m->names;
         (void)(*c->from ? REAL(rename)(c->path, c->from) : REAL(unlink)(c->path));
-        if (*c->kept) (void)link(c->kept, c->path);
+        if (*c->kept) (void)!link(c->kept, c->path);
     }
     names_forget(m);
 }

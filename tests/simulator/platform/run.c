@@ -1,5 +1,6 @@
 /* run.c: the start and end of a run, and its machines. */
 #include "tests/simulator/platform/private.h"
+#include "tests/support/scratch_space.h"
 
 #include "log/sign.h"
 
@@ -11,10 +12,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
-
-#define SHM_BYTES_MIN (UINT64_C(2) << 30) /* containers often have only 64 MiB there */
 
 struct sim sim;
 static char directory[256];
@@ -57,20 +55,12 @@ static void prepare_process(void)
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
 }
 
-static const char *parent_directory(void)
-{
-    struct statvfs shm;
-    if (getenv("SIM_DIR")) return getenv("SIM_DIR");
-    bool usable = !access("/dev/shm", W_OK) && !statvfs("/dev/shm", &shm) && shm.f_bavail * shm.f_frsize >= SHM_BYTES_MIN;
-    return usable ? "/dev/shm" : "/tmp";
-}
-
 void sim_begin(uint64_t seed)
 {
     prepare_process();
     sim = (struct sim){.seed = seed, .verbose = getenv("SIM_VERBOSE") != NULL, .idle_ms = SECOND};
     last_address = 0;
-    (void)snprintf(directory, sizeof directory, "%s/dsdn-simulator-XXXXXX", parent_directory());
+    (void)snprintf(directory, sizeof directory, "%s/dsdn-simulator-XXXXXX", scratch_space());
     SIM_CHECK(mkdtemp(directory) && !chdir(directory), "cannot create %s: %s", directory, strerror(errno));
     output_reset();
     random_seed(seed);

@@ -41,7 +41,7 @@ struct sim {
 };
 extern struct sim sim;
 
-/* sim_begin changes to a new directory in SIM_DIR, /dev/shm or /tmp; sim_end kills all processes and removes it. */
+/* sim_begin changes to a new directory in the scratch space; sim_end kills all processes and removes it. */
 void sim_begin(uint64_t seed);
 void sim_end(void);
 
