@@ -156,20 +156,29 @@ const struct dsdn_catalogue *catalogue_of_story(const char *directory)
 /* See dsdn_rules_vary. */
 static bool is_variant(const struct dsdn_catalogue *catalogue, const struct dsdn_catalogue *of)
 {
-    return catalogue == of || (catalogue && catalogue->rules && catalogue->rules->role == DSDN_RULES_GIVEN && catalogue->reducers == of->reducers);
+    return catalogue && catalogue->rules && catalogue->rules->role == DSDN_RULES_GIVEN && catalogue->reducers == of->reducers;
 }
 
 /* Returns the row that ends the list if there is none. */
-static const struct catalogue_entry *entry_of(const struct dsdn_catalogue *catalogue)
+static const struct catalogue_entry *own_entry(const struct dsdn_catalogue *catalogue)
 {
     const struct catalogue_entry *entry = catalogues;
-    while (entry->catalogue && !is_variant(catalogue, entry->catalogue)) entry++;
+    while (entry->catalogue && entry->catalogue != catalogue) entry++;
+    return entry;
+}
+
+/* Equal modules share their reducers, but each has a row.  Only a catalogue without one is a variant. */
+static const struct catalogue_entry *entry_of(const struct dsdn_catalogue *catalogue)
+{
+    const struct catalogue_entry *entry = own_entry(catalogue);
+    if (entry->catalogue) return entry;
+    for (entry = catalogues; entry->catalogue && !is_variant(catalogue, entry->catalogue);) entry++;
     return entry;
 }
 
 bool catalogue_add(const struct catalogue_entry *entry)
 {
-    ptrdiff_t at = entry_of(entry->catalogue) - known;
+    ptrdiff_t at = own_entry(entry->catalogue) - known;
     if (at < CATALOGUES_MAX) known[at] = *entry;
     return at < CATALOGUES_MAX;
 }

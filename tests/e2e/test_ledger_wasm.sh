@@ -33,6 +33,9 @@ sed -i 's/Adds members/Takes members in/' hall/events.def
 succeeds cmake --build build --target hall
 ends 0 dsdn-replay explain Joined --catalogue build/hall.wasm
 says "Takes members in" out
+cp build/hall.wasm deployed.wasm
+ends 0 dsdn-replay bisect hall/story --catalogue deployed.wasm --catalogue build/hall.wasm --json
+says '"equal":true'
 
 read -ra flags <<<"$(pkg-config --cflags dsdn-wasm)"
 clang=(clang "${flags[@]}" -Wall -Wextra -Werror -Ihall hall/hall.c -o hall.wasm)
