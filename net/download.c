@@ -2,8 +2,8 @@
 
 #include "log/source.h"
 #include "log/text/number.h"
+#include "net/backoff.h"
 #include "net/clock.h"
-#include "net/http.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -42,6 +42,8 @@ struct download {
     uint64_t from;     /* what the call asked for */
     uint64_t streamed; /* bytes of its response */
     uint32_t redirects, fruitless, failures;
+    uint64_t round;      /* of the server's rate, when the call began */
+    uint64_t resume_ms;  /* by clock_ticks: no request begins earlier */
     uint64_t waiting_ms; /* since when the reader has waited in vain; 0: it has not */
     char trouble[256];   /* the last failure */
     struct dsdn_error end;
@@ -135,9 +137,11 @@ static bool receive(void *self, const uint8_t *bytes, size_t len)
     if (!at && strchr("<\r\n ", *bytes) && memchr(bytes, '<', len) && strncasecmp(header(d, "Content-Type"), "text/html", 9) == 0)
         return !dsdn_fail(&d->end, DSDN_E_NOT_FOUND, "the server sends a web page in place of the file");
     if (d->whole && at + len > d->len)
-        return !dsdn_fail(&d->end, DSDN_E_TOO_LARGE, "the file has more than %llu bytes", (unsigned long long)d->len);
+        return !dsdn_fail(&d->end, DSDN_E_TOO_LARGE, "%s more than %llu bytes", d->encoded ? "the compressed response unpacks to" : "the file has",
+                          (unsigned long long)d->len);
+    if (d->encoded && at + len > d->len) d->doubt = "the compressed response unpacks to more than the listed size";
     /* What one turn reads may unpack to any size. */
-    if (d->encoded && (partial || d->ahead.len > 2 * (size_t)DOWNLOAD_AHEAD)) return false;
+    if (d->encoded && (partial || at > d->len || d->ahead.len > 2 * (size_t)DOWNLOAD_AHEAD)) return false;
     d->streamed += len;
     if (known < len && !d->whole) d->fruitless = d->failures = d->redirects = 0;
     if (d->fruitless <= REPEATS_MAX) d->waiting_ms = 0;
@@ -151,18 +155,23 @@ static void start_call(struct download *d, const char *url)
     d->before = d->received;
     d->from = d->no_ranges ? 0 : d->received;
     d->streamed = 0;
+    d->round = d->server->policy.rate.round;
+    const enum dsdn_http_coding coding = d->whole ? http_policy_coding(&d->server->policy) : DSDN_HTTP_PLAIN;
     const struct dsdn_http_request request = {
-        .url = url, .get = true, .from = d->from, .plain = true, .fresh = d->whole, .answer_max = PAGE_MAX, .stream = receive, .self = d};
+        .url = url, .get = true, .from = d->from, .coding = coding, .fresh = d->whole, .answer_max = PAGE_MAX, .stream = receive, .self = d};
     (void)dsdn_http_start(d->http, &request, &d->call, &d->end);
 }
 
 /* ---- after a response ---- */
 
+static uint64_t pause_ms(const struct download *d)
+{
+    return backoff_after(d->fruitless + 1, PAUSE_MS, PAUSE_MAX_MS);
+}
+
 static void try_later(struct download *d, bool slow_down, uint64_t after_ms)
 {
-    const uint64_t pause_ms = d->fruitless < 6 ? (uint64_t)PAUSE_MS << d->fruitless : PAUSE_MAX_MS;
-    const uint64_t resume_ms = clock_ticks() + (after_ms > pause_ms ? after_ms : pause_ms);
-    if (resume_ms > d->server->resume_ms) d->server->resume_ms = resume_ms;
+    d->resume_ms = clock_ticks() + (after_ms > pause_ms(d) ? after_ms : pause_ms(d));
     d->fruitless++;
     d->redirects = 0;
     if (after_ms > d->server->timeout_ms)
@@ -211,7 +220,7 @@ static void conclude_file(struct download *d, const struct dsdn_http_answer *a)
     if (!d->streamed) read_headers(d, a->status != 200);
     d->no_ranges = d->encoded || (a->status != 200 && !grew && d->from);
     if (answered) (void)snprintf(d->trouble, sizeof d->trouble, "the transfer stops after %llu bytes", (unsigned long long)d->received);
-    if (d->encoded && a->end == DSDN_HTTP_PROTOCOL) (void)snprintf(d->trouble, sizeof d->trouble, "the server's compression cannot be undone");
+    if (a->end == DSDN_HTTP_BAD_PACKING && grew && !d->whole) d->doubt = dsdn_http_end_text(a->end);
     if (d->whole && answered)
         conclude_whole(d);
     else if (!d->whole && (d->received >= d->len || d->received >= d->stated))
@@ -223,6 +232,8 @@ static void conclude_file(struct download *d, const struct dsdn_http_answer *a)
 static void conclude(struct download *d, const struct dsdn_http_answer *a)
 {
     const bool has_file = a->status == 200 || a->status == 206 || (a->status == 416 && d->from);
+    const enum http_verdict verdict = http_judge(a);
+    http_policy_note(&d->server->policy, (struct http_attempt){a, verdict, d->round, pause_ms(d)}, clock_ticks());
     if (a->status >= 300 && !has_file)
         (void)snprintf(d->trouble, sizeof d->trouble, "HTTP status %ld", a->status);
     else
@@ -232,11 +243,12 @@ static void conclude(struct download *d, const struct dsdn_http_answer *a)
         conclude_file(d, a);
     else if (a->status == 404 || a->status == 410)
         dsdn_fail(&d->end, DSDN_E_NOT_FOUND, "the file is missing (%s)", d->trouble);
-    else if (!a->status || a->status == 408 || a->status == 429 || a->status >= 500)
-        try_later(d, a->status == 429 || a->retry_after_s, (uint64_t)a->retry_after_s * 1000);
-    else
+    else if (verdict != HTTP_FINAL)
+        try_later(d, verdict == HTTP_LIMITED || (verdict == HTTP_BUSY && d->server->alone), (uint64_t)a->retry_after_s * 1000);
+    else if (a->status)
         dsdn_fail(&d->end, DSDN_E_IO, "the server answers with HTTP status %ld", a->status);
-    if (a->end == DSDN_HTTP_TLS) dsdn_fail(&d->end, DSDN_E_IO, "%s", d->trouble);
+    else
+        dsdn_fail(&d->end, DSDN_E_IO, "%s", d->trouble);
     end_call(d);
 }
 
@@ -250,7 +262,7 @@ static void turn(struct download *d, uint32_t wait_ms)
         memmove(d->ahead.bytes, d->ahead.bytes + d->taken, d->ahead.len -= d->taken);
         d->taken = 0;
     }
-    if (!d->call && clock_ticks() >= d->server->resume_ms) start_call(d, d->url);
+    if (!d->call && clock_ticks() >= d->resume_ms && !dsdn_rate_take(&d->server->policy.rate, clock_ticks())) start_call(d, d->url);
     if (!d->call) {
         if (wait_ms) clock_sleep(wait_ms);
     } else if (dsdn_http_run(d->http, wait_ms, &d->end) || d->end.code) {

@@ -1,7 +1,7 @@
 /* download.h: one file from a web server, fetched ahead of its reader in bounded memory.
  *
- * A broken transfer goes on where it ended, also if the server knows no ranges.  It pauses after a failure and for as long as
- * Retry-After says, and follows a few redirects to http or https.
+ * A broken transfer goes on where it ended, also if the server knows no ranges.  It retries and slows down as
+ * http_policy.h says, and follows a few redirects to http or https.
  *
  * The end of a response is not the end of the file: a range may be short, and a response without a length looks the same whether it
  * is complete or broken.  So a file ends only at the length that the caller expects or the server states. */
@@ -10,6 +10,7 @@
 
 #include "log/base.h"
 #include "log/error.h"
+#include "net/http_policy.h"
 
 enum { DOWNLOAD_AHEAD = 32 << 20 };
 
@@ -19,10 +20,12 @@ struct download;
 struct download_server {
     uint32_t timeout_ms; /* that a reader waits while nothing arrives */
     uint32_t attempts;   /* in a row that may fail, without counting refusals to slow down; 0: any number */
-    uint64_t resume_ms;  /* by clock_ticks: no request begins earlier */
+    bool alone;          /* there is no other server to turn to, so no refusal counts as a failure */
+    struct http_policy policy;
 };
 
-/* download_new is for a file that never changes, and should have `len` bytes. */
+/* download_new is for a file that never changes, and should have `len` bytes.  It asks for no compression, which would rule out
+ * ranges. */
 int download_new(struct download_server *server, const char *url, uint64_t len, struct download **out, struct dsdn_error *error);
 /* download_new_whole is for a small file that may change.  It comes from a single response, which no cache should have answered.  If that
  * has no marked end, a second one must agree with it.  Reading fails with TOO_LARGE above `most` bytes, which is below DOWNLOAD_AHEAD. */

@@ -26,7 +26,7 @@ struct dsdn_http_call {
     size_t len, cap, max;
     bool (*stream)(void *self, const uint8_t *bytes, size_t len);
     void *self;
-    enum dsdn_http_end refused; /* why the answer was not taken: TOO_LARGE, NO_MEMORY, DROPPED; else ANSWERED */
+    enum dsdn_http_end refused; /* why the answer was not taken: TOO_LARGE, NO_MEMORY, DROPPED, BAD_PACKING; else ANSWERED */
     bool done, streaming;
     uint64_t from, unwanted; /* the offset that was asked for, and how many bytes before it are still to come */
     uint64_t moved_ms; /* when it got its connection, or DSDN_HTTP_PROGRESS more bytes; 0: it has no connection yet */
@@ -283,6 +283,32 @@ static size_t take(char *bytes, size_t size, size_t cnt, void *self)
     return len;
 }
 
+/* Compression within compression is refused: its inner layer could take any time without yielding a byte to count. */
+static size_t take_header(char *line, size_t size, size_t cnt, void *self)
+{
+    static const char name[] = "Content-Encoding:";
+    struct dsdn_http_call *c = self;
+    const size_t len = size * cnt;
+    if (len < sizeof name || strncasecmp(line, name, sizeof name - 1) != 0) return len;
+    if (c->answer.packed || memchr(line, ',', len)) {
+        c->refused = DSDN_HTTP_BAD_PACKING;
+        return CURL_WRITEFUNC_ERROR;
+    }
+    size_t at = sizeof name - 1;
+    while (at < len && (unsigned char)line[at] <= ' ') at++;
+    c->answer.packed = at < len && (len - at < 8 || strncasecmp(line + at, "identity", 8) != 0);
+    return len;
+}
+
+static CURLcode set_coding(struct dsdn_http_call *c, enum dsdn_http_coding coding)
+{
+    if (coding == DSDN_HTTP_AS_SENT) return CURLE_OK;
+    const char *accepted = coding == DSDN_HTTP_PLAIN ? "identity" : "";
+    CURLcode code = curl_easy_setopt(c->easy, CURLOPT_ACCEPT_ENCODING, accepted);
+    if (!code) code = curl_easy_setopt(c->easy, CURLOPT_HEADERFUNCTION, take_header);
+    return code ? code : curl_easy_setopt(c->easy, CURLOPT_HEADERDATA, c);
+}
+
 static bool add_header(struct curl_slist **list, const char *line)
 {
     struct curl_slist *longer = curl_slist_append(*list, line);
@@ -316,7 +342,7 @@ static CURLcode set_options(struct dsdn_http_call *c, const struct dsdn_http_req
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.len);
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_POSTFIELDS, r->body.bytes);
     if (!code && r->get) code = curl_easy_setopt(c->easy, CURLOPT_HTTPGET, 1L);
-    if (!code && r->plain) code = curl_easy_setopt(c->easy, CURLOPT_ACCEPT_ENCODING, "identity");
+    if (!code) code = set_coding(c, r->coding);
     if (!code && c->from) {
         char range[24];
         (void)snprintf(range, sizeof range, "%llu-", (unsigned long long)r->from);
@@ -389,7 +415,7 @@ static enum dsdn_http_end end_of(const struct dsdn_http_call *c, CURLcode code)
     if (c->refused) return c->refused;
     for (size_t i = 0; i < sizeof ends / sizeof *ends; i++)
         if (ends[i].code == code) return ends[i].end;
-    return DSDN_HTTP_PROTOCOL;
+    return c->answer.packed ? DSDN_HTTP_BAD_PACKING : DSDN_HTTP_PROTOCOL;
 }
 
 static void finish(struct dsdn_http *http, struct dsdn_http_call *c, CURLcode code)
@@ -397,6 +423,7 @@ static void finish(struct dsdn_http *http, struct dsdn_http_call *c, CURLcode co
     curl_off_t microseconds = 0, sending = 0, retry_after = 0;
     c->done = true;
     c->answer.end = end_of(c, code);
+    if (c->answer.end == DSDN_HTTP_TOO_LARGE && c->answer.packed) c->answer.end = DSDN_HTTP_UNPACKS_TOO_LARGE;
     curl_easy_getinfo(c->easy, CURLINFO_PRETRANSFER_TIME_T, &sending);
     if (c->answer.end == DSDN_HTTP_TIMEOUT && !sending) c->answer.end = DSDN_HTTP_CONNECT;
     curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &c->answer.status);

@@ -25,13 +25,15 @@
     X(5, DROPPED, "the connection closed before the response was complete")                           \
     X(6, TOO_LARGE, "the response exceeds the size limit")                                                   \
     X(7, PROTOCOL, "the response is not HTTP")                                                                 \
-    X(8, NO_MEMORY, "an allocation failed")
+    X(8, NO_MEMORY, "an allocation failed")                                                                  \
+    X(9, BAD_PACKING, "the compressed response is damaged or cannot be unpacked")                            \
+    X(10, UNPACKS_TOO_LARGE, "the compressed response exceeds the size limit when unpacked")
 
 enum dsdn_http_end {
 #define X(number, name, text) DSDN_HTTP_##name = (number),
     DSDN_HTTP_END_LIST(X)
 #undef X
-        DSDN_HTTP_END_CNT = 9
+        DSDN_HTTP_END_CNT = 11
 };
 const char *dsdn_http_end_name(enum dsdn_http_end end); /* "DROPPED" */
 const char *dsdn_http_end_text(enum dsdn_http_end end);
@@ -64,12 +66,18 @@ bool dsdn_http_exposed(const char *url);
  * False: no memory. */
 bool dsdn_http_configure(void *curl, const char *url);
 
+enum dsdn_http_coding {
+    DSDN_HTTP_AS_SENT, /* says nothing about compression, and leaves the body as it comes */
+    DSDN_HTTP_PLAIN,   /* asks for no compression, and undoes it if the server compresses anyway */
+    DSDN_HTTP_PACKED,  /* offers every compression that libcurl can undo */
+};
+
 struct dsdn_http_request {
     const char *url;
     const char *authorization; /* a whole header line, or NULL; copied */
     struct dsdn_view body;     /* must live until the call ends */
     bool binary;               /* it is no JSON */
-    size_t answer_max;         /* bytes; 0: DSDN_HTTP_BODY_MAX */
+    size_t answer_max;         /* bytes, once unpacked; 0: DSDN_HTTP_BODY_MAX */
     uint32_t timeout_ms;       /* for all of it */
     bool once; /* not to be sent twice: goes over a connection of its own, because libcurl repeats a request
                   by itself when a kept one dies before the first byte of an answer */
@@ -79,8 +87,8 @@ struct dsdn_http_request {
     bool (*stream)(void *self, const uint8_t *bytes, size_t len);
     void *self;
     uint64_t from; /* with `get` and `stream`: asks for the bytes from this offset on; see dsdn_http_is_partial */
-    bool plain;    /* asks for no compression, and undoes it if the server compresses anyway */
     bool fresh;    /* asks caches to check their copy with the server */
+    enum dsdn_http_coding coding;
 };
 
 /* dsdn_http_start begins a request.  NO_MEMORY. */
@@ -98,6 +106,7 @@ struct dsdn_http_answer {
     uint64_t received;     /* bytes of body, also of an answer that broke off */
     const char *location;  /* target of a redirect, or NULL; lives as long as the body */
     uint32_t retry_after_s; /* what Retry-After asks for; 0: nothing */
+    bool packed;           /* the body came compressed, and the request had it unpacked */
     const char *detail;    /* TLS: libcurl's reason; else "".  The call's, until dsdn_http_end_call */
 };
 

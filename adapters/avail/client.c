@@ -1,5 +1,7 @@
 #include "adapters/avail/client.h"
 
+#include "net/clock.h"
+
 #include <stdio.h>
 
 static const char *const route_names[AVAIL_ROUTE_CNT] = {"/v2/status", "/v2/blocks/N", "/v2/blocks/N/header",
@@ -33,6 +35,8 @@ static int start(const struct avail_client *c, struct dsdn_http *http, enum avai
     request.answer_max = route == AVAIL_DATA ? DSDN_HTTP_BODY_MAX : 2u << 20;
     avail_end(http, call);
     call->route = route;
+    call->round = c->policy.rate.round;
+    if (!request.once) request.coding = http_policy_coding(&c->policy);
     return dsdn_http_start(http, &request, &call->open, error);
 }
 
@@ -63,6 +67,8 @@ bool avail_done(struct avail_client *c, const struct avail_call *call, struct ds
     counter->calls++;
     counter->failures += answer->end != DSDN_HTTP_ANSWERED || answer->status != 200;
     counter->microseconds += answer->microseconds;
+    if (call->route != AVAIL_SUBMIT)
+        http_policy_note(&c->policy, (struct http_attempt){answer, http_judge(answer), call->round, 0}, clock_ticks());
     return true;
 }
 

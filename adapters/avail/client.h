@@ -3,7 +3,7 @@
 #define DSDN_ADAPTERS_AVAIL_CLIENT_H
 
 #include "adapters/primary.h"
-#include "net/http.h"
+#include "net/http_policy.h"
 
 enum avail_route { AVAIL_STATUS, AVAIL_BLOCK, AVAIL_HEADER, AVAIL_DATA, AVAIL_SUBMIT, AVAIL_RPC, AVAIL_ROUTE_CNT };
 
@@ -11,6 +11,7 @@ struct avail_client {
     char url[DSDN_PRIMARY_URL_MAX + 1];
     char name[DSDN_PRIMARY_URL_MAX + 5]; /* the URL as it may be shown */
     uint32_t timeout_ms;
+    struct http_policy policy; /* shared with the full node, because the reader has one request open at a time */
     struct dsdn_da_counter counters[AVAIL_ROUTE_CNT];
 };
 
@@ -21,6 +22,7 @@ int avail_client_init(struct avail_client *c, const char *url, uint32_t timeout_
 struct avail_call {
     struct dsdn_http_call *open; /* NULL: none */
     enum avail_route route;
+    uint64_t round; /* of the rate, when it was sent */
 };
 
 /* These replace the open request.  The body must live until the call ends.  NO_MEMORY. */

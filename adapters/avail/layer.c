@@ -242,6 +242,11 @@ static void take_call(struct avail *a, const struct dsdn_http_answer *answer)
 
 static int start_request(struct avail *a, struct dsdn_error *error)
 {
+    uint64_t wait_ms = dsdn_rate_take(&a->client.policy.rate, clock_ticks());
+    if (wait_ms) {
+        a->idle_ms = clock_ticks() + wait_ms;
+        return DSDN_OK;
+    }
     bool status_due = a->wanted > a->latest || a->pin.height || clock_ticks() >= a->status_ms;
     return fetch(a, status_due ? AVAIL_STATUS : AVAIL_HEADER, a->wanted, error);
 }
@@ -268,8 +273,8 @@ static int next(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *hei
     uint64_t now = clock_ticks(), end = now + wait_ms;
     bool moved;
     do {
-        uint64_t until = !a->call.open && now < a->idle_ms && a->idle_ms < end ? a->idle_ms : end;
         int rc = a->call.open || now < a->idle_ms ? DSDN_OK : start_request(a, error);
+        uint64_t until = !a->call.open && now < a->idle_ms && a->idle_ms < end ? a->idle_ms : end;
         if (!rc) rc = dsdn_http_run(a->http, until > now ? (uint32_t)(until - now) : 0, error);
         *answer = DSDN_DA_UNAVAILABLE;
         if (rc) return rc;

@@ -2,10 +2,10 @@
 #ifndef DSDN_ADAPTERS_CELESTIA_ENDPOINT_H
 #define DSDN_ADAPTERS_CELESTIA_ENDPOINT_H
 
-#include "adapters/celestia/rate.h"
 #include "adapters/celestia/token.h"
 #include "log/da.h"
 #include "log/json.h"
+#include "net/http_policy.h"
 
 #define DSDN_ENDPOINT_URL_MAX 511u
 
@@ -70,7 +70,7 @@ struct dsdn_endpoint {
     struct dsdn_token *token;
     bool token_open; /* others can read the token's file */
     uint32_t timeout_ms, data_ms, retry_cnt, retry_delay_ms;
-    struct dsdn_rate rate;
+    struct http_policy policy;
     struct dsdn_endpoint_metrics metrics;
 };
 

@@ -7,7 +7,8 @@
  *
  * When a way fails at every endpoint, stays silent or only trickles, the other one is tried.  The caller is told
  * when both have failed.  A response that does not verify is reported at once: the node is not merely unable to answer.
- * A rate limit is no reason to change the way, because rows take more requests and many times the bytes. */
+ * A rate limit is no reason to change the way, because rows take more requests and many times the bytes.
+ * Nor is an outage.  So after a refusal without a reason, the way changes only if the node serves its head and then refuses again. */
 #include "adapters/celestia/reader_private.h"
 
 #include "adapters/celestia/base64.h"
@@ -37,6 +38,7 @@ struct transfer {
     enum way way;
     bool second; /* the other way has failed in this round, as s->data says */
     bool silent; /* a request of this way was given up */
+    uint64_t busy_ms; /* when this way was last refused without a reason; 0: never */
     uint32_t patience[WAYS];
     struct fetch whole;
     struct dsdn_rows_answer answer;  /* WHOLE: verified */
@@ -288,6 +290,7 @@ static void change_way(struct dsdn_reader *r, struct slot *s, const struct fetch
     if (t->silent && t->patience[t->way] < PATIENCE_MAX) t->patience[t->way] *= PATIENCE_GROWTH;
     end_requests(r, t);
     t->silent = false;
+    t->busy_ms = 0;
     s->data.failed = t->second || proved_false;
     s->data.retry_ms = clock_ticks() + r->retry_ms;
     t->second = !s->data.failed;
@@ -295,9 +298,16 @@ static void change_way(struct dsdn_reader *r, struct slot *s, const struct fetch
     r->moved = true;
 }
 
-/* Every endpoint's rate limit has refused `f`.  The caller is told, and the same way is tried again later. */
+static bool is_way_at_fault(const struct dsdn_reader *r, const struct transfer *t, const struct fetch *f)
+{
+    if (!f->tried || (f->refused | f->busy) != f->tried) return true;
+    return f->busy && t->busy_ms && r->head_asked_ms > t->busy_ms;
+}
+
+/* Every endpoint has refused `f`.  The caller is told, and the same way is tried again later. */
 static void keep_way(struct dsdn_reader *r, struct slot *s, struct fetch *f)
 {
+    if (f->busy) r->busy_ms = s->transfer->busy_ms = clock_ticks();
     s->data = *f;
     end_fetch(r, f);
 }
@@ -330,7 +340,7 @@ int data_run(struct dsdn_reader *r, struct slot *s, struct dsdn_error *error)
         if (rc) return rc;
     }
     int rc = s->transfer->way == WHOLE ? run_whole(r, s, &failed, error) : run_rows(r, s, &failed, error);
-    if (failed && failed->refused && failed->refused == failed->tried)
+    if (failed && !is_way_at_fault(r, s->transfer, failed))
         keep_way(r, s, failed);
     else if (failed)
         change_way(r, s, failed);

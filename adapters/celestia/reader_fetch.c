@@ -131,6 +131,7 @@ const struct dsdn_rpc_end *fetch_take(struct dsdn_reader *r, struct fetch *f, ui
     struct dsdn_error why = end->error; /* goes with the call */
     if (end->meaning.answer == DSDN_DA_PRUNED && height) tell_pruned(height, &why);
     if (end->refused) f->refused |= 1u << f->endpoint;
+    if (end->busy) f->busy |= 1u << f->endpoint;
     fetch_fail(r, f, end->meaning.answer, &why);
     return NULL;
 }

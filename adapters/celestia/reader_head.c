@@ -113,7 +113,8 @@ int reader_run_head(struct dsdn_reader *r, struct dsdn_error *error)
     if (r->poll) return take_poll(r) ? fetch_ask(r, &r->head, DSDN_CELESTIA_HEAD, "[]", 0, error) : DSDN_OK;
     /* a height below the known head that is still to come: perhaps the head went back */
     bool needed =
-        r->head_seen.height + 1 < wanted || !dsdn_chain_anchor(r->chain).height || reader_to_come(r);
+        r->head_seen.height + 1 < wanted || !dsdn_chain_anchor(r->chain).height || reader_to_come(r) ||
+        (r->busy_ms && r->busy_ms >= r->head_asked_ms);
     bool due = !r->head_asked_ms || hint || now - r->head_asked_ms >= r->poll_ms;
     if (r->head.call || !needed || !due) return DSDN_OK;
     bool recent = now - r->head_taken_ms < (uint64_t)POLL_PATIENCE * r->silence_ms;

@@ -24,6 +24,7 @@ struct fetch {
     uint32_t tried;             /* endpoints of this round, one bit each */
     bool failed;                /* all of them in vain; until retry_ms */
     uint32_t refused;           /* those of them whose rate limit was the only obstacle */
+    uint32_t busy;              /* those that refused without a reason */
     bool told;                  /* the caller knows */
     uint64_t retry_ms;
     enum dsdn_da_answer answer; /* the gravest of the round */
@@ -100,6 +101,7 @@ struct dsdn_reader {
     struct fetch head;
     struct dsdn_rpc_call *poll; /* open: whether the head has changed */
     uint64_t head_asked_ms;
+    uint64_t busy_ms; /* when shares were last refused without a reason; the head is then asked for */
     uint64_t head_taken_ms; /* when the head itself last came */
     struct dsdn_reader_head head_seen;
     uint32_t head_back;         /* answers in a row that were well below it */

@@ -8,8 +8,6 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#define PAUSE_MAX_MS 60000u
-
 struct dsdn_rpc_call {
     struct dsdn_rpc_call *next;
     struct dsdn_endpoint *endpoint;
@@ -84,9 +82,10 @@ static int begin_attempt(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, struct d
         .body = {(const uint8_t *)c->request.bytes, c->request.len},
         .answer_max = c->answer_max,
         .timeout_ms = c->timeout_ms,
+        .coding = c->operation == DSDN_CELESTIA_SUBMIT ? DSDN_HTTP_AS_SENT : http_policy_coding(&c->endpoint->policy),
         .once = c->operation == DSDN_CELESTIA_SUBMIT};
     c->end.attempts++;
-    c->round = c->endpoint->rate.round;
+    c->round = c->endpoint->policy.rate.round;
     c->bare = !request.authorization;
     int rc = dsdn_http_start(rpc->http, &request, &c->http, error);
     sodium_memzero(authorization, sizeof authorization);
@@ -146,8 +145,16 @@ static const char *likely_mistake(const struct dsdn_rpc_call *c, const struct ds
     if (http->end == DSDN_HTTP_TLS) return dsdn_http_tls_advice(http);
     if (c->endpoint->metrics.answers[DSDN_DA_PRESENT] || c->operation == DSDN_CELESTIA_SUBMIT) return "";
     if (http->end == DSDN_HTTP_DROPPED && !http->status) return plain ? port_or_tls : "";
-    if (c->end.meaning.answer != DSDN_DA_MALFORMED) return "";
+    if (c->end.meaning.answer != DSDN_DA_MALFORMED || http->end == DSDN_HTTP_BAD_PACKING || http->end == DSDN_HTTP_UNPACKS_TOO_LARGE)
+        return "";
     return plain && (!answered || http->status == 400) ? port_or_tls : port;
+}
+
+/* The node's own refusal, before it has read the request. */
+static bool is_node_busy(const struct dsdn_http_answer *http)
+{
+    static const char words[] = "server busy, try again later";
+    return http->status == 503 && http->body.len >= sizeof words - 1 && memcmp(http->body.bytes, words, sizeof words - 1) == 0;
 }
 
 static void explain(struct dsdn_rpc_call *c, const struct dsdn_http_answer *http,
@@ -165,8 +172,7 @@ static void explain(struct dsdn_rpc_call *c, const struct dsdn_http_answer *http
         what = answer->message;
     else if (http->status == 401)
         what = "HTTP 401: the token is missing, expired or not this node's";
-    else if (http->status == 503 &&
-             !(http->body.len && memmem(http->body.bytes, http->body.len, "server busy", 11)))
+    else if (http->status == 503 && !is_node_busy(http))
         what = DSDN_RPC_FOREIGN_BUSY;
     else if (http->status != 200)
         what = status;
@@ -178,7 +184,7 @@ static void explain(struct dsdn_rpc_call *c, const struct dsdn_http_answer *http
 /* The pause after so many failures in a row. */
 static uint64_t pause_after(struct dsdn_rpc *rpc, const struct dsdn_endpoint *e, uint32_t failures)
 {
-    uint64_t most = e->retry_delay_ms > PAUSE_MAX_MS ? e->retry_delay_ms : PAUSE_MAX_MS;
+    uint64_t most = e->retry_delay_ms > HTTP_PAUSE_MAX_MS ? e->retry_delay_ms : HTTP_PAUSE_MAX_MS;
     uint64_t pause = backoff_after(failures, e->retry_delay_ms, most);
     return pause / 2 + next_random(&rpc->random) % (pause / 2 + 1);
 }
@@ -186,7 +192,7 @@ static uint64_t pause_after(struct dsdn_rpc *rpc, const struct dsdn_endpoint *e,
 /* The node has refused everything for as many attempts as a call has. */
 static bool refuses_all(const struct dsdn_endpoint *e)
 {
-    return e->rate.strikes > e->retry_cnt;
+    return e->policy.rate.strikes > e->retry_cnt;
 }
 
 /* A submission has its own timing (submit.h), and must not wait unseen. */
@@ -195,19 +201,23 @@ static bool is_paced(const struct dsdn_rpc_call *c)
     return c->operation != DSDN_CELESTIA_SUBMIT;
 }
 
-static void adapt_rate(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, const struct dsdn_http_answer *http)
+static void apply_policy(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, const struct dsdn_http_answer *http, enum http_verdict verdict)
 {
     struct dsdn_endpoint *e = c->endpoint;
-    bool answered = http->end == DSDN_HTTP_ANSWERED;
-    uint64_t asked_ms = http->retry_after_s < PAUSE_MAX_MS / 1000 ? 1000ull * http->retry_after_s : PAUSE_MAX_MS;
-    c->end.refused = answered && (http->status == 429 || (http->status == 503 && asked_ms));
+    c->end.refused = verdict == HTTP_LIMITED;
+    c->end.busy = verdict == HTTP_BUSY;
     c->refusals += c->end.refused;
     e->metrics.refusals += c->end.refused;
-    if (!answered || !is_paced(c)) return;
-    if (c->end.refused)
-        dsdn_rate_refused(&e->rate, c->round, clock_ticks(), asked_ms ? asked_ms : pause_after(rpc, e, e->rate.strikes + 1));
-    else
-        dsdn_rate_served(&e->rate, clock_ticks());
+    if (!is_paced(c)) return;
+    uint64_t pause_ms = c->end.refused || c->end.busy ? pause_after(rpc, e, e->policy.rate.strikes + 1) : 0;
+    http_policy_note(&e->policy, (struct http_attempt){http, verdict, c->round, pause_ms}, clock_ticks());
+}
+
+/* A proxy may fail after it has passed the request on, and a node may panic after it has acted. */
+static bool is_unsure(const struct dsdn_rpc_call *c, const struct dsdn_http_answer *http)
+{
+    if (http->status == 429 || is_node_busy(http)) return false;
+    return c->end.refused || c->end.busy || (http->status == 500 && c->end.meaning.retry == DSDN_RETRY_BACKOFF);
 }
 
 /* Whether the call is to be tried again, and from when on. */
@@ -245,7 +255,7 @@ static bool ask_local_head(struct dsdn_rpc_call *c, const struct dsdn_rpc_answer
 }
 
 /* What came of an attempt. */
-static void judge(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, const struct dsdn_http_answer *http)
+static void judge(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, struct dsdn_http_answer *http)
 {
     struct dsdn_rpc_answer answer;
     struct dsdn_error error = DSDN_ERROR_INIT;
@@ -253,9 +263,13 @@ static void judge(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, const struct ds
                 dsdn_rpc_read_answer(http->body.bytes, http->body.len, c->id, &answer, &error) == 0;
     if (!http->body.len && http->end == DSDN_HTTP_ANSWERED)
         dsdn_fail(&error, DSDN_E_MALFORMED, "the response is empty");
+    /* libcurl does not notice a compressed stream that ends early, and not every coding has a checksum. */
+    if (error.code == DSDN_E_MALFORMED && http->packed && http->status == 200 && (!http->body.len || http->body.bytes[0] != '<'))
+        http->end = DSDN_HTTP_BAD_PACKING;
     c->end.meaning = dsdn_rpc_meaning(http, read ? &answer : NULL);
     count(c->endpoint, c, http, c->end.meaning.answer);
-    adapt_rate(rpc, c, http);
+    apply_policy(rpc, c, http, dsdn_rpc_verdict(http, read ? &answer : NULL));
+    c->end.unsure = is_unsure(c, http);
     if (c->end.meaning.answer == DSDN_DA_PRESENT) {
         c->end.result = answer.result;
         c->done = true;
@@ -285,12 +299,12 @@ static bool is_waiting(const struct dsdn_rpc_call *c)
 static int take_turn(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, uint64_t now, uint64_t *pause, struct dsdn_error *error)
 {
     struct dsdn_endpoint *e = c->endpoint;
-    uint64_t wait = c->not_before_ms > now ? c->not_before_ms - now : is_paced(c) ? dsdn_rate_take(&e->rate, now) : 0;
+    uint64_t wait = c->not_before_ms > now ? c->not_before_ms - now : is_paced(c) ? dsdn_rate_take(&e->policy.rate, now) : 0;
     if (!wait) return begin_attempt(rpc, c, error);
-    if (refuses_all(e) && now < e->rate.open_ms) {
+    if (refuses_all(e) && now < e->policy.rate.open_ms) {
         c->end.meaning = (struct dsdn_rpc_meaning){DSDN_DA_UNAVAILABLE, DSDN_RETRY_BACKOFF};
         c->end.refused = c->done = true;
-        say(c, DSDN_E_AGAIN, "the node refuses all requests for now (HTTP status 429 or 503)");
+        say(c, DSDN_E_AGAIN, "the node refuses all requests for now (HTTP status 429, or another sign of a rate limit)");
     }
     if (wait < *pause) *pause = wait;
     return DSDN_OK;
@@ -315,7 +329,7 @@ int dsdn_rpc_start(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint,
     int rc = dsdn_text_status(&c->request, error);
     struct dsdn_rpc_call **last = &rpc->calls;
     bool behind = false; /* another call that waits for the same node */
-    for (; *last; last = &(*last)->next) behind |= endpoint->rate.round && (*last)->endpoint == endpoint && is_waiting(*last);
+    for (; *last; last = &(*last)->next) behind |= endpoint->policy.rate.round && (*last)->endpoint == endpoint && is_waiting(*last);
     if (!rc && !(behind && is_paced(c))) rc = take_turn(rpc, c, clock_ticks(), &(uint64_t){0}, error);
     if (rc) {
         dsdn_text_free(&c->request);
@@ -379,7 +393,7 @@ bool dsdn_rpc_paced(const struct dsdn_rpc *rpc)
 {
     uint64_t now = clock_ticks();
     for (const struct dsdn_rpc_call *c = rpc->calls; c; c = c->next)
-        if (is_waiting(c) && c->not_before_ms <= now && c->endpoint->rate.round && !c->endpoint->rate.strikes) return true;
+        if (is_waiting(c) && c->not_before_ms <= now && c->endpoint->policy.rate.round && !c->endpoint->policy.rate.strikes) return true;
     return false;
 }
 

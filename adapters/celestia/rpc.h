@@ -5,8 +5,8 @@
  * spread at random so that many clients do not return at once - until the endpoint's retries are used up. A
  * method that is not idempotent (blob.Submit) is never repeated here.
  *
- * A node with a rate limit refuses requests with HTTP 429, or with 503 and Retry-After.  All calls to it then wait for their turn
- * (rate.h), oldest first.  Refusals use up retries only while the node serves nothing at all. */
+ * net/http_policy.h says what is repeated, and when a node has a rate limit.  All calls to it then wait for their turn, oldest
+ * first.  Refusals that name a limit use up retries only while the node serves nothing at all. */
 #ifndef DSDN_ADAPTERS_CELESTIA_RPC_H
 #define DSDN_ADAPTERS_CELESTIA_RPC_H
 
@@ -31,6 +31,9 @@ struct dsdn_rpc_meaning {
  * NULL. */
 struct dsdn_rpc_meaning dsdn_rpc_meaning(const struct dsdn_http_answer *http,
                                          const struct dsdn_rpc_answer *answer);
+
+/* dsdn_rpc_verdict is the HTTP policy's verdict on the same.  An error from the node itself is FINAL: its text decides. */
+enum http_verdict dsdn_rpc_verdict(const struct dsdn_http_answer *http, const struct dsdn_rpc_answer *answer);
 
 /* In the message of an end: HTTP 503 without the words that a node has for it. */
 #define DSDN_RPC_FOREIGN_BUSY "HTTP status 503, not from the node itself"
@@ -65,6 +68,8 @@ struct dsdn_rpc_end {
     struct dsdn_error error; /* else: why, with the node's address; code AGAIN for what may pass */
     uint32_t attempts;
     bool refused; /* by the node's rate limit, which says nothing about the request */
+    bool busy;    /* refused without a reason (HTTP_BUSY) */
+    bool unsure;  /* the node may have acted on the request, whatever the message says */
 };
 
 /* NULL while it runs. */

@@ -20,19 +20,16 @@ static const struct {
     {"height is equal to 0", DSDN_DA_MALFORMED, DSDN_RETRY_NEVER},
 };
 
-static struct dsdn_rpc_meaning of_transfer(enum dsdn_http_end end)
+static enum dsdn_da_answer of_transfer(enum dsdn_http_end end)
 {
-    static const struct dsdn_rpc_meaning meanings[DSDN_HTTP_END_CNT] = {
-        [DSDN_HTTP_RESOLVE] = {DSDN_DA_UNAVAILABLE, DSDN_RETRY_BACKOFF},
-        [DSDN_HTTP_CONNECT] = {DSDN_DA_UNAVAILABLE, DSDN_RETRY_BACKOFF},
-        [DSDN_HTTP_TLS] = {DSDN_DA_UNAVAILABLE, DSDN_RETRY_ELSEWHERE},
-        [DSDN_HTTP_TIMEOUT] = {DSDN_DA_TIMEOUT, DSDN_RETRY_BACKOFF},
-        [DSDN_HTTP_DROPPED] = {DSDN_DA_UNAVAILABLE, DSDN_RETRY_BACKOFF},
-        [DSDN_HTTP_TOO_LARGE] = {DSDN_DA_MALFORMED, DSDN_RETRY_ELSEWHERE},
-        [DSDN_HTTP_PROTOCOL] = {DSDN_DA_MALFORMED, DSDN_RETRY_ELSEWHERE},
-        [DSDN_HTTP_NO_MEMORY] = {DSDN_DA_UNAVAILABLE, DSDN_RETRY_NEVER},
-    };
-    return meanings[end];
+    switch (end) {
+    case DSDN_HTTP_TIMEOUT: return DSDN_DA_TIMEOUT;
+    case DSDN_HTTP_TOO_LARGE:
+    case DSDN_HTTP_UNPACKS_TOO_LARGE:
+    case DSDN_HTTP_BAD_PACKING:
+    case DSDN_HTTP_PROTOCOL: return DSDN_DA_MALFORMED;
+    default: return DSDN_DA_UNAVAILABLE;
+    }
 }
 
 static struct dsdn_rpc_meaning of_error(const struct dsdn_rpc_answer *answer)
@@ -49,21 +46,29 @@ static struct dsdn_rpc_meaning of_error(const struct dsdn_rpc_answer *answer)
     }
 }
 
+enum http_verdict dsdn_rpc_verdict(const struct dsdn_http_answer *http, const struct dsdn_rpc_answer *answer)
+{
+    if (!answer || !answer->failed) return http_judge(http);
+    /* A node has two statuses for its errors.  Its text may quote the rate limit of one of its peers. */
+    bool own = answer->code == DSDN_RPC_APPLICATION || answer->code == DSDN_RPC_PANIC || of_error(answer).retry != DSDN_RETRY_BACKOFF;
+    if (own && (http->status == 200 || http->status == 500)) return HTTP_FINAL;
+    return http_judge_rpc_error(http, answer->code, answer->message);
+}
+
 struct dsdn_rpc_meaning dsdn_rpc_meaning(const struct dsdn_http_answer *http,
                                          const struct dsdn_rpc_answer *answer)
 {
-    if (http->end != DSDN_HTTP_ANSWERED) return of_transfer(http->end);
+    enum http_verdict verdict = dsdn_rpc_verdict(http, answer);
+    if (http->end == DSDN_HTTP_NO_MEMORY) return (struct dsdn_rpc_meaning){DSDN_DA_UNAVAILABLE, DSDN_RETRY_NEVER};
+    if (verdict == HTTP_BUSY || verdict == HTTP_LIMITED) return (struct dsdn_rpc_meaning){DSDN_DA_UNAVAILABLE, DSDN_RETRY_BACKOFF};
+    if (http->end != DSDN_HTTP_ANSWERED)
+        return (struct dsdn_rpc_meaning){of_transfer(http->end), verdict == HTTP_BROKEN ? DSDN_RETRY_BACKOFF : DSDN_RETRY_ELSEWHERE};
     switch (http->status) {
     case 401: return (struct dsdn_rpc_meaning){DSDN_DA_UNAUTHORISED, DSDN_RETRY_TOKEN};
     case 403: return (struct dsdn_rpc_meaning){DSDN_DA_UNAUTHORISED, DSDN_RETRY_NEVER};
-    case 429:
-    case 502:
-    case 503:
-    case 504: return (struct dsdn_rpc_meaning){DSDN_DA_UNAVAILABLE, DSDN_RETRY_BACKOFF};
     default: break;
     }
     if (answer && answer->failed) return of_error(answer);
-    if (http->status == 500) return (struct dsdn_rpc_meaning){DSDN_DA_UNAVAILABLE, DSDN_RETRY_BACKOFF};
     if (!answer || http->status != 200)
         return (struct dsdn_rpc_meaning){DSDN_DA_MALFORMED, DSDN_RETRY_ELSEWHERE};
     return (struct dsdn_rpc_meaning){DSDN_DA_PRESENT, DSDN_RETRY_NEVER};

@@ -136,6 +136,7 @@ struct dsdn_submit_meaning dsdn_submit_meaning(const struct dsdn_rpc_end *end)
         return named ? (struct dsdn_submit_meaning){DSDN_OUTCOME_INCLUDED, ""}
                      : (struct dsdn_submit_meaning){DSDN_OUTCOME_UNKNOWN, UNSURE};
     }
+    if (end->unsure) return (struct dsdn_submit_meaning){DSDN_OUTCOME_UNKNOWN, UNSURE};
     if (by_code(message, "rejected by the node with execution ", &meaning)) return meaning;
     if (by_code(message, "broadcast tx error: hash ", &meaning)) {
         /* another endpoint did not answer: it may have taken the transaction */

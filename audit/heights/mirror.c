@@ -162,7 +162,7 @@ int mirror_open(struct mirror *m, const char *name, bool alone, const struct aud
                 struct dsdn_error *error)
 {
     const bool takes_genesis = !genesis->bytes;
-    *m = (struct mirror){.name = name, .server = {.timeout_ms = celestia_timeout_ms(options), .attempts = ATTEMPTS}};
+    *m = (struct mirror){.name = name, .server = {.timeout_ms = celestia_timeout_ms(options), .attempts = ATTEMPTS, .alone = alone}};
     if (!*name || strlen(name) > MIRROR_NAME_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "the URL or path of a folder of days must have 1 to %d characters", MIRROR_NAME_MAX);
     int rc = strstr(name, "://") ? dsdn_http_check(name, error) : DSDN_OK;

@@ -119,6 +119,17 @@ static void an_empty_block_takes_one_request_and_the_status_is_polled(void **sta
     assert_int_equal(expect("/v2/status")->request.timeout_ms, 30000);
 }
 
+static void retry_after_is_obeyed(void **state)
+{
+    struct dsdn_http_call *call = expect("/v2/status");
+    (void)state;
+    assert_int_equal(call->request.coding, DSDN_HTTP_PACKED);
+    http_reply(call, 429, "");
+    call->answer.retry_after_s = 5;
+    for (int second = 0; second < 5; second++, now_ms += 1001) assert_true(read_next() == DSDN_E_AGAIN && !http_calls);
+    expect("/v2/status");
+}
+
 static void a_wait_lasts_as_long_as_allowed_unless_a_request_fails(void **state)
 {
     (void)state;
@@ -695,6 +706,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(an_empty_block_takes_one_request_and_the_status_is_polled),
+        TEST(retry_after_is_obeyed),
         TEST(a_wait_lasts_as_long_as_allowed_unless_a_request_fails),
         TEST(a_failure_is_reported_until_the_next_success),
         TEST(the_status_of_a_refused_block_says_whether_waiting_helps),

@@ -30,8 +30,9 @@ static const struct dsdn_endpoint_options nodes[] = {
 
 static struct rule rules[3];
 static int head_padding;
-static const char *refused; /* these requests get the status, with "Retry-After: 1000" */
+static const char *refused; /* these requests get the status, with this Retry-After */
 static long refusal_status;
+static uint32_t retry_after_s;
 static uint64_t released, silent_ms;
 static bool head_announced;
 static char asked[1 << 15];
@@ -111,7 +112,7 @@ static void serve(struct dsdn_http_call *call)
     call->taken = true;
     if (refused && strstr(name, refused)) {
         http_reply(call, refusal_status, "");
-        call->answer.retry_after_s = 1000;
+        call->answer.retry_after_s = retry_after_s;
         return;
     }
     for (size_t i = COUNT(rules); i--;)
@@ -177,6 +178,7 @@ static int close_all(void **state)
     *asked = 0;
     head_padding = 0;
     refused = NULL;
+    retry_after_s = 1000;
     silent_ms = 0;
     memset(rules, 0, sizeof rules);
     (void)dsdn_devnet_faults_clear(&node->faults, 0);
@@ -245,6 +247,63 @@ static void a_node_that_refuses_everything_is_unavailable_and_not_asked_for_rows
     refused = NULL;
     assert_int_equal(read_next(), DSDN_DA_PRESENT);
     assert_int_equal(count("share.GetRow"), 0);
+}
+
+static bool is_present_within(int seconds)
+{
+    for (; seconds; seconds--, now_ms += 1000) {
+        enum dsdn_da_answer answer = read_next();
+        if (answer == DSDN_DA_PRESENT) return true;
+        assert_int_equal(error.code, DSDN_E_AGAIN);
+    }
+    return false;
+}
+
+static void rows_replace_a_failing_method_but_not_a_failing_proxy(void **state)
+{
+    static const long statuses[] = {408, 500, 503, 524};
+    (void)state;
+    for (size_t i = 0; i < 2 * COUNT(statuses); i++) {
+        OPEN(.from = 41, .to = 41);
+        refused = DATA;
+        refusal_status = statuses[i / 2];
+        retry_after_s = 0;
+        assert_int_equal(read_next(), DSDN_DA_UNAVAILABLE);
+        if (i % 2) {
+            refused = "a ";
+            assert_false(is_present_within(20));
+            refused = NULL;
+        }
+        assert_true(is_present_within(10));
+        assert_int_equal(count("share.GetRow"), i % 2 ? 0 : 2);
+    }
+}
+
+static void a_limit_in_a_json_rpc_error_leads_to_no_rows(void **state)
+{
+    (void)state;
+    OPEN(.from = 41, .to = 41);
+    rules[0] = (struct rule){DATA, "'error':{'code':-32005,'message':'no'}", 0};
+    assert_false(is_present_within(20));
+    rules[0].request = NULL;
+    assert_true(is_present_within(60) && count(DATA) < 10 && !count("share.GetRow"));
+}
+
+static void damaged_compression_is_named_and_not_asked_for_again(void **state)
+{
+    enum dsdn_da_answer answer;
+    (void)state;
+    OPEN(.from = 41, .to = 41);
+    assert_int_equal(dsdn_reader_next(reader, 0, &height, &answer, &error), DSDN_E_AGAIN);
+    assert_int_equal(http_calls->request.coding, DSDN_HTTP_PACKED);
+    http_reply(http_calls, 200, "{'jsonrpc':");
+    http_calls->answer.packed = true;
+    assert_int_equal(read_next(), DSDN_DA_MALFORMED);
+    assert_contains(error.message, "the compressed response is damaged");
+    rules[0].request = "a ";
+    now_ms += 10000;
+    assert_int_equal(read_next(), DSDN_DA_FUTURE);
+    assert_int_equal(http_calls->request.coding, DSDN_HTTP_PLAIN);
 }
 
 static void options_have_their_limits(void **state)
@@ -812,6 +871,9 @@ int main(void)
         cmocka_unit_test_teardown(a_silent_range_is_given_up_after_10_seconds, close_all),
         cmocka_unit_test_teardown(the_patience_with_silent_data_grows_to_a_limit, close_all),
         cmocka_unit_test_teardown(data_ahead_waits_for_memory_and_for_a_free_request, close_all),
+        cmocka_unit_test_teardown(rows_replace_a_failing_method_but_not_a_failing_proxy, close_all),
+        cmocka_unit_test_teardown(a_limit_in_a_json_rpc_error_leads_to_no_rows, close_all),
+        cmocka_unit_test_teardown(damaged_compression_is_named_and_not_asked_for_again, close_all),
         cmocka_unit_test_teardown(a_pause_for_the_rate_limit_is_bounded_and_no_timeout, close_all),
         cmocka_unit_test_teardown(a_node_that_refuses_everything_is_unavailable_and_not_asked_for_rows, close_all),
         cmocka_unit_test_teardown(ranges_beyond_the_limit_are_requested_singly, close_all),

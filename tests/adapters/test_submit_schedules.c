@@ -42,7 +42,8 @@ enum {
 #define TROUBLES(X)                                                                                          \
     X(none)                                                                                                  \
     X(drop_before) X(drop_taken) X(drop_half) X(hold) X(not_found) X(evicted) X(code_13) X(code_19)          \
-        X(code_20) X(rejected_32) X(restart_before) X(restart_taken) X(wrong_height) X(proxy_502) X(busy)
+        X(code_20) X(rejected_32) X(restart_before) X(restart_taken) X(wrong_height) X(proxy_502) X(busy) \
+            X(proxy_page) X(proxy_error)
 enum trouble {
 #define X(name) name,
     TROUBLES(X)
@@ -220,6 +221,12 @@ static void fail_call(struct conn *c, const char *message)
            (unsigned long long)c->id, message);
 }
 
+static int proxy_status(struct world *w)
+{
+    static const int statuses[] = {408, 500, 503, 504, 520, 522, 524};
+    return statuses[rnd(w, sizeof statuses / sizeof *statuses)];
+}
+
 static void submit(struct world *w, struct conn *c, const uint8_t batch[32])
 {
     c->trouble = (enum trouble)rnd(w, TROUBLE_CNT);
@@ -254,6 +261,12 @@ static void submit(struct world *w, struct conn *c, const uint8_t batch[32])
     case evicted: fail_call(c, "eviction poll timeout: transaction 0A was evicted "); break;
     case code_19: fail_call(c, "broadcast tx error: hash 0A error:  code: 19"); break;
     case proxy_502: answer(c, 502, "Bad Gateway"); break;
+    /* These two have words that would mean a certain refusal if they came from the node. */
+    case proxy_page: answer(c, proxy_status(w), "<p>server busy"); break;
+    case proxy_error:
+        answer(c, proxy_status(w), "{\"jsonrpc\":\"2.0\",\"id\":null,\"error\":{\"code\":%d,\"message\":\"invalid reply\"}}",
+               rnd(w, 2) ? -32000 : 0);
+        break;
     default: break; /* none, drop_half: when it landed; hold: never */
     }
 }

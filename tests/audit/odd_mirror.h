@@ -75,6 +75,16 @@ static void odd_answer(struct odd_request *r, FILE *out)
                       does(r, "portal") ? 200 : 404);
         return;
     }
+    if (does(r, "busy") && r->earlier < 4) {
+        static const char *const refusals[] = {"HTTP/1.0 408\r\n\r\n", "HTTP/1.0 503\r\n\r\n", "",
+                                               "HTTP/1.0 522\r\n\r\n"};
+        (void)fputs(refusals[r->earlier], out);
+        return;
+    }
+    if (does(r, "garbles") && (does(r, "always") || strstr(r->head, "gzip"))) {
+        (void)fputs("HTTP/1.0 200\r\nContent-Encoding: gzip\r\n\r\nThis is not gzip.", out);
+        return;
+    }
     if (r->is_index && does(r, "endless")) {
         (void)fputs("HTTP/1.0 200\r\n\r\n", out);
         while (!ferror(out)) (void)fprintf(out, "%04000d\n", 0);

@@ -49,7 +49,7 @@ static int tear_down(void **state)
 }
 
 /* The result lives until the next exchange. */
-static struct dsdn_http_answer exchange(struct dsdn_http_request request, const char *response)
+static struct dsdn_http_answer exchange_bytes(struct dsdn_http_request request, const char *response, size_t len)
 {
     struct dsdn_http_answer answer;
     int fd = -1;
@@ -65,12 +65,54 @@ static struct dsdn_http_answer exchange(struct dsdn_http_request request, const 
         (void)recv(fd, asked + strlen(asked), sizeof asked - 1 - strlen(asked), MSG_DONTWAIT);
         const char *blank = strstr(asked, "\r\n\r\n");
         if (!response || !blank || strlen(blank + 4) < request.body.len) continue;
-        assert_int_equal(send(fd, response, strlen(response), 0), strlen(response));
+        assert_int_equal(send(fd, response, len, 0), len);
         shutdown(fd, SHUT_WR);
         response = NULL;
     }
     close(fd);
     return answer;
+}
+
+static struct dsdn_http_answer exchange(struct dsdn_http_request request, const char *response)
+{
+    return exchange_bytes(request, response, response ? strlen(response) : 0);
+}
+
+/* Both are 1,000 times "a". */
+#define GZIP "\x1f\x8b\x08\x00\x00\x00\x00\x00\x02\x03\x4b\x4c\x1c\x05\xa3" "\x60\x14\x0c\x77\x00\x00\x03\xda\x38\x9a\xe8\x03\x00\x00"
+#define ZSTD "\x28\xb5\x2f\xfd\x00\x00\x43\x1f\x00\x61"
+#define CODED(coding, body) "HTTP/1.1 200 OK\r\nContent-Encoding: " coding "\r\n\r\n" body
+#define BYTES(text) text, sizeof(text) - 1
+
+static void the_limit_is_on_the_unpacked_size(void **state)
+{
+    static const struct {
+        const char *response;
+        size_t len, most;
+        enum dsdn_http_end end;
+    } cases[] = {{BYTES(CODED("gzip", GZIP)), 1000, DSDN_HTTP_ANSWERED},
+                 {BYTES(CODED("gzip", GZIP)), 999, DSDN_HTTP_UNPACKS_TOO_LARGE},
+                 {BYTES(CODED("zstd", ZSTD)), 1000, DSDN_HTTP_ANSWERED},
+                 {BYTES(CODED("zstd", ZSTD)), 999, DSDN_HTTP_UNPACKS_TOO_LARGE},
+                 {BYTES(CODED("zstd", GZIP)), 1000, DSDN_HTTP_BAD_PACKING},
+                 {BYTES(CODED("gzip, identity", GZIP)), 1000, DSDN_HTTP_BAD_PACKING},
+                 {BYTES(CODED("identity", "abc")), 2, DSDN_HTTP_TOO_LARGE}};
+    const bool has_zstd = curl_version_info(CURLVERSION_NOW)->features & CURL_VERSION_ZSTD;
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const struct dsdn_http_request request = {.get = true, .answer_max = cases[i].most, .coding = DSDN_HTTP_PACKED};
+        if (!has_zstd && strstr(cases[i].response, "zstd")) continue;
+        const struct dsdn_http_answer a = exchange_bytes(request, cases[i].response, cases[i].len);
+        if (a.end != cases[i].end || a.body.len != (a.end ? 0 : 1000)) fail_msg("case %zu: %s", i, dsdn_http_end_name(a.end));
+        assert_non_null(strstr(asked, "gzip"));
+    }
+}
+
+static void other_requests_get_the_bytes_as_they_were_sent(void **state)
+{
+    const struct dsdn_http_answer a = exchange_bytes((struct dsdn_http_request){.get = true}, BYTES(CODED("gzip", GZIP)));
+    (void)state;
+    assert_true(a.body.len == sizeof GZIP - 1 && !a.packed && !strstr(asked, "Accept-Encoding"));
 }
 
 static bool count_bytes(void *self, const uint8_t *bytes, size_t len)
@@ -316,6 +358,8 @@ int main(void)
         cmocka_unit_test(https_on_loopback_uses_no_proxy),
         cmocka_unit_test(a_failed_handshake_gets_advice),
         cmocka_unit_test(silence_lasts_until_16_kib_or_a_streamed_byte_arrive),
+        cmocka_unit_test(the_limit_is_on_the_unpacked_size),
+        cmocka_unit_test(other_requests_get_the_bytes_as_they_were_sent),
         cmocka_unit_test(limits_are_passed_on),
         cmocka_unit_test(only_https_to_another_host_may_use_a_proxy_and_empty_authorities_are_ignored)};
     return cmocka_run_group_tests(tests, set_up, tear_down);

@@ -1,10 +1,12 @@
-#include "adapters/celestia/rate.h"
+#include "net/http_rate.h"
 
 enum {
-    /* The rate is back at the limit after this long and this many requests; after twice as much it is 1.7 times the limit. */
+    /* The rate is back at the limit after this long and this many requests; after twice as much it is 1.7
+       times the limit. */
     CLIMB_MS = 5000,
     CLIMB_REQUESTS = 32,
-    /* What was served says little if few requests were made, so up to this rate a refusal at most halves it. */
+    /* What was served says little if few requests were made, so up to this rate a refusal at most halves it.
+     */
     RATE_MODEST = 32,
     RATE_MIN = 1,
     RECENT_MS = 120000, /* covers a limit per minute */
