@@ -43,10 +43,14 @@ add_account() { # NAME TOKENS[,pool=NAME][,vest=SECONDS][,cliff=SECONDS]
 
 # ---- programs; each start function also restarts one ----
 
-launch() { # NAME COMMAND...
+spawn() { # NAME COMMAND...
     rm -f "$1.line"
     "${@:2}" >"$1.line" 2>>"$1.log" </dev/null &
     pid[$1]=$!
+}
+
+launch() { # NAME COMMAND...: also waits for its first line
+    spawn "$@"
     await launched "$1" && file_has '}' "$1.line" && return
     fail "$1 does not start: $(tail -3 "$1.log")"
     exit 1
@@ -60,10 +64,11 @@ stop() { # NAME [SIGNAL]
 }
 
 # Sets $url, the address of its RPC server, and $da.
-start_devnet() {
+# shellcheck disable=SC2120
+start_devnet() { # OPTION...
     : "${port[devnet]:=$(free_port)}"
     launch devnet dsdn-devnet --listen "127.0.0.1:${port[devnet]}" --home devnet --blocks "every=$block_ms" --first-blocks 3 \
-        --token-file token "${devnet_options[@]}"
+        --token-file token "$@" "${devnet_options[@]}"
     url=http://127.0.0.1:${port[devnet]}
     da="celestia:$url?namespace=$(printf '%038d' 0)6473646e2d65636f6e6f"
 }

@@ -2,15 +2,18 @@
 # Runs sections of docs/how-to/open-a-public-network.md as they are printed, with periods of seconds and the laptop behind NAT.
 # Source it after harness.sh, with the test's arguments.  $create_options and $host_options are added to `create` and `join`.
 hosts=(celestia v{1..8} node{1..4} stranger)
+# shellcheck source=tests/harsh/periods.sh
+. "$(dirname "$0")/../harsh/periods.sh"
 # shellcheck source=tests/e2e/public_network.sh
 . "$(dirname "$0")/public_network.sh" "$@"
 "$lab" home router drops && "$lab" behind router laptop && mkdir laptop || exit 1
 export N1=node1.lab N2=node2.lab N3=node3.lab N4=node4.lab LOST BACKUP
 unset QUORUM
+periods=$(harsh_parameters 500 validator_epoch_ms duty_ms ceremony_ms complaint_ms handoff_ms | xargs)
 cat >bin/dsdn-host <<END
 #!/bin/bash
 case \$1 in
-create) set -- "\$@" ${create_options:-} --unsafe --parameter={ring_wait_ms=0,validator_epoch_ms=6000,duty_ms=30000,ceremony_ms=40000,complaint_ms=3000,handoff_ms=30000} ;;
+create) set -- "\$@" ${create_options:-} --unsafe --parameter=ring_wait_ms=0 $periods ;;
 join | run) set -- "\$@" --idle 3000 ${host_options:-} ;;
 esac
 exec "$1/dsdn-host" "\$@"

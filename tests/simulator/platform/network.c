@@ -317,7 +317,7 @@ static void add_committee(struct genesis_options *genesis)
 
 static void add_parameters(struct genesis_options *genesis)
 {
-    char list[1024], *rest = list;
+    char list[PLAN_PARAMETERS_CAP], *rest = list;
     /* Scenarios without a profile compute with the protocol's default prices. */
     const char *prices = !genesis->profile && genesis->protocol >= PROFILE_PROTOCOL_GUARDED ? "row_fee=10000 row_deposit=0" : "";
     (void)snprintf(list, sizeof list, "%s %s", prices, network.plan.parameters ? network.plan.parameters : "");
@@ -368,6 +368,23 @@ void network_create(uint64_t seed, struct network_plan plan)
 }
 
 /* ---- the whole network ---- */
+
+void network_make_hosts(void)
+{
+    char name[24];
+    SIM_CHECK(!*network.fallback, "the network already has a fallback layer");
+    for (uint32_t i = 0; i < network.plan.committee; i++) {
+        (void)snprintf(name, sizeof name, "validator-%u", i);
+        struct daemon *c = network.members[i], *v = network.validators[i] = daemon_new(DAEMON_VALIDATOR, name);
+        v->options.validator.key = c->key_file;
+        v->options.host.coordinator = c->url;
+        v->options.host.fallback = c->options.host.fallback = network.fallback;
+        (void)sprintf(strchr(network.fallback, 0), "%s%s", i ? "," : "quorum:", v->address);
+        (void)sprintf(strchr(network.coordinators, 0), "%s%s", i ? "," : "", c->url);
+    }
+    for (uint32_t i = 0; i < network.plan.users; i++) network.users[i]->options.coordinator = network.coordinators;
+    network.operator->options.coordinator = network.coordinators;
+}
 
 bool network_is_placed(void)
 {

@@ -16,6 +16,7 @@
 #define GENESIS_FILE "genesis.json"
 
 enum { VALIDATORS_MAX = 8, REPORTERS_MAX = 100, COMMITTEE_MAX = 8, USERS_MAX = 32, NODES_MAX = 160, DAEMONS_MAX = 200 };
+enum { PLAN_PARAMETERS_CAP = 2048 };
 
 enum daemon_kind { DAEMON_COORDINATOR, DAEMON_VALIDATOR, DAEMON_NODE, DAEMON_GATEWAY };
 
@@ -76,6 +77,7 @@ struct network {
     struct user *users[USERS_MAX];
     struct user *operator; /* of all nodes */
     char fallback[400];    /* the fallback layers, as --fallback takes them */
+    char coordinators[COMMITTEE_MAX * 32]; /* the URLs of all members, after network_make_hosts */
 };
 extern struct network network;
 
@@ -84,6 +86,10 @@ extern struct network network;
 void network_create(uint64_t seed, struct network_plan plan);
 void network_start(void);
 void network_end(void);
+
+/* Before network_start, makes each member of the committee a host: validators[i] gets the key of members[i], and these are the
+ * fallback quorum.  Users know all hosts.  The plan must have no other validators. */
+void network_make_hosts(void);
 
 /* Runs until all running daemons have applied the same batch, checks that their state roots are equal, and returns the
  * number of batches.  `root` may be NULL. */

@@ -13,9 +13,7 @@ enum { HOSTS = 4, FOUNDERS = 3, NEWCOMERS = 9 };
 #define DELEGATION (10000000 * TOKEN)
 
 static struct {
-    struct daemon *validators[HOSTS]; /* each with the key of network.members[i] */
     struct daemon *observer;
-    char coordinators[HOSTS * 32];
     uint32_t used_keys; /* of users, who become validators */
     struct test_file last_file;
 } net;
@@ -94,7 +92,7 @@ static void work_until(uint64_t end_ms)
 static void start_host(uint32_t host)
 {
     daemon_start(network.members[host]);
-    daemon_start(net.validators[host]);
+    daemon_start(network.validators[host]);
 }
 
 static void give_key(struct daemon *coordinator, const struct dsdn_sign_key *key)
@@ -108,7 +106,7 @@ static void give_key(struct daemon *coordinator, const struct dsdn_sign_key *key
 
 static void destroy_host(uint32_t host)
 {
-    struct machine *both[] = {network.members[host]->machine, net.validators[host]->machine};
+    struct machine *both[] = {network.members[host]->machine, network.validators[host]->machine};
     sim_note("host %u is destroyed", host);
     for (int i = 0; i < 2; i++) {
         machine_lose_power(both[i]);
@@ -148,19 +146,7 @@ static void create_network(uint64_t seed, uint32_t nodes, uint32_t version)
     memset(&net, 0, sizeof net);
     net.used_keys = FOUNDERS;
     net.observer = network.gateway;
-    for (uint32_t i = 0; i < HOSTS; i++) {
-        struct daemon *c = network.members[i],
-                      *v = daemon_new(DAEMON_VALIDATOR, desk_format("validator-%u", i));
-        net.validators[i] = v;
-        v->options.validator.key = c->key_file;
-        v->options.host.coordinator = c->url;
-        v->options.host.fallback = c->options.host.fallback = network.fallback;
-        (void)sprintf(strchr(network.fallback, 0), "%s%s", i ? "," : "quorum:", v->address);
-        (void)sprintf(strchr(net.coordinators, 0), "%s%s", i ? "," : "", c->url);
-    }
-    for (uint32_t i = 0; i < network.plan.users; i++)
-        network.users[i]->options.coordinator = net.coordinators;
-    network.operator->options.coordinator = net.coordinators;
+    network_make_hosts();
 }
 
 static void open_network(uint64_t seed, uint32_t nodes, uint32_t version)
@@ -336,9 +322,9 @@ SCENARIO(membership_restores_two_hosts, 1)
     heir->options.host.fallback = network.fallback;
     daemon_start(heir);
     for (uint32_t i = 0; i < HOSTS; i++) {
-        command = net.validators[i]->options.validator;
+        command = network.validators[i]->options.validator;
         command.authority = heir->id;
-        run(net.validators[i]->machine, agree, &command);
+        run(network.validators[i]->machine, agree, &command);
     }
     sim_run(5 * MINUTE);
     desk_open(network.members[3]);
@@ -347,7 +333,7 @@ SCENARIO(membership_restores_two_hosts, 1)
     sim_set_idle(10 * SECOND);
     sim_run(6 * HOUR);
     sim_set_idle(SECOND);
-    run(net.validators[HOSTS - 1]->machine, take_over, &command);
+    run(network.validators[HOSTS - 1]->machine, take_over, &command);
     SIM_AWAIT(dsdn_head(state())->authority_epoch == 3, 20 * MINUTE);
     daemon_stop(heir);
     work_until(sim.now_ms + MINUTE);
@@ -430,9 +416,10 @@ SCENARIO(membership_of_an_old_network_moves_when_told, 1)
     for (uint32_t i = HOSTS; i--;) { /* the entrant is the last to agree */
         sim_run(6 * MINUTE);
         SIM_CHECK(!dsdn_head(state())->quorum_set, "the set has changed without host %u", i);
-        daemon_stop(net.validators[i]);
-        SIM_CHECK(validator_read_quorum_set(&net.validators[i]->options.validator, "follow"), "no such mode");
-        daemon_start(net.validators[i]);
+        daemon_stop(network.validators[i]);
+        SIM_CHECK(validator_read_quorum_set(&network.validators[i]->options.validator, "follow"),
+                  "no such mode");
+        daemon_start(network.validators[i]);
     }
     SIM_AWAIT(hosts_are_the_quorum_set(), 6 * MINUTE);
     network_end();
