@@ -220,7 +220,10 @@ static void conclude_file(struct download *d, const struct dsdn_http_answer *a)
     if (!d->streamed) read_headers(d, a->status != 200);
     d->no_ranges = d->encoded || (a->status != 200 && !grew && d->from);
     if (answered) (void)snprintf(d->trouble, sizeof d->trouble, "the transfer stops after %llu bytes", (unsigned long long)d->received);
-    if (a->end == DSDN_HTTP_BAD_PACKING && grew && !d->whole) d->doubt = dsdn_http_end_text(a->end);
+    if (a->end == DSDN_HTTP_BAD_PACKING && grew && !d->whole) {
+        d->doubt = dsdn_http_end_text(a->end);
+        d->joined = true;
+    }
     if (d->whole && answered)
         conclude_whole(d);
     else if (!d->whole && (d->received >= d->len || d->received >= d->stated))

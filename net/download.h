@@ -39,8 +39,8 @@ void download_turn(struct download *d);
  * more.  NOT_FOUND: the server has no such file.  AGAIN: it has failed too often, or for too long.  IO: it refuses. */
 int download_read(struct download *d, uint8_t *bytes, size_t cap, size_t *len, struct dsdn_error *error);
 
-/* For a reader that finds the bytes wrong.  download_is_joined: they came from several responses, so a new download may give others.
- * download_doubt: why they may not be those of the expected file; NULL: there is no such reason. */
+/* For a reader that finds the bytes wrong.  download_is_joined: they came from several responses or a damaged one, so a new
+ * download may give others.  download_doubt: why they may not be those of the expected file; NULL: there is no such reason. */
 bool download_is_joined(const struct download *d);
 const char *download_doubt(const struct download *d);
 
