@@ -14,7 +14,7 @@ struct restore {
     /* The latest entry. */
     struct dsdn_guest_entry entry;
     char path[DSDN_GUEST_PATH_MAX + 1];
-    const char *name;
+    char *name;
     int parent, file;
     bool resumes;
     uint64_t id;

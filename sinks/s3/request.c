@@ -97,7 +97,7 @@ static int by_name_and_line(const void *a, const void *b)
 
 const char *s3_pair_find(const struct dsdn_pair *sorted, size_t cnt, const char *name)
 {
-    const struct dsdn_pair *found = bsearch(&(struct dsdn_pair){name, NULL}, sorted, cnt, sizeof *sorted, by_name);
+    const struct dsdn_pair *found = bsearch(&(struct dsdn_pair){.name = name}, sorted, cnt, sizeof *sorted, by_name);
     return found ? found->value : NULL;
 }
 

@@ -64,7 +64,7 @@ static void resumes_until_an_id_is_too_old(void **state)
         event_history_close(h);
         h = event_history_open(&dsdn_io_system, path, SEGMENT, (uint64_t)i);
         append(h, i);
-        char expected[16];
+        char expected[40];
         snprintf(expected, sizeof expected, "%02d %02d %02d ", i - 2, i - 1, i);
         assert_string_equal(after(h, ids[i - 3]), expected);
     }

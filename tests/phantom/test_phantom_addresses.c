@@ -31,7 +31,7 @@ static void bip32(json_t *context, json_t *c)
     uint8_t seed[64];
     struct phantom_bip32 key;
     assert_true(phantom_bip32_master(&key, seed, unhex(GET(c, "seed"), seed).len));
-    for (char *p = strchr(json_string_value(GET(c, "path")), '/'); p; p = strchr(p, '/')) {
+    for (char *p = (char *)strchr(json_string_value(GET(c, "path")), '/'); p; p = strchr(p, '/')) {
         uint32_t index = (uint32_t)strtoul(p + 1, &p, 10);
         bool hardened = *p == 'h';
         if (hardened) index += PHANTOM_HARDENED;

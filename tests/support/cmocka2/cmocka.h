@@ -13,10 +13,11 @@
 #undef assert_ptr_equal
 #undef assert_ptr_not_equal
 #undef assert_in_range
-#define assert_null(p)                      assert_false((uintptr_t)(p))
-#define assert_non_null(p)                  assert_true((uintptr_t)(p))
-#define assert_ptr_equal(a, b)              assert_uint_equal((uintptr_t)(a), (uintptr_t)(b))
-#define assert_ptr_not_equal(a, b)          assert_uint_not_equal((uintptr_t)(a), (uintptr_t)(b))
-#define assert_in_range(value, least, most) assert_uint_in_range(value, least, most)
+#define assert_null(p)             assert_false((uintptr_t)(p))
+#define assert_non_null(p)         assert_true((uintptr_t)(p))
+#define assert_ptr_equal(a, b)     assert_uint_equal((uintptr_t)(a), (uintptr_t)(b))
+#define assert_ptr_not_equal(a, b) assert_uint_not_equal((uintptr_t)(a), (uintptr_t)(b))
+#define assert_in_range(value, least, most)                                                                  \
+    _assert_uint_in_range((uintmax_t)(value), (uintmax_t)(least), (uintmax_t)(most), __FILE__, __LINE__)
 
 #endif
