@@ -149,8 +149,9 @@ static void store_minute(struct hosted *h)
 static uint64_t inherited_minute(const struct hosted *h, uint64_t now)
 {
     const struct service_lease *lease = &h->data.lease.spooled;
-    uint64_t minute = MAX(lease->scheduled_minute, load_minute(h));
-    if (!lease->loss.returned) minute = MAX(minute, lease->loss.until_ms / MINUTE_MS);
+    uint64_t stored = load_minute(h), minute = MAX(lease->scheduled_minute, stored);
+    bool has_restarted = stored && dsdn_equal32(lease->loss.node, h->node->key.public_key);
+    if (!lease->loss.returned && !has_restarted) minute = MAX(minute, lease->loss.until_ms / MINUTE_MS);
     return minute ? minute : now;
 }
 
@@ -160,8 +161,10 @@ static void mark_due(struct instance *i)
 {
     struct hosted *h = i->service;
     uint64_t now = clock_time() / MINUTE_MS;
-    if (h->scheduled_term != h->held_term)
+    if (h->scheduled_term != h->held_term) {
         h->scheduled_minute = MAX(h->scheduled_minute, inherited_minute(h, now));
+        if (i->version->body->schedule.len) store_minute(h);
+    }
     if (h->scheduled_minute > now + CATCH_UP_MINUTES) h->scheduled_minute = now;
     h->scheduled_term = h->held_term;
     if (now <= h->scheduled_minute) return;

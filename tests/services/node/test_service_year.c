@@ -1,4 +1,4 @@
-/* link: --wrap=follower_state --wrap=follower_address --wrap=clock_ticks --wrap=clock_time
+/* link: --wrap=open --wrap=follower_state --wrap=follower_address --wrap=clock_ticks --wrap=clock_time
  * --wrap=remote_calls --wrap=statvfs */
 /* A service runs for a year without its owner, while its nodes die one after another.  The nodes, their
  * guests and the reducers are real, and the storage network is in memory.  The nodes are stepped only while
@@ -502,6 +502,12 @@ static void the_writes_of_a_trial_reach_neither_the_standby_nor_the_bucket(void 
     assert_true(has_printed(find(SERVICE_SERVING), "kept+secret"));
 }
 
+/* pass_until does not wait for a guest that is starting. */
+static bool is_listening(const struct machine *m)
+{
+    return m && service_on(m)->instance && service_on(m)->instance->listening_ms;
+}
+
 static void a_scheduled_run_in_a_move_or_a_restart_comes_late_and_once(void **unused)
 {
     enum { MINUTE_MS = 60000 };
@@ -518,7 +524,7 @@ static void a_scheduled_run_in_a_move_or_a_restart_comes_late_and_once(void **un
     AWAIT(find(SERVICE_SERVING) && status_of(find(SERVICE_SERVING)).running == 4);
     pass_until(first * MINUTE_MS - 10000);
     destroy(find(SERVICE_SERVING));
-    AWAIT(find(SERVICE_SERVING));
+    AWAIT(is_listening(find(SERVICE_SERVING)));
     struct node_service *p = &find(SERVICE_SERVING)->node;
     pass_until((first + 2) * MINUTE_MS - 10000);
     assert_int_equal(count_logged("`moved`, as scheduled"), 1);
@@ -527,11 +533,30 @@ static void a_scheduled_run_in_a_move_or_a_restart_comes_late_and_once(void **un
         hosting_close(p);
         t.ticks += 20000;
         assert_int_equal(hosting_open(p, NULL), 0);
-        AWAIT(find(SERVICE_SERVING));
+        AWAIT(is_listening(find(SERVICE_SERVING)));
         pass_until(clock_time() + 5000);
         assert_int_equal(count_logged("`restarted`, as scheduled"), 1);
     }
     assert_int_equal(count_logged("as scheduled"), 3);
+}
+
+static bool lacks_fuse;
+
+INSTEAD(int, open, (const char *path, int flags, ...))
+{
+    va_list arguments;
+    va_start(arguments, flags);
+    mode_t mode = flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(arguments, mode_t) : 0;
+    va_end(arguments);
+    return __real_open(lacks_fuse && strcmp(path, "/dev/fuse") == 0 ? "/nonexistent" : path, flags, mode);
+}
+
+static void a_restart_that_loses_data_in_memory_loses_no_scheduled_run(void **unused)
+{
+    lacks_fuse = true;
+    a_scheduled_run_in_a_move_or_a_restart_comes_late_and_once(unused);
+    lacks_fuse = false;
+    assert_true(count_logged("in the memory of a guest that has ended"));
 }
 
 static size_t count_locked(struct hosted *h)
@@ -627,6 +652,7 @@ int main(int argc, char **argv)
         TEST(a_service_returns_when_its_account_is_refilled),
         TEST(the_writes_of_a_trial_reach_neither_the_standby_nor_the_bucket),
         TEST(a_scheduled_run_in_a_move_or_a_restart_comes_late_and_once),
+        TEST(a_restart_that_loses_data_in_memory_loses_no_scheduled_run),
         TEST(a_renewal_does_not_bring_back_a_node_that_the_owner_has_replaced),
         TEST(the_log_locks_snapshots_whichever_node_took_them),
     };
