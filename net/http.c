@@ -4,6 +4,8 @@
 
 #include <arpa/inet.h>
 #include <curl/curl.h>
+#include <glob.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,6 +74,8 @@ static const char *host_authorities(void)
 const char *dsdn_http_tls_advice(const struct dsdn_http_answer *answer)
 {
     if (answer->end != DSDN_HTTP_TLS || !answer->detail) return "";
+    if (strstr(answer->detail, "trust anchors")) /* a newer libcurl gives up before it has heard from the server */
+        return "; no authorities can be read: install ca-certificates or use --ca-file; if the port does not use TLS, write http://";
     if (strstr(answer->detail, "wrong version number")) return "; the port does not use TLS: write http://";
     /* A plain HTTP server answers the handshake or closes the connection, depending on the handshake's random bytes. */
     if (strstr(answer->detail, "SSL_ERROR_SYSCALL") || strstr(answer->detail, "unexpected eof") || strstr(answer->detail, "reset"))
@@ -180,15 +184,25 @@ bool dsdn_http_exposed(const char *url)
 }
 
 /* libcurl knows only the file of the distribution that built it, and the portable archive takes it to others.  On a machine without
- * any file the setting is cleared, because a missing file would also keep libcurl from using a directory of authorities. */
-static CURLcode use_host_authorities(CURL *curl)
+ * any file, the missing one would also keep libcurl from using the directory of authorities.  Not every libcurl lets the setting be
+ * cleared, so a file of that directory stands in. */
+static CURLcode use_host_authorities(CURL *curl, const char *dir)
 {
-    char *built_in = NULL;
+    char *built_in = NULL, pattern[PATH_MAX];
+    glob_t hashed = {0};
     CURLcode code = curl_easy_getinfo(curl, CURLINFO_CAINFO, &built_in);
     if (code || !built_in || access(built_in, R_OK) == 0) return code;
     const char *file = host_authorities();
+    if (!file && dir && *dir && *dir != ':' && !strpbrk(dir, "*?[\\")) {
+        (void)snprintf(pattern, sizeof pattern, "%.*s/????????.0", (int)strcspn(dir, ":"), dir);
+        (void)glob(pattern, 0, NULL, &hashed); /* a failure finds none */
+        for (size_t i = 0; !file && i < hashed.gl_pathc; i++)
+            if (access(hashed.gl_pathv[i], R_OK) == 0) file = hashed.gl_pathv[i];
+    }
     code = curl_easy_setopt(curl, CURLOPT_CAINFO, file);
-    return code ? code : curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, file);
+    if (!code) code = curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, file);
+    globfree(&hashed);
+    return code;
 }
 
 bool dsdn_http_configure(void *curl, const char *url)
@@ -200,7 +214,7 @@ bool dsdn_http_configure(void *curl, const char *url)
     if (!code && (!is_https(url) || is_loopback(url))) code = curl_easy_setopt(curl, CURLOPT_PROXY, "");
     if (code || !is_https(url)) return !code;
     code = curl_easy_setopt(curl, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-    if (!code) code = use_host_authorities(curl);
+    if (!code) code = use_host_authorities(curl, dir);
     if (!code && file && *file) code = curl_easy_setopt(curl, CURLOPT_CAINFO, file);
     if (!code && dir && *dir) code = curl_easy_setopt(curl, CURLOPT_CAPATH, dir);
     return !code;

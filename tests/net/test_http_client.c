@@ -199,6 +199,7 @@ static void a_failed_handshake_gets_advice(void **state)
                                            {"SSL_ERROR_SYSCALL", "closed"},
                                            {"unexpected eof", "closed"},
                                            {"Connection reset", "closed"},
+                                           {"error adding trust anchors", "install ca-certificates"},
                                            {"self-signed", "--ca-file"},
                                            {"local issuer", "--ca-file"}};
     (void)state;
