@@ -11,6 +11,8 @@ cp "$here"/*.wast "$files"
 vectors=${DSDN_VECTORS:-$here/../../../shared/vectors}/wasm
 if [ -d "$vectors" ]; then cp "$vectors"/*.wast "$files"; else skip_part "the official files" "no test vectors"; fi
 cd "$files"
-for file in *.wast; do wast2json --disable-simd "$file" -o "${file%.wast}.json"; done
+# Newer releases of wabt have more features on by default.
+mapfile -t without < <(wast2json --help | grep -oE -e '--disable-(simd|relaxed-simd|exceptions|tail-call|memory64|multi-memory|extended-const)')
+for file in *.wast; do wast2json "${without[@]}" "$file" -o "${file%.wast}.json"; done
 "$bin/wasm-official" ./*.json
 "$bin/wasm-official" --exactly ./*.json >exactly || { cat exactly; exit 1; }

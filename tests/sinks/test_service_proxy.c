@@ -415,7 +415,9 @@ static void ambiguous_messages_are_not_passed_on(void **state)
     for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
         ask(requests[i]);
         AWAIT(sees(NULL));
-        assert_true(sees("HTTP/1.1 400") && !first->stream_cnt);
+        /* A newer libmicrohttpd refuses the unknown coding itself, with the status of RFC 9112. */
+        const bool by_library = i == 0 && MHD_VERSION > 0x01000100 && sees("HTTP/1.1 501");
+        assert_true((by_library || sees("HTTP/1.1 400")) && !first->stream_cnt);
     }
     EXCHANGE(first, GET, "HTTP/1.1 200 OK\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n",
              "more than once");

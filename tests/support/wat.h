@@ -21,9 +21,7 @@ __attribute__((format(printf, 1, 2))) static inline struct dsdn_view wat(const c
     va_end(arguments);
     assert_int_equal(setenv("WAT", text, 1), 0);
     /* NOLINTNEXTLINE(cert-env33-c): a fixed command */
-    FILE *pipe = popen("printf '(module %s)' \"$WAT\" | '" DSDN_WAT2WASM "' - --output=- --no-check --debug-names "
-                       "--enable-exceptions --enable-threads --enable-tail-call --enable-memory64 "
-                       "--enable-multi-memory --enable-extended-const", "r");
+    FILE *pipe = popen("printf '(module %s)' \"$WAT\" | '" DSDN_WAT2WASM "' - --output=- --no-check --debug-names " DSDN_WAT_FEATURES, "r");
     assert_non_null(pipe);
     size_t len = fread(bytes, 1, sizeof bytes, pipe);
     assert_int_equal(pclose(pipe), 0);

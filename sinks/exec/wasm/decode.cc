@@ -1,6 +1,6 @@
 // Runs the decoder (sections.c, body.c) with wabt's type checker.  The only file in C++.
 //
-// Only members of wabt::TypeChecker that are the same from wabt 1.0.32 to 1.0.41 are called.
+// Only members of wabt::TypeChecker that are the same from wabt 1.0.32 to 1.0.42 are called.
 
 #include <cstdint>
 #include <map>
