@@ -46,7 +46,7 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   add_compile_options(-march=x86-64-v2)
 endif()
 if(CMAKE_C_COMPILER_ID MATCHES "Clang") # gcc looks for changes of sign, and does not take enumerations for unsigned
-  add_compile_options(-Wno-gnu-zero-variadic-macro-arguments -Wno-sign-conversion)
+  add_compile_options(-Wno-gnu-zero-variadic-macro-arguments -Wno-sign-conversion -Wno-enum-float-conversion)
 endif()
 # The magic numbers of formats are strings without a terminator.
 if((CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 15) OR

@@ -50,6 +50,12 @@ int mkdir(const char *path, mode_t mode)
     return errno = EROFS, -1;
 }
 
+int fchmod(int fd, mode_t mode)
+{
+    (void)fd, (void)mode;
+    return errno = EROFS, -1;
+}
+
 int rename(const char *from, const char *to)
 {
     (void)from, (void)to;

@@ -192,7 +192,7 @@ int main(void)
                                        cmocka_unit_test(connections_are_limited_and_end_with_the_proxy)};
     int pair[2];
     if (!isolate()) {
-        puts("skipped: it needs user and network namespaces, veth and the ip command");
+        puts("[  SKIPPED ] all (needs user and network namespaces, veth and the ip command)");
         (void)fflush(stdout);
         _exit(SKIPPED);
     }
