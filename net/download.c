@@ -156,9 +156,9 @@ static void start_call(struct download *d, const char *url)
     d->from = d->no_ranges ? 0 : d->received;
     d->streamed = 0;
     d->round = d->server->policy.rate.round;
-    const enum dsdn_http_coding coding = d->whole ? http_policy_coding(&d->server->policy) : DSDN_HTTP_PLAIN;
     const struct dsdn_http_request request = {
-        .url = url, .get = true, .from = d->from, .coding = coding, .fresh = d->whole, .answer_max = PAGE_MAX, .stream = receive, .self = d};
+        .url = url, .get = true, .from = d->from, .coding = DSDN_HTTP_PLAIN, .fresh = d->whole,
+        .answer_max = PAGE_MAX, .stream = receive, .self = d};
     (void)dsdn_http_start(d->http, &request, &d->call, &d->end);
 }
 
@@ -276,6 +276,11 @@ static void turn(struct download *d, uint32_t wait_ms)
     } else if (dsdn_http_silent_ms(d->call) > STALL_MIN_MS && dsdn_http_silent_ms(d->call) > d->server->timeout_ms / 3) {
         conclude(d, &(struct dsdn_http_answer){.end = DSDN_HTTP_TIMEOUT, .detail = ""});
     }
+}
+
+const char *download_trouble(const struct download *d)
+{
+    return d->fruitless > REPEATS_MAX && *d->trouble ? d->trouble : NULL;
 }
 
 void download_turn(struct download *d)

@@ -316,6 +316,7 @@ static size_t take_header(char *line, size_t size, size_t cnt, void *self)
 
 static CURLcode set_coding(struct dsdn_http_call *c, enum dsdn_http_coding coding)
 {
+    c->answer.coding = coding;
     if (coding == DSDN_HTTP_AS_SENT) return CURLE_OK;
     const char *accepted = coding == DSDN_HTTP_PLAIN ? "identity" : "";
     CURLcode code = curl_easy_setopt(c->easy, CURLOPT_ACCEPT_ENCODING, accepted);

@@ -106,6 +106,7 @@ struct dsdn_http_answer {
     uint64_t received;     /* bytes of body, also of an answer that broke off */
     const char *location;  /* target of a redirect, or NULL; lives as long as the body */
     uint32_t retry_after_s; /* what Retry-After asks for; 0: nothing */
+    enum dsdn_http_coding coding; /* of the request */
     bool packed;           /* the body came compressed, and the request had it unpacked */
     const char *detail;    /* TLS: libcurl's reason; else "".  The call's, until dsdn_http_end_call */
 };

@@ -49,6 +49,25 @@ enum http_verdict http_judge_rpc_error(const struct dsdn_http_answer *answer, in
     return busy && answer->status == 200 ? HTTP_BUSY : verdict;
 }
 
+enum http_verdict http_judge_unreadable(const struct dsdn_http_answer *answer)
+{
+    char text[1024] = "";
+    if (answer->status != 200 || !answer->body.len || answer->body.len >= sizeof text)
+        return http_judge(answer);
+    memcpy(text, answer->body.bytes, answer->body.len);
+    return http_judge_rpc_error(answer, strstr(text, "-32005") ? RPC_LIMIT : 0, text);
+}
+
+bool http_is_badly_packed(const struct dsdn_http_answer *answer)
+{
+    const struct dsdn_view body = answer->body;
+    if (answer->status != 200 || http_judge_unreadable(answer) == HTTP_LIMITED) return false;
+    if (body.len && body.bytes[0] == '<') return false;
+    for (size_t i = 0; i < body.len && i < 16; i++)
+        if (body.bytes[i] < '\t' || body.bytes[i] > '~') return true;
+    return answer->packed;
+}
+
 uint64_t http_pause_ms(const struct dsdn_http_answer *answer, uint64_t otherwise_ms)
 {
     const uint64_t asked_ms = UINT64_C(1000) * answer->retry_after_s;
@@ -60,6 +79,7 @@ uint64_t http_pause_ms(const struct dsdn_http_answer *answer, uint64_t otherwise
 
 enum dsdn_http_coding http_policy_coding(const struct http_policy *policy)
 {
+    if (policy->mislabels) return DSDN_HTTP_AS_SENT;
     return policy->packs_badly ? DSDN_HTTP_PLAIN : DSDN_HTTP_PACKED;
 }
 
@@ -78,15 +98,21 @@ static void note_busy(struct http_policy *p, struct http_attempt attempt, uint64
     p->strain += BUSY_STRAIN;
     if (p->strain <= STRAIN_MAX) return;
     p->strain = 0;
-    if (++p->trials <= TRIALS_MAX)
+    if (++p->trials <= TRIALS_MAX) {
         dsdn_rate_refused(&p->rate, attempt.round, now_ms, attempt.pause_ms);
-    else
-        *p = (struct http_policy){.trial_ms = now_ms + RETRIAL_MS, .packs_badly = p->packs_badly};
+        return;
+    }
+    p->rate = (struct dsdn_rate){0};
+    p->trials = 0;
+    p->trial_ms = now_ms + RETRIAL_MS;
 }
 
 void http_policy_note(struct http_policy *policy, struct http_attempt attempt, uint64_t now_ms)
 {
-    policy->packs_badly |= attempt.answer->end == DSDN_HTTP_BAD_PACKING;
+    if (attempt.answer->end == DSDN_HTTP_BAD_PACKING) {
+        policy->packs_badly = true;
+        policy->mislabels = attempt.answer->coding == DSDN_HTTP_PLAIN;
+    }
     if (attempt.verdict == HTTP_LIMITED)
         dsdn_rate_refused(&policy->rate, attempt.round, now_ms,
                           http_pause_ms(attempt.answer, attempt.pause_ms));

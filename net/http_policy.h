@@ -28,6 +28,13 @@ enum http_verdict http_judge(const struct dsdn_http_answer *answer);
 enum http_verdict http_judge_rpc_error(const struct dsdn_http_answer *answer, int64_t code,
                                        const char *message);
 
+/* The same for a body that should have been JSON-RPC, and is not. */
+enum http_verdict http_judge_unreadable(const struct dsdn_http_answer *answer);
+
+/* Whether compression may be why that body is not.  libcurl does not notice a stream that ends early, and a
+ * proxy may drop the header that names the coding. */
+bool http_is_badly_packed(const struct dsdn_http_answer *answer);
+
 /* What Retry-After asks for, up to HTTP_PAUSE_MAX_MS; without that header, `otherwise_ms`. */
 uint64_t http_pause_ms(const struct dsdn_http_answer *answer, uint64_t otherwise_ms);
 
@@ -39,6 +46,7 @@ struct http_policy {
     uint32_t trials;   /* slowdowns for BUSY since the last clean run */
     uint64_t trial_ms; /* no trial begins earlier */
     bool packs_badly;  /* it has sent damaged compressed data */
+    bool mislabels;    /* and was not understood when asked for none */
 };
 
 enum dsdn_http_coding http_policy_coding(const struct http_policy *policy);

@@ -144,6 +144,7 @@ static const char *likely_mistake(const struct dsdn_rpc_call *c, const struct ds
     bool plain = strncasecmp(c->endpoint->url, "https", 5) != 0, answered = http->end == DSDN_HTTP_ANSWERED;
     if (http->end == DSDN_HTTP_TLS) return dsdn_http_tls_advice(http);
     if (c->endpoint->metrics.answers[DSDN_DA_PRESENT] || c->operation == DSDN_CELESTIA_SUBMIT) return "";
+    if (http->status == 501) return port; /* a web server that takes no POST */
     if (http->end == DSDN_HTTP_DROPPED && !http->status) return plain ? port_or_tls : "";
     if (c->end.meaning.answer != DSDN_DA_MALFORMED || http->end == DSDN_HTTP_BAD_PACKING || http->end == DSDN_HTTP_UNPACKS_TOO_LARGE)
         return "";
@@ -263,9 +264,7 @@ static void judge(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, struct dsdn_htt
                 dsdn_rpc_read_answer(http->body.bytes, http->body.len, c->id, &answer, &error) == 0;
     if (!http->body.len && http->end == DSDN_HTTP_ANSWERED)
         dsdn_fail(&error, DSDN_E_MALFORMED, "the response is empty");
-    /* libcurl does not notice a compressed stream that ends early, and not every coding has a checksum. */
-    if (error.code == DSDN_E_MALFORMED && http->packed && http->status == 200 && (!http->body.len || http->body.bytes[0] != '<'))
-        http->end = DSDN_HTTP_BAD_PACKING;
+    if (error.code == DSDN_E_MALFORMED && http_is_badly_packed(http)) http->end = DSDN_HTTP_BAD_PACKING;
     c->end.meaning = dsdn_rpc_meaning(http, read ? &answer : NULL);
     count(c->endpoint, c, http, c->end.meaning.answer);
     apply_policy(rpc, c, http, dsdn_rpc_verdict(http, read ? &answer : NULL));

@@ -48,11 +48,13 @@ static struct dsdn_rpc_meaning of_error(const struct dsdn_rpc_answer *answer)
 
 enum http_verdict dsdn_rpc_verdict(const struct dsdn_http_answer *http, const struct dsdn_rpc_answer *answer)
 {
-    if (!answer || !answer->failed) return http_judge(http);
+    if (!answer) return http_judge_unreadable(http);
+    if (!answer->failed) return http_judge(http);
+    const enum http_verdict verdict = http_judge_rpc_error(http, answer->code, answer->message);
     /* A node has two statuses for its errors.  Its text may quote the rate limit of one of its peers. */
-    bool own = answer->code == DSDN_RPC_APPLICATION || answer->code == DSDN_RPC_PANIC || of_error(answer).retry != DSDN_RETRY_BACKOFF;
-    if (own && (http->status == 200 || http->status == 500)) return HTTP_FINAL;
-    return http_judge_rpc_error(http, answer->code, answer->message);
+    bool own = answer->code == DSDN_RPC_APPLICATION || answer->code == DSDN_RPC_PANIC ||
+               (verdict != HTTP_LIMITED && of_error(answer).retry != DSDN_RETRY_BACKOFF);
+    return own && (http->status == 200 || http->status == 500) ? HTTP_FINAL : verdict;
 }
 
 struct dsdn_rpc_meaning dsdn_rpc_meaning(const struct dsdn_http_answer *http,

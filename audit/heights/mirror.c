@@ -66,11 +66,15 @@ void mirror_file_close(struct mirror_file *f)
 
 static int read_whole(struct mirror_file *f, size_t most, const struct audit_options *options, struct dsdn_buffer *out, struct dsdn_error *error)
 {
+    bool told = options->quiet || !f->download;
     for (size_t len = 0; out->len <= most; out->len += len) {
         if (options_stopped(options)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
         int rc = dsdn_buffer_reserve(out, out->len + PIECE, error);
         if (!rc) rc = mirror_file_read(f, out->bytes + out->len, PIECE, &len, error);
         if (rc) return rc == DSDN_E_TRUNCATED ? DSDN_OK : rc;
+        if (told || len || !download_trouble(f->download)) continue;
+        (void)fprintf(options->err, "dsdn-replay: the mirror fails (%s); retrying until --timeout\n", download_trouble(f->download));
+        told = true;
     }
     return dsdn_fail(error, DSDN_E_TOO_LARGE, "the file has more than %zu bytes", most);
 }

@@ -282,11 +282,15 @@ static void rows_replace_a_failing_method_but_not_a_failing_proxy(void **state)
 static void a_limit_in_a_json_rpc_error_leads_to_no_rows(void **state)
 {
     (void)state;
-    OPEN(.from = 41, .to = 41);
-    rules[0] = (struct rule){DATA, "'error':{'code':-32005,'message':'no'}", 0};
-    assert_false(is_present_within(20));
-    rules[0].request = NULL;
-    assert_true(is_present_within(60) && count(DATA) < 10 && !count("share.GetRow"));
+    static const char *const refusals[] = {"'error':{'code':-32005,'message':'no'}", "'error':'too many requests'",
+                                           "'error':{'code':-32600,'message':'rate limit exceeded'}"};
+    for (size_t i = 0; i < COUNT(refusals); i++) {
+        OPEN(.from = 41, .to = 41);
+        rules[0] = (struct rule){DATA, refusals[i], 0};
+        assert_false(is_present_within(20));
+        rules[0].request = NULL;
+        assert_true(is_present_within(60) && count(DATA) < 10 && !count("share.GetRow"));
+    }
 }
 
 static void damaged_compression_is_named_and_not_asked_for_again(void **state)

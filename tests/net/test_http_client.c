@@ -104,7 +104,7 @@ static void the_limit_is_on_the_unpacked_size(void **state)
         if (!has_zstd && strstr(cases[i].response, "zstd")) continue;
         const struct dsdn_http_answer a = exchange_bytes(request, cases[i].response, cases[i].len);
         if (a.end != cases[i].end || a.body.len != (a.end ? 0 : 1000)) fail_msg("case %zu: %s", i, dsdn_http_end_name(a.end));
-        assert_non_null(strstr(asked, "gzip"));
+        assert_true(strstr(asked, "gzip") && a.coding == DSDN_HTTP_PACKED);
     }
 }
 

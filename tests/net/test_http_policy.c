@@ -166,9 +166,46 @@ static void each_response_has_its_verdict(void **state)
     }
 }
 
+static void an_unreadable_body_may_be_a_limit_or_bad_compression(void **state)
+{
+    static const struct {
+        const char *body;
+        bool packed, limited, damaged;
+    } rows[] = {{"{\"error\":\"Rate limit exceeded\"}", true, true, false},
+                {"{\"id\":0,\"error\":{\"code\":-32005}}", false, true, false},
+                {"{\"jsonrpc\":", true, false, true},
+                {"{\"jsonrpc\":", false, false, false},
+                {"\x1f\x8b\x08", false, false, true},
+                {"<html>", true, false, false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        const struct dsdn_http_answer a = {.status = 200,
+                                           .packed = rows[i].packed,
+                                           .body = {(const uint8_t *)rows[i].body, strlen(rows[i].body)}};
+        assert_int_equal(http_judge_unreadable(&a), rows[i].limited ? HTTP_LIMITED : HTTP_FINAL);
+        assert_int_equal(http_is_badly_packed(&a), rows[i].damaged);
+    }
+}
+
+static void each_failure_to_unpack_leads_to_another_coding(void **state)
+{
+    static const enum dsdn_http_coding codings[] = {DSDN_HTTP_PACKED, DSDN_HTTP_PLAIN, DSDN_HTTP_AS_SENT,
+                                                    DSDN_HTTP_PLAIN};
+    struct http_policy policy = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof codings / sizeof *codings; i++) {
+        const struct dsdn_http_answer a = {.end = DSDN_HTTP_BAD_PACKING, .status = 200, .coding = codings[i]};
+        assert_int_equal(http_policy_coding(&policy), codings[i]);
+        for (int together = 0; together < 2; together++)
+            http_policy_note(&policy, (struct http_attempt){&a, HTTP_BROKEN, 0, 0}, 1);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_unreadable_body_may_be_a_limit_or_bad_compression),
+        cmocka_unit_test(each_failure_to_unpack_leads_to_another_coding),
         cmocka_unit_test(each_response_has_its_verdict),
         cmocka_unit_test(a_limit_is_found_although_it_is_not_named),
         cmocka_unit_test(an_unreliable_server_is_read_at_full_speed),
