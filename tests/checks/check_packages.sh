@@ -20,7 +20,7 @@ offer() { printf '%s:\n  Installed: (none)\n  Candidate: %s\n' "$@" >policy; } #
 offer libcurl4-openssl-dev 7.81.0-1ubuntu1.20 libssl-dev 3.0.2-0ubuntu1 gcc 4:11.2.0-1ubuntu1
 refuses 1 "too old" env CC=false scripts/packages default
 says "libcurl4-openssl-dev is 7.81.0; DSDN needs 7.87" err
-says "gcc is 11.2.0" err
+says "is 11.2.0; DSDN needs 12" err
 says "docker run" err
 ! grep libssl err || fail "a version that will do is refused"
 ! grep install asked || fail "packages are installed on a system that is too old"

@@ -20,7 +20,9 @@ if ! "$old/dsdn" --version 2>/dev/null; then
     trap 'rm -rf "$tree"' EXIT
     git -C "$root" archive "$commit" | tar -x -C "$tree"
     [ -n "${DSDN_WERROR:-}" ] || sed -i 's/"DSDN_WERROR": "ON"/"DSDN_WERROR": "OFF"/' "$tree/CMakePresets.json"
-    "$tree/scripts/build" quick dsdn dsdn-{replay,coordinator,devnet,ingress,node,s3,validator} || fail "release $version cannot be built"
+    export CMAKE_BUILD_PARALLEL_LEVEL=${CMAKE_BUILD_PARALLEL_LEVEL:-$("$root/scripts/jobs" build)}
+    "$tree/scripts/build" quick dsdn dsdn-{replay,coordinator,devnet,ingress,node,s3,validator} ||
+        fail "release $version cannot be built; it may need the system of its time, such as Debian 12"
     rm -rf "$old" && mv "$tree/build/quick/bin" "$old"
 fi
 "$tests_folder/e2e/rolling-upgrade" "$old" "$1"

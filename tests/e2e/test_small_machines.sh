@@ -62,4 +62,5 @@ chooses "in /tmp" size=64m size=4g size=4g
 chooses "in /tmp" size=4g,noexec size=4g size=4g
 chooses "in /var/tmp" size=4g,ro size=1g size=4g
 chooses "Name one in DSDN_SCRATCH" size=1g size=1g size=1g
+refuses 1 "not a writable folder" env DSDN_SCRATCH=nowhere bash "$tests_folder/support/scratch.sh"
 exit $failed

@@ -11,7 +11,7 @@ choose_scratch() {
         runs=$(chmod u+x "$probe" && [ -x "$probe" ] && echo 1 || echo 0)
         rm "$probe"
         if ((runs && $(stat -fc '%a * %S' "$folder") >= needed_gib << 30)); then
-            realpath "$folder"
+            echo "$folder"
             return
         fi
     done
@@ -21,4 +21,6 @@ choose_scratch() {
 }
 
 DSDN_SCRATCH=${DSDN_SCRATCH:-$(choose_scratch)} || exit 1
+[[ -d $DSDN_SCRATCH && -w $DSDN_SCRATCH ]] || { echo "DSDN_SCRATCH is not a writable folder: $DSDN_SCRATCH" >&2; exit 1; }
+DSDN_SCRATCH=$(realpath "$DSDN_SCRATCH")
 export DSDN_SCRATCH
