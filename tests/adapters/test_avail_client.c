@@ -124,10 +124,12 @@ static void retry_after_is_obeyed(void **state)
     struct dsdn_http_call *call = expect("/v2/status");
     (void)state;
     assert_int_equal(call->request.coding, DSDN_HTTP_PACKED);
-    http_reply(call, 429, "");
-    call->answer.retry_after_s = 5;
-    for (int second = 0; second < 5; second++, now_ms += 1001) assert_true(read_next() == DSDN_E_AGAIN && !http_calls);
-    expect("/v2/status");
+    for (int round = 0; round < 2; round++) {
+        http_reply(call, 429, "");
+        call->answer.retry_after_s = 5;
+        for (int second = 0; second < 5; second++, now_ms += 1001) assert_true(read_next() == DSDN_E_AGAIN && !http_calls);
+        call = expect("/v2/status");
+    }
 }
 
 static void a_wait_lasts_as_long_as_allowed_unless_a_request_fails(void **state)

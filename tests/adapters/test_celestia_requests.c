@@ -279,6 +279,19 @@ static void rows_replace_a_failing_method_but_not_a_failing_proxy(void **state)
     }
 }
 
+static void rows_get_a_second_round_too(void **state)
+{
+    (void)state;
+    OPEN(.from = 41, .to = 41);
+    refused = "share.";
+    refusal_status = 503;
+    retry_after_s = 0;
+    for (int second = 0; second < 60 && !count("share.GetRow"); second++) assert_false(is_present_within(1));
+    *asked = 0;
+    refused = NULL;
+    assert_true(is_present_within(10) && !count(DATA));
+}
+
 static void a_limit_in_a_json_rpc_error_leads_to_no_rows(void **state)
 {
     (void)state;
@@ -876,6 +889,7 @@ int main(void)
         cmocka_unit_test_teardown(the_patience_with_silent_data_grows_to_a_limit, close_all),
         cmocka_unit_test_teardown(data_ahead_waits_for_memory_and_for_a_free_request, close_all),
         cmocka_unit_test_teardown(rows_replace_a_failing_method_but_not_a_failing_proxy, close_all),
+        cmocka_unit_test_teardown(rows_get_a_second_round_too, close_all),
         cmocka_unit_test_teardown(a_limit_in_a_json_rpc_error_leads_to_no_rows, close_all),
         cmocka_unit_test_teardown(damaged_compression_is_named_and_not_asked_for_again, close_all),
         cmocka_unit_test_teardown(a_pause_for_the_rate_limit_is_bounded_and_no_timeout, close_all),

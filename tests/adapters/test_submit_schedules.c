@@ -206,7 +206,8 @@ static void answer(struct conn *c, int status, const char *format, ...)
     va_start(args, format);
     int len = vsnprintf(body, sizeof body, format, args);
     va_end(args);
-    len = snprintf(text, sizeof text, "HTTP/1.1 %d X\r\nContent-Length: %d\r\n\r\n%s", status, len, body);
+    len = snprintf(text, sizeof text, "HTTP/1.1 %d X\r\n%sContent-Length: %d\r\n\r\n%s", status,
+                   status == 504 || status == 522 ? "Retry-After: 1\r\n" : "", len, body);
     if (c->trouble == drop_half) len -= 3;
     (void)!write(c->fd, text, (size_t)len);
     if (c->trouble == drop_half)

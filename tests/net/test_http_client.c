@@ -96,6 +96,7 @@ static void the_limit_is_on_the_unpacked_size(void **state)
                  {BYTES(CODED("zstd", ZSTD)), 999, DSDN_HTTP_UNPACKS_TOO_LARGE},
                  {BYTES(CODED("zstd", GZIP)), 1000, DSDN_HTTP_BAD_PACKING},
                  {BYTES(CODED("gzip, identity", GZIP)), 1000, DSDN_HTTP_BAD_PACKING},
+                 {BYTES(CODED("gzip\r\nContent-Encoding: identity", GZIP)), 1000, DSDN_HTTP_BAD_PACKING},
                  {BYTES(CODED("identity", "abc")), 2, DSDN_HTTP_TOO_LARGE}};
     const bool has_zstd = curl_version_info(CURLVERSION_NOW)->features & CURL_VERSION_ZSTD;
     (void)state;

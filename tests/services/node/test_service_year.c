@@ -105,13 +105,18 @@ static void cache_layer(const struct machine *m)
 }
 
 /* The self-test looks for fsck.erofs, and does not run it. */
+/* The process that starts a guest is this program again, and learns of it through its PATH. */
+static bool lacks_fuse;
+#define WITHOUT_FUSE ":/without-fuse"
+
 static void boot(struct machine *m)
 {
     struct node_service *p = &m->node;
     uv_loop_t *loop = &p->host.loop.uv;
     m->dir = scratch_make();
     cache_layer(m);
-    assert_false(symlink("/bin/false", sub(&m->dir, "fsck.erofs").text) || setenv("PATH", m->dir.text, 1));
+    assert_false(symlink("/bin/false", sub(&m->dir, "fsck.erofs").text) ||
+                 setenv("PATH", lacks_fuse ? sub(&m->dir, WITHOUT_FUSE).text : m->dir.text, 1));
     m->options =
         (struct node_options){.host.data = m->dir.text, .computes = 1, .compute_mb = SLOT_MB, .images = true};
     *p = (struct node_service){.options = &m->options,
@@ -523,6 +528,11 @@ static void a_scheduled_run_in_a_move_or_a_restart_comes_late_and_once(void **un
     *logged_text = 0;
     AWAIT(find(SERVICE_SERVING) && status_of(find(SERVICE_SERVING)).running == 4);
     pass_until(first * MINUTE_MS - 10000);
+    char stored[HOSTED_PATH_CAP]; /* as if the standby had been active before `early` ran */
+    uint8_t minute[8];
+    hosted_path(service_on(find(SERVICE_STANDBY)), "scheduled", stored);
+    dsdn_store64(minute, first - 2);
+    spew(stored, minute, sizeof minute);
     destroy(find(SERVICE_SERVING));
     AWAIT(is_listening(find(SERVICE_SERVING)));
     struct node_service *p = &find(SERVICE_SERVING)->node;
@@ -540,15 +550,15 @@ static void a_scheduled_run_in_a_move_or_a_restart_comes_late_and_once(void **un
     assert_int_equal(count_logged("as scheduled"), 3);
 }
 
-static bool lacks_fuse;
-
 INSTEAD(int, open, (const char *path, int flags, ...))
 {
     va_list arguments;
     va_start(arguments, flags);
     mode_t mode = flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(arguments, mode_t) : 0;
     va_end(arguments);
-    return __real_open(lacks_fuse && strcmp(path, "/dev/fuse") == 0 ? "/nonexistent" : path, flags, mode);
+    const char *search = getenv("PATH");
+    const bool hides = search && strstr(search, WITHOUT_FUSE);
+    return __real_open(hides && strcmp(path, "/dev/fuse") == 0 ? "/nonexistent" : path, flags, mode);
 }
 
 static void a_restart_that_loses_data_in_memory_loses_no_scheduled_run(void **unused)
