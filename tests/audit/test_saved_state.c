@@ -6,7 +6,7 @@
 #include "statemachine/settled.h"
 #include "tests/support/scale.h"
 
-enum { SEEDS = KINDS * FLAWS, STEPS = 9, FIRST_HEAD = 21 };
+enum { SEEDS = (int)KINDS * FLAWS, STEPS = 9, FIRST_HEAD = 21 };
 
 #define VERIFYING(source, ...)                                                                               \
     ON(source, .genesis = "genesis", .verify = true, .json = true, .quiet = true, .verbose = true,           \

@@ -157,7 +157,7 @@ static int say(int fd, const char *text)
 static int ask_from(const char *address, const char *text)
 {
     struct ip_port from;
-    struct sockaddr_storage name;
+    struct sockaddr_storage name = {0};
     int pair[2];
     assert_true(ip_parse(address, 1, &from));
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
