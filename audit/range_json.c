@@ -1,7 +1,7 @@
 #include "audit/range_json.h"
 
 #include "audit/heights/evidence.h"
-#include "audit/shard/shard.h"
+#include "audit/saved/file.h"
 
 static void write_evidence(struct dsdn_text *t, const struct misconduct *m)
 {

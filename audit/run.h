@@ -221,24 +221,12 @@ int cosign_from_genesis(const struct run *run, struct dsdn_error *error);
 /* Signs the last state of a run that succeeded. */
 int cosign_write(struct run *run, struct dsdn_error *error);
 
-/* ---- resume.c ---- */
-
-/* What a saved state depends on, besides the batches. */
-struct rules {
-    const struct dsdn_genesis *genesis;
-    const struct dsdn_catalogue *catalogue;
-};
-
-/* snapshot_write saves a state as STEM.checkpoint, and what the run has counted up to it as STEM.json. */
-int snapshot_write(const struct run *run, const struct rules *rules, struct dsdn_engine *engine, const char *stem, struct dsdn_error *error);
-/* snapshot_read loads STEM.json into the run, and gives the root of its state.  False: it is damaged, or from another release, other rules
- * or other checks; run->done must then be freed. */
-bool snapshot_read(struct run *run, const struct rules *rules, const char *stem, uint8_t root[32]);
+/* ---- saved/resume.c ---- */
 
 /* resume_save keeps the state and the counters of an interrupted run, and composes run->resume.  Without a
  * place to keep them nothing happens. */
 int resume_save(struct run *run, struct dsdn_error *error);
-/* resume_due is false if the interrupted run has saved only its follower, and had counted nothing. */
+/* resume_due is false if the interrupted run has saved only its follower, or was of another release, which it warns of. */
 bool resume_due(const struct run *run);
 /* resume_load goes on with them: the session, the counters.  NOT_FOUND when there is nothing to resume. */
 int resume_load(struct run *run, struct dsdn_error *error);

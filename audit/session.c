@@ -101,7 +101,7 @@ static int seek(struct session *s, struct dsdn_error *error)
     return s->exhausted ? DSDN_OK : rc;
 }
 
-static struct dsdn_engine_options engine_options(const struct conditions *conditions)
+struct dsdn_engine_options conditions_engine(const struct conditions *conditions)
 {
     return (struct dsdn_engine_options){.hash_seed = conditions->hash_seed,
                                         .initial_rows = conditions->initial_rows,
@@ -118,7 +118,7 @@ const char *session_checkpoint_option(const struct audit_options *options)
 int session_begin(struct session *s, struct input *input, const struct conditions *conditions,
                   const struct place *from, uint64_t latest, struct dsdn_error *error)
 {
-    struct dsdn_engine_options options = engine_options(conditions);
+    struct dsdn_engine_options options = conditions_engine(conditions);
     const char *checkpoint = !from ? session_checkpoint_option(input->options) : from->kind == PLACE_CHECKPOINT ? from->path : NULL;
     *s = (struct session){.input = input};
     int rc;
@@ -143,7 +143,7 @@ int session_begin(struct session *s, struct input *input, const struct condition
 int session_begin_cached(struct session *s, struct input *input, const struct conditions *conditions, const char *path,
                          const uint8_t batch_hash[32], struct dsdn_error *error)
 {
-    struct dsdn_engine_options options = engine_options(conditions);
+    struct dsdn_engine_options options = conditions_engine(conditions);
     struct dsdn_checkpoint_options restore = {.engine = &options, .threads = conditions->jobs > 16 ? 16 : conditions->jobs};
     struct dsdn_checkpoint_info info;
     *s = (struct session){.input = input};

@@ -29,6 +29,7 @@ struct session {
 
 /* conditions_make: the threads asked for and a random hash seed. */
 struct conditions conditions_make(const struct audit_options *options);
+struct dsdn_engine_options conditions_engine(const struct conditions *conditions);
 
 /* session_begin makes an engine that stands at the start: after the checkpoint `from` names, or at the newest
  * verified checkpoint of a log directory that is not behind `latest`, or at genesis.  latest 0: genesis,

@@ -3,52 +3,27 @@
  * It is only a short cut.  After a fault, or anything else that it cannot follow, it looks away, and the run
  * replays the log as if nobody had watched.  So every fault is found and reported by the replay. */
 #include "audit/heights/watcher.h"
-#include "audit/reaudit.h"
+#include "audit/marks.h"
+#include "audit/saved/series.h"
 
 #include <stdlib.h>
-
-enum { UNDO_MAX = 4096 }; /* batches that a rollback may take back */
-
-/* What the run had counted before a batch. */
-struct mark {
-    struct audited_mark done;
-    size_t held_len;
-    uint8_t fingerprint[32];
-};
 
 struct watch {
     struct watcher base;
     struct run *run;
-    struct reaudit saved;
+    struct series saved;
     bool looking;
-    bool takeover;      /* one of the batches was a failover */
-    uint64_t marked;    /* the highest sequence that has had a mark */
-    struct mark *marks; /* by sequence modulo UNDO_MAX */
+    bool takeover; /* one of the batches was a failover */
+    bool near_end; /* no later state will be final by the end of the run */
+    struct marks *marks;
 };
-
-static void mark(struct watch *w)
-{
-    const struct run *run = w->run;
-    struct mark *m = &w->marks[run->done.next % UNDO_MAX];
-    *m = (struct mark){.done = audited_mark(&run->done), .held_len = run->held.len};
-    memcpy(m->fingerprint, run->fingerprint, 32);
-    if (run->done.next > w->marked) w->marked = run->done.next;
-}
 
 /* Makes `next` the batch that the run waits for.  False: that cannot be done. */
 static bool go_back(struct watch *w, uint64_t next)
 {
     struct run *run = w->run;
-    const struct mark *m = &w->marks[next % UNDO_MAX];
-    if (next == run->done.next) return true;
-    if (next > run->done.next || w->marked - next >= UNDO_MAX) return false;
-    if (run->picture || run->receipts || run->results) return false; /* these cannot take a batch back */
-    if (next < w->saved.pending) w->saved.pending = w->saved.saved_bytes = 0;
-    audited_rewind(&run->done, &m->done);
-    run->events_seen = run->done.events;
-    run->held.len = m->held_len;
-    memcpy(run->fingerprint, m->fingerprint, 32);
-    return true;
+    if (run->picture || run->receipts || run->results) return next == run->done.next; /* these cannot take a batch back */
+    return marks_go_back(w->marks, run, next);
 }
 
 static void opening(struct watcher *watcher, const struct dsdn_genesis *genesis, struct dsdn_follow_options *follow)
@@ -58,13 +33,13 @@ static void opening(struct watcher *watcher, const struct dsdn_genesis *genesis,
     const struct audit_options *o = run->options;
     const struct dsdn_catalogue *catalogue = follow->catalogue;
     run_forget(run);
-    if (!w->marks) w->marks = malloc(UNDO_MAX * sizeof *w->marks);
-    w->takeover = false;
-    w->marked = 0;
-    w->saved = (struct reaudit){.run = run, .rules = {genesis, catalogue}};
+    if (!w->marks) w->marks = malloc(sizeof *w->marks);
+    w->takeover = w->near_end = false;
+    w->saved = (struct series){.run = run, .rules = {genesis, catalogue}, .dir = follow->dir};
     w->looking = w->marks && !catalogue->certified && (!o->receipts || catalogue_has(catalogue, CATALOGUE_MONEY)) &&
                  (!o->reexecute || catalogue_has(catalogue, CATALOGUE_COMPUTING));
     if (!w->looking) return;
+    w->marks->cnt = 0;
     run_choose_checks(run, catalogue, genesis);
     follow->changes = run->conditions.changes;
     follow->fingerprint = run->conditions.fingerprint;
@@ -91,10 +66,9 @@ static void applied(struct watcher *watcher, struct dsdn_engine *engine, const s
     struct dsdn_error ignored = DSDN_ERROR_INIT;
     w->looking = w->looking && go_back(w, batch->batch.header.sequence);
     if (!w->looking) return;
-    mark(w);
     w->takeover |= dsdn_zero32(batch->batch.header.publisher);
     run->session.engine = engine; /* lent for this call */
-    w->looking = !run_count_batch(run, batch, &ignored);
+    w->looking = !marks_count_batch(w->marks, run, batch, &ignored);
     run->session.engine = NULL;
 }
 
@@ -110,6 +84,7 @@ static bool uses_snapshots(const struct run *run)
 struct catch_up {
     struct watch *watch;
     struct dsdn_engine *engine;
+    uint64_t settled;
     struct progress progress;
 };
 
@@ -121,27 +96,25 @@ static int caught_up(void *self, const struct dsdn_engine *engine, const struct 
     (void)engine;
     run->replayed++;
     applied(&c->watch->base, c->engine, batch);
+    if (c->watch->looking) series_offer(&c->watch->saved, c->engine, c->settled, false);
     progress_at(&c->progress, record->sequence + 1, run->done.events);
     return c->watch->looking ? DSDN_OK : dsdn_fail(error, DSDN_E_AGAIN, "the log must be replayed");
 }
 
 /* Audits the final batches that the follower will not show again.  It has checked their signatures. */
-static bool catch_up(struct watch *w, struct dsdn_engine *engine, struct dsdn_store *log, uint64_t settled)
+static bool catch_up(struct watch *w, struct dsdn_engine *engine, struct dsdn_source *source, uint64_t settled)
 {
     struct run *run = w->run;
-    struct catch_up c = {.watch = w, .engine = engine};
+    struct catch_up c = {.watch = w, .engine = engine, .settled = settled};
     const struct dsdn_replay_options options = {.jobs = run->conditions.jobs, .checks = run->checks & ~(uint32_t)DSDN_CHECK_SIGNATURES,
                                                 .end = settled, .interrupted = run->options->stop, .applied = caught_up, .self = &c};
     struct dsdn_replay_result result;
     struct dsdn_error ignored = DSDN_ERROR_INIT;
-    struct dsdn_source *source = NULL;
     opened(&w->base, engine);
     if (!w->looking || run->done.next == settled) return w->looking;
     progress_start(&c.progress, run->options, "verifying", settled);
-    bool good = !dsdn_store_source(log, &source, &ignored) && !dsdn_source_seek(source, run->done.next, &ignored) &&
-                !dsdn_replay(engine, source, &options, &result, &ignored);
+    bool good = !dsdn_source_seek(source, run->done.next, &ignored) && !dsdn_replay(engine, source, &options, &result, &ignored);
     progress_hide(&c.progress);
-    dsdn_source_close(source);
     return good && run->done.next == settled;
 }
 
@@ -150,14 +123,17 @@ static struct dsdn_engine *restore(struct watcher *watcher, struct dsdn_store *l
     struct watch *w = (struct watch *)watcher;
     struct run *run = w->run;
     const struct rules *rules = &w->saved.rules;
-    if (!w->looking || !settled || !uses_snapshots(run)) return NULL;
+    struct dsdn_source *source = NULL;
+    if (!w->looking || !settled || !uses_snapshots(run) || dsdn_store_source(log, &source, NULL)) return NULL;
     run_forget(run);
-    struct dsdn_engine *engine = reaudit_restore(&w->saved, log, settled, options);
+    w->marks->cnt = 0;
+    struct dsdn_engine *engine = series_restore(&w->saved, source, settled, options);
     run->in_span = engine != NULL;
     run->events_seen = run->done.events;
     w->looking = engine || (!dsdn_engine_new(rules->catalogue, options, &engine, NULL) &&
                             !dsdn_engine_genesis(engine, rules->genesis->bytes, rules->genesis->len, NULL));
-    w->looking = w->looking && catch_up(w, engine, log, settled);
+    w->looking = w->looking && catch_up(w, engine, source, settled);
+    dsdn_source_close(source);
     if (w->looking) return engine;
     dsdn_engine_free(engine);
     return NULL;
@@ -166,8 +142,12 @@ static struct dsdn_engine *restore(struct watcher *watcher, struct dsdn_store *l
 static void between(struct watcher *watcher, struct dsdn_follow *follow, uint64_t heights_left)
 {
     struct watch *w = (struct watch *)watcher;
-    w->looking = w->looking && go_back(w, dsdn_head(dsdn_engine_state(dsdn_follow_engine(follow)))->sequence);
-    if (w->looking && uses_snapshots(w->run)) reaudit_save(&w->saved, follow, heights_left);
+    struct dsdn_engine *engine = dsdn_follow_engine(follow);
+    const struct dsdn_state *state = dsdn_engine_state(engine);
+    w->looking = w->looking && go_back(w, dsdn_head(state)->sequence);
+    if (!w->looking || !w->run->options->verify || w->near_end) return;
+    w->near_end = heights_left <= (uint64_t)DSDN_SETTING(state, fork_window);
+    series_offer(&w->saved, engine, dsdn_follow_settled(follow), w->near_end);
 }
 
 /* ---- the run ---- */

@@ -16,7 +16,7 @@ struct bookmark {
 };
 
 /* Reads the bookmark of a directory and removes it, so that a directory is never ahead of its bookmark.  False:
- * there is none, or a damaged one. */
+ * there is none.  A damaged or outdated one leaves *b zeroed. */
 bool bookmark_take(struct bookmark *b, const char *dir);
 
 /* Writes the bookmark of a directory that is durable. */

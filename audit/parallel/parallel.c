@@ -75,7 +75,6 @@ static int load_earlier(struct attempt *a, struct dsdn_error *error)
         schedule_add_range(&a->schedule, range);
     choose_saved(a);
     run->resumed_ranges = (o->resume || a->division.days) && schedule_load(&a->schedule);
-    if (run->resumed_ranges && !o->quiet) (void)fprintf(o->err, "dsdn-replay: continuing an earlier run\n");
     return o->resume && !run->resumed_ranges
                ? dsdn_fail(error, DSDN_E_NOT_FOUND, "--resume finds no ranges of this audit")
                : DSDN_OK;

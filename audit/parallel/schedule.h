@@ -71,9 +71,10 @@ bool choose_another(struct schedule *s, struct choice *choice);
 /* Warns, and never tries the point again. */
 void choose_never(struct schedule *s, size_t point, const char *why);
 
-/* ---- saved.c: s->saved ---- */
+/* ---- saved/ranges.c: s->saved ---- */
 
 bool schedule_save(const struct schedule *s);
+/* False: there is no file, or it belongs to another audit. */
 bool schedule_load(struct schedule *s);
 
 #endif

@@ -6,6 +6,7 @@
  * Batches are divided at the checkpoint, and evidence at the joint. */
 #include "audit/heights/compare.h"
 #include "audit/heights/proof_source.h"
+#include "audit/marks.h"
 #include "audit/parallel/worker.h"
 #include "audit/verdict/invariants.h"
 #include "log/hash.h"
@@ -14,10 +15,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-enum {
-    UNDO_MAX = 1 << 16,    /* batches that a rollback may take back */
-    TRIES_PER_WINDOW = 16, /* heights at which a joint may lie */
-};
+enum { TRIES_PER_WINDOW = 16 }; /* heights at which a joint may lie */
 
 struct passed {
     struct audited_mark mark;
@@ -31,12 +29,11 @@ struct following {
     struct run run;
     struct feed feed;
     struct height_source *proofs;
-    bool assumes_trust;                  /* the trusted header lies below its heights */
-    struct comparison comparison;        /* DIVISION_STORED */
-    struct dsdn_error fault;             /* of a batch that the follower has applied */
-    uint64_t marked;                     /* the highest batch that has had a mark */
-    struct audited_mark marks[UNDO_MAX]; /* before each batch, by its sequence modulo UNDO_MAX */
-    struct passed passed[];              /* by point */
+    bool assumes_trust;           /* the trusted header lies below its heights */
+    struct comparison comparison; /* DIVISION_STORED */
+    struct dsdn_error fault;      /* of a batch that the follower has applied */
+    struct marks marks;
+    struct passed passed[]; /* by point */
 };
 
 static int left_to_one_pass(const char *why, struct dsdn_error *error)
@@ -49,10 +46,8 @@ static int left_to_one_pass(const char *why, struct dsdn_error *error)
 static int go_back(struct following *f, uint64_t next, struct dsdn_error *error)
 {
     assert(next >= f->run.done.first && next <= f->run.done.next);
-    if (next == f->run.done.next) return DSDN_OK;
-    if (f->marked - next >= UNDO_MAX) return left_to_one_pass("a rollback is too deep for a range", error);
-    audited_rewind(&f->run.done, &f->marks[next % UNDO_MAX]);
-    return DSDN_OK;
+    if (marks_go_back(&f->marks, &f->run, next)) return DSDN_OK;
+    return left_to_one_pass("a rollback is too deep for a range", error);
 }
 
 static int note_state(struct following *f, struct dsdn_error *error)
@@ -71,10 +66,8 @@ static int count_batch(struct following *f, const struct dsdn_prepared *batch, s
     const uint64_t sequence = batch->batch.header.sequence;
     int rc = go_back(f, sequence, error);
     if (rc) return rc;
-    f->marks[sequence % UNDO_MAX] = audited_mark(&f->run.done);
-    if (sequence > f->marked) f->marked = sequence;
     f->range->has_failover |= dsdn_zero32(batch->batch.header.publisher);
-    rc = run_count_batch(&f->run, batch, error);
+    rc = marks_count_batch(&f->marks, &f->run, batch, error);
     return rc ? rc : note_state(f, error);
 }
 

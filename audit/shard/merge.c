@@ -155,7 +155,7 @@ static int give_height(void *self, struct feed_reader *node, uint64_t height, st
 static const struct range *give_range(void *self, size_t task)
 {
     const struct merge *m = self;
-    return task < m->plan->task_cnt ? &m->results[task].range : NULL;
+    return task < m->plan->task_cnt && !result_is_outdated(m->plan, &m->results[task]) ? &m->results[task].range : NULL;
 }
 
 /* ---- the command ---- */

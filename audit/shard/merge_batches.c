@@ -2,7 +2,6 @@
 #include "audit/shard/merge.h"
 
 #include "audit/scan.h"
-#include "roles/dsdn.h"
 
 #define OTHER_BYTES "it read other batches than the source has now"
 #define NO_FAULT    "its result does not fit, but the merge found no problem in its range"
@@ -48,31 +47,8 @@ static int stop_past_doubted(void *self, const struct dsdn_record *record, struc
 
 /* ---- with checkpoints ---- */
 
-/* For a result that lists no reports: whether a ValidatorReported contradicts a root of an earlier task. */
-static bool reports_other_root(const struct run *run, const struct dsdn_record *record)
-{
-    const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_validator_reported];
-    struct dsdn_ev_validator_reported e;
-    struct dsdn_bundle bundle;
-    struct dsdn_frame frame;
-    if (run->input.catalogue != &dsdn_catalogue || record->len < DSDN_BATCH_FIXED_LEN) return false;
-    const uint8_t *next = record->batch + DSDN_BATCH_FIXED_LEN, *batch_end = record->batch + record->len;
-    while (next < batch_end && !dsdn_bundle_next(record->batch, &next, batch_end, &bundle, NULL)) {
-        const uint8_t *at = bundle.events, *end = at + bundle.events_len;
-        while (at < end && !dsdn_frame_next(bundle.events, &at, end, &frame, NULL)) {
-            if (frame.type != desc->type ||
-                dsdn_event_decode(desc, frame.version, frame.payload, frame.len, &e, NULL))
-                continue;
-            const uint8_t *computed = e.sequence ? audited_root(&run->done, e.sequence) : NULL;
-            if (computed && !dsdn_equal32(computed, e.root)) return true;
-        }
-    }
-    return false;
-}
-
-/* Reading an archive in order also checks its container.  `disputed` may be NULL; see reports_other_root. */
-static bool has_same_bytes(struct run *run, const struct range *range, struct dsdn_buffer *buffer,
-                           bool *disputed)
+/* Reading an archive in order also checks its container. */
+static bool has_same_bytes(struct run *run, const struct range *range, struct dsdn_buffer *buffer)
 {
     uint8_t digest[32] = {0};
     struct dsdn_record record;
@@ -81,7 +57,6 @@ static bool has_same_bytes(struct run *run, const struct range *range, struct ds
             dsdn_record_check(&record, NULL))
             return false;
         range_digest(digest, &record);
-        if (disputed && reports_other_root(run, &record)) *disputed = true;
         progress_at(&run->progress, sequence + 1 - run->done.first, run->done.events);
     }
     return dsdn_equal32(digest, range->digest);
@@ -135,11 +110,9 @@ static int begin_checkpoints(void *self, struct run *run, struct dsdn_error *err
     if (!rc) rc = dsdn_engine_root(run->session.engine, 1, &start, error);
     for (m->doubted = 0; !rc && m->doubted < m->plan->task_cnt; m->doubted++) {
         const struct result *r = &m->results[m->doubted];
-        bool disputed = false;
-        bool fits = !r->faulty && dsdn_equal32(r->range.first_root, root) &&
-                    has_same_bytes(run, &r->range, &buffer, r->lists_reports ? NULL : &disputed);
-        m->only_gaps = fits && disputed; /* only a replay shows whether the report was accepted */
+        m->only_gaps = result_is_outdated(m->plan, r);
         if (m->only_gaps) break;
+        bool fits = !r->faulty && dsdn_equal32(r->range.first_root, root) && has_same_bytes(run, &r->range, &buffer);
         if (fits) rc = adopt(m, run, &r->range, &fits, error);
         if (!fits) break;
         root = r->range.last_root;

@@ -7,10 +7,12 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* Results of earlier releases still count.  Their tasks did not check the invariants, but the merge does for the last state. */
 static bool is_accepted(const char *program)
 {
-    return strcmp(program, SHARD_PROGRAM) == 0 || strcmp(program, "dsdn-replay 0.2.0") == 0 || strcmp(program, "dsdn-replay 0.1.0") == 0;
+    static const char *const programs[] = {SHARD_PROGRAM, "dsdn-replay 0.3.0", "dsdn-replay 0.2.0", "dsdn-replay 0.1.0"};
+    for (size_t i = 0; i < sizeof programs / sizeof *programs; i++)
+        if (strcmp(program, programs[i]) == 0) return true;
+    return false;
 }
 
 #define TAG "dsdn/shard-result/1"
@@ -25,6 +27,7 @@ int result_write(const struct plan *plan, const struct result *r, const struct d
     dsdn_text_member_decimal(t, "format", SHARD_FORMAT);
     dsdn_text_member_hex(t, "plan", plan->id, 32);
     dsdn_text_member_string(t, "program", SHARD_PROGRAM);
+    dsdn_text_member_decimal(t, "revision", SAVED_FORMAT);
     dsdn_text_member_decimal(t, "task", r->task);
     dsdn_text_member_decimal(t, "end", r->end);
     dsdn_text_member_hex(t, "state", r->state, 32);
@@ -46,7 +49,7 @@ static int read_members(struct result *r, const json_t *object, struct dsdn_erro
         return dsdn_fail(error, DSDN_E_MALFORMED, "this is not a valid result");
     snprintf(r->program, sizeof r->program, "%s", program);
     r->faulty = json_is_true(faulty);
-    r->lists_reports = json_object_get(object, "wrong") != NULL;
+    if (!member_number(object, "revision", &r->revision)) r->revision = 0;
     return DSDN_OK;
 }
 
@@ -81,6 +84,11 @@ int result_read(const struct plan *plan, uint32_t task, struct result *r, struct
     if (!is_accepted(r->program))
         return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result was not written by " SHARD_PROGRAM);
     return DSDN_OK;
+}
+
+bool result_is_outdated(const struct plan *plan, const struct result *r)
+{
+    return (plan->mode == SHARD_CHECKPOINTS || plan->mode == SHARD_DAYS) && r->revision != SAVED_FORMAT;
 }
 
 int file_sha256(const char *path, uint8_t out[32], struct dsdn_error *error)

@@ -26,16 +26,6 @@ int sealed_write(const char *path, const char *tag, struct dsdn_text *t, const s
     return rc;
 }
 
-bool member_number(const json_t *object, const char *key, uint64_t *number)
-{
-    return dsdn_json_decimal(json_object_get(object, key), false, number);
-}
-
-bool member_hash(const json_t *object, const char *key, uint8_t hash[32])
-{
-    return dsdn_json_hex(json_object_get(object, key), hash, 32);
-}
-
 static int check_seal(const json_t *line, struct seal *seal, struct dsdn_error *error)
 {
     uint8_t stated[32], signature[64];

@@ -4,6 +4,7 @@
 #define DSDN_AUDIT_SHARD_SHARD_H
 
 #include "audit/range.h"
+#include "audit/saved/file.h"
 #include "log/json_value.h"
 #include "log/sign.h"
 
@@ -28,8 +29,6 @@ int sealed_write(const char *path, const char *tag, struct dsdn_text *text, cons
 /* CHECKSUM, SIGNATURE, MALFORMED, FORMAT.  After a failure there is nothing to unload. */
 int sealed_decode(struct dsdn_view file, const char *tag, struct dsdn_json_document *body, struct seal *seal,
                   struct dsdn_error *error);
-bool member_number(const json_t *object, const char *key, uint64_t *number);
-bool member_hash(const json_t *object, const char *key, uint8_t hash[32]);
 
 /* ---- plan_file.c ---- */
 
@@ -88,7 +87,7 @@ struct result {
     /* For heights, the roots are header hashes, and `bytes` and `digest` are those of TASK.heights. */
     struct range range;
     bool faulty;       /* the task stopped at something that the merge has to look at */
-    bool lists_reports; /* among the deferred claims; release 0.2.0 left them out */
+    uint64_t revision; /* the SAVED_FORMAT of its program; 0: not stated */
     uint8_t state[32]; /* SHA-256 of TASK.state, which the last task writes for SHARD_CHECKPOINTS */
     uint8_t worker[32];
 };
@@ -99,6 +98,8 @@ int result_write(const struct plan *plan, const struct result *result, const str
 int result_decode(struct result *result, struct dsdn_view file, struct dsdn_error *error);
 /* Reads TASK.result and checks that it is of this plan, task and program.  Free result->range in any case. */
 int result_read(const struct plan *plan, uint32_t task, struct result *result, struct dsdn_error *error);
+/* Whether its task applied batches with fewer checks than this program makes.  They must be applied again. */
+bool result_is_outdated(const struct plan *plan, const struct result *result);
 /* Checks TASK.state, if a finished result has one. */
 int result_check_state(const struct plan *plan, const struct result *result, struct dsdn_error *error);
 int file_sha256(const char *path, uint8_t hash[32], struct dsdn_error *error);

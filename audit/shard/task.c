@@ -231,7 +231,7 @@ static bool load_earlier(struct worker *w)
     struct dsdn_checkpoint_info info;
     struct heights heights = {0};
     if (w->options.force || result_read(w->plan, w->number, r, NULL) || r->faulty || !r->range.started) return false;
-    if (w->plan->mode == SHARD_CHECKPOINTS && !r->lists_reports && r->range.done.next < r->end) return false;
+    if (result_is_outdated(w->plan, r)) return false;
     if (w->key && !dsdn_equal32(w->key->public_key, r->worker)) return false;
     if (w->task->checkpoint && (dsdn_checkpoint_info(&dsdn_io_system, w->task->checkpoint, &info, NULL) ||
                                 !dsdn_equal32(info.roots.state, r->range.first_root)))

@@ -1,14 +1,12 @@
-/* saved.c: the ranges of an audit that has not finished.  They contain no state: a later run goes on from the
- * checkpoints. */
+/* ranges.c: the ranges of an audit that has not finished.  They contain no state: a later run goes on from
+ * the checkpoints. */
 #include "audit/parallel/schedule.h"
 #include "audit/range_json.h"
-#include "audit/shard/shard.h"
+#include "audit/saved/file.h"
 #include "log/hash.h"
 
 #include <limits.h>
 #include <stdlib.h>
-
-#define TAG "dsdn/ranges/1"
 
 /* All that a range's result depends on.  Days are identified by their headers, so any mirror will do. */
 static void identify(const struct division *d, uint8_t out[32])
@@ -16,7 +14,7 @@ static void identify(const struct division *d, uint8_t out[32])
     const struct catalogue_module *module = catalogue_module(d->input.catalogue);
     char path[PATH_MAX];
     struct dsdn_sha256 hash;
-    dsdn_tag_init(&hash, SHARD_PROGRAM);
+    dsdn_tag_init(&hash, "dsdn/ranges/1");
     dsdn_sha256_update(&hash, &(uint8_t){(uint8_t)d->kind}, 1);
     dsdn_sha256_update(&hash, d->input.genesis.hash, 32);
     dsdn_sha256_update(&hash, &d->pin.height, sizeof d->pin.height);
@@ -33,9 +31,7 @@ bool schedule_save(const struct schedule *s)
     uint8_t hash[32];
     if (!s->saved) return false;
     identify(s->division, hash);
-    dsdn_text_init(t, RANGE_JSON_MAX, 0);
-    dsdn_text_open(t, '{');
-    dsdn_text_member_decimal(t, "format", SHARD_FORMAT);
+    saved_begin(t);
     dsdn_text_member_hex(t, "audit", hash, 32);
     dsdn_text_key(t, "ranges");
     dsdn_text_open(t, '[');
@@ -46,20 +42,20 @@ bool schedule_save(const struct schedule *s)
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
-    return !sealed_write(s->saved, TAG, t, NULL, hash, NULL);
+    return !saved_write(t, s->saved, NULL);
 }
 
 bool schedule_load(struct schedule *s)
 {
     struct dsdn_json_document document;
-    struct seal seal;
-    uint8_t *bytes = NULL, ours[32], its[32];
-    size_t len = 0;
-    const bool intact = s->saved &&
-                        !dsdn_io_read_file(&dsdn_io_system, s->saved, RANGE_JSON_MAX, &bytes, &len, NULL) &&
-                        !sealed_decode((struct dsdn_view){bytes, len}, TAG, &document, &seal, NULL);
-    free(bytes);
-    if (!intact) return false;
+    uint8_t ours[32], its[32];
+    if (!s->saved || !is_regular(s->saved)) return false;
+    if (saved_read(s->saved, &document, NULL)) {
+        (void)fprintf(s->options->err,
+                      "dsdn-replay: warning: %s is damaged or from another release; starting again\n",
+                      s->saved);
+        return true;
+    }
     identify(s->division, ours);
     const bool fits = member_hash(document.root, "audit", its) && dsdn_equal32(ours, its);
     const json_t *list = json_object_get(document.root, "ranges");
@@ -69,5 +65,7 @@ bool schedule_load(struct schedule *s)
         range_free(&range);
     }
     dsdn_json_unload(&document);
+    if (fits && !s->options->quiet)
+        (void)fprintf(s->options->err, "dsdn-replay: continuing an earlier run\n");
     return fits;
 }

@@ -1,0 +1,83 @@
+#include "audit/saved/file.h"
+
+#include "log/hash.h"
+#include "log/io.h"
+
+#include <stdlib.h>
+
+#define FILE_MAX ((size_t)256 << 20)
+#define SEAL_LEN (sizeof ",\"sha256\":\"\"}\n" - 1 + 64)
+
+bool member_number(const json_t *object, const char *key, uint64_t *number)
+{
+    return dsdn_json_decimal(json_object_get(object, key), false, number);
+}
+
+bool member_hash(const json_t *object, const char *key, uint8_t hash[32])
+{
+    return dsdn_json_hex(json_object_get(object, key), hash, 32);
+}
+
+void saved_begin(struct dsdn_text *text)
+{
+    dsdn_text_init(text, FILE_MAX, 0);
+    dsdn_text_open(text, '{');
+    dsdn_text_member_decimal(text, "format", SAVED_FORMAT);
+    dsdn_text_member_string(text, "release", DSDN_VERSION);
+}
+
+int saved_write(struct dsdn_text *text, const char *path, struct dsdn_error *error)
+{
+    uint8_t seal[32];
+    dsdn_sha256(text->bytes, text->len, seal);
+    dsdn_text_member_hex(text, "sha256", seal, 32);
+    dsdn_text_close(text, '}');
+    dsdn_text_line(text);
+    int rc = dsdn_text_status(text, error);
+    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, text->bytes, text->len, error);
+    dsdn_text_free(text);
+    return rc;
+}
+
+int saved_damaged(const char *path, struct dsdn_error *error)
+{
+    return dsdn_fail_at(error, DSDN_E_MALFORMED, path, DSDN_NO_OFFSET,
+                        "the saved progress is incomplete or damaged");
+}
+
+static bool is_sealed(const uint8_t *bytes, size_t len, const json_t *object)
+{
+    uint8_t seal[32], hash[32];
+    if (len < SEAL_LEN || !member_hash(object, "sha256", seal)) return false;
+    dsdn_sha256(bytes, len - SEAL_LEN, hash);
+    return dsdn_equal32(seal, hash);
+}
+
+static int check(const char *path, const uint8_t *bytes, size_t len, const json_t *object,
+                 struct dsdn_error *error)
+{
+    const char *release = json_string_value(json_object_get(object, "release"));
+    uint64_t format;
+    if (!member_number(object, "format", &format)) return saved_damaged(path, error);
+    if (format == SAVED_FORMAT) {
+        if (!release || !is_sealed(bytes, len, object)) return saved_damaged(path, error);
+        if (strcmp(release, DSDN_VERSION) == 0) return DSDN_OK;
+    }
+    return dsdn_fail_at(error, DSDN_E_FORMAT, path, DSDN_NO_OFFSET,
+                        "the progress was saved by another release");
+}
+
+int saved_read(const char *path, struct dsdn_json_document *document, struct dsdn_error *error)
+{
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    *document = (struct dsdn_json_document){NULL, NULL};
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, FILE_MAX, &bytes, &len, error);
+    if (rc) return rc;
+    rc = dsdn_json_load(document, bytes, len, error);
+    if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    if (!rc) rc = check(path, bytes, len, document->root, error);
+    if (rc) dsdn_json_unload(document);
+    free(bytes);
+    return rc;
+}

@@ -1,0 +1,30 @@
+/* series.h: snapshots along a log, in DIR/audited, so that an audit starts near the batches that it is asked
+ * for.
+ *
+ * Each comes from an audit that began at the genesis, and is named by its number of batches.  It may be taken
+ * before its last batch is final, so it is used only if the log still has that batch.  The series is thinned
+ * to a limit after each new one.  Any failure here costs only time. */
+#ifndef DSDN_AUDIT_SAVED_SERIES_H
+#define DSDN_AUDIT_SAVED_SERIES_H
+
+#include "audit/saved/snapshot.h"
+
+/* Zeroed, but for the first three members. */
+struct series {
+    struct run *run;
+    struct rules rules;
+    const char *dir;
+    uint64_t saved_bytes; /* of the batches before the snapshot that was last restored or taken */
+    uint64_t due_ms;      /* without --state: the time of the next one */
+};
+
+/* Restores the newest snapshot of this log with at most `latest` batches, as snapshot_restore does, and
+ * returns its state.  NULL: there is none. */
+struct dsdn_engine *series_restore(struct series *s, struct dsdn_source *log, uint64_t latest,
+                                   const struct dsdn_engine_options *options);
+
+/* Takes a snapshot if one is due.  The first `settled` batches are final.  `is_last`: no later state will be
+ * final by the end of the run. */
+void series_offer(struct series *s, struct dsdn_engine *engine, uint64_t settled, bool is_last);
+
+#endif

@@ -1,0 +1,36 @@
+/* snapshot.h: a state that a run has computed, as STEM.checkpoint, and all that it had found up to there, as
+ * STEM.json.  The second names the root of the first, so a crash between the two is noticed. */
+#ifndef DSDN_AUDIT_SAVED_SNAPSHOT_H
+#define DSDN_AUDIT_SAVED_SNAPSHOT_H
+
+#include "audit/run.h"
+
+/* What a state depends on, besides the batches. */
+struct rules {
+    const struct dsdn_genesis *genesis;
+    const struct dsdn_catalogue *catalogue;
+};
+
+struct snapshot_files {
+    char json[INPUT_DIR_MAX + 80], checkpoint[INPUT_DIR_MAX + 80];
+};
+void snapshot_name(struct snapshot_files *files, const char *dir, const char *stem);
+void snapshot_remove(const struct snapshot_files *files);
+
+/* run->done must describe the engine's state. */
+int snapshot_write(const struct run *run, const struct rules *rules, struct dsdn_engine *engine,
+                   const struct snapshot_files *files, struct dsdn_error *error);
+
+struct restored {
+    struct dsdn_engine *engine;
+    bool unverified;       /* its run began at a checkpoint that nothing vouches for */
+    uint64_t milliseconds; /* that its run had taken */
+};
+
+/* Fills run->done, which must be empty, and run->before.  It fails as saved_read does, for other rules or
+ * checks, and with INCOMPLETE unless the snapshot's last batch is in `log`.  The log then stands anywhere. */
+int snapshot_restore(struct run *run, const struct rules *rules, const struct snapshot_files *files,
+                     struct dsdn_source *log, const struct dsdn_engine_options *options, struct restored *out,
+                     struct dsdn_error *error);
+
+#endif
