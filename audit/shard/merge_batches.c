@@ -155,7 +155,7 @@ static int confirm_failure(struct merge *m, struct run *run, int rc, struct dsdn
     const struct range *range = &m->results[m->current].range;
     struct dsdn_buffer buffer = {NULL, 0, 0};
     bool same =
-        !dsdn_source_seek(run->input.source, range->done.first, NULL) && has_same_bytes(run, range, &buffer, NULL);
+        !dsdn_source_seek(run->input.source, range->done.first, NULL) && has_same_bytes(run, range, &buffer);
     dsdn_buffer_free(&buffer);
     progress_hide(&run->progress);
     if (same) return rc;

@@ -3,8 +3,11 @@
 /* Whatever has happened in a --state directory, an audit with it reports what a fresh audit reports. */
 #include "tests/audit/history_rig.h"
 
+#include "audit/saved/thinning.h"
 #include "statemachine/settled.h"
 #include "tests/support/scale.h"
+
+#include <glob.h>
 
 enum { SEEDS = (int)KINDS * FLAWS, STEPS = 9, FIRST_HEAD = 21 };
 
@@ -161,18 +164,27 @@ static struct audit_options roll_options(enum kind kind, const char *source)
     return o;
 }
 
+/* The last file that matches, or "". */
+static const char *newest(const char *pattern)
+{
+    glob_t found;
+    const char *path = glob(pattern, 0, NULL, &found) ? "" : formatted("%s", found.gl_pathv[found.gl_pathc - 1]);
+    globfree(&found);
+    return path;
+}
+
 static void damage_a_file(const struct audit_options *o)
 {
     static const char *const names[] = {"evidence",
                                         "evidence",
                                         "index/data.mdb",
                                         "ascent",
-                                        "audited/0.json",
-                                        "audited/1.json",
-                                        "audited/0.checkpoint",
+                                        "audited/*.json",
+                                        "audited/*.json",
+                                        "audited/*.checkpoint",
                                         "progress.log/evidence",
                                         "progress.log/bookmark"};
-    const char *path = formatted("state/%s", names[roll(COUNT(names))]);
+    const char *path = newest(formatted("state/%s", names[roll(COUNT(names))]));
     const unsigned offset = roll(1 << 20), removed = roll(2);
     struct stat file;
     if (stat(path, &file) != 0 || !file.st_size) return;
@@ -351,11 +363,48 @@ static void the_next_audit_applies_only_what_is_new(void **state)
     const struct audit_options o = VERIFYING(offer(PEERS, TOP), .jobs = 1);
     is_like_fresh(o);
     applies_at_most(WINDOW + TOP - 40);
-    for (unsigned slot = 0; slot < 2; slot++) { /* a changed digit leaves valid JSON */
-        const char *path = formatted("state/audited/%u.json", slot), *text = file_text(path);
-        flip(path, strchr(strstr(text, "\"signatures\""), ',') - 2 - text);
-    }
+    const char *path = newest("state/audited/*.json"), *text = file_text(path);
+    flip(path, strchr(strstr(text, "\"signatures\""), ',') - 2 - text); /* a changed digit leaves valid JSON */
     is_like_fresh(o);
+    applies_at_most(WINDOW + TOP - 40);
+}
+
+/* The failover at height 25 displaces batches 19 to 21.  A question makes their rivals final, and takes no snapshot. */
+static void a_snapshot_of_a_displaced_batch_is_passed_over(void **state)
+{
+    (void)state;
+    begin_story((struct history){HONEST, 2, 19});
+    is_like_fresh(VERIFYING(offer(PEERS, 20), .jobs = 1));
+    is_like_fresh(VERIFYING(offer(PEERS, 23 + WINDOW), .jobs = 1));
+    assert_string_equal(newest("state/audited/*.json"), "state/audited/000000000021-0.json");
+    succeeds(audit_query, ON(offer(PEERS, 36), .state = "state", .table = "node"));
+    assert_int_equal(is_like_fresh(VERIFYING(offer(PEERS, 36), .jobs = 1)), DSDN_OK);
+    applies_at_most(WINDOW + 36 - 20);
+}
+
+static void snapshots_stay_evenly_spread_within_their_limits(void **state)
+{
+    enum { TAKEN = 1000, UNSETTLED = 3 };
+    static const struct {
+        uint64_t bytes, kept;
+    } rows[] = {{1, SERIES_COUNT_MAX}, {SERIES_BYTES_MAX / 20, 20}};
+    struct series_entry list[SERIES_COUNT_MAX + 1];
+    (void)state;
+    for (size_t row = 0; row < COUNT(rows); row++) {
+        size_t cnt = 0;
+        for (uint64_t batches = UNSETTLED; batches <= TAKEN; batches++) {
+            list[cnt++] = (struct series_entry){.batches = batches, .bytes = rows[row].bytes};
+            const size_t i = thinning_choose(list, cnt, batches - UNSETTLED);
+            if (i < cnt) memmove(&list[i], &list[i + 1], (--cnt - i) * sizeof *list);
+            assert_in_range(cnt, 1, rows[row].kept);
+        }
+        assert_int_equal(cnt, rows[row].kept);
+        for (size_t i = 0; i < cnt; i++)
+            assert_in_range(list[i].batches - (i ? list[i - 1].batches : 0), 1, 2 * (size_t)TAKEN / cnt);
+    }
+    for (size_t i = 0; i < 3; i++) list[i] = (struct series_entry){.batches = i + 1, .bytes = SERIES_BYTES_MAX};
+    assert_int_equal(thinning_choose(list, 3, 1), 3);
+    assert_int_equal(thinning_choose(list, 3, 2), 0);
 }
 
 /* Without the index and the old heights, only the file of evidence can know. */
@@ -485,6 +534,8 @@ int main(void)
         cmocka_unit_test(an_earlier_trusted_state_does_not_replace_the_given_one),
         cmocka_unit_test(a_period_that_was_complete_never_grows),
         cmocka_unit_test(the_next_audit_applies_only_what_is_new),
+        cmocka_unit_test(a_snapshot_of_a_displaced_batch_is_passed_over),
+        cmocka_unit_test(snapshots_stay_evenly_spread_within_their_limits),
         cmocka_unit_test(evidence_survives_a_kill_at_any_moment),
         cmocka_unit_test(missing_evidence_is_not_taken_for_none),
         cmocka_unit_test(a_rebuild_survives_a_kill_at_any_moment),

@@ -450,8 +450,8 @@ says "resume with: dsdn-replay --verify many.dsdn" err
 run 1 many.dsdn --root-every 1 --state saved --resume # one condition at a time: with other checks,
 run 1 --verify many.dsdn --state saved --resume       # with other roots
 sed -i.kept "s/\"root\":\"[0-9a-f]*\"/\"root\":\"$whole\"/" saved/progress.json
-run 3 --verify many.dsdn --root-every 1 --state saved --resume
-says "belongs to another checkpoint" err
+run 4 --verify many.dsdn --root-every 1 --state saved --resume
+says "incomplete or damaged" err
 mv saved/progress.json.kept saved/progress.json
 run 0 --verify many.dsdn --root-every 1 --state saved --resume --json
 steady() { sed 's/"seconds":[^,]*,"events_per_second":[^,]*,//; s/"peak_rss_bytes":[^,]*,"apply_cpu_seconds":[^,]*,//' "$1"; }

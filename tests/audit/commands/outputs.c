@@ -386,7 +386,13 @@ static void resume_with(const json_t *saved, const char *key, const char *value,
 {
     json_t *changed = json_deep_copy(saved);
     assert_int_equal(json_object_set_new(changed, key, json_loads(value, JSON_DECODE_ANY, NULL)), 0);
-    assert_int_equal(json_dump_file(changed, "progress/progress.json", 0), 0);
+    char text[4096];
+    uint8_t seal[32];
+    const size_t len = json_dumpb(changed, text, sizeof text, JSON_COMPACT) - 1;
+    assert_in_range(len, 1, sizeof text - 100);
+    dsdn_sha256(text, len, seal);
+    (void)snprintf(text + len, sizeof text - len, ",\"sha256\":\"%.64s\"}\n", hex(seal));
+    spew_private("progress/progress.json", text);
     json_decref(changed);
     fails(audit_replay, ON("log", .hashes = true, .state = "progress", .resume = true), code, "");
 }
@@ -394,16 +400,15 @@ static void resume_with(const json_t *saved, const char *key, const char *value,
 static void every_member_of_saved_progress_is_checked(void **state)
 {
     static const char *const malformed[][2] = {
-        {"format", "\"3\""},
         {"before", "[\"1\"]"},
         {"before", "[null,\"1\"]"},
         {"before", "[\"1\",null]"},
         {"before", "[\"16777216\",\"1\"]"},
-        {"roots", "[null,\"" ZEROS "\"]"},
-        {"roots", "[\"1\",\"00\"]"},
-        {"unverified", "[null,\"1\",\"why\"]"},
-        {"unverified", "[\"1\",null,\"why\"]"},
-        {"unverified", "[\"1\",\"1\",null]"},
+        {"roots", "[{\"root\":\"" ZEROS "\"}]"},
+        {"roots", "[{\"seq\":\"1\",\"root\":\"00\"}]"},
+        {"unverified", "[{\"to\":\"1\",\"why\":\"why\"}]"},
+        {"unverified", "[{\"from\":\"1\",\"why\":\"why\"}]"},
+        {"unverified", "[{\"from\":\"1\",\"to\":\"1\"}]"},
     };
     const char *key;
     json_t *value;
@@ -414,18 +419,19 @@ static void every_member_of_saved_progress_is_checked(void **state)
     fails(audit_replay, ON("log", .hashes = true, .state = "progress"), DSDN_E_INTERRUPTED,
           "progress is saved");
     json_t *saved = json_load_file("progress/progress.json", 0, NULL);
+    assert_int_equal(json_object_del(saved, "sha256"), 0);
     json_object_foreach(saved, key, value) resume_with(saved, key, "null", DSDN_E_MALFORMED);
     resume_with(saved, "next", "\"1\"", DSDN_E_ROOT);
-    /* Format 1 has these two members, and flat lists. */
-    assert_false(json_object_set_new(saved, "format", json_string("1")) || json_object_set(saved, "batches", json_object_get(saved, "next")));
     for (size_t i = 0; i < COUNT(malformed); i++)
         resume_with(saved, malformed[i][0], malformed[i][1], DSDN_E_MALFORMED);
     resume_with(saved, "checks", "\"0\"", DSDN_E_USAGE);
     resume_with(saved, "root_every", "\"1\"", DSDN_E_USAGE);
-    resume_with(saved, "first", "\"1\"", DSDN_E_ROOT);
-    resume_with(saved, "batches", "\"1\"", DSDN_E_ROOT);
-    resume_with(saved, "unverified", "[\"1\",\"2\",\"why\"]", DSDN_OK);
+    resume_with(saved, "root", "\"" ZEROS "\"", DSDN_E_ROOT);
+    resume_with(saved, "unverified", "[{\"from\":\"1\",\"to\":\"2\",\"why\":\"why\"}]", DSDN_OK);
     says("unverified:   1..2: why\n");
+    assert_int_equal(mkdir("progress", 0777), 0);
+    resume_with(saved, "release", "\"0.0.1\"", DSDN_OK);
+    notes("starting again");
     json_decref(saved);
 }
 

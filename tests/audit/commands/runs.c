@@ -403,17 +403,18 @@ static void resuming_does_not_make_a_checkpoint_trusted(void **state)
 
 static void progress_of_an_older_version_can_be_resumed(void **state)
 {
-    struct audit_options o = ON("log", .verify = true, .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11], .state = "older");
+    struct audit_options o = ON("log", .verify = true, .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11], .state = "older", .json = true);
     (void)state;
-    interrupt(o, 1);
-    json_t *progress = json_load_file("older/progress.json", 0, NULL);
-    assert_int_equal(json_object_del(progress, "begin_root"), 0);
-    assert_int_equal(json_object_del(progress, "begin_unverified"), 0);
-    assert_int_equal(json_dump_file(progress, "older/progress.json", JSON_COMPACT), 0);
-    json_decref(progress);
-    o.resume = o.json = true;
     succeeds(audit_replay, o);
-    has("holds_from", "{'seq':5,'height':null,'trusted_root':null}");
+    json_t *whole = steady_report();
+    interrupt(o, 1);
+    spew_private("older/progress.json", "{\"format\":\"1\"}");
+    o.resume = true;
+    succeeds(audit_replay, o);
+    notes("another release saved the progress");
+    reports_the_same(whole);
+    assert_false(exists("older"));
+    json_decref(whole);
 }
 
 static void a_resumed_run_compares_roots_from_before_the_interruption(void **state)
@@ -456,7 +457,7 @@ static void progress_belongs_to_one_run(void **state)
 
     copy_file(AFTER_8, "one/progress.checkpoint");
     fails(audit_replay, ON("log", .resume = true, .verify = true, .state = "one"), DSDN_E_ROOT, "belongs to another checkpoint");
-    spew_private("one/progress.json", "{\"format\":\"1\"}");
+    spew_private("one/progress.json", "{}");
     fails(audit_replay, ON("log", .resume = true, .verify = true, .state = "one"), DSDN_E_MALFORMED, "incomplete or damaged");
 }
 
