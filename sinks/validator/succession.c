@@ -47,11 +47,16 @@ static bool has_reported(const struct dsdn_state *s, const uint8_t validator[32]
            standing->window_end + (uint64_t)DSDN_SETTING(s, duty_ms) >= dsdn_clock_latest(s);
 }
 
+uint64_t dsdn_succession_least_power(const struct dsdn_state *s)
+{
+    uint32_t supply = dsdn_supply_find(s, "\0");
+    return supply == DSDN_NO_ROW ? UINT64_MAX : dsdn_supply_at(s, supply)->issued / SUPPLY_PARTS;
+}
+
 static bool is_large(const struct dsdn_state *s, const uint8_t validator[32])
 {
-    uint32_t supply = dsdn_supply_find(s, "\0"), row = dsdn_sys_validator_find(s, validator);
-    return supply != DSDN_NO_ROW && row != DSDN_NO_ROW &&
-           dsdn_sys_validator_at(s, row)->stake >= dsdn_supply_at(s, supply)->issued / SUPPLY_PARTS;
+    uint32_t row = dsdn_sys_validator_find(s, validator);
+    return row != DSDN_NO_ROW && dsdn_sys_validator_at(s, row)->stake >= dsdn_succession_least_power(s);
 }
 
 static uint32_t count_large(const struct planner *p)

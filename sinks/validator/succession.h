@@ -18,6 +18,9 @@ struct dsdn_succession {
     uint8_t entrant[32], leaver[32];                  /* zero: none */
 };
 
+/* The power that an entrant needs. */
+uint64_t dsdn_succession_least_power(const struct dsdn_state *s);
+
 typedef bool dsdn_answers_fn(void *self, const uint8_t validator[32]);
 
 /* False, with *next zeroed: the set stays.  So does one with a higher threshold, or with a member that has
