@@ -3,6 +3,7 @@
 #include "audit/cache/cache.h"
 #include "views/events.h"
 #include "audit/session.h"
+#include "audit/where.h"
 
 #include <stdlib.h>
 
@@ -70,7 +71,7 @@ static int applied(void *self, const struct dsdn_engine *engine, const struct ds
 
 static int compile(struct listing *l, struct dsdn_error *error)
 {
-    int rc = event_filter_open(&l->filter, l->input.catalogue, l->options->where, error);
+    int rc = where_open(&l->filter, l->input.catalogue, l->options->where, l->options->err, error);
     if (rc == DSDN_E_USAGE) {
         char caret[2 * DSDN_FILTER_TEXT_MAX + 8];
         dsdn_filter_caret(l->options->where, error, caret, sizeof caret);

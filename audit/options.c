@@ -8,8 +8,6 @@
 
 #include <unistd.h>
 
-enum { DAY_MS = 86400000 };
-
 static void write_command(const struct audit_options *options, const char *suffix, char *out, size_t cap)
 {
     const char *line = options->command_line;
@@ -33,12 +31,12 @@ int options_hex32(const char *name, const char *text, uint8_t out[32], struct ds
     return dsdn_typed_hex(what, text, strlen(text), out, 32, error);
 }
 
-/* A date, which stands for `into_day_ms` after its midnight, or a time of ISO 8601. */
-static bool read_time(const char *text, uint64_t into_day_ms, uint64_t *ms)
+/* A time of day stands for its first millisecond, also as an end.  place.c warns where that matters. */
+static bool read_time(const char *text, bool is_end, uint64_t *ms)
 {
     struct text_date date;
-    if (!text_date(text, &date) || date.loose || date.ms < 0) return false;
-    *ms = (uint64_t)date.ms + (date.has_time ? 0 : into_day_ms);
+    if (!text_date_iso(text, &date)) return false;
+    *ms = is_end && !date.has_time ? text_date_last(&date) : (uint64_t)date.ms;
     return true;
 }
 
@@ -69,7 +67,7 @@ int options_place(const char *name, const char *text, unsigned allowed, struct p
         bool good = kinds[i].kind & (PLACE_GENESIS | PLACE_TIP) ? !*rest
                     : kinds[i].kind == PLACE_CHECKPOINT         ? *rest != 0
                                                                 : prefix && text_number(rest, &place->number);
-        if (!good && kinds[i].kind == PLACE_TIME) good = read_time(rest, prefix || starts ? 0 : DAY_MS - 1, &place->number);
+        if (!good && kinds[i].kind == PLACE_TIME) good = read_time(rest, !prefix && !starts, &place->number);
         /* The largest sequence is kept free: spans end at sequence + 1. */
         if (!good || (kinds[i].kind != PLACE_CHECKPOINT && place->number == UINT64_MAX)) continue;
         if (kinds[i].kind == PLACE_TIME && !place->number && !starts)

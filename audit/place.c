@@ -5,6 +5,7 @@
  * covers a place only if something beyond its border shows that no batch is missing. */
 #include "audit/celestia.h"
 #include "audit/source.h"
+#include "log/text/date.h"
 #include "views/events.h"
 
 #include <inttypes.h>
@@ -149,6 +150,28 @@ static int no_batches(const struct input *in, const struct place *place, bool en
                      end ? "earlier" : "later");
 }
 
+/* Warns if a time selects other batches than its writer probably meant. */
+static void review_time(struct input *in, const struct place *place, bool end, uint64_t border)
+{
+    struct text_date date;
+    uint64_t mark;
+    char last[48];
+    if (place->kind != PLACE_TIME || !place->path || border == source_end(in)) return;
+    if (read_mark(in, border, PLACE_TIME, &mark, NULL)) return;
+    if (!text_date_iso(place->path, &date)) {
+        if (text_date_looks_like_seconds(place->number) && !text_date_looks_like_seconds(mark))
+            input_warn(in,
+                       "time:%s is in 1970, because it counts milliseconds; for seconds, write time:%s000",
+                       place->path, place->path);
+    } else if (end && mark <= text_date_last(&date)) {
+        event_batch_time(in->catalogue, text_date_last(&date), last, sizeof last);
+        input_warn(in,
+                   "the range ends at the first millisecond of %s, which leaves out batch %" PRIu64
+                   "; to include all of that time, write %s",
+                   place->path, border, last);
+    }
+}
+
 static int resolve(struct input *in, struct place *place, bool end, bool must_cover, struct dsdn_error *error)
 {
     struct dsdn_error damage = DSDN_ERROR_INIT;
@@ -165,6 +188,7 @@ static int resolve(struct input *in, struct place *place, bool end, bool must_co
     const uint64_t first = in->source->first, next = source_end(in);
     int rc = search(in, place->kind, place->number + end, &border, &damage, error);
     if (rc) return rc;
+    review_time(in, place, end, border);
     if (end && damage.code) { /* it may belong to the range, so the command must meet it */
         *place = (struct place){PLACE_SEQUENCE, border, NULL};
     } else if (end && border == next && in->options->follow && !covers_end(in, place, border)) {

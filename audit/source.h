@@ -5,6 +5,7 @@
 
 #include "audit/options.h"
 #include "audit/verdict/conduct.h"
+#include "audit/warnings.h"
 #include "log/genesis.h"
 #include "log/source.h"
 #include "log/store.h"
@@ -33,6 +34,7 @@ struct input {
     struct da_facts *da;      /* what a DA layer shows about the log (celestia.h); NULL: nothing */
     struct conduct conduct;   /* the evidence that following it has brought */
     int fd;                   /* of a pipe that was opened here; -1 otherwise */
+    struct warnings warnings;
     struct dsdn_genesis genesis;
     const struct dsdn_catalogue *catalogue;
     int unanswered;        /* --follow: the code with which the last look failed, or 0; */

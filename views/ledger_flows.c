@@ -2,6 +2,7 @@
 
 #include "statemachine/engine/books.h"
 #include "statemachine/partial.h"
+#include "views/denomination.h"
 #include "views/flows.h"
 
 #include <stdlib.h>
@@ -12,6 +13,7 @@ enum { KINDS_MAX = DSDN_BALANCES_MAX + 4 }; /* and issuance, burned, unknown and
 static const struct dsdn_holder_kind other = {.name = "other"};
 
 struct ledger_flows {
+    struct denomination denomination; /* of the last batch */
     const struct dsdn_bookkeeping *declared;
     const struct dsdn_holder_kind *kinds[KINDS_MAX]; /* in the order of their first use */
     uint32_t kind_cnt;
@@ -65,6 +67,7 @@ int ledger_flows_batch(struct ledger_flows **flows, const struct dsdn_engine *e,
     if (!declared) return DSDN_OK;
     if (!*flows) *flows = calloc(1, sizeof **flows);
     if (!*flows) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the ledger's books");
+    (*flows)->denomination = denomination_of(e);
     int rc = dsdn_engine_movements(e, &list, &cnt, error);
     for (size_t i = 0; i < cnt; i++) add(*flows, &list[i]);
     if (rc || (*flows)->declared == declared) return rc;
@@ -109,8 +112,8 @@ void ledger_flows_member(const struct ledger_flows *f, struct dsdn_text *t)
     if (!f || !f->declared) return;
     dsdn_text_key(t, "books");
     dsdn_text_open(t, '{');
-    dsdn_text_member_string(t, "unit", f->declared->unit);
-    dsdn_text_member_u64(t, "decimals", f->declared->decimals);
+    dsdn_text_member_string(t, "unit", f->denomination.unit);
+    dsdn_text_member_u64(t, "decimals", f->denomination.decimals);
     put_balances(f, t);
     put_sums(f, t);
     dsdn_text_close(t, '}');

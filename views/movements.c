@@ -4,17 +4,22 @@
 #include "views/cells.h"
 #include "views/tokens.h"
 
-struct movement_place movement_start(const struct dsdn_state *s)
+struct movement_place movement_start(const struct dsdn_engine *e)
 {
-    return (struct movement_place){"start", MOVEMENT_NONE, MOVEMENT_NONE, MOVEMENT_NONE,
-                                   dsdn_head(s)->time_ms};
+    return (struct movement_place){"start",
+                                   MOVEMENT_NONE,
+                                   MOVEMENT_NONE,
+                                   MOVEMENT_NONE,
+                                   dsdn_head(dsdn_engine_state(e))->time_ms,
+                                   denomination_of(e)};
 }
 
-struct movement_place movement_place(const struct dsdn_prepared *batch, const struct dsdn_movement *m)
+struct movement_place movement_place(const struct dsdn_engine *e, const struct dsdn_prepared *batch,
+                                     const struct dsdn_movement *m)
 {
     const struct dsdn_header *header = &batch->batch.header;
-    struct movement_place place = {"migration", (int64_t)header->sequence, MOVEMENT_NONE, MOVEMENT_NONE,
-                                   header->time_ms};
+    struct movement_place place = {"migration",   (int64_t)header->sequence, MOVEMENT_NONE,
+                                   MOVEMENT_NONE, header->time_ms,           denomination_of(e)};
     if (m->cause == DSDN_CAUSE_TRANSACTION) {
         place.cause = "transaction";
         place.bundle = m->number;
@@ -42,10 +47,9 @@ static const char *key_text(const uint8_t key[32], bool numbered, char out[65])
     return out;
 }
 
-const char *movement_amount(const struct dsdn_catalogue *catalogue, uint64_t units, char out[CLI_TOKENS_LEN])
+const char *movement_amount(struct denomination denomination, uint64_t units, char out[CLI_TOKENS_LEN])
 {
-    if (!catalogue->bookkeeping) return cli_tokens_text(units, out);
-    const uint8_t decimals = catalogue->bookkeeping->decimals;
+    const uint8_t decimals = denomination.decimals;
     const int len = snprintf(out, CLI_TOKENS_LEN, "%0*llu", decimals + 1, (unsigned long long)units);
     if (!decimals) return out;
     char *point = out + len - decimals;
@@ -98,6 +102,46 @@ void holder_cells(struct dsdn_text *text, const struct dsdn_catalogue *catalogue
     cells[2] = cell_of_text(text, key_text(holder->subject, holder->kind->numbered, key));
 }
 
+static bool is_number(const struct dsdn_column *column)
+{
+    switch (column->kind) {
+    case DSDN_COLUMN_u8:
+    case DSDN_COLUMN_u16:
+    case DSDN_COLUMN_u32:
+    case DSDN_COLUMN_u64:
+    case DSDN_COLUMN_time:
+    case DSDN_COLUMN_height: return true;
+    default: return false;
+    }
+}
+
+/* A key of one column has that column's value, and any other is key text. */
+static struct dsdn_cell row_key_cell(struct dsdn_text *text, const struct dsdn_table_desc *table,
+                                     const uint8_t *key)
+{
+    const struct dsdn_column *first = table->columns();
+    if (first->max == table->key_len && is_number(first)) {
+        uint64_t number = 0;
+        for (uint32_t i = 0; i < table->key_len; i++) number = number << 8 | key[i];
+        return cell_of_number(number);
+    }
+    struct dsdn_cell cell = cell_of_text(text, "");
+    dsdn_reference_text(text, table, key);
+    cell.len = text->len - cell.at;
+    return cell;
+}
+
+struct dsdn_cell holder_key_cell(struct dsdn_text *text, const struct dsdn_catalogue *catalogue,
+                                 const struct dsdn_holder *holder)
+{
+    char key[65];
+    const struct dsdn_table_desc *table = table_of(catalogue, holder);
+    if (table) return row_key_cell(text, table, dsdn_holder_key(holder));
+    if (holder->kind->numbered) return cell_of_number(dsdn_load64_be(holder->subject));
+    return cell_of_text(text,
+                        key_text(dsdn_zero32(holder->subject) ? holder->owner : holder->subject, false, key));
+}
+
 void place_cells(struct dsdn_text *text, const struct movement_place *place, struct dsdn_cell cells[4])
 {
     const int64_t numbers[] = {place->sequence, place->bundle, place->event};
@@ -114,8 +158,10 @@ const struct field movement_fields[MOVEMENT_FIELDS] = {
     {"reason", FIELD_TEXT, false, 0},     {"from_kind", FIELD_TEXT, false, 0},
     {"from_owner", FIELD_TEXT, false, 0}, {"from_subject", FIELD_TEXT, false, 0},
     {"to_kind", FIELD_TEXT, false, 0},    {"to_owner", FIELD_TEXT, false, 0},
-    {"to_subject", FIELD_TEXT, false, 0}, {"units", FIELD_LONG, false, 0},
-    {"tokens", FIELD_TEXT, false, 0},
+    {"to_subject", FIELD_TEXT, false, 0}, {"units", FIELD_QUANTITY, false, 0},
+    {"tokens", FIELD_TEXT, false, 0},     {"amount", FIELD_DECIMAL, false, 0},
+    {"unit", FIELD_TEXT, false, 0},       {"decimals", FIELD_NUMBER, false, 0},
+    {"from_key", FIELD_ANY, false, 0},    {"to_key", FIELD_ANY, false, 0},
 };
 
 void movement_cells(struct dsdn_text *text, const struct dsdn_catalogue *catalogue, uint64_t id,
@@ -131,5 +177,9 @@ void movement_cells(struct dsdn_text *text, const struct dsdn_catalogue *catalog
     holder_cells(text, catalogue, &m->from, cells + 7);
     holder_cells(text, catalogue, &m->to, cells + 10);
     cells[13] = cell_of_number(m->amount);
-    cells[14] = cell_of_text(text, movement_amount(catalogue, m->amount, tokens));
+    cells[14] = cells[15] = cell_of_text(text, movement_amount(place->denomination, m->amount, tokens));
+    cells[16] = cell_of_text(text, place->denomination.unit);
+    cells[17] = cell_of_number(place->denomination.decimals);
+    cells[18] = holder_key_cell(text, catalogue, &m->from);
+    cells[19] = holder_key_cell(text, catalogue, &m->to);
 }

@@ -3,10 +3,11 @@
 #define DSDN_VIEWS_MOVEMENTS_H
 
 #include "statemachine/movements.h"
+#include "views/denomination.h"
 #include "views/records.h"
 #include "views/tokens.h"
 
-enum { MOVEMENT_NONE = -1, MOVEMENT_FIELDS = 15, HOLDER_CELLS = 3 };
+enum { MOVEMENT_NONE = -1, MOVEMENT_FIELDS = 20, HOLDER_CELLS = 3 };
 
 /* Where in the log a movement happened. */
 struct movement_place {
@@ -14,14 +15,17 @@ struct movement_place {
         *cause; /* the type of the event, the kind of the deadline, "transaction", "migration" or "start" */
     int64_t sequence, bundle, event; /* each may be MOVEMENT_NONE */
     uint64_t time_ms;
+    struct denomination denomination; /* of the rules there */
 };
 
-struct movement_place movement_place(const struct dsdn_prepared *batch, const struct dsdn_movement *m);
+/* The engine has just applied the batch. */
+struct movement_place movement_place(const struct dsdn_engine *e, const struct dsdn_prepared *batch,
+                                     const struct dsdn_movement *m);
 /* The place of the balances that dsdn_books_open shows. */
-struct movement_place movement_start(const struct dsdn_state *s);
+struct movement_place movement_start(const struct dsdn_engine *e);
 
-/* Writes base units with the catalogue's decimals, and returns `out`. */
-const char *movement_amount(const struct dsdn_catalogue *catalogue, uint64_t units, char out[CLI_TOKENS_LEN]);
+/* Writes base units with all their decimals, and returns `out`. */
+const char *movement_amount(struct denomination denomination, uint64_t units, char out[CLI_TOKENS_LEN]);
 
 /* Writes "treasury", "account KEY", "stake of OWNER (SUBJECT)", or for a ledger "TABLE.COLUMN:KEY". */
 void holder_words(struct dsdn_text *text, const struct dsdn_catalogue *catalogue,
@@ -29,6 +33,9 @@ void holder_words(struct dsdn_text *text, const struct dsdn_catalogue *catalogue
 /* Its kind, owner and subject. */
 void holder_cells(struct dsdn_text *text, const struct dsdn_catalogue *catalogue,
                   const struct dsdn_holder *holder, struct dsdn_cell cells[HOLDER_CELLS]);
+/* The value by which it joins a table of the state: a ledger's key, or else its subject or its owner. */
+struct dsdn_cell holder_key_cell(struct dsdn_text *text, const struct dsdn_catalogue *catalogue,
+                                 const struct dsdn_holder *holder);
 /* Sequence, bundle, event and cause. */
 void place_cells(struct dsdn_text *text, const struct movement_place *place, struct dsdn_cell cells[4]);
 

@@ -66,8 +66,8 @@ static const struct {
     unsigned width;
 } kinds[] = {
     [DSDN_COLUMN_u8] = {FIELD_NUMBER, 5},    [DSDN_COLUMN_u16] = {FIELD_NUMBER, 5},
-    [DSDN_COLUMN_u32] = {FIELD_NUMBER, 10},  [DSDN_COLUMN_u64] = {FIELD_LONG, 20},
-    [DSDN_COLUMN_i64] = {FIELD_LONG, 20},    [DSDN_COLUMN_time] = {FIELD_LONG, 20},
+    [DSDN_COLUMN_u32] = {FIELD_NUMBER, 10},  [DSDN_COLUMN_u64] = {FIELD_QUANTITY, 20},
+    [DSDN_COLUMN_i64] = {FIELD_QUANTITY, 20}, [DSDN_COLUMN_time] = {FIELD_LONG, 20},
     [DSDN_COLUMN_height] = {FIELD_LONG, 20}, [DSDN_COLUMN_id] = {FIELD_TEXT, 16},
     [DSDN_COLUMN_hash] = {FIELD_TEXT, 16},   [DSDN_COLUMN_addr] = {FIELD_TEXT, 16},
     [DSDN_COLUMN_ns] = {FIELD_TEXT, 16},     [DSDN_COLUMN_str] = {FIELD_TEXT, 24},
@@ -134,6 +134,8 @@ static void csv_row(struct records *r, const struct dsdn_text *text, const struc
         if (i) dsdn_text_put(&r->text, ",", 1);
         if (is_number(&cells[i]))
             dsdn_text_put(&r->text, digits, digits_of(&cells[i], digits));
+        else if (cells[i].kind != DSDN_CELL_NULL && r->fields[i].type == FIELD_DECIMAL)
+            dsdn_text_put(&r->text, text->bytes + cells[i].at, cells[i].len);
         else if (cells[i].kind != DSDN_CELL_NULL)
             csv_text(&r->text, cells[i].len ? text->bytes + cells[i].at : "", cells[i].len);
     }

@@ -6,7 +6,8 @@
  *
  * A SQLite database has one table; 32-bit and smaller numbers are in INTEGER columns, texts, hex digits and JSON in
  * TEXT columns.  64-bit columns have no declared type: a number is an INTEGER
- * where SQLite can hold it, and decimal text above 2^63 - 1. */
+ * where SQLite can hold it, and decimal text above 2^63 - 1.  Such text does not sort as a number, and a sum
+ * of integers can overflow, so each quantity is repeated after the last field in a REAL column NAME_real. */
 #ifndef DSDN_VIEWS_RECORDS_H
 #define DSDN_VIEWS_RECORDS_H
 
@@ -25,7 +26,14 @@ int records_format(const char *given, const char *output, bool force, enum forma
 /* What programs will expect in a file of this name. */
 enum format records_format_of_file(const char *path);
 
-enum field_type { FIELD_TEXT, FIELD_NUMBER, FIELD_LONG };
+enum field_type {
+    FIELD_TEXT,
+    FIELD_NUMBER,   /* at most 32 bits */
+    FIELD_LONG,     /* 64 bits */
+    FIELD_QUANTITY, /* 64 bits, which people add up */
+    FIELD_DECIMAL,  /* a number such as -1.50, whose cell is a text */
+    FIELD_ANY       /* each cell has its own type */
+};
 struct field {
     const char *name;
     enum field_type type;

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <sqlite3.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #define STATEMENT_MAX ((size_t)1 << 16)
 
@@ -25,17 +26,45 @@ static int failed(const struct database *d, const char *what, struct dsdn_error 
                      d->handle ? sqlite3_errmsg(d->handle) : sqlite3_errstr(code));
 }
 
+static void escaped(struct dsdn_text *t, const char *name)
+{
+    for (; *name; name++) dsdn_text_put(t, *name == '"' ? "\"\"" : name, *name == '"' ? 2 : 1);
+}
+
 /* An identifier in quotes: columns have names like "order". */
 static void quoted(struct dsdn_text *t, const char *name)
 {
     dsdn_text_put(t, "\"", 1);
-    for (; *name; name++) dsdn_text_put(t, *name == '"' ? "\"\"" : name, *name == '"' ? 2 : 1);
+    escaped(t, name);
     dsdn_text_put(t, "\"", 1);
+}
+
+/* Whether a field is called STEM_real, followed by so many underscores.  SQLite ignores case. */
+static bool real_name_is_taken(const struct field *fields, uint32_t cnt, const char *stem, size_t underscores)
+{
+    const size_t len = strlen(stem);
+    for (uint32_t i = 0; i < cnt; i++) {
+        const char *name = fields[i].name;
+        if (strncasecmp(name, stem, len) != 0 || strncasecmp(name + len, "_real", 5) != 0) continue;
+        if (strspn(name + len + 5, "_") == underscores && !name[len + 5 + underscores]) return true;
+    }
+    return false;
+}
+
+static void real_column(struct dsdn_text *t, const struct field *fields, uint32_t cnt, const char *stem)
+{
+    dsdn_text_format(t, ", \"");
+    escaped(t, stem);
+    dsdn_text_format(t, "_real");
+    for (size_t i = 0; real_name_is_taken(fields, cnt, stem, i); i++) dsdn_text_put(t, "_", 1);
+    dsdn_text_format(t, "\" REAL");
 }
 
 static void create_statement(struct dsdn_text *t, const char *name, const struct field *fields, uint32_t cnt)
 {
-    static const char *const types[] = {[FIELD_TEXT] = " TEXT", [FIELD_NUMBER] = " INTEGER", [FIELD_LONG] = ""};
+    static const char *const types[] = {
+        [FIELD_TEXT] = " TEXT", [FIELD_NUMBER] = " INTEGER", [FIELD_LONG] = "",
+        [FIELD_QUANTITY] = "",  [FIELD_DECIMAL] = " REAL",   [FIELD_ANY] = ""};
     bool keys = false;
     dsdn_text_format(t, "CREATE TABLE ");
     quoted(t, name);
@@ -44,6 +73,8 @@ static void create_statement(struct dsdn_text *t, const char *name, const struct
         quoted(t, fields[i].name);
         dsdn_text_format(t, "%s", types[fields[i].type]);
     }
+    for (uint32_t i = 0; i < cnt; i++)
+        if (fields[i].type == FIELD_QUANTITY) real_column(t, fields, cnt, fields[i].name);
     for (uint32_t i = 0; i < cnt; i++) {
         if (!fields[i].key) continue;
         dsdn_text_format(t, keys ? ", " : ", PRIMARY KEY (");
@@ -53,11 +84,13 @@ static void create_statement(struct dsdn_text *t, const char *name, const struct
     dsdn_text_format(t, keys ? "))" : ")");
 }
 
-static void insert_statement(struct dsdn_text *t, const char *name, uint32_t cnt)
+static void insert_statement(struct dsdn_text *t, const char *name, const struct field *fields, uint32_t cnt)
 {
     dsdn_text_format(t, "INSERT INTO ");
     quoted(t, name);
     for (uint32_t i = 0; i < cnt; i++) dsdn_text_format(t, i ? ", ?" : " VALUES (?");
+    for (uint32_t i = 0; i < cnt; i++)
+        if (fields[i].type == FIELD_QUANTITY) dsdn_text_format(t, ", CAST(?%u AS REAL)", i + 1);
     dsdn_text_format(t, ")");
 }
 
@@ -72,7 +105,7 @@ static int prepare(struct database *d, const char *name, const struct field *fie
     int rc = dsdn_text_status(&statement, error);
     if (!rc && sqlite3_exec(d->handle, statement.bytes, NULL, NULL, NULL)) rc = failed(d, "set up", error);
     dsdn_text_clear(&statement);
-    insert_statement(&statement, name, d->field_cnt);
+    insert_statement(&statement, name, fields, d->field_cnt);
     if (!rc) rc = dsdn_text_status(&statement, error);
     if (!rc && sqlite3_prepare_v2(d->handle, statement.bytes, -1, &d->insert, NULL))
         rc = failed(d, "set up", error);

@@ -3,6 +3,8 @@
  * rolled back.  The file gets its name last. */
 #include "audit/books/database.h"
 
+#include "audit/books/decimals.h"
+#include "audit/books/tables.h"
 #include "audit/run.h"
 #include "roles/chain/books.h"
 #include "statemachine/engine/books.h"
@@ -10,7 +12,6 @@
 #include "views/movements.h"
 
 #include <stdlib.h>
-#include <strings.h>
 
 #define TEXT_MAX ((size_t)8 << 20) /* the cells of one event */
 
@@ -22,6 +23,7 @@ struct audit_file {
     struct dsdn_text text;
     struct movement_place place; /* of the next movement */
     uint64_t movement_cnt;
+    struct decimals decimals;
     struct dsdn_error failure; /* of a hook that cannot return it */
 };
 
@@ -52,6 +54,7 @@ static int put_movement(void *self, const struct dsdn_movement *m, struct dsdn_e
 {
     struct audit_file *f = self;
     struct dsdn_cell cells[MOVEMENT_FIELDS];
+    decimals_note(&f->decimals, f->place.denomination, m->amount);
     movement_cells(&f->text, f->catalogue, ++f->movement_cnt, &f->place, m, cells);
     return database_row(f->movements, &f->text, cells, error);
 }
@@ -61,7 +64,7 @@ static void entered(void *self, struct dsdn_engine *e)
     struct audit_file *f = self;
     dsdn_engine_record_movements(e);
     f->catalogue = dsdn_engine_books(e);
-    f->place = movement_start(dsdn_engine_state(e));
+    f->place = movement_start(e);
     if (catalogue_has(dsdn_engine_catalogue(e), CATALOGUE_MONEY))
         f->failure.code = dsdn_books_open(dsdn_engine_state(e), put_movement, f, &f->failure);
     else
@@ -92,45 +95,10 @@ static int put_batch(void *self, const struct dsdn_engine *e, const struct dsdn_
     f->catalogue = dsdn_engine_books(e);
     if (!rc) rc = dsdn_engine_movements(e, &list, &cnt, error);
     for (size_t i = 0; !rc && i < cnt; i++) {
-        f->place = movement_place(batch, &list[i]);
+        f->place = movement_place(e, batch, &list[i]);
         rc = put_movement(f, &list[i], error);
     }
     return rc;
-}
-
-/* A user's catalogue can have any names. */
-static bool name_is_taken(const struct dsdn_state *s, uint32_t table)
-{
-    static const char *const prefixes[] = {"events", "movements", "verdict", "sqlite_"};
-    const char *name = s->tables[table].desc->name;
-    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
-        if (strncasecmp(name, prefixes[i], strlen(prefixes[i])) == 0) return true;
-    for (uint32_t i = 0; i < table; i++)
-        if (strcasecmp(name, s->tables[i].desc->name) == 0) return true;
-    return false;
-}
-
-static int put_table(struct audit_file *f, const struct dsdn_state *s, uint32_t number,
-                     struct dsdn_error *error)
-{
-    const struct dsdn_table *t = &s->tables[number];
-    struct field fields[DSDN_CELLS_MAX];
-    struct dsdn_cell cells[DSDN_CELLS_MAX];
-    struct database *table;
-    uint32_t *rows = NULL;
-    char qualified[256];
-    (void)snprintf(qualified, sizeof qualified, "%s.%s", t->desc->role_name, t->desc->name);
-    int rc = database_add(f->events, &table, name_is_taken(s, number) ? qualified : t->desc->name, fields,
-                          records_fields(t->desc, fields), error);
-    if (rc) return rc;
-    rc = dsdn_table_sorted(t, &rows, error);
-    for (uint32_t i = 0; !rc && i < t->live_cnt; i++) {
-        dsdn_row_cells(&f->text, s, number, rows[i], cells);
-        rc = database_row(table, &f->text, cells, error);
-        if (!rc) rc = check_stop(f, error);
-    }
-    free(rows);
-    return database_close(table, rc, error);
 }
 
 /* The object of --json, which the caller frees. */
@@ -185,10 +153,10 @@ static int decided(void *self, struct run *run, int outcome, const struct dsdn_e
     const int status = dsdn_error_exit(outcome);
     if (status == 1 || status == 2 || outcome == DSDN_E_INTERRUPTED || run->input.untouched)
         return DSDN_OK; /* no verdict on the log */
-    const struct dsdn_state *s = run->started ? dsdn_engine_state(run->session.engine) : NULL;
+    decimals_warn(&f->decimals, &run->input);
     int rc = check_entered(f, error);
     if (!rc) rc = put_verdict(f, run, outcome, failure, error);
-    for (uint32_t table = 0; !rc && s && table < s->table_cnt; table++) rc = put_table(f, s, table, error);
+    if (!rc && run->started) rc = tables_export(f->events, run->session.engine, f->options, error);
     for (size_t i = 0; !rc && i < sizeof indexes / sizeof *indexes; i++) {
         rc = database_run(f->events, indexes[i], NULL, error);
         if (!rc) rc = check_stop(f, error);

@@ -32,7 +32,9 @@ struct account_statement {
 static struct sheet_balance balance_now(const struct account_statement *st)
 {
     const struct dsdn_state *s = dsdn_engine_state(st->session.engine);
-    struct sheet_balance now = {.next = dsdn_head(s)->sequence, .time_ms = dsdn_head(s)->time_ms};
+    struct sheet_balance now = {.next = dsdn_head(s)->sequence,
+                                .time_ms = dsdn_head(s)->time_ms,
+                                .denomination = denomination_of(st->session.engine)};
     if (st->column.kind)
         now.units = dsdn_balance_units(s, &st->column, &st->sheet.holder);
     else if (st->sheet.holder.kind == &dsdn_books_account)
@@ -64,7 +66,7 @@ static int post(struct account_statement *st, const struct dsdn_prepared *batch,
     const bool paid = sheet_is_about(&st->sheet, &m->from);
     if (!paid && !sheet_is_about(&st->sheet, &m->to)) return DSDN_OK;
     const struct movement_place place =
-        batch ? movement_place(batch, m) : movement_start(dsdn_engine_state(st->session.engine));
+        batch ? movement_place(st->session.engine, batch, m) : movement_start(st->session.engine);
     st->running = paid ? st->running - m->amount : st->running + m->amount;
     int rc = open_sheet(st, error);
     return rc ? rc : sheet_movement(&st->sheet, &place, m, st->running, error);
@@ -92,8 +94,8 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     for (size_t i = 0; !rc && i < cnt; i++) rc = post(st, batch, &list[i], error);
     if (rc || st->running == balance_now(st).units) return rc;
     rc = dsdn_fail(error, DSDN_E_INVARIANT, "the movements add up to %s tokens, but the balance is %s",
-                   movement_amount(st->sheet.catalogue, st->running, sum),
-                   movement_amount(st->sheet.catalogue, balance_now(st).units, balance));
+                   movement_amount(denomination_of(e), st->running, sum),
+                   movement_amount(denomination_of(e), balance_now(st).units, balance));
     dsdn_error_in(error, record->sequence);
     return rc;
 }

@@ -7,8 +7,31 @@
 
 #include <inttypes.h>
 
-/* Amounts have two columns and no sign, because CSV output guards a text that begins with a minus. */
-enum { TIME, SEQ, BUNDLE, EVENT, CAUSE, REASON, KIND, OWNER, SUBJECT, RECEIVED, PAID, BALANCE, FIELDS };
+/* The columns from ACCOUNT on are only in CSV, which has no other place for them. */
+enum {
+    TIME,
+    SEQ,
+    BUNDLE,
+    EVENT,
+    CAUSE,
+    REASON,
+    KIND,
+    OWNER,
+    SUBJECT,
+    RECEIVED,
+    PAID,
+    BALANCE,
+    AMOUNT,
+    UNITS,
+    BALANCE_UNITS,
+    UNIT,
+    JOIN_KEY,
+    PLAIN_TIME,
+    ACCOUNT,
+    COMPLETE,
+    NOTES,
+    FIELDS
+};
 static const struct field fields[FIELDS] = {{.name = "time"},
                                             {.name = "seq"},
                                             {.name = "bundle"},
@@ -20,11 +43,20 @@ static const struct field fields[FIELDS] = {{.name = "time"},
                                             {.name = "counterparty_subject"},
                                             {.name = "received"},
                                             {.name = "paid"},
-                                            {.name = "balance"}};
+                                            {.name = "balance"},
+                                            {.name = "amount", .type = FIELD_DECIMAL},
+                                            {.name = "units", .type = FIELD_DECIMAL},
+                                            {.name = "balance_units"},
+                                            {.name = "unit"},
+                                            {.name = "counterparty_key"},
+                                            {.name = "time_utc"},
+                                            {.name = "account"},
+                                            {.name = "complete"},
+                                            {.name = "notes"}};
 
 #define TEXT_COLUMNS "%-24s  %-14s  %-16s  %20s  %20s"
 
-enum { TIME_CAP = 48, CELLS_MAX = 4096 };
+enum { TIME_CAP = 48, CELLS_MAX = 1 << 16 };
 
 int sheet_choose(struct sheet *s, const struct audit_options *o, struct dsdn_error *error)
 {
@@ -37,26 +69,61 @@ int sheet_choose(struct sheet *s, const struct audit_options *o, struct dsdn_err
     return rc;
 }
 
+/* Spreadsheets take ISO 8601's T and Z for text. */
+static struct dsdn_cell spreadsheet_time(struct dsdn_text *text, uint64_t time_ms)
+{
+    char time[TIME_CAP];
+    event_time(time_ms, time, sizeof time);
+    char *separator = strchr(time, 'T');
+    if (!separator) return cell_of_text(text, NULL);
+    *separator = ' ';
+    time[strlen("2026-03-01 14:30:05")] = 0;
+    return cell_of_text(text, time);
+}
+
+/* As text, because JSON's readers round large numbers. */
+static struct dsdn_cell units_cell(struct dsdn_text *text, bool negative, uint64_t units)
+{
+    char digits[CLI_TOKENS_LEN];
+    (void)snprintf(digits, sizeof digits, "%s%" PRIu64, negative ? "-" : "", units);
+    return cell_of_text(text, digits);
+}
+
+/* Sets the cells that every row has. */
+static void begin_row(struct sheet *s, const struct sheet_balance *balance, const char *reason,
+                      struct dsdn_cell cells[FIELDS])
+{
+    char time[TIME_CAP], tokens[CLI_TOKENS_LEN];
+    event_time(balance->time_ms, time, sizeof time);
+    memset(cells, 0, FIELDS * sizeof *cells);
+    dsdn_text_clear(&s->cells);
+    cells[TIME] = cell_of_text(&s->cells, time);
+    cells[PLAIN_TIME] = spreadsheet_time(&s->cells, balance->time_ms);
+    if (balance->next) cells[SEQ] = cell_of_number(balance->next - 1);
+    cells[REASON] = cell_of_text(&s->cells, reason);
+    cells[BALANCE] = cell_of_text(&s->cells, movement_amount(balance->denomination, balance->units, tokens));
+    cells[BALANCE_UNITS] = units_cell(&s->cells, false, balance->units);
+    cells[UNIT] = cell_of_text(&s->cells, balance->denomination.unit);
+    cells[ACCOUNT] = cell_of_text(&s->cells, s->account.bytes);
+}
+
 static int put_balance(struct sheet *s, const char *name, const struct sheet_balance *balance,
                        struct dsdn_error *error)
 {
     char time[TIME_CAP], tokens[CLI_TOKENS_LEN], place[32] = "genesis";
-    event_time(balance->time_ms, time, sizeof time);
-    movement_amount(s->catalogue, balance->units, tokens);
     if (s->format == FORMAT_CSV) {
-        struct dsdn_cell cells[FIELDS] = {0};
-        dsdn_text_clear(&s->cells);
-        cells[TIME] = cell_of_text(&s->cells, time);
-        if (balance->next) cells[SEQ] = cell_of_number(balance->next - 1);
-        cells[REASON] = cell_of_text(&s->cells, name);
-        cells[BALANCE] = cell_of_text(&s->cells, tokens);
+        struct dsdn_cell cells[FIELDS];
+        begin_row(s, balance, name, cells);
         return records_row(&s->records, &s->cells, cells, error);
     }
+    event_time(balance->time_ms, time, sizeof time);
+    movement_amount(balance->denomination, balance->units, tokens);
     struct dsdn_text *t = records_begin(&s->records);
     if (s->format == FORMAT_JSON) {
         (void)snprintf(place, sizeof place, "%" PRIu64, balance->next - 1);
-        dsdn_text_format(t, "\"%s\":{\"time\":\"%s\",\"seq\":%s,\"balance\":\"%s\"},", name, time,
-                         balance->next ? place : "null", tokens);
+        dsdn_text_format(
+            t, "\"%s\":{\"time\":\"%s\",\"seq\":%s,\"balance\":\"%s\",\"balance_units\":\"%" PRIu64 "\"},",
+            name, time, balance->next ? place : "null", tokens, balance->units);
     } else {
         if (balance->next) (void)snprintf(place, sizeof place, "after %" PRIu64, balance->next - 1);
         dsdn_text_format(t, TEXT_COLUMNS, time, place, name, "", tokens);
@@ -64,26 +131,32 @@ static int put_balance(struct sheet *s, const char *name, const struct sheet_bal
     return records_end(&s->records, error);
 }
 
-static int put_title(struct sheet *s, const struct input *input, struct dsdn_error *error)
+static int name_account(struct sheet *s, struct dsdn_error *error)
+{
+    char key[65];
+    dsdn_hex_encode(s->holder.owner, 32, key);
+    if (strcmp(s->holder.kind->name, "account") == 0)
+        dsdn_text_format(&s->account, "%s", key);
+    else
+        holder_words(&s->account, s->catalogue, &s->holder);
+    return dsdn_text_status(&s->account, error);
+}
+
+static int put_title(struct sheet *s, const char *unit, struct dsdn_error *error)
 {
     struct dsdn_text *t = records_begin(&s->records);
-    const struct dsdn_bookkeeping *books = s->catalogue->bookkeeping;
-    char genesis[65], key[65];
-    dsdn_hex_encode(input->genesis.hash, 32, genesis);
-    dsdn_hex_encode(s->holder.owner, 32, key);
-    holder_words(&s->cells, s->catalogue, &s->holder);
-    int rc = dsdn_text_status(&s->cells, error);
-    if (rc) return rc;
-    const char *account = strcmp(s->holder.kind->name, "account") == 0 ? key : s->cells.bytes;
+    const char *account = s->account.bytes;
+    char genesis[65];
+    dsdn_hex_encode(s->input->genesis.hash, 32, genesis);
     if (s->format == FORMAT_JSON)
         dsdn_text_format(t, "{\"account\":\"%s\",\"genesis\":\"%s\",", account, genesis);
     else
         dsdn_text_format(t, "account  %s\ngenesis  %s\n\n" TEXT_COLUMNS "  counterparty", account, genesis,
-                         "time", "place", "reason", books ? books->unit : "tokens", "balance");
+                         "time", "place", "reason", unit, "balance");
     return records_end(&s->records, error);
 }
 
-int sheet_open(struct sheet *s, const struct input *input, const struct sheet_balance *opening,
+int sheet_open(struct sheet *s, struct input *input, const struct sheet_balance *opening,
                struct dsdn_error *error)
 {
     const struct audit_options *o = input->options;
@@ -92,7 +165,11 @@ int sheet_open(struct sheet *s, const struct input *input, const struct sheet_ba
                           fields, FIELDS, error);
     if (rc) return rc;
     dsdn_text_init(&s->cells, CELLS_MAX, 0);
-    if (!csv) rc = put_title(s, input, error);
+    dsdn_text_init(&s->account, CELLS_MAX, 0);
+    s->input = input;
+    decimals_note(&s->decimals, opening->denomination, opening->units);
+    rc = name_account(s, error);
+    if (!rc && !csv) rc = put_title(s, opening->denomination.unit, error);
     if (!rc) rc = put_balance(s, "opening_balance", opening, error);
     if (!rc && s->format == FORMAT_JSON) dsdn_text_format(records_begin(&s->records), "\"movements\":[\n");
     return rc ? sheet_close(s, rc, error) : DSDN_OK;
@@ -105,10 +182,12 @@ static int put_object(struct sheet *s, const struct dsdn_cell cells[FIELDS], str
     struct dsdn_text *t = records_begin(&s->records);
     if (s->movements++) dsdn_text_put(t, ",", 1);
     dsdn_text_open(t, '{');
-    for (int i = 0; i < FIELDS; i++) {
+    for (int i = 0; i < ACCOUNT; i++) {
         dsdn_text_key(t, fields[i].name);
         if (cells[i].kind == DSDN_CELL_NULL)
             dsdn_text_null(t);
+        else if (cells[i].kind == DSDN_CELL_NUMBER && i == JOIN_KEY)
+            dsdn_text_decimal(t, cells[i].number, false);
         else if (cells[i].kind == DSDN_CELL_NUMBER)
             dsdn_text_u64(t, cells[i].number);
         else
@@ -125,8 +204,9 @@ int sheet_movement(struct sheet *s, const struct movement_place *place, const st
     const struct dsdn_holder *counterparty = paid ? &m->to : &m->from;
     char time[TIME_CAP], amount[1 + CLI_TOKENS_LEN] = {paid ? '-' : '+'}, left[CLI_TOKENS_LEN];
     event_time(place->time_ms, time, sizeof time);
-    movement_amount(s->catalogue, m->amount, amount + 1);
-    movement_amount(s->catalogue, balance, left);
+    decimals_note(&s->decimals, place->denomination, m->amount);
+    movement_amount(place->denomination, m->amount, amount + 1);
+    movement_amount(place->denomination, balance, left);
     if (s->format == FORMAT_TABLE) {
         const int64_t parts[] = {place->sequence, place->bundle, place->event};
         const char *reason =
@@ -139,24 +219,39 @@ int sheet_movement(struct sheet *s, const struct movement_place *place, const st
         holder_words(t, s->catalogue, counterparty);
         return records_end(&s->records, error);
     }
-    struct dsdn_cell cells[FIELDS] = {0};
-    dsdn_text_clear(&s->cells);
-    cells[TIME] = cell_of_text(&s->cells, time);
+    struct dsdn_cell cells[FIELDS];
+    const struct sheet_balance after = {
+        .units = balance, .time_ms = place->time_ms, .denomination = place->denomination};
+    begin_row(s, &after, m->reason, cells);
     place_cells(&s->cells, place, &cells[SEQ]);
-    cells[REASON] = cell_of_text(&s->cells, m->reason);
     holder_cells(&s->cells, s->catalogue, counterparty, &cells[KIND]);
+    cells[JOIN_KEY] = holder_key_cell(&s->cells, s->catalogue, counterparty);
     cells[paid ? PAID : RECEIVED] = cell_of_text(&s->cells, amount + 1);
-    cells[BALANCE] = cell_of_text(&s->cells, left);
+    cells[AMOUNT] = cell_of_text(&s->cells, paid ? amount : amount + 1);
+    cells[UNITS] = units_cell(&s->cells, paid, m->amount);
     return s->format == FORMAT_CSV ? records_row(&s->records, &s->cells, cells, error)
                                    : put_object(s, cells, error);
+}
+
+static int finish_csv(struct sheet *s, const struct sheet_balance *closing, const char *incomplete,
+                      struct dsdn_error *error)
+{
+    struct dsdn_cell cells[FIELDS];
+    begin_row(s, closing, "closing_balance", cells);
+    cells[COMPLETE] = cell_of_text(&s->cells, incomplete ? "false" : "true");
+    cells[NOTES] = cell_of_text(&s->cells, incomplete);
+    return records_row(&s->records, &s->cells, cells, error);
 }
 
 int sheet_finish(struct sheet *s, const struct sheet_balance *closing, const char *incomplete,
                  struct dsdn_error *error)
 {
+    decimals_note(&s->decimals, closing->denomination, closing->units);
+    decimals_warn(&s->decimals, s->input);
+    if (s->format == FORMAT_CSV) return finish_csv(s, closing, incomplete, error);
     if (s->format == FORMAT_JSON) dsdn_text_put(records_begin(&s->records), "],", 2);
     int rc = put_balance(s, "closing_balance", closing, error);
-    if (rc || s->format == FORMAT_CSV || (s->format == FORMAT_TABLE && !incomplete)) return rc;
+    if (rc || (s->format == FORMAT_TABLE && !incomplete)) return rc;
     if (s->format == FORMAT_JSON)
         dsdn_text_format(records_begin(&s->records), "\"complete\":%s}", incomplete ? "false" : "true");
     else
@@ -166,6 +261,7 @@ int sheet_finish(struct sheet *s, const struct sheet_balance *closing, const cha
 
 int sheet_close(struct sheet *s, int rc, struct dsdn_error *error)
 {
+    dsdn_text_free(&s->account);
     dsdn_text_free(&s->cells);
     return records_close(&s->records, rc, error);
 }

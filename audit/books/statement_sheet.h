@@ -2,6 +2,7 @@
 #ifndef DSDN_AUDIT_BOOKS_STATEMENT_SHEET_H
 #define DSDN_AUDIT_BOOKS_STATEMENT_SHEET_H
 
+#include "audit/books/decimals.h"
 #include "audit/source.h"
 #include "views/movements.h"
 
@@ -10,7 +11,9 @@ struct sheet {
     const struct dsdn_catalogue *catalogue;
     struct dsdn_holder holder;
     struct records records;
-    struct dsdn_text cells;
+    struct input *input;
+    struct dsdn_text account, cells;
+    struct decimals decimals;
     uint64_t movements;
 };
 
@@ -19,6 +22,7 @@ struct sheet_balance {
     uint64_t units;
     uint64_t next;    /* the batch after it */
     uint64_t time_ms; /* of the batch before it, or of the genesis */
+    struct denomination denomination;
 };
 
 /* Kinds are compared by name, because each upgrade of a ledger has its own copy. */
@@ -32,7 +36,7 @@ static inline bool sheet_is_about(const struct sheet *s, const struct dsdn_holde
 int sheet_choose(struct sheet *s, const struct audit_options *options, struct dsdn_error *error);
 
 /* After a failure there is nothing to close. */
-int sheet_open(struct sheet *s, const struct input *input, const struct sheet_balance *opening,
+int sheet_open(struct sheet *s, struct input *input, const struct sheet_balance *opening,
                struct dsdn_error *error);
 int sheet_movement(struct sheet *s, const struct movement_place *place, const struct dsdn_movement *m,
                    uint64_t balance, struct dsdn_error *error);

@@ -285,6 +285,31 @@ static bool compile_place(struct parser *s, struct test *t, const char *value_at
     return fail(s, value_at, "place must be BATCH.BUNDLE.EVENT, such as 32.0.1");
 }
 
+/* A day with an offset is compared as a whole.  Scripts rely on every other date being its first millisecond, so
+ * those get a warning where the rest of the span would count. */
+static bool compile_time(struct parser *s, struct test *t, const char *value_at)
+{
+    char *warning = s->filter->warning;
+    const size_t room = *warning ? 0 : sizeof s->filter->warning;
+    const char *text = t->value.text;
+    struct text_date date;
+    if (t->value.is_number && !t->value.quoted) {
+        if (text_date_looks_like_seconds(t->value.bits))
+            (void)snprintf(warning, room, "the time %.20s is in 1970, because it counts milliseconds", text);
+        return true;
+    }
+    if (!text_date_iso(text, &date))
+        return fail(s, value_at, "time must be compared with milliseconds or a time such as '2023-11-14T22:13:21Z'");
+    t->value.bits = (uint64_t)date.ms;
+    if (date.is_offset_day) t->span_ms = (uint64_t)date.span_ms;
+    if (date.is_offset_day || date.span_ms == 1 || t->op == OP_LT || t->op == OP_GE) return true;
+    if (date.has_time)
+        (void)snprintf(warning, room, "\"%.40s\" stands for its first millisecond only; use < or >=, or write the milliseconds", text);
+    else
+        (void)snprintf(warning, room, "\"%.40s\" stands for its first millisecond only; for the whole day, write \"%.10s+00:00\"", text, text);
+    return true;
+}
+
 static const struct {
     const char *name;
     enum subject subject;
@@ -315,10 +340,7 @@ static bool compile_test(struct parser *s, const char *name, const char *name_at
             return compile_named(s, t, names->codes, names->code_cnt, "no code is called", value_at);
         default:
             if (t->op == OP_GLOB) return fail(s, value_at, "%s is a number: =~ is for text and hex", name);
-            if (t->subject == ON_TIME && text_date_ms(t->value.text, &t->value.bits)) return true;
-            if (t->subject == ON_TIME && (!t->value.is_number || t->value.quoted))
-                return fail(s, value_at,
-                            "time must be compared with milliseconds or a time such as '2023-11-14T22:13:21Z'");
+            if (t->subject == ON_TIME) return compile_time(s, t, value_at);
             if (!t->value.is_number || t->value.quoted)
                 return fail(s, value_at, "%s must be compared with a decimal number", name);
             return true;

@@ -97,6 +97,12 @@ static bool number(const struct test *t, bool negative, uint64_t bits)
     return ordered(t->op, order);
 }
 
+static bool moment(const struct test *t, uint64_t time_ms)
+{
+    const bool in_span = time_ms >= t->value.bits && time_ms - t->value.bits < t->span_ms;
+    return in_span ? ordered(t->op, 0) : number(t, false, time_ms);
+}
+
 static bool name(const struct test *t, const struct dsdn_filter_name *names, uint32_t cnt, uint32_t value)
 {
     if (t->op != OP_GLOB) return number(t, false, value);
@@ -177,7 +183,7 @@ bool dsdn_filter_match(const struct dsdn_filter *filter, const struct dsdn_filte
         switch (t->subject) {
         case ON_SEQ: holds = number(t, false, e->seq); break;
         case ON_INDEX: holds = number(t, false, e->index); break;
-        case ON_TIME: holds = number(t, false, e->time_ms); break;
+        case ON_TIME: holds = moment(t, e->time_ms); break;
         case ON_AUTHOR: holds = letters(t, hex_of(e->author, 32)); break;
         case ON_OUTCOME:
             holds = e->outcome >= 0 &&

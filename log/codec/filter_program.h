@@ -36,6 +36,7 @@ struct test {
     enum operator op;
     int16_t yes, no; /* next test, ACCEPT or REJECT */
     struct value value;
+    uint64_t span_ms;                 /* ON_TIME: so many times from the value on equal it */
     bool *hits;                       /* ON_EVENT: by event, the answer */
     const struct dsdn_field **fields; /* ON_PAYLOAD: by event, what to compare, or NULL */
     uint64_t *numbers;                /* and by event, what a name stands for, */
@@ -47,6 +48,7 @@ struct test {
 struct dsdn_filter {
     const struct dsdn_event_table *table;
     struct dsdn_filter_names names;
+    char warning[256]; /* about the first time that may not mean what its writer thinks; "": none */
     int16_t entry;
     uint16_t test_cnt;
     struct test tests[DSDN_FILTER_TESTS_MAX];

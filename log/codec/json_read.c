@@ -83,7 +83,11 @@ static bool read_number(struct reader *r, const struct dsdn_field *f, json_t *v,
 static bool read_decimal(struct reader *r, bool is_signed, json_t *v, const struct path *path)
 {
     uint64_t bits;
-    if (!dsdn_json_decimal(v, is_signed, &bits))
+    int64_t number;
+    const int64_t exact_max = ((int64_t)1 << 53) - 1; /* the writer of a larger number may have rounded it */
+    if (dsdn_json_integer(v, is_signed ? -exact_max : 0, exact_max, &number))
+        bits = (uint64_t)number;
+    else if (!dsdn_json_decimal(v, is_signed, &bits))
         return bad(r, path, "expected %s 64-bit number as a string, as in \"12\"",
                    is_signed ? "a signed" : "an unsigned");
     uint8_t *to = take(r, path, 8);

@@ -8,10 +8,13 @@
 #include <string.h>
 #include <strings.h>
 
+/* The span that was written: a day, a minute, a second or a fraction of one. */
 struct text_date {
-    int64_t ms; /* since 1970, negative before; without a zone, as if it were UTC */
+    int64_t ms;      /* its start since 1970, negative before; without a zone, as if it were UTC */
+    int64_t span_ms; /* its length */
     bool has_time, has_zone;
-    bool loose; /* not ISO 8601: it lacks a digit, or has an offset but no time */
+    bool is_offset_day; /* 2026-03-01+07:00 */
+    bool loose;         /* not ISO 8601: it lacks a digit */
 };
 
 static inline bool text_date_skip(const char **at, char c)
@@ -45,7 +48,7 @@ static inline bool text_date_day(const char **at, int64_t *ms)
     return true;
 }
 
-static inline bool text_date_clock(const char **at, int last_second, int64_t *ms, bool *loose)
+static inline bool text_date_clock(const char **at, int last_second, struct text_date *date)
 {
     const char *start = *at;
     int64_t hour, minute, second = 0, digit;
@@ -54,12 +57,16 @@ static inline bool text_date_clock(const char **at, int last_second, int64_t *ms
         return false;
     bool has_seconds = text_date_skip(at, ':');
     if (has_seconds && !text_date_digits(at, 1, 2, &second)) return false;
-    *loose |= (size_t)(*at - start) != strlen(has_seconds ? "14:30:05" : "14:30");
+    date->span_ms = has_seconds ? 1000 : 60000;
+    date->loose |= (size_t)(*at - start) != strlen(has_seconds ? "14:30:05" : "14:30");
     if (has_seconds && (text_date_skip(at, '.') || text_date_skip(at, ','))) {
-        *loose |= **at < '0' || **at > '9';
-        for (int64_t unit = 100; text_date_digits(at, 1, 1, &digit); unit /= 10) *ms += unit * digit;
+        date->loose |= **at < '0' || **at > '9';
+        for (int64_t unit = 100; text_date_digits(at, 1, 1, &digit); unit /= 10) {
+            date->ms += unit * digit;
+            if (unit) date->span_ms = unit;
+        }
     }
-    *ms += ((hour * 60 + minute) * 60 + second) * 1000;
+    date->ms += ((hour * 60 + minute) * 60 + second) * 1000;
     return hour < 24 && minute < 60 && second <= last_second;
 }
 
@@ -80,12 +87,14 @@ static inline bool text_date_read(const char *text, int last_second, struct text
 {
     const char *start = text;
     if (!text_date_day(&text, &date->ms)) return false;
+    date->span_ms = 86400000;
     date->loose = text - start != sizeof "2026-03-01" - 1;
     date->has_time = text_date_skip(&text, 'T') || text_date_skip(&text, 't') || text_date_skip(&text, ' ');
-    if (date->has_time && !text_date_clock(&text, last_second, &date->ms, &date->loose)) return false;
+    if (date->has_time && !text_date_clock(&text, last_second, date)) return false;
     text_date_skip(&text, ' ');
     date->has_zone = *text != 0;
-    date->loose |= !date->has_time && (*text == '+' || *text == '-');
+    date->is_offset_day = !date->has_time && (*text == '+' || *text == '-');
+    date->loose |= date->is_offset_day && !strchr(text, ':'); /* 2026-03-01-07 may mean an hour */
     return !date->has_zone || text_date_zone(text, &date->ms);
 }
 
@@ -101,10 +110,28 @@ static inline bool text_date_with_leap_seconds(const char *text, struct text_dat
 }
 
 /* text_date for an ISO 8601 time from 1970 on, which is UTC unless it names a zone. */
+static inline bool text_date_iso(const char *text, struct text_date *date)
+{
+    return text_date(text, date) && !date->loose && date->ms >= 0;
+}
+
+/* The last millisecond of the span. */
+static inline uint64_t text_date_last(const struct text_date *date)
+{
+    return (uint64_t)(date->ms + date->span_ms - 1);
+}
+
+/* As milliseconds, such a number is in the spring of 1970; as seconds, between 2001 and 2286. */
+static inline bool text_date_looks_like_seconds(uint64_t ms)
+{
+    return ms >= 1000000000 && ms < 10000000000;
+}
+
+/* The start of an ISO 8601 span. */
 static inline bool text_date_ms(const char *text, uint64_t *ms)
 {
     struct text_date date;
-    if (!text_date(text, &date) || date.loose || date.ms < 0) return false;
+    if (!text_date_iso(text, &date)) return false;
     *ms = (uint64_t)date.ms;
     return true;
 }

@@ -253,7 +253,7 @@ static void test_refused(void **state)
     refused(r, "4096", "9223372036854775807", "payload.capacity_gb: ");
     refused(r, "4096", "4294967296", "payload.capacity_gb: expected a whole number from 0 to 4294967295");
     refused(r, "4096", "99999999999999999999999", "JSON line 1, column 296: too big integer");
-    refused(r, "\"1700000000000\"", "1700000000000",
+    refused(r, "\"1700000000000\"", "9007199254740992",
             "payload.tls_not_after: expected an unsigned 64-bit number as a string");
     refused(r, "\"1700000000000\"", "\"01\"", "payload.tls_not_after: ");
     refused(r, "\"1700000000000\"", "\"+1\"", "payload.tls_not_after: ");
