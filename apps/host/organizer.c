@@ -3,7 +3,8 @@
 #include "log/key_file.h"
 #include "log/private_dir.h"
 #include "roles/delegation/queries.h"
-#include "services/host/control/peer_requests.h"
+#include "services/host/p2p/peering.h"
+#include "services/host/tickets.h"
 #include "sinks/committee/members.h"
 
 #include <stdlib.h>
@@ -132,10 +133,7 @@ int organizer_ticket(const struct organizer *g, char text[TICKET_TEXT_CAP], stru
     const struct dsdn_view name = f->genesis.event.network_id;
     const struct dsdn_state *s = organizer_state(g);
     struct dsdn_members members = {.cnt = 0};
-    struct dsdn_follow_status log;
-    follower_status(f, &log);
-    struct ticket t = {.header = {.height = log.newest.height, .time_ms = log.newest.time_ms}};
-    memcpy(t.header.hash, log.newest.hash, 32);
+    struct ticket t = {.peer_cnt = 0};
     memcpy(t.genesis, f->genesis.hash, 32);
     (void)snprintf(t.name, sizeof t.name, "%.*s", (int)name.len, (const char *)name.bytes);
     (void)dsdn_members_of(s, dsdn_head(s)->authority_epoch, &members);
@@ -149,8 +147,7 @@ int organizer_ticket(const struct organizer *g, char text[TICKET_TEXT_CAP], stru
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "this network has no rotating committee; see docs/how-to/open-a-public-network-by-hand.md");
-    ticket_add_signers(s, &t);
-    return ticket_format(&t, text, error);
+    return ticket_issue(&(struct ticket_issuer){.follower = f, .p2p = f->options.p2p}, &t, text, error);
 }
 
 int organizer_print_ticket(struct organizer *g, struct dsdn_error *error)

@@ -6,6 +6,7 @@
 #include "net/workers.h"
 #include "roles/dsdn.h"
 #include "services/host/p2p/p2p.h"
+#include "services/host/tickets.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -33,6 +34,7 @@ struct join_job {
     uint32_t cnt;
     char path[PATH_CAP], partial[PATH_CAP];
     struct join_need need;
+    struct dsdn_signers of_ticket; /* none, unless they are newer than the log */
     struct join_round round; /* run is NULL: no peer is asked */
     /* Set by the job, and cleared by the follower's thread when the task is done.  In between only that thread uses the task. */
     struct checkpoint_task *_Atomic task;
@@ -72,14 +74,25 @@ static bool run_task(void *self, struct checkpoint_task *task)
     return !job->cancelled;
 }
 
-static void ask(struct work_item *item)
+static void ask_all(struct join_job *job)
 {
-    struct join_job *job = (struct join_job *)item;
     (void)unlink(job->path); /* after a crash it is a link to the partial file */
     if (job->round.run && !join_ask_peers(&job->round, &job->need, job->path, &job->found, &job->refusal))
         memcpy(job->shown, job->round.shown, sizeof job->shown);
     else
         ask_coordinators(job);
+}
+
+/* After a quick change of validators, no chain of checkpoints leads from the log's signers to today's. */
+static void ask(struct work_item *item)
+{
+    struct join_job *job = (struct join_job *)item;
+    ask_all(job);
+    if (job->refusal.code != DSDN_E_UNVERIFIED || !job->of_ticket.cnt || job->round.unfinished) return;
+    dsdn_signers_free(&job->need.signers);
+    job->need.signers = job->of_ticket;
+    job->of_ticket = (struct dsdn_signers){.cnt = 0};
+    ask_all(job);
 }
 
 static void on_done(struct work_item *item)
@@ -98,6 +111,7 @@ static void free_job(struct join *j)
     workers_free(j->job->workers);
     (void)unlink(j->job->path);
     dsdn_signers_free(&j->job->need.signers);
+    dsdn_signers_free(&j->job->of_ticket);
     dsdn_engine_free(j->job->restored);
     free(j->job);
     j->job = NULL;
@@ -107,6 +121,19 @@ static void free_job(struct join *j)
 static bool awaits_links(const struct join *j)
 {
     return j->starting && clock_ticks() < j->links_ms && clock_ticks() < j->starting_ms && discovery_expects_links(j->p2p->discovery);
+}
+
+/* What the user gave counts as far as it is ahead of the log. */
+static int trust_start(struct join_job *job, const struct join_start *start, struct dsdn_error *error)
+{
+    struct join_need *need = &job->need;
+    int rc = DSDN_OK;
+    if (start->pinned.sequence >= need->log_end) need->pinned = start->pinned;
+    if (!need->log_end) need->computed = start->pinned;
+    if (!need->log_end && start->validator_cnt) rc = join_need_validators(need, start->validators, start->validator_cnt, error);
+    if (!rc && start->signers && start->signers->batches > need->log_end)
+        rc = ticket_read_signers(start->signers, need->signers.genesis, &job->of_ticket, error);
+    return rc;
 }
 
 static int start_job(struct join *j, struct dsdn_follow *follow, struct dsdn_error *error)
@@ -119,9 +146,7 @@ static int start_job(struct join *j, struct dsdn_follow *follow, struct dsdn_err
     if (j->p2p) job->round = (struct join_round){.run = run_task, .self = job, .partial = job->partial, .patience = j->patience};
     snprintf(job->path, sizeof job->path, "%s/checkpoint.download", j->dir);
     int rc = join_need_of(follow, &job->need, error);
-    if (!job->need.log_end) job->need.pinned = job->need.computed = j->start.pinned;
-    if (!rc && !job->need.log_end && j->start.validator_cnt)
-        rc = join_need_validators(&job->need, j->start.validators, j->start.validator_cnt, error);
+    if (!rc) rc = trust_start(job, &j->start, error);
     job->early = awaits_links(j);
     job->need.restored = &job->restored;
     job->need.pruned = j->pruned;
@@ -286,8 +311,9 @@ int join_turn(struct join *j, struct dsdn_follow *follow, bool *moved, struct ds
 
 void join_explain(const struct join *j, struct dsdn_error *why)
 {
+    const char *remedy = j->p2p && j->refusal.code == DSDN_E_UNVERIFIED ? "; if this lasts, join again with a new ticket from `dsdn peers invite`" : "";
     if (j->refusal.code)
-        dsdn_fail(why, j->refusal.code, "%s; %.250s", j->cause, j->refusal.message);
+        dsdn_fail(why, j->refusal.code, "%s; %.250s%s", j->cause, j->refusal.message, remedy);
     else if (j->p2p)
         dsdn_fail(why, DSDN_E_AGAIN, "%s; %s", j->cause, swarm_count(j->p2p->swarm) ? "asking peers for a checkpoint" : "no peer is connected");
     else

@@ -271,6 +271,11 @@ static int advance(struct dsdn_audit_writer *w, struct dsdn_store *store, uint64
     if (!rc && w->phase == CHECKING) rc = check_file(w, error);
     if (rc) return rc;
     uint64_t needed = w->engine ? engine_next(w) : w->resume.next_batch;
+    if (needed < log.first_sequence && !w->progress.last.tip.records) { /* a new follower has moved to a checkpoint */
+        close_all(w);
+        rc = create_file(w, &log, error);
+        return rc ? rc : ENOUGH;
+    }
     if (needed < log.first_sequence)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "it needs batch %llu, but the log now starts at batch %llu", (unsigned long long)needed,
                          (unsigned long long)log.first_sequence),

@@ -1,15 +1,14 @@
-/* invite.c: a ticket from what a running daemon has verified. */
+/* invite.c: the addresses in the ticket of a running daemon. */
 #include "services/host/control/peer_requests.h"
 
 #include "adapters/p2p/discovery.h"
-#include "adapters/p2p/heights.h"
 #include "services/host/p2p/pipes.h"
+#include "services/host/tickets.h"
 #include "sinks/rows/votes.h"
 
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum family { FAMILY_V4 = 1, FAMILY_V6 = 2, FAMILY_ANY = FAMILY_V4 | FAMILY_V6 };
 
@@ -185,52 +184,7 @@ static void prefer_name(const struct host *h, struct ticket_peer *peer)
     }
 }
 
-/* ---- validators ---- */
-
-static int by_weight(const void *a, const void *b)
-{
-    const struct dsdn_weighted_key *x = a, *y = b;
-    return x->weight == y->weight ? memcmp(x->key, y->key, 32) : x->weight < y->weight ? 1 : -1;
-}
-
-/* If only the largest fit, they must have half of the stake, so that a false root still needs over a third of it. */
-void ticket_add_signers(const struct dsdn_state *s, struct ticket *ticket)
-{
-    struct dsdn_signers all;
-    uint64_t named = 0, others = 0;
-    if (!s || !rows_offered(s) || !dsdn_head(s)->sequence || dsdn_signers_of(s, &all, NULL)) return;
-    qsort(all.validators, all.cnt, sizeof *all.validators, by_weight);
-    const uint64_t unit = all.validators->weight / UINT16_MAX + 1;
-    const uint32_t most = ticket_signers_max(ticket);
-    struct ticket_signers chosen = {.batches = dsdn_head(s)->sequence, .time_ms = dsdn_head(s)->time_ms};
-    for (const struct dsdn_weighted_key *v = all.validators; v < all.validators + all.cnt; v++) {
-        const bool fits = chosen.cnt < most && v->weight >= unit;
-        *(fits ? &named : &others) += v->weight;
-        if (!fits) continue;
-        memcpy(chosen.list[chosen.cnt].key, v->key, 32);
-        chosen.list[chosen.cnt++].weight = (uint16_t)(v->weight / unit);
-    }
-    if (named >= others) ticket->signers = chosen;
-    dsdn_signers_free(&all);
-}
-
 /* ---- the ticket ---- */
-
-/* A header that descends from an expired one is only the word of peers, and a ticket would pass it off as trusted. */
-static void add_trust(const struct host *h, struct ticket *ticket)
-{
-    struct heights_status heights;
-    struct dsdn_declared declared;
-    if (!h->p2p->follower) return;
-    heights_status(h->p2p->heights, &heights);
-    if (heights.expired) return;
-    ticket->header.height = heights.newest.height;
-    ticket->header.time_ms = heights.newest.time_ms;
-    memcpy(ticket->header.hash, heights.newest.hash, 32);
-    if (!checkpoints_newest(&h->checkpoints, &declared)) return;
-    ticket->checkpoint.sequence = declared.sequence;
-    memcpy(ticket->checkpoint.root, declared.root, 32);
-}
 
 int peers_write_invitation(const struct host *h, struct dsdn_text *t, struct dsdn_error *error)
 {
@@ -247,9 +201,8 @@ int peers_write_invitation(const struct host *h, struct dsdn_text *t, struct dsd
         return dsdn_fail(error, DSDN_E_USAGE, "this %s knows no address to put into a ticket: restart it with --address HOST", h->service->name);
     for (uint32_t i = 0; i < ticket.peer_cnt; i++) prefer_name(h, &ticket.peers[i]);
     add_other_family(h, &ticket);
-    add_trust(h, &ticket);
-    if (ticket.header.height || h->follower.light) ticket_add_signers(state_of(h), &ticket);
-    int rc = ticket_format(&ticket, text, error);
+    const struct ticket_issuer issuer = {state_of(h) ? &h->follower : NULL, h->p2p, &h->checkpoints};
+    int rc = ticket_issue(&issuer, &ticket, text, error);
     if (rc) return rc;
     dsdn_text_member_string(t, "ticket", text);
     dsdn_text_member_hex(t, "genesis", ticket.genesis, 32);

@@ -14,7 +14,5 @@ int peers_answer_from_files(const char *dir, const struct request *r, struct dsd
 int peers_write_invitation(const struct host *h, struct dsdn_text *t, struct dsdn_error *error);
 /* peers_own_address is where others can probably reach this daemon.  False: it is not known. */
 bool peers_own_address(const struct host *h, char out[TICKET_ADDRESS_CAP]);
-/* invite.c: names the validators of a state, which may be NULL, in a ticket that has all its other fields. */
-void ticket_add_signers(const struct dsdn_state *s, struct ticket *ticket);
 
 #endif

@@ -8,6 +8,7 @@
 #include "adapters/p2p/ticket.h"
 #include "log/hash.h"
 #include "services/host/join_fetch.h"
+#include "services/host/tickets.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -119,19 +120,10 @@ bool light_suits(const struct follower_options *o, const char *dir)
 
 static int trust_ticket(struct light *l, const struct ticket_signers *named, struct dsdn_error *error)
 {
-    struct dsdn_weighted_key *all = calloc(named->cnt, sizeof *all);
-    if (!all) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u validators", named->cnt);
-    for (uint32_t i = 0; i < named->cnt; i++) {
-        memcpy(all[i].key, named->list[i].key, 32);
-        all[i].weight = named->list[i].weight;
-    }
-    qsort(all, named->cnt, sizeof *all, rows_by_id);
     dsdn_signers_free(&l->trust.signers);
-    l->trust.signers = (struct dsdn_signers){.validators = all, .cnt = named->cnt};
-    memcpy(l->trust.signers.genesis, l->follower->genesis.hash, 32);
     l->trust.at = (struct position){named->time_ms, named->batches};
     l->remembered = true;
-    return DSDN_OK;
+    return ticket_read_signers(named, l->follower->genesis.hash, &l->trust.signers, error);
 }
 
 int trust_open(struct light *l, struct dsdn_error *error)

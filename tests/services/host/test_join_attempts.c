@@ -7,6 +7,7 @@
 #include "tests/services/stubs.h"
 
 #include "adapters/p2p/discovery.h"
+#include "adapters/p2p/ticket.h"
 #include "net/workers.h"
 #include "roles/dsdn.h"
 #include "services/host/join.h"
@@ -23,6 +24,8 @@ static struct {
     const struct dsdn_catalogue *catalogue;
     uint32_t peers;
     bool expects_links;
+    uint32_t signers_needed;
+    uint64_t pinned;
 } t;
 
 STUB(int, workers_new, (uint32_t cnt, void (*wake)(void *), void *self, struct workers **w, ERROR), DSDN_OK)
@@ -51,8 +54,11 @@ INSTEAD(int, join_ask_peers,
          ERROR))
 {
     called("ask %u", round->patience.rounds);
+    t.round.run = round->run;
     *round = t.round;
     *found = t.found;
+    t.pinned = need->pinned.sequence;
+    if (need->signers.cnt < t.signers_needed) return dsdn_fail(why, DSDN_E_UNVERIFIED, "too few");
     return found->checkpoint ? DSDN_OK : dsdn_fail(why, DSDN_E_INCOMPLETE, "no peer has one");
 }
 
@@ -180,10 +186,26 @@ static void the_partial_file_is_removed_before_the_switch(void **unused)
     assert_true(moves_after(1000, "join_need_validators ask 0 dsdn_follow_switch_restored"));
 }
 
+static void a_ticket_counts_as_far_as_it_is_ahead_of_the_log(void **unused)
+{
+    const struct ticket_signers signers = {.batches = 21, .cnt = 2, .list = {{{1}, 1}, {{2}, 1}}};
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    j.start = (struct join_start){.pinned = {20, {1}}, .signers = &signers};
+    t.found = (struct join_found){.checkpoint = true, .declared.sequence = 30};
+    t.signers_needed = 2;
+    t.log.next_sequence = 21;
+    assert_true(join_failed(&j, DSDN_DA_PRUNED, &why));
+    assert_false(moves_after(0, "ask 0") || t.pinned);
+    assert_has(explanation(), "a new ticket");
+    t.log.next_sequence = 20;
+    assert_true(moves_after(1000, "ask 0 ask 0 dsdn_follow_switch_restored") && t.pinned == 20);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(only_an_empty_log_of_our_catalogue_waits),
+        TEST(a_ticket_counts_as_far_as_it_is_ahead_of_the_log),
         TEST(silent_peers_are_awaited_for_20_seconds),
         TEST(with_its_own_node_it_waits_for_3_seconds),
         TEST(further_links_are_awaited_for_3_seconds),
