@@ -223,7 +223,7 @@ static bool turn(struct survey *s)
         if (c->member) poll_call(s, c);
         for (struct network_member *m; !c->member && (m = next_member(s));) begin_call(s, c, m);
     }
-    return s->open[MEMBER_COORDINATOR] || s->open[MEMBER_VALIDATOR] || s->open[MEMBER_NODE];
+    return s->open[MEMBER_COORDINATOR] || s->open[MEMBER_VALIDATOR] || s->open[MEMBER_SPARE] || s->open[MEMBER_NODE];
 }
 
 static int run(struct survey *s, struct dsdn_error *error)
@@ -261,6 +261,9 @@ static int ask_members(struct dsdn *a, struct network_view *view, struct dsdn_er
 {
     struct survey s = {.client = a, .view = view, .p2p = a->peers.p2p, .call_cnt = calls_at_once()};
     struct vitals_client peers = {on_answered, on_failed, on_awaits, &s};
+    struct dsdn_follow_status log;
+    follower_status(&a->follower, &log);
+    view->is_in_fallback = log.included < log.next;
     view->is_current = is_current(a);
     view->is_devnet = a->follower.genesis.event.chain_profile == DSDN_PROFILE_DEVNET;
     int rc = s.p2p ? swarm_add(s.p2p->swarm, &vitals_client_protocol, &peers, error) : DSDN_OK;

@@ -13,5 +13,5 @@ dsdn_embed(dsdn_views dashboard/style.css dashboard_css)
 foreach(script script routes timeline parts widgets events behind charts overview log chain storage nodes computing market economy receipts accounts validators governance)
   dsdn_embed(dsdn_views dashboard/${script}.js dashboard_${script}_js)
 endforeach()
-dsdn_split(dsdn_views EXCLUDE chain_calls committee "margins(_advice)?" "network(_node|_vitals)?"
+dsdn_split(dsdn_views EXCLUDE abilities chain_calls committee "margins(_advice)?" "network(_hosts|_node|_vitals)?"
            "report_(attestation|market|network|node_stats|placement|preview|trade|transaction|wallet)")

@@ -7,15 +7,17 @@
 
 enum { TOKEN = 100000000 };
 
-const char *const margin_names[DSDN_FUNCTIONS] = {"ordering", "roots", "fallback", "governance"};
+const char *const margin_names[DSDN_FUNCTIONS] = {"ordering", "roots", "fallback", "history", "governance"};
 static const char *const attack_names[DSDN_ATTACKS] = {"stop_committee", "stop_roots", "sign_root"};
+
+/* No host says that it has the history, but some do not tell. */
+static bool is_unknown(const struct dsdn_margins *m, enum dsdn_function f)
+{
+    return f == DSDN_HISTORY && m->of[f].spare < 0 && m->of[f].unchecked;
+}
 
 static void write_margin(struct dsdn_text *t, const struct dsdn_margin *m, bool lacking)
 {
-    if (!m->members) {
-        dsdn_text_null(t);
-        return;
-    }
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "members", m->members);
     dsdn_text_member_u64(t, "absent", m->absent);
@@ -35,7 +37,10 @@ void margins_write(struct dsdn_text *t, const struct dsdn_margins *m)
     dsdn_text_bool(t, m->is_redundant);
     for (enum dsdn_function f = 0; f < DSDN_FUNCTIONS; f++) {
         dsdn_text_key(t, margin_names[f]);
-        write_margin(t, &m->of[f], dsdn_margin_lacks(m, f));
+        if (m->of[f].members && !is_unknown(m, f))
+            write_margin(t, &m->of[f], dsdn_margin_lacks(m, f));
+        else
+            dsdn_text_null(t);
     }
     for (enum dsdn_attack a = 0; a < DSDN_ATTACKS; a++) {
         if (m->prices.least[a] != DSDN_NO_STAKE) {
@@ -60,7 +65,7 @@ void margins_metrics(struct dsdn_text *t, const struct dsdn_margins *m)
 {
     put_family(t, "margin", "hosts or keys that this function can still lose; -1 if it has stopped");
     for (enum dsdn_function f = 0; f < DSDN_FUNCTIONS; f++)
-        if (m->of[f].members)
+        if (m->of[f].members && !is_unknown(m, f))
             dsdn_text_format(t, "dsdn_margin{function=\"%s\"} %d\n", margin_names[f], m->of[f].spare);
     put_family(t, "margin_lacking", "1 if the margin is smaller than this network is meant to have");
     for (enum dsdn_function f = 0; f < DSDN_FUNCTIONS; f++)
@@ -99,7 +104,10 @@ void margins_print(FILE *out, const struct dsdn_margins *m)
     const char *title = "least stake";
     for (enum dsdn_function f = 0; f < DSDN_FUNCTIONS; f++) {
         fprintf(out, "%-13s ", margin_names[f]);
-        print_margin(out, &m->of[f], f == DSDN_GOVERNANCE ? "key" : "host");
+        if (is_unknown(m, f))
+            fprintf(out, "unknown (%u in all, %u not checked)\n", m->of[f].members, m->of[f].unchecked);
+        else
+            print_margin(out, &m->of[f], f == DSDN_GOVERNANCE ? "key" : "host");
     }
     for (enum dsdn_attack a = 0; a < DSDN_ATTACKS; a++) {
         uint64_t units = m->prices.least[a];

@@ -4,6 +4,7 @@
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/delegation/queries.h"
+#include "roles/duty/queries.h"
 #include "roles/governance/queries.h"
 #include "statemachine/clock.h"
 
@@ -74,7 +75,7 @@ static void advise_stake(struct advisor *a, const struct dsdn_observer *o, uint6
                "dsdn validator stake %" PRIu64 " --key validator.key",
                dsdn_mul_div_up(MAX(power, minimum), 1, TOKEN));
     for (uint32_t i = 0, listed = 0; i < cnt; i++) {
-        if (dsdn_validator_presence(s, o, active[i]->id) == DSDN_ABSENT) continue;
+        if (dsdn_validator_presence(s, o, active[i]->id, DSDN_ANSWERS) == DSDN_ABSENT) continue;
         working++;
         uint64_t tokens =
             can_delegate && listed < DSDN_DELEGATIONS_MAX ? tokens_wanted(s, active[i]->id, power) : 0;
@@ -112,11 +113,47 @@ static void advise_founders(struct advisor *a)
             "dsdn-validator decide founder none founder%u.key", ++number);
 }
 
+/* Anybody can register any text as an address, and these commands are pasted into a shell. */
+static const char *address_of(const struct dsdn_state *s, const uint8_t key[32], char out[REPORT_NAME_LEN])
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.:-[]";
+    uint32_t row = dsdn_node_find(s, key);
+    if (row == DSDN_NO_ROW) return "HOST";
+    (void)report_name(dsdn_node_at(s, row)->address, dsdn_node_at(s, row)->address_len, out);
+    return *out && *out != '-' && !out[strspn(out, plain)] ? out : "HOST";
+}
+
+/* Each spare is offered for one lost host. */
+static void advise_hosts(struct advisor *a, const struct dsdn_observer *o)
+{
+    const struct dsdn_state *s = a->r->state;
+    const uint8_t *hosts[DSDN_HOSTS_MAX], *lost[DSDN_HOSTS_MAX], *spares[DSDN_HOSTS_MAX];
+    uint32_t lost_cnt = 0, spare_cnt = 0;
+    char address[2][REPORT_NAME_LEN];
+    for (uint32_t i = 0, cnt = dsdn_hosts(s, hosts); i < cnt; i++) {
+        bool works = o->can(o->self, hosts[i], DSDN_SIGNS_ROOTS) == DSDN_PRESENT;
+        bool is_silent = o->can(o->self, hosts[i], DSDN_ANSWERS) == DSDN_ABSENT;
+        if (works && dsdn_host_is_spare(s, hosts[i])) spares[spare_cnt++] = hosts[i];
+        if (is_silent && dsdn_host_has_duty(s, hosts[i], DSDN_SIGNS_ROOTS)) lost[lost_cnt++] = hosts[i];
+        if (works && dsdn_validator_jailed(s, hosts[i]))
+            advise(a, "A host is in jail, but works again. To release it now, run this with the wallet",
+                   "dsdn-host unjail %s", address_of(s, hosts[i], address[0]));
+    }
+    for (uint32_t i = 0; i < MIN(lost_cnt, spare_cnt); i++)
+        advise(
+            a,
+            "A spare takes over roots and fallback only once the silent host is jailed. If that host is lost, and the spare is yours, promote it now",
+            "dsdn-host replace %s %s", address_of(s, lost[i], address[0]),
+            address_of(s, spares[i], address[1]));
+}
+
 void margins_advise(const struct report *r, const struct dsdn_margins *m, const struct dsdn_observer *o)
 {
     enum dsdn_governance_mode mode = dsdn_governance_mode(r->state);
     struct advisor a = {.r = r, .verb = mode == DSDN_MODE_BOOTSTRAP ? "decide" : "propose"};
     report_open_list(r, "advice");
+    advise_hosts(&a, o);
+    const char *of_hosts = a.reason;
     if (m->prices.is_cheap) advise_stake(&a, o, m->prices.supply);
     if (m->is_redundant && !o->is_devnet) {
         if (dsdn_head(r->state)->version < DSDN_PROTOCOL(7, 0, 0) &&
@@ -128,7 +165,7 @@ void margins_advise(const struct report *r, const struct dsdn_margins *m, const 
         if (mode != DSDN_MODE_FULL) advise_founders(&a);
     }
     dsdn_text_close(r->json, ']');
-    if (a.reason && mode == DSDN_MODE_BOOTSTRAP)
+    if (a.reason != of_hosts && mode == DSDN_MODE_BOOTSTRAP)
         fprintf(r->out, "\n`decide` needs %s: give --key FILE, and --with FILE for each further one.\n",
                 COUNTED(dsdn_head(r->state)->founder_m, "founder's key", "founders' keys"));
 }

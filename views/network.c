@@ -18,7 +18,8 @@ const char *network_name(const uint8_t key[32], char out[NETWORK_NAME_LEN])
 
 const char *network_role_name(enum member_role role)
 {
-    return role == MEMBER_COORDINATOR ? "coordinator" : role == MEMBER_VALIDATOR ? "validator" : "node";
+    static const char *const names[MEMBER_ROLES] = {"coordinator", "validator", "spare", "node"};
+    return names[role];
 }
 
 /* ---- the members ---- */
@@ -26,8 +27,10 @@ const char *network_role_name(enum member_role role)
 static struct network_member *add(struct network_view *v, enum member_role role, const uint8_t key[32])
 {
     struct network_member *m = &v->members[v->cnt++];
-    *m = (struct network_member){.role = role, .expected = true, .message = "it was not asked in time", .has_account = role == MEMBER_COORDINATOR};
-    m->protocol = m->contact_s = m->room_bytes = m->wanted = m->balance_utia = m->daily_utia = m->runway_s = NETWORK_UNKNOWN;
+    *m = (struct network_member){.role = role, .expected = true, .message = "it was not asked in time", .able = abilities_unknown()};
+    m->able.has_account = role == MEMBER_COORDINATOR;
+    m->jail_in_ms = DSDN_NEVER_JAILED;
+    m->protocol = m->contact_s = m->room_bytes = m->wanted = NETWORK_UNKNOWN;
     memcpy(m->key, key, 32);
     return m;
 }
@@ -51,6 +54,16 @@ static void add_validators(struct network_view *v, const struct dsdn_state *s)
     dsdn_store32_be(set, dsdn_head(s)->quorum_set);
     dsdn_walk_begin(&walk, &s->tables[dsdn_sys_TABLE_quorum_member], 0, set, sizeof set);
     for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) add(v, MEMBER_VALIDATOR, dsdn_sys_quorum_member_at(s, row)->member);
+}
+
+static void add_spares(struct network_view *v, const struct dsdn_state *s)
+{
+    const uint8_t *keys[DSDN_HOSTS_MAX];
+    for (uint32_t i = 0, cnt = dsdn_hosts(s, keys); i < cnt; i++) {
+        if (!dsdn_host_is_spare(s, keys[i])) continue;
+        const struct dsdn_row_node *n = dsdn_node_at(s, dsdn_node_find(s, keys[i]));
+        (void)report_name(n->address, n->address_len, add(v, MEMBER_SPARE, keys[i])->address);
+    }
 }
 
 /* Anybody can register a node and never run it. */
@@ -85,13 +98,14 @@ static int by_role_and_key(const void *left, const void *right)
 int network_view_open(struct network_view *v, const struct dsdn_state *s, const uint8_t *node, uint64_t now_ms, struct dsdn_error *error)
 {
     const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
-    size_t most = (size_t)1 + nodes->live_cnt + s->tables[dsdn_sys_TABLE_committee_member].live_cnt + s->tables[dsdn_sys_TABLE_quorum_member].live_cnt;
+    size_t most = (size_t)DSDN_HOSTS_MAX + nodes->live_cnt + s->tables[dsdn_sys_TABLE_committee_member].live_cnt + s->tables[dsdn_sys_TABLE_quorum_member].live_cnt;
     *v = (struct network_view){.members = calloc(most, sizeof *v->members), .is_whole = !node};
     if (!v->members) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the list of nodes");
     memcpy(v->genesis, dsdn_head(s)->genesis, 32);
     if (v->is_whole) {
         add_coordinators(v, s);
         add_validators(v, s);
+        add_spares(v, s);
     }
     for (uint32_t row = 0; row < nodes->row_end; row++) {
         const struct dsdn_row_node *n = dsdn_table_live(nodes, row) ? dsdn_node_at(s, row) : NULL;
@@ -112,26 +126,6 @@ struct network_member *network_view_find(const struct network_view *v, enum memb
     struct network_member wanted = {.role = role};
     memcpy(wanted.key, key, 32);
     return bsearch(&wanted, v->members, v->cnt, sizeof wanted, by_role_and_key);
-}
-
-static enum dsdn_presence presence_of(const struct network_member *m)
-{
-    return !m ? DSDN_UNCHECKED : m->answered ? DSDN_PRESENT : DSDN_ABSENT;
-}
-
-static enum dsdn_presence coordinator_presence(const void *v, const uint8_t key[32])
-{
-    return presence_of(network_view_find(v, MEMBER_COORDINATOR, key));
-}
-
-static enum dsdn_presence validator_presence(const void *v, const uint8_t key[32])
-{
-    return presence_of(network_view_find(v, MEMBER_VALIDATOR, key));
-}
-
-struct dsdn_observer network_view_observer(const struct network_view *v)
-{
-    return (struct dsdn_observer){coordinator_presence, validator_presence, v, v->is_devnet};
 }
 
 /* ---- the totals ---- */
@@ -213,6 +207,7 @@ int network_view_total(struct network_view *v, const struct dsdn_state *s, struc
             by_row[row] = m;
             total_node(v, m, dsdn_node_at(s, row));
         }
+        if (m->role != MEMBER_NODE) network_host_total(v, s, m);
         v->health[m->role][m->health] += m->expected;
     }
     if (allocated) total_chunks(v, s, by_row, reachable);
@@ -227,15 +222,20 @@ int network_view_total(struct network_view *v, const struct dsdn_state *s, struc
 
 static void judge_totals(const struct network_view *v, struct dsdn_text *t)
 {
-    bool low = false, unknown = false, has_new = false;
+    bool low = false, unknown = false, has_new = false, fills_up = false, faces_jail = false;
     for (const struct network_member *m = v->members; m < v->members + v->cnt; m++) {
         has_new |= m->is_new;
-        low |= m->runway_s < NETWORK_RUNWAY_LOW_S;
-        unknown |= m->has_account && m->runway_s == NETWORK_UNKNOWN;
+        if (m->role == MEMBER_SPARE) continue;
+        low |= m->able.runway_s < NETWORK_RUNWAY_LOW_S;
+        unknown |= m->able.has_account && m->able.runway_s == NETWORK_UNKNOWN;
+        fills_up |= m->able.disk_runway_s < NETWORK_RUNWAY_LOW_S;
+        faces_jail |= m->jail_in_ms != DSDN_NEVER_JAILED;
     }
     for (enum dsdn_function f = 0; v->margins.is_redundant && f < DSDN_FUNCTIONS; f++)
         if (dsdn_margin_lacks(&v->margins, f))
             dsdn_text_format(t, "; %s for %s", v->margins.of[f].spare ? "too few are left" : "no margin", margin_names[f]);
+    if (faces_jail) dsdn_text_format(t, "; a validator will be jailed unless it reports again");
+    if (fills_up) dsdn_text_format(t, "; a host's disk lasts less than a week");
     if (v->has_drifted) dsdn_text_format(t, "; the block time has changed");
     if (v->repairs) dsdn_text_format(t, "; %s repair", COUNTED(v->repairs, "chunk needs", "chunks need"));
     if (!v->free_bytes) dsdn_text_format(t, "; no node %s take new chunks", v->health[MEMBER_NODE][HEALTH_UNKNOWN] ? "is known to" : "can");
@@ -251,7 +251,7 @@ int network_view_judge(const struct network_view *v, struct dsdn_error *error)
     for (enum member_role role = 0; role < MEMBER_ROLES; role++) {
         const uint32_t *health = v->health[role];
         uint32_t cnt = health[HEALTH_UNKNOWN] + health[HEALTH_SILENT] + health[HEALTH_NOT_READY];
-        if (cnt)
+        if (cnt && role != MEMBER_SPARE) /* anybody with enough tokens can register a spare */
             dsdn_text_format(&t, "; %u %s%s not %sready", cnt, network_role_name(role), cnt == 1 ? " is" : "s are", health[HEALTH_UNKNOWN] ? "known to be " : "");
     }
     if (v->is_whole) judge_totals(v, &t);

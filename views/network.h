@@ -7,15 +7,16 @@
 #ifndef DSDN_VIEWS_NETWORK_H
 #define DSDN_VIEWS_NETWORK_H
 
+#include "views/abilities.h"
 #include "views/margins.h"
 #include "views/network_node.h"
 #include "views/report.h"
 
-#define NETWORK_UNKNOWN UINT64_MAX /* any figure below */
+#define NETWORK_UNKNOWN ABILITY_UNKNOWN /* any figure below */
 
-enum { NETWORK_NAME_LEN = 17, NETWORK_PLANS_MAX = 32, NETWORK_RUNWAY_LOW_S = 7 * 86400 };
+enum { NETWORK_NAME_LEN = 17, NETWORK_LACK_LEN = 96, NETWORK_PLANS_MAX = 32, NETWORK_RUNWAY_LOW_S = 7 * 86400 };
 
-enum member_role { MEMBER_COORDINATOR, MEMBER_VALIDATOR, MEMBER_NODE, MEMBER_ROLES };
+enum member_role { MEMBER_COORDINATOR, MEMBER_VALIDATOR, MEMBER_SPARE, MEMBER_NODE, MEMBER_ROLES };
 enum member_health { HEALTH_UNKNOWN, HEALTH_SILENT, HEALTH_NOT_READY, HEALTH_READY, HEALTH_KINDS };
 
 /* All strings are safe to print. */
@@ -35,8 +36,10 @@ struct network_member {
     uint64_t capacity_bytes, used_bytes, room_bytes, wanted;
     uint64_t only_copies; /* chunks that cannot be read without it */
 
-    bool has_account; /* of a coordinator */
-    uint64_t balance_utia, daily_utia, runway_s;
+    struct abilities able;       /* of all but nodes */
+    bool duties[DSDN_ABILITIES]; /* what the log expects of its key */
+    bool is_jailed;
+    uint64_t jail_in_ms; /* DSDN_NEVER_JAILED unless it is absent or misses reports */
 };
 
 struct network_view {
@@ -45,7 +48,8 @@ struct network_view {
     uint32_t cnt;
     bool is_whole;   /* it is not limited to one node */
     bool is_current; /* the state is the newest; set by the caller, */
-    bool is_devnet;  /* as is this */
+    bool is_devnet;  /* as are these two */
+    bool is_in_fallback;
 
     uint32_t health[MEMBER_ROLES][HEALTH_KINDS]; /* of the expected members */
     uint64_t capacity_bytes, used_bytes, free_bytes;
@@ -72,13 +76,26 @@ void network_view_close(struct network_view *v);
 /* NULL: there is none. */
 struct network_member *network_view_find(const struct network_view *v, enum member_role role, const uint8_t key[32]);
 
-/* The members that have answered are present, and the others absent. */
-struct dsdn_observer network_view_observer(const struct network_view *v);
-
 /* network_view_total is called once.  NO_MEMORY. */
 int network_view_total(struct network_view *v, const struct dsdn_state *s, struct dsdn_error *error);
 /* network_view_judge fails with INCOMPLETE, and lists the reasons, unless everything is known to be well. */
 int network_view_judge(const struct network_view *v, struct dsdn_error *error);
+
+/* ---- network_hosts.c ---- */
+
+/* What the host with this key says, in any of its roles.  One that is silent can do nothing. */
+enum dsdn_presence network_view_can(const struct network_view *v, const uint8_t key[32], enum dsdn_ability ability);
+struct dsdn_observer network_view_observer(const struct network_view *v);
+/* The one member that stands for all roles of a host; NULL: there is none. */
+const struct network_member *network_view_host(const struct network_view *v, const uint8_t key[32]);
+
+/* A part of network_view_total, which the two functions below need. */
+void network_host_total(const struct network_view *v, const struct dsdn_state *s, struct network_member *m);
+/* What follows "it" in a message if the host has this duty and says that it cannot do it; otherwise NULL. */
+const char *network_host_lack(const struct network_member *m, enum dsdn_ability ability, char out[NETWORK_LACK_LEN]);
+/* Fails with INCOMPLETE and the first reason unless that host does all its duties.  key NULL: all hosts but spares must, and only
+ * governance may lack a margin. */
+int network_view_protected(const struct network_view *v, const uint8_t *key, struct dsdn_error *error);
 
 /* ---- network_vitals.c ---- */
 

@@ -16,12 +16,6 @@ static const char *string_of(const json_t *object, const char *key)
     return text ? text : "";
 }
 
-static uint64_t number_of(const json_t *object, const char *key)
-{
-    const json_t *value = json_object_get(object, key);
-    return json_is_integer(value) && json_integer_value(value) >= 0 ? (uint64_t)json_integer_value(value) : NETWORK_UNKNOWN;
-}
-
 static bool read_id(const json_t *object, const char *key, uint8_t id[32])
 {
     return strlen(string_of(object, key)) == 64 && dsdn_hex_decode(string_of(object, key), 32, id);
@@ -40,7 +34,7 @@ static void read_contacts(struct network_view *v, const json_t *vitals)
     for (struct network_member *m = v->members; m < v->members + v->cnt; m++) {
         (void)network_name(m->key, name);
         const json_t *validator = m->role == MEMBER_VALIDATOR ? json_object_get(validators, name) : NULL;
-        uint64_t contact_s = m->role == MEMBER_NODE ? number_of(nodes, name) : number_of(validator, "contact_s");
+        uint64_t contact_s = m->role == MEMBER_NODE ? abilities_figure(nodes, name) : abilities_figure(validator, "contact_s");
         if (contact_s < m->contact_s) m->contact_s = contact_s;
         if (validator && !*m->address) copy_printable(string_of(validator, "address"), m->address, sizeof m->address);
     }
@@ -49,7 +43,7 @@ static void read_contacts(struct network_view *v, const json_t *vitals)
 static void read_plans(struct network_view *v, const json_t *planned)
 {
     for (size_t i = 0; i < json_array_size(planned); i++) {
-        const struct planned_change p = {number_of(json_array_get(planned, i), "height"), number_of(json_array_get(planned, i), "time_ms")};
+        const struct planned_change p = {abilities_figure(json_array_get(planned, i), "height"), abilities_figure(json_array_get(planned, i), "time_ms")};
         uint32_t at = 0;
         while (at < v->plan_cnt && v->plans[at].height != p.height) at++;
         if (at == NETWORK_PLANS_MAX || p.time_ms == NETWORK_UNKNOWN) continue;
@@ -58,39 +52,49 @@ static void read_plans(struct network_view *v, const json_t *planned)
     }
 }
 
+static bool has_role(const json_t *vitals, enum member_role role)
+{
+    const char *name = network_role_name(role);
+    return strcmp(string_of(vitals, "service"), name) == 0 || strcmp(string_of(vitals, "companion"), name) == 0;
+}
+
 static void read_vitals(struct network_view *v, struct network_member *m, const json_t *vitals)
 {
-    const json_t *account = json_object_get(vitals, "account");
     bool ready = json_is_true(json_object_get(vitals, "ready"));
     network_member_set(m, ready ? HEALTH_READY : HEALTH_NOT_READY, ready ? "" : string_of(vitals, "message"));
     copy_printable(ready ? "" : string_of(vitals, "code"), m->code, sizeof m->code);
     copy_printable(string_of(vitals, "version"), m->version, sizeof m->version);
-    m->protocol = number_of(vitals, "protocol");
-    m->room_bytes = number_of(vitals, "room_bytes");
-    m->wanted = number_of(vitals, "wanted");
+    m->protocol = abilities_figure(vitals, "protocol");
+    m->room_bytes = abilities_figure(vitals, "room_bytes");
+    m->wanted = abilities_figure(vitals, "wanted");
+    if (m->role == MEMBER_NODE) return;
+    m->able = abilities_of_roles(has_role(vitals, MEMBER_COORDINATOR), has_role(vitals, MEMBER_VALIDATOR));
+    abilities_limit(&m->able, ready ? NULL : m->code, v->is_in_fallback);
+    abilities_read(&m->able, vitals);
     if (m->role != MEMBER_COORDINATOR) return;
-    m->has_account = account || !ready;
-    m->balance_utia = number_of(account, "balance_utia");
-    m->daily_utia = number_of(account, "daily_utia");
-    m->runway_s = number_of(account, "runway_s");
+    m->able.has_account |= !ready;
     read_contacts(v, vitals);
     read_plans(v, json_object_get(vitals, "planned"));
 }
 
-static bool has_role(const json_t *vitals, const char *role)
+/* A successor may have the address of the host that it replaces. */
+static bool is_from(const struct network_member *m, const json_t *vitals)
 {
-    return strcmp(string_of(vitals, "service"), role) == 0 || strcmp(string_of(vitals, "companion"), role) == 0;
+    uint8_t key[32];
+    if (read_id(vitals, "key", key) && !dsdn_equal32(key, m->key)) return false;
+    return has_role(vitals, m->role == MEMBER_SPARE ? MEMBER_COORDINATOR : m->role);
 }
 
 static void read_answer(struct network_view *v, struct network_member *m, const json_t *vitals)
 {
     uint8_t genesis[32];
     bool is_vitals = read_id(vitals, "genesis", genesis) && json_is_boolean(json_object_get(vitals, "ready"));
-    if (is_vitals && (!dsdn_equal32(genesis, v->genesis) || !has_role(vitals, network_role_name(m->role)))) {
+    if (is_vitals && (!dsdn_equal32(genesis, v->genesis) || !is_from(m, vitals))) {
         network_member_set(m, HEALTH_UNKNOWN, "another program answered with its key");
         return;
     }
     m->answered = true;
+    m->able.can[DSDN_ANSWERS] = DSDN_PRESENT;
     m->contact_s = 0;
     if (is_vitals)
         read_vitals(v, m, vitals);

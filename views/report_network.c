@@ -8,7 +8,7 @@ enum { CELL_LEN = 64, TIA_PLACES = 6 };
 
 static const char *const health_names[HEALTH_KINDS] = {"unknown", "silent", "not_ready", "ready"};
 static const char *const health_words[HEALTH_KINDS] = {"unknown", "silent", "not ready", "ready"};
-static const char *const list_names[MEMBER_ROLES] = {"coordinators", "validators", "nodes"};
+static const char *const list_names[MEMBER_ROLES] = {"coordinators", "validators", "spares", "nodes"};
 
 /* ---- JSON ---- */
 
@@ -37,6 +37,17 @@ static void put_health(struct dsdn_text *t, const struct network_member *m)
     put_text(t, "message", m->message);
 }
 
+static void put_host(struct dsdn_text *t, const struct network_member *m)
+{
+    abilities_write_status(&m->able, t);
+    dsdn_text_key(t, "duties");
+    dsdn_text_open(t, '[');
+    for (enum dsdn_ability i = DSDN_SIGNS_BATCHES; i < DSDN_ABILITIES; i++)
+        if (m->duties[i]) dsdn_text_string(t, ability_names[i]);
+    dsdn_text_close(t, ']');
+    put_figure(t, "jail_in_s", m->jail_in_ms == DSDN_NEVER_JAILED ? NETWORK_UNKNOWN : m->jail_in_ms / 1000);
+}
+
 static void put_member(struct dsdn_text *t, const struct network_member *m)
 {
     dsdn_text_open(t, '{');
@@ -46,10 +57,11 @@ static void put_member(struct dsdn_text *t, const struct network_member *m)
     put_figure(t, "protocol", m->protocol);
     put_figure(t, "last_contact_s", m->contact_s);
     put_text(t, "address", m->address);
-    if (m->role == MEMBER_COORDINATOR) {
-        put_figure(t, "balance_utia", m->balance_utia);
-        put_figure(t, "daily_utia", m->daily_utia);
-        put_figure(t, "runway_s", m->runway_s);
+    if (m->role != MEMBER_NODE) put_host(t, m);
+    if (m->role == MEMBER_COORDINATOR || m->role == MEMBER_SPARE) {
+        put_figure(t, "balance_utia", m->able.balance_utia);
+        put_figure(t, "daily_utia", m->able.daily_utia);
+        put_figure(t, "runway_s", m->able.runway_s);
     } else if (m->role == MEMBER_NODE) {
         put_text(t, "status", m->status);
         put_text(t, "zone", m->zone);
@@ -159,12 +171,49 @@ static void print_storage(FILE *out, const struct network_view *v)
 static void print_account(FILE *out, const struct network_member *m)
 {
     char name[NETWORK_NAME_LEN], balance[AMOUNT_TEXT_LEN], daily[AMOUNT_TEXT_LEN], duration[REPORT_DURATION_LEN];
+    if (!m->able.has_account) return;
     fprintf(out, "Celestia      %.8s: ", network_name(m->key, name));
-    if (m->runway_s == NETWORK_UNKNOWN || m->balance_utia == NETWORK_UNKNOWN || m->daily_utia == NETWORK_UNKNOWN)
+    if (m->able.runway_s == NETWORK_UNKNOWN || m->able.balance_utia == NETWORK_UNKNOWN || m->able.daily_utia == NETWORK_UNKNOWN)
         fputs("unknown\n", out);
     else
-        fprintf(out, "%s TIA, enough for %s at %s TIA a day\n", decimal_text(m->balance_utia, TIA_PLACES, 0, balance),
-                report_duration(NULL, dsdn_capped_mul(m->runway_s, 1000), duration), decimal_text(m->daily_utia, TIA_PLACES, 0, daily));
+        fprintf(out, "%s TIA, enough for %s at %s TIA a day\n", decimal_text(m->able.balance_utia, TIA_PLACES, 0, balance),
+                report_duration(NULL, dsdn_capped_mul(m->able.runway_s, 1000), duration), decimal_text(m->able.daily_utia, TIA_PLACES, 0, daily));
+}
+
+static void print_disk(FILE *out, const struct network_member *m)
+{
+    char name[NETWORK_NAME_LEN], size[AMOUNT_TEXT_LEN], duration[REPORT_DURATION_LEN];
+    if (m->able.disk_runway_s == NETWORK_UNKNOWN) return;
+    fprintf(out, "disk          %.8s: %s free, ", network_name(m->key, name), size_text(m->able.disk_free_bytes, size));
+    if (m->able.disk_runway_s)
+        fprintf(out, "enough for %s\n", report_duration(NULL, dsdn_capped_mul(m->able.disk_runway_s, 1000), duration));
+    else
+        fputs("which is too little\n", out);
+}
+
+static void print_spare(FILE *out, const struct network_member *m)
+{
+    char name[NETWORK_NAME_LEN];
+    fprintf(out, "spare         %.8s: it stands by, and is relied on only for %s%shistory\n", network_name(m->key, name), m->duties[DSDN_SIGNS_BATCHES] ? "ordering and " : "",
+            m->duties[DSDN_CERTIFIES] ? "fallback and " : "");
+}
+
+static void print_warnings(FILE *out, const struct network_member *m)
+{
+    char name[NETWORK_NAME_LEN], lack[NETWORK_LACK_LEN], duration[REPORT_DURATION_LEN];
+    (void)network_name(m->key, name);
+    for (enum dsdn_ability i = 0; i < DSDN_ABILITIES; i++)
+        if (network_host_lack(m, i, lack)) fprintf(out, "warning       %.8s %s\n", name, lack);
+    if (m->is_jailed) fprintf(out, "warning       %.8s is in jail\n", name);
+    if (m->jail_in_ms != DSDN_NEVER_JAILED)
+        fprintf(out, "warning       %.8s will be jailed and slashed in %s unless it reports again\n", name,
+                m->jail_in_ms ? report_duration(NULL, m->jail_in_ms, duration) : "this window");
+}
+
+static void print_each_host(FILE *out, const struct network_view *v, void (*print)(FILE *out, const struct network_member *m))
+{
+    for (const struct network_member *m = v->members; m < v->members + v->cnt; m++)
+        if (m == network_view_host(v, m->key)) print(out, m);
 }
 
 void report_network(const struct report *r, const struct network_view *v)
@@ -175,10 +224,14 @@ void report_network(const struct report *r, const struct network_view *v)
     if (!v->is_whole) return;
     fprintf(r->out, "\nlog           newest batch %s ago%s\n", report_duration(NULL, dsdn_capped_sub(r->now_ms, dsdn_head(r->state)->time_ms), age),
             v->is_current ? "" : "; status, fill and repairs may be out of date");
-    for (enum member_role role = 0; role < MEMBER_ROLES; role++) print_counts(r->out, list_names[role], v->health[role]);
+    for (enum member_role role = 0; role < MEMBER_ROLES; role++)
+        if (role != MEMBER_SPARE) print_counts(r->out, list_names[role], v->health[role]);
     print_storage(r->out, v);
+    print_each_host(r->out, v, print_account);
+    print_each_host(r->out, v, print_disk);
     for (uint32_t i = 0; i < v->cnt; i++)
-        if (v->members[i].has_account) print_account(r->out, &v->members[i]);
+        if (v->members[i].role == MEMBER_SPARE && v->members[i].answered) print_spare(r->out, &v->members[i]);
+    print_each_host(r->out, v, print_warnings);
     const struct dsdn_observer observer = network_view_observer(v);
     fputc('\n', r->out);
     margins_print(r->out, &v->margins);

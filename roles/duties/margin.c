@@ -15,9 +15,9 @@ enum { BPS_ALL = 10000, REDUNDANT_MEMBERS = 4 };
 /* ---- who is there ---- */
 
 enum dsdn_presence dsdn_validator_presence(const struct dsdn_state *s, const struct dsdn_observer *o,
-                                           const uint8_t key[32])
+                                           const uint8_t key[32], enum dsdn_ability ability)
 {
-    enum dsdn_presence seen = o->validator(o->self, key);
+    enum dsdn_presence seen = o->can(o->self, key, ability);
     uint64_t window_ms = dsdn_state_v4(s) ? dsdn_whole(DSDN_SETTING(s, duty_ms)) : 0;
     if (seen != DSDN_UNCHECKED || !window_ms) return seen;
     const struct dsdn_row_standing *standing = dsdn_standing_of(s, key);
@@ -36,8 +36,8 @@ bool dsdn_key_is_online(const struct dsdn_state *s, const uint8_t key[32])
 static enum dsdn_presence founder_presence(const struct dsdn_state *s, const struct dsdn_observer *o,
                                            const uint8_t key[32])
 {
-    return dsdn_equal32(key, dsdn_head(s)->authority) ? o->coordinator(o->self, key)
-                                                      : dsdn_validator_presence(s, o, key);
+    return dsdn_equal32(key, dsdn_head(s)->authority) ? o->can(o->self, key, DSDN_ANSWERS)
+                                                      : dsdn_validator_presence(s, o, key, DSDN_ANSWERS);
 }
 
 /* ---- votes ---- */
@@ -64,11 +64,12 @@ static struct dsdn_margin validators(const struct dsdn_state *s, const struct ds
     const struct dsdn_sys_row_validator *active[DSDN_ACTIVE_MAX];
     uint64_t weights[DSDN_ACTIVE_MAX], total = 0, left = 0;
     uint32_t cnt = dsdn_chain_validators(s, active, DSDN_ACTIVE_MAX), present = 0;
+    enum dsdn_ability ability = f == DSDN_ROOTS ? DSDN_SIGNS_ROOTS : DSDN_ANSWERS;
     struct dsdn_margin m = {.spare = -1};
     for (uint32_t i = 0; i < cnt; i++) {
         uint64_t weight = f == DSDN_ROOTS && !active[0]->stake ? 1 : active[i]->stake;
         total += weight;
-        if (!weight || !count(&m, dsdn_validator_presence(s, o, active[i]->id))) continue;
+        if (!weight || !count(&m, dsdn_validator_presence(s, o, active[i]->id, ability))) continue;
         weights[present++] = weight;
         left += weight;
     }
@@ -81,20 +82,6 @@ static struct dsdn_margin validators(const struct dsdn_state *s, const struct ds
 
 /* ---- the functions ---- */
 
-static struct dsdn_margin ordering(const struct dsdn_state *s, const struct dsdn_observer *o)
-{
-    const struct dsdn_sys_row_head *head = dsdn_head(s);
-    struct dsdn_committee_key key = {.threshold = 0};
-    struct dsdn_margin m = {.members = 0};
-    struct dsdn_walk w;
-    dsdn_current_seats(&w, s);
-    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
-        count(&m, o->coordinator(o->self, dsdn_sys_committee_member_at(s, row)->coordinator_id));
-    if (!m.members) count(&m, o->coordinator(o->self, head->authority));
-    dsdn_committee_signs(s, head->authority_epoch, head->time_ms, &key);
-    return needing(m, key.threshold ? key.threshold : 1);
-}
-
 static struct dsdn_margin fallback(const struct dsdn_state *s, const struct dsdn_observer *o)
 {
     struct dsdn_margin m = {.members = 0};
@@ -103,8 +90,45 @@ static struct dsdn_margin fallback(const struct dsdn_state *s, const struct dsdn
     dsdn_store32_be(set, dsdn_head(s)->quorum_set);
     dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_quorum_member], 0, set, sizeof set);
     for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
-        count(&m, dsdn_validator_presence(s, o, dsdn_sys_quorum_member_at(s, row)->member));
+        count(&m, dsdn_validator_presence(s, o, dsdn_sys_quorum_member_at(s, row)->member, DSDN_CERTIFIES));
     return needing(m, dsdn_quorum_needed(m.members, dsdn_head(s)->quorum_pct));
+}
+
+/* True: the signer can also post what it has signed. */
+static bool count_signer(struct dsdn_margin *m, const struct dsdn_observer *o, const uint8_t key[32])
+{
+    return count(m, o->can(o->self, key, DSDN_SIGNS_BATCHES)) &&
+           o->can(o->self, key, DSDN_POSTS) != DSDN_ABSENT;
+}
+
+/* A batch needs enough signers, and one of them to post it.  Fallback is a last resort, and gives no margin.
+ */
+static struct dsdn_margin ordering(const struct dsdn_state *s, const struct dsdn_observer *o)
+{
+    const struct dsdn_sys_row_head *head = dsdn_head(s);
+    struct dsdn_committee_key key = {.threshold = 0};
+    struct dsdn_margin m = {.members = 0}, quorum = fallback(s, o);
+    struct dsdn_walk w;
+    int32_t publishers = 0;
+    dsdn_current_seats(&w, s);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
+        publishers += count_signer(&m, o, dsdn_sys_committee_member_at(s, row)->coordinator_id);
+    if (!m.members) publishers = count_signer(&m, o, head->authority);
+    if (!publishers && quorum.members && quorum.spare >= 0) publishers = 1;
+    dsdn_committee_signs(s, head->authority_epoch, head->time_ms, &key);
+    m = needing(m, key.threshold ? key.threshold : 1);
+    if (m.spare >= publishers) m.spare = publishers - 1;
+    return m;
+}
+
+/* One whole copy is enough, but only a host that says so has one. */
+static struct dsdn_margin history(const struct dsdn_state *s, const struct dsdn_observer *o)
+{
+    const uint8_t *keys[DSDN_HOSTS_MAX];
+    struct dsdn_margin m = {.members = 0};
+    for (uint32_t i = 0, cnt = dsdn_hosts(s, keys); i < cnt; i++)
+        count(&m, o->can(o->self, keys[i], DSDN_SERVES_HISTORY));
+    return needing(m, m.unchecked + 1);
 }
 
 /* In Transition mode a decision needs both the founders and a vote. */
@@ -125,7 +149,7 @@ static struct dsdn_margin governance(const struct dsdn_state *s, const struct ds
 struct dsdn_margins dsdn_margins(const struct dsdn_state *s, const struct dsdn_observer *o)
 {
     struct dsdn_margins m = {
-        .of = {ordering(s, o), validators(s, o, DSDN_ROOTS), fallback(s, o), governance(s, o)},
+        .of = {ordering(s, o), validators(s, o, DSDN_ROOTS), fallback(s, o), history(s, o), governance(s, o)},
         .prices = dsdn_stake_prices(s, s->parameters)};
     uint32_t seats = m.of[DSDN_ORDERING].members, quorum = m.of[DSDN_FALLBACK].members;
     /* Without validators the quorum set signs roots, or else the sequencer (sinks/join/signers.h). */

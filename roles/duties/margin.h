@@ -1,11 +1,11 @@
 /* margin.h: how much more a network can take (docs/how-to/watch-a-network.md, "Margins").
  *
- * Both results are pure functions of a whole state and of who responds.  No rule depends on them: they are
- * for `dsdn network status`, the metrics, the dashboard and the check of parameter changes. */
+ * Both results are pure functions of a whole state and of what its hosts can do.  No rule depends on them:
+ * they are for `dsdn network status`, the metrics, the dashboard and the check of parameter changes. */
 #ifndef DSDN_ROLES_DUTIES_MARGIN_H
 #define DSDN_ROLES_DUTIES_MARGIN_H
 
-#include "roles/tables.h"
+#include "roles/duties/hosts.h"
 
 /* ---- stake_price.c ---- */
 
@@ -31,11 +31,17 @@ const char *dsdn_attack_words(enum dsdn_attack attack);
 /* ---- margin.c ---- */
 
 enum dsdn_presence { DSDN_UNCHECKED, DSDN_PRESENT, DSDN_ABSENT };
-enum dsdn_function { DSDN_ORDERING, DSDN_ROOTS, DSDN_FALLBACK, DSDN_GOVERNANCE, DSDN_FUNCTIONS };
+enum dsdn_function {
+    DSDN_ORDERING,
+    DSDN_ROOTS,
+    DSDN_FALLBACK,
+    DSDN_HISTORY,
+    DSDN_GOVERNANCE,
+    DSDN_FUNCTIONS
+};
 
 struct dsdn_observer {
-    enum dsdn_presence (*coordinator)(const void *self, const uint8_t key[32]);
-    enum dsdn_presence (*validator)(const void *self, const uint8_t key[32]);
+    enum dsdn_presence (*can)(const void *self, const uint8_t key[32], enum dsdn_ability ability);
     const void *self;
     bool is_devnet; /* no stake is too cheap there */
 };
@@ -54,15 +60,17 @@ struct dsdn_margins {
 
 struct dsdn_margins dsdn_margins(const struct dsdn_state *s, const struct dsdn_observer *o);
 
-/* A redundant network lacks a margin without a spare member, and any other once the function has stopped. */
+/* A redundant network lacks a margin without a spare member, and any other once the function has stopped.
+ * Hosts that do not tell their history add nothing to that margin, but raise no alarm either. */
 static inline bool dsdn_margin_lacks(const struct dsdn_margins *m, enum dsdn_function f)
 {
-    return m->of[f].members && m->of[f].spare < (m->is_redundant ? 1 : 0);
+    int32_t at_most = m->of[f].spare + (f == DSDN_HISTORY ? (int32_t)m->of[f].unchecked : 0);
+    return m->of[f].members && at_most < (m->is_redundant ? 1 : 0);
 }
 
 /* A validator that the observer has not checked is judged by its reports in the log. */
 enum dsdn_presence dsdn_validator_presence(const struct dsdn_state *s, const struct dsdn_observer *o,
-                                           const uint8_t key[32]);
+                                           const uint8_t key[32], enum dsdn_ability ability);
 
 /* The log shows that the key is, or was, that of a validator or of the sequencer. */
 bool dsdn_key_is_online(const struct dsdn_state *s, const uint8_t key[32]);

@@ -135,7 +135,9 @@ static void take_answer(struct committee *m, const struct dsdn_carry_in *in)
         ask->late_ms = 0;
         bool as_member = (in->tag & PEERS_TAG) != PEERS_TAG; /* a coordinator without a share also tells its URL */
         if (as_member) heard_of(m, ask->key)->ms = heard ? now : 0;
-        if (heard && (as_member || (uint16_t)in->tag == PEERS_PING)) vacancy_heard(&m->vacancy, ask->key, now);
+        bool is_ping = !as_member && (uint16_t)in->tag == PEERS_PING;
+        if (heard && (as_member || is_ping)) vacancy_heard(&m->vacancy, ask->key, now);
+        if (heard && is_ping) fitness_heard(&m->c->fitness, ask->key, in->bytes);
         if ((in->tag & PEERS_TAG) == BUNDLES_TAG) committee_told(m, ask, heard ? in->bytes : (struct dsdn_view){NULL, 0}, now);
     }
     if (in->tag & BUNDLES_TAG) return;

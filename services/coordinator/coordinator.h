@@ -10,6 +10,7 @@
 #include "services/coordinator/days.h"
 #include "services/coordinator/drills.h"
 #include "services/coordinator/faucet.h"
+#include "services/coordinator/fitness.h"
 #include "services/coordinator/handoff.h"
 #include "services/coordinator/intake.h"
 #include "services/coordinator/joining.h"
@@ -61,6 +62,9 @@ struct coordinator {
     const struct dsdn_catalogue *catalogue;
     struct ledger *ledger; /* NULL: the catalogue is the storage network's (ledger.h) */
     struct dsdn_celestia_account account;
+    struct fitness fitness;
+    uint64_t probe_ms;    /* when Celestia may be probed again (publish.c) */
+    bool probed_account;  /* since it was last seen with funds */
     char follow_dir[4096], pool_path[4096], signer_path[4096], scratch_path[4096], submit_path[4096];
     uint64_t evidence;   /* proofs of the sequencer's misbehaviour since the start */
     uint64_t self_dealing; /* suspected receipts since the start */
@@ -94,6 +98,8 @@ bool publish_done(const struct coordinator *c);
 
 /* ---- health.c, metrics.c, status.c ---- */
 
+/* Whether its Celestia node refuses blobs, as far as the latest attempts show. */
+bool coordinator_is_refused(const struct coordinator *c);
 /* Adds the reasons why a transaction that is submitted now would not be published soon. */
 void coordinator_health(const struct coordinator *c, struct health *h);
 void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t);

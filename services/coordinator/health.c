@@ -8,6 +8,12 @@ static const char *advice_for(enum dsdn_publisher_state state)
                                                 : "wait";
 }
 
+bool coordinator_is_refused(const struct coordinator *c)
+{
+    const struct dsdn_submitter_trouble *posting = dsdn_submitter_trouble(c->submitter);
+    return posting->cnt > DSDN_OUTAGE_REFUSALS || (posting->cnt && posting->meaning.outcome == DSDN_OUTCOME_REFUSED);
+}
+
 static void judge_publishing(struct health *h, const struct coordinator *c, enum dsdn_publisher_state state)
 {
     const struct dsdn_submitter_trouble *posting = dsdn_submitter_trouble(c->submitter);
@@ -19,7 +25,7 @@ static void judge_publishing(struct health *h, const struct coordinator *c, enum
     else if (state != DSDN_PUBLISHER_PUBLISHING && state != DSDN_PUBLISHER_FULL && state != DSDN_PUBLISHER_NEEDS_DIRECT)
         health_because(h, dsdn_publisher_state_name(state), advice_for(state), "%s",
                        dsdn_publisher_state_text(state));
-    else if (posting->cnt > DSDN_OUTAGE_REFUSALS || (posting->cnt && posting->meaning.outcome == DSDN_OUTCOME_REFUSED))
+    else if (coordinator_is_refused(c))
         health_because(h, "POSTING", posting->meaning.advice, "the Celestia node does not accept batches: %s",
                        posting->error.message);
 }

@@ -1,7 +1,6 @@
 #include "services/coordinator/ledger.h"
 
 #include "services/coordinator/ledger_upgrade.h"
-#include "services/coordinator/outlook.h"
 #include "statemachine/catalogue_name.h"
 #include "statemachine/rules.h"
 #include "statemachine/undo.h"
@@ -188,7 +187,7 @@ int ledger_tick(void *self, struct dsdn_error *error)
     ledger_proofs_turn(c);
     tell_rules(c);
     rival_turn(c);
-    outlook_turn(c);
+    fitness_turn(c);
     return publish_turn(c, error);
 }
 

@@ -1,6 +1,5 @@
 #include "services/coordinator/outlook.h"
 
-#include "adapters/avail.h"
 #include "adapters/fallback/layer.h"
 #include "services/coordinator/committee_private.h"
 #include "services/coordinator/node_health.h"
@@ -9,50 +8,34 @@
 
 enum { CONTACTS_MAX = 1200, VALIDATORS_LISTED = 100 }; /* together they fit into VITALS_MAX */
 
-static bool posts_to_celestia(const struct coordinator *c)
-{
-    char chain[64] = "";
-    const struct dsdn_view id = c->genesis.event.da_chain_id;
-    if (id.len) memcpy(chain, id.bytes, id.len < sizeof chain ? id.len : sizeof chain - 1);
-    return c->host.follower.options.url && !dsdn_avail_chain(chain);
-}
-
-void outlook_turn(struct coordinator *c)
-{
-    const struct follower_options *o = &c->host.follower.options;
-    const struct dsdn_primary_options node = {.url = o->url, .token_file = o->token_file, .without_token = o->without_token};
-    if (posts_to_celestia(c)) dsdn_celestia_account_turn(&c->account, &node, clock_ticks());
-}
-
 /* ---- margins ---- */
-
-/* Members do not answer a coordinator that takes no part. */
-static enum dsdn_presence coordinator_presence(const void *self, const uint8_t key[32])
-{
-    const struct coordinator *c = self;
-    const struct committee *m = coordinator_members(c);
-    if (committee_forwards(m)) return committee_is_present(m, key) ? DSDN_PRESENT : DSDN_ABSENT;
-    return dsdn_equal32(key, (m ? committee_member_key(m) : &c->key)->public_key) ? DSDN_PRESENT : DSDN_UNCHECKED;
-}
-
-/* With --fallback, a coordinator is in touch with the quorum set. */
-static enum dsdn_presence validator_presence(const void *self, const uint8_t key[32])
-{
-    const struct coordinator *c = self;
-    const struct dsdn_da *quorum = c->host.follower.router.layers[DSDN_DA_QUORUM];
-    struct dsdn_signer_set set;
-    uint32_t id;
-    if (!quorum || !dsdn_follow_signers(c->follow, DSDN_SET_QUORUM, &id, &set)) return DSDN_UNCHECKED;
-    if (dsdn_fallback_is_up(quorum, key)) return DSDN_PRESENT;
-    for (size_t i = 0; i < set.count; i++)
-        if (dsdn_equal32(set.members + 32 * i, key)) return DSDN_ABSENT;
-    return DSDN_UNCHECKED;
-}
 
 static struct dsdn_margins margins_of(const struct coordinator *c)
 {
-    const struct dsdn_observer observer = {coordinator_presence, validator_presence, c, c->genesis.event.chain_profile == DSDN_PROFILE_DEVNET};
+    const struct dsdn_observer observer = fitness_observer(c);
     return dsdn_margins(host_state(&c->host), &observer);
+}
+
+static void write_hosts(const struct coordinator *c, struct dsdn_text *t)
+{
+    const struct dsdn_state *s = host_state(&c->host);
+    const uint8_t *keys[DSDN_HOSTS_MAX];
+    dsdn_text_open(t, '[');
+    for (uint32_t i = 0, cnt = dsdn_hosts(s, keys); i < cnt; i++) {
+        const struct abilities *a = fitness_of(c, keys[i]);
+        dsdn_text_open(t, '{');
+        dsdn_text_member_hex(t, "id", keys[i], 32);
+        dsdn_text_key(t, "spare");
+        dsdn_text_bool(t, dsdn_host_is_spare(s, keys[i]));
+        dsdn_text_key(t, "duties");
+        dsdn_text_open(t, '[');
+        for (enum dsdn_ability duty = DSDN_SIGNS_BATCHES; duty < DSDN_ABILITIES; duty++)
+            if (dsdn_host_has_duty(s, keys[i], duty)) dsdn_text_string(t, ability_names[duty]);
+        dsdn_text_close(t, ']');
+        if (a) abilities_write(a, t);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
 }
 
 void outlook_margins(void *self, struct dsdn_text *t)
@@ -61,6 +44,8 @@ void outlook_margins(void *self, struct dsdn_text *t)
     if (c->host.has_state) {
         const struct dsdn_margins margins = margins_of(c);
         margins_write(t, &margins);
+        dsdn_text_key(t, "hosts");
+        write_hosts(c, t);
     } else {
         dsdn_text_null(t);
     }
@@ -86,31 +71,16 @@ static void put_capacity(const struct coordinator *c, struct dsdn_text *t)
 
 void outlook_metrics(const struct coordinator *c, struct dsdn_text *t)
 {
-    const struct dsdn_spending *spending = &c->account.spending;
     if (c->host.has_state && !c->ledger) {
         const struct dsdn_margins margins = margins_of(c);
         put_capacity(c, t);
         margins_metrics(t, &margins);
         timetable_metrics(&c->host, t);
     }
-    if (!dsdn_spending_known(spending, clock_ticks())) return;
-    metrics_gauge(t, "celestia_balance_utia", "balance of the Celestia node's account", spending->balance_utia);
-    metrics_gauge(t, "celestia_runway_seconds", "time for which that balance lasts at the recent rate of spending", dsdn_spending_runway_s(spending));
+    if (c->fitness.own.can[DSDN_ANSWERS] == DSDN_PRESENT) abilities_metrics(&c->fitness.own, t);
 }
 
 /* ---- vitals ---- */
-
-static void write_account(const struct dsdn_spending *spending, struct dsdn_text *t)
-{
-    dsdn_text_key(t, "account");
-    dsdn_text_open(t, '{');
-    if (dsdn_spending_known(spending, clock_ticks())) {
-        dsdn_text_member_u64(t, "balance_utia", spending->balance_utia);
-        dsdn_text_member_u64(t, "daily_utia", dsdn_spending_daily(spending));
-        dsdn_text_member_u64(t, "runway_s", dsdn_spending_runway_s(spending));
-    }
-    dsdn_text_close(t, '}');
-}
 
 static void write_validators(const struct coordinator *c, struct dsdn_text *t)
 {
@@ -147,7 +117,7 @@ void outlook_vitals(const void *self, struct dsdn_text *t)
     const struct coordinator *c = self;
     uint32_t room = CONTACTS_MAX;
     dsdn_text_member_hex(t, "key", (c->committee ? committee_member_key(c->committee) : &c->key)->public_key, 32);
-    if (posts_to_celestia(c)) write_account(&c->account.spending, t);
+    abilities_write(&c->fitness.own, t);
     if (c->validating.validator) dsdn_text_member_string(t, "companion", "validator");
     write_validators(c, t);
     timetable_write(&c->host, t);

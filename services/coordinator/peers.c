@@ -3,7 +3,7 @@
 #include "net/http.h"
 #include "services/coordinator/committee_private.h"
 
-enum { MAGIC_LEN = 8, FIRST_INTERVAL_MS = 100, INTERVAL_MAX_MS = 60000 };
+enum { FIRST_INTERVAL_MS = 100, INTERVAL_MAX_MS = 60000 };
 static const char magic[] = "DSDNURL1";
 
 static bool is_url(const char *url)
@@ -47,7 +47,7 @@ static bool current_members(const struct committee *m, struct dsdn_members *memb
 static void ask(struct committee *m, const uint8_t key[32], uint32_t place, const uint8_t about[32])
 {
     (void)committee_ask(m, key, PEERS_TAG | (uint64_t)++m->tells << 16 | place,
-                        (struct dsdn_view){(const uint8_t *)magic, MAGIC_LEN}, (struct dsdn_view){about, 32});
+                        (struct dsdn_view){(const uint8_t *)magic, PEERS_MAGIC_LEN}, (struct dsdn_view){about, 32});
 }
 
 void peers_ping(struct committee *m, const uint8_t key[32])
@@ -81,20 +81,39 @@ static void take_url(struct peer *p, struct dsdn_view text)
     if (!*url || is_url(url)) memcpy(p->url, url, sizeof url);
 }
 
+static void answer_ping(struct committee *m, uint32_t slot)
+{
+    uint8_t response[1024];
+    struct dsdn_text t;
+    dsdn_text_init(&t, sizeof response - PEERS_MAGIC_LEN, 0);
+    dsdn_text_open(&t, '{');
+    abilities_write(&m->c->fitness.own, &t);
+    dsdn_text_close(&t, '}');
+    memcpy(response, magic, PEERS_MAGIC_LEN);
+    if (t.len) memcpy(response + PEERS_MAGIC_LEN, t.bytes, t.len);
+    dsdn_carry_answer(m->carrier, slot, (struct dsdn_view){response, PEERS_MAGIC_LEN + t.len});
+    dsdn_text_free(&t);
+}
+
 bool peers_handle(struct committee *m, const struct dsdn_carry_in *in)
 {
-    uint8_t response[MAGIC_LEN + PEER_URL_CAP];
-    if (in->what == DSDN_CARRY_LOST || in->bytes.len < MAGIC_LEN || memcmp(in->bytes.bytes, magic, MAGIC_LEN) != 0) return false;
-    struct dsdn_view rest = {in->bytes.bytes + MAGIC_LEN, in->bytes.len - MAGIC_LEN};
+    uint8_t response[PEERS_MAGIC_LEN + PEER_URL_CAP];
+    if (in->what == DSDN_CARRY_LOST || in->bytes.len < PEERS_MAGIC_LEN || memcmp(in->bytes.bytes, magic, PEERS_MAGIC_LEN) != 0) return false;
+    struct dsdn_view rest = {in->bytes.bytes + PEERS_MAGIC_LEN, in->bytes.len - PEERS_MAGIC_LEN};
     if (in->what == DSDN_CARRY_ANSWER) {
         if ((in->tag & PEERS_TAG) != PEERS_TAG) return false;
         if ((uint16_t)in->tag != PEERS_PING) take_url(&m->peers[(uint16_t)in->tag], rest);
         return true;
     }
-    if (rest.len != 32 || !(dsdn_equal32(rest.bytes, m->c->genesis.hash) || dsdn_equal32(rest.bytes, m->key.public_key))) return false;
-    memcpy(response, magic, MAGIC_LEN);
-    memcpy(response + MAGIC_LEN, m->c->url, PEER_URL_CAP);
-    dsdn_carry_answer(m->carrier, in->slot, (struct dsdn_view){response, MAGIC_LEN + strlen(m->c->url)});
+    if (rest.len != 32) return false;
+    if (!dsdn_equal32(rest.bytes, m->c->genesis.hash)) {
+        bool is_ping = dsdn_equal32(rest.bytes, m->key.public_key);
+        if (is_ping) answer_ping(m, in->slot);
+        return is_ping;
+    }
+    memcpy(response, magic, PEERS_MAGIC_LEN);
+    memcpy(response + PEERS_MAGIC_LEN, m->c->url, PEER_URL_CAP);
+    dsdn_carry_answer(m->carrier, in->slot, (struct dsdn_view){response, PEERS_MAGIC_LEN + strlen(m->c->url)});
     return true;
 }
 

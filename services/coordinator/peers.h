@@ -14,6 +14,8 @@
 #define PEERS_TAG    (UINT64_C(3) << 62) /* both bits set: the tag of a request for a URL */
 #define PEERS_PING   UINT16_MAX          /* its lowest bits, in place of a position */
 
+enum { PEERS_MAGIC_LEN = 8 };
+
 struct coordinator;
 struct coordinators;
 struct committee;
@@ -30,7 +32,8 @@ int peers_set_url(struct coordinator *c, uint16_t port, struct dsdn_error *error
 
 /* peers_ask sends the requests that are due. */
 void peers_ask(struct committee *m, uint64_t now_ms);
-/* peers_ping sends the request with a key in place of the genesis hash, so that a successor at the same address does not answer. */
+/* peers_ping sends the request with a key in place of the genesis hash, so that a successor at the same address does not answer.
+ * The response has the host's record (fitness.h) in place of the URL. */
 void peers_ping(struct committee *m, const uint8_t key[32]);
 /* peers_handle takes a request for the URL or a response to one.  False: it is something else. */
 bool peers_handle(struct committee *m, const struct dsdn_carry_in *in);

@@ -5,7 +5,7 @@
 #include "log/text/plural.h"
 #include "services/coordinator/committee_private.h"
 
-enum { WORD_BYTES = 4096 /* more than a message of a key ceremony has */ };
+enum { WORD_BYTES = 4096 /* more than a message of a key ceremony has */, PROBE_MS = 5000, EMPTY_RUNWAY_S = 60 };
 
 static void tell_posting(struct coordinator *c)
 {
@@ -82,7 +82,7 @@ static struct dsdn_publisher_view view_of(const struct coordinator *c)
 {
     struct dsdn_publisher_view view =
         dsdn_publisher_look(c->follow, dsdn_da_head(c->da).height, clock_time(), outage_routes(&c->outage));
-    view.leads = committee_leads(c->committee);
+    view.leads = committee_leads(c->committee) && !c->fitness.skips_turn;
     view.saves = outage_saves(c);
     return view;
 }
@@ -95,6 +95,26 @@ static uint32_t post_word(struct coordinator *c, struct dsdn_view *blob)
     *blob = committee_word(c->committee, log.newest.height);
     if (blob->len) committee_said(c->committee, log.newest.height);
     return blob->len != 0;
+}
+
+/* A member posts only in its turn, which it skips while it is refused.  So it tries a small blob that readers ignore: until one is
+ * accepted, and once when its account looks empty.  A refusal costs nothing, so it needs no growing pause. */
+static int probe(struct coordinator *c, struct dsdn_error *error)
+{
+    const struct dsdn_submit *last = dsdn_submitter_state(c->submitter);
+    const struct abilities *own = &c->fitness.own;
+    bool looks_empty = own->has_account && own->runway_s < EMPTY_RUNWAY_S;
+    bool was_free = last->phase == DSDN_SUBMIT_FAILED && last->meaning.outcome == DSDN_OUTCOME_REFUSED;
+    c->probed_account &= looks_empty;
+    bool is_in_doubt = coordinator_is_refused(c) || (looks_empty && !c->probed_account);
+    if (!is_in_doubt) c->probe_ms = clock_ticks() + PROBE_MS;
+    if (clock_ticks() < c->probe_ms || !(was_free || dsdn_submitter_free_to_post(c->submitter))) return DSDN_OK;
+
+    uint8_t blob[8 + 32] = "probe/1";
+    memcpy(blob + 8, c->committee->key.public_key, 32); /* another member's probe must not pass for this one */
+    c->probe_ms = clock_ticks() + PROBE_MS;
+    c->probed_account = looks_empty;
+    return dsdn_submitter_post(c->submitter, &(struct dsdn_view){blob, sizeof blob}, 1, error);
 }
 
 static int post(struct coordinator *c, struct dsdn_error *error)
@@ -124,6 +144,7 @@ static int post(struct coordinator *c, struct dsdn_error *error)
         if (cnt) rc = dsdn_submitter_post(c->submitter, blobs, cnt, error);
         if (!rc && certified) rc = backfill_post(c, certified, error);
     }
+    if (!rc && c->committee) rc = probe(c, error);
     if (!rc) rc = dsdn_submitter_run(c->submitter, view.head_height, 0, error);
     if (!rc) rc = backfill_run(c, view.head_height, error);
     tell_posting(c);

@@ -132,7 +132,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     if (!rc) rc = publish_turn(c, error);
     days_turn(c, c->host.p2p);
     tuning_turn(c);
-    outlook_turn(c);
+    fitness_turn(c);
     return rc || !c->api ? rc : trail_turn(c->api->trail, error);
 }
 
@@ -166,6 +166,7 @@ static void on_health(void *self, struct health *health, bool reading)
     const struct companion *v = ((struct coordinator *)self)->validating.validator;
     if (reading) coordinator_health(self, health);
     if (v && !health->code) v->service.health(v->self, health, reading);
+    fitness_health(&((struct coordinator *)self)->fitness, health);
 }
 
 static const struct service service = {.name = "coordinator",

@@ -5,6 +5,7 @@
 #include "roles/amount.h"
 #include "roles/committee/queries.h"
 #include "roles/delegation/queries.h"
+#include "roles/duties/hosts.h"
 #include "roles/duty/queries.h"
 #include "roles/economy/queries.h"
 #include "services/host/light.h"
@@ -43,7 +44,7 @@ static void put_label(struct dsdn_text *t, const char *label, struct dsdn_view v
 
 /* ---- each validator ---- */
 
-enum { POWER, UPTIME, PERFORMANCE, MISSED, JAILINGS, JAILED, SILENCE, ROOT_DIFFERS, INFO, SERIES };
+enum { POWER, UPTIME, PERFORMANCE, MISSED, JAILINGS, JAILED, SILENCE, JAIL_IN, ROOT_DIFFERS, INFO, SERIES };
 static const struct {
     const char *name, *help;
     bool fraction;
@@ -54,6 +55,7 @@ static const struct {
                     {"jail_count", "times that it was jailed", false},
                     {"validator_jailed", "1 while it is in jail", false},
                     {"validator_silence_seconds", "time since the end of the window of its latest report, or since it became active", false},
+                    {"validator_jail_in_seconds", "time until it is jailed; only while it misses reports", false},
                     {"validator_root_differs", "1 if it reported another state root than this program computed", false},
                     {"validator_info", "its name", false}};
 
@@ -76,6 +78,7 @@ static uint64_t value_of(const struct dsdn_state *s, const struct dsdn_sys_row_v
     case JAILINGS: return standing->jailings;
     case JAILED: return v->status != DSDN_VALIDATOR_ACTIVE;
     case SILENCE: return silence_ms(s, v, standing) / 1000;
+    case JAIL_IN: return dsdn_time_to_jail_ms(s, v->id) / 1000;
     case ROOT_DIFFERS: return dsdn_report_contradicts(s, v->id, own);
     default: return 1;
     }
@@ -90,6 +93,7 @@ static void put_validators(const struct dsdn_state *s, int which, const struct d
         const struct dsdn_sys_row_validator *v = dsdn_table_live(table, row) ? dsdn_sys_validator_at(s, row) : NULL;
         if (!v || v->status == DSDN_VALIDATOR_CANDIDATE) continue;
         listed++;
+        if (which == JAIL_IN && (!dsdn_misses_reports(s, v->id) || dsdn_time_to_jail_ms(s, v->id) == DSDN_NEVER_JAILED)) continue;
         dsdn_hex_encode(v->id, 32, id);
         dsdn_text_format(t, "dsdn_%s{validator=\"%s\"", series[which].name, id);
         if (which == INFO) put_label(t, ",name", dsdn_validator_name(s, v->id));

@@ -70,6 +70,11 @@ static bool too_fresh(const struct dsdn_ballot *b)
     return dsdn_signer_fresh(b->options.signer) && dsdn_head(state_of(b))->sequence;
 }
 
+bool dsdn_ballot_is_open(const struct dsdn_ballot *b)
+{
+    return !too_fresh(b);
+}
+
 /* Is it this leader's turn?  Clocks may differ by one. */
 static bool may_lead(const struct dsdn_ballot *b, const struct dsdn_signing *about, uint64_t time_ms)
 {
@@ -136,6 +141,12 @@ static bool under_way(const struct dsdn_ballot *b, const struct dsdn_signed *loc
            !dsdn_equal32(lock->header.publisher, b->options.members->group_key) || /* another committee's, which ends it */
            (b->signed_ms && b->signed_in.leader != leader &&
             time_ms < b->signed_ms + (uint64_t)PATIENCE * b->options.slot_ms);
+}
+
+/* The wait only saves a second fee: the lock still allows no other batch. */
+void dsdn_ballot_stop_waiting(struct dsdn_ballot *b, uint16_t leader)
+{
+    if (b->signed_in.leader == leader) b->signed_ms = 0;
 }
 
 static int look(void *self, const struct dsdn_member_message *ask, uint64_t time_ms, struct dsdn_buffer *body,

@@ -29,4 +29,10 @@ struct dsdn_seat_subject dsdn_ballot_subject(struct dsdn_ballot *b);
 /* dsdn_ballot_turn: whose turn it is now, by this member's log. */
 struct dsdn_turn dsdn_ballot_turn(const struct dsdn_ballot *b, uint64_t time_ms);
 
+/* Whether its signer lock allows it to sign at all. */
+bool dsdn_ballot_is_open(const struct dsdn_ballot *b);
+
+/* If the batch that it has signed is this leader's to post, the next leader may take it over at once. */
+void dsdn_ballot_stop_waiting(struct dsdn_ballot *b, uint16_t leader);
+
 #endif

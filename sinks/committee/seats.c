@@ -205,6 +205,21 @@ struct dsdn_seats_view dsdn_seats_view(const struct dsdn_seats *s)
         .members = &c->members, .place = c->place, .turn = turn, .leads = s->due && turn.leader == c->place};
 }
 
+bool dsdn_seats_can_sign(const struct dsdn_seats *s)
+{
+    const struct chair *c = chair_of(s, dsdn_head(state_of(s))->authority);
+    return c && dsdn_ballot_is_open(c->ballot);
+}
+
+void dsdn_seats_stop_waiting(struct dsdn_seats *s, const uint8_t member[32])
+{
+    for (struct chair *c = s->chairs; c < s->chairs + CHAIRS; c++) {
+        if (!c->number || c->place == DSDN_NO_MEMBER) continue;
+        uint32_t place = dsdn_members_by_key(&c->members, member);
+        if (place != DSDN_NO_MEMBER) dsdn_ballot_stop_waiting(c->ballot, c->members.list[place].id);
+    }
+}
+
 /* ---- what others ask ---- */
 
 static bool takes_part(const struct dsdn_seats *s, const uint8_t key[32])

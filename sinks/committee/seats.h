@@ -61,6 +61,11 @@ struct dsdn_seats_view {
 };
 struct dsdn_seats_view dsdn_seats_view(const struct dsdn_seats *s);
 
+/* It has a share of the authority's key, and may use it. */
+bool dsdn_seats_can_sign(const struct dsdn_seats *s);
+/* This member cannot post, so a batch that was signed for it is left to the next leader. */
+void dsdn_seats_stop_waiting(struct dsdn_seats *s, const uint8_t member[32]);
+
 /* dsdn_seats_hear answers one message, as dsdn_seat_hear does.  A coordinator without a seat may bring
  * bundles: it says BUNDLES as member 0, and its key stands before them. */
 int dsdn_seats_hear(struct dsdn_seats *s, struct dsdn_view message, uint64_t time_ms,

@@ -40,17 +40,35 @@ static void open_network(uint16_t protocol, uint64_t tokens, int64_t places, con
     setting("max_validators", places);
 }
 
+/* What the hosts A to E answer, with ' for "; NULL: all is well.  `status` uses them up. */
+static const char *answers[5];
+static struct dsdn_error unprotected;
+
+static void answer(struct network_member *m)
+{
+    char text[1024], genesis[65];
+    const char *given = m->key[0] >= 'A' && m->key[0] <= 'E' ? answers[m->key[0] - 'A'] : NULL;
+    dsdn_hex_encode(view.genesis, 32, genesis);
+    (void)snprintf(text, sizeof text, "{'service':'%s','companion':'validator','genesis':'%s',%s}",
+                   m->role == MEMBER_NODE ? "node" : "coordinator", genesis,
+                   given ? given : "'ready':true,'can':{'serve_history':true}");
+    for (char *quote; (quote = strchr(text, '\''));) *quote = '"';
+    network_view_read(&view, m, (struct dsdn_view){(const uint8_t *)text, strlen(text)});
+}
+
 static int status(const char *silent)
 {
     succeeds(network_view_open(&view, rig.s, NULL, T(0), NULL));
     view.is_current = true;
     for (struct network_member *m = view.members; m < view.members + view.cnt; m++) {
-        m->answered = !strchr(silent, m->key[0]);
-        m->health = m->answered ? HEALTH_READY : HEALTH_SILENT;
-        m->has_account = false;
+        network_member_set(m, HEALTH_SILENT, "no response");
+        if (!strchr(silent, m->key[0])) answer(m);
     }
+    memset((void *)answers, 0, sizeof answers);
     succeeds(network_view_total(&view, rig.s, NULL));
     report_network(report(), &view);
+    unprotected = (struct dsdn_error)DSDN_ERROR_INIT;
+    (void)network_view_protected(&view, NULL, &unprotected);
     int rc = network_view_judge(&view, &rig.error);
     network_view_close(&view);
     return rc;
@@ -64,6 +82,7 @@ static void each_loss_takes_a_margin(void **unused)
     mentions("ordering      can lose 1 more host (4 in all)\n"
              "roots         can lose 1 more host (4 in all)\n"
              "fallback      can lose 1 more host (4 in all)\n"
+             "history       can lose 3 more hosts (4 in all)\n"
              "governance    can lose 2 more keys (5 in all, 5 not checked)\n"
              "least stake   20110000 tokens (5.027% of the supply) could stop the committee\n"
              "              15082500 tokens (3.77% of the supply) could stop roots\n"
@@ -77,6 +96,121 @@ static void each_loss_takes_a_margin(void **unused)
     dsdn_text_put(&rig.json, "", 1);
     text_has(rig.json.bytes, "dsdn_margin{function=\"roots\"} -1\n");
     text_has(rig.json.bytes, "dsdn_margin_lacking{function=\"roots\"} 1\n");
+}
+
+static void a_host_counts_for_what_it_can_do(void **unused)
+{
+    static const struct {
+        const char *answer, *lack;
+        int32_t margins[4];
+    } cases[] = {
+        {"'ready':true,'can':{'sign_batches':false,'serve_history':true}",
+         "cannot sign batches",
+         {0, 1, 1, 3}},
+        {"'ready':true,'can':{'certify':'yes','serve_history':true}", "cannot certify", {1, 1, 0, 3}},
+        {"'ready':true,'can':{'serve_history':false},'history':{'held':7,'total':9}",
+         "7 of the history's 9",
+         {1, 1, 1, 2}},
+        /* Release 0.3.0 gives only a code. */
+        {"'ready':false,'code':'NO_SEAT'", "cannot sign batches", {0, 1, 1, 2}},
+        {"'ready':false,'code':'POSTING'", "cannot post", {1, 1, 1, 2}},
+        {"'ready':false,'code':'OLD_DATA'", "cannot sign roots", {1, 0, 0, 2}},
+        {"'ready':false,'code':'NODE_SILENT'", "cannot sign", {0, 0, 0, 2}},
+        {"'ready':false,'code':'A_NEW_CODE'", "cannot sign", {0, 0, 0, 2}},
+    };
+    (void)unused;
+    open_network(7, 10055000, 4, "VWXYZ");
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        answers[1] = cases[i].answer;
+        (void)status("");
+        for (int f = 0; f < 4; f++) assert_int_equal(view.margins.of[f].spare, cases[i].margins[f]);
+        mentions(cases[i].lack);
+        text_has(unprotected.message, cases[i].lack);
+    }
+    succeeds(status(""));
+    succeeds(unprotected.code);
+}
+
+static void a_successor_does_not_answer_for_the_lost_host(void **unused)
+{
+    (void)unused;
+    open_network(7, 10055000, 4, "VWXYZ");
+    answers[0] = "'ready':true,'key':'4545454545454545454545454545454545454545454545454545454545454545'";
+    fails(DSDN_E_INCOMPLETE, status(""), "no margin for fallback");
+}
+
+static void ordering_needs_a_signer_that_can_post(void **unused)
+{
+    (void)unused;
+    open_network(7, 10055000, 4, "VWXYZ");
+    for (int refused = 2; refused <= 4; refused++) {
+        for (int i = 0; i < refused; i++) answers[i] = "'ready':false,'code':'POSTING'";
+        (void)status("");
+        assert_int_equal(view.margins.of[DSDN_ORDERING].spare, refused == 2);
+    }
+}
+
+static void history_is_promised_only_on_a_hosts_word(void **unused)
+{
+    (void)unused;
+    open_network(7, 10055000, 4, "VWXYZ");
+    for (int i = 0; i < 4; i++) answers[i] = "'ready':true";
+    succeeds(status(""));
+    mentions("history       unknown (4 in all, 4 not checked)");
+    writes("{'margins':{'history':null}}");
+    for (int i = 0; i < 3; i++) answers[i] = "'ready':true,'can':{'serve_history':false}";
+    fails(DSDN_E_INCOMPLETE, status(""), "no margin for history");
+}
+
+static void a_disk_must_last_a_week(void **unused)
+{
+    (void)unused;
+    open_network(7, 10055000, 4, "VWXYZ");
+    answers[0] = "'ready':true,'disk':{'free_bytes':1073741824,'runway_s':604800}";
+    succeeds(status(""));
+    mentions("disk          41414141: 1 GiB free, enough for 7 days\n");
+    answers[0] = "'ready':true,'disk':{'free_bytes':1073741824,'runway_s':604799}";
+    fails(DSDN_E_INCOMPLETE, status(""), "disk lasts less than a week");
+}
+
+static void jail_is_announced(void **unused)
+{
+    (void)unused;
+    open_network(7, 10055000, 4, "VWXYZ");
+    rig_head()->has_primary = 1;
+    setting("uptime_min_bps", 7500);
+    fails(DSDN_E_INCOMPLETE, status("A"), "will be jailed");
+    mentions("41414141 will be jailed and slashed in 4 hours");
+    /* The four oldest misses leave the record in time. */
+    PUT(standing, .validator = ID('A'), .window_end = T(-9000), .misses = UINT64_C(0xf0000000000000ff));
+    fails(DSDN_E_INCOMPLETE, status(""), "will be jailed");
+    mentions("in 2 hours");
+    PUT(standing, .validator = ID('A'), .window_end = T(900), .misses = 0xff);
+    succeeds(status(""));
+    PUT_SYS(validator, .id = ID('A'), .stake = 10055000 * TOKEN, .status = DSDN_VALIDATOR_JAILED);
+    PUT(standing, .validator = ID('A'), .jailed_until = T(900));
+    PUT(node, .id = ID('A'), .role = DSDN_NODE_ROLE_COORDINATOR, TEXT(address, "a;b:1"));
+    fails(DSDN_E_INCOMPLETE, status(""), "no margin for roots");
+    mentions("dsdn-host unjail HOST\n");
+}
+
+static void a_spare_counts_only_for_its_duties(void **unused)
+{
+    (void)unused;
+    open_network(7, 10055000, 4, "VWXYZ");
+    PUT_SYS(validator, .id = ID('E'), .stake = 4000000 * TOKEN, .status = DSDN_VALIDATOR_CANDIDATE);
+    PUT(node, .id = ID('E'), .role = DSDN_NODE_ROLE_COORDINATOR, TEXT(address, "e.example:1"));
+    PUT(node, .id = ID('A'), .role = DSDN_NODE_ROLE_COORDINATOR, TEXT(address, "a.example:1"));
+    succeeds(status(""));
+    writes("{'spares':[{'duties':['serve_history']}],'advice':[],"
+           "'margins':{'ordering':{'can_lose':1},'roots':{'can_lose':1},'history':{'can_lose':4}}}");
+    succeeds(status("E"));
+    (void)status("AE");
+    omits("dsdn-host");
+    PUT_SYS(committee_member, .position = {0, 0}, .coordinator_id = ID('E'));
+    fails(DSDN_E_INCOMPLETE, status("A"), "ready; no margin for roots; no margin for fallback");
+    mentions("only for ordering and history");
+    mentions("dsdn-host replace a.example:1 e.example:1\n");
 }
 
 static void an_older_network_is_told_what_to_run(void **unused)
@@ -237,6 +371,14 @@ static void a_proposal_gives_notice_only_of_its_own_height(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {VIEW_TEST(each_loss_takes_a_margin),
+                                       VIEW_TEST(a_host_counts_for_what_it_can_do),
+                                       VIEW_TEST(a_successor_does_not_answer_for_the_lost_host),
+                                       VIEW_TEST(ordering_needs_a_signer_that_can_post),
+                                       VIEW_TEST(history_is_promised_only_on_a_hosts_word),
+                                       VIEW_TEST(a_disk_must_last_a_week),
+                                       VIEW_TEST(jail_is_announced),
+                                       VIEW_TEST(a_spare_counts_only_for_its_duties),
+
                                        VIEW_TEST(an_older_network_is_told_what_to_run),
                                        VIEW_TEST(a_grown_network_needs_more_founders),
                                        VIEW_TEST(a_replaced_host_is_a_lost_founder),

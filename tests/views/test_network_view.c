@@ -51,7 +51,7 @@ static void a_healthy_network_is_summed_up(void **unused)
 
 static void pending_repairs_are_no_success(void **unused)
 {
-    struct network_member coordinator = {.runway_s = NETWORK_RUNWAY_LOW_S};
+    struct network_member coordinator = {.able = abilities_unknown(), .jail_in_ms = DSDN_NEVER_JAILED};
     struct network_view totals = {.members = &coordinator, .cnt = 1, .is_whole = true, .is_current = true, .free_bytes = 1};
     (void)unused;
     assert_int_equal(network_view_judge(&totals, NULL), DSDN_OK);

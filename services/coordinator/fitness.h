@@ -1,0 +1,39 @@
+/* fitness.h: what this host can do, and what the other hosts say they can (views/abilities.h).
+ *
+ * Hosts ping each other (peers.h), and the response carries the record.  It is not signed, and decides
+ * nothing that safety depends on: only the margins, and who waits for whom to post a batch. */
+#ifndef DSDN_SERVICES_COORDINATOR_FITNESS_H
+#define DSDN_SERVICES_COORDINATOR_FITNESS_H
+
+#include "services/host/disk_trend.h"
+#include "views/abilities.h"
+
+struct coordinator;
+struct health;
+
+/* Zeroed at first. */
+struct fitness {
+    struct abilities own; /* valid once it has DSDN_ANSWERS */
+    struct disk_trend disk;
+    struct other_host {
+        uint8_t key[32];
+        uint64_t heard_ms; /* 0: never */
+        struct abilities able;
+    } others[DSDN_HOSTS_MAX];
+    uint32_t other_cnt;
+    uint64_t look_ms, ping_ms; /* when each is due */
+    bool is_disk_full;
+    bool skips_turn; /* it cannot post, and another member can */
+};
+
+void fitness_turn(struct coordinator *c);
+void fitness_health(const struct fitness *f, struct health *h);
+
+/* Takes the response to a ping, whatever its bytes are. */
+void fitness_heard(struct fitness *f, const uint8_t key[32], struct dsdn_view response);
+
+/* NULL: that host has given no record lately. */
+const struct abilities *fitness_of(const struct coordinator *c, const uint8_t key[32]);
+struct dsdn_observer fitness_observer(const struct coordinator *c);
+
+#endif
