@@ -43,12 +43,20 @@ static int fetch(struct dsdn *a, const uint8_t node[32], const uint8_t name[32],
     return client_raw_transfer(a, &ask, "the transfer", bytes, error);
 }
 
+static bool has_sealed(const struct dsdn_row_workload *w, uint32_t seat, const struct dsdn_work_found *found)
+{
+    uint8_t seal[32];
+    dsdn_work_seal(dsdn_work_seat_node(w, seat), w->workload, found, seal);
+    return dsdn_equal32(seal, seat == 1 ? w->second_result : w->third_result);
+}
+
+/* *is_majority: both of the other nodes have sealed this result. */
 static int download_sealed(struct dsdn *a, const struct dsdn_row_workload *w, uint32_t seat,
-                           struct work_result *r, struct dsdn_error *error)
+                           struct work_result *r, bool *is_majority, struct dsdn_error *error)
 {
     static const uint8_t no_trace[32];
     const uint8_t *node = dsdn_work_seat_node(w, seat);
-    uint8_t output_hash[32], store_key[32], store_hash[32], seal[32];
+    uint8_t output_hash[32], store_key[32], store_hash[32];
     uint32_t size;
     int rc = ask_size(a, node, w->workload, &size, error);
     if (rc || (rc = fetch(a, node, w->workload, size, &r->bytes, error))) return rc;
@@ -60,10 +68,10 @@ static int download_sealed(struct dsdn *a, const struct dsdn_row_workload *w, ui
     if (!rc && r->answer.store_len) rc = fetch(a, node, store_key, r->answer.store_len, &r->store, error);
     if (rc) return rc;
     dsdn_workload_hash((struct dsdn_view){r->store, r->answer.store_len}, store_hash);
-    dsdn_work_seal(node, w->workload,
-                   &(struct dsdn_work_found){output_hash, store_hash, no_trace, output.len, 0}, seal);
-    if (!dsdn_equal32(seal, seat == 1 ? w->second_result : w->third_result))
+    const struct dsdn_work_found found = {output_hash, store_hash, no_trace, output.len, 0};
+    if (!has_sealed(w, seat, &found))
         return dsdn_fail(error, DSDN_E_PROOF, "it does not match the seal in the log");
+    *is_majority = has_sealed(w, 1, &found) && has_sealed(w, 2, &found);
     return r->answer.status == DSDN_ANSWER_PRIVATE ? client_privacy_decrypt(a, w->workload, r, error)
                                                    : DSDN_OK;
 }
@@ -109,8 +117,19 @@ static void compare(const struct dsdn *a, char names[2][NAME_CAP], const struct 
     tell_line(a, names[1], y->output, from, from > line_start);
 }
 
-int client_differing_tell(struct dsdn *a, const uint8_t workload[32], const struct work_result *first,
-                          struct dsdn_error *error)
+static void take_result(struct work_result *r, struct work_result *other)
+{
+    client_result_clear(r);
+    r->answer = other->answer;
+    r->bytes = other->bytes;
+    other->bytes = NULL;
+    if (!r->has_store) return;
+    r->store = other->store;
+    other->store = NULL;
+}
+
+int client_differing_settle(struct dsdn *a, const uint8_t workload[32], struct work_result *r,
+                            struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     uint32_t row = dsdn_workload_find(s, workload), done = dsdn_execution_find(s, workload);
@@ -120,14 +139,21 @@ int client_differing_tell(struct dsdn *a, const uint8_t workload[32], const stru
     const struct dsdn_row_workload w = *dsdn_workload_at(s, row);  /* the state moves on below */
     uint32_t agreeing_cnt = dsdn_work_finders(&w, dsdn_execution_at(s, done), agreeing);
     dsdn_hex_encode(w.node, NAME_CAP / 2, names[0]);
-    for (uint32_t seat = 1; seat < DSDN_WORK_SEATS; seat++) {
+    bool is_settled = false;
+    for (uint32_t seat = 1; seat < DSDN_WORK_SEATS && !is_settled; seat++) {
         const uint8_t *node = dsdn_work_seat_node(&w, seat);
         struct dsdn_error why = DSDN_ERROR_INIT;
         struct work_result other = {.is_image = true};
+        bool is_majority = false;
         if (dsdn_zero32(node) || dsdn_equal32(node, agreeing[agreeing_cnt - 1])) continue;
         dsdn_hex_encode(node, NAME_CAP / 2, names[1]);
-        int rc = download_sealed(a, &w, seat, &other, &why);
-        if (!rc) compare(a, names, &first->answer, &other.answer);
+        int rc = download_sealed(a, &w, seat, &other, &is_majority, &why);
+        if (!rc && r->bytes) compare(a, names, &r->answer, &other.answer);
+        is_settled = !rc && is_majority;
+        if (is_settled) {
+            take_result(r, &other);
+            agent_warn(a, TR(a, "two nodes agree against node %s, so you get their result"), names[0]);
+        }
         client_result_clear(&other);
         if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
         if (rc) agent_warn(a, TR(a, "the result of node %s cannot be shown: %s"), names[1], why.message);

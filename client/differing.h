@@ -8,9 +8,9 @@
 #include "client/agent.h"
 #include "client/result.h"
 
-/* Within a call.  `first` is the assigned node's result.  It warns once for each other node, and fails only
- * with INTERRUPTED. */
-int client_differing_tell(struct dsdn *a, const uint8_t workload[32], const struct work_result *first,
-                          struct dsdn_error *error);
+/* Within a call.  *r has the assigned node's result, or no bytes if that could not be had.  It warns of the
+ * differences, and replaces *r if the two other nodes agree.  It fails only with INTERRUPTED. */
+int client_differing_settle(struct dsdn *a, const uint8_t workload[32], struct work_result *r,
+                            struct dsdn_error *error);
 
 #endif

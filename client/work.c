@@ -105,6 +105,18 @@ static int download_released(struct dsdn *a, const uint8_t workload[32], bool st
     }
 }
 
+/* An outvoted node cannot keep the majority's result from the submitter by withholding its own. */
+static int download_best(struct dsdn *a, const uint8_t workload[32], bool store, struct work_result *r, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = download_released(a, workload, store, r, &why);
+    if (!rc && r->is_image && r->answer.status == DSDN_ANSWER_PRIVATE) rc = client_privacy_open(a, workload, r, &why);
+    if (rc == DSDN_E_INTERRUPTED || !differs(a, workload)) return rc ? client_fail(error, &why) : DSDN_OK;
+    if (rc) client_result_clear(r);
+    rc = client_differing_settle(a, workload, r, error);
+    return rc || r->bytes ? rc : client_fail(error, &why);
+}
+
 /* A result that is not confirmed is still returned, since it was paid for.  Its failure then says so. */
 static int confirm(const struct dsdn *a, const uint8_t workload[32], struct dsdn_error *doubt, struct dsdn_error *error)
 {
@@ -127,7 +139,7 @@ static void add_doubt(struct dsdn_error *failure, const struct dsdn_error *doubt
     dsdn_fail(failure, doubt->code, "%s%s%s", own.code ? own.message : "", own.code ? "; " : "", doubt->message);
 }
 
-/* A fast run whose nodes disagree has failed, but the assigned node's result is returned, with that failure as the doubt. */
+/* A fast run whose nodes disagree has failed, but a result is returned, with that failure as the doubt. */
 static int await(struct dsdn *a, const uint8_t workload[32], struct dsdn_error *doubt, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
@@ -151,9 +163,7 @@ int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_s
         if (!rc && dsdn_matrix_task_of(follower_state(&client->follower), workload))
             rc = client_product_download(client, workload, r, error);
         else if (!rc)
-            rc = download_released(client, workload, with_store, r, error);
-        if (!rc && r->is_image && r->answer.status == DSDN_ANSWER_PRIVATE) rc = client_privacy_open(client, workload, r, error);
-        if (!rc && differs(client, workload)) rc = client_differing_tell(client, workload, r, error);
+            rc = download_best(client, workload, with_store, r, error);
         if (rc && rc != DSDN_E_INTERRUPTED && differs(client, workload)) agent_warn(client, "%s", doubt.message);
         rc = agent_end(client, rc);
     }

@@ -159,6 +159,12 @@ int client_workloads_report_all(const struct dsdn *a, const struct report *r, st
     return rc;
 }
 
+/* Scheduling remembers only the last refusal, whereas the draw of several nodes remembers all. */
+static bool is_scheduled_alone(const struct dsdn_row_workload *w)
+{
+    return w->replicas <= 1 && w->pricing != DSDN_PRICING_AUCTION && w->pricing != DSDN_PRICING_CONTRACT;
+}
+
 static int explain_failure(const struct dsdn_state *s, const struct dsdn_row_workload *w, struct dsdn_error *error)
 {
     const char *failure = report_workload_reason(NULL, s, w);
@@ -171,8 +177,8 @@ static int explain_failure(const struct dsdn_state *s, const struct dsdn_row_wor
     if (dsdn_work_only_refused(s, w) && w->state == DSDN_WORK_FAILED)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "%s.  They may lack room for its layers or memory, or refuse one of its files; try again later, with a smaller "
-                         "image or with less --memory",
-                         failure);
+                         "image or with less --memory%s",
+                         failure, is_scheduled_alone(w) ? ".  With one node, the same two can be asked in turn; --nodes 2 asks others" : "");
     if (w->kind != DSDN_WORK_IMAGE || w->state != DSDN_WORK_FAILED || !w->tries) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", failure);
     bool may_differ = w->replicas > 1 && !dsdn_work_exact(w);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s, %s tokens in all.  %s", failure, cli_tokens_text(report_workload_forfeit(s, w), tokens),

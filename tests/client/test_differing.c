@@ -31,6 +31,8 @@ static int prepare(const void *unused, struct job *j, struct dsdn_error *why)
     return client_job_limit_image(j, DSDN_IMAGE_PREFERS_FAST, why);
 }
 
+static uint32_t node_cnt; /* of the next runs; 0: the default */
+
 static int submit(struct work_terms terms, uint32_t seconds)
 {
     const struct dsdn_image_manifest manifest = {
@@ -38,7 +40,7 @@ static int submit(struct work_terms terms, uint32_t seconds)
         .layers = {{.object = {1}, .hash = {1}, .size = DSDN_LAYER_BLOCK}},
         .layer_cnt = 1,
         .defaults.seconds = 1500};
-    struct dsdn_run_options options = {.struct_size = sizeof options, .seconds = seconds};
+    struct dsdn_run_options options = {.struct_size = sizeof options, .seconds = seconds, .nodes = node_cnt};
     uint8_t *bytes;
     succeeds(dsdn_image_manifest_write(&manifest, &bytes, &options.program_len, no_error()));
     options.program_bytes = bytes;
@@ -51,6 +53,7 @@ static int submit(struct work_terms terms, uint32_t seconds)
 static int set_up_images(void **unused)
 {
     set_up(unused);
+    node_cnt = 0;
     chain.time_ms += MINUTE_MS;
     for (int node = NODE_0; node < NODE_0 + NODES; node++) {
         struct dsdn_ev_worker_declared e = rent_worker(&chain, node);
@@ -149,6 +152,56 @@ static void only_what_a_node_has_sealed_is_shown(void **unused)
     assert_has(rig.notices, "no longer has it");
 }
 
+static void run_on_three(const struct ending endings[3], struct dsdn_buffer *served[3])
+{
+    node_cnt = 3;
+    succeeds(submit((struct work_terms){0}, 0));
+    assign();
+    const struct dsdn_row_workload w = *workload();
+    served[1] = finish(person_of_node(&chain, dsdn_node_find(rig_state(), w.awaited1)), endings[1]);
+    served[2] = finish(person_of_node(&chain, dsdn_node_find(rig_state(), w.awaited2)), endings[2]);
+    served[0] = finish(worker(), endings[0]);
+}
+
+static void the_majority_wins_while_one_of_it_serves(void **unused)
+{
+    struct dsdn_buffer *served[3];
+    (void)unused;
+    run_on_three((struct ending[]){{"bad", "x", 7}, {"good", "kept", 0}, {"good", "kept", 0}}, served);
+    for (int withheld = 0; withheld < 3; withheld++) {
+        succeeds(get_result(true));
+        assert_int_equal(result->failure.code, DSDN_E_PROOF);
+        assert_true(result->exit_code == 0 && result->output_len == 4 && result->store_len == 4);
+        assert_memory_equal(result->output, "good", 4);
+        assert_memory_equal(result->store, "kept", 4);
+        assert_has(rig.notices, "two nodes agree against");
+        served[withheld]->bytes[DSDN_ANSWER_HEAD] ^= 1;
+    }
+    assert_int_not_equal(get_result(true), DSDN_OK);
+}
+
+static void different_files_make_no_majority(void **unused)
+{
+    struct dsdn_buffer *served[3];
+    (void)unused;
+    run_on_three((struct ending[]){{"a", NULL, 0}, {"b", "one", 0}, {"b", "two", 0}}, served);
+    succeeds(get_result(false));
+    assert_memory_equal(result->output, "a", 1);
+}
+
+static void a_run_on_one_node_that_is_declined_is_offered_two(void **unused)
+{
+    (void)unused;
+    node_cnt = 1;
+    succeeds(submit((struct work_terms){0}, 0));
+    while (workload()->state == DSDN_WORK_QUEUED) {
+        assign();
+        rig_event(worker(), dsdn_EVENT_workload_failed,
+                  &(struct dsdn_ev_workload_failed){key, DSDN_WORK_REFUSAL});
+    }
+    fails(INCOMPLETE, "--nodes 2 asks others", get_result(false));
+}
+
 static void a_declined_image_gets_its_whole_fee_back(void **unused)
 {
     (void)unused;
@@ -187,8 +240,12 @@ static void a_ceiling_lowers_only_a_default_limit(void **unused)
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_images, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(the_first_difference_is_shown), TEST(only_what_a_node_has_sealed_is_shown),
-        TEST(a_declined_image_gets_its_whole_fee_back), TEST(a_ceiling_lowers_only_a_default_limit)};
+    const struct CMUnitTest tests[] = {TEST(the_first_difference_is_shown),
+                                       TEST(only_what_a_node_has_sealed_is_shown),
+                                       TEST(the_majority_wins_while_one_of_it_serves),
+                                       TEST(different_files_make_no_majority),
+                                       TEST(a_run_on_one_node_that_is_declined_is_offered_two),
+                                       TEST(a_declined_image_gets_its_whole_fee_back),
+                                       TEST(a_ceiling_lowers_only_a_default_limit)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

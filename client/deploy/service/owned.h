@@ -123,9 +123,12 @@ uint64_t owned_renewal_price(const struct owned *s, uint64_t price);
 uint64_t owned_renewal_limit(uint64_t price);
 /* owned_set_renewals brings the renewals in line with `listed`. */
 int owned_set_renewals(struct owned *s, struct dsdn_error *error);
+/* It includes owned_wake_renewals, which has vacant ones search now if the account can pay. */
+int owned_wake_renewals(struct owned *s, struct dsdn_error *error);
 struct owned_renewals {
     uint32_t cnt, vacant_cnt;
     uint64_t limit, price; /* of all, and the highest */
+    uint64_t wakes_ms; /* the next search of one that needs waking; 0: none does */
     bool is_outbid;        /* a node asks for more, and will be left */
 };
 struct owned_renewals owned_renewals(const struct owned *s);

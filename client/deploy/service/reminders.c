@@ -108,7 +108,10 @@ static void warn_of_renewals(const struct owned *s, const struct owned_renewals 
 {
     const struct dsdn *a = s->client;
     uint64_t available = dsdn_payer_available(owned_state(s), a->key.public_key, agent_now(a));
-    if (hours_left <= WARNING_HOURS && available < r->price * r->cnt * WARNING_HOURS)
+    if (r->wakes_ms)
+        agent_warn(a, TR(a, "warning: %s lacks a node, and the network looks for one only on %s; `dsdn service renew %s` does it now"),
+                   s->name, OWNED_DATE(s, r->wakes_ms), words);
+    else if (hours_left <= WARNING_HOURS && available < r->price * r->cnt * WARNING_HOURS)
         agent_warn(a, TR(a, "warning: your account may not pay for the nodes of %s for another week"), s->name);
     else if (r->vacant_cnt == r->cnt || (r->is_outbid && hours_left <= WARNING_HOURS))
         agent_warn(

@@ -172,6 +172,46 @@ static void plan_changes(const struct owned *s, struct wish *w, struct changes *
     }
 }
 
+/* A vacant renewal searches ever more rarely, and does not notice when the account can pay again. */
+static bool oversleeps(const struct owned *s, const struct dsdn_row_renewal *r)
+{
+    const struct dsdn_state *state = owned_state(s);
+    uint64_t now_ms = agent_now(s->client), hour_ms = dsdn_whole(DSDN_SETTING(state, contract_hour_ms));
+    return dsdn_zero32(r->contract) && r->review_ms > dsdn_clock_at(state, now_ms) + hour_ms &&
+           dsdn_renewal_budget(state, r, now_ms) > r->price * r->slots;
+}
+
+static void repeat_terms(const struct dsdn_state *state, const struct dsdn_row_renewal *r,
+                         uint8_t nodes[NODES_MAX][32], struct dsdn_ev_renewal_set *e)
+{
+    assert(r->nodes_cnt <= NODES_MAX);
+    for (uint32_t i = 0; i < r->nodes_cnt; i++) memcpy(nodes[i], dsdn_node_at(state, r->nodes[i])->id, 32);
+    qsort(nodes, r->nodes_cnt, sizeof *nodes, compare_nodes);
+    e->nodes = (struct dsdn_list){(const uint8_t *)nodes, r->nodes_cnt, 32u * r->nodes_cnt};
+    e->limit.units = r->limit;
+    e->price.units = r->price;
+    e->programs = r->programs;
+    e->tier = r->tier;
+    e->slots = r->slots;
+    e->hours = r->hours;
+    e->cpu = r->cpu;
+    e->memory_mb = r->memory_mb;
+    e->apart = r->apart;
+}
+
+int owned_wake_renewals(struct owned *s, struct dsdn_error *error)
+{
+    uint8_t order[32], nodes[SERVICE_NODES_MAX][NODES_MAX][32];
+    struct changes changes = {.cnt = 0};
+    owned_order(s, order);
+    for (uint32_t place = 0; place < SERVICE_NODES_MAX; place++) {
+        const struct dsdn_row_renewal *r = service_renewal(owned_state(s), order, place);
+        if (r && oversleeps(s, r))
+            repeat_terms(owned_state(s), r, nodes[place], add_change(s, &changes, place));
+    }
+    return changes.cnt ? agent_do_all(s->client, changes.events, changes.cnt, error) : DSDN_OK;
+}
+
 /* The log may replace a contract while the transaction is on its way. */
 int owned_set_renewals(struct owned *s, struct dsdn_error *error)
 {
@@ -181,6 +221,7 @@ int owned_set_renewals(struct owned *s, struct dsdn_error *error)
         service_listing_follow(owned_state(s), &s->listed);
         plan_changes(s, &wish, &changes);
         int rc = changes.cnt ? agent_do_all(s->client, changes.events, changes.cnt, error) : DSDN_OK;
+        if (!rc) rc = owned_wake_renewals(s, error);
         if (!rc) service_listing_follow(owned_state(s), &s->listed);
         if (!rc || !agent_decided(s->client) || attempt == ATTEMPTS) return rc;
     }
@@ -198,6 +239,7 @@ struct owned_renewals owned_renewals(const struct owned *s)
         if (!r) continue;
         sum.cnt++;
         sum.vacant_cnt += dsdn_zero32(r->contract);
+        if (oversleeps(s, r)) sum.wakes_ms = dsdn_clock_wall(owned_state(s), r->review_ms);
         sum.limit = dsdn_capped_add(sum.limit, r->limit);
         sum.price = MAX(sum.price, r->price);
         sum.is_outbid |= !dsdn_zero32(r->contract) && r->asked > r->price;

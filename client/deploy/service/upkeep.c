@@ -126,6 +126,15 @@ static void keep_data(struct owned *s)
         agent_warn(s->client, TR(s->client, "warning: %s: %s"), s->name, why.message);
 }
 
+/* This command has found no nodes, so the log should go on looking. */
+static void keep_searching(struct owned *s)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = agent_begin_light(s->client, AGENT_WRITES, &why);
+    if (!rc) rc = agent_end_light(s->client, owned_wake_renewals(s, &why), &why);
+    if (rc) agent_warn(s->client, TR(s->client, "warning: %s: %s"), s->name, why.message);
+}
+
 /* Each attempt copies /data and stops the service, so a timer repeats one that has failed only daily. */
 static int change_key(struct owned *s, uint64_t now_ms, struct dsdn_error *error)
 {
@@ -149,6 +158,7 @@ int services_renew(struct dsdn *client, const struct deploy_options *options, bo
     if (!unattended && !c.has_contracts && !c.has_data) rc = owned_check_deployed(&s, error);
     if (!rc) rc = s.listed.place_cnt ? renew_running(&s, &c, error) : renew_idle(&s, &c, error);
     if (rc && rc != DSDN_E_INTERRUPTED && s.listed.place_cnt && !c.serves) keep_data(&s);
+    if (rc && rc != DSDN_E_INTERRUPTED && s.listed.place_cnt) keep_searching(&s);
     if (!rc && !c.is_changing) rc = owned_retire_keys(&s, false, error);
     if (!rc && !c.is_changing && (s.listed.place_cnt || !unattended)) rc = change_key(&s, c.now_ms, error);
     if (!rc && !unattended && s.listed.place_cnt) owned_tell_limits(&s);
