@@ -8,6 +8,11 @@ groups:
         for: 30m
         labels: {severity: page}
         annotations: {summary: "validator {{ $labels.validator }} is missing reports and will be jailed", runbook: "how-to/run-a-validator.md#missed-reports"}
+      - alert: DsdnValidatorFacesJail
+        expr: min by (validator) (dsdn_validator_jail_in_seconds) <= 3.5 * 3600
+        for: 1m
+        labels: {severity: page}
+        annotations: {summary: "validator {{ $labels.validator }} will be jailed and slashed in {{ $value | humanizeDuration }}", runbook: "how-to/run-a-validator.md#missed-reports"}
       - alert: DsdnValidatorOffline
         expr: max by (validator) (dsdn_validator_silence_seconds > on (instance) group_left dsdn_epoch_seconds)
         for: 1m

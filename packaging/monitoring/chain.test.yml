@@ -5,6 +5,7 @@ tests:
   - interval: 5m
     input_series:
       - {series: 'dsdn_epoch_seconds{instance="a"}', values: "3600x80"}
+      - {series: 'dsdn_validator_jail_in_seconds{instance="a", validator="away"}', values: "12600x80"}
       - {series: 'dsdn_validator_uptime{instance="a", validator="away"}', values: "0.85x80"}
       - {series: 'dsdn_validator_silence_seconds{instance="a", validator="away"}', values: "0+300x80"}
       - {series: 'dsdn_validator_uptime{instance="a", validator="back"}', values: "0.85x80"}
@@ -34,6 +35,7 @@ tests:
         eval_time: 390m
         exp_samples:
           - {labels: '{alertname="DsdnValidatorMissesReports", validator="away"}', value: 1}
+          - {labels: '{alertname="DsdnValidatorFacesJail", validator="away"}', value: 1}
           - {labels: '{alertname="DsdnValidatorOffline", validator="away"}', value: 1}
           - {labels: '{alertname="DsdnValidatorJailed", validator="jailed"}', value: 1}
           - {labels: '{alertname="DsdnFork", instance="b"}', value: 1}

@@ -68,6 +68,11 @@ groups:
         for: 15m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} sees no host or key to spare for {{ $labels.function }}", runbook: the-network-has-no-margin}
+      - alert: DsdnHistoryIncomplete
+        expr: dsdn_host_can{ability="serve_history"} == 0 and on (instance) delta((dsdn_history_heights - dsdn_history_heights_held)[30m:1m]) >= 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} lacks part of the history, and is not filling it", runbook: the-network-has-no-margin}
       - alert: DsdnStakeTooCheap
         expr: dsdn_least_stake_cheap == 1
         for: 30m
@@ -176,6 +181,11 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} has only {{ $value | humanize1024 }}B free for chunks", runbook: a-disk-is-full}
+      - alert: DsdnHostDiskFillsUp
+        expr: dsdn_disk_runway_seconds < 30 * 86400
+        for: 15m
+        labels: {severity: ticket}
+        annotations: {summary: "the disk of {{ $labels.instance }} lasts only {{ $value | humanizeDuration }}", runbook: a-disk-is-full}
       - alert: DsdnChunksLost
         expr: increase(dsdn_scrub_lost_total[1h]) > 0
         labels: {severity: ticket}

@@ -51,6 +51,10 @@ tests:
       - {series: 'dsdn_log_rollbacks_total{instance="twice"}', values: "0+1x120"}
       - {series: 'dsdn_log_refused_batches_total{instance="twice"}', values: "0+5x120"}
       - {series: 'dsdn_pool_bundles{instance="full"}', values: "250000x120"}
+      - {series: 'dsdn_disk_runway_seconds{instance="host"}', values: "2e6x120"}
+      - {series: 'dsdn_host_can{instance="host", ability="serve_history"}', values: "0x120"}
+      - {series: 'dsdn_history_heights{instance="host"}', values: "90000+20x120"}
+      - {series: 'dsdn_history_heights_held{instance="host"}', values: "0+20x120"}
       - {series: 'dsdn_disk_room_bytes{instance="fills"}', values: "5e9x120"}
       - {series: 'dsdn_disk_stored_bytes{instance="fills"}', values: "95e9x120"}
       - {series: 'dsdn_scrub_lost_total{instance="bits"}', values: "0+1x120"}
@@ -95,6 +99,8 @@ tests:
           - {labels: '{alertname="DsdnRollback", instance="twice"}', value: 1}
           - {labels: '{alertname="DsdnStrangeBatches", instance="twice"}', value: 1}
           - {labels: '{alertname="DsdnPoolFull", instance="full"}', value: 1}
+          - {labels: '{alertname="DsdnHostDiskFillsUp", instance="host"}', value: 1}
+          - {labels: '{alertname="DsdnHistoryIncomplete", instance="host"}', value: 1}
           - {labels: '{alertname="DsdnDiskFillsUp", instance="fills"}', value: 1}
           - {labels: '{alertname="DsdnChunksLost", instance="bits"}', value: 1}
           - {labels: '{alertname="DsdnReplicasUnavailable", instance="dead node"}', value: 1}
@@ -124,6 +130,10 @@ tests:
       - {series: 'dsdn_log_rollbacks_total{instance="a"}', values: "3x120"}
       - {series: 'dsdn_log_refused_batches_total{instance="a"}', values: "0x60 1x60"}
       - {series: 'dsdn_pool_bundles{instance="a"}', values: "0+1000x120"}
+      - {series: 'dsdn_disk_runway_seconds{instance="a"}', values: "3e6x120"}
+      - {series: 'dsdn_host_can{instance="a", ability="serve_history"}', values: "0x120"}
+      - {series: 'dsdn_history_heights{instance="a"}', values: "90000+20x120"}
+      - {series: 'dsdn_history_heights_held{instance="a"}', values: "0+500x120"}
       - {series: 'dsdn_disk_room_bytes{instance="a"}', values: "50e9x120"}
       - {series: 'dsdn_disk_stored_bytes{instance="a"}', values: "50e9x120"}
       - {series: 'dsdn_scrub_lost_total{instance="a"}', values: "0x120"}

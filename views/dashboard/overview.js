@@ -6,7 +6,7 @@ import {economyVerdict} from './economy.js';
 import {summary} from './events.js';
 import {logVerdict} from './log.js';
 import {nodesVerdict} from './nodes.js';
-import {brief, capital, count, make, size, some, tokens} from './parts.js';
+import {brief, capital, count, make, size, some, span, tokens} from './parts.js';
 import {storageVerdict} from './storage.js';
 import {batchLink, beside, both, card, cardLink, facts, foreign, grid, heading, href, link, nanoUsd, share, tiles, transactionLink, usd,
   whole} from './widgets.js';
@@ -30,7 +30,7 @@ const figures = (totals, s, probes) => tiles([
 const statusCard = (verdicts) => card('Status', null, facts(Object.entries(verdicts).map(([tab, [text, mood]]) =>
   [capital(tab), link(tab, undefined, make('span', {class: mood}, text))])));
 
-const FUNCTIONS = ['ordering', 'roots', 'fallback', 'governance'];
+const FUNCTIONS = ['ordering', 'roots', 'fallback', 'history', 'governance'];
 const ATTACKS = [['stop_committee', 'Stop the committee'], ['stop_roots', 'Stop roots'], ['sign_root', 'Sign a root']];
 
 /** @param {string} name @param {any} m */
@@ -45,6 +45,26 @@ const marginCards = (m) => beside(
   card('Least stake', m.cheap ? make('span', {class: 'bad'}, 'Under 2 % of the supply. Run dsdn network status for the remedy.') : 'What an outsider would need.',
     grid(['To', '#Stake', '#Of the supply'], ATTACKS.filter(([key]) => m[key]).map(([key, words]) => [words, tokens(m[key]), share(m[key], m.supply)]),
       'No stake could stop the committee or roots.')));
+
+const DUTIES = [['sign_batches', 'Signs batches'], ['post', 'Posts'], ['sign_roots', 'Signs roots'], ['certify', 'Certifies'], ['serve_history', 'Whole history']];
+const RUNWAY_LOW_S = 7 * 86400;
+
+/** @param {any} host @param {string} duty */
+const dutyCell = (host, duty) => {
+  const can = host.can?.[duty];
+  if (!host.duties.includes(duty)) return '–';
+  if (can === undefined) return 'unknown';
+  return can ? 'yes' : make('span', {class: 'bad'}, 'no');
+};
+
+/** @param {number | undefined} seconds */
+const runwayCell = (seconds) => (seconds === undefined ? 'unknown' : make('span', {class: seconds < RUNWAY_LOW_S ? 'bad' : ''}, seconds ? span(1000 * seconds) : 'used up'));
+
+/** @param {any[]} hosts */
+const hostsCard = (hosts) => card('Hosts', 'What each says that it can do. A dash marks a duty that it does not have.',
+  grid(['Host', ...DUTIES.map(([, title]) => title), 'Disk lasts', 'TIA lasts'], hosts.map((host) => [
+    both(brief(host.id), host.spare ? ' spare' : '', host.can ? '' : make('span', {class: 'bad'}, ' not heard')),
+    ...DUTIES.map(([duty]) => dutyCell(host, duty)), runwayCell(host.disk?.runway_s), runwayCell(host.account?.runway_s)]), ''));
 
 /** @param {any} m @returns {import('./widgets.js').Verdict | undefined} */
 const marginVerdict = (m) => {
@@ -63,9 +83,10 @@ export const overview = async (visit) => {
     visit.state('state'), visit.state('money'), visit.state('computing')]);
   const verdicts = {storage: storageVerdict(s, visit.live.nodes), nodes: nodesVerdict(s, visit.live.nodes), computing: computingVerdict(c), economy: economyVerdict(m),
     log: logVerdict(s)};
-  const {margins, nodes: probes} = visit.live;
+  const {margins, hosts, nodes: probes} = visit.live;
   return {title: 'Overview', verdict: marginVerdict(margins), parts: [totals && figures(totals, s, probes),
-    beside(statusCard(verdicts), recent && activityCard(recent.list)), margins ? marginCards(margins) : null, ...charts]};
+    beside(statusCard(verdicts), recent && activityCard(recent.list)), margins ? marginCards(margins) : null,
+    hosts ? hostsCard(hosts) : null, ...charts]};
 };
 
 /** The only result is opened at once.  A validator or a node also has an account, which its page links to. @type {Page} */

@@ -146,7 +146,7 @@ const showPage = async () => {
   const tab = offered.find((one) => one.name === name) || (isNetwork || (hasExplorer && ledgerDetails.has(name)) ? undefined : offered[0]);
   const [page, section] = tab ? [tab.page, tab.name] : (isNetwork ? details : ledgerDetails).get(name) || [], at = tab?.timeline ? timeline.selected() : null;
   const status = await request(['', 'storage', 'nodes'].includes(section ?? 'none') ? 'dashboard/health' : 'dashboard/status');
-  const live = at ? {...status.live, nodes: null, margins: null, trouble: null, soft: null} : status.live; // those are about the present
+  const live = at ? {...status.live, nodes: null, margins: null, hosts: null, trouble: null, soft: null} : status.live; // those are about the present
   /** @type {Seen} */
   const seen = {};
   const [contents] = await Promise.all([contentsOf(page, {id, query, live, ...sources(at, seen)}), tab?.timeline && timeline.load()]);
