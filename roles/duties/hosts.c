@@ -6,7 +6,7 @@
 #include "roles/duty/queries.h"
 #include "statemachine/clock.h"
 
-enum { SUPPLY_PARTS = 100, BPS_ALL = 10000, WINDOWS_JUDGED = 64 };
+enum { BPS_ALL = 10000, WINDOWS_JUDGED = 64 };
 
 static bool is_coordinator(const struct dsdn_state *s, const uint8_t key[32])
 {
@@ -32,17 +32,17 @@ static bool is_in_quorum(const struct dsdn_state *s, const uint8_t key[32])
     return false;
 }
 
-uint64_t dsdn_quorum_least_power(const struct dsdn_state *s)
+uint64_t dsdn_succession_least_power(const struct dsdn_state *s)
 {
     uint32_t supply = dsdn_supply_find(s, "\0");
-    return supply == DSDN_NO_ROW ? UINT64_MAX : dsdn_supply_at(s, supply)->issued / SUPPLY_PARTS;
+    return supply == DSDN_NO_ROW ? UINT64_MAX : dsdn_supply_at(s, supply)->issued / DSDN_SUPPLY_PARTS;
 }
 
 bool dsdn_host_is_spare(const struct dsdn_state *s, const uint8_t key[32])
 {
     uint32_t row = dsdn_sys_validator_find(s, key);
     const struct dsdn_sys_row_validator *v = row == DSDN_NO_ROW ? NULL : dsdn_sys_validator_at(s, row);
-    return v && v->status == DSDN_VALIDATOR_CANDIDATE && v->stake >= dsdn_quorum_least_power(s) &&
+    return v && v->status == DSDN_VALIDATOR_CANDIDATE && v->stake >= dsdn_succession_least_power(s) &&
            is_coordinator(s, key);
 }
 

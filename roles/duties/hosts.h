@@ -9,7 +9,7 @@
 
 #define DSDN_NEVER_JAILED UINT64_MAX
 
-enum { DSDN_HOSTS_MAX = 64 };
+enum { DSDN_HOSTS_MAX = 64, DSDN_SUPPLY_PARTS = 100 };
 
 enum dsdn_ability {
     DSDN_ANSWERS,
@@ -27,8 +27,8 @@ uint32_t dsdn_hosts(const struct dsdn_state *s, const uint8_t *keys[DSDN_HOSTS_M
 /* Whether the network relies on this host for that ability at present. */
 bool dsdn_host_has_duty(const struct dsdn_state *s, const uint8_t key[32], enum dsdn_ability ability);
 
-/* The power that a validator needs to enter the quorum set. */
-uint64_t dsdn_quorum_least_power(const struct dsdn_state *s);
+/* The power that a validator needs to enter the quorum set: one of DSDN_SUPPLY_PARTS. */
+uint64_t dsdn_succession_least_power(const struct dsdn_state *s);
 
 /* A registered coordinator that has that power, but no place among the active validators. */
 bool dsdn_host_is_spare(const struct dsdn_state *s, const uint8_t key[32]);

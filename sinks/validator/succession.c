@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-enum { SUPPLY_PARTS = 100, TOLERANT_MEMBERS = 4 };
+enum { TOLERANT_MEMBERS = 4 };
 enum reason { STAYS, INACTIVE, SILENT, SMALL, GONE }; /* the member with the highest leaves first */
 
 struct planner {
@@ -47,12 +47,6 @@ static bool has_reported(const struct dsdn_state *s, const uint8_t validator[32]
            standing->window_end + (uint64_t)DSDN_SETTING(s, duty_ms) >= dsdn_clock_latest(s);
 }
 
-uint64_t dsdn_succession_least_power(const struct dsdn_state *s)
-{
-    uint32_t supply = dsdn_supply_find(s, "\0");
-    return supply == DSDN_NO_ROW ? UINT64_MAX : dsdn_supply_at(s, supply)->issued / SUPPLY_PARTS;
-}
-
 static bool is_large(const struct dsdn_state *s, const uint8_t validator[32])
 {
     uint32_t row = dsdn_sys_validator_find(s, validator);
@@ -74,8 +68,8 @@ static bool can_grow(const struct planner *p)
 
 static const uint8_t *strongest_entrant(const struct planner *p)
 {
-    const struct dsdn_sys_row_validator *ranked[SUPPLY_PARTS];
-    uint32_t cnt = dsdn_chain_validators(p->s, ranked, SUPPLY_PARTS);
+    const struct dsdn_sys_row_validator *ranked[DSDN_SUPPLY_PARTS];
+    uint32_t cnt = dsdn_chain_validators(p->s, ranked, DSDN_SUPPLY_PARTS);
     for (uint32_t i = 0; i < cnt && is_large(p->s, ranked[i]->id); i++) {
         const uint8_t *key = ranked[i]->id;
         if (!bsearch(key, p->set.members, p->set.cnt, 32, compare) && has_reported(p->s, key) &&

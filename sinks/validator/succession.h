@@ -8,7 +8,7 @@
 #ifndef DSDN_SINKS_VALIDATOR_SUCCESSION_H
 #define DSDN_SINKS_VALIDATOR_SUCCESSION_H
 
-#include "statemachine/state.h"
+#include "roles/duties/hosts.h"
 
 enum { DSDN_SUCCESSION_MEMBERS_MAX = 21, DSDN_SUCCESSION_PERCENT = 67 };
 
@@ -17,9 +17,6 @@ struct dsdn_succession {
     uint8_t members[DSDN_SUCCESSION_MEMBERS_MAX][32]; /* ascending */
     uint8_t entrant[32], leaver[32];                  /* zero: none */
 };
-
-/* The power that an entrant needs. */
-uint64_t dsdn_succession_least_power(const struct dsdn_state *s);
 
 typedef bool dsdn_answers_fn(void *self, const uint8_t validator[32]);
 

@@ -1,4 +1,4 @@
-/* link: dsdn_wallet --wrap=agent_open_transfers --wrap=dsdn_client_fetch --wrap=dsdn_client_push
+/* link: dsdn_deploy dsdn_wallet --wrap=agent_open_transfers --wrap=dsdn_client_fetch --wrap=dsdn_client_push
  --wrap=client_probe_nodes --wrap=client_probe_refuses
  --wrap=client_upload_for_workload --wrap=dsdn_program_load --wrap=dsdn_program_check_processor
  --wrap=dsdn_program_run --wrap=dsdn_program_end --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep

@@ -128,12 +128,13 @@ margin() { jq ".margins.$1 | if .works then .can_lose else -1 end" status.json; 
 check_ordering() { must dsdn pay "${key[alice]}" 1 --yes; }
 
 check_roots() {
+    rm -rf alice/follow
     must dsdn balance --home alice
-    says "validators for the state after batch" err
+    [ ! -e alice/follow ] || fail "a light client had to read the log: $(<err)"
 }
 
 has_backlog() { sleep 0.5 && (($(metric "$1" log_next) >= $(metric "$1" log_included) + 2)); }
-switch_fallback() { dsdn-coordinator fallback "$2" --coordinator "$(http_of "$1")" >>fallback.log 2>&1; }
+switch_fallback() { DSDN_COORDINATOR_URL=$(http_of "$1") dsdn-coordinator fallback "$2" >>fallback.log 2>&1; }
 enters_fallback() { switch_fallback "$1" enter || tail -n 1 fallback.log | grep -q 'is neither'; } # only members can
 
 # Without ordering there is no batch to certify, but a host enters fallback only if a quorum responds.
