@@ -29,6 +29,8 @@ pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
+include(cmake/link_by_name.cmake)
+dsdn_link_by_name()
 
 # Every flag lives here, once.  They hold for this tree: whoever takes the libraries into his own project gets the include
 # path and nothing else.

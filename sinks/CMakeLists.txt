@@ -21,13 +21,13 @@ endif()
 
 file(GLOB sources CONFIGURE_DEPENDS */*.c)
 list(FILTER sources EXCLUDE REGEX "/(mirror|nats|exec|handler)/[^/]*$")
-pkg_check_modules(UTF8PROC REQUIRED libutf8proc)
-pkg_check_modules(ISAL REQUIRED libisal)
-pkg_check_modules(EXPAT REQUIRED expat)
+pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
+pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
+pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
 add_library(dsdn_sinks STATIC ${sources})
 target_link_libraries(dsdn_sinks PUBLIC dsdn_build dsdn_roles dsdn_statemachine dsdn_net dsdn_log
-                                 PRIVATE OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::ZSTD PkgConfig::LMDB ${UTF8PROC_LINK_LIBRARIES}
-                                         ${ISAL_LINK_LIBRARIES} ${EXPAT_LINK_LIBRARIES})
+                                 PRIVATE OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::ZSTD PkgConfig::LMDB PkgConfig::UTF8PROC
+                                         PkgConfig::ISAL PkgConfig::EXPAT)
 set_source_files_properties(files/unicode.c PROPERTIES INCLUDE_DIRECTORIES "${UTF8PROC_INCLUDE_DIRS}")
 set_source_files_properties(erasure/code.c gateway/gzip_cache.c s3/checksum.c PROPERTIES INCLUDE_DIRECTORIES "${ISAL_INCLUDE_DIRS}")
 set_source_files_properties(s3/xml_read.c PROPERTIES INCLUDE_DIRECTORIES "${EXPAT_INCLUDE_DIRS}")
@@ -54,3 +54,4 @@ target_link_libraries(dsdn_mirror PUBLIC dsdn_build dsdn_net dsdn_statemachine d
 add_library(dsdn_nats STATIC nats/position.c nats/stream.c)
 target_link_libraries(dsdn_nats PUBLIC dsdn_build dsdn_log PRIVATE ${NATS_LINK_LIBRARIES} PkgConfig::JANSSON PkgConfig::SODIUM)
 target_include_directories(dsdn_nats SYSTEM PRIVATE ${NATS_INCLUDE_DIRS})
+dsdn_link_by_name()

@@ -9,6 +9,7 @@ add_link_options($<$<CONFIG:Release>:LINKER:--strip-debug>)
 
 find_package(PkgConfig REQUIRED)
 include(${PROJECT_SOURCE_DIR}/cmake/cmocka.cmake)
+dsdn_link_by_name()
 
 include(tiers.cmake)
 set_property(DIRECTORY PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_SOURCE_DIR}/support/scratch.cmake)

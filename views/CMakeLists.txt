@@ -15,3 +15,4 @@ foreach(script script routes timeline parts widgets events behind charts overvie
 endforeach()
 dsdn_split(dsdn_views EXCLUDE abilities chain_calls committee "margins(_advice)?" "network(_hosts|_node|_vitals)?"
            "report_(attestation|market|network|node_stats|placement|preview|trade|transaction|wallet)")
+dsdn_link_by_name()
