@@ -26,15 +26,22 @@ static bool was_followed(const struct input *in)
     return in->da && !in->kept_proofs;
 }
 
+/* The first batch after --to, if the follower has found it; otherwise 0.  Nothing has checked the batches
+ * from there on. */
+static uint64_t closed_end(const struct input *in)
+{
+    return in->da ? in->da->closed_end : 0;
+}
+
 /* Reads the time or the origin height of a batch. */
-static int read_mark(struct input *in, uint64_t sequence, enum place_kind kind, uint64_t *mark,
+static int read_mark(struct dsdn_source *source, uint64_t sequence, enum place_kind kind, uint64_t *mark,
                      struct dsdn_error *error)
 {
     struct dsdn_buffer buffer = {NULL, 0, 0};
     struct dsdn_record record;
     struct dsdn_header header;
-    int rc = dsdn_source_seek(in->source, sequence, error);
-    if (!rc) rc = dsdn_source_next(in->source, &buffer, &record, error);
+    int rc = dsdn_source_seek(source, sequence, error);
+    if (!rc) rc = dsdn_source_next(source, &buffer, &record, error);
     if (!rc) rc = dsdn_record_check(&record, error);
     if (!rc) rc = dsdn_header_decode(record.batch, record.len, &header, error);
     if (!rc) *mark = kind == PLACE_TIME ? header.time_ms : header.origin.height;
@@ -56,9 +63,10 @@ static bool covers_end(struct input *in, const struct place *to, uint64_t next)
 {
     uint64_t mark;
     if (!needs_search(to)) return to->kind != PLACE_SEQUENCE || next > to->number;
+    if (closed_end(in)) return next >= closed_end(in);
     if (proofs_reach(in, to, next)) return true;
     if (to->kind == PLACE_HEIGHT && was_followed(in)) return false;
-    return !read_mark(in, next, to->kind, &mark, NULL) && mark > to->number;
+    return !read_mark(in->source, next, to->kind, &mark, NULL) && mark > to->number;
 }
 
 static bool covers_start(struct input *in, const struct place *from, uint64_t first)
@@ -66,7 +74,7 @@ static bool covers_start(struct input *in, const struct place *from, uint64_t fi
     uint64_t mark;
     if (!first || from->kind == PLACE_NONE || from->kind == PLACE_CHECKPOINT) return true;
     if (!needs_search(from)) return first <= from->number;
-    return !read_mark(in, first - 1, from->kind, &mark, NULL) && mark < from->number;
+    return !read_mark(in->source, first - 1, from->kind, &mark, NULL) && mark < from->number;
 }
 
 static int check_border(struct input *in, const struct place *place, bool end, uint64_t border,
@@ -77,7 +85,7 @@ static int check_border(struct input *in, const struct place *place, bool end, u
     if (end ? covers_end(in, place, border) : covers_start(in, place, border)) return DSDN_OK;
     if (!border) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches");
     const uint64_t outermost = end ? border - 1 : border;
-    if (needs_search(place) && !read_mark(in, outermost, place->kind, &mark, NULL)) {
+    if (needs_search(place) && !read_mark(in->source, outermost, place->kind, &mark, NULL)) {
         event_batch_time(in->catalogue, mark, time, sizeof time);
         if (place->kind == PLACE_TIME)
             (void)snprintf(when, sizeof when, " (%s)", time);
@@ -114,14 +122,14 @@ void input_warn_unless_covered(struct input *in, uint64_t first, uint64_t next)
 
 /* A damaged batch counts as late, so that damage after a range does not concern it.  *damage describes the
  * batch at the border, if that is damaged. */
-static int search(struct input *in, enum place_kind kind, uint64_t least, uint64_t *border,
-                  struct dsdn_error *damage, struct dsdn_error *error)
+static int search(struct dsdn_source *source, enum place_kind kind, uint64_t least, uint64_t high,
+                  uint64_t *border, struct dsdn_error *damage, struct dsdn_error *error)
 {
-    uint64_t low = in->source->first, high = source_end(in);
+    uint64_t low = source->first;
     while (low < high) {
         struct dsdn_error why = DSDN_ERROR_INIT;
         uint64_t middle = low + (high - low) / 2, mark = UINT64_MAX;
-        int rc = read_mark(in, middle, kind, &mark, &why);
+        int rc = read_mark(source, middle, kind, &mark, &why);
         if (rc && dsdn_error_exit(rc) != 4) {
             if (error) *error = why;
             return rc;
@@ -135,6 +143,15 @@ static int search(struct input *in, enum place_kind kind, uint64_t least, uint64
     }
     *border = low;
     return DSDN_OK;
+}
+
+int place_first_after(struct dsdn_source *source, const struct place *place, uint64_t end, uint64_t *border,
+                      struct dsdn_error *error)
+{
+    struct dsdn_error damage = DSDN_ERROR_INIT;
+    int rc = search(source, place->kind, place->number + 1, end, border, &damage, error);
+    if (!rc && damage.code && error) *error = damage;
+    return rc ? rc : damage.code;
 }
 
 static int no_batches(const struct input *in, const struct place *place, bool end, struct dsdn_error *error)
@@ -157,7 +174,7 @@ static void review_time(struct input *in, const struct place *place, bool end, u
     uint64_t mark;
     char last[48];
     if (place->kind != PLACE_TIME || !place->path || border == source_end(in)) return;
-    if (read_mark(in, border, PLACE_TIME, &mark, NULL)) return;
+    if (read_mark(in->source, border, PLACE_TIME, &mark, NULL)) return;
     if (!text_date_iso(place->path, &date)) {
         if (text_date_looks_like_seconds(place->number) && !text_date_looks_like_seconds(mark))
             input_warn(in,
@@ -177,6 +194,11 @@ static int resolve(struct input *in, struct place *place, bool end, bool must_co
     struct dsdn_error damage = DSDN_ERROR_INIT;
     uint64_t border = 0;
     if (!needs_search(place)) return DSDN_OK;
+    if (end && closed_end(in)) {
+        review_time(in, place, end, closed_end(in));
+        *place = (struct place){PLACE_SEQUENCE, closed_end(in) - 1, NULL};
+        return DSDN_OK;
+    }
     if (end && place->kind == PLACE_HEIGHT && was_followed(in)) {
         *place = (struct place){in->da->next ? PLACE_SEQUENCE : PLACE_NONE, in->da->next - 1, NULL};
         return DSDN_OK;
@@ -186,7 +208,8 @@ static int resolve(struct input *in, struct place *place, bool end, bool must_co
                          "%s cannot be used with standard input, which can be read only once",
                          place->kind == PLACE_HEIGHT ? "height:N" : "@TIME");
     const uint64_t first = in->source->first, next = source_end(in);
-    int rc = search(in, place->kind, place->number + end, &border, &damage, error);
+    const uint64_t high = closed_end(in) && closed_end(in) < next ? closed_end(in) : next;
+    int rc = search(in->source, place->kind, place->number + end, high, &border, &damage, error);
     if (rc) return rc;
     review_time(in, place, end, border);
     if (end && damage.code) { /* it may belong to the range, so the command must meet it */

@@ -8,6 +8,7 @@
 #include "audit/parallel/parallel.h"
 #include "audit/sample.h"
 #include "audit/scan.h"
+#include "audit/stored_states.h"
 
 #include "log/typed.h"
 #include "roles/neutral/neutral.h"
@@ -106,7 +107,7 @@ static int check_options(const struct run *run, struct dsdn_error *error)
 /* What depends on what the source is. */
 static int read_places(struct run *run, struct dsdn_error *error)
 {
-    int rc = input_range(&run->input, &run->from, &run->to, error);
+    int rc = (run->hooks.answer ? input_period : input_range)(&run->input, &run->from, &run->to, error);
     if (!rc && run->to.kind == PLACE_SEQUENCE) run->end = run->to.number + 1;
     return rc;
 }
@@ -188,11 +189,12 @@ static int note_fault(struct run *run, int rc, struct dsdn_error *error)
     return added ? added : rc;
 }
 
-/* A daemon's proofs cover all of its log, which is too much work for a part of it unless that is required. */
-static bool wants_kept_proofs(const struct run *run)
+static int audit_stored_proofs(struct run *run, struct dsdn_error *error)
 {
-    bool whole = run->from.kind <= PLACE_GENESIS && !run->to.kind;
-    return !run->options->follow && (!run->hooks.self || run->hooks.onlooker) && (whole || run->required > ASSURANCE_AUTHORISED);
+    struct input *in = &run->input;
+    /* To a question, a height in a file is always an origin, as it is under a daemon's proofs. */
+    in->kept_proofs = run->hooks.answer && in->kind == INPUT_ARCHIVE && run->to.kind == PLACE_HEIGHT;
+    return stored_audit(in, !run->options->follow && (!run->hooks.self || run->hooks.onlooker), error);
 }
 
 static int open_source(struct run *run, struct dsdn_error *error)
@@ -201,7 +203,8 @@ static int open_source(struct run *run, struct dsdn_error *error)
     int rc = parallel_considered(run) ? parallel_open(run, error) : DSDN_OK;
     if (rc) return rc;
     if (!run->adopted) rc = input_open_watched(&run->input, o->arguments.items[0], o, watch_begin(run), error);
-    if (!rc && o->verify && !run->adopted) rc = stored_audit(&run->input, wants_kept_proofs(run), error);
+    if (!rc && !run->adopted && run->input.kind == INPUT_DA) rc = input_await(&run->input, &run->to, clock_ticks() - run->begun, error);
+    if (!rc && o->verify && !run->adopted) rc = audit_stored_proofs(run, error);
     int ended = watch_end(run, !rc || (rc == DSDN_E_INTERRUPTED && run->input.bookmarked), error);
     if (!rc) rc = ended;
     if (run->input.untouched) return rc;
@@ -215,7 +218,10 @@ static int open_source(struct run *run, struct dsdn_error *error)
 /* Behind the batches, which name their damage better. */
 static int check_container(struct run *run, struct dsdn_error *error)
 {
-    if (run->adopted && run->input.kind == INPUT_DA && !run->options->follow) return DSDN_OK; /* nothing was read from it */
+    const struct input *in = &run->input;
+    const bool is_own_copy = in->kind == INPUT_DA && !run->options->follow;
+    const bool concerns_a_part = run->hooks.answer ? run->options->to != NULL : in->da && in->da->closed_end;
+    if (is_own_copy || concerns_a_part) return DSDN_OK; /* what the run has read, it has checked */
     return note_fault(run, input_check(&run->input, error), error);
 }
 
@@ -225,13 +231,16 @@ static int check_coverage(struct run *run, struct dsdn_error *error)
     struct input *in = &run->input;
     struct place to;
     const uint64_t first = run->done.first, next = run->done.next;
-    const bool proven = in->kind == INPUT_DA || in->derived || (in->da && next < in->da->equal_end);
+    const bool proven = in->kind == INPUT_DA || in->derived || (in->da && (in->da->closed_end || next < in->da->equal_end));
     int rc = options_place("to", run->options->to, PLACES_TO, &to, error);
     const bool by_origin = to.kind == PLACE_HEIGHT && (!in->da || in->kept_proofs);
     if (!rc && run->options->verify && !proven && (to.kind == PLACE_TIME || by_origin))
         rc = note_fault(run, scan_successor(in, run->session.engine, error), error);
+    if (rc == DSDN_E_INCOMPLETE && run->hooks.answer) rc = DSDN_OK; /* a question does without certificates */
     if (rc) return rc;
-    if (by_origin) /* origins lag behind the chain, also in a log that is complete */
+    run->ends_early = input_covers(in, 0, next, NULL) != DSDN_OK;
+    const bool lacks_expected = run->has_expected && !dsdn_equal32(run->expected, run->roots.state);
+    if (by_origin && !lacks_expected && !run->hooks.answer) /* origins lag behind the chain, also in a log that is complete */
         input_warn_unless_covered(in, first, next);
     else
         run->uncovered.code = input_covers(in, first, next, &run->uncovered);
@@ -281,7 +290,9 @@ static int work(struct run *run, struct dsdn_error *error)
     rc = repeat(run, error);
     run->whole = !rc && !run->finding_cnt;
     if (run->whole && o->verify && !run->container_checked) rc = check_container(run, error);
-    if (!rc && run->whole && audited_batches(&run->done)) rc = check_coverage(run, error);
+    if (!rc && run->whole && o->verify && run->input.kind == INPUT_LOG && !run->hooks.answer)
+        rc = note_fault(run, stored_states_check(run, error), error);
+    if (!rc && run->whole && (audited_batches(&run->done) || run->hooks.answer)) rc = check_coverage(run, error);
     if (!rc && run->whole && run->cosigners && audited_batches(&run->done)) cosign_require(run);
     return rc == DSDN_E_INTERRUPTED ? interrupted(run, error) : rc;
 }
@@ -332,7 +343,10 @@ static int replay_and_tell(const struct audit_options *options, struct picture *
     if (rc != DSDN_E_INTERRUPTED && run->input.bookmarked) stored_forget(&run->input);
     progress_hide(&run->progress);
     int printed = run->hooks.decided ? run->hooks.decided(run->hooks.self, run, rc, error, &late) : DSDN_OK;
-    if (!printed) printed = tell(run, rc, error, &late);
+    if (run->hooks.answer)
+        rc = run->hooks.answer(run->hooks.self, run, error);
+    else if (!printed)
+        printed = tell(run, rc, error, &late);
     if (run->resume[0]) fprintf(options->err, "resume with: %s\n", run->resume);
     if (run->events_fd >= 0 && close(run->events_fd) != 0 && !rc)
         rc = dsdn_fail(error, DSDN_E_IO, "cannot write findings");

@@ -146,7 +146,7 @@ static uint64_t holds_from(const struct run *run, uint8_t root[32])
 static uint64_t missing_batches(const struct run *run)
 {
     const struct input *in = &run->input;
-    if (!in->da || (in->kind != INPUT_ARCHIVE && (in->kind != INPUT_LOG || in->da->gap[0]))) return 0;
+    if (!in->da || in->da->closed_end || (in->kind != INPUT_ARCHIVE && (in->kind != INPUT_LOG || in->da->gap[0]))) return 0;
     uint64_t end = in->kind == INPUT_LOG ? in->da->equal_end : in->source->first + in->source->count;
     return in->da->next > end ? in->da->next - end : 0;
 }

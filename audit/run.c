@@ -5,6 +5,7 @@
 #include "audit/conduct_text.h"
 #include "audit/monitor.h"
 #include "audit/parallel/parallel.h"
+#include "audit/stored_states.h"
 #include "audit/verdict/invariants.h"
 #include "audit/verdict/modules.h"
 #include "roles/neutral/neutral.h"
@@ -65,6 +66,7 @@ int run_decide(struct run *run, int rc, const struct dsdn_error *failure)
                           .cosigners_checked = run->cosigners_checked,
                           .cosigned = run->cosigned,
                           .uncovered = run->uncovered,
+                          .ends_early = run->ends_early,
                           .reexecuted = run->reexecuted};
     if (rc) found.failure = *failure;
     found.failure.code = rc;
@@ -156,10 +158,29 @@ static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
 
 /* ---- a span ---------------------------------------------------------------------------------- */
 
-void run_begin_audit(struct run *run)
+static void add_counts(struct audited *sum, const struct audited *part)
 {
-    run->done.begin = run->done.sound_next = run->session.begin;
-    if (run->session.checkpoint[0]) memcpy(run->done.begin_root, run->session.root, 32);
+    sum->events += part->events;
+    sum->bytes += part->bytes;
+    sum->signatures += part->signatures;
+    for (int i = 0; i < 32; i++) sum->event_id_sum[i] ^= part->event_id_sum[i];
+}
+
+struct audited run_audited_whole(const struct run *run)
+{
+    struct audited whole = run->done;
+    whole.first -= audited_batches(&run->earlier);
+    add_counts(&whole, &run->earlier);
+    return whole;
+}
+
+static void set_counts_aside(struct run *run)
+{
+    struct audited *done = &run->done;
+    run->earlier = (struct audited){.first = done->first, .next = done->next};
+    add_counts(&run->earlier, done);
+    done->events = done->bytes = done->signatures = 0;
+    memset(done->event_id_sum, 0, 32);
 }
 
 /* The span begins here: what is counted from now on is its own. */
@@ -168,6 +189,7 @@ void run_enter_span(struct run *run)
     if (run->options->receipts && !run->receipts) run->receipts = receipts_begin(run->session.engine);
     if (run->options->reexecute && !run->results) run->results = reexecution_new();
     const struct dsdn_state *state = dsdn_engine_state(run->session.engine);
+    set_counts_aside(run);
     run->done.first = run->done.next = dsdn_head(state)->sequence;
     tallies_read(&run->before, state);
     run->in_span = true;
@@ -182,7 +204,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     run->replayed += !run->watch;
     run->events_seen += p->op_cnt;
     progress_at(&run->progress, record->sequence + 1 - run->session.begin, run->events_seen);
-    if (run->in_span) audited_count(&run->done, p, run->checks & DSDN_CHECK_SIGNATURES || run->watch || run_proved(run));
+    audited_count(&run->done, p, run->checks & DSDN_CHECK_SIGNATURES || run->watch || run_proved(run));
     int rc = run->picture && run->in_span ? picture_batch(run->picture, e, p, record->len, error) : DSDN_OK;
     if (!rc && run->hooks.batch && run->in_span) rc = run->hooks.batch(run->hooks.self, e, p, error);
     if (!rc && run->conditions.changes && run->in_span) rc = recovery_batch(&run->recovery, e, error);
@@ -198,8 +220,8 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     if (!rc && run->hooks.applied) rc = run->hooks.applied(run->hooks.self, record, error);
     if (!rc && run->attesting) rc = attest(run, record->sequence, error);
     if (!rc && run->attesting) rc = compare_claims(run, p, error);
+    if (!rc && run->options->verify && run->input.kind == INPUT_LOG) rc = stored_states_pass(run, record->sequence, error);
     if (!rc && run->genesis && invariants_due(dsdn_engine_state(e))) rc = run_check_invariants(run, error);
-    /* --from names a place without a state: batches before it are replayed and checked, and not counted. */
     if (!run->in_span && record->sequence + 1 == run->from.number) run_enter_span(run);
     return rc;
 }
@@ -239,19 +261,6 @@ void run_choose_checks(struct run *run, const struct dsdn_catalogue *catalogue, 
     run->genesis = o->verify && has_all_rows && (catalogue->invariants || catalogue->rules) ? genesis : NULL;
 }
 
-static int begin(struct run *run, struct dsdn_error *error)
-{
-    uint64_t latest = run->from.kind == PLACE_SEQUENCE ? run->from.number : 0;
-    if (run->adopted) return findings_release(run, error);
-    if (run->hooks.begin) return run->hooks.begin(run->hooks.self, run, error);
-    if (run->options->resume && !run->resumed_ranges && resume_due(run)) return resume_load(run, error);
-    int rc = session_begin(&run->session, &run->input, &run->conditions, &run->from, latest, error);
-    if (rc) return rc;
-    run_begin_audit(run);
-    if (session_next(&run->session) >= latest) run_enter_span(run);
-    return DSDN_OK;
-}
-
 static int finish(struct run *run, struct dsdn_error *error)
 {
     int rc = dsdn_engine_root(run->session.engine, run->conditions.jobs, &run->roots, error);
@@ -268,7 +277,7 @@ static int note(struct run *run, int rc, struct dsdn_error *error)
 {
     int class = dsdn_error_exit(rc);
     if (!rc || rc == DSDN_E_INTERRUPTED || class < 3 || class > 4) return rc;
-    if (rc == DSDN_E_INVARIANT) breach_locate(run, error);
+    if (rc == DSDN_E_INVARIANT && !run->hooks.answer) breach_locate(run, error);
     struct dsdn_error ignored = DSDN_ERROR_INIT;
     int added = finding_add(run, error, &ignored);
     uint64_t faulty = session_next(&run->session);
@@ -282,7 +291,7 @@ int run_span(struct run *run, struct dsdn_error *error)
 {
     struct dsdn_error late = DSDN_ERROR_INIT;
     int rc = findings_gather(run, error);
-    if (!rc) rc = begin(run, error);
+    if (!rc) rc = run_start(run, error);
     if (rc) return rc;
     run->started = true;
     if (run->attesting) rc = dsdn_engine_track(run->session.engine, error);
@@ -324,6 +333,7 @@ void run_reset(struct run *run)
     run->adopted = run->started = run->in_span = run->has_roots = run->has_digest = false;
     audited_free(&run->done);
     conduct_free(&run->conduct);
+    run->earlier = (struct audited){0};
     run->events_seen = 0;
     run->finding_cnt = run->wrong_gathered = run->evidence_gathered = 0;
     run->held.len = 0;

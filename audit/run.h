@@ -45,6 +45,8 @@ struct run_hooks {
     int (*decided)(void *self, struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error);
     /* Lists ranges that were verified elsewhere, for parallel_open; NULL after the last. */
     const struct range *(*ranges)(void *self, size_t number);
+    /* Answers a question about the span, in place of the report, and returns the command's status.  Such a span may be empty. */
+    int (*answer)(void *self, struct run *run, struct dsdn_error *error);
     bool onlooker;                                    /* the run is a whole verification, with the verdict of --verify */
     const char *caveat;                               /* added to a good verdict */
 };
@@ -94,6 +96,7 @@ struct run {
     bool whole;           /* the replay came to the end of the span */
     bool started;         /* a first batch of the span may come: the fields below are valid */
     struct audited done;
+    struct audited earlier;  /* only counts: those of the batches before the span, unless the run was resumed */
     uint8_t fingerprint[32]; /* of the newest batch */
     struct tallies before;   /* outcomes before the span */
     struct monitor *monitor;    /* of --follow */
@@ -114,12 +117,20 @@ struct run {
     size_t wrong_gathered, evidence_gathered;  /* when they had so many entries */
     size_t announced;                          /* cases that were passed to options->problem */
     struct dsdn_error cosigned, uncovered, reexecuted; /* as in struct found */
+    bool ends_early;                           /* likewise */
     struct verdict verdict;                    /* by run_decide */
     int events_fd;     /* --events-out; -1: none */
     struct dsdn_buffer held; /* lines for it about batches that a follower may still take back */
     bool saved;        /* the progress of an interrupted run */
     char resume[8192]; /* the command that goes on, "" when nothing was saved or it is too long */
 };
+
+/* ---- start.c ---- */
+
+/* run_start gives the run its first state, and what is known about the batches before it. */
+int run_start(struct run *run, struct dsdn_error *error);
+/* run_start_at_base does so without any saved progress, for a caller that joins ranges to it. */
+int run_start_at_base(struct run *run, struct dsdn_error *error);
 
 /* ---- run.c ---- */
 
@@ -136,8 +147,8 @@ void run_choose_checks(struct run *run, const struct dsdn_catalogue *catalogue, 
 /* run_count_batch counts and checks a batch that a follower has applied to the session's engine. */
 int run_count_batch(struct run *run, const struct dsdn_prepared *p, struct dsdn_error *error);
 
-/* run_begin_audit notes where the session began.  It comes before the first batch. */
-void run_begin_audit(struct run *run);
+/* A shallow copy of run->done that also counts the batches before the span. */
+struct audited run_audited_whole(const struct run *run);
 
 /* run_decide hands the facts to verdict_decide.  rc and failure are how the run has ended, or 0 if it came to its end.  It may
  * be called again when more is known.  Returns the code of run->verdict.status. */

@@ -7,6 +7,7 @@
 #include "net/clock.h"
 #include "views/saved_state.h"
 
+#include <assert.h>
 #include <sys/random.h>
 
 struct conditions conditions_make(const struct audit_options *options)
@@ -122,6 +123,9 @@ int session_begin(struct session *s, struct input *input, const struct condition
     const char *checkpoint = !from ? session_checkpoint_option(input->options) : from->kind == PLACE_CHECKPOINT ? from->path : NULL;
     *s = (struct session){.input = input};
     int rc;
+    assert(!latest || !input->options->verify); /* start.c */
+    /* No audit can have compared a checkpoint beyond the last batch. */
+    if (input->store && latest > input->source->first + input->source->count) latest = input->source->first + input->source->count;
     if (latest < input->source->first) latest = input->source->first; /* genesis does not lead there */
     if (checkpoint)
         rc = begin_checkpoint(s, &options, conditions->jobs, checkpoint, error);

@@ -33,7 +33,8 @@ struct dsdn_engine_options conditions_engine(const struct conditions *conditions
 
 /* session_begin makes an engine that stands at the start: after the checkpoint `from` names, or at the newest
  * verified checkpoint of a log directory that is not behind `latest`, or at genesis.  latest 0: genesis,
- * whatever there is.  On failure there is nothing to end.  INCOMPLETE when the source begins later than that.
+ * whatever there is; an audit passes nothing else.
+ * On failure there is nothing to end.  INCOMPLETE when the source begins later than that.
  * If `from` is NULL, --from checkpoint:FILE applies. */
 int session_begin(struct session *s, struct input *input, const struct conditions *conditions,
                   const struct place *from, uint64_t latest, struct dsdn_error *error);

@@ -130,25 +130,26 @@ static bool is_time(const char *text)
     return text && !options_place("to", text, PLACE_TIME, &place, NULL);
 }
 
-/* The search for a time needs a file. */
-static int open_spooled(struct input *in, int fd, struct dsdn_error *error)
+/* Proofs are read beside the batches, and a signed root may need a second replay. */
+static bool may_be_read_twice(const struct dsdn_source *stream)
 {
-    char path[INPUT_DIR_MAX + 8];
-    int rc = temporary_directory(in->dir, sizeof in->dir, error);
-    if (rc) return rc;
-    in->temporary = true;
-    snprintf(path, sizeof path, "%s/input", in->dir);
-    rc = spool_input(fd, path, in->options, error);
-    return rc ? rc : dsdn_archive_open(&dsdn_io_system, path, 0, &in->source, error);
+    struct dsdn_genesis genesis;
+    if (dsdn_genesis_decode(&genesis, stream->genesis.bytes, stream->genesis.len, NULL)) return true;
+    const bool twice = genesis.event.da_chain_id.len || claims_exist(catalogue_of_genesis(&genesis));
+    dsdn_genesis_free(&genesis);
+    return twice;
 }
 
 static int open_stream(struct input *in, int fd, struct dsdn_error *error)
 {
+    const struct audit_options *o = in->options;
+    const char *name = fd == STDIN_FILENO ? "(standard input)" : in->name;
     in->kind = INPUT_STREAM;
-    if (is_time(in->options->from) || is_time(in->options->to) || is_time(in->options->at))
-        return open_spooled(in, fd, error);
-    return dsdn_archive_open_stream(fd, fd == STDIN_FILENO ? "(standard input)" : in->name, &in->source,
-                                    error);
+    int rc = dsdn_archive_open_stream(fd, name, &in->source, error);
+    if (rc) return rc;
+    if (o->verify && may_be_read_twice(in->source)) in->kind = INPUT_ARCHIVE;
+    const bool needs_file = in->kind == INPUT_ARCHIVE || is_time(o->from) || is_time(o->to) || is_time(o->at);
+    return needs_file ? spool_input(in, fd, name, error) : DSDN_OK;
 }
 
 /* Explains a name that was not meant as a file; 0 for any other. */
@@ -245,13 +246,13 @@ static void search_rules(struct input *in, struct ledger_rules *found)
 
 /* A replay learns a ledger's upgrades as it goes.  The other commands need its newest schema from the start.  And a ledger that has
  * moved to WebAssembly has published a module for its native past. */
-static int choose_catalogue(struct input *in, struct dsdn_error *error)
+static int choose_catalogue(struct input *in, bool newest, struct dsdn_error *error)
 {
     struct ledger_rules found = {.given = catalogue_given()};
     struct dsdn_error missing = DSDN_ERROR_INIT;
     int rc = catalogue_check(&in->genesis, &missing);
     in->catalogue = catalogue_of_genesis(&in->genesis);
-    if (!rc && !(in->catalogue->rules && (in->without_root || in->options->roles))) return DSDN_OK;
+    if (!rc && !(in->catalogue->rules && newest)) return DSDN_OK;
     if (!rc || !found.given) search_rules(in, &found);
     const struct dsdn_error *failure = rc && !found.newest ? &missing : &found.contradicted;
     if (!failure->code) return ledger_rules_catalogue(&found, in->without_root && !in->options->follow, &in->catalogue, error);
@@ -259,12 +260,17 @@ static int choose_catalogue(struct input *in, struct dsdn_error *error)
     return failure->code;
 }
 
+int input_learn_upgrades(struct input *in, struct dsdn_error *error)
+{
+    return in->catalogue->rules && in->kind != INPUT_FIXTURE ? choose_catalogue(in, true, error) : DSDN_OK;
+}
+
 static int open_input(struct input *in, struct dsdn_error *error)
 {
     const struct audit_options *options = in->options;
     int rc = open_container(in, options, error);
     if (!rc) rc = open_genesis(in, options->genesis, error);
-    if (!rc && !in->catalogue) rc = choose_catalogue(in, error);
+    if (!rc && !in->catalogue) rc = choose_catalogue(in, in->without_root || options->roles, error);
     if (!rc) rc = check_known(in, error);
     bool untouched = in->untouched || rc == DSDN_E_CATALOGUE;
     struct conduct evidence = in->conduct;

@@ -35,6 +35,7 @@ struct input {
     struct conduct conduct;   /* the evidence that following it has brought */
     int fd;                   /* of a pipe that was opened here; -1 otherwise */
     struct warnings warnings;
+    struct dsdn_io spooled;   /* reads the copy of a pipe (spool.h) */
     struct dsdn_genesis genesis;
     const struct dsdn_catalogue *catalogue;
     int unanswered;        /* --follow: the code with which the last look failed, or 0; */
@@ -70,6 +71,9 @@ int input_open_watched(struct input *in, const char *argument, const struct audi
 void input_drop_followed(struct input *in);
 void input_close(struct input *in);
 
+/* An audit learns a ledger's upgrades as it goes.  This gives in->catalogue their tables from the start, for an observer that names one. */
+int input_learn_upgrades(struct input *in, struct dsdn_error *error);
+
 /* input_log_dir finds the log directory in a daemon's data directory, a client's home or the directory of `dsdn dev`.
  * Any other name is returned as it is. */
 void input_log_dir(const char *name, char dir[INPUT_DIR_MAX]);
@@ -87,6 +91,9 @@ bool input_may_recover(int code);
 int input_grows(const struct input *in, const struct audit_options *options, struct dsdn_error *error);
 int input_more(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 
+/* input_await opens a live source, which was opened age_ms ago, again until it covers a time `to` that is close to the present. */
+int input_await(struct input *in, const struct place *to, uint64_t age_ms, struct dsdn_error *error);
+
 /* input_check reads the whole container and checks every byte of it, batches' contents aside (log/archive.h,
  * dsdn_archive_check; log/store.h, dsdn_store_verify).  A stream checks itself while it is read. */
 int input_check(struct input *in, struct dsdn_error *error);
@@ -95,6 +102,9 @@ int input_check(struct input *in, struct dsdn_error *error);
 int input_batch_hash(struct input *in, uint64_t sequence, uint8_t hash[32], struct dsdn_error *error);
 
 /* ---- place.c ---- */
+
+/* Finds the first batch below `end` that is later than a time or an origin height; `end` if there is none. */
+int place_first_after(struct dsdn_source *source, const struct place *place, uint64_t end, uint64_t *border, struct dsdn_error *error);
 
 /* input_place turns a time or a height into a sequence: the first batch at or after it, or with `end` the
  * last one at or before it (DA layers: that the height leads to).  Other places stay as they are, and so does

@@ -21,7 +21,9 @@ int spool_open(struct spool *spool, FILE *standard, const char *target, struct d
 /* Copies the file to the target if rc is 0, and removes it.  Returns rc or the failure. */
 int spool_close(struct spool *spool, int rc, struct dsdn_error *error);
 
-/* The other direction: copies all that a pipe gives into a new file. */
-int spool_input(int fd, const char *path, const struct audit_options *options, struct dsdn_error *error);
+/* The other direction: replaces in->source, a stream that has just been opened on `fd`, with a temporary copy of all that the pipe
+ * gives.  Messages call the copy `name`. */
+struct input;
+int spool_input(struct input *in, int fd, const char *name, struct dsdn_error *error);
 
 #endif

@@ -149,8 +149,8 @@ const struct cli_command replay_commands[] = {
     {"statement", COMMAND_STATEMENT, 1, 1,
      "statement SOURCE --account KEY|treasury [--from PLACE] [--to PLACE] [--format text|csv|json] [-o FILE]",
      "Prints an account's opening balance, each movement with its reason and counterparty, and its closing\n"
-     "balance, in tokens.  Exits with status 3 if they do not add up, and with 6 if the source covers only\n"
-     "part of the period.  It checks no signatures; use --verify for that.",
+     "balance, in tokens.  It checks the log as --verify does.  Exits with status 3 if the log is false or\n"
+     "the movements do not add up, and with 6 if the source covers only part of the period.",
      .run = command_audit},
     {"diff", COMMAND_DIFF, 2, 2, "diff A[@PLACE] B[@PLACE] [--to PLACE] [--json]",
      "Replays two sources and reports the first batch whose bytes, outcomes or row changes differ, with the\n"

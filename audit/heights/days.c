@@ -68,10 +68,11 @@ static int conclude(struct height_source *source, int rc, struct da_facts *facts
     struct proofs_read read;
     if (!rc) rc = ascent_finish(&d->ascent, source, d->options, error);
     ascent_close(&d->ascent);
+    d->proofs->closed_below = rc ? 0 : source->closed_below;
     rc = d->proofs->ops->conclude(d->proofs, rc, facts, trusted_end, error);
     *trusted_end = UINT64_MAX;
     proof_source_result(d->proofs, &read);
-    if (rc == DSDN_E_NOT_FOUND || (!rc && (a->goal || read.overran || read.hole || *facts->gap))) {
+    if (rc == DSDN_E_NOT_FOUND || (!rc && (a->goal || read.overran || (read.hole && !source->closed_below) || *facts->gap))) {
         proof_source_explain(d->proofs, facts->next, facts);
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", facts->gap);
     }

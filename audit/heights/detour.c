@@ -77,8 +77,6 @@ static void choose_route(const struct input *in, struct dsdn_follow *follow,
     d->has_last_resort = to.kind != PLACE_HEIGHT || last + 1 >= log.want;
     if (!o->follow && to.kind == PLACE_HEIGHT && (last < followed || !d->has_last_resort))
         turn(d, ROUTE_ASIDE, "goes beyond --to");
-    else if (audits_once && to.kind == PLACE_SEQUENCE && to.number < log.settled && log.settled > log.first)
-        turn(d, ROUTE_ASIDE, "goes beyond the batch of --to");
     else if (audits_once && o->trusted_state && !starts_from(follow, log.first, o->trusted_state))
         turn(d, ROUTE_ASIDE, "does not start from this --trusted-state");
     else if (!recalled && had_record)

@@ -1,5 +1,6 @@
 /* follow.c: a source of heights through a follower. */
 #include "audit/celestia.h"
+#include "audit/heights/closing.h"
 #include "audit/heights/detour.h"
 #include "audit/heights/kept.h"
 #include "audit/heights/source.h"
@@ -85,6 +86,7 @@ struct pass {
     const struct dsdn_genesis *genesis;
     struct height_source *source;
     struct feed feed;
+    struct closing closing;
     struct evidence_file evidence; /* unless the log is temporary */
     bool was_kept;                 /* the follower comes from the previous look */
     uint64_t committed_ms;
@@ -124,6 +126,7 @@ static int commit(struct pass *p, struct dsdn_error *error)
     if (p->feed.torn || p->in->da->alarm.code) {
         rc = dsdn_follow_sync(p->feed.follow, error);
     } else {
+        finality_sync(p->closing.saved);
         rc = evidence_save(&p->evidence, p->feed.follow, error);
         if (!rc && p->in->detour) rc = ascent_sync(p->in->detour->ascent, error);
         if (!rc) rc = dsdn_follow_commit(p->feed.follow, error);
@@ -132,9 +135,8 @@ static int commit(struct pass *p, struct dsdn_error *error)
     return rc;
 }
 
-static int between_heights(void *self, struct dsdn_error *error)
+static int between_heights(struct pass *p, struct dsdn_error *error)
 {
-    struct pass *p = self;
     struct watcher *watcher = p->in->watcher;
     const uint64_t want = dsdn_follow_want(p->feed.follow);
     if (watcher && watcher->between) watcher->between(watcher, p->feed.follow, want > p->feed.to ? 0 : p->feed.to - want + 1);
@@ -179,7 +181,6 @@ static void drop_later_evidence(struct input *in)
 
 static int feed_saved(struct pass *p, struct dsdn_error *error)
 {
-    p->feed.fed = between_heights;
     p->committed_ms = clock_ticks();
     /* The source must still have the header at which the previous look ended, which ascent_pass compares. */
     int rc = p->was_kept ? get_height(p, p->feed.first - 1, &(struct dsdn_da_height){0}, error) : DSDN_OK;
@@ -189,6 +190,41 @@ static int feed_saved(struct pass *p, struct dsdn_error *error)
     int committed = commit(p, rc ? NULL : error);
     if (p->in->options->to) drop_later_evidence(p->in);
     return rc ? rc : committed;
+}
+
+/* ---- the end of a period ---- */
+
+static int take_event(void *self, const struct dsdn_follow_event *event, struct dsdn_error *error)
+{
+    (void)error;
+    closing_event(&((struct pass *)self)->closing, event);
+    return DSDN_OK;
+}
+
+static int after_height(void *self, struct dsdn_error *error)
+{
+    struct pass *p = self;
+    closing_height(&p->closing, p->feed.follow, p->in->da);
+    p->feed.settle = closing_goal(&p->closing);
+    return p->in->temporary ? DSDN_OK : between_heights(p, error);
+}
+
+static bool has_passed_period(const struct pass *p)
+{
+    return p->feed.follow && dsdn_follow_settled(p->feed.follow) >= p->feed.settle;
+}
+
+static int conclude(struct pass *p, int rc, struct dsdn_error *error)
+{
+    struct input *in = p->in;
+    const uint64_t needed = !rc && has_passed_period(p) ? in->da->complete + 1 : 0;
+    p->source->closed_below = needed;
+    if (needed && p->asked_end > needed) p->asked_end = needed;
+    rc = p->source->ops->conclude(p->source, rc, in->da, &p->trusted_end, error);
+    if (rc || !in->options->verify || in->options->follow || closing_apply(&p->closing, in)) return rc;
+    if (!in->detour || in->detour->route != ROUTE_SAVED || in->options->given) return DSDN_OK; /* all that was read counts */
+    detour_renew(in, "does not record when the batch of --to became final");
+    return dsdn_fail(error, DSDN_E_USAGE, "the saved progress %s", in->detour->why);
 }
 
 /* ---- following ---- */
@@ -208,7 +244,8 @@ static enum dsdn_follow_scratch scratch(const struct input *in)
     if (!in->temporary) return DSDN_FOLLOW_DURABLE;
     if (in->source) return DSDN_FOLLOW_SCRATCH_STATE;
     /* Whoever does not replay from the genesis needs the checkpoints and their index. */
-    return in->watcher && !in->options->trusted_state ? DSDN_FOLLOW_SCRATCH_LOG : DSDN_FOLLOW_DURABLE;
+    const bool is_audit = in->options->verify && !in->without_root && !in->options->given;
+    return (in->watcher || is_audit) && !in->options->trusted_state ? DSDN_FOLLOW_SCRATCH_LOG : DSDN_FOLLOW_DURABLE;
 }
 
 /* Each question opens the log in --state again. */
@@ -227,13 +264,19 @@ static int open_pass(struct pass *p, struct dsdn_error *error)
     if (watcher) watcher->opening(watcher, p->genesis, &o);
     int rc = in->temporary ? open_follower(o, NULL, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error) : open_saved(p, o, error);
     if (!rc && watcher) watcher->opened(watcher, dsdn_follow_engine(p->feed.follow));
-    return rc || !p->source->ops->begin ? rc : p->source->ops->begin(p->source, p->feed.follow, error);
+    if (!rc) rc = closing_begin(&p->closing, in, p->feed.follow, error);
+    if (rc) return rc;
+    p->feed.settle = closing_goal(&p->closing);
+    rc = p->source->ops->begin ? p->source->ops->begin(p->source, p->feed.follow, error) : DSDN_OK;
+    if (rc && rc != DSDN_E_INTERRUPTED && has_passed_period(p)) detour_renew(in, "ends after --to, in a part of the source that cannot be read");
+    return rc;
 }
 
 /* An alarm is not saved, and must be met again. */
 static void close_pass(struct pass *p, int rc)
 {
     const struct input *in = p->in;
+    closing_end(&p->closing);
     if (!rc && in->kept && p->source->is_live && in->detour->route == ROUTE_SAVED && !in->da->alarm.code && (p->was_kept || in->da->heights))
         kept_put(in->kept, p->feed.follow, in->dir, p->genesis->hash);
     else
@@ -245,14 +288,10 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
     struct input *in = p->in;
     const struct audit_options *o = in->options;
     struct progress progress = {0};
-    struct place place = {PLACE_NONE, 0, NULL};
     int rc = input_facts(in, p->genesis, error);
     struct feed *feed = &p->feed;
     *feed = (struct feed){.options = o, .to = last, .settle = UINT64_MAX, .get = get_height, .self = p, .progress = &progress, .facts = in->da,
-                          .conduct = &in->conduct};
-    if (o->to) (void)options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &place, NULL);
-    /* The report on a recording tells how far all its proofs go. */
-    if (place.kind == PLACE_SEQUENCE && (!in->source || in->kept_proofs)) feed->settle = place.number + 1;
+                          .fed = after_height, .event = take_event, .listener = p, .conduct = &in->conduct};
     feed->without_root = in->without_root;
     p->asked_end = 0;
     p->trusted_end = UINT64_MAX;
@@ -262,7 +301,7 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
         progress_start(&progress, o, in->source ? "auditing" : "following",
                        feed->first <= last && last != UINT64_MAX ? last + 1 - feed->first : 0);
         rc = in->temporary ? feed_run(feed, error) : feed_saved(p, error);
-        rc = p->source->ops->conclude(p->source, rc, in->da, &p->trusted_end, error);
+        rc = conclude(p, rc, error);
     }
     if (!rc && is_short_lived(in)) rc = dsdn_settled_save(feed->follow, error);
     if (in->watcher && (!rc || rc == DSDN_E_INTERRUPTED) && feed->follow) in->followed = dsdn_follow_take_engine(feed->follow);

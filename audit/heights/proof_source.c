@@ -325,12 +325,18 @@ static int get(struct height_source *source, uint64_t height, struct dsdn_da_hei
     if (height > s->seen.end) windows_want_blobs(s->windows, height);
     while (!rc && !s->ended && !s->concluded && height >= ready_end(s)) rc = scan(s, height, error);
     if (rc) return rc;
-    if (s->fault.code) return scan_fault(s, error);
+    if (s->fault.code && !(s->options.stops_early && height < s->seen.trusted_end)) return scan_fault(s, error);
     if (height < s->seen.first || height >= ready_end(s)) return no_proof(height, error);
     rc = give(s, height, out, error);
     s->failed_at = rc ? height : 0;
     if (!rc && height >= s->given_end) s->given_end = height + 1;
     return rc;
+}
+
+/* Whether all heights of a closed period are trusted. */
+static bool has_enough(const struct proof_source *s)
+{
+    return s->base.closed_below && s->seen.trusted_end >= s->given_end;
 }
 
 static int scan_the_rest(struct proof_source *s, struct dsdn_error *error)
@@ -345,13 +351,15 @@ static int scan_the_rest(struct proof_source *s, struct dsdn_error *error)
         if (progress.options && !s->scanned && s->seen.end > from) progress_at(&progress, s->seen.end - from, AUDIT_NO_EVENTS);
     }
     if (progress.options) progress_hide(&progress);
-    return rc ? rc : scan_fault(s, error);
+    return rc || has_enough(s) ? rc : scan_fault(s, error);
 }
 
 static int conclude(struct height_source *source, int rc, struct da_facts *facts, uint64_t *trusted_end, struct dsdn_error *error)
 {
     struct proof_source *s = (struct proof_source *)source;
     struct dsdn_error why = DSDN_ERROR_INIT;
+    if (source->closed_below) s->failed_at = 0;
+    if (source->closed_below && s->given_end > source->closed_below) s->given_end = source->closed_below;
     int failed = rc == DSDN_E_INTERRUPTED ? rc : scan_the_rest(s, &why);
     if (why.code && error) *error = why;
     *trusted_end = s->seen.trusted_end;
@@ -359,6 +367,7 @@ static int conclude(struct height_source *source, int rc, struct da_facts *facts
     s->concluded = true;
     s->overran = s->given_end > *trusted_end;
     if (s->overran || (s->failed_at && s->failed_at >= *trusted_end)) rc = DSDN_OK;
+    const bool has_untrusted_rest = s->ended && *trusted_end < s->seen.end && !has_enough(s);
     s->given_end = s->failed_at = 0;
     /* A genesis that only the audited party names pins nothing. */
     facts->anchored = s->options.pin_height && s->options.options->genesis;
@@ -366,7 +375,7 @@ static int conclude(struct height_source *source, int rc, struct da_facts *facts
     facts->header_height = s->options.pin_height;
     facts->header_time_ms = s->seen.anchor_time_ms;
     memcpy(facts->header_hash, s->options.pin_hash, 32);
-    if (s->ended && *trusted_end < s->seen.end) proof_source_explain(source, 0, facts);
+    if (has_untrusted_rest) proof_source_explain(source, 0, facts);
     return rc;
 }
 

@@ -12,6 +12,7 @@
 struct height_source {
     const struct height_source_ops *ops;
     uint64_t last; /* the last height to follow; `get` may end earlier */
+    uint64_t closed_below; /* for `conclude`: higher heights were only read ahead, and their faults do not count; 0: all count */
     bool is_live;  /* a node or peers: with --follow, the follower is kept for the next look */
 };
 

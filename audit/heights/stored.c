@@ -65,7 +65,7 @@ static void close_directory(struct audit *a, int rc)
     const struct da_facts *da = in->da;
     uint64_t followed = a->bookmark.followed;
     if (da && da->complete != DSDN_HEIGHT_NONE && da->complete > followed) followed = da->complete;
-    bool sound = (!rc || rc == DSDN_E_INTERRUPTED) && da && a->comparison.equal_end >= da->settled;
+    bool sound = (!rc || rc == DSDN_E_INTERRUPTED) && da && !da->closed_end && a->comparison.equal_end >= da->settled;
     in->bookmarked = sound && followed && !bookmark_leave(a->derived.dir, followed, a->proofs, NULL);
     if (!in->bookmarked) stored_forget(in);
 }
@@ -81,6 +81,12 @@ static void explain_gap(const struct audit *a)
 {
     struct da_facts *da = a->in->da;
     proof_source_explain(a->proofs, da->equal_end - a->in->source->first, da);
+}
+
+/* Whether the source has the canonical batches of a closed period.  The later ones do not matter then. */
+static bool has_period(const struct audit *a)
+{
+    return a->in->da->closed_end && a->comparison.equal_end >= a->in->da->closed_end;
 }
 
 static int judge_recording(struct audit *a, struct dsdn_error *error)
@@ -113,11 +119,29 @@ static void judge_kept(struct audit *a)
     if (faulty || da->equal_end < source_end(a->in)) explain_gap(a);
     /* A failover may displace batches that are not final, at a height whose proof is still to come. */
     if (c->differs && (!c->takeover || c->equal_end < da->settled)) da->differs = c->fault;
-    if (a->in->kind == INPUT_ARCHIVE) return;
-    /* An archive is passed around, but a directory has the genesis that its owner has joined.  The verdict names it. */
+}
+
+/* An archive is passed around, but a directory has the genesis that its owner has joined.  The verdict names it. */
+static void anchor_directory(struct audit *a)
+{
+    struct da_facts *da = a->in->da;
     da->anchored = a->trust.pin_height != 0;
     da->from_directory = !a->in->options->genesis;
     if (da->anchored) da->source = DSDN_ANCHOR_PINNED;
+}
+
+static int judge(struct audit *a, struct dsdn_error *error)
+{
+    struct input *in = a->in;
+    if (in->kind != INPUT_ARCHIVE) anchor_directory(a);
+    if (has_period(a)) {
+        in->da->equal_end = in->da->closed_end;
+        in->da->gap[0] = 0;
+        return DSDN_OK;
+    }
+    if (!in->kept_proofs) return judge_recording(a, error);
+    judge_kept(a);
+    return DSDN_OK;
 }
 
 /* A daemon's proofs show nothing, for a reason that is no fault of the log. */
@@ -181,8 +205,7 @@ static int follow(struct audit *a, struct dsdn_error *error)
     in->conduct = derived->conduct;
     in->followed = derived->followed;
     in->applied += derived->applied;
-    if (!rc && recorded) rc = judge_recording(a, error);
-    if (!rc && !recorded) judge_kept(a);
+    if (!rc) rc = judge(a, error);
     /* The follower's state is of use if the replay would pass through it. */
     bool passed = in->da && !in->source->first && a->comparison.equal_end >= in->da->next;
     if (!in->watcher || !passed || (!recorded && a->to.kind)) input_drop_followed(in);
@@ -240,12 +263,12 @@ int stored_audit(struct input *in, bool kept_too, struct dsdn_error *error)
     const struct audit_options *o = in->options;
     struct dsdn_error failure = DSDN_ERROR_INIT;
     char dir[INPUT_DIR_MAX];
-    in->kept_proofs = in->kind == INPUT_ARCHIVE ? archive_has_kept_proofs(in->source) : input_proofs_dir(in, dir);
+    in->kept_proofs |= in->kind == INPUT_ARCHIVE ? archive_has_kept_proofs(in->source) : input_proofs_dir(in, dir);
     if (in->kept_proofs ? !kept_too : in->kind != INPUT_ARCHIVE) return DSDN_OK;
     struct audit *a = calloc(1, sizeof *a);
     if (!a) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     a->in = in;
-    a->trust = (struct proof_source_options){.options = o, .genesis = &in->genesis, .stops_early = in->kept_proofs && o->to};
+    a->trust = (struct proof_source_options){.options = o, .genesis = &in->genesis, .stops_early = o->to != NULL};
     int rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &a->to, &failure);
     if (!rc) rc = celestia_pin(o, &in->genesis, &a->trust.pin_height, a->trust.pin_hash, &failure);
     if (!rc) rc = audit_or_continue(a, &failure);

@@ -133,11 +133,9 @@ static int take_batches(struct attempt *a, const char *state, struct dsdn_error 
     struct run *run = a->run;
     struct dsdn_roots start;
     bool joined = false;
-    int rc = session_begin(&run->session, &run->input, &run->conditions, NULL, 0, error);
+    int rc = run_start_at_base(run, error);
     if (!rc) rc = dsdn_engine_root(run->session.engine, run->conditions.jobs, &start, error);
     if (rc) return rc;
-    run_begin_audit(run);
-    run_enter_span(run);
     if (run->done.next == a->whole.done.first && dsdn_equal32(start.state, a->whole.first_root))
         rc = audited_join(&run->done, &a->whole.done, &joined, error);
     if (!rc && !joined) rc = dsdn_fail(error, DSDN_E_ROOT, "the ranges do not fit the first state");

@@ -17,14 +17,12 @@ static int begin_plain(struct merge *m, struct run *run, struct dsdn_error *erro
     const struct dsdn_source *source = run->input.source;
     uint64_t end = m->plan->tasks[m->plan->task_cnt - 1].end;
     if (source->first + source->count != end) run->end = end;
-    int rc = session_begin(&run->session, &run->input, &run->conditions, NULL, 0, error);
+    int rc = run_start_at_base(run, error);
     if (rc) return rc;
     if (run->session.begin != m->plan->tasks[0].first)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log now starts at batch %llu; make a new plan",
                          (unsigned long long)run->session.begin);
     m->run = run;
-    run_begin_audit(run);
-    run_enter_span(run);
     return DSDN_OK;
 }
 

@@ -15,7 +15,9 @@ struct da_facts {
     uint64_t time_ms;                 /* header time of `complete` */
     uint64_t heights;                 /* proved in this run: less than that with --state */
     uint64_t next, included, settled; /* batches below: canonical, on the primary, settled */
-    uint8_t root[32];                 /* state root behind batch next - 1, as the follower has it */
+    uint8_t root[32];    /* state root behind batch next - 1, as the follower has it; zero: unknown */
+    uint64_t closed_end; /* the batch before it is the last of --to, and became final at `complete`; 0: the
+                            period is open */
     uint64_t rollbacks, refused;
     uint64_t equal_end; /* of an archive or a data directory: its batches below are the canonical ones */
     struct dsdn_error differs; /* of a data directory: batch equal_end is not; code 0: that is not known */

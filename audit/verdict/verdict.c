@@ -55,6 +55,21 @@ static const char *why_not_higher(const struct proven *source, enum assurance sh
     return "; only the archive itself identifies its network (--genesis FILE)";
 }
 
+/* ---- roots to compare the last one with ---- */
+
+static bool has_followed_root(const struct da_facts *da, const struct audited *a)
+{
+    return proven_whole(da) && a->next == da->next && !(da->closed_end && dsdn_zero32(da->root));
+}
+
+/* The expected root is that of --to, so a copy that ends earlier cannot contradict it. */
+static bool has_expected_root(const struct asked *asked, const struct found *found)
+{
+    const bool is_short =
+        found->ends_early || (asked->end != UINT64_MAX && found->audited->next < asked->end);
+    return asked->expected_root && (!is_short || dsdn_equal32(asked->expected_root, found->root));
+}
+
 /* ---- gaps ---- */
 
 /* A checkpoint is confirmed by the expected root, by cosigners, or by ending in the state that the proofs
@@ -63,13 +78,15 @@ static void add_start_gap(const struct asked *asked, const struct proven *source
                           struct gaps *gaps)
 {
     const uint64_t begin = found->audited->begin;
-    if (!found->from_checkpoint || !begin || asked->expected_root) return;
+    if (!found->from_checkpoint || !begin || has_expected_root(asked, found)) return;
     if (asked->cosigners) {
         if (!found->cosigners_checked || found->cosigned.code)
             gaps_add(gaps, 0, begin - 1, "too few cosigners confirmed the checkpoint's root");
-    } else if (!proven_whole(source->da)) {
+    } else if (has_followed_root(source->da, found->audited)) {
+        return;
+    } else if (!proven_whole(source->da) || found->audited->next == source->da->next) {
         gaps_add(gaps, 0, begin - 1, "the checkpoint's root is not linked to a trusted root (--expect-root)");
-    } else if (found->audited->next != source->da->next) {
+    } else {
         gaps_add(gaps, 0, begin - 1,
                  "the checkpoint's root is not linked to a trusted root before batch %" PRIu64
                  " (--expect-root)",
@@ -107,10 +124,10 @@ static int find_fault(const struct asked *asked, const struct da_facts *da, cons
     if (da && da->alarm.code) return pass_on(&da->alarm, error);
     if (da && da->differs.code && da->equal_end < a->next) return pass_on(&da->differs, error);
     dsdn_hex_encode(found->root, 32, computed);
-    if (proven_whole(da) && audited_batches(a) && a->next == da->next && !dsdn_equal32(da->root, found->root))
+    if (has_followed_root(da, a) && audited_batches(a) && !dsdn_equal32(da->root, found->root))
         dsdn_fail(error, DSDN_E_ROOT,
                   "the state root differs from the one computed while following Celestia");
-    else if (asked->expected_root && !dsdn_equal32(asked->expected_root, found->root))
+    else if (has_expected_root(asked, found) && !dsdn_equal32(asked->expected_root, found->root))
         dsdn_fail(error, DSDN_E_ROOT, "the state root is %s, not the expected one", computed);
     else
         return found->cosigned.code == DSDN_E_ROOT ? pass_on(&found->cosigned, error) : DSDN_OK;

@@ -46,6 +46,7 @@ struct found {
     bool cosigners_checked;
     struct dsdn_error cosigned;   /* the result of that */
     struct dsdn_error uncovered;  /* the source lacks a part of --from and --to */
+    bool ends_early;              /* that part is at the end */
     struct dsdn_error reexecuted; /* the result of --reexecute */
 };
 

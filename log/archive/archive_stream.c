@@ -1,3 +1,5 @@
+#include "log/archive/archive_stream.h"
+
 #include "log/archive/archive_format.h"
 
 #include <errno.h>
@@ -19,6 +21,7 @@ struct stream {
     uint64_t frame_offset;    /* of its section */
     size_t at;                /* frame.len: the frame is used up */
     struct dsdn_buffer waiting;
+    uint8_t head[DSDN_ARCHIVE_HEADER_LEN]; /* as it was read, with its mark */
     bool marked; /* the file was left in the middle of growing */
     struct dsdn_archive_mark mark;
     struct dsdn_error end; /* why nothing more comes: code AGAIN after a good footer, 0 before the end */
@@ -50,6 +53,7 @@ static int stream_read(struct dsdn_archive_walk *w, void *bytes, size_t len, uin
         rc = read_fully(w, skipped, (size_t)n, offset, error);
     }
     if (!rc) rc = read_fully(w, bytes, len, offset, error);
+    if (!rc && !offset) memcpy(s->head, bytes, sizeof s->head);
     if (!rc && !offset) s->marked = dsdn_archive_mark_decode(bytes, &s->mark);
     return rc;
 }
@@ -252,4 +256,10 @@ int dsdn_archive_open_stream(int fd, const char *name, struct dsdn_source **out,
 const struct dsdn_archive_info *dsdn_archive_stream_info(const struct dsdn_source *source)
 {
     return &((const struct stream *)source)->walk.info;
+}
+
+int dsdn_archive_stream_taken(const struct dsdn_source *stream, struct dsdn_buffer *out, struct dsdn_error *error)
+{
+    int rc = dsdn_buffer_add(out, ((const struct stream *)stream)->head, DSDN_ARCHIVE_HEADER_LEN, error);
+    return rc ? rc : dsdn_buffer_add(out, stream->genesis.bytes, stream->genesis.len, error);
 }

@@ -27,7 +27,7 @@ int dsdn_checkpoint_nearest(const struct dsdn_catalogue *catalogue,
                      : DSDN_E_NOT_FOUND;
         if (rc == DSDN_E_NO_SPACE) return rc;
         if (!rc && dsdn_equal32(info->genesis, log.genesis) && dsdn_equal32(info->roots.state, row.root) &&
-            info->sequence <= latest)
+            info->sequence <= row.sequence + 1)
             return DSDN_OK;
         dsdn_engine_free(*engine);
         *engine = NULL;

@@ -403,13 +403,13 @@ static void a_directory_is_canonical_and_names_what_that_rests_on(void **state)
     omits("own genesis");
     fails(audit_replay, DIRECTORY(.trusted_header = "9:" ZEROS), DSDN_E_CHAIN, "not the trusted one");
     fails(audit_replay, DIRECTORY(.trusted_header = "node", .require = "included"), DSDN_E_INCOMPLETE, "no header is trusted");
-    const struct audit_options without_proofs[] = {VERIFYING("data/log", .quiet = true), DIRECTORY(.to = "seq:5"), DIRECTORY(.from = "seq:5")};
-    for (size_t i = 0; i < COUNT(without_proofs); i++) {
-        succeeds(audit_replay, without_proofs[i]);
-        has_string("assurance", "authorised");
-        has("as_of", "null");
-    }
-    succeeds(audit_replay, DIRECTORY(.to = "seq:5", .require = "canonical"));
+    succeeds(audit_replay, VERIFYING("data/log", .quiet = true));
+    has_string("assurance", "authorised");
+    has("as_of", "null");
+    succeeds(audit_replay, DIRECTORY(.from = "seq:5"));
+    has_string("assurance", "canonical");
+    succeeds(audit_replay, DIRECTORY(.to = "seq:5"));
+    has_string("assurance", "canonical");
     has_string("root", hex(net.roots[5]));
 }
 

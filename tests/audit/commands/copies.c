@@ -378,8 +378,10 @@ static void only_a_verified_checkpoint_shortens_a_replay(void **state)
         int start; /* the batch of the checkpoint */
     } rows[] = {{"seq:4", 0}, {"seq:5", 4}, {"seq:10", 4}};
     for (size_t i = 0; i < COUNT(rows); i++) {
-        succeeds(audit_replay, ON("listed", .from = rows[i].from, .verify = true, .json = true));
+        succeeds(audit_replay, ON("listed", .from = rows[i].from, .hashes = true, .json = true));
         has_string("anchor.checkpoint", honest.roots[rows[i].start]);
+        succeeds(audit_replay, ON("listed", .from = rows[i].from, .verify = true, .json = true));
+        has("anchor.checkpoint", "null");
     }
     succeeds(audit_replay, ON("listed", .verify = true, .json = true));
     has("anchor.checkpoint", "null");

@@ -550,7 +550,7 @@ static void each_command_reports_how_far_it_is(void **state)
         if (step.total != BATCHES || rows[i].function == audit_whatif) continue;
         o.arguments.items[rows[i].function == audit_audit] = piped("log");
         succeeds(rows[i].function, o);
-        assert_int_equal(step.total, 0);
+        assert_int_equal(step.total, o.verify ? BATCHES : 0); /* an audit copies the pipe first */
     }
 }
 

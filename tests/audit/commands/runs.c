@@ -370,7 +370,8 @@ static void a_resumed_run_reports_what_an_uninterrupted_one_does(void **state)
         {ON("log", .hashes = true, .from = "seq:8"), 8, 12},
         {ON("log", .verify = true, .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11]), 0, 7},
         {ON("log", .verify = true, .from = "checkpoint:" AFTER_4), 0, 7},
-        {ON("indexed", .verify = true, .from = "seq:5"), 0, 7},
+        {ON("indexed", .verify = true, .from = "seq:5"), 5, 12},
+        {ON("indexed", .hashes = true, .from = "seq:5"), 0, 7},
     };
     (void)state;
     succeeds(audit_export, ON("log", .output = "indexed/"));

@@ -1,0 +1,39 @@
+/* closing.h: where following ends for a period that --to closes.
+ *
+ * A period is closed at the height at which its last batch becomes final.  Whatever is published later
+ * belongs to a later period, so the verdict stays the same when the log grows.  A time does not name the last
+ * batch: the follower goes on until the first later batch is final too, and what it met on that way is
+ * dropped.  So is what earlier runs have read beyond the period. */
+#ifndef DSDN_AUDIT_HEIGHTS_CLOSING_H
+#define DSDN_AUDIT_HEIGHTS_CLOSING_H
+
+#include "audit/celestia.h"
+#include "audit/heights/finality.h"
+
+struct closing {
+    struct place to;      /* a sequence, a time or an origin height; NONE: the period stays open */
+    uint64_t end;         /* the first batch after the period; UINT64_MAX: none has been seen */
+    uint64_t first;       /* of the follower's log */
+    uint64_t settled;     /* as of the last height */
+    struct finality last; /* of the period's newest final batch, if this run has seen it become final */
+    bool alarmed;         /* the follower had raised an alarm by then */
+    FILE *saved;          /* finality.h; NULL if the log is temporary */
+};
+
+/* Comes before the first height.  closing_end must follow, also after a failure. */
+int closing_begin(struct closing *c, const struct input *in, struct dsdn_follow *follow,
+                  struct dsdn_error *error);
+void closing_end(struct closing *c);
+
+/* For each event of the follower, and then for the height. */
+void closing_event(struct closing *c, const struct dsdn_follow_event *event);
+void closing_height(struct closing *c, const struct dsdn_follow *follow, const struct da_facts *facts);
+
+/* Following may stop once the batches below are final; UINT64_MAX: that is not known yet. */
+uint64_t closing_goal(const struct closing *c);
+
+/* If the period is closed, takes in->da and in->conduct back to that height.  False: it is, but an earlier
+ * run has passed the height and left no record of it. */
+bool closing_apply(struct closing *c, struct input *in);
+
+#endif

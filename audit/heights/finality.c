@@ -1,0 +1,87 @@
+#include "audit/heights/finality.h"
+
+#include "audit/source.h"
+#include "log/hash.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { SETTLED_AT = 8, INCLUDED_AT = 16, NEXT_AT = 24, HEIGHT_AT = 32, TIME_AT = 40, HASH_AT = 48 };
+enum { CRC_AT = 80, RECORD_LEN = 84 };
+
+static uint64_t record_cnt(FILE *file)
+{
+    struct stat st;
+    return fstat(fileno(file), &st) == 0 ? (uint64_t)st.st_size / RECORD_LEN : 0;
+}
+
+static bool read_record(FILE *file, uint64_t number, struct finality *f)
+{
+    uint8_t bytes[RECORD_LEN];
+    if (pread(fileno(file), bytes, sizeof bytes, (off_t)(number * RECORD_LEN)) != RECORD_LEN ||
+        dsdn_load32(bytes + CRC_AT) != dsdn_crc32c(0, bytes, CRC_AT))
+        return false;
+    f->first = dsdn_load64(bytes);
+    f->settled = dsdn_load64(bytes + SETTLED_AT);
+    f->included = dsdn_load64(bytes + INCLUDED_AT);
+    f->next = dsdn_load64(bytes + NEXT_AT);
+    f->header.height = dsdn_load64(bytes + HEIGHT_AT);
+    f->header.time_ms = dsdn_load64(bytes + TIME_AT);
+    memcpy(f->header.hash, bytes + HASH_AT, 32);
+    return true;
+}
+
+FILE *finality_open(const char *dir, uint64_t settled)
+{
+    char path[INPUT_DIR_MAX + 16];
+    struct finality last;
+    (void)snprintf(path, sizeof path, "%s/finality", dir);
+    FILE *file = fopen(path, "a+e");
+    if (!file) return NULL;
+    uint64_t cnt = record_cnt(file);
+    while (cnt && (!read_record(file, cnt - 1, &last) || last.settled > settled)) cnt--;
+    if (ftruncate(fileno(file), (off_t)(cnt * RECORD_LEN)) == 0) return file;
+    finality_close(file);
+    return NULL;
+}
+
+void finality_add(FILE *file, const struct finality *f)
+{
+    uint8_t bytes[RECORD_LEN];
+    if (!file || ferror(file)) return;
+    dsdn_store64(bytes, f->first);
+    dsdn_store64(bytes + SETTLED_AT, f->settled);
+    dsdn_store64(bytes + INCLUDED_AT, f->included);
+    dsdn_store64(bytes + NEXT_AT, f->next);
+    dsdn_store64(bytes + HEIGHT_AT, f->header.height);
+    dsdn_store64(bytes + TIME_AT, f->header.time_ms);
+    memcpy(bytes + HASH_AT, f->header.hash, 32);
+    dsdn_store32(bytes + CRC_AT, dsdn_crc32c(0, bytes, CRC_AT));
+    (void)fwrite(bytes, sizeof bytes, 1, file);
+}
+
+bool finality_find(FILE *file, uint64_t sequence, struct finality *out)
+{
+    for (uint64_t low = 0, high = file ? record_cnt(file) : 0; low < high;) {
+        const uint64_t middle = low + (high - low) / 2;
+        uint64_t intact = middle;
+        while (intact < high && !read_record(file, intact, out)) intact++;
+        if (intact == high || sequence < out->first)
+            high = middle;
+        else if (sequence >= out->settled)
+            low = intact + 1;
+        else
+            return true;
+    }
+    return false;
+}
+
+void finality_sync(FILE *file)
+{
+    if (file && fflush(file) == 0) (void)fdatasync(fileno(file));
+}
+
+void finality_close(FILE *file)
+{
+    if (file) (void)fclose(file);
+}
