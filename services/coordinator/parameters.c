@@ -97,6 +97,14 @@ static void limit_costs(const struct profile *profile, int64_t values[DSDN_PARAM
     values[DSDN_PARAMETER_bench_every_ms] = 28 * DAY_MS;
 }
 
+/* A ceremony waits a whole round for a lost host, and a jailed one is missed for as long as it is in jail. */
+static void shorten_repairs(int64_t values[DSDN_PARAMETER_CNT])
+{
+    enum { CEREMONY_MS = 300000, JAIL_MS = 3600000 };
+    values[DSDN_PARAMETER_ceremony_ms] = CEREMONY_MS;
+    values[DSDN_PARAMETER_jail_ms] = JAIL_MS;
+}
+
 /* A scaled default gives way to a chosen value, because fork_window must cover origin_lag_max. */
 static void follow_block_time(const struct parameters *p, int64_t values[DSDN_PARAMETER_CNT])
 {
@@ -114,6 +122,7 @@ static void resolve(const struct parameters *p, const struct profile *profile, u
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++)
         if (!profile_setting(profile, i, &values[i])) values[i] = recommended(&dsdn_parameters[i], protocol, devnet);
     if (!devnet && protocol >= PROFILE_PROTOCOL_GUARDED) limit_costs(profile, values);
+    if (!devnet && profile && protocol >= PROFILE_PROTOCOL_GUARDED) shorten_repairs(values);
     if (parameters_follow_tariff(profile, protocol)) follow_tariff(p, values);
     override(p, values);
     if (!devnet) follow_block_time(p, values);

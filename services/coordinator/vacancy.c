@@ -9,7 +9,7 @@
 #include <sys/param.h>
 
 enum {
-    LOOKS_PER_ROUND = 90, /* in ceremony_ms: one in 20 s by default */
+    LOOKS_PER_ROUND = 15, /* in ceremony_ms: one in 20 s on a public network */
     LOOK_MIN_MS = 1000,
     LOOK_MAX_MS = 20000,
     SILENT_LOOKS = 6 /* a restart is shorter */
