@@ -32,19 +32,46 @@ void word_format(const struct word_kind *kind, struct dsdn_view content, char ou
     *at = 0;
 }
 
-bool word_has_prefix(const struct word_kind *kind, const char *text)
+/* The length of a space or a quotation mark, also of a typographic one; 0: none is here. */
+static size_t filler_len(const char *at)
+{
+    static const char *const fillers[] = {" ", "\t", "\r", "\n", "\"", "'", "`", u8"\u2018", u8"\u2019", u8"\u201c", u8"\u201d"};
+    for (size_t i = 0; i < sizeof fillers / sizeof *fillers; i++)
+        if (strncmp(at, fillers[i], strlen(fillers[i])) == 0) return strlen(fillers[i]);
+    return 0;
+}
+
+static const char *skip_fillers(const char *at)
+{
+    while (filler_len(at)) at += filler_len(at);
+    return at;
+}
+
+static bool begins_word(const struct word_kind *kind, const char *text)
 {
     size_t i = 0;
     while (kind->prefix[i] && lower(text[i]) == kind->prefix[i]) i++;
     return !kind->prefix[i];
 }
 
+/* Commands print a word after a label, and people copy the whole line.  NULL: there is no word. */
+static const char *find_word(const struct word_kind *kind, const char *text)
+{
+    text = skip_fillers(text);
+    const char *second = skip_fillers(text + strcspn(text, spaces));
+    return begins_word(kind, text) ? text : begins_word(kind, second) ? second : NULL;
+}
+
+bool word_has_prefix(const struct word_kind *kind, const char *text)
+{
+    return find_word(kind, text) != NULL;
+}
+
 /* Counts the digits, and keeps the bytes of as many as fit. */
 static int read_digits(const struct word_kind *kind, const char *text, uint8_t bytes[BYTES_MAX + 2], size_t *cnt, struct dsdn_error *error)
 {
-    for (const char *at = text + strlen(kind->prefix); *at; at++) {
+    for (const char *at = skip_fillers(text + strlen(kind->prefix)); *at; at = skip_fillers(at + 1)) {
         const char *digit = strchr(alphabet, lower(*at));
-        if (strchr(spaces, *at)) continue;
         if (!digit)
             return dsdn_fail(error, DSDN_E_USAGE, "the %s has a typo: character %zu is '%c', but it has only letters and 2 to 7", kind->noun,
                              (size_t)(at - text) + 1, *at >= ' ' && *at <= '~' ? *at : '?');
@@ -62,8 +89,8 @@ int word_parse(const struct word_kind *kind, const char *text, uint8_t content[W
     uint8_t bytes[BYTES_MAX + 2] = {0}, sum[CHECKSUM_LEN];
     size_t cnt = 0;
     *content_len = 0;
-    text += strspn(text, spaces);
-    if (!word_has_prefix(kind, text))
+    text = find_word(kind, text);
+    if (!text)
         return dsdn_fail(error, DSDN_E_USAGE, "the beginning of the %s is missing or wrong: it must be \"%s\"", kind->noun, kind->prefix);
     int rc = read_digits(kind, text, bytes, &cnt, error);
     if (rc) return rc;

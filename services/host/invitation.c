@@ -20,7 +20,7 @@ void invitation_format(const struct invitation *i, char out[WORD_TEXT_CAP])
 
 bool invitation_is_meant(const char *text)
 {
-    return word_has_prefix(&kind, text + strspn(text, " \t\r\n"));
+    return word_has_prefix(&kind, text);
 }
 
 int invitation_parse(const char *text, enum invitation_role role, struct invitation *i,

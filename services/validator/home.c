@@ -69,6 +69,6 @@ int home_check(const struct validator_options *o, struct dsdn_error *error)
     return dsdn_fail(
         error, DSDN_E_INCOMPLETE,
         "%.200s is a copy, or was restored or moved, so the key may have signed more than is recorded there. If it was moved "
-        "and the old location is no longer in use, pass --moved once; otherwise use a new key and an empty --data",
+        "and the old location is no longer in use, pass --moved once; otherwise start with an empty --data, and keep the key only if its old host cannot return",
         o->host.data);
 }

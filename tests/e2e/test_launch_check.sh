@@ -39,6 +39,7 @@ start_chain mocha-5 --balance 1000
 is_refused "too little" --yes
 start_chain mocha-5
 is_refused "within --limit" --yes --limit 0.001
+is_refused "cannot publish" --dry-run --token-file token.read
 is_refused "give --yes"
 says "TIA a day"
 quoted=$(sed -n 's/^cost *about \([0-9.]*\) TIA.*/\1/p' out)

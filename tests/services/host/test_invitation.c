@@ -29,6 +29,27 @@ static void a_word_is_for_one_role_until_it_expires(void **unused)
     assert_int_equal(invitation_parse(word, INVITED_NODE, &read, NULL), DSDN_E_USAGE);
 }
 
+static void a_word_may_be_copied_with_its_label_and_quotes(void **unused)
+{
+    static const char *const around[][2] = {{"a.example:1 ", "\n"},
+                                            {"\"", "\""},
+                                            {" '[::1]:1 ", "'"},
+                                            {"a.example:1 `", "`"},
+                                            {u8"\u201c", u8"\u201d"}};
+    char word[WORD_TEXT_CAP], line[2 * WORD_TEXT_CAP + 32];
+    struct invitation read;
+    (void)unused;
+    invitation_format(&invitation, word);
+    for (size_t i = 0; i < sizeof around / sizeof *around; i++) {
+        stpcpy(stpcpy(stpcpy(line, around[i][0]), word), around[i][1]);
+        assert_true(invitation_is_meant(line));
+        assert_int_equal(invitation_parse(line, INVITED_NODE, &read, NULL), 0);
+        assert_memory_equal(read.secret, invitation.secret, 32);
+    }
+    stpcpy(stpcpy(stpcpy(line, word), "\nb.example:1 "), word);
+    assert_int_equal(invitation_parse(line, INVITED_NODE, &read, NULL), DSDN_E_USAGE);
+}
+
 static bool accepts(const struct invitation *i, bool is_request, const uint8_t *bytes, size_t len)
 {
     struct dsdn_view body, message = {bytes, len};
@@ -66,6 +87,7 @@ static void only_genuine_messages_count(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_word_is_for_one_role_until_it_expires),
+                                       cmocka_unit_test(a_word_may_be_copied_with_its_label_and_quotes),
                                        cmocka_unit_test(only_genuine_messages_count)};
     dsdn_sign_key_from_seed(&wallet, (const uint8_t[32]){1});
     dsdn_sign_key_from_seed(&thief, (const uint8_t[32]){2});
