@@ -1,6 +1,7 @@
 /* options.c: the commands and options of dsdn-coordinator. */
 #include "apps/cli/catalogue.h"
 #include "apps/cli/daemon.h"
+#include "apps/coordinator/gas_price.h"
 #include "apps/coordinator/commands.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
@@ -79,17 +80,7 @@ static bool read_standby(void *self, const char *text)
 /* "0.004" utia per gas, at most nine digits behind the point. */
 static bool read_gas_price(void *self, const char *text)
 {
-    struct coordinator_options *o = run_of(self);
-    uint64_t whole = 0, part = 0, digits = 0;
-    const char *p = text;
-    for (; *p >= '0' && *p <= '9' && whole < 1000; p++) whole = whole * 10 + (uint64_t)(*p - '0');
-    if (p == text) return false;
-    if (*p == '.')
-        for (p++; *p >= '0' && *p <= '9' && digits < 9; p++, digits++)
-            part = part * 10 + (uint64_t)(*p - '0');
-    for (; digits < 9; digits++) part *= 10;
-    o->gas_price_nano = whole * 1000000000 + part;
-    return !*p && whole < 1000 && o->gas_price_nano;
+    return gas_price_parse(text, &run_of(self)->gas_price_nano);
 }
 
 static bool read_network(void *self, const char *t)

@@ -1,8 +1,9 @@
 /* commands.h: dsdn-host (docs/how-to/open-a-public-network.md).
  *
  * On a host, run.c runs a coordinator and a validator, after enrol.c has followed an invitation.  Beside the
- * wallet, create.c, replace.c and adopt.c invite machines (invitee.h) and pay for them (organizer.h).  Each
- * step first looks whether its result is on the disk or in the log, so every command can be repeated. */
+ * wallet, create.c, replace.c and adopt.c say which machines (invitee.h) are wanted, and reconcile.h pays for
+ * them.  Each step first looks whether its result is on the disk or in the log, so every command can be
+ * repeated. */
 #ifndef DSDN_APPS_HOST_COMMANDS_H
 #define DSDN_APPS_HOST_COMMANDS_H
 
@@ -22,12 +23,13 @@ struct options {
     /* beside the wallet */
     const char *home, *founders;
     uint64_t power, expires_ms;
-    bool watch_bond;
+    bool has_power; /* --power was given */
+    bool watch_bond, spare, dry_run;
     struct genesis_options network;
 };
 
 typedef int command_fn(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-command_fn command_run, command_create, command_replace, command_add, command_adopt;
+command_fn command_run, command_create, command_replace, command_add, command_unjail, command_adopt;
 
 /* In a host's data directory. */
 struct host_files {

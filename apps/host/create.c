@@ -1,6 +1,6 @@
 /* create.c: `create`.  The hosts make their keys and hold the ceremony.  The genesis is written here, so that
  * a host decides nothing in it but its own key and the first block. */
-#include "apps/host/invitee.h"
+#include "apps/host/reconcile.h"
 
 #include "log/private_dir.h"
 
@@ -111,7 +111,7 @@ static int add_founders(struct genesis_options *n, const char *dir, struct dsdn_
         rc = client_path(dir, name, path, error);
         if (!rc) rc = load_or_make_key(path, &key, error);
         if (!rc) memcpy(n->founders.keys[n->founders.cnt++], key.public_key, 32);
-        if (!rc) rc = add_account(n, key.public_key, FEE_MONEY, error);
+        if (!rc) rc = add_account(n, key.public_key, HOST_FEE_MONEY, error);
     }
     dsdn_sign_wipe(&key);
     return rc;
@@ -202,11 +202,10 @@ static int start_hosts(struct creation *c, struct dsdn_error *error)
 static int give_power(struct creation *c, struct dsdn_error *error)
 {
     struct organizer *g = &c->organizer;
-    int rc = DSDN_OK;
+    struct wanted wanted = wanted_nothing(g);
     say("the hosts run; delegating %llu tokens to each", (unsigned long long)(g->options->power / TOKEN));
-    for (uint32_t i = 0; !rc && i < c->cnt; i++) rc = organizer_delegate(g, c->hosts[i].key, error);
-    for (uint32_t i = 0; !rc && i < c->cnt; i++) rc = organizer_await_power(g, c->hosts[i].key, error);
-    return rc;
+    for (uint32_t i = 0; i < c->cnt; i++) want_host(&wanted, &c->hosts[i])->power = g->options->power;
+    return reconcile(&wanted, error);
 }
 
 static int create(struct creation *c, struct dsdn_error *error)
@@ -245,6 +244,7 @@ int command_create(void *options, const struct cli_arguments *arguments, struct 
     if (!rc)
         say("the network is open. Back up %s/key, and give each key in %s to another person",
             c.organizer.home, o->founders);
-    for (uint32_t i = 0; i < c.cnt; i++) invitee_close(&c.hosts[i], !rc);
+    for (uint32_t i = 0; !rc && i < c.cnt; i++) invitee_finish(&c.hosts[i]);
+    for (uint32_t i = 0; i < c.cnt; i++) invitee_close(&c.hosts[i]);
     return organizer_close(&c.organizer, rc);
 }

@@ -10,7 +10,6 @@
 enum {
     CALL_MS = 10000,
     TURN_MS = 50,
-    PAUSE_MS = 1000,
     QUIET_MS = 20000, /* before the reason for a wait is shown */
     AT_LOST = 65,     /* the file has three lines: the key, the lost key and the invitation */
     AT_WORD = 130
@@ -50,9 +49,9 @@ int invitee_open(struct invitee *v, struct organizer *g, const char *address, en
                  struct dsdn_error *error)
 {
     char dir[PATH_MAX];
-    *v = (struct invitee){.organizer = g, .invitation.role = (uint8_t)role};
+    *v = (struct invitee){.organizer = g, .invitation.role = (uint8_t)role, .is_invited = true};
     int rc = read_address(address, v->invitation.address, error);
-    if (!rc) rc = client_path(g->home, "invitations", dir, error);
+    if (!rc) rc = client_path(g->home, INVITATIONS, dir, error);
     if (!rc) rc = dsdn_private_dir_make(dir, error);
     if (!rc) rc = client_path(dir, v->invitation.address, v->path, error);
     return rc || !exists(v->path) ? rc : load(v, role, error);
@@ -71,9 +70,21 @@ int invitees_open(struct invitee *list, struct organizer *g, const char *const *
     return rc;
 }
 
-void invitee_close(struct invitee *v, bool is_done)
+bool invitee_of(struct invitee *v, struct organizer *g, const uint8_t key[32])
 {
-    if (is_done) (void)unlink(v->path);
+    *v = (struct invitee){.organizer = g};
+    memcpy(v->key, key, 32);
+    return follower_address(&g->client->follower, key, v->invitation.address, sizeof v->invitation.address);
+}
+
+void invitee_finish(struct invitee *v)
+{
+    if (*v->path && !v->organizer->options->dry_run) (void)unlink(v->path);
+    v->is_invited = false;
+}
+
+void invitee_close(struct invitee *v)
+{
     dsdn_buffer_free(&v->answer);
 }
 
@@ -100,6 +111,7 @@ int invitee_invite(struct invitee *v, struct dsdn_error *error)
         i->expires_ms = clock_time() + v->organizer->options->expires_ms;
     }
     invitation_format(i, word);
+    v->is_printed = true;
     int rc = save(v, error);
     return rc ? rc : print_word(i->address, word, error);
 }
@@ -122,7 +134,7 @@ static int await_answer(struct invitee *v, struct dsdn_carry *carrier)
 }
 
 /* On a new connection, because the name may have moved to another machine. */
-static bool call(struct invitee *v, struct dsdn_view request)
+bool invitee_call(struct invitee *v, struct dsdn_view request)
 {
     struct dsdn_carry_expect expect = {.plain = false};
     struct dsdn_carry *carrier = NULL;
@@ -140,7 +152,15 @@ static bool call(struct invitee *v, struct dsdn_view request)
 
 bool invitee_runs(struct invitee *v)
 {
-    return call(v, VITALS_REQUEST) && v->answer.len && *v->answer.bytes == '{';
+    return invitee_call(v, VITALS_REQUEST) && v->answer.len && *v->answer.bytes == '{';
+}
+
+bool validator_runs(struct organizer *g, const uint8_t key[32])
+{
+    struct invitee v;
+    bool runs = invitee_of(&v, g, key) && invitee_runs(&v);
+    invitee_close(&v);
+    return runs;
 }
 
 bool invitee_try(struct invitee *v, enum invitation_step step, struct dsdn_view body)
@@ -148,7 +168,7 @@ bool invitee_try(struct invitee *v, enum invitation_step step, struct dsdn_view 
     struct dsdn_buffer request = {NULL, 0, 0};
     bool answered =
         !invitation_write_request(&v->invitation, &v->organizer->key, step, body, &request, &v->why) &&
-        call(v, (struct dsdn_view){request.bytes, request.len});
+        invitee_call(v, (struct dsdn_view){request.bytes, request.len});
     dsdn_buffer_free(&request);
     if (!answered) return false;
     if (!invitation_read_answer(&v->invitation, step, (struct dsdn_view){v->answer.bytes, v->answer.len},
@@ -158,59 +178,113 @@ bool invitee_try(struct invitee *v, enum invitation_step step, struct dsdn_view 
     }
     memmove(v->answer.bytes, body.bytes, body.len);
     v->answer.len = body.len;
+    v->failing_since_ms = 0;
     return true;
 }
 
-struct patience {
-    uint64_t begun_ms;
-    struct dsdn_error told;
-};
-
-static int pause_after_failure(struct invitee *v, struct patience *p, struct dsdn_error *error)
+int invitee_try_greeting(struct invitee *v, struct dsdn_error *error)
 {
-    if (clock_ticks() - p->begun_ms > QUIET_MS && strcmp(p->told.message, v->why.message) != 0) {
-        say("waiting for %s: %s", v->invitation.address, v->why.message);
-        if (!p->told.code && !dsdn_zero32(v->key))
-            say("if the machine that used this invitation is gone, remove %s and start again", v->path);
-        p->told = v->why;
+    const struct dsdn_view nothing = {NULL, 0};
+    char key[65];
+    if (!dsdn_zero32(v->key)) return DSDN_OK;
+    int rc = invitation_check_time(&v->invitation, clock_time(), error);
+    if (rc || !invitee_try(v, INVITATION_HELLO, nothing)) return rc;
+    if (v->answer.len != 32 || !dsdn_key_valid(v->answer.bytes))
+        return dsdn_fail(error, DSDN_E_MALFORMED, "%s did not answer with a public key",
+                         v->invitation.address);
+    memcpy(v->key, v->answer.bytes, 32);
+    if (!invitee_try(v, INVITATION_HELLO, nothing)) { /* now TLS must prove that it has this key */
+        memset(v->key, 0, 32);
+        return DSDN_OK;
     }
-    int rc = DSDN_OK;
-    for (uint64_t end_ms = clock_ticks() + PAUSE_MS; !rc && clock_ticks() < end_ms;)
-        rc = organizer_wait(v->organizer, error);
-    return rc ? rc : invitation_check_time(&v->invitation, clock_time(), error);
+    dsdn_hex_encode(v->key, 32, key);
+    rc = save(v, error);
+    if (!rc) say("%s has the key %s", v->invitation.address, key);
+    return rc;
+}
+
+/* ---- machines that need no invitation ---- */
+
+static bool is_ours(const struct invitee *v, const struct dsdn_row_node *n)
+{
+    const uint8_t *wallet = v->organizer->key.public_key;
+    if (v->invitation.role == INVITED_VALIDATOR)
+        return hosts_delegated(organizer_state(v->organizer), wallet, n->id) != 0;
+    return n->role == DSDN_NODE_ROLE_STORAGE && n->status != DSDN_NODE_CLOSED &&
+           dsdn_equal32(n->operator, wallet);
+}
+
+static bool try_our_keys(struct invitee *v, bool registered_here)
+{
+    for (uint32_t row = 0; row < organizer_state(v->organizer)->tables[dsdn_TABLE_node].row_end; row++) {
+        const struct dsdn_state *s = organizer_state(v->organizer); /* each call follows the log */
+        if (!dsdn_table_live(&s->tables[dsdn_TABLE_node], row) || !is_ours(v, dsdn_node_at(s, row))) continue;
+        memcpy(v->key, dsdn_node_at(s, row)->id, 32);
+        if (is_registered_at(v->organizer, v->key, v->invitation.address) == registered_here &&
+            invitee_runs(v))
+            return true;
+    }
+    memset(v->key, 0, 32);
+    return false;
+}
+
+/* A machine may have registered under another of its names. */
+enum runs invitee_recognize(struct invitee *v)
+{
+    if (!dsdn_zero32(v->key) || !invitee_runs(v)) return RUNS_UNKNOWN;
+    if (!try_our_keys(v, true) && !try_our_keys(v, false)) return RUNS_OTHER;
+    invitee_finish(v);
+    return RUNS_OURS;
+}
+
+/* ---- waiting ---- */
+
+uint64_t invitee_failing_ms(struct invitee *v)
+{
+    if (!v->failing_since_ms) v->failing_since_ms = clock_ticks();
+    return clock_ticks() - v->failing_since_ms;
+}
+
+int invitee_keep_waiting(struct invitee *v, struct dsdn_error *error)
+{
+    if (invitee_failing_ms(v) > QUIET_MS && strcmp(v->told.message, v->why.message) != 0) {
+        say("waiting for %s: %s", v->invitation.address, v->why.message);
+        if (v->is_invited && !dsdn_zero32(v->key))
+            say("if the machine that used this invitation is gone, join with a backup of its key; without one, remove %s and start again",
+                v->path);
+        v->told = v->why;
+    }
+    return v->is_invited ? invitation_check_time(&v->invitation, clock_time(), error) : DSDN_OK;
+}
+
+static int pause_after_failure(struct invitee *v, struct dsdn_error *error)
+{
+    int rc = organizer_pause(v->organizer, error);
+    return rc ? rc : invitee_keep_waiting(v, error);
 }
 
 int invitee_ask(struct invitee *v, enum invitation_step step, struct dsdn_view body, struct dsdn_error *error)
 {
-    struct patience p = {clock_ticks(), DSDN_ERROR_INIT};
     int rc = invitation_check_time(&v->invitation, clock_time(), error);
-    while (!rc && !invitee_try(v, step, body)) rc = pause_after_failure(v, &p, error);
+    while (!rc && !invitee_try(v, step, body)) rc = pause_after_failure(v, error);
     return rc;
 }
 
 int invitee_start(struct invitee *v, enum invitation_step step, struct dsdn_view body,
                   struct dsdn_error *error)
 {
-    struct patience p = {clock_ticks(), DSDN_ERROR_INIT};
     int rc = DSDN_OK;
-    for (; !rc && !invitee_runs(v); rc = pause_after_failure(v, &p, error))
+    for (; !rc && !invitee_runs(v); rc = pause_after_failure(v, error))
         v->is_told = v->is_told || invitee_try(v, step, body);
     return rc;
 }
 
 int invitee_greet(struct invitee *v, struct dsdn_error *error)
 {
-    const struct dsdn_view nothing = {NULL, 0};
-    char key[65];
-    if (!dsdn_zero32(v->key)) return DSDN_OK;
-    int rc = invitee_ask(v, INVITATION_HELLO, nothing, error);
-    if (rc) return rc;
-    if (v->answer.len != 32 || !dsdn_key_valid(v->answer.bytes))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "%s did not answer with a public key",
-                         v->invitation.address);
-    memcpy(v->key, v->answer.bytes, 32);
-    rc = invitee_ask(v, INVITATION_HELLO, nothing, error); /* now TLS proves that it has this key */
-    dsdn_hex_encode(v->key, 32, key);
-    if (!rc) say("%s has the key %s", v->invitation.address, key);
-    return rc ? rc : save(v, error);
+    int rc = invitee_try_greeting(v, error);
+    while (!rc && dsdn_zero32(v->key)) {
+        rc = pause_after_failure(v, error);
+        if (!rc) rc = invitee_try_greeting(v, error);
+    }
+    return rc;
 }

@@ -1,5 +1,6 @@
 /* main.c: dsdn-host: its commands and options. */
 #include "apps/cli/daemon.h"
+#include "apps/coordinator/gas_price.h"
 #include "apps/host/commands.h"
 #include "apps/validator/duty_options.h"
 #include "log/key_file.h"
@@ -46,11 +47,18 @@ int load_or_make_key(const char *path, struct dsdn_sign_key *key, struct dsdn_er
 
 /* ---- the command line ---- */
 
-enum { RUN = 1, CREATE = 2, ADMIT = 4, ADOPT = 8, RERUN = 16, INVITES = CREATE | ADMIT | ADOPT };
+enum { RUN = 1, CREATE = 2, ADMIT = 4, ADOPT = 8, RERUN = 16, UNJAIL = 32, INVITES = CREATE | ADMIT | ADOPT };
 
 static bool read_power(void *options, const char *text)
 {
-    return cli_tokens(text, &((struct options *)options)->power);
+    struct options *o = options;
+    o->has_power = true;
+    return cli_tokens(text, &o->power) && o->power;
+}
+
+static bool read_gas_price(void *options, const char *text)
+{
+    return gas_price_parse(text, &((struct options *)options)->coordinator.gas_price_nano);
 }
 
 static bool read_expires(void *options, const char *text)
@@ -87,15 +95,22 @@ static const struct cli_option rows[] = {
      "maximum time to wait for more transactions before publishing a batch (1000)", NULL},
     {"idle", 0, CLI_SMALL, "MS", AT(coordinator.idle_ms), 1, 86400000, RUN, NULL, NULL,
      "publish an empty batch after this long without a batch (60000)", NULL},
+    {"gas-price", 0, CLI_READ, "UTIA", 0, 0, 0, RUN, NULL, NULL,
+     "price per unit of gas for batches, such as 0.004 (the Celestia node's estimate)", read_gas_price},
     VALIDATOR_DUTY_OPTIONS(RUN, RUN),
     DAEMON_STATE_DIR(RUN),
     DAEMON_LOG_OPTIONS(RUN),
-    {"home", 0, CLI_TEXT, "DIR", AT(home), 0, 0, INVITES, "DSDN_HOME", "DIR", "the wallet's home (~/.dsdn)",
-     NULL},
+    {"home", 0, CLI_TEXT, "DIR", AT(home), 0, 0, INVITES | UNJAIL, "DSDN_HOME", "DIR",
+     "the wallet's home (~/.dsdn)", NULL},
     {"expires", 0, CLI_READ, "DURATION", 0, 0, 0, INVITES, NULL, NULL, "lifetime of a new invitation (24h)",
      read_expires},
     {"power", 0, CLI_READ, "TOKENS", 0, 0, 0, CREATE | ADMIT, NULL, NULL,
-     "what the wallet delegates to each new validator (10000000)", read_power},
+     "what the wallet delegates to each new validator (10000000; to a spare, four fifths of that)",
+     read_power},
+    {"spare", 0, CLI_FLAG, NULL, AT(spare), 0, 0, ADMIT, NULL, NULL,
+     "the new host ranks below every member, and takes a lost one's place by itself", NULL},
+    {"dry-run", 0, CLI_FLAG, NULL, AT(dry_run), 0, 0, ADMIT | ADOPT | UNJAIL, NULL, NULL,
+     "only show the cost", NULL},
     {"watch-bond", 0, CLI_FLAG, NULL, AT(watch_bond), 0, 0, ADOPT, NULL, NULL,
      "also send each new node the bond that lets it challenge false results", NULL},
     {"founders", 0, CLI_TEXT, "DIR", AT(founders), 0, 0, CREATE, NULL, "DIR",
@@ -121,15 +136,18 @@ static const struct cli_command commands[] = {
      .run = command_create},
     {"replace", ADMIT, 1, 2, "replace HOST|VALIDATOR [NEW_HOST]",
      "Prints an invitation for a new host, by default at the lost one's address. Then it pays the new validator's stake,\n"
-     "moves the wallet's delegation to it, and waits until it is in the committee and the quorum set.",
+     "moves the wallet's delegation to it, and waits until it does all duties and has the whole history.\n"
+     "If NEW_HOST is a spare, it is promoted without an invitation.",
      .run = command_replace},
-    {"add", ADMIT, 1, 1, "add HOST",
+    {"add", ADMIT, 1, 1, "add [--spare] HOST",
      "Prints an invitation for a further validator, pays its stake, and delegates to it.",
      .run = command_add},
+    {"unjail", UNJAIL, 1, 1, "unjail HOST",
+     "Asks a jailed host that runs again to leave jail now, and gives it the fee.", .run = command_unjail},
     {"adopt", ADOPT, 1, 64, "adopt HOST...",
      "Prints an invitation for a storage node on each host, and then stakes for the nodes and registers them.",
      .run = command_adopt},
-    {"join", RUN, 1, 1, "join INVITATION --da URL\njoin TICKET --da URL --address HOST [--key FILE]",
+    {"join", RUN, 1, 2, "join INVITATION --da URL\njoin TICKET --da URL --address HOST [--key FILE]",
      "Makes a key, follows the wallet that printed the invitation, and then does what `run` does. With a ticket, the\n"
      "key must exist, and staking is up to you.",
      .run = command_run},
@@ -145,7 +163,8 @@ static const struct cli_summary overview[] = {
     {"Where your wallet is", NULL},
     {"create", "Open a network"},
     {"replace", "Replace a lost host"},
-    {"add", "Add a validator"},
+    {"add", "Add a validator or a spare"},
+    {"unjail", "Release a host from jail"},
     {"adopt", "Add storage nodes"},
     {"On a validator's host", NULL},
     {"join", "Join with an invitation, and run"},

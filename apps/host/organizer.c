@@ -2,14 +2,13 @@
 
 #include "log/key_file.h"
 #include "log/private_dir.h"
-#include "roles/delegation/queries.h"
 #include "services/host/p2p/peering.h"
 #include "services/host/tickets.h"
 #include "sinks/committee/members.h"
 
 #include <stdlib.h>
 
-enum { WAIT_MS = 200 };
+enum { WAIT_MS = 200, PAUSE_MS = 1000 };
 
 void say_notice(void *self, enum dsdn_notice_level level, const char *text)
 {
@@ -58,11 +57,11 @@ int organizer_connect(struct organizer *g, const char *ticket, struct dsdn_error
     return rc ? rc : agent_begin(g->client, AGENT_READS, error);
 }
 
-int organizer_wait(struct organizer *g, struct dsdn_error *error)
+int organizer_pause(struct organizer *g, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    if (!g->client) clock_sleep(WAIT_MS);
-    for (uint64_t end_ms = clock_ticks() + WAIT_MS; g->client && !rc && clock_ticks() < end_ms;)
+    if (!g->client) clock_sleep(PAUSE_MS);
+    for (uint64_t end_ms = clock_ticks() + PAUSE_MS; g->client && !rc && clock_ticks() < end_ms;)
         rc = agent_turn(g->client, WAIT_MS, error);
     return rc;
 }
@@ -84,45 +83,11 @@ int organizer_write(struct organizer *g, organizer_step *step, void *self, struc
     return rc ? rc : change_use(g, AGENT_READS, error);
 }
 
-/* ---- power ---- */
-
-uint64_t power_of(const struct dsdn_state *s, const uint8_t validator[32])
+bool is_registered_at(const struct organizer *g, const uint8_t key[32], const char *address)
 {
-    uint32_t row = dsdn_sys_validator_find(s, validator);
-    return row == DSDN_NO_ROW ? 0 : dsdn_sys_validator_at(s, row)->stake;
-}
-
-static int send_delegation(struct organizer *g, void *self, struct dsdn_error *error)
-{
-    const struct dsdn_ev_delegated *e = self;
-    if (dsdn_delegation_of(organizer_state(g), g->key.public_key, e->validator)) return DSDN_OK;
-    return agent_do(g->client, dsdn_EVENT_delegated, e, error);
-}
-
-int organizer_delegate(struct organizer *g, const uint8_t validator[32], struct dsdn_error *error)
-{
-    struct dsdn_ev_delegated e = {.validator = validator, .amount.units = g->options->power};
-    return organizer_write(g, send_delegation, &e, error);
-}
-
-/* Rewards raise a delegation's value between two epochs, so the power is compared with half of it. */
-int organizer_await_power(struct organizer *g, const uint8_t validator[32], struct dsdn_error *error)
-{
-    int rc = DSDN_OK;
-    for (bool told = false; !rc; told = true) {
-        const struct dsdn_state *s = organizer_state(g);
-        const struct dsdn_row_delegation *d = dsdn_delegation_of(s, g->key.public_key, validator);
-        if (!d) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the delegation is gone; run this command again");
-        if (!d->pending &&
-            power_of(s, validator) >= own_stake(s, validator) + dsdn_delegation_value(s, d) / 2)
-            break;
-        if (!told)
-            say("waiting for the delegation to count, for about %lld to %lld s",
-                (long long)DSDN_SETTING(s, validator_epoch_ms) / 1000,
-                2 * (long long)DSDN_SETTING(s, validator_epoch_ms) / 1000);
-        rc = organizer_wait(g, error);
-    }
-    return rc;
+    char registered[INVITATION_ADDRESS_CAP];
+    return follower_address(&g->client->follower, key, registered, sizeof registered) &&
+           strcasecmp(registered, address) == 0;
 }
 
 /* ---- tickets ---- */

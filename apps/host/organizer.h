@@ -5,10 +5,9 @@
 
 #include "apps/host/commands.h"
 #include "client/agent.h"
+#include "client/wallet/hosts.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
-
-#define FEE_MONEY (100 * TOKEN) /* for a new validator or founder */
 
 enum { MEMBER_TEXT_CAP = 65 + INVITATION_ADDRESS_CAP /* KEY@HOST:PORT */ };
 
@@ -25,15 +24,11 @@ int organizer_close(struct organizer *g, int rc);
 /* ticket NULL: the home's network. */
 int organizer_connect(struct organizer *g, const char *ticket, struct dsdn_error *error);
 
-/* Follows the log for a moment. */
-int organizer_wait(struct organizer *g, struct dsdn_error *error);
+/* Follows the log for a second. */
+int organizer_pause(struct organizer *g, struct dsdn_error *error);
 /* Calls `step` with the lock and the newest state.  It is called again if its transaction was overtaken. */
 typedef int organizer_step(struct organizer *g, void *self, struct dsdn_error *error);
 int organizer_write(struct organizer *g, organizer_step *step, void *self, struct dsdn_error *error);
-
-/* Delegates --power, unless the wallet has a delegation to this validator. */
-int organizer_delegate(struct organizer *g, const uint8_t validator[32], struct dsdn_error *error);
-int organizer_await_power(struct organizer *g, const uint8_t validator[32], struct dsdn_error *error);
 
 /* A ticket that names the committee's members. */
 int organizer_ticket(const struct organizer *g, char text[TICKET_TEXT_CAP], struct dsdn_error *error);
@@ -50,7 +45,7 @@ static inline uint64_t own_stake(const struct dsdn_state *s, const uint8_t key[3
     return dsdn_stake_of(s, key, key, DSDN_NODE_ROLE_VALIDATOR);
 }
 
-uint64_t power_of(const struct dsdn_state *s, const uint8_t validator[32]);
+bool is_registered_at(const struct organizer *g, const uint8_t key[32], const char *address);
 /* dsdn_options.notice */
 void say_notice(void *self, enum dsdn_notice_level level, const char *text);
 /* One line of standard output, at once. */

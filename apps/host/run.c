@@ -77,8 +77,13 @@ int command_run(void *options, const struct cli_arguments *arguments, struct dsd
     static struct launch l;
     struct options *o = options;
     struct host_options *h = &o->validator.host;
-    const char *word = arguments->cnt ? arguments->items[0] : h->peering.join;
+    /* A printed line has an address, or "ticket", before its word. */
+    const char *word = arguments->cnt ? arguments->items[arguments->cnt - 1] : h->peering.join;
     bool is_invited = word && invitation_is_meant(word);
+    if (arguments->cnt == 2 &&
+        (is_invited ? !strchr(arguments->items[0], ':') : strcmp(arguments->items[0], "ticket") != 0))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "give one invitation or ticket; if it was wrapped, put its lines in quotes");
     if (!h->da)
         return dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of this host's Celestia node");
     if (dsdn_token_is_read_only(h->token_file)) /* it would look healthy until its turn to publish */

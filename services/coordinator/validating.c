@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "roles/committee/queries.h"
+#include "sinks/validator/release.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -111,7 +112,8 @@ bool validating_take(struct coordinator *c, struct dsdn_carry_in *in)
     struct validating *v = &c->validating;
     if (!v->validator || in->what != DSDN_CARRY_REQUEST) return false;
     if (vitals_take_request(&c->host, c->committee->carrier, in)) return true;
-    if (in->bytes.len < 4 || memcmp(in->bytes.bytes, "DSDW", 4) != 0) return false;
+    bool is_for_quorum = in->bytes.len >= 4 && memcmp(in->bytes.bytes, "DSDW", 4) == 0;
+    if (!is_for_quorum && !dsdn_release_is_meant(in->bytes)) return false;
     assert(v->frame_cnt < COMMITTEE_REQUESTS); /* each holds a slot of the carrier */
     v->frames[v->frame_cnt++] = *in;
     return true;

@@ -50,6 +50,7 @@ struct validator {
     struct {
         uint64_t priced_window, wait_until_ms; /* the window for which the sources were asked, and how long its report waits */
         uint64_t made;
+        uint64_t agreed_release; /* see dsdn_release_due */
         struct dsdn_trouble missing, other_roots;
     } reports;
 
@@ -81,6 +82,8 @@ void validator_execute(struct validator *p, const struct dsdn_state *s);
 /* reports.c: two duties, and what is checked after each batch. */
 void validator_report(struct validator *p, const struct dsdn_state *s);
 void validator_unjail(struct validator *p, const struct dsdn_state *s);
+/* Writes the answer to a request of sinks/validator/release.h into p->answer. */
+int validator_answer_release(struct validator *p, struct dsdn_view request, struct dsdn_error *error);
 void validator_watch_reports(struct validator *p, const struct dsdn_state *s);
 /* True: it has given a reason for not being ready. */
 bool validator_jail_health(const struct validator *p, struct health *h);

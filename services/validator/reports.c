@@ -3,6 +3,7 @@
 
 #include "log/text/paths.h"
 #include "roles/duty/queries.h"
+#include "sinks/validator/release.h"
 #include "sinks/validator/report.h"
 #include "statemachine/clock.h"
 #include "views/amounts.h"
@@ -53,8 +54,21 @@ void validator_report(struct validator *p, const struct dsdn_state *s)
 void validator_unjail(struct validator *p, const struct dsdn_state *s)
 {
     struct dsdn_duty duty;
-    if (dsdn_unjail_due(s, p->key.public_key, &duty) && dsdn_outbox_put(p->outbox, &duty, &(struct dsdn_ev_unjail_requested){.max_fee = 0}))
-        dsdn_line(&p->host->lines, DSDN_INFO, "report", "the time in jail is over; asking to be released");
+    struct dsdn_ev_unjail_requested e = {.max_fee.units = 0};
+    if (dsdn_release_due(s, p->key.public_key, p->reports.agreed_release, &duty, &e.max_fee.units) && dsdn_outbox_put(p->outbox, &duty, &e))
+        dsdn_line(&p->host->lines, DSDN_INFO, "report", "%s; asking to be released",
+                  e.max_fee.units ? "the main delegator wants the fee paid" : "the time in jail is over");
+}
+
+int validator_answer_release(struct validator *p, struct dsdn_view request, struct dsdn_error *error)
+{
+    char answer[120];
+    const struct dsdn_state *s = p->host->has_state && p->host->phase == HOST_LIVE ? host_state(p->host) : NULL;
+    const char *refusal = s ? dsdn_release_refusal(s, p->key.public_key, request.bytes) : "it is still reading the log";
+    if (!refusal) p->reports.agreed_release = dsdn_standing_of(s, p->key.public_key)->jailed_until;
+    (void)snprintf(answer, sizeof answer, DSDN_RELEASE_MAGIC "%s", refusal ? refusal : DSDN_RELEASE_AGREED);
+    p->answer.len = 0;
+    return dsdn_buffer_add(&p->answer, (const uint8_t *)answer, strlen(answer), error);
 }
 
 static void compare_roots(struct validator *p, const struct dsdn_state *s)

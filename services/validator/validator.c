@@ -7,6 +7,7 @@
 #include "roles/committee/queries.h"
 #include "roles/dsdn.h"
 #include "services/host/companion.h"
+#include "sinks/validator/release.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -388,7 +389,7 @@ static int companion_open(void *self, struct dsdn_error *error)
 static int companion_answer(void *self, uint64_t from, struct dsdn_view frame, struct dsdn_view *out, struct dsdn_error *error)
 {
     struct validator *p = self;
-    int rc = validator_answer(p, from, frame, error);
+    int rc = dsdn_release_is_meant(frame) ? validator_answer_release(p, frame, error) : validator_answer(p, from, frame, error);
     *out = (struct dsdn_view){p->answer.bytes, p->answer.len};
     return rc;
 }

@@ -48,18 +48,6 @@ bool dsdn_next_offence_closes(const struct dsdn_state *s, const uint8_t validato
            dsdn_head(s)->time_ms <= dsdn_capped_add(standing->earlier_offence_ms, dsdn_whole(DSDN_SETTING(s, fault_window_ms)));
 }
 
-bool dsdn_unjail_due(const struct dsdn_state *s, const uint8_t validator[32], struct dsdn_duty *duty)
-{
-    const struct dsdn_row_standing *standing = dsdn_standing_of(s, validator);
-    if (!standing || !standing->jailed_until || standing->jailed_until > dsdn_clock_latest(s)) return false;
-    if (dsdn_sys_validator_find(s, validator) == DSDN_NO_ROW) return false; /* with too little stake it has no free allowance */
-    /* Whatever keeps its reports out of the log may still be there.  Only the operator can decide to risk the key. */
-    if (dsdn_next_offence_closes(s, validator)) return false;
-    *duty = (struct dsdn_duty){
-        .event = dsdn_EVENT_unjail_requested, .subject = standing->jailed_until, .force_after_ms = DSDN_DUTY_FORCE_MS, .urgent = true};
-    return true;
-}
-
 bool dsdn_report_contradicts(const struct dsdn_state *s, const uint8_t validator[32], const struct dsdn_declared *own)
 {
     const struct dsdn_row_standing *standing = dsdn_standing_of(s, validator);

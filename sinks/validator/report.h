@@ -19,9 +19,6 @@ bool dsdn_report_due(const struct dsdn_state *s, const uint8_t validator[32], ui
 /* dsdn_next_offence_closes: the validator has two offences that still count. */
 bool dsdn_next_offence_closes(const struct dsdn_state *s, const uint8_t validator[32]);
 
-/* dsdn_unjail_due: the validator is in jail, and can leave without a fee and without risking its key. */
-bool dsdn_unjail_due(const struct dsdn_state *s, const uint8_t validator[32], struct dsdn_duty *duty);
-
 /* dsdn_report_contradicts: the validator's latest report names the batch of `own`, but another root. */
 bool dsdn_report_contradicts(const struct dsdn_state *s, const uint8_t validator[32], const struct dsdn_declared *own);
 

@@ -4,6 +4,7 @@
 
 #include "roles/duty/duty.h"
 #include "roles/economy/queries.h"
+#include "sinks/validator/release.h"
 #include "sinks/validator/report.h"
 
 #define BIT(validator) (1u << (validator))
@@ -200,14 +201,14 @@ static void the_program_does_not_risk_a_third_offence(void **unused)
     chain_set(&c, "jail_ms", WINDOW);
     chain_set(&c, "fault_window_ms", 60 * WINDOW);
     pass_windows(&c, BIT(V0), 18);
-    assert_true(dsdn_unjail_due(chain_state(&c), key_bytes(&c, V1), &duty));
+    assert_true(dsdn_release_due(chain_state(&c), key_bytes(&c, V1), 0, &duty, &(uint64_t){0}));
     return_from_jail(&c, V1);
     pass_windows(&c, BIT(V0), 18);
     assert_int_equal(standing(&c, V1)->offences, 2);
     wait_ms(&c, standing(&c, V1)->earlier_offence_ms + 60 * WINDOW - c.time_ms);
-    assert_false(dsdn_unjail_due(chain_state(&c), key_bytes(&c, V1), &duty));
+    assert_false(dsdn_release_due(chain_state(&c), key_bytes(&c, V1), 0, &duty, &(uint64_t){0}));
     wait_ms(&c, 1);
-    assert_true(dsdn_unjail_due(chain_state(&c), key_bytes(&c, V1), &duty));
+    assert_true(dsdn_release_due(chain_state(&c), key_bytes(&c, V1), 0, &duty, &(uint64_t){0}));
     chain_close(&c);
 }
 

@@ -15,7 +15,7 @@ endforeach()
 
 file(GLOB scenario_sources CONFIGURE_DEPENDS *.c abuses/*.c bench/*.c scenarios/*.c faults/*.c players/*.c year/*.c)
 add_executable(dsdn-simulator ${scenario_sources})
-target_link_libraries(dsdn-simulator PRIVATE dsdn_simulator dsdn_deploy test_fortified)
+target_link_libraries(dsdn-simulator PRIVATE dsdn_simulator dsdn_deploy dsdn_wallet test_fortified)
 set_property(SOURCE faults/campaign.c platform/harsh.c PROPERTY COMPILE_DEFINITIONS DSDN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 # Each line SCENARIO(name, seeds) is a test.

@@ -3,11 +3,13 @@
 #include "tests/simulator/scenarios/desk.h"
 
 #include "client/agent.h"
+#include "client/wallet/hosts.h"
 #include "log/key_file.h"
 #include "roles/committee/queries.h"
 #include "roles/dsdn.h"
 #include "roles/duty/queries.h"
 #include "services/host/agreement.h"
+#include "sinks/join/signers.h"
 
 enum { HOSTS = 4, FOUNDERS = 3, NEWCOMERS = 9 };
 #define DELEGATION (10000000 * TOKEN)
@@ -290,7 +292,7 @@ SCENARIO(membership_renews_a_share, 1)
         daemon_stop(network.members[3]);
         machine_remove(network.members[3]->machine, "data/keyring.journal");
         daemon_start(network.members[3]);
-        if (theft) sim_run(45 * MINUTE);
+        if (theft) sim_run((uint64_t)DSDN_SETTING(state(), ceremony_ms) * 3 / 2);
         SIM_CHECK(dsdn_head(state())->authority_epoch == before.authority_epoch,
                   "one member can have ceremonies repeated at will");
         SIM_AWAIT(!dsdn_equal32(dsdn_head(state())->authority, before.authority), 20 * MINUTE);
@@ -339,6 +341,77 @@ SCENARIO(membership_restores_two_hosts, 1)
     work_until(sim.now_ms + MINUTE);
     check_membership();
     replay_from_celestia();
+    network_end();
+}
+
+/* ---- a spare ---- */
+
+/* Before the others start, because here they have a list of the quorum's addresses. */
+static void make_spare_host(void)
+{
+    struct daemon *c = network.members[HOSTS] = daemon_new(DAEMON_COORDINATOR, "spare");
+    struct daemon *v = network.validators[HOSTS] = daemon_new(DAEMON_VALIDATOR, "spare-validator");
+    give_key(c, &network.users[net.used_keys]->key);
+    v->options.validator.key = c->key_file;
+    v->options.host.coordinator = c->url;
+    v->options.host.fallback = c->options.host.fallback = network.fallback;
+    stpcpy(stpcpy(strchr(network.fallback, 0), ","), v->address);
+}
+
+/* A light client needs the votes of over two thirds of the signers' weight. */
+static void check_roots_can_be_signed(void)
+{
+    struct dsdn_signers signers;
+    uint64_t all = 0, live = 0;
+    SIM_CHECK(!dsdn_signers_of(state(), &signers, NULL), "out of memory");
+    for (const struct dsdn_weighted_key *k = signers.validators; k < signers.validators + signers.cnt; k++) {
+        all += k->weight;
+        for (uint32_t i = 0; i <= HOSTS; i++)
+            if (daemon_live(network.validators[i]) && dsdn_equal32(k->key, key_of(i))) live += k->weight;
+    }
+    dsdn_signers_free(&signers);
+    SIM_CHECK(3 * live > 2 * all, "the running hosts cannot sign a root");
+}
+
+static void check_fallback_works(void)
+{
+    celestia.halted = true;
+    sim_run(2 * MINUTE);
+    const uint64_t before = daemon_log(network.members[HOSTS]).next;
+    SIM_AWAIT(daemon_log(network.members[HOSTS]).next > before + 2, 15 * MINUTE);
+    celestia.halted = false;
+    sim_run(10 * MINUTE);
+}
+
+SCENARIO(membership_with_a_spare_survives_two_losses, 1)
+{
+    create_network(seed, 0, 0);
+    make_spare_host();
+    network_start();
+    for (uint32_t i = 0; i < HOSTS; i++)
+        SUBMITS(network.operator, delegated, .validator = key_of(i), .amount.units = DELEGATION);
+    sim_run(15 * MINUTE);
+    new_staker(55000);
+    uint64_t power = hosts_spare_power(state(), &(struct host_wishes){.host_cnt = 0}, DELEGATION);
+    SUBMITS(network.operator, delegated, .validator = key_of(HOSTS), .amount.units = power);
+    sim_run(30 * MINUTE);
+    check_membership();
+
+    const uint64_t lost_ms = sim.now_ms;
+    destroy_host(1);
+    SIM_AWAIT(dsdn_committee_seated(state(), dsdn_head(state())->authority_epoch, key_of(HOSTS)),
+              15 * MINUTE);
+    sim_set_idle(10 * SECOND);
+    SIM_AWAIT(hosts_in_quorum(state(), key_of(HOSTS)), lost_ms + 5 * HOUR - sim.now_ms);
+    SIM_CHECK(dsdn_validator_jailed(state(), key_of(1)), "the lost host is not in jail");
+    sim_run(lost_ms + 24 * HOUR - sim.now_ms);
+    sim_set_idle(SECOND);
+
+    destroy_host(2);
+    work_until(sim.now_ms + 2 * MINUTE);
+    check_roots_can_be_signed();
+    check_fallback_works();
+    work_until(sim.now_ms + MINUTE);
     network_end();
 }
 
