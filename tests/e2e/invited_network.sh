@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs sections of docs/how-to/open-a-public-network.md as they are printed, with periods of seconds and the laptop behind NAT.
+# Runs sections of docs/how-to/open-a-public-network.md as they are printed, on the harsh test network, with the laptop behind NAT.
 # Source it after harness.sh, with the test's arguments.  $create_options and $host_options are added to `create` and `join`.
 hosts=(celestia v{1..8} node{1..4} stranger)
 # shellcheck source=tests/harsh/periods.sh
@@ -9,17 +9,19 @@ hosts=(celestia v{1..8} node{1..4} stranger)
 "$lab" home router drops && "$lab" behind router laptop && mkdir laptop || exit 1
 export N1=node1.lab N2=node2.lab N3=node3.lab N4=node4.lab LOST BACKUP
 unset QUORUM
-periods=$(harsh_parameters 500 validator_epoch_ms duty_ms ceremony_ms complaint_ms handoff_ms | xargs)
+block_ms=${DSDN_BLOCK_MS:-500}
+patience=$((patience * block_ms / 500))
+periods=$(harsh_parameters "$block_ms" | xargs)
 cat >bin/dsdn-host <<END
 #!/bin/bash
 case \$1 in
-create) set -- "\$@" ${create_options:-} --unsafe --parameter=ring_wait_ms=0 $periods ;;
-join | run) set -- "\$@" --idle 3000 ${host_options:-} ;;
+create) set -- "\$@" --unsafe $periods ${create_options:-} ;;
+join | run) set -- "\$@" $(harsh_pace "$block_ms") ${host_options:-} ;;
 esac
 exec "$1/dsdn-host" "\$@"
 END
 chmod +x bin/dsdn-host
-start_celestia 1000
+start_celestia "$block_ms" --keep "$(harsh_number window)"
 cp celestia/token.write laptop
 commands=0 wallet=
 
@@ -32,6 +34,8 @@ start_wallet() { # COMMAND
 }
 
 wallet_has_ended() { ! kill -0 "$wallet" 2>/dev/null; }
+
+kill_wallet() { kill -9 "$wallet" && wait "$wallet"; } 2>/dev/null
 
 await_wallet() {
     [ -n "$wallet" ] || return 0
@@ -64,10 +68,43 @@ follow_guide() { # SECTION [THE HOST "new"]
         done
     done
     await_wallet
+    [ "$1" != "Create the network" ] || outlive_window
 }
 
+celestia_info() { # MEMBER
+    on celestia curl -s -H "Authorization: Bearer $(<celestia/token.read)" \
+        -d '{"jsonrpc":"2.0","id":1,"method":"devnet.Info","params":[]}' "$CELESTIA" | jq ".result.$1"
+}
+
+is_pruned() { sleep 2 && (($(celestia_info tail) > $1)); } # HEIGHT
+
+# Waits until Celestia has pruned all that has happened.
+outlive_window() { await is_pruned "$(celestia_info head)" || give_up "Celestia does not prune"; }
+
 audit() {
-    cp laptop/.dsdn/genesis.json laptop
-    DA="celestia:$CELESTIA?namespace=$(jq -r .payload.da_namespace laptop/genesis.json)"
-    verify_log
+    run_step "dsdn-replay --verify $TICKET --require canonical --json" laptop
+    says '"first_seq":0,' laptop.out
+}
+
+refused() { # TEXT HOST COMMAND
+    ! on "$2" timeout "$patience" bash -c "$3" >out 2>err || fail "$3 succeeds"
+    says "$1" err
+}
+crash() { # HOST
+    # shellcheck disable=SC2086
+    kill -9 ${pids[$1]}
+    pids[$1]=
+    await is_silent "$1"
+}
+is_silent() { [ -z "$(on "$1" ss -Hltn)" ]; }
+
+# These read the log of v4, which has every batch.
+count() { dsdn-replay inspect v4/data/log --where "type == $1" | grep -c " OK "; } # EVENT
+payments() { echo "$(count Transfer) $(count Delegated) $(count Undelegated)"; }
+
+# A command of the wallet that has finished before succeeds again, without an invitation or a cost.
+is_free() { # COMMAND
+    run_step "$1" laptop
+    says "nothing to pay" laptop.err
+    ! grep -q dsdninvite laptop.out || fail "$1 invites again"
 }

@@ -33,8 +33,8 @@ give_up() { # REASON
     exit 1
 }
 
-start_celestia() { # BLOCK_MS
-    on celestia dsdn-devnet --chain-id celestia --listen "${CELESTIA#http://}" --blocks "every=$1" --first-blocks 3 --token-file token >devnet.log 2>&1 &
+start_celestia() { # BLOCK_MS OPTION...
+    on celestia dsdn-devnet --chain-id celestia --listen "${CELESTIA#http://}" --blocks "every=$1" --first-blocks 3 --token-file token "${@:2}" >devnet.log 2>&1 &
     until_says '"url"' devnet.log
     publish celestia/token.write
 }

@@ -10,20 +10,9 @@ host_options="--fallback-trigger-secs 30"
 node="--da $CELESTIA --token-file token.write"
 create="dsdn-host create my-network h1.lab h2.lab h3.lab h4.lab"
 
-refused() { # TEXT HOST COMMAND
-    ! on "$2" timeout "$patience" bash -c "$3" >out 2>err || fail "$3 succeeds"
-    says "$1" err
-}
-crash() { # HOST
-    # shellcheck disable=SC2086
-    kill -9 ${pids[$1]}
-    pids[$1]=
-    await is_silent "$1"
-}
-is_silent() { [ -z "$(on "$1" ss -Hltn)" ]; }
 interrupt_at() { # TEXT COMMAND
     until_says "$1" wallet.log
-    kill -9 "$wallet" && wait "$wallet" 2>/dev/null
+    kill_wallet
     start_wallet "$2"
 }
 
@@ -55,8 +44,8 @@ run_step "${joins[1]}" v1
 interrupt_at "wrote" "$create"
 interrupt_at "delegating" "$create"
 await_wallet
-count() { dsdn-replay inspect v1/data/log --where "type == $1" | grep -c " $2 "; } # EVENT OUTCOME
-[ "$(count Delegated OK)" = 4 ] || fail "there are $(count Delegated OK) delegations"
+outlive_window
+[ "$(count Delegated)" = 4 ] || fail "there are $(count Delegated) delegations"
 refused "already has a network" laptop "$create"
 refused "a daemon is running" laptop "dsdn-host replace h1.lab"
 refused "no validator is at" laptop "dsdn-host replace v8.lab"
@@ -105,7 +94,7 @@ until_shows v6 45831/status '"member":[1-9]'
 
 echo "$SECONDS s: an interrupted replacement"
 destroy v3
-replace="dsdn-host replace h3.lab v7.lab" transfers=$(count Transfer OK)
+replace="dsdn-host replace h3.lab v7.lab" transfers=$(count Transfer)
 start_wallet "$replace"
 join="dsdn-host join $(invitation 1) $node &"
 run_step "$join" v7
@@ -115,7 +104,7 @@ crash v7
 run_step "$join" v7
 interrupt_at "waiting for the delegation" "$replace"
 await_wallet
-[ "$(count Transfer OK) $(count Delegated OK) $(count StakeDeposited OK)" = "$((transfers + 1)) 6 2" ] || fail "something was paid twice"
+[ "$(count Transfer) $(count Delegated) $(count StakeDeposited)" = "$((transfers + 1)) 6 2" ] || fail "something was paid twice"
 audit
 
 # A service starts with its invitation each time, also after the committee has changed.

@@ -6,6 +6,10 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+# shellcheck source=tests/harsh/periods.sh
+. "$(dirname "$0")/../harsh/periods.sh"
+block_ms=${DSDN_BLOCK_MS:-500}
+mapfile -t periods < <(harsh_parameters "$block_ms")
 mapfile -t steps < <(sed -n '/^## Move a validator host to one port/,/^## /p' "$(dirname "$0")/../../docs/how-to/upgrade.md" |
     sed -n 's/^   \(mv\|cp\|dsdn-host\) /\1 /p')
 PATH=$(realpath "$1"):$PATH
@@ -35,7 +39,10 @@ stop() { # NAME...
 ((${#steps[@]} == 3)) || fail "the manual has other commands: ${steps[*]}"
 
 CELESTIA=http://127.0.0.1:$(free_port)
-devnet() { launch devnet . dsdn-devnet --listen "${CELESTIA#http://}" --home chain --blocks every=300 --first-blocks 3 --validators 1 --token-file token; }
+devnet() {
+    launch devnet . dsdn-devnet --listen "${CELESTIA#http://}" --home chain --blocks "every=$block_ms" --first-blocks 3 --validators 1 \
+        --token-file token --keep "$(harsh_number window)"
+}
 devnet
 hosts=(1 2 3) members=() validators=() peer=() witness=()
 for m in "${hosts[@]}"; do
@@ -50,10 +57,10 @@ for m in "${hosts[@]}"; do
 done
 for m in "${hosts[@]}"; do wait "${pid[c$m]}" || fail "the members made no key"; done
 succeeds dsdn-coordinator init --network ports --da "celestia:$CELESTIA?namespace=$(printf '%038d' 0)6473646e2d706f727473" --token-file token.write \
-    --committee 1/committee.json "${validators[@]}" -o genesis.json
+    --committee 1/committee.json "${validators[@]}" --unsafe "${periods[@]}" -o genesis.json
 
 list_quorum() { QUORUM=quorum:${witness[1]},${witness[2]},${witness[3]}; }
-quick=(--poll 100 --idle 1000 --fallback-trigger-secs 3 --mdns off)
+read -ra quick <<<"$(harsh_pace "$block_ms") --fallback-trigger-secs 3 --mdns off"
 two_daemons() { # HOST
     launch "c$1" "$1" dsdn-coordinator serve --genesis ../genesis.json --key validator.key --share share --committee committee.json --data data \
         --da "$CELESTIA" --token-file token.write --peers "${peer[$1]}" --listen "${peer[$1]}" --fallback "$QUORUM" "${quick[@]}"
@@ -89,6 +96,12 @@ survives_an_outage() {
 list_quorum
 for m in "${hosts[@]}"; do two_daemons "$m"; done
 grows
+celestia_info() { url=$CELESTIA call devnet.Info '[]' >info && number "$1" info; } # MEMBER
+opened=$(celestia_info head)
+until (($(celestia_info tail) > opened)); do
+    url=$CELESTIA call devnet.Produce "[$(($(harsh_number origin_lag_max) / 3))]" >/dev/null
+    grows
+done
 
 # ---- one host of each kind
 stop c1 v1

@@ -13,7 +13,7 @@ follow_guide "Back up the keys"
 follow_guide "Add storage nodes"
 ((commands <= 14)) || fail "the guide takes $commands commands"
 pasted=$(grep -E '^[a-z0-9,]+\$ ' "$root/docs/how-to/open-a-public-network.md" | grep -oE '\$[A-Z0-9]+' |
-    grep -vE '^.([HN][1-4]|HOST|LOST|CELESTIA|BACKUP)$' | sort -u | tr -d '$\n')
+    grep -vE '^.([HN][1-4]|HOST|LOST|SPARE|CELESTIA|BACKUP)$' | sort -u | tr -d '$\n')
 [ "$pasted" = INVITATIONTICKET ] || fail "the guide pastes $pasted"
 [ "$(jq -c '.payload | [.founder_m, (.founder_keys | length)]' laptop/.dsdn/genesis.json)" = '[3,5]' ] || fail "the founders are not three of five"
 ! grep -rqFf <(cat laptop/founders/*) v[1-4] || fail "a host has a founder's key"

@@ -4,7 +4,7 @@
 set -u
 # shellcheck source=tests/e2e/harness.sh
 . "$(dirname "$0")/harness.sh"
-create_options="--parameter={authority_timeout_ms=60000,fork_window=20,origin_lag_max=60}"
+create_options="--parameter=authority_timeout_ms=60000"
 # shellcheck source=tests/e2e/invited_network.sh
 . "$(dirname "$0")/invited_network.sh" "$@"
 mapfile -t remedy < <(sed -n '/^### Two validator hosts at once/,/^## /p' "$root/docs/how-to/rotate-keys.md" |

@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+# shellcheck source=tests/harsh/periods.sh
+. "$(dirname "$0")/../harsh/periods.sh"
 needs ip nft tc dnsmasq lab gnuplot python3
 bin=$(realpath "$1") soak=$(realpath "$(dirname "$0")/../../scripts/soak")
 work=$(mktemp -d) running='' patience=900
@@ -16,11 +18,12 @@ after_failure() { cat out err; tail -n 5 run/logs/*.log; exit 1; }
 touch out err
 succeeds python3 "$tests_folder/soak/test_rules.py"
 
-# An idle network needs three batches before the delegations count.
+block_ms=${DSDN_BLOCK_MS:-500}
+mapfile -t periods < <(harsh_parameters "$block_ms")
 mkdir bin && ln -s "$bin"/dsdn* bin && rm bin/dsdn-host
-printf '#!/bin/bash\ncase $1 in join | run) set -- "$@" --idle 3000 ;; esac\nexec %q "$@"\n' "$bin/dsdn-host" >bin/dsdn-host
+printf '#!/bin/bash\ncase $1 in join | run) set -- "$@" %s ;; esac\nexec %q "$@"\n' "$(harsh_pace "$block_ms")" "$bin/dsdn-host" >bin/dsdn-host
 chmod +x bin/dsdn-host
-command=("$soak" run --bin bin --rate 5 --calm 5s --longest-fault 8s --parameter ring_wait_ms=0 --parameter validator_epoch_ms=1000)
+command=("$soak" run --bin bin --rate 5 --calm 5s --longest-fault 8s --block-ms "$block_ms" --keep "$(harsh_number window)" "${periods[@]}")
 [ "${2:-}" = service ] || command+=(--no-service)
 sql() { python3 -c 'import sqlite3, sys; print(*sqlite3.connect("run/records.db", isolation_level=None).execute(sys.argv[1]).fetchone() or ())' "$1"; }
 

@@ -15,7 +15,7 @@ export DSDN_MDNS=off DSDN_PORT_MAPPING=off LANG=C
 patience=$((3 * patience)) # one command of the wallet waits for epochs and ceremonies
 
 # ---- settings; change them before open_network ----
-block_ms=500      # all periods follow it, and some cannot be shorter
+block_ms=${DSDN_BLOCK_MS:-500} # all periods follow it, and some cannot be shorter
 create_options=() # of `dsdn-host create`; a --parameter here overrides periods.txt
 host_options=()
 node_options=()
@@ -55,8 +55,8 @@ start_machine() { # NAME COMMAND...
 }
 
 start_host() { # NAME run, or NAME join INVITATION
-    start_machine "$1" dsdn-host "${@:2}" --da "$url" --token-file token.write --idle $(($(harsh_number idle) * block_ms)) \
-        --delay $((block_ms / 2)) --poll $((block_ms / 2)) "${host_options[@]}"
+    # shellcheck disable=SC2046
+    start_machine "$1" dsdn-host "${@:2}" --da "$url" --token-file token.write $(harsh_pace "$block_ms") "${host_options[@]}"
 }
 
 start_node() { # NAME OPTION...

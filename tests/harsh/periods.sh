@@ -17,3 +17,8 @@ harsh_parameters() { # BLOCK_MS [NAME...]
         echo "--parameter=$name=$value"
     done
 }
+
+# Prints the options with which a host or coordinator keeps to those periods.
+harsh_pace() { # BLOCK_MS
+    echo "--idle $(($(harsh_number idle) * $1)) --delay $(($1 / 2)) --poll $(($1 / 2))"
+}

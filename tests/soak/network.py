@@ -29,7 +29,6 @@ PORTS = {
     "auditor": 45833,
     **dict.fromkeys(("laptop", "operator", "server", "developer", "checker"), 0),
 }
-BLOCK_MS = 2600
 CELESTIA = "http://celestia.lab:26658"
 IMAGES = ("python", "machine-512")
 
@@ -54,8 +53,8 @@ class Network:
             step()
             self.records.set_note(what, 1)
 
-    def open(self, parameters: Sequence[str], with_service: bool) -> None:
-        self._start_celestia()
+    def open(self, parameters: Sequence[str], with_service: bool, block_ms: int, keep: int) -> None:
+        self._start_celestia(block_ms, keep)
         if self.records.note("ticket"):
             say("starting the network again")
             for host in self.validators:
@@ -72,6 +71,8 @@ class Network:
         self.await_ready()
 
     def audit_options(self) -> list[str]:
+        if self.records.note("--keep"):
+            return ["--verify", self.records.note("ticket")]
         return ["--verify", f"celestia:{CELESTIA}", "--genesis", self.genesis, *self.token]
 
     def await_ready(self) -> None:
@@ -97,9 +98,10 @@ class Network:
         checker.run("dsdn", "init", "--join", self.ticket, "--home", str(home))
         return lambda *words: checker.run("dsdn", *words, "--home", str(home), timeout=None)
 
-    def _start_celestia(self) -> None:
+    def _start_celestia(self, block_ms: int, keep: int) -> None:
         host = self.hosts["celestia"]
-        chain = ["--chain-id", "celestia", "--blocks", f"every={BLOCK_MS}", "--first-blocks", "3", "--home", "blocks"]
+        chain = ["--chain-id", "celestia", "--blocks", f"every={block_ms}", "--first-blocks", "3", "--home", "blocks"]
+        chain += ["--keep", str(keep)] if keep else []
         host.start("dsdn-devnet", "--listen", "0.0.0.0:26658", *chain, "--token-file", "token")
         persist(lambda: self.laptop.run("curl", "-s", CELESTIA), pause=0.2)
 

@@ -55,6 +55,14 @@ def parse_options() -> argparse.Namespace:
     add("--calm", metavar="TIME", type=duration, default="3m", help="the time between two faults (%(default)s)")
     add("--longest-fault", metavar="TIME", type=duration, default="90s", help="a fault lasts from a tenth of this to all (%(default)s)")
     add("--no-service", action="store_true", help="leave out the service, which needs QEMU and the images")
+    add("--block-ms", metavar="MS", type=int, default=2600, help="time between Celestia's blocks (2600)")
+    add(
+        "--keep",
+        metavar="BLOCKS",
+        type=int,
+        default=0,
+        help="Celestia prunes older blocks, and the audits read from the hosts (it keeps all)",
+    )
     add("--parameter", metavar="NAME=VALUE", action="append", default=[], help="a parameter that differs from the profile mainnet")
     add("--bin", metavar="DIR", type=lambda text: Path(text).resolve(), default=ROOT / "build/release/bin", help="the programs")
     add("--report", action="store_true", help="only print and plot what DIR has so far; also while it runs")
@@ -99,7 +107,7 @@ class Soak:
         never = threading.Event()
         for host in self.network.hosts.values():
             self.repeat("watch", 5, host.watch, never)
-        self.network.open(self.options.parameter, bool(self.service))
+        self.network.open(self.options.parameter, bool(self.service), self.options.block_ms, self.options.keep)
         self.payments.prepare()
         for load in self.loads:
             load.prepare()
@@ -239,7 +247,8 @@ def enter_lab(options: argparse.Namespace, records: Records) -> int:
         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
         raise Failure(f"another soak is running in {options.folder}") from None
-    for name, value in ("--rate", options.rate), ("--no-service", options.no_service), ("--parameter", " ".join(options.parameter)):
+    fixed = {"--rate": options.rate, "--no-service": options.no_service, "--parameter": " ".join(options.parameter), "--keep": options.keep}
+    for name, value in fixed.items():
         if records.note(name) not in (None, value):
             raise Failure(f"this run began with another {name}; give the same options again, or use a new folder")
         records.set_note(name, value)
