@@ -4,6 +4,7 @@
 #include "adapters/fallback/layer.h"
 #include "log/json_value.h"
 #include "services/coordinator/committee_private.h"
+#include "services/host/p2p/history.h"
 
 #include <sys/statvfs.h>
 
@@ -55,6 +56,15 @@ static void note_disk(struct coordinator *c, uint64_t now_ms, struct abilities *
     a->disk_runway_s = disk_trend_runway_s(&c->fitness.disk, a->disk_free_bytes, now_ms);
 }
 
+static void note_history(const struct coordinator *c, struct abilities *a)
+{
+    if (!c->host.p2p) return;
+    const struct history_status history = history_status(c->host.p2p);
+    a->can[DSDN_SERVES_HISTORY] = history.whole ? DSDN_PRESENT : DSDN_ABSENT;
+    a->heights_held = history.held;
+    a->heights = history.total;
+}
+
 /* /ready gives only one reason, which can hide others, so each part is asked. */
 static void note_faults(const struct coordinator *c, struct abilities *a)
 {
@@ -76,6 +86,7 @@ static void look_at_self(struct coordinator *c, uint64_t now_ms)
     *a = abilities_of_roles(true, c->validating.validator != NULL);
     note_account(c, now_ms, a);
     note_disk(c, now_ms, a);
+    note_history(c, a);
     note_faults(c, a);
     c->fitness.is_disk_full = a->disk_free_bytes < FULL_BYTES;
 }
