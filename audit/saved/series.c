@@ -15,7 +15,8 @@ enum {
     /* The batches between two snapshots have at least */
     INTERVAL_BYTES = 64 << 10, /* so many bytes, */
     LOG_PARTS = 32,            /* this part of the log so far, */
-    STATE_PARTS = 2,           /* and this part of the state's size: fewer are faster to apply again */
+    STATE_PARTS = 2,           /* and this part of the state's size, so that writing is a small part of the work */
+    LAST_STATE_PARTS = 16,     /* the only limit for a run's last one: fewer are faster to apply again */
     PAUSE_MS = 10000,
 };
 
@@ -155,7 +156,7 @@ static bool is_due(struct series *s, const struct dsdn_engine *engine, bool is_l
         if (!s->due_ms) s->due_ms = clock_ticks() + PAUSE_MS;
         wanted = wanted && !is_last && clock_ticks() >= s->due_ms;
     }
-    return wanted && since > dsdn_checkpoint_least_bytes(engine) / STATE_PARTS;
+    return wanted && since > dsdn_checkpoint_least_bytes(engine) / (is_last ? LAST_STATE_PARTS : STATE_PARTS);
 }
 
 void series_offer(struct series *s, struct dsdn_engine *engine, uint64_t settled, bool is_last)

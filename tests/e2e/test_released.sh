@@ -44,6 +44,21 @@ same "an archive with proofs" $published "$(root recorded.dsdn --genesis genesis
 same "a coordinator's log" $published "$(root coordinator/log --genesis genesis.json)"
 same "a follower's state" $published "$(root follower --genesis genesis.json)"
 
+# In batch 13 a validator declares a second, wrong root.  Release 0.3.0 overlooked it, and saved its progress beyond it.
+mkdir audit && tar -C audit -xzf audit-0.3.0.tar.gz
+"$bin/dsdn-replay" record audit/days -o audit/recording.dsdn --quiet 2>>messages
+verdict() {
+    "$bin/dsdn-replay" --verify --genesis audit/days/genesis.json "$@" >report 2>>messages || echo "status $?"
+    grep '^root:' report
+}
+fresh=$(verdict audit/days)
+same "a second root" "status 7" "$(head -n1 <<<"$fresh")"
+same "an interrupted audit" "$fresh" "$(verdict audit/log.dsdn --root-every 1 --state audit/interrupted --resume)"
+same "one of a recording" "$fresh" "$(verdict audit/recording.dsdn --root-every 1 --from seq:1 --state audit/bookmarked --resume)"
+rm "audit/days/$(sed -n '2s/ .*//p' audit/days/index.txt).dsdn" # now only the saved log has that batch
+for time in first second; do same "a daily audit, the $time time" "$fresh" "$(verdict audit/days --state audit/daily)"; done
+same "its old snapshots" "" "$(find audit/daily/audited -name '0.*')"
+
 "$bin/dsdn-devnet" --listen 127.0.0.1:0 --home devnet --blocks demand --skip-auth >devnet.out 2>>messages &
 for _ in $(seq 1200); do [ -s devnet.out ] && break; sleep 0.1; done
 url=$(sed -n 's/.*"url": *"\([^"]*\)".*/\1/p' devnet.out)
