@@ -158,38 +158,14 @@ static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
 
 /* ---- a span ---------------------------------------------------------------------------------- */
 
-static void add_counts(struct audited *sum, const struct audited *part)
-{
-    sum->events += part->events;
-    sum->bytes += part->bytes;
-    sum->signatures += part->signatures;
-    for (int i = 0; i < 32; i++) sum->event_id_sum[i] ^= part->event_id_sum[i];
-}
-
-struct audited run_audited_whole(const struct run *run)
-{
-    struct audited whole = run->done;
-    whole.first -= audited_batches(&run->earlier);
-    add_counts(&whole, &run->earlier);
-    return whole;
-}
-
-static void set_counts_aside(struct run *run)
-{
-    struct audited *done = &run->done;
-    run->earlier = (struct audited){.first = done->first, .next = done->next};
-    add_counts(&run->earlier, done);
-    done->events = done->bytes = done->signatures = 0;
-    memset(done->event_id_sum, 0, 32);
-}
-
 /* The span begins here: what is counted from now on is its own. */
 void run_enter_span(struct run *run)
 {
     if (run->options->receipts && !run->receipts) run->receipts = receipts_begin(run->session.engine);
     if (run->options->reexecute && !run->results) run->results = reexecution_new();
     const struct dsdn_state *state = dsdn_engine_state(run->session.engine);
-    set_counts_aside(run);
+    run->done.events = run->done.bytes = run->done.signatures = 0;
+    memset(run->done.event_id_sum, 0, 32);
     run->done.first = run->done.next = dsdn_head(state)->sequence;
     tallies_read(&run->before, state);
     run->in_span = true;
@@ -333,7 +309,6 @@ void run_reset(struct run *run)
     run->adopted = run->started = run->in_span = run->has_roots = run->has_digest = false;
     audited_free(&run->done);
     conduct_free(&run->conduct);
-    run->earlier = (struct audited){0};
     run->events_seen = 0;
     run->finding_cnt = run->wrong_gathered = run->evidence_gathered = 0;
     run->held.len = 0;

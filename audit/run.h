@@ -96,7 +96,6 @@ struct run {
     bool whole;           /* the replay came to the end of the span */
     bool started;         /* a first batch of the span may come: the fields below are valid */
     struct audited done;
-    struct audited earlier;  /* only counts: those of the batches before the span, unless the run was resumed */
     uint8_t fingerprint[32]; /* of the newest batch */
     struct tallies before;   /* outcomes before the span */
     struct monitor *monitor;    /* of --follow */
@@ -129,6 +128,8 @@ struct run {
 
 /* run_start gives the run its first state, and what is known about the batches before it. */
 int run_start(struct run *run, struct dsdn_error *error);
+/* run_may_skip is the number of batches, from the genesis on, for which its own snapshot may stand in. */
+uint64_t run_may_skip(const struct run *run);
 /* run_start_at_base does so without any saved progress, for a caller that joins ranges to it. */
 int run_start_at_base(struct run *run, struct dsdn_error *error);
 
@@ -146,9 +147,6 @@ void run_choose_checks(struct run *run, const struct dsdn_catalogue *catalogue, 
 
 /* run_count_batch counts and checks a batch that a follower has applied to the session's engine. */
 int run_count_batch(struct run *run, const struct dsdn_prepared *p, struct dsdn_error *error);
-
-/* A shallow copy of run->done that also counts the batches before the span. */
-struct audited run_audited_whole(const struct run *run);
 
 /* run_decide hands the facts to verdict_decide.  rc and failure are how the run has ended, or 0 if it came to its end.  It may
  * be called again when more is known.  Returns the code of run->verdict.status. */
@@ -178,7 +176,7 @@ void breach_locate(struct run *run, struct dsdn_error *breach);
 
 /* ---- watch.c ---- */
 
-/* watch_begin returns the watcher for the run's input, or NULL if the options need a replay of their own. */
+/* watch_begin returns the watcher for the run's input, or NULL if watching would be of no use. */
 struct watcher *watch_begin(struct run *run);
 /* watch_end comes when the source has been followed.  If it is `wanted` and all went as a replay would have gone,
  * the run keeps what was counted, and its session begins at the follower's state.  Otherwise the run is as new. */

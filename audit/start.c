@@ -4,7 +4,7 @@
  * --from checkpoint:FILE, or the state before a log that lacks its beginning.  It starts later only at a
  * state that it has computed from the base itself, together with all that it had found until then.  A period
  * moves the span that is counted and shown, and never the base. */
-#include "audit/run.h"
+#include "audit/saved/series.h"
 
 #include <assert.h>
 
@@ -29,10 +29,44 @@ int run_start_at_base(struct run *run, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+uint64_t run_may_skip(const struct run *run)
+{
+    const struct audit_options *o = run->options;
+    const bool takes_nothing_on_trust = run->signature_out || run->cosigners;
+    const bool needs_every_state = o->keep_checkpoints || o->repeat > 1;
+    const bool shows_span =
+        run->picture || run->hooks.self || o->receipts || o->reexecute || o->events_out || o->fingerprint;
+    if (!o->verify || takes_nothing_on_trust || needs_every_state || run->from.kind == PLACE_CHECKPOINT)
+        return 0;
+    return shows_span || span_first(run) ? span_first(run) : run->end - 1;
+}
+
+/* Only for a log that this program has derived.  In a file, the earlier batches may have changed since. */
+static struct dsdn_engine *restore_snapshot(struct run *run)
+{
+    struct input *in = &run->input;
+    struct series saved = {.run = run, .rules = {&in->genesis, in->catalogue}, .dir = run->options->state};
+    const struct dsdn_engine_options options = conditions_engine(&run->conditions);
+    if (in->kind != INPUT_DA || !saved.dir || in->source->first) return NULL;
+    return series_restore(&saved, in->source, run_may_skip(run), &options);
+}
+
+static int start_at_snapshot(struct run *run, struct dsdn_engine *state, struct dsdn_error *error)
+{
+    assert(!run->done.begin && !run->input.followed);
+    run->input.followed = state;
+    const int rc = session_adopt(&run->session, &run->input, error);
+    if (rc) return rc;
+    run->in_span = !span_first(run);
+    if (run->done.next == span_first(run)) run_enter_span(run);
+    return findings_gather(run, error);
+}
+
 int run_start(struct run *run, struct dsdn_error *error)
 {
     if (run->adopted) return findings_release(run, error);
     if (run->hooks.begin) return run->hooks.begin(run->hooks.self, run, error);
     if (run->options->resume && !run->resumed_ranges && resume_due(run)) return resume_load(run, error);
-    return run_start_at_base(run, error);
+    struct dsdn_engine *state = restore_snapshot(run);
+    return state ? start_at_snapshot(run, state, error) : run_start_at_base(run, error);
 }

@@ -1,16 +1,26 @@
 /* watch.c: a run that looks on while a follower applies the batches, instead of applying them again.
  *
  * It is only a short cut.  After a fault, or anything else that it cannot follow, it looks away, and the run
- * replays the log as if nobody had watched.  So every fault is found and reported by the replay. */
+ * replays the log as if nobody had watched.  So every fault is found and reported by the replay.
+ *
+ * A run for a period cannot look on, because its batches are known only afterwards.  With --state, a plain audit
+ * looks on in its place, only to keep the snapshots at which the period and later ones start. */
 #include "audit/heights/watcher.h"
 #include "audit/marks.h"
 #include "audit/saved/series.h"
 
 #include <stdlib.h>
 
+struct stand_in {
+    struct run run;
+    struct audit_options options;
+    const struct input *input; /* of the real run */
+};
+
 struct watch {
     struct watcher base;
     struct run *run;
+    struct stand_in *stand_in; /* which then has `run`; or NULL */
     struct series saved;
     bool looking;
     bool takeover; /* one of the batches was a failover */
@@ -38,6 +48,7 @@ static void opening(struct watcher *watcher, const struct dsdn_genesis *genesis,
     w->saved = (struct series){.run = run, .rules = {genesis, catalogue}, .dir = follow->dir};
     w->looking = w->marks && !catalogue->certified && (!o->receipts || catalogue_has(catalogue, CATALOGUE_MONEY)) &&
                  (!o->reexecute || catalogue_has(catalogue, CATALOGUE_COMPUTING));
+    if (w->stand_in && (w->stand_in->input->kind != INPUT_DA || w->stand_in->input->temporary)) w->looking = false;
     if (!w->looking) return;
     w->marks->cnt = 0;
     run_choose_checks(run, catalogue, genesis);
@@ -73,13 +84,6 @@ static void applied(struct watcher *watcher, struct dsdn_engine *engine, const s
 }
 
 /* ---- a log that earlier runs have begun ---- */
-
-/* The others need every batch, and a cosigner takes no saved count on trust. */
-static bool uses_snapshots(const struct run *run)
-{
-    const struct audit_options *o = run->options;
-    return o->verify && !run->picture && !o->receipts && !o->reexecute && !o->events_out && !o->fingerprint && !run->signature_out && !run->cosigners;
-}
 
 struct catch_up {
     struct watch *watch;
@@ -124,7 +128,7 @@ static struct dsdn_engine *restore(struct watcher *watcher, struct dsdn_store *l
     struct run *run = w->run;
     const struct rules *rules = &w->saved.rules;
     struct dsdn_source *source = NULL;
-    if (!w->looking || !settled || !uses_snapshots(run) || dsdn_store_source(log, &source, NULL)) return NULL;
+    if (!w->looking || !settled || run_may_skip(run) < settled || dsdn_store_source(log, &source, NULL)) return NULL;
     run_forget(run);
     w->marks->cnt = 0;
     struct dsdn_engine *engine = series_restore(&w->saved, source, settled, options);
@@ -152,14 +156,38 @@ static void between(struct watcher *watcher, struct dsdn_follow *follow, uint64_
 
 /* ---- the run ---- */
 
+static struct stand_in *stand_in_new(const struct run *run)
+{
+    const struct audit_options *o = run->options;
+    struct stand_in *s = o->verify && o->state && !o->follow && !o->given ? calloc(1, sizeof *s) : NULL;
+    if (!s) return NULL;
+    s->input = &run->input;
+    s->options = (struct audit_options){AUDIT_DEFAULTS, .out = o->out, .err = o->err, .stop = o->stop, .progress = o->progress, .self = o->self,
+                                        .quiet = o->quiet, .jobs = o->jobs, .verify = true, .state = o->state, .root_every = o->root_every};
+    s->run.options = &s->options;
+    s->run.conditions = conditions_make(&s->options);
+    s->run.checks = run->checks;
+    s->run.begun = run->begun;
+    s->run.end = UINT64_MAX;
+    s->run.events_fd = s->run.input.fd = -1;
+    s->run.faults_told = UINT32_MAX; /* the real run warns of those that concern it */
+    return s;
+}
+
 struct watcher *watch_begin(struct run *run)
 {
     const struct audit_options *o = run->options;
     bool whole = run->from.kind <= PLACE_GENESIS && (run->to.kind == PLACE_NONE || run->to.kind == PLACE_HEIGHT);
-    if (!whole || run->hooks.self || o->resume || o->repeat > 1 || o->keep_checkpoints) return NULL;
-    run->watch = malloc(sizeof *run->watch);
-    if (!run->watch) return NULL;
+    const bool looks_itself = whole && !run->hooks.self && !o->resume && o->repeat <= 1 && !o->keep_checkpoints;
+    struct stand_in *stand_in = looks_itself ? NULL : stand_in_new(run);
+    run->watch = looks_itself || stand_in ? malloc(sizeof *run->watch) : NULL;
+    if (!run->watch) return free(stand_in), NULL;
     *run->watch = (struct watch){.base = {opening, opened, applied, restore, between}, .run = run};
+    if (stand_in) {
+        run->watch->stand_in = stand_in;
+        run->watch->run = &stand_in->run;
+        stand_in->run.watch = run->watch;
+    }
     return &run->watch->base;
 }
 
@@ -168,12 +196,17 @@ int watch_end(struct run *run, bool wanted, struct dsdn_error *error)
     struct watch *w = run->watch;
     struct input *in = &run->input;
     if (!w) return DSDN_OK;
-    bool good = wanted && w->looking && in->followed && go_back(w, dsdn_head(dsdn_engine_state(in->followed))->sequence);
+    bool good = wanted && !w->stand_in && w->looking && in->followed && go_back(w, dsdn_head(dsdn_engine_state(in->followed))->sequence);
     /* Where the proofs fall short, a replay wants the certificate of a failover from the source itself. */
     if (good && !run_proved(run)) good = run->options->verify && !w->takeover;
     in->watcher = NULL;
     run->watch = NULL;
     run->genesis = NULL; /* it was the follower's */
+    if (w->stand_in) {
+        run->replayed += w->run->replayed;
+        run_free(w->run);
+    }
+    free(w->stand_in);
     free(w->marks);
     free(w);
     if (good) {

@@ -29,7 +29,7 @@ int resume_save(struct run *run, struct dsdn_error *error)
 {
     const struct rules rules = {&run->input.genesis, run->input.catalogue};
     struct location at;
-    if (!run->started || !audited_batches(&run->done) || run->options->repeat > 1 || !locate(run, &at))
+    if (!run->started || !run->in_span || !audited_batches(&run->done) || run->options->repeat > 1 || !locate(run, &at))
         return DSDN_OK;
     if (mkdir(at.dir, 0777) != 0 && errno != EEXIST) {
         int rc = dsdn_fail_errno(error, errno, "cannot create the directory for saved progress");

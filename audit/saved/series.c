@@ -3,6 +3,7 @@
 #include "audit/saved/thinning.h"
 #include "net/clock.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -15,8 +16,8 @@ enum {
     /* The batches between two snapshots have at least */
     INTERVAL_BYTES = 64 << 10, /* so many bytes, */
     LOG_PARTS = 32,            /* this part of the log so far, */
-    STATE_PARTS = 2,           /* and this part of the state's size, so that writing is a small part of the work */
-    LAST_STATE_PARTS = 16,     /* the only limit for a run's last one: fewer are faster to apply again */
+    STATE_PARTS = 2, /* and this part of the state's size, so that writing is a small part of the work */
+    LAST_STATE_PARTS = 16, /* the only limit for a run's last one: fewer are faster to apply again */
     PAUSE_MS = 10000,
 };
 
@@ -165,7 +166,8 @@ void series_offer(struct series *s, struct dsdn_engine *engine, uint64_t settled
     const struct series_entry entry = {.batches = run->done.next, .root_every = run->options->root_every};
     struct snapshot_files files;
     struct listing l;
-    if (run->done.first || !is_due(s, engine, is_last)) return;
+    assert(!run->done.first);
+    if (!is_due(s, engine, is_last)) return;
     locate(s, &l);
     (void)mkdir(l.dir, 0777);
     (void)snapshot_write(run, &s->rules, engine, files_of(&l, &entry, &files), NULL);

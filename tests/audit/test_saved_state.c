@@ -168,7 +168,8 @@ static struct audit_options roll_options(enum kind kind, const char *source)
 static const char *newest(const char *pattern)
 {
     glob_t found;
-    const char *path = glob(pattern, 0, NULL, &found) ? "" : formatted("%s", found.gl_pathv[found.gl_pathc - 1]);
+    const char *path =
+        glob(pattern, 0, NULL, &found) ? "" : formatted("%s", found.gl_pathv[found.gl_pathc - 1]);
     globfree(&found);
     return path;
 }
@@ -364,12 +365,35 @@ static void the_next_audit_applies_only_what_is_new(void **state)
     is_like_fresh(o);
     applies_at_most(WINDOW + TOP - 40);
     const char *path = newest("state/audited/*.json"), *text = file_text(path);
-    flip(path, strchr(strstr(text, "\"signatures\""), ',') - 2 - text); /* a changed digit leaves valid JSON */
+    flip(path,
+         strchr(strstr(text, "\"signatures\""), ',') - 2 - text); /* a changed digit leaves valid JSON */
     is_like_fresh(o);
     applies_at_most(WINDOW + TOP - 40);
 }
 
-/* The failover at height 25 displaces batches 19 to 21.  A question makes their rivals final, and takes no snapshot. */
+static void a_past_period_starts_at_a_snapshot_and_keeps_the_later_ones(void **state)
+{
+    enum { EVERY = 8, LENGTH = 3 };
+    (void)state;
+    begin_story((struct history){VALIDATOR_ROOT, 10, 19});
+    for (unsigned head = 2 * EVERY; head <= TOP; head += EVERY) /* nobody ever audits the whole log */
+        is_like_fresh(VERIFYING(offer(PEERS, head), .from = "seq:1"));
+    for (unsigned first = 28; first < 32; first++) { /* one of them has a snapshot */
+        char from[16], to[16];
+        (void)snprintf(from, sizeof from, "seq:%u", first);
+        (void)snprintf(to, sizeof to, "seq:%u", first + LENGTH - 1);
+        assert_int_equal(is_like_fresh(VERIFYING(offer(PEERS, TOP), .from = from, .to = to)),
+                         DSDN_E_MISCONDUCT);
+        applies_at_most(EVERY + LENGTH);
+        is_like_fresh(VERIFYING(offer(PEERS, TOP), .to = to));
+        applies_at_most(EVERY);
+    }
+    is_like_fresh(VERIFYING(offer(PEERS, TOP), .jobs = 1));
+    applies_at_most(WINDOW);
+}
+
+/* The failover at height 25 displaces batches 19 to 21.  A question makes their rivals final, and takes no
+ * snapshot. */
 static void a_snapshot_of_a_displaced_batch_is_passed_over(void **state)
 {
     (void)state;
@@ -402,7 +426,8 @@ static void snapshots_stay_evenly_spread_within_their_limits(void **state)
         for (size_t i = 0; i < cnt; i++)
             assert_in_range(list[i].batches - (i ? list[i - 1].batches : 0), 1, 2 * (size_t)TAKEN / cnt);
     }
-    for (size_t i = 0; i < 3; i++) list[i] = (struct series_entry){.batches = i + 1, .bytes = SERIES_BYTES_MAX};
+    for (size_t i = 0; i < 3; i++)
+        list[i] = (struct series_entry){.batches = i + 1, .bytes = SERIES_BYTES_MAX};
     assert_int_equal(thinning_choose(list, 3, 1), 3);
     assert_int_equal(thinning_choose(list, 3, 2), 0);
 }
@@ -534,6 +559,7 @@ int main(void)
         cmocka_unit_test(an_earlier_trusted_state_does_not_replace_the_given_one),
         cmocka_unit_test(a_period_that_was_complete_never_grows),
         cmocka_unit_test(the_next_audit_applies_only_what_is_new),
+        cmocka_unit_test(a_past_period_starts_at_a_snapshot_and_keeps_the_later_ones),
         cmocka_unit_test(a_snapshot_of_a_displaced_batch_is_passed_over),
         cmocka_unit_test(snapshots_stay_evenly_spread_within_their_limits),
         cmocka_unit_test(evidence_survives_a_kill_at_any_moment),
