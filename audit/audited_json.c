@@ -18,6 +18,9 @@ static void write_claims(struct dsdn_text *t, const char *key, const struct clai
         dsdn_text_key(t, "minor");
         dsdn_text_bool(t, claim->minor);
         dsdn_text_member_hex(t, "prevailing", claim->prevailing, 32);
+        dsdn_text_key(t, "rejected");
+        dsdn_text_bool(t, claim->rejected);
+        if (!dsdn_zero32(claim->computed)) dsdn_text_member_hex(t, "computed", claim->computed, 32);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
@@ -40,6 +43,7 @@ void audited_write(struct dsdn_text *t, const struct audited *a)
     }
     dsdn_text_close(t, ']');
     write_claims(t, "wrong", &a->wrong);
+    write_claims(t, "unexpected", &a->unexpected);
     write_claims(t, "earlier", &a->earlier);
     dsdn_text_key(t, "unverified");
     dsdn_text_open(t, '[');
@@ -85,11 +89,13 @@ static bool read_claims(struct claims *claims, const json_t *list)
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *item = json_array_get(list, i);
         struct claim claim = {.reported = json_is_true(json_object_get(item, "reported")),
+                              .rejected = json_is_true(json_object_get(item, "rejected")),
                               .minor = json_is_true(json_object_get(item, "minor"))};
         bool good = number(item, "seq", &claim.sequence) && hash(item, "signer", claim.signer) &&
                     hash(item, "root", claim.root);
         if (good && json_object_get(item, "batch"))
             good = number(item, "batch", &claim.batch) && hash(item, "prevailing", claim.prevailing);
+        if (good && json_object_get(item, "computed")) good = hash(item, "computed", claim.computed);
         if (!good || claims_add(claims, &claim, NULL)) return false;
     }
     return json_is_array(list);
@@ -119,6 +125,18 @@ static bool are_all_wrong(const struct audited *a)
     return true;
 }
 
+/* Releases up to 0.3.0 had no such list. */
+static bool read_unexpected(struct audited *a, const json_t *list)
+{
+    if (list && !read_claims(&a->unexpected, list)) return false;
+    for (size_t i = 0; i < a->unexpected.cnt; i++) {
+        const struct claim *c = &a->unexpected.list[i];
+        if (c->sequence < a->begin || c->sequence > c->batch || c->batch >= a->next) return false;
+        if (i && c->batch < c[-1].batch) return false;
+    }
+    return true;
+}
+
 bool audited_read(struct audited *a, const json_t *object)
 {
     const json_t *wrong = json_object_get(object, "wrong"); /* release 0.2.0 stopped at the first */
@@ -131,5 +149,6 @@ bool audited_read(struct audited *a, const json_t *object)
     return good && a->begin <= a->first && a->first <= a->next &&
            read_roots(a, json_object_get(object, "roots")) &&
            read_claims(&a->earlier, json_object_get(object, "earlier")) &&
+           read_unexpected(a, json_object_get(object, "unexpected")) &&
            read_gaps(&a->gaps, json_object_get(object, "unverified")) && are_all_wrong(a);
 }

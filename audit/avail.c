@@ -70,6 +70,7 @@ int avail_open(struct input *in, const struct audit_options *options, struct dsd
     if (!rc) rc = feed_follow(in->dir, &genesis, options, NULL, &r.feed.follow, error);
     if (!rc) rc = feed_run(&r.feed, error);
     dsdn_follow_close(r.feed.follow);
+    signed_headers_free(&r.feed.headers);
     dsdn_da_close(r.da);
     dsdn_genesis_free(&genesis);
     if (!rc && facts.alarm.code) {

@@ -6,6 +6,7 @@
 #ifndef DSDN_AUDIT_CELESTIA_H
 #define DSDN_AUDIT_CELESTIA_H
 
+#include "audit/heights/signed_headers.h"
 #include "audit/options.h"
 #include "audit/progress.h"
 #include "audit/source.h"
@@ -106,7 +107,8 @@ struct feed {
     struct progress *progress; /* may be NULL */
     uint64_t first, events;    /* for the bar */
     struct da_facts *facts;
-    struct conduct *conduct; /* gets the follower's evidence; may be NULL */
+    struct conduct *conduct; /* gets the evidence */
+    struct signed_headers headers; /* the feed's owner frees them */
     bool without_root; /* leave facts->root zero, because computing it hashes every row */
 };
 

@@ -10,7 +10,7 @@ static int note(struct feed *f, const struct dsdn_follow_event *e, uint64_t heig
         f->facts->alarm = e->error;
         snprintf(f->facts->alarm.message, sizeof e->error.message, "%.340s (seen at height %llu)", e->error.message, (unsigned long long)height);
     }
-    if (e->kind != DSDN_FOLLOW_EVIDENCE || !f->conduct) return DSDN_OK;
+    if (e->kind != DSDN_FOLLOW_EVIDENCE || e->evidence == DSDN_EVIDENCE_EQUIVOCATION) return DSDN_OK; /* f->headers finds all of those */
     int rc = misconduct_of_event(&m, e, height, error);
     return rc ? rc : conduct_add(f->conduct, &m, NULL, error);
 }
@@ -28,6 +28,7 @@ static int take_events(struct feed *f, uint64_t height, struct dsdn_error *error
     int rc = DSDN_OK;
     while (dsdn_follow_event(f->follow, &e)) {
         if (e.kind == DSDN_FOLLOW_APPLIED) f->events += e.events;
+        if (e.kind == DSDN_FOLLOW_APPLIED) signed_headers_applied(&f->headers, e.sequence, e.hash);
         if (!rc && e.error.code && about_the_log(e.error.code)) rc = note(f, &e, height, error);
         if (!rc && f->event) rc = f->event(f->listener, &e, error);
         if (!rc && e.kind == DSDN_FOLLOW_HALTED) {
@@ -96,9 +97,11 @@ static int feed_heights(struct feed *f, struct dsdn_error *error)
         if (rc) return rc;
         if (f->height) rc = f->height(f->listener, &h, error);
         if (!rc) rc = dsdn_follow_height(f->follow, &h, error);
+        if (!rc) rc = signed_headers_read(&f->headers, f->follow, &h, f->conduct, error);
         int told = take_events(f, want, rc ? NULL : error);
         f->torn = rc || told;
         if (rc || told) return rc ? rc : told;
+        signed_headers_settle(&f->headers, dsdn_follow_settled(f->follow));
         if (f->fed && (rc = f->fed(f->self, error))) return rc;
         f->facts->heights++;
         if (f->progress && (h.blob_cnt || want + 1 >= r.resume)) progress_at(f->progress, want + 1 - f->first, f->events);

@@ -69,15 +69,28 @@ void known_free(struct known *known)
 
 typedef void case_writer(struct dsdn_text *t, const struct misconduct *m, const struct known *known);
 
-static void list_cases(struct dsdn_text *t, const struct conduct *conduct, const struct known *known,
-                       size_t most, case_writer *write_case)
+static bool leads_incident(const struct misconduct *m)
 {
+    return dsdn_equal32(m->id, m->incident);
+}
+
+/* Of each gravity, the cases that stand for an incident come first, and `all` adds the others.  Returns how
+ * many it wrote. */
+static size_t list_cases(struct dsdn_text *t, const struct conduct *conduct, const struct known *known,
+                         bool all, case_writer *write_case)
+{
+    const size_t most = all ? LISTED_MAX : LINES_MAX;
+    size_t cnt = 0;
     for (int gravity = GRAVITY_DECISIVE; gravity >= GRAVITY_KNOWN; gravity--)
-        for (size_t i = 0; most && i < conduct->cnt; i++) {
-            if ((int)misconduct_gravity(&conduct->list[i], known) != gravity) continue;
-            write_case(t, &conduct->list[i], known);
-            most--;
-        }
+        for (int round = 0; round < (all ? 2 : 1); round++)
+            for (size_t i = 0; cnt < most && i < conduct->cnt; i++) {
+                const struct misconduct *m = &conduct->list[i];
+                if ((int)misconduct_gravity(m, known) != gravity || leads_incident(m) != (round == 0))
+                    continue;
+                write_case(t, m, known);
+                cnt++;
+            }
+    return cnt;
 }
 
 static void write_evidence(struct dsdn_text *t, const struct misconduct *m)
@@ -117,6 +130,7 @@ void misconduct_write(struct dsdn_text *t, const struct misconduct *m, const str
     dsdn_text_bool(t, m->decisive);
     dsdn_text_key(t, "known");
     dsdn_text_bool(t, misconduct_is_known(m, known));
+    if (misconduct_is_pair(m)) dsdn_text_member_hex(t, "incident", m->incident, 32);
     write_evidence(t, m);
     dsdn_text_close(t, '}');
 }
@@ -129,7 +143,7 @@ void conduct_member(struct dsdn_text *t, const struct conduct *conduct, const st
     dsdn_text_member_u64(t, "known", conduct_known_cnt(conduct, known));
     dsdn_text_key(t, "cases");
     dsdn_text_open(t, '[');
-    list_cases(t, conduct, known, LISTED_MAX, misconduct_write);
+    list_cases(t, conduct, known, true, misconduct_write);
     dsdn_text_close(t, ']');
     dsdn_text_close(t, '}');
 }
@@ -149,6 +163,9 @@ static void write_lines(struct dsdn_text *t, const struct misconduct *m, const s
                          m->message);
     }
     if (m->decisive) return;
+    if (m->incident_cnt > 1 && leads_incident(m))
+        dsdn_text_format(t, "%14sthe newest of %zu cases in one incident; its ID stands for all of them\n",
+                         "", m->incident_cnt);
     dsdn_hex_encode(m->id, 32, hex);
     dsdn_text_format(t, "%14sID %s (%s)\n", "", hex,
                      misconduct_is_known(m, known) ? "acknowledged"
@@ -158,10 +175,9 @@ static void write_lines(struct dsdn_text *t, const struct misconduct *m, const s
 void conduct_lines(struct dsdn_text *t, const struct conduct *conduct, const struct known *known,
                    bool verbose)
 {
-    const size_t most = verbose ? LISTED_MAX : LINES_MAX;
-    list_cases(t, conduct, known, most, write_lines);
-    if (conduct->cnt > most)
+    const size_t listed = list_cases(t, conduct, known, verbose, write_lines);
+    if (conduct->cnt > listed)
         dsdn_text_format(t, "%-13s %s%s\n",
-                         "misconduct:", COUNTED(conduct->cnt - most, "more case", "more cases"),
+                         "misconduct:", COUNTED(conduct->cnt - listed, "more case", "more cases"),
                          verbose ? "" : "; -v lists them");
 }

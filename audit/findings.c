@@ -186,17 +186,25 @@ static int gather(struct run *run, const struct misconduct *m, struct dsdn_error
     return rc ? rc : put_finding(run, &found, m, error);
 }
 
+static int gather_evidence(struct run *run, struct dsdn_error *error)
+{
+    struct conduct *evidence = &run->input.conduct;
+    int rc = DSDN_OK;
+    conduct_review(evidence, &run->known);
+    for (size_t i = 0; !rc && i < evidence->cnt; i++) rc = gather(run, &evidence->list[i], error);
+    conduct_review(&run->conduct, &run->known);
+    run->evidence_gathered = evidence->cnt;
+    return rc;
+}
+
 int findings_gather(struct run *run, struct dsdn_error *error)
 {
-    const struct conduct *evidence = &run->input.conduct;
-    int rc = DSDN_OK;
-    for (size_t i = 0; !rc && evidence->cnt != run->evidence_gathered && i < evidence->cnt; i++)
-        rc = gather(run, &evidence->list[i], error);
-    run->evidence_gathered = evidence->cnt;
-    while (!rc && run->wrong_gathered < run->done.wrong.cnt) {
-        const struct claim *wrong = &run->done.wrong.list[run->wrong_gathered++];
+    const struct claim *wrong;
+    const uint8_t *truth;
+    int rc = run->input.conduct.cnt == run->evidence_gathered ? DSDN_OK : gather_evidence(run, error);
+    while (!rc && (wrong = audited_next_wrong(&run->done, &run->wrong_gathered, &truth))) {
         struct misconduct m;
-        misconduct_of_claim(&m, wrong, audited_root(&run->done, wrong->sequence));
+        misconduct_of_claim(&m, wrong, truth);
         rc = gather(run, &m, error);
     }
     return rc;

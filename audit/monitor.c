@@ -2,6 +2,7 @@
 
 #include "audit/conduct_text.h"
 #include "audit/heights/network.h"
+#include "audit/second_pass.h"
 #include "audit/standing.h"
 #include "log/text/plural.h"
 #include "net/clock.h"
@@ -38,6 +39,7 @@ static void reload_known(struct run *run)
     run->monitor->known_file = now;
     if (known_load(&run->known, o->known, &why))
         (void)fprintf(o->err, "dsdn-replay: warning: %s; the earlier list stays in use\n", why.message);
+    conduct_review(&run->conduct, &run->known);
 }
 
 static int check_when_due(struct run *run, struct dsdn_error *error)
@@ -108,7 +110,8 @@ int monitor_idle(void *self, struct dsdn_error *error)
     if (da && da->alarm.code) return *error = da->alarm, error->code; /* the next look would replace it */
     if (!run->input.unanswered) run->monitor->answered_ms = clock_time();
     reload_known(run);
-    int rc = findings_gather(run, error);
+    int rc = second_pass(run, run->input.source, error);
+    if (!rc) rc = findings_gather(run, error);
     if (!rc) rc = check_when_due(run, error);
     if (!rc && run->options->observe) rc = update_root(run, error);
     if (rc) return rc;

@@ -6,6 +6,7 @@
 #include "audit/monitor.h"
 #include "audit/parallel/parallel.h"
 #include "audit/stored_states.h"
+#include "audit/second_pass.h"
 #include "audit/verdict/invariants.h"
 #include "audit/verdict/modules.h"
 #include "roles/neutral/neutral.h"
@@ -103,7 +104,7 @@ static int compare_claims(struct run *run, const struct dsdn_prepared *p, struct
     struct claim claim;
     int rc = DSDN_OK;
     for (uint32_t cursor = 0; !rc && claim_next(run->session.engine, p, &cursor, &claim);) {
-        const uint8_t *truth = claim.reported ? NULL : audited_root(&run->done, claim.sequence);
+        const uint8_t *truth = claim.reported || claim.rejected ? NULL : audited_root(&run->done, claim.sequence);
         if (truth && dsdn_equal32(truth, claim.root)) vouch(run, claim.signer);
         rc = audited_compare(&run->done, run->session.engine, claim, error);
     }
@@ -292,6 +293,7 @@ int run_span(struct run *run, struct dsdn_error *error)
     progress_hide(&run->progress);
     if (!rc && run->genesis && !run->done.defers) rc = run_check_invariants(run, error); /* a range is not the end */
     if (run->hooks.ended) rc = run->hooks.ended(run->hooks.self, run, rc, error);
+    if (!rc) rc = second_pass(run, run->input.source, error);
     int gathered = findings_gather(run, rc ? &late : error);
     rc = note(run, rc ? rc : gathered, error);
     if (!run->in_span) run_enter_span(run); /* an empty one, behind the end */
@@ -310,7 +312,8 @@ void run_reset(struct run *run)
     audited_free(&run->done);
     conduct_free(&run->conduct);
     run->events_seen = 0;
-    run->finding_cnt = run->wrong_gathered = run->evidence_gathered = 0;
+    run->finding_cnt = run->evidence_gathered = 0;
+    run->wrong_gathered = (struct wrong_cursor){0};
     run->held.len = 0;
 }
 

@@ -112,8 +112,9 @@ struct run {
     bool has_digest;
     struct dsdn_error *findings; /* faults of the log */
     size_t finding_cnt, finding_cap;
-    struct conduct conduct;                    /* of done.wrong and input.conduct, */
-    size_t wrong_gathered, evidence_gathered;  /* when they had so many entries */
+    struct conduct conduct;                    /* of the wrong claims */
+    struct wrong_cursor wrong_gathered;        /* up to here, */
+    size_t evidence_gathered;                  /* and of input.conduct, when it had so many entries */
     size_t announced;                          /* cases that were passed to options->problem */
     struct dsdn_error cosigned, uncovered, reexecuted; /* as in struct found */
     bool ends_early;                           /* likewise */

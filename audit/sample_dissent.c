@@ -27,14 +27,25 @@ static bool accepts_start(const struct range *range, const uint8_t signer[32])
     return !range->done.first || dsdn_zero32(signer);
 }
 
+/* One of the two is wrong, and either makes the log false. */
+static int refuse_second_root(struct sample *s, const struct claim *claim, struct dsdn_error *error)
+{
+    const struct claim *listed = claim->rejected ? sample_listed(s, claim->sequence) : NULL;
+    if (!listed || dsdn_equal32(listed->root, claim->root)) return DSDN_OK;
+    dsdn_fail(error, DSDN_E_ROOT, "the sequencer declared two different roots for batch %" PRIu64,
+              claim->sequence);
+    return dsdn_error_in(error, claim->sequence), DSDN_E_ROOT;
+}
+
 int sample_collect(struct sample *s, const struct range *range, int replayed, struct dsdn_error *error)
 {
     const struct audited *done = &range->done;
+    const struct claim *wrong;
+    const uint8_t *truth;
     int rc = DSDN_OK;
-    for (size_t i = 0; !rc && i < done->wrong.cnt; i++) {
-        const struct claim *wrong = &done->wrong.list[i];
+    for (struct wrong_cursor cursor = {0}; !rc && (wrong = audited_next_wrong(done, &cursor, &truth));) {
         struct misconduct m;
-        misconduct_of_claim(&m, wrong, audited_root(done, wrong->sequence));
+        misconduct_of_claim(&m, wrong, truth);
         const bool proven = accepts_start(range, wrong->signer) || misconduct_is_known(&m, &s->known);
         if (!proven && replayed == DSDN_E_ROOT && strcmp(error->message, m.message) == 0)
             (void)snprintf(
@@ -44,8 +55,10 @@ int sample_collect(struct sample *s, const struct range *range, int replayed, st
                 m.sequence);
         rc = conduct_add(proven ? &s->conduct : &s->disputes, &m, NULL, error);
     }
-    for (size_t i = 0; !rc && !replayed && i < done->earlier.cnt; i++)
-        if (!dsdn_zero32(done->earlier.list[i].signer)) rc = sample_hear(s, &done->earlier.list[i], error);
+    for (size_t i = 0; !rc && !replayed && i < done->earlier.cnt; i++) {
+        const struct claim *claim = &done->earlier.list[i];
+        rc = dsdn_zero32(claim->signer) ? refuse_second_root(s, claim, error) : sample_hear(s, claim, error);
+    }
     return rc ? rc : replayed;
 }
 

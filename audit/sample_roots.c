@@ -84,7 +84,7 @@ static int list_roots(struct sample *s, const struct dsdn_state *state, struct d
     for (uint32_t row = 0; row < rows; row++)
         if (read_row(s, state, row, &claim) && dsdn_zero32(claim.signer)) s->roots[s->root_cnt++] = claim;
     for (size_t i = 0; i < in_tail->cnt; i++)
-        if (dsdn_zero32(in_tail->list[i].signer)) s->roots[s->root_cnt++] = in_tail->list[i];
+        if (dsdn_zero32(in_tail->list[i].signer) && !in_tail->list[i].rejected) s->roots[s->root_cnt++] = in_tail->list[i];
     qsort(s->roots, s->root_cnt, sizeof *s->roots, by_sequence);
     return DSDN_OK;
 }
@@ -97,7 +97,7 @@ static int hear_validators(struct sample *s, const struct dsdn_engine *engine, s
         struct claim claim;
         const struct claim *listed = read_row(s, state, row, &claim) ? sample_listed(s, claim.sequence) : NULL;
         if (!listed || dsdn_equal32(listed->root, claim.root)) continue;
-        claim_weigh(&claim, engine, listed->root);
+        claim_weigh(&claim, engine, listed->root, NULL);
         rc = sample_hear(s, &claim, error);
     }
     return rc;
@@ -152,8 +152,9 @@ static int verify_tail(struct sample *s, uint64_t sequence, bool *declared, stru
     int rc = range_verify(&s->input, s->options, &request, &s->tail, &why);
     *declared = false;
     for (size_t i = 0; i < s->tail.done.earlier.cnt; i++) {
-        if (s->tail.done.earlier.list[i].sequence != sequence || !dsdn_zero32(s->tail.done.earlier.list[i].signer)) continue;
-        *(dsdn_equal32(s->tail.done.earlier.list[i].root, s->tail.first_root) ? declared : &other) = true;
+        const struct claim *claim = &s->tail.done.earlier.list[i];
+        if (claim->sequence != sequence || !dsdn_zero32(claim->signer) || claim->rejected) continue;
+        *(dsdn_equal32(claim->root, s->tail.first_root) ? declared : &other) = true;
     }
     if (rc && !s->tail.started && rc != DSDN_E_NO_MEMORY && rc != DSDN_E_NO_SPACE)
         return dsdn_fail_at(error, DSDN_E_UNVERIFIED, path, DSDN_NO_OFFSET,
@@ -201,7 +202,7 @@ int sample_compare(struct sample *s, const struct range *range, struct dsdn_erro
     }
     for (size_t i = 0; i < range->done.earlier.cnt; i++) {
         const struct claim *d = &range->done.earlier.list[i], *listed = sample_listed(s, d->sequence);
-        if (!dsdn_zero32(d->signer) || (listed && dsdn_equal32(listed->root, d->root))) continue;
+        if (!dsdn_zero32(d->signer) || d->rejected || (listed && dsdn_equal32(listed->root, d->root))) continue;
         dsdn_fail(error, DSDN_E_ROOT, "batches %llu to %llu declare a root for batch %llu that the later state does not record",
                   (unsigned long long)range->done.first, (unsigned long long)range->done.next - 1, (unsigned long long)d->sequence);
         return dsdn_error_in(error, d->sequence), DSDN_E_ROOT;

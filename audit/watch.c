@@ -182,7 +182,7 @@ struct watcher *watch_begin(struct run *run)
     struct stand_in *stand_in = looks_itself ? NULL : stand_in_new(run);
     run->watch = looks_itself || stand_in ? malloc(sizeof *run->watch) : NULL;
     if (!run->watch) return free(stand_in), NULL;
-    *run->watch = (struct watch){.base = {opening, opened, applied, restore, between}, .run = run};
+    *run->watch = (struct watch){.base = {opening, opened, applied, restore, between, NULL}, .run = run};
     if (stand_in) {
         run->watch->stand_in = stand_in;
         run->watch->run = &stand_in->run;

@@ -59,9 +59,21 @@ static void applied(struct watcher *w, struct dsdn_engine *engine, const struct 
     if (c->inner) c->inner->applied(c->inner, engine, batch);
 }
 
+static bool header_of(struct watcher *w, uint64_t sequence, uint8_t out[DSDN_BATCH_FIXED_LEN])
+{
+    struct comparison *c = (struct comparison *)w;
+    struct dsdn_record record;
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
+    c->at = UINT64_MAX;
+    const bool found = sequence < c->equal_end && !dsdn_source_seek(c->source, sequence, &ignored) &&
+                       !dsdn_source_next(c->source, &c->buffer, &record, &ignored) && record.len >= DSDN_BATCH_FIXED_LEN;
+    if (found) memcpy(out, record.batch, DSDN_BATCH_FIXED_LEN);
+    return found;
+}
+
 void comparison_begin(struct comparison *c, struct dsdn_source *source, struct watcher *inner)
 {
-    *c = (struct comparison){.base = {.opening = opening, .opened = opened, .applied = applied},
+    *c = (struct comparison){.base = {.opening = opening, .opened = opened, .applied = applied, .header_of = header_of},
                              .inner = inner,
                              .source = source,
                              .at = UINT64_MAX,

@@ -6,13 +6,14 @@
 
 #include <stdlib.h>
 
-enum { GENESIS_AT = 8, MODULE_AT = 40, SETTLED_AT = 72, FOLLOWED_AT = 80, HEAD_LEN = 88, CRC_LEN = 4 };
+enum { GENESIS_AT = 8, MODULE_AT = 40, SETTLED_AT = 72, FOLLOWED_AT = 80, HEAD_LEN_1 = 88, CRC_LEN = 4 };
+enum { READ_AT = 88, LAG_AT = 96, KEPT_CNT_AT = 104, HEAD_LEN = 112, KEPT_LEN = DSDN_BATCH_FIXED_LEN + 1 };
 enum { CODE_AT = 1, SEQUENCE_AT = 5, SEEN_AT = 13, MESSAGE_AT = 21, MESSAGE_LEN = 256 };
 enum { HEADERS_AT = MESSAGE_AT + MESSAGE_LEN, CASE_LEN = HEADERS_AT + 2 * DSDN_BATCH_FIXED_LEN };
 _Static_assert(CASE_LEN == EVIDENCE_CASE_LEN, "the fields fill a case");
 enum { FILE_MAX = 1 << 30, PATH_CAP = INPUT_DIR_MAX + 16 };
 
-static const char magic[8] = {'D', 'S', 'D', 'N', 'E', 'V', 'D', '1'};
+static const char magic[8] = {'D', 'S', 'D', 'N', 'E', 'V', 'D', '2'};
 
 static const char *path_of(const struct evidence_file *e, char out[PATH_CAP])
 {
@@ -60,42 +61,79 @@ bool evidence_decode(const uint8_t bytes[EVIDENCE_CASE_LEN], struct misconduct *
     return m->code > 0 && m->code <= INT16_MAX;
 }
 
+static void encode_headers(const struct signed_headers *headers, uint8_t *file)
+{
+    dsdn_store64(file + READ_AT, headers->height);
+    dsdn_store64(file + LAG_AT, headers->least_lag);
+    dsdn_store64(file + KEPT_CNT_AT, headers->cnt);
+    for (size_t i = 0; i < headers->cnt; i++) {
+        uint8_t *kept = file + HEAD_LEN + i * KEPT_LEN;
+        memcpy(kept, headers->list[i]->bytes, DSDN_BATCH_FIXED_LEN);
+        kept[DSDN_BATCH_FIXED_LEN] = headers->list[i]->applied;
+    }
+}
+
+static int decode_headers(struct signed_headers *headers, const uint8_t *file, size_t end,
+                          struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    headers->height = dsdn_load64(file + READ_AT);
+    headers->settled = dsdn_load64(file + SETTLED_AT);
+    headers->least_lag = dsdn_load64(file + LAG_AT);
+    for (size_t at = HEAD_LEN; !rc && at < end; at += KEPT_LEN)
+        rc = signed_headers_keep(headers, file + at, file[at + DSDN_BATCH_FIXED_LEN], error);
+    return rc;
+}
+
 int evidence_save(struct evidence_file *e, const struct dsdn_follow *follow, struct dsdn_error *error)
 {
     char path[PATH_CAP];
     struct dsdn_follow_status now;
     dsdn_follow_status(follow, &now);
     const bool further = now.complete != DSDN_HEIGHT_NONE && now.complete > e->followed;
-    const size_t cnt = e->conduct->cnt, len = HEAD_LEN + cnt * CASE_LEN;
+    const size_t cnt = e->conduct->cnt, cases_at = HEAD_LEN + e->headers->cnt * KEPT_LEN,
+                 len = cases_at + cnt * CASE_LEN;
     if (e->quality != EVIDENCE_EXACT) return DSDN_OK;
     if (!further && now.settled <= e->settled && cnt == e->saved_cnt) return DSDN_OK;
     const uint64_t followed = further ? now.complete : e->followed;
+    const uint64_t settled = now.settled > e->settled ? now.settled : e->settled;
     uint8_t *bytes = malloc(len + CRC_LEN);
     if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu cases of misconduct", cnt);
     memcpy(bytes, magic, sizeof magic);
     memcpy(bytes + GENESIS_AT, e->genesis, 32);
     memcpy(bytes + MODULE_AT, e->module, 32);
-    dsdn_store64(bytes + SETTLED_AT, now.settled);
+    dsdn_store64(bytes + SETTLED_AT, settled);
     dsdn_store64(bytes + FOLLOWED_AT, followed);
-    for (size_t i = 0; i < cnt; i++) evidence_encode(&e->conduct->list[i], bytes + HEAD_LEN + i * CASE_LEN);
+    encode_headers(e->headers, bytes);
+    for (size_t i = 0; i < cnt; i++) evidence_encode(&e->conduct->list[i], bytes + cases_at + i * CASE_LEN);
     dsdn_store32(bytes + len, dsdn_crc32c(0, bytes, len));
     int rc = dsdn_io_write_file(&dsdn_io_system, path_of(e, path), bytes, len + CRC_LEN, error);
     free(bytes);
     if (rc) return rc;
-    e->settled = now.settled;
+    e->settled = settled;
     e->followed = followed;
     e->saved_cnt = cnt;
     return DSDN_OK;
 }
 
+/* Where the cases begin; 0: the file has no known form.  Version 1 has no signed headers. */
+static size_t find_cases(const uint8_t *bytes, size_t len)
+{
+    if (len >= HEAD_LEN_1 && memcmp(bytes, "DSDNEVD1", sizeof magic) == 0) return HEAD_LEN_1;
+    if (len < HEAD_LEN || memcmp(bytes, magic, sizeof magic) != 0) return 0;
+    const uint64_t kept = dsdn_load64(bytes + KEPT_CNT_AT);
+    return kept <= (len - HEAD_LEN) / KEPT_LEN ? HEAD_LEN + (size_t)kept * KEPT_LEN : 0;
+}
+
 /* A damaged file covers no batch. */
 static int decode_file(struct evidence_file *e, const uint8_t *bytes, size_t len, struct dsdn_error *error)
 {
-    if (len % CASE_LEN != HEAD_LEN + CRC_LEN || memcmp(bytes, magic, sizeof magic) != 0 ||
+    const size_t cases_at = find_cases(bytes, len);
+    if (!cases_at || (len - cases_at) % CASE_LEN != CRC_LEN ||
         dsdn_load32(bytes + len - CRC_LEN) != dsdn_crc32c(0, bytes, len - CRC_LEN) ||
         !dsdn_equal32(bytes + GENESIS_AT, e->genesis))
         return DSDN_OK;
-    for (size_t at = HEAD_LEN; at + CRC_LEN < len; at += CASE_LEN) {
+    for (size_t at = cases_at; at + CRC_LEN < len; at += CASE_LEN) {
         struct misconduct m;
         if (!evidence_decode(bytes + at, &m)) return DSDN_OK;
         if (m.kind == MISCONDUCT_INVALID_BATCH && !dsdn_equal32(bytes + MODULE_AT, e->module))
@@ -106,6 +144,8 @@ static int decode_file(struct evidence_file *e, const uint8_t *bytes, size_t len
     e->settled = dsdn_load64(bytes + SETTLED_AT);
     e->followed = dsdn_load64(bytes + FOLLOWED_AT);
     e->saved_cnt = e->conduct->cnt;
+    if (cases_at >= HEAD_LEN) return decode_headers(e->headers, bytes, cases_at, error);
+    e->quality = EVIDENCE_INEXACT;
     return DSDN_OK;
 }
 
@@ -121,7 +161,6 @@ static int import_case(struct evidence_file *e, struct misconduct *m, struct dsd
                    : m->kind == MISCONDUCT_DOUBLE_SIGNATURE
                        ? "one key signed two headers for one sequence"
                        : "two quorum certificates exist for one sequence");
-    e->quality = EVIDENCE_INEXACT;
     return conduct_add(e->conduct, m, NULL, error);
 }
 
@@ -156,7 +195,11 @@ int evidence_load(struct evidence_file *e, struct dsdn_follow *follow, struct ds
     free(bytes);
     dsdn_follow_status(follow, &log);
     uint64_t sequence = e->settled > log.first ? e->settled : log.first;
-    if (sequence < log.settled) e->followed = 0;
+    if (sequence < log.settled) {
+        e->followed = 0;
+        e->quality = EVIDENCE_INEXACT;
+    }
+    signed_headers_settle(e->headers, log.settled);
     for (; !rc && e->quality != EVIDENCE_LOST && sequence < log.settled; sequence++)
         rc = import_sequence(e, dsdn_store_index(dsdn_follow_store(follow)), sequence, &row, error);
     dsdn_buffer_free(&row);

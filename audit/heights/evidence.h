@@ -2,11 +2,11 @@
  *
  * The file says up to which final batch it is complete, and it is durable before the follower's record passes
  * that batch.  So a follower that is further ahead shows that the file is missing, damaged, or was not kept
- * up by an older release.  The index then fills the gap, if it has survived since. */
+ * up by an older release.  The index then has the cases that fork choice saw, if it has survived since. */
 #ifndef DSDN_AUDIT_HEIGHTS_EVIDENCE_H
 #define DSDN_AUDIT_HEIGHTS_EVIDENCE_H
 
-#include "audit/verdict/conduct.h"
+#include "audit/heights/signed_headers.h"
 
 /* The stored form of a case other than a wrong root, also in the result of a range.  Its ID and its signer
  * are computed again from the headers. */
@@ -16,7 +16,7 @@ bool evidence_decode(const uint8_t bytes[EVIDENCE_CASE_LEN], struct misconduct *
 
 enum evidence_quality {
     EVIDENCE_EXACT,
-    EVIDENCE_INEXACT, /* no case is missing, but one lacks its height and reason, or other rules judged it */
+    EVIDENCE_INEXACT, /* it has only the cases that fork choice saw, or other rules judged one */
     EVIDENCE_LOST
 };
 
@@ -24,6 +24,7 @@ struct evidence_file {
     const char *dir;
     uint8_t genesis[32], module[32]; /* zero: the rules are built in */
     struct conduct *conduct;
+    struct signed_headers *headers;
 
     /* Set by evidence_load. */
     enum evidence_quality quality; /* only exact evidence is saved */

@@ -156,7 +156,7 @@ static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_
     const struct catalogue_module *module = catalogue_module(o.catalogue);
     const struct dsdn_follow_guide guide = {.module = module ? module->hash : NULL, .restore = in->kept ? NULL : restore};
     if (in->kept) o.applied = NULL; /* nobody watches a look, and its follower outlives this pass */
-    p->evidence = (struct evidence_file){.dir = in->dir, .conduct = &in->conduct};
+    p->evidence = (struct evidence_file){.dir = in->dir, .conduct = &in->conduct, .headers = &p->feed.headers};
     memcpy(p->evidence.genesis, p->genesis->hash, 32);
     if (module) memcpy(p->evidence.module, module->hash, 32);
     if (in->kept) p->feed.follow = kept_take(in->kept, in->dir, p->genesis->hash, p->feed.to);
@@ -292,6 +292,7 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
     struct feed *feed = &p->feed;
     *feed = (struct feed){.options = o, .to = last, .settle = UINT64_MAX, .get = get_height, .self = p, .progress = &progress, .facts = in->da,
                           .fed = after_height, .event = take_event, .listener = p, .conduct = &in->conduct};
+    feed->headers.watcher = in->watcher;
     feed->without_root = in->without_root;
     p->asked_end = 0;
     p->trusted_end = UINT64_MAX;
@@ -306,6 +307,7 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
     if (!rc && is_short_lived(in)) rc = dsdn_settled_save(feed->follow, error);
     if (in->watcher && (!rc || rc == DSDN_E_INTERRUPTED) && feed->follow) in->followed = dsdn_follow_take_engine(feed->follow);
     close_pass(p, rc);
+    signed_headers_free(&feed->headers);
     feed->progress = NULL;
     return rc;
 }

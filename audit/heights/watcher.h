@@ -18,6 +18,8 @@ struct watcher {
      * struct dsdn_follow_guide.  The second comes before the first height and after each. */
     struct dsdn_engine *(*restore)(struct watcher *w, struct dsdn_store *log, uint64_t settled, const struct dsdn_engine_options *options);
     void (*between)(struct watcher *w, struct dsdn_follow *follow, uint64_t heights_left);
+    /* Reads the header and signature of a batch that the follower has chosen, and may have deleted since.  May be NULL. */
+    bool (*header_of)(struct watcher *w, uint64_t sequence, uint8_t out[DSDN_BATCH_FIXED_LEN]);
 };
 
 #endif

@@ -139,6 +139,9 @@ static int take_batches(struct attempt *a, const char *state, struct dsdn_error 
     if (run->done.next == a->whole.done.first && dsdn_equal32(start.state, a->whole.first_root))
         rc = audited_join(&run->done, &a->whole.done, &joined, error);
     if (!rc && !joined) rc = dsdn_fail(error, DSDN_E_ROOT, "the ranges do not fit the first state");
+    if (!rc && a->division.days && audited_first_open(&run->done))
+        rc = dsdn_fail(error, DSDN_E_USAGE,
+                       "a root was signed for an unexpected batch, and ranges keep no batches");
     return rc ? rc : range_move_session(run, state, a->whole.last_root, error);
 }
 

@@ -30,6 +30,7 @@ struct following {
     struct feed feed;
     struct height_source *proofs;
     bool assumes_trust;           /* the trusted header lies below its heights */
+    bool has_begun;               /* it has passed its first joint */
     struct comparison comparison; /* DIVISION_STORED */
     struct dsdn_error fault;      /* of a batch that the follower has applied */
     struct marks marks;
@@ -100,6 +101,8 @@ static int follow_to(struct following *f, uint64_t height, struct dsdn_error *er
     if (rc) return rc;
     if (f->fault.code || facts->alarm.code)
         return *error = f->fault.code ? f->fault : facts->alarm, error->code;
+    if (f->has_begun && f->feed.headers.reaches_back)
+        return left_to_one_pass("a header was published for a batch of an earlier range", error);
     if (facts->complete != height) return left_to_one_pass("the proofs end early", error);
     if (f->comparison.source && f->comparison.equal_end < facts->settled)
         return left_to_one_pass("the source lacks a final batch, or has another", error);
@@ -130,10 +133,11 @@ static int follow_to_joint(struct following *f, const struct days_checkpoint *c,
 static void hash_joint(const struct following *f, uint8_t joint[32])
 {
     struct proofs_read read;
-    uint8_t parts[65];
+    uint8_t parts[97];
     proof_source_result(f->proofs, &read);
     memcpy(parts + 32, read.step_hash, 32);
     parts[64] = f->assumes_trust || read.step_trusted;
+    signed_headers_digest(&f->feed.headers, parts + 65);
     memset(joint, 0, 32);
     if (dsdn_follow_digest(f->feed.follow, parts)) dsdn_tagged("dsdn/joint/1", parts, sizeof parts, joint);
 }
@@ -147,6 +151,9 @@ static int arrive(struct following *f, size_t point, struct dsdn_error *error)
         memcpy(range->first_joint, range->last_joint, 32);
         memcpy(range->first_root, range->last_root, 32);
         conduct_free(&range->evidence);
+        f->feed.headers.known_from = f->feed.headers.settled;
+        f->feed.headers.reaches_back = false;
+        f->has_begun = true;
     }
     struct range so_far = *range;
     so_far.done = f->run.done;
@@ -198,6 +205,7 @@ static int open_follower(struct following *f, struct dsdn_error *error)
     run_enter_span(&f->run);
     if (f->division->kind == DIVISION_STORED) {
         comparison_begin(&f->comparison, in->source, NULL);
+        f->feed.headers.watcher = &f->comparison.base;
         f->comparison.base.opened(&f->comparison.base, f->run.session.engine);
     }
     rc = dsdn_engine_track(f->run.session.engine, error);
@@ -281,6 +289,7 @@ int worker_follow(struct range_worker *w, struct range *range, const char *state
     if (!rc) rc = open_proofs(f, error);
     if (!rc) rc = pass_points(f, error);
     if (!rc) rc = finish(f, state, error);
+    signed_headers_free(&f->feed.headers);
     free(f);
     return rc;
 }

@@ -459,6 +459,7 @@ static int attempt(const struct audit_options *o, struct plan *plan, struct dsdn
     earlier_close(&r->earlier);
     dsdn_buffer_free(&r->batch);
     conduct_free(&r->conduct);
+    signed_headers_free(&r->feed.headers);
     free(r);
     return rc;
 }

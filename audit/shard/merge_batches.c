@@ -28,7 +28,8 @@ static int begin_plain(struct merge *m, struct run *run, struct dsdn_error *erro
 
 static bool past_doubted(const struct merge *m, uint64_t sequence)
 {
-    return m->doubted < m->plan->task_cnt && !m->only_gaps && !m->run->finding_cnt && sequence >= m->plan->tasks[m->doubted].end;
+    return m->doubted < m->plan->task_cnt && !m->only_gaps && !m->run->finding_cnt && sequence >= m->plan->tasks[m->doubted].end &&
+           !audited_first_open(&m->run->done); /* the second pass may yet find the fault */
 }
 
 static int ended(void *self, struct run *run, int rc, struct dsdn_error *error)

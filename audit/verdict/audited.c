@@ -33,6 +33,7 @@ void audited_free(struct audited *a)
 {
     free(a->rooted);
     free(a->wrong.list);
+    free(a->unexpected.list);
     free(a->earlier.list);
     *a = (struct audited){0};
 }
@@ -96,33 +97,64 @@ static const uint8_t *truth_of(const struct audited *a, const struct claim *clai
     return is_deferred(a, claim) ? NULL : audited_root(a, claim->sequence);
 }
 
-/* A report may name any batch.  A minor claim could not change the verdict, so it must not leave it open. */
-static bool must_be_compared(const struct audited *a, const struct claim *claim)
+/* What a second pass has found for an earlier claim about the same batch, or NULL. */
+static const uint8_t *computed_late(const struct audited *a, uint64_t sequence)
 {
-    return !claim->reported && !claim->minor && claim->sequence >= a->begin;
+    for (size_t i = a->unexpected.cnt; i-- && a->unexpected.list[i].batch >= sequence;) {
+        const struct claim *c = &a->unexpected.list[i];
+        if (c->sequence == sequence) return dsdn_zero32(c->computed) ? NULL : c->computed;
+    }
+    return NULL;
 }
 
-/* Unless it is right, the claim has been weighed. */
+/* Unless it is right or open, the claim has been weighed. */
 static int record_claim(struct audited *a, const struct claim *claim, const uint8_t *truth,
                         struct dsdn_error *error)
 {
     if (is_deferred(a, claim)) return claims_add(&a->earlier, claim, error);
-    if (truth) {
-        a->attestations += !claim->reported;
-        return dsdn_equal32(truth, claim->root) ? DSDN_OK : claims_add(&a->wrong, claim, error);
-    }
-    if (must_be_compared(a, claim))
-        gaps_add(&a->gaps, claim->sequence, claim->sequence,
-                 "a declared root was not computed, because attest_every changed");
-    return DSDN_OK;
+    if (!truth && claim->sequence < a->begin) return DSDN_OK; /* the audit does not cover that batch */
+    a->attestations += !claim->reported && !claim->rejected;
+    if (!truth) return claims_add(&a->unexpected, claim, error);
+    return dsdn_equal32(truth, claim->root) ? DSDN_OK : claims_add(&a->wrong, claim, error);
 }
 
 int audited_compare(struct audited *a, const struct dsdn_engine *engine, struct claim claim,
                     struct dsdn_error *error)
 {
-    const uint8_t *truth = truth_of(a, &claim);
-    if (!truth || !dsdn_equal32(truth, claim.root)) claim_weigh(&claim, engine, truth);
+    const uint8_t *truth = truth_of(a, &claim), *late = truth ? NULL : computed_late(a, claim.sequence);
+    if (is_deferred(a, &claim)) claim_weigh(&claim, engine, NULL, NULL);
+    if (truth && !dsdn_equal32(truth, claim.root)) claim_weigh(&claim, engine, truth, &a->wrong);
+    if (late && !dsdn_equal32(late, claim.root)) claim_weigh(&claim, engine, late, &a->unexpected);
+    if (late) memcpy(claim.computed, late, 32);
     return record_claim(a, &claim, truth, error);
+}
+
+const struct claim *audited_first_open(const struct audited *a)
+{
+    const struct claim *first = NULL;
+    for (size_t i = 0; i < a->unexpected.cnt; i++) {
+        const struct claim *c = &a->unexpected.list[i];
+        if (dsdn_zero32(c->computed) && (!first || c->sequence < first->sequence)) first = c;
+    }
+    return first;
+}
+
+const struct claim *audited_next_wrong(const struct audited *a, struct wrong_cursor *cursor,
+                                       const uint8_t **truth)
+{
+    if (cursor->wrong < a->wrong.cnt) {
+        const struct claim *c = &a->wrong.list[cursor->wrong++];
+        *truth = audited_root(a, c->sequence);
+        return c;
+    }
+    while (cursor->unexpected < a->unexpected.cnt) {
+        const struct claim *c = &a->unexpected.list[cursor->unexpected];
+        if (dsdn_zero32(c->computed)) break;
+        cursor->unexpected++;
+        *truth = c->computed;
+        if (!dsdn_equal32(c->computed, c->root)) return c;
+    }
+    return NULL;
 }
 
 /* ---- rollbacks ---- */
@@ -137,6 +169,7 @@ struct audited_mark audited_mark(const struct audited *a)
                                 .sound_next = a->sound_next,
                                 .rooted_cnt = a->rooted_cnt,
                                 .wrong_cnt = a->wrong.cnt,
+                                .unexpected_cnt = a->unexpected.cnt,
                                 .earlier_cnt = a->earlier.cnt,
                                 .gap_cnt = a->gaps.cnt};
     memcpy(mark.event_id_sum, a->event_id_sum, 32);
@@ -154,6 +187,7 @@ void audited_rewind(struct audited *a, const struct audited_mark *mark)
     a->sound_next = mark->sound_next;
     a->rooted_cnt = mark->rooted_cnt;
     a->wrong.cnt = mark->wrong_cnt;
+    a->unexpected.cnt = mark->unexpected_cnt;
     a->earlier.cnt = mark->earlier_cnt;
     a->gaps.cnt = mark->gap_cnt;
     memcpy(a->event_id_sum, mark->event_id_sum, 32);
@@ -161,29 +195,53 @@ void audited_rewind(struct audited *a, const struct audited_mark *mark)
 
 /* ---- ranges ---- */
 
+/* Whether one of the first `cnt` claims is another signer's rejected wrong root for the claim's batch. */
+static bool has_rejected_ally(const struct claims *claims, size_t cnt, const struct claim *claim,
+                              const uint8_t truth[32])
+{
+    while (cnt-- && claims->list[cnt].batch >= claim->sequence) {
+        const struct claim *c = &claims->list[cnt];
+        if (c->rejected && c->sequence == claim->sequence && !dsdn_equal32(c->signer, claim->signer) &&
+            !dsdn_equal32(c->root, truth))
+            return true;
+    }
+    return false;
+}
+
+/* A deferred claim was weighed without the truth, and without the rejected claims before it. */
 static bool needs_replay(const struct audited *a, const struct claims *deferred)
 {
     for (size_t i = 0; i < deferred->cnt; i++) {
         const struct claim *claim = &deferred->list[i];
         const uint8_t *truth = truth_of(a, claim);
-        if (!truth && must_be_compared(a, claim)) return true;
-        if (truth && !dsdn_equal32(truth, claim->root) && claim_is_decisive(claim, truth)) return true;
+        if (!truth || dsdn_equal32(truth, claim->root)) continue;
+        if (claim_is_decisive(claim, truth) || has_rejected_ally(&a->wrong, a->wrong.cnt, claim, truth) ||
+            has_rejected_ally(deferred, i, claim, truth))
+            return true;
     }
     return false;
 }
 
-/* Merges the range's two lists in the order of the log. */
+/* Copies the claims from *next on that are in batches below `end`. */
+static int copy_claims(struct claims *to, const struct claims *from, size_t *next, uint64_t end,
+                       struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    while (!rc && *next < from->cnt && from->list[*next].batch < end)
+        rc = claims_add(to, &from->list[(*next)++], error);
+    return rc;
+}
+
+/* Merges the range's lists in the order of the log. */
 static int join_claims(struct audited *a, const struct audited *range, struct dsdn_error *error)
 {
-    const struct claims *earlier = &range->earlier, *wrong = &range->wrong;
     int rc = DSDN_OK;
-    for (size_t e = 0, w = 0; !rc && (e < earlier->cnt || w < wrong->cnt);) {
-        if (e == earlier->cnt || (w < wrong->cnt && wrong->list[w].batch < earlier->list[e].batch)) {
-            rc = claims_add(&a->wrong, &wrong->list[w++], error);
-        } else {
-            const struct claim *claim = &earlier->list[e++];
-            rc = record_claim(a, claim, truth_of(a, claim), error);
-        }
+    for (size_t i = 0, wrong = 0, unexpected = 0; !rc && i <= range->earlier.cnt; i++) {
+        const struct claim *claim = i < range->earlier.cnt ? &range->earlier.list[i] : NULL;
+        const uint64_t end = claim ? claim->batch : UINT64_MAX;
+        rc = copy_claims(&a->wrong, &range->wrong, &wrong, end, error);
+        if (!rc) rc = copy_claims(&a->unexpected, &range->unexpected, &unexpected, end, error);
+        if (!rc && claim) rc = record_claim(a, claim, truth_of(a, claim), error);
     }
     return rc;
 }

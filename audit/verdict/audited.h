@@ -27,10 +27,6 @@ struct gaps {
 void gaps_add(struct gaps *gaps, uint64_t from, uint64_t to, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-struct claims {
-    struct claim *list; /* in the order of the log */
-    size_t cnt, cap;
-};
 int claims_add(struct claims *claims, const struct claim *claim, struct dsdn_error *error);
 
 struct audited {
@@ -41,12 +37,13 @@ struct audited {
 
     uint64_t first, next; /* the batches [first, next) are counted; --from may leave out some after `begin` */
     uint64_t events, bytes, signatures;
-    uint64_t attestations; /* declared roots that were compared */
+    uint64_t attestations; /* accepted declarations that are compared */
     uint64_t sound_next;   /* the invariants held before this batch */
     uint8_t event_id_sum[32];
     struct rooted *rooted; /* the roots that were computed, by rising sequence */
     size_t rooted_cnt, rooted_cap;
-    struct claims wrong; /* audited_root has the true root of each */
+    struct claims wrong;      /* audited_root has the true root of each */
+    struct claims unexpected; /* about batches whose roots were not computed on the way */
     struct claims earlier;
     struct gaps gaps;
 };
@@ -71,11 +68,23 @@ const uint8_t *audited_root(const struct audited *a, uint64_t sequence);
 int audited_compare(struct audited *a, const struct dsdn_engine *engine, struct claim claim,
                     struct dsdn_error *error);
 
+/* An unexpected claim is open until a second pass has set its `computed`, and has weighed it if it is wrong.
+ * This is the open claim about the earliest batch; NULL: all claims are compared. */
+const struct claim *audited_first_open(const struct audited *a);
+
+/* Finds the next wrong claim of either list, and its true root.  *cursor starts zeroed, and can be used again
+ * when more has been audited. */
+struct wrong_cursor {
+    size_t wrong, unexpected;
+};
+const struct claim *audited_next_wrong(const struct audited *a, struct wrong_cursor *cursor,
+                                       const uint8_t **truth);
+
 /* ---- rollbacks ---- */
 
 struct audited_mark {
     uint64_t next, events, bytes, signatures, attestations, sound_next;
-    size_t rooted_cnt, wrong_cnt, earlier_cnt;
+    size_t rooted_cnt, wrong_cnt, unexpected_cnt, earlier_cnt;
     uint32_t gap_cnt;
     uint8_t event_id_sum[32];
 };

@@ -1,5 +1,6 @@
 #include "audit/verdict/claims.h"
 
+#include "roles/committee/queries.h"
 #include "roles/dsdn.h"
 #include "roles/duty/queries.h"
 #include "statemachine/clock.h"
@@ -42,16 +43,26 @@ static bool read_reported(const struct dsdn_engine *engine, const struct dsdn_op
     return true;
 }
 
+/* The reducers give the first three outcomes only to a signer who had the right at that moment. */
+static bool is_authorised(const struct dsdn_engine *engine, const struct dsdn_op *op, dsdn_outcome outcome)
+{
+    if (outcome == DSDN_OUTCOME_OK || outcome == DSDN_OUTCOME_CONFLICT || outcome == DSDN_OUTCOME_NO_EFFECT)
+        return true;
+    if (outcome == DSDN_OUTCOME_NOT_AUTHORISED) return false;
+    return dsdn_zero32(op->author) || dsdn_validator_active(dsdn_engine_state(engine), op->author);
+}
+
 bool claim_next(const struct dsdn_engine *engine, const struct dsdn_prepared *batch, uint32_t *cursor,
                 struct claim *claim)
 {
     const struct dsdn_event_desc *events = dsdn_engine_catalogue(engine)->events->events;
     for (uint32_t i = *cursor; i < batch->op_cnt; i++) {
         const struct dsdn_op *op = &batch->ops[i];
-        if (batch->outcomes[i] != DSDN_OUTCOME_OK) continue;
         if (!read_declared(&events[op->event], op, claim) && !read_reported(engine, op, claim)) continue;
         memcpy(claim->signer, op->author, 32);
         claim->batch = batch->batch.header.sequence;
+        claim->rejected = batch->outcomes[i] != DSDN_OUTCOME_OK;
+        if (claim->sequence > claim->batch || !is_authorised(engine, op, batch->outcomes[i])) continue;
         *cursor = i + 1;
         return true;
     }
@@ -72,8 +83,19 @@ static void note_root(struct vote *vote, const uint8_t root[32])
     vote->root = root;
 }
 
+static void note_rejected(struct vote *vote, const uint8_t signer[32], uint64_t sequence,
+                          const struct claims *before)
+{
+    for (size_t i = before ? before->cnt : 0; i-- && before->list[i].batch >= sequence && !vote->split;) {
+        const struct claim *c = &before->list[i];
+        if (c->rejected && c->sequence == sequence && dsdn_equal32(c->signer, signer))
+            note_root(vote, c->root);
+    }
+}
+
 /* What the validator in a row has signed for the claim's batch.  Only active validators have power. */
-static struct vote vote_of(const struct dsdn_engine *engine, uint32_t row, const struct claim *claim)
+static struct vote vote_of(const struct dsdn_engine *engine, uint32_t row, const struct claim *claim,
+                           const struct claims *before)
 {
     const struct dsdn_state *s = dsdn_engine_state(engine);
     const struct dsdn_sys_row_validator *validator = dsdn_sys_validator_at(s, row);
@@ -92,6 +114,7 @@ static struct vote vote_of(const struct dsdn_engine *engine, uint32_t row, const
     if (report && report->sequence && report->sequence == claim->sequence) note_root(&vote, report->root);
     if (dsdn_equal32(validator->id, claim->signer))
         note_root(&vote, claim->root); /* its row may have been replaced */
+    note_rejected(&vote, validator->id, claim->sequence, before);
     return vote;
 }
 
@@ -102,7 +125,7 @@ static const uint8_t *leading_root(const struct dsdn_engine *engine, uint32_t ro
     const uint8_t *leader = NULL;
     dsdn_u128 lead = 0;
     for (uint32_t row = 0; row < rows; row++) {
-        struct vote vote = vote_of(engine, row, claim);
+        struct vote vote = vote_of(engine, row, claim, NULL);
         if (!vote.root || vote.split) continue;
         if (leader && dsdn_equal32(leader, vote.root)) {
             lead += vote.power;
@@ -116,18 +139,20 @@ static const uint8_t *leading_root(const struct dsdn_engine *engine, uint32_t ro
     return leader;
 }
 
-void claim_weigh(struct claim *claim, const struct dsdn_engine *engine, const uint8_t *truth)
+void claim_weigh(struct claim *claim, const struct dsdn_engine *engine, const uint8_t *truth,
+                 const struct claims *before)
 {
     const uint32_t rows = dsdn_engine_state(engine)->tables[dsdn_sys_TABLE_validator].row_end;
     dsdn_u128 all = 0, signing = 0, agreeing = 0;
     if (dsdn_zero32(claim->signer)) return;
     const uint8_t *assumed = truth ? truth : leading_root(engine, rows, claim);
     for (uint32_t row = 0; row < rows; row++) {
-        struct vote vote = vote_of(engine, row, claim);
+        struct vote vote = vote_of(engine, row, claim, before);
         all += vote.power;
         if (vote.root) signing += vote.power;
         if (vote.root && assumed && !vote.split && dsdn_equal32(vote.root, assumed)) agreeing += vote.power;
     }
+    memset(claim->prevailing, 0, 32);
     claim->minor = 3 * signing <= all;
     if (assumed && 3 * (signing - agreeing) <= all) memcpy(claim->prevailing, assumed, 32);
 }

@@ -24,6 +24,8 @@ static void set_id(struct misconduct *m, const uint8_t *hashes, size_t cnt)
     dsdn_sha256_update(&hash, m->signer, 32);
     dsdn_sha256_update(&hash, hashes, 32 * cnt);
     dsdn_sha256_final(&hash, m->id);
+    memcpy(m->incident, m->id, 32);
+    m->incident_cnt = 1;
 }
 
 void misconduct_of_claim(struct misconduct *m, const struct claim *wrong, const uint8_t truth[32])
@@ -148,8 +150,48 @@ static bool is_listed(const struct known *known, const uint8_t value[32])
     return known->cnt && bsearch(value, known->sorted, known->cnt, 32, known_order);
 }
 
+bool misconduct_is_pair(const struct misconduct *m)
+{
+    return m->kind == MISCONDUCT_DOUBLE_SIGNATURE || m->kind == MISCONDUCT_DOUBLE_CERTIFICATE;
+}
+
+static struct misconduct *next_of_incident(const struct conduct *conduct, struct misconduct *m)
+{
+    const struct misconduct *end = conduct->list + conduct->cnt;
+    for (struct misconduct *next = m + 1; next < end && next->sequence - m->sequence <= 1; next++)
+        if (next->kind == m->kind && dsdn_equal32(next->signer, m->signer)) return next;
+    return NULL;
+}
+
+static void review_incident(const struct conduct *conduct, struct misconduct *first,
+                            const struct known *known)
+{
+    const struct misconduct *newest = first, *newest_listed = NULL;
+    size_t cnt = 0;
+    for (struct misconduct *m = first; m; m = next_of_incident(conduct, m), cnt++) {
+        if (m->seen_at >= newest->seen_at) newest = m;
+        if (is_listed(known, m->id) && (!newest_listed || m->seen_at > newest_listed->seen_at))
+            newest_listed = m;
+    }
+    for (struct misconduct *m = first; m; m = next_of_incident(conduct, m)) {
+        memcpy(m->incident, newest->id, 32);
+        m->incident_cnt = cnt;
+        m->covered = newest_listed && m->seen_at <= newest_listed->seen_at;
+    }
+}
+
+void conduct_review(struct conduct *conduct, const struct known *known)
+{
+    for (size_t i = 0; i < conduct->cnt; i++)
+        if (misconduct_is_pair(&conduct->list[i])) conduct->list[i].incident_cnt = 0;
+    for (size_t i = 0; i < conduct->cnt; i++)
+        if (misconduct_is_pair(&conduct->list[i]) && !conduct->list[i].incident_cnt)
+            review_incident(conduct, &conduct->list[i], known);
+}
+
 bool misconduct_is_known(const struct misconduct *m, const struct known *known)
 {
+    if (m->covered) return true;
     return !m->decisive &&
            (is_listed(known, m->id) || (m->kind == MISCONDUCT_WRONG_ROOT && is_listed(known, m->signer)));
 }

@@ -2,7 +2,11 @@
  *
  * Misconduct stops no run, and only a decisive wrong root (claims.h) makes the log false: fork choice settles
  * double signatures and passes over invalid batches.  An ID depends only on what was signed, so a deed has
- * the same ID in every run and from every source, and it can be added to a list any number of times. */
+ * the same ID in every run and from every source, and it can be added to a list any number of times.
+ *
+ * A competing branch makes a case for each of its batches.  So the pairs of headers of one signer at
+ * consecutive sequences form an incident.  The ID of one pair acknowledges those of its incident that were
+ * published no later. */
 #ifndef DSDN_AUDIT_VERDICT_CONDUCT_H
 #define DSDN_AUDIT_VERDICT_CONDUCT_H
 
@@ -24,7 +28,7 @@ struct misconduct {
     enum misconduct_kind kind;
     uint64_t sequence;  /* the batch that it is about */
     uint8_t signer[32]; /* zero: the sequencer for a root, and the quorum otherwise */
-    uint64_t seen_at;   /* the batch that contains a wrong root; otherwise a height of the DA layer */
+    uint64_t seen_at;   /* where it was published: the batch with a wrong root, or else a height */
     bool decisive;
     int code; /* with which the audit ends unless this is acknowledged */
     char message[256];
@@ -35,6 +39,11 @@ struct misconduct {
         uint8_t
             headers[2][DSDN_BATCH_FIXED_LEN]; /* with their signatures; an invalid batch has only the first */
     } evidence;
+
+    /* Set by conduct_review.  Until then a case is an incident of its own. */
+    uint8_t incident[32]; /* the ID of the incident's newest case */
+    size_t incident_cnt;  /* its cases */
+    bool covered;         /* by the acknowledgement of one of them */
 };
 
 void misconduct_of_claim(struct misconduct *m, const struct claim *wrong, const uint8_t truth[32]);
@@ -42,6 +51,8 @@ void misconduct_of_claim(struct misconduct *m, const struct claim *wrong, const 
 int misconduct_of_event(struct misconduct *m, const struct dsdn_follow_event *event, uint64_t height,
                         struct dsdn_error *error);
 struct dsdn_error misconduct_error(const struct misconduct *m);
+/* Whether its evidence is two headers.  Only such cases form incidents. */
+bool misconduct_is_pair(const struct misconduct *m);
 
 /* A set, ordered by sequence, kind and ID.  Zero it first. */
 struct conduct {
@@ -61,6 +72,9 @@ struct known {
     size_t cnt;
 };
 int known_order(const void *a, const void *b);
+
+/* Finds the incidents, and what is acknowledged of each.  Call it after either argument has changed. */
+void conduct_review(struct conduct *conduct, const struct known *known);
 
 /* A decisive root cannot be acknowledged. */
 bool misconduct_is_known(const struct misconduct *m, const struct known *known);

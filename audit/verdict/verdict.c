@@ -144,6 +144,9 @@ static int check_extent(const struct asked *asked, const struct da_facts *da, co
     if (asked->end != UINT64_MAX && a->next < asked->end)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends after batch %" PRIu64 ", before --to",
                          a->next - 1);
+    if (asked->verify && audited_first_open(a))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "a signed root of batch %" PRIu64 " was not compared",
+                         audited_first_open(a)->sequence);
     if (da && da->complete < da->to_height)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "the archive is proven up to height %" PRIu64 ", below --to height:%" PRIu64,

@@ -1,3 +1,4 @@
+#include "log/fork_choice/candidate_header.h"
 #include "log/fork_choice/sequencer_state.h"
 
 #include <stdlib.h>
@@ -134,6 +135,12 @@ bool dsdn_hold_reserve(struct dsdn_sequencer *s, uint32_t node)
     s->held = held;
     s->held_cap = cap;
     return true;
+}
+
+const uint8_t *dsdn_sequencer_candidate_header(const struct dsdn_sequencer *s, const uint8_t hash[32])
+{
+    uint32_t node = dsdn_fork_choice_find(s->fork, hash);
+    return node == DSDN_FORK_NONE || node == dsdn_fork_choice_root(s->fork) ? NULL : s->held[node].head;
 }
 
 /* ---- evidence and alarms ---- */

@@ -1,5 +1,6 @@
 /* follow_view.c: what the sequencer asks of the state (log/state_view.h). */
 #include "statemachine/follow/follow_internal.h"
+#include "statemachine/follow/publishers.h"
 
 #include <stdlib.h>
 
@@ -100,6 +101,11 @@ static enum dsdn_right view_may(void *self, const uint8_t publisher[32], uint64_
             best = DSDN_RIGHT_ANNOUNCED;
     }
     return best;
+}
+
+bool dsdn_follow_knows_publisher(struct dsdn_follow *f, const struct dsdn_header *header)
+{
+    return view_may(f, header->publisher, header->committee_epoch) != DSDN_RIGHT_UNKNOWN;
 }
 
 static bool view_set(void *self, uint64_t next, uint32_t id, struct dsdn_signer_set *set)
