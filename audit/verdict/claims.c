@@ -43,13 +43,21 @@ static bool read_reported(const struct dsdn_engine *engine, const struct dsdn_op
     return true;
 }
 
-/* The reducers give the first three outcomes only to a signer who had the right at that moment. */
-static bool is_authorised(const struct dsdn_engine *engine, const struct dsdn_op *op, dsdn_outcome outcome)
+static bool is_by_sequencer(const struct dsdn_prepared *batch, uint32_t op)
 {
-    if (outcome == DSDN_OUTCOME_OK || outcome == DSDN_OUTCOME_CONFLICT || outcome == DSDN_OUTCOME_NO_EFFECT)
-        return true;
-    if (outcome == DSDN_OUTCOME_NOT_AUTHORISED) return false;
-    return dsdn_zero32(op->author) || dsdn_validator_active(dsdn_engine_state(engine), op->author);
+    const struct dsdn_prepared_bundle *b = batch->bundles;
+    while (op >= b->first_op + b->op_cnt) b++;
+    return b->bundle.kind == DSDN_BUNDLE_AUTHORITY;
+}
+
+/* The reducers give these three outcomes only to a signer who had the right at that moment. */
+static bool is_authorised(const struct dsdn_engine *engine, const struct dsdn_prepared *batch, uint32_t op)
+{
+    const dsdn_outcome outcome = batch->outcomes[op];
+    const uint8_t *author = batch->ops[op].author;
+    if (dsdn_zero32(author)) return is_by_sequencer(batch, op);
+    return outcome == DSDN_OUTCOME_OK || outcome == DSDN_OUTCOME_CONFLICT ||
+           outcome == DSDN_OUTCOME_NO_EFFECT || dsdn_validator_active(dsdn_engine_state(engine), author);
 }
 
 bool claim_next(const struct dsdn_engine *engine, const struct dsdn_prepared *batch, uint32_t *cursor,
@@ -62,7 +70,7 @@ bool claim_next(const struct dsdn_engine *engine, const struct dsdn_prepared *ba
         memcpy(claim->signer, op->author, 32);
         claim->batch = batch->batch.header.sequence;
         claim->rejected = batch->outcomes[i] != DSDN_OUTCOME_OK;
-        if (claim->sequence > claim->batch || !is_authorised(engine, op, batch->outcomes[i])) continue;
+        if (claim->sequence > claim->batch || !is_authorised(engine, batch, i)) continue;
         *cursor = i + 1;
         return true;
     }
