@@ -15,10 +15,15 @@ bool day_is_date(const char *text)
     return true;
 }
 
-int days_index_add(struct days_index *index, const struct day *day, struct dsdn_error *error)
+static bool precedes(const struct day *a, const struct day *b)
 {
-    if (day->first <= days_index_last(index) || day->last < day->first || day->last > INT64_MAX ||
-        (index->cnt && strcmp(day->date, index->days[index->cnt - 1].date) <= 0))
+    return a->last < b->first && strcmp(a->date, b->date) < 0;
+}
+
+static int insert(struct days_index *index, size_t at, const struct day *day, struct dsdn_error *error)
+{
+    const bool fits = (!at || precedes(&index->days[at - 1], day)) && (at == index->cnt || precedes(day, &index->days[at]));
+    if (!fits || !day->first || day->last < day->first || day->last > INT64_MAX)
         return dsdn_fail(error, DSDN_E_MALFORMED, "day %s with heights %" PRIu64 " to %" PRIu64 " is out of order", day->date, day->first,
                          day->last);
     if (index->cnt == index->cap) {
@@ -27,8 +32,33 @@ int days_index_add(struct days_index *index, const struct day *day, struct dsdn_
         index->days = grown;
         index->cap = 2 * index->cap + 16;
     }
-    index->days[index->cnt++] = *day;
+    memmove(index->days + at + 1, index->days + at, (index->cnt++ - at) * sizeof *day);
+    index->days[at] = *day;
     return DSDN_OK;
+}
+
+int days_index_add(struct days_index *index, const struct day *day, struct dsdn_error *error)
+{
+    return insert(index, index->cnt, day, error);
+}
+
+int days_index_put(struct days_index *index, const struct day *day, struct dsdn_error *error)
+{
+    days_index_remove(index, day->date);
+    const struct day *next = days_index_find(index, day->first);
+    return insert(index, next ? (size_t)(next - index->days) : index->cnt, day, error);
+}
+
+void days_index_remove(struct days_index *index, const char *date)
+{
+    for (size_t i = index->cnt; i--;)
+        if (strcmp(index->days[i].date, date) == 0) memmove(index->days + i, index->days + i + 1, (--index->cnt - i) * sizeof *index->days);
+}
+
+bool days_index_lists(const struct days_index *index, const struct day *day)
+{
+    const struct day *found = days_index_find(index, day->first);
+    return found && found->first == day->first && found->last == day->last && found->bytes == day->bytes;
 }
 
 void days_index_free(struct days_index *index)
@@ -77,6 +107,16 @@ int days_index_parse(struct dsdn_view text, struct days_index *index, struct dsd
             return dsdn_fail(error, DSDN_E_MALFORMED, "line %zu of the index is not DATE FIRST LAST BYTES", index->cnt + 2);
         rc = days_index_add(index, &day, error);
     }
+    return rc;
+}
+
+int days_index_load(const struct dsdn_io *io, const char *path, struct days_index *index, struct dsdn_error *error)
+{
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    int rc = dsdn_io_read_file(io, path, DAYS_INDEX_MAX, &bytes, &len, error);
+    if (!rc) rc = days_index_parse((struct dsdn_view){bytes, len}, index, error);
+    free(bytes);
     return rc;
 }
 

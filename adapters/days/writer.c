@@ -3,6 +3,7 @@
 #include "adapters/celestia/keep.h"
 #include "adapters/celestia/step.h"
 #include "adapters/days/checkpoints.h"
+#include "log/remedy.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -23,10 +24,13 @@ struct days_writer {
     bool loaded; /* the index */
     bool ready;  /* it lists every file in the folder */
     struct days_index index;
+    const struct days_index *damaged;
+    char unreadable[DAY_DATE_LEN + 1]; /* the newest file that was too damaged to be listed; "": none */
 
     /* The day that is being written; day.first 0: none. */
     struct day day;
     uint64_t end_ms; /* the first signed height from this time on is its last */
+    uint64_t limit;  /* a day among the listed ones ends here at the latest; 0: it is a new one */
     bool complete;   /* the slice has that height */
     struct dsdn_buffer slice; /* for each height: u64 length, proof with its step */
     uint64_t slice_first;
@@ -89,14 +93,10 @@ static int lacks(uint64_t height, struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the proof of height %" PRIu64 " is missing or damaged in the store of proofs", height);
 }
 
-static bool read_time(struct days_writer *w, struct proof_store *store, uint64_t height, uint64_t *time_ms)
+static bool read_time(struct proof_store *store, uint64_t height, uint64_t *time_ms)
 {
-    struct dsdn_view header;
     struct dsdn_header_link link;
-    w->proof.len = 0;
-    if (!store->ops->read(store, height, 0, PROOF_STORE_PREFIX, &w->proof) || !dsdn_proof_header_of(view_of(&w->proof), &header) ||
-        !dsdn_header_link_read(header, &link))
-        return false;
+    if (!proof_store_link(store, height, &link)) return false;
     *time_ms = link.time_ms;
     return true;
 }
@@ -110,20 +110,64 @@ static int find_day(struct days_writer *w, struct proof_store *store, uint64_t *
     *height = !w->ready ? spans[cnt - 1].first : w->index.cnt ? days_index_last(&w->index) + 1 : w->options.genesis->event.da_start;
     if (*height > spans[0].last) return DSDN_E_AGAIN;
     while (at + 1 < cnt && spans[at].first > *height) at++;
-    if (!read_time(w, store, *height, time_ms)) return w->ready ? lacks(*height, error) : DSDN_OK;
+    if (!read_time(store, *height, time_ms)) return w->ready ? lacks(*height, error) : DSDN_OK;
     uint64_t signed_height = store->ops->find_step(store, spans[at].last, *height), signed_ms = 0;
-    if (signed_height && !read_time(w, store, signed_height, &signed_ms)) return lacks(signed_height, error);
+    if (signed_height && !read_time(store, signed_height, &signed_ms)) return lacks(signed_height, error);
     if (signed_ms / DAY_MS > *time_ms / DAY_MS || (at && !w->ready)) return DSDN_OK;
     return at ? lacks(spans[at].last + 1, error) : DSDN_E_AGAIN;
 }
 
-static void begin_day(struct days_writer *w, uint64_t height, uint64_t time_ms)
+static void format_date(uint64_t time_ms, char out[DAY_DATE_LEN + 1])
 {
     const time_t seconds = (time_t)(time_ms / 1000);
     struct tm utc;
+    (void)strftime(out, DAY_DATE_LEN + 1, "%Y-%m-%d", gmtime_r(&seconds, &utc));
+}
+
+static void begin_day(struct days_writer *w, uint64_t height, uint64_t time_ms)
+{
     w->day = (struct day){.first = height, .last = height - 1};
-    (void)strftime(w->day.date, sizeof w->day.date, "%Y-%m-%d", gmtime_r(&seconds, &utc));
+    format_date(time_ms, w->day.date);
     w->end_ms = (time_ms / DAY_MS + 1) * DAY_MS;
+    w->limit = 0;
+}
+
+/* The last day of a hole takes all that is left of it. */
+static bool begin_in_hole(struct days_writer *w, struct proof_store *store, uint64_t first, const struct day *next)
+{
+    char date[DAY_DATE_LEN + 1];
+    uint64_t time_ms;
+    if (first >= next->first || !proof_store_holds(store, first, next->first - 1) || !read_time(store, first, &time_ms)) return false;
+    format_date(time_ms, date);
+    if (strcmp(date, next->date) >= 0) return false;
+    begin_day(w, first, time_ms);
+    w->limit = next->first - 1;
+    format_date(w->end_ms, date);
+    if (strcmp(date, next->date) == 0) w->end_ms = UINT64_MAX;
+    return true;
+}
+
+static bool begin_again(struct days_writer *w, struct proof_store *store, const struct day *day)
+{
+    if (!w->damaged || !days_index_lists(w->damaged, day) || !proof_store_holds(store, day->first, day->last)) return false;
+    w->day = *day;
+    w->day.last = day->first - 1;
+    w->limit = day->last;
+    w->end_ms = UINT64_MAX;
+    return true;
+}
+
+static bool begin_repair(struct days_writer *w, struct proof_store *store)
+{
+    uint64_t first = w->options.genesis->event.da_start;
+    for (size_t i = 0; i < w->index.cnt; first = w->index.days[i++].last + 1)
+        if (begin_in_hole(w, store, first, &w->index.days[i]) || begin_again(w, store, &w->index.days[i])) return true;
+    return false;
+}
+
+void days_writer_redo(struct days_writer *w, const struct days_index *damaged)
+{
+    w->damaged = damaged;
 }
 
 static int take_height(struct days_writer *w, struct proof_store *store, struct dsdn_error *error)
@@ -141,14 +185,14 @@ static int take_height(struct days_writer *w, struct proof_store *store, struct 
     if (!rc) rc = dsdn_buffer_add(&w->slice, len, sizeof len, error);
     if (!rc) rc = dsdn_buffer_add(&w->slice, w->joined.bytes, w->joined.len, error);
     w->day.last = height;
-    w->complete = is_signed && link.time_ms >= w->end_ms;
+    w->complete = height == w->limit || (is_signed && link.time_ms >= w->end_ms);
     return rc;
 }
 
 int days_writer_take(struct days_writer *w, struct proof_store *store, struct dsdn_error *error)
 {
     uint64_t height = 0, time_ms = 0;
-    int rc = w->day.first ? DSDN_OK : find_day(w, store, &height, &time_ms, error);
+    int rc = w->day.first || (w->ready && begin_repair(w, store)) ? DSDN_OK : find_day(w, store, &height, &time_ms, error);
     if (rc || !w->ready) return rc;
     if (!w->day.first) begin_day(w, height, time_ms);
     w->slice.len = 0;
@@ -230,17 +274,14 @@ static int other_network(const char *path, struct dsdn_error *error)
 static int load(struct days_writer *w, struct dsdn_error *error)
 {
     char path[PATH_CAP];
-    uint8_t *bytes = NULL;
-    size_t len = 0;
+    *w->unreadable = 0;
     days_index_free(&w->index);
     int rc = make_folder(w, error);
     if (rc) return rc;
-    if (dsdn_io_read_file(w->options.io, path_of(w, DAYS_INDEX, "", path), DAYS_INDEX_MAX, &bytes, &len, NULL) ||
-        days_index_parse((struct dsdn_view){bytes, len}, &w->index, NULL)) {
+    if (days_index_load(w->options.io, path_of(w, DAYS_INDEX, "", path), &w->index, NULL)) {
         days_index_free(&w->index);
         memcpy(w->index.genesis, w->options.genesis->hash, 32);
     }
-    free(bytes);
     if (!dsdn_equal32(w->index.genesis, w->options.genesis->hash)) return other_network(path, error);
     rc = put_genesis(w, error);
     w->loaded = !rc;
@@ -251,6 +292,7 @@ static int load(struct days_writer *w, struct dsdn_error *error)
 static int find_unlisted(const struct days_writer *w, struct day *day, struct dsdn_error *error)
 {
     const char *listed = w->index.cnt ? w->index.days[w->index.cnt - 1].date : "";
+    if (strcmp(listed, w->unreadable) < 0) listed = w->unreadable;
     DIR *dir = opendir(w->dir);
     if (!dir) return dsdn_fail_errno(error, errno, "cannot read %.300s", w->dir);
     for (const struct dirent *e; (e = readdir(dir));)
@@ -289,7 +331,11 @@ static int get_ready(struct days_writer *w, struct dsdn_error *error)
     int rc = w->loaded ? DSDN_OK : load(w, error);
     if (!rc) rc = find_unlisted(w, &day, error);
     w->ready = !rc && !day.date[0];
-    return rc || w->ready ? rc : adopt(w, &day, error);
+    if (rc || w->ready) return rc;
+    rc = adopt(w, &day, error);
+    if (!error_is_damage(rc)) return rc;
+    memcpy(w->unreadable, day.date, sizeof day.date);
+    return DSDN_OK;
 }
 
 /* ---- putting ---- */
@@ -325,8 +371,10 @@ static int finish_day(struct days_writer *w, struct dsdn_error *error)
     int rc = dsdn_archive_finish(w->archive, &info, error);
     if (rc) return rc;
     w->day.bytes = info.len;
-    if (access(path_of(w, w->day.date, DAYS_SUFFIX, path), F_OK) == 0) return dsdn_fail(error, DSDN_E_EXISTS, "%.300s exists already", path);
-    rc = days_index_add(&w->index, &w->day, error);
+    const bool is_repair = w->limit || strcmp(w->day.date, w->unreadable) <= 0;
+    if (access(path_of(w, w->day.date, DAYS_SUFFIX, path), F_OK) == 0 && !is_repair)
+        return dsdn_fail(error, DSDN_E_EXISTS, "%.300s exists already", path);
+    rc = days_index_put(&w->index, &w->day, error);
     if (!rc) rc = give_name(w, path, error);
     return rc ? rc : put_index(w, error);
 }
@@ -335,7 +383,7 @@ int days_writer_put(struct days_writer *w, const struct day **written, struct ds
 {
     int rc = w->ready ? put_slice(w, error) : get_ready(w, error);
     if (!rc && w->complete) rc = finish_day(w, error);
-    *written = !rc && w->complete ? &w->index.days[w->index.cnt - 1] : NULL;
+    *written = !rc && w->complete ? days_index_find(&w->index, w->day.first) : NULL;
     if (rc) w->loaded = w->ready = false;
     if (!rc && !w->complete) return DSDN_OK;
     forget(w);

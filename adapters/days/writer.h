@@ -24,6 +24,10 @@ struct days_writer_options {
 int days_writer_new(const struct days_writer_options *options, struct days_writer **out, struct dsdn_error *error);
 void days_writer_free(struct days_writer *w);
 
+/* Listed days that are also in *damaged are written again, as are holes in the index, once the store has their heights.  The caller keeps
+ * the list, and removes each day that is written. */
+void days_writer_redo(struct days_writer *w, const struct days_index *damaged);
+
 /* 0: there is work for days_writer_put.  AGAIN: no further day is complete.  INCOMPLETE: the store lacks the next height. */
 int days_writer_take(struct days_writer *w, struct proof_store *store, struct dsdn_error *error);
 /* *written is the day that this call has completed, or NULL. */

@@ -200,15 +200,20 @@ static void on_message(void *self, struct swarm_peer *peer, const struct swarm_m
         heights_serve(self, peer, m);
 }
 
+static struct peer_reader *open_reader(const struct heights *h)
+{
+    return h->reader ? h->reader : h->past;
+}
+
 static void on_response(void *self, struct swarm_peer *peer, const struct swarm_response *response)
 {
-    struct heights *h = self;
-    if (!h->reader) {
+    struct peer_reader *r = open_reader(self);
+    if (!r) {
         fetch_end(heights_peer_of(peer));
         return;
     }
-    fetch_response(h->reader, peer, response);
-    peer_reader_run(h->reader);
+    fetch_response(r, peer, response);
+    peer_reader_run(r);
 }
 
 static void on_tick(void *self)
@@ -216,9 +221,10 @@ static void on_tick(void *self)
     struct heights *h = self;
     keep_tick(h);
     tell_all(h);
-    if (!h->reader) return;
-    fetch_tick(h->reader);
-    peer_reader_run(h->reader);
+    struct peer_reader *r = open_reader(h);
+    if (!r) return;
+    fetch_tick(r);
+    peer_reader_run(r);
 }
 
 static const struct swarm_kind kinds[] = {

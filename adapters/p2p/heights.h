@@ -64,6 +64,16 @@ struct heights_gap *heights_gap_new(const struct heights *h, struct proof_store 
 bool heights_gap_add(struct heights_gap *g, const struct dsdn_da_height *height);
 /* NULL is fine. */
 void heights_gap_free(struct heights_gap *g);
+
+/* heights_past_open asks peers for the heights from options->from up to below options->trusted, while the layer reads from a Celestia
+ * node.  They are verified, but not stored.  NOT_FOUND: no connected peer announces the first one. */
+int heights_past_open(struct heights *h, const struct dsdn_primary_options *options, struct dsdn_error *error);
+/* As dsdn_da_next, without waiting. */
+int heights_past_next(struct heights *h, struct dsdn_da_height *height, enum dsdn_da_answer *answer, struct dsdn_error *error);
+/* Steps were left out, so the peers that sent those heights are asked last from now on. */
+void heights_past_distrust(struct heights *h);
+void heights_past_close(struct heights *h);
+
 /* heights_announce takes the spans from the stores, and tells peers what has changed. */
 void heights_announce(struct heights *h);
 

@@ -191,11 +191,16 @@ static bool is_missing(const struct peer_reader *r, const struct coverage *c, ui
     return true;
 }
 
+static uint64_t window_end(const struct peer_reader *r)
+{
+    return r->end ? lower(r->end, r->next + WINDOW) : r->next + WINDOW;
+}
+
 static struct height_span ask_for_range(struct peer_reader *r, struct swarm_peer *peer, const struct coverage *c, uint64_t from)
 {
     const struct heights_peer *p = heights_peer_of(peer);
     uint64_t most = lower(RESPONSE_FULL / (r->average + 1), COUNT_MAX), to = from, last = claimed_last(p);
-    uint64_t limit = lower(claimed_span(p, from)->last, r->next + WINDOW - 1);
+    uint64_t limit = lower(claimed_span(p, from)->last, window_end(r) - 1);
     bool recent = from >= p->recent_from && last - from < RECENT_HEIGHTS;
     while (to < limit && (recent || to - from + 1 < most) && is_missing(r, c, to + 1)) to++;
     /* Only its newest step is sure to be there. */
@@ -228,7 +233,7 @@ static void ask_for_proofs(struct peer_reader *r)
         c.ranges[c.cnt++] = (struct height_span){t->from, t->to};
         expected += t->total > RESPONSE_MAX ? t->total : RESPONSE_MAX;
     }
-    end = lower(end, r->next + WINDOW);
+    end = lower(end, window_end(r));
     for (uint64_t from = r->next; from < end && (c.cnt < PARALLEL || from == r->next); from++) {
         if (!is_missing(r, &c, from)) continue;
         /* A window that is nearly full would be refilled in many small requests. */

@@ -176,15 +176,10 @@ bool heights_find_gap(struct heights *h, uint64_t start, uint32_t most, uint64_t
 {
     struct proof_store *store = h->options.store;
     struct height_span spans[2];
-    struct dsdn_buffer prefix = {NULL, 0, 0};
-    struct dsdn_view header;
     struct dsdn_header_link link;
     uint32_t cnt = store ? store->ops->spans(store, spans, 2) : 0;
     if (cnt == 2 && start <= spans[1].last) start = spans[1].last + 1;
-    bool found = cnt && start < spans[0].first && store->ops->read(store, spans[0].first, 0, DSDN_PROOF_PREFIX, &prefix) &&
-                 dsdn_proof_header_of((struct dsdn_view){prefix.bytes, prefix.len}, &header) && dsdn_header_link_read(header, &link);
-    dsdn_buffer_free(&prefix);
-    if (!found) return false;
+    if (!cnt || start >= spans[0].first || !proof_store_link(store, spans[0].first, &link)) return false;
     *first = link.height - start > most ? link.height - most : start;
     *above = (struct dsdn_origin){.height = link.height, .time_ms = link.time_ms};
     memcpy(above->hash, link.hash, 32);

@@ -6,6 +6,7 @@
  *     heights_fetch.c    requests to peers: what to ask, whom, and when to ask another
  *     heights_verify.c   which of the headers and proofs that arrived are Celestia's
  *     heights_reader.c   delivery in order; whether the reader is current, and why it has nothing
+ *     heights_past.c     a reader of heights that the store lacks
  *     heights_da.c       the DA interface over the reader or a Celestia node */
 #ifndef DSDN_ADAPTERS_P2P_HEIGHTS_PRIVATE_H
 #define DSDN_ADAPTERS_P2P_HEIGHTS_PRIVATE_H
@@ -23,7 +24,7 @@ enum {
     RESPONSE_FULL = RESPONSE_MAX - DSDN_STEP_MAX - 4096, /* a response that has so many bytes may end */
     PROOFS_MAX = 1024,   /* in one response */
     HEADERS_MAX = 896,   /* in one response */
-    STEP_REACH = 1024,   /* heights that one request for a step covers */
+    STEP_REACH = PROOF_STORE_STEP_REACH, /* heights that one request for a step covers */
     RECENT_HEIGHTS = 64, /* below a peer's newest one, for KIND_RECENT */
     PACKED_BEHIND = 16384, /* heights below a peer's newest one, from which a reader asks by KIND_PACKED */
     WINDOW = 4096,       /* heights that are fetched ahead */
@@ -67,6 +68,7 @@ struct heights_peer {
     uint64_t retry_ms;
     uint32_t failures;
     bool has_delivered, was_reported;
+    bool sent_past; /* proofs, to the reader heights.past */
     bool cannot_pack; /* it does not know KIND_PACKED */
     uint64_t agrees_to; /* it has shown our header of this height */
 };
@@ -95,6 +97,7 @@ struct heights {
     size_t unsigned_bytes; /* of the proofs above `stored` */
 
     struct peer_reader *reader; /* NULL: none is open */
+    struct peer_reader *past;   /* of heights that the store lacks; only while there is no `reader` */
     bool accepts_expired; /* until the steps are recent again */
 };
 
@@ -113,6 +116,7 @@ struct peer_reader {
     uint8_t ns[DSDN_NAMESPACE_LEN];
     char chain_id[DSDN_CELESTIA_CHAIN_ID_MAX + 1];
     uint64_t next;
+    uint64_t end; /* no proof from this height on is asked for; 0: no limit */
     bool active; /* a height was asked for since the last seek */
 
     /* Trust. */

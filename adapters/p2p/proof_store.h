@@ -9,6 +9,9 @@
 #include "log/source.h"
 
 enum { PROOF_STORE_PREFIX = 1040 /* bytes of a proof that contain its header, and are often read alone */ };
+enum { PROOF_STORE_STEP_REACH = 1024 /* so many consecutive heights have at least one step */ };
+
+struct dsdn_header_link;
 
 struct height_span {
     uint64_t first, last;
@@ -39,6 +42,11 @@ struct proof_store_ops {
 
 /* proof_memory_new keeps one span, of about so many heights and bytes.  NULL: no memory. */
 struct proof_store *proof_memory_new(uint32_t heights_max, size_t bytes_max);
+
+/* Whether one of its 256 newest spans has all these heights. */
+bool proof_store_holds(const struct proof_store *s, uint64_t first, uint64_t last);
+/* Reads the header of a height.  False: it is missing or damaged. */
+bool proof_store_link(struct proof_store *s, uint64_t height, struct dsdn_header_link *out);
 
 static inline void proof_store_close(struct proof_store *s)
 {

@@ -226,6 +226,8 @@ static const struct cli_option options[] = {
      "interval between requests for a new block (1000)", NULL},
     {"subscribe", 0, CLI_FLAG, NULL, AT(run.subscribe), 0, 0, SERVE | RUN, NULL, NULL,
      "also listen for new blocks on a WebSocket, to see them sooner", NULL},
+    {"history-from", 0, CLI_TEXT, "SOURCE", AT(run.history_from), 0, 0, SERVE | RUN, "DSDN_HISTORY_FROM", "FILE",
+     "also take missing history from this folder of days, its URL, or a recording", NULL},
     {"no-days", 0, CLI_FLAG, NULL, AT(run.no_days), 0, 0, SERVE | RUN, NULL, NULL,
      "in a peer network or for a ledger, do not write the daily files of proofs for web mirrors, DIR/days", NULL},
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL, FALLBACK_HELP, NULL},

@@ -1,41 +1,26 @@
 #include "services/coordinator/days.h"
 
-#include "adapters/days/writer.h"
+#include "adapters/days/copy.h"
 #include "services/coordinator/coordinator.h"
-#include "services/host/p2p/p2p.h"
+#include "services/host/p2p/day_keeper.h"
+#include "services/host/p2p/heights.h"
+#include "services/host/p2p/proof_gaps.h"
 #include "services/host/published.h"
 
 #include <inttypes.h>
 
-enum {
-    RESERVE = 256 << 20, /* of the disk: more than the store of proofs leaves, so that days stop first */
-    LOOK_MS = 1000,
-    RETRY_MS = 60000,
-};
+enum { RESERVE = 256 << 20 }; /* of the disk: more than the store of proofs leaves, so that days stop first */
 
-static void fail(struct days *d)
+static void keep(struct work_item *job)
 {
-    if (!d->failing) dsdn_line(d->coordinator->lines, DSDN_WARN, "days", "daily files are not being written: %s. Trying again every minute", d->why.message);
-    d->failing = true;
-    d->resume_ms = clock_ticks() + RETRY_MS;
+    day_keeper_work(((struct days *)job)->keeper);
 }
 
-static void put(struct work_item *job)
-{
-    struct days *d = (struct days *)job;
-    d->why.code = days_writer_put(d->writer, &d->written, &d->why);
-}
-
-static void put_done(struct work_item *job)
+static void keep_done(struct work_item *job)
 {
     struct days *d = (struct days *)job;
     d->working = false;
-    if (d->why.code) fail(d);
-    if (!d->written) return;
-    d->failing = false;
-    d->offered = 0;
-    dsdn_line(d->coordinator->lines, DSDN_INFO, "days", "wrote %s" DAYS_SUFFIX ": heights %" PRIu64 " to %" PRIu64 ", %" PRIu64 " bytes",
-              d->written->date, d->written->first, d->written->last, d->written->bytes);
+    if (day_keeper_done(d->keeper)) d->offered = 0;
 }
 
 /* The follower has written the file already, so the sequencer does not wait. */
@@ -69,34 +54,36 @@ static void offer_newest(struct days *d)
     workers_add(d->coordinator->host.jobs, WORK_SCRUB, &d->job);
 }
 
-static int open_writer(struct days *d, const char *data)
-{
-    (void)snprintf(d->dir, sizeof d->dir, "%s/days", data);
-    const struct days_writer_options options = {.dir = d->dir, .genesis = &d->coordinator->genesis, .reserve = RESERVE, .io = &dsdn_io_system};
-    return days_writer_new(&options, &d->writer, &d->why);
-}
-
-void days_turn(struct coordinator *c, const struct p2p *p)
+int days_start(struct coordinator *c, struct p2p *p, struct dsdn_error *error)
 {
     struct days *d = &c->days;
-    if (c->options->no_days || !p || !p->proofs || d->working || clock_ticks() < d->resume_ms) return;
+    const char *copy = c->options->history_from;
+    if (copy && (!p || !p2p_keeps_all_history(p)))
+        return dsdn_fail(error, DSDN_E_USAGE, "--history-from needs a ledger, or a peer network and --history all");
+    int rc = copy ? history_copy_check_name(copy, error) : DSDN_OK;
+    if (rc || !p || !p->proofs) return rc;
+    (void)snprintf(d->dir, sizeof d->dir, "%s/days", p->options.dir);
+    const struct days_writer_options folder = {.dir = d->dir, .genesis = &c->genesis, .reserve = RESERVE, .io = &dsdn_io_system};
     d->coordinator = c;
-    int rc = d->writer ? DSDN_OK : open_writer(d, p->options.dir);
-    if (!rc) rc = days_writer_take(d->writer, p->proofs, &d->why);
-    if (rc == DSDN_E_AGAIN) {
-        d->resume_ms = clock_ticks() + LOOK_MS;
-        offer_newest(d);
-    } else if (rc) {
-        fail(d);
-    } else {
+    d->keeper = day_keeper_new(p, &folder, !c->options->no_days);
+    if (!d->keeper) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to write days");
+    return proof_gaps_add_copies(p, c->genesis.hash, d->dir, copy, error);
+}
+
+void days_turn(struct days *d)
+{
+    if (!d->keeper || d->working) return;
+    if (day_keeper_take(d->keeper)) {
         d->working = true;
-        d->job = (struct work_item){.run = put, .done = put_done};
-        workers_add(c->host.jobs, WORK_SCRUB, &d->job);
+        d->job = (struct work_item){.run = keep, .done = keep_done};
+        workers_add(d->coordinator->host.jobs, WORK_SCRUB, &d->job);
+    } else if (!d->coordinator->options->no_days) {
+        offer_newest(d);
     }
 }
 
 void days_close(struct days *d)
 {
-    days_writer_free(d->writer);
-    d->writer = NULL;
+    day_keeper_free(d->keeper);
+    d->keeper = NULL;
 }

@@ -11,17 +11,16 @@ struct p2p;
 struct days {
     struct work_item job; /* first */
     struct coordinator *coordinator;
-    struct days_writer *writer;
-    const struct day *written; /* by the job */
+    struct day_keeper *keeper; /* NULL: no proofs are kept */
     struct dsdn_error why;     /* of the job */
     char dir[4200];
     uint64_t offered; /* the batch whose checkpoint was offered last; 0: none since the last day */
-    uint64_t resume_ms;
-    bool working, failing;
+    bool working;
 };
 
 /* p has the store of proofs, and may be NULL. */
-void days_turn(struct coordinator *c, const struct p2p *p);
+int days_start(struct coordinator *c, struct p2p *p, struct dsdn_error *error);
+void days_turn(struct days *d);
 /* No job may be left. */
 void days_close(struct days *d);
 

@@ -39,7 +39,7 @@ void ledger_proofs_close(struct coordinator *c)
 void ledger_proofs_turn(struct coordinator *c)
 {
     follower_fill_proofs(&c->host.follower, c->ledger->keeper);
-    days_turn(c, c->ledger->keeper);
+    days_turn(&c->days);
 }
 
 /* ---- the folder of days ---- */

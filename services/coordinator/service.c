@@ -18,6 +18,7 @@ static int on_open(void *self, struct dsdn_error *error)
     const struct coordinator_options *o = c->options;
     int rc = coordinator_open(c, error);
     if (!rc) rc = host_open_jobs(&c->host, THREADS, error);
+    if (!rc) rc = days_start(c, c->ledger ? c->ledger->keeper : c->host.p2p, error);
     if (!rc) rc = committee_listen(c, error);
     if (!rc && o->bundles) rc = intake_open(&c->file, o->bundles, error);
     if (!rc && o->api && !c->ledger) rc = api_open(c, error);
@@ -130,7 +131,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     rival_turn(c);
     prober_turn(c);
     if (!rc) rc = publish_turn(c, error);
-    days_turn(c, c->host.p2p);
+    days_turn(&c->days);
     tuning_turn(c);
     fitness_turn(c);
     return rc || !c->api ? rc : trail_turn(c->api->trail, error);

@@ -76,6 +76,7 @@ static bool run_task(void *self, struct checkpoint_task *task)
 
 static void ask_all(struct join_job *job)
 {
+    job->refusal.code = DSDN_OK;
     (void)unlink(job->path); /* after a crash it is a link to the partial file */
     if (job->round.run && !join_ask_peers(&job->round, &job->need, job->path, &job->found, &job->refusal))
         memcpy(job->shown, job->round.shown, sizeof job->shown);

@@ -176,3 +176,17 @@ refuses 2 "redirects more than" dsdn-replay --verify "$base/loop"
 refuses 4 "more than 4194304 bytes" dsdn-replay --verify "$base/endless"
 refuses 2 "nothing was received for 2 s" dsdn-replay --verify "$base/stalls" --timeout 2
 holds_up_to "$end" "$base/stalls" --timeout 2 --mirror www/history
+
+# ---- a coordinator that has lost what its node has pruned ----
+! (coordinate --history-from nowhere) >out 2>err || fail "a copy that does not exist is accepted"
+says "neither a URL nor" err
+for copy in "$base/drops" log.dsdn; do
+    rm -r data/proofs data/days
+    coordinate --history-from "$copy" >coordinator.out 2>coordinator.err &
+    coordinator=$!
+    await test -e "data/proofs/day-$(date -u -d '-2 days' +%F)" || fail "no history from $copy: $(tail -3 coordinator.err)"
+    kill $coordinator && wait $coordinator
+    coordinator=''
+    run 0 --verify data --require canonical
+    run 0 --verify data/days --require canonical
+done

@@ -1,8 +1,10 @@
 #include "services/host/p2p/history.h"
 
+#include "adapters/days/store.h"
 #include "adapters/p2p/heights.h"
 #include "services/host/follower.h"
 #include "services/host/p2p/p2p.h"
+#include "services/host/p2p/proof_files.h"
 
 enum { SPANS_MAX = 64 };
 
@@ -21,6 +23,6 @@ struct history_status history_status(const struct p2p *p)
         const uint64_t last = spans[i].last < newest ? spans[i].last : newest;
         if (first <= last) status.held += last - first + 1;
     }
-    status.whole = status.held == status.total;
+    status.whole = status.held == status.total && !day_store_suspect(proof_files_days(p->proofs));
     return status;
 }

@@ -1,7 +1,9 @@
 #include "services/host/p2p/proof_files.h"
 
+#include "adapters/days/store.h"
 #include "log/hash.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -23,7 +25,11 @@ enum {
     AHEAD = 64 << 10,
     AHEAD_STREAK = 8,
     LOOK_BYTES = 256 << 10, /* written between two looks at the free space */
+    LOOK_FILES = 32,
+    GAP_RESERVES = 2, /* old heights stop being stored before new ones */
 };
+
+#define GAP_NAME "incoming"
 
 /* An entry of the index.  A proof is checked in blocks, so that a request costs about as much as its response.  The first block is
  * its PROOF_STORE_PREFIX, and the others end at multiples of BLOCK.  The checksums of all but two follow the proof. */
@@ -37,6 +43,7 @@ enum { NOTE_HEIGHT = 0, NOTE_LEN = 8, NOTE_CRC = 12, NOTE_STEP = 16, NOTE_SLOT =
 struct file {
     struct height_span heights;
     bool complete; /* its name has both heights */
+    bool damaged;
 };
 
 struct open_file {
@@ -59,6 +66,8 @@ struct files {
     char dir[DIR_CAP];
     struct file *list; /* lowest first */
     size_t cnt, cap, found; /* found: where the last search ended */
+    size_t looked;
+    struct day_store *days;
     struct open_file newest, older;
     struct read_ahead ahead;
     int note_fd; /* -1: none */
@@ -100,6 +109,7 @@ static bool read_name(const char *name, struct file *f)
     if (*name < '0' || *name > '9') return false;
     f->heights.first = strtoull(name, &end, 10);
     f->complete = *end == '-';
+    f->damaged = false;
     f->heights.last = f->complete ? strtoull(end + 1, &end, 10) : f->heights.first;
     return !*end && f->heights.first && f->heights.last < INT64_MAX && f->heights.last - f->heights.first < FILE_HEIGHTS;
 }
@@ -133,8 +143,7 @@ static struct open_file *open_file(struct files *s, const struct file *f)
     return o->fd >= 0 ? o : NULL;
 }
 
-/* The index entry of a height, and the file that has it; NULL: none. */
-static uint8_t *find_entry(struct files *s, uint64_t height, struct open_file **o)
+static struct file *find_file(struct files *s, uint64_t height)
 {
     size_t low = 0, high = s->cnt;
     if (s->found < s->cnt && height >= s->list[s->found].heights.first && height <= s->list[s->found].heights.last) low = high = s->found;
@@ -147,7 +156,14 @@ static uint8_t *find_entry(struct files *s, uint64_t height, struct open_file **
     }
     if (low == s->cnt || height < s->list[low].heights.first) return NULL;
     s->found = low;
-    *o = open_file(s, &s->list[low]);
+    return &s->list[low];
+}
+
+/* The index entry of a height, and the file that has it; NULL: none. */
+static uint8_t *find_entry(struct files *s, uint64_t height, struct open_file **o)
+{
+    const struct file *f = find_file(s, height);
+    *o = f ? open_file(s, f) : NULL;
     return *o ? (*o)->index[height - (*o)->first] : NULL;
 }
 
@@ -266,33 +282,7 @@ static bool read_step(struct proof_store *store, uint64_t height, struct dsdn_bu
     return true;
 }
 
-static uint64_t find_step(struct proof_store *store, uint64_t from, uint64_t to)
-{
-    for (uint64_t height = from;; height = to < from ? height - 1 : height + 1) {
-        struct open_file *o;
-        const uint8_t *e = find_entry((struct files *)store, height, &o);
-        if (e && dsdn_load32(e + STEP_LEN)) return height;
-        if (height == to) return 0;
-    }
-}
-
-static uint32_t spans(const struct proof_store *store, struct height_span *out, uint32_t cap)
-{
-    const struct files *s = (const struct files *)store;
-    uint32_t cnt = 0;
-    for (size_t i = s->cnt; i--;) {
-        const struct height_span *heights = &s->list[i].heights;
-        if (cnt && heights->last + 1 == out[cnt - 1].first)
-            out[cnt - 1].first = heights->first;
-        else if (cnt < cap)
-            out[cnt++] = *heights;
-        else
-            break;
-    }
-    return cnt;
-}
-
-/* ---- writing ---- */
+/* ---- reading from files and days together ---- */
 
 /* The file was deleted, or ends within its index. */
 static bool is_lost(const struct files *s, const struct file *f)
@@ -301,6 +291,110 @@ static bool is_lost(const struct files *s, const struct file *f)
     struct stat status;
     return stat(path_of(s, f, path), &status) == 0 ? status.st_size < DATA_AT : errno == ENOENT;
 }
+
+/* A read has failed.  A file that only cannot be opened now is not damaged. */
+static void note_failure(struct files *s, struct file *f)
+{
+    char path[PATH_CAP];
+    if (f->damaged || s->options.keep_ms || (!open_file(s, f) && !is_lost(s, f))) return;
+    f->damaged = true;
+    if (s->options.read_only) day_store_load_all(s->days); /* the daemon may have moved it to a day */
+    if (s->options.lines) dsdn_line(s->options.lines, DSDN_WARN, "peers", "%s is missing or damaged", path_of(s, f, path));
+}
+
+static uint32_t read_any_proof(struct proof_store *store, uint64_t height, uint32_t offset, uint32_t max, struct dsdn_buffer *out)
+{
+    struct files *s = (struct files *)store;
+    struct open_file *o;
+    const uint32_t total = read_proof(store, height, offset, max, out);
+    if (total) return total;
+    struct file *f = find_file(s, height);
+    const uint8_t *e = find_entry(s, height, &o);
+    const bool asks_for_nothing = !max || (e && offset && offset >= dsdn_load32(e + PROOF_LEN));
+    if (f && !asks_for_nothing) note_failure(s, f);
+    return day_store_read(s->days, height, offset, max, out);
+}
+
+static bool file_has_step(struct files *s, uint64_t height)
+{
+    struct open_file *o;
+    const uint8_t *e = find_entry(s, height, &o);
+    return e && dsdn_load32(e + STEP_LEN);
+}
+
+static bool read_any_step(struct proof_store *store, uint64_t height, struct dsdn_buffer *out)
+{
+    struct files *s = (struct files *)store;
+    if (read_step(store, height, out)) return true;
+    if (file_has_step(s, height)) note_failure(s, find_file(s, height));
+    return day_store_read_step(s->days, height, out);
+}
+
+static uint64_t find_step(struct proof_store *store, uint64_t from, uint64_t to)
+{
+    struct files *s = (struct files *)store;
+    for (uint64_t height = from;; height = to < from ? height - 1 : height + 1) {
+        if (file_has_step(s, height) || day_store_has_step(s->days, height)) return height;
+        if (height == to) return 0;
+    }
+}
+
+/* Files and days may overlap, so both lists are walked down by their last heights. */
+static uint32_t spans(const struct proof_store *store, struct height_span *out, uint32_t cap)
+{
+    const struct files *s = (const struct files *)store;
+    size_t file_cnt = s->cnt, day_cnt;
+    const struct kept_day *days = day_store_list(s->days, &day_cnt);
+    uint32_t cnt = 0;
+    while (file_cnt || day_cnt) {
+        struct height_span next;
+        if (!day_cnt || (file_cnt && s->list[file_cnt - 1].heights.last >= days[day_cnt - 1].day.last)) {
+            const bool is_newest = file_cnt-- == s->cnt; /* it stays until the next height has begun another */
+            if (s->list[file_cnt].damaged && !is_newest) continue;
+            next = s->list[file_cnt].heights;
+        } else {
+            const struct day *day = &days[--day_cnt].day;
+            next = (struct height_span){day->first, day->last};
+        }
+        if (cnt && next.last + 1 >= out[cnt - 1].first)
+            out[cnt - 1].first = next.first < out[cnt - 1].first ? next.first : out[cnt - 1].first;
+        else if (cnt < cap)
+            out[cnt++] = next;
+        else
+            break;
+    }
+    return cnt;
+}
+
+void proof_files_look(struct proof_store *store)
+{
+    struct files *s = (struct files *)store;
+    for (size_t i = 0; i < LOOK_FILES && i < s->cnt; i++) {
+        struct file *f = &s->list[s->looked++ % s->cnt];
+        if (is_lost(s, f)) note_failure(s, f);
+    }
+}
+
+struct day_store *proof_files_days(const struct proof_store *store)
+{
+    return ((const struct files *)store)->days;
+}
+
+static bool is_in_days(const struct files *s, struct height_span heights)
+{
+    for (const struct kept_day *d; (d = day_store_find(s->days, heights.first)) && !d->suspect; heights.first = d->day.last + 1)
+        if (d->day.last >= heights.last) return true;
+    return false;
+}
+
+void proof_files_release(struct proof_store *store)
+{
+    struct files *s = (struct files *)store;
+    for (size_t i = s->cnt ? s->cnt - 1 : 0; i--;)
+        if (is_in_days(s, s->list[i].heights)) delete_file(s, i);
+}
+
+/* ---- writing ---- */
 
 static void prune(struct files *s)
 {
@@ -325,7 +419,7 @@ static int complete_newest(struct files *s, struct dsdn_error *error)
     int rc = o ? write_at(s, o, time, sizeof time, 0, error) : DSDN_OK;
     if (!rc && o) rc = dsdn_io_sync(s->options.io, o->fd, s->dir, error);
     if (rc) return rc;
-    if (rename(path_of(s, f, from), path_of(s, &(struct file){f->heights, true}, to)) != 0 && errno != ENOENT)
+    if (rename(path_of(s, f, from), path_of(s, &(struct file){.heights = f->heights, .complete = true}, to)) != 0 && errno != ENOENT)
         return dsdn_fail_errno(error, errno, "renaming %s", from);
     f->complete = true;
     return DSDN_OK;
@@ -335,7 +429,7 @@ static int complete_newest(struct files *s, struct dsdn_error *error)
 static int begin_file(struct files *s, uint64_t height, struct dsdn_error *error)
 {
     char path[PATH_CAP];
-    const struct file f = {{height, height - 1}, false};
+    const struct file f = {.heights = {height, height - 1}};
     struct open_file *o = &s->newest;
     int rc = s->cnt ? complete_newest(s, error) : DSDN_OK;
     if (rc) return rc;
@@ -353,7 +447,7 @@ static int begin_file(struct files *s, uint64_t height, struct dsdn_error *error
 static bool needs_new_file(struct files *s, uint64_t height, bool has_step)
 {
     const struct file *f = s->cnt ? &s->list[s->cnt - 1] : NULL;
-    if (!f || f->complete || height != f->heights.last + 1 || !open_file(s, f)) return true;
+    if (!f || f->complete || f->damaged || height != f->heights.last + 1 || !open_file(s, f)) return true;
     uint64_t cnt = height - f->heights.first;
     return cnt == FILE_HEIGHTS || (has_step && (cnt >= FULL_HEIGHTS || s->newest.size >= FULL_BYTES));
 }
@@ -534,13 +628,14 @@ static void close_files(struct proof_store *store)
     close_file(s, &s->newest);
     close_file(s, &s->older);
     if (s->note_fd >= 0) (void)s->options.io->close(s->options.io->self, s->note_fd);
+    day_store_close(s->days);
     free(s->list);
     free(s);
 }
 
 static struct files *files_new(const struct proof_files_options *options)
 {
-    static const struct proof_store_ops ops = {add, add_step, read_proof, read_step, find_step, spans, close_files, note_step};
+    static const struct proof_store_ops ops = {add, add_step, read_any_proof, read_any_step, find_step, spans, close_files, note_step};
     struct files *s = calloc(1, sizeof *s);
     if (!s) return NULL;
     s->base.ops = &ops;
@@ -559,7 +654,8 @@ int proof_files_open(const struct proof_files_options *options, struct proof_sto
     struct files *s = files_new(options);
     if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the store of proofs");
     DIR *dir = opendir(s->dir);
-    bool listed = true;
+    s->days = day_store_open(s->dir);
+    bool listed = s->days != NULL;
     struct file f;
     for (int pass = 0; dir && pass <= options->read_only; pass++, rewinddir(dir)) /* one pass can miss a file that is being renamed */
         for (const struct dirent *entry; listed && (entry = readdir(dir));)
@@ -571,6 +667,7 @@ int proof_files_open(const struct proof_files_options *options, struct proof_sto
     }
     if (s->cnt) qsort(s->list, s->cnt, sizeof *s->list, by_first_height);
     take_files(s, s->cnt);
+    day_store_load_all(s->days); /* after the files, which are deleted only when their day has a table */
     *store = &s->base;
     return DSDN_OK;
 }
@@ -580,15 +677,65 @@ int proof_files_open(const struct proof_files_options *options, struct proof_sto
 struct proof_store *proof_files_open_gap(const struct proof_store *store)
 {
     const struct files *s = (const struct files *)store;
-    struct files *gap = files_new(&(struct proof_files_options){.dir = s->dir, .reserve = s->options.reserve, .io = s->options.io});
-    return gap ? &gap->base : NULL;
+    char dir[PATH_CAP];
+    struct proof_store *gap;
+    (void)snprintf(dir, sizeof dir, "%s/" GAP_NAME, s->dir);
+    const struct proof_files_options options = {.dir = dir, .reserve = GAP_RESERVES * s->options.reserve, .io = s->options.io};
+    if (proof_files_open(&options, &gap, NULL)) return NULL;
+    for (struct files *g = (struct files *)gap; g->cnt;) delete_file(g, g->cnt - 1); /* left by a crash */
+    (void)mkdir(s->dir, 0700);
+    (void)mkdir(dir, 0700);
+    return gap;
 }
 
-void proof_files_merge(struct proof_store *store, struct proof_store *gap)
+void proof_files_discard(struct proof_store *gap)
+{
+    struct files *g = (struct files *)gap;
+    if (!g) return;
+    while (g->cnt) delete_file(g, g->cnt - 1);
+    (void)rmdir(g->dir);
+    close_files(gap);
+}
+
+/* Gaps are filled from the top, so a damaged file keeps what is below the new heights. */
+static int cut_damaged(struct files *s, struct height_span heights, struct dsdn_error *error)
+{
+    char from[PATH_CAP], to[PATH_CAP];
+    for (size_t i = s->cnt; i--;) {
+        struct file *f = &s->list[i];
+        if (f->heights.last < heights.first || f->heights.first > heights.last) continue;
+        assert(f->damaged);
+        const struct file rest = {.heights = {f->heights.first, heights.first - 1}, .complete = true, .damaged = true};
+        if (f->heights.first >= heights.first)
+            delete_file(s, i);
+        else if (rename(path_of(s, f, from), path_of(s, &rest, to)) == 0 || errno == ENOENT)
+            *f = rest;
+        else
+            return dsdn_fail_errno(error, errno, "renaming %s", from);
+    }
+    return DSDN_OK;
+}
+
+static int move_newest(struct files *s, struct files *g, struct dsdn_error *error)
+{
+    char from[PATH_CAP], to[PATH_CAP];
+    const struct file f = g->list[g->cnt - 1];
+    int rc = cut_damaged(s, f.heights, error);
+    if (rc) return rc;
+    if (!append_to_list(s, f)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a file of proofs");
+    if (rename(path_of(g, &f, from), path_of(s, &f, to)) != 0) {
+        s->cnt--;
+        return dsdn_fail_errno(error, errno, "renaming %s", from);
+    }
+    g->cnt--;
+    qsort(s->list, s->cnt, sizeof *s->list, by_first_height);
+    return DSDN_OK;
+}
+
+int proof_files_merge(struct proof_store *store, struct proof_store *gap, struct dsdn_error *error)
 {
     struct files *s = (struct files *)store, *g = (struct files *)gap;
-    if (g->cnt) (void)complete_newest(g, NULL);
-    for (size_t i = 0; i < g->cnt; i++) (void)append_to_list(s, g->list[i]);
-    if (g->cnt) qsort(s->list, s->cnt, sizeof *s->list, by_first_height);
-    close_files(gap);
+    int rc = g->cnt ? complete_newest(g, error) : DSDN_OK;
+    while (!rc && g->cnt) rc = move_newest(s, g, error);
+    return rc ? rc : dsdn_io_sync_dir(s->options.io, s->dir, error);
 }

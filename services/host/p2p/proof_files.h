@@ -1,6 +1,8 @@
 /* proof_files.h: a store of proofs on disk (docs/formats/peers.md, "The store of proofs").
  *
- * Only a completed file is synced.  What a crash has damaged at the end is dropped when the store is opened, and read again. */
+ * Only a completed file is synced.  What a crash has damaged at the end is dropped when the store is opened, and read again.
+ * Heights that its own files lack are read from the verified days beside it (adapters/days/store.h).  In a store that keeps all history, a
+ * file that is lost or fails a checksum leaves the spans, and is deleted once its heights have been replaced. */
 #ifndef DSDN_SERVICES_HOST_P2P_PROOF_FILES_H
 #define DSDN_SERVICES_HOST_P2P_PROOF_FILES_H
 
@@ -24,9 +26,17 @@ int proof_files_open(const struct proof_files_options *options, struct proof_sto
  * Call it before opening the store, which then has that height unless a crash has lost it. */
 uint64_t proof_files_read_note(const char *dir, struct dsdn_buffer *out);
 
-/* proof_files_open_gap returns an empty store in the same directory, for heights that `store` lacks below its newest span.  NULL: no
- * memory.  They join `store` with proof_files_merge, which closes the gap's store, or else when it is opened again. */
+/* proof_files_look checks that a few of the files are still there, other ones at each call. */
+void proof_files_look(struct proof_store *store);
+
+struct day_store *proof_files_days(const struct proof_store *store);
+/* proof_files_release deletes the files whose heights are all in verified days. */
+void proof_files_release(struct proof_store *store);
+
+/* proof_files_open_gap returns an empty store for consecutive heights that `store` lacks below its newest span; one at a time.  NULL: no
+ * memory.  They join `store` only by proof_files_merge.  proof_files_discard deletes what is left, and closes it; NULL is fine. */
 struct proof_store *proof_files_open_gap(const struct proof_store *store);
-void proof_files_merge(struct proof_store *store, struct proof_store *gap);
+int proof_files_merge(struct proof_store *store, struct proof_store *gap, struct dsdn_error *error);
+void proof_files_discard(struct proof_store *gap);
 
 #endif

@@ -1,14 +1,26 @@
-/* proof_gaps.h: fills the store of proofs from a Celestia node, downward and beside the follower.
+/* proof_gaps.h: fills the store of proofs of a process that keeps all history, beside its follower.
  *
- * A process that keeps all history lacks what it read before it had peers, or while its disk was full. */
+ * Such a process lacks the heights before its checkpoint, those of an absence or a full disk, and damaged
+ * ones.  It takes them in ranges, newest first, so that each range ends below a header that it trusts:
+ *
+ *     fetch    into a store of its own; where one source fails, the next goes on
+ *     verify   with the stored heights up to the nearest step on each side (adapters/days/span_check.h)
+ *     merge    and announce
+ *
+ * No source is trusted, and a crash loses at most the range in hand. */
 #ifndef DSDN_SERVICES_HOST_P2P_PROOF_GAPS_H
 #define DSDN_SERVICES_HOST_P2P_PROOF_GAPS_H
 
 #include "adapters/primary.h"
 #include "services/host/p2p/p2p.h"
 
-/* proof_gaps_turn reads a few of the missing heights, waiting for a millisecond at most.  node: how to reach the Celestia node; its
- * heights and headers are ignored.  start: the height at which the log begins. */
+/* Adds two sources to the peers and the Celestia node: the process's own folder of days, for what is intact
+ * in a damaged day, and a copy (adapters/days/copy.h), which may be NULL.  The arguments must outlive p. */
+int proof_gaps_add_copies(struct p2p *p, const uint8_t *genesis, const char *own_days, const char *copy,
+                          struct dsdn_error *error);
+
+/* proof_gaps_turn handles a few of the missing heights, in about 20 ms at most.  node: how to reach the
+ * Celestia node; its heights and headers are ignored.  start: the height at which the log begins. */
 void proof_gaps_turn(struct p2p *p, const struct dsdn_primary_options *node, uint64_t start);
 /* Before the store is closed. */
 void proof_gaps_close(struct p2p *p);

@@ -248,8 +248,10 @@ static void a_gap_is_filled_also_after_a_crash(void **state)
     reopen(0, 0);
     expect_span(2, 301, 310);
     store = proof_files_open_gap(whole = store);
-    add_all(101, 300);
-    proof_files_merge(whole, store);
+    assert_false(proof_store_holds(whole, 51, 51)); /* it was not verified */
+    add_all(51, 300);
+    assert_int_equal(proof_files_merge(whole, store, NULL), DSDN_OK);
+    proof_files_discard(store);
     store = whole;
     add_all(311, 320);
     expect_span(1, 1, 320);
@@ -416,7 +418,9 @@ static void a_full_file_is_recovered_and_a_complete_one_is_not_extended(void **s
     assert_int_equal(unlink(sub(&dir, "000000002101").text), 0);
     reopen(0, 0);
     assert_true(add(2002));
-    proof_files_merge(store, proof_files_open_gap(store));
+    struct proof_store *gap = proof_files_open_gap(store);
+    assert_int_equal(proof_files_merge(store, gap, NULL), DSDN_OK);
+    proof_files_discard(gap);
     reopen(0, 0);
     expect_span(2, 2001, 2002);
 }

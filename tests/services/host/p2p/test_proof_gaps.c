@@ -1,188 +1,360 @@
-/* link: --wrap=clock_ticks --wrap=clock_time --wrap=swarm_now --wrap=heights_find_gap --wrap=heights_gap_new
-   --wrap=heights_gap_add --wrap=heights_gap_free --wrap=heights_announce --wrap=proof_files_open_gap
-   --wrap=proof_files_merge --wrap=dsdn_primary_open */
-/* Reading old heights again for peers, from a node and into a store that only count. */
+/* link: --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_primary_open */
+/* A host's history: filling it from each source, keeping it in days, and repairing it.  The proofs and files
+ * are real, and the links and the Celestia node are simulated. */
+#include "tests/support/heights_net.h"
+
+#include "tests/support/engine_util.h"
 #include "tests/support/host_says.h"
 
-#include "adapters/p2p/heights.h"
+#include "adapters/celestia/keep.h"
+#include "adapters/days/store.h"
+#include "roles/dsdn.h"
+#include "services/host/follower.h"
+#include "services/host/p2p/day_keeper.h"
+#include "services/host/p2p/history.h"
 #include "services/host/p2p/proof_files.h"
 #include "services/host/p2p/proof_gaps.h"
 
-enum { START = 11, STORED = 111 };
+#include <fcntl.h>
 
-static struct p2p p2p;
+/* A day has 240 heights, and a host joins at the checkpoint. */
+enum { START = 2, LARGE = 300, CHECKPOINT = 1100, TOP = 1400, STEP_MS = 360000, DAY_MS = 86400000 };
+
+static struct proof_chain *history;
+static struct follower follower;
+static struct path work;
+static uint64_t node_first; /* what Celestia still has */
+static uint32_t node_opens;
 
 static struct {
-    uint64_t next;
-    size_t proof_len;
-    int looks, open, announced, code; /* open: readers, gaps and stores */
-    enum dsdn_da_answer answer;
-    bool full;
-} mock;
-
-INSTEAD(uint64_t, swarm_now, (const struct swarm *s))
-{
-    (void)s;
-    return ticks_ms;
-}
-
-INSTEAD(bool, heights_find_gap,
-        (struct heights *h, uint64_t start, uint32_t most, uint64_t *from, struct dsdn_origin *above))
-{
-    (void)h;
-    assert_true(start == START && most == 1024);
-    mock.looks++;
-    *from = mock.next;
-    above->height = STORED;
-    return mock.next < STORED;
-}
-
-INSTEAD(struct heights_gap *, heights_gap_new,
-        (const struct heights *h, struct proof_store *store, uint64_t last))
-{
-    (void)h;
-    assert_int_equal(last, STORED - 1);
-    mock.open++;
-    return (void *)store;
-}
-
-INSTEAD(bool, heights_gap_add, (struct heights_gap *gap, const struct dsdn_da_height *height))
-{
-    (void)gap;
-    if (!mock.full) mock.next = height->height + 1;
-    return !mock.full;
-}
-
-INSTEAD(void, heights_gap_free, (struct heights_gap *gap))
-{
-    mock.open -= gap != NULL;
-}
-
-INSTEAD(void, heights_announce, (struct heights *h))
-{
-    (void)h;
-    assert_int_equal(mock.open, 0);
-    mock.announced++;
-}
-
-INSTEAD(struct proof_store *, proof_files_open_gap, (const struct proof_store *store))
-{
-    static struct proof_store gap;
-    (void)store;
-    mock.open++;
-    return &gap;
-}
-
-INSTEAD(void, proof_files_merge, (struct proof_store *store, struct proof_store *gap))
-{
-    (void)store, (void)gap;
-    mock.open--;
-}
-
-static int next_height(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *height,
-                       enum dsdn_da_answer *answer, struct dsdn_error *why)
-{
-    (void)da, (void)wait_ms, (void)why;
-    *height = (struct dsdn_da_height){.height = mock.next, .proof.len = mock.proof_len};
-    *answer = mock.answer;
-    return mock.code;
-}
-
-static void close_node(struct dsdn_da *da)
-{
-    (void)da;
-    mock.open--;
-}
+    struct p2p p2p;
+    struct chain_peer *peer;
+    struct day_keeper *keeper;
+} host;
 
 INSTEAD(int, dsdn_primary_open,
         (const struct dsdn_primary_options *o, struct dsdn_da **da, struct dsdn_error *why))
 {
-    static const struct dsdn_da_ops ops = {.next = next_height, .close = close_node};
-    static struct dsdn_da node = {.ops = &ops};
+    static const struct dsdn_da_ops ops = {.next = chain_node_next, .close = chain_node_close};
+    struct chain_node *node = malloc(sizeof *node);
     (void)why;
-    assert_true(o->from == mock.next && o->trusted.height == STORED && o->proofs);
-    assert_false(o->pin.height || o->state_dir || o->subscribe);
-    *da = &node;
-    mock.open++;
+    assert_memory_equal(o->trusted.hash, proof_chain_at(history, o->trusted.height)->hash, 32);
+    assert_false(o->pin.height || o->state_dir || o->subscribe || !o->proofs);
+    *node = (struct chain_node){.base.ops = &ops, .chain = history, .wanted = o->from, .first = node_first};
+    *da = &node->base;
+    node_opens++;
     return DSDN_OK;
+}
+
+/* ---- the host, which is peers[0] ---- */
+
+static void start_host(const char *copy)
+{
+    const struct days_writer_options folder = {"data/days", &follower.genesis, 0, &dsdn_io_system};
+    struct p2p *p = &host.p2p;
+    *p = (struct p2p){.options = {.dir = "data", .history_days = P2P_HISTORY_ALL},
+                      .lines = noted_lines(),
+                      .follower = &follower};
+    (void)mkdir("data", 0700);
+    assert_int_equal(proof_files_open(&(struct proof_files_options){.dir = "data/proofs"}, &p->proofs, NULL),
+                     0);
+    host.peer = add_peer(p->proofs);
+    p->swarm = host.peer->host->swarm;
+    p->heights = host.peer->heights;
+    chain_peer_read_node(host.peer, history, CHECKPOINT);
+    chain_peer_turn(host.peer);
+    host.keeper = day_keeper_new(p, &folder, true);
+    assert_int_equal(proof_gaps_add_copies(p, follower.genesis.hash, folder.dir, copy, NULL), 0);
+}
+
+static void stop_all(void)
+{
+    day_keeper_free(host.keeper);
+    proof_gaps_close(&host.p2p);
+    end(NULL);
+    proof_store_close(host.p2p.proofs);
+}
+
+static void restart_alone(const char *copy)
+{
+    stop_all();
+    net = peer_net_new(1);
+    forget_lines();
+    start_host(copy);
+}
+
+static void turn(void)
+{
+    struct dsdn_primary_options node = {.pin.height = 5, .state_dir = "state", .subscribe = true};
+    memcpy(node.ns, history->ns, sizeof node.ns);
+    run(50);
+    ticks_ms += 50;
+    proof_gaps_turn(&host.p2p, &node, START);
+    while (day_keeper_take(host.keeper)) {
+        day_keeper_work(host.keeper);
+        (void)day_keeper_done(host.keeper);
+    }
+}
+
+/* Copies are read by real threads. */
+static void turn_until(const char *line, int cnt)
+{
+    for (int i = 0; i < 100000 && count_in(said, line) < cnt; i++) {
+        turn();
+        (void)usleep(200);
+    }
+    if (count_in(said, line) != cnt) fail_msg("not %d times \"%s\" in %s", cnt, line, said);
+}
+
+static struct days_index listed(void)
+{
+    struct days_index index = {0};
+    assert_int_equal(days_index_load(&dsdn_io_system, "data/days/" DAYS_INDEX, &index, NULL), 0);
+    return index;
+}
+
+static const char *file_of(uint64_t height)
+{
+    static char path[DAY_PATH_CAP];
+    struct days_index index = listed();
+    (void)snprintf(path, sizeof path, "data/days/%s" DAYS_SUFFIX, days_index_find(&index, height)->date);
+    days_index_free(&index);
+    return path;
+}
+
+/* Every day is listed and verified, and the store's own files no longer have the old heights. */
+static void becomes_whole(void)
+{
+    size_t kept;
+    turn_until("is complete", 1);
+    for (int i = 0; i < 21; i++) turn();
+    const struct history_status status = history_status(&host.p2p);
+    assert_true(status.whole && status.held == TOP - START + 1 && status.total == status.held);
+    struct days_index index = listed();
+    const struct kept_day *days = day_store_list(proof_files_days(host.p2p.proofs), &kept);
+    assert_true(kept == index.cnt && days_index_last(&index) >= CHECKPOINT);
+    for (size_t i = 0; i < kept; i++)
+        assert_true(days_index_lists(&index, &days[i].day) &&
+                    days[i].day.first == (i ? days[i - 1].day.last + 1 : START));
+    assert_int_equal(scratch_count("data/proofs"), kept + 1); /* the newest file */
+    days_index_free(&index);
+    forget_lines();
+}
+
+static void serves_all_alone(void)
+{
+    restart_alone(NULL);
+    assert_true(history_status(&host.p2p).whole);
+    struct chain_peer *reader = reader_of(history, START, CHECKPOINT);
+    dial(reader, host.peer);
+    read_to(reader, TOP, 10000);
+}
+
+static void fill_from_node(void)
+{
+    node_first = START;
+    becomes_whole();
+    node_first = CHECKPOINT;
+}
+
+/* As a failing disk does, without changing the file's time. */
+static void flip_byte(const char *path, size_t percent)
+{
+    struct stat status;
+    size_t len;
+    assert_int_equal(stat(path, &status), 0);
+    uint8_t *bytes = slurp(path, &len);
+    bytes[len * percent / 100] ^= 1;
+    spew(path, bytes, len);
+    free(bytes);
+    assert_int_equal(utimensat(AT_FDCWD, path, (struct timespec[]){status.st_atim, status.st_mtim}, 0), 0);
+}
+
+enum flaw { HONEST, FALSE_BLOB, FALSE_STEP, NO_STEPS, FLAWS };
+
+/* As in the recording of a node, a step is in the proof of an earlier height. */
+static void record(uint64_t last, enum flaw flaw)
+{
+    const struct dsdn_archive_options options = {.genesis = {follower.genesis.bytes, follower.genesis.len}};
+    struct dsdn_archive_writer *w;
+    struct dsdn_buffer proof = {0}, step = {0};
+    (void)unlink("recording");
+    assert_int_equal(dsdn_archive_create(&dsdn_io_system, "recording", &options, &w, NULL), 0);
+    for (uint64_t height = START; height <= last; height++) {
+        const struct dsdn_view bytes = proof_chain_at(history, height == START ? START : height + 40)->step;
+        const bool has_step = height == START || (height % 50 == 0 && flaw != NO_STEPS);
+        step.len = 0;
+        if (has_step) assert_int_equal(dsdn_buffer_add(&step, bytes.bytes, bytes.len, NULL), 0);
+        if (height == LARGE && flaw == FALSE_STEP) step.bytes[step.len - 9] ^= 1;
+        assert_false(dsdn_proof_set_steps(proof_chain_at(history, height)->proof,
+                                          (struct dsdn_view){step.bytes, step.len}, has_step, &proof, NULL));
+        if (height == LARGE && flaw == FALSE_BLOB) proof.bytes[proof.len - 600] ^= 1;
+        assert_false(dsdn_archive_append_blob(w, DSDN_ARCHIVE_PROOF, height, proof.bytes, proof.len, NULL));
+    }
+    assert_int_equal(dsdn_archive_finish(w, NULL, NULL), 0);
+    dsdn_archive_writer_close(w);
+    dsdn_buffer_free(&proof);
+    dsdn_buffer_free(&step);
+}
+
+/* ---- filling ---- */
+
+static void it_waits_for_a_peer_that_has_the_pruned_heights(void **unused)
+{
+    (void)unused;
+    turn_until("cannot serve Celestia heights up to 1099", 1);
+    assert_has(said, "--history-from");
+    assert_lacks(said, "daily files");
+    assert_int_equal(node_opens, 4);
+    const struct history_status status = history_status(&host.p2p);
+    assert_true(!status.whole && status.held == TOP - CHECKPOINT + 1);
+    dial(host.peer, maker_of(history, START, TOP));
+    becomes_whole();
+    assert_false(status_of(host.peer).from_peers);
+    serves_all_alone();
+}
+
+static void a_recording_and_the_node_each_give_a_part(void **unused)
+{
+    (void)unused;
+    record(600, HONEST);
+    node_first = 590;
+    restart_alone("recording");
+    becomes_whole();
+    serves_all_alone();
+}
+
+static void a_false_copy_is_never_served(void **unused)
+{
+    (void)unused;
+    for (enum flaw flaw = FALSE_BLOB; flaw < FLAWS; flaw++) {
+        record(CHECKPOINT, flaw);
+        restart_alone("recording");
+        turn_until("from --history-from is refused", 1);
+        assert_int_equal(status_of(host.peer).spans[0].first, CHECKPOINT);
+        assert_int_equal(scratch_count("data/proofs"), 1);
+    }
+    dial(host.peer, maker_of(history, START, TOP));
+    becomes_whole();
+}
+
+static void a_lost_folder_is_restored_from_its_mirror(void **unused)
+{
+    (void)unused;
+    fill_from_node();
+    assert_int_equal(rename("data/days", "mirror"), 0);
+    restart_alone("mirror");
+    assert_false(history_status(&host.p2p).whole);
+    becomes_whole();
+}
+
+/* ---- repairing ---- */
+
+static void a_day_is_repaired_however_its_damage_shows(void **unused)
+{
+    struct dsdn_buffer proof = {0};
+    (void)unused;
+    fill_from_node();
+    dial(host.peer, maker_of(history, START, TOP));
+    assert_false(unlink(file_of(START)) || truncate(file_of(700), 1000));
+    becomes_whole();
+
+    flip_byte(file_of(LARGE), 50);
+    unix_ms += 7 * (uint64_t)DAY_MS;
+    turn_until("is damaged", 1);
+    assert_false(history_status(&host.p2p).whole);
+    becomes_whole();
+
+    flip_byte(file_of(LARGE), 70);
+    for (uint64_t height = START; host.p2p.proofs->ops->read(host.p2p.proofs, height, 0, UINT32_MAX, &proof);)
+        height++;
+    dsdn_buffer_free(&proof);
+    assert_false(history_status(&host.p2p).whole);
+    becomes_whole();
+
+    assert_false(truncate(file_of(700), 1000) || unlink(file_of(500)) || unlink("data/days/" DAYS_INDEX));
+    becomes_whole();
+    serves_all_alone();
+}
+
+static void what_is_intact_in_a_damaged_day_is_used(void **unused)
+{
+    (void)unused;
+    fill_from_node();
+    node_first = day_store_find(proof_files_days(host.p2p.proofs), 700)->day.first + 100;
+    flip_byte(file_of(700), 90);
+    unix_ms += 7 * (uint64_t)DAY_MS;
+    becomes_whole();
+}
+
+static void a_damaged_file_of_the_store_is_fetched_again(void **unused)
+{
+    (void)unused;
+    record(CHECKPOINT, HONEST);
+    spew_private("data/days", "no folder can be made here");
+    restart_alone("recording");
+    turn_until("is complete", 1);
+    flip_byte("data/proofs/000000000090-000000001099", 50);
+    assert_int_equal(unlink("data/days"), 0);
+    restart_alone("recording");
+    becomes_whole();
+}
+
+/* ---- the rig ---- */
+
+static void make_history(void)
+{
+    struct dsdn_devnet_config config = proof_chain_config();
+    struct log model;
+    config.step_ms = STEP_MS;
+    config.validator_cnt = 1;
+    history = proof_chain_new(NULL, &config, TOP);
+    proof_chain_grow(history, LARGE, LARGE, 40000);
+    proof_chain_grow(history, TOP, 100, 600);
+    log_open(&model, &(struct log_options){.catalogue = &dsdn_catalogue});
+    struct dsdn_ev_genesis_declared g = model.genesis.event;
+    g.da_chain_id = (struct dsdn_view){(const uint8_t *)config.chain_id, strlen(config.chain_id)};
+    g.da_namespace = history->ns;
+    g.da_start = START;
+    g.da_start_hash = proof_chain_at(history, START)->hash;
+    log_must(&model, dsdn_genesis_encode(&follower.genesis, &g, &model.error));
+    log_close(&model);
 }
 
 static int set_up(void **unused)
 {
     (void)unused;
-    memset(&mock, 0, sizeof mock);
-    mock.next = START;
-    p2p.lines = noted_lines();
+    if (!history) make_history();
+    work = scratch_make();
+    assert_int_equal(chdir(work.text), 0);
+    net = peer_net_new(1);
+    node_first = CHECKPOINT;
+    node_opens = 0;
     forget_lines();
+    start_host(NULL);
     return 0;
 }
 
 static int tear_down(void **unused)
 {
     (void)unused;
-    proof_gaps_close(&p2p);
-    return mock.open;
+    stop_all();
+    scratch_remove(&work);
+    return chdir("/");
 }
 
-static void turn_after(uint64_t ms)
-{
-    ticks_ms += ms;
-    proof_gaps_turn(&p2p,
-                    &(struct dsdn_primary_options){.pin.height = 5, .state_dir = "state", .subscribe = true},
-                    START);
-}
-
-static void a_turn_reads_64_heights_or_a_mebibyte(void **unused)
-{
-    (void)unused;
-    turn_after(0);
-    assert_int_equal(mock.next, START + 64);
-    mock.proof_len = 512 << 10;
-    turn_after(0);
-    assert_int_equal(mock.next, START + 66);
-    mock.proof_len = 1;
-    turn_after(0);
-    assert_true(mock.next == STORED && mock.announced == 1 && mock.looks == 1);
-    turn_after(0);
-    turn_after(999);
-    assert_int_equal(mock.looks, 2);
-    turn_after(1);
-    assert_int_equal(mock.looks, 3);
-    assert_int_equal(count_in(said, "is complete"), 1);
-}
-
-static void a_failure_is_retried_every_minute_unless_the_node_has_pruned(void **unused)
-{
-    (void)unused;
-    mock.full = true;
-    turn_after(0);
-    turn_after(59999);
-    assert_true(mock.looks == 1 && !mock.open);
-    mock.code = DSDN_E_AGAIN, mock.answer = DSDN_DA_TIMEOUT;
-    turn_after(1);
-    assert_true(mock.looks == 2 && !mock.open);
-    assert_int_equal(count_in(said, "every minute"), 1);
-    mock.code = DSDN_E_INCOMPLETE, mock.answer = DSDN_DA_PRUNED;
-    turn_after(60000);
-    turn_after(86400000);
-    assert_int_equal(mock.looks, 3);
-    assert_has(said, "archival");
-}
-
-static void a_range_stays_open_while_a_response_is_awaited(void **unused)
-{
-    (void)unused;
-    mock.code = DSDN_E_AGAIN, mock.answer = DSDN_DA_FUTURE;
-    turn_after(0);
-    assert_int_equal(mock.open, 3);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define WITH_HOST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(a_turn_reads_64_heights_or_a_mebibyte),
-                                       TEST(a_failure_is_retried_every_minute_unless_the_node_has_pruned),
-                                       TEST(a_range_stays_open_while_a_response_is_awaited)};
+    const struct CMUnitTest tests[] = {
+        WITH_HOST(it_waits_for_a_peer_that_has_the_pruned_heights),
+        WITH_HOST(a_recording_and_the_node_each_give_a_part),
+        WITH_HOST(a_false_copy_is_never_served),
+        WITH_HOST(a_lost_folder_is_restored_from_its_mirror),
+        WITH_HOST(a_day_is_repaired_however_its_damage_shows),
+        WITH_HOST(what_is_intact_in_a_damaged_day_is_used),
+        WITH_HOST(a_damaged_file_of_the_store_is_fetched_again),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

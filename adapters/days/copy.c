@@ -1,0 +1,307 @@
+#include "adapters/days/copy.h"
+
+#include "adapters/celestia/step.h"
+#include "adapters/days/proof_archive.h"
+#include "adapters/days/store.h"
+#include "adapters/p2p/proof_store.h"
+#include "net/download.h"
+#include "net/http.h"
+#include "net/workers.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+enum {
+    NAME_LEN_MAX = 2048,
+    SLICE_BYTES = 2 << 20,
+    PIECE_BYTES = 64 << 10,
+    RESERVE = 256 << 20, /* of the disk, which a download leaves free */
+    TIMEOUT_MS = 30000,
+    ATTEMPTS = 3,
+    SLOTS = 2, /* for downloads: the heights that are wanted next may lie on both sides of a midnight */
+    LENGTHS = 8,
+};
+
+struct history_copy {
+    struct work_item job; /* first */
+    struct workers *workers;
+    const char *name, *scratch_dir;
+    const uint8_t *genesis;
+    atomic_bool cancelled;
+    bool working;
+
+    /* The job's while it is working. */
+    uint64_t next, last;
+    struct dsdn_buffer slice; /* from `next` on: the lengths of a proof and its step as u32, and both */
+    size_t taken;
+    struct dsdn_error why; /* the height after the slice cannot be read */
+    struct download_server server;
+    struct days_index index;
+    const struct day *downloaded[SLOTS];
+    struct proof_archive file;
+    uint64_t file_last;
+};
+
+static bool is_url(const char *name)
+{
+    return strstr(name, "://") != NULL;
+}
+
+int history_copy_check_name(const char *name, struct dsdn_error *error)
+{
+    if (strlen(name) > NAME_LEN_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "the URL or path of the history has more than %d characters",
+                         NAME_LEN_MAX);
+    if (is_url(name)) return dsdn_http_check(name, error);
+    if (access(name, R_OK) == 0 && !dsdn_io_special(name)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "the history %.200s is neither a URL nor a readable folder or file",
+                     name);
+}
+
+/* ---- downloads ---- */
+
+static const char *name_in(const struct history_copy *c, const char *file, const char *suffix,
+                           char out[DAY_PATH_CAP])
+{
+    (void)snprintf(out, DAY_PATH_CAP, "%s%s%s%s", c->name, c->name[strlen(c->name) - 1] == '/' ? "" : "/",
+                   file, suffix);
+    return out;
+}
+
+static const char *slot_path(const struct history_copy *c, size_t slot, char out[DAY_PATH_CAP])
+{
+    (void)snprintf(out, DAY_PATH_CAP, "%s/day%zu.download", c->scratch_dir, slot);
+    return out;
+}
+
+/* Appends a piece, which may be empty.  TRUNCATED: the file has no more. */
+static int receive(const struct history_copy *c, struct download *d, struct dsdn_buffer *out,
+                   struct dsdn_error *error)
+{
+    size_t len = 0;
+    if (c->cancelled) return dsdn_fail(error, DSDN_E_INTERRUPTED, "cancelled");
+    int rc = dsdn_buffer_reserve(out, out->len + PIECE_BYTES, error);
+    if (!rc) rc = download_read(d, out->bytes + out->len, PIECE_BYTES, &len, error);
+    if (!rc) out->len += len;
+    return rc;
+}
+
+static int download_index(struct history_copy *c, struct dsdn_error *error)
+{
+    char url[DAY_PATH_CAP];
+    struct dsdn_buffer text = {NULL, 0, 0};
+    struct download *d = NULL;
+    int rc = download_new_whole(&c->server, name_in(c, DAYS_INDEX, "", url), DAYS_INDEX_MAX, &d, error);
+    while (!rc) rc = receive(c, d, &text, error);
+    if (rc == DSDN_E_TRUNCATED)
+        rc = days_index_parse((struct dsdn_view){text.bytes, text.len}, &c->index, error);
+    download_free(d);
+    dsdn_buffer_free(&text);
+    return rc;
+}
+
+static int check_room(int fd, const struct day *day, struct dsdn_error *error)
+{
+    struct statvfs disk;
+    const uint64_t room = fstatvfs(fd, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize : UINT64_MAX;
+    if (room >= RESERVE && room - RESERVE >= day->bytes) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_NO_SPACE, "the disk has no room for the %" PRIu64 " bytes of %s",
+                     day->bytes, day->date);
+}
+
+static int download_day(struct history_copy *c, const struct day *day, const char *path,
+                        struct dsdn_error *error)
+{
+    char url[DAY_PATH_CAP];
+    struct dsdn_buffer piece = {NULL, 0, 0};
+    struct download *d = NULL;
+    int fd, rc = dsdn_io_open(&dsdn_io_system, path, O_WRONLY | O_CREAT | O_TRUNC, 0600, &fd, error);
+    if (rc) return rc;
+    rc = check_room(fd, day, error);
+    if (!rc) rc = download_new(&c->server, name_in(c, day->date, DAYS_SUFFIX, url), day->bytes, &d, error);
+    for (uint64_t at = 0; !rc && at < day->bytes; at += piece.len) {
+        piece.len = 0;
+        rc = receive(c, d, &piece, error);
+        if (!rc) rc = dsdn_io_write_at(&dsdn_io_system, fd, piece.bytes, piece.len, at, path, error);
+    }
+    close(fd);
+    download_free(d);
+    dsdn_buffer_free(&piece);
+    return rc;
+}
+
+/* ---- the job ---- */
+
+static int lacks(uint64_t height, struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "it does not have height %" PRIu64, height);
+}
+
+static int load_index(struct history_copy *c, struct dsdn_error *error)
+{
+    char path[DAY_PATH_CAP];
+    int rc = is_url(c->name)
+                 ? download_index(c, error)
+                 : days_index_load(&dsdn_io_system, name_in(c, DAYS_INDEX, "", path), &c->index, error);
+    if (!rc && !dsdn_equal32(c->index.genesis, c->genesis))
+        rc = dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the folder belongs to another network");
+    if (rc) days_index_free(&c->index);
+    return rc;
+}
+
+static int fetch_day(struct history_copy *c, const struct day *day, char path[DAY_PATH_CAP],
+                     struct dsdn_error *error)
+{
+    const size_t slot = (size_t)(day - c->index.days) % SLOTS;
+    (void)slot_path(c, slot, path);
+    const int rc = c->downloaded[slot] == day ? DSDN_OK : download_day(c, day, path, error);
+    c->downloaded[slot] = rc ? NULL : day;
+    return rc;
+}
+
+static int open_day(struct history_copy *c, uint64_t height, struct dsdn_error *error)
+{
+    char path[DAY_PATH_CAP];
+    int rc = c->index.cnt ? DSDN_OK : load_index(c, error);
+    if (rc) return rc;
+    const struct day *day = days_index_find(&c->index, height);
+    if (!day || day->first > height) return lacks(height, error);
+    c->file_last = day->last;
+    if (is_url(c->name))
+        rc = fetch_day(c, day, path, error);
+    else
+        (void)name_in(c, day->date, DAYS_SUFFIX, path);
+    if (!rc) rc = proof_archive_open(&c->file, path, c->genesis, PROOFS_IN_ORDER, error);
+    return rc ? rc : proof_archive_seek(&c->file, height, error);
+}
+
+/* It begins earlier, for the steps that are in earlier proofs. */
+static int open_recording(struct history_copy *c, uint64_t height, struct dsdn_error *error)
+{
+    c->file_last = UINT64_MAX;
+    int rc =
+        c->file.source ? DSDN_OK : proof_archive_open(&c->file, c->name, c->genesis, PROOFS_IN_ORDER, error);
+    return rc ? rc
+              : proof_archive_seek(
+                    &c->file, height > PROOF_STORE_STEP_REACH ? height - PROOF_STORE_STEP_REACH : 0, error);
+}
+
+static bool is_recording(const char *name)
+{
+    struct stat status;
+    return !is_url(name) && stat(name, &status) == 0 && S_ISREG(status.st_mode);
+}
+
+static int read_height(struct history_copy *c, uint64_t height, struct dsdn_error *error)
+{
+    struct proof_archive *file = &c->file;
+    const bool is_next = file->height && file->height + 1 == height && height <= c->file_last;
+    int rc = DSDN_OK;
+    if (!is_next) rc = is_recording(c->name) ? open_recording(c, height, error) : open_day(c, height, error);
+    if (rc) return rc;
+    while (!rc && file->height < height && !c->cancelled) rc = proof_archive_next(file, error);
+    return rc == DSDN_E_NOT_FOUND || (!rc && file->height != height) ? lacks(height, error) : rc;
+}
+
+static int add_to_slice(struct history_copy *c, struct dsdn_error *error)
+{
+    const struct proof_archive *file = &c->file;
+    const size_t before = c->slice.len;
+    uint8_t lengths[LENGTHS];
+    dsdn_store32(lengths, (uint32_t)file->proof.len);
+    dsdn_store32(lengths + 4, (uint32_t)file->step.len);
+    int rc = dsdn_buffer_add(&c->slice, lengths, sizeof lengths, error);
+    if (!rc) rc = dsdn_buffer_add(&c->slice, file->proof.bytes, file->proof.len, error);
+    if (!rc && file->step.len) rc = dsdn_buffer_add(&c->slice, file->step.bytes, file->step.len, error);
+    if (rc) c->slice.len = before;
+    return rc;
+}
+
+static void read_slice(struct work_item *job)
+{
+    struct history_copy *c = (struct history_copy *)job;
+    int rc = DSDN_OK;
+    c->slice.len = c->taken = 0;
+    for (uint64_t height = c->next; !rc && height <= c->last && c->slice.len < SLICE_BYTES; height++) {
+        rc = read_height(c, height, &c->why);
+        if (!rc) rc = add_to_slice(c, &c->why);
+    }
+    if (rc) proof_archive_close(&c->file);
+    c->why.code = rc == DSDN_E_AGAIN ? DSDN_E_IO : rc; /* a download has given up */
+}
+
+static void slice_done(struct work_item *job)
+{
+    ((struct history_copy *)job)->working = false;
+}
+
+/* ---- the caller's thread ---- */
+
+static int take_height(struct history_copy *c, struct dsdn_da_height *out, struct dsdn_error *error)
+{
+    const uint8_t *at = c->slice.bytes + c->taken;
+    struct dsdn_header_link link;
+    *out = (struct dsdn_da_height){.height = c->next++, .proof = {at + LENGTHS, dsdn_load32(at)}};
+    out->step = (struct dsdn_view){out->proof.bytes + out->proof.len, dsdn_load32(at + 4)};
+    c->taken += LENGTHS + out->proof.len + out->step.len;
+    if (!dsdn_proof_link_read(out->proof, &link))
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the proof of height %" PRIu64 " cannot be parsed",
+                         out->height);
+    out->time_ms = link.time_ms;
+    return DSDN_OK;
+}
+
+int history_copy_get(struct history_copy *c, uint64_t height, uint64_t last, struct dsdn_da_height *out,
+                     struct dsdn_error *error)
+{
+    if (c->working) workers_done(c->workers);
+    if (c->working) return DSDN_E_AGAIN;
+    if (height == c->next && c->taken < c->slice.len) return take_height(c, out, error);
+    if (height == c->next && c->why.code) return dsdn_fail(error, c->why.code, "%s", c->why.message);
+    c->next = height;
+    c->last = last;
+    c->working = true;
+    c->job = (struct work_item){.run = read_slice, .done = slice_done};
+    workers_add(c->workers, WORK_HEAL, &c->job);
+    return DSDN_E_AGAIN;
+}
+
+/* history_copy_get polls for the result. */
+static void on_wake(void *self)
+{
+    (void)self;
+}
+
+int history_copy_open(const char *name, const uint8_t *genesis, const char *scratch_dir,
+                      struct history_copy **out, struct dsdn_error *error)
+{
+    struct history_copy *c = calloc(1, sizeof *c);
+    if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to read a copy of the history");
+    c->name = name;
+    c->genesis = genesis;
+    c->scratch_dir = scratch_dir;
+    c->server = (struct download_server){.timeout_ms = TIMEOUT_MS, .attempts = ATTEMPTS};
+    const int rc = workers_new(2, on_wake, NULL, &c->workers, error);
+    if (rc) free(c);
+    *out = rc ? NULL : c;
+    return rc;
+}
+
+void history_copy_close(struct history_copy *c)
+{
+    char path[DAY_PATH_CAP];
+    if (!c) return;
+    c->cancelled = true;
+    workers_free(c->workers);
+    for (size_t slot = 0; slot < SLOTS; slot++) (void)unlink(slot_path(c, slot, path));
+    proof_archive_close(&c->file);
+    days_index_free(&c->index);
+    dsdn_buffer_free(&c->slice);
+    free(c);
+}

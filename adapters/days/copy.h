@@ -1,0 +1,25 @@
+/* copy.h: heights from a copy of the history: a folder of days, its URL, or a recording.  They are not
+ * verified.  A job reads a slice at a time, so the caller never waits for a disk or a server. */
+#ifndef DSDN_ADAPTERS_DAYS_COPY_H
+#define DSDN_ADAPTERS_DAYS_COPY_H
+
+#include "log/da.h"
+#include "log/error.h"
+
+struct history_copy;
+
+/* USAGE: it is neither an HTTP URL nor an existing path. */
+int history_copy_check_name(const char *name, struct dsdn_error *error);
+
+/* Up to two days are downloaded to scratch_dir.  All arguments must outlive the copy; genesis is a hash. */
+int history_copy_open(const char *name, const uint8_t *genesis, const char *scratch_dir,
+                      struct history_copy **out, struct dsdn_error *error);
+/* NULL is fine. */
+void history_copy_close(struct history_copy *c);
+
+/* Gives a height's time, proof and step until the next call, and reads ahead as far as `last`.  AGAIN: ask
+ * again later.  NOT_FOUND: the copy lacks the height. */
+int history_copy_get(struct history_copy *c, uint64_t height, uint64_t last, struct dsdn_da_height *out,
+                     struct dsdn_error *error);
+
+#endif
