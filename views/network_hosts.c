@@ -74,6 +74,7 @@ static int check_host(const struct network_member *m, struct dsdn_error *error)
     char name[NETWORK_NAME_LEN], text[NETWORK_LACK_LEN];
     const char *lack = !m->answered ? "does not answer" : m->is_jailed ? "is in jail" : NULL;
     for (enum dsdn_ability i = 0; !lack && i < DSDN_ABILITIES; i++) lack = network_host_lack(m, i, text);
+    if (!lack && m->role == MEMBER_SPARE && m->health != HEALTH_READY) lack = "is not ready";
     if (!lack) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "host %.8s %s%s%s", network_name(m->key, name), lack,
                      *m->code ? ": " : "", m->code);

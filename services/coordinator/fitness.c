@@ -58,7 +58,7 @@ static void note_disk(struct coordinator *c, uint64_t now_ms, struct abilities *
 
 static void note_history(const struct coordinator *c, struct abilities *a)
 {
-    if (!c->host.p2p) return;
+    if (!c->host.p2p || dsdn_avail_genesis(&c->genesis)) return; /* it keeps no proofs */
     const struct history_status history = history_status(c->host.p2p);
     a->can[DSDN_SERVES_HISTORY] = history.whole ? DSDN_PRESENT : DSDN_ABSENT;
     a->heights_held = history.held;

@@ -49,7 +49,7 @@ fittest() { # NAME...
 
 status_shows() { # CONDITION
     sleep 2
-    dsdn network status --json >status.json 2>status.log
+    dsdn network status --json 2>status.log | jq .details >status.json
     jq -e "$1" status.json >/dev/null
 }
 
