@@ -5,7 +5,8 @@
 set -u
 # shellcheck source=tests/e2e/harness.sh
 . "$(dirname "$0")/harness.sh"
-create_options="--parameter={uptime_min_bps=9500,jail_ms=3600000}" # the fourth miss jails, and only the fee releases
+# The seventh miss jails, and only the fee releases.
+create_options="--parameter={uptime_min_bps=9000,duty_ms=15000,jail_ms=3600000}"
 host_options="--fallback-trigger-secs 15"
 # shellcheck source=tests/e2e/invited_network.sh
 . "$(dirname "$0")/invited_network.sh" "$@"
