@@ -13,18 +13,23 @@
 /* ---- text ---- */
 
 /* Without a zone it is local time. */
-static bool parse_time(const char *text, uint64_t *time_ms)
+static int64_t in_zone(const struct text_date *date, int64_t ms)
+{
+    struct tm local;
+    time_t seconds = ms / 1000;
+    if (date->has_zone || !gmtime_r(&seconds, &local)) return ms;
+    local.tm_isdst = -1;
+    return ms + (mktime(&local) - seconds) * 1000;
+}
+
+static bool parse_time(const char *text, struct client_moment *m)
 {
     struct text_date date;
-    struct tm local;
     if (!text_date_with_leap_seconds(text, &date)) return false;
-    time_t seconds = date.ms / 1000;
-    if (!date.has_zone && gmtime_r(&seconds, &local)) {
-        local.tm_isdst = -1;
-        date.ms += (mktime(&local) - seconds) * 1000;
-    }
-    *time_ms = (uint64_t)date.ms;
-    return date.ms >= 0;
+    const int64_t start_ms = in_zone(&date, date.ms);
+    m->number = (uint64_t)start_ms;
+    if (!date.has_time) m->day_last_ms = (uint64_t)(in_zone(&date, date.ms + date.span_ms) - 1);
+    return start_ms >= 0;
 }
 
 int client_moment_parse(const char *text, struct client_moment *m, struct dsdn_error *error)
@@ -32,8 +37,16 @@ int client_moment_parse(const char *text, struct client_moment *m, struct dsdn_e
     *m = (struct client_moment){.kind = MOMENT_SNAPSHOT, .name = text};
     if (!bucket_snapshot_name_check(text, NULL)) return DSDN_OK;
     m->kind = strncmp(text, "seq:", 4) == 0 ? MOMENT_BATCH : strncmp(text, "commit:", 7) == 0 ? MOMENT_COMMIT : MOMENT_TIME;
-    if (m->kind != MOMENT_TIME ? text_number(strchr(text, ':') + 1, &m->number) : parse_time(text, &m->number)) return DSDN_OK;
+    if (m->kind != MOMENT_TIME ? text_number(strchr(text, ':') + 1, &m->number) : parse_time(text, m)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "--at needs a time such as 2026-01-31T12:00Z, a batch such as seq:4711, commit:12, or the name of a snapshot");
+}
+
+int client_moment_at(struct dsdn *client, const char *text, struct client_moment *m, struct dsdn_error *error)
+{
+    int rc = client_moment_parse(text, m, error);
+    if (!rc && m->day_last_ms)
+        agent_warn(client, TR(client, "warning: --at %s means the start of that day; for its end, add the time T23:59:59.999"), text);
+    return rc;
 }
 
 /* ---- batches ---- */

@@ -12,10 +12,14 @@ struct client_moment {
     enum { MOMENT_TIME, MOMENT_BATCH, MOMENT_SNAPSHOT, MOMENT_COMMIT } kind;
     uint64_t number;  /* milliseconds since 1970, a sequence number or a generation */
     const char *name; /* points into the text */
+    uint64_t day_last_ms; /* if a whole day was written, `number` is its start and this its end; otherwise 0 */
 };
 
 /* client_moment_parse reads seq:N, commit:N, a snapshot's name, or 2026-01-31[T12:00[:00[.000]][Z|+07:00]].  Without a zone the time is local. */
 int client_moment_parse(const char *text, struct client_moment *moment, struct dsdn_error *error);
+/* client_moment_at parses an --at.  A day means its start, so that a restore never brings back that day's damage.  That is its end in
+ * dsdn-replay, so it gives a warning. */
+int client_moment_at(struct dsdn *client, const char *text, struct client_moment *moment, struct dsdn_error *error);
 /* client_bucket_find reads the history, and finds a moment in it.  *time_ms is that of a time or a batch, and otherwise 0. */
 int client_bucket_find(struct client_space *s, struct bucket *bucket, const struct client_moment *moment, struct bucket_history *history,
                        const struct bucket_past **commit, uint64_t *time_ms, struct dsdn_error *error);

@@ -113,7 +113,7 @@ int visit_open_as(struct visit *v, const struct options *o, struct client_space_
     how.with_deleted |= o->at != NULL;
     *v = (struct visit){.space = NULL};
     int rc = session_open(&v->session, o, error);
-    if (!rc && o->at) rc = client_moment_parse(o->at, &v->moment, error);
+    if (!rc && o->at) rc = client_moment_at(v->session.client, o->at, &v->moment, error);
     if (!rc) rc = client_space_open(v->session.client, &how, &v->space, error);
     if (rc) return rc;
     v->folders = (struct folders){

@@ -30,13 +30,25 @@ int restore_state(struct visit *v, struct folder_place *state, const char *snaps
     return DSDN_OK;
 }
 
+static int choose_by_time(const struct client_moment *moment, struct backup_choice *choice,
+                          struct dsdn_error *error)
+{
+    int rc = backup_choose_at(choice, NULL, moment->number, error);
+    if (rc != DSDN_E_NOT_FOUND || !moment->day_last_ms ||
+        backup_snapshot_at(&choice->history, NULL, moment->number))
+        return rc;
+    rc = backup_choose_at(choice, NULL, moment->day_last_ms, error);
+    if (!rc) answer_warn("%s", spoken("warning: no backup is that old, so this is the last one of that day"));
+    return rc;
+}
+
 static int choose(const struct visit *v, struct backup_choice *choice, struct dsdn_error *error)
 {
     const char *at = v->session.options->at;
     if (!at) return backup_choose(choice, error);
     warn_of_future(at, &v->moment);
     if (v->moment.kind == MOMENT_SNAPSHOT) return backup_choose_at(choice, at, 0, error);
-    if (v->moment.kind == MOMENT_TIME) return backup_choose_at(choice, NULL, v->moment.number, error);
+    if (v->moment.kind == MOMENT_TIME) return choose_by_time(&v->moment, choice, error);
     return dsdn_fail(error, DSDN_E_USAGE, "here --at takes a time or the name of a snapshot");
 }
 

@@ -5,6 +5,7 @@
 #include "client/light.h"
 #include "client/space.h"
 #include "client/wallet/wallet.h"
+#include "log/text/date.h"
 #include "views/address.h"
 #include "views/tokens.h"
 #include "views/wallet.h"
@@ -121,6 +122,14 @@ static void name_space_invoice(void *self, uint32_t number, const uint8_t key[32
     agent_info(a, spoken("the buckets of space %u are not included; their invoice needs --owner %s"), number, address_text(key, address));
 }
 
+/* Scripts give one invoice's --to as the next one's --from. */
+static void warn_of_excluded_day(const char *to)
+{
+    struct text_date end;
+    if (to && text_date(to, &end) && !end.has_time && !end.is_offset_day)
+        answer_warn(spoken("warning: --to %s leaves out that day; to include it, write %.10s+00:00"), to, to);
+}
+
 static int tell_month(const struct options *o, enum statement_type type, const char *month, struct dsdn_error *error)
 {
     struct session s;
@@ -129,6 +138,7 @@ static int tell_month(const struct options *o, enum statement_type type, const c
     int rc = begin_query(&s, o, type == STATEMENT_REWARDS ? "delegation" : NULL, error);
     uint64_t now_ms = rc ? 0 : dsdn_head(session_state(&s))->time_ms;
     if (!rc) rc = own.from ? statement_period(&m, own.from, own.to, now_ms, error) : statement_month(&m, month, now_ms, error);
+    if (!rc) warn_of_excluded_day(own.to);
     if (!rc) rc = wallet_log_open(s.client, &log, error);
     if (rc) return session_close(&s, rc);
     const struct report r = session_account(&s);

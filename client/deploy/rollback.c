@@ -34,7 +34,7 @@ static int find_previous(struct store *s, uint64_t time_ms, struct bucket **past
 static int find_at(struct store *s, const char *at, struct bucket **past, struct deployment *d, struct dsdn_error *error)
 {
     struct client_moment moment;
-    int rc = client_moment_parse(at, &moment, error);
+    int rc = client_moment_at(s->space->client, at, &moment, error);
     if (!rc) CLIENT_SPACE_AWAIT(rc, s->space, error, space_visit(s->space->space, bucket_id(s->bucket), NULL, past, error));
     if (!rc) rc = client_bucket_rewind(s->space, &moment, past, error);
     if (!rc && (rc = read_past_record(s, *past, d, error)) == DSDN_E_NOT_FOUND) return dsdn_fail(error, rc, "%s was not deployed then", s->options->name);

@@ -125,7 +125,7 @@ int sdk_restore(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_err
     struct client_moment moment;
     struct restoration r;
     struct visit v;
-    int rc = client_moment_parse(o->at, &moment, error);
+    int rc = client_moment_at(client, o->at, &moment, error);
     if (rc) return rc;
     rc = begin_restoration(&v, call, client, o->prefix, &r, error);
     if (!rc) rc = client_bucket_restore(&r, &moment, o->deletes ? RESTORE_EXACT : RESTORE_FILES, error);

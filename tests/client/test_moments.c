@@ -56,12 +56,26 @@ static void local_times_batches_and_mistakes(void **state)
         assert_int_equal(client_moment_parse(wrong[i], &m, NULL), DSDN_E_USAGE);
 }
 
+static void a_day_is_as_long_as_its_zone_makes_it(void **state)
+{
+    struct client_moment m;
+    (void)state;
+    assert_int_equal(setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1), 0);
+    assert_int_equal(client_moment_parse("2026-03-29", &m, NULL), 0);
+    assert_int_equal(m.day_last_ms + 1 - m.number, 23 * 3600000);
+    assert_int_equal(client_moment_parse("2026-03-29+07:00", &m, NULL), 0);
+    assert_int_equal(m.day_last_ms, time_of("2026-03-29T16:59:59.999Z"));
+    assert_int_equal(client_moment_parse("2026-03-29T00:00", &m, NULL), 0);
+    assert_int_equal(m.day_last_ms, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(printed_times_are_read_back_exactly),
         cmocka_unit_test(fractions_and_zones),
         cmocka_unit_test(local_times_batches_and_mistakes),
+        cmocka_unit_test(a_day_is_as_long_as_its_zone_makes_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

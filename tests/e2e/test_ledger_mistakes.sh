@@ -162,7 +162,7 @@ stop
 
 if can_run "WebAssembly rules" wasi; then
     wasm -o club.wasm
-    wasm -DRULES=2 -o next.wasm
+    wasm -DRULES=2 -DDECIMALS=4 -o next.wasm
     found club.wasm 2
     check_undo
     check_books
@@ -199,6 +199,21 @@ if can_run "WebAssembly rules" wasi; then
     refuses_upgrade unlucky.wasm 'would break their invariant "luck"'
     start --upgrade
     await is_upgraded || fail "the new rules are not adopted"
+
+    # ---- the new rules have four decimals, and earlier amounts keep two
+    closed=$batch
+    send 0 "$(paid 5 6 1)"
+    ends 0 replay statement "$data" --account 5 --to "seq:$closed" --format json
+    holds '.closing_balance.balance == "10.00" and (.warnings | map(select(test("decimals"))) == [])'
+    ends 0 replay report "$data" --to "seq:$closed" --json
+    holds '.books.decimals == 2'
+    ends 0 replay statement "$data" --account 5 --format json
+    holds '[.movements[0, -1].amount] == ["10.00", "-0.0001"] and (.warnings | any(test("decimals")))'
+    ends 0 replay export "$data" --format sqlite -o upgraded.db
+    ends 0 python3 -c 'import sqlite3, sys; print(*sqlite3.connect(sys.argv[1]).execute(sys.argv[2]))' upgraded.db \
+        "SELECT amount, decimals, warnings LIKE '%decimals%' FROM movements, verdict WHERE to_key = 6 ORDER BY id"
+    says "(10.0, 2, 1) (0.0001, 4, 1)"
+
     send 0 "$(joined 13)"
     ends 0 replay query "$data" --table member --key 2 --format ndjson
     holds '[.cash, .saved] == ["992", "6"]'

@@ -153,7 +153,7 @@ static int find_moment(struct states *all, const char *when, struct moment *foun
     const struct owned *s = all->data.service;
     const struct bucket_past *commit = NULL;
     struct client_moment moment;
-    int rc = client_moment_parse(when, &moment, error);
+    int rc = client_moment_at(s->client, when, &moment, error);
     if (rc) return rc;
     if (moment.kind != MOMENT_TIME && moment.kind != MOMENT_SNAPSHOT)
         return dsdn_fail(error, DSDN_E_USAGE,

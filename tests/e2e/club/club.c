@@ -101,7 +101,10 @@ static const struct dsdn_migration migrations[] = {{.to = DSDN_RULES(2), .run = 
 static const struct dsdn_code_name codes[] = {{NO_MEMBER, "NO_MEMBER", "there is no such member"}, {0}};
 static const struct dsdn_invariant invariants[] = {{"luck", "nobody has number 13", has_no_thirteen}, {0}};
 static const struct dsdn_balance balances[] = {DSDN_BALANCE(member, cash), DSDN_BALANCE(member, saved), {0}};
-static const struct dsdn_bookkeeping books = {.unit = "euros", .decimals = 2, .balances = balances};
+#ifndef DECIMALS
+#define DECIMALS 2
+#endif
+static const struct dsdn_bookkeeping books = {.unit = "euros", .decimals = DECIMALS, .balances = balances};
 
 DSDN_DEFINE_CATALOGUE(.version = DSDN_RULES(RULES), .migrations = RULES > 1 ? migrations : NULL,
                       .deadlines = deadlines, .codes = codes, .invariants = invariants,
