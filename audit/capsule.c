@@ -1,14 +1,20 @@
-/* capsule.c: `capsule`: one HTML file with a report, its archive and the browser verifier (verifier/page/capsule.html). */
+/* capsule.c: `capsule`: one HTML file with a report, its archive and the browser verifier (verifier/page/capsule.html).
+ *
+ * The report is that of the source itself, with all that its proofs show.  The archive is copied from the log that this audit has read. */
 #include "audit/audit.h"
-#include "audit/celestia.h"
-#include "audit/source.h"
+#include "audit/run.h"
+#include "audit/spool.h"
 #include "views/output.h"
 #include "views/picture.h"
 
 #include "log/io.h"
 
+#include <fcntl.h>
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #define ARCHIVE_MAX ((size_t)256 << 20) /* a browser keeps the page and the decoded archive in memory */
 #define PART_BYTES  ((size_t)3 << 20)   /* of the archive, in one element */
@@ -50,71 +56,113 @@ static int write_page(const struct audit_options *o, struct dsdn_view report, st
     return output_close(&out, rc, error);
 }
 
-static bool has_other_catalogue(const struct audit_options *o, const char *path)
+struct capsule {
+    const struct audit_options *options;
+    const char *source;
+    char dir[INPUT_DIR_MAX], piped[INPUT_DIR_MAX + 16]; /* temporary */
+    uint8_t *archive;
+    size_t archive_len;
+    struct dsdn_error refusal; /* why there can be no capsule */
+};
+
+static int load_archive(struct capsule *c, const char *path, struct dsdn_error *error)
 {
-    struct input input;
-    struct dsdn_error ignored = DSDN_ERROR_INIT;
-    int rc = input_open(&input, path, o, &ignored);
-    bool other = rc ? rc == DSDN_E_CATALOGUE : input.catalogue->certified;
-    input_close(&input);
-    return other;
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, ARCHIVE_MAX, &c->archive, &c->archive_len, error);
+    if (rc != DSDN_E_TOO_LARGE) return rc;
+    return dsdn_fail(error, DSDN_E_USAGE, "a capsule holds an archive of at most 256 MiB; use --to, or hand on the archive and verifier.html");
 }
 
-/* Like `report`, it writes a page for a log that fails, too. */
-static int pack(const struct audit_options *o, const char *path, struct dsdn_error *error)
+/* The audit and the copy both read the source. */
+static int keep_pipe(struct capsule *c, struct dsdn_error *error)
 {
-    struct audit_options reporting = *o;
-    uint8_t *archive;
-    char *report = NULL;
-    size_t archive_len, report_len = 0;
-    if (has_other_catalogue(o, path))
-        return dsdn_fail(error, DSDN_E_USAGE, "the browser verifier in a capsule cannot check a Phantom log, or one that needs --catalogue");
-    int rc = dsdn_io_read_file(&dsdn_io_system, path, ARCHIVE_MAX, &archive, &archive_len, error);
-    if (rc == DSDN_E_TOO_LARGE)
-        return dsdn_fail(error, DSDN_E_USAGE, "a capsule holds an archive of at most 256 MiB; use --to, or hand on the archive and verifier.html");
+    struct stat status;
+    const bool is_standard = strcmp(c->source, "-") == 0;
+    int fd = STDIN_FILENO;
+    if (!is_standard && (stat(c->source, &status) != 0 || !S_ISFIFO(status.st_mode))) return DSDN_OK;
+    int rc = is_standard ? DSDN_OK : dsdn_io_open(&dsdn_io_system, c->source, O_RDONLY, 0, &fd, error);
     if (rc) return rc;
-    reporting.arguments.items[0] = path;
-    reporting.output = reporting.to = NULL;
-    reporting.json = true;
-    reporting.require = "authorised"; /* a browser cannot confirm more, even if the archive has Celestia proofs */
-    reporting.out = open_memstream(&report, &report_len);
-    rc = reporting.out ? audit_report(&reporting, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    if (reporting.out) fclose(reporting.out);
-    if (report_len && rc != DSDN_E_INTERRUPTED) {
-        int written = write_page(o, (struct dsdn_view){(const uint8_t *)report, report_len}, (struct dsdn_view){archive, archive_len}, error);
-        if (written) rc = written;
-    }
-    free(report);
-    free(archive);
+    (void)snprintf(c->piped, sizeof c->piped, "%s/piped.dsdn", c->dir);
+    c->source = c->piped;
+    rc = spool_input(fd, c->piped, c->options, error);
+    if (!is_standard) close(fd);
     return rc;
 }
 
-static int export_and_pack(const struct audit_options *o, struct dsdn_error *error)
+/* A daemon's log may have grown since the audit. */
+static int copy_log(struct capsule *c, const struct run *run, struct dsdn_error *error)
 {
-    struct audit_options exporting = *o;
-    char dir[INPUT_DIR_MAX], path[INPUT_DIR_MAX + 16];
-    int rc = temporary_directory(dir, sizeof dir, error);
-    if (rc) return rc;
-    snprintf(path, sizeof path, "%s/log.dsdn", dir);
+    struct audit_options exporting = *c->options;
+    char path[INPUT_DIR_MAX + 16], last[32];
+    const struct dsdn_source *log = run->input.source;
+    const uint64_t held = log->first + log->count;
+    (void)snprintf(path, sizeof path, "%s/log.dsdn", c->dir);
+    (void)snprintf(last, sizeof last, "seq:%" PRIu64, (run->end < held ? run->end : held) - 1);
+    exporting.arguments.items[0] = run->input.kind == INPUT_DA ? run->input.dir : c->source;
+    exporting.to = last;
     exporting.output = path;
     exporting.quiet = true;
     exporting.command_line = NULL;
-    rc = audit_export(&exporting, error);
-    if (!rc) rc = pack(o, path, error);
-    temporary_remove(dir);
+    int rc = audit_export(&exporting, error);
+    return rc ? rc : load_archive(c, path, error);
+}
+
+/* A log that is too broken to be copied leaves a capsule with only the report. */
+static int decided(void *self, struct run *run, int outcome, const struct dsdn_error *failure, struct dsdn_error *error)
+{
+    struct capsule *c = self;
+    const int status = dsdn_error_exit(outcome);
+    (void)failure;
+    (void)error;
+    if (outcome == DSDN_E_CATALOGUE || (run->input.catalogue && run->input.catalogue->certified))
+        return dsdn_fail(&c->refusal, DSDN_E_USAGE, "the browser verifier in a capsule cannot check a Phantom log, or one that needs --catalogue");
+    if (c->archive || !run->input.source || status == 1 || status == 2 || outcome == DSDN_E_INTERRUPTED) return DSDN_OK;
+    const int rc = copy_log(c, run, &c->refusal);
+    const bool is_broken = run->verdict.log.code && dsdn_error_exit(rc) == dsdn_error_exit(run->verdict.log.code);
+    c->refusal.code = is_broken ? DSDN_OK : rc;
+    return c->refusal.code;
+}
+
+/* Like `report`, it writes a page for a log that fails, too. */
+static int pack(struct capsule *c, struct dsdn_error *error)
+{
+    const struct run_hooks hooks = {.self = c, .decided = decided, .onlooker = true};
+    struct audit_options reporting = *c->options;
+    char *report = NULL;
+    size_t report_len = 0;
+    reporting.arguments.items[0] = c->source;
+    reporting.output = NULL;
+    reporting.json = true;
+    reporting.require = "authorised"; /* a browser cannot confirm more, even if the archive has Celestia proofs */
+    reporting.out = open_memstream(&report, &report_len);
+    int rc = reporting.out ? report_hooked(&reporting, &hooks, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    if (reporting.out) fclose(reporting.out);
+    if (c->refusal.code) {
+        *error = c->refusal;
+        rc = error->code;
+    } else if (report_len && rc != DSDN_E_INTERRUPTED) {
+        int written = write_page(c->options, (struct dsdn_view){(const uint8_t *)report, report_len}, (struct dsdn_view){c->archive, c->archive_len}, error);
+        if (written) rc = written;
+    }
+    free(report);
     return rc;
 }
 
 int audit_capsule(const struct audit_options *o, struct dsdn_error *error)
 {
-    const char *source = o->arguments.items[0];
+    struct capsule c = {.options = o, .source = o->arguments.items[0], .refusal = DSDN_ERROR_INIT};
     if (!capsule_html[0])
         return dsdn_fail(error, DSDN_E_USAGE, "this dsdn-replay was built without the browser verifier, which a capsule contains; "
                                               "see docs/how-to/verify-in-a-browser.md");
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "capsule requires -o FILE.html");
-    if (celestia_named(source))
+    if (celestia_named(c.source))
         return dsdn_fail(error, DSDN_E_USAGE, "a capsule is made from a stored log; save this one with `record` first");
     int rc = output_taken(o->output, o->force, error);
+    if (!rc) rc = temporary_directory(c.dir, sizeof c.dir, error);
     if (rc) return rc;
-    return !o->to && strcmp(source, "-") != 0 && is_regular(source) ? pack(o, source, error) : export_and_pack(o, error);
+    rc = keep_pipe(&c, error);
+    if (!rc && !o->to && is_regular(c.source)) rc = load_archive(&c, c.source, error);
+    if (!rc) rc = pack(&c, error);
+    free(c.archive);
+    temporary_remove(c.dir);
+    return rc;
 }

@@ -1,6 +1,7 @@
 /* cosign.c: what a run has to do with cosignatures: it may require some, and `cosign` adds one. */
 #include "audit/run.h"
 
+#include "audit/conclusion.h"
 #include "log/key_file.h"
 
 #include <stdlib.h>
@@ -52,17 +53,36 @@ int cosign_from_genesis(const struct run *run, struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing was signed: cosign requires a log that starts at the genesis");
 }
 
+/* The signed line has no room for the verdict's limits, so they follow it as comments. */
+static int write_file(const struct run *run, const struct cosignature *c, struct dsdn_error *error)
+{
+    enum { FILE_MAX = 1 << 16 };
+    char line[COSIGNATURE_LINE_MAX];
+    struct dsdn_text text;
+    struct output out;
+    dsdn_text_init(&text, FILE_MAX, 0);
+    dsdn_text_put(&text, line, cosignature_format(c, line));
+    if (conclusion_is_qualified(run)) {
+        dsdn_text_put(&text, "# ", 2);
+        conclusion_notes(run, "\n# ", &text);
+        dsdn_text_put(&text, "\n", 1);
+    }
+    int rc = dsdn_text_status(&text, error);
+    if (!rc) rc = output_open(&out, run->signature_out, run->options->output, run->options->force, error);
+    if (!rc) rc = output_close(&out, output_write(&out, text.bytes, text.len, error), error);
+    dsdn_text_free(&text);
+    return rc;
+}
+
 int cosign_write(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
     struct cosignature c = {.sequence = run->done.next - 1, .assurance = run->verdict.assurance};
-    char line[COSIGNATURE_LINE_MAX], key[65];
-    struct output out;
+    char key[65];
     memcpy(c.genesis, run->input.genesis.hash, 32);
     memcpy(c.root, run->roots.state, 32);
     cosignature_sign(&c, &run->signer);
-    int rc = output_open(&out, run->signature_out, o->output, o->force, error);
-    if (!rc) rc = output_close(&out, output_write(&out, line, cosignature_format(&c, line), error), error);
+    int rc = write_file(run, &c, error);
     if (rc || o->quiet || output_is_standard(o->output)) return rc;
     dsdn_hex_encode(c.key, 32, key);
     fprintf(o->err, "%s: signed the state after batch %llu with the key %s\n", o->output, (unsigned long long)c.sequence, key);

@@ -38,12 +38,16 @@ static int ask_for_news(const struct input *in, const struct audit_options *opti
 }
 
 /* Each look rests on the one before, and so on the trusted header of the first. */
-static void advance_facts(struct da_facts *facts, struct da_facts *newer)
+static void advance_facts(const struct audit_options *options, struct da_facts *facts, struct da_facts *newer)
 {
     newer->source = facts->source;
     newer->from_ticket = facts->from_ticket;
     newer->header_height = facts->header_height;
     memcpy(newer->header_hash, facts->header_hash, 32);
+    if (facts->expired && !newer->expired) {
+        newer->header_time_ms = facts->header_time_ms;
+        trust_warn_of_expiry(options, newer);
+    }
     *facts = *newer;
 }
 
@@ -55,7 +59,7 @@ static int read_on(struct input *in, const struct audit_options *options, struct
     if (!rc && in->da->complete != DSDN_HEIGHT_NONE && again.da->complete < in->da->complete)
         rc = dsdn_fail(error, DSDN_E_AGAIN, "the source has fallen behind height %llu",
                        (unsigned long long)in->da->complete);
-    if (!rc) advance_facts(in->da, again.da);
+    if (!rc) advance_facts(options, in->da, again.da);
     for (size_t i = 0; !rc && i < again.conduct.cnt; i++)
         rc = conduct_add(&in->conduct, &again.conduct.list[i], NULL, error);
     input_close(&again);

@@ -1,5 +1,6 @@
 #include "audit/monitor.h"
 
+#include "audit/conclusion.h"
 #include "audit/conduct_text.h"
 #include "audit/heights/network.h"
 #include "audit/second_pass.h"
@@ -84,6 +85,7 @@ static void publish(struct run *run, int rc, const struct dsdn_error *failure)
         const struct misconduct *m = &run->conduct.list[i];
         s.cases[m->kind][misconduct_is_known(m, &run->known)]++;
     }
+    while (conclusion_warning(run, s.warnings)) s.warnings++;
     run->options->observe(run->options->self, &s);
 }
 

@@ -114,8 +114,7 @@ int input_covers(struct input *in, uint64_t first, uint64_t next, struct dsdn_er
 void input_warn_unless_covered(struct input *in, uint64_t first, uint64_t next)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (input_covers(in, first, next, &why))
-        (void)fprintf(in->options->err, "dsdn-replay: warning: %s\n", why.message);
+    if (input_covers(in, first, next, &why)) input_warn(in, "%s", why.message);
 }
 
 /* ---- finding a place ---- */
@@ -197,7 +196,7 @@ static int resolve(struct input *in, struct place *place, bool end, bool must_co
     if (end && closed_end(in)) {
         review_time(in, place, end, closed_end(in));
         *place = (struct place){PLACE_SEQUENCE, closed_end(in) - 1, NULL};
-        return DSDN_OK;
+        return in->source->count ? dsdn_source_seek(in->source, in->source->first, error) : DSDN_OK;
     }
     if (end && place->kind == PLACE_HEIGHT && was_followed(in)) {
         *place = (struct place){in->da->next ? PLACE_SEQUENCE : PLACE_NONE, in->da->next - 1, NULL};

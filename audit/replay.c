@@ -378,7 +378,7 @@ int audit_cosign(const struct audit_options *options, struct dsdn_error *error)
 }
 
 /* `report` verifies, and shows what it saw on a page; also, and above all, when something is wrong. */
-int audit_report(const struct audit_options *options, struct dsdn_error *error)
+int report_hooked(const struct audit_options *options, const struct run_hooks *hooks, struct dsdn_error *error)
 {
     int rc = output_taken(options->output, options->force, error);
     if (rc) return rc;
@@ -387,10 +387,15 @@ int audit_report(const struct audit_options *options, struct dsdn_error *error)
     if (verifying && picture) {
         *verifying = *options;
         verifying->verify = true;
-        rc = replay_and_tell(verifying, picture, NULL, NULL, error);
+        rc = replay_and_tell(verifying, picture, NULL, hooks, error);
     } else
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     picture_free(picture);
     free(verifying);
     return rc;
+}
+
+int audit_report(const struct audit_options *options, struct dsdn_error *error)
+{
+    return report_hooked(options, NULL, error);
 }

@@ -4,7 +4,9 @@
 #include "statemachine/rules.h"
 #include "statemachine/workers.h"
 #include "views/output.h"
+#include "audit/conclusion.h"
 #include "audit/conduct_text.h"
+#include "audit/recheck.h"
 #include "audit/run.h"
 #include "audit/verdict/invariants.h"
 #include "audit/verdict/words.h"
@@ -124,149 +126,6 @@ static int print(const struct run *run, const struct dsdn_text *text, struct dsd
     return dsdn_fail_errno(error, errno, "cannot write to standard output");
 }
 
-/* The batch from which on the verdict holds; above 0 the state before it is taken on trust, and has this
- * root. */
-static uint64_t holds_from(const struct run *run, uint8_t root[32])
-{
-    uint64_t first = run->started ? run->input.source->first : 0;
-    struct dsdn_checkpoint_row row;
-    memset(root, 0, 32);
-    if (run->started && run->session.unverified && !run_proved(run)) {
-        memcpy(root, run->session.root, 32);
-        return run->session.begin;
-    }
-    struct dsdn_index *index = first && run->input.store ? dsdn_store_index(run->input.store) : NULL;
-    if (index && !dsdn_index_checkpoint_at_or_below(index, first - 1, &row, NULL) &&
-        row.sequence == first - 1)
-        memcpy(root, row.root, 32);
-    return first;
-}
-
-/* Batches after the end of an archive or a data directory that its own proofs contain. */
-static uint64_t missing_batches(const struct run *run)
-{
-    const struct input *in = &run->input;
-    if (!in->da || in->da->closed_end || (in->kind != INPUT_ARCHIVE && (in->kind != INPUT_LOG || in->da->gap[0]))) return 0;
-    uint64_t end = in->kind == INPUT_LOG ? in->da->equal_end : in->source->first + in->source->count;
-    return in->da->next > end ? in->da->next - end : 0;
-}
-
-static const char *container(const struct run *run)
-{
-    return run->input.kind == INPUT_LOG ? "directory" : "archive";
-}
-
-/* How far the proofs of a data directory go, and what they rest on if only the directory names its network. */
-static void add_directory(const struct run *run, char *out, size_t cap)
-{
-    const struct da_facts *da = run->input.da;
-    char genesis[65], header[65];
-    if (!da || (run->input.kind != INPUT_DA && (!run->input.kept_proofs || !run_canonical_end(run)))) return;
-    if (run->input.kept_proofs && run_unproved(run))
-        snprintf(out + strlen(out), cap - strlen(out), "; they are proven canonical up to batch %llu", (unsigned long long)run_canonical_end(run) - 1);
-    if (!da->from_directory) return;
-    dsdn_hex_encode(run->input.genesis.hash, 32, genesis);
-    dsdn_hex_encode(da->header_hash, 32, header);
-    snprintf(out + strlen(out), cap - strlen(out), "; this rests on the %s own genesis %s and on Celestia header %llu:%s",
-             run->input.kind == INPUT_DA ? "folder's" : "directory's", genesis, (unsigned long long)da->header_height, header);
-}
-
-/* What the next levels of assurance would add; NULL at the highest. */
-static const char *not_proven(const struct run *run)
-{
-    static const char *const missing[] = {
-        [ASSURANCE_NONE] = "that all batches are intact and signed by authorised keys, or that the log is complete",
-        [ASSURANCE_CONSISTENT] = "that the batches are signed by authorised keys, or that the log is complete",
-        [ASSURANCE_AUTHORISED] = "that the batches are on Celestia, or that no batch or transaction there was left out",
-        [ASSURANCE_INCLUDED] = "that the state before the first batch is correct, or that nothing was left out",
-        [ASSURANCE_CANONICAL] = NULL,
-    };
-    if (run->verdict.assurance == ASSURANCE_AUTHORISED && run->input.catalogue->certified)
-        return "that the certifiers kept to the agreed order, or that the log is complete";
-    return missing[run->verdict.assurance];
-}
-
-/* The time up to which the verdict holds: that of the last proven block if the run came so far, or else of its last batch.  0: none. */
-static uint64_t verdict_time(const struct run *run)
-{
-    const struct da_facts *da = run->input.da;
-    if (!run->started || !audited_batches(&run->done)) return 0;
-    if (run_proved(run) && da->time_ms && run->done.next == da->next) return da->time_ms;
-    return dsdn_head(dsdn_engine_state(run->session.engine))->time_ms;
-}
-
-/* The ticket comes from the party that is audited, so the sentence that is handed on says how far its header was checked. */
-static void add_ticket_header(const struct run *run, char *out, size_t cap)
-{
-    const struct da_facts *da = run->input.da;
-    char hex[65];
-    if (!da || !da->from_ticket) return;
-    dsdn_hex_encode(da->header_hash, 32, hex);
-    snprintf(out + strlen(out), cap - strlen(out), "; it rests on the ticket's Celestia header %llu:%s, which %s",
-             (unsigned long long)da->header_height, hex,
-             da->witnessed >= da->header_height ? "a witness confirmed" : "was not checked independently (--witness URL)");
-}
-
-/* What a run without a failure has shown, in words. */
-static void shown_good(const struct run *run, char *out, size_t cap)
-{
-    static const char *const means[] = {
-        [ASSURANCE_NONE] =
-            "replayed: the chain of %s is unbroken; signatures were not checked (--verify)",
-        [ASSURANCE_CONSISTENT] =
-            "consistent: the hashes and the chain of %s are correct; signatures were not checked (--verify)",
-        [ASSURANCE_AUTHORISED] = "valid: %s are intact and signed by authorised keys",
-        [ASSURANCE_INCLUDED] = "valid: %s are intact, signed by authorised keys and included in Celestia blocks",
-        [ASSURANCE_CANONICAL] = "valid: %s are the network's canonical log, complete and in order",
-    };
-    char span[80];
-    uint8_t root[32];
-    uint64_t from = holds_from(run, root);
-    unsigned long long first = run->done.first, last = run->done.next ? run->done.next - 1 : 0;
-    if (first == last)
-        snprintf(span, sizeof span, "the contents of batch %llu", first);
-    else
-        snprintf(span, sizeof span, "batches %llu to %llu", first, last);
-    uint64_t missing = missing_batches(run);
-    int len = missing && run->verdict.assurance == ASSURANCE_CANONICAL
-                  ? snprintf(out, cap, "valid: %s are part of the network's canonical log, in order", span)
-                  : snprintf(out, cap, means[run->verdict.assurance], span);
-    if (missing)
-        len += snprintf(out + len, cap - (size_t)len, "; the proofs show %s that the %s lacks",
-                        COUNTED(missing, "further batch", "further batches"), container(run));
-    if (run->results)
-        len += snprintf(out + len, cap - (size_t)len, "; re-execution reproduced %s",
-                        COUNTED(reexecution_good(run->results), "workload result", "workload results"));
-    if (run->cosigners_checked)
-        len += snprintf(out + len, cap - (size_t)len, "; %u of %s confirmed the state after batch %llu", run->cosigners->agree,
-                        COUNTED(run->cosigners->key_cnt, "cosigner", "cosigners"), (unsigned long long)run->cosigners->sequence);
-    if (run->has_expected)
-        snprintf(out + len, cap - (size_t)len, "; the state root is as expected");
-    else if (run->voucher_cnt)
-        snprintf(out + len, cap - (size_t)len, "; %u of %s confirmed the state after batch %llu",
-                 run->agree_cnt, COUNTED(run->voucher_cnt, "validator", "validators"), (unsigned long long)from - 1);
-    else if (from && !run->cosigners_checked)
-        snprintf(out + len, cap - (size_t)len, "; the state after batch %llu is trusted, not verified",
-                 (unsigned long long)from - 1);
-    modules_clause(run->session.engine, out, cap);
-    add_directory(run, out, cap);
-    add_ticket_header(run, out, cap);
-    if (run->hooks.caveat) snprintf(out + strlen(out), cap - strlen(out), "; %s", run->hooks.caveat);
-    if (verdict_time(run))
-        snprintf(out + strlen(out), cap - strlen(out), "; as of %s", verdict_date(verdict_time(run), (char[VERDICT_DATE_CAP]){0}));
-}
-
-static const char *sentence(const struct run *run, char out[VERDICT_MAX])
-{
-    char good[VERDICT_MAX];
-    shown_good(run, good, sizeof good);
-    if (run->input.untouched)
-        verdict_write(out, DSDN_E_IO, &run->verdict.log, good);
-    else
-        verdict_sentence(out, &run->verdict.log, good, &run->conduct, &run->known);
-    return out;
-}
-
 /* The invariants that the report shows for the last state, numbered from 0; NULL: there are no more. */
 static const struct dsdn_invariant *invariant_shown(const struct run *run, size_t number, bool *holds, char detail[INVARIANT_DETAIL_CAP])
 {
@@ -285,7 +144,7 @@ int report_verdict(const struct run *run, struct dsdn_error *error)
 {
     struct dsdn_text text;
     dsdn_text_init(&text, REPORT_MAX, 0);
-    dsdn_text_format(&text, "%-13s %s\n", "verdict:", sentence(run, (char[VERDICT_MAX]){0}));
+    dsdn_text_format(&text, "%-13s %s\n", "verdict:", conclusion_sentence(run, (char[VERDICT_MAX]){0}));
     int failed = print(run, &text, error);
     dsdn_text_free(&text);
     return failed;
@@ -384,7 +243,7 @@ static void put_as_of(struct dsdn_text *t, const struct run *run)
         dsdn_text_null(t);
     dsdn_text_member_u64(t, "included", da->included);
     dsdn_text_member_u64(t, "settled", da->settled);
-    if (missing_batches(run)) dsdn_text_member_u64(t, "missing", missing_batches(run));
+    if (conclusion_missing(run)) dsdn_text_member_u64(t, "missing", conclusion_missing(run));
     dsdn_text_close(t, '}');
 }
 
@@ -436,7 +295,7 @@ static void put_unproven(struct dsdn_text *t, const struct run *run)
     dsdn_text_close(t, '}');
 }
 
-/* What a reader can compare with a block explorer, and what should make them do so. */
+/* What a reader can compare with a block explorer. */
 static void put_last_header(struct dsdn_text *t, const struct run *run)
 {
     const struct da_facts *da = run->input.da;
@@ -450,17 +309,13 @@ static void put_last_header(struct dsdn_text *t, const struct run *run)
         dsdn_text_null(t);
     }
     if (da && da->witnessed) dsdn_text_member_u64(t, "witnessed_height", da->witnessed);
-    dsdn_text_key(t, "warnings");
-    dsdn_text_open(t, '[');
-    for (uint32_t i = 0; da && i < da->warning_cnt; i++) dsdn_text_string(t, da->warnings[i]);
-    dsdn_text_close(t, ']');
 }
 
 static void put_holds_from(struct dsdn_text *t, const struct run *run)
 {
     const struct da_facts *da = run->input.da;
     uint8_t root[32];
-    uint64_t first = holds_from(run, root);
+    uint64_t first = conclusion_holds_from(run, root);
     dsdn_text_key(t, "holds_from");
     if (!run->started) {
         dsdn_text_null(t);
@@ -540,21 +395,15 @@ static void put_verified(struct dsdn_text *t, const struct run *run)
     put_invariants(t, run);
     put_findings(t, run);
     conduct_member(t, &run->conduct, &run->known);
-    dsdn_text_key(t, "assurance");
-    dsdn_text_string(t, assurance_name(run->verdict.assurance));
-    dsdn_text_key(t, "not_proven");
-    if (not_proven(run))
-        dsdn_text_string(t, not_proven(run));
-    else
-        dsdn_text_null(t);
+    conclusion_members(run, t);
     put_unproven(t, run);
     put_holds_from(t, run);
     put_as_of(t, run);
     put_anchor(t, run);
     put_last_header(t, run);
     dsdn_text_key(t, "verdict_time");
-    if (verdict_time(run))
-        dsdn_text_u64(t, verdict_time(run));
+    if (conclusion_time(run))
+        dsdn_text_u64(t, conclusion_time(run));
     else
         dsdn_text_null(t);
 }
@@ -579,7 +428,7 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
     dsdn_text_key(t, "valid");
     dsdn_text_bool(t, run->options->verify && !run->verdict.log.code);
     dsdn_text_key(t, "complete");
-    dsdn_text_bool(t, !run->verdict.log.code && !run->verdict.gaps.cnt && !missing_batches(run));
+    dsdn_text_bool(t, !run->verdict.log.code && !run->verdict.gaps.cnt && !conclusion_missing(run));
     put_network(t, run);
     put_span(t, run);
     put_rejected(t, run);
@@ -601,7 +450,7 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
         dsdn_text_key(t, "resume");
         dsdn_text_string(t, run->resume);
     }
-    dsdn_text_member_string(t, "verdict", sentence(run, (char[VERDICT_MAX]){0}));
+    dsdn_text_member_string(t, "verdict", conclusion_sentence(run, (char[VERDICT_MAX]){0}));
     dsdn_text_key(t, "error");
     if (rc)
         finding_write(t, failure);
@@ -632,6 +481,7 @@ int report_page(struct run *run, int rc, const struct dsdn_error *failure, struc
     dsdn_text_string(t, run->input.kind == INPUT_DA ? "Celestia" : o->arguments.items[0]);
     dsdn_text_key(t, "program");
     dsdn_text_string(t, "dsdn-replay " DSDN_VERSION);
+    dsdn_text_member_string(t, "check_again", recheck_command(run, (char[RECHECK_MAX]){0}));
     dsdn_text_key(t, "run");
     put_report(t, run, rc, failure);
     picture_members(run->picture, t, newest_catalogue(run));
@@ -716,7 +566,7 @@ static void lines_roots(struct dsdn_text *t, const struct run *run, bool whole)
 static void lines_primary(struct dsdn_text *t, const struct run *run)
 {
     const struct da_facts *da = run->input.da;
-    uint64_t missing = missing_batches(run);
+    uint64_t missing = conclusion_missing(run);
     char hex[65];
     if (!da || da->complete == DSDN_HEIGHT_NONE) return;
     dsdn_text_format(t, "%-13s heights %llu..%llu %s, %s included, %llu final\n",
@@ -726,7 +576,7 @@ static void lines_primary(struct dsdn_text *t, const struct run *run)
     if (missing)
         dsdn_text_format(t, "%-13s %s (%llu..%llu) in the proofs, but not in the %s\n",
                          "missing:", COUNTED(missing, "batch", "batches"),
-                         (unsigned long long)(da->next - missing), (unsigned long long)da->next - 1, container(run));
+                         (unsigned long long)(da->next - missing), (unsigned long long)da->next - 1, conclusion_container(run));
     if (!da->header_height) return;
     dsdn_hex_encode(da->header_hash, 32, hex);
     dsdn_text_format(t, "%-13s height %llu, %s (%s)\n", "anchor:", (unsigned long long)da->header_height, hex,
@@ -741,7 +591,7 @@ static void lines_trusted(struct dsdn_text *t, const struct run *run)
 {
     const struct da_facts *da = run->input.da;
     uint8_t root[32];
-    uint64_t first = holds_from(run, root);
+    uint64_t first = conclusion_holds_from(run, root);
     char hex[65];
     if (!first) return;
     dsdn_text_format(t, "%-13s batch %llu on", "holds from:", (unsigned long long)first);
@@ -805,8 +655,9 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
         dsdn_text_format(t, "%-13s %llu..%llu: %s\n", "unverified:", (unsigned long long)run->verdict.gaps.list[i].from,
                          (unsigned long long)run->verdict.gaps.list[i].to, run->verdict.gaps.list[i].why);
     dsdn_text_format(t, "%-13s %s\n", "assurance:", assurance_name(run->verdict.assurance));
-    if (whole && not_proven(run)) dsdn_text_format(t, "%-13s %s\n", "not proven:", not_proven(run));
+    if (whole && conclusion_not_proven(run)) dsdn_text_format(t, "%-13s %s\n", "not proven:", conclusion_not_proven(run));
     lines_trusted(t, run);
+    for (uint32_t i = 0; conclusion_warning(run, i); i++) dsdn_text_format(t, "%-13s %s\n", "warning:", conclusion_warning(run, i));
     if (run->cosigners_checked) cosigners_line(run->cosigners, 13, t);
     dsdn_text_format(t, "%-13s %llu.%03llu s, %llu events/s, %llu.%llu MiB\n",
                      "time:", (unsigned long long)ms / 1000, (unsigned long long)ms % 1000,

@@ -185,8 +185,9 @@ int watch_end(struct run *run, bool wanted, struct dsdn_error *error);
 
 /* ---- replay.c ---- */
 
-/* audit_replay with hooks.  An interrupted run saves no progress. */
+/* audit_replay and audit_report with hooks.  An interrupted run saves no progress. */
 int replay_hooked(const struct audit_options *options, const struct run_hooks *hooks, struct dsdn_error *error);
+int report_hooked(const struct audit_options *options, const struct run_hooks *hooks, struct dsdn_error *error);
 
 /* ---- findings.c ---- */
 

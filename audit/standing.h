@@ -16,6 +16,7 @@ struct audit_standing {
     uint64_t batch_ms, height, height_ms;
     uint64_t answered_ms; /* when the source was last read to its end */
     uint64_t rollbacks;
+    uint32_t warnings;
 };
 
 #endif

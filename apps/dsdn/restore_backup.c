@@ -5,6 +5,7 @@
 #include "apps/dsdn/recover.h"
 #include "client/backup/check.h"
 #include "client/backup/restore.h"
+#include "client/backup/snapshots.h"
 #include "client/backup/spares.h"
 #include "services/host/read_advice.h"
 

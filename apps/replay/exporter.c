@@ -41,6 +41,7 @@ static void write_verdict(struct dsdn_text *t, const struct audit_standing *s)
 {
     gauge(t, "valid", s->valid, "1 if the log is valid, with the required assurance");
     gauge(t, "exit_status", (uint64_t)s->exit_status, "the exit status if the audit were stopped now");
+    gauge(t, "warnings", s->warnings, "warnings that limit the verdict");
     family(t, "assurance", "gauge", "1 for the level that has been shown");
     for (enum assurance level = ASSURANCE_NONE; level <= ASSURANCE_CANONICAL; level++)
         dsdn_text_format(t, "dsdn_auditor_assurance{level=\"%s\"} %d\n", assurance_name(level),

@@ -2,6 +2,7 @@
 
 #include "apps/cli/catalogue.h"
 #include "apps/replay/commands.h"
+#include "audit/shell_line.h"
 #include "log/base.h"
 #include "sinks/exec/wasi/envelope.h"
 
@@ -273,53 +274,22 @@ const struct cli_option replay_options[] = {
 
 /* ---- the command again ------------------------------------------------------------------------ */
 
-/* A growing command line that never overflows. */
-struct line {
-    char *out;
-    size_t len, cap;
-};
-
-static void add(struct line *l, const char *text, size_t len)
-{
-    if (l->len + len < l->cap) memcpy(l->out + l->len, text, len);
-    l->len += len;
-}
-
-static void add_quoted(struct line *l, const char *argument)
-{
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=:,./@%";
-    size_t len = strlen(argument);
-    add(l, " ", 1);
-    if (len && strspn(argument, plain) == len) {
-        add(l, argument, len);
-        return;
-    }
-    add(l, "'", 1);
-    for (; *argument; argument++) {
-        if (*argument == '\'')
-            add(l, "'\\''", 4);
-        else
-            add(l, argument, 1);
-    }
-    add(l, "'", 1);
-}
-
 /* Without the path of a URL: there may be a key in it. */
-static void add_argument(struct line *l, const char *argument)
+static void add_argument(struct shell_line *l, const char *argument)
 {
     char shown[CLI_ARGUMENT_MAX + 8];
     const char *host = strstr(argument, "://");
     const char *path = host ? host + 3 + strcspn(host + 3, "/?") : "";
     size_t len = strcspn(path, "?");
     if (len > 1) snprintf(shown, sizeof shown, "%.*s/...%s", (int)(path - argument), argument, path + len);
-    add_quoted(l, len > 1 ? shown : argument);
+    shell_line_add(l, len > 1 ? shown : argument);
 }
 
 void options_command_line(int argc, char **argv, char *out, size_t cap)
 {
-    struct line line = {out, 0, cap};
-    add(&line, "dsdn-replay", 11);
+    struct shell_line line = {out, 0, cap};
+    shell_line_add(&line, "dsdn-replay");
     for (int i = 1; i < argc; i++)
         if (strcmp(argv[i], "--resume") != 0) add_argument(&line, argv[i]);
-    out[line.len < cap ? line.len : 0] = 0;
+    shell_line_end(&line);
 }

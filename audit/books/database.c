@@ -5,6 +5,7 @@
 
 #include "audit/books/decimals.h"
 #include "audit/books/tables.h"
+#include "audit/recheck.h"
 #include "audit/run.h"
 #include "roles/chain/books.h"
 #include "statemachine/engine/books.h"
@@ -130,9 +131,15 @@ static int put_verdict(struct audit_file *f, struct run *run, int outcome, const
     for (size_t i = 0; i < sizeof members / sizeof *members; i++)
         dsdn_text_format(&f->text, ", json_extract(?1, '$.%s') AS %s", members[i], members[i]);
     dsdn_text_format(&f->text, ", json_extract(?1, '$.error.code') AS error, ?1 AS report");
+    dsdn_text_format(
+        &f->text,
+        ", json_extract(?1, '$.not_proven') AS not_proven, json_extract(?1, '$.warnings') AS warnings, '' AS check_again");
     int rc = dsdn_text_status(&f->text, error);
     if (!rc) rc = capture_report(run, outcome, failure, &report, error);
     if (!rc) rc = database_run(f->events, f->text.bytes, report, error);
+    if (!rc)
+        rc = database_run(f->events, "UPDATE verdict SET check_again = ?1",
+                          recheck_command(run, (char[RECHECK_MAX]){0}), error);
     free(report);
     return rc;
 }

@@ -175,7 +175,7 @@ static int finish_sheet(struct account_statement *st, struct dsdn_error *error)
     if (!rc) rc = open_sheet(st, error);
     if (rc) return rc;
     const struct sheet_balance closing = balance_now(st);
-    return sheet_finish(&st->sheet, &closing, run->uncovered.code ? run->uncovered.message : NULL, error);
+    return sheet_finish(&st->sheet, &closing, run, error);
 }
 
 /* A statement that covers less than was asked for is still written. */
@@ -254,6 +254,7 @@ int audit_statement(const struct audit_options *o, struct dsdn_error *error)
     st->account = o->key;
     st->failure = (struct dsdn_error)DSDN_ERROR_INIT;
     verifying.verify = true;
+    verifying.require = "authorised"; /* a statement names its assurance, and needs no more */
     int rc = sheet_choose(&st->sheet, o, error);
     if (!rc) rc = replay_hooked(&verifying, &hooks, error);
     free(st);

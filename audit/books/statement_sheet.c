@@ -1,5 +1,8 @@
 #include "audit/books/statement_sheet.h"
 
+#include "audit/conclusion.h"
+#include "audit/recheck.h"
+#include "audit/run.h"
 #include "statemachine/bookkeeping.h"
 #include "views/cells.h"
 #include "views/events.h"
@@ -233,29 +236,49 @@ int sheet_movement(struct sheet *s, const struct movement_place *place, const st
                                    : put_object(s, cells, error);
 }
 
-static int finish_csv(struct sheet *s, const struct sheet_balance *closing, const char *incomplete,
+/* A row of its own would break those who take the last row for the closing balance. */
+static int finish_csv(struct sheet *s, const struct sheet_balance *closing, const struct run *run,
                       struct dsdn_error *error)
 {
     struct dsdn_cell cells[FIELDS];
     begin_row(s, closing, "closing_balance", cells);
-    cells[COMPLETE] = cell_of_text(&s->cells, incomplete ? "false" : "true");
-    cells[NOTES] = cell_of_text(&s->cells, incomplete);
+    cells[COMPLETE] = cell_of_text(&s->cells, run->uncovered.code ? "false" : "true");
+    cells[NOTES] = cell_of_text(&s->cells, "");
+    conclusion_notes(run, " | ", &s->cells);
+    cells[NOTES].len = s->cells.len - cells[NOTES].at;
     return records_row(&s->records, &s->cells, cells, error);
 }
 
-int sheet_finish(struct sheet *s, const struct sheet_balance *closing, const char *incomplete,
+static void finish_json(struct dsdn_text *t, const struct run *run)
+{
+    dsdn_text_key(t, "complete");
+    dsdn_text_bool(t, !run->uncovered.code);
+    dsdn_text_member_string(t, "verdict", conclusion_sentence(run, (char[VERDICT_MAX]){0}));
+    conclusion_members(run, t);
+    dsdn_text_member_string(t, "check_again", recheck_command(run, (char[RECHECK_MAX]){0}));
+    dsdn_text_put(t, "}", 1);
+}
+
+static void finish_text(struct dsdn_text *t, const struct run *run)
+{
+    dsdn_text_put(t, "\n", 1);
+    conclusion_notes(run, "\n", t);
+    if (run->uncovered.code) dsdn_text_format(t, "\n\nINCOMPLETE: %s", run->uncovered.message);
+}
+
+int sheet_finish(struct sheet *s, const struct sheet_balance *closing, const struct run *run,
                  struct dsdn_error *error)
 {
     decimals_note(&s->decimals, closing->denomination, closing->units);
     decimals_warn(&s->decimals, s->input);
-    if (s->format == FORMAT_CSV) return finish_csv(s, closing, incomplete, error);
+    if (s->format == FORMAT_CSV) return finish_csv(s, closing, run, error);
     if (s->format == FORMAT_JSON) dsdn_text_put(records_begin(&s->records), "],", 2);
     int rc = put_balance(s, "closing_balance", closing, error);
-    if (rc || (s->format == FORMAT_TABLE && !incomplete)) return rc;
+    if (rc) return rc;
     if (s->format == FORMAT_JSON)
-        dsdn_text_format(records_begin(&s->records), "\"complete\":%s}", incomplete ? "false" : "true");
+        finish_json(records_begin(&s->records), run);
     else
-        dsdn_text_format(records_begin(&s->records), "\nINCOMPLETE: %s", incomplete);
+        finish_text(records_begin(&s->records), run);
     return records_end(&s->records, error);
 }
 

@@ -40,8 +40,9 @@ int sheet_open(struct sheet *s, struct input *input, const struct sheet_balance 
                struct dsdn_error *error);
 int sheet_movement(struct sheet *s, const struct movement_place *place, const struct dsdn_movement *m,
                    uint64_t balance, struct dsdn_error *error);
-/* `incomplete` says why the statement covers less than was asked for, or is NULL. */
-int sheet_finish(struct sheet *s, const struct sheet_balance *closing, const char *incomplete,
+/* Ends it with the conclusion of the decided run. */
+struct run;
+int sheet_finish(struct sheet *s, const struct sheet_balance *closing, const struct run *run,
                  struct dsdn_error *error);
 /* Keeps a file only if rc is 0.  Returns rc, or what failed here. */
 int sheet_close(struct sheet *s, int rc, struct dsdn_error *error);

@@ -6,6 +6,7 @@
 #include "audit/heights/detour.h"
 #include "audit/heights/network.h"
 #include "audit/heights/trust.h"
+#include "net/clock.h"
 
 #include <stdlib.h>
 
@@ -215,6 +216,19 @@ int node_source_open(const char *name, const struct audit_options *options, stru
     return rc || options->given ? rc : celestia_end(&n->celestia, &n->base.last, error);
 }
 
+/* An expired header still vouches for the heights up to its own, and those may hold all of --to. */
+static bool ends_at_expired_header(const struct node_source *n)
+{
+    const struct celestia *c = &n->celestia;
+    const struct audit_options *o = c->options;
+    const uint64_t oldest_ms = clock_time() - 1000 * (uint64_t)DSDN_LIGHT_PERIOD;
+    uint64_t first_valid = c->pin_height + 1;
+    struct place to;
+    if (!o->verify || !o->trusted_header || !o->to || o->state || o->given) return false;
+    if (options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME, &to, NULL) || !c->pin_height || c->pin_height >= n->base.last) return false;
+    return !celestia_height_after(c, oldest_ms, c->pin_height, &first_valid, NULL) && first_valid > c->pin_height;
+}
+
 static int follow_source(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     struct height_source *source;
@@ -227,7 +241,11 @@ static int follow_source(struct input *in, const struct audit_options *options, 
         memcpy(n->ascent.anchor.hash, n->celestia.pin_hash, 32);
         n->celestia.own_steps = false; /* nor proofs */
         n->dir = in->dir;
+        const bool is_cut = ends_at_expired_header(n);
+        if (is_cut) source->last = n->celestia.pin_height;
         rc = saved_follow(in, genesis, source, "node", &n->ascent, error);
+        if (!rc && is_cut && !in->da->closed_end)
+            input_warn(in, "the trusted header has expired, so no later height was read; to go on, pass a newer one with --trusted-header");
     }
     height_source_close(source);
     return rc;

@@ -110,6 +110,7 @@ void trust_warn_of_expiry(const struct audit_options *options, struct da_facts *
     char hex[65];
     if (!facts->header_time_ms || facts->header_time_ms + 1000 * (uint64_t)DSDN_LIGHT_PERIOD > now) return;
     if (facts->header_height >= facts->complete || facts->witnessed >= facts->complete) return;
+    facts->expired = true;
     dsdn_hex_encode(facts->hash, 32, hex);
     warn(options, facts,
          "the trusted header (height %llu) is more than %u days old, so former Celestia validators could have signed the later "

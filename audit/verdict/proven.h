@@ -28,6 +28,7 @@ struct da_facts {
     uint64_t header_height; /* of the trusted header */
     uint8_t header_hash[32];
     uint64_t header_time_ms; /* 0: not known, or the source has refused an expired header itself */
+    bool expired;            /* later headers rest on it although it is too old; a warning says so */
     bool from_ticket;        /* the trusted header is a ticket's */
     uint8_t hash[32];        /* of the header of `complete` */
     uint64_t lag_ms; /* by which the source is normally behind the chain, for the warning about an old head */

@@ -118,6 +118,27 @@ async function capsules(page) {
   assert.match(await text(page, '#verdict'), /^Failed/);
   await looks(page, 'capsule-false');
 
+  // What only the sender's proofs can show is passed on, and never contradicted.
+  const claiming = (members) => valid.replace(/(?<=id="data">)[^<]*/, (json) => {
+    const report = JSON.parse(json);
+    return JSON.stringify({...report, run: {...report.run, ...members}});
+  });
+  const failure = {ok: false, valid: false, verdict: 'FAILED: false: not the canonical batch', error: {code: 'CHAIN'}};
+  assert.match(await open('unproven.html', claiming(failure)), /^The problem cannot be checked here/);
+  assert.match(await text(page, '#verdict'), /^Failed/);
+  assert.ok(await claimed());
+  const twice = {id: 'ab12', kind: 'double_signature', seq: 3, message: 'two headers', evidence: {}};
+  for (const total of [1, 20000]) {
+    assert.match(await open('twice.html', claiming({ok: false, misconduct: {total, cases: [twice]}})), /^Checked in this browser: valid, with misconduct/);
+    assert.match(await text(page, '#verdict'), /^Valid, with misconduct/);
+    assert.match(await text(page, '#report'), /two headers \(according to the sender\).*ab12/);
+  }
+  assert.match(await open('warned.html', claiming({warnings: ['the header is old']})), /^Checked in this browser: valid, with warnings/);
+  assert.match(await text(page, '#verdict'), /^Valid, with warnings/);
+  assert.match(await text(page, '#report'), /Warning: the header is old/);
+  assert.match(await text(page, '#again'), /^dsdn-replay --verify log.dsdn --to seq:\d+ --expect-root \w{64}$/);
+  await looks(page, 'capsule-warned', ['light', 360]);
+
   assert.match(await open('short.html', valid.slice(0, -1000)), /^Not checked.*cut short/);
   assert.ok(await claimed());
   await looks(page, 'capsule-claim');

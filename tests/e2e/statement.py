@@ -106,6 +106,7 @@ class Books(unittest.TestCase):
         sheet = statement(self.bert, f"--from {day}T06:00 --to {day}T18:00")
         self.assertEqual(sheet["opening_balance"], sheet["closing_balance"])
         self.assertEqual((sheet["closing_balance"]["balance"], sheet["movements"], sheet["complete"]), ("3.00000000", [], True))
+        self.assertIn("the period contains no batches", sheet["verdict"])
 
     def test_a_genesis_before_the_period_is_in_the_opening_balance(self):
         genesis, *later = statement(self.ada)["movements"]

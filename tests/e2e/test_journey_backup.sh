@@ -56,6 +56,8 @@ refuses 2 "is not empty" dsdn restore "dsdn://web$work/server" newest --at "$fir
 ends 0 dsdn restore "dsdn://web$work/server" newest --at "$first" --force --delete --home laptop
 succeeds diff -r --no-dereference monday newest
 refuses 2 "no such backup" dsdn restore dsdn://web older --at 2020-01-01 --home laptop
+says "means the start of that day" err
+TZ=UTC ends 0 dsdn restore dsdn://web today --at "$(date -u +%F)" --dry-run --home laptop
 refuses 2 "neither a snapshot nor a time such as" dsdn restore dsdn://web older --at yesterday --home laptop
 ends 0 dsdn get "dsdn://web$work/server/shop/orders" --at "$first" -o orders --home laptop
 succeeds cmp monday/shop/orders orders

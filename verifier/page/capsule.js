@@ -1,5 +1,6 @@
 // The capsule: verifies the archive in this file, and replaces the claimed report with the one that it computed.  The script of
-// views/report_page.html runs before this one and has drawn the claim.
+// views/report_page.html runs before this one and has drawn the claim.  A browser reads no Celestia proofs, so it can refute
+// a claim that a log is valid, but not one that it is false.  It passes on the cases and warnings that it cannot check.
 import {element, embedded, embeddedVerifier, find, messageOf, outcomeBox, showProgress} from './parts.js';
 
 /** @typedef {import('../../sdks/node/browser/index.js').Report} Report */
@@ -7,15 +8,19 @@ import {element, embedded, embeddedVerifier, find, messageOf, outcomeBox, showPr
 /** The cases that only Celestia proofs show. @param {Report['run']} run */
 const provenElsewhere = (run) => run.misconduct?.cases.filter(({kind}) => kind !== 'wrong_root') ?? [];
 
-/** Their IDs, or their number if the list may have been cut. @param {Report['run']} run */
-function wrongRoots(run) {
-  const cnt = (run.misconduct?.total ?? 0) - provenElsewhere(run).length;
-  return cnt > 1000 ? cnt : run.misconduct?.cases.filter(({kind}) => kind === 'wrong_root').map(({id}) => id).sort();
-}
+/** @param {Report['run']} run */
+const isCut = ({misconduct}) => (misconduct?.total ?? 0) > (misconduct?.cases.length ?? 0);
+
+/** @param {Report['run']} run */
+const wrongRoots = (run) => (run.misconduct?.cases ?? []).filter(({kind}) => kind === 'wrong_root').map(({id}) => id).sort().join();
+
+/** Of a list that was cut, only the total can be compared. @param {Report['run']} claim @param {Report['run']} own */
+const sameWrongRoots = (claim, own) =>
+  (isCut(claim) ? (claim.misconduct?.total ?? 0) >= (own.misconduct?.total ?? 0) : !isCut(own) && wrongRoots(claim) === wrongRoots(own));
 
 /** What must agree.  The other parts of a report depend on the machine, on Celestia proofs, or on --known. @param {Report} report */
 const essentials = ({run, spans, tables, refusals, authors}) => ({
-  'the verdict': run.valid || run.error?.code, 'the wrong roots': wrongRoots(run), 'the invariants': run.invariants,
+  'the verdict': run.valid || run.error?.code, 'the invariants': run.invariants,
   'the network': [run.network, run.genesis], 'the state root': run.root,
   'the outcomes': [run.transcript, run.rejected, refusals ?? [], authors ?? []], 'the number of batches or events': [run.batches, run.events],
   'the timeline': [spans ?? [], tables ?? []]});
@@ -23,7 +28,16 @@ const essentials = ({run, spans, tables, refusals, authors}) => ({
 /** @param {Report} claim @param {Report} own */
 function differences(claim, own) {
   const claimed = Object.values(essentials(claim));
-  return Object.entries(essentials(own)).filter(([, value], i) => JSON.stringify(value) !== JSON.stringify(claimed[i])).map(([name]) => name);
+  const names = Object.entries(essentials(own)).filter(([, value], i) => JSON.stringify(value) !== JSON.stringify(claimed[i])).map(([name]) => name);
+  return sameWrongRoots(claim.run, own.run) ? names : [...names, 'the wrong roots'];
+}
+
+/** The browser's result, with the cases and warnings that only the sender could find. @param {Report['run']} claim @param {Report['run']} own */
+function joined(claim, own) {
+  const passedOn = provenElsewhere(claim).map((c) => ({...c, known: false, message: `${c.message} (according to the sender)`}));
+  const cases = [...own.misconduct?.cases ?? [], ...passedOn];
+  const total = Math.max(claim.misconduct?.total ?? 0, (own.misconduct?.total ?? 0) + passedOn.length);
+  return {...own, ok: own.ok && !passedOn.length, misconduct: {total, cases}, warnings: claim.warnings ?? []};
 }
 
 /** @param {Report} claim @param {Report} own */
@@ -32,26 +46,36 @@ function comparison(claim, own) {
   if (different.length)
     return outcomeBox('bad', 'The claim does not hold', `The sender's report differs from the check in ${different.join(', ')}.`,
       `The sender claimed: ${claim.run.verdict}.`, replaced);
-  const unchecked = provenElsewhere(claim.run).map(({seq, message}) =>
-    `The sender also reports misconduct at batch ${seq}, which only dsdn-replay can check: ${message}.`);
+  const elsewhere = provenElsewhere(claim.run).length;
+  const unchecked = elsewhere ? [`The sender also reports misconduct that only dsdn-replay can check: ${elsewhere} of the cases below.`] : [];
   if (!own.run.valid)
     return outcomeBox('wait', 'Checked in this browser: the log is not valid', `${replaced} The sender reported the same problem.`, ...unchecked);
-  const clean = own.run.ok && !unchecked.length, known = claim.run.misconduct?.known;
-  return outcomeBox(clean ? 'good' : 'wait', `Checked in this browser${clean ? '' : ': valid, with misconduct'}`,
-    `${replaced} It agrees with the sender's.${known ? ` The sender has acknowledged ${known} of the cases.` : ''}`, ...unchecked,
+  const known = claim.run.misconduct?.known, warned = claim.run.warnings?.length ? ': valid, with warnings' : '';
+  const qualifier = own.run.ok && !elsewhere ? warned : ': valid, with misconduct';
+  const beyond = claim.run.verdict === own.run.verdict ? [] : [`The sender's own verdict: ${claim.run.verdict}.`];
+  return outcomeBox(qualifier ? 'wait' : 'good', `Checked in this browser${qualifier}`,
+    `${replaced} It agrees with the sender's.${known ? ` The sender has acknowledged ${known} of the cases.` : ''}`, ...unchecked, ...beyond,
     'Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.');
 }
+
+/** @param {string} found what the browser can say */
+const beyondTheBrowser = (found) => outcomeBox('wait', 'The problem cannot be checked here',
+  "The sender reports a problem that this browser can neither confirm nor refute, because it reads neither Celestia proofs nor the sender's source.",
+  found, "The report below is the sender's claim. Its last line has the command that checks it.");
 
 async function checkCapsule() {
   if (!document.getElementById('end')) throw new Error('this HTML file is cut short');
   const claim = JSON.parse(find('data', HTMLElement).textContent ?? '');
   const archive = new Blob([...document.querySelectorAll('script.archive')].map(embedded));
+  if (!claim.run.valid && !archive.size) return beyondTheBrowser('This file contains no batches.');
   find('save', HTMLAnchorElement).href = URL.createObjectURL(archive);
   find('own', HTMLElement).hidden = false;
   const own = await (await embeddedVerifier()).reportLog(archive, {name: 'log.dsdn', onProgress: showProgress});
   if (own.run.verdict.startsWith('NOT CHECKED: ')) throw new Error(own.run.verdict.replace('NOT CHECKED: ', ''));
+  if (!claim.run.valid && differences(claim, own).length && (own.run.valid || claim.run.verdict.startsWith('FAILED')))
+    return beyondTheBrowser(own.run.ok ? 'The batches in this file are signed by authorised keys.' : `Of the batches in this file it finds: ${own.run.verdict}.`);
   const empty = {program: 'this browser', source: 'log.dsdn', spans: [], tables: [], refusals: [], authors: []};
-  document.dispatchEvent(new CustomEvent('report', {detail: {...empty, ...own, program: empty.program}}));
+  document.dispatchEvent(new CustomEvent('report', {detail: {...empty, ...own, run: joined(claim.run, own.run), program: empty.program}}));
   document.body.classList.remove('claimed');
   return comparison(claim, own);
 }

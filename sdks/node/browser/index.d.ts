@@ -78,6 +78,7 @@ export interface LogResult extends Result {
   verified?: {chain: number; signatures: number; attestations: number};
   assurance?: 'none' | 'authorised';
   not_proven?: string;
+  warnings?: string[];
   seconds?: number;
 }
 
