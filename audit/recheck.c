@@ -3,7 +3,7 @@
 #include "audit/run.h"
 #include "audit/shell_line.h"
 #include "log/typed.h"
-#include "statemachine/rules.h"
+#include "views/ledger_rules.h"
 
 #include <inttypes.h>
 
