@@ -3,18 +3,16 @@
  * The report is that of the source itself, with all that its proofs show.  The archive is copied from the log that this audit has read. */
 #include "audit/audit.h"
 #include "audit/run.h"
-#include "audit/spool.h"
 #include "views/output.h"
 #include "views/picture.h"
 
 #include "log/io.h"
 
-#include <fcntl.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #define ARCHIVE_MAX ((size_t)256 << 20) /* a browser keeps the page and the decoded archive in memory */
 #define PART_BYTES  ((size_t)3 << 20)   /* of the archive, in one element */
@@ -72,20 +70,28 @@ static int load_archive(struct capsule *c, const char *path, struct dsdn_error *
     return dsdn_fail(error, DSDN_E_USAGE, "a capsule holds an archive of at most 256 MiB; use --to, or hand on the archive and verifier.html");
 }
 
-/* The audit and the copy both read the source. */
-static int keep_pipe(struct capsule *c, struct dsdn_error *error)
+static bool is_pipe(const char *name)
 {
     struct stat status;
-    const bool is_standard = strcmp(c->source, "-") == 0;
-    int fd = STDIN_FILENO;
-    if (!is_standard && (stat(c->source, &status) != 0 || !S_ISFIFO(status.st_mode))) return DSDN_OK;
-    int rc = is_standard ? DSDN_OK : dsdn_io_open(&dsdn_io_system, c->source, O_RDONLY, 0, &fd, error);
+    return strcmp(name, "-") == 0 || (stat(name, &status) == 0 && S_ISFIFO(status.st_mode));
+}
+
+/* The audit and the copy both read the source.  The name tells recheck_command that it does not last. */
+static int keep_pipe(struct capsule *c, struct dsdn_error *error)
+{
+    char piece[1 << 16];
+    struct output copy;
+    (void)snprintf(c->piped, sizeof c->piped, "%s/stdin", c->dir);
+    int rc = output_open(&copy, NULL, c->piped, false, error);
     if (rc) return rc;
-    (void)snprintf(c->piped, sizeof c->piped, "%s/piped.dsdn", c->dir);
+    FILE *pipe = strcmp(c->source, "-") == 0 ? stdin : fopen(c->source, "rbe");
+    while (!rc && pipe && !feof(pipe) && !ferror(pipe) && !options_stopped(c->options))
+        rc = output_write(&copy, piece, fread(piece, 1, sizeof piece, pipe), error);
+    if (!rc && options_stopped(c->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
+    if (!rc && (!pipe || ferror(pipe))) rc = dsdn_fail_errno(error, errno, "cannot read %.200s", c->source);
+    if (pipe && pipe != stdin) (void)fclose(pipe);
     c->source = c->piped;
-    rc = spool_input(fd, c->piped, c->options, error);
-    if (!is_standard) close(fd);
-    return rc;
+    return output_close(&copy, rc, error);
 }
 
 /* A daemon's log may have grown since the audit. */
@@ -159,7 +165,7 @@ int audit_capsule(const struct audit_options *o, struct dsdn_error *error)
     int rc = output_taken(o->output, o->force, error);
     if (!rc) rc = temporary_directory(c.dir, sizeof c.dir, error);
     if (rc) return rc;
-    rc = keep_pipe(&c, error);
+    if (is_pipe(c.source)) rc = keep_pipe(&c, error);
     if (!rc && !o->to && is_regular(c.source)) rc = load_archive(&c, c.source, error);
     if (!rc) rc = pack(&c, error);
     free(c.archive);

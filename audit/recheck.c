@@ -14,7 +14,7 @@ static bool is_lasting_name(const char *name)
     char shown[NAME_LEN_MAX + 1];
     (void)snprintf(shown, sizeof shown, "%s", name);
     shown[dsdn_shown(shown, strlen(shown))] = 0;
-    const bool is_pipe = strcmp(name, "-") == 0 || strstr(name, "/fd/") || strstr(name, "/dev/stdin");
+    const bool is_pipe = strcmp(name, "-") == 0 || strstr(name, "/fd/") || strstr(name, "/stdin");
     return strcmp(shown, name) == 0 && !is_pipe && !strstr(name, "://");
 }
 

@@ -22,7 +22,7 @@ repeats() { # STATUS COMMAND; the result must be $expected
 
 ends 0 bench-old-network net --heights 120 --stopped 400d --time-step 3600000 --validators 4 --keep-for 0
 url=http://127.0.0.1:$(free_port)
-dsdn-devnet --listen "${url#http://}" --home net/devnet --skip-auth --blocks submit --first-blocks 1 >devnet.out 2>devnet.log &
+dsdn-devnet --listen "${url#http://}" --home net/devnet --skip-auth --token-file token --blocks submit --first-blocks 1 >devnet.out 2>devnet.log &
 devnet=$!
 wait_line devnet.out
 genesis=(--genesis net/genesis.json)
@@ -44,8 +44,9 @@ for format in text csv json; do
 done
 of_statement=$(jq -r .check_again out)
 ends 0 dsdn-replay export "$log" "${genesis[@]}" --format sqlite -o audit.db
-prints "$expired" sql "SELECT warnings FROM verdict"
-prints "$command" sql "SELECT check_again FROM verdict"
+ends 0 sql "SELECT warnings, check_again FROM verdict"
+says "$expired"
+says "$command"
 
 ends 0 dsdn-replay cosign "$log" "${genesis[@]}" --key net/key -o signature
 says "$expired" signature

@@ -43,7 +43,7 @@ refuses 3 ROOT dsdn-replay capsule wrong-2.dsdn -o wrong-2.html
 ends 7 dsdn-replay --verify wrong-1.dsdn --json
 jq -r '.misconduct.cases[].id' out >known.txt
 succeeds dsdn-replay capsule wrong-1.dsdn --known known.txt -o known.html
-succeeds dsdn-replay capsule long.dsdn -o long.html
+succeeds dsdn-replay capsule <(cat long.dsdn) -o long.html
 succeeds dsdn-replay capsule "$tests/released/recorded.dsdn" -o recorded.html
 refuses 3 SIGNATURE dsdn-replay capsule forged.dsdn -o forged.html
 refuses 4 FORMAT dsdn-replay capsule row.proof -o proof.html
