@@ -33,7 +33,7 @@ list(FILTER sources EXCLUDE REGEX "^log/codec/(json_value|json_read|lines|filter
 list(FILTER sources EXCLUDE REGEX "^statemachine/(follow/|state/memory|engine/(checkpoint|excerpt|reducer_check|nearest|restored))")
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c")
 list(REMOVE_ITEM sources statemachine/state/system.c roles/tables.c) # tables.c includes them
-foreach(name breach conclusion conduct_text findings more options place progress prove recheck replay report run second_pass session source start warnings
+foreach(name breach conclusion conduct_text findings more options progress prove recheck replay report run second_pass session source start warnings
              verdict/audited verdict/claims verdict/conduct verdict/invariants verdict/modules verdict/verdict verdict/words)
   list(APPEND sources audit/${name}.c)
 endforeach()
@@ -55,6 +55,8 @@ set(flags -std=gnu11 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${
           -D_WASI_EMULATED_SIGNAL "-DDSDN_VERSION=\"${PROJECT_VERSION}\"" -fno-strict-aliasing -ftls-model=local-exec -ffile-prefix-map=${root}=.
           -Werror=implicit-function-declaration -Werror=incompatible-pointer-types)
 # Functions that absent.c or absent.txt replaces, in files that the module needs.  Under another name, the linker drops them.
+list(APPEND replaced_in_audit/conduct_text.c known_load)
+list(APPEND replaced_in_audit/options.c options_place)
 list(APPEND replaced_in_audit/report.c report_text report_verdict)
 list(APPEND replaced_in_statemachine/engine/proof.c dsdn_proof_make)
 list(APPEND replaced_in_roles/storage/ahead.c dsdn_storage_events_ahead)

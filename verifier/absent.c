@@ -30,6 +30,26 @@ int saved_state_nearest(const struct dsdn_catalogue *catalogue, const struct dsd
     return DSDN_E_NOT_FOUND;
 }
 
+/* The range is always the whole archive. */
+int options_place(const char *name, const char *text, unsigned allowed, struct place *place, struct dsdn_error *error)
+{
+    (void)name, (void)text, (void)allowed, (void)error;
+    *place = (struct place){.kind = PLACE_NONE};
+    return DSDN_OK;
+}
+
+int input_range(struct input *in, struct place *from, struct place *to, struct dsdn_error *error)
+{
+    (void)in, (void)from, (void)to, (void)error;
+    return DSDN_OK;
+}
+
+int input_covers(struct input *in, uint64_t first, uint64_t next, struct dsdn_error *error)
+{
+    (void)in, (void)first, (void)next, (void)error;
+    return DSDN_OK;
+}
+
 /* WebAssembly has no prefetch instruction. */
 #define NO_PREFETCH(name, item)                                                                              \
     void name(const struct dsdn_state *s, const struct item *items, uint32_t cnt)                            \

@@ -108,7 +108,8 @@ static void more_than_two_thirds_of_the_validators_must_vouch(void **state)
     has("holds_from", "{'seq':5,'height':7,'trusted_root':'%s','validators':4,'agree':3}", roots[4]);
     succeeds(audit_replay, VOUCHED(.to = "seq:8"));
     says("vouching:     3 of 3 validators, for the state after batch 4");
-    says("blocks; 3 of 3 validators confirmed the state after batch 4; as of 2026-12-31 23:");
+    says("blocks; 3 of 3 validators confirmed the state after batch 4; checked up to Celestia height ");
+    says("; as of 2026-12-31 23:");
 }
 
 static void a_state_directory_is_continued_and_compared_with_the_node(void **state)

@@ -309,7 +309,7 @@ static void test_read_sets_and_amounts(void **state)
         {"\"pairs\":[]", "\"pairs\":[{\"name\":\"\",\"inners\":[{\"number\":1,\"ids\":[1]}]}]",
          "payload.pairs[0].inners[0].ids[0]: expected 64 hex digits"},
         {"\"asset\":1", "\"asset\":256", "payload.an_amt.asset: expected a whole number from 0 to 255"},
-        {"\"units\":\"2\"", "\"units\":2", "payload.an_amt.units: expected an unsigned"},
+        {"\"units\":\"2\"", "\"units\":-2", "payload.an_amt.units: expected an unsigned"},
         {"\"asset\":1", "\"asset\":1,\"asset\":2", "duplicate object key near '\"asset\"'"},
         {"\"asset\":1,", "", "payload.an_amt: expected {\"asset\":0,\"units\":\"1\"}"},
         {"\"asset\":1", "\"asset\":1,\"more\":2", "payload.an_amt: expected"},

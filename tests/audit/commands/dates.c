@@ -42,7 +42,7 @@ static void times_are_read_as_people_type_them(void **state)
                                       "2026-03-01T12:00+24:00",
                                       "2026-03-01T12:00+07:000",
                                       "2026-03-01T12:00 CET",
-                                      "2026-03-01+07:00",
+                                      "2026-03-01-07",
                                       "1970-01-01T00:00+01:00"};
     const uint64_t midnight = 1772323200000;
     (void)state;
@@ -51,6 +51,7 @@ static void times_are_read_as_people_type_them(void **state)
         assert_int_equal(time_of("to", noon[i]), midnight + 43200000);
     }
     for (size_t i = 0; i < COUNT(bad); i++) assert_int_equal(time_of("to", bad[i]), UINT64_MAX);
+    assert_int_equal(time_of("to", "2026-03-01+07:00"), midnight + 61199999);
     assert_int_equal(time_of("to", "2026-03-01T00:00:00.25Z"), midnight + 250);
     assert_int_equal(time_of("from", "2026-03-01"), midnight);
     assert_int_equal(time_of("to", "2026-03-01"), midnight + 86399999);

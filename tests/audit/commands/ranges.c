@@ -79,7 +79,7 @@ static void batches_that_only_the_proofs_have_are_counted(void **state)
     has_number("as_of.missing", 2);
     succeeds(replay_with_longer_proofs, ON(RECORDED, .genesis = RECORDED_GENESIS, .verify = true));
     says("missing:      2 batches (1..2) in the proofs");
-    says("canonical log, in order; the proofs show 2 further batches that the archive lacks; as of 20");
+    says("canonical log, in order; the proofs show 2 further batches that the archive lacks; warning: the trusted header");
     omits("complete");
 }
 
@@ -360,6 +360,7 @@ static void a_page_shows_only_its_range(void **state)
     json_t *page = json_incref(last.json);
     succeeds(audit_report, ON("log", .from = "seq:5", .json = true));
     assert_false(json_object_del(page, "run") || json_object_del(last.json, "run"));
+    assert_false(json_object_del(page, "check_again") || json_object_del(last.json, "check_again"));
     reports_the_same(page);
     json_decref(page);
 }
