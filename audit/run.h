@@ -131,6 +131,8 @@ struct run {
 int run_start(struct run *run, struct dsdn_error *error);
 /* run_may_skip is the number of batches, from the genesis on, for which its own snapshot may stand in. */
 uint64_t run_may_skip(const struct run *run);
+/* run_earlier_state restores only the state of its newest snapshot with at most `latest` batches.  NULL: there is none. */
+struct dsdn_engine *run_earlier_state(const struct run *run, const struct input *in, uint64_t latest);
 /* run_start_at_base does so without any saved progress, for a caller that joins ranges to it. */
 int run_start_at_base(struct run *run, struct dsdn_error *error);
 

@@ -29,6 +29,8 @@ static int begin(struct run *run, struct input *input, uint64_t first, struct se
     const struct session *own = &run->session;
     const struct place checkpoint = {PLACE_CHECKPOINT, 0, own->checkpoint};
     const bool fits = own->checkpoint[0] && own->begin <= first;
+    input->followed = run_earlier_state(run, input, first);
+    if (input->followed) return session_adopt(again, input, error);
     return session_begin(again, input, &run->conditions, fits ? &checkpoint : &run->from, 0, error);
 }
 
@@ -48,7 +50,7 @@ int replay_again(struct run *run, struct dsdn_source *log, uint64_t first, uint6
     input.source = log;
     if (log == run->input.source) run->session.exhausted = true; /* so that it seeks */
     int rc = begin(run, &input, first, &v.session, error);
-    if (rc) return rc;
+    if (rc) return session_end(&v.session), rc;
     const bool starts_in_time = v.session.begin <= first && !v.session.exhausted;
     if (starts_in_time) rc = dsdn_replay(v.session.engine, log, &options, &unused, &why);
     if (!rc && (!starts_in_time || session_next(&v.session) < end))

@@ -7,6 +7,7 @@
 #include "audit/saved/series.h"
 
 #include <assert.h>
+#include <stdlib.h>
 
 /* The first batch that --from asks for; 0: the span begins with the run. */
 static uint64_t span_first(const struct run *run)
@@ -42,13 +43,25 @@ uint64_t run_may_skip(const struct run *run)
 }
 
 /* Only for a log that this program has derived.  In a file, the earlier batches may have changed since. */
-static struct dsdn_engine *restore_snapshot(struct run *run)
+static struct dsdn_engine *restore_snapshot(struct run *run, const struct input *in, uint64_t latest)
 {
-    struct input *in = &run->input;
     struct series saved = {.run = run, .rules = {&in->genesis, in->catalogue}, .dir = run->options->state};
     const struct dsdn_engine_options options = conditions_engine(&run->conditions);
     if (in->kind != INPUT_DA || !saved.dir || in->source->first) return NULL;
-    return series_restore(&saved, in->source, run_may_skip(run), &options);
+    return series_restore(&saved, in->source, latest, &options);
+}
+
+struct dsdn_engine *run_earlier_state(const struct run *run, const struct input *in, uint64_t latest)
+{
+    struct run *earlier = run_may_skip(run) ? calloc(1, sizeof *earlier) : NULL;
+    if (!earlier) return NULL;
+    earlier->options = run->options;
+    earlier->conditions = run->conditions;
+    earlier->checks = run->checks;
+    struct dsdn_engine *state = restore_snapshot(earlier, in, latest);
+    audited_free(&earlier->done);
+    free(earlier);
+    return state;
 }
 
 static int start_at_snapshot(struct run *run, struct dsdn_engine *state, struct dsdn_error *error)
@@ -67,6 +80,6 @@ int run_start(struct run *run, struct dsdn_error *error)
     if (run->adopted) return findings_release(run, error);
     if (run->hooks.begin) return run->hooks.begin(run->hooks.self, run, error);
     if (run->options->resume && !run->resumed_ranges && resume_due(run)) return resume_load(run, error);
-    struct dsdn_engine *state = restore_snapshot(run);
+    struct dsdn_engine *state = restore_snapshot(run, &run->input, run_may_skip(run));
     return state ? start_at_snapshot(run, state, error) : run_start_at_base(run, error);
 }

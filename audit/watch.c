@@ -8,6 +8,7 @@
 #include "audit/heights/watcher.h"
 #include "audit/marks.h"
 #include "audit/saved/series.h"
+#include "audit/second_pass.h"
 
 #include <stdlib.h>
 
@@ -122,6 +123,20 @@ static bool catch_up(struct watch *w, struct dsdn_engine *engine, struct dsdn_so
     return good && run->done.next == settled;
 }
 
+/* Otherwise later snapshots would inherit the open claims, and every audit would repeat their second pass.  The
+ * run's input is not open yet, so a copy of the run reads the log. */
+static void close_claims(const struct watch *w, struct dsdn_source *log)
+{
+    const struct rules *rules = &w->saved.rules;
+    struct dsdn_error ignored = DSDN_ERROR_INIT; /* the run tries again */
+    struct run *copy = audited_first_open(&w->run->done) ? malloc(sizeof *copy) : NULL;
+    if (!copy) return;
+    *copy = *w->run;
+    copy->input = (struct input){.options = copy->options, .kind = INPUT_DA, .name = w->saved.dir, .genesis = *rules->genesis, .catalogue = rules->catalogue};
+    (void)second_pass(copy, log, &ignored);
+    free(copy);
+}
+
 static struct dsdn_engine *restore(struct watcher *watcher, struct dsdn_store *log, uint64_t settled, const struct dsdn_engine_options *options)
 {
     struct watch *w = (struct watch *)watcher;
@@ -137,6 +152,7 @@ static struct dsdn_engine *restore(struct watcher *watcher, struct dsdn_store *l
     w->looking = engine || (!dsdn_engine_new(rules->catalogue, options, &engine, NULL) &&
                             !dsdn_engine_genesis(engine, rules->genesis->bytes, rules->genesis->len, NULL));
     w->looking = w->looking && catch_up(w, engine, source, settled);
+    if (w->looking) close_claims(w, source);
     dsdn_source_close(source);
     if (w->looking) return engine;
     dsdn_engine_free(engine);

@@ -29,7 +29,8 @@ int resume_save(struct run *run, struct dsdn_error *error)
 {
     const struct rules rules = {&run->input.genesis, run->input.catalogue};
     struct location at;
-    if (!run->started || !run->in_span || !audited_batches(&run->done) || run->options->repeat > 1 || !locate(run, &at))
+    if (!run->started || !run->in_span || !audited_batches(&run->done) || run->options->repeat > 1 ||
+        !locate(run, &at))
         return DSDN_OK;
     if (mkdir(at.dir, 0777) != 0 && errno != EEXIST) {
         int rc = dsdn_fail_errno(error, errno, "cannot create the directory for saved progress");
@@ -83,8 +84,9 @@ int resume_load(struct run *run, struct dsdn_error *error)
     session->begin = run->done.begin;
     session->unverified = restored.unverified;
     memcpy(session->root, run->done.begin_root, 32);
+    const char *base = run->from.kind == PLACE_CHECKPOINT ? run->from.path : at.files.checkpoint;
     if (!dsdn_zero32(session->root))
-        (void)snprintf(session->checkpoint, sizeof session->checkpoint, "%.4095s", at.files.checkpoint);
+        (void)snprintf(session->checkpoint, sizeof session->checkpoint, "%.4095s", base);
     return DSDN_OK;
 }
 

@@ -27,6 +27,7 @@ struct history {
 };
 
 static unsigned posting_delay; /* heights that a batch takes to reach the chain, besides the usual one */
+static bool off_interval;      /* VALIDATOR_ROOT names a batch whose root no audit expects */
 
 static struct {
     struct history history;
@@ -109,7 +110,7 @@ static void post_batch(struct log *l)
     if (flaw == VALIDATOR_ROOT) {
         log_bundle(l, DSDN_BUNDLE_POOL, &net.members[0], s, 0);
         log_event(l, dsdn_EVENT_checkpoint_declared, 1,
-                  &(struct dsdn_ev_checkpoint_declared){s - 2, net.genesis.hash});
+                  &(struct dsdn_ev_checkpoint_declared){s - 2 - off_interval, net.genesis.hash});
         log_end(l);
     }
     if (s % ATTEST_EVERY == 2)

@@ -392,6 +392,20 @@ static void a_past_period_starts_at_a_snapshot_and_keeps_the_later_ones(void **s
     applies_at_most(WINDOW);
 }
 
+static void an_unexpected_root_is_computed_from_a_snapshot_and_then_saved(void **state)
+{
+    (void)state;
+    off_interval = true;
+    begin_story((struct history){VALIDATOR_ROOT, 22, 47});
+    off_interval = false;
+    assert_int_equal(is_like_fresh(VERIFYING(offer(PEERS, 20), .jobs = 1)), DSDN_OK);
+    for (unsigned head = 34; head <= 46; head += 6) {
+        assert_int_equal(is_like_fresh(VERIFYING(offer(PEERS, head), .jobs = 1)), DSDN_E_MISCONDUCT);
+        assert_int_equal(is_like_fresh(VERIFYING(offer(PEERS, head), .from = "seq:30")), DSDN_E_MISCONDUCT);
+    }
+    assert_non_null(strstr(file_text(newest("state/audited/*.json")), hex(net.roots[19])));
+}
+
 /* The failover at height 25 displaces batches 19 to 21.  A question makes their rivals final, and takes no
  * snapshot. */
 static void a_snapshot_of_a_displaced_batch_is_passed_over(void **state)
@@ -560,6 +574,7 @@ int main(void)
         cmocka_unit_test(a_period_that_was_complete_never_grows),
         cmocka_unit_test(the_next_audit_applies_only_what_is_new),
         cmocka_unit_test(a_past_period_starts_at_a_snapshot_and_keeps_the_later_ones),
+        cmocka_unit_test(an_unexpected_root_is_computed_from_a_snapshot_and_then_saved),
         cmocka_unit_test(a_snapshot_of_a_displaced_batch_is_passed_over),
         cmocka_unit_test(snapshots_stay_evenly_spread_within_their_limits),
         cmocka_unit_test(evidence_survives_a_kill_at_any_moment),

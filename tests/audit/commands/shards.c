@@ -487,6 +487,8 @@ static void a_root_that_is_reported_in_a_later_task_is_compared(void **state)
         make_plan(PLANNING(rows[i].name, .shards = 3, .checkpoints = "unreported.d"));
         run_tasks(3);
         merge_equals_verify(rows[i].name, rows[i].code);
+        edit("p/2.result", RESULT_TAG, "{'revision':null,'earlier':[]}"); /* an earlier release has overlooked it */
+        merge_equals_verify(rows[i].name, rows[i].code);
     }
 }
 
