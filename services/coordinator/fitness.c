@@ -12,6 +12,7 @@ enum {
     LOOK_MS = 250,
     PING_MS = 5000,
     SILENT_MS = 3 * PING_MS,
+    UNSTORED_MAX = 16, /* heights by which the store may lag behind the reader */
     RECORD_MAX = 4096,
     FULL_BYTES = 16 << 20 /* with less, the next few batches can end the process */
 };
@@ -83,10 +84,13 @@ static void note_faults(const struct coordinator *c, struct abilities *a)
 static void look_at_self(struct coordinator *c, uint64_t now_ms)
 {
     struct abilities *a = &c->fitness.own;
+    uint64_t missing_before = a->heights - a->heights_held;
     *a = abilities_of_roles(true, c->validating.validator != NULL);
     note_account(c, now_ms, a);
-    note_disk(c, now_ms, a);
     note_history(c, a);
+    bool fills_history = a->heights - a->heights_held + UNSTORED_MAX < missing_before;
+    if (fills_history) c->fitness.disk = (struct disk_trend){.cnt = 0}; /* that growth does not last */
+    note_disk(c, now_ms, a);
     note_faults(c, a);
     c->fitness.is_disk_full = a->disk_free_bytes < FULL_BYTES;
 }

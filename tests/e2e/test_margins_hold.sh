@@ -90,15 +90,19 @@ repair_empty_account() {
     node_url=()
 }
 
-start_replacement() { # LOST
-    local name
+add_successor() { # LOST: sets $successor
+    local at
     successor=v$((++newest))
     add_disk $successor
     add_machine $successor
+    for at in "${!hosts[@]}"; do [ "${hosts[at]}" != "$1" ] || hosts[at]=$successor; done
+}
+
+start_replacement() { # LOST
+    add_successor "$1"
     spawn wallet dsdn-host replace "$(address_of "$1")" "$(address_of $successor)"
     await has_invited $successor
     start_host $successor join "$(sed -n "s/^$(address_of $successor) //p" wallet.line)"
-    for name in "${!hosts[@]}"; do [ "${hosts[name]}" != "$1" ] || hosts[name]=$successor; done
     await exceeds $successor log_next 0 || give_up "$successor does not start"
 }
 
@@ -113,12 +117,22 @@ repair_interrupted_command() {
     ticket=$(sed -n 's/^ticket //p' out)
 }
 
-loss() { erase "$1"; }
+# The spare may have taken the seat by then, or not yet.
+loss() {
+    add_successor "$1"
+    invite "$successor" add --spare
+    await status_shows '.margins | [.ordering, .roots, .fallback, .history | .can_lose] == [1, 1, 1, 4]' ||
+        give_up "the spare is miscounted: $(jq -c .margins status.json)"
+    erase "$1"
+    status_shows 'any(.validators[]; .jail_in_s > 0)' || fail "status does not warn of jail"
+    sleep $((RANDOM % 80))
+}
 repair_loss() {
-    start_replacement "$1"
-    { await has_ended wallet && wait "${pid[wallet]}"; } || give_up "$1 is not replaced"
-    unset 'pid[wallet]'
-    ticket=$(sed -n 's/^ticket //p' wallet.line)
+    local advice
+    await status_shows '.advice[0].command // "" | startswith("dsdn-host replace")' || give_up "status does not name the promotion"
+    read -ra advice < <(jq -r '.advice[0].command' status.json)
+    must "${advice[@]}"
+    ticket=$(sed -n 's/^ticket //p' out)
 }
 
 # ---- what must go on; each gets the surviving hosts ----
@@ -197,6 +211,7 @@ for mishap in ${DSDN_MISHAPS:-${shuffled[*]}}; do
     repair_empty_account
     for name in "${killed[@]}"; do restart "$name"; done
     killed=()
+    [ "$mishap" = full_disk ] || await_ready "${hosts[@]}"
     "repair_$mishap" "$victim"
     for name in "${hosts[@]}"; do runs "$name" || restart "$name"; done
     await_health
