@@ -117,6 +117,7 @@ enum day_verdict day_check_slice(struct day_check *c, struct dsdn_error *why)
         if (bytes >= SLICE_BYTES) return DAY_UNFINISHED;
         rc = check_height(c, why);
     }
+    if (!rc && !c->file.step.len) rc = dsdn_fail(why, DSDN_E_MALFORMED, "its last header is not signed");
     if (!rc && !proof_archive_next(&c->file, NULL))
         rc = dsdn_fail(why, DSDN_E_MALFORMED, "it goes on after height %" PRIu64, c->day.last);
     if (!rc) rc = proof_archive_check(&c->file, why);

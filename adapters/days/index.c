@@ -51,8 +51,9 @@ int days_index_put(struct days_index *index, const struct day *day, struct dsdn_
 
 void days_index_remove(struct days_index *index, const char *date)
 {
-    for (size_t i = index->cnt; i--;)
-        if (strcmp(index->days[i].date, date) == 0) memmove(index->days + i, index->days + i + 1, (--index->cnt - i) * sizeof *index->days);
+    size_t at = 0;
+    while (at < index->cnt && strcmp(index->days[at].date, date) != 0) at++;
+    if (at < index->cnt) memmove(index->days + at, index->days + at + 1, (--index->cnt - at) * sizeof *index->days);
 }
 
 bool days_index_lists(const struct days_index *index, const struct day *day)

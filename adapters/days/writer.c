@@ -30,7 +30,7 @@ struct days_writer {
     /* The day that is being written; day.first 0: none. */
     struct day day;
     uint64_t end_ms; /* the first signed height from this time on is its last */
-    uint64_t limit;  /* a day among the listed ones ends here at the latest; 0: it is a new one */
+    uint64_t limit;  /* so is the first one from this height on, if it is a repair; otherwise 0 */
     bool complete;   /* the slice has that height */
     struct dsdn_buffer slice; /* for each height: u64 length, proof with its step */
     uint64_t slice_first;
@@ -132,12 +132,19 @@ static void begin_day(struct days_writer *w, uint64_t height, uint64_t time_ms)
     w->limit = 0;
 }
 
+static bool can_write(struct proof_store *store, uint64_t first, uint64_t limit)
+{
+    if (!proof_store_holds(store, first, limit)) return false;
+    const uint64_t last = store->ops->find_step(store, limit, limit + PROOF_STORE_STEP_REACH);
+    return last && proof_store_holds(store, first, last);
+}
+
 /* The last day of a hole takes all that is left of it. */
 static bool begin_in_hole(struct days_writer *w, struct proof_store *store, uint64_t first, const struct day *next)
 {
     char date[DAY_DATE_LEN + 1];
     uint64_t time_ms;
-    if (first >= next->first || !proof_store_holds(store, first, next->first - 1) || !read_time(store, first, &time_ms)) return false;
+    if (first >= next->first || !can_write(store, first, next->first - 1) || !read_time(store, first, &time_ms)) return false;
     format_date(time_ms, date);
     if (strcmp(date, next->date) >= 0) return false;
     begin_day(w, first, time_ms);
@@ -149,7 +156,7 @@ static bool begin_in_hole(struct days_writer *w, struct proof_store *store, uint
 
 static bool begin_again(struct days_writer *w, struct proof_store *store, const struct day *day)
 {
-    if (!w->damaged || !days_index_lists(w->damaged, day) || !proof_store_holds(store, day->first, day->last)) return false;
+    if (!w->damaged || !days_index_lists(w->damaged, day) || !can_write(store, day->first, day->last)) return false;
     w->day = *day;
     w->day.last = day->first - 1;
     w->limit = day->last;
@@ -185,7 +192,7 @@ static int take_height(struct days_writer *w, struct proof_store *store, struct 
     if (!rc) rc = dsdn_buffer_add(&w->slice, len, sizeof len, error);
     if (!rc) rc = dsdn_buffer_add(&w->slice, w->joined.bytes, w->joined.len, error);
     w->day.last = height;
-    w->complete = height == w->limit || (is_signed && link.time_ms >= w->end_ms);
+    w->complete = is_signed && (link.time_ms >= w->end_ms || (w->limit && height >= w->limit));
     return rc;
 }
 
@@ -374,6 +381,9 @@ static int finish_day(struct days_writer *w, struct dsdn_error *error)
     const bool is_repair = w->limit || strcmp(w->day.date, w->unreadable) <= 0;
     if (access(path_of(w, w->day.date, DAYS_SUFFIX, path), F_OK) == 0 && !is_repair)
         return dsdn_fail(error, DSDN_E_EXISTS, "%.300s exists already", path);
+    /* Fetched heights may have other steps, so a repaired day can reach into the next.  That one becomes a hole, and is written next. */
+    for (const struct day *old; (old = days_index_find(&w->index, w->day.first)) && old->first <= w->day.last;)
+        days_index_remove(&w->index, old->date);
     rc = days_index_put(&w->index, &w->day, error);
     if (!rc) rc = give_name(w, path, error);
     return rc ? rc : put_index(w, error);

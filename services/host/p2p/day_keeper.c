@@ -133,9 +133,10 @@ static bool take_check(struct day_keeper *k)
 static void note_damage(struct day_keeper *k)
 {
     const struct day *day = &k->checked;
-    dsdn_line(k->p2p->lines, DSDN_WARN, "days",
-              "%s/%s" DAYS_SUFFIX " is damaged: %s. Heights %" PRIu64 " to %" PRIu64 " are being restored",
-              k->folder.dir, day->date, k->why.message, day->first, day->last);
+    dsdn_line(k->p2p->lines, DSDN_WARN, "days", "%s/%s" DAYS_SUFFIX " is damaged: %s. %s", k->folder.dir,
+              day->date, k->why.message,
+              p2p_keeps_all_history(k->p2p) ? "Its heights are being restored"
+                                            : "To do: restart with --history all to restore it");
     day_store_forget(k->days, day->date);
     if (days_index_put(&k->damaged, day, NULL)) {
         days_index_free(&k->damaged); /* they are found again */
@@ -190,6 +191,7 @@ static bool slice_done(struct day_keeper *k)
     dsdn_line(k->p2p->lines, DSDN_INFO, "days",
               "wrote %s" DAYS_SUFFIX ": heights %" PRIu64 " to %" PRIu64 ", %" PRIu64 " bytes", day->date,
               day->first, day->last, day->bytes);
+    day_store_forget(k->days, day->date); /* a table of the former file */
     days_index_remove(&k->damaged, day->date);
     k->index_stamp.bytes = 0; /* the file system's clock may not have moved */
     k->unverified = day->first;

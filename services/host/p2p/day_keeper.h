@@ -7,7 +7,7 @@
  *                         verify it again
  *     it is damaged       stop serving it, so that proof_gaps.h fetches its heights; then write it again
  *
- * Nothing is deleted before its replacement is verified and durable.  A failure is a warning.
+ * The store deletes a file only when its day is verified and durable.  A failure is a warning.
  *
  *     if (day_keeper_take(k))    on the store's thread
  *         day_keeper_work(k);    on any thread: a slice of what waits for the disk

@@ -15,7 +15,9 @@ struct history_status history_status(const struct p2p *p)
     struct heights_status heights;
     if (!p || !p->follower || !p->proofs) return status;
     heights_status(p->heights, &heights);
-    const uint64_t start = p->follower->genesis.event.da_start, newest = heights.spans[0].last;
+    const uint64_t start = p->follower->genesis.event.da_start;
+    /* A reader of peers verifies headers ahead of the heights that it has. */
+    const uint64_t newest = heights.from_peers ? heights.spans[0].last : heights.newest.height;
     if (newest < start) return status;
     status.total = newest - start + 1;
     for (uint32_t i = p->proofs->ops->spans(p->proofs, spans, SPANS_MAX); i--;) {

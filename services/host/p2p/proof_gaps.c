@@ -203,7 +203,7 @@ static int begin_range(struct p2p *p, uint64_t start, struct dsdn_error *error)
     r->source = g->preferred;
     if (!g->begun)
         dsdn_line(p->lines, DSDN_INFO, "peers",
-                  "fetching the missing history, from Celestia height %" PRIu64 " down", r->last);
+                  "reading Celestia heights up to %" PRIu64 " again, to serve them to peers", r->last);
     g->begun = true;
     r->store = proof_files_open_gap(p->proofs);
     return r->store ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory");

@@ -46,7 +46,7 @@ INSTEAD(int, dsdn_primary_open,
     return DSDN_OK;
 }
 
-/* ---- the host, which is peers[0] ---- */
+/* ---- the host ---- */
 
 static void start_host(const char *copy)
 {
@@ -129,7 +129,8 @@ static void becomes_whole(void)
     turn_until("is complete", 1);
     for (int i = 0; i < 21; i++) turn();
     const struct history_status status = history_status(&host.p2p);
-    assert_true(status.whole && status.held == TOP - START + 1 && status.total == status.held);
+    if (!status.whole) fail_msg("it has %llu heights: %s", (unsigned long long)status.held, said);
+    assert_true(status.held == TOP - START + 1 && status.total == status.held);
     struct days_index index = listed();
     const struct kept_day *days = day_store_list(proof_files_days(host.p2p.proofs), &kept);
     assert_true(kept == index.cnt && days_index_last(&index) >= CHECKPOINT);
@@ -277,6 +278,28 @@ static void a_day_is_repaired_however_its_damage_shows(void **unused)
     serves_all_alone();
 }
 
+/* Every tenth height has a step, but at the peer other ones.  In the second case the next day is the newest.
+ */
+static void a_repaired_day_still_ends_with_a_step(void **unused)
+{
+    (void)unused;
+    fill_from_node();
+    const struct day_store *days = proof_files_days(host.p2p.proofs);
+    dial(host.peer, maker_of(history, day_store_find(days, LARGE)->day.last % 10 + 3, TOP));
+    for (uint64_t height = LARGE; height < CHECKPOINT; height += 700) {
+        const uint64_t last = day_store_find(days, height)->day.last;
+        const uint64_t next_last = day_store_find(days, last + 1)->day.last;
+        assert_int_equal(unlink(file_of(height)), 0);
+        turn_until("wrote", 2);
+        assert_int_equal(count_in(said, "is damaged"), 1);
+        becomes_whole();
+        assert_int_equal(day_store_find(days, height)->day.last, last + 10);
+        assert_int_equal(day_store_find(days, last + 11)->day.last, next_last);
+        assert_int_equal(!day_store_find(days, next_last + 1), height != LARGE);
+    }
+    serves_all_alone();
+}
+
 static void what_is_intact_in_a_damaged_day_is_used(void **unused)
 {
     (void)unused;
@@ -308,7 +331,7 @@ static void make_history(void)
     struct log model;
     config.step_ms = STEP_MS;
     config.validator_cnt = 1;
-    history = proof_chain_new(NULL, &config, TOP);
+    history = proof_chain_new(NULL, &config, TOP + 100);
     proof_chain_grow(history, LARGE, LARGE, 40000);
     proof_chain_grow(history, TOP, 100, 600);
     log_open(&model, &(struct log_options){.catalogue = &dsdn_catalogue});
@@ -353,6 +376,7 @@ int main(void)
         WITH_HOST(a_false_copy_is_never_served),
         WITH_HOST(a_lost_folder_is_restored_from_its_mirror),
         WITH_HOST(a_day_is_repaired_however_its_damage_shows),
+        WITH_HOST(a_repaired_day_still_ends_with_a_step),
         WITH_HOST(what_is_intact_in_a_damaged_day_is_used),
         WITH_HOST(a_damaged_file_of_the_store_is_fetched_again),
     };
