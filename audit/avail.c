@@ -1,7 +1,7 @@
 #include "audit/avail.h"
 
 #include "adapters/avail.h"
-#include "audit/celestia.h"
+#include "audit/heights/closing.h"
 #include "net/clock.h"
 
 #define PREFIX "avail:"
@@ -58,8 +58,9 @@ int avail_open(struct input *in, const struct audit_options *options, struct dsd
 {
     struct dsdn_genesis genesis;
     struct da_facts facts = {.da_start = 0};
+    struct closing closing = {0};
     struct reading r = {.options = options};
-    r.feed = (struct feed){.options = options, .to = UINT64_MAX, .settle = UINT64_MAX, .get = get_height, .self = &r, .facts = &facts, .conduct = &in->conduct};
+    r.feed = (struct feed){.options = options, .to = UINT64_MAX, .get = get_height, .self = &r, .facts = &facts, .conduct = &in->conduct};
     if (!options->genesis) return dsdn_fail(error, DSDN_E_USAGE, "an Avail source requires --genesis FILE to identify the log");
     int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, options->genesis, error);
     if (rc) return rc;
@@ -68,7 +69,11 @@ int avail_open(struct input *in, const struct audit_options *options, struct dsd
     if (!rc) rc = temporary_directory(in->dir, sizeof in->dir, error);
     in->temporary = !rc;
     if (!rc) rc = feed_follow(in->dir, &genesis, options, NULL, &r.feed.follow, error);
+    if (!rc) rc = closing_begin(&closing, in, r.feed.follow, error);
+    r.feed.closing = &closing;
     if (!rc) rc = feed_run(&r.feed, error);
+    if (!rc) (void)closing_apply(&closing, &facts, &in->conduct);
+    closing_end(&closing);
     dsdn_follow_close(r.feed.follow);
     signed_headers_free(&r.feed.headers);
     dsdn_da_close(r.da);

@@ -93,7 +93,7 @@ struct feed {
     const struct audit_options *options;
     struct dsdn_follow *follow;
     uint64_t to;     /* last height */
-    uint64_t settle; /* stop when the batches below are settled; UINT64_MAX: never */
+    struct closing *closing; /* ends it earlier (heights/closing.h); may be NULL */
     /* Gives the height that is wanted; it lives until the next call.  NOT_FOUND: there are no more. */
     int (*get)(void *self, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error);
     /* Optional: called after each height, once the follower's events have been taken. */

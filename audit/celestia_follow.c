@@ -1,4 +1,5 @@
 #include "audit/celestia.h"
+#include "audit/heights/closing.h"
 #include "net/clock.h"
 
 /* ---- events ---------------------------------------------------------------------------------- */
@@ -30,6 +31,7 @@ static int take_events(struct feed *f, uint64_t height, struct dsdn_error *error
         if (e.kind == DSDN_FOLLOW_APPLIED) f->events += e.events;
         if (e.kind == DSDN_FOLLOW_APPLIED) signed_headers_applied(&f->headers, e.sequence, e.hash);
         if (!rc && e.error.code && about_the_log(e.error.code)) rc = note(f, &e, height, error);
+        if (f->closing) closing_event(f->closing, &e);
         if (!rc && f->event) rc = f->event(f->listener, &e, error);
         if (!rc && e.kind == DSDN_FOLLOW_HALTED) {
             if (error) *error = e.error;
@@ -83,7 +85,7 @@ static int feed_heights(struct feed *f, struct dsdn_error *error)
     for (;;) {
         struct dsdn_da_height h;
         uint64_t want = dsdn_follow_want(f->follow);
-        if (dsdn_follow_settled(f->follow) >= f->settle) return DSDN_OK;
+        if (f->closing && closing_is_done(f->closing)) return DSDN_OK;
         if (want == DSDN_HEIGHT_NONE) {
             struct dsdn_follow_status status;
             dsdn_follow_status(f->follow, &status);
@@ -102,6 +104,7 @@ static int feed_heights(struct feed *f, struct dsdn_error *error)
         f->torn = rc || told;
         if (rc || told) return rc ? rc : told;
         signed_headers_settle(&f->headers, dsdn_follow_settled(f->follow));
+        if (f->closing) closing_height(f->closing, f->follow, f->facts);
         if (f->fed && (rc = f->fed(f->self, error))) return rc;
         f->facts->heights++;
         if (f->progress && (h.blob_cnt || want + 1 >= r.resume)) progress_at(f->progress, want + 1 - f->first, f->events);

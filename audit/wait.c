@@ -23,7 +23,8 @@ int input_await(struct input *in, const struct place *to, uint64_t age_ms, struc
     const struct audit_options *o = in->options;
     const char *name = in->name;
     struct watcher *watcher = in->watcher;
-    uint64_t opened_ms = clock_time() - age_ms;
+    const uint64_t begun_ms = clock_time(), begun = clock_ticks();
+    uint64_t opened_ms = begun_ms - age_ms;
     int rc = DSDN_OK;
     if (to->kind != PLACE_TIME || o->follow || (!celestia_named(name) && !peers_named(name))) return DSDN_OK;
     for (unsigned pauses = 1; !rc && may_get_later_batch(in, to, opened_ms); pauses++) {
@@ -33,7 +34,7 @@ int input_await(struct input *in, const struct place *to, uint64_t age_ms, struc
         if (options_stopped(o))
             return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted while waiting for a batch");
         input_close(in);
-        opened_ms = clock_time();
+        opened_ms = begun_ms + (clock_ticks() - begun);
         rc = input_open_watched(in, name, o, watcher, error);
     }
     return rc;

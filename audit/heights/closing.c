@@ -27,7 +27,8 @@ int closing_begin(struct closing *c, const struct input *in, struct dsdn_follow 
     *c = (struct closing){.end = UINT64_MAX, .first = log.first, .settled = log.settled};
     if (!in->temporary) c->saved = finality_open(in->dir, log.settled);
     (void)options_place("to", in->options->to, PLACES_TO, &c->to, NULL);
-    if (c->to.kind == PLACE_HEIGHT && !in->kept_proofs) c->to.kind = PLACE_NONE; /* the source ends there */
+    const bool height_is_origin = in->kept_proofs || in->kind == INPUT_LOG;
+    if (c->to.kind == PLACE_HEIGHT && !height_is_origin) c->to.kind = PLACE_NONE; /* the source ends there */
     if (c->to.kind == PLACE_SEQUENCE && c->to.number < UINT64_MAX) c->end = c->to.number + 1;
     return must_find_end(c) && log.next > log.first ? search_saved_log(c, follow, log.next, error) : DSDN_OK;
 }
@@ -63,9 +64,9 @@ void closing_height(struct closing *c, const struct dsdn_follow *follow, const s
     c->alarmed = facts->alarm.code != DSDN_OK;
 }
 
-uint64_t closing_goal(const struct closing *c)
+bool closing_is_done(const struct closing *c)
 {
-    return must_find_end(c) && c->end != UINT64_MAX ? c->end + 1 : c->end;
+    return must_find_end(c) ? c->settled > c->end : c->settled >= c->end;
 }
 
 static void drop_cases_after(struct conduct *conduct, uint64_t height)
@@ -76,9 +77,8 @@ static void drop_cases_after(struct conduct *conduct, uint64_t height)
     conduct->cnt = kept;
 }
 
-bool closing_apply(struct closing *c, struct input *in)
+bool closing_apply(struct closing *c, struct da_facts *da, struct conduct *conduct)
 {
-    struct da_facts *da = in->da;
     const struct finality *f = &c->last;
     if (c->end > c->settled || c->end <= c->first) return true;
     if (!f->settled && !finality_find(c->saved, c->end - 1, &c->last)) return false;
@@ -92,6 +92,6 @@ bool closing_apply(struct closing *c, struct input *in)
     da->next = f->next;
     da->included = f->included;
     da->settled = f->settled;
-    drop_cases_after(&in->conduct, da->complete);
+    drop_cases_after(conduct, da->complete);
     return true;
 }

@@ -29,11 +29,11 @@ void closing_end(struct closing *c);
 void closing_event(struct closing *c, const struct dsdn_follow_event *event);
 void closing_height(struct closing *c, const struct dsdn_follow *follow, const struct da_facts *facts);
 
-/* Following may stop once the batches below are final; UINT64_MAX: that is not known yet. */
-uint64_t closing_goal(const struct closing *c);
+/* Whether following may stop. */
+bool closing_is_done(const struct closing *c);
 
-/* If the period is closed, takes in->da and in->conduct back to that height.  False: it is, but an earlier
+/* If the period is closed, takes the facts and the cases back to that height.  False: it is, but an earlier
  * run has passed the height and left no record of it. */
-bool closing_apply(struct closing *c, struct input *in);
+bool closing_apply(struct closing *c, struct da_facts *da, struct conduct *conduct);
 
 #endif

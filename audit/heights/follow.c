@@ -135,8 +135,9 @@ static int commit(struct pass *p, struct dsdn_error *error)
     return rc;
 }
 
-static int between_heights(struct pass *p, struct dsdn_error *error)
+static int between_heights(void *self, struct dsdn_error *error)
 {
+    struct pass *p = self;
     struct watcher *watcher = p->in->watcher;
     const uint64_t want = dsdn_follow_want(p->feed.follow);
     if (watcher && watcher->between) watcher->between(watcher, p->feed.follow, want > p->feed.to ? 0 : p->feed.to - want + 1);
@@ -168,7 +169,7 @@ static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_
     return rc ? rc : detour_check(in, p->feed.follow, &p->evidence, p->feed.to, error);
 }
 
-/* An earlier run may have read on beyond --to. */
+/* An earlier run may have read on beyond --to height:N. */
 static void drop_later_evidence(struct input *in)
 {
     size_t kept = 0;
@@ -181,6 +182,7 @@ static void drop_later_evidence(struct input *in)
 
 static int feed_saved(struct pass *p, struct dsdn_error *error)
 {
+    p->feed.fed = between_heights;
     p->committed_ms = clock_ticks();
     /* The source must still have the header at which the previous look ended, which ascent_pass compares. */
     int rc = p->was_kept ? get_height(p, p->feed.first - 1, &(struct dsdn_da_height){0}, error) : DSDN_OK;
@@ -188,41 +190,23 @@ static int feed_saved(struct pass *p, struct dsdn_error *error)
     if (!rc) rc = between_heights(p, error);
     if (!rc) rc = feed_run(&p->feed, error);
     int committed = commit(p, rc ? NULL : error);
-    if (p->in->options->to) drop_later_evidence(p->in);
+    if (p->in->options->to && !p->closing.to.kind) drop_later_evidence(p->in);
     return rc ? rc : committed;
 }
 
 /* ---- the end of a period ---- */
 
-static int take_event(void *self, const struct dsdn_follow_event *event, struct dsdn_error *error)
-{
-    (void)error;
-    closing_event(&((struct pass *)self)->closing, event);
-    return DSDN_OK;
-}
-
-static int after_height(void *self, struct dsdn_error *error)
-{
-    struct pass *p = self;
-    closing_height(&p->closing, p->feed.follow, p->in->da);
-    p->feed.settle = closing_goal(&p->closing);
-    return p->in->temporary ? DSDN_OK : between_heights(p, error);
-}
-
-static bool has_passed_period(const struct pass *p)
-{
-    return p->feed.follow && dsdn_follow_settled(p->feed.follow) >= p->feed.settle;
-}
-
 static int conclude(struct pass *p, int rc, struct dsdn_error *error)
 {
     struct input *in = p->in;
-    const uint64_t needed = !rc && has_passed_period(p) ? in->da->complete + 1 : 0;
+    const uint64_t needed = !rc && closing_is_done(&p->closing) ? in->da->complete + 1 : 0;
     p->source->closed_below = needed;
     if (needed && p->asked_end > needed) p->asked_end = needed;
     rc = p->source->ops->conclude(p->source, rc, in->da, &p->trusted_end, error);
-    if (rc || !in->options->verify || in->options->follow || closing_apply(&p->closing, in)) return rc;
-    if (!in->detour || in->detour->route != ROUTE_SAVED || in->options->given) return DSDN_OK; /* all that was read counts */
+    if (rc || !in->options->verify) return rc;
+    struct da_facts unused = *in->da; /* with --follow, the facts tell the next look where this one ended */
+    if (closing_apply(&p->closing, in->options->follow ? &unused : in->da, &in->conduct)) return DSDN_OK;
+    if (!in->detour || in->detour->route != ROUTE_SAVED || in->options->given || in->options->follow) return DSDN_OK; /* all that was read counts */
     detour_renew(in, "does not record when the batch of --to became final");
     return dsdn_fail(error, DSDN_E_USAGE, "the saved progress %s", in->detour->why);
 }
@@ -266,9 +250,8 @@ static int open_pass(struct pass *p, struct dsdn_error *error)
     if (!rc && watcher) watcher->opened(watcher, dsdn_follow_engine(p->feed.follow));
     if (!rc) rc = closing_begin(&p->closing, in, p->feed.follow, error);
     if (rc) return rc;
-    p->feed.settle = closing_goal(&p->closing);
     rc = p->source->ops->begin ? p->source->ops->begin(p->source, p->feed.follow, error) : DSDN_OK;
-    if (rc && rc != DSDN_E_INTERRUPTED && has_passed_period(p)) detour_renew(in, "ends after --to, in a part of the source that cannot be read");
+    if (rc && rc != DSDN_E_INTERRUPTED && closing_is_done(&p->closing)) detour_renew(in, "ends after --to, in a part of the source that cannot be read");
     return rc;
 }
 
@@ -290,8 +273,8 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
     struct progress progress = {0};
     int rc = input_facts(in, p->genesis, error);
     struct feed *feed = &p->feed;
-    *feed = (struct feed){.options = o, .to = last, .settle = UINT64_MAX, .get = get_height, .self = p, .progress = &progress, .facts = in->da,
-                          .fed = after_height, .event = take_event, .listener = p, .conduct = &in->conduct};
+    *feed = (struct feed){.options = o, .to = last, .get = get_height, .self = p, .progress = &progress, .facts = in->da,
+                          .closing = &p->closing, .conduct = &in->conduct};
     feed->headers.watcher = in->watcher;
     feed->without_root = in->without_root;
     p->asked_end = 0;

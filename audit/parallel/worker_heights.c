@@ -279,7 +279,6 @@ int worker_follow(struct range_worker *w, struct range *range, const char *state
     f->division = w->division;
     f->range = range;
     f->feed = (struct feed){.options = &w->division->options,
-                            .settle = UINT64_MAX,
                             .get = get_height,
                             .self = f,
                             .facts = &w->news.facts,

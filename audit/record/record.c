@@ -138,7 +138,7 @@ static int check_trusted_header(struct recording *r, struct dsdn_error *error)
 
 static int open_follower(struct recording *r, const char *trusted, struct dsdn_error *error)
 {
-    r->feed = (struct feed){.options = r->options, .settle = UINT64_MAX, .self = r, .listener = r, .progress = &r->progress, .facts = &r->facts,
+    r->feed = (struct feed){.options = r->options, .self = r, .listener = r, .progress = &r->progress, .facts = &r->facts,
                             .conduct = &r->conduct};
     int rc = dsdn_recorder_new(r->genesis->hash, &r->recorder, error);
     if (!rc) r->headers = dsdn_recorder_status(r->recorder);
