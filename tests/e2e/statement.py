@@ -154,6 +154,11 @@ class Books(unittest.TestCase):
         run("export junk --format sqlite -o junk.db", 4)
         self.assertEqual(sql("junk.db", "SELECT status FROM verdict"), [(4,)])
 
+    def test_a_false_log_has_no_statement(self):
+        for period in ("", "--from seq:3"):
+            run(f"statement fixtures/v6-roots-expire --account treasury -o false.csv {period}", 3, error="the sequencer declared")
+            self.assertEqual(list(Path().glob("false.csv*")), [])
+
     def test_export_still_copies(self):
         for option, warning in (("", "add --format sqlite"), ("--format archive", ""), ("--archive-format 2", "")):
             run(f"export log.dsdn -o copy.db --force {option}", error=warning)
