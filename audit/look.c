@@ -6,6 +6,7 @@
 #include "audit/celestia.h"
 #include "audit/heights/kept.h"
 #include "audit/heights/trust.h"
+#include "audit/votes.h"
 #include "net/clock.h"
 
 #include <errno.h>
@@ -62,6 +63,7 @@ static int read_on(struct input *in, const struct audit_options *options, struct
     if (!rc) advance_facts(options, in->da, again.da);
     for (size_t i = 0; !rc && i < again.conduct.cnt; i++)
         rc = conduct_add(&in->conduct, &again.conduct.list[i], NULL, error);
+    if (!rc && in->votes && again.votes) votes_renew(&in->votes, again.votes);
     input_close(&again);
     if (rc) kept_close(in->kept);
     return rc;

@@ -5,6 +5,7 @@
 #include "audit/heights/network.h"
 #include "audit/second_pass.h"
 #include "audit/standing.h"
+#include "audit/votes.h"
 #include "log/text/plural.h"
 #include "net/clock.h"
 
@@ -113,6 +114,7 @@ int monitor_idle(void *self, struct dsdn_error *error)
     if (!run->input.unanswered) run->monitor->answered_ms = clock_time();
     reload_known(run);
     int rc = second_pass(run, run->input.source, error);
+    if (!rc && run->input.votes) rc = votes_conclude(run, error);
     if (!rc) rc = findings_gather(run, error);
     if (!rc) rc = check_when_due(run, error);
     if (!rc && run->options->observe) rc = update_root(run, error);

@@ -119,6 +119,7 @@ void range_prepare_run(struct run *run, const struct input *input, const struct 
     run->input = *input;
     run->input.da = NULL; /* signatures are checked here even if a DA layer proved the batches */
     run->input.conduct = (struct conduct){0};
+    run->input.votes = NULL;
     run->events_fd = -1;
     run->checks = DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES;
     run_choose_checks(run, input->catalogue, &input->genesis);

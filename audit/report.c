@@ -8,6 +8,7 @@
 #include "audit/conduct_text.h"
 #include "audit/recheck.h"
 #include "audit/run.h"
+#include "audit/votes.h"
 #include "audit/verdict/invariants.h"
 #include "audit/verdict/words.h"
 
@@ -394,6 +395,7 @@ static void put_verified(struct dsdn_text *t, const struct run *run)
     modules_members(run->session.engine, t);
     put_invariants(t, run);
     put_findings(t, run);
+    if (run->input.votes) votes_member(t, run->input.votes);
     conduct_member(t, &run->conduct, &run->known);
     conclusion_members(run, t);
     put_unproven(t, run);
@@ -647,6 +649,7 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
                          COUNTED(run->done.attestations, "declared root", "declared roots"));
     modules_lines(run->session.engine, t);
     lines_invariants(t, run);
+    if (run->input.votes) votes_lines(t, run->input.votes);
     conduct_lines(t, &run->conduct, &run->known, run->options->verbose);
     lines_primary(t, run);
     if (run_unproved(run))

@@ -9,6 +9,7 @@
 #include "audit/second_pass.h"
 #include "audit/verdict/invariants.h"
 #include "audit/verdict/modules.h"
+#include "audit/votes.h"
 #include "roles/neutral/neutral.h"
 #include "statemachine/clock.h"
 #include "statemachine/undo.h"
@@ -198,6 +199,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     if (!rc && run->attesting) rc = attest(run, record->sequence, error);
     if (!rc && run->attesting) rc = compare_claims(run, p, error);
     if (!rc && run->options->verify && run->input.kind == INPUT_LOG) rc = stored_states_pass(run, record->sequence, error);
+    if (!rc && run->input.votes) rc = votes_compare(run->input.votes, run->session.engine, run->conditions.jobs, error);
     if (!rc && run->genesis && invariants_due(dsdn_engine_state(e))) rc = run_check_invariants(run, error);
     if (!run->in_span && record->sequence + 1 == run->from.number) run_enter_span(run);
     return rc;
@@ -294,6 +296,7 @@ int run_span(struct run *run, struct dsdn_error *error)
     if (!rc && run->genesis && !run->done.defers) rc = run_check_invariants(run, error); /* a range is not the end */
     if (run->hooks.ended) rc = run->hooks.ended(run->hooks.self, run, rc, error);
     if (!rc) rc = second_pass(run, run->input.source, error);
+    if (!rc && run->input.votes) rc = votes_conclude(run, error);
     int gathered = findings_gather(run, rc ? &late : error);
     rc = note(run, rc ? rc : gathered, error);
     if (!run->in_span) run_enter_span(run); /* an empty one, behind the end */

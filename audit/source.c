@@ -311,6 +311,8 @@ void input_drop_followed(struct input *in)
 void input_close(struct input *in)
 {
     conduct_free(&in->conduct);
+    free(in->votes);
+    in->votes = NULL;
     if (!in->name) return;
     input_drop_followed(in);
     dsdn_genesis_free(&in->genesis);

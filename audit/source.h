@@ -33,6 +33,7 @@ struct input {
     bool derived;             /* the log was made here by a derivation (input_add_derivation) */
     struct da_facts *da;      /* what a DA layer shows about the log (celestia.h); NULL: nothing */
     struct conduct conduct;   /* the evidence that following it has brought */
+    struct votes *votes;      /* that the peers of a ticket gave (votes.h); NULL: nobody was asked */
     int fd;                   /* of a pipe that was opened here; -1 otherwise */
     struct warnings warnings;
     struct dsdn_io spooled;   /* reads the copy of a pipe (spool.h) */

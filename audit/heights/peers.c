@@ -8,6 +8,8 @@
 #include "services/host/p2p/genesis.h"
 #include "services/host/p2p/networks.h"
 
+#include <stdlib.h>
+
 enum {
     TURN_MS = 50,
     CONNECT_MS = 30000, /* for the first peer, unless --timeout is given */
@@ -66,6 +68,7 @@ void peers_close(struct peers *p)
     p2p_close(p->p2p);
     dsdn_genesis_free(&p->genesis);
     config_free(&p->ticket);
+    free(p->votes);
 }
 
 static uint64_t highest_claim(const struct swarm *s, uint32_t *claims)
@@ -81,7 +84,7 @@ static uint64_t highest_claim(const struct swarm *s, uint32_t *claims)
 }
 
 /* Whoever has just made a ticket expects the batches of a moment ago, which the peers may not have read back yet. */
-uint64_t peers_newest(struct peers *p)
+static uint64_t await_claims(struct peers *p)
 {
     bool awaits_news = p->ticket.header.time_ms + NEW_TICKET_MS > clock_time();
     uint64_t first = 0;
@@ -92,6 +95,15 @@ uint64_t peers_newest(struct peers *p)
         bool settled = claims && claims >= p->ticket.static_peers.cnt && (!awaits_news || newest > first);
         if (settled || clock_ticks() >= end_ms || options_stopped(p->options)) return newest;
     }
+}
+
+uint64_t peers_newest(struct peers *p)
+{
+    uint32_t claims;
+    const uint64_t before = await_claims(p);
+    if (p->options->verify) peers_ask_votes(p);
+    const uint64_t after = highest_claim(p->p2p->swarm, &claims);
+    return after > before ? after : before;
 }
 
 /* ---- reading ---- */

@@ -16,6 +16,7 @@ struct peers {
     char chain_id[DSDN_CELESTIA_CHAIN_ID_MAX + 1];
     struct dsdn_da *da; /* between peers_read_from and peers_stop_reading */
     uint32_t unturned;  /* heights since the links were last served */
+    struct votes *votes; /* by peers_ask_votes */
 };
 
 /* ---- peers.c ---- */
@@ -24,7 +25,8 @@ struct peers {
 int peers_connect(struct peers *p, const char *ticket, const struct audit_options *options, struct dsdn_error *error);
 void peers_close(struct peers *p);
 
-/* The newest height that a peer claims to have, once they have had time to say so; 0: none has any. */
+/* The newest height that a peer claims to have, once they have had time to say so; 0: none has any.  An audit asks for
+ * their votes first, so that it reads the batches that these are for. */
 uint64_t peers_newest(struct peers *p);
 
 /* Starts to read heights whose headers follow from `start`, by the signatures of their own time. */
@@ -34,6 +36,11 @@ void peers_stop_reading(struct peers *p);
 /* Waits for a height; a peer that withholds or alters it is passed over.  NOT_FOUND: it is above `required`, and above a block
  * that has only just been made, so a peer's claim was false. */
 int peers_get(struct peers *p, uint64_t height, uint64_t required, uint64_t limit_ms, struct dsdn_da_height *out, struct dsdn_error *error);
+
+/* ---- peer_votes.c ---- */
+
+/* Sets p->votes.  A peer that does not answer, or answers nonsense, adds none. */
+void peers_ask_votes(struct peers *p);
 
 /* ---- first_answer.c ---- */
 

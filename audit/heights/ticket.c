@@ -174,6 +174,9 @@ static int follow_source(struct input *in, const struct audit_options *options, 
     if (!rc) {
         struct ticket_source *t = (struct ticket_source *)source;
         t->dir = in->dir;
+        free(in->votes); /* of an earlier attempt */
+        in->votes = t->peers.votes;
+        t->peers.votes = NULL;
         rc = saved_follow(in, genesis, source, "peers", &t->ascent, error);
     }
     height_source_close(source);

@@ -34,6 +34,13 @@ struct rows_vote rows_vote_make(const struct rows_statement *statement, struct r
     return vote;
 }
 
+bool rows_vote_is_signed(const struct rows_statement *statement, const struct rows_vote *vote)
+{
+    uint8_t message[32];
+    message_of(statement, vote, message);
+    return dsdn_verify(NULL, vote->key, message, vote->signature);
+}
+
 int rows_tally_open(struct rows_tally *t, const struct rows_statement *statement,
                     const struct dsdn_signers *signers, struct dsdn_error *error)
 {
@@ -73,14 +80,12 @@ bool rows_tally_lacks(const struct rows_tally *t, const uint8_t key[32])
 bool rows_tally_add(struct rows_tally *t, struct dsdn_view votes)
 {
     struct rows_vote vote;
-    uint8_t message[32];
     if (votes.len % sizeof vote) return false;
     for (size_t at = 0; at < votes.len; at += sizeof vote) {
         memcpy(&vote, votes.bytes + at, sizeof vote);
         struct rows_vote *place = free_place(t, vote.key);
         if (!place) continue;
-        message_of(&t->statement, &vote, message);
-        if (!dsdn_verify(NULL, vote.key, message, vote.signature)) return false;
+        if (!rows_vote_is_signed(&t->statement, &vote)) return false;
         *place = vote;
         t->cnt++;
     }

@@ -39,6 +39,7 @@ struct rows_tally {
 struct rows_statement rows_statement_of(const struct dsdn_sys_row_head *head, const uint8_t root[32]);
 struct rows_vote rows_vote_make(const struct rows_statement *statement, struct rows_finality finality,
                                 const struct dsdn_sign_key *key);
+bool rows_vote_is_signed(const struct rows_statement *statement, const struct rows_vote *vote);
 
 /* rows_tally_open copies the signers.  Close it after a failure too. */
 int rows_tally_open(struct rows_tally *t, const struct rows_statement *statement,

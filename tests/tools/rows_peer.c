@@ -1,7 +1,8 @@
 /* rows_peer: a peer that serves the rows of a checkpoint under a root that it signs with the given
  * validators' keys.
  *
- * usage: rows_peer CHECKPOINT HOST:PORT honest|false|partial|silent AGE_SECONDS TERABYTES OWNER KEY_FILE...
+ * usage: rows_peer CHECKPOINT HOST:PORT MANNER AGE_SECONDS TERABYTES OWNER KEY_FILE...
+ * MANNER is honest, false, partial or silent.  Or the vote is forged, for another branch, or by a stranger.
  * It adds generated nodes and files, a terabyte of which becomes OWNER's.  It prints its traffic whenever a
  * link ends. */
 #include "log/key_file.h"
@@ -91,9 +92,11 @@ static void vote(const char *key_file)
 {
     struct dsdn_sign_key key;
     must(dsdn_key_file_load(key_file, &key, &error));
+    if (!strcmp(manner, "stranger")) memcpy(server.roots->tally.signers.validators->key, key.public_key, 32);
     const struct rows_vote v =
         rows_vote_make(&server.roots->tally.statement, (struct rows_finality){0, 0, 0}, &key);
     must(!rows_tally_add(&server.roots->tally, (struct dsdn_view){(const uint8_t *)&v, sizeof v}));
+    if (!strcmp(manner, "forged")) server.roots->tally.votes->signature[0] ^= 1;
 }
 
 int main(int argc, char **argv)
@@ -113,6 +116,7 @@ int main(int argc, char **argv)
                                  &dsdn_io_system, argv[1], &engine, NULL, &error));
     struct dsdn_state *s = dsdn_engine_state_for_restore(engine);
     dsdn_sys_head_edit(s, 0)->time_ms -= 1000 * strtoull(argv[4], NULL, 10);
+    if (!strcmp(manner, "branch")) dsdn_sys_head_edit(s, 0)->batch_hash[0] ^= 1;
     if (strtoul(argv[5], NULL, 10)) grow(s, (uint32_t)strtoul(argv[5], NULL, 10), argv[6]);
     must(rows_server_advance(&server, engine, NULL, &error));
     for (int i = 7; i < argc; i++) vote(argv[i]);

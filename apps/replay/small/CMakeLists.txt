@@ -7,12 +7,12 @@ set(patterns
     net/clock.c net/download.c net/http.c net/http_policy.c net/http_rate.c net/lines.c net/workers.c
     adapters/account.c adapters/da.c adapters/avail/*.c adapters/celestia/*.c adapters/p2p/ticket.c adapters/p2p/word.c
     adapters/days/checkpoints.c adapters/days/index.c adapters/days/proof_archive.c adapters/days/store.c
-    sinks/audit/*.c sinks/files/descriptor.c sinks/files/format.c sinks/files/output*.c sinks/patterns/*.c sinks/validator/outbox.c
+    sinks/audit/*.c sinks/files/descriptor.c sinks/files/format.c sinks/files/output*.c sinks/join/signers.c sinks/patterns/*.c sinks/validator/outbox.c
     services/host/p2p/proof_files.c views/*.c views/tiers/*.c verifier/capsule_page.c
     audit/*.c audit/*/*.c apps/cli/*.c apps/replay/*.c)
 list(TRANSFORM patterns PREPEND ${PROJECT_SOURCE_DIR}/)
 file(GLOB sources CONFIGURE_DEPENDS ${patterns})
-list(FILTER sources EXCLUDE REGEX "/(celestia/head_socket|views/sqlite|audit/witnesses|heights/(ticket|peers|first_answer)|replay/(exporter|serve|main))\\.c$")
+list(FILTER sources EXCLUDE REGEX "/(celestia/head_socket|views/sqlite|audit/witnesses|heights/(ticket|peers|peer_votes|first_answer)|replay/(exporter|serve|main))\\.c$")
 
 add_library(dsdn_audit STATIC ${sources})
 dsdn_embed(dsdn_audit ../../../views/report_page.html page_html)
