@@ -22,6 +22,8 @@ struct lies { /* bit i: in range i */
     unsigned state;     /* the state is changed by hand, and checkpoints and declarations agree with the result */
     unsigned signature; /* a batch has a false signature */
     unsigned root;      /* a root is declared that no state has */
+    unsigned second;    /* the sequencer also declares a second root, */
+    bool repeats;       /* or the same one again */
     bool rival;         /* a validator's row disagrees with the sequencer's */
     bool outsider;      /* the log is valid, but the newest checkpoint makes a validator of somebody who declares its root */
     unsigned voters;    /* so many of four validators declare each root, */
@@ -114,6 +116,7 @@ static void make_log(const char *name, struct lies lies)
         bool first = sequence % 2;
         if (first && lies.root & range >> 1) info.roots.state[0] ^= 1;
         if (first && sequence <= TAIL) declare(&l, sequence - 1, info.roots.state);
+        if (first && lies.second & range >> 1) declare(&l, sequence - 1, lies.repeats ? info.roots.state : l.genesis.hash);
         if (first) vote(&l, lies, sequence - 1, info.roots.state);
         if (lies.outsider && sequence == BATCHES - 1) forge_and_declare(&l, path);
         log_apply(&l);
@@ -248,6 +251,15 @@ static void test_lies_that_no_seed_misses(void **state)
     gives(audit_replay, sampling("rival", 1), DSDN_E_ROOT, "after batch 0 differs from the one that the sequencer");
     make_log("newest", (struct lies){.root = 1 << (RANGES - 1)});
     gives(audit_replay, sampling("newest", 1), DSDN_E_UNVERIFIED, "does not have the root that the log declares for batch 18");
+}
+
+static void test_a_second_root_of_the_sequencer_is_found(void **state)
+{
+    (void)state;
+    make_log("second", (struct lies){.second = 1 << 4});
+    gives(audit_replay, sampling("second", RANGES), DSDN_E_ROOT, "two different roots for batch 8");
+    make_log("repeated", (struct lies){.second = ~0u, .repeats = true});
+    gives(audit_replay, sampling("repeated", RANGES), DSDN_OK, "");
 }
 
 /* The member "misconduct" of the report, as text. */
@@ -566,6 +578,7 @@ int main(void)
         cmocka_unit_test(test_every_subset_is_equally_likely),
         cmocka_unit_test(test_faults_are_found_at_the_stated_rate),
         cmocka_unit_test(test_lies_that_no_seed_misses),
+        cmocka_unit_test(test_a_second_root_of_the_sequencer_is_found),
         cmocka_unit_test(test_one_validator_spoils_no_sample),
         cmocka_unit_test(test_an_honest_dissenter_exposes_the_sequencer),
         cmocka_unit_test(test_checkpoints_are_not_trusted),
