@@ -18,8 +18,10 @@ static void write_claims(struct dsdn_text *t, const char *key, const struct clai
         dsdn_text_key(t, "minor");
         dsdn_text_bool(t, claim->minor);
         dsdn_text_member_hex(t, "prevailing", claim->prevailing, 32);
-        dsdn_text_key(t, "rejected");
-        dsdn_text_bool(t, claim->rejected);
+        if (claim->rejected) {
+            dsdn_text_key(t, "rejected");
+            dsdn_text_bool(t, true);
+        }
         if (!dsdn_zero32(claim->computed)) dsdn_text_member_hex(t, "computed", claim->computed, 32);
         dsdn_text_close(t, '}');
     }

@@ -214,6 +214,7 @@ static bool needs_replay(const struct audited *a, const struct claims *deferred)
     for (size_t i = 0; i < deferred->cnt; i++) {
         const struct claim *claim = &deferred->list[i];
         const uint8_t *truth = truth_of(a, claim);
+        if (!truth && claim->sequence > claim->batch) return true; /* no replay gives such a claim */
         if (!truth || dsdn_equal32(truth, claim->root)) continue;
         if (claim_is_decisive(claim, truth) || has_rejected_ally(&a->wrong, a->wrong.cnt, claim, truth) ||
             has_rejected_ally(deferred, i, claim, truth))
