@@ -82,6 +82,14 @@ static void add_start(struct shell_line *l, const struct run *run)
     add_option(l, "--from", word);
 }
 
+/* An audit up to a batch ends when that is final, and would miss evidence that was published later. */
+static bool may_have_later_evidence(const struct run *run)
+{
+    const struct input *in = &run->input;
+    if (!in->conduct.cnt || !run_proved(run) || in->kept_proofs || in->da->closed_end) return false;
+    return run->done.next == in->da->next && run->done.next == in->da->settled;
+}
+
 /* After a fault it asks what the run was asked, to meet that fault again.  Nor may the run's own root vouch
  * for batches that it left unverified. */
 static void add_end(struct shell_line *l, const struct run *run)
@@ -89,7 +97,10 @@ static void add_end(struct shell_line *l, const struct run *run)
     char last[32], root[65];
     const int status = dsdn_error_exit(run->verdict.log.code);
     const bool has_result = run->whole && run->has_roots && run->done.next && (status == 0 || status == 6);
-    (void)snprintf(last, sizeof last, "seq:%" PRIu64, run->done.next - 1);
+    if (may_have_later_evidence(run))
+        (void)snprintf(last, sizeof last, "height:%" PRIu64, run->input.da->complete);
+    else
+        (void)snprintf(last, sizeof last, "seq:%" PRIu64, run->done.next - 1);
     dsdn_hex_encode(run->roots.state, 32, root);
     add_option(l, "--to", has_result ? last : run->options->to);
     add_option(l, "--expect-root", has_result && !run->verdict.gaps.cnt ? root : run->options->expect_root);

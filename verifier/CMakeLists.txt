@@ -56,8 +56,9 @@ set(flags -std=gnu11 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${
           -Werror=implicit-function-declaration -Werror=incompatible-pointer-types)
 # Functions that absent.c or absent.txt replaces, in files that the module needs.  Under another name, the linker drops them.
 list(APPEND replaced_in_audit/conduct_text.c known_load)
+list(APPEND replaced_in_audit/findings.c findings_open)
 list(APPEND replaced_in_audit/options.c options_place)
-list(APPEND replaced_in_audit/report.c report_text report_verdict)
+list(APPEND replaced_in_audit/report.c report_roles report_text report_verdict)
 list(APPEND replaced_in_statemachine/engine/proof.c dsdn_proof_make)
 list(APPEND replaced_in_roles/storage/ahead.c dsdn_storage_events_ahead)
 list(APPEND replaced_in_roles/receipts/ahead.c dsdn_receipts_events_ahead dsdn_receipts_deadlines_ahead)
@@ -66,7 +67,7 @@ foreach(source ${sources})
   set(own -Os)
   if(source MATCHES "^statemachine/(engine/(apply_genesis|books|direct|movements|proof|replay|workers)|rules/.*|state/row_json)\\.c$")
     set(own -Oz) # these run once for a log or a batch, or not at all
-  elseif(source MATCHES "^(log/(ed25519/sign|hash/self_test|codec/(json|typed))|roles/events)\\.c$")
+  elseif(source MATCHES "^(log/(ed25519/sign|hash/self_test|codec/(json|typed))|roles/events|verifier/(absent|file|verifier))\\.c$")
     set(own -Oz) # a replay spends little time in these
   elseif(source MATCHES "^(log/(hash|ed25519|codec/batch)|sinks/exec/wasm/exact|statemachine|verifier)" AND NOT source STREQUAL "verifier/tables.c")
     set(own -O2)

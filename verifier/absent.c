@@ -79,6 +79,19 @@ int output_close(struct output *out, int rc, struct dsdn_error *error)
     return rc;
 }
 
+int findings_open(struct run *run, struct dsdn_error *error)
+{
+    (void)error;
+    run->events_fd = -1;
+    return DSDN_OK;
+}
+
+int report_roles(const struct run *run, struct dsdn_error *error)
+{
+    (void)run, (void)error;
+    return DSDN_OK;
+}
+
 int cosign_prepare(struct run *run, struct dsdn_error *error)
 {
     (void)run, (void)error;

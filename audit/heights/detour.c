@@ -188,9 +188,8 @@ static int take_detour(struct input *in, source_opener *open, struct dsdn_error 
     *error = (struct dsdn_error)DSDN_ERROR_INIT;
     int rc = d->route == ROUTE_REBUILD && o->state ? rebuild(in, open, error) : open(in, o, error);
     if (dsdn_error_exit(rc) != 6 || !d->has_last_resort || !o->state) return rc;
-    (void)fprintf(o->err, "dsdn-replay: warning: continuing the saved progress, although it %s: %s\n", d->why,
-                  error->message);
     end_attempt(in);
+    input_warn(in, "continuing the saved progress, although it %s: %s", d->why, error->message);
     d->route = ROUTE_LAST_RESORT;
     *error = (struct dsdn_error)DSDN_ERROR_INIT;
     return open(in, o, error);
