@@ -122,7 +122,7 @@ static void verify(const char *name, const char *genesis, const char *root, bool
     if (!rc && for_page && !request.picture) rc = dsdn_fail(&error, DSDN_E_NO_MEMORY, "out of memory");
     if (!rc) rc = read_hash("the genesis hash", genesis, true, request.genesis, &error);
     if (!rc) rc = read_hash("the state root", root, true, unused, &error);
-    struct audit_options options = {AUDIT_DEFAULTS, .arguments = {{name}, 1}, .verify = true, .json = true, .jobs = 1,
+    struct audit_options options = {AUDIT_DEFAULTS, .arguments = {{name}, 1}, .verify = true, .require = "authorised", .json = true, .jobs = 1,
                                     .expect_root = *root ? root : NULL, .out = out.stream, .err = out.stream,
                                     .progress = on_progress};
     if (!rc) rc = replay_hooked(&options, &(struct run_hooks){.self = &request, .opened = opened}, &error);

@@ -136,7 +136,7 @@ async function capsules(page) {
   assert.match(await open('warned.html', claiming({warnings: ['the header is old']})), /^Checked in this browser: valid, with warnings/);
   assert.match(await text(page, '#verdict'), /^Valid, with warnings/);
   assert.match(await text(page, '#report'), /Warning: the header is old/);
-  assert.match(await text(page, '#again'), /^dsdn-replay --verify log.dsdn --to seq:\d+ --expect-root \w{64}$/);
+  assert.match(await text(page, '#again'), /^dsdn-replay --verify log.dsdn --require authorised --to seq:\d+ --expect-root \w{64}$/);
   await looks(page, 'capsule-warned', ['light', 360]);
 
   assert.match(await open('short.html', valid.slice(0, -1000)), /^Not checked.*cut short/);

@@ -52,7 +52,7 @@ function comparison(claim, own) {
     return outcomeBox('wait', 'Checked in this browser: the log is not valid', `${replaced} The sender reported the same problem.`, ...unchecked);
   const known = claim.run.misconduct?.known, warned = claim.run.warnings?.length ? ': valid, with warnings' : '';
   const qualifier = own.run.ok && !elsewhere ? warned : ': valid, with misconduct';
-  const beyond = claim.run.verdict === own.run.verdict ? [] : [`The sender's own verdict: ${claim.run.verdict}.`];
+  const beyond = claim.run.verdict === own.run.verdict ? [] : [`Beyond this check, the sender claims: ${claim.run.verdict}.`];
   return outcomeBox(qualifier ? 'wait' : 'good', `Checked in this browser${qualifier}`,
     `${replaced} It agrees with the sender's.${known ? ` The sender has acknowledged ${known} of the cases.` : ''}`, ...unchecked, ...beyond,
     'Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.');
@@ -75,7 +75,8 @@ async function checkCapsule() {
   if (!claim.run.valid && differences(claim, own).length && (own.run.valid || claim.run.verdict.startsWith('FAILED')))
     return beyondTheBrowser(own.run.ok ? 'The batches in this file are signed by authorised keys.' : `Of the batches in this file it finds: ${own.run.verdict}.`);
   const empty = {program: 'this browser', source: 'log.dsdn', spans: [], tables: [], refusals: [], authors: []};
-  document.dispatchEvent(new CustomEvent('report', {detail: {...empty, ...own, run: joined(claim.run, own.run), program: empty.program}}));
+  const again = provenElsewhere(claim.run).length ? claim.check_again : own.check_again; // the archive may lack the proofs
+  document.dispatchEvent(new CustomEvent('report', {detail: {...empty, ...own, run: joined(claim.run, own.run), check_again: again, program: empty.program}}));
   document.body.classList.remove('claimed');
   return comparison(claim, own);
 }
