@@ -1,6 +1,7 @@
 #include "log/codec/filter_program.h"
 
 #include "log/choice.h"
+#include "log/codec/filter_warning.h"
 #include "log/text/date.h"
 #include "log/suggest.h"
 
@@ -493,6 +494,11 @@ int dsdn_filter_compile(const char *text, const struct dsdn_event_table *table,
     f->entry = wire(&s, root, ACCEPT, REJECT);
     *filter = f;
     return DSDN_OK;
+}
+
+const char *dsdn_filter_warning(const struct dsdn_filter *filter)
+{
+    return filter->warning[0] ? filter->warning : NULL;
 }
 
 void dsdn_filter_free(struct dsdn_filter *filter)

@@ -156,7 +156,7 @@ send 0 "$(paid 2 3 1001)"
 ends 3 replay --verify "$da" --genesis "$data.json"
 says "batch $batch breaks the invariant \"movements\": event Paid leaves"
 says "movements BROKEN"
-ends 0 replay statement "$data" --account 2 --format csv
+ends 3 replay statement "$data" --account 2 --format csv
 says ,unexplained,unknown,
 stop
 
