@@ -71,10 +71,19 @@ static bool accuses_sequencer(const struct run *run, const struct claims *earlie
     return false;
 }
 
+/* A second pass would compute the root, but would take the claim itself on the worker's word. */
+static bool has_unexpected_claim(const struct run *run, const struct claims *earlier)
+{
+    for (size_t i = 0; i < earlier->cnt; i++)
+        if (earlier->list[i].sequence >= run->done.begin && !audited_root(&run->done, earlier->list[i].sequence)) return true;
+    return false;
+}
+
 /* Adds a range to the run, as if the run had verified it. */
 static int adopt(struct merge *m, struct run *run, const struct range *range, bool *adopted, struct dsdn_error *error)
 {
     *adopted = !range->done.gaps.cnt || !run_proved(run); /* an archive's proofs may close the gaps */
+    if (has_unexpected_claim(run, &range->done.earlier)) *adopted = false;
     int rc = *adopted ? audited_join(&run->done, &range->done, adopted, error) : DSDN_OK;
     m->only_gaps = !*adopted && !accuses_sequencer(run, &range->done.earlier);
     return rc;
