@@ -1,7 +1,7 @@
 #include "audit/spool.h"
 
 #include "audit/celestia.h"
-#include "log/archive/archive_stream.h"
+#include "log/archive_stream.h"
 #include "views/output.h"
 
 #include <errno.h>

@@ -11,7 +11,7 @@
 /* After each batch. */
 int stored_states_pass(struct run *run, uint64_t sequence, struct dsdn_error *error);
 
-/* After the last one.  ROOT names the first checkpoint that is false.  The source stands anywhere afterwards.
+/* After the last one.  ROOT names a checkpoint that is false.  The source stands anywhere afterwards.
  */
 int stored_states_check(struct run *run, struct dsdn_error *error);
 

@@ -1,4 +1,4 @@
-#include "log/archive/archive_stream.h"
+#include "log/archive_stream.h"
 
 #include "log/archive/archive_format.h"
 

@@ -128,12 +128,14 @@ static void a_short_copy_cannot_contradict_the_expected_root(void **state)
           "not the expected");
 }
 
-static void import_after4(const char *dir, bool forged)
+static void import_state(const char *dir, const char *at, bool forged)
 {
     struct dsdn_engine *e;
     struct dsdn_checkpoint_info info;
+    succeeds(audit_checkpoint,
+             OPTIONS(.arguments = {{"create", dir}, 2}, .at = at, .output = "true", .force = true));
     assert_false(dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){0},
-                                         &dsdn_io_system, "after4", &e, NULL, NULL));
+                                         &dsdn_io_system, "true", &e, NULL, NULL));
     *(uint8_t *)(uintptr_t)dsdn_head(dsdn_engine_state(e))->transcript ^= forged;
     assert_false(dsdn_checkpoint_write(e, (struct dsdn_view){net.genesis.bytes, net.genesis.len}, 1,
                                        &dsdn_io_system, "imported", &info, NULL));
@@ -147,7 +149,7 @@ static void a_checkpoint_hides_no_earlier_wrong_root(void **state)
     (void)state;
     open_history((struct history){SEQUENCER_ROOT, 2, 19});
     const char *dir = offer(LOG, 15);
-    import_after4(dir, false);
+    import_state(dir, "seq:4", false);
     fails(audit_replay, VERIFYING(dir, .from = "seq:8"), DSDN_E_ROOT, "");
     has_number("first_seq", 8);
 }
@@ -156,17 +158,28 @@ static void a_false_checkpoint_is_named_and_not_used(void **state)
 {
     (void)state;
     open_history((struct history){HONEST, 0, 19});
-    const char *data = offer(DATA, 30);
-    import_after4("data/log", true);
+    const char *data = offer(DATA, 30), *stored = "data/log/checkpoints/000000000006.checkpoint";
+    import_state("data/log", "seq:6", true);
     const struct audit_options audits[] = {VERIFYING(data, .jobs = 1), VERIFYING(data, .jobs = 3),
-                                           VERIFYING("data/log", .jobs = 3),
-                                           VERIFYING(data, .from = "seq:8")};
+                                           VERIFYING("data/log", .jobs = 3), VERIFYING(data, .from = "seq:8"),
+                                           VERIFYING(data, .from = "seq:8", .root_every = 5)};
     for (size_t i = 0; i < COUNT(audits); i++) {
-        fails(audit_replay, audits[i], DSDN_E_ROOT, "this checkpoint is not the state after batch 4");
+        fails(audit_replay, audits[i], DSDN_E_ROOT, "this checkpoint is not the state after batch 6");
         has_string("root", hex(net.roots[net.sequences[30]]));
     }
-    remove_all("data/log/checkpoints/000000000004.checkpoint");
+    fails(audit_replay, VERIFYING(data, .from = "checkpoint:after4"), DSDN_E_ROOT, "one of the two is false");
+    copy_file("imported", "forged");
+    remove_all(stored);
     succeeds(audit_replay, audits[0]);
+
+    /* Questions use no file that the index does not list with that root. */
+    for (int listed = 0; listed < 2; listed++) {
+        import_state(offer(LOG, 30), listed ? "seq:6" : "seq:4", false);
+        remove_all(stored);
+        copy_file("forged", stored);
+        succeeds(audit_replay,
+                 ON("data/log", .from = "seq:8", .expect_root = hex(net.roots[net.sequences[30]])));
+    }
 }
 
 static void a_pipe_is_checked_like_a_file(void **state)
