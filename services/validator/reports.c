@@ -116,12 +116,12 @@ bool validator_jail_health(const struct validator *p, struct health *h)
     if (standing->closed)
         health_because(h, "JAILED", "withdraw the stake, and register a new key", "this key is closed for good");
     else if (standing->jailed_until && dsdn_next_offence_closes(s, p->key.public_key))
-        health_because(h, "JAILED", "find out why it misses reports, and then run `dsdn unjail`",
+        health_because(h, "JAILED", "find out why it misses reports, and then run `dsdn unjail`, or `dsdn-host unjail HOST` beside the wallet",
                        "this validator is in jail for the second time, and stays there because a third time would close its key");
     else if (standing->jailed_until && !minutes)
         health_because(h, "JAILED", "wait; if this lasts, check --coordinator", "this validator's time in jail is over, and it asks to be released");
     else if (standing->jailed_until)
-        health_because(h, "JAILED", "wait, and it leaves jail by itself; or pay the fee with `dsdn unjail`",
+        health_because(h, "JAILED", "wait, and it leaves jail by itself; or pay the fee with `dsdn unjail`, or `dsdn-host unjail HOST` beside the wallet",
                        "this validator is in jail for %llu more minute%s, because it missed too many reports", (unsigned long long)minutes,
                        minutes == 1 ? "" : "s");
     return standing->closed || standing->jailed_until;

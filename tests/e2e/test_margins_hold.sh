@@ -141,10 +141,16 @@ margin() { jq ".margins.$1 | if .works then .can_lose else -1 end" status.json; 
 
 check_ordering() { must dsdn pay "${key[alice]}" 1 --yes; }
 
-check_roots() {
+reads_by_proofs() {
     rm -rf alice/follow
     must dsdn balance --home alice
-    [ ! -e alice/follow ] || fail "a light client had to read the log: $(<err)"
+    [ ! -e alice/follow ]
+}
+
+# A client that has missed a replacement may have to learn the new validators from the log, but only once.
+check_roots() {
+    reads_by_proofs || { ((newest > 4)) && file_has "known validators have signed" err && reads_by_proofs; } ||
+        fail "a light client had to read the log: $(<err)"
 }
 
 has_backlog() { sleep 0.5 && (($(metric "$1" log_next) >= $(metric "$1" log_included) + 2)); }
