@@ -212,7 +212,7 @@ if can_run "WebAssembly rules" wasi; then
     ends 0 replay export "$data" --format sqlite -o upgraded.db
     ends 0 python3 -c 'import sqlite3, sys; print(*sqlite3.connect(sys.argv[1]).execute(sys.argv[2]))' upgraded.db \
         "SELECT amount, decimals, warnings LIKE '%decimals%' FROM movements, verdict WHERE to_key = 6 ORDER BY id"
-    says "(10.0, 2, 1) (0.0001, 4, 1)"
+    says "(10.0, 2, 1) (0.0008, 4, 1) (0.0001, 4, 1)" # the second is the migration's
 
     send 0 "$(joined 13)"
     ends 0 replay query "$data" --table member --key 2 --format ndjson
