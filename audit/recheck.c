@@ -75,7 +75,7 @@ static void add_start(struct shell_line *l, const struct run *run)
     char word[WORD_CAP];
     if (run->from.kind == PLACE_CHECKPOINT)
         (void)snprintf(word, sizeof word, "checkpoint:%s", file_name(run->from.path));
-    else if (run->options->from && audited_batches(&run->done))
+    else if (run->options->from && run->done.first && audited_batches(&run->done))
         (void)snprintf(word, sizeof word, "seq:%" PRIu64, run->done.first);
     else
         return;
