@@ -15,6 +15,7 @@ endforeach()
 
 file(GLOB scenario_sources CONFIGURE_DEPENDS *.c abuses/*.c bench/*.c scenarios/*.c faults/*.c players/*.c year/*.c)
 add_executable(dsdn-simulator ${scenario_sources})
+target_compile_options(dsdn-simulator PRIVATE -O1) # the time of a run goes to the services and the platform
 target_link_libraries(dsdn-simulator PRIVATE dsdn_simulator dsdn_deploy dsdn_wallet test_fortified)
 set_property(SOURCE faults/campaign.c platform/harsh.c PROPERTY COMPILE_DEFINITIONS DSDN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 

@@ -7,6 +7,7 @@ set(twin ${PROJECT_SOURCE_DIR}/roles/events.c facts.c said.c twin.c system.c com
          duty.c delegation.c governed.c proposal.c money.c tariff.c subsidy.c market.c book.c score.c matrix.c attestation.c
          blocklist.c deposit.c payer.c lock.c renewal.c)
 add_library(twin STATIC ${twin})
+target_compile_options(twin PRIVATE -O1)
 target_link_libraries(twin PUBLIC dsdn_log)
 target_sources(test_twin PRIVATE player.c invariants.c invariants_v3.c invariants_v4.c invariants_v5.c invariants_v6.c invariants_v7.c shrink.c wild.c wild_events.c
                                  wild_pieces.c wild_scripts.c wild_system.c wild_nodes.c wild_storage.c
