@@ -53,21 +53,20 @@ static bool is_sealed(const uint8_t *bytes, size_t len, const json_t *object)
     return dsdn_equal32(seal, hash);
 }
 
-static int check(const char *path, const uint8_t *bytes, size_t len, const json_t *object,
-                 struct dsdn_error *error)
+static int check_writer(const char *path, const json_t *object, bool intact, struct dsdn_error *error)
 {
     const char *release = json_string_value(json_object_get(object, "release"));
     uint64_t format;
     if (!member_number(object, "format", &format)) return saved_damaged(path, error);
     if (format == SAVED_FORMAT) {
-        if (!release || !is_sealed(bytes, len, object)) return saved_damaged(path, error);
-        if (strcmp(release, DSDN_VERSION) == 0) return DSDN_OK;
+        if (release && strcmp(release, DSDN_VERSION) == 0) return DSDN_OK;
+        if (!release || !intact) return saved_damaged(path, error);
     }
     return dsdn_fail_at(error, DSDN_E_FORMAT, path, DSDN_NO_OFFSET,
                         "the progress was saved by another release");
 }
 
-int saved_read(const char *path, struct dsdn_json_document *document, struct dsdn_error *error)
+int saved_parse(const char *path, struct dsdn_json_document *document, bool *intact, struct dsdn_error *error)
 {
     uint8_t *bytes = NULL;
     size_t len = 0;
@@ -76,8 +75,18 @@ int saved_read(const char *path, struct dsdn_json_document *document, struct dsd
     if (rc) return rc;
     rc = dsdn_json_load(document, bytes, len, error);
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
-    if (!rc) rc = check(path, bytes, len, document->root, error);
+    *intact = !rc && is_sealed(bytes, len, document->root);
+    if (!rc) rc = check_writer(path, document->root, *intact, error);
     if (rc) dsdn_json_unload(document);
     free(bytes);
     return rc;
+}
+
+int saved_read(const char *path, struct dsdn_json_document *document, struct dsdn_error *error)
+{
+    bool intact = false;
+    const int rc = saved_parse(path, document, &intact, error);
+    if (rc || intact) return rc;
+    dsdn_json_unload(document);
+    return saved_damaged(path, error);
 }

@@ -24,6 +24,10 @@ int saved_write(struct dsdn_text *text, const char *path, struct dsdn_error *err
 /* NOT_FOUND; FORMAT if it is outdated; MALFORMED if it is damaged.  Unload the document after a success. */
 int saved_read(const char *path, struct dsdn_json_document *document, struct dsdn_error *error);
 
+/* The same, but the caller refuses a file whose hash is wrong, since it may find a more exact cause. */
+int saved_parse(const char *path, struct dsdn_json_document *document, bool *intact,
+                struct dsdn_error *error);
+
 /* Fails with MALFORMED, for a member that is missing or makes no sense. */
 int saved_damaged(const char *path, struct dsdn_error *error);
 

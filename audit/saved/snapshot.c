@@ -144,7 +144,8 @@ int snapshot_restore(struct run *run, const struct rules *rules, const struct sn
         .expect_root = root,
         .verify = true,
         .threads = jobs < RESTORE_THREADS_MAX ? jobs : RESTORE_THREADS_MAX};
-    int rc = saved_read(files->json, &document, error);
+    bool intact = false;
+    int rc = saved_parse(files->json, &document, &intact, error);
     if (rc) return rc;
     rc = check_same_audit(run, rules, document.root, files->json, error);
     if (!rc && !read_findings(run, document.root, root, out)) rc = saved_damaged(files->json, error);
@@ -153,6 +154,7 @@ int snapshot_restore(struct run *run, const struct rules *rules, const struct sn
     if (!rc && (!dsdn_equal32(state.roots.state, root) || state.sequence != run->done.next))
         rc = dsdn_fail_at(error, DSDN_E_ROOT, files->json, DSDN_NO_OFFSET,
                           "the saved progress belongs to another checkpoint");
+    if (!rc && !intact) rc = saved_damaged(files->json, error);
     if (!rc) rc = check_same_branch(log, &state, files->json, error);
     if (!rc)
         rc = dsdn_checkpoint_restore(rules->catalogue, &restore, &dsdn_io_system, files->checkpoint,

@@ -450,6 +450,9 @@ says "resume with: dsdn-replay --verify many.dsdn" err
 run 1 many.dsdn --root-every 1 --state saved --resume # one condition at a time: with other checks,
 run 1 --verify many.dsdn --state saved --resume       # with other roots
 sed -i.kept "s/\"root\":\"[0-9a-f]*\"/\"root\":\"$whole\"/" saved/progress.json
+run 3 --verify many.dsdn --root-every 1 --state saved --resume
+says "belongs to another checkpoint" err
+sed 's/"begin_unverified":"0"/"begin_unverified":"1"/' saved/progress.json.kept >saved/progress.json
 run 4 --verify many.dsdn --root-every 1 --state saved --resume
 says "incomplete or damaged" err
 mv saved/progress.json.kept saved/progress.json
