@@ -249,7 +249,8 @@ int invitee_keep_waiting(struct invitee *v, struct dsdn_error *error)
 {
     if (invitee_failing_ms(v) > QUIET_MS && strcmp(v->told.message, v->why.message) != 0) {
         say("waiting for %s: %s", v->invitation.address, v->why.message);
-        if (v->is_invited && !dsdn_zero32(v->key))
+        bool is_silent = !v->answer.len;
+        if (is_silent && v->is_invited && !dsdn_zero32(v->key))
             say("if the machine that used this invitation is gone, join with a backup of its key; without one, remove %s and start again",
                 v->path);
         v->told = v->why;

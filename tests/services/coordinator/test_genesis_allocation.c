@@ -759,6 +759,8 @@ static void a_public_genesis_keeps_small_stakes_out(void **state)
     DECLARES(stake_min_validator, 50000 * token);
     DECLARES(batch_gas, 50000000);
     DECLARES(bench_every_ms, 2419200000);
+    DECLARES(ceremony_ms, 300000);
+    DECLARES(jail_ms, 3600000);
     assert_int_equal(guard(7, "mainnet", "1=rest +2 +3 +4 +5", "max_validators=100"), 100);
     assert_int_equal(guard(7, "testnet", "1=rest +2", NULL), 4);
 

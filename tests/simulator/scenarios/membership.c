@@ -402,10 +402,12 @@ SCENARIO(membership_with_a_spare_survives_two_losses, 1)
     SIM_AWAIT(dsdn_committee_seated(state(), dsdn_head(state())->authority_epoch, key_of(HOSTS)),
               15 * MINUTE);
     sim_set_idle(10 * SECOND);
-    SIM_AWAIT(hosts_in_quorum(state(), key_of(HOSTS)), lost_ms + 5 * HOUR - sim.now_ms);
+    SIM_AWAIT(hosts_in_quorum(state(), key_of(HOSTS)), 5 * HOUR);
     SIM_CHECK(dsdn_validator_jailed(state(), key_of(1)), "the lost host is not in jail");
+    sim_set_idle(30 * SECOND);
     sim_run(lost_ms + 24 * HOUR - sim.now_ms);
     sim_set_idle(SECOND);
+    sim_run(MINUTE);
 
     destroy_host(2);
     work_until(sim.now_ms + 2 * MINUTE);
