@@ -229,6 +229,7 @@ int sample_audit(const struct audit_options *options, struct dsdn_error *error)
     known_free(&s->known);
     conduct_free(&s->conduct);
     conduct_free(&s->disputes);
+    conduct_free(&s->unlisted);
     free(s->disputed);
     free(chosen);
     free(s->ranges);

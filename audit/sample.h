@@ -43,6 +43,7 @@ struct sample {
     struct known known;
     struct conduct conduct;
     struct conduct disputes;  /* what validators did wrong if the sequencer is right */
+    struct conduct unlisted;  /* signed roots of earlier batches for which `roots` has none */
     struct sampled *disputed; /* replayed to decide those; not counted above */
     size_t disputed_cnt;
 };

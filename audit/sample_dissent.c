@@ -3,7 +3,10 @@
  * A range proves nothing about the state that it starts from, so the validator may be the honest one.  It is
  * blamed only by a replay that starts at the genesis, or at a root that it signed in the replayed batches; a
  * row of a checkpoint could be forged. Until then the case is a dispute.  The ranges around each dispute are
- * replayed, and four times as many in each further round. */
+ * replayed, and four times as many in each further round.
+ *
+ * A root for an earlier batch, for which the sequencer has declared none, can be compared only by replaying
+ * from that batch's range.  This is done once, so that a chain of such roots cannot prolong a sample. */
 #include "audit/sample.h"
 
 #include <inttypes.h>
@@ -37,6 +40,17 @@ static int refuse_second_root(struct sample *s, const struct claim *claim, struc
     return dsdn_error_in(error, claim->sequence), DSDN_E_ROOT;
 }
 
+static int take_earlier(struct sample *s, const struct claim *claim, struct dsdn_error *error)
+{
+    static const uint8_t unknown[32];
+    struct misconduct m;
+    if (sample_listed(s, claim->sequence))
+        return dsdn_zero32(claim->signer) ? refuse_second_root(s, claim, error)
+                                          : sample_hear(s, claim, error);
+    misconduct_of_claim(&m, claim, unknown);
+    return conduct_add(&s->unlisted, &m, NULL, error);
+}
+
 int sample_collect(struct sample *s, const struct range *range, int replayed, struct dsdn_error *error)
 {
     const struct audited *done = &range->done;
@@ -55,19 +69,17 @@ int sample_collect(struct sample *s, const struct range *range, int replayed, st
                 m.sequence);
         rc = conduct_add(proven ? &s->conduct : &s->disputes, &m, NULL, error);
     }
-    for (size_t i = 0; !rc && !replayed && i < done->earlier.cnt; i++) {
-        const struct claim *claim = &done->earlier.list[i];
-        rc = dsdn_zero32(claim->signer) ? refuse_second_root(s, claim, error) : sample_hear(s, claim, error);
-    }
+    for (size_t i = 0; !rc && !replayed && i < done->earlier.cnt; i++)
+        rc = take_earlier(s, &done->earlier.list[i], error);
     return rc ? rc : replayed;
 }
 
 /* ---- replays ---- */
 
-/* Takes the disputes that are in scope and not decided.  Both sets have the same order. */
-static struct conduct take_open(struct sample *s)
+/* Takes the cases that are in scope and not decided.  Both sets have the same order. */
+static struct conduct take_open(const struct sample *s, struct conduct *cases)
 {
-    struct conduct open = s->disputes;
+    struct conduct open = *cases;
     const struct conduct *decided = &s->conduct;
     size_t kept = 0;
     for (size_t i = 0, from = 0; i < open.cnt; i++) {
@@ -80,7 +92,7 @@ static struct conduct take_open(struct sample *s)
         if (!closed) open.list[kept++] = *m;
     }
     open.cnt = kept;
-    s->disputes = (struct conduct){0};
+    *cases = (struct conduct){0};
     return open;
 }
 
@@ -111,13 +123,12 @@ static int replay_round(struct sample *s, const struct conduct *open, size_t rea
     int rc = DSDN_OK;
     for (size_t i = 0; !rc && i < open->cnt;) {
         struct stretch stretch = around(s, &open->list[i], reach);
-        for (; !rc && i < open->cnt; i++) {
+        for (; i < open->cnt; i++) {
             const struct stretch next = around(s, &open->list[i], reach);
             if (next.first > stretch.last) break;
             if (next.last > stretch.last) stretch.last = next.last;
-            rc = conduct_add(&s->disputes, &open->list[i], NULL, error);
         }
-        if (!rc) rc = replay_stretch(s, stretch, error);
+        rc = replay_stretch(s, stretch, error);
     }
     return rc;
 }
@@ -134,11 +145,15 @@ static int undecided(const struct misconduct *m, struct dsdn_error *error)
 
 int sample_settle(struct sample *s, struct dsdn_error *error)
 {
-    int rc = DSDN_OK;
+    struct conduct unlisted = take_open(s, &s->unlisted);
+    int rc = replay_round(s, &unlisted, 1, error);
+    conduct_free(&unlisted);
     for (size_t reach = 1; !rc && s->disputes.cnt; reach *= 4) {
-        struct conduct open = take_open(s);
-        rc = open.cnt && reach / 4 > s->root_cnt ? undecided(open.list, error)
-                                                 : replay_round(s, &open, reach, error);
+        struct conduct open = take_open(s, &s->disputes);
+        if (open.cnt && reach / 4 > s->root_cnt) rc = undecided(open.list, error);
+        for (size_t i = 0; !rc && i < open.cnt; i++)
+            rc = conduct_add(&s->disputes, &open.list[i], NULL, error);
+        if (!rc) rc = replay_round(s, &open, reach, error);
         conduct_free(&open);
     }
     return rc;

@@ -255,10 +255,11 @@ static void a_sample_of_all_ranges_judges_reports_like_a_full_audit(void **state
         {"true", "vera", 5, 2, true, DSDN_OK},        {"false", "vera", 5, 2, false, DSDN_E_ROOT},
         {"tail", "vera", 7, 2, false, DSDN_E_ROOT},   {"rejected", "ada", 5, 2, false, DSDN_OK},
         {"undeclared", "vera", 4, 3, false, DSDN_E_ROOT}, {"future", "vera", 3, 6, false, DSDN_OK},
+        {"undeclared-earlier", "vera", 5, 3, false, DSDN_E_ROOT}, {"undeclared-tail", "vera", 7, 3, false, DSDN_E_ROOT},
     };
     (void)state;
     for (const struct reporting *r = rows; r < rows + COUNT(rows); r++) {
-        const char *why = !r->code ? "" : strcmp(r->name, "undeclared") == 0 ? "after batch 3 differs from the one that" : "after batch 2 differs from the one that";
+        const char *why = !r->code ? "" : strstr(r->name, "undeclared") ? "after batch 3 differs from the one that" : "after batch 2 differs from the one that";
         make_reported(r);
         struct audit_options o = ON(formatted("%s.7", r->name), .verify = true);
         fails(audit_replay, o, r->code, why);

@@ -321,7 +321,7 @@ static void a_result_has_its_share_of_the_report(void **state)
     has_string("signatures", "9");
     has("bytes", "'%llu'", (unsigned long long)(honest.bytes[5] + honest.bytes[6] + honest.bytes[7] + honest.bytes[8]));
     has("roots", "[{'seq':'8','root':'%s'}]", honest.roots[8]);
-    has("earlier", "[{'seq':'4','signer':'" ZEROS "','root':'%s','batch':'6','reported':false,'minor':false,'prevailing':'" ZEROS "','rejected':false}]",
+    has("earlier", "[{'seq':'4','signer':'" ZEROS "','root':'%s','batch':'6','reported':false,'minor':false,'prevailing':'" ZEROS "'}]",
         honest.roots[4]);
     has("faulty", "false");
     assert_false(exists("p/1.state"));
