@@ -135,7 +135,7 @@ static const char *odd_url(const char *habits)
     return formatted("http://127.0.0.1:%u/%s", odd_port, habits);
 }
 
-static int odd_mirror_start(void **state)
+static inline int odd_mirror_start(void **state)
 {
     static struct odd_request request;
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
@@ -158,7 +158,7 @@ static int odd_mirror_start(void **state)
     _exit(1);
 }
 
-static int odd_mirror_stop(void **state)
+static inline int odd_mirror_stop(void **state)
 {
     (void)state;
     return kill(odd_mirror, SIGKILL) || waitpid(odd_mirror, NULL, 0) != odd_mirror;

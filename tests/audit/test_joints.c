@@ -1,0 +1,292 @@
+/* link: --wrap=clock_time --wrap=clock_ticks --wrap=peers_connect --wrap=peers_newest --wrap=peers_read_from
+   --wrap=peers_get --wrap=dsdn_follow_digest --wrap=feed_run --wrap=proof_source_result
+   --wrap=invariants_check --wrap=schedule_join --wrap=proof_source_open --wrap=marks_go_back
+   --wrap=marks_count_batch */
+/* Each reason for which ranges are not joined, on its own.  A real fault usually gives several at once, so
+ * some are planted in what a worker is told. */
+#include "tests/audit/history_rig.h"
+
+#include "audit/heights/proof_source.h"
+#include "audit/marks.h"
+#include "audit/parallel/schedule.h"
+#include "audit/verdict/invariants.h"
+#include "statemachine/follow_digest.h"
+#include "tests/support/scale.h"
+
+enum { HEAD = 36, FAILOVER = 19, NO_FAILOVER = 47 };
+
+static enum trouble {
+    NO_TROUBLE,
+    /* There is no joint, so one range covers the log: */
+    FOLLOWERS_DIFFER,
+    FOLLOWERS_ARE_BUSY,
+    STEPS_DIFFER,
+    TRUST_DIFFERS,
+    NO_NEW_STEP,
+    /* The log is left to one pass: */
+    ALARM,
+    PROOFS_END_EARLY,
+    PROOFS_HAVE_A_GAP,
+    PROOFS_HAVE_A_HOLE,
+    LAST_HEIGHT_IS_UNTRUSTED,
+    LAST_BATCH_FAILS,
+    ROLLBACK_IS_TOO_DEEP,
+    RIVAL_OF_AN_EARLIER_RANGE,
+    OTHER_FIRST_BATCH,
+    OTHER_FIRST_ROOT,
+    OTHER_LAST_BATCH,
+    OTHER_LAST_ROOT,
+    TROUBLES
+} trouble;
+
+static pid_t parent;
+static uint64_t unsound_next; /* the state before this batch breaks an invariant */
+
+static bool worker_has(enum trouble kind)
+{
+    return trouble == kind && getpid() != parent;
+}
+
+/* No range is given up for being slow. */
+INSTEAD(uint64_t, clock_ticks, (void))
+{
+    return 0;
+}
+
+INSTEAD(bool, dsdn_follow_digest, (const struct dsdn_follow *follower, uint8_t digest[32]))
+{
+    const bool at_rest = __real_dsdn_follow_digest(follower, digest);
+    if (worker_has(FOLLOWERS_DIFFER)) dsdn_store32(digest, (uint32_t)getpid());
+    return at_rest && !worker_has(FOLLOWERS_ARE_BUSY);
+}
+
+INSTEAD(void, proof_source_result, (const struct height_source *source, struct proofs_read *read))
+{
+    __real_proof_source_result(source, read);
+    if (worker_has(STEPS_DIFFER)) dsdn_store32(read->step_hash, (uint32_t)getpid());
+    if (worker_has(TRUST_DIFFERS)) read->step_trusted = false;
+    if (worker_has(NO_NEW_STEP)) read->step_height = START;
+    if (worker_has(PROOFS_HAVE_A_HOLE)) read->hole = HEAD + 1;
+}
+
+INSTEAD(int, feed_run, (struct feed * feed, ERROR))
+{
+    const int rc = __real_feed_run(feed, why);
+    if (worker_has(ALARM)) dsdn_fail(&feed->facts->alarm, DSDN_E_CHAIN, "planted");
+    if (worker_has(PROOFS_END_EARLY) && feed->to == HEAD) feed->facts->complete--;
+    if (worker_has(PROOFS_HAVE_A_GAP)) feed->facts->gap[0] = '?';
+    if (worker_has(RIVAL_OF_AN_EARLIER_RANGE) && feed->to == HEAD) feed->headers.reaches_back = true;
+    return rc;
+}
+
+static const struct height_source_ops *true_ops;
+
+static int conclude_short(struct height_source *source, int rc, struct da_facts *facts, uint64_t *trusted_end,
+                          ERROR)
+{
+    rc = true_ops->conclude(source, rc, facts, trusted_end, why);
+    --*trusted_end;
+    return rc;
+}
+
+INSTEAD(int, proof_source_open,
+        (const struct proof_source_options *options, struct proof_stream *stream, struct height_source **out,
+         ERROR))
+{
+    static struct height_source_ops ops;
+    const int rc = __real_proof_source_open(options, stream, out, why);
+    if (rc || !worker_has(LAST_HEIGHT_IS_UNTRUSTED)) return rc;
+    true_ops = (*out)->ops;
+    ops = *true_ops;
+    ops.conclude = conclude_short;
+    (*out)->ops = &ops;
+    return DSDN_OK;
+}
+
+INSTEAD(int, marks_count_batch,
+        (struct marks * marks, struct run *audit, const struct dsdn_prepared *batch, ERROR))
+{
+    const int rc = __real_marks_count_batch(marks, audit, batch, why);
+    return worker_has(LAST_BATCH_FAILS) && audit->done.next == HEAD - START
+               ? dsdn_fail(why, DSDN_E_INVARIANT, "planted")
+               : rc;
+}
+
+INSTEAD(bool, marks_go_back, (struct marks * marks, struct run *audit, uint64_t next))
+{
+    return __real_marks_go_back(marks, audit, next) && !worker_has(ROLLBACK_IS_TOO_DEEP);
+}
+
+INSTEAD(int, schedule_join, (struct schedule * s, struct range *whole, size_t *cnt, ERROR))
+{
+    const int rc = __real_schedule_join(s, whole, cnt, why);
+    whole->done.first += trouble == OTHER_FIRST_BATCH;
+    whole->first_root[0] ^= trouble == OTHER_FIRST_ROOT;
+    whole->done.next += trouble == OTHER_LAST_BATCH;
+    whole->last_root[0] ^= trouble == OTHER_LAST_ROOT;
+    return rc;
+}
+
+INSTEAD(int, invariants_check,
+        (const struct dsdn_engine *engine, const struct dsdn_genesis *genesis, uint64_t suspect, ERROR))
+{
+    if (unsound_next && dsdn_head(dsdn_engine_state(engine))->sequence == unsound_next)
+        return dsdn_fail(why, DSDN_E_INVARIANT, "planted");
+    return __real_invariants_check(engine, genesis, suspect, why);
+}
+
+/* ---- whole audits ---- */
+
+static void begin_history(unsigned failover)
+{
+    open_history((struct history){HONEST, 2, failover});
+    (void)mkdir("points", 0777);
+    copy_file("after4", "points/000000000004.checkpoint");
+}
+
+/* Requires the report of one pass.  Returns the number of ranges that were joined. */
+static unsigned long ranges_of(const char *source)
+{
+    struct audit_options o = ON(source, .verify = true, .json = true, .genesis = "genesis");
+    const int code = run(audit_replay, o);
+    json_t *expected = steady_report();
+    o.jobs = 2;
+    o.checkpoints = "points";
+    fails(audit_replay, o, code, "");
+    reports_the_same(expected);
+    json_decref(expected);
+    const char *note = strstr(last.err, "joined ");
+    return note ? strtoul(note + strlen("joined "), NULL, 10) : 0;
+}
+
+static void any_doubt_keeps_ranges_apart(void **state)
+{
+    (void)state;
+    begin_history(NO_FAILOVER);
+    const char *source = offer(DATA, HEAD);
+    assert_int_equal(ranges_of(source), 2);
+    for (trouble = FOLLOWERS_DIFFER; trouble < TROUBLES; trouble += (unsigned)test_stride()) {
+        if (ranges_of(source) != (trouble < ALARM)) fail_msg("trouble %d: %s", trouble, last.err);
+        has_string("assurance", "canonical");
+    }
+    trouble = NO_TROUBLE;
+}
+
+/* Invariants are checked after every fourth batch, and after the last. */
+static void a_broken_invariant_is_left_to_one_pass(void **state)
+{
+    (void)state;
+    begin_history(NO_FAILOVER);
+    for (uint64_t head = HEAD - 1; head <= HEAD; head += test_stride()) {
+        const char *source = offer(DATA, head);
+        for (unsound_next = HEAD - START - 1; unsound_next <= head - START; unsound_next++) {
+            assert_int_equal(ranges_of(source), 0);
+            has_string("error.code", "INVARIANT");
+        }
+        unsound_next = 0;
+    }
+}
+
+static void a_log_and_its_proofs_may_end_at_different_batches(void **state)
+{
+    static const struct {
+        unsigned failover, log_head;
+        const char *note;
+    } rows[] = {
+        {NO_FAILOVER, HEAD - 1, "ends before its proofs do"},
+        {NO_FAILOVER, HEAD - 2 * WINDOW, "lacks a final batch"},
+        {NO_FAILOVER, HEAD + 1, "joined 2 ranges"},
+        {FAILOVER, HEAD, "joined 2 ranges"},
+        {FAILOVER, HEAD + 1, "end at different batches"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i += test_stride()) {
+        if (!i || rows[i].failover != net.history.failover) begin_history(rows[i].failover);
+        (void)offer(DATA, HEAD);
+        remove_all("data/log");
+        succeeds(audit_export, ON(offer(ARCHIVE, rows[i].log_head), .output = "data/log/"));
+        (void)ranges_of("data");
+        notes(rows[i].note);
+    }
+}
+
+/* ---- ranges of an earlier run ---- */
+
+/* The root and the joint before a batch begin with its number. */
+static struct range range_between(uint8_t first, uint8_t next)
+{
+    struct range range = {.done = range_nothing_done(first),
+                          .started = true,
+                          .first_root = {first},
+                          .first_joint = {first},
+                          .last_root = {next},
+                          .last_joint = {next}};
+    range.done.next = next;
+    return range;
+}
+
+static void ranges_meet_in_batch_root_and_joint(void **state)
+{
+    const struct range before = range_between(0, 10);
+    (void)state;
+    for (int part = 0; part < 4; part++) {
+        struct range after = range_between(10, 20);
+        after.done.first += part == 1;
+        after.first_root[31] = part == 2;
+        after.first_joint[31] = part == 3;
+        assert_int_equal(range_meets(&before, &after), part == 0);
+    }
+}
+
+static void an_earlier_range_must_lead_from_point_to_point(void **state)
+{
+    enum { POINTS = 5 }; /* before the batches 0, 10, ... 40; the last element only looks like one */
+    static const struct {
+        uint8_t first, next, root;
+        size_t last_point, end;
+    } rows[] = {
+        {10, 30, 30, 3, 3}, {0, 20, 20, 3, 0},  {10, 10, 10, 3, 0},      {10, 40, 40, 3, 0},
+        {11, 30, 30, 3, 0}, {10, 30, 31, 3, 0}, {10, 50, 50, POINTS, 0},
+    };
+    struct point list[POINTS + 1] = {0};
+    struct division division = {.points = {list, POINTS, POINTS}};
+    (void)state;
+    for (size_t i = 0; i <= POINTS; i++) list[i].claimed.next = list[i].claimed.root[0] = (uint8_t)(10 * i);
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct range range = range_between(rows[i].first, rows[i].next);
+        const struct range second = range_between(10, 20);
+        struct schedule s;
+        range.last_root[0] = rows[i].root;
+        assert_int_equal(schedule_begin(&s, &division, &division.options, 1, rows[i].last_point, NULL),
+                         DSDN_OK);
+        schedule_add_range(&s, &range);
+        if (rows[i].end) schedule_add_range(&s, &second);
+        assert_int_equal(s.slots[rows[i].first / 10].end, rows[i].end);
+        schedule_end(&s);
+    }
+}
+
+static int set_up(void **state)
+{
+    parent = getpid();
+    return rig_open(state) || setenv("XDG_CACHE_HOME", sub(&work, "cache").text, 1);
+}
+
+static int tear_down(void **state)
+{
+    close_history();
+    return rig_close(state);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(any_doubt_keeps_ranges_apart),
+        cmocka_unit_test(a_broken_invariant_is_left_to_one_pass),
+        cmocka_unit_test(a_log_and_its_proofs_may_end_at_different_batches),
+        cmocka_unit_test(ranges_meet_in_batch_root_and_joint),
+        cmocka_unit_test(an_earlier_range_must_lead_from_point_to_point),
+        cmocka_unit_test(no_temporary_file_is_left),
+    };
+    return cmocka_run_group_tests(tests, set_up, tear_down);
+}
