@@ -200,6 +200,47 @@ static void who_had_the_right_to_claim(void **state)
     log_close(&l);
 }
 
+static bool has_claim(const struct log *l)
+{
+    return claim_next(l->engine, &l->prepared, &(uint32_t){0}, &(struct claim){0});
+}
+
+/* Another event, or that of another catalogue, may have the same bytes. */
+static void only_two_events_are_claims(void **state)
+{
+    struct dsdn_catalogue catalogue = dsdn_catalogue;
+    struct dsdn_event_table foreign = dsdn_event_table;
+    struct dsdn_event_desc *events = test_malloc(foreign.event_cnt * sizeof *events);
+    struct log l;
+    (void)state;
+    foreign.events = memcpy(events, foreign.events, foreign.event_cnt * sizeof *events);
+    events[dsdn_EVENT_checkpoint_declared] = events[dsdn_EVENT_transfer];
+    events[dsdn_EVENT_checkpoint_declared].type =
+        dsdn_event_table.events[dsdn_EVENT_checkpoint_declared].type;
+    log_open(&l, &(struct log_options){.catalogue = &catalogue, .version = 4});
+    for (int reported = 0; reported < 2; reported++) {
+        log_bundle(&l, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0);
+        if (reported)
+            log_event(&l, dsdn_EVENT_validator_reported, 1,
+                      &(struct dsdn_ev_validator_reported){.sequence = 1, .root = truth});
+        else
+            log_event(&l, dsdn_EVENT_checkpoint_declared, 1, &(struct dsdn_ev_checkpoint_declared){0, truth});
+        log_end(&l);
+        log_apply(&l);
+        assert_true(claims_exist(&catalogue) && has_claim(&l));
+        catalogue.events = &foreign;
+        assert_false(claims_exist(&catalogue) || has_claim(&l));
+        catalogue.events = &dsdn_event_table;
+        l.prepared.ops->len--;
+        assert_false(has_claim(&l));
+        l.prepared.ops->len++;
+        l.prepared.ops->event = dsdn_EVENT_transfer;
+        assert_false(has_claim(&l));
+    }
+    log_close(&l);
+    test_free(events);
+}
+
 /* These claims are right or open, so none is weighed. */
 static void a_late_root_serves_only_its_own_batch(void **state)
 {
@@ -245,6 +286,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_wrong_root_is_found_and_weighed),
         cmocka_unit_test(who_had_the_right_to_claim),
+        cmocka_unit_test(only_two_events_are_claims),
         cmocka_unit_test(a_late_root_serves_only_its_own_batch),
         cmocka_unit_test(a_checkpoint_gives_the_root_of_its_own_batch),
         cmocka_unit_test(a_range_hands_on_its_gaps_and_its_last_sound_state),

@@ -305,6 +305,16 @@ static void test_schemas_that_do_not_extend(void **state)
     log_close(&l);
 }
 
+static void test_a_field_keeps_its_limit(void **state)
+{
+    const struct dsdn_catalogue *older = module_of(first, "0 0 1 0 which", "17 8 1 0 which", 1);
+    (void)state;
+    assert_int_equal(dsdn_rules_extend(older, module_of(second, "0 0 1 0 which", "17 8 1 0 which", 2), NULL),
+                     DSDN_OK);
+    assert_int_equal(dsdn_rules_extend(older, module_of(second, "0 0 1 0 which", "17 7 1 0 which", 2), NULL),
+                     DSDN_E_CATALOGUE);
+}
+
 static void test_bad_publications(void **state)
 {
     struct copy bad[4];
@@ -556,6 +566,7 @@ int main(void)
         cmocka_unit_test(test_events_before_their_rules),
         cmocka_unit_test(test_an_upgrade_of_release_0_2_records_nothing),
         cmocka_unit_test(test_schemas_that_do_not_extend),
+        cmocka_unit_test(test_a_field_keeps_its_limit),
         cmocka_unit_test(test_bad_publications),
         cmocka_unit_test(test_first_module_larger_than_a_genesis),
         cmocka_unit_test(test_damaged_profiles),
