@@ -131,7 +131,7 @@ static int decided(void *self, struct run *run, int outcome, const struct dsdn_e
 /* Like `report`, it writes a page for a log that fails, too. */
 static int pack(struct capsule *c, struct dsdn_error *error)
 {
-    const struct run_hooks hooks = {.self = c, .decided = decided, .onlooker = true};
+    const struct run_hooks hooks = {.self = c, .decided = decided};
     struct audit_options reporting = *c->options;
     char *report = NULL;
     size_t report_len = 0;

@@ -194,7 +194,7 @@ static int audit_stored_proofs(struct run *run, struct dsdn_error *error)
     struct input *in = &run->input;
     /* To a question, a height in a file is always an origin, as it is under a daemon's proofs. */
     in->kept_proofs = run->hooks.answer && in->kind == INPUT_ARCHIVE && run->to.kind == PLACE_HEIGHT;
-    return stored_audit(in, !run->options->follow && (!run->hooks.self || run->hooks.onlooker), error);
+    return stored_audit(in, !run->options->follow, error);
 }
 
 static int open_source(struct run *run, struct dsdn_error *error)

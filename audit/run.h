@@ -47,7 +47,6 @@ struct run_hooks {
     const struct range *(*ranges)(void *self, size_t number);
     /* Answers a question about the span, in place of the report, and returns the command's status.  Such a span may be empty. */
     int (*answer)(void *self, struct run *run, struct dsdn_error *error);
-    bool onlooker;                                    /* the run is a whole verification, with the verdict of --verify */
     const char *caveat;                               /* added to a good verdict */
 };
 

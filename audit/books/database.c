@@ -178,8 +178,7 @@ int export_database(const struct audit_options *o, struct dsdn_error *error)
 {
     struct audit_options verifying = *o;
     struct audit_file f = {.options = o};
-    const struct run_hooks hooks = {
-        .self = &f, .entered = entered, .batch = put_batch, .decided = decided, .onlooker = true};
+    const struct run_hooks hooks = {.self = &f, .entered = entered, .batch = put_batch, .decided = decided};
     enum format format;
     if (o->resume || o->archive_format)
         return dsdn_fail(error, DSDN_E_USAGE, "--resume and --archive-format do not apply to a database");

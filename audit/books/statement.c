@@ -245,12 +245,8 @@ int audit_statement(const struct audit_options *o, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_USAGE, "statement requires --account KEY or --account treasury");
     struct account_statement *st = calloc(1, sizeof *st);
     if (!st) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    const struct run_hooks hooks = {.self = st,
-                                    .opened = opened,
-                                    .entered = entered,
-                                    .batch = post_batch,
-                                    .answer = answer,
-                                    .onlooker = true};
+    const struct run_hooks hooks = {
+        .self = st, .opened = opened, .entered = entered, .batch = post_batch, .answer = answer};
     st->account = o->key;
     st->failure = (struct dsdn_error)DSDN_ERROR_INIT;
     verifying.verify = true;
