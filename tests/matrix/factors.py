@@ -164,6 +164,7 @@ PINNED = [
     {"fault": "double signature", "source": "days", "command": "capsule", "period": "whole"},
     {"fault": "double signature", "source": "recording", "command": "verify", "period": "day 1 by date"},
     {"fault": "other batches", "source": "pipe", "command": "verify", "period": "whole"},
+    {"fault": "unexpected root", "source": "days", "command": "verify", "period": "whole", "saved": "nothing", "threads": "3"},
 ]
 
 
