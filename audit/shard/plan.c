@@ -205,6 +205,11 @@ static int plan_heights(struct planner *p, struct celestia *node, struct dsdn_er
     if (!rc && to.kind == PLACE_TIME) rc = celestia_height_after(node, to.number, first, &last, error);
     if (!rc) rc = verify_top(p, node, last, &to, error);
     if (!rc && to.kind == PLACE_TIME && last == first) rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the log starts after --to");
+    if (!rc && to.kind == PLACE_TIME)
+        (void)fprintf(p->options->err,
+                      "dsdn-replay: warning: the plan ends at height %llu, the first after --to, where the period's last batches may "
+                      "not be final; for the verdict of a closed period, use --verify --to\n",
+                      (unsigned long long)last);
     return rc ? rc : weigh_heights(p, node, first, last + 1, error);
 }
 
@@ -315,10 +320,11 @@ static int plan_log(struct planner *p, struct input *input, struct celestia *nod
     const struct audit_options *o = p->options;
     const char *source = o->arguments.items[1];
     bool heights = celestia_named(source);
-    if (!heights && strstr(source, "://") && !is_directory(source) && !is_regular(source))
+    const bool is_url = !heights && strstr(source, "://") && !is_directory(source) && !is_regular(source);
+    if (is_url && !o->checkpoints)
         return dsdn_fail(error, DSDN_E_USAGE, "a URL is not a source by itself; for a Celestia node, write celestia:URL; a folder of days needs "
                                               "its " DAYS_CHECKPOINTS);
-    if (heights ? o->checkpoints != NULL : o->to || o->trusted_state || o->trusted_header || o->witness.cnt)
+    if (((heights || is_url) && o->checkpoints) || (!heights && (o->to || o->trusted_state || o->trusted_header || o->witness.cnt)))
         return dsdn_fail(error, DSDN_E_USAGE, "--checkpoints is for an archive or a log directory; --to, --trusted-header, "
                                               "--trusted-state and --witness are for a Celestia node");
     int rc = heights ? celestia_bind(node, source, o, error) : absolute(source, p->source, error);

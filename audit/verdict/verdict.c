@@ -208,7 +208,8 @@ void verdict_decide(const struct asked *asked, const struct proven *source, cons
 
     find_gaps(asked, source, found, &v->gaps);
     v->new_fault = whole && find_fault(asked, source->da, found, &v->log);
-    if (!found->faulty && !decisive && !v->new_fault && !v->gaps.cnt && audited_batches(found->audited))
+    const bool is_unchecked = v->gaps.cnt || (asked->verify && audited_first_open(found->audited));
+    if (!found->faulty && !decisive && !v->new_fault && !is_unchecked && audited_batches(found->audited))
         v->assurance = assurance_shown(asked, source, found->audited->next);
     if (!v->log.code && !check_extent(asked, source->da, found, &v->log))
         (void)check_trust(asked, source, found, v);

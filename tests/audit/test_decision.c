@@ -226,7 +226,7 @@ static void an_open_claim_is_never_passed_over(void **state)
     struct claim open = {.sequence = 3, .batch = 5};
     (void)state;
     const struct claims unexpected = {&open, 1, 1};
-    FAILS(INCOMPLETE, CANONICAL, "batch 3 was not compared", audited.unexpected = unexpected);
+    FAILS(INCOMPLETE, NONE, "batch 3 was not compared", audited.unexpected = unexpected);
     PASSES(CANONICAL, audited.unexpected = unexpected, asked.verify = false);
 }
 

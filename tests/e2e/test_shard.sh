@@ -218,8 +218,10 @@ first_ms=$(($(date -d "$began" +%s) * 1000 + 2000)) # within the chain, and befo
 ends 0 dsdn-replay record "$da" --genesis genesis.json --to "time:$first_ms" -o dated.dsdn
 recorded=$(sed -n 's/.*heights \([0-9]*\) to \([0-9]*\) proven.*/\1..\2/p' err)
 plan p "$da" --genesis genesis.json --shards 1 --to "time:$first_ms"
+says "may not be final" err
 grep -qx "heights: *$recorded" out || fail "the plan does not have the recording's heights $recorded: $(cat out)"
 refuses 6 "before --to" dsdn-replay shard plan "$da" --genesis genesis.json --shards 2 --to 9999-01-01 -o never
+refuses 1 "is for an archive or a log directory" dsdn-replay shard plan "$url/days" --checkpoints . --shards 2 -o never
 refuses 6 "starts after --to" dsdn-replay shard plan "$da" --genesis genesis.json --shards 2 --to 1999-01-01 -o never
 for shards in 1 7; do sharded "$da" --genesis genesis.json --shards $shards; done
 ! grep -rqF "$DA_AUTH_TOKEN" p || fail "the token is in the plan"
