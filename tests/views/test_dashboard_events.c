@@ -181,6 +181,8 @@ static void events_are_found_by_author_payload_and_chunk(void **unused)
             "2:ReplicaAssigned 1:ChunkDeclared");
     json_has(ask(QUESTION_EVENTS, NULL, 4, "type == RentCollected"),
              "{'events':[{'ordinal':'13','bundle':0,'event':0}],'searched_to':0,'more':false}");
+    text_has(ask(QUESTION_EVENTS, NULL, 0, "time <= \"2026-03-31\""), "its first millisecond only");
+    assert_null(strstr(ask(QUESTION_EVENTS, NULL, 0, "time < \"2026-03-31\""), "warning"));
     json_has(ask(QUESTION_STATE, NULL, 5, ""),
              "{'refused':{'count':4,'list':[{'outcome':'BAD_SIGNATURE'},{'code':'RECEIPT_SIGNERS'},"
              "{'code':'RECEIPT_UNSIGNED','node':{'zone':'eu-1'}},{'seq':'1','code':'RENT_MISSING','node':"

@@ -1,6 +1,7 @@
 /* behind.c: the events behind a figure. */
 #include "views/dashboard/answer.h"
 
+#include "log/codec/filter_warning.h"
 #include "roles/dsdn.h"
 #include "views/summary.h"
 
@@ -231,6 +232,8 @@ int answer_events(struct reader *r, struct question *q, struct dsdn_error *error
     dsdn_text_member_u64(&q->text, "searched_to", f.sequence);
     dsdn_text_key(&q->text, "more");
     dsdn_text_bool(&q->text, f.more);
+    const char *warning = f.filter.filter ? dsdn_filter_warning(f.filter.filter) : NULL;
+    if (warning) dsdn_text_member_string(&q->text, "warning", warning);
     dsdn_text_close(&q->text, '}');
     event_filter_close(&f.filter);
     return rc;
