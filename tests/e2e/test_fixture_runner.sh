@@ -164,7 +164,8 @@ ends 0 fixture check typed
 story old '  event Counted {"label": "1767229200000"}'
 ends 0 fixture record old
 sed -i 's/1767229200000/@1h/' old/story.txt
-refuses 0 'line 6: this line is read as by release 0.2.0' fixture check old
+refuses 0 'line 6: this line is read as by release 0.2.0' fixture check old --junit old.xml
+says '<system-out>warning: line 6' old.xml
 for edit in '3a level 0\nlevel 0' '3a defaults Counted {"box": 1}\ndefaults Counted {"box": 2}' 's/nonce=1/nonce=2 &/' 's/Counted/& gives=LIMIT gives=OK/'; do
     rm -rf twice && story twice "$count" && sed -i "$edit" twice/story.txt
     refuses 4 'given twice' fixture record twice

@@ -149,5 +149,7 @@ ends 6 dsdn estimate --file genesis.json --egress 50 # there is no node
 head -1 out | grep -q "^Estimated costs" || fail "estimate: $(cat out)"
 holds '.lines | length > 0 and all(.kind == "fee") and .[-1].price.usd == "0.050000000"' dsdn invoice --json
 diff <(dsdn invoice --csv) <(dsdn invoice --csv --owner "${key[alice]}" --key bob.key) || fail "the invoice depends on who asks"
+ends 0 dsdn invoice --from 2026-01-01 --to 2026-01-31
+says "leaves out that day" err
 unset "pid[bump]"
 finish
