@@ -42,6 +42,10 @@ static void add_source(struct shell_line *l, const struct run *run)
     if (is_lasting_name(name) && !is_remote(&run->input))
         (void)snprintf(word, sizeof word, "%s%s", *name == '-' ? "./" : "", name);
     add_option(l, "--verify", word);
+    for (size_t i = 0; i < run->options->mirror.cnt; i++) {
+        const char *mirror = run->options->mirror.items[i];
+        add_option(l, "--mirror", is_lasting_name(mirror) ? mirror : "URL");
+    }
 }
 
 static void add_catalogue(struct shell_line *l)
@@ -82,12 +86,16 @@ static void add_start(struct shell_line *l, const struct run *run)
     add_option(l, "--from", word);
 }
 
-/* An audit up to a batch ends when that is final, and would miss evidence that was published later. */
-static bool may_have_later_evidence(const struct run *run)
+/* An audit up to a batch ends when that is final.  It would read beyond a height that was asked for, and miss
+ * evidence that was published later. */
+static bool must_end_at_height(const struct run *run)
 {
     const struct input *in = &run->input;
-    if (!in->conduct.cnt || !run_proved(run) || in->kept_proofs || in->da->closed_end) return false;
-    return run->done.next == in->da->next && run->done.next == in->da->settled;
+    struct place to;
+    if (!run_proved(run) || in->kept_proofs || in->da->closed_end || run->done.next != in->da->next)
+        return false;
+    if (!options_place("to", run->options->to, PLACES_TO, &to, NULL) && to.kind == PLACE_HEIGHT) return true;
+    return in->conduct.cnt && run->done.next == in->da->settled;
 }
 
 /* After a fault it asks what the run was asked, to meet that fault again.  Nor may the run's own root vouch
@@ -97,7 +105,7 @@ static void add_end(struct shell_line *l, const struct run *run)
     char last[32], root[65];
     const int status = dsdn_error_exit(run->verdict.log.code);
     const bool has_result = run->whole && run->has_roots && run->done.next && (status == 0 || status == 6);
-    if (may_have_later_evidence(run))
+    if (must_end_at_height(run))
         (void)snprintf(last, sizeof last, "height:%" PRIu64, run->input.da->complete);
     else
         (void)snprintf(last, sizeof last, "seq:%" PRIu64, run->done.next - 1);

@@ -104,10 +104,25 @@ static int check_options(const struct run *run, struct dsdn_error *error)
     return report_roles(run, error);
 }
 
-/* What depends on what the source is. */
-static int read_places(struct run *run, struct dsdn_error *error)
+/* A period without batches has no assurance of its own, but the faults and cases before it count.  False: no batch precedes it. */
+static bool place_empty_period(struct run *run)
+{
+    const struct dsdn_source *s = run->input.source;
+    if (run->from.kind != PLACE_TIME) return run->from.kind == PLACE_SEQUENCE && run->to.kind == PLACE_SEQUENCE;
+    run->from = (struct place){PLACE_SEQUENCE, s->first + s->count, NULL}; /* it begins after the source's end */
+    if (run->to.kind != PLACE_SEQUENCE) run->to.kind = PLACE_NONE;
+    return s->count > 0;
+}
+
+/* What depends on what the source is.  *empty says why an audited period has no batches. */
+static int read_places(struct run *run, struct dsdn_error *empty, struct dsdn_error *error)
 {
     int rc = (run->hooks.answer ? input_period : input_range)(&run->input, &run->from, &run->to, error);
+    if (rc == DSDN_E_INCOMPLETE && run->options->verify && !run->options->follow && place_empty_period(run)) {
+        *empty = *error;
+        *error = (struct dsdn_error)DSDN_ERROR_INIT;
+        rc = dsdn_source_seek(run->input.source, run->input.source->first, error);
+    }
     if (!rc && run->to.kind == PLACE_SEQUENCE) run->end = run->to.number + 1;
     return rc;
 }
@@ -274,13 +289,14 @@ static int interrupted_following(struct run *run, struct dsdn_error *error)
 static int work(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
+    struct dsdn_error empty = DSDN_ERROR_INIT;
     int rc = run->hooks.before ? run->hooks.before(run->hooks.self, error) : DSDN_OK;
     if (!rc) rc = open_source(run, error);
     if (rc == DSDN_E_INTERRUPTED && run->input.bookmarked) return interrupted_following(run, error);
     if (!rc && run->hooks.opened) rc = run->hooks.opened(run->hooks.self, run, error);
     if (!rc) rc = check_options(run, error);
     if (!rc && o->follow) rc = input_grows(&run->input, o, error);
-    if (!rc) rc = read_places(run, error);
+    if (!rc) rc = read_places(run, &empty, error);
     if (!rc && run->signature_out) rc = cosign_from_genesis(run, error);
     if (!rc)
         progress_start(&run->progress, o, o->verify ? "verifying" : "replaying", expected_batches(run));
@@ -292,7 +308,8 @@ static int work(struct run *run, struct dsdn_error *error)
     if (run->whole && o->verify && !run->container_checked) rc = check_container(run, error);
     if (!rc && run->whole && o->verify && run->input.kind == INPUT_LOG && !run->hooks.answer)
         rc = note_fault(run, stored_states_check(run, error), error);
-    if (!rc && run->whole && (audited_batches(&run->done) || run->hooks.answer)) rc = check_coverage(run, error);
+    if (!rc && run->whole && (audited_batches(&run->done) || run->hooks.answer || empty.code)) rc = check_coverage(run, error);
+    if (empty.code) run->uncovered = empty;
     if (!rc && run->whole && run->cosigners && audited_batches(&run->done)) cosign_require(run);
     return rc == DSDN_E_INTERRUPTED ? interrupted(run, error) : rc;
 }

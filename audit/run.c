@@ -122,24 +122,33 @@ int run_check_invariants(struct run *run, struct dsdn_error *error)
     return rc;
 }
 
-/* The log stays valid, but no outcome tells of these.  A browser has only the stream of the report. */
-static void warn_of_faults(struct run *run, const struct dsdn_state *s, const struct dsdn_prepared *p)
+/* The log stays valid, but no outcome tells of these.  An output that shows the span carries the span's own.  A plain verdict
+ * does not, because it must be the same when a snapshot skips them.  A browser has only the stream of the report. */
+static int warn_of_faults(struct run *run, const struct dsdn_state *s, const struct dsdn_prepared *p)
 {
     enum { TOLD_MAX = 10 };
-    char rule[DSDN_RULE_NAME_TEXT], failure[DSDN_RULE_FAULT_TEXT];
+    char rule[DSDN_RULE_NAME_TEXT], failure[DSDN_RULE_FAULT_TEXT], text[sizeof rule + sizeof failure + 100];
     uint32_t cnt;
     const struct dsdn_rule_fault *faults = dsdn_rule_faults(s, &cnt);
-    for (uint32_t i = 0; i < cnt && run->faults_told < TOLD_MAX && run->options->err != run->options->out; i++)
-        if (faults[i].step != DSDN_STEP_EVENT)
-            fprintf(run->options->err, "dsdn-replay: warning: batch %llu: %s failed, and was undone: %s%s\n",
-                    (unsigned long long)p->batch.header.sequence, dsdn_rule_name(p, faults[i].step, faults[i].number, rule),
-                    dsdn_rule_fault_text(&faults[i], failure), ++run->faults_told < TOLD_MAX ? "" : "; later ones are not shown");
+    const bool is_handed_on = run->in_span && (run->picture || run->hooks.batch);
+    for (uint32_t i = 0; i < cnt && run->faults_told < TOLD_MAX; i++) {
+        if (faults[i].step == DSDN_STEP_EVENT) continue;
+        if (is_handed_on && run->watch) return DSDN_E_AGAIN; /* a follower may still take the batch back */
+        (void)snprintf(text, sizeof text, "batch %llu: %s failed, and was undone: %s%s", (unsigned long long)p->batch.header.sequence,
+                       dsdn_rule_name(p, faults[i].step, faults[i].number, rule), dsdn_rule_fault_text(&faults[i], failure),
+                       ++run->faults_told < TOLD_MAX ? "" : "; later ones are not shown");
+        if (is_handed_on)
+            input_warn(&run->input, "%s", text);
+        else if (run->options->err != run->options->out)
+            fprintf(run->options->err, "dsdn-replay: warning: %s\n", text);
+    }
+    return DSDN_OK;
 }
 
 static int check_ledger(struct run *run, const struct dsdn_engine *e, const struct dsdn_prepared *p, struct dsdn_error *error)
 {
-    warn_of_faults(run, dsdn_engine_state(e), p);
-    const int rc = run->options->verify ? invariants_check_movements(e, p, error) : DSDN_OK;
+    int rc = warn_of_faults(run, dsdn_engine_state(e), p);
+    if (!rc && run->options->verify) rc = invariants_check_movements(e, p, error);
     run->unbalanced = rc == DSDN_E_INVARIANT;
     return rc;
 }
@@ -171,6 +180,7 @@ void run_enter_span(struct run *run)
     run->done.first = run->done.next = dsdn_head(state)->sequence;
     tallies_read(&run->before, state);
     run->in_span = true;
+    if (run->options->from) run->faults_told = 0; /* earlier ones must not crowd out its own */
     if (run->picture) picture_begin(run->picture, run->session.engine);
     if (run->hooks.entered) run->hooks.entered(run->hooks.self, run->session.engine);
 }

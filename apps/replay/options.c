@@ -91,7 +91,7 @@ const struct cli_option replay_options[] = {
     {"expect-root", 0, CLI_TEXT, "HEX", AT(audit.expect_root), 0, 0,
      COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_COSIGN, NULL, NULL,
      "exit with status 3 unless this is the state root", NULL},
-    {"known", 0, CLI_TEXT, "FILE", AT(audit.known), 0, 1, COMMAND_CAPSULE | COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_COSIGN, NULL, "FILE",
+    {"known", 0, CLI_TEXT, "FILE", AT(audit.known), 0, 1, COMMAND_STATEMENT | COMMAND_CAPSULE | COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_COSIGN, NULL, "FILE",
      "acknowledge the misconduct whose IDs are listed in FILE; it is still reported", NULL},
     {"cosigners", 0, CLI_TEXT, "FILE", AT(audit.cosigners), 0, 1, COMMAND_REPLAY | COMMAND_CHECKPOINT, NULL, "FILE",
      "require cosignatures from enough of the auditors listed in FILE", NULL},

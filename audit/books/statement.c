@@ -250,6 +250,7 @@ int audit_statement(const struct audit_options *o, struct dsdn_error *error)
     st->account = o->key;
     st->failure = (struct dsdn_error)DSDN_ERROR_INIT;
     verifying.verify = true;
+    verifying.problem = NULL;         /* misconduct is no error of a statement, whose verdict names it */
     verifying.require = "authorised"; /* a statement names its assurance, and needs no more */
     int rc = sheet_choose(&st->sheet, o, error);
     if (!rc) rc = replay_hooked(&verifying, &hooks, error);

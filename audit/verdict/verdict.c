@@ -139,6 +139,7 @@ static int check_extent(const struct asked *asked, const struct da_facts *da, co
                         struct dsdn_error *error)
 {
     const struct audited *a = found->audited;
+    if (!audited_batches(a) && found->uncovered.code) return pass_on(&found->uncovered, error);
     if (!audited_batches(a))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing was checked: the range contains no batches");
     if (asked->end != UINT64_MAX && a->next < asked->end)

@@ -128,6 +128,41 @@ static void a_short_copy_cannot_contradict_the_expected_root(void **state)
           "not the expected");
 }
 
+static void a_period_without_batches_has_the_earlier_faults(void **state)
+{
+    const struct {
+        struct history history;
+        int code;
+        const char *words;
+    } rows[] = {{{HONEST, 0, 19}, DSDN_E_INCOMPLETE, "contains no batches"},
+                {{SEQUENCER_ROOT, 2, 19}, DSDN_E_ROOT, ""},
+                {{DOUBLE_SIGNATURE, 2, 19}, DSDN_E_EQUIVOCATION, ""}};
+    char between[40];
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        open_history(rows[i].history);
+        const char *source = offer(RECORDING, 18), *times[] = {between, "2200-01-01"};
+        (void)snprintf(between, sizeof between, "time:%llu",
+                       strtoull(time_of(8) + strlen("time:"), NULL, 10) + 1);
+        for (size_t t = 0; t < COUNT(times); t++) {
+            fails(audit_replay,
+                  VERIFYING(source, .from = times[t], .to = times[t], .expect_root = hex(net.roots[8])),
+                  rows[i].code, rows[i].words);
+            has_number("batches", 0);
+            assert_null(strstr(last.out, "nothing was checked"));
+        }
+    }
+}
+
+static void a_repeated_check_uses_the_same_mirrors(void **state)
+{
+    (void)state;
+    open_history((struct history){HONEST, 0, 19});
+    succeeds(audit_report,
+             VERIFYING(offer(DAYS, TOP), .to = "seq:2", .mirror = {{"honest", odd_url("plain")}, 2}));
+    says("--mirror honest --mirror URL");
+}
+
 static void import_state(const char *dir, const char *at, bool forged)
 {
     struct dsdn_engine *e;
@@ -244,6 +279,8 @@ int main(void)
         cmocka_unit_test(a_past_period_needs_no_height_unless_its_record_is_lost),
         cmocka_unit_test(later_days_may_be_damaged_or_missing),
         cmocka_unit_test(a_short_copy_cannot_contradict_the_expected_root),
+        cmocka_unit_test(a_period_without_batches_has_the_earlier_faults),
+        cmocka_unit_test(a_repeated_check_uses_the_same_mirrors),
         cmocka_unit_test(a_checkpoint_hides_no_earlier_wrong_root),
         cmocka_unit_test(a_false_checkpoint_is_named_and_not_used),
         cmocka_unit_test(a_pipe_is_checked_like_a_file),

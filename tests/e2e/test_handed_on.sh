@@ -37,10 +37,12 @@ ends 0 dsdn-replay report "$log" "${genesis[@]}" --json
 holds '.run | (.warnings | length) == 1 and (.verdict | test("; warning: the trusted header .* days old; as of"))'
 expected=$(result) command=$(jq -r .check_again out)
 
+touch known
 for format in text csv json; do
-    ends 0 dsdn-replay statement "$log" "${genesis[@]}" --account treasury --format $format
+    ends 0 dsdn-replay statement "$log" "${genesis[@]}" --account treasury --known known --format $format
     says "$expired"
     says "--expect-root"
+    says "--known known"
 done
 of_statement=$(jq -r .check_again out)
 ends 0 dsdn-replay export "$log" "${genesis[@]}" --format sqlite -o audit.db
@@ -75,6 +77,6 @@ ends 0 dsdn-replay report "celestia:$url/secret" "${genesis[@]}" --from seq:1 --
 ! file_has secret out || fail "the report has the URL"
 expected=$(result)
 repeats 0 "$(jq -r .check_again out)"
-holds '.assurance == "canonical" and .last_header.height <= 60'
+holds '.assurance == "canonical" and .last_header.height == 60'
 ends 6 dsdn-replay --verify "celestia:$url" "${genesis[@]}" --to "seq:$(jq '.batches - 1' net/network.json)" --trusted-header "$(pin 60)"
 says "pass a newer one with --trusted-header" err

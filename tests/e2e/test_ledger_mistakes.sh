@@ -183,6 +183,11 @@ if can_run "WebAssembly rules" wasi; then
     says "deadline saving failed, and was undone: function save_a_part trapped"
     ends 0 dsdn-replay statement "$data" --account 2 --format json
     holds '.movements | map(.balance) == ["10.00", "9.99", "9.98"]'
+    holds '.warnings[0] | test("deadline saving failed")'
+    ends 0 dsdn-replay statement "$data" --account 2 --format json --from "seq:$(jq '.movements[-1].seq' out)"
+    holds '.warnings == []'
+    ends 0 dsdn-replay report "$da" --genesis "$data.json" --json
+    holds '.run | (.warnings | length) == 1 and (.verdict | test("deadline saving failed"))'
     ends 0 dsdn-replay --verify "$da" --genesis "$data.json" --require canonical
     says "deadline saving failed" err
     ! is_upgraded || fail "the refused rules are adopted"

@@ -104,6 +104,8 @@ class Trial:
         self.record[-1]["expected"] = outcomes = self.oracle.outcomes(case, copy)
         wrong = min((differences(found, expected) for expected in outcomes), key=len)
         wrong += [f"case {id} accuses an honest participant" for id in found.get("cases", []) if id not in self.oracle.ids.values()]
+        if case.command == "statement" and not done.returncode and b"dsdn-replay: error" in done.stderr:
+            wrong.append("it succeeds, but prints an error")
         if wrong:
             verdict = re.findall(r'"verdict":"(.*?)",', done.stdout.decode()) or done.stderr.decode().splitlines()[-1:]
             self.complaints += [f"command {len(self.record)}: {'; '.join(wrong)}", *verdict]
