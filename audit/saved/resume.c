@@ -50,7 +50,8 @@ bool resume_due(const struct run *run)
     if (!locate(run, &at)) return true; /* resume_load explains it */
     const int rc = saved_read(at.files.json, &document, NULL);
     if (!rc) dsdn_json_unload(&document);
-    if (rc == DSDN_E_NOT_FOUND) return !run->input.continued;
+    /* A run that was interrupted while it copied a pipe had nothing to save. */
+    if (rc == DSDN_E_NOT_FOUND) return !run->input.continued && !run->input.spooled.self;
     if (rc != DSDN_E_FORMAT) return true;
     (void)fprintf(
         o->err,

@@ -64,9 +64,12 @@ says '(file nowhere)' err
 # ---- the end comes early: what was done is kept, nothing half-written is left
 run 0 generate --seed 1 --events 20000 --events-per-batch 10 -o log.dsdn
 mkfifo held
-for signal in TERM HUP; do
+run 0 log.dsdn --json
+whole_root=$(jq -r .root out)
+for way in {TERM,HUP}:{hashes,verify}; do
+    signal=${way%:*} checks=--${way#*:}
     # The log comes through a pipe that holds less than what is written first: the run has begun when that is taken.
-    "$replay" --verify held --state "$signal" --quiet >out 2>err &
+    "$replay" "$checks" held --state "$way" --quiet >out 2>err &
     pid=$!
     exec 3>held
     head -c 200000 log.dsdn >&3
@@ -76,7 +79,9 @@ for signal in TERM HUP; do
     wait $pid
     got=$?
     [ $got = 5 ] || fail "SIG$signal: exit $got, not 5"
-    [ -n "$(ls "$signal" 2>/dev/null)" ] || fail "SIG$signal: no progress is saved ($(head -c 300 err))"
+    # --verify copies the whole pipe before it checks a batch.
+    [ "$checks" = --verify ] || [ -n "$(ls "$way" 2>/dev/null)" ] || fail "SIG$signal: no progress is saved ($(head -c 300 err))"
+    run 0 "$checks" <(cat log.dsdn) --state "$way" --resume --expect-root "$whole_root"
 done
 
 # ---- typed text: what editors, systems and pipes make of it
