@@ -123,28 +123,58 @@ static const char *address_of(const struct dsdn_state *s, const uint8_t key[32],
     return *out && *out != '-' && !out[strspn(out, plain)] ? out : "HOST";
 }
 
+static bool works(const struct dsdn_observer *o, const uint8_t key[32])
+{
+    return o->can(o->self, key, DSDN_SIGNS_ROOTS) == DSDN_PRESENT;
+}
+
+/* `dsdn-host replace` moves a delegation, so it is no remedy for a host without one. */
+static void advise_replacement(struct advisor *a, const uint8_t key[32])
+{
+    const struct dsdn_state *s = a->r->state;
+    const struct dsdn_row_delegation_pool *pool = dsdn_delegation_pool_of(s, key);
+    char address[REPORT_NAME_LEN];
+    if (!pool || !pool->bonded) return;
+    advise(
+        a,
+        "Start the silent host. If it is lost, and its replacement has not begun, run this with the wallet; append the new host's name if it differs",
+        "dsdn-host replace %s%s", dsdn_host_is_spare(s, key) ? "--spare " : "", address_of(s, key, address));
+}
+
 /* Each spare is offered for one lost host. */
 static void advise_hosts(struct advisor *a, const struct dsdn_observer *o)
 {
     const struct dsdn_state *s = a->r->state;
-    const uint8_t *hosts[DSDN_HOSTS_MAX], *lost[DSDN_HOSTS_MAX], *spares[DSDN_HOSTS_MAX];
-    uint32_t lost_cnt = 0, spare_cnt = 0;
+    const uint8_t *hosts[DSDN_HOSTS_MAX], *spares[DSDN_HOSTS_MAX];
+    uint32_t cnt = dsdn_hosts(s, hosts), spare_cnt = 0, offered = 0;
     char address[2][REPORT_NAME_LEN];
-    for (uint32_t i = 0, cnt = dsdn_hosts(s, hosts); i < cnt; i++) {
-        bool works = o->can(o->self, hosts[i], DSDN_SIGNS_ROOTS) == DSDN_PRESENT;
-        bool is_silent = o->can(o->self, hosts[i], DSDN_ANSWERS) == DSDN_ABSENT;
-        if (works && dsdn_host_is_spare(s, hosts[i])) spares[spare_cnt++] = hosts[i];
-        if (is_silent && dsdn_host_has_duty(s, hosts[i], DSDN_SIGNS_ROOTS)) lost[lost_cnt++] = hosts[i];
-        if (works && dsdn_validator_jailed(s, hosts[i]))
+    for (uint32_t i = 0; i < cnt; i++)
+        if (works(o, hosts[i]) && dsdn_host_is_spare(s, hosts[i])) spares[spare_cnt++] = hosts[i];
+    for (uint32_t i = 0; i < cnt; i++) {
+        const uint8_t *key = hosts[i];
+        bool is_silent = o->can(o->self, key, DSDN_ANSWERS) == DSDN_ABSENT;
+        if (is_silent && dsdn_host_has_duty(s, key, DSDN_SIGNS_ROOTS) && offered < spare_cnt)
+            advise(
+                a,
+                "A spare takes over roots and fallback only once the silent host is jailed. If that host is lost, and the spare is yours, promote it now",
+                "dsdn-host replace %s %s", address_of(s, key, address[0]),
+                address_of(s, spares[offered++], address[1]));
+        else if (is_silent)
+            advise_replacement(a, key);
+        else if (works(o, key) && dsdn_validator_jailed(s, key) && !dsdn_validator_closed(s, key))
             advise(a, "A host is in jail, but works again. To release it now, run this with the wallet",
-                   "dsdn-host unjail %s", address_of(s, hosts[i], address[0]));
+                   "dsdn-host unjail %s", address_of(s, key, address[0]));
     }
-    for (uint32_t i = 0; i < MIN(lost_cnt, spare_cnt); i++)
+}
+
+static void advise_history(struct advisor *a, const struct dsdn_margins *m)
+{
+    const struct dsdn_margin *history = &m->of[DSDN_HISTORY];
+    if (m->is_redundant && history->absent == history->members)
         advise(
             a,
-            "A spare takes over roots and fallback only once the silent host is jailed. If that host is lost, and the spare is yours, promote it now",
-            "dsdn-host replace %s %s", address_of(s, lost[i], address[0]),
-            address_of(s, spares[i], address[1]));
+            "No host that answers has the whole history. Erase none. If this lasts, restart one with a recording, or with the folder or URL of a mirror",
+            "dsdn-host run --da URL --token-file FILE --history-from SOURCE");
 }
 
 void margins_advise(const struct report *r, const struct dsdn_margins *m, const struct dsdn_observer *o)
@@ -153,6 +183,7 @@ void margins_advise(const struct report *r, const struct dsdn_margins *m, const 
     struct advisor a = {.r = r, .verb = mode == DSDN_MODE_BOOTSTRAP ? "decide" : "propose"};
     report_open_list(r, "advice");
     advise_hosts(&a, o);
+    advise_history(&a, m);
     const char *of_hosts = a.reason;
     if (m->prices.is_cheap) advise_stake(&a, o, m->prices.supply);
     if (m->is_redundant && !o->is_devnet) {

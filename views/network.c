@@ -56,11 +56,13 @@ static void add_validators(struct network_view *v, const struct dsdn_state *s)
     for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) add(v, MEMBER_VALIDATOR, dsdn_sys_quorum_member_at(s, row)->member);
 }
 
+/* A jailed host is listed with them once it has lost its other roles. */
 static void add_spares(struct network_view *v, const struct dsdn_state *s)
 {
     const uint8_t *keys[DSDN_HOSTS_MAX];
     for (uint32_t i = 0, cnt = dsdn_hosts(s, keys); i < cnt; i++) {
-        if (!dsdn_host_is_spare(s, keys[i])) continue;
+        bool is_listed = dsdn_host_has_duty(s, keys[i], DSDN_SIGNS_BATCHES) || dsdn_host_has_duty(s, keys[i], DSDN_CERTIFIES);
+        if (is_listed && !dsdn_host_is_spare(s, keys[i])) continue;
         const struct dsdn_row_node *n = dsdn_node_at(s, dsdn_node_find(s, keys[i]));
         (void)report_name(n->address, n->address_len, add(v, MEMBER_SPARE, keys[i])->address);
     }

@@ -54,6 +54,7 @@ void network_host_total(const struct network_view *v, const struct dsdn_state *s
     bool is_absent = network_view_can(v, m->key, DSDN_SIGNS_ROOTS) == DSDN_ABSENT;
     if (is_absent || dsdn_misses_reports(s, m->key)) m->jail_in_ms = dsdn_time_to_jail_ms(s, m->key);
     m->is_jailed = dsdn_validator_jailed(s, m->key);
+    if (m->is_jailed) m->status = "jailed";
 }
 
 const char *network_host_lack(const struct network_member *m, enum dsdn_ability ability,

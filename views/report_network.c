@@ -45,6 +45,8 @@ static void put_host(struct dsdn_text *t, const struct network_member *m)
     for (enum dsdn_ability i = DSDN_SIGNS_BATCHES; i < DSDN_ABILITIES; i++)
         if (m->duties[i]) dsdn_text_string(t, ability_names[i]);
     dsdn_text_close(t, ']');
+    dsdn_text_key(t, "jailed");
+    dsdn_text_bool(t, m->is_jailed);
     put_figure(t, "jail_in_s", m->jail_in_ms == DSDN_NEVER_JAILED ? NETWORK_UNKNOWN : m->jail_in_ms / 1000);
 }
 
@@ -194,6 +196,11 @@ static void print_disk(FILE *out, const struct network_member *m)
 static void print_spare(FILE *out, const struct network_member *m)
 {
     char name[NETWORK_NAME_LEN];
+    if (m->is_jailed) return;
+    if (m->health != HEALTH_READY) {
+        fprintf(out, "spare         %.8s: it is %s, so do not count on it after a loss\n", network_name(m->key, name), health_words[m->health]);
+        return;
+    }
     fprintf(out, "spare         %.8s: it stands by, and is relied on only for %s%shistory\n", network_name(m->key, name), m->duties[DSDN_SIGNS_BATCHES] ? "ordering and " : "",
             m->duties[DSDN_CERTIFIES] ? "fallback and " : "");
 }
@@ -230,7 +237,7 @@ void report_network(const struct report *r, const struct network_view *v)
     print_each_host(r->out, v, print_account);
     print_each_host(r->out, v, print_disk);
     for (uint32_t i = 0; i < v->cnt; i++)
-        if (v->members[i].role == MEMBER_SPARE && v->members[i].answered) print_spare(r->out, &v->members[i]);
+        if (v->members[i].role == MEMBER_SPARE) print_spare(r->out, &v->members[i]);
     print_each_host(r->out, v, print_warnings);
     const struct dsdn_observer observer = network_view_observer(v);
     fputc('\n', r->out);

@@ -38,12 +38,16 @@ uint64_t dsdn_succession_least_power(const struct dsdn_state *s)
     return supply == DSDN_NO_ROW ? UINT64_MAX : dsdn_supply_at(s, supply)->issued / DSDN_SUPPLY_PARTS;
 }
 
-bool dsdn_host_is_spare(const struct dsdn_state *s, const uint8_t key[32])
+static bool has_power_as(const struct dsdn_state *s, const uint8_t key[32], uint8_t status)
 {
     uint32_t row = dsdn_sys_validator_find(s, key);
     const struct dsdn_sys_row_validator *v = row == DSDN_NO_ROW ? NULL : dsdn_sys_validator_at(s, row);
-    return v && v->status == DSDN_VALIDATOR_CANDIDATE && v->stake >= dsdn_succession_least_power(s) &&
-           is_coordinator(s, key);
+    return v && v->status == status && v->stake >= dsdn_succession_least_power(s);
+}
+
+bool dsdn_host_is_spare(const struct dsdn_state *s, const uint8_t key[32])
+{
+    return has_power_as(s, key, DSDN_VALIDATOR_CANDIDATE) && is_coordinator(s, key);
 }
 
 uint32_t dsdn_hosts(const struct dsdn_state *s, const uint8_t *keys[DSDN_HOSTS_MAX])
@@ -59,7 +63,8 @@ uint32_t dsdn_hosts(const struct dsdn_state *s, const uint8_t *keys[DSDN_HOSTS_M
         if (!dsdn_table_live(validators, row)) continue;
         const uint8_t *key = dsdn_sys_validator_at(s, row)->id;
         if (!is_coordinator(s, key) || orders(s, key)) continue;
-        if (is_in_quorum(s, key) || dsdn_host_is_spare(s, key)) keys[cnt++] = key;
+        if (is_in_quorum(s, key) || dsdn_host_is_spare(s, key) || has_power_as(s, key, DSDN_VALIDATOR_JAILED))
+            keys[cnt++] = key;
     }
     return cnt;
 }

@@ -129,7 +129,7 @@ loss() {
 }
 repair_loss() {
     local advice
-    await status_shows '.advice[0].command // "" | startswith("dsdn-host replace")' || give_up "status does not name the promotion"
+    await status_shows '.advice[0].command // "" | test("^dsdn-host replace [^ -]+ [^ ]+$")' || give_up "status does not name the promotion"
     read -ra advice < <(jq -r '.advice[0].command' status.json)
     must "${advice[@]}"
     ticket=$(sed -n 's/^ticket //p' out)

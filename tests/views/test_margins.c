@@ -160,6 +160,10 @@ static void history_is_promised_only_on_a_hosts_word(void **unused)
     writes("{'margins':{'history':null}}");
     for (int i = 0; i < 3; i++) answers[i] = "'ready':true,'can':{'serve_history':false}";
     fails(DSDN_E_INCOMPLETE, status(""), "no margin for history");
+    omits("--history-from");
+    for (int i = 0; i < 4; i++) answers[i] = "'ready':true,'can':{'serve_history':false}";
+    fails(DSDN_E_INCOMPLETE, status(""), "too few are left for history");
+    mentions("--history-from SOURCE\n");
 }
 
 static void a_disk_must_last_a_week(void **unused)
@@ -211,6 +215,51 @@ static void a_spare_counts_only_for_its_duties(void **unused)
     fails(DSDN_E_INCOMPLETE, status("A"), "ready; no margin for roots; no margin for fallback");
     mentions("only for ordering and history");
     mentions("dsdn-host replace a.example:1 e.example:1\n");
+}
+
+static void put_host(uint8_t id, uint64_t delegated, uint8_t place)
+{
+    PUT_SYS(validator, .id = ID(id), .stake = (55000 + delegated) * TOKEN, .status = place);
+    PUT(delegation_pool, .validator = ID(id), .bonded = delegated * TOKEN);
+    PUT(node, .id = ID(id), .role = DSDN_NODE_ROLE_COORDINATOR, TEXT(address, "h.example:1"));
+}
+
+static void each_lost_host_has_its_command(void **unused)
+{
+    (void)unused;
+    open_network(7, 10055000, 4, "VWXYZ");
+    put_host('A', 10000000, DSDN_VALIDATOR_ACTIVE);
+    (void)status("A");
+    mentions("dsdn-host replace h.example:1\n");
+    put_host('E', 8000000, DSDN_VALIDATOR_CANDIDATE);
+    succeeds(status("E"));
+    mentions("45454545: it is silent, so do not count on it");
+    mentions("dsdn-host replace --spare h.example:1\n");
+    answers[4] = "'ready':false,'code':'DISK_FULL'";
+    succeeds(status(""));
+    omits("stands by");
+}
+
+static void a_jailed_host_is_shown_until_it_is_replaced(void **unused)
+{
+    (void)unused;
+    open_network(7, 10055000, 4, "VWXYZ");
+    put_host('E', 9950000, DSDN_VALIDATOR_JAILED);
+    PUT(standing, .validator = ID('E'), .jailed_until = T(900));
+    succeeds(status("E"));
+    mentions("45454545 is in jail");
+    mentions("dsdn-host replace h.example:1\n");
+    writes("{'spares':[{'jailed':true}]}");
+    (void)status("A");
+    mentions("dsdn-host unjail h.example:1\n");
+    omits("promote");
+    omits("stands by");
+    PUT(standing, .validator = ID('E'), .closed = 1);
+    succeeds(status(""));
+    omits("unjail");
+    put_host('E', 0, DSDN_VALIDATOR_JAILED);
+    succeeds(status("E"));
+    writes("{'spares':[],'advice':[]}");
 }
 
 static void an_older_network_is_told_what_to_run(void **unused)
@@ -378,6 +427,8 @@ int main(void)
                                        VIEW_TEST(a_disk_must_last_a_week),
                                        VIEW_TEST(jail_is_announced),
                                        VIEW_TEST(a_spare_counts_only_for_its_duties),
+                                       VIEW_TEST(each_lost_host_has_its_command),
+                                       VIEW_TEST(a_jailed_host_is_shown_until_it_is_replaced),
 
                                        VIEW_TEST(an_older_network_is_told_what_to_run),
                                        VIEW_TEST(a_grown_network_needs_more_founders),
