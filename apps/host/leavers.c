@@ -143,6 +143,7 @@ static int check_choice(const struct invitee *v, const char *lost, const struct 
             error, DSDN_E_USAGE,
             "the validator at %.80s is already replaced, or is not this wallet's; `dsdn-host add` adds a host",
             lost);
+    if (lost && !w->leaver_cnt) say("the validator at %.80s has already left, so it frees no place", lost);
     for (uint32_t i = 0; !v->is_invited && i < w->leaver_cnt; i++)
         if (hosts_in_quorum(s, v->key) && hosts_in_quorum(s, w->leavers[i]))
             return dsdn_fail(error, DSDN_E_EXISTS,

@@ -126,11 +126,23 @@ static int confirm_spare(const struct invitee *v, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static void tell_of_limit(const struct dsdn_state *s)
+/* With equal power, a newcomer can win the place of a member, which then needs the further one. */
+static bool has_displaced_member(const struct dsdn_state *s, const uint8_t key[32])
 {
-    const struct dsdn_table *validators = &s->tables[dsdn_sys_TABLE_validator];
+    const uint8_t *hosts[DSDN_HOSTS_MAX];
+    uint64_t power = dsdn_sys_validator_at(s, dsdn_sys_validator_find(s, key))->stake;
+    for (uint32_t i = 0, cnt = dsdn_hosts(s, hosts); i < cnt; i++) {
+        if (!dsdn_host_is_spare(s, hosts[i])) continue;
+        uint64_t other = dsdn_sys_validator_at(s, dsdn_sys_validator_find(s, hosts[i]))->stake;
+        if (hosts_in_quorum(s, hosts[i]) || other > power - power / 10) return true; /* a spare has less */
+    }
+    return false;
+}
+
+static void tell_of_limit(const struct dsdn_state *s, const uint8_t key[32])
+{
     long long limit = DSDN_SETTING(s, max_validators);
-    if (validators->live_cnt <= limit)
+    if (dsdn_validator_active(s, key) && !has_displaced_member(s, key))
         say("the validator is active");
     else
         say("the validator has its power. To make a place for it, the founders run `dsdn-validator decide parameter max_validators %lld`",
@@ -153,7 +165,7 @@ static int admit(struct invitee *v, const char *lost, struct dsdn_error *error)
     if (rc) return rc;
     if (g->options->spare) return confirm_spare(v, error);
     if (lost) return confirm_protection(&w, v, error);
-    tell_of_limit(organizer_state(g));
+    tell_of_limit(organizer_state(g), v->key);
     return DSDN_OK;
 }
 

@@ -20,6 +20,8 @@ says "cost 8055100.00000000 tokens" laptop.err
 follow_guide "Add a spare" v5
 says "the spare is ready" wallet.log
 is_free "dsdn-host add --spare $SPARE"
+is_free "dsdn-host add h4.lab"
+says "the validator is active" laptop.err
 ! grep -rqFf laptop/.dsdn/key v[1-5] || fail "a host has the wallet's key"
 first=$(dsdn key v1/data/key) spare=$(dsdn key v5/data/key)
 in_quorum() { sleep 2 && dsdn-replay query v4/data/log --table quorum_member --json | grep -q "$1"; } # KEY
@@ -53,6 +55,7 @@ await in_quorum "$first" || give_up "the released host does not return to the qu
 LOST=h2.lab follow_guide "Promote the spare"
 says "protected again" wallet.log
 is_free "dsdn-host replace h2.lab $SPARE"
+says "has already left" laptop.err
 [ "$(payments)" = "4 6 1" ] || fail "the transfers, delegations and withdrawals are $(payments)"
 audit
 exit $failed
