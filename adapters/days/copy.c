@@ -53,15 +53,10 @@ static bool is_url(const char *name)
     return strstr(name, "://") != NULL;
 }
 
-int history_copy_check_name(const char *name, struct dsdn_error *error)
+static bool is_recording(const char *name)
 {
-    if (strlen(name) > NAME_LEN_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "the URL or path of the history has more than %d characters",
-                         NAME_LEN_MAX);
-    if (is_url(name)) return dsdn_http_check(name, error);
-    if (access(name, R_OK) == 0 && !dsdn_io_special(name)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "the history %.200s is neither a URL nor a readable folder or file",
-                     name);
+    struct stat status;
+    return !is_url(name) && stat(name, &status) == 0 && S_ISREG(status.st_mode);
 }
 
 /* ---- downloads ---- */
@@ -192,12 +187,6 @@ static int open_recording(struct history_copy *c, uint64_t height, struct dsdn_e
                     &c->file, height > PROOF_STORE_STEP_REACH ? height - PROOF_STORE_STEP_REACH : 0, error);
 }
 
-static bool is_recording(const char *name)
-{
-    struct stat status;
-    return !is_url(name) && stat(name, &status) == 0 && S_ISREG(status.st_mode);
-}
-
 static int read_height(struct history_copy *c, uint64_t height, struct dsdn_error *error)
 {
     struct proof_archive *file = &c->file;
@@ -242,6 +231,35 @@ static void slice_done(struct work_item *job)
 }
 
 /* ---- the caller's thread ---- */
+
+static int check_contents(const char *name, const uint8_t *genesis, struct dsdn_error *error)
+{
+    struct history_copy c = {.name = name, .genesis = genesis};
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const bool is_file = is_recording(name);
+    const int rc =
+        is_file ? proof_archive_open(&c.file, name, genesis, PROOFS_AT_RANDOM, &why) : load_index(&c, &why);
+    proof_archive_close(&c.file);
+    days_index_free(&c.index);
+    if (!rc) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "the history %.150s is not %s: %.200s", name,
+                     is_file ? "a recording of this network"
+                             : "a folder of this network's days, such as DATA/days, with an " DAYS_INDEX,
+                     why.message);
+}
+
+int history_copy_check(const char *name, const uint8_t *genesis, struct dsdn_error *error)
+{
+    if (strlen(name) > NAME_LEN_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "the URL or path of the history has more than %d characters",
+                         NAME_LEN_MAX);
+    if (is_url(name)) return dsdn_http_check(name, error);
+    if (access(name, R_OK) == 0 && !dsdn_io_special(name)) return check_contents(name, genesis, error);
+    return dsdn_fail(
+        error, DSDN_E_USAGE,
+        "the history %.200s is neither a URL nor a readable folder or file; correct or remove --history-from",
+        name);
+}
 
 static int take_height(struct history_copy *c, struct dsdn_da_height *out, struct dsdn_error *error)
 {

@@ -8,8 +8,8 @@
 
 struct history_copy;
 
-/* USAGE: it is neither an HTTP URL nor an existing path. */
-int history_copy_check_name(const char *name, struct dsdn_error *error);
+/* USAGE: it is neither an HTTP URL, which is not asked, nor a folder or recording with this genesis hash. */
+int history_copy_check(const char *name, const uint8_t *genesis, struct dsdn_error *error);
 
 /* Up to two days are downloaded to scratch_dir.  All arguments must outlive the copy; genesis is a hash. */
 int history_copy_open(const char *name, const uint8_t *genesis, const char *scratch_dir,

@@ -60,7 +60,7 @@ int days_start(struct coordinator *c, struct p2p *p, struct dsdn_error *error)
     const char *copy = c->options->history_from;
     if (copy && (!p || !p2p_keeps_all_history(p)))
         return dsdn_fail(error, DSDN_E_USAGE, "--history-from needs a ledger, or a peer network and --history all");
-    int rc = copy ? history_copy_check_name(copy, error) : DSDN_OK;
+    int rc = copy ? history_copy_check(copy, c->genesis.hash, error) : DSDN_OK;
     if (rc || !p || !p->proofs) return rc;
     (void)snprintf(d->dir, sizeof d->dir, "%s/days", p->options.dir);
     const struct days_writer_options folder = {.dir = d->dir, .genesis = &c->genesis, .reserve = RESERVE, .io = &dsdn_io_system};

@@ -4,6 +4,7 @@
 #include "adapters/fallback/layer.h"
 #include "log/json_value.h"
 #include "services/coordinator/committee_private.h"
+#include "services/coordinator/ledger.h"
 #include "services/host/p2p/history.h"
 
 #include <sys/statvfs.h>
@@ -59,8 +60,9 @@ static void note_disk(struct coordinator *c, uint64_t now_ms, struct abilities *
 
 static void note_history(const struct coordinator *c, struct abilities *a)
 {
-    if (!c->host.p2p || dsdn_avail_genesis(&c->genesis)) return; /* it keeps no proofs */
-    const struct history_status history = history_status(c->host.p2p);
+    const struct p2p *keeper = c->ledger ? c->ledger->keeper : c->host.p2p;
+    if (!keeper || dsdn_avail_genesis(&c->genesis)) return; /* it keeps no proofs */
+    const struct history_status history = history_status(keeper);
     a->can[DSDN_SERVES_HISTORY] = history.whole ? DSDN_PRESENT : DSDN_ABSENT;
     a->heights_held = history.held;
     a->heights = history.total;

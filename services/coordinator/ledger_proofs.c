@@ -26,6 +26,7 @@ int ledger_proofs_open(struct coordinator *c, struct dsdn_error *error)
     if (!keeper) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     keeper->options = (struct p2p_options){.dir = c->options->host.data, .history_days = P2P_HISTORY_ALL};
     keeper->lines = c->lines;
+    keeper->follower = &c->host.follower;
     int rc = heights_part.open(keeper, error);
     return rc ? rc : follower_keep_proofs(&c->host.follower, keeper, error);
 }

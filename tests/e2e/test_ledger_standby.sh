@@ -20,6 +20,7 @@ address[a]=http://127.0.0.1:$(free_port)
 catalogue='' start a --standby "$(new_key b)"
 catalogue='' start b
 until_answers b ready STANDBY
+until_answers a metrics 'ability="serve_history"} 1'
 stop a
 catalogue=v2.wasm start a --upgrade --idle 100
 until_answers b schema Visited

@@ -40,7 +40,7 @@ struct day_keeper {
     uint64_t unverified; /* the first height of the day that was written last, until it is verified */
 
     uint64_t look_ms, check_ms, scrub_ms, write_ms; /* the earliest time for each */
-    bool failing;
+    bool failing, gives_back;
 };
 
 struct day_keeper *day_keeper_new(struct p2p *p, const struct days_writer_options *folder, bool writes)
@@ -101,7 +101,7 @@ static bool begin_check(struct day_keeper *k, const struct day *day, const uint8
 static bool check_listed(struct day_keeper *k)
 {
     uint8_t hash[32];
-    if (!p2p_keeps_all_history(k->p2p)) return false;
+    if (!k->writes || !p2p_keeps_all_history(k->p2p)) return false;
     for (size_t i = k->index.cnt; i--;) {
         const struct day *day = &k->index.days[i];
         if (day_store_find(k->days, day->first) || day_store_find(k->days, day->last) ||
@@ -135,8 +135,9 @@ static void note_damage(struct day_keeper *k)
     const struct day *day = &k->checked;
     dsdn_line(k->p2p->lines, DSDN_WARN, "days", "%s/%s" DAYS_SUFFIX " is damaged: %s. %s", k->folder.dir,
               day->date, k->why.message,
-              p2p_keeps_all_history(k->p2p) ? "Its heights are being restored"
-                                            : "To do: restart with --history all to restore it");
+              p2p_keeps_all_history(k->p2p)
+                  ? "Its heights must come from a peer, Celestia or --history-from, so keep any copy of it"
+                  : "To do: restart with --history all to restore it");
     day_store_forget(k->days, day->date);
     if (days_index_put(&k->damaged, day, NULL)) {
         days_index_free(&k->damaged); /* they are found again */
@@ -200,6 +201,25 @@ static bool slice_done(struct day_keeper *k)
     return true;
 }
 
+/* ---- giving up the folder ---- */
+
+/* proof_gaps.c copies the day from its file to the store.  The others are served meanwhile. */
+static void give_back_day(struct day_keeper *k)
+{
+    size_t cnt;
+    const struct kept_day *days = day_store_list(k->days, &cnt);
+    if (!p2p_keeps_all_history(k->p2p) || is_being_filled(k)) return;
+    if (k->gives_back != (cnt > 0))
+        dsdn_line(
+            k->p2p->lines, cnt ? DSDN_WARN : DSDN_INFO, "days", "%s %s", k->folder.dir,
+            cnt ? "has the only copy of old heights; keep it while they are copied to the store of proofs"
+                : "is no longer needed");
+    k->gives_back = cnt > 0;
+    if (!cnt) return;
+    const struct day newest = days[cnt - 1].day;
+    if (days_index_lists(&k->index, &newest)) day_store_forget(k->days, newest.date);
+}
+
 /* ---- tasks ---- */
 
 static enum task choose_task(struct day_keeper *k)
@@ -207,7 +227,10 @@ static enum task choose_task(struct day_keeper *k)
     if (clock_ticks() < k->look_ms) return RESTING;
     read_index(k);
     day_store_look(k->days);
-    proof_files_release(k->p2p->proofs);
+    if (k->writes)
+        proof_files_release(k->p2p->proofs);
+    else
+        give_back_day(k);
     if (take_check(k)) return CHECKING;
     if (take_slice(k)) return WRITING;
     k->look_ms = clock_ticks() + LOOK_MS;

@@ -21,7 +21,7 @@ struct day_keeper;
 struct p2p;
 
 /* p has a store of proofs, beside which folder->dir lies; both must outlive the keeper.  Without `writes` the
- * folder is only read.  NULL: no memory. */
+ * folder is only read, and its heights return to the store.  NULL: no memory. */
 struct day_keeper *day_keeper_new(struct p2p *p, const struct days_writer_options *folder, bool writes);
 void day_keeper_free(struct day_keeper *k);
 

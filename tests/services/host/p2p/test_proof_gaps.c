@@ -7,6 +7,7 @@
 #include "tests/support/host_says.h"
 
 #include "adapters/celestia/keep.h"
+#include "adapters/days/copy.h"
 #include "adapters/days/store.h"
 #include "roles/dsdn.h"
 #include "services/host/follower.h"
@@ -25,6 +26,7 @@ static struct follower follower;
 static struct path work;
 static uint64_t node_first; /* what Celestia still has */
 static uint32_t node_opens;
+static bool writes_days;
 
 static struct {
     struct p2p p2p;
@@ -63,7 +65,7 @@ static void start_host(const char *copy)
     p->heights = host.peer->heights;
     chain_peer_read_node(host.peer, history, CHECKPOINT);
     chain_peer_turn(host.peer);
-    host.keeper = day_keeper_new(p, &folder, true);
+    host.keeper = day_keeper_new(p, &folder, writes_days);
     assert_int_equal(proof_gaps_add_copies(p, follower.genesis.hash, folder.dir, copy, NULL), 0);
 }
 
@@ -249,6 +251,35 @@ static void a_lost_folder_is_restored_from_its_mirror(void **unused)
     becomes_whole();
 }
 
+static void a_wrong_copy_is_refused_at_the_start(void **unused)
+{
+    const uint8_t *genesis = follower.genesis.hash, foreign[32] = {1};
+    (void)unused;
+    fill_from_node();
+    record(START, HONEST);
+    assert_int_equal(history_copy_check("recording", genesis, NULL), 0);
+    assert_int_equal(history_copy_check("data/days", genesis, NULL), 0);
+    assert_int_equal(history_copy_check("recording", foreign, NULL), DSDN_E_USAGE);
+    assert_int_equal(history_copy_check("data/days", foreign, NULL), DSDN_E_USAGE);
+    assert_int_equal(history_copy_check("data", genesis, NULL), DSDN_E_USAGE);
+    assert_int_equal(history_copy_check("data/days/" DAYS_INDEX, genesis, NULL), DSDN_E_USAGE);
+}
+
+static void with_no_days_the_folder_becomes_unnecessary(void **unused)
+{
+    (void)unused;
+    fill_from_node();
+    writes_days = false;
+    restart_alone(NULL);
+    turn_until("is no longer needed", 1);
+    assert_has(said, "keep it");
+    restart_alone(NULL); /* as an earlier release leaves it, with both copies */
+    for (int i = 0; i < 50; i++) turn();
+    assert_lacks(said, "data/days");
+    assert_int_equal(rename("data/days", "elsewhere"), 0);
+    serves_all_alone();
+}
+
 /* ---- repairing ---- */
 
 static void a_day_is_repaired_however_its_damage_shows(void **unused)
@@ -353,6 +384,7 @@ static int set_up(void **unused)
     net = peer_net_new(1);
     node_first = CHECKPOINT;
     node_opens = 0;
+    writes_days = true;
     forget_lines();
     start_host(NULL);
     return 0;
@@ -375,6 +407,8 @@ int main(void)
         WITH_HOST(a_recording_and_the_node_each_give_a_part),
         WITH_HOST(a_false_copy_is_never_served),
         WITH_HOST(a_lost_folder_is_restored_from_its_mirror),
+        WITH_HOST(a_wrong_copy_is_refused_at_the_start),
+        WITH_HOST(with_no_days_the_folder_becomes_unnecessary),
         WITH_HOST(a_day_is_repaired_however_its_damage_shows),
         WITH_HOST(a_repaired_day_still_ends_with_a_step),
         WITH_HOST(what_is_intact_in_a_damaged_day_is_used),
