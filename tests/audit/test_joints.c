@@ -187,6 +187,19 @@ static void a_broken_invariant_is_left_to_one_pass(void **state)
     }
 }
 
+static void an_unexpected_root_in_days_is_left_to_one_pass(void **state)
+{
+    (void)state;
+    off_interval = true;
+    open_history((struct history){VALIDATOR_ROOT, 10, NO_FAILOVER});
+    off_interval = false;
+    (void)mkdir("points", 0777);
+    copy_file("after4", "points/000000000004.checkpoint");
+    assert_int_equal(ranges_of(offer(DAYS, TOP)), 0);
+    notes("a root was signed for an unexpected batch");
+    has_string("error.code", "MISCONDUCT");
+}
+
 static void a_log_and_its_proofs_may_end_at_different_batches(void **state)
 {
     static const struct {
@@ -283,6 +296,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_doubt_keeps_ranges_apart),
         cmocka_unit_test(a_broken_invariant_is_left_to_one_pass),
+        cmocka_unit_test(an_unexpected_root_in_days_is_left_to_one_pass),
         cmocka_unit_test(a_log_and_its_proofs_may_end_at_different_batches),
         cmocka_unit_test(ranges_meet_in_batch_root_and_joint),
         cmocka_unit_test(an_earlier_range_must_lead_from_point_to_point),

@@ -3,6 +3,8 @@
 /* A period selects what an audit prints, not what it checks, and nothing later changes its verdict. */
 #include "tests/audit/history_rig.h"
 
+#include "audit/heights/closing.h"
+
 #include <glob.h>
 
 #define VERIFYING(source, ...)                                                                               \
@@ -91,6 +93,23 @@ static void a_past_period_needs_no_height_unless_its_record_is_lost(void **state
     flip("past/finality", 9 * 84 + 32);
     ends_like(expected, VERIFYING(peers, .to = "seq:9", .state = "past"));
     json_decref(expected);
+}
+
+static void a_displaced_batch_does_not_end_a_period(void **state)
+{
+    struct closing c = {.to = {PLACE_TIME, 100, NULL}, .end = UINT64_MAX};
+    const struct dsdn_follow_event events[] = {
+        {.kind = DSDN_FOLLOW_APPLIED, .sequence = 5, .time_ms = 101},
+        {.kind = DSDN_FOLLOW_ROLLED_BACK, .sequence = 5},
+        {.kind = DSDN_FOLLOW_APPLIED, .sequence = 5, .time_ms = 100},
+        {.kind = DSDN_FOLLOW_APPLIED, .sequence = 6, .time_ms = 102},
+    };
+    const uint64_t ends[] = {5, UINT64_MAX, UINT64_MAX, 6};
+    (void)state;
+    for (size_t i = 0; i < COUNT(events); i++) {
+        closing_event(&c, &events[i]);
+        assert_int_equal(c.end, ends[i]);
+    }
 }
 
 static void later_days_may_be_damaged_or_missing(void **state)
@@ -277,6 +296,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_period_ends_where_its_last_batch_is_final),
         cmocka_unit_test(a_past_period_needs_no_height_unless_its_record_is_lost),
+        cmocka_unit_test(a_displaced_batch_does_not_end_a_period),
         cmocka_unit_test(later_days_may_be_damaged_or_missing),
         cmocka_unit_test(a_short_copy_cannot_contradict_the_expected_root),
         cmocka_unit_test(a_period_without_batches_has_the_earlier_faults),

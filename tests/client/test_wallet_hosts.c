@@ -80,6 +80,12 @@ static bool is_active(int validator)
     return dsdn_validator_active(chain_state(&c), key_bytes(&c, validator));
 }
 
+static uint64_t power_of_host(int host)
+{
+    const struct dsdn_state *s = chain_state(&c);
+    return dsdn_sys_validator_at(s, dsdn_sys_validator_find(s, key_bytes(&c, host)))->stake;
+}
+
 static dsdn_outcome pay(const struct host_step *step, int host)
 {
     const struct dsdn_ev_undelegated e = {w.leavers[step->index],
@@ -101,6 +107,8 @@ static const char *carry_out(int host, int epochs_between)
         if (replan()) fail_msg("%s", error.message);
         const struct host_step *step = hosts_next(&plan);
         if (step) {
+            if (step->kind == STEP_WITHDRAW)
+                assert_true(power_of_host(host) > POWER / 2); /* or the place would be open to anybody */
             letters[cnt++] = "SRDWE"[step->kind];
             gives(OK, pay(step, host));
         } else if (!plan.cnt || plan.steps->kind >= STEP_AWAIT_COMMITTEE) {

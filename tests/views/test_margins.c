@@ -196,6 +196,7 @@ static void jail_is_announced(void **unused)
     PUT(node, .id = ID('A'), .role = DSDN_NODE_ROLE_COORDINATOR, TEXT(address, "a;b:1"));
     fails(DSDN_E_INCOMPLETE, status(""), "no margin for roots");
     mentions("dsdn-host unjail HOST\n");
+    text_has(unprotected.message, "host 41414141 is in jail");
 }
 
 static void a_spare_counts_only_for_its_duties(void **unused)

@@ -297,6 +297,11 @@ static void a_day_is_repaired_however_its_damage_shows(void **unused)
     assert_false(history_status(&host.p2p).whole);
     becomes_whole();
 
+    flip_byte(file_of(LARGE), 60);
+    assert_int_equal(utimensat(AT_FDCWD, file_of(LARGE), (struct timespec[]){{1, 0}, {1, 0}}, 0), 0);
+    turn_until("is damaged", 1);
+    becomes_whole();
+
     flip_byte(file_of(LARGE), 70);
     for (uint64_t height = START; host.p2p.proofs->ops->read(host.p2p.proofs, height, 0, UINT32_MAX, &proof);)
         height++;
