@@ -7,6 +7,7 @@
 #include "roles/duty/queries.h"
 #include "services/host/agreement.h"
 #include "statemachine/clock.h"
+#include "statemachine/partial.h"
 
 #include <assert.h>
 #include <sys/param.h>
@@ -197,7 +198,7 @@ static int check_delegation(const struct planner *p, const struct wanted_host *h
 /* Before the wallet pays, a narrow win is not enough, because it would displace a member. */
 static int check_place(const struct planner *p, const struct wanted_host *h, struct dsdn_error *error)
 {
-    const struct dsdn_table *t = &p->s->tables[dsdn_sys_TABLE_validator];
+    const struct dsdn_table *t = dsdn_table_whole(p->s, dsdn_sys_TABLE_validator);
     uint64_t bar =
         missing_delegation(p, h) ? percent(final_delegation(p, h), RIVAL_PERCENT) : coming_power(p, h->key);
     long long rivals = 0, places = DSDN_SETTING(p->s, max_validators);
