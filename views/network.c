@@ -56,7 +56,7 @@ static void add_validators(struct network_view *v, const struct dsdn_state *s)
     for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) add(v, MEMBER_VALIDATOR, dsdn_sys_quorum_member_at(s, row)->member);
 }
 
-/* A jailed host is listed with them once it has lost its other roles. */
+/* A host in jail, or on its way there, is listed with them if it has no other role. */
 static void add_spares(struct network_view *v, const struct dsdn_state *s)
 {
     const uint8_t *keys[DSDN_HOSTS_MAX];

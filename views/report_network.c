@@ -196,7 +196,7 @@ static void print_disk(FILE *out, const struct network_member *m)
 static void print_spare(FILE *out, const struct network_member *m)
 {
     char name[NETWORK_NAME_LEN];
-    if (m->is_jailed) return;
+    if (m->is_jailed || m->duties[DSDN_SIGNS_ROOTS]) return; /* it has a warning instead */
     if (m->health != HEALTH_READY) {
         fprintf(out, "spare         %.8s: it is %s, so do not count on it after a loss\n", network_name(m->key, name), health_words[m->health]);
         return;

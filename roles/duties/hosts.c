@@ -50,6 +50,13 @@ bool dsdn_host_is_spare(const struct dsdn_state *s, const uint8_t key[32])
     return has_power_as(s, key, DSDN_VALIDATOR_CANDIDATE) && is_coordinator(s, key);
 }
 
+/* A spare that is lost can still get a place, and is then in neither the committee nor the quorum set. */
+static bool is_in_trouble(const struct dsdn_state *s, const uint8_t key[32])
+{
+    return has_power_as(s, key, DSDN_VALIDATOR_JAILED) ||
+           (has_power_as(s, key, DSDN_VALIDATOR_ACTIVE) && dsdn_misses_reports(s, key));
+}
+
 uint32_t dsdn_hosts(const struct dsdn_state *s, const uint8_t *keys[DSDN_HOSTS_MAX])
 {
     const struct dsdn_table *validators = &s->tables[dsdn_sys_TABLE_validator];
@@ -63,8 +70,7 @@ uint32_t dsdn_hosts(const struct dsdn_state *s, const uint8_t *keys[DSDN_HOSTS_M
         if (!dsdn_table_live(validators, row)) continue;
         const uint8_t *key = dsdn_sys_validator_at(s, row)->id;
         if (!is_coordinator(s, key) || orders(s, key)) continue;
-        if (is_in_quorum(s, key) || dsdn_host_is_spare(s, key) || has_power_as(s, key, DSDN_VALIDATOR_JAILED))
-            keys[cnt++] = key;
+        if (is_in_quorum(s, key) || dsdn_host_is_spare(s, key) || is_in_trouble(s, key)) keys[cnt++] = key;
     }
     return cnt;
 }

@@ -1,7 +1,7 @@
 /* hosts.h: the hosts of a network, and what the log expects of each.  No rule depends on this.
  *
  * A host is the sequencer, a member of the committee, or a registered coordinator that is in the quorum set,
- * is a spare, or is in jail with a spare's power. */
+ * is a spare, or has a spare's power and is in jail or misses its reports. */
 #ifndef DSDN_ROLES_DUTIES_HOSTS_H
 #define DSDN_ROLES_DUTIES_HOSTS_H
 

@@ -239,6 +239,10 @@ static void each_lost_host_has_its_command(void **unused)
     answers[4] = "'ready':false,'code':'DISK_FULL'";
     succeeds(status(""));
     omits("stands by");
+    put_host('E', 8000000, DSDN_VALIDATOR_ACTIVE);
+    PUT(standing, .validator = ID('E'), .window_end = T(-9000), .misses = 1);
+    fails(DSDN_E_INCOMPLETE, status("E"), "no margin for roots");
+    mentions("dsdn-host replace h.example:1\n");
 }
 
 static void a_jailed_host_is_shown_until_it_is_replaced(void **unused)
