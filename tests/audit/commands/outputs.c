@@ -4,6 +4,7 @@
 
 #include "audit/refusal.h"
 #include "audit/run.h"
+#include "log/hash.h"
 #include "log/key_file.h"
 
 #include <sodium.h>
