@@ -44,6 +44,9 @@ for build in "${builds[@]}"; do
     jq '{events, rejected, invariants, root: .roles.market}' "$build.report" >"$build.summary"
     outcomes >"$build.outcomes"
     replay statement --account "$(head -1 "$build.outcomes" | jq -r .author)" --format csv >"$build.statement"
+    # The last cell names the build's own module, file and root.
+    says "expect-root $(jq -r .root "$build.report")" "$build.statement"
+    sed -i '$s/; rules 2, module .*//' "$build.statement"
     play_with_restarts
     same "$build.outcomes" "$build.restarted"
     ends 0 dsdn-replay checkpoint info "$build.400"
