@@ -70,9 +70,7 @@ bool claim_next(const struct dsdn_engine *engine, const struct dsdn_prepared *ba
         memcpy(claim->signer, op->author, 32);
         claim->batch = batch->batch.header.sequence;
         claim->rejected = batch->outcomes[i] != DSDN_OUTCOME_OK;
-        /* To the reducers, the batch that is being applied does not exist yet. */
-        const bool is_ahead = claim->sequence >= claim->batch + !claim->rejected;
-        if (is_ahead || !is_authorised(engine, batch, i)) continue;
+        if (claim->sequence > claim->batch || !is_authorised(engine, batch, i)) continue;
         *cursor = i + 1;
         return true;
     }

@@ -83,7 +83,7 @@ static void apply_a_claim(struct log *l, struct dsdn_random *dice, unsigned favo
     log_event(l, dsdn_EVENT_checkpoint_declared, 1, &(struct dsdn_ev_checkpoint_declared){d->sequence, root});
     log_end(l);
     log_apply(l);
-    d->counts = d->signer != STRANGER && d->sequence < batch;
+    d->counts = d->signer != STRANGER && d->sequence <= batch;
     d->wrong = d->counts && !dsdn_equal32(root, truth);
     d->rejected = l->prepared.outcomes[0] != DSDN_OUTCOME_OK;
     judge(d);

@@ -175,8 +175,10 @@ plain 3 "$work/declared"
 says "differs from the one that the sequencer declared"
 sharded declared --shards 1
 sharded declared --shards 3 --checkpoints declared-points
-# Without the last batch, whose own declaration is false too, every task passes and only the merge can find the lie.
-succeeds dsdn-replay export declared --to seq:2 -o earlier.dsdn
+# Without the false declarations about batch 2, every task passes and only the merge can find the lie.
+mkdir earlier && grep -v SEQUENCE_AHEAD "$tests/../../replay-fixtures/checkpoint-declared/story.txt" >earlier/story.txt
+succeeds dsdn-replay fixture record earlier
+succeeds dsdn-replay export earlier --to seq:2 -o earlier.dsdn
 plain 3 "$work/earlier.dsdn"
 sharded earlier.dsdn --shards 3 --checkpoints declared-points
 ! file_has '"faulty":true' p/2.result || fail "the task found a fault by itself"
