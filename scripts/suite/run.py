@@ -16,7 +16,6 @@ import time
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
-from itertools import accumulate
 from pathlib import Path
 
 from history import History
@@ -25,7 +24,6 @@ from pool import Result, children_cpu_seconds, end_group, run_jobs
 
 WIDTH = min(int(subprocess.check_output(["scripts/jobs", "test"])), 32)
 ROUND_SECONDS = 200  # the queue is prepared in rounds, so that little is built for jobs that will not be reached
-SCRIPTS_START_WITHIN = 0.7  # of the programs' work
 NO_VECTORS = "no test vectors"
 NO_REASON = "no reason given"
 
@@ -40,19 +38,6 @@ def reason_in(output: str) -> str:
 def may_retry(result: Result) -> bool:
     """Never under a sanitizer, whose report may be in the log of a daemon that the script does not show."""
     return result.status == "Failed" and result.job.is_script and result.job.preset == "quick"
-
-
-def in_starting_order(jobs: list[Job], history: History) -> list[Job]:
-    """Long jobs start first, so that none is left to run alone at the end.
-
-    Scripts mostly wait, and by themselves would leave the processors idle.  So they are spread among the programs.
-    """
-    places: list[tuple[float, Job]] = []
-    for is_script, last_place in (True, SCRIPTS_START_WITHIN), (False, 1.0):
-        kind = sorted((job for job in jobs if job.is_script == is_script), key=history.seconds, reverse=True)
-        starts = [0.0, *accumulate(map(history.seconds, kind))]
-        places += [(last_place * starts[i] / (starts[-1] or 1), job) for i, job in enumerate(kind)]
-    return [job for _, job in sorted(places, key=lambda pair: pair[0])]
 
 
 class Run:
@@ -140,10 +125,10 @@ class Run:
             self.prepare_and_test("queue", taken)
 
     def test(self, title: str, jobs: list[Job]) -> None:
-        """Runs jobs that are built."""
+        """Runs jobs that are built.  Scripts and long jobs start first, so that none is left to run alone at the end."""
         if not jobs:
             return
-        jobs = in_starting_order(with_commands(jobs), self.history)
+        jobs = sorted(with_commands(jobs), key=lambda job: (not job.is_script, -self.history.seconds(job)))
         doubtful: list[Result] = []
         done, shown = 0, time.monotonic()
 
