@@ -23,6 +23,7 @@ struct backup_plan {
     uint64_t days; /* of rent; 0: the default */
     uint64_t space;
     bool restic;
+    bool newest_only; /* restic keeps no history besides the bucket's snapshots */
 };
 
 /* What a command line says.  Whatever is zero in `named` was not named. */

@@ -24,6 +24,10 @@ void backup_result_free(struct backup_result *result)
     free(result->tree);
     free(result->databases);
     word_list_free(&result->gaps);
+    word_list_free(&result->mounts);
+    word_list_free(&result->left_out);
+    word_list_free(&result->told);
+    word_list_free(&result->kept);
     *result = (struct backup_result){0};
 }
 
@@ -97,6 +101,7 @@ static const struct field RECORD_FIELDS[] = {{"path", LIST, OF_RECORD(plan.paths
                                              {"days", NUMBER, OF_RECORD(plan.days)},
                                              {"space", NUMBER, OF_RECORD(plan.space)},
                                              {"with-restic", FLAG, OF_RECORD(plan.restic)},
+                                             {"newest-only", FLAG, OF_RECORD(plan.newest_only)},
                                              {"snapshot", TEXT, OF_RECORD(snapshot)},
                                              {"expects-lock", FLAG, OF_RECORD(expects_lock)},
                                              {"repository", FLAG, OF_RECORD(restic)},
@@ -109,6 +114,15 @@ static const struct field RESULT_FIELDS[] = {{"result", TEXT, OF_RESULT(path)},
                                              {"gaps", NUMBER, OF_RESULT(gap_cnt)},
                                              {"gap", LIST, OF_RESULT(gaps)},
                                              {"altered", FLAG, OF_RESULT(altered)},
+                                             {"survey", FLAG, OF_RESULT(has_survey)},
+                                             {"forced", FLAG, OF_RESULT(forced)},
+                                             {"files", NUMBER, OF_RESULT(files)},
+                                             {"bytes", NUMBER, OF_RESULT(bytes)},
+                                             {"identity", NUMBER, OF_RESULT(identity)},
+                                             {"mount", LIST, OF_RESULT(mounts)},
+                                             {"left-out", LIST, OF_RESULT(left_out)},
+                                             {"told", LIST, OF_RESULT(told)},
+                                             {"kept", LIST, OF_RESULT(kept)},
                                              {"has-files", FLAG, OF_RESULT(has_files)},
                                              {"tree", TEXT, OF_RESULT(tree)},
                                              {"databases", TEXT, OF_RESULT(databases)},

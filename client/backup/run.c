@@ -135,7 +135,7 @@ static int store_path(struct running *r, const char *path, struct dsdn_error *er
     r->result.altered =
         touches(&record->plan.paths, path) && backup_plan_excludes_more(&j->run, &record->plan);
     r->gap_bytes = count_gap_bytes(record, path);
-    j->f->witness = (struct folder_witness){r, note_gap};
+    j->f->witness = (struct folder_witness){.self = r, .failed = note_gap};
     int rc = j->run.restic ? restic_back_up(&r->restic, backup_record_find(record, path), &r->result, error)
                            : folder_back_up(j->f, path, &r->bucket, error);
     j->f->witness = (struct folder_witness){0};

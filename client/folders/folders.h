@@ -55,6 +55,7 @@ struct folder_host {
 struct folder_witness {
     void *self;
     void (*failed)(void *self, const char *name, const char *why); /* may be NULL */
+    void (*warned)(void *self, const char *name, const char *why); /* if set, it gets the warnings in the host's place */
 };
 
 struct folders;
@@ -68,6 +69,7 @@ struct folder_options {
     bool force;    /* a plain mirror: no conflict copies, and no check for an empty stream or an unmounted source */
     bool allow_empty; /* an empty stream may replace content */
     bool backup;   /* an upload keeps owners and makes no conflict copies, but checks its source */
+    bool quiet;    /* no warnings of what is usual on a running machine, such as a socket or a growing log */
     bool exact;    /* a download is a restore: what it cannot make as it was is a failure, not a warning */
     const char *const *roots; /* then the paths that were backed up, until NULL; only root must restore the folders above them */
     /* Gives a backup an unnamed file with one state of an open SQLite database.  NULL: databases are read like other files. */

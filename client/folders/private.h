@@ -65,6 +65,8 @@ bool folder_tree_is_home(const struct folder_tree *tree, const struct stat *st);
 /* folder_tree_identity changes when another directory takes the folder's path. */
 uint64_t folder_tree_identity(const struct folder_tree *tree);
 bool folder_tree_is_mount(const struct folder_tree *tree);
+/* folder_is_mount_root also finds a bind mount within one file system, from Linux 5.8 on.  As for openat. */
+bool folder_is_mount_root(int dir, const char *path);
 /* folder_tree_enter makes tree->fd the directory of a name, which is the folder itself if the name ends with a slash.  It follows no link.
  * *leaf is the rest of the name. */
 int folder_tree_enter(struct folder_tree *tree, const char *name, bool create, const char **leaf, struct dsdn_error *error);
@@ -110,6 +112,7 @@ struct folder_item {
     bool is_sparse : 1; /* a local file whose holes are not stored */
     bool is_in_use : 1; /* a local database (database.h) */
     bool is_linked : 1; /* this download has made its hard links, and `node` is now that of the local file */
+    bool is_excluded : 1; /* why it is unlisted */
     bool deleted : 1;
     bool failed : 1;    /* it could not be read or copied */
 };

@@ -50,6 +50,12 @@ bool folder_tree_is_mount(const struct folder_tree *tree)
     return stat(tree->path, &own) == 0 && stat(path, &parent) == 0 && own.st_dev != parent.st_dev;
 }
 
+bool folder_is_mount_root(int dir, const char *path)
+{
+    struct statx st;
+    return statx(dir, path, 0, 0, &st) == 0 && st.stx_attributes & STATX_ATTR_MOUNT_ROOT;
+}
+
 static int check_not_home(const struct folder_tree *tree, const char *shown, struct dsdn_error *error)
 {
     struct stat st;

@@ -50,7 +50,10 @@ void folder_report(struct folders *f, enum folder_action action, const char *nam
     t->moved += action == FOLDER_MOVE;
     t->failed += action == FOLDER_FAILED;
     if (action == FOLDER_FAILED && f->witness.failed) f->witness.failed(f->witness.self, name, detail);
-    f->host.event(f->host.self, &(struct folder_event){action, name, detail, size});
+    if (action == FOLDER_WARNING && f->witness.warned)
+        f->witness.warned(f->witness.self, name, detail);
+    else
+        f->host.event(f->host.self, &(struct folder_event){action, name, detail, size});
 }
 
 void folder_warn(struct folders *f, const char *name, const char *format, ...)
