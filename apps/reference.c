@@ -127,7 +127,7 @@ static void event(const struct dsdn_event_desc *e)
         printf("Event version %u requires protocol version %u.%u.%u.\n", v->version, (unsigned)(v->since >> 32),
                (unsigned)(v->since >> 16 & 0xffff), (unsigned)(v->since & 0xffff));
     putchar('\n');
-    fields(e->fields());
+    fields(dsdn_event_fields(e));
     size_t len = strlen(e->rows);
     if (len > 2) printf("\nRows: %.*s.\n", (int)(len - 2), e->rows); /* without the last "; " */
 }
@@ -138,7 +138,7 @@ static void records(const struct dsdn_event_table *t)
     const struct dsdn_record_desc *seen[64];
     size_t cnt = 0;
     for (uint32_t i = 0; i < t->event_cnt; i++)
-        for (const struct dsdn_field *f = t->events[i].fields(); f->name; f++) {
+        for (const struct dsdn_field *f = dsdn_event_fields(&t->events[i]); f->name; f++) {
             size_t k = 0;
             while (k < cnt && seen[k] != f->record) k++;
             if (!f->record || k < cnt || cnt == sizeof seen / sizeof seen[0]) continue;
@@ -146,7 +146,7 @@ static void records(const struct dsdn_event_table *t)
             printf("\n### Record %s\n\n", f->record->name);
             text(f->record->doc);
             puts(".\n");
-            fields(f->record->fields());
+            fields(dsdn_record_fields(f->record));
         }
 }
 
@@ -225,7 +225,7 @@ static void column_kind(const struct dsdn_catalogue *c, const struct dsdn_column
 static void table(const struct dsdn_catalogue *c, const struct dsdn_table_desc *t)
 {
     struct width value = {0, 0};
-    const struct dsdn_column *columns = t->columns();
+    const struct dsdn_column *columns = dsdn_table_columns(t);
     printf("\n### %s\n\n", t->name);
     text(t->doc);
     puts("\n\n| column | kind | part of | bytes | meaning |\n| --- | --- | --- | --- | --- |");

@@ -58,7 +58,7 @@ static int keep_row(struct build *b, const struct dsdn_state *s, const struct ds
                                    dsdn_key_hash(&s->hash_key, old->key, t->desc->key_len));
     struct written w = {.table = old->table, .erased = row == DSDN_NO_ROW};
     memcpy(w.key, old->key, sizeof w.key);
-    if (!w.erased) w.len = t->desc->encode(s, dsdn_row_at(t, row, t->row_size), value, NULL);
+    if (!w.erased) w.len = dsdn_row_encode(t->desc, s, dsdn_row_at(t, row, t->row_size), value, NULL);
     int rc = dsdn_buffer_add(&b->rows, (const uint8_t *)&w, sizeof w, &b->failure);
     return rc || !w.len ? rc : dsdn_buffer_add(&b->rows, value, w.len, &b->failure);
 }

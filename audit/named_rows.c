@@ -48,7 +48,7 @@ static bool put_column(const struct search *f, uint32_t choice, const struct dsd
 static uint32_t find_row(const struct search *f, const struct dsdn_table *t, uint32_t combination)
 {
     uint8_t key[DSDN_KEY_MAX] = {0};
-    for (const struct dsdn_column *c = t->desc->columns(); c->name && c->key;
+    for (const struct dsdn_column *c = dsdn_table_columns(t->desc); c->name && c->key;
          c++, combination /= f->field_cnt + 1)
         if (!put_column(f, combination % (f->field_cnt + 1), c, key + c->offset)) return DSDN_NO_ROW;
     if (combination) return DSDN_NO_ROW; /* it repeats a smaller one */
@@ -60,7 +60,7 @@ void named_rows(const struct dsdn_catalogue *catalogue, const struct dsdn_state 
                 named_row_fn *found, void *self)
 {
     const struct dsdn_event_desc *desc = &catalogue->events->events[op->event];
-    struct search f = {.op = op, .fields = desc->fields()};
+    struct search f = {.op = op, .fields = dsdn_event_fields(desc)};
     if (dsdn_event_decode(desc, op->version, op->payload, op->len, &f.event, NULL)) return;
     while (f.fields[f.field_cnt].name) f.field_cnt++;
     for (uint32_t table = DSDN_SYSTEM_TABLES; table < s->table_cnt; table++)

@@ -60,7 +60,7 @@ static int show(const struct audit_options *o, const struct dsdn_catalogue *cata
     size_t begin = t->len;
     if (p->present && table) {
         rc = dsdn_value_json(t, tables, number, p->key, p->value, p->value_len, error);
-        if (!rc) names_row(t, begin, table->columns());
+        if (!rc) names_row(t, begin, dsdn_table_columns(table));
     } else
         dsdn_text_null(t);
     dsdn_text_key(t, "verdict");

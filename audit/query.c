@@ -36,7 +36,7 @@ static int reach_state(struct query *q, struct dsdn_error *error)
 
 static int show(struct query *q, const uint8_t *key, struct dsdn_view value, struct dsdn_error *error)
 {
-    const struct dsdn_column *columns = q->tables[q->table]->columns();
+    const struct dsdn_column *columns = dsdn_table_columns(q->tables[q->table]);
     struct dsdn_cell cells[DSDN_CELLS_MAX];
     if (records_json(&q->records)) {
         struct dsdn_text *t = records_begin(&q->records);
@@ -59,7 +59,7 @@ static int show(struct query *q, const uint8_t *key, struct dsdn_view value, str
 
 static struct dsdn_view encode(struct query *q, const struct dsdn_table *t, uint32_t row)
 {
-    return (struct dsdn_view){q->value, t->desc->encode(t->state, dsdn_row_at(t, row, t->row_size), q->value, NULL)};
+    return (struct dsdn_view){q->value, dsdn_row_encode(t->desc, t->state, dsdn_row_at(t, row, t->row_size), q->value, NULL)};
 }
 
 static int list(struct query *q, struct dsdn_error *error)

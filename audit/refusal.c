@@ -111,7 +111,7 @@ static void add_related(struct refusal *r, const struct dsdn_state *s)
         const struct dsdn_table *t = &s->tables[f->table];
         uint32_t row = dsdn_table_find(t, f->key, t->desc->key_len, t->desc->row_size,
                                        dsdn_key_hash(&s->hash_key, f->key, t->desc->key_len));
-        for (const struct dsdn_column *c = t->desc->columns(); c->name; c++) {
+        for (const struct dsdn_column *c = dsdn_table_columns(t->desc); c->name; c++) {
             uint32_t target;
             if (c->kind != DSDN_COLUMN_ref) continue;
             memcpy(&target, dsdn_row_at(t, row, t->desc->row_size) + c->offset, sizeof target);
@@ -163,7 +163,7 @@ static void look(void *self, const struct dsdn_state *s, const struct dsdn_step 
 
 static void made(struct refusal *r, struct fact *f, const struct maker *maker)
 {
-    const struct dsdn_column *columns = r->descs[f->table]->columns();
+    const struct dsdn_column *columns = dsdn_table_columns(r->descs[f->table]);
     struct described d = {.columns = columns};
     struct dsdn_text now;
     struct member m, was;
@@ -189,7 +189,7 @@ static bool watch_fact(struct refusal *r, const struct dsdn_state *s, struct fac
     const struct dsdn_table *t = &s->tables[f->table];
     uint32_t row = dsdn_table_find(t, f->key, t->desc->key_len, t->desc->row_size, f->hash);
     bool present = row != DSDN_NO_ROW;
-    uint32_t len = present ? t->desc->encode(s, dsdn_row_at(t, row, t->desc->row_size), value, NULL) : 0;
+    uint32_t len = present ? dsdn_row_encode(t->desc, s, dsdn_row_at(t, row, t->desc->row_size), value, NULL) : 0;
     if (present == f->present && len == f->len && memcmp(value, f->value, len) == 0) return false;
     memcpy(f->value, value, len);
     f->len = len;

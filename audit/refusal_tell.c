@@ -91,7 +91,7 @@ static bool matters(const struct refusal *r, const struct fact *f, const struct 
                     const struct event_place *found, enum rule rule)
 {
     if (!m->column || m->column->key || strstr(m->column->doc, "information")) return false;
-    const struct maker *maker = &f->makers[m->column - r->descs[f->table]->columns()];
+    const struct maker *maker = &f->makers[m->column - dsdn_table_columns(r->descs[f->table])];
     bool already = DSDN_OUTCOME_NUMBER(r->outcome) == DSDN_OUTCOME_NO_EFFECT;
     if (rule == BY_MAKER)
         return found && maker->event && newest_first(&maker->place, found) == 0 &&
@@ -156,7 +156,7 @@ static void tell_by(const struct refusal *r, struct dsdn_text *t, const struct e
 {
     for (uint32_t i = 0; i < r->fact_cnt; i++) {
         const struct fact *f = &r->facts[i];
-        struct described d = {.columns = r->descs[f->table]->columns()};
+        struct described d = {.columns = dsdn_table_columns(r->descs[f->table])};
         struct told is = {.fact = f, .rule = rule};
         bool first = true;
         const char *at = f->present ? member_first(f->row.bytes) : NULL;

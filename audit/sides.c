@@ -169,8 +169,8 @@ static bool rows_equal(const struct dsdn_table *a, uint32_t row_a, const struct 
 {
     uint8_t value_a[DSDN_VALUE_MAX], value_b[DSDN_VALUE_MAX];
     uint32_t size = a->desc->row_size;
-    uint32_t len = a->desc->encode(a->state, dsdn_row_at(a, row_a, size), value_a, NULL);
-    return len == b->desc->encode(b->state, dsdn_row_at(b, row_b, size), value_b, NULL) &&
+    uint32_t len = dsdn_row_encode(a->desc, a->state, dsdn_row_at(a, row_a, size), value_a, NULL);
+    return len == dsdn_row_encode(b->desc, b->state, dsdn_row_at(b, row_b, size), value_b, NULL) &&
            memcmp(value_a, value_b, len) == 0;
 }
 
@@ -234,7 +234,7 @@ static void put_row(struct dsdn_text *t, const char *name, const struct side *s,
     else {
         size_t begin = t->len;
         dsdn_row_json(t, state, table, row);
-        names_row(t, begin, desc->columns());
+        names_row(t, begin, dsdn_table_columns(desc));
     }
 }
 

@@ -72,7 +72,7 @@ static void look(struct why *w, const struct dsdn_state *s, uint8_t *value, uint
     const struct dsdn_table *t = &s->tables[w->table];
     uint32_t row = dsdn_table_find(t, w->key, t->desc->key_len, t->desc->row_size, w->hash);
     *present = row != DSDN_NO_ROW;
-    *len = *present ? t->desc->encode(s, dsdn_row_at(t, row, t->desc->row_size), value, NULL) : 0;
+    *len = *present ? dsdn_row_encode(t->desc, s, dsdn_row_at(t, row, t->desc->row_size), value, NULL) : 0;
 }
 
 static bool remember(struct why *w, const struct dsdn_step *step)
@@ -239,7 +239,7 @@ static int row_json(const struct why *w, struct dsdn_text *t, bool present, cons
     size_t begin = t->len;
     if (present) {
         int rc = dsdn_value_json(t, w->tables, w->table, w->key, value, len, error);
-        if (!rc) names_row(t, begin, w->tables[w->table]->columns());
+        if (!rc) names_row(t, begin, dsdn_table_columns(w->tables[w->table]));
         return rc;
     }
     dsdn_text_null(t);
@@ -288,7 +288,7 @@ static int tell_row(struct why *w, struct dsdn_text *t, bool present, const uint
     dsdn_text_put(t, "\n", 1);
     if (!rc && present)
         story_row(t, w->before.len ? w->before.bytes : NULL, w->before.len, now.bytes, now.len,
-                  w->tables[w->table]->columns());
+                  dsdn_table_columns(w->tables[w->table]));
     else if (!rc)
         dsdn_text_format(t, "    the row was deleted\n");
     dsdn_text_free(&w->before);

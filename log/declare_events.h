@@ -123,7 +123,7 @@ extern const struct dsdn_event_table DSDN_EVT(_event_, table);
     DSDN_FIELDS_END                                                                                          \
     static const struct dsdn_record_desc DSDN_PASTE(record_, name, _desc) = {                                \
         #name, DSDN_PASTE(fields, _rec_, name), sizeof(struct DSDN_EV(_rec_, name)),                         \
-        DSDN_PASTE(get_, name, _any), DSDN_PASTE(doc_, name, _rec)};
+        DSDN_PASTE(get_, name, _any), DSDN_PASTE(doc_, name, _rec), NULL};
 #define EVENT(type, ver, id, title, family, author, author_doc, since_v, doc)                                \
     static bool DSDN_PASTE(decode_, id, _any)(const uint8_t *p, const uint8_t *end, uint8_t version,         \
                                               void *e)                                                       \
@@ -159,7 +159,7 @@ extern const struct dsdn_event_table DSDN_EVT(_event_, table);
 #define SIGNED_BY(field, signer)    DSDN_PROSE("`" #field "` is verified ahead under `" #signer "`; ")
 #define GAS(units)                  DSDN_PROSE("costs " #units " gas; ")
 #define DUTY(kind)                  DSDN_PROSE("is a duty of kind " #kind "; ")
-#define END_EVENT(id)               , DSDN_PASTE(versions_of_, id, _)},
+#define END_EVENT(id)               , DSDN_PASTE(versions_of_, id, _), NULL},
 static const struct dsdn_event_desc DSDN_EVT(_event_, list)[] = {
 #include "log/each_event.h"
 };

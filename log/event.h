@@ -23,6 +23,13 @@ struct dsdn_field {
     const char *doc;
 };
 
+/* A descriptor that is made at run time has this in place of its compiled functions, which are NULL.  So code
+ * that takes any catalogue calls them through dsdn_event_fields and its neighbours. */
+struct dsdn_dynamic_fields {
+    const struct dsdn_field *list;
+    const uint8_t *(*decode)(const struct dsdn_field *list, const uint8_t *p, const uint8_t *end, uint8_t version, void *out);
+};
+
 /* A named group of fields that lists hold; it decodes and encodes like an event without a frame. */
 struct dsdn_record_desc {
     const char *name;
@@ -30,6 +37,7 @@ struct dsdn_record_desc {
     uint16_t struct_size;
     const uint8_t *(*decode)(const uint8_t *p, const uint8_t *end, void *record);
     const char *doc;
+    const struct dsdn_dynamic_fields *dynamic;
 };
 
 /* Who may put an event into a bundle, as far as the bundle itself tells: the engine checks it before the
@@ -64,7 +72,30 @@ struct dsdn_event_desc {
     bool (*decode)(const uint8_t *p, const uint8_t *end, uint8_t version, void *event);
     const char *rows; /* for the reference docs: which rows it uses and may add */
     const struct dsdn_event_version *versions; /* the VERSION_SINCE lines, ascending; ends with version 0 */
+    const struct dsdn_dynamic_fields *dynamic;
 };
+
+static inline const struct dsdn_field *dsdn_event_fields(const struct dsdn_event_desc *desc)
+{
+    return desc->dynamic ? desc->dynamic->list : desc->fields();
+}
+
+static inline const struct dsdn_field *dsdn_record_fields(const struct dsdn_record_desc *desc)
+{
+    return desc->dynamic ? desc->dynamic->list : desc->fields();
+}
+
+static inline bool dsdn_event_try_decode(const struct dsdn_event_desc *desc, const uint8_t *p, const uint8_t *end, uint8_t version,
+                                         void *event)
+{
+    if (!desc->dynamic) return desc->decode(p, end, version, event);
+    return p != end && desc->dynamic->decode(desc->dynamic->list, p, end, version, event) == end;
+}
+
+static inline const uint8_t *dsdn_record_decode(const struct dsdn_record_desc *desc, const uint8_t *p, const uint8_t *end, void *record)
+{
+    return desc->dynamic ? desc->dynamic->decode(desc->dynamic->list, p, end, 1, record) : desc->decode(p, end, record);
+}
 
 /* Protocol versions as one number, ordered like the version. */
 #define DSDN_PROTOCOL(major, minor, patch)                                                                   \

@@ -12,7 +12,6 @@ set_source_files_properties(exec/wasm/exact.c exec/wasm/fast.c PROPERTIES COMPIL
                             "-O2;-ffp-contract=off;-fno-fast-math;-fno-math-errno;-foptimize-sibling-calls")
 # gcc would use string instructions, which take longer to start than the C library takes for a row or a page.
 set_source_files_properties(exec/ledger/host.c exec/ledger/instance.c exec/ledger/rows.c PROPERTIES COMPILE_OPTIONS -fno-builtin-memset)
-set_source_files_properties(exec/ledger/pools.c PROPERTIES COMPILE_OPTIONS "-O0;-g0;-fno-sanitize=all") # thousands of functions of one call
 set_source_files_properties(exec/matrix/avx2.c exec/matrix/portable.c PROPERTIES COMPILE_OPTIONS -O3)
 set_source_files_properties(exec/wasm/decode.cc PROPERTIES COMPILE_OPTIONS "-Wno-shadow;-Wno-conversion;-Wno-unused-parameter")
 if(DSDN_REPLAY_ONLY)

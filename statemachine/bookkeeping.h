@@ -8,7 +8,7 @@
  *
  * Rules write the columns themselves.  The engine compares the two after each
  * rule, and records any difference as an unexplained movement.  So the movements always add up to the
- * balances, and no outcome depends on them. */
+ * balances.  Under strict rules (undo.h) it undoes such a rule instead. */
 #ifndef DSDN_STATEMACHINE_BOOKKEEPING_H
 #define DSDN_STATEMACHINE_BOOKKEEPING_H
 

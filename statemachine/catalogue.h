@@ -130,6 +130,13 @@ enum dsdn_gas_duty {
     DSDN_GAS_DUTY_GOVERNANCE /* a routine duty that founders, and since 4.0.0 validators, can submit during a backlog of deadlines */
 };
 
+/* For an event that is declared at run time: in place of the two members of struct dsdn_reducer. */
+struct dsdn_dynamic_reducer {
+    bool (*prepare)(const struct dsdn_dynamic_reducer *self, struct dsdn_op *op, const struct dsdn_hash_key *key, uint32_t *reserve);
+    bool (*embedded)(const struct dsdn_dynamic_reducer *self, const uint8_t *payload, uint32_t len, uint8_t version,
+                     struct dsdn_embedded *out);
+};
+
 /* How the engine treats one event; made by statemachine/declare_reducers.h, in the order of the event
  * list. */
 struct dsdn_reducer {
@@ -142,7 +149,24 @@ struct dsdn_reducer {
     bool (*embedded)(const uint8_t *payload, uint32_t len, uint8_t version, struct dsdn_embedded *out);
     uint32_t gas; /* the GAS line */
     uint8_t duty; /* enum dsdn_gas_duty */
+    const struct dsdn_dynamic_reducer *dynamic;
 };
+
+static inline bool dsdn_reducer_prepare(const struct dsdn_reducer *r, struct dsdn_op *op, const struct dsdn_hash_key *key, uint32_t *reserve)
+{
+    return r->dynamic ? r->dynamic->prepare(r->dynamic, op, key, reserve) : r->prepare(op, key, reserve);
+}
+
+static inline bool dsdn_reducer_has_embedded(const struct dsdn_reducer *r)
+{
+    return r->dynamic ? r->dynamic->embedded != NULL : r->embedded != NULL;
+}
+
+static inline bool dsdn_reducer_embedded(const struct dsdn_reducer *r, const uint8_t *payload, uint32_t len, uint8_t version,
+                                         struct dsdn_embedded *out)
+{
+    return r->dynamic ? r->dynamic->embedded(r->dynamic, payload, len, version, out) : r->embedded(payload, len, version, out);
+}
 
 /* A kind of deadline: what happens when a row of the deadline table is due. */
 struct dsdn_deadline_kind {
@@ -255,7 +279,22 @@ struct dsdn_catalogue {
     uint32_t (*evidence)(const uint8_t genesis[32], const struct dsdn_op *op, struct dsdn_listed_signature out[DSDN_EVIDENCE_SIGNATURES]);
     const struct dsdn_bookkeeping *bookkeeping; /* what holds value, for statements (movements.h); NULL: nothing does */
     const struct dsdn_rules *rules;             /* which code a ledger's catalogue is (rules.h); NULL for other catalogues */
+    /* Of a ledger: DSDN_RULES(n) of its first strict rules, which undo what unbalances the books and keep failed deadlines
+     * (undo.h).  0: none are. */
+    uint64_t strict_since;
+    /* Set if it was made at run time.  `admits` and the functions of its deadlines, migrations and invariants are NULL then. */
+    const struct dsdn_dynamic_rules *dynamic;
 };
+
+static inline bool dsdn_is_strict(const struct dsdn_catalogue *catalogue, uint64_t version)
+{
+    return catalogue->strict_since && version >= catalogue->strict_since;
+}
+
+/* These call `admits`, which is OK if there is none, and one of `invariants`, for any kind of catalogue. */
+dsdn_outcome dsdn_catalogue_admits(const struct dsdn_catalogue *catalogue, const struct dsdn_state *s, const uint8_t author[32]);
+bool dsdn_invariant_holds(const struct dsdn_catalogue *catalogue, const struct dsdn_invariant *invariant, const struct dsdn_state *s,
+                          const struct dsdn_ev_genesis_declared *genesis, char *detail, size_t cap);
 
 /* dsdn_catalogue_version: UPGRADE_REQUIRED when this program does not know a protocol version.  Versions are known by
  * list: a number between two known ones is as strange as a higher one. */
@@ -281,6 +320,9 @@ int dsdn_outcome_find(const char *name);
 const char *dsdn_code_name(const struct dsdn_catalogue *catalogue, uint16_t code);
 
 /* ---- what reducers may call, besides typed table access ---- */
+
+/* dsdn_print shows a line while a story of a ledger is played, and does nothing anywhere else. */
+void dsdn_print(const struct dsdn_context *c, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* dsdn_v2: is the batch of protocol version 2.0.0 or later?  Rules that differ ask it (docs/protocol.md, "Versions"). */
 static inline bool dsdn_v2(const struct dsdn_context *c)

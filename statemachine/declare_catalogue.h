@@ -61,6 +61,7 @@ DSDN_BUILT_IN(rules_adopted)
 DSDN_BUILT_IN(dsdn_rules_published)
 DSDN_BUILT_IN(dsdn_sequencer_changed)
 DSDN_BUILT_IN(dsdn_atomic)
+DSDN_BUILT_IN(dsdn_strict_announced)
 
 #define DSDN_TABLE_NUMBER(name) DSDN_OWN(_TABLE_, name)
 #include "statemachine/declare_reducers.h"

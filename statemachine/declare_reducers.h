@@ -105,7 +105,7 @@ __attribute__((pure)) bool dsdn_text_valid(const uint8_t *bytes, size_t len); /*
 #define EVENT(type, ver, id, title, family, author, author_doc, since_v, doc)                                \
     {DSDN_PASTE(prepare_, id, _op), DSDN_PASTE(apply_, id, _op),                                             \
      DSDN_PASTE(signed_of_, id, _) ? DSDN_PASTE(embedded_, id, _op) : NULL,                                  \
-     DSDN_PASTE(gas_of_, id, _), DSDN_PASTE(duty_of_, id, _)},
+     DSDN_PASTE(gas_of_, id, _), DSDN_PASTE(duty_of_, id, _), NULL},
 static const struct dsdn_reducer DSDN_PASTE(DSDN_EVENTS_PREFIX, _, reducers)[] = {
 #include "log/each_event.h"
 };

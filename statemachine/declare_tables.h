@@ -425,7 +425,7 @@ enum {
 #define END_TABLE(name)                                                                                      \
     {NULL, {0}, 0, false, false}}, DSDN_TBF(name, _ring_desc), DSDN_TBF(name, _group_desc),                  \
      DSDN_TBF(name, _encode), DSDN_TBF(name, _restore),                                                      \
-     DSDN_TBF(name, _added), DSDN_TB(_ROWS_MOST_, name)},
+     DSDN_TBF(name, _added), DSDN_TB(_ROWS_MOST_, name), NULL},
 const struct dsdn_table_desc DSDN_PASTE(DSDN_TABLES_PREFIX, _, tables)[] = {
 #include "statemachine/each_table.h"
 };

@@ -1,9 +1,8 @@
 /* movements.h: the value that a batch moved, for statements and reports.
  *
  * A catalogue's rules call dsdn_movement_add wherever value changes hands, if state->movements is not NULL.
- * The engine adds the cause. Movements are not part of the state: no root covers them, and no outcome may
- * depend on them.  Only those of the newest batch are kept, so its header gives their sequence number and
- * time. */
+ * The engine adds the cause. Movements are not part of the state: no root covers them, and no rule may
+ * read them.  Only those of the newest batch are kept, so its header gives their sequence number and time. */
 #ifndef DSDN_STATEMACHINE_MOVEMENTS_H
 #define DSDN_STATEMACHINE_MOVEMENTS_H
 

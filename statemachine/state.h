@@ -24,6 +24,8 @@ struct dsdn_state {
     bool failed;        /* there was no memory for one of them; told when somebody asks */
     struct dsdn_movements *movements; /* takes note of the value that rules move, outside the root; NULL: nobody asked */
     struct dsdn_undo *undo;           /* what a ledger's event has changed so far (undo.h); NULL: nothing is ever undone */
+    uint8_t *old_rows;                /* the bytes of the rows in old_values, when `fingerprint` */
+    size_t old_rows_cap;
 };
 
 /* What a row was when the batch first touched it.  A key that was erased and came back is there twice. */
@@ -32,6 +34,8 @@ struct dsdn_old_value {
     uint32_t row; /* its number then */
     uint8_t key[DSDN_KEY_MAX];
     uint8_t value_hash[32]; /* when `fingerprint`; zero: it did not exist */
+    size_t row_at;          /* in old_rows */
+    uint32_t row_len;       /* 0: it did not exist */
 };
 
 /* dsdn_state_init makes the tables of table_cnt descriptors, each with room for `rows` rows. */

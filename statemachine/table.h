@@ -67,6 +67,14 @@ struct dsdn_group_desc {
     uint16_t offset; /* of the key column that holds the owner's key */
 };
 
+/* For a table that is declared at run time, as struct dsdn_dynamic_fields is for an event.  It has no references. */
+struct dsdn_dynamic_table {
+    const struct dsdn_column *columns;
+    uint32_t (*encode)(const struct dsdn_column *columns, const uint8_t *row, uint8_t *out);
+    const uint8_t *(*restore)(const struct dsdn_column *columns, const uint8_t *p, const uint8_t *end, uint8_t *row, uint32_t added);
+    uint32_t (*added)(const struct dsdn_column *columns, const uint8_t *row);
+};
+
 struct dsdn_table_desc {
     uint16_t id;         /* in role roots, checkpoints and proofs; never reused */
     uint16_t role;       /* role id */
@@ -88,7 +96,32 @@ struct dsdn_table_desc {
     /* How many added columns the value of a row has: up to the last that is not at its default. */
     uint32_t (*added)(const void *row);
     uint32_t most; /* rows that it can have: no batch needs room for more.  0: no bound */
+    const struct dsdn_dynamic_table *dynamic;
 };
+
+static inline const struct dsdn_column *dsdn_table_columns(const struct dsdn_table_desc *desc)
+{
+    return desc->dynamic ? desc->dynamic->columns : desc->columns();
+}
+
+static inline uint32_t dsdn_row_encode(const struct dsdn_table_desc *desc, const struct dsdn_state *s, const void *row, uint8_t *out,
+                                       const uint32_t *const *ranks)
+{
+    if (!desc->dynamic) return desc->encode(s, row, out, ranks);
+    return desc->dynamic->encode(desc->dynamic->columns, (const uint8_t *)row, out);
+}
+
+static inline const uint8_t *dsdn_row_restore(const struct dsdn_table_desc *desc, const uint8_t *p, const uint8_t *end, void *row,
+                                              const uint32_t *limits, uint32_t added)
+{
+    if (!desc->dynamic) return desc->restore(p, end, row, limits, added);
+    return desc->dynamic->restore(desc->dynamic->columns, p, end, (uint8_t *)row, added);
+}
+
+static inline uint32_t dsdn_row_added(const struct dsdn_table_desc *desc, const void *row)
+{
+    return desc->dynamic ? desc->dynamic->added(desc->dynamic->columns, (const uint8_t *)row) : desc->added(row);
+}
 
 enum {
     DSDN_PAGES_SLOTS,

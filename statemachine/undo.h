@@ -1,8 +1,11 @@
 /* undo.h: all or nothing, for ledgers that record their rules (rules.h).
  *
  * The engine takes back every write of an event that is not OK, and of a deadline or migration that fails.
- * Rules do nothing for that.  A deadline that failed does not fire again.  In an atomic transaction, the
- * first event that is not OK keeps its outcome, and all others are UNDONE. */
+ * Rules do nothing for that.  In an atomic transaction, the first event that is not OK keeps its outcome, and
+ * all others are UNDONE.
+ *
+ * Under strict rules, a rule also fails if its movements do not explain its balances, and a deadline that
+ * failed is kept until the next upgrade.  Under others it does not fire again. */
 #ifndef DSDN_STATEMACHINE_UNDO_H
 #define DSDN_STATEMACHINE_UNDO_H
 
@@ -39,8 +42,15 @@ struct dsdn_rule_fault {
     uint32_t number;                             /* as in struct dsdn_step */
     uint8_t deadline[dsdn_sys_KEY_LEN_deadline]; /* its key */
     enum dsdn_rule_code code;
-    char function[96], detail[160];
+    char function[96], detail[192];
+    bool unbalanced; /* the rule ran to its end, and strict books refused it */
+    bool kept;       /* the deadline fires again after the next upgrade */
 };
+
+/* A kept deadline stays in its table with this added to its clock, so that it is never due. */
+#define DSDN_CLOCK_KEPT 128u
+/* Counts them, up to `limit`. */
+uint32_t dsdn_deadlines_kept(const struct dsdn_state *s, uint32_t limit);
 
 /* The calls of dsdn_rule_fail in the newest batch, in their order, valid until the engine runs another rule.
  */

@@ -68,11 +68,11 @@ static int check_index(const struct dsdn_table_desc *t, const struct dsdn_index_
     uint32_t len = t->key_len;
     for (uint32_t i = 0; i < index->column_cnt; i++) {
         if (i == sizeof index->columns || index->columns[i] >= column_cnt ||
-            !width_of(&t->columns()[index->columns[i]]))
+            !width_of(&dsdn_table_columns(t)[index->columns[i]]))
             return WRONG("the index %s of table %s needs up to %zu column numbers from 0 to %u, and none of "
                          "a COL_REFS",
                          index->name, t->name, sizeof index->columns, column_cnt - 1);
-        len += width_of(&t->columns()[index->columns[i]]);
+        len += width_of(&dsdn_table_columns(t)[index->columns[i]]);
     }
     if (len <= 2 * DSDN_KEY_MAX) return DSDN_OK;
     return WRONG("the index %s and the key of table %s have %u bytes; the limit is %u", index->name, t->name,
@@ -82,7 +82,7 @@ static int check_index(const struct dsdn_table_desc *t, const struct dsdn_index_
 static int check_columns(const struct dsdn_table_desc *t, struct dsdn_error *error)
 {
     uint32_t cnt = 0;
-    for (const struct dsdn_column *c = t->columns(); c->name; c++, cnt++) {
+    for (const struct dsdn_column *c = dsdn_table_columns(t); c->name; c++, cnt++) {
         if (cnt ? c->key && !c[-1].key : !c->key)
             return WRONG("the table %s must begin with its KEY lines", t->name);
         if ((c->kind == DSDN_COLUMN_str || c->kind == DSDN_COLUMN_bytes) && (!c->max || c->max > UINT8_MAX))
@@ -125,7 +125,7 @@ static int check_deadlines(const struct dsdn_catalogue *c, struct dsdn_error *er
     for (const struct dsdn_deadline_kind *d = c->deadlines; d->name; d++) {
         const struct dsdn_deadline_kind *first = c->deadlines;
         while (first->kind != d->kind) first++;
-        if (first != d || !d->fire || !d->doc)
+        if (first != d || !(d->fire || c->dynamic) || !d->doc)
             return WRONG("the deadline %s needs a .kind of its own, a .doc and a .fire", d->name);
     }
     return DSDN_OK;
@@ -137,6 +137,11 @@ static int check_ledger(const struct dsdn_catalogue *c, struct dsdn_error *error
     const struct dsdn_event_desc *all = c->events->events;
     if (!DSDN_RULES_NUMBER(c->version) || c->version != DSDN_RULES(DSDN_RULES_NUMBER(c->version)))
         return WRONG("DSDN_DEFINE_CATALOGUE needs .version = DSDN_RULES(N), with N from 1 on");
+    const uint16_t strict = DSDN_RULES_NUMBER(c->strict_since);
+    if (c->strict_since && (!strict || c->strict_since != DSDN_RULES(strict) || c->strict_since > c->version))
+        return WRONG(".strict_since must be DSDN_RULES(N), with N from 1 to the catalogue's own rules");
+    if (c->strict_since && c->bookkeeping && (c->fees || c->charge))
+        return WRONG("strict books cannot have .fees or .charge, which change balances outside of any rule");
     for (const struct dsdn_event_desc *e = all; e < all + c->events->event_cnt; e++) {
         bool built_in = e < all + DSDN_LEDGER_EVENTS;
         if (!built_in && (e->type >> 8 == FAMILY_SYSTEM || e->type >> 8 == FAMILY_UPGRADE))
@@ -155,13 +160,14 @@ int catalogue_validate(const struct dsdn_catalogue *c, struct dsdn_error *error)
 {
     if (!c->name || !c->events || !c->reducers || (c->table_cnt && !c->tables))
         return WRONG("a catalogue needs a name, events, reducers and tables");
+    if (c->strict_since && !dsdn_is_ledger(c)) return WRONG(".strict_since needs DSDN_DEFINE_CATALOGUE");
     int rc = check_name(c->name, error);
     if (!rc && dsdn_is_ledger(c)) rc = check_ledger(c, error);
     if (!rc) rc = check_events(c, error);
     if (!rc) rc = check_codes(c, error);
     if (!rc) rc = check_deadlines(c, error);
     for (const struct dsdn_invariant *i = c->invariants; !rc && i && i->name; i++)
-        if (!i->doc || !i->holds) rc = WRONG("the invariant %s needs a .doc and a .holds", i->name);
+        if (!i->doc || !(i->holds || c->dynamic)) rc = WRONG("the invariant %s needs a .doc and a .holds", i->name);
     for (uint32_t i = 0; !rc && i < c->table_cnt; i++) rc = check_columns(&c->tables[i], error);
     if (!rc) rc = dsdn_bookkeeping_validate(c, error);
     return rc ? rc : check_tables(c, error);

@@ -59,7 +59,7 @@ int event_json(struct dsdn_text *t, const struct shown *e, struct dsdn_error *er
     dsdn_text_key(t, "payload");
     size_t begin = t->len;
     int rc = dsdn_json_write_payload(t, e->desc, e->seen.version, e->seen.payload, e->seen.len, error);
-    if (!rc) names_member(t, begin, t->len, &(struct described){.fields = e->desc->fields()});
+    if (!rc) names_member(t, begin, t->len, &(struct described){.fields = dsdn_event_fields(e->desc)});
     return rc;
 }
 

@@ -88,7 +88,7 @@ static int cells_for_people(struct dsdn_text *text, const struct shown *e, struc
     struct dsdn_text named;
     dsdn_text_init(&named, text->max, 0);
     names_people(&named, text->bytes + cells[5].at, cells[5].len,
-                 &(struct described){.fields = e->desc->fields()});
+                 &(struct described){.fields = dsdn_event_fields(e->desc)});
     cells[5].at = text->len;
     cells[5].len = named.len;
     dsdn_text_put(text, named.bytes, named.len);

@@ -119,7 +119,7 @@ static bool is_number(const struct dsdn_column *column)
 static struct dsdn_cell row_key_cell(struct dsdn_text *text, const struct dsdn_table_desc *table,
                                      const uint8_t *key)
 {
-    const struct dsdn_column *first = table->columns();
+    const struct dsdn_column *first = dsdn_table_columns(table);
     if (first->max == table->key_len && is_number(first)) {
         uint64_t number = 0;
         for (uint32_t i = 0; i < table->key_len; i++) number = number << 8 | key[i];

@@ -78,7 +78,7 @@ static const struct {
 uint32_t records_fields(const struct dsdn_table_desc *desc, struct field fields[DSDN_CELLS_MAX])
 {
     uint32_t cnt = 0;
-    for (const struct dsdn_column *c = desc->columns(); c->name && cnt < DSDN_CELLS_MAX; c++) {
+    for (const struct dsdn_column *c = dsdn_table_columns(desc); c->name && cnt < DSDN_CELLS_MAX; c++) {
         unsigned width = kinds[c->kind].width, name = (unsigned)strlen(c->name);
         struct dsdn_view is;
         for (uint32_t i = 0; i < 256; i++) /* as wide as the widest name of a number */

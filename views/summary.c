@@ -207,7 +207,7 @@ static void put_number(struct sentence *s, const struct dsdn_field *f, const cha
 
 static const struct dsdn_field *field_named(const struct sentence *s, const char *name)
 {
-    const struct dsdn_field *f = s->e->desc->fields();
+    const struct dsdn_field *f = dsdn_event_fields(s->e->desc);
     while (f->name && !is(f->name, name)) f++;
     return f;
 }

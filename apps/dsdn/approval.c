@@ -59,7 +59,7 @@ static int show_fields(const struct dsdn_event_desc *desc, const struct dsdn_dra
     if (!rc) rc = dsdn_text_status(&t, error);
     if (!rc) rc = dsdn_json_load(&document, t.bytes, t.len, error);
     if (!rc) {
-        for (const struct dsdn_field *f = desc->fields(); !rc && f->name; f++)
+        for (const struct dsdn_field *f = dsdn_event_fields(desc); !rc && f->name; f++)
             rc = show_field(f, json_object_get(document.root, f->name), error);
         dsdn_json_unload(&document);
     }

@@ -65,7 +65,7 @@ static bool explain_event(const char *name)
         const struct dsdn_event_desc *d = &catalogues[c].catalogue->events->events[index];
         printf("%s: event 0x%04X, version %u, family %s, catalogue %s\n  %s\n  author: %s\n", d->name,
                d->type, d->version, d->family, catalogues[c].catalogue->name, d->doc, d->author_doc);
-        for (const struct dsdn_field *f = d->fields(); f->name; f++)
+        for (const struct dsdn_field *f = dsdn_event_fields(d); f->name; f++)
             printf("  %-20s %-9s %s\n", f->name, dsdn_kinds[f->kind].name, f->doc);
         any = true;
     }
@@ -74,7 +74,7 @@ static bool explain_event(const char *name)
 
 static void print_columns(const struct dsdn_table_desc *const *tables, const struct dsdn_table_desc *table)
 {
-    for (const struct dsdn_column *c = table->columns(); c->name; c++) {
+    for (const struct dsdn_column *c = dsdn_table_columns(table); c->name; c++) {
         printf("  %-20s %-9s %s%s", c->name, column_kind_name(c->kind), c->key ? "(key) " : "", c->doc);
         if (c->kind == DSDN_COLUMN_ref || c->kind == DSDN_COLUMN_opt_ref || c->kind == DSDN_COLUMN_refs)
             printf(" (see table %s)", tables[c->target]->name);

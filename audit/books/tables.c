@@ -80,7 +80,7 @@ static int put_event_view(struct writer *w, const struct dsdn_event_desc *event,
         t,
         "CREATE VIEW IF NOT EXISTS \"events_of_%s\" AS SELECT seq, bundle, event, time_ms, author, outcome",
         event->name);
-    for (const struct dsdn_field *f = event->fields(); f->name; f++) {
+    for (const struct dsdn_field *f = dsdn_event_fields(event); f->name; f++) {
         const bool is_amount = dsdn_kinds[f->kind].form == DSDN_FORM_AMOUNT;
         const bool is_quoted = is_amount || dsdn_kinds[f->kind].form == DSDN_FORM_DECIMAL;
         dsdn_text_format(t, ", json_extract(payload, '$.%s%s')%s AS \"%s\"", f->name,

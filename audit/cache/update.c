@@ -105,7 +105,7 @@ static void add_version(struct update *u, const struct dsdn_table *t, const uint
         len += dsdn_sys_KEY_LEN_deadline;
     }
     if (row != DSDN_NO_ROW) {
-        v.len = (uint16_t)desc->encode(t->state, dsdn_row_at(t, row, desc->row_size), out + len, NULL);
+        v.len = (uint16_t)dsdn_row_encode(desc, t->state, dsdn_row_at(t, row, desc->row_size), out + len, NULL);
         len += v.len;
     }
     memcpy(out, &v, sizeof v);

@@ -20,11 +20,13 @@ bool invariants_due(const struct dsdn_state *state)
     return sequence % stride == 0;
 }
 
-bool invariant_holds(const struct dsdn_invariant *invariant, const struct dsdn_state *state,
-                     const struct dsdn_genesis *genesis, char detail[INVARIANT_DETAIL_CAP])
+bool invariant_holds(const struct dsdn_catalogue *catalogue, const struct dsdn_invariant *invariant,
+                     const struct dsdn_state *state, const struct dsdn_genesis *genesis,
+                     char detail[INVARIANT_DETAIL_CAP])
 {
     *detail = 0;
-    bool holds = invariant->holds(state, &genesis->event, detail, INVARIANT_DETAIL_CAP);
+    bool holds =
+        dsdn_invariant_holds(catalogue, invariant, state, &genesis->event, detail, INVARIANT_DETAIL_CAP);
     detail[dsdn_shown(detail, strnlen(detail, INVARIANT_DETAIL_CAP - 1))] = 0;
     return holds;
 }
@@ -52,7 +54,9 @@ int invariants_check(const struct dsdn_engine *engine, const struct dsdn_genesis
     const uint64_t next = dsdn_head(state)->sequence;
     char detail[INVARIANT_DETAIL_CAP];
     const struct dsdn_invariant *broken = dsdn_engine_rules(engine)->invariants;
-    while (broken && broken->name && invariant_holds(broken, state, genesis, detail)) broken++;
+    while (broken && broken->name &&
+           invariant_holds(dsdn_engine_rules(engine), broken, state, genesis, detail))
+        broken++;
     if (!broken || !broken->name) return DSDN_OK;
 
     const char *what = *detail ? detail : broken->doc;

@@ -14,8 +14,9 @@
 bool invariants_due(const struct dsdn_state *state);
 
 /* Checks one invariant.  `detail` is safe to print. */
-bool invariant_holds(const struct dsdn_invariant *invariant, const struct dsdn_state *state,
-                     const struct dsdn_genesis *genesis, char detail[INVARIANT_DETAIL_CAP]);
+bool invariant_holds(const struct dsdn_catalogue *catalogue, const struct dsdn_invariant *invariant,
+                     const struct dsdn_state *state, const struct dsdn_genesis *genesis,
+                     char detail[INVARIANT_DETAIL_CAP]);
 
 /* INVARIANT names the first that does not hold.  They are known to have held before batch `suspect`. */
 int invariants_check(const struct dsdn_engine *engine, const struct dsdn_genesis *genesis, uint64_t suspect,

@@ -19,7 +19,7 @@ int dsdn_event_decode(const struct dsdn_event_desc *desc, uint8_t version, const
 {
     if (version == 0 || version > desc->version)
         return dsdn_fail(error, DSDN_E_MALFORMED, "%s has no version %u", desc->name, version);
-    if (!desc->decode(payload, payload + len, version, event))
+    if (!dsdn_event_try_decode(desc, payload, payload + len, version, event))
         return dsdn_fail(error, DSDN_E_MALFORMED, "the payload of %s v%u (%u bytes) is not canonical",
                          desc->name, version, len);
     return DSDN_OK;
@@ -63,7 +63,7 @@ static bool items_valid(const struct dsdn_field *f, const struct dsdn_list *list
         return true;
     }
     for (uint32_t i = 0; i < list->count; i++)
-        if (!(p = f->record->decode(p, end, item))) return false;
+        if (!(p = dsdn_record_decode(f->record, p, end, item))) return false;
     return p == end;
 }
 
@@ -130,7 +130,7 @@ int dsdn_event_encode(const struct dsdn_event_desc *desc, uint8_t version, const
                       size_t cap, uint32_t *len, struct dsdn_error *error)
 {
     const char *bad = NULL;
-    uint8_t *end = dsdn_fields_encode(desc->fields(), version, event, out, out + cap, &bad);
+    uint8_t *end = dsdn_fields_encode(dsdn_event_fields(desc), version, event, out, out + cap, &bad);
     if (!end)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "field %s of %s is out of bounds or does not fit %zu bytes",
                          bad, desc->name, cap);

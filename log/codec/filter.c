@@ -185,7 +185,7 @@ static bool compile_payload(struct parser *s, struct test *t, const char *field_
     bool any = false;
     for (uint32_t e = 0; e < s->table->event_cnt; e++) {
         t->fields[e] = NULL;
-        for (const struct dsdn_field *f = s->table->events[e].fields(); f->name; f++) {
+        for (const struct dsdn_field *f = dsdn_event_fields(&s->table->events[e]); f->name; f++) {
             dsdn_guess_offer(&guess, f->name);
             if (strcmp(f->name, field_name) != 0) continue;
             const char *why = mismatch(f, t->op, &t->value);
@@ -349,7 +349,7 @@ static bool compile_test(struct parser *s, const char *name, const char *name_at
     }
     /* A field without "payload." is the likeliest slip. */
     for (uint32_t e = 0; e < s->table->event_cnt; e++)
-        for (const struct dsdn_field *f = s->table->events[e].fields(); f->name; f++)
+        for (const struct dsdn_field *f = dsdn_event_fields(&s->table->events[e]); f->name; f++)
             if (strcmp(f->name, name) == 0)
                 return fail(s, name_at, "no field %.64s; did you mean payload.%s?", name, name);
     return fail_unknown(s, name_at, "no field", &guess);

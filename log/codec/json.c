@@ -291,8 +291,8 @@ static void write_list(struct dsdn_text *t, const struct dsdn_field *f, const st
     for (uint32_t i = 0; i < list->count && !t->failed; i++) {
         if (f->kind != DSDN_K_list) {
             dsdn_text_hex(t, p + (size_t)32 * i, 32);
-        } else if ((p = f->record->decode(p, end, &item))) {
-            write_fields(t, f->record->fields(), UINT8_MAX, &item);
+        } else if ((p = dsdn_record_decode(f->record, p, end, &item))) {
+            write_fields(t, dsdn_record_fields(f->record), UINT8_MAX, &item);
         } else {
             break;
         }
@@ -366,7 +366,7 @@ int dsdn_json_write_payload(struct dsdn_text *t, const struct dsdn_event_desc *d
     union dsdn_decoded event;
     int rc = dsdn_event_decode(desc, version, payload, len, &event, error);
     if (rc) return rc;
-    write_fields(t, desc->fields(), version, &event);
+    write_fields(t, dsdn_event_fields(desc), version, &event);
     return dsdn_text_status(t, error);
 }
 
@@ -382,7 +382,7 @@ int dsdn_json_write_event(struct dsdn_text *t, const struct dsdn_event_desc *des
     dsdn_text_key(t, "version");
     dsdn_text_u64(t, version);
     dsdn_text_key(t, "payload");
-    write_fields(t, desc->fields(), version, &event);
+    write_fields(t, dsdn_event_fields(desc), version, &event);
     dsdn_text_close(t, '}');
     return dsdn_text_status(t, error);
 }

@@ -147,7 +147,7 @@ static bool read_list(struct reader *r, const struct dsdn_field *f, json_t *v, c
     for (struct path item = {path, NULL, 0}; item.index < count; item.index++) {
         json_t *one = json_array_get(v, item.index);
         if (f->kind == DSDN_K_list) {
-            if (!read_fields(r, f->record->fields(), UINT8_MAX, one, &item)) return false;
+            if (!read_fields(r, dsdn_record_fields(f->record), UINT8_MAX, one, &item)) return false;
             continue;
         }
         if (!read_hex(r, 32, one, &item)) return false;
@@ -227,7 +227,7 @@ static int read_payload(const struct dsdn_event_desc *desc, uint8_t version, jso
 {
     struct reader r = {out, out + cap, error, 0};
     struct path root = {NULL, "payload", 0};
-    if (!read_fields(&r, desc->fields(), version, value, &root)) return r.code;
+    if (!read_fields(&r, dsdn_event_fields(desc), version, value, &root)) return r.code;
     *len = (uint32_t)(r.out - out);
     return DSDN_OK;
 }

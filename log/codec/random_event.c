@@ -179,7 +179,7 @@ static struct extent extent_of(const struct dsdn_field *f)
     case DSDN_FORM_BYTES: return (struct extent){1, DSDN_VARINT_MAX + f->max};
     case DSDN_FORM_HASHES: return (struct extent){1, DSDN_VARINT_MAX + (uint64_t)f->max * 32};
     case DSDN_FORM_RECORDS:
-        return (struct extent){1, DSDN_VARINT_MAX + f->max * extent_all(f->record->fields(), UINT8_MAX).most};
+        return (struct extent){1, DSDN_VARINT_MAX + f->max * extent_all(dsdn_record_fields(f->record), UINT8_MAX).most};
     default: return (struct extent){kind->optional ? 1 : kind->width, (uint64_t)kind->width + kind->optional};
     }
 }
@@ -199,7 +199,7 @@ static uint8_t *put_field(struct dsdn_random *r, const struct dsdn_field *f, uin
     }
     uint64_t item = 1, most = room > DSDN_VARINT_MAX ? room - DSDN_VARINT_MAX : 0; /* of lengths and counts */
     if (kind->form == DSDN_FORM_HASHES) item = 32;
-    if (kind->form == DSDN_FORM_RECORDS) item = extent_all(f->record->fields(), UINT8_MAX).most;
+    if (kind->form == DSDN_FORM_RECORDS) item = extent_all(dsdn_record_fields(f->record), UINT8_MAX).most;
     most = most / item < f->max ? most / item : f->max;
     switch (kind->form) {
     case DSDN_FORM_NUMBER:
@@ -236,7 +236,7 @@ static uint8_t *put_field(struct dsdn_random *r, const struct dsdn_field *f, uin
         uint32_t count = length(r, most);
         out = dsdn_varint_put(out, count);
         for (uint32_t i = 0; i < count; i++)
-            out = put_fields(r, f->record->fields(), UINT8_MAX, out, room_end);
+            out = put_fields(r, dsdn_record_fields(f->record), UINT8_MAX, out, room_end);
         return out;
     }
     }
@@ -260,10 +260,10 @@ int dsdn_random_payload(struct dsdn_random *r, const struct dsdn_event_desc *des
                         uint8_t *out, size_t cap, uint32_t *len, struct dsdn_error *error)
 {
     if (cap > UINT32_MAX) cap = UINT32_MAX;
-    uint64_t least = extent_all(desc->fields(), version).least;
+    uint64_t least = extent_all(dsdn_event_fields(desc), version).least;
     if (cap < least)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "%s v%u needs %llu bytes, %zu are given", desc->name,
                          version, (unsigned long long)least, cap);
-    *len = (uint32_t)(put_fields(r, desc->fields(), version, out, out + cap) - out);
+    *len = (uint32_t)(put_fields(r, dsdn_event_fields(desc), version, out, out + cap) - out);
     return DSDN_OK;
 }

@@ -40,7 +40,7 @@ void world_event(struct generator *g, const struct author *author, int event, co
     uint32_t rows[DSDN_STATE_TABLES_MAX] = {0};
     if (reducer->embedded) op.embedded = forged ? DSDN_EMBEDDED_BAD : DSDN_EMBEDDED_GOOD;
     world(g);
-    if (!g->rc && !reducer->prepare(&op, &s->hash_key, rows))
+    if (!g->rc && !dsdn_reducer_prepare(reducer, &op, &s->hash_key, rows))
         g->rc = dsdn_fail(g->error, DSDN_E_MALFORMED, "a generated %s is not canonical", desc->name);
     dsdn_catalogue.fees->rows(s, 0, 1, rows); /* what no INSERTS line declares, such as the contracts of an offer */
     for (uint32_t t = 0; !g->rc && t < s->table_cnt; t++)

@@ -135,7 +135,7 @@ static bool genuine(const struct generator *g, int event, const uint8_t *payload
     const struct dsdn_reducer *reducer = &dsdn_catalogue.reducers[event];
     struct dsdn_embedded declared;
     return !reducer->embedded ||
-           (reducer->embedded(payload, len, version_of(g, &dsdn_event_table.events[event]), &declared) &&
+           (dsdn_reducer_embedded(reducer, payload, len, version_of(g, &dsdn_event_table.events[event]), &declared) &&
             dsdn_equal32(declared.key, key->public_key));
 }
 

@@ -53,7 +53,7 @@ static bool decode(struct dsdn_proposed action, struct decoded *d)
 
 static bool has_approvals(const struct decoded *d)
 {
-    const struct dsdn_field *last = dsdn_event_table.events[d->event].fields();
+    const struct dsdn_field *last = dsdn_event_fields(&dsdn_event_table.events[d->event]);
     struct dsdn_list approvals;
     while (last[1].name) last++;
     memcpy(&approvals, d->any + last->offset, sizeof approvals);

@@ -69,7 +69,7 @@ static void write_fields(struct dsdn_text *t, const struct dsdn_field *fields, u
         write_flag(t, "optional", kind->optional);
         if (kind->form == DSDN_FORM_NUMBER) dsdn_text_member_u64(t, "max", dsdn_field_max(f));
         if (!kind->width && kind->form != DSDN_FORM_AMOUNT) dsdn_text_member_u64(t, "max", f->max);
-        if (kind->form == DSDN_FORM_RECORDS) write_fields(t, f->record->fields(), UINT8_MAX);
+        if (kind->form == DSDN_FORM_RECORDS) write_fields(t, dsdn_record_fields(f->record), UINT8_MAX);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
@@ -81,7 +81,7 @@ static void write_event(struct dsdn_text *t, const struct dsdn_event_desc *e, ui
     open_item(t, e->name, e->doc);
     dsdn_text_member_u64(t, "type", e->type);
     dsdn_text_member_u64(t, "version", version);
-    write_fields(t, e->fields(), version);
+    write_fields(t, dsdn_event_fields(e), version);
     dsdn_text_close(t, '}');
 }
 
@@ -109,7 +109,7 @@ static void write_table(struct dsdn_text *t, const struct dsdn_table_desc *table
     dsdn_text_member_u64(t, "id", table->id);
     dsdn_text_member_u64(t, "role", table->role);
     open_list(t, "columns");
-    for (const struct dsdn_column *column = table->columns(); column->name; column++) {
+    for (const struct dsdn_column *column = dsdn_table_columns(table); column->name; column++) {
         open_item(t, column->name, column->doc);
         dsdn_text_member_string(t, "kind", column_kind_name(column->kind));
         dsdn_text_member_u64(t, "max", column->max);

@@ -27,12 +27,21 @@ size_t ledger_upgrade_room(void *self, const struct dsdn_state *s)
     return DSDN_LEDGER_BUNDLE_MAX + (ledger_upgrade_due(c, s) ? c->catalogue->rules->module.len : 0);
 }
 
+static bool becomes_strict(const struct coordinator *c)
+{
+    const struct dsdn_engine *e = dsdn_follow_engine(c->follow);
+    return c->catalogue->strict_since &&
+           !dsdn_is_strict(dsdn_engine_rules(e), dsdn_head(dsdn_engine_state(e))->version);
+}
+
 int ledger_upgrade_add(const struct coordinator *c, struct dsdn_batch_builder *builder,
                        struct dsdn_error *error)
 {
     struct dsdn_buffer payload = {0};
     int rc = dsdn_rules_encode(c->catalogue, &payload, error);
     if (!rc) rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0, error);
+    if (!rc && becomes_strict(c))
+        rc = dsdn_batch_builder_event(builder, DSDN_TYPE_STRICT_ANNOUNCED, 1, (const uint8_t[]){0}, 1, error);
     if (!rc)
         rc = dsdn_batch_builder_event(builder, DSDN_TYPE_RULES_PUBLISHED, 1, payload.bytes,
                                       (uint32_t)payload.len, error);
@@ -61,13 +70,15 @@ static int keep_enumerations(const struct dsdn_catalogue *older, const struct ds
 {
     int rc = DSDN_OK;
     for (uint32_t i = 0; i < older->table_cnt && i < newer->table_cnt; i++) {
-        const struct dsdn_column *a = older->tables[i].columns(), *b = newer->tables[i].columns();
+        const struct dsdn_column *a = dsdn_table_columns(&older->tables[i]),
+                                 *b = dsdn_table_columns(&newer->tables[i]);
         for (; !rc && a->name && b->name; a++, b++)
             rc = keep_values(older->tables[i].name, a->name, a->doc, b->doc, error);
     }
     for (uint32_t i = 0; i < older->events->event_cnt && i < newer->events->event_cnt; i++) {
         const struct dsdn_event_desc *event = &older->events->events[i];
-        const struct dsdn_field *a = event->fields(), *b = newer->events->events[i].fields();
+        const struct dsdn_field *a = dsdn_event_fields(event),
+                                *b = dsdn_event_fields(&newer->events->events[i]);
         for (; !rc && a->name && b->name; a++, b++)
             rc = keep_values(event->name, a->name, a->doc, b->doc, error);
     }
@@ -159,7 +170,7 @@ static int check_invariants(const struct coordinator *c, const struct dsdn_state
 {
     for (const struct dsdn_invariant *i = c->catalogue->invariants; i && i->name; i++) {
         char detail[160] = "";
-        if (!i->holds(s, &c->genesis.event, detail, sizeof detail))
+        if (!dsdn_invariant_holds(c->catalogue, i, s, &c->genesis.event, detail, sizeof detail))
             return dsdn_fail(
                 error, DSDN_E_CATALOGUE,
                 "rules %u were not published, because the ledger's rows would break their invariant "

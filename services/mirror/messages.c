@@ -100,7 +100,7 @@ static int send_row(struct publisher *p, uint32_t table, const uint8_t *key, str
     } else {
         size_t begin = p->body.len;
         dsdn_row_json(&p->body, s, table, row);
-        names_row(&p->body, begin, t->desc->columns());
+        names_row(&p->body, begin, dsdn_table_columns(t->desc));
     }
     if (too_large(p)) {
         open_row(p, t->desc, key, scratch);

@@ -69,7 +69,7 @@ void dsdn_audit_mirror_offer(struct dsdn_audit_mirror *m, struct dsdn_outbox *ou
 bool dsdn_audit_entry_read(const struct dsdn_op *op, struct dsdn_audit_entry *entry)
 {
     struct dsdn_ev_audit_record_posted e;
-    if (!dsdn_event_table.events[dsdn_EVENT_audit_record_posted].decode(op->payload, op->payload + op->len, op->version, &e) ||
+    if (!dsdn_event_try_decode(&dsdn_event_table.events[dsdn_EVENT_audit_record_posted], op->payload, op->payload + op->len, op->version, &e) ||
         memcmp(e.ref, REF_TAG, AT_FIRST_BATCH) != 0)
         return false;
     *entry = (struct dsdn_audit_entry){.first_batch = dsdn_load64_be(e.ref + AT_FIRST_BATCH),

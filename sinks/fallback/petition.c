@@ -9,7 +9,7 @@ enum { ENTRY_LEN = 32 + 64, FRAME_MOST = 2 + 1 + 5 };
 
 struct dsdn_list *dsdn_petition_approvals(uint32_t event, void *fields)
 {
-    for (const struct dsdn_field *f = dsdn_event_table.events[event].fields(); f->name; f++)
+    for (const struct dsdn_field *f = dsdn_event_fields(&dsdn_event_table.events[event]); f->name; f++)
         if (strcmp(f->name, "approvals") == 0)
             return (struct dsdn_list *)(void *)((uint8_t *)fields + f->offset);
     return NULL;

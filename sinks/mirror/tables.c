@@ -41,7 +41,7 @@ static int find_names(struct dsdn_mirror_column *c, struct dsdn_error *error)
 static int type_of_reference(struct dsdn_mirror_column *c, const struct dsdn_table_desc *target,
                              struct dsdn_error *error)
 {
-    const struct dsdn_column *key = target->columns();
+    const struct dsdn_column *key = dsdn_table_columns(target);
     if (key[1].name && key[1].key)
         return dsdn_fail(error, DSDN_E_USAGE, "%s refers to %s, whose key has several columns", c->of->name,
                          target->name);
@@ -57,7 +57,7 @@ static int describe(struct dsdn_mirror_table *t, const struct dsdn_table_desc *c
                     struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    for (const struct dsdn_column *of = t->desc->columns(); !rc && of->name; of++) {
+    for (const struct dsdn_column *of = dsdn_table_columns(t->desc); !rc && of->name; of++) {
         if (t->column_cnt == DSDN_MIRROR_COLUMNS)
             return dsdn_fail(error, DSDN_E_USAGE, "table %s has too many columns", t->desc->name);
         struct dsdn_mirror_column *c = &t->columns[t->column_cnt++];

@@ -42,7 +42,7 @@ static bool is_approvals(const struct dsdn_field *f)
 static bool each_place(const struct dsdn_draft *d, const struct dsdn_draft_event *e, place_fn *one, void *self)
 {
     const struct dsdn_event_desc *desc = desc_of(d, e);
-    const struct dsdn_field *fields = desc->fields();
+    const struct dsdn_field *fields = dsdn_event_fields(desc);
     union dsdn_decoded event;
     if (dsdn_event_decode(desc, e->version, e->payload, e->len, &event, NULL)) return true;
     for (const struct dsdn_field *f = fields; f->name; f++) {
@@ -231,7 +231,7 @@ static void put_value(struct dsdn_text *t, const json_t *value)
 
 static const struct dsdn_field *field_named(const struct dsdn_event_desc *desc, const char *name)
 {
-    const struct dsdn_field *f = desc->fields();
+    const struct dsdn_field *f = dsdn_event_fields(desc);
     while (f->name && strcmp(f->name, name) != 0) f++;
     return f->name ? f : NULL;
 }
@@ -240,7 +240,7 @@ static const struct dsdn_field *field_named(const struct dsdn_event_desc *desc, 
 static bool is_written_before(const struct dsdn_event_desc *desc, uint8_t version, const json_t *payload)
 {
     bool adds = false;
-    for (const struct dsdn_field *f = desc->fields(); f->name; f++) {
+    for (const struct dsdn_field *f = dsdn_event_fields(desc); f->name; f++) {
         if (f->since != version) continue;
         if (json_object_get(payload, f->name)) return false;
         adds = true;
@@ -289,7 +289,7 @@ static void complete_event(struct dsdn_text *t, const struct dsdn_catalogue *c, 
             dsdn_text_key(t, member);
             if (!f || !is_approvals(f) || !put_approvers(t, is)) put_value(t, is);
         }
-        for (const struct dsdn_field *f = desc->fields(); f->name; f++)
+        for (const struct dsdn_field *f = dsdn_event_fields(desc); f->name; f++)
             if (f->kind == DSDN_K_sig && !json_object_get(payload, f->name)) {
                 dsdn_text_key(t, f->name);
                 put_zeros(t, 64);

@@ -156,8 +156,7 @@ enum dsdn_pool_answer pool_judge_nonce(const struct dsdn_state *s, const uint8_t
 static bool author_unknown(const struct dsdn_pool *pool, const struct dsdn_state *s, const uint8_t author[32])
 {
     const struct dsdn_catalogue *catalogue = pool->options.catalogue;
-    return dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0) && catalogue->admits &&
-           catalogue->admits(s, author) != DSDN_OUTCOME_OK;
+    return dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0) && dsdn_catalogue_admits(catalogue, s, author) != DSDN_OUTCOME_OK;
 }
 
 /* How long the rate limit takes to pay off so many bytes. */

@@ -10,7 +10,7 @@
 static uint32_t first_columns(const struct dsdn_table_desc *desc)
 {
     uint32_t cnt = 0;
-    for (const struct dsdn_column *c = desc->columns(); c->name; c++) cnt += !c->key && !c->added;
+    for (const struct dsdn_column *c = dsdn_table_columns(desc); c->name; c++) cnt += !c->key && !c->added;
     return cnt;
 }
 
@@ -22,10 +22,10 @@ static int convert_rows(uint32_t table, uint32_t columns, struct dsdn_view block
     _Alignas(uint64_t) uint8_t row[DSDN_VALUE_MAX], value[DSDN_VALUE_MAX];
     for (struct bytes_in in = rows_in(blocks); rows_more(&in);) {
         memset(row, 0, desc->row_size);
-        in.at = desc->restore(in.at, in.end, row, NULL, columns - first_columns(desc));
+        in.at = dsdn_row_restore(desc, in.at, in.end, row, NULL, columns - first_columns(desc));
         if (!in.at)
             return dsdn_fail(error, DSDN_E_MALFORMED, "table %s of the checkpoint is damaged", desc->name);
-        rows_put_entry(out, table, (struct rows_entry){row, {value, desc->encode(NULL, row, value, NULL)}});
+        rows_put_entry(out, table, (struct rows_entry){row, {value, dsdn_row_encode(desc, NULL, row, value, NULL)}});
     }
     return rows_status(out, error);
 }

@@ -53,7 +53,7 @@ bool rows_decode(uint32_t table, struct rows_entry entry, rows_resolve *resolve,
     struct decoder d = {rows_in(entry.value), resolve, user, row};
     memset(row, 0, desc->row_size);
     memcpy(row, entry.key, desc->key_len);
-    for (const struct dsdn_column *c = desc->columns(); c->name; c++) {
+    for (const struct dsdn_column *c = dsdn_table_columns(desc); c->name; c++) {
         if (c->kind == DSDN_COLUMN_opt_ref) dsdn_store32(d.row + c->offset, DSDN_NO_ROW);
         if (!c->key && (!c->added || rows_more(&d.in))) read_column(&d, c);
     }

@@ -90,7 +90,7 @@ bool rows_get_entry(struct bytes_in *in, uint32_t table, struct rows_entry *entr
 struct rows_entry rows_entry_of(const struct dsdn_table *t, uint32_t row, uint8_t value[DSDN_VALUE_MAX])
 {
     const uint8_t *key = dsdn_row_at(t, row, t->row_size);
-    return (struct rows_entry){key, {value, t->desc->encode(t->state, key, value, NULL)}};
+    return (struct rows_entry){key, {value, dsdn_row_encode(t->desc, t->state, key, value, NULL)}};
 }
 
 void rows_merge(struct rows_out *out, uint32_t table, struct dsdn_view rows, struct dsdn_view changes)

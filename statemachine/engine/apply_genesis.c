@@ -139,6 +139,7 @@ int dsdn_engine_genesis(struct dsdn_engine *e, const uint8_t *bytes, size_t len,
             struct dsdn_context c = {.state = s,
                                      .time_ms = genesis.event.genesis_time,
                                      .genesis = genesis.hash,
+                                     .reducers = e->catalogue->reducers,
                                      .version = dsdn_head(s)->version,
                                      .has_primary = dsdn_head(s)->has_primary};
             rc = e->catalogue->genesis(&c, &genesis.event, error);

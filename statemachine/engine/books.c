@@ -6,6 +6,7 @@
 #include "statemachine/engine/guard.h"
 #include "statemachine/engine/reducer_check.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -24,7 +25,7 @@ static bool resolve(const struct dsdn_catalogue *catalogue, const struct dsdn_ba
     for (uint32_t i = 0; balance->column && balance->kind.name && i < catalogue->table_cnt; i++) {
         const struct dsdn_table_desc *desc = &catalogue->tables[i];
         if (strcmp(desc->name, balance->table) != 0) continue;
-        const struct dsdn_column *column = desc->columns();
+        const struct dsdn_column *column = dsdn_table_columns(desc);
         while (column->name && strcmp(column->name, balance->column) != 0) column++;
         *out = (struct dsdn_balance_column){&balance->kind, desc, DSDN_SYSTEM_TABLES + i, column->offset};
         return column->name && !column->key && column->kind == DSDN_COLUMN_u64 &&
@@ -57,10 +58,34 @@ int dsdn_ledger_books_init(struct dsdn_ledger_books *books, const struct dsdn_ca
                            struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    books->cnt = 0;
+    books->cnt = books->declared_cnt = books->binding_cnt = 0;
     if (!catalogue->bookkeeping) return rc;
     for (const struct dsdn_balance *b = catalogue->bookkeeping->balances; !rc && b && b->table; b++)
         rc = add_column(books, catalogue, b, error);
+    return rc;
+}
+
+static bool begins_with(const struct dsdn_ledger_books *books, const struct dsdn_ledger_books *first)
+{
+    for (uint32_t i = 0; i < first->cnt; i++)
+        if (i == books->cnt || books->columns[i].table != first->columns[i].table ||
+            books->columns[i].offset != first->columns[i].offset)
+            return false;
+    return true;
+}
+
+int dsdn_ledger_books_follow(struct dsdn_ledger_books *books, const struct dsdn_engine *e, uint64_t version,
+                             struct dsdn_error *error)
+{
+    struct dsdn_ledger_books newest;
+    int rc = dsdn_ledger_books_init(books, e->catalogue, error);
+    const uint32_t declared = books->cnt;
+    if (!rc && dsdn_engine_books(e) != e->catalogue) {
+        rc = dsdn_ledger_books_init(&newest, dsdn_engine_books(e), error);
+        if (!rc && begins_with(&newest, books)) *books = newest;
+    }
+    books->declared_cnt = declared;
+    books->binding_cnt = declared && version >= e->catalogue->bookkeeping->since ? declared : 0;
     return rc;
 }
 
@@ -146,7 +171,8 @@ void dsdn_moved(struct dsdn_context *c, uint32_t from, const void *from_key, uin
     if (!c->state->movements || !c->state->undo) return;
     const struct dsdn_ledger_books *books = &dsdn_guard_of(c->state)->books;
     const bool mints = from == DSDN_OUTSIDE, burns = to == DSDN_OUTSIDE;
-    if ((!mints && from >= books->cnt) || (!burns && to >= books->cnt) || (mints && burns)) return;
+    if ((!mints && from >= books->declared_cnt) || (!burns && to >= books->declared_cnt) || (mints && burns))
+        return;
     const struct dsdn_holder source = mints ? issuance : dsdn_balance_holder(&books->columns[from], from_key);
     const struct dsdn_holder target = burns ? burned : dsdn_balance_holder(&books->columns[to], to_key);
     dsdn_movement_add(c->state->movements, &source, &target, amount,
@@ -182,13 +208,13 @@ static void list_terms(const struct dsdn_state *s)
 {
     size_t cnt;
     const struct dsdn_write *writes = dsdn_undo_writes(s->undo, &cnt);
-    for (size_t i = 0; i < cnt; i++) {
+    for (size_t i = s->undo->marked; i < cnt; i++) {
         const struct dsdn_table *t = writes[i].table;
         if (!writes[i].is_first) continue;
         if (writes[i].kind != DSDN_WRITE_INSERT) add_row(s, t, s->undo->rows.bytes + writes[i].before, -1);
         if (dsdn_table_live(t, writes[i].row)) add_row(s, t, dsdn_row_at(t, writes[i].row, t->row_size), 1);
     }
-    for (size_t i = dsdn_guard_of(s)->first_movement; i < s->movements->cnt; i++) {
+    for (size_t i = dsdn_guard_of(s)->reconciled; i < s->movements->cnt; i++) {
         const struct dsdn_movement *m = &s->movements->list[i];
         add_term(s, m->from, 1, m->amount);
         add_term(s, m->to, -1, m->amount);
@@ -210,8 +236,31 @@ static void add_unexplained(struct dsdn_movements *m, const struct dsdn_holder *
                           left > UINT64_MAX ? UINT64_MAX : (uint64_t)left, unexplained);
 }
 
-void dsdn_ledger_books_reconcile(const struct dsdn_state *s)
+static const struct dsdn_holder *affected_by(const struct dsdn_movement *m)
 {
+    return m->from.kind == unknown.kind ? &m->to : &m->from;
+}
+
+/* NULL unless the movement is a breach. */
+static const struct dsdn_balance_column *breached_column(const struct dsdn_state *s,
+                                                         const struct dsdn_movement *m)
+{
+    const struct dsdn_ledger_books *books = &dsdn_guard_of(s)->books;
+    for (uint32_t i = 0; m->reason == unexplained && i < books->binding_cnt; i++)
+        if (books->columns[i].kind == affected_by(m)->kind) return &books->columns[i];
+    return NULL;
+}
+
+static const struct dsdn_movement *breach_from(const struct dsdn_state *s, size_t first)
+{
+    for (size_t i = first; i < s->movements->cnt; i++)
+        if (breached_column(s, &s->movements->list[i])) return &s->movements->list[i];
+    return NULL;
+}
+
+const struct dsdn_movement *dsdn_ledger_books_reconcile(const struct dsdn_state *s)
+{
+    const size_t declared = s->movements->cnt;
     struct dsdn_buffer *buffer = &dsdn_guard_of(s)->terms;
     buffer->len = 0;
     list_terms(s);
@@ -224,47 +273,45 @@ void dsdn_ledger_books_reconcile(const struct dsdn_state *s)
         else
             add_unexplained(s->movements, &terms[i].holder, terms[i].units);
     }
+    dsdn_undo_mark(s->undo);
+    dsdn_guard_of(s)->reconciled = s->movements->cnt;
+    return breach_from(s, declared);
 }
 
-static void describe(const struct dsdn_state *s, const struct dsdn_prepared *batch,
-                     const struct dsdn_movement *m, char *text, size_t cap)
+void dsdn_ledger_books_describe(const struct dsdn_state *s, const struct dsdn_movement *breach,
+                                const char *rule, char *text, size_t cap)
 {
-    char rule[DSDN_RULE_NAME_TEXT], key[2 * DSDN_BALANCE_KEY_MAX + 1];
-    const bool gained = m->from.kind == unknown.kind;
-    const struct dsdn_holder *holder = gained ? &m->to : &m->from;
-    const struct dsdn_ledger_books *books = &dsdn_guard_of(s)->books;
+    char key[2 * DSDN_BALANCE_KEY_MAX + 1];
+    const struct dsdn_holder *holder = affected_by(breach);
+    const struct dsdn_balance_column *column = breached_column(s, breach);
+    assert(column);
+    dsdn_hex_encode(dsdn_holder_key(holder), column->desc->key_len, key);
+    (void)snprintf(text, cap, "%s leaves %llu %s in %s than its movements explain, in the row %s", rule,
+                   (unsigned long long)breach->amount, holder == &breach->to ? "more" : "less",
+                   holder->kind->name, key);
+}
+
+const struct dsdn_movement *dsdn_ledger_books_breach(const struct dsdn_engine *e,
+                                                     const struct dsdn_prepared *batch,
+                                                     const struct dsdn_movement *previous, char *text,
+                                                     size_t cap)
+{
+    char rule[DSDN_RULE_NAME_TEXT];
+    const struct dsdn_state *s = dsdn_engine_state(e);
+    if (!s->undo || !s->movements) return NULL;
+    const struct dsdn_movement *m =
+        breach_from(s, previous ? (size_t)(previous - s->movements->list) + 1 : 0);
+    if (!m) return NULL;
     const enum dsdn_step_kind step = m->cause == DSDN_CAUSE_EVENT      ? DSDN_STEP_EVENT
                                      : m->cause == DSDN_CAUSE_DEADLINE ? DSDN_STEP_DEADLINE
                                                                        : DSDN_STEP_SCHEDULE;
-    uint32_t key_len = DSDN_BALANCE_KEY_MAX;
-    for (uint32_t i = 0; i < books->cnt; i++)
-        if (books->columns[i].kind == holder->kind) key_len = books->columns[i].desc->key_len;
-    dsdn_hex_encode(dsdn_holder_key(holder), key_len, key);
-    (void)snprintf(text, cap, "%s leaves %llu %s in %s than its movements explain, in the row %s",
-                   dsdn_rule_name(batch, step, m->number, rule), (unsigned long long)m->amount,
-                   gained ? "more" : "less", holder->kind->name, key);
-}
-
-static bool declares(const struct dsdn_bookkeeping *declared, const struct dsdn_holder *holder)
-{
-    for (const struct dsdn_balance *b = declared->balances; b->table; b++)
-        if (strcmp(b->kind.name, holder->kind->name) == 0) return true;
-    return false;
+    dsdn_ledger_books_describe(s, m, dsdn_rule_name(batch, step, m->number, rule), text, cap);
+    return m;
 }
 
 const struct dsdn_movement *dsdn_ledger_books_unexplained(const struct dsdn_engine *e,
                                                           const struct dsdn_prepared *batch, char *text,
                                                           size_t cap)
 {
-    const struct dsdn_state *s = dsdn_engine_state(e);
-    const struct dsdn_bookkeeping *declared = e->catalogue->bookkeeping;
-    if (!declared || !s->movements || dsdn_head(s)->version < declared->since) return NULL;
-    for (size_t i = 0; i < s->movements->cnt; i++) {
-        const struct dsdn_movement *m = &s->movements->list[i];
-        if (m->reason != unexplained || !(declares(declared, &m->from) || declares(declared, &m->to)))
-            continue;
-        describe(s, batch, m, text, cap);
-        return m;
-    }
-    return NULL;
+    return dsdn_ledger_books_breach(e, batch, NULL, text, cap);
 }

@@ -21,7 +21,7 @@ struct ckp_rows dsdn_ckp_rows(const struct dsdn_table_desc *desc, uint32_t added
         [DSDN_COLUMN_opt_ref] = 1, [DSDN_COLUMN_str] = 1,   [DSDN_COLUMN_refs] = 1,   [DSDN_COLUMN_bytes] = 1,
     };
     struct ckp_rows rows = {0, desc->key_len, desc->key_len};
-    for (const struct dsdn_column *c = desc->columns(); c->name; c++) {
+    for (const struct dsdn_column *c = dsdn_table_columns(desc); c->name; c++) {
         if (c->key || (c->added && !added)) continue;
         added -= c->added;
         uint32_t more = c->kind == DSDN_COLUMN_opt_ref                               ? 4u

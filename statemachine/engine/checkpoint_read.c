@@ -77,7 +77,7 @@ static int decode_rows(struct restore *r, const struct block *b, const uint8_t *
     bool needed = !added;
     for (uint32_t i = 0; i < b->cnt; i++, row += desc->row_size) {
         const uint8_t *start = p;
-        p = desc->restore(p, end, row, r->limits, added);
+        p = dsdn_row_restore(desc, p, end, row, r->limits, added);
         if (!p)
             return dsdn_fail_at(error, DSDN_E_MALFORMED, r->path, b->offset + (uint64_t)(start - bytes),
                                 "row %u of table %s is not canonical, or refers to a row that is not there",
@@ -86,7 +86,7 @@ static int decode_rows(struct restore *r, const struct block *b, const uint8_t *
             return dsdn_fail_at(error, DSDN_E_MALFORMED, r->path, b->offset + (uint64_t)(start - bytes),
                                 "the key of row %u of table %s does not follow that of the row before",
                                 b->first + i, desc->name);
-        needed = needed || desc->added(row) == added;
+        needed = needed || dsdn_row_added(desc, row) == added;
     }
     if (needed) __atomic_store_n(&r->needed[b->table], true, __ATOMIC_RELAXED);
     if (p != end)

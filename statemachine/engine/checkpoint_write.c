@@ -119,7 +119,7 @@ static uint32_t added_columns(const struct dsdn_table *t)
     if (dsdn_ckp_rows(t->desc, 0).columns == dsdn_ckp_rows(t->desc, UINT32_MAX).columns) return 0;
     for (uint32_t row = 0; row < t->row_end; row++) {
         if (!dsdn_table_live(t, row)) continue;
-        uint32_t its = t->desc->added(dsdn_row_at(t, row, t->desc->row_size));
+        uint32_t its = dsdn_row_added(t->desc, dsdn_row_at(t, row, t->desc->row_size));
         if (its > most) most = its;
     }
     return most;
@@ -176,10 +176,10 @@ static uint32_t encode_block(struct writer *w, uint32_t place, uint32_t first, u
         const uint8_t *row = order->rows + (size_t)rows[i] * desc->row_size;
         memcpy(out, row, desc->key_len);
         out += desc->key_len;
-        out += desc->encode(w->state, row, out, (const uint32_t *const *)w->ranks);
+        out += dsdn_row_encode(desc, w->state, row, out, (const uint32_t *const *)w->ranks);
         if (!added) continue;
-        if (desc->added(row) != its) { /* mostly that of the row before */
-            its = desc->added(row);
+        if (dsdn_row_added(desc, row) != its) { /* mostly that of the row before */
+            its = dsdn_row_added(desc, row);
             gap = dsdn_ckp_rows(desc, added).least - dsdn_ckp_rows(desc, its).least;
         }
         memset(out, 0, gap); /* columns at their defaults that other rows have */

@@ -1,9 +1,12 @@
 /* deadline.c: deadlines and height schedules (protocol.md, sections 10 and 11). */
 #include "statemachine/engine/engine_internal.h"
 #include "statemachine/engine/guard.h"
+#include "statemachine/engine/hooks.h"
 #include "statemachine/engine/rule_watch.h"
 #include "statemachine/rules.h"
 #include "statemachine/state/sparse.h"
+
+#include <assert.h>
 
 #define SUBJECT_LEN 72u
 #define ROUND_FUEL  100000000u
@@ -87,17 +90,40 @@ void dsdn_deadline_make(struct dsdn_context *c, enum dsdn_clock clock, uint64_t 
     dsdn_table_prefetch_slot(&c->state->tables[dsdn_sys_TABLE_deadline], out->hash);
 }
 
+static bool keeps_failed(const struct dsdn_state *s)
+{
+    return s->undo && dsdn_guard_of(s)->is_strict;
+}
+
+static bool drop_kept(struct dsdn_state *s, const struct dsdn_deadline *d)
+{
+    struct dsdn_deadline kept = *d;
+    kept.key[0] |= DSDN_CLOCK_KEPT;
+    const uint32_t row = dsdn_sys_deadline_find(s, kept.key);
+    if (row != DSDN_NO_ROW) dsdn_sys_deadline_erase(s, row);
+    return row != DSDN_NO_ROW;
+}
+
+/* Takes the room of the row that was just erased.  A deadline is never both scheduled and kept. */
+static void put_on_clock(struct dsdn_state *s, struct dsdn_sys_row_deadline erased, unsigned clock)
+{
+    erased.clock[0] = (uint8_t)clock;
+    assert(dsdn_sys_deadline_find(s, (const uint8_t *)&erased) == DSDN_NO_ROW);
+    dsdn_sys_deadline_insert(s, (const uint8_t *)&erased);
+}
+
 void dsdn_deadline_put(struct dsdn_context *c, const struct dsdn_deadline *d)
 {
-    if (dsdn_sys_deadline_find_hashed(c->state, d->key, d->hash) == DSDN_NO_ROW)
-        dsdn_sys_deadline_insert_hashed(c->state, d->key, d->hash);
+    if (dsdn_sys_deadline_find_hashed(c->state, d->key, d->hash) != DSDN_NO_ROW) return;
+    if (keeps_failed(c->state)) drop_kept(c->state, d);
+    dsdn_sys_deadline_insert_hashed(c->state, d->key, d->hash);
 }
 
 bool dsdn_deadline_drop(struct dsdn_context *c, const struct dsdn_deadline *d)
 {
     uint32_t row = dsdn_sys_deadline_find_hashed(c->state, d->key, d->hash);
     if (row != DSDN_NO_ROW) dsdn_table_erase_hashed(&c->state->tables[dsdn_sys_TABLE_deadline], row, d->hash);
-    return row != DSDN_NO_ROW;
+    return row != DSDN_NO_ROW || (keeps_failed(c->state) && drop_kept(c->state, d));
 }
 
 void dsdn_deadline_set(struct dsdn_context *c, enum dsdn_clock clock, uint64_t due, uint16_t kind,
@@ -166,6 +192,27 @@ uint32_t dsdn_deadlines_due(const struct dsdn_state *s, const struct dsdn_tick *
     return due;
 }
 
+uint32_t dsdn_deadlines_kept(const struct dsdn_state *s, uint32_t limit)
+{
+    uint32_t kept = 0;
+    for (uint8_t clock = DSDN_CLOCK_KEPT; clock <= DSDN_CLOCK_KEPT + DSDN_CLOCK_TIME; clock++) {
+        struct due_rows w = due_rows(s, clock, UINT64_MAX);
+        while (kept < limit && due_next(&w) != DSDN_NO_ROW) kept++;
+    }
+    return kept;
+}
+
+void dsdn_deadlines_revive(struct dsdn_state *s)
+{
+    for (uint8_t clock = DSDN_CLOCK_KEPT; clock <= DSDN_CLOCK_KEPT + DSDN_CLOCK_TIME; clock++)
+        for (uint32_t row; (row = first_due(s, clock, UINT64_MAX)) != DSDN_NO_ROW;) {
+            const struct dsdn_sys_row_deadline kept = *dsdn_sys_deadline_at(s, row);
+            dsdn_sys_deadline_erase(s, row);
+            put_on_clock(s, kept, clock - DSDN_CLOCK_KEPT);
+            dsdn_state_settle(s);
+        }
+}
+
 void dsdn_deadlines_list_inserts(struct dsdn_engine *e)
 {
     uint32_t most[UINT8_MAX + 1] = {0};
@@ -209,16 +256,19 @@ static uint32_t tell_ahead(const struct dsdn_engine *e, uint8_t clock, uint64_t 
     return cnt;
 }
 
-static void fire(struct dsdn_context *c, const struct dsdn_deadline_kind *kind, const struct dsdn_sys_row_deadline *due)
+static void fire(const struct dsdn_catalogue *catalogue, struct dsdn_context *c, const struct dsdn_deadline_kind *kind,
+                 const struct dsdn_sys_row_deadline *due)
 {
     DSDN_RULE_BEGINS(.step = DSDN_STEP_DEADLINE, .context = c, .deadline = kind, .subject = due->subject);
     if (!c->state->undo) {
-        kind->fire(c, due->subject);
+        dsdn_hook_fire(catalogue, kind, c, due->subject);
         return;
     }
     dsdn_guard_begin(c, DSDN_STEP_DEADLINE, kind->kind, (const uint8_t *)due);
-    if (!c->state->undo->lost) kind->fire(c, due->subject);
-    dsdn_guard_end(c, DSDN_OUTCOME_OK);
+    if (!c->state->undo->lost) dsdn_hook_fire(catalogue, kind, c, due->subject);
+    dsdn_guard_end(c, dsdn_guard_check(c, kind->name, DSDN_OUTCOME_OK));
+    const bool was_undone = dsdn_guard_of(c->state)->has_failed && !c->state->undo->lost;
+    if (was_undone && keeps_failed(c->state)) put_on_clock(c->state, *due, due->clock[0] + DSDN_CLOCK_KEPT);
 }
 
 static inline void fire_row(struct dsdn_engine *e, struct dsdn_context *c, uint32_t row)
@@ -228,7 +278,7 @@ static inline void fire_row(struct dsdn_engine *e, struct dsdn_context *c, uint3
     uint16_t number = (uint16_t)(fired.kind[0] << 8 | fired.kind[1]);
     dsdn_sys_deadline_erase(s, row);
     for (const struct dsdn_deadline_kind *k = e->catalogue->deadlines; k && k->name; k++)
-        if (k->kind == number) fire(c, k, &fired);
+        if (k->kind == number) fire(e->catalogue, c, k, &fired);
     dsdn_moved_by(s, DSDN_CAUSE_DEADLINE, number);
     dsdn_state_settle(s);
     dsdn_engine_tell(e, DSDN_STEP_DEADLINE, number, (const uint8_t *)&fired);

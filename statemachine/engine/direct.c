@@ -102,11 +102,12 @@ static int read_events(const struct dsdn_catalogue *c, const struct dsdn_bundle 
         if (rc) return rc;
         int event = dsdn_event_find(c->events, frame.type);
         if (unrecorded && frame.type >= DSDN_TYPE_ATOMIC && frame.type <= DSDN_TYPE_RULES_PUBLISHED) event = -1;
+        if (frame.type == DSDN_TYPE_STRICT_ANNOUNCED && dsdn_is_ledger(c)) event = -1; /* as for release 0.3.0 */
         if (event < 0 || !frame.version || frame.version > c->events->events[event].version)
             return dsdn_fail(error, DSDN_E_TYPE_DISABLED, "event type 0x%04x version %u is not known",
                              frame.type, frame.version);
         op = (struct dsdn_op){.payload = frame.payload, .len = frame.len, .version = frame.version};
-        if (!c->reducers[event].prepare(&op, &any, reserve))
+        if (!dsdn_reducer_prepare(&c->reducers[event], &op, &any, reserve))
             return dsdn_fail(error, DSDN_E_MALFORMED, "the payload of %s v%u (%u bytes) is not canonical",
                              c->events->events[event].name, frame.version, frame.len);
         uint64_t its = dsdn_event_since(&c->events->events[event], frame.version);
@@ -375,7 +376,7 @@ static enum place place_v1(struct choice *c, const struct dsdn_direct *d)
 static enum place place_v2(struct choice *c, const struct dsdn_direct *d)
 {
     const struct dsdn_state *s = &c->e->state;
-    if ((c->e->catalogue->admits && c->e->catalogue->admits(s, d->author)) || !sound(c, d)) return NO_TRACE;
+    if (dsdn_catalogue_admits(c->e->catalogue, s, d->author) || !sound(c, d)) return NO_TRACE;
     struct tally_slot *of_nonce = tally_of(&c->nonces, d->author, d->nonce);
     struct tally_slot *of_height = tally_of(&c->heights, d->author, d->height);
     struct tally_slot *author = tally_of(&c->authors, d->author, 0);

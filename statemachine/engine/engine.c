@@ -3,6 +3,8 @@
 #include "log/hash.h"
 #include "log/sign.h"
 #include "statemachine/engine/guard.h"
+#include "statemachine/engine/hooks.h"
+#include "statemachine/engine/meter.h"
 #include "statemachine/engine/prepare_parts.h"
 #include "statemachine/engine/rule_watch.h"
 #include "statemachine/ledger.h"
@@ -135,9 +137,9 @@ void dsdn_engine_seen(struct dsdn_engine *e)
 
 /* ---- applying a batch ---- */
 
-static bool migrates(const struct dsdn_migration *m, uint64_t before, uint64_t after)
+static bool revives_deadlines(const struct dsdn_engine *e, uint64_t before, uint64_t after)
 {
-    return before < m->to && m->to <= after;
+    return before != after && dsdn_is_strict(e->catalogue, after);
 }
 
 /* Room for everything a batch can add, before anything changes.  One call a table: reserving twice is no
@@ -159,8 +161,8 @@ static int reserve(struct dsdn_engine *e, const struct dsdn_prepared *p, const s
     rows[dsdn_sys_TABLE_parameter] += dsdn_schedules_rows(&e->state);
     rows[dsdn_sys_TABLE_outcome_count] += p->op_cnt; /* at worst each event is the first of its outcome */
     uint64_t before = dsdn_head(&e->state)->version, after = dsdn_version_at(&e->state, tick);
-    for (const struct dsdn_migration *m = e->catalogue->migrations; m && m->to; m++)
-        if (m->rows && migrates(m, before, after)) m->rows(&e->state, rows);
+    dsdn_hook_migration_rows(e->catalogue, &e->state, after, rows);
+    if (revives_deadlines(e, before, after)) rows[dsdn_sys_TABLE_deadline] += dsdn_deadlines_kept(&e->state, budget); /* due at once */
     if (after >= DSDN_PROTOCOL(3, 0, 0) && e->catalogue->fees) e->catalogue->fees->rows(&e->state, p->bundle_cnt, p->op_cnt, rows);
     dsdn_deadlines_rows(e, tick, budget, rows);
     int rc = DSDN_OK;
@@ -285,6 +287,7 @@ static void run_ops(struct run *r, const struct dsdn_prepared_bundle *b, uint32_
             c->op = op;
             outcome = reducers[op->event].apply(c, op->payload, op->len, op->version);
             if (s->settling) dsdn_state_settle_event(s);
+            if (s->movements) outcome = dsdn_guard_check(c, c->event->id, outcome);
             dsdn_moved_by(s, DSDN_CAUSE_EVENT, i);
         }
         r->p->outcomes[i] = outcome;
@@ -312,13 +315,15 @@ static const uint8_t nobody[32]; /* the author in bundles of the authority, and 
  *
  * A bundle that is refused for its fee keeps its nonce.  The kind is not signed, so a sequencer could otherwise cancel a direct
  * bundle by publishing it as a pool bundle first. */
-static dsdn_outcome admit(struct run *r, const struct dsdn_bundle *b, const struct dsdn_op *ops, bool *exempt)
+static dsdn_outcome admit(struct run *r, uint32_t bundle, const struct dsdn_op *ops, bool *exempt)
 {
-    const struct dsdn_catalogue *catalogue = r->e->catalogue;
+    const struct dsdn_bundle *b = &r->p->bundles[bundle].bundle;
     struct dsdn_context *c = &r->context;
     uint32_t row;
-    if (dsdn_v2(c) && catalogue->admits) {
-        dsdn_outcome known = catalogue->admits(c->state, b->author);
+    if (dsdn_v2(c)) {
+        uint64_t fuel = 0;
+        dsdn_outcome known = dsdn_hook_admits(r->e->catalogue, c->state, b->author, &fuel);
+        if (fuel) dsdn_meter_admission(c->state, r->p, bundle, fuel);
         if (known) return known;
     }
     dsdn_outcome outcome = dsdn_nonce_judge(c->state, b, c->time_ms, &row);
@@ -340,7 +345,6 @@ static void run_step(struct run *r, const struct dsdn_prepared_bundle *b, uint32
     DSDN_RULE_BEGINS(.step = DSDN_STEP_EVENT, .context = &r->context, .batch = r->p, .bundle = b, .op = op);
     run_ops(r, b, op, op + 1, fixed);
     dsdn_guard_end(&r->context, r->p->outcomes[op]);
-    dsdn_moved_by(s, DSDN_CAUSE_EVENT, op);
     if (r->e->observer || (s->undo && dsdn_guard_of(s)->undoes)) dsdn_state_settle(s);
     if (r->e->observer) r->e->observer(r->e->observer_self, s, &(struct dsdn_step){DSDN_STEP_EVENT, op, NULL, r->p->outcomes[op]});
 }
@@ -368,13 +372,13 @@ static uint32_t try_events(struct run *r, const struct dsdn_prepared_bundle *b)
     return op;
 }
 
-/* Observers and the books must see each event alone, and only what lasts.  So for them a transaction that has passed runs again. */
+/* An observer must see each event alone, and only what lasts.  So for one, a transaction that has passed runs again. */
 static void run_atomic(struct run *r, const struct dsdn_prepared_bundle *b)
 {
     const uint64_t ok = r->ok;
     uint8_t *const transcript = r->transcript;
     const uint32_t end = b->first_op + b->op_cnt, rejected = try_events(r, b);
-    if (rejected == end && !r->e->observer && !r->e->state.movements) {
+    if (rejected == end && !r->e->observer) {
         dsdn_guard_end(&r->context, DSDN_OUTCOME_OK);
         return;
     }
@@ -384,7 +388,9 @@ static void run_atomic(struct run *r, const struct dsdn_prepared_bundle *b)
     r->context.ordinal = r->context.bundle_ordinal;
     *dsdn_rule_fuel_owed(&r->context) = 0;
     const dsdn_outcome others = rejected == end ? DSDN_OUTCOME_OK : DSDN_PRECONDITION(DSDN_RULE_UNDONE);
+    dsdn_guard_of(&r->e->state)->repeats = true;
     for (uint32_t op = b->first_op; op < end; op++) run_step(r, b, op, op == rejected ? r->p->outcomes[op] : others);
+    dsdn_guard_of(&r->e->state)->repeats = false;
 }
 
 __attribute__((noinline)) static void run_stepwise(struct run *r, const struct dsdn_prepared_bundle *b, dsdn_outcome fixed)
@@ -415,7 +421,7 @@ static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
     bool exempt = false;
     if (b->bundle.kind != DSDN_BUNDLE_AUTHORITY) {
         c->author = b->bundle.author;
-        fixed = admit(r, &b->bundle, ops, &exempt);
+        fixed = admit(r, (uint32_t)(b - r->p->bundles), ops, &exempt);
         dsdn_moved_by(c->state, DSDN_CAUSE_TRANSACTION, (uint32_t)(b - r->p->bundles));
     } else if (dsdn_v3(c) && r->p->batch.header.committee_epoch != dsdn_head(c->state)->authority_epoch &&
                !r->e->catalogue->certified) {
@@ -513,6 +519,25 @@ static bool undoes(const struct dsdn_engine *e)
     return rules && rules->module.len && (rules->role == DSDN_RULES_TRIAL || !dsdn_head(&e->state)->has_primary);
 }
 
+static bool needs_guard(const struct dsdn_engine *e)
+{
+    return e->catalogue->rules || e->catalogue->bookkeeping || e->catalogue->strict_since || e->state.undo;
+}
+
+static void migrate(struct dsdn_engine *e, struct dsdn_context *c, uint64_t before)
+{
+    if (revives_deadlines(e, before, c->version)) dsdn_deadlines_revive(c->state);
+    for (const struct dsdn_migration *m = e->catalogue->migrations; m && m->to; m++) {
+        if (!dsdn_migrates(m, before, c->version)) continue;
+        dsdn_guard_begin(c, DSDN_STEP_SCHEDULE, 0, NULL);
+        DSDN_RULE_BEGINS(.step = DSDN_STEP_SCHEDULE, .context = c);
+        dsdn_hook_migrate(e->catalogue, m, c);
+        dsdn_guard_end(c, dsdn_guard_check(c, "migration", DSDN_OUTCOME_OK));
+        dsdn_moved_by(c->state, DSDN_CAUSE_MIGRATION, 0);
+        dsdn_state_settle(c->state);
+    }
+}
+
 int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsdn_error *error)
 {
     struct dsdn_state *s = &e->state;
@@ -524,7 +549,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     int rc = e->is_ledger ? dsdn_rules_adopt(e, s, dsdn_version_at(s, &tick), error) : DSDN_OK;
     if (!rc && e->is_ledger) rc = dsdn_prepare_again(p, e->catalogue, s->seed, error);
     if (!rc) rc = reserve(e, p, &tick, budget, error);
-    if (!rc && (e->catalogue->rules || e->catalogue->bookkeeping)) rc = dsdn_guard_prepare(e, error);
+    if (!rc && needs_guard(e)) rc = dsdn_guard_prepare(e, p, dsdn_version_at(s, &tick), error);
     if (rc) return dsdn_error_in(error, h->sequence), rc;
     if (s->changes) dsdn_changes_forget(s);
     if (s->movements) e->movements = (struct dsdn_movements){.list = e->movements.list, .cap = e->movements.cap};
@@ -547,15 +572,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     if (s->undo) dsdn_guard_of(s)->undoes = undoes(e);
     begin_context(&r);
     if (dsdn_v3(&r.context)) r.fees = e->catalogue->fees;
-    for (const struct dsdn_migration *m = e->catalogue->migrations; m && m->to; m++)
-        if (migrates(m, version_before, r.context.version)) {
-            dsdn_guard_begin(&r.context, DSDN_STEP_SCHEDULE, 0, NULL);
-            DSDN_RULE_BEGINS(.step = DSDN_STEP_SCHEDULE, .context = &r.context);
-            m->run(&r.context);
-            dsdn_guard_end(&r.context, DSDN_OUTCOME_OK);
-            dsdn_moved_by(s, DSDN_CAUSE_MIGRATION, 0);
-            dsdn_state_settle(s);
-        }
+    migrate(e, &r.context, version_before);
     dsdn_engine_tell(e, DSDN_STEP_SCHEDULE, 0, NULL);
     uint32_t i = 0;
     for (uint32_t k = 0; k < AHEAD_ROWS && k < p->op_cnt; k++) prefetch_rows(s, &p->ops[k]);

@@ -4,6 +4,7 @@
 
 #include "statemachine/engine.h"
 #include "statemachine/engine/excerpt.h"
+#include "statemachine/engine/print.h"
 #include "statemachine/movements.h"
 #include "statemachine/partial.h"
 
@@ -42,6 +43,8 @@ struct dsdn_engine {
     bool fingerprint_known;
     dsdn_observer *observer; /* NULL: nobody watches */
     void *observer_self;
+    dsdn_printer *print; /* NULL: nobody listens */
+    void *print_self;
     dsdn_miss_observer *missed;
     void *missed_self;
     const struct dsdn_bundle_place *places; /* NULL unless the batch is abridged */
@@ -114,6 +117,8 @@ void dsdn_deadlines_rows(const struct dsdn_engine *e, const struct dsdn_tick *ti
  * created while draining included. */
 void dsdn_deadlines_drain(struct dsdn_engine *e, struct dsdn_context *c, const struct dsdn_tick *tick,
                           uint32_t budget);
+/* dsdn_deadlines_revive puts the kept deadlines back on their clocks.  It needs no room. */
+void dsdn_deadlines_revive(struct dsdn_state *s);
 
 /* dsdn_version_at is the protocol version in force for a batch: the state's, or a scheduled one whose height
  * it reaches. */

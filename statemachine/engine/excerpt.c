@@ -22,7 +22,7 @@ static bool add_targets(const struct dsdn_table *t, const uint8_t *row, struct d
 {
     bool grew = t->group && add_row(set, t->group->owner,
                                     dsdn_state_row_of(t->state, t->group->owner, row + t->group->offset));
-    for (const struct dsdn_column *c = t->desc->columns(); c->name; c++)
+    for (const struct dsdn_column *c = dsdn_table_columns(t->desc); c->name; c++)
         for (uint32_t i = 0; i < reference_count(c, row); i++)
             grew |= add_row(set, c->target, dsdn_load32(row + c->offset + i * sizeof i));
     return grew;
@@ -56,7 +56,7 @@ static int copy_rows(const struct dsdn_table *from, const bool *wanted, struct d
 /* The references of a copied row are still row numbers of the whole state. */
 static void renumber(const struct dsdn_state *whole, const struct dsdn_table *t, uint8_t *row)
 {
-    for (const struct dsdn_column *c = t->desc->columns(); c->name; c++)
+    for (const struct dsdn_column *c = dsdn_table_columns(t->desc); c->name; c++)
         for (uint32_t i = 0; i < reference_count(c, row); i++) {
             const struct dsdn_table *target = &whole->tables[c->target];
             uint8_t *reference = row + c->offset + i * sizeof i;

@@ -2,11 +2,13 @@
 
 #include "log/typed.h"
 #include "statemachine/engine/engine_internal.h"
+#include "statemachine/engine/meter.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-int dsdn_guard_prepare(struct dsdn_engine *e, struct dsdn_error *error)
+int dsdn_guard_prepare(struct dsdn_engine *e, const struct dsdn_prepared *batch, uint64_t version,
+                       struct dsdn_error *error)
 {
     int rc = dsdn_guard_status(&e->state, error);
     if (!rc) rc = dsdn_engine_track(e, error);
@@ -16,8 +18,12 @@ int dsdn_guard_prepare(struct dsdn_engine *e, struct dsdn_error *error)
     dsdn_undo_attach(&e->state, &guard->log);
     guard->faults.len = 0;
     guard->fuel_owed = 0;
-    if (dsdn_engine_books(e)->bookkeeping) dsdn_engine_record_movements(e);
-    return dsdn_ledger_books_init(&guard->books, dsdn_engine_books(e), error);
+    guard->is_strict = dsdn_is_strict(e->catalogue, version);
+    guard->print = e->print;
+    guard->print_self = e->print_self;
+    rc = dsdn_ledger_books_follow(&guard->books, e, version, error);
+    if (guard->books.cnt) dsdn_engine_record_movements(e);
+    return rc ? rc : dsdn_meter_reset(&e->state, batch, error);
 }
 
 int dsdn_guard_status(const struct dsdn_state *s, struct dsdn_error *error)
@@ -34,6 +40,7 @@ void dsdn_guard_free(struct dsdn_state *s)
     dsdn_undo_free(&guard->log);
     dsdn_buffer_free(&guard->faults);
     dsdn_buffer_free(&guard->terms);
+    dsdn_buffer_free(&guard->fuel.counters);
     free(guard);
     s->undo = NULL;
 }
@@ -44,7 +51,8 @@ void dsdn_guard_begin(struct dsdn_context *c, enum dsdn_step_kind kind, uint32_t
     if (!guard) return;
     guard->step = (struct dsdn_step){kind, number, key, 0};
     guard->has_failed = false;
-    guard->first_movement = c->state->movements ? c->state->movements->cnt : 0;
+    guard->fuel.rule = 0;
+    guard->first_movement = guard->reconciled = c->state->movements ? c->state->movements->cnt : 0;
     dsdn_undo_begin(c->state);
 }
 
@@ -57,18 +65,43 @@ void dsdn_guard_roll_back(struct dsdn_context *c)
     memset(c->looked, 0, sizeof c->looked);
 }
 
+static bool will_undo(const struct dsdn_guard *guard, dsdn_outcome outcome)
+{
+    const bool failed =
+        guard->step.kind == DSDN_STEP_EVENT ? DSDN_OUTCOME_NUMBER(outcome) : guard->has_failed;
+    return failed && (guard->undoes || (guard->is_strict && guard->has_failed));
+}
+
+static dsdn_outcome fail_unbalanced(struct dsdn_context *c, const char *name,
+                                    const struct dsdn_movement *breach)
+{
+    struct dsdn_buffer *faults = &dsdn_guard_of(c->state)->faults;
+    const size_t at = faults->len;
+    char detail[DSDN_RULE_FAULT_TEXT];
+    dsdn_ledger_books_describe(c->state, breach, "it", detail, sizeof detail);
+    const dsdn_outcome outcome = dsdn_rule_fail(c, DSDN_RULE_TRAPPED, name, detail);
+    if (faults->len > at) ((struct dsdn_rule_fault *)(void *)(faults->bytes + at))->unbalanced = true;
+    return outcome;
+}
+
+dsdn_outcome dsdn_guard_check(struct dsdn_context *c, const char *name, dsdn_outcome outcome)
+{
+    const struct dsdn_guard *guard = dsdn_guard_of(c->state);
+    if (!guard || !guard->books.cnt || will_undo(guard, outcome)) return outcome;
+    const struct dsdn_movement *breach = dsdn_ledger_books_reconcile(c->state);
+    if (!guard->is_strict || DSDN_OUTCOME_NUMBER(outcome)) return outcome;
+    if (c->state->movements->lost) dsdn_rule_abandon(c);
+    return breach ? fail_unbalanced(c, name, breach) : outcome;
+}
+
 void dsdn_guard_end(struct dsdn_context *c, dsdn_outcome outcome)
 {
     const struct dsdn_guard *guard = dsdn_guard_of(c->state);
     if (!guard) return;
-    const bool failed =
-        guard->step.kind == DSDN_STEP_EVENT ? DSDN_OUTCOME_NUMBER(outcome) : guard->has_failed;
-    if (failed && guard->undoes) {
+    if (will_undo(guard, outcome))
         dsdn_guard_roll_back(c);
-        return;
-    }
-    dsdn_undo_commit(c->state);
-    if (guard->books.cnt) dsdn_ledger_books_reconcile(c->state);
+    else
+        dsdn_undo_commit(c->state);
 }
 
 const struct dsdn_rule_fault *dsdn_rule_failure(const struct dsdn_state *s, const struct dsdn_step *step)
@@ -106,6 +139,7 @@ dsdn_outcome dsdn_rule_fail(struct dsdn_context *c, enum dsdn_rule_code code, co
     if (!guard || !guard->log.is_open || guard->has_failed) return DSDN_PRECONDITION(code);
     struct dsdn_rule_fault fault = {.step = guard->step.kind, .number = guard->step.number, .code = code};
     if (guard->step.key) memcpy(fault.deadline, guard->step.key, sizeof fault.deadline);
+    fault.kept = guard->is_strict && fault.step == DSDN_STEP_DEADLINE;
     copy_shown(fault.function, sizeof fault.function, function);
     copy_shown(fault.detail, sizeof fault.detail, detail);
     guard->has_failed = true;

@@ -234,8 +234,10 @@ bool dsdn_backlog(const struct dsdn_state *s, const struct dsdn_header *h)
 /* The way out of a backlog for a ledger that does not record its rules yet. */
 static bool only_publishes_rules(const struct dsdn_engine *e, const struct dsdn_prepared *p)
 {
-    return e->is_ledger && p->bundle_cnt == 1 && p->op_cnt == 1 && p->bundles->bundle.kind == DSDN_BUNDLE_AUTHORITY &&
-           p->catalogue->events->events[p->ops->event].type == DSDN_TYPE_RULES_PUBLISHED;
+    if (!e->is_ledger || p->bundle_cnt != 1 || !p->op_cnt || p->bundles->bundle.kind != DSDN_BUNDLE_AUTHORITY) return false;
+    const struct dsdn_event_desc *events = p->catalogue->events->events;
+    const uint32_t markers = events[p->ops->event].type == DSDN_TYPE_STRICT_ANNOUNCED;
+    return p->op_cnt == markers + 1 && events[p->ops[markers].event].type == DSDN_TYPE_RULES_PUBLISHED;
 }
 
 /* Does the batch hold nothing but pool bundles of governance events, by authors who can govern? */

@@ -72,9 +72,9 @@ static struct dsdn_list approvals_of(const struct dsdn_event_desc *desc, const s
 {
     _Alignas(16) uint8_t event[DSDN_EVENT_STRUCT_MAX];
     struct dsdn_list list = {0};
-    for (const struct dsdn_field *f = desc->fields(); f->name; f++)
+    for (const struct dsdn_field *f = dsdn_event_fields(desc); f->name; f++)
         if (f->kind == DSDN_K_list && strcmp(f->record->name, "approval") == 0 &&
-            desc->decode(op->payload, op->payload + op->len, op->version, event))
+            dsdn_event_try_decode(desc, op->payload, op->payload + op->len, op->version, event))
             memcpy(&list, event + f->offset, sizeof list);
     /* Another catalogue may have its own record of this name. */
     return list.len == (size_t)list.count * APPROVAL_LEN ? list : (struct dsdn_list){0};

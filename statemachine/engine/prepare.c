@@ -103,7 +103,7 @@ static int prepare_bundle(struct dsdn_prepared *p, const struct dsdn_catalogue *
         uint64_t since = frame.version > 1 ? dsdn_event_since(desc, frame.version) : desc->since;
         if (since > p->since) p->since = since;
         p->takeover_cnt += fits && frame.type == TYPE_AUTHORITY_REPLACED;
-        if (!c->reducers[event].prepare(op, key, fits ? p->reserve : refused)) {
+        if (!dsdn_reducer_prepare(&c->reducers[event], op, key, fits ? p->reserve : refused)) {
             if (c->loaded) {
                 unknown(p, number, i, frame.type, frame.version);
                 continue;
@@ -113,7 +113,7 @@ static int prepare_bundle(struct dsdn_prepared *p, const struct dsdn_catalogue *
             dsdn_error_at(error, NULL, (uint64_t)(frame.payload - p->batch.bytes));
             return located(error, p, number, i);
         }
-        if (fits && c->reducers[event].embedded && (rc = note_embedded(p, p->op_cnt + i, error))) return rc;
+        if (fits && dsdn_reducer_has_embedded(&c->reducers[event]) && (rc = note_embedded(p, p->op_cnt + i, error))) return rc;
     }
     if (at != end) {
         dsdn_fail(error, DSDN_E_MALFORMED, "%zu unexpected bytes after the %u events of a bundle", (size_t)(end - at),
@@ -337,7 +337,7 @@ static bool embedded_signature(struct together *t, const struct dsdn_prepared *p
     dsdn_prepared_position(p, (uint32_t)(op - p->ops), &bundle, &index);
     const struct dsdn_bundle *b = &p->bundles[bundle].bundle;
     const struct dsdn_event_desc *desc = &c->events->events[op->event];
-    if (!c->reducers[op->event].embedded(op->payload, op->len, op->version, &signature)) return false;
+    if (!dsdn_reducer_embedded(&c->reducers[op->event], op->payload, op->len, op->version, &signature)) return false;
     uint8_t *text = t->text + t->text_len;
     size_t len = dsdn_embedded_text(desc, op->version, signature.field, p->batch.header.genesis, b->author, b->nonce,
                                     op->payload, op->len, text, sizeof t->text - t->text_len);

@@ -118,9 +118,9 @@ int dsdn_proof_make(struct dsdn_engine *e, uint32_t table, const uint8_t *key, u
 
     uint8_t *p = out->bytes + FIXED, *value = put_bytes(p, key, desc->key_len);
     p = value;
-    if (present) p += desc->encode(s, dsdn_row_at(t, row, desc->row_size), p, NULL);
+    if (present) p += dsdn_row_encode(desc, s, dsdn_row_at(t, row, desc->row_size), p, NULL);
     uint8_t *head = p;
-    p += dsdn_sys_tables[dsdn_sys_TABLE_head].encode(s, dsdn_head(s), p, NULL);
+    p += dsdn_row_encode(&dsdn_sys_tables[dsdn_sys_TABLE_head], s, dsdn_head(s), p, NULL);
     uint8_t *fixed = out->bytes;
     memcpy(fixed, magics[form - 1], 8);
     dsdn_store16(fixed + 8, desc->id);
@@ -295,7 +295,7 @@ static int read_head_row(struct reader *r, const struct dsdn_catalogue *catalogu
     row[0] = head_key[0];
     memcpy(row + 1, value, len);
     /* The head refers to no other row, so that it has one form in values and checkpoints. */
-    const uint8_t *end = row + 1 + len, *at = desc->restore(row, end, &proof->head, NULL, 0);
+    const uint8_t *end = row + 1 + len, *at = dsdn_row_restore(desc, row, end, &proof->head, NULL, 0);
     if (!at) return malformed(r, "the head row is invalid");
     int rc = catalogue ? dsdn_catalogue_version(catalogue, proof->head.version, r->error) : DSDN_OK;
     if (rc) return rc;
@@ -303,8 +303,8 @@ static int read_head_row(struct reader *r, const struct dsdn_catalogue *catalogu
                                                                     "version in the head row");
     /* How many of its added columns are there its length tells. */
     uint32_t added = 0;
-    while (at && at != end && added < len) at = desc->restore(row, end, &proof->head, NULL, ++added);
-    bool good = at == end && desc->added(&proof->head) == added && (form > 1 || !added);
+    while (at && at != end && added < len) at = dsdn_row_restore(desc, row, end, &proof->head, NULL, ++added);
+    bool good = at == end && dsdn_row_added(desc, &proof->head) == added && (form > 1 || !added);
     return good ? DSDN_OK : malformed(r, "the head row is invalid");
 }
 

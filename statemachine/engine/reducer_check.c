@@ -2,6 +2,7 @@
 
 #include "statemachine/engine/books.h"
 #include "statemachine/engine/engine_internal.h"
+#include "statemachine/engine/hooks.h"
 #include "statemachine/ledger.h"
 #include "statemachine/ordered.h"
 
@@ -118,7 +119,7 @@ static const char *damage_of(const struct dsdn_table *t, uint32_t row)
     const uint8_t *bytes = dsdn_row_at(t, row, t->row_size);
     if (dsdn_state_row_of(t->state, t->number, bytes) != row)
         return "it inserts a key that exists, or changes a key";
-    for (const struct dsdn_column *c = t->desc->columns(); c->name; c++)
+    for (const struct dsdn_column *c = dsdn_table_columns(t->desc); c->name; c++)
         if (!c->key && (c->kind == DSDN_COLUMN_str || c->kind == DSDN_COLUMN_bytes) &&
             bytes[c->count_offset] > c->max)
             return "it writes a value that is longer than its column";
@@ -146,7 +147,7 @@ static void check_event(struct check *c, const struct dsdn_step *step)
     struct dsdn_op op = c->p->ops[step->number];
     const char *name = c->e->catalogue->events->events[op.event].name;
     if (step->outcome) check_unchanged(c, name, step->outcome);
-    if (c->e->catalogue->reducers[op.event].prepare(&op, &c->e->state.hash_key, c->declared))
+    if (dsdn_reducer_prepare(&c->e->catalogue->reducers[op.event], &op, &c->e->state.hash_key, c->declared))
         check_inserts(c, "event", name, "INSERTS lines");
     check_rows(c, "event", name);
     if (c->fault->message[0]) c->fault->op = step->number;
@@ -177,8 +178,7 @@ static void declare_batch(struct check *c)
     if (fees && after >= DSDN_PROTOCOL(3, 0, 0)) fees->rows(s, c->p->bundle_cnt, c->p->op_cnt, c->shared);
     c->migrates = before != after;
     if (!c->migrates) return;
-    for (const struct dsdn_migration *m = c->e->catalogue->migrations; m && m->to; m++)
-        if (m->rows && before < m->to && m->to <= after) m->rows(s, c->declared);
+    dsdn_hook_migration_rows(c->e->catalogue, s, after, c->declared);
     c->declared[dsdn_sys_TABLE_nonce] += c->p->signed_cnt;
     c->declared[dsdn_sys_TABLE_parameter] += dsdn_schedules_rows(s);
 }
@@ -219,7 +219,7 @@ static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_st
 static void check_books(struct check *c)
 {
     const struct dsdn_movement *m =
-        dsdn_ledger_books_unexplained(c->e, c->p, c->fault->message, sizeof c->fault->message);
+        dsdn_ledger_books_breach(c->e, c->p, NULL, c->fault->message, sizeof c->fault->message);
     if (m && m->cause == DSDN_CAUSE_EVENT) c->fault->op = m->number;
 }
 

@@ -36,7 +36,7 @@ static void *hash_rows(void *argument)
             const uint8_t *row = dsdn_row_at(w->table, w->rows[from + i], desc->row_size);
             jobs[i] = (struct dsdn_sha256_job){out, NULL, 0, 0, w->vh + 32 * (size_t)(from + i)};
             *out = 3;
-            jobs[i].head_len = 1 + desc->encode(w->state, row, out + 1, NULL);
+            jobs[i].head_len = 1 + dsdn_row_encode(desc, w->state, row, out + 1, NULL);
             out += jobs[i].head_len;
             jobs[n + i] =
                 (struct dsdn_sha256_job){row, NULL, desc->key_len, 0, w->kh + 32 * (size_t)(from + i)};

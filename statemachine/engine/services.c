@@ -135,7 +135,7 @@ struct spans {
 static bool spans_find(const struct dsdn_event_desc *desc, const void *event, struct spans *spans)
 {
     spans->cnt = 0;
-    for (const struct dsdn_field *f = desc->fields(); f->name; f++) {
+    for (const struct dsdn_field *f = dsdn_event_fields(desc); f->name; f++) {
         const void *value = (const uint8_t *)event + f->offset;
         const uint8_t *p = NULL;
         if (f->kind == DSDN_K_sig || f->kind == DSDN_K_opt_sig) {
@@ -237,7 +237,7 @@ bool dsdn_embedded_valid(const struct dsdn_context *c, const char *field, const 
     struct dsdn_embedded declared;
     uint8_t digest[32];
     if (c->op && c->op->embedded != DSDN_EMBEDDED_UNCHECKED &&
-        c->reducers[c->op->event].embedded(c->payload, c->payload_len, c->event_version, &declared) &&
+        dsdn_reducer_embedded(&c->reducers[c->op->event], c->payload, c->payload_len, c->event_version, &declared) &&
         strcmp(declared.field, field) == 0 && dsdn_equal32(declared.key, key) &&
         memcmp(declared.signature, signature, 64) == 0)
         return c->op->embedded == DSDN_EMBEDDED_GOOD;

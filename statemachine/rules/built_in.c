@@ -51,6 +51,14 @@ static dsdn_outcome dsdn_built_in_reduce_dsdn_atomic(struct dsdn_context *c,
     return DSDN_OUTCOME_OK;
 }
 
+static dsdn_outcome
+dsdn_built_in_reduce_dsdn_strict_announced(struct dsdn_context *c,
+                                           const struct dsdn_built_in_ev_dsdn_strict_announced *e)
+{
+    (void)c, (void)e;
+    return DSDN_OUTCOME_OK;
+}
+
 enum {
     dsdn_built_in_TABLE_attestation = dsdn_sys_TABLE_attestation,
     dsdn_built_in_TABLE_upgrade = dsdn_sys_TABLE_upgrade

@@ -21,8 +21,8 @@ static bool same_field(const struct dsdn_field *a, const struct dsdn_field *b)
 /* A record of a WebAssembly module has no list of records. */
 static bool same_record(const struct dsdn_record_desc *older, const struct dsdn_record_desc *newer)
 {
-    const struct dsdn_field *b = newer->fields();
-    for (const struct dsdn_field *a = older->fields(); a->name; a++, b++)
+    const struct dsdn_field *b = dsdn_record_fields(newer);
+    for (const struct dsdn_field *a = dsdn_record_fields(older); a->name; a++, b++)
         if (!same_field(a, b)) return false;
     return !b->name && same_name(older->name, newer->name);
 }
@@ -33,8 +33,8 @@ static int keep_event(const struct dsdn_event_desc *older, const struct dsdn_eve
     if (!newer || older->type != newer->type || !same_name(older->name, newer->name))
         return REFUSE("the event %s must keep its type, name and place; add new events at the end",
                       older->name);
-    const struct dsdn_field *b = newer->fields();
-    for (const struct dsdn_field *a = older->fields(); a->name; a++, b++)
+    const struct dsdn_field *b = dsdn_event_fields(newer);
+    for (const struct dsdn_field *a = dsdn_event_fields(older); a->name; a++, b++)
         if (!same_field(a, b) || (a->record && !same_record(a->record, b->record)))
             return REFUSE("the field %s of the event %s must keep its name, kind, limit and place", a->name,
                           older->name);
@@ -91,8 +91,8 @@ static int keep_table(const struct dsdn_table_desc *older, const struct dsdn_tab
     if (older->role != newer->role || !same_name(older->role_name, newer->role_name) ||
         older->most != newer->most)
         return REFUSE("the table %s must keep its role, and its bound on the rows", older->name);
-    const struct dsdn_column *b = newer->columns();
-    for (const struct dsdn_column *a = older->columns(); a->name; a++, b++)
+    const struct dsdn_column *b = dsdn_table_columns(newer);
+    for (const struct dsdn_column *a = dsdn_table_columns(older); a->name; a++, b++)
         if (!same_column(a, b))
             return REFUSE("the column %s of the table %s must keep its name, kind, size and place", a->name,
                           older->name);
@@ -146,6 +146,8 @@ static int keep_balances(const struct dsdn_bookkeeping *older, const struct dsdn
 int dsdn_rules_extend(const struct dsdn_catalogue *older, const struct dsdn_catalogue *newer,
                       struct dsdn_error *error)
 {
+    if (older->strict_since && !newer->strict_since)
+        return REFUSE("strict rules must stay strict; keep strict_since");
     int rc = extend_events(older, newer, error);
     for (uint32_t i = 0; !rc && i < older->table_cnt; i++)
         rc = keep_table(&older->tables[i], i < newer->table_cnt ? &newer->tables[i] : NULL, error);

@@ -7,11 +7,12 @@
 
 /* ---- in the state ---- */
 
+/* The table's name has a suffix if the catalogue uses that name itself. */
 static bool has_records(const struct dsdn_state *s)
 {
     const struct dsdn_table *t = &s->tables[dsdn_built_in_TABLE_dsdn_rules];
     return s->table_cnt >= DSDN_LEDGER_TABLES && t->live_cnt && t->desc->id == dsdn_built_in_tables[0].id &&
-           strcmp(t->desc->name, dsdn_built_in_tables[0].name) == 0;
+           strncmp(t->desc->name, "dsdn_rules", strlen("dsdn_rules")) == 0;
 }
 
 static struct dsdn_rules_record record_at(const struct dsdn_state *s, uint32_t row)

@@ -72,7 +72,7 @@ static void key_column_text(struct dsdn_text *text, const struct dsdn_column *c,
 void dsdn_key_text(struct dsdn_text *text, const struct dsdn_table_desc *desc, const uint8_t *key)
 {
     const uint8_t *p = key;
-    for (const struct dsdn_column *c = desc->columns(); c->name && c->key; p += c->max, c++) {
+    for (const struct dsdn_column *c = dsdn_table_columns(desc); c->name && c->key; p += c->max, c++) {
         if (p != key) dsdn_text_put(text, "/", 1);
         key_column_text(text, c, p);
     }
@@ -112,7 +112,7 @@ int dsdn_key_parse(const struct dsdn_table_desc *desc, const char *text, uint8_t
 {
     const char *at = text;
     char what[128];
-    for (const struct dsdn_column *c = desc->columns(); c->name && c->key; c++) {
+    for (const struct dsdn_column *c = dsdn_table_columns(desc); c->name && c->key; c++) {
         size_t len = strcspn(at, "/");
         bool last = !c[1].name || !c[1].key, good;
         switch (kinds[c->kind].form) {
@@ -161,7 +161,7 @@ static void key_column_json(struct dsdn_text *text, const struct dsdn_column *c,
 
 void dsdn_reference_text(struct dsdn_text *text, const struct dsdn_table_desc *target, const uint8_t *key)
 {
-    const struct dsdn_column *c = target->columns();
+    const struct dsdn_column *c = dsdn_table_columns(target);
     bool single = !c[1].name || !c[1].key;
     uint32_t len = single && kinds[c->kind].form == TEXT ? text_len(key, c->max) : UINT32_MAX;
     if (len == UINT32_MAX)
@@ -232,7 +232,7 @@ int dsdn_value_check(const struct dsdn_table_desc *const *tables, uint32_t table
     const struct dsdn_table_desc *desc = tables[table];
     const uint8_t *p = value, *end = value + len;
     bool needed = true; /* the last column: no added one at its default */
-    for (const struct dsdn_column *c = desc->columns(); c->name && (!c->added || p < end); c++) {
+    for (const struct dsdn_column *c = dsdn_table_columns(desc); c->name && (!c->added || p < end); c++) {
         if (c->key) continue;
         size_t used = column_len(tables, c, p, end);
         if (!used)
@@ -251,7 +251,7 @@ int dsdn_value_json(struct dsdn_text *text, const struct dsdn_table_desc *const 
                     const uint8_t *key, const uint8_t *value, size_t len, struct dsdn_error *error)
 {
     const struct dsdn_table_desc *desc = tables[table];
-    const struct dsdn_column *columns = desc->columns();
+    const struct dsdn_column *columns = dsdn_table_columns(desc);
     const uint8_t *p = value, *end = value + len;
     int rc = dsdn_value_check(tables, table, value, len, error);
     if (rc) return rc;
@@ -277,7 +277,7 @@ void dsdn_row_json(struct dsdn_text *text, const struct dsdn_state *s, uint32_t 
     const uint8_t *bytes = dsdn_row_at(t, row, t->desc->row_size);
     uint8_t value[DSDN_VALUE_MAX];
     for (uint32_t i = 0; i < s->table_cnt; i++) descs[i] = s->tables[i].desc;
-    uint32_t len = t->desc->encode(s, bytes, value, NULL);
+    uint32_t len = dsdn_row_encode(t->desc, s, bytes, value, NULL);
     dsdn_value_json(text, descs, table, bytes, value, len, NULL); /* what we encode ourselves parses */
 }
 
@@ -347,7 +347,7 @@ uint32_t dsdn_row_cells(struct dsdn_text *text, const struct dsdn_state *s, uint
     const uint8_t *key = dsdn_row_at(t, row, t->desc->row_size);
     uint8_t value[DSDN_VALUE_MAX];
     for (uint32_t i = 0; i < s->table_cnt; i++) descs[i] = s->tables[i].desc;
-    return dsdn_value_cells(text, descs, table, key, value, t->desc->encode(s, key, value, NULL), cells);
+    return dsdn_value_cells(text, descs, table, key, value, dsdn_row_encode(t->desc, s, key, value, NULL), cells);
 }
 
 uint32_t dsdn_value_cells(struct dsdn_text *text, const struct dsdn_table_desc *const *tables, uint32_t table, const uint8_t *key,
@@ -356,7 +356,7 @@ uint32_t dsdn_value_cells(struct dsdn_text *text, const struct dsdn_table_desc *
     const uint8_t *p = value, *end = value + len;
     uint32_t cnt = 0;
     dsdn_text_clear(text);
-    for (const struct dsdn_column *c = tables[table]->columns(); c->name && cnt < DSDN_CELLS_MAX; c++) {
+    for (const struct dsdn_column *c = dsdn_table_columns(tables[table]); c->name && cnt < DSDN_CELLS_MAX; c++) {
         struct dsdn_cell *cell = &cells[cnt++];
         *cell = (struct dsdn_cell){.at = text->len};
         if (c->key) {

@@ -86,7 +86,7 @@ void dsdn_state_value_hash(const struct dsdn_state *s, uint32_t table, uint32_t 
 {
     const struct dsdn_table *t = &s->tables[table];
     uint8_t value[1 + DSDN_VALUE_MAX] = {3};
-    uint32_t len = t->desc->encode(s, dsdn_row_at(t, row, t->desc->row_size), value + 1, NULL);
+    uint32_t len = dsdn_row_encode(t->desc, s, dsdn_row_at(t, row, t->desc->row_size), value + 1, NULL);
     dsdn_sha256(value, 1 + len, out);
 }
 

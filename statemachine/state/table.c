@@ -72,7 +72,7 @@ static bool index_leads(const struct dsdn_table *t, uint32_t i)
 {
     const struct dsdn_index_desc *index = &t->desc->indexes[i];
     for (uint32_t c = 0; c < index->column_cnt; c++)
-        if (index->columns[c] != c || !t->desc->columns()[c].key) return false;
+        if (index->columns[c] != c || !dsdn_table_columns(t->desc)[c].key) return false;
     return true;
 }
 
@@ -83,7 +83,7 @@ static uint32_t index_key_plain(const struct dsdn_table *t, uint32_t i, uint32_t
     const uint8_t *bytes = dsdn_row_at(t, row, t->row_size);
     uint8_t *p = out;
     if (!(t->index_form[i] & INDEX_LEADS)) {
-        const struct dsdn_column *columns = t->desc->columns();
+        const struct dsdn_column *columns = dsdn_table_columns(t->desc);
         for (uint32_t c = 0; c < index->column_cnt; c++)
             p = index_column(&columns[index->columns[c]], bytes, p);
     }
@@ -95,7 +95,7 @@ static uint32_t index_key_plain(const struct dsdn_table *t, uint32_t i, uint32_t
  * is moved forward, to where the tree sees it without a look at the row: id[0..8) next[0..8) id[8..32) */
 static bool index_folds(const struct dsdn_table *t, uint32_t i, uint32_t len)
 {
-    const struct dsdn_column *first = &t->desc->columns()[t->desc->indexes[i].columns[0]];
+    const struct dsdn_column *first = &dsdn_table_columns(t->desc)[t->desc->indexes[i].columns[0]];
     bool id = first->kind == DSDN_COLUMN_id || first->kind == DSDN_COLUMN_hash ||
               first->kind == DSDN_COLUMN_addr;
     return id && len >= FOLDED_LEN;
@@ -130,7 +130,7 @@ static void (*const index_keys[DSDN_INDEX_MAX])(const void *, uint32_t,
 static uint32_t index_key_len(const struct dsdn_table *t, uint32_t i)
 {
     const struct dsdn_index_desc *index = &t->desc->indexes[i];
-    const struct dsdn_column *columns = t->desc->columns();
+    const struct dsdn_column *columns = dsdn_table_columns(t->desc);
     static const uint8_t zero_row[DSDN_VALUE_MAX];
     uint8_t key[2 * DSDN_KEY_MAX + 256];
     uint32_t len = t->desc->key_len;
@@ -634,8 +634,8 @@ static int widen_rows(struct dsdn_table *t, uint32_t row_size, struct dsdn_error
 /* New columns may lie in the padding of the old rows, into which native code may have copied anything. */
 static void clear_new_columns(struct dsdn_table *t, const struct dsdn_table_desc *desc)
 {
-    const struct dsdn_column *first = desc->columns();
-    for (const struct dsdn_column *c = t->desc->columns(); c->name; c++) first++;
+    const struct dsdn_column *first = dsdn_table_columns(desc);
+    for (const struct dsdn_column *c = dsdn_table_columns(t->desc); c->name; c++) first++;
     if (!first->name) return;
     uint32_t from = first->count_offset && first->count_offset < first->offset ? first->count_offset : first->offset;
     for (uint32_t row = 0; row < t->row_end; row++)

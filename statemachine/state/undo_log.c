@@ -23,7 +23,7 @@ void dsdn_undo_begin(struct dsdn_state *s)
     struct dsdn_undo *undo = s->undo;
     assert(!undo->is_open);
     undo->is_open = true;
-    undo->writes.len = undo->rows.len = 0;
+    undo->writes.len = undo->rows.len = undo->marked = 0;
     undo->old_cnt = s->old_cnt;
 }
 
@@ -55,13 +55,19 @@ void dsdn_undo_note(struct dsdn_table *t, uint32_t row, enum dsdn_write_kind kin
     if (undo->is_open && !undo->lost) undo->lost = !add_write(undo, t, row, (uint8_t)kind);
 }
 
-void dsdn_undo_commit(struct dsdn_state *s)
+void dsdn_undo_mark(struct dsdn_undo *undo)
 {
     size_t cnt;
-    const struct dsdn_write *writes = dsdn_undo_writes(s->undo, &cnt);
-    assert(s->undo->is_open);
+    const struct dsdn_write *writes = dsdn_undo_writes(undo, &cnt);
+    assert(undo->is_open);
+    for (size_t i = undo->marked; i < cnt; i++) undo->noted[writes[i].table->number].bytes[writes[i].row] = 0;
+    undo->marked = cnt;
+}
+
+void dsdn_undo_commit(struct dsdn_state *s)
+{
+    dsdn_undo_mark(s->undo);
     s->undo->is_open = false;
-    for (size_t i = 0; i < cnt; i++) s->undo->noted[writes[i].table->number].bytes[writes[i].row] = 0;
 }
 
 static void take_back(const struct dsdn_write *write, const uint8_t *before)

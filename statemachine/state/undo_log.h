@@ -4,7 +4,7 @@
  * the table's ordinary functions, so indexes, trees, journals and recorders follow by themselves.  Free rows
  * are a stack, so an erased row gets its number back, and references to it stay valid.
  *
- * However often a row is edited, at most two copies of it are kept. */
+ * However often a row is edited, at most two copies of it are kept between two marks. */
 #ifndef DSDN_STATEMACHINE_STATE_UNDO_LOG_H
 #define DSDN_STATEMACHINE_STATE_UNDO_LOG_H
 
@@ -19,7 +19,7 @@ struct dsdn_write {
     size_t before; /* where the row's bytes from before the write are in `rows` */
     uint32_t row;
     uint8_t kind;
-    bool is_first; /* of this row number */
+    bool is_first; /* of this row number since the last mark */
 };
 
 /* Zeroed before the first use. */
@@ -28,6 +28,7 @@ struct dsdn_undo {
     bool lost; /* memory ran out, so the state can be neither completed nor restored */
     struct dsdn_buffer writes, rows;
     struct dsdn_buffer noted[DSDN_STATE_TABLES_MAX]; /* by row: the kind of its last noted write, or 0 */
+    size_t marked;                                   /* writes before the last mark */
     uint32_t old_cnt;                                /* of the state, at the beginning */
 };
 
@@ -39,6 +40,8 @@ void dsdn_undo_free(struct dsdn_undo *undo);
 void dsdn_undo_begin(struct dsdn_state *s);
 void dsdn_undo_commit(struct dsdn_state *s);
 void dsdn_undo_roll_back(struct dsdn_state *s);
+/* From here on, each row is noted as if it had not been written yet.  A rollback ignores marks. */
+void dsdn_undo_mark(struct dsdn_undo *undo);
 
 void dsdn_undo_note(struct dsdn_table *t, uint32_t row, enum dsdn_write_kind kind);
 

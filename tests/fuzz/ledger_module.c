@@ -62,7 +62,8 @@ static void play(const struct dsdn_catalogue *catalogue, bool restarts, uint8_t 
         ledger_upgrade(&l);
         apply_events(&l, &random);
         if (restarts && catalogue->invariants)
-            catalogue->invariants->holds(log_state(&l.log), &l.log.genesis.event, detail, sizeof detail);
+            dsdn_invariant_holds(catalogue, catalogue->invariants, log_state(&l.log), &l.log.genesis.event,
+                                 detail, sizeof detail);
         story_root(l.log.engine, root);
     }
     check_printable(detail);

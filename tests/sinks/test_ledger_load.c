@@ -258,13 +258,13 @@ static void describe_event(const struct dsdn_event_desc *e)
 {
     *text = 0;
     APPEND(LEDGER);
-    for (const struct dsdn_field *f = e->fields(); f->name; f++) {
+    for (const struct dsdn_field *f = dsdn_event_fields(e); f->name; f++) {
         if (!f->record) continue;
         APPEND("record of_%s -;", f->name);
-        describe_fields(f->record->fields());
+        describe_fields(dsdn_record_fields(f->record));
     }
     APPEND("event 0x1E01 %d 2 1 A a a - -;", e->version);
-    describe_fields(e->fields());
+    describe_fields(dsdn_event_fields(e));
 }
 
 static void compare_payload(struct dsdn_random *random, const struct dsdn_event_desc *const descs[2],
@@ -318,7 +318,7 @@ static bool describe_table(const struct dsdn_table_desc *t)
 {
     *text = 0;
     APPEND(LEDGER "table 256 1 0 a a -;");
-    for (const struct dsdn_column *c = t->columns(); c->name; c++) {
+    for (const struct dsdn_column *c = dsdn_table_columns(t); c->name; c++) {
         const bool sized = c->kind == DSDN_COLUMN_str || c->kind == DSDN_COLUMN_bytes;
         if (c->kind > DSDN_COLUMN_height && !sized) return false;
         APPEND("column %d %d %d %s -;", c->kind, sized ? c->max : 0, c->key ? 0 : 1 + c->added, c->name);
@@ -335,13 +335,13 @@ static void compare_row(struct dsdn_random *random, const struct dsdn_table_desc
     const uint32_t added = (uint32_t)dsdn_random_below(random, 8);
     for (size_t i = 0; i < len; i++)
         stored[i] = dsdn_random_below(random, 4) ? 0 : (uint8_t)dsdn_random_below(random, 70);
-    const uint8_t *end = a->restore(stored, stored + len, rows[0], NULL, added);
-    assert_ptr_equal(b->restore(stored, stored + len, rows[1], NULL, added), end);
+    const uint8_t *end = dsdn_row_restore(a, stored, stored + len, rows[0], NULL, added);
+    assert_ptr_equal(dsdn_row_restore(b, stored, stored + len, rows[1], NULL, added), end);
     if (!end) return;
     assert_memory_equal(rows[0], rows[1], a->row_size);
-    assert_int_equal(a->added(rows[0]), b->added(rows[0]));
-    const uint32_t value_len = a->encode(NULL, rows[0], values[0], NULL);
-    assert_int_equal(b->encode(NULL, rows[0], values[1], NULL), value_len);
+    assert_int_equal(dsdn_row_added(a, rows[0]), dsdn_row_added(b, rows[0]));
+    const uint32_t value_len = dsdn_row_encode(a, NULL, rows[0], values[0], NULL);
+    assert_int_equal(dsdn_row_encode(b, NULL, rows[0], values[1], NULL), value_len);
     assert_memory_equal(values[0], values[1], value_len);
 }
 
@@ -381,19 +381,19 @@ static void preparing_counts_rows_and_finds_keys(void **unused)
     struct dsdn_embedded found;
     (void)unused;
     memset(&key, 0x5B, sizeof key);
-    assert_true(reducer->prepare(&op, &key, rows));
+    assert_true(dsdn_reducer_prepare(reducer, &op, &key, rows));
     assert_int_equal(rows[DSDN_LEDGER_TABLES], 11);
     assert_int_equal(rows[dsdn_sys_TABLE_deadline], 1);
     assert_true(op.touches == 2 && op.table[1] == DSDN_LEDGER_TABLES);
     assert_int_equal(op.hash[0], dsdn_key_hash(&key, payload + 32, 32));
     assert_int_equal(op.hash[1], dsdn_key_hash(&key, payload, 64));
-    assert_false(reducer->embedded(payload, 68, 1, &found));
-    assert_true(reducer->embedded(payload, sizeof payload, 2, &found));
+    assert_false(dsdn_reducer_embedded(reducer, payload, 68, 1, &found));
+    assert_true(dsdn_reducer_embedded(reducer, payload, sizeof payload, 2, &found));
     assert_true(found.key == payload + 32 && found.signature == payload + 68 &&
                 strcmp(found.field, "consent") == 0);
     payload[64]++;
     op.len++;
-    assert_false(reducer->prepare(&op, &key, rows));
+    assert_false(dsdn_reducer_prepare(reducer, &op, &key, rows));
     dsdn_ledger_module_free(c);
 }
 
@@ -406,25 +406,21 @@ static void describe_upgrade(int number)
            number);
 }
 
-static void modules_share_what_is_equal_and_outlive_each_other(void **unused)
+static void any_number_of_different_modules_can_be_loaded(void **unused)
 {
-    enum { RECORDS = 64, MODULES = 300 };
-    const struct dsdn_catalogue *all[MODULES], *more;
+    enum { MODULES = 600 };
+    const struct dsdn_catalogue *all[MODULES];
     (void)unused;
     for (int i = 0; i < MODULES; i++) {
-        describe_upgrade(i % RECORDS);
+        describe_upgrade(i);
         all[i] = load_text();
     }
-    describe_upgrade(RECORDS);
-    const struct dsdn_view module = module_with(schema_of(text));
-    assert_int_equal(dsdn_ledger_module_load(module.bytes, module.len, &more, NULL), DSDN_E_NO_MEMORY);
     for (int i = 0; i < MODULES; i++) {
         const struct dsdn_event_desc *own = &all[i]->events->events[DSDN_LEDGER_EVENTS];
-        assert_string_equal(own[0].fields()->name, "buyer");
-        assert_int_equal(own[1].fields()->record->fields()->max, i % RECORDS);
+        assert_string_equal(dsdn_event_fields(&own[0])->name, "buyer");
+        assert_int_equal(dsdn_record_fields(dsdn_event_fields(&own[1])->record)->max, i);
         dsdn_ledger_module_free(all[i]);
     }
-    dsdn_ledger_module_free(must_load(module));
 }
 
 static void lack_of_memory_is_no_refusal(void **unused)
@@ -451,7 +447,7 @@ int main(void)
         cmocka_unit_test(events_decode_as_compiled_ones_do),
         cmocka_unit_test(rows_have_the_layout_and_encoding_of_compiled_ones),
         cmocka_unit_test(preparing_counts_rows_and_finds_keys),
-        cmocka_unit_test(modules_share_what_is_equal_and_outlive_each_other),
+        cmocka_unit_test(any_number_of_different_modules_can_be_loaded),
         cmocka_unit_test(lack_of_memory_is_no_refusal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -163,7 +163,7 @@ static uint8_t mark_of(const struct log *l, uint32_t table, uint8_t id)
 {
     const struct dsdn_table *t = &log_state(l)->tables[table];
     uint32_t row = dsdn_table_find(t, &id, 1, t->row_size, dsdn_key_hash(&t->state->hash_key, &id, 1));
-    return row == DSDN_NO_ROW ? 0 : dsdn_row_at(t, row, t->row_size)[t->desc->columns()[1].offset];
+    return row == DSDN_NO_ROW ? 0 : dsdn_row_at(t, row, t->row_size)[dsdn_table_columns(t->desc)[1].offset];
 }
 
 static void restart(struct log *l)

@@ -310,7 +310,7 @@ static inline struct snapshot snapshot_take(const struct dsdn_state *s)
             evp_put(&h, bytes, table->desc->key_len);
             evp_end(&h, out->kh);
             h = evp_plain();
-            evp_put(&h, value, 1 + table->desc->encode(s, bytes, value + 1, NULL));
+            evp_put(&h, value, 1 + dsdn_row_encode(table->desc, s, bytes, value + 1, NULL));
             evp_end(&h, out->vh);
         }
     }

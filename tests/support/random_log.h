@@ -84,7 +84,7 @@ static inline void random_adapt(struct random_log *r, const struct dsdn_event_de
     union dsdn_decoded decoded;
     uint8_t again[RANDOM_PAYLOAD];
     assert_int_equal(dsdn_event_decode(desc, e->version, e->payload, e->len, &decoded, NULL), 0);
-    for (const struct dsdn_field *f = desc->fields(); f->name; f++) {
+    for (const struct dsdn_field *f = dsdn_event_fields(desc); f->name; f++) {
         uint64_t some = dsdn_random_next(&r->random);
         if (some % 8 == 0) continue;
         some /= 8;
@@ -123,7 +123,7 @@ static inline void random_sign(struct random_log *r, const struct dsdn_event_des
     union dsdn_decoded decoded;
     uint8_t digest[32];
     assert_int_equal(dsdn_event_decode(desc, e->version, e->payload, e->len, &decoded, NULL), 0);
-    for (const struct dsdn_field *f = desc->fields(); f->name; f++) {
+    for (const struct dsdn_field *f = dsdn_event_fields(desc); f->name; f++) {
         if (strcmp(f->name, "node_id") == 0) node = dsdn_field_pointer(f, &decoded);
         if (strcmp(f->name, "node_sig") == 0) signature = dsdn_field_pointer(f, &decoded);
     }

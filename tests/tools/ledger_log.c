@@ -79,7 +79,7 @@ static void add_event(const struct dsdn_event_table *events)
     struct values values = {0};
     must(dsdn_random_payload(&dice, desc, version, extreme, sizeof extreme, &len, &error));
     must(dsdn_event_decode(desc, version, extreme, len, event, &error));
-    for (const struct dsdn_field *field = desc->fields(); field->name; field++)
+    for (const struct dsdn_field *field = dsdn_event_fields(desc); field->name; field++)
         if (below(16)) make_plausible(field, event + field->offset, &values);
     must(dsdn_event_encode(desc, version, event, payload, sizeof payload, &len, &error));
     must(dsdn_batch_builder_event(builder, desc->type, version, payload, len, &error));

@@ -95,7 +95,7 @@ static void put_lack(struct dsdn_text *t, const struct history *h, const struct 
                      const struct lack *l)
 {
     static const char *const causes[] = {"new", "filling", "silent", "status", "removed"};
-    const struct dsdn_column *c = s->tables[dsdn_TABLE_node].desc->columns();
+    const struct dsdn_column *c = dsdn_table_columns(s->tables[dsdn_TABLE_node].desc);
     struct dsdn_view status = {NULL, 0};
     dsdn_text_member_hex(t, "chunk", history_part(h, l->span.subject)->key, 32);
     dsdn_text_member_u64(t, "live", l->live);

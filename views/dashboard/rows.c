@@ -93,7 +93,7 @@ static int put_table(const struct reader *r, uint32_t number, uint32_t point, st
     const struct row_history *h = &r->history->rows;
     uint32_t table_cnt, table = h->tables[number], at = 0;
     const struct dsdn_table_desc *const *tables = dsdn_engine_tables(r->engine, &table_cnt);
-    const struct dsdn_column *columns = tables[table]->columns();
+    const struct dsdn_column *columns = dsdn_table_columns(tables[table]);
     struct selection shown = {.key_len = tables[table]->key_len};
     int rc = DSDN_OK;
     for (const struct span *span; (span = spans_next(&h->spans[number], point, &at));) {
@@ -113,7 +113,7 @@ static int put_table(const struct reader *r, uint32_t number, uint32_t point, st
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; !rc && i < shown.cnt; i++) {
         uint8_t value[DSDN_VALUE_MAX];
-        size_t len = tables[table]->encode(dsdn_engine_state(r->engine), shown.rows[i], value, NULL);
+        size_t len = dsdn_row_encode(tables[table], dsdn_engine_state(r->engine), shown.rows[i], value, NULL);
         rc = dsdn_value_json(t, tables, table, shown.rows[i], value, len, error);
     }
     dsdn_text_close(t, ']');

@@ -116,7 +116,7 @@ static int put_rows(const struct reader *r, struct question *q, struct dsdn_erro
         dsdn_text_key(t, "row");
         size_t begin = t->len;
         dsdn_row_json(t, s, (uint32_t)number, p.rows[i]);
-        names_row(t, begin, p.table->desc->columns());
+        names_row(t, begin, dsdn_table_columns(p.table->desc));
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');

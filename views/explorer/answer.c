@@ -200,7 +200,7 @@ void put_row(const struct reply *r, const char *key, uint32_t table, uint32_t ro
     }
     size_t begin = r->t->len;
     dsdn_row_json(r->t, r->s, table, row);
-    names_row(r->t, begin, r->s->tables[table].desc->columns());
+    names_row(r->t, begin, dsdn_table_columns(r->s->tables[table].desc));
 }
 
 void put_named(const struct reply *r, const char *key, const uint8_t id[32])

@@ -104,7 +104,7 @@ static void record_event(struct explorer *e, const struct dsdn_op *op, const uin
     uint64_t number;
     if (!dsdn_zero32(author)) index_add(e->index, INDEX_EVENTS, author, ordinal);
     if (dsdn_event_decode(desc, op->version, op->payload, op->len, &event, NULL)) return;
-    for (const struct dsdn_field *f = desc->fields(); f->name; f++) {
+    for (const struct dsdn_field *f = dsdn_event_fields(desc); f->name; f++) {
         if (f->since > op->version) continue;
         if (f->kind == DSDN_K_id || f->kind == DSDN_K_addr || f->kind == DSDN_K_opt_id ||
             (e->log_only && (f->kind == DSDN_K_hash || f->kind == DSDN_K_opt_hash))) {

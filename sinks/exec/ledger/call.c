@@ -158,7 +158,8 @@ bool ledger_call_run(struct ledger_call *call)
     call->last_step = 1 + fuel_of(call); /* the step that opens a machine is free */
     wasm_run(m, call->last_step, false);
     const bool ok = judge_end(call);
-    call->fuel_owed = ok ? call->fuel_owed + m->at.step - 1 : FUEL_SHORT;
+    call->fuel_used = (ok || m->at.step < call->last_step ? m->at.step : call->last_step) - 1;
+    call->fuel_owed = ok ? call->fuel_owed + call->fuel_used : FUEL_SHORT;
     ledger_instance_return(instance, call->program, m);
     m->code = NULL;
     call->cursor = NULL;

@@ -34,6 +34,7 @@ struct ledger_call {
     uint64_t fuel_owed; /* what an event lacks of its full fuel; afterwards, with what it has used */
 
     size_t output_len;
+    uint64_t fuel_used; /* up to its end or failure */
     uint32_t result;
     enum dsdn_rule_code failure; /* 0: none */
     bool no_memory;              /* the failure is the host's, and must not become an outcome */

@@ -5,6 +5,8 @@
 #include "sinks/exec/ledger/payloads.h"
 
 #include "log/typed.h"
+#include "statemachine/engine/meter.h"
+#include "statemachine/engine/print.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -15,11 +17,11 @@ enum { REFILL_PER_EVENT = 20000, REFILL_PER_BYTE = 1000 };
 
 #define CALL_OF(m, ...) {.program = &(m)->program, .schema = &(m)->schema, __VA_ARGS__}
 
-static const struct ledger_module *module_of(const struct dsdn_context *c)
+static const struct ledger_module *module_of(const struct dsdn_reducer *reducers)
 {
     const struct ledger_module *m =
-        (const void *)((const char *)c->reducers - offsetof(struct ledger_module, reducers));
-    assert(m->catalogue.reducers == c->reducers);
+        (const void *)((const char *)reducers - offsetof(struct ledger_module, reducers));
+    assert(m->catalogue.reducers == reducers);
     return m;
 }
 
@@ -71,50 +73,72 @@ int ledger_ask_schema(struct ledger_module *m, struct dsdn_error *error)
     return ledger_schema_read(&m->schema, (struct dsdn_view){m->schema_bytes, call.output_len}, error);
 }
 
+static bool run_printing(struct ledger_call *call)
+{
+    char printed[DSDN_PRINT_MAX + 1];
+    call->output = printed;
+    call->output_cap = DSDN_PRINT_MAX;
+    const bool ok = ledger_call_run(call);
+    call->output = NULL;
+    dsdn_print_lines(call->state, printed, call->output_len);
+    return ok;
+}
+
+/* An event, deadline or migration.  Its output is what it prints. */
+static bool run_rule(struct ledger_call *call)
+{
+    const bool ok = dsdn_print_wanted(call->state) ? run_printing(call) : ledger_call_run(call);
+    dsdn_meter_rule(call->context->state, call->fuel_used);
+    return ok;
+}
+
 /* The events of a transaction share their fuel, so that its work is bounded by its size. */
 static bool run_in_transaction(struct ledger_call *call)
 {
     uint64_t *owed = dsdn_rule_fuel_owed(call->context);
     const uint64_t refill = REFILL_PER_EVENT + (uint64_t)REFILL_PER_BYTE * call->input.len;
     call->fuel_owed = *owed > refill ? *owed - refill : 0;
-    const bool ok = ledger_call_run(call);
+    const bool ok = run_rule(call);
     *owed = call->fuel_owed;
     return ok;
 }
 
 dsdn_outcome ledger_apply(struct dsdn_context *c, const uint8_t *payload, uint32_t len, uint8_t version)
 {
-    const struct ledger_module *m = module_of(c);
+    const struct ledger_module *m = module_of(c->reducers);
     const int place = dsdn_event_find(&m->event_table, c->event->type) - (int)DSDN_LEDGER_EVENTS;
     assert(place >= 0);
     const struct ledger_event *e = &m->schema.events[place];
     struct ledger_call call = CALL_OF(m, .entry = LEDGER_EVENT, .number = e->desc.type, .name = e->desc.id,
                                       .input = {payload, len}, .state = c->state, .context = c);
     union ledger_value values[LEDGER_FIELDS_MAX];
-    if (!e->inserts_per_item || ledger_event_decode(e, payload, payload + len, version, values))
+    if (!e->inserts_per_item || dsdn_event_try_decode(&e->desc, payload, payload + len, version, values))
         ledger_event_inserts(e, values, call.room);
     return run_in_transaction(&call) ? call.result : fail_rule(&call, c);
 }
 
 /* Each deadline has its full fuel.  The engine postpones the rest when their sum is too high. */
-void ledger_fire(struct dsdn_context *c, const uint8_t subject[72], uint32_t place)
+static void fire(const struct dsdn_deadline_kind *d, struct dsdn_context *c, const uint8_t subject[72])
 {
-    const struct ledger_module *m = module_of(c);
-    const struct dsdn_deadline_kind *d = &m->schema.deadlines[place];
+    const struct ledger_module *m = module_of(c->reducers);
     struct ledger_call call = CALL_OF(m, .entry = LEDGER_DEADLINE, .number = d->kind, .name = d->name,
                                       .input = {subject, SUBJECT_LEN}, .state = c->state, .context = c);
     for (size_t i = 0; i < sizeof d->insert / sizeof *d->insert; i++)
         call.room[d->insert[i].table] += d->insert[i].rows;
-    if (!ledger_call_run(&call)) fail_rule(&call, c);
+    if (!run_rule(&call)) fail_rule(&call, c);
     *dsdn_rule_fuel_owed(c) += call.fuel_owed;
 }
 
-dsdn_outcome ledger_admits(const struct ledger_module *m, const struct dsdn_state *s,
-                           const uint8_t author[32])
+static dsdn_outcome admits(const struct dsdn_catalogue *catalogue, const struct dsdn_state *s,
+                           const uint8_t author[32], uint64_t *fuel)
 {
+    const struct ledger_module *m = module_of(catalogue->reducers);
+    if (!m->schema.has_admits) return DSDN_OUTCOME_OK;
     struct ledger_call call =
         CALL_OF(m, .entry = LEDGER_ADMITS, .name = "admits", .input = {author, 32}, .state = s);
-    if (ledger_call_run(&call)) return call.result;
+    const bool answered = ledger_call_run(&call);
+    *fuel += call.fuel_used;
+    if (answered) return call.result;
     abandon_without_memory(&call);
     return DSDN_PRECONDITION(call.failure);
 }
@@ -153,25 +177,27 @@ static bool reserve_room(struct ledger_call *call)
     return true;
 }
 
-void ledger_migration_rows(const struct ledger_module *m, const struct dsdn_state *s, uint32_t *rows)
+static void migration_rows(const struct dsdn_catalogue *catalogue, const struct dsdn_migration *migration,
+                           const struct dsdn_state *s, uint32_t *rows)
 {
-    for (uint32_t place = 0; place < m->schema.migration_cnt; place++) {
-        struct ledger_call room =
-            CALL_OF(m, .entry = LEDGER_MIGRATION_ROOM, .number = place, .name = "migration", .state = s);
-        if (m->schema.migrations[place].to > dsdn_head(s)->version) ask_room(&room, rows);
-    }
+    const struct ledger_module *m = module_of(catalogue->reducers);
+    const uint32_t place = (uint32_t)(migration - m->schema.migrations);
+    struct ledger_call room =
+        CALL_OF(m, .entry = LEDGER_MIGRATION_ROOM, .number = place, .name = "migration", .state = s);
+    ask_room(&room, rows);
 }
 
-void ledger_migrate(struct dsdn_context *c, uint32_t place)
+static void migrate(const struct dsdn_migration *migration, struct dsdn_context *c)
 {
-    const struct ledger_module *m = module_of(c);
+    const struct ledger_module *m = module_of(c->reducers);
+    const uint32_t place = (uint32_t)(migration - m->schema.migrations);
     struct ledger_call room =
         CALL_OF(m, .entry = LEDGER_MIGRATION_ROOM, .number = place, .name = "migration", .state = c->state);
     struct ledger_call call = CALL_OF(m, .entry = LEDGER_MIGRATION, .number = place, .name = "migration",
                                       .state = c->state, .context = c);
     if (!ask_room(&room, call.room))
         fail_rule(&room, c);
-    else if (!reserve_room(&call) || !ledger_call_run(&call))
+    else if (!reserve_room(&call) || !run_rule(&call))
         fail_rule(&call, c);
 }
 
@@ -203,22 +229,23 @@ static int run_genesis(const struct ledger_module *m, struct dsdn_context *c, st
     return call.result ? dsdn_fail(error, DSDN_E_CATALOGUE, "%s: %s", refused, output_text(&call)) : DSDN_OK;
 }
 
-int ledger_genesis(const struct ledger_module *m, struct dsdn_context *c,
-                   const struct dsdn_ev_genesis_declared *genesis, struct dsdn_error *error)
+int ledger_genesis(struct dsdn_context *c, const struct dsdn_ev_genesis_declared *genesis,
+                   struct dsdn_error *error)
 {
     const struct dsdn_view encoded = encode_genesis(genesis);
     if (!encoded.bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a copy of the genesis");
-    const int rc = run_genesis(m, c, encoded, error);
+    const int rc = run_genesis(module_of(c->reducers), c, encoded, error);
     free((void *)encoded.bytes);
     return rc;
 }
 
 /* ---- invariants ---- */
 
-bool ledger_holds(const struct ledger_module *m, const struct dsdn_invariant *invariant,
+static bool holds(const struct dsdn_catalogue *catalogue, const struct dsdn_invariant *invariant,
                   const struct dsdn_state *s, const struct dsdn_ev_genesis_declared *genesis, char *detail,
                   size_t cap)
 {
+    const struct ledger_module *m = module_of(catalogue->reducers);
     char text[DSDN_RULE_FAULT_TEXT];
     struct ledger_call call =
         CALL_OF(m, .entry = LEDGER_INVARIANT, .number = (uint32_t)(invariant - m->schema.invariants),
@@ -231,3 +258,5 @@ bool ledger_holds(const struct ledger_module *m, const struct dsdn_invariant *in
     if (cap) detail[dsdn_shown(detail, strlen(detail))] = 0; /* it may be cut within a character */
     return ran && !call.result;
 }
+
+const struct dsdn_dynamic_rules ledger_entries = {admits, fire, migration_rows, migrate, holds};

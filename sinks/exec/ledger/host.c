@@ -148,7 +148,7 @@ static uint32_t embedded_valid(struct ledger_call *call, const uint64_t *argumen
     const uint8_t *key = ledger_readable(call, arguments[2], 32);
     const uint8_t *signature = ledger_readable(call, arguments[3], 64);
     if (!ledger_charge(call, (uint64_t)FUEL_PER_HASHED_BYTE * call->input.len)) return 0;
-    for (const struct dsdn_field *f = call->context->event->fields(); f->name; f++)
+    for (const struct dsdn_field *f = dsdn_event_fields(call->context->event); f->name; f++)
         if (wasm_named(name, f->name)) return dsdn_embedded_valid(call->context, f->name, key, signature);
     return ledger_fail(call, DSDN_RULE_TRAPPED,
                        "it checks a signature in a field that the event does not have");

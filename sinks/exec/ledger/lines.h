@@ -16,7 +16,6 @@ struct ledger_line {
         struct ledger_event *event;
         struct ledger_fields *fields; /* of an event or a record */
         struct dsdn_deadline_kind *deadline;
-        uint8_t *digest;
     } owner;
 };
 
@@ -27,7 +26,6 @@ bool ledger_has_room(struct ledger_line *l, const char *what, uint32_t cnt, uint
 bool ledger_names_differ(struct ledger_line *l, const char *name, const char *other);
 /* Later releases give such names to the built-in events and tables that they add. */
 bool ledger_not_reserved(struct ledger_line *l, const char *name);
-void ledger_digest_add(uint8_t digest[32], const uint8_t *bytes, size_t len);
 
 bool ledger_read_table(struct ledger_line *l);
 bool ledger_read_column(struct ledger_line *l);

@@ -7,7 +7,7 @@ static const uint8_t *get_list(const struct dsdn_field *f, const uint8_t *p, con
     p = dsdn_varint_get(p, end, &list->count);
     if (!p || list->count > f->max) return NULL;
     list->items = p;
-    for (uint32_t i = 0; p && i < list->count; i++) p = f->record->decode(p, end, item);
+    for (uint32_t i = 0; p && i < list->count; i++) p = dsdn_record_decode(f->record, p, end, item);
     if (p) list->len = (uint32_t)(p - list->items);
     return p;
 }
@@ -25,26 +25,15 @@ static const uint8_t *get_field(const struct dsdn_field *f, const uint8_t *p, co
     /* clang-format on */
 }
 
-static const uint8_t *get_fields(const struct ledger_fields *fields, const uint8_t *p, const uint8_t *end,
-                                 uint8_t version, union ledger_value *values)
+const uint8_t *ledger_fields_decode(const struct dsdn_field *list, const uint8_t *p, const uint8_t *end,
+                                    uint8_t version, void *out)
 {
-    for (const struct dsdn_field *f = fields->list; p && f->name; f++, values++) {
+    union ledger_value *values = out;
+    for (const struct dsdn_field *f = list; p && f->name; f++, values++) {
         memset(values, f->kind == DSDN_K_opt_u8 ? 0xFF : 0, sizeof *values); /* absent */
         if (f->since <= version) p = get_field(f, p, end, values);
     }
     return p;
-}
-
-const uint8_t *ledger_record_decode(const struct ledger_record *r, const uint8_t *p, const uint8_t *end,
-                                    union ledger_value *values)
-{
-    return get_fields(&r->fields, p, end, 1, values);
-}
-
-bool ledger_event_decode(const struct ledger_event *e, const uint8_t *p, const uint8_t *end, uint8_t version,
-                         union ledger_value *values)
-{
-    return p != end && get_fields(&e->fields, p, end, version, values) == end;
 }
 
 void ledger_event_inserts(const struct ledger_event *e, const union ledger_value *values, uint32_t *rows)
@@ -55,11 +44,13 @@ void ledger_event_inserts(const struct ledger_event *e, const union ledger_value
     }
 }
 
-bool ledger_event_prepare(const struct ledger_event *e, struct dsdn_op *op, const struct dsdn_hash_key *key,
-                          uint32_t *reserve)
+bool ledger_event_prepare(const struct dsdn_dynamic_reducer *self, struct dsdn_op *op,
+                          const struct dsdn_hash_key *key, uint32_t *reserve)
 {
+    const struct ledger_event *e = (const void *)self;
     union ledger_value values[LEDGER_FIELDS_MAX];
-    if (!ledger_event_decode(e, op->payload, op->payload + op->len, op->version, values)) return false;
+    if (!dsdn_event_try_decode(&e->desc, op->payload, op->payload + op->len, op->version, values))
+        return false;
     ledger_event_inserts(e, values, reserve);
     op->touches = (uint8_t)e->touch_cnt;
     for (uint32_t i = 0; i < e->touch_cnt; i++) {
@@ -72,11 +63,12 @@ bool ledger_event_prepare(const struct ledger_event *e, struct dsdn_op *op, cons
     return true;
 }
 
-bool ledger_event_embedded(const struct ledger_event *e, const uint8_t *payload, uint32_t len,
+bool ledger_event_embedded(const struct dsdn_dynamic_reducer *self, const uint8_t *payload, uint32_t len,
                            uint8_t version, struct dsdn_embedded *out)
 {
+    const struct ledger_event *e = (const void *)self;
     union ledger_value values[LEDGER_FIELDS_MAX];
-    if (!ledger_event_decode(e, payload, payload + len, version, values)) return false;
+    if (!dsdn_event_try_decode(&e->desc, payload, payload + len, version, values)) return false;
     *out = (struct dsdn_embedded){e->fields.list[e->signature].name, values[e->signer].bytes,
                                   values[e->signature].bytes};
     return out->signature;

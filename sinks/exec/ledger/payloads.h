@@ -5,13 +5,12 @@
 
 #include "sinks/exec/ledger/schema.h"
 
-const uint8_t *ledger_record_decode(const struct ledger_record *r, const uint8_t *p, const uint8_t *end,
-                                    union ledger_value *values);
-bool ledger_event_decode(const struct ledger_event *e, const uint8_t *p, const uint8_t *end, uint8_t version,
-                         union ledger_value *values);
-bool ledger_event_prepare(const struct ledger_event *e, struct dsdn_op *op, const struct dsdn_hash_key *key,
-                          uint32_t *reserve);
-bool ledger_event_embedded(const struct ledger_event *e, const uint8_t *payload, uint32_t len,
+/* `out` is an array of union ledger_value. */
+const uint8_t *ledger_fields_decode(const struct dsdn_field *list, const uint8_t *p, const uint8_t *end,
+                                    uint8_t version, void *out);
+bool ledger_event_prepare(const struct dsdn_dynamic_reducer *self, struct dsdn_op *op,
+                          const struct dsdn_hash_key *key, uint32_t *reserve);
+bool ledger_event_embedded(const struct dsdn_dynamic_reducer *self, const uint8_t *payload, uint32_t len,
                            uint8_t version, struct dsdn_embedded *out);
 
 /* Adds to rows[], by table of the state, what an event may insert.  It reads `values` only if

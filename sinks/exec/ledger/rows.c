@@ -22,10 +22,10 @@ static bool is_default(const struct dsdn_column *c, const uint8_t *value)
     return ledger_column_counted(c) ? !*value : memcmp(value, zeros, ledger_column_width(c)) == 0;
 }
 
-uint32_t ledger_row_encode(const struct ledger_table *t, const uint8_t *row, uint8_t *out)
+uint32_t ledger_row_encode(const struct dsdn_column *columns, const uint8_t *row, uint8_t *out)
 {
     uint32_t at = 0, len = 0;
-    for (const struct dsdn_column *c = t->columns; c->name; c++) {
+    for (const struct dsdn_column *c = columns; c->name; c++) {
         if (c->key) continue;
         const uint8_t *value = row + start_of(c);
         memcpy(out + at, value, used_of(c, value));
@@ -35,10 +35,10 @@ uint32_t ledger_row_encode(const struct ledger_table *t, const uint8_t *row, uin
     return len;
 }
 
-const uint8_t *ledger_row_restore(const struct ledger_table *t, const uint8_t *p, const uint8_t *end,
+const uint8_t *ledger_row_restore(const struct dsdn_column *columns, const uint8_t *p, const uint8_t *end,
                                   uint8_t *row, uint32_t added)
 {
-    for (const struct dsdn_column *c = t->columns; c->name && (!c->added || added); c++) {
+    for (const struct dsdn_column *c = columns; c->name && (!c->added || added); c++) {
         if (p == end) return NULL;
         const uint32_t used = used_of(c, p);
         if (used > room_of(c) || used > (size_t)(end - p)) return NULL;
@@ -49,10 +49,10 @@ const uint8_t *ledger_row_restore(const struct ledger_table *t, const uint8_t *p
     return p;
 }
 
-uint32_t ledger_row_added(const struct ledger_table *t, const uint8_t *row)
+uint32_t ledger_row_added(const struct dsdn_column *columns, const uint8_t *row)
 {
     uint32_t cnt = 0, set = 0;
-    for (const struct dsdn_column *c = t->columns; c->name; c++) {
+    for (const struct dsdn_column *c = columns; c->name; c++) {
         cnt += c->added;
         if (c->added && !is_default(c, row + start_of(c))) set = cnt;
     }

@@ -21,11 +21,11 @@ static inline uint32_t ledger_column_width(const struct dsdn_column *c)
     return c->max ? c->max : widths[c->kind];
 }
 
-/* The functions of struct dsdn_table_desc. */
-uint32_t ledger_row_encode(const struct ledger_table *t, const uint8_t *row, uint8_t *out);
-const uint8_t *ledger_row_restore(const struct ledger_table *t, const uint8_t *p, const uint8_t *end,
+/* The functions of struct dsdn_dynamic_table. */
+uint32_t ledger_row_encode(const struct dsdn_column *columns, const uint8_t *row, uint8_t *out);
+const uint8_t *ledger_row_restore(const struct dsdn_column *columns, const uint8_t *p, const uint8_t *end,
                                   uint8_t *row, uint32_t added);
-uint32_t ledger_row_added(const struct ledger_table *t, const uint8_t *row);
+uint32_t ledger_row_added(const struct dsdn_column *columns, const uint8_t *row);
 
 /* `row` may have further columns of a newer schema, which these leave alone. */
 void ledger_row_to_guest(const struct ledger_table *t, const uint8_t *row, uint8_t *guest);

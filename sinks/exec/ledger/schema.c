@@ -1,7 +1,6 @@
 /* schema.c: splits a schema into lines, and reads those that concern neither tables nor events. */
 #include "sinks/exec/ledger/lines.h"
 
-#include "log/hash.h"
 #include "log/typed.h"
 #include "statemachine/catalogue_name.h"
 #include "statemachine/undo.h"
@@ -44,14 +43,6 @@ bool ledger_not_reserved(struct ledger_line *l, const char *name)
 {
     return strncasecmp(name, "dsdn", strlen("dsdn")) != 0 ||
            ledger_refuse(l, "names that begin with dsdn are reserved");
-}
-
-void ledger_digest_add(uint8_t digest[32], const uint8_t *bytes, size_t len)
-{
-    uint8_t both[64];
-    memcpy(both, digest, 32);
-    dsdn_sha256(bytes, len, both + 32);
-    dsdn_sha256(both, sizeof both, digest);
 }
 
 static bool read_ledger(struct ledger_line *l)
@@ -137,6 +128,13 @@ static bool read_hook(struct ledger_line *l)
     return true;
 }
 
+static bool read_strict(struct ledger_line *l)
+{
+    if (l->schema->strict_since) return ledger_refuse(l, "it is declared twice");
+    l->schema->strict_since = (uint16_t)l->numbers[0];
+    return ledger_in_range(l, "the number of the first strict rules", l->numbers[0], 1, l->schema->rules);
+}
+
 /* In the order of their tags, from 1. */
 static const struct line_kind {
     const char *name;
@@ -163,6 +161,7 @@ static const struct line_kind {
     {"hook", 1, "", NULL, read_hook},
     {"books", 2, "p", NULL, ledger_read_books},
     {"balance", 0, "nn", "books", ledger_read_balance},
+    {"strict", 1, "", NULL, read_strict},
 };
 
 static bool is_name(const char *text, size_t len)
@@ -234,9 +233,7 @@ static bool read_line(struct ledger_line *l, const uint8_t **at, const uint8_t *
     } else if (!strstr(kind->belongs_to, l->owner_kind)) {
         return ledger_refuse(l, "a line `%s` must follow its %s", kind->name, kind->belongs_to);
     }
-    if (!split(l, kind, at, end) || !kind->read(l)) return false;
-    if (l->owner.digest) ledger_digest_add(l->owner.digest, start, (size_t)(*at - start));
-    return true;
+    return split(l, kind, at, end) && kind->read(l);
 }
 
 int ledger_schema_read(struct ledger_schema *schema, struct dsdn_view bytes, struct dsdn_error *error)

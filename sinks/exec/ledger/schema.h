@@ -1,7 +1,7 @@
 /* schema.h: a module's schema, read into the engine's descriptors.
  *
  * Reading checks everything that the engine takes for granted of a catalogue.  Its verdict is part of the
- * interface, so it never changes.  The descriptors get their functions later (slots.h). */
+ * interface, so it never changes.  The descriptors get their functions later (load.c). */
 #ifndef DSDN_SINKS_EXEC_LEDGER_SCHEMA_H
 #define DSDN_SINKS_EXEC_LEDGER_SCHEMA_H
 
@@ -44,10 +44,9 @@ union ledger_value {
     struct dsdn_amount amount;
 };
 
-/* A `digest` covers the lines of its table, record or event.  Equal ones share their functions. */
 struct ledger_table {
     struct dsdn_table_desc desc;
-    uint8_t digest[32];
+    struct dsdn_dynamic_table dynamic;
     uint32_t column_cnt, index_cnt;
     uint32_t guest_len; /* of a row in the module's memory */
     struct ledger_index {
@@ -66,7 +65,7 @@ struct ledger_table {
 };
 
 struct ledger_fields {
-    uint8_t digest[32];
+    struct dsdn_dynamic_fields dynamic;
     uint32_t cnt;
     struct dsdn_field list[LEDGER_FIELDS_MAX + 1];
 };
@@ -78,6 +77,7 @@ struct ledger_record {
 
 /* Tables are named by their numbers in the state, and fields by their places. */
 struct ledger_event {
+    struct dsdn_dynamic_reducer reducer; /* first, so that its functions find the rest */
     struct dsdn_event_desc desc;
     uint32_t version_cnt, insert_cnt, touch_cnt;
     bool has_signature, inserts_per_item;
@@ -96,7 +96,7 @@ struct ledger_event {
 
 struct ledger_schema {
     const char *name;
-    uint16_t rules;
+    uint16_t rules, strict_since;
     bool has_admits, has_genesis;
     uint32_t table_cnt, record_cnt, event_cnt, deadline_cnt, code_cnt, invariant_cnt, migration_cnt,
         balance_cnt;

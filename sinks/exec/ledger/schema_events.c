@@ -24,7 +24,7 @@ bool ledger_read_record(struct ledger_line *l)
     if (!ledger_has_room(l, "records", s->record_cnt, LEDGER_RECORDS_MAX)) return false;
     struct ledger_record *r = &s->records[s->record_cnt++];
     r->desc = (struct dsdn_record_desc){.name = l->texts[0], .doc = l->texts[1]};
-    l->owner = (struct ledger_owner){.fields = &r->fields, .digest = r->fields.digest};
+    l->owner = (struct ledger_owner){.fields = &r->fields};
     for (const struct ledger_record *other = s->records; other < r; other++)
         if (!ledger_names_differ(l, r->desc.name, other->desc.name)) return false;
     return true;
@@ -63,7 +63,7 @@ bool ledger_read_event(struct ledger_line *l)
                                        .doc = l->texts[4],
                                        .rows = e->rows_doc,
                                        .versions = e->versions};
-    l->owner = (struct ledger_owner){.event = e, .fields = &e->fields, .digest = e->fields.digest};
+    l->owner = (struct ledger_owner){.event = e, .fields = &e->fields};
     for (uint32_t i = 0; i < DSDN_LEDGER_EVENTS; i++)
         if (!events_differ(l, &e->desc, &dsdn_ledger_catalogue.events->events[i])) return false;
     for (const struct ledger_event *other = s->events; other < e; other++)
@@ -78,9 +78,7 @@ static bool link_record(struct ledger_line *l, struct dsdn_field *f, uint32_t nu
     if (!l->owner.event) return ledger_refuse(l, "the field %s is a list within a record", f->name);
     if (number >= l->schema->record_cnt)
         return ledger_refuse(l, "the list %s has an unknown record", f->name);
-    const struct ledger_record *record = &l->schema->records[number];
-    f->record = &record->desc;
-    ledger_digest_add(l->owner.digest, record->fields.digest, sizeof record->fields.digest);
+    f->record = &l->schema->records[number].desc;
     return true;
 }
 

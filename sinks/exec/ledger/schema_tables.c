@@ -39,7 +39,7 @@ bool ledger_read_table(struct ledger_line *l)
                                        .name = l->texts[0],
                                        .role_name = l->texts[1],
                                        .doc = l->texts[2]};
-    l->owner = (struct ledger_owner){.table = t, .digest = t->digest};
+    l->owner = (struct ledger_owner){.table = t};
     for (uint32_t i = dsdn_catalogue_tables(&dsdn_ledger_catalogue, built_in); i--;)
         if (!tables_differ(l, &t->desc, built_in[i])) return false;
     for (const struct ledger_table *other = s->tables; other < t; other++)

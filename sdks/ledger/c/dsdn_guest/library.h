@@ -6,6 +6,7 @@
 #include "dsdn_guest/host.h"
 #include "log/error.h"
 #include "log/hash.h"
+#include "statemachine/catalogue.h"
 
 #include <stdarg.h>
 
@@ -21,6 +22,19 @@ int dsdn_fail(struct dsdn_error *error, int code, const char *format, ...)
     if (error) __builtin_vsnprintf(error->message, sizeof error->message, format, arguments);
     va_end(arguments);
     return code;
+}
+
+void dsdn_print(const struct dsdn_context *c, const char *format, ...)
+{
+    char line[1024];
+    va_list arguments;
+    (void)c;
+    va_start(arguments, format);
+    __builtin_vsnprintf(line, sizeof line, format, arguments);
+    va_end(arguments);
+    size_t len = strlen(line);
+    if (len && line[len - 1] != '\n') line[len++] = '\n';
+    dsdn_host_output(line, len);
 }
 
 #pragma clang diagnostic push

@@ -25,6 +25,7 @@
 #define DSDN_LINE_HOOK      16, "n"
 #define DSDN_LINE_BOOKS     17, "nnt"
 #define DSDN_LINE_BALANCE   18, "tt"
+#define DSDN_LINE_STRICT    19, "n"
 
 static void dsdn_guest_line(uint8_t tag, const char *letters, ...)
 {
@@ -164,6 +165,7 @@ __attribute__((noinline)) static void dsdn_guest_describe(const struct dsdn_cata
 {
     const struct dsdn_bookkeeping *books = c->bookkeeping;
     dsdn_guest_line(DSDN_LINE_LEDGER, 1, dsdn_guest_rules(c->version), DSDN_STRING(DSDN_CATALOGUE));
+    if (c->strict_since) dsdn_guest_line(DSDN_LINE_STRICT, dsdn_guest_rules(c->strict_since));
     dsdn_guest_describe_tables();
     dsdn_guest_describe_events();
     dsdn_guest_describe_functions(c);

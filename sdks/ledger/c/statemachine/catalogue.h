@@ -120,7 +120,10 @@ struct dsdn_catalogue_for_webassembly {
                    struct dsdn_error *error);
     void (*genesis_rows)(const struct dsdn_ev_genesis_declared *genesis, uint32_t *rows);
     dsdn_outcome (*admits)(const struct dsdn_state *s, const uint8_t author[32]);
+    uint64_t strict_since;
 };
+
+void dsdn_print(const struct dsdn_context *c, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 enum dsdn_clock { DSDN_CLOCK_OBJECTION, DSDN_CLOCK_HEIGHT, DSDN_CLOCK_TIME };
 

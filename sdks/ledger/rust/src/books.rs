@@ -1,4 +1,4 @@
-//! Movements of value. Rules write the columns themselves, and verifiers compare those with the declared movements.
+//! Movements of value. Rules write the columns themselves, and the host compares those with the declared movements.
 
 use crate::{host, value::Writer, Table};
 use core::marker::PhantomData;

@@ -90,6 +90,12 @@ impl fmt::Write for Detail {
     }
 }
 
+/// Shows a line while a story plays this event, deadline or migration. It uses fuel everywhere.
+#[macro_export]
+macro_rules! println {
+    ($($text:tt)*) => { ::core::writeln!($crate::Detail, $($text)*) };
+}
+
 /// Answers how many rows the genesis or a migration may add, given pairs of a table's number and its rows.
 pub fn write_room(inserts: &[(u32, u32)]) {
     let place = |table: u32| table.wrapping_add(1); // deadlines come first
@@ -100,12 +106,13 @@ pub fn write_room(inserts: &[(u32, u32)]) {
     }
 }
 
-/// Lists the parts of the ledger, once in a crate. The members keep this order, and those after `events` are optional.
+/// Lists the parts of the ledger, once in a crate. The members keep this order, and `strict_since` and those after `events` are optional.
 ///
 /// ```text
 /// ledger! {
 ///     name: tickets,
 ///     rules: 2,
+///     strict_since: 1,                      // undoes what unbalances the books, and keeps failed deadlines
 ///     tables: [Ticket, Purse],
 ///     events: [TicketIssued => issue],      // fn(&Context, TicketIssued) -> Outcome
 ///     deadlines: [Expiry => expire],        // fn(&Context, Expiry)
@@ -128,6 +135,7 @@ macro_rules! ledger {
     (
         name: $name:ident,
         rules: $rules:expr,
+        $(strict_since: $strict_since:expr,)?
         tables: [$($table:ident),* $(,)?],
         events: [$($event:ty => $reducer:path),* $(,)?],
         $(deadlines: [$($deadline:ty => $fire:path),* $(,)?],)?
@@ -167,6 +175,7 @@ macro_rules! ledger {
             #[inline(never)]
             fn dsdn_describe() {
                 let schema = dsdn::Schema::begin(stringify!($name), $rules);
+                $(schema.strict($strict_since);)?
                 $(<$table as $crate::Table>::describe(&schema);)*
                 $(<$event as dsdn::Event>::describe(&schema);)*
                 $($(<$deadline as $crate::Deadline>::describe(&schema);)*)?

@@ -23,6 +23,7 @@ enum Tag {
     Hook = 16,
     Books = 17,
     Balance = 18,
+    Strict = 19,
 }
 
 pub enum Part {
@@ -39,6 +40,10 @@ impl Schema {
     pub fn begin(name: &'static str, rules: u32) -> Self {
         line(Tag::Ledger, &[INTERFACE, rules]).name(name);
         Self { name }
+    }
+
+    pub fn strict(&self, since: u32) {
+        line(Tag::Strict, &[since]);
     }
 
     pub fn table(&self, id: u32, name: &str, role: Option<(&str, u32)>, doc: &str) {
