@@ -48,7 +48,7 @@ list(APPEND sources ${loader})
 foreach(name advice body exact link long machine module reader sections)
   list(APPEND sources sinks/exec/wasm/${name}.c)
 endforeach()
-set(only_for_ledgers "^(sinks-exec-|verifier-checker|views-ledger_rules|statemachine-(rules-extend|state-undo_log|engine-(books|change_rules)))")
+set(only_for_ledgers "^(sinks-exec-|verifier-checker|views-ledger_rules|statemachine-(rules-extend|state-undo_log|engine-(books|change_rules|meter|print)))")
 
 # include/ comes first, and replaces the libraries and the parts of POSIX that WASI lacks.
 set(flags -std=gnu11 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${CMAKE_CURRENT_SOURCE_DIR}/include/missing.h -D_GNU_SOURCE

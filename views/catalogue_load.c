@@ -7,6 +7,7 @@
 #include "statemachine/ledger.h"
 #include "statemachine/module.h"
 #include "statemachine/rules.h"
+#include "views/catalogue_names.h"
 #include "views/module_imports.h"
 #include "views/native_identity.h"
 #include "views/saved_state.h"
@@ -29,6 +30,7 @@ static struct loaded {
     struct dsdn_rules rules;
     char file[PATH_MAX];
 } loaded[MODULES_MAX];
+static struct catalogue_names names_of[MODULES_MAX];
 static uint32_t loaded_cnt;
 
 const struct dsdn_catalogue *catalogue_loaded(uint32_t number)
@@ -112,6 +114,7 @@ static int load_native(struct loaded *l, struct dsdn_view file, struct dsdn_erro
     l->catalogue.loaded = true;
     if (!l->catalogue.codes) l->catalogue.codes = no_codes;
     if (!l->catalogue.deadlines) l->catalogue.deadlines = no_deadlines;
+    catalogue_prefer_own_names(&l->catalogue, &names_of[l - loaded]);
     identify(l, file, handle, module);
     return DSDN_OK;
 }

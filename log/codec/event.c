@@ -4,7 +4,7 @@
 
 int dsdn_event_named(const struct dsdn_event_table *t, const char *name)
 {
-    for (uint32_t i = 0; i < t->event_cnt; i++)
+    for (uint32_t i = t->event_cnt; i-- > 0;) /* a ledger's own events follow the built-in ones, and take precedence */
         if (!strcasecmp(t->events[i].name, name) || !strcasecmp(t->events[i].id, name)) return (int)i;
     return -1;
 }

@@ -38,6 +38,27 @@ sed -i s/corners/large_cell/ mistakes/story.txt
 ends 3 dsdn-replay --verify mistakes --catalogue rules.wasm
 says "the largest has 1234"
 
+# The manual's job in pieces reaches every row, where a single deadline runs out of fuel.
+# shellcheck disable=SC2016 # Markdown's fences
+sed -n '/^```rust/,/^```$/{/```/!p}' "$tests_folder/../docs/how-to/process-all-rows.md" >savings.rs
+mkdir savings
+{
+    printf '%s\n' "title Interest" "why Every account earns it." "catalogue savings" "keys ann"
+    for id in $(seq 0 4000); do
+        ((id % 100)) || printf 'batch\nbundle author=ann nonce=%s\n' $((id / 100 + 1))
+        echo "event Deposited {\"id\": $id, \"amount\": 10000}"
+    done
+    printf 'batch time=+24h\nbatch time=+24h\n'
+} >savings/story.txt
+succeeds rust_module rules.wasm <savings.rs
+ends 0 replay query savings --table account --format ndjson
+[ "$(grep -c '"points":"10201"' out)" = 4001 ] || fail "the interest of two days: $(tail -3 out)"
+succeeds rust_module whole.wasm < <(sed 's/usize = 200/usize = 5000/' savings.rs)
+refuses 3 "ran out of fuel" dsdn-replay fixture record savings --catalogue whole.wasm
+
+mkdir "another folder"
+(cd "another folder" && rust_module rules.wasm <../savings.rs && cmp rules.wasm ../rules.wasm) || fail "the module depends on its folder"
+
 does_not_compile() { # EDIT MESSAGE
     ! sed "$1" mistakes/mistakes.rs | rust_module wrong.wasm 2>out || fail "it compiles after $1"
     says "$2"

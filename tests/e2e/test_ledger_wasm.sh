@@ -29,6 +29,23 @@ ends 3 dsdn-replay --verify hall/story --catalogue build/dear.wasm
 cat out err >both
 says "553 in fixture" both
 
+# The template gives the same bytes in any folder.
+for folder in author "a stranger/tickets"; do
+    mkdir -p "$folder" && cp -r "$here/../../examples/ledger/." "$folder"
+    succeeds cmake -S "$folder" -B "$folder/build" -DCMAKE_PREFIX_PATH="$work/usr"
+    succeeds cmake --build "$folder/build" --target tickets
+done
+succeeds cmp author/build/tickets.wasm "$folder/build/tickets.wasm"
+
+# A native catalogue keeps names that were built in after it was written.
+ends 0 dsdn-replay --verify author/stories/resale --catalogue author/build/tickets.wasm --json
+root=$(jq -r .root out)
+sed -Ei 's/TicketGiven/Atomic/; s/TicketIssued/RulesPublished/; s/(TABLE\(0x1E01, |END_TABLE\(|INSERTS\(|expect |tickets_(row_)?)ticket/\1dsdn_rules/g' \
+    author/*.def author/*.c author/stories/resale/story.txt
+succeeds cmake --build author/build --target native
+ends 0 dsdn-replay fixture record author/stories/resale --catalogue author/build/tickets.so
+ends 0 dsdn-replay --verify author/stories/resale --catalogue author/build/tickets.so --expect-root "$root"
+
 sed -i 's/Adds members/Takes members in/' hall/events.def
 succeeds cmake --build build --target hall
 ends 0 dsdn-replay explain Joined --catalogue build/hall.wasm

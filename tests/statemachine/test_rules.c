@@ -534,6 +534,7 @@ static void test_direct_bundles_are_read_with_the_rules_of_their_batch(void **st
     post(&l, &queue, TAGGED);
     post(&l, &queue, TAGGED + 1);
     post(&l, &queue, DSDN_TYPE_ATOMIC);
+    post(&l, &queue, DSDN_TYPE_STRICT_ANNOUNCED); /* never eligible */
     assert_int_equal(selected(&l, &queue), 1);
     add_rules(&l, v2);
     log_apply(&l);

@@ -407,7 +407,7 @@ static void compare_movements(const struct log *l)
     }
     for (unsigned i = 0; i < ITEMS; i++) assert_int_equal(sum.items[i].units, model.now.items[i].units);
     assert_int_equal(sum.given, model.now.given);
-    assert_int_equal(dsdn_ledger_books_unexplained(l->engine, &l->prepared, text, sizeof text) != NULL,
+    assert_int_equal(dsdn_ledger_books_breach(l->engine, &l->prepared, NULL, text, sizeof text) != NULL,
                      model.now.given != model.before.given && (model.undoes || !books.since));
 }
 
@@ -443,7 +443,7 @@ static void compare_with_twin(struct log *l, struct log *twin, const struct dsdn
 
 /* ---- tests ---- */
 
-/* The twin keeps no books and has no observer, so it runs an atomic transaction only once. */
+/* The twin keeps no books.  It has no observer, so it runs an atomic transaction only once. */
 static void play_log(uint64_t seed)
 {
     static const struct dsdn_recorder recorder = {.changing = record};

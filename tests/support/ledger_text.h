@@ -15,7 +15,7 @@ static inline struct dsdn_view schema_of(const char *text)
     static const char *const tags[] = {"ledger", "table",    "column",  "index",     "record",
                                        "event",  "field",    "version", "inserts",   "signed_by",
                                        "touch",  "deadline", "code",    "invariant", "migration",
-                                       "hook",   "books",    "balance", NULL};
+                                       "hook",   "books",    "balance", "strict",    NULL};
     static uint8_t bytes[1 << 16];
     uint8_t *at = bytes;
     char *copy = strdup(text), *lines, *words, *end;

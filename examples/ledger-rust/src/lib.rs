@@ -5,6 +5,7 @@ use dsdn_ledger::*;
 ledger! {
     name: tickets,
     rules: 1,
+    strict_since: 1, // undoes what changes a balance without a movement, and keeps a failed deadline for the next upgrade
     tables: [Ticket],
     events: [TicketIssued => issue, TicketGiven => give],
     deadlines: [Expiry => expire],
@@ -28,6 +29,7 @@ table! {
             transfers: u32,
             state: State,
         }
+        index by_holder(holder: Address);
     }
 }
 

@@ -5,7 +5,7 @@ use dsdn_ledger::*;
 ledger! {
     name: mistakes,
     rules: 1,
-    tables: [Cell],
+    tables: [Cell, Level],
     events: [Tried => attempt],
     deadlines: [Tick => tick],
     invariants: [
@@ -26,7 +26,17 @@ table! {
     }
 }
 
-event! { Tried = 0x1E01 { trial: Trial, when: Time } }
+table! {
+    Level = 0x1E02 {
+        key { price: i64 }
+        columns { owner: Id, copy: i64 }
+        index by_price(price: i64);
+        index by_owner(owner: Id, price: i64);
+        index by_copy(copy: i64);
+    }
+}
+
+event! { Tried = 0x1E01 { trial: Trial, when: Time } inserts { Level: 6 } }
 
 deadline! { Tick = 0x1E01 {} }
 
@@ -62,7 +72,26 @@ fn attempt(_: &Context, e: Tried) -> Outcome {
     Ok(())
 }
 
+fn walk_signed(prices: &[i64]) {
+    prices.iter().for_each(|&price| Level { price, owner: ID, copy: price }.put());
+    let has = |walk: &mut dyn Iterator<Item = Level>, least| {
+        walk.map(|level| level.price).eq(prices.iter().copied().filter(|&price| price >= least)) && walk.next().is_none()
+    };
+    assert!(has(&mut Level::by_price(), i64::MIN) && has(&mut Level::by_owner().with(ID), i64::MIN));
+    for least in [i64::MIN, -9, -2, -1, 0, 1, i64::MAX] {
+        assert!(has(&mut Level::by_price().starting_at(least), least));
+        assert!(has(&mut Level::by_owner().with(ID).starting_at(least), least));
+        assert!(has(&mut Level::by_copy().starting_at(least), least));
+        assert!(Level::by_price().with(least).count() == usize::from(prices.contains(&least)));
+    }
+    assert!(prices.iter().all(|&price| Level::erase(price)));
+}
+
 fn corners() {
+    println!("{} cells", Cell::count());
+    walk_signed(&[i64::MIN, -9, -1, 0, 16, i64::MAX]);
+    walk_signed(&[-9, -3]);
+    walk_signed(&[0, 5]);
     assert!(Time(3999).seconds_since(Time(1000)) == 2 && Time(1000).seconds_since(Time(3999)) == 0);
     assert!(Text::<2>::new("abc").is_none() && Text::<2>::new("a\0").is_none() && Bytes::<1>::new(b"ab").is_none());
     assert!(Text::<2>::new("é").unwrap().starts_with('é'));
