@@ -200,7 +200,7 @@ endforeach()
 execute_process(COMMAND ${WAT2WASM} --help OUTPUT_VARIABLE wat_help)
 string(REGEX MATCHALL "--enable-(exceptions|threads|tail-call|memory64|multi-memory|extended-const)" wat_features "${wat_help}")
 list(JOIN wat_features " " wat_features)
-foreach(name large_modules ledger_calls ledger_load wasi_initialize wasi_link wasi_refusals wasi_dispute workload handler_requests replay_commands rules)
+foreach(name large_modules ledger_calls ledger_strict ledger_load wasi_initialize wasi_link wasi_refusals wasi_dispute workload handler_requests replay_commands rules)
   target_compile_definitions(test_${name} PRIVATE DSDN_WAT2WASM="${WAT2WASM}" "DSDN_WAT_FEATURES=\"${wat_features}\"")
 endforeach()
 

@@ -2,6 +2,7 @@
 #include "statemachine/direct.h"
 
 #include "log/hash.h"
+#include "statemachine/engine/announcement.h"
 #include "statemachine/engine/engine_internal.h"
 #include "statemachine/rules.h"
 
@@ -102,7 +103,7 @@ static int read_events(const struct dsdn_catalogue *c, const struct dsdn_bundle 
         if (rc) return rc;
         int event = dsdn_event_find(c->events, frame.type);
         if (unrecorded && frame.type >= DSDN_TYPE_ATOMIC && frame.type <= DSDN_TYPE_RULES_PUBLISHED) event = -1;
-        if (frame.type == DSDN_TYPE_STRICT_ANNOUNCED && dsdn_is_ledger(c)) event = -1; /* as for release 0.3.0 */
+        if (dsdn_is_announcement(c, frame.type)) event = -1;
         if (event < 0 || !frame.version || frame.version > c->events->events[event].version)
             return dsdn_fail(error, DSDN_E_TYPE_DISABLED, "event type 0x%04x version %u is not known",
                              frame.type, frame.version);

@@ -1,5 +1,7 @@
 #include "statemachine/engine/prepare_parts.h"
 
+#include "statemachine/engine/announcement.h"
+
 #include <stdlib.h>
 
 void dsdn_prepared_free(struct dsdn_prepared *p)
@@ -100,6 +102,10 @@ static int prepare_bundle(struct dsdn_prepared *p, const struct dsdn_catalogue *
         op->event = (uint16_t)event;
         const struct dsdn_event_desc *desc = &c->events->events[event];
         bool fits = dsdn_author_fits(desc->author, b->bundle.kind);
+        if (!fits && dsdn_is_announcement(c, frame.type)) {
+            unknown(p, number, i, frame.type, frame.version);
+            continue;
+        }
         uint64_t since = frame.version > 1 ? dsdn_event_since(desc, frame.version) : desc->since;
         if (since > p->since) p->since = since;
         p->takeover_cnt += fits && frame.type == TYPE_AUTHORITY_REPLACED;

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The standby of a WebAssembly ledger follows an upgrade unattended, and takes over from a busy sequencer.  Every transaction counts once.
+# The standby of a WebAssembly ledger follows an upgrade to strict rules unattended, and takes over from a busy sequencer.  Every transaction counts once.
 # Usage: test_ledger_standby.sh BIN
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -7,8 +7,9 @@ set -u
 needs wasi python3
 # shellcheck source=tests/e2e/notes/rig.sh
 . "$(dirname "$0")/notes/rig.sh" "$1"
+sed 's/^DSDN_DEFINE_CATALOGUE(/&.strict_since = RULES == 2 ? DSDN_RULES(2) : 0, /' "$notes/notes.c" >notes.c
 for rules in 1 2; do
-    succeeds clang "@$root/sdks/ledger/c/flags.txt" -I"$root/sdks/ledger/c" -I"$root" -I"$notes" -DRULES=$rules "$notes/notes.c" -o v$rules.wasm
+    succeeds clang "@$root/sdks/ledger/c/flags.txt" -I"$root/sdks/ledger/c" -I"$root" -I"$notes" -DRULES=$rules notes.c -o v$rules.wasm
 done
 
 catalogue=v1.wasm
@@ -43,4 +44,6 @@ wait "${pid[client]}" || fail "the writers"
 succeeds python3 -c 'import sys, dsdn.ledger as l
 l.connect(sys.argv[1]).send(l.Key.generate(), {"type": "Visited", "payload": {"mood": 1}})' "${address[b]}"
 ends 0 dsdn-replay --verify "${address[b]}" --require canonical
+ends 0 dsdn-replay inspect "${address[b]}" --format ndjson
+[ "$(grep -c DsdnStrictAnnounced out)" = 1 ] || fail "the strict rules were not announced once"
 exit $failed

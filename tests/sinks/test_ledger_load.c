@@ -100,7 +100,7 @@ static const char *const faulty_schemas[][2] = {
     {"ledger 1 1 a2345678901234567890123456789012", "name is 32"},
     {"ledger 1", "ends within"},
     {"ledger 1 1", "ends within"},
-    {LEDGER "unknown", "next line is 19"},
+    {LEDGER "unknown", "next line is 20"},
     {LEDGER "code 1 - -", "the name \"\""},
     {LEDGER "code 1 1st -", "the name \"1st\""},
     {LEDGER "code 1 a'b -", "the name \"a'b\""},

@@ -22,7 +22,8 @@ enum { TRAPPED = 0xFF0007, UNDONE = 0xFF0307 };
     "ledger 1 %d bank; table 256 1 0 purse bank -; column 2 0 0 id -; column 3 0 1 points -;"                \
     "column 3 0 1 uses -; event 0x1E01 1 2 1 Ordered ordered bank - -; field 2 0 1 0 purse -;"               \
     "field 3 0 1 0 added -; field 3 0 1 0 declared -; field 0 0 1 0 verb -; inserts 0 1 0 -;"                \
-    "inserts -1 1 0 -; deadline 7 payday -; inserts 0 1 0 -; books 0 0 points; balance purse points%s"
+    "inserts -1 1 0 -; deadline 7 payday -; inserts 0 1 0 -; inserts -1 1 0 -;"                              \
+    "books 0 0 points; balance purse points%s"
 #define STRICT "; strict 1"
 
 /* clang-format off */
@@ -304,6 +305,21 @@ static void a_ledger_becomes_strict_by_an_upgrade_and_stays_so(void **unused)
     assert_says(plain.error.message, "must stay strict");
 }
 
+static void only_the_sequencer_can_stop_older_readers(void **unused)
+{
+    (void)unused;
+    start("");
+    for (int by_user = 0; by_user < 2; by_user++) {
+        log_begin(&plain);
+        log_bundle(&plain, by_user ? DSDN_BUNDLE_POOL : DSDN_BUNDLE_AUTHORITY,
+                   by_user ? &plain.authority : NULL, (uint64_t)by_user, 0);
+        log_event_raw(&plain, DSDN_TYPE_STRICT_ANNOUNCED, 1, "", 1);
+        log_end(&plain);
+        log_prepare(&plain);
+        assert_int_equal(plain.prepared.unknown_type, by_user);
+    }
+}
+
 static void each_rule_is_metered_and_prints_once(void **unused)
 {
     (void)unused;
@@ -332,6 +348,7 @@ int main(void)
         cmocka_unit_test_teardown(a_kept_deadline_can_be_cleared_or_set_again, stop),
         cmocka_unit_test_teardown(revived_deadlines_have_room_for_their_rows, stop),
         cmocka_unit_test_teardown(a_ledger_becomes_strict_by_an_upgrade_and_stays_so, stop),
+        cmocka_unit_test_teardown(only_the_sequencer_can_stop_older_readers, stop),
         cmocka_unit_test_teardown(each_rule_is_metered_and_prints_once, stop),
     };
     dsdn_rules_use(dsdn_ledger_module_load);

@@ -181,6 +181,7 @@ impl Column for bool {
     }
 }
 
+#[track_caller]
 const fn hex_digit(digit: u8) -> u8 {
     match digit {
         b'0'..=b'9' => digit - b'0',
@@ -199,6 +200,7 @@ macro_rules! byte_array {
 
         impl $type {
             /// For constants, in which a wrong digit or length is a compile error.
+            #[track_caller]
             pub const fn from_hex(text: &str) -> Self {
                 assert!(text.len() == 2 * $len, "wrong number of hex digits");
                 let (digits, mut bytes, mut i) = (text.as_bytes(), [0; $len], 0);
