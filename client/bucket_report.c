@@ -1,5 +1,6 @@
 #include "client/bucket_report.h"
 
+#include "client/rent.h"
 #include "client/bucket_census.h"
 #include "client/bucket_history.h"
 #include "client/bucket_lock.h"
@@ -235,7 +236,8 @@ static void count_bucket(void *self, struct bucket *bucket)
     ++*(uint64_t *)self;
 }
 
-static void print_space(const struct report *r, const struct client_space *s, uint64_t buckets, const struct remote_status *money)
+static void print_space(const struct report *r, const struct client_space *s, uint64_t buckets, const struct remote_status *money,
+                        uint64_t deletion_ms)
 {
     char key[65], tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     dsdn_hex_encode(s->key.public_key, 32, key);
@@ -244,7 +246,7 @@ static void print_space(const struct report *r, const struct client_space *s, ui
     report_line(r, TR(r, "buckets:     %llu"), (unsigned long long)buckets);
     report_line(r, TR(r, "balance:     %s tokens"), cli_tokens_text(money->balance, tokens));
     report_line(r, TR(r, "paid for:    %llu bytes"), (unsigned long long)money->paid_bytes);
-    if (money->deletion_ms != UINT64_MAX) report_line(r, TR(r, "lasts until: %s"), report_date(r->words, money->deletion_ms, date));
+    if (deletion_ms != UINT64_MAX) report_line(r, TR(r, "lasts until: %s"), report_date(r->words, deletion_ms, date));
     if (money->commit_fees)
         report_line(r, TR(r, "fees:        about %s tokens for a small commit; the balance pays for %llu"),
                     cli_tokens_text(money->commit_fees, tokens),
@@ -264,14 +266,15 @@ int client_space_report(struct client_space *s, const struct writers_backlog *ot
     if (rc && rc != DSDN_E_INCOMPLETE) return rc;
     remote_status(s->remote, &money);
     space_status(s->space, NULL, &status);
-    print_space(&r, s, buckets, &money);
+    const uint64_t deletion_ms = client_rent_outlook(s->client, s->key.public_key).deletion_ms;
+    print_space(&r, s, buckets, &money, deletion_ms);
     print_spool(&r, &status, others);
     dsdn_text_member_u64(json, "space", s->options.number);
     dsdn_text_member_hex(json, "key", s->key.public_key, 32);
     dsdn_text_member_u64(json, "buckets", buckets);
     dsdn_text_member_decimal(json, "balance", money.balance);
     dsdn_text_member_u64(json, "paid_bytes", money.paid_bytes);
-    client_describe_time(json, "deletion_ms", money.deletion_ms);
+    client_describe_time(json, "deletion_ms", deletion_ms);
     dsdn_text_member_decimal(json, "commit_fees", money.commit_fees);
     put_spool(json, &status, others);
     return DSDN_OK;

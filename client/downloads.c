@@ -61,7 +61,6 @@ void client_downloads_close(struct dsdn *a)
     char tokens[CLI_TOKENS_LEN];
     if (a->connected) send_last_payment(a);
     uint64_t paid = read_payer_counts(a->reads).paid;
-    if (paid && a->connected) client_fees_note(a, paid);
     if (paid)
         agent_info(a, TR(a, "paid %s tokens for downloads, including fees"), cli_tokens_text(paid, tokens));
     read_payer_close(a->reads);

@@ -2,16 +2,20 @@
 
 #include "client/light.h"
 #include "client/rent.h"
+#include "client/servers.h"
 #include "client/service_costs.h"
 #include "client/space.h"
 #include "client/work_account.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
-#include "roles/storage/owned.h"
-#include "sinks/files/renewal.h"
+#include "services/host/light_paid.h"
+#include "services/host/read_days.h"
 
-#include <stdlib.h>
+#include <dirent.h>
+#include <fnmatch.h>
 #include <sys/param.h>
+
+#define SCHEDULES "backups" /* see backup/schedule.h */
 
 enum {
     TOLD_DAYS = 36500,  /* a date beyond this may move unannounced */
@@ -19,102 +23,105 @@ enum {
     WARNED_SHARE = 10,  /* ... losing this part of the time is a warning */
 };
 
-/* ---- the leases of the key ---- */
+/* ---- what the home and its key know ---- */
 
-struct leases {
+struct known {
     const struct dsdn *client;
-    uint8_t *owners;
-    struct dsdn_buffer locks, charges;
-    struct dsdn_rent_pool pool;
+    struct dsdn_buffer owners;
+    bool has_servers, has_services;
 };
 
-static bool add_lock(struct leases *l, const uint8_t owner[32], uint64_t bytes, uint64_t end_ms)
+static void add_owner(void *self, uint32_t number, const uint8_t owner[32])
 {
-    struct dsdn_rent_lock lock = {.bytes = bytes, .end_ms = end_ms};
-    memcpy(lock.owner, owner, 32);
-    if (dsdn_buffer_add(&l->locks, (const uint8_t *)&lock, sizeof lock, NULL)) return false;
-    l->pool.locks = (const void *)l->locks.bytes;
-    l->pool.lock_cnt++;
-    return true;
+    struct known *k = self;
+    (void)number;
+    (void)dsdn_buffer_add(&k->owners, owner, 32, NULL); /* the forecast then lacks memory too */
 }
 
-static bool add_locks(struct leases *l, const struct dsdn_state *s, const uint8_t owner[32])
+static void add_space(void *self, uint32_t number, const uint8_t owner[32])
 {
-    uint32_t lease = dsdn_rent_known(s) ? dsdn_lease_find(s, owner) : DSDN_NO_ROW;
-    if (lease == DSDN_NO_ROW || !dsdn_lease_at(s, lease)->locked) return true;
-    /* Locks that cannot be listed count as ended, which gives an earlier date. */
-    if (l->client->follower.light && dsdn_lease_at(s, lease)->objects > CLIENT_LIGHT_ROWS_MAX)
-        return add_lock(l, owner, dsdn_lease_at(s, lease)->locked, 0);
-    const struct dsdn_table *objects = dsdn_objects_with(s, owner);
-    for (uint32_t row = 0; row < objects->row_end; row++) {
-        const struct dsdn_row_object *o = dsdn_table_live(objects, row) ? dsdn_object_at(s, row) : NULL;
-        if (o && o->locked_ms && dsdn_equal32(o->owner, owner) && !add_lock(l, owner, o->declared_bytes, o->locked_ms)) return false;
+    struct known *k = self;
+    struct enrolled_server server;
+    k->has_servers = k->has_servers || client_server_at(k->client, &k->client->key, number, &server);
+    add_owner(k, number, owner);
+}
+
+static void note_service(void *self, const char *label)
+{
+    (void)label;
+    ((struct known *)self)->has_services = true;
+}
+
+/* Older peers cannot list a payer's rows. */
+static void add_services(struct known *k)
+{
+    const struct dsdn *a = k->client;
+    client_service_labels(a, note_service, k);
+    if (!k->has_services || light_try_paid(&a->follower, a->key.public_key)) return;
+    (void)light_try_table(&a->follower, dsdn_TABLE_renewal, NULL); /* see client_services_fetch */
+    client_service_leases(a, add_owner, k);
+}
+
+static bool has_schedule(const struct dsdn *a)
+{
+    char path[AGENT_PATH_LEN];
+    bool found = false;
+    DIR *scripts = a->options.home && !client_path(a->options.home, SCHEDULES, path, NULL) ? opendir(path) : NULL;
+    if (!scripts) return false;
+    for (const struct dirent *entry; !found && (entry = readdir(scripts));) found = fnmatch("*.sh", entry->d_name, 0) == 0;
+    closedir(scripts);
+    return found;
+}
+
+void client_forecast_open(struct forecast *f, const struct dsdn *a, const uint8_t owner[32], bool has_nights)
+{
+    const struct dsdn_rent_view view = client_rent_view(a, owner);
+    const struct dsdn_renewal renewal = dsdn_renewal_of(&view);
+    const bool is_our_account = dsdn_equal32(renewal.on ? renewal.payer : owner, a->key.public_key);
+    struct known k = {.client = a};
+    if (is_our_account) {
+        client_spaces_each(a, add_space, &k);
+        add_services(&k);
     }
-    return true;
+    const struct forecast_hints hints = {
+        .owners = {k.owners.bytes, k.owners.len},
+        .has_nights = has_nights || k.has_servers || client_is_server(a) || (is_our_account && has_schedule(a)),
+        .reader = a->key.public_key,
+        .reads_per_day = read_days_average(a->options.home, a->key.public_key, view.now_ms)};
+    forecast_open(f, &a->follower, owner, &hints);
+    dsdn_buffer_free(&k.owners);
 }
 
-static void add_lease(void *self, uint32_t space, const uint8_t owner[32])
-{
-    struct leases *l = self;
-    const struct dsdn_rent_view view = client_rent_view(l->client, owner);
-    uint8_t *owners = realloc(l->owners, ((size_t)l->pool.owner_cnt + 1) * 32);
-    (void)space;
-    bool complete = owners && add_locks(l, view.state, owner);
-    /* Without memory, no renewal is counted on. */
-    l->pool.fees_per_day =
-        dsdn_capped_add(l->pool.fees_per_day, complete ? dsdn_renewal_drawn_fees(&view) : UINT64_MAX);
-    if (!owners) return;
-    memcpy(owners + (size_t)l->pool.owner_cnt++ * 32, owner, 32);
-    l->pool.owners = l->owners = owners;
-}
-
-static void leases_free(struct leases *l)
-{
-    free(l->owners);
-    dsdn_buffer_free(&l->locks);
-    dsdn_buffer_free(&l->charges);
-}
-
-/* The spaces of another account cannot be found. */
-static struct leases leases_of(const struct dsdn *a, const uint8_t account[32])
-{
-    struct leases l = {.client = a};
-    add_lease(&l, 0, account);
-    if (!client_service_charges(a, account, &l.charges)) l.pool.fees_per_day = UINT64_MAX;
-    l.pool.charges = (const void *)l.charges.bytes;
-    l.pool.charge_cnt = l.charges.len / sizeof *l.pool.charges;
-    if (!dsdn_equal32(account, a->key.public_key)) return l;
-    l.pool.fees_per_day = dsdn_capped_add(l.pool.fees_per_day, client_fees_per_day(a));
-    client_spaces_each(a, add_lease, &l);
-    client_service_leases(a, add_lease, &l);
-    return l;
-}
+/* ---- dates ---- */
 
 struct dsdn_rent_outlook client_rent_outlook(const struct dsdn *a, const uint8_t owner[32])
 {
     struct dsdn_rent_view view = client_rent_view(a, owner);
-    const struct dsdn_renewal renewal = dsdn_renewal_of(&view);
-    struct leases l = renewal.on ? leases_of(a, renewal.payer) : (struct leases){.client = a};
-    view.pool = &l.pool;
-    /* The owner is not among the leases if it has no payer, or is a space of another account. */
-    if (!dsdn_rent_unlocked_bytes(&view, UINT64_MAX) && !add_locks(&l, view.state, owner)) l.pool.fees_per_day = UINT64_MAX;
+    struct forecast f;
+    if (!dsdn_rent_renews(view.state) || dsdn_lease_find(view.state, owner) == DSDN_NO_ROW) return dsdn_rent_outlook(&view);
+    client_forecast_open(&f, a, owner, false);
+    view = forecast_view(&f, owner);
     const struct dsdn_rent_outlook outlook = dsdn_rent_outlook(&view);
-    leases_free(&l);
+    forecast_close(&f);
     return outlook;
 }
 
-struct dsdn_funds client_funds(const struct dsdn *a)
+bool client_funds_include(const struct dsdn *a, const struct forecast *f, const uint8_t member[32])
 {
-    struct leases l = leases_of(a, a->key.public_key);
-    struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
+    return dsdn_equal32(f->account, a->key.public_key) || dsdn_equal32(member, a->key.public_key);
+}
+
+struct dsdn_funds client_funds_by(const struct dsdn *a, const struct forecast *f)
+{
+    struct dsdn_rent_view view = forecast_view(f, a->key.public_key);
     struct dsdn_funds funds = {.total = client_work_holdings(a),
                                .deletion_ms = UINT64_MAX,
-                               .fees_per_day = l.pool.fees_per_day,
+                               .fees_per_day = f->fees_per_day,
                                .renews = dsdn_rent_renews(view.state) && !dsdn_renewal_of(&view).turned_off};
-    view.pool = &l.pool;
-    for (size_t i = 0; i < l.pool.owner_cnt; i++) {
+    for (size_t i = 0; i < f->pool.member_cnt; i++) {
         struct dsdn_lease_now lease;
-        view.owner = l.owners + 32 * i;
+        view.owner = f->pool.members[i].owner;
+        if (!client_funds_include(a, f, view.owner)) continue;
         (void)dsdn_rent_foresee(&view, &lease);
         funds.total += lease.left + dsdn_chain_spendable(view.state, view.owner, view.now_ms);
         bool pays = !lease.over && (dsdn_rent_deposits(view.state) ? lease.declared : lease.bytes);
@@ -122,7 +129,15 @@ struct dsdn_funds client_funds(const struct dsdn *a)
         funds.deletion_ms = MIN(funds.deletion_ms, lease.deletion_ms);
         funds.renews &= dsdn_renewal_of(&view).on;
     }
-    leases_free(&l);
+    return funds;
+}
+
+struct dsdn_funds client_funds(const struct dsdn *a)
+{
+    struct forecast f;
+    client_forecast_open(&f, a, a->key.public_key, false);
+    const struct dsdn_funds funds = client_funds_by(a, &f);
+    forecast_close(&f);
     return funds;
 }
 
@@ -145,6 +160,11 @@ void client_funds_mark(struct dsdn *a)
     const struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
     /* Without renewal only writes move the date, and they say so themselves. */
     a->marked_date_ms = dsdn_renewal_of(&view).turned_off ? UINT64_MAX : client_funds(a).deletion_ms;
+}
+
+void client_funds_expect(struct dsdn *a)
+{
+    a->marked_date_ms = UINT64_MAX;
 }
 
 void client_funds_tell(struct dsdn *a)

@@ -144,7 +144,6 @@ int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struc
     if (!rc) client_rent_record(a, view.owner, &q->keeper, q->days, q->pay);
     if (rc) return rc;
     client_funds_mark(a);
-    client_fees_note(a, q->fee);
     rc = pay(a, a->key.public_key, q->pay, dsdn_capped_sub(q->fee, client_renewal_fee_of_files(a, q->pay)),
              error);
     /* The payment of the same upload, which was stopped, may have come first. */

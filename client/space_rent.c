@@ -17,9 +17,6 @@ void client_space_rent_end(struct client_space *s)
     const struct dsdn *a = s->client;
     char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     if (!s->options.writes || !s->space || !a->connected) return;
-    struct remote_status status;
-    remote_status(s->remote, &status);
-    client_fees_note(a, status.paid_fees);
     const struct dsdn_rent_view view = client_rent_view(a, s->key.public_key);
     uint64_t after_ms = dsdn_rent_paid_until(&view, 0, 0);
     rent_keeper_ask(&s->keeper, &view, s->options.days);

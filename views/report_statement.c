@@ -82,6 +82,26 @@ void statement_add(struct statement *m, const struct statement_line *line, uint6
     m->lines[m->cnt++] = added;
 }
 
+bool statement_add_part(struct statement *m, const uint8_t owner[32], const char *label)
+{
+    struct statement *parts = reallocarray(m->parts, m->part_cnt + 1, sizeof *parts);
+    m->failed |= !parts;
+    if (!parts) return false;
+    m->parts = parts;
+    struct statement *part = &parts[m->part_cnt++];
+    *part = (struct statement){.type = m->type};
+    memcpy(part->owner, owner, 32);
+    (void)snprintf(part->label, sizeof part->label, "%s", label);
+    return true;
+}
+
+void statement_free(struct statement *m)
+{
+    for (size_t i = 0; i < m->part_cnt; i++) free(m->parts[i].lines);
+    free(m->parts);
+    free(m->lines);
+}
+
 /* ---- totals ---- */
 
 struct sum {
@@ -180,30 +200,74 @@ static void tell_head(const struct report *r, const struct statement *m)
     dsdn_text_bool(r->json, m->final);
 }
 
-void report_statement(const struct report *r, const struct statement *m)
+struct totals {
+    struct sum kinds[STATEMENT_KINDS], total;
+};
+
+static void add_lines(struct totals *t, const struct statement *m)
 {
-    struct sum sums[STATEMENT_KINDS] = {{.lines = 0}}, total = {.lines = 0};
-    uint64_t stale = 0;
-    tell_head(r, m);
-    report_open_list(r, "lines");
     for (size_t i = 0; i < m->cnt; i++) {
         const struct statement_line *line = &m->lines[i];
-        tell_line(r, line);
-        add_line(&sums[line->kind], line, 1);
-        if (kinds[line->kind].sign) add_line(&total, line, kinds[line->kind].sign);
+        add_line(&t->kinds[line->kind], line, 1);
+        if (kinds[line->kind].sign) add_line(&t->total, line, kinds[line->kind].sign);
     }
-    dsdn_text_close(r->json, ']');
-    if (m->cnt) report_line(r, "%s", "");
-    dsdn_text_key(r->json, "totals");
+}
+
+static void tell_totals(const struct report *r, const char *key, const char *label, const struct totals *t)
+{
+    dsdn_text_key(r->json, key);
     dsdn_text_open(r->json, '{');
     for (int kind = 0; kind < STATEMENT_KINDS; kind++)
-        if (sums[kind].lines && kinds[kind].sign) tell_sum(r, kinds[kind].name, kind_text(r, (enum statement_kind)kind), &sums[kind]);
-    tell_sum(r, "total", TR(r, "total"), &total);
-    for (int kind = 0; kind < STATEMENT_KINDS; kind++) {
-        if (sums[kind].lines && !kinds[kind].sign) tell_sum(r, kinds[kind].name, kind_text(r, (enum statement_kind)kind), &sums[kind]);
-        stale += sums[kind].stale;
-    }
+        if (t->kinds[kind].lines && kinds[kind].sign) tell_sum(r, kinds[kind].name, kind_text(r, (enum statement_kind)kind), &t->kinds[kind]);
+    tell_sum(r, "total", label, &t->total);
+    for (int kind = 0; kind < STATEMENT_KINDS; kind++)
+        if (t->kinds[kind].lines && !kinds[kind].sign) tell_sum(r, kinds[kind].name, kind_text(r, (enum statement_kind)kind), &t->kinds[kind]);
     dsdn_text_close(r->json, '}');
+}
+
+static void tell_lines(const struct report *r, const struct statement *m, const char *total_label)
+{
+    struct totals totals = {.total.lines = 0};
+    report_open_list(r, "lines");
+    for (size_t i = 0; i < m->cnt; i++) tell_line(r, &m->lines[i]);
+    dsdn_text_close(r->json, ']');
+    if (m->cnt) report_line(r, "%s", "");
+    add_lines(&totals, m);
+    tell_totals(r, "totals", total_label, &totals);
+}
+
+static void tell_parts(const struct report *r, const struct statement *m, const struct totals *all)
+{
+    char address[ADDRESS_TEXT_LEN];
+    struct report closing = *r;
+    report_open_list(r, "parts");
+    for (size_t i = 0; i < m->part_cnt; i++) {
+        const struct statement *part = &m->parts[i];
+        report_line(r, "%s", "");
+        report_line(r, TR(r, "Paid for %s%s%s"), part->label, *part->label ? ", " : "", address_text(part->owner, address));
+        dsdn_text_open(r->json, '{');
+        dsdn_text_member_hex(r->json, "owner", part->owner, 32);
+        dsdn_text_member_string(r->json, "label", part->label);
+        tell_lines(r, part, TR(r, "subtotal"));
+        dsdn_text_close(r->json, '}');
+    }
+    dsdn_text_close(r->json, ']');
+    if (!m->part_cnt) closing.out = NULL;
+    report_line(&closing, "%s", "");
+    report_line(&closing, "%s", TR(r, "All that the account pays for"));
+    tell_totals(&closing, "grand_totals", TR(r, "total"), all);
+}
+
+void report_statement(const struct report *r, const struct statement *m)
+{
+    struct totals all = {.total.lines = 0};
+    uint64_t stale = 0;
+    add_lines(&all, m);
+    for (size_t i = 0; i < m->part_cnt; i++) add_lines(&all, &m->parts[i]);
+    for (int kind = 0; kind < STATEMENT_KINDS; kind++) stale += all.kinds[kind].stale;
+    tell_head(r, m);
+    tell_lines(r, m, m->part_cnt ? TR(r, "subtotal") : TR(r, "total"));
+    if (m->type == STATEMENT_INVOICE) tell_parts(r, m, &all);
     if (stale) report_line(r, "%s", TR(r, "* The price was stale at that time."));
     report_tier_levels(r, m->levels);
     tier_levels_write(r->json, m->levels);
@@ -219,21 +283,26 @@ static struct dsdn_cell text_cell(struct dsdn_text *t, const char *text)
     return (struct dsdn_cell){.kind = DSDN_CELL_TEXT, .at = at, .len = t->len - at};
 }
 
-static int write_row(struct records *records, struct dsdn_text *t, const struct statement_line *line, struct dsdn_error *error)
+/* The lines of a part have kinds of their own, so that a sum over the invoices of several keys counts nothing twice. */
+static int write_row(struct records *records, struct dsdn_text *t, const struct statement *part, const struct statement_line *line,
+                     struct dsdn_error *error)
 {
+    char kind[32], address[ADDRESS_TEXT_LEN], text[ADDRESS_TEXT_LEN + 1 + REPORT_NAME_LEN];
+    (void)snprintf(kind, sizeof kind, "%s%s", part ? "part_" : "", kinds[line->kind].name);
+    (void)snprintf(text, sizeof text, "%s%s%s", part ? address_text(part->owner, address) : "", part && *line->text ? " " : "", line->text);
     char date[REPORT_DATE_LEN], tokens[AMOUNT_TEXT_LEN], usd[AMOUNT_TEXT_LEN], price[AMOUNT_TEXT_LEN], id[65];
     bool priced = line->rate.nano_usd;
     dsdn_hex_encode(line->id, 32, id);
     report_date(NULL, line->time_ms, date);
     date[strlen("2026-12-27 13:00:00")] = 0;
     const char *const texts[] = {date,
-                                 kinds[line->kind].name,
+                                 kind,
                                  decimal_text(line->units, TOKEN_PLACES, TOKEN_PLACES, tokens),
                                  priced ? decimal_text(usd_value(line->rate, line->units), USD_PLACES, USD_PLACES, usd) : NULL,
                                  priced ? decimal_text(line->rate.nano_usd, USD_PLACES, USD_PLACES, price) : NULL,
                                  usd_source_name(line->rate.source),
                                  dsdn_zero32(line->id) ? NULL : id,
-                                 line->text};
+                                 text};
     struct dsdn_cell cells[sizeof texts / sizeof *texts];
     dsdn_text_clear(t);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) cells[i] = text_cell(t, texts[i]);
@@ -249,7 +318,9 @@ int statement_write_csv(const struct statement *m, FILE *out, struct dsdn_error 
     int rc = records_open(&records, out, NULL, false, FORMAT_CSV, NULL, fields, sizeof fields / sizeof *fields, error);
     if (rc) return rc;
     dsdn_text_init(&t, CSV_LINE_MAX, 0);
-    for (size_t i = 0; !rc && i < m->cnt; i++) rc = write_row(&records, &t, &m->lines[i], error);
+    for (size_t i = 0; !rc && i < m->cnt; i++) rc = write_row(&records, &t, NULL, &m->lines[i], error);
+    for (size_t k = 0; k < m->part_cnt; k++)
+        for (size_t i = 0; !rc && i < m->parts[k].cnt; i++) rc = write_row(&records, &t, &m->parts[k], &m->parts[k].lines[i], error);
     dsdn_text_free(&t);
     return records_close(&records, rc, error);
 }

@@ -34,11 +34,18 @@ struct statement {
     uint64_t until_ms, batches; /* how far the log covers the month, and with how many batches from its start */
     bool final;                 /* the month is over, and its batches are final */
     bool failed;                /* memory ran out */
-    struct statement_line *lines; /* by time; for free() */
+    struct statement_line *lines; /* by time */
     size_t cnt, cap;
     bool is_period; /* it is not a calendar month, and begins in `month` */
     struct tier_level levels[TIER_END]; /* of an invoice */
+    struct statement *parts;            /* of an invoice: the other keys that the owner pays for; only `owner`, `label` and the lines are set */
+    size_t part_cnt;
+    char label[REPORT_NAME_LEN]; /* of a part, such as "space 1"; may be empty */
 };
+
+/* statement_add_part sets m->failed if it returns false.  It moves the parts. */
+bool statement_add_part(struct statement *m, const uint8_t owner[32], const char *label);
+void statement_free(struct statement *m);
 
 /* statement_month sets the month, in UTC, from a text such as 2026-12; NULL: the month of now_ms.  USAGE. */
 int statement_month(struct statement *m, const char *text, uint64_t now_ms, struct dsdn_error *error);

@@ -252,7 +252,7 @@ static int agree_to_first(struct backup *b, struct dsdn_error *error)
                                 &quote, error);
     if (rc) return rc;
     /* The upload and the lock each set aside more fees than they use. */
-    uint64_t margin = dsdn_capped_mul(backup_lock_fees(v->space), 2), most = dsdn_capped_add(quote.cost, margin);
+    uint64_t margin = dsdn_capped_mul(backup_lock_fees(v->space, bucket_copies(&b->bucket.settings)), 2), most = dsdn_capped_add(quote.cost, margin);
     uint64_t least = b->job.run.restic ? dsdn_capped_add(quote.compressed, margin) : most;
     price.amount = quote.cost;
     if (least > price.balance) return refuse_first(b, least, most, error);
@@ -282,18 +282,6 @@ static int tell_next_price(struct backup *b, struct dsdn_error *error)
         agent_info(a, spoken("this backup and its lock of %s cost about %s tokens; the lock cannot be undone"),
                    report_duration(spoken, b->job.run.lock_s * 1000, term), cli_tokens_text(cost, tokens));
     return DSDN_OK;
-}
-
-/* The fees of a schedule can be far higher than the rent. */
-static void tell_night_cost(const struct backup *b)
-{
-    const struct visit *v = &b->visit;
-    char tokens[CLI_TOKENS_LEN];
-    uint64_t cost = backup_night_cost(v->space, v->place.bucket, b->job.run.lock_s != 0);
-    client_fees_note_backup(v->session.client, b->bucket.settings.name,
-                            backup_night_fees(v->space, b->job.run.lock_s != 0));
-    if (!cost || backup_warn_of_funds(v->space, b->bucket.settings.name, cost) || !own.nightly) return;
-    agent_info(v->session.client, spoken("each night costs about %s tokens, and more for new data"), cli_tokens_text(cost, tokens));
 }
 
 /* ---- snapshots ---- */
@@ -428,7 +416,7 @@ static int back_up(struct backup *b, const struct options *o, struct dsdn_error 
     if (rc) return visit_close(v, rc);
     rc = visit_finish(v, false, error);
     int scheduled = is_stored && own.nightly && rc != DSDN_E_INTERRUPTED ? repeat_nightly(b, error) : DSDN_OK;
-    if (is_stored) tell_night_cost(b);
+    if (is_stored) backup_tell_costs(v->space, v->place.bucket, b->bucket.settings.name, b->job.run.lock_s != 0, own.nightly);
     return visit_close(v, scheduled ? scheduled : rc);
 }
 

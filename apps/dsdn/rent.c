@@ -38,37 +38,33 @@ void print_rent_warnings(const struct session *s)
 }
 
 /* Of the account, its spaces and its services. */
-struct lease_sums {
-    const struct dsdn_state *state;
-    uint64_t deposits, bytes, locked_bytes;
+struct holdings {
+    struct dsdn_funds funds;
+    uint64_t deposits, bytes, locked_bytes, services_per_month, empty_ms;
 };
 
-static void add_lease(void *self, uint32_t space, const uint8_t owner[32])
+static struct holdings read_holdings(const struct session *s)
 {
-    struct lease_sums *sum = self;
-    uint32_t row = dsdn_lease_find(sum->state, owner);
-    (void)space;
-    if (row == DSDN_NO_ROW) return;
-    sum->deposits += dsdn_lease_at(sum->state, row)->deposits;
-    sum->bytes += dsdn_lease_at(sum->state, row)->bytes;
-    sum->locked_bytes += dsdn_lease_at(sum->state, row)->locked;
-}
-
-static struct lease_sums sum_leases(const struct session *s)
-{
-    struct lease_sums sum = {.state = session_state(s)};
-    add_lease(&sum, 0, s->owner);
-    client_spaces_each(s->client, add_lease, &sum);
-    client_service_leases(s->client, add_lease, &sum);
+    struct forecast f;
+    client_forecast_open(&f, s->client, s->owner, false);
+    struct holdings sum = {.funds = client_funds_by(s->client, &f), .services_per_month = f.services_per_month, .empty_ms = f.empty_ms};
+    for (size_t i = 0; i < f.pool.member_cnt; i++) {
+        uint32_t row = dsdn_lease_find(session_state(s), f.pool.members[i].owner);
+        if (row == DSDN_NO_ROW || !client_funds_include(s->client, &f, f.pool.members[i].owner)) continue;
+        const struct dsdn_row_lease *lease = dsdn_lease_at(session_state(s), row);
+        sum.deposits += lease->deposits;
+        sum.bytes += lease->bytes;
+        sum.locked_bytes += lease->locked;
+    }
+    forecast_close(&f);
     return sum;
 }
 
 /* A lock has prepaid its own rent, so the date can be much earlier than the present rent suggests. */
-static void tell_rent_after_locks(const struct session *s)
+static void tell_rent_after_locks(const struct session *s, const struct holdings *sum)
 {
-    const struct lease_sums sum = sum_leases(s);
     char tokens[CLI_TOKENS_LEN];
-    uint64_t rent = sum.locked_bytes ? dsdn_rent_cost(sum.state, sum.locked_bytes, 30 * 86400) : 0;
+    uint64_t rent = sum->locked_bytes ? dsdn_rent_cost(session_state(s), sum->locked_bytes, 30 * 86400) : 0;
     if (rent)
         agent_info(s->client,
                    spoken("when its locks end, your locked data costs %s tokens in 30 days; the date allows for that"),
@@ -92,10 +88,19 @@ static void tell_date_of_funds(const struct session *s, const struct dsdn_funds 
         cli_tokens_text(funds->total, tokens), report_date(spoken, funds->deletion_ms, date));
 }
 
-static void tell_funds(const struct session *s, const struct dsdn_funds *funds)
+/* Without writes and services, nothing stops before the data is in danger. */
+static bool shows_end_of_account(const struct session *s, const struct holdings *sum)
 {
-    tell_date_of_funds(s, funds);
-    tell_rent_after_locks(s);
+    return (sum->funds.fees_per_day || sum->services_per_month) && sum->empty_ms < agent_now(s->client) + CENTURY_MS;
+}
+
+static void tell_funds(const struct session *s, const struct holdings *sum)
+{
+    char date[REPORT_DATE_LEN];
+    tell_date_of_funds(s, &sum->funds);
+    tell_rent_after_locks(s, sum);
+    if (shows_end_of_account(s, sum))
+        agent_info(s->client, spoken("the account runs out on %s, and writes and services then stop"), report_date(spoken, sum->empty_ms, date));
 }
 
 static bool shows_funds(const struct session *s)
@@ -107,10 +112,10 @@ void print_funds(const struct session *s, bool as_notice)
 {
     char tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     if (!shows_funds(s)) return;
-    const struct dsdn_funds funds = client_funds(s->client);
-    const struct lease_sums sum = sum_leases(s);
-    const uint64_t deposits = sum.deposits, rent = dsdn_rent_cost(sum.state, sum.bytes, 30 * 86400);
-    const uint64_t services = client_services_per_month(s->client);
+    const struct holdings sum = read_holdings(s);
+    const struct dsdn_funds funds = sum.funds;
+    const uint64_t deposits = sum.deposits, rent = dsdn_rent_cost(session_state(s), sum.bytes, 30 * 86400);
+    const uint64_t services = sum.services_per_month;
     bool ends = funds.deletion_ms != UINT64_MAX;
     struct dsdn_text *t = answer_details();
     dsdn_text_key(t, "funds");
@@ -121,10 +126,11 @@ void print_funds(const struct session *s, bool as_notice)
     dsdn_text_member_decimal(t, "services_per_month", services);
     dsdn_text_member_decimal(t, "fees_per_day", funds.fees_per_day);
     client_describe_time(t, "deletion_ms", funds.deletion_ms);
+    client_describe_time(t, "empty_ms", sum.empty_ms);
     client_describe_bool(t, "renews", funds.renews);
     dsdn_text_close(t, '}');
     fflush(stdout);
-    if (as_notice && ends) tell_funds(s, &funds);
+    if (as_notice && ends) tell_funds(s, &sum);
     if (as_notice) return;
     say_line(spoken("balance      %s tokens in all: the account, its spaces and their unused rent"),
              cli_tokens_text(funds.total, tokens));
@@ -134,13 +140,15 @@ void print_funds(const struct session *s, bool as_notice)
     if (services)
         say_line(spoken("services     %s tokens more a month for their nodes, which that date allows for"), cli_tokens_text(services, tokens));
     fflush(stdout);
-    if (ends) tell_rent_after_locks(s);
+    if (ends) tell_rent_after_locks(s, &sum);
     if (deposits)
         say_line(spoken("deposits     %s tokens more are held for your files, and return about a week after their deletion"),
                  cli_tokens_text(deposits, tokens));
     if (funds.fees_per_day)
         say_line(spoken("fees         %s tokens a day recently, which that date allows for"),
                  cli_tokens_text(funds.fees_per_day, tokens));
+    if (shows_end_of_account(s, &sum))
+        say_line(spoken("runs out     %s, when writes and services stop"), report_date(spoken, sum.empty_ms, date));
     say_line("%s", funds.renews ? spoken("renewal      automatic, from the account")
                                 : spoken("renewal      off; `dsdn rent auto on` turns it on"));
 }
@@ -152,8 +160,8 @@ void print_deletion_date(const struct session *s, const uint8_t owner[32])
     if (outlook.deletion_ms == UINT64_MAX || outlook.warn) return; /* the warning has the date */
     report_date(spoken, outlook.deletion_ms, date);
     if (shows_funds(s)) {
-        const struct dsdn_funds funds = client_funds(s->client);
-        tell_funds(s, &funds);
+        const struct holdings sum = read_holdings(s);
+        tell_funds(s, &sum);
     } else if (client_rent_renews(s->client, owner))
         agent_info(s->client, spoken("rent renews from the payer's account, which lasts until %s at most"),
                    date);

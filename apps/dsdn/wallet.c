@@ -3,8 +3,10 @@
 
 #include "apps/cli/confirm.h"
 #include "client/light.h"
-#include "client/space.h"
+#include "client/servers.h"
+#include "client/spaces.h"
 #include "client/wallet/wallet.h"
+#include "client/work_account.h"
 #include "log/text/date.h"
 #include "views/address.h"
 #include "views/tokens.h"
@@ -119,7 +121,32 @@ static void name_space_invoice(void *self, uint32_t number, const uint8_t key[32
     const struct dsdn *a = self;
     char address[ADDRESS_TEXT_LEN];
     fflush(stdout);
-    agent_info(a, spoken("the buckets of space %u are not included; their invoice needs --owner %s"), number, address_text(key, address));
+    agent_info(a, spoken("the storage tiers of space %u are on its own invoice: --owner %s"), number, address_text(key, address));
+}
+
+struct own_keys {
+    const struct dsdn *client;
+    struct statement *invoice;
+};
+
+static void add_space_part(void *self, uint32_t number, const uint8_t key[32])
+{
+    const struct own_keys *k = self;
+    struct enrolled_server server;
+    char label[REPORT_NAME_LEN];
+    if (client_server_at(k->client, &k->client->key, number, &server))
+        (void)snprintf(label, sizeof label, "server %s", server.name);
+    else
+        (void)snprintf(label, sizeof label, "space %u", number);
+    (void)statement_add_part(k->invoice, key, label); /* the invoice notes a failure */
+}
+
+/* The log links these keys to the account only while their leases renew from it. */
+static void add_own_parts(const struct dsdn *a, struct statement *invoice)
+{
+    uint8_t key[32];
+    client_spaces_of(a, &a->key, add_space_part, &(struct own_keys){a, invoice});
+    if (client_work_account(a, key)) (void)statement_add_part(invoice, key, "workloads"); /* likewise */
 }
 
 /* Scripts give one invoice's --to as the next one's --from. */
@@ -143,11 +170,13 @@ static int tell_month(const struct options *o, enum statement_type type, const c
     if (rc) return session_close(&s, rc);
     const struct report r = session_account(&s);
     memcpy(m.owner, r.user, 32);
+    const bool is_own_invoice = type == STATEMENT_INVOICE && dsdn_equal32(s.owner, dsdn_public_key(s.client));
+    if (is_own_invoice) add_own_parts(s.client, &m);
     rc = wallet_statement(&log, &m, error);
     if (!rc && own.csv) rc = statement_write_csv(&m, stdout, error);
     if (!rc && (!own.csv || o->json)) report_statement(&r, &m);
-    if (!rc && type == STATEMENT_INVOICE && dsdn_equal32(s.owner, dsdn_public_key(s.client))) client_spaces_each(s.client, name_space_invoice, s.client);
-    free(m.lines);
+    if (!rc && is_own_invoice) client_spaces_each(s.client, name_space_invoice, s.client);
+    statement_free(&m);
     return session_close(&s, rc);
 }
 

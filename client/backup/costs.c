@@ -1,62 +1,54 @@
 #include "client/backup/costs.h"
 
 #include "client/bucket_census.h"
+#include "client/fee.h"
 #include "client/folders/exclude.h"
 #include "client/folders/holes.h"
 #include "client/folders/measure.h"
+#include "client/funds.h"
 #include "client/lock.h"
 #include "client/rent.h"
 #include "client/servers.h"
 #include "client/space_quote.h"
 #include "roles/amount.h"
+#include "roles/chain/queries.h"
 #include "roles/rent/queries.h"
 #include "services/host/bucket_spending.h"
+#include "services/host/usage.h"
 #include "sinks/buckets/fill.h"
 #include "sinks/buckets/redundancy.h"
 #include "sinks/buckets/seal.h"
+#include "sinks/files/layout.h"
 #include "sinks/files/renewal.h"
 #include "views/tokens.h"
 
+#include <sys/param.h>
 #include <sys/stat.h>
 
-enum { NIGHTS_WARNED = 30, GOOD_COMPRESSION = 4 };
-
-/* Steps that each cost about as much as a commit. */
 enum {
-    UPLOAD_STEPS = 1,
-    SNAPSHOT_STEPS = 1,
-    LOCK_STEPS = 4, /* a volume, its commit, the seal and the locks */
+    NIGHTS_WARNED = 30,
+    EARLY_NIGHTS = 3, /* after the first of them, a limit is judged with the deposits that are yet to be drawn */
+    GOOD_COMPRESSION = 4,
 };
 
-static uint64_t fees_of(const struct client_space *s, unsigned steps)
+static struct usage usual_night(const struct client_space *s, uint8_t copies, bool locks)
 {
-    struct remote_status status;
-    remote_status(s->remote, &status);
-    return dsdn_capped_mul(status.commit_fees, steps);
+    const struct payer payer = client_payer(s->client);
+    return usage_of_night(&payer, copies, locks);
 }
 
-uint64_t backup_lock_fees(const struct client_space *s)
+uint64_t backup_lock_fees(const struct client_space *s, uint8_t copies)
 {
-    return fees_of(s, SNAPSHOT_STEPS + LOCK_STEPS);
-}
-
-uint64_t backup_night_fees(const struct client_space *s, bool locks)
-{
-    return fees_of(s, UPLOAD_STEPS + SNAPSHOT_STEPS + (locks ? LOCK_STEPS : 0));
-}
-
-uint64_t backup_night_cost(struct client_space *s, const struct bucket *bucket, bool locks)
-{
-    struct bucket_census census;
-    client_bucket_census(s, bucket_id(bucket), &census);
-    return dsdn_capped_add(census.rent_per_day, backup_night_fees(s, locks));
+    const struct usage night = usual_night(s, copies, true);
+    return dsdn_capped_add(night.fees, night.deposits);
 }
 
 void backup_choose_layout(struct client_space *s, bool is_new, bool locks, struct folder_bucket *bucket)
 {
     if (locks) space_expect_lock(s->space);
     if (is_new && !(bucket->which & (BUCKET_SET_COPIES | BUCKET_SET_ERASURE | BUCKET_SET_TIER)))
-        bucket->settings.features.erasure = bucket_backup_code(remote_calls(s->remote));
+        bucket->settings.features.erasure =
+            bucket_backup_code(remote_calls(s->remote), dsdn_layout_known_operators(follower_state(&s->client->follower)));
 }
 
 void backup_prepay_briefly(struct client_space *s)
@@ -66,38 +58,68 @@ void backup_prepay_briefly(struct client_space *s)
     if (!dsdn_renewal_of(&space).turned_off && !dsdn_renewal_of(&account).turned_off) remote_prepay_briefly(s->remote);
 }
 
+/* ---- the nights to come ---- */
+
 /* What is left of the limit has to last until its period ends, and all of it for a whole period. */
-static bool warn_server(const struct client_space *s, const char *name, uint64_t night_cost)
+static bool warn_of_limit(const struct client_space *s, const char *name, uint64_t per_day)
 {
     const struct dsdn *a = s->client;
     const struct dsdn_rent_view view = client_rent_view(a, s->key.public_key);
     const struct dsdn_renewal renewal = dsdn_renewal_of(&view);
     char cost[CLI_TOKENS_LEN];
-    uint64_t nights = client_space_spendable(s) / night_cost;
+    uint64_t nights = client_space_spendable(s) / per_day;
     uint64_t days_left = dsdn_capped_sub(DSDN_LIMIT_PERIOD_MS, renewal.drawn_for_ms) / DSDN_DAY_MS;
-    cli_tokens_text(night_cost, cost);
-    if (dsdn_renewal_available(&view) / night_cost < NIGHTS_WARNED)
-        agent_warn(a, TR(a, "warning: the owner's account pays for only about %s of backups, at %s each"),
-                   TR_COUNTED(a, nights, "day", "days"), cost);
-    else if (nights < days_left || renewal.limit / night_cost < NIGHTS_WARNED)
-        agent_warn(a, TR(a, "warning: the limit pays for only about %s of backups, at %s each; the owner can raise it with `dsdn backup enrol %s --limit TOKENS`"),
-                   TR_COUNTED(a, nights, "day", "days"), cost, name);
-    else
-        return false;
+    if (nights >= days_left && renewal.limit / per_day >= NIGHTS_WARNED) return false;
+    agent_warn(a, TR(a, "warning: the limit pays for only about %s of backups, at %s each; the owner can raise it with `dsdn backup enrol %s --limit TOKENS`"),
+               TR_COUNTED(a, nights, "day", "days"), cli_tokens_text(per_day, cost), name);
     return true;
 }
 
-bool backup_warn_of_funds(const struct client_space *s, const char *name, uint64_t night_cost)
+/* A space that was funded by hand can outlast the account. */
+static bool warn_of_account(const struct client_space *s, uint64_t night_cost)
 {
     const struct dsdn *a = s->client;
     char cost[CLI_TOKENS_LEN];
-    if (client_space_is_server(s)) return warn_server(s, name, night_cost);
-    uint64_t nights = client_space_spendable(s) / night_cost;
+    struct forecast f;
+    client_forecast_open(&f, a, a->key.public_key, true);
+    uint64_t on_own = dsdn_chain_spendable(follower_state(&a->follower), s->key.public_key, agent_now(a)) / night_cost;
+    uint64_t on_account = dsdn_capped_sub(f.empty_ms, agent_now(a)) / DSDN_DAY_MS, nights = MAX(on_own, on_account);
+    forecast_close(&f);
     if (nights >= NIGHTS_WARNED) return false;
-    agent_warn(a, TR(a, "warning: your tokens pay for only about %s of backups, at %s each; send more to the account that `dsdn address` shows"),
+    agent_warn(a,
+               client_space_is_server(s)
+                   ? TR(a, "warning: the owner's account pays for only about %s of backups, at %s each")
+                   : TR(a, "warning: your tokens pay for only about %s of backups, at %s each; send more to the account that `dsdn address` shows"),
                TR_COUNTED(a, nights, "day", "days"), cli_tokens_text(night_cost, cost));
     return true;
 }
+
+void backup_tell_costs(struct client_space *s, const struct bucket *bucket, const char *name, bool locks, bool is_new_plan)
+{
+    struct dsdn *a = s->client;
+    const struct bucket_settings *settings = bucket_settings(bucket);
+    const struct usage night = usual_night(s, bucket_copies(settings), locks);
+    char tokens[CLI_TOKENS_LEN];
+    struct bucket_census census;
+    client_bucket_census(s, bucket_id(bucket), &census);
+    const uint64_t cost = dsdn_capped_add(census.rent_per_day, night.fees);
+    const struct dsdn_rent_view view = client_rent_view(a, s->key.public_key);
+    const uint32_t lease = dsdn_lease_find(view.state, view.owner);
+    const bool deposits_grow = lease == DSDN_NO_ROW || dsdn_lease_at(view.state, lease)->deposits < EARLY_NIGHTS * night.deposits;
+    if (!is_new_plan) client_funds_expect(a);
+    if (!cost || warn_of_account(s, cost)) return;
+    if (client_space_is_server(s) && warn_of_limit(s, name, cost + (deposits_grow ? night.deposits : 0))) return;
+    if (!is_new_plan) return;
+    agent_info(a, TR(a, "each night costs about %s tokens, and more for new data"), cli_tokens_text(cost, tokens));
+    if (night.deposits)
+        agent_info(a, TR(a, "each night also sets aside about %s tokens in deposits, which return after its snapshot has expired"),
+                   cli_tokens_text(night.deposits, tokens));
+    if (settings->features.erasure.data)
+        agent_info(a, TR(a, "a night of less than 64 MiB is stored in %u copies, which survive as many losses as the code"),
+                   bucket_copies(settings));
+}
+
+/* ---- quotes ---- */
 
 static void ignore_event(void *self, const struct folder_event *event)
 {
@@ -141,7 +163,7 @@ static int quote_locked(const struct client_space *s, const struct space_need *s
     int rc = client_space_quote(s, sum->bytes, sum->files, &put, &q, error);
     if (!rc) rc = client_lock_quote(s->client, &put, &q, &lock, error);
     if (rc) return rc;
-    *cost = dsdn_capped_add(dsdn_capped_add(q.pay, q.fee), dsdn_capped_add(lock, backup_lock_fees(s)));
+    *cost = dsdn_capped_add(dsdn_capped_add(q.pay, q.fee), dsdn_capped_add(lock, backup_lock_fees(s, bucket_copies(settings))));
     return DSDN_OK;
 }
 
@@ -163,7 +185,7 @@ int backup_quote_next(struct client_space *s, struct bucket *bucket, const struc
     const struct space_need sum = {.bytes = found->bytes, .files = found->copied};
     struct snapshot_plan *plan = NULL;
     struct seal_quote stored;
-    uint64_t until_ms = lock_start(bucket) + lock_s * 1000, added = backup_night_fees(s, true);
+    uint64_t until_ms = lock_start(bucket) + lock_s * 1000, added = backup_lock_fees(s, bucket_copies(bucket_settings(bucket)));
     int rc;
     CLIENT_SPACE_AWAIT(rc, s, error, seal_quote_step(bucket, until_ms, &plan, &stored, error));
     snapshot_plan_free(plan);

@@ -17,18 +17,15 @@ int backup_quote_first(struct client_space *s, const struct folders *f, const ch
 int backup_quote_next(struct client_space *s, struct bucket *bucket, const struct folder_totals *found,
                       uint64_t lock_s, uint64_t *cost, struct dsdn_error *error);
 
-/* The fees and deposits of a locked snapshot, beyond its rent. */
-uint64_t backup_lock_fees(const struct client_space *s);
-
-/* The fees of one backup in which little has changed; and those with a day's rent. */
-uint64_t backup_night_fees(const struct client_space *s, bool locks);
-uint64_t backup_night_cost(struct client_space *s, const struct bucket *bucket, bool locks);
+/* The fees and deposits of a locked snapshot, beyond its rent.  `copies` are those of a pack. */
+uint64_t backup_lock_fees(const struct client_space *s, uint8_t copies);
 
 /* backup_prepay_briefly is for a backup that locks.  The lock pays for the data, so the lease needs only its deposit. */
 void backup_prepay_briefly(struct client_space *s);
 
-/* backup_warn_of_funds warns if the tokens, or the limit of a server, will stop backups of that cost within 30 nights. */
-bool backup_warn_of_funds(const struct client_space *s, const char *name, uint64_t night_cost);
+/* backup_tell_costs follows a backup.  It warns if the tokens, or the limit of a server, will stop such backups within 30 nights.
+ * For a new plan it says what a night costs. */
+void backup_tell_costs(struct client_space *s, const struct bucket *bucket, const char *name, bool locks, bool is_new_plan);
 
 /* backup_choose_layout comes before a night's first write.  A new bucket gets the default code of backups, unless `bucket` names a
  * redundancy.  A night that `locks` is written as a volume at once. */

@@ -4,6 +4,7 @@
 #define DSDN_CLIENT_WALLET_HISTORY_H
 
 #include "client/agent.h"
+#include "statemachine/movements.h"
 #include "views/statement.h"
 #include "views/transaction.h"
 
@@ -29,8 +30,14 @@ struct wallet_step {
     const struct dsdn_prepared *batch;
     const struct dsdn_step *step;
     const struct dsdn_prepared_bundle *own; /* the account's transaction that the step belongs to, or NULL */
-    uint64_t fee;                           /* what the step charged the account for it */
+    uint64_t fee;                           /* what the step charged the account */
+    const struct dsdn_prepared_bundle *running; /* anybody's transaction that it belongs to, or NULL */
+    const struct dsdn_movement *movements;      /* of this step, as `dsdn-replay statement` lists them */
+    size_t movement_cnt;
 };
+
+/* The same step, with `own` and `fee` for another account. */
+struct wallet_step wallet_step_of(const struct wallet_step *step, const uint8_t account[32]);
 
 struct wallet_watcher {
     const uint8_t *account;
@@ -55,7 +62,8 @@ int wallet_trace(const struct wallet_log *log, uint64_t since, struct transactio
 
 /* ---- invoice.c ---- */
 
-/* wallet_statement fills in the lines of a statement whose type, owner and month are set. */
+/* wallet_statement fills in the lines of a statement whose type, owner and month are set.  An invoice gets a part for each key
+ * whose lease the owner has paid for, beside the parts that the caller has added. */
 int wallet_statement(const struct wallet_log *log, struct statement *statement, struct dsdn_error *error);
 
 #endif

@@ -1,10 +1,8 @@
 #include "client/wallet/history.h"
 
 #include "client/light.h"
-#include "roles/amount.h"
-#include "roles/chain/queries.h"
+#include "roles/chain/books.h"
 #include "roles/dsdn.h"
-#include "roles/gas/queries.h"
 #include "services/host/log_damage.h"
 #include "statemachine/checkpoint.h"
 
@@ -59,57 +57,61 @@ int wallet_fail_pruned(const struct wallet_log *log, struct dsdn_error *error)
                      (unsigned long long)log->first);
 }
 
-/* ---- fees ---- */
-
-/* Where fees come from and go to. */
-struct meter {
-    uint64_t balance;   /* of the account */
-    uint64_t gas;       /* all gas fees so far */
-    uint64_t collected; /* all that the treasury and the sequencer have received, or that was burnt */
-};
-
-static struct meter read_meter(const struct dsdn_state *s, const uint8_t account[32])
-{
-    const struct dsdn_row_fee_total totals = dsdn_fee_totals(s);
-    uint32_t row = dsdn_supply_find(s, "\0");
-    uint64_t kept = row == DSDN_NO_ROW ? 0 : dsdn_supply_at(s, row)->treasury + dsdn_supply_at(s, row)->burned;
-    return (struct meter){dsdn_chain_balance(s, account), totals.fees, kept + totals.publisher_fees};
-}
+/* ---- steps ---- */
 
 struct replay {
     const struct wallet_watcher *watcher;
+    const struct dsdn_engine *engine;
     struct dsdn_prepared batch;
-    const struct dsdn_prepared_bundle *own; /* whose events are running */
-    struct meter meter;                     /* after the previous step */
+    const struct dsdn_prepared_bundle *running; /* whose events are running */
+    size_t told_cnt;                            /* movements of the batch that earlier steps had */
+    bool lacks_memory;
 };
 
-static const struct dsdn_prepared_bundle *if_own(const struct replay *r, const struct dsdn_prepared_bundle *b)
+static const struct dsdn_prepared_bundle *if_own(const struct dsdn_prepared_bundle *b, const uint8_t account[32])
 {
-    return b->bundle.kind != DSDN_BUNDLE_AUTHORITY && dsdn_equal32(b->bundle.author, r->watcher->account) ? b : NULL;
+    return b && b->bundle.kind != DSDN_BUNDLE_AUTHORITY && dsdn_equal32(b->bundle.author, account) ? b : NULL;
 }
 
-static const struct dsdn_prepared_bundle *own_direct(const struct replay *r)
+static const struct dsdn_prepared_bundle *own_direct(const struct dsdn_prepared *batch, const uint8_t account[32])
 {
-    for (uint32_t i = 0; i < r->batch.bundle_cnt && r->batch.bundles[i].bundle.kind == DSDN_BUNDLE_DIRECT; i++)
-        if (if_own(r, &r->batch.bundles[i])) return &r->batch.bundles[i];
+    for (uint32_t i = 0; i < batch->bundle_cnt && batch->bundles[i].bundle.kind == DSDN_BUNDLE_DIRECT; i++)
+        if (if_own(&batch->bundles[i], account)) return &batch->bundles[i];
     return NULL;
 }
 
-/* Fees are measured, not computed, so they are right for every event and protocol version. */
+static bool is_fee_of(const struct dsdn_movement *m, const uint8_t account[32])
+{
+    if (m->from.kind != &dsdn_books_account || !dsdn_equal32(m->from.owner, account)) return false;
+    return m->to.kind == &dsdn_books_treasury || strcmp(m->reason, "gas") == 0 || strstr(m->reason, "_fee");
+}
+
+struct wallet_step wallet_step_of(const struct wallet_step *step, const uint8_t account[32])
+{
+    struct wallet_step its = *step;
+    /* Forced inclusion is paid before anything else. */
+    its.own = step->step->kind == DSDN_STEP_SCHEDULE ? own_direct(step->batch, account) : if_own(step->running, account);
+    its.fee = 0;
+    for (size_t i = 0; i < step->movement_cnt; i++)
+        if (is_fee_of(&step->movements[i], account)) its.fee += step->movements[i].amount;
+    return its;
+}
+
 static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
 {
     struct replay *r = self;
-    const struct meter now = read_meter(s, r->watcher->account);
-    uint64_t spent = dsdn_capped_sub(r->meter.balance, now.balance), collected = dsdn_capped_sub(now.collected, r->meter.collected);
-    struct wallet_step told = {s, &r->batch, step, NULL, spent < collected ? spent : collected};
-    if (step->kind == DSDN_STEP_SCHEDULE) told.own = own_direct(r); /* forced inclusion is paid before anything else */
-    if (step->kind == DSDN_STEP_EVENT) told.own = r->own;
-    if (step->kind == DSDN_STEP_NONCE) {
-        told.own = r->own = if_own(r, &r->batch.bundles[step->number]);
-        told.fee = now.gas - r->meter.gas;
+    struct wallet_step told = {.state = s, .batch = &r->batch, .step = step};
+    const struct dsdn_movement *list = NULL;
+    size_t cnt = 0;
+    if (step->kind == DSDN_STEP_NONCE) r->running = &r->batch.bundles[step->number];
+    if (step->kind == DSDN_STEP_NONCE || step->kind == DSDN_STEP_EVENT) told.running = r->running;
+    if (dsdn_engine_movements(r->engine, &list, &cnt, NULL)) r->lacks_memory = true;
+    if (cnt > r->told_cnt) {
+        told.movements = list + r->told_cnt;
+        told.movement_cnt = cnt - r->told_cnt;
+        r->told_cnt = cnt;
     }
-    if (!told.own) told.fee = 0;
-    r->meter = now;
+    told = wallet_step_of(&told, r->watcher->account);
     r->watcher->step(r->watcher->self, &told);
 }
 
@@ -153,11 +155,14 @@ static int run(const struct wallet_log *log, uint64_t from, struct dsdn_engine *
         }
         if (sequence >= from && !w->before(w->self, s, &batch.header)) return DSDN_OK;
         if (sequence == from) {
-            r->meter = read_meter(s, w->account);
+            r->engine = engine;
+            dsdn_engine_record_movements(engine);
             dsdn_engine_observe(engine, on_step, r);
         }
+        r->told_cnt = 0;
         rc = dsdn_prepare(&r->batch, &dsdn_catalogue, dsdn_engine_seed(engine), batch.bytes, batch.len, error);
         if (!rc) rc = dsdn_engine_apply(engine, &r->batch, error);
+        if (!rc && r->lacks_memory) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the movements of a batch");
         if (rc) return rc;
         if (sequence >= from && w->changed) tell_changes(w, engine, &r->batch);
     }

@@ -12,7 +12,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "the spool of {{ $labels.instance }} is nearly full, so writes will be slowed or refused", runbook: an-s3-gateway-cannot-commit}
       - alert: DsdnS3RentRunsOut
-        expr: dsdn_s3_funded_days < 14 and dsdn_s3_paid_bytes > 0
+        expr: dsdn_s3_funded_days < 14
         for: 10m
         labels: {severity: page}
         annotations: {summary: "the space of {{ $labels.instance }} can pay rent for less than 14 days; run dsdn bucket fund", runbook: an-s3-gateway-cannot-commit}

@@ -12,7 +12,7 @@ tests:
       - {series: 'dsdn_s3_spool_limit_bytes{instance="good"}', values: "100x30"}
       - {series: 'dsdn_s3_funded_days{instance="bad"}', values: "13x30"}
       - {series: 'dsdn_s3_funded_days{instance="good"}', values: "14x30"}
-      - {series: 'dsdn_s3_paid_bytes{instance="bad"}', values: "1000x30"}
+      - {series: 'dsdn_s3_paid_bytes{instance="bad"}', values: "0x30"} # all its data is locked
       - {series: 'dsdn_s3_paid_bytes{instance="good"}', values: "1000x30"}
       - {series: 'dsdn_unready{instance="bad", reason="FUNDS"}', values: "1x30"}
       - {series: 'dsdn_s3_conflicts_total{instance="bad"}', values: "0x10 1x19"}

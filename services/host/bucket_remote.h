@@ -56,12 +56,7 @@ bool remote_turn(struct remote *remote, uint64_t now_ms);
 struct remote_status {
     uint64_t balance;     /* spendable, in base units */
     uint64_t paid_bytes;  /* that rent is charged for, over all copies */
-    uint64_t lease_ms;    /* when the prepaid rent runs out; UINT64_MAX: never */
-    uint64_t deletion_ms; /* when everything is deleted if nobody pays; likewise */
-    uint64_t funded_ms;   /* when the balance no longer pays for the rent, and for fees at the recent rate;
-                             likewise */
     uint64_t commit_fees; /* of a commit of one pack with three copies */
-    uint64_t paid_fees;   /* since the start */
     uint64_t limit, limit_percent; /* of the payer, and how much of it is used; 0: there is none */
     struct read_payer_counts reads;
     uint64_t transactions, fetched_bytes, pushed_bytes; /* since the start; transactions that were applied */
@@ -69,6 +64,14 @@ struct remote_status {
 };
 /* Of a remote that has a key. */
 void remote_status(const struct remote *remote, struct remote_status *status);
+
+/* By services/host/forecast.h.  UINT64_MAX: never. */
+struct remote_dates {
+    uint64_t lease_ms;  /* when the lease falls into arrears */
+    uint64_t funded_ms; /* when the tokens no longer pay for the rent, and for writes at the recent rate */
+};
+/* Of a remote that has a key.  The more rows they need, the longer the last dates are used again. */
+struct remote_dates remote_dates(struct remote *remote);
 
 /* remote_renew has the lease checked at the next turn, not within a minute.  remote_is_renewing is true until that is over. */
 void remote_renew(struct remote *remote);

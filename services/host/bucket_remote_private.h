@@ -14,7 +14,6 @@
 
 struct remote_payment {
     uint64_t rent, fees;
-    uint64_t locks; /* the part of the fees that is the rent of locks */
     uint64_t drawn; /* from the payer, before anything is paid */
     uint64_t kept; /* the part of the rent that keeps the lease's date */
 };
@@ -63,12 +62,12 @@ struct remote {
     struct dsdn_error trouble;
 
     struct remote_payment payment; /* of the last transaction */
-    uint64_t paid_fees;
     bool prepays_briefly;             /* see bucket_spending.h */
     char server[BUCKET_NAME_MAX + 1]; /* likewise; "": it is none */
     uint64_t reserved; /* for locks that the space has accepted */
     struct dsdn_trouble near_limit, without_payer;
-    uint64_t fees, fees_since_ms;  /* of recent writes */
+    struct remote_dates dates;
+    uint64_t dates_due_ms; /* by clock_ticks: when they are computed again */
     uint64_t kept, kept_balance; /* what a service has spent on keeping the date since its balance last rose,
                                     and that balance now */
     uint64_t told_ms;            /* the date that a service compares with, so that small moves add up */
@@ -153,7 +152,6 @@ struct remote_cost {
     uint8_t container_copies; /* the most of a new container; 0: there is none */
     bool declares;            /* anything: the log then asks for rent */
     uint64_t fees;            /* for rows and proofs */
-    uint64_t locks;           /* the part of those that is the rent of locks */
     uint64_t gas;             /* of its events */
 };
 

@@ -9,11 +9,15 @@
 #include "roles/rent/queries.h"
 #include "roles/storage/deposit.h"
 #include "roles/storage/queries.h"
+#include "net/clock.h"
 #include "net/lines.h"
 #include "services/host/bucket_spending.h"
+#include "services/host/forecast.h"
+#include "services/host/light.h"
+#include "services/host/light_paid.h"
+#include "services/host/read_days.h"
 #include "sinks/buckets/fill.h"
 #include "sinks/files/renewal.h"
-#include "sinks/transfer/credit.h"
 #include "sinks/transfer/credit.h"
 #include "views/report.h"
 #include "views/tokens.h"
@@ -31,7 +35,6 @@ enum {
     SPARE_COMMITS = 16,
     USUAL_COPIES = 3,
     RENEWALS = 4,              /* within the days that are kept paid */
-    FEE_SPAN_MIN_MS = 3600000, /* the first commits are not taken for the rate of a whole day */
 };
 
 /* ---- fees ---- */
@@ -60,7 +63,6 @@ uint64_t remote_cost_lock(const struct remote *r, const struct dsdn_row_object *
         price = dsdn_lock_estimate(s, object->declared_bytes, until_ms, now_ms);
     price = dsdn_capped_add(price, dsdn_rent_cost(s, object->declared_bytes, TRANSIT_S));
     cost->fees = dsdn_capped_add(cost->fees, price);
-    cost->locks = dsdn_capped_add(cost->locks, price - dsdn_row_price(s, 1));
     return price;
 }
 
@@ -344,28 +346,13 @@ int remote_rent_due(struct remote *r, const struct remote_cost *cost, struct rem
                         ? keep_as_service(r, cost->bytes, rent, most - rent)
                         : MIN(rent_to_keep(r, r->options.keeper, cost->bytes, rent), most - rent);
     *payment = (struct remote_payment){
-        .rent = rent + kept, .fees = kept ? fees_with_rent : fees, .locks = cost->locks, .drawn = drawn, .kept = kept};
+        .rent = rent + kept, .fees = kept ? fees_with_rent : fees, .drawn = drawn, .kept = kept};
     return DSDN_OK;
 }
 
-static uint64_t fees_per_day(const struct remote *r, uint64_t now_ms)
-{
-    return dsdn_mul_div(r->fees, DSDN_DAY_MS,
-                        MAX(dsdn_capped_sub(now_ms, r->fees_since_ms), FEE_SPAN_MIN_MS));
-}
-
-/* Fees that are older than a day fade out. */
 void remote_rent_paid(struct remote *r)
 {
-    uint64_t now_ms = payer_now(r->options.follower);
     char tokens[CLI_TOKENS_LEN];
-    if (!r->fees) r->fees_since_ms = now_ms;
-    if (now_ms > r->fees_since_ms + 2 * DSDN_DAY_MS) {
-        r->fees = fees_per_day(r, now_ms);
-        r->fees_since_ms = now_ms - DSDN_DAY_MS;
-    }
-    r->fees += r->payment.fees - r->payment.locks;
-    r->paid_fees += r->payment.fees - r->payment.locks;
     *(r->options.keeper ? &r->options.keeper->spent : &r->kept) += r->payment.kept;
     if (r->lines && r->payment.kept)
         dsdn_line(r->lines, DSDN_INFO, "rent", "paid %s more tokens to keep the date of the lease",
@@ -554,13 +541,12 @@ void remote_rent_open(struct remote *r)
     r->calls.read_price = price_download;
 }
 
+/* ---- figures ---- */
+
 void remote_status(const struct remote *r, struct remote_status *status)
 {
     struct dsdn_lease_now lease;
     *status = (struct remote_status){.balance = remote_balance(r),
-                                     .lease_ms = UINT64_MAX,
-                                     .deletion_ms = UINT64_MAX,
-                                     .funded_ms = UINT64_MAX,
                                      .commit_fees = pack_fees(r, USUAL_COPIES) +
                                                     dsdn_row_price(remote_state(r), 1) + gas_fee(r, 1),
                                      .transactions = r->transactions,
@@ -568,21 +554,46 @@ void remote_status(const struct remote *r, struct remote_status *status)
                                      .pushed_bytes = r->pushed_bytes,
                                      .trouble = r->trouble};
     const struct dsdn_renewal renewal = renewal_of(r);
-    const struct dsdn_rent_pool pool = {.owners = renewal.payer, .owner_cnt = 1, .fees_per_day = fees_per_day(r, payer_now(r->options.follower))};
-    struct dsdn_rent_view view = view_of(r);
-    view.pool = &pool;
+    const struct dsdn_rent_view view = view_of(r);
     status->reads = read_payer_counts(r->reads);
-    status->paid_fees = r->paid_fees;
     status->limit = renewal.limited ? renewal.limit : 0;
     status->limit_percent = dsdn_renewal_limit_percent(&view);
-    if (!dsdn_rent_foresee(&view, &lease) || !lease.bytes || lease.over) return;
+    status->paid_bytes = read_lease(r, &lease) && !lease.over ? lease.bytes : 0;
+}
+
+static struct remote_dates dates_by(const struct remote *r, const struct forecast *f)
+{
+    const struct dsdn_rent_view view = forecast_view(f, r->options.key->public_key);
+    const struct dsdn_rent_member *member = dsdn_rent_member(view.pool, view.owner);
+    struct dsdn_lease_now lease;
+    bool pays_rent = dsdn_rent_foresee(&view, &lease) && lease.bytes && !lease.over;
+    if (!pays_rent && !dsdn_rent_unlocked_bytes(&view, UINT64_MAX)) return (struct remote_dates){UINT64_MAX, UINT64_MAX};
     const struct dsdn_rent_budget budget = {
-        .units = status->balance,
-        .write_fees = fees_per_day(r, view.now_ms),
+        .units = remote_balance(r),
+        .write_fees = member ? member->per_day : 0,
         .renewal_fees = dsdn_mul_div(gas_fee(r, 1), (uint64_t)RENEWALS * DAY_S, paid_seconds(r))};
-    status->paid_bytes = lease.bytes;
-    status->lease_ms = lease.arrears_ms;
-    status->deletion_ms = lease.deletion_ms;
-    status->funded_ms = dsdn_rent_funded_until(&view, &budget);
-    if (renewal.on) status->funded_ms = MAX(status->funded_ms, lease.arrears_ms);
+    uint64_t alone_ms = dsdn_rent_funded_until(&view, &budget);
+    /* Writes stop with the account, however much rent is prepaid. */
+    uint64_t with_payer_ms = budget.write_fees ? MIN(lease.arrears_ms, f->empty_ms) : lease.arrears_ms;
+    return (struct remote_dates){lease.arrears_ms, renewal_of(r).on ? MAX(alone_ms, with_payer_ms) : alone_ms};
+}
+
+struct remote_dates remote_dates(struct remote *r)
+{
+    enum { FREE_ROWS = 256, FETCHED_ROW_MS = 100, SCANNED_ROWS_A_MS = 10 };
+    const struct follower *follower = r->options.follower;
+    const uint8_t *key = r->options.key->public_key;
+    if (clock_ticks() < r->dates_due_ms) return r->dates;
+    const struct dsdn_renewal renewal = renewal_of(r);
+    const struct forecast_hints hints = {
+        .reader = key, .reads_per_day = read_days_average(r->options.rent_dir, key, payer_now(follower))};
+    struct forecast f;
+    if (renewal.on && !light_try_paid(follower, renewal.payer))
+        (void)light_try_table(follower, dsdn_TABLE_renewal, NULL); /* older peers can still show the services */
+    forecast_open(&f, follower, key, &hints);
+    r->dates = dates_by(r, &f);
+    uint64_t rows = dsdn_capped_sub(f.rows, FREE_ROWS);
+    r->dates_due_ms = clock_ticks() + (follower->light ? rows * FETCHED_ROW_MS : rows / SCANNED_ROWS_A_MS);
+    forecast_close(&f);
+    return r->dates;
 }

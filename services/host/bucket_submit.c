@@ -14,6 +14,7 @@
 #include "roles/duties/tier.h"
 #include "roles/storage/queries.h"
 #include "services/host/light.h"
+#include "services/host/usage.h"
 #include "sinks/buckets/volume.h"
 #include "sinks/files/format.h"
 #include "sinks/files/renewal.h"
@@ -102,9 +103,8 @@ static int declare_pack(struct transaction *t, const struct remote_change *chang
     while (first->action != REMOTE_DECLARE || !same_container(first, c)) first++;
     const struct dsdn_row_object *container = find_object(t, name);
     if (!container && first == c) {
-        /* The log wants a size, which means nothing here. */
         const struct dsdn_ev_object_declared object = {.object = name,
-                                                       .size = 1,
+                                                       .size = c->seal_slots ? 1 : usage_container_size(find_object(t, c->bucket.head)),
                                                        .chunk_count =
                                                            c->seal_slots ? c->seal_slots : BUCKET_SLOTS,
                                                        .rf = c->copies,

@@ -8,6 +8,7 @@
 #include "roles/dsdn.h"
 #include "services/host/light.h"
 #include "services/host/read_advice.h"
+#include "services/host/read_days.h"
 #include "services/host/read_ledger.h"
 #include "services/host/tracker.h"
 #include "sinks/transfer/credit.h"
@@ -62,7 +63,7 @@ struct payment {
 struct read_payer {
     struct read_payer_options options;
     const char *advice; /* may be NULL */
-    char path[PATH_MAX];
+    char dir[PATH_MAX], path[PATH_MAX];
     struct tracker tracker;
     struct dsdn_buffer sources;
     struct payment payments[PENDING_MAX];
@@ -294,6 +295,7 @@ static int pay(struct read_payer *p, struct read_ledger *l, struct dsdn_error *e
     int rc = read_ledger_save(l, error);
     if (rc) return rc;
     p->counts.paid += m->cost;
+    read_days_add(p->dir, p->options.payer.key->public_key, clock_time(), m->cost);
     p->sending = submit(p, m, &p->failure) == DSDN_OK;
     m->state = p->sending ? PENDING : FAILED;
     return DSDN_OK;
@@ -469,6 +471,7 @@ int read_payer_open(const struct read_payer_options *options, struct read_payer 
     if (!options->budget) p->options.budget = READ_BUDGET_DEFAULT;
     dsdn_hex_encode(options->payer.follower->genesis.hash, 4, network);
     dsdn_hex_encode(options->payer.key->public_key, 8, key);
+    (void)snprintf(p->dir, sizeof p->dir, "%s", options->dir);
     (void)snprintf(p->path, sizeof p->path, "%s/reads.%s-%s", options->dir, network, key);
     p->tracker = (struct tracker){.coordinators = options->coordinators,
                                   .ended = on_ended,

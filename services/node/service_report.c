@@ -130,7 +130,7 @@ void hosted_status(const struct hosted *h, struct service_status *s)
 {
     const struct service_lease *lease = &h->data.lease.published;
     const struct instance *i = h->instance;
-    struct remote_status funds = {.funded_ms = UINT64_MAX};
+    struct remote_status funds = {.balance = 0};
     if (h->data.remote) remote_status(h->data.remote, &funds);
     *s = (struct service_status){
         .probe = hosted_probe(h),
@@ -141,7 +141,7 @@ void hosted_status(const struct hosted *h, struct service_status *s)
         .saved_ms = saved_ms(h),
         .data_bytes = lease->usage.bytes,
         .balance = funds.balance,
-        .funded_ms = funds.funded_ms,
+        .funded_ms = h->data.remote ? remote_dates(h->data.remote).funded_ms : UINT64_MAX,
         .saving = hosted_holds(h) && (!is_published(h) || hosted_is_saving(h) ||
                                      (i && !i->on_trial && (!h->save_ms || (i->save && i->goes_to_bucket)))),
         .copied_ms = h->changes ? h->changes->sender.copied_ms : 0,

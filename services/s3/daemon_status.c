@@ -64,6 +64,7 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
     struct remote_status funds;
     space_status(d->space, NULL, &s);
     remote_status(d->remote, &funds);
+    const struct remote_dates dates = remote_dates(d->remote);
     struct seal_status locks;
     struct lock_census census;
     seal_status(d->space, &locks);
@@ -108,10 +109,10 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
         {"s3", "read_throttled_bytes", "bytes that nodes served at their free rate", true, funds.reads.throttled_bytes},
         {"s3", "paid_bytes", "bytes that rent is charged for, over all copies", false, funds.paid_bytes},
         {"s3", "lease_days", "days until the prepaid rent runs out; at most 36500", false,
-         days_until(funds.lease_ms)},
+         days_until(dates.lease_ms)},
         {"s3", "funded_days",
          "days for which the balance pays the rent, and fees at the recent rate; at most 36500", false,
-         days_until(funds.funded_ms)}};
+         days_until(dates.funded_ms)}};
     memcpy(out, all, sizeof all);
     uint32_t cnt = sizeof all / sizeof *all;
     cnt += mirror_figures(d, out + cnt);

@@ -4,8 +4,9 @@
 
 #include "sinks/buckets/space.h"
 
-/* The code of a new backup whose owner has chosen none: 6+10 from 20 operators on.  Zeros: copies. */
-struct bucket_erasure bucket_backup_code(const struct bucket_remote *remote);
+/* The code of a new backup whose owner has chosen none: 6+10 from 20 `known_operators` on, who include those
+ * that are away, if enough for that code are in service.  Zeros: copies. */
+struct bucket_erasure bucket_backup_code(const struct bucket_remote *remote, unsigned known_operators);
 
 /* Whether `a` is worse than `b` by either figure of sinks/files/durability.h. */
 bool bucket_is_weaker(const struct bucket_settings *a, const struct bucket_settings *b);

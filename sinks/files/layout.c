@@ -10,8 +10,13 @@ enum {
     OPERATORS_MAX = DSDN_STRIPE_MAX + 4 /* as many as the default code of backups asks for */
 };
 
+static bool is_away(const struct dsdn_row_node *n)
+{
+    return n->status == DSDN_NODE_QUARANTINED && n->role == DSDN_NODE_ROLE_STORAGE && !n->retiring && !n->unplaced;
+}
+
 /* Counts the operators that have a node with so many free bytes, up to `enough`. */
-static uint32_t operators_with(const struct dsdn_state *s, uint64_t free_bytes, uint32_t enough)
+static uint32_t count_operators(const struct dsdn_state *s, uint64_t free_bytes, uint32_t enough, bool with_absent)
 {
     const struct dsdn_table *nodes = dsdn_table_whole(s, dsdn_TABLE_node);
     const uint8_t *found[OPERATORS_MAX];
@@ -19,12 +24,23 @@ static uint32_t operators_with(const struct dsdn_state *s, uint64_t free_bytes, 
     for (uint32_t row = 0; row < nodes->row_end && cnt < enough && cnt < OPERATORS_MAX; row++) {
         if (!dsdn_table_live(nodes, row)) continue;
         const struct dsdn_row_node *n = dsdn_node_at(s, row);
-        if (!n->on_ring || n->used_bytes + free_bytes > (uint64_t)n->capacity_gb << 30) continue;
+        if (!n->on_ring && !(with_absent && is_away(n))) continue;
+        if (n->used_bytes + free_bytes > (uint64_t)n->capacity_gb << 30) continue;
         uint32_t same = 0;
         while (same < cnt && !dsdn_equal32(found[same], n->operator)) same++;
         if (same == cnt) found[cnt++] = n->operator;
     }
     return cnt;
+}
+
+static uint32_t operators_with(const struct dsdn_state *s, uint64_t free_bytes, uint32_t enough)
+{
+    return count_operators(s, free_bytes, enough, false);
+}
+
+uint32_t dsdn_layout_known_operators(const struct dsdn_state *s)
+{
+    return count_operators(s, 0, OPERATORS_MAX, true);
 }
 
 uint32_t dsdn_layout_operators(const struct dsdn_state *s)

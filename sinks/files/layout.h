@@ -16,5 +16,7 @@ uint32_t dsdn_layout_of_file(const struct dsdn_state *s, const uint8_t owner[32]
 
 /* Counts the operators that have a node on the ring, up to four more than the widest stripe. */
 uint32_t dsdn_layout_operators(const struct dsdn_state *s);
+/* The same with those whose nodes are in quarantine, for a choice that outlasts an outage. */
+uint32_t dsdn_layout_known_operators(const struct dsdn_state *s);
 
 #endif

@@ -57,6 +57,8 @@ struct rows_facts {
     bool wished[dsdn_TABLE_END]; /* the next question about keys asks for these tables too, and for related rows */
     bool is_renewing;            /* the wanted keys were used at the last root, and so were their related ones */
     bool nodes_listed;
+    uint8_t payer[32]; /* the last whose rows were asked for, ... */
+    bool paid_listed;  /* ... and whether a server has listed them */
     struct rows_out names; /* prefixes whose namesakes were asked for */
     bool failed;           /* for lack of memory */
 };
@@ -97,6 +99,9 @@ int rows_facts_fetch_nodes(struct rows_facts *f, struct dsdn_error *error);
 /* No count proves this list complete, so it is taken from several servers. */
 int rows_facts_fetch_namesakes(struct rows_facts *f, const uint8_t prefix[ROWS_NAME_PREFIX],
                                struct dsdn_error *error);
+/* The leases and renewals that an account pays for.  No count proves this list complete.  False: no server
+ * has sent it. */
+bool rows_facts_fetch_paid(struct rows_facts *f, const uint8_t payer[32]);
 /* rows_facts_want_slots wants a slot and some that follow it: more with each call for the same object. */
 void rows_facts_want_slots(struct rows_facts *f, const uint8_t object[32], uint32_t first);
 

@@ -186,6 +186,36 @@ int rows_facts_fetch_namesakes(struct rows_facts *f, const uint8_t prefix[ROWS_N
     return DSDN_OK;
 }
 
+/* ---- what an account pays for ---- */
+
+static bool want_part(struct rows_facts *f, uint32_t table, struct bytes_in *in)
+{
+    const struct dsdn_view keys = rows_get_part(in);
+    const size_t len = rows_desc(table)->key_len;
+    if (in->failed || keys.len % len || keys.len / len > ROWS_PAID_MAX) return false;
+    for (size_t at = 0; at < keys.len; at += len) {
+        rows_facts_want(f, table, keys.bytes + at);
+        if (table == dsdn_TABLE_lease) rows_facts_want(f, dsdn_TABLE_account, keys.bytes + at); /* it is read next */
+    }
+    return true;
+}
+
+static int check_paid(void *facts, struct dsdn_view answer, struct dsdn_error *error)
+{
+    struct bytes_in in = rows_in(answer);
+    if (want_part(facts, dsdn_TABLE_lease, &in) && want_part(facts, dsdn_TABLE_renewal, &in)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_PROOF, "its list of a payer's rows is malformed");
+}
+
+bool rows_facts_fetch_paid(struct rows_facts *f, const uint8_t payer[32])
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (!dsdn_equal32(f->payer, payer))
+        f->paid_listed = !rows_facts_ask(f, ROWS_PAID, (struct dsdn_view){payer, 32}, check_paid, f, &why);
+    memcpy(f->payer, payer, 32);
+    return f->paid_listed && !rows_facts_fetch(f, &why);
+}
+
 /* ---- the nodes that have had stake ---- */
 
 static uint32_t any_row(void *user, uint32_t table, const uint8_t *key)

@@ -246,6 +246,30 @@ static void answer_nodes(struct answer *a)
     a->too_large = a->out->buffer.len / 32 > ROWS_TABLE_MAX;
 }
 
+static void put_paid(struct answer *a, uint32_t table, size_t payer_at, const uint8_t payer[32])
+{
+    const struct dsdn_table *t = &a->state->tables[table];
+    struct rows_out keys = {.failed = false};
+    for (uint32_t row = 0; row < t->row_end; row++) {
+        const uint8_t *bytes = dsdn_row_at(t, row, t->row_size);
+        if (dsdn_table_live(t, row) && dsdn_equal32(bytes + payer_at, payer)) rows_put(&keys, bytes, t->desc->key_len);
+    }
+    a->server->undone_cnt += t->row_end / SCANNED_PER_UNDONE;
+    a->too_large |= keys.buffer.len / t->desc->key_len > ROWS_PAID_MAX;
+    a->out->failed |= keys.failed;
+    if (!a->too_large) rows_put_part(a->out, rows_written(&keys));
+    rows_free(&keys);
+}
+
+/* From the current state; the client then has each row proven at its root. */
+static void answer_paid(struct answer *a)
+{
+    const uint8_t *payer = bytes_take(&a->in, 32);
+    if (!payer) return;
+    put_paid(a, dsdn_TABLE_lease, offsetof(struct dsdn_row_lease, payer), payer);
+    put_paid(a, dsdn_TABLE_renewal, offsetof(struct dsdn_row_renewal, buyer), payer);
+}
+
 static void answer_namesakes(struct answer *a)
 {
     const uint8_t *prefix = bytes_take(&a->in, ROWS_NAME_PREFIX);
@@ -314,6 +338,7 @@ int rows_server_answer(struct rows_server *server, const struct dsdn_state *s, s
     case ROWS_CHUNKS: answer_list(&a, dsdn_TABLE_chunk); break;
     case ROWS_NAMESAKES: answer_namesakes(&a); break;
     case ROWS_NODES: answer_nodes(&a); break;
+    case ROWS_PAID: answer_paid(&a); break;
     case ROWS_OUTCOMES: rc = answer_outcomes(&a, error); break;
     default: a.in.failed = true;
     }

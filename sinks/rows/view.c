@@ -217,6 +217,14 @@ static void need(struct dsdn_partial *p, uint32_t table, uint32_t index, struct 
     p->state.tables[table].partial = !v->facts->whole[table];
 }
 
+bool rows_view_try_paid(struct rows_view *v, const uint8_t payer[32])
+{
+    if (v->lost.code || is_peeking(v) || !rows_facts_fetch_paid(v->facts, payer)) return false;
+    enter_all(v, dsdn_TABLE_lease);
+    enter_all(v, dsdn_TABLE_renewal);
+    return true;
+}
+
 /* ---- roots ---- */
 
 /* At later roots only their changes are fetched. */

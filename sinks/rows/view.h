@@ -35,6 +35,9 @@ struct rows_view {
     uint32_t replicas_ahead;      /* chunks whose replicas were asked for last */
 };
 
+/* rows_view_try_paid adds the rows of rows_facts_fetch_paid.  A failure does not lose the view. */
+bool rows_view_try_paid(struct rows_view *v, const uint8_t payer[32]);
+
 /* rows_view_foresee counts a row as used. */
 void rows_view_foresee(struct rows_view *v, uint32_t table, const uint8_t *key);
 /* rows_view_prepare fetches what a view always has, and the rows that this one has used.  It changes only the

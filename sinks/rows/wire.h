@@ -14,7 +14,8 @@ enum rows_question {
     ROWS_OUTCOMES,
     ROWS_CHECKPOINT,
     ROWS_CHUNKS,
-    ROWS_NODES
+    ROWS_NODES,
+    ROWS_PAID
 };
 
 enum {
@@ -24,6 +25,7 @@ enum {
     ROWS_TABLE_MAX = 1 << 16, /* rows of a table that is served whole */
     ROWS_UNSTAKED_MAX = 1024, /* nodes beyond the number of staked ones, in a table that a writer gets whole */
     ROWS_NAMESAKES_MAX = 64,
+    ROWS_PAID_MAX = 4096, /* rows of each table */
     ROWS_NAME_PREFIX = 8,
     ROWS_BASE_TABLES = 5
 };

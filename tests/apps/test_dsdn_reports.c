@@ -148,7 +148,7 @@ static void each_query_gets_its_subject(void **unused)
         {"delegations --owner CAROL", 0, "delegations of CAROL"},
         {"delegations history", 0, "rewards of BOB for 1970-01|as text|!space 1"},
         {"delegations history x", 1, "!rewards of"},
-        {"invoice 1970-01", 0, "invoice of BOB|as text|!as CSV|space 1 are not included"},
+        {"invoice 1970-01", 0, "invoice of BOB|as text|!as CSV|space 1 are on its own invoice"},
         {"invoice --owner CAROL --csv", 0, "invoice of CAROL|as CSV|!as text|!space 1"},
         {"invoice --csv --json", 0, "as text"},
         {"invoice x", 1, "!invoice of"},

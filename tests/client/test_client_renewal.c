@@ -13,6 +13,7 @@
 #include "client/renewal.h"
 #include "client/rent.h"
 #include "client/space.h"
+#include "services/host/read_days.h"
 #include "sinks/files/renewal.h"
 
 enum { DAY_S = 86400, COPIES = 3, DAILY_RENT = DAY_S * COPIES, SPACE = CAROL };
@@ -122,7 +123,7 @@ static void the_date_allows_for_recurring_charges(void **unused)
         succeeds(dsdn_set_renewal(rig.client, true, no_error()));
         gives(OK, rent_pay(&chain, ALICE, SPACE, 3000 * DAILY_RENT));
         leave_for_rent(days * DAILY_RENT);
-        struct dsdn_rent_charge charge = {100 * DAILY_RENT, chain.time_ms + 25 * DAY_MS, 30 * DAY_MS};
+        struct dsdn_rent_charge charge = {100 * DAILY_RENT, chain.time_ms + 25 * DAY_MS, 30 * DAY_MS, 0};
         const struct dsdn_rent_view view = client_rent_view(rig.client, rig_key(BOB));
         const uint64_t date_ms = dsdn_renewal_until(&view, &(struct dsdn_rent_pool){.charges = &charge, .charge_cnt = 1}) +
                                  (uint64_t)DSDN_SETTING(rig_state(), rent_grace_ms);
@@ -243,17 +244,17 @@ static void a_transfer_that_brings_the_date_closer_says_so(void **unused)
     assert_has(rig.notices, "[warning] warning: your data is now deleted earlier");
 }
 
-static void fees_count_once_they_recur(void **unused)
+static void downloads_count_once_they_recur(void **unused)
 {
     (void)unused;
     open_with_files(6);
     succeeds(dsdn_set_renewal(rig.client, true, no_error()));
     leave_for_rent(100 * TOKEN);
-    client_fees_note(rig.client, 50 * TOKEN);
+    read_days_add(rig.home.text, rig_key(BOB), chain.time_ms, 50 * TOKEN);
     assert_int_equal(funds().fees_per_day, 0);
     for (int day = 0; day < 3; day++) {
         rig_pass(DAY_MS);
-        client_fees_note(rig.client, TOKEN);
+        read_days_add(rig.home.text, rig_key(BOB), chain.time_ms, TOKEN);
     }
     assert_int_equal(funds().fees_per_day, TOKEN);
     assert_in_range(funds().deletion_ms - chain.time_ms, 100 * DAY_MS, 135 * DAY_MS);
@@ -261,27 +262,55 @@ static void fees_count_once_they_recur(void **unused)
     assert_int_equal(funds().fees_per_day, 0);
 }
 
-static void nightly_backups_count_from_the_first_day_until_they_are_stopped(void **unused)
+/* Returns the fees. */
+static uint64_t upload_files(uint32_t cnt)
 {
+    static struct file file;
+    static uint32_t number = 10;
+    const uint64_t before = chain_balance(&chain, BOB);
+    while (cnt--) file_store(&chain, &file, BOB, number++, 1);
+    return before - chain_balance(&chain, BOB);
+}
+
+static void uploads_count_while_they_recur(void **unused)
+{
+    for (uint64_t pause_ms = DAY_MS; pause_ms < 30 * DAY_MS; pause_ms *= 5) {
+        if (pause_ms > DAY_MS) rig_end(unused);
+        open_with_files(6);
+        chain_set(&chain, "row_fee", TOKEN / 100);
+        gives(OK, rent_pay(&chain, ALICE, BOB, 100 * TOKEN));
+        uint64_t per_day = upload_files(1) * DAY_MS / pause_ms;
+        assert_int_equal(funds().fees_per_day, 0);
+        for (int round = 0; round < 9; round++) {
+            rig_pass(pause_ms);
+            (void)upload_files(1);
+            assert_int_equal(funds().fees_per_day, per_day);
+        }
+        (void)upload_files(20); /* one busy day */
+        assert_in_range(funds().fees_per_day, per_day, 3 * per_day);
+        rig_pass(4 * pause_ms);
+        assert_int_equal(funds().fees_per_day, 0);
+    }
+}
+
+static void a_nightly_backup_counts_from_the_first_day_until_it_is_stopped(void **unused)
+{
+    struct bucket_id id;
+    uint8_t container[32];
     (void)unused;
     open_with_files(6);
-    succeeds(dsdn_set_renewal(rig.client, true, no_error()));
-    leave_for_rent(100 * TOKEN);
-    const struct path web = sub(&rig.home, "backups/web.sh"), mail = sub(&rig.home, "backups/mail.sh");
+    chain_set(&chain, "row_fee", TOKEN / 100);
+    bucket_id_of(&chain.keys[SPACE], "web", &id);
+    bucket_container_name(&id, 0, container);
+    rig_event(SPACE, dsdn_EVENT_object_declared,
+              &(struct dsdn_ev_object_declared){.object = container, .owner = id.owner, .size = 1, .chunk_count = 1, .rf = 1});
+    rig_event(SPACE, dsdn_EVENT_object_declared, &(struct dsdn_ev_object_declared){.object = id.head, .owner = id.owner, .rf = 1});
+    const struct path script = sub(&rig.home, "backups/web.sh");
     assert_int_equal(mkdir(sub(&rig.home, "backups").text, 0700), 0);
-    spew(web.text, (const uint8_t *)"", 0);
-    spew(mail.text, (const uint8_t *)"", 0);
-    client_fees_note_backup(rig.client, "web", TOKEN / 4);
-    client_fees_note_backup(rig.client, "mail", 3 * TOKEN / 4);
-    client_fees_note_backup(rig.client, "once", TOKEN);
-    assert_in_range(funds().deletion_ms - chain.time_ms, 100 * DAY_MS, 135 * DAY_MS);
-    for (int day = 0; day < 3; day++, rig_pass(DAY_MS)) {
-        client_fees_note(rig.client, TOKEN);
-        assert_int_equal(funds().fees_per_day, TOKEN);
-    }
-    rig_pass(30 * DAY_MS);
-    assert_int_equal(unlink(mail.text), 0);
-    assert_int_equal(funds().fees_per_day, TOKEN / 4);
+    spew(script.text, (const uint8_t *)"", 0);
+    assert_in_range(funds().fees_per_day, TOKEN / 20, TOKEN / 5);
+    assert_int_equal(unlink(script.text), 0);
+    assert_int_equal(funds().fees_per_day, 0);
 }
 
 static void a_limit_is_warned_of_and_raised_for_own_data(void **unused)
@@ -323,8 +352,9 @@ int main(void)
         TEST(a_warning_of_deletion_exempts_locked_files),
         TEST(tokens_that_lie_in_a_space_are_pointed_out),
         TEST(a_transfer_that_brings_the_date_closer_says_so),
-        TEST(fees_count_once_they_recur),
-        TEST(nightly_backups_count_from_the_first_day_until_they_are_stopped),
+        TEST(downloads_count_once_they_recur),
+        TEST(uploads_count_while_they_recur),
+        TEST(a_nightly_backup_counts_from_the_first_day_until_it_is_stopped),
         TEST(a_limit_is_warned_of_and_raised_for_own_data),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

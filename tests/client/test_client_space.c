@@ -5,6 +5,7 @@
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
  --wrap=agent_open_transfers_as --wrap=dsdn_client_due --wrap=workers_new --wrap=workers_done
  --wrap=remote_open --wrap=remote_applied --wrap=remote_turn --wrap=remote_status --wrap=remote_quote
+ --wrap=client_rent_outlook
  --wrap=remote_calls --wrap=remote_withdraw --wrap=space_open --wrap=space_step --wrap=space_serial
  --wrap=space_status --wrap=space_list --wrap=space_reached --wrap=space_visit --wrap=bucket_settings
  --wrap=bucket_id --wrap=bucket_release --wrap=bucket_survey_run --wrap=bucket_history_read
@@ -16,6 +17,7 @@
  * of a byte costs one base unit. */
 #include "tests/support/client_rig.h"
 
+#include "client/rent.h"
 #include "client/bucket_history.h"
 #include "client/bucket_lock.h"
 #include "client/bucket_report.h"
@@ -97,6 +99,15 @@ INSTEAD(void, remote_status, (const struct remote *r, struct remote_status *stat
 {
     (void)r;
     *status = t.remote;
+}
+
+static uint64_t deletion_ms; /* 0: as the state says */
+
+INSTEAD(struct dsdn_rent_outlook, client_rent_outlook, (const struct dsdn *a, const uint8_t owner[32]))
+{
+    struct dsdn_rent_outlook outlook = __real_client_rent_outlook(a, owner);
+    if (deletion_ms) outlook.deletion_ms = deletion_ms;
+    return outlook;
 }
 
 INSTEAD(struct remote_quote, remote_quote, (const struct remote *r, uint64_t bytes, const struct bucket_settings *settings))
@@ -573,7 +584,8 @@ static void reports_have_each_figure_in_its_place(void **unused)
     t.survey_rc = DSDN_E_INTERRUPTED;
     fails(INTERRUPTED, "no survey", describe(t.buckets));
 
-    t.remote = (struct remote_status){.balance = 2, .paid_bytes = 3, .deletion_ms = 4};
+    t.remote = (struct remote_status){.balance = 2, .paid_bytes = 3};
+    deletion_ms = 4;
     succeeds(describe(NULL));
     assert_has(p.json.bytes, hex_of(space->key.public_key, 64));
     assert_has(p.json.bytes,
@@ -582,7 +594,7 @@ static void reports_have_each_figure_in_its_place(void **unused)
     assert_has(p.text, " 0.00000002 tokens");
     assert_has(p.text, hex_of(space->key.public_key, 64));
     assert_has(p.json.bytes, "'space':1,");
-    t.remote.deletion_ms = UINT64_MAX;
+    deletion_ms = 0;
     t.list_rc = DSDN_E_INCOMPLETE;
     succeeds(describe(NULL));
     assert_has(rig.notices, "unreadable");

@@ -48,7 +48,9 @@ ends 0 dsdn service stop notes
 says "tokens stay with /data" err
 with_data=$(funds total)
 mv "$DSDN_HOME/services" notes.kept
-((with_data - $(funds total) > 100000000)) || fail "the balance leaves out the tokens of /data"
+((with_data - $(funds total) < 1000000)) || fail "the balance depends on what this home has seen"
+jq -e '.details | (.funds.total | tonumber) - ([., .spaces[], .workload_files | .balance, .unused | values | tonumber] | add) > 1e8' out >/dev/null ||
+    fail "the balance leaves out the tokens of /data"
 mv notes.kept "$DSDN_HOME/services"
 ends 0 dsdn rent --min-days 270
 [ "$(funds services_per_month)" = 0 ] || fail "a stopped service costs tokens"

@@ -241,6 +241,31 @@ static void test_false_and_partial_answers_are_refused(void **state)
     assert_true(w.caught > 100);
 }
 
+static void cut_the_list(uint8_t question, struct dsdn_buffer *answer)
+{
+    answer->len -= question == ROWS_PAID;
+}
+
+static void test_a_payers_leases_are_listed(void **state)
+{
+    uint32_t payers = 0;
+    (void)state;
+    assert_true(advance(batch_cnt - LAG));
+    const struct dsdn_state *s = dsdn_engine_state(w.ahead), *seen = &w.view.partial.state;
+    w.lie = cut_the_list;
+    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_lease].row_end; row++) {
+        const struct dsdn_row_lease *lease = dsdn_lease_at(s, row);
+        if (!dsdn_table_live(&s->tables[dsdn_TABLE_lease], row) || dsdn_zero32(lease->payer)) continue;
+        assert_true(rows_view_try_paid(&w.view, lease->payer));
+        assert_true(rows_facts_know(w.view.facts, dsdn_TABLE_lease, lease->owner));
+        payers++;
+    }
+    assert_true(payers && w.caught);
+    assert_in_range(seen->tables[dsdn_TABLE_lease].live_cnt, 1, payers);
+    w.down = true; /* as a server of an older release seems */
+    assert_false(rows_view_try_paid(&w.view, genesis.hash) || w.view.lost.code);
+}
+
 static void hide_a_node_of_the_ring(uint8_t question, struct dsdn_buffer *answer)
 {
     const struct dsdn_state *s = dsdn_engine_state(w.ahead);
@@ -429,6 +454,7 @@ int main(void)
         TEST(test_false_and_partial_answers_are_refused), TEST(test_a_row_cannot_be_hidden_in_a_hash),
         TEST(test_a_failed_lookup_loses_the_view),        TEST(test_outcomes_are_proven),
         TEST(test_a_root_needs_more_than_two_thirds),     TEST(test_a_rollback_drops_the_roots),
+        TEST(test_a_payers_leases_are_listed),
         TEST(test_nodes_without_stake_are_not_fetched),   TEST(test_the_first_answer_has_small_tables_and_few_objects)};
     if (dsdn_generator_genesis_of(&options, &genesis, NULL) || dsdn_generate(&options, NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);

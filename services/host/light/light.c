@@ -1,6 +1,7 @@
 /* light.c: a light follower's way from root to root. */
 #include "services/host/light/private.h"
 
+#include "services/host/light_paid.h"
 #include "adapters/p2p/discovery.h"
 #include "roles/dsdn.h"
 #include "services/host/p2p/promises.h"
@@ -61,6 +62,11 @@ int light_try_table(const struct follower *f, uint32_t table, struct dsdn_error 
     int rc = rows_facts_fetch_table(f->light->view.facts, table, error);
     if (!rc) (void)dsdn_table_whole(light_state(f->light), table);
     return rc;
+}
+
+bool light_try_paid(const struct follower *f, const uint8_t payer[32])
+{
+    return !f->light || !f->light->current || rows_view_try_paid(&f->light->view, payer);
 }
 
 /* ---- roots ---- */

@@ -299,27 +299,25 @@ static void renewals_wait_for_their_time(void **unused)
 static void the_status_says_how_long_the_money_lasts(void **unused)
 {
     (void)unused;
-    assert_true(status_now().lease_ms == UINT64_MAX && status_now().deletion_ms == UINT64_MAX && status_now().funded_ms == UINT64_MAX);
+    assert_true(remote_dates(remote).lease_ms == UINT64_MAX && remote_dates(remote).funded_ms == UINT64_MAX);
     store_a_file(10 * DAY + GRACE);
     set_balance(3 * DAY - 1);
     struct remote_status status = status_now();
     assert_true(status.balance == 3 * DAY - 1 && status.paid_bytes == DSDN_RENT_LEAST);
-    assert_int_equal(status.lease_ms, T0 + 10000 * DAY);
-    assert_int_equal(status.deletion_ms, T0 + 1000 * (10 * DAY + GRACE));
-    assert_int_equal(status.funded_ms, T0 + 13000 * DAY - 1000);
+    assert_int_equal(remote_dates(remote).lease_ms, T0 + 10000 * DAY);
+    assert_int_equal(remote_dates(remote).funded_ms, T0 + 13000 * DAY - 1000);
     unix_ms = T0 + 11000 * DAY; /* a day of debt comes first */
-    assert_int_equal(status_now().funded_ms, T0 + 13000 * DAY - 1000);
+    assert_int_equal(remote_dates(remote).funded_ms, T0 + 13000 * DAY - 1000);
 
     /* At one commit an hour, the fees use the balance up long before the rent does. */
     open_network(3);
-    store_a_file(1000 * DAY);
-    set_balance(49 * ROW);
-    write_changes(move_to(1));
-    assert_in_range(status_now().funded_ms - unix_ms, 2000 * DAY, 2001 * DAY);
+    store_a_file(20000 * DAY);
+    for (uint8_t hour = 0; hour <= 24; hour++, unix_ms += 3600000) write_changes(pack_of(hour + 1, 1, 1), move_to(hour + 1));
+    set_balance(2 * 24 * 4 * ROW); /* a pack has three rows, and the head one */
+    assert_in_range(remote_dates(remote).funded_ms - unix_ms, 1800 * DAY, 2000 * DAY);
     chain_set(&chain, "storage_price", 0);
-    set_balance(RICH);
-    open_remote(0, 0);
-    assert_int_equal(status_now().funded_ms, UINT64_MAX);
+    unix_ms += 4000 * DAY;
+    assert_int_equal(remote_dates(remote).funded_ms, UINT64_MAX);
 }
 
 static void a_quote_counts_packs_commits_and_copies(void **unused)

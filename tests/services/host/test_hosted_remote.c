@@ -115,7 +115,7 @@ static void declared_bytes_count_until_the_lease_is_over(void **unused)
         assert_int_equal(remote_rent_surplus(r), cases[i].surplus);
         remote_status(r, &status);
         assert_true(status.paid_bytes == cases[i].paid_bytes &&
-                    (status.lease_ms == UINT64_MAX) == !status.paid_bytes);
+                    (remote_dates(r).lease_ms == UINT64_MAX) == !status.paid_bytes);
     }
 }
 

@@ -1,6 +1,7 @@
 /* link: --wrap=host_run --wrap=host_find_network --wrap=host_join --wrap=host_open_log --wrap=host_open_jobs
    --wrap=host_listen --wrap=host_listen_again --wrap=dsdn_follow_status --wrap=dsdn_service_tell
    --wrap=s3_directory_load_space_key --wrap=remote_open_on_host --wrap=remote_calls --wrap=remote_status
+   --wrap=remote_dates
    --wrap=clock_ticks --wrap=clock_time --wrap=host_announce --wrap=remote_turn
    --wrap=dsdn_request_after
  * --wrap=space_list --wrap=remote_applied --wrap=space_requests_answer --wrap=host_route_metrics */
@@ -22,6 +23,7 @@
 static struct s3_daemon_options options;
 static struct s3_daemon *d;
 static struct remote_status funds;
+static struct remote_dates dates;
 static void (*scenario)(void);
 static uint64_t ticks, log_next;
 static enum dsdn_profile profile;
@@ -115,6 +117,11 @@ INSTEAD(void, remote_status, (const struct remote *remote, struct remote_status 
     *status = funds;
 }
 
+INSTEAD(struct remote_dates, remote_dates, (struct remote * remote))
+{
+    return dates;
+}
+
 static int serve(const struct dsdn_route *routes, struct dsdn_server **server, struct dsdn_error *error)
 {
     const struct dsdn_server_options o = {
@@ -191,6 +198,7 @@ static int setup(void **state)
     ticks = log_next = 1;
     profile = DSDN_PROFILE_MAINNET;
     funds = (struct remote_status){.balance = 0};
+    dates = (struct remote_dates){0, 0};
     options = (struct s3_daemon_options){.host = {.data = rig.dir.text, .coordinator = "unused"},
                                          .listen = "127.0.0.1:0",
                                          .registry = "::1:0",
@@ -481,9 +489,8 @@ static void metrics_show_requests_the_spool_and_the_funds(void)
                                    .pushed_bytes = 12,
                                    .fetched_bytes = 13,
                                    .balance = 14,
-                                   .paid_bytes = 15,
-                                   .lease_ms = NOW_MS + 3 * DAY_MS - 1,
-                                   .funded_ms = UINT64_MAX};
+                                   .paid_bytes = 15};
+    dates = (struct remote_dates){.lease_ms = NOW_MS + 3 * DAY_MS - 1, .funded_ms = UINT64_MAX};
     d->space->commits = 16;
     d->space->conflicts = 17;
     tick(HOST_LIVE, 0);
