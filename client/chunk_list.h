@@ -13,7 +13,11 @@ struct chunk_list {
     uint32_t cnt, cap;
 };
 
-/* INCOMPLETE: the log lacks one. */
+/* These three append.  INCOMPLETE: the log lacks one.  `object` is a row. */
+int client_chunks_add_slots(const struct dsdn_state *s, uint32_t object, uint32_t first, uint32_t cnt,
+                            struct chunk_list *list, struct dsdn_error *error);
+int client_chunks_add_place(const struct dsdn_state *s, const struct bucket_id *id, struct needed_place place,
+                            struct chunk_list *list, struct dsdn_error *error);
 int client_chunks_of_needs(struct client_space *s, const struct bucket_id *id, struct bucket_needs *needs,
                            struct chunk_list *list, struct dsdn_error *error);
 
@@ -22,5 +26,14 @@ int client_chunks_of_needs(struct client_space *s, const struct bucket_id *id, s
 int client_chunks_status(struct dsdn *client, const struct chunk_list *list,
                          const struct dsdn_status_options *options, struct dsdn_file_status *status,
                          struct durability *durability, struct dsdn_error *error);
+
+/* As in struct dsdn_file_status.  A piece has the figures of its stripe. */
+struct chunk_health {
+    uint32_t copies, wanted;
+};
+/* The same survey within a call, in which a space may be open.  *health gets an item for each chunk, and is
+ * for free() whatever the result. */
+int client_chunks_health(struct dsdn *client, const struct chunk_list *list, struct chunk_health **health,
+                         struct dsdn_error *error);
 
 #endif

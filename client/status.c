@@ -425,6 +425,21 @@ int client_chunks_status(struct dsdn *client, const struct chunk_list *list, con
     return agent_end_light(client, rc, error);
 }
 
+int client_chunks_health(struct dsdn *client, const struct chunk_list *list, struct chunk_health **health, struct dsdn_error *error)
+{
+    struct asking a = {.agent = client, .list = list};
+    *health = calloc(list->cnt + (size_t)1, sizeof **health);
+    if (!*health) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u chunks", list->cnt);
+    int rc = probe_holders(&a, error);
+    for (uint32_t i = 0; !rc && i < list->cnt;) {
+        struct copies c = {.least = UINT32_MAX};
+        for (uint32_t slots = count_chunk(&a, chunk_row(&a, i), &c); slots && i < list->cnt; slots--)
+            (*health)[i++] = (struct chunk_health){c.least, c.wanted};
+    }
+    free(a.holders);
+    return rc ? rc : light_check(&client->follower, error);
+}
+
 int dsdn_get_status(struct dsdn *client, const struct dsdn_status_options *options, struct dsdn_file_status *status, struct dsdn_error *error)
 {
     struct asking a = {.agent = client};

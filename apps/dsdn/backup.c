@@ -10,6 +10,7 @@
 #include "client/backup/run.h"
 #include "client/backup/schedule.h"
 #include "client/backup/spares.h"
+#include "client/bucket_health.h"
 #include "client/bucket_lock.h"
 #include "client/folders/backup.h"
 #include "client/funds.h"
@@ -438,8 +439,9 @@ static int check(struct backup *b, const struct options *o, struct dsdn_error *e
     tell_plan(b, &choice.plan);
     if (choice.snapshot) tell_snapshot(b, choice.snapshot->name, choice.locked_ms);
     dsdn_text_member_u64(answer_details(), "sampled_packs", choice.sampled);
+    if (!rc) rc = client_health_of_state(v->space, choice.state.bucket, answer_details(), error);
     backup_choice_free(&choice);
-    return visit_close(v, rc ? rc : client_bucket_check_copies(v->space, v->place.bucket, error));
+    return visit_close(v, rc);
 }
 
 static int load_home(struct backup *b, struct options *o, struct dsdn_error *error)

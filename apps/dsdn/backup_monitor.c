@@ -1,8 +1,9 @@
-/* backup_monitor.c: judges a backup by the log alone, which needs no secret. */
+/* backup_monitor.c: judges a backup by the log and its holders, which needs no secret. */
 #include "apps/dsdn/backup_keys.h"
 
 #include "client/backup/check.h"
 #include "client/backup/snapshots.h"
+#include "client/bucket_health.h"
 #include "client/bucket_lock.h"
 #include "client/lock.h"
 #include "client/rent.h"
@@ -87,7 +88,8 @@ static int judge(const struct session *s, const struct demand *d, struct dsdn_er
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log holds no lock of %s for this bucket",
                          s->options->lock);
     uint64_t age_ms = agent_now(a) - lock.sealed_ms;
-    if (age_ms <= d->age_ms) return DSDN_OK;
+    if (age_ms <= d->age_ms)
+        return client_health_of_lock(s->client, &d->bucket, lock.until_ms, answer_details(), error);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the backup is overdue: its newest lock of %s is %s old",
                      s->options->lock, report_duration(NULL, age_ms, age));
 }

@@ -4,6 +4,7 @@
 #include "apps/dsdn/excludes.h"
 #include "apps/dsdn/lock.h"
 #include "client/bucket_census.h"
+#include "client/bucket_health.h"
 #include "client/bucket_history.h"
 #include "client/bucket_lock.h"
 #include "client/folders/verify.h"
@@ -171,7 +172,7 @@ static int verify_files(struct call *c, struct dsdn_error *error)
 static int verify(struct call *c, struct dsdn_error *error)
 {
     struct bucket_usage u;
-    int rc = client_bucket_survey(c->visit.space, c->visit.place.bucket, &u, error);
+    int rc = client_bucket_verify(c->visit.space, c->visit.place.bucket, &u, error);
     if (rc) return rc;
     if (!u.commits) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the bucket is not in the log yet; run `dsdn bucket flush`");
     print_usage(&u);

@@ -56,7 +56,9 @@ static int add_index(struct bucket_needs *n, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "the bucket is not in the log yet; run `dsdn bucket flush`");
     add_span(n, (struct bucket_span){.pack = bucket_root_pack(b->root)});
-    int rc = map_blocks(b, &commit, add_span, n, error);
+    const struct bucket_commit mapped =
+        (b->head ? b->head : b)->commit; /* an earlier state is read by its head's map */
+    int rc = map_blocks(b, &mapped, add_span, n, error);
     for (uint32_t i = 0; !rc && i < commit.run_cnt; i++)
         rc = run_blocks(&source, &commit.runs[i], add_span, n, error);
     return rc ? rc : check_memory(n, error);

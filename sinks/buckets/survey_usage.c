@@ -1,4 +1,5 @@
 /* survey_usage.c: adds up what a survey has found. */
+#include "sinks/buckets/survey_places.h"
 #include "sinks/buckets/upkeep_private.h"
 
 static struct bucket_share *share_of(struct bucket_usage *usage, uint8_t marks)
@@ -68,6 +69,24 @@ static void count_volume(const struct bucket_survey *v, const struct surveyed_vo
     if ((dirty || has_holes) && !w->locked) usage->purge_bytes += alive;
 }
 
+static void add_up(const struct bucket_survey *v, struct bucket_usage *usage)
+{
+    *usage = (struct bucket_usage){.generation = v->generation,
+                                   .commits = v->history.commit_cnt,
+                                   .snapshots = v->history.snapshot_cnt,
+                                   .objects = v->objects,
+                                   .object_bytes = v->object_bytes,
+                                   .versions = v->versions,
+                                   .version_bytes = v->version_bytes,
+                                   .missing = v->missing.cnt,
+                                   .first_missing = v->missing.cnt ? v->missing.ids[0] : 0};
+    memcpy(usage->root, v->root, 32);
+    for (size_t i = 0; i < v->pack_cnt; i++)
+        if (!v->packs[i].deleted) count_loose(v, &v->packs[i], usage);
+    for (size_t i = 0; i < v->volume_cnt; i++)
+        if (!v->volumes[i].deleted) count_volume(v, &v->volumes[i], usage);
+}
+
 /* The writer deletes the blocks of a map soon after it has replaced them. */
 static bool is_overtaken(const struct bucket_survey *v, int rc)
 {
@@ -85,19 +104,28 @@ int bucket_survey_run(struct bucket *b, struct bucket_survey **survey, struct bu
         return space_yield(b->space, "the bucket has changed", error);
     }
     if (rc) return rc;
-    *usage = (struct bucket_usage){.generation = v->generation,
-                                   .commits = v->history.commit_cnt,
-                                   .snapshots = v->history.snapshot_cnt,
-                                   .objects = v->objects,
-                                   .object_bytes = v->object_bytes,
-                                   .versions = v->versions,
-                                   .version_bytes = v->version_bytes,
-                                   .missing = v->missing.cnt,
-                                   .first_missing = v->missing.cnt ? v->missing.ids[0] : 0};
-    memcpy(usage->root, v->root, 32);
-    for (size_t i = 0; i < v->pack_cnt; i++)
-        if (!v->packs[i].deleted) count_loose(v, &v->packs[i], usage);
-    for (size_t i = 0; i < v->volume_cnt; i++)
-        if (!v->volumes[i].deleted) count_volume(v, &v->volumes[i], usage);
+    add_up(v, usage);
     return DSDN_OK;
+}
+
+static bool is_needed(const struct surveyed_volume *w)
+{
+    for (uint32_t i = 0; i < w->member_cnt; i++)
+        if (w->members[i]->marks) return true;
+    return false;
+}
+
+void bucket_survey_places(struct bucket_survey *v, bool (*is_whole)(void *self, struct needed_place place), void *self,
+                          struct bucket_usage *usage)
+{
+    for (size_t i = 0; i < v->pack_cnt; i++) {
+        struct surveyed_pack *p = &v->packs[i];
+        if (p->deleted || p->in_volume || !p->marks || p->live < p->copies) continue;
+        if (!is_whole(self, (struct needed_place){.pack = p->id})) p->live = (uint8_t)(p->copies - 1);
+    }
+    for (size_t i = 0; i < v->volume_cnt; i++) {
+        struct surveyed_volume *w = &v->volumes[i];
+        if (!w->deleted && w->stored && is_needed(w)) w->stored = is_whole(self, (struct needed_place){.volume = w->id});
+    }
+    add_up(v, usage);
 }

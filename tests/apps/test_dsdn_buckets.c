@@ -3,7 +3,8 @@
    --wrap=space_give_up --wrap=space_visit --wrap=space_create --wrap=space_reached --wrap=bucket_settings
    --wrap=bucket_id --wrap=bucket_release --wrap=bucket_writable --wrap=bucket_configure
    --wrap=bucket_snapshot_create --wrap=client_bucket_history --wrap=client_commit_batch
-   --wrap=client_bucket_survey --wrap=client_bucket_upkeep --wrap=clock_ticks --wrap=clock_time
+   --wrap=client_bucket_survey --wrap=client_bucket_verify
+   --wrap=client_bucket_upkeep --wrap=clock_ticks --wrap=clock_time
    --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
    --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
    --wrap=dsdn_follow_sync --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn
@@ -17,6 +18,7 @@
 /* The command line of dsdn: the settings, history and upkeep of a bucket (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
+#include "client/bucket_health.h"
 #include "client/bucket_history.h"
 #include "client/bucket_lock.h"
 #include "client/bucket_report.h"
@@ -227,6 +229,11 @@ INSTEAD(int, client_bucket_survey, (struct client_space * s, struct bucket *b, s
                                .weak = scripted("WEAK"),
                                .first_weak = 0xb};
     return scripted_result(why);
+}
+
+INSTEAD(int, client_bucket_verify, (struct client_space * s, struct bucket *b, struct bucket_usage *u, ERROR))
+{
+    return __wrap_client_bucket_survey(s, b, u, why);
 }
 
 INSTEAD(int, client_bucket_upkeep,

@@ -1,5 +1,5 @@
 #!/bin/bash
-# On the harsh network, an owner pays for two servers.  Light clients with different keys give one date.
+# On the harsh network, an owner pays for two servers.  Light clients with different keys give one date, and one answer on health.
 # usage: test_money.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/harness.sh
@@ -30,4 +30,23 @@ for asker in "rent --home web" "balance --home mail" "balance --home owner --ful
     jq -se 'map(.details.funds) | .[0].fees_per_day == .[1].fees_per_day and (.[0].empty_ms - .[1].empty_ms | fabs) < 86400000' \
         forecast out >/dev/null || fail "dsdn $asker differs: $(jq -c .details.funds forecast out)"
 done
+
+# ---- one survey of health, long before the log shows a loss ----
+must dsdn backup --servers --json --home owner
+monitor=(backup --monitor "$(jq -r '.details.servers[] | select(.name == "web").address' out)" --lock 30d --home mail)
+has_copies() { # COPIES COMMAND...
+    must dsdn "${@:2}" --quiet --json
+    [ "$(jq .details.copies out)" = "$1" ] || fail "dsdn ${*:2} does not count $1 copies: $(<out)"
+}
+for copies in 3 2 1; do
+    has_copies $copies status dsdn://web --home web
+    has_copies $copies backup --check --home web
+    has_copies $copies "${monitor[@]}"
+    [ $copies = 3 ] || grep -q "only $copies of 3 copies" err out || fail "the monitor does not warn"
+    dsdn bucket verify web --home web >out 2>err
+    [ $? = $((copies == 3 ? 0 : 6)) ] || fail "bucket verify with $copies copies: $(cat out err)"
+    destroy n$copies
+done
+dsdn "${monitor[@]}" >out 2>err
+[ $? = 6 ] || fail "the monitor passes without a node: $(<err)"
 finish
