@@ -105,7 +105,7 @@ endforeach()
 add_library(test_memo OBJECT support/memo.c)
 target_link_libraries(test_memo PRIVATE dsdn_build)
 target_link_options(test_memo INTERFACE LINKER:--wrap=dsdn_sign_key_from_seed,--wrap=dsdn_sign,--wrap=dsdn_verify,--wrap=dsdn_verify_many)
-foreach(name beacons committee_turns engine_memory engine_properties epochs_simulate follow_damage follow_retention follow_switch node node_leaving node_parcels publish_crash rebalance repair replay_commands state_files storage_v2 thousand twin twin_seats upload)
+foreach(name beacons committee_turns engine_memory engine_properties epochs_simulate follow_damage follow_retention follow_switch money_year node node_leaving node_parcels publish_crash rebalance repair replay_commands state_files storage_v2 thousand twin twin_seats upload)
   target_link_libraries(test_${name} PRIVATE test_memo)
 endforeach()
 

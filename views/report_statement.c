@@ -145,6 +145,7 @@ static void tell_sum(const struct report *r, const char *key, const char *label,
     put_number(r->json, "usd", sum->nano_usd, USD_PLACES);
     dsdn_text_member_u64(r->json, "lines_without_price", sum->unpriced);
     dsdn_text_close(r->json, '}');
+    if (!r->out) return;
     decimal_text(size_of(sum->units), TOKEN_PLACES, 0, tokens);
     if (sum->unpriced == sum->lines)
         report_line(r, "%-15s %s%s NUSA", label, sign_of(sum->units), tokens);
@@ -252,9 +253,12 @@ static void tell_parts(const struct report *r, const struct statement *m, const 
         dsdn_text_close(r->json, '}');
     }
     dsdn_text_close(r->json, ']');
-    if (!m->part_cnt) closing.out = NULL;
-    report_line(&closing, "%s", "");
-    report_line(&closing, "%s", TR(r, "All that the account pays for"));
+    if (m->part_cnt) {
+        report_line(r, "%s", "");
+        report_line(r, "%s", TR(r, "All that the account pays for"));
+    } else {
+        closing.out = NULL; /* the text has these totals already */
+    }
     tell_totals(&closing, "grand_totals", TR(r, "total"), all);
 }
 

@@ -53,7 +53,7 @@ static int tell_lock(const struct visit *v, const struct quote *q, const struct 
     uint64_t cost;
     int rc = client_lock_quote(a, put, q, &cost, error);
     if (rc) return rc;
-    const uint32_t copies = put->erasure_data ? put->erasure_parity + 1 : put->copies ? put->copies : 3;
+    const size_t copies = put->erasure_data ? put->erasure_parity + 1 : put->copies ? put->copies : 3;
     if (v->space) cost = dsdn_capped_add(cost, backup_lock_fees(v->space, (uint8_t)copies));
     say_line(spoken("lock         %s tokens more, until %s; it cannot be undone"),
              cli_tokens_text(cost, tokens), report_date(spoken, agent_now(a) + put->lock_s * 1000, date));

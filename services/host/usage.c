@@ -27,7 +27,8 @@ enum {
 };
 
 /* What a night of few changes does. */
-enum { NIGHT_COMMITS = 2, LOCKED_NIGHT_COMMITS = 4, NIGHT_EXTENSIONS = 1 };
+enum { NIGHT_COMMITS = 3, LOCKED_NIGHT_COMMITS = 4, NIGHT_EXTENSIONS = 1 };
+enum { KEPT_CHUNKS = 3 }; /* until its lock ends: the volume, the seal and the snapshot's commit */
 
 /* ---- rows ---- */
 
@@ -126,6 +127,12 @@ static uint64_t commit_fee(const struct payer *p, uint8_t copies)
            event_fee(p, dsdn_EVENT_delete_requested, DELETE_LEN);
 }
 
+/* It is declared with its first pack. */
+static uint64_t container_fee(const struct payer *p)
+{
+    return object_fee(p, 0, 0) - transaction_fee(p);
+}
+
 static uint64_t lock_fee(const struct payer *p)
 {
     return event_fee(p, dsdn_EVENT_object_locked, LOCK_LEN) + dsdn_row_price(follower_state(p->follower), 1);
@@ -139,7 +146,7 @@ static uint64_t deposit_of(const struct payer *p, uint64_t chunks, uint8_t copie
 struct usage usage_of_night(const struct payer *p, uint8_t copies, bool locks)
 {
     const uint64_t commits = locks ? LOCKED_NIGHT_COMMITS : NIGHT_COMMITS;
-    struct usage night = {.fees = commits * commit_fee(p, copies) + object_fee(p, 0, copies),
+    struct usage night = {.fees = commits * commit_fee(p, copies) + container_fee(p),
                           .deposits = deposit_of(p, commits, copies)};
     if (!locks) return night;
     const uint64_t volume_or_seal = object_fee(p, 1, copies) + transaction_fee(p) + lock_fee(p);
@@ -259,7 +266,7 @@ static uint64_t commit_fees(const struct group *g)
         if (previous && o->declared_ms > span.after_ms) {
             sum = dsdn_capped_add(
                 sum, dsdn_capped_mul(commits_between(previous, o), commit_fee(g->payer, previous->rf)));
-            sum = dsdn_capped_add(sum, object_fee(g->payer, 0, previous->rf));
+            sum = dsdn_capped_add(sum, container_fee(g->payer));
         }
         previous = o;
     }
@@ -326,6 +333,11 @@ static void add_renewed_locks(const struct group *g, struct usage *u)
     const uint64_t new_rent = dsdn_rent_cost(g->state, MIN(new_bytes, replaced_bytes), prepaid_ms / 1000);
     u->fees = dsdn_capped_add(u->fees,
                               per_day(dsdn_mul_div(lock_fee(g->payer), extended_ms, extension_ms), s.span));
+    /* Once the first snapshots expire, each takes another commit and a round of deletions. */
+    if (g->rows.items->declared_ms + s.term_ms > g->now_ms && extended_ms) {
+        const uint64_t expiry_fee = commit_fee(g->payer, g->seal->rf) + transaction_fee(g->payer);
+        u->fees = dsdn_capped_add(u->fees, dsdn_mul_div(expiry_fee, DAY_MS, s.period_ms));
+    }
     u->lock_rent = dsdn_capped_add(extension_rent(g), per_day(new_rent, s.span));
     u->deposits = per_day(deposits, s.span);
 }
@@ -362,6 +374,7 @@ struct usage usage_of(const struct payer *p, struct usage_rows rows, bool has_ni
     }
     if (has_nights && is_new_bucket(&g)) {
         u = usage_of_night(p, g.container->rf, g.seal != NULL);
+        u.deposits = KEPT_CHUNKS * deposit_of(p, 1, g.container->rf);
         u.lock_rent = g.seal ? extension_rent(&g) : 0;
     } else {
         u.fees = dsdn_capped_add(write_fees(&g), commit_fees(&g));

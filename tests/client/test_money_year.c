@@ -3,6 +3,7 @@
  --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync
  --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
+ --wrap=dsdn_engine_genesis --wrap=follower_away --wrap=follower_behind
  --wrap=remote_open --wrap=workers_add --wrap=waker_wait --wrap=dsdn_carry_wait
  */
 /* An account pays for a server's locked nights, a bucket, a file and a service until it is empty.  The real
@@ -18,9 +19,7 @@
 #include "client/funds.h"
 #include "client/rent.h"
 #include "client/wallet/history.h"
-#include "log/store/index.h"
 #include "roles/book/queries.h"
-#include "statemachine/checkpoint.h"
 
 enum { OWNER = BOB, SPACE = 10, SERVER, DAYS_MAX = 500, SYNC_EVERY_DAYS = 3, CONTRACT_DAYS = 4 };
 #define PUBLIC_RENT 66666666
@@ -34,7 +33,7 @@ struct story {
 
 static struct {
     struct story story;
-    struct path homes[PEOPLE];
+    struct path homes[PEOPLE], genesis;
     uint64_t start_ms, empty_ms; /* of the first night, and of the first payment that failed */
     uint32_t day;
     struct told {
@@ -185,25 +184,25 @@ static uint64_t told_empty(void)
     return f.empty_ms;
 }
 
-/* A gateway has only the remote of its space. */
+/* A gateway for the server's space would report what that remote says. */
 static void note_forecasts(struct told *told)
 {
     struct command c;
-    begin(&c, OWNER, false);
-    told->by_owner = told_empty();
-    told->kept_until = client_funds(rig.client).deletion_ms;
-    told->by_gateway = remote_dates(c.space->remote).funded_ms;
-    const uint64_t fees = client_funds(rig.client).fees_per_day;
-    const uint64_t backups_until = client_rent_outlook(rig.client, rig_key(SERVER)).deletion_ms;
-    client_space_close(c.space);
-    become(SERVER);
+    become(OWNER);
     succeeds(agent_begin(rig.client, AGENT_READS, no_error()));
-    told->by_server = told_empty();
-    assert_int_equal(client_funds(rig.client).deletion_ms, backups_until);
+    const struct dsdn_funds funds = client_funds(rig.client);
+    const uint64_t backups_until = client_rent_outlook(rig.client, rig_key(SERVER)).deletion_ms;
+    told->by_owner = told_empty();
+    told->kept_until = funds.deletion_ms;
     succeeds(agent_end(rig.client, DSDN_OK));
+    begin(&c, SERVER, false);
+    told->by_server = told_empty();
+    told->by_gateway = remote_dates(c.space->remote).funded_ms;
+    assert_int_equal(client_funds(rig.client).deletion_ms, backups_until);
+    client_space_close(c.space);
     if (getenv("DSDN_SHOW"))
         printf("day %u: balance %.3f, fees %.4f\n", y.day, (double)chain_balance(&chain, OWNER) / TOKEN,
-               (double)fees / TOKEN);
+               (double)funds.fees_per_day / TOKEN);
 }
 
 /* ---- the service's node ---- */
@@ -244,20 +243,33 @@ static void deploy(void)
 
 /* ---- the invoice ---- */
 
-/* Rows that were put there by hand are in no batch. */
-static void write_checkpoint(void)
+/* A contract's windows last a day, so that one heartbeat a day serves it. */
+static void set_parameters(struct chain *c)
 {
-    const struct dsdn_genesis *g = &chain.log.genesis;
-    struct dsdn_checkpoint_info info;
-    struct dsdn_checkpoint_row row = {
-        .sequence = dsdn_head(rig_state())->sequence - 1, .verified = true, .name = "start"};
-    assert_false(mkdir(sub(&rig.home, "log").text, 0700) ||
-                 mkdir(sub(&rig.home, "log/checkpoints").text, 0700));
-    succeeds(dsdn_store_sync(rig_store(), no_error()));
-    succeeds(dsdn_checkpoint_write(chain.log.engine, (struct dsdn_view){g->bytes, g->len}, 1, &dsdn_io_system,
-                                   sub(&rig.home, "log/checkpoints/start").text, &info, no_error()));
-    memcpy(row.root, info.roots.state, 32);
-    succeeds(dsdn_index_put_checkpoint(dsdn_store_index(rig_store()), &row, no_error()));
+    chain_set(c, "clock_step_ms", NEVER_LATE);
+    chain_set(c, "liveness_timeout_ms", NEVER_LATE);
+    chain_set(c, "contract_hour_ms", CONTRACT_DAYS * DAY_MS);
+    chain_set(c, "storage_price", y.story.storage_price);
+    chain_set(c, "row_deposit", TOKEN / 100);
+    chain_set(c, "row_fee", TOKEN / 100);
+    chain_set(c, "rent_grace_ms", 30 * DAY_MS);
+    chain_set(c, "gas_price_min", 8);
+    chain_set(c, "stake_min_reguler", 0);
+}
+
+/* The replay needs the rows that were put there by hand. */
+INSTEAD(int, dsdn_engine_genesis, (struct dsdn_engine * engine, const uint8_t *bytes, size_t len, ERROR))
+{
+    int rc = __real_dsdn_engine_genesis(engine, bytes, len, why);
+    if (rc || !y.start_ms) return rc;
+    struct chain replay = {.log.engine = engine, .time_ms = T0};
+    replay.keys[ALICE] = chain.keys[ALICE];
+    set_parameters(&replay);
+    for (int node = NODE_0; node < NODE_0 + NODES; node++) {
+        dsdn_node_ring(chain_state(&replay), chain_node(&replay, rig_key(node), 1, 0, DSDN_NODE_ACTIVE));
+        dsdn_state_settle(chain_state(&replay));
+    }
+    return DSDN_OK;
 }
 
 /* All that is not spent: balances, unused rent, deposits, and what waits for the service's node. */
@@ -294,7 +306,9 @@ static void expect_invoice(uint64_t from_ms, uint64_t spent)
     assert_int_equal(m.part_cnt, 2);
     dsdn_text_init(&p.json, 1 << 24, 0);
     dsdn_text_open(&p.json, '{');
-    report_statement(&(struct report){.json = &p.json}, &m);
+    FILE *text = fopen(sub(&rig.home, "invoice").text, "we");
+    report_statement(&(struct report){.out = text, .json = &p.json}, &m);
+    assert_int_equal(fclose(text), 0);
     (void)snprintf(total, sizeof total, "\"total\":{\"amount\":\"%llu\"", (unsigned long long)spent);
     assert_has(strstr(p.json.bytes, "grand_totals"), total);
     assert_has(strstr(p.json.bytes, "grand_totals"), "compute");
@@ -304,26 +318,18 @@ static void expect_invoice(uint64_t from_ms, uint64_t spent)
 
 /* ---- the year ---- */
 
-/* A contract's windows last a day, so that one heartbeat a day serves it. */
 static void open_network(void)
 {
     rig_begin();
     rent_open(&chain, (struct chain_options){.version = 7});
     dsdn_engine_observe(chain.log.engine, NULL, NULL);
-    chain_set(&chain, "clock_step_ms", NEVER_LATE);
-    chain_set(&chain, "liveness_timeout_ms", NEVER_LATE);
-    chain_set(&chain, "contract_hour_ms", CONTRACT_DAYS * DAY_MS);
-    chain_set(&chain, "storage_price", y.story.storage_price);
-    chain_set(&chain, "row_deposit", TOKEN / 100);
-    chain_set(&chain, "row_fee", TOKEN / 100);
-    chain_set(&chain, "rent_grace_ms", 30 * DAY_MS);
-    rent_workers(&chain);
+    set_parameters(&chain);
     for (int node = NODE_0; node < NODE_0 + NODES; node++) rig_transfer(ALICE, rig_key(node), 200 * TOKEN);
     rig_transfer(OWNER, rig_key(DAVE), (1000 - y.story.tokens) * TOKEN);
-    chain_set(&chain, "gas_price_min", 8);
-    rig_pass(SECOND_MS);
-    write_checkpoint();
+    rent_workers(&chain);
     rig_pass(100 * DAY_MS);
+    y.genesis = sub(&rig.home, "genesis.json");
+    rig.options.genesis_file = y.genesis.text;
     rig.on_turn = holders_turn;
     rig.options.timeout_s = 600;
 }
@@ -371,7 +377,7 @@ static uint64_t day_of(uint64_t time_ms)
     return (time_ms - y.start_ms) / DAY_MS;
 }
 
-static void check_forecasts(uint64_t empty_day, uint64_t deletion_day)
+static void show_forecasts(uint64_t empty_day, uint64_t deletion_day)
 {
     for (uint32_t day = 0; day < empty_day && getenv("DSDN_SHOW"); day++)
         printf(
@@ -379,12 +385,16 @@ static void check_forecasts(uint64_t empty_day, uint64_t deletion_day)
             day, (unsigned)empty_day, (unsigned)day_of(y.days[day].by_owner),
             (unsigned)day_of(y.days[day].by_gateway), (unsigned)deletion_day,
             (unsigned)day_of(y.days[day].kept_until));
+}
+
+static void check_forecasts(uint64_t empty_day, uint64_t deletion_day)
+{
     for (uint32_t day = 0; day < empty_day; day++) {
         const struct told *told = &y.days[day];
         assert_int_equal(told->by_server, told->by_owner);
         if (day + 40 < empty_day) assert_false(told->warned);
         if (day + 20 > empty_day) assert_true(told->warned);
-        if (day < 7) continue; /* until use is steady */
+        if (day < 3) continue; /* until use is steady */
         assert_in_range(day_of(told->by_owner), empty_day - empty_day / 10, empty_day + empty_day / 10);
         assert_in_range(day_of(told->by_gateway), empty_day - empty_day / 10, empty_day + empty_day / 10);
         assert_in_range(day_of(told->kept_until), deletion_day - deletion_day / 10,
@@ -404,9 +414,14 @@ static void live(struct story story)
         pass_day();
     }
     /* What is too little for a night would still pay the rent of a small file for years. */
-    const uint64_t rest = dsdn_payer_available(rig_state(), rig_key(OWNER), chain.time_ms);
-    if (rest) rig_transfer(OWNER, rig_key(DAVE), rest);
-    for (; !has_lost_data(); serve()) rig_pass(DAY_MS);
+    uint64_t rest = 0;
+    for (; !has_lost_data(); rig_pass(DAY_MS)) {
+        serve();
+        const uint64_t available = dsdn_payer_available(rig_state(), rig_key(OWNER), chain.time_ms);
+        if (available) rig_transfer(OWNER, rig_key(DAVE), available);
+        rest += available;
+    }
+    show_forecasts(day_of(y.empty_ms), day_of(chain.time_ms));
     expect_invoice(from_ms, opening - rest - unspent());
     check_forecasts(day_of(y.empty_ms), day_of(chain.time_ms));
 }
@@ -414,7 +429,7 @@ static void live(struct story story)
 static void a_year_at_public_prices(void **unused)
 {
     (void)unused;
-    live((struct story){.tokens = 75,
+    live((struct story){.tokens = 62,
                         .lock_days = 30,
                         .storage_price = PUBLIC_RENT,
                         .service_per_day = TOKEN / 20,

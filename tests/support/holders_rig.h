@@ -14,6 +14,7 @@
 #include "net/workers.h"
 #include "roles/authority/planner.h"
 #include "roles/storage/deposit.h"
+#include "roles/storage/copies.h"
 #include "services/host/bucket_remote_private.h"
 
 #include <sys/param.h>
@@ -192,6 +193,18 @@ INSTEAD(int, remote_open, (const struct remote_options *options, struct remote *
 }
 
 /* ---- jobs and waits ---- */
+
+INSTEAD(bool, follower_away, (const struct follower *f))
+{
+    (void)f;
+    return false;
+}
+
+INSTEAD(bool, follower_behind, (const struct follower *f))
+{
+    (void)f;
+    return false;
+}
 
 INSTEAD(void, workers_add, (struct workers * w, enum work_kind kind, struct work_item *item))
 {

@@ -160,7 +160,7 @@ static void a_transaction_expires_before_the_lease_ends(void **unused)
     (void)unused;
     open_network(2); /* without arrears, the end does not depend on when the log sees them */
     store_a_file(10 * DAY);
-    uint64_t end_ms = status_now().deletion_ms;
+    uint64_t end_ms = remote_dates(remote).lease_ms;
     const uint64_t cases[][2] = {{end_ms - 300001, end_ms - 1}, {end_ms - 300000, end_ms - 1}, {end_ms - 1000, end_ms - 1}, {end_ms - 400000, end_ms - 100000}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         open_remote(0, 0);
