@@ -8,7 +8,8 @@
  * Key text: the key's columns joined by '/', ids as hex digits, numbers decimal, strings percent-encoded (RFC
  * 3986: what is not a letter, digit, '-', '.', '_', '~' or ':' becomes %XX).  A str column of a key holds
  * bytes, zero-padded; where they are no text, JSON and key text show the whole column as hex digits, which no
- * text that fits in it can be. */
+ * text that fits in it can be.  An i64 is read as a decimal or else as 16 hex digits, and written as those digits
+ * unless they look like a decimal. */
 #ifndef DSDN_STATEMACHINE_ROW_JSON_H
 #define DSDN_STATEMACHINE_ROW_JSON_H
 
@@ -17,6 +18,9 @@
 
 /* dsdn_row_json writes a row of the state. */
 void dsdn_row_json(struct dsdn_text *text, const struct dsdn_state *s, uint32_t table, uint32_t row);
+
+/* dsdn_row_json_expected writes it for a fixture's expect.txt, where an i64 in the key is hex digits. */
+void dsdn_row_json_expected(struct dsdn_text *text, const struct dsdn_state *s, uint32_t table, uint32_t row);
 
 /* dsdn_value_check: MALFORMED unless the bytes are the canonical value of a row of this table (references as keys). */
 int dsdn_value_check(const struct dsdn_table_desc *const *tables, uint32_t table, const uint8_t *value, size_t len,
@@ -61,6 +65,12 @@ void dsdn_reference_text(struct dsdn_text *text, const struct dsdn_table_desc *t
 /* dsdn_key_parse reads key text into out (desc->key_len bytes).  USAGE naming the column otherwise. */
 int dsdn_key_parse(const struct dsdn_table_desc *desc, const char *text, uint8_t out[DSDN_KEY_MAX],
                    struct dsdn_error *error);
+
+/* dsdn_column_parse reads one column of key text, into dsdn_column_key_width bytes.  The column need not belong to
+ * the key, but is no reference.  USAGE otherwise, with a message that begins with `where`. */
+int dsdn_column_parse(const char *where, const struct dsdn_column *c, const char *text, size_t len, uint8_t *out,
+                      struct dsdn_error *error);
+uint32_t dsdn_column_key_width(const struct dsdn_column *c);
 
 /* dsdn_table_named finds a table by name ("chunk", or "coordinator.chunk" where two roles have one of that
  * name): its number, or -1. */

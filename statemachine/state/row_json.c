@@ -52,12 +52,31 @@ static bool plain(uint8_t c)
            (c && strchr("-._~:", c));
 }
 
+/* Native code can declare an i64 key of another size, which is only bytes. */
+static enum form key_form(const struct dsdn_column *c)
+{
+    return c->kind == DSDN_COLUMN_i64 && dsdn_column_key_width(c) != 8 ? HEX : kinds[c->kind].form;
+}
+
+static bool hex_looks_decimal(const uint8_t p[8])
+{
+    for (int i = 0; i < 8; i++)
+        if (p[i] >> 4 > 9 || (p[i] & 15) > 9) return false;
+    return p[0] >> 4 != 0;
+}
+
 static void key_column_text(struct dsdn_text *text, const struct dsdn_column *c, const uint8_t *p)
 {
     uint32_t len;
-    switch (kinds[c->kind].form) {
+    switch (key_form(c)) {
     case NUMBER:
     case DECIMAL: dsdn_text_format(text, "%llu", (unsigned long long)big_endian(p, c->max)); break;
+    case SIGNED:
+        if (hex_looks_decimal(p))
+            dsdn_text_format(text, "%lld", (long long)big_endian(p, c->max));
+        else
+            put_hex(text, p, c->max);
+        break;
     case TEXT:
         len = text_len(p, c->max);
         if (len != UINT32_MAX) {
@@ -107,29 +126,51 @@ static bool parse_text(const char *text, size_t len, uint32_t width, uint8_t *ou
     return true;
 }
 
+static bool parse_signed(const char *text, size_t len, uint8_t out[8])
+{
+    const bool negative = len && *text == '-';
+    if (!parse_number(text + negative, len - negative, 8, out)) return dsdn_typed_hex("", text, len, out, 8, NULL) == DSDN_OK;
+    const uint64_t magnitude = dsdn_load64_be(out);
+    if (negative) dsdn_store64_be(out, 0 - magnitude);
+    return magnitude <= (uint64_t)INT64_MAX + negative;
+}
+
+uint32_t dsdn_column_key_width(const struct dsdn_column *c)
+{
+    return c->key || !kinds[c->kind].width ? c->max : kinds[c->kind].width;
+}
+
+int dsdn_column_parse(const char *where, const struct dsdn_column *c, const char *text, size_t len, uint8_t *out,
+                      struct dsdn_error *error)
+{
+    const uint32_t width = dsdn_column_key_width(c);
+    const bool is_shorter = kinds[c->kind].form == BYTES && !c->key && len / 2 < width;
+    char what[128];
+    bool good;
+    switch (key_form(c)) {
+    case NUMBER:
+    case DECIMAL: good = parse_number(text, len, width, out); break;
+    case SIGNED: good = parse_signed(text, len, out); break;
+    case TEXT: good = (len == 2u * width && dsdn_hex_decode(text, width, out)) || parse_text(text, len, width, out); break;
+    default:
+        memset(out, 0, width);
+        snprintf(what, sizeof what, "%s: %s", where, c->name);
+        return dsdn_typed_hex(what, text, len, out, is_shorter ? len / 2 : width, error);
+    }
+    if (good) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "%s: \"%.*s\" is not a valid %s", where, (int)(len < 160 ? len : 160), text, c->name);
+}
+
 int dsdn_key_parse(const struct dsdn_table_desc *desc, const char *text, uint8_t out[DSDN_KEY_MAX],
                    struct dsdn_error *error)
 {
     const char *at = text;
-    char what[128];
+    char where[72];
+    snprintf(where, sizeof where, "key of %s", desc->name);
     for (const struct dsdn_column *c = dsdn_table_columns(desc); c->name && c->key; c++) {
         size_t len = strcspn(at, "/");
-        bool last = !c[1].name || !c[1].key, good;
-        switch (kinds[c->kind].form) {
-        case NUMBER:
-        case DECIMAL: good = parse_number(at, len, c->max, out); break;
-        case TEXT:
-            good = len == 2u * c->max ? dsdn_hex_decode(at, c->max, out) : parse_text(at, len, c->max, out);
-            if (len == 2u * c->max && !good) good = parse_text(at, len, c->max, out);
-            break;
-        default:
-            snprintf(what, sizeof what, "key of %s: %s", desc->name, c->name);
-            if (dsdn_typed_hex(what, at, len, out, c->max, error)) return DSDN_E_USAGE;
-            good = true;
-        }
-        if (!good)
-            return dsdn_fail(error, DSDN_E_USAGE, "key of %s: \"%.*s\" is not a valid %s", desc->name,
-                             (int)(len < 160 ? len : 160), at, c->name);
+        bool last = !c[1].name || !c[1].key;
+        if (dsdn_column_parse(where, c, at, len, out, error)) return DSDN_E_USAGE;
         at += len;
         if ((*at == '/') == last)
             return dsdn_fail(error, DSDN_E_USAGE, "key of %s: %s after %s", desc->name,
@@ -145,9 +186,10 @@ int dsdn_key_parse(const struct dsdn_table_desc *desc, const char *text, uint8_t
 static void key_column_json(struct dsdn_text *text, const struct dsdn_column *c, const uint8_t *p)
 {
     uint32_t len;
-    switch (kinds[c->kind].form) {
+    switch (key_form(c)) {
     case NUMBER: dsdn_text_u64(text, big_endian(p, c->max)); break;
     case DECIMAL: dsdn_text_decimal(text, big_endian(p, c->max), false); break;
+    case SIGNED: dsdn_text_decimal(text, big_endian(p, c->max), true); break;
     case TEXT:
         len = text_len(p, c->max);
         if (len != UINT32_MAX) {
@@ -247,8 +289,10 @@ int dsdn_value_check(const struct dsdn_table_desc *const *tables, uint32_t table
     return DSDN_OK;
 }
 
-int dsdn_value_json(struct dsdn_text *text, const struct dsdn_table_desc *const *tables, uint32_t table,
-                    const uint8_t *key, const uint8_t *value, size_t len, struct dsdn_error *error)
+enum signed_keys { AS_DECIMAL, AS_HEX };
+
+static int value_json(struct dsdn_text *text, const struct dsdn_table_desc *const *tables, uint32_t table, const uint8_t *key,
+                      const uint8_t *value, size_t len, enum signed_keys signed_keys, struct dsdn_error *error)
 {
     const struct dsdn_table_desc *desc = tables[table];
     const struct dsdn_column *columns = dsdn_table_columns(desc);
@@ -259,7 +303,10 @@ int dsdn_value_json(struct dsdn_text *text, const struct dsdn_table_desc *const 
     for (const struct dsdn_column *c = columns; c->name && (!c->added || p < end); c++) {
         dsdn_text_key(text, c->name);
         if (c->key) {
-            key_column_json(text, c, key);
+            if (signed_keys == AS_HEX && c->kind == DSDN_COLUMN_i64)
+                dsdn_text_hex(text, key, c->max);
+            else
+                key_column_json(text, c, key);
             key += c->max;
         } else {
             column_json(text, tables, c, p);
@@ -270,7 +317,13 @@ int dsdn_value_json(struct dsdn_text *text, const struct dsdn_table_desc *const 
     return DSDN_OK;
 }
 
-void dsdn_row_json(struct dsdn_text *text, const struct dsdn_state *s, uint32_t table, uint32_t row)
+int dsdn_value_json(struct dsdn_text *text, const struct dsdn_table_desc *const *tables, uint32_t table,
+                    const uint8_t *key, const uint8_t *value, size_t len, struct dsdn_error *error)
+{
+    return value_json(text, tables, table, key, value, len, AS_DECIMAL, error);
+}
+
+static void row_json(struct dsdn_text *text, const struct dsdn_state *s, uint32_t table, uint32_t row, enum signed_keys signed_keys)
 {
     const struct dsdn_table *t = &s->tables[table];
     const struct dsdn_table_desc *descs[DSDN_STATE_TABLES_MAX];
@@ -278,7 +331,17 @@ void dsdn_row_json(struct dsdn_text *text, const struct dsdn_state *s, uint32_t 
     uint8_t value[DSDN_VALUE_MAX];
     for (uint32_t i = 0; i < s->table_cnt; i++) descs[i] = s->tables[i].desc;
     uint32_t len = dsdn_row_encode(t->desc, s, bytes, value, NULL);
-    dsdn_value_json(text, descs, table, bytes, value, len, NULL); /* what we encode ourselves parses */
+    value_json(text, descs, table, bytes, value, len, signed_keys, NULL); /* what we encode ourselves parses */
+}
+
+void dsdn_row_json(struct dsdn_text *text, const struct dsdn_state *s, uint32_t table, uint32_t row)
+{
+    row_json(text, s, table, row, AS_DECIMAL);
+}
+
+void dsdn_row_json_expected(struct dsdn_text *text, const struct dsdn_state *s, uint32_t table, uint32_t row)
+{
+    row_json(text, s, table, row, AS_HEX);
 }
 
 /* ---- cells ---- */

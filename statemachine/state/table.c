@@ -4,6 +4,7 @@
 #include "statemachine/history.h"
 #include "statemachine/ordered.h"
 #include "statemachine/partial.h"
+#include "statemachine/position.h"
 #include "statemachine/state/reshape.h"
 #include "statemachine/state/ring_internal.h"
 #include "statemachine/state/journal_layout.h"
@@ -76,11 +77,9 @@ static bool index_leads(const struct dsdn_table *t, uint32_t i)
     return true;
 }
 
-/* The key in the order of its columns. */
-static uint32_t index_key_plain(const struct dsdn_table *t, uint32_t i, uint32_t row, uint8_t *out)
+uint32_t dsdn_index_position(const struct dsdn_table *t, uint32_t i, const uint8_t *bytes, uint8_t *out)
 {
     const struct dsdn_index_desc *index = &t->desc->indexes[i];
-    const uint8_t *bytes = dsdn_row_at(t, row, t->row_size);
     uint8_t *p = out;
     if (!(t->index_form[i] & INDEX_LEADS)) {
         const struct dsdn_column *columns = dsdn_table_columns(t->desc);
@@ -91,6 +90,12 @@ static uint32_t index_key_plain(const struct dsdn_table *t, uint32_t i, uint32_t
     return (uint32_t)(p - out) + t->desc->key_len;
 }
 
+/* The key in the order of its columns. */
+static uint32_t index_key_plain(const struct dsdn_table *t, uint32_t i, uint32_t row, uint8_t *out)
+{
+    return dsdn_index_position(t, i, dsdn_row_at(t, row, t->row_size), out);
+}
+
 /* Ids tie in 16 bytes only when they are equal, and then what follows the id is what tells entries apart: it
  * is moved forward, to where the tree sees it without a look at the row: id[0..8) next[0..8) id[8..32) */
 static bool index_folds(const struct dsdn_table *t, uint32_t i, uint32_t len)
@@ -99,6 +104,11 @@ static bool index_folds(const struct dsdn_table *t, uint32_t i, uint32_t len)
     bool id = first->kind == DSDN_COLUMN_id || first->kind == DSDN_COLUMN_hash ||
               first->kind == DSDN_COLUMN_addr;
     return id && len >= FOLDED_LEN;
+}
+
+bool dsdn_index_is_folded(const struct dsdn_table *t, uint32_t i)
+{
+    return t->index_form[i] & INDEX_FOLDS;
 }
 
 static void fold(uint8_t *key)
@@ -127,7 +137,7 @@ DEFINE_INDEX_KEY(2)
 static void (*const index_keys[DSDN_INDEX_MAX])(const void *, uint32_t,
                                                 uint8_t *) = {index_key_0, index_key_1, index_key_2};
 
-static uint32_t index_key_len(const struct dsdn_table *t, uint32_t i)
+uint32_t dsdn_index_position_len(const struct dsdn_table *t, uint32_t i)
 {
     const struct dsdn_index_desc *index = &t->desc->indexes[i];
     const struct dsdn_column *columns = dsdn_table_columns(t->desc);
@@ -193,7 +203,7 @@ static int grow_unsettled(struct dsdn_table *t, uint32_t cap, bool sparse, struc
 static int new_indexes(struct dsdn_table *t, struct dsdn_error *error)
 {
     for (uint32_t i = 0; i < index_count(t->desc); i++)
-        if (!(t->index[i] = dsdn_ordered_new(index_key_len(t, i), index_keys[i], t)))
+        if (!(t->index[i] = dsdn_ordered_new(dsdn_index_position_len(t, i), index_keys[i], t)))
             return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an index of table %s", t->desc->name);
     t->indexed = t->ring || t->index[0];
     return DSDN_OK;
@@ -462,7 +472,7 @@ static void describe_indexes(struct dsdn_table *t)
     t->late = t->asked || desc->indexes[0].late;
     for (uint32_t i = 0; i < index_count(desc); i++)
         t->index_form[i] = (uint8_t)((index_leads(t, i) ? INDEX_LEADS : 0) |
-                                     (index_folds(t, i, index_key_len(t, i)) ? INDEX_FOLDS : 0));
+                                     (index_folds(t, i, dsdn_index_position_len(t, i)) ? INDEX_FOLDS : 0));
 }
 
 int dsdn_table_init(struct dsdn_table *t, struct dsdn_state *s, uint32_t number,
