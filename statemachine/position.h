@@ -7,9 +7,9 @@
 
 #include "statemachine/table.h"
 
-/* The row need not be in the table.  Returns dsdn_index_position_len. */
-uint32_t dsdn_index_position(const struct dsdn_table *t, uint32_t i, const uint8_t *bytes, uint8_t *out);
-uint32_t dsdn_index_position_len(const struct dsdn_table *t, uint32_t i);
+/* The row need not be in the table.  Returns dsdn_row_position_len. */
+uint32_t dsdn_row_position(const struct dsdn_table *t, uint32_t i, const uint8_t *bytes, uint8_t *out);
+uint32_t dsdn_row_position_len(const struct dsdn_table *t, uint32_t i);
 
 /* A folded index begins with an id.  It mixes the rows of ids that agree in their first so many bytes. */
 enum { DSDN_FOLDED_AFTER = 8 };

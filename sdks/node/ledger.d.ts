@@ -19,13 +19,14 @@ export interface Field {
 }
 export interface EventType { name: string; doc: string; type: number; version: number; fields: Field[] }
 export interface Column { name: string; doc: string; kind: string; max: number; key: boolean; added: boolean }
+export interface Index { name: string; columns: string[] }
 export interface Schema {
   genesis: string;
   catalogue: string;
   rules: number;
   events: EventType[];
   atomic: EventType | null;
-  tables: {name: string; doc: string; id: number; role: number; columns: Column[]}[];
+  tables: {name: string; doc: string; id: number; role: number; columns: Column[]; indexes?: Index[]}[];
   codes: {name: string; doc: string; code: number}[];
 }
 
@@ -36,6 +37,21 @@ export interface Sent { id: string; sequence: number }
 export interface Entry { table: string; key: string; row: Row | null }
 /** A state of the ledger; `next` is the number of its batches. */
 export interface Position { cursor: string; next: number }
+/** Whose state an answer comes from, and how new it is. */
+export interface Stamp extends Position { genesis: string; final: number; height: number; now_ms: number; stale: string | null }
+/** With `left`, the row is null because it is no longer in the selection. */
+export interface Change extends Entry { left?: true }
+export interface FailedDeadline {
+  name: string;
+  kind: number;
+  clock: number;
+  due: string;
+  subject: string;
+  code: string;
+  message: string;
+  /** It fires again after the next upgrade. */
+  kept: boolean;
+}
 export interface Proven extends Entry, Position { root: string; proof: string }
 export interface Batch extends Position {
   type: 'batch';
@@ -43,7 +59,9 @@ export interface Batch extends Position {
   time_ms: number;
   rules: number;
   events: Outcome[];
-  changes: Entry[];
+  changes: Change[];
+  /** Absent in messages that 0.3.0 made. */
+  failed_deadlines?: FailedDeadline[];
 }
 /** The batches from `next` on no longer count. */
 export interface Rollback extends Position { type: 'rollback' }
@@ -53,8 +71,23 @@ export interface ConnectOptions {
   genesis?: string;
   /** Seconds to wait for a server or an outcome; 120 by default. */
   timeout?: number;
+  /** Also believe a server that is cut off from Celestia. */
+  allowStale?: boolean;
 }
-export interface SubscribeOptions { cursor?: string; final?: boolean; signal?: AbortSignal }
+export interface Selection {
+  /** By default, the key. */
+  index?: string;
+  /** The values of its first columns. */
+  prefix?: KeyColumn | KeyColumn[];
+  /** The least and the greatest value of the next column. */
+  from?: KeyColumn;
+  to?: KeyColumn;
+}
+export interface PageOptions extends Selection { limit?: number; after?: string | null }
+/** `after` leads to the next page, and is null on the last. */
+export interface Page extends Position { rows: Row[]; after: string | null }
+/** With a `table`, batches have only its changes, and no events. */
+export interface SubscribeOptions extends Selection { table?: string; cursor?: string; final?: boolean; signal?: AbortSignal }
 
 export class LedgerError extends Error {
   code: string;
@@ -83,10 +116,11 @@ export interface Ledger {
   sign(key: Key, events: Event | Event[], terms: {nonce: number; validUntil?: number; atomic?: boolean}): Promise<Transaction>;
   row(table: string, key: KeyColumn | KeyColumn[]): Promise<Row | null>;
   prove(table: string, key: KeyColumn | KeyColumn[]): Promise<Proven>;
-  /** All rows, from one state. */
-  rows(table: string): Promise<Row[]>;
-  /** All rows, now and whenever they have changed. */
-  watch(table: string, options?: {signal?: AbortSignal}): AsyncGenerator<Row[], void>;
+  page(table: string, options?: PageOptions): Promise<Page>;
+  /** All selected rows, from one state. */
+  rows(table: string, selection?: Selection): Promise<Row[]>;
+  /** All selected rows, now and whenever they have changed. */
+  watch(table: string, options?: Selection & {signal?: AbortSignal}): AsyncGenerator<Row[], void>;
   subscribe(options?: SubscribeOptions): AsyncGenerator<Batch | Rollback, void>;
 }
 

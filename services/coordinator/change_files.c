@@ -11,12 +11,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define ID_FIELD "id: "
+#define ID_FIELD   "id: "
+#define INDEX_MARK "ix"
 
-enum { DIGITS_MAX = 19, SLACK = 16, ROLLBACK_MAX = 512 };
+enum { DIGITS_MAX = 19, SLACK = 16, ROLLBACK_MAX = 512, TRAILER_LEN = 8 + 2 };
 
 /* ---- cursors ---- */
 
@@ -58,14 +60,26 @@ static const char *path_of(const struct change_files *f, struct change_cursor fr
 
 /* ---- reading ---- */
 
+static bool measure(int fd, struct change_message *m)
+{
+    uint8_t trailer[TRAILER_LEN];
+    struct stat file;
+    if (fstat(fd, &file) != 0 || pread(fd, trailer, TRAILER_LEN, file.st_size - TRAILER_LEN) != TRAILER_LEN)
+        return false;
+    m->len = (uint64_t)file.st_size;
+    if (memcmp(trailer + 8, INDEX_MARK, 2) != 0) return true;
+    const uint64_t both = m->len - TRAILER_LEN;
+    m->len = dsdn_load64(trailer);
+    m->index_len = both - m->len;
+    return m->len <= both;
+}
+
 static bool describe(int fd, struct change_message *m)
 {
     char line[sizeof ID_FIELD + CURSOR_TEXT_CAP] = "", end[2];
-    struct stat file;
-    if (fstat(fd, &file) != 0 || pread(fd, line, sizeof line - 1, 0) <= 0) return false;
-    if (pread(fd, end, 2, file.st_size - 2) != 2 || memcmp(end, "\n\n", 2) != 0) return false;
+    if (!measure(fd, m) || pread(fd, line, sizeof line - 1, 0) <= 0) return false;
+    if (pread(fd, end, 2, (off_t)m->len - 2) != 2 || memcmp(end, "\n\n", 2) != 0) return false;
     line[strcspn(line, "\n")] = 0;
-    m->len = (uint64_t)file.st_size;
     return change_cursor_parse(line + strlen(ID_FIELD), &m->to);
 }
 
@@ -87,16 +101,24 @@ bool change_files_find(const struct change_files *f, struct change_cursor from, 
     return fd >= 0;
 }
 
-size_t change_files_read(const struct change_files *f, const struct change_message *m, uint64_t offset,
-                         char *out, size_t cap)
+bool change_file_map(const struct change_files *f, const struct change_message *m, struct change_file *file)
 {
     struct change_message now;
     int fd = open_message(f, m->from, &now);
-    if (fd < 0) return 0;
-    const bool same = change_cursor_equal(now.to, m->to) && now.len == m->len;
-    ssize_t len = same ? pread(fd, out, cap, (off_t)offset) : 0;
+    if (fd < 0) return false;
+    const bool same = change_cursor_equal(now.to, m->to);
+    const uint8_t *bytes =
+        same ? mmap(NULL, now.len + now.index_len, PROT_READ, MAP_PRIVATE, fd, 0) : MAP_FAILED;
     close(fd);
-    return len > 0 ? (size_t)len : 0;
+    if (bytes == MAP_FAILED) return false;
+    *file = (struct change_file){{bytes, now.len}, {bytes + now.len, now.index_len}};
+    return true;
+}
+
+void change_file_unmap(struct change_file *file)
+{
+    if (file->text.bytes) munmap((void *)file->text.bytes, file->text.len + file->index.len);
+    *file = (struct change_file){.text.bytes = NULL};
 }
 
 /* ---- deleting the oldest ---- */
@@ -140,12 +162,23 @@ void change_message_begin(struct dsdn_text *t, const char *type, struct change_c
     dsdn_text_member_u64(t, "next", to.next);
 }
 
+static void append_index(struct dsdn_text *message, struct dsdn_view index)
+{
+    uint8_t len[8];
+    dsdn_store64(len, message->len);
+    message->max += index.len + TRAILER_LEN;
+    dsdn_text_put(message, index.bytes, index.len);
+    dsdn_text_put(message, len, sizeof len);
+    dsdn_text_put(message, INDEX_MARK, 2);
+}
+
 static int store(const struct change_files *f, struct change_cursor from, struct dsdn_text *message,
-                 struct dsdn_error *error)
+                 struct dsdn_view index, struct dsdn_error *error)
 {
     char path[PATH_MAX];
     dsdn_text_close(message, '}');
     dsdn_text_put(message, "\n\n", 2);
+    if (index.len) append_index(message, index);
     int rc = dsdn_text_status(message, error);
     return rc ? rc
               : dsdn_io_write_file(&dsdn_io_system, path_of(f, from, path), message->bytes, message->len,
@@ -158,7 +191,7 @@ static int store_rollback(const struct change_files *f, struct change_cursor fro
     struct dsdn_text message;
     dsdn_text_init(&message, ROLLBACK_MAX, 0);
     change_message_begin(&message, "rollback", to);
-    int rc = store(f, from, &message, error);
+    int rc = store(f, from, &message, (struct dsdn_view){NULL, 0}, error);
     dsdn_text_free(&message);
     return rc;
 }
@@ -180,14 +213,14 @@ int change_files_roll_back(struct change_files *f, struct change_cursor to, stru
 }
 
 int change_files_add(struct change_files *f, struct change_cursor from, struct change_cursor to,
-                     struct dsdn_text *message, struct dsdn_error *error)
+                     struct dsdn_text *message, struct dsdn_view index, struct dsdn_error *error)
 {
     struct change_message after;
     assert(to.next == from.next + 1);
     int rc = change_files_roll_back(f, from, error);
     const bool returns = !rc && change_files_find(f, to, &after) && after.to.next < to.next;
     if (returns) rc = change_files_roll_back(f, to, error); /* its own rollback no longer holds */
-    if (!rc) rc = store(f, from, message, error);
+    if (!rc) rc = store(f, from, message, index, error);
     f->files_added++;
     f->bytes_added += message->len;
     const bool full = f->files_added > f->files_max / SLACK || f->bytes_added > f->bytes_max / SLACK;

@@ -9,6 +9,8 @@
 #include "services/coordinator/ledger_history.h"
 #include "services/coordinator/ledger_keys.h"
 #include "services/coordinator/ledger_proofs.h"
+#include "services/coordinator/ledger_stamp.h"
+#include "services/coordinator/selection.h"
 #include "sinks/publish/ledger_hooks.h"
 
 enum { LEDGER_RESULTS = 1 << 16 };
@@ -33,6 +35,8 @@ struct ledger {
     uint32_t *orders[DSDN_STATE_TABLES_MAX]; /* the rows of each table by key; NULL: not asked for ... */
     uint64_t orders_next, orders_rollbacks;  /* ... since the log got here */
     struct page pages[OPENAPI_ROUTES_MAX];
+    const struct dsdn_route *routes; /* one for each page */
+    const char *unread;              /* why the log is not being read, as a code of /ready; NULL: it is */
     uint64_t told_version; /* in the log output */
 };
 
@@ -67,6 +71,9 @@ bool ledger_read_flag(struct dsdn_request *r, uint32_t parameter, bool *flag);
 /* Gives the request a zeroed state, which `gone` frees. */
 void *ledger_request_state(struct dsdn_request *r, size_t size, void (*gone)(struct dsdn_request *r));
 
+/* Answers 400 for USAGE, 404 for NOT_FOUND, and 503 for the rest. */
+void ledger_answer_failure(const struct coordinator *c, struct dsdn_request *r, const struct dsdn_error *why);
+
 /* The members of a response's object go between these two. */
 void ledger_begin_answer(struct dsdn_text *t);
 void ledger_end_answer(struct dsdn_request *r, struct dsdn_text *t);
@@ -84,6 +91,9 @@ void ledger_serve_schema(void *self, struct dsdn_request *r);
 uint32_t ledger_find_row(const struct dsdn_state *s, uint32_t table, const uint8_t *key);
 /* Writes the members `table`, `key` and `row`, which is null for an absent key. */
 void ledger_write_row(struct dsdn_text *t, const struct dsdn_state *s, uint32_t table, const uint8_t *key);
+struct selection_query ledger_selection_query(const struct dsdn_request *r);
+int ledger_read_selection(const struct coordinator *c, const struct dsdn_request *r, const char *table, struct selection *s,
+                          struct dsdn_error *error);
 void ledger_forget_orders(struct ledger *l);
 void ledger_serve_row(void *self, struct dsdn_request *r);
 void ledger_serve_rows(void *self, struct dsdn_request *r);

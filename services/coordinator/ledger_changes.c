@@ -1,31 +1,24 @@
 #include "services/coordinator/ledger_changes.h"
 
+#include "services/coordinator/change_message.h"
 #include "services/coordinator/ledger.h"
-#include "views/event.h"
 
 #include <stdlib.h>
 
 #define GONE_TEXT                                                                                            \
     "the changes after this cursor are not kept; read the rows again, and go on from their cursor"
 
-enum { CURSOR, FINAL }; /* parameters of the route */
-enum { KEPT_BATCHES = 1 << 16, KEPT_BYTES = 1 << 30, MESSAGE_MAX = 256 << 20, SILENT_MS = 15000 };
+enum { CURSOR, FINAL, TABLE_NAME }; /* parameters of the route */
+enum { KEPT_BATCHES = 1 << 16, KEPT_BYTES = 1 << 30, MESSAGE_MAX = 256 << 20, HEARTBEAT_MS = 15000 };
 
 static struct change_cursor cursor_at(const struct dsdn_state *s)
 {
     return change_cursor_of(dsdn_head(s)->sequence, dsdn_head(s)->batch_hash);
 }
 
-static struct change_cursor newest(const struct coordinator *c)
+struct change_cursor ledger_cursor(const struct coordinator *c)
 {
     return cursor_at(host_state(&c->host));
-}
-
-void ledger_write_position(const struct coordinator *c, struct dsdn_text *t)
-{
-    char text[CURSOR_TEXT_CAP];
-    dsdn_text_member_string(t, "cursor", change_cursor_text(newest(c), text));
-    dsdn_text_member_u64(t, "next", newest(c).next);
 }
 
 int ledger_changes_open(struct coordinator *c, struct dsdn_error *error)
@@ -38,62 +31,7 @@ int ledger_changes_open(struct coordinator *c, struct dsdn_error *error)
     return change_files_open(files, error);
 }
 
-/* ---- the message of a batch ---- */
-
-static int write_transaction(struct dsdn_text *t, const struct dsdn_state *s,
-                             const struct dsdn_prepared *batch, const struct dsdn_prepared_bundle *b,
-                             struct dsdn_error *error)
-{
-    uint8_t id[32];
-    int rc = DSDN_OK;
-    dsdn_bundle_message(batch->batch.header.genesis, &b->bundle, id);
-    for (uint32_t op = b->first_op; !rc && op < b->first_op + b->op_cnt; op++) {
-        struct shown event;
-        event_show(&event, batch->catalogue, batch, op, dsdn_head(s)->event_count - batch->op_cnt);
-        dsdn_text_open(t, '{');
-        dsdn_text_member_hex(t, "transaction", id, sizeof id);
-        rc = event_json(t, &event, error);
-        dsdn_text_close(t, '}');
-    }
-    return rc;
-}
-
-static void write_change(struct dsdn_text *t, const struct dsdn_state *s, const struct dsdn_old_value *old)
-{
-    uint8_t value_hash[32] = {0};
-    const uint32_t row = ledger_find_row(s, old->table, old->key);
-    if (row != DSDN_NO_ROW) dsdn_state_value_hash(s, old->table, row, value_hash);
-    if (dsdn_equal32(value_hash, old->value_hash)) return;
-    dsdn_text_open(t, '{');
-    ledger_write_row(t, s, old->table, old->key);
-    dsdn_text_close(t, '}');
-}
-
-static int write_batch(struct dsdn_text *t, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
-                       struct dsdn_error *error)
-{
-    const struct dsdn_state *s = dsdn_engine_state(e);
-    const struct dsdn_old_value *touched = NULL;
-    uint32_t touched_cnt = 0;
-    int rc = dsdn_engine_changes(e, &touched, &touched_cnt, error);
-    change_message_begin(t, "batch", cursor_at(s));
-    dsdn_text_member_u64(t, "sequence", batch->batch.header.sequence);
-    dsdn_text_member_u64(t, "time_ms", batch->batch.header.time_ms);
-    ledger_write_rules(t, s);
-    dsdn_text_key(t, "events");
-    dsdn_text_open(t, '[');
-    for (uint32_t i = 0; !rc && i < batch->bundle_cnt; i++)
-        if (batch->bundles[i].bundle.kind != DSDN_BUNDLE_AUTHORITY)
-            rc = write_transaction(t, s, batch, &batch->bundles[i], error);
-    if (rc) return rc;
-    dsdn_text_close(t, ']');
-    dsdn_text_key(t, "changes");
-    dsdn_text_open(t, '[');
-    for (uint32_t i = 0; i < touched_cnt; i++)
-        if (ledger_is_own_table(s, touched[i].table)) write_change(t, s, &touched[i]);
-    dsdn_text_close(t, ']');
-    return DSDN_OK;
-}
+/* ---- storing ---- */
 
 static void tell_storing(struct coordinator *c, int rc, const struct dsdn_error *why)
 {
@@ -114,11 +52,15 @@ void ledger_changes_add(struct coordinator *c, const struct dsdn_engine *e, cons
     const struct change_cursor to = cursor_at(dsdn_engine_state(e));
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct change_message kept;
+    struct dsdn_buffer index = {0};
     struct dsdn_text message;
     if (change_files_find(files, from, &kept) && change_cursor_equal(kept.to, to)) return;
     dsdn_text_init(&message, MESSAGE_MAX, 0);
-    int rc = write_batch(&message, e, batch, &why);
-    if (!rc) rc = change_files_add(files, from, to, &message, &why);
+    change_message_begin(&message, "batch", to);
+    int rc = change_message_write(&message, &index, e, batch, &why);
+    if (!rc)
+        rc = change_files_add(files, from, to, &message, (struct dsdn_view){index.bytes, index.len}, &why);
+    dsdn_buffer_free(&index);
     dsdn_text_free(&message);
     tell_storing(c, rc, &why);
 }
@@ -129,54 +71,109 @@ struct change_listener {
     struct coordinator *coordinator;
     struct change_listener *next, *previous;
     struct dsdn_request *request;
-    struct change_message message; /* the last that was begun; `to` is the listener's cursor */
-    uint64_t sent;                 /* of it */
-    bool only_final, greets;
+    struct change_cursor cursor; /* after the last message that was begun */
+    bool only_final;
+    bool heartbeat_due;
+    bool ends; /* once it has all messages, because the server is cut off */
+
+    /* What is being sent: */
+    struct dsdn_buffer pieces; /* of struct dsdn_view, which point into the next two */
+    struct change_file file;
+    struct dsdn_text heartbeat;
+    size_t pieces_sent;
 };
 
-enum outlook { FOLLOWS, WAITS, AHEAD, GONE };
+enum outlook { FOLLOWS, WAITS, AHEAD, GONE, NO_MEMORY };
 
-static enum outlook look(const struct change_listener *l, struct change_message *m)
+static void unload(struct change_listener *l)
 {
-    const struct coordinator *c = l->coordinator;
-    const struct change_cursor at = l->message.to, head = newest(c);
-    if (change_cursor_equal(at, head)) return WAITS;
-    if (!change_files_find(&c->ledger->changes.files, at, m)) return at.next > head.next ? AHEAD : GONE;
-    const uint64_t end = l->only_final ? dsdn_follow_settled(c->follow) : head.next;
-    return m->to.next < at.next || m->to.next <= end ? FOLLOWS : WAITS;
+    change_file_unmap(&l->file);
+    dsdn_buffer_free(&l->pieces);
+    dsdn_text_free(&l->heartbeat);
+    l->pieces_sent = 0;
 }
 
-/* An empty line keeps proxies from closing the connection. */
-static ssize_t greet(struct change_listener *l, char *out)
+static enum outlook load_whole(struct change_listener *l, struct dsdn_view text)
 {
-    if (!l->greets) return DSDN_STREAM_WAIT;
-    l->greets = false;
-    *out = '\n';
-    return 1;
+    return dsdn_buffer_add(&l->pieces, (const uint8_t *)&text, sizeof text, NULL) ? NO_MEMORY : FOLLOWS;
+}
+
+/* The selection is read again for each batch, since upgrades and rollbacks change the tables. */
+static enum outlook load_excerpt(struct change_listener *l)
+{
+    struct selection selection;
+    int rc = ledger_read_selection(l->coordinator, l->request, l->request->values[TABLE_NAME].text,
+                                   &selection, NULL);
+    if (!rc) rc = change_message_excerpt(&l->file, &selection, &l->pieces, NULL);
+    if (!rc) return FOLLOWS;
+    return rc == DSDN_E_NO_MEMORY ? NO_MEMORY : GONE;
+}
+
+static enum outlook load_message(struct change_listener *l)
+{
+    const struct coordinator *c = l->coordinator;
+    const struct change_files *files = &c->ledger->changes.files;
+    const struct change_cursor at = l->cursor, head = ledger_cursor(c);
+    struct change_message m;
+    if (change_cursor_equal(at, head)) return WAITS;
+    if (!change_files_find(files, at, &m)) return at.next > head.next ? AHEAD : GONE;
+    const bool is_batch = m.to.next > at.next;
+    if (is_batch && m.to.next > (l->only_final ? dsdn_follow_settled(c->follow) : head.next)) return WAITS;
+    if (!change_file_map(files, &m, &l->file)) return NO_MEMORY;
+    l->cursor = m.to;
+    return is_batch && l->request->values[TABLE_NAME].given ? load_excerpt(l) : load_whole(l, l->file.text);
+}
+
+/* It is a comment, so that no reader takes it for a message.  The first has an ID, which is all that a
+ * browser remembers.  It never ends the stream: a client with one URL would connect again and again. */
+static enum outlook load_heartbeat(struct change_listener *l, bool is_first)
+{
+    struct dsdn_text *t = &l->heartbeat;
+    char cursor[CURSOR_TEXT_CAP];
+    l->heartbeat_due = false;
+    l->ends = !is_first && ledger_staleness(l->coordinator);
+    dsdn_text_init(t, LEDGER_STAMP_MAX + CURSOR_TEXT_CAP, 0);
+    if (is_first) dsdn_text_format(t, "id: %s\n", change_cursor_text(l->cursor, cursor));
+    dsdn_text_format(t, ": state ");
+    dsdn_text_open(t, '{');
+    ledger_write_stamp(l->coordinator, t);
+    dsdn_text_close(t, '}');
+    dsdn_text_put(t, "\n\n", 2);
+    return t->failed ? NO_MEMORY : load_whole(l, (struct dsdn_view){(const uint8_t *)t->bytes, t->len});
+}
+
+static size_t copy_pieces(struct change_listener *l, char *out, size_t cap)
+{
+    struct dsdn_view *pieces = (void *)l->pieces.bytes;
+    size_t len = 0;
+    while (len < cap && l->pieces_sent < l->pieces.len / sizeof *pieces) {
+        struct dsdn_view *piece = &pieces[l->pieces_sent];
+        const size_t part = piece->len < cap - len ? piece->len : cap - len;
+        memcpy(out + len, piece->bytes, part);
+        len += part;
+        *piece = (struct dsdn_view){piece->bytes + part, piece->len - part};
+        l->pieces_sent += !piece->len;
+    }
+    return len;
 }
 
 /* A listener that cannot go on learns the reason when it connects again. */
 static ssize_t read_changes(struct dsdn_request *r, uint64_t at, char *out, size_t cap)
 {
     struct change_listener *l = r->state;
-    (void)at;
-    if (l->sent == l->message.len) {
-        struct change_message next;
-        const enum outlook outlook = look(l, &next);
-        if (outlook != FOLLOWS) return outlook == WAITS ? greet(l, out) : DSDN_STREAM_END;
-        l->message = next;
-        l->sent = 0;
-    }
-    size_t len = change_files_read(&l->coordinator->ledger->changes.files, &l->message, l->sent, out, cap);
-    l->sent += len;
-    return len ? (ssize_t)len : DSDN_STREAM_BREAK;
+    const size_t len = copy_pieces(l, out, cap);
+    if (len) return (ssize_t)len;
+    unload(l);
+    const enum outlook outlook = l->heartbeat_due ? load_heartbeat(l, at == 0) : load_message(l);
+    if (outlook == FOLLOWS) return (ssize_t)copy_pieces(l, out, cap);
+    return outlook == WAITS && !l->ends ? DSDN_STREAM_WAIT : DSDN_STREAM_END;
 }
 
-static void on_silence(struct dsdn_request *r)
+static void wake(struct dsdn_request *r)
 {
-    ((struct change_listener *)r->state)->greets = true;
+    ((struct change_listener *)r->state)->heartbeat_due = true;
     dsdn_request_more(r);
-    dsdn_request_after(r, SILENT_MS, on_silence);
+    dsdn_request_after(r, HEARTBEAT_MS, wake);
 }
 
 static void on_gone(struct dsdn_request *r)
@@ -186,6 +183,7 @@ static void on_gone(struct dsdn_request *r)
     *(l->previous ? &l->previous->next : &changes->listeners) = l->next;
     if (l->next) l->next->previous = l->previous;
     changes->listener_cnt--;
+    unload(l);
     free(l);
 }
 
@@ -198,10 +196,9 @@ static void join(struct ledger_changes *changes, const struct change_listener *a
     if (l->next) l->next->previous = l;
     changes->listeners = l;
     changes->listener_cnt++;
-    dsdn_answer_header(r, "Cache-Control", "no-store");
     dsdn_answer_header(r, "X-Accel-Buffering", "no"); /* nginx would collect the messages */
     dsdn_answer_stream(r, 200, "text/event-stream", DSDN_STREAM_OPEN, read_changes);
-    on_silence(r);
+    wake(r);
 }
 
 /* The header comes first: a browser that reconnects sends it along with the original URL. */
@@ -209,19 +206,41 @@ static bool read_cursor(const struct coordinator *c, struct dsdn_request *r, str
 {
     const char *text = dsdn_request_header(r, "Last-Event-ID");
     if (!text || !*text) text = r->values[CURSOR].text;
-    *cursor = text ? change_cursor_of(0, c->genesis.hash) : newest(c);
+    *cursor = text ? change_cursor_of(0, c->genesis.hash) : ledger_cursor(c);
     if (!text || strcmp(text, "0") == 0 || change_cursor_parse(text, cursor)) return true;
     dsdn_answer_error(r, 400, "PARAMETER", "cursor must be 0, or come from /changes, /rows, /row or /ledger");
     return false;
+}
+
+static bool check_selection(const struct coordinator *c, struct dsdn_request *r)
+{
+    const struct selection_query query = ledger_selection_query(r);
+    const char *table = r->values[TABLE_NAME].text;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct selection s;
+    if (!table && !selection_is_asked(&query)) return true;
+    int rc = table ? ledger_read_selection(c, r, table, &s, &why)
+                   : dsdn_fail(&why, DSDN_E_USAGE, "index, prefix, from and to need a table");
+    if (table && !rc && !ledger_is_own_table(host_state(&c->host), s.table->number))
+        rc = dsdn_fail(&why, DSDN_E_USAGE, "the stream has only the tables that /schema lists");
+    if (rc) ledger_answer_failure(c, r, &why);
+    return !rc;
+}
+
+static enum outlook try_first_message(struct change_listener copy)
+{
+    const enum outlook outlook = load_message(&copy);
+    unload(&copy);
+    return outlook;
 }
 
 void ledger_serve_changes(void *self, struct dsdn_request *r)
 {
     struct coordinator *c = self;
     struct change_listener asked = {.coordinator = c, .request = r};
-    struct change_message first;
-    if (!read_cursor(c, r, &asked.message.to) || !ledger_read_flag(r, FINAL, &asked.only_final)) return;
-    const enum outlook outlook = look(&asked, &first);
+    if (!read_cursor(c, r, &asked.cursor) || !ledger_read_flag(r, FINAL, &asked.only_final)) return;
+    if (!check_selection(c, r)) return;
+    const enum outlook outlook = try_first_message(asked);
     if (outlook == GONE)
         dsdn_answer_error(r, 410, "CURSOR_GONE", GONE_TEXT);
     else if (outlook == AHEAD)
@@ -237,13 +256,15 @@ void ledger_changes_turn(struct coordinator *c)
     struct ledger_changes *changes = &c->ledger->changes;
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct dsdn_follow_status log;
+    const bool stale = ledger_staleness(c) != NULL;
     dsdn_follow_status(c->follow, &log);
     if (log.rollbacks != changes->rollbacks) /* no batch may have taken the place of the others yet */
-        tell_storing(c, change_files_roll_back(&changes->files, newest(c), &why), &why);
-    else if (log.next == changes->next && log.settled == changes->settled)
+        tell_storing(c, change_files_roll_back(&changes->files, ledger_cursor(c), &why), &why);
+    else if (log.next == changes->next && log.settled == changes->settled && stale == changes->stale)
         return;
+    changes->stale = stale;
     changes->next = log.next;
     changes->settled = log.settled;
     changes->rollbacks = log.rollbacks;
-    for (const struct change_listener *l = changes->listeners; l; l = l->next) dsdn_request_more(l->request);
+    for (const struct change_listener *l = changes->listeners; l; l = l->next) wake(l->request);
 }

@@ -2,7 +2,8 @@
  * (docs/reference/ledger-api.md).
  *
  * Each batch becomes a message on the disk when it is applied, and listeners read from there.  A message that
- * cannot be stored is a gap for them, and never stops the sequencer. */
+ * cannot be stored is a gap for them, and never stops the sequencer.  A heartbeat precedes the messages of
+ * each new state, so a client never has a message that is newer than the last stamp that it saw. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_CHANGES_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_CHANGES_H
 
@@ -19,6 +20,7 @@ struct ledger_changes {
     struct change_listener *listeners;
     uint32_t listener_cnt;
     uint64_t next, settled, rollbacks; /* of the log, when the listeners were last woken */
+    bool stale;                        /* likewise */
 };
 
 int ledger_changes_open(struct coordinator *c, struct dsdn_error *error);
@@ -27,7 +29,7 @@ void ledger_changes_add(struct coordinator *c, const struct dsdn_engine *e,
 void ledger_changes_turn(struct coordinator *c);
 void ledger_serve_changes(void *self, struct dsdn_request *r);
 
-/* Writes the members `cursor` and `next` of the newest state. */
-void ledger_write_position(const struct coordinator *c, struct dsdn_text *t);
+/* Of the newest state. */
+struct change_cursor ledger_cursor(const struct coordinator *c);
 
 #endif

@@ -135,7 +135,6 @@ void ledger_serve_days(void *self, struct dsdn_request *r)
     struct file_part *part = ledger_request_state(r, sizeof *part, free_state);
     if (!part) return;
     (void)snprintf(part->path, sizeof part->path, "%s/days/%s", c->options->host.data, name);
-    dsdn_answer_header(r, "Cache-Control", "no-cache");
     if (stat(part->path, &part->file) == 0)
         answer_part(r, part, type_of(name));
     else if (errno != ENOENT)
@@ -152,7 +151,6 @@ void ledger_serve_step(void *self, struct dsdn_request *r)
 {
     const struct coordinator *c = self;
     const struct dsdn_view step = heights_newest_step(c->ledger->keeper->heights);
-    dsdn_answer_header(r, "Cache-Control", "no-cache");
     if (step.len)
         dsdn_answer(r, 200, BINARY, step.bytes, step.len);
     else
@@ -215,7 +213,6 @@ void ledger_serve_proofs(void *self, struct dsdn_request *r)
     if (!p) return;
     p->store = c->ledger->keeper->proofs;
     p->height = r->values[0].number;
-    dsdn_answer_header(r, "Cache-Control", "no-cache");
     if (load_piece(p))
         dsdn_answer_stream(r, 200, BINARY, DSDN_STREAM_OPEN, read_page);
     else

@@ -18,6 +18,16 @@ bool ledger_has_its_rules(const struct coordinator *c, struct dsdn_request *r)
     return false;
 }
 
+void ledger_answer_failure(const struct coordinator *c, struct dsdn_request *r, const struct dsdn_error *why)
+{
+    if (why->code == DSDN_E_USAGE)
+        dsdn_answer_error(r, 400, "PARAMETER", why->message);
+    else if (why->code != DSDN_E_NOT_FOUND)
+        dsdn_answer_error(r, 503, "UNAVAILABLE", why->message);
+    else if (ledger_has_its_rules(c, r)) /* the new ones may have it */
+        dsdn_answer_error(r, 404, "NOT_FOUND", why->message);
+}
+
 bool ledger_read_flag(struct dsdn_request *r, uint32_t parameter, bool *flag)
 {
     const char *text = r->values[parameter].given ? r->values[parameter].text : "false";
@@ -106,6 +116,7 @@ void ledger_serve_transaction(void *self, struct dsdn_request *r)
         return;
     }
     ledger_begin_answer(&t);
+    ledger_write_stamp(c, &t);
     dsdn_text_member_string(&t, "state", found->sequence < log.settled ? "final" : "included");
     dsdn_text_member_u64(&t, "sequence", found->sequence);
     dsdn_text_member_u64(&t, "bundle", found->bundle);
@@ -145,13 +156,11 @@ void ledger_serve(void *self, struct dsdn_request *r)
     (void)snprintf(protocol, sizeof protocol, "%u.%u.%u", (uint16_t)(version >> 32),
                    (uint16_t)(version >> 16), (uint16_t)version);
     ledger_begin_answer(&t);
-    dsdn_text_member_hex(&t, "genesis", c->genesis.hash, 32);
+    ledger_write_stamp(c, &t);
     dsdn_text_member_string(&t, "catalogue", c->catalogue->name);
     dsdn_text_member_hex(&t, "module", ledger_module_hash(dsdn_engine_catalogue(dsdn_follow_engine(c->follow))), 32);
     dsdn_text_member_string(&t, "protocol", protocol);
     write_keys(&t, dsdn_head(host_state(&c->host)));
-    ledger_write_position(c, &t);
-    dsdn_text_member_u64(&t, "final", dsdn_follow_settled(c->follow));
     ledger_end_answer(r, &t);
 }
 

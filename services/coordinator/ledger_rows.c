@@ -1,7 +1,9 @@
-/* ledger_rows.c: GET /row and /rows, from the newest state.  Tables have no order by key, so the first page
- * that is asked for after a batch sorts the table, and later pages search that list. */
+/* ledger_rows.c: GET /row and /rows, from the newest state.  A page by an index walks that index.  Tables
+ * have no order by key, so the first such page after a batch sorts the table, and later ones search that
+ * list. */
 #include "services/coordinator/ledger.h"
 
+#include "log/typed.h"
 #include "statemachine/proof.h"
 #include "statemachine/row_json.h"
 
@@ -11,9 +13,10 @@ enum { TABLE_NAME, KEY_TEXT, WITH_PROOF, LIMIT }; /* parameters of the routes */
 enum { PAGE_ROWS = 100, PAGE_ROWS_MAX = 1000, PAGE_BYTES = 256 << 10, KEY_TEXT_MAX = 8 * DSDN_KEY_MAX };
 
 struct lookup {
+    const struct coordinator *coordinator;
+    const struct dsdn_request *request;
     struct dsdn_engine *engine;
     const struct dsdn_table *table;
-    uint8_t key[DSDN_KEY_MAX];
     bool proves;
 };
 
@@ -26,16 +29,22 @@ uint32_t ledger_find_row(const struct dsdn_state *s, uint32_t table, const uint8
                            dsdn_key_hash(&s->hash_key, key, t->desc->key_len));
 }
 
+static void write_key(struct dsdn_text *t, const char *member, const struct dsdn_table_desc *table,
+                      const uint8_t *key)
+{
+    struct dsdn_text key_text;
+    dsdn_text_init(&key_text, KEY_TEXT_MAX, 0);
+    dsdn_key_text(&key_text, table, key);
+    if (key_text.failed) t->failed = key_text.failed;
+    dsdn_text_member_string(t, member, key_text.len ? key_text.bytes : "");
+    dsdn_text_free(&key_text);
+}
+
 void ledger_write_row(struct dsdn_text *t, const struct dsdn_state *s, uint32_t table, const uint8_t *key)
 {
     const uint32_t row = ledger_find_row(s, table, key);
-    struct dsdn_text key_text;
-    dsdn_text_init(&key_text, KEY_TEXT_MAX, 0);
-    dsdn_key_text(&key_text, s->tables[table].desc, key);
-    if (key_text.failed) t->failed = key_text.failed;
     dsdn_text_member_string(t, "table", s->tables[table].desc->name);
-    dsdn_text_member_string(t, "key", key_text.len ? key_text.bytes : "");
-    dsdn_text_free(&key_text);
+    write_key(t, "key", s->tables[table].desc, key);
     dsdn_text_key(t, "row");
     if (row == DSDN_NO_ROW)
         dsdn_text_null(t);
@@ -57,61 +66,72 @@ static int write_entry(struct dsdn_text *t, const struct lookup *q, const uint8_
 
 /* ---- requests ---- */
 
-/* False: it has answered. */
-static bool read_lookup(const struct coordinator *c, struct dsdn_request *r, struct lookup *q)
+static const struct dsdn_table *find_table(const struct coordinator *c, const char *name,
+                                           struct dsdn_error *error)
 {
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    uint32_t table_cnt;
-    *q = (struct lookup){.engine = dsdn_follow_engine(c->follow)};
-    const struct dsdn_table_desc *const *tables = dsdn_engine_tables(q->engine, &table_cnt);
-    const int table = dsdn_table_named(tables, table_cnt, r->values[TABLE_NAME].text);
-    if (table < 0) {
-        dsdn_answer_error(r, 404, "NOT_FOUND", "the ledger has no such table; /schema lists them");
-        return false;
-    }
-    q->table = &dsdn_engine_state(q->engine)->tables[table];
-    if (r->values[KEY_TEXT].given && dsdn_key_parse(tables[table], r->values[KEY_TEXT].text, q->key, &why)) {
-        dsdn_answer_error(r, 400, "PARAMETER", why.message);
-        return false;
-    }
-    return ledger_read_flag(r, WITH_PROOF, &q->proves);
+    uint32_t cnt;
+    const struct dsdn_table_desc *const *tables = dsdn_engine_tables(dsdn_follow_engine(c->follow), &cnt);
+    const int table = dsdn_table_named(tables, cnt, name);
+    if (table >= 0) return &host_state(&c->host)->tables[table];
+    (void)dsdn_fail(error, DSDN_E_NOT_FOUND, "the ledger has no such table; /schema lists them");
+    return NULL;
 }
 
-static int begin_answer(const struct coordinator *c, const struct lookup *q, struct dsdn_text *t,
-                        struct dsdn_error *error)
+struct selection_query ledger_selection_query(const struct dsdn_request *r)
+{
+    return (struct selection_query){dsdn_request_query(r, "index"), dsdn_request_query(r, "prefix"),
+                                    dsdn_request_query(r, "from"), dsdn_request_query(r, "to")};
+}
+
+int ledger_read_selection(const struct coordinator *c, const struct dsdn_request *r, const char *table,
+                          struct selection *s, struct dsdn_error *error)
+{
+    const struct selection_query query = ledger_selection_query(r);
+    const struct dsdn_table *found = find_table(c, table, error);
+    return found ? selection_parse(found, &query, s, error) : DSDN_E_NOT_FOUND;
+}
+
+static int write_root(struct dsdn_text *t, const struct lookup *q, struct dsdn_error *error)
 {
     struct dsdn_roots roots;
-    ledger_begin_answer(t);
-    ledger_write_position(c, t);
     if (!q->proves) return DSDN_OK;
     int rc = dsdn_engine_root(q->engine, 1, &roots, error);
     if (!rc) dsdn_text_member_hex(t, "root", roots.state, 32);
     return rc;
 }
 
-static void end_answer(struct dsdn_request *r, struct dsdn_text *t, int rc, const struct dsdn_error *why)
+static void serve(const struct coordinator *c, struct dsdn_request *r,
+                  int (*write)(struct dsdn_text *t, const struct lookup *q, struct dsdn_error *error))
 {
-    if (!rc) {
-        ledger_end_answer(r, t);
-        return;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct lookup q = {.coordinator = c,
+                       .request = r,
+                       .engine = dsdn_follow_engine(c->follow),
+                       .table = find_table(c, r->values[TABLE_NAME].text, &why)};
+    struct dsdn_text t;
+    if (!ledger_read_flag(r, WITH_PROOF, &q.proves)) return;
+    ledger_begin_answer(&t);
+    ledger_write_stamp(c, &t);
+    if (!q.table || write_root(&t, &q, &why) || write(&t, &q, &why)) {
+        dsdn_text_free(&t);
+        ledger_answer_failure(c, r, &why);
+    } else {
+        ledger_end_answer(r, &t);
     }
-    dsdn_text_free(t);
-    dsdn_answer_error(r, 503, "UNAVAILABLE", why->message);
+}
+
+static int write_one(struct dsdn_text *t, const struct lookup *q, struct dsdn_error *error)
+{
+    const char *text = q->request->values[KEY_TEXT].text;
+    uint8_t key[DSDN_KEY_MAX];
+    if (!text) return dsdn_fail(error, DSDN_E_USAGE, "key is missing: the row's key columns, joined by /");
+    int rc = dsdn_key_parse(q->table->desc, text, key, error);
+    return rc ? rc : write_entry(t, q, key, error);
 }
 
 void ledger_serve_row(void *self, struct dsdn_request *r)
 {
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    struct lookup q;
-    struct dsdn_text t;
-    if (!read_lookup(self, r, &q)) return;
-    if (!r->values[KEY_TEXT].given) {
-        dsdn_answer_error(r, 400, "PARAMETER", "key is missing: the row's key columns, joined by /");
-        return;
-    }
-    int rc = begin_answer(self, &q, &t, &why);
-    if (!rc) rc = write_entry(&t, &q, q.key, &why);
-    end_answer(r, &t, rc, &why);
+    serve(self, r, write_one);
 }
 
 /* ---- pages ---- */
@@ -135,54 +155,63 @@ static int sort_table(const struct coordinator *c, const struct dsdn_table *tabl
     return l->orders[table->number] ? DSDN_OK : dsdn_table_sorted(table, &l->orders[table->number], error);
 }
 
-static uint32_t first_above(const struct dsdn_table *table, const uint32_t *order, const uint8_t *key)
+/* In an index, a page ends at a position and not at a key, since that row may move before the next page. */
+static void write_after(struct dsdn_text *t, const struct selection *s, const uint8_t *row)
 {
-    uint32_t low = 0, high = table->live_cnt;
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (memcmp(dsdn_row_at(table, order[middle], table->row_size), key, table->desc->key_len) <= 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    uint8_t position[POSITION_MAX];
+    if (s->order == ORDER_BY_KEY)
+        write_key(t, "after", s->table->desc, row);
+    else
+        dsdn_text_member_hex(t, "after", position, order_position(s->table, s->order, row, position));
 }
 
-static int write_page(struct dsdn_text *t, const struct lookup *q, const uint32_t *order, uint32_t at,
+static int parse_after(const struct selection *s, const char *text, uint8_t position[POSITION_MAX],
+                       struct dsdn_error *error)
+{
+    if (s->order == ORDER_BY_KEY) return dsdn_key_parse(s->table->desc, text, position, error);
+    return dsdn_typed_hex("with an index, after comes from the previous page, and", text, strlen(text),
+                          position, s->position_len, error);
+}
+
+static int write_rows(struct dsdn_text *t, const struct lookup *q, struct selection_walk *walk,
                       uint64_t limit, struct dsdn_error *error)
 {
+    const uint8_t *row = selection_walk_next(walk), *last = row;
     int rc = DSDN_OK;
     dsdn_text_key(t, "rows");
     dsdn_text_open(t, '[');
-    for (; !rc && limit && at < q->table->live_cnt && t->len < PAGE_BYTES; at++, limit--) {
+    for (; !rc && row && limit && t->len < PAGE_BYTES; row = selection_walk_next(walk), limit--) {
         dsdn_text_open(t, '{');
-        rc = write_entry(t, q, dsdn_row_at(q->table, order[at], q->table->row_size), error);
+        rc = write_entry(t, q, row, error);
         dsdn_text_close(t, '}');
+        last = row;
     }
     dsdn_text_close(t, ']');
     dsdn_text_key(t, "more");
-    dsdn_text_bool(t, at < q->table->live_cnt);
+    dsdn_text_bool(t, row != NULL);
+    if (row) write_after(t, walk->selection, last);
     return rc;
+}
+
+static int write_page(struct dsdn_text *t, const struct lookup *q, struct dsdn_error *error)
+{
+    const struct dsdn_value *values = q->request->values;
+    const struct selection_query query = ledger_selection_query(q->request);
+    const uint64_t limit = values[LIMIT].given ? values[LIMIT].number : PAGE_ROWS;
+    uint8_t position[POSITION_MAX], *after = values[KEY_TEXT].given ? position : NULL;
+    struct selection s;
+    struct selection_walk walk;
+    if (!limit || limit > PAGE_ROWS_MAX) return dsdn_fail(error, DSDN_E_USAGE, "limit must be 1 to 1000");
+    int rc = selection_parse(q->table, &query, &s, error);
+    if (!rc && after) rc = parse_after(&s, values[KEY_TEXT].text, after, error);
+    if (!rc && s.order == ORDER_BY_KEY) rc = sort_table(q->coordinator, q->table, error);
+    if (rc) return rc;
+    if (!selection_walk_begin(&walk, &s, q->coordinator->ledger->orders[q->table->number], after))
+        return dsdn_fail(error, DSDN_E_USAGE, "after lies outside prefix, from and to");
+    return write_rows(t, q, &walk, limit, error);
 }
 
 void ledger_serve_rows(void *self, struct dsdn_request *r)
 {
-    const struct coordinator *c = self;
-    const uint64_t limit = r->values[LIMIT].given ? r->values[LIMIT].number : PAGE_ROWS;
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    struct lookup q;
-    struct dsdn_text t;
-    if (!read_lookup(c, r, &q)) return;
-    if (!limit || limit > PAGE_ROWS_MAX) {
-        dsdn_answer_error(r, 400, "PARAMETER", "limit must be 1 to 1000");
-        return;
-    }
-    int rc = begin_answer(c, &q, &t, &why);
-    if (!rc) rc = sort_table(c, q.table, &why);
-    if (!rc) {
-        const uint32_t *order = c->ledger->orders[q.table->number];
-        const uint32_t first = r->values[KEY_TEXT].given ? first_above(q.table, order, q.key) : 0;
-        rc = write_page(&t, &q, order, first, limit, &why);
-    }
-    end_answer(r, &t, rc, &why);
+    serve(self, r, write_page);
 }

@@ -103,6 +103,23 @@ static void write_events(struct dsdn_text *t, const struct coordinator *c, const
         dsdn_text_null(t);
 }
 
+static void write_indexes(struct dsdn_text *t, const struct dsdn_table_desc *table)
+{
+    open_list(t, "indexes");
+    for (uint32_t order = 0; order < ORDER_BY_KEY; order++) {
+        const struct dsdn_index_desc *index = &table->indexes[order];
+        if (!order_exists(table, order)) continue;
+        dsdn_text_open(t, '{');
+        dsdn_text_member_string(t, "name", index->name);
+        open_list(t, "columns");
+        for (uint32_t i = 0; i < index->column_cnt; i++)
+            dsdn_text_string(t, dsdn_table_columns(table)[index->columns[i]].name);
+        dsdn_text_close(t, ']');
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+}
+
 static void write_table(struct dsdn_text *t, const struct dsdn_table_desc *table)
 {
     open_item(t, table->name, table->doc);
@@ -118,6 +135,7 @@ static void write_table(struct dsdn_text *t, const struct dsdn_table_desc *table
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
+    write_indexes(t, table);
     dsdn_text_close(t, '}');
 }
 
@@ -139,7 +157,7 @@ void ledger_serve_schema(void *self, struct dsdn_request *r)
     struct dsdn_text t;
     if (!ledger_has_its_rules(c, r)) return;
     ledger_begin_answer(&t);
-    dsdn_text_member_hex(&t, "genesis", c->genesis.hash, 32);
+    ledger_write_stamp(c, &t);
     dsdn_text_member_string(&t, "catalogue", catalogue_of(c)->name);
     ledger_write_rules(&t, s);
     write_events(&t, c, s);

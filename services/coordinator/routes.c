@@ -212,24 +212,27 @@ const struct dsdn_route *serve_routes(struct openapi *openapi, bool api, bool mo
 
 /* ---- a user's catalogue ---- */
 
-#define POSITION  "cursor:string next:integer"
+#define STAMP     "genesis:hex cursor:string next:integer final:integer height:integer now_ms:integer stale:string|null"
 #define ROW_ENTRY "table:string key:string row:object|null proof:string?"
+#define SELECTION {"index", "query", NULL}, {"prefix", "query", NULL}, {"from", "query", NULL}, {"to", "query", NULL}
 
-static const struct page_input changes_inputs[] = {{"Last-Event-ID", "header", NULL}, {NULL, NULL, NULL}};
+static const struct page_input rows_inputs[] = {SELECTION, {NULL, NULL, NULL}};
+static const struct page_input changes_inputs[] = {{"Last-Event-ID", "header", NULL}, SELECTION, {NULL, NULL, NULL}};
 
 static const struct page ledger_pages[] = {
     {{GET("/ledger", ledger_serve)}, "getLedger", "The ledger's catalogue and protocol version, and the SHA-256 of the sequencer's module",
-     PAGE_JSON("{genesis:hex catalogue:string module:hex protocol:string epoch:integer sequencer:hex standby:hex|null final:integer " POSITION "}")},
+     PAGE_JSON("{" STAMP " catalogue:string module:hex protocol:string epoch:integer sequencer:hex standby:hex|null}")},
     {{GET("/module", ledger_serve_module)}, "getLedgerModule", "The WebAssembly module of the ledger's rules, in hex",
      PAGE_JSON("{rules:integer webassembly:string}")},
     {{GET("/schema", ledger_serve_schema)}, "getLedgerSchema", "The events, tables and codes of the rules in force",
-     PAGE_JSON("{genesis:hex catalogue:string rules:integer events:[object] atomic:object|null tables:[object] codes:[object]}")},
+     PAGE_JSON("{" STAMP " catalogue:string rules:integer events:[object] atomic:object|null tables:[object] codes:[object]}")},
     {{GET("/row/{table}", ledger_serve_row), .params = {{"table", DSDN_PARAM_TEXT}, {"key", DSDN_PARAM_TEXT}, {"proof", DSDN_PARAM_TEXT}}},
-     "getLedgerRow", "The row with a key, or null; with proof=true also its proof", PAGE_JSON("{" POSITION " root:hex? " ROW_ENTRY "}")},
+     "getLedgerRow", "The row with a key, or null; with proof=true also its proof", PAGE_JSON("{" STAMP " root:hex? " ROW_ENTRY "}")},
     {{GET("/rows/{table}", ledger_serve_rows),
       .params = {{"table", DSDN_PARAM_TEXT}, {"after", DSDN_PARAM_TEXT}, {"proof", DSDN_PARAM_TEXT}, {"limit", DSDN_PARAM_U64}}},
-     "getLedgerRows", "A page of a table, in the order of its keys", PAGE_JSON("{" POSITION " root:hex? rows:[{" ROW_ENTRY "}] more:boolean}")},
-    {{GET("/changes", ledger_serve_changes), .params = {{"cursor", DSDN_PARAM_TEXT}, {"final", DSDN_PARAM_TEXT}}},
+     "getLedgerRows", "A page of a table, in the order of its keys or of an index",
+     PAGE_JSON("{" STAMP " root:hex? rows:[{" ROW_ENTRY "}] more:boolean after:string?}"), .inputs = rows_inputs},
+    {{GET("/changes", ledger_serve_changes), .params = {{"cursor", DSDN_PARAM_TEXT}, {"final", DSDN_PARAM_TEXT}, {"table", DSDN_PARAM_TEXT}}},
      "getLedgerChanges", "The outcomes and row changes of each batch after a cursor, and rollbacks, as server-sent events",
      PAGE_OF("text/event-stream"), .inputs = changes_inputs},
     {{GET("/ledger.js", ledger_serve_script), ALWAYS}, "getLedgerClient", "The JavaScript client, as a module", PAGE_OF("text/javascript")},
@@ -239,7 +242,7 @@ static const struct page ledger_pages[] = {
     {{GET("/{file}", ledger_serve_days), NAME("file"), ALWAYS, .applies = ledger_asks_for_days}, .id = NULL},
     {{GET("/transaction/{id}", ledger_serve_transaction), KEY("id")},
      "getLedgerTransaction", "The position of a recent transaction, and its first rejected event",
-     PAGE_JSON("{state:string sequence:integer bundle:integer rejected_events:integer event:integer? code:string? message:string?}")}};
+     PAGE_JSON("{" STAMP " state:string sequence:integer bundle:integer rejected_events:integer event:integer? code:string? message:string?}")}};
 
 static bool serves_any_catalogue(const struct page *page)
 {
@@ -262,5 +265,8 @@ const struct dsdn_route *ledger_routes(struct coordinator *c)
         struct dsdn_route *route = &c->ledger->pages[i].route;
         route->any_origin = i < own_cnt || route->answer == serve_bundles || route->answer == serve_nonce;
     }
-    return openapi_first_routes(&c->serve.openapi, "dsdn-coordinator", c->ledger->pages, cnt, schemas);
+    struct dsdn_route *routes = openapi_first_routes(&c->serve.openapi, "dsdn-coordinator", c->ledger->pages, cnt, schemas);
+    for (size_t i = 0; i < cnt; i++)
+        if (routes[i].any_origin) routes[i].answer = ledger_serve_stamped;
+    return c->ledger->routes = routes;
 }

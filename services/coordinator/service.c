@@ -189,6 +189,12 @@ static const struct service service = {.name = "coordinator",
                                        .vitals = outlook_vitals,
                                        .health = on_health};
 
+static void on_ledger_health(void *self, struct health *health, bool reading)
+{
+    ((struct coordinator *)self)->ledger->unread = reading ? NULL : health->code;
+    on_health(self, health, reading);
+}
+
 void coordinator_serve_ledger(struct coordinator *c)
 {
     static struct service s; /* a process has one ledger */
@@ -197,6 +203,7 @@ void coordinator_serve_ledger(struct coordinator *c)
     s.changes = true;
     s.applied = ledger_applied;
     s.tick = ledger_tick;
+    s.health = on_ledger_health;
     s.duties = NULL;
     s.refuse = NULL;
     c->host.service = &s;

@@ -32,6 +32,7 @@ void dsdn_state_free(struct dsdn_state *s)
 {
     for (uint32_t i = 0; i < s->table_cnt; i++) dsdn_table_free(&s->tables[i]);
     free(s->old_values);
+    free(s->old_rows);
     *s = (struct dsdn_state){0};
 }
 
@@ -90,6 +91,23 @@ void dsdn_state_value_hash(const struct dsdn_state *s, uint32_t table, uint32_t 
     dsdn_sha256(value, 1 + len, out);
 }
 
+/* Each row follows that of the entry before, so dropping the last entries frees their rows too. */
+static void keep_old_row(struct dsdn_state *s, struct dsdn_old_value *old, const struct dsdn_table *t)
+{
+    const size_t end = old->row_at + t->row_size;
+    if (end > s->old_rows_cap) {
+        uint8_t *grown = realloc(s->old_rows, 2 * end);
+        if (!grown) {
+            s->failed = true;
+            return;
+        }
+        s->old_rows = grown;
+        s->old_rows_cap = 2 * end;
+    }
+    old->row_len = t->row_size;
+    memcpy(s->old_rows + old->row_at, dsdn_row_at(t, old->row, t->row_size), t->row_size);
+}
+
 void dsdn_state_remember(struct dsdn_state *s, const struct dsdn_table *t, uint32_t row, bool existed)
 {
     if (s->old_cnt == s->old_cap) {
@@ -105,5 +123,8 @@ void dsdn_state_remember(struct dsdn_state *s, const struct dsdn_table *t, uint3
     struct dsdn_old_value *old = &s->old_values[s->old_cnt++];
     *old = (struct dsdn_old_value){.table = (uint16_t)t->number, .row = row};
     memcpy(old->key, dsdn_row_at(t, row, t->desc->row_size), t->desc->key_len);
-    if (existed && s->fingerprint) dsdn_state_value_hash(s, t->number, row, old->value_hash);
+    if (old > s->old_values) old->row_at = old[-1].row_at + old[-1].row_len;
+    if (!existed || !s->fingerprint) return;
+    dsdn_state_value_hash(s, t->number, row, old->value_hash);
+    keep_old_row(s, old, t);
 }

@@ -77,7 +77,7 @@ static bool index_leads(const struct dsdn_table *t, uint32_t i)
     return true;
 }
 
-uint32_t dsdn_index_position(const struct dsdn_table *t, uint32_t i, const uint8_t *bytes, uint8_t *out)
+uint32_t dsdn_row_position(const struct dsdn_table *t, uint32_t i, const uint8_t *bytes, uint8_t *out)
 {
     const struct dsdn_index_desc *index = &t->desc->indexes[i];
     uint8_t *p = out;
@@ -93,7 +93,7 @@ uint32_t dsdn_index_position(const struct dsdn_table *t, uint32_t i, const uint8
 /* The key in the order of its columns. */
 static uint32_t index_key_plain(const struct dsdn_table *t, uint32_t i, uint32_t row, uint8_t *out)
 {
-    return dsdn_index_position(t, i, dsdn_row_at(t, row, t->row_size), out);
+    return dsdn_row_position(t, i, dsdn_row_at(t, row, t->row_size), out);
 }
 
 /* Ids tie in 16 bytes only when they are equal, and then what follows the id is what tells entries apart: it
@@ -137,7 +137,7 @@ DEFINE_INDEX_KEY(2)
 static void (*const index_keys[DSDN_INDEX_MAX])(const void *, uint32_t,
                                                 uint8_t *) = {index_key_0, index_key_1, index_key_2};
 
-uint32_t dsdn_index_position_len(const struct dsdn_table *t, uint32_t i)
+uint32_t dsdn_row_position_len(const struct dsdn_table *t, uint32_t i)
 {
     const struct dsdn_index_desc *index = &t->desc->indexes[i];
     const struct dsdn_column *columns = dsdn_table_columns(t->desc);
@@ -203,7 +203,7 @@ static int grow_unsettled(struct dsdn_table *t, uint32_t cap, bool sparse, struc
 static int new_indexes(struct dsdn_table *t, struct dsdn_error *error)
 {
     for (uint32_t i = 0; i < index_count(t->desc); i++)
-        if (!(t->index[i] = dsdn_ordered_new(dsdn_index_position_len(t, i), index_keys[i], t)))
+        if (!(t->index[i] = dsdn_ordered_new(dsdn_row_position_len(t, i), index_keys[i], t)))
             return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an index of table %s", t->desc->name);
     t->indexed = t->ring || t->index[0];
     return DSDN_OK;
@@ -472,7 +472,7 @@ static void describe_indexes(struct dsdn_table *t)
     t->late = t->asked || desc->indexes[0].late;
     for (uint32_t i = 0; i < index_count(desc); i++)
         t->index_form[i] = (uint8_t)((index_leads(t, i) ? INDEX_LEADS : 0) |
-                                     (index_folds(t, i, dsdn_index_position_len(t, i)) ? INDEX_FOLDS : 0));
+                                     (index_folds(t, i, dsdn_row_position_len(t, i)) ? INDEX_FOLDS : 0));
 }
 
 int dsdn_table_init(struct dsdn_table *t, struct dsdn_state *s, uint32_t number,

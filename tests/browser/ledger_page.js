@@ -22,15 +22,15 @@ async function client(page) {
   await shows(page, 'output', 'Connected.');
   await page.type('[name=seat]', '12');
   await page.click('[value=TicketIssued]');
-  await shows(page, 'ul', 'Seat 12: yours');
+  await shows(page, 'ul', 'Seat 12');
   await shows(page, 'output', 'Done.');
 
   await open(page, 'index.html'); // the key stays
-  await shows(page, 'ul', 'Seat 12: yours');
+  await shows(page, 'ul', 'Seat 12');
   await page.type('[name=seat]', '12');
   await page.type('[name=to]', 'ab'.repeat(32));
   await page.click('[value=TicketGiven]');
-  await shows(page, 'ul', 'Seat 12: abababab');
+  await page.waitForSelector('ul:empty'); // nor does it list anybody else's
   await shows(page, 'output', 'Done.');
   await page.click('[value=TicketGiven]');
   await shows(page, 'output', 'NOT_AUTHORISED');

@@ -16,8 +16,7 @@ module 2
 catalogue=v1.so
 start_devnet --blocks submit --first-blocks 3
 found_ledger --parameter attest_every=1000
-# Only a quorum's certificate can roll a batch back, and `init` gives a ledger none.
-jq --arg key "$(new_key quorum)" '.payload += {quorum_members: [$key], quorum_threshold_pct: 67}' genesis.json >edited && mv edited genesis.json
+add_quorum
 ulimit -n 256
 start a --idle 3600000
 succeeds "${client[@]}" first "${address[a]}" "$url"

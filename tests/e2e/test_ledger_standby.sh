@@ -8,9 +8,7 @@ needs wasi python3
 # shellcheck source=tests/e2e/notes/rig.sh
 . "$(dirname "$0")/notes/rig.sh" "$1"
 sed 's/^DSDN_DEFINE_CATALOGUE(/&.strict_since = RULES == 2 ? DSDN_RULES(2) : 0, /' "$notes/notes.c" >notes.c
-for rules in 1 2; do
-    succeeds clang "@$root/sdks/ledger/c/flags.txt" -I"$root/sdks/ledger/c" -I"$root" -I"$notes" -DRULES=$rules notes.c -o v$rules.wasm
-done
+for rules in 1 2; do wasm_module notes.c $rules; done
 
 catalogue=v1.wasm
 start_devnet --blocks every=200 --first-blocks 3

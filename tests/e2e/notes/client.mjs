@@ -75,6 +75,7 @@ async function inBrowser() {
   try {
     const page = await browser.newPage();
     await page.goto(`http://127.0.0.1:${site.address().port}`, {timeout: 0});
+    await page.evaluate(() => { Date.now = () => 0; }); // so it must be able to read the server's time
     assert.deepEqual(await page.evaluate(tour, `${url}/ledger.js`, url, 'page', samples), expected);
   } finally {
     await browser.close();
@@ -98,6 +99,17 @@ async function scripted() {
     assert.deepEqual([...(await sign(payload)).bytes.slice(-end.length)], end); // version, length, fields
   }
   await assert.rejects(sign({a: 1, c: 1}), /E.b is missing/);
+
+  await assert.rejects(ledger.page('t', {prefix: 'x'}), {code: 'UNSUPPORTED'});
+  await assert.rejects(ledger.subscribe({cursor: '8a', table: 't', prefix: 'x'}).next(), {code: 'UNSUPPORTED'});
+  const both = await connect([`${url}/a`, `${url}/b`]), readsGood = async () => assert.equal((await both.row('t', 1)).v, 'good');
+  await readsGood();
+  await assert.rejects(both.row('t', 1), {code: 'WRONG_GENESIS'});
+  assert.equal((await both.send(key, event)).sequence, 4);
+  await readsGood();
+  await readsGood();
+  assert.equal((await both.subscribe({cursor: '4b'}).next()).value.cursor, '5b');
+  await readsGood();
 }
 
 await {node: inNode, browser: inBrowser, scripted}[mode]();

@@ -125,6 +125,8 @@ def refusals():
         for path in paths:
             response = request(path)
             assert (response.status, response.headers["Access-Control-Allow-Origin"]) == (status, "*"), path
+            assert json.loads(response.headers["x-dsdn-state"])["genesis"] == ledger.schema["genesis"], path
+            assert response.headers["Cache-Control"] == "no-store", path
     assert request("/changes?cursor=0", headers={"Last-Event-ID": "1-" + "0" * 32}).status == 410
     assert request("/bundles", method="OPTIONS").headers["Access-Control-Allow-Origin"] == "*"
     assert "Access-Control-Allow-Origin" not in request("/events").headers
@@ -206,6 +208,16 @@ def scripted():
     for payload, end in ({"a": True}, [1, 1, 1]), ({"a": 1, "b": False}, [2, 2, 1, 0]), ({"a": 1, "b": 0, "c": 1}, [3, 3, 1, 0, 1]):
         assert ledger.sign(key, {"type": "E", "payload": payload}, nonce=1).bytes.endswith(bytes(end))  # version, length, fields
     assert "E.b is missing" in fails("INVALID", ledger.sign, key, {"type": "E", "payload": {"a": 1, "c": 1}}, nonce=1).message
+
+    fails("UNSUPPORTED", ledger.page, "t", prefix="x")
+    fails("UNSUPPORTED", next, ledger.subscribe(cursor="8a", table="t", prefix="x"))
+    both, good = connect([url + "/a", url + "/b"]), {"v": "good"}
+    assert both.row("t", 1) == good
+    fails("WRONG_GENESIS", both.row, "t", 1)
+    assert both.send(key, event).sequence == 4
+    assert both.row("t", 1) == both.row("t", 1) == good
+    assert next(both.subscribe(cursor="4b"))["cursor"] == "5b"
+    assert both.row("t", 1) == good
 
 
 {"first": first, "restarted": restarted, "busy": busy, "scripted": scripted}[sys.argv[1]]()

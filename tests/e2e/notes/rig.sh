@@ -10,6 +10,9 @@ cd "$work" || exit 1
 export PATH=$bin:$PATH HOME=$work PYTHONPATH=$root/sdks/python:$notes PYTHONDONTWRITEBYTECODE=1 no_proxy=127.0.0.1
 
 module() { succeeds cc -shared -fPIC -DRULES="$1" -I"$notes" -I"$root" -I"$bin/../include" "$notes/notes.c" -o "v$1.so"; }
+wasm_module() { # SOURCE RULES
+    succeeds clang "@$root/sdks/ledger/c/flags.txt" -I"$root/sdks/ledger/c" -I"$root" -DRULES="$2" "$1" -o "v$2.wasm"
+}
 
 start_devnet() { # OPTION...
     dsdn-devnet --listen 127.0.0.1:0 --token-file token "$@" >devnet.out 2>devnet.log &
@@ -28,6 +31,11 @@ new_key() { # NAME: prints its public half
 key = dsdn.ledger.Key.generate()
 print(key.public_key)
 print(key.seed, file=sys.stderr)' 2>"$1.key")
+}
+
+# Only a quorum's certificate can roll a batch back, and `init` gives a ledger none.
+add_quorum() {
+    jq --arg key "$(new_key quorum)" '.payload += {quorum_members: [$key], quorum_threshold_pct: 67}' genesis.json >edited && mv edited genesis.json
 }
 
 coordinate() { # HOST OPTION...: with the key, the data directory and the port of that name

@@ -4,6 +4,8 @@ import json
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 SCHEMA = {"genesis": "00" * 32, "events": [{"name": "E", "type": 1, "version": 1, "fields": []}], "atomic": None, "tables": [{"name": "t"}]}
+NOW_MS, OTHER = 5 << 32, "11" * 32
+GOOD, BAD = {"row": {"v": "good"}}, {"row": {"v": "bad"}}
 
 
 def entries(rows):
@@ -22,7 +24,15 @@ def refused(code):
     return {"refused": [{"code": code, "message": ""}]}
 
 
-# A part of the expected request, the status, and the response.
+def stamp(cursor, height, **others):
+    return {"genesis": SCHEMA["genesis"], "cursor": cursor, "next": int(cursor[0]), "final": 2, "height": height, "now_ms": NOW_MS} | others
+
+
+def heartbeat(*state, **others):
+    return f": state {json.dumps(stamp(*state, **others))}\n\n"
+
+
+# A part of the expected request, the status, the response, and its stamp unless the server is of 0.3.0.
 script = [
     ("/schema", 503, {}),
     ("/schema", 200, SCHEMA),
@@ -48,17 +58,54 @@ script = [
     ("/nonce/", 200, {"nonce": 9}),
     ("/bundles nonce 10", 403, refused("AUTHOR_UNKNOWN")),
     ("/schema", 200, SCHEMA),
+    # An old server ignores a selection.
+    ("prefix=x", 200, page("9a", a="unselected")),
+    ("prefix=x", 200, message("9a", a="unselected")),
+    # From here on the client has the URLs /a and /b.  One has another ledger, then both.
+    ("/a/schema", 200, SCHEMA, stamp("3a", 10)),
+    ("/a/row/", 404, {"code": "NOT_FOUND"}, stamp("9a", 99, genesis=OTHER)),
+    ("/b/row/", 200, GOOD, stamp("3a", 10)),
+    ("/b/row/", 200, BAD, stamp("9a", 99, genesis=OTHER)),
+    ("/a/row/", 200, BAD, stamp("9a", 99, genesis=OTHER)),
+    # The standby's clock is slow, and the sequencer's is used instead.
+    ("/b/nonce/", 200, {"nonce": 0}, stamp("3a", 10, now_ms=1)),
+    ("/b/bundles nonce 1 era 0", 503, refused("NO_AUTHORITY"), stamp("3a", 10)),
+    ("/a/bundles nonce 1 era 0", 400, refused("EXPIRED"), stamp("3a", 10)),
+    ("/a/nonce/", 200, {"nonce": 0}, stamp("3a", 10)),
+    ("/a/bundles nonce 2 era 5", 202, {"accepted": []}, stamp("3a", 10)),
+    ("/a/transaction/", 200, {"rejected_events": 0, "sequence": 4}, stamp("5a", 12)),
+    # Behind that write, cut off, without a final batch, on another chain.  At last a rollback, and a server that has missed it.
+    ("/a/row/", 200, BAD, stamp("4a", 11)),
+    ("/b/row/", 200, BAD, stamp("5a", 12, stale="NODE_SILENT")),
+    ("/a/row/", 200, BAD, stamp("1x", 50)),
+    ("/b/row/", 200, BAD, stamp("5x", 12)),
+    ("/a/row/", 200, GOOD, stamp("4b", 14)),
+    ("/a/row/", 200, BAD, stamp("6a", 13)),
+    ("/b/row/", 200, GOOD, stamp("4b", 14)),
+    # The same for a stream, whose messages count as seen.
+    ("/b/changes", 200, heartbeat("5b", 15, genesis=OTHER) + message("5x")),
+    ("/a/changes", 410, {"code": "CURSOR_GONE"}, stamp("6a", 13)),
+    ("/b/changes", 200, heartbeat("4b", 14) + heartbeat("4b", 14, stale="READING") + message("5x")),
+    ("/a/changes", 200, heartbeat("5b", 15) + message("5b")),
+    ("/a/row/", 200, BAD, stamp("4b", 14)),
+    ("/b/row/", 200, GOOD, stamp("5b", 15)),
 ]
+asked_before = set()
 
 
 class Handler(BaseHTTPRequestHandler):
     def answer(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        asked = f"{self.path} nonce {body[34]}" if body else self.path
-        expected, status, response = script.pop(0)
+        asked = f"{self.path} nonce {body[34]} era {body[46]}" if body else self.path  # the era is valid_until >> 32
+        expected, status, response, *stamps = script.pop(0)
         if expected not in asked:
             status, response = 400, {"code": "UNEXPECTED", "message": f"{asked} instead of {expected}"}
+        if not body and asked in asked_before:
+            status, response = 400, {"code": "CACHED", "message": f"a cache could have answered {asked}"}
+        asked_before.add(asked)
         self.send_response(status)
+        for each in stamps:
+            self.send_header("x-dsdn-state", json.dumps(each))
         self.send_header("Content-Type", "text/event-stream" if isinstance(response, str) else "application/json")
         self.end_headers()
         self.wfile.write((response if isinstance(response, str) else json.dumps(response)).encode())

@@ -25,10 +25,11 @@ static struct change_cursor cursor_of(uint64_t state)
 
 static int add(uint64_t state)
 {
+    const struct dsdn_view index = {(const uint8_t *)"\n\nindex", state % 2 ? 7 : 0};
     struct dsdn_text message;
     dsdn_text_init(&message, TEXT_MAX, 0);
     change_message_begin(&message, "batch", cursor_of(state));
-    int rc = change_files_add(&files, cursor_of(state / 2), cursor_of(state), &message, NULL);
+    int rc = change_files_add(&files, cursor_of(state / 2), cursor_of(state), &message, index, NULL);
     dsdn_text_free(&message);
     return rc;
 }
@@ -46,7 +47,12 @@ static uint64_t follow(uint64_t state)
         char text[TEXT_MAX] = "";
         const uint64_t to = dsdn_load64(m.to.hash);
         assert_true(steps <= 2 * DEPTH);
-        assert_int_equal(change_files_read(&files, &m, 0, text, sizeof text), m.len);
+        struct change_file file;
+        assert_true(change_file_map(&files, &m, &file));
+        memcpy(text, file.text.bytes, file.text.len);
+        assert_string_equal(text + m.len - 3, "}\n\n");
+        assert_int_equal(file.index.len, to > state && to % 2 ? 7 : 0);
+        change_file_unmap(&file);
         if (strstr(text, "\nevent: rollback\ndata: {\"type\":\"rollback\""))
             assert_true(to < state && state >> (m.from.next - m.to.next) == to);
         else
@@ -80,14 +86,15 @@ static void every_old_cursor_leads_to_the_newest_state(void **unused)
 static void two_messages_are_never_joined(void **unused)
 {
     struct change_message m;
-    char text[8];
+    struct change_file file;
     (void)unused;
     assert_int_equal(add(2), DSDN_OK);
     assert_true(change_files_find(&files, cursor_of(1), &m));
-    assert_int_equal(change_files_read(&files, &m, 4, text, 4), 4);
-    assert_memory_equal(text, "1-02", 4);
+    assert_true(change_file_map(&files, &m, &file));
     assert_int_equal(add(3), DSDN_OK);
-    assert_int_equal(change_files_read(&files, &m, 8, text, 4), 0);
+    assert_memory_equal(file.text.bytes, "id: 1-02", 8);
+    change_file_unmap(&file);
+    assert_false(change_file_map(&files, &m, &file));
 }
 
 static void only_the_newest_are_kept(void **unused)

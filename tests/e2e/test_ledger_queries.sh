@@ -1,0 +1,34 @@
+#!/bin/bash
+# Selections of a ledger's rows agree with a model across a crash, an upgrade and a rollback, and clients leave a server that is cut off.
+# Usage: test_ledger_queries.sh BIN
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+needs wasi jq python3
+# shellcheck source=tests/e2e/notes/rig.sh
+. "$(dirname "$0")/notes/rig.sh" "$1"
+offers=$root/tests/e2e/offers
+for rules in 1 2; do wasm_module "$offers/offers.c" $rules; done
+
+catalogue=v1.wasm
+start_devnet --blocks every=100 --first-blocks 3
+found_ledger --parameter attest_every=1000 --parameter fork_window=10000 --parameter origin_lag_max=10000
+add_quorum
+start a --idle 3600000 --standby "$(new_key b)"
+timeout $((3 * patience)) python3 "$offers/queries.py" "${address[a]}" "$url" >client.log 2>&1 &
+pid[client]=$!
+until_says "ready for the upgrade" client.log
+stop a -KILL
+catalogue=v2.wasm start a --idle 3600000 --upgrade
+wait "${pid[client]}" || fail "the model"
+if can_run "the JavaScript client" node; then
+    succeeds timeout $((3 * patience)) node --experimental-global-webcrypto "$offers/queries.mjs" "${address[a]}"
+fi
+
+link=$(free_port) address[b]=http://127.0.0.1:$(free_port)
+timeout $((3 * patience)) python3 "$offers/cut_off.py" "$link" "$url" "${address[b]}" "${address[a]}" >cut_off.log 2>&1 &
+pid[client]=$!
+until_says linked cut_off.log
+catalogue='' da=${da/"$url"/http://127.0.0.1:$link} start b
+wait "${pid[client]}" || fail "the standby that is cut off"
+exit $failed
