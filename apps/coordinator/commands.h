@@ -10,11 +10,14 @@
 #include "services/coordinator/sample.h"
 #include "services/coordinator/service.h"
 
+enum { PRIORITY_KEYS_MAX = 64 };
+
 struct settings {
     struct coordinator_options run; /* first, for apps/cli/daemon.h; other commands also find the key and the DA node here */
     char da_url[DSDN_PRIMARY_URL_MAX + 1];
     uint8_t ns[DSDN_NAMESPACE_LEN];
     uint8_t standby[32];
+    uint8_t priority_keys[PRIORITY_KEYS_MAX * 32];
     bool once;
     const char *output;
     /* serve */

@@ -119,7 +119,9 @@ int command_rotate_key(void *options, const struct cli_arguments *arguments, str
     if (access(journal, F_OK) != 0)
         return dsdn_fail_errno(error, errno, "--data must be a coordinator's data directory: %.250s", journal);
     handoff_path(data, LEDGER_HISTORY_FILE, journal);
-    if (access(journal, F_OK) == 0) return dsdn_fail(error, DSDN_E_USAGE, "the sequencer key of a ledger (--catalogue) cannot be rotated");
+    if (access(journal, F_OK) == 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "rotate-key is not for a ledger. Restart its sequencer with --standby NEW_PUBLIC_KEY, "
+                                              "and then with the new --key and --take-over");
     int rc = dsdn_key_file_load(file, &key, error);
     if (!rc) rc = enter(data, error);
     if (!rc) rc = request(&key, error);

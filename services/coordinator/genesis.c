@@ -254,6 +254,7 @@ static int encode_ledger(const struct genesis_options *o, struct dsdn_ev_genesis
     g->profile = (struct dsdn_view){(const uint8_t *)name, strlen(name)};
     /* Even a short trial should have declared roots. */
     if (devnet && !d->parameters.chosen[DSDN_PARAMETER_attest_every]) (void)parameters_add(&d->parameters, "attest_every=10");
+    d->parameters.asks_for_daily_cost = true;
     g->params = parameters_list(&d->parameters, NULL, o->protocol, devnet);
     struct dsdn_buffer with_rules = {0};
     int rc = genesis_check_safety(o, g, error);
@@ -375,7 +376,7 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     if (!rc) rc = genesis_save(o->output, &genesis, o->draft ? profile : NULL, error);
     if (!rc && recovers) resilience_warn(&genesis.event, o);
     if (!rc && catalogue_loaded(0) && genesis.event.chain_profile != DSDN_PROFILE_DEVNET)
-        notify(o, true, "warning: back up %s; a ledger's sequencer key cannot be replaced", o->key);
+        notify(o, true, "warning: back up %s; if it is lost before you have announced a --standby, the ledger ends", o->key);
     if (o->draft) genesis_draft_init(&draft, profile, &genesis);
     memcpy(created->hash, o->draft ? draft.hash : genesis.hash, 32);
     created->da_start = primary.newest.height;

@@ -4,6 +4,7 @@
 #include "log/text/paths.h"
 #include "services/coordinator/api.h"
 #include "services/coordinator/committee_private.h"
+#include "sinks/publish/pool_ledger.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -127,6 +128,7 @@ struct intake_job {
     uint64_t index; /* bundles judged */
     bool queued;    /* not judged to its end */
     bool any;       /* one was accepted, or known */
+    bool in_vain;   /* one was refused, or known */
     uint32_t forged; /* signatures that do not verify: each costs as much as a good one */
     unsigned status;
     struct dsdn_text accepted, refused;
@@ -197,6 +199,7 @@ static bool judge_one(struct intake_job *job)
         write_refusal(&job->refused, job->index, id, answer, &why);
     }
     job->index++;
+    job->in_vain |= answer != DSDN_POOL_ACCEPTED;
     job->at += used;
     job->forged += answer == DSDN_POOL_BAD_SIGNATURE;
     return used && job->at < r->body_len && job->forged < FORGED_MAX;
@@ -230,14 +233,31 @@ static void answer_job(struct intake_job *job, const struct dsdn_error *unsynced
     dsdn_answer_text(job->request, job->any ? 202 : job->status, "application/json", &t);
 }
 
+/* Anybody can name a key, or repeat its transactions, so a request loses its priority with the first that is not new and valid. */
+static bool has_priority(const struct intake_job *job)
+{
+    const struct dsdn_request *r = job->request;
+    return !job->in_vain && r->body_len - job->at >= DSDN_BUNDLE_LEN &&
+           dsdn_pool_has_priority(job->queue->coordinator->pool, r->body + job->at + DSDN_BUNDLE_AT_AUTHOR);
+}
+
+static struct intake_job *next_job(const struct intake_queue *queue, bool prefers_priority)
+{
+    for (struct intake_job *job = queue->first; prefers_priority && job; job = job->next)
+        if (has_priority(job)) return job;
+    return queue->first;
+}
+
+/* The first half of a turn belongs to a ledger's priority keys, however many requests the others have open. */
 bool intake_judge(struct intake_queue *queue)
 {
-    struct intake_job *job, *done[TURN_BUNDLES];
+    struct intake_job *done[TURN_BUNDLES];
     size_t done_cnt = 0;
     struct dsdn_error why = DSDN_ERROR_INIT;
     uint64_t end =
         clock_ticks() + TURN_MS; /* on a slow machine others wait no longer than on a fast one */
-    for (int left = TURN_BUNDLES; left && (job = queue->first) && clock_ticks() < end;) {
+    for (int left = TURN_BUNDLES; left && queue->first && clock_ticks() < end;) {
+        struct intake_job *job = next_job(queue, queue->coordinator->ledger && left > TURN_BUNDLES / 2 && clock_ticks() < end - TURN_MS / 2);
         bool more = true;
         dequeue(job);
         for (int slice = SLICE_BUNDLES; more && slice && left; slice--, left--) more = judge_one(job);

@@ -143,7 +143,7 @@ static int on_made(void *self, const struct dsdn_engine *e, struct dsdn_error *e
     return rc ? rc : ledger_history_sync(history, error);
 }
 
-const struct dsdn_ledger_hooks ledger_hooks = {on_due, ledger_upgrade_room, on_add, on_apply, on_made, ledger_keys_may_sign};
+const struct dsdn_ledger_hooks ledger_hooks = {on_due, ledger_upgrade_room, on_add, on_apply, on_made, ledger_keys_may_sign, ledger_pool_count};
 
 /* ---- following the log ---- */
 
@@ -166,6 +166,7 @@ void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_p
     if (l->failure.code || ledger_history_note(&l->history, e, &l->failure)) return;
     if (c->pool) dsdn_pool_set_catalogue(c->pool, dsdn_engine_rules(e));
     if (c->pool) dsdn_pool_applied(c->pool, e, batch);
+    if (c->pool) ledger_pool_count(c, batch);
     ledger_keep_results(l, batch);
     ledger_changes_add(c, e, batch);
     ledger_keys_note(c, dsdn_engine_state(e));
@@ -182,6 +183,7 @@ int ledger_tick(void *self, struct dsdn_error *error)
     if (!rc) rc = ledger_upgrade_check(c, error);
     if (!rc) rc = outage_turn(c, error);
     if (!rc) rc = ledger_keys_turn(c, error);
+    if (!rc) rc = ledger_pool_turn(c, error);
     if (rc) return rc;
     ledger_changes_turn(c);
     ledger_proofs_turn(c);

@@ -8,6 +8,7 @@
 #include "services/coordinator/ledger_crashes.h"
 #include "services/coordinator/ledger_history.h"
 #include "services/coordinator/ledger_keys.h"
+#include "services/coordinator/ledger_pool.h"
 #include "services/coordinator/ledger_proofs.h"
 #include "services/coordinator/ledger_stamp.h"
 #include "services/coordinator/selection.h"
@@ -30,6 +31,7 @@ struct ledger {
     struct ledger_result results[LEDGER_RESULTS]; /* a ring of the newest */
     uint64_t result_first, result_end;
     struct ledger_keys keys;
+    struct ledger_pool pool;
     struct ledger_changes changes;
     struct p2p *keeper;                      /* of proofs; it has no peers */
     uint32_t *orders[DSDN_STATE_TABLES_MAX]; /* the rows of each table by key; NULL: not asked for ... */

@@ -1,5 +1,6 @@
 /* metrics.c: GET /metrics. */
 #include "services/coordinator/absence.h"
+#include "services/coordinator/ledger_pool.h"
 #include "services/coordinator/node_health.h"
 #include "services/coordinator/outlook.h"
 
@@ -115,6 +116,7 @@ void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t)
     struct dsdn_server_stats http = dsdn_server_stats(c->host.server);
     put_log(c, t);
     put_pool(c, t);
+    if (c->ledger) ledger_pool_metrics(c, t);
     put_publisher(c, t);
     if (!c->ledger) put_fallback(c, t);
     put_node(c, t);

@@ -125,6 +125,7 @@ static int open_publisher(struct coordinator *c, struct dsdn_error *error)
     struct dsdn_pool_report kept;
     struct dsdn_signer_report locks;
     int rc = dsdn_pool_open(&pool, &c->pool, &kept, error);
+    if (!rc && c->ledger) rc = ledger_pool_open(c, error);
     if (!rc) rc = dsdn_signer_open(&signer, &c->signer, &locks, error);
     if (rc) return rc;
     if (kept.cut || locks.cut)
@@ -242,6 +243,8 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     if (!rc && c->catalogue->loaded) rc = ledger_open(c, error);
     if (!rc && !c->ledger && (o->standby || o->take_over))
         rc = dsdn_fail(error, DSDN_E_USAGE, "--standby and --take-over are for a ledger; a storage network has `dsdn-coordinator rotate-key`");
+    if (!rc && !c->ledger && (o->priority_keys.len || o->batch_fuel || o->has_daily_cost))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--priority-key, --batch-fuel and --daily-cost are for a ledger; a storage network has fees");
     if (!rc && c->ledger) rc = ledger_changes_open(c, error);
     if (!rc) rc = validating_attach(c, error);
     if (!rc) rc = committee_add_peers(c, error);

@@ -35,6 +35,12 @@ struct coordinator_options {
     const uint8_t *standby; /* the public key to announce; zero: withdraw it; NULL: leave it as it is */
     uint64_t take_over;     /* the epoch that this standby may begin; 0: none */
 
+    /* A ledger's pool (ledger_pool.h) */
+    struct dsdn_view priority_keys; /* 32 bytes each, all different */
+    uint64_t batch_fuel;
+    bool has_daily_cost;
+    uint64_t daily_cost_utia; /* UINT64_MAX: no limit */
+
     /* HTTP */
     const char *listen;                /* HOST:PORT; NULL: no server */
     bool proxy;                        /* dsdn_server_options.proxy */

@@ -14,12 +14,14 @@ struct dsdn_ledger_hooks {
     /* Adds the sequencer's bundle to that batch, if it has one. */
     int (*add)(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder, struct dsdn_error *error);
     /* Stands for dsdn_engine_apply, before the batch is signed: one that crashes a reducer, or publishes a
-     * migration that fails, must not bind the sequencer. */
+     * migration that fails, must not bind the sequencer.  The batch lists candidates (statemachine/engine/choose.h). */
     int (*apply)(void *self, struct dsdn_engine *e, struct dsdn_prepared *batch, struct dsdn_error *error);
     /* Called when a batch is signed and applied, before it is posted.  The engine has its fingerprint. */
     int (*made)(void *self, const struct dsdn_engine *e, struct dsdn_error *error);
     /* Whether this process may sign now.  A standby may not, although the log would accept its batches. */
     bool (*may_sign)(const void *self);
+    /* Called for each batch that will be posted, also one that an earlier process has signed. */
+    void (*spends)(void *self, const struct dsdn_prepared *batch);
 };
 
 /* The hooks outlive the publisher, and get dsdn_publisher_options.self. */

@@ -1,4 +1,4 @@
-#include "sinks/publish/pool_private.h"
+#include "sinks/publish/pool_ledger_private.h"
 
 #include "log/hash.h"
 #include "roles/chain/queries.h"
@@ -111,6 +111,7 @@ void dsdn_pool_close(struct dsdn_pool *pool)
 {
     if (!pool) return;
     dsdn_journal_close(pool->journal);
+    pool_ledger_free(pool->ledger);
     pool_entries_free(&pool->entries);
     dsdn_batch_builder_free(pool->builder);
     dsdn_prepared_free(&pool->prepared);
@@ -169,6 +170,7 @@ static uint64_t volume_us(const struct dsdn_pool *pool, size_t bytes)
 /* Too much of the author was refused, or published, of late. */
 static bool rests(const struct dsdn_pool *pool, const struct pool_author *author, uint64_t time_ms)
 {
+    if (dsdn_pool_has_priority(pool, author->key)) return false;
     return author->debt_ms > time_ms + (uint64_t)FREE_KIB * DSDN_POOL_REFUSED_MS ||
            author->volume_us / 1000 > time_ms + volume_us(pool, DSDN_POOL_VOLUME_BURST) / 1000;
 }
@@ -193,9 +195,9 @@ static bool author_has_room(const struct dsdn_pool *pool, const uint8_t author[3
     const struct dsdn_pool_options *o = &pool->options;
     struct pool_author *a = pool_entries_author(&pool->entries, author);
     if (!a) return len <= o->author_bytes_max;
-    if (a->cnt - a->published.cnt + bundles > o->author_bundles_max) return false;
+    if (a->cnt - a->published.cnt + bundles > o->author_bundles_max && !dsdn_pool_has_priority(pool, author)) return false;
     if (a->bytes - a->published.bytes + len > o->author_bytes_max) return false;
-    return pays || !rests(pool, a, now_ms) || a->bytes + len <= RESTING_BYTES;
+    return pays || !rests(pool, a, now_ms) || a->bytes - a->published.bytes + len <= RESTING_BYTES;
 }
 
 /* An event that fails the catalogue's stateless check would make its whole batch invalid. */
@@ -208,11 +210,9 @@ static enum dsdn_pool_answer check_events(const struct dsdn_pool *pool, const st
     return DSDN_POOL_ACCEPTED;
 }
 
-/* Frames, payloads and signature, by the same code that judges batches: the bundle as a batch of its own. id:
- * what its author signed. */
-static enum dsdn_pool_answer judge_content(struct dsdn_pool *pool, const struct dsdn_engine *e,
-                                           const uint8_t *bytes, size_t len, const uint8_t id[32],
-                                           struct dsdn_error *error)
+/* By the same code that judges batches: the bundle as a batch of its own. */
+enum dsdn_pool_answer pool_decode(struct dsdn_pool *pool, const struct dsdn_engine *e, const uint8_t *bytes, size_t len,
+                                  struct dsdn_error *error)
 {
     struct dsdn_header header = {.sequence = 0};
     struct dsdn_view batch;
@@ -230,7 +230,18 @@ static enum dsdn_pool_answer judge_content(struct dsdn_pool *pool, const struct 
                   "the transaction contains an event type or version that is not enabled");
         return DSDN_POOL_TYPE_DISABLED;
     }
+    return DSDN_POOL_ACCEPTED;
+}
+
+/* id: what its author signed. */
+static enum dsdn_pool_answer judge_content(struct dsdn_pool *pool, const struct dsdn_engine *e, const uint8_t *bytes, size_t len,
+                                           const uint8_t id[32], struct dsdn_error *error)
+{
+    enum dsdn_pool_answer answer = pool_decode(pool, e, bytes, len, error);
+    if (answer != DSDN_POOL_ACCEPTED) return answer;
+    const struct dsdn_prepared *p = &pool->prepared;
     const struct dsdn_bundle *bundle = &p->bundles[0].bundle;
+    if (pool->ledger && pool_judge_fuel(pool, bundle->author, error)) return DSDN_POOL_TOO_LARGE;
     bool good = dsdn_verify(pool->cache, bundle->author, id, bundle->signature);
     return good ? check_events(pool, p, error) : DSDN_POOL_BAD_SIGNATURE;
 }
@@ -272,10 +283,11 @@ static enum dsdn_pool_answer offer(struct dsdn_pool *pool, const struct dsdn_eng
     }
     if (same && !lapsed && dsdn_equal32(same->id, id)) return DSDN_POOL_KNOWN;
     if (same && (same->taken || !priced || (pool->unsure && !lapsed))) return DSDN_POOL_NONCE_TAKEN;
+    enum dsdn_pool_answer answer = pool_judge_nonce(s, bundle->author, bundle->nonce);
+    if (answer == DSDN_POOL_NONCE_USED && pool->ledger && pool_spills_have(&pool->ledger->spills, id)) return DSDN_POOL_KNOWN;
     if (pool_expired(bundle->valid_until, now_ms) || (priced && pool_expired(bundle->valid_until, dsdn_head(s)->time_ms)))
         return DSDN_POOL_EXPIRED;
     if (author_unknown(pool, s, bundle->author)) return DSDN_POOL_AUTHOR_UNKNOWN;
-    enum dsdn_pool_answer answer = pool_judge_nonce(s, bundle->author, bundle->nonce);
     if (answer != DSDN_POOL_ACCEPTED) return answer;
 
     struct pool_entry judged = {.nonce = bundle->nonce};
@@ -286,6 +298,7 @@ static enum dsdn_pool_answer offer(struct dsdn_pool *pool, const struct dsdn_eng
     size_t growth = !same ? len : len > same->len ? len - same->len : 0;
     if (!author_has_room(pool, bundle->author, pool_pays(pool, &judged), more, growth, now_ms)) return DSDN_POOL_AUTHOR_FULL;
     if (!priced && pool_full(pool, false, more, growth)) return DSDN_POOL_POOL_FULL;
+    if (pool->ledger && pool_judge_share(pool, s, bundle->author, len, error)) return DSDN_POOL_POOL_FULL;
     answer = judge_content(pool, e, bytes, len, id, error);
     if (answer != DSDN_POOL_ACCEPTED) return answer;
     if (!pool_can_make_room(pool, bundle->author, &judged.rank, more, growth)) return DSDN_POOL_POOL_FULL;
@@ -329,8 +342,7 @@ int dsdn_pool_sync(struct dsdn_pool *pool, struct dsdn_error *error)
 
 /* ---- giving out ---- */
 
-/* Bundles that turned out to be of no use: expired ones go, used ones wait for their nonce to settle. */
-static void put_aside(struct dsdn_pool *pool, uint64_t time_ms, uint64_t next)
+void pool_put_aside(struct dsdn_pool *pool, uint64_t time_ms, uint64_t next)
 {
     for (struct pool_entry *entry; (entry = pool_entries_spent(&pool->entries));)
         if (pool_expired(entry->valid_until, time_ms)) {
@@ -362,11 +374,12 @@ static bool over_shared_limit(const struct dsdn_pool *pool, const struct dsdn_st
 
 bool pool_throttled(const struct dsdn_pool *pool, const struct dsdn_state *s, const struct pool_entry *entry, uint64_t time_ms)
 {
+    const bool is_exempt = pool->ledger ? entry->was_published || dsdn_pool_has_priority(pool, entry->author->key) : pool_pays(pool, entry);
     return author_unknown(pool, s, entry->author->key) || over_shared_limit(pool, s, entry, time_ms) ||
-           (!pool_pays(pool, entry) && (rests(pool, entry->author, time_ms) || unheard(s, entry)));
+           (!is_exempt && (rests(pool, entry->author, time_ms) || unheard(s, entry)));
 }
 
-/* Before protocol 3.0.0, and for a user's catalogue. */
+/* Before protocol 3.0.0, and for a built-in catalogue without fees. */
 static int fill_by_arrival(struct dsdn_pool *pool, const struct dsdn_state *s, uint64_t time_ms, size_t bytes_max,
                            uint32_t events_max, struct dsdn_batch_builder *builder, struct dsdn_pool_filled *filled,
                            struct dsdn_error *error)
@@ -401,7 +414,7 @@ static int fill_by_arrival(struct dsdn_pool *pool, const struct dsdn_state *s, u
         filled->bundles++;
         filled->events += entry->events;
     }
-    put_aside(pool, time_ms, dsdn_head(s)->sequence);
+    pool_put_aside(pool, time_ms, dsdn_head(s)->sequence);
     return rc;
 }
 
@@ -412,6 +425,7 @@ int dsdn_pool_fill_batch(struct dsdn_pool *pool, const struct dsdn_engine *e, co
     *filled = (struct dsdn_pool_filled){0, 0};
     pool->held_bytes = pool->held_events = 0;
     pool_entries_begin(&pool->entries, batch->time_ms);
+    if (pool->ledger) return pool_fill_by_shares(pool, e, batch, builder, filled, error);
     /* A rollback can take the state back to before the upgrade. */
     if (batch->backlog && !dsdn_state_v3(s)) return DSDN_OK;
     if (pool_priced(pool, s)) return pool_fill_by_price(pool, s, batch, builder, filled, error);
@@ -434,7 +448,7 @@ void dsdn_pool_took(struct dsdn_pool *pool, uint64_t next)
 /* The bundles of an author who has to wait would keep the room from others for all that time. */
 static void make_way(struct dsdn_pool *pool, struct pool_author *a, uint64_t time_ms)
 {
-    while (a->highest && !pool_pays(pool, a->highest) && rests(pool, a, time_ms) &&
+    while (a->highest && !a->highest->was_published && !pool_pays(pool, a->highest) && rests(pool, a, time_ms) &&
            pool_pending(pool, false).bytes > pool->options.bytes_max / 2)
         pool_drop(pool, a->highest, "EVICTED");
 }
@@ -480,6 +494,11 @@ static int write_live(void *self, struct dsdn_journal *to, struct dsdn_error *er
     return rc;
 }
 
+int pool_rewrite_journal(struct dsdn_pool *pool, struct dsdn_error *error)
+{
+    return dsdn_journal_rewrite(pool->journal, write_live, pool, error);
+}
+
 int dsdn_pool_settled(struct dsdn_pool *pool, uint64_t next, struct dsdn_error *error)
 {
     struct pool_entries *entries = &pool->entries;
@@ -490,7 +509,7 @@ int dsdn_pool_settled(struct dsdn_pool *pool, uint64_t next, struct dsdn_error *
     uint64_t live = DSDN_JOURNAL_HEADER_LEN + entries->waiting.bytes + entries->taken.bytes +
                     (uint64_t)DSDN_JOURNAL_RECORD_LEN * (entries->waiting.cnt + entries->taken.cnt);
     if (dsdn_journal_bytes(pool->journal) <= JOURNAL_SMALL + 2 * live) return DSDN_OK;
-    return dsdn_journal_rewrite(pool->journal, write_live, pool, error);
+    return pool_rewrite_journal(pool, error);
 }
 
 void dsdn_pool_stats(const struct dsdn_pool *pool, struct dsdn_pool_stats *stats)

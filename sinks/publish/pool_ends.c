@@ -2,7 +2,7 @@
  *
  * Under protocol 3.0.0, and for a ledger, an end is written to the journal before it is reported, so that a restart neither revives the bundle nor
  * reports it again.  The record is: 0xFF, author[32], nonce u64, id[32]. */
-#include "sinks/publish/pool_private.h"
+#include "sinks/publish/pool_ledger_private.h"
 
 #include "roles/amount.h"
 #include "sinks/publish/ledger_hooks.h"
@@ -131,8 +131,7 @@ void dsdn_pool_rolled_back(struct dsdn_pool *pool, uint64_t next)
     pool->has_returns = true;
 }
 
-/* The follower has replaced its batches from `sequence` on. */
-static void forget_outcomes(struct dsdn_pool *pool, uint64_t sequence)
+void pool_forget_outcomes(struct dsdn_pool *pool, uint64_t sequence)
 {
     dsdn_pool_rolled_back(pool, sequence);
     for (struct pool_entry *entry = pool->entries.waiting.first; entry; entry = entry->next)
@@ -173,6 +172,7 @@ static void note_outcome(struct dsdn_pool *pool, const struct dsdn_state *s, con
     uint8_t first = DSDN_OUTCOME_NUMBER(batch->outcomes[b->first_op]);
     if (!same && first == DSDN_OUTCOME_EXPIRED) return; /* that one did not use the nonce */
     entry->decided = dsdn_head(s)->sequence;
+    entry->decided_by = dsdn_load64(batch->batch.hash);
     entry->outcome = same ? first_failure(pool, batch->outcomes + b->first_op, b->op_cnt) : DSDN_OUTCOME_DUPLICATE;
     if (entry->taken)
         pool_entries_publish(&pool->entries, entry);
@@ -201,7 +201,8 @@ void dsdn_pool_applied(struct dsdn_pool *pool, const struct dsdn_engine *e, cons
     const struct dsdn_state *s = dsdn_engine_state(e);
     uint64_t sequence = batch->batch.header.sequence;
     if (!pool_priced(pool, s) && !pool->options.catalogue->loaded) return;
-    if (sequence < pool->applied) forget_outcomes(pool, sequence);
+    if (pool->ledger) pool_spills_compare(pool, &batch->batch);
+    if (sequence < pool->applied) pool_forget_outcomes(pool, sequence);
     pool->applied = sequence + 1;
     for (uint32_t i = 0; i < batch->bundle_cnt; i++)
         if (batch->bundles[i].bundle.kind != DSDN_BUNDLE_AUTHORITY) note_outcome(pool, s, batch, &batch->bundles[i]);

@@ -17,7 +17,7 @@ static int no_memory(struct dsdn_error *error)
 
 int pool_entries_init(struct pool_entries *p, struct dsdn_error *error)
 {
-    *p = (struct pool_entries){0};
+    *p = (struct pool_entries){.arrivals = UINT64_MAX / 2}; /* leaves room for backdating */
     if (getrandom(&p->seed, sizeof p->seed, 0) != (ssize_t)sizeof p->seed)
         return dsdn_fail_errno(error, errno, "cannot get random bytes for the pool");
     p->slots = calloc(SLOTS_START, sizeof(struct pool_entry *));
@@ -329,8 +329,8 @@ void pool_entries_publish(struct pool_entries *p, struct pool_entry *entry)
     assert(entry->taken);
     bool is_in_log = entry->decided && !entry->vacated && entry->outcome != DSDN_OUTCOME_DUPLICATE;
     bool has_room = p->published.cnt < p->published_max.cnt && p->published.bytes + entry->len <= p->published_max.bytes;
-    if (entry->published || !is_in_log || !(entry->rank.fee || entry->rank.duty) || !has_room) return;
-    entry->published = true;
+    if (entry->published || !is_in_log || !(entry->rank.fee || entry->rank.duty || p->publishes_unpaid) || !has_room) return;
+    entry->published = entry->was_published = true;
     p->published.cnt++;
     p->published.bytes += entry->len;
     entry->author->published.cnt++;
@@ -425,7 +425,25 @@ void pool_entries_take_picked(struct pool_entries *p, uint64_t next)
     p->picked_cnt = 0;
 }
 
-static int by_arrival(const void *a, const void *b)
+void pool_entries_take_decided(struct pool_entries *p, struct pool_entry *entry, struct pool_entry *near)
+{
+    struct pool_entry *before = near ? near : p->taken.first;
+    while (before && before->previous && before->previous->taken > entry->decided) before = before->previous;
+    while (before && before->taken <= entry->decided) before = before->next;
+    author_remove(p, entry);
+    list_remove(&p->waiting, entry);
+    entry->taken = entry->decided;
+    list_insert(&p->taken, entry, before);
+    pool_entries_publish(p, entry);
+}
+
+void pool_entries_backdate(struct pool_entries *p)
+{
+    uint64_t arrival = p->waiting.first ? p->waiting.first->arrival : p->arrivals;
+    for (struct pool_entry *entry = p->taken.last; entry; entry = entry->previous) entry->arrival = --arrival;
+}
+
+int pool_compare_arrivals(const void *a, const void *b)
 {
     const struct pool_entry *x = *(struct pool_entry *const *)a, *y = *(struct pool_entry *const *)b;
     return x->arrival < y->arrival ? -1 : x->arrival > y->arrival;
@@ -440,7 +458,7 @@ void pool_entries_return(struct pool_entries *p, uint64_t next)
     }
     p->picked_cnt = 0;
     if (!cnt) return;
-    qsort(p->picked, cnt, sizeof(struct pool_entry *), by_arrival);
+    qsort(p->picked, cnt, sizeof(struct pool_entry *), pool_compare_arrivals);
     struct pool_entry *before = p->waiting.first;
     for (uint32_t i = 0; i < cnt; i++) {
         struct pool_entry *entry = p->picked[i];

@@ -30,10 +30,13 @@ struct pool_entry {
     uint64_t proofs;      /* the most proof fees that they pay */
     uint64_t gap_ms;      /* when a fill first found a gap before its nonce; 0: never */
     uint64_t decided;     /* the follower's batch before this sequence used its nonce; 0: none is known */
+    uint64_t decided_by;  /* the first bytes of that batch's hash */
+    uint32_t candidate;   /* its place among those that a ledger's pool has proposed */
     dsdn_outcome outcome; /* there: of its first rejected event, or DUPLICATE if another bundle used the nonce */
     bool expired;         /* a batch that is not settled yet has passed its valid_until */
     bool vacated;         /* it has given up its nonce, so pool_entries_find does not see it */
     bool published;       /* see pool_entries_publish */
+    bool was_published;   /* also before a rollback */
     bool forwarded;       /* the forwarder has queued it */
     uint8_t id[32];
     uint32_t events, len;
@@ -44,6 +47,9 @@ struct pool_amount {
     uint32_t cnt;
     size_t bytes;
 };
+
+/* A ledger's keys: named by the operator, with a transaction in the log, and without. */
+enum pool_lane { POOL_LANE_PRIORITY, POOL_LANE_KNOWN, POOL_LANE_NEW, POOL_LANE_CNT };
 
 struct pool_author {
     struct pool_author *hash_next;
@@ -66,6 +72,12 @@ struct pool_author {
         uint32_t events;
         uint64_t nonce, spent, duty_gas;
     } filled;
+    struct pool_share { /* pool_shares.c */
+        uint64_t served; /* on the clock of its lane */
+        uint32_t candidate_cnt; /* from `turn` on */
+        enum pool_lane lane;
+        bool is_active;
+    } share;
     uint8_t key[32];
 };
 
@@ -82,6 +94,7 @@ struct pool_entries {
     struct pool_node *heads[2];  /* by_rank: the lowest nonce of each author; paying bundles, duties */
     struct pool_node *tails;     /* by_cheapness: the highest nonce of each author; see pool_entries_tails */
     bool has_tails;
+    bool publishes_unpaid; /* see pool_entries_publish */
     struct pool_node *expiry[2]; /* by_expiry: with valid_until, without */
     struct pool_entry **slots;
     struct pool_author **author_slots;
@@ -116,6 +129,7 @@ void pool_entries_drop(struct pool_entries *p, struct pool_entry *entry);
 pool_before pool_by_rank;      /* the highest price first, then by arrival */
 pool_before pool_by_cheapness; /* the reverse, but duties come last */
 pool_before pool_by_expiry;
+int pool_compare_arrivals(const void *a, const void *b); /* for qsort, of pointers to entries */
 
 void pool_entries_rank(struct pool_entries *p, struct pool_entry *entry, struct pool_rank rank);
 
@@ -132,7 +146,11 @@ struct pool_entry *pool_entries_spent(struct pool_entries *p);
 /* `next` is at least 1.  If an earlier take had a higher one, that is used. */
 void pool_entries_take(struct pool_entries *p, struct pool_entry *entry, uint64_t next);
 void pool_entries_take_picked(struct pool_entries *p, uint64_t next);
-/* Counts a taken entry as published, if the log has it, it pays gas or is a duty, and published_max leaves room.  It is then kept only
+/* Takes an entry with its own `decided`, however old.  The search for its place begins at `near`, or else at the front. */
+void pool_entries_take_decided(struct pool_entries *p, struct pool_entry *entry, struct pool_entry *near);
+/* Makes the taken entries, in their order, count as having arrived before all waiting ones. */
+void pool_entries_backdate(struct pool_entries *p);
+/* Counts a taken entry as published, if the log has it, it pays gas or need not, and published_max leaves room.  It is then kept only
  * in case of a rollback, and does not count as pending.  pool_entries_take tries this too. */
 void pool_entries_publish(struct pool_entries *p, struct pool_entry *entry);
 /* What was taken above `next` waits again, in its old order of arrival. */

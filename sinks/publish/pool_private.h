@@ -1,5 +1,5 @@
 /* pool_private.h: what the files of the pool share.  pool.c has the interface and the rules of every protocol version; the other
- * files add those of 3.0.0. */
+ * files add those of 3.0.0 and of ledgers. */
 #ifndef DSDN_SINKS_PUBLISH_POOL_PRIVATE_H
 #define DSDN_SINKS_PUBLISH_POOL_PRIVATE_H
 
@@ -9,6 +9,7 @@
 
 struct dsdn_pool {
     struct dsdn_pool_options options;
+    struct pool_ledger *ledger; /* pool_ledger.h; NULL: it is none */
     struct dsdn_buffer barred; /* IDs (dsdn_pool_bar) */
     struct dsdn_journal *journal;
     struct pool_entries entries;
@@ -43,6 +44,12 @@ bool pool_throttled(const struct dsdn_pool *pool, const struct dsdn_state *s, co
 struct pool_amount pool_pending(const struct dsdn_pool *pool, bool duty);
 /* Has the pool no room for `bundles` more bundles of `bytes` bytes? */
 bool pool_full(const struct dsdn_pool *pool, bool duty, uint32_t bundles, size_t bytes);
+/* Decodes a bundle into pool->prepared, and checks that the state enables its events. */
+enum dsdn_pool_answer pool_decode(struct dsdn_pool *pool, const struct dsdn_engine *e, const uint8_t *bytes, size_t len,
+                                  struct dsdn_error *error);
+/* Of the bundles that a fill has spent, expired ones go, and used ones wait for their nonce to settle. */
+void pool_put_aside(struct dsdn_pool *pool, uint64_t time_ms, uint64_t next);
+int pool_rewrite_journal(struct dsdn_pool *pool, struct dsdn_error *error);
 
 /* ---- pool_fees.c ---- */
 
@@ -87,6 +94,8 @@ void pool_start_timeouts(struct dsdn_pool *pool, const struct dsdn_state *s);
 void pool_retake(struct dsdn_pool *pool, const struct dsdn_state *s);
 /* Sets aside what has expired by the time of this state, and drops what has waited too long. */
 void pool_expire(struct dsdn_pool *pool, const struct dsdn_state *s);
+/* The follower has replaced its batches from `sequence` on. */
+void pool_forget_outcomes(struct dsdn_pool *pool, uint64_t sequence);
 /* Replays a record of the journal if it says that a bundle has ended; false: it is another record. */
 bool pool_recall_end(struct dsdn_pool *pool, const uint8_t *record, size_t len);
 

@@ -1,6 +1,7 @@
 #include "sinks/publish/publisher_private.h"
 
 #include "roles/gas/queries.h"
+#include "sinks/publish/pool_ledger.h"
 #include "sinks/publish/volume.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/clock.h"
@@ -60,6 +61,7 @@ void dsdn_publisher_free(struct dsdn_publisher *p)
     if (!p) return;
     dsdn_engine_free(p->ahead);
     dsdn_batch_builder_free(p->builder);
+    dsdn_batch_builder_free(p->spare);
     dsdn_prepared_free(&p->prepared);
     dsdn_direct_selection_free(&p->selection);
     dsdn_buffer_free(&p->proposal);
@@ -82,17 +84,19 @@ void publisher_flight_add(struct dsdn_publisher *p, const struct dsdn_header *he
 static void tell(const struct dsdn_publisher *p, const struct dsdn_prepared *batch,
                  enum dsdn_batch_reason reason, bool resumed)
 {
+    if (p->ledger) p->ledger->spends(p->options.self, batch);
     if (!p->options.made) return;
     const struct dsdn_header *h = &batch->batch.header;
     struct dsdn_publisher_batch told = {.sequence = h->sequence,
                                         .time_ms = h->time_ms,
                                         .origin_height = h->origin.height,
-                                        .events = batch->op_cnt,
                                         .len = batch->batch.len,
                                         .reason = reason,
                                         .resumed = resumed};
-    for (uint32_t i = 0; i < batch->bundle_cnt; i++)
+    for (uint32_t i = 0; i < batch->bundle_cnt; i++) {
         *(batch->bundles[i].bundle.kind == DSDN_BUNDLE_DIRECT ? &told.direct : &told.bundles) += 1;
+        told.events += batch->bundles[i].op_cnt;
+    }
     memcpy(told.hash, batch->batch.hash, 32);
     p->options.made(p->options.self, &told);
 }
@@ -254,7 +258,7 @@ static int sign_and_apply(struct dsdn_publisher *p, const struct dsdn_publisher_
     int rc = dsdn_batch_builder_finish(p->builder, header, NULL, &batch, error);
     if (!rc) rc = publisher_judge(p, batch.bytes, batch.len, error);
     if (rc == DSDN_E_UPGRADE_REQUIRED) p->state = DSDN_PUBLISHER_HALTED;
-    if (!rc && p->ledger) rc = p->ledger->apply(p->options.self, p->ahead, &p->prepared, error);
+    if (!rc && p->ledger) rc = publisher_apply_chosen(p, header, error);
     /* Signing changes nothing but the signature, so what was prepared from the builder's bytes stays true. */
     if (!rc)
         rc = dsdn_signer_sign(p->options.signer, p->builder, header, view->newest.height, publisher_lag(p->ahead),
@@ -403,6 +407,7 @@ static int make_all(struct dsdn_publisher *p, const struct dsdn_publisher_view *
         /* The first batch may lose to the old key's, and any behind it would keep their sequences locked. */
         if (p->flight_cnt && takes_over_ledger(p, view)) return DSDN_OK;
         rc = publisher_make(p, view, &made, error);
+        if (p->ledger) break; /* each batch may use its whole budget of fuel, so requests are served in between */
     }
     return rc;
 }
@@ -443,6 +448,7 @@ int dsdn_publisher_step(struct dsdn_publisher *p, const struct dsdn_publisher_vi
         p->state = DSDN_PUBLISHER_CATCHING_UP;
         return DSDN_OK;
     }
+    if (p->ledger && (rc = dsdn_pool_follow(o->pool, dsdn_engine_state(view->engine), view->settled, view->now_ms, error))) return rc;
     if (p->ledger && !p->ledger->may_sign(o->self)) {
         p->state = DSDN_PUBLISHER_NO_AUTHORITY;
         return DSDN_OK;

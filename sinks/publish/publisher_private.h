@@ -23,6 +23,7 @@ struct dsdn_publisher {
     uint32_t flight_cnt;
     size_t flight_bytes;
     struct dsdn_batch_builder *builder;
+    struct dsdn_batch_builder *spare; /* ledger_batch.c swaps the two; may be NULL */
     struct dsdn_prepared prepared;
     struct dsdn_direct_selection selection;
     uint64_t made_ms, waiting_ms;
@@ -63,6 +64,11 @@ int publisher_judge(struct dsdn_publisher *p, const uint8_t *bytes, size_t len, 
 /* Makes a batch on the state of p->ahead if one is due. */
 int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, bool *made,
                    struct dsdn_error *error);
+
+/* ---- ledger_batch.c ---- */
+
+/* Applies a part of the judged batch to p->ahead.  The builder, the header and the bundles of p->prepared then have only that part. */
+int publisher_apply_chosen(struct dsdn_publisher *p, struct dsdn_header *header, struct dsdn_error *error);
 
 /* ---- group.c ---- */
 

@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "log/sign.h"
+#include "statemachine/engine/choose.h"
 #include "statemachine/engine/guard.h"
 #include "statemachine/engine/hooks.h"
 #include "statemachine/engine/meter.h"
@@ -111,6 +112,11 @@ void dsdn_engine_observe(struct dsdn_engine *e, dsdn_observer *step, void *self)
 {
     e->observer = step;
     e->observer_self = self;
+}
+
+void dsdn_engine_choose(struct dsdn_engine *e, const struct dsdn_chooser *chooser)
+{
+    e->chooser = chooser;
 }
 
 const struct dsdn_table_desc *const *dsdn_engine_tables(const struct dsdn_engine *e, uint32_t *cnt)
@@ -473,6 +479,7 @@ static void write_head(struct run *r)
 {
     const struct dsdn_header *h = &r->p->batch.header;
     struct dsdn_sys_row_head *head = dsdn_sys_head_edit(r->context.state, 0);
+    memcpy(r->e->transcript + 32, r->p->batch.hash, 32);
     dsdn_tagged("dsdn/outcomes/1", r->e->transcript, (size_t)(r->transcript - r->e->transcript),
                 head->transcript);
     memcpy(head->batch_hash, r->p->batch.hash, 32);
@@ -558,7 +565,6 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
 
     make_gate(e, dsdn_head(s)->feature_level);
     memcpy(e->transcript, dsdn_head(s)->transcript, 32);
-    memcpy(e->transcript + 32, p->batch.hash, 32);
     dsdn_direct_charge(e, p, dsdn_version_at(s, &tick));
     change_epoch(e, h);
     uint64_t silence = (uint64_t)DSDN_SETTING(s, liveness_timeout_ms) / 4;
@@ -584,7 +590,10 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     r.context.op = NULL;
     dsdn_state_settle(s);
     dsdn_deadlines_drain(e, &r.context, &tick, budget);
-    for (; i < p->bundle_cnt; i++) run_bundle(&r, &p->bundles[i]);
+    if (e->chooser)
+        for (const struct dsdn_prepared_bundle *b; (b = e->chooser->next(e->chooser->self, s, p));) run_bundle(&r, b);
+    else
+        for (; i < p->bundle_cnt; i++) run_bundle(&r, &p->bundles[i]);
     skip_removed_events(&r, p->bundle_cnt);
     e->places = NULL;
     DSDN_RULE_BEGINS(.step = DSDN_STEP_HEAD);

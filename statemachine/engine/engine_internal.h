@@ -45,6 +45,7 @@ struct dsdn_engine {
     void *observer_self;
     dsdn_printer *print; /* NULL: nobody listens */
     void *print_self;
+    const struct dsdn_chooser *chooser; /* choose.h; NULL: all bundles run */
     dsdn_miss_observer *missed;
     void *missed_self;
     const struct dsdn_bundle_place *places; /* NULL unless the batch is abridged */

@@ -1,6 +1,7 @@
 #include "sinks/exec/ledger/call.h"
 
 #include "log/typed.h"
+#include "sinks/exec/ledger/fuel.h"
 #include "sinks/exec/ledger/instance.h"
 #include "sinks/exec/wasm/traps.h"
 
@@ -10,7 +11,6 @@
 #include <stdlib.h>
 
 enum {
-    FUEL_SHORT = 2000000,
     FUEL_LONG = 100000000,
     FUEL_LONG_PER_ROW = 20000,
     FUEL_HOST = 50,
@@ -113,7 +113,7 @@ uint64_t ledger_row_total(const struct ledger_schema *schema, const struct dsdn_
 static uint64_t fuel_of(const struct ledger_call *call)
 {
     if (call->entry == LEDGER_EVENT || call->entry == LEDGER_DEADLINE || call->entry == LEDGER_ADMITS)
-        return FUEL_SHORT - call->fuel_owed;
+        return LEDGER_FUEL_SHORT - call->fuel_owed;
     return FUEL_LONG + FUEL_LONG_PER_ROW * ledger_row_total(call->schema, call->state);
 }
 
@@ -159,7 +159,7 @@ bool ledger_call_run(struct ledger_call *call)
     wasm_run(m, call->last_step, false);
     const bool ok = judge_end(call);
     call->fuel_used = (ok || m->at.step < call->last_step ? m->at.step : call->last_step) - 1;
-    call->fuel_owed = ok ? call->fuel_owed + call->fuel_used : FUEL_SHORT;
+    call->fuel_owed = ok ? call->fuel_owed + call->fuel_used : LEDGER_FUEL_SHORT;
     ledger_instance_return(instance, call->program, m);
     m->code = NULL;
     call->cursor = NULL;

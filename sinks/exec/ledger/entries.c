@@ -1,6 +1,7 @@
 /* entries.c: turns the engine's calls of a catalogue into calls of its module, and their failures into what
  * the engine expects. */
 #include "sinks/exec/ledger/call.h"
+#include "sinks/exec/ledger/fuel.h"
 #include "sinks/exec/ledger/loaded.h"
 #include "sinks/exec/ledger/payloads.h"
 
@@ -13,7 +14,6 @@
 #include <stdlib.h>
 
 enum { SUBJECT_LEN = 72, ROOM_BASE = 262144, ROOM_PER_ROW = 4, GENESIS_FIXED_MAX = 2048 };
-enum { REFILL_PER_EVENT = 20000, REFILL_PER_BYTE = 1000 };
 
 #define CALL_OF(m, ...) {.program = &(m)->program, .schema = &(m)->schema, __VA_ARGS__}
 
@@ -96,7 +96,7 @@ static bool run_rule(struct ledger_call *call)
 static bool run_in_transaction(struct ledger_call *call)
 {
     uint64_t *owed = dsdn_rule_fuel_owed(call->context);
-    const uint64_t refill = REFILL_PER_EVENT + (uint64_t)REFILL_PER_BYTE * call->input.len;
+    const uint64_t refill = ledger_fuel_refill(call->input.len);
     call->fuel_owed = *owed > refill ? *owed - refill : 0;
     const bool ok = run_rule(call);
     *owed = call->fuel_owed;
