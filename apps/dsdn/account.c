@@ -84,10 +84,9 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
     struct session s;
     uint8_t *text = NULL;
     size_t len;
-    if (catalogue_loaded(0) && own.direct) return dsdn_fail(error, DSDN_E_USAGE, "--direct is not available with --catalogue");
-    const struct dsdn_catalogue *ledger = NULL;
-    int rc = own.direct ? DSDN_OK : ledger_find(options, &ledger, error);
-    if (rc || ledger) return rc ? rc : ledger_send(options, ledger, path, own.atomic, error);
+    bool is_ledger;
+    int rc = ledger_send(options, (struct ledger_request){path, own.atomic, own.direct}, &is_ledger, error);
+    if (rc || is_ledger) return rc;
     if (own.atomic) return dsdn_fail(error, DSDN_E_USAGE, "--atomic is only for a ledger; pass its module with --catalogue");
     rc = session_begin(&s, options, AGENT_WRITES, error);
     if (rc == DSDN_E_USAGE && s.options->coordinator && !s.options->da)
@@ -116,11 +115,13 @@ static const struct cli_option send_options[] = {
     {"atomic", 0, CLI_FLAG, NULL, CLI_OWN(own, atomic), .doc = "on a ledger: apply all of the events, or none"},
     {"direct", 0, CLI_FLAG, NULL, CLI_OWN(own, direct),
      .doc = "post it to Celestia through --da, so that the sequencer cannot leave it out"},
+    {"genesis", 0, CLI_TEXT, "FILE", AT(genesis), .words = "FILE",
+     .doc = "a ledger's genesis: sign for no other ledger; with --direct, no server is needed"},
     {.name = NULL}};
 
 static const struct cli_scope send_scopes[] = {
-    {.options = "--unsafe --wait --gas-price --da --public-da --token-file --fallback --trusted-header --trusted-state --full",
-     .not_with = "--catalogue"},
+    {.options = "--unsafe --wait --gas-price --public-da --fallback", .not_with = "--catalogue --genesis"},
+    {.options = "--da --token-file --trusted-header --trusted-state --full", .not_with = "--catalogue --genesis", .unless = "--direct"},
     {.options = NULL}};
 
 const struct cli_command balance_command = {

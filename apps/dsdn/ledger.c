@@ -1,106 +1,23 @@
-#include "apps/dsdn/ledger.h"
+/* ledger.c: `send` to a ledger.  The machine's clock plays no part: expiry is by the server's. */
+#include "apps/dsdn/ledger_sending.h"
 
-#include "apps/cli/request.h"
 #include "log/key_file.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
 #include "net/clock.h"
-#include "sinks/publish/draft.h"
 #include "statemachine/catalogue_name.h"
 #include "statemachine/rules.h"
 
-#include <limits.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { POLL_MS = 100, RESEND_MS = 2000, SILENT_MS = 5000, EXPIRY_SPREAD_MS = 1 << 20, ROUTE_CAP = 128 };
-enum {
-    HTTP_OK = 200,
-    HTTP_ACCEPTED = 202,
-    HTTP_NOT_FOUND = 404,
-    HTTP_TOO_MANY = 429,
-    HTTP_SERVER_ERROR = 500
-};
+enum { RESEND_MS = 2000, EXPIRY_SPREAD_MS = 1 << 20 };
+#define NEVER_MS UINT64_C(32503680000000) /* the year 3000 */
 
 const struct cli_option catalogue_option[] = {CLI_CATALOGUE(0), {.name = NULL}};
 
-struct sending {
-    const struct options *options;
-    struct dsdn_sign_key key;
-    struct dsdn_draft draft;
-    uint64_t protocol;
-    uint64_t end_ms, silent_end_ms; /* by clock_ticks: when to give up; the same while nothing has answered */
-    struct dsdn_text bundle;
-    char id[65];
-    bool in_doubt; /* a request with the transaction went unanswered, so it may have been accepted */
-    struct response response;
-};
-
-/* ---- requests ---- */
-
-/* Repeats the request while the sequencer restarts or is busy. */
-static int ask(struct sending *s, const char *route, const char *name, const struct dsdn_text *body,
-               struct dsdn_error *error)
-{
-    char path[ROUTE_CAP];
-    (void)snprintf(path, sizeof path, "%s%s", route, name);
-    for (;; clock_sleep(POLL_MS)) {
-        response_free(&s->response);
-        int rc = request_json(s->options->coordinator, path, body, &s->response, error);
-        bool failed = rc == DSDN_E_IO || s->response.status >= HTTP_SERVER_ERROR;
-        if (rc != DSDN_E_IO) s->silent_end_ms = s->end_ms;
-        if (!failed && s->response.status != HTTP_TOO_MANY) return rc;
-        s->in_doubt |= failed && body;
-        if (clock_ticks() >= s->end_ms || clock_ticks() >= s->silent_end_ms)
-            return rc ? rc : response_error(&s->response, error);
-    }
-}
-
-static uint64_t number_of(const struct sending *s, const char *name)
-{
-    return (uint64_t)json_integer_value(json_object_get(s->response.json.root, name));
-}
-
-static const char *text_of(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-    return text ? text : "";
-}
-
-static const json_t *refusal_of(const struct sending *s)
-{
-    const json_t *first = json_array_get(json_object_get(s->response.json.root, "refused"), 0);
-    return first ? first : s->response.json.root;
-}
-
-static int refused(const struct sending *s, struct dsdn_error *error)
-{
-    const char *code = text_of(refusal_of(s), "code");
-    return dsdn_fail(error, DSDN_E_AUTHORITY, "the sequencer refused the transaction: %.40s: %.250s%s", code,
-                     text_of(refusal_of(s), "message"),
-                     strcmp(code, "TYPE_DISABLED") == 0 ? "; the sequencer needs the new module and --upgrade"
-                                                        : "");
-}
-
-/* The sequencer has dropped it after accepting it. */
-static bool is_dropped(const struct sending *s)
-{
-    return strcmp(text_of(refusal_of(s), "code"), "MALFORMED") == 0;
-}
-
-static bool nonce_is_gone(const struct sending *s)
-{
-    const char *code = text_of(refusal_of(s), "code");
-    return strcmp(code, "NONCE_TAKEN") == 0 || strcmp(code, "NONCE_USED") == 0;
-}
-
-/* ---- the transaction ---- */
-
-static bool load_joined(const struct options *o, char path[PATH_MAX], struct dsdn_genesis *joined)
-{
-    return options_home(o, "genesis.json", path, PATH_MAX) && !dsdn_genesis_load(joined, &dsdn_io_system, path, NULL);
-}
+/* ---- which ledger ---- */
 
 /* Whether the genesis is of a ledger with this catalogue, or with any if `name` is empty. */
 static bool names_catalogue(const struct dsdn_genesis *genesis, const char *name)
@@ -112,39 +29,98 @@ static bool names_catalogue(const struct dsdn_genesis *genesis, const char *name
     return !*name || profile.len == len || !profile.bytes[len] || profile.bytes[len] == '\n';
 }
 
-/* A home that has joined a ledger of this catalogue signs for no other. */
-static int check_home(const struct sending *s, struct dsdn_error *error)
+/* Keeps the genesis of --genesis, or of a home that has joined such a ledger.  A user of a storage network has joined that, or names a
+ * DA layer to read from. */
+static int find_genesis(struct sending *s, bool *may_be_ledger, struct dsdn_error *error)
 {
-    struct dsdn_genesis joined;
-    char path[PATH_MAX];
-    if (!load_joined(s->options, path, &joined)) return DSDN_OK;
-    bool other = names_catalogue(&joined, catalogue_loaded(0) ? s->draft.catalogue->name : "") && !dsdn_equal32(joined.hash, s->draft.genesis);
-    dsdn_genesis_free(&joined);
-    if (!other) return DSDN_OK;
-    return dsdn_fail_at(
-        error, DSDN_E_WRONG_GENESIS, path, DSDN_NO_OFFSET,
-        "the sequencer has another genesis than this home; check --coordinator, or use another --home");
+    const struct options *o = s->options;
+    const struct dsdn_catalogue *given = catalogue_loaded(0);
+    *may_be_ledger = true;
+    if (o->genesis) {
+        (void)snprintf(s->genesis_path, sizeof s->genesis_path, "%s", o->genesis);
+        const int rc = dsdn_genesis_load(&s->genesis, &dsdn_io_system, o->genesis, error);
+        if (rc || names_catalogue(&s->genesis, "")) return rc;
+        return dsdn_fail(error, DSDN_E_USAGE, "`send` takes only a ledger's --genesis; join a storage network with `dsdn init`");
+    }
+    const bool has_joined = options_home(o, "genesis.json", s->genesis_path, sizeof s->genesis_path) &&
+                            !dsdn_genesis_load(&s->genesis, &dsdn_io_system, s->genesis_path, NULL);
+    if (has_joined && names_catalogue(&s->genesis, given ? given->name : "")) return DSDN_OK;
+    if (has_joined) dsdn_genesis_free(&s->genesis);
+    s->genesis = (struct dsdn_genesis){.bytes = NULL};
+    *may_be_ledger = given || (!has_joined && o->coordinator && (!o->da || s->request.direct));
+    return DSDN_OK;
+}
+
+static int open_module(const char *hex, const struct dsdn_catalogue **catalogue, struct dsdn_error *error)
+{
+    size_t len = strlen(hex) / 2;
+    uint8_t *module = malloc(len + 1);
+    if (!module) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the ledger's module");
+    int rc = dsdn_typed_hex("the sequencer's module", hex, strlen(hex), module, len, error);
+    if (!rc) rc = dsdn_rules_open((struct dsdn_view){module, len}, catalogue, error);
+    free(module);
+    return rc;
 }
 
 static int ask_ledger(struct sending *s, struct dsdn_error *error)
 {
-    int rc = ask(s, "/ledger", "", NULL, error);
+    int rc = ledger_ask(&s->servers, "/ledger", "", NULL, error);
     if (rc) return rc;
-    const json_t *ledger = s->response.json.root;
-    const char *genesis = text_of(ledger, "genesis");
-    if (strcmp(text_of(ledger, "catalogue"), s->draft.catalogue->name) != 0)
-        return dsdn_fail(error, DSDN_E_CATALOGUE, "the coordinator at %.200s does not run the catalogue %s",
-                         s->options->coordinator, s->draft.catalogue->name);
+    const char *genesis = ledger_answer_text(&s->servers, "genesis");
+    s->server_ms = ledger_answer_number(&s->servers, "now_ms");
+    if (!s->server_ms) s->server_ms = clock_time(); /* release 0.3.0 does not report it */
+    s->server_ticks = clock_ticks();
+    if (strcmp(ledger_answer_text(&s->servers, "catalogue"), s->draft.catalogue->name) != 0)
+        return dsdn_fail(error, DSDN_E_CATALOGUE, "the coordinator at %.200s does not run the catalogue %s", s->servers.url, s->draft.catalogue->name);
     if (dsdn_typed_hex("genesis", genesis, strlen(genesis), s->draft.genesis, 32, NULL) ||
-        !dsdn_typed_protocol(text_of(ledger, "protocol"), &s->protocol))
+        !dsdn_typed_protocol(ledger_answer_text(&s->servers, "protocol"), &s->protocol))
         return dsdn_fail(error, DSDN_E_MALFORMED, "the coordinator's answer to GET /ledger is malformed");
-    return check_home(s, error);
+    if (!s->genesis.bytes || dsdn_equal32(s->genesis.hash, s->draft.genesis)) return DSDN_OK;
+    return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, s->genesis_path, DSDN_NO_OFFSET, "the sequencer has another genesis than this %s",
+                        s->options->genesis ? "file; check --coordinator" : "home; check --coordinator, or use another --home");
 }
 
-/* A draft brings its own nonce and expiry.  Otherwise a random expiry keeps equal events of two commands
- * apart. */
-static int read_events(struct sending *s, const char *path, struct dsdn_error *error)
+/* Learns the rules, the genesis hash and the time from a server.  draft.catalogue stays NULL if it has no module. */
+static int ask_rules(struct sending *s, struct dsdn_error *error)
 {
+    const struct options *o = s->options;
+    if (s->request.direct && (o->full || o->trusted_state)) return dsdn_fail(error, DSDN_E_USAGE, "--full and --trusted-state ask no server, so they need --genesis");
+    if (!o->coordinator) return dsdn_fail(error, DSDN_E_USAGE, "--coordinator is missing: the URL of the ledger's sequencer");
+    ledger_servers_begin(&s->servers, o->coordinator, o->timeout_s);
+    memcpy(s->servers.genesis, s->genesis.hash, 32);
+    s->draft.catalogue = catalogue_loaded(0);
+    if (s->draft.catalogue) return ask_ledger(s, error);
+    int rc = ledger_ask(&s->servers, "/module", "", NULL, error);
+    if (rc || s->servers.response.status != HTTP_OK) return rc;
+    rc = open_module(ledger_answer_text(&s->servers, "webassembly"), &s->draft.catalogue, error);
+    return rc ? rc : ask_ledger(s, error);
+}
+
+/* ---- the transaction ---- */
+
+static int load_key(const struct options *o, struct dsdn_sign_key *key, struct dsdn_error *error)
+{
+    char path[PATH_MAX];
+    if (o->key) return dsdn_key_file_load(o->key, key, error);
+    if (!options_home(o, "key", path, sizeof path) || access(path, F_OK) != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "--key is missing; `dsdn key FILE` creates one");
+    int rc = dsdn_key_file_load(path, key, error);
+    if (!rc && options_home(o, "key.new", path, sizeof path))
+        (void)unlink(path); /* see client_key_is_unused */
+    return rc;
+}
+
+/* The random part keeps equal events of two commands apart.  A censor could wait for a forced transaction to expire. */
+static uint64_t choose_expiry(const struct sending *s)
+{
+    const uint64_t now_ms = s->server_ms + (clock_ticks() - s->server_ticks);
+    return (s->request.direct ? NEVER_MS : now_ms + 1000 * s->options->timeout_s) + randombytes_uniform(EXPIRY_SPREAD_MS);
+}
+
+/* A draft brings its own nonce and expiry. */
+int sending_read_events(struct sending *s, struct dsdn_error *error)
+{
+    const char *path = s->request.path;
     uint8_t *text, genesis[32];
     size_t len;
     memcpy(genesis, s->draft.genesis, 32);
@@ -152,18 +128,17 @@ static int read_events(struct sending *s, const char *path, struct dsdn_error *e
     int rc = dsdn_typed_read(&dsdn_io_system, strcmp(path, "-") == 0 ? "/dev/stdin" : path,
                              DSDN_DRAFT_TEXT_MAX, &text, &len, error);
     if (rc) return rc;
-    s->draft.valid_until =
-        clock_time() + 1000 * s->options->timeout_s + randombytes_uniform(EXPIRY_SPREAD_MS);
-    s->end_ms = s->silent_end_ms = clock_ticks() + 1000 * s->options->timeout_s;
+    s->draft.valid_until = choose_expiry(s);
+    s->servers.end_ms = s->servers.silent_end_ms = clock_ticks() + 1000 * s->options->timeout_s;
     rc = dsdn_draft_read(&s->draft, s->protocol, text, len, error);
     free(text);
     if (!rc && !dsdn_equal32(genesis, s->draft.genesis))
         rc = dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the draft is for another ledger");
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
-    return rc;
+    return rc || !s->request.atomic ? rc : dsdn_draft_make_atomic(&s->draft, error);
 }
 
-static int seal(struct sending *s, struct dsdn_error *error)
+int sending_seal(struct sending *s, struct dsdn_error *error)
 {
     struct dsdn_view bytes = {NULL, 0};
     struct dsdn_bundle bundle;
@@ -186,14 +161,18 @@ static int seal(struct sending *s, struct dsdn_error *error)
     return rc;
 }
 
-static int next_nonce(struct sending *s, struct dsdn_error *error)
+int sending_ask_nonce(struct sending *s, uint64_t *nonce, struct dsdn_error *error)
 {
     char author[65];
-    dsdn_hex_encode(s->draft.author, 32, author);
-    int rc = ask(s, "/nonce/", author, NULL, error);
-    if (s->draft.nonce < number_of(s, "nonce")) s->draft.nonce = number_of(s, "nonce");
-    s->draft.nonce++;
-    return rc;
+    dsdn_hex_encode(s->key.public_key, 32, author);
+    const int rc = ledger_ask(&s->servers, "/nonce/", author, NULL, error);
+    *nonce = ledger_answer_number(&s->servers, "nonce");
+    return rc || s->servers.response.status == HTTP_OK ? rc : response_error(&s->servers.response, error);
+}
+
+static bool is_refused_as(const struct sending *s, const char *code)
+{
+    return strcmp(ledger_refusal(&s->servers, "code"), code) == 0;
 }
 
 /* Another command may use the same key at the same time.  But events that may have been accepted are never
@@ -202,135 +181,120 @@ static int submit(struct sending *s, struct dsdn_error *error)
 {
     bool any_nonce = !s->draft.nonce;
     do {
-        int rc = any_nonce ? next_nonce(s, error) : DSDN_OK;
-        if (!rc) rc = seal(s, error);
-        if (!rc) rc = ask(s, "/bundles", "", &s->bundle, error);
-        if (s->in_doubt) return DSDN_OK;
-        if (rc || s->response.status == HTTP_ACCEPTED) return rc;
-    } while (any_nonce && nonce_is_gone(s) && clock_ticks() < s->end_ms);
-    return refused(s, error);
+        uint64_t logged = 0;
+        int rc = any_nonce ? sending_ask_nonce(s, &logged, error) : DSDN_OK;
+        if (any_nonce) s->draft.nonce = 1 + (logged > s->draft.nonce ? logged : s->draft.nonce);
+        if (!rc) rc = sending_seal(s, error);
+        if (!rc) rc = ledger_ask(&s->servers, "/bundles", "", &s->bundle, error);
+        if (s->servers.in_doubt) return DSDN_OK;
+        if (rc || s->servers.response.status == HTTP_ACCEPTED) return rc;
+    } while (any_nonce && (is_refused_as(s, "NONCE_TAKEN") || is_refused_as(s, "NONCE_USED")) && clock_ticks() < s->servers.end_ms);
+    return ledger_refused(&s->servers, DSDN_E_AUTHORITY, error);
 }
 
 /* ---- its outcome ---- */
 
-/* Submitting it again tells whether the sequencer still has it.  False: there will be no answer in time. */
-static bool await_outcome(struct sending *s)
+static void read_outcome(const struct ledger_servers *servers, struct sent_outcome *out)
 {
-    uint64_t resend_ms = clock_ticks() + RESEND_MS;
-    for (bool pending = true;; clock_sleep(POLL_MS)) {
-        if (ask(s, "/transaction/", s->id, NULL, NULL)) return false;
-        if (s->response.status == HTTP_OK)
-            return json_is_integer(json_object_get(s->response.json.root, "rejected_events"));
-        if (s->response.status != HTTP_NOT_FOUND || !pending || clock_ticks() >= s->end_ms) return false;
-        if (clock_ticks() < resend_ms) continue;
-        pending = !ask(s, "/bundles", "", &s->bundle, NULL) && s->response.status == HTTP_ACCEPTED;
-        if (is_dropped(s)) return false;
-        resend_ms = clock_ticks() + RESEND_MS;
-    }
+    *out = (struct sent_outcome){.is_known = json_is_integer(json_object_get(servers->response.json.root, "rejected_events")),
+                                 .sequence = ledger_answer_number(servers, "sequence"),
+                                 .bundle = (uint32_t)ledger_answer_number(servers, "bundle"),
+                                 .rejected_cnt = (uint32_t)ledger_answer_number(servers, "rejected_events"),
+                                 .event = (uint32_t)ledger_answer_number(servers, "event")};
+    (void)snprintf(out->code, sizeof out->code, "%s", ledger_answer_text(servers, "code"));
+    (void)snprintf(out->message, sizeof out->message, "%s", ledger_answer_text(servers, "message"));
 }
 
-static int report(const struct sending *s, bool known, struct dsdn_error *error)
+/* Submitting it again tells whether the sequencer still has it. */
+int sending_await_outcome(struct sending *s, struct dsdn_error *error)
 {
-    const struct dsdn_draft *d = &s->draft;
-    if (!known && is_dropped(s)) return refused(s, error);
-    struct dsdn_submitted sent = {.nonce = d->nonce,
-                                  .event_cnt = d->event_cnt,
-                                  .rejected_cnt = (uint32_t)number_of(s, "rejected_events")};
-    unsigned long long nonce = d->nonce, sequence = number_of(s, "sequence"), bundle = number_of(s, "bundle"),
-                       event = number_of(s, "event");
-    sent.outcome = !known              ? DSDN_SUBMITTED_UNKNOWN
-                   : sent.rejected_cnt ? DSDN_SUBMITTED_REJECTED
-                                       : DSDN_SUBMITTED_APPLIED;
-    client_describe_submitted(answer_details(), &sent);
-    dsdn_text_member_string(answer_details(), "transaction", s->id);
-    if (!known)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "the sequencer has reported no outcome of transaction %s (nonce %llu), which may be "
-                         "in the log or get there later; "
-                         "look with `dsdn-replay inspect` before you send the events again",
-                         s->id, nonce);
-    dsdn_text_member_decimal(answer_details(), "sequence", sequence);
-    if (sent.rejected_cnt)
-        return dsdn_fail(
-            error, DSDN_E_AUTHORITY, "event %llu.%llu.%llu (%s) was rejected: %.60s: %.160s%s", sequence,
-            bundle, event,
-            event < d->event_cnt ? d->catalogue->events->events[d->events[event].event].name : "?",
-            text_of(s->response.json.root, "code"), text_of(s->response.json.root, "message"),
-            sent.rejected_cnt < sent.event_cnt ? "; other events of the transaction were applied"
-            : sent.event_cnt > 1               ? "; no event of the transaction was applied" : "");
-    printf("in the log: %s, nonce %llu\n", COUNTED(sent.event_cnt, "event", "events"), nonce);
+    struct ledger_servers *servers = &s->servers;
+    uint64_t resend_ms = clock_ticks() + RESEND_MS;
+    for (bool pending = true; !ledger_ask(servers, "/transaction/", s->id, NULL, NULL); clock_sleep(LEDGER_POLL_MS)) {
+        if (servers->response.status == HTTP_OK) read_outcome(servers, &s->outcome);
+        if (servers->response.status != HTTP_NOT_FOUND || !pending || clock_ticks() >= servers->end_ms) break;
+        if (s->request.direct || clock_ticks() < resend_ms) continue;
+        pending = !ledger_ask(servers, "/bundles", "", &s->bundle, NULL) && servers->response.status == HTTP_ACCEPTED;
+        if (is_refused_as(s, "MALFORMED")) return ledger_refused(servers, DSDN_E_AUTHORITY, error); /* dropped after it was accepted */
+        resend_ms = clock_ticks() + RESEND_MS;
+    }
     return DSDN_OK;
 }
 
-static int load_key(const struct options *o, struct dsdn_sign_key *key, struct dsdn_error *error)
+static int fail_unknown(const struct sending *s, struct dsdn_error *error)
 {
-    char path[PATH_MAX];
-    if (o->key) return dsdn_key_file_load(o->key, key, error);
-    if (!options_home(o, "key", path, sizeof path) || access(path, F_OK) != 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "--key is missing; `dsdn key FILE` creates one");
-    int rc = dsdn_key_file_load(path, key, error);
-    if (!rc && options_home(o, "key.new", path, sizeof path))
-        (void)unlink(path); /* see client_key_is_unused */
-    return rc;
+    const unsigned long long nonce = s->draft.nonce;
+    if (s->height)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "transaction %s (nonce %llu) is at Celestia height %llu, but has no outcome yet. If it is eligible, the "
+                         "sequencer must include it within origin_lag_max heights, or fall silent",
+                         s->id, nonce, (unsigned long long)s->height);
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "the sequencer has reported no outcome of transaction %s (nonce %llu), which may be "
+                     "in the log or get there later; "
+                     "look with `dsdn-replay inspect` before you send the events again",
+                     s->id, nonce);
 }
 
-/* ---- without --catalogue ---- */
-
-/* A user of a storage network has joined it, or names a DA layer. */
-static bool may_be_ledger(const struct options *o)
+static int report(const struct sending *s, struct dsdn_error *error)
 {
-    struct dsdn_genesis joined;
-    char path[PATH_MAX];
-    if (!load_joined(o, path, &joined)) return !o->da;
-    bool is_ledger = names_catalogue(&joined, "");
-    dsdn_genesis_free(&joined);
-    return is_ledger;
+    const struct dsdn_draft *d = &s->draft;
+    const struct sent_outcome *out = &s->outcome;
+    struct dsdn_submitted sent = {.nonce = d->nonce, .event_cnt = d->event_cnt, .rejected_cnt = out->rejected_cnt};
+    sent.outcome = !out->is_known ? DSDN_SUBMITTED_UNKNOWN : sent.rejected_cnt ? DSDN_SUBMITTED_REJECTED : DSDN_SUBMITTED_APPLIED;
+    client_describe_submitted(answer_details(), &sent);
+    dsdn_text_member_string(answer_details(), "transaction", s->id);
+    if (!out->is_known) return fail_unknown(s, error);
+    dsdn_text_member_decimal(answer_details(), "sequence", out->sequence);
+    if (sent.rejected_cnt)
+        return dsdn_fail(
+            error, DSDN_E_AUTHORITY, "event %llu.%u.%u (%s) was rejected: %s: %s%s", (unsigned long long)out->sequence, out->bundle, out->event,
+            out->event < d->event_cnt ? d->catalogue->events->events[d->events[out->event].event].name : "?", out->code, out->message,
+            sent.rejected_cnt < sent.event_cnt ? "; other events of the transaction were applied"
+            : sent.event_cnt > 1               ? "; no event of the transaction was applied" : "");
+    printf("in the log: %s, nonce %llu\n", COUNTED(sent.event_cnt, "event", "events"), (unsigned long long)d->nonce);
+    return DSDN_OK;
 }
 
-static int open_module(const char *hex, const struct dsdn_catalogue **catalogue, struct dsdn_error *error)
+/* ---- the command ---- */
+
+static int send_through_pool(struct sending *s, struct dsdn_error *error)
 {
-    size_t len = strlen(hex) / 2;
-    uint8_t *module = malloc(len + 1);
-    if (!module) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the ledger's module");
-    int rc = dsdn_typed_hex("the sequencer's module", hex, strlen(hex), module, len, error);
-    if (!rc) rc = dsdn_rules_open((struct dsdn_view){module, len}, catalogue, error);
-    free(module);
-    return rc;
+    int rc = sending_read_events(s, error);
+    if (!rc) rc = submit(s, error);
+    return rc ? rc : sending_await_outcome(s, error);
 }
 
-int ledger_find(const struct options *o, const struct dsdn_catalogue **catalogue, struct dsdn_error *error)
+static int send_events(struct sending *s, bool *is_ledger, struct dsdn_error *error)
 {
-    struct sending s = {.options = o, .end_ms = clock_ticks() + 1000 * o->timeout_s, .silent_end_ms = clock_ticks() + SILENT_MS};
-    *catalogue = catalogue_loaded(0);
-    if (*catalogue || !o->coordinator || !may_be_ledger(o)) return DSDN_OK;
-    int rc = ask(&s, "/module", "", NULL, error);
-    if (!rc) *error = (struct dsdn_error)DSDN_ERROR_INIT; /* of a request that was repeated */
-    if (!rc && s.response.status == HTTP_OK) rc = open_module(text_of(s.response.json.root, "webassembly"), catalogue, error);
-    response_free(&s.response);
-    return rc;
+    const struct options *o = s->options;
+    if (s->request.direct && !o->da)
+        return dsdn_fail(error, DSDN_E_USAGE, "--direct needs a Celestia node with funds: give --da, and its write token with --token-file");
+    int rc = catalogue_loaded(0) ? load_key(o, &s->key, error) : DSDN_OK;
+    if (rc) return rc;
+    const int unasked = ask_rules(s, error);
+    const bool can_read_log = s->request.direct && s->genesis.bytes && unasked != DSDN_E_WRONG_GENESIS;
+    if (unasked && !can_read_log) return unasked;
+    *is_ledger = can_read_log || s->draft.catalogue;
+    if (!*is_ledger) return DSDN_OK;
+    if (!catalogue_loaded(0)) rc = load_key(o, &s->key, error);
+    if (!rc) rc = s->request.direct ? sending_post_directly(s, !unasked && s->draft.catalogue, error) : send_through_pool(s, error);
+    return rc ? rc : report(s, error);
 }
 
-int ledger_send(const struct options *o, const struct dsdn_catalogue *catalogue, const char *path, bool atomic, struct dsdn_error *error)
+int ledger_send(const struct options *o, struct ledger_request request, bool *is_ledger, struct dsdn_error *error)
 {
-    struct sending s = {.options = o,
-                        .draft.catalogue = catalogue,
-                        .end_ms = clock_ticks() + 1000 * o->timeout_s,
-                        .silent_end_ms = clock_ticks() + SILENT_MS};
-    if (!o->coordinator)
-        return dsdn_fail(error, DSDN_E_USAGE, "--coordinator is missing: the URL of the ledger's sequencer");
-    int rc = load_key(o, &s.key, error);
-    if (!rc) rc = ask_ledger(&s, error);
-    if (!rc) rc = read_events(&s, path, error);
-    if (!rc && atomic) rc = dsdn_draft_make_atomic(&s.draft, error);
-    if (!rc) rc = submit(&s, error);
+    struct sending s = {.options = o, .request = request};
+    int rc = find_genesis(&s, is_ledger, error);
+    if (!rc && *is_ledger) rc = send_events(&s, is_ledger, error);
     dsdn_sign_wipe(&s.key);
-    if (!rc) rc = report(&s, await_outcome(&s), error);
+    dsdn_genesis_free(&s.genesis);
     if (rc)
         error->message[dsdn_shown(error->message, strlen(error->message))] =
             0; /* it may quote the sequencer */
     else
         *error = (struct dsdn_error)DSDN_ERROR_INIT; /* of a request that was repeated */
-    response_free(&s.response);
+    response_free(&s.servers.response);
     dsdn_text_free(&s.bundle);
     dsdn_draft_free(&s.draft);
     return rc;

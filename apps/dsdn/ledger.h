@@ -7,10 +7,13 @@
 
 extern const struct cli_option catalogue_option[];
 
-/* The catalogue of --catalogue, or else that of the sequencer's WebAssembly module.  NULL: there is neither. */
-int ledger_find(const struct options *o, const struct dsdn_catalogue **catalogue, struct dsdn_error *error);
+struct ledger_request {
+    const char *path; /* of the events */
+    bool atomic, direct;
+};
 
-/* `send` to a ledger: signs the events of a file, submits them to the sequencer, and reports the outcome on its word. */
-int ledger_send(const struct options *o, const struct dsdn_catalogue *catalogue, const char *path, bool atomic, struct dsdn_error *error);
+/* `send` to a ledger: signs the events, gets them into the log, and reports the outcome.  If the options name no ledger, it does nothing
+ * and clears *is_ledger. */
+int ledger_send(const struct options *o, struct ledger_request request, bool *is_ledger, struct dsdn_error *error);
 
 #endif

@@ -1,0 +1,44 @@
+/* ledger_sending.h: one transaction on its way to a ledger.  ledger.c submits it, and ledger_direct.c posts it to Celestia. */
+#ifndef DSDN_APPS_DSDN_LEDGER_SENDING_H
+#define DSDN_APPS_DSDN_LEDGER_SENDING_H
+
+#include "apps/dsdn/ledger.h"
+#include "apps/dsdn/ledger_servers.h"
+#include "log/genesis.h"
+#include "sinks/publish/draft.h"
+
+#include <limits.h>
+
+struct sending {
+    const struct options *options;
+    struct ledger_request request;
+    struct dsdn_genesis genesis; /* of --genesis or the home; without bytes: there is none */
+    char genesis_path[PATH_MAX];
+    struct ledger_servers servers;
+    uint64_t server_ms, server_ticks; /* the server's time, and when it was read */
+    struct dsdn_sign_key key;
+    struct dsdn_draft draft;
+    uint64_t protocol;
+    struct dsdn_text bundle;
+    char id[65];
+    uint64_t height; /* where it was posted; 0: it was not */
+    struct sent_outcome {
+        bool is_known;
+        uint64_t sequence;
+        uint32_t bundle, rejected_cnt;
+        uint32_t event; /* the first rejected one */
+        char code[61], message[161];
+    } outcome;
+};
+
+/* The highest nonce of the key in the server's state. */
+int sending_ask_nonce(struct sending *s, uint64_t *nonce, struct dsdn_error *error);
+int sending_read_events(struct sending *s, struct dsdn_error *error);
+int sending_seal(struct sending *s, struct dsdn_error *error);
+/* Asks the servers until the outcome is known, or will not be in time. */
+int sending_await_outcome(struct sending *s, struct dsdn_error *error);
+
+/* Without a server, it needs the genesis. */
+int sending_post_directly(struct sending *s, bool has_server, struct dsdn_error *error);
+
+#endif

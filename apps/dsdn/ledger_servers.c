@@ -1,0 +1,103 @@
+#include "apps/dsdn/ledger_servers.h"
+
+#include "net/clock.h"
+
+#include <stdio.h>
+
+enum { SILENT_MS = 5000, ROUTE_CAP = 128 };
+
+/* ---- responses ---- */
+
+static const char *text_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text ? text : "";
+}
+
+uint64_t ledger_answer_number(const struct ledger_servers *s, const char *name)
+{
+    return (uint64_t)json_integer_value(json_object_get(s->response.json.root, name));
+}
+
+const char *ledger_answer_text(const struct ledger_servers *s, const char *name)
+{
+    return text_of(s->response.json.root, name);
+}
+
+static const json_t *first_refusal(const struct ledger_servers *s)
+{
+    return json_array_get(json_object_get(s->response.json.root, "refused"), 0);
+}
+
+const char *ledger_refusal(const struct ledger_servers *s, const char *name)
+{
+    return text_of(first_refusal(s) ? first_refusal(s) : s->response.json.root, name);
+}
+
+int ledger_refused(const struct ledger_servers *s, int code, struct dsdn_error *error)
+{
+    const char *name = ledger_refusal(s, "code");
+    return dsdn_fail(error, code, "the sequencer refused the transaction: %.40s: %.250s%s", name, ledger_refusal(s, "message"),
+                     strcmp(name, "TYPE_DISABLED") == 0 ? "; the sequencer needs the new module and --upgrade" : "");
+}
+
+/* ---- requests ---- */
+
+static void use_next(struct ledger_servers *s)
+{
+    const char *url = *s->rest ? s->rest : s->urls;
+    const size_t len = strcspn(url, ", ");
+    (void)snprintf(s->url, sizeof s->url, "%.*s", (int)len, url);
+    s->rest = url + len + strspn(url + len, ", ");
+}
+
+void ledger_servers_begin(struct ledger_servers *s, const char *urls, uint64_t timeout_s)
+{
+    *s = (struct ledger_servers){.urls = urls, .rest = urls, .end_ms = clock_ticks() + 1000 * timeout_s, .silent_end_ms = clock_ticks() + SILENT_MS};
+    use_next(s);
+}
+
+static int request(struct ledger_servers *s, const char *path, const struct dsdn_text *body, struct dsdn_error *error)
+{
+    response_free(&s->response);
+    const int rc = request_json(s->url, path, body, &s->response, error);
+    if (rc != DSDN_E_IO) s->silent_end_ms = s->end_ms;
+    return rc;
+}
+
+/* IO: another server is better.  A stale one without an alternative is used, since it publishes what it has accepted when it recovers. */
+static int check_server(struct ledger_servers *s, struct dsdn_error *error)
+{
+    uint8_t genesis[32];
+    if (!strchr(s->urls, ',')) return DSDN_OK;
+    if (request(s, "/ledger", NULL, error)) return DSDN_E_IO;
+    if (!dsdn_json_hex(json_object_get(s->response.json.root, "genesis"), genesis, sizeof genesis)) return DSDN_OK;
+    if (dsdn_zero32(s->genesis)) memcpy(s->genesis, genesis, sizeof genesis);
+    if (!dsdn_equal32(s->genesis, genesis)) return dsdn_fail(error, DSDN_E_IO, "%.200s has another ledger", s->url);
+    const char *stale = ledger_answer_text(s, "stale");
+    return *stale ? dsdn_fail(error, DSDN_E_IO, "%.200s does not have the newest state: %.40s", s->url, stale) : DSDN_OK;
+}
+
+static int fail_busy(const struct ledger_servers *s, struct dsdn_error *error)
+{
+    if (!first_refusal(s)) return response_error(&s->response, error);
+    return ledger_refused(s, s->response.status == HTTP_TOO_MANY ? DSDN_E_IO : DSDN_E_INCOMPLETE, error);
+}
+
+int ledger_ask(struct ledger_servers *s, const char *route, const char *name, const struct dsdn_text *body, struct dsdn_error *error)
+{
+    char path[ROUTE_CAP];
+    (void)snprintf(path, sizeof path, "%s%s", route, name);
+    for (;; clock_sleep(LEDGER_POLL_MS)) {
+        int rc = check_server(s, error);
+        const bool is_sent = !rc;
+        if (is_sent) rc = request(s, path, body, error);
+        const bool is_busy = s->response.status == HTTP_TOO_MANY || (s->response.status >= HTTP_SERVER_ERROR && first_refusal(s));
+        const bool failed = !is_busy && (rc == DSDN_E_IO || s->response.status >= HTTP_SERVER_ERROR);
+        if (!failed && !is_busy) return rc;
+        s->in_doubt |= failed && is_sent && body;
+        const bool all_are_silent = clock_ticks() >= s->silent_end_ms && !*s->rest;
+        if (clock_ticks() >= s->end_ms || all_are_silent) return rc ? rc : fail_busy(s, error);
+        if (failed) use_next(s);
+    }
+}
