@@ -28,9 +28,13 @@ static bool arguments_listed(const char *words, const struct cli_arguments *argu
     return listed(words, first) || listed(words, pair) || listed(words, scheme);
 }
 
-/* Returns whether one of the words is the first argument or an option that is set.  A name in capitals stands for any argument. */
+/* Returns whether one of the words is the first argument or an option that is set.  A name in capitals stands for any argument.
+ * Options after a "!" are exceptions: if one of them is set, the result is false. */
 static bool any_present(const struct cli_usage *u, const char *words)
 {
+    const char *exceptions = strchr(words, '!');
+    for (size_t i = 0; exceptions && i < u->rows->cnt; i++)
+        if (u->set[i] && option_listed(exceptions + 1, u->rows->items[i])) return false;
     for (size_t i = 0; i < u->rows->cnt; i++)
         if (u->set[i] && option_listed(words, u->rows->items[i])) return true;
     return u->arguments->cnt && ((*words >= 'A' && *words <= 'Z') || arguments_listed(words, u->arguments));
@@ -40,7 +44,7 @@ static void warn(const struct cli_usage *u, const struct cli_option *option, con
                  const char *words, FILE *out)
 {
     fprintf(out, "%s: warning: --%s has no effect %s `", u->cli->program, option->name, relation);
-    for (; *words; words++)
+    for (; *words && words[1] != '!'; words++)
         if (*words == ' ')
             fputs("` or `", out);
         else

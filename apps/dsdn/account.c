@@ -121,7 +121,7 @@ static const struct cli_option send_options[] = {
 
 static const struct cli_scope send_scopes[] = {
     {.options = "--unsafe --wait --gas-price --public-da --fallback", .not_with = "--catalogue --genesis"},
-    {.options = "--da --token-file --trusted-header --trusted-state --full", .not_with = "--catalogue --genesis", .unless = "--direct"},
+    {.options = "--da --token-file --trusted-header --trusted-state --full", .not_with = "--catalogue --genesis !--direct"},
     {.options = NULL}};
 
 const struct cli_command balance_command = {

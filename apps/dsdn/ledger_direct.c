@@ -1,7 +1,7 @@
 /* ledger_direct.c: `send --direct` to a ledger.
  *
- * The rules, the nonce and the outcome come from a server if one answers.  A censor need not, so otherwise they come from the log on
- * Celestia. */
+ * The rules, the nonce and the outcome come from a server if one answers.  A censor need not, so otherwise
+ * they come from the log on Celestia. */
 #include "apps/dsdn/ledger_sending.h"
 
 #include "net/clock.h"
@@ -20,9 +20,11 @@ static int post(struct sending *s, const struct follower *f, uint64_t last_nonce
     if (!rc) rc = sending_seal(s, error);
     if (rc) return rc;
     if (DSDN_DIRECT_PREFIX + s->bundle.len > (uint64_t)most)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the blob would have %zu bytes, and this ledger's direct_max is %lld",
+        return dsdn_fail(error, DSDN_E_TOO_LARGE,
+                         "the blob would have %zu bytes, and this ledger's direct_max is %lld",
                          DSDN_DIRECT_PREFIX + s->bundle.len, (long long)most);
-    return direct_post_bundle(f, (struct dsdn_view){(const uint8_t *)s->bundle.bytes, s->bundle.len}, &s->height, error);
+    return direct_post_bundle(f, (struct dsdn_view){(const uint8_t *)s->bundle.bytes, s->bundle.len},
+                              &s->height, error);
 }
 
 /* ---- with a server ---- */
@@ -36,7 +38,8 @@ static int ask_genesis(struct sending *s, struct dsdn_error *error)
     rc = dsdn_genesis_parse(&s->genesis, text, strlen(text), error);
     free(text);
     if (rc || dsdn_equal32(s->genesis.hash, s->draft.genesis)) return rc;
-    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "%.200s serves the genesis of another ledger", s->servers.url);
+    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "%.200s serves the genesis of another ledger",
+                     s->servers.url);
 }
 
 static int post_with_server(struct sending *s, uint64_t last_nonce, struct dsdn_error *error)
@@ -45,9 +48,13 @@ static int post_with_server(struct sending *s, uint64_t last_nonce, struct dsdn_
     int rc = s->genesis.bytes ? DSDN_OK : ask_genesis(s, error);
     if (rc) return rc;
     const struct dsdn_ev_genesis_declared *g = &s->genesis.event;
-    struct dsdn_primary_options node = {.url = s->options->da, .token_file = s->options->token_file, .chain_id = chain_id, .from = DSDN_PRIMARY_HEAD_ONLY};
+    struct dsdn_primary_options node = {.url = s->options->da,
+                                        .token_file = s->options->token_file,
+                                        .chain_id = chain_id,
+                                        .from = DSDN_PRIMARY_HEAD_ONLY};
     struct follower without_log = {.genesis = s->genesis};
-    (void)snprintf(chain_id, sizeof chain_id, "%.*s", (int)g->da_chain_id.len, (const char *)g->da_chain_id.bytes);
+    (void)snprintf(chain_id, sizeof chain_id, "%.*s", (int)g->da_chain_id.len,
+                   (const char *)g->da_chain_id.bytes);
     memcpy(node.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
     rc = dsdn_primary_open(&node, &without_log.da, error);
     if (rc) return rc;
@@ -61,7 +68,8 @@ static int post_with_server(struct sending *s, uint64_t last_nonce, struct dsdn_
 static bool is_ours(const struct sending *s, const struct dsdn_bundle *b)
 {
     return b->kind != DSDN_BUNDLE_AUTHORITY && DSDN_BUNDLE_LEN + b->events_len == s->bundle.len &&
-           memcmp(b->events - DSDN_BUNDLE_LEN + 1, s->bundle.bytes + 1, s->bundle.len - 1) == 0; /* the first byte is the kind */
+           memcmp(b->events - DSDN_BUNDLE_LEN + 1, s->bundle.bytes + 1, s->bundle.len - 1) ==
+               0; /* the first byte is the kind */
 }
 
 static void on_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
@@ -77,7 +85,9 @@ static void on_applied(void *self, const struct dsdn_engine *e, const struct dsd
         const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(e);
         const dsdn_outcome outcome = batch->outcomes[b->first_op + out->event];
         const uint16_t code = DSDN_OUTCOME_CODE(outcome);
-        (void)snprintf(out->code, sizeof out->code, "%s", code ? dsdn_code_name(catalogue, code) : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(outcome)));
+        (void)snprintf(out->code, sizeof out->code, "%s",
+                       code ? dsdn_code_name(catalogue, code)
+                            : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(outcome)));
         (void)snprintf(out->message, sizeof out->message, "%s", event_meaning(catalogue, outcome));
     }
 }
@@ -86,15 +96,25 @@ static int read_log(struct sending *s, struct follower *f, char dir[PATH_MAX], s
 {
     const struct options *o = s->options;
     char name[32] = "ledger-";
-    struct follower_options options = {.dir = dir, .genesis = s->genesis_path, .url = o->da, .token_file = o->token_file,
-                                       .trusted = o->trusted_state, .any_catalogue = true, .short_lived = true, .applied = on_applied, .self = s};
+    struct follower_options options = {.dir = dir,
+                                       .genesis = s->genesis_path,
+                                       .url = o->da,
+                                       .token_file = o->token_file,
+                                       .trusted = o->trusted_state,
+                                       .any_catalogue = true,
+                                       .short_lived = true,
+                                       .applied = on_applied,
+                                       .self = s};
     dsdn_hex_encode(s->genesis.hash, 8, name + strlen(name));
-    if (!options_home(o, name, dir, PATH_MAX)) return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
+    if (!options_home(o, name, dir, PATH_MAX))
+        return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
     if (o->trusted_header && !dsdn_primary_read_pin(o->trusted_header, &options.pin_height, options.pin_hash))
         return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header must be HEIGHT:HASH");
     int rc = options_make_home(o, error);
     if (!rc) rc = follower_open(f, &options, error);
-    return rc ? rc : follower_catch_up(f, o->timeout_s < UINT32_MAX / 1000 ? 1000 * (uint32_t)o->timeout_s : UINT32_MAX, error);
+    return rc ? rc
+              : follower_catch_up(
+                    f, o->timeout_s < UINT32_MAX / 1000 ? 1000 * (uint32_t)o->timeout_s : UINT32_MAX, error);
 }
 
 /* It counts the forced transactions that no batch has yet. */
@@ -104,7 +124,8 @@ static uint64_t last_nonce_in(const struct follower *f, const uint8_t author[32]
     const struct dsdn_direct_queue *queue = dsdn_follow_queue(f->follow);
     const uint32_t row = dsdn_sys_nonce_find(state, author);
     uint64_t nonce = row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(state, row)->highest;
-    for (uint32_t i = 0; i < queue->cnt; i++) nonce += dsdn_equal32(queue->entries[i].author, author) && queue->entries[i].nonce == nonce + 1;
+    for (uint32_t i = 0; i < queue->cnt; i++)
+        nonce += dsdn_equal32(queue->entries[i].author, author) && queue->entries[i].nonce == nonce + 1;
     return nonce;
 }
 
@@ -112,11 +133,13 @@ static int follow_to_outcome(struct sending *s, struct follower *f, struct dsdn_
 {
     while (!s->outcome.is_known && clock_ticks() < s->servers.end_ms) {
         if (dsdn_head(follower_state(f))->cursor_height > s->height)
-            return dsdn_fail(error, DSDN_E_AUTHORITY,
-                             "the log has passed over the transaction at height %llu: its nonce was used, or its key has no allowance for forced inclusion left",
-                             (unsigned long long)s->height);
+            return dsdn_fail(
+                error, DSDN_E_AUTHORITY,
+                "the log has passed over the transaction at height %llu: its nonce was used, or its key has no allowance for forced inclusion left",
+                (unsigned long long)s->height);
         const int rc = follower_turn(f, LEDGER_POLL_MS, error);
-        if (rc && rc != DSDN_E_AGAIN) break; /* it is posted, so what matters is that its outcome is unknown */
+        if (rc && rc != DSDN_E_AGAIN)
+            break; /* it is posted, so what matters is that its outcome is unknown */
     }
     return DSDN_OK;
 }
@@ -127,7 +150,8 @@ static int post_with_log(struct sending *s, struct follower *f, struct dsdn_erro
     s->protocol = dsdn_head(follower_state(f))->version;
     memcpy(s->draft.genesis, s->genesis.hash, 32);
     if (dsdn_catalogue_admits(s->draft.catalogue, follower_state(f), s->key.public_key))
-        return dsdn_fail(error, DSDN_E_AUTHORITY, "the ledger's rules do not admit this key, so nothing was posted");
+        return dsdn_fail(error, DSDN_E_AUTHORITY,
+                         "the ledger's rules do not admit this key, so nothing was posted");
     const int rc = post(s, f, last_nonce_in(f, s->key.public_key), error);
     return rc ? rc : follow_to_outcome(s, f, error);
 }

@@ -1,4 +1,5 @@
-/* ledger_sending.h: one transaction on its way to a ledger.  ledger.c submits it, and ledger_direct.c posts it to Celestia. */
+/* ledger_sending.h: one transaction on its way to a ledger.  ledger.c submits it, and ledger_direct.c posts
+ * it to Celestia. */
 #ifndef DSDN_APPS_DSDN_LEDGER_SENDING_H
 #define DSDN_APPS_DSDN_LEDGER_SENDING_H
 

@@ -37,8 +37,10 @@ const char *ledger_refusal(const struct ledger_servers *s, const char *name)
 int ledger_refused(const struct ledger_servers *s, int code, struct dsdn_error *error)
 {
     const char *name = ledger_refusal(s, "code");
-    return dsdn_fail(error, code, "the sequencer refused the transaction: %.40s: %.250s%s", name, ledger_refusal(s, "message"),
-                     strcmp(name, "TYPE_DISABLED") == 0 ? "; the sequencer needs the new module and --upgrade" : "");
+    return dsdn_fail(error, code, "the sequencer refused the transaction: %.40s: %.250s%s", name,
+                     ledger_refusal(s, "message"),
+                     strcmp(name, "TYPE_DISABLED") == 0 ? "; the sequencer needs the new module and --upgrade"
+                                                        : "");
 }
 
 /* ---- requests ---- */
@@ -53,11 +55,15 @@ static void use_next(struct ledger_servers *s)
 
 void ledger_servers_begin(struct ledger_servers *s, const char *urls, uint64_t timeout_s)
 {
-    *s = (struct ledger_servers){.urls = urls, .rest = urls, .end_ms = clock_ticks() + 1000 * timeout_s, .silent_end_ms = clock_ticks() + SILENT_MS};
+    *s = (struct ledger_servers){.urls = urls,
+                                 .rest = urls,
+                                 .end_ms = clock_ticks() + 1000 * timeout_s,
+                                 .silent_end_ms = clock_ticks() + SILENT_MS};
     use_next(s);
 }
 
-static int request(struct ledger_servers *s, const char *path, const struct dsdn_text *body, struct dsdn_error *error)
+static int request(struct ledger_servers *s, const char *path, const struct dsdn_text *body,
+                   struct dsdn_error *error)
 {
     response_free(&s->response);
     const int rc = request_json(s->url, path, body, &s->response, error);
@@ -65,17 +71,21 @@ static int request(struct ledger_servers *s, const char *path, const struct dsdn
     return rc;
 }
 
-/* IO: another server is better.  A stale one without an alternative is used, since it publishes what it has accepted when it recovers. */
+/* IO: another server is better.  A stale one without an alternative is used, since it publishes what it has
+ * accepted when it recovers. */
 static int check_server(struct ledger_servers *s, struct dsdn_error *error)
 {
     uint8_t genesis[32];
     if (!strchr(s->urls, ',')) return DSDN_OK;
     if (request(s, "/ledger", NULL, error)) return DSDN_E_IO;
-    if (!dsdn_json_hex(json_object_get(s->response.json.root, "genesis"), genesis, sizeof genesis)) return DSDN_OK;
+    if (!dsdn_json_hex(json_object_get(s->response.json.root, "genesis"), genesis, sizeof genesis))
+        return DSDN_OK;
     if (dsdn_zero32(s->genesis)) memcpy(s->genesis, genesis, sizeof genesis);
-    if (!dsdn_equal32(s->genesis, genesis)) return dsdn_fail(error, DSDN_E_IO, "%.200s has another ledger", s->url);
+    if (!dsdn_equal32(s->genesis, genesis))
+        return dsdn_fail(error, DSDN_E_IO, "%.200s has another ledger", s->url);
     const char *stale = ledger_answer_text(s, "stale");
-    return *stale ? dsdn_fail(error, DSDN_E_IO, "%.200s does not have the newest state: %.40s", s->url, stale) : DSDN_OK;
+    return *stale ? dsdn_fail(error, DSDN_E_IO, "%.200s does not have the newest state: %.40s", s->url, stale)
+                  : DSDN_OK;
 }
 
 static int fail_busy(const struct ledger_servers *s, struct dsdn_error *error)
@@ -84,7 +94,8 @@ static int fail_busy(const struct ledger_servers *s, struct dsdn_error *error)
     return ledger_refused(s, s->response.status == HTTP_TOO_MANY ? DSDN_E_IO : DSDN_E_INCOMPLETE, error);
 }
 
-int ledger_ask(struct ledger_servers *s, const char *route, const char *name, const struct dsdn_text *body, struct dsdn_error *error)
+int ledger_ask(struct ledger_servers *s, const char *route, const char *name, const struct dsdn_text *body,
+               struct dsdn_error *error)
 {
     char path[ROUTE_CAP];
     (void)snprintf(path, sizeof path, "%s%s", route, name);
@@ -92,7 +103,8 @@ int ledger_ask(struct ledger_servers *s, const char *route, const char *name, co
         int rc = check_server(s, error);
         const bool is_sent = !rc;
         if (is_sent) rc = request(s, path, body, error);
-        const bool is_busy = s->response.status == HTTP_TOO_MANY || (s->response.status >= HTTP_SERVER_ERROR && first_refusal(s));
+        const bool is_busy = s->response.status == HTTP_TOO_MANY ||
+                             (s->response.status >= HTTP_SERVER_ERROR && first_refusal(s));
         const bool failed = !is_busy && (rc == DSDN_E_IO || s->response.status >= HTTP_SERVER_ERROR);
         if (!failed && !is_busy) return rc;
         s->in_doubt |= failed && is_sent && body;

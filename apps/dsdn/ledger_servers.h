@@ -6,7 +6,13 @@
 
 #include "apps/cli/request.h"
 
-enum { HTTP_OK = 200, HTTP_ACCEPTED = 202, HTTP_NOT_FOUND = 404, HTTP_TOO_MANY = 429, HTTP_SERVER_ERROR = 500 };
+enum {
+    HTTP_OK = 200,
+    HTTP_ACCEPTED = 202,
+    HTTP_NOT_FOUND = 404,
+    HTTP_TOO_MANY = 429,
+    HTTP_SERVER_ERROR = 500
+};
 enum { LEDGER_POLL_MS = 100 };
 
 struct ledger_servers {
@@ -14,14 +20,15 @@ struct ledger_servers {
     char url[1024];
     uint8_t genesis[32];            /* zero: not known yet */
     uint64_t end_ms, silent_end_ms; /* by clock_ticks: when to give up; the same while nothing has answered */
-    bool in_doubt;                  /* a request with a transaction went unanswered, so it may have been accepted */
+    bool in_doubt; /* a request with a transaction went unanswered, so it may have been accepted */
     struct response response;
 };
 
 void ledger_servers_begin(struct ledger_servers *s, const char *urls, uint64_t timeout_s);
 
 /* Requests ROUTE followed by NAME, and repeats that while the servers restart or are busy. */
-int ledger_ask(struct ledger_servers *s, const char *route, const char *name, const struct dsdn_text *body, struct dsdn_error *error);
+int ledger_ask(struct ledger_servers *s, const char *route, const char *name, const struct dsdn_text *body,
+               struct dsdn_error *error);
 
 /* Members of the last response, and of its first refusal; 0 or "" if they are absent. */
 uint64_t ledger_answer_number(const struct ledger_servers *s, const char *name);

@@ -73,6 +73,10 @@ groups:
         for: 30m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} lacks part of the history, and is not filling it", runbook: the-network-has-no-margin}
+      - alert: DsdnLedgerDailyCost
+        expr: dsdn_ledger_daily_cost_utia >= 0.8 * (dsdn_ledger_daily_cost_limit_utia > 0)
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} refuses keys without priority, or soon will", runbook: "reference/ledger-pool.md#the-daily-cost"}
       - alert: DsdnStakeTooCheap
         expr: dsdn_least_stake_cheap == 1
         for: 30m

@@ -50,6 +50,8 @@ tests:
       - {series: 'dsdn_log_evidence_total{instance="twice"}', values: "0+1x120"}
       - {series: 'dsdn_log_rollbacks_total{instance="twice"}', values: "0+1x120"}
       - {series: 'dsdn_log_refused_batches_total{instance="twice"}', values: "0+5x120"}
+      - {series: 'dsdn_ledger_daily_cost_utia{instance="flooded"}', values: "1600000x120"}
+      - {series: 'dsdn_ledger_daily_cost_limit_utia{instance="flooded"}', values: "2000000x120"}
       - {series: 'dsdn_pool_bundles{instance="full"}', values: "250000x120"}
       - {series: 'dsdn_disk_runway_seconds{instance="host"}', values: "2e6x120"}
       - {series: 'dsdn_host_can{instance="host", ability="serve_history"}', values: "0x120"}
@@ -98,6 +100,7 @@ tests:
           - {labels: '{alertname="DsdnKeyUsedTwice", instance="twice"}', value: 1}
           - {labels: '{alertname="DsdnRollback", instance="twice"}', value: 1}
           - {labels: '{alertname="DsdnStrangeBatches", instance="twice"}', value: 1}
+          - {labels: '{alertname="DsdnLedgerDailyCost", instance="flooded"}', value: 1}
           - {labels: '{alertname="DsdnPoolFull", instance="full"}', value: 1}
           - {labels: '{alertname="DsdnHostDiskFillsUp", instance="host"}', value: 1}
           - {labels: '{alertname="DsdnHistoryIncomplete", instance="host"}', value: 1}

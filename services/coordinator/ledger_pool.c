@@ -37,8 +37,10 @@ static uint64_t gas_without_priority(const struct dsdn_pool *pool, const struct 
     for (uint32_t i = 0; i < batch->bundle_cnt; i++) {
         const struct dsdn_bundle *b = &batch->bundles[i].bundle;
         if (b->kind == DSDN_BUNDLE_AUTHORITY) continue;
-        if (dsdn_pool_has_priority(pool, b->author)) is_shared = true;
-        else bytes += DSDN_BUNDLE_LEN + b->events_len;
+        if (dsdn_pool_has_priority(pool, b->author))
+            is_shared = true;
+        else
+            bytes += DSDN_BUNDLE_LEN + b->events_len;
     }
     return bytes * DSDN_GAS_SHARE / SHARE_BYTES + (bytes && !is_shared ? BATCH_GAS : 0);
 }
@@ -48,7 +50,8 @@ static void allow_the_rest(const struct coordinator *c)
     const struct ledger_pool *p = &c->ledger->pool;
     if (p->limit_utia == UINT64_MAX) return;
     const uint64_t spent = spent_utia(p), left = p->limit_utia > spent ? p->limit_utia - spent : 0;
-    const uint64_t gas = left * 1000000000 / gas_price(c); /* --daily-cost has a maximum for which this fits */
+    const uint64_t gas =
+        left * 1000000000 / gas_price(c); /* --daily-cost has a maximum for which this fits */
     dsdn_pool_allow_bytes(c->pool, gas > BATCH_GAS ? (gas - BATCH_GAS) / DSDN_GAS_SHARE * SHARE_BYTES : 0);
 }
 
@@ -60,7 +63,8 @@ void ledger_pool_count(void *coordinator, const struct dsdn_prepared *batch)
     if (h->time_ms < spent->time_ms || (h->time_ms == spent->time_ms && h->sequence < spent->next)) return;
     const uint64_t hour = h->time_ms / HOUR_MS, new_hours = hour - spent->time_ms / HOUR_MS;
     const uint64_t utia = dsdn_celestia_fee(gas_without_priority(c->pool, batch), gas_price(c));
-    for (uint64_t i = 0; i < new_hours && i < LEDGER_COST_HOURS; i++) spent->utia[(hour - i) % LEDGER_COST_HOURS] = 0;
+    for (uint64_t i = 0; i < new_hours && i < LEDGER_COST_HOURS; i++)
+        spent->utia[(hour - i) % LEDGER_COST_HOURS] = 0;
     spent->utia[hour % LEDGER_COST_HOURS] += utia;
     spent->time_ms = h->time_ms;
     spent->next = h->sequence + 1;
@@ -84,7 +88,8 @@ static int load(struct ledger_pool *p, struct dsdn_error *error)
     if (len == sizeof p->spent) memcpy(&p->spent, bytes, len);
     free(bytes);
     if (len == sizeof p->spent && p->spent.crc == crc_of(&p->spent)) return DSDN_OK;
-    return dsdn_fail_at(error, DSDN_E_CHECKSUM, p->spent_path, DSDN_NO_OFFSET, "the record of the daily cost is damaged; remove it to count anew");
+    return dsdn_fail_at(error, DSDN_E_CHECKSUM, p->spent_path, DSDN_NO_OFFSET,
+                        "the record of the daily cost is damaged; remove it to count anew");
 }
 
 int ledger_pool_turn(struct coordinator *c, struct dsdn_error *error)
@@ -94,8 +99,10 @@ int ledger_pool_turn(struct coordinator *c, struct dsdn_error *error)
     if (!runs_out)
         dsdn_trouble_off(c->lines, &p->running_out, "pool");
     else if (!p->running_out.on)
-        dsdn_trouble_on(c->lines, &p->running_out, "pool", "keys without priority have used most of their daily cost, and are refused at the limit",
-                        "raise --daily-cost, or name the application's keys with --priority-key");
+        dsdn_trouble_on(
+            c->lines, &p->running_out, "pool",
+            "keys without priority have used most of their daily cost, and are refused at the limit",
+            "raise --daily-cost, or name the application's keys with --priority-key");
     if (!p->unsaved) return DSDN_OK;
     p->unsaved = false;
     p->spent.crc = crc_of(&p->spent);
@@ -104,14 +111,17 @@ int ledger_pool_turn(struct coordinator *c, struct dsdn_error *error)
 
 static void put_gauge(struct dsdn_text *t, const char *name, const char *help, uint64_t value)
 {
-    dsdn_text_format(t, "# TYPE %s gauge\n# HELP %s %s\n%s %llu\n", name, name, help, name, (unsigned long long)value);
+    dsdn_text_format(t, "# TYPE %s gauge\n# HELP %s %s\n%s %llu\n", name, name, help, name,
+                     (unsigned long long)value);
 }
 
 void ledger_pool_metrics(const struct coordinator *c, struct dsdn_text *t)
 {
     const struct ledger_pool *p = &c->ledger->pool;
-    put_gauge(t, "dsdn_ledger_daily_cost_utia", "estimated fees for keys without priority in the last day", spent_utia(p));
-    if (p->limit_utia != UINT64_MAX) put_gauge(t, "dsdn_ledger_daily_cost_limit_utia", "the value of --daily-cost", p->limit_utia);
+    put_gauge(t, "dsdn_ledger_daily_cost_utia", "estimated fees for keys without priority in the last day",
+              spent_utia(p));
+    if (p->limit_utia != UINT64_MAX)
+        put_gauge(t, "dsdn_ledger_daily_cost_limit_utia", "the value of --daily-cost", p->limit_utia);
 }
 
 /* ---- the policy ---- */
@@ -121,7 +131,8 @@ static uint64_t fuel_bound(const struct dsdn_prepared *transaction)
     const struct dsdn_rules *rules = transaction->catalogue->rules;
     if (!rules || !rules->module.len) return 0;
     uint64_t fuel = LEDGER_FUEL_SHORT;
-    for (uint32_t op = 1; op < transaction->op_cnt; op++) fuel += ledger_fuel_refill(transaction->ops[op].len);
+    for (uint32_t op = 1; op < transaction->op_cnt; op++)
+        fuel += ledger_fuel_refill(transaction->ops[op].len);
     return fuel;
 }
 
@@ -136,16 +147,19 @@ int ledger_pool_open(struct coordinator *c, struct dsdn_error *error)
     const bool is_limited = p->limit_utia != UINT64_MAX;
     const struct dsdn_pool_policy policy = {.priority_keys = o->priority_keys,
                                             .batch_fuel = o->batch_fuel,
-                                            .fuel_bound = has_default_limit || o->batch_fuel ? fuel_bound : NULL,
+                                            .fuel_bound =
+                                                has_default_limit || o->batch_fuel ? fuel_bound : NULL,
                                             .spill_dir = p->spill_dir};
     int rc = dsdn_pool_serve_ledger(c->pool, &policy, error);
     if (!rc) rc = load(p, error);
     if (rc) return rc;
     allow_the_rest(c);
     if (is_limited)
-        dsdn_line(c->lines, DSDN_INFO, "pool", "keys without --priority-key may cost %.10g TIA a day together (--daily-cost)",
+        dsdn_line(c->lines, DSDN_INFO, "pool",
+                  "keys without --priority-key may cost %.10g TIA a day together (--daily-cost)",
                   (double)p->limit_utia / DSDN_UTIA_PER_TIA);
     else
-        dsdn_line(c->lines, DSDN_INFO, "pool", "any key may publish at this sequencer's cost; --daily-cost sets a limit");
+        dsdn_line(c->lines, DSDN_INFO, "pool",
+                  "any key may publish at this sequencer's cost; --daily-cost sets a limit");
     return DSDN_OK;
 }

@@ -1,7 +1,8 @@
 /* ledger_pool.h: gives a ledger's pool its policy, and counts what keys without priority cost on Celestia.
  *
- * The cost is computed from the batches, so a standby arrives at the same sum.  Each batch counts once, when it is signed or applied,
- * in the hour of its own time.  DATA/spent keeps the sums, because a restart reads only the batches that are not final. */
+ * The cost is computed from the batches, so a standby arrives at the same sum.  Each batch counts once, when
+ * it is signed or applied, in the hour of its own time.  DATA/spent keeps the sums, because a restart reads
+ * only the batches that are not final. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_POOL_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_POOL_H
 
@@ -11,7 +12,7 @@ enum { LEDGER_COST_HOURS = 25 }; /* the present hour and the 24 before it */
 
 struct ledger_pool {
     struct ledger_spent {
-        uint64_t time_ms, next;           /* the last batch that was counted: its time, and the sequence after it */
+        uint64_t time_ms, next; /* the last batch that was counted: its time, and the sequence after it */
         uint64_t utia[LEDGER_COST_HOURS]; /* a ring */
         uint64_t crc;
     } spent;

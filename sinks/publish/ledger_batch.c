@@ -1,4 +1,5 @@
-/* ledger_batch.c: turns a ledger's batch of candidates into the batch that is signed, by running those that the pool chooses. */
+/* ledger_batch.c: turns a ledger's batch of candidates into the batch that is signed, by running those that
+ * the pool chooses. */
 #include "sinks/publish/publisher_private.h"
 
 #include "sinks/publish/pool_ledger.h"
@@ -26,7 +27,8 @@ static const uint8_t *end_of(const struct dsdn_prepared_bundle *b)
     return b->bundle.events + b->bundle.events_len;
 }
 
-static const struct dsdn_prepared_bundle *include(struct choice *c, const struct dsdn_prepared *candidates, uint32_t number)
+static const struct dsdn_prepared_bundle *include(struct choice *c, const struct dsdn_prepared *candidates,
+                                                  uint32_t number)
 {
     const struct dsdn_prepared_bundle *b = &candidates->bundles[number];
     const uint8_t *start = number ? end_of(b - 1) : candidates->batch.bytes + DSDN_BATCH_FIXED_LEN;
@@ -35,14 +37,16 @@ static const struct dsdn_prepared_bundle *include(struct choice *c, const struct
     return b;
 }
 
-static const struct dsdn_prepared_bundle *on_next(void *self, const struct dsdn_state *s, struct dsdn_prepared *candidates)
+static const struct dsdn_prepared_bundle *on_next(void *self, const struct dsdn_state *s,
+                                                  struct dsdn_prepared *candidates)
 {
     struct choice *c = self;
     struct dsdn_view batch;
     uint32_t candidate;
     const uint64_t used = dsdn_batch_fuel(s) - c->fuel;
     c->fuel += used;
-    if (!c->pool_is_done && dsdn_pool_choose(c->pool, used, &candidate)) return include(c, candidates, c->first_of_pool + candidate);
+    if (!c->pool_is_done && dsdn_pool_choose(c->pool, used, &candidate))
+        return include(c, candidates, c->first_of_pool + candidate);
     c->pool_is_done = true;
     if (c->next_own < candidates->bundle_cnt) return include(c, candidates, c->next_own++);
     if (!c->rc) c->rc = dsdn_batch_builder_finish(c->builder, c->header, NULL, &batch, c->error);

@@ -1,10 +1,12 @@
-/* pool_ledger.c: opens a ledger's pool, keeps it in step with the log, and limits what it accepts of keys without priority. */
+/* pool_ledger.c: opens a ledger's pool, keeps it in step with the log, and limits what it accepts of keys
+ * without priority. */
 #include "sinks/publish/pool_ledger_private.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-int dsdn_pool_serve_ledger(struct dsdn_pool *pool, const struct dsdn_pool_policy *policy, struct dsdn_error *error)
+int dsdn_pool_serve_ledger(struct dsdn_pool *pool, const struct dsdn_pool_policy *policy,
+                           struct dsdn_error *error)
 {
     assert(!pool->ledger && pool->options.catalogue->loaded);
     struct pool_ledger *l = pool->ledger = calloc(1, sizeof *l);
@@ -26,7 +28,8 @@ void pool_ledger_free(struct pool_ledger *l)
     free(l);
 }
 
-int dsdn_pool_follow(struct dsdn_pool *pool, const struct dsdn_state *s, uint64_t settled, uint64_t now_ms, struct dsdn_error *error)
+int dsdn_pool_follow(struct dsdn_pool *pool, const struct dsdn_state *s, uint64_t settled, uint64_t now_ms,
+                     struct dsdn_error *error)
 {
     const uint64_t next = dsdn_head(s)->sequence;
     if (next < pool->applied) pool_forget_outcomes(pool, next);
@@ -45,7 +48,8 @@ bool dsdn_pool_has_priority(const struct dsdn_pool *pool, const uint8_t author[3
     return false;
 }
 
-enum pool_lane pool_lane_of(const struct dsdn_pool *pool, const struct dsdn_state *s, const uint8_t author[32])
+enum pool_lane pool_lane_of(const struct dsdn_pool *pool, const struct dsdn_state *s,
+                            const uint8_t author[32])
 {
     if (dsdn_pool_has_priority(pool, author)) return POOL_LANE_PRIORITY;
     return dsdn_sys_nonce_find(s, author) == DSDN_NO_ROW ? POOL_LANE_NEW : POOL_LANE_KNOWN;
@@ -75,30 +79,35 @@ static struct backlog backlog_without_priority(const struct dsdn_pool *pool)
     return others;
 }
 
-enum dsdn_pool_answer pool_judge_share(const struct dsdn_pool *pool, const struct dsdn_state *s, const uint8_t author[32], size_t len,
-                                       struct dsdn_error *error)
+enum dsdn_pool_answer pool_judge_share(const struct dsdn_pool *pool, const struct dsdn_state *s,
+                                       const uint8_t author[32], size_t len, struct dsdn_error *error)
 {
     const enum pool_lane lane = pool_lane_of(pool, s, author);
     if (lane == POOL_LANE_PRIORITY) return DSDN_POOL_ACCEPTED;
     const struct backlog others = backlog_without_priority(pool);
     if (others.waiting_bytes + len > pool->ledger->other_bytes) {
-        dsdn_fail(error, DSDN_E_USAGE, "keys without priority have used up the sequencer's --daily-cost; try later, or use forced inclusion");
+        dsdn_fail(
+            error, DSDN_E_USAGE,
+            "keys without priority have used up the sequencer's --daily-cost; try later, or use forced inclusion");
         return DSDN_POOL_POOL_FULL;
     }
     /* Each lane leaves half of the room to those before it. */
     uint32_t parts = pool->ledger->policy.priority_keys.len ? 2 : 1;
     if (lane == POOL_LANE_NEW) parts *= 2;
-    const bool has_room = others.pending.cnt < pool->options.bundles_max / parts && others.pending.bytes + len <= pool->options.bytes_max / parts;
+    const bool has_room = others.pending.cnt < pool->options.bundles_max / parts &&
+                          others.pending.bytes + len <= pool->options.bytes_max / parts;
     return has_room ? DSDN_POOL_ACCEPTED : DSDN_POOL_POOL_FULL;
 }
 
-enum dsdn_pool_answer pool_judge_fuel(const struct dsdn_pool *pool, const uint8_t author[32], struct dsdn_error *error)
+enum dsdn_pool_answer pool_judge_fuel(const struct dsdn_pool *pool, const uint8_t author[32],
+                                      struct dsdn_error *error)
 {
     const struct dsdn_pool_policy *policy = &pool->ledger->policy;
     if (!policy->fuel_bound || dsdn_pool_has_priority(pool, author)) return DSDN_POOL_ACCEPTED;
     const uint64_t most = policy->fuel_bound(&pool->prepared);
     if (most <= policy->batch_fuel) return DSDN_POOL_ACCEPTED;
-    dsdn_fail(error, DSDN_E_TOO_LARGE, "its %u events could use %llu fuel, and a batch has %llu; send fewer in one transaction",
+    dsdn_fail(error, DSDN_E_TOO_LARGE,
+              "its %u events could use %llu fuel, and a batch has %llu; send fewer in one transaction",
               pool->prepared.op_cnt, (unsigned long long)most, (unsigned long long)policy->batch_fuel);
     return DSDN_POOL_TOO_LARGE;
 }

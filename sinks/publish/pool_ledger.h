@@ -1,9 +1,11 @@
-/* pool_ledger.h: the pool of a ledger, which has no fees and shares out work instead (docs/reference/ledger-pool.md).
+/* pool_ledger.h: the pool of a ledger, which has no fees and shares out work instead
+ * (docs/reference/ledger-pool.md).
  *
  * All of it is the sequencer's policy.  Any choice of waiting transactions makes a valid batch.
  *
- * A batch is filled in two passes.  dsdn_pool_fill_batch proposes candidates, as many as its size allows.  Fuel is known only after
- * a transaction has run, so dsdn_pool_choose then hands them to the engine one by one, until the budget is used. */
+ * A batch is filled in two passes.  dsdn_pool_fill_batch proposes candidates, as many as its size allows.
+ * Fuel is known only after a transaction has run, so dsdn_pool_choose then hands them to the engine one by
+ * one, until the budget is used. */
 #ifndef DSDN_SINKS_PUBLISH_POOL_LEDGER_H
 #define DSDN_SINKS_PUBLISH_POOL_LEDGER_H
 
@@ -16,26 +18,29 @@
 struct dsdn_pool_policy {
     struct dsdn_view priority_keys; /* 32 bytes each, all different; they outlive the pool */
     uint64_t batch_fuel;            /* 0: DSDN_POOL_BATCH_FUEL */
-    /* The most fuel that a transaction can use.  Without priority, more than batch_fuel is refused.  NULL: none is refused. */
+    /* The most fuel that a transaction can use.  Without priority, more than batch_fuel is refused.  NULL:
+     * none is refused. */
     uint64_t (*fuel_bound)(const struct dsdn_prepared *transaction);
     const char *spill_dir;  /* for published transactions that are not final; outlives the pool */
     uint32_t spill_bundles; /* so many of them make a file; 0: DSDN_POOL_SPILL_BUNDLES */
 };
 
 /* Call it right after dsdn_pool_open.  CHECKSUM: a file in spill_dir is damaged. */
-int dsdn_pool_serve_ledger(struct dsdn_pool *pool, const struct dsdn_pool_policy *policy, struct dsdn_error *error);
+int dsdn_pool_serve_ledger(struct dsdn_pool *pool, const struct dsdn_pool_policy *policy,
+                           struct dsdn_error *error);
 
 bool dsdn_pool_has_priority(const struct dsdn_pool *pool, const uint8_t author[32]);
 
 /* Sets how many more bytes the keys without priority may publish.  At first there is no limit. */
 void dsdn_pool_allow_bytes(struct dsdn_pool *pool, uint64_t bytes);
 
-/* Call it before filling, with the state of a follower that has caught up.  What that log lacks waits again.  
+/* Call it before filling, with the state of a follower that has caught up.  What that log lacks waits again.
  * After a failure the pool must be closed. */
-int dsdn_pool_follow(struct dsdn_pool *pool, const struct dsdn_state *s, uint64_t settled, uint64_t now_ms, struct dsdn_error *error);
+int dsdn_pool_follow(struct dsdn_pool *pool, const struct dsdn_state *s, uint64_t settled, uint64_t now_ms,
+                     struct dsdn_error *error);
 
-/* Gives the place of the next transaction among the candidates.  `fuel` is what the previous one has used.  False: the batch is
- * complete, and dsdn_pool_took will take the chosen ones. */
+/* Gives the place of the next transaction among the candidates.  `fuel` is what the previous one has used.
+ * False: the batch is complete, and dsdn_pool_took will take the chosen ones. */
 bool dsdn_pool_choose(struct dsdn_pool *pool, uint64_t fuel, uint32_t *candidate);
 
 #endif

@@ -57,24 +57,28 @@ struct pool_ledger {
 /* ---- pool_ledger.c ---- */
 
 void pool_ledger_free(struct pool_ledger *l);
-enum pool_lane pool_lane_of(const struct dsdn_pool *pool, const struct dsdn_state *s, const uint8_t author[32]);
+enum pool_lane pool_lane_of(const struct dsdn_pool *pool, const struct dsdn_state *s,
+                            const uint8_t author[32]);
 /* The limits for keys without priority.  The second reads pool->prepared. */
-enum dsdn_pool_answer pool_judge_share(const struct dsdn_pool *pool, const struct dsdn_state *s, const uint8_t author[32], size_t len,
-                                       struct dsdn_error *error);
-enum dsdn_pool_answer pool_judge_fuel(const struct dsdn_pool *pool, const uint8_t author[32], struct dsdn_error *error);
+enum dsdn_pool_answer pool_judge_share(const struct dsdn_pool *pool, const struct dsdn_state *s,
+                                       const uint8_t author[32], size_t len, struct dsdn_error *error);
+enum dsdn_pool_answer pool_judge_fuel(const struct dsdn_pool *pool, const uint8_t author[32],
+                                      struct dsdn_error *error);
 
 /* ---- pool_shares.c ---- */
 
 void pool_shares_refill(struct pool_ledger *l, uint64_t now_ms);
-int pool_fill_by_shares(struct dsdn_pool *pool, const struct dsdn_engine *e, const struct dsdn_pool_batch *batch,
-                        struct dsdn_batch_builder *builder, struct dsdn_pool_filled *filled, struct dsdn_error *error);
+int pool_fill_by_shares(struct dsdn_pool *pool, const struct dsdn_engine *e,
+                        const struct dsdn_pool_batch *batch, struct dsdn_batch_builder *builder,
+                        struct dsdn_pool_filled *filled, struct dsdn_error *error);
 
 /* ---- pool_spill.c ---- */
 
 int pool_spills_open(struct dsdn_pool *pool, struct dsdn_error *error);
 void pool_spills_free(struct pool_spills *spills);
 bool pool_spills_have(const struct pool_spills *spills, const uint8_t id[32]);
-/* The follower has applied this batch.  If it replaces a spilled one, those transactions and all later ones wait again. */
+/* The follower has applied this batch.  If it replaces a spilled one, those transactions and all later ones
+ * wait again. */
 void pool_spills_compare(struct dsdn_pool *pool, const struct dsdn_batch *batch);
 /* The log ends before batch `next`. */
 int pool_spills_turn(struct dsdn_pool *pool, uint64_t next, uint64_t settled, struct dsdn_error *error);

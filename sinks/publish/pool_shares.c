@@ -1,11 +1,12 @@
 /* pool_shares.c: which transactions of a ledger get into a batch.
  *
- * It is fair queuing on three levels: priority keys against all others, known keys against new ones, and the keys of a lane against
- * each other.  On each, the side that has been served least goes next.  A transaction's work is the largest part that it takes of any
- * limit of a batch.
+ * It is fair queuing on three levels: priority keys against all others, known keys against new ones, and the
+ * keys of a lane against each other.  On each, the side that has been served least goes next.  A
+ * transaction's work is the largest part that it takes of any limit of a batch.
  *
- * Both passes of pool_ledger.h use that order.  The first knows no fuel, and only the second is remembered.  While fuel is plentiful,
- * the second keeps the order of arrival, since one key's transaction may depend on another's. */
+ * Both passes of pool_ledger.h use that order.  The first knows no fuel, and only the second is remembered.
+ * While fuel is plentiful, the second keeps the order of arrival, since one key's transaction may depend on
+ * another's. */
 #include "sinks/publish/pool_ledger_private.h"
 
 #include <assert.h>
@@ -31,7 +32,8 @@ static void push(struct pool_round *r, struct pool_entry *entry, uint64_t served
     struct pool_heap *heap = &r->lanes[entry->author->share.lane];
     const struct pool_claim claim = {served, entry->arrival, entry};
     uint32_t at = heap->cnt++;
-    for (; at && goes_before(&claim, &heap->claims[(at - 1) / 2]); at = (at - 1) / 2) heap->claims[at] = heap->claims[(at - 1) / 2];
+    for (; at && goes_before(&claim, &heap->claims[(at - 1) / 2]); at = (at - 1) / 2)
+        heap->claims[at] = heap->claims[(at - 1) / 2];
     heap->claims[at] = claim;
 }
 
@@ -68,7 +70,8 @@ static uint64_t work_of(const struct pool_ledger *l, const struct pool_entry *en
 static void begin_round(struct pool_shares *sh)
 {
     sh->round = (struct pool_round){.known_lead = sh->known_lead};
-    for (int lane = 0; lane < POOL_LANE_CNT; lane++) sh->round.lanes[lane].claims = (void *)sh->heaps[lane].bytes;
+    for (int lane = 0; lane < POOL_LANE_CNT; lane++)
+        sh->round.lanes[lane].claims = (void *)sh->heaps[lane].bytes;
 }
 
 /* Priority keys keep their half even if one transaction of another key has taken more than the rest. */
@@ -166,8 +169,10 @@ static int enter_authors(struct dsdn_pool *pool, const struct dsdn_state *s, str
     memset(sh->active, 0, sizeof sh->active);
     for (uint32_t slot = 0; slot < entries->author_slot_cnt; slot++)
         for (struct pool_author *a = entries->author_slots[slot]; a; a = a->hash_next) {
-            if (a->lowest) enter_author(pool, s, a);
-            else a->share.is_active = false;
+            if (a->lowest)
+                enter_author(pool, s, a);
+            else
+                a->share.is_active = false;
         }
     return DSDN_OK;
 }
@@ -191,7 +196,8 @@ static bool fits(const struct proposal *p, const struct pool_entry *entry)
     const size_t size = dsdn_batch_builder_size(p->builder) + entry->len;
     if (!p->filled->bundles) return size <= p->hard_max;
     return size <= sh->bytes_max && (uint64_t)p->filled->events + entry->events <= sh->events_max &&
-           dsdn_batch_holds(dsdn_engine_state(p->e), p->filled->bundles + 1, p->gas + entry->terms.weight.gas);
+           dsdn_batch_holds(dsdn_engine_state(p->e), p->filled->bundles + 1,
+                            p->gas + entry->terms.weight.gas);
 }
 
 static int add_candidate(struct proposal *p, struct pool_claim claim, struct dsdn_error *error)
@@ -219,7 +225,8 @@ static int propose_next(struct proposal *p, struct pool_heap *lane, struct dsdn_
     struct pool_shares *sh = &p->pool->ledger->shares;
     const struct pool_claim claim = pop(lane);
     struct pool_entry *entry = claim.entry;
-    const enum dsdn_pool_answer nonce = pool_judge_nonce(dsdn_engine_state(p->e), entry->author->key, entry->nonce);
+    const enum dsdn_pool_answer nonce =
+        pool_judge_nonce(dsdn_engine_state(p->e), entry->author->key, entry->nonce);
     if (nonce == DSDN_POOL_NONCE_USED || pool_expired(entry->valid_until, p->time_ms)) {
         pool_entries_spend(&p->pool->entries, entry);
         push(&sh->round, entry->higher, claim.served);
@@ -245,12 +252,14 @@ static void contend(struct pool_shares *sh)
     }
 }
 
-int pool_fill_by_shares(struct dsdn_pool *pool, const struct dsdn_engine *e, const struct dsdn_pool_batch *batch,
-                        struct dsdn_batch_builder *builder, struct dsdn_pool_filled *filled, struct dsdn_error *error)
+int pool_fill_by_shares(struct dsdn_pool *pool, const struct dsdn_engine *e,
+                        const struct dsdn_pool_batch *batch, struct dsdn_batch_builder *builder,
+                        struct dsdn_pool_filled *filled, struct dsdn_error *error)
 {
     const struct dsdn_state *s = dsdn_engine_state(e);
     struct pool_shares *sh = &pool->ledger->shares;
-    struct proposal p = {.pool = pool, .e = e, .time_ms = batch->time_ms, .builder = builder, .filled = filled};
+    struct proposal p = {
+        .pool = pool, .e = e, .time_ms = batch->time_ms, .builder = builder, .filled = filled};
     p.hard_max = (size_t)DSDN_SETTING(s, batch_max) - DSDN_BATCH_FIXED_LEN;
     sh->bytes_max = batch->bytes_max < p.hard_max ? batch->bytes_max : p.hard_max;
     sh->events_max = batch->events_max;
@@ -261,11 +270,14 @@ int pool_fill_by_shares(struct dsdn_pool *pool, const struct dsdn_engine *e, con
     sh->running = NULL;
 
     int rc = enter_authors(pool, s, error);
-    for (struct pool_heap *lane; !rc && !batch->backlog && (lane = next_lane(pool->ledger));) rc = propose_next(&p, lane, error);
+    for (struct pool_heap *lane; !rc && !batch->backlog && (lane = next_lane(pool->ledger));)
+        rc = propose_next(&p, lane, error);
     pool_put_aside(pool, batch->time_ms, dsdn_head(s)->sequence);
     pool->held_bytes = pool->entries.waiting.bytes;
     pool->held_events = pool->entries.waiting.events;
-    if (sh->candidate_cnt) qsort((void *)candidates_of(sh), sh->candidate_cnt, sizeof(struct pool_entry *), pool_compare_arrivals);
+    if (sh->candidate_cnt)
+        qsort((void *)candidates_of(sh), sh->candidate_cnt, sizeof(struct pool_entry *),
+              pool_compare_arrivals);
     if (sh->is_contended || sh->is_full) contend(sh);
     return rc;
 }
@@ -286,10 +298,14 @@ static void count_run(struct pool_ledger *l, const struct pool_entry *entry, uin
 {
     struct pool_shares *sh = &l->shares;
     sh->fuel += fuel;
-    if (entry->author->share.lane == POOL_LANE_PRIORITY) sh->priority_fuel += fuel;
-    else sh->other_fuel -= (int64_t)fuel;
-    if (sh->is_contended) charge_author(sh, entry->author, work_of(l, entry, fuel));
-    else if (sh->fuel >= l->policy.batch_fuel / 4 || sh->other_fuel <= 0) contend(sh);
+    if (entry->author->share.lane == POOL_LANE_PRIORITY)
+        sh->priority_fuel += fuel;
+    else
+        sh->other_fuel -= (int64_t)fuel;
+    if (sh->is_contended)
+        charge_author(sh, entry->author, work_of(l, entry, fuel));
+    else if (sh->fuel >= l->policy.batch_fuel / 4 || sh->other_fuel <= 0)
+        contend(sh);
     if (!entry->higher) leave_author(sh, entry->author);
 }
 

@@ -1,10 +1,12 @@
 /* pool_spill.c: keeps a ledger's published transactions on disk until they are final, in case of a rollback.
  *
- * When enough are in memory, they move to a file that is named after the batch that follows their last.  Eight bytes of each ID stay
- * in memory, and eight of each batch's hash.  A file returns to the pool when the log no longer has one of its batches, or when its
- * first batch is final.  So transactions wait again, or end, as those do that never left.
+ * When enough are in memory, they move to a file that is named after the batch that follows their last. Eight
+ * bytes of each ID stay in memory, and eight of each batch's hash.  A file returns to the pool when the log
+ * no longer has one of its batches, or when its first batch is final.  So transactions wait again, or end, as
+ * those do that never left.
  *
- * A transaction is durable in its new place before it leaves the old one.  If a crash leaves it in both, the file counts.
+ * A transaction is durable in its new place before it leaves the old one.  If a crash leaves it in both, the
+ * file counts.
  *
  * A file is a sequence of records, and then their CRC-32C.  A record, little-endian:
  *     0 decided u64    8 decided_by u64    16 outcome u32    20 id[32]    52 the transaction */
@@ -72,15 +74,19 @@ static bool next_record(const struct dsdn_buffer *file, size_t *at, struct recor
     return true;
 }
 
-static int read_file(const struct dsdn_pool *pool, uint64_t last, struct dsdn_buffer *file, struct dsdn_error *error)
+static int read_file(const struct dsdn_pool *pool, uint64_t last, struct dsdn_buffer *file,
+                     struct dsdn_error *error)
 {
     char path[PATH_MAX];
-    int rc = dsdn_io_read_file(pool->options.io, path_of(pool, last, path), FILE_MAX, &file->bytes, &file->len, error);
+    int rc = dsdn_io_read_file(pool->options.io, path_of(pool, last, path), FILE_MAX, &file->bytes,
+                               &file->len, error);
     if (rc) return rc;
     const size_t len = file->len - CRC_LEN;
-    if (file->len > AT_BUNDLE && dsdn_load32(file->bytes + len) == dsdn_crc32c(0, file->bytes, len)) return DSDN_OK;
-    return dsdn_fail_at(error, DSDN_E_CHECKSUM, path, DSDN_NO_OFFSET,
-                        "this copy of published transactions is damaged. Remove it to go on; a rollback would then lose them");
+    if (file->len > AT_BUNDLE && dsdn_load32(file->bytes + len) == dsdn_crc32c(0, file->bytes, len))
+        return DSDN_OK;
+    return dsdn_fail_at(
+        error, DSDN_E_CHECKSUM, path, DSDN_NO_OFFSET,
+        "this copy of published transactions is damaged. Remove it to go on; a rollback would then lose them");
 }
 
 /* ---- what stays in memory ---- */
@@ -93,7 +99,8 @@ static int compare_ids(const void *a, const void *b)
 
 static void link_spill(struct pool_spills *spills, struct pool_spill *spill)
 {
-    for (spill->older = spills->newest; spill->older && spill->older->last > spill->last; spill->older = spill->older->older)
+    for (spill->older = spills->newest; spill->older && spill->older->last > spill->last;
+         spill->older = spill->older->older)
         spill->newer = spill->older;
     *(spill->older ? &spill->older->newer : &spills->oldest) = spill;
     *(spill->newer ? &spill->newer->older : &spills->newest) = spill;
@@ -115,7 +122,8 @@ void pool_spills_free(struct pool_spills *spills)
 }
 
 /* Takes note of a durable file, and drops its transactions from memory. */
-static int adopt(struct dsdn_pool *pool, uint64_t last, const struct dsdn_buffer *file, struct dsdn_error *error)
+static int adopt(struct dsdn_pool *pool, uint64_t last, const struct dsdn_buffer *file,
+                 struct dsdn_error *error)
 {
     struct pool_spill *spill = calloc(1, sizeof *spill);
     if (!spill) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the list of published transactions");
@@ -126,19 +134,23 @@ static int adopt(struct dsdn_pool *pool, uint64_t last, const struct dsdn_buffer
     int rc = DSDN_OK;
     for (size_t at = 0; !rc && next_record(file, &at, &r); previous = r.batch.decided) {
         if (r.batch.decided < spill->first) spill->first = r.batch.decided;
-        if (r.batch.decided != previous) rc = dsdn_buffer_add(&spill->batches, (const uint8_t *)&r.batch, sizeof r.batch, error);
+        if (r.batch.decided != previous)
+            rc = dsdn_buffer_add(&spill->batches, (const uint8_t *)&r.batch, sizeof r.batch, error);
         if (!rc) rc = dsdn_buffer_add(&spill->ids, r.id, sizeof(uint64_t), error);
-        struct pool_entry *entry = pool_entries_find_id(&pool->entries, r.bundle.author, r.bundle.nonce, r.id);
+        struct pool_entry *entry =
+            pool_entries_find_id(&pool->entries, r.bundle.author, r.bundle.nonce, r.id);
         if (entry) pool_entries_drop(&pool->entries, entry);
     }
-    if (spill->ids.len) qsort(spill->ids.bytes, spill->ids.len / sizeof(uint64_t), sizeof(uint64_t), compare_ids);
+    if (spill->ids.len)
+        qsort(spill->ids.bytes, spill->ids.len / sizeof(uint64_t), sizeof(uint64_t), compare_ids);
     return rc;
 }
 
 bool pool_spills_have(const struct pool_spills *spills, const uint8_t id[32])
 {
     for (const struct pool_spill *spill = spills->newest; spill; spill = spill->older)
-        if (bsearch(id, spill->ids.bytes, spill->ids.len / sizeof(uint64_t), sizeof(uint64_t), compare_ids)) return true;
+        if (bsearch(id, spill->ids.bytes, spill->ids.len / sizeof(uint64_t), sizeof(uint64_t), compare_ids))
+            return true;
     return false;
 }
 
@@ -158,11 +170,13 @@ int pool_spills_open(struct dsdn_pool *pool, struct dsdn_error *error)
 {
     const struct dsdn_io *io = pool->options.io;
     const char *path = pool->ledger->policy.spill_dir;
-    if (io->mkdir(io->self, path, 0700) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "creating %.250s", path);
+    if (io->mkdir(io->self, path, 0700) != 0 && errno != EEXIST)
+        return dsdn_fail_errno(error, errno, "creating %.250s", path);
     DIR *dir = opendir(path);
     if (!dir) return dsdn_fail_errno(error, errno, "reading %.250s", path);
     int rc = dsdn_io_sync_parent(io, path, error);
-    if (!rc) rc = dsdn_io_sync_dir(io, path, error); /* the last process may have ended right after a rename */
+    if (!rc)
+        rc = dsdn_io_sync_dir(io, path, error); /* the last process may have ended right after a rename */
     for (const struct dirent *item; !rc && (item = readdir(dir));) rc = open_file(pool, item->d_name, error);
     closedir(dir);
     return rc;
@@ -201,7 +215,8 @@ static int spill_published(struct dsdn_pool *pool, uint64_t settled, struct dsdn
     assert(!pool->ledger->spills.newest || pool->ledger->spills.newest->last < last);
     dsdn_store32(crc, dsdn_crc32c(0, file.bytes, file.len));
     if (!rc) rc = dsdn_buffer_add(&file, crc, sizeof crc, error);
-    if (!rc) rc = dsdn_io_write_file(pool->options.io, path_of(pool, last, path), file.bytes, file.len, error);
+    if (!rc)
+        rc = dsdn_io_write_file(pool->options.io, path_of(pool, last, path), file.bytes, file.len, error);
     if (!rc) rc = adopt(pool, last, &file, error);
     dsdn_buffer_free(&file);
     return rc;
@@ -217,7 +232,8 @@ static int load(struct dsdn_pool *pool, const struct pool_spill *spill, struct d
     int rc = read_file(pool, spill->last, &file, error);
     for (size_t at = 0; !rc && next_record(&file, &at, &r);) {
         if (pool_entries_find(&pool->entries, r.bundle.author, r.bundle.nonce)) continue;
-        rc = pool_entries_add(&pool->entries, &r.bundle, r.id, r.bytes.bytes, (uint32_t)r.bytes.len, NULL, error);
+        rc = pool_entries_add(&pool->entries, &r.bundle, r.id, r.bytes.bytes, (uint32_t)r.bytes.len, NULL,
+                              error);
         if (rc) break;
         struct pool_entry *entry = pool->entries.waiting.last;
         pool_read_terms(pool->options.catalogue, &r.bundle, entry);
@@ -232,17 +248,20 @@ static int load(struct dsdn_pool *pool, const struct pool_spill *spill, struct d
 }
 
 /* Returns the files from `newest` back to `kept`, which stays and may be NULL. */
-static int restore(struct dsdn_pool *pool, struct pool_spill *newest, const struct pool_spill *kept, struct dsdn_error *error)
+static int restore(struct dsdn_pool *pool, struct pool_spill *newest, const struct pool_spill *kept,
+                   struct dsdn_error *error)
 {
     const struct dsdn_io *io = pool->options.io;
     char path[PATH_MAX];
     int rc = DSDN_OK;
-    for (const struct pool_spill *spill = newest; !rc && spill != kept; spill = spill->older) rc = load(pool, spill, error);
+    for (const struct pool_spill *spill = newest; !rc && spill != kept; spill = spill->older)
+        rc = load(pool, spill, error);
     pool_entries_backdate(&pool->entries);
     if (!rc) rc = pool_rewrite_journal(pool, error);
     for (struct pool_spill *spill = newest, *older; !rc && spill != kept; spill = older) {
         older = spill->older;
-        if (io->unlink(io->self, path_of(pool, spill->last, path)) != 0) return dsdn_fail_errno(error, errno, "removing %.250s", path);
+        if (io->unlink(io->self, path_of(pool, spill->last, path)) != 0)
+            return dsdn_fail_errno(error, errno, "removing %.250s", path);
         free_spill(&pool->ledger->spills, spill);
     }
     return rc ? rc : dsdn_io_sync_dir(io, pool->ledger->policy.spill_dir, error);
@@ -263,7 +282,8 @@ static int roll_back(struct dsdn_pool *pool, uint64_t sequence, struct dsdn_erro
 
 static bool is_replaced(const struct pool_spills *spills, struct spilled_batch now)
 {
-    for (const struct pool_spill *spill = spills->newest; spill && spill->last >= now.decided; spill = spill->older) {
+    for (const struct pool_spill *spill = spills->newest; spill && spill->last >= now.decided;
+         spill = spill->older) {
         const struct spilled_batch *batches = (const void *)spill->batches.bytes;
         for (size_t i = 0; spill->first <= now.decided && i < spill->batches.len / sizeof *batches; i++)
             if (batches[i].decided == now.decided) return batches[i].decided_by != now.decided_by;
@@ -274,7 +294,9 @@ static bool is_replaced(const struct pool_spills *spills, struct spilled_batch n
 void pool_spills_compare(struct dsdn_pool *pool, const struct dsdn_batch *batch)
 {
     struct pool_spills *spills = &pool->ledger->spills;
-    if (spills->failure.code || !is_replaced(spills, (struct spilled_batch){batch->header.sequence + 1, dsdn_load64(batch->hash)})) return;
+    if (spills->failure.code ||
+        !is_replaced(spills, (struct spilled_batch){batch->header.sequence + 1, dsdn_load64(batch->hash)}))
+        return;
     (void)roll_back(pool, batch->header.sequence, &spills->failure); /* the next turn reports it */
 }
 
@@ -283,8 +305,10 @@ int pool_spills_turn(struct dsdn_pool *pool, uint64_t next, uint64_t settled, st
     struct pool_spills *spills = &pool->ledger->spills;
     if (spills->failure.code) return *error = spills->failure, error->code;
     int rc = roll_back(pool, next, error);
-    if (!rc && spills->oldest && spills->oldest->first <= settled) rc = restore(pool, spills->oldest, NULL, error);
-    if (!rc && spills->looked != next && has_enough(pool, settled)) rc = spill_published(pool, settled, error);
+    if (!rc && spills->oldest && spills->oldest->first <= settled)
+        rc = restore(pool, spills->oldest, NULL, error);
+    if (!rc && spills->looked != next && has_enough(pool, settled))
+        rc = spill_published(pool, settled, error);
     spills->looked = next;
     return rc;
 }

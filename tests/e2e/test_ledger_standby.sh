@@ -1,5 +1,6 @@
 #!/bin/bash
 # The standby of a WebAssembly ledger follows an upgrade to strict rules unattended, and takes over from a busy sequencer.  Every transaction counts once.
+# It runs on the harsh network.
 # Usage: test_ledger_standby.sh BIN
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -9,10 +10,12 @@ needs wasi python3
 . "$(dirname "$0")/notes/rig.sh" "$1"
 sed 's/^DSDN_DEFINE_CATALOGUE(/&.strict_since = RULES == 2 ? DSDN_RULES(2) : 0, /' "$notes/notes.c" >notes.c
 for rules in 1 2; do wasm_module notes.c $rules; done
+# shellcheck source=tests/harsh/ledger.sh
+. "$root/tests/harsh/ledger.sh"
 
 catalogue=v1.wasm
-start_devnet --blocks every=200 --first-blocks 3
-found_ledger --parameter attest_every=2 --parameter fork_window=3 --parameter origin_lag_max=1000
+start_celestia
+found_harsh_ledger
 address[a]=http://127.0.0.1:$(free_port)
 (catalogue='' coordinate a --upgrade) >out 2>err
 [ $? = 1 ] && file_has "--upgrade needs the new module" err || fail "an upgrade without a module: $(tail -3 err)"
@@ -23,6 +26,9 @@ until_answers a metrics 'ability="serve_history"} 1'
 stop a
 catalogue=v2.wasm start a --upgrade --idle 100
 until_answers b schema Visited
+pass_period window a b
+ends 6 dsdn-replay --verify "$da" --genesis genesis.json --token-file token.read
+until_answers b rows/attestation root
 
 python3 "$notes/client.py" busy "${address[b]}" "${address[a]}" >client.log 2>&1 &
 pid[client]=$!

@@ -10,12 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum {
-    FUEL_LONG = 100000000,
-    FUEL_LONG_PER_ROW = 20000,
-    FUEL_HOST = 50,
-    BYTES_PER_FUEL = 8
-};
+enum { FUEL_LONG = 100000000, FUEL_LONG_PER_ROW = 20000, FUEL_HOST = 50, BYTES_PER_FUEL = 8 };
 
 bool ledger_fail(struct ledger_call *call, enum dsdn_rule_code code, const char *format, ...)
 {
