@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 enum { MISSES_MAX = 64 }; /* transactions that do not fit, after which a lane is finished */
+enum { TURN_MS_MAX = 200 };
 
 static uint64_t larger(uint64_t a, uint64_t b)
 {
@@ -108,12 +109,14 @@ static void charge_lane(struct pool_round *r, enum pool_lane lane, uint64_t work
     if (lane == POOL_LANE_NEW && r->lanes[POOL_LANE_KNOWN].cnt) r->known_lead -= (int64_t)work;
 }
 
+/* A long turn counts only in part.  On a slow machine, each batch would otherwise earn the fuel for the next,
+ * and leave no time for anything else. */
 void pool_shares_refill(struct pool_ledger *l, uint64_t now_ms)
 {
     struct pool_shares *sh = &l->shares;
     const int64_t half = (int64_t)l->policy.batch_fuel / 2;
     uint64_t passed_ms = now_ms > sh->refilled_ms ? now_ms - sh->refilled_ms : 0;
-    if (passed_ms > DSDN_POOL_REFILL_MS) passed_ms = DSDN_POOL_REFILL_MS;
+    if (passed_ms > TURN_MS_MAX) passed_ms = TURN_MS_MAX;
     sh->refilled_ms = now_ms;
     sh->other_fuel += half * (int64_t)passed_ms / DSDN_POOL_REFILL_MS;
     if (sh->other_fuel > half) sh->other_fuel = half;

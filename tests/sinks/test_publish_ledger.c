@@ -16,6 +16,7 @@ enum {
     BATCHES = 32,
     SENT_LEN = DSDN_BUNDLE_LEN + 5
 };
+enum { TURN_MS = 100 };
 
 static struct {
     struct ledger ledger;
@@ -122,6 +123,10 @@ static void apply(void)
 static const char *publish_after(uint64_t ms)
 {
     struct dsdn_pool_filled filled;
+    for (; ms > TURN_MS; ms -= TURN_MS) {
+        t.now_ms += TURN_MS;
+        follow();
+    }
     t.now_ms += ms;
     follow();
     log_must(l, dsdn_pool_fill(t.pool, l->engine, l->next.time_ms, SIZE_MAX, t.events_max, l->builder,
