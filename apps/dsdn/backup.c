@@ -398,6 +398,7 @@ static int prepare(struct backup *b, const struct options *o, struct dsdn_error 
                                  .self = b,
                                  .now_ms = on_now,
                                  .lock = on_lock};
+    v->folders.options.quiet = o->quiet;
     return backup_prepare(&b->job, error);
 }
 

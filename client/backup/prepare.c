@@ -12,18 +12,31 @@
 
 static const struct backup_plan NO_PLAN;
 
-static bool has_path_in(const struct backup_plan *plan, const char *folder)
+static void drop_planned(struct backup_job *j, const struct backup_plan *plan, const char *folder)
 {
     for (size_t i = 0; i < plan->paths.cnt; i++)
-        if (folder_path_within(plan->paths.items[i], folder)) return true;
-    return false;
+        if (folder_path_within(plan->paths.items[i], folder))
+            word_list_add(&j->dropped, "%s", plan->paths.items[i]);
 }
 
-static int end_dropped(const struct backup_job *j, struct dsdn_error *error)
+/* A path that was backed up by hand, or by a plan that has ended, goes only by its own name. */
+static void drop_unplanned(struct backup_job *j, const char *path)
+{
+    const struct backup_result *result = backup_record_find(&j->record, path);
+    if (result && strcmp(result->path, path) == 0 && !backup_paths_cover(&j->record.plan.paths, path))
+        word_list_add(&j->dropped, "%s", path);
+}
+
+static int end_dropped(struct backup_job *j, struct dsdn_error *error)
 {
     for (size_t i = 0; i < j->request->drops.cnt; i++) {
         const char *path = j->request->drops.items[i];
-        if (!has_path_in(&j->home->plan, path) && !has_path_in(&j->record.plan, path))
+        const size_t before = j->dropped.cnt;
+        drop_planned(j, &j->home->plan, path);
+        drop_planned(j, &j->record.plan, path);
+        drop_unplanned(j, path);
+        if (j->dropped.failed) return backup_no_memory(error);
+        if (j->dropped.cnt == before)
             return dsdn_fail(error, DSDN_E_USAGE,
                              "%.200s is not a path of the plan; --exclude leaves out a part of one", path);
         word_list_add(&j->home->ended, "%s", path);
@@ -40,6 +53,19 @@ static void warn_of_weakening(const struct backup_job *j, const struct backup_pl
         folder_warn(j->f, j->top->name, "from now on, its backups are kept for a shorter time");
 }
 
+/* A command that names the paths looks like the whole plan. */
+static void warn_of_inherited(const struct backup_job *j)
+{
+    static const char advice[] = "although this command does not name it; --no-exclude ends that";
+    const struct backup_plan *named = &j->request->named, *run = &j->run;
+    if (!named->paths.cnt) return;
+    for (size_t i = 0; !named->excludes.cnt && i < run->excludes.cnt; i++)
+        folder_warn(j->f, run->excludes.items[i], "the plan still excludes it, %s", advice);
+    if ((run->list_file || run->list_text) && !named->list_file && !named->list_text)
+        folder_warn(j->f, run->list_file ? run->list_file : "--exclude-from",
+                    "the plan still has its patterns, %s", advice);
+}
+
 /* A home without a plan, as on a server that was set up again, continues that of the bucket.  Its other paths
  * may be another machine's, so they need not be named. */
 static int edit_plan(struct backup_job *j, struct dsdn_error *error)
@@ -53,6 +79,8 @@ static int edit_plan(struct backup_job *j, struct dsdn_error *error)
     if (!rc) rc = backup_plan_edit(&old, j->request, &j->run, error);
     if (!rc) rc = backup_plan_check_nightly(&j->run, error);
     if (!rc) warn_of_weakening(j, &old);
+    if (!rc) warn_of_inherited(j);
+    j->run.newest_only = old.newest_only || !old.paths.cnt;
     backup_plan_free(&published);
     return rc;
 }
@@ -121,6 +149,7 @@ int backup_prepare(struct backup_job *j, struct dsdn_error *error)
 void backup_job_free(struct backup_job *j)
 {
     if (*j->list_path) close(j->list_fd);
+    word_list_free(&j->dropped);
     backup_plan_free(&j->run);
     backup_record_free(&j->record);
 }

@@ -21,6 +21,7 @@ static const uint8_t KEY
 void backup_result_free(struct backup_result *result)
 {
     free(result->path);
+    free(result->disk);
     free(result->tree);
     free(result->databases);
     word_list_free(&result->gaps);
@@ -92,20 +93,14 @@ struct field {
 #define OF_RECORD(member) offsetof(struct backup_record, member)
 #define OF_RESULT(member) offsetof(struct backup_result, member)
 
-static const struct field RECORD_FIELDS[] = {{"path", LIST, OF_RECORD(plan.paths)},
-                                             {"exclude", LIST, OF_RECORD(plan.excludes)},
-                                             {"list-file", TEXT, OF_RECORD(plan.list_file)},
-                                             {"list-text", TEXT, OF_RECORD(plan.list_text)},
-                                             {"lock-s", NUMBER, OF_RECORD(plan.lock_s)},
-                                             {"keep-ms", NUMBER, OF_RECORD(plan.keep_ms)},
-                                             {"days", NUMBER, OF_RECORD(plan.days)},
-                                             {"space", NUMBER, OF_RECORD(plan.space)},
-                                             {"with-restic", FLAG, OF_RECORD(plan.restic)},
-                                             {"newest-only", FLAG, OF_RECORD(plan.newest_only)},
-                                             {"snapshot", TEXT, OF_RECORD(snapshot)},
-                                             {"expects-lock", FLAG, OF_RECORD(expects_lock)},
-                                             {"repository", FLAG, OF_RECORD(restic)},
-                                             {.name = NULL}};
+static const struct field RECORD_FIELDS[] = {
+    {"path", LIST, OF_RECORD(plan.paths)},          {"exclude", LIST, OF_RECORD(plan.excludes)},
+    {"list-file", TEXT, OF_RECORD(plan.list_file)}, {"list-text", TEXT, OF_RECORD(plan.list_text)},
+    {"lock-s", NUMBER, OF_RECORD(plan.lock_s)},     {"keep-ms", NUMBER, OF_RECORD(plan.keep_ms)},
+    {"days", NUMBER, OF_RECORD(plan.days)},         {"space", NUMBER, OF_RECORD(plan.space)},
+    {"with-restic", FLAG, OF_RECORD(plan.restic)},  {"newest-only", FLAG, OF_RECORD(plan.newest_only)},
+    {"snapshot", TEXT, OF_RECORD(snapshot)},        {"expects-lock", FLAG, OF_RECORD(expects_lock)},
+    {"repository", FLAG, OF_RECORD(restic)},        {.name = NULL}};
 
 /* The first begins a result. */
 static const struct field RESULT_FIELDS[] = {{"result", TEXT, OF_RESULT(path)},
@@ -119,6 +114,7 @@ static const struct field RESULT_FIELDS[] = {{"result", TEXT, OF_RESULT(path)},
                                              {"files", NUMBER, OF_RESULT(files)},
                                              {"bytes", NUMBER, OF_RESULT(bytes)},
                                              {"identity", NUMBER, OF_RESULT(identity)},
+                                             {"disk", TEXT, OF_RESULT(disk)},
                                              {"mount", LIST, OF_RESULT(mounts)},
                                              {"left-out", LIST, OF_RESULT(left_out)},
                                              {"told", LIST, OF_RESULT(told)},

@@ -17,22 +17,24 @@ struct backup_result {
     uint64_t time_ms;
     uint64_t digest; /* of its entries (stock.h) */
     uint64_t gap_cnt;
-    struct word_list gaps;  /* for the first of them, the path and then the reason */
-    bool altered;           /* its entries are no longer what a run of the plan has left */
+    struct word_list gaps; /* for the first of them, the path and then the reason */
+    bool altered;          /* its entries are no longer what a run of the plan has left */
 
-    /* What the scan of the path has found (source.h).  Release 0.3.0 did not record it. */
+    /* What the scan of the path has found (scan.h).  Release 0.3.0 did not record it. */
     bool has_survey;
     bool forced;               /* --force has overridden a guard */
     uint64_t files, bytes;     /* of regular files */
     uint64_t identity;         /* folder_tree_identity */
+    char *disk;                /* the mount point that it is on; NULL for a file */
     struct word_list mounts;   /* the mount points in it that have files */
     struct word_list left_out; /* folders whose content is not stored, although no pattern excludes it */
-    struct word_list told;     /* hashes of the warnings that need no repeating (omissions.h) */
+    struct word_list told;     /* hashes of the warnings that need no repeating (omissions.c) */
 
     /* For restic. */
     bool has_files;
     char *tree, *databases; /* IDs of its snapshots, or NULL */
-    struct word_list kept;  /* for each part that keeps its last copy: its path, `tree`, and `databases` or "" */
+    struct word_list
+        kept; /* for each part that keeps its last copy: its path, `tree`, and `databases` or "" */
 };
 
 /* It owns its strings, and starts zeroed. */

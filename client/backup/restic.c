@@ -86,10 +86,19 @@ static int fund_ahead(struct restic *r, uint64_t received, struct dsdn_error *er
     return host->fund(host->self, step, 1, bucket_settings(r->top->bucket), error);
 }
 
+static int drain(struct restic *r, struct dsdn_error *error)
+{
+    int rc = r->drain.take(r->drain.self, &r->output, error);
+    r->undrained_len = r->output.len;
+    return rc;
+}
+
+/* A turn may pause, so it comes only when no output is waiting. */
 static int serve(void *self, pid_t pid, struct dsdn_error *error)
 {
     struct restic *r = self;
     uint64_t received = 0;
+    if (r->drain.take && r->output.len > r->undrained_len) return drain(r, error);
     int rc = r->host->turn(r->host->self, &received, error);
     if (!rc && r->writes) rc = fund_ahead(r, received, error);
     (void)pid;
@@ -113,6 +122,7 @@ int restic_run(struct restic *r, const char *folder, const char *const *argument
     word_list_extend(&words, (const char *[]){"restic", "--quiet", NULL});
     if (!r->writes) word_list_extend(&words, (const char *[]){"--no-lock", "--no-cache", NULL});
     word_list_extend(&words, arguments);
+    r->undrained_len = 0;
     dsdn_text_clear(&r->output);
     dsdn_text_clear(&r->messages);
     const struct subprocess tool = {.arguments = (const char *const *)words.items,

@@ -21,6 +21,15 @@ struct restic_host {
     void (*close)(void *self);
 };
 
+struct backup_scan;
+struct folder_items;
+
+/* Takes long output while restic runs, and removes what it has used.  An error ends restic. */
+struct restic_drain {
+    void *self;
+    int (*take)(void *self, struct dsdn_text *output, struct dsdn_error *error);
+};
+
 /* The caller sets the first group and zeroes the rest. */
 struct restic {
     const struct restic_host *host;
@@ -34,6 +43,8 @@ struct restic {
     char dir[PATH_MAX / 2];            /* in the home, for the cache and for temporary files */
     struct dsdn_text output, messages; /* of the last command */
     int status;                        /* likewise */
+    struct restic_drain drain;         /* may be zero */
+    size_t undrained_len;
 };
 
 /* ---- restic.c ---- */
@@ -59,18 +70,61 @@ int restic_check_empty(struct folders *f, const struct folder_place *top, struct
 int restic_begin(struct restic *r, const struct folder_bucket *bucket, struct backup_record *record,
                  struct dsdn_error *error);
 
+/* ---- restic_parts.c ---- */
+
+/* A path, and the snapshots that it comes from.  It borrows its strings. */
+struct restic_part {
+    const char *path, *tree, *databases;
+    bool is_whole; /* they have nothing outside the path */
+    bool exists;   /* after restic_list_parts; false: they do not have it */
+};
+
+/* Of two that overlap, the inner one comes later, and counts. */
+struct restic_parts {
+    struct restic_part *items; /* for free(), also after a failure */
+    size_t cnt;
+};
+
+int restic_parts(const struct backup_record *record, const char *path, struct restic_parts *parts,
+                 struct dsdn_error *error);
+/* Makes a new result refer to what the record has of a path. */
+int restic_keep_last_copy(const struct backup_record *record, const char *path, struct backup_result *result,
+                          struct dsdn_error *error);
+
+/* These two add what a restore of the path gives, sorted, with names below it.  A file has the name "". After
+ * IO, the list has what could be read. */
+int restic_list(struct restic *r, const struct backup_record *record, const char *path,
+                struct folder_items *list, struct dsdn_error *error);
+int restic_list_parts(struct restic *r, const struct restic_parts *parts, const char *path,
+                      struct folder_items *list, struct dsdn_error *error);
+
+#define RESTIC_REPLACEMENT "\xef\xbf\xbd" /* stands in restic's JSON for each byte that is not UTF-8 */
+enum { RESTIC_NAME_CAP = 3 * PATH_MAX };
+/* A local name as such a list has it. */
+const char *restic_listed_name(const char *name, char listed[RESTIC_NAME_CAP]);
+
 /* ---- restic_backup.c ---- */
 
-/* Stores result->path, and reports failures as folder_back_up does.  `earlier` covers that path, or is NULL.
- */
-int restic_back_up(struct restic *r, const struct backup_result *earlier, struct backup_result *result,
-                   struct dsdn_error *error);
-/* Removes the old snapshots of the plan's paths.  If restic fails, that is a warning. */
-int restic_forget(struct restic *r, const struct backup_plan *plan, struct dsdn_error *error);
+/* Stores what the scan has listed, and sets the snapshots of its result. */
+int restic_back_up(struct backup_scan *scan, struct dsdn_error *error);
+
+/* ---- restic_forget.c ---- */
+
+#define RESTIC_FILES     "files"
+#define RESTIC_DATABASES "databases"
+enum { RESTIC_TAG_CAP = 48 };
+
+/* A tag has a hash of the path, because it may not hold every character.  `kind` is one of the two above. */
+const char *restic_tag_option(const char *path, const char *kind, char option[RESTIC_TAG_CAP]);
+/* If restic fails, that is a warning. */
+int restic_forget(struct restic *r, const struct backup_record *record, const struct backup_plan *run,
+                  const struct word_list *dropped, struct dsdn_error *error);
 
 /* ---- restic_restore.c ---- */
 
-int restic_restore(struct restic *r, const struct backup_record *record, const char *target,
+/* Gives `target` the content of the folder `path`.  NOT_FOUND: the backup does not have it.  USAGE: it is a
+ * file. */
+int restic_restore(struct restic *r, const struct backup_record *record, const char *path, const char *target,
                    struct dsdn_error *error);
 
 #endif

@@ -1,70 +1,41 @@
 /* restic_backup.c: stores one path with restic.
  *
- * Our own scan comes first.  It tells restic the names to leave out, so patterns mean the same in both modes,
- * and it finds the databases.  One that was in use or has changed by the time restic is done is then copied
+ * restic is told the names that our scan has left out, so patterns mean the same in both modes.
+ * A database that was in use or has changed by the time restic is done is then copied
  * by SQLite. */
-#include "client/backup/restic.h"
+#include "client/backup/scan.h"
 
 #include "client/backup/sqlite.h"
 #include "client/folders/database.h"
-#include "log/hash.h"
 #include "log/store/remove_tree.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/param.h>
 #include <unistd.h>
 
-enum {
-    SOME_FILES_FAILED = 3 /* restic's status */,
-    PAGE_MIN = 512 /* of SQLite */,
-    TAG_CAP = 48,
-    HOUR_MS = 3600000
-};
+enum { SOME_FILES_FAILED = 3 /* restic's status */, PAGE_MIN = 512 /* of SQLite */ };
 
-struct source {
-    struct restic *restic;
-    struct folders *f;
-    const char *path;
-    char prefix[PATH_MAX + 1]; /* of its items' names */
-    struct folder_tree tree;
-    struct folder_items items, unlisted; /* a database is marked with FOLDER_TODO_COPY */
-    char excluded[PATH_MAX], copies[PATH_MAX];
-};
-
-/* ---- the scan ---- */
-
-static int scan(struct source *s, struct dsdn_error *error)
+static const char *own_file(const struct backup_scan *s, const char *name, char path[PATH_MAX])
 {
-    const struct folder_source source = {s->path, "", -1};
-    struct stat st;
-    if (lstat(s->path, &st) != 0) return dsdn_fail_errno(error, errno, "opening it");
-    if (!S_ISDIR(st.st_mode) && !S_ISREG(st.st_mode))
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "it is neither a file nor a folder; if it has become a link, name its target");
-    s->tree.is_file = S_ISREG(st.st_mode);
-    (void)snprintf(s->prefix, sizeof s->prefix, "%s%s", s->path, s->tree.is_file || !s->path[1] ? "" : "/");
-    if (s->tree.is_file)
-        return folder_items_add(&s->items, folder_item_of_stat(s->f, &s->tree, "", &st), error);
-    s->items.unlisted = &s->unlisted;
-    int rc = folder_exclusions_open(s->f, (struct folder_scope){.local = &source, .local_cnt = 1}, error);
-    if (!rc) rc = folder_scan(s->f, &s->tree, "", NULL, &s->items, error);
-    if (!rc) rc = folder_exclusions_check(s->f, error);
-    folder_exclusions_close(s->f);
+    (void)snprintf(path, PATH_MAX, "%s/%s", s->restic->dir, name);
+    return path;
+}
+
+/* Frees the text. */
+static int save(const char *path, struct dsdn_text *t, struct dsdn_error *error)
+{
+    int rc = dsdn_text_status(t, error);
+    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, t->bytes, t->len, error);
+    dsdn_text_free(t);
     return rc;
 }
 
-static bool has_files(const struct source *s)
-{
-    for (size_t i = 0; i < s->items.cnt; i++)
-        if (!S_ISDIR(s->items.items[i].file.mode)) return true;
-    return false;
-}
+/* ---- what restic reads ---- */
 
-static int find_databases(struct source *s, struct dsdn_error *error)
+/* They are marked with FOLDER_TODO_COPY. */
+static int find_databases(struct backup_scan *s, struct dsdn_error *error)
 {
     int rc = DSDN_OK, fd;
     for (size_t i = 0; i < s->items.cnt && !rc; i++) {
@@ -80,7 +51,8 @@ static int find_databases(struct source *s, struct dsdn_error *error)
     return rc;
 }
 
-static void put_excluded(const struct source *s, struct dsdn_text *t, const char *name, const char *wildcard)
+static void put_excluded(const struct backup_scan *s, struct dsdn_text *t, const char *name,
+                         const char *wildcard)
 {
     restic_put_literal(t, s->prefix, true);
     restic_put_literal(t, name, true);
@@ -88,7 +60,7 @@ static void put_excluded(const struct source *s, struct dsdn_text *t, const char
 }
 
 /* The scan lists a folder just before its content, and a file system in memory as empty. */
-static int write_excluded(const struct source *s, struct dsdn_error *error)
+static int write_excluded(const struct backup_scan *s, const char *file, struct dsdn_error *error)
 {
     struct dsdn_text t;
     dsdn_text_init(&t, PTRDIFF_MAX, 0);
@@ -99,10 +71,27 @@ static int write_excluded(const struct source *s, struct dsdn_error *error)
         const char *name = item->file.name, *next = i + 1 < s->items.cnt ? item[1].file.name : "";
         if (item->is_mount && strncmp(next, name, strlen(name)) != 0) put_excluded(s, &t, name, "*");
     }
-    int rc = dsdn_text_status(&t, error);
-    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, s->excluded, t.bytes, t.len, error);
-    dsdn_text_free(&t);
-    return rc;
+    return save(file, &t, error);
+}
+
+/* Of a path that has become a link, restic would store only that.  It does follow a link above what it is
+ * given. */
+static int write_targets(const struct backup_scan *s, const char *file, struct dsdn_error *error)
+{
+    char path[BACKUP_PATH_CAP];
+    struct dsdn_text t;
+    struct stat st;
+    bool is_link = lstat(s->result->path, &st) == 0 && S_ISLNK(st.st_mode);
+    if (is_link && (s->tree.is_file || !s->items.cnt))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "it has become a link that restic cannot follow; name its target");
+    dsdn_text_init(&t, PTRDIFF_MAX, 0);
+    if (!is_link) dsdn_text_put(&t, s->result->path, strlen(s->result->path) + 1);
+    for (size_t i = 0; is_link && i < s->items.cnt; i++) {
+        backup_scan_absolute(s, s->items.items[i].file.name, path);
+        if (!strchr(path + strlen(s->prefix), '/')) dsdn_text_put(&t, path, strlen(path) + 1);
+    }
+    return save(file, &t, error);
 }
 
 /* ---- restic backup ---- */
@@ -122,7 +111,7 @@ static json_t *next_message(const char **text, const char *type)
 }
 
 /* A file that has vanished meanwhile is no gap. */
-static void report_unread(const struct source *s)
+static void report_unread(const struct backup_scan *s)
 {
     const char *text = s->restic->messages.len ? s->restic->messages.bytes : NULL;
     bool is_explained = false;
@@ -131,14 +120,16 @@ static void report_unread(const struct source *s)
         struct stat st;
         if (!name) continue;
         is_explained = true;
-        bool is_exact = *name == '/' && !strstr(name, "\xef\xbf\xbd"); /* JSON has replaced no byte */
-        if (is_exact && strcmp(name, s->path) != 0 && lstat(name, &st) != 0 && errno == ENOENT)
-            folder_warn(s->f, name, "left out, because it has vanished");
-        else
+        bool is_exact = *name == '/' && !strstr(name, RESTIC_REPLACEMENT);
+        bool has_vanished =
+            is_exact && strcmp(name, s->result->path) != 0 && lstat(name, &st) != 0 && errno == ENOENT;
+        if (!has_vanished)
             folder_report(s->f, FOLDER_FAILED, name, "restic cannot read it", 0);
+        else if (!s->f->options.quiet)
+            folder_warn(s->f, name, "left out, because it has vanished");
     }
     if (!is_explained || s->restic->messages.failed)
-        folder_report(s->f, FOLDER_FAILED, s->path, "restic cannot read some of its files", 0);
+        folder_report(s->f, FOLDER_FAILED, s->result->path, "restic cannot read some of its files", 0);
 }
 
 static uint64_t count_of(const json_t *summary, const char *name)
@@ -158,23 +149,25 @@ static int take_summary(const struct restic *r, char **id, struct dsdn_error *er
     return *id ? DSDN_OK : dsdn_fail(error, DSDN_E_IO, "restic has not named its snapshot");
 }
 
-/* Snapshots are told apart by tags, because a tag may not hold every path, and the host's name may change. */
-static const char *tag_of(const char *path, const char *kind, char tag[TAG_CAP])
+/* Without a parent, all files are read. */
+static int store_tree(const struct backup_scan *s, char **id, struct dsdn_error *error)
 {
-    uint8_t hash[32];
-    dsdn_sha256(path, strlen(path), hash);
-    (void)snprintf(tag, TAG_CAP, "--tag=%s-%016" PRIx64, kind, dsdn_load64(hash));
-    return tag;
-}
-
-/* parent NULL: all files are read. */
-static int store_tree(const struct source *s, const char *parent, char **id, struct dsdn_error *error)
-{
-    char tag[TAG_CAP];
-    const char *arguments[] = {"backup",    "--json", tag_of(s->path, "files", tag),   "--exclude-file",
-                               s->excluded, s->path,  parent ? "--parent" : "--force", parent,
+    char tag[RESTIC_TAG_CAP], excluded[PATH_MAX], targets[PATH_MAX];
+    const char *parent = s->earlier->altered || s->earlier->gap_cnt ? NULL : s->earlier->tree;
+    const char *arguments[] = {"backup",
+                               "--json",
+                               restic_tag_option(s->result->path, RESTIC_FILES, tag),
+                               "--exclude-file",
+                               excluded,
+                               "--files-from-raw",
+                               targets,
+                               parent ? "--parent" : "--force",
+                               parent,
                                NULL};
-    int rc = restic_run(s->restic, "/", arguments, error);
+    int rc = write_excluded(s, own_file(s, "excluded", excluded), error);
+    if (!rc) rc = write_targets(s, own_file(s, "targets", targets), error);
+    if (rc) return rc;
+    rc = restic_run(s->restic, "/", arguments, error);
     if (rc && (s->f->stopped || s->restic->status != SOME_FILES_FAILED)) return rc;
     if (rc) report_unread(s);
     return take_summary(s->restic, id, error);
@@ -182,20 +175,20 @@ static int store_tree(const struct source *s, const char *parent, char **id, str
 
 /* ---- databases ---- */
 
-static int copy_database(const struct source *s, int fd, const char *path, struct dsdn_error *error)
+static int copy_database(const struct backup_scan *s, int fd, const char *path, struct dsdn_error *error)
 {
-    struct folder_tree copies = {.path = s->copies, .fd = -1};
-    char target[3 * PATH_MAX];
+    char dir[PATH_MAX], target[3 * PATH_MAX];
+    struct folder_tree copies = {.path = own_file(s, RESTIC_DATABASES, dir), .fd = -1};
     const char *leaf;
     if (strlen(path) > BUCKET_KEY_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "the database's path is too long for a copy");
-    (void)snprintf(target, sizeof target, "%s%s", s->copies, path);
+    (void)snprintf(target, sizeof target, "%s%s", dir, path);
     int rc = folder_tree_enter(&copies, path + 1, true, &leaf, error);
     folder_tree_close(&copies);
     return rc ? rc : backup_sqlite_copy_to(fd, target, error);
 }
 
-static bool copy_if_busy(struct source *s, const struct folder_item *item)
+static bool copy_if_busy(struct backup_scan *s, const struct folder_item *item)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     char path[2 * PATH_MAX];
@@ -211,27 +204,28 @@ static bool copy_if_busy(struct source *s, const struct folder_item *item)
     return is_busy && !rc;
 }
 
-static int store_databases(struct source *s, char **id, struct dsdn_error *error)
+static int store_databases(struct backup_scan *s, char **id, struct dsdn_error *error)
 {
-    char tag[TAG_CAP];
-    const char *arguments[] = {"backup", "--json", "--force", tag_of(s->path, "databases", tag), ".", NULL};
+    char tag[RESTIC_TAG_CAP], dir[PATH_MAX];
+    const char *arguments[] = {
+        "backup", "--json", "--force", restic_tag_option(s->result->path, RESTIC_DATABASES, tag), ".", NULL};
     bool has_copies = false;
-    int rc = dsdn_remove_tree(s->copies, error);
-    if (!rc && mkdir(s->copies, 0700) != 0) rc = dsdn_fail_errno(error, errno, "creating %.200s", s->copies);
+    int rc = dsdn_remove_tree(own_file(s, RESTIC_DATABASES, dir), error);
+    if (!rc && mkdir(dir, 0700) != 0) rc = dsdn_fail_errno(error, errno, "creating %.200s", dir);
     for (size_t i = 0; i < s->items.cnt && !rc; i++) {
         if (!s->items.items[i].todo) continue;
         has_copies |= copy_if_busy(s, &s->items.items[i]);
         rc = folder_turn(s->f, error);
     }
-    if (!rc && has_copies) rc = restic_run(s->restic, s->copies, arguments, error);
+    if (!rc && has_copies) rc = restic_run(s->restic, dir, arguments, error);
     if (!rc && has_copies) rc = take_summary(s->restic, id, error);
-    (void)dsdn_remove_tree(s->copies, NULL); /* otherwise the next backup does */
+    (void)dsdn_remove_tree(dir, NULL); /* otherwise the next backup does */
     return rc;
 }
 
 /* ---- one path ---- */
 
-static void rehearse(const struct source *s)
+static void rehearse(const struct backup_scan *s)
 {
     char path[2 * PATH_MAX];
     for (size_t i = 0; i < s->items.cnt; i++) {
@@ -240,67 +234,15 @@ static void rehearse(const struct source *s)
     }
 }
 
-static int store(struct source *s, const struct backup_result *earlier, struct backup_result *result,
-                 struct dsdn_error *error)
+int restic_back_up(struct backup_scan *s, struct dsdn_error *error)
 {
-    int rc = scan(s, error);
-    if (rc) return rc;
-    result->has_files = has_files(s);
-    if (earlier->has_files && !result->has_files && !s->f->options.force)
-        return dsdn_fail(
-            error, DSDN_E_USAGE,
-            "all its files are gone, so the backup keeps them; if that is meant, use --force once");
     if (s->f->options.dry_run) {
         rehearse(s);
         return DSDN_OK;
     }
-    rc = find_databases(s, error);
-    if (!rc) rc = write_excluded(s, error);
-    if (!rc)
-        rc = store_tree(s, earlier->altered || earlier->gap_cnt ? NULL : earlier->tree, &result->tree, error);
-    return rc ? rc : store_databases(s, &result->databases, error);
-}
-
-static void keep_last_copy(const struct backup_result *earlier, struct backup_result *result)
-{
-    result->tree = earlier->tree ? strdup(earlier->tree) : NULL;
-    result->databases = earlier->databases ? strdup(earlier->databases) : NULL;
-    result->has_files = earlier->has_files;
-}
-
-int restic_back_up(struct restic *r, const struct backup_result *earlier, struct backup_result *result,
-                   struct dsdn_error *error)
-{
-    static const struct backup_result none;
-    struct source s = {.restic = r, .f = r->f, .path = result->path};
-    if (!earlier || strcmp(earlier->path, result->path) != 0) earlier = &none;
-    (void)snprintf(s.excluded, sizeof s.excluded, "%s/excluded", r->dir);
-    (void)snprintf(s.copies, sizeof s.copies, "%s/databases", r->dir);
-    folder_tree_init(&s.tree, r->f, s.path);
-    int rc = store(&s, earlier, result, error);
-    folder_tree_close(&s.tree);
-    folder_items_free(&s.items);
-    folder_items_free(&s.unlisted);
-    if (!result->tree) keep_last_copy(earlier, result);
-    return folder_excuse(r->f, s.path, rc, error);
-}
-
-/* Packs are written again only if much of the repository is unused, since the old ones stay locked. */
-int restic_forget(struct restic *r, const struct backup_plan *plan, struct dsdn_error *error)
-{
-    struct word_list words = {0};
-    char tag[TAG_CAP];
-    word_list_extend(&words,
-                     (const char *[]){"forget", "--group-by=tags", "--prune", "--max-unused=25%", NULL});
-    word_list_add(&words, "--keep-within=%" PRIu64 "h", MAX(plan->keep_ms, BACKUP_OVERDUE_MS) / HOUR_MS);
-    for (size_t i = 0; i < plan->paths.cnt; i++) {
-        word_list_add(&words, "%s", tag_of(plan->paths.items[i], "files", tag));
-        word_list_add(&words, "%s", tag_of(plan->paths.items[i], "databases", tag));
-    }
-    int rc =
-        words.failed ? backup_no_memory(error) : restic_run(r, "/", (const char *const *)words.items, error);
-    word_list_free(&words);
-    if (!rc || r->f->stopped) return rc;
-    folder_warn(r->f, r->top->name, "old data stays in the repository: %s", error->message);
-    return DSDN_OK;
+    int rc = find_databases(s, error);
+    if (!rc) rc = store_tree(s, &s->result->tree, error);
+    for (size_t i = 0; i < s->held.cnt && !rc; i++)
+        rc = restic_keep_last_copy(s->record, s->held.items[i], s->result, error);
+    return rc ? rc : store_databases(s, &s->result->databases, error);
 }

@@ -92,7 +92,15 @@ static int start_anew(struct restic *r, struct backup_record *record, struct dsd
     if (record->result_cnt)
         folder_warn(r->f, r->top->name,
                     "the repository has lost its key or configuration, so a new one begins");
-    while (record->result_cnt) backup_record_remove(record, record->result_cnt - 1);
+    for (size_t i = record->result_cnt; i--;) {
+        struct backup_result *result = &record->results[i];
+        free(result->tree);
+        free(result->databases);
+        result->tree = result->databases = NULL;
+        word_list_free(&result->kept);
+        result->altered = true; /* the guard still needs its mounts */
+        if (!backup_paths_cover(&record->plan.paths, result->path)) backup_record_remove(record, i);
+    }
     record->restic = true;
     int rc = backup_record_write(r->f, r->top->bucket, record, error);
     if (!rc) rc = folder_list(r->f, r->top, true, remove_file, r, error);

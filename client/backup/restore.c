@@ -146,14 +146,15 @@ static int restore_files(const struct restoring *r, const char *target, struct d
 
 static int restore_with_restic(const struct restoring *r, const char *target, struct dsdn_error *error)
 {
-    const struct folder_options *o = &r->f->options;
+    struct folder_options *o = &r->f->options;
     struct restic restic = {.host = r->source->restic, .f = r->f, .top = r->source->state};
-    if (r->wanted[1] || o->deletes || o->dry_run || o->exclude_cnt || o->exclude_from)
+    if (o->deletes || o->dry_run || o->exclude_cnt || o->exclude_from)
         return dsdn_fail(
             error, DSDN_E_USAGE,
-            "a backup by restic is restored whole, without --delete, --dry-run or patterns; for more, use restic itself with --serve");
+            "a backup by restic is restored without --delete, --dry-run or patterns; for more, use restic itself with --serve");
+    o->replaces = true;
     int rc = restic_check_installed(restic.host, error);
-    if (!rc) rc = restic_restore(&restic, &r->record, target, error);
+    if (!rc) rc = restic_restore(&restic, &r->record, r->wanted, target, error);
     restic_close(&restic);
     return rc;
 }

@@ -5,6 +5,7 @@
  * it. */
 #include "client/backup/run.h"
 
+#include "client/backup/scan.h"
 #include "client/backup/snapshots.h"
 #include "client/backup/spares.h"
 #include "client/backup/stock.h"
@@ -24,6 +25,7 @@ struct running {
     struct folder_bucket bucket; /* the job's, with the name of the spare if it uses one */
     struct backup_result result; /* of the path that is being stored */
     size_t gap_bytes;
+    struct word_list real_paths;
     struct restic restic;
 };
 
@@ -126,6 +128,57 @@ static bool touches(const struct word_list *paths, const char *path)
     return false;
 }
 
+static int store_scanned(struct running *r, struct backup_scan *scan, struct dsdn_error *error)
+{
+    *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    int rc = backup_scan_path(scan, error);
+    if (!rc) rc = backup_guard(scan, error);
+    if (!rc) rc = backup_name_omissions(scan, error);
+    if (rc) return rc;
+    rc = scan->restic ? restic_back_up(scan, error)
+                      : folder_back_up(scan->f, &scan->tree, &scan->items, &r->bucket, error);
+    if (!rc) backup_guard_after(scan);
+    return rc;
+}
+
+/* The failure becomes a gap, unless it would hit the other paths too. */
+static int keep_last_copy(const struct backup_scan *scan, int rc, struct dsdn_error *error)
+{
+    struct backup_result *result = scan->result;
+    if (scan->f->stopped || rc == DSDN_E_LOCKED || rc == DSDN_E_INTERRUPTED || rc == DSDN_E_NO_MEMORY)
+        return rc;
+    folder_report(scan->f, FOLDER_FAILED, *error->file ? error->file : result->path, error->message, 0);
+    if (result->tree) return DSDN_OK;
+    rc = backup_guard_keep_earlier(scan, error);
+    return rc || !scan->restic ? rc : restic_keep_last_copy(scan->record, result->path, result, error);
+}
+
+/* A night, and a quiet backup that another scheduler runs, report only what is new. */
+static bool repeats_warnings(const struct backup_job *j)
+{
+    const struct folder_options *o = &j->f->options;
+    return o->dry_run || j->kind == BACKUP_EDIT || (j->kind == BACKUP_ONCE && !o->quiet);
+}
+
+static int scan_and_store(struct running *r, struct dsdn_error *error)
+{
+    const struct backup_job *j = r->job;
+    struct backup_scan scan = {.f = j->f,
+                               .top = j->top,
+                               .restic = j->run.restic ? &r->restic : NULL,
+                               .record = &j->record,
+                               .result = &r->result,
+                               .real_paths = &r->real_paths,
+                               .repeats_warnings = repeats_warnings(j)};
+    int rc = store_scanned(r, &scan, error);
+    if (rc)
+        rc = keep_last_copy(&scan, rc, error);
+    else if (!j->run.restic)
+        rc = folder_finish(j->f, error);
+    backup_scan_free(&scan);
+    return rc;
+}
+
 static int store_path(struct running *r, const char *path, struct dsdn_error *error)
 {
     struct backup_job *j = r->job;
@@ -136,8 +189,7 @@ static int store_path(struct running *r, const char *path, struct dsdn_error *er
         touches(&record->plan.paths, path) && backup_plan_excludes_more(&j->run, &record->plan);
     r->gap_bytes = count_gap_bytes(record, path);
     j->f->witness = (struct folder_witness){.self = r, .failed = note_gap};
-    int rc = j->run.restic ? restic_back_up(&r->restic, backup_record_find(record, path), &r->result, error)
-                           : folder_back_up(j->f, path, &r->bucket, error);
+    int rc = scan_and_store(r, error);
     j->f->witness = (struct folder_witness){0};
     if (rc) return rc;
     for (size_t i = record->result_cnt; i--;)
@@ -145,13 +197,24 @@ static int store_path(struct running *r, const char *path, struct dsdn_error *er
     return backup_record_add(record, &r->result, error);
 }
 
+static void add_real_paths(struct word_list *to, const struct word_list *paths)
+{
+    char real[PATH_MAX];
+    for (size_t i = 0; i < paths->cnt; i++)
+        if (realpath(paths->items[i], real)) word_list_add(to, "%s", real);
+}
+
 static int store_paths(struct running *r, struct dsdn_error *error)
 {
     struct backup_job *j = r->job;
     bool serves = j->run.restic && !j->f->options.dry_run;
+    add_real_paths(&r->real_paths, &j->run.paths);
+    add_real_paths(&r->real_paths, &j->record.plan.paths);
     int rc = serves ? restic_begin(&r->restic, &r->bucket, &j->record, error) : DSDN_OK;
     for (size_t i = 0; i < j->run.paths.cnt && !rc; i++) rc = store_path(r, j->run.paths.items[i], error);
-    if (!rc && serves) rc = restic_forget(&r->restic, &j->run, error);
+    if (!rc) rc = backup_remove_dropped(j, error);
+    if (!rc && serves) rc = restic_forget(&r->restic, &j->record, &j->run, &j->dropped, error);
+    word_list_free(&r->real_paths);
     restic_close(&r->restic);
     backup_result_free(&r->result);
     return rc || !serves ? rc : folder_finish(j->f, error);
@@ -169,9 +232,8 @@ static bool is_obsolete(const struct backup_job *j, const struct backup_result *
 {
     if (touches(&j->record.plan.paths, result->path) || backup_paths_cover(&j->run.paths, result->path))
         return false;
-    if (j->record.result_cnt > BACKUP_RESULTS_MAX || backup_paths_cover(&j->request->drops, result->path))
-        return true;
-    if (j->run.restic) return !result->tree && !is_recent(result, now_ms);
+    if (j->record.result_cnt > BACKUP_RESULTS_MAX) return true;
+    if (j->run.restic) return !result->tree && !result->kept.cnt && !is_recent(result, now_ms);
     return result->altered || (!result->digest && !is_recent(result, now_ms));
 }
 

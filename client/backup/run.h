@@ -34,6 +34,7 @@ struct backup_job {
 
     struct backup_plan run;      /* what this backup does */
     struct backup_record record; /* with the plan that it publishes */
+    struct word_list dropped;    /* the paths of plans and results that --drop has named */
     int list_fd;                 /* holds patterns that have no file, if list_path is set */
     char list_path[32];
     char snapshot[BUCKET_SNAPSHOT_NAME_MAX + 1]; /* "": none was taken */
@@ -45,5 +46,8 @@ struct backup_job {
 int backup_prepare(struct backup_job *job, struct dsdn_error *error);
 int backup_run(struct backup_job *job, struct dsdn_error *error);
 void backup_job_free(struct backup_job *job);
+
+/* For backup_run.  With restic it changes only the record, which restic_forget follows. */
+int backup_remove_dropped(struct backup_job *job, struct dsdn_error *error);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/auxv.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -80,11 +81,17 @@ static int save(const char *path, struct dsdn_text *text, struct dsdn_error *err
     return rc;
 }
 
-static void put_word(struct dsdn_text *t, const char *word)
+static void put_quoted(struct dsdn_text *t, const char *word)
 {
-    dsdn_text_format(t, " '");
+    dsdn_text_format(t, "'");
     for (; *word; word++) dsdn_text_put(t, *word == '\'' ? "'\\''" : word, *word == '\'' ? 4 : 1);
     dsdn_text_format(t, "'");
+}
+
+static void put_word(struct dsdn_text *t, const char *word)
+{
+    dsdn_text_format(t, " ");
+    put_quoted(t, word);
 }
 
 static bool is_setting(const char *variable)
@@ -96,13 +103,51 @@ static bool is_setting(const char *variable)
     return false;
 }
 
+/* It resolves no link, because an upgrade may point that elsewhere. */
+static bool make_absolute(const char *path, size_t len, char absolute[PATH_MAX])
+{
+    char *here = *path == '/' ? NULL : get_current_dir_name();
+    int written = snprintf(absolute, PATH_MAX, "%s%s%.*s", here ? here : "", here ? "/" : "", (int)len, path);
+    free(here);
+    return written < PATH_MAX && *absolute == '/';
+}
+
+/* The path by which the user has started `program`, which is this one. */
+static const char *as_started(const char *program, char started[PATH_MAX])
+{
+    const char *name = (const char *)getauxval(AT_EXECFN); /* NOLINT(performance-no-int-to-ptr) */
+    char real[PATH_MAX];
+    bool is_same = name && make_absolute(name, strlen(name), started) && realpath(started, real) && strcmp(real, program) == 0;
+    return is_same ? started : program;
+}
+
+/* The folder of the user's restic comes first.  The user's other folders come last, for what it or a fallback may need. */
+static void put_search_path(struct dsdn_text *t)
+{
+    char folder[PATH_MAX], restic[PATH_MAX + sizeof "/restic"];
+    bool has_restic = false;
+    dsdn_text_format(t, "\nexport PATH=\"$PATH:/usr/local/bin\"");
+    for (const char *at = getenv("PATH"), *end; at; at = *end ? end + 1 : NULL) {
+        end = strchrnul(at, ':');
+        if (!make_absolute(at, (size_t)(end - at), folder)) continue;
+        (void)snprintf(restic, sizeof restic, "%s/restic", folder);
+        bool comes_first = !has_restic && access(restic, X_OK) == 0;
+        has_restic |= comes_first;
+        if (!comes_first && *at != '/') continue;
+        dsdn_text_format(t, "\nPATH=%s", comes_first ? "" : "$PATH:");
+        put_quoted(t, folder);
+        if (comes_first) dsdn_text_format(t, ":$PATH");
+    }
+}
+
 static int save_script(const struct schedule *s, const char *const *arguments,
                        struct dsdn_error *error)
 {
-    char program[PATH_MAX], here[PATH_MAX];
+    char real[PATH_MAX], started[PATH_MAX], here[PATH_MAX];
     struct dsdn_text t;
-    if (!realpath("/proc/self/exe", program)) return dsdn_fail_errno(error, errno, "finding this program");
-    if (strncmp(program, "/usr/", strlen("/usr/")) != 0) /* an unpacked archive or a build tree is easily tidied away */
+    if (!realpath("/proc/self/exe", real)) return dsdn_fail_errno(error, errno, "finding this program");
+    const char *program = as_started(real, started);
+    if (strstr(program, "/usr/") != program && strstr(real, "/usr/") != real) /* an unpacked archive or a build tree is easily tidied away */
         agent_warn(s->client, "unless dsdn is also installed in /usr, the timer fails if this program is moved or deleted: %s", program);
     dsdn_text_init(&t, TEXT_MAX, 0);
     dsdn_text_format(&t, "#!/bin/sh\n# Written by `dsdn %s`.\ncd", s->job->command);
@@ -113,8 +158,11 @@ static int save_script(const struct schedule *s, const char *const *arguments,
         dsdn_text_format(&t, "\nexport");
         put_word(&t, *variable);
     }
-    dsdn_text_format(&t, "\nPATH=$PATH:/usr/local/bin\nset --");
+    put_search_path(&t);
+    dsdn_text_format(&t, "\nset --");
     put_word(&t, program);
+    dsdn_text_format(&t, "\n[ -x \"$1\" ] || set --");
+    put_word(&t, real);
     dsdn_text_format(&t, "\n[ -x \"$1\" ] || set -- dsdn\nexec \"$1\"");
     for (; *arguments; arguments++) put_word(&t, *arguments);
     put_word(&t, "--home");

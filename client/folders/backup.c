@@ -55,49 +55,35 @@ static int record_folders_above(struct folders *f, const struct folder_place *pl
     struct folder_place top = *place;
     struct folder_tree root;
     struct sending s = {.f = f, .place = &top, .trees = &root, .tree_cnt = 1};
-    char name[FOLDER_KEY_CAP];
+    char path[FOLDER_KEY_CAP + 1] = "/", *name = path + 1;
     int rc = DSDN_OK;
     *top.key = 0;
     top.is_folder = true;
-    folder_tree_init(&root, f, "/");
     for (const char *slash = strchr(place->key, '/'); slash && !rc; slash = strchr(slash + 1, '/')) {
-        (void)snprintf(name, sizeof name, "%.*s", (int)(slash - place->key) + 1, place->key);
+        (void)snprintf(name, FOLDER_KEY_CAP, "%.*s", (int)(slash - place->key) + 1, place->key);
+        folder_tree_init(&root, f, path); /* it may have become a link */
+        root.skip = strlen(name);
         rc = record_folder(&s, name, !slash[1], error);
         if (!rc) rc = remove_file_of_name(&s, name, error);
+        folder_tree_close(&root);
     }
-    folder_tree_close(&root);
     folder_state_free(&s.plan.state);
     if (rc && !f->stopped) folder_warn(f, name, "its owner and mode are not stored: %s", error->message);
     return f->stopped ? rc : DSDN_OK;
 }
 
-static int send_path(struct folders *f, const char *path, struct folder_place *place,
-                     const struct folder_bucket *bucket, struct dsdn_error *error)
-{
-    char address[BUCKET_NAME_MAX + PATH_MAX + sizeof FOLDER_SCHEME];
-    struct stat st;
-    if (stat(path, &st) != 0) return dsdn_fail_errno(error, errno, "opening it");
-    if (!S_ISDIR(st.st_mode) && !S_ISREG(st.st_mode))
-        return dsdn_fail(error, DSDN_E_USAGE, "it is neither a file nor a folder");
-    (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s%s", bucket->settings.name, path);
-    f->options.deletes = S_ISDIR(st.st_mode);
-    int rc = folder_resolve(f, address, FOLDER_NEW | (S_ISDIR(st.st_mode) ? FOLDER_PREFIX : 0), place, error);
-    if (!rc && place->is_folder && !S_ISDIR(st.st_mode)) return dsdn_fail(error, DSDN_E_EXISTS, FOLDER_CLASH);
-    if (!rc) rc = folder_send(f, &(struct folder_source){path, "", -1}, 1, place, bucket, error);
-    return rc || f->options.dry_run ? rc : record_folders_above(f, place, error);
-}
-
-int folder_back_up(struct folders *f, const char *path, const struct folder_bucket *bucket,
+int folder_back_up(struct folders *f, const struct folder_tree *tree, struct folder_items *scanned, const struct folder_bucket *bucket,
                    struct dsdn_error *error)
 {
+    char address[BUCKET_NAME_MAX + PATH_MAX + sizeof FOLDER_SCHEME];
     struct folder_place place = {.bucket = NULL};
-    *error = (struct dsdn_error)DSDN_ERROR_INIT;
-    f->options.backup = true;
+    (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s%s", bucket->settings.name, tree->path);
+    f->options.deletes = !tree->is_file;
     f->done = f->total = 0;
-    int rc = send_path(f, path, &place, bucket, error);
+    int rc = folder_resolve(f, address, FOLDER_NEW | (tree->is_file ? 0 : FOLDER_PREFIX), &place, error);
+    if (!rc && place.is_folder && tree->is_file) rc = dsdn_fail(error, DSDN_E_EXISTS, FOLDER_CLASH);
+    if (!rc) rc = send_sources(f, &(struct folder_source){tree->path, "", -1}, 1, scanned, &place, bucket, error);
+    if (!rc && !f->options.dry_run) rc = record_folders_above(f, &place, error);
     folder_release(&place);
-    if (!rc) return folder_finish(f, error);
-    if (f->stopped || rc == DSDN_E_LOCKED || rc == DSDN_E_INTERRUPTED) return rc;
-    folder_report(f, FOLDER_FAILED, *error->file ? error->file : path, error->message, 0);
-    return DSDN_OK;
+    return rc;
 }

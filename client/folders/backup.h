@@ -4,9 +4,12 @@
 
 #include "client/folders/folders.h"
 
-/* folder_back_up returns once the log has the folder or file.  `path` is absolute and leads through no link.
- * A source that is missing or looks wrong is reported as failed, and keeps what the bucket has of it. */
-int folder_back_up(struct folders *f, const char *path, const struct folder_bucket *bucket,
+struct folder_tree;
+struct folder_items;
+
+/* folder_back_up takes over the sorted items of a tree with an absolute path, and their unlisted ones.  It deletes what they lack,
+ * so the caller has checked them.  folder_finish is due. */
+int folder_back_up(struct folders *f, const struct folder_tree *tree, struct folder_items *scanned, const struct folder_bucket *bucket,
                    struct dsdn_error *error);
 
 /* Whether an absolute path is `folder`, or is in it. */

@@ -55,8 +55,7 @@ static bool look_at(struct folder_tree *tree, const struct folder_item *item, bo
     return is_database;
 }
 
-/* The item whose companion has this name, or NULL. */
-static struct folder_item *find_owner(const struct folder_items *list, const char *companion)
+struct folder_item *folder_database_of(const struct folder_items *list, const char *companion)
 {
     const char *suffix = strrchr(companion, '-');
     char name[FOLDER_KEY_CAP];
@@ -100,24 +99,40 @@ void folder_plan_databases(struct folder_plan *plan)
 {
     for (size_t i = 0; i < plan->from->cnt; i++) {
         struct folder_item *item = &plan->from->items[i];
-        plan_database(plan, plan->only_files ? item : find_owner(plan->from, item->file.name));
+        plan_database(plan, plan->only_files ? item : folder_database_of(plan->from, item->file.name));
     }
     for (size_t i = 0; i < plan->from_unlisted.cnt; i++)
-        plan_database(plan, find_owner(plan->from, plan->from_unlisted.items[i].file.name));
+        plan_database(plan, folder_database_of(plan->from, plan->from_unlisted.items[i].file.name));
 }
 
-void folder_remove_companions(const struct folder_plan *plan)
+/* ---- after a restore ---- */
+
+/* The entered folder keeps its time. */
+static bool remove_entry(struct folder_tree *target, const char *leaf)
 {
-    for (size_t i = 0; i < plan->to->cnt; i++) {
-        const struct folder_item *local = &plan->to->items[i];
-        const char *name = local->file.name;
-        const struct folder_item *owner = local->twin || local->deleted ? NULL : find_owner(plan->from, name);
+    struct stat st;
+    folder_tree_unlock(target);
+    if (fstat(target->fd, &st) != 0 || unlinkat(target->fd, leaf, 0) != 0) return false;
+    (void)futimens(target->fd, (struct timespec[]){st.st_atim, st.st_mtim}); /* it may be another user's */
+    return true;
+}
+
+void folder_remove_companions(struct folders *f, struct folder_tree *target,
+                              const struct folder_items *restored, const struct folder_items *local)
+{
+    for (size_t i = 0; i < local->cnt; i++) {
+        const struct folder_item *item = &local->items[i];
+        const char *name = item->file.name;
+        const struct folder_item *database = item->deleted ? NULL : folder_database_of(restored, name);
         bool is_in_use;
-        if (!owner || owner->failed || !look_at(plan->root, owner, &is_in_use)) continue;
-        if (plan->f->options.dry_run || unlinkat(plan->root->fd, basename(name), 0) == 0)
-            folder_report(plan->f, FOLDER_DELETE, name, NULL, local->file.size);
+        if (!database || database->failed || folder_items_find(restored, name) ||
+            !look_at(target, database, &is_in_use))
+            continue;
+        if (f->options.dry_run || remove_entry(target, basename(name)))
+            folder_report(f, FOLDER_DELETE, name, NULL, item->file.size);
         else if (errno != ENOENT)
-            folder_report(plan->f, FOLDER_FAILED, name,
+            folder_report(f, FOLDER_FAILED, name,
                           "it cannot be removed, and would damage the restored database", 0);
     }
+    if (local->unlisted) folder_remove_companions(f, target, restored, local->unlisted);
 }

@@ -20,7 +20,11 @@ bool folder_path_of(int fd, char path[PATH_MAX]);
 void folder_plan_databases(struct folder_plan *plan);
 /* For a database that can only be stored as it is. */
 void folder_keep_companions(const struct folder_plan *plan, const struct folder_item *database);
-/* After a restore, this removes the companions of the databases that it has replaced. */
-void folder_remove_companions(const struct folder_plan *plan);
+/* The item whose companion would have this name, or NULL. */
+struct folder_item *folder_database_of(const struct folder_items *list, const char *companion);
+/* Each restore ends with this.  Of the restored databases, it removes the local companions that were not
+ * restored, even excluded ones. */
+void folder_remove_companions(struct folders *f, struct folder_tree *target,
+                              const struct folder_items *restored, const struct folder_items *local);
 
 #endif

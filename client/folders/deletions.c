@@ -1,33 +1,38 @@
-/* deletions.c: decides whether a file that the source lacks was deleted there, or just cannot be seen. */
+/* deletions.c: decides whether a file that the source lacks was deleted there, or just cannot be seen.
+ * A backup applies the same rules before it comes here (client/backup/guard.c). */
 #include "client/folders/plan.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-/* The items in a folder, and the folder itself.  They still belong to `list`. */
-static struct folder_items below(const struct folder_items *list, const char *folder)
-{
-    struct folder_items part = {.items = folder_items_from(list, folder)};
-    size_t len = strlen(folder), left = part.items ? list->cnt - (size_t)(part.items - list->items) : 0;
-    while (part.cnt < left && strncmp(part.items[part.cnt].file.name, folder, len) == 0) part.cnt++;
-    return part;
-}
-
 /* ---- a source that is not the usual one ---- */
 
-/* Files with content.  An empty one may be a marker that a bare mount point has too. */
-struct census {
-    uint64_t shared, alone;
-};
-
-static struct census count_files(struct folder_items list)
+struct folder_overlap folder_overlap_of(const struct folder_items *source, const struct folder_items *stored, const char *folder)
 {
-    struct census census = {0, 0};
-    for (size_t i = 0; i < list.cnt; i++) {
-        census.shared += list.items[i].file.size && list.items[i].twin;
-        census.alone += list.items[i].file.size && !list.items[i].twin;
+    const struct folder_items present = folder_items_below(source, folder), past = folder_items_below(stored, folder);
+    struct folder_overlap overlap = {0};
+    for (size_t i = 0; i < past.cnt; i++) {
+        const struct folder_file *file = &past.items[i].file;
+        overlap.missing += file->size && !folder_items_find(&present, file->name);
     }
-    return census;
+    for (size_t i = 0; i < present.cnt; i++) {
+        const struct folder_file *file = &present.items[i].file;
+        const struct folder_item *twin = folder_items_find(&past, file->name);
+        overlap.shared += twin && twin->file.size;
+        overlap.still_there += twin && file->size;
+        overlap.added += !twin && file->size;
+    }
+    return overlap;
+}
+
+bool folder_seems_unmounted(struct folder_overlap overlap)
+{
+    return overlap.missing > overlap.shared;
+}
+
+bool folder_seems_replaced(struct folder_overlap overlap)
+{
+    return !overlap.still_there && overlap.missing > 2 * overlap.added;
 }
 
 static bool is_unmounted(const struct folder_plan *plan, const struct folder_record *record,
@@ -36,8 +41,7 @@ static bool is_unmounted(const struct folder_plan *plan, const struct folder_rec
     if (!(record->flags & FOLDER_RECORD_MOUNT)) return false;
     const struct folder_item *folder = folder_items_find(plan->from, record->name);
     if (*record->name ? folder && folder->is_mount : root_is_mount) return false;
-    const struct census stored = count_files(below(plan->to, record->name));
-    return stored.alone > stored.shared;
+    return folder_seems_unmounted(folder_overlap_of(plan->from, plan->to, record->name));
 }
 
 #define UNMOUNTED                                                                                            \
@@ -55,7 +59,7 @@ static int check_mounts(struct folder_plan *plan, bool root_is_mount, struct dsd
         }
         if (!*record->name) return dsdn_fail(error, DSDN_E_USAGE, "%.150s: " UNMOUNTED, plan->root->path);
         folder_report(plan->f, FOLDER_FAILED, record->name, UNMOUNTED, 0);
-        const struct folder_items stored = below(plan->to, record->name);
+        const struct folder_items stored = folder_items_below(plan->to, record->name);
         for (size_t j = 0; j < stored.cnt; j++) stored.items[j].todo = FOLDER_TODO_NOTHING;
     }
     return DSDN_OK;
@@ -76,8 +80,8 @@ static int check_identity(struct folder_plan *plan, uint64_t identity, struct ds
 {
     const struct folder_options *o = &plan->f->options;
     if (identity == plan->state.root) return DSDN_OK;
-    const struct census source = count_files(*plan->from), stored = count_files(*plan->to);
-    if (!plan->uploads || o->force || source.shared || stored.alone <= 2 * source.alone) {
+    const struct folder_overlap overlap = folder_overlap_of(plan->from, plan->to, "");
+    if (!plan->uploads || folder_mirrors(plan->f) || !folder_seems_replaced(overlap)) {
         plan->state.root = identity;
         plan->state.changed = true;
         return DSDN_OK;
@@ -87,13 +91,14 @@ static int check_identity(struct folder_plan *plan, uint64_t identity, struct ds
                      "%.120s has none of the %" PRIu64
                      " stored files, so --delete would remove them all; nothing was "
                      "changed. If it is the right folder and is mounted, use --force",
-                     plan->root->path, stored.alone);
+                     plan->root->path, overlap.missing);
 }
 
 static int check_root(struct folder_plan *plan, struct dsdn_error *error)
 {
     bool is_mount = folder_tree_is_mount(plan->root);
-    int rc = plan->uploads && plan->f->options.deletes ? check_mounts(plan, is_mount, error) : DSDN_OK;
+    bool guards = plan->uploads && plan->f->options.deletes && !plan->f->options.backup;
+    int rc = guards ? check_mounts(plan, is_mount, error) : DSDN_OK;
     record_mounts(plan, is_mount);
     return rc ? rc : check_identity(plan, folder_tree_identity(plan->root), error);
 }
@@ -105,11 +110,7 @@ static int mark_missing(const struct folder_plan *plan, struct dsdn_error *error
     bool has_files = false;
     for (size_t i = 0; i < plan->from->cnt && !has_files; i++)
         has_files = !S_ISDIR(plan->from->items[i].file.mode);
-    if (!has_files && plan->f->options.backup) {
-        if (count_files(*plan->to).alone && !plan->f->options.force)
-            return dsdn_fail(error, DSDN_E_USAGE, "all its files are gone, so the backup keeps them; if that is meant, use --force once");
-        folder_warn(plan->f, plan->root->path, "it has no files");
-    } else if (!has_files)
+    if (!has_files && !plan->f->options.backup)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "the source has no files, so --delete would remove everything; nothing was changed");
     for (size_t i = 0; i < plan->to->cnt; i++) {
@@ -194,7 +195,7 @@ int folder_hold_deletions(struct folder_plan *plan, struct dsdn_error *error)
             item->todo = FOLDER_TODO_NOTHING;
         if (!item->todo && !item->deleted) next_kept = name;
     }
-    if (held)
+    if (held && !plan->f->options.backup)
         folder_warn(plan->f, "--delete",
                     "%" PRIu64
                     " not deleted, such as %s, which may be among the files that could not be copied",

@@ -91,3 +91,11 @@ bool folder_items_have_prefix(const struct folder_items *list, const char *prefi
     const struct folder_item *item = folder_items_from(list, prefix);
     return item && strncmp(item->file.name, prefix, strlen(prefix)) == 0;
 }
+
+struct folder_items folder_items_below(const struct folder_items *list, const char *folder)
+{
+    struct folder_items part = {.items = folder_items_from(list, folder)};
+    size_t len = strlen(folder), left = part.items ? list->cnt - (size_t)(part.items - list->items) : 0;
+    while (part.cnt < left && strncmp(part.items[part.cnt].file.name, folder, len) == 0) part.cnt++;
+    return part;
+}

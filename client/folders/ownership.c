@@ -198,6 +198,21 @@ static int restore_time(struct folders *f, const struct pinned *file, struct tim
     return dsdn_fail_errno(error, errno, "setting its time");
 }
 
+int folder_ownership_copy(struct folders *f, struct folder_tree *from, struct folder_tree *to, struct dsdn_error *error)
+{
+    struct pinned model, file = {.fd = -1};
+    char *text = NULL;
+    int rc = pin(from, "", &model, error);
+    if (!rc) rc = describe(&model, &text, error);
+    if (!rc) rc = pin(to, "", &file, error);
+    if (!rc) rc = restore_time(f, &file, model.st.st_mtim, error);
+    if (!rc) rc = apply(f, &file, &(struct folder_item){0}, text, error);
+    unpin(&model);
+    unpin(&file);
+    free(text);
+    return rc;
+}
+
 /* Such as /home, for a user who restores /home/ann. */
 static bool is_beyond_user(const struct folders *f, const struct folder_place *place, const struct folder_item *item)
 {

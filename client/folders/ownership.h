@@ -16,5 +16,7 @@ uint32_t folder_ownership_hash(const char *text);
 /* folder_ownership_restore applies it to the files of a download, and warns where that is not allowed. */
 int folder_ownership_restore(struct folders *f, const struct folder_place *place, struct folder_tree *tree,
                              const struct folder_items *remote, struct dsdn_error *error);
+/* folder_ownership_copy gives one local folder that of another, and its time. */
+int folder_ownership_copy(struct folders *f, struct folder_tree *from, struct folder_tree *to, struct dsdn_error *error);
 
 #endif

@@ -38,6 +38,17 @@ bool folder_plan_clashes(const struct folder_plan *plan, const char *name);
 
 /* ---- deletions.c ---- */
 
+/* Of the files with content in a folder.  An empty one may be a marker that a bare mount point has too. */
+struct folder_overlap {
+    uint64_t shared, missing;    /* stored ones whose name the source has, and lacks */
+    uint64_t still_there, added; /* those of the source whose name is stored, and is not */
+};
+
+struct folder_overlap folder_overlap_of(const struct folder_items *source, const struct folder_items *stored, const char *folder);
+/* For a folder that is no longer a mount point, and for a directory that was made anew. */
+bool folder_seems_unmounted(struct folder_overlap overlap);
+bool folder_seems_replaced(struct folder_overlap overlap);
+
 int folder_plan_deletions(struct folder_plan *plan, struct dsdn_error *error);
 /* folder_hold_deletions cancels the deletion of what a failed item of the source may contain, or may be under
  * a new name, and of the folders that will not be empty. */

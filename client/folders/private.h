@@ -132,6 +132,8 @@ void folder_items_free(struct folder_items *list);
 struct folder_item *folder_items_from(const struct folder_items *list, const char *name);
 /* folder_items_find is the item of that name, or NULL. */
 struct folder_item *folder_items_find(const struct folder_items *list, const char *name);
+/* folder_items_below is a folder with its content.  The items still belong to `list`. */
+struct folder_items folder_items_below(const struct folder_items *list, const char *folder);
 /* folder_items_covering: the list has the name, or a folder that it is in, with or without the slash. */
 bool folder_items_covering(const struct folder_items *list, const char *name);
 bool folder_items_have_prefix(const struct folder_items *list, const char *prefix);

@@ -472,7 +472,7 @@ int folder_receive(struct folders *f, const struct folder_place *place, const ch
     if (!rc && !f->options.dry_run) rc = copy_files(&r, error);
     if (!rc && !f->options.dry_run) rc = folder_make_nodes(&r.plan, &r.aside, error);
     if (!rc && f->options.deletes) rc = delete_rest(&r, error);
-    if (!rc && f->options.exact) folder_remove_companions(&r.plan);
+    if (!rc && f->options.exact) folder_remove_companions(f, &r.tree, &r.remote, &r.local);
     if (!rc) rc = folder_ownership_restore(f, place, &r.tree, &r.remote, error);
     if (!rc) rc = sync_other_changes(&r, error);
     if (!rc && f->host.rewind && !f->totals.failed && !f->options.dry_run) rc = accept_present(&r, error);

@@ -52,9 +52,16 @@ static int pass_over(const struct scan *s, struct dsdn_error *error)
     return folder_items_leave_out(s->list, (struct folder_file){.name = s->name}, false, error);
 }
 
+static int exclude(const struct scan *s, struct dsdn_error *error)
+{
+    const struct folder_item item = {.file.name = s->name, .is_excluded = true};
+    return s->list->unlisted ? folder_items_add(s->list->unlisted, item, error) : DSDN_OK;
+}
+
 static int leave_out(const struct scan *s, const char *why, struct dsdn_error *error)
 {
-    if (!s->source) folder_warn(s->f, s->name, "left out, because %s", why);
+    bool is_folder = s->name[strlen(s->name) - 1] == '/';
+    if (!s->source && (is_folder || !s->f->options.quiet)) folder_warn(s->f, s->name, "left out, because %s", why);
     return pass_over(s, error);
 }
 
@@ -85,9 +92,10 @@ static int add_open_folder(struct scan *s, int fd, const struct stat *st, struct
     uint64_t failed = s->f->totals.failed;
     mode_t mode = st->st_mode & 0777;
     dev_t parent = s->device;
-    const struct folder_item folder = {.file = folder_file_of_stat(s->name, st), .tree = s->tree, .is_mount = st->st_dev != parent};
+    bool is_mount = st->st_dev != parent || (s->f->options.backup && folder_is_mount_root(fd, "."));
+    const struct folder_item folder = {.file = folder_file_of_stat(s->name, st), .tree = s->tree, .is_mount = is_mount};
     int rc = folder_items_add(s->list, folder, error);
-    if (rc || (folder.is_mount && s->f->options.backup && is_in_memory(fd))) {
+    if (rc || (st->st_dev != parent && s->f->options.backup && is_in_memory(fd))) {
         close(fd);
         if (!rc) folder_warn(s->f, s->name, "stored as empty, because its file system exists only in memory");
         return rc;
@@ -140,7 +148,7 @@ static int add(struct scan *s, int parent, const char *leaf, struct dsdn_error *
         return s->source ? DSDN_OK : leave_out(s, "it is an unfinished download", error);
     }
     if (S_ISDIR(st.st_mode)) memcpy(s->name + len++, "/", 2);
-    if (folder_excluded(s->f, s->name)) return pass_over(s, error);
+    if (folder_excluded(s->f, s->name)) return exclude(s, error);
     bool is_raw = !folder_is_utf8(leaf);
     if (is_raw && !s->tree->allows_raw_names) return refuse(s, &st, "its name is not UTF-8", error);
     s->list->has_raw_names |= is_raw;

@@ -73,23 +73,43 @@ static void warn_of_published(const struct sending *s)
     }
 }
 
-static int plan(struct sending *s, const struct folder_source *sources, uint32_t cnt, bool publishes,
-                struct dsdn_error *error)
+/* It takes over the items. */
+static void adopt_scan(struct sending *s, struct folder_items *scanned)
 {
-    const struct folder_scope scope = {sources, cnt, s->place, publishes, s->f->options.deletes && folder_keeps_excluded(s->f)};
-    bool only_files = true;
+    s->plan.from_unlisted = *scanned->unlisted;
+    s->local = *scanned;
+    s->local.unlisted = &s->plan.from_unlisted;
+    *scanned->unlisted = (struct folder_items){0};
+    *scanned = (struct folder_items){0};
+    for (size_t i = 0; i < s->local.cnt; i++) {
+        s->trees->is_file = s->local.items[i].tree->is_file;
+        s->local.items[i].tree = s->trees;
+    }
+}
+
+static int scan_sources(struct sending *s, const struct folder_source *sources, uint32_t cnt, bool publishes, struct dsdn_error *error)
+{
+    const struct folder_scope scope = {sources, cnt, s->place, publishes, s->f->options.deletes};
     int rc = folder_exclusions_open(s->f, scope, error);
     for (uint32_t i = 0; i < cnt && !rc; i++) {
         for (uint32_t j = 0; j < i; j++)
             if (strcmp(sources[i].name, sources[j].name) == 0)
                 return dsdn_fail(error, DSDN_E_USAGE, "%.150s and %.150s would get the same name", sources[j].path, sources[i].path);
         rc = add_source(s, &sources[i], &s->trees[i], error);
-        only_files &= s->trees[i].is_file;
     }
     folder_items_sort(&s->local);
+    return rc;
+}
+
+static int plan(struct sending *s, const struct folder_source *sources, uint32_t cnt, struct folder_items *scanned, struct dsdn_error *error)
+{
+    bool only_files = true, publishes = s->is_public;
+    if (scanned) adopt_scan(s, scanned);
+    int rc = scanned ? DSDN_OK : scan_sources(s, sources, cnt, publishes, error);
+    for (uint32_t i = 0; i < cnt; i++) only_files &= s->trees[i].is_file;
     if (!rc) rc = index_destination(s, only_files, error);
     s->plan.uploads = true;
-    if (!rc) rc = folder_plan_check_exclusions(&s->plan, error);
+    if (!rc && !scanned) rc = folder_plan_check_exclusions(&s->plan, error);
     if (!rc && !only_files) rc = load_state(s, sources, cnt, error);
     s->plan.only_files = only_files;
     if (!rc) rc = folder_plan_make(&s->plan, error);
@@ -188,6 +208,12 @@ static int send_planned(struct sending *s, const struct folder_bucket *want, con
 int folder_send(struct folders *f, const struct folder_source *sources, uint32_t cnt, struct folder_place *place, const struct folder_bucket *want,
                 struct dsdn_error *error)
 {
+    return send_sources(f, sources, cnt, NULL, place, want, error);
+}
+
+int send_sources(struct folders *f, const struct folder_source *sources, uint32_t cnt, struct folder_items *scanned, struct folder_place *place,
+                 const struct folder_bucket *want, struct dsdn_error *error)
+{
     const char *origin = cnt == 1 && !*sources->name && !*place->key ? sources->path : NULL;
     int rc = folder_check_bucket(f, place, want, origin, error);
     if (rc) return rc;
@@ -204,7 +230,7 @@ int folder_send(struct folders *f, const struct folder_source *sources, uint32_t
         rc = folder_no_memory(error);
     else if (cnt == 1 && send_is_stream(sources))
         rc = send_stream(&s, sources, want, error);
-    else if (!(rc = plan(&s, sources, cnt, want->settings.enc == DSDN_FILE_PLAIN, error)))
+    else if (!(rc = plan(&s, sources, cnt, scanned, error)))
         rc = send_planned(&s, want, origin, error);
     for (uint32_t i = 0; s.trees && i < cnt; i++) folder_tree_close(&s.trees[i]);
     folder_exclusions_close(f);

@@ -21,6 +21,12 @@ struct sending {
     uint8_t *piece;   /* BUCKET_FEED_MAX bytes */
 };
 
+/* ---- send.c ---- */
+
+/* send_sources is folder_send.  If `scanned` is set, it takes the items of the only source from there. */
+int send_sources(struct folders *f, const struct folder_source *sources, uint32_t cnt, struct folder_items *scanned, struct folder_place *place,
+                 const struct folder_bucket *want, struct dsdn_error *error);
+
 /* ---- send_entry.c: writes to the bucket ---- */
 
 int send_begin(struct sending *s, uint64_t size, struct bucket_upload **upload, struct dsdn_error *error);

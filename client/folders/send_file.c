@@ -78,7 +78,7 @@ static int send_confirmed(struct sending *s, struct folder_item *item, const str
     rc = send_entry(s, item, *entry, error);
     if (!rc && !confirmed)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "its copy may be inconsistent, because it kept changing while it was read");
-    if (!rc && r->grew)
+    if (!rc && r->grew && !s->f->options.quiet)
         folder_warn(s->f, *item->file.name ? item->file.name : item->tree->path,
                     "it is still growing; its first %" PRIu64 " bytes are stored", entry->size);
     return rc;
@@ -258,7 +258,7 @@ static int copy(struct sending *s, struct folder_item *item, struct dsdn_error *
              : S_ISREG(item->file.mode) ? send_file(s, item, error)
                                         : send_other(s, item, error);
     if (rc != DSDN_E_NOT_FOUND || s->f->stopped || item->tree->is_file) return rc;
-    folder_warn(s->f, item->file.name, "left out, because it has vanished");
+    if (!s->f->options.quiet) folder_warn(s->f, item->file.name, "left out, because it has vanished");
     item->failed = s->vanished = true;
     return DSDN_OK;
 }

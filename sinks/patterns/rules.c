@@ -177,6 +177,16 @@ static enum doubt doubt_exception(const struct rule *rule, char why[MESSAGE_CAP]
     return DOUBT_WARNS;
 }
 
+/* Such as sh: or re:, also behind the "- " of a file of Borg's patterns. */
+static bool has_borg_style(struct dsdn_line text)
+{
+    static const char *const styles[] = {"sh:", "re:", "fm:", "pp:", "pf:"};
+    size_t skip = strspn(text.at, "- \t\"'");
+    for (size_t i = 0; skip < text.len && i < sizeof styles / sizeof *styles; i++)
+        if (strncmp(text.at + skip, styles[i], strlen(styles[i])) == 0) return true;
+    return false;
+}
+
 static enum doubt doubt_exclusion(const struct rules *rules, const struct rule *rule,
                                   const struct exclusion_options *o, char why[MESSAGE_CAP])
 {
@@ -193,6 +203,8 @@ static enum doubt doubt_exclusion(const struct rules *rules, const struct rule *
     else if (rule->matched == (PATTERN_EXACT | PATTERN_REWRITTEN) &&
              !memmem(rule->text.at, rule->text.len, "**", 2))
         (void)snprintf(why, MESSAGE_CAP, "also leaves out %s", rule->rewritten);
+    else if (!has_effect && has_borg_style(rule->text))
+        (void)snprintf(why, MESSAGE_CAP, "matches nothing, because Borg's prefixes are not understood; write it as in .gitignore");
     else if (!has_effect && is_risky && !rules->path)
         (void)snprintf(why, MESSAGE_CAP, "matches nothing");
     else

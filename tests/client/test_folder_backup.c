@@ -1,7 +1,7 @@
 /* link: dsdn_deploy dsdn_folders */
 /* What a backup stores and restores, and which of its snapshots expire. */
+#include "client/backup/run.h"
 #include "client/backup/snapshots.h"
-#include "client/folders/backup.h"
 #include "tests/support/folders_rig.h"
 #include "tests/support/skip.h"
 
@@ -10,6 +10,12 @@
 enum { OWNER = 1234, GROUP = 5678, DAY_MS = 86400000 };
 
 static char address[2 * PATH_MAX];
+
+static uint64_t time_of_log(void *self)
+{
+    (void)self;
+    return rig.net->time_ms;
+}
 
 /* Returns how many files or paths have failed. */
 static uint64_t back_up(const char *name)
@@ -21,8 +27,15 @@ static uint64_t back_up(const char *name)
     t.home = "home";
     (void)mkdir(t.home, 0700);
     RIG_OK(begin("dsdn://safe", FOLDER_NEW, &place));
+    struct backup_request request = {0};
+    struct backup_home home = {.dir = t.home, .bucket = "safe"};
+    struct backup_job job = {.request = &request, .home = &home, .f = &t.f, .top = &place, .bucket = &bucket, .now_ms = time_of_log};
+    word_list_add(&request.named.paths, "%s", address + strlen("dsdn://safe"));
+    RIG_OK(backup_prepare(&job, &rig.error));
+    RIG_OK(backup_run(&job, &rig.error));
+    backup_job_free(&job);
+    backup_request_free(&request);
     folder_release(&place);
-    assert_int_equal(folder_back_up(&t.f, address + strlen("dsdn://safe"), &bucket, &rig.error), DSDN_OK);
     return t.f.totals.failed;
 }
 

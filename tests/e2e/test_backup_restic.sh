@@ -54,7 +54,7 @@ ends 0 dsdn backup --plan web --json
 ends 0 dsdn backup --check web --home laptop
 says "locked in the log" out
 restores 0 2
-refuses 1 "restored whole" dsdn restore "dsdn://web$work/server" part
+refuses 1 "without --delete" dsdn restore "dsdn://web$work/server" part --delete
 
 # ---- the pack with the film is overwritten, and a path is gone: the rest is whole again after one night ----
 ends 0 dsdn sync dsdn://web repository
