@@ -24,19 +24,6 @@ int dsdn_fail(struct dsdn_error *error, int code, const char *format, ...)
     return code;
 }
 
-void dsdn_print(const struct dsdn_context *c, const char *format, ...)
-{
-    char line[1024];
-    va_list arguments;
-    (void)c;
-    va_start(arguments, format);
-    __builtin_vsnprintf(line, sizeof line, format, arguments);
-    va_end(arguments);
-    size_t len = strlen(line);
-    if (len && line[len - 1] != '\n') line[len++] = '\n';
-    dsdn_host_output(line, len);
-}
-
 #pragma clang diagnostic push
 #pragma clang diagnostic ignored "-Wmissing-prototypes"
 #pragma clang diagnostic ignored "-Wunused-parameter"
@@ -58,5 +45,19 @@ DSDN_NO_STREAMS(fd_seek, int32_t fd, int64_t offset, int32_t whence, int32_t res
 DSDN_NO_STREAMS(fd_write, int32_t fd, int32_t pieces, int32_t cnt, int32_t result)
 
 #pragma clang diagnostic pop
+
+/* It comes last, which keeps the order of the imports, and so the hashes of modules that do not print. */
+void dsdn_print(const struct dsdn_context *c, const char *format, ...)
+{
+    char line[1024];
+    va_list arguments;
+    (void)c;
+    va_start(arguments, format);
+    __builtin_vsnprintf(line, sizeof line, format, arguments);
+    va_end(arguments);
+    size_t len = strlen(line);
+    if (len && line[len - 1] != '\n') line[len++] = '\n';
+    dsdn_host_output(line, len);
+}
 
 #endif
