@@ -17,7 +17,7 @@ static const char randomness[] =
 static const char expected[] =
     "@(dsdn_@(table|tables|walk|index|ordered|ring|group|state|sys|deadline|parameter|parameters|operator|"
     "embedded|signature|approvals|founders|key|keys|text|utf8|hex|sha256|tag|tagged|crc32c|varint|event|"
-    "ledger|rule|moved|movement|fail|verify)?(_*)|"
+    "ledger|rule|moved|movement|fail|print|verify)?(_*)|"
     "@(mem@(cpy|move|set|cmp|chr)|bcmp|bzero|str?(n)@(len|cmp|cpy|cat)|str?(r)chr|strstr|?(v)snprintf)?(_chk)|"
     "bsearch|?(l|ll)abs|abort|assert_fail|"
     /* what compilers add: */

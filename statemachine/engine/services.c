@@ -38,7 +38,7 @@ int dsdn_outcome_find(const char *name)
 const struct dsdn_code_name *dsdn_code_next(const struct dsdn_catalogue *catalogue, const struct dsdn_code_name *previous)
 {
     static const struct dsdn_code_name shared[] = {
-        {DSDN_RULE_TRAPPED, "TRAPPED", "the ledger's rule crashed, and its writes were undone"},
+        {DSDN_RULE_TRAPPED, "TRAPPED", "the ledger's rule crashed or unbalanced strict books, and its writes were undone"},
         {DSDN_RULE_OUT_OF_FUEL, "OUT_OF_FUEL", "the ledger's rule ran for too long, and its writes were undone"},
         {DSDN_RULE_OUT_OF_ROOM, "OUT_OF_ROOM", "the ledger's rule needed too much memory or too many rows, and its writes were undone"},
         {DSDN_RULE_UNDONE, "UNDONE", "another event of this atomic transaction was rejected"}};
