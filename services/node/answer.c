@@ -60,7 +60,7 @@ uint32_t node_figures(const void *self, struct figure *out)
         {"scrub", "read", "chunks scrubbed", true, u->read_cnt},
         {"scrub", "read_bytes", "bytes scrubbed", true, u->read_bytes},
         {"scrub", "lost", "chunks found corrupt or missing, by scrubbing or otherwise", true, u->lost_cnt + node.vanished},
-        {"scrub", "orphans", "unassigned chunks removed", true, u->orphan_cnt},
+        {"scrub", "orphans", "unassigned chunks removed", true, dsdn_node_drops(p->node)->orphans_removed},
         {"scrub", "all", "1 during a full scrub", false, u->all},
         {"reads", "charged_bytes", "bytes served to readers who pay", true, p->reads.charged_bytes},
         {"reads", "unpaid_bytes", "bytes served to other readers and nodes", true, p->reads.unpaid_bytes},

@@ -57,7 +57,7 @@ struct upkeep {
     bool sweep;      /* look for orphans, also young ones: likewise */
     bool releases;   /* end the pins of locked data: likewise */
     struct lock_watch locks;
-    uint64_t read_cnt, read_bytes, lost_cnt, orphan_cnt;
+    uint64_t read_cnt, read_bytes, lost_cnt;
     struct dsdn_trouble orphans, disk;
     struct dsdn_error failed; /* the newest step of scrubbing; code 0: it did not */
 };

@@ -271,7 +271,8 @@ int node_transfer_open(struct node_service *p, struct dsdn_error *error)
     if (getrandom(seeds, sizeof seeds, 0) != (ssize_t)sizeof seeds)
         return dsdn_fail(error, DSDN_E_IO, "cannot get random bytes from the system");
     struct dsdn_door_options door = {
-        .node = p->key.public_key, .store = p->store, .stored = on_stored, .full = on_full, .failed = disk_note_failure, .self = p};
+        .node = p->key.public_key, .store = p->store, .drops = dsdn_node_drops(p->node),
+        .stored = on_stored, .full = on_full, .failed = disk_note_failure, .self = p};
     p->door = dsdn_door_new(&door);
     if (!p->door) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for requests");
     int rc = compute_open(p, error);

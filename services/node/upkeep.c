@@ -35,7 +35,8 @@ struct step {
     struct dsdn_error failed; /* the latest failure; code 0: none */
     struct dsdn_chunks_scrubbed scrubbed;
     struct dsdn_chunks_orphans orphans;
-    uint64_t dropped_cnt;
+    struct drop unwanted[ORPHANS]; /* by the state at the start of the step */
+    uint32_t unwanted_cnt;
 };
 
 static int by_bytes(const void *a, const void *b)
@@ -49,7 +50,7 @@ static bool is_wanted(void *self, const uint8_t content[32])
     return s->content_cnt && bsearch(content, s->contents, s->content_cnt, 32, by_bytes);
 }
 
-static int drop_orphans(struct step *s)
+static int find_orphans(struct step *s)
 {
     struct dsdn_chunk_entry *found = malloc(ORPHANS * sizeof *found);
     if (!found) return dsdn_fail(&s->error, DSDN_E_NO_MEMORY, "no memory to look for orphans");
@@ -57,8 +58,8 @@ static int drop_orphans(struct step *s)
                                  &s->error);
     s->orphans.too_many &= s->orphans.cnt > ORPHANS_FEW && !s->left;
     for (uint64_t i = 0; i < s->orphans.cnt && i < ORPHANS && !rc && !s->orphans.too_many; i++) {
-        rc = dsdn_chunks_drop(s->program->store, found[i].chunk, DSDN_DROP_TRASH, s->time_ms, &s->error);
-        if (!rc) s->dropped_cnt++;
+        s->unwanted[i] = (struct drop){.time_ms = s->time_ms, .is_orphan = true};
+        memcpy(s->unwanted[s->unwanted_cnt++].content, found[i].chunk, 32);
     }
     free(found);
     return rc;
@@ -127,13 +128,17 @@ static void step_run(struct work_item *item)
 {
     struct step *s = (struct step *)item;
     struct dsdn_chunks *store = s->program->store;
-    if (s->tidy) dsdn_door_tidy_run(s->program->door); /* first: its list was made from the state just now */
     (void)goes_on(s, pin_locked(s));
     bool more = goes_on(s, dsdn_chunks_scrub(store, s->time_ms, s->budget, &s->scrubbed, &s->error));
     if (more && s->tidy && !s->locked) more = goes_on(s, dsdn_chunks_expire(store, s->time_ms, NULL, &s->error));
-    if (more && s->contents) more = goes_on(s, drop_orphans(s));
+    if (more && s->contents) more = goes_on(s, find_orphans(s));
     if (s->releases) (void)goes_on(s, dsdn_chunks_release_locked(store, &s->error));
     if (more && s->existing) (void)goes_on(s, empty_trash(s));
+}
+
+static bool knows_present_state(const struct node_service *p)
+{
+    return p->host.has_state && p->host.phase != HOST_CATCHING_UP;
 }
 
 static void step_done(struct work_item *item)
@@ -142,7 +147,8 @@ static void step_done(struct work_item *item)
     struct upkeep *u = &s->program->upkeep;
     const struct dsdn_lines *lines = &s->program->host.lines;
     u->busy = false;
-    dsdn_door_tidy_end(s->program->door);
+    if (s->unwanted_cnt && knows_present_state(s->program))
+        dsdn_door_discard(s->program->door, host_state(&s->program->host), s->unwanted, s->unwanted_cnt);
     u->read_cnt += s->scrubbed.cnt;
     u->read_bytes += s->scrubbed.bytes;
     u->failed = s->failed;
@@ -163,7 +169,6 @@ static void step_done(struct work_item *item)
         dsdn_trouble_on(lines, &u->orphans, "store", text,
                         "check that this is the right disk and the right network");
     } else if (s->contents) {
-        u->orphan_cnt += s->dropped_cnt;
         dsdn_trouble_off(lines, &u->orphans, "store");
     }
     if (s->locked) {
@@ -189,7 +194,7 @@ void upkeep_step(struct node_service *p)
     if (p->host.has_state) lock_watch_look(&u->locks, host_state(&p->host), p->key.public_key);
     bool tidy = now >= u->next_ms;
     bool sweep = u->sweep || (tidy && !u->all && now >= u->orphans_ms);
-    if (u->busy || p->host.phase == HOST_CATCHING_UP || !p->host.has_state || (!tidy && !u->all)) return;
+    if (u->busy || !knows_present_state(p) || (!tidy && !u->all)) return;
     struct step *s = calloc(1, sizeof *s);
     if (!s) return;
     const struct dsdn_state *state = host_state(&p->host);
@@ -217,7 +222,7 @@ void upkeep_step(struct node_service *p)
         u->sweep = u->releases = false;
     }
     if (tidy) {
-        dsdn_door_tidy_begin(p->door, state);
+        dsdn_door_tidy(p->door, state);
         u->last_ms = now;
         u->next_ms = now + STEP_MS;
     }

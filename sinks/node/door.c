@@ -23,21 +23,12 @@ struct promise {
     uint64_t since_ms;   /* of the log */
 };
 
-/* The file of a promise that has ended. */
-struct leftover {
-    uint8_t content[32];
-    bool goes; /* its owner wants it gone */
-};
-
 struct dsdn_door {
     struct dsdn_door_options options;
     uint8_t node[32];
     struct promise *promises;
     uint32_t promise_cnt;
     uint64_t came;         /* bytes, of all promises */
-    struct leftover *left; /* between dsdn_door_tidy_begin and dsdn_door_tidy_end */
-    uint32_t left_cnt;
-    uint64_t left_ms; /* time of the log */
     struct dsdn_natural natural;
     struct known_leaves *known;
 };
@@ -377,13 +368,6 @@ static void promise_came(struct dsdn_door *g, const uint8_t chunk[32], uint32_t 
     }
 }
 
-static bool being_dropped(const struct dsdn_door *g, const uint8_t content[32])
-{
-    for (uint32_t i = 0; i < g->left_cnt; i++)
-        if (dsdn_equal32(g->left[i].content, content)) return true;
-    return false;
-}
-
 static int judge_offer(struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const uint8_t chunk[32],
                        const struct dsdn_offer *offer)
 {
@@ -396,7 +380,7 @@ static int judge_offer(struct dsdn_door *g, const struct dsdn_state *s, const ui
     bool wanted = spare ? is_spare(g, s, peer, chunk) : !e.goes && (e.given || awaited(g, s, peer, chunk, offer, root));
     bool alike = !e.known || (e.size == offer->size && dsdn_equal32(e.root, root) && dsdn_equal32(e.content, offer->content));
     int rc = !wanted ? DSDN_E_AUTHORITY : !alike ? DSDN_E_PROOF : DSDN_OK;
-    if (!rc && being_dropped(g, offer->content)) return DSDN_E_AGAIN;
+    if (!rc && drops_have(g->options.drops, offer->content)) return DSDN_E_AGAIN;
     if (!rc && !spare && !e.given && (rc = promise(g, peer, chunk, offer, root, time_ms)) == DSDN_E_AGAIN) {
         promises_kept(g, s);
         rc = promise(g, peer, chunk, offer, root, time_ms);
@@ -423,7 +407,6 @@ struct dsdn_door *dsdn_door_new(const struct dsdn_door_options *options)
 void dsdn_door_free(struct dsdn_door *g)
 {
     if (!g) return;
-    free(g->left);
     free(g->promises);
     known_leaves_free(g->known);
     dsdn_natural_free(&g->natural);
@@ -461,15 +444,17 @@ static int by_bytes(const void *a, const void *b)
     return memcmp(a, b, 32);
 }
 
-/* Ends the promises that the log has kept, those that nobody brings, and those that are too old. */
-static void end_promises(struct dsdn_door *g, const struct dsdn_state *s)
+/* Ends the promises that the log has kept, those that nobody brings, and those that are too old.  Returns how many files they leave. */
+static uint32_t end_promises(struct dsdn_door *g, const struct dsdn_state *s, struct drop *left)
 {
+    const uint64_t time_ms = dsdn_head(s)->time_ms;
+    uint32_t cnt = 0;
     for (uint32_t i = 0; i < g->promise_cnt;) {
         struct promise *p = &g->promises[i];
         struct dsdn_door_entry e;
         find(g, s, p->chunk, &e);
         bool goes = e.goes || (p->declared && !e.known);
-        bool stays = !e.given && !goes && (p->whole || p->moves) && g->left_ms < p->since_ms + DSDN_PROMISED_MS;
+        bool stays = !e.given && !goes && (p->whole || p->moves) && time_ms < p->since_ms + DSDN_PROMISED_MS;
         p->moves = false;
         p->declared |= e.known;
         if (stays) {
@@ -477,11 +462,12 @@ static void end_promises(struct dsdn_door *g, const struct dsdn_state *s)
             continue;
         }
         if (!e.given) {
-            memcpy(g->left[g->left_cnt].content, p->content, 32);
-            g->left[g->left_cnt++].goes = goes;
+            left[cnt] = (struct drop){.time_ms = time_ms, .purges = goes};
+            memcpy(left[cnt++].content, p->content, 32);
         }
         promise_end(g, p);
     }
+    return cnt;
 }
 
 static bool promised(const struct dsdn_door *g, const uint8_t content[32])
@@ -492,48 +478,37 @@ static bool promised(const struct dsdn_door *g, const uint8_t content[32])
 }
 
 /* A deleted upload does not erase a file that the trash keeps for another chunk with the same content. */
-static void spare_former(struct dsdn_door *g, const struct dsdn_state *s)
+static void spare_former(const struct dsdn_state *s, struct drop *files, uint32_t cnt)
 {
     bool any = false;
-    for (uint32_t i = 0; i < g->left_cnt; i++) any |= g->left[i].goes;
+    for (uint32_t i = 0; i < cnt; i++) any |= files[i].purges;
     if (!any || !dsdn_state_v3(s)) return;
-    qsort(g->left, g->left_cnt, sizeof *g->left, by_bytes);
+    qsort(files, cnt, sizeof *files, by_bytes);
     for (uint32_t row = 0; row < s->tables[dsdn_TABLE_chunk].row_end; row++) {
         const uint8_t *content = dsdn_former_content(s, row);
-        struct leftover *l = content ? bsearch(content, g->left, g->left_cnt, sizeof *g->left, by_bytes) : NULL;
-        while (l && l > g->left && dsdn_equal32(l[-1].content, content)) l--;
-        for (; l && l < g->left + g->left_cnt && dsdn_equal32(l->content, content); l++) l->goes = false;
+        struct drop *l = content ? bsearch(content, files, cnt, sizeof *files, by_bytes) : NULL;
+        while (l && l > files && dsdn_equal32(l[-1].content, content)) l--;
+        for (; l && l < files + cnt && dsdn_equal32(l->content, content); l++) l->purges = false;
     }
 }
 
-void dsdn_door_tidy_begin(struct dsdn_door *g, const struct dsdn_state *s)
+/* Without memory the files stay, and a later sweep finds them. */
+void dsdn_door_discard(struct dsdn_door *g, const struct dsdn_state *s, struct drop *files, uint32_t cnt)
 {
-    uint32_t held_cnt = 0, cnt = 0;
-    if (!g->promise_cnt || !(g->left = malloc(g->promise_cnt * sizeof *g->left))) return; /* next time */
-    g->left_ms = dsdn_head(s)->time_ms;
-    end_promises(g, s);
-    uint8_t *held = g->left_cnt ? dsdn_node_contents(s, g->node, &held_cnt) : NULL;
-    for (uint32_t i = 0; held && i < g->left_cnt; i++) {
-        const uint8_t *content = g->left[i].content;
+    uint32_t held_cnt = 0;
+    uint8_t *held = cnt ? dsdn_node_contents(s, g->node, &held_cnt) : NULL;
+    spare_former(s, files, cnt);
+    for (uint32_t i = 0; held && i < cnt; i++) {
+        const uint8_t *content = files[i].content;
         if (promised(g, content) || bsearch(content, held, held_cnt, 32, by_bytes)) continue;
-        g->left[cnt++] = g->left[i];
+        (void)drops_add(g->options.drops, &files[i]);
     }
-    g->left_cnt = cnt;
-    spare_former(g, s);
     free(held);
 }
 
-/* To the trash: should the log give the node these bytes just now they are taken back. */
-void dsdn_door_tidy_run(const struct dsdn_door *g)
+void dsdn_door_tidy(struct dsdn_door *g, const struct dsdn_state *s)
 {
-    for (uint32_t i = 0; i < g->left_cnt; i++)
-        (void)dsdn_chunks_drop(g->options.store, g->left[i].content, g->left[i].goes ? DSDN_DROP_PURGE : DSDN_DROP_TRASH,
-                               g->left_ms, NULL);
-}
-
-void dsdn_door_tidy_end(struct dsdn_door *g)
-{
-    free(g->left);
-    g->left = NULL;
-    g->left_cnt = 0;
+    struct drop *left = g->promise_cnt ? malloc(g->promise_cnt * sizeof *left) : NULL;
+    if (left) dsdn_door_discard(g, s, left, end_promises(g, s, left));
+    free(left);
 }

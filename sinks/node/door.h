@@ -27,6 +27,7 @@
 #define DSDN_SINKS_NODE_DOOR_H
 
 #include "sinks/chunks/chunks.h"
+#include "sinks/node/drops.h"
 #include "sinks/transfer/server.h"
 #include "statemachine/state.h"
 
@@ -42,6 +43,7 @@ struct dsdn_door;
 struct dsdn_door_options {
     const uint8_t *node;       /* 32 bytes: whose door it is; copied */
     struct dsdn_chunks *store; /* outlives the door */
+    struct drops *drops;       /* the node's, likewise; offers of these contents are answered with AGAIN */
     /* Called by dsdn_door_leave when a chunk (key of its row) was uploaded and is stored; may be NULL. */
     void (*stored)(void *self, const uint8_t chunk[32]);
     /* One that the log gives to this node was offered, and the store has no room for it.  The same. */
@@ -89,11 +91,10 @@ void dsdn_door_enter(struct dsdn_door *g, const struct dsdn_state *s, const uint
                      struct dsdn_door_visit *visit);
 void dsdn_door_leave(struct dsdn_door *g, const struct dsdn_door_visit *visit);
 
-/* Once a minute.  dsdn_door_tidy_begin ends promises that the log has kept, that are too old, or that have received nothing
- * since the previous call.  dsdn_door_tidy_run, on any thread, moves the files of the last two kinds to the trash, or purges
- * them if their owner deleted them.  Until dsdn_door_tidy_end, offers of the same contents are answered with AGAIN. */
-void dsdn_door_tidy_begin(struct dsdn_door *g, const struct dsdn_state *s);
-void dsdn_door_tidy_run(const struct dsdn_door *g);
-void dsdn_door_tidy_end(struct dsdn_door *g);
+/* Once a minute.  Ends promises that the log has kept, that are too old, or that have received nothing since the previous
+ * call, and discards the files of the last two kinds. */
+void dsdn_door_tidy(struct dsdn_door *g, const struct dsdn_state *s);
+/* Puts files on the list of drops, unless the present state or a promise needs them.  It may reorder them. */
+void dsdn_door_discard(struct dsdn_door *g, const struct dsdn_state *s, struct drop *files, uint32_t cnt);
 
 #endif

@@ -9,6 +9,7 @@
 
 enum {
     JOBS_MAX = 16,         /* that are out at the same time, leaves aside */
+    LEFTOVER_JOBS_MAX = 4, /* of those */
     AFFORD_MS = 1000,      /* between two looks at a task that the node cannot afford */
     READY_MAX = 512,       /* proofs that wait for a bundle: 5 KB each */
     DECLINED_MS = 3600000, /* see counts.declined_bytes */
@@ -49,6 +50,7 @@ void dsdn_node_free(struct dsdn_node *n)
     node_compute_free(n);
     free(n->tasks);
     content_index_free(&n->contents);
+    drops_free(&n->drops);
     free(n->before);
     free(n->lost);
     free(n->check);
@@ -173,12 +175,9 @@ void dsdn_node_retry(struct dsdn_node *n)
 
 /* ---- what to do next ---- */
 
-/* Returns the place of this content in n->drops, or NULL. */
-static uint8_t *drop_of(struct dsdn_node *n, const uint8_t content[32])
+struct drops *dsdn_node_drops(struct dsdn_node *n)
 {
-    for (uint32_t i = 0; i < n->drop_cnt; i++)
-        if (dsdn_equal32(n->drops[i], content)) return n->drops[i];
-    return NULL;
+    return &n->drops;
 }
 
 static bool is_drop(enum work what)
@@ -189,11 +188,13 @@ static bool is_drop(enum work what)
 /* Jobs overtake each other.  A proof waits for a drop of its content, or the log would count a replica whose file is about to go. */
 static bool work(struct dsdn_node *n, struct task *t, enum work what, struct dsdn_node_out *out)
 {
-    if (what == WORK_PROVE && drop_of(n, t->content)) return false;
-    if (is_drop(what) && n->drop_cnt == DROPS_MAX) return false;
+    if (what == WORK_PROVE && drops_have(&n->drops, t->content)) return false;
+    if (is_drop(what) && n->drops.job_cnt >= DROPS_MAX) return false;
     struct dsdn_node_job *job = node_job(what, t, n->log_ms, 0);
     if (!job) return false;
-    if (is_drop(what)) memcpy(n->drops[n->drop_cnt++], t->content, 32);
+    struct drop drop = {.has_job = true};
+    memcpy(drop.content, t->content, 32);
+    if (is_drop(what) && !drops_add(&n->drops, &drop)) return free(job), false;
     if (what != WORK_RESERVE) t->step = STEP_WORK;
     t->uploaded = false;
     n->jobs++;
@@ -324,12 +325,26 @@ static bool check_out(struct dsdn_node *n, struct dsdn_node_out *out)
     return true;
 }
 
+/* The file of an upload that was given up, or an orphan.  There may be thousands, so most jobs are left to the tasks. */
+static bool drop_leftover(struct dsdn_node *n, struct dsdn_node_out *out)
+{
+    struct drop *drop = n->drops.job_cnt < LEFTOVER_JOBS_MAX ? drops_waiting(&n->drops) : NULL;
+    struct dsdn_node_job *job = drop ? node_job(drop->purges ? WORK_PURGE : WORK_TRASH, NULL, drop->time_ms, 0) : NULL;
+    if (!job) return false;
+    memcpy(job->content, drop->content, 32);
+    job->is_leftover = true;
+    drops_start(&n->drops, drop);
+    n->jobs++;
+    *out = (struct dsdn_node_out){.what = DSDN_NODE_WORK, .job = job};
+    return true;
+}
+
 bool dsdn_node_next(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out)
 {
     n->stale |= !n->listed && n->check_ms && v->now_ms >= n->check_ms; /* only a look begins a check */
     if (v->now_ms - n->declined_ms >= DECLINED_MS) n->counts.declined_bytes = 0;
     if (node_slot_stop(n, out) || node_slot_abort(n, v->now_ms, out) || node_slot_begin(n, v, out) ||
-        check_out(n, out) || node_pay_next(n, v, out) || node_compute_next(n, v, out))
+        check_out(n, out) || drop_leftover(n, out) || node_pay_next(n, v, out) || node_compute_next(n, v, out))
         return true;
     while (n->news || v->now_ms >= n->due_ms) {
         if (!n->at) {
@@ -414,9 +429,10 @@ void dsdn_node_done(struct dsdn_node *n, struct dsdn_node_job *job, uint64_t now
         node_leaf_done(n, job, now_ms);
     } else {
         n->jobs--;
-        uint8_t *drop = is_drop(job->work) ? drop_of(n, job->content) : NULL;
-        if (drop) memmove(drop, n->drops[--n->drop_cnt], 32);
-        if (job->work == WORK_RESERVE) {
+        if (is_drop(job->work)) drops_end(&n->drops, job->content, !job->code);
+        if (job->is_leftover) {
+            if (!job->code) dsdn_node_lost(n, job->content); /* a rollback may have brought its replica back */
+        } else if (job->work == WORK_RESERVE) {
             node_reserved(n, job, now_ms);
         } else if (t && t->step == STEP_WORK) {
             bool proves = job->work == WORK_PROVE, fits = proves == (t->aim <= AIM_RESTORE);

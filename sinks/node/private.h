@@ -6,6 +6,7 @@
 #include "roles/economy/queries.h"
 #include "sinks/node/content_index.h"
 #include "sinks/node/give_up.h"
+#include "sinks/node/drops.h"
 #include "sinks/node/node.h"
 #include "sinks/node/release.h"
 
@@ -106,6 +107,7 @@ struct dsdn_node_job {
     uint8_t path[DSDN_LARGE_PATH][32], block[DSDN_TREE_BLOCK]; /* PROVE */
     uint32_t path_cnt, block_len;
     const struct slot *slot; /* LEAF, DECODED */
+    bool is_leftover;        /* PURGE, TRASH: of no task */
     bool lists;              /* CHECK: the directories too, and not only the index */
     const uint8_t *put;      /* LEAF: its bytes */
     uint8_t hash[32];        /* LEAF of a large chunk: their hash ... */
@@ -325,8 +327,7 @@ struct dsdn_node {
     uint64_t due_ms;
     struct slot slots[DSDN_NODE_FETCHES_MAX];
     uint32_t jobs, ready;
-    uint8_t drops[DROPS_MAX][32]; /* contents of the PURGE and TRASH jobs that are out */
-    uint32_t drop_cnt;
+    struct drops drops;
     uint64_t full_ms;   /* the disk was full: no fetch before */
     uint64_t declined_ms; /* when an assignment was last declined */
     uint64_t log_ms;    /* time of the newest batch */

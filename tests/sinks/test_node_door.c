@@ -380,10 +380,9 @@ static void an_offer_waits_while_its_content_is_being_dropped(void **unused)
     upload(&first);
     porter_tidy(&door);
     delete_chunk(&first);
-    dsdn_door_tidy_begin(door.door, door.state);
+    dsdn_door_tidy(door.door, door.state);
     assert_int_equal(porter_offer(&door, key_bytes(&chain, BOB), second.key, &offer, file.root, &have), DSDN_E_AGAIN);
-    dsdn_door_tidy_run(door.door);
-    dsdn_door_tidy_end(door.door);
+    carry_out_drops(&door.drops, disk.s);
     upload(&second);
     assert_int_equal(served(&second), SIGNED);
 }
@@ -782,6 +781,56 @@ static void content_that_is_being_purged_is_not_proved_for_another_chunk(void **
     dsdn_node_free(n);
 }
 
+static struct dsdn_node *node_behind_the_door(void)
+{
+    struct dsdn_node *n = dsdn_node_new(&(struct dsdn_node_options){.genesis = chain.log.genesis.hash, .key = &chain.keys[NODE]});
+    dsdn_door_free(door.door);
+    porter_open(&door, &(struct dsdn_door_options){.node = key_bytes(&chain, NODE), .store = disk.s, .drops = dsdn_node_drops(n)},
+                chain_state(&chain));
+    return n;
+}
+
+static void a_deleted_upload_that_awaits_its_purge_is_not_proved(void **unused)
+{
+    struct declared deleted, fresh;
+    struct dsdn_node *n = node_behind_the_door();
+    (void)unused;
+    describe(&deleted, CAROL, file.size, DSDN_LEAF_BYTES, file.root);
+    declare(&deleted);
+    upload(&deleted);
+    dsdn_door_tidy(door.door, door.state);
+    delete_chunk(&deleted);
+    dsdn_door_tidy(door.door, door.state);
+
+    hold(&fresh, file.size, DSDN_LEAF_BYTES, file.root);
+    struct dsdn_node_job *purge = work_except_drop(n);
+    assert_true(purge && purge->work == WORK_PURGE && !node_task(n, fresh.key)->proof);
+    dsdn_node_work(disk.s, purge);
+    dsdn_node_done(n, purge, 1);
+    assert_true(!work_except_drop(n) && !node_task(n, fresh.key)->proof);
+    upload(&fresh);
+    dsdn_node_stored(n, fresh.key);
+    assert_true(!work_except_drop(n) && node_task(n, fresh.key)->proof);
+    dsdn_node_free(n);
+}
+
+static void an_orphan_that_was_assigned_during_the_sweep_stays(void **unused)
+{
+    struct declared fresh;
+    struct dsdn_node *n = node_behind_the_door();
+    struct drop found[2] = {{.is_orphan = true}, {.is_orphan = true, .content = {7}}};
+    (void)unused;
+    memcpy(found[0].content, file.id, 32);
+    hold(&fresh, file.size, DSDN_LEAF_BYTES, file.root);
+    upload(&fresh);
+    dsdn_door_discard(door.door, door.state, found, 2);
+    struct dsdn_node_job *drop = work_except_drop(n);
+    assert_true(drop && drop->work == WORK_TRASH && dsdn_equal32(drop->content, found[1].content) && node_task(n, fresh.key)->proof);
+    dsdn_node_done(n, drop, 1);
+    assert_true(dsdn_node_drops(n)->orphans_removed == 1 && !dsdn_node_drops(n)->cnt);
+    dsdn_node_free(n);
+}
+
 static void content_on_its_way_to_the_trash_is_not_proved_either(void **unused)
 {
     struct declared deleted, fresh;
@@ -829,6 +878,8 @@ int main(void)
         TEST(an_offer_that_ends_leaves_another_offer),
         TEST(an_offer_waits_while_its_content_is_being_dropped),
         TEST(content_that_is_being_purged_is_not_proved_for_another_chunk),
+        TEST(a_deleted_upload_that_awaits_its_purge_is_not_proved),
+        TEST(an_orphan_that_was_assigned_during_the_sweep_stays),
         TEST(content_on_its_way_to_the_trash_is_not_proved_either),
         TEST(a_held_leaf_is_delayed_under_every_key),
         TEST(holds_are_bounded),

@@ -9,12 +9,14 @@
 #include "roles/storage/placement.h"
 #include "sinks/files/exposure.h"
 #include "sinks/node/holdback.h"
+#include "tests/support/door_util.h"
 #include "tests/support/sink_rows.h"
 
 static struct dsdn_state s;
 static struct dsdn_sys_row_head *head;
 static struct dsdn_sign_key key;
 static struct dsdn_door *door;
+static struct drops drops;
 static struct dsdn_door_visit visit;
 static struct {
     char calls[64]; /* Expect, Reserve, Trash or Purge, each with the content */
@@ -59,7 +61,7 @@ static int set_up(void **state)
     head->version = DSDN_PROTOCOL(3, 0, 0), head->time_ms = NOW;
     memcpy(spot.id, ME, 32);
     world_node(&s, &spot);
-    door = dsdn_door_new(&(struct dsdn_door_options){.node = ME});
+    door = dsdn_door_new(&(struct dsdn_door_options){.node = ME, .drops = &drops});
     return 0;
 }
 
@@ -106,9 +108,8 @@ static struct dsdn_row_chunk *declare(uint8_t chunk, uint8_t content)
 static const char *tidy(void)
 {
     *t.calls = 0;
-    dsdn_door_tidy_begin(door, &s);
-    dsdn_door_tidy_run(door);
-    dsdn_door_tidy_end(door);
+    dsdn_door_tidy(door, &s);
+    carry_out_drops(&drops, NULL);
     return t.calls;
 }
 
@@ -149,9 +150,9 @@ static void only_contents_that_no_other_chunk_has_are_purged(void **state)
         offer(i, contents[i], 0);
         declare(i, contents[i])->deleted = true;
     }
-    dsdn_door_tidy_begin(door, &s);
+    dsdn_door_tidy(door, &s);
     assert_true(offer(7, 4, 0) == DSDN_E_IO && offer(8, 3, 0) == DSDN_E_AGAIN);
-    dsdn_door_tidy_run(door);
+    carry_out_drops(&drops, NULL);
     assert_string_equal(t.calls, "P1 T2 T2 T2 P3 ");
 }
 

@@ -9,6 +9,8 @@ struct porter {
     struct dsdn_door *door;
     const struct dsdn_state *state;
     struct dsdn_door_visit visit;
+    struct dsdn_chunks *chunks;
+    struct drops drops; /* unless the options name those of a node */
 };
 
 static inline struct dsdn_door_visit *porter_enter(struct porter *p, const uint8_t *peer, struct dsdn_ask ask)
@@ -65,15 +67,25 @@ static inline void porter_open(struct porter *p, const struct dsdn_door_options 
 {
     *p = (struct porter){.store = {p, porter_have, porter_leaves, porter_read, porter_offer, porter_put,
                                    porter_commit, NULL, NULL},
-                         .door = dsdn_door_new(options),
+                         .chunks = options->store,
                          .state = state};
+    struct dsdn_door_options with_drops = *options;
+    if (!options->drops) with_drops.drops = &p->drops;
+    p->door = dsdn_door_new(&with_drops);
+}
+
+/* As a node's workers would. */
+static inline void carry_out_drops(struct drops *d, struct dsdn_chunks *store)
+{
+    for (uint32_t i = 0; i < d->cnt; i++)
+        (void)dsdn_chunks_drop(store, d->all[i].content, d->all[i].purges ? DSDN_DROP_PURGE : DSDN_DROP_TRASH, d->all[i].time_ms, NULL);
+    drops_free(d);
 }
 
 static inline void porter_tidy(struct porter *p)
 {
-    dsdn_door_tidy_begin(p->door, p->state);
-    dsdn_door_tidy_run(p->door);
-    dsdn_door_tidy_end(p->door);
+    dsdn_door_tidy(p->door, p->state);
+    carry_out_drops(&p->drops, p->chunks);
 }
 
 #endif

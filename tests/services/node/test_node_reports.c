@@ -140,7 +140,8 @@ static void each_metric_has_its_own_value(void **state)
     t.counts = (struct dsdn_node_counts){
         1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, .playing = 17, .missing = 38, .vanished = 1};
     node.host.has_state = node.follows = true;
-    node.upkeep = (struct upkeep){.read_cnt = 18, .read_bytes = 19, .lost_cnt = 19, .orphan_cnt = 21};
+    node.upkeep = (struct upkeep){.read_cnt = 18, .read_bytes = 19, .lost_cnt = 19};
+    dsdn_node_drops(node.node)->orphans_removed = 21;
     t.bids = (struct dsdn_node_bids){.open = 22, .leading = 23, .bonds = 24, .placed = 25};
     t.unpaid.receipts = 26;
     node.host.post.posted = 27, node.host.aside.posted = 1;

@@ -8,7 +8,7 @@
    --wrap=dsdn_exchange_step --wrap=compute_open --wrap=compute_close --wrap=compute_step
    --wrap=compute_begin --wrap=compute_cease --wrap=compute_take --wrap=compute_dir --wrap=dsdn_node_next
    --wrap=dsdn_node_leaf --wrap=dsdn_node_decoded --wrap=dsdn_node_fetched --wrap=dsdn_node_work
-   --wrap=dsdn_node_done --wrap=dsdn_node_stored --wrap=dsdn_node_full */
+   --wrap=dsdn_node_done --wrap=dsdn_node_stored --wrap=dsdn_node_full --wrap=dsdn_node_drops */
 /* How a node passes requests, responses and jobs between its sockets, its workers and its decisions. */
 #include "tests/services/stubs.h"
 
@@ -80,6 +80,7 @@ STUB(uint32_t, dsdn_serve_run,
      note_at("run", now_ms), out == t.room ? 9 : 0)
 STUB_VOID(dsdn_serve_done, (struct dsdn_serve * s, const struct dsdn_job *job), called("done"))
 STEP_VOID(dsdn_serve_free, struct dsdn_serve *s)
+STUB(struct drops *, dsdn_node_drops, (struct dsdn_node * n), NULL)
 STUB(struct dsdn_door *, dsdn_door_new, (const struct dsdn_door_options *o), t.door = *o, (void *)&t)
 STUB_VOID(dsdn_door_enter,
           (struct dsdn_door * g, const struct dsdn_state *s, const uint8_t peer[32],

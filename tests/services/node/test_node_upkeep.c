@@ -1,7 +1,6 @@
 /* link: --wrap=follower_state --wrap=clock_ticks --wrap=workers_add --wrap=statvfs --wrap=dsdn_node_trouble
  * --wrap=dsdn_chunks_scrub --wrap=dsdn_chunks_scrub_budget --wrap=dsdn_chunks_expire --wrap=dsdn_chunks_orphans
- * --wrap=dsdn_chunks_drop --wrap=dsdn_chunks_tidy_pins --wrap=dsdn_chunks_empty_trash --wrap=dsdn_door_tidy_begin
- * --wrap=dsdn_door_tidy_run --wrap=dsdn_door_tidy_end */
+ * --wrap=dsdn_chunks_tidy_pins --wrap=dsdn_chunks_empty_trash --wrap=dsdn_door_tidy --wrap=dsdn_door_discard */
 /* What a node does now and then: when it scrubs, which files it takes for orphans, and what it says about its disk. */
 #include "tests/support/rent_util.h"
 
@@ -23,10 +22,9 @@ static struct {
     uint64_t ticks;
     struct work_item *jobs[8];
     unsigned job_cnt;
-    bool door_is_tidying;
     bool read_only;
     unsigned free_mib;
-    int chunk_trouble, scrub_error, drop_error, expire_error, statvfs_errno;
+    int chunk_trouble, scrub_error, expire_error, statvfs_errno;
     struct dsdn_chunks_scrubbed scrubbed;
     struct dsdn_chunks_orphans orphans;
 
@@ -109,13 +107,11 @@ INSTEAD(int, dsdn_chunks_orphans, (struct dsdn_chunks *store, uint64_t time_ms, 
     return DSDN_OK;
 }
 
-INSTEAD(int, dsdn_chunks_drop, (struct dsdn_chunks *store, const uint8_t chunk[32], enum dsdn_chunk_drop how, uint64_t time_ms, ERROR))
+INSTEAD(void, dsdn_door_discard, (struct dsdn_door *door, const struct dsdn_state *s, struct drop *files, uint32_t cnt))
 {
-    (void)store;
-    assert_true(how == DSDN_DROP_TRASH && time_ms == t.scrub_ms && dsdn_load64(chunk) == t.dropped);
-    if (t.drop_error) return dsdn_fail(why, t.drop_error, "cannot rename");
-    t.dropped++;
-    return DSDN_OK;
+    (void)door, (void)s;
+    for (const struct drop *f = files; f < files + cnt; f++, t.dropped++)
+        assert_true(f->is_orphan && !f->purges && f->time_ms == t.scrub_ms && dsdn_load64(f->content) == t.dropped);
 }
 
 INSTEAD(int, dsdn_chunks_tidy_pins,
@@ -137,23 +133,10 @@ INSTEAD(int, dsdn_chunks_empty_trash, (struct dsdn_chunks *store, uint64_t time_
     return DSDN_OK;
 }
 
-INSTEAD(void, dsdn_door_tidy_begin, (struct dsdn_door *door, const struct dsdn_state *s))
+INSTEAD(void, dsdn_door_tidy, (struct dsdn_door *door, const struct dsdn_state *s))
 {
     (void)door, (void)s;
-    note("list");
-    t.door_is_tidying = true;
-}
-
-INSTEAD(void, dsdn_door_tidy_run, (const struct dsdn_door *door))
-{
-    (void)door;
     note("door");
-}
-
-INSTEAD(void, dsdn_door_tidy_end, (struct dsdn_door *door))
-{
-    (void)door;
-    t.door_is_tidying = false;
 }
 
 static int set_up(void **state)
@@ -194,7 +177,6 @@ static void finish_jobs(void)
         t.jobs[i]->done(t.jobs[i]);
     }
     t.job_cnt = 0;
-    assert_false(t.door_is_tidying);
 }
 
 /* Returns what was done to the store. */
@@ -207,7 +189,7 @@ static const char *step_after(uint64_t ms)
     return t.calls;
 }
 
-#define TIDY  "list door scrub expire"
+#define TIDY  "door scrub expire"
 #define SWEEP " orphans pins trash"
 
 static void it_scrubs_each_minute_and_sweeps_each_hour(void **state)
@@ -240,12 +222,12 @@ static void nothing_is_removed_by_an_old_state(void **state)
 static void a_full_disk_does_not_keep_space_from_being_freed(void **state)
 {
     (void)state;
-    t.scrub_error = t.drop_error = DSDN_E_NO_SPACE;
+    t.scrub_error = DSDN_E_NO_SPACE;
     t.orphans = (struct dsdn_chunks_orphans){.cnt = 1};
     assert_string_equal(step_after(0), TIDY SWEEP);
     assert_int_equal(node.upkeep.failed.code, DSDN_E_NO_SPACE);
     t.scrub_error = DSDN_E_IO;
-    assert_string_equal(step_after(HOUR_MS), "list door scrub");
+    assert_string_equal(step_after(HOUR_MS), "door scrub");
 }
 
 static void one_step_runs_at_a_time(void **state)
@@ -329,7 +311,6 @@ static void many_orphans_stay_unless_the_node_has_left(void **state)
         uint64_t dropped;
     } cases[] = {{16, true, false, 16}, {17, true, false, 0}, {17, false, false, 17}, {17, true, true, 17}, {1500, false, false, 1024}};
     struct dsdn_state *s = chain_state(&chain);
-    uint64_t total = 0;
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         dsdn_node_edit_indexed(s, dsdn_node_find(s, node.key.public_key))->status = cases[i].left ? DSDN_NODE_CLOSED : DSDN_NODE_ACTIVE;
@@ -338,11 +319,12 @@ static void many_orphans_stay_unless_the_node_has_left(void **state)
         step_after(HOUR_MS);
         assert_int_equal(t.dropped, cases[i].dropped);
         assert_int_equal(node.upkeep.orphans.on, !cases[i].dropped);
-        assert_int_equal(node.upkeep.orphan_cnt, total += cases[i].dropped);
     }
-    t.drop_error = DSDN_E_IO;
-    assert_string_equal(step_after(HOUR_MS), TIDY " orphans");
-    assert_int_equal(node.upkeep.orphan_cnt, total);
+    t.ticks += HOUR_MS;
+    upkeep_step(&node);
+    node.host.phase = HOST_CATCHING_UP;
+    finish_jobs();
+    assert_int_equal(t.dropped, 0);
 }
 
 static void expect_disk(const char *text)
@@ -362,7 +344,7 @@ static void the_most_serious_trouble_of_the_disk_is_given(void **state)
     assert_false(node.upkeep.disk.on);
     expect_disk("not enough space for a chunk: the quota");
     t.scrub_error = DSDN_E_IO;
-    assert_string_equal(step_after(HOUR_MS), "list door scrub");
+    assert_string_equal(step_after(HOUR_MS), "door scrub");
     expect_disk("bad sector");
     t.read_only = true;
     expect_disk("is read-only");
