@@ -166,7 +166,7 @@ static void list_packs(void *self, const struct bucket_id *bucket, void (*each)(
         if (remote_chunk_row(s, bucket, id) != row) continue; /* it has lost its slot, or no pack has that id */
         /* Upkeep leaves a locked pack alone at any age, so its replicas are not worth fetching. */
         const uint64_t now_ms = dsdn_head(s)->time_ms;
-        describe_pack(s, row, id, o->locked_ms > now_ms ? now_ms : declared_time(s, row), &pack);
+        describe_pack(s, row, id, o->locked_ms ? now_ms : declared_time(s, row), &pack);
         each(user, &pack);
     }
 }

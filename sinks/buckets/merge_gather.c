@@ -127,8 +127,7 @@ void gathering_free(struct gathering *g)
 
 static int note_volume(struct gathering *g, const struct remote_volume *row, struct dsdn_error *error)
 {
-    bool locked = row->locked_ms > space_log(g->bucket->space).time_ms;
-    return pack_set_add(&g->volumes, row->id) && (locked || pack_set_add(&g->checks.volumes, row->id)) ? DSDN_OK : merge_fail_memory(error);
+    return pack_set_add(&g->volumes, row->id) && (row->locked_ms || pack_set_add(&g->checks.volumes, row->id)) ? DSDN_OK : merge_fail_memory(error);
 }
 
 static int locate(struct gathering *g, struct gathered_pack *p, struct dsdn_error *error)
@@ -163,14 +162,13 @@ static int merge_rest(struct gathering *g, struct dsdn_error *error)
 
 static int await_stored(struct gathering *g, bool overdue, struct dsdn_error *error)
 {
-    uint64_t now_ms = space_log(g->bucket->space).time_ms;
     struct remote_volume row;
     for (size_t i = 0; i < g->volumes.cnt; i++) {
         if (!merge_find_volume(g->bucket, g->volumes.ids[i], &row) || !volume_has_enough(&row)) {
             begin_again(g);
             return space_yield(g->bucket->space, "a volume has gone", error);
         }
-        if (row.locked_ms <= now_ms && !(overdue && !row.code.k ? volume_is_mostly_stored(&row) : volume_is_stored(&row)))
+        if (!row.locked_ms && !(overdue && !row.code.k ? volume_is_mostly_stored(&row) : volume_is_stored(&row)))
             return dsdn_fail(error, DSDN_E_AGAIN, "waiting for the nodes to store all of volume %016" PRIx64, row.id);
     }
     return DSDN_OK;

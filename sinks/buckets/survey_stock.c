@@ -73,10 +73,10 @@ static bool is_in_slice(const struct bucket_survey *v, uint64_t number)
     return !v->scope.shallow && number % v->slices == v->scope.turn % v->slices;
 }
 
-/* A new seal may be about to be locked. */
+/* An outage postpones the end of a lock, so its date does not count.  A new seal may be about to be locked. */
 static bool is_protected(const struct bucket_survey *v, const struct remote_pack *row)
 {
-    if (row->locked_ms > v->log.time_ms) return true;
+    if (row->locked_ms) return true;
     return row->in_seal && !survey_is_day_old(v, row->declared_ms) && (!v->scope.purges || v->bucket->merging.gatherings);
 }
 
@@ -99,7 +99,7 @@ static bool could_merge(const struct bucket_survey *v, const struct surveyed_vol
 static struct surveyed_volume judge_row(struct bucket_survey *v, const struct remote_volume *row)
 {
     struct surveyed_volume w = {.id = row->id, .size = row->size, .declared_ms = row->declared_ms, .code = row->code, .deleted = row->deleted,
-                                .brief = volume_is_brief(row), .locked = row->locked_ms > v->log.time_ms};
+                                .brief = volume_is_brief(row), .locked = row->locked_ms != 0};
     v->has_locks |= w.locked;
     if (w.brief) return w;
     w.stored = volume_is_stored(row);

@@ -158,7 +158,7 @@ static bool is_pack_to_delete(const struct upkeep *u, const struct surveyed_pack
     const struct bucket *b = u->bucket;
     struct remote_pack row;
     if (!p->doomed || (p->replaced ? packs_place(b->space->packs, &b->id, p->id) == PACKS_IN_SPOOL : p->marks != 0)) return false;
-    return merge_find_loose(b, p->id, &row) && row.locked_ms <= space_log(b->space).time_ms;
+    return merge_find_loose(b, p->id, &row) && !row.locked_ms;
 }
 
 static bool is_volume_to_delete(const struct upkeep *u, const struct surveyed_volume *w)
@@ -168,7 +168,7 @@ static bool is_volume_to_delete(const struct upkeep *u, const struct surveyed_vo
     if (!w->doomed || map_volume_is_busy(b, w->id) || merge_is_writing(b->space, w->id) || gatherings_have_volume(b, w->id)) return false;
     for (uint32_t i = 0; i < w->member_cnt; i++)
         if (w->members[i]->marks) return false;
-    return merge_find_volume(b, w->id, &row) && row.locked_ms <= space_log(b->space).time_ms;
+    return merge_find_volume(b, w->id, &row) && !row.locked_ms;
 }
 
 /* By the current state, in which another writer may have begun to use one. */

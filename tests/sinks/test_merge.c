@@ -469,7 +469,11 @@ static void locked_volumes_and_seals_stay_until_their_locks_end(void **state)
     struct upkeep_report r = upkeep(s, "test", UPKEEP_PURGE);
     assert_true(r.locked_bytes && !r.spared_packs && place_of(s, 0).volume == volume && is_on_nodes(secret));
     assert_true(fake_find(rig.net, FAKE_PACK, id, BUCKET_SLOTS) && !rig.net->count.rejects);
+    rig.net->outage_ms = DAY;
     pass_time(3 * DAY);
+    upkeep(s, "test", UPKEEP_COMPACT);
+    assert_true(upkeep(s, "test", UPKEEP_PURGE).locked_bytes && !rig.net->count.rejects);
+    pass_time(DAY);
     upkeep(s, "test", UPKEEP_COMPACT);
     assert_true(!upkeep(s, "test", UPKEEP_PURGE).locked_bytes && !is_on_nodes(secret));
     assert_null(fake_find(rig.net, FAKE_PACK, id, BUCKET_SLOTS));

@@ -92,6 +92,7 @@ struct fake_net {
     uint32_t pieces_rejected; /* likewise, whose declaration the log rejects */
     unsigned operators;
     struct remote_limits limits;
+    uint64_t outage_ms;  /* locks end so much after their dates */
     uint32_t settle_lag; /* batches */
     uint64_t turn_ms;    /* of the log's time */
 
@@ -775,7 +776,7 @@ static inline void fake_turn(struct fake_net *net)
     s->time_ms = net->time_ms += net->turn_ms;
     for (size_t i = s->cnt; i--;) {
         struct fake_row *row = &s->rows[i];
-        if (row->pack.locked_ms + row->seal.locked_ms + row->volume.locked_ms <= net->time_ms) /* a row has one of them */
+        if (row->pack.locked_ms + row->seal.locked_ms + row->volume.locked_ms + net->outage_ms <= net->time_ms) /* a row has one of them */
             row->pack.locked_ms = row->seal.locked_ms = row->volume.locked_ms = 0;
         if (net->nodes_away) continue;
         row->pack.unsent &= !row->blob;
