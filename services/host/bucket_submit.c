@@ -277,7 +277,7 @@ static int send_transaction(struct remote *r, const struct transaction *t, struc
                               : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     if (!rc) rc = payer_offer(&r->payer, offered, &bundle, error);
     if (!rc) {
-        tracker_clear(&r->tracker);
+        tracker_abandon(&r->tracker);
         r->purpose = t->purpose;
         r->payment = t->payment;
         r->unavailable[0] = 0;
@@ -360,7 +360,7 @@ static void on_ended(void *self, const struct tracker_result *result)
         if (r->purpose == FOR_SPACE) why->code = DSDN_OK;
         return;
     }
-    dsdn_fail(why, result->rejected_cnt && lacks_funds(result->outcome) ? DSDN_E_INCOMPLETE : DSDN_E_IO, "%s", result->error.message);
+    dsdn_fail(why, lacks_funds(result->outcome) ? DSDN_E_INCOMPLETE : DSDN_E_IO, "%s", result->error.message);
     if (r->purpose == FOR_RENEWAL && result->rejected_cnt) r->renew_ms = clock_ticks() + RENEW_RETRY_MS;
 }
 

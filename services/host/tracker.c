@@ -4,6 +4,7 @@
 #include "roles/events.h"
 #include "roles/tables.h"
 #include "services/host/light.h"
+#include "services/host/rejections.h"
 #include "statemachine/system.h"
 #include "views/reasons.h"
 
@@ -20,10 +21,12 @@ struct tracked {
     struct tracked *next;
     struct tracker_result result;
     struct dsdn_bundle bundle;    /* points into `bytes` */
+    struct dsdn_bundle without_offer;
     struct submission submission; /* not open: the next attempt is at again_ms */
     uint64_t again_ms, deadline_ms;
     bool accepted;
     bool began_light;
+    bool is_held; /* it repeats a rejected one, so the state decides whether it is sent */
     bool offers; /* it begins with FeeOffered, which is left out of the result */
     size_t len;
     uint8_t bytes[];
@@ -43,14 +46,39 @@ static void release(struct tracked **link)
     free(s);
 }
 
-void tracker_clear(struct tracker *t)
+void tracker_abandon(struct tracker *t)
 {
     while (t->pending) release(&t->pending);
+}
+
+void tracker_clear(struct tracker *t)
+{
+    tracker_abandon(t);
+    rejections_clear(&t->rejections);
+}
+
+static void find_offer(struct tracked *s)
+{
+    const uint8_t *end = s->bundle.events + s->bundle.events_len;
+    struct dsdn_frame first;
+    const uint8_t *second = s->bundle.events;
+    s->offers = s->bundle.event_count > 1 && !dsdn_frame_next(s->bytes, &second, end, &first, NULL) &&
+                first.type == dsdn_event_table.events[dsdn_EVENT_fee_offered].type;
+    s->without_offer = s->bundle;
+    if (!s->offers) return;
+    s->without_offer.events = second;
+    s->without_offer.events_len = (uint32_t)(end - second);
 }
 
 static int send_bundle(struct tracker *t, struct tracked *s, struct dsdn_error *error)
 {
     return submission_start(&s->submission, t->coordinators, (struct dsdn_view){s->bytes, s->len}, error);
+}
+
+static int start(struct tracker *t, struct tracked *s, struct dsdn_error *error)
+{
+    int rc = light_expect(t->follower, &s->bundle, s->deadline_ms, error);
+    return rc ? rc : send_bundle(t, s, error);
 }
 
 int tracker_submit(struct tracker *t, struct dsdn_view bundle, uint64_t deadline_ms, struct tracker_result *result, struct dsdn_error *error)
@@ -68,16 +96,15 @@ int tracker_submit(struct tracker *t, struct dsdn_view bundle, uint64_t deadline
     const uint8_t *at = s->bytes, *end = at + s->len;
     int rc = dsdn_bundle_next(s->bytes, &at, end, &s->bundle, error);
     if (!rc && at != end) rc = dsdn_fail(error, DSDN_E_MALFORMED, "unexpected bytes after the transaction");
-    if (!rc) rc = light_expect(t->follower, &s->bundle, deadline_ms, error);
-    if (!rc) rc = send_bundle(t, s, error);
+    if (!rc) find_offer(s);
+    s->is_held = !rc && rejections_have(t->rejections, &s->without_offer);
+    if (!rc && !s->is_held) rc = start(t, s, error);
     if (rc) {
         free(s);
         return rc;
     }
     hash_of(&s->bundle, s->result.hash);
     s->result.nonce = s->bundle.nonce;
-    s->offers = s->bundle.event_count > 1 && s->bundle.events_len >= 2 &&
-                dsdn_load16(s->bundle.events) == dsdn_event_table.events[dsdn_EVENT_fee_offered].type;
     s->result.event_cnt = s->bundle.event_count - s->offers;
     *result = s->result;
     *last = s;
@@ -93,7 +120,10 @@ static void report_ended(struct tracker *t)
             link = &(*link)->next;
             continue;
         }
-        t->ended(t->self, &(*link)->result);
+        const struct tracker_result *result = &(*link)->result;
+        if (result->end == TRACKER_APPLIED) rejections_clear(&t->rejections); /* it may have mended their cause */
+        if (result->end == TRACKER_REJECTED && result->rejected_cnt) rejections_add(&t->rejections, &(*link)->without_offer, result);
+        t->ended(t->self, result);
         release(link);
     }
 }
@@ -188,6 +218,17 @@ static bool may_have_missed(const struct tracker *t, const struct tracked *s)
     return (s->began_light && t->follower && !t->follower->light) || light_missed(t->follower, &s->bundle);
 }
 
+static int judge_held(struct tracker *t, struct tracked *s, const struct dsdn_state *state, uint64_t now_ms, struct dsdn_error *error)
+{
+    const struct tracker_result *earlier = rejections_forbid(t->rejections, &s->without_offer, state, now_ms);
+    s->is_held = false;
+    if (!earlier) return start(t, s, error);
+    s->result.end = TRACKER_REJECTED;
+    s->result.outcome = earlier->outcome;
+    s->result.error = earlier->error;
+    return DSDN_OK;
+}
+
 static int advance(struct tracker *t, struct tracked *s, const struct dsdn_state *state, uint64_t now_ms, struct dsdn_error *error)
 {
     enum submission_result response = submission_is_open(&s->submission) ? submission_poll(&s->submission) : SUBMISSION_PENDING;
@@ -215,7 +256,8 @@ static int advance(struct tracker *t, struct tracked *s, const struct dsdn_state
 int tracker_turn(struct tracker *t, const struct dsdn_state *state, uint64_t now_ms, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    for (struct tracked *s = t->pending; s && !rc; s = s->next) rc = advance(t, s, state, now_ms, error);
+    if (t->rejections && light_is_consistent(t->follower)) rejections_look(t->rejections, state, now_ms);
+    for (struct tracked *s = t->pending; s && !rc; s = s->next) rc = (s->is_held ? judge_held : advance)(t, s, state, now_ms, error);
     report_ended(t);
     return rc;
 }

@@ -5,7 +5,8 @@
  *
  * The owner passes every applied batch to tracker_applied, and calls tracker_turn after coordinators_turn.  While no coordinator is
  * available a transaction is sent again every second.  The oldest and the newest are also sent again if a coordinator accepted them
- * and they have not appeared after 30 seconds, as after an eviction.  Nothing blocks; one thread. */
+ * and they have not appeared after 30 seconds, as after an eviction.  One that only repeats a rejected transaction is not sent
+ * (rejections.h), and ends as if a coordinator had refused it.  Nothing blocks; one thread. */
 #ifndef DSDN_SERVICES_HOST_TRACKER_H
 #define DSDN_SERVICES_HOST_TRACKER_H
 
@@ -27,6 +28,7 @@ struct tracker_result {
 };
 
 struct follower;
+struct rejection;
 struct tracked;
 
 /* The owner sets the first four members and leaves the rest zero. */
@@ -37,6 +39,7 @@ struct tracker {
     void *self;
     struct tracked *pending; /* oldest first */
     const struct follower *follower; /* set by an owner whose follower may read rows by proof */
+    struct rejection *rejections;    /* since the last transaction that was applied */
 };
 
 /* tracker_submit copies the bundle and starts to send it.  *result becomes PENDING, with its hash.  AGAIN: too many are
@@ -54,7 +57,8 @@ int tracker_turn(struct tracker *t, const struct dsdn_state *state, uint64_t now
 /* tracker_nonce_spent: the log has used the bundle's nonce, for this bundle or another. */
 bool tracker_nonce_spent(const struct dsdn_state *state, const struct dsdn_bundle *b);
 
-/* tracker_clear abandons all pending submissions without reporting them. */
+/* tracker_abandon ends all pending submissions without reporting them.  tracker_clear also forgets the rejections. */
+void tracker_abandon(struct tracker *t);
 void tracker_clear(struct tracker *t);
 
 #endif

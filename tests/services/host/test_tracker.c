@@ -304,6 +304,55 @@ static void one_duplicate_event_is_a_rejection(void **unused)
     has_ended_as(TRACKER_REJECTED);
 }
 
+/* Offers a fee that differs each time, and deletes an object.  Returns whether it was sent; the log then answers with `outcome`. */
+static bool pays_for_deletion(uint8_t object, uint64_t now_ms, dsdn_outcome outcome)
+{
+    static uint64_t nonce;
+    const uint32_t events[] = {dsdn_EVENT_fee_offered, dsdn_EVENT_delete_requested}, sent_before = sent_cnt;
+    const void *fields[] = {&(struct dsdn_ev_fee_offered){.price = ++nonce},
+                            &(struct dsdn_ev_delete_requested){.target = (uint8_t[32]){object}}};
+    uint8_t bytes[LEN + 200], *end = bytes + DSDN_BUNDLE_LEN;
+    make_bundle(bytes, DSDN_BUNDLE_POOL, nonce, 0);
+    for (uint32_t i = 0, len; i < 2; i++, end += 4 + len) {
+        assert_int_equal(dsdn_event_encode(&dsdn_event_table.events[events[i]], 1, fields[i], end + 4, 100, &len, NULL), 0);
+        dsdn_store32(end, dsdn_event_table.events[events[i]].type | 1u << 16 | len << 24);
+    }
+    bytes[DSDN_BUNDLE_AT_EVENTS_LEN] = (uint8_t)(end - bytes - DSDN_BUNDLE_LEN);
+    assert_int_equal(tracker_submit(&tracker, (struct dsdn_view){bytes, (size_t)(end - bytes)}, UINT64_MAX, &last, NULL), 0);
+    turn(now_ms);
+    if (sent_cnt == sent_before) return false;
+    struct dsdn_prepared_bundle b = {.op_cnt = 2};
+    assert_int_equal(dsdn_bundle_next(bytes, &(const uint8_t *){bytes}, end, &b.bundle, NULL), 0);
+    tracker_applied(&tracker, &(struct dsdn_prepared){.bundles = &b, .bundle_cnt = 1, .outcomes = (dsdn_outcome[]){0, outcome}});
+    if (outcome != DSDN_OUTCOME_LIMIT) spend(nonce, 1);
+    turn(now_ms);
+    return true;
+}
+
+static void a_rejected_transaction_is_paid_for_again_only_after_a_change(void **unused)
+{
+    enum { PAUSE_MS = 600000, REJECTED = DSDN_OUTCOME_CONFLICT };
+    (void)unused;
+    dsdn_sys_head_insert(&state, "");
+    struct dsdn_row_account *account = dsdn_account_edit(&state, dsdn_account_insert(&state, author));
+    struct dsdn_row_object *object = dsdn_object_edit(&state, dsdn_object_insert(&state, (uint8_t[32]){1}));
+    memcpy(object->owner, author, 32);
+    account->balance = object->locked_ms = 100;
+    assert_true(pays_for_deletion(1, 0, DSDN_OUTCOME_LIMIT)); /* it keeps its nonce, and costs nothing */
+    assert_true(pays_for_deletion(1, 0, REJECTED) && pays_for_deletion(2, 0, REJECTED));
+    account->balance--;
+    assert_false(pays_for_deletion(2, 1, REJECTED) || pays_for_deletion(1, PAUSE_MS - 1, REJECTED));
+    assert_true(last.end == TRACKER_REJECTED && !last.rejected_cnt && strstr(last.error.message, "CONFLICT"));
+    assert_true(pays_for_deletion(1, PAUSE_MS, REJECTED));
+    const uint64_t now_ms = 3 * PAUSE_MS - 1;
+    assert_false(pays_for_deletion(1, now_ms, REJECTED));
+    account->balance++;
+    assert_true(pays_for_deletion(1, now_ms, REJECTED) && !pays_for_deletion(1, now_ms, REJECTED));
+    object->locked_ms = 0;
+    assert_true(pays_for_deletion(1, now_ms, REJECTED) && !pays_for_deletion(1, now_ms, REJECTED));
+    assert_true(pays_for_deletion(3, now_ms, DSDN_OUTCOME_OK) && pays_for_deletion(1, now_ms, REJECTED));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -320,6 +369,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_busy_coordinator_is_retried_and_a_foreign_server_is_not, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_nonce_is_spent_when_it_leaves_the_window, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_rejected_transaction_is_paid_for_again_only_after_a_change, set_up, tear_down),
         cmocka_unit_test_setup_teardown(one_duplicate_event_is_a_rejection, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
