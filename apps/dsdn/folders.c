@@ -240,6 +240,8 @@ static const struct cli_option mv_options[] = {
 
 static const struct cli_option sync_options[] = {
     {"delete", 0, CLI_FLAG, NULL, AT(deletes), .doc = "delete what the source does not have"},
+    {"keep-others", 0, CLI_FLAG, NULL, AT(keep_others), .variable = "DSDN_KEEP_OTHERS",
+     .doc = "with --delete: succeed although another writer's changes stay in the bucket"},
     {"checksum", 0, CLI_FLAG, NULL, AT(checksum), .doc = "compare files by their MD5, not by their time"},
     {.name = NULL}};
 
@@ -255,7 +257,8 @@ const struct cli_command sync_command = {
              "sync dsdn://BUCKET[/PREFIX] FOLDER [--delete] [--dry-run]",
     .doc = "Copies the files that are new or differ in size or time, with their times and modes.  A missing bucket is created.  After an\n"
            "upload, status 0 means that the log records every copy.  Run it again to resume.  Both versions of a conflict are kept, and a\n"
-           "warning says where.  With --delete, the status is 6 if another writer's changes stay; --force discards them.",
+           "warning says where.  With --delete, the status is 6 if another writer's changes stay; --keep-others accepts that, and\n"
+           "--force discards them.",
     .options = {sync_options, overwrite_option, public_option, no_ignore_option, cipher_option, at_option,
                 exclude_options, copies_option, erasure_option, tier_option, days_option, dry_run_option, space_option, gateway_option,
                 PAYMENT_OPTIONS, NETWORK_OPTIONS},

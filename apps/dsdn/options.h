@@ -67,7 +67,7 @@ struct options {
     const char *wait; /* "soft" or "applied"; NULL: the latter */
     const char *ingress; /* URL; NULL: a gateway on this machine */
     bool encrypt, yes, follow;
-    bool json, dry_run, deletes, checksum, no_ignore, recursive, allow_empty;
+    bool json, dry_run, deletes, checksum, no_ignore, recursive, allow_empty, keep_others;
     bool is_public, force, quiet, all, long_form, local, no_wait;
 };
 

@@ -123,6 +123,7 @@ int visit_open_as(struct visit *v, const struct options *o, struct client_space_
         .host = {v, on_wait, on_turn, on_fund, on_flush, on_event, on_progress, o->at ? visit_rewind : NULL},
         .options = {.dry_run = o->dry_run,
                     .deletes = o->deletes,
+                    .keep_others = o->keep_others,
                     .checksum = o->checksum,
                     .no_ignore = o->no_ignore,
                     .exclude_from = o->exclude_from,

@@ -63,6 +63,7 @@ struct folders;
 struct folder_options {
     bool dry_run;  /* events are reported, and nothing is changed */
     bool deletes;  /* what the source does not have */
+    bool keep_others; /* an upload that deletes succeeds although another writer's changes stay */
     bool checksum; /* files of equal size are compared by MD5, not by time */
     bool replaces; /* a download or a move may overwrite; an upload always does */
     bool path_is_typed; /* the path of folder_get comes from the user, so it may be a link, a pipe or a device */

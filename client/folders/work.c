@@ -100,10 +100,11 @@ int folder_finish(struct folders *f, struct dsdn_error *error)
 static int check_mirror(const struct folders *f, struct dsdn_error *error)
 {
     uint64_t cnt = f->yielded + (f->totals.conflicts > f->old_conflicts ? f->totals.conflicts - f->old_conflicts : 0);
-    if (!cnt || !f->sending || !(f->options.deletes || f->options.backup)) return DSDN_OK;
+    const bool must_mirror = f->options.backup || (f->options.deletes && (!f->options.keep_others || f->options.force));
+    if (!cnt || !f->sending || !must_mirror) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the bucket %s a mirror of the folder, because it keeps another writer's version of %" PRIu64 " of the files; %s",
                      f->options.dry_run ? "would not be" : "is not", cnt,
-                     folder_mirrors(f) ? "run the command again" : "sync the other way to get them, or use --force to discard them");
+                     folder_mirrors(f) ? "run the command again" : "sync the other way to get them, or use --force to discard them, or --keep-others to accept this");
 }
 
 int folder_check_complete(const struct folders *f, struct dsdn_error *error)

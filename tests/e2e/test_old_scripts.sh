@@ -22,6 +22,9 @@ ends 0 dsdn sync site dsdn://site --delete
 ends 0 dsdn upload --home other page stray dsdn://site/
 refuses 6 "would not be a mirror" dsdn sync site dsdn://site --delete --dry-run
 refuses 6 "2 of the files; sync the other way to get them, or use --force" dsdn sync site dsdn://site --delete
+ends 0 dsdn sync site dsdn://site --delete --keep-others
+says "another writer has added" err
+DSDN_KEEP_OTHERS=1 ends 0 dsdn sync site dsdn://site --delete
 ends 6 dsdn sync site dsdn://site --delete --json
 says "is not a mirror"
 says '"name":"stray"'
