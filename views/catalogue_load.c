@@ -164,6 +164,16 @@ void catalogue_use_for_trials(void)
     for (uint32_t i = 0; i < loaded_cnt; i++) loaded[i].rules.role = DSDN_RULES_TRIAL;
 }
 
+int catalogue_pair_for_stories(struct dsdn_error *error)
+{
+    if (loaded_cnt < 2) return DSDN_OK;
+    struct loaded *older = &loaded[0], *newer = &loaded[1];
+    if (!older->rules.module.len || !newer->rules.module.len || older->catalogue.version >= newer->catalogue.version)
+        return dsdn_fail(error, DSDN_E_USAGE, "give --catalogue once, or twice with WebAssembly modules: the older rules, then the newer");
+    newer->rules.past = &older->catalogue;
+    return dsdn_rules_extend(&older->catalogue, &newer->catalogue, error);
+}
+
 int catalogue_load(const char *path, struct dsdn_error *error)
 {
     saved_state_warn_on(stderr);

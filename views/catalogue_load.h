@@ -12,6 +12,9 @@ int catalogue_load(const char *path, struct dsdn_error *error);
 /* The loaded modules run every batch, whatever rules a ledger has recorded. */
 void catalogue_use_for_trials(void);
 
+/* Of two loaded modules, the first runs a story's batches up to its own rules, and the second the rest. */
+int catalogue_pair_for_stories(struct dsdn_error *error);
+
 /* Returns the catalogues in the order in which they were loaded, from 0 on; NULL: there are no more. */
 const struct dsdn_catalogue *catalogue_loaded(uint32_t number);
 

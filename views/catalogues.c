@@ -144,9 +144,14 @@ const struct dsdn_catalogue *catalogue_of_story(const char *directory)
 {
     char name[DSDN_FIXTURE_NAME_MAX];
     dsdn_fixture_catalogue(directory, name);
-    for (const struct catalogue_entry *entry = catalogues; entry->catalogue; entry++)
-        if (strcmp(entry->catalogue->name, name) == 0) return entry->catalogue;
-    if (first_loaded()->module) return first_loaded()->catalogue;
+    const struct dsdn_catalogue *last_loaded = NULL;
+    for (const struct catalogue_entry *entry = catalogues; entry->catalogue; entry++) {
+        if (entry->module)
+            last_loaded = entry->catalogue;
+        else if (strcmp(entry->catalogue->name, name) == 0)
+            return entry->catalogue;
+    }
+    if (last_loaded) return last_loaded->rules && last_loaded->rules->past ? last_loaded : first_loaded()->catalogue;
     const struct dsdn_catalogue *catalogue = catalogue_default();
     struct ledger_rules found = {0};
     ledger_rules_of_story(&found, directory);

@@ -48,7 +48,7 @@ int cli_load_catalogues(uint32_t most, struct dsdn_error *error)
     dsdn_rules_use(dsdn_ledger_module_load);
     if (cnt > most)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "give --catalogue once; only `dsdn-replay bisect` compares two modules");
+                         "give --catalogue once; only `dsdn-replay bisect` and stories take two modules");
     for (uint32_t i = 0; !rc && i < cnt; i++) rc = catalogue_load(paths.items[i], error);
     if (!rc && cnt) explain_crashes();
     return rc;

@@ -190,13 +190,16 @@ const struct cli_command replay_commands[] = {
      "Creates or checks a proof that a row is, or is not, in the state with a given root.  K is the key\n"
      "columns in declared order, joined by `/`, with ids in hex and strings percent-encoded.",
      .run = command_audit},
-    {"fixture", COMMAND_FIXTURE, 2, CLI_ARGUMENTS_MAX,
+    {"fixture", COMMAND_FIXTURE, 1, CLI_ARGUMENTS_MAX,
      "fixture check DIR... [--junit FILE]\nfixture record DIR...\nfixture bless DIR... [--review]\nfixture coverage DIR...\n"
+     "fixture fuzz [DIR...] [--catalogue FILE] [--seconds N] [--seed N] [-o DIR]\n"
      "fixture extract SOURCE --from PLACE --to PLACE [--where EXPR] -o DIR\nfixture minimize DIR... [--where EXPR] [-o DIR]",
      "Runs replay tests: folders with a story.txt.\n"
      "  check     plays every story in DIR and its subfolders, and compares the result with expect.txt\n"
      "  record    creates expect.txt; `bless` replaces it after an intended change\n"
-     "  coverage  lists the events, outcomes and precondition codes that no story covers\n"
+     "  coverage  lists the events, codes and rules that no story covers, and the fuel that each rule uses\n"
+     "  fuzz      plays random events and time, starting from the stories in DIR, and prints a minimal\n"
+     "            story for the first trap, unbalanced account or broken invariant\n"
      "  extract   turns a range of any log into a test\n"
      "  minimize  shrinks an extracted test in place to what its `expect` lines or chosen events need;\n"
      "            for any other story, prints the smallest story that fails in the same way",

@@ -4,17 +4,19 @@
 
 #include "apps/replay/progress.h"
 #include "audit/fixture/fixture.h"
+#include "audit/fuzz/fuzz.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
 #include "roles/fixture/fixture_extracted.h"
-#include "views/catalogues.h"
+#include "statemachine/ledger.h"
+#include "views/catalogue_load.h"
 #include "views/output.h"
 
 #include <ctype.h>
 #include <unistd.h>
 
-enum verb { CHECK, BLESS, COVERAGE, RECORD, MINIMIZE, EXTRACT, VERB_CNT }; /* the first three search subfolders */
-static const char *const verbs[VERB_CNT] = {"check", "bless", "coverage", "record", "minimize", "extract"};
+enum verb { CHECK, BLESS, COVERAGE, RECORD, MINIMIZE, EXTRACT, FUZZ, VERB_CNT }; /* the first three search subfolders */
+static const char *const verbs[VERB_CNT] = {"check", "bless", "coverage", "record", "minimize", "extract", "fuzz"};
 
 enum { PATH_CAP = 4096 };
 
@@ -26,6 +28,7 @@ struct command {
     struct dsdn_error first; /* failure */
     struct junit junit;
     struct coverage *coverage;
+    uint64_t played; /* the newest version in the stories of --catalogue */
     int answer; /* the latest of a review */
 };
 
@@ -105,12 +108,19 @@ static void count_failure(struct command *c, const char *path, struct dsdn_error
     if (!c->failed++) c->first = *failure;
 }
 
+/* The newest of --catalogue, or NULL. */
+static const struct dsdn_catalogue *given_catalogue(void)
+{
+    return catalogue_loaded(catalogue_loaded(1) != NULL);
+}
+
 static void heard(void *self, const struct dsdn_suite_verdict *v)
 {
     struct command *c = self;
     struct dsdn_error failure = v->error;
     c->left_out += v->left_out != NULL;
     c->cnt += !v->left_out;
+    if (given_catalogue() && v->version > c->played && catalogue_of_story(v->path) == given_catalogue()) c->played = v->version;
     if (c->options->junit) junit_add(&c->junit, v);
     if (!prints_junit(c)) print_result(c, v);
     if (c->verb == COVERAGE && v->report.len) failure.code = coverage_add(&c->coverage, v->path, v->report, &failure);
@@ -209,12 +219,23 @@ static int run_suite(struct command *c, const struct cli_arguments *arguments, s
         const char *path = folder_of(arguments->items[i], folder);
         rc = c->verb == RECORD ? dsdn_suite_add(&suite, path, NULL, DSDN_OK, error) : dsdn_suite_search(&suite, path, error);
     }
-    if (!rc && c->options->review)
+    if (!rc && c->verb == FUZZ)
+        rc = fixture_fuzz(given_catalogue(), &suite, &job, c->options->seconds, &c->options->audit, error);
+    else if (!rc && c->options->review)
         rc = dsdn_suite_run(&suite, &job, 1, review, c, error);
     else if (!rc)
         rc = dsdn_suite_run(&suite, &job, options_jobs(&c->options->audit), heard, c, error);
     dsdn_suite_free(&suite);
     return rc;
+}
+
+static void warn_of_unplayed_rules(const struct command *c)
+{
+    const struct dsdn_catalogue *given = given_catalogue();
+    if (!c->played || !dsdn_is_ledger(given) || c->played >= given->version) return;
+    const unsigned rules = DSDN_RULES_NUMBER(given->version);
+    (void)fprintf(stderr, "warning: no story plays rules %u, the module's newest; add `protocol 5.%u.0` or `upgrade %u` to one\n",
+                  rules, rules, rules);
 }
 
 static void print_verdict(const struct command *c)
@@ -246,15 +267,18 @@ int command_fixture(void *self, const struct cli_arguments *arguments, struct ds
     struct command c = {.options = o};
     while (c.verb < VERB_CNT && strcmp(arguments->items[0], verbs[c.verb]) != 0) c.verb++;
     if (c.verb == VERB_CNT)
-        return dsdn_fail(error, DSDN_E_USAGE, "expected fixture check, record, bless, coverage, extract or minimize, not \"%.40s\"",
+        return dsdn_fail(error, DSDN_E_USAGE, "expected fixture check, record, bless, coverage, fuzz, extract or minimize, not \"%.40s\"",
                          arguments->items[0]);
-    if (o->audit.output && arguments->cnt > 2) return dsdn_fail(error, DSDN_E_USAGE, "-o takes only one source or fixture");
+    if (arguments->cnt < 2 && c.verb != FUZZ)
+        return dsdn_fail(error, DSDN_E_USAGE, "too few arguments: fixture %s needs %s", verbs[c.verb], c.verb == EXTRACT ? "a source" : "a folder");
+    if (o->audit.output && arguments->cnt > 2 && c.verb != FUZZ) return dsdn_fail(error, DSDN_E_USAGE, "-o takes only one source or fixture");
     if (o->state_dir && c.verb != EXTRACT) return dsdn_fail(error, DSDN_E_USAGE, "--state-dir works only with `fixture extract`");
     if (o->review && c.verb != BLESS) return dsdn_fail(error, DSDN_E_USAGE, "--review works only with `fixture bless`");
     if (o->review) c.verb = CHECK;
     junit_init(&c.junit);
-    int rc = c.verb >= MINIMIZE ? run_in_turn(&c, arguments, error) : run_suite(&c, arguments, error);
+    int rc = c.verb == MINIMIZE || c.verb == EXTRACT ? run_in_turn(&c, arguments, error) : run_suite(&c, arguments, error);
     if (!rc) coverage_print(c.coverage, stdout);
+    if (!rc && c.verb == CHECK) warn_of_unplayed_rules(&c);
     if (!rc && c.verb == CHECK) print_verdict(&c);
     if (!rc && c.verb == CHECK && o->junit) rc = junit_write(&c.junit, o->junit, stdout, error);
     dsdn_text_free(&c.junit.cases);

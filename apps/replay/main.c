@@ -167,8 +167,9 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     if (options->junit && strcmp(arguments->items[0], "check") == 0) fixture_outdate_junit(options->junit);
     int rc = protect_sources(options, arguments, error);
     if (!rc) rc = progress_connect(options, error);
-    if (!rc) rc = cli_load_catalogues(command->bit == COMMAND_BISECT ? 2 : 1, error);
     bool plays_stories = command->bit == COMMAND_FIXTURE && !(arguments->cnt && strcmp(arguments->items[0], "extract") == 0);
+    if (!rc) rc = cli_load_catalogues(command->bit == COMMAND_BISECT || plays_stories ? 2 : 1, error);
+    if (!rc && plays_stories) rc = catalogue_pair_for_stories(error);
     if (plays_stories || catalogue_loaded(1)) catalogue_use_for_trials();
     if (!rc && command->bit == COMMAND_BISECT && arguments->cnt < 2 && !catalogue_loaded(1))
         rc = dsdn_fail(error, DSDN_E_USAGE, "too few arguments: bisect needs two sources, or one source and --catalogue twice");
@@ -194,7 +195,9 @@ static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --from --ou
                                           {COMMAND_SHARD, "--force", "plan run", NULL},
                                           {COMMAND_FIXTURE, "--from --to --progress --state --state-dir --genesis", "extract", NULL},
                                           {COMMAND_FIXTURE, "--trusted-header --trusted-state --ca-file --token-file --witness --mirror", "extract", NULL},
-                                          {COMMAND_FIXTURE, "--output --force --where", "extract minimize", NULL},
+                                          {COMMAND_FIXTURE, "--where", "extract minimize", NULL},
+                                          {COMMAND_FIXTURE, "--output --force", "extract minimize fuzz", NULL},
+                                          {COMMAND_FIXTURE, "--seed --events --seconds", "fuzz", NULL},
                                           {COMMAND_FIXTURE, "--junit", "check", NULL},
                                           {COMMAND_FIXTURE, "--jobs", "check record bless coverage extract", NULL},
                                           {.options = NULL}};
@@ -232,7 +235,7 @@ static const struct cli_summary overview[] = {
     {"checkpoint", "Create, import or list checkpoints of the state"},
     {"snapshot", "List checkpoints, or check every row of one"},
     {"generate", "Generate a log of random, realistic events"},
-    {"fixture", "Check replay tests, or extract one from a log"},
+    {"fixture", "Check replay tests, fuzz rules, or extract a test from a log"},
     {NULL, NULL}};
 
 static const struct cli cli = {

@@ -12,7 +12,7 @@ struct options {
     struct audit_options audit; /* most options are read straight into it */
     uint64_t command;           /* its bit in commands.h */
     bool quiet, no_color, review;
-    uint64_t max_memory;
+    uint64_t max_memory, seconds;
     const char *progress, *listen, *http, *state_dir, *junit;
     struct cli_list witness, mirror, without, inputs, folders, set;
 };

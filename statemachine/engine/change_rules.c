@@ -50,6 +50,7 @@ int dsdn_rules_choose(const struct dsdn_engine *e, const struct dsdn_state *reco
     struct dsdn_rules_record record;
     bool recorded = dsdn_rules_find(records, DSDN_RULES_NUMBER(version), &record);
     *c = given && given->past ? given->past : e->given;
+    if (is_trial(e) && version > (*c)->version) *c = e->given; /* a story with two modules */
     if (recorded && !record.number) *c = &dsdn_ledger_catalogue;
     if (!recorded || !record.size || is_trial(e)) return dsdn_catalogue_version(*c, version, error);
     if (!given || !given->fixed || version <= e->given->version)

@@ -21,6 +21,8 @@ struct check {
     uint32_t
         shared[DSDN_STATE_TABLES_MAX]; /* what is left of the rows that fees->rows reserved for any step */
     bool migrates, no_memory;
+    dsdn_observer *observer; /* the engine's own */
+    void *observer_self;
 };
 
 bool dsdn_state_differs(const struct dsdn_state *s, const struct dsdn_old_value *old)
@@ -211,6 +213,7 @@ static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_st
             check_rows(c, "a", "migration");
         }
     }
+    if (c->observer) c->observer(c->observer_self, s, step);
     c->first = dsdn_engine_end_step(c->e, c->first);
     memset(c->declared, 0, sizeof c->declared);
     keep_spare_rows(c);
@@ -226,13 +229,13 @@ static void check_books(struct check *c)
 int dsdn_engine_apply_checked(struct dsdn_engine *e, struct dsdn_prepared *p,
                               struct dsdn_reducer_fault *fault, struct dsdn_error *error)
 {
-    struct check c = {.e = e, .p = p, .fault = fault};
+    struct check c = {.e = e, .p = p, .fault = fault, .observer = e->observer, .observer_self = e->observer_self};
     *fault = (struct dsdn_reducer_fault){.op = UINT32_MAX};
     declare_batch(&c);
     keep_spare_rows(&c);
     dsdn_engine_observe(e, on_step, &c);
     int rc = dsdn_engine_apply(e, p, error);
-    dsdn_engine_observe(e, NULL, NULL);
+    dsdn_engine_observe(e, c.observer, c.observer_self);
     if (!rc && !fault->message[0]) check_books(&c);
     if (!rc && (c.no_memory || e->state.failed || e->movements.lost))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for checking the reducers");

@@ -15,7 +15,7 @@ struct dsdn_reducer_fault {
 };
 
 /* dsdn_engine_apply_checked applies the batch like dsdn_engine_apply, even if it finds a mistake.  The engine
- * needs the option `fingerprint`, and must have no observer.  After NO_MEMORY it can only be freed. */
+ * needs the option `fingerprint`, and keeps its observer.  After NO_MEMORY it can only be freed. */
 int dsdn_engine_apply_checked(struct dsdn_engine *e, struct dsdn_prepared *p,
                               struct dsdn_reducer_fault *fault, struct dsdn_error *error);
 

@@ -541,7 +541,7 @@ static void a_root_that_deviates_is_noticed(void **unused)
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         fail_named(cases[i].name, DSDN_E_ROOT);
         failing.left = cases[i].call;
-        assert_int_equal(dsdn_story_ways(&s, &error), DSDN_E_ROOT);
+        assert_int_equal(dsdn_story_ways(&s, &(struct dsdn_fixture_result){0}, &error), DSDN_E_ROOT);
         if (!strstr(error.message, cases[i].message)) fail_msg("case %zu: %s", i, error.message);
     }
     fail_named("root", DSDN_E_ROOT);

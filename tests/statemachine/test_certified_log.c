@@ -361,7 +361,7 @@ static void test_stories_get_their_certificates(void **unused)
                                "batch\nexpect head {\"quorum_set\": 0, \"time_ms\": 1}\n";
     struct dsdn_story story = {0};
     struct dsdn_error error = DSDN_ERROR_INIT;
-    if (dsdn_story_compile(&story, &variant, text, sizeof text - 1, &error) || dsdn_story_ways(&story, &error))
+    if (dsdn_story_compile(&story, &variant, text, sizeof text - 1, &error) || dsdn_story_ways(&story, &(struct dsdn_fixture_result){0}, &error))
         fail_msg("%s", error.message);
     assert_int_equal(story.genesis.event.profile.len, 4);
     assert_memory_equal(story.genesis.event.profile.bytes, "\1\2\3\0", 4);

@@ -158,7 +158,7 @@ static void play_text(const char *text)
 {
     struct dsdn_story s;
     compile_good(&s, text);
-    ok(dsdn_story_ways(&s, &error));
+    ok(dsdn_story_ways(&s, &(struct dsdn_fixture_result){0}, &error));
     play(&s);
     dsdn_story_close(&s);
 }

@@ -2,10 +2,10 @@
  * transaction.
  *
  * The first module founds the ledger, and the others are published at even distances.  The events depend only
- * on the seed and the schemas, so different builds of one catalogue get the same.  Most values are small, so
- * that events meet each other's rows. */
+ * on the seed and the schemas, so different builds of one catalogue get the same.  They come from the
+ * generator of `fixture fuzz`, which sees no state here. */
+#include "audit/fuzz/generator.h"
 #include "log/archive.h"
-#include "log/random_event.h"
 #include "sinks/exec/ledger_module.h"
 #include "statemachine/rules.h"
 #include "views/catalogue_load.h"
@@ -13,11 +13,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { USERS = 200, SMALL = 40, BATCH_EVENTS = 250, FIRST_MODULE = 5 };
+enum { USERS = 200, BATCH_EVENTS = 250, FIRST_MODULE = 5 };
 
 static struct dsdn_error error = DSDN_ERROR_INIT;
-static struct dsdn_random dice;
-static struct dsdn_sign_key sequencer, users[USERS];
+static struct dsdn_sign_key sequencer;
+static struct keyring users = {.cnt = USERS};
+static struct scene scene = {.ring = &users, .cast = USERS, .extreme_one_in = 16};
+static struct generator *generator;
 static uint64_t nonces[USERS];
 static struct dsdn_header header = {.time_ms = 1767225600000};
 static struct dsdn_batch_builder *builder;
@@ -32,68 +34,30 @@ static void must(int rc)
 
 static uint32_t below(uint32_t n)
 {
-    return (uint32_t)dsdn_random_below(&dice, n);
+    return scene_below(&scene, n);
 }
 
-/* What the fields of an event point to.  A signature is that of the last address, over the last hash. */
-struct values {
-    const struct dsdn_sign_key *signer;
-    const uint8_t *digest;
-    uint8_t signature[64];
-};
-
-static void make_plausible(const struct dsdn_field *field, void *value, struct values *v)
+static void add_event(const struct dsdn_event_table *events, uint32_t user)
 {
-    static const char *const words[] = {"tea", "teak", "größe", "12345678", ""};
-    const char *word = words[below(sizeof words / sizeof *words)];
-    uint8_t small = (uint8_t)below(SMALL);
-    switch (field->kind) {
-    case DSDN_K_u8: *(uint8_t *)value = small; break;
-    case DSDN_K_u16: *(uint16_t *)value = small; break;
-    case DSDN_K_u32: *(uint32_t *)value = small; break;
-    case DSDN_K_u64: *(uint64_t *)value = small; break;
-    case DSDN_K_i32: *(int32_t *)value = small - SMALL / 2; break;
-    case DSDN_K_i64: *(int64_t *)value = small - SMALL / 2; break;
-    case DSDN_K_str:
-        *(struct dsdn_view *)value = (struct dsdn_view){(const uint8_t *)word, strlen(word)};
-        break;
-    case DSDN_K_hash: v->digest = *(const uint8_t **)value; break;
-    case DSDN_K_addr:
-        v->signer = &users[below(USERS)];
-        *(const uint8_t **)value = v->signer->public_key;
-        break;
-    case DSDN_K_sig:
-        if (v->signer && v->digest) dsdn_sign(v->signer, v->digest, v->signature);
-        *(const uint8_t **)value = v->signature;
-        break;
-    default: break;
-    }
-}
-
-static void add_event(const struct dsdn_event_table *events)
-{
-    uint32_t built_in = dsdn_ledger_catalogue.events->event_cnt, len;
-    const struct dsdn_event_desc *desc = &events->events[built_in + below(events->event_cnt - built_in)];
-    uint8_t version = (uint8_t)(1 + below(desc->version)), extreme[1024], payload[2048];
-    _Alignas(8) uint8_t event[DSDN_EVENT_STRUCT_MAX];
-    struct values values = {0};
-    must(dsdn_random_payload(&dice, desc, version, extreme, sizeof extreme, &len, &error));
-    must(dsdn_event_decode(desc, version, extreme, len, event, &error));
-    for (const struct dsdn_field *field = dsdn_event_fields(desc); field->name; field++)
-        if (below(16)) make_plausible(field, event + field->offset, &values);
-    must(dsdn_event_encode(desc, version, event, payload, sizeof payload, &len, &error));
-    must(dsdn_batch_builder_event(builder, desc->type, version, payload, len, &error));
+    struct move m = {.event = (uint16_t)(DSDN_LEDGER_EVENTS + below(events->event_cnt - DSDN_LEDGER_EVENTS)),
+                     .nonce = nonces[user]};
+    const struct dsdn_event_desc *desc = &events->events[m.event];
+    scene.now_ms = header.time_ms;
+    while (!generator_draw(generator, NULL, &m)) continue;
+    memcpy(m.author, users.keys[user].public_key, 32);
+    move_sign(&m, desc, header.genesis, &users);
+    must(dsdn_batch_builder_event(builder, desc->type, m.version, m.payload, m.len, &error));
 }
 
 static void add_transaction(const struct dsdn_event_table *events, uint32_t cnt)
 {
     uint32_t user = below(USERS);
-    must(dsdn_batch_builder_begin(builder, DSDN_BUNDLE_POOL, users[user].public_key, ++nonces[user],
+    must(dsdn_batch_builder_begin(builder, DSDN_BUNDLE_POOL, users.keys[user].public_key, ++nonces[user],
                                   header.time_ms + 60000, &error));
     if (cnt > 1 && !below(8))
         must(dsdn_batch_builder_event(builder, DSDN_TYPE_ATOMIC, 1, (const uint8_t[]){0}, 1, &error));
-    while (cnt--) add_event(events);
-    must(dsdn_batch_builder_end(builder, header.genesis, &users[user], &error));
+    while (cnt--) add_event(events, user);
+    must(dsdn_batch_builder_end(builder, header.genesis, &users.keys[user], &error));
 }
 
 static void end_batch(void)
@@ -158,10 +122,11 @@ int main(int argc, char **argv)
     if (argc <= FIRST_MODULE || !(builder = dsdn_batch_builder_new())) return 1;
     uint32_t modules = (uint32_t)argc - FIRST_MODULE, most = (uint32_t)strtoul(argv[4], NULL, 10);
     unsigned long batches = strtoul(argv[3], NULL, 10) / modules / BATCH_EVENTS;
-    dsdn_random_seed(&dice, strtoull(argv[2], NULL, 10));
+    dsdn_random_seed(&scene.dice, strtoull(argv[2], NULL, 10));
     dsdn_rules_use(dsdn_ledger_module_load);
     dsdn_sign_key_from_seed(&sequencer, (const uint8_t[32]){0});
-    for (int i = 0; i < USERS; i++) dsdn_sign_key_from_seed(&users[i], (const uint8_t[32]){1, (uint8_t)i});
+    for (int i = 0; i < USERS; i++)
+        dsdn_sign_key_from_seed(&users.keys[i], (const uint8_t[32]){1, (uint8_t)i});
 
     for (uint32_t i = 0; i < modules; i++) {
         must(catalogue_load(argv[FIRST_MODULE + i], &error));
@@ -170,7 +135,10 @@ int main(int argc, char **argv)
             publish(catalogue);
         else
             found(catalogue, argv[1]);
+        scene.version = catalogue->version;
+        if (!(generator = generator_new(catalogue, &scene))) return 1;
         for (unsigned long batch = 0; batch < batches; batch++) add_batch(catalogue->events, most);
+        generator_free(generator);
     }
     must(dsdn_archive_finish(archive, NULL, &error));
     dsdn_archive_writer_close(archive);
