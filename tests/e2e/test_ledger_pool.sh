@@ -31,7 +31,8 @@ export DSDN_COORDINATOR_URL=${address[b]},${address[a]}
 [ "$(metric b cost_limit)" = 2000000 ] || fail "a new ledger has no daily cost"
 ends 0 open_purse app 1
 has_spent a 0 || fail "a priority key counts against the daily cost"
-ends 0 open_purse user 2
+truncate -s 1 days_ago # the sender's clock is a day slow
+LD_PRELOAD=$bin/days_ago.so ends 0 open_purse user 2
 client flood
 client oversize
 
@@ -63,11 +64,13 @@ ends 0 dsdn-replay --verify "${address[b]}" --require canonical
 stop b
 
 # ---- a ledger of release 0.3.0 is rolled back while its sequencer is down
-rm -r a b genesis.json
+stop devnet
+rm -r a b genesis.json devnet.out
+start_devnet --chain-id celestia --blocks submit --first-blocks 3 # so that nothing becomes final on a slow machine
 found_harsh_ledger
 jq --arg key "$(new_key quorum)" '.payload += {quorum_members: [$key], quorum_threshold_pct: 67} | del(.payload.params[] | select(.key == "gate_pilot"))' \
     genesis.json >edited && mv edited genesis.json
-DSDN_COORDINATOR_URL=${address[a]} policy=("${policy[@]:0:2}")
+DSDN_COORDINATOR_URL=${address[a]} policy=("${policy[@]:0:2}" --delay 2000)
 start a "${policy[@]}"
 [ -z "$(metric a cost_limit)" ] || fail "an old ledger has got a daily cost"
 ends 0 open_purse app 1
