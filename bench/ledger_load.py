@@ -25,7 +25,7 @@ FLOODS = {
     "rejected": {"type": "Paid", "payload": {"payer": PURSES, "payee": 0, "amount": 1}},
     "accepted": {"type": "Paid", "payload": {"payer": 0, "payee": 0, "amount": 1}},
     "costly": {"type": "Spun", "payload": {"turns": 4_000_000_000}},  # runs out of fuel
-    "heavy": {"type": "Spun", "payload": {"turns": 100_000}},  # accepted, with most of its fuel used
+    "heavy": {"type": "Spun", "payload": {"turns": 100_000}},  # accepted, after a long loop
 }
 
 
