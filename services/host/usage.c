@@ -312,6 +312,17 @@ static uint64_t extension_rent(const struct group *g)
     return dsdn_rent_cost(g->state, bytes, DAY_S);
 }
 
+/* Once snapshots expire, each takes another commit and a round of deletions.  A week later the rows show it.
+ */
+static uint64_t coming_expiry_fees(const struct group *g, const struct seals *s)
+{
+    const uint64_t fee = commit_fee(g->payer, g->seal->rf) + transaction_fee(g->payer),
+                   window_ms = WINDOW_DAYS * DAY_MS;
+    const uint64_t unseen_ms =
+        dsdn_capped_sub(g->rows.items->declared_ms + s->term_ms + window_ms, s->span.last_ms);
+    return dsdn_part_of(dsdn_mul_div(fee, DAY_MS, s->period_ms), unseen_ms, window_ms);
+}
+
 /* New data pays for a whole term and a grace period.  It recurs as far as it has replaced other data. */
 static void add_renewed_locks(const struct group *g, struct usage *u)
 {
@@ -333,11 +344,7 @@ static void add_renewed_locks(const struct group *g, struct usage *u)
     const uint64_t new_rent = dsdn_rent_cost(g->state, MIN(new_bytes, replaced_bytes), prepaid_ms / 1000);
     u->fees = dsdn_capped_add(u->fees,
                               per_day(dsdn_mul_div(lock_fee(g->payer), extended_ms, extension_ms), s.span));
-    /* Once the first snapshots expire, each takes another commit and a round of deletions. */
-    if (g->rows.items->declared_ms + s.term_ms > g->now_ms && extended_ms) {
-        const uint64_t expiry_fee = commit_fee(g->payer, g->seal->rf) + transaction_fee(g->payer);
-        u->fees = dsdn_capped_add(u->fees, dsdn_mul_div(expiry_fee, DAY_MS, s.period_ms));
-    }
+    if (extended_ms) u->fees = dsdn_capped_add(u->fees, coming_expiry_fees(g, &s));
     u->lock_rent = dsdn_capped_add(extension_rent(g), per_day(new_rent, s.span));
     u->deposits = per_day(deposits, s.span);
 }

@@ -246,26 +246,6 @@ static void cut_the_list(uint8_t question, struct dsdn_buffer *answer)
     answer->len -= question == ROWS_PAID;
 }
 
-static void test_a_payers_leases_are_listed(void **state)
-{
-    uint32_t payers = 0;
-    (void)state;
-    assert_true(advance(batch_cnt - LAG));
-    const struct dsdn_state *s = dsdn_engine_state(w.ahead), *seen = &w.view.partial.state;
-    w.lie = cut_the_list;
-    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_lease].row_end; row++) {
-        const struct dsdn_row_lease *lease = dsdn_lease_at(s, row);
-        if (!dsdn_table_live(&s->tables[dsdn_TABLE_lease], row) || dsdn_zero32(lease->payer)) continue;
-        assert_true(rows_view_try_paid(&w.view, lease->payer));
-        assert_true(rows_facts_know(w.view.facts, dsdn_TABLE_lease, lease->owner));
-        payers++;
-    }
-    assert_true(payers && w.caught);
-    assert_in_range(seen->tables[dsdn_TABLE_lease].live_cnt, 1, payers);
-    w.down = true; /* as a server of an older release seems */
-    assert_false(rows_view_try_paid(&w.view, genesis.hash) || w.view.lost.code);
-}
-
 static void hide_a_node_of_the_ring(uint8_t question, struct dsdn_buffer *answer)
 {
     const struct dsdn_state *s = dsdn_engine_state(w.ahead);
@@ -290,6 +270,23 @@ static void add_unstaked_nodes(uint32_t total)
     struct rows_facts *facts = rows_facts_new(&w.source, &roots);
     rows_view_free(&w.view);
     assert_false(rows_view_prepare(&w.view, facts, NULL) || rows_view_switch(&w.view, facts, NULL));
+}
+
+static void test_a_payers_leases_are_listed(void **state)
+{
+    (void)state;
+    assert_true(advance(batch_cnt - LAG));
+    struct dsdn_state *s = dsdn_engine_state_for_restore(w.ahead), *seen = &w.view.partial.state;
+    assert_true(s->tables[dsdn_TABLE_lease].live_cnt > 2);
+    for (uint32_t row = 0; row < 2; row++) memcpy(dsdn_lease_edit(s, row)->payer, genesis.hash, 32);
+    add_unstaked_nodes(0); /* for the new root */
+    w.lie = cut_the_list;
+    assert_true(rows_view_try_paid(&w.view, genesis.hash));
+    assert_int_equal(w.caught, 1);
+    assert_int_equal(seen->tables[dsdn_TABLE_lease].live_cnt, 2);
+    assert_memory_equal(dsdn_lease_at(seen, 1)->payer, genesis.hash, 32);
+    w.down = true; /* as a server of an older release seems */
+    assert_false(rows_view_try_paid(&w.view, dsdn_lease_at(s, 0)->owner) || w.view.lost.code);
 }
 
 static void test_nodes_without_stake_are_not_fetched(void **state)
