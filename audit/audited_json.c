@@ -1,5 +1,7 @@
 #include "audit/audited_json.h"
 
+#include "audit/ledger_json.h"
+
 #define NUMBERS(X) X(first) X(next) X(events) X(bytes) X(signatures) X(attestations)
 
 static void write_claims(struct dsdn_text *t, const char *key, const struct claims *claims)
@@ -47,6 +49,7 @@ void audited_write(struct dsdn_text *t, const struct audited *a)
     write_claims(t, "wrong", &a->wrong);
     write_claims(t, "unexpected", &a->unexpected);
     write_claims(t, "earlier", &a->earlier);
+    ledger_checks_write(t, &a->ledger);
     dsdn_text_key(t, "unverified");
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; i < a->gaps.cnt; i++) {
@@ -152,5 +155,6 @@ bool audited_read(struct audited *a, const json_t *object)
            read_roots(a, json_object_get(object, "roots")) &&
            read_claims(&a->earlier, json_object_get(object, "earlier")) &&
            read_unexpected(a, json_object_get(object, "unexpected")) &&
+           ledger_checks_read(&a->ledger, object, a->next) &&
            read_gaps(&a->gaps, json_object_get(object, "unverified")) && are_all_wrong(a);
 }

@@ -1,5 +1,5 @@
-/* breach.c: finds the batch that broke an invariant.  Invariants are checked only now and then, so the log is
- * replayed again, with a check after each batch since the last good one. */
+/* breach.c: finds the batch that broke a built-in invariant.  They are checked only now and then, so the log
+ * is replayed again, with a check after each batch since the last good one. */
 #include "audit/run.h"
 #include "audit/verdict/invariants.h"
 

@@ -196,7 +196,11 @@ static void describe_success(const struct run *run, char out[VERDICT_MAX])
     add_assurance(run, out);
     add_confirmations(run, out);
     add_period_end(run, out);
-    modules_clause(run->session.engine, out, VERDICT_MAX);
+    modules_clause(run->session.engine, &run->done.ledger, out, VERDICT_MAX);
+    if (*run->ledger.broken)
+        add(out,
+            "; the last state breaks the invariant \"%s\", which may not show further breaches until it holds again",
+            run->ledger.broken);
     add_directory(run, out);
     add_ticket_header(run, out);
     if (run->hooks.caveat) add(out, "; %s", run->hooks.caveat);

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { KNOWN_BYTES_MAX = 16 << 20, LISTED_MAX = 10000, LINES_MAX = 10 };
+enum { KNOWN_BYTES_MAX = 64 << 20, LISTED_MAX = 10000, LINES_MAX = 10 };
 
 /* ---- --known ---- */
 
@@ -101,6 +101,11 @@ static void write_evidence(struct dsdn_text *t, const struct misconduct *m)
         if (m->seen_at) dsdn_text_member_u64(t, "batch", m->seen_at);
         dsdn_text_member_hex(t, "claimed", m->evidence.root.claimed, 32);
         dsdn_text_member_hex(t, "computed", m->evidence.root.computed, 32);
+    } else if (m->kind == MISCONDUCT_BREACH) {
+        dsdn_text_member_u64(t, "batch", m->seen_at);
+        dsdn_text_member_string(t, "invariant", m->evidence.breach.invariant);
+        dsdn_text_member_string(t, "detail", m->evidence.breach.detail);
+        if (m->evidence.breach.count) dsdn_text_member_u64(t, "unexplained", m->evidence.breach.count);
     } else {
         dsdn_text_member_u64(t, "height", m->seen_at);
         dsdn_text_key(t, "headers");
@@ -155,6 +160,8 @@ static void write_lines(struct dsdn_text *t, const struct misconduct *m, const s
     if (m->kind == MISCONDUCT_WRONG_ROOT) {
         if (m->seen_at) /* a sample may know the claim only from a checkpoint */
             dsdn_text_format(t, "in batch %llu: ", (unsigned long long)m->seen_at);
+        dsdn_text_format(t, "%s\n", m->message);
+    } else if (m->kind == MISCONDUCT_BREACH) {
         dsdn_text_format(t, "%s\n", m->message);
     } else {
         dsdn_hex_encode(m->signer, 32, hex);

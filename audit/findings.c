@@ -173,7 +173,7 @@ int finding_add(struct run *run, const struct dsdn_error *found, struct dsdn_err
 
 enum { ANNOUNCED_MAX = 10 }; /* by a run that ends with a report */
 
-static int gather(struct run *run, const struct misconduct *m, struct dsdn_error *error)
+int findings_add_case(struct run *run, const struct misconduct *m, struct dsdn_error *error)
 {
     bool is_news;
     int rc = conduct_add(&run->conduct, m, &is_news, error);
@@ -191,7 +191,7 @@ static int gather_evidence(struct run *run, struct dsdn_error *error)
     struct conduct *evidence = &run->input.conduct;
     int rc = DSDN_OK;
     conduct_review(evidence, &run->known);
-    for (size_t i = 0; !rc && i < evidence->cnt; i++) rc = gather(run, &evidence->list[i], error);
+    for (size_t i = 0; !rc && i < evidence->cnt; i++) rc = findings_add_case(run, &evidence->list[i], error);
     conduct_review(&run->conduct, &run->known);
     run->evidence_gathered = evidence->cnt;
     return rc;
@@ -205,7 +205,7 @@ int findings_gather(struct run *run, struct dsdn_error *error)
     while (!rc && (wrong = audited_next_wrong(&run->done, &run->wrong_gathered, &truth))) {
         struct misconduct m;
         misconduct_of_claim(&m, wrong, truth);
-        rc = gather(run, &m, error);
+        rc = findings_add_case(run, &m, error);
     }
     return rc;
 }

@@ -3,6 +3,7 @@
 #include "audit/conclusion.h"
 #include "audit/conduct_text.h"
 #include "audit/heights/network.h"
+#include "audit/ledger.h"
 #include "audit/second_pass.h"
 #include "audit/standing.h"
 #include "audit/votes.h"
@@ -17,6 +18,7 @@ enum { RETRY_MS = 1000, PAUSE_PER_CHECK = 19 /* so invariants take at most a twe
 struct monitor {
     struct stat known_file;         /* as it was last read */
     uint64_t check_at;              /* clock_ticks from which the invariants may be checked again */
+    uint64_t checked_next;          /* they were last checked before this batch */
     uint64_t rooted_next;           /* run->roots is the state before this batch */
     uint64_t told_next, told_cases; /* in the last line of progress */
     uint64_t answered_ms, rollbacks;
@@ -47,9 +49,12 @@ static void reload_known(struct run *run)
 static int check_when_due(struct run *run, struct dsdn_error *error)
 {
     const uint64_t begun = clock_ticks();
-    if (!run->genesis || run->done.sound_next == session_next(&run->session) ||
-        begun < run->monitor->check_at)
-        return DSDN_OK;
+    const uint64_t next = session_next(&run->session);
+    const bool is_checked =
+        run_is_of_ledger(run) ? run->monitor->checked_next == next : run->done.sound_next == next;
+    if (!run->genesis || is_checked || begun < run->monitor->check_at)
+        return run_ledger_report(run, false, error);
+    run->monitor->checked_next = next;
     int rc = run_check_invariants(run, error);
     const uint64_t ended = clock_ticks();
     run->monitor->check_at = ended + PAUSE_PER_CHECK * (ended - begun);
@@ -72,7 +77,6 @@ static void publish(struct run *run, int rc, const struct dsdn_error *failure)
                                .exit_status = dsdn_error_exit(status),
                                .assurance = run->verdict.assurance,
                                .has_invariants = run->genesis != NULL,
-                               .invariants_hold = rc != DSDN_E_INVARIANT,
                                .next = run->done.next,
                                .sound_next = run->done.sound_next,
                                .answered_ms = run->monitor->answered_ms,
@@ -86,6 +90,7 @@ static void publish(struct run *run, int rc, const struct dsdn_error *failure)
         const struct misconduct *m = &run->conduct.list[i];
         s.cases[m->kind][misconduct_is_known(m, &run->known)]++;
     }
+    s.invariants_hold = rc != DSDN_E_INVARIANT && !*run->ledger.broken && !s.cases[MISCONDUCT_BREACH][false];
     while (conclusion_warning(run, s.warnings)) s.warnings++;
     run->options->observe(run->options->self, &s);
 }
@@ -163,7 +168,7 @@ int monitor_run(struct run *run, int (*work)(struct run *run, struct dsdn_error 
         run->from = from;
         run->to = to;
         run->end = UINT64_MAX;
-        monitor.rooted_next = monitor.told_next = 0;
+        monitor.checked_next = monitor.rooted_next = monitor.told_next = 0;
         *error = (struct dsdn_error)DSDN_ERROR_INIT;
     }
     if (run->options->observe) publish(run, rc, error);

@@ -1,5 +1,6 @@
 #include "audit/range.h"
 
+#include "audit/ledger.h"
 #include "log/hash.h"
 
 #include <assert.h>
@@ -43,7 +44,8 @@ static int begin(void *self, struct run *run, struct dsdn_error *error)
                             (unsigned long long)run->session.begin, (unsigned long long)request->first);
     rc = dsdn_engine_root(run->session.engine, 1, &roots, error);
     if (rc) return rc;
-    if (!r->range->started) {
+    const bool is_new = !r->range->started;
+    if (is_new) {
         r->range->done = range_nothing_done(request->first);
         memcpy(r->range->first_root, roots.state, 32);
     } else if (!dsdn_equal32(roots.state, r->range->last_root)) {
@@ -53,7 +55,7 @@ static int begin(void *self, struct run *run, struct dsdn_error *error)
     r->range->started = true;
     run_enter_span(run);
     run->done = r->range->done; /* until verify hands it back */
-    return DSDN_OK;
+    return is_new ? run_ledger_begin(run, error) : DSDN_OK;
 }
 
 static int applied(void *self, const struct dsdn_record *record, struct dsdn_error *error)
@@ -169,6 +171,8 @@ int range_join(struct range *range, const struct range *next, struct dsdn_error 
         memcpy(range->first_root, next->first_root, 32);
         memcpy(range->first_joint, next->first_joint, 32);
     }
+    if (!ledger_checks_meet(&range->done.ledger, &next->done.ledger, next->done.first))
+        return dsdn_fail(error, DSDN_E_INVARIANT, "an invariant was broken or mended near the start of a range");
     int rc = audited_join(&range->done, &next->done, &joined, error);
     if (!rc && !joined) return dsdn_fail(error, DSDN_E_ROOT, "a wrong root was signed for a batch of an earlier range");
     for (size_t i = 0; !rc && i < next->evidence.cnt; i++) rc = conduct_add(&range->evidence, &next->evidence.list[i], NULL, error);

@@ -62,7 +62,7 @@ struct audited range_nothing_done(uint64_t first);
 
 /* Whether `next` started from all that `range` led to. */
 bool range_meets(const struct range *range, const struct range *next);
-/* Appends a copy of `next` to a range that meets it, or is zeroed.  ROOT: a wrong root may be decisive, which only a replay can tell. */
+/* Appends a copy of `next` to a range that meets it, or is zeroed.  ROOT or INVARIANT: only a replay can tell (audited_join). */
 int range_join(struct range *range, const struct range *next, struct dsdn_error *error);
 
 /* After run->done was joined with ranges, moves the session to their last state.  ROOT: the checkpoint has another. */

@@ -133,11 +133,11 @@ static const struct dsdn_invariant *invariant_shown(const struct run *run, size_
     static const struct dsdn_invariant movements = {.name = "movements", .doc = "they explain every change of a balance"};
     if (!run->genesis || !run->has_roots) return NULL;
     const struct dsdn_catalogue *catalogue = dsdn_engine_rules(run->session.engine);
-    *holds = !run->unbalanced;
+    *holds = !run->ledger.unbalanced;
     *detail = 0;
     if (catalogue->bookkeeping && number-- == 0) return &movements;
     if (!catalogue->invariants || !catalogue->invariants[number].name) return NULL;
-    *holds = invariant_holds(catalogue, &catalogue->invariants[number], dsdn_engine_state(run->session.engine), run->genesis, detail);
+    *holds = invariant_holds(&catalogue->invariants[number], run->session.engine, run->genesis, detail);
     return &catalogue->invariants[number];
 }
 
@@ -392,7 +392,7 @@ static void put_verified(struct dsdn_text *t, const struct run *run)
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
-    modules_members(run->session.engine, t);
+    modules_members(run->session.engine, &run->input.genesis, &run->done.ledger, t);
     put_invariants(t, run);
     put_findings(t, run);
     if (run->input.votes) votes_member(t, run->input.votes);
@@ -647,7 +647,7 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
         dsdn_text_format(t, "%-13s %s, %s\n",
                          "verified:", COUNTED(run->done.signatures, "signature", "signatures"),
                          COUNTED(run->done.attestations, "declared root", "declared roots"));
-    modules_lines(run->session.engine, t);
+    modules_lines(run->session.engine, &run->input.genesis, &run->done.ledger, t);
     lines_invariants(t, run);
     if (run->input.votes) votes_lines(t, run->input.votes);
     conduct_lines(t, &run->conduct, &run->known, run->options->verbose);

@@ -3,6 +3,7 @@
 
 #include "audit/fixture/input.h"
 #include "audit/conduct_text.h"
+#include "audit/ledger.h"
 #include "audit/monitor.h"
 #include "audit/parallel/parallel.h"
 #include "audit/stored_states.h"
@@ -12,7 +13,6 @@
 #include "audit/votes.h"
 #include "roles/neutral/neutral.h"
 #include "statemachine/clock.h"
-#include "statemachine/undo.h"
 
 #include <stdlib.h>
 
@@ -117,40 +117,18 @@ static int compare_claims(struct run *run, const struct dsdn_prepared *p, struct
 
 int run_check_invariants(struct run *run, struct dsdn_error *error)
 {
+    if (run_is_of_ledger(run) && run->done.defers) /* the range ends the log, and its owner reports */
+        return ledger_checks_state(&run->done.ledger, run->session.engine, run->genesis, error);
+    if (run_is_of_ledger(run)) return run_ledger_report(run, true, error);
     int rc = invariants_check(run->session.engine, run->genesis, run->done.sound_next, error);
     if (!rc) run->done.sound_next = session_next(&run->session);
     return rc;
 }
 
-/* The log stays valid, but no outcome tells of these.  An output that shows the span carries the span's own.  A plain verdict
- * does not, because it must be the same when a snapshot skips them.  A browser has only the stream of the report. */
-static int warn_of_faults(struct run *run, const struct dsdn_state *s, const struct dsdn_prepared *p)
+static int check_rules(struct run *run, const struct dsdn_engine *e, const struct dsdn_prepared *p, struct dsdn_error *error)
 {
-    enum { TOLD_MAX = 10 };
-    char rule[DSDN_RULE_NAME_TEXT], failure[DSDN_RULE_FAULT_TEXT], text[sizeof rule + sizeof failure + 100];
-    uint32_t cnt;
-    const struct dsdn_rule_fault *faults = dsdn_rule_faults(s, &cnt);
-    const bool is_handed_on = run->in_span && (run->picture || run->hooks.batch);
-    for (uint32_t i = 0; i < cnt && run->faults_told < TOLD_MAX; i++) {
-        if (faults[i].step == DSDN_STEP_EVENT) continue;
-        if (is_handed_on && run->watch) return DSDN_E_AGAIN; /* a follower may still take the batch back */
-        (void)snprintf(text, sizeof text, "batch %llu: %s failed, and was undone: %s%s", (unsigned long long)p->batch.header.sequence,
-                       dsdn_rule_name(p, faults[i].step, faults[i].number, rule), dsdn_rule_fault_text(&faults[i], failure),
-                       ++run->faults_told < TOLD_MAX ? "" : "; later ones are not shown");
-        if (is_handed_on)
-            input_warn(&run->input, "%s", text);
-        else if (run->options->err != run->options->out)
-            fprintf(run->options->err, "dsdn-replay: warning: %s\n", text);
-    }
-    return DSDN_OK;
-}
-
-static int check_ledger(struct run *run, const struct dsdn_engine *e, const struct dsdn_prepared *p, struct dsdn_error *error)
-{
-    int rc = warn_of_faults(run, dsdn_engine_state(e), p);
-    if (!rc && run->options->verify) rc = invariants_check_movements(e, p, error);
-    run->unbalanced = rc == DSDN_E_INVARIANT;
-    return rc;
+    if (run_is_of_ledger(run)) return ledger_checks_batch(&run->done.ledger, e, run->genesis, p, error);
+    return run->genesis && invariants_due(dsdn_engine_state(e)) ? run_check_invariants(run, error) : DSDN_OK;
 }
 
 static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
@@ -180,7 +158,6 @@ void run_enter_span(struct run *run)
     run->done.first = run->done.next = dsdn_head(state)->sequence;
     tallies_read(&run->before, state);
     run->in_span = true;
-    if (run->options->from) run->faults_told = 0; /* earlier ones must not crowd out its own */
     if (run->picture) picture_begin(run->picture, run->session.engine);
     if (run->hooks.entered) run->hooks.entered(run->hooks.self, run->session.engine);
 }
@@ -204,13 +181,12 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
         rc = dsdn_engine_fingerprint(e, run->fingerprint, error);
         if (!rc) rc = finding_fingerprint(run, record->sequence, run->fingerprint, error);
     }
-    if (!rc && p->catalogue->loaded) rc = check_ledger(run, e, p, error);
     if (!rc && run->hooks.applied) rc = run->hooks.applied(run->hooks.self, record, error);
     if (!rc && run->attesting) rc = attest(run, record->sequence, error);
     if (!rc && run->attesting) rc = compare_claims(run, p, error);
     if (!rc && run->options->verify && run->input.kind == INPUT_LOG) rc = stored_states_pass(run, record->sequence, error);
     if (!rc && run->input.votes) rc = votes_compare(run->input.votes, run->session.engine, run->conditions.jobs, error);
-    if (!rc && run->genesis && invariants_due(dsdn_engine_state(e))) rc = run_check_invariants(run, error);
+    if (!rc) rc = check_rules(run, e, p, error);
     if (!run->in_span && record->sequence + 1 == run->from.number) run_enter_span(run);
     return rc;
 }
@@ -303,11 +279,15 @@ int run_span(struct run *run, struct dsdn_error *error)
         options.end = run->input.da->equal_end;
     if (!rc) rc = session_replay(&run->session, &options, run->options, monitor_idle, error);
     progress_hide(&run->progress);
-    if (!rc && run->genesis && !run->done.defers) rc = run_check_invariants(run, error); /* a range is not the end */
+    const bool checks_end = run->genesis && !run->done.defers; /* a range is not the end */
+    if (!rc && checks_end && !run_is_of_ledger(run)) rc = run_check_invariants(run, error);
     if (run->hooks.ended) rc = run->hooks.ended(run->hooks.self, run, rc, error);
     if (!rc) rc = second_pass(run, run->input.source, error);
     if (!rc && run->input.votes) rc = votes_conclude(run, error);
     int gathered = findings_gather(run, rc ? &late : error);
+    /* A run that is resumed reports them.  After a failure, a merge may not know who signed the last batches. */
+    const bool withholds_notes = rc == DSDN_E_INTERRUPTED || (rc && run->checked_below && dsdn_error_exit(rc) != 3);
+    if (!gathered && !withholds_notes) gathered = run_ledger_report(run, !rc, rc ? &late : error);
     rc = note(run, rc ? rc : gathered, error);
     if (!run->in_span) run_enter_span(run); /* an empty one, behind the end */
     int last = finish(run, rc ? &late : error);
@@ -327,6 +307,7 @@ void run_reset(struct run *run)
     run->events_seen = 0;
     run->finding_cnt = run->evidence_gathered = 0;
     run->wrong_gathered = (struct wrong_cursor){0};
+    run->ledger = (struct ledger_reported){0};
     run->held.len = 0;
 }
 

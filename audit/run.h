@@ -50,6 +50,14 @@ struct run_hooks {
     const char *caveat;                               /* added to a good verdict */
 };
 
+/* What a run has reported of done.ledger (ledger.h). */
+struct ledger_reported {
+    uint64_t reported;          /* notes */
+    size_t searches, failures;  /* both are limited */
+    bool unbalanced;            /* some batch has an unexplained movement */
+    char broken[NOTE_NAME_CAP]; /* an invariant that the newest state breaks, or "" */
+};
+
 struct watch;
 
 struct run {
@@ -79,8 +87,6 @@ struct run {
     bool has_expected;
     bool attesting; /* compare declared roots */
     const struct dsdn_genesis *genesis; /* for checking the catalogue's invariants; NULL: they are not checked */
-    bool unbalanced;      /* the last batch has an unexplained movement */
-    uint32_t faults_told; /* warnings of failed deadlines and migrations */
     struct {        /* --trusted-validators */
         uint8_t key[32];
         bool agrees; /* declared a root that came out here */
@@ -114,6 +120,7 @@ struct run {
     struct conduct conduct;                    /* of the wrong claims */
     struct wrong_cursor wrong_gathered;        /* up to here, */
     size_t evidence_gathered;                  /* and of input.conduct, when it had so many entries */
+    struct ledger_reported ledger;
     size_t announced;                          /* cases that were passed to options->problem */
     struct dsdn_error cosigned, uncovered, reexecuted; /* as in struct found */
     bool ends_early;                           /* likewise */
@@ -154,7 +161,7 @@ int run_count_batch(struct run *run, const struct dsdn_prepared *p, struct dsdn_
  * be called again when more is known.  Returns the code of run->verdict.status. */
 int run_decide(struct run *run, int rc, const struct dsdn_error *failure);
 
-/* run_check_invariants checks the session's state.  It needs run->genesis. */
+/* run_check_invariants checks the session's state.  It needs run->genesis.  A ledger's breach is no failure. */
 int run_check_invariants(struct run *run, struct dsdn_error *error);
 
 /* run_reset forgets what was done and found, for the next repetition. */
@@ -198,6 +205,8 @@ int findings_open(struct run *run, struct dsdn_error *error);
 int finding_add(struct run *run, const struct dsdn_error *found, struct dsdn_error *error);
 /* findings_gather brings run->conduct up to date, and announces new cases.  Decisive ones are findings too, up to --max-errors. */
 int findings_gather(struct run *run, struct dsdn_error *error);
+/* findings_add_case does so for one case. */
+int findings_add_case(struct run *run, const struct misconduct *m, struct dsdn_error *error);
 /* finding_root and finding_fingerprint write a line to --events-out. */
 int finding_root(struct run *run, uint64_t sequence, const uint8_t root[32], struct dsdn_error *error);
 int finding_fingerprint(struct run *run, uint64_t sequence, const uint8_t hash[32], struct dsdn_error *error);

@@ -69,6 +69,12 @@ int sample_collect(struct sample *s, const struct range *range, int replayed, st
                 m.sequence);
         rc = conduct_add(proven ? &s->conduct : &s->disputes, &m, NULL, error);
     }
+    for (uint64_t i = 0; !rc && i < done->ledger.at.cnt; i++) {
+        struct misconduct m;
+        if (!ledger_note_is_breach(&done->ledger.notes[i])) continue;
+        misconduct_of_breach(&m, &done->ledger.notes[i]);
+        rc = conduct_add(&s->conduct, &m, NULL, error);
+    }
     for (size_t i = 0; !rc && !replayed && i < done->earlier.cnt; i++)
         rc = take_earlier(s, &done->earlier.list[i], error);
     return rc ? rc : replayed;

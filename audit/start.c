@@ -4,6 +4,7 @@
  * --from checkpoint:FILE, or the state before a log that lacks its beginning.  It starts later only at a
  * state that it has computed from the base itself, together with all that it had found until then.  A period
  * moves the span that is counted and shown, and never the base. */
+#include "audit/ledger.h"
 #include "audit/saved/series.h"
 
 #include <assert.h>
@@ -27,7 +28,7 @@ int run_start_at_base(struct run *run, struct dsdn_error *error)
     done->begin = done->first = done->next = done->sound_next = s->begin;
     if (s->checkpoint[0]) memcpy(done->begin_root, s->root, 32);
     if (s->begin >= span_first(run)) run_enter_span(run);
-    return DSDN_OK;
+    return run_ledger_begin(run, error);
 }
 
 uint64_t run_may_skip(const struct run *run)

@@ -186,7 +186,6 @@ static struct stand_in *stand_in_new(const struct run *run)
     s->run.begun = run->begun;
     s->run.end = UINT64_MAX;
     s->run.events_fd = s->run.input.fd = -1;
-    s->run.faults_told = UINT32_MAX; /* the real run warns of those that concern it */
     return s;
 }
 

@@ -33,11 +33,11 @@ list(FILTER sources EXCLUDE REGEX "^log/codec/(json_value|json_read|lines|filter
 list(FILTER sources EXCLUDE REGEX "^statemachine/(follow/|state/memory|engine/(checkpoint|excerpt|reducer_check|nearest|restored))")
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c")
 list(REMOVE_ITEM sources statemachine/state/system.c roles/tables.c) # tables.c includes them
-foreach(name breach conclusion conduct_text findings more options progress prove recheck replay report run second_pass session source start warnings
+foreach(name breach conclusion conduct_text findings ledger more options progress prove recheck replay report run second_pass session source start warnings
              verdict/audited verdict/claims verdict/conduct verdict/invariants verdict/modules verdict/verdict verdict/words)
   list(APPEND sources audit/${name}.c)
 endforeach()
-foreach(name catalogues event flows ledger_flows ledger_rules names picture recovery)
+foreach(name catalogues event flows invariants ledger_checks ledger_flows ledger_rules names picture recovery)
   list(APPEND sources views/${name}.c)
 endforeach()
 list(APPEND sources log/store/signer_lock.c sinks/files/format.c)

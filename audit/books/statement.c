@@ -178,13 +178,25 @@ static int finish_sheet(struct account_statement *st, struct dsdn_error *error)
     return sheet_finish(&st->sheet, &closing, run, error);
 }
 
-/* A statement that covers less than was asked for is still written. */
+/* Unlike other misconduct, a breach concerns the balances. */
+static int check_no_breach(const struct run *run, struct dsdn_error *error)
+{
+    for (size_t i = 0; i < run->conduct.cnt; i++) {
+        if (misconduct_gravity(&run->conduct.list[i], &run->known) != GRAVITY_BREACH) continue;
+        *error = misconduct_error(&run->conduct.list[i]);
+        return error->code;
+    }
+    return DSDN_OK;
+}
+
+/* A statement is still written after a breach, or if it covers less than was asked for. */
 static int answer(void *self, struct run *run, struct dsdn_error *error)
 {
     struct account_statement *st = self;
     *error = (struct dsdn_error)DSDN_ERROR_INIT;
     int rc = log_has_failed(run) ? pass_on(&run->verdict.log, error) : finish_sheet(st, error);
     if (st->sheet_is_open) rc = sheet_close(&st->sheet, rc, error);
+    if (!rc) rc = check_no_breach(run, error);
     return rc || !run->uncovered.code ? rc : pass_on(&run->uncovered, error);
 }
 

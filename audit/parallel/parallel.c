@@ -3,6 +3,7 @@
 #include "audit/cache/directory.h"
 #include "audit/heights/days.h"
 #include "audit/heights/proof_source.h"
+#include "audit/ledger.h"
 #include "audit/parallel/schedule.h"
 #include "log/text/plural.h"
 
@@ -133,6 +134,7 @@ static int take_batches(struct attempt *a, const char *state, struct dsdn_error 
     struct run *run = a->run;
     struct dsdn_roots start;
     bool joined = false;
+    run_choose_checks(run, run->input.catalogue, &run->input.genesis);
     int rc = run_start_at_base(run, error);
     if (!rc) rc = dsdn_engine_root(run->session.engine, run->conditions.jobs, &start, error);
     if (rc) return rc;
@@ -142,7 +144,10 @@ static int take_batches(struct attempt *a, const char *state, struct dsdn_error 
     if (!rc && a->division.days && audited_first_open(&run->done))
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "a root was signed for an unexpected batch, and ranges keep no batches");
-    return rc ? rc : range_move_session(run, state, a->whole.last_root, error);
+    if (!rc) rc = range_move_session(run, state, a->whole.last_root, error);
+    if (!rc && a->division.days && run_ledger_needs_batches(run))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "an invariant was broken, and ranges keep no batches");
+    return rc;
 }
 
 static int adopt(struct attempt *a, struct dsdn_error *error)

@@ -6,6 +6,7 @@
  * Batches are divided at the checkpoint, and evidence at the joint. */
 #include "audit/heights/compare.h"
 #include "audit/heights/proof_source.h"
+#include "audit/ledger.h"
 #include "audit/marks.h"
 #include "audit/parallel/worker.h"
 #include "audit/verdict/invariants.h"
@@ -209,6 +210,7 @@ static int open_follower(struct following *f, struct dsdn_error *error)
         f->comparison.base.opened(&f->comparison.base, f->run.session.engine);
     }
     rc = dsdn_engine_track(f->run.session.engine, error);
+    if (!rc) rc = run_ledger_begin(&f->run, error);
     return rc ? rc : note_state(f, error);
 }
 
@@ -249,9 +251,10 @@ static int check_end(struct following *f, struct dsdn_error *error)
     if (f->comparison.source && f->comparison.equal_end != facts->next)
         return left_to_one_pass("the source ends before its proofs do", error);
     rc = go_back(f, facts->next, error);
-    return rc || !f->run.genesis ? rc
-                                 : invariants_check(dsdn_follow_engine(f->feed.follow), f->run.genesis,
-                                                    f->run.done.sound_next, error);
+    if (rc || !f->run.genesis || f->run.input.catalogue->loaded)
+        return rc; /* the joined run checks a ledger's end */
+    return invariants_check(dsdn_follow_engine(f->feed.follow), f->run.genesis, f->run.done.sound_next,
+                            error);
 }
 
 static int finish(struct following *f, const char *state, struct dsdn_error *error)

@@ -14,7 +14,7 @@
 #include "log/json.h"
 #include "log/json_value.h"
 
-#define SAVED_FORMAT 3u /* raise it whenever an audit finds something that it did not find before */
+#define SAVED_FORMAT 4u /* raise it whenever an audit finds something that it did not find before */
 
 /* The caller adds its members between these two.  saved_write replaces the file atomically and durably, and
  * frees the text. */

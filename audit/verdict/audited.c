@@ -35,6 +35,7 @@ void audited_free(struct audited *a)
     free(a->wrong.list);
     free(a->unexpected.list);
     free(a->earlier.list);
+    ledger_checks_free(&a->ledger);
     *a = (struct audited){0};
 }
 
@@ -171,6 +172,7 @@ struct audited_mark audited_mark(const struct audited *a)
                                 .wrong_cnt = a->wrong.cnt,
                                 .unexpected_cnt = a->unexpected.cnt,
                                 .earlier_cnt = a->earlier.cnt,
+                                .ledger = a->ledger.at,
                                 .gap_cnt = a->gaps.cnt};
     memcpy(mark.event_id_sum, a->event_id_sum, 32);
     return mark;
@@ -189,6 +191,7 @@ void audited_rewind(struct audited *a, const struct audited_mark *mark)
     a->wrong.cnt = mark->wrong_cnt;
     a->unexpected.cnt = mark->unexpected_cnt;
     a->earlier.cnt = mark->earlier_cnt;
+    a->ledger.at = mark->ledger;
     a->gaps.cnt = mark->gap_cnt;
     memcpy(a->event_id_sum, mark->event_id_sum, 32);
 }
@@ -250,9 +253,9 @@ static int join_claims(struct audited *a, const struct audited *range, struct ds
 int audited_join(struct audited *a, const struct audited *range, bool *joined, struct dsdn_error *error)
 {
     assert(range->defers && range->begin == a->next && range->first == a->next);
-    *joined = !needs_replay(a, &range->earlier);
+    *joined = !needs_replay(a, &range->earlier) && ledger_checks_meet(&a->ledger, &range->ledger, a->next);
     if (!*joined) return DSDN_OK;
-    int rc = DSDN_OK;
+    int rc = ledger_checks_join(&a->ledger, &range->ledger, a->next, error);
     for (size_t i = 0; !rc && i < range->rooted_cnt; i++)
         rc = audited_add_root(a, range->rooted[i].sequence, range->rooted[i].root, error);
     if (!rc) rc = join_claims(a, range, error);

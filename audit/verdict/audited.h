@@ -7,6 +7,7 @@
 #define DSDN_AUDIT_VERDICT_AUDITED_H
 
 #include "audit/verdict/claims.h"
+#include "views/ledger_checks.h"
 
 struct rooted {
     uint64_t sequence;
@@ -46,6 +47,7 @@ struct audited {
     struct claims unexpected; /* about batches whose roots were not computed on the way */
     struct claims earlier;
     struct gaps gaps;
+    struct ledger_checks ledger; /* zero for other logs */
 };
 
 void audited_free(struct audited *a); /* leaves it zeroed */
@@ -85,6 +87,7 @@ const struct claim *audited_next_wrong(const struct audited *a, struct wrong_cur
 struct audited_mark {
     uint64_t next, events, bytes, signatures, attestations, sound_next;
     size_t rooted_cnt, wrong_cnt, unexpected_cnt, earlier_cnt;
+    struct ledger_position ledger;
     uint32_t gap_cnt;
     uint8_t event_id_sum[32];
 };
@@ -95,8 +98,8 @@ void audited_rewind(struct audited *a, const struct audited_mark *mark);
 /* ---- ranges ---- */
 
 /* Appends a range that defers, and starts at a->next.  The caller has checked that it started from the true
- * state. If *joined is false, *a is unchanged: a claim may be decisive, and only a replay of the range can
- * tell. */
+ * state. If *joined is false, *a is unchanged: a claim may be decisive, or a ledger's invariant changed
+ * near the range's start, and only a replay of the range can tell. */
 int audited_join(struct audited *a, const struct audited *range, bool *joined, struct dsdn_error *error);
 
 #endif

@@ -10,7 +10,7 @@
 const char *misconduct_kind_name(enum misconduct_kind kind)
 {
     static const char *const names[MISCONDUCT_KINDS] = {"wrong_root", "invalid_batch", "double_signature",
-                                                        "double_certificate"};
+                                                        "double_certificate", "breach"};
     return names[kind];
 }
 
@@ -47,6 +47,22 @@ void misconduct_of_claim(struct misconduct *m, const struct claim *wrong, const 
                    wrong->sequence, signer, wrong->reported ? "reported" : "declared",
                    by_validator && decisive ? "; over a third of the voting power disagrees with this replay"
                                             : "");
+}
+
+void misconduct_of_breach(struct misconduct *m, const struct ledger_note *breach)
+{
+    assert(ledger_note_is_breach(breach));
+    *m = (struct misconduct){.kind = MISCONDUCT_BREACH,
+                             .sequence = breach->first,
+                             .seen_at = breach->last,
+                             .code = DSDN_E_INVARIANT,
+                             .evidence.breach.count = breach->count,
+                             .incident_cnt = 1};
+    memcpy(m->id, breach->id, 32);
+    memcpy(m->incident, breach->id, 32);
+    memcpy(m->evidence.breach.invariant, breach->name, sizeof breach->name);
+    memcpy(m->evidence.breach.detail, breach->text, sizeof breach->text);
+    ledger_note_message(breach, m->message, sizeof m->message);
 }
 
 int misconduct_of_event(struct misconduct *m, const struct dsdn_follow_event *event, uint64_t height,
@@ -132,6 +148,16 @@ int conduct_add(struct conduct *conduct, const struct misconduct *m, bool *is_ne
     return DSDN_OK;
 }
 
+/* Its case may name fewer batches than the note does. */
+bool conduct_has_breach(const struct conduct *conduct, const struct ledger_note *breach)
+{
+    const struct misconduct lowest = {.sequence = breach->first};
+    for (size_t i = place_of(conduct, &lowest); i < conduct->cnt && conduct->list[i].sequence <= breach->last;
+         i++)
+        if (dsdn_equal32(conduct->list[i].id, breach->id)) return true;
+    return false;
+}
+
 void conduct_free(struct conduct *conduct)
 {
     free(conduct->list);
@@ -145,7 +171,7 @@ int known_order(const void *a, const void *b)
     return memcmp(a, b, 32);
 }
 
-static bool is_listed(const struct known *known, const uint8_t value[32])
+bool known_lists(const struct known *known, const uint8_t value[32])
 {
     return known->cnt && bsearch(value, known->sorted, known->cnt, 32, known_order);
 }
@@ -170,7 +196,7 @@ static void review_incident(const struct conduct *conduct, struct misconduct *fi
     size_t cnt = 0;
     for (struct misconduct *m = first; m; m = next_of_incident(conduct, m), cnt++) {
         if (m->seen_at >= newest->seen_at) newest = m;
-        if (is_listed(known, m->id) && (!newest_listed || m->seen_at > newest_listed->seen_at))
+        if (known_lists(known, m->id) && (!newest_listed || m->seen_at > newest_listed->seen_at))
             newest_listed = m;
     }
     for (struct misconduct *m = first; m; m = next_of_incident(conduct, m)) {
@@ -193,7 +219,7 @@ bool misconduct_is_known(const struct misconduct *m, const struct known *known)
 {
     if (m->covered) return true;
     return !m->decisive &&
-           (is_listed(known, m->id) || (m->kind == MISCONDUCT_WRONG_ROOT && is_listed(known, m->signer)));
+           (known_lists(known, m->id) || (m->kind == MISCONDUCT_WRONG_ROOT && known_lists(known, m->signer)));
 }
 
 size_t conduct_known_cnt(const struct conduct *conduct, const struct known *known)
@@ -206,6 +232,7 @@ size_t conduct_known_cnt(const struct conduct *conduct, const struct known *know
 enum gravity misconduct_gravity(const struct misconduct *m, const struct known *known)
 {
     if (misconduct_is_known(m, known)) return GRAVITY_KNOWN;
+    if (m->kind == MISCONDUCT_BREACH) return GRAVITY_BREACH;
     return m->decisive                        ? GRAVITY_DECISIVE
            : m->kind == MISCONDUCT_WRONG_ROOT ? GRAVITY_WRONG_ROOT
                                               : GRAVITY_BATCH;

@@ -4,6 +4,8 @@
  * double signatures and passes over invalid batches.  An ID depends only on what was signed, so a deed has
  * the same ID in every run and from every source, and it can be added to a list any number of times.
  *
+ * A breach of a ledger's books or invariants is a case too: the log is valid, but its rules have a bug.
+ *
  * A competing branch makes a case for each of its batches.  So the pairs of headers of one signer at
  * consecutive sequences form an incident.  The ID of one pair acknowledges those of its incident that were
  * published no later. */
@@ -12,6 +14,7 @@
 
 #include "audit/verdict/claims.h"
 #include "statemachine/follow.h"
+#include "views/ledger_checks.h"
 
 /* The numbers are part of the ID. */
 enum misconduct_kind {
@@ -19,6 +22,7 @@ enum misconduct_kind {
     MISCONDUCT_INVALID_BATCH,
     MISCONDUCT_DOUBLE_SIGNATURE,
     MISCONDUCT_DOUBLE_CERTIFICATE,
+    MISCONDUCT_BREACH,
     MISCONDUCT_KINDS
 };
 const char *misconduct_kind_name(enum misconduct_kind kind);
@@ -27,8 +31,8 @@ struct misconduct {
     uint8_t id[32];
     enum misconduct_kind kind;
     uint64_t sequence;  /* the batch that it is about */
-    uint8_t signer[32]; /* zero: the sequencer for a root, and the quorum otherwise */
-    uint64_t seen_at;   /* where it was published: the batch with a wrong root, or else a height */
+    uint8_t signer[32]; /* zero: the sequencer for a root, nobody for a breach, and the quorum otherwise */
+    uint64_t seen_at; /* where it was published: the batch with a wrong root or a breach, or else a height */
     bool decisive;
     int code; /* with which the audit ends unless this is acknowledged */
     char message[256];
@@ -36,6 +40,10 @@ struct misconduct {
         struct {
             uint8_t claimed[32], computed[32];
         } root;
+        struct {
+            char invariant[NOTE_NAME_CAP], detail[NOTE_TEXT_CAP];
+            uint64_t count;
+        } breach; /* in one of the batches from `sequence` to `seen_at` */
         uint8_t
             headers[2][DSDN_BATCH_FIXED_LEN]; /* with their signatures; an invalid batch has only the first */
     } evidence;
@@ -47,6 +55,7 @@ struct misconduct {
 };
 
 void misconduct_of_claim(struct misconduct *m, const struct claim *wrong, const uint8_t truth[32]);
+void misconduct_of_breach(struct misconduct *m, const struct ledger_note *breach);
 /* From a follower's event of kind EVIDENCE.  NO_MEMORY if the follower could not copy the headers. */
 int misconduct_of_event(struct misconduct *m, const struct dsdn_follow_event *event, uint64_t height,
                         struct dsdn_error *error);
@@ -63,6 +72,7 @@ struct conduct {
 /* Of two entries with one ID, a decisive one stays, or else the one that was seen earlier.  `is_news` may be
  * NULL. */
 int conduct_add(struct conduct *conduct, const struct misconduct *m, bool *is_news, struct dsdn_error *error);
+bool conduct_has_breach(const struct conduct *conduct, const struct ledger_note *breach);
 void conduct_free(struct conduct *conduct); /* leaves it zeroed */
 
 /* What the auditor has acknowledged with --known: IDs, and keys of validators, which stand for all their
@@ -72,6 +82,7 @@ struct known {
     size_t cnt;
 };
 int known_order(const void *a, const void *b);
+bool known_lists(const struct known *known, const uint8_t value[32]);
 
 /* Finds the incidents, and what is acknowledged of each.  Call it after either argument has changed. */
 void conduct_review(struct conduct *conduct, const struct known *known);
@@ -81,7 +92,7 @@ bool misconduct_is_known(const struct misconduct *m, const struct known *known);
 
 size_t conduct_known_cnt(const struct conduct *conduct, const struct known *known);
 
-enum gravity { GRAVITY_KNOWN, GRAVITY_WRONG_ROOT, GRAVITY_BATCH, GRAVITY_DECISIVE };
+enum gravity { GRAVITY_KNOWN, GRAVITY_WRONG_ROOT, GRAVITY_BREACH, GRAVITY_BATCH, GRAVITY_DECISIVE };
 enum gravity misconduct_gravity(const struct misconduct *m, const struct known *known);
 
 /* The gravest entry that is not acknowledged, and the first of those; NULL if there is none. */

@@ -4,7 +4,7 @@
  * here.
  *
  *   claims.h       signed state roots, and when a wrong one makes the log false
- *   invariants.h   the catalogue's invariants
+ *   invariants.h   a built-in catalogue's invariants
  *   audited.h      what the batches have shown
  *   proven.h       what Celestia's proofs have shown
  *   conduct.h      what participants did wrong
@@ -12,8 +12,8 @@
  *   words.h        the decision as a sentence
  *
  * The exit status is that of the first of these that applies: the run failed, or the log is false or damaged;
- * a double signature or an invalid batch is not acknowledged; less was shown than was asked; a wrong root is
- * not acknowledged. */
+ * a double signature, an invalid batch or a ledger's breach is not acknowledged; less was shown than was
+ * asked; a wrong root is not acknowledged. */
 #ifndef DSDN_AUDIT_VERDICT_VERDICT_H
 #define DSDN_AUDIT_VERDICT_VERDICT_H
 

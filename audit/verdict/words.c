@@ -50,7 +50,8 @@ void verdict_sentence(char out[VERDICT_MAX], const struct dsdn_error *log, const
     if (status.code == DSDN_E_MISCONDUCT)
         (void)snprintf(out, VERDICT_MAX, "%.1400s; MISCONDUCT: %s", about_log, status.message);
     else if (status.code != log->code)
-        (void)snprintf(out, VERDICT_MAX, "FAILED: misconduct: %s; apart from that, %.1400s", deed, about_log);
+        (void)snprintf(out, VERDICT_MAX, "FAILED: %s: %s; apart from that, %.1400s",
+                       status.code == DSDN_E_INVARIANT ? "breach" : "misconduct", deed, about_log);
     else if (!log->code && conduct->cnt)
         (void)snprintf(out, VERDICT_MAX, "%.1400s; %s of misconduct", about_log, COUNTED(conduct->cnt, "acknowledged case", "acknowledged cases"));
     else

@@ -12,7 +12,7 @@ groups:
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} found a state that breaks an invariant", runbook: "how-to/audit-continuously.md#alerts"}
       - alert: DsdnSignerMisconduct
-        expr: dsdn_auditor_misconduct{known="false",kind!="wrong_root"} > 0
+        expr: dsdn_auditor_misconduct{known="false",kind!~"wrong_root|breach"} > 0
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} found a case of {{ $labels.kind }}", runbook: "how-to/audit-continuously.md#alerts"}
       - alert: DsdnWrongRoot

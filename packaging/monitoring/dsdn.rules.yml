@@ -77,6 +77,14 @@ groups:
         expr: dsdn_ledger_daily_cost_utia >= 0.8 * (dsdn_ledger_daily_cost_limit_utia > 0)
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} refuses keys without priority, or soon will", runbook: "reference/ledger-pool.md#the-daily-cost"}
+      - alert: DsdnLedgerBreach
+        expr: dsdn_ledger_breach == 1
+        labels: {severity: page}
+        annotations: {summary: "the rules on {{ $labels.instance }} have broken the ledger's {{ $labels.of }}", runbook: "how-to/run-a-ledger.md#alerts-about-the-rules"}
+      - alert: DsdnLedgerRuleFailed
+        expr: dsdn_ledger_rule_failed == 1
+        labels: {severity: ticket}
+        annotations: {summary: "a deadline or migration has failed on {{ $labels.instance }}", runbook: "how-to/run-a-ledger.md#alerts-about-the-rules"}
       - alert: DsdnStakeTooCheap
         expr: dsdn_least_stake_cheap == 1
         for: 30m

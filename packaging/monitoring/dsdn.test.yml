@@ -54,6 +54,9 @@ tests:
       - {series: 'dsdn_ledger_daily_cost_limit_utia{instance="flooded"}', values: "2000000x120"}
       - {series: 'dsdn_pool_bundles{instance="full"}', values: "250000x120"}
       - {series: 'dsdn_disk_runway_seconds{instance="host"}', values: "2e6x120"}
+      - {series: 'dsdn_ledger_breach{instance="ledger", of="books"}', values: "1x120"}
+      - {series: 'dsdn_ledger_breach{instance="sound ledger", of="books"}', values: "0x120"}
+      - {series: 'dsdn_ledger_rule_failed{instance="ledger"}', values: "1x120"}
       - {series: 'dsdn_host_can{instance="host", ability="serve_history"}', values: "0x120"}
       - {series: 'dsdn_history_heights{instance="host"}', values: "90000+20x120"}
       - {series: 'dsdn_history_heights_held{instance="host"}', values: "0+20x120"}
@@ -103,6 +106,8 @@ tests:
           - {labels: '{alertname="DsdnLedgerDailyCost", instance="flooded"}', value: 1}
           - {labels: '{alertname="DsdnPoolFull", instance="full"}', value: 1}
           - {labels: '{alertname="DsdnHostDiskFillsUp", instance="host"}', value: 1}
+          - {labels: '{alertname="DsdnLedgerBreach", instance="ledger"}', value: 1}
+          - {labels: '{alertname="DsdnLedgerRuleFailed", instance="ledger"}', value: 1}
           - {labels: '{alertname="DsdnHistoryIncomplete", instance="host"}', value: 1}
           - {labels: '{alertname="DsdnDiskFillsUp", instance="fills"}', value: 1}
           - {labels: '{alertname="DsdnChunksLost", instance="bits"}', value: 1}

@@ -3,7 +3,6 @@
 #include "services/coordinator/ledger_upgrade.h"
 #include "statemachine/catalogue_name.h"
 #include "statemachine/rules.h"
-#include "statemachine/undo.h"
 #include "views/catalogues.h"
 
 #include <stdlib.h>
@@ -48,7 +47,8 @@ int ledger_open(struct coordinator *c, struct dsdn_error *error)
     coordinator_serve_ledger(c);
     c->ledger = calloc(1, sizeof *c->ledger);
     if (!c->ledger) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    return ledger_history_open(&c->ledger->history, c, error);
+    const int rc = ledger_history_open(&c->ledger->history, c, error);
+    return rc ? rc : ledger_alerts_open(c, error);
 }
 
 void ledger_close(struct coordinator *c)
@@ -56,6 +56,7 @@ void ledger_close(struct coordinator *c)
     if (!c->ledger) return;
     ledger_proofs_close(c);
     ledger_forget_orders(c->ledger);
+    ledger_alerts_close(&c->ledger->alerts);
     ledger_history_close(&c->ledger->history);
     free(c->ledger);
     c->ledger = NULL;
@@ -147,18 +148,6 @@ const struct dsdn_ledger_hooks ledger_hooks = {on_due, ledger_upgrade_room, on_a
 
 /* ---- following the log ---- */
 
-/* One line for a batch, since anybody can make a faulty rule fail. */
-static void tell_faults(const struct coordinator *c, const struct dsdn_state *s)
-{
-    char text[DSDN_RULE_FAULT_TEXT];
-    uint32_t cnt;
-    const struct dsdn_rule_fault *faults = dsdn_rule_faults(s, &cnt);
-    if (!cnt || !c->host.has_state) return;
-    dsdn_line(c->lines, DSDN_WARN, "catalogue", "in batch %llu, %s. It was undone%s",
-              (unsigned long long)(dsdn_head(s)->sequence - 1), dsdn_rule_fault_text(faults, text),
-              cnt > 1 ? ", and so were further failures" : "");
-}
-
 void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
     struct coordinator *c = self;
@@ -170,7 +159,7 @@ void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_p
     ledger_keep_results(l, batch);
     ledger_changes_add(c, e, batch);
     ledger_keys_note(c, dsdn_engine_state(e));
-    tell_faults(c, dsdn_engine_state(e));
+    (void)ledger_alerts_batch(c, e, batch, &l->failure);
 }
 
 int ledger_tick(void *self, struct dsdn_error *error)
@@ -181,6 +170,7 @@ int ledger_tick(void *self, struct dsdn_error *error)
     dsdn_pool_set_catalogue(c->pool, dsdn_engine_rules(dsdn_follow_engine(c->follow)));
     int rc = ledger_history_sync(&c->ledger->history, error);
     if (!rc) rc = ledger_upgrade_check(c, error);
+    if (!rc) rc = ledger_alerts_turn(c, error);
     if (!rc) rc = outage_turn(c, error);
     if (!rc) rc = ledger_keys_turn(c, error);
     if (!rc) rc = ledger_pool_turn(c, error);

@@ -4,6 +4,7 @@
 #define DSDN_SERVICES_COORDINATOR_LEDGER_H
 
 #include "services/coordinator/coordinator.h"
+#include "services/coordinator/ledger_alerts.h"
 #include "services/coordinator/ledger_changes.h"
 #include "services/coordinator/ledger_crashes.h"
 #include "services/coordinator/ledger_history.h"
@@ -30,6 +31,7 @@ struct ledger {
     struct dsdn_error failure;                    /* found while a batch was applied; it ends the next turn */
     struct ledger_result results[LEDGER_RESULTS]; /* a ring of the newest */
     uint64_t result_first, result_end;
+    struct ledger_alerts alerts;
     struct ledger_keys keys;
     struct ledger_pool pool;
     struct ledger_changes changes;

@@ -4,6 +4,7 @@
 #include "services/coordinator/coordinator.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/replay.h"
+#include "statemachine/rules.h"
 #include "views/catalogues.h"
 
 #include <errno.h>
@@ -94,11 +95,19 @@ int ledger_history_note(struct ledger_history *h, const struct dsdn_engine *e, s
 
 /* ---- checking a new module ---- */
 
+/* WebAssembly rules come from the log, so no module can change their results.  Native ones never follow them. */
+static bool has_native_rules(const struct dsdn_engine *e)
+{
+    const struct dsdn_state *s = dsdn_engine_state(e);
+    struct dsdn_rules_record record;
+    return !dsdn_rules_find(s, DSDN_RULES_NUMBER(dsdn_head(s)->version), &record) || (record.number && !record.size);
+}
+
 static int on_replayed(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p,
                        const struct dsdn_record *record, struct dsdn_error *error)
 {
     (void)p, (void)record;
-    return compare_batch(self, e, false, error);
+    return has_native_rules(e) ? compare_batch(self, e, false, error) : DSDN_E_AGAIN;
 }
 
 /* A log that was begun with --trusted-state has that state as a checkpoint. */
@@ -133,6 +142,7 @@ static int replay_log(struct ledger_history *h, const struct coordinator *c, str
     rc = dsdn_store_source(store, &source, error);
     if (!rc && source->first) rc = skip_to(c, store, source->first, e, error);
     if (!rc) rc = dsdn_replay(*e, source, &options, &result, error);
+    if (rc == DSDN_E_AGAIN && *e && !has_native_rules(*e)) rc = DSDN_OK;
     dsdn_source_close(source);
     dsdn_store_close(store);
     return rc;
@@ -163,6 +173,20 @@ static int replay_signed(struct ledger_history *h, const struct coordinator *c, 
     return rc;
 }
 
+static int replay_history(struct ledger_history *h, const struct coordinator *c, struct dsdn_engine **e,
+                          struct dsdn_error *error)
+{
+    dsdn_line(c->lines, DSDN_INFO, "catalogue", "the module has changed; replaying the ledger's history with it");
+    int rc = replay_log(h, c, e, error);
+    if (rc || !has_native_rules(*e)) return rc;
+    rc = replay_signed(h, c, *e, error);
+    if (!rc && dsdn_head(dsdn_engine_state(*e))->version == c->catalogue->version)
+        dsdn_line(c->lines, DSDN_WARN, "catalogue",
+                  "the new module keeps all past results, but has the same .version. If it changes a rule, "
+                  "raise that: verifiers with the previous module would otherwise compute another state");
+    return rc;
+}
+
 static int check_module(struct ledger_history *h, const struct coordinator *c, bool replaces,
                         struct dsdn_error *error)
 {
@@ -170,20 +194,11 @@ static int check_module(struct ledger_history *h, const struct coordinator *c, b
     struct dsdn_engine *e = NULL;
     struct dsdn_roots roots;
     randombytes_buf(&options.hash_seed, sizeof options.hash_seed);
-    if (replaces)
-        dsdn_line(c->lines, DSDN_INFO, "catalogue",
-                  "the module has changed; replaying the ledger's history with it");
     int rc = dsdn_engine_new(c->catalogue, &options, &e, error);
     if (!rc) rc = dsdn_engine_genesis(e, c->genesis.bytes, c->genesis.len, error);
     if (!rc) rc = dsdn_engine_root(e, 1, &roots, error);
     if (!rc) rc = compare(h, e, roots.state, true, error);
-    if (!rc && replaces) rc = replay_log(h, c, &e, error);
-    if (!rc && replaces) rc = replay_signed(h, c, e, error);
-    if (!rc && replaces && dsdn_head(dsdn_engine_state(e))->version == c->catalogue->version)
-        dsdn_line(c->lines, DSDN_WARN, "catalogue",
-                  "the new module keeps all past results, but has the same .version. If it changes a rule, "
-                  "raise that: "
-                  "verifiers with the previous module would otherwise compute another state");
+    if (!rc && replaces && has_native_rules(e)) rc = replay_history(h, c, &e, error);
     dsdn_engine_free(e);
     return rc;
 }

@@ -20,8 +20,8 @@ struct ledger_history {
     char path[PATH_MAX];
 };
 
-/* If the module is not the one of the last run, replays the log and the signed batches with it.  CATALOGUE:
- * it changes one of them. Call it before the log is opened, so that a wrong module leaves nothing behind. */
+/* If the module is not the one of the last run, replays the batches of native rules with it, also those
+ * that are only signed.  CATALOGUE: it changes one of them. Call it before the log is opened, so that a wrong module leaves nothing behind. */
 int ledger_history_open(struct ledger_history *h, const struct coordinator *c, struct dsdn_error *error);
 void ledger_history_close(struct ledger_history *h);
 

@@ -1,6 +1,7 @@
 #include "services/coordinator/ledger_upgrade.h"
 
 #include "log/choice.h"
+#include "services/coordinator/ledger_alerts.h"
 #include "services/coordinator/ledger_crashes.h"
 #include "sinks/publish/ledger_hooks.h"
 #include "statemachine/checkpoint.h"
@@ -19,6 +20,12 @@ bool ledger_upgrade_wanted(const struct coordinator *c, const struct dsdn_state 
 bool ledger_upgrade_due(const struct coordinator *c, const struct dsdn_state *s)
 {
     return ledger_upgrade_wanted(c, s) && !s->tables[dsdn_sys_TABLE_upgrade].live_cnt;
+}
+
+bool ledger_upgrade_hides_rules(const struct coordinator *c, const struct dsdn_engine *e)
+{
+    const struct dsdn_state *s = dsdn_engine_state(e);
+    return ledger_upgrade_wanted(c, s) && dsdn_engine_rules(e)->version > dsdn_head(s)->version;
 }
 
 size_t ledger_upgrade_room(void *self, const struct dsdn_state *s)
@@ -112,13 +119,6 @@ int ledger_upgrade_check(struct coordinator *c, struct dsdn_error *error)
 
 /* ---- trying the migrations ---- */
 
-static bool has_migration(const struct dsdn_catalogue *catalogue, const struct dsdn_state *s)
-{
-    for (const struct dsdn_migration *m = catalogue->migrations; m && m->to; m++)
-        if (m->to > dsdn_head(s)->version) return true;
-    return false;
-}
-
 static int copy_engine(const struct coordinator *c, struct dsdn_engine *e, struct dsdn_engine **copy,
                        struct dsdn_error *error)
 {
@@ -133,7 +133,9 @@ static int copy_engine(const struct coordinator *c, struct dsdn_engine *e, struc
     return rc;
 }
 
-static int apply_empty_batch(struct dsdn_engine *e, const struct dsdn_batch *last, struct dsdn_error *error)
+static int check_empty_batch(const struct coordinator *c, struct dsdn_engine *e,
+                             const struct dsdn_batch *last, struct ledger_checks *checks,
+                             struct dsdn_error *error)
 {
     struct dsdn_header header = last->header;
     struct dsdn_prepared prepared = {0};
@@ -147,6 +149,7 @@ static int apply_empty_batch(struct dsdn_engine *e, const struct dsdn_batch *las
         rc = dsdn_prepare(&prepared, dsdn_engine_catalogue(e), dsdn_engine_seed(e), batch.bytes, batch.len,
                           error);
     if (!rc) rc = ledger_crashes_apply(e, &prepared, error);
+    if (!rc) rc = ledger_checks_batch(checks, e, &c->genesis, &prepared, error);
     dsdn_prepared_free(&prepared);
     dsdn_batch_builder_free(builder);
     return rc;
@@ -165,30 +168,36 @@ static int check_migrated(const struct dsdn_state *s, struct dsdn_error *error)
                      DSDN_RULES_NUMBER(dsdn_head(s)->version), dsdn_rule_fault_text(first, text));
 }
 
-/* Every later audit would stop at this batch, whatever another upgrade corrects. */
-static int check_invariants(const struct coordinator *c, const struct dsdn_state *s, struct dsdn_error *error)
+static int refuse_breach(const struct ledger_note *breach, bool knows_old_breaches, struct dsdn_error *error)
 {
-    for (const struct dsdn_invariant *i = c->catalogue->invariants; i && i->name; i++) {
-        char detail[160] = "";
-        if (!dsdn_invariant_holds(c->catalogue, i, s, &c->genesis.event, detail, sizeof detail))
-            return dsdn_fail(
-                error, DSDN_E_CATALOGUE,
-                "rules %u were not published, because the ledger's rows would break their invariant "
-                "\"%.60s\"%s%s. Correct it, or repair the rows in a migration",
-                DSDN_RULES_NUMBER(dsdn_head(s)->version), i->name, *detail ? ": " : "", detail);
-    }
-    return DSDN_OK;
+    const char *advice = "Correct it, or repair the rows in a migration";
+    if (breach->kind == NOTE_UNBALANCED)
+        advice = "Declare each movement";
+    else if (!dsdn_zero32(breach->previous))
+        advice = "It is broken already, but with another text. Repair all rows, or keep the text";
+    else if (!knows_old_breaches)
+        advice = "Correct it or the rows. If it is broken already, first start once with the old module";
+    return dsdn_fail(
+        error, DSDN_E_CATALOGUE,
+        "rules %u were not published, because the ledger's rows would break their invariant \"%.48s\": %.150s. %s",
+        (unsigned)breach->rules, breach->name, breach->text, advice);
 }
 
 int ledger_upgrade_try(const struct coordinator *c, struct dsdn_engine *e,
                        const struct dsdn_batch *publishing, struct dsdn_error *error)
 {
     struct dsdn_engine *copy = NULL;
-    if (!c->catalogue->invariants && !has_migration(c->catalogue, dsdn_engine_state(e))) return DSDN_OK;
-    int rc = copy_engine(c, e, &copy, error);
-    if (!rc) rc = apply_empty_batch(copy, publishing, error);
+    struct ledger_checks checks = {0};
+    const bool knows_old_breaches =
+        !ledger_upgrade_hides_rules(c, e) || ledger_alert_is_raised(c, ALERT_INVARIANT, dsdn_engine_state(e));
+    int rc = ledger_checks_begin(&checks, e, knows_old_breaches ? &c->genesis : NULL, error);
+    if (!rc) rc = copy_engine(c, e, &copy, error);
+    if (!rc) rc = check_empty_batch(c, copy, publishing, &checks, error);
     if (!rc) rc = check_migrated(dsdn_engine_state(copy), error);
-    if (!rc) rc = check_invariants(c, dsdn_engine_state(copy), error);
+    for (uint64_t i = checks.at.inherited_cnt; !rc && i < checks.at.cnt; i++)
+        if (ledger_note_is_breach(&checks.notes[i]))
+            rc = refuse_breach(&checks.notes[i], knows_old_breaches, error);
+    ledger_checks_free(&checks);
     dsdn_engine_free(copy);
     return rc;
 }

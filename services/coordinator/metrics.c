@@ -1,6 +1,7 @@
 /* metrics.c: GET /metrics. */
 #include "services/coordinator/absence.h"
 #include "services/coordinator/ledger_pool.h"
+#include "services/coordinator/ledger_alerts.h"
 #include "services/coordinator/node_health.h"
 #include "services/coordinator/outlook.h"
 
@@ -121,6 +122,7 @@ void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t)
     if (!c->ledger) put_fallback(c, t);
     put_node(c, t);
     if (!c->ledger) node_health_metrics(c, t);
+    if (c->ledger) ledger_alerts_metrics(c, t);
     outlook_metrics(c, t);
     committee_metrics(c->committee, t);
     put(t, GAUGE, "http_connections", "open HTTP connections", http.connections);

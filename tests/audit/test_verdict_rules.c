@@ -1,5 +1,4 @@
-/* link: --wrap=catalogue_given --wrap=ledger_rules_of_state --wrap=ledger_rules_of_source
-   --wrap=dsdn_engine_movements --wrap=dsdn_ledger_books_unexplained */
+/* link: --wrap=catalogue_given --wrap=ledger_rules_of_state --wrap=ledger_rules_of_source */
 /* What a catalogue adds to the verdict: its invariants, and whether a ledger has recorded the given module.
  * test_ledger_identity.sh has real modules. */
 #include "tests/support/engine_util.h"
@@ -7,7 +6,6 @@
 #include "audit/verdict/invariants.h"
 #include "audit/verdict/modules.h"
 #include "roles/dsdn.h"
-#include "statemachine/engine/books.h"
 #include "tests/support/fail_call.h"
 #include "views/ledger_rules.h"
 
@@ -48,6 +46,7 @@ static void a_doubtful_module_makes_a_log_neither_valid_nor_false(void **state)
         {RECORDED_LATER, 0, 0, 0, 0},
         {UNRECORDED, 0, 0, DOUBT, DOUBT},
         {UNRECORDED, 0, DSDN_E_MISCONDUCT, DOUBT, DOUBT},
+        {UNRECORDED, 0, DSDN_E_INVARIANT, DOUBT, DOUBT},
         {UNRECORDED, 0, DSDN_E_EQUIVOCATION, DOUBT, DSDN_E_EQUIVOCATION},
         {UNRECORDED, DSDN_E_INVARIANT, DSDN_E_INVARIANT, DOUBT, DOUBT},
         {UNRECORDED, DSDN_E_CHAIN, DSDN_E_CHAIN, DSDN_E_CHAIN, DSDN_E_CHAIN},
@@ -112,48 +111,11 @@ static void a_broken_invariant_names_the_batches_in_question(void **state)
     log_close(&l);
 }
 
-static bool books_add_up;
-
-INSTEAD(int, dsdn_engine_movements,
-        (const struct dsdn_engine *engine, const struct dsdn_movement **list, size_t *cnt, ERROR))
-{
-    (void)engine, (void)why;
-    *list = NULL, *cnt = 0;
-    return DSDN_OK;
-}
-
-/* test_undo has real books. */
-INSTEAD(const struct dsdn_movement *, dsdn_ledger_books_unexplained,
-        (const struct dsdn_engine *engine, const struct dsdn_prepared *batch, char *out, size_t cap))
-{
-    (void)engine, (void)batch;
-    (void)snprintf(out, cap, "a gift");
-    static const struct dsdn_movement found;
-    return books_add_up ? NULL : &found;
-}
-
-static void unexplained_movements_break_an_invariant(void **state)
-{
-    static const struct dsdn_bookkeeping books;
-    struct dsdn_catalogue catalogue = dsdn_catalogue;
-    struct log l;
-    (void)state;
-    log_open(&l, &(struct log_options){.catalogue = &catalogue});
-    log_apply(&l);
-    assert_int_equal(invariants_check_movements(l.engine, &l.prepared, &l.error), DSDN_OK);
-    catalogue.bookkeeping = &books;
-    assert_int_equal(invariants_check_movements(l.engine, &l.prepared, &l.error), DSDN_E_INVARIANT);
-    books_add_up = true;
-    assert_int_equal(invariants_check_movements(l.engine, &l.prepared, &l.error), DSDN_OK);
-    log_close(&l);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_doubtful_module_makes_a_log_neither_valid_nor_false),
         cmocka_unit_test(a_broken_invariant_names_the_batches_in_question),
-        cmocka_unit_test(unexplained_movements_break_an_invariant),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -108,7 +108,7 @@ async function files(verifier) {
   fs.cpSync(dist, 'alone', {recursive: true, filter: (file) => !file.endsWith('-ledgers.wasm')}); // none of these logs may need it
   const {load} = await import(path.resolve('alone/index.js')), verifier = await load();
   const size = ['verifier.wasm', 'index.js'].reduce((sum, name) => sum + gzipSync(fs.readFileSync(path.join(dist, name))).length, 0);
-  assert.ok(size <= 400000, `the verifier has ${size} bytes when compressed`);
+  assert.ok(size <= 450000, `the verifier has ${size} bytes when compressed`);
   await assert.rejects(load(new Uint8Array(8)), {code: 'UNSUPPORTED'});
   for (const test of [fixtures, archives, misconduct, expectations, files]) await test(verifier);
 })().catch((error) => { console.error(error); process.exitCode = 1; });

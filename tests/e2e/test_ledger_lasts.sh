@@ -5,7 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
-needs cc python3 curl
+needs cc python3 curl jq
 # shellcheck source=tests/e2e/notes/rig.sh
 . "$(dirname "$0")/notes/rig.sh" "$1"
 day=86400 written=0 catalogue=v1.so
@@ -116,6 +116,23 @@ for batch in l.connect(sys.argv[1]).subscribe(cursor=sys.argv[2]):
     if any(change["row"]["count"] == sys.argv[3] for change in batch["changes"]): break' "${address[c]}" "$cursor" $written
 
 await has_days c 4 || fail "the standby has no days"
+
+# ---- the only host is lost too: the manual's recovery, from a copy of its days and the key of a standby
+stop c
+start c --key d.key --standby "$(new_key standby)"
+write c
+stop c -KILL
+cp -r c/days days-copy
+rm -r c d.key
+sequencer() { start c "$@"; }
+dsdn-replay() { command dsdn-replay "$@" --catalogue v1.so; }
+recovery=$(sed -n '/^## Recover from day files/,/^## /p' "$root/docs/how-to/run-a-ledger.md" | sed -n '/^```sh/,/^```/{/^```/!p}')
+EPOCH=4 NEXT_PUBLIC_KEY=$b eval "${recovery//data\//c/}" >recovery.log 2>&1
+unset -f dsdn-replay
+write c
+until_answers c ledger '"epoch":4'
+await dsdn-replay --verify "${address[c]}" --catalogue v1.so >recovered.log 2>&1 || fail "the recovered ledger does not verify"
+
 stop devnet
 verifies "${address[c]}"
 verifies "${address[c]}" --state audit

@@ -158,7 +158,45 @@ says "batch $batch breaks the invariant \"movements\": event Paid leaves"
 says "movements BROKEN"
 ends 3 replay statement "$data" --account 2 --format csv
 says ,unexplained,unknown,
+
+# ---- the operator is told of breaches, and an upgrade may keep an old one, but not add one
+has_alert() { fetch "http://127.0.0.1:$port/metrics" | grep -qxF "dsdn_ledger_breach{of=\"$1\"} 1"; }
+says "batch $batch breaks the invariant" sequencer.log
+has_alert books && ! has_alert invariants || fail "the alerts after an overdraft"
+send 0 "$(for member in 5 6 7 8; do joined $member; echo ,; done) $(joined 9)"
 stop
+native "$club/club.c" -DRULES=2 -DUNLUCKY=5 -o unlucky.so
+refuses_upgrade unlucky.so 'would break their invariant "luck"'
+start
+send 0 "$(joined 13)"
+await has_alert invariants || fail "a broken invariant raises no alert"
+stop
+ends 3 replay --verify "$data" --json
+holds '.valid and (.misconduct.cases | map(.evidence.invariant)) == ["movements", "luck"]'
+jq -r '.misconduct.cases[].id' out >known
+native "$club/club.c" -DRULES=2 -DBONUS=1 -o bonus.so
+refuses_upgrade bonus.so '"movements": a migration leaves 1 more in member.cash'
+native "$club/club.c" -DRULES=2 -o next.so
+module=next.so
+start --upgrade
+await is_upgraded || fail "an old breach prevents an upgrade"
+send 0 "$(joined 10)"
+has_alert invariants && ! has_alert books || fail "the alerts after an upgrade"
+ends 0 replay --verify "$data" --known known
+says 'the last state breaks the invariant "luck"'
+
+dsdn-replay --verify "$data" --catalogue "$module" --follow --known known --events-out followed --json >followed.json 2>follow.log &
+pid[auditor]=$!
+until_says "2 cases of misconduct" follow.log
+send 0 "$(paid 1 3 5000)"
+until_says "3 cases of misconduct" follow.log
+kill "${pid[auditor]}"
+wait "${pid[auditor]}"
+[ $? = 3 ] || fail "--follow does not end with status 3"
+ends 3 replay --verify "$data" --known known --json
+[ "$(jq -c '.misconduct.cases[0]' out)" = "$(jq -c .misconduct followed)" ] || fail "--follow has other cases: $(cat followed)"
+stop
+: >sequencer.log
 
 if can_run "WebAssembly rules" wasi; then
     wasm -o club.wasm
@@ -190,6 +228,9 @@ if can_run "WebAssembly rules" wasi; then
     holds '.run | (.warnings | length) == 1 and (.verdict | test("deadline saving failed"))'
     ends 0 dsdn-replay --verify "$da" --genesis "$data.json" --require canonical
     says "deadline saving failed" err
+    grep -q "^verdict: .*deadline saving failed" out || fail "the verdict lacks a failed deadline"
+    ends 0 dsdn-replay cosign "$data" --key author.key -o cosignature
+    says "deadline saving failed" cosignature
     ! is_upgraded || fail "the refused rules are adopted"
 
     # ---- deadlines that multiply stop neither transactions nor the upgrade that ends them
@@ -204,6 +245,7 @@ if can_run "WebAssembly rules" wasi; then
     refuses_upgrade unlucky.wasm 'would break their invariant "luck"'
     start --upgrade
     await is_upgraded || fail "the new rules are not adopted"
+    ! file_has "replaying the ledger" sequencer.log || fail "an upgrade replays batches of WebAssembly rules"
 
     # ---- the new rules have four decimals, and earlier amounts keep two
     closed=$batch

@@ -76,6 +76,7 @@ FAULTS = {
     "forged checkpoint": Fault(copy="forged_checkpoint", needs={"source": DAYS | UNPROVEN}),
     "ledger's wrong root": Fault("ledger", "wrong_root", needs={"source": ALL - FROM_PEER}),
     "ledger's double signature": Fault("ledger", "double_signature", needs={"source": ALL - FROM_PEER}),
+    "ledger's breaches": Fault("ledger", "breaches", needs={"source": ALL - FROM_PEER}),
 }
 NETWORKS = {name for name, fault in FAULTS.items() if fault.kind == "network"}
 UNDAMAGED = {name for name, fault in FAULTS.items() if fault.copy == "grown"}
@@ -165,6 +166,7 @@ PINNED = [
     {"fault": "double signature", "source": "recording", "command": "verify", "period": "day 1 by date"},
     {"fault": "other batches", "source": "pipe", "command": "verify", "period": "whole"},
     {"fault": "unexpected root", "source": "days", "command": "verify", "period": "whole", "saved": "nothing", "threads": "3"},
+    {"fault": "ledger's breaches", "source": "days", "command": "verify", "period": "whole", "saved": "nothing", "threads": "3"},
 ]
 
 

@@ -39,9 +39,13 @@ def date_of(time_ms: float) -> str:
 
 class Misconduct(NamedTuple):
     kind: str
-    signer: str | None  # a key; None: the sequencer, in its own transaction
+    signer: str | None  # a key; None: the sequencer, in its own transaction, or nobody for a breach
     sequence: int
-    published: int  # the batch with a wrong root, or the height of the second of two headers
+    published: int  # the batch with a wrong root or a breach, or the height of the second of two headers
+
+    @property
+    def is_decisive(self) -> bool:
+        return self.kind == "wrong_root" and not self.signer
 
 
 class History:
@@ -316,3 +320,16 @@ class Ledger(History):
 
     def balance_before(self, sequence: int) -> int:
         return super().balance_before(sequence) + (self.GIFT if sequence else 0)
+
+    def breaches(self, height: int) -> None:
+        """Member 3 is overdrawn on day 1, and its balance overflows on day 3.  Then an invariant is broken for good."""
+        events = []
+        if height == 2:
+            self.add(*[self.signed("payer", wire.event(self.JOINED, bytes([member]))) for member in (3, 4)])
+        if height == 2 * HEIGHTS_A_DAY - 2:
+            events = [wire.event(self.PAID, struct.pack("<BBI", 3, 4, self.GIFT + 1))]
+        if height == self.deed_height:
+            events = [wire.event(self.PAID, struct.pack("<BBI", 4, 3, 1)), wire.event(self.JOINED, bytes([13]))]
+        for event in events:
+            self.misconduct.append(Misconduct("breach", None, len(self.log), len(self.log)))
+            self.add(self.signed("payer", event))

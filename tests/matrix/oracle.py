@@ -4,7 +4,7 @@ Roots and the IDs of cases come from plain serial replays of the whole log: one 
 Those are first compared with what the history has planted.  The rest follows from these rules:
 
 - A period selects what is printed.  Everything before it still counts.
-- A wrong root counts from the batch that publishes it.
+- A wrong root or a breach counts from the batch that publishes it.
 - What is on Celestia counts up to the height at which the period's last batch is final, in a source that has proofs.
 """
 
@@ -57,7 +57,7 @@ class Oracle:
             "root": (whole["root"], self.roots[len(history.log) - 1]),
             "events": (whole["events"], sum(batch.events for batch in history.log)),
             "rejected events": (sum(whole["rejected"].values()), history.rejected),
-            "valid": (whole["valid"], all(planted.signer for planted in history.misconduct)),
+            "valid": (whole["valid"], not any(planted.is_decisive for planted in history.misconduct)),
         }
         return [f"{name}: {found}, not {planted}" for name, (found, planted) in compared.items() if found != planted]
 
@@ -78,7 +78,7 @@ class Oracle:
 
     def misconduct_in(self, case: Case, span: Span) -> list[Misconduct]:
         last_height = span.height if case.source in PROVEN else 0
-        return [m for m in self.history.misconduct if m.published <= (span.last if m.kind == "wrong_root" else last_height)]
+        return [m for m in self.history.misconduct if m.published <= (last_height if m.kind == "double_signature" else span.last)]
 
     def status_of_damage(self, case: Case, copy: str, span: Span) -> int:
         if copy in ("altered_proof", "missing_day") and span.height >= self.history.deed_height and case.option != "second copy":
@@ -92,12 +92,14 @@ class Oracle:
         facts: Facts = {"cases": sorted(self.ids.get(planted, str(planted)) for planted in misconduct)}
         if case.command == "sample" and case.fault == "second root" and misconduct:
             return refusal(FALSE)  # it stops at the contradiction, before it knows which root is wrong
-        if case.option == "false root" or not all(planted.signer for planted in misconduct):
+        if case.option == "false root" or any(planted.is_decisive for planted in misconduct):
             return {**facts, **refusal(FALSE), "assurance": "none"}
 
-        unacknowledged = set() if case.option == "known" or case.command == "statement" else {m.kind for m in misconduct}
+        unacknowledged = set() if case.option == "known" else {m.kind for m in misconduct}
+        if case.command == "statement":
+            unacknowledged &= {"breach"}
         falls_short = case.option == "too few cosigners" or (case.option == "require" and case.source not in PROVEN)
-        status = FALSE if "double_signature" in unacknowledged else INCOMPLETE if falls_short else WRONG_ROOT if unacknowledged else OK
+        status = FALSE if unacknowledged - {"wrong_root"} else INCOMPLETE if falls_short else WRONG_ROOT if unacknowledged else OK
         return {
             **facts,
             "status": status,

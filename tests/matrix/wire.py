@@ -53,9 +53,12 @@ def flipped(data: bytes, at: int) -> bytes:
 # ---- events ----
 
 
+def varint(number: int) -> bytes:
+    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
+
+
 def event(kind: int, payload: bytes) -> bytes:
-    assert len(payload) < 128  # so that its length takes one byte
-    return struct.pack("<HBB", kind, 1, len(payload)) + payload
+    return struct.pack("<HB", kind, 1) + varint(len(payload)) + payload
 
 
 def checkpoint_declared(sequence: int, root: bytes) -> bytes:

@@ -5,18 +5,21 @@ import {element, embedded, embeddedVerifier, find, messageOf, outcomeBox, showPr
 
 /** @typedef {import('../../sdks/node/browser/index.js').Report} Report */
 
+/** Whether the batches alone show a case. @param {{kind: string}} found */
+const isInLog = ({kind}) => kind === 'wrong_root' || kind === 'breach';
+
 /** The cases that only Celestia proofs show. @param {Report['run']} run */
-const provenElsewhere = (run) => run.misconduct?.cases.filter(({kind}) => kind !== 'wrong_root') ?? [];
+const provenElsewhere = (run) => run.misconduct?.cases.filter((c) => !isInLog(c)) ?? [];
 
 /** @param {Report['run']} run */
 const isCut = ({misconduct}) => (misconduct?.total ?? 0) > (misconduct?.cases.length ?? 0);
 
-/** @param {Report['run']} run */
-const wrongRoots = (run) => (run.misconduct?.cases ?? []).filter(({kind}) => kind === 'wrong_root').map(({id}) => id).sort().join();
+/** @param {Report['run']} run @param {string} kind */
+const idsOf = (run, kind) => (run.misconduct?.cases ?? []).filter((c) => c.kind === kind).map(({id}) => id).sort().join();
 
-/** Of a list that was cut, only the total can be compared. @param {Report['run']} claim @param {Report['run']} own */
-const sameWrongRoots = (claim, own) =>
-  (isCut(claim) ? (claim.misconduct?.total ?? 0) >= (own.misconduct?.total ?? 0) : !isCut(own) && wrongRoots(claim) === wrongRoots(own));
+/** Of a list that was cut, only the total can be compared. @param {Report['run']} claim @param {Report['run']} own @param {string} kind */
+const sameCases = (claim, own, kind) =>
+  (isCut(claim) ? (claim.misconduct?.total ?? 0) >= (own.misconduct?.total ?? 0) : !isCut(own) && idsOf(claim, kind) === idsOf(own, kind));
 
 /** What must agree.  The other parts of a report depend on the machine, on Celestia proofs, or on --known. @param {Report} report */
 const essentials = ({run, spans, tables, refusals, authors}) => ({
@@ -29,7 +32,8 @@ const essentials = ({run, spans, tables, refusals, authors}) => ({
 function differences(claim, own) {
   const claimed = Object.values(essentials(claim));
   const names = Object.entries(essentials(own)).filter(([, value], i) => JSON.stringify(value) !== JSON.stringify(claimed[i])).map(([name]) => name);
-  return sameWrongRoots(claim.run, own.run) ? names : [...names, 'the wrong roots'];
+  if (!sameCases(claim.run, own.run, 'wrong_root')) return [...names, 'the wrong roots'];
+  return sameCases(claim.run, own.run, 'breach') ? names : [...names, 'the breaches'];
 }
 
 /** The browser's result, with the cases and warnings that only the sender could find. @param {Report['run']} claim @param {Report['run']} own */

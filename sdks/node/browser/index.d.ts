@@ -41,12 +41,12 @@ export interface Finding {
   position: {seq: number | null; bundle: number | null; event: number | null; file: string | null; offset: number | null};
 }
 
-/** Something that a participant signed and should not have. Without Celestia proofs, only wrong roots show. */
+/** Something that a participant signed and should not have, or a ledger's breach. Without Celestia proofs, only wrong roots and breaches show. */
 export interface Misconduct {
   id: string;
-  kind: 'wrong_root' | 'invalid_batch' | 'double_signature' | 'double_certificate';
+  kind: 'wrong_root' | 'invalid_batch' | 'double_signature' | 'double_certificate' | 'breach';
   seq: number;
-  /** Null for the sequencer's root. */
+  /** Null for the sequencer's root, and for a breach. */
   signer: string | null;
   message: string;
   /** It makes the log false. */

@@ -79,6 +79,9 @@ static void round_down(struct dsdn_context *c)
 {
     for (uint8_t number = 1; number <= 9; number++)
         save(c, &number, club_member_at(c->state, club_member_find(c->state, &number))->cash % 16);
+#ifdef BONUS
+    club_member_edit(c->state, club_member_find(c->state, &(uint8_t){1}))->cash += BONUS;
+#endif
 }
 
 static bool has_no_thirteen(const struct dsdn_state *s, const struct dsdn_ev_genesis_declared *genesis,

@@ -1,0 +1,177 @@
+#include "services/coordinator/ledger_alerts.h"
+
+#include "log/hash.h"
+#include "services/coordinator/ledger.h"
+#include "services/coordinator/ledger_upgrade.h"
+#include "statemachine/undo.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { PAUSE_PER_CHECK = 99 /* so extra checks take at most a hundredth of the time */, FILE_MAX = 1 << 20 };
+
+/* ---- the file: the list, and its CRC-32C ---- */
+
+enum { LIST_LEN = ALERT_KINDS * sizeof(struct ledger_alert), FILE_LEN = LIST_LEN + 4 };
+
+static int save(const struct ledger_alerts *a, struct dsdn_error *error)
+{
+    uint8_t bytes[FILE_LEN];
+    memcpy(bytes, a->list, LIST_LEN);
+    dsdn_store32(bytes + LIST_LEN, dsdn_crc32c(0, bytes, LIST_LEN));
+    return dsdn_io_write_file(&dsdn_io_system, a->path, bytes, sizeof bytes, error);
+}
+
+int ledger_alerts_open(struct coordinator *c, struct dsdn_error *error)
+{
+    struct ledger_alerts *a = &c->ledger->alerts;
+    uint8_t *bytes;
+    size_t len;
+    (void)snprintf(a->path, sizeof a->path, "%s/alerts", c->options->host.data);
+    if (access(a->path, F_OK) != 0) return DSDN_OK;
+    const int rc = dsdn_io_read_file(&dsdn_io_system, a->path, FILE_MAX, &bytes, &len, error);
+    if (rc) return rc;
+    if (len == FILE_LEN && dsdn_load32(bytes + LIST_LEN) == dsdn_crc32c(0, bytes, LIST_LEN))
+        memcpy(a->list, bytes, LIST_LEN);
+    else
+        dsdn_line(
+            c->lines, DSDN_WARN, "catalogue",
+            "%.250s is damaged, so an alert may be lost. To do: run dsdn-replay --verify, and delete the file",
+            a->path);
+    free(bytes);
+    return DSDN_OK;
+}
+
+void ledger_alerts_close(struct ledger_alerts *alerts)
+{
+    ledger_checks_free(&alerts->checks);
+}
+
+/* ---- alerts ---- */
+
+bool ledger_alert_is_raised(const struct coordinator *c, enum ledger_alert_kind kind,
+                            const struct dsdn_state *s)
+{
+    const struct ledger_alert *alert = &c->ledger->alerts.list[kind];
+    return alert->next && alert->next <= dsdn_head(s)->sequence && alert->version == dsdn_head(s)->version;
+}
+
+static void tell(struct coordinator *c, enum ledger_alert_kind kind, const char *message)
+{
+    c->ledger->alerts.told[kind] = true;
+    dsdn_line(c->lines, kind == ALERT_FAILURE ? DSDN_WARN : DSDN_ERROR_LINE, "catalogue",
+              "%.*s. To do: correct the rules, and publish them with --upgrade", NOTE_MESSAGE_CAP, message);
+}
+
+static int take_note(struct coordinator *c, const struct dsdn_state *s, const struct ledger_note *note,
+                     struct dsdn_error *error)
+{
+    const enum ledger_alert_kind kind = note->kind == NOTE_UNBALANCED ? ALERT_BOOKS
+                                        : note->kind == NOTE_FAILED   ? ALERT_FAILURE
+                                                                      : ALERT_INVARIANT;
+    struct ledger_alert alert = {.version = dsdn_head(s)->version, .next = dsdn_head(s)->sequence};
+    memcpy(alert.batch_hash, dsdn_head(s)->batch_hash, 32);
+    ledger_note_message(note, alert.message, sizeof alert.message);
+    if (c->host.has_state && note->kind != NOTE_STILL_BROKEN) tell(c, kind, alert.message);
+    if (ledger_alert_is_raised(c, kind, s)) return DSDN_OK;
+    c->ledger->alerts.list[kind] = alert;
+    return save(&c->ledger->alerts, error);
+}
+
+static int take_notes(struct coordinator *c, const struct dsdn_state *s, struct dsdn_error *error)
+{
+    struct ledger_checks *checks = &c->ledger->alerts.checks;
+    int rc = DSDN_OK;
+    for (uint64_t i = 0; !rc && i < checks->at.cnt; i++) {
+        const struct ledger_note *note = &checks->notes[i];
+        const bool is_superseded = note->kind == NOTE_STILL_BROKEN && i < checks->at.broken_first;
+        if (note->kind != NOTE_RULES && !is_superseded) rc = take_note(c, s, note, error);
+    }
+    ledger_checks_trim(checks);
+    return rc;
+}
+
+static int forget_replaced(struct ledger_alerts *a, const struct dsdn_sys_row_head *head,
+                           struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (struct ledger_alert *alert = a->list; !rc && alert < a->list + ALERT_KINDS; alert++) {
+        if (alert->next != head->sequence || dsdn_equal32(alert->batch_hash, head->batch_hash)) continue;
+        *alert = (struct ledger_alert){0};
+        rc = save(a, error);
+    }
+    return rc;
+}
+
+/* ---- following the log ---- */
+
+/* After a restart or a rollback, nothing is known about earlier checks. */
+static void move_to(struct ledger_alerts *a, uint64_t next)
+{
+    if (a->next != next) ledger_checks_free(&a->checks);
+    a->next = next;
+}
+
+static const struct dsdn_genesis *genesis_for_invariants(const struct coordinator *c,
+                                                         const struct dsdn_engine *e)
+{
+    return ledger_upgrade_hides_rules(c, e) ? NULL : &c->genesis;
+}
+
+/* One line for a batch, and no alert, since anybody can make a faulty rule fail, and sees the outcome. */
+static void tell_failed_events(const struct coordinator *c, const struct dsdn_state *s)
+{
+    char text[DSDN_RULE_FAULT_TEXT];
+    uint32_t cnt, first = 0;
+    const struct dsdn_rule_fault *faults = dsdn_rule_faults(s, &cnt);
+    while (first < cnt && faults[first].step != DSDN_STEP_EVENT) first++;
+    if (first == cnt || !c->host.has_state) return;
+    dsdn_line(c->lines, DSDN_WARN, "catalogue", "in batch %llu, %s. It was undone%s",
+              (unsigned long long)(dsdn_head(s)->sequence - 1), dsdn_rule_fault_text(&faults[first], text),
+              first + 1 < cnt ? ", and so were further failures" : "");
+}
+
+int ledger_alerts_batch(struct coordinator *c, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
+                        struct dsdn_error *error)
+{
+    struct ledger_alerts *a = &c->ledger->alerts;
+    const struct dsdn_state *s = dsdn_engine_state(e);
+    move_to(a, batch->batch.header.sequence);
+    a->next++;
+    tell_failed_events(c, s);
+    int rc = forget_replaced(a, dsdn_head(s), error);
+    if (!rc) rc = ledger_checks_batch(&a->checks, e, genesis_for_invariants(c, e), batch, error);
+    return rc ? rc : take_notes(c, s, error);
+}
+
+int ledger_alerts_turn(struct coordinator *c, struct dsdn_error *error)
+{
+    struct ledger_alerts *a = &c->ledger->alerts;
+    const struct dsdn_engine *e = dsdn_follow_engine(c->follow);
+    const struct dsdn_state *s = dsdn_engine_state(e);
+    const uint64_t begun = clock_ticks();
+    if (!c->host.has_state || begun < a->check_at) return DSDN_OK;
+    for (enum ledger_alert_kind kind = 0; kind < ALERT_KINDS; kind++)
+        if (!a->told[kind] && ledger_alert_is_raised(c, kind, s)) tell(c, kind, a->list[kind].message);
+    move_to(a, dsdn_head(s)->sequence);
+    const int rc = ledger_checks_state(&a->checks, e, genesis_for_invariants(c, e), error);
+    const uint64_t ended = clock_ticks();
+    a->check_at = ended + PAUSE_PER_CHECK * (ended - begun);
+    return rc ? rc : take_notes(c, s, error);
+}
+
+void ledger_alerts_metrics(const struct coordinator *c, struct dsdn_text *t)
+{
+    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->follow));
+    dsdn_text_format(
+        t,
+        "# TYPE dsdn_ledger_breach gauge\n"
+        "# HELP dsdn_ledger_breach 1 if the books or an invariant were broken under the current rules\n"
+        "dsdn_ledger_breach{of=\"books\"} %d\n"
+        "dsdn_ledger_breach{of=\"invariants\"} %d\n"
+        "# TYPE dsdn_ledger_rule_failed gauge\n"
+        "# HELP dsdn_ledger_rule_failed 1 if a deadline or migration has failed under the current rules\n"
+        "dsdn_ledger_rule_failed %d\n",
+        ledger_alert_is_raised(c, ALERT_BOOKS, s), ledger_alert_is_raised(c, ALERT_INVARIANT, s),
+        ledger_alert_is_raised(c, ALERT_FAILURE, s));
+}
