@@ -27,8 +27,7 @@ static void name_row(uint32_t space, uint8_t object[32])
     dsdn_store64(object + 8, space);
 }
 
-/* The log is public.  Masking twice gives the text again. */
-static void mask_name(const struct dsdn_sign_key *master, const uint8_t object[32], uint8_t text[32])
+void client_mask_manifest(const struct dsdn_sign_key *master, const uint8_t object[32], uint8_t text[32])
 {
     uint8_t mask[32];
     crypto_generichash(mask, sizeof mask, object, 32, master->secret, 32);
@@ -42,7 +41,7 @@ void client_server_row(const struct dsdn_sign_key *master, uint32_t space, const
     name_row(space, object);
     memset(manifest, 0, 32);
     memcpy(manifest, name, strnlen(name, SERVER_NAME_MAX));
-    mask_name(master, object, manifest);
+    client_mask_manifest(master, object, manifest);
 }
 
 bool client_server_at(const struct dsdn *a, const struct dsdn_sign_key *master, uint32_t space,
@@ -56,7 +55,7 @@ bool client_server_at(const struct dsdn *a, const struct dsdn_sign_key *master, 
     if (row == DSDN_NO_ROW) return false;
     *server = (struct enrolled_server){.space = space, .enrolled_ms = dsdn_object_at(s, row)->declared_ms};
     memcpy(server->name, dsdn_object_at(s, row)->manifest, SERVER_NAME_MAX);
-    mask_name(master, object, (uint8_t *)server->name);
+    client_mask_manifest(master, object, (uint8_t *)server->name);
     if (bucket_name_check(server->name, NULL)) return false;
     bucket_space_key(master, space, &key);
     bucket_id_of(&key, server->name, &server->bucket);

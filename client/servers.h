@@ -29,6 +29,8 @@ bool client_server_is_revoked(const struct dsdn *a, uint32_t space);
 /* client_server_refuse fails with USAGE if the space is a server's, where the owner adds no data or tokens.
  */
 int client_server_refuse(const struct dsdn *a, uint32_t space, struct dsdn_error *error);
+/* The log is public.  Masking twice gives the text again. */
+void client_mask_manifest(const struct dsdn_sign_key *master, const uint8_t object[32], uint8_t text[32]);
 /* The fields of the row that enrols a server. */
 void client_server_row(const struct dsdn_sign_key *master, uint32_t space, const char *name,
                        uint8_t object[32], uint8_t manifest[32]);

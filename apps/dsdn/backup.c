@@ -1,11 +1,11 @@
 /* backup.c: the command `backup` (docs/reference/backups.md). */
 #include "apps/dsdn/bucket_settings.h"
 
+#include "apps/dsdn/backup_check.h"
 #include "apps/dsdn/backup_keys.h"
 #include "apps/dsdn/backup_server.h"
 #include "apps/dsdn/excludes.h"
 #include "apps/dsdn/lock.h"
-#include "client/backup/check.h"
 #include "client/backup/costs.h"
 #include "client/backup/run.h"
 #include "client/backup/schedule.h"
@@ -27,7 +27,7 @@
 
 /* Options that only this file reads. */
 static struct {
-    bool nightly, plan, check, stop, no_lock, no_exclude;
+    bool nightly, plan, check, accept, stop, no_lock, no_exclude;
     const char *with;
     struct cli_list drops;
     struct backup_key_flags keys;
@@ -428,6 +428,8 @@ static int check(struct backup *b, const struct options *o, struct dsdn_error *e
 {
     struct visit *v = &b->visit;
     int rc = visit_open_backup(v, o, b->bucket.settings.name, error);
+    if (!rc && own.accept && client_space_is_server(v->space))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "this home has the limited key of a server; only its owner's key can accept a change");
     if (rc) return visit_close(v, rc);
     rc = backup_find_source(&v->folders, b->bucket.settings.name, NULL, UINT64_MAX, &v->place, error);
     if (rc == DSDN_E_NOT_FOUND || (rc == DSDN_E_IO && !v->folders.stopped)) {
@@ -435,13 +437,17 @@ static int check(struct backup *b, const struct options *o, struct dsdn_error *e
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", why.message);
     }
     if (rc) return visit_close(v, rc);
-    struct backup_choice choice = {.f = &v->folders, .top = &v->place, .home = &b->home, .now_ms = on_now(b)};
-    rc = backup_check(&choice, error);
-    tell_plan(b, &choice.plan);
-    if (choice.snapshot) tell_snapshot(b, choice.snapshot->name, choice.locked_ms);
-    dsdn_text_member_u64(answer_details(), "sampled_packs", choice.sampled);
-    if (!rc) rc = client_health_of_state(v->space, choice.state.bucket, answer_details(), error);
-    backup_choice_free(&choice);
+    struct visit_check c;
+    const struct backup_night *night = &c.check.choice.night;
+    visit_check_init(&c, v, &b->home);
+    c.check.choice.lock_s = b->request.named.lock_s;
+    c.check.accepts = own.accept;
+    rc = backup_check(&c.check, error);
+    tell_plan(b, &c.check.choice.plan);
+    if (night->name) tell_snapshot(b, night->name, night->locked_ms);
+    visit_check_tell(&c);
+    if (!rc) rc = client_health_of_state(v->space, night->state.bucket, answer_details(), error);
+    backup_check_free(&c.check);
     return visit_close(v, rc);
 }
 
@@ -458,6 +464,7 @@ static int command_backup(void *options, const struct cli_arguments *arguments, 
     int key_forms = backup_keys_count_forms(&own.keys);
     if (key_forms && key_forms + own.plan + own.check + own.stop + own.nightly > 1)
         return dsdn_fail(error, DSDN_E_USAGE, "these options belong to different forms of the command; see `dsdn help backup`");
+    if (own.accept && !own.check) return dsdn_fail(error, DSDN_E_USAGE, "--accept goes with --check, which shows what you accept");
     if (key_forms) return command_backup_keys(options, &own.keys, arguments, error);
     struct backup b = {.arguments = arguments};
     int rc = read_arguments(&b, options, error);
@@ -482,7 +489,8 @@ static const struct cli_option backup_options[] = {
     {"no-lock", 0, CLI_FLAG, NULL, CLI_OWN(own, no_lock), .doc = "stop locking backups that were locked so far"},
     {"no-exclude", 0, CLI_FLAG, NULL, CLI_OWN(own, no_exclude), .doc = "take all patterns out of the plan"},
     {"check", 0, CLI_FLAG, NULL, CLI_OWN(own, check),
-     .doc = "exit with status 6 unless a backup from the last 36 hours fulfils the plan"},
+     .doc = "exit with status 6 unless a backup from the last 36 hours fulfils the plan, your standard and --lock"},
+    {"accept", 0, CLI_FLAG, NULL, CLI_OWN(own, accept), .doc = "with --check: make the present plan and sizes your standard, even if they are less"},
     {"stop", 0, CLI_FLAG, NULL, CLI_OWN(own, stop), .doc = "end the nightly backup"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "accept, this once, a folder that has become empty or is no longer mounted"},
@@ -500,12 +508,12 @@ static const struct cli_option backup_options[] = {
 
 static const struct cli_scope backup_scopes[] = {
     {.options =
-         "--lock --keep --nightly --force --days --copies --erasure --tier --exclude --exclude-from --yes --gas-price",
+         "--keep --nightly --force --days --copies --erasure --tier --exclude --exclude-from --yes --gas-price",
      .not_with = "--check --stop"},
     {.options = "--with --drop --no-lock --no-exclude", .not_with = "--check --stop"},
     {.options = "--keep --force --days --copies --erasure --tier --exclude --exclude-from --with --drop --no-lock --no-exclude --space --yes",
      .not_with = "--limit --ticket --servers --revoke --monitor"},
-    {.options = "--lock", .not_with = "--limit --ticket --servers --revoke"},
+    {.options = "--lock", .not_with = "--stop --limit --ticket --servers --revoke"},
     {.options = "--output", .only_with = "--limit"},
     {.options = "--max-age", .only_with = "--monitor"},
     {.options = "--dry-run", .not_with = "--check"},
@@ -515,7 +523,8 @@ const struct cli_command backup_command = {
     .name = "backup",
     .most = CLI_ARGUMENTS_MAX,
     .usage = "backup PATH... [dsdn://BUCKET] [--lock DURATION] [--nightly] [--with restic]\n"
-             "backup --plan|--check|--stop [dsdn://BUCKET]\n"
+             "backup --plan|--stop [dsdn://BUCKET]\n"
+             "backup --check [dsdn://BUCKET] [--lock DURATION] [--accept]\n"
              "backup enrol NAME --limit TOKENS [-o FILE]\n"
              "backup --ticket FILE|--servers|--revoke NAME\n"
              "backup --monitor dsdn://OWNER/HEAD --lock DURATION",

@@ -1,7 +1,7 @@
 /* backup_monitor.c: judges a backup by the log and its holders, which needs no secret. */
 #include "apps/dsdn/backup_keys.h"
 
-#include "client/backup/check.h"
+#include "client/backup/choice.h"
 #include "client/backup/snapshots.h"
 #include "client/bucket_health.h"
 #include "client/bucket_lock.h"
@@ -61,8 +61,7 @@ static int read_demand(const struct options *o, const struct backup_key_flags *f
     if (!o->lock)
         return dsdn_fail(error, DSDN_E_USAGE, "--monitor needs the lock that you expect, such as --lock 30d");
     int rc = client_lock_parse(o->lock, &lock_s, error);
-    /* A lock counts from its snapshot, and the log shows only the later time of its seal. */
-    d->lock_ms = lock_s * 1000 - MIN(lock_s * 1000 / 4, BACKUP_DAY_MS / 2);
+    d->lock_ms = backup_least_lock_ms(lock_s);
     return rc;
 }
 

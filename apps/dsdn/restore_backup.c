@@ -1,9 +1,9 @@
 /* restore_backup.c: the command `restore` (docs/reference/backups.md#restoring). */
+#include "apps/dsdn/backup_check.h"
 #include "apps/dsdn/backup_keys.h"
 #include "apps/dsdn/backup_server.h"
 #include "apps/dsdn/lock.h"
 #include "apps/dsdn/recover.h"
-#include "client/backup/check.h"
 #include "client/backup/restore.h"
 #include "client/backup/snapshots.h"
 #include "client/backup/spares.h"
@@ -58,25 +58,24 @@ static int restore(struct visit *v, const struct folder_address *source, const c
 {
     struct backup_home home = {
         .dir = v->session.home, .bucket = source->name, .space = v->session.options->space};
-    struct backup_choice choice = {.f = &v->folders,
-                                   .top = &v->place,
-                                   .home = &home,
-                                   .space = v->space->options.number,
-                                   .now_ms = agent_now(v->session.client)};
+    struct visit_check c;
+    struct backup_night *night = &c.check.choice.night;
+    visit_check_init(&c, v, &home);
     const char *at = v->session.options->at;
     const char *snapshot = at && v->moment.kind == MOMENT_SNAPSHOT ? at : NULL;
     uint64_t time_ms = at && v->moment.kind == MOMENT_TIME ? v->moment.number : UINT64_MAX;
     v->folders.host.rewind = NULL;
     if (backup_home_load(&home, error)) agent_warn(v->session.client, "warning: %s", error->message);
     int rc = backup_find_source(&v->folders, source->name, snapshot, time_ms, &v->place, error);
-    if (!rc) rc = choose(v, &choice, error);
+    if (!rc) rc = choose(v, &c.check.choice, error);
+    if (!rc && !at) backup_warn_of_weakening(&c.check);
     if (!rc) {
         client_describe_name(answer_details(), "name", source->name);
-        client_describe_name(answer_details(), "snapshot", choice.snapshot->name);
-        rc = own.serves ? backup_serve(v, &choice.state, error)
-                        : restore_state(v, &choice.state, choice.snapshot->name, source->key, target, error);
+        client_describe_name(answer_details(), "snapshot", night->name);
+        rc = own.serves ? backup_serve(v, &night->state, error)
+                        : restore_state(v, &night->state, night->name, source->key, target, error);
     }
-    backup_choice_free(&choice);
+    backup_check_free(&c.check);
     backup_home_free(&home);
     return rc;
 }

@@ -1,173 +1,180 @@
 #include "client/backup/check.h"
 
+#include "client/backup/contents.h"
 #include "client/backup/snapshots.h"
 #include "client/backup/stock.h"
 #include "client/folders/private.h"
-#include "sinks/buckets/seal.h"
+#include "roles/amount.h"
 
-#include <stdio.h>
+#include <assert.h>
+#include <inttypes.h>
+#include <sys/param.h>
 
-/* ---- one snapshot ---- */
+/* Storing a standard costs fees.  It is done for so much growth, and often enough that a check reads few
+ * snapshots. */
+enum { GROWTH_SHARE = 16 };
+#define RENEWAL_MS (30 * BACKUP_DAY_MS)
 
-static void close_snapshot(struct backup_choice *c)
+struct checking {
+    struct backup_check *check;
+    struct backup_choice *choice;
+    struct folders *f;
+    struct backup_standard standard, stored;
+    struct backup_plan implied;
+    struct backup_practice present; /* `plan` NULL: it is not known */
+    uint64_t copies;                /* the fewest of any data in the chosen snapshot */
+    bool is_measured;               /* the standard has the sizes of that snapshot */
+    bool lacks_history;
+};
+
+/* ---- practices ---- */
+
+static int imply_plan(const struct backup_night *night, uint64_t now_ms, struct backup_plan *plan,
+                      struct dsdn_error *error)
 {
-    folder_release(&c->state);
-    backup_record_free(&c->record);
-    c->snapshot = NULL;
-}
-
-void backup_choice_free(struct backup_choice *c)
-{
-    close_snapshot(c);
-    backup_plan_free(&c->plan);
-    bucket_history_free(&c->history);
-}
-
-static int open_snapshot(struct backup_choice *c, const struct bucket_snapshot *snapshot,
-                         struct dsdn_error *error)
-{
-    int rc;
-    close_snapshot(c);
-    c->state = *c->top;
-    c->state.bucket = NULL;
-    FOLDER_AWAIT(rc, c->f, error,
-                 space_visit(c->f->space, &c->top->id, snapshot->commit.root, &c->state.bucket, error));
-    if (!rc) rc = backup_record_read(c->f, c->state.bucket, &c->record, error);
-    if (rc) return rc;
-    c->snapshot = snapshot;
-    c->locked_ms = seal_holds_snapshot(c->top->bucket, snapshot) ? snapshot->locked_ms : 0;
-    return DSDN_OK;
-}
-
-static bool has_record(const struct backup_choice *c)
-{
-    return backup_record_is_of(&c->record, c->snapshot->name);
-}
-
-static bool is_overdue(const struct backup_choice *c, uint64_t time_ms)
-{
-    return time_ms + BACKUP_OVERDUE_MS < c->now_ms;
-}
-
-/* Without a record, all that can be known is that the snapshot has the path. */
-static int judge_path(struct backup_choice *c, const char *path, struct dsdn_error *error)
-{
-    char date[LOCK_DATE_CAP];
-    uint64_t digest;
-    if (!has_record(c)) {
-        int rc = backup_digest(c->f, &c->state, path, &digest, error);
-        return rc || digest
-                   ? rc
-                   : dsdn_fail(error, DSDN_E_INCOMPLETE, "the newest complete backup lacks %.200s", path);
+    enum { HOUR_S = 3600 };
+    struct backup_label label = {0};
+    uint64_t hours = (dsdn_capped_sub(night->locked_ms, night->time_ms) / 1000 + HOUR_S / 2) / HOUR_S;
+    (void)backup_name_read(night->name, &label);
+    plan->keep_ms = label.keep_ms;
+    plan->lock_s = night->locked_ms ? MAX(hours * HOUR_S, 1) : 0;
+    for (size_t i = 0; i < night->record.result_cnt; i++) {
+        const struct backup_result *result = &night->record.results[i];
+        bool counts = result->time_ms + BACKUP_OVERDUE_MS >= now_ms &&
+                      !backup_record_fault(&night->record, result->path);
+        if (counts && !backup_paths_cover(&plan->paths, result->path))
+            word_list_add(&plan->paths, "%s", result->path);
     }
-    const char *fault = backup_record_fault(&c->record, path);
-    if (fault) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%.200s has no complete backup: %s", path, fault);
-    uint64_t time_ms = backup_record_find(&c->record, path)->time_ms;
-    if (!is_overdue(c, time_ms)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the newest complete backup of %.200s is from %s", path,
-                     lock_date(time_ms, date));
+    return plan->paths.failed ? backup_no_memory(error) : DSDN_OK;
 }
 
-static int judge_lock(const struct backup_choice *c, struct dsdn_error *error)
+/* The plan is the head's, so a weakening shows even if its first night has failed. */
+static int find_present(struct checking *x, struct dsdn_error *error)
 {
-    if (!c->locked_ms && (c->snapshot->locked_ms || c->plan.lock_s))
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log holds no lock for the newest complete backup");
-    if (!c->locked_ms && !c->plan.paths.cnt && c->record.expects_lock)
-        return dsdn_fail(
-            error, DSDN_E_INCOMPLETE,
-            "the newest complete backup has no lock, unlike an earlier one; if that is meant, back up once with --no-lock");
-    if (c->plan.lock_s &&
-        c->locked_ms + BACKUP_DAY_MS / 2 < c->snapshot->commit.time_ms + c->plan.lock_s * 1000)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "the newest complete backup has a shorter lock than the plan");
-    return DSDN_OK;
+    const struct backup_choice *c = x->choice;
+    x->present = (struct backup_practice){.record = c->night.name ? &c->night.record : &c->published,
+                                          .settings = bucket_settings(c->top->bucket),
+                                          .is_planned = c->published.plan.paths.cnt > 0};
+    if (x->present.is_planned) x->present.plan = &c->published.plan;
+    if (x->present.is_planned || !c->night.name) return DSDN_OK;
+    x->present.plan = &x->implied;
+    return imply_plan(&c->night, c->now_ms, &x->implied, error);
 }
 
-static int judge(struct backup_choice *c, const struct bucket_snapshot *snapshot, struct dsdn_error *error)
-{
-    char date[LOCK_DATE_CAP];
-    int rc = open_snapshot(c, snapshot, error);
-    if (rc) return rc;
-    if (is_overdue(c, snapshot->commit.time_ms))
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "the newest complete backup in " FOLDER_SCHEME "%s is from %s", c->top->name,
-                         lock_date(snapshot->commit.time_ms, date));
-    for (size_t i = 0; i < c->plan.paths.cnt && !rc; i++) rc = judge_path(c, c->plan.paths.items[i], error);
-    return rc ? rc : judge_lock(c, error);
-}
+/* ---- sizes ---- */
 
-/* ---- choosing ---- */
-
-static int read_history(struct backup_choice *c, struct dsdn_error *error)
+static int measure(struct checking *x, struct backup_night *night, struct dsdn_error *error)
 {
-    int rc;
-    FOLDER_AWAIT(rc, c->f, error, bucket_history_read(c->top->bucket, &c->history, error));
+    struct backup_standard *s = &x->standard;
+    struct backup_contents contents = {.f = x->f,
+                                       .state = &night->state,
+                                       .record = &night->record,
+                                       .restic = x->check->restic,
+                                       .standard = s,
+                                       .restores = night == &x->choice->night};
+    int rc = backup_contents_read(&contents, error);
+    x->check->restored_files += contents.restored;
+    for (size_t i = 0; i < s->folder_cnt && !rc; i++)
+        if (backup_record_find(&night->record, s->folders[i].path))
+            standard_raise_peak(&s->folders[i], s->folders[i].size);
     return rc;
 }
 
-static int read_plan(struct backup_choice *c, struct dsdn_error *error)
+/* A record that lies about a size cannot lower a peak.  False: a folder of that night still has none. */
+static bool raise_to_claims(struct backup_standard *s, const struct backup_record *record)
 {
-    struct backup_record now = {0};
-    int rc = backup_record_read(c->f, c->top->bucket, &now, error);
-    if (!rc) rc = backup_plan_join(&c->home->plan, &now.plan, &c->home->ended, &c->plan, error);
-    backup_record_free(&now);
+    bool has_all = true;
+    for (size_t i = 0; i < s->folder_cnt; i++) {
+        struct standard_folder *folder = &s->folders[i];
+        const struct backup_result *result = backup_record_find(record, folder->path);
+        if (result && result->has_survey && strcmp(result->path, folder->path) == 0)
+            standard_raise_peak(folder, (struct backup_size){result->files, result->bytes});
+        has_all &= !result || folder->has_peak;
+    }
+    return has_all;
+}
+
+static bool can_list(const struct checking *x, const struct backup_night *night, struct dsdn_error *why)
+{
+    return !night->record.restic || !restic_check_installed(x->check->restic, why);
+}
+
+/* ---- the snapshots since the last check ---- */
+
+/* Trials by hand before the plan was made set no standard. */
+static int raise_terms(struct checking *x, const struct backup_night *night, struct dsdn_error *error)
+{
+    struct backup_standard *s = &x->standard;
+    struct backup_plan implied = {0};
+    struct backup_protection protection;
+    bool is_planned = night->record.plan.paths.cnt > 0, is_first = !s->is_set;
+    const struct backup_practice practice = {is_planned ? &night->record.plan : &implied, &night->record,
+                                             bucket_settings(night->state.bucket), is_planned};
+    if (is_first && !is_planned && !night->locked_ms && x->present.is_planned) return DSDN_OK;
+    int rc = is_planned ? DSDN_OK : imply_plan(night, night->time_ms, &implied, error);
+    if (!rc && practice.plan->paths.cnt) standard_raise(s, &practice);
+    backup_plan_free(&implied);
+    if (rc || !is_first) return rc;
+    rc = backup_find_protection(x->f, &night->state, &protection, error);
+    if (!rc) s->stored_copies = protection.copies;
     return rc;
 }
 
-/* A backup by hand, which may lack the lock, does not hide the one of the night before it. */
-static int find_fulfilling(struct backup_choice *c, struct dsdn_error *error)
+static int learn_from(struct checking *x, const struct bucket_snapshot *snapshot,
+                      const struct found_seal *seal, struct dsdn_error *error)
 {
-    const struct bucket_snapshot *newest = backup_newest_complete(&c->history);
-    int rc = read_plan(c, error);
-    if (rc) return rc;
-    if (!newest)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, FOLDER_SCHEME "%s has no complete backup", c->top->name);
-    for (const struct bucket_snapshot *s = newest;
-         c->plan.paths.cnt && s && !is_overdue(c, s->commit.time_ms);
-         s = backup_newest_before(&c->history, s->commit.generation, true)) {
-        rc = judge(c, s, error);
-        if (!rc || c->f->stopped) return rc;
+    const struct backup_choice *c = x->choice;
+    const char *name = seal ? seal->snapshot : snapshot->name;
+    const uint64_t time_ms = seal ? seal->row.declared_ms : snapshot->commit.time_ms;
+    struct backup_night night = {.name = NULL};
+    if (time_ms <= x->stored.seen_ms || time_ms > c->now_ms + BACKUP_CLOCK_SKEW_MS) return DSDN_OK;
+    x->standard.seen_ms = MAX(x->standard.seen_ms, time_ms);
+    int rc = backup_night_open(c, snapshot, seal, &night, error);
+    if (!rc && backup_record_is_of(&night.record, name)) {
+        bool is_chosen = c->night.name && strcmp(name, c->night.name) == 0;
+        if (c->is_delegated) rc = raise_terms(x, &night, error);
+        bool has_sizes = raise_to_claims(&x->standard, &night.record);
+        if (!rc && !has_sizes && !is_chosen && can_list(x, &night, error)) rc = measure(x, &night, error);
     }
-    return judge(c, newest, error);
+    backup_night_close(&night);
+    x->lacks_history |= rc != DSDN_OK;
+    return x->f->stopped || rc == DSDN_E_NO_MEMORY ? rc : DSDN_OK;
 }
 
-int backup_choose(struct backup_choice *c, struct dsdn_error *error)
+/* Seals come first, since nobody can put a false one before them. */
+static int learn(struct checking *x, struct dsdn_error *error)
 {
-    int rc = read_history(c, error);
-    if (rc) return rc;
-    const struct bucket_snapshot *newest = backup_newest_before(&c->history, UINT64_MAX, false);
-    if (!newest)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "bucket %s has no backup; `dsdn sync` downloads its files",
-                         c->top->name);
-    rc = find_fulfilling(c, error);
-    if (!rc && c->snapshot != newest)
-        folder_warn(c->f, newest->name,
-                    "this snapshot is newer, but is incomplete or lacks the plan's lock; --at restores it");
-    if (!rc || c->f->stopped) return rc;
-    folder_warn(c->f, c->top->name, "the newest snapshot is taken, since none passes the check: %s",
-                error->message);
-    return open_snapshot(c, newest, error);
+    const struct backup_choice *c = x->choice;
+    int rc = DSDN_OK;
+    if (!c->is_delegated && x->present.plan) standard_accept(&x->standard, &x->present);
+    for (size_t i = 0; i < c->seals.seal_cnt && !rc; i++) {
+        const struct found_seal *seal = &c->seals.seals[i];
+        x->lacks_history |= seal->fault.code == DSDN_E_IO;
+        if (!seal->fault.code && *seal->snapshot) rc = learn_from(x, NULL, seal, error);
+    }
+    for (size_t i = 0; i < c->history.snapshot_cnt && !rc; i++)
+        if (!recover_find(&c->seals, c->history.snapshots[i].name))
+            rc = learn_from(x, &c->history.snapshots[i], NULL, error);
+    if (!rc && c->is_delegated && x->present.plan && x->present.plan->paths.cnt)
+        standard_raise(&x->standard, &x->present);
+    return rc;
 }
 
-int backup_choose_at(struct backup_choice *c, const char *name, uint64_t time_ms, struct dsdn_error *error)
+/* The first check sees all plans only if the locks reach back to the enrolment. */
+static bool has_seen_beginning(const struct checking *x)
 {
-    int rc = read_history(c, error);
-    const struct bucket_snapshot *found = rc ? NULL : backup_snapshot_at(&c->history, name, time_ms);
-    if (rc || found) return rc ? rc : open_snapshot(c, found, error);
-    char space[32] = "";
-    if (c->space) (void)snprintf(space, sizeof space, " --space %u", c->space);
-    return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                     "there is no such backup%s; `dsdn bucket snapshot list %s%s` shows them",
-                     name ? ": --at names neither a snapshot nor a time such as 2030-01-31T12:00" : "",
-                     c->top->name, space);
+    const struct backup_choice *c = x->choice;
+    uint64_t first_ms = c->seals.seal_cnt ? c->seals.seals->row.declared_ms : c->now_ms;
+    bool is_spare = strcmp(c->top->name, c->home->bucket) != 0;
+    return !x->lacks_history && !is_spare && first_ms < x->check->enrolled_ms + BACKUP_DAY_MS / 2;
 }
 
-/* ---- checking ---- */
+/* ---- the chosen snapshot ---- */
 
 /* The snapshot is unharmed by that, but its owner must notice before the lock ends. */
 static int check_not_emptied(struct backup_choice *c, struct dsdn_error *error)
 {
-    size_t cnt = c->record.restic ? 0 : c->plan.paths.cnt;
+    size_t cnt = c->night.record.restic ? 0 : c->plan.paths.cnt;
     for (size_t i = 0; i < (cnt ? cnt : 1); i++) {
         const char *path = cnt ? c->plan.paths.items[i] : "/";
         uint64_t digest;
@@ -182,13 +189,201 @@ static int check_not_emptied(struct backup_choice *c, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-int backup_check(struct backup_choice *c, struct dsdn_error *error)
+static int check_snapshot(struct checking *x, struct dsdn_error *error)
 {
-    int rc = read_history(c, error);
-    if (!rc) rc = find_fulfilling(c, error);
-    if (!rc) rc = backup_check_bytes(c->f, &c->state, &c->sampled, error);
-    if (!rc) rc = check_not_emptied(c, error);
-    if (!rc || c->f->stopped) return rc;
+    struct backup_night *night = &x->choice->night;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct backup_protection protection;
+    int rc = backup_check_bytes(x->f, &night->state, &x->check->sampled_packs, error);
+    if (!rc) rc = check_not_emptied(x->choice, error);
+    if (!rc) rc = backup_find_protection(x->f, &night->state, &protection, error);
+    if (rc) return rc;
+    if (protection.locked_ms < night->locked_ms)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "the lock of the newest complete backup does not cover all its data");
+    x->copies = protection.copies;
+    if (can_list(x, night, &why)) {
+        rc = measure(x, night, error);
+        x->is_measured = !rc;
+        return rc;
+    }
+    folder_warn(x->f, x->choice->top->name, "no file was measured or restored: %s", why.message);
+    return DSDN_OK;
+}
+
+/* ---- the standard ---- */
+
+static int load(struct checking *x, struct dsdn_error *error)
+{
+    const struct standard_store *store = x->check->store;
+    struct dsdn_text text;
+    if (!store) return DSDN_OK;
+    dsdn_text_init(&text, STANDARD_MAX, 0);
+    int rc = store->load(store->self, &text, error);
+    const struct dsdn_view bytes = {(const uint8_t *)text.bytes, text.len};
+    if (!rc) rc = standard_decode(bytes, &x->stored, error);
+    if (!rc) rc = standard_decode(bytes, &x->standard, error);
+    dsdn_text_free(&text);
+    return rc == DSDN_E_MALFORMED && x->check->accepts ? DSDN_OK : rc;
+}
+
+static int save(struct checking *x, struct dsdn_error *error)
+{
+    const struct standard_store *store = x->check->store;
+    struct dsdn_text text;
+    if (x->standard.failed) return backup_no_memory(error);
+    dsdn_text_init(&text, STANDARD_MAX, 0);
+    standard_encode(&x->standard, &text);
+    int rc = text.failed == DSDN_E_TOO_LARGE
+                 ? dsdn_fail(error, DSDN_E_TOO_LARGE,
+                             "its paths and patterns take more than %d bytes; name fewer", STANDARD_MAX)
+                 : dsdn_text_status(&text, error);
+    if (!rc) rc = store->save(store->self, (struct dsdn_view){(const uint8_t *)text.bytes, text.len}, error);
+    dsdn_text_free(&text);
+    x->check->has_saved = !rc;
+    return rc;
+}
+
+static bool exceeds(struct backup_size size, struct backup_size other, uint64_t share)
+{
+    return size.files - size.files / share > other.files || size.bytes - size.bytes / share > other.bytes;
+}
+
+/* Of a backup that is not delegated, only a peak that it has left behind is worth the fees. */
+static bool is_worth_saving(const struct checking *x)
+{
+    const struct backup_standard *s = &x->standard;
+    bool is_delegated = x->choice->is_delegated;
+    if (!x->check->store || !s->is_set) return false;
+    if (is_delegated && (s->has_changed || s->seen_ms > x->stored.seen_ms + RENEWAL_MS)) return true;
+    for (size_t i = 0; i < s->folder_cnt; i++) {
+        const struct standard_folder *folder = &s->folders[i];
+        const struct standard_folder *stored = standard_find(&x->stored, folder->path, strlen(folder->path));
+        bool has_grown = !stored || exceeds(folder->peak, stored->peak, GROWTH_SHARE);
+        bool has_shrunk = x->is_measured && exceeds(folder->peak, folder->size, UINT64_MAX);
+        if (has_grown && (is_delegated || has_shrunk)) return true;
+    }
+    return false;
+}
+
+static int compare(struct checking *x, struct dsdn_error *error)
+{
+    struct standard_findings *found = &x->check->findings;
+    struct backup_standard *s = &x->standard;
+    bool is_delegated = x->choice->is_delegated;
+    if (is_delegated && s->is_set && x->present.plan) standard_compare(s, &x->present, found);
+    if (is_delegated && x->copies && x->copies < s->stored_copies)
+        word_list_add(&found->weakenings,
+                      "some data now survives the loss of only %" PRIu64 " nodes, not of %" PRIu64,
+                      x->copies - 1, s->stored_copies - 1);
+    s->has_changed |= x->copies > s->stored_copies;
+    s->stored_copies = MAX(s->stored_copies, x->copies);
+    if (x->is_measured)
+        standard_compare_sizes(s, &found->doubts, is_delegated ? &found->weakenings : &found->doubts);
+    return s->failed || found->weakenings.failed || found->doubts.failed ? backup_no_memory(error) : DSDN_OK;
+}
+
+static int accept_present(struct checking *x, struct dsdn_error *error)
+{
+    assert(x->check->store && x->present.plan && x->copies);
+    standard_accept(&x->standard, &x->present);
+    if (x->is_measured) standard_accept_sizes(&x->standard);
+    x->standard.stored_copies = x->copies;
+    int rc = save(x, error);
+    x->check->has_accepted = !rc;
+    return rc;
+}
+
+static void warn_of_findings(const struct checking *x)
+{
+    const struct standard_findings *found = &x->check->findings;
+    const char *name = x->choice->home->bucket;
+    for (size_t i = 0; i < found->weakenings.cnt; i++)
+        folder_warn(x->f, name, "%s", found->weakenings.items[i]);
+    for (size_t i = 0; i < found->doubts.cnt; i++)
+        folder_warn(x->f, name, "%s%s", found->doubts.items[i],
+                    x->check->store ? "; if that is meant, run `dsdn backup --check --accept` for it once"
+                                    : "");
+}
+
+static void keep_standard(struct checking *x)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const char *name = x->choice->home->bucket;
+    if (!is_worth_saving(x)) return;
+    if (x->choice->is_delegated && !x->stored.is_set && !has_seen_beginning(x))
+        folder_warn(
+            x->f, name,
+            "this first check takes its standard from the snapshots that are left; make sure that the plan is yours, "
+            "as the check prints it without --quiet");
+    if (save(x, &why))
+        folder_warn(x->f, name, "its standard is not stored, so a later check may miss a weakening: %s",
+                    why.message);
+}
+
+/* ---- the whole check ---- */
+
+static void end_checking(struct checking *x)
+{
+    standard_free(&x->standard);
+    standard_free(&x->stored);
+    backup_plan_free(&x->implied);
+}
+
+static int run_check(struct checking *x, struct dsdn_error *error)
+{
+    const struct word_list *weakenings = &x->check->findings.weakenings;
+    struct dsdn_error fault = DSDN_ERROR_INIT;
+    int rc = load(x, error);
+    if (!rc) rc = backup_choice_begin(x->choice, x->stored.seen_ms, error);
+    if (rc) return rc;
+    int failed = backup_find_fulfilling(x->choice, &fault);
+    rc = find_present(x, error);
+    if (!rc && !x->f->stopped) rc = learn(x, error);
+    if (!rc && !failed) failed = check_snapshot(x, &fault);
+    if (!rc) rc = compare(x, error);
+    if (rc) return rc;
+    if (!failed && x->check->accepts) return accept_present(x, error);
+    warn_of_findings(x);
+    if (!x->f->stopped) keep_standard(x);
+    if (failed)
+        return dsdn_fail(error, failed, "%s%s", x->check->accepts ? "nothing was accepted: " : "",
+                         fault.message);
+    if (!weakenings->cnt) return DSDN_OK;
+    return dsdn_fail(
+        error, DSDN_E_INCOMPLETE,
+        "the backup is below your standard: %.100s.  If you did not change it, its key may be stolen; "
+        "if you did, add --accept once",
+        *weakenings->items);
+}
+
+int backup_check(struct backup_check *check, struct dsdn_error *error)
+{
+    struct checking x = {.check = check, .choice = &check->choice, .f = check->choice.f};
+    int rc = run_check(&x, error);
+    end_checking(&x);
+    if (!rc || rc == DSDN_E_INTERRUPTED || x.f->stopped) return rc;
     error->code = DSDN_E_INCOMPLETE;
     return error->code;
+}
+
+void backup_warn_of_weakening(struct backup_check *check)
+{
+    struct checking x = {.check = check, .choice = &check->choice, .f = check->choice.f};
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (!x.choice->is_delegated) return;
+    if (load(&x, &why) || find_present(&x, &why) || compare(&x, &why))
+        folder_warn(x.f, x.choice->home->bucket, "%s", why.message);
+    for (size_t i = 0; i < check->findings.weakenings.cnt; i++)
+        folder_warn(x.f, x.choice->home->bucket,
+                    "%s, which you have not accepted; --before restores an earlier state",
+                    check->findings.weakenings.items[i]);
+    end_checking(&x);
+}
+
+void backup_check_free(struct backup_check *check)
+{
+    backup_choice_free(&check->choice);
+    word_list_free(&check->findings.weakenings);
+    word_list_free(&check->findings.doubts);
 }

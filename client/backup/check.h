@@ -1,35 +1,43 @@
-/* check.h: finds the snapshot that fulfils the plan.  `backup --check` and `restore` both choose it here. */
+/* check.h: `backup --check` (docs/reference/backups.md#the-check).
+ *
+ *     choice.h     finds a snapshot that fulfils the plan, which the server publishes
+ *     standard.h   compares that plan with what the owner has accepted
+ *     contents.h   measures the snapshot's files, and restores a few
+ *
+ * The standard first rises with the snapshots since the last check.  It is stored also if the check fails, so
+ * that it outlasts their locks.  A backup that is not delegated is written with the owner's key, so each of
+ * its plans is accepted, and only sizes are compared. */
 #ifndef DSDN_CLIENT_BACKUP_CHECK_H
 #define DSDN_CLIENT_BACKUP_CHECK_H
 
-#include "client/backup/home.h"
-#include "client/backup/record.h"
-#include "sinks/buckets/history.h"
+#include "client/backup/choice.h"
+#include "client/backup/restic.h"
+#include "client/backup/standard.h"
 
-/* The caller sets the first group and zeroes the rest. */
-struct backup_choice {
-    struct folders *f;
-    const struct folder_place *top; /* the whole bucket, as it is now */
-    const struct backup_home *home; /* loaded */
-    uint32_t space;                 /* the number of the one that has the bucket, for messages */
-    uint64_t now_ms;
-
-    struct backup_plan plan;
-    struct bucket_history history;
-    const struct bucket_snapshot *snapshot; /* NULL: none is open */
-    struct folder_place state;              /* the whole bucket in that snapshot */
-    struct backup_record record;
-    uint64_t locked_ms; /* 0: the log holds no lock for it */
-    uint64_t sampled;   /* packs */
+/* Keeps the bytes of a standard where no server can change them. */
+struct standard_store {
+    void *self;
+    int (*load)(void *self, struct dsdn_text *bytes, struct dsdn_error *error);
+    int (*save)(void *self, struct dsdn_view bytes, struct dsdn_error *error);
 };
 
-/* INCOMPLETE, with the reason: no snapshot fulfils the plan, or its bytes are not all there.  The snapshot
- * that the reason is about may then be open. */
-int backup_check(struct backup_choice *c, struct dsdn_error *error);
-/* The one that backup_check takes.  If none fulfils the plan, it is the newest. */
-int backup_choose(struct backup_choice *c, struct dsdn_error *error);
-/* The one of that name, or with NULL the last one until that time.  NOT_FOUND. */
-int backup_choose_at(struct backup_choice *c, const char *name, uint64_t time_ms, struct dsdn_error *error);
-void backup_choice_free(struct backup_choice *c);
+/* The caller sets the first group and zeroes the rest. */
+struct backup_check {
+    struct backup_choice choice;
+    const struct restic_host *restic;
+    const struct standard_store *store; /* NULL: the key is a server's */
+    uint64_t enrolled_ms;               /* if it is delegated */
+    bool accepts;                       /* the backup as it is becomes the standard */
+
+    struct standard_findings findings;
+    uint64_t sampled_packs, restored_files;
+    bool has_saved, has_accepted;
+};
+
+/* INCOMPLETE, with the reason.  Findings are also warnings of `f`, unless they are accepted. */
+int backup_check(struct backup_check *check, struct dsdn_error *error);
+/* After backup_choose, this warns if the plan is below the stored standard. */
+void backup_warn_of_weakening(struct backup_check *check);
+void backup_check_free(struct backup_check *check);
 
 #endif

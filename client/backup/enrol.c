@@ -1,10 +1,10 @@
 #include "client/backup/enrol.h"
 
+#include "client/backup/notes.h"
 #include "client/renewal.h"
 #include "client/rent.h"
 #include "client/spaces.h"
 #include "log/text/env_file.h"
-#include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
@@ -18,7 +18,6 @@
 
 enum {
     FIRST_SPACE = 10, /* people choose the lower numbers themselves */
-    TRANSIT_S = 3600,
     CHECK_BYTES = 4,
     TICKET_FILE_MAX = 4096,
 };
@@ -50,18 +49,11 @@ static int check_name_is_free(const struct dsdn *a, const char *name, struct dsd
                      name);
 }
 
-/* The log takes a row only from an owner whose lease is paid. */
 static int record(struct dsdn *a, uint32_t space, const char *name, struct dsdn_error *error)
 {
-    const struct dsdn_rent_view view = client_rent_view(a, a->key.public_key);
-    uint8_t object[32], manifest[32];
-    client_server_row(&a->key, space, name, object, manifest);
-    const struct dsdn_ev_rent_paid rent = {view.owner,
-                                           {0, dsdn_capped_add(dsdn_rent_needed(&view, 0, TRANSIT_S), 1)}};
-    const struct dsdn_ev_object_declared row = {
-        .object = object, .owner = view.owner, .rf = 1, .visibility = 1, .manifest = manifest};
-    const struct agent_event events[] = {{dsdn_EVENT_rent_paid, &rent}, {dsdn_EVENT_object_declared, &row}};
-    return agent_do_all(a, events, 2, error);
+    struct note_row row;
+    client_server_row(&a->key, space, name, row.name, row.manifest);
+    return backup_note_declare_row(a, &row, error);
 }
 
 static int give_gas(struct dsdn *a, const uint8_t server[32], struct dsdn_error *error)

@@ -4,6 +4,7 @@
  * most of the stored files are missing, they keep their last copy until they are back or --force is given. */
 #include "client/backup/scan.h"
 
+#include "client/backup/contents.h"
 #include "client/folders/backup.h"
 #include "client/folders/database.h"
 
@@ -193,7 +194,8 @@ static void describe_items(const struct backup_scan *s)
     result->has_files = s->restic && backup_scan_has_files(s, "");
     for (size_t i = 0; i < s->items.cnt; i++) {
         const struct folder_item *item = &s->items.items[i];
-        bool counts = S_ISREG(item->file.mode) && !folder_database_of(&s->items, item->file.name);
+        bool counts =
+            S_ISREG(item->file.mode) && backup_size_counts(s->tree.is_file ? result->path : item->file.name);
         result->files += counts;
         result->bytes += counts ? item->file.size : 0;
         if (item->is_mount && folder_overlap_of(&s->items, &nothing, item->file.name).added)

@@ -37,6 +37,7 @@ void backup_record_free(struct backup_record *r)
     while (r->result_cnt) backup_result_free(&r->results[--r->result_cnt]);
     free(r->results);
     free(r->snapshot);
+    free(r->home);
     backup_plan_free(&r->plan);
     *r = (struct backup_record){0};
 }
@@ -69,12 +70,20 @@ const struct backup_result *backup_record_find(const struct backup_record *r, co
     return NULL;
 }
 
+const struct backup_result *backup_record_next(const struct backup_record *r, const char *path,
+                                               const struct backup_result *previous)
+{
+    if (!previous) return backup_record_find(r, path);
+    for (const struct backup_result *result = previous + 1; result < r->results + r->result_cnt; result++)
+        if (folder_path_within(result->path, path)) return result;
+    return NULL;
+}
+
 const char *backup_record_fault(const struct backup_record *r, const char *path)
 {
-    const struct backup_result *found = backup_record_find(r, path);
-    if (!found) return "it has not been backed up";
-    for (const struct backup_result *result = found; result < r->results + r->result_cnt; result++) {
-        if (result != found && !folder_path_within(result->path, path)) continue;
+    const struct backup_result *result = backup_record_find(r, path);
+    if (!result) return "it has not been backed up";
+    for (; result; result = backup_record_next(r, path, result)) {
         if (result->gap_cnt) return "some of its files have failed";
         if (result->altered)
             return "its files in the bucket have been changed, excluded or lost since the plan stored them";
@@ -93,14 +102,21 @@ struct field {
 #define OF_RECORD(member) offsetof(struct backup_record, member)
 #define OF_RESULT(member) offsetof(struct backup_result, member)
 
-static const struct field RECORD_FIELDS[] = {
-    {"path", LIST, OF_RECORD(plan.paths)},          {"exclude", LIST, OF_RECORD(plan.excludes)},
-    {"list-file", TEXT, OF_RECORD(plan.list_file)}, {"list-text", TEXT, OF_RECORD(plan.list_text)},
-    {"lock-s", NUMBER, OF_RECORD(plan.lock_s)},     {"keep-ms", NUMBER, OF_RECORD(plan.keep_ms)},
-    {"days", NUMBER, OF_RECORD(plan.days)},         {"space", NUMBER, OF_RECORD(plan.space)},
-    {"with-restic", FLAG, OF_RECORD(plan.restic)},  {"newest-only", FLAG, OF_RECORD(plan.newest_only)},
-    {"snapshot", TEXT, OF_RECORD(snapshot)},        {"expects-lock", FLAG, OF_RECORD(expects_lock)},
-    {"repository", FLAG, OF_RECORD(restic)},        {.name = NULL}};
+static const struct field RECORD_FIELDS[] = {{"path", LIST, OF_RECORD(plan.paths)},
+                                             {"exclude", LIST, OF_RECORD(plan.excludes)},
+                                             {"list-file", TEXT, OF_RECORD(plan.list_file)},
+                                             {"list-text", TEXT, OF_RECORD(plan.list_text)},
+                                             {"lock-s", NUMBER, OF_RECORD(plan.lock_s)},
+                                             {"keep-ms", NUMBER, OF_RECORD(plan.keep_ms)},
+                                             {"days", NUMBER, OF_RECORD(plan.days)},
+                                             {"space", NUMBER, OF_RECORD(plan.space)},
+                                             {"with-restic", FLAG, OF_RECORD(plan.restic)},
+                                             {"newest-only", FLAG, OF_RECORD(plan.newest_only)},
+                                             {"snapshot", TEXT, OF_RECORD(snapshot)},
+                                             {"home", TEXT, OF_RECORD(home)},
+                                             {"expects-lock", FLAG, OF_RECORD(expects_lock)},
+                                             {"repository", FLAG, OF_RECORD(restic)},
+                                             {.name = NULL}};
 
 /* The first begins a result. */
 static const struct field RESULT_FIELDS[] = {{"result", TEXT, OF_RESULT(path)},
@@ -113,6 +129,7 @@ static const struct field RESULT_FIELDS[] = {{"result", TEXT, OF_RESULT(path)},
                                              {"forced", FLAG, OF_RESULT(forced)},
                                              {"files", NUMBER, OF_RESULT(files)},
                                              {"bytes", NUMBER, OF_RESULT(bytes)},
+                                             {"patterns", NUMBER, OF_RESULT(patterns)},
                                              {"identity", NUMBER, OF_RESULT(identity)},
                                              {"disk", TEXT, OF_RESULT(disk)},
                                              {"mount", LIST, OF_RESULT(mounts)},

@@ -24,6 +24,7 @@ struct backup_result {
     bool has_survey;
     bool forced;               /* --force has overridden a guard */
     uint64_t files, bytes;     /* of regular files */
+    uint64_t patterns;         /* the digest of those of its run (patterns.h) */
     uint64_t identity;         /* folder_tree_identity */
     char *disk;                /* the mount point that it is on; NULL for a file */
     struct word_list mounts;   /* the mount points in it that have files */
@@ -40,6 +41,7 @@ struct backup_result {
 /* It owns its strings, and starts zeroed. */
 struct backup_record {
     char *snapshot;    /* that it was written for, or NULL */
+    char *home;        /* of the run that wrote it, or NULL */
     bool expects_lock; /* an earlier backup was locked, and no later one had --no-lock */
     bool restic;       /* the bucket is a repository of restic */
     struct backup_plan plan;
@@ -55,6 +57,9 @@ int backup_record_add(struct backup_record *record, struct backup_result *result
 void backup_record_remove(struct backup_record *record, size_t at);
 /* The newest result that covers a path, or NULL. */
 const struct backup_result *backup_record_find(const struct backup_record *record, const char *path);
+/* The results that make up a path: that one, and then the later ones inside it.  NULL begins and ends. */
+const struct backup_result *backup_record_next(const struct backup_record *record, const char *path,
+                                               const struct backup_result *previous);
 /* Why the record does not vouch for a path, or NULL. */
 const char *backup_record_fault(const struct backup_record *record, const char *path);
 

@@ -6,6 +6,7 @@
 #include "client/backup/run.h"
 
 #include "client/backup/scan.h"
+#include "client/backup/patterns.h"
 #include "client/backup/snapshots.h"
 #include "client/backup/spares.h"
 #include "client/backup/stock.h"
@@ -185,6 +186,7 @@ static int store_path(struct running *r, const char *path, struct dsdn_error *er
     struct backup_record *record = &j->record;
     r->result.path = strdup(path);
     if (!r->result.path) return backup_no_memory(error);
+    r->result.patterns = backup_patterns_digest(&j->run);
     r->result.altered =
         touches(&record->plan.paths, path) && backup_plan_excludes_more(&j->run, &record->plan);
     r->gap_bytes = count_gap_bytes(record, path);
@@ -278,6 +280,8 @@ static int write_record(struct backup_job *j, struct dsdn_error *error)
     if (!rc) rc = backup_name_choose(j->f, j->top->bucket, now_ms, label, name, error);
     if (rc) return rc;
     for (size_t i = 0; i < j->run.paths.cnt; i++) assert(backup_record_find(record, j->run.paths.items[i]));
+    free(record->home);
+    record->home = realpath(j->f->home, NULL);
     free(record->snapshot);
     record->snapshot = strdup(name);
     record->expects_lock = j->run.lock_s || (record->expects_lock && !j->request->no_lock);

@@ -8,6 +8,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* ---- digests ---- */
 
@@ -206,4 +207,45 @@ int backup_check_bytes(struct folders *f, const struct folder_place *top, uint64
     for (size_t i = 0; i < sample.cnt && !rc; i++) rc = read_pick(f, top->bucket, &sample.picks[i], error);
     *sampled = sample.cnt;
     return rc;
+}
+
+/* ---- locks and copies ---- */
+
+static int add_needs(void *self, const struct folder_file *file, const struct bucket_entry *entry,
+                     struct dsdn_error *error)
+{
+    (void)file;
+    return bucket_needs_add(self, entry, error);
+}
+
+static struct backup_protection protection_of(const struct bucket *b, struct needed_place place)
+{
+    const struct bucket_remote *remote = b->space->options.remote;
+    struct remote_volume volume;
+    struct remote_pack pack;
+    if (place.volume && remote->volume(remote->self, &b->id, place.volume, &volume))
+        return (struct backup_protection){volume.locked_ms,
+                                          volume.code.k ? volume.code.m + 1U : volume.code.copies};
+    if (!place.volume && remote->pack(remote->self, &b->id, place.pack, &pack))
+        return (struct backup_protection){pack.locked_ms, pack.copies};
+    return (struct backup_protection){0, 1};
+}
+
+int backup_find_protection(struct folders *f, const struct folder_place *top, struct backup_protection *least,
+                           struct dsdn_error *error)
+{
+    struct bucket_needs *needs = bucket_needs_new(top->bucket);
+    struct needed_place place;
+    *least = (struct backup_protection){UINT64_MAX, UINT64_MAX};
+    int rc = needs ? folder_list(f, top, true, add_needs, needs, error) : folder_no_memory(error);
+    bool is_listed = !rc;
+    while (!rc) {
+        FOLDER_AWAIT(rc, f, error, bucket_needs_next(needs, &place, error));
+        if (rc) break;
+        const struct backup_protection found = protection_of(top->bucket, place);
+        *least = (struct backup_protection){MIN(least->locked_ms, found.locked_ms),
+                                            MIN(least->copies, found.copies)};
+    }
+    bucket_needs_free(needs);
+    return is_listed && rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
 }

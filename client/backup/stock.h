@@ -23,4 +23,12 @@ enum { BACKUP_SAMPLE_PACKS = 32 };
 int backup_check_bytes(struct folders *f, const struct folder_place *top, uint64_t *sampled,
                        struct dsdn_error *error);
 
+/* The least that the log gives any of a state's data or index. */
+struct backup_protection {
+    uint64_t locked_ms;
+    uint64_t copies; /* one more than the nodes that may fail, when all is repaired */
+};
+int backup_find_protection(struct folders *f, const struct folder_place *top, struct backup_protection *least,
+                           struct dsdn_error *error);
+
 #endif

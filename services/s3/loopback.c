@@ -14,7 +14,7 @@ int s3_loopback_open(struct s3_loopback *s, struct space *space, struct bucket *
                      struct dsdn_error *error)
 {
     *s = (struct s3_loopback){.key = {.name = "command", .scope.write = writes}};
-    s->keys = (struct s3_keys){.cnt = 1, .keys = &s->key};
+    s->keys = (struct s3_keys){.cnt = 1, .keys = &s->key, .are_brief = true};
     s3_key_generate(&s->key);
     (void)snprintf(s->key.scope.buckets, sizeof s->key.scope.buckets, "%s", bucket_settings(bucket)->name);
     dsdn_hex_encode(bucket_id(bucket)->owner, sizeof s->owner / 2, s->owner);

@@ -86,10 +86,10 @@ static int find_seals(struct recovery *r, struct dsdn_error *error)
         (!(r->seals = calloc(rows.cnt + 1, sizeof *r->seals)) || !(r->work = calloc(1, sizeof *r->work))))
         rc = seal_fail_memory(error);
     for (size_t i = rows.cnt; !rc && i--;)
-        if (rows.items[i].declared_ms < r->before_ms)
-            r->seals[r->seal_cnt++].row = rows.items[i];
-        else
+        if (rows.items[i].declared_ms >= r->before_ms)
             r->later_cnt++;
+        else if (rows.items[i].declared_ms >= r->from_ms)
+            r->seals[r->seal_cnt++].row = rows.items[i];
     free(rows.items);
     return rc;
 }
@@ -142,6 +142,17 @@ static int compare_states(const void *left, const void *right)
     if (a->generation != b->generation) return a->generation < b->generation ? -1 : 1;
     if (!*a->snapshot != !*b->snapshot) return *a->snapshot ? 1 : -1;
     return (a > b) - (a < b);
+}
+
+const struct found_seal *recover_find(const struct recovery *r, const char *snapshot)
+{
+    struct found_seal *found = NULL;
+    for (size_t i = 0; i < r->seal_cnt; i++) {
+        struct found_seal *seal = &r->seals[i];
+        if (seal->fault.code || strcmp(seal->snapshot, snapshot) != 0) continue;
+        if (!found || compare_states((const void *)&seal, (const void *)&found) > 0) found = seal;
+    }
+    return found;
 }
 
 static int choose(struct recovery *r, const struct recover_options *options, struct dsdn_error *error)

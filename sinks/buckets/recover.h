@@ -27,7 +27,7 @@ struct recover_options {
 struct recovery {
     struct space *space; /* with the key of the bucket's space */
     struct bucket_id id;
-    uint64_t before_ms;
+    uint64_t from_ms, before_ms;
 
     struct found_seal *seals; /* oldest first */
     size_t seal_cnt;
@@ -42,8 +42,10 @@ struct recovery {
     struct recover_work *work;
 };
 
-/* recover_list reads the locked seals from before that time. */
+/* recover_list reads the locked seals from that period. */
 int recover_list(struct recovery *r, struct dsdn_error *error);
+/* recover_find is the listed seal that recover_open takes for a snapshot, or NULL. */
+const struct found_seal *recover_find(const struct recovery *r, const char *snapshot);
 /* recover_open then sets r->state, which is read like any bucket.  It may find more faults.  Unless that is
  * one snapshot, its index is in memory.  NOT_FOUND: no such seal counts. */
 int recover_open(struct recovery *r, const struct recover_options *options, struct dsdn_error *error);

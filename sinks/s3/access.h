@@ -41,6 +41,7 @@ struct s3_keys {
     uint8_t token_key[32]; /* authenticates session tokens; a new one revokes them all */
     size_t cnt;
     struct s3_key *keys; /* sorted by id */
+    bool are_brief;      /* they end with one command, so its requests need not expire */
 };
 
 /* These return codes of log/error.h.

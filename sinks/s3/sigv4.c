@@ -163,7 +163,8 @@ static int read_header(struct check *c, const char *header)
     if (!date) date = sent_header(c, "date");
     if (!date || !s3_date_parse(date, &time))
         return s3_fail_with(c->failure, S3_ACCESS_DENIED, "Authentication requires a valid Date or x-amz-date header.");
-    if (time > c->now + S3_SKEW_SECONDS || c->now > time + S3_SKEW_SECONDS) return s3_fail(c->failure, S3_TIME_TOO_SKEWED);
+    bool is_skewed = time > c->now + S3_SKEW_SECONDS || c->now > time + S3_SKEW_SECONDS;
+    if (is_skewed && !c->keys->are_brief) return s3_fail(c->failure, S3_TIME_TOO_SKEWED);
     set_time(c, time);
     c->payload = sent_header(c, "x-amz-content-sha256");
     if (!c->payload && (sent_header(c, "transfer-encoding") || (length && strcmp(length, "0") != 0)))

@@ -99,6 +99,7 @@ static const struct field fields[] = {
     OWN("monitor", CLI_TEXT, 0, 0),
     OWN("max-age", CLI_TEXT, 0, 0),
     OWN("plan", CLI_FLAG, 0, 0),
+    OWN("accept", CLI_FLAG, 0, 0),
     OWN("no-lock", CLI_FLAG, 0, 0),
     OWN("no-exclude", CLI_FLAG, 0, 0),
     OWN("serve", CLI_FLAG, 0, 0),

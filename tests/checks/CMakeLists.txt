@@ -21,7 +21,7 @@ dsdn_test(check_packages COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_packages
 set(contained test_guest_service test_output test_replay_commands test_vm)
 dsdn_test(check_container TARGETS programs test-tools ${contained}
           COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_container.sh ${PROJECT_BINARY_DIR} ${contained}
-                  test_catalogue.sh test_dht_commands.sh test_first_steps.sh test_journey_backup.sh test_verify_data.sh)
+                  test_catalogue.sh test_dht_commands.sh test_first_steps.sh test_journey_lock.sh test_verify_data.sh)
 dsdn_test(check_audit_options TARGETS dsdn-replay
           COMMAND python3 -B ${PROJECT_SOURCE_DIR}/tests/matrix/check_options.py $<TARGET_FILE_DIR:dsdn-replay>)
 dsdn_test(check_tiers COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_tiers.sh ${PROJECT_SOURCE_DIR})

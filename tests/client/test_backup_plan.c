@@ -9,12 +9,6 @@
 
 enum { MIB = 1 << 20 };
 
-#define FAILS(code, text, call)                                                                              \
-    do {                                                                                                     \
-        assert_int_equal(call, DSDN_E_##code);                                                               \
-        if (!strstr(rig.error.message, text)) fail_msg("%s", rig.error.message);                             \
-    } while (0)
-
 static void assert_restores(const char *name)
 {
     RIG_OK(check());

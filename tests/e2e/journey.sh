@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# journey.sh: what the tests test_journey_*.sh share.  Each follows one feature from end to end in a few seconds, so that every CI run can
+# journey.sh: what the journeys on a development network share.  Each follows one feature from end to end in a few seconds, so that every CI run can
 # include it.  Variations belong in the feature's longer tests.  A journey sources this after cli.sh, or after a helper that includes it.
 
 # start_storage_journey DIRECTORY: goes to a new folder $work, where `dsdn` uses four nodes in $dev.  The home ./laptop has the same key,

@@ -4,6 +4,8 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+# shellcheck source=tests/e2e/scheduler.sh
+. "$(dirname "$0")/scheduler.sh"
 # shellcheck source=tests/e2e/journey.sh
 . "$(dirname "$0")/journey.sh"
 start_storage_journey "$1"
@@ -60,6 +62,26 @@ ends 0 dsdn backup mail.files --lock 2d --quiet --home mail
 ends 0 dsdn backup --check --home web
 ends 0 dsdn backup --check web --home laptop
 restores web --before now --home web
+
+# ---- the standard is in the owner's account, and a new one replaces the rows of the old ----
+owners_rows() { dsdn-replay query "$dev/coordinator/log" --table object --format ndjson --quiet | grep -c "$(dsdn address)"; }
+has_rows() { (($(owners_rows) >= $1 && $(owners_rows) <= $2)); } # LEAST MOST
+private_scheduler "$work/cron"
+ends 0 dsdn backup --check mail --lock 2d --quiet
+[ ! -s err ] || fail "a first check soon after the enrolment warns: $(<err)"
+refuses 6 "shorter lock than --lock" dsdn backup --check mail --lock 3d
+ends 0 dsdn backup mail.files --lock 2d --nightly --exclude-from <(seq 300) --home mail
+refuses 1 "only its owner's key" dsdn backup --check --accept --home mail
+refuses 1 "goes with --check" dsdn backup --accept mail
+refuses 6 "now leaves out 300" dsdn backup --check mail --space $((space + 1)) --home laptop
+refuses 0 "accepted: the plan now leaves out 300" dsdn backup --check mail --accept --home laptop
+await has_rows 40 60 || fail "the standard takes $(owners_rows) rows"
+ends 0 dsdn backup --check mail
+ends 0 dsdn backup --nightly --no-exclude --home mail
+ends 0 dsdn backup --check mail
+await has_rows 4 20 || fail "$(owners_rows) rows are left"
+ends 0 dsdn ls
+[ ! -s out ] || fail "the standard is listed: $(<out)"
 
 # ---- monitoring ----
 ends 0 dsdn backup --monitor "$address" --lock 2d --home stranger

@@ -1,15 +1,11 @@
 #!/bin/bash
-# A server is backed up on two nights, and then lost.  Another machine restores each night, with only the key.
+# On the harsh network, a server is backed up on two nights, and then lost.  Another machine restores each night, with only the key.
 # usage: test_journey_backup.sh DIRECTORY with the programs
 set -u
-# shellcheck source=tests/e2e/cli.sh
-. "$(dirname "$0")/cli.sh"
-# shellcheck source=tests/e2e/scheduler.sh
-. "$(dirname "$0")/scheduler.sh"
-# shellcheck source=tests/e2e/journey.sh
-. "$(dirname "$0")/journey.sh"
-start_storage_journey "$1"
-private_scheduler "$work/cron"
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "$0")/harness.sh"
+# shellcheck source=tests/harsh/backups.sh
+. "$(dirname "$0")/../harsh/backups.sh" "$1"
 
 attributes() { (cd "$1" && find . -printf '%p %y %m' \( -type f -printf ' %Ts' -o -true \) -printf '\n' | sort); } # FOLDER
 restores() { # FOLDER [OPTION...]
@@ -42,10 +38,11 @@ echo "and those of Tuesday" >>server/shop/orders
 echo new >server/added
 rm server/obsolete
 ends 0 env -i -C / /bin/sh -c "$(crontab -l | grep dsdn-web | cut -d' ' -f6-)"
-! grep -rqa "confidential orders" "$dev"/node-? "$dev/devnet" || fail "the network can read the backup"
+! grep -rqa "confidential orders" n[1-3] v1 devnet || fail "the network can read the backup"
 
 rm -r server/cache "$DSDN_HOME"
 mv server tuesday
+add_laptop laptop
 ends 0 dsdn backup --check dsdn://web --home laptop --json
 [[ $(text snapshot out) > $first ]] || fail "the check does not find the second backup: $(<out)"
 restores tuesday

@@ -7,6 +7,7 @@
 #include "client/backup/check.h"
 #include "client/backup/restore.h"
 #include "client/backup/run.h"
+#include "client/backup/snapshots.h"
 #include "client/backup/spares.h"
 #include "log/hash.h"
 #include "log/store/remove_tree.h"
@@ -18,6 +19,12 @@
 
 #define DAY_S  UINT64_C(86400)
 #define BUCKET (b.address + strlen(FOLDER_SCHEME))
+
+#define FAILS(code, text, call)                                                                              \
+    do {                                                                                                     \
+        assert_int_equal(call, DSDN_E_##code);                                                               \
+        if (!strstr(rig.error.message, text)) fail_msg("%s", rig.error.message);                             \
+    } while (0)
 
 static struct {
     struct backup_request request; /* of the next backup */
@@ -31,6 +38,21 @@ static struct {
     int waits_left; /* until the command is killed; 0: never */
     uint64_t tree_hash;
     size_t tree_skip;
+    struct bucket_features features; /* these three are of the next backup */
+    unsigned which;
+    const char *home;                 /* NULL: the usual one */
+    const struct restic_host *restic; /* NULL: the test does not use it */
+
+    /* The owner. */
+    uint64_t enrolled_ms; /* 0: the server has the owner's key */
+    bool accepts;         /* these two are of the next check */
+    uint64_t demanded_s;
+    uint8_t standard[STANDARD_MAX];
+    size_t standard_len;
+    unsigned saves;
+    bool is_broke;
+    uint64_t restored_files;
+    char said[8192]; /* the last command's warnings */
 } b;
 
 /* Valid for the next few calls. */
@@ -75,14 +97,24 @@ static inline int wait_or_die(void *self, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static inline void note_event(void *self, const struct folder_event *e)
+{
+    size_t len = strlen(b.said);
+    if (e->action >= FOLDER_FAILED)
+        (void)snprintf(b.said + len, sizeof b.said - len, "%s: %s\n", e->name, e->detail);
+    on_event(self, e);
+}
+
 static inline void start_process(int side)
 {
     struct folder_place none;
     side_stop(t.side);
     use_side(side);
-    t.home = side ? "new" : "home";
+    t.home = side ? "new" : b.home ? b.home : "home";
+    *b.said = 0;
     (void)begin("", 0, &none); /* it only sets up t.f */
     t.f.host.wait = wait_or_die;
+    t.f.host.event = note_event;
     b.last_batch = rig.net->state.sequence + 500;
 }
 
@@ -122,8 +154,11 @@ static inline int lock_snapshot(void *top, const char *name, uint64_t seconds, s
 /* `names` has one letter for each path. */
 static inline int back_up(enum backup_kind kind, const char *names)
 {
-    struct folder_bucket bucket = {
-        .settings = {.enc = DSDN_FILE_XCHACHA, .copies = b.copies, .keep_ms = BACKUP_DAY_MS}};
+    struct folder_bucket bucket = {.settings = {.enc = DSDN_FILE_XCHACHA,
+                                                .copies = b.copies,
+                                                .keep_ms = BACKUP_DAY_MS,
+                                                .features = b.features},
+                                   .which = b.which};
     struct backup_home home = {.dir = "home", .bucket = BUCKET};
     struct folder_place top;
     struct backup_job job = {.kind = kind,
@@ -132,6 +167,7 @@ static inline int back_up(enum backup_kind kind, const char *names)
                              .f = &t.f,
                              .top = &top,
                              .bucket = &bucket,
+                             .restic = b.restic,
                              .self = &top,
                              .now_ms = time_of_log,
                              .lock = lock_snapshot};
@@ -149,24 +185,57 @@ static inline int back_up(enum backup_kind kind, const char *names)
     backup_request_free(&b.request);
     b.request = (struct backup_request){0};
     b.waits_left = 0;
+    b.features = (struct bucket_features){0};
+    b.which = 0;
+    b.home = NULL;
     return end(&top, rc);
+}
+
+static inline int load_standard(void *self, struct dsdn_text *bytes, struct dsdn_error *error)
+{
+    (void)self;
+    dsdn_text_put(bytes, b.standard, b.standard_len);
+    return dsdn_text_status(bytes, error);
+}
+
+static inline int save_standard(void *self, struct dsdn_view bytes, struct dsdn_error *error)
+{
+    (void)self;
+    if (b.is_broke) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the balance is too low");
+    memcpy(b.standard, bytes.bytes, b.standard_len = bytes.len);
+    b.saves++;
+    return DSDN_OK;
 }
 
 /* Without a target, it checks. */
 static inline int restore_part(const char *folder, const char *target)
 {
+    static const struct standard_store store = {NULL, load_standard, save_standard};
     const struct backup_home home = {.dir = "new", .bucket = BUCKET};
     struct folder_place top;
-    struct backup_choice c = {.f = &t.f, .top = &top, .home = &home, .now_ms = rig.net->time_ms};
+    struct backup_check c = {.choice = {.f = &t.f,
+                                        .top = &top,
+                                        .home = &home,
+                                        .now_ms = rig.net->time_ms,
+                                        .is_delegated = b.enrolled_ms,
+                                        .lock_s = b.demanded_s},
+                             .restic = b.restic,
+                             .store = &store,
+                             .enrolled_ms = b.enrolled_ms,
+                             .accepts = b.accepts};
+    struct backup_night *night = &c.choice.night;
     int rc = start_reading(&top);
-    if (!rc && b.at_ms) rc = backup_choose_at(&c, NULL, b.at_ms, &rig.error);
-    if (!rc && !b.at_ms) rc = target ? backup_choose(&c, &rig.error) : backup_check(&c, &rig.error);
-    (void)snprintf(b.chosen, sizeof b.chosen, "%s", c.snapshot ? c.snapshot->name : "");
-    b.locked_ms = c.locked_ms;
+    if (!rc && b.at_ms) rc = backup_choose_at(&c.choice, NULL, b.at_ms, &rig.error);
+    if (!rc && !b.at_ms) rc = target ? backup_choose(&c.choice, &rig.error) : backup_check(&c, &rig.error);
+    (void)snprintf(b.chosen, sizeof b.chosen, "%s", night->name ? night->name : "");
+    b.locked_ms = night->locked_ms;
+    b.restored_files = c.restored_files;
+    b.accepts = false;
+    b.demanded_s = 0;
     if (!rc && target)
-        rc = backup_restore(&(struct backup_source){&t.f, &c.state, b.chosen, folder, NULL, 0}, target,
-                            &rig.error);
-    backup_choice_free(&c);
+        rc = backup_restore(&(struct backup_source){&t.f, &night->state, b.chosen, folder, b.restic, 0},
+                            target, &rig.error);
+    backup_check_free(&c);
     folder_release(&top);
     return rc ? rc : folder_check_complete(&t.f, &rig.error);
 }
@@ -182,19 +251,68 @@ static inline int restore(void)
     return restore_part("", "out");
 }
 
-/* As anybody with the key can. */
-static inline void remove_from_bucket(const char *name)
+static inline int accept_backup(void)
+{
+    b.accepts = true;
+    return check();
+}
+
+/* ---- what anybody with the key can do ---- */
+
+/* `path` is absolute, or "" for the whole bucket. */
+static inline void open_in_bucket(const char *path, struct folder_place *place)
+{
+    struct folder_bucket bucket = {.settings.name = "safe"};
+    char address[3 * PATH_MAX];
+    start_process(0);
+    RIG_OK(backup_find_target(&t.f, &bucket, place, &rig.error));
+    (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s%s", place->name, path);
+    folder_release(place);
+    RIG_OK(folder_resolve(&t.f, address, 0, place, &rig.error));
+}
+
+static inline void remove_path_from_bucket(const char *path)
 {
     struct folder_place place;
-    struct folder_bucket bucket = {.settings.name = "safe"};
-    char address[sizeof FOLDER_SCHEME + BUCKET_NAME_MAX];
-    start_process(0);
-    RIG_OK(backup_find_target(&t.f, &bucket, &place, &rig.error));
-    (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s", place.name);
-    folder_release(&place);
-    RIG_OK(folder_resolve(&t.f, in_folder(address, name), 0, &place, &rig.error));
+    open_in_bucket(path, &place);
     RIG_OK(end(&place, place.exists ? folder_remove(&t.f, &place, &rig.error) : DSDN_OK));
 }
+
+static inline void remove_from_bucket(const char *name)
+{
+    remove_path_from_bucket(FULL(name));
+}
+
+/* As `bucket set` does.  The options of a backup only raise it. */
+static inline void set_redundancy(uint8_t copies, struct bucket_erasure erasure)
+{
+    const struct bucket_settings settings = {.copies = copies, .features.erasure = erasure};
+    struct folder_place top;
+    open_in_bucket("", &top);
+    RIG_OK(bucket_configure(top.bucket, BUCKET_SET_COPIES | BUCKET_SET_ERASURE, &settings, NULL, &rig.error));
+    RIG_OK(end(&top, DSDN_OK));
+}
+
+/* A snapshot that is named like a backup.  If time_ms is not 0, its record says that it was made then. */
+static inline void forge_snapshot(uint64_t lock_s, uint64_t time_ms)
+{
+    char name[BUCKET_SNAPSHOT_NAME_MAX + 1];
+    struct backup_record record = {0};
+    struct folder_place top;
+    open_in_bucket("", &top);
+    RIG_OK(backup_record_read(&t.f, top.bucket, &record, &rig.error));
+    backup_name_write(rig.net->time_ms, (struct backup_label){record.plan.keep_ms, true}, name);
+    free(record.snapshot);
+    record.snapshot = strdup(name);
+    for (size_t i = 0; i < record.result_cnt; i++) record.results[i].time_ms = time_ms;
+    if (time_ms) RIG_OK(backup_record_write(&t.f, top.bucket, &record, &rig.error));
+    backup_record_free(&record);
+    RIG_OK(lock_s ? lock_snapshot(&top, name, lock_s, &rig.error)
+                  : bucket_snapshot_create(top.bucket, name, NULL, &rig.error));
+    RIG_OK(end(&top, DSDN_OK));
+}
+
+/* ---- losses ---- */
 
 /* The nodes lose a pack or a volume for good. */
 static inline void lose(struct fake_row *row)

@@ -1,0 +1,150 @@
+/* link: dsdn_deploy dsdn_folders dsdn_service_s3 */
+/* A year of nights with the real restic, which reaches the fake network through the real S3 server. */
+#include "services/s3/loopback.h"
+#include "tests/client/backup_year.h"
+#include "tests/support/skip.h"
+
+#include <jansson.h>
+#include <openssl/evp.h>
+#include <sodium.h>
+
+/* ---- the host ---- */
+
+static struct s3_loopback s3;
+
+static int open_server(void *self, struct bucket *bucket, bool writes, struct word_list *variables,
+                       struct dsdn_error *error)
+{
+    int rc = s3_loopback_open(self, t.f.space, bucket, writes, error);
+    word_list_add(variables, "AWS_ACCESS_KEY_ID=%s", s3.key.id);
+    word_list_add(variables, "AWS_SECRET_ACCESS_KEY=%s", s3.key.secret);
+    word_list_add(variables, "AWS_DEFAULT_REGION=us-east-1");
+    word_list_add(variables, "RESTIC_REPOSITORY=s3:http://127.0.0.1:%u/%s", s3.port,
+                  bucket_settings(bucket)->name);
+    return rc;
+}
+
+static int turn_server(void *self, uint64_t *received, struct dsdn_error *error)
+{
+    (void)error;
+    s3_loopback_turn(self);
+    rig_step();
+    *received = s3_api_stats(s3.api).received_bytes;
+    return DSDN_OK;
+}
+
+static void close_server(void *self)
+{
+    s3_loopback_close(self);
+}
+
+/* ---- a cheap key ----
+ *
+ * Each start of restic spends half a second on scrypt, and the year has thousands.  So the repository's key
+ * is encrypted again with the least work factor: IV, AES-256-CTR, and Poly1305-AES. */
+
+enum { BLOCK = 16, CHEAP_N = 2, KEY_FILE_MAX = 4096, BASE64 = sodium_base64_VARIANT_ORIGINAL };
+
+struct user_key {
+    uint8_t cipher[2 * BLOCK], k[BLOCK], r[BLOCK];
+};
+
+static size_t bytes_in_json(const json_t *file, const char *name, uint8_t bytes[KEY_FILE_MAX])
+{
+    const char *text = json_string_value(json_object_get(file, name));
+    size_t len;
+    assert_false(sodium_base642bin(bytes, KEY_FILE_MAX, text, strlen(text), NULL, &len, NULL, BASE64));
+    return len;
+}
+
+static uint32_t number_in_json(const json_t *file, const char *name)
+{
+    return (uint32_t)json_integer_value(json_object_get(file, name));
+}
+
+static struct user_key derive_key(const json_t *file)
+{
+    struct word_list variables = {0};
+    struct user_key key;
+    uint8_t salt[KEY_FILE_MAX];
+    size_t len = bytes_in_json(file, "salt", salt);
+    restic_add_password(&rig.key, b.used, &variables);
+    const char *password = strchr(*variables.items, '=') + 1;
+    assert_false(crypto_pwhash_scryptsalsa208sha256_ll(
+        (const uint8_t *)password, strlen(password), salt, len, number_in_json(file, "N"),
+        number_in_json(file, "r"), number_in_json(file, "p"), (uint8_t *)&key, sizeof key));
+    word_list_free(&variables);
+    return key;
+}
+
+static void apply_stream(const EVP_CIPHER *cipher, const uint8_t *key, const uint8_t *iv, uint8_t *bytes,
+                         size_t len)
+{
+    EVP_CIPHER_CTX *context = EVP_CIPHER_CTX_new();
+    int done;
+    assert_true(EVP_EncryptInit(context, cipher, key, iv) &&
+                EVP_EncryptUpdate(context, bytes, &done, bytes, (int)len));
+    EVP_CIPHER_CTX_free(context);
+}
+
+static void encrypt_cheaply(json_t *file)
+{
+    uint8_t data[KEY_FILE_MAX], mac_key[2 * BLOCK] = {0}, *secret = data + BLOCK;
+    char text[2 * KEY_FILE_MAX];
+    size_t len = bytes_in_json(file, "data", data), secret_len = len - BLOCK - BLOCK;
+    struct user_key key = derive_key(file);
+    apply_stream(EVP_aes_256_ctr(), key.cipher, data, secret, secret_len);
+    json_object_set_new(file, "N", json_integer(CHEAP_N));
+    key = derive_key(file);
+    apply_stream(EVP_aes_256_ctr(), key.cipher, data, secret, secret_len);
+    memcpy(mac_key, key.r, BLOCK);
+    apply_stream(EVP_aes_128_ctr(), key.k, data, mac_key + BLOCK, BLOCK);
+    crypto_onetimeauth_poly1305(secret + secret_len, secret, secret_len, mac_key);
+    json_object_set_new(file, "data", json_string(sodium_bin2base64(text, sizeof text, data, len, BASE64)));
+}
+
+static void cheapen_key(void)
+{
+    struct folder_place keys;
+    uint8_t *bytes, hash[32];
+    char name[65];
+    size_t len;
+    open_in_bucket("/keys/", &keys);
+    *t.listing = 0;
+    RIG_OK(folder_list(&t.f, &keys, true, add_name, NULL, &rig.error));
+    struct folder_place old = keys;
+    old.is_folder = false;
+    (void)snprintf(old.key, sizeof old.key, "keys/%.64s", t.listing);
+    RIG_OK(folder_get_bytes(&t.f, &old, 0, KEY_FILE_MAX, &bytes, &len, &rig.error));
+    json_t *file = json_loadb((const char *)bytes, len, 0, NULL);
+    if (number_in_json(file, "N") != CHEAP_N) {
+        encrypt_cheaply(file);
+        char *text = json_dumps(file, JSON_COMPACT);
+        dsdn_sha256(text, strlen(text), hash);
+        dsdn_hex_encode(hash, sizeof hash, name);
+        RIG_OK(folder_send_bytes(&t.f, bucket_key_of(text), name, &keys, &t.bucket, &rig.error));
+        RIG_OK(folder_remove(&t.f, &old, &rig.error));
+        free(text);
+    }
+    json_decref(file);
+    free(bytes);
+    RIG_OK(end(&keys, DSDN_OK));
+}
+
+static void with_restic_whatever_passes_the_check_is_restored(void **state)
+{
+    static const struct dsdn_options client;
+    static const struct restic_host host = {&client, &s3, open_server, turn_server, close_server};
+    if (restic_check_installed(&host, &rig.error)) skip_without("restic");
+    (void)signal(SIGPIPE, SIG_IGN);
+    b.restic = &host;
+    m.after_run = cheapen_key;
+    whatever_passes_the_check_is_restored(state);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(
+        with_restic_whatever_passes_the_check_is_restored, backup_setup, rig_teardown)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
