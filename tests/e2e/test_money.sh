@@ -49,4 +49,4 @@ for copies in 3 2 1; do
 done
 dsdn "${monitor[@]}" >out 2>err
 [ $? = 6 ] || fail "the monitor passes without a node: $(<err)"
-finish
+exit $failed
