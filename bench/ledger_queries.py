@@ -1,12 +1,11 @@
 """The load of bench/ledger-queries.  Usage: ledger_queries.py URL SEQUENCER_PID KEY_FILE"""
 
 import hashlib
-import http.client
-import json
 import random
+import socket
 import statistics
 import sys
-import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from dsdn.ledger import Key, Ledger, connect
@@ -29,32 +28,32 @@ def processor_ns(pid: str) -> int:
     return int(Path(f"/proc/{pid}/schedstat").read_text().split()[0])
 
 
-def measure(url: str, pid: str, owners: int) -> tuple[float, float]:
-    """Microseconds for a random owner's page: of the server's processor time, and until the answer is there."""
-    connection = http.client.HTTPConnection(url.removeprefix("http://"))
-    waits, used = [], processor_ns(pid)
-    for _ in range(QUERIES):
-        begun = time.monotonic_ns()
-        connection.request("GET", f"/rows/offer?index=by_owner&prefix={owner(random.randrange(owners))}")
-        body = connection.getresponse().read()
-        waits.append(time.monotonic_ns() - begun)
-        if len(json.loads(body)["rows"]) != PAGE:
-            sys.exit("an owner lacks rows")
-    return (processor_ns(pid) - used) / QUERIES / 1000, statistics.median(waits) / 1000
+def measure(url: str, pid: str, owners: int) -> float:
+    """Microseconds of the server's processor time for a random owner's page.  Requests are pipelined, so that its idle work counts little."""
+    paths = (f"/rows/offer?index=by_owner&prefix={owner(random.randrange(owners))}" for _ in range(QUERIES))
+    requests = "\r\n".join(f"GET {path} HTTP/1.1\r\nHost: ledger\r\n" for path in paths) + "Connection: close\r\n\r\n"
+    with socket.create_connection(("127.0.0.1", int(url.rpartition(":")[2]))) as connection:
+        before = processor_ns(pid)
+        connection.sendall(requests.encode())
+        answers = connection.makefile("rb").read()
+        used = processor_ns(pid) - before
+    if answers.count(b'"row":{') != QUERIES * PAGE:
+        sys.exit("an owner lacks rows")
+    return used / QUERIES / 1000
 
 
 def main(url: str, pid: str, key: Key) -> None:
     ledger, owners, costs = connect(url), 0, []
     for rows in 10_000, 1_000_000:
-        while owners * PAGE < rows:
-            give_rows(ledger, key, range(owners, owners + EVENTS))
-            owners += EVENTS
+        with ThreadPoolExecutor(10) as pool:
+            list(pool.map(lambda first: give_rows(ledger, key, range(first, first + EVENTS)), range(owners, rows // PAGE, EVENTS)))
+        owners = rows // PAGE
         rounds = []
         for gain in range(ROUNDS):
             give_rows(ledger, key, range(1), gain + 1)  # so that work after each batch counts too
             rounds.append(measure(url, pid, owners))
-        used, waited = map(statistics.median, zip(*rounds))
-        print(f"{rows} rows: {used:.0f} µs of processor time, answered in {waited:.0f} µs", flush=True)
+        used = statistics.median(rounds)
+        print(f"{rows} rows: {used:.0f} µs of processor time", flush=True)
         costs.append(used)
     print(f"ratio {costs[1] / costs[0]:.2f}")
     sys.exit(costs[1] > 2 * costs[0])
