@@ -65,10 +65,12 @@ list(APPEND replaced_in_roles/receipts/ahead.c dsdn_receipts_events_ahead dsdn_r
 foreach(source ${sources})
   string(REGEX REPLACE "/" "-" object ${source}.o)
   set(own -Os)
-  if(source MATCHES "^statemachine/(engine/(apply_genesis|books|direct|movements|proof|replay|workers)|rules/.*|state/row_json)\\.c$")
+  if(source MATCHES "^statemachine/(engine/(apply_genesis|books|direct|guard|hooks|judge|movements|proof|quorum|replay|workers)|rules/.*|state/row_json)\\.c$")
     set(own -Oz) # these run once for a log or a batch, or not at all
   elseif(source MATCHES "^(log/(ed25519/sign|hash/self_test|codec/(json|typed))|roles/events|verifier/(absent|file|verifier))\\.c$")
     set(own -Oz) # a replay spends little time in these
+  elseif(source MATCHES "^statemachine/(engine/|state/(group|table_|tree_))")
+    set(own -Os) # most of their work is done in other files
   elseif(source MATCHES "^(log/(hash|ed25519|codec/batch)|sinks/exec/wasm/exact|statemachine|verifier)" AND NOT source STREQUAL "verifier/tables.c")
     set(own -O2)
   elseif(source MATCHES "^(audit|views|roles/(attestation|blocklist|book|committee|delegation|economy|fallback|governance|market|matrix))/"
