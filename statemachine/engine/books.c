@@ -308,10 +308,3 @@ const struct dsdn_movement *dsdn_ledger_books_breach(const struct dsdn_engine *e
     dsdn_ledger_books_describe(s, m, dsdn_rule_name(batch, step, m->number, rule), text, cap);
     return m;
 }
-
-const struct dsdn_movement *dsdn_ledger_books_unexplained(const struct dsdn_engine *e,
-                                                          const struct dsdn_prepared *batch, char *text,
-                                                          size_t cap)
-{
-    return dsdn_ledger_books_breach(e, batch, NULL, text, cap);
-}

@@ -58,9 +58,5 @@ const struct dsdn_movement *dsdn_ledger_books_breach(const struct dsdn_engine *e
                                                      const struct dsdn_prepared *batch,
                                                      const struct dsdn_movement *previous, char *text,
                                                      size_t cap);
-/* The first of them. */
-const struct dsdn_movement *dsdn_ledger_books_unexplained(const struct dsdn_engine *e,
-                                                          const struct dsdn_prepared *batch, char *text,
-                                                          size_t cap);
 
 #endif
