@@ -127,6 +127,7 @@ void dsdn_pool_rolled_back(struct dsdn_pool *pool, uint64_t next)
         }
         entry->vacated = entry->expired = false;
     }
+    if (pool->ledger) pool_entries_backdate(&pool->entries);
     pool_entries_return(&pool->entries, next);
     pool->has_returns = true;
 }

@@ -17,6 +17,7 @@ struct pool_round {
         struct pool_claim *claims;
         uint32_t cnt;
     } lanes[POOL_LANE_CNT];
+    bool restores; /* it has only transactions that were rolled back, all in the first lane */
     uint64_t priority_work, other_work;
     int64_t known_lead; /* work of known keys less that of new ones, while both have waited */
 };

@@ -6,7 +6,8 @@
  *
  * Both passes of pool_ledger.h use that order.  The first knows no fuel, and only the second is remembered.
  * While fuel is plentiful, the second keeps the order of arrival, since one key's transaction may depend on
- * another's. */
+ * another's.
+ * For the same reason, what was rolled back gets batches of its own, in its former order. */
 #include "sinks/publish/pool_ledger_private.h"
 
 #include <assert.h>
@@ -29,9 +30,9 @@ static bool goes_before(const struct pool_claim *a, const struct pool_claim *b)
 
 static void push(struct pool_round *r, struct pool_entry *entry, uint64_t served)
 {
-    if (!entry) return;
+    if (!entry || (r->restores && !entry->was_published)) return;
     struct pool_heap *heap = &r->lanes[entry->author->share.lane];
-    const struct pool_claim claim = {served, entry->arrival, entry};
+    const struct pool_claim claim = {r->restores ? 0 : served, entry->arrival, entry};
     uint32_t at = heap->cnt++;
     for (; at && goes_before(&claim, &heap->claims[(at - 1) / 2]); at = (at - 1) / 2)
         heap->claims[at] = heap->claims[(at - 1) / 2];
@@ -70,7 +71,7 @@ static uint64_t work_of(const struct pool_ledger *l, const struct pool_entry *en
 
 static void begin_round(struct pool_shares *sh)
 {
-    sh->round = (struct pool_round){.known_lead = sh->known_lead};
+    sh->round = (struct pool_round){.restores = sh->round.restores, .known_lead = sh->known_lead};
     for (int lane = 0; lane < POOL_LANE_CNT; lane++)
         sh->round.lanes[lane].claims = (void *)sh->heaps[lane].bytes;
 }
@@ -144,7 +145,8 @@ static struct pool_entry **candidates_of(const struct pool_shares *sh)
 static void enter_author(struct dsdn_pool *pool, const struct dsdn_state *s, struct pool_author *a)
 {
     struct pool_shares *sh = &pool->ledger->shares;
-    const enum pool_lane lane = pool_lane_of(pool, s, a->key);
+    if (sh->round.restores && !a->lowest->was_published) return;
+    const enum pool_lane lane = sh->round.restores ? POOL_LANE_PRIORITY : pool_lane_of(pool, s, a->key);
     if (lane != a->share.lane) a->share = (struct pool_share){.lane = lane};
     if (!a->share.is_active) a->share.served = larger(a->share.served, sh->clock[lane]);
     a->share.is_active = true;
@@ -244,6 +246,16 @@ static int propose_next(struct proposal *p, struct pool_heap *lane, struct dsdn_
     return DSDN_OK;
 }
 
+static int propose(struct proposal *p, bool restores, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = dsdn_engine_state(p->e);
+    p->pool->ledger->shares.round.restores = restores;
+    int rc = enter_authors(p->pool, s, error);
+    for (struct pool_heap *lane; !rc && (lane = next_lane(p->pool->ledger));) rc = propose_next(p, lane, error);
+    pool_put_aside(p->pool, p->time_ms, dsdn_head(s)->sequence);
+    return rc;
+}
+
 /* Begins the fair order, with the candidates that are left. */
 static void contend(struct pool_shares *sh)
 {
@@ -272,10 +284,11 @@ int pool_fill_by_shares(struct dsdn_pool *pool, const struct dsdn_engine *e,
     sh->is_full = false;
     sh->running = NULL;
 
-    int rc = enter_authors(pool, s, error);
-    for (struct pool_heap *lane; !rc && !batch->backlog && (lane = next_lane(pool->ledger));)
-        rc = propose_next(&p, lane, error);
-    pool_put_aside(pool, batch->time_ms, dsdn_head(s)->sequence);
+    if (batch->backlog) return DSDN_OK;
+
+    const struct pool_entry *oldest = pool->entries.waiting.first;
+    int rc = oldest && oldest->was_published ? propose(&p, true, error) : DSDN_OK;
+    if (!rc && !sh->candidate_cnt) rc = propose(&p, false, error);
     pool->held_bytes = pool->entries.waiting.bytes;
     pool->held_events = pool->entries.waiting.events;
     if (sh->candidate_cnt)

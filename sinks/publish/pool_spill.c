@@ -256,7 +256,6 @@ static int restore(struct dsdn_pool *pool, struct pool_spill *newest, const stru
     int rc = DSDN_OK;
     for (const struct pool_spill *spill = newest; !rc && spill != kept; spill = spill->older)
         rc = load(pool, spill, error);
-    pool_entries_backdate(&pool->entries);
     if (!rc) rc = pool_rewrite_journal(pool, error);
     for (struct pool_spill *spill = newest, *older; !rc && spill != kept; spill = older) {
         older = spill->older;

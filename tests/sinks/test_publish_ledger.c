@@ -333,6 +333,18 @@ static void what_is_rolled_back_is_published_again_in_its_order(void **state)
         }
 }
 
+static void a_rollback_of_more_than_a_batch_keeps_its_order_too(void **state)
+{
+    (void)state;
+    publish_five_batches();
+    submit(APP, 1, 1);
+    go_back(0, false);
+    t.events_max = 5;
+    assert_string_equal(publish(), "BACBD");
+    assert_string_equal(publish(), "ACDB");
+    assert_string_equal(publish(), "A");
+}
+
 static void a_damaged_file_is_reported(void **state)
 {
     (void)state;
@@ -357,6 +369,7 @@ int main(void)
         TEST(only_priority_keys_are_free_of_rate_and_cost),
         TEST(a_spilled_transaction_is_known_and_ends_when_it_is_final),
         TEST(what_is_rolled_back_is_published_again_in_its_order),
+        TEST(a_rollback_of_more_than_a_batch_keeps_its_order_too),
         TEST(a_damaged_file_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
