@@ -24,6 +24,22 @@ static uint64_t scaled(uint64_t value, uint64_t factor, uint64_t divisor)
     return result > INT64_MAX ? INT64_MAX : (uint64_t)result;
 }
 
+enum { SHARE_BYTES = 482 };
+/* A submission, with a share for the batch's header and one for rounding up. */
+enum { BATCH_GAS = DSDN_GAS_FIXED + DSDN_GAS_BLOB + 2 * DSDN_GAS_SHARE };
+
+uint64_t dsdn_spending_for(uint64_t bytes, bool alone, uint64_t price_nano)
+{
+    const uint64_t gas = scaled(bytes, DSDN_GAS_SHARE, SHARE_BYTES) + (alone ? BATCH_GAS : 0);
+    return dsdn_celestia_fee(gas, price_nano ? price_nano : DSDN_PRICE_MIN);
+}
+
+uint64_t dsdn_spending_buys(uint64_t utia, uint64_t price_nano)
+{
+    const uint64_t gas = scaled(utia, 1000000000, price_nano ? price_nano : DSDN_PRICE_MIN);
+    return gas > BATCH_GAS ? scaled(gas - BATCH_GAS, SHARE_BYTES, DSDN_GAS_SHARE) : 0;
+}
+
 void dsdn_spending_note(struct dsdn_spending *s, uint64_t balance_utia, uint64_t now_ms)
 {
     if (s->read_ms && balance_utia <= s->balance_utia) { /* a deposit hides what was spent meanwhile */

@@ -17,6 +17,11 @@ bool dsdn_spending_known(const struct dsdn_spending *s, uint64_t now_ms);
 uint64_t dsdn_spending_daily(const struct dsdn_spending *s);
 uint64_t dsdn_spending_runway_s(const struct dsdn_spending *s);
 
+/* The utia that these bytes add to a batch; with `alone`, also those of the batch and its submission.  A price of 0 is the usual one. */
+uint64_t dsdn_spending_for(uint64_t bytes, bool alone, uint64_t price_nano);
+/* The bytes that so many utia pay for, alone in a batch. */
+uint64_t dsdn_spending_buys(uint64_t utia, uint64_t price_nano);
+
 /* Zeroed at first. */
 struct dsdn_celestia_account {
     struct dsdn_spending spending;

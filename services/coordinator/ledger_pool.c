@@ -1,6 +1,5 @@
 #include "services/coordinator/ledger_pool.h"
 
-#include "adapters/celestia/cost.h"
 #include "log/hash.h"
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/parameters.h"
@@ -10,17 +9,9 @@
 
 #include <stdlib.h>
 
-enum { HOUR_MS = 3600000, DEFAULT_UTIA = 2 * DSDN_UTIA_PER_TIA, WARNING_PERCENT = 80 };
-enum { SHARE_BYTES = 482 };
-/* A submission, with a share for the batch's header and one for rounding up. */
-enum { BATCH_GAS = DSDN_GAS_FIXED + DSDN_GAS_BLOB + 2 * DSDN_GAS_SHARE };
+enum { HOUR_MS = 3600000, UTIA_PER_TIA = 1000000, DEFAULT_UTIA = 2 * UTIA_PER_TIA, WARNING_PERCENT = 80 };
 
 /* ---- the cost ---- */
-
-static uint64_t gas_price(const struct coordinator *c)
-{
-    return c->options->gas_price_nano ? c->options->gas_price_nano : DSDN_PRICE_MIN;
-}
 
 static uint64_t spent_utia(const struct ledger_pool *p)
 {
@@ -30,19 +21,19 @@ static uint64_t spent_utia(const struct ledger_pool *p)
 }
 
 /* A batch that has no transaction of a priority key is published for the others alone. */
-static uint64_t gas_without_priority(const struct dsdn_pool *pool, const struct dsdn_prepared *batch)
+static uint64_t utia_without_priority(const struct coordinator *c, const struct dsdn_prepared *batch)
 {
     uint64_t bytes = 0;
     bool is_shared = false;
     for (uint32_t i = 0; i < batch->bundle_cnt; i++) {
         const struct dsdn_bundle *b = &batch->bundles[i].bundle;
         if (b->kind == DSDN_BUNDLE_AUTHORITY) continue;
-        if (dsdn_pool_has_priority(pool, b->author))
+        if (dsdn_pool_has_priority(c->pool, b->author))
             is_shared = true;
         else
             bytes += DSDN_BUNDLE_LEN + b->events_len;
     }
-    return bytes * DSDN_GAS_SHARE / SHARE_BYTES + (bytes && !is_shared ? BATCH_GAS : 0);
+    return bytes ? dsdn_spending_for(bytes, !is_shared, c->options->gas_price_nano) : 0;
 }
 
 static void allow_the_rest(const struct coordinator *c)
@@ -50,9 +41,7 @@ static void allow_the_rest(const struct coordinator *c)
     const struct ledger_pool *p = &c->ledger->pool;
     if (p->limit_utia == UINT64_MAX) return;
     const uint64_t spent = spent_utia(p), left = p->limit_utia > spent ? p->limit_utia - spent : 0;
-    const uint64_t gas =
-        left * 1000000000 / gas_price(c); /* --daily-cost has a maximum for which this fits */
-    dsdn_pool_allow_bytes(c->pool, gas > BATCH_GAS ? (gas - BATCH_GAS) / DSDN_GAS_SHARE * SHARE_BYTES : 0);
+    dsdn_pool_allow_bytes(c->pool, dsdn_spending_buys(left, c->options->gas_price_nano));
 }
 
 void ledger_pool_count(void *coordinator, const struct dsdn_prepared *batch)
@@ -62,7 +51,7 @@ void ledger_pool_count(void *coordinator, const struct dsdn_prepared *batch)
     struct ledger_spent *spent = &c->ledger->pool.spent;
     if (h->time_ms < spent->time_ms || (h->time_ms == spent->time_ms && h->sequence < spent->next)) return;
     const uint64_t hour = h->time_ms / HOUR_MS, new_hours = hour - spent->time_ms / HOUR_MS;
-    const uint64_t utia = dsdn_celestia_fee(gas_without_priority(c->pool, batch), gas_price(c));
+    const uint64_t utia = utia_without_priority(c, batch);
     for (uint64_t i = 0; i < new_hours && i < LEDGER_COST_HOURS; i++)
         spent->utia[(hour - i) % LEDGER_COST_HOURS] = 0;
     spent->utia[hour % LEDGER_COST_HOURS] += utia;
@@ -157,7 +146,7 @@ int ledger_pool_open(struct coordinator *c, struct dsdn_error *error)
     if (is_limited)
         dsdn_line(c->lines, DSDN_INFO, "pool",
                   "keys without --priority-key may cost %.10g TIA a day together (--daily-cost)",
-                  (double)p->limit_utia / DSDN_UTIA_PER_TIA);
+                  (double)p->limit_utia / UTIA_PER_TIA);
     else
         dsdn_line(c->lines, DSDN_INFO, "pool",
                   "any key may publish at this sequencer's cost; --daily-cost sets a limit");

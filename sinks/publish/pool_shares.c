@@ -251,7 +251,8 @@ static int propose(struct proposal *p, bool restores, struct dsdn_error *error)
     const struct dsdn_state *s = dsdn_engine_state(p->e);
     p->pool->ledger->shares.round.restores = restores;
     int rc = enter_authors(p->pool, s, error);
-    for (struct pool_heap *lane; !rc && (lane = next_lane(p->pool->ledger));) rc = propose_next(p, lane, error);
+    for (struct pool_heap *lane; !rc && (lane = next_lane(p->pool->ledger));)
+        rc = propose_next(p, lane, error);
     pool_put_aside(p->pool, p->time_ms, dsdn_head(s)->sequence);
     return rc;
 }
