@@ -318,7 +318,12 @@ static void roll_back_twice(uint64_t kept, int rivals, bool restarts)
         go_back(kept, restarts);
         l->next.time_ms += 1 + (uint64_t)time;
         for (int i = 0; i < rivals; i++) apply();
-        assert_string_equal(publish(), &"BACBDACDB"[2 * kept]);
+        /* The journal does not say what was published, so after a restart its part comes in a second batch.
+         */
+        char order[2 * sizeof t.order];
+        const int len = snprintf(order, sizeof t.order, "%s", publish());
+        if (restarts) (void)snprintf(order + len, sizeof t.order, "%s", publish());
+        assert_string_equal(order, &"BACBDACDB"[2 * kept]);
     }
     all_end_once(9);
 }
