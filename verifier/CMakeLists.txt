@@ -48,7 +48,7 @@ list(APPEND sources ${loader})
 foreach(name advice body exact link long machine module reader sections)
   list(APPEND sources sinks/exec/wasm/${name}.c)
 endforeach()
-set(only_for_ledgers "^(sinks-exec-|verifier-checker|views-ledger_rules|statemachine-(rules-extend|state-undo_log|engine-(books|change_rules|meter|print)))")
+set(only_for_ledgers "^(sinks-exec-|verifier-checker|views-ledger_(checks|rules)|statemachine-(rules-extend|state-undo_log|engine-(books|change_rules|meter|print)))")
 
 # include/ comes first, and replaces the libraries and the parts of POSIX that WASI lacks.
 set(flags -std=gnu11 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${CMAKE_CURRENT_SOURCE_DIR}/include/missing.h -D_GNU_SOURCE
@@ -67,9 +67,9 @@ foreach(source ${sources})
   set(own -Os)
   if(source MATCHES "^statemachine/(engine/(apply_genesis|books|direct|guard|hooks|judge|movements|proof|quorum|replay|workers)|rules/.*|state/row_json)\\.c$")
     set(own -Oz) # these run once for a log or a batch, or not at all
-  elseif(source MATCHES "^(log/(ed25519/sign|hash/self_test|codec/(json|typed))|roles/events|verifier/(absent|file|verifier))\\.c$")
+  elseif(source MATCHES "^(log/(archive/.*|error|io|ed25519/(sign|self_test)|hash/self_test|codec/(json|typed))|roles/events|verifier/(absent|file|verifier))\\.c$")
     set(own -Oz) # a replay spends little time in these
-  elseif(source MATCHES "^statemachine/(engine/|state/(group|table_|tree_))")
+  elseif(source MATCHES "^statemachine/(engine/|state/(group|ring|state|table_|tree))")
     set(own -Os) # most of their work is done in other files
   elseif(source MATCHES "^(log/(hash|ed25519|codec/batch)|sinks/exec/wasm/exact|statemachine|verifier)" AND NOT source STREQUAL "verifier/tables.c")
     set(own -O2)

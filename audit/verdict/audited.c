@@ -35,7 +35,7 @@ void audited_free(struct audited *a)
     free(a->wrong.list);
     free(a->unexpected.list);
     free(a->earlier.list);
-    ledger_checks_free(&a->ledger);
+    if (a->ledger.notes) ledger_checks_free(&a->ledger); /* the small browser verifier lacks it */
     *a = (struct audited){0};
 }
 
