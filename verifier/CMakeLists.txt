@@ -69,12 +69,12 @@ foreach(source ${sources})
     set(own -Oz) # these run once for a log or a batch, or not at all
   elseif(source MATCHES "^(log/(archive/.*|error|io|ed25519/(sign|self_test)|hash/self_test|codec/(json|typed))|roles/events|verifier/(absent|file|verifier))\\.c$")
     set(own -Oz) # a replay spends little time in these
-  elseif(source MATCHES "^statemachine/(engine/|state/(group|ring|state|table_|tree))")
-    set(own -Os) # most of their work is done in other files
+  elseif(source MATCHES "^statemachine/(engine/|state/(group|ordered|ring|state|table_|tree))")
+    set(own -Os) # the compressed module must stay under 400 kB
   elseif(source MATCHES "^(log/(hash|ed25519|codec/batch)|sinks/exec/wasm/exact|statemachine|verifier)" AND NOT source STREQUAL "verifier/tables.c")
     set(own -O2)
   elseif(source MATCHES "^(audit|views|roles/(attestation|blocklist|book|committee|delegation|economy|fallback|governance|market|matrix))/"
-         OR source MATCHES "^(log/(codec/genesis|schnorr/dkg)|roles/(chain/books|disputes|game|neutral|rent/(lock|payer)|system|wasm))")
+         OR source MATCHES "^(log/(codec/genesis|schnorr/dkg)|roles/(audit|chain/(books|slash)|disputes|duty|game|neutral|rent/(lock|payer)|system|wasm))")
     set(own -Oz) # few events of a log reach these
   endif()
   foreach(name ${replaced_in_${source}})
