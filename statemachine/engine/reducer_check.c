@@ -180,7 +180,9 @@ static void declare_batch(struct check *c)
     if (fees && after >= DSDN_PROTOCOL(3, 0, 0)) fees->rows(s, c->p->bundle_cnt, c->p->op_cnt, c->shared);
     c->migrates = before != after;
     if (!c->migrates) return;
-    dsdn_hook_migration_rows(c->e->catalogue, s, after, c->declared);
+    /* A ledger's migrations are those of the batch's module, which the engine has yet to adopt. */
+    const bool has_its_tables = c->e->is_ledger && c->p->catalogue->version <= c->e->schema->version;
+    dsdn_hook_migration_rows(has_its_tables ? c->p->catalogue : c->e->catalogue, s, after, c->declared);
     c->declared[dsdn_sys_TABLE_nonce] += c->p->signed_cnt;
     c->declared[dsdn_sys_TABLE_parameter] += dsdn_schedules_rows(s);
 }

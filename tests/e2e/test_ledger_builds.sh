@@ -63,6 +63,8 @@ done
 for word in CONFLICT BAD_SIGNATURE NOT_AUTHORISED LIMIT DISABLED NO_EFFECT TOO_POOR NO_OFFER UNDONE supply movements; do says $word native.summary; done
 says '"rank":1' native.rows
 says offer.deposit native.statement
+ends 0 dsdn-replay fixture fuzz --catalogue c-1.wasm --catalogue c-2.wasm --seed "$seed" --events 10000
+says 'migration to rules 2'
 
 dist=$bin/../verifier/dist
 can_run "the browser verifier" node "$dist/verifier-ledgers.wasm" || exit $failed
