@@ -18,7 +18,7 @@ for step in 1 2; do
 done
 echo -e '#!/bin/sh\nexec dsdn-replay fixture "$@" --catalogue "${rules:-1.so}"' >fixture
 chmod +x fixture
-story() { # FOLDER LINE...: the first of them is line 6
+story() { # FOLDER LINE...: the first of them is line 6, until `record` adds the newest protocol
     mkdir -p "$1"
     printf '%s\n' 'title t' 'why w' 'keys ann' batch ' bundle author=ann nonce=1' "${@:2}" >"$1/story.txt"
 }
@@ -164,8 +164,8 @@ ends 0 fixture check typed
 story old '  event Counted {"label": "1767229200000"}'
 ends 0 fixture record old
 sed -i 's/1767229200000/@1h/' old/story.txt
-refuses 0 'line 6: this line is read as by release 0.2.0' fixture check old --junit old.xml
-says '<system-out>warning: line 6' old.xml
+refuses 0 'line 7: this line is read as by release 0.2.0' fixture check old --junit old.xml
+says '<system-out>warning: line 7' old.xml
 for edit in '3a level 0\nlevel 0' '3a defaults Counted {"box": 1}\ndefaults Counted {"box": 2}' 's/nonce=1/nonce=2 &/' 's/Counted/& gives=LIMIT gives=OK/'; do
     rm -rf twice && story twice "$count" && sed -i "$edit" twice/story.txt
     refuses 4 'given twice' fixture record twice
@@ -183,5 +183,5 @@ story atomic "$count" ' bundle author=ann nonce=2 atomic' "$count" '  event Coun
 ends 0 fixture record atomic
 ends 0 fixture check atomic
 sed -i 's/gives=CONFLICT//' atomic/story.txt
-refuses 3 'line 9: Counted gives CONFLICT' fixture check atomic
+refuses 3 'line 10: Counted gives CONFLICT' fixture check atomic
 exit $failed

@@ -16,6 +16,7 @@ story() { # LINE...: the first is line 6
 }
 fails() { # TEXT LINE...
     story "${@:2}"
+    touch expect.txt # a new story would get another line
     refuses 3 "$1" "${fixture[@]}" bless .
 }
 
@@ -32,6 +33,7 @@ fails 'no deadline or migration fails' 'event Counted {}' 'batch traps'
 
 story 'event Counted gives=TRAPPED {"box": 1, "fault": "row"}' 'event Counted gives=CONFLICT {"box": 1, "fault": "reject"}' \
     'event Counted {"box": 2, "fault": "remember"}' 'event Counted {"fault": "row", "in": "deadline"}' 'batch traps' 'expect box 1 absent'
+rm expect.txt
 ends 0 "${fixture[@]}" record .
 ends 0 "${fixture[@]}" check .
 exit $failed
