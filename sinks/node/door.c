@@ -500,7 +500,8 @@ void dsdn_door_discard(struct dsdn_door *g, const struct dsdn_state *s, struct d
     spare_former(s, files, cnt);
     for (uint32_t i = 0; held && i < cnt; i++) {
         const uint8_t *content = files[i].content;
-        if (promised(g, content) || bsearch(content, held, held_cnt, 32, by_bytes)) continue;
+        const bool is_awaited = !files[i].is_orphan && promised(g, content); /* a sweep goes by a file's age */
+        if (is_awaited || bsearch(content, held, held_cnt, 32, by_bytes)) continue;
         (void)drops_add(g->options.drops, &files[i]);
     }
     free(held);

@@ -94,7 +94,7 @@ void dsdn_door_leave(struct dsdn_door *g, const struct dsdn_door_visit *visit);
 /* Once a minute.  Ends promises that the log has kept, that are too old, or that have received nothing since the previous
  * call, and discards the files of the last two kinds. */
 void dsdn_door_tidy(struct dsdn_door *g, const struct dsdn_state *s);
-/* Puts files on the list of drops, unless the present state or a promise needs them.  It may reorder them. */
+/* Puts files on the list of drops, unless the present state needs them, or another upload.  It may reorder them. */
 void dsdn_door_discard(struct dsdn_door *g, const struct dsdn_state *s, struct drop *files, uint32_t cnt);
 
 #endif
