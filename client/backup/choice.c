@@ -206,6 +206,9 @@ int backup_find_fulfilling(struct backup_choice *c, struct dsdn_error *error)
     if (rc) return rc;
     if (!newest)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, FOLDER_SCHEME "%s has no complete backup", c->top->name);
+    if (c->plan.paths.cnt && c->plan.lock_s < c->lock_s)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the plan has %s",
+                         c->plan.lock_s ? "a shorter lock than --lock" : "no lock, which --lock demands");
     for (const struct bucket_snapshot *s = newest;
          c->plan.paths.cnt && s && !is_overdue(c, s->commit.time_ms);
          s = backup_newest_before(&c->history, s->commit.generation, true)) {

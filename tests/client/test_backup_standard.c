@@ -173,6 +173,10 @@ static void a_lock_can_be_demanded(void **state)
     b.demanded_s = LOCK_S;
     SILENT(check());
     assert_true(b.restored_files == 3 && !b.saves);
+    b.request.no_lock = true;
+    RIG_OK(back_up(BACKUP_EDIT, ""));
+    b.demanded_s = LOCK_S;
+    FAILS(INCOMPLETE, "the plan has no lock", check());
 }
 
 static void back_up_with(uint8_t copies, uint8_t tier)
