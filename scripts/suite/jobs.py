@@ -114,9 +114,18 @@ def if_permitted(*prefix: str) -> tuple[str, ...]:
     return prefix if subprocess.run(["env", *prefix, "true"], capture_output=True).returncode == 0 else ()
 
 
+@cache
+def without_syncs() -> tuple[str, ...]:
+    """Makes a disk behave like scratch space in memory.  Tests of durability observe the calls, and never cut the power."""
+    file_system = subprocess.check_output(["stat", "-fc", "%T", os.environ["DSDN_SCRATCH"]], text=True).strip()
+    return () if file_system == "tmpfs" else if_permitted("eatmydata")
+
+
 def prefix_of(job: Job) -> tuple[str, ...]:
     # Some tools download what they need.  Any other script can then reach nothing but what it has started.
     prefix = if_permitted(*OWN_NETWORK) if job.is_script and not job.packages else ()
+    if job.preset == "quick" and job.tier in ("default", "short"):
+        prefix += without_syncs()
     if job.preset == "tsan":  # it cannot run where the kernel randomizes addresses with more bits than it expects
         prefix += if_permitted("setarch", "-R")
     return prefix if job.preset == "quick" else prefix + SANITIZED
