@@ -86,6 +86,7 @@ static int submit(const struct image_run *run, const struct dsdn_run_options *op
     with_images.self = run;
     memset(workload, 0, 32);
     int rc = describe(run, options, &o, &manifest, error);
+    if (!rc && run->image) rc = local_image_may_leave(run->image, error);
     if (!rc) rc = client_run_on_terms(run->source->client, &o, &with_images, workload, error);
     free(manifest);
     return rc;

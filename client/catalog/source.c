@@ -271,6 +271,7 @@ int image_source_quote(const struct image_source *source, const struct local_ima
 {
     struct layer_bill bill = {.files = 0};
     int rc = image_source_allowed(source->client, error);
+    if (!rc) rc = local_image_may_leave(image, error);
     if (!rc) rc = image_source_manifest(source, image, manifest, error);
     for (uint32_t i = 0; !rc && i < manifest->layer_cnt; i++)
         if (dsdn_zero32(manifest->layers[i].object))

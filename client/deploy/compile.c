@@ -1,10 +1,13 @@
 /* compile.c: makes a project's WebAssembly module with the usual tool of its language. */
+#include "client/deploy/build_watch.h"
 #include "client/deploy/project.h"
+#include "log/lines.h"
 
 #include "client/deploy/tool.h"
 #include "log/json_value.h"
 #include "sinks/exec/wasi/link.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -89,6 +92,28 @@ static size_t find_executables(char *messages, char module[AGENT_PATH_LEN])
     return cnt;
 }
 
+/* cargo reads no source that is unchanged, but lists all beside the module.  Opening them shows them to the watch. */
+static void open_sources(const char *module)
+{
+    char path[AGENT_PATH_LEN], *list = NULL;
+    const char *extension = strrchr(module, '.');
+    size_t len = 0;
+    if (!extension || snprintf(path, sizeof path, "%.*s.d", (int)(extension - module), module) < 0) return;
+    if (dsdn_lines_read(path, CARGO_OUTPUT_MAX, &list, NULL)) return;
+    for (const char *at = list; *at; at++) {
+        if (*at != ' ' && *at != '\n') {
+            at += strncmp(at, "\\ ", 2) == 0;
+            if (len < sizeof path - 1) path[len++] = *at;
+            continue;
+        }
+        path[len] = 0;
+        len = 0;
+        int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+        if (fd >= 0) close(fd);
+    }
+    free(list);
+}
+
 static int compile_rust(const struct project *p, char module[AGENT_PATH_LEN], struct dsdn_error *error)
 {
     struct dsdn_text messages;
@@ -104,6 +129,7 @@ static int compile_rust(const struct project *p, char module[AGENT_PATH_LEN], st
     if (!rc) rc = dsdn_text_status(&messages, error);
     size_t cnt = rc ? 1 : find_executables(messages.bytes, module);
     dsdn_text_free(&messages);
+    if (!rc && cnt == 1) open_sources(module);
     return cnt == 1 ? rc : dsdn_fail(error, DSDN_E_USAGE, "cargo has built %zu programs; a deployment needs exactly one", cnt);
 }
 
@@ -122,13 +148,21 @@ static int read_module(struct project *p, struct dsdn_error *error)
     return sources_read(&p->sources, file, DSDN_WASI_PROGRAM_MAX, &p->program, error);
 }
 
+static int compile(struct project *p, char module[AGENT_PATH_LEN], struct dsdn_error *error)
+{
+    struct build_watch watch;
+    int rc = build_watch_begin(&watch, p, error);
+    if (!rc) rc = p->language == PROJECT_GO ? compile_go(p, module, error) : p->language == PROJECT_C ? compile_c(p, module, error) : compile_rust(p, module, error);
+    return build_watch_end(&watch, rc, error);
+}
+
 int project_compile(struct project *p, struct dsdn_error *error)
 {
     char scratch[AGENT_PATH_LEN], module[AGENT_PATH_LEN];
     if (p->language == PROJECT_WASM) return read_module(p, error);
     int rc = scratch_make(scratch, error);
     if (!rc) rc = client_path(scratch, "program.wasm", module, error);
-    if (!rc) rc = p->language == PROJECT_GO ? compile_go(p, module, error) : p->language == PROJECT_C ? compile_c(p, module, error) : compile_rust(p, module, error);
+    if (!rc) rc = compile(p, module, error);
     if (!rc) rc = dsdn_io_read_file(&dsdn_io_system, module, DSDN_WASI_PROGRAM_MAX, &p->program, &p->program_len, error);
     if (!rc && p->language == PROJECT_GO && p->program_len >= 7 && memcmp(p->program, "!<arch>", 7) == 0)
         rc = dsdn_fail(error, DSDN_E_USAGE, "the top folder of the Go module is not package main");

@@ -81,7 +81,7 @@ static int next(struct reader *r, struct dsdn_error *error)
         const yaml_parser_t *p = &r->parser;
         if (p->error == YAML_MEMORY_ERROR) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the intent");
         if (p->error == YAML_READER_ERROR) return dsdn_fail(error, DSDN_E_USAGE, "byte %zu: %s", p->problem_offset, p->problem);
-        return dsdn_fail(error, DSDN_E_USAGE, "line %zu: %s; each line should look like `type: static`",
+        return dsdn_fail(error, DSDN_E_USAGE, "line %zu: %s; each line should look like `type: static`, with quotes around a value that begins with * or @",
                          (p->error == YAML_SCANNER_ERROR && p->context ? p->context_mark.line : p->problem_mark.line) + 1, p->problem);
     }
     size_t len = event.type == YAML_SCALAR_EVENT ? event.data.scalar.length : 0;
@@ -105,8 +105,9 @@ static int read_key(const struct reader *r, enum intent_key *key, struct dsdn_er
     }
     for (enum setting other = 0; other < SETTINGS; other++) dsdn_guess_offer(&guess, setting_name(other));
     if (guess.name) return dsdn_fail(error, DSDN_E_USAGE, "line %zu: unknown key \"%s\"; did you mean %s?", r->line, r->text, guess.name);
-    return dsdn_fail(error, DSDN_E_USAGE, "line %zu: unknown key \"%s\"; the keys are type, priority, visibility, tier and max_cost, and for a service "
-                     "command, image, model, memory, processors, env, outbound, port, health, max_price, save_seconds, probe_seconds and start_seconds", r->line, r->text);
+    char names[sizeof error->message] = "type, priority, visibility";
+    for (enum setting other = 0; other < SETTINGS; other++) (void)snprintf(names + strlen(names), sizeof names - strlen(names), ", %s", setting_name(other));
+    return dsdn_fail(error, DSDN_E_USAGE, "line %zu: unknown key \"%s\"; the keys are %s", r->line, r->text, names);
 }
 
 static int read_value(struct reader *r, enum intent_key key, unsigned *value, struct dsdn_error *error)

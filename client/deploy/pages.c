@@ -1,5 +1,6 @@
 /* pages.c: builds a site, and finds the folder of its pages.  A build's configuration is a program, so what
  * counts is what it writes. */
+#include "client/deploy/build_watch.h"
 #include "client/deploy/project.h"
 
 #include "client/deploy/layout.h"
@@ -17,6 +18,7 @@ struct build {
     struct project *project;
     struct sources before;
     struct timespec *changed; /* for each of those */
+    bool has_run;
 };
 
 struct output {
@@ -37,23 +39,6 @@ static struct stat status_of(const struct project *p, const struct source *file)
                : (struct stat){.st_size = 0};
 }
 
-static int run_build(struct build *b, struct dsdn_error *error)
-{
-    struct project *p = b->project;
-    if (!(b->changed = calloc(p->sources.cnt + 1, sizeof *b->changed))) return folder_no_memory(error);
-    for (size_t i = 0; i < p->sources.cnt; i++) b->changed[i] = status_of(p, &p->sources.files[i]).st_ctim;
-    int rc = tool_run(p->client, p->dir,
-                      &(struct tool){.arguments = (const char *[]){"npm", "run", "build", NULL},
-                                     .package = "the package npm"},
-                      error);
-    if (rc == DSDN_E_USAGE && !layout_has(p->dir, "node_modules"))
-        return dsdn_fail(
-            error, rc, "the build failed in `npm run build`; if it needs packages, run `npm install` first");
-    if (rc) return rc;
-    b->before = p->sources;
-    return sources_scan(&p->sources, p->client, p->dir, error);
-}
-
 /* The change time also shows a copy that keeps the modification time. */
 static bool was_written(const struct build *b, const struct source *file)
 {
@@ -70,6 +55,54 @@ static bool wrote_below(const struct build *b, const char *prefix)
     for (size_t i = 0; i < cnt; i++)
         if (was_written(b, &files[i])) return true;
     return false;
+}
+
+/* ---- running it ---- */
+
+static int run_npm(const struct project *p, const char *const *arguments, struct dsdn_error *error)
+{
+    return tool_run(p->client, p->dir, &(struct tool){.arguments = arguments, .package = "the package npm"}, error);
+}
+
+static int install_packages(struct project *p, struct dsdn_error *error)
+{
+    struct word_list command = {0};
+    if (layout_has(p->dir, "node_modules") || !recipe_grep(p, sources_find(&p->sources, "package.json"), "\"((devD|d)ependencies|workspaces)\"", NULL))
+        return DSDN_OK;
+    local_node_installation(p->dir, false, &command);
+    int rc = command.failed ? folder_no_memory(error) : run_npm(p, (const char *const *)command.items, error);
+    word_list_free(&command);
+    return rc;
+}
+
+static int run_script(struct build *b, struct dsdn_error *error)
+{
+    struct project *p = b->project;
+    int rc = install_packages(p, error);
+    if (rc) return rc;
+    rc = run_npm(p, (const char *[]){"npm", "run", "build", NULL}, error);
+    if (rc == DSDN_E_USAGE && !layout_has(p->dir, "node_modules"))
+        return dsdn_fail(error, rc, "the build failed in `npm run build`; if it needs packages, run `npm install` first");
+    if (rc) return rc;
+    b->has_run = true;
+    b->before = p->sources;
+    return sources_scan(&p->sources, p->client, p->dir, error);
+}
+
+static int run_build(struct build *b, struct dsdn_error *error)
+{
+    struct project *p = b->project;
+    struct build_watch watch;
+    struct word_list written = {0};
+    if (!(b->changed = calloc(p->sources.cnt + 1, sizeof *b->changed))) return folder_no_memory(error);
+    for (size_t i = 0; i < p->sources.cnt; i++) b->changed[i] = status_of(p, &p->sources.files[i]).st_ctim;
+    int rc = build_watch_begin(&watch, p, error);
+    if (!rc) rc = run_script(b, error);
+    for (size_t i = 0; !rc && i < p->sources.cnt; i++)
+        if (was_written(b, &p->sources.files[i])) word_list_add(&written, "%s", p->sources.files[i].name);
+    rc = build_watch_end_script(&watch, written.failed ? folder_no_memory(error) : rc, &written, error);
+    word_list_free(&written);
+    return rc;
 }
 
 /* ---- choosing its output ---- */
@@ -227,10 +260,11 @@ static int build_pages(struct project *p, struct dsdn_error *error)
     return rc;
 }
 
-int project_run_build(struct project *p, struct dsdn_error *error)
+int project_run_build(struct project *p, bool *has_run, struct dsdn_error *error)
 {
     struct build b = {.project = p};
     int rc = run_build(&b, error);
+    *has_run = b.has_run;
     sources_free(&b.before);
     free(b.changed);
     return rc;

@@ -37,6 +37,7 @@ struct project {
     struct procfile procfile;
     const char *dockerfile; /* its name, if a service is to be built from it */
     bool needs_dockerfile;  /* there is no other way, or the user wants none */
+    bool skips_npm_hooks;   /* as it did when it was deployed */
     bool is_image;
     enum intent_type other_type; /* what a service could be instead, and stays if it is deployed as that; 0: nothing */
     bool is_ambiguous; /* it has no type, and either pages and a server, or a script that might be one */
@@ -75,8 +76,8 @@ char *project_read_page(struct project *p, const struct artifact_file *file);
 
 /* pages.c: runs the build script, if there is one, and sets `pages`.  *found is false for a web_app without pages. */
 int project_find_pages(struct project *p, bool *found, struct dsdn_error *error);
-/* project_run_build runs that script for a server, and lists the sources again. */
-int project_run_build(struct project *p, struct dsdn_error *error);
+/* project_run_build runs that script for a server, and lists the sources again.  *has_run: the script itself succeeded. */
+int project_run_build(struct project *p, bool *has_run, struct dsdn_error *error);
 /* home_page.c: sets `title`.  *app_page: the page to add for the routes of a single-page app, or NULL. */
 int project_examine_home(struct project *p, const struct source **app_page, struct dsdn_error *error);
 /* secrets.c: fails if a file must not be published. */

@@ -6,6 +6,8 @@
 
 /* A variable of each service whose Procfile applies in full.  Release 0.2.0 ran only `web`. */
 #define PROCFILE_MARK "DSDN_PROCFILE=all"
+/* The same for the script `prestart`, which release 0.3.0 did not run. */
+#define NPM_MARK "DSDN_NPM=all"
 
 void recipe_free(struct recipe *r)
 {
@@ -201,6 +203,7 @@ static int apply_procfile(struct project *p, struct dsdn_error *error)
         rc = procfile_add_worker(p, workers->items[i], error);
     if (rc) dsdn_error_at(error, "Procfile", DSDN_NO_OFFSET);
     if (is_worker) (void)snprintf(p->recipe.line, sizeof p->recipe.line, "%s", workers->items[0]);
+    p->procfile.is_program = is_worker;
     if (are_workers_chosen) word_list_free(&p->procfile.workers);
     return rc;
 }
@@ -286,9 +289,21 @@ static const char *reason_against_dockerfile(struct project *p, bool is_deployed
     return NULL;
 }
 
+static void keep_start_script(struct project *p, struct dsdn_view manifest)
+{
+    const char *line = settings_text(&p->settings, SETTING_COMMAND);
+    p->skips_npm_hooks = manifest.len && !has_mark(manifest, NPM_MARK);
+    if (!p->skips_npm_hooks) word_list_add(&p->settings.words[SETTING_ENV], NPM_MARK);
+    if (p->skips_npm_hooks && !p->procfile.is_program) {
+        recipe_free(&p->recipe);
+        recipe_of_node(p, line ? line : p->procfile.web, &p->recipe);
+    }
+}
+
 void recipe_keep_build(struct project *p, struct dsdn_view manifest)
 {
     if (is_ready_made(p)) return;
+    if (recipe_is(&p->recipe, "node")) keep_start_script(p, manifest);
     if (manifest.len && !has_mark(manifest, PROCFILE_MARK) &&
         (p->procfile.release || p->procfile.workers.cnt))
         take_back_procfile(p);

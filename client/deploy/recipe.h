@@ -15,6 +15,7 @@ struct procfile {
     char *text; /* the others point into it */
     const char *web, *release;
     struct word_list workers;
+    bool is_program; /* the first worker is the service's command */
 };
 
 /* It starts zeroed. */
@@ -29,6 +30,7 @@ struct recipe {
     bool serves;        /* it listens for requests */
     bool has_routes;    /* it does more than serve its pages */
     bool compiles;      /* `npm run build` makes the server */
+    bool skips_hook;    /* npm would run a script before `line` */
     bool lacks_express; /* it is imported, but is not a dependency */
 };
 

@@ -1,4 +1,5 @@
 /* recipe_image.c: builds the image of a project. */
+#include "client/deploy/build_watch.h"
 #include "client/deploy/layout.h"
 #include "client/deploy/project.h"
 #include "client/deploy/tool.h"
@@ -16,19 +17,10 @@
 static int build_assets(struct project *p, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    struct word_list install = {0};
-    local_node_installation(p->dir, false, &install);
-    const struct tool npm = {.arguments = (const char *const *)install.items, .package = "the package npm"};
-    bool lacks_tools =
-        !layout_has(p->dir, "node_modules") &&
-        recipe_grep(p, sources_find(&p->sources, "package.json"), "\"(devD|d)ependencies\"", NULL);
-    int rc = install.failed ? folder_no_memory(&why)
-             : lacks_tools  ? tool_run(p->client, p->dir, &npm, &why)
-                            : DSDN_OK;
-    word_list_free(&install);
-    if (!rc) rc = project_run_build(p, &why);
+    bool has_run;
+    int rc = project_run_build(p, &has_run, &why);
     if (!rc) return DSDN_OK;
-    if (recipe_is(&p->recipe, "node") || (rc != DSDN_E_USAGE && rc != DSDN_E_NOT_FOUND) || !p->sources.cnt)
+    if (recipe_is(&p->recipe, "node") || (rc != DSDN_E_USAGE && rc != DSDN_E_NOT_FOUND) || has_run)
         return client_fail(error, &why);
     agent_warn(p->client,
                TR(p->client, "warning: the service lacks what the build script of package.json makes: %s"),
@@ -37,10 +29,12 @@ static int build_assets(struct project *p, struct dsdn_error *error)
 }
 
 /* `paths` gets the name in the image and the path of each program. */
-static int compile_programs(const struct project *p, const char *folder, struct word_list *paths,
+static int compile_programs(struct project *p, const char *folder, struct word_list *paths,
                             struct dsdn_error *error)
 {
-    int rc = recipe_compile_go(p, folder, error);
+    struct build_watch watch;
+    int rc = build_watch_begin(&watch, p, error);
+    rc = build_watch_end(&watch, rc ? rc : recipe_compile_go(p, folder, error), error);
     DIR *programs = rc ? NULL : opendir(folder);
     if (!programs) return rc ? rc : dsdn_fail_errno(error, errno, "reading %.200s", folder);
     for (const struct dirent *entry; (entry = readdir(programs));) {
@@ -94,6 +88,8 @@ static int build_sources(struct project *p, struct image_builder *builder, struc
 {
     char scratch[AGENT_PATH_LEN] = "";
     struct word_list programs = {0};
+    if (p->recipe.skips_hook)
+        agent_warn(p->client, "%s", TR(p->client, "warning: the prestart script of package.json is not run; if the program needs it, add it to `command` in dsdn.yaml, or write a Dockerfile"));
     int rc = p->has_build_script && p->intent.type == INTENT_SERVICE ? build_assets(p, error) : DSDN_OK;
     if (!rc && recipe_is(&p->recipe, "go") && !(rc = scratch_make(scratch, error)))
         rc = compile_programs(p, scratch, &programs, error);
@@ -105,33 +101,20 @@ static int build_sources(struct project *p, struct image_builder *builder, struc
 
 /* ---- from a container image ---- */
 
-/* The container tool does not know what deployments leave out. */
-static void warn_of_context(const struct project *p)
-{
-    if (layout_has(p->dir, ".dockerignore") || layout_has(p->dir, ".containerignore")) return;
-    for (const char *const *name = (const char *[]){".env", EXCLUSIONS_FILE, NULL}; *name; name++)
-        if (layout_has(p->dir, *name))
-            agent_warn(
-                p->client,
-                TR(p->client,
-                   "warning: the project has %s, but all that %s copies is uploaded; list private files in .dockerignore"),
-                *name, p->dockerfile);
-}
-
 /* A project that can do without its Dockerfile is not refused for it.  p->dockerfile is then NULL. */
 static int build_dockerfile(struct project *p, struct image_builder *builder, struct local_image *image,
                             struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    int rc = local_image_of_dockerfile(builder, p->dir, p->dockerfile, image, &why);
+    bool needs_private;
+    int rc = local_image_of_dockerfile(builder, p->dir, p->dockerfile, image, &needs_private, &why);
     if (!rc) word_list_set(&image->environment, RECIPE_DOCKERFILE_MARK);
-    if (!rc) warn_of_context(p);
     if (!rc && !p->needs_dockerfile)
         agent_info(p->client,
                    TR(p->client,
                       "the service runs the image of %s; `dockerfile: none` in dsdn.yaml deploys it without"),
                    p->dockerfile);
-    if (!rc || rc == DSDN_E_INTERRUPTED || p->needs_dockerfile)
+    if (!rc || rc == DSDN_E_INTERRUPTED || p->needs_dockerfile || needs_private)
         return rc ? client_fail(error, &why) : DSDN_OK;
     agent_warn(p->client, TR(p->client, "warning: %s: %s"), p->dockerfile, why.message);
     agent_warn(
@@ -242,10 +225,12 @@ int recipe_image(struct project *p, struct image_builder *builder, struct local_
         for (size_t i = 0; i < p->sources.cnt; i++)
             sources_check_content(&p->sources, p->client, &p->sources.files[i]);
     }
+    builder->build_files = &p->settings.words[SETTING_BUILD_FILES];
     int rc = model           ? model_server(builder, p->dir, model, image, needs, error)
              : reference     ? convert(p, reference, builder, image, error)
              : p->dockerfile ? build_dockerfile(p, builder, image, error)
                              : build_sources(p, builder, image, error);
+    builder->build_files = NULL;
     if (rc) return rc;
     const bool is_container = model || reference || p->dockerfile;
     set_command(p, is_container, image);

@@ -2,6 +2,7 @@
 #include "client/deploy/layout.h"
 #include "client/deploy/project.h"
 
+#include "client/images/context.h"
 #include "log/json_value.h"
 
 #include <stdlib.h>
@@ -34,14 +35,32 @@ static const char *find_framework(const json_t *package)
     return NULL;
 }
 
-/* The image has neither npm nor the tools for development. */
-static void write_line(const json_t *package, const char *line, struct recipe *r)
+/* The image has no tools for development, and the build script has run before the deployment. */
+static bool only_builds(const char *script)
+{
+    return context_matches((const char *[]){"*build*", "tsc*", "* tsc*", "*compile*", "*webpack*", "*lint*", "*npm i*", "*npm ci*", NULL}, script);
+}
+
+/* Whether a script needs more of npm than its line: the script before it, or npm's variables. */
+static bool needs_runner(struct project *p, const json_t *package, const char *name, struct recipe *r)
+{
+    static const char variables[] = "npm_(package|lifecycle)_|INIT_CWD";
+    char hook[RECIPE_WORD_CAP];
+    (void)snprintf(hook, sizeof hook, "pre%s", name);
+    const char *before = script_of(package, hook);
+    const bool can_run = p->intent.type != INTENT_BATCH && !p->skips_npm_hooks && !after(script_of(package, name), "nodemon ") && !(before && only_builds(before));
+    r->skips_hook |= before && !can_run && strcmp(before, "npm run build") != 0;
+    return can_run && (before || recipe_search(p, BASE, variables) || recipe_grep(p, sources_find(&p->sources, "package.json"), variables, NULL));
+}
+
+/* A script that can do without the runner (images/npm.sh) is replaced with its line. */
+static void write_line(struct project *p, const json_t *package, const char *line, struct recipe *r)
 {
     static const char *const runners[] = {"npm run ", "npm ", "yarn ", "pnpm ", NULL};
     for (int depth = 0; depth < SCRIPT_DEPTH_MAX; depth++)
         for (const char *const *runner = runners; *runner; runner++) {
-            const char *script = script_of(package, after(line, *runner));
-            if (script) line = script;
+            const char *name = after(line, *runner), *script = script_of(package, name);
+            if (script && !needs_runner(p, package, name, r)) line = script;
         }
     const char *watched = depends_on(package, "nodemon") ? NULL : after(line, "nodemon ");
     (void)snprintf(r->line, sizeof r->line, "%s%s", watched ? "node " : "", watched ? watched : line);
@@ -73,10 +92,10 @@ static void examine(struct project *p, const json_t *package, const char *line, 
     r->compiles = build && compiles_server(p, build);
     r->lacks_express = !framework && recipe_grep(p, server, "(require\\(|from )['\"]express['\"]", NULL);
     word_list_add(&r->environment, "NODE_ENV=production");
-    if (!line) line = script_of(package, "start:prod");
-    if (!line) line = script_of(package, "start");
+    if (!line && script_of(package, "start:prod")) line = "npm run start:prod";
+    if (!line && script_of(package, "start")) line = "npm start";
     if (line)
-        write_line(package, line, r);
+        write_line(p, package, line, r);
     else if (server && strcmp(layout_extension(server->name), ".ts") != 0)
         (void)snprintf(r->line, sizeof r->line, "node './%s'", server->name);
 }

@@ -1,6 +1,7 @@
 #include "client/deploy/settings.h"
 
 #include "client/deploy/layout.h"
+#include "client/images/context.h"
 #include "log/text/number.h"
 #include "net/proxy/destinations.h"
 #include "roles/duties/tier.h"
@@ -11,7 +12,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-enum { MEMORY_MAX_MB = 1 << 20, PROCESSORS_MAX = 64 };
+enum { MEMORY_MAX_MB = 1 << 20, PROCESSORS_MAX = 64, WORD_CAP = 64 };
 
 #define SECONDS "a number of seconds from 5 to 86400"
 
@@ -20,6 +21,7 @@ static const struct {
 } keys[SETTINGS] = {
     [SETTING_TIER] = {"tier", "bronze, silver or gold"},
     [SETTING_MAX_COST] = {"max_cost", "a number of tokens, such as 5 or 0.25"},
+    [SETTING_BUILD_FILES] = {CONTEXT_SETTING, "a list of names or patterns, such as [.env.production]"},
     [SETTING_COMMAND] = {"command", "a line for the shell, or a list of words"},
     [SETTING_IMAGE] = {"image", "docker://NAME, oci:FOLDER, oci-archive:FILE or docker-archive:FILE"},
     [SETTING_MEMORY] = {"memory", "a size of at least 32 MiB, such as 512M or 2G"},
@@ -50,7 +52,7 @@ const char *setting_name(enum setting key)
 bool setting_takes_list(enum setting key)
 {
     return key == SETTING_COMMAND || key == SETTING_ENV || key == SETTING_OUTBOUND ||
-           key == SETTING_WORKERS || key == SETTING_SCHEDULE;
+           key == SETTING_WORKERS || key == SETTING_SCHEDULE || key == SETTING_BUILD_FILES;
 }
 
 size_t variable_name_len(const char *text)
@@ -95,6 +97,23 @@ static bool is_schedule(const char *text)
     return service_schedule_parse((struct dsdn_view){(const uint8_t *)text, strlen(text)}, &schedule);
 }
 
+/* Why a line that can be parsed would not run as it is meant; NULL: it would. */
+static const char *misreading(enum setting key, const char *value)
+{
+    static const char *const users[] = {"root", "www-data", "nobody", "daemon", "ubuntu", NULL};
+    struct service_schedule schedule;
+    char first[WORD_CAP];
+    if (key == SETTING_WORKERS && !value[strspn(value, "0123456789")]) return "it takes commands, and not their number";
+    if (key != SETTING_SCHEDULE || !service_schedule_parse((struct dsdn_view){(const uint8_t *)value, strlen(value)}, &schedule)) return NULL;
+    const char *command = (const char *)schedule.command.bytes;
+    const size_t len = strcspn(command, " \t");
+    (void)snprintf(first, sizeof first, "0 0 * * %.*s :", (int)len, command);
+    if (strspn(command, "0123456789*?/,-") >= len || is_schedule(first)) return "it has more than five fields for the time; there is none for seconds or years";
+    (void)snprintf(first, sizeof first, "%.*s", (int)len, command);
+    if (command[len] && layout_is_one_of(first, users)) return "it names a user before the command";
+    return NULL;
+}
+
 static bool read_value(struct settings *s, enum setting key, const char *value)
 {
     uint64_t *number = &s->numbers[key];
@@ -109,6 +128,7 @@ static bool read_value(struct settings *s, enum setting key, const char *value)
     case SETTING_PROCESSORS: return text_number(value, number) && *number && *number <= PROCESSORS_MAX;
     case SETTING_PORT:
         return strcmp(value, "none") == 0 || (text_number(value, number) && *number && *number <= UINT16_MAX);
+    case SETTING_BUILD_FILES:
     case SETTING_DOCKERFILE:
     case SETTING_RELEASE: return *value;
     case SETTING_WORKERS: return *value && !strchr(value, '\n') && s->words[key].cnt < SERVICE_WORKERS_MAX;
@@ -128,6 +148,8 @@ int settings_add(struct settings *s, enum setting key, const char *value, struct
 {
     if (!value || !read_value(s, key, value))
         return dsdn_fail(error, DSDN_E_USAGE, "%s must be %s", keys[key].name, keys[key].form);
+    const char *why = misreading(key, value);
+    if (why) return dsdn_fail(error, DSDN_E_USAGE, "%s would not run as written: %s", keys[key].name, why);
     word_list_add(&s->words[key], "%s", value);
     return s->words[key].failed ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the intent")
                                 : DSDN_OK;

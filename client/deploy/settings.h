@@ -9,6 +9,7 @@
 enum setting {
     SETTING_TIER,     /* enum storage_tier */
     SETTING_MAX_COST, /* base units */
+    SETTING_BUILD_FILES,
     /* From here on they are for programs that run in an image. */
     SETTING_COMMAND,
     SETTING_IMAGE,

@@ -2,6 +2,7 @@
 
 #include "log/typed.h"
 #include "sinks/buckets/names.h"
+#include "sinks/patterns/private_files.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -10,7 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { FILES_MAX = 1 << 20, KEY_FILE_MAX = 256, BUILT_IN_MAX = 16, POINTER_MIN = 100, POINTER_MAX = 400, POINTERS_NAMED = 5 };
+enum { FILES_MAX = 1 << 20, KEY_FILE_MAX = 256, BUILT_IN_MAX = 32, POINTER_MIN = 100, POINTER_MAX = 400, POINTERS_NAMED = 5 };
 
 struct scanning {
     const struct dsdn *client;
@@ -36,45 +37,31 @@ static void on_event(void *self, const struct folder_event *e)
                   e->detail);
 }
 
-static bool has_file(const char *dir, const char *name)
-{
-    char path[AGENT_PATH_LEN];
-    return !client_path(dir, name, path, NULL) && access(path, F_OK) == 0;
-}
-
 static void on_doubt(void *self, const char *subject, const char *text)
 {
     const struct dsdn *client = self;
     agent_warn(client, TR(client, "warning: %s: %s"), subject, text);
 }
 
-static bool is_virtual_environment(const char *dir, const char *name)
-{
-    char path[AGENT_PATH_LEN];
-    return name[strspn(name, ".")] && !strpbrk(name, "*?[]{}\\") && !client_path(dir, name, path, NULL) &&
-           (has_file(path, "pyvenv.cfg") || has_file(path, "conda-meta/history"));
-}
-
 static int open_exclusions(struct sources *s, const struct dsdn *client, const char *dir,
                            struct dsdn_error *error)
 {
-    const char *built_in[BUILT_IN_MAX] = {".git", ".env*"};
+    const char *built_in[BUILT_IN_MAX] = {PRIVATE_PATTERNS};
     char environments[BUILT_IN_MAX][NAME_MAX + sizeof "//"];
     struct exclusion_options options = {.built_in = built_in,
-                                        .built_in_cnt = 2,
                                         .roots = &(struct exclusion_root){dir, ""},
                                         .root_cnt = 1,
                                         .finds_files = true,
                                         .publishes = true,
                                         .warn = on_doubt,
                                         .self = (void *)client};
-    if (has_file(dir, "Cargo.toml")) built_in[options.built_in_cnt++] = "/target/";
-    if (has_file(dir, "package.json")) built_in[options.built_in_cnt++] = "/node_modules/";
+    while (built_in[options.built_in_cnt]) options.built_in_cnt++;
     DIR *top = opendir(dir);
     for (const struct dirent *entry; top && options.built_in_cnt < BUILT_IN_MAX && (entry = readdir(top));) {
         char *pattern = environments[options.built_in_cnt];
         (void)snprintf(pattern, sizeof *environments, "/%s/", entry->d_name);
-        if (is_virtual_environment(dir, entry->d_name)) built_in[options.built_in_cnt++] = pattern;
+        bool is_literal = entry->d_name[strspn(entry->d_name, ".")] && !strpbrk(entry->d_name, "*?[]{}\\");
+        if (is_literal && private_files_is_installed(dir, entry->d_name)) built_in[options.built_in_cnt++] = pattern;
     }
     if (top) closedir(top);
     return exclusions_open(&options, &s->exclusions, error);

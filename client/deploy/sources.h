@@ -1,6 +1,6 @@
-/* sources.h: the files of a project that may be deployed.  Pages and input are chosen from this list; build tools read what they like.
+/* sources.h: the files of a project that may be deployed.  Pages and input are chosen from this list.
  *
- * It lacks .git, .env* and what .dsdnignore lists.  A symbolic link stands for the listed files that it leads to, so it cannot bring in
+ * It lacks what sinks/patterns/private_files.h lists.  A symbolic link stands for the listed files that it leads to, so it cannot bring in
  * anything from outside the project, or anything that is left out. */
 #ifndef DSDN_CLIENT_DEPLOY_SOURCES_H
 #define DSDN_CLIENT_DEPLOY_SOURCES_H

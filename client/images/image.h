@@ -56,7 +56,11 @@ struct local_image {
     struct word_list volumes;                    /* folders that a service keeps */
     int stop_signal;                             /* that stops a service; 0: SIGTERM */
     struct word_list warnings;                   /* about what a container image asks for in vain */
+    char private_file[NAME_MAX];                 /* one that a script imports; "": none */
 };
+
+/* Fails if the image has a private file, and so can run only on this machine. */
+int local_image_may_leave(const struct local_image *image, struct dsdn_error *error);
 
 /* An image is freed after a failure too. */
 void local_image_free(struct local_image *image);
@@ -73,6 +77,7 @@ struct image_builder {
     void *self;
     const char *llama_folder; /* a build of llama.cpp for the base `llama`; NULL: conda-forge's */
     bool refresh;             /* build and resolve again what the cache has */
+    const struct word_list *build_files; /* patterns of private files that builds may use; may be NULL */
 
     struct build_cache *cache;
 };
@@ -139,9 +144,10 @@ int local_image_of_reference(struct image_builder *b, const char *reference, str
 int local_image_for_service(const struct image_builder *b, struct local_image *image,
                             struct dsdn_error *error);
 
-/* Builds a Dockerfile, which is named relative to `folder`, with buildah, podman or docker. */
+/* Builds a Dockerfile, which is named relative to `folder`, with buildah, podman or docker.  `*needs_private` tells
+ * whether it has failed for lack of a file that is left out. */
 int local_image_of_dockerfile(struct image_builder *b, const char *folder, const char *dockerfile,
-                              struct local_image *image, struct dsdn_error *error);
+                              struct local_image *image, bool *needs_private, struct dsdn_error *error);
 
 /* Adds a layer, such as a model, that has `files` of `folder` below the absolute path `target`. */
 int local_image_add_files(struct image_builder *b, const char *folder, const struct local_file *files,

@@ -1,6 +1,7 @@
 #include "client/images/javascript.h"
 
 #include "client/images/build.h"
+#include "client/images/context.h"
 
 #include <errno.h>
 #include <regex.h>
@@ -129,7 +130,8 @@ static int build(struct image_builder *b, const char *root, const struct word_li
     }
     const struct local_project project = {
         .base = "node", .folder = *root ? root : "/", .files = files, .file_cnt = names->cnt};
-    const int rc = local_image_of_project(b, &project, image, error);
+    int rc = local_image_of_project(b, &project, image, error);
+    if (!rc) rc = context_note_imports(project.folder, names->items + 1, names->cnt - 1, image, error);
     word_list_add(&image->command, "node");
     word_list_add(&image->command, LOCAL_APP_FOLDER "/%s", files->name);
     free(files);

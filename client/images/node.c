@@ -1,11 +1,11 @@
 /* The production dependencies of a Node project.  Its package manager runs on a copy of the files
  * that describe them. */
 #include "client/images/build.h"
+#include "client/images/context.h"
 
 #include "log/io.h"
 
 #include <errno.h>
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -14,6 +14,7 @@ enum { PACKAGE_JSON_MAX = 16 << 20, LOCK_START_CAP = 256 };
 struct dependencies {
     char node[LOCAL_NAME_CAP];
     char inputs[PATH_MAX]; /* a folder */
+    struct word_list parts; /* subfolders with packages of their own, in which the start script runs others */
     bool any;
 };
 
@@ -33,13 +34,6 @@ static const struct manager {
                  WORDS("--pure-lockfile", "--ignore-engines", "--non-interactive"), "--production"},
                 {"bun.lock", "", "bun@1", WORDS("--no-save"), "--production"},
                 {"bun.lockb", "", "bun@1", WORDS("--no-save"), "--production"}};
-
-static bool is_any_of(const char *name, const char *const *patterns)
-{
-    for (; *patterns; patterns++)
-        if (fnmatch(*patterns, name, 0) == 0) return true;
-    return false;
-}
 
 static long major_version(const char *text)
 {
@@ -100,7 +94,7 @@ static int examine_package(const struct image_builder *b, json_t *package, struc
     if (wanted && *wanted != '<' && major_version(wanted) > major_version(d->node))
         client_notice(b->options, DSDN_NOTICE_WARNING, "package.json asks for Node %s, but the base has %s",
                       wanted, d->node);
-    for (const char *const *name = WORDS("preinstall", "postinstall", "heroku-postbuild", "prestart"); *name;
+    for (const char *const *name = WORDS("preinstall", "postinstall", "heroku-postbuild"); *name;
          name++)
         if (json_object_get(json_object_get(package, "scripts"), *name))
             client_notice(
@@ -114,7 +108,7 @@ static int examine_package(const struct image_builder *b, json_t *package, struc
         for (void *at = json_object_iter(list); at; at = json_object_iter_next(list, at)) {
             const char *source = json_string_value(json_object_iter_value(at));
             d->any = true;
-            if (source && is_any_of(source, WORDS("file:..*", "file:[/~]*", "..*", "/*")))
+            if (source && context_matches(WORDS("file:..*", "file:[/~]*", "..*", "/*"), source))
                 return dsdn_fail(error, DSDN_E_USAGE,
                                  "the dependency %.100s is outside the project; put it there with `npm pack`",
                                  json_object_iter_key(at));
@@ -123,14 +117,30 @@ static int examine_package(const struct image_builder *b, json_t *package, struc
     return DSDN_OK;
 }
 
+/* Such as `server` in `npm start --prefix server`, or in `cd server && npm start`. */
+static void find_parts(const char *folder, const json_t *package, struct dependencies *d)
+{
+    char line[PATH_MAX], path[2 * PATH_MAX], *rest = line;
+    const char *start = json_string_value(json_object_get(json_object_get(package, "scripts"), "start")), *before = "";
+    if (!start || json_object_get(package, "workspaces")) return;
+    (void)snprintf(line, sizeof line, "%s", start);
+    for (const char *word; (word = strsep(&rest, " =;&()\"'")); before = *word ? word : before) {
+        const bool is_folder = *word && !strstr(word, "..") && context_matches(WORDS("cd", "--prefix", "-C", "--dir", "--cwd"), before);
+        (void)snprintf(path, sizeof path, "%s/%s/package.json", folder, word);
+        if (is_folder && access(path, F_OK) == 0) word_list_add(&d->parts, "%s", word);
+    }
+    d->any |= d->parts.cnt > 0;
+}
+
 /* The project's own scripts would need its sources and its development dependencies. */
-static int copy_package(const struct image_builder *b, const char *from, const char *to, bool is_top,
+static int copy_package(const struct image_builder *b, const char *folder, const char *from, const char *to, bool is_top,
                         struct dependencies *d, struct dsdn_error *error)
 {
     json_t *package = NULL;
     int rc = read_package(from, &package, is_top ? error : NULL);
     if (rc) return is_top ? rc : tree_copy_file(from, to, error);
     if (is_top) rc = examine_package(b, package, d, error);
+    if (is_top) find_parts(folder, package, d);
     (void)json_object_del(package, "scripts");
     if (!rc && json_dump_file(package, to, JSON_SORT_KEYS))
         rc = dsdn_fail_errno(error, errno, "writing %.200s", to);
@@ -143,19 +153,19 @@ static int copy_input(const struct image_builder *b, const char *folder, const s
 {
     char from[PATH_MAX], to[PATH_MAX];
     const bool is_package = strcmp(basename(file->name), "package.json") == 0;
-    const bool is_lock = is_any_of(file->name, WORDS("package-lock.json", "npm-shrinkwrap.json",
-                                                     "pnpm-lock.yaml", "yarn.lock", "bun.lock*"));
+    const bool is_lock = context_matches(WORDS("package-lock.json", "npm-shrinkwrap.json",
+                                                     "pnpm-lock.yaml", "yarn.lock", "bun.lock*"), file->name);
     const struct manager *used = is_lock ? find_manager(folder) : NULL;
     if (is_lock && (!used || strcmp(used->lock, file->name) != 0))
         client_notice(b->options, DSDN_NOTICE_WARNING, "%s is not applied, because %s", file->name,
                       used ? "there is another lock file" : "its format is unknown; a Dockerfile can use it");
     if (!is_package && !is_lock &&
-        !is_any_of(file->name, WORDS("pnpm-workspace.yaml", "patches/*.patch", ".npmrc", "*.tgz")))
+        !context_matches(WORDS("pnpm-workspace.yaml", "patches/*.patch", "*/package-lock.json", "*/pnpm-lock.yaml", "*/yarn.lock", ".npmrc", "*.tgz"), file->name))
         return DSDN_OK;
     int rc = build_source_path(folder, file, from, error);
     if (!rc) rc = tree_make_parents(d->inputs, file->name, to, error);
     if (rc) return rc;
-    return is_package ? copy_package(b, from, to, !strchr(file->name, '/'), d, error)
+    return is_package ? copy_package(b, folder, from, to, !strchr(file->name, '/'), d, error)
                       : tree_copy_file(from, to, error);
 }
 
@@ -204,8 +214,8 @@ static int remove_private(void *self, const FTSENT *entry, const char *name)
     if (entry->fts_info != FTS_F) return 0;
     const bool keep =
         strstr(name, "/node_modules/") &&
-        !is_any_of(entry->fts_name, WORDS(".npmrc", ".package-lock.json", "config.gypi", ".modules.yaml",
-                                          ".pnpm-workspace-state*", "lock.yaml", ".yarn-integrity"));
+        !context_matches(WORDS(".npmrc", ".package-lock.json", "config.gypi", ".modules.yaml",
+                                          ".pnpm-workspace-state*", "lock.yaml", ".yarn-integrity"), entry->fts_name);
     return !keep && unlink(entry->fts_path) ? errno : 0;
 }
 
@@ -213,11 +223,13 @@ static int install(struct image_builder *b, const void *input, const char *work,
                    struct dsdn_error *error)
 {
     const struct dependencies *d = input;
-    char app[PATH_MAX];
+    char app[PATH_MAX], part[PATH_MAX];
     int rc = build_needs(WORDS("npm", "node"), error);
     if (!rc) rc = tree_make_parents(work, "root" LOCAL_APP_FOLDER, app, error);
     if (!rc && rename(d->inputs, app)) rc = dsdn_fail_errno(error, errno, "moving %.200s", d->inputs);
     if (!rc) rc = run_npm(b, d, app, error);
+    for (size_t i = 0; !rc && i < d->parts.cnt; i++)
+        if (!(rc = client_path(app, d->parts.items[i], part, error))) rc = run_npm(b, d, part, error);
     if (!rc) rc = tree_walk(app, remove_private, NULL, error);
     return rc ? rc : build_layer(b, work, (struct tree_style){.time = TREE_TIME}, &out->layer, error);
 }
@@ -234,11 +246,14 @@ int build_node_dependencies(struct image_builder *b, const struct local_project 
     if (!rc) rc = build_cache_scratch(b, d.inputs, error);
     for (size_t i = 0; !rc && i < project->file_cnt; i++)
         rc = copy_input(b, project->folder, &project->files[i], &d, error);
-    if (rc || !d.any) return rc;
-    rc = build_source_path(project->folder, &settings, path, error);
+    if (!rc && d.parts.failed) rc = dsdn_fail_errno(error, ENOMEM, "reading package.json");
+    if (!rc) rc = build_source_path(project->folder, &settings, path, error);
     if (!rc && access(path, F_OK) == 0) rc = copy_input(b, project->folder, &settings, &d, error);
     if (!rc) rc = tree_hash(d.inputs, recipe.key, error);
     recipe_depends_on_text(&recipe, "npm 2");
     recipe_depends_on_text(&recipe, image->platform);
-    return rc ? rc : build_add_recipe(b, &recipe, image, error);
+    for (size_t i = 0; i < d.parts.cnt; i++) recipe_depends_on_text(&recipe, d.parts.items[i]);
+    if (!rc && d.any) rc = build_add_recipe(b, &recipe, image, error);
+    word_list_free(&d.parts);
+    return rc;
 }

@@ -4,6 +4,7 @@
 #include "log/io.h"
 #include "log/lines.h"
 #include "log/store/remove_tree.h"
+#include "sinks/patterns/private_files.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -16,9 +17,7 @@ extern const char npm_script[];
 enum { TEXT_BYTES_MAX = 64 << 20 };
 
 /* Patterns for any component of a name. */
-static const char *const left_out[] = {"node_modules", "__pycache__", ".venv",   ".npmrc",
-                                       ".yarnrc",      ".yarnrc.yml", ".pypirc", ".netrc",
-                                       "pip.conf",     "pip.ini",     "uv.toml", NULL};
+static const char *const left_out[] = {"node_modules", "__pycache__", ".venv", PRIVATE_REGISTRY, PRIVATE_IN_IMAGES, NULL};
 static const char *const package_lists[] = {"*requirements*.txt",
                                             "*requirements*.in",
                                             "*constraints*.txt",

@@ -3,6 +3,7 @@
  * The plan lists the versions of Python that a program allows, and the installer takes the first for which
  * the packages have wheels.  A version that the base lacks is a layer of its own, below the packages. */
 #include "client/images/build.h"
+#include "client/images/context.h"
 
 #include "client/images/project.h"
 #include "log/io.h"
@@ -27,6 +28,7 @@ struct requirements {
     char python[LOCAL_NAME_CAP], glibc[LOCAL_NAME_CAP]; /* of the base */
     char plan[PATH_MAX];
     struct word_list versions; /* such as 3.12, the best first */
+    struct word_list folders;  /* of the local packages that have private files */
 };
 
 static int write_text(const char *folder, const char *name, const char *text, struct dsdn_error *error)
@@ -179,6 +181,39 @@ static int run_installer(const struct image_builder *b, const struct requirement
     return rc;
 }
 
+/* Finds r->folders, and makes the layer depend on what they leave out. */
+static int examine_local_packages(const struct image_builder *b, struct requirements *r, struct recipe *recipe, struct dsdn_error *error)
+{
+    char path[PATH_MAX], *text = NULL;
+    int rc = client_path(r->plan, "folders", path, error);
+    if (!rc && access(path, F_OK) == 0) rc = dsdn_lines_read(path, MODULE_LIST_MAX, &text, error);
+    for (char *rest = text; !rc && rest;) {
+        const char *folder = strsep(&rest, "\n");
+        struct word_list private = {0};
+        rc = context_list_private((struct build_context){folder, b->build_files}, &private, error);
+        if (private.cnt) word_list_add(&r->folders, "%s", folder);
+        for (size_t i = 0; i < private.cnt; i++) recipe_depends_on_text(recipe, private.items[i]);
+        word_list_free(&private);
+    }
+    free(text);
+    return !rc && r->folders.failed ? dsdn_fail_errno(error, ENOMEM, "listing local packages") : rc;
+}
+
+/* python_install.py builds /PATH from WORK/copies/PATH, if that exists.  A folder comes before those in it. */
+static int copy_local_packages(const struct image_builder *b, const struct requirements *r, const char *work, struct dsdn_error *error)
+{
+    char copies[PATH_MAX], copy[PATH_MAX];
+    struct word_list left_out = {0};
+    int rc = client_path(work, "copies", copies, error);
+    for (size_t i = 0; !rc && i < r->folders.cnt; i++) {
+        const struct build_context context = {r->folders.items[i], b->build_files};
+        rc = tree_make_parents(copies, context.folder + 1, copy, error);
+        if (!rc && access(copy, F_OK)) rc = context_copy(context, copy, &left_out, error);
+    }
+    word_list_free(&left_out);
+    return rc;
+}
+
 /* The fact "python" is the version for which the packages are. */
 static int install(struct image_builder *b, const void *input, const char *work, struct built *out,
                    struct dsdn_error *error)
@@ -186,7 +221,9 @@ static int install(struct image_builder *b, const void *input, const char *work,
     const struct requirements *r = input;
     char version[LOCAL_NAME_CAP];
     struct local_layer interpreter;
-    int rc = run_installer(b, r, work, version, error);
+    int rc = copy_local_packages(b, r, work, error);
+    if (rc) return rc;
+    rc = run_installer(b, r, work, version, error);
     const bool is_other = !base_has(r, version);
     if (!rc && is_other) rc = find_interpreter(b, version, false, &interpreter, error);
     if (!rc) rc = compile_packages(b, r->base, is_other ? &interpreter : NULL, work, error);
@@ -195,7 +232,7 @@ static int install(struct image_builder *b, const void *input, const char *work,
     return rc ? rc : build_layer(b, work, (struct tree_style){.time = TREE_TIME}, &out->layer, error);
 }
 
-static int find_packages(struct image_builder *b, const struct requirements *r, struct local_layer *layer,
+static int find_packages(struct image_builder *b, struct requirements *r, struct local_layer *layer,
                          char version[LOCAL_NAME_CAP], struct dsdn_error *error)
 {
     struct recipe recipe = {
@@ -205,6 +242,7 @@ static int find_packages(struct image_builder *b, const struct requirements *r, 
     recipe_depends_on_text(&recipe, python_install_script);
     recipe_depends_on(&recipe, r->base->layers[0].hash, sizeof r->base->layers[0].hash);
     for (size_t i = 0; i < r->versions.cnt; i++) recipe_depends_on_text(&recipe, r->versions.items[i]);
+    if (!rc) rc = examine_local_packages(b, r, &recipe, error);
     if (!rc) rc = build_cache_make(b, &recipe, &built, error);
     const char *chosen = json_string_value(json_object_get(built.facts, "python"));
     if (chosen) (void)snprintf(version, LOCAL_NAME_CAP, "%s", chosen);
@@ -221,8 +259,23 @@ struct python_program {
     const char *const *packages;
 };
 
+/* `modules` is a list such as "a.py, b/c.py". */
+static int note_modules(const struct image_builder *b, const char *script, char *modules, struct local_image *image, struct dsdn_error *error)
+{
+    char folder[PATH_MAX];
+    struct word_list names = {0};
+    client_notice(b->options, DSDN_NOTICE_INFO, "local modules in the image: %s", modules);
+    (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(script, '/') - script), script);
+    for (const char *name; (name = strsep(&modules, ", "));)
+        if (*name) word_list_add(&names, "%s", name);
+    const int rc = names.failed ? dsdn_fail_errno(error, ENOMEM, "listing the script's modules")
+                                : context_note_imports(*folder ? folder : "/", names.items, names.cnt, image, error);
+    word_list_free(&names);
+    return rc;
+}
+
 static int make_plan(const struct image_builder *b, const struct python_program *program, const char *version,
-                     const char *work, struct dsdn_error *error)
+                     const char *work, struct local_image *image, struct dsdn_error *error)
 {
     char path[PATH_MAX], named[PATH_MAX] = "";
     struct word_list arguments = {0};
@@ -238,10 +291,8 @@ static int make_plan(const struct image_builder *b, const struct python_program 
         .code = DSDN_E_USAGE,
         .warns = true,
         .process = {.arguments = (const char *const *)arguments.items, .folder = work, .output = &modules}};
-    const int rc =
-        arguments.failed ? dsdn_fail_errno(error, ENOMEM, "starting Python") : build_run(b, &step, error);
-    if (!rc && modules.len)
-        client_notice(b->options, DSDN_NOTICE_INFO, "local modules in the image: %s", modules.bytes);
+    int rc = arguments.failed ? dsdn_fail_errno(error, ENOMEM, "starting Python") : build_run(b, &step, error);
+    if (!rc && modules.len) rc = note_modules(b, path, modules.bytes, image, error);
     dsdn_text_free(&modules);
     word_list_free(&arguments);
     return rc;
@@ -258,7 +309,7 @@ static int read_versions(const char *work, struct word_list *versions, struct ds
                                                        : rc;
 }
 
-static int add_layers(struct image_builder *b, const struct requirements *r, struct local_image *image,
+static int add_layers(struct image_builder *b, struct requirements *r, struct local_image *image,
                       char version[LOCAL_NAME_CAP], struct dsdn_error *error)
 {
     struct local_layer interpreter, packages;
@@ -282,11 +333,12 @@ static int add_requirements(struct image_builder *b, const struct python_program
     if (!rc) rc = build_base_version(image, "glibc", r.glibc, error);
     if (!rc) rc = client_path(work, "plan", r.plan, error);
     if (!rc) rc = write_scripts(work, error);
-    if (!rc) rc = make_plan(b, program, r.python, work, error);
+    if (!rc) rc = make_plan(b, program, r.python, work, image, error);
     if (!rc) rc = read_versions(work, &r.versions, error);
     if (!rc) rc = settle_versions(b, &r, error);
     if (!rc) rc = add_layers(b, &r, image, version, error);
     word_list_free(&r.versions);
+    word_list_free(&r.folders);
     return rc;
 }
 

@@ -28,6 +28,7 @@ from python_target import (
     canonical,
     feature_version,
     full_version,
+    local_package,
     marker_values,
     name_of,
     packaging,
@@ -100,6 +101,23 @@ def with_place(line: str, constraints: list[str]) -> str:
     found = re.fullmatch(r"([-\w. ]+\[.*?\])[^;@]*(;.*)?", line)
     urls = [other.split()[2] for other in constraints if found and other.startswith(f"{name_of(line)} @ ")]
     return f"{found[1]} @ {urls[0]} {found[2] or ''}" if found and urls else line
+
+
+def from_copy(line: str) -> str:
+    """A local package that has private files is built from a copy without them.  Its version may come from its history."""
+    if not (found := local_package(line)):
+        return line
+    written, folder = found
+    copy = Path(f"copies{folder}").absolute()
+    if not copy.is_dir() or not any(path.is_file() for path in copy.iterdir()):
+        return line
+    if (folder / ".git").exists() and not (copy / ".git").exists():
+        (copy / ".git").symlink_to(folder / ".git")
+    return line.replace(written, str(copy) if written.startswith("/") else copy.as_uri(), 1)
+
+
+def read_list(path: Path) -> list[str]:
+    return [from_copy(line) for line in path.read_text("utf-8").splitlines()]
 
 
 class Installer:
@@ -201,7 +219,7 @@ class Installer:
 
     def install_list(self, lines: list[str]) -> None:
         pins = [] if lines[0] == LOCKED else self.pins_from_indexes(lines)
-        constraints = (self.plan / "constraints.txt").read_text("utf-8").splitlines() + pins
+        constraints = read_list(self.plan / "constraints.txt") + pins
         Path("constraints.txt").write_text("\n".join(constraints), "utf-8")
         if lines[0] != LOCKED:
             lines = [with_place(line, constraints) for line in lines]
@@ -259,7 +277,7 @@ class Installer:
         shutil.rmtree("root", ignore_errors=True)
         self.packages.mkdir(parents=True)
         for group in sorted(self.plan.glob("requirements-*.txt"), key=lambda path: (len(path.name), path.name)):
-            self.install_list(group.read_text("utf-8").splitlines())
+            self.install_list(read_list(group))
             self.merge(Path("new"))
         own = self.plan / "own"
         if own.is_dir() and not installed_names(own).keys() & installed_names(self.packages).keys():

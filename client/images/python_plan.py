@@ -30,6 +30,7 @@ from python_target import (
     canonical,
     feature_version,
     full_version,
+    local_package,
     name_of,
     packaging,
     satisfies,
@@ -496,6 +497,8 @@ class Requirements:
         files.update({f"own/{name}": text for name, text in own.items()})
         if files:
             files["constraints.txt"] = "\n".join(self.constraints)
+        if folders := {str(found[1]) for text in files.values() for line in text.splitlines() if (found := local_package(line))}:
+            files["folders"] = "\n".join(sorted(folders))
         for name, text in files.items():
             Path("plan", name).parent.mkdir(parents=True, exist_ok=True)
             Path("plan", name).write_text(text, "utf-8")

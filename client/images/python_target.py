@@ -7,7 +7,9 @@ import importlib.util
 import os
 import re
 import sys
+from pathlib import Path
 from typing import Any
+from urllib.parse import unquote, urlsplit
 
 SYSTEM_PYTHON = "/usr/bin/python3"
 NEWEST_PATCH = 99  # stands for the last release of a feature version
@@ -103,3 +105,10 @@ def wheel_fits(file: str, version: str) -> bool:
     older = {f"{prefix}3{number}" for number in ("", *range(minor + 1)) for prefix in ("py", "cp")}
     runs = f"cp3{minor}" in abis or (bool({"none", "abi3"} & set(abis)) and bool(older & set(pythons)))
     return runs and any(re.fullmatch(r"any|(many)?linux.*_x86_64", platform) for platform in platforms)
+
+
+def local_package(line: str) -> tuple[str, Path] | None:
+    """If a line of a plan names a folder to be built, returns its path or URL as written, and the folder."""
+    found = re.match(r"(/.*?)(?:\[|\s*;|\s+--| #|$)|(?:[^-].*?@ *)?(file:[^\s#]+)", line)
+    folder = Path(found[1] or unquote(urlsplit(found[2]).path)) if found else None
+    return (found[1] or found[2], folder) if found and folder and folder.is_dir() else None

@@ -112,6 +112,14 @@ static void the_output_is_what_the_build_writes(void **state)
         {"f index.html; f wallet.json '{\"kty\":\"RSA\",\"qi\":\"AQ\"}'", "", NULL, "it seems to hold keys"},
         {"f index.html; f secrets.yml 'a: b'", "", NULL, "it seems to hold keys"},
         {"f index.html; f tls.key.old 'PRIVATE KEY-----'", "", NULL, "it seems to hold keys"},
+        {"f .dsdnignore pay.csv; f pay.csv; build 'f dist/index.html; rev pay.csv >dist/a'", "", NULL, "needs pay.csv"},
+        {"f .dsdnignore pay.csv; f pay.csv; f dsdn.yaml 'build_files: [pay.csv]'; build 'mkdir dist; cp pay.csv dist/index.html'", "", "pay.csv", NULL},
+        {"f .dsdnignore '*.psd'; f src/a.psd; f src/index.html; build 'cp -r src dist'", "", "src/index.html", NULL},
+        {"f .env 'VITE_KEY=for-pages\\nTOKEN=at-home-1'; build '. ./.env; f dist/index.html $VITE_KEY'", "", "for-pages", NULL},
+        {"f .env 'A=${B}\\nTOKEN=at-home-1'; build '. ./.env; f dist/index.html $TOKEN'", "", NULL, "`build_files`"},
+        {"f .env A=at-home-1; build 'f dist/index.html; cp .env dist/a'", "", NULL, "needs .env"},
+        {"build '[ $1 = run ] || f node_modules/a; mkdir -p dist; cp node_modules/a dist/index.html';"
+         "f package.json '{\"scripts\":{\"build\":\"x\"},\"devDependencies\":{}}'", "", "node_modules/a", NULL},
         {"f index.html; f prod.env A=1", "", NULL, "prod.env: it seems to hold keys"},
         {"f index.html; f a.json '{\"private_key\": \"-----BEGIN'", "", NULL, "--force"}};
     for (size_t i = 0; i < COUNT(cases); i++) {

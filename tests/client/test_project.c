@@ -286,12 +286,13 @@ static void keys_are_refused(void **state)
 
 static void secrets_of_other_tools(void **state)
 {
-    static const char *const files[] = {"index.html", ".npmrc", ".ssh/config", "lib/.svn/entries", ".dsdn/deploy.json", ".well-known/.htpasswd", "a.b/c"};
+    static const char *const files[] = {"index.html", ".npmrc", ".ssh/config", "lib/.svn/entries", ".dsdn/deploy.json", ".well-known/.htpasswd", "a.b/c",
+                                        ".kube/config", "lib/.pgpass", ".bash_history", ".secret"};
     (void)state;
     for (size_t i = 0; i < sizeof files / sizeof *files; i++) put(files[i], "");
     put("certificate.pem", "-----BEGIN CERTIFICATE-----\n");
     put(INTENT_FILE, "visibility: public\n");
-    assert_int_equal(symlink(".npmrc", "settings"), 0);
+    assert_int_equal(symlink(".npmrc", "settings") || symlink(".secret", "secret"), 0);
     assert_int_equal(look(true), 0);
     assert_string_equal(keys, "a.b/c certificate.pem index.html");
     assert_says(notices, "(6 in all)");

@@ -96,6 +96,9 @@ static const struct {
     {"service|*: node ./bin/www", {"bin/www", "s.listen(p)", "routes/a.js", "express.Router()", "public/index.html", "", PACKAGE("\"start\": \"node ./bin/www\"")}},
     {"service|*(Node.js): node './server.mjs'", {"server.mjs", "createServer(f).listen(80)"}},
     {"service|*: node app.js", {"app.js", EXPRESS, "Procfile", "web: npm start", PACKAGE("\"start\": \"npm run dev\", \"dev\": \"nodemon app.js\"")}},
+    {"service|*: npm start", {"a.js", EXPRESS, PACKAGE("\"prestart\": \"node migrate\", \"start\": \"node a.js\"")}},
+    {"service|*: npm start", {"a.js", EXPRESS, PACKAGE("\"start\": \"node a.js $npm_package_config_port\"")}},
+    {"service|*: node a.js", {"a.js", EXPRESS, PACKAGE("\"prestart\": \"npm run build\", \"start\": \"node a.js\"")}},
     {"service|*: node dist/a.js", {"src/a.ts", EXPRESS, PACKAGE("\"build\": \"tsc\", \"start\": \"node dist/a.js\"")}},
     {"service|*", {"app.js", EXPRESS, PACKAGE(), YAML, "type: web_app"}},
     {"*run `npm install --save-prod express`", {"app.js", EXPRESS}},
@@ -246,6 +249,14 @@ static void wrong_settings(void **state)
                                            {"outbound: https://a.example/", "outbound must"},
                                            {"health: \"/\\r\\nA:1\"", "health must"},
                                            {"image: nginx", "docker://NAME"},
+                                           {"workers: 4", "not their number"},
+                                           {"schedule: 0 0 3 * * * clean", "more than five"},
+                                           {"schedule: 0 0 3 * * MON-FRI clean", "more than five"},
+                                           {"schedule: 0 3 * * * 2027 clean", "more than five"},
+                                           {"schedule: 0 3 * * * root clean", "names a user"},
+                                           {"schedule:\n- */5 * * * * clean", "quotes"},
+                                           {"schedule:\n- @daily clean", "quotes"},
+                                           {"replicas: 2", "schedule, dockerfile"},
                                            {"probe_seconds: 4", "from 5"}};
     struct settings s;
     (void)state;

@@ -86,6 +86,21 @@ END
     ends 0 dsdn secret set app A=3
     serves add "2 notes at 6"
 
+    echo "== private files stay out of its context"
+    echo TOKEN=stays-at-home | tee container/{.env,.secret,customers.csv} >/dev/null
+    echo customers.csv >container/.dsdnignore
+    printf '%s\n' base >container/.dockerignore
+    echo 'COPY . /srv/' >>container/Dockerfile
+    deploy_public container --name app
+    says "does not get .env, .secret, customers.csv" err
+    ends 1 dsdn exec app -- grep -r stays-at-home /srv
+    echo 'COPY customers.csv /srv/' >>container/Dockerfile
+    ends 1 dsdn deploy container --name app --public
+    says "needs customers.csv" err
+    echo 'build_files: [customers.csv]' >container/dsdn.yaml
+    deploy_public container --name app
+    ends 0 dsdn exec app -- test -s /srv/customers.csv -a ! -e /srv/.env
+
     echo 'RUN false' >>container/Dockerfile
     ends 1 dsdn deploy container --name app --public
     says "buildah cannot build Dockerfile" err

@@ -163,7 +163,7 @@ static int store_layers(struct launch *l, const struct service_version *old, uin
 static void mention_dotenv(const struct launch *l)
 {
     const struct owned *s = &l->service;
-    if (!l->project->dockerfile && !s->secrets.len && layout_has(l->project->dir, ".env") &&
+    if (!settings_text(&l->project->settings, SETTING_BUILD_FILES) && !s->secrets.len && layout_has(l->project->dir, ".env") &&
         !layout_has(l->project->dir, ".env/"))
         agent_warn(
             s->client,

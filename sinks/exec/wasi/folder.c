@@ -4,7 +4,7 @@
 #include "log/store/remove_tree.h"
 #include "sinks/exec/workload.h"
 #include "sinks/files/output.h"
-#include "sinks/patterns/exclusions.h"
+#include "sinks/patterns/private_files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -113,18 +113,6 @@ static int refuse_private_entry(struct exclusions *exclusions, FTSENT *e, char n
         exclusions_first_ignored(exclusions) ? "is listed in " EXCLUSIONS_FILE : "may hold secrets");
 }
 
-static int open_exclusions(const char *folder, struct exclusions **exclusions, struct dsdn_error *error)
-{
-    static const char *const usual_secrets[] = {".git",   ".hg",  ".svn",   ".env",   ".env.*", ".ssh",
-                                                ".gnupg", ".aws", ".netrc", ".npmrc", ".dsdn",  ".dsdn-dev"};
-    const struct exclusion_options options = {.built_in = usual_secrets,
-                                              .built_in_cnt = sizeof usual_secrets / sizeof *usual_secrets,
-                                              .roots = &(struct exclusion_root){folder, ""},
-                                              .root_cnt = 1,
-                                              .finds_files = true};
-    return exclusions_open(&options, exclusions, error);
-}
-
 static int check_public(const char *folder, const char *private_file, bool is_mount, struct dsdn_error *error)
 {
     if (!private_file) return DSDN_OK;
@@ -133,7 +121,7 @@ static int check_public(const char *folder, const char *private_file, bool is_mo
     FTS *tree = open_tree(folder);
     char name[PATH_MAX];
     struct exclusions *exclusions;
-    int rc = open_exclusions(folder, &exclusions, error);
+    int rc = private_files_open(folder, &exclusions, error);
     size_t left = (size_t)DSDN_WASI_ENTRIES_MAX + 1; /* a folder with more cannot be packed */
     for (FTSENT *e; tree && !rc && left && (e = fts_read(tree));) {
         if (!e->fts_level || e->fts_info == FTS_DP || (is_mount && skip_virtual_environment(tree, e))) continue;
