@@ -63,7 +63,7 @@ static int make_base(struct image_builder *b, const void *input, const char *wor
 }
 
 /* Finds a program that is installed with dsdn-guest, and starts a recipe's key with its hash. */
-static int find_own_program(const char *name, char path[PATH_MAX], struct recipe *recipe,
+static int find_own_program(const char *name, char path[PATH_MAX], struct layer_recipe *recipe,
                             struct dsdn_error *error)
 {
     char folder[PATH_MAX], guest[PATH_MAX];
@@ -75,7 +75,7 @@ static int find_own_program(const char *name, char path[PATH_MAX], struct recipe
 }
 
 static int choose_source(const struct image_builder *b, size_t kind, struct base_files *files,
-                         struct recipe *recipe, struct dsdn_error *error)
+                         struct layer_recipe *recipe, struct dsdn_error *error)
 {
     if (kind == WASI) return find_own_program("dsdn-wasi", files->source, recipe, error);
     if (kind != LLAMA || !b->llama_folder) return DSDN_OK;
@@ -96,7 +96,7 @@ int local_base(struct image_builder *b, const char *name, struct local_image *ba
 
     char title[LOCAL_NAME_CAP];
     struct base_files files = {.name = local_base_names[kind]};
-    struct recipe recipe = {.title = title, .again = b->refresh, .make = make_base, .input = &files};
+    struct layer_recipe recipe = {.title = title, .again = b->refresh, .make = make_base, .input = &files};
     struct built built = {0};
     (void)snprintf(title, sizeof title, "the base %s", name);
     int rc = choose_source(b, kind, &files, &recipe, error);
@@ -135,7 +135,7 @@ int local_machine(struct image_builder *b, uint32_t memory_mib, struct local_lay
 {
     const uint32_t version = DSDN_MACHINE_VERSION;
     char title[LOCAL_NAME_CAP], guest[PATH_MAX];
-    struct recipe recipe = {.title = title, .again = b->refresh, .make = make_machine, .input = &memory_mib};
+    struct layer_recipe recipe = {.title = title, .again = b->refresh, .make = make_machine, .input = &memory_mib};
     struct built built = {0};
     (void)snprintf(title, sizeof title, "the machine with %u MiB", memory_mib);
     int rc = find_own_program("dsdn-guest", guest, &recipe, error);

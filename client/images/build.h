@@ -42,7 +42,7 @@ int build_extract_base(struct image_builder *b, const struct local_image *base, 
 /* ---- image.c ---- */
 
 int build_add_layer(struct local_image *image, const struct local_layer *layer, struct dsdn_error *error);
-int build_add_recipe(struct image_builder *b, const struct recipe *recipe, struct local_image *image,
+int build_add_recipe(struct image_builder *b, const struct layer_recipe *recipe, struct local_image *image,
                      struct dsdn_error *error);
 /* Adds WORK/root, which has the user's own files. */
 int build_add_sources(struct image_builder *b, const char *work, struct local_image *image,

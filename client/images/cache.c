@@ -301,7 +301,7 @@ int local_layer_fetch(struct image_builder *b, struct local_layer *layer, struct
 
 /* ---- recipes ---- */
 
-void recipe_depends_on(struct recipe *recipe, const void *bytes, size_t len)
+void recipe_depends_on(struct layer_recipe *recipe, const void *bytes, size_t len)
 {
     struct dsdn_sha256 hash;
     dsdn_sha256_init(&hash);
@@ -310,12 +310,12 @@ void recipe_depends_on(struct recipe *recipe, const void *bytes, size_t len)
     dsdn_sha256_final(&hash, recipe->key);
 }
 
-void recipe_depends_on_text(struct recipe *recipe, const char *text)
+void recipe_depends_on_text(struct layer_recipe *recipe, const char *text)
 {
     recipe_depends_on(recipe, text, strlen(text));
 }
 
-static int lock_recipe(struct image_builder *b, const struct recipe *recipe, int *fd,
+static int lock_recipe(struct image_builder *b, const struct layer_recipe *recipe, int *fd,
                        struct dsdn_error *error)
 {
     enum { QUIET_POLLS = 10 };
@@ -350,7 +350,7 @@ static bool recall(struct build_cache *cache, int fd, struct built *out)
     return true;
 }
 
-static int make_and_record(struct image_builder *b, const struct recipe *recipe, int fd, struct built *out,
+static int make_and_record(struct image_builder *b, const struct layer_recipe *recipe, int fd, struct built *out,
                            struct dsdn_error *error)
 {
     char work[PATH_MAX], hex[HEX_LEN + 1];
@@ -367,7 +367,7 @@ static int make_and_record(struct image_builder *b, const struct recipe *recipe,
     return DSDN_OK;
 }
 
-int build_cache_make(struct image_builder *b, const struct recipe *recipe, struct built *out,
+int build_cache_make(struct image_builder *b, const struct layer_recipe *recipe, struct built *out,
                      struct dsdn_error *error)
 {
     int fd = -1;

@@ -30,7 +30,7 @@ struct built {
     json_t *facts; /* an object with whatever else the recipe found out */
 };
 
-struct recipe {
+struct layer_recipe {
     const char *title; /* "the base python" */
     uint8_t key[32];   /* the hash of all that decides the result */
     bool again;        /* ignore an earlier result */
@@ -41,12 +41,12 @@ struct recipe {
 };
 
 /* Mixes one more input into the key. */
-void recipe_depends_on(struct recipe *recipe, const void *bytes, size_t len);
-void recipe_depends_on_text(struct recipe *recipe, const char *text);
+void recipe_depends_on(struct layer_recipe *recipe, const void *bytes, size_t len);
+void recipe_depends_on_text(struct layer_recipe *recipe, const char *text);
 
 /* Returns an earlier result, or makes one while other commands wait for it.  The caller releases out->facts,
  * after a failure too. */
-int build_cache_make(struct image_builder *b, const struct recipe *recipe, struct built *out,
+int build_cache_make(struct image_builder *b, const struct layer_recipe *recipe, struct built *out,
                      struct dsdn_error *error);
 
 #endif

@@ -53,7 +53,7 @@ int build_add_layer(struct local_image *image, const struct local_layer *layer, 
     return DSDN_OK;
 }
 
-int build_add_recipe(struct image_builder *b, const struct recipe *recipe, struct local_image *image,
+int build_add_recipe(struct image_builder *b, const struct layer_recipe *recipe, struct local_image *image,
                      struct dsdn_error *error)
 {
     struct built built;

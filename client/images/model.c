@@ -65,7 +65,7 @@ static int convert(struct image_builder *b, const void *source, const char *work
     return rc;
 }
 
-static int depend_on_folder(struct recipe *recipe, const char *folder, struct dsdn_error *error)
+static int depend_on_folder(struct layer_recipe *recipe, const char *folder, struct dsdn_error *error)
 {
     DIR *dir = opendir(folder);
     if (!dir) return dsdn_fail_errno(error, errno, "%s", folder);
@@ -84,7 +84,7 @@ static int depend_on_folder(struct recipe *recipe, const char *folder, struct ds
 static int add_converted(struct image_builder *b, const char *source, struct local_image *image,
                          struct dsdn_error *error)
 {
-    struct recipe recipe = {.title = "the model", .again = b->refresh, .make = convert, .input = source};
+    struct layer_recipe recipe = {.title = "the model", .again = b->refresh, .make = convert, .input = source};
     recipe_depends_on_text(&recipe, model_convert_script);
     recipe_depends_on_text(&recipe, source);
     int rc = *source == '/' ? depend_on_folder(&recipe, source, error) : DSDN_OK;

@@ -240,7 +240,7 @@ int build_node_dependencies(struct image_builder *b, const struct local_project 
     static const struct local_file settings = {".npmrc", ".npmrc"};
     char path[PATH_MAX];
     struct dependencies d = {0};
-    struct recipe recipe = {
+    struct layer_recipe recipe = {
         .title = "the layer of Node dependencies", .again = b->refresh, .make = install, .input = &d};
     int rc = build_base_version(image, "node", d.node, error);
     if (!rc) rc = build_cache_scratch(b, d.inputs, error);

@@ -308,7 +308,7 @@ static int convert(struct image_builder *b, const void *input, const char *work,
 static int add_layers(struct image_builder *b, const struct container *c, struct local_image *image,
                       struct dsdn_error *error)
 {
-    struct recipe recipe = {
+    struct layer_recipe recipe = {
         .title = "a layer from the container image", .again = b->refresh, .make = convert, .input = c};
     struct built built;
     char *config = json_dumps(c->config, JSON_SORT_KEYS);

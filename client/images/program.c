@@ -74,7 +74,7 @@ static int make_layer(struct image_builder *b, const void *program, const char *
 int local_image_add_program(struct image_builder *b, struct dsdn_view program, struct local_image *image,
                             struct dsdn_error *error)
 {
-    struct recipe recipe = {
+    struct layer_recipe recipe = {
         .title = "the layer of the program", .again = b->refresh, .make = make_layer, .input = &program};
     uint8_t hash[32];
     char hex[65];

@@ -137,7 +137,7 @@ static int convert_source(const char *path, struct dsdn_error *error)
 }
 
 /* Checks the total size.  A recipe, if there is one, is made to depend on the files without reading them. */
-static int survey_files(const struct local_project *project, struct recipe *recipe, struct dsdn_error *error)
+static int survey_files(const struct local_project *project, struct layer_recipe *recipe, struct dsdn_error *error)
 {
     uint64_t bytes = 0;
     for (size_t i = 0; i < project->file_cnt; i++) {
@@ -250,7 +250,7 @@ int local_image_add_files(struct image_builder *b, const char *folder, const str
 {
     char title[LOCAL_NAME_CAP];
     const struct placed_files placed = {{.folder = folder, .files = files, .file_cnt = file_cnt}, target};
-    struct recipe recipe = {.title = title, .again = b->refresh, .make = make_files, .input = &placed};
+    struct layer_recipe recipe = {.title = title, .again = b->refresh, .make = make_files, .input = &placed};
     (void)snprintf(title, sizeof title, "the layer for %.40s", target);
     recipe_depends_on_text(&recipe, "files 1");
     recipe_depends_on_text(&recipe, target);

@@ -71,7 +71,7 @@ static int find_interpreter(struct image_builder *b, const char *version, bool a
                             struct local_layer *layer, struct dsdn_error *error)
 {
     char title[LOCAL_NAME_CAP];
-    struct recipe recipe = {.title = title, .again = again, .make = make_interpreter, .input = version};
+    struct layer_recipe recipe = {.title = title, .again = again, .make = make_interpreter, .input = version};
     struct built built;
     (void)snprintf(title, sizeof title, "the layer of Python %.10s", version);
     recipe_depends_on_text(&recipe, title);
@@ -182,7 +182,7 @@ static int run_installer(const struct image_builder *b, const struct requirement
 }
 
 /* Finds r->folders, and makes the layer depend on what they leave out. */
-static int examine_local_packages(const struct image_builder *b, struct requirements *r, struct recipe *recipe, struct dsdn_error *error)
+static int examine_local_packages(const struct image_builder *b, struct requirements *r, struct layer_recipe *recipe, struct dsdn_error *error)
 {
     char path[PATH_MAX], *text = NULL;
     int rc = client_path(r->plan, "folders", path, error);
@@ -235,7 +235,7 @@ static int install(struct image_builder *b, const void *input, const char *work,
 static int find_packages(struct image_builder *b, struct requirements *r, struct local_layer *layer,
                          char version[LOCAL_NAME_CAP], struct dsdn_error *error)
 {
-    struct recipe recipe = {
+    struct layer_recipe recipe = {
         .title = "the layer of Python requirements", .again = b->refresh, .make = install, .input = r};
     struct built built = {0};
     int rc = tree_hash(r->plan, recipe.key, error);

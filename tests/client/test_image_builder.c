@@ -24,7 +24,7 @@ static int make_file(struct image_builder *b, const void *name, const char *work
 
 static struct local_layer build(struct image_builder *b, const char *name)
 {
-    struct recipe recipe = {.title = name, .again = b->refresh, .make = make_file, .input = name};
+    struct layer_recipe recipe = {.title = name, .again = b->refresh, .make = make_file, .input = name};
     struct built built;
     recipe_depends_on_text(&recipe, name);
     assert_false(build_cache_make(b, &recipe, &built, &why));
