@@ -8,7 +8,7 @@
 
 /* The credentials of AWS's examples, with which the requests in tests/sinks/s3_requests were also signed. */
 static struct s3_key example_key = {"AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", "example", {"*", "", true, false}, 0};
-static struct s3_keys example_keys = {{1}, 1, &example_key};
+static struct s3_keys example_keys = {{1}, 1, &example_key, false};
 enum { RECORDED_AT = 1798330730 };
 
 struct received {
