@@ -126,7 +126,7 @@ int agent_send_signed(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error
 
 bool agent_decided(const struct dsdn *a)
 {
-    return a->sent.end == TRACKER_APPLIED || a->sent.end == TRACKER_OVERTAKEN || a->sent.rejected_cnt;
+    return a->sent.end == TRACKER_APPLIED || a->sent.end == TRACKER_OVERTAKEN || a->sent.outcome != DSDN_OUTCOME_OK || a->sent.rejected_cnt;
 }
 
 int agent_send(struct dsdn *a, const struct dsdn_draft *draft, struct dsdn_error *error)

@@ -8,6 +8,7 @@
 #include "log/text/plural.h"
 #include "log/typed.h"
 #include "roles/fixture/fixture_extracted.h"
+#include "roles/fixture/fixture_print.h"
 #include "statemachine/ledger.h"
 #include "views/catalogue_load.h"
 #include "views/output.h"
@@ -263,6 +264,7 @@ void fixture_outdate_junit(const char *path)
 
 int command_fixture(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
+    dsdn_fixture_print_to(stderr);
     const struct options *o = self;
     struct command c = {.options = o};
     while (c.verb < VERB_CNT && strcmp(arguments->items[0], verbs[c.verb]) != 0) c.verb++;

@@ -80,7 +80,7 @@ take_value() { # OPTION VALUE
 
 take_flag() {
     case $tool$1 in
-    *--workspaces | *-ws | npm--ws | yarnworkspaces) add_member '**' ;;
+    *--workspaces | *-ws | yarnworkspaces) add_member '**' ;;
     pnpm-r | pnpm--recursive | pnpm--parallel) optional=yes parallel=yes ;;
     *--if-present) optional=yes ;;
     *-s | *--silent | *-q | *--quiet | *-y | *--yes | *--no | *--no-install | *--offline | *--stream | *--non-interactive) ;;

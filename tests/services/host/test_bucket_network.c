@@ -284,8 +284,10 @@ static void renewals_wait_for_their_time(void **unused)
     assert_true(renews_at(begun_ms += 60000));
     set_balance(0); /* a rejection by the log costs a fee */
     assert_true(!include() && status_now().trouble.code == DSDN_E_INCOMPLETE);
+    assert_false(renews_at(begun_ms));
     set_balance(RICH);
     assert_false(renews_at(begun_ms + 3599999));
+    assert_false(renews_at(begun_ms + 3600000)); /* the next turn compares it with the rejected one */
     assert_true(renews_at(begun_ms + 3600000));
 
     uint64_t nonce = sent_bundle().nonce;

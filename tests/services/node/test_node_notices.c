@@ -2,7 +2,7 @@
    --wrap=dsdn_node_offer_refusal --wrap=dsdn_subsidy_claim --wrap=reach_status --wrap=p2p_reach_text
    --wrap=compute_full --wrap=dsdn_repair_return_ms --wrap=dsdn_node_counts
    --wrap=dsdn_node_bids --wrap=dsdn_serve_counts --wrap=dsdn_chunks_usage --wrap=budget_used
-   --wrap=dsdn_http_start --wrap=dsdn_node_watch_needs */
+   --wrap=dsdn_http_start --wrap=dsdn_node_watch_needs --wrap=dsdn_node_drops */
 /* What a node tells its operator about its subsidy, its offer and its reachability. */
 #include "tests/support/chain_util.h"
 
@@ -11,6 +11,7 @@
 #include "services/host/p2p/reach.h"
 #include "views/reasons.h"
 #include "services/node/private.h"
+#include "sinks/node/drops.h"
 #include "tests/services/stubs.h"
 
 static struct chain chain;
@@ -22,7 +23,9 @@ static uint32_t month;
 static uint64_t return_in_ms;
 static struct dsdn_node_unpaid unpaid;
 static struct dsdn_node_bids bids;
+static struct drops drops;
 
+STUB(struct drops *, dsdn_node_drops, (struct dsdn_node * n), &drops)
 STUB(const struct dsdn_state *, follower_state, (const struct follower *f), chain_state(&chain))
 STUB_VOID(dsdn_node_counts, (const struct dsdn_node *n, struct dsdn_node_counts *counts),
           *counts = (struct dsdn_node_counts){.checked = true})
