@@ -149,13 +149,30 @@ static const char *describe_link(const char *path, char text[BACKUP_PATH_CAP])
     return text;
 }
 
+/* The scan shows what its own path stores.  In another path, the same patterns apply from that path. */
+static bool stores_target(const struct backup_scan *s, const char *target, bool is_folder)
+{
+    char name[BACKUP_PATH_CAP];
+    for (size_t i = 0; i < s->real_paths->cnt; i++) {
+        const char *top = s->real_paths->items[i];
+        if (!folder_path_within(target, top)) continue;
+        const char *rest = target + strlen(top);
+        rest += *rest == '/';
+        if (!*rest) return true;
+        if (snprintf(name, sizeof name, "%s%s", rest, is_folder ? "/" : "") >= FOLDER_KEY_CAP) continue;
+        const bool is_own = strcmp(top, s->real_path) == 0;
+        if (is_own ? folder_items_find(&s->items, name) != NULL : !folder_excluded(s->f, name)) return true;
+    }
+    return false;
+}
+
 static int name_link(struct naming *n, const struct folder_item *link, struct dsdn_error *error)
 {
     char path[BACKUP_PATH_CAP], target[PATH_MAX], text[BACKUP_PATH_CAP];
     struct stat st;
     bool exists =
         realpath(backup_scan_absolute(n->scan, link->file.name, path), target) && stat(target, &st) == 0;
-    if (exists && backup_paths_cover(n->scan->real_paths, target)) return DSDN_OK;
+    if (exists && stores_target(n->scan, target, S_ISDIR(st.st_mode))) return DSDN_OK;
     bool is_folder = exists ? S_ISDIR(st.st_mode) : is_known(n, fact_of(FACT_LINK, path));
     if (!is_folder) return folder_items_add(&n->other_links, *link, error);
     tell_left_out(n, FACT_LINK, path, describe_link(path, text));

@@ -6,6 +6,7 @@
  --wrap=p2p_open --wrap=p2p_turn --wrap=p2p_close --wrap=swarm_add --wrap=swarm_find --wrap=discovery_source
  --wrap=adoption_terms_read --wrap=dsdn_retire_progress --wrap=dsdn_accuse_find */
 /* Adopting and retiring nodes (client/operator.h), whose responses and progress are scripted. */
+#include "services/host/rejections.h"
 #include "tests/support/client_rig.h"
 
 #include "adapters/p2p/discovery.h"
@@ -442,6 +443,7 @@ static void a_conviction_counts_whoever_has_brought_it(void **unused)
     }
     succeeds(client_accuse(rig.client, NULL, 65, add_slash, &sum, no_error()));
     assert_int_equal(sum, 640);
+    rejections_clear(&rig.client->tracker.rejections); /* as in a new command */
     rig.response = SUBMISSION_REFUSED;
     fails(AUTHORITY, "says no", client_accuse(rig.client, NULL, 1, add_slash, &sum, no_error()));
     dsdn_sys_head_edit(rig_state(), 0)->feature_level = 1;

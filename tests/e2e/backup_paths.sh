@@ -73,12 +73,13 @@ refuses 1 "that is one file" dsdn restore "dsdn://web$work/srv/notes" none
 # ---- each change is named once, and a missing disk every night ----
 mv srv/{photos,notes} outside && ln -s ../outside/{photos,notes} srv && rm -r srv/old && ln -s /nowhere srv/old
 mkdir srv/cache && echo more >srv/logs/b.log
+mkdir srv/app/cache/uploads && ln -s app/cache/uploads srv/uploads
 succeeds mount --bind blank srv/covered
 succeeds umount srv/disk
 echo stray >srv/disk/a
 night 6
 sed -i '/1 of the files failed/d' err
-names_only srv/{photos,notes,old,cache,covered,disk}
+names_only srv/{photos,notes,old,uploads,cache,covered,disk}
 rm -rf "$DSDN_HOME/sync" && echo new >srv/new
 mv films films.old && mkdir films
 night 6
