@@ -25,6 +25,7 @@ struct checking {
     uint64_t copies;                /* the fewest of any data in the chosen snapshot */
     bool is_measured;               /* the standard has the sizes of that snapshot */
     bool lacks_history;
+    uint64_t newest_ms; /* of the snapshots in this bucket */
 };
 
 /* ---- practices ---- */
@@ -127,6 +128,7 @@ static int learn_from(struct checking *x, const struct bucket_snapshot *snapshot
     const char *name = seal ? seal->snapshot : snapshot->name;
     const uint64_t time_ms = seal ? seal->row.declared_ms : snapshot->commit.time_ms;
     struct backup_night night = {.name = NULL};
+    x->newest_ms = MAX(x->newest_ms, time_ms);
     if (time_ms <= x->stored.seen_ms || time_ms > c->now_ms + BACKUP_CLOCK_SKEW_MS) return DSDN_OK;
     x->standard.seen_ms = MAX(x->standard.seen_ms, time_ms);
     int rc = backup_night_open(c, snapshot, seal, &night, error);
@@ -155,7 +157,9 @@ static int learn(struct checking *x, struct dsdn_error *error)
     for (size_t i = 0; i < c->history.snapshot_cnt && !rc; i++)
         if (!recover_find(&c->seals, c->history.snapshots[i].name))
             rc = learn_from(x, &c->history.snapshots[i], NULL, error);
-    if (!rc && c->is_delegated && x->present.plan && x->present.plan->paths.cnt)
+    /* If the newest bucket is lost, an earlier one has a plan that the owner may have lowered since. */
+    const bool is_current = x->newest_ms >= x->stored.seen_ms;
+    if (!rc && is_current && c->is_delegated && x->present.plan && x->present.plan->paths.cnt)
         standard_raise(&x->standard, &x->present);
     return rc;
 }

@@ -49,6 +49,13 @@ static void drop(const char *name)
     RIG_OK(back_up(BACKUP_EDIT, ""));
 }
 
+static void lose_everything(void)
+{
+    for (size_t i = 0; i < rig.net->state.cnt; i++)
+        if (rig.net->state.rows[i].blob) lose(&rig.net->state.rows[i]);
+    empty_cache();
+}
+
 /* ---- where it comes from ---- */
 
 static void the_first_check_remembers_the_locked_plans(void **state)
@@ -66,6 +73,33 @@ static void the_first_check_remembers_the_locked_plans(void **state)
     b.is_broke = false;
     RIG_OK(accept_backup());
     SILENT(check());
+}
+
+static void an_outdated_bucket_does_not_undo_an_acceptance(void **state)
+{
+    (void)state;
+    lock_up(BACKUP_EDIT, "ab");
+    SILENT(check());
+    struct fake_row first[64];
+    const size_t first_cnt = rig.net->state.cnt;
+    assert_true(first_cnt <= sizeof first / sizeof *first);
+    memcpy(first, rig.net->state.rows, first_cnt * sizeof *first);
+    lose_everything();
+    night_after(1);
+    assert_string_not_equal(b.used, "safe");
+    drop("b");
+    RIG_OK(accept_backup());
+
+    lose_everything();
+    for (size_t i = 0; i < first_cnt; i++)
+        for (size_t k = 0; first[i].blob && k < rig.net->state.cnt; k++)
+            if (!memcmp(&rig.net->state.rows[k].key, &first[i].key, sizeof first->key))
+                rig.net->state.rows[k] = first[i];
+    pass_hours(1);
+    (void)check();
+    lose_everything();
+    night_after(1);
+    RIG_OK(check());
 }
 
 static void a_late_first_check_is_not_silent(void **state)
@@ -279,6 +313,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, enrol, rig_teardown)
     const struct CMUnitTest tests[] = {
         TEST(the_first_check_remembers_the_locked_plans),
+        TEST(an_outdated_bucket_does_not_undo_an_acceptance),
         TEST(a_late_first_check_is_not_silent),
         TEST(it_rises_between_checks),
         TEST(a_server_without_a_plan_has_one_too),
