@@ -205,7 +205,8 @@ static int conclude(struct pass *p, int rc, struct dsdn_error *error)
     rc = p->source->ops->conclude(p->source, rc, in->da, &p->trusted_end, error);
     if (rc || !in->options->verify) return rc;
     struct da_facts unused = *in->da; /* with --follow, the facts tell the next look where this one ended */
-    if (closing_apply(&p->closing, in->options->follow ? &unused : in->da, &in->conduct)) return DSDN_OK;
+    const bool looks_again = in->options->follow && !(needed && in->kind == INPUT_DA);
+    if (closing_apply(&p->closing, looks_again ? &unused : in->da, &in->conduct)) return DSDN_OK;
     if (!in->detour || in->detour->route != ROUTE_SAVED || in->options->given || in->options->follow) return DSDN_OK; /* all that was read counts */
     detour_renew(in, "does not record when the batch of --to became final");
     return dsdn_fail(error, DSDN_E_USAGE, "the saved progress %s", in->detour->why);
