@@ -176,6 +176,10 @@ static int verify(struct call *c, struct dsdn_error *error)
     if (rc) return rc;
     if (!u.commits) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the bucket is not in the log yet; run `dsdn bucket flush`");
     print_usage(&u);
+    if (u.weak && c->address) { /* reading the files decides, so holders that are only away fail nothing */
+        agent_warn(c->visit.session.client, spoken("warning: %llu of the packs lack copies on nodes that respond"), (unsigned long long)u.weak);
+        if ((rc = client_bucket_survey(c->visit.space, c->visit.place.bucket, &u, error))) return rc;
+    }
     if (c->address)
         rc = verify_files(c, error);
     else
@@ -183,10 +187,6 @@ static int verify(struct call *c, struct dsdn_error *error)
                    spoken("the files were not read; --read-data reads them from the nodes"));
     if (u.missing)
         return dsdn_fail(error, DSDN_E_TRUNCATED, "the log lacks %" PRIu64 " of the packs that the bucket needs, such as %016" PRIx64, u.missing, u.first_missing);
-    if (!rc && u.weak && c->address) { /* all files were read, so holders that are only away fail nothing */
-        agent_warn(c->visit.session.client, spoken("warning: %llu of the packs lack copies on nodes that respond"), (unsigned long long)u.weak);
-        rc = client_bucket_survey(c->visit.space, c->visit.place.bucket, &u, error);
-    }
     if (rc) return rc;
     if (u.weak) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%" PRIu64 " of the packs have too few live copies, such as %016" PRIx64, u.weak, u.first_weak);
     return DSDN_OK;
