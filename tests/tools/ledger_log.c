@@ -45,7 +45,7 @@ static void add_event(const struct dsdn_event_table *events, uint32_t user)
     scene.now_ms = header.time_ms;
     while (!generator_draw(generator, NULL, &m)) continue;
     memcpy(m.author, users.keys[user].public_key, 32);
-    move_sign(&m, desc, header.genesis, &users);
+    move_sign(&m, desc, (const uint8_t[32]){0}, &users); /* each build has its own genesis */
     must(dsdn_batch_builder_event(builder, desc->type, m.version, m.payload, m.len, &error));
 }
 
