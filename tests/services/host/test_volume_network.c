@@ -414,8 +414,11 @@ static void a_locked_volume_is_deleted_only_after_its_date(void **unused)
     write_changes(lock);
     assert_int_equal(row_now().locked_ms, lock.until_ms);
     assert_true(!submit_changes(deletion) && include() && !row_now().deleted);
+    (void)remote_turn(remote, ticks_ms);
     chain_at(&chain, unix_ms += 20000);
-    write_changes(deletion);
+    assert_int_equal(submit_changes(deletion), 0);
+    (void)remote_turn(remote, ticks_ms); /* it finds that the row has changed since the rejection */
+    assert_int_equal(include(), 0);
     assert_true(row_now().deleted && !row_now().live);
     assert_int_equal(read_range(0, 1), DSDN_E_NOT_FOUND);
 }
