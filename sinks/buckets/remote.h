@@ -110,6 +110,7 @@ struct remote_push {
      * turn. */
     int (*read)(struct remote_push *push, uint32_t leaf, const uint8_t **bytes);
     const uint8_t *hashes; /* of its leaves */
+    const struct midstate_list *midstates; /* may be NULL */
     int code;              /* AGAIN while it is under way; then 0 if a node has confirmed it, or one has it and none waits; or IO */
     struct dsdn_error error;
     void *transfer;

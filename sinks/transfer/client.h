@@ -71,6 +71,7 @@ void dsdn_client_free(struct dsdn_client *client);
 typedef uint64_t dsdn_transfer_id;
 
 struct dsdn_stripe_sources; /* stripe.h */
+struct midstate_list;       /* midstate_file.h */
 
 /* A chunk that is wanted, or a range of it.  All of it is copied. */
 struct dsdn_fetch {
@@ -88,6 +89,7 @@ struct dsdn_fetch {
     bool (*ready)(void *user);
     bool follows; /* the holders are still receiving the chunk, so nothing is asked for behind a leaf that all
                      lack */
+    bool wants_midstates; /* with each leaf, from the holders that have them */
 };
 /* USAGE: an argument makes no sense.  NOT_FOUND: a piece has no holder, and too few others have one. */
 int dsdn_client_fetch(struct dsdn_client *client, const struct dsdn_fetch *fetch, uint64_t now_ms,
@@ -105,6 +107,7 @@ struct dsdn_push {
      * AGAIN: not yet, and the next dsdn_client_next asks again.  Any other code ends the push.  It must not
      * call the client. */
     int (*read)(void *user, uint32_t leaf, const uint8_t **bytes);
+    const struct midstate_list *midstates; /* may be NULL; copied, but its file must last as long as `bytes` */
 };
 int dsdn_client_push(struct dsdn_client *client, const struct dsdn_push *push, uint64_t now_ms,
                      dsdn_transfer_id *id, struct dsdn_error *error);
@@ -186,6 +189,7 @@ struct dsdn_client_out {
     struct dsdn_view path;        /* LEAVES: the siblings of the section; empty for a small chunk */
     const uint8_t *hash;          /* LEAF: of the whole leaf, 32 bytes */
     const struct dsdn_have *have; /* DONE: the answer to dsdn_client_have */
+    const struct dsdn_midstates *midstates; /* LEAF: as the holder gave them, unchecked; may be NULL */
 };
 
 /* dsdn_client_next writes the next output; false when there is none now. */

@@ -126,6 +126,11 @@ static inline uint32_t dsdn_leaf_size(uint32_t size, uint32_t leaf)
     return left < DSDN_LEAF_BYTES ? left : DSDN_LEAF_BYTES;
 }
 
+struct dsdn_midstates; /* log/midstates.h */
+
+/* Bits in the answer to PROVE. */
+enum dsdn_node_feature { DSDN_FEATURE_MIDSTATES = 1 };
+
 struct dsdn_ask {
     uint8_t kind; /* enum dsdn_frame_kind */
     uint8_t session[16];
@@ -145,6 +150,9 @@ struct dsdn_ask {
     const uint8_t *peer;      /* PROVE: 32 bytes, who the caller is.  CREDIT: who pays; also in `chunk` */
     const uint8_t *signature; /* PROVE, CREDIT: 64 bytes */
     struct dsdn_view bytes;   /* PUT: the leaf, 1 to DSDN_LEAF_BYTES */
+    /* These two only for a node with DSDN_FEATURE_MIDSTATES. */
+    const struct dsdn_midstates *midstates; /* PUT of a full leaf; may be NULL */
+    bool wants_midstates;                   /* GET */
 };
 
 struct dsdn_reply {
@@ -152,7 +160,7 @@ struct dsdn_reply {
     uint8_t session[16];
     uint64_t sequence;
     uint32_t status;  /* enum dsdn_status or a later one; unless it is OK there are neither body nor leaf */
-    uint32_t wait_ms; /* BUSY: ask again after so long.  GET: enum dsdn_read_terms */
+    uint32_t wait_ms; /* BUSY: ask again after so long.  GET: enum dsdn_read_terms.  PROVE: features */
     int64_t credit;   /* CREDIT: in bytes */
     const uint8_t *mac;
     struct dsdn_have have;    /* HAVE, OFFER */
@@ -165,6 +173,7 @@ struct dsdn_reply {
         path; /* CHALLENGE: hash of the block, then the siblings upwards.  LEAVES: the section's */
     uint64_t clock_ms;        /* HELLO: the server's clock */
     const uint8_t *ephemeral; /* HELLO: 32 bytes, X25519 key of the server */
+    const struct dsdn_midstates *midstates; /* GET of a full leaf, if they were wanted; may be NULL */
 };
 
 /* dsdn_ask_encode writes head and body of a frame, with a mac of zeros, to out (room for DSDN_FRAME_HEAD
