@@ -1,0 +1,57 @@
+/* kept.h: which of the files that a service writes outside /data are kept (docs/formats/guest.md).
+ *
+ * The guest and the client share this rule, so it uses only the C library and does no I/O. */
+#ifndef DSDN_SINKS_SERVICE_KEPT_H
+#define DSDN_SINKS_SERVICE_KEPT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* Variables of the manifest.  Each is a list of absolute paths, separated by colons. */
+#define DSDN_KEEP      "DSDN_KEEP"
+#define DSDN_KEEP_AUTO "auto"           /* in that list: every file of the kind KEPT_DATA */
+#define DSDN_KEEP_OURS "DSDN_KEEP_OURS" /* kept files that win over a changed image */
+
+/* Paths in a saved /data. */
+#define DSDN_KEPT_FOLDER  ".dsdn"
+#define DSDN_KEPT_FILES   DSDN_KEPT_FOLDER "/files"
+#define DSDN_KEPT_SHIPPED DSDN_KEPT_FOLDER "/shipped"
+#define DSDN_KEPT_DISCARD DSDN_KEPT_FOLDER "/discard"
+#define DSDN_KEPT_ADOPT   DSDN_KEPT_FOLDER "/adopt"
+#define DSDN_KEPT_MODE    ".dsdn-mode"
+
+/* The guest's own command on an EXEC stream. */
+#define DSDN_KEPT_COMMAND "dsdn-files"
+/* In the log of a version that cannot start, followed by paths. */
+#define DSDN_KEPT_CONFLICT "both the program and this version have changed "
+
+enum kept_kind { KEPT_DATA, KEPT_CODE, KEPT_CACHE, KEPT_BUILD, KEPT_TEMPORARY, KEPT_LOCK, KEPT_SYSTEM };
+
+enum kept_question {
+    KEPT_IS_SHIPPED, /* the image has this path */
+    KEPT_SHIPS_CODE, /* this folder of the image has a file for which kept_is_code_name is true */
+    KEPT_IS_WRITTEN, /* the program has written this path */
+    KEPT_IS_SQLITE,  /* the written file begins like a database of SQLite */
+    KEPT_IS_PROGRAM  /* it is an executable in the ELF format */
+};
+
+struct kept_file {
+    const char *path;      /* absolute, without links */
+    const char *directory; /* the program's working directory */
+    uint64_t size;
+    bool is_folder;
+    bool (*ask)(void *self, enum kept_question question, const char *path); /* NULL: the answer is no */
+    void *self;
+};
+
+enum kept_kind kept_kind_of(const struct kept_file *file);
+const char *kept_kind_name(enum kept_kind kind);
+
+bool kept_is_code_name(const char *name);
+/* kept_marks_database says whether a file of that name makes its whole folder a database. */
+bool kept_marks_database(const char *name);
+/* kept_covers says whether `path` is `named`, lies below it, or is a journal of that database. */
+bool kept_covers(const char *named, const char *path);
+
+#endif
