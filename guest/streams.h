@@ -56,7 +56,8 @@ enum dsdn_guest_record {
     DSDN_GUEST_RECORD_ENTRY,   /* struct dsdn_guest_entry, then the path */
     DSDN_GUEST_RECORD_BLOCK,   /* u32 index, then DSDN_GUEST_BLOCK bytes, or the rest of the file */
     DSDN_GUEST_RECORD_END,
-    DSDN_GUEST_RECORD_RESUME
+    DSDN_GUEST_RECORD_RESUME,
+    DSDN_GUEST_RECORD_KEEPING /* in place of END on a RESTORE stream, from a guest that obeys DSDN_KEEP */
 };
 
 #define DSDN_GUEST_RECORD_HEAD 5u

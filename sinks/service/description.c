@@ -45,6 +45,7 @@ static const struct extension {
     NUMBER(10, disk_mb, "`disk`", RESTARTS),
     NUMBER(15, has_volumes, "volumes", RESTARTS),
     NUMBER(16, tier, "`tier`", OPTIONAL),
+    NUMBER(17, keeps, "keeping written files", RESTARTS),
 };
 
 #define EXTENSIONS_END (EXTENSIONS + sizeof EXTENSIONS / sizeof *EXTENSIONS)

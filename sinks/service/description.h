@@ -80,6 +80,7 @@ struct service_body {
     uint64_t disk_mb;          /* the limit of /data; see service_disk_mb */
     uint64_t has_volumes;      /* 1: its manifest has volumes outside /data */
     uint64_t tier;             /* enum storage_tier, of the bucket */
+    uint64_t keeps;            /* 1: its manifest has DSDN_KEEP (sinks/service/kept.h) */
 };
 
 struct service_description {
