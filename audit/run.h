@@ -69,7 +69,7 @@ struct run {
     struct progress progress;
     struct watch *watch; /* watch.c; NULL: the batches are applied by the replay */
     bool adopted;        /* the session goes on from the state of a follower, or of ranges */
-    bool resumed_ranges, container_checked; /* by parallel_open */
+    bool resumed_ranges, container_checked, wants_head_start; /* by parallel_open */
 
     struct picture *picture; /* what `report` shows; NULL: nobody asked */
     struct recovery recovery; /* for `report`, if conditions.changes */

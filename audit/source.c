@@ -289,6 +289,13 @@ int input_open(struct input *in, const char *argument, const struct audit_option
     return open_input(in, error);
 }
 
+int input_open_in_ranges(struct input *in, const char *argument, const struct audit_options *options,
+                         struct watcher *watcher, struct dsdn_error *error)
+{
+    *in = (struct input){.options = options, .name = argument, .fd = -1, .watcher = watcher, .in_ranges = true};
+    return open_input(in, error);
+}
+
 int input_open_watched(struct input *in, const char *argument, const struct audit_options *options,
                        struct watcher *watcher, struct dsdn_error *error)
 {

@@ -49,6 +49,7 @@ struct input {
     struct dsdn_engine *followed; /* the last state that it saw, for it to take; may be NULL */
     uint64_t applied;             /* batches that followers have applied for it, also those taken back */
     bool without_root;            /* da->root stays zero; only input_open_watched computes it */
+    bool in_ranges;               /* ranges may derive most of the log (parallel/head_start.h) */
     bool kept_proofs;             /* `da` is from a daemon's proofs, which need not cover the log */
     bool made_state;              /* stored_audit has created the directory of --state, */
     bool continued, bookmarked;   /* has found an interrupted run's follower there, has left its own */
@@ -69,6 +70,8 @@ int input_open(struct input *in, const char *argument, const struct audit_option
                struct dsdn_error *error);
 int input_open_watched(struct input *in, const char *argument, const struct audit_options *options,
                        struct watcher *watcher, struct dsdn_error *error);
+int input_open_in_ranges(struct input *in, const char *argument, const struct audit_options *options,
+                         struct watcher *watcher, struct dsdn_error *error);
 void input_drop_followed(struct input *in);
 void input_close(struct input *in);
 

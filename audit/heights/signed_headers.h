@@ -21,6 +21,10 @@ struct signed_header {
     bool applied; /* it was the last batch that the follower applied at this sequence */
 };
 
+/* A range takes a header for a final batch that it lacks to be a copy of that batch.  It notes the sequence
+ * (u64) and the hash, which are compared when the ranges are joined. */
+enum { REPOST_LEN = 40 };
+
 /* Zero it first. */
 struct signed_headers {
     struct signed_header **list; /* by sequence, and then in the order of publication */
@@ -34,6 +38,8 @@ struct signed_headers {
     struct watcher *watcher; /* may have final batches that the follower lacks; may be NULL */
     uint64_t known_from;     /* of a range: earlier ranges have the headers of the sequences below, */
     bool reaches_back;       /* and one was published that only they could judge */
+
+    struct dsdn_buffer *reposts; /* of a range; otherwise NULL */
 };
 
 /* The three steps after the follower has had a height: its blobs, each batch that was applied, and the number

@@ -14,6 +14,7 @@ struct height_source {
     uint64_t last; /* the last height to follow; `get` may end earlier */
     uint64_t closed_below; /* for `conclude`: higher heights were only read ahead, and their faults do not count; 0: all count */
     bool is_live;  /* a node or peers: with --follow, the follower is kept for the next look */
+    const struct shared_source_ops *shared; /* for ranges in other processes (shared.h); may be NULL */
 };
 
 struct height_source_ops {

@@ -39,26 +39,32 @@ void dsdn_follow_checkpoint_path(const struct dsdn_follow *f, char out[FOLLOW_PA
 
 /* ---- the settled point ---- */
 
-int dsdn_follow_record(struct dsdn_follow *f, struct dsdn_error *error)
+int dsdn_settled_write(const struct dsdn_io *io, const char *dir, const uint8_t genesis[32], uint64_t start,
+                       const struct dsdn_fork_root *root, struct dsdn_error *error)
 {
     uint8_t bytes[FOLLOW_RECORD];
     char path[FOLLOW_PATH + 64];
+    memcpy(bytes, record_magic, 8);
+    memcpy(bytes + 8, genesis, 32);
+    dsdn_store64(bytes + 40, start);
+    dsdn_store64(bytes + 48, root->next);
+    memcpy(bytes + 56, root->hash, 32);
+    dsdn_store64(bytes + 88, root->eff);
+    dsdn_store64(bytes + 96, root->origin_height);
+    dsdn_store64(bytes + 104, root->limits.origin_lag_max);
+    dsdn_store64(bytes + 112, root->limits.fork_window);
+    dsdn_store32(bytes + 120, dsdn_crc32c(0, bytes, 120));
+    (void)snprintf(path, sizeof path, "%s/follow", dir);
+    return dsdn_io_write_file(io, path, bytes, sizeof bytes, error);
+}
+
+int dsdn_follow_record(struct dsdn_follow *f, struct dsdn_error *error)
+{
     struct dsdn_fork_root root;
     if (!f->primary) return DSDN_OK;
     dsdn_sequencer_root(f->s, &root);
     if (root.next == f->recorded.next && dsdn_equal32(root.hash, f->recorded.hash)) return DSDN_OK;
-    memcpy(bytes, record_magic, 8);
-    memcpy(bytes + 8, f->genesis.hash, 32);
-    dsdn_store64(bytes + 40, f->start);
-    dsdn_store64(bytes + 48, root.next);
-    memcpy(bytes + 56, root.hash, 32);
-    dsdn_store64(bytes + 88, root.eff);
-    dsdn_store64(bytes + 96, root.origin_height);
-    dsdn_store64(bytes + 104, root.limits.origin_lag_max);
-    dsdn_store64(bytes + 112, root.limits.fork_window);
-    dsdn_store32(bytes + 120, dsdn_crc32c(0, bytes, 120));
-    path_of(f, path, "follow");
-    int rc = dsdn_io_write_file(f->io, path, bytes, sizeof bytes, error);
+    int rc = dsdn_settled_write(f->io, f->dir, f->genesis.hash, f->start, &root, error);
     if (!rc) f->recorded = root;
     return rc;
 }
