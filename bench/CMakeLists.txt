@@ -1,3 +1,5 @@
+add_subdirectory(race) # first, because it links nothing of DSDN
+
 add_library(bench_start OBJECT start.c)
 target_link_libraries(bench_start PUBLIC dsdn_log)
 link_libraries(bench_start)
