@@ -6,6 +6,8 @@
 . "$(dirname "${BASH_SOURCE[0]}")/harness.sh"
 # shellcheck source=tests/support/scratch.sh
 . "$tests_folder/support/scratch.sh"
+# shellcheck source=tests/e2e/twin.sh
+. "$tests_folder/e2e/twin.sh"
 
 patience=${DSDN_PATIENCE:-120} # seconds for what must come: only a test that fails waits for so long, however busy the machine is
 export DSDN_S3=0               # scripts/dev-run.sh starts no S3 gateway, unless a test asks for one
@@ -196,10 +198,11 @@ is_ours() {
     file_has $'\nPPid:\t'"$$"$'\n' "/proc/$1/status" || [ "/proc/$1/fd/$port_lock" -ef "/dev/fd/$port_lock" ]
 }
 
-# clean_up PROCESS...: ends what still runs, and removes $work.
+# clean_up PROCESS...: ends what still runs, shows the logs to the twin, and removes $work.
 clean_up() {
     local p
     for p; do is_ours "$p" && kill -9 "$p" && wait "$p"; done 2>/dev/null
+    [ -z "${DSDN_TWIN:-}" ] || compare_with_twin "${work:?}"
     [ -n "${KEEP:-}" ] || rm -rf "${work:?}"
 }
 

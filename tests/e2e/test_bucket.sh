@@ -9,7 +9,7 @@ bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
 work=$(in_memory)
 export LC_ALL=C DSDN_BLOCK_MS=50 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin:$PATH
-trap 'DSDN_DEV=$work/2.0.0 "$run" stop; DSDN_DEV=$work/3.0.0 "$run" stop; [ -n "${KEEP:-}" ] || rm -rf "$work"' EXIT
+trap 'DSDN_DEV=$work/2.0.0 "$run" stop; DSDN_DEV=$work/3.0.0 "$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 
 start() { # PROTOCOL PARAMETER

@@ -12,7 +12,7 @@ work=$(mktemp -d)
 size=$((${DSDN_MIB:-70} << 20))
 export LC_ALL=C DSDN_BLOCK_MS=400 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/writer PATH=$bin:$PATH
 export DSDN_OPERATORS=14 DSDN_S3=0 DSDN_ECONOMY=1 DSDN_PARAMETERS="$no_missed_challenges leave_ms=3600000"
-trap '"$run" stop; rm -rf "$work"' EXIT
+trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 
 new_home() { # NAME: with the user's key and nothing else

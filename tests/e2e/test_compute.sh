@@ -13,7 +13,7 @@ examples=$(realpath "$(dirname "$0")/../../docs/examples/guest")
 work=$(in_memory)
 export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH DSDN_NODE_COMPUTE=1
 export DSDN_PARAMETERS="$no_missed_challenges challenge_ms=600000 challenge_max_ms=600000 turn_ms=600000" # however slow this machine is
-trap '"$run" stop; rm -rf "$work"' EXIT
+trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 
 after_failure() {

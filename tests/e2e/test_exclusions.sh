@@ -10,7 +10,7 @@ run=$here/../../scripts/dev-run.sh
 work=$(in_memory)
 export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin:$PATH
 export DSDN_DEV=$work/network DSDN_HOME=$work/network/user
-trap '"$run" stop; rm -rf "$work"' EXIT
+trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 umask 022
 

@@ -10,7 +10,7 @@ export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN
 export DSDN_S3=0 DSDN_PLAYGROUND=0 DSDN_IDLE_MS=1000 DSDN_NODE_COMPUTE=1 DSDN_NODE_COMPUTE_ATTEST=0
 # No device reaches this speed, so the test also holds on a machine with a GPU.
 export DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts governance_start=1 bench_retry_ms=30000 bench_ms=120000 gpu_mflops_min=1000000000"
-trap 'dsdn dev stop; rm -rf "$work"' EXIT
+trap 'dsdn dev stop; clean_up' EXIT
 cd "$work" || exit 1
 
 after_failure() {

@@ -11,7 +11,7 @@ work=$(in_memory)
 export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 export DSDN_S3=0 DSDN_PLAYGROUND=0 DSDN_IDLE_MS=1000 DSDN_NODE_COMPUTE=1 DSDN_NODE_COMPUTE_ATTEST=1
 export DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts gpu_mflops_min=1000000000"
-trap 'dsdn dev stop; rm -rf "$work"' EXIT
+trap 'dsdn dev stop; clean_up' EXIT
 cd "$work" || exit 1
 
 cat >nvidia-smi <<'END'

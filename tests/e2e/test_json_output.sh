@@ -11,7 +11,7 @@ source_dir=$(realpath "$(dirname "$0")/../..")
 run=$source_dir/scripts/dev-run.sh
 work=$(in_memory)
 export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
-trap '"$run" stop; rm -rf "$work"' EXIT
+trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 
 # answers STATUS FILTER COMMAND...: standard output is one answer, and the jq filter is true of its details.  In the filter, $a is the

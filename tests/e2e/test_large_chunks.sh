@@ -16,7 +16,7 @@ memory_kib=262144
 patience=$((patience + leaves / 20))
 export LC_ALL=C DSDN_BLOCK_MS=200 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 export DSDN_CAPACITY=100 DSDN_OPERATORS=4 DSDN_S3=0
-trap '"$run" stop; rm -rf "$work"' EXIT
+trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 
 after_failure() {

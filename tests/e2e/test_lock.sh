@@ -8,7 +8,7 @@ bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
 work=$(in_memory)
 export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
-trap '"$run" stop; rm -rf "$work"' EXIT
+trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 prices="storage_price=66666666 row_fee=10000 row_deposit=1000000 gas_price_min=8"
 DSDN_S3=0 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts $prices" "$run" start >out 2>err || { cat err; exit 1; }

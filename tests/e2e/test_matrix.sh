@@ -11,7 +11,7 @@ work=$(in_memory)
 export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 export DSDN_OPERATORS=4 DSDN_S3=0 DSDN_IDLE_MS=1000 DSDN_NODE_COMPUTE=1 DSDN_NODE_COMPUTE_ATTEST=1
 export DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts challenge_ms=600000 challenge_max_ms=600000 bench_ms=600000 miner_bps=1000"
-trap '"$run" stop; rm -rf "$work"' EXIT
+trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 
 after_failure() {

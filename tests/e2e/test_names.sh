@@ -11,7 +11,7 @@ source=$(realpath "$(dirname "$0")/../..")
 run=$source/scripts/dev-run.sh
 work=$(in_memory)
 export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
-trap '"$run" stop; rm -rf "$work"' EXIT
+trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 umask 022
 

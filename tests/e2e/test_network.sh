@@ -12,7 +12,7 @@ run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
 work=$(in_memory)
 export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 export DSDN_PARAMETERS=$no_missed_challenges
-trap '"$run" stop; rm -rf "$work"' EXIT
+trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 
 after_failure() {

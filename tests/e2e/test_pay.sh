@@ -14,7 +14,7 @@ export LC_ALL=C DSDN_MEMBERS=3 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSD
 export DSDN_INGRESS_RATE=0 # it is asked again and again, until it has a batch
 export DSDN_IDLE_MS=2000    # a receipt can be claimed only after a later batch
 export DSDN_PARAMETERS="$no_missed_challenges leave_ms=3600000" # a node that is quarantined while it is down forfeits nothing
-trap '"$run" stop; rm -rf "$work"' EXIT
+trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 
 after_failure() {

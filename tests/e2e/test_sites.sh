@@ -9,7 +9,7 @@ tests=$(realpath "$(dirname "$0")/..")
 run=$tests/../scripts/dev-run.sh
 work=$(in_memory)
 export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin:$PATH DSDN_DEV=$work/dev DSDN_HOME=$work/dev/user
-trap '"$run" stop; [ -n "${KEEP:-}" ] || rm -rf "$work"' EXIT
+trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 
 status_is() { # STATUS HOST PATH [CURL-OPTION...]: the body is in ./answer, the headers in ./head

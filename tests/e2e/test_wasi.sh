@@ -11,7 +11,7 @@ run=$root/scripts/dev-run.sh
 work=$(in_memory)
 export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH DSDN_NODE_COMPUTE=1
 export DSDN_PARAMETERS=$no_missed_challenges
-trap '"$run" stop; rm -rf "$work"' EXIT
+trap '"$run" stop; clean_up' EXIT
 cd "$work" || exit 1
 
 prints() { [ "$(<out)" = "$1" ] || fail "printed \"$(head -c 600 out)\", not \"$1\""; }
