@@ -8,22 +8,26 @@ static const uint8_t inner_prefix = 1;
 
 _Static_assert(sizeof(struct dsdn_nmt_node) == DSDN_NMT_NODE_LEN, "neighbouring nodes are one preimage");
 
+/* Writes the range of a leaf, and returns the job for its digest.  `head` gets 0x00 || namespace. */
+static struct dsdn_sha256_job leaf_job(const uint8_t *share, const uint8_t *ns, uint8_t head[HEAD_LEN], struct dsdn_nmt_node *leaf)
+{
+    head[0] = 0;
+    memcpy(head + 1, ns, DSDN_NAMESPACE_LEN);
+    memcpy(leaf->bytes, ns, DSDN_NAMESPACE_LEN);
+    memcpy(leaf->bytes + DSDN_NAMESPACE_LEN, ns, DSDN_NAMESPACE_LEN);
+    return (struct dsdn_sha256_job){head, share, HEAD_LEN, DSDN_SHARE_LEN, leaf->bytes + DIGEST_AT};
+}
+
 void dsdn_nmt_leaves(const uint8_t *shares, size_t stride, size_t cnt, const uint8_t *ns,
                      struct dsdn_nmt_node *out)
 {
-    uint8_t heads[GROUP][HEAD_LEN]; /* 0x00 || namespace */
+    uint8_t heads[GROUP][HEAD_LEN];
     struct dsdn_sha256_job jobs[GROUP];
     for (size_t first = 0; first < cnt; first += GROUP) {
         size_t len = cnt - first < GROUP ? cnt - first : GROUP;
         for (size_t i = 0; i < len; i++) {
-            const uint8_t *share = shares + (first + i) * stride, *name = ns ? ns : share;
-            struct dsdn_nmt_node *node = &out[first + i];
-            heads[i][0] = 0;
-            memcpy(heads[i] + 1, name, DSDN_NAMESPACE_LEN);
-            memcpy(node->bytes, name, DSDN_NAMESPACE_LEN);
-            memcpy(node->bytes + DSDN_NAMESPACE_LEN, name, DSDN_NAMESPACE_LEN);
-            jobs[i] =
-                (struct dsdn_sha256_job){heads[i], share, HEAD_LEN, DSDN_SHARE_LEN, node->bytes + DIGEST_AT};
+            const uint8_t *share = shares + (first + i) * stride;
+            jobs[i] = leaf_job(share, ns ? ns : share, heads[i], &out[first + i]);
         }
         dsdn_sha256_many(jobs, len);
     }
@@ -196,6 +200,23 @@ static const struct dsdn_nmt_node *climb_widen(struct dsdn_nmt_climb *c, struct 
     return in;
 }
 
+static void hash_short_ranges(struct dsdn_nmt_climb *climbs, uint32_t cnt)
+{
+    uint8_t heads[DSDN_NMT_ROWS * DSDN_NMT_UPPER][HEAD_LEN];
+    struct dsdn_sha256_job jobs[DSDN_NMT_ROWS * DSDN_NMT_UPPER];
+    size_t n = 0;
+    for (struct dsdn_nmt_climb *c = climbs; c < climbs + cnt; c++)
+        for (size_t i = 0; c->shares && i < c->end - c->start; i++, n++) {
+            const uint8_t *share = c->shares + i * DSDN_SHARE_LEN;
+            jobs[n] = leaf_job(share, share, heads[n], &c->nodes[1 + i]);
+        }
+    if (n) dsdn_sha256_many(jobs, n);
+    for (struct dsdn_nmt_climb *c = climbs; c < climbs + cnt; c++) {
+        if (c->shares && c->leaves) memcpy(c->leaves, c->nodes + 1, (c->end - c->start) * sizeof *c->leaves);
+        c->shares = NULL;
+    }
+}
+
 /* Takes up to DSDN_NMT_ROWS rows to their roots, one level of each at a time. */
 static void climb_together(struct dsdn_nmt_climb *climbs, uint32_t cnt)
 {
@@ -203,6 +224,7 @@ static void climb_together(struct dsdn_nmt_climb *climbs, uint32_t cnt)
     struct dsdn_sha256_job jobs[PARENTS];
     struct dsdn_nmt_node *parents[PARENTS];
     uint8_t digests[PARENTS][32];
+    hash_short_ranges(climbs, cnt);
     for (;;) {
         size_t n = 0;
         for (struct dsdn_nmt_climb *c = climbs; c < climbs + cnt; c++) {
@@ -228,12 +250,25 @@ static int climb_verdict(const struct dsdn_nmt_climb *c, struct dsdn_error *erro
     return DSDN_OK;
 }
 
-/* Checks all that needs no hash, and hashes the levels in which the range has more than DSDN_NMT_UPPER nodes. */
+/* Hashes the levels in which the range has more than DSDN_NMT_UPPER nodes. */
+static void climb_alone(struct dsdn_nmt_climb *c)
+{
+    struct dsdn_nmt_node nodes[DSDN_NMT_LEAVES_MAX / 2 + 2];
+    dsdn_nmt_leaves(c->shares, DSDN_SHARE_LEN, c->end - c->start, NULL, nodes + 1);
+    if (c->leaves) memcpy(c->leaves, nodes + 1, (c->end - c->start) * sizeof *nodes);
+    c->shares = NULL;
+    while (c->ordered && c->end - c->start > DSDN_NMT_UPPER) {
+        const struct dsdn_nmt_node *in = climb_widen(c, nodes);
+        c->ordered = level(in, c->end - c->start, nodes + 1);
+    }
+    if (c->ordered) memcpy(c->nodes + 1, nodes + 1, (c->end - c->start) * sizeof *nodes);
+}
+
+/* Checks all that needs no hash, and leaves a range of at most DSDN_NMT_UPPER nodes or shares. */
 static int climb_begin(struct dsdn_nmt_climb *c, const struct dsdn_nmt_proof *proof, const uint8_t *ns, const uint8_t *shares,
                        size_t share_cnt, uint32_t leaf_cnt, const struct dsdn_nmt_node *root, struct dsdn_nmt_node *leaves,
                        struct dsdn_error *error)
 {
-    struct dsdn_nmt_node nodes[DSDN_NMT_LEAVES_MAX / 2 + 2];
     if (!power_of_two(leaf_cnt) || leaf_cnt < 2 || leaf_cnt > DSDN_NMT_LEAVES_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "a row of %u shares: not a power of two from 2 to %u", leaf_cnt,
                          DSDN_NMT_LEAVES_MAX);
@@ -246,21 +281,15 @@ static int climb_begin(struct dsdn_nmt_climb *c, const struct dsdn_nmt_proof *pr
                        : check_absence(proof, ns, error);
     if (!rc) rc = check_nodes(proof, ns, error);
     if (rc) return rc;
-    if (share_cnt)
-        dsdn_nmt_leaves(shares, DSDN_SHARE_LEN, share_cnt, NULL, nodes + 1);
-    else
-        memcpy(nodes[1].bytes, proof->leaf_hash.bytes, DSDN_NMT_NODE_LEN);
-    if (leaves) memcpy(leaves, nodes + 1, share_cnt * sizeof *leaves);
+    c->shares = share_cnt ? shares : NULL;
+    c->leaves = leaves;
     c->root = root;
     for (uint32_t i = 0; i < proof->node_cnt; i++) c->siblings[i] = proof->nodes[i].bytes;
     c->left = c->right = left_cnt(proof->start);
     c->size = leaf_cnt, c->start = (uint32_t)proof->start, c->end = (uint32_t)proof->end;
     c->ordered = true;
-    while (c->ordered && c->end - c->start > DSDN_NMT_UPPER) {
-        const struct dsdn_nmt_node *in = climb_widen(c, nodes);
-        c->ordered = level(in, c->end - c->start, nodes + 1);
-    }
-    if (c->ordered) memcpy(c->nodes + 1, nodes + 1, (c->end - c->start) * sizeof *nodes);
+    if (!share_cnt) memcpy(c->nodes[1].bytes, proof->leaf_hash.bytes, DSDN_NMT_NODE_LEN);
+    if (share_cnt > DSDN_NMT_UPPER) climb_alone(c);
     return DSDN_OK;
 }
 

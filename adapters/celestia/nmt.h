@@ -84,8 +84,8 @@ int dsdn_nmt_verify(const struct dsdn_nmt_proof *proof, const uint8_t ns[DSDN_NA
                     const uint8_t *shares, size_t share_cnt, uint32_t leaf_cnt,
                     const struct dsdn_nmt_node *root, struct dsdn_error *error);
 
-/* Verification of several rows of one square.  The upper levels of one row have too few nodes to fill the lanes of SHA-256, so
- * they are hashed later, together with those of other rows. */
+/* Verification of several rows of one square.  A short range, and the upper levels of a long one, have too few nodes to fill the
+ * lanes of SHA-256, so they are hashed later, together with those of other rows. */
 enum { DSDN_NMT_ROWS = 16, DSDN_NMT_UPPER = 16 };
 struct dsdn_nmt_rows {
     const uint8_t *ns;
@@ -95,6 +95,8 @@ struct dsdn_nmt_rows {
     struct dsdn_nmt_climb {
         uint32_t number;
         const struct dsdn_nmt_node *root;
+        const uint8_t *shares;                          /* of the range, if its leaves are not hashed yet */
+        struct dsdn_nmt_node *leaves;                   /* gets a copy of those; may be NULL */
         const uint8_t *siblings[DSDN_NMT_NODES_MAX];    /* the nodes of the proof */
         uint32_t left, right;                           /* those in [left, right) are used up */
         uint32_t size, start, end;                      /* the current level, and the range that is known of it */
@@ -110,9 +112,9 @@ static inline void dsdn_nmt_rows_start(struct dsdn_nmt_rows *rows, const uint8_t
     rows->passed = rows->waiting = 0;
 }
 
-/* dsdn_nmt_rows_add begins dsdn_nmt_verify for row `number` of the square, and writes the leaf nodes of the shares to `leaves`
- * unless that is NULL.  The root and the bytes of the proof's nodes must stay in place.  No row is valid until
- * dsdn_nmt_rows_finish has succeeded.  A failure of either function names the first invalid row that was added. */
+/* dsdn_nmt_rows_add begins dsdn_nmt_verify for row `number` of the square.  The root, the shares and the bytes of the proof's
+ * nodes must stay in place.  No row is valid until dsdn_nmt_rows_finish has succeeded; then `leaves`, unless it is NULL, has the
+ * leaf nodes of the shares.  A failure of either function names the first invalid row that was added. */
 int dsdn_nmt_rows_add(struct dsdn_nmt_rows *rows, uint32_t number, const struct dsdn_nmt_proof *proof, struct dsdn_view shares,
                       const struct dsdn_nmt_node *root, struct dsdn_nmt_node *leaves, struct dsdn_error *error);
 int dsdn_nmt_rows_finish(struct dsdn_nmt_rows *rows, struct dsdn_error *error);
