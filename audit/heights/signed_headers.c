@@ -16,6 +16,7 @@
 static size_t place_of(const struct signed_headers *s, uint64_t sequence)
 {
     size_t low = 0, high = s->cnt;
+    if (high > 1 && s->list[high - 2]->sequence < sequence) low = high - 1; /* most are the newest */
     while (low < high) {
         const size_t middle = low + (high - low) / 2;
         if (s->list[middle]->sequence < sequence)
@@ -49,12 +50,9 @@ static bool make_room(struct signed_headers *s)
     return true;
 }
 
-int signed_headers_keep(struct signed_headers *s, const uint8_t bytes[DSDN_BATCH_FIXED_LEN], bool applied,
-                        struct dsdn_error *error)
+static int keep(struct signed_headers *s, uint64_t sequence, const uint8_t *bytes, const uint8_t hash[32],
+                bool applied, struct dsdn_error *error)
 {
-    struct dsdn_header header;
-    int rc = dsdn_header_decode(bytes, DSDN_HEADER_LEN, &header, error);
-    if (rc) return rc;
     if (s->cnt == SIGNED_HEADERS_MAX)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,
@@ -63,13 +61,23 @@ int signed_headers_keep(struct signed_headers *s, const uint8_t bytes[DSDN_BATCH
             s->height, SIGNED_HEADERS_MAX);
     struct signed_header *kept = make_room(s) ? malloc(sizeof *kept) : NULL;
     if (!kept) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu signed headers", s->cnt);
-    *kept = (struct signed_header){.sequence = header.sequence, .applied = applied};
+    *kept = (struct signed_header){.sequence = sequence, .applied = applied};
     memcpy(kept->bytes, bytes, sizeof kept->bytes);
-    dsdn_batch_hash(bytes, kept->hash);
+    memcpy(kept->hash, hash, 32);
     size_t at = s->cnt++;
     for (; at && s->list[at - 1]->sequence > kept->sequence; at--) s->list[at] = s->list[at - 1];
     s->list[at] = kept;
     return DSDN_OK;
+}
+
+int signed_headers_keep(struct signed_headers *s, const uint8_t bytes[DSDN_BATCH_FIXED_LEN], bool applied,
+                        struct dsdn_error *error)
+{
+    struct dsdn_header header;
+    uint8_t hash[32];
+    dsdn_batch_hash(bytes, hash);
+    int rc = dsdn_header_decode(bytes, DSDN_HEADER_LEN, &header, error);
+    return rc ? rc : keep(s, header.sequence, bytes, hash, applied, error);
 }
 
 void signed_headers_applied(struct signed_headers *s, uint64_t sequence, const uint8_t hash[32])
@@ -143,14 +151,18 @@ static const struct dsdn_state *state_of(struct dsdn_follow *follow)
     return dsdn_engine_state(dsdn_follow_engine(follow));
 }
 
+/* NULL unless the follower has verified this header and signature. */
+static const uint8_t *verified_hash(struct dsdn_follow *follow, const struct published *p)
+{
+    return dsdn_sequencer_candidate_hash(dsdn_follow_sequencer(follow), p->header.sequence, p->bytes);
+}
+
 /* A key may serve several networks. */
 static bool is_signed(struct dsdn_follow *follow, const struct published *p)
 {
     uint8_t digest[32];
     if (!dsdn_equal32(p->header.genesis, dsdn_head(state_of(follow))->genesis)) return false;
-    dsdn_batch_hash(p->bytes, digest);
-    const uint8_t *verified = dsdn_sequencer_candidate_header(dsdn_follow_sequencer(follow), digest);
-    if (verified && memcmp(verified, p->bytes, DSDN_BATCH_FIXED_LEN) == 0) return true;
+    if (verified_hash(follow, p)) return true;
     dsdn_batch_message(p->bytes, digest);
     return dsdn_verify(NULL, p->header.publisher, digest, p->bytes + DSDN_HEADER_LEN);
 }
@@ -172,7 +184,9 @@ static int admit(struct signed_headers *s, struct dsdn_follow *follow, const str
     const uint8_t *rival = first_contradicted(s, &p->header);
     if (!rival && !dsdn_follow_knows_publisher(follow, &p->header)) return DSDN_OK;
     if (!is_signed(follow, p)) return DSDN_OK;
-    int rc = signed_headers_keep(s, p->bytes, false, error);
+    const uint8_t *hash = verified_hash(follow, p);
+    int rc = hash ? keep(s, p->header.sequence, p->bytes, hash, false, error)
+                  : signed_headers_keep(s, p->bytes, false, error);
     if (rc || !rival) return rc;
     struct misconduct m;
     struct dsdn_follow_event pair = {.kind = DSDN_FOLLOW_EVIDENCE,

@@ -4,8 +4,9 @@
 
 #include "log/sequencer.h"
 
-/* The header and signature of a candidate, until the next call on the sequencer.  NULL: none has this hash.
- */
-const uint8_t *dsdn_sequencer_candidate_header(const struct dsdn_sequencer *s, const uint8_t hash[32]);
+/* The hash of the candidate with this header and signature, until the next call on the sequencer.  NULL:
+ * there is none. */
+const uint8_t *dsdn_sequencer_candidate_hash(const struct dsdn_sequencer *s, uint64_t sequence,
+                                             const uint8_t head[DSDN_BATCH_FIXED_LEN]);
 
 #endif

@@ -137,10 +137,12 @@ bool dsdn_hold_reserve(struct dsdn_sequencer *s, uint32_t node)
     return true;
 }
 
-const uint8_t *dsdn_sequencer_candidate_header(const struct dsdn_sequencer *s, const uint8_t hash[32])
+const uint8_t *dsdn_sequencer_candidate_hash(const struct dsdn_sequencer *s, uint64_t sequence, const uint8_t head[DSDN_BATCH_FIXED_LEN])
 {
-    uint32_t node = dsdn_fork_choice_find(s->fork, hash);
-    return node == DSDN_FORK_NONE || node == dsdn_fork_choice_root(s->fork) ? NULL : s->held[node].head;
+    uint32_t node = DSDN_FORK_NONE;
+    while ((node = dsdn_fork_choice_each(s->fork, sequence, node)) != DSDN_FORK_NONE)
+        if (memcmp(s->held[node].head, head, DSDN_BATCH_FIXED_LEN) == 0) return dsdn_fork_choice_hash(s->fork, node);
+    return NULL;
 }
 
 /* ---- evidence and alarms ---- */

@@ -1,5 +1,5 @@
-/* lanes.h: SHA-256 with one message in each lane of a vector, written with the vector types of GCC and clang and without
- * intrinsics.  A file defines LANES (8 or 16), includes this one, and gets lanes_many, lanes_nodes and lanes_counted for
+/* lanes.h: SHA-256 with one message in each lane of a vector, written with the vector types of GCC and clang, so that it needs
+ * no intrinsics.  A file defines LANES (8 or 16), includes this one, and gets lanes_many, lanes_nodes and lanes_counted for
  * the instruction set that it is compiled for.
  *
  * Vectors are passed by address, because the calling convention for values depends on the instruction set. */
@@ -16,6 +16,13 @@ typedef uint8_t byte_vector __attribute__((vector_size(4 * LANES)));
 #define INLINE      static inline __attribute__((always_inline))
 #define ALL(word)   ((vector){0} + (word))
 #define RIGHT(x, n) ((x) >> (n) | (x) << (32 - (n)))
+
+/* GCC does not find the single instruction.  The second form shares a ^ b with the next round. */
+#if LANES == 16 && defined(__AVX512BW__)
+#define MAJORITY(a, b, c) ((vector)_mm512_ternarylogic_epi32((__m512i)(a), (__m512i)(b), (__m512i)(c), 0xe8))
+#else
+#define MAJORITY(a, b, c) ((b) ^ (((a) ^ (b)) & ((b) ^ (c))))
+#endif
 
 /* EACH(f, x) is the list f(0, x), f(1, x), ... with an item for each lane. */
 #define EACH4(f, i, x) f((i), x), f((i) + 1, x), f((i) + 2, x), f((i) + 3, x)
@@ -126,7 +133,7 @@ INLINE void rounds(vector v[8], vector w[16], int first, bool expand)
             w[i] += (RIGHT(x, 7) ^ RIGHT(x, 18) ^ x >> 3) + w[(i + 9) % 16] + (RIGHT(y, 17) ^ RIGHT(y, 19) ^ y >> 10);
         }
         vector t1 = h + (w[i] + round_constants[first + i]) + (g ^ (e & (f ^ g))) + (RIGHT(e, 6) ^ RIGHT(e, 11) ^ RIGHT(e, 25));
-        vector t2 = (RIGHT(a, 2) ^ RIGHT(a, 13) ^ RIGHT(a, 22)) + (b ^ ((a ^ b) & (b ^ c)));
+        vector t2 = (RIGHT(a, 2) ^ RIGHT(a, 13) ^ RIGHT(a, 22)) + MAJORITY(a, b, c);
         h = g, g = f, f = e, e = d + t1;
         d = c, c = b, b = a, a = t1 + t2;
     }
@@ -152,6 +159,70 @@ INLINE void compress_inline(vector *restrict state, vector *restrict w, int unro
 __attribute__((noinline)) static void compress(vector *restrict state, vector *restrict w)
 {
     compress_inline(state, w, 16);
+}
+
+/* Hashes consecutive blocks in each lane.  The processor's own prefetcher does not follow that many short streams. */
+__attribute__((noinline)) static void hash_blocks(vector *restrict state, const uint8_t *const at[LANES], size_t blocks)
+{
+    for (size_t i = 0; i < blocks; i++) {
+        vector w[16];
+        load_block(w, at, 64 * i);
+        if (i + 1 < blocks) {
+#pragma GCC unroll 16
+            for (size_t l = 0; l < LANES; l++) __builtin_prefetch(at[l] + 64 * i + 127, 0, 2);
+        }
+        compress_inline(state, w, 16);
+    }
+}
+
+/* ---- messages of one shape: their runs end together, so no lane needs bookkeeping of its own ---- */
+
+static bool are_alike(const struct dsdn_sha256_job *jobs, size_t cnt)
+{
+    for (size_t i = 1; i < cnt; i++)
+        if (jobs[i].head_len != jobs->head_len || jobs[i].body_len != jobs->body_len) return false;
+    return true;
+}
+
+/* Copies the block at offset `from` of each padded message. */
+INLINE void copy_blocks(uint8_t copies[LANES][64], const struct dsdn_sha256_job *jobs, size_t cnt, size_t from)
+{
+    const size_t head_len = jobs->head_len, total = head_len + jobs->body_len;
+    const size_t end = from + 64 < total ? from + 64 : total;
+    const size_t head_end = head_len < end ? head_len : end, body_from = head_len > from ? head_len : from;
+    uint8_t padding[64] = {0};
+    if (from <= total && total < from + 64) padding[total - from] = 0x80;
+    if (total + 9 <= from + 64) dsdn_store64_be(padding + 56, (uint64_t)total * 8);
+    for (size_t l = 0; l < LANES; l++) memcpy(copies[l], padding, 64);
+    for (size_t l = 0; from < head_end && l < cnt; l++) copy_bytes(copies[l], jobs[l].head + from, head_end - from);
+    for (size_t l = 0; body_from < end && l < cnt; l++)
+        copy_bytes(copies[l] + (body_from - from), jobs[l].body + (body_from - head_len), end - body_from);
+}
+
+/* 1 <= cnt <= LANES. */
+static void hash_alike(const struct dsdn_sha256_job *jobs, size_t cnt)
+{
+    const size_t head_len = jobs->head_len, total = head_len + jobs->body_len;
+    _Alignas(64) uint8_t copies[LANES][64];
+    const uint8_t *at[LANES];
+    vector state[8], hashes[LANES];
+    state_start(state);
+    for (size_t done = 0, blocks; done < total + 9; done += 64 * blocks) {
+        if (done + 64 <= head_len) {
+            blocks = (head_len - done) / 64;
+            for (size_t l = 0; l < LANES; l++) at[l] = jobs[l < cnt ? l : 0].head + done;
+        } else if (done >= head_len && done + 64 <= total) {
+            blocks = (total - done) / 64;
+            for (size_t l = 0; l < LANES; l++) at[l] = jobs[l < cnt ? l : 0].body + (done - head_len);
+        } else {
+            blocks = 1;
+            copy_blocks(copies, jobs, cnt, done);
+            for (size_t l = 0; l < LANES; l++) at[l] = copies[l];
+        }
+        hash_blocks(state, at, blocks);
+    }
+    to_hashes(state, hashes);
+    for (size_t l = 0; l < cnt; l++) memcpy(jobs[l].out, &hashes[l], 32);
 }
 
 /* ---- messages of any lengths ---- */
@@ -182,11 +253,7 @@ INLINE unsigned group_advance(struct group *g)
         at[l] = r->at;
         if (r->left < blocks) blocks = r->left;
     }
-    for (size_t i = 0; i < blocks; i++) {
-        vector w[16];
-        load_block(w, at, 64 * i);
-        compress(g->state, w);
-    }
+    hash_blocks(g->state, at, blocks);
     unsigned complete = 0;
     for (unsigned bits = g->busy; bits; bits &= bits - 1) {
         struct runs *r = &g->runs[__builtin_ctz(bits)];
@@ -209,7 +276,7 @@ static void group_finish(struct group *g, int lane, struct dsdn_sha256_rest rest
 }
 
 /* A lane takes the next message as soon as its own ends. */
-static void lanes_many(const struct dsdn_sha256_job *jobs, size_t cnt, struct dsdn_sha256_rest rest)
+static void hash_uneven(const struct dsdn_sha256_job *jobs, size_t cnt, struct dsdn_sha256_rest rest)
 {
     struct group g;
     unsigned idle = (1u << LANES) - 1;
@@ -231,6 +298,18 @@ static void lanes_many(const struct dsdn_sha256_job *jobs, size_t cnt, struct ds
         g.busy &= ~idle;
     }
     for (; g.busy; g.busy &= g.busy - 1) group_finish(&g, __builtin_ctz(g.busy), rest);
+}
+
+static void lanes_many(const struct dsdn_sha256_job *jobs, size_t cnt, struct dsdn_sha256_rest rest)
+{
+    while (cnt && cnt >= rest.least) {
+        const size_t used = cnt < LANES ? cnt : LANES;
+        if (!are_alike(jobs, used)) break;
+        hash_alike(jobs, used);
+        jobs += used;
+        cnt -= used;
+    }
+    if (cnt) hash_uneven(jobs, cnt, rest);
 }
 
 /* ---- tree nodes ---- */

@@ -7,6 +7,10 @@
 
 #include "log/hash.h"
 
+#ifdef __AVX512BW__
+#include <immintrin.h>
+#endif
+
 enum {
     COPY_MAX = 320, /* the rest of a message up to this length is copied and padded in one piece */
     COPY_CAP = 384  /* COPY_MAX with padding, in whole blocks */
@@ -22,6 +26,12 @@ struct runs {
 
 static inline void copy_bytes(uint8_t *to, const uint8_t *from, size_t len)
 {
+#ifdef __AVX512BW__
+    for (; len > 64; to += 64, from += 64, len -= 64) memcpy(to, from, 64);
+    if (!len) return;
+    const __mmask64 part = UINT64_MAX >> (64 - len);
+    _mm512_mask_storeu_epi8(to, part, _mm512_maskz_loadu_epi8(part, from));
+#else
     if (len >= 16) {
         for (size_t i = 0; i + 16 < len; i += 16) memcpy(to + i, from + i, 16);
         memcpy(to + len - 16, from + len - 16, 16);
@@ -34,6 +44,7 @@ static inline void copy_bytes(uint8_t *to, const uint8_t *from, size_t len)
     } else {
         for (size_t i = 0; i < len; i++) to[i] = from[i];
     }
+#endif
 }
 
 /* Copies bytes [from, from + len) of head || body. */

@@ -64,7 +64,9 @@ static void decode_bodies(struct dsdn_batch_group *g)
     struct dsdn_sha256_job jobs[DSDN_BATCH_GROUP_MAX];
     uint8_t hashes[DSDN_BATCH_GROUP_MAX][32];
     struct dsdn_prepared *good[DSDN_BATCH_GROUP_MAX];
+    struct dsdn_hash_key key;
     uint32_t n = 0, body = g->checks & DSDN_CHECK_BODY;
+    dsdn_hash_key_make(&key, g->seed);
     for (uint32_t i = 0; body && i < g->cnt; i++)
         if (!g->slots[i].rc && g->slots[i].hashes) jobs[n++] = dsdn_prepare_body_job(&g->slots[i].prepared.batch, hashes[i]);
     dsdn_sha256_many(jobs, n);
@@ -74,7 +76,7 @@ static void decode_bodies(struct dsdn_batch_group *g)
         const struct dsdn_header *h = &s->prepared.batch.header;
         if (s->rc) continue;
         bool altered = body && s->hashes && !dsdn_equal32(hashes[i], h->body_hash);
-        int rc = altered && g->strangers ? DSDN_OK : dsdn_prepare_body(&s->prepared, g->catalogue, g->seed, &s->error);
+        int rc = altered && g->strangers ? DSDN_OK : dsdn_prepare_body(&s->prepared, g->catalogue, &key, &s->error);
         if (!rc && h->sequence != s->record.sequence)
             rc = dsdn_fail(&s->error, DSDN_E_CHAIN, "a record of sequence %llu holds batch %llu", (unsigned long long)s->record.sequence,
                            (unsigned long long)h->sequence);
@@ -222,6 +224,17 @@ struct dsdn_batch_slot *dsdn_batch_group_slot(struct dsdn_batch_group *g)
     return s;
 }
 
+/* A body takes one lane of SHA-256.  Bodies of one length need a multiple of the lanes, and a long one needs enough others beside it. */
+static bool fills_lanes(const struct dsdn_batch_group *g)
+{
+    const size_t lanes = dsdn_sha256_lanes();
+    size_t longest = 0;
+    if (g->cnt % lanes) return false;
+    for (const struct dsdn_batch_slot *s = g->slots; s < g->slots + g->cnt; s++)
+        if (!s->rc && s->record.len > longest) longest = s->record.len;
+    return g->bytes >= lanes * (longest - longest / 8);
+}
+
 bool dsdn_batch_group_add(struct dsdn_batch_group *g)
 {
     const struct dsdn_batch_slot *s = &g->slots[g->cnt++];
@@ -231,7 +244,7 @@ bool dsdn_batch_group_add(struct dsdn_batch_group *g)
         g->bytes += s->record.len + s->record.certificate.len;
     }
     if (g->cnt == (g->catalogue->check ? COSTLY_BATCHES : DSDN_BATCH_GROUP_MAX) || g->bytes >= BYTES) return true;
-    return g->signature_cnt >= SIGNATURES && g->cnt >= dsdn_sha256_lanes(); /* a body for each lane */
+    return (g->signature_cnt >= SIGNATURES || g->bytes >= BYTES / 2) && fills_lanes(g);
 }
 
 void dsdn_batch_group_start(struct dsdn_batch_group *g)

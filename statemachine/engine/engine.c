@@ -19,7 +19,7 @@
 
 /* How far ahead of the reducer the memory of an event is asked for: its slots first, then its rows. Distances
  * were measured on 10^6 events (bench/): less leaves misses uncovered, more evicts what was fetched. */
-enum { AHEAD_SLOTS = 24, AHEAD_ROWS = 8 };
+enum { AHEAD_OPS = 40, AHEAD_SLOTS = 24, AHEAD_ROWS = 8 };
 
 /* The same in bundles, for the nonces of their authors. */
 enum { AHEAD_NONCE_SLOTS = 8, AHEAD_NONCES = 4 };
@@ -280,6 +280,7 @@ static void run_ops(struct run *r, const struct dsdn_prepared_bundle *b, uint32_
     uint32_t all = r->p->op_cnt;
     for (uint32_t i = from; i < end; i++) {
         const struct dsdn_op *op = &ops[i];
+        if (i + AHEAD_OPS < all) __builtin_prefetch(op + AHEAD_OPS);
         if (i + AHEAD_SLOTS < all) prefetch_slots(s, op + AHEAD_SLOTS);
         if (i + AHEAD_ROWS < all) prefetch_rows(s, op + AHEAD_ROWS);
         if (i >= r->ahead) tell_ahead(r, i);
@@ -551,7 +552,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     const struct dsdn_header *h = &p->batch.header;
     struct dsdn_tick tick = dsdn_tick_of(s, h);
     uint32_t budget = dsdn_deadline_budget(s, &tick);
-    for (uint32_t k = 0; k < AHEAD_SLOTS && k < p->op_cnt; k++) __builtin_prefetch(&p->ops[k].hint);
+    for (uint32_t k = 0; k < AHEAD_OPS && k < p->op_cnt; k++) __builtin_prefetch(&p->ops[k].hint);
     for (uint32_t k = 0; k < AHEAD_NONCE_SLOTS && k < p->bundle_cnt; k++) __builtin_prefetch(&p->bundles[k]);
     int rc = e->is_ledger ? dsdn_rules_adopt(e, s, dsdn_version_at(s, &tick), error) : DSDN_OK;
     if (!rc && e->is_ledger) rc = dsdn_prepare_again(p, e->catalogue, s->seed, error);

@@ -75,6 +75,9 @@ static void unknown(struct dsdn_prepared *p, uint32_t bundle, uint32_t index, ui
 /* The one event that only a takeover batch may carry, and must (protocol.md, section 9). */
 #define TYPE_AUTHORITY_REPLACED 0x0006u
 
+/* Each frame says where the next one is, and the bodies of a group do not fit the cache. */
+enum { READ_AHEAD = 1024 };
+
 /* refused: takes the rows, by table, of events that no reducer will see.  They are not reserved, or a signed
  * bundle could ask for memory by events that are the authority's. */
 static int prepare_bundle(struct dsdn_prepared *p, const struct dsdn_catalogue *c,
@@ -92,6 +95,8 @@ static int prepare_bundle(struct dsdn_prepared *p, const struct dsdn_catalogue *
     for (uint32_t i = 0; i < b->op_cnt; i++, op++) {
         rc = dsdn_frame_next(p->batch.bytes, &at, end, &frame, error);
         if (rc) return located(error, p, number, i);
+        __builtin_prefetch(at + READ_AHEAD);
+        __builtin_prefetch(at + READ_AHEAD + 64);
         int event = dsdn_event_find(c->events, frame.type);
         *op = (struct dsdn_op){
             .payload = frame.payload, .len = frame.len, .version = frame.version, .author = b->bundle.author};
@@ -134,14 +139,15 @@ static int prepare_bundle(struct dsdn_prepared *p, const struct dsdn_catalogue *
 int dsdn_prepare(struct dsdn_prepared *p, const struct dsdn_catalogue *c, uint64_t seed, const uint8_t *bytes,
                  size_t len, struct dsdn_error *error)
 {
+    struct dsdn_hash_key key;
+    dsdn_hash_key_make(&key, seed);
     int rc = dsdn_batch_decode(bytes, len, &p->batch, error);
-    return rc ? rc : dsdn_prepare_body(p, c, seed, error);
+    return rc ? rc : dsdn_prepare_body(p, c, &key, error);
 }
 
-int dsdn_prepare_body(struct dsdn_prepared *p, const struct dsdn_catalogue *c, uint64_t seed, struct dsdn_error *error)
+int dsdn_prepare_body(struct dsdn_prepared *p, const struct dsdn_catalogue *c, const struct dsdn_hash_key *key, struct dsdn_error *error)
 {
     uint32_t refused[DSDN_STATE_TABLES_MAX] = {0};
-    struct dsdn_hash_key key;
     if (c->events->event_cnt > DSDN_EVENTS_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "a catalogue of %u events; at most %u fit",
                          c->events->event_cnt, DSDN_EVENTS_MAX);
@@ -154,12 +160,11 @@ int dsdn_prepare_body(struct dsdn_prepared *p, const struct dsdn_catalogue *c, u
     p->since = 0;
     memset(p->event_id_sum, 0, 32);
     memset(p->reserve, 0, sizeof p->reserve);
-    dsdn_hash_key_make(&key, seed);
     const uint8_t *at = p->batch.body, *end = at + p->batch.header.body_len;
     for (uint32_t i = 0; i < p->batch.header.bundle_count; i++) {
         rc = dsdn_bundle_next(p->batch.bytes, &at, end, &p->bundles[i].bundle, error);
         if (rc) return located(error, p, i, UINT32_MAX);
-        rc = prepare_bundle(p, c, &key, i, refused, error);
+        rc = prepare_bundle(p, c, key, i, refused, error);
         if (rc) return rc;
         p->bundle_cnt++;
     }
@@ -176,7 +181,9 @@ int dsdn_prepare_again(struct dsdn_prepared *p, const struct dsdn_catalogue *c, 
     if (p->catalogue->reducers == c->reducers) return DSDN_OK;
     const struct dsdn_prepared before = *p;
     for (uint32_t i = 0; i < p->op_cnt; i++) p->outcomes[i] = p->ops[i].left_out; /* they are not in use yet */
-    int rc = dsdn_prepare_body(p, c, seed, error);
+    struct dsdn_hash_key key;
+    dsdn_hash_key_make(&key, seed);
+    int rc = dsdn_prepare_body(p, c, &key, error);
     for (uint32_t i = 0; i < p->op_cnt; i++) p->ops[i].left_out = p->outcomes[i];
     p->checked = before.checked;
     p->signatures = before.signatures;
@@ -285,7 +292,7 @@ int dsdn_prepare_hashes(struct dsdn_prepared *const *batches, uint32_t cnt, uint
     for (uint32_t from = 0; !rc && from < cnt; from += GROUP_MAX) {
         uint32_t n = cnt - from < GROUP_MAX ? cnt - from : GROUP_MAX;
         h.cnt = 0;
-        for (uint32_t i = 0; checks & DSDN_CHECK_BODY && i < n; i++) /* the long ones first */
+        for (uint32_t i = 0; checks & DSDN_CHECK_BODY && i < n; i++)
             *next_job(&h) = dsdn_prepare_body_job(&batches[from + i]->batch, hashes[i]);
         for (uint32_t i = 0; checks & (DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES) && i < n; i++)
             bundle_messages(batches[from + i], &h);
@@ -307,7 +314,7 @@ int dsdn_prepare_hashes(struct dsdn_prepared *const *batches, uint32_t cnt, uint
 /* ---- signatures ---- */
 
 /* Signatures that are verified together. */
-enum { TOGETHER = 128 };
+enum { TOGETHER = 256 };
 
 struct together {
     uint32_t cnt;

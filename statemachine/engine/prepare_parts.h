@@ -5,8 +5,9 @@
 #include "log/hash.h"
 #include "statemachine/prepare.h"
 
-/* dsdn_prepare for a batch that is in p->batch already. */
-int dsdn_prepare_body(struct dsdn_prepared *p, const struct dsdn_catalogue *catalogue, uint64_t seed, struct dsdn_error *error);
+/* dsdn_prepare for a batch that is in p->batch already.  `key` is made from the seed. */
+int dsdn_prepare_body(struct dsdn_prepared *p, const struct dsdn_catalogue *catalogue, const struct dsdn_hash_key *key,
+                      struct dsdn_error *error);
 
 /* Decodes a prepared batch for other rules of its ledger, unless it has them.  Hashes, and the checks of batch and bundles, stay. */
 int dsdn_prepare_again(struct dsdn_prepared *p, const struct dsdn_catalogue *catalogue, uint64_t seed, struct dsdn_error *error);
