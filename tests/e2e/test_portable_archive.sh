@@ -119,7 +119,7 @@ printf '#!/bin/sh\nldd "$(command -v openssl)" >"%s"\n' "$work/child" >cron/pido
 mkdir site && seq 100000 >site/orders.csv
 ends 0 home/bin/dsdn keys share -o home/share --home dev/user
 ends 0 home/bin/dsdn backup site dsdn://web --nightly --home dev/user
-says "moved or deleted: $work/home/$folder/bin/dsdn" err
+says "moved or deleted: $work/home/bin/dsdn" err # the link, whose target an upgrade may change
 says libcrypto child
 ! grep -F "$folder" child || fail "a child process gets these libraries of the archive"
 # The timer outlasts an upgrade.
