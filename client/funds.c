@@ -183,6 +183,8 @@ void client_funds_tell(struct dsdn *a)
         agent_warn(a,
                    TR(a, "warning: your data is now deleted earlier: on %s instead of %s.  See `dsdn rent`"),
                    after, before);
-    else
+    else if (left_ms + lost_ms <= TOLD_DAYS * DSDN_DAY_MS)
         agent_info(a, TR(a, "your balance now keeps your data until %s instead of %s"), after, before);
+    else
+        agent_info(a, TR(a, "your balance now keeps your data until %s"), after);
 }

@@ -14,7 +14,7 @@
 
 /* Options that only this file reads. */
 static struct {
-    bool rollback;
+    bool rollback, verbose;
     uint32_t port;
     struct cli_list on;
 } own;
@@ -242,8 +242,19 @@ static bool may_publish(void *self, const char *name)
 
 static void on_stage(void *self, enum deploy_stage stage, const char *line)
 {
+    struct session *s = self;
+    const bool was_brief = s->is_brief;
     (void)stage;
-    agent_info(((struct session *)self)->client, "%s", line);
+    s->is_brief = false;
+    agent_info(s->client, "%s", line);
+    s->is_brief = was_brief;
+}
+
+static void on_routine(void *self, bool begins)
+{
+    struct session *s = self;
+    session_clear_line(s);
+    s->is_brief = begins;
 }
 
 static void print_deployed(struct session *s, const struct deployment *d, bool restored)
@@ -277,6 +288,7 @@ static int deploy(struct session *s, const char *argument, struct dsdn_error *er
     struct privacy privacy = privacy_of(o, &own.on);
     options.privacy = own.on.cnt ? &privacy : NULL;
     options.stage = on_stage;
+    options.routine = own.verbose ? NULL : on_routine;
     options.may_publish = isatty(STDIN_FILENO) && isatty(STDERR_FILENO) ? may_publish : NULL;
     int rc = own.rollback ? deploy_rollback(s->client, &options, o->at, &d, error) : deploy_project(s->client, argument ? argument : ".", &options, &d, &run, error);
     if (!rc || run.ended) {
@@ -332,6 +344,7 @@ static const struct cli_option deploy_options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "replace another project or a database, or publish what looks broken or secret"},
     {"refresh", 0, CLI_FLAG, NULL, AT(image.refresh), .doc = "resolve packages and tags again instead of using the cache"},
+    {"verbose", 'v', CLI_FLAG, NULL, CLI_OWN(own, verbose), .doc = "print each contract, payment and step of a service"},
     {"rollback", 0, CLI_FLAG, NULL, CLI_OWN(own, rollback),
      .doc = "restore the deployment before the current one"},
     {"at", 0, CLI_TEXT, "WHEN", AT(at),

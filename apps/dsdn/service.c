@@ -15,7 +15,7 @@
 
 /* Options that only this file reads. */
 static struct {
-    bool hourly, no_timer;
+    bool hourly, no_timer, with_code, data_only;
     const char *from;
 } own;
 
@@ -88,6 +88,7 @@ static void describe(struct dsdn_text *t, const struct services_report *r)
     const struct deployment *d = &r->deployment;
     dsdn_text_member_string(t, "name", d->name);
     dsdn_text_member_string(t, "state", r->state);
+    client_describe_bool(t, "down", r->is_down);
     client_describe_name(t, "url", *d->url ? d->url : NULL);
     client_describe_time(t, "ends_ms", r->ends_ms);
     dsdn_text_member_decimal(t, "price", r->price);
@@ -121,6 +122,8 @@ static void print_details(const struct services_report *r)
         const struct services_node *n = &r->nodes[i];
         dsdn_hex_encode(r->deployment.service.places[i].node, 8, node);
         say_line(spoken("node %s: %s, paid until %s"), node, role_of(n), n->ends_ms ? DATE(n->ends_ms) : "-");
+        if (r->is_down && n->answers && n->ends_ms && !n->status.probe.generation)
+            say_line("  %s", spoken("it replaces a lost node, but no node was left to give it the service"));
         if (*n->status.waiting) printf("  %s\n", n->status.waiting);
         if (*n->status.unhealthy) printf("  %s\n", n->status.unhealthy);
     }
@@ -154,6 +157,9 @@ static int status(struct session *s, const struct deploy_options *options, struc
     print_summary(&report);
     print_details(&report);
     if (strcmp(report.state, "serving") == 0) return DSDN_OK;
+    if (report.is_down)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s is not serving: it is down; run `dsdn service renew %s`",
+                         report.deployment.name, report.deployment.name);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s is not serving", report.deployment.name);
 }
 
@@ -292,14 +298,16 @@ static int snapshots(struct session *s, const struct deploy_options *options, st
 
 static int restore(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
 {
-    char undo[SERVICES_MOMENT_CAP];
-    int rc = services_restore(s->client, options, s->options->at, own.from, undo, error);
+    struct services_restoration r = {.when = s->options->at, .folder = own.from, .with_code = own.with_code, .data_only = own.data_only};
+    int rc = services_restore(s->client, options, &r, error);
     if (rc) return rc;
     client_describe_name(answer_details(), "restored", options->name);
-    client_describe_name(answer_details(), "undo", *undo ? undo : NULL);
-    if (*undo)
-        say_line(spoken("restored /data; `dsdn service restore %s --at %s` undoes that"), options->name,
-                 undo);
+    client_describe_name(answer_details(), "undo", *r.undo ? r.undo : NULL);
+    client_describe_time(answer_details(), "code_ms", r.code_ms);
+    if (r.code_ms) say_line(spoken("restored the code that ran on %s"), DATE(r.code_ms));
+    if (*r.undo)
+        say_line(spoken("restored /data; `dsdn service restore %s --at %s%s` undoes that"), options->name,
+                 r.undo, r.code_ms ? " --with-code" : "");
     else
         say_line("%s", spoken("restored /data"));
     return DSDN_OK;
@@ -387,6 +395,8 @@ static const struct cli_option service_options[] = {
      .doc = "take /data from this snapshot, or as it was last kept before this time"},
     {"from", 0, CLI_TEXT, "FOLDER", CLI_OWN(own, from), .words = "DIR",
      .doc = "take /data from this folder, such as a download"},
+    {"with-code", 0, CLI_FLAG, NULL, CLI_OWN(own, with_code), .doc = "also bring back the code that wrote that state"},
+    {"data-only", 0, CLI_FLAG, NULL, CLI_OWN(own, data_only), .doc = "keep the deployed code, and run its release command on that state"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "go on although data is lost or cannot be saved; download over existing files"},
     {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "delete without asking"},
@@ -399,6 +409,8 @@ static const struct cli_scope service_scopes[] = {
     {.options = "--output", .only_with = "download"},
     {.options = "--at", .only_with = "restore download"},
     {.options = "--from", .only_with = "restore", .not_with = "--at"},
+    {.options = "--with-code", .only_with = "restore", .not_with = "--from --data-only"},
+    {.options = "--data-only", .only_with = "restore"},
     {.options = "--force", .only_with = "start stop restore download"},
     {.options = "--yes", .only_with = "delete"},
     {.options = "--gas-price", .only_with = "renew start stop restore delete"},
@@ -411,7 +423,7 @@ const struct cli_command service_command = {
     .usage = "service list\n"
              "service status|start|restart|stop|snapshots|delete NAME\n"
              "service renew [NAME | --hourly | --no-timer]\n"
-             "service restore NAME --at WHEN | --from FOLDER\n"
+             "service restore NAME --at WHEN [--with-code] | --from FOLDER\n"
              "service download NAME -o FOLDER [--at WHEN]",
     .doc =
         "Manages the servers that `dsdn deploy` has started.  They renew from your account; `renew` repairs one now, and locks out nodes\n"

@@ -8,7 +8,10 @@
 
 #include <signal.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <unistd.h>
+
+enum { USUAL_COLUMNS = 80, LINE_COLUMNS_MAX = 256 };
 
 static volatile sig_atomic_t stopped;
 
@@ -34,35 +37,32 @@ static bool is_stopped(void *self)
     return stopped;
 }
 
-static void on_notice(void *self, enum dsdn_notice_level level, const char *text)
-{
-    struct session *s = self;
-    if (level == DSDN_NOTICE_WARNING) answer_warning(text);
-    if (s->options->quiet && level == DSDN_NOTICE_INFO) return;
-    fprintf(stderr, "%s%s\n", s->line_open ? "\r\033[K" : "", text);
-    s->line_open = false;
-}
-
 void session_clear_line(struct session *s)
 {
     if (s->line_open) fputs("\r\033[K", stderr);
     s->line_open = false;
 }
 
+static size_t terminal_columns(void)
+{
+    struct winsize size;
+    return ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col ? size.ws_col : USUAL_COLUMNS;
+}
+
 /* The bar is drawn while bytes are under way, if the line has room for it. */
 static void draw(struct session *s, const struct dsdn_progress *p)
 {
-    enum { DRAW_MS = 100, USUAL_COLUMNS = 80 };
+    enum { DRAW_MS = 100 };
     char bar[METER_CAP] = "";
-    struct winsize size;
     uint64_t now = clock_ticks();
-    size_t columns = ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col ? size.ws_col : USUAL_COLUMNS;
+    size_t columns = terminal_columns();
+    bool stays = p->last && !s->is_brief;
     bool under_way = p->done < p->total && !p->last;
     if (!p->milestone && !p->last && s->line_open && now - s->drawn_ms < DRAW_MS && (under_way || !p->total)) return;
     if (under_way) meter_draw(&s->meter, now, p->done, p->total, bar);
     if (strlen(bar) + strlen(p->text) + 2 > columns) *bar = 0;
-    fprintf(stderr, "\r\033[K%s%s%s%s", bar, *bar ? " " : "", p->text, p->last ? "\n" : "");
-    s->line_open = !p->last;
+    fprintf(stderr, "\r\033[K%s%s%s%s", bar, *bar ? " " : "", p->text, stays ? "\n" : "");
+    s->line_open = !stays;
     s->drawn_ms = now;
 }
 
@@ -73,9 +73,31 @@ static void on_progress(void *self, const struct dsdn_progress *p)
     if (s->options->quiet) return;
     if (isatty(STDERR_FILENO)) {
         draw(s, p);
-    } else if (p->milestone) {
+    } else if (p->milestone && !s->is_brief) {
         fprintf(stderr, "%s\n", p->text);
     }
+}
+
+static void show_briefly(struct session *s, const char *text)
+{
+    char line[LINE_COLUMNS_MAX];
+    size_t len = MIN(strlen(text), MIN(terminal_columns(), sizeof line) - 1); /* a wrapped line could not be erased */
+    while (len && ((uint8_t)text[len] & 0xc0) == 0x80) len--;
+    (void)snprintf(line, sizeof line, "%.*s", (int)len, text);
+    on_progress(s, &(struct dsdn_progress){.text = line, .milestone = true});
+}
+
+static void on_notice(void *self, enum dsdn_notice_level level, const char *text)
+{
+    struct session *s = self;
+    if (level == DSDN_NOTICE_WARNING) answer_warning(text);
+    if (s->options->quiet && level == DSDN_NOTICE_INFO) return;
+    if (s->is_brief && level == DSDN_NOTICE_INFO) {
+        show_briefly(s, text);
+        return;
+    }
+    fprintf(stderr, "%s%s\n", s->line_open ? "\r\033[K" : "", text);
+    s->line_open = false;
 }
 
 int session_options(struct session *s, const struct options *o, struct dsdn_options *out, struct dsdn_error *error)

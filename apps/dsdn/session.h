@@ -13,6 +13,7 @@ struct session {
     const uint8_t *owner; /* --owner, or the user */
     struct report report;
     bool line_open; /* progress is on the terminal, without a newline */
+    bool is_brief;  /* plain notices and milestones only pass by on a terminal */
     struct meter meter;
     uint64_t drawn_ms;
     char home[AGENT_PATH_LEN];

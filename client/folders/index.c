@@ -4,6 +4,7 @@
 #include "client/folders/nodes.h"
 #include "client/folders/ownership.h"
 #include "sinks/buckets/versions.h"
+#include "sinks/service/raw_path.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -59,12 +60,21 @@ static int chosen_version(struct folders *f, const struct folder_place *place, s
     return dsdn_fail(error, DSDN_E_NOT_FOUND, "that version is a delete marker");
 }
 
+/* Only a service's bucket has raw paths, and its key is never the user's own. */
+static bool raw_key(const struct folder_place *place, const char *name, char key[FOLDER_KEY_CAP])
+{
+    return place->foreign && place->is_folder && snprintf(key, FOLDER_KEY_CAP, SERVICE_RAW_PATH "%s%s", place->key, name) <= BUCKET_RAW_KEY_MAX;
+}
+
 int folder_entry(struct folders *f, const struct folder_place *place, const char *name, struct bucket_entry **entry, struct dsdn_error *error)
 {
     char key[FOLDER_KEY_CAP];
     *entry = NULL;
     if (place->version) return chosen_version(f, place, entry, error);
-    int rc = folder_key(place, name, key, error);
+    int rc = DSDN_E_NOT_FOUND;
+    if (!folder_is_utf8(name) && raw_key(place, name, key)) FOLDER_AWAIT(rc, f, error, bucket_get(place->bucket, bucket_key_of(key), entry, error));
+    if (rc != DSDN_E_NOT_FOUND) return rc;
+    rc = folder_key(place, name, key, error);
     if (!rc) FOLDER_AWAIT(rc, f, error, bucket_get(place->bucket, bucket_key_of(key), entry, error));
     return rc;
 }
@@ -105,20 +115,20 @@ static int next_entry(struct folders *f, const struct folder_place *place, struc
     return rc == DSDN_E_NOT_FOUND && !bucket_settings(place->bucket)->deleted ? DSDN_OK : rc;
 }
 
-int folder_list(struct folders *f, const struct folder_place *place, bool recursive, folder_list_fn *each, void *self, struct dsdn_error *error)
+/* Internal keys are listed only under an internal prefix. */
+static int list_prefix(struct folders *f, const struct folder_place *place, const char *prefix, bool recursive, folder_list_fn *each, void *self,
+                       struct dsdn_error *error)
 {
-    size_t len = strlen(place->key);
+    size_t len = strlen(prefix);
     int rc = DSDN_OK;
-    if (!place->exists) return DSDN_OK;
-    if (!place->is_folder) return list_key(f, place, each, self, error);
     struct bucket_cursor *cursor = bucket_cursor_new(place->bucket);
     if (!cursor) return folder_no_memory(error);
-    bucket_cursor_seek(cursor, bucket_key_of(place->key));
+    bucket_cursor_seek(cursor, bucket_key_of(prefix));
     for (bool more = true; more && !rc;) {
         struct bucket_entry *entry;
         rc = next_entry(f, place, cursor, &entry, error);
         const char *key = entry ? (const char *)entry->key.bytes : NULL;
-        more = key && (uint8_t)*key != BUCKET_INTERNAL && strncmp(key, place->key, len) == 0;
+        more = key && (len || (uint8_t)*key != BUCKET_INTERNAL) && strncmp(key, prefix, len) == 0;
         if (more && !recursive && strchr(key + len, '/')) {
             rc = list_subfolder(cursor, key, len, each, self, error);
         } else if (more) {
@@ -130,6 +140,12 @@ int folder_list(struct folders *f, const struct folder_place *place, bool recurs
     }
     bucket_cursor_free(cursor);
     return rc;
+}
+
+int folder_list(struct folders *f, const struct folder_place *place, bool recursive, folder_list_fn *each, void *self, struct dsdn_error *error)
+{
+    if (!place->exists || (place->is_folder && (uint8_t)*place->key == BUCKET_INTERNAL)) return DSDN_OK;
+    return place->is_folder ? list_prefix(f, place, place->key, recursive, each, self, error) : list_key(f, place, each, self, error);
 }
 
 struct indexing {
@@ -155,10 +171,20 @@ static int add_entry(void *self, const struct folder_file *file, const struct bu
     return folder_items_add(x->list, item, error);
 }
 
+static int add_raw_entry(void *self, const struct folder_file *file, const struct bucket_entry *entry, struct dsdn_error *error)
+{
+    const struct indexing *x = self;
+    if (folder_is_utf8(file->name) || memchr(entry->key.bytes, 0, entry->key.len)) return DSDN_OK; /* no node writes such a key */
+    x->list->has_raw_names = true;
+    return add_entry(self, file, entry, error);
+}
+
 int folder_index(struct folders *f, const struct folder_place *place, bool with_conflicts, struct folder_items *list, struct dsdn_error *error)
 {
     struct indexing x = {f, place, with_conflicts || *place->key, list};
+    char raw[FOLDER_KEY_CAP];
     int rc = folder_list(f, place, true, add_entry, &x, error);
+    if (!rc && place->exists && raw_key(place, "", raw)) rc = list_prefix(f, place, raw, true, add_raw_entry, &x, error);
     if (list->has_raw_names) folder_items_sort(list);
     return rc;
 }

@@ -46,6 +46,7 @@ struct hosted_snapshots {
     uint64_t due_ms;               /* of the next look at them */
     uint64_t generation;           /* the last that has had its snapshot, or needed none */
     uint64_t unlocked_ms;          /* until then no lock is tried, because the last was too dear */
+    char lock_failure[SERVICE_TEXT_CAP]; /* why the last lock was left out */
     uint64_t serial;               /* up to which locks are being sealed */
     bool seals;
 };

@@ -150,6 +150,7 @@ void hosted_status(const struct hosted *h, struct service_status *s)
     (void)snprintf(s->waiting, sizeof s->waiting, "%s", waiting_for(h));
     (void)snprintf(s->failure, sizeof s->failure, "%s", h->failure);
     (void)snprintf(s->save_failure, sizeof s->save_failure, "%s", save_failure(h));
+    memcpy(s->lock_failure, h->data.snapshots.lock_failure, sizeof s->lock_failure);
     if (i && !i->on_trial)
         (void)snprintf(s->unhealthy, sizeof s->unhealthy, "%.399s",
                        *i->checks.failure ? i->checks.failure : instance_worker_failure(i));

@@ -8,6 +8,8 @@
 #include "sinks/buckets/seal.h"
 #include "sinks/service/snapshots.h"
 
+#include <stdio.h>
+
 enum {
     LOOK_EVERY_MS = 600000,
     LOOK_SOON_MS = 30000,
@@ -42,6 +44,7 @@ static int check_price(struct hosted *h, uint64_t until_ms, struct dsdn_error *e
     s->plan = NULL;
     if (!rc && quote.price > hosted_funds(h) / FUNDS_SHARE)
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "that would leave too little for saves; raise `save_limit`");
+    (void)snprintf(s->lock_failure, sizeof s->lock_failure, "%.399s", rc ? error->message : "");
     if (!rc) return DSDN_OK;
     hosted_log(h, DSDN_WARN, "snapshots of /data are not locked for now: %s", error->message);
     s->unlocked_ms = clock_ticks() + UNLOCKED_MS;
@@ -98,14 +101,29 @@ static int take(struct hosted *h, enum service_snapshot_kind kind)
     return rc;
 }
 
+/* After a stop or a restore there is no version to fall back to, but the bucket still names the last one. */
+static bool has_used_data(struct hosted *h, const struct version *v)
+{
+    uint8_t bytes[SERVICE_DESCRIPTION_MAX];
+    struct service_description *last = NULL;
+    struct dsdn_error error;
+    size_t len;
+    if (h->good) return service_same_program(h->good->body, v->body);
+    int rc = service_lease_description(h->data.bucket, SERVICE_KEPT_RUNNING, bytes, &len, &error);
+    if (!rc) rc = hosted_open_description(h, (struct dsdn_view){bytes, len}, &last, &error);
+    const bool is_same = !rc && last->has_body && service_same_program(&last->body, v->body);
+    service_description_free(last);
+    return is_same;
+}
+
 /* The previous version has been saved by now, and the new one is not before it has come up. */
 static void take_before_new_version(struct hosted *h)
 {
     struct hosted_space *d = &h->data;
     const struct version *v = h->instance ? h->instance->version : NULL;
     if (!v || v->generation <= d->lease.spooled.running || v->generation == d->snapshots.generation) return;
-    bool is_new = !h->good || !service_same_program(h->good->body, v->body);
-    if (is_new && d->lease.spooled.usage.entries && take(h, SERVICE_SNAPSHOT_DEPLOY) == DSDN_E_AGAIN) return;
+    const bool is_due = d->lease.spooled.usage.entries && !has_used_data(h, v);
+    if (is_due && take(h, SERVICE_SNAPSHOT_DEPLOY) == DSDN_E_AGAIN) return;
     d->snapshots.generation = v->generation;
 }
 

@@ -7,9 +7,7 @@
 
 #include "guest/streams.h"
 #include "sinks/service/lease.h"
-
-/* A path that is not UTF-8 cannot be a user's key, so it gets this internal prefix. */
-#define SERVICE_RAW_PATH "\377d"
+#include "sinks/service/raw_path.h"
 
 struct service_record {
     uint8_t type; /* enum dsdn_guest_record */

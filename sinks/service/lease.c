@@ -156,6 +156,17 @@ int service_lease_write(struct bucket *b, const struct service_lease_change *c, 
     return rc;
 }
 
+int service_lease_name_running(struct bucket *b, struct dsdn_view description, struct dsdn_error *error)
+{
+    struct note *note = malloc(sizeof *note);
+    if (!note) return no_memory(error);
+    const struct bucket_change change = make_note(note, KEPT_KEYS[SERVICE_KEPT_RUNNING], description);
+    if (!description.len) note->entry = (struct bucket_entry){.key = note->entry.key, .kind = BUCKET_DELETED};
+    int rc = bucket_write(b, &change, 1, BUCKET_NO_RESCUE, NULL, error);
+    free(note);
+    return rc;
+}
+
 int service_lease_ask(struct bucket *b, const struct service_lease *lease, struct dsdn_error *error)
 {
     uint8_t bytes[QUESTION_LEN];

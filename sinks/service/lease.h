@@ -51,6 +51,8 @@ struct service_lease_change {
 /* service_lease_write makes one transaction, and fails as bucket_write. */
 int service_lease_write(struct bucket *bucket, const struct service_lease_change *change,
                         struct dsdn_error *error);
+/* service_lease_name_running writes only that description, for a copy of a state.  Empty: it deletes it. */
+int service_lease_name_running(struct bucket *bucket, struct dsdn_view description, struct dsdn_error *error);
 /* service_lease_ask asks the holder to write the lease again. */
 int service_lease_ask(struct bucket *bucket, const struct service_lease *lease, struct dsdn_error *error);
 

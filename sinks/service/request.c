@@ -86,6 +86,7 @@ size_t service_status_encode(const struct service_status *s, uint8_t out[SERVICE
     put_text(&at, s->unhealthy);
     bytes_put_number(&at, s->copied_ms, 8);
     service_loss_put(&at, &s->loss);
+    if (*s->lock_failure) put_text(&at, s->lock_failure);
     return (size_t)(at - out);
 }
 
@@ -101,12 +102,13 @@ bool service_status_decode(struct dsdn_view bytes, struct service_status *s)
     get_text(&in, s->waiting);
     get_text(&in, s->failure);
     get_text(&in, s->save_failure);
-    s->unhealthy[0] = 0;
+    s->unhealthy[0] = s->lock_failure[0] = 0;
     s->copied_ms = 0;
     s->loss = (struct service_loss){.term = 0};
     if (in.at == in.end) return !in.failed;
     get_text(&in, s->unhealthy);
     s->copied_ms = bytes_get_number(&in, 8);
     service_loss_get(&in, &s->loss);
+    if (in.at != in.end) get_text(&in, s->lock_failure);
     return !in.failed;
 }

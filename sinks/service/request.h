@@ -83,6 +83,8 @@ struct service_status {
     char unhealthy[SERVICE_TEXT_CAP]; /* why the last check has failed, or a worker does not run */
     uint64_t copied_ms;    /* the standby has /data as it was at this time of day; 0: not known */
     struct service_loss loss;
+    /* Release 0.3.0 does not send this. */
+    char lock_failure[SERVICE_TEXT_CAP]; /* why new snapshots are not locked */
 };
 
 const char *service_role_name(enum service_role role);

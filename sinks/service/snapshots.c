@@ -16,8 +16,10 @@ static const struct {
     const char *prefix;
     size_t kept;
     uint64_t locked_days;
+    uint64_t
+        spared_ms; /* however many there are, so that attempts at a repair do not push out the way back */
 } KINDS[SERVICE_SNAPSHOT_KINDS] = {
-    {"daily-", 7, 7}, {"deploy-", 5, 0}, {"restore-", 3, 0}, {"weekly-", 1, 30}};
+    {"daily-", 7, 7, 0}, {"deploy-", 5, 0, WEEK_MS}, {"restore-", 3, 0, WEEK_MS}, {"weekly-", 1, 30, 0}};
 
 void service_snapshot_name(enum service_snapshot_kind kind, uint64_t time_ms,
                            char name[BUCKET_SNAPSHOT_NAME_MAX + 1])
@@ -81,7 +83,9 @@ const struct bucket_snapshot *service_snapshot_surplus(const struct bucket_histo
         const struct bucket_snapshot *oldest = NULL;
         for (size_t i = history->snapshot_cnt, cnt = 0; i--;) {
             const struct bucket_snapshot *snapshot = &history->snapshots[i];
-            if (time_of_kind(snapshot, kind) && ++cnt > KINDS[kind].kept && snapshot->locked_ms <= now_ms)
+            const uint64_t taken_ms = time_of_kind(snapshot, kind);
+            const bool is_spared = now_ms < taken_ms + KINDS[kind].spared_ms;
+            if (taken_ms && ++cnt > KINDS[kind].kept && snapshot->locked_ms <= now_ms && !is_spared)
                 oldest = snapshot;
         }
         if (oldest) return oldest;

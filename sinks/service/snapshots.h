@@ -27,7 +27,7 @@ uint64_t service_snapshot_lock_ms(enum service_snapshot_kind kind);
 /* The longest lock has run for a week, or there is none. */
 bool service_snapshot_lock_is_due(const struct bucket_history *history, uint64_t now_ms);
 /* The oldest without a lock, of those that a kind has too many; or NULL.  They are counted, so none ends
- * merely by its age. */
+ * merely by its age.  One from before a deployment or a restore stays for at least a week. */
 const struct bucket_snapshot *service_snapshot_surplus(const struct bucket_history *history, uint64_t now_ms);
 
 #endif

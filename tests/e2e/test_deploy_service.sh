@@ -45,7 +45,7 @@ ends 0 dsdn secret set counter --from counter/.env
 ends 0 elsewhere secret list counter --json
 holds '[.details.secrets[].name] == ["GREETING", "SPARE"]'
 cp good/server.py counter/
-deploy_public counter --days 2
+deploy_public counter --days 2 --verbose
 says "48 hours at 0.05000000" err
 says "can read the code, the secrets" err
 serves "" "Good day, visitor 1"
@@ -165,7 +165,7 @@ done
 ends 0 dsdn balance
 says "you pay for nodes of counter" err
 cp good/server.py counter/
-deploy_public counter
+deploy_public counter --verbose
 ! file_has "renting a slot" err || fail "the contract of the killed command was not used"
 serves "" "Hello, visitor 1"
 ends 0 dsdn service delete counter --yes --json

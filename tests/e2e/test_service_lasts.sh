@@ -13,7 +13,7 @@ start_image_journey "$1" DSDN_OPERATORS=4 DSDN_PROTOCOL=6.0.0 DSDN_BLOCK_MS=200 
 
 deploy() { # VERSION
     printf %s "$1" >notes/server.js
-    ends 0 dsdn deploy notes --public --yes
+    ends 0 dsdn deploy notes --public --yes --verbose
 }
 status_holds() { # FILTER
     dsdn service status notes --json >out 2>err && jq -e ".details | $1" out >/dev/null

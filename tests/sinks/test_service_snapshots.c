@@ -10,7 +10,7 @@
 #define HOUR_MS  UINT64_C(3600000)
 #define DAY_MS   (24 * HOUR_MS)
 
-static struct bucket_snapshot snapshots[32];
+static struct bucket_snapshot snapshots[256];
 static struct bucket_history history;
 static bool locks;
 
@@ -19,17 +19,22 @@ static int compare_names(const void *a, const void *b)
     return strcmp(((const struct bucket_snapshot *)a)->name, ((const struct bucket_snapshot *)b)->name);
 }
 
+static void prune(uint64_t time_ms)
+{
+    for (const struct bucket_snapshot *s; (s = service_snapshot_surplus(&history, time_ms));) {
+        assert_true(s->locked_ms <= time_ms);
+        size_t at = (size_t)(s - snapshots);
+        memmove(snapshots + at, s + 1, (--history.snapshot_cnt - at) * sizeof *s);
+    }
+}
+
 static void add(enum service_snapshot_kind kind, uint64_t time_ms)
 {
     const uint64_t lock_ms = locks ? service_snapshot_lock_ms(kind) : 0;
     snapshots[history.snapshot_cnt].locked_ms = lock_ms ? time_ms + lock_ms : 0;
     service_snapshot_name(kind, time_ms, snapshots[history.snapshot_cnt++].name);
     qsort(snapshots, history.snapshot_cnt, sizeof *snapshots, compare_names);
-    for (const struct bucket_snapshot *s; (s = service_snapshot_surplus(&history, time_ms));) {
-        assert_true(s->locked_ms <= time_ms);
-        size_t at = (size_t)(s - snapshots);
-        memmove(snapshots + at, s + 1, (--history.snapshot_cnt - at) * sizeof *s);
-    }
+    prune(time_ms);
 }
 
 static int set_up(void **unused)
@@ -56,9 +61,25 @@ static void a_week_of_changes_is_kept_however_old_it_is(void **unused)
         taken++;
     }
     assert_int_equal(taken, 21);
+    prune(BEGIN_MS + 400 * DAY_MS);
     assert_int_equal(history.snapshot_cnt, 7 + 5);
     assert_string_equal(snapshots[0].name, "daily-20270214T120000Z");
     assert_string_equal(snapshots[6].name, "daily-20270220T120000Z");
+}
+
+static void attempts_at_a_repair_leave_the_way_back_for_a_week(void **unused)
+{
+    (void)unused;
+    for (uint64_t attempt = 0; attempt < 20; attempt++) {
+        add(SERVICE_SNAPSHOT_DEPLOY, BEGIN_MS + attempt * HOUR_MS);
+        add(SERVICE_SNAPSHOT_RESTORE, BEGIN_MS + attempt * HOUR_MS);
+    }
+    prune(BEGIN_MS + 7 * DAY_MS - 1);
+    assert_int_equal(history.snapshot_cnt, 40);
+    prune(BEGIN_MS + 7 * DAY_MS);
+    assert_int_equal(history.snapshot_cnt, 38);
+    prune(BEGIN_MS + 8 * DAY_MS);
+    assert_int_equal(history.snapshot_cnt, 5 + 3);
 }
 
 static void only_names_with_a_kind_and_a_time_count(void **unused)
@@ -108,6 +129,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_week_of_changes_is_kept_however_old_it_is, set_up),
+        cmocka_unit_test_setup(attempts_at_a_repair_leave_the_way_back_for_a_week, set_up),
         cmocka_unit_test_setup(only_names_with_a_kind_and_a_time_count, set_up),
         cmocka_unit_test_setup(a_snapshot_is_always_locked_for_23_more_days, set_up),
         cmocka_unit_test_setup(a_save_that_was_under_way_gets_the_next_snapshot, set_up),

@@ -284,6 +284,7 @@ static void tell_plan(const struct market *m, const struct slot_plan *plan)
     uint64_t hour_ms = dsdn_whole(DSDN_SETTING(owned_state(s), contract_hour_ms));
     uint32_t live = 0;
     bool has_new_node = false;
+    owned_mark_routine(s, true);
     for (const struct slot_choice *c = plan->choices; c < plan->choices + plan->cnt; c++) {
         live += c->candidate.health != SLOT_SILENT;
         has_new_node |= !c->candidate.listed;
@@ -293,14 +294,6 @@ static void tell_plan(const struct market *m, const struct slot_plan *plan)
                        c->hours, OWNED_TOKENS(c->candidate.offer.price),
                        OWNED_TOKENS(c->hours * c->candidate.offer.price));
     }
-    if (has_new_node)
-        agent_info(
-            a, "%s",
-            s->deployment.spec.encrypted
-                ? TR(a,
-                     "the operators of its nodes can read the code, the secrets, /data and the traffic; nobody else can")
-                : TR(a,
-                     "the operators of its nodes can read the code, the secrets, /data and the traffic; gateways can read only the traffic"));
     if (!s->listed.place_cnt)
         agent_info(
             a,
@@ -312,6 +305,15 @@ static void tell_plan(const struct market *m, const struct slot_plan *plan)
         agent_info(a, "%s",
                    TR(a, "while the standby keeps up, it gets changes within seconds, and saves cost a fifteenth of that"));
     tell_renewal(m, plan);
+    owned_mark_routine(s, false);
+    if (has_new_node)
+        agent_info(
+            a, "%s",
+            s->deployment.spec.encrypted
+                ? TR(a,
+                     "the operators of its nodes can read the code, the secrets, /data and the traffic; nobody else can")
+                : TR(a,
+                     "the operators of its nodes can read the code, the secrets, /data and the traffic; gateways can read only the traffic"));
     if (live < m->wish.nodes && explain_shortage(m, &why))
         agent_warn(a, TR(a, "warning: %s has no standby, so it is down whenever its node is: %s"), s->name,
                    why.message);

@@ -16,6 +16,13 @@ int owned_data_open(struct owned_data *d, struct owned *s, bool writes, struct d
     return rc;
 }
 
+int owned_data_open_existing(struct owned_data *d, struct owned *s, bool writes, struct dsdn_error *error)
+{
+    int rc = owned_data_open(d, s, writes, error);
+    if (rc || d->bucket) return rc;
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "no /data of a service named \"%s\" is stored", s->name);
+}
+
 int owned_data_close(struct owned_data *d, int rc)
 {
     if (d->bucket) bucket_release(d->bucket);
@@ -68,6 +75,26 @@ int owned_data_await_release(struct owned_data *d, struct bucket *bucket, struct
     }
     *lease = state.published;
     return rc;
+}
+
+int owned_read_kept(const struct owned *s, struct bucket *bucket, enum service_kept which,
+                    struct service_description **kept, struct dsdn_error *error)
+{
+    const struct dsdn *a = s->client;
+    uint8_t bytes[SERVICE_DESCRIPTION_MAX];
+    size_t len;
+    *kept = NULL;
+    int rc = service_lease_description(bucket, which, bytes, &len, error);
+    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+    rc = service_description_open((struct dsdn_view){bytes, len}, a->follower.genesis.hash, &a->key, kept,
+                                  error);
+    if (rc) return rc;
+    const struct service_description *d = *kept;
+    if (d->has_body && dsdn_equal32(d->id, s->id) && d->body.manifest.len <= VERSION_MANIFEST_MAX)
+        return DSDN_OK;
+    service_description_free(*kept);
+    *kept = NULL;
+    return DSDN_OK;
 }
 
 /* ---- comparing ---- */

@@ -22,6 +22,8 @@ struct owned_data {
 /* owned_data_open uses the service's data_key.  owned_data_close is due after a failure too, and returns rc.
  */
 int owned_data_open(struct owned_data *d, struct owned *s, bool writes, struct dsdn_error *error);
+/* NOT_FOUND: there is no bucket. */
+int owned_data_open_existing(struct owned_data *d, struct owned *s, bool writes, struct dsdn_error *error);
 int owned_data_close(struct owned_data *d, int rc);
 /* owned_data_flush returns when the log has all writes.  EXISTS: a node has changed the lease meanwhile. */
 int owned_data_flush(struct owned_data *d, struct dsdn_error *error);
@@ -34,6 +36,11 @@ int owned_data_visit(struct owned_data *d, const struct bucket_id *id, const uin
 /* owned_data_await_release gives a node that has stopped some seconds to show in the log as that. */
 int owned_data_await_release(struct owned_data *d, struct bucket *bucket, struct service_lease *lease,
                              struct dsdn_error *error);
+
+/* owned_read_kept reads a description from a state of the bucket, and may return AGAIN.  *kept is NULL unless
+ * it is a version of this service. */
+int owned_read_kept(const struct owned *s, struct bucket *bucket, enum service_kept which,
+                    struct service_description **kept, struct dsdn_error *error);
 
 /* Either entry may be NULL.  The function may take *wanted, by setting it to NULL. */
 typedef int owned_difference_fn(void *self, struct bucket_entry **wanted, const struct bucket_entry *present,
@@ -64,6 +71,9 @@ int owned_list_seals(struct owned_data *d, struct dsdn_buffer *seals, struct dsd
 /* As owned_read_folder. */
 int owned_read_seal(struct owned_data *d, const struct owned_seal *seal, owned_record_fn *each, void *self,
                     struct service_usage *usage, struct dsdn_error *error);
+/* As owned_read_kept, but it waits. */
+int owned_read_sealed_running(struct owned_data *d, const struct owned_seal *seal,
+                              struct service_description **running, struct dsdn_error *error);
 
 /* ---- rekey.c ---- */
 

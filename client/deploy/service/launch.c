@@ -232,11 +232,15 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
     mention_dotenv(l);
     if ((rc = image_source_enable(&l->source, error)) || (rc = plan_launch(l, &old_version, &plan, error)))
         return rc;
+    owned_mark_routine(s, true);
     deploy_stage(s->client, &s->options, DEPLOY_UPLOADING);
-    if ((rc = store_layers(l, &old_version, plan.cnt, error))) return rc;
-    deploy_stage(s->client, &s->options, DEPLOY_SCHEDULING);
-    deploy_stage(s->client, &s->options, DEPLOY_WAITING);
-    if ((rc = owned_roll_out(s, &plan, set_time(s, &old->deployment, &old_version), error))) return rc;
+    if (!(rc = store_layers(l, &old_version, plan.cnt, error))) {
+        deploy_stage(s->client, &s->options, DEPLOY_SCHEDULING);
+        deploy_stage(s->client, &s->options, DEPLOY_WAITING);
+        rc = owned_roll_out(s, &plan, set_time(s, &old->deployment, &old_version), error);
+    }
+    owned_mark_routine(s, false);
+    if (rc) return rc;
     if (s->version.is_sized && s->version.memory_mb != old_version.memory_mb)
         agent_warn(
             s->client,
@@ -292,6 +296,9 @@ int deploy_restore_service(struct dsdn *client, const struct deploy_options *opt
     if (!rc && s.creates_data)
         agent_warn(client, TR(client, "warning: /data of %s is no longer stored, and starts empty"), s.name);
     if (!rc) rc = owned_restart(&s, OWNED_VERSION, error);
+    if (rc == DSDN_E_INCOMPLETE && s.generation && !s.creates_data)
+        agent_warn(client, TR(client, "if a later version has migrated /data, `dsdn service restore %s --at SNAPSHOT --with-code` brings back code and data together; `dsdn service snapshots %s` lists the snapshots"),
+                   s.name, s.name);
     if (rc) return owned_close(&s, rc);
     owned_lock_out(&s);
     *d = s.deployment;

@@ -90,6 +90,11 @@ bool owned_lists(const struct service_listing *listing, const uint8_t node[32]);
 enum slot_health owned_health(const struct owned *s, const uint8_t node[32]);
 void owned_set_health(struct owned *s, const uint8_t node[32], enum slot_health health);
 
+static inline void owned_mark_routine(const struct owned *s, bool begins)
+{
+    if (s->options.routine) s->options.routine(s->options.self, begins);
+}
+
 static inline const struct dsdn_state *owned_state(const struct owned *s)
 {
     return follower_state(&s->client->follower);

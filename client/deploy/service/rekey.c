@@ -155,6 +155,20 @@ static int measure_file(void *self, struct bucket_entry **wanted, const struct b
     return DSDN_OK;
 }
 
+/* A restore finds the code of a state by this. */
+static int copy_running(struct copying *c, struct dsdn_error *error)
+{
+    uint8_t bytes[SERVICE_DESCRIPTION_MAX];
+    size_t len;
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, c->to.space, error,
+                       service_lease_description(c->source, SERVICE_KEPT_RUNNING, bytes, &len, error));
+    const struct dsdn_view description = {bytes, rc ? 0 : len};
+    if (rc && rc != DSDN_E_NOT_FOUND && rc != DSDN_E_MALFORMED) return rc;
+    CLIENT_SPACE_AWAIT(rc, c->to.space, error, service_lease_name_running(c->to.bucket, description, error));
+    return rc;
+}
+
 static int copy_state(struct copying *c, const uint8_t *root, struct service_usage *usage,
                       struct dsdn_error *error)
 {
@@ -164,6 +178,7 @@ static int copy_state(struct copying *c, const uint8_t *root, struct service_usa
     rc = owned_data_compare(&c->to, c->source, measure_file, c, usage, error);
     if (!rc) rc = owned_data_provide(&c->to, c->bytes, bucket_settings(c->to.bucket), error);
     if (!rc) rc = owned_data_compare(&c->to, c->source, copy_file, c, usage, error);
+    if (!rc) rc = copy_running(c, error);
     bucket_release(c->source);
     return rc;
 }

@@ -122,7 +122,7 @@ static void warn_of_renewals(const struct owned *s, const struct owned_renewals 
 }
 
 /* It begins after the time at which `renew` would have acted. */
-static void warn_of_contracts(const struct owned *s, bool running, const char *words)
+static void warn_of_contracts(const struct owned *s, bool running, bool is_ahead, const char *words)
 {
     struct dsdn_row_contract contracts[OWNED_NODES_MAX];
     const struct dsdn_row_contract *last = NULL;
@@ -131,6 +131,7 @@ static void warn_of_contracts(const struct owned *s, bool running, const char *w
         if (!last || dsdn_contract_ends(&contracts[i]) > dsdn_contract_ends(last)) last = &contracts[i];
     uint32_t left = last ? owned_hours_left(s, last) : 0;
     const struct owned_renewals renewals = owned_renewals(s);
+    if (is_ahead && !last) return;
     if (renewals.cnt)
         warn_of_renewals(s, &renewals, left, words);
     else if (!running && left > 1)
@@ -159,7 +160,9 @@ static void warn_of_end(const struct owned *s, const char *unused)
     (void)snprintf(words, sizeof words, "%s --space %u", s->name, s->options.space);
     if (!s->options.space) words[strlen(s->name)] = 0;
     (void)owned_read_note(s, &note);
-    warn_of_contracts(s, note.running, words);
+    /* Another command may have started the service after this one last read the log. */
+    const bool is_ahead = note.generation > dsdn_head(owned_state(s))->time_ms;
+    warn_of_contracts(s, note.running, is_ahead, words);
     if (!owned_has_data(s)) return;
     uint64_t deletion_ms = owned_data_end(s);
     bool ends_soon = deletion_ms < agent_now(a) + DATA_WARNING_DAYS * DSDN_DAY_MS;

@@ -52,8 +52,19 @@ void owned_warn_of_data(const struct owned *s, const struct service_status *acti
     const struct dsdn *a = s->client;
     if (*active->save_failure)
         agent_warn(a, TR(a, "warning: /data of %s is not being saved: %s"), s->name, active->save_failure);
+    if (*active->lock_failure)
+        agent_warn(a, TR(a, "warning: new snapshots of %s are not locked, so a node could delete them: %s"), s->name, active->lock_failure);
     if (service_data_is_tight(active->data_bytes, service_disk_mb(s->version.disk_mb, s->version.memory_mb)))
         agent_warn(a, TR(a, "warning: /data of %s is nearly full; raise `disk` in dsdn.yaml"), s->name);
+}
+
+/* A node gets a service from its owner or from the other node, so the successors of two lost nodes stay idle. */
+static bool is_down(const struct services_report *r)
+{
+    const uint32_t cnt = r->deployment.service.place_cnt;
+    for (uint32_t i = 0; i < cnt; i++)
+        if (r->nodes[i].answers && r->nodes[i].status.probe.role != SERVICE_ENDED) return false;
+    return cnt && r->ends_ms;
 }
 
 static int gather(struct contact *c, struct services_report *r, struct dsdn_error *error)
@@ -73,7 +84,12 @@ static int gather(struct contact *c, struct services_report *r, struct dsdn_erro
     r->data_balance = owned_data_balance(s);
     r->node_limit = owned_renewals(s).limit;
     r->data_limit = owned_data_limit(s);
-    owned_warn_of_key(s);
+    r->is_down = is_down(r);
+    if (r->is_down)
+        agent_warn(s->client, TR(s->client, "warning: %s is down, because no node that has it answers, and its contracts are paid meanwhile; `dsdn service renew %s` starts it from the last save"),
+                   s->name, s->name);
+    else
+        owned_warn_of_key(s);
     if (!owned_has_data(s)) return r->price ? DSDN_OK : owned_check_deployed(s, error);
     owned_write_link(s, r->data_link);
     if (owned_has_bucket(s, SERVICE_RESCUE_BUCKET)) write_link_of(s, SERVICE_RESCUE_BUCKET, r->rescued_link);

@@ -1,207 +1,49 @@
-/* restore.c: lists the snapshots of /data, and brings an earlier state or a folder back.
+/* restore.c: brings an earlier state of /data or a folder back, with code that suits it.
  *
- * A restore is one transaction, which replaces the lease and the entries that differ.  The lease gets a new
+ * The data is replaced in one transaction, with the lease and the entries that differ.  The lease gets a new
  * term and a new save ID, so the nodes discard their copies of /data.  For a state of the same bucket, no
  * content moves.  A folder, or a snapshot that only its seal still has, is stored as a node's save would be.
- */
-#include "client/deploy/service/data.h"
+ *
+ * Each state names the description that last came up on it.  That code is recorded first, and the transaction
+ * then names it too.  If the command is killed between the two, the next one finds the code of the present
+ * data again (unrecorded.c).  A pair that does not come up is undone by a second restore. */
+#include "client/deploy/service/states.h"
 
+#include "client/deploy/layout.h"
 #include "sinks/service/snapshots.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 
+#define KEPT_FOLDER ".dsdn/files/"
+
 enum { NAME_BYTES = 4096 /* that each name counts on a disk */ };
 
-/* ---- finding an earlier state ---- */
-
-struct states {
-    struct owned_data data;
-    struct bucket_history history;
-    struct dsdn_error lost;              /* why the bucket cannot be read; code 0: it can */
-    struct dsdn_buffer seals, snapshots; /* of struct owned_seal, and of struct services_snapshot by time */
+/* A version, with the time by which rollbacks order it. */
+struct code {
+    struct service_version version;
+    uint64_t time_ms;
 };
-
-static int compare_snapshots(const void *a, const void *b)
-{
-    const struct services_snapshot *first = a, *second = b;
-    if (first->time_ms == second->time_ms) return strcmp(first->name, second->name);
-    return first->time_ms > second->time_ms ? 1 : -1;
-}
-
-static const struct owned_seal *seal_named(const struct states *all, const char *name)
-{
-    const struct owned_seal *seals = (const struct owned_seal *)all->seals.bytes;
-    for (size_t i = 0; i < all->seals.len / sizeof *seals; i++)
-        if (strcmp(seals[i].snapshot.name, name) == 0) return &seals[i];
-    return NULL;
-}
-
-static int join_snapshots(struct states *all, struct dsdn_error *error)
-{
-    const struct owned_seal *seals = (const struct owned_seal *)all->seals.bytes;
-    struct services_snapshot item = {.locked_ms = 0};
-    int rc = DSDN_OK;
-    for (size_t i = 0; !rc && i < all->seals.len / sizeof *seals; i++)
-        rc = dsdn_buffer_add(&all->snapshots, (const uint8_t *)&seals[i].snapshot, sizeof item, error);
-    for (size_t i = 0; !rc && !all->lost.code && i < all->history.snapshot_cnt; i++) {
-        memcpy(item.name, all->history.snapshots[i].name, sizeof item.name);
-        item.time_ms = service_snapshot_time(&all->history.snapshots[i]);
-        if (item.time_ms && !seal_named(all, item.name))
-            rc = dsdn_buffer_add(&all->snapshots, (const uint8_t *)&item, sizeof item, error);
-    }
-    if (all->snapshots.len)
-        qsort(all->snapshots.bytes, all->snapshots.len / sizeof item, sizeof item, compare_snapshots);
-    return rc;
-}
-
-static int open_existing(struct owned_data *d, struct owned *s, bool writes, struct dsdn_error *error)
-{
-    int rc = owned_data_open(d, s, writes, error);
-    if (rc || d->bucket) return rc;
-    return dsdn_fail(error, DSDN_E_NOT_FOUND, "no /data of a service named \"%s\" is stored", s->name);
-}
-
-/* states_close is due after a failure too, and returns rc. */
-static int states_open(struct states *all, struct owned *s, struct dsdn_error *error)
-{
-    *all = (struct states){.lost = DSDN_ERROR_INIT};
-    int lost = open_existing(&all->data, s, false, &all->lost);
-    if (!lost) lost = client_bucket_history(all->data.space, all->data.bucket, &all->history, &all->lost);
-    all->lost.code = lost;
-    if (!all->data.space || lost == DSDN_E_INTERRUPTED) return client_fail(error, &all->lost);
-    int rc = owned_list_seals(&all->data, &all->seals, error);
-    return rc ? rc : join_snapshots(all, error);
-}
-
-static int states_close(struct states *all, int rc)
-{
-    bucket_history_free(&all->history);
-    free(all->seals.bytes);
-    free(all->snapshots.bytes);
-    return owned_data_close(&all->data, rc);
-}
-
-int services_snapshots(struct dsdn *client, const struct deploy_options *options,
-                       struct services_snapshot **list, size_t *cnt, struct dsdn_error *error)
-{
-    struct states all;
-    struct owned s;
-    *list = NULL;
-    *cnt = 0;
-    int rc = owned_open(&s, client, options, false, error);
-    if (rc) return owned_close(&s, rc);
-    rc = states_open(&all, &s, error);
-    if (!rc && all.lost.code && !all.snapshots.len) rc = client_fail(error, &all.lost);
-    if (!rc && all.lost.code)
-        agent_warn(client, TR(client, "warning: only the locked snapshots are left: %s"), all.lost.message);
-    *list = (struct services_snapshot *)all.snapshots.bytes;
-    *cnt = all.snapshots.len / sizeof **list;
-    all.snapshots.bytes = NULL;
-    return owned_close(&s, states_close(&all, rc));
-}
-
-/* The commits that a change of the key makes have no lease, and are only steps of its copy. */
-static int find_save(struct owned_data *d, const struct bucket_history *history, uint64_t time_ms,
-                     const struct bucket_past **commit, struct dsdn_error *error)
-{
-    struct service_lease_state lease = {.asked = false};
-    struct bucket *past = NULL;
-    if (bucket_history_at(history, &(struct bucket_moment){.time_ms = time_ms}, commit, NULL)) *commit = NULL;
-    int rc = *commit ? owned_data_visit(d, bucket_id(d->bucket), (*commit)->root, &past, error) : DSDN_OK;
-    if (!past) return rc;
-    CLIENT_SPACE_AWAIT(rc, d->space, error, service_lease_read(past, &lease, error));
-    bucket_release(past);
-    if (!lease.published.term) *commit = NULL;
-    return rc;
-}
-
-struct moment {
-    uint8_t root[32]; /* zeros: the bucket does not have it */
-    char name[SERVICES_MOMENT_CAP];
-    struct owned_seal seal; /* declared_ms 0: it has none */
-};
-
-static int find_snapshot(const struct states *all, const struct client_moment *moment, const char *when,
-                         struct moment *found, struct dsdn_error *error)
-{
-    const struct owned *s = all->data.service;
-    const struct services_snapshot *list = (const struct services_snapshot *)all->snapshots.bytes;
-    const struct bucket_past *commit = NULL;
-    const char *name = moment->kind == MOMENT_SNAPSHOT ? moment->name : "";
-    for (size_t i = 0; moment->kind == MOMENT_TIME && i < all->snapshots.len / sizeof *list; i++)
-        if (list[i].time_ms <= moment->number) name = list[i].name;
-    const struct owned_seal *seal = seal_named(all, name);
-    if (seal) found->seal = *seal;
-    if (!all->lost.code && !bucket_history_named(&all->history, name, &commit, NULL))
-        memcpy(found->root, commit->root, 32);
-    else if (!seal && all->lost.code && !all->snapshots.len)
-        return client_fail(error, &all->lost);
-    else if (!seal)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                         "no snapshot of /data matches %.70s; `dsdn service snapshots %s` lists them", when,
-                         s->name);
-    (void)snprintf(found->name, sizeof found->name, "%s", name);
-    agent_info(s->client, TR(s->client, "using the snapshot %s"), found->name);
-    return DSDN_OK;
-}
-
-/* A time means the last save until then, and the last snapshot if that save is no longer kept. */
-static int find_moment(struct states *all, const char *when, struct moment *found, struct dsdn_error *error)
-{
-    const struct owned *s = all->data.service;
-    const struct bucket_past *commit = NULL;
-    struct client_moment moment;
-    int rc = client_moment_at(s->client, when, &moment, error);
-    if (rc) return rc;
-    if (moment.kind != MOMENT_TIME && moment.kind != MOMENT_SNAPSHOT)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "--at takes the name of a snapshot, or a time such as 2027-01-31T12:00Z");
-    if (moment.kind == MOMENT_TIME && moment.number > agent_now(s->client))
-        return dsdn_fail(error, DSDN_E_USAGE, "%.40s is in the future; a time without a zone is local", when);
-    if (moment.kind == MOMENT_TIME && !all->lost.code)
-        rc = find_save(&all->data, &all->history, moment.number, &commit, error);
-    if (rc || !commit) return rc ? rc : find_snapshot(all, &moment, when, found, error);
-    (void)snprintf(found->name, sizeof found->name, "commit:%" PRIu64, commit->generation);
-    agent_info(s->client, TR(s->client, "using /data as it was saved on %s"), OWNED_DATE(s, commit->time_ms));
-    memcpy(found->root, commit->root, 32);
-    return DSDN_OK;
-}
-
-int services_find_moment(struct dsdn *client, const struct deploy_options *options, const char *when,
-                         char link[SERVICES_LINK_CAP], char moment[SERVICES_MOMENT_CAP],
-                         struct dsdn_error *error)
-{
-    struct moment found = {.name = ""};
-    struct states all;
-    struct owned s;
-    int rc = owned_open(&s, client, options, false, error);
-    if (rc) return owned_close(&s, rc);
-    rc = states_open(&all, &s, error);
-    rc = states_close(&all, rc ? rc : find_moment(&all, when, &found, error));
-    if (!rc && dsdn_zero32(found.root))
-        rc = dsdn_fail(error, DSDN_E_INCOMPLETE,
-                       "the bucket of /data no longer has %s; `dsdn service restore` can still bring it back",
-                       found.name);
-    if (!rc) owned_write_link(&s, link);
-    memcpy(moment, found.name, sizeof found.name);
-    return owned_close(&s, rc);
-}
-
-/* ---- restoring ---- */
 
 struct restoring {
     const char *folder; /* NULL: the moment counts */
     struct moment moment;
-    struct service_usage usage; /* of the folder or the seal */
-    bool is_lost;               /* the present bucket cannot be read */
-    char *undo;
+    struct service_usage usage;        /* of the folder or the seal */
+    bool is_lost;                      /* the present bucket cannot be read */
+    struct service_description *wrote; /* that last came up on this data; NULL: not known */
+    const struct code *code;           /* NULL: the deployed code stays */
+
+    bool is_replaced;
+    char undo[SERVICES_MOMENT_CAP];
 
     struct owned_data *data;
     struct dsdn_buffer changes; /* of struct bucket_change, whose entries it owns */
     struct service_save *save;
 };
+
+/* ---- replacing the data ---- */
 
 static int add_change(void *self, struct bucket_entry **wanted, const struct bucket_entry *present,
                       struct dsdn_error *error)
@@ -309,6 +151,7 @@ static int replace_files(struct owned_data *d, struct restoring *r, struct servi
     r->data = d;
     int rc =
         dsdn_zero32(r->moment.root) ? store_source(r, change, error) : list_differences(r, change, error);
+    if (r->code && r->wrote) change->kept[SERVICE_KEPT_RUNNING] = r->wrote->sealed;
     change->lease.saved_ms = clock_time();
     randombytes_buf(&change->lease.save_id, sizeof change->lease.save_id);
     if (!rc && !r->is_lost) {
@@ -323,18 +166,18 @@ static int replace_files(struct owned_data *d, struct restoring *r, struct servi
     return rc ? rc : owned_data_flush(d, error);
 }
 
-static int restore_in_place(struct owned *s, void *argument, struct dsdn_error *error)
+static int replace_data(struct owned *s, struct restoring *r, struct dsdn_error *error)
 {
     struct service_lease_change change = {.file_cnt = 0};
     struct service_lease_state state = {.asked = false};
     struct owned_data d;
-    int rc = open_existing(&d, s, true, error);
+    int rc = owned_data_open_existing(&d, s, true, error);
     if (!rc) rc = take_bucket(&d, &change, error);
     if (!rc) CLIENT_SPACE_AWAIT(rc, d.space, error, service_lease_read(d.bucket, &state, error));
     if (!rc && state.published.term != change.lease.term)
         rc = dsdn_fail(error, DSDN_E_EXISTS, "a node has taken /data over meanwhile; run the command again");
     change.lease = state.published;
-    return owned_data_close(&d, rc ? rc : replace_files(&d, argument, &change, error));
+    return owned_data_close(&d, rc ? rc : replace_files(&d, r, &change, error));
 }
 
 static int fill_empty_bucket(struct owned_data *d, void *self, struct dsdn_error *error)
@@ -343,11 +186,47 @@ static int fill_empty_bucket(struct owned_data *d, void *self, struct dsdn_error
                          error);
 }
 
+/* ---- replacing the pair ---- */
+
+static struct code deployed_code(const struct owned *s)
+{
+    return (struct code){s->version, s->deployment.time_ms};
+}
+
+static int record_code(struct owned *s, void *argument, struct dsdn_error *error)
+{
+    const struct code *code = argument;
+    int rc = owned_load(s, error);
+    if (rc) return rc;
+    s->version = code->version;
+    s->deployment.time_ms = code->time_ms;
+    rc = owned_commit(s, error);
+    return rc ? rc : owned_load(s, error);
+}
+
+/* The service must not start with the other half of a pair, so it stays stopped if that cannot be ensured. */
+static int replace_pair(struct owned *s, void *argument, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct restoring *r = argument;
+    struct code before = deployed_code(s);
+    const uint32_t key_number = s->key_number;
+    int rc = r->code ? owned_shielded(s, record_code, (void *)r->code, error) : DSDN_OK;
+    if (!rc)
+        rc = r->is_lost ? owned_replace_bucket(s, fill_empty_bucket, r, error) : replace_data(s, r, error);
+    r->is_replaced = !rc || s->key_number != key_number;
+    if (!r->is_replaced && r->code)
+        s->stays_stopped |= owned_shielded(s, record_code, &before, &why) != DSDN_OK;
+    return rc;
+}
+
+/* ---- choosing the pair ---- */
+
 /* A holder of the key may have damaged the bucket's own copy of a snapshot, so --force prefers its seal. */
 static int choose_source(struct states *all, struct restoring *r, const char *when, struct dsdn_error *error)
 {
     const struct owned *s = all->data.service;
-    int rc = when ? find_moment(all, when, &r->moment, error) : DSDN_OK;
+    int rc = when ? states_find(all, when, &r->moment, error) : DSDN_OK;
     if (s->options.force && r->moment.seal.declared_ms) memset(r->moment.root, 0, sizeof r->moment.root);
     if (rc || !dsdn_zero32(r->moment.root)) return rc;
     if ((rc = owned_check_deployed(s, error)) || (rc = read_source(&all->data, r, NULL, error))) return rc;
@@ -365,29 +244,165 @@ static int choose_source(struct states *all, struct restoring *r, const char *wh
                      all->lost.message);
 }
 
+static int take_earlier_code(struct owned *s, struct restoring *r, const char *when, struct code *code,
+                             struct dsdn_error *error)
+{
+    const struct service_version present = s->version;
+    if (!r->wrote)
+        return dsdn_fail(
+            error, DSDN_E_NOT_FOUND,
+            "%.70s does not name the code that wrote it; run `dsdn service stop %s`, restore it, and "
+            "choose the code with `dsdn deploy --rollback %s --at TIME`",
+            when, s->name, s->name);
+    service_version_take_code(&s->version, &r->wrote->body);
+    *code = (struct code){s->version, r->wrote->header.generation};
+    r->code = code;
+    int rc = owned_check_layers(s, error);
+    s->version = present;
+    if (rc != DSDN_E_INCOMPLETE) return rc;
+    return dsdn_fail(
+        error, rc,
+        "the code that wrote %.70s is no longer stored; run `dsdn service stop %s`, restore it without "
+        "--with-code, and deploy that code from its source",
+        when, s->name);
+}
+
+/* A release command is known to migrate data, and runs as soon as the service starts.  A program may do the
+ * same by itself, which nothing shows beforehand. */
+static int accept_other_code(const struct owned *s, const struct restoring *r, const char *when,
+                             struct dsdn_error *error)
+{
+    const struct dsdn *a = s->client;
+    const bool migrates = *s->version.release || (r->wrote && r->wrote->body.release.len);
+    if (migrates && when && s->listed.place_cnt)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "the deployed code and its `release` command may not suit that state, so nothing was changed; "
+            "`dsdn service restore %s --at %.70s --with-code` also brings back the code that wrote it, and "
+            "--data-only keeps the deployed code",
+            s->name, when);
+    if (r->wrote)
+        agent_warn(
+            a,
+            TR(a,
+               "warning: other code wrote that state, and the deployed code may migrate it again; `dsdn service restore %s --at %s --with-code` brings back both"),
+            s->name, when);
+    else if (migrates)
+        agent_warn(a, TR(a, "warning: the `release` command of %s will run on the restored files"), s->name);
+    return DSDN_OK;
+}
+
+static int choose_code(struct owned *s, struct restoring *r, const struct services_restoration *wish,
+                       struct code *code, struct dsdn_error *error)
+{
+    if (!s->deployed) return wish->with_code ? owned_check_deployed(s, error) : DSDN_OK;
+    const bool is_same = r->wrote && service_version_has_code(&s->version, &r->wrote->body);
+    if (wish->with_code && !is_same) return take_earlier_code(s, r, wish->when, code, error);
+    int rc = s->listed.place_cnt ? owned_check_layers(s, error) : DSDN_OK;
+    return rc || is_same || wish->data_only ? rc : accept_other_code(s, r, wish->when, error);
+}
+
+static int warn_of_kept_files(struct owned_data *d, const char *folder, struct dsdn_error *error)
+{
+    const struct dsdn *a = d->service->client;
+    struct bucket_entry *entry = NULL;
+    int rc;
+    if (layout_has(folder, KEPT_FOLDER)) return DSDN_OK;
+    CLIENT_SPACE_AWAIT(rc, d->space, error, bucket_get(d->bucket, bucket_key_of(KEPT_FOLDER), &entry, error));
+    free(entry);
+    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+    agent_warn(
+        a,
+        TR(a,
+           "warning: %s has no %s, so the files that the program has written outside /data are removed too"),
+        folder, KEPT_FOLDER);
+    return DSDN_OK;
+}
+
+/* A description that a node has damaged must not keep the data from being restored. */
+static int find_source(struct owned *s, struct restoring *r, const char *when, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct states all;
+    int rc = states_open(&all, s, error);
+    if (!rc) rc = choose_source(&all, r, when, error);
+    if (!rc && r->folder && !r->is_lost) rc = warn_of_kept_files(&all.data, r->folder, error);
+    int unread = !rc && when ? states_read_running(&all, &r->moment, &r->wrote, &why) : DSDN_OK;
+    if (unread == DSDN_E_INTERRUPTED) rc = client_fail(error, &why);
+    if (unread && !rc)
+        agent_warn(s->client, TR(s->client, "warning: cannot check which version of %s ran last: %s"),
+                   s->name, why.message);
+    return states_close(&all, rc);
+}
+
+/* ---- all of it ---- */
+
+/* `error` says why the service has not come up, and gets what has become of it. */
+static int undo(struct owned *s, const struct restoring *failed, const struct code *before,
+                struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct restoring r = {.code = failed->code ? before : NULL};
+    assert(failed->is_replaced && *failed->undo);
+    agent_warn(s->client, TR(s->client, "warning: %s: %s"), s->name, error->message);
+    agent_info(s->client, "%s", TR(s->client, "undoing the change..."));
+    int rc = find_source(s, &r, failed->undo, &why);
+    s->options.force = true; /* what the failed start has written is of no use */
+    if (!rc) rc = owned_while_stopped(s, replace_pair, &r, &why);
+    service_description_free(r.wrote);
+    if (!r.is_replaced)
+        return dsdn_fail(
+            error, rc,
+            "the restored service did not come up; undo that with `dsdn service restore %s --at %s --with-code`, "
+            "since this command could not: %.200s",
+            s->name, failed->undo, why.message);
+    return dsdn_fail(
+        error, DSDN_E_INCOMPLETE,
+        "the restored service did not come up, so the restore was undone, %s.  To restore without a start, run "
+        "`dsdn service stop %s` first",
+        rc ? "but it does not answer that way either" : "and it serves as before", s->name);
+}
+
+static int restore_in_place(struct owned *s, struct restoring *r, struct dsdn_error *error)
+{
+    const struct code before = deployed_code(s);
+    int rc = owned_fund_data(s, 1, error);
+    if (!rc) rc = owned_while_stopped(s, replace_pair, r, error);
+    if (!rc || !r->is_replaced) return rc;
+    if (rc == DSDN_E_INCOMPLETE) return undo(s, r, &before, error);
+    agent_warn(
+        s->client,
+        TR(s->client,
+           "warning: /data has been replaced; `dsdn service restore %s --at %s --with-code` undoes that"),
+        s->name, r->undo);
+    return rc;
+}
+
 static int restore(struct owned *s, struct restoring *r, struct dsdn_error *error)
 {
-    int rc = r->is_lost ? owned_replace_bucket(s, fill_empty_bucket, r, error) : owned_fund_data(s, 1, error);
-    if (!rc && !r->is_lost) rc = owned_while_stopped(s, restore_in_place, r, error);
+    int rc = owned_read_secrets(s, error);
+    if (!rc) rc = owned_check_databases(s, error);
+    if (rc) return rc;
+    rc = r->is_lost ? replace_pair(s, r, error) : restore_in_place(s, r, error);
     if (!rc) owned_lock_out(s);
     if (s->listed.place_cnt) return rc;
     int kept = owned_refund_data(s, false, rc ? NULL : error);
     return rc ? rc : kept;
 }
 
-int services_restore(struct dsdn *client, const struct deploy_options *options, const char *when,
-                     const char *folder, char undo[SERVICES_MOMENT_CAP], struct dsdn_error *error)
+int services_restore(struct dsdn *client, const struct deploy_options *options,
+                     struct services_restoration *wish, struct dsdn_error *error)
 {
-    struct restoring r = {.folder = folder, .undo = undo};
-    struct states all;
+    struct restoring r = {.folder = wish->folder};
+    struct code earlier;
     struct owned s;
-    *undo = 0;
+    assert(!wish->when != !wish->folder && (wish->when || !wish->with_code));
     int rc = owned_open_current(&s, client, options, error);
-    if (rc) return owned_close(&s, rc);
-    rc = states_open(&all, &s, error);
-    rc = states_close(&all, rc ? rc : choose_source(&all, &r, when, error));
-    if (!rc && s.listed.place_cnt) rc = owned_check_layers(&s, error);
-    if (!rc) rc = owned_read_secrets(&s, error);
-    if (!rc) rc = owned_check_databases(&s, error);
-    return owned_close(&s, rc ? rc : restore(&s, &r, error));
+    if (!rc) rc = find_source(&s, &r, wish->when, error);
+    if (!rc) rc = choose_code(&s, &r, wish, &earlier, error);
+    if (!rc) rc = restore(&s, &r, error);
+    memcpy(wish->undo, r.undo, sizeof r.undo);
+    wish->code_ms = r.code ? r.code->time_ms : 0;
+    service_description_free(r.wrote);
+    return owned_close(&s, rc);
 }

@@ -94,15 +94,34 @@ static int read_files(struct rescue *r, struct service_usage usage, owned_record
     return rc;
 }
 
+/* client_rescue_close is due after a failure too. */
+static int open_seal(struct rescue *r, struct owned_data *d, const struct owned_seal *seal,
+                     struct dsdn_error *error)
+{
+    int rc = list_of_key(r, d, seal->key_number, seal->declared_ms + 1, error);
+    if (!rc && !r->recovery.space)
+        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the lock of the snapshot %s has ended", seal->snapshot.name);
+    return rc ? rc : client_rescue_open(r, &(struct recover_options){.snapshot = seal->snapshot.name}, error);
+}
+
+int owned_read_sealed_running(struct owned_data *d, const struct owned_seal *seal,
+                              struct service_description **running, struct dsdn_error *error)
+{
+    struct rescue r;
+    int rc = open_seal(&r, d, seal, error);
+    if (!rc)
+        AWAIT(rc, &r, error,
+              owned_read_kept(d->service, r.recovery.state, SERVICE_KEPT_RUNNING, running, error));
+    client_rescue_close(&r);
+    return rc;
+}
+
 int owned_read_seal(struct owned_data *d, const struct owned_seal *seal, owned_record_fn *each, void *self,
                     struct service_usage *usage, struct dsdn_error *error)
 {
     struct service_lease_state lease = {.asked = false};
     struct rescue r;
-    int rc = list_of_key(&r, d, seal->key_number, seal->declared_ms + 1, error);
-    if (!rc && !r.recovery.space)
-        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the lock of the snapshot %s has ended", seal->snapshot.name);
-    if (!rc) rc = client_rescue_open(&r, &(struct recover_options){.snapshot = seal->snapshot.name}, error);
+    int rc = open_seal(&r, d, seal, error);
     if (!rc) AWAIT(rc, &r, error, service_lease_read(r.recovery.state, &lease, error));
     *usage = lease.published.usage;
     if (!rc && each) rc = read_files(&r, *usage, each, self, error);

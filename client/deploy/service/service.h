@@ -26,6 +26,7 @@ struct services_report {
         struct service_status status;
         uint64_t ends_ms; /* of its contract; 0: that is over */
     } nodes[SERVICE_NODES_MAX];
+    bool is_down; /* it should run, but no node that answers has it */
     int active;              /* an index of those, or -1 */
     uint64_t ends_ms, price; /* of all contracts, in base units for an hour */
     uint32_t memory_mb;
@@ -43,7 +44,7 @@ int services_report(struct dsdn *client, const struct deploy_options *options, s
 int services_save(struct dsdn *client, const struct deploy_options *options, char link[SERVICES_LINK_CAP],
                   struct dsdn_error *error);
 
-/* ---- restore.c: `when` is the name of a snapshot, or a time ---- */
+/* ---- states.c, restore.c: `when` is the name of a snapshot, or a time ---- */
 
 enum { SERVICES_MOMENT_CAP = 64 };
 
@@ -60,10 +61,21 @@ int services_snapshots(struct dsdn *client, const struct deploy_options *options
 int services_find_moment(struct dsdn *client, const struct deploy_options *options, const char *when,
                          char link[SERVICES_LINK_CAP], char moment[SERVICES_MOMENT_CAP],
                          struct dsdn_error *error);
-/* Exactly one of `when` and `folder` is not NULL.  A running service is stopped meanwhile.  `undo` gets the
- * name of a snapshot of the replaced state, or "" if that was lost. */
-int services_restore(struct dsdn *client, const struct deploy_options *options, const char *when,
-                     const char *folder, char undo[SERVICES_MOMENT_CAP], struct dsdn_error *error);
+
+struct services_restoration {
+    const char *when, *folder; /* exactly one is not NULL */
+    /* The code that wrote that state comes back too; or the deployed code stays, whatever it does to the data. */
+    bool with_code, data_only;
+
+    /* Results. */
+    char undo[SERVICES_MOMENT_CAP]; /* a snapshot of the replaced state; "": that was lost */
+    uint64_t code_ms;               /* when the restored code ran; 0: the code is unchanged */
+};
+
+/* A running service is stopped meanwhile.  INCOMPLETE: the deployed code may not suit the data, or the service
+ * did not come up. */
+int services_restore(struct dsdn *client, const struct deploy_options *options,
+                     struct services_restoration *wish, struct dsdn_error *error);
 
 /* ---- reminders.c: the home remembers the services that it has seen.  The client is connected. ---- */
 

@@ -11,37 +11,20 @@
 
 enum { PATIENCE_MS = 20000 /* with the bucket, and with a version that is on trial */ };
 
-static bool equals(struct dsdn_view view, const char *text)
-{
-    return !bucket_key_compare(view, bucket_key_of(text));
-}
-
-/* Secrets are not part of a version, and a node of 0.2.0 is not told `health`. */
 static bool is_unrecorded(const struct owned *s, const struct service_description *d)
 {
     const struct service_version *v = &s->version;
-    if (!d || !d->has_body || !dsdn_equal32(d->id, s->id) || d->header.generation <= s->deployment.time_ms ||
-        d->body.manifest.len > sizeof v->manifest)
-        return false;
-    const struct service_body *b = &d->body;
-    return bucket_key_compare(b->manifest, (struct dsdn_view){v->manifest, v->manifest_len}) ||
-           b->memory_mb != v->memory_mb || b->disk_mb != v->disk_mb || b->has_no_port != v->has_no_port ||
-           !equals(b->release, v->release) || !equals(b->workers, v->workers) ||
-           !equals(b->schedule, v->schedule);
+    if (!d || d->header.generation <= s->deployment.time_ms) return false;
+    return !service_version_has_code(v, &d->body) || d->body.memory_mb != v->memory_mb ||
+           d->body.disk_mb != v->disk_mb;
 }
 
 static int read_kept(struct owned_data *d, enum service_kept which, struct service_description **kept,
                      struct dsdn_error *error)
 {
-    const struct dsdn *a = d->service->client;
-    uint8_t bytes[SERVICE_DESCRIPTION_MAX];
-    size_t len;
     int rc;
-    *kept = NULL;
-    CLIENT_SPACE_AWAIT(rc, d->space, error, service_lease_description(d->bucket, which, bytes, &len, error));
-    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
-    return service_description_open((struct dsdn_view){bytes, len}, a->follower.genesis.hash, &a->key, kept,
-                                    error);
+    CLIENT_SPACE_AWAIT(rc, d->space, error, owned_read_kept(d->service, d->bucket, which, kept, error));
+    return rc;
 }
 
 static int await_verdict(struct owned_data *d, struct dsdn_error *error)
@@ -80,30 +63,16 @@ static int read_running(struct owned *s, struct service_description **running, s
     return DSDN_OK;
 }
 
-static void set_text(char out[VERSION_TEXT_CAP], struct dsdn_view text)
-{
-    memset(out, 0, VERSION_TEXT_CAP);
-    if (text.len) memcpy(out, text.bytes, MIN(text.len, VERSION_TEXT_CAP - 1));
-}
-
 /* The limits of prices, and the accepted nodes, stay as they were recorded. */
 static void take_version(struct service_version *v, const struct service_body *b)
 {
-    memset(v->manifest, 0, sizeof v->manifest);
-    memcpy(v->manifest, b->manifest.bytes, v->manifest_len = b->manifest.len);
+    service_version_take_code(v, b);
     v->memory_mb = b->memory_mb;
     v->processors = MAX(b->processors, 1);
     v->disk_mb = b->disk_mb;
     v->save_s = b->save_s;
     v->default_saves = b->default_saves;
     v->probe_s = b->probe_s;
-    v->start_s = b->start_s;
-    v->has_no_port = b->has_no_port;
-    set_text(v->outbound, bucket_key_of(b->outbound));
-    set_text(v->health, b->health);
-    set_text(v->release, b->release);
-    set_text(v->workers, b->workers);
-    set_text(v->schedule, b->schedule);
 }
 
 static int record(struct owned *s, const struct service_description *running, struct dsdn_error *error)

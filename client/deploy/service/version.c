@@ -3,9 +3,12 @@
 
 #include "log/json.h"
 #include "log/json_value.h"
+#include "sinks/buckets/entry.h"
 
+#include <assert.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum { NONCE = crypto_secretbox_NONCEBYTES, OVERHEAD = NONCE + crypto_secretbox_MACBYTES };
 
@@ -117,4 +120,39 @@ int service_version_open(struct dsdn_view file, const struct dsdn_sign_key *owne
                ? DSDN_OK
                : dsdn_fail(error, DSDN_E_MALFORMED,
                            DEPLOY_VERSION " is missing, damaged, or another key's; deploy the project again");
+}
+
+/* ---- the code of a description ---- */
+
+static bool equals(struct dsdn_view view, const char *text)
+{
+    return !bucket_key_compare(view, bucket_key_of(text));
+}
+
+/* Secrets are not part of a version, and a node of 0.2.0 is not told `health`. */
+bool service_version_has_code(const struct service_version *v, const struct service_body *b)
+{
+    return !bucket_key_compare(b->manifest, (struct dsdn_view){v->manifest, v->manifest_len}) &&
+           b->has_no_port == v->has_no_port && equals(b->release, v->release) &&
+           equals(b->workers, v->workers) && equals(b->schedule, v->schedule);
+}
+
+static void set_text(char out[VERSION_TEXT_CAP], struct dsdn_view text)
+{
+    memset(out, 0, VERSION_TEXT_CAP);
+    if (text.len) memcpy(out, text.bytes, MIN(text.len, VERSION_TEXT_CAP - 1));
+}
+
+void service_version_take_code(struct service_version *v, const struct service_body *b)
+{
+    assert(b->manifest.len <= sizeof v->manifest);
+    memset(v->manifest, 0, sizeof v->manifest);
+    memcpy(v->manifest, b->manifest.bytes, v->manifest_len = b->manifest.len);
+    v->start_s = b->start_s;
+    v->has_no_port = b->has_no_port;
+    set_text(v->outbound, bucket_key_of(b->outbound));
+    set_text(v->health, b->health);
+    set_text(v->release, b->release);
+    set_text(v->workers, b->workers);
+    set_text(v->schedule, b->schedule);
 }

@@ -31,4 +31,8 @@ int service_version_seal(const struct service_version *v, const struct dsdn_sign
 int service_version_open(struct dsdn_view file, const struct dsdn_sign_key *owner, struct service_version *v,
                          struct dsdn_error *error);
 
+/* The code of a version is its image and the way that it is run, but not its resources, prices or nodes. */
+bool service_version_has_code(const struct service_version *v, const struct service_body *body);
+void service_version_take_code(struct service_version *v, const struct service_body *body);
+
 #endif

@@ -1,0 +1,86 @@
+#!/bin/bash
+# A bad migration is undone with the code of its time, also after both nodes have died and the key has changed.
+# usage: test_service_restore.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/hosted.sh
+. "$(dirname "$0")/hosted.sh"
+# shellcheck source=tests/e2e/journey.sh
+. "$(dirname "$0")/journey.sh"
+start_image_journey "$1" DSDN_OPERATORS=4 DSDN_BLOCK_MS=300 DSDN_IDLE_MS=1000
+ldd /bin/sh | grep -o '/[^ ]*' | xargs cp --parents -t base /bin/sh
+
+deploy() { # VERSION RELEASE
+    printf %s "$1" >notes/server.js
+    printf '%s\n' 'type: service' 'visibility: public' 'command: [node, server.js]' 'memory: 64M' 'probe_seconds: 10' \
+        "release: '$2'" >notes/dsdn.yaml
+    ends 0 dsdn deploy notes --yes
+}
+deploy_snapshots() { dsdn service snapshots notes --json 2>err | jq -r '.details.snapshots[].name | select(startswith("deploy-"))'; }
+mkdir notes
+echo '{}' >notes/package.json
+
+echo "== a first deployment is brief"
+# shellcheck disable=SC2016
+deploy v1 'test ! -e /data/schema2 -a -z "$SPOIL"'
+url=$(<out)
+url=${url%/}
+(($(grep -vc ' base ' err) <= 12)) || fail "it prints too much: $(<err)"
+says "this takes up to" err
+says "renews from your account until you stop it" err
+set_note rows
+
+echo "== a healthy version loses the data"
+deploy v2 'test -e /data/schema2 || printf lost >/data/note; : >/data/schema2'
+answers v2:lost
+before=$(deploy_snapshots)
+refuses 6 "SNAPSHOT --with-code" dsdn deploy --rollback notes
+refuses 6 "dsdn service restore notes --at $before --with-code" dsdn service restore notes --at "$before"
+answers v2:lost
+ends 0 dsdn service restore notes --at "$before" --with-code --json
+holds '.details.code_ms'
+undo=$(text undo out)
+answers v1:rows
+[ "$(deploy_snapshots)" = "$before" ] || fail "a restore counts as a deployment: $(deploy_snapshots)"
+
+echo "== data that does not suit the code is taken back"
+set_note more
+refuses 6 "was undone, and it serves as before" dsdn service restore notes --at "$undo" --data-only
+answers v1:more
+
+echo "== so is code that no longer starts"
+ends 0 dsdn service restore notes --at "$undo" --with-code
+answers v2:lost
+ends 0 dsdn secret set notes SPOIL=1
+refuses 6 "was undone, and it serves as before" dsdn service restore notes --at "$before" --with-code
+ends 0 dsdn secret delete notes SPOIL
+answers v2:lost
+
+echo "== names that are not UTF-8"
+mkdir -p $'files/caf\351'
+echo tea >$'files/caf\351/menu'
+ln -s /nowhere $'files/\377'
+printf folder >files/note
+touch files/schema2
+ends 0 dsdn service restore notes --from files
+says "command of notes will run on the restored files" err
+ends 0 dsdn service download notes -o saved
+succeeds diff -r --no-dereference files saved
+
+echo "== both nodes die"
+settle
+kill -KILL "$(<"$dev/node-$active.pid")" "$(<"$dev/node-$standby.pid")"
+rm "$dev/node-$active.pid" "$dev/node-$standby.pid"
+has_idle_successor() { ! dsdn service status notes >out 2>err && file_has "no node was left to give it" out; }
+await has_idle_successor || fail "status shows no successor: $(cat out err)"
+says "it is down; run \`dsdn service renew notes\`" err
+ends 0 dsdn service renew notes --json
+says "can no longer reach" err
+holds '.details.services[0].down == false'
+answers v2:folder
+
+echo "== the copied snapshot still names its code, and a stopped service keeps the pair"
+ends 0 dsdn service stop notes --force
+ends 0 dsdn service restore notes --at "$before" --with-code
+ends 0 dsdn service start notes
+answers v1:rows
+exit "$failed"
