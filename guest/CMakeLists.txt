@@ -1,6 +1,6 @@
 # dsdn-guest runs where there are no libraries, so it is static and never instrumented.
-file(GLOB sources CONFIGURE_DEPENDS *.c disk/*.c service/*.c)
-set(shared log/error.c net/mux/mux.c net/mux/join.c sinks/exec/wasi/image.c sinks/exec/vm/filter.c sinks/exec/vm/privileges.c)
+file(GLOB sources CONFIGURE_DEPENDS *.c disk/*.c kept/*.c service/*.c)
+set(shared log/error.c net/mux/mux.c net/mux/join.c sinks/exec/wasi/image.c sinks/exec/vm/filter.c sinks/exec/vm/privileges.c sinks/service/kept.c)
 list(TRANSFORM shared PREPEND ${PROJECT_SOURCE_DIR}/)
 foreach(property COMPILE_OPTIONS LINK_OPTIONS)
   get_directory_property(options ${property})

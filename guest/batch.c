@@ -36,7 +36,7 @@ static bool start(struct batch *b)
     int input = open_input(g), output[2], log[2];
     if (input < 0 || !open_pipe(output, 0) || !open_pipe(log, 0))
         return guest_fail(g, "creating the standard streams");
-    struct command command = {&g->arguments, &g->environment, {input, output[1], log[1]}, false};
+    struct command command = {&g->arguments, &g->environment, {input, output[1], log[1]}, false, NULL, NULL};
     enum dsdn_guest_ending ending = command_start(g, &command, &b->pid);
     for (int i = 0; i < 3; i++) close_fd(&command.stdio[i]);
     b->output = output[0];

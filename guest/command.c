@@ -55,15 +55,26 @@ static bool confine(const struct guest *g)
            dsdn_vm_filter_image(g->own_kernel || g->job.flags & DSDN_GUEST_CGROUP) == 0;
 }
 
+/* It stays undumpable, so the program cannot reach the descriptors that it keeps. */
+static _Noreturn void run_built_in(const struct guest *g, const struct command *command)
+{
+    for (int fd = STDERR_FILENO + 1; fd < OPEN_FILES; fd++)
+        if (fd != g->disk && fd != g->data && fd != g->mounted && fd != g->image) close(fd);
+    _exit(command->built_in(command->self, command->arguments));
+}
+
 static enum dsdn_guest_ending execute(const struct guest *g, const struct command *command)
 {
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     if (!set_descriptors(command) || !confine(g)) return DSDN_GUEST_FAILED;
+    if (command->built_in) run_built_in(g, command);
     if (g->prepare_command && !g->prepare_command()) return DSDN_GUEST_FAILED;
     close(g->disk); /* no path may lead through these */
     if (g->data >= 0) close(g->data);
+    if (g->mounted >= 0) close(g->mounted);
+    if (g->image >= 0) close(g->image);
     if (g->store >= 0) close(g->store);
     if (!make_directories(g->directory) || chdir(g->directory) != 0) return DSDN_GUEST_BAD_IMAGE;
     environ = command->environment->items;

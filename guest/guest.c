@@ -124,11 +124,12 @@ static bool prepare(struct guest *g)
 
 void guest_run(struct dsdn_guest_window *window, int channel, bool own_kernel)
 {
-    struct guest g = {.window = window, .job = window->job, .own_kernel = own_kernel, .data = -1, .store = -1};
-    if (read_job(&g) && prepare(&g) && root_enter(&g)) {
+    struct guest g = {.window = window, .job = window->job, .own_kernel = own_kernel};
+    g.data = g.mounted = g.image = g.store = -1;
+    if (read_job(&g) && prepare(&g) && root_prepare(&g)) {
         if (g.job.flags & DSDN_GUEST_SERVICE)
             service_run(&g, channel);
-        else
+        else if (root_enter(&g))
             batch_run(&g);
     }
     words_free(&g.arguments);

@@ -7,7 +7,10 @@
 #include "log/base.h"
 
 #include <dirent.h>
+#include <sys/stat.h>
 #include <sys/types.h>
+
+#define RESOLVER_TEXT "127.0.0.11" /* the name server of a service */
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 
@@ -32,9 +35,13 @@ struct guest {
     struct words arguments, environment;
     int children;                  /* a signalfd for SIGCHLD */
     bool (*prepare_command)(void); /* NULL, or called in a confined command before it is executed */
-    int disk;           /* the file system of all written files, except those of a /data on a disk */
+    int disk;           /* the file system of all written files, except those on a service's disk */
     int data;           /* the folder with the files of a service's /data, or -1 */
-    int store;          /* the disk that has it, or -1 */
+    int mounted;        /* that folder as it is mounted, through which it is changed */
+    int image;          /* the layers of a service, without its changes */
+    bool keeps;         /* the upper layer of the root is in /data (guest/kept/kept.h) */
+    bool in_root;
+    int store;          /* the disk that has /data, or -1 */
     char no_store[128]; /* why a service has none */
     /* The watchdog's. */
     uint64_t oom_kills, overcounted;
@@ -73,10 +80,28 @@ void words_add(struct words *w, const char *text, size_t len);
 void words_set(struct words *w, const char *text, size_t len);
 void words_set_all(struct words *w, const struct words *from);
 const char *words_get(const struct words *w, const char *name);
+/* These two leave out empty words.  `text` may be NULL.  words_read takes words that end in a zero byte, and
+ * closes `fd`. */
+struct words words_split(const char *text, char separator);
+bool words_read(struct words *w, int fd);
 void words_free(struct words *w);
+
+/* ---- folders.c: no link is followed, and no path leads out of `root` ---- */
+
+/* open_parent returns the folder that has the path's last name, and can create it. */
+int open_parent(int root, const char *path, bool create, const char **name);
+int open_below(int root, const char *path, int flags);
+bool stat_below(int root, const char *path, struct stat *st);
+bool read_link_below(int root, const char *path, char *target, size_t cap);
+DIR *open_listing(int parent, const char *name);
+const char *next_name(DIR *folder);
+void remove_tree(int parent, const char *name);
+bool copy_tree(int from, const char *name, int to, const char *copy);
 
 /* ---- root.c, proc.c, files.c ---- */
 
+/* Between these two, a service restores /data, which may have a layer of the root. */
+bool root_prepare(struct guest *g);
 bool root_enter(struct guest *g);
 /* proc_mask hides what /proc says about the host, behind files that it makes in the folder `masks`. */
 bool proc_mask(const struct dsdn_guest_job *job, const char *masks);
@@ -90,6 +115,9 @@ struct command {
     const struct words *arguments, *environment;
     int stdio[3];
     bool terminal; /* stdio[0] becomes its controlling terminal */
+    /* NULL, or what runs in place of a program and returns its status.  It can use the guest's folders. */
+    int (*built_in)(void *self, const struct words *arguments);
+    void *self;
 };
 
 /* command_start starts a command without privileges, in a new session.  It returns 0, or why it could not,
@@ -116,6 +144,8 @@ bool process_read(pid_t pid, const char *file, char *text, size_t cap);
 /* watchdog_check returns the limit that is broken, or 0.  It records the peak of memory.  `just_ended`: the
  * command has been reaped, but still counts. */
 enum dsdn_guest_ending watchdog_check(struct guest *g, bool just_ended);
+/* watchdog_free_segments removes System V shared memory, which outlives its processes. */
+void watchdog_free_segments(void);
 
 /* ---- batch.c, service/ ---- */
 

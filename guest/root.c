@@ -11,6 +11,8 @@
 #include <unistd.h>
 
 #define DISK "/disk"
+#define DATA "/data"
+#define IMAGE "/image"
 #define ROOT "/overlay"
 
 enum { PAGE = 4096, OWN_FILES = 64, SAFE = MS_NOSUID | MS_NODEV };
@@ -20,12 +22,10 @@ static bool has_data(const struct guest *g)
     return g->job.flags & (DSDN_GUEST_WITH_DATA | DSDN_GUEST_SERVICE);
 }
 
-/* Mount points are made in the upper layer, where they hide any symbolic link of the image.  Saving /data
- * relies on exact access times. */
+/* Saving /data relies on exact access times. */
 static bool make_disk(struct guest *g)
 {
-    static const char *const folders[] = {"empty", "work",       "data",      "shm",
-                                          "upper", "upper/proc", "upper/dev", "upper/tmp"};
+    static const char *const folders[] = {"empty", "work", "data", "shm", "upper"};
     char how[96];
     (void)snprintf(how, sizeof how, "size=%" PRIu64 ",nr_inodes=%" PRIu64 ",mode=755", g->job.disk_bytes,
                    g->job.disk_bytes / PAGE + OWN_FILES);
@@ -35,8 +35,27 @@ static bool make_disk(struct guest *g)
     if (g->disk < 0) return false;
     for (size_t i = 0; i < COUNT(folders); i++)
         if (mkdirat(g->disk, folders[i], 0755) != 0) return false;
-    return chmod(DISK "/upper/tmp", 01777) == 0 && chmod(DISK "/shm", 01777) == 0 &&
-           (!has_data(g) || mkdir(DISK "/upper/data", 0755) == 0);
+    return chmod(DISK "/shm", 01777) == 0;
+}
+
+/* A restore may have put something else there. */
+static bool make_folder(int parent, const char *name, mode_t mode)
+{
+    if (unlinkat(parent, name, 0) != 0 && errno != ENOENT && errno != EISDIR) return false;
+    return (mkdirat(parent, name, mode) == 0 || errno == EEXIST) && fchmodat(parent, name, mode, 0) == 0;
+}
+
+/* Mount points are made in the upper layer, where they hide any symbolic link of the image. */
+static bool make_upper(const struct guest *g)
+{
+    static const char *const kept[] = {DSDN_KEPT_FOLDER, DSDN_KEPT_FILES, DISK_WORK};
+    for (size_t i = 0; g->keeps && i < COUNT(kept); i++)
+        if (!make_folder(g->mounted, kept[i], 0755)) return false;
+    int upper = open(g->keeps ? DATA "/" DSDN_KEPT_FILES : DISK "/upper", O_PATH | O_CLOEXEC);
+    bool done = upper >= 0 && make_folder(upper, "proc", 0755) && make_folder(upper, "dev", 0755) &&
+                make_folder(upper, "tmp", 01777) && (!has_data(g) || make_folder(upper, "data", 0755));
+    close_fd(&upper);
+    return done;
 }
 
 /* overlayfs refuses a folder that is named twice, and the higher mention hides the lower anyway. */
@@ -47,10 +66,10 @@ static bool is_repeated(const struct stat *layers, uint32_t index, uint32_t cnt)
     return false;
 }
 
-static bool mount_overlay(const struct guest *g)
+static bool mount_overlay(const struct guest *g, const char *where, const char *options)
 {
     struct stat layers[DSDN_GUEST_LAYERS_MAX];
-    char how[256], *end = stpcpy(how, "upperdir=" DISK "/upper,workdir=" DISK "/work,lowerdir=");
+    char how[320], *end = stpcpy(stpcpy(how, options), "lowerdir=");
     for (uint32_t i = g->job.layer_cnt; i--;) {
         char path[32];
         (void)snprintf(path, sizeof path, DSDN_GUEST_LAYERS "/%u", i);
@@ -58,16 +77,42 @@ static bool mount_overlay(const struct guest *g)
         if (!is_repeated(layers, i, g->job.layer_cnt)) end = stpcpy(stpcpy(end, path), ":");
     }
     stpcpy(end, g->own_kernel ? DISK "/empty" : DISK "/empty,userxattr");
-    return make_directories(ROOT) && mount("overlay", ROOT, "overlay", SAFE | MS_NOATIME, how) == 0;
+    return make_directories(where) && mount("overlay", where, "overlay", SAFE | MS_NOATIME, how) == 0;
 }
 
-static bool mount_data(struct guest *g)
+/* Whatever the kernel's defaults are, a kept file has to be whole, and at its own path. */
+static bool mount_root(const struct guest *g)
 {
-    if (g->job.data_mb) disk_mount(g, ROOT "/data");
-    if (g->store >= 0) return true;
-    if (g->job.flags & DSDN_GUEST_SERVICE && (g->data = open(DISK "/data", O_RDONLY | O_CLOEXEC)) < 0)
-        return false;
-    return bind_mount(DISK "/data", ROOT "/data", false);
+    static const char in_memory[] = "upperdir=" DISK "/upper,workdir=" DISK "/work,";
+    static const char in_data[] = "upperdir=" DATA "/" DSDN_KEPT_FILES ",workdir=" DATA "/" DISK_WORK
+                                  ",index=off,metacopy=off,redirect_dir=nofollow,xino=off,";
+    disk_lock();
+    if (!g->keeps) disk_be_plain();
+    disk_unlock();
+    return make_upper(g) && mount_overlay(g, ROOT, g->keeps ? in_data : in_memory);
+}
+
+static bool open_image(struct guest *g)
+{
+    if (g->job.layer_cnt && !mount_overlay(g, IMAGE, "")) return false;
+    return (g->image = open(g->job.layer_cnt ? IMAGE : DISK "/empty", O_PATH | O_CLOEXEC)) >= 0;
+}
+
+static bool open_data(struct guest *g)
+{
+    if (!make_directories(DATA)) return false;
+    if (g->job.data_mb) disk_mount(g, DATA);
+    if (g->store < 0 && !bind_mount(DISK "/data", DATA, false)) return false;
+    if (g->store < 0) g->data = open(DATA, O_RDONLY | O_CLOEXEC);
+    g->mounted = open(DATA, O_PATH | O_CLOEXEC);
+    return g->data >= 0 && g->mounted >= 0;
+}
+
+/* A program that serves or empties /data must not reach the kept files that way. */
+static bool mount_data(const struct guest *g)
+{
+    return bind_mount(DATA, ROOT DATA, false) &&
+           (!g->keeps || mount("tmpfs", ROOT DATA "/" DSDN_KEPT_FOLDER, "tmpfs", SAFE | MS_RDONLY, "mode=555") == 0);
 }
 
 static bool make_devices(void)
@@ -109,6 +154,9 @@ static void add_usual_files(const struct guest *g)
     (void)write_text("/etc/hostname", "dsdn\n");
     (void)add_line("/etc/passwd", ":x:1000:", "dsdn:x:1000:1000::/root:/bin/sh\n");
     (void)add_line("/etc/group", ":x:1000:", "dsdn:x:1000:\n");
+    if (!(g->job.flags & DSDN_GUEST_SERVICE)) return;
+    (void)unlink("/etc/resolv.conf");
+    (void)write_text("/etc/resolv.conf", "nameserver " RESOLVER_TEXT "\n");
 }
 
 /* This follows the image's symbolic links, so it happens in the new root while that has no /proc. */
@@ -132,14 +180,20 @@ static bool switch_root(bool own_kernel)
     return syscall(SYS_pivot_root, ".", ".") == 0 && umount2(".", MNT_DETACH) == 0 && chdir("/") == 0;
 }
 
-bool root_enter(struct guest *g)
+bool root_prepare(struct guest *g)
 {
     if (!make_disk(g)) return guest_fail(g, "mounting a file system in memory");
-    if (!mount_overlay(g)) return guest_fail(g, "mounting the layers with overlayfs");
+    if (has_data(g) && !open_data(g)) return guest_fail(g, "mounting /data");
+    return !(g->job.flags & DSDN_GUEST_SERVICE) || open_image(g) || guest_fail(g, "mounting the layers with overlayfs");
+}
+
+bool root_enter(struct guest *g)
+{
+    if (!mount_root(g)) return guest_fail(g, "mounting the layers with overlayfs");
     if (has_data(g) && !mount_data(g)) return guest_fail(g, "mounting /data");
     if (!fill_root(g)) return false;
     if (!g->own_kernel && !proc_mask(&g->job, "/masks")) return guest_fail(g, "masking /proc");
     if (chdir(ROOT) != 0 || !make_devices()) return guest_fail(g, "creating /dev");
-    return (bind_mount("/proc", "proc", false) && switch_root(g->own_kernel)) ||
-           guest_fail(g, "changing the root");
+    g->in_root = bind_mount("/proc", "proc", false) && switch_root(g->own_kernel);
+    return g->in_root || guest_fail(g, "changing the root");
 }

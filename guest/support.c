@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -125,6 +126,29 @@ const char *words_get(const struct words *w, const char *name)
 {
     char **found = find_variable(w, name, strlen(name));
     return found ? *found + strlen(name) + 1 : NULL;
+}
+
+struct words words_split(const char *text, char separator)
+{
+    struct words w = {0};
+    for (const char *end; text && *text; text = *end ? end + 1 : end) {
+        end = strchrnul(text, separator);
+        if (end > text) words_add(&w, text, (size_t)(end - text));
+    }
+    return w;
+}
+
+/* A last word without its zero byte may have been cut short. */
+bool words_read(struct words *w, int fd)
+{
+    FILE *file = must(fdopen(fd, "r"));
+    char *word = NULL;
+    size_t cap = 0;
+    for (ssize_t len; (len = getdelim(&word, &cap, 0, file)) > 0;)
+        if (len > 1 && !word[len - 1]) words_add(w, word, (size_t)len);
+    free(word);
+    bool done = !ferror(file);
+    return fclose(file) == 0 && done;
 }
 
 void words_free(struct words *w)

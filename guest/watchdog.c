@@ -5,6 +5,7 @@
 #include <linux/kcmp.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/shm.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
@@ -88,6 +89,22 @@ static uint64_t memory_now(struct guest *g, struct usage quick, uint64_t disk_by
     return precise;
 }
 
+/* Without a kernel that limits them, segments count like files, even while no process has them attached. */
+static uint64_t segment_bytes(const struct guest *g)
+{
+    struct shm_info all;
+    if (g->own_kernel || g->job.flags & DSDN_GUEST_CGROUP || shmctl(0, SHM_INFO, (void *)&all) < 0) return 0;
+    return (all.shm_rss + all.shm_swp) * (uint64_t)getpagesize();
+}
+
+void watchdog_free_segments(void)
+{
+    struct shm_info all;
+    struct shmid_ds one;
+    for (int index = shmctl(0, SHM_INFO, (void *)&all); index >= 0; index--)
+        (void)shmctl(shmctl(index, SHM_STAT, &one), IPC_RMID, NULL); /* an index may be unused */
+}
+
 static bool kernel_has_killed(struct guest *g)
 {
     char text[8192];
@@ -103,7 +120,8 @@ enum dsdn_guest_ending watchdog_check(struct guest *g, bool just_ended)
     bool full = fstatfs(g->disk, &disk) == 0 && (!disk.f_bfree || !disk.f_ffree);
     struct usage usage = measure(false);
     if (usage.tasks + just_ended > g->job.tasks) return DSDN_GUEST_TOO_MANY_TASKS;
-    uint64_t bytes = memory_now(g, usage, (disk.f_blocks - disk.f_bfree) * (uint64_t)disk.f_bsize);
+    uint64_t file_bytes = (disk.f_blocks - disk.f_bfree) * (uint64_t)disk.f_bsize;
+    uint64_t bytes = memory_now(g, usage, file_bytes + segment_bytes(g));
     if (bytes > g->window->report.memory_bytes) g->window->report.memory_bytes = bytes;
     if (kernel_has_killed(g) || bytes > g->job.memory_bytes) return DSDN_GUEST_NO_MEMORY;
     return full ? DSDN_GUEST_DISK_FULL : DSDN_GUEST_RUNNING;

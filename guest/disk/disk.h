@@ -12,11 +12,23 @@
 
 #include "guest/private.h"
 #include "guest/streams.h"
+#include "sinks/service/kept.h"
 
 #include <sys/stat.h>
 
 /* In the store: a description of `data` that is removed before anything changes. */
 #define DISK_SEAL "unchanged"
+/* In /data: the work folder of overlayfs. */
+#define DISK_WORK DSDN_KEPT_FOLDER "/work"
+
+/* The guest's own files may exceed the limit by this, so that a service with a full disk can start. */
+enum { DISK_RESERVE = 256 << 10 };
+
+/* Sockets, pipes and whiteouts are left out of a save. */
+static inline bool is_savable(const struct stat *st)
+{
+    return S_ISREG(st->st_mode) || S_ISDIR(st->st_mode) || S_ISLNK(st->st_mode);
+}
 
 /* ---- fuse.c ---- */
 
@@ -49,7 +61,7 @@ enum disk_shortage disk_take_shortage(void);
 /* ---- nodes.c ---- */
 
 /* disk_flush_mappings writes back what /data's shared mappings hold.  Do not hold the lock. */
-void disk_flush_mappings(void);
+void disk_flush_mappings(const struct guest *g);
 
 /* ---- changes.c ---- */
 
@@ -59,17 +71,28 @@ void disk_unlock(void);
 /* What has happened since disk_forget_changes.  All that follows needs the lock. */
 struct disk_changes {
     bool any;
-    bool names;      /* a path was created, removed or renamed */
-    uint64_t blocks; /* that were written */
+    uint64_t blocks; /* that were written, and one for each note, so that those cannot pile up */
 };
 
 struct disk_changes disk_changes(void);
 /* disk_written returns NULL if neither the content nor the attributes of an inode have changed. */
 const struct written *disk_written(uint64_t inode);
 bool written_has(const struct written *written, uint64_t block);
+void disk_each_written(void (*visit)(void *self, uint64_t inode), void *self);
+/* disk_touch notes a changed path.  `replaced`: it was created, removed or renamed, with all below it. */
+void disk_touch(const char *path, bool replaced);
+/* disk_each_touched visits the paths that are noted so far, parents first, until `visit` returns false.  It
+ * leaves out those below a replaced path, so the parents of each are folders. */
+bool disk_each_touched(bool (*visit)(void *self, const char *path, bool replaced), void *self);
 void disk_forget_changes(void);
 /* disk_sealed says that DISK_SEAL has been written. */
 void disk_sealed(void);
+
+/* ---- overlay.c; both need the lock ---- */
+
+/* disk_be_plain says that no layer of the root is on the disk. */
+void disk_be_plain(void);
+bool disk_is_opaque(uint64_t inode);
 
 /* ---- hold.c ---- */
 

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <malloc.h>
 #include <pthread.h>
 #include <sched.h>
 #include <semaphore.h>
@@ -43,14 +44,15 @@ static void report_start(void)
 static bool greet(struct request *r)
 {
     const struct fuse_init_in *in = r->in;
-    *(struct fuse_init_out *)r->out =
-        (struct fuse_init_out){.major = FUSE_KERNEL_VERSION,
-                               .minor = MINOR,
-                               .max_readahead = in->max_readahead,
-                               .flags = in->flags & (FUSE_ASYNC_READ | FUSE_BIG_WRITES | FUSE_MAX_PAGES),
-                               .max_write = DISK_TRANSFER_MAX,
-                               .time_gran = 1,
-                               .max_pages = DISK_TRANSFER_MAX / PAGE};
+    /* No file has privileges, so the kernel need not ask for them before each write. */
+    const uint32_t wanted = FUSE_ASYNC_READ | FUSE_BIG_WRITES | FUSE_MAX_PAGES | FUSE_HANDLE_KILLPRIV_V2;
+    *(struct fuse_init_out *)r->out = (struct fuse_init_out){.major = FUSE_KERNEL_VERSION,
+                                                             .minor = MINOR,
+                                                             .max_readahead = in->max_readahead,
+                                                             .flags = in->flags & wanted,
+                                                             .max_write = DISK_TRANSFER_MAX,
+                                                             .time_gran = 1,
+                                                             .max_pages = DISK_TRANSFER_MAX / PAGE};
     r->out_len = sizeof(struct fuse_init_out);
     return true;
 }
@@ -59,6 +61,7 @@ static void handle(const struct fuse_in_header *in, struct fuse_out_header *out)
 {
     struct request r = {.head = in, .in = in + 1, .out = memset(out + 1, 0, ANSWER)};
     disk_lock();
+    room_use_reserve(in->pid == 1);
     int failure = (in->opcode == FUSE_INIT ? greet(&r) : operations_do(&r)) ? 0 : errno;
     room_note(failure);
     disk_unlock();
@@ -110,9 +113,12 @@ static void *begin(void *guest)
     return serve(guest);
 }
 
+/* For further arenas, malloc opens files by path.  Under the lock, that would wait for a root on this disk.
+ */
 static void start_threads(struct guest *g)
 {
     pthread_t thread;
+    (void)mallopt(M_ARENA_MAX, 1);
     if (sem_init(&started, 0, 0) != 0 || sem_init(&sync_due, 0, 0) != 0 ||
         pthread_create(&thread, NULL, begin, g))
         _exit(1);

@@ -130,6 +130,7 @@ struct node *node_find(struct node *parent, const char *name, const struct stat 
 void node_unlinked(struct node *parent, const char *name, const struct stat *st)
 {
     struct node *node = known(st);
+    if (S_ISDIR(st->st_mode)) overlay_forget(st->st_ino);
     if (node && !--node->links) tdelete(node, &linked, by_inode);
     if (!node || node->links || !node->opens) room_return(S_ISREG(st->st_mode) ? (uint64_t)st->st_size : 0);
     if (node) drop_name(find_name(node, parent, name));
@@ -169,21 +170,20 @@ void node_close(struct node *node, bool writes)
 
 static void list_writer(const void *item, VISIT when, void *paths)
 {
-    char path[sizeof "/data/" + DISK_PATH_CAP] = "/data/";
-    if ((when == postorder || when == leaf) &&
-        node_path(*(struct node *const *)item, NULL, path + strlen(path)))
+    char path[DISK_PATH_CAP];
+    if ((when == postorder || when == leaf) && node_path(*(struct node *const *)item, NULL, path))
         words_add(paths, path, strlen(path));
 }
 
 /* A mapping keeps its file open.  Closing any descriptor of a file waits until its pages are written. */
-void disk_flush_mappings(void)
+void disk_flush_mappings(const struct guest *g)
 {
     struct words paths = {0};
     disk_lock();
     twalk_r(writing, list_writer, &paths);
     disk_unlock();
     for (size_t i = 0; i < paths.cnt; i++) {
-        int fd = open(paths.items[i], O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+        int fd = open_below(g->mounted, paths.items[i], O_RDONLY | O_NONBLOCK);
         close_fd(&fd);
     }
     words_free(&paths);

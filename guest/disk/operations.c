@@ -46,7 +46,7 @@ static struct fuse_attr attributes_of(const struct stat *st)
                               .atimensec = (uint32_t)st->st_atim.tv_nsec,
                               .mtimensec = (uint32_t)st->st_mtim.tv_nsec,
                               .ctimensec = (uint32_t)st->st_ctim.tv_nsec,
-                              .mode = st->st_mode,
+                              .mode = st->st_mode == WHITEOUT_MODE ? S_IFCHR : st->st_mode,
                               .nlink = (uint32_t)st->st_nlink,
                               .uid = DSDN_GUEST_USER,
                               .gid = DSDN_GUEST_USER,
@@ -101,7 +101,7 @@ static bool set_attributes(struct request *r, struct node *node)
         time_of(in->valid & FATTR_ATIME, in->valid & FATTR_ATIME_NOW, in->atime, in->atimensec),
         time_of(in->valid & FATTR_MTIME, in->valid & FATTR_MTIME_NOW, in->mtime, in->mtimensec)};
     char path[DISK_PATH_CAP];
-    if ((!node->opens && !node_path(node, NULL, path)) || !changes_note_attributes(node->inode)) return false;
+    if ((!node->opens && !node_path(node, NULL, path)) || !changes_note_attributes(node)) return false;
     if (in->valid & FATTR_SIZE && !set_size(node, in->size)) return false;
     if (in->valid & FATTR_MODE && S_ISLNK(node->mode)) return fail(EOPNOTSUPP);
     if (in->valid & FATTR_MODE &&
@@ -142,19 +142,38 @@ static struct node *look_up(struct request *r, struct node *parent, const char *
     return node;
 }
 
+/* The kernel also remembers that a name is missing. */
+static bool find_name(struct request *r, struct node *parent, const char *name)
+{
+    if (look_up(r, parent, name)) return true;
+    if (errno != ENOENT) return false;
+    struct fuse_entry_out *out = answer(r, sizeof *out);
+    out->entry_valid = VALID_S;
+    return true;
+}
+
 static struct node *make(struct request *r, struct node *parent, const char *name, mode_t mode,
                          const char *target)
 {
     char path[DISK_PATH_CAP];
-    if (!node_path(parent, name, path) || !changes_note_names() || !room_claim(0)) return NULL;
+    if (!node_path(parent, name, path) || !changes_begin() || !room_claim(0)) return NULL;
     if ((S_ISLNK(mode)   ? symlinkat(target, data, path)
          : S_ISDIR(mode) ? mkdirat(data, path, mode & MODES)
                          : mknodat(data, path, mode & (S_IFMT | MODES), 0)) != 0) {
         room_return(0);
         return NULL;
     }
+    disk_touch(path, true);
     struct node *node = look_up(r, parent, name);
     return node && changes_note_cut(node, 0) ? node : NULL;
+}
+
+static bool make_special(struct request *r, struct node *parent)
+{
+    const struct fuse_mknod_in *in = r->in;
+    bool is_whiteout = S_ISCHR(in->mode) && !in->rdev && overlay_is_served();
+    if (!is_whiteout && (S_ISCHR(in->mode) || S_ISBLK(in->mode))) return fail(EPERM);
+    return make(r, parent, (const char *)(in + 1), is_whiteout ? WHITEOUT_MODE : in->mode, "");
 }
 
 static bool add_link(struct request *r, struct node *parent)
@@ -163,21 +182,22 @@ static bool add_link(struct request *r, struct node *parent)
     const struct node *node = node_of(in->oldnodeid);
     const char *name = (const char *)(in + 1);
     char old[DISK_PATH_CAP], path[DISK_PATH_CAP];
-    if (!node_path(node, NULL, old) || !node_path(parent, name, path) || !changes_note_names() ||
+    if (!node_path(node, NULL, old) || !node_path(parent, name, path) || !changes_begin() ||
         !room_claim(node->size))
         return false;
-    if (linkat(data, old, data, path, 0) == 0) return look_up(r, parent, name);
-    room_return(node->size);
-    return false;
+    if (linkat(data, old, data, path, 0) != 0) return room_return(node->size), false;
+    disk_touch(path, true);
+    return look_up(r, parent, name);
 }
 
 static bool remove_name(struct node *parent, const char *name, int flags)
 {
     char path[DISK_PATH_CAP];
     struct stat st;
-    if (!node_path(parent, name, path) || !examine(path, &st) || !changes_note_names() ||
+    if (!node_path(parent, name, path) || !examine(path, &st) || !changes_begin() ||
         unlinkat(data, path, flags) != 0)
         return false;
+    disk_touch(path, true);
     node_unlinked(parent, name, &st);
     return true;
 }
@@ -188,22 +208,44 @@ static bool still_fits(void *growth, const char *path, const struct stat *st)
     return strlen(path) + *(size_t *)growth <= DSDN_GUEST_PATH_MAX || fail(ENAMETOOLONG);
 }
 
+static bool fits_at(char *old, const struct stat *st, const char *path)
+{
+    return !S_ISDIR(st->st_mode) || strlen(path) <= strlen(old) ||
+           walk(data, old, still_fits, &(size_t){strlen(path) - strlen(old)});
+}
+
 static bool move(struct node *from, struct node *to, const char *old_name, unsigned flags)
 {
     const char *name = old_name + strlen(old_name) + 1;
     char old[DISK_PATH_CAP], path[DISK_PATH_CAP];
-    struct stat st, replaced;
-    if (flags & ~(unsigned)RENAME_NOREPLACE) return fail(EINVAL);
+    struct stat st, other;
+    if (flags & ~(unsigned)(RENAME_NOREPLACE | RENAME_EXCHANGE)) return fail(EINVAL);
     if (!node_path(from, old_name, old) || !node_path(to, name, path) || !examine(old, &st)) return false;
-    if (S_ISDIR(st.st_mode) && strlen(path) > strlen(old) &&
-        !walk(data, old, still_fits, &(size_t){strlen(path) - strlen(old)}))
-        return false;
-    bool replaces = examine(path, &replaced);
-    if (!changes_note_names() || renameat2(data, old, data, path, flags) != 0) return false;
-    if (replaces && replaced.st_ino == st.st_ino) return true;
-    if (replaces) node_unlinked(to, name, &replaced);
+    bool has_other = examine(path, &other), exchanges = has_other && flags & RENAME_EXCHANGE;
+    if (!fits_at(old, &st, path) || (exchanges && !fits_at(path, &other, old))) return false;
+    if (!changes_begin() || renameat2(data, old, data, path, flags) != 0) return false;
+    if (has_other && other.st_ino == st.st_ino) return true;
+    disk_touch(old, true);
+    disk_touch(path, true);
+    if (exchanges)
+        node_renamed(to, name, from, old_name, &other);
+    else if (has_other)
+        node_unlinked(to, name, &other);
     node_renamed(from, old_name, to, name, &st);
     return true;
+}
+
+/* A whiteout that cannot be made does not undo the rename; it only lets the shipped file show again. */
+static bool move_with_flags(struct node *from, const struct fuse_rename2_in *in)
+{
+    const char *name = (const char *)(in + 1);
+    char old[DISK_PATH_CAP];
+    if (!(in->flags & RENAME_WHITEOUT) || !overlay_is_served())
+        return move(from, node_of(in->newdir), name, in->flags);
+    if (!node_path(from, name, old) || !room_claim(0)) return false;
+    bool moved = move(from, node_of(in->newdir), name, in->flags & ~(unsigned)RENAME_WHITEOUT);
+    if (!moved || mknodat(data, old, WHITEOUT_MODE, 0) != 0) room_return(0);
+    return moved;
 }
 
 static bool read_link(struct request *r, const struct node *node)
@@ -263,8 +305,7 @@ static bool write_file(struct request *r, struct node *node)
 static bool allocate(const struct fuse_fallocate_in *in, struct node *node)
 {
     if (in->mode) return fail(EOPNOTSUPP);
-    return changes_note_attributes(node->inode) &&
-           room_resize(node, MAX(node->size, in->offset + in->length)) &&
+    return changes_note_attributes(node) && room_resize(node, MAX(node->size, in->offset + in->length)) &&
            (fallocate(node->fd, 0, (off_t)in->offset, (off_t)in->length) == 0 || recount(node));
 }
 
@@ -277,6 +318,20 @@ static bool sync_file(const struct fuse_fsync_in *in, const struct node *node)
     return done;
 }
 
+static uint32_t type_of(const struct node *folder, const struct dirent64 *e)
+{
+    struct stat st;
+    bool is_clear = e->d_type != DT_FIFO && e->d_type != DT_UNKNOWN;
+    if (is_clear || fstatat(folder->fd, e->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0) return e->d_type;
+    return IFTODT(attributes_of(&st).mode);
+}
+
+/* Some programs insist on an empty /data. */
+static bool is_hidden(const struct node *folder, const char *name)
+{
+    return folder == node_of(FUSE_ROOT_ID) && overlay_is_served() && strcmp(name, DSDN_KEPT_FOLDER) == 0;
+}
+
 static bool read_folder(struct request *r, const struct node *node)
 {
     const struct fuse_read_in *in = r->in;
@@ -285,14 +340,15 @@ static bool read_folder(struct request *r, const struct node *node)
     ssize_t len = getdents64(node->fd, entries, sizeof entries);
     for (ssize_t at = 0; at < len;) {
         const struct dirent64 *e = (const void *)(entries + at);
+        at += e->d_reclen;
+        if (is_hidden(node, e->d_name)) continue;
         const struct fuse_dirent head = {.ino = e->d_ino,
                                          .off = (uint64_t)e->d_off,
                                          .namelen = (uint32_t)strlen(e->d_name),
-                                         .type = e->d_type};
+                                         .type = type_of(node, e)};
         size_t size = FUSE_DIRENT_SIZE(&head);
         if (r->out_len + size > MIN(in->size, DISK_TRANSFER_MAX)) break;
         memcpy(mempcpy(memset(answer(r, size), 0, size), &head, FUSE_NAME_OFFSET), e->d_name, head.namelen);
-        at += e->d_reclen;
     }
     return len >= 0;
 }
@@ -310,7 +366,7 @@ bool operations_do(struct request *r)
     struct node *node = node_of(r->head->nodeid);
     const char *name = r->in;
     switch (r->head->opcode) {
-    case FUSE_LOOKUP: return look_up(r, node, name);
+    case FUSE_LOOKUP: return find_name(r, node, name);
     case FUSE_FORGET: return node_release(node, IN(forget)->nlookup), true;
     case FUSE_BATCH_FORGET: return forget_several(r->in), true;
     case FUSE_GETATTR: return get_attributes(r, node);
@@ -318,15 +374,16 @@ bool operations_do(struct request *r)
     case FUSE_STATFS: return describe_disk(r);
     case FUSE_READLINK: return read_link(r, node);
     case FUSE_SYMLINK: return make(r, node, name, S_IFLNK, name + strlen(name) + 1);
-    case FUSE_MKNOD:
-        if (S_ISCHR(IN(mknod)->mode) || S_ISBLK(IN(mknod)->mode)) return fail(EPERM);
-        return make(r, node, AFTER(mknod), IN(mknod)->mode, "");
+    case FUSE_MKNOD: return make_special(r, node);
     case FUSE_MKDIR: return make(r, node, AFTER(mkdir), S_IFDIR | (IN(mkdir)->mode & MODES), "");
     case FUSE_LINK: return add_link(r, node);
     case FUSE_UNLINK: return remove_name(node, name, 0);
     case FUSE_RMDIR: return remove_name(node, name, AT_REMOVEDIR);
     case FUSE_RENAME: return move(node, node_of(IN(rename)->newdir), AFTER(rename), 0);
-    case FUSE_RENAME2: return move(node, node_of(IN(rename2)->newdir), AFTER(rename2), IN(rename2)->flags);
+    case FUSE_RENAME2: return move_with_flags(node, r->in);
+    case FUSE_GETXATTR:
+    case FUSE_SETXATTR:
+    case FUSE_REMOVEXATTR: return overlay_attribute(r, node);
     case FUSE_CREATE: return create_file(r, node);
     case FUSE_OPEN:
     case FUSE_OPENDIR: return open_file(r, node, IN(open)->flags);

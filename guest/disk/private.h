@@ -38,6 +38,8 @@ void node_close(struct node *node, bool writes);
 /* ---- room.c ---- */
 
 bool room_open(int data, const struct dsdn_guest_job *job);
+/* room_use_reserve says whether the present request may use DISK_RESERVE. */
+void room_use_reserve(bool may);
 /* room_claim counts another name of a file of that size, and room_return one less. */
 bool room_claim(uint64_t size);
 void room_return(uint64_t size);
@@ -49,8 +51,9 @@ void room_note(int errno_value);
 /* ---- changes.c: each is called before the change, which must not happen after a failure ---- */
 
 void changes_open(int store);
-bool changes_note_names(void);
-bool changes_note_attributes(uint64_t inode);
+/* A change of names also calls disk_touch, once it has succeeded. */
+bool changes_begin(void);
+bool changes_note_attributes(const struct node *node);
 /* The inode is new, or cut to that size. */
 bool changes_note_cut(const struct node *node, uint64_t size);
 bool changes_note_write(const struct node *node, uint64_t begin, uint64_t end);
@@ -73,5 +76,14 @@ struct request {
 
 void operations_open(int data);
 bool operations_do(struct request *request);
+
+/* ---- overlay.c ---- */
+
+enum { WHITEOUT_MODE = S_IFIFO | S_ISVTX };
+
+bool overlay_is_served(void);
+/* overlay_attribute gets, sets or removes an extended attribute. */
+bool overlay_attribute(struct request *r, const struct node *node);
+void overlay_forget(uint64_t inode);
 
 #endif

@@ -13,6 +13,7 @@ enum {
 
 static struct disk_room room;
 static enum disk_shortage shortage;
+static uint64_t reserve;
 
 static uint64_t cost_of(uint64_t size)
 {
@@ -42,10 +43,15 @@ static bool refuse(enum disk_shortage why)
     return false;
 }
 
+void room_use_reserve(bool may)
+{
+    reserve = may ? DISK_RESERVE : 0;
+}
+
 bool room_claim(uint64_t size)
 {
-    if (room.files >= room.files_max) return refuse(DISK_NO_FILES);
-    if (room.bytes + cost_of(size) > room.bytes_max) return refuse(DISK_NO_BYTES);
+    if (room.files >= room.files_max + reserve / PAGE) return refuse(DISK_NO_FILES);
+    if (room.bytes + cost_of(size) > room.bytes_max + reserve) return refuse(DISK_NO_BYTES);
     room.bytes += cost_of(size);
     room.files++;
     return true;
@@ -64,7 +70,7 @@ bool room_resize(struct node *node, uint64_t size)
     if (size > node->size && size > room.bytes_max) return refuse(DISK_NO_BYTES);
     if (size > (uint64_t)FILE_MAX_MB << 20) return errno = EFBIG, false;
     uint64_t bytes = room.bytes - names * cost_of(node->size) + names * cost_of(size);
-    if (bytes > room.bytes && bytes > room.bytes_max) return refuse(DISK_NO_BYTES);
+    if (bytes > room.bytes && bytes > room.bytes_max + reserve) return refuse(DISK_NO_BYTES);
     room.bytes = bytes;
     node->size = size;
     return true;

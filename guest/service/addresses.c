@@ -14,7 +14,7 @@
 
 enum { ENTRIES_MAX = 8192, NUMBERS = 1 << 17 };
 
-static struct entry {
+static struct tree_entry {
     struct target target;
     uint32_t number; /* of the address in its range */
     uint64_t used;
@@ -23,12 +23,12 @@ static size_t entry_cnt;
 static uint64_t uses;
 static uint32_t last_number;
 
-static uint32_t address_of_entry(const struct entry *e)
+static uint32_t address_of_entry(const struct tree_entry *e)
 {
     return htonl((e->target.port ? TARGET_ADDRESSES : NAME_ADDRESSES) | e->number);
 }
 
-static struct entry *with_number(uint32_t number)
+static struct tree_entry *with_number(uint32_t number)
 {
     for (size_t i = 0; i < entry_cnt; i++)
         if (entries[i].number == number) return &entries[i];
@@ -46,17 +46,17 @@ static uint32_t free_number(void)
 
 uint32_t address_of(struct target target)
 {
-    struct entry *oldest = entries;
+    struct tree_entry *oldest = entries;
     assert(strlen(target.host) < HOST_CAP);
-    for (struct entry *e = entries; e < entries + entry_cnt; e++) {
+    for (struct tree_entry *e = entries; e < entries + entry_cnt; e++) {
         if (e->target.port == target.port && strcmp(e->target.host, target.host) == 0) {
             e->used = ++uses;
             return address_of_entry(e);
         }
         if (e->used < oldest->used) oldest = e;
     }
-    const struct entry fresh = {{must(strdup(target.host)), target.port}, free_number(), ++uses};
-    struct entry *place = entry_cnt < ENTRIES_MAX ? &entries[entry_cnt++] : oldest;
+    const struct tree_entry fresh = {{must(strdup(target.host)), target.port}, free_number(), ++uses};
+    struct tree_entry *place = entry_cnt < ENTRIES_MAX ? &entries[entry_cnt++] : oldest;
     free((char *)place->target.host);
     *place = fresh;
     return address_of_entry(place);
@@ -74,7 +74,7 @@ bool address_is_target(uint32_t address)
 
 struct target address_meaning(uint32_t address)
 {
-    struct entry *e = with_number(ntohl(address) % NUMBERS);
+    struct tree_entry *e = with_number(ntohl(address) % NUMBERS);
     if (!e || address_of_entry(e) != address) return (struct target){0};
     e->used = ++uses;
     return e->target;

@@ -1,6 +1,8 @@
 /* exec.c: the EXEC stream, which runs another command beside the program. */
 #include "guest/service/service.h"
 
+#include "guest/kept/kept.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -67,11 +69,15 @@ static void has_ended(struct exec *x, struct dsdn_guest_exit how)
 
 static void start(struct exec *x)
 {
-    struct command command = {&x->arguments, &x->environment, {-1, -1, -1}, x->terminal};
-    char why[VOLUMES_WHY_CAP] = "";
-    bool ready = volumes_attach(x->s->g, why) &&
+    struct command command = {&x->arguments, &x->environment, {-1, -1, -1}, x->terminal, NULL, NULL};
+    char why[START_WHY_CAP] = "";
+    bool is_built_in = strcmp(x->arguments.items[0], DSDN_KEPT_COMMAND) == 0;
+    bool ready = (is_built_in || service_prepare(x->s, why)) &&
                  (x->terminal ? open_terminal(x, command.stdio) : open_pipes(x, command.stdio));
-    enum dsdn_guest_ending ending = ready ? command_start(x->s->g, &command, &x->pid) : DSDN_GUEST_FAILED;
+    enum dsdn_guest_ending ending = DSDN_GUEST_FAILED;
+    if (ready)
+        ending = is_built_in ? kept_command(x->s->kept, command, &x->pid)
+                             : command_start(x->s->g, &command, &x->pid);
     for (int i = 0; i < 3 && !x->terminal; i++) close_fd(&command.stdio[i]);
     x->started = true;
     if (!ending) return;

@@ -55,7 +55,7 @@ const char *failure_of_start(enum dsdn_guest_ending ending)
 
 __attribute__((format(printf, 2, 3))) static void note(struct program *p, const char *format, ...)
 {
-    char text[400], line[sizeof text + 16];
+    char text[600], line[sizeof text + 16];
     va_list values;
     va_start(values, format);
     (void)vsnprintf(text, sizeof text, format, values);
@@ -122,17 +122,16 @@ static void has_ended(struct program *p, struct dsdn_guest_exit how)
 static void start(struct program *p)
 {
     const struct guest *g = p->s->g;
-    struct command command = {&g->arguments,
-                              &p->s->environment,
-                              {open("/dev/null", O_RDONLY | O_CLOEXEC), p->log[1], p->log[1]},
-                              false};
+    struct command command = {.arguments = &g->arguments, .environment = &p->s->environment};
     p->phase = RUNNING;
     p->broken = DSDN_GUEST_RUNNING;
     p->started_ms = p->search_ms = now_ms();
     records_put(&p->records, DSDN_GUEST_RECORD_STARTED, NULL, 0);
-    char why[VOLUMES_WHY_CAP] = "";
-    enum dsdn_guest_ending ending =
-        volumes_attach(g, why) ? command_start(g, &command, &p->pid) : DSDN_GUEST_BAD_IMAGE;
+    char why[START_WHY_CAP] = "";
+    bool ready = service_prepare(p->s, why);
+    command.stdio[0] = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    command.stdio[1] = command.stdio[2] = p->log[1];
+    enum dsdn_guest_ending ending = ready ? command_start(g, &command, &p->pid) : DSDN_GUEST_BAD_IMAGE;
     close_fd(&command.stdio[0]);
     if (!ending) return;
     note(p, "cannot start %.200s: %s", g->arguments.items[0], *why ? why : failure_of_start(ending));
@@ -250,15 +249,17 @@ static void report_shortage(struct program *p, bool memory_is_full)
     if ((!shortage && !memory_is_full) || now_ms() < p->warning_ms) return;
     p->warning_ms = now_ms() + WARNING_MS;
     if (shortage == DISK_NO_BYTES)
-        note(p, "/data is full: a write would have exceeded %u MiB; delete files, or raise `disk`",
-             g->job.data_mb);
+        note(p, "/data is full: a write would have exceeded %u MiB%s; delete files, or raise `disk`",
+             g->job.data_mb, g->keeps ? ", which includes all other written files" : "");
     else if (shortage == DISK_NO_FILES)
         note(p, "/data is full: it has %u files; delete some, or raise `memory`", (unsigned)room.files);
     else if (shortage)
         note(p, "a write to /data has failed, because the node's own disk is full");
     if (memory_is_full)
         note(p, "the disk is full: %s may take %u MiB, which is half of `memory`",
-             g->store < 0 ? "/data and other written files" : "/tmp and other files outside /data",
+             g->store < 0 ? "/data and other written files"
+             : g->keeps   ? "/dev/shm"
+                          : "/tmp and other files outside /data",
              (unsigned)(g->job.disk_bytes >> 20));
 }
 
@@ -269,6 +270,7 @@ static void enforce_limits(struct service *s)
     enum dsdn_guest_ending broken = watchdog_check(s->g, false);
     if (broken && broken != DSDN_GUEST_DISK_FULL) {
         kill(-1, SIGKILL);
+        watchdog_free_segments();
         if (p && !p->broken) p->broken = broken;
     } else if (p) {
         report_shortage(p, broken);

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 /* As in Docker, because configurations of nginx name it. */
-#define RESOLVER_TEXT    "127.0.0.11"
 #define RESOLVER_ADDRESS 0x7f00000bu
 
 enum { DNS_PORT = 53, MESSAGE_MAX = 512, LABEL_MAX = 63, NAME_LEN_MAX = 253, QUERIES_AT_ONCE = 64 };
@@ -112,9 +111,6 @@ bool resolver_start(void)
 {
     const struct sockaddr_in address = {
         .sin_family = AF_INET, .sin_port = htons(DNS_PORT), .sin_addr = {htonl(RESOLVER_ADDRESS)}};
-    /* An image that has something else in this place may still run. */
-    (void)unlink("/etc/resolv.conf");
-    (void)write_text("/etc/resolv.conf", "nameserver " RESOLVER_TEXT "\n");
     server = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     loop_watch(server, POLLIN, on_query, NULL);
     return server >= 0 && add_to_interface(&address) &&

@@ -1,5 +1,5 @@
 /* restore.c: the RESTORE stream.  Another node wrote the paths, so none may lead out of /data. */
-#include "guest/service/tree.h"
+#include "guest/kept/kept.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +14,7 @@ struct restore {
     /* The latest entry. */
     struct dsdn_guest_entry entry;
     char path[DSDN_GUEST_PATH_MAX + 1];
-    char *name;
+    const char *name;
     int parent, file;
     bool resumes;
     uint64_t id;
@@ -26,34 +26,29 @@ static bool invalid(void)
     return false;
 }
 
-static bool is_name(const char *name)
+/* Each name has to be a real one, so that a path has only one spelling. */
+static bool is_plain(const char *path)
 {
-    return *name && strcmp(name, ".") != 0 && strcmp(name, "..") != 0;
+    for (size_t len;; path += len + 1) {
+        len = strcspn(path, "/");
+        if (len <= 2 && strspn(path, ".") == len) return false;
+        if (!path[len]) return true;
+    }
 }
 
-static bool descend(struct restore *r, const char *name, bool create)
-{
-    if (!is_name(name)) return invalid();
-    if (create) (void)mkdirat(r->parent, name, 0755);
-    int next = openat(r->parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    close_fd(&r->parent);
-    r->parent = next;
-    return next >= 0;
-}
-
-static bool open_parent(struct restore *r, const uint8_t *path, size_t len, bool create)
+static bool find_parent(struct restore *r, const uint8_t *path, size_t len, bool create)
 {
     if (len >= sizeof r->path || memchr(path, 0, len)) return invalid();
     *(char *)mempcpy(r->path, path, len) = 0;
-    r->name = r->path;
-    r->parent = open("/data", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool found = r->parent >= 0;
-    for (char *slash; found && (slash = strchr(r->name, '/')); r->name = slash + 1) {
-        *slash = 0;
-        found = descend(r, r->name, create);
-        *slash = '/';
-    }
-    return found && (is_name(r->name) || invalid());
+    if (!is_plain(r->path)) return invalid();
+    r->parent = open_parent(r->s->g->mounted, r->path, create, &r->name);
+    return r->parent >= 0;
+}
+
+static bool set_own_mode(struct restore *r, mode_t mode)
+{
+    r->entry = (struct dsdn_guest_entry){0};
+    return fchmodat(r->parent, ".", mode & (S_ISVTX | ACCESSPERMS), 0) == 0;
 }
 
 static bool finish_entry(struct restore *r)
@@ -73,7 +68,8 @@ static bool begin_entry(struct restore *r, struct dsdn_view body)
     if (body.len < sizeof r->entry) return invalid();
     memcpy(&r->entry, body.bytes, sizeof r->entry);
     mode_t mode = r->entry.mode;
-    if (!open_parent(r, body.bytes + sizeof r->entry, body.len - sizeof r->entry, true)) return false;
+    if (!find_parent(r, body.bytes + sizeof r->entry, body.len - sizeof r->entry, true)) return false;
+    if (strcmp(r->path, DSDN_KEPT_MODE) == 0) return set_own_mode(r, mode);
     if (S_ISLNK(mode)) return r->entry.size < PATH_MAX || invalid();
     if (!S_ISDIR(mode) && !S_ISREG(mode)) return invalid();
     if (S_ISDIR(mode) && mkdirat(r->parent, r->name, 0755) != 0 && errno != EEXIST) return false;
@@ -99,7 +95,8 @@ static bool write_block(struct restore *r, struct dsdn_view body)
 
 static bool delete_path(struct restore *r, struct dsdn_view path)
 {
-    if (!open_parent(r, path.bytes, path.len, false)) return errno == ENOENT;
+    if (!find_parent(r, path.bytes, path.len, false)) return errno == ENOENT;
+    if (strcmp(r->path, DSDN_KEPT_MODE) == 0) return set_own_mode(r, DATA_MODE);
     return unlinkat(r->parent, r->name, 0) == 0 || errno == ENOENT ||
            unlinkat(r->parent, r->name, AT_REMOVEDIR) == 0;
 }
@@ -122,10 +119,13 @@ static void complete(struct restore *r, struct dsdn_error *error)
 {
     struct service *s = r->s;
     const struct guest *g = s->g;
+    bool keeps = kept_is_asked(s->kept);
+    kept_open(s->kept);
     if (r->resumes ? baseline_resume(s, &r->id, error) : baseline_begin(s, r->id, error)) return;
     s->data_incomplete = false;
     size_t len = strlen(g->no_store);
-    uint8_t *body = records_add(&r->records, DSDN_GUEST_RECORD_END, g->job.data_mb ? sizeof r->id + len : 0);
+    enum dsdn_guest_record type = keeps ? DSDN_GUEST_RECORD_KEEPING : DSDN_GUEST_RECORD_END;
+    uint8_t *body = records_add(&r->records, type, g->job.data_mb ? sizeof r->id + len : 0);
     if (g->job.data_mb) memcpy(mempcpy(body, &r->id, sizeof r->id), g->no_store, len);
     (void)records_flush(&r->records);
 }
@@ -150,7 +150,7 @@ static void on_stream(void *self, struct mux_stream *stream)
 
 void restore_accept(struct service *s, struct mux_stream *stream)
 {
-    if (s->transfer.stream || s->program) {
+    if (s->transfer.stream || s->program || (s->g->keeps && s->g->in_root)) {
         mux_reset(stream, MUX_BUSY, "/data is in use");
         return;
     }

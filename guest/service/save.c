@@ -1,6 +1,6 @@
-/* save.c: the SAVE stream.  It compares two trees, holds the blocks that differ, and sends them as the stream
- * has room. */
-#include "guest/service/tree.h"
+/* save.c: the SAVE stream.  It holds the blocks in which the two states of the tree differ, and sends them as
+ * the stream has room. */
+#include "guest/kept/kept.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -8,21 +8,20 @@
 
 enum {
     BLOCK = DSDN_GUEST_BLOCK,
-    AHEAD_BLOCKS = 256,  /* that may be written before they are hashed */
-    FILES_PER_BLOCK = 16 /* that take as long to list as a block does to hash */
+    AHEAD_BLOCKS = 256 /* that may be written before they are hashed */
 };
 
-/* A new or changed path. */
 struct change {
-    const struct item *item, *old;
+    struct tree_entry *entry;
+    struct item *item;      /* NULL: it is deleted */
+    const struct item *old; /* NULL: the host has nothing of that type there */
     struct hold *hold; /* NULL: no block has changed */
 };
 
 struct save {
     struct service *s;
     struct records records;
-    struct tree *tree; /* what is being sent */
-    struct change *changes;
+    struct change *changes; /* NULL: they have not been taken */
     size_t change_cnt;
     size_t at, block; /* what is sent next; `block` counts from 1, after the entry */
     bool is_sent;
@@ -34,8 +33,8 @@ static void release(struct save *save, const char *failure)
     disk_lock();
     for (size_t i = 0; i < save->change_cnt; i++) hold_free(save->changes[i].hold);
     disk_unlock();
+    for (size_t i = 0; i < save->change_cnt; i++) item_assign(&save->changes[i].item, NULL);
     free(save->changes);
-    tree_assign(&save->tree, NULL);
     records_end(&save->records, failure);
     free(save);
 }
@@ -48,36 +47,42 @@ static bool differs(const struct change *c, size_t block)
            memcmp(c->item->hashes[block], c->old->hashes[block], TREE_HASH) != 0;
 }
 
-static bool add_change(struct save *save, struct change c)
+static bool hold_blocks(const struct guest *g, struct change *c)
 {
-    const struct item_facts *is = &c.item->is;
+    const struct item_facts *is = &c->item->is;
     const struct stat st = {.st_ino = is->inode, .st_mode = is->mode, .st_size = (off_t)is->size};
     uint8_t *blocks = NULL;
-    for (size_t i = 0; i < item_block_cnt(c.item); i++) {
-        if (!differs(&c, i)) continue;
-        if (!blocks) blocks = must(calloc(item_block_cnt(c.item), 1));
+    for (size_t i = 0; i < item_block_cnt(c->item); i++) {
+        if (!differs(c, i)) continue;
+        if (!blocks) blocks = must(calloc(item_block_cnt(c->item), 1));
         blocks[i] = 1;
     }
-    if (blocks) c.hold = hold_new(save->s->g, c.item->path, &st, blocks);
-    bool held = !blocks || c.hold;
+    if (!blocks) return true;
+    c->hold = hold_new(g, c->entry->path, &st, blocks);
     free(blocks);
-    if (c.hold || !c.old || !item_has_same_entry(c.item, c.old)) save->changes[save->change_cnt++] = c;
-    return held;
+    return c->hold;
 }
 
-static int compare(struct save *save, const struct tree *old, struct dsdn_error *error)
+static int compare(struct save *save, bool full, struct dsdn_error *error)
 {
-    const struct tree *tree = save->tree;
-    if (tree == old) return DSDN_OK;
-    for (size_t i = old ? old->cnt : 0; i--;)
-        if (!tree_counterpart(tree, &old->items[i]))
-            records_put(&save->records, DSDN_GUEST_RECORD_DELETED, old->items[i].path,
-                        old->items[i].is.path_len);
-    save->changes = must(calloc(tree->cnt + 1, sizeof *save->changes));
-    for (const struct item *item = tree->items; item < tree->items + tree->cnt; item++)
-        if (!add_change(save, (struct change){item, tree_counterpart(old, item), NULL}))
-            return dsdn_fail_errno(error, errno, "copying /data/%.150s", item->path);
-    return DSDN_OK;
+    tree_settle(save->s->tree);
+    struct tree_entry **entries = tree_list(save->s->tree, full, &save->change_cnt);
+    save->changes = must(calloc(save->change_cnt + 1, sizeof *save->changes));
+    int rc = DSDN_OK;
+    for (size_t i = save->change_cnt; !rc && i--;) {
+        struct change *c = &save->changes[i];
+        const struct tree_entry *e = c->entry = entries[i];
+        const struct item *old = full ? NULL : e->saved;
+        item_assign(&c->item, e->now);
+        if (old && c->item && !((old->is.mode ^ c->item->is.mode) & S_IFMT))
+            c->old = old;
+        else if (old)
+            records_put(&save->records, DSDN_GUEST_RECORD_DELETED, e->path, old->is.path_len);
+        if (c->item && !hold_blocks(save->s->g, c))
+            rc = dsdn_fail_errno(error, errno, "copying /data/%.150s", e->path);
+    }
+    free(entries);
+    return rc;
 }
 
 static bool has_changed(void)
@@ -94,52 +99,71 @@ static bool refuse_any(void *self, const char *path, const struct stat *st)
     return false;
 }
 
-/* Whether s->latest is still true, so that no process has to be frozen. */
+/* Whether the tree is still true, so that no process has to be frozen. */
 static bool is_idle(const struct service *s)
 {
     char path[DSDN_GUEST_PATH_MAX + 1] = "";
-    if (!s->latest) return false;
-    if (s->g->store < 0) return !s->latest->cnt && walk(s->g->data, path, refuse_any, NULL);
-    if (!has_changed()) disk_flush_mappings();
+    if (!s->tree->is_read) return false;
+    if (s->g->store < 0) return !s->tree->by_path && walk(s->g->data, path, refuse_any, NULL);
+    if (!has_changed()) disk_flush_mappings(s->g);
     return !has_changed();
+}
+
+/* Needs the lock.  The record of a shipped file goes into the same save as its change. */
+static int read_with_records(struct service *s, enum tree_reading how, struct dsdn_error *error)
+{
+    int rc = tree_update(s, how, error);
+    disk_unlock();
+    bool recorded = kept_record(s->kept);
+    disk_lock();
+    return !rc && (recorded || disk_changes().any) ? tree_update(s, READ_CHANGES, error) : rc;
 }
 
 /* The lock alone would give what a power cut leaves.  Freezing adds whole writes and the pages of mappings.
  */
-static int take(struct save *save, const struct tree *old, struct dsdn_error *error)
+static int take(struct save *save, bool full, struct dsdn_error *error)
 {
     struct service *s = save->s;
     struct frozen frozen = {0};
-    bool idle = is_idle(s);
+    bool is_last = !s->program, idle = !is_last && is_idle(s);
     int rc = idle || freeze(&frozen)
                  ? DSDN_OK
                  : dsdn_fail(error, DSDN_E_AGAIN, "the processes of the service could not be paused");
-    if (!rc && !idle) disk_flush_mappings();
+    if (!rc && is_last) rc = kept_copy(s->kept, error);
+    if (!rc && !idle) disk_flush_mappings(s->g);
     disk_lock();
-    if (!rc && (!idle || s->g->store >= 0)) rc = tree_update(s, !idle && !frozen.cnt, error);
-    if (!rc) tree_assign(&save->tree, s->latest);
-    if (!rc) rc = compare(save, old, error);
+    if (!rc && (!idle || s->g->store >= 0))
+        rc = read_with_records(s, is_last && !frozen.cnt ? READ_ALL : READ_CHANGES, error);
+    if (!rc) rc = compare(save, full, error);
     disk_unlock();
     thaw(&frozen);
-    return rc || s->program ? rc : baseline_seal(s, error); /* the guest may be killed next */
+    return rc || !is_last ? rc : baseline_seal(s, error); /* the guest may be killed next */
+}
+
+void save_read_ahead(struct service *s)
+{
+    disk_lock();
+    (void)read_with_records(s, READ_CHANGES, NULL);
+    disk_unlock();
 }
 
 void save_tick(struct service *s)
 {
-    if (!s->latest || s->data_incomplete) return;
+    if (!s->tree->is_read || s->data_incomplete) return;
     disk_lock();
-    if (disk_changes().blocks > AHEAD_BLOCKS + s->latest->cnt / FILES_PER_BLOCK)
-        (void)tree_update(s, false, NULL); /* the next save reports a failure */
+    bool is_due = disk_changes().blocks > AHEAD_BLOCKS;
     disk_unlock();
+    if (is_due) save_read_ahead(s);
 }
 
 /* ---- sending ---- */
 
-static void put_entry(struct records *records, const struct item *item)
+static void put_entry(struct records *records, const struct change *c)
 {
+    const struct item *item = c->item;
     const struct dsdn_guest_entry entry = {item->is.size, item->is.mtime_ns, item->is.mode, 0};
     uint8_t *body = records_add(records, DSDN_GUEST_RECORD_ENTRY, sizeof entry + item->is.path_len);
-    memcpy(mempcpy(body, &entry, sizeof entry), item->path, item->is.path_len);
+    memcpy(mempcpy(body, &entry, sizeof entry), c->entry->path, item->is.path_len);
 }
 
 static bool put_block(struct records *records, const struct change *c, size_t block)
@@ -152,17 +176,16 @@ static bool put_block(struct records *records, const struct change *c, size_t bl
 
 static int send_some(struct save *save, struct dsdn_error *error)
 {
-    while (records_flush(&save->records) && save->tree && !save->is_sent) {
+    while (records_flush(&save->records) && save->changes && !save->is_sent) {
         if (save->at == save->change_cnt) {
             records_put(&save->records, DSDN_GUEST_RECORD_END, NULL, 0);
             save->is_sent = true;
             continue;
         }
         const struct change *c = &save->changes[save->at];
-        if (!save->block)
-            put_entry(&save->records, c->item);
-        else if (differs(c, save->block - 1) && !put_block(&save->records, c, save->block - 1))
-            return dsdn_fail_errno(error, errno, "copying /data/%.150s", c->item->path);
+        if (c->item && !save->block) put_entry(&save->records, c);
+        if (save->block && differs(c, save->block - 1) && !put_block(&save->records, c, save->block - 1))
+            return dsdn_fail_errno(error, errno, "copying /data/%.150s", c->entry->path);
         if (c->hold && save->block++ < item_block_cnt(c->item)) continue;
         save->at++;
         save->block = 0;
@@ -174,10 +197,12 @@ static int send_some(struct save *save, struct dsdn_error *error)
 static bool obey(struct save *save, int type, struct dsdn_view body, struct dsdn_error *error)
 {
     struct service *s = save->s;
-    if (!save->tree && (type == DSDN_GUEST_RECORD_START || type == DSDN_GUEST_RECORD_FULL))
-        return !take(save, type == DSDN_GUEST_RECORD_FULL ? NULL : s->saved, error);
+    if (!save->changes && (type == DSDN_GUEST_RECORD_START || type == DSDN_GUEST_RECORD_FULL))
+        return !take(save, type == DSDN_GUEST_RECORD_FULL, error);
     if (save->is_sent && type == DSDN_GUEST_RECORD_END && !save->records.out_len) {
-        tree_assign(&s->saved, save->tree);
+        for (size_t i = 0; i < save->change_cnt; i++)
+            item_assign(&save->changes[i].entry->saved, save->changes[i].item);
+        tree_settle(s->tree);
         if (body.len > sizeof(uint64_t) && body.bytes[sizeof(uint64_t)])
             baseline_keep(s, dsdn_load64(body.bytes));
     } else {

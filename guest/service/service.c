@@ -1,12 +1,31 @@
 /* service.c: the channel, and the main loop. */
 #include "guest/service/service.h"
 
+#include "guest/kept/kept.h"
 #include "net/mux/join.h"
 
 #include <fcntl.h>
 #include <poll.h>
+#include <stdio.h>
 
 enum { STREAMS_MAX = 4096 };
+
+static bool enter_root(struct service *s, char why[START_WHY_CAP])
+{
+    if (s->ended || s->data_incomplete) {
+        (void)snprintf(why, START_WHY_CAP, "/data was not restored completely");
+        return false;
+    }
+    if (!kept_prepare(s->kept, why)) return false;
+    s->ended = !root_enter(s->g);
+    if (!s->ended) kept_delete(s->kept);
+    return !s->ended;
+}
+
+bool service_prepare(struct service *s, char why[START_WHY_CAP])
+{
+    return (s->g->in_root || enter_root(s, why)) && volumes_attach(s->g, why);
+}
 
 /* A new stream is announced before the watchers of older ones run, and may take the place of one of them. */
 static void settle(struct service *s)
@@ -61,7 +80,7 @@ static void serve(struct service *s)
             left = WATCH_MS;
             tick = now_ms() + left;
         }
-        if (mux_send(s->mux, s->channel)) return;
+        if (s->ended || mux_send(s->mux, s->channel)) return;
         loop_watch(s->channel, mux_output(s->mux, NULL) ? POLLIN | POLLOUT : POLLIN, on_channel, s);
         loop_wait((int)left);
     }
@@ -70,7 +89,8 @@ static void serve(struct service *s)
 void service_run(struct guest *g, int channel)
 {
     static struct service s;
-    s = (struct service){.g = g, .channel = channel};
+    s = (struct service){.g = g, .channel = channel, .tree = tree_new()};
+    s.kept = kept_new(&s);
     s.mux = must(mux_new(&(struct mux_options){.streams_max = STREAMS_MAX, .accept = on_stream, .self = &s}));
     if (fcntl(channel, F_SETFL, O_NONBLOCK) != 0 || !loop_open() || !proxy_listen(&s) ||
         !resolver_start() || !redirect_start(g)) {
@@ -81,5 +101,5 @@ void service_run(struct guest *g, int channel)
     words_set_all(&s.environment, &g->environment);
     serve(&s);
     command_kill_all();
-    g->window->report.ending = DSDN_GUEST_EXITED;
+    if (!g->window->report.ending) g->window->report.ending = DSDN_GUEST_EXITED;
 }

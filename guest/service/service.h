@@ -79,9 +79,16 @@ struct service {
     struct exec *execs;
     struct transfer transfer;
     bool data_incomplete; /* a restore has not succeeded, so nothing may run or be saved */
-    struct tree *saved;   /* what the host has acknowledged */
-    struct tree *latest;  /* what /data held when it was last read */
+    struct tree *tree;
+    struct kept *kept;
 };
+
+/* ---- service.c ---- */
+
+enum { START_WHY_CAP = 360 };
+
+/* service_prepare provides the root, with the kept files and the volumes.  Call it before each command. */
+bool service_prepare(struct service *s, char why[START_WHY_CAP]);
 
 /* ---- program.c ---- */
 
@@ -137,10 +144,8 @@ bool redirect_start(struct guest *g);
 
 /* ---- volumes.c ---- */
 
-enum { VOLUMES_WHY_CAP = 360 };
-
-/* volumes_attach fills and mounts the volumes that need it.  Call it before each command starts. */
-bool volumes_attach(const struct guest *g, char why[VOLUMES_WHY_CAP]);
+/* volumes_attach fills and mounts the volumes that need it. */
+bool volumes_attach(const struct guest *g, char why[START_WHY_CAP]);
 void volumes_remove_guard(struct guest *g);
 
 /* ---- exec.c ---- */
@@ -167,6 +172,8 @@ void thaw(struct frozen *frozen);
 /* ---- save.c, restore.c ---- */
 
 void save_accept(struct service *s, struct mux_stream *stream);
+/* save_read_ahead updates the tree without freezing.  The next save reports a failure. */
+void save_read_ahead(struct service *s);
 /* save_tick reads large changes ahead, so that no save keeps the program waiting for long. */
 void save_tick(struct service *s);
 void restore_accept(struct service *s, struct mux_stream *stream);

@@ -1,81 +1,27 @@
-/* tree.c: reads /data.  A disk knows which blocks were written.  In memory, the times of a file have to tell.
- */
+/* tree.c: the entries of a tree, and their indexes. */
 #include "guest/service/tree.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <sodium/crypto_shorthash_siphash24.h>
+#include <assert.h>
+#include <search.h>
 #include <stdlib.h>
-#include <sys/param.h>
 #include <sys/random.h>
-#include <time.h>
 #include <unistd.h>
 
-enum {
-    BLOCK = DSDN_GUEST_BLOCK,
-    SETTLE_NS =
-        100000000, /* a file's times are coarse, so a recent one may stay the same at the next change */
-    THOROUGH_EVERY = 16
-};
+/* ---- items ---- */
 
-_Static_assert(TREE_HASH == crypto_shorthash_siphashx24_BYTES, "a hash");
-_Static_assert(TREE_KEY == crypto_shorthash_siphashx24_KEYBYTES, "its key");
-
-struct reading {
-    const struct guest *g;
-    struct tree *tree;
-    const struct tree *old;
-    const struct item **by_inode; /* those of `old` */
-    uint64_t room;
-    bool thorough;
-};
-
-struct tree *tree_new(const struct tree *like)
+struct item *item_new(struct item_facts is)
 {
-    struct tree *tree = must(calloc(1, sizeof *tree));
-    tree->users = 1;
-    tree->generation = like ? like->generation + 1 : 0;
-    if (like)
-        memcpy(tree->key, like->key, sizeof tree->key);
-    else if (getrandom(tree->key, sizeof tree->key, 0) != sizeof tree->key)
-        _exit(1);
-    return tree;
-}
-
-struct item *tree_add(struct tree *tree, struct item_facts is, const char *path)
-{
-    if (tree->cnt == tree->cap) {
-        tree->cap = 2 * tree->cap + 64;
-        tree->items = must(reallocarray(tree->items, tree->cap, sizeof *tree->items));
-    }
-    struct item *item = &tree->items[tree->cnt++];
-    *item = (struct item){.is = is};
-    item->hashes = must(calloc(1, item_block_cnt(item) * TREE_HASH + is.path_len + 1));
-    item->path = memcpy(item->hashes + item_block_cnt(item), path, is.path_len);
+    struct item *item = must(calloc(1, sizeof *item + item_block_cnt(&(struct item){.is = is}) * TREE_HASH));
+    item->is = is;
     return item;
 }
 
-void tree_assign(struct tree **slot, struct tree *tree)
+void item_assign(struct item **slot, struct item *item)
 {
-    struct tree *old = *slot;
-    if (tree) tree->users++;
-    *slot = tree;
-    if (!old || --old->users) return;
-    for (size_t i = 0; i < old->cnt; i++) free(old->items[i].hashes);
-    free(old->items);
-    free(old);
-}
-
-static int by_path(const void *a, const void *b)
-{
-    return strcmp(((const struct item *)a)->path, ((const struct item *)b)->path);
-}
-
-const struct item *tree_counterpart(const struct tree *tree, const struct item *item)
-{
-    const struct item *found =
-        tree && tree->cnt ? bsearch(item, tree->items, tree->cnt, sizeof *item, by_path) : NULL;
-    return found && !((found->is.mode ^ item->is.mode) & S_IFMT) ? found : NULL;
+    struct item *old = *slot;
+    if (item) item->users++;
+    *slot = item;
+    if (old && !--old->users) free(old);
 }
 
 /* A directory's time changes with every temporary file, which is not worth a save. */
@@ -85,169 +31,187 @@ bool item_has_same_entry(const struct item *a, const struct item *b)
            (S_ISDIR(a->is.mode) || a->is.mtime_ns == b->is.mtime_ns);
 }
 
-/* ---- listing ---- */
-
-static int64_t ns_of(struct timespec t)
+static bool are_equal(const struct item *a, const struct item *b)
 {
-    return (int64_t)((uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec);
+    if (!a || !b) return a == b;
+    return item_has_same_entry(a, b) && memcmp(a->hashes, b->hashes, item_block_cnt(a) * TREE_HASH) == 0;
 }
 
-/* Sockets and pipes are left out.  Holes and hard links count in full, because a restore fills them in. */
-static bool add_item(void *self, const char *path, const struct stat *st)
-{
-    struct reading *r = self;
-    if (!S_ISREG(st->st_mode) && !S_ISDIR(st->st_mode) && !S_ISLNK(st->st_mode)) return true;
-    uint64_t size = S_ISDIR(st->st_mode) ? 0 : (uint64_t)st->st_size, bytes = S_ISREG(st->st_mode) ? size : 0;
-    if (bytes > r->room) return errno = EFBIG, false;
-    r->room -= bytes;
-    const struct item_facts is = {st->st_ino, size, ns_of(st->st_mtim), st->st_mode, (uint32_t)strlen(path)};
-    struct item *item = tree_add(r->tree, is, path);
-    item->ctime_ns = ns_of(st->st_ctim);
-    item->atime_ns = ns_of(st->st_atim);
-    return true;
-}
+/* ---- inodes ---- */
 
-static int list(struct reading *r, struct dsdn_error *error)
+static int by_number(const void *a, const void *b)
 {
-    char path[DSDN_GUEST_PATH_MAX + 1] = "";
-    if (walk(r->g->data, path, add_item, r)) {
-        if (r->tree->cnt) qsort(r->tree->items, r->tree->cnt, sizeof *r->tree->items, by_path);
-        return DSDN_OK;
-    }
-    if (errno == ENAMETOOLONG)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "a path has more than %u bytes: /data/%.150s",
-                         DSDN_GUEST_PATH_MAX, path);
-    if (errno == EFBIG)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE,
-                         "with its holes and hard links, /data exceeds the disk at /data/%.150s", path);
-    return dsdn_fail_errno(error, errno, "reading /data/%.150s", path);
-}
-
-/* The paths are the same as before. */
-static int list_again(struct reading *r, struct dsdn_error *error)
-{
-    for (size_t i = 0; i < r->old->cnt; i++) {
-        const struct item *old = &r->old->items[i];
-        struct stat st;
-        if (!disk_written(old->is.inode))
-            tree_add(r->tree, old->is, old->path);
-        else if (fstatat(r->g->data, old->path, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
-                 !add_item(r, old->path, &st))
-            return dsdn_fail_errno(error, errno, "reading /data/%.150s", old->path);
-    }
-    return DSDN_OK;
-}
-
-/* ---- hashing ---- */
-
-/* *fd is opened when it is first needed. */
-static bool hash_block(const struct reading *r, struct item *item, int *fd, size_t index)
-{
-    static uint8_t block[BLOCK];
-    size_t len = MIN(BLOCK, item->is.size - index * BLOCK);
-    bool is_link = S_ISLNK(item->is.mode);
-    if (!is_link && *fd < 0 &&
-        (*fd = openat(r->g->data, item->path, O_RDONLY | O_NOATIME | O_NONBLOCK | O_CLOEXEC)) < 0)
-        return false;
-    errno = EIO; /* of a short read */
-    if ((is_link ? readlinkat(r->g->data, item->path, (char *)block, len)
-                 : pread(*fd, block, len, (off_t)(index * BLOCK))) != (ssize_t)len)
-        return false;
-    crypto_shorthash_siphashx24(item->hashes[index], block, len, r->tree->key);
-    return true;
-}
-
-static int by_inode(const void *a, const void *b)
-{
-    uint64_t left = (*(const struct item *const *)a)->is.inode,
-             right = (*(const struct item *const *)b)->is.inode;
+    uint64_t left = ((const struct inode *)a)->number, right = ((const struct inode *)b)->number;
     return (left > right) - (left < right);
 }
 
-/* A file is recognised by its inode, so that renaming it costs no reading. */
-static const struct item *predecessor(struct reading *r, const struct item *item)
+static struct inode *find_inode(const struct tree *tree, uint64_t number)
 {
-    const size_t size = sizeof(const struct item *), at = (size_t)(item - r->tree->items), cnt = r->old->cnt;
-    if (at < cnt && r->old->items[at].is.inode == item->is.inode) return &r->old->items[at];
-    if (!r->by_inode) {
-        r->by_inode = must(calloc(cnt + 1, size));
-        for (size_t i = 0; i < cnt; i++) r->by_inode[i] = &r->old->items[i];
-        qsort(r->by_inode, cnt, size, by_inode);
-    }
-    const struct item **found = bsearch(&item, r->by_inode, cnt, size, by_inode);
+    struct inode **found = tfind(&(struct inode){.number = number}, &tree->by_inode, by_number);
     return found ? *found : NULL;
 }
 
-static bool hash_on_disk(struct reading *r, struct item *item, int *fd)
+const struct inode *tree_inode(const struct tree *tree, uint64_t number)
 {
-    const struct item *old = predecessor(r, item);
-    const struct written *written = disk_written(item->is.inode);
-    size_t known = 0;
-    if (old && (written || item_has_same_entry(item, old)))
-        known =
-            old->is.size == item->is.size ? item_block_cnt(old) : MIN(old->is.size, item->is.size) / BLOCK;
-    for (size_t i = 0; i < item_block_cnt(item); i++) {
-        if (i < known && !written_has(written, i))
-            memcpy(item->hashes[i], old->hashes[i], TREE_HASH);
-        else if (!hash_block(r, item, fd, i))
-            return false;
+    return find_inode(tree, number);
+}
+
+static void add_name(struct tree *tree, struct tree_entry *entry)
+{
+    struct inode *inode = find_inode(tree, entry->now->is.inode);
+    if (!inode) {
+        inode = must(calloc(1, sizeof *inode));
+        inode->number = entry->now->is.inode;
+        must(tsearch(inode, &tree->by_inode, by_number));
     }
-    return true;
+    item_assign(&inode->item, entry->now);
+    LIST_INSERT_HEAD(&inode->names, entry, same_inode);
 }
 
-/* A write through a mapping sets no time, but making the mapping sets atime.  The kernel grants a lease only
- * if nobody has the file open or mapped for writing. */
-static bool is_at_rest(const struct item *item, int fd)
+static void remove_name(struct tree *tree, struct tree_entry *entry)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME_COARSE, &now);
-    int64_t settled = ns_of(now) - SETTLE_NS;
-    return item->ctime_ns < settled && item->atime_ns < settled && fcntl(fd, F_SETLEASE, F_RDLCK) == 0;
+    struct inode *inode = find_inode(tree, entry->now->is.inode);
+    assert(inode);
+    LIST_REMOVE(entry, same_inode);
+    if (inode->is_doubtful) return;
+    inode->is_doubtful = true;
+    inode->next_doubtful = tree->doubtful;
+    tree->doubtful = inode;
 }
 
-static bool is_untouched(const struct item *item, const struct item *old)
+void tree_forget_inodes(struct tree *tree)
 {
-    return old->at_rest && item_has_same_entry(item, old) && item->is.inode == old->is.inode &&
-           item->ctime_ns == old->ctime_ns && item->atime_ns == old->atime_ns;
-}
-
-/* O_NOATIME hides a mapping, so all is read now and then. */
-static bool hash_in_memory(const struct reading *r, struct item *item, int *fd)
-{
-    const struct item *old = tree_counterpart(r->old, item);
-    if (S_ISREG(item->is.mode)) {
-        *fd = openat(r->g->data, item->path, O_RDONLY | O_NOATIME | O_NONBLOCK | O_CLOEXEC);
-        item->at_rest = *fd >= 0 && is_at_rest(item, *fd);
+    for (struct inode *inode; (inode = tree->doubtful);) {
+        tree->doubtful = inode->next_doubtful;
+        inode->is_doubtful = false;
+        if (!LIST_EMPTY(&inode->names)) continue;
+        tdelete(inode, &tree->by_inode, by_number);
+        item_assign(&inode->item, NULL);
+        free(inode);
     }
-    bool thorough = r->thorough || r->tree->generation % THOROUGH_EVERY == 0;
-    bool skipped = old && !thorough && item->at_rest && is_untouched(item, old);
-    if (skipped) memcpy(item->hashes, old->hashes, item_block_cnt(item) * TREE_HASH);
-    for (size_t i = 0; !skipped && i < item_block_cnt(item); i++)
-        if (!hash_block(r, item, fd, i)) return false;
-    return true;
 }
 
-int tree_update(struct service *s, bool thorough, struct dsdn_error *error)
+/* ---- entries ---- */
+
+struct tree *tree_new(void)
 {
-    const struct guest *g = s->g;
-    bool on_disk = g->store >= 0, lists = !on_disk || thorough || !s->latest || disk_changes().names;
-    if (!lists && !disk_changes().any) return DSDN_OK;
-    struct reading r = {.g = g,
-                        .tree = tree_new(s->latest),
-                        .old = s->latest ? s->latest : &(const struct tree){0},
-                        .room = on_disk ? UINT64_MAX : g->job.disk_bytes,
-                        .thorough = thorough};
-    int rc = lists ? list(&r, error) : list_again(&r, error);
-    for (size_t i = 0; !rc && i < r.tree->cnt; i++) {
-        struct item *item = &r.tree->items[i];
-        int fd = -1;
-        if (!(on_disk ? hash_on_disk(&r, item, &fd) : hash_in_memory(&r, item, &fd)))
-            rc = dsdn_fail_errno(error, errno, "reading /data/%.150s", item->path);
-        close_fd(&fd);
+    struct tree *tree = must(calloc(1, sizeof *tree));
+    if (getrandom(tree->key, sizeof tree->key, 0) != sizeof tree->key) _exit(1);
+    return tree;
+}
+
+static int by_path(const void *a, const void *b)
+{
+    return strcmp(((const struct tree_entry *)a)->path, ((const struct tree_entry *)b)->path);
+}
+
+struct tree_entry *tree_find(const struct tree *tree, const char *path)
+{
+    struct tree_entry **found = tfind(&(struct tree_entry){.path = path}, &tree->by_path, by_path);
+    return found ? *found : NULL;
+}
+
+static void make_pending(struct tree *tree, struct tree_entry *entry)
+{
+    if (entry->is_pending) return;
+    entry->is_pending = true;
+    entry->next_pending = tree->pending;
+    tree->pending = entry;
+}
+
+/* The length of a path bounds the depth. */
+// NOLINTNEXTLINE(misc-no-recursion)
+struct tree_entry *tree_add(struct tree *tree, const char *path)
+{
+    struct tree_entry *entry = tree_find(tree, path);
+    if (entry) return entry;
+    entry = must(calloc(1, sizeof *entry + strlen(path) + 1));
+    char *copy = memcpy(entry + 1, path, strlen(path) + 1), *slash = strrchr(copy, '/');
+    entry->path = copy;
+    entry->parent = &tree->root;
+    if (slash) {
+        *slash = 0;
+        entry->parent = tree_add(tree, copy);
+        *slash = '/';
     }
-    if (!rc) tree_assign(&s->latest, r.tree);
-    if (!rc) disk_forget_changes();
-    tree_assign(&r.tree, NULL);
-    free(r.by_inode);
-    return rc;
+    LIST_INSERT_HEAD(&entry->parent->children, entry, sibling);
+    must(tsearch(entry, &tree->by_path, by_path));
+    make_pending(tree, entry);
+    return entry;
+}
+
+void tree_set_now(struct tree *tree, struct tree_entry *entry, struct item *item)
+{
+    if (entry->now) remove_name(tree, entry);
+    item_assign(&entry->now, item);
+    if (item) add_name(tree, entry);
+    make_pending(tree, entry);
+}
+
+static bool is_unused(const struct tree_entry *entry)
+{
+    return entry->parent && !entry->now && !entry->saved && !entry->is_pending && LIST_EMPTY(&entry->children);
+}
+
+static void free_unused(struct tree *tree, struct tree_entry *entry)
+{
+    for (struct tree_entry *parent; is_unused(entry); entry = parent) {
+        parent = entry->parent;
+        LIST_REMOVE(entry, sibling);
+        tdelete(entry, &tree->by_path, by_path);
+        free(entry);
+    }
+}
+
+void tree_settle(struct tree *tree)
+{
+    for (struct tree_entry **link = &tree->pending, *entry; (entry = *link);) {
+        if (!are_equal(entry->now, entry->saved)) {
+            link = &entry->next_pending;
+            continue;
+        }
+        *link = entry->next_pending;
+        entry->is_pending = false;
+        item_assign(&entry->saved, entry->now);
+        free_unused(tree, entry);
+    }
+}
+
+/* ---- lists ---- */
+
+struct list {
+    struct tree_entry **entries;
+    size_t cnt, cap;
+};
+
+static void append(struct list *list, struct tree_entry *entry)
+{
+    if (list->cnt == list->cap) {
+        list->cap = 2 * list->cap + 64;
+        list->entries = must(reallocarray(list->entries, list->cap, sizeof(struct tree_entry *)));
+    }
+    list->entries[list->cnt++] = entry;
+}
+
+static void append_in_order(const void *node, VISIT when, void *list)
+{
+    if (when == postorder || when == leaf) append(list, *(struct tree_entry *const *)node);
+}
+
+static int by_listed_path(const void *a, const void *b)
+{
+    return by_path(*(struct tree_entry *const *)a, *(struct tree_entry *const *)b);
+}
+
+struct tree_entry **tree_list(const struct tree *tree, bool all, size_t *cnt)
+{
+    struct list list = {0};
+    if (all) {
+        twalk_r(tree->by_path, append_in_order, &list);
+    } else if (tree->pending) {
+        for (struct tree_entry *entry = tree->pending; entry; entry = entry->next_pending) append(&list, entry);
+        qsort(list.entries, list.cnt, sizeof(struct tree_entry *), by_listed_path);
+    }
+    *cnt = list.cnt;
+    return list.entries;
 }

@@ -6,13 +6,13 @@
  * link in /data is followed, and mounts go only from /data to the image's own file system. */
 #include "guest/service/service.h"
 
+#include "sinks/service/kept.h"
+
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mount.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -23,81 +23,8 @@
 
 enum {
     FOLDER = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC,
-    DEPTH_MAX = 128,
-    COPY_BYTES = 1 << 30,
     CLONE_TREE = 1, /* OPEN_TREE_CLONE, which older C libraries lack */
 };
-
-/* ---- trees ---- */
-
-static const char *next_name(DIR *folder)
-{
-    for (const struct dirent *entry; (entry = readdir(folder));)
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0) return entry->d_name;
-    return NULL;
-}
-
-static DIR *open_listing(int parent, const char *name, int depth)
-{
-    if (depth > DEPTH_MAX) return errno = ELOOP, NULL;
-    int fd = openat(parent, name, FOLDER);
-    return fd < 0 ? NULL : must(fdopendir(fd));
-}
-
-static void remove_tree(int parent, const char *name, int depth)
-{
-    DIR *folder = open_listing(parent, name, depth);
-    for (const char *child; folder && (child = next_name(folder));)
-        remove_tree(dirfd(folder), child, depth + 1);
-    (void)unlinkat(parent, name, folder ? AT_REMOVEDIR : 0); /* what stays makes the next copy fail */
-    if (folder) closedir(folder);
-}
-
-static bool copy_attributes(int fd, const struct stat *original)
-{
-    return fchmod(fd, original->st_mode & (ACCESSPERMS | S_ISVTX)) == 0 &&
-           futimens(fd, (struct timespec[]){original->st_atim, original->st_mtim}) == 0;
-}
-
-static bool copy_file(int from, const char *name, const struct stat *original, int to, const char *copy)
-{
-    int in = openat(from, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    int out = in < 0 ? -1 : openat(to, copy, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    ssize_t copied = out < 0 ? -1 : 1;
-    while (copied > 0) copied = sendfile(out, in, NULL, COPY_BYTES);
-    bool done = copied == 0 && copy_attributes(out, original);
-    close_fd(&in);
-    close_fd(&out);
-    return done;
-}
-
-static bool copy_link(int from, const char *name, int to, const char *copy)
-{
-    static char target[PATH_MAX];
-    ssize_t len = readlinkat(from, name, target, sizeof target - 1);
-    if (len < 0) return false;
-    target[len] = 0;
-    return symlinkat(target, to, copy) == 0;
-}
-
-/* A layer has only files, folders and links. */
-static bool copy_tree(int from, const char *name, int to, const char *copy, int depth)
-{
-    struct stat original;
-    if (fstatat(from, name, &original, AT_SYMLINK_NOFOLLOW) != 0) return false;
-    if (S_ISLNK(original.st_mode)) return copy_link(from, name, to, copy);
-    if (S_ISREG(original.st_mode)) return copy_file(from, name, &original, to, copy);
-    if (!S_ISDIR(original.st_mode)) return true;
-    DIR *folder = open_listing(from, name, depth);
-    int made = folder && mkdirat(to, copy, 0700) == 0 ? openat(to, copy, FOLDER) : -1;
-    bool done = made >= 0;
-    for (const char *child; done && (child = next_name(folder));)
-        done = copy_tree(dirfd(folder), child, made, child, depth + 1);
-    done = done && copy_attributes(made, &original);
-    close_fd(&made);
-    if (folder) closedir(folder);
-    return done;
-}
 
 /* ---- filling ---- */
 
@@ -105,12 +32,12 @@ static int store; /* syncfs does not reach it through /data */
 
 static bool fill(int data, int from, const char *name, int to, const char *copy)
 {
-    remove_tree(data, FILLING, 0);
-    if (copy_tree(from, name, data, FILLING, 0) && (store < 0 || syncfs(store) == 0) &&
+    remove_tree(data, FILLING);
+    if (copy_tree(from, name, data, FILLING) && (store < 0 || syncfs(store) == 0) &&
         renameat(data, FILLING, to, copy) == 0)
         return true;
     int cause = errno;
-    remove_tree(data, FILLING, 0);
+    remove_tree(data, FILLING);
     return errno = cause, false;
 }
 
@@ -134,12 +61,16 @@ static int open_kept(int data, const char *path, int original)
     return folder;
 }
 
+static bool is_own(const char *name)
+{
+    return !strcmp(name, "lost+found") || !strcmp(name, FILLING) || !strcmp(name, DSDN_KEPT_FOLDER);
+}
+
 static bool is_unused(int data)
 {
-    DIR *folder = open_listing(data, ".", 0);
+    DIR *folder = open_listing(data, ".");
     const char *name = "";
-    while (folder && (name = next_name(folder)) && (!strcmp(name, "lost+found") || !strcmp(name, FILLING)))
-        continue;
+    while (folder && (name = next_name(folder)) && is_own(name)) continue;
     if (folder) closedir(folder);
     return !name;
 }
@@ -147,7 +78,7 @@ static bool is_unused(int data)
 /* /data always exists, so it is filled while it is empty. */
 static bool fill_data(int data, int original)
 {
-    DIR *folder = original >= 0 && is_unused(data) ? open_listing(original, ".", 0) : NULL;
+    DIR *folder = original >= 0 && is_unused(data) ? open_listing(original, ".") : NULL;
     bool done = true;
     for (const char *name; folder && done && (name = next_name(folder));)
         done = fill(data, original, name, data, name);
@@ -224,7 +155,7 @@ static bool is_in_data(const char *path)
     return strcmp(path, DATA) == 0 || strncmp(path, DATA "/", strlen(DATA "/")) == 0;
 }
 
-bool volumes_attach(const struct guest *g, char why[VOLUMES_WHY_CAP])
+bool volumes_attach(const struct guest *g, char why[START_WHY_CAP])
 {
     const char *list = words_get(&g->environment, DSDN_GUEST_VOLUMES);
     if (!list) return true;
@@ -235,7 +166,7 @@ bool volumes_attach(const struct guest *g, char why[VOLUMES_WHY_CAP])
         path = strtok_r(NULL, ":", &rest);
     bool done = !path;
     if (!done)
-        (void)snprintf(why, VOLUMES_WHY_CAP, "cannot keep the volume %.200s in " DATA ": %.100s", path,
+        (void)snprintf(why, START_WHY_CAP, "cannot keep the volume %.200s in " DATA ": %.100s", path,
                        errno == EXDEV ? "it leads to no folder of the image" : strerror(errno));
     close_fd(&data);
     free(paths);

@@ -134,8 +134,11 @@ static int restore_some(struct instance *i, struct dsdn_error *error)
     bool flushed = record_stream_flush(&i->data);
     int rc = record_stream_peek(&i->data, &reply, error);
     if (rc) return rc == DSDN_E_AGAIN && flushed && i->sends_data ? send_next_record(i, error) : rc;
-    if (reply.type != DSDN_GUEST_RECORD_END || i->sends_data)
+    bool keeps = reply.type == DSDN_GUEST_RECORD_KEEPING;
+    if ((reply.type != DSDN_GUEST_RECORD_END && !keeps) || i->sends_data)
         return dsdn_fail(error, DSDN_E_MALFORMED, "the guest answered out of turn");
+    if (i->version->body->keeps && !keeps)
+        return dsdn_fail(error, DSDN_E_IO, "this node's virtual machine is too old to keep written files");
     if ((rc = instance_restored(i, reply.bytes, error))) return rc;
     instance_data_close(i);
     if (!i->on_copy) start_schedule(i->service);

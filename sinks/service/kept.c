@@ -79,6 +79,11 @@ bool kept_marks_database(const char *name)
     return find(name, equals, DATABASE_MARKS);
 }
 
+size_t kept_journal_ending(const char *path)
+{
+    return find(path, ends_with, JOURNAL_ENDINGS);
+}
+
 bool kept_covers(const char *named, const char *path)
 {
     size_t len = strlen(named);
@@ -114,7 +119,7 @@ static bool is_database_folder(const struct kept_file *f, size_t len)
 static bool is_database(const struct kept_file *f)
 {
     if (f->is_folder) return false;
-    return find(f->path, ends_with, DATABASE_ENDINGS) || find(f->path, ends_with, JOURNAL_ENDINGS) ||
+    return find(f->path, ends_with, DATABASE_ENDINGS) || kept_journal_ending(f->path) ||
            ask(f, KEPT_IS_SQLITE, strlen(f->path));
 }
 
@@ -207,6 +212,7 @@ enum kept_kind kept_kind_of(const struct kept_file *f)
 {
     enum kept_kind kind = kind_by_place(f);
     if (kind == KEPT_SYSTEM || kind == KEPT_CACHE) return kind;
+    if (ask(f, KEPT_LEADS_TO_DATA, strlen(f->path))) return KEPT_SYSTEM;
     if (is_lock(f)) return KEPT_LOCK;
     if (kind != KEPT_DATA) return is_database(f) || is_in_database_folder(f) ? KEPT_DATA : kind;
     return f->is_folder ? KEPT_DATA : kind_by_name(f);

@@ -29,11 +29,12 @@
 enum kept_kind { KEPT_DATA, KEPT_CODE, KEPT_CACHE, KEPT_BUILD, KEPT_TEMPORARY, KEPT_LOCK, KEPT_SYSTEM };
 
 enum kept_question {
-    KEPT_IS_SHIPPED, /* the image has this path */
-    KEPT_SHIPS_CODE, /* this folder of the image has a file for which kept_is_code_name is true */
-    KEPT_IS_WRITTEN, /* the program has written this path */
-    KEPT_IS_SQLITE,  /* the written file begins like a database of SQLite */
-    KEPT_IS_PROGRAM  /* it is an executable in the ELF format */
+    KEPT_IS_SHIPPED,    /* the image has this path */
+    KEPT_SHIPS_CODE,    /* this folder of the image has a file for which kept_is_code_name is true */
+    KEPT_IS_WRITTEN,    /* the program has written this path */
+    KEPT_IS_SQLITE,     /* the written file begins like a database of SQLite */
+    KEPT_LEADS_TO_DATA, /* it is a link into /data, such as start scripts make */
+    KEPT_IS_PROGRAM     /* it is an executable in the ELF format */
 };
 
 struct kept_file {
@@ -51,6 +52,8 @@ const char *kept_kind_name(enum kept_kind kind);
 bool kept_is_code_name(const char *name);
 /* kept_marks_database says whether a file of that name makes its whole folder a database. */
 bool kept_marks_database(const char *name);
+/* kept_journal_ending returns the length of the ending that makes a path a database's journal, or 0. */
+size_t kept_journal_ending(const char *path);
 /* kept_covers says whether `path` is `named`, lies below it, or is a journal of that database. */
 bool kept_covers(const char *named, const char *path);
 

@@ -1,6 +1,7 @@
 /* The command of the tests' images.  Its arguments are a list of actions, each with one operand.  Whatever
  * takes resources stops at its operand, so that a broken limit cannot hurt the machine. */
 #include <arpa/inet.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -13,6 +14,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/shm.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/wait.h>
@@ -21,7 +23,7 @@
 
 enum { MIB = 1 << 20, LIFE_S = 300 };
 
-static const char *operand;
+static const char *operand, *source = "", *scrambled = "/data";
 static int number, file = STDOUT_FILENO;
 static char bytes[MIB];
 static volatile char *mapped;
@@ -207,6 +209,27 @@ static long print_room(void)
                : dprintf(STDOUT_FILENO, "%lu KiB;", (unsigned long)(about.f_bavail * about.f_frsize >> 10));
 }
 
+static long print_mode(void)
+{
+    struct stat st;
+    return stat(operand, &st) != 0 ? -1 : dprintf(STDOUT_FILENO, "%o;", st.st_mode & ALLPERMS);
+}
+
+static long print_names(void)
+{
+    struct dirent **names;
+    int cnt = scandir(operand, &names, NULL, alphasort);
+    for (int i = 2; i < cnt; i++) dprintf(STDOUT_FILENO, "%s;", names[i]->d_name);
+    return cnt;
+}
+
+/* It leaves the segment detached. */
+static long fill_segment(void)
+{
+    void *at = shmat(shmget(IPC_PRIVATE, (size_t)number * MIB, 0600), NULL, 0);
+    return (long)at == -1 ? -1 : shmdt(memset(at, 1, (size_t)number * MIB));
+}
+
 static long sum_of(int fd)
 {
     unsigned long sum = 0;
@@ -257,7 +280,7 @@ static long change_randomly(int folder, int *fd, unsigned seed)
 /* Makes the same changes in /data and in /dev/shm, and says where the results differ. */
 static long scramble(void)
 {
-    int data = open("/data", O_RDONLY), model = open("/dev/shm", O_RDONLY), fds[2] = {-1, -1};
+    int data = open(scrambled, O_RDONLY), model = open("/dev/shm", O_RDONLY), fds[2] = {-1, -1};
     for (unsigned seed = (unsigned)number, i = 0; i < 40; i++) {
         unsigned step = (unsigned)rand_r(&seed);
         long expected = change_randomly(model, &fds[0], step), cause = errno;
@@ -282,10 +305,20 @@ static long act(const char *name)
     ACTION("cut", ftruncate(file, number));
     ACTION("sync", fsync(file));
     ACTION("room", print_room());
+    ACTION("within", (scrambled = operand) != NULL);
     ACTION("scramble", scramble());
     ACTION("mkdir", mkdir(operand, 0750));
     ACTION("remove", remove(operand));
     ACTION("link", symlink("/tmp", operand));
+    ACTION("from", (source = operand) != NULL);
+    ACTION("rename", rename(source, operand));
+    ACTION("hard-link", link(source, operand));
+    ACTION("soft-link", symlink(source, operand));
+    ACTION("private", chmod(operand, 0700));
+    ACTION("mode", print_mode());
+    ACTION("list", print_names());
+    ACTION("sqlite", write(file, "SQLite format 3", 16));
+    ACTION("segment", fill_segment());
     ACTION("fill", fill());
     ACTION("allocate", allocate(MAP_PRIVATE));
     ACTION("share", allocate(MAP_SHARED));

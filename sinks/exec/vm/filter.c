@@ -36,7 +36,7 @@ static const uint16_t missing[] = {
 
 #ifdef PROCESSOR
 /* Memory that only a cgroup counts. */
-static const uint16_t uncounted[] = {SYS_shmget, SYS_msgget, SYS_semget, SYS_memfd_create};
+static const uint16_t uncounted[] = {SYS_msgget, SYS_semget, SYS_memfd_create};
 
 #define COUNT(array)                 (sizeof(array) / sizeof *(array))
 #define LOAD(field)                  BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
@@ -85,6 +85,9 @@ int dsdn_vm_filter(bool socket_pairs)
     const struct sock_filter rules[] = {
         /* more processors than it was given */
         IF_EQUAL(SYS_sched_setaffinity, 0, 1),
+        FAIL(ENOSYS),
+        /* shared memory, which only the guest of an image counts */
+        IF_EQUAL(SYS_shmget, 0, 1),
         FAIL(ENOSYS),
         /* kinds of sockets that no network namespace holds, such as to the host of a virtual machine; and larger buffers */
         IF_EQUAL(SYS_socket, 1, 0),
