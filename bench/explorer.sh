@@ -2,13 +2,15 @@
 # Measures the explorer over HTTP on a generated log: the time to index it, and the latency of searches and pages.
 # usage: bench/explorer.sh [EVENTS [DIRECTORY with dsdn-replay]]
 set -euo pipefail
-events=${1:-10000000} replay=${2:-build/release/bin}/dsdn-replay
+events=${1:-10000000} PATH=$(realpath "${2:-build/quick/bin}"):$PATH
+# shellcheck source=bench/lib/logs.sh
+. "$(dirname "$0")/lib/logs.sh"
 work=$(mktemp -d) server=''
 trap '[ -z "$server" ] || kill "$server"; rm -rf "$work"' EXIT
 
-"$replay" generate --seed 1 --events "$events" --events-per-batch 500 --families node,chunk,paid --protocol 2.0.0 -o "$work/log.dsdn" >/dev/null
-last=$(($("$replay" "$work/log.dsdn" --json | jq .batches) - 1))
-TMPDIR=$work "$replay" serve "$work/log.dsdn" --listen 127.0.0.1:0 >"$work/line" &
+make_log events "$work/log.dsdn" --events "$events" --events-per-batch 500 --families node,chunk,paid
+last=$(($(dsdn-replay "$work/log.dsdn" --json | jq .batches) - 1))
+TMPDIR=$work dsdn-replay serve "$work/log.dsdn" --listen 127.0.0.1:0 >"$work/line" &
 server=$!
 until [ -s "$work/line" ]; do sleep 0.1; done
 url=$(jq -r .listening "$work/line")

@@ -205,19 +205,17 @@ static int report(void)
     for (uint32_t i = 0; i < types->event_cnt; i++)
         if (types->events[i].author != DSDN_AUTHOR_NONE) events[i].name = types->events[i].name;
     qsort(events, types->event_cnt, sizeof *events, dearest_first);
-    printf("| Event | ns per gas | µs | Gas | Input |\n| --- | ---: | ---: | ---: | --- |\n");
     for (const struct worst *w = events; w < events + types->event_cnt; w++) {
         if (!w->name) continue;
-        printf("| %s | %.2f | %.1f | %llu | %s |\n", w->name, per_gas(w), (double)w->ns / 1e3,
-               (unsigned long long)w->gas, w->log);
+        printf("%s (%s) | For each gas = %.2f ns | Time = %.1f µs | Gas = %llu\n", w->name, w->log,
+               per_gas(w), (double)w->ns / 1e3, (unsigned long long)w->gas);
         if (w->applied) continue;
         (void)fprintf(stderr, "bench-gas: no input applies %s; add a story that does\n", w->name);
         status = 3;
     }
     qsort(deadlines, DEADLINES_MAX, sizeof *deadlines, dearest_first);
-    printf("\n| Slowest deadlines | µs | Input |\n| --- | ---: | --- |\n");
     for (const struct worst *w = deadlines; w < deadlines + DEADLINES_SHOWN && w->gas; w++)
-        printf("| `%s` | %.0f | %s |\n", w->name, (double)w->ns / 1e3, w->log);
+        printf("The deadline `%s` (%s) | Time = %.0f µs\n", w->name, w->log, (double)w->ns / 1e3);
     return status;
 }
 

@@ -76,8 +76,8 @@ def flood(sequencer: Sequencer, kind: str, seconds: int) -> None:
         list(threads.map(send, range(FLOOD_CONNECTIONS)))
 
 
-def pay(sequencer: Sequencer, key: Key, rate: int, seconds: int) -> None:
-    """Offers payments on a fixed schedule, and measures how far the log is behind it.  Nonce 1 has opened the purses."""
+def pay(sequencer: Sequencer, key: Key, rate: int, seconds: int) -> float:
+    """Offers payments on a fixed schedule, and returns the longest wait for the log.  Nonce 1 has opened the purses."""
     head = sequencer.frame(FLOODS["accepted"])[: -struct.calcsize("<IIQ")]
     begun, count, sent, included, longest_wait = time.monotonic(), rate * seconds, 0, 0, 0.0
     memory: list[int] = []
@@ -96,8 +96,9 @@ def pay(sequencer: Sequencer, key: Key, rate: int, seconds: int) -> None:
         if elapsed >= 60 * (len(memory) + 1):
             memory.append(sequencer.megabytes("VmRSS"))
         time.sleep(TICK_S)
-    print(f"{count} payments, offered in {seconds} s, were in the log after {elapsed:.1f} s; the longest wait was {longest_wait:.1f} s")
-    print(f"memory: at most {sequencer.megabytes('VmHWM')} MB; after each minute {memory}")
+    print(f"{count} payments, offered in {seconds} s, were in the log after {elapsed:.1f} s")
+    print(f"MB of memory after each minute: {memory}")
+    return longest_wait
 
 
 def main() -> None:
@@ -113,14 +114,17 @@ def main() -> None:
     count, used, fees = options.rate * options.seconds, sequencer.processor_seconds(), sequencer.metric("fees_utia_total")
     if options.flood:
         multiprocessing.get_context("fork").Process(target=flood, args=(sequencer, options.flood, options.seconds), daemon=True).start()
-    pay(sequencer, key, options.rate, options.seconds)
+    longest_wait = pay(sequencer, key, options.rate, options.seconds)
     used, fees = sequencer.processor_seconds() - used, sequencer.metric("fees_utia_total") - fees
     published, applied = sequencer.metric("log_events") - PURSES - count, sequencer.applied() - PURSES - count
     if applied < 0:
         sys.exit(f"{-applied} payments were rejected")
+    title = f"With a flood of `{options.flood}` events" if options.flood else "Alone"
     print(
-        f"processor: {used:.1f} s; fees: {fees / 1e6:.3f} TIA; final: {sequencer.metric('log_settled_batch')} of {sequencer.metric('log_next_batch')} batches"
+        f"{title} | Payments = {count} | Longest wait = {longest_wait:.1f} s | CPU time = {used:.1f} s",
+        f"| Memory = {sequencer.megabytes('VmHWM')} MB | Fees = {fees / 1e6:.3f} TIA",
     )
+    print(f"final: {sequencer.metric('log_settled_batch')} of {sequencer.metric('log_next_batch')} batches")
     if options.flood:
         print(f"the flood: {published} published, {applied} of them applied; {sequencer.metric('pool_bundles')} still wait")
 

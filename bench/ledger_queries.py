@@ -1,4 +1,4 @@
-"""The load of bench/ledger-queries.  Usage: ledger_queries.py URL SEQUENCER_PID KEY_FILE"""
+"""The load of bench/ledger-queries.  Usage: ledger_queries.py URL SEQUENCER_PID KEY_FILE ROWS"""
 
 import hashlib
 import random
@@ -42,9 +42,9 @@ def measure(url: str, pid: str, owners: int) -> float:
     return used / QUERIES / 1000
 
 
-def main(url: str, pid: str, key: Key) -> None:
+def main(url: str, pid: str, key: Key, rows_max: int) -> None:
     ledger, owners, costs = connect(url), 0, []
-    for rows in 10_000, 1_000_000:
+    for rows in 10_000, rows_max:
         with ThreadPoolExecutor(10) as pool:
             list(pool.map(lambda first: give_rows(ledger, key, range(first, first + EVENTS)), range(owners, rows // PAGE, EVENTS)))
         owners = rows // PAGE
@@ -53,10 +53,11 @@ def main(url: str, pid: str, key: Key) -> None:
             give_rows(ledger, key, range(1), gain + 1)  # so that work after each batch counts too
             rounds.append(measure(url, pid, owners))
         used = statistics.median(rounds)
-        print(f"{rows} rows: {used:.0f} µs of processor time", flush=True)
+        print(f"Among {rows:,} rows | CPU time of a request = {used:.0f} µs", flush=True)
         costs.append(used)
-    print(f"ratio {costs[1] / costs[0]:.2f}")
-    sys.exit(costs[1] > 2 * costs[0])
+    if costs[1] > 2 * costs[0]:
+        print("missed: a request should cost at most twice as much in the large table")
+        sys.exit(3)
 
 
-main(sys.argv[1], sys.argv[2], Key.from_seed(Path(sys.argv[3]).read_text()))
+main(sys.argv[1], sys.argv[2], Key.from_seed(Path(sys.argv[3]).read_text()), int(sys.argv[4]))

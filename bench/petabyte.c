@@ -153,19 +153,22 @@ int main(int argc, char **argv)
     authority = dsdn_authority_new(
         &(struct dsdn_authority_options){.liveness = &liveness, .heals_node = 32, .heal_bytes = 4 << 20});
     require(!authority);
-    run("after a start", 1, BATCH_MS);
-    within &= run("idle", BATCHES, BATCH_MS) < IDLE_MS_MAX;
+    double first_ms = run("after a start", 1, BATCH_MS), idle_ms = run("idle", BATCHES, BATCH_MS);
     node_is_dead = true;
     within &=
         run("a node is away", (uint32_t)(DSDN_SETTING(state, leave_ms) / STEP_MS), STEP_MS) < BUSY_MS_MAX;
     uint64_t leave_end = dsdn_node_at(state, DEAD)->status_ms + (uint64_t)DSDN_SETTING(state, leave_ms);
     make_batch(leave_end);
-    within &= run("its data is rebuilt", BATCHES, BATCH_MS) < BUSY_MS_MAX;
+    double rebuilding_ms = run("its data is rebuilt", BATCHES, BATCH_MS);
+    within &= idle_ms < IDLE_MS_MAX && rebuilding_ms < BUSY_MS_MAX;
+    printf("`%s` | Owners = %u | Chunks = %u | Memory = %.0f MB | First batch = %.1f ms | Idle = %.2f ms | Rebuilding a node = %.2f ms\n",
+           argc > 1 ? argv[1] : "copies", bulk.nodes, state->tables[dsdn_TABLE_chunk].live_cnt, megabytes, first_ms, idle_ms, rebuilding_ms);
     printf("rejected events: %u\n", rejected);
 
     dsdn_authority_free(authority);
     dsdn_liveness_free(&liveness);
     dsdn_prepared_free(&prepared);
     dsdn_engine_free(engine);
-    return within && accepted && !rejected ? 0 : 1;
+    if (!accepted || rejected) return 2;
+    return within ? 0 : 3;
 }

@@ -4,10 +4,11 @@
  * Times are of the processor, so other work on the machine counts less; the best of all rounds.  A trace is
  * compared with the run beside it, by the median: a machine's speed drifts by more than a trace costs.  The
  * thread that hashes is not counted: what counts is how much later the run ends.  Exit 3 when a target is
- * missed. */
+ * missed.  `bench-wasm native` is a short run that compares only with native code. */
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -15,7 +16,7 @@
 #include "bench/workload.h"
 #include "sinks/exec/wasm.h"
 
-enum { ROUNDS = 41, TIMES = 22, TRACE_PERCENT = 5 };
+enum { ROUNDS = 41, SHORT_ROUNDS = 3, TIMES = 22, TRACE_PERCENT = 5 };
 
 int32_t native_sha256(void), native_matrix(void), native_sort(void);
 
@@ -79,7 +80,7 @@ static double least(double a, double b)
     return a < b ? a : b;
 }
 
-static bool measure(const struct kernel *kernel)
+static bool measure(const struct kernel *kernel, bool only_native)
 {
     static uint8_t module[1 << 20];
     char path[512];
@@ -94,7 +95,7 @@ static bool measure(const struct kernel *kernel)
     double native = 1e9, plain = 1e9, other = 1e9;
     struct samples traced = {.cnt = 0};
     uint64_t steps = 0;
-    for (int i = 0; i < ROUNDS; i++) {
+    for (int i = 0; i < (only_native ? SHORT_ROUNDS : ROUNDS); i++) {
         double before = seconds();
         uint32_t expected = (uint32_t)kernel->native();
         native = least(native, seconds() - before);
@@ -102,21 +103,22 @@ static bool measure(const struct kernel *kernel)
         for (int k = i; k < i + 2; k++) took[k % 2] = run(program, k % 2, expected, &steps);
         plain = least(plain, took[0]);
         samples_add(&traced, took[1] / took[0]);
-        if (i == ROUNDS / 2) other = wabt(path); /* once: it takes thirty times as long */
+        if (!only_native && i == ROUNDS / 2) other = wabt(path); /* once: it takes thirty times as long */
     }
     dsdn_wasm_unload(program);
+    printf("`%s` | Instructions = %.0f million | Native = %.1f ms | DSDN = %.1f ms | Ratio = %.1f\n", kernel->name,
+           1e-6 * (double)steps, 1e3 * native, 1e3 * plain, plain / native);
+    if (only_native) return true;
     double trace = 100 * (samples_median(&traced) - 1);
-    (void)printf("%-8s %6.0f M steps %8.1f ms native %8.1f ms %6.0f M steps/s %+5.1f %% with trace %8.0f ms "
-                 "wasm-interp %6.1f times\n",
-                 kernel->name, 1e-6 * (double)steps, 1e3 * native, 1e3 * plain, 1e-6 * (double)steps / plain,
-                 trace, 1e3 * other, other / plain);
+    printf("`%s` | A trace adds = %.1f %% | wasm-interp = %.0f ms\n", kernel->name, trace, 1e3 * other);
     return other / plain >= TIMES && trace < TRACE_PERCENT;
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
-    bool met = true;
-    for (size_t i = 0; i < sizeof kernels / sizeof *kernels; i++) met &= measure(&kernels[i]);
+    bool met = true, only_native = argc == 2 && strcmp(argv[1], "native") == 0;
+    must(argc == 1 || only_native, "usage: bench-wasm [native]");
+    for (size_t i = 0; i < sizeof kernels / sizeof *kernels; i++) met &= measure(&kernels[i], only_native);
     if (!met)
         (void)printf("missed: %d times wasm-interp, less than %d %% for a trace\n", TIMES, TRACE_PERCENT);
     return met ? 0 : 3;

@@ -2,6 +2,7 @@
 
 #include "log/random_event.h"
 #include "log/store.h"
+#include "roles/dsdn.h"
 #include "roles/generator/generator.h"
 
 #include <fcntl.h>
@@ -334,8 +335,9 @@ int workload_network(uint64_t seed, uint64_t events, uint32_t signed_percent, co
     struct sink s = {.store = NULL};
     struct dsdn_store_options options = {.write = true};
     struct dsdn_generator_options generator = {
-        .seed = seed, .events = events, .signed_percent = signed_percent, .emit = take_generated, .self = &s};
-    int rc = dsdn_generator_genesis(seed, &genesis, error);
+        .seed = seed, .events = events, .signed_percent = signed_percent, .emit = take_generated, .self = &s,
+        .protocol = dsdn_catalogue.version};
+    int rc = dsdn_generator_genesis_of(&generator, &genesis, error);
     if (rc) return rc;
     rc = dsdn_store_create(dir, &options, (struct dsdn_view){genesis.bytes, genesis.len}, genesis.hash, NULL,
                            error);

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # figures.sh: how benchmarks compute and print their figures.  bench/README.md describes the form of a line.
 export LC_ALL=C
-status=0
+status=0 # for the script to exit with
 
 # Three significant digits, or all before the point.
 calc() { awk "BEGIN { x = ($1); printf (x >= 100 || x <= -100 ? \"%.0f\n\" : \"%.3g\n\"), x }"; } # EXPRESSION
@@ -16,16 +16,15 @@ figures() { # ROW [COLUMN 'NUMBER UNIT']...
     echo
 }
 
-# shellcheck disable=SC2034 # the script exits with it
 target() { # NUMBER CONDITION WHAT
     awk "BEGIN { exit !($1 $2) }" && return
     echo "missed: $3 is $1, and should be $2"
-    status=3
+    [ "$status" != 0 ] || status=3
 }
 
-beside() { # ROW OURS THEIRS UNIT [CONDITION]: the condition is for the ratio
+beside() { # ROW OURS THEIRS UNIT [CONDITION]: two expressions, and a condition for their ratio
     local ratio
-    ratio=$(calc "$2 / $3")
+    ratio=$(calc "($2) / ($3)")
     figures "$1" DSDN "$(calc "$2") $4" 'The other' "$(calc "$3") $4" Ratio "$ratio"
     [ -z "${5:-}" ] || target "$ratio" "$5" "that ratio"
 }

@@ -9,15 +9,19 @@ root=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../..") script=$(realpath "$0")
 # shellcheck source=bench/lib/logs.sh
 . "$root/bench/lib/logs.sh"
 bin=${DSDN_BIN:-$root/build/quick/bin} work=$(mktemp -d) pids=()
-export XDG_CACHE_HOME=$work/cache
 unset DA_AUTH_TOKEN DSDN_NO_CACHE
 
 stop() {
     echo "${script#"$root"/}: $*" >&2
     exit 2
 }
+clean_up() {
+    kill "${pids[@]}" 2>/dev/null || true
+    wait 2>/dev/null
+    rm -rf "$work"
+}
 trap 'stop "line $LINENO failed: $BASH_COMMAND"' ERR
-trap 'kill "${pids[@]}" 2>/dev/null || true; wait; rm -rf "$work"' EXIT
+trap clean_up EXIT
 
 # read_options NAME... -- ARGUMENT...: sets $NAME from each `--NAME VALUE`, puts the programs in PATH, and enters $work.
 # An option whose default is a number takes only numbers.
@@ -69,4 +73,24 @@ timed() { # SERIES COMMAND...: adds its seconds to SERIES.wall and SERIES.cpu, a
 agree() { # WHAT FILE VALUE: it must equal all that were added to the file before
     echo "$3" >>"$2"
     [[ -n $3 && $3 != null && $(sort -u "$2" | wc -l) = 1 ]] || stop "$1 is '$3', but the first was $(head -1 "$2")"
+}
+
+start() { # NAME COMMAND...: in the background, with its output in NAME.log
+    "${@:2}" >"$1.log" 2>&1 &
+    pids+=($!)
+}
+
+await() { # NAME COMMAND...: prints its output once it succeeds, unless the program that was started last has ended
+    local end=$((SECONDS + 1800))
+    until "${@:2}" >awaited 2>&1; do
+        kill -0 "${pids[-1]}" 2>/dev/null && [ $SECONDS -lt $end ] || stop "$1 did not start: $(tail -n 20 "$1.log" awaited)"
+        sleep 0.2
+    done
+    cat awaited
+}
+
+free_port() { # below those that the system gives to outgoing connections
+    local port
+    while port=$((20000 + RANDOM % 12000)) && (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do :; done
+    echo "$port"
 }

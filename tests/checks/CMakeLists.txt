@@ -5,7 +5,6 @@ dsdn_test(check_docs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_docs.sh ${PR
 dsdn_test(check_advice COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_advice.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_scans COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_scans.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_descriptors COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_descriptors.sh ${PROJECT_SOURCE_DIR})
-dsdn_test(check_gas_table COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_gas_table.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_rules COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_rules.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_version COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_version.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_site COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/check_site.py)

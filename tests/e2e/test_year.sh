@@ -10,11 +10,13 @@ work=$(in_memory)
 trap clean_up EXIT
 cd "$work" || exit 1
 
-audits() { # OPTION...
-    ends 0 env TMPDIR="$work" "$year" --bin "$bin" "$@"
-    grep -Eq '^verdict +canonical, status 0' out || fail "not canonical: $(cat out)"
-    grep -Eq '^first answer +[0-9.]+ s' out || fail "no first answer: $(cat err)"
-    grep -Eq '^Celestia node +keeps [0-9]{4,} to' out || fail "the node has not pruned the genesis: $(cat out)"
+audits() { # OPTION...: of a network with one key, which its coordinator continues
+    rm -rf network
+    ends 0 "$bin/bench-old-network" network "$@"
+    ends 0 env TMPDIR="$work" "$year" --bin "$bin" --inputs network
+    grep -q '^The verdict is canonical' out || fail "not canonical: $(cat out)"
+    grep -Eq 'First answer = [0-9.]+ s' out || fail "no first answer: $(cat err)"
+    grep -Eq '^The Celestia node keeps [0-9]{4,} to' out || fail "the node has not pruned the genesis: $(cat out)"
 }
 
 audits --age 400d --time-step 21600000 --validators 4

@@ -1,29 +1,11 @@
 # shellcheck shell=bash
-# shellcheck disable=SC2154 # the script that sources this sets some of its variables
-# network.sh: for programs that measure a whole network on this machine.  Sourced from the project's folder, with $bin, $rounds
-# and $name (of the program); begins in a scratch folder $work in memory, which goes at the end with all that was launched.
-trap 'echo "$name: cannot measure (line $LINENO)" >&2; exit 2' ERR
-bin=$(realpath "$bin")
-work=$(mktemp -d -p /dev/shm)
-pids=()
+# network.sh: the frame of script.sh for benchmarks of a whole network on this machine.  Their folder $work is in memory.
+# shellcheck source=bench/lib/script.sh
+TMPDIR=/dev/shm . "$(dirname "${BASH_SOURCE[0]}")/script.sh"
 declare -A pid ports # by name
-status=0
 genesis_options=()
 capacity=10 # of a node, in GiB
-clean_up() {
-    [ ${#pids[@]} = 0 ] || kill "${pids[@]}" 2>/dev/null || true
-    wait 2>/dev/null || true
-    rm -rf "$work"
-}
-trap clean_up EXIT
 export DSDN_HOME=$work/user
-cd "$work" || exit
-
-free_port() { # below those that the system gives to outgoing connections
-    local port
-    while port=$((20000 + RANDOM % 12000)) && (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do :; done
-    echo "$port"
-}
 
 launch() { # launch NAME COMMAND...: its first line says where it listens
     "${@:2}" >"$1.out" 2>"$1.err" </dev/null &
@@ -68,16 +50,6 @@ start_node() { # start_node NAME ZONE
         sleep 0.05
     done
     return 1
-}
-
-median() { sort -g | sed -n "$(((rounds + 1) / 2))p"; }
-over() { awk -v a="$1" -v b="$2" 'BEGIN { printf "%.2f", a / b }'; }
-row() { # row FIGURE OURS THEIRS UNIT RATIO COMPARISON TARGET
-    local verdict=met
-    awk -v a="$5" -v b="$7" "BEGIN { exit !(a $6 b) }" || verdict=missed
-    # shellcheck disable=SC2034
-    [ $verdict = met ] || status=1
-    printf '%-34s %10s %10s %-5s %6s  %s %-4s %s\n' "$1" "$2" "$3" "$4" "$5" "$6" "$7" $verdict
 }
 
 seconds() { # seconds COMMAND...

@@ -1,0 +1,58 @@
+"""The benchmarks whose figures are published, in the order in which they run.  The templates in this folder say where the figures go."""
+
+from dataclasses import dataclass
+
+BIN = "build/quick/bin"
+
+
+@dataclass(frozen=True)
+class Benchmark:
+    program: str
+    full: str  # the arguments of a real run
+    small: str  # those of a run that only shows that it works
+    targets: str  # of the build
+    packages: str = ""  # groups of scripts/packages
+
+    def command(self, small: bool) -> str:
+        return f"{self.program} {self.small if small else self.full}".strip()
+
+
+AUDIT = "dsdn-replay bench-old-network"
+TICKET = f"{AUDIT} dsdn dsdn-coordinator dsdn-devnet"
+SHORT_DAYS = "--time-step 900000"
+
+HEADLINE = {
+    "race": Benchmark("bench/race/run", "", "--events 20000 --rounds 1", "bench-race bench-contestant dsdn-replay"),
+    "verify": Benchmark("bench/verify --only generated,busy", "--rounds 3", "--events 5000 --heights 200 --rounds 1", AUDIT),
+    "month": Benchmark("bench/year", "--heights 1000000", "--heights 5000", TICKET),
+}
+
+BENCHMARKS = HEADLINE | {
+    "week": Benchmark("bench/year --serve-mbit 50", "--heights 230000", "--heights 5000", TICKET),
+    "days": Benchmark("bench/verify --only days,first,daily", "--rounds 3", f"--days 3 {SHORT_DAYS} --rounds 1", AUDIT),
+    "periods": Benchmark("bench/periods", "", "--days 6 --rounds 1", AUDIT),
+    "questions": Benchmark("bench/questions", "", "--events 10000", AUDIT),
+    "shard": Benchmark("bench/shard", "--events 500000", f"--days 24 {SHORT_DAYS} --heights 300 --events 8000 --shards 3", TICKET),
+    "browser": Benchmark("bench/browser", "", "--events 3000 --rounds 1", "dsdn-replay verifier", "wasm node"),
+    "ledger": Benchmark("bench/ledger", "", "--events 2000 --rounds 1", "dsdn-replay ledger_log", "wasm rust-wasm"),
+    "ledger-queries": Benchmark(f"bench/ledger-queries {BIN}", "", "20000", "programs", "wasm"),
+    "sequencer": Benchmark(f"bench/ledger-sequencer {BIN}", "--seconds 40", "--seconds 2", "programs", "wasm"),
+    "flood": Benchmark(f"bench/ledger-sequencer {BIN} --flood accepted", "--seconds 40", "--seconds 2", "programs", "wasm"),
+    "s3": Benchmark("bench/s3 small large", "--rounds 3", "--rounds 1 --size 8", "programs bench-s3-fill", "bench seaweedfs"),
+    "fees": Benchmark("bench/bucket-fees", "--gb 1", "--gb 0.02", "programs"),
+    "erasure-fees": Benchmark("bench/bucket-fees --erasure", "--gb 1", "--gb 0.02", "programs"),
+    "upload": Benchmark("bench/upload", "--size 1024", "--size 16 --rounds 1", "programs", "bench"),
+    "long-line": Benchmark(f"bench/long-line {BIN}", "100", "20", "programs bench-wire"),
+    "bad-link": Benchmark(f"bench/bad-link {BIN}", "3 100", "1 8", "programs bench-wire", "bench lab"),
+    "wasm": Benchmark(f"{BIN}/bench-wasm native", "", "", "bench-wasm", "wasm"),
+    "images": Benchmark("bench/images exact fast", "", "quick", "programs", "images"),
+    "service": Benchmark("bench/service", "--rounds 3", "--rounds 1", "programs", "bench images node"),
+    "gateway": Benchmark("bench/gateway", "--size 512", "--size 16 --rounds 1", "programs", "bench"),
+    "idle": Benchmark("bench/peers idle", "", "quick", "programs", "lab"),
+    "memory": Benchmark(f"{BIN}/bench-memory --each 1", "", "--nodes 100 --chunks 10000", "bench-memory"),
+    "copies": Benchmark(f"{BIN}/bench-petabyte", "", "copies 16", "bench-petabyte"),
+    "stripes": Benchmark(f"{BIN}/bench-petabyte stripes", "200", "16", "bench-petabyte"),
+    "packs": Benchmark(f"{BIN}/bench-petabyte packs", "", "16", "bench-petabyte"),
+    "state": Benchmark("bench/state", "--events 1000000", "--events 10000 --only files,growth", "dsdn-replay bench-follow"),
+    "gas": Benchmark(f"{BIN}/bench-gas", "", "", "bench-gas"),
+}
