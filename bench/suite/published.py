@@ -19,7 +19,6 @@ class Benchmark:
 
 AUDIT = "dsdn-replay bench-old-network"
 TICKET = f"{AUDIT} dsdn dsdn-coordinator dsdn-devnet"
-SHORT_DAYS = "--time-step 900000"
 
 HEADLINE = {
     "race": Benchmark("bench/race/run", "", "--events 20000 --rounds 1", "bench-race bench-contestant dsdn-replay"),
@@ -29,10 +28,10 @@ HEADLINE = {
 
 BENCHMARKS = HEADLINE | {
     "week": Benchmark("bench/year --serve-mbit 50", "--heights 230000", "--heights 5000", TICKET),
-    "days": Benchmark("bench/verify --only days,first,daily", "--rounds 3", f"--days 3 {SHORT_DAYS} --rounds 1", AUDIT),
+    "days": Benchmark("bench/verify --only days,first,daily", "--days 7 --rounds 3", "--days 3 --time-step 900000 --rounds 1", AUDIT),
     "periods": Benchmark("bench/periods", "", "--days 6 --rounds 1", AUDIT),
     "questions": Benchmark("bench/questions", "", "--events 10000", AUDIT),
-    "shard": Benchmark("bench/shard", "--events 500000", f"--days 24 {SHORT_DAYS} --heights 300 --events 8000 --shards 3", TICKET),
+    "shard": Benchmark("bench/shard", "--events 500000", "--days 4 --time-step 60000 --heights 300 --events 8000 --shards 3", TICKET),
     "browser": Benchmark("bench/browser", "", "--events 3000 --rounds 1", "dsdn-replay verifier", "wasm node"),
     "ledger": Benchmark("bench/ledger", "", "--events 2000 --rounds 1", "dsdn-replay ledger_log", "wasm rust-wasm"),
     "ledger-queries": Benchmark(f"bench/ledger-queries {BIN}", "", "20000", "programs", "wasm"),
@@ -43,7 +42,7 @@ BENCHMARKS = HEADLINE | {
     "erasure-fees": Benchmark("bench/bucket-fees --erasure", "--gb 1", "--gb 0.02", "programs"),
     "upload": Benchmark("bench/upload", "--size 1024", "--size 16 --rounds 1", "programs", "bench"),
     "long-line": Benchmark(f"bench/long-line {BIN}", "100", "20", "programs bench-wire"),
-    "bad-link": Benchmark(f"bench/bad-link {BIN}", "3 100", "1 8", "programs bench-wire", "bench lab"),
+    "bad-link": Benchmark(f"bench/bad-link {BIN}", "3 50", "1 8", "programs bench-wire", "bench lab"),
     "wasm": Benchmark(f"{BIN}/bench-wasm native", "", "", "bench-wasm", "wasm"),
     "images": Benchmark("bench/images exact fast", "", "quick", "programs", "images"),
     "service": Benchmark("bench/service", "--rounds 3", "--rounds 1", "programs", "bench images node"),
