@@ -2,14 +2,11 @@
  *
  * The report is that of the source itself, with all that its proofs show.  The archive is copied from the log that this audit has read. */
 #include "audit/audit.h"
-#include "audit/run.h"
+#include "audit/capsule_log.h"
 #include "views/output.h"
 #include "views/picture.h"
 
-#include "log/io.h"
-
 #include <errno.h>
-#include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -58,17 +55,10 @@ struct capsule {
     const struct audit_options *options;
     const char *source;
     char dir[INPUT_DIR_MAX], piped[INPUT_DIR_MAX + 16]; /* temporary */
-    uint8_t *archive;
-    size_t archive_len;
+    struct capsule_log log;
+    bool is_oversized;         /* the source is a file that does not fit as it is */
     struct dsdn_error refusal; /* why there can be no capsule */
 };
-
-static int load_archive(struct capsule *c, const char *path, struct dsdn_error *error)
-{
-    int rc = dsdn_io_read_file(&dsdn_io_system, path, ARCHIVE_MAX, &c->archive, &c->archive_len, error);
-    if (rc != DSDN_E_TOO_LARGE) return rc;
-    return dsdn_fail(error, DSDN_E_USAGE, "a capsule holds an archive of at most 256 MiB; use --to, or hand on the archive and verifier.html");
-}
 
 static bool is_pipe(const char *name)
 {
@@ -94,24 +84,6 @@ static int keep_pipe(struct capsule *c, struct dsdn_error *error)
     return output_close(&copy, rc, error);
 }
 
-/* A daemon's log may have grown since the audit. */
-static int copy_log(struct capsule *c, const struct run *run, struct dsdn_error *error)
-{
-    struct audit_options exporting = *c->options;
-    char path[INPUT_DIR_MAX + 16], last[32];
-    const struct dsdn_source *log = run->input.source;
-    const uint64_t held = log->first + log->count;
-    (void)snprintf(path, sizeof path, "%s/log.dsdn", c->dir);
-    (void)snprintf(last, sizeof last, "seq:%" PRIu64, (run->end < held ? run->end : held) - 1);
-    exporting.arguments.items[0] = run->input.kind == INPUT_DA ? run->input.dir : c->source;
-    exporting.to = last;
-    exporting.output = path;
-    exporting.quiet = true;
-    exporting.command_line = NULL;
-    int rc = audit_export(&exporting, error);
-    return rc ? rc : load_archive(c, path, error);
-}
-
 /* A log that is too broken to be copied leaves a capsule with only the report. */
 static int decided(void *self, struct run *run, int outcome, const struct dsdn_error *failure, struct dsdn_error *error)
 {
@@ -121,24 +93,42 @@ static int decided(void *self, struct run *run, int outcome, const struct dsdn_e
     (void)error;
     if (outcome == DSDN_E_CATALOGUE || (run->input.catalogue && run->input.catalogue->certified))
         return dsdn_fail(&c->refusal, DSDN_E_USAGE, "the browser verifier in a capsule cannot check a Phantom log, or one that needs --catalogue");
-    if (c->archive || !run->input.source || status == 1 || status == 2 || outcome == DSDN_E_INTERRUPTED) return DSDN_OK;
-    const int rc = copy_log(c, run, &c->refusal);
+    if (c->log.bytes || status == 1 || status == 2 || outcome == DSDN_E_INTERRUPTED) return DSDN_OK;
+    int rc = c->is_oversized ? DSDN_E_TOO_LARGE : DSDN_OK;
+    if (run->input.source) rc = capsule_log_copy(&c->log, run, c->dir, &c->refusal);
+    if (rc == DSDN_E_TOO_LARGE)
+        return dsdn_fail(&c->refusal, DSDN_E_USAGE,
+                         "a capsule holds an archive of at most %zu MiB; use --to, or hand on the archive and verifier.html", c->log.max >> 20);
+    if (!rc && *c->log.omitted)
+        (void)fprintf(c->options->err, "dsdn-replay: warning: the capsule has no Celestia proofs, because %s; a browser will check only the batches\n",
+                      c->log.omitted);
     const bool is_broken = run->verdict.log.code && dsdn_error_exit(rc) == dsdn_error_exit(run->verdict.log.code);
     c->refusal.code = is_broken ? DSDN_OK : rc;
     return c->refusal.code;
 }
 
+/* For verifier/page/capsule.js. */
+static void describe_archive(void *self, struct dsdn_text *t)
+{
+    const struct capsule *c = self;
+    dsdn_text_key(t, "capsule");
+    dsdn_text_open(t, '{');
+    dsdn_text_member_string(t, "to", c->log.to);
+    dsdn_text_member_string(t, "proofs_omitted", c->log.omitted);
+    dsdn_text_close(t, '}');
+}
+
 /* Like `report`, it writes a page for a log that fails, too. */
 static int pack(struct capsule *c, struct dsdn_error *error)
 {
-    const struct run_hooks hooks = {.self = c, .decided = decided};
+    const struct run_hooks hooks = {.self = c, .decided = decided, .json = describe_archive};
     struct audit_options reporting = *c->options;
     char *report = NULL;
     size_t report_len = 0;
     reporting.arguments.items[0] = c->source;
     reporting.output = NULL;
     reporting.json = true;
-    reporting.require = "authorised"; /* a browser cannot confirm more, even if the archive has Celestia proofs */
+    reporting.require = "authorised"; /* a recording gives no more without --genesis */
     reporting.out = open_memstream(&report, &report_len);
     int rc = reporting.out ? report_hooked(&reporting, &hooks, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     if (reporting.out) fclose(reporting.out);
@@ -146,19 +136,19 @@ static int pack(struct capsule *c, struct dsdn_error *error)
         *error = c->refusal;
         rc = error->code;
     } else if (report_len && rc != DSDN_E_INTERRUPTED) {
-        int written = write_page(c->options, (struct dsdn_view){(const uint8_t *)report, report_len}, (struct dsdn_view){c->archive, c->archive_len}, error);
+        int written = write_page(c->options, (struct dsdn_view){(const uint8_t *)report, report_len}, (struct dsdn_view){c->log.bytes, c->log.len}, error);
         if (written) rc = written;
     }
     free(report);
     return rc;
 }
 
-int audit_capsule(const struct audit_options *o, struct dsdn_error *error)
+int capsule_within(const struct audit_options *o, size_t archive_max, struct dsdn_error *error)
 {
-    struct capsule c = {.options = o, .source = o->arguments.items[0], .refusal = DSDN_ERROR_INIT};
+    struct capsule c = {.options = o, .source = o->arguments.items[0], .log.max = archive_max, .refusal = DSDN_ERROR_INIT};
     if (!capsule_html[0])
         return dsdn_fail(error, DSDN_E_USAGE, "this dsdn-replay was built without the browser verifier, which a capsule contains; "
-                                              "see docs/how-to/verify-in-a-browser.md");
+                                              "run `scripts/packages release`, and build it again");
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "capsule requires -o FILE.html");
     if (celestia_named(c.source))
         return dsdn_fail(error, DSDN_E_USAGE, "a capsule is made from a stored log; save this one with `record` first");
@@ -166,9 +156,16 @@ int audit_capsule(const struct audit_options *o, struct dsdn_error *error)
     if (!rc) rc = temporary_directory(c.dir, sizeof c.dir, error);
     if (rc) return rc;
     if (is_pipe(c.source)) rc = keep_pipe(&c, error);
-    if (!rc && !o->to && is_regular(c.source)) rc = load_archive(&c, c.source, error);
-    if (!rc) rc = pack(&c, error);
-    free(c.archive);
+    if (!rc && !o->to && is_regular(c.source)) rc = capsule_log_load(&c.log, c.source, error);
+    c.is_oversized = rc == DSDN_E_TOO_LARGE;
+    if (c.is_oversized) *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    if (!rc || c.is_oversized) rc = pack(&c, error);
+    free(c.log.bytes);
     temporary_remove(c.dir);
     return rc;
+}
+
+int audit_capsule(const struct audit_options *o, struct dsdn_error *error)
+{
+    return capsule_within(o, ARCHIVE_MAX, error);
 }

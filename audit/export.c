@@ -1,9 +1,10 @@
 /* export.c: `export`: a log, or a span of it, copied; or turned back into the bench file it came from. */
+#include "audit/export.h"
+
 #include "audit/audit.h"
 #include "audit/books/database.h"
 #include "audit/checkpoint.h"
 #include "audit/heights/proof_source.h"
-#include "audit/log_output.h"
 #include "audit/progress.h"
 #include "audit/source.h"
 
@@ -30,6 +31,7 @@ struct copy {
     uint64_t frame;                   /* of the batch that was copied last */
     bool blob_pending, blob_ended;
     uint64_t proofs; /* copied from a data directory */
+    const struct export_proofs *other_proofs; /* may be NULL */
 };
 
 /* ---- blobs of an archive --------------------------------------------------------------------- */
@@ -55,6 +57,7 @@ static int copy_blobs(struct copy *c, uint64_t before, struct dsdn_error *error)
         c->blob_pending = b->offset >= before;
         if (c->blob_pending) return DSDN_OK;
         bool sequenced = !(PROOF_KINDS >> b->kind & 1);
+        if (!sequenced && c->other_proofs) continue;
         if (b->offset < c->blob_after || (sequenced && (b->key < c->first || b->key >= c->end))) continue;
         rc = dsdn_archive_append_blob(c->out.archive, (enum dsdn_archive_kind)b->kind, b->key, b->bytes,
                                       b->len, error);
@@ -246,12 +249,12 @@ static int copy_kept_proofs(struct copy *c, struct dsdn_error *error)
 static int export_log(struct copy *c, struct dsdn_error *error)
 {
     int rc = copy_log(c, error);
-    if (!rc && c->opened) rc = copy_kept_proofs(c, error);
+    if (!rc && c->opened) rc = c->other_proofs ? c->other_proofs->append(c->other_proofs->self, &c->out, error) : copy_kept_proofs(c, error);
     progress_hide(&c->progress);
     if (!c->opened)
         return rc ? rc : dsdn_fail(error, DSDN_E_INCOMPLETE, "there is nothing to export: no batches");
     if (!rc && c->end != UINT64_MAX && c->out.next < c->end) rc = not_there(c, c->end - 1, error);
-    bool keep = rc == DSDN_E_INTERRUPTED && c->out.archive && !c->out.spool.target;
+    bool keep = rc == DSDN_E_INTERRUPTED && c->out.archive && !c->out.spool.target && !c->other_proofs;
     rc = log_output_close(&c->out, rc, keep, error);
     if (!rc) input_warn_unless_covered(&c->input, c->first, c->out.next);
     if (keep) {
@@ -331,7 +334,12 @@ static bool ends_in(const char *text, const char *end)
 
 int audit_export(const struct audit_options *o, struct dsdn_error *error)
 {
-    struct copy c = {.options = o, .end = UINT64_MAX};
+    return export_with(o, NULL, error);
+}
+
+int export_with(const struct audit_options *o, const struct export_proofs *proofs, struct dsdn_error *error)
+{
+    struct copy c = {.options = o, .end = UINT64_MAX, .other_proofs = proofs};
     if (!o->output)
         return dsdn_fail(error, DSDN_E_USAGE, "export requires -o ARCHIVE, -o DIR/ or -o FILE.bin");
     if (export_is_database(o)) return export_database(o, error);

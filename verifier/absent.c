@@ -1,25 +1,60 @@
 /* absent.c: what dsdn-replay calls in every run, for features that the module lacks.  absent.txt lists what it never calls here. */
+#include "audit/avail.h"
+#include "audit/cache/directory.h"
+#include "audit/heights/bookmark.h"
+#include "audit/heights/network.h"
 #include "audit/run.h"
-#include "log/cpu.h"
-#include "log/machine.h"
 #include "views/saved_state.h"
 
-struct watcher *watch_begin(struct run *run)
+/* Every source is a file or a folder of days. */
+
+bool peers_named(const char *name)
 {
-    (void)run;
-    return NULL;
+    (void)name;
+    return false;
 }
 
-int watch_end(struct run *run, bool wanted, struct dsdn_error *error)
+bool avail_named(const char *name)
 {
-    (void)run, (void)wanted, (void)error;
+    (void)name;
+    return false;
+}
+
+int input_await(struct input *in, const struct place *to, uint64_t age_ms, struct dsdn_error *error)
+{
+    (void)in, (void)to, (void)age_ms, (void)error;
     return DSDN_OK;
 }
 
-int stored_audit(struct input *in, bool kept_too, struct dsdn_error *error)
+/* Nothing is saved. */
+
+bool cache_home_make(char dir[INPUT_DIR_MAX], const char *name)
 {
-    (void)in, (void)kept_too, (void)error;
-    return DSDN_OK; /* verifier.c adds to the verdict that Celestia proofs were not checked */
+    (void)dir, (void)name;
+    return false;
+}
+
+int dsdn_index_open(const char *dir, const uint8_t genesis[32], bool write, struct dsdn_index **out, struct dsdn_error *error)
+{
+    (void)dir, (void)genesis, (void)write;
+    *out = NULL;
+    return dsdn_fail(error, DSDN_E_NO_SPACE, "this build keeps no index"); /* with this code, a store does not try again */
+}
+
+void dsdn_index_close(struct dsdn_index *index)
+{
+    (void)index;
+}
+
+void bookmark_free(struct bookmark *bookmark)
+{
+    (void)bookmark;
+}
+
+int resume_save(struct run *run, struct dsdn_error *error)
+{
+    (void)run;
+    return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
 }
 
 int saved_state_nearest(const struct dsdn_catalogue *catalogue, const struct dsdn_checkpoint_options *options,
@@ -28,26 +63,6 @@ int saved_state_nearest(const struct dsdn_catalogue *catalogue, const struct dsd
 {
     (void)catalogue, (void)options, (void)store, (void)dir, (void)latest, (void)engine, (void)info, (void)path;
     return DSDN_E_NOT_FOUND;
-}
-
-/* The range is always the whole archive. */
-int options_place(const char *name, const char *text, unsigned allowed, struct place *place, struct dsdn_error *error)
-{
-    (void)name, (void)text, (void)allowed, (void)error;
-    *place = (struct place){.kind = PLACE_NONE};
-    return DSDN_OK;
-}
-
-int input_range(struct input *in, struct place *from, struct place *to, struct dsdn_error *error)
-{
-    (void)in, (void)from, (void)to, (void)error;
-    return DSDN_OK;
-}
-
-int input_covers(struct input *in, uint64_t first, uint64_t next, struct dsdn_error *error)
-{
-    (void)in, (void)first, (void)next, (void)error;
-    return DSDN_OK;
 }
 
 /* WebAssembly has no prefetch instruction. */
@@ -59,38 +74,6 @@ int input_covers(struct input *in, uint64_t first, uint64_t next, struct dsdn_er
 NO_PREFETCH(dsdn_storage_events_ahead, dsdn_op)
 NO_PREFETCH(dsdn_receipts_events_ahead, dsdn_op)
 NO_PREFETCH(dsdn_receipts_deadlines_ahead, dsdn_due)
-
-/* The only output is the standard one. */
-int output_open(struct output *out, FILE *standard, const char *path, bool force, struct dsdn_error *error)
-{
-    (void)path, (void)force, (void)error;
-    out->file = standard;
-    return DSDN_OK;
-}
-
-int output_write(struct output *out, const void *bytes, size_t len, struct dsdn_error *error)
-{
-    return fwrite(bytes, 1, len, out->file) == len ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-}
-
-int output_close(struct output *out, int rc, struct dsdn_error *error)
-{
-    (void)out, (void)error;
-    return rc;
-}
-
-int findings_open(struct run *run, struct dsdn_error *error)
-{
-    (void)error;
-    run->events_fd = -1;
-    return DSDN_OK;
-}
-
-int report_roles(const struct run *run, struct dsdn_error *error)
-{
-    (void)run, (void)error;
-    return DSDN_OK;
-}
 
 int cosign_prepare(struct run *run, struct dsdn_error *error)
 {
@@ -111,15 +94,4 @@ void receipts_free(struct receipts *receipts)
 void reexecution_free(struct reexecution *results)
 {
     (void)results;
-}
-
-unsigned dsdn_cpu_usable(void)
-{
-    return 1;
-}
-
-unsigned dsdn_machine_threads(unsigned wanted)
-{
-    (void)wanted;
-    return 1;
 }

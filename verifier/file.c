@@ -16,12 +16,12 @@ struct buffers {
 static void hash_input(struct dsdn_file *file, struct buffers *b)
 {
     struct dsdn_sha256 hash;
-    double total = host_size();
+    double total = host_size(HOST_INPUT);
     dsdn_sha256_init(&hash);
-    for (size_t len; (len = host_read(b->content, sizeof b->content, (double)file->size));) {
+    for (size_t len; (len = (size_t)host_read(HOST_INPUT, b->content, sizeof b->content, (double)file->size));) {
         dsdn_sha256_update(&hash, b->content, len);
         file->size += len;
-        host_progress((double)file->size, total, 0);
+        host_progress((double)file->size, total, 0, false);
     }
     dsdn_sha256_final(&hash, file->hash);
 }

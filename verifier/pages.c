@@ -15,9 +15,7 @@ int dsdn_pages_grow(struct dsdn_pages *p, size_t want, const char *what, struct 
     if (want > p->range) {
         size_t range = p->len ? len + len / 2 : len; /* even, because an odd range marks an array in files */
         void *start = want < ARRAY_MAX ? realloc(p->start, range) : NULL;
-        if (!start)
-            return dsdn_fail(error, DSDN_E_NO_MEMORY, "the state is too large for a browser (no memory for %zu bytes of %s); "
-                             "use dsdn-replay --verify", want, what);
+        if (!start) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu bytes of %s", want, what);
         p->start = start;
         p->range = range;
     }

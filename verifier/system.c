@@ -1,80 +1,64 @@
-/* system.c: the operating system, as far as verification needs one.  Every path names the host's input file. */
+/* system.c: the clocks, the environment, the processor and the memory, as far as an audit needs them. */
 #include "verifier/host.h"
+#include "verifier/portable/crc32c.h"
+#include "verifier/verifier.h"
 
+#include "log/cpu.h"
+#include "log/hash.h"
+#include "log/machine.h"
 #include "net/clock.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
-
-enum { INPUT_FD = 3 };
-
-int open(const char *path, int flags, ...)
-{
-    (void)path, (void)flags;
-    return INPUT_FD;
-}
-
-int close(int fd)
-{
-    (void)fd;
-    return 0;
-}
-
-int fstat(int fd, struct stat *status)
-{
-    (void)fd;
-    *status = (struct stat){.st_mode = S_IFREG, .st_size = (off_t)host_size()};
-    return 0;
-}
-
-int stat(const char *path, struct stat *status)
-{
-    (void)path;
-    return fstat(INPUT_FD, status);
-}
-
-ssize_t pread(int fd, void *bytes, size_t len, off_t offset)
-{
-    (void)fd;
-    return (ssize_t)host_read(bytes, len, (double)(uint64_t)offset);
-}
-
-/* Nothing is written.  Defining these keeps the file system of wasi-libc out of the module. */
-int mkdir(const char *path, mode_t mode)
-{
-    (void)path, (void)mode;
-    return errno = EROFS, -1;
-}
-
-int fchmod(int fd, mode_t mode)
-{
-    (void)fd, (void)mode;
-    return errno = EROFS, -1;
-}
-
-int rename(const char *from, const char *to)
-{
-    (void)from, (void)to;
-    return errno = EROFS, -1;
-}
-
-int unlink(const char *path)
-{
-    (void)path;
-    return errno = EROFS, -1;
-}
 
 char *getenv(const char *name)
 {
-    (void)name;
-    return NULL;
+    return strcmp(name, "TMPDIR") == 0 ? VERIFIER_SCRATCH : NULL;
 }
 
+/* No signal can arrive here, but every long loop reads the clock. */
 uint64_t clock_ticks(void)
 {
+    verifier_stopped = host_stopped();
     return (uint64_t)host_now();
+}
+
+uint64_t clock_time(void)
+{
+    return (uint64_t)host_date();
+}
+
+void clock_sleep(uint32_t ms)
+{
+    host_sleep(ms);
+}
+
+unsigned dsdn_cpu_usable(void)
+{
+    return 1;
+}
+
+unsigned dsdn_machine_threads(unsigned wanted)
+{
+    (void)wanted;
+    return 1;
+}
+
+uint32_t dsdn_crc32c(uint32_t crc, const void *bytes, size_t len)
+{
+    return portable_crc32c(crc, bytes, len);
+}
+
+/* Each growth of the memory can start the host's garbage collector, so malloc gets it in large steps. */
+void *sbrk(intptr_t increment)
+{
+    enum { PAGE = 1 << 16, SPARE_PAGES = 512 };
+    static size_t spare;
+    const size_t wanted = (size_t)increment / PAGE, first = __builtin_wasm_memory_size(0) - spare;
+    const bool has_room = wanted <= spare || __builtin_wasm_memory_grow(0, wanted - spare + SPARE_PAGES) != SIZE_MAX ||
+                          __builtin_wasm_memory_grow(0, wanted - spare) != SIZE_MAX;
+    if (!has_room) return errno = ENOMEM, (void *)-1;
+    spare = __builtin_wasm_memory_size(0) - first - wanted;
+    return (void *)(first * PAGE);
 }

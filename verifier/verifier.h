@@ -5,6 +5,26 @@
 #include "log/error.h"
 #include "sinks/files/format.h"
 
+#include <signal.h>
+#include <stdio.h>
+
+/* The only folder that can be written.  No file of the host has such a name, and no report offers it as one. */
+#define VERIFIER_SCRATCH "scratch://tmp"
+
+extern volatile sig_atomic_t verifier_stopped;
+
+/* What a command of dsdn-replay prints to `stream` becomes the answer to the host.  If it prints no JSON, its error does. */
+struct answer {
+    bool is_text;
+    FILE *stream;
+    char *bytes;
+    size_t len;
+};
+int answer_open(struct answer *a, struct dsdn_error *error);
+void answer_give(struct answer *a, int rc, const struct dsdn_error *error);
+
+int verifier_read_hash(const char *what, const char *text, uint8_t hash[32], struct dsdn_error *error);
+
 /* Makes the hash functions use vector instructions, if those pass their self-test. */
 void verifier_use_simd(void);
 

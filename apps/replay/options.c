@@ -66,7 +66,7 @@ const struct cli_option replay_options[] = {
      "use the state after a date (2026-03-01, UTC), an ISO 8601 time, seq:N or tip (default)", NULL},
     {"roles", 0, CLI_TEXT, "A,B", AT(audit.roles), 0, 0, COMMAND_SHARD | COMMAND_REPLAY, NULL, NULL,
      "print the roots of these roles (groups of tables)", NULL},
-    {"genesis", 0, CLI_TEXT, "FILE", AT(audit.genesis), 0, 0, COMMAND_SHARD | LAYERED | COMMAND_OUTAGE, NULL, "FILE",
+    {"genesis", 0, CLI_TEXT, "FILE", AT(audit.genesis), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | LAYERED | COMMAND_OUTAGE, NULL, "FILE",
      "the genesis file of the network that SOURCE must belong to", NULL},
     {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(audit.trusted_header), 0, 0, COMMAND_SHARD | LAYERED | COMMAND_OUTAGE, NULL,
      NULL,

@@ -15,7 +15,7 @@ function loadAddon() {
   try {
     process.dlopen(module, fileURLToPath(new URL('dsdn.node', import.meta.url)), RTLD_NOW | RTLD_DEEPBIND);
   } catch (cause) {
-    throw new Error('dsdn: cannot load the addon. Install libdsdn-sdk, then run `npm rebuild dsdn`.', {cause});
+    throw new Error('dsdn: cannot load the addon. Install libdsdn-sdk or set PKG_CONFIG_PATH, then run `npm rebuild dsdn`.', {cause});
   }
   return module.exports;
 }

@@ -78,9 +78,10 @@ async function expectations(verifier) {
   assert.ok((await verifier.verifyLog(log, {name: '-'})).ok);
   await assert.rejects(verifier.verifyLog(log, {signal: AbortSignal.abort()}), {name: 'AbortError'});
 
-  const recorded = await verifier.verifyLog(fs.readFileSync(path.join(root, 'tests/released/recorded.dsdn')));
-  assert.equal(recorded.assurance, 'authorised');
-  assert.match(recorded.verdict, /Celestia proofs were not checked; as of [-\d]+ [:\d]+ UTC$/);
+  const recording = fs.readFileSync(path.join(root, 'tests/released/recorded.dsdn')), recorded = await verifier.verifyLog(recording);
+  assert.deepEqual([recorded.ok, recorded.assurance, recorded.verified.da], [true, 'authorised', 15]);
+  assert.equal((await verifier.verifyLog(recording, {require: 'canonical'})).error.code, 'INCOMPLETE');
+  assert.equal((await verifier.verifyLog(recording, {genesis: recorded.genesis, signal: new AbortController().signal})).assurance, 'canonical');
 
   const proof = fs.readFileSync('row.proof'), native = JSON.parse(run('dsdn-replay', 'prove', '--check', 'row.proof', '--root', expectRoot));
   assert.deepEqual(await verifier.checkProof(proof, expectRoot), {...native, ok: true, error: null});
@@ -105,10 +106,10 @@ async function files(verifier) {
 }
 
 (async () => {
-  fs.cpSync(dist, 'alone', {recursive: true, filter: (file) => !file.endsWith('-ledgers.wasm')}); // none of these logs may need it
+  fs.cpSync(dist, 'alone', {recursive: true, filter: (file) => !/(-ledgers\.wasm|node\.js)$/.test(file)}); // no archive may need these
   const {load} = await import(path.resolve('alone/index.js')), verifier = await load();
   const size = ['verifier.wasm', 'index.js'].reduce((sum, name) => sum + gzipSync(fs.readFileSync(path.join(dist, name))).length, 0);
-  assert.ok(size <= 450000, `the verifier has ${size} bytes when compressed`);
+  assert.ok(size <= 650000, `the verifier has ${size} bytes when compressed`);
   await assert.rejects(load(new Uint8Array(8)), {code: 'UNSUPPORTED'});
   for (const test of [fixtures, archives, misconduct, expectations, files]) await test(verifier);
 })().catch((error) => { console.error(error); process.exitCode = 1; });

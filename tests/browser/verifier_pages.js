@@ -9,9 +9,9 @@ const http = require('node:http');
 const path = require('node:path');
 const {execFileSync} = require('node:child_process');
 const axe = fs.readFileSync(require.resolve('axe-core'), 'utf8');
-const puppeteer = require('puppeteer-core');
+const {withVerifierPage} = require('./verifier_page.js');
 
-const pictures = process.env.PICTURES, patience = 300000;
+const pictures = process.env.PICTURES;
 const fileUrl = (name) => `file://${path.resolve(name)}`;
 const text = (page, selector) => page.$eval(selector, (node) => node.textContent);
 const nativeReport = (name) => JSON.parse(execFileSync('dsdn-replay', ['--verify', '--json', name]));
@@ -29,7 +29,7 @@ async function looks(page, name, ...views) {
   }
 }
 
-async function verifierPage(page, dist, server) {
+async function verifierPage(page, server) {
   const result = async () => (await page.waitForSelector('#result .outcome'), text(page, '#result'));
   const fill = (id, value) => page.$eval(`#${id}`, (node, v) => {
     node.value = v;
@@ -43,7 +43,6 @@ async function verifierPage(page, dist, server) {
     document.body.dispatchEvent(new window.DragEvent('drop', {dataTransfer, bubbles: true}));
   }, [...fs.readFileSync(name)], name), result());
 
-  await page.goto(fileUrl(path.join(dist, 'verifier.html')));
   assert.match(await submit(), /^Not checkedChoose a file/);
   assert.match(await choose('wrong-1.dsdn'), /^Valid, with misconduct.*MisconductBatch 0.*State root.*InvariantssupplyHolds/);
   const native = nativeReport('format-2.dsdn'), said = await choose('format-2.dsdn');
@@ -133,6 +132,7 @@ async function capsules(page) {
     assert.match(await text(page, '#verdict'), /^Valid, with misconduct/);
     assert.match(await text(page, '#report'), /two headers \(according to the sender\).*ab12/);
   }
+  assert.match(await open('omitted.html', claiming({capsule: {proofs_omitted: 'they do not fit'}})), /no Celestia proofs.* because they do not fit/);
   assert.match(await open('warned.html', claiming({warnings: ['the header is old']})), /^Checked in this browser: valid, with warnings/);
   assert.match(await text(page, '#verdict'), /^Valid, with warnings/);
   assert.match(await text(page, '#report'), /Warning: the header is old/);
@@ -152,29 +152,24 @@ const server = http.createServer(({url}, response) => {
   response.setHeader('Content-Type', 'application/octet-stream');
   if (url === '/slow' || url === '/huge') response.writeHead(200, {'Content-Length': url === '/huge' ? 2 ** 32 : 100}).write('DSDN');
   else if (url.startsWith('/object/')) response.writeHead(200, {'Content-Disposition': "inline; filename*=UTF-8''gr%C3%BC%C3%9Fe.html"}).end('other');
+  else if (url.endsWith('/index.txt')) response.end();
   else response.end(fs.readFileSync(path.basename(url)));
 });
 
 server.listen(0, '127.0.0.1', async () => {
-  const browser = await puppeteer.launch({
-    executablePath: process.env.CHROMIUM || execFileSync('sh', ['-c', 'command -v chromium'], {encoding: 'utf8'}).trim(),
-    userDataDir: path.resolve('profile'), headless: true, timeout: patience, protocolTimeout: patience,
-    args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update',
-      '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost, EXCLUDE *.localhost', '--no-proxy-server',
-      '--disable-sync', ...(process.getuid() === 0 ? ['--no-sandbox'] : [])]});
   try {
-    const [page] = await browser.pages(), errors = [];
-    page.setDefaultTimeout(patience);
-    page.on('pageerror', (error) => errors.push(error.message));
-    page.on('console', (said) => said.type() === 'error' && errors.push(said.text()));
-    await verifierPage(page, process.argv[2], `http://127.0.0.1:${server.address().port}`);
-    await capsules(page);
-    assert.deepEqual(errors, []);
+    await withVerifierPage(process.argv[2], async (page) => {
+      const errors = [];
+      page.on('pageerror', (error) => errors.push(error.message));
+      page.on('console', (said) => said.type() === 'error' && errors.push(said.text()));
+      await verifierPage(page, `http://127.0.0.1:${server.address().port}`);
+      await capsules(page);
+      assert.deepEqual(errors, []);
+    });
   } catch (error) {
     console.error(error);
     process.exitCode = 1;
   } finally {
-    await browser.close();
     server.closeAllConnections();
     server.close();
   }

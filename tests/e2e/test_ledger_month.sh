@@ -123,6 +123,14 @@ ledger=${address[a]} loans="A:5:2 C:6:0 D:7:4"
 ends 0 dsdn-replay --verify "$ledger" --json
 is .assurance canonical
 is '[.rules[].identity] | join(" ")' "$(sha256sum v[123].wasm | cut -c-64 | xargs)"
+dist=$bin/../verifier/dist
+if can_run "the browser verifier" browser "$dist/verifier.html"; then # the log may grow meanwhile
+    ends 0 node "$dist/verify.js" "$ledger" --json --require canonical
+    ends 0 dsdn-replay --verify "$ledger" --to "seq:$(jq .last_seq out)" --expect-root "$(jq -r .root out)"
+    ends 0 node "$tests_folder/browser/verifier_page.js" "$dist" "$ledger"
+    [[ $(<out) =~ ^Valid.*atches\ 0\ to\ ([0-9]+).*State\ root(.{64})Assurancecanonical ]] || fail "the page says: $(cat out)"
+    ends 0 dsdn-replay --verify "$ledger" --to "seq:${BASH_REMATCH[1]:-}" --expect-root "${BASH_REMATCH[2]:-}"
+fi
 ends 0 dsdn-replay query "$ledger" --table head --format ndjson
 is .authority_epoch 1
 for _ in new saved; do ends 0 dsdn-replay --verify "$ledger" --state audit --require canonical; done

@@ -16,13 +16,14 @@ import wire
 from factors import FAULTS, Case, arguments_of
 from history import VALIDATORS, date_of
 from oracle import Facts, Oracle
-from programs import run
+from programs import npm_command, run
 from sources import checkpoint_name
 
 Done = subprocess.CompletedProcess[bytes]
 
 YOUNG_STAND_INS = {"node": "days", "ticket": "days", "data": "recording"}  # servers only have the grown log
 INTERRUPTED = 5
+OF_THE_MACHINE = {"seconds", "events_per_second", "peak_rss_bytes", "apply_cpu_seconds"}
 
 # The steps of `shard` that take an option.  All others are the plan's.
 SHARD_STEPS = {
@@ -97,7 +98,7 @@ class Trial:
             self.replay(["shard", "run", "{out}", str(task), *options("run")])
         return self.replay(["shard", "merge", "{out}", "--json", *options("merge")])
 
-    def audit(self, case: Case, copy: str) -> None:
+    def audit(self, case: Case, copy: str) -> Done:
         self.prepare(case, copy)
         done = (self.shard if case.command == "shard" else self.replay)(arguments_of(case))
         found = {**outputs.read(case.command, done.stdout, self.out, self.oracle.history), "status": done.returncode}
@@ -109,6 +110,19 @@ class Trial:
         if wrong:
             verdict = re.findall(r'"verdict":"(.*?)",', done.stdout.decode()) or done.stderr.decode().splitlines()[-1:]
             self.complaints += [f"command {len(self.record)}: {'; '.join(wrong)}", *verdict]
+        return done
+
+    def compare_with_npm(self, native: Done) -> None:
+        """Repeats the last command with dsdn-verify, which must print the same."""
+        last = self.record[-1]
+        words = [word.format(**self.servers) for word in last["arguments"][1:]]
+        del words[words.index("--jobs") : words.index("--jobs") + 2]
+        done = run("node", npm_command(), *words, input=Path(last["input"]).read_bytes() if "input" in last else b"")
+        found, expected = ({**json.loads(one.stdout or "{}"), "status": one.returncode} for one in (done, native))
+        names = [name for name in {**found, **expected} if name not in OF_THE_MACHINE and found.get(name) != expected.get(name)]
+        self.complaints += [f"dsdn-verify: {name} is {found.get(name)}, not {expected.get(name)}" for name in names]
+        if names:
+            self.complaints.append(done.stderr.decode())
 
     def ask(self, case: Case, copy: str) -> None:
         self.prepare(case, copy)
@@ -143,7 +157,10 @@ class Trial:
             self.ask(earlier, copy)
         elif case.saved == "an interrupted audit":
             self.interrupt(case, copy)
-        self.audit(case, copy)
+        if case.command == "npm":
+            self.compare_with_npm(self.audit(case._replace(command="verify"), copy))
+        else:
+            self.audit(case, copy)
         with open("cases.ndjson", "a") as file:
             print(json.dumps({**case._asdict(), "commands": self.record}), file=file)
         for made in self.folder.iterdir():

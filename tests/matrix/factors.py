@@ -222,6 +222,18 @@ def plan(seed: int, thorough: bool = False) -> list[Case]:
     return [Case(**row) for row in cover({factor: list(values) for factor, values in FACTORS.items()}, wanted, is_possible, dice)]
 
 
+def npm_plan(seed: int) -> list[Case]:
+    """For dsdn-verify: every recording and folder of days as a whole, and each other source, period and option that it takes."""
+    sources = ["days", "recording", "mirror", "pipe", "archive"]
+    options = ["none", "true root", "false root", "known", "require", "true header", "false header", "second copy", "more errors"]
+    factors = {"fault": sorted(NETWORKS), "source": sources, "option": options, "period": list(PERIODS)}
+    wanted = [
+        {"fault": fault, "source": source, "option": "none", "period": "whole"} for fault in factors["fault"] for source in sources[:2]
+    ]
+    wanted += [{factor: value} for factor, values in factors.items() for value in values]
+    return [Case(**row, command="npm") for row in cover(factors, wanted, is_possible, random.Random(seed))]
+
+
 def arguments_of(case: Case) -> list[str]:
     """Without the start of the period and the genesis, for a command that cannot take them."""
     period = PERIODS[case.period].split()

@@ -19,7 +19,7 @@ from pathlib import Path
 
 import programs
 from commands import Trial
-from factors import FAULTS, FROM_PEER, Case, has_capsules, plan
+from factors import FAULTS, FROM_PEER, Case, has_capsules, npm_plan, plan
 from history import DAYS, HEIGHTS_A_DAY, LONG, SHORT, Ledger, Network, date_of
 from oracle import Oracle
 from sources import Publisher
@@ -90,9 +90,14 @@ def main() -> int:
     write_common_files(programs_folder)
     if not has_capsules():
         print("[  SKIPPED ] capsules (needs the browser verifier)")
+    planned = plan(options.seed, options.thorough)
+    if programs.npm_command():
+        planned += npm_plan(options.seed)
+    else:
+        print("[  SKIPPED ] dsdn-verify (needs Node and the browser verifier)")
 
     by_history: dict[tuple[str, str], dict[int, Case]] = {}
-    for number, case in enumerate(plan(options.seed, options.thorough)):
+    for number, case in enumerate(planned):
         if re.search(options.only, f"#{number} {case}") and (case.command != "capsule" or has_capsules()):
             by_history.setdefault((FAULTS[case.fault].kind, FAULTS[case.fault].deed), {})[number] = case
     failures = 0

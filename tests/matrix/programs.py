@@ -10,6 +10,7 @@ import http.client
 import http.server
 import json
 import re
+import shutil
 import socket
 import struct
 import subprocess
@@ -33,6 +34,13 @@ def output_of(*command: object, statuses: tuple[int, ...] = (0,)) -> str:
     done = run(*command)
     assert done.returncode in statuses, f"{' '.join(done.args)}: status {done.returncode}: {done.stderr.decode()}"
     return done.stdout.decode()
+
+
+@functools.cache
+def npm_command() -> Path | None:
+    """The dsdn-verify that was built with the programs, if Node is there to run it."""
+    script = Path(shutil.which("dsdn-replay") or "").parent.parent / "verifier/dist/verify.js"
+    return script if script.exists() and shutil.which("node") else None
 
 
 @functools.cache

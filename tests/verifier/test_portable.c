@@ -1,15 +1,19 @@
-/* What replaces OpenSSL, libsodium and libzstd in the browser verifier gives the same results as they do. */
+/* What replaces OpenSSL, libsodium, libjansson and libzstd in the browser verifier gives the same results as they do. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "log/hash.h"
 #include "tests/support/scale.h"
 #include "verifier/pages.c" /* NOLINT(bugprone-suspicious-include) */
+#include "verifier/portable/crc32c.h"
 #include "verifier/portable/crypto.h"
+#include "verifier/portable/json.h"
 #include "verifier/portable/unzstd.h"
 
+#include <jansson.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <zstd.h>
@@ -21,6 +25,7 @@ static void test_hashes(void **state)
     randombytes_buf(message, sizeof message);
     for (size_t len = 0; len <= sizeof message; len++) {
         size_t cut = randombytes_uniform((uint32_t)len + 1);
+        assert_int_equal(portable_crc32c(portable_crc32c(0, message, cut), message + cut, len - cut), dsdn_crc32c(0, message, len));
         struct portable_sha256 narrow;
         portable_sha256_init(&narrow);
         portable_sha256_update(&narrow, message, cut);
@@ -332,11 +337,83 @@ static void test_arrays_keep_their_bytes_and_grow_with_zeros(void **state)
     assert_false(p.start || p.len || p.range);
 }
 
+static void add_both_ways(const uint8_t a[32], const uint8_t b[32])
+{
+    uint8_t want[32] = {0}, got[32] = {0};
+    assert_int_equal(portable_point_add(got, a, b), crypto_core_ed25519_add(want, a, b));
+    assert_memory_equal(got, want, 32);
+}
+
+/* With either sign: every y near 0 and near the prime, which includes all that are not reduced, and random ones. */
+static void test_points(void **state)
+{
+    (void)state;
+    uint8_t point[32], valid[32], scalar[32], want[32], got[32];
+    for (unsigned i = 0; i < 6 * 24; i++) {
+        const unsigned kind = i / 2 % 3, low = i / 6;
+        memset(point, kind ? 0xff : 0, 32);
+        point[0] ^= (uint8_t)low;
+        if (kind == 2) randombytes_buf(point, 32);
+        point[31] ^= (uint8_t)(i % 2 << 7);
+        crypto_core_ed25519_random(valid);
+        add_both_ways(point, point);
+        add_both_ways(valid, point);
+        randombytes_buf(scalar, 32);
+        assert_false(portable_point_multiply(got, scalar, valid) || crypto_scalarmult_ed25519_noclamp(want, scalar, valid));
+        assert_memory_equal(got, want, 32);
+    }
+    assert_int_equal(portable_point_multiply(got, (const uint8_t[32]){0}, valid), -1);
+}
+
+static json_t *as_jansson(const struct portable_json *v) // NOLINT(misc-no-recursion)
+{
+    if (v->kind == PORTABLE_NULL) return json_null();
+    if (v->kind == PORTABLE_INTEGER) return json_integer(v->integer);
+    if (v->kind == PORTABLE_STRING) return json_string(v->string);
+    json_t *all = v->kind == PORTABLE_ARRAY ? json_array() : json_object();
+    for (size_t i = 0; i < v->cnt; i++) {
+        json_t *one = as_jansson(&v->items[i]);
+        assert_false(v->kind == PORTABLE_ARRAY ? json_array_append_new(all, one) : json_object_set_new(all, v->items[i].key, one));
+    }
+    return all;
+}
+
+static bool load_both_ways(const char *text, size_t len)
+{
+    struct portable_json *own = portable_json_load(text, len, &(struct portable_json_error){0});
+    json_t *want = json_loadb(text, len, JSON_REJECT_DUPLICATES, NULL), *got = own ? as_jansson(own) : NULL;
+    const bool is_valid = own != NULL;
+    if ((own || want) && !json_equal(got, want)) fail_msg("%.*s", (int)len, text);
+    portable_json_free(own);
+    json_decref(want);
+    json_decref(got);
+    return is_valid;
+}
+
+static void test_json(void **state)
+{
+    (void)state;
+    char text[] = "{\"a\": [0, -10, 9223372036854775807, -9223372036854775808, null, [], {}],\n"
+                  "\"b\": {\"\\u0001\\u00fc\\u20ac\\ud83d\\ude00\": \"\xc3\xbc\\\"\\\\\\/\\b\\f\\n\\r\\t\"}} ";
+    assert_true(load_both_ways(text, strlen(text)));
+    for (size_t at = 0; text[at]; at++) {
+        const char original = text[at];
+        (void)load_both_ways(text, at);
+        for (const char *other = "\"\\{}[],:-089adu \n\x80"; *other; other++) {
+            text[at] = *other;
+            (void)load_both_ways(text, strlen(text));
+        }
+        text[at] = original;
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_hashes),
         cmocka_unit_test(test_scalars),
+        cmocka_unit_test(test_points),
+        cmocka_unit_test(test_json),
         cmocka_unit_test(test_base64),
         cmocka_unit_test(test_frames_of_libzstd),
         cmocka_unit_test(test_damaged_frames),

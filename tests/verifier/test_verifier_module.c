@@ -3,35 +3,44 @@
 #include "tests/support/scratch.h"
 
 #pragma GCC diagnostic ignored "-Wattributes" /* those of host.h exist only for WebAssembly */
+#include "verifier/audit.c"                   /* NOLINT(bugprone-suspicious-include) */
 #include "verifier/file.c"                    /* NOLINT(bugprone-suspicious-include) */
 #include "verifier/verifier.c"                /* NOLINT(bugprone-suspicious-include) */
 
 static uint8_t input[DSDN_FILE_INSIDE + 1] = "abc";
 static size_t input_len;
 static char answered[2000];
-static double progress[3];
+static double progress[4];
 
-double host_size(void)
+double host_size(int file)
 {
+    assert_int_equal(file, HOST_INPUT);
     return (double)input_len;
 }
 
-size_t host_read(void *bytes, size_t len, double offset)
+int host_read(int file, void *bytes, size_t len, double offset)
 {
+    assert_int_equal(file, HOST_INPUT);
     const size_t at = (size_t)offset, cnt = len < input_len - at ? len : input_len - at;
     memcpy(bytes, input + at, cnt);
-    return cnt;
+    return (int)cnt;
 }
 
-void host_answer(const char *json, size_t len)
+void host_note(const char *text, size_t len)
 {
+    (void)text, (void)len;
+}
+
+void host_answer(int status, const char *json, size_t len)
+{
+    assert_int_equal(status == 0, strncmp(json, "{\"ok\":true", 10) == 0);
     (void)snprintf(answered, sizeof answered, "%.*s", (int)len, json);
     for (char *at = answered; (at = strchr(at, '"'));) *at = '\'';
 }
 
-void host_progress(double done, double total, double events)
+void host_progress(double done, double total, double events, bool of_heights)
 {
-    memcpy(progress, (const double[]){done, total, events}, sizeof progress);
+    memcpy(progress, (const double[]){done, total, events, of_heights}, sizeof progress);
 }
 
 void verifier_use_simd(void) {}
@@ -93,16 +102,17 @@ static void a_missing_or_malformed_hash_is_named(void **state)
     assert_answer_has("the object hash");
     verifier_proof("a", "");
     assert_answer_has("the state root");
-    verifier_log("a", "ab", "");
+    assert_true(verifier_option("json", "") && verifier_option("genesis-hash", "ab") && !verifier_option("state", "a"));
+    verifier_log("a");
     assert_answer_has("the genesis hash");
 }
 
-static void the_progress_of_a_log_has_batches_and_events(void **state)
+static void the_progress_of_a_log_has_heights_and_events(void **state)
 {
     (void)state;
-    on_progress(NULL, &(struct audit_step){.done = 1, .total = 2, .events = 3});
+    on_progress(NULL, &(struct audit_step){.verb = "following", .done = 1, .total = 2, .events = 3});
     on_progress(NULL, NULL);
-    assert_true(progress[0] == 1 && progress[1] == 2 && progress[2] == 3);
+    assert_true(progress[0] == 1 && progress[1] == 2 && progress[2] == 3 && progress[3] == 1);
 }
 
 int main(void)
@@ -111,7 +121,7 @@ int main(void)
         cmocka_unit_test(a_valid_file_is_described),
         cmocka_unit_test(every_erasure_code_is_tried_with_and_without_the_type),
         cmocka_unit_test(a_missing_or_malformed_hash_is_named),
-        cmocka_unit_test(the_progress_of_a_log_has_batches_and_events),
+        cmocka_unit_test(the_progress_of_a_log_has_heights_and_events),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

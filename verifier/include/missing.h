@@ -7,6 +7,9 @@
 #define MFD_CLOEXEC 0
 int memfd_create(const char *name, unsigned flags);
 int fchmod(int fd, unsigned mode);
+char *mkdtemp(char *path);
+int mkstemp(char *path);
+char *realpath(const char *path, char *resolved);
 int dup(int fd);
 int flock(int fd, int operation);
 

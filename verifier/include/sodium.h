@@ -29,17 +29,10 @@ static inline void crypto_hash_sha512(uint8_t out[64], const uint8_t *bytes, siz
 #define crypto_core_ed25519_scalar_negate         portable_scalar_negate
 #define crypto_core_ed25519_scalar_mul            portable_scalar_mul
 #define crypto_core_ed25519_scalar_invert         portable_scalar_invert
+#define crypto_core_ed25519_add                   portable_point_add
+#define crypto_scalarmult_ed25519_noclamp         portable_point_multiply
 
-/* A complaint about a dealer reveals a share, whose point is then computed.  libsodium ignores the highest bit. */
-static inline int crypto_scalarmult_ed25519_base_noclamp(uint8_t out[32], const uint8_t scalar[32])
-{
-    uint8_t wide[64] = {0};
-    memcpy(wide, scalar, 32);
-    wide[31] &= 127;
-    portable_scalar_reduce(wide, wide);
-    bool good = dsdn_curve_sum(&(struct dsdn_curve_term){wide, dsdn_curve_base}, 1, out);
-    return good && !dsdn_equal32(out, dsdn_curve_identity) ? 0 : -1;
-}
+#define crypto_scalarmult_ed25519_base_noclamp(out, scalar) portable_point_multiply(out, scalar, dsdn_curve_base)
 
 /* The only variant of Base64 that is available. */
 enum base64_variant { sodium_base64_VARIANT_URLSAFE_NO_PADDING };
@@ -65,7 +58,6 @@ typedef struct portable_sha512 crypto_generichash_state;
 #define crypto_box_SEALBYTES 48
 int crypto_sign_seed_keypair(uint8_t *public_key, uint8_t *secret, const uint8_t *seed);
 int crypto_sign_detached(uint8_t *signature, void *signature_len, const uint8_t *message, size_t len, const uint8_t *secret);
-int crypto_scalarmult_ed25519_noclamp(uint8_t *out, const uint8_t *scalar, const uint8_t *point);
 int crypto_sign_ed25519_pk_to_curve25519(uint8_t *out, const uint8_t *public_key);
 int crypto_sign_ed25519_sk_to_curve25519(uint8_t *out, const uint8_t *secret);
 int crypto_box_seal(uint8_t *out, const uint8_t *message, size_t len, const uint8_t *public_key);

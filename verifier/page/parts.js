@@ -55,11 +55,11 @@ export async function embeddedVerifier() {
 }
 
 /** @param {import('../../sdks/node/browser/index.js').Progress} progress */
-export function showProgress({phase, done, total, events}) {
+export function showProgress({phase, unit, done, total, events}) {
   const bar = find('progress', HTMLProgressElement);
   if (total) bar.value = done / total;
   else bar.removeAttribute('value');
-  find('step', HTMLElement).textContent = events
-    ? `Batch ${counted(done)} of ${counted(total)}, ${counted(events)} events`
+  find('step', HTMLElement).textContent = unit !== 'bytes'
+    ? `${counted(done)}${total ? ` of ${counted(total)}` : ''} ${unit === 'heights' ? 'Celestia heights' : 'batches'}, ${counted(events)} events`
     : `${phase === 'downloading' ? 'Downloaded' : 'Read'} ${sized(done)}${total ? ` of ${sized(total)}` : ''}`;
 }

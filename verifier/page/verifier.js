@@ -16,11 +16,13 @@ let savedUrl = '';
 
 /* ---- results ---- */
 
-/** The verdict in the words of dsdn-replay, with its first word as the title. @param {Result & {valid?: boolean}} result @param {...string} notes */
-function verdictBox({ok, valid, verdict}, ...notes) {
-  const at = verdict.indexOf(': '), title = valid && !ok ? 'valid, with misconduct' : verdict.slice(0, at).toLowerCase();
+/** The verdict in the words of dsdn-replay, with its first word as the title. @param {Result & {valid?: boolean, warnings?: string[]}} result @param {...string} notes */
+function verdictBox({ok, valid, verdict, warnings = []}, ...notes) {
+  const at = verdict.indexOf(': '), reservation = valid && (ok ? warnings.length > 0 && 'warnings' : 'misconduct');
+  const title = reservation ? `valid, with ${reservation}` : verdict.slice(0, at).toLowerCase();
   const capital = (/** @type {string} */ text) => text.charAt(0).toUpperCase() + text.slice(1);
-  return outcomeBox(ok ? 'good' : title === 'failed' ? 'bad' : 'wait', capital(title), `${capital(verdict.slice(at + 2))}.`, ...notes);
+  return outcomeBox(ok && !reservation ? 'good' : title === 'failed' ? 'bad' : 'wait', capital(title), `${capital(verdict.slice(at + 2))}.`,
+    ...warnings.map((warning) => `Warning: ${warning}.`), ...notes);
 }
 
 const hashText = (/** @type {string | null | undefined} */ hex) => hex && element('span', 'hash', hex);
@@ -51,18 +53,24 @@ function saveLink(file) {
 /** @type {Record<string, Check>} */
 const checks = {
   async log(verifier, source, options) {
-    const log = await verifier.verifyLog(source, {...options, genesis: typed('genesis'), expectRoot: typed('root')});
-    const notes = !log.valid ? [] : [`Not proven: ${log.not_proven}.`];
-    if (log.valid && !typed('genesis') && !typed('root'))
+    const genesis = typed('genesis'), genesisFile = find('genesis-file', HTMLInputElement).files?.[0], isPinned = Boolean(genesis || genesisFile);
+    const log = await verifier.verifyLog(source, {...options, genesis, genesisFile, expectRoot: typed('root'), trustedHeader: typed('header')});
+    const notes = log.valid && log.not_proven ? [`Not proven: ${log.not_proven}.`] : [];
+    if (log.valid && !isPinned && log.last_header && log.assurance === 'authorised')
+      notes.push("No fault was found in the archive's Celestia proofs, but they count only for a network that you name. Give its genesis above, and verify again.");
+    if (log.valid && !isPinned && !typed('root'))
       notes.push('Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.');
+    if (log.valid && log.last_header) notes.push('Compare the last header below with a Celestia block explorer.');
     const rejected = Object.values(log.rejected ?? {}).reduce((sum, n) => sum + n, 0), whole = log.valid && log.verified;
     return [verdictBox(log, ...notes), ...misconduct(log), ...details('The log', [
       ['Network', log.network && element('bdi', '', log.network)],
       ['Genesis hash', hashText(log.genesis)],
+      ['Last header', log.last_header && hashText(`${log.last_header.height}:${log.last_header.hash}`)],
       ['State root', log.valid && hashText(log.root)],
       ['Assurance', log.valid && log.assurance],
       ['Contents', whole && `${counted(log.batches ?? 0)} batches, ${counted(log.events ?? 0)} events, ${counted(rejected)} of them rejected`],
-      ['Verified', whole && `${counted(whole.signatures)} signatures and ${counted(whole.attestations)} declared roots, in ${log.seconds} s`],
+      ['Verified', whole && `${counted(whole.da ?? 0)} Celestia heights, ${counted(whole.signatures)} signatures and `
+        + `${counted(whole.attestations)} declared roots, in ${log.seconds} s`],
     ]), ...details('Invariants', (log.invariants ?? []).map(({name, holds, detail}) => [name, `${holds ? 'Holds' : 'Broken'}: ${detail}`]))];
   },
   async proof(verifier, source, options) {
@@ -162,7 +170,7 @@ find('stop', HTMLElement).addEventListener('click', () => {
 for (const name of ['dragover', 'dragleave', 'drop'])
   document.addEventListener(name, (event) => {
     const transfer = event instanceof DragEvent ? event.dataTransfer : null;
-    if (!transfer?.types.includes('Files')) return;
+    if (!transfer?.types.includes('Files') || event.target === find('genesis-file', HTMLElement)) return;
     event.preventDefault();
     find('drop', HTMLElement).classList.toggle('over', name === 'dragover');
     if (name !== 'drop') return;

@@ -32,6 +32,11 @@ void portable_scalar_negate(uint8_t out[32], const uint8_t a[32]);
 void portable_scalar_mul(uint8_t out[32], const uint8_t a[32], const uint8_t b[32]);
 int portable_scalar_invert(uint8_t out[32], const uint8_t a[32]); /* -1 for zero */
 
+/* Encoded points.  Addition fails with -1 for what is not on the curve.  Multiplication is for points of order L; it ignores the
+ * scalar's highest bit, and fails if the product is the identity. */
+int portable_point_add(uint8_t out[32], const uint8_t a[32], const uint8_t b[32]);
+int portable_point_multiply(uint8_t out[32], const uint8_t scalar[32], const uint8_t point[32]);
+
 /* Base64 with the URL alphabet and without padding.  Encoding writes (4 * len + 2) / 3 digits and a zero byte.  Decoding returns
  * the number of bytes, or SIZE_MAX if the text is not canonical or has more than `cap` bytes. */
 void portable_base64_encode(char *out, const uint8_t *bytes, size_t len);

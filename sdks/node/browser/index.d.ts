@@ -5,7 +5,8 @@ export type Input = Blob | Uint8Array | ArrayBuffer | URL | string;
 
 export interface Progress {
   phase: 'downloading' | 'checking';
-  /** Batches while a log is checked, and otherwise bytes. */
+  /** Of `done` and `total`. A log with proofs is read by Celestia's heights, and may then be replayed by batches. */
+  unit?: 'bytes' | 'heights' | 'batches';
   done: number;
   /** 0 if it is unknown. */
   total: number;
@@ -13,14 +14,27 @@ export interface Progress {
 }
 
 export interface Options {
-  /** Stops the work, and rejects the promise with the signal's reason. In Node, a check that has begun runs to its end. */
+  /** Stops the work, and rejects the promise with the signal's reason. In Node, the check of a proof or a file runs to its end. */
   signal?: AbortSignal;
   onProgress?: (progress: Progress) => void;
 }
 
 export interface LogOptions extends Options {
-  /** The genesis hash of the network that the log must belong to, in hex. */
+  /** The genesis hash of the network that the log must belong to, in hex. Without it or `genesisFile`, an archive is at most `authorised`. */
   genesis?: string;
+  /** That network's genesis.json. */
+  genesisFile?: Input;
+  /** Below this assurance `ok` is false. The default is `authorised` for an archive, and `canonical` for a folder of days. */
+  require?: 'consistent' | 'authorised' | 'included' | 'canonical';
+  /** A Celestia header to trust, as HEIGHT:HASH. The default is the one in the genesis. */
+  trustedHeader?: string;
+  /** The start and end of a period: a date, an ISO 8601 time, seq:N or height:N. */
+  from?: string;
+  to?: string;
+  /** The absolute URLs of up to eight other copies of a folder of days. */
+  mirrors?: (URL | string)[];
+  /** Seconds to wait for a folder of days that sends nothing. The default is 150. */
+  timeout?: number;
   /** The state root that the log must end with, in hex. */
   expectRoot?: string;
   /** The name of the archive in messages. */
@@ -75,9 +89,11 @@ export interface LogResult extends Result {
   events?: number;
   /** The number of rejected events for each reason. */
   rejected?: Record<string, number>;
-  verified?: {chain: number; signatures: number; attestations: number};
-  assurance?: 'none' | 'authorised';
-  not_proven?: string;
+  verified?: {da?: number; chain: number; signatures: number; attestations: number};
+  assurance?: 'none' | 'authorised' | 'included' | 'canonical';
+  not_proven?: string | null;
+  /** The last Celestia header that the proofs reach, to compare with a block explorer. */
+  last_header?: {height: number; hash: string} | null;
   warnings?: string[];
   seconds?: number;
 }
@@ -109,10 +125,10 @@ export interface FileResult extends Result {
 
 /** Wrong or damaged input gives a result whose `ok` is false. A promise is rejected only if there is no result. */
 export interface Verifier {
-  /** Verifies an archive like `dsdn-replay --verify`. It checks no Celestia proofs, so the assurance is at most `authorised`. */
-  verifyLog(archive: Input, options?: LogOptions): Promise<LogResult>;
-  /** Verifies an archive like `dsdn-replay report --json`. */
-  reportLog(archive: Input, options?: LogOptions): Promise<Report>;
+  /** Verifies an archive, or the URL of a network's or a ledger's day files, like `dsdn-replay --verify`. */
+  verifyLog(source: Input, options?: LogOptions): Promise<LogResult>;
+  /** The same, like `dsdn-replay report --json`. */
+  reportLog(source: Input, options?: LogOptions): Promise<Report>;
   /** Checks a file from `dsdn-replay prove` against a state root. */
   checkProof(proof: Input, root: string, options?: Options): Promise<ProofResult>;
   /** Checks that a file is the public object with this hash. */
@@ -127,8 +143,5 @@ export class VerifierError extends Error {
   code: string;
 }
 
-/**
- * Compiles the verifier. By default, it is the file verifier.wasm beside this module.
- * For a ledger, that one fetches verifier-ledgers.wasm from beside this module. As `source`, the latter checks every log alone.
- */
+/** Compiles the verifier. By default, it is the file verifier.wasm beside this module. */
 export function load(module?: Input): Promise<Verifier>;

@@ -1,10 +1,8 @@
 // The DSDN verifier for browsers and Node.  index.d.ts describes the interface, and verifier/host.h the WebAssembly module.
+// A browser needs only this file and the module.  In Node, node.js adds a thread, the disk and the network.
 
-/** @typedef {import('./index.js').Input} Input */
-/** @typedef {import('./index.js').Options} Options */
-/** @typedef {import('./index.js').Progress} Progress */
-/** @typedef {{call: string, texts: string[], input: Blob | Uint8Array}} Job */
-/** @typedef {{json: string} | {code: string, message: string, absent?: boolean}} Outcome */
+/** @import {Input, LogOptions, Options, Progress} from './index.js' */
+/** @import {HostFile, HostRequest, Job, News, Outcome, Platform} from './host.js' */
 
 const DOWNLOAD_MAX = 2 ** 31;
 
@@ -17,60 +15,229 @@ export class VerifierError extends Error {
   }
 }
 
+/* ---- the host of the module: a Worker gets these functions as text, so they must not refer to anything else in this file ---- */
+
+/** Scratch files in memory, outside the module's 4 GiB. @returns {Platform['create']} */
+function memoryFiles() {
+  const PAGE = 2 ** 16, PAGES_MAX = 2 ** 15;
+  let pageCount = 0;
+  return () => {
+    /** @type {Uint8Array[]} */ const pages = [];
+    let size = 0;
+    function resize(/** @type {number} */ to) {
+      const count = Math.ceil(to / PAGE);
+      pageCount += count - pages.length;
+      if (pageCount > PAGES_MAX) throw new RangeError('the batches take more than 2 GiB');
+      while (pages.length < count) pages.push(new Uint8Array(PAGE));
+      pages.length = count;
+      if (to < size && to % PAGE) pages[count - 1].fill(0, to % PAGE);
+      size = to;
+    }
+    /** @param {Uint8Array} bytes @param {number} offset @param {(stored: Uint8Array, given: Uint8Array) => void} copy */
+    function transfer(bytes, offset, copy) {
+      const total = Math.max(0, Math.min(bytes.length, size - offset));
+      for (let done = 0; done < total;) {
+        const at = offset + done, stored = pages[Math.floor(at / PAGE)].subarray(at % PAGE, at % PAGE + total - done);
+        copy(stored, bytes.subarray(done, done += stored.length));
+      }
+      return total;
+    }
+    return {
+      size: () => size,
+      read: (bytes, offset) => transfer(bytes, offset, (stored, given) => given.set(stored)),
+      write(bytes, offset) {
+        resize(Math.max(size, offset + bytes.length));
+        return transfer(bytes, offset, (stored, given) => stored.set(given));
+      },
+      resize,
+      close: () => resize(0),
+    };
+  };
+}
+
 /**
- * Makes an instance of the module, and returns a function that runs jobs in it until one fails.
- * A Worker gets this function as text, so it must not refer to anything else in this file.
- * @param {WebAssembly.Module} module
+ * A page without cross-origin isolation can wait only for a synchronous request.  That does not stream, so each asks for a short range.
+ * @param {Job} job @returns {Platform['get']}
+ */
+function browserRequests(job) {
+  const RANGE = 2 ** 22, timeoutMs = 1000 * Number(new Map(job.options).get('timeout') ?? 150);
+
+  /** @param {string} method @param {string} url @param {number} [from] @returns {XMLHttpRequest | 'timeout' | 'broken'} */
+  function send(method, url, from) {
+    const request = Object.assign(new XMLHttpRequest(), {responseType: 'blob', timeout: timeoutMs});
+    try {
+      request.open(method, url, false);
+      if (from !== undefined) request.setRequestHeader('Range', `bytes=${from}-${from + RANGE - 1}`);
+      request.send();
+      return request;
+    } catch (error) {
+      return error instanceof DOMException && error.name === 'TimeoutError' ? 'timeout' : 'broken';
+    }
+  }
+
+  /** A response without the CORS header, as many servers' 404, looks like an outage.  The query avoids the cache. @param {string} url */
+  const isHidden = (url) => typeof send('HEAD', new URL(`index.txt?${Date.now()}`, url).href) === 'object' && send('HEAD', url) === 'broken';
+
+  /** @param {string} url @param {number} from @param {boolean} whole @returns {Generator<News, undefined>} */
+  function* exchange(url, from, whole) {
+    const request = send('GET', url, whole ? undefined : from);
+    if (request === 'timeout') return void (yield {end: request});
+    if (request === 'broken')
+      return void (yield {end: isHidden(url) ? 'hidden' : request, why: 'the server is unreachable, or does not allow requests from this page (CORS)'});
+    const body = request.response ?? new Blob();
+    const headers = Object.fromEntries(request.getAllResponseHeaders().split('\r\n').map((line) => line.split(/: (.*)/)));
+    // The browser has checked the length and undone any compression, which a page is seldom told of.
+    yield {headers: {...headers, ':status': String(request.status), 'content-encoding': '', 'content-length': headers['content-length'] && String(body.size)}};
+    for (let at = 0; at < body.size; at += RANGE)
+      yield {bytes: new Uint8Array(new (/** @type {any} */ (globalThis).FileReaderSync)().readAsArrayBuffer(body.slice(at, at + RANGE)))};
+    yield {end: 'complete'};
+  }
+
+  return (url, from, whole) => {
+    const news = exchange(url, from, whole);
+    return {poll: (waitMs) => (waitMs ? news.next().value : undefined), close() {}};
+  };
+}
+
+/**
+ * Makes an instance of the module, and returns a function that runs jobs in it: one audit, or other jobs until one fails.
+ * It is exported only for node.js.
+ * @param {WebAssembly.Module} module @param {Platform} platform
  * @returns {Promise<(job: Job, onProgress: (progress: Progress) => void) => Outcome>}
  */
-async function instantiate(module) {
+export async function instantiate(module, platform) {
   const builtin = 'node:crypto'; // Node 18 has no global `crypto`
   /** @type {Crypto} */ const crypto = globalThis.crypto ?? (await import(/* webpackIgnore: true */ /* @vite-ignore */ builtin)).webcrypto;
-  /** @type {Job['input']} */ let input;
+  /** @type {Record<string, number>} */ const ERRNO = {EACCES: 2, EDQUOT: 19, EIO: 29, EISDIR: 31, ENOENT: 44, ENOSPC: 51, ENOTDIR: 54, EPERM: 63};
+  const ENDS = {complete: -1, broken: -2, timeout: -3, tls: -4, hidden: -5};
+  /** @type {Map<number, HostFile>} */ const files = new Map();
+  /** @type {Map<number, HostRequest & {headers: Record<string, string>, unread: Uint8Array}>} */ const requests = new Map();
+  /** @type {Job} */ let job;
   /** @type {(progress: Progress) => void} */ let report;
-  /** @type {string | undefined} */ let json;
+  /** @type {Outcome} */ let outcome;
+  /** @type {Int32Array | undefined} */ let neverChanged;
+  let lastHandle = 0;
+
   const memory = (/** @type {number} */ at, /** @type {number} */ len) => new Uint8Array(exports.memory.buffer, at >>> 0, len >>> 0);
-  const host = {
+  const encoded = (/** @type {string} */ text) => new TextEncoder().encode(text.slice(0, 4096).replaceAll('\0', '\ufffd'));
+  const decoded = (/** @type {Uint8Array} */ bytes) => new TextDecoder().decode(bytes);
+  const stringAt = (/** @type {number} */ at) => decoded(memory(at, new Uint8Array(exports.memory.buffer, at >>> 0).indexOf(0)));
+  function newString(/** @type {string} */ text) {
+    const bytes = [...encoded(text), 0], at = exports.malloc(bytes.length);
+    memory(at, bytes.length).set(bytes);
+    return at;
+  }
+  /** @template T @param {Map<number, T>} table @param {T} item */
+  const add = (table, item) => (table.set(++lastHandle, item), lastHandle);
+  /** @template T @param {Map<number, T>} table @param {number} handle */
+  const the = (table, handle) => /** @type {T} */ (table.get(handle));
+
+  /** @param {Blob | Uint8Array} input @returns {HostFile} */
+  const fileOf = (input) => ({
     size: () => (input instanceof Blob ? input.size : input.length),
-    read(/** @type {number} */ at, /** @type {number} */ len, /** @type {number} */ offset) {
+    read(out, offset) {
       const bytes = input instanceof Blob
-        ? new Uint8Array(new (/** @type {any} */ (globalThis).FileReaderSync)().readAsArrayBuffer(input.slice(offset, offset + len)))
-        : input.subarray(offset, offset + len);
-      memory(at, len).set(bytes);
+        ? new Uint8Array(new (/** @type {any} */ (globalThis).FileReaderSync)().readAsArrayBuffer(input.slice(offset, offset + out.length)))
+        : input.subarray(offset, offset + out.length);
+      out.set(bytes);
       return bytes.length;
     },
-    answer: (/** @type {number} */ at, /** @type {number} */ len) => { json = new TextDecoder().decode(memory(at, len)); },
-    progress: (/** @type {number} */ done, /** @type {number} */ total, /** @type {number} */ events) =>
-      report({phase: 'checking', done, total, events}),
-    random: (/** @type {number} */ at, /** @type {number} */ len) => crypto.getRandomValues(memory(at, len)),
+  });
+
+  /** The module reports an error of Node's file system as dsdn-replay would. @param {() => number | void} action */
+  function orErrno(action) {
+    try {
+      return action() ?? 0;
+    } catch (error) {
+      const {syscall, code} = /** @type {any} */ (error);
+      if (!syscall) throw error;
+      return -(ERRNO[code] ?? ERRNO.EIO);
+    }
+  }
+
+  /** @type {Record<string, (...words: number[]) => unknown>} */
+  const host = {
+    open: (at) => orErrno(() => {
+      const path = stringAt(at), given = job.inputs.find(({name}) => decoded(encoded(name)) === path);
+      const file = given ? fileOf(given.bytes) : platform.open?.(path);
+      return file === 'folder' ? -ERRNO.EISDIR : file ? add(files, file) : -ERRNO.ENOENT;
+    }),
+    create: () => orErrno(() => add(files, platform.create())),
+    size: (file) => orErrno(() => the(files, file).size()),
+    read: (file, at, len, offset) => orErrno(() => the(files, file).read(memory(at, len), offset)),
+    write: (file, at, len, offset) => orErrno(() => the(files, file).write?.(memory(at, len), offset)),
+    resize: (file, size) => orErrno(() => the(files, file).resize?.(size)),
+    close(handle) {
+      for (const table of [files, requests]) {
+        table.get(handle)?.close?.();
+        table.delete(handle);
+      }
+    },
+    isUrl(at) {
+      try {
+        return /^https?:\/\/[^/@]+\/[^?#]*$/.test(new URL(stringAt(at)).href);
+      } catch {
+        return false;
+      }
+    },
+    get(url, from, whole) {
+      if (!platform.get) throw new Error('this job has no network');
+      return add(requests, {...platform.get(stringAt(url), from, Boolean(whole)), headers: {}, unread: new Uint8Array()});
+    },
+    receive(handle, at, cap, waitMs) {
+      const request = the(requests, handle);
+      while (!request.unread.length) {
+        const news = request.poll(waitMs);
+        if (!news) return 0;
+        Object.assign(request.headers, news.headers, {':failure': news.why});
+        if (news.end) return ENDS[news.end];
+        request.unread = news.bytes ?? request.unread;
+      }
+      const bytes = request.unread.subarray(0, cap);
+      memory(at, cap).set(bytes);
+      request.unread = request.unread.subarray(cap);
+      return bytes.length;
+    },
+    header: (request, name, at, cap) =>
+      memory(at, cap).set([...encoded(the(requests, request).headers[stringAt(name).toLowerCase()] ?? '').subarray(0, cap - 1), 0]),
+    answer(status, at, len) { outcome = {status, output: decoded(memory(at, len))}; },
+    note: (at, len) => platform.note?.(decoded(memory(at, len))),
+    progress: (done, total, events, ofHeights) =>
+      report({phase: 'checking', unit: job.call === 'file' ? 'bytes' : ofHeights ? 'heights' : 'batches', done, total, events}),
+    stopped: () => platform.stopped?.(),
+    random: (at, len) => crypto.getRandomValues(memory(at, len)),
     now: () => performance.now(),
+    date: () => Date.now(),
+    sleep: (ms) => Atomics.wait(neverChanged ??= new Int32Array(new WebAssembly.Memory({initial: 1, maximum: 1, shared: true}).buffer), 0, 0, ms),
   };
   /** @type {WebAssembly.Imports} */ const imports = {};
   for (const {module: from, name} of WebAssembly.Module.imports(module))
-    (imports[from] ??= {})[name] = () => { throw new ReferenceError(`${name} is not part of this build`); }; // see verifier/CMakeLists.txt
+    (imports[from] ??= {})[name] = () => { throw new ReferenceError(`${name} is not part of this build`); }; // see verifier/absent.txt
   const exports = /** @type {any} */ ((await WebAssembly.instantiate(module, {...imports, host})).exports);
   exports._initialize();
 
-  return (job, onProgress) => {
-    input = job.input;
+  return (next, onProgress) => {
+    job = next;
     report = onProgress;
+    outcome = {code: 'INTERNAL', message: 'the verifier gave no answer'};
+    if (job.inputs.length) files.set(0, fileOf(job.inputs[0].bytes));
     try {
-      const texts = job.texts.map((text) => {
-        const bytes = new TextEncoder().encode(text.slice(0, 1024).replaceAll('\0', '\ufffd') + '\0'), at = exports.malloc(bytes.length);
-        memory(at, bytes.length).set(bytes);
-        return at;
-      });
-      json = undefined;
+      for (const option of job.options ?? []) if (!exports.option(...option.map(newString))) throw new Error(`it has no option ${option[0]}`);
+      const texts = job.texts.map(newString);
       exports[job.call](...texts);
       for (const at of texts) exports.free(at);
-      return json ? {json} : {code: 'INTERNAL', message: 'the verifier gave no answer'};
+      return outcome;
     } catch (error) {
       if (error instanceof DOMException) return {code: 'IO', message: `cannot read the file: ${error.message}`};
-      const message = `the verifier stopped: ${error instanceof Error ? error.message : error}`;
-      return {code: 'INTERNAL', message, absent: error instanceof ReferenceError};
+      if (error instanceof Error && 'code' in error && error.code === 'IO') return {code: error.code, message: error.message};
+      if (error instanceof RangeError)
+        return {code: 'TOO_LARGE', message: `the log is too large to check in memory (${error.message}); use dsdn-verify or dsdn-replay --verify`};
+      return {code: 'INTERNAL', message: `the verifier stopped: ${error instanceof Error ? error.message : error}`};
     }
   };
 }
+
+/* ---- jobs ---- */
 
 /**
  * Each job has a Worker of its own, whose end frees the job's memory.
@@ -79,7 +246,8 @@ async function instantiate(module) {
 async function runInWorker(module, job, {signal, onProgress}) {
   const source = `onmessage = async ({data: {module, job}}) => {
     try {
-      postMessage({outcome: (await (${instantiate})(module))(job, (progress) => postMessage({progress}))});
+      const platform = {create: (${memoryFiles})(), get: (${browserRequests})(job)};
+      postMessage({outcome: (await (${instantiate})(module, platform))(job, (progress) => postMessage({progress}))});
     } catch (error) {
       postMessage({outcome: {code: 'UNSUPPORTED', message: 'cannot start the verifier: ' + error.message}});
     }
@@ -98,6 +266,18 @@ async function runInWorker(module, job, {signal, onProgress}) {
     worker.terminate();
     URL.revokeObjectURL(url);
   }
+}
+
+/* ---- inputs ---- */
+
+/** A browser does not say why a request failed.  One that needs no CORS tells the causes apart. @param {URL | string} url @param {Options} options */
+async function whyUnreadable(url, {signal}) {
+  const answers = (/** @type {RequestMode} */ mode) => fetch(url, {method: 'HEAD', mode, cache: 'no-store', signal}).then(() => true, () => false);
+  if (await answers('cors')) return 'the transfer broke off';
+  if (await answers('no-cors'))
+    return 'the server does not allow requests from this page (CORS); check the URL, have it send "Access-Control-Allow-Origin: *", or use dsdn-verify';
+  const isMixed = globalThis.location?.protocol === 'https:' && /^http:/i.test(String(url));
+  return isMixed ? 'a page from https:// may not read from http://' : 'the server is unreachable';
 }
 
 /** @param {URL | string} url @param {Options} options @returns {Promise<{blob: Blob, headers: Headers}>} */
@@ -119,13 +299,13 @@ async function download(url, {signal, onProgress}) {
         throw tooLarge;
       }
       parts.push(new Blob([part])); // the browser may move these to disk
-      onProgress?.({phase: 'downloading', done, total: total < done ? 0 : total, events: 0});
+      onProgress?.({phase: 'downloading', unit: 'bytes', done, total: total < done ? 0 : total, events: 0});
     }
     return {blob: new Blob(parts), headers};
   } catch (error) {
+    const failure = error instanceof VerifierError ? error : new VerifierError('DOWNLOAD', `cannot download ${url}: ${await whyUnreadable(url, {signal})}`);
     signal?.throwIfAborted();
-    if (error instanceof VerifierError) throw error;
-    throw new VerifierError('DOWNLOAD', `cannot download ${url}: the server is unreachable, broke off, or does not allow requests from this page (CORS)`);
+    throw failure;
   }
 }
 
@@ -138,6 +318,22 @@ async function bytesOf(input, options) {
   if (String(input).startsWith('file:') && 'process' in globalThis)
     return (await import(/* webpackIgnore: true */ /* @vite-ignore */ node)).readFile(new URL(input));
   return (await download(input, options)).blob;
+}
+
+/** The URL of the folder of days that the input names, if it does.  This also renews a cached index. @param {Input} input @param {Options} options */
+async function folderOf(input, {signal}) {
+  if (typeof input !== 'string' && !(input instanceof URL)) return undefined;
+  try {
+    const {url} = new Request(input), folder = url.replace(/\/+(index\.(txt|html))?$/, '');
+    if (!/^https?:[^?#]*$/.test(url) || url.endsWith('.dsdn')) return undefined;
+    const reader = (await fetch(`${folder}/index.txt`, {cache: 'no-cache', signal})).body?.getReader();
+    let start = '';
+    for (let part; start.length < 16 && (part = (await reader?.read())?.value);) start += new TextDecoder().decode(part);
+    await reader?.cancel();
+    return start.startsWith('dsdn-day') ? folder : undefined;
+  } catch {
+    return undefined; // downloading it as an archive will name the cause
+  }
 }
 
 /** @param {Blob | Uint8Array} bytes */
@@ -158,6 +354,26 @@ function nameOf(input, otherwise) {
   return globalThis.File && input instanceof File ? input.name : otherwise;
 }
 
+/** @param {'log' | 'report'} call @param {Input} source @param {LogOptions} options @returns {Promise<Job>} */
+async function auditJob(call, source, options) {
+  const folder = await folderOf(source, options), file = options.name ?? nameOf(source, 'archive');
+  const name = folder ?? (file === '-' ? './-' : file); // "-" would mean standard input
+  const inputs = folder ? [] : [{name, bytes: await bytesOf(source, options)}];
+  if (options.genesisFile) inputs.push({name: 'genesis.json', bytes: await bytesOf(options.genesisFile, {signal: options.signal})});
+  const given = {
+    json: true, genesis: options.genesisFile && 'genesis.json', 'genesis-hash': options.genesis, 'expect-root': options.expectRoot,
+    'trusted-header': options.trustedHeader, from: options.from, to: options.to, timeout: options.timeout, mirror: options.mirrors,
+    require: options.require ?? (folder ? undefined : 'authorised'),
+  };
+  return {call, texts: [name], inputs, options: optionList(given), needsNetwork: Boolean(folder)};
+}
+
+/** It is exported only for verify.js. @param {Record<string, unknown>} given @returns {[string, string][]} */
+export const optionList = (given) =>
+  Object.entries(given).flatMap(([name, values]) => [values].flat().filter(Boolean).map((value) => /** @type {[string, string]} */ ([name, String(value)])));
+
+/* ---- the interface ---- */
+
 /** @param {Input} source */
 async function compile(source) {
   const bytes = await inMemory(await bytesOf(source, {}));
@@ -174,45 +390,37 @@ export async function load(source = new URL('verifier.wasm', import.meta.url)) {
   /** @type {Awaited<ReturnType<typeof instantiate>> | undefined} */ let idle; // without Workers, an instance serves many jobs
 
   /** @param {Job} job @param {Options} options */
-  async function runHere(job, {onProgress = () => {}}) {
-    const input = await inMemory(job.input), run = idle ?? await instantiate(module);
+  async function runWithoutWorker(job, options) {
+    const inputs = await Promise.all(job.inputs.map(async ({name, bytes}) => ({name, bytes: await inMemory(bytes)})));
+    const isAudit = Boolean(job.options), file = './node.js'; // a bundle may lack it
+    const node = job.needsNetwork || (isAudit && options.signal) ? await import(/* webpackIgnore: true */ /* @vite-ignore */ file).catch(() => {}) : undefined;
+    if (node) return node.runInThread(module, {...job, inputs}, options);
+    if (job.needsNetwork) throw new VerifierError('UNSUPPORTED', 'without Workers, a folder of days needs Node, and node.js beside index.js');
+    const run = (!isAudit && idle) || await instantiate(module, {create: memoryFiles()});
     idle = undefined;
-    const outcome = run({...job, input}, onProgress);
-    if ('json' in outcome) idle = run;
+    const outcome = run({...job, inputs}, options.onProgress ?? (() => {}));
+    if ('output' in outcome && !isAudit) idle = run;
     return outcome;
   }
 
-  /** @type {WebAssembly.Module | undefined} */ let forLedgers;
-
-  /** An instance keeps the rules that it has loaded, so each job gets a new one. @param {Job} job @param {Options} options */
-  async function runOnLedger(job, options) {
-    forLedgers ??= await compile(await bytesOf(new URL('verifier-ledgers.wasm', import.meta.url), {signal: options.signal}));
+  /** @param {Job} job @param {Options} options */
+  async function resultOf(job, options) {
     options.signal?.throwIfAborted();
-    if (typeof Worker === 'function') return runInWorker(forLedgers, job, options);
-    return (await instantiate(forLedgers))({...job, input: await inMemory(job.input)}, options.onProgress ?? (() => {}));
-  }
-
-  /** @param {string} name @param {Input} input @param {string[]} texts @param {Options} options */
-  async function call(name, input, texts, options) {
-    const job = {call: name, texts, input: await bytesOf(input, options)};
+    const inBrowser = typeof Worker === 'function' && (!job.needsNetwork || typeof XMLHttpRequest === 'function');
+    /** @type {Outcome} */ const outcome = await (inBrowser ? runInWorker(module, job, options) : runWithoutWorker(job, options));
     options.signal?.throwIfAborted();
-    let outcome = await (typeof Worker === 'function' ? runInWorker(module, job, options) : runHere(job, options));
-    if ('absent' in outcome && outcome.absent) outcome = await runOnLedger(job, options);
-    if ('json' in outcome) return JSON.parse(outcome.json);
+    if ('output' in outcome) return JSON.parse(outcome.output);
     throw new VerifierError(outcome.code, outcome.message);
   }
 
-  /** @param {string} name @param {Input} archive @param {import('./index.js').LogOptions} options */
-  function callOnLog(name, archive, options) {
-    const file = options.name ?? nameOf(archive, 'archive'); // "-" would mean standard input
-    return call(name, archive, [file === '-' ? './-' : file, options.genesis ?? '', options.expectRoot ?? ''], options);
-  }
+  /** @param {'proof' | 'file'} name @param {Input} input @param {string[]} texts @param {Options} options */
+  const call = async (name, input, texts, options) => resultOf({call: name, texts, inputs: [{name: texts[0], bytes: await bytesOf(input, options)}]}, options);
 
   /** @type {import('./index.js').Verifier} */
   const verifier = {
-    verifyLog: (archive, options = {}) => callOnLog('log', archive, options),
-    async reportLog(archive, options = {}) {
-      const report = await callOnLog('report', archive, options); // only a result if the archive did not open
+    verifyLog: async (source, options = {}) => resultOf(await auditJob('log', source, options), options),
+    async reportLog(source, options = {}) {
+      const report = await resultOf(await auditJob('report', source, options), options); // only a result if nothing was checked
       return report.run ? report : {run: report};
     },
     checkProof: async (proof, root, options = {}) => ({ok: true, error: null, ...await call('proof', proof, [nameOf(proof, 'proof'), root], options)}),

@@ -2,6 +2,7 @@
 #include "tests/audit/commands/rig.h"
 #include "tests/support/skip.h"
 
+#include "audit/capsule_log.h"
 #include "audit/refusal.h"
 #include "audit/run.h"
 #include "log/hash.h"
@@ -153,6 +154,25 @@ static void a_capsule_has_the_archive_and_its_report(void **state)
     stop_after = 1;
     fails(audit_capsule, ON("log", .output = "-"), DSDN_E_INTERRUPTED, "");
     assert_int_equal(last.out_len, 0);
+}
+
+static int small_capsule(const struct audit_options *options, struct dsdn_error *error)
+{
+    return capsule_within(options, 8192, error);
+}
+
+static void a_capsule_says_so_if_the_proofs_do_not_fit(void **state)
+{
+    static const char recording[] = DSDN_SOURCE_DIR "/examples/celestia-log/log.dsdn";
+    (void)state;
+    succeeds(audit_capsule, ON(recording, .to = "seq:0", .output = "-"));
+    says("\"capsule\":{\"to\":\"seq:0\",\"proofs_omitted\":\"\"}");
+    const size_t with_proofs = last.out_len;
+    succeeds(small_capsule, ON(recording, .output = "-"));
+    says("\"proofs_omitted\":\"they do not fit");
+    says("class=\"archive\">");
+    assert_non_null(strstr(last.err, "warning: the capsule has no Celestia proofs"));
+    assert_true(last.out_len < with_proofs / 2);
 }
 
 static void the_report_has_the_hashes_that_were_asked_for(void **state)
@@ -758,6 +778,7 @@ int test_outputs(void)
         cmocka_unit_test(only_force_replaces_a_file),
         cmocka_unit_test(a_report_that_cannot_be_written_is_a_failure),
         cmocka_unit_test(a_capsule_has_the_archive_and_its_report),
+        cmocka_unit_test(a_capsule_says_so_if_the_proofs_do_not_fit),
         cmocka_unit_test(the_report_has_the_hashes_that_were_asked_for),
         cmocka_unit_test(checkpoints_are_listed_as_text),
         cmocka_unit_test(each_mistake_has_its_message),
