@@ -21,7 +21,8 @@ enum dsdn_guest_stream {
     /* Applies changes to /data while no program runs.  Host: changes, or RESUME for what the disk has already;
      * then END, with the u64 ID of that state.  Guest: END, and it closes.  If the job asks for a disk, that END
      * has the u64 ID of the state that the next save is relative to, and then why there is no disk, if so.  A
-     * guest of 0.2.0 leaves it empty, and keeps /data in memory. */
+     * guest of 0.2.0 leaves it empty, and keeps /data in memory.  A guest that keeps written files refuses this
+     * stream once a command has run. */
     DSDN_GUEST_STREAM_RESTORE,
     /* Host: START, or FULL for everything.  Guest: the changes since the last restore or acknowledged save,
      * and END.  The host acknowledges with END, and the guest closes.  That END may have the u64 ID of the new

@@ -55,6 +55,8 @@ struct disk_room {
 };
 
 struct disk_room disk_room(void);
+/* disk_reserve_used counts a name beyond the limit on files as a page. */
+uint64_t disk_reserve_used(void);
 /* disk_take_shortage returns why a change was refused since the last call. */
 enum disk_shortage disk_take_shortage(void);
 

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <sys/param.h>
 
 enum {
     PAGE = 4096,
@@ -84,6 +85,13 @@ void room_note(int errno_value)
 struct disk_room disk_room(void)
 {
     return room;
+}
+
+uint64_t disk_reserve_used(void)
+{
+    uint64_t bytes = room.bytes - MIN(room.bytes, room.bytes_max);
+    uint64_t files = room.files - MIN(room.files, room.files_max);
+    return MAX(bytes, files * PAGE);
 }
 
 enum disk_shortage disk_take_shortage(void)

@@ -52,7 +52,7 @@ static bool list_written(void *self, const char *path, const struct stat *st)
 {
     struct listing *l = self;
     if (!is_savable(st) || (l->below && !kept_covers(l->below, path))) return true;
-    bool kept = is_kept(l->k, path, st);
+    bool kept = l->k->g->keeps && is_kept(l->k, path, st);
     if (S_ISDIR(st->st_mode)) return l->cnt += kept, true;
     if (!kept) {
         if (l->texts || l->below) return true;

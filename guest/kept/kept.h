@@ -28,6 +28,7 @@ bool kept_admits(struct kept *k, const char *path, const struct stat *st);
 /* kept_record writes the records that kept_admits has found missing, and returns whether it has changed
  * /data.  Do not hold the lock. */
 bool kept_record(struct kept *k);
+bool kept_lacks_records(const struct kept *k);
 
 /* ---- start.c ---- */
 

@@ -113,12 +113,28 @@ void record_if_needed(struct kept *k, const char *path, const struct stat *st, b
         (void)place_walk(image_place(k), path, on_hidden, k); /* no path that is too long can be kept */
 }
 
-/* A full disk must not fail the save.  The file's next change, or the last save, asks for its record again.
- */
+bool kept_lacks_records(const struct kept *k)
+{
+    return k->unrecorded.cnt;
+}
+
+/* The next guest needs the other half of the reserve to start. */
+static bool has_room(void)
+{
+    disk_lock();
+    bool has = disk_reserve_used() < DISK_RESERVE / 2;
+    disk_unlock();
+    return has;
+}
+
+/* A full disk must neither fail the save, nor make the next guest see a conflict. */
 bool kept_record(struct kept *k)
 {
-    bool any = k->unrecorded.cnt;
-    for (size_t i = 0; i < k->unrecorded.cnt; i++) (void)record_write(k, k->unrecorded.items[i]);
+    bool any = k->unrecorded.cnt, all = true;
+    for (size_t i = 0; i < k->unrecorded.cnt; i++)
+        all &= has_room() && record_write(k, k->unrecorded.items[i]);
     words_free(&k->unrecorded);
+    int mark = all ? -1 : open_below(k->g->mounted, DSDN_KEPT_ADOPT, O_WRONLY | O_CREAT | O_NONBLOCK);
+    close_fd(&mark);
     return any;
 }

@@ -13,6 +13,7 @@ static const char *const JOURNALS[] = {"-wal", "-journal", ".wal"};
 
 struct start {
     struct kept *k;
+    bool adopts; /* a kept file without a record is no conflict */
     struct words discarded, ours;
     struct words paths; /* that a walk has collected */
     struct words conflicts;
@@ -83,15 +84,16 @@ static bool clean(struct start *s)
 {
     struct kept *k = s->k;
     const int data = k->g->mounted;
-    bool adopts = k->has_crashed || place_mode((struct place){data, DSDN_KEPT_ADOPT}, "");
-    if (adopts && !place_walk(written_place(k), "", find_unrecorded, k)) return false;
+    s->adopts = k->has_crashed || place_mode((struct place){data, DSDN_KEPT_ADOPT}, "");
+    if (!remove_path(data, DSDN_KEPT_ADOPT, "")) return false;
+    if (s->adopts && !place_walk(written_place(k), "", find_unrecorded, k)) return false;
     (void)kept_record(k);
     if (!read_discarded(k, &s->discarded)) return false;
     if (!place_walk(written_place(k), "", find_unkept, s) || !remove_collected(s, data, DSDN_KEPT_FILES))
         return false;
     if (!place_walk(record_place(k), "", find_discarded, s) || !remove_collected(s, data, DSDN_KEPT_SHIPPED))
         return false;
-    return remove_path(data, DSDN_KEPT_DISCARD, "") && remove_path(data, DSDN_KEPT_ADOPT, "");
+    return remove_path(data, DSDN_KEPT_DISCARD, "");
 }
 
 /* ---- paths that the image has too ---- */
@@ -137,6 +139,7 @@ static bool reconcile(struct start *s, const char *path)
     const struct kept *k = s->k;
     char before[DIGEST_CAP], shipped[DIGEST_CAP], kept[DIGEST_CAP];
     record_read(k, path, before);
+    if (!*before && s->adopts) return true;
     if (!digest_of(image_place(k), path, shipped)) return false;
     if (strcmp(shipped, before) == 0) return true;
     if (!digest_of(written_place(k), path, kept)) return false;

@@ -99,14 +99,17 @@ static bool refuse_any(void *self, const char *path, const struct stat *st)
     return false;
 }
 
-/* Whether the tree is still true, so that no process has to be frozen. */
-static bool is_idle(const struct service *s)
+/* Returns whether the tree is still true, so that no process has to be frozen.  If so, it keeps the lock. */
+static bool lock_if_idle(const struct service *s)
 {
     char path[DSDN_GUEST_PATH_MAX + 1] = "";
-    if (!s->tree->is_read) return false;
-    if (s->g->store < 0) return !s->tree->by_path && walk(s->g->data, path, refuse_any, NULL);
-    if (!has_changed()) disk_flush_mappings(s->g);
-    return !has_changed();
+    if (!s->tree->is_read || !s->program || kept_lacks_records(s->kept) || has_changed()) return false;
+    if (s->g->store < 0 && (s->tree->by_path || !walk(s->g->data, path, refuse_any, NULL))) return false;
+    disk_flush_mappings(s->g);
+    disk_lock();
+    bool idle = !disk_changes().any;
+    if (!idle) disk_unlock();
+    return idle;
 }
 
 /* Needs the lock.  The record of a shipped file goes into the same save as its change. */
@@ -121,23 +124,30 @@ static int read_with_records(struct service *s, enum tree_reading how, struct ds
 
 /* The lock alone would give what a power cut leaves.  Freezing adds whole writes and the pages of mappings.
  */
-static int take(struct save *save, bool full, struct dsdn_error *error)
+static int take_frozen(struct save *save, bool full, struct dsdn_error *error)
 {
     struct service *s = save->s;
     struct frozen frozen = {0};
-    bool is_last = !s->program, idle = !is_last && is_idle(s);
-    int rc = idle || freeze(&frozen)
+    bool is_last = !s->program;
+    int rc = freeze(&frozen)
                  ? DSDN_OK
                  : dsdn_fail(error, DSDN_E_AGAIN, "the processes of the service could not be paused");
     if (!rc && is_last) rc = kept_copy(s->kept, error);
-    if (!rc && !idle) disk_flush_mappings(s->g);
+    if (!rc) disk_flush_mappings(s->g);
     disk_lock();
-    if (!rc && (!idle || s->g->store >= 0))
-        rc = read_with_records(s, is_last && !frozen.cnt ? READ_ALL : READ_CHANGES, error);
+    if (!rc) rc = read_with_records(s, is_last && !frozen.cnt ? READ_ALL : READ_CHANGES, error);
     if (!rc) rc = compare(save, full, error);
     disk_unlock();
     thaw(&frozen);
     return rc || !is_last ? rc : baseline_seal(s, error); /* the guest may be killed next */
+}
+
+static int take(struct save *save, bool full, struct dsdn_error *error)
+{
+    if (!lock_if_idle(save->s)) return take_frozen(save, full, error);
+    int rc = compare(save, full, error);
+    disk_unlock();
+    return rc;
 }
 
 void save_read_ahead(struct service *s)

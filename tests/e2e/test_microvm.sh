@@ -93,6 +93,11 @@ if [ -x /usr/sbin/mke2fs ]; then # the machine is killed, and the second disk is
     ends 0 elsewhere machine serve small emulation -l programs -d disk -s 400 /workload data two
     says "399 MiB;"
     says "one;two;"
+    keeping=(machine serve small emulation -l programs -d disk -s 400 -e DSDN_KEEP=auto /command)
+    ends 0 "${keeping[@]}" open /tmp/gone open /new write 'kept;' from /new rename /record sync -
+    ends 0 "${keeping[@]}" list /tmp cat /record
+    says "kept;"
+    ! grep -q gone out || fail "a temporary file was kept: $(cat out)"
 else
     skip_part "the disk of a service" "needs e2fsprogs"
 fi

@@ -285,6 +285,28 @@ static void unsaved_files_survive_a_crash_with_a_full_disk(void **state)
     DO("open /data/f fill 15");
 }
 
+static void a_disk_without_room_for_records_causes_no_conflict(void **state)
+{
+    char line[1024] = "do", name[32], *end = line + 2;
+    (void)state;
+    deploy_first(AUTO);
+    for (int i = 0; i < 40; i++) {
+        (void)snprintf(name, sizeof name, "app/%d", i);
+        put(&lower, name, "");
+        end += sprintf(end, " open /%s", name);
+    }
+    data_mb = 1;
+    boot_here(AUTO);
+    assert_string_equal(execute(line), "[exit 0]");
+    DO("open /app/39 write my;");
+    (void)snprintf(line, sizeof line, "do open /data/f cut %ld",
+                   (strtol(execute("do room /data"), NULL, 10) - 4) * 1024);
+    assert_string_equal(execute(line), "[exit 0]");
+    assert_non_null(strstr(save(RECORD(START), true), DSDN_KEPT_ADOPT));
+    boot_here(AUTO);
+    SHOWS("cat /app/39", "my;");
+}
+
 static void the_root_behaves_like_any_folder(void **state)
 {
     char command[64], before[sizeof text];
@@ -314,6 +336,7 @@ int main(void)
         BOTH(kept_files_are_searched_and_discarded),
         BOTH(an_older_service_keeps_nothing_until_it_is_told),
         ON_DISK(unsaved_files_survive_a_crash_with_a_full_disk),
+        ON_DISK(a_disk_without_room_for_records_causes_no_conflict),
         ON_DISK(the_root_behaves_like_any_folder),
     };
     return cmocka_run_group_tests(tests, make_layers, remove_layers);
