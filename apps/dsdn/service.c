@@ -2,6 +2,7 @@
 #include "apps/dsdn/deploy.h"
 
 #include "apps/dsdn/places.h"
+#include "apps/dsdn/service_files.h"
 #include "client/backup/schedule.h"
 #include "client/deploy/service/service.h"
 #include "roles/amount.h"
@@ -15,7 +16,7 @@
 
 /* Options that only this file reads. */
 static struct {
-    bool hourly, no_timer, with_code, data_only;
+    bool hourly, no_timer, no_restart, with_code, data_only;
     const char *from;
 } own;
 
@@ -156,6 +157,7 @@ static int status(struct session *s, const struct deploy_options *options, struc
     describe(answer_details(), &report);
     print_summary(&report);
     print_details(&report);
+    summarize_service_files(s, options, report.active >= 0);
     if (strcmp(report.state, "serving") == 0) return DSDN_OK;
     if (report.is_down)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s is not serving: it is down; run `dsdn service renew %s`",
@@ -250,6 +252,8 @@ static int renew(struct session *s, const struct deploy_options *options, struct
 {
     if (options->name && (own.hourly || own.no_timer))
         return dsdn_fail(error, DSDN_E_USAGE, "the timer is for all services; leave out the name");
+    if (!options->name && options->force)
+        return dsdn_fail(error, DSDN_E_USAGE, "--force gives up files of a service, so it needs that service's name");
     if (own.no_timer) return set_timer(s, error);
     int rc =
         options->name ? services_renew(s->client, options, false, error) : list_all(s, *options, true, error);
@@ -313,17 +317,30 @@ static int restore(struct session *s, const struct deploy_options *options, stru
     return DSDN_OK;
 }
 
-static int confirm_deletion(const char *name, struct dsdn_error *error)
+static int read_consent(struct dsdn_error *error)
 {
     char answer[64];
+    bool agreed = fgets(answer, sizeof answer, stdin) && (*answer == 'y' || *answer == 'Y');
+    return agreed ? DSDN_OK : dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was deleted");
+}
+
+static int confirm_discarding_all(const char *name, struct dsdn_error *error)
+{
+    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
+        return dsdn_fail(error, DSDN_E_USAGE, "this discards all files that the program has written outside /data; add --yes, or name some");
+    (void)fprintf(stderr, spoken("Discard all files that %s has written outside /data? [y/N] "), name);
+    return read_consent(error);
+}
+
+static int confirm_deletion(const char *name, struct dsdn_error *error)
+{
     if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "this also deletes /data and the secrets, and cannot be undone; add --yes, or keep them with `dsdn service stop`");
     (void)fprintf(stderr, spoken("Delete %s with its /data and its secrets?  That cannot be undone. [y/N] "),
                   name);
-    bool agreed = fgets(answer, sizeof answer, stdin) && (*answer == 'y' || *answer == 'Y');
-    return agreed ? DSDN_OK : dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was deleted");
+    return read_consent(error);
 }
 
 static int erase(struct session *s, const struct deploy_options *options, struct dsdn_error *error)
@@ -354,6 +371,18 @@ static int download(const struct options *o, const char *name, struct dsdn_error
     return rc ? rc : get_from_bucket(&get, link, error);
 }
 
+static int discard(const struct options *o, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const char *name = arguments->items[1];
+    const struct service_discarding what = {arguments->items + 2, arguments->cnt - 2, !own.no_restart};
+    struct session s;
+    int rc = what.path_cnt || o->yes ? DSDN_OK : confirm_discarding_all(name, error);
+    if (rc) return rc;
+    rc = session_open(&s, o, error);
+    const struct deploy_options options = options_for_deploy(&s, name);
+    return session_close(&s, rc ? rc : discard_service_files(&s, &options, &what, error));
+}
+
 static const struct action {
     const char *word;
     uint32_t least, most; /* names */
@@ -361,6 +390,7 @@ static const struct action {
 } actions[] = {{"list", 0, 0, list},     {"status", 1, 1, status}, {"renew", 0, 1, renew},
                {"start", 1, 1, start},   {"stop", 1, 1, stop},     {"delete", 1, 1, erase},
                {"snapshots", 1, 1, snapshots}, {"restore", 1, 1, restore},
+               {"files", 1, 1, list_service_files}, {"discard", 1, CLI_ARGUMENTS_MAX, NULL},
                {"download", 1, 1, NULL}, {"restart", 1, 1, restart}, {NULL, 0, 0, NULL}};
 
 static int command_service(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -372,7 +402,8 @@ static int command_service(void *options, const struct cli_arguments *arguments,
     if (!action->word || arguments->cnt - 1 < action->least || arguments->cnt - 1 > action->most)
         return dsdn_fail(
             error, DSDN_E_USAGE,
-            "`service` takes list or renew; or status, renew, start, restart, stop, snapshots, restore, download or delete with the name of a service");
+            "`service` takes list or renew; or status, renew, start, restart, stop, files, discard, snapshots, restore, download or delete with the name of a service");
+    if (strcmp(action->word, "discard") == 0) return discard(options, arguments, error);
     if (!action->run) return download(options, name, error);
     if (action->run == restore && !((const struct options *)options)->at && !own.from)
         return dsdn_fail(
@@ -397,9 +428,10 @@ static const struct cli_option service_options[] = {
      .doc = "take /data from this folder, such as a download"},
     {"with-code", 0, CLI_FLAG, NULL, CLI_OWN(own, with_code), .doc = "also bring back the code that wrote that state"},
     {"data-only", 0, CLI_FLAG, NULL, CLI_OWN(own, data_only), .doc = "keep the deployed code, and run its release command on that state"},
+    {"no-restart", 0, CLI_FLAG, NULL, CLI_OWN(own, no_restart), .doc = "discard the files only at the next deployment, start or move"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "go on although data is lost or cannot be saved; download over existing files"},
-    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "delete without asking"},
+    {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "delete or discard without asking"},
     {.name = NULL}};
 
 static const struct cli_scope service_scopes[] = {
@@ -411,24 +443,27 @@ static const struct cli_scope service_scopes[] = {
     {.options = "--from", .only_with = "restore", .not_with = "--at"},
     {.options = "--with-code", .only_with = "restore", .not_with = "--from --data-only"},
     {.options = "--data-only", .only_with = "restore"},
-    {.options = "--force", .only_with = "start stop restore download"},
-    {.options = "--yes", .only_with = "delete"},
-    {.options = "--gas-price", .only_with = "renew start stop restore delete"},
+    {.options = "--force", .only_with = "start stop restore download renew discard", .not_with = "--hourly --no-timer --no-restart"},
+    {.options = "--no-restart", .only_with = "discard"},
+    {.options = "--yes", .only_with = "delete discard"},
+    {.options = "--gas-price", .only_with = "renew start stop restore delete discard"},
     {.options = NULL}};
 
 const struct cli_command service_command = {
     .name = "service",
     .least = 1,
-    .most = 2,
+    .most = CLI_ARGUMENTS_MAX,
     .usage = "service list\n"
-             "service status|start|restart|stop|snapshots|delete NAME\n"
+             "service status|start|restart|stop|files|snapshots|delete NAME\n"
+             "service discard NAME [PATH...]\n"
              "service renew [NAME | --hourly | --no-timer]\n"
              "service restore NAME --at WHEN [--with-code] | --from FOLDER\n"
              "service download NAME -o FOLDER [--at WHEN]",
     .doc =
         "Manages the servers that `dsdn deploy` has started.  They renew from your account; `renew` repairs one now, and locks out nodes\n"
         "that have left.  `stop` cancels its contracts and keeps /data, and `delete` removes all of it.  `restore` brings an earlier state\n"
-        "of /data back, and `download` copies /data to a folder.  `status` exits with 6 unless the service is serving.",
+        "of /data back, and `download` copies /data to a folder.  `status` exits with 6 unless the service is serving.\n"
+        "`files` lists what the program has written outside /data, and whether it is kept; `discard` deletes kept files.",
     .options = {service_options, gateway_option, space_option, gas_price_option, NETWORK_OPTIONS},
     .scopes = service_scopes,
     .own = &own,

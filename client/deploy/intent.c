@@ -155,6 +155,7 @@ static int read_setting(struct reader *r, enum setting key, struct dsdn_error *e
         rc = add_setting(r, key, r->scalar, error);
         r->settings->command_is_list |= key == SETTING_COMMAND;
     }
+    if (!rc && key == SETTING_KEEP && !settings_text(r->settings, key)) rc = settings_add(r->settings, key, "none", error);
     return rc;
 }
 

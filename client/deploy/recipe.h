@@ -46,7 +46,7 @@ void recipe_free(struct recipe *r);
  * places for data. */
 void recipe_keep_build(struct project *p, struct dsdn_view manifest);
 
-/* recipe_report.c.  recipe_describe says what was detected, and warns of a database outside /data. */
+/* recipe_report.c.  recipe_describe says what was detected. */
 void recipe_describe(struct project *p);
 void recipe_name_unread_files(struct project *p);
 /* False for hidden files and the output of tools. */

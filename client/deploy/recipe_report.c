@@ -4,31 +4,6 @@
 
 enum { NAMES_MAX = 1024 };
 
-static bool mentions_data(struct project *p)
-{
-    const struct word_list *variables = &p->settings.words[SETTING_ENV];
-    for (size_t i = 0; i < variables->cnt; i++)
-        if (strstr(variables->items[i], "/data")) return true;
-    return recipe_search(p, p->recipe.base, "['\"`]/data[/'\"`]|////data/") != NULL;
-}
-
-/* A Python service keeps its SQLite databases by itself (python_service.py). */
-static void warn_of_database(struct project *p)
-{
-#define OPENS                                                                                                \
-    "(shelve\\.open|TinyDB|duckdb\\.connect|new (sqlite3\\.)?Database(Sync)?|JSONFilePreset|bolt\\.Open|sqlite\\.Open)\\("
-    /* With an instance folder, only a literal file name is evidently elsewhere. */
-    const char *pattern =
-        *p->recipe.instance ? OPENS "['\"][^:i]" : OPENS "($|[^:)][^:])|sql\\.Open\\(\"sqlite3?\", *[^:][^:]";
-    const struct source *file = recipe_search(p, p->recipe.base, pattern);
-    if (file && !mentions_data(p))
-        agent_warn(
-            p->client,
-            TR(p->client,
-               "warning: %s keeps a database outside /data, so it is lost at each deployment and whenever the service moves; use a path such as /data/app.db"),
-            file->name);
-}
-
 /* These tell other platforms and tools how to build or run a project. */
 void recipe_name_unread_files(struct project *p)
 {
@@ -76,15 +51,11 @@ static void describe_service(struct project *p)
         agent_info(a, TR(a, "detected a server (%s): %s"), r->kind, r->line);
     else
         agent_info(a, TR(a, "detected a worker (%s): %s"), r->kind, r->line);
-    if (*r->instance)
-        agent_info(a, TR(a, "%s/ is kept in /data/instance; the project's copy is used only the first time"),
-                   r->instance);
     const struct source *debugs =
         strcmp(r->kind, "Django") == 0 ? recipe_search(p, "python", "^DEBUG *= *True") : NULL;
     if (debugs)
         agent_warn(a, TR(a, "warning: %s sets DEBUG, so error pages show code and settings to visitors"),
                    debugs->name);
-    warn_of_database(p);
 }
 
 static void describe_other(const struct project *p)

@@ -38,6 +38,7 @@ static const struct {
     [SETTING_PROBE_S] = {"probe_seconds", SECONDS},
     [SETTING_START_S] = {"start_seconds", SECONDS},
     [SETTING_DOCKERFILE] = {"dockerfile", "the path of a file in the project, or none"},
+    [SETTING_KEEP] = {"keep", "auto, none, or a list of folders and files without colons or patterns, such as [uploads, app.db]"},
     [SETTING_RELEASE] = {"release", "a line for the shell"},
     [SETTING_WORKERS] = {"workers", "a list of at most 8 lines for the shell"},
     [SETTING_SCHEDULE] = {"schedule",
@@ -52,7 +53,7 @@ const char *setting_name(enum setting key)
 bool setting_takes_list(enum setting key)
 {
     return key == SETTING_COMMAND || key == SETTING_ENV || key == SETTING_OUTBOUND ||
-           key == SETTING_WORKERS || key == SETTING_SCHEDULE || key == SETTING_BUILD_FILES;
+           key == SETTING_WORKERS || key == SETTING_SCHEDULE || key == SETTING_BUILD_FILES || key == SETTING_KEEP;
 }
 
 size_t variable_name_len(const char *text)
@@ -89,6 +90,14 @@ static bool is_path(const char *text)
     size_t len = 0;
     while (isgraph((unsigned char)text[len])) len++;
     return *text == '/' && !text[len] && len <= SERVICE_HEALTH_MAX;
+}
+
+/* `first` is an earlier item, or NULL.  What looks like a switch or a list is not taken for a folder's name. */
+static bool can_keep(const char *text, const char *first)
+{
+    static const char *const switches[] = {"true", "false", "yes", "no", "on", "off", "all", "null", "~", NULL};
+    if (first && (strcmp(first, "none") == 0 || strcmp(text, "none") == 0)) return false;
+    return *text && !strpbrk(text, ":,*?$\n") && !layout_is_one_of(text, switches);
 }
 
 static bool is_schedule(const char *text)
@@ -134,6 +143,7 @@ static bool read_value(struct settings *s, enum setting key, const char *value)
     case SETTING_WORKERS: return *value && !strchr(value, '\n') && s->words[key].cnt < SERVICE_WORKERS_MAX;
     case SETTING_SCHEDULE:
         return is_schedule(value) && !strchr(value, '\n') && s->words[key].cnt < SERVICE_SCHEDULE_MAX;
+    case SETTING_KEEP: return can_keep(value, settings_text(s, key));
     case SETTING_HEALTH: return is_path(value);
     case SETTING_TIER: return read_tier(value, number);
     case SETTING_MAX_COST:

@@ -31,6 +31,7 @@ enum setting {
     SETTING_WORKERS,
     SETTING_SCHEDULE,
     SETTING_DOCKERFILE,
+    SETTING_KEEP,
     SETTINGS
 };
 

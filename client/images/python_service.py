@@ -1,7 +1,9 @@
 """Runs inside a Python service, where a .pth file or sitecustomize imports it at every start of the interpreter.
 
-A SQLite database that the program opens among the image's files moves to /data/databases, and a link takes its place. Django also gets the service's host
-name, and serves its static files. Run as a program, with the path of manage.py, it prepares a Django project.
+Django gets the service's host name, and serves its static files. Run as a program, with the path of manage.py, it prepares a Django project.
+
+In a service that began without kept files, a SQLite database that the program opens among the image's files moves to /data/databases, and a link takes its
+place. Any other service only gets the links to what its /data has already, as after a restore from such a service.
 """
 
 from __future__ import annotations
@@ -16,6 +18,7 @@ if TYPE_CHECKING:
 APP, INSTANCE, KEPT, SEEDS = "/app/", "/data/instance", "/data/databases/", "/data/databases/.seeds/"
 OUTSIDE = ".root"  # the folder of KEPT for paths that are not in APP
 COMPANIONS = ("-wal", "-shm", "-journal")
+MOVES_DATABASES = "DSDN_LINK_DATABASES" in os.environ
 
 
 # ---- databases ----
@@ -182,6 +185,16 @@ def patch_django(module: Any) -> None:
     module.Settings.__init__ = load_and_adapt
 
 
+def patch_collectstatic(module: Any) -> None:
+    """A kept copy is newer than any file of the image. Without the source's time, Django replaces it anyway."""
+    delete = module.Command.delete_file
+
+    def delete_unless_remote(self: Any, path: str, prefixed_path: str, source: Any) -> Any:
+        return delete(self, path, prefixed_path, None if self.local else source)
+
+    module.Command.delete_file = delete_unless_remote
+
+
 def prepare_django(manage: str, *steps: str) -> None:
     """Only manage.py knows the settings. A database that exists is never migrated unasked."""
     import importlib
@@ -209,12 +222,14 @@ def prepare_django(manage: str, *steps: str) -> None:
 
 # ---- noticing imports ----
 
+PATCHES = {"django.conf": patch_django, "django.contrib.staticfiles.management.commands.collectstatic": patch_collectstatic}
+
 
 class Watcher:
     """Finds no module itself. A program that imports neither sqlite3 nor Django runs as it would without it."""
 
     def __init__(self) -> None:
-        self.waiting = {"_sqlite3", "django.conf"}
+        self.waiting = {"_sqlite3", *PATCHES} if MOVES_DATABASES else set(PATCHES)
 
     def find_spec(self, name: str, *_: Any) -> Any:
         if name not in self.waiting:
@@ -230,7 +245,7 @@ class Watcher:
 
         def execute_and_patch(module: Any) -> None:
             execute(module)
-            patch_django(module)
+            PATCHES[name](module)
 
         spec.loader.exec_module = execute_and_patch
         return spec
@@ -241,8 +256,12 @@ def install() -> None:
     instance = os.path.join(APP, os.environ.get("DSDN_INSTANCE", ""))
     try:
         if instance != APP and is_in_image(os.path.dirname(instance)) and not (os.path.islink(instance) or os.path.ismount(instance)):
-            link_instance(instance)
-        link_kept()
+            if MOVES_DATABASES or os.path.isdir(INSTANCE):
+                link_instance(instance)
+            else:
+                os.makedirs(instance, exist_ok=True)
+        if MOVES_DATABASES or os.path.isdir(SEEDS):
+            link_kept()
     except OSError as failure:  # Python would go on, and the program would take its database for empty.
         print(f"dsdn: cannot link the databases in /data: {failure}", file=sys.stderr, flush=True)
         os._exit(1)

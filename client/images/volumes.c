@@ -2,6 +2,7 @@
  * them (guest/streams.h).  They are thus part of the manifest, and follow it through rollbacks and moves. */
 #include "client/images/build.h"
 
+#include "client/images/path.h"
 #include "guest/streams.h"
 #include "log/json.h"
 #include "log/typed.h"
@@ -17,8 +18,7 @@ static bool is_within(const char *path, const char *folder)
     return strncmp(path, folder, len) == 0 && (!path[len] || path[len] == '/');
 }
 
-/* Resolves dots and repeated slashes.  As in Docker, a relative path starts at the root. */
-static void clean(const char *path, char out[VOLUME_PATH_MAX + 2])
+void image_path_clean(const char *path, char *out)
 {
     size_t at = 0;
     for (size_t len; *(path += strspn(path, "/")); path += len) {
@@ -45,7 +45,7 @@ static int add_path(const struct image_builder *b, const char *declared, struct 
                          "cannot keep the volume %.100s: a volume's path has at most %d bytes, and neither "
                          "colons nor control characters",
                          shown, VOLUME_PATH_MAX);
-    clean(declared, path);
+    image_path_clean(declared, path);
     if (!*path)
         return dsdn_fail(error, DSDN_E_MALFORMED,
                          "cannot keep the volume '%s', which is the whole image; declare the folders that "

@@ -107,6 +107,7 @@ static const struct field fields[] = {
     OWN("drop", CLI_LIST, 0, 0),
     OWN("nightly", CLI_FLAG, 0, 0),
     OWN("hourly", CLI_FLAG, 0, 0),
+    OWN("no-restart", CLI_FLAG, 0, 0),
     OWN("no-timer", CLI_FLAG, 0, 0),
     OWN("with-code", CLI_FLAG, 0, 0),
     OWN("data-only", CLI_FLAG, 0, 0),

@@ -30,8 +30,8 @@ static const struct {
 } projects[] = {
     {"service flask gunicorn|*(Flask): python3 -m gunicorn * 'hello:app'", {"hello.py", FLASK}},
     {"service gunicorn|* 'app:site'", {"a.py", FLASK, "app.py", "site: Flask = flask.Flask('x')", "requirements.txt", "Flask==3.0\ngunicorn-extra"}},
-    {"service *'blog:create_app()'|instance/ is kept * time", {"blog/__init__.py", FACTORY, "blog/db.py", "sqlite3.connect(\n", "tests/app.py", FLASK}},
-    {"service * --pythonpath 'src' 'blog:create_app()'|src/instance/ *", {"src/blog/__init__.py", FACTORY}},
+    {"service * instance=instance|*'blog:create_app()'", {"blog/__init__.py", FACTORY, "blog/db.py", "sqlite3.connect(\n", "tests/app.py", FLASK}},
+    {"service * instance=src/instance|* --pythonpath 'src' 'blog:create_app()'", {"src/blog/__init__.py", FACTORY}},
     {"service *'run:site'|*", {"blog/__init__.py", FACTORY, "run.py", "site = create_app('live')"}},
     {"service fastapi python-multipart jinja2 uvicorn|*(FastAPI): python3 -m uvicorn * 'main:app'", {"main.py", FASTAPI}},
     {"service uvicorn|* 75 'app.main:app'", {"app/main.py", FASTAPI, "app/__init__.py", "", "requirements.txt", "fastapi[standard]"}},
@@ -69,7 +69,6 @@ static const struct {
     {"service package=./|*(Go): bin/server", {"go.mod", "", "app.go", GO_SERVER, "tool.py", ""}},
     {"service package=./cmd/web/|*", {"go.mod", "", "cmd/a/main.go", GO_MAIN, "cmd/web/main.go", GO_MAIN, "serve/a.go", "s.ListenAndServe()"}},
     {"service|*(Go): bin/shop -v", {"go.mod", "", "app.go", GO_MAIN, "Procfile", "web: bin/shop -v", "package.json", "{}"}},
-    {"service *|warning: app.go keeps a database*", {"go.mod", "", "app.go", (GO_SERVING "sql.Open(\"sqlite\", \"a.db\")")}},
     {"batch", {"go.mod", "", "app.go", GO_MAIN, "app_test.go", GO_SERVER}},
     {"batch", {"go.mod", "", "app.go", GO_SERVER, YAML, "type: batch"}},
     {"batch*|warning: *stays of type batch*", {"was-batch", "", "go.mod", "", "app.go", GO_SERVER}},
@@ -130,13 +129,6 @@ static const struct {
     {"service", {YAML, "image: oci:folder", "main.c", ""}},
     {"service", {YAML, "type: ai\nmodel: a/b"}},
     {"*name a container image*", {YAML, "type: service", "Cargo.toml", ""}},
-
-    {"service *|warning: main.py keeps a database*", {"main.py", FASTAPI "db = TinyDB('db.json')"}},
-    {"service *:app'", {"main.py", FASTAPI "url = f'sqlite:///{name}'"}},
-    {"service|*|warning: app.js keeps a database*", {"app.js", EXPRESS "new Database('a.db')", PACKAGE()}},
-    {"service *:app'", {"main.py", FASTAPI "shelve.open('/data/a.db')"}},
-    {"service *:app'", {"main.py", FASTAPI "duckdb.connect(':memory:')"}},
-    {"service *:app'", {"main.py", FASTAPI "shelve.open(environ['DB'])", YAML, "env: {DB: /data/a.db}"}},
 };
 /* clang-format on */
 
@@ -199,6 +191,7 @@ static void detection(void **state)
         for (size_t j = 0; j < p.recipe.packages.cnt; j++)
             dsdn_text_format(&got, " %s", p.recipe.packages.items[j]);
         if (!rc && p.intent.type == INTENT_SERVICE) add_decisions(&p, &got);
+        if (*p.recipe.instance) dsdn_text_format(&got, " instance=%s", p.recipe.instance);
         dsdn_text_format(&got, "%s", notices.len ? notices.bytes : "");
         project_close(&p);
         scratch_remove(folder);

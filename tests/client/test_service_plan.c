@@ -62,6 +62,9 @@ static const struct {
     {"a dead node", "b0 c24 =24", .candidates = {NODE('a', LISTED(24, 24), .health = SLOT_SILENT), NODE('b', LISTED(24, 24)), NODE('c', OFFERS(1, 24))}},
     {"a faulty one", "b0 c24 =24", .candidates = {NODE('a', LISTED(24, 24), .health = SLOT_FAULTY), NODE('b', LISTED(24, 24)), NODE('c', OFFERS(1, 24))}},
     {"it may come back", "b0 a0 =0", .candidates = {NODE('a', LISTED(9, 24), OFFERS(1, 24), .health = SLOT_SILENT), NODE('b', LISTED(24, 24))}},
+    {"too old to come back", "b0 =0", .candidates = {NODE('a', LISTED(24, 24), .health = SLOT_TOO_OLD), NODE('b', LISTED(24, 24))}},
+    {"it has files", "b0 c24 =24", .candidates = {NODE('a', LISTED(3, 24)), NODE('b', LISTED(3, 24), .is_pinned = true), NODE('c', OFFERS(1, 24)), NODE('d', OFFERS(1, 24))}},
+    {"but no time", "b24 =24", {NODE('a', LISTED(2, 24), .is_pinned = true), NODE('b', OFFERS(1, 24))}, {.nodes = 1}},
     {"all dead", "=0", .candidates = {NODE('a', LISTED(24, 24), .health = SLOT_SILENT)}},
 };
 /* clang-format on */

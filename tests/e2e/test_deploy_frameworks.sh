@@ -61,7 +61,8 @@ ends 0 dsdn exec app -- flask init-db
 serves "" "first remembered"
 write factory/notes/templates/index.html <<<'second {{ row[0] }}'
 write factory/instance/notes.db </dev/null
-deploy_over factory /data/instance
+deploy_public factory --name app --force
+says "is not used: /app/instance/notes.db" err
 serves "" "second remembered"
 echo 'import absent_module' >>factory/notes/__init__.py
 ends 6 dsdn deploy factory --public --name app

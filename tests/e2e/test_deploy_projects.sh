@@ -37,7 +37,7 @@ make_database() { # FILE STATEMENT
 make_database notes/prices.db 'CREATE TABLE prices AS SELECT 5'
 printf '%s\n' 'web: python3 main.py' 'release: echo released >>/data/steps' "worker: echo 'working' >>/data/steps; false" >notes/Procfile
 deploy_public notes --name app
-! file_has "outside /data" err || fail "a warning about a database that is kept: $(<err)"
+! file_has "are lost" err || fail "a warning about a database that is kept: $(<err)"
 serves add "1 notes at 5"
 await dsdn exec app -- grep -q working /data/steps || fail "the worker has not run"
 ends 0 dsdn exec app -- grep -q released /data/steps
@@ -47,15 +47,19 @@ serves add "2 notes at 5"
 echo "== the project's copy replaces only a database that was never written"
 make_database notes/prices.db 'CREATE TABLE prices AS SELECT 6'
 make_database notes/notes.db 'CREATE TABLE notes(text)'
+ends 6 dsdn deploy notes --name app --public
+says "have changed /app/notes.db" err
+echo notes.db >notes/.dsdnignore
+echo 'keep: [notes.db]' >notes/dsdn.yaml
 deploy_public notes --name app
 serves "" "2 notes at 6"
 
 echo "== a database that is not kept"
-ends 0 dsdn exec app -- cp /data/databases/prices.db /app/stray
+ends 0 dsdn exec app -- cp prices.db /app/stray
 for command in "secret set app A=2" "service stop app" "deploy notes --name app --public" "deploy --rollback app"; do
     # shellcheck disable=SC2086
     ends 1 dsdn $command
-    says "would discard its database /app/stray" err
+    says "would discard /app/stray" err
 done
 ends 0 dsdn exec app -- test -s /app/stray
 
@@ -74,8 +78,10 @@ EXPOSE 80
 CMD ["python3", "-m", "http.server", "80"]
 END
     echo built >container/word
+    echo 'keep: [/srv/none-yet]' >container/dsdn.yaml
     deploy_public container --name app --force
-    says "/app/stray is outside /data, and is discarded" err
+    rm container/dsdn.yaml
+    says "are discarded: /app/stray" err
     serves "" BUILT
 
     echo "== the database of a Python project with a Dockerfile"

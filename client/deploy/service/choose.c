@@ -64,6 +64,7 @@ static struct slot_candidate *candidate_of(struct market *m, const uint8_t node[
     struct slot_candidate *c = &m->candidates[m->cnt++];
     *c = (struct slot_candidate){.health = owned_health(s, node),
                                  .listed = owned_lists(&s->listed, node),
+                                 .is_pinned = dsdn_equal32(s->pinned, node),
                                  .sold =
                                      seller_row == DSDN_NO_ROW ? 0 : dsdn_seller_at(state, seller_row)->sold};
     memcpy(c->node, node, 32);

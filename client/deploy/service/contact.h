@@ -59,9 +59,11 @@ static inline bool contact_reached(const struct contact_answer *answer)
 /* logs.c: passes the last lines of a node's log on as warnings. */
 void contact_show_log(struct contact *c, const uint8_t node[32]);
 
-/* exec.c: runs a command without input on the active node, if there is one now.  IO: it has not ended in
- * time. */
-int contact_run(struct owned *s, const struct services_command *command, uint32_t limit_ms,
+/* contact_find_in_log gives the rest of the newest generation's first line with a mark, or "". */
+void contact_find_in_log(struct contact *c, const uint8_t node[32], const char *mark, char *rest, size_t cap);
+
+/* exec.c: runs a command on the active node.  NOT_FOUND: no guest runs now.  IO: it has not ended in time. */
+int contact_run(struct owned *s, const struct services_command *command, uint32_t limit_ms, int *status,
                 struct dsdn_error *error);
 
 /* ---- start.c ---- */

@@ -127,18 +127,23 @@ static int relay_raw(struct execution *x, struct dsdn_error *error)
     return rc;
 }
 
-int contact_run(struct owned *s, const struct services_command *command, uint32_t limit_ms,
+int contact_run(struct owned *s, const struct services_command *command, uint32_t limit_ms, int *status,
                 struct dsdn_error *error)
 {
-    struct execution x = {.command = command, .input_ended = true};
+    struct execution x = {.command = command};
     struct contact_answer answers[SERVICE_NODES_MAX];
     int active = -1, rc = contact_open(&x.contact, s, error);
     if (!rc) rc = contact_survey(&x.contact, answers, &active, error);
-    if (rc || active < 0) return contact_close(&x.contact, rc);
+    if (!rc && active < 0) rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "no node runs %s now", s->name);
+    if (rc) return contact_close(&x.contact, rc);
     x.deadline = clock_ticks() + limit_ms;
     rc = contact_stream(&x.contact, answers[active].node, SERVICE_EXEC, false, &x.stream, error);
     if (!rc) rc = send_command(&x, error);
     if (!rc) rc = relay(&x, error);
+    const bool is_starting = answers[active].status.probe.role != SERVICE_SERVING;
+    if (rc == DSDN_E_IO && is_starting && x.stream && mux_code(x.stream) == MUX_UNAVAILABLE)
+        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "%s is starting or moving", s->name);
+    *status = x.status;
     mux_close(x.stream);
     return contact_close(&x.contact, rc);
 }

@@ -5,6 +5,7 @@
 #include "client/deploy/layout.h"
 #include "client/deploy/private.h"
 #include "client/deploy/service/data.h"
+#include "client/deploy/service/keep.h"
 #include "client/layer_reads.h"
 #include "client/light.h"
 #include "roles/storage/chunk.h"
@@ -17,6 +18,7 @@ enum { MEMORY_MB = 512 };
 struct launch {
     struct owned service;
     struct project *project;
+    const struct service_version *deployed; /* NULL: the service is new */
     struct image_source source;
     struct local_image image;
     struct server_needs needs;
@@ -77,18 +79,11 @@ static int apply_settings(const struct launch *l, struct service_version *v, str
 static int set_manifest(struct launch *l, struct dsdn_error *error)
 {
     struct service_version *v = &l->service.version;
-    uint8_t *bytes;
-    size_t len;
-    int rc = dsdn_image_manifest_write(&l->manifest, &bytes, &len, error);
-    if (rc) return rc;
-    memset(v->manifest, 0, sizeof v->manifest);
-    if (len <= sizeof v->manifest) memcpy(v->manifest, bytes, v->manifest_len = len);
-    free(bytes);
-    return len <= sizeof v->manifest
-               ? DSDN_OK
-               : dsdn_fail(error, DSDN_E_TOO_LARGE,
-                           "the command and the variables of a service have at most %zu bytes",
-                           sizeof v->manifest);
+    const struct project *p = l->project;
+    const struct word_list *keep = &p->settings.words[SETTING_KEEP];
+    int rc = service_version_set_manifest(v, &l->manifest, error);
+    l->service.may_keep_nothing = !keep->cnt && !l->deployed && l->service.creates_data;
+    return rc ? rc : keep_configure(v, keep, l->deployed, recipe_is(&p->recipe, "python"), error);
 }
 
 /* Django answers only for the host names that it knows. */
@@ -227,9 +222,11 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
     struct slot_plan plan;
     int rc = deploy_check_replaced(s->client, &s->options, l->project, old, d, error);
     s->deployment = *d;
+    l->deployed = s->deployed ? &old_version : NULL;
     if (rc || (rc = owned_prepare(s, error))) return rc;
     if ((rc = build(l, error))) return rc;
     mention_dotenv(l);
+    if ((rc = owned_keep_present_files(s, &old->deployment, &old_version, error))) return rc;
     if ((rc = image_source_enable(&l->source, error)) || (rc = plan_launch(l, &old_version, &plan, error)))
         return rc;
     owned_mark_routine(s, true);
@@ -247,7 +244,7 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
             TR(s->client,
                "%s runs with %u MiB of memory, and later deployments begin with that; `memory` sets another size"),
             s->name, (unsigned)s->version.memory_mb);
-    owned_warn_of_databases(s);
+    owned_warn_of_lost_files(s);
     owned_lock_out(s);
     *d = s->deployment;
     d->has_no_port = s->version.has_no_port;
@@ -290,6 +287,8 @@ int deploy_restore_service(struct dsdn *client, const struct deploy_options *opt
     int rc = owned_open(&s, client, options, true, error);
     if (s.deployed)
         memcpy(version->on, s.version.on, sizeof version->on); /* today's secrets go only to today's nodes */
+    if (!rc && s.deployed && keep_of(&s.version) && !keep_of(version))
+        rc = keep_turn_on(version, keep_of(&s.version), error); /* an old node would lack the files */
     s.deployment = *d;
     s.version = *version;
     if (!rc) rc = owned_prepare(&s, error);

@@ -1,6 +1,8 @@
 /* logs.c: the log of a service, from its nodes. */
 #include "client/deploy/service/contact.h"
 
+#include "log/typed.h"
+
 #include <stdlib.h>
 
 enum { LOG_MAX = 4 << 20, SHOWN_LINES = 100, CHECK_MS = 5000, RETRY_MS = 2000 };
@@ -58,11 +60,16 @@ int services_collect(void *buffer, bool is_error, struct dsdn_view bytes, struct
 }
 
 /* The node names a generation in the log when it starts it. */
-static size_t find_shown(const struct dsdn_buffer *log, uint64_t generation)
+static const uint8_t *find_start(const struct dsdn_buffer *log, uint64_t generation)
 {
     char number[sizeof "18446744073709551615"];
     (void)snprintf(number, sizeof number, "%llu", (unsigned long long)generation);
-    const uint8_t *started = log->len ? memmem(log->bytes, log->len, number, strlen(number)) : NULL;
+    return log->len ? memmem(log->bytes, log->len, number, strlen(number)) : NULL;
+}
+
+static size_t find_shown(const struct dsdn_buffer *log, uint64_t generation)
+{
+    const uint8_t *started = find_start(log, generation);
     size_t at = log->len, first = started ? (size_t)(started - log->bytes) : 0;
     for (unsigned lines = 0; at && (log->bytes[at - 1] != '\n' || (at > first && lines++ < SHOWN_LINES));)
         at--;
@@ -82,6 +89,18 @@ void contact_show_log(struct contact *c, const uint8_t node[32])
         agent_warn(a, "  %.*s", (int)len, (const char *)line);
         at += len + 1;
     }
+    free(log.bytes);
+}
+
+void contact_find_in_log(struct contact *c, const uint8_t node[32], const char *mark, char *rest, size_t cap)
+{
+    struct dsdn_buffer log = {.bytes = NULL};
+    (void)read_log(c, node, &(struct reader){services_collect, &log, false}, &(struct dsdn_error){0});
+    const bool is_terminated = !dsdn_buffer_add(&log, (const uint8_t *)"", 1, NULL);
+    const uint8_t *started = is_terminated ? find_start(&log, c->service->generation) : NULL;
+    const char *found = started ? strstr((const char *)started, mark) : NULL;
+    (void)snprintf(rest, cap, "%s", found ? found + strlen(mark) : "");
+    rest[dsdn_shown(rest, strcspn(rest, "\n"))] = 0;
     free(log.bytes);
 }
 

@@ -125,6 +125,7 @@ int owned_close(struct owned *s, int rc)
     if (s->lock >= 0) close(s->lock);
     if (s->secrets.bytes) sodium_memzero(s->secrets.bytes, s->secrets.cap);
     free(s->secrets.bytes);
+    service_description_free(s->running);
     sodium_memzero(s, sizeof *s);
     return rc;
 }

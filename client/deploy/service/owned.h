@@ -17,6 +17,7 @@
 #include "views/tokens.h"
 
 enum { OWNED_NODES_MAX = 32, OWNED_SECRETS_MAX = 32 << 10, OWNED_FILE_CAP = 96, OWNED_SHORT_CAP = 17 };
+enum { OWNED_CONFLICTS_CAP = 240 };
 enum { OWNED_MAX_PRICE = 100000000 /* one token an hour, unless `max_price` is set */ };
 
 /* For the arguments of messages. */
@@ -40,6 +41,7 @@ struct owned {
     struct service_listing listed; /* with the present places */
     struct bucket_version replaced;
     uint64_t commit_fee;
+    struct service_description *running; /* from owned_open_current; NULL: unknown */
 
     struct deployment deployment;
     struct service_version version; /* without a manifest if it cannot be read */
@@ -49,6 +51,10 @@ struct owned {
     /* Of a deployment.  The first: its layers and other files, until the plan has been fitted to `max_cost`.
      * The second: the memory may be chosen, and is at least this; 0: the project sets it. */
     uint64_t file_bytes, least_memory_mb;
+    bool may_keep_nothing;  /* a new service without `keep`, which may also run on nodes of release 0.3.0 */
+    const char *taken_over; /* a value of DSDN_KEEP whose files the next guest gets in any case, or NULL */
+    uint8_t pinned[32];     /* a node that plans keep for as long as its contract allows; zero: none */
+    bool was_refused;       /* by the last owned_check_stop */
     bool stays_stopped; /* a step of owned_while_stopped has left it unknown what may be started */
 
     /* What this command has learned from nodes. */
@@ -59,6 +65,7 @@ struct owned {
     uint32_t node_cnt;
     uint64_t generation; /* the highest */
     bool has_come_up, lacked_memory; /* what became of the last one that it has signed */
+    char conflicts[OWNED_CONFLICTS_CAP]; /* files that both it and the program have changed */
     bool has_old_node;   /* of release 0.2.0, so descriptions have no optional extensions */
 };
 
@@ -219,10 +226,6 @@ void owned_warn_of_data(const struct owned *s, const struct service_status *acti
 /* Has the active node save /data, and waits for that. */
 int owned_save(struct owned *s, struct dsdn_error *error);
 
-/* databases.c.  owned_check_databases fails, unless it is forced, if a restart would discard a database. */
-int owned_check_databases(struct owned *s, struct dsdn_error *error);
-void owned_warn_of_databases(struct owned *s);
-
 /* secrets.c */
 int owned_write_secrets(struct owned *s, struct dsdn_error *error);
 int owned_read_secrets(struct owned *s, struct dsdn_error *error);
@@ -261,7 +264,7 @@ int owned_resume(struct owned *s, struct dsdn_error *error);
  * earlier drops the changes that only it has. */
 int owned_await_takeover(struct owned *s, struct dsdn_error *error);
 /* owned_while_stopped has the nodes save /data and stop, runs the step, and starts them again whatever its
- * result.  The contracts stay.  The secrets have been read. */
+ * result.  The contracts stay.  The secrets have been read.  It begins with owned_check_stop. */
 int owned_while_stopped(struct owned *s, int (*step)(struct owned *s, void *argument, struct dsdn_error *error),
                         void *argument, struct dsdn_error *error);
 /* owned_release ends all contracts, and waits until the nodes have saved /data and stopped. */

@@ -5,7 +5,7 @@
 enum { LAST_HOURS = 2, WEEK_HOURS = 168 };
 
 /* From the best to the worst.  A node of a failed attempt has the layers and the secrets already. */
-enum merit { STAYS, PAID_ALREADY, TRIED, FOR_SALE, ENDING, FAULTY, SILENT, UNUSABLE };
+enum merit { PINNED, STAYS, PAID_ALREADY, TRIED, FOR_SALE, ENDING, FAULTY, SILENT, UNUSABLE };
 
 static bool is_half_over(const struct slot_candidate *c)
 {
@@ -41,7 +41,8 @@ static uint32_t hours_to_buy(const struct slot_candidate *c, const struct slot_w
 static enum merit merit_of(const struct slot_candidate *c, const struct slot_wish *wish)
 {
     bool lasts = slot_lasts(c), buys = hours_to_buy(c, wish) > 0;
-    if (!buys && !c->hours_left) return UNUSABLE;
+    if ((!buys && !c->hours_left) || c->health == SLOT_TOO_OLD) return UNUSABLE;
+    if (c->is_pinned && (buys || c->hours_left > LAST_HOURS)) return PINNED;
     if (c->health >= SLOT_FAULTY) return !c->listed ? UNUSABLE : c->health == SLOT_FAULTY ? FAULTY : SILENT;
     if (!lasts && !buys) return ENDING;
     return c->listed ? STAYS : lasts ? PAID_ALREADY : c->hours_left ? TRIED : FOR_SALE;

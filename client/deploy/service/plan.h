@@ -13,13 +13,14 @@ struct slot_offer {
     uint8_t tier;
 };
 
-enum slot_health { SLOT_UNASKED, SLOT_ANSWERS, SLOT_FAULTY, SLOT_SILENT };
+enum slot_health { SLOT_UNASKED, SLOT_ANSWERS, SLOT_FAULTY, SLOT_SILENT, SLOT_TOO_OLD /* for this version */ };
 
 /* A node that is large enough, and that the user accepts. */
 struct slot_candidate {
     uint8_t node[32], operator[32];
     enum slot_health health;
     bool listed;                /* the service has it now */
+    bool is_pinned;             /* leaving it would discard files */
     bool renews;                /* the log buys its next contract */
     uint32_t hours, hours_left; /* of the service's longest contract with it; 0: there is none */
     uint64_t price;             /* of that contract */

@@ -9,6 +9,8 @@
  * them held would be known to it after it had left. */
 #include "client/deploy/service/data.h"
 
+#include "client/deploy/service/keep.h"
+#include "client/folders/meter.h"
 #include "client/light.h"
 #include "sinks/buckets/stream.h"
 #include "sinks/files/format.h"
@@ -28,6 +30,7 @@ struct copying {
     uint32_t old_number, new_number;
     struct bucket *source;
     uint64_t bytes;
+    bool has_rescued;
     int (*fill)(struct owned_data *d, void *self, struct dsdn_error *error); /* in place of a copy */
     void *self;
 };
@@ -212,6 +215,45 @@ static int compare_snapshots(const void *a, const void *b)
     return (first > second) - (first < second);
 }
 
+/* Adds what it takes to turn the state *last into another, which becomes *last.  NULL is the empty state. */
+static int measure_state(struct copying *c, const struct bucket_id *id, const uint8_t *root,
+                         struct bucket **last, struct dsdn_error *error)
+{
+    struct owned_data before = {c->to.service, c->to.space, *last ? *last : c->to.bucket};
+    struct service_usage usage;
+    struct bucket *next = NULL;
+    int rc = owned_data_visit(&c->to, id, root, &next, error);
+    if (rc) return rc;
+    rc = owned_data_compare(&before, next, measure_file, c, &usage, error);
+    if (*last) bucket_release(*last);
+    *last = next;
+    return rc;
+}
+
+/* The new bucket is still empty.  Only indexes are read. */
+static int tell_bytes(struct copying *c, const struct bucket_history *history, struct dsdn_error *error)
+{
+    const struct dsdn *a = c->to.service->client;
+    struct bucket *last = NULL, *rescued = NULL;
+    char size[METER_SIZE_CAP];
+    c->bytes = 0;
+    int rc = c->has_rescued ? measure_state(c, &c->rescued, NULL, &rescued, error) : DSDN_OK;
+    for (size_t i = 0; !rc && i < history->snapshot_cnt; i++)
+        if (service_snapshot_time(&history->snapshots[i]))
+            rc = measure_state(c, &c->from, history->snapshots[i].commit.root, &last, error);
+    if (!rc && history->commit_cnt)
+        rc = measure_state(c, &c->from, history->commits[history->commit_cnt - 1].root, &last, error);
+    if (last) bucket_release(last);
+    if (rescued) bucket_release(rescued);
+    if (!rc)
+        agent_info(
+            a,
+            TR(a,
+               "that copies about %s through this machine, and then the unsaved changes while the service is stopped"),
+            meter_size(c->bytes, size));
+    return rc;
+}
+
 static int copy_history(struct copying *c, struct dsdn_error *error)
 {
     struct bucket_history history = {.commits = NULL};
@@ -227,6 +269,7 @@ static int copy_history(struct copying *c, struct dsdn_error *error)
     if (!rc) rc = create_bucket(c, &settings, error);
     if (history.snapshot_cnt)
         qsort(history.snapshots, history.snapshot_cnt, sizeof *history.snapshots, compare_snapshots);
+    if (!rc) rc = tell_bytes(c, &history, error);
     for (size_t i = 0; !rc && i < history.snapshot_cnt; i++) {
         const struct bucket_snapshot *snapshot = &history.snapshots[i];
         if (!service_snapshot_time(snapshot) || (rc = copy_state(c, snapshot->commit.root, &usage, error)))
@@ -352,8 +395,9 @@ int owned_change_key(struct owned *s, struct dsdn_error *error)
     const struct dsdn *a = s->client;
     bool is_due = owned_former_holder(s), has_rescued = false;
     int rc = is_due ? check_due(s, &is_due, &has_rescued, error) : DSDN_OK;
+    if (!rc && is_due && !s->options.force) rc = owned_check_stop(s, error); /* before the copy is paid for */
     if (rc || !is_due) return rc;
-    struct copying c = {.old_number = s->key_number, .new_number = s->key_cnt};
+    struct copying c = {.old_number = s->key_number, .new_number = s->key_cnt, .has_rescued = has_rescued};
     bucket_id_of(&s->data_key, SERVICE_BUCKET, &c.from);
     bucket_id_of(&s->data_key, SERVICE_RESCUE_BUCKET, &c.rescued);
     memcpy(c.old_owner, s->data_key.public_key, 32);
@@ -366,7 +410,6 @@ int owned_change_key(struct owned *s, struct dsdn_error *error)
     if (!rc && s->key_number != c.old_number)
         rc = dsdn_fail(error, DSDN_E_EXISTS, "another machine has changed the key of %s meanwhile", s->name);
     if (!rc) rc = owned_read_secrets(s, error);
-    if (!rc) owned_warn_of_databases(s);
     if (!rc) rc = owned_while_stopped(s, finish_copy, &c, error);
     if (!rc) rc = record_holders(s, error);
     if (!rc) rc = owned_retire_keys(s, false, error);

@@ -381,7 +381,6 @@ static int restore_in_place(struct owned *s, struct restoring *r, struct dsdn_er
 static int restore(struct owned *s, struct restoring *r, struct dsdn_error *error)
 {
     int rc = owned_read_secrets(s, error);
-    if (!rc) rc = owned_check_databases(s, error);
     if (rc) return rc;
     rc = r->is_lost ? replace_pair(s, r, error) : restore_in_place(s, r, error);
     if (!rc) owned_lock_out(s);

@@ -1,5 +1,5 @@
 /* rollout.c: moves a service to a new version or new nodes, or else back to what its bucket has. */
-#include "client/deploy/service/contact.h"
+#include "client/deploy/service/keep.h"
 
 #include "client/light.h"
 
@@ -164,7 +164,7 @@ int owned_while_stopped(struct owned *s, int (*step)(struct owned *s, void *argu
     const uint32_t place_cnt = s->deployment.service.place_cnt;
     if (!s->listed.place_cnt) return step(s, argument, error);
     int rc = owned_await_takeover(s, error);
-    if (rc) return rc;
+    if (rc || (rc = owned_check_stop(s, error))) return rc;
     owned_remember_generation(s, 0);
     agent_info(a, TR(a, "stopping %s..."), s->name);
     s->deployment.service.place_cnt = 0;
@@ -231,6 +231,21 @@ static int start_with_enough_memory(struct owned *s, struct slot_plan *plan, enu
     }
 }
 
+/* Even --force discards nothing that the program has written.  Without it, the error of the start stays. */
+static int settle_conflicts(struct owned *s, struct slot_plan *plan, struct dsdn_error *error)
+{
+    const struct dsdn *a = s->client;
+    if (!s->options.force) {
+        agent_warn(a, TR(a, "to keep the program's copy of a file, list the file in .dsdnignore or add --force; to take the project's, first run `dsdn service discard %s PATH --no-restart`"), s->name);
+        return DSDN_E_INCOMPLETE;
+    }
+    agent_warn(a, TR(a, "warning: the program's copy stays, and the project's is not used: %s"), s->conflicts);
+    *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    int rc = keep_prefer_written(&s->version, error);
+    if (!rc) rc = owned_choose(s, plan, error);
+    return rc ? rc : start_with_enough_memory(s, plan, OWNED_VERSION, error);
+}
+
 static int commit(struct owned *s, void *argument, struct dsdn_error *error)
 {
     const enum owned_change *change = argument;
@@ -257,12 +272,13 @@ int owned_roll_out(struct owned *s, struct slot_plan *plan, enum owned_change ch
                    struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    int rc = change == OWNED_PLACES ? DSDN_OK : owned_check_databases(s, error);
+    int rc = change == OWNED_PLACES ? DSDN_OK : owned_check_stop(s, error);
     if (rc) return rc;
     owned_remember(s, s->listed.place_cnt > 0);
     owned_remember_generation(s, 0);
     if ((rc = owned_fund_data(s, 1, error))) return rc;
     rc = start_with_enough_memory(s, plan, change, &why);
+    if (rc && *s->conflicts && change == OWNED_VERSION) rc = settle_conflicts(s, plan, &why);
     s->has_come_up &= change == OWNED_VERSION;
     if (rc == DSDN_E_INTERRUPTED && s->has_come_up)
         rc = DSDN_OK; /* it is too late, since the version has had visitors and may have migrated /data */

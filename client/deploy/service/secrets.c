@@ -2,13 +2,24 @@
  * the first deployment, and a rollback does not bring old ones back. */
 #include "client/deploy/service/data.h"
 
+#include "client/deploy/service/keep.h"
 #include "client/deploy/settings.h"
 #include "client/light.h"
 #include "client/names.h"
 #include "client/work_account.h"
 #include "guest/streams.h"
 
+#include <sodium.h>
+
 #define KIND "secrets"
+
+enum { SEARCHED_LEN_MIN = 4 /* a shorter value is in most files by chance */ };
+
+/* The values that a command replaces or deletes, each with a zero byte. */
+struct old_values {
+    uint8_t bytes[OWNED_SECRETS_MAX];
+    size_t len;
+};
 
 static int take_bytes(void *self, const void *bytes, size_t len)
 {
@@ -79,7 +90,15 @@ int owned_write_secrets(struct owned *s, struct dsdn_error *error)
 
 /* ---- changing ---- */
 
-static int apply(struct owned *s, const char *change, struct dsdn_error *error)
+static void note_old_value(struct old_values *old, const char *value)
+{
+    const size_t len = strlen(value);
+    if (len < SEARCHED_LEN_MIN || len >= sizeof old->bytes - old->len) return;
+    memcpy(old->bytes + old->len, value, len + 1);
+    old->len += len + 1;
+}
+
+static int apply(struct owned *s, const char *change, struct old_values *old, struct dsdn_error *error)
 {
     size_t name_len = variable_name_len(change), at = 0;
     char *all = (char *)s->secrets.bytes;
@@ -96,6 +115,7 @@ static int apply(struct owned *s, const char *change, struct dsdn_error *error)
     if (new_len > DSDN_GUEST_CHUNK || s->secrets.len - old_len + new_len > OWNED_SECRETS_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "a secret has at most %u KiB, and all of a service %d KiB",
                          DSDN_GUEST_CHUNK >> 10, OWNED_SECRETS_MAX >> 10);
+    if (old_len && strcmp(all + at, change) != 0) note_old_value(old, all + at + name_len + 1);
     memmove(all + at + new_len, all + at + old_len, s->secrets.len - at - old_len);
     memcpy(all + at, change, new_len);
     s->secrets.len = s->secrets.len - old_len + new_len;
@@ -107,11 +127,15 @@ int services_change_secrets(struct dsdn *client, const struct deploy_options *op
 {
     struct owned s;
     int rc = owned_open_current(&s, client, options, error);
+    struct old_values old = {.len = 0};
     bool restarts = s.listed.place_cnt && !options->force;
     if (!rc) rc = restarts ? owned_prepare(&s, error) : owned_read_secrets(&s, error);
-    for (size_t i = 0; i < changes->cnt && !rc; i++) rc = apply(&s, changes->items[i], error);
-    if (rc) return owned_close(&s, rc);
-    rc = restarts ? owned_restart(&s, OWNED_SECRETS, error) : owned_write_secrets(&s, error);
+    for (size_t i = 0; i < changes->cnt && !rc; i++) rc = apply(&s, changes->items[i], &old, error);
+    const bool is_valid = !rc;
+    if (!rc) rc = restarts ? owned_restart(&s, OWNED_SECRETS, error) : owned_write_secrets(&s, error);
+    if (!rc) owned_name_holders(&s, (struct dsdn_view){old.bytes, old.len});
+    sodium_memzero(&old, sizeof old);
+    if (!is_valid) return owned_close(&s, rc);
     if (!rc && restarts) owned_lock_out(&s);
     if (rc == DSDN_E_INCOMPLETE && restarts)
         agent_warn(client, "%s",

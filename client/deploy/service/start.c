@@ -1,5 +1,5 @@
 /* start.c: gives the nodes a description, and waits for what comes of it. */
-#include "client/deploy/service/contact.h"
+#include "client/deploy/service/keep.h"
 
 #include "guest/streams.h"
 #include "sinks/buckets/entry.h"
@@ -20,6 +20,9 @@ enum {
     START_STAGES = 6, /* releasing, listening and answering, on a copy and then on /data */
     STATUS_LINE_LEN = sizeof "HTTP/1.1 200" - 1
 };
+
+/* From what a node of release 0.3.0 says to a body with `keeps`. */
+#define KEEP_REFUSAL "a setting (number 17)"
 
 static const struct dsdn_view NO_BODY = {NULL, 0};
 
@@ -57,6 +60,7 @@ static struct service_body body_of(const struct owned *s)
     body.schedule = bucket_key_of(v->schedule);
     body.tier = d->tier;
     body.has_volumes = has_volumes(body.manifest);
+    body.keeps = keep_is_on(v);
     return body;
 }
 
@@ -67,6 +71,7 @@ static int sign(struct owned *s, uint8_t sealed[SERVICE_DESCRIPTION_MAX], size_t
     struct service_body body = body_of(s);
     s->generation = MAX(s->generation + 1, agent_now(s->client));
     s->has_come_up = s->lacked_memory = false;
+    *s->conflicts = 0;
     struct service_header header = {.generation = s->generation, .place_cnt = d->service.place_cnt};
     if (s->has_old_node) (void)service_body_simplify(&body, (char[SERVICE_NAMES_CAP]){0});
     memcpy(header.name, s->label, sizeof header.name);
@@ -83,7 +88,7 @@ static uint32_t list_contracted(const struct owned *s, struct contact_answer ans
     struct dsdn_row_contract contracts[OWNED_NODES_MAX];
     uint32_t cnt = 0;
     for (uint32_t i = owned_contracts(s, contracts); i--;) {
-        bool skipped = owned_health(s, contracts[i].node) == SLOT_SILENT;
+        bool skipped = owned_health(s, contracts[i].node) >= SLOT_SILENT;
         for (uint32_t j = 0; j < cnt; j++) skipped |= dsdn_equal32(answers[j].node, contracts[i].node);
         if (!skipped) memcpy(answers[cnt++].node, contracts[i].node, 32);
     }
@@ -92,7 +97,7 @@ static uint32_t list_contracted(const struct owned *s, struct contact_answer ans
 
 static int blame(struct owned *s, const uint8_t node[32], const char *reason, struct dsdn_error *error)
 {
-    owned_set_health(s, node, SLOT_SILENT);
+    if (owned_health(s, node) != SLOT_TOO_OLD) owned_set_health(s, node, SLOT_SILENT);
     return dsdn_fail(error, DSDN_E_AGAIN, "node %s does not run the service: %.300s", OWNED_NODE(node),
                      reason);
 }
@@ -127,6 +132,39 @@ static bool adapt_to_old_node(struct owned *s, struct contact_answer *answers, u
     return false;
 }
 
+static bool cannot_keep(const struct contact_answer *answer)
+{
+    return answer->code == MUX_REFUSED && (strstr(answer->reason, KEEP_REFUSAL) || strcmp(answer->reason, SERVICE_OLD_REFUSAL) == 0);
+}
+
+/* Returns whether the version now does without kept files, for the sake of a node that has refused them. */
+static bool adapt_keeping(struct owned *s, struct contact_answer *answers, uint32_t cnt)
+{
+    const struct dsdn *a = s->client;
+    for (struct contact_answer *answer = answers; answer < answers + cnt; answer++) {
+        if (!cannot_keep(answer) || !keep_is_on(&s->version)) continue;
+        if (s->may_keep_nothing && !keep_turn_off(&s->version, NULL)) {
+            agent_warn(a, TR(a, "warning: node %s runs an older release, so %s keeps only /data; `keep: auto` in dsdn.yaml insists on nodes that keep other files too"),
+                       OWNED_NODE(answer->node), s->name);
+            return true;
+        }
+        owned_set_health(s, answer->node, SLOT_TOO_OLD);
+        (void)snprintf(answer->reason, sizeof answer->reason, "its release is too old for `keep`");
+    }
+    return false;
+}
+
+/* Such a node may still run the previous version, and is told to stop only when others have taken its place. */
+static int dismiss_old_nodes(struct contact *c, struct dsdn_view sealed, struct dsdn_error *error)
+{
+    const struct owned *s = c->service;
+    struct contact_answer answers[OWNED_NODES_MAX];
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < s->node_cnt; i++)
+        if (s->nodes[i].health == SLOT_TOO_OLD) memcpy(answers[cnt++].node, s->nodes[i].id, 32);
+    return cnt && s->deployment.service.place_cnt ? contact_ask(c, SERVICE_START, sealed, answers, cnt, error) : DSDN_OK;
+}
+
 /* FORMAT: it has to be repeated with a simpler description. */
 static int announce(struct contact *c, struct dsdn_error *error)
 {
@@ -141,19 +179,21 @@ static int announce(struct contact *c, struct dsdn_error *error)
         rc = contact_ask(c, s->deployment.service.place_cnt ? SERVICE_START : SERVICE_STOP,
                          (struct dsdn_view){sealed, len}, answers, cnt, error);
         if (rc || !(cnt = keep_unconvinced(s, answers, cnt))) break;
-        if (adapt_to_old_node(s, answers, cnt)) return DSDN_E_FORMAT;
+        if (adapt_keeping(s, answers, cnt) || adapt_to_old_node(s, answers, cnt)) return DSDN_E_FORMAT;
         bool refused = answers[0].code == MUX_REFUSED && answers[cnt - 1].code == MUX_REFUSED;
         if (clock_ticks() - begun_ms < (refused ? REFUSAL_MS : PATIENCE_MS)) continue;
         while (cnt--) rc = blame(s, answers[cnt].node, answers[cnt].reason, error);
         break;
     }
-    return rc;
+    return rc ? rc : dismiss_old_nodes(c, (struct dsdn_view){sealed, len}, error);
 }
 
 int contact_announce(struct contact *c, struct dsdn_error *error)
 {
+    enum { ADAPTATIONS = 2 };
     int rc = announce(c, error);
-    return rc == DSDN_E_FORMAT ? announce(c, error) : rc;
+    for (int i = 0; i < ADAPTATIONS && rc == DSDN_E_FORMAT; i++) rc = announce(c, error);
+    return rc;
 }
 
 /* ---- the evidence ---- */
@@ -206,6 +246,9 @@ struct starting {
 static int not_up(struct starting *w, const struct contact_answer *answer, const char *reason,
                   struct dsdn_error *error)
 {
+    struct owned *s = w->contact->service;
+    contact_find_in_log(w->contact, answer->node, DSDN_KEPT_CONFLICT, s->conflicts, sizeof s->conflicts);
+    if (*s->conflicts) return dsdn_fail(error, DSDN_E_INCOMPLETE, DSDN_KEPT_CONFLICT "%s", s->conflicts);
     contact_show_log(w->contact, answer->node);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the server did not come up: %.300s", reason);
 }
@@ -305,7 +348,7 @@ static int follow_places(struct starting *w, struct dsdn_error *error)
     service_listing_follow(owned_state(s), &now);
     w->cnt = 0;
     for (const struct service_place *p = now.places; p < now.places + now.place_cnt; p++) {
-        if (owned_health(s, p->node) == SLOT_SILENT) continue;
+        if (owned_health(s, p->node) >= SLOT_SILENT) continue;
         if (!dsdn_equal32(w->answers[w->cnt].node, p->node)) w->heard_ms[w->cnt] = 0;
         memcpy(w->answers[w->cnt++].node, p->node, 32);
     }

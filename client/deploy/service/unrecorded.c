@@ -93,11 +93,8 @@ static int record(struct owned *s, const struct service_description *running, st
 int owned_open_current(struct owned *s, struct dsdn *client, const struct deploy_options *options,
                        struct dsdn_error *error)
 {
-    struct service_description *running = NULL;
     int rc = owned_open(s, client, options, true, error);
     if (rc || !s->deployed || !s->version.manifest_len) return rc;
-    rc = read_running(s, &running, error);
-    if (!rc && is_unrecorded(s, running)) rc = record(s, running, error);
-    service_description_free(running);
-    return rc;
+    rc = read_running(s, &s->running, error);
+    return !rc && is_unrecorded(s, s->running) ? record(s, s->running, error) : rc;
 }

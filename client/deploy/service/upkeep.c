@@ -1,5 +1,5 @@
 /* upkeep.c: renews, starts, stops and deletes a service. */
-#include "client/deploy/service/contact.h"
+#include "client/deploy/service/keep.h"
 
 #include "client/bucket_lock.h"
 #include "client/deploy/service/data.h"
@@ -33,6 +33,8 @@ struct condition {
     bool has_contracts, has_data, has_lease;
     bool lacks_renewals; /* the network has them, but the service was deployed before that */
     uint64_t now_ms;
+    uint8_t active[32];  /* zero: no node is */
+    uint64_t generation; /* that runs there */
 };
 
 static void judge(const struct owned *s, const struct service_status *active, struct condition *c)
@@ -54,6 +56,7 @@ static void judge(const struct owned *s, const struct service_status *active, st
         uint64_t changed_ms = MAX(s->generation, dsdn_clock_wall(owned_state(s), contracts[i].begun_ms));
         c->is_changing |= s->unattended && c->now_ms < changed_ms + QUIET_WINDOWS * contracts[i].window_ms;
     }
+    c->generation = active ? active->running : 0;
     if (active) owned_warn_of_data(s, active);
 }
 
@@ -64,6 +67,7 @@ static int examine(struct owned *s, struct condition *condition, struct dsdn_err
     int active = -1, rc = contact_open(&contact, s, error);
     if (!rc) rc = contact_survey(&contact, answers, &active, error);
     if (!rc) judge(s, active < 0 ? NULL : &answers[active].status, condition);
+    if (!rc && active >= 0) memcpy(condition->active, answers[active].node, 32);
     return contact_close(&contact, rc);
 }
 
@@ -84,9 +88,41 @@ static int check_lasts(const struct owned *s, const struct slot_plan *plan, stru
         s->name);
 }
 
+static bool leaves_active_node(const struct slot_plan *plan, const struct condition *c)
+{
+    for (uint32_t i = 0; i < plan->cnt; i++)
+        if (dsdn_equal32(plan->choices[i].candidate.node, c->active)) return false;
+    return !dsdn_zero32(c->active);
+}
+
+/* A renewal ends the guest if it moves the service, or brings secrets that were only stored.  If the check
+ * refuses that, it goes on without either, and `refusal` says why. */
+static int avoid_loss(struct owned *s, const struct condition *c, struct slot_plan *plan, struct dsdn_error *refusal,
+                      struct dsdn_error *error)
+{
+    const struct dsdn_view stored = {s->secrets.bytes, s->secrets.len};
+    const struct dsdn_view used = s->running ? s->running->body.secrets : stored;
+    const bool has_new_secrets = s->running && bucket_key_compare(stored, used) != 0;
+    int rc = has_new_secrets || leaves_active_node(plan, c) ? owned_check_stop(s, refusal) : DSDN_OK;
+    if (!s->was_refused) return rc ? client_fail(error, refusal) : DSDN_OK;
+    if (has_new_secrets) {
+        const bool is_current = s->running->header.generation == c->generation;
+        if (!is_current || used.len > s->secrets.cap) return client_fail(error, refusal);
+        s->secrets.len = used.len;
+        if (used.len) memcpy(s->secrets.bytes, used.bytes, used.len);
+    }
+    memcpy(s->pinned, c->active, 32);
+    rc = leaves_active_node(plan, c) ? owned_choose(s, plan, error) : DSDN_OK;
+    if (rc || !leaves_active_node(plan, c)) return rc;
+    owned_warn_of_lost_files(s); /* the contract is ending, and the guest with it */
+    s->was_refused = false;
+    *refusal = (struct dsdn_error)DSDN_ERROR_INIT;
+    return owned_read_secrets(s, error);
+}
+
 /* A description that this home does not know is replaced, since a killed command may have left it.  Nodes
  * that have the image go on without its stored layers, so their loss does not prevent a renewal. */
-static int renew_running(struct owned *s, const struct condition *c, struct dsdn_error *error)
+static int renew_running(struct owned *s, const struct condition *c, struct dsdn_error *refusal, struct dsdn_error *error)
 {
     struct owned_note note;
     struct slot_plan plan;
@@ -100,7 +136,9 @@ static int renew_running(struct owned *s, const struct condition *c, struct dsdn
         rc = c->is_changing ? DSDN_OK : owned_cancel_unlisted(s, error);
         if (!rc) rc = owned_fund_data(s, 1, error);
     } else {
-        rc = owned_roll_out(s, &plan, OWNED_PLACES, error);
+        rc = avoid_loss(s, c, &plan, refusal, error);
+        if (!rc) rc = owned_roll_out(s, &plan, OWNED_PLACES, error);
+        if (refusal->code) owned_remember_generation(s, 0); /* the next run tries again */
         if (!rc && (!c->serves || !s->unattended)) rc = owned_await_server(s, error);
     }
     if (!rc) rc = owned_check_layers(s, error);
@@ -136,11 +174,14 @@ static void keep_searching(struct owned *s)
 }
 
 /* Each attempt copies /data and stops the service, so a timer repeats one that has failed only daily. */
-static int change_key(struct owned *s, uint64_t now_ms, struct dsdn_error *error)
+static int change_key(struct owned *s, uint64_t now_ms, struct dsdn_error *refusal, struct dsdn_error *error)
 {
     struct owned_note note;
     if (s->unattended && owned_read_note(s, &note) && now_ms < note.funded_ms) return DSDN_OK;
-    int rc = owned_change_key(s, error);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = owned_change_key(s, &why);
+    if (rc) client_fail(s->was_refused ? refusal : error, &why);
+    if (rc && s->was_refused) return DSDN_OK;
     if (!rc || !owned_read_note(s, &note)) return rc;
     note.funded_ms = now_ms + DSDN_DAY_MS;
     owned_write_note(s, &note);
@@ -150,20 +191,27 @@ static int change_key(struct owned *s, uint64_t now_ms, struct dsdn_error *error
 int services_renew(struct dsdn *client, const struct deploy_options *options, bool unattended,
                    struct dsdn_error *error)
 {
+    struct dsdn_error refusal = DSDN_ERROR_INIT;
     struct condition c = {0};
     struct owned s;
     int rc = owned_open_current(&s, client, options, error);
     s.unattended = unattended;
     if (rc || (rc = examine(&s, &c, error))) return owned_close(&s, rc);
     if (!unattended && !c.has_contracts && !c.has_data) rc = owned_check_deployed(&s, error);
-    if (!rc) rc = s.listed.place_cnt ? renew_running(&s, &c, error) : renew_idle(&s, &c, error);
+    if (!rc) rc = s.listed.place_cnt ? renew_running(&s, &c, &refusal, error) : renew_idle(&s, &c, error);
     if (rc && rc != DSDN_E_INTERRUPTED && s.listed.place_cnt && !c.serves) keep_data(&s);
     if (rc && rc != DSDN_E_INTERRUPTED && s.listed.place_cnt) keep_searching(&s);
     if (!rc && !c.is_changing) rc = owned_retire_keys(&s, false, error);
-    if (!rc && !c.is_changing && (s.listed.place_cnt || !unattended)) rc = change_key(&s, c.now_ms, error);
+    if (!rc && !c.is_changing && (s.listed.place_cnt || !unattended)) rc = change_key(&s, c.now_ms, &refusal, error);
     if (!rc && !unattended && s.listed.place_cnt) owned_tell_limits(&s);
     /* The layers of a failed deployment stay for a day, for the next attempt. */
     if (!rc) owned_tidy_layers(&s, MAX(s.deployment.time_ms, dsdn_capped_sub(c.now_ms, DSDN_DAY_MS)));
+    if (rc || !refusal.code) return owned_close(&s, rc);
+    agent_warn(client, TR(client, "warning: %s is renewed, but a new key, new secrets or a move must wait for a restart"), s.name);
+    if (unattended)
+        agent_warn(client, TR(client, "warning: %s: %s"), s.name, refusal.message);
+    else
+        rc = client_fail(error, &refusal);
     return owned_close(&s, rc);
 }
 
@@ -221,7 +269,7 @@ static int stop(struct owned *s, void *unused, struct dsdn_error *error)
 static int prepare_stop(struct owned *s, const struct condition *c, bool forced, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (c->serves && !forced && owned_check_databases(s, &why)) return client_fail(error, &why);
+    if (!forced && owned_check_stop(s, &why)) return client_fail(error, &why);
     if (c->is_busy || c->is_unsaved) (void)owned_fund_data(s, 0, &why); /* for the last save */
     int rc = c->serves && !forced ? owned_save(s, &why) : DSDN_OK;
     if (rc != DSDN_E_IO) return rc ? client_fail(error, &why) : DSDN_OK;

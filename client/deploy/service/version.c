@@ -22,6 +22,23 @@ enum { NONCE = crypto_secretbox_NONCEBYTES, OVERHEAD = NONCE + crypto_secretbox_
 #define OPTIONAL_NUMBERS(X) X(default_saves) X(is_sized)
 #define LATER_MANIFEST   "manifest2"
 
+int service_version_set_manifest(struct service_version *v, const struct dsdn_image_manifest *manifest,
+                                 struct dsdn_error *error)
+{
+    uint8_t *bytes;
+    size_t len;
+    int rc = dsdn_image_manifest_write(manifest, &bytes, &len, error);
+    if (rc) return rc;
+    memset(v->manifest, 0, sizeof v->manifest);
+    if (len <= sizeof v->manifest) memcpy(v->manifest, bytes, v->manifest_len = len);
+    free(bytes);
+    return len <= sizeof v->manifest
+               ? DSDN_OK
+               : dsdn_fail(error, DSDN_E_TOO_LARGE,
+                           "the command and the variables of a service have at most %zu bytes",
+                           sizeof v->manifest);
+}
+
 struct keys {
     uint8_t box[32], nonce[32];
 };

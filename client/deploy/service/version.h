@@ -4,6 +4,7 @@
 #define DSDN_CLIENT_DEPLOY_SERVICE_VERSION_H
 
 #include "log/source.h"
+#include "sinks/images/manifest.h"
 #include "sinks/service/description.h"
 
 #define DEPLOY_VERSION ".dsdn/service"
@@ -23,6 +24,10 @@ struct service_version {
     uint64_t has_no_port;
     char release[VERSION_TEXT_CAP], workers[VERSION_TEXT_CAP], schedule[VERSION_TEXT_CAP]; /* as in a body */
 };
+
+/* The manifest may point into the version.  TOO_LARGE. */
+int service_version_set_manifest(struct service_version *v, const struct dsdn_image_manifest *manifest,
+                                 struct dsdn_error *error);
 
 /* Equal versions have equal files.  `file` starts empty. */
 int service_version_seal(const struct service_version *v, const struct dsdn_sign_key *owner,

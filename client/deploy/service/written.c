@@ -1,0 +1,181 @@
+/* written.c: reads a guest's list of written files, and names them in a line. */
+#include "client/deploy/service/written.h"
+
+#include "log/typed.h"
+#include "sinks/service/kept.h"
+
+#include <stdlib.h>
+
+enum { DEPTH_LEAST = 2, DEPTH_MOST = 8, NAME_BYTES = 100, REST_BYTES = sizeof " (+4294967295)" };
+
+#define LOST        "lost"
+#define END_OF_PATH "//\n" /* which no path contains */
+
+/* The guest writes /etc/hostname when it starts, so every newer file is the program's.  The output has
+ * "SIZE PATH" for each, and then a line for each database of SQLite.  BusyBox lacks -cnewer. */
+const char written_search[] =
+    "for tool in find stat grep; do command -v $tool >/dev/null || exit 127; done\n"
+    "newer=-cnewer; find /etc/hostname $newer /etc/hostname 2>/dev/null || newer=-newer\n"
+    "each() { find / -xdev -path /data -prune -o -type f $newer /etc/hostname -exec \"$@\" {} +; }\n"
+    "each stat -c '%s %n//'; echo; each grep -l '^SQLite format 3'; exit 0";
+
+/* ---- reading ---- */
+
+static int compare_paths(const void *a, const void *b)
+{
+    return strcmp(((const struct written_file *)a)->path, ((const struct written_file *)b)->path);
+}
+
+static int malformed(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_MALFORMED, "the node's list of written files is malformed");
+}
+
+/* Terminates the text, and makes room for a file for each separator in it. */
+static int prepare(struct written *w, char separator, struct dsdn_error *error)
+{
+    size_t most = 1;
+    for (size_t i = 0; i < w->text.len; i++) most += w->text.bytes[i] == (uint8_t)separator;
+    w->files = calloc(most, sizeof *w->files);
+    if (!w->files) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of written files");
+    return dsdn_buffer_add(&w->text, (const uint8_t *)"", 1, error);
+}
+
+static bool read_size_and_path(const char *text, struct written_file *file)
+{
+    char *end;
+    file->size = strtoull(text, &end, 10);
+    file->path = end + 1;
+    return end > text && strncmp(end, " /", 2) == 0;
+}
+
+static enum written_fate fate_of(const char *kind)
+{
+    static const char *const kept[] = {"kept", "changed", "deleted", "discarded" /* by the next guest */};
+    for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
+        if (strcmp(kind, kept[i]) == 0) return WRITTEN_KEPT;
+    return strcmp(kind, LOST) == 0 ? WRITTEN_LOST : WRITTEN_DISPENSABLE;
+}
+
+int written_parse(struct written *w, struct dsdn_error *error)
+{
+    const size_t len = w->text.len;
+    int rc = len && w->text.bytes[len - 1] ? malformed(error) : prepare(w, 0, error);
+    if (rc) return rc;
+    for (size_t at = 0; at < len; w->cnt++) {
+        struct written_file *file = &w->files[w->cnt];
+        char *record = (char *)w->text.bytes + at;
+        char *space = record + strspn(record, "abcdefghijklmnopqrstuvwxyz");
+        at += strlen(record) + 1;
+        if (*space != ' ' || !read_size_and_path(space + 1, file)) return malformed(error);
+        *space = 0;
+        file->kind = record;
+        file->fate = fate_of(record);
+    }
+    qsort(w->files, w->cnt, sizeof *w->files, compare_paths);
+    return DSDN_OK;
+}
+
+static struct written_file *find_file(const struct written *w, const char *path)
+{
+    return bsearch(&(struct written_file){.path = path}, w->files, w->cnt, sizeof *w->files, compare_paths);
+}
+
+/* The databases of SQLite are selected.  What the image has is unknown, so those answers are the ones that
+ * make a file count as data. */
+static bool answer(void *self, enum kept_question question, const char *path)
+{
+    const struct written_file *file = find_file(self, path);
+    switch (question) {
+    case KEPT_IS_WRITTEN: return file != NULL;
+    case KEPT_IS_SQLITE: return file && file->is_selected;
+    case KEPT_IS_SHIPPED: return !file && !strstr(strrchr(path, '/'), "cache");
+    default: return false;
+    }
+}
+
+int written_parse_search(struct written *w, const char *directory, struct dsdn_error *error)
+{
+    int rc = prepare(w, '\n', error);
+    if (rc) return rc;
+    char *rest = (char *)w->text.bytes;
+    for (char *end; *rest != '\n'; rest = end + strlen(END_OF_PATH), w->cnt++) {
+        if (!(end = strstr(rest, END_OF_PATH))) return malformed(error);
+        *end = 0;
+        if (!read_size_and_path(rest, &w->files[w->cnt])) return malformed(error);
+    }
+    qsort(w->files, w->cnt, sizeof *w->files, compare_paths);
+    while (rest) {
+        struct written_file *database = find_file(w, strsep(&rest, "\n"));
+        if (database) database->is_selected = true;
+    }
+    for (struct written_file *f = w->files; f < w->files + w->cnt; f++) {
+        const enum kept_kind kind = kept_kind_of(&(struct kept_file){
+            .path = f->path, .directory = directory, .size = f->size, .ask = answer, .self = w});
+        f->kind = kind == KEPT_DATA ? LOST : kept_kind_name(kind);
+        f->fate = fate_of(f->kind);
+    }
+    w->has_old_guest = true;
+    return DSDN_OK;
+}
+
+void written_free(struct written *w)
+{
+    free(w->files);
+    free(w->text.bytes);
+    *w = (struct written){.cnt = 0};
+}
+
+/* ---- naming ---- */
+
+/* Every guest writes some files of the system, which say nothing about the program. */
+void written_select(struct written *w, enum written_fate fate)
+{
+    for (struct written_file *f = w->files; f < w->files + w->cnt; f++)
+        f->is_selected = f->fate == fate && strcmp(f->kind, kept_kind_name(KEPT_SYSTEM)) != 0;
+}
+
+/* The length of the path's first `depth` folders with the last slash; 0: it is not that deep. */
+static size_t folder_len(const char *path, int depth)
+{
+    const char *slash = path;
+    while (slash && depth--) slash = strchr(slash + 1, '/');
+    return slash ? (size_t)(slash - path) + 1 : 0;
+}
+
+/* A folder at this depth stands for the files below it, if there are several.  Returns how many files did
+ * not fit. */
+static size_t write_names(const struct written *w, int depth, char names[WRITTEN_NAMES_CAP])
+{
+    size_t left_out = 0, at = 0;
+    for (size_t i = 0; i < w->cnt;) {
+        const struct written_file *first = &w->files[i++];
+        if (!first->is_selected) continue;
+        size_t cnt = 1, len = folder_len(first->path, depth);
+        while (len && i < w->cnt && strncmp(w->files[i].path, first->path, len) == 0)
+            cnt += w->files[i++].is_selected;
+        if (cnt == 1) len = strlen(first->path);
+        const char *cut = len > NAME_BYTES ? "..." : "";
+        if (*cut) len = NAME_BYTES;
+        if (at + strlen(", ") + len + strlen(cut) + REST_BYTES > WRITTEN_NAMES_CAP)
+            left_out += cnt;
+        else
+            at += (size_t)snprintf(names + at, WRITTEN_NAMES_CAP - at, "%s%.*s%s", at ? ", " : "", (int)len,
+                                   first->path, cut);
+    }
+    if (left_out) (void)snprintf(names + at, WRITTEN_NAMES_CAP - at, " (+%u)", (unsigned)left_out);
+    return left_out;
+}
+
+struct written_summary written_summarize(const struct written *w)
+{
+    struct written_summary sum = {.cnt = 0};
+    for (size_t i = 0; i < w->cnt; i++) {
+        sum.cnt += w->files[i].is_selected;
+        sum.bytes += w->files[i].is_selected ? w->files[i].size : 0;
+    }
+    for (int depth = DEPTH_MOST; depth >= DEPTH_LEAST; depth--)
+        if (!write_names(w, depth, sum.names)) break;
+    sum.names[dsdn_shown(sum.names, strlen(sum.names))] = 0;
+    return sum;
+}

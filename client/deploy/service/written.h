@@ -1,0 +1,70 @@
+/* written.h: the files that a service has written outside /data (docs/reference/kept-files.md).
+ *
+ * The rules of service.h apply. */
+#ifndef DSDN_CLIENT_DEPLOY_SERVICE_WRITTEN_H
+#define DSDN_CLIENT_DEPLOY_SERVICE_WRITTEN_H
+
+#include "client/deploy/service/service.h"
+
+enum { WRITTEN_NAMES_CAP = 160 };
+
+/* What becomes of a file when its guest ends. */
+enum written_fate {
+    WRITTEN_KEPT,
+    WRITTEN_LOST,        /* it looks like data, but is not kept */
+    WRITTEN_DISPENSABLE, /* such as a cache */
+    WRITTEN_FATES
+};
+
+struct written_file {
+    const char *path; /* not safe to print */
+    const char *kind; /* a word in lower case, such as "changed" or "cache" */
+    uint64_t size;
+    enum written_fate fate;
+    bool is_selected;
+};
+
+/* It starts zeroed, and is freed after a failure too. */
+struct written {
+    struct written_file *files; /* in the order of their paths */
+    size_t cnt;
+    struct dsdn_buffer text; /* the guest's output, into which the files point */
+    bool has_old_guest;      /* of release 0.3.0 or earlier */
+};
+
+struct written_summary {
+    size_t cnt;
+    uint64_t bytes;
+    char names[WRITTEN_NAMES_CAP]; /* files and folders, safe to print */
+};
+
+/* ---- written.c: pure functions ---- */
+
+/* written_parse reads `text` as the records of DSDN_KEPT_COMMAND.  MALFORMED. */
+int written_parse(struct written *w, struct dsdn_error *error);
+/* An old guest lacks that command, so its image's shell runs written_search. */
+extern const char written_search[];
+int written_parse_search(struct written *w, const char *directory, struct dsdn_error *error);
+void written_free(struct written *w);
+
+void written_select(struct written *w, enum written_fate fate);
+/* Of the selected files. */
+struct written_summary written_summarize(const struct written *w);
+
+/* ---- kept_files.c ---- */
+
+/* services_files asks the active node.  NOT_FOUND: no guest runs. */
+int services_files(struct dsdn *client, const struct deploy_options *options, struct written *w,
+                   struct dsdn_error *error);
+
+struct service_discarding {
+    const char *const *paths; /* of kept files or their folders; without any, all are meant */
+    size_t path_cnt;
+    bool restarts; /* the files go when the next guest starts */
+};
+/* The discarded files are the selected ones. */
+int services_discard(struct dsdn *client, const struct deploy_options *options,
+                     const struct service_discarding *what, struct written *discarded,
+                     struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,155 @@
+/* link: dsdn_deploy */
+/* The setting `keep`, and the lists of files that a service has written. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "client/deploy/service/keep.h"
+#include "client/deploy/settings.h"
+
+static struct dsdn_error error;
+
+/* ---- the setting ---- */
+
+static void make_version(struct service_version *v)
+{
+    const struct dsdn_image_manifest m = {.entrypoint = {"server"},
+                                          .folder = "/app",
+                                          .layers = {{.object = {1}, .hash = {1}, .size = 4096}},
+                                          .layer_cnt = 1};
+    if (service_version_set_manifest(v, &m, &error)) fail_msg("%s", error.message);
+}
+
+static const char *deploy(struct service_version *v, const char *yaml, const struct service_version *deployed)
+{
+    struct settings s = {0};
+    make_version(v);
+    int rc = intent_parse_settings((const uint8_t *)yaml, strlen(yaml), &(struct intent){0}, &s, &error);
+    if (!rc) rc = keep_configure(v, &s.words[SETTING_KEEP], deployed, true, &error);
+    settings_free(&s);
+    if (rc) return "refused";
+    return keep_of(v) ? keep_of(v) : "unset";
+}
+
+static void settings_become_absolute_paths(void **state)
+{
+    static const char *const cases[][2] = {
+        {"", "auto"},
+        {"keep: uploads/", "/app/uploads"},
+        {"keep: [auto, ./auto, ../x//y, ~/.a, /tmp]", "auto:/app/auto:/x/y:/root/.a:/tmp"},
+        {"keep: []", "none"},
+        {"keep: [a, none]", "refused"},
+        {"keep: false", "refused"},
+        {"keep: a, b", "refused"},
+        {"keep: ['*.db']", "refused"},
+        {"keep: ['a:b']", "refused"},
+        {"keep: ..", "refused"},
+        {"keep: /dev/shm", "refused"}};
+    static struct service_version v;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_string_equal(deploy(&v, cases[i][0], NULL), cases[i][1]);
+}
+
+static bool links_databases(const struct service_version *v)
+{
+    static const char name[] = "DSDN_LINK_DATABASES";
+    return memmem(v->manifest, v->manifest_len, name, strlen(name)) != NULL;
+}
+
+static void an_old_service_waits_for_its_owner(void **state)
+{
+    static struct service_version old, next, later;
+    (void)state;
+    make_version(&old);
+    assert_string_equal(deploy(&next, "", &old), "unset");
+    assert_true(links_databases(&next));
+    assert_string_equal(deploy(&next, "keep: none", &old), "none");
+    assert_false(keep_is_on(&next));
+    assert_string_equal(deploy(&next, "keep: auto", &old), "auto");
+    assert_string_equal(deploy(&later, "", &next), "auto");
+    assert_true(links_databases(&later));
+
+    assert_string_equal(deploy(&next, "", NULL), "auto");
+    assert_false(links_databases(&next));
+    assert_int_equal(keep_turn_off(&next, &error), 0);
+    assert_true(!keep_of(&next) && links_databases(&next));
+}
+
+/* ---- lists ---- */
+
+static void add_record(struct written *w, const char *record)
+{
+    assert_int_equal(dsdn_buffer_add(&w->text, (const uint8_t *)record, strlen(record) + 1, &error), 0);
+}
+
+static void expect_names(struct written *w, enum written_fate fate, const char *names)
+{
+    written_select(w, fate);
+    const struct written_summary sum = written_summarize(w);
+    assert_string_equal(sum.names, names);
+}
+
+static void a_folder_stands_for_many_files(void **state)
+{
+    struct written w = {0};
+    char record[64];
+    (void)state;
+    for (int i = 0; i < 100; i++) {
+        (void)snprintf(record, sizeof record, "kept 2 /app/public/uploads/%d.jpg", i);
+        add_record(&w, record);
+        (void)snprintf(record, sizeof record, "lost 1 /app/%050d", i);
+        add_record(&w, record);
+    }
+    add_record(&w, "changed 7 /app/a\033b");
+    add_record(&w, "system 5 /etc/hosts");
+    add_record(&w, "cache 1 /app/cache/x");
+    assert_int_equal(written_parse(&w, &error), 0);
+    expect_names(&w, WRITTEN_KEPT, "/app/a?b, /app/public/uploads/");
+    assert_int_equal(written_summarize(&w).bytes, 207);
+    expect_names(&w, WRITTEN_DISPENSABLE, "/app/cache/x");
+    written_select(&w, WRITTEN_LOST);
+    const struct written_summary lost = written_summarize(&w);
+    assert_non_null(strstr(lost.names, "01 (+98)"));
+    written_free(&w);
+}
+
+static void malformed_lists_are_refused(void **state)
+{
+    static const char *const records[] = {"", "kept", "kept /a", "kept 1", "kept 1 a", "1 /a//\n"};
+    (void)state;
+    for (size_t i = 0; i < 2 * (sizeof records / sizeof *records); i++) {
+        struct written w = {0};
+        add_record(&w, records[i / 2]);
+        assert_int_equal(i % 2 ? written_parse(&w, &error) : written_parse_search(&w, "/", &error),
+                         DSDN_E_MALFORMED);
+        written_free(&w);
+    }
+}
+
+static void an_old_guest_gets_the_same_rule(void **state)
+{
+    struct written w = {0};
+    (void)state;
+    add_record(&w, "9 /tmp/store//\n9 /tmp/scratch//\n3 /app/two\nlines//\n2 /app/a.pid//\n\n/tmp/store\n");
+    assert_int_equal(written_parse_search(&w, "/app", &error), 0);
+    expect_names(&w, WRITTEN_LOST, "/app/two?lines, /tmp/store");
+    expect_names(&w, WRITTEN_DISPENSABLE, "/app/a.pid, /tmp/scratch");
+    const struct written_file *scratch = &w.files[2], *store = &w.files[3];
+    assert_true(keep_includes("auto", store) && keep_includes("auto:/tmp", scratch));
+    assert_false(keep_includes("auto", scratch) || keep_includes("/tmp/s", store));
+    written_free(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(settings_become_absolute_paths),
+                                       cmocka_unit_test(an_old_service_waits_for_its_owner),
+                                       cmocka_unit_test(a_folder_stands_for_many_files),
+                                       cmocka_unit_test(malformed_lists_are_refused),
+                                       cmocka_unit_test(an_old_guest_gets_the_same_rule)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
