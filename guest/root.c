@@ -10,10 +10,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define DISK "/disk"
-#define DATA "/data"
+#define DISK  "/disk"
+#define DATA  "/data"
 #define IMAGE "/image"
-#define ROOT "/overlay"
+#define ROOT  "/overlay"
 
 enum { PAGE = 4096, OWN_FILES = 64, SAFE = MS_NOSUID | MS_NODEV };
 
@@ -112,7 +112,8 @@ static bool open_data(struct guest *g)
 static bool mount_data(const struct guest *g)
 {
     return bind_mount(DATA, ROOT DATA, false) &&
-           (!g->keeps || mount("tmpfs", ROOT DATA "/" DSDN_KEPT_FOLDER, "tmpfs", SAFE | MS_RDONLY, "mode=555") == 0);
+           (!g->keeps ||
+            mount("tmpfs", ROOT DATA "/" DSDN_KEPT_FOLDER, "tmpfs", SAFE | MS_RDONLY, "mode=555") == 0);
 }
 
 static bool make_devices(void)
@@ -184,7 +185,8 @@ bool root_prepare(struct guest *g)
 {
     if (!make_disk(g)) return guest_fail(g, "mounting a file system in memory");
     if (has_data(g) && !open_data(g)) return guest_fail(g, "mounting /data");
-    return !(g->job.flags & DSDN_GUEST_SERVICE) || open_image(g) || guest_fail(g, "mounting the layers with overlayfs");
+    return !(g->job.flags & DSDN_GUEST_SERVICE) || open_image(g) ||
+           guest_fail(g, "mounting the layers with overlayfs");
 }
 
 bool root_enter(struct guest *g)

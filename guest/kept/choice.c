@@ -191,7 +191,8 @@ enum kept_kind kind_of(struct kept *k, const char *path, const struct stat *st)
 
 bool is_wanted(struct kept *k, const char *path, const struct stat *st)
 {
-    return any_covers(&k->named, path) || (k->is_automatic && kind_of(k, path, st) == KEPT_DATA);
+    if (any_covers(&k->named, path)) return !kept_is_bytecode(path);
+    return k->is_automatic && kind_of(k, path, st) == KEPT_DATA;
 }
 
 static const struct item *known_item(const struct kept *k, const char *path_in_data)

@@ -15,7 +15,7 @@ struct change {
     struct tree_entry *entry;
     struct item *item;      /* NULL: it is deleted */
     const struct item *old; /* NULL: the host has nothing of that type there */
-    struct hold *hold; /* NULL: no block has changed */
+    struct hold *hold;      /* NULL: no block has changed */
 };
 
 struct save {

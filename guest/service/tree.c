@@ -150,7 +150,8 @@ void tree_set_now(struct tree *tree, struct tree_entry *entry, struct item *item
 
 static bool is_unused(const struct tree_entry *entry)
 {
-    return entry->parent && !entry->now && !entry->saved && !entry->is_pending && LIST_EMPTY(&entry->children);
+    return entry->parent && !entry->now && !entry->saved && !entry->is_pending &&
+           LIST_EMPTY(&entry->children);
 }
 
 static void free_unused(struct tree *tree, struct tree_entry *entry)
@@ -209,7 +210,8 @@ struct tree_entry **tree_list(const struct tree *tree, bool all, size_t *cnt)
     if (all) {
         twalk_r(tree->by_path, append_in_order, &list);
     } else if (tree->pending) {
-        for (struct tree_entry *entry = tree->pending; entry; entry = entry->next_pending) append(&list, entry);
+        for (struct tree_entry *entry = tree->pending; entry; entry = entry->next_pending)
+            append(&list, entry);
         qsort(list.entries, list.cnt, sizeof(struct tree_entry *), by_listed_path);
     }
     *cnt = list.cnt;

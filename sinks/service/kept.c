@@ -79,6 +79,11 @@ bool kept_marks_database(const char *name)
     return find(name, equals, DATABASE_MARKS);
 }
 
+bool kept_is_bytecode(const char *path)
+{
+    return strstr(path, "/__pycache__/");
+}
+
 size_t kept_journal_ending(const char *path)
 {
     return find(path, ends_with, JOURNAL_ENDINGS);
@@ -134,7 +139,8 @@ static bool is_lock(const struct kept_file *f)
 {
     size_t index = find(f->path, ends_with, "-shm "); /* SQLite builds it again from the log */
     if (index) return ask(f, KEPT_IS_SQLITE, strlen(f->path) - index);
-    return find(f->path, ends_with, LOCK_ENDINGS) && f->size <= LOCK_BYTES_MAX;
+    return find(f->path, ends_with, LOCK_ENDINGS) && !strstr(f->path, "/uploads/") &&
+           f->size <= LOCK_BYTES_MAX;
 }
 
 /* ---- the rule ---- */

@@ -52,6 +52,8 @@ const char *kept_kind_name(enum kept_kind kind);
 bool kept_is_code_name(const char *name);
 /* kept_marks_database says whether a file of that name makes its whole folder a database. */
 bool kept_marks_database(const char *name);
+/* Python may prefer such a file to a new version of its source, so not even a list keeps it. */
+bool kept_is_bytecode(const char *path);
 /* kept_journal_ending returns the length of the ending that makes a path a database's journal, or 0. */
 size_t kept_journal_ending(const char *path);
 /* kept_covers says whether `path` is `named`, lies below it, or is a journal of that database. */

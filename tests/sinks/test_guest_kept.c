@@ -97,6 +97,7 @@ static void data_is_kept_and_nothing_else(void **state)
 {
     static const char *const cases[][2] = {{"kept", "/app/records.json"},
                                            {"kept", "/app/uploads/x.js"},
+                                           {"kept", "/app/uploads/x.lock"},
                                            {"kept", "/app/uploads/build/x"},
                                            {"kept", "/app/public/uploads/x.css"},
                                            {"kept", "/app/dist/notes.json"},
@@ -222,6 +223,8 @@ static void a_list_keeps_what_it_names(void **state)
     assert_int_equal(symlink("../srv", sub(&lower, "app/store").text), 0);
     boot_elsewhere(list);
     DO("mkdir /srv open /app/store/x.pid open /app/one open /app/one-wal open /app/ones open /tmp/x");
+    create("/srv/__pycache__/x.pyc");
+    lists("|cache 0 /srv/__pycache__/x.pyc|");
     lists("|lost 0 /app/ones|");
     move(DSDN_KEEP "=none");
     DO("open /app/one-journal open /app/later");
