@@ -25,6 +25,16 @@ void range_write(struct dsdn_text *t, const struct range *range)
     dsdn_text_open(t, '[');
     for (size_t i = 0; i < range->evidence.cnt; i++) write_evidence(t, &range->evidence.list[i]);
     dsdn_text_close(t, ']');
+    if (range->reposts.len) dsdn_text_member_hex(t, "reposts", range->reposts.bytes, range->reposts.len);
+}
+
+static bool read_reposts(struct dsdn_buffer *reposts, const json_t *hex)
+{
+    const size_t len = json_string_length(hex) / 2;
+    if (!hex) return true;
+    if (!len || len % REPOST_LEN || dsdn_buffer_reserve(reposts, len, NULL)) return false;
+    reposts->len = len;
+    return dsdn_json_hex(hex, reposts->bytes, len);
 }
 
 static bool read_evidence(struct conduct *evidence, const json_t *hex)
@@ -51,5 +61,5 @@ bool range_read(struct range *range, const json_t *object)
            member_number(object, "anchor_time", &range->anchor_time_ms);
     for (size_t i = 0; good && i < json_array_size(evidence); i++)
         good = read_evidence(&range->evidence, json_array_get(evidence, i));
-    return good;
+    return good && read_reposts(&range->reposts, json_object_get(object, "reposts"));
 }

@@ -217,7 +217,7 @@ static int open_source(struct run *run, struct dsdn_error *error)
     const struct audit_options *o = run->options;
     int rc = parallel_considered(run) ? parallel_open(run, error) : DSDN_OK;
     if (rc) return rc;
-    if (!run->adopted) rc = input_open_watched(&run->input, o->arguments.items[0], o, watch_begin(run), error);
+    if (!run->adopted) rc = (run->wants_head_start ? input_open_in_ranges : input_open_watched)(&run->input, o->arguments.items[0], o, watch_begin(run), error);
     if (!rc && !run->adopted && run->input.kind == INPUT_DA) rc = input_await(&run->input, &run->to, clock_ticks() - run->begun, error);
     if (!rc && o->verify && !run->adopted) rc = audit_stored_proofs(run, error);
     int ended = watch_end(run, !rc || (rc == DSDN_E_INTERRUPTED && run->input.bookmarked), error);

@@ -46,7 +46,8 @@ uint64_t run_may_skip(const struct run *run)
 /* Only for a log that this program has derived.  In a file, the earlier batches may have changed since. */
 static struct dsdn_engine *restore_snapshot(struct run *run, const struct input *in, uint64_t latest)
 {
-    struct series saved = {.run = run, .rules = {&in->genesis, in->catalogue}, .dir = run->options->state};
+    const char *dir = run->options->state ? run->options->state : in->in_ranges ? in->dir : NULL;
+    struct series saved = {.run = run, .rules = {&in->genesis, in->catalogue}, .dir = dir};
     const struct dsdn_engine_options options = conditions_engine(&run->conditions);
     if (in->kind != INPUT_DA || !saved.dir || in->source->first) return NULL;
     return series_restore(&saved, in->source, latest, &options);

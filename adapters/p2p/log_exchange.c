@@ -2,8 +2,11 @@
 
 #include "log/batch.h"
 
+#include <stdlib.h>
+
 enum {
     REQUEST_LEN = 12,
+    PUBLISHED_REQUEST_LEN = 16,
     RESPONSE_MAX = 512 << 10,
     BATCHES_MAX = 1024, /* in one response */
     ENTRY_FIXED = 8,    /* the lengths of the certificate and of the batch */
@@ -41,7 +44,7 @@ static void put_entries(const struct log_exchange *x, uint64_t sequence, size_t 
     dsdn_buffer_free(&buffer);
 }
 
-static void on_message(void *self, struct swarm_peer *peer, const struct swarm_message *m)
+static void serve_batches(void *self, struct swarm_peer *peer, const struct swarm_message *m)
 {
     struct dsdn_buffer out = {NULL, 0, 0};
     bool valid = m->body.len == REQUEST_LEN;
@@ -81,7 +84,7 @@ static bool take_entries(struct log_exchange *x)
     return true;
 }
 
-static void on_response(void *self, struct swarm_peer *peer, const struct swarm_response *r)
+static void take_batches(void *self, struct swarm_peer *peer, const struct swarm_response *r)
 {
     struct log_exchange *x = self;
     struct log_peer *p = swarm_state(peer, &log_protocol);
@@ -122,9 +125,53 @@ void log_download_end(struct log_exchange *x)
 {
     x->state = LOG_IDLE;
     dsdn_buffer_free(&x->pending);
+    dsdn_buffer_free(&x->piece);
 }
 
-static const struct swarm_kind kinds[] = {{KIND_LOG, LANE_BULK, REQUEST_LEN, RESPONSE_MAX, true}, {0, LANE_CONTROL, 0, 0, false}};
+/* ---- published checkpoints ---- */
+
+static void serve_piece(void *self, struct swarm_peer *peer, const struct swarm_message *m)
+{
+    const struct log_exchange *x = self;
+    uint8_t *piece = m->body.len == PUBLISHED_REQUEST_LEN ? malloc(PUBLISHED_PIECE) : NULL;
+    size_t len = 0;
+    const bool found = piece && x->read_published && x->read_published(x->self, dsdn_load64(m->body.bytes), dsdn_load64(m->body.bytes + 8), piece, &len);
+    swarm_respond(peer, m->kind, m->request, found ? SWARM_OK : piece ? SWARM_NOT_FOUND : SWARM_REFUSED, (struct dsdn_view){piece, found ? len : 0});
+    free(piece);
+}
+
+void log_ask_published(struct log_exchange *x, struct swarm_peer *peer, uint64_t next, uint64_t offset, uint32_t timeout_ms)
+{
+    uint8_t body[PUBLISHED_REQUEST_LEN];
+    dsdn_store64(body, next);
+    dsdn_store64(body + 8, offset);
+    x->piece.len = 0;
+    x->piece_state = swarm_request(peer, KIND_PUBLISHED, (struct dsdn_view){body, sizeof body}, timeout_ms, 0) ? LOG_RUNNING : LOG_FAILED;
+}
+
+static void take_piece(void *self, struct swarm_peer *peer, const struct swarm_response *r)
+{
+    struct log_exchange *x = self;
+    const bool good = r->status == SWARM_OK && (!r->body.len || !dsdn_buffer_add(&x->piece, r->body.bytes, r->body.len, NULL));
+    (void)peer;
+    x->piece_state = good ? LOG_COMPLETE : LOG_FAILED;
+}
+
+/* ---- the protocol ---- */
+
+static void on_message(void *self, struct swarm_peer *peer, const struct swarm_message *m)
+{
+    (m->kind == KIND_LOG ? serve_batches : serve_piece)(self, peer, m);
+}
+
+static void on_response(void *self, struct swarm_peer *peer, const struct swarm_response *r)
+{
+    (r->kind == KIND_LOG ? take_batches : take_piece)(self, peer, r);
+}
+
+static const struct swarm_kind kinds[] = {{KIND_LOG, LANE_BULK, REQUEST_LEN, RESPONSE_MAX, true},
+                                          {KIND_PUBLISHED, LANE_BULK, PUBLISHED_REQUEST_LEN, PUBLISHED_PIECE, true},
+                                          {0, LANE_CONTROL, 0, 0, false}};
 
 const struct swarm_protocol log_protocol = {
     .kinds = kinds, .peer_size = sizeof(struct log_peer), .message = on_message, .response = on_response, .tick = on_tick};

@@ -56,14 +56,20 @@ bool ascent_recall(const char *dir, struct dsdn_origin *top, struct dsdn_origin 
     return intact;
 }
 
+int ascent_save(const char *dir, const struct dsdn_origin *top, const struct dsdn_origin *reached, struct dsdn_error *error)
+{
+    char path[PATH_CAP];
+    uint8_t record[RECORD_LEN];
+    encode_record(&(struct ascent){.top = *top, .reached = *reached}, record);
+    return dsdn_io_write_file(&dsdn_io_system, record_path(dir, path), record, sizeof record, error);
+}
+
 /* The record is durable before the first height is followed, or a later run would take those heights for verified. */
 static int open_record(struct ascent *a, const char *dir, struct dsdn_error *error)
 {
     char path[PATH_CAP];
-    uint8_t record[RECORD_LEN];
-    encode_record(a, record);
-    int rc = dsdn_io_write_file(&dsdn_io_system, record_path(dir, path), record, sizeof record, error);
-    if (!rc) rc = dsdn_io_open(&dsdn_io_system, path, O_WRONLY, 0, &a->fd, error);
+    int rc = ascent_save(dir, &a->top, &a->reached, error);
+    if (!rc) rc = dsdn_io_open(&dsdn_io_system, record_path(dir, path), O_WRONLY, 0, &a->fd, error);
     if (!rc) a->dir = dir;
     return rc;
 }

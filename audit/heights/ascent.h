@@ -50,6 +50,9 @@ void ascent_close(struct ascent *a);
 /* Reads the record of a directory.  False: it has none, or a damaged one. */
 bool ascent_recall(const char *dir, struct dsdn_origin *top, struct dsdn_origin *reached);
 
+/* Replaces it, durably. */
+int ascent_save(const char *dir, const struct dsdn_origin *top, const struct dsdn_origin *reached, struct dsdn_error *error);
+
 /* Follows a source into --state.  Without that option, a long verification uses the user's cache directory, so that the same
  * command goes on after an interruption; any other run uses TMPDIR.  kind: a word for the source, "node" or "peers". */
 int saved_follow(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, const char *kind,

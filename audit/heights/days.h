@@ -18,6 +18,9 @@ int days_stream_open(const char *name, const struct audit_options *options, stru
 /* days_stream_skip makes a new stream begin with a signed height at or below this one. */
 void days_stream_skip(struct proof_stream *stream, uint64_t height);
 
+/* The last height of the last day that is over by the end of this millisecond; 0: none is. */
+uint64_t days_stream_last_by(const struct proof_stream *stream, uint64_t time_ms);
+
 /* days_open follows the folder that in->name names, and makes in->source and in->store the log that came out. */
 int days_open(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 

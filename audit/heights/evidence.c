@@ -87,16 +87,21 @@ static int decode_headers(struct signed_headers *headers, const uint8_t *file, s
 
 int evidence_save(struct evidence_file *e, const struct dsdn_follow *follow, struct dsdn_error *error)
 {
-    char path[PATH_CAP];
     struct dsdn_follow_status now;
     dsdn_follow_status(follow, &now);
-    const bool further = now.complete != DSDN_HEIGHT_NONE && now.complete > e->followed;
+    return evidence_save_at(e, now.complete, now.settled, error);
+}
+
+int evidence_save_at(struct evidence_file *e, uint64_t height, uint64_t final_cnt, struct dsdn_error *error)
+{
+    char path[PATH_CAP];
+    const bool further = height != DSDN_HEIGHT_NONE && height > e->followed;
     const size_t cnt = e->conduct->cnt, cases_at = HEAD_LEN + e->headers->cnt * KEPT_LEN,
                  len = cases_at + cnt * CASE_LEN;
     if (e->quality != EVIDENCE_EXACT) return DSDN_OK;
-    if (!further && now.settled <= e->settled && cnt == e->saved_cnt) return DSDN_OK;
-    const uint64_t followed = further ? now.complete : e->followed;
-    const uint64_t settled = now.settled > e->settled ? now.settled : e->settled;
+    if (!further && final_cnt <= e->settled && cnt == e->saved_cnt) return DSDN_OK;
+    const uint64_t followed = further ? height : e->followed;
+    const uint64_t settled = final_cnt > e->settled ? final_cnt : e->settled;
     uint8_t *bytes = malloc(len + CRC_LEN);
     if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu cases of misconduct", cnt);
     memcpy(bytes, magic, sizeof magic);
@@ -150,6 +155,15 @@ static int decode_file(struct evidence_file *e, const uint8_t *bytes, size_t len
 }
 
 /* ---- the index ---- */
+
+void evidence_put_in_index(const struct misconduct *m, struct dsdn_index *index)
+{
+    uint8_t bytes[CASE_LEN];
+    const size_t cnt = m->kind == MISCONDUCT_INVALID_BATCH ? 1 : 2;
+    evidence_encode(m, bytes);
+    (void)dsdn_index_put_evidence(index, m->sequence, bytes[0], bytes + HEADERS_AT,
+                                  cnt * DSDN_BATCH_FIXED_LEN, NULL);
+}
 
 static int import_case(struct evidence_file *e, struct misconduct *m, struct dsdn_error *error)
 {

@@ -13,6 +13,8 @@
 #define EVIDENCE_CASE_LEN (277 + 2 * DSDN_BATCH_FIXED_LEN)
 void evidence_encode(const struct misconduct *m, uint8_t out[EVIDENCE_CASE_LEN]);
 bool evidence_decode(const uint8_t bytes[EVIDENCE_CASE_LEN], struct misconduct *m);
+/* Notes its headers where a follower would have. */
+void evidence_put_in_index(const struct misconduct *m, struct dsdn_index *index);
 
 enum evidence_quality {
     EVIDENCE_EXACT,
@@ -38,5 +40,7 @@ int evidence_load(struct evidence_file *e, struct dsdn_follow *follow, struct ds
 
 /* All of the follower's events must have been taken. */
 int evidence_save(struct evidence_file *e, const struct dsdn_follow *follow, struct dsdn_error *error);
+/* The same without a follower: it has followed up to this height, where so many batches were final. */
+int evidence_save_at(struct evidence_file *e, uint64_t height, uint64_t final_cnt, struct dsdn_error *error);
 
 #endif

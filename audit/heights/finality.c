@@ -31,12 +31,17 @@ static bool read_record(FILE *file, uint64_t number, struct finality *f)
     return true;
 }
 
-FILE *finality_open(const char *dir, uint64_t settled)
+static FILE *open_file(const char *dir, const char *mode)
 {
     char path[INPUT_DIR_MAX + 16];
-    struct finality last;
     (void)snprintf(path, sizeof path, "%s/finality", dir);
-    FILE *file = fopen(path, "a+e");
+    return fopen(path, mode);
+}
+
+FILE *finality_open(const char *dir, uint64_t settled)
+{
+    struct finality last;
+    FILE *file = open_file(dir, "a+e");
     if (!file) return NULL;
     uint64_t cnt = record_cnt(file);
     while (cnt && (!read_record(file, cnt - 1, &last) || last.settled > settled)) cnt--;
@@ -60,7 +65,7 @@ void finality_add(FILE *file, const struct finality *f)
     (void)fwrite(bytes, sizeof bytes, 1, file);
 }
 
-bool finality_find(FILE *file, uint64_t sequence, struct finality *out)
+static bool search(FILE *file, uint64_t sequence, struct finality *out, uint64_t *number)
 {
     for (uint64_t low = 0, high = file ? record_cnt(file) : 0; low < high;) {
         const uint64_t middle = low + (high - low) / 2;
@@ -71,9 +76,26 @@ bool finality_find(FILE *file, uint64_t sequence, struct finality *out)
         else if (sequence >= out->settled)
             low = intact + 1;
         else
-            return true;
+            return *number = intact, true;
     }
     return false;
+}
+
+bool finality_find(FILE *file, uint64_t sequence, struct finality *out)
+{
+    uint64_t number;
+    return search(file, sequence, out, &number);
+}
+
+void finality_copy(FILE *file, const char *dir, uint64_t first, uint64_t end)
+{
+    FILE *from = open_file(dir, "re");
+    struct finality f;
+    uint64_t number = 0;
+    for (bool found = search(from, first, &f, &number); found && f.settled <= end;
+         found = read_record(from, ++number, &f))
+        finality_add(file, &f);
+    finality_close(from);
 }
 
 void finality_sync(FILE *file)

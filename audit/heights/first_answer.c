@@ -1,7 +1,9 @@
 /* first_answer.c: what a ticket shows in the first minute.
  *
  * A year's proofs have 11 GB, and the batches of a quiet network a tenth of that.  So a peer's copy of the batches is verified
- * first, and the proofs of the last day show that the newest of them are on Celestia. */
+ * first, and the proofs of the last day show that the newest of them are on Celestia.  Meanwhile the other peers are idle, so
+ * this is given up if it takes more than a moment and the verdict itself is near. */
+#include "adapters/p2p/heights.h"
 #include "adapters/p2p/log_exchange.h"
 #include "audit/heights/peers.h"
 #include "audit/run.h"
@@ -12,6 +14,10 @@
 
 enum {
     BYTES_MAX = 1 << 30, /* of batches, about a quiet year; a larger log is answered for only in part */
+    MOMENT_BYTES = 2 << 20,
+    NEAR_SECONDS = 60,
+    PROOF_BYTES = 600, /* of a height without blobs, as it is sent */
+    PEERS_AT_ONCE = 4,
     DOWNLOAD_MS = 90000,
     STALL_MS = 15000,
     RECENT_MS = 86400000,
@@ -52,6 +58,21 @@ static int note_recent(struct first *f, const struct dsdn_record *r, const uint8
     return dsdn_buffer_add(&f->hashes, hash, 32, &f->failure);
 }
 
+/* By the peers' default rate, if the log goes on as it has begun. */
+static bool is_verdict_near(const struct first *f, const struct dsdn_record *last)
+{
+    const uint64_t start = f->peers->genesis.event.da_start;
+    struct dsdn_header header;
+    uint64_t newest = start, serving = 0;
+    if (dsdn_header_decode(last->batch, last->len, &header, NULL) || header.origin.height <= start) return false;
+    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(f->peers->p2p->swarm, peer));) {
+        serving += heights_claimed_by(peer) && serving < PEERS_AT_ONCE;
+        if (heights_claimed_by(peer) > newest) newest = heights_claimed_by(peer);
+    }
+    const uint64_t height_bytes = PROOF_BYTES + f->bytes / (header.origin.height - start);
+    return newest - start < NEAR_SECONDS * serving * SWARM_SERVE_MBIT * 125000 / height_bytes;
+}
+
 static bool take_batch(void *self, const struct dsdn_record *r)
 {
     struct first *f = self;
@@ -60,7 +81,12 @@ static bool take_batch(void *self, const struct dsdn_record *r)
     f->stored = note_recent(f, r, hash);
     if (!f->stored) f->stored = dsdn_store_append_certified(f->store, r->certificate, r->batch, r->len, r->sequence, hash, 0, 0, &f->failure);
     if (f->stored) return false;
+    const bool was_brief = f->bytes < MOMENT_BYTES;
     f->bytes += r->certificate.len + r->len;
+    if (was_brief && f->bytes >= MOMENT_BYTES && is_verdict_near(f, r)) {
+        f->stored = dsdn_fail(&f->failure, DSDN_E_AGAIN, "the verdict is expected within a minute");
+        return false;
+    }
     f->is_cut = f->bytes >= BYTES_MAX;
     return !f->is_cut;
 }

@@ -5,6 +5,7 @@
 #include "audit/heights/kept.h"
 #include "audit/heights/source.h"
 #include "audit/heights/watcher.h"
+#include "audit/parallel/head_start.h"
 
 #include "log/typed.h"
 #include "net/clock.h"
@@ -165,6 +166,7 @@ static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_
     int rc = p->was_kept ? DSDN_OK : open_follower(o, &guide, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error);
     if (rc == DSDN_E_WRONG_GENESIS && in->detour && in->options->verify && error && strcmp(error->file, in->dir) == 0) return refuse_other_network(in, error);
     if (rc == DSDN_E_INCOMPLETE && in->options->verify && !in->options->trusted_state) detour_renew(in, "has lost the state that it starts from");
+    if (!rc) head_start_tidy(in->dir);
     if (!rc) rc = evidence_load(&p->evidence, p->feed.follow, error);
     return rc ? rc : detour_check(in, p->feed.follow, &p->evidence, p->feed.to, error);
 }

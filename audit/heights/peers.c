@@ -62,6 +62,14 @@ int peers_connect(struct peers *p, const char *ticket, const struct audit_option
     return rc ? rc : check_layer(p, error);
 }
 
+int peers_redial(struct peers *p, const struct audit_options *options, struct dsdn_error *error)
+{
+    p->options = options;
+    p->p2p = NULL;
+    p->da = NULL;
+    return open_links(p, error);
+}
+
 void peers_close(struct peers *p)
 {
     peers_stop_reading(p);

@@ -24,6 +24,8 @@ struct peers {
 /* Dials the peers of a ticket, and gets the genesis from them.  Close them after a failure too. */
 int peers_connect(struct peers *p, const char *ticket, const struct audit_options *options, struct dsdn_error *error);
 void peers_close(struct peers *p);
+/* In a child process: dials them again with another key, and never touches the parent's links. */
+int peers_redial(struct peers *p, const struct audit_options *options, struct dsdn_error *error);
 
 /* The newest height that a peer claims to have, once they have had time to say so; 0: none has any.  An audit asks for
  * their votes first, so that it reads the batches that these are for. */
@@ -41,6 +43,13 @@ int peers_get(struct peers *p, uint64_t height, uint64_t required, uint64_t limi
 
 /* Sets p->votes.  A peer that does not answer, or answers nonsense, adds none. */
 void peers_ask_votes(struct peers *p);
+
+/* ---- peer_checkpoints.c ---- */
+
+struct days_checkpoint;
+/* Appends the list of the first peer that has one. */
+bool peers_list_checkpoints(struct peers *p, struct dsdn_buffer *text);
+int peers_download_checkpoint(struct peers *p, const struct days_checkpoint *checkpoint, FILE *to, struct dsdn_error *error);
 
 /* ---- first_answer.c ---- */
 

@@ -3,6 +3,7 @@
 
 #include "audit/cache/directory.h"
 #include "audit/heights/detour.h"
+#include "audit/parallel/head_start.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -68,6 +69,20 @@ static bool can_continue(const struct input *in, const struct dsdn_genesis *gene
            top.height > genesis->event.da_start;
 }
 
+/* What ranges have derived is continued as a saved log, even in a temporary directory. */
+static int follow(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, const struct ascent *ascent,
+                  struct dsdn_error *error)
+{
+    const bool temporary = in->temporary, tries_ranges = in->in_ranges && in->detour->route != ROUTE_ASIDE;
+    bool has_head_start = false;
+    int rc = tries_ranges ? head_start(in, genesis, source, &ascent->anchor, &has_head_start, error) : DSDN_OK;
+    in->temporary = temporary && !has_head_start;
+    if (!rc) rc = heights_follow(in, genesis, source, error);
+    in->temporary = temporary;
+    if (rc == DSDN_E_CHAIN && ascent->was_unreached && !has_head_start) detour_renew(in, "has not reached its trusted header");
+    return rc;
+}
+
 int saved_follow(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, const char *kind,
                  struct ascent *ascent, struct dsdn_error *error)
 {
@@ -76,8 +91,7 @@ int saved_follow(struct input *in, const struct dsdn_genesis *genesis, struct he
     bool cached = is_worth_saving(o, genesis, source->last) && open_cache(in, genesis, kind, anchor, source->last);
     int rc = cached ? DSDN_OK : detour_directory(in, error);
     in->detour->ascent = ascent;
-    if (!rc) rc = heights_follow(in, genesis, source, error);
-    if (rc == DSDN_E_CHAIN && ascent->was_unreached) detour_renew(in, "has not reached its trusted header");
+    if (!rc) rc = follow(in, genesis, source, ascent, error);
     if (!cached) return rc;
     in->temporary = !can_continue(in, genesis, rc);
     if (!in->temporary) (void)fprintf(o->err, "dsdn-replay: the progress is saved in %s; run the same command to continue\n", in->dir);

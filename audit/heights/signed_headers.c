@@ -221,6 +221,14 @@ static int read_final(const struct signed_headers *s, struct dsdn_follow *follow
     return rc;
 }
 
+static int assume_repost(struct signed_headers *s, const struct published *p, struct dsdn_error *error)
+{
+    uint8_t repost[REPOST_LEN];
+    dsdn_store64(repost, p->header.sequence);
+    dsdn_batch_hash(p->bytes, repost + 8);
+    return dsdn_buffer_add(s->reposts, repost, sizeof repost, error);
+}
+
 static int admit_late(struct signed_headers *s, struct dsdn_follow *follow, const struct published *p,
                       struct conduct *cases, struct dsdn_error *error)
 {
@@ -232,6 +240,8 @@ static int admit_late(struct signed_headers *s, struct dsdn_follow *follow, cons
     if (!is_signed(follow, p)) return DSDN_OK;
     int rc = read_final(s, follow, sequence, bytes, error);
     if (rc || memcmp(bytes, p->bytes, DSDN_HEADER_LEN) == 0) return rc; /* anybody can post a batch again */
+    const bool lacks_batch = dsdn_zero32(bytes);
+    if (lacks_batch && s->reposts) return assume_repost(s, p, error);
     const bool has_final = decode(bytes, sizeof bytes, &final);
     s->reaches_back |= sequence < s->known_from || !has_final;
     if (has_final && dsdn_equivocation(&final.header, &p->header, s->least_lag) &&

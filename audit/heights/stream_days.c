@@ -8,6 +8,7 @@
 #include "adapters/celestia/keep.h"
 #include "adapters/celestia/proof.h"
 #include "audit/heights/recent.h"
+#include "audit/verdict/words.h"
 #include "log/archive_unhashed.h"
 #include "net/clock.h"
 #include "statemachine/catalogue_name.h"
@@ -393,6 +394,16 @@ void days_stream_skip(struct proof_stream *stream, uint64_t height)
         if (day && day->last > height && day->first <= found) found = day->first - 1;
     }
     if (found > s->start) s->wanted = s->start = found;
+}
+
+uint64_t days_stream_last_by(const struct proof_stream *stream, uint64_t time_ms)
+{
+    const struct days_index *index = &((const struct days *)stream)->order[0]->mirror.index;
+    char date[VERDICT_DATE_CAP];
+    uint64_t last = 0;
+    (void)verdict_date(time_ms + 1, date);
+    for (size_t i = 0; i < index->cnt && strncmp(index->days[i].date, date, DAY_DATE_LEN) < 0; i++) last = index->days[i].last;
+    return last;
 }
 
 int days_stream_open(const char *name, const struct audit_options *options, struct dsdn_genesis *genesis, struct proof_stream **out,

@@ -5,6 +5,7 @@
 #include "audit/heights/detour.h"
 #include "audit/heights/network.h"
 #include "audit/heights/peers.h"
+#include "audit/heights/shared.h"
 #include "audit/heights/trust.h"
 #include "services/host/p2p/networks.h"
 
@@ -14,6 +15,7 @@ struct ticket_source {
     struct height_source base;
     struct peers peers;
     struct ascent ascent;
+    bool introduced;    /* it is too late for a first answer */
     bool from_ticket;   /* the trusted header is the ticket's */
     uint64_t witnessed; /* its height, once --witness has confirmed it */
     uint64_t required;  /* heights up to it must be delivered, whatever the peers claim */
@@ -57,6 +59,15 @@ static int look_back(struct ticket_source *t, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static int introduce(struct height_source *source, struct dsdn_error *error)
+{
+    struct ticket_source *t = (struct ticket_source *)source;
+    const struct audit_options *o = t->peers.options;
+    if (t->introduced || !o->verify || o->quiet || o->to) return DSDN_OK;
+    t->introduced = true;
+    return first_answer(&t->peers, &t->ascent.anchor, error);
+}
+
 static int begin(struct height_source *source, struct dsdn_follow *follow, struct dsdn_error *error)
 {
     struct ticket_source *t = (struct ticket_source *)source;
@@ -71,7 +82,7 @@ static int begin(struct height_source *source, struct dsdn_follow *follow, struc
     if (a->behind && (rc = look_back(t, error))) return rc;
     if (a->goal > t->required) t->required = a->goal;
     bool is_new = a->top.height == t->peers.genesis.event.da_start;
-    if (is_new && o->verify && !o->quiet && !o->to) rc = first_answer(&t->peers, &a->anchor, error);
+    if (is_new) rc = introduce(source, error);
     return rc ? rc : peers_read_from(&t->peers, &a->start, a->next, error);
 }
 
@@ -106,6 +117,34 @@ static void close_source(struct height_source *source)
     peers_close(&t->peers);
     free(t);
 }
+
+/* ---- ranges ---- */
+
+static bool list_checkpoints(struct height_source *source, struct dsdn_buffer *text)
+{
+    return peers_list_checkpoints(&((struct ticket_source *)source)->peers, text);
+}
+
+static void idle(struct height_source *source)
+{
+    (void)p2p_turn(((struct ticket_source *)source)->peers.p2p, 0);
+}
+
+static int detach(struct height_source *source, const struct audit_options *options, struct dsdn_error *error)
+{
+    struct ticket_source *t = (struct ticket_source *)source;
+    t->dir = NULL;
+    return peers_redial(&t->peers, options, error);
+}
+
+static int download(struct height_source *source, const struct days_checkpoint *checkpoint, FILE *to, struct dsdn_error *error)
+{
+    return peers_download_checkpoint(&((struct ticket_source *)source)->peers, checkpoint, to, error);
+}
+
+/* A peer accepts four links from one address, and the parent has one. */
+static const struct shared_source_ops shared = {
+    .children_max = 3, .list = list_checkpoints, .introduce = introduce, .idle = idle, .detach = detach, .download = download};
 
 /* ---- opening ---- */
 
@@ -156,7 +195,7 @@ int peers_source_open(const char *name, const struct audit_options *options, str
     struct ticket_source *t = calloc(1, sizeof *t);
     *source = (struct height_source *)t;
     if (!t) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    t->base = (struct height_source){.ops = &ops, .is_live = true};
+    t->base = (struct height_source){.ops = &ops, .is_live = true, .shared = &shared};
     *genesis = &t->peers.genesis;
     int rc = peers_connect(&t->peers, name, options, error);
     if (!rc) rc = choose_anchor(t, ticket_is_meant(name), error);

@@ -1,4 +1,5 @@
 /* choose.c: where workers start.  That decides the time and the memory, and nothing else. */
+#include "audit/heights/shared.h"
 #include "audit/parallel/schedule.h"
 
 #include <inttypes.h>
@@ -76,8 +77,10 @@ unsigned choose_evenly(struct schedule *s, struct choice parts[JOBS_MAX])
     const unsigned jobs = options_jobs(s->options);
     const uint64_t fitting = leave_out_huge(s);
     const double end = work_before(s, s->last), all = end - work_before(s, s->first);
+    const struct height_source *peers = s->division->peers;
     unsigned cnt = 0;
     s->at_once = fitting < jobs ? (unsigned)fitting : jobs;
+    if (peers && s->at_once > peers->shared->children_max) s->at_once = peers->shared->children_max;
     for (size_t point = s->first, next; point < s->last; point = next, cnt++) {
         const double begin = work_before(s, point);
         next = cnt + 1 < s->at_once ? nearest_after(s, point, begin + (end - begin) / (s->at_once - cnt))

@@ -2,6 +2,7 @@
 
 #include "audit/heights/days.h"
 #include "audit/heights/proof_source.h"
+#include "audit/heights/shared.h"
 
 #include <stdlib.h>
 
@@ -16,7 +17,7 @@ static int indivisible(struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_NOT_FOUND, "this source can only be verified in one pass");
 }
 
-/* ---- days: the workers derive the log, and keep none of it ---- */
+/* ---- days and peers: the workers derive the log ---- */
 
 static int no_next(struct dsdn_source *source, struct dsdn_buffer *buffer, struct dsdn_record *record,
                    struct dsdn_error *error)
@@ -36,24 +37,40 @@ static void close_source(struct dsdn_source *source)
     free(source);
 }
 
-static int open_days(struct division *d, const char *name, struct dsdn_error *error)
+/* d->input has the genesis. */
+static int open_without_batches(struct division *d, const char *name, struct dsdn_error *error)
 {
     static const struct dsdn_source_ops ops = {no_next, no_seek, close_source};
     struct input *in = &d->input;
-    d->kind = DIVISION_DAYS;
-    *in = (struct input){.options = &d->options, .kind = INPUT_DA, .name = name, .fd = -1};
-    int rc = days_stream_open(name, &d->options, &in->genesis, &d->days, error);
-    if (!rc) rc = catalogue_check(&in->genesis, error);
-    if (!rc) rc = celestia_pin(&d->options, &in->genesis, &d->pin.height, d->pin.hash, error);
+    *in = (struct input){
+        .options = &d->options, .kind = INPUT_DA, .name = name, .fd = -1, .genesis = in->genesis};
+    const int rc = catalogue_check(&in->genesis, error);
     if (rc) return rc;
     in->catalogue = catalogue_of_genesis(&in->genesis);
     d->first_height = in->genesis.event.da_start;
-    d->last_height = d->days->last;
     in->source = malloc(sizeof *in->source);
     if (!in->source) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     *in->source =
         (struct dsdn_source){.ops = &ops, .kind = "log", .genesis = {in->genesis.bytes, in->genesis.len}};
     return DSDN_OK;
+}
+
+static int open_days(struct division *d, const char *name, struct dsdn_error *error)
+{
+    d->kind = DIVISION_DAYS;
+    int rc = days_stream_open(name, &d->options, &d->input.genesis, &d->days, error);
+    if (!rc) rc = open_without_batches(d, name, error);
+    if (rc) return rc;
+    d->last_height = d->days->last;
+    return celestia_pin(&d->options, &d->input.genesis, &d->pin.height, d->pin.hash, error);
+}
+
+static int open_peers(struct division *d, const char *name, const struct dsdn_genesis *genesis,
+                      struct dsdn_error *error)
+{
+    d->kind = DIVISION_PEERS;
+    const int rc = dsdn_genesis_decode(&d->input.genesis, genesis->bytes, genesis->len, error);
+    return rc ? rc : open_without_batches(d, name, error);
 }
 
 /* ---- archives and log directories ---- */
@@ -95,14 +112,18 @@ static int open_stored(struct division *d, const char *name, struct dsdn_error *
 /* ---- checkpoints ---- */
 
 /* Two ranges meet only after the checkpoint has become final. */
+static bool has_room(const struct division *d, const struct days_checkpoint *c)
+{
+    return c->height < d->last_height && (d->last_height - c->height) / 2 > d->fork_window;
+}
+
 static bool is_inside(const struct division *d, const struct days_checkpoint *c)
 {
     const struct dsdn_source *source = d->input.source;
     const struct days_checkpoint *before = &d->points.list[d->points.cnt - 1].claimed;
-    if (c->next <= before->next || (d->kind != DIVISION_DAYS && c->next >= source->first + source->count))
+    if (c->next <= before->next || (division_is_stored(d) && c->next >= source->first + source->count))
         return false;
-    return d->kind == DIVISION_BATCHES || (c->height > before->height && c->height < d->last_height &&
-                                           (d->last_height - c->height) / 2 > d->fork_window);
+    return d->kind == DIVISION_BATCHES || (c->height > before->height && has_room(d, c));
 }
 
 static int add_scanned(struct division *d, FILE *err, struct dsdn_error *error)
@@ -130,16 +151,34 @@ static int add_listed(struct division *d, const struct dsdn_buffer *text, FILE *
     return rc;
 }
 
+/* The heights up to the trusted header are read in any case.  A wrong guess costs only time. */
+static void end_with_period(struct division *d)
+{
+    struct points *points = &d->points;
+    struct place to = {PLACE_NONE, 0, NULL};
+    (void)options_place("to", d->options.to, PLACES_TO, &to, NULL);
+    if (to.kind != PLACE_TIME && to.kind != PLACE_SEQUENCE) return;
+    uint64_t last = to.kind == PLACE_TIME && d->days ? days_stream_last_by(d->days, to.number) : 0;
+    for (size_t i = 0; to.kind == PLACE_SEQUENCE && i < points->cnt; i++)
+        if (points->list[i].claimed.next <= to.number) last = points->list[i].claimed.height;
+    if (last < d->pin.height) last = d->pin.height;
+    if (last < d->last_height) d->last_height = last;
+    while (points->cnt > 1 && !has_room(d, &points->list[points->cnt - 1].claimed))
+        free(points->list[--points->cnt].path);
+}
+
 static int add_points(struct division *d, const struct dsdn_buffer *list, FILE *err, struct dsdn_error *error)
 {
     const struct dsdn_ev_genesis_declared *g = &d->input.genesis.event;
     const struct days_checkpoint start = {.next = d->input.source->first, .height = g->da_start};
     d->fork_window = (uint64_t)dsdn_genesis_parameter(g, DSDN_PARAMETER_fork_window);
-    if (d->kind != DIVISION_BATCHES && (d->input.catalogue->certified || !d->pin.height ||
-                                        d->pin.height < g->da_start || d->pin.height > d->last_height))
+    const bool lacks_pin = d->pin.height > d->last_height && !d->log_dir; /* else the pass reads on to it */
+    if (d->kind != DIVISION_BATCHES &&
+        (d->input.catalogue->certified || !d->pin.height || d->pin.height < g->da_start || lacks_pin))
         return indivisible(error);
     int rc = points_add(&d->points, &start, NULL, error);
     if (!rc) rc = d->options.checkpoints ? add_scanned(d, err, error) : add_listed(d, list, err, error);
+    if (!rc && d->log_dir) end_with_period(d);
     return rc || d->points.cnt > 1
                ? rc
                : dsdn_fail(error, DSDN_E_NOT_FOUND, "no checkpoint of this network lies inside the log");
@@ -147,19 +186,49 @@ static int add_points(struct division *d, const struct dsdn_buffer *list, FILE *
 
 /* ---- the division ---- */
 
+static int begin(struct division *d, const struct audit_options *options, struct dsdn_error *error)
+{
+    *d = (struct division){.options = *options, .input.fd = -1};
+    d->options.err = open_memstream(&d->warnings, &d->warnings_len);
+    return d->options.err ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+}
+
+static int load_list(const struct division *d, const char *source, const struct audit_options *options,
+                     struct dsdn_buffer *list, struct dsdn_error *error)
+{
+    if (options->checkpoints) return DSDN_OK;
+    const bool found = d->peers ? d->peers->shared->list(d->peers, list)
+                                : days_named(source) && points_load_list(source, options, list);
+    return found ? DSDN_OK : dsdn_fail(error, DSDN_E_NOT_FOUND, "the source has no " DAYS_CHECKPOINTS);
+}
+
 int division_open(struct division *d, const char *source, const struct audit_options *options,
                   struct dsdn_error *error)
 {
     struct dsdn_buffer list = {0};
-    const bool days = days_named(source);
-    int rc = DSDN_OK;
-    *d = (struct division){.options = *options};
-    d->options.err = open_memstream(&d->warnings, &d->warnings_len);
-    if (!d->options.err) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    if (!options->checkpoints && !(days && points_load_list(source, options, &list)))
-        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the source has no " DAYS_CHECKPOINTS);
-    if (!rc) rc = days ? open_days(d, source, error) : open_stored(d, source, error);
+    int rc = begin(d, options, error);
+    if (!rc) rc = load_list(d, source, options, &list, error);
+    if (!rc) rc = days_named(source) ? open_days(d, source, error) : open_stored(d, source, error);
     if (!rc) rc = add_points(d, &list, options->err, error);
+    dsdn_buffer_free(&list);
+    return rc;
+}
+
+int division_open_followed(struct division *d, const struct input *in, const struct dsdn_genesis *genesis,
+                           struct height_source *source, const struct dsdn_origin *trusted,
+                           struct dsdn_error *error)
+{
+    struct dsdn_buffer list = {0};
+    int rc = begin(d, in->options, error);
+    d->log_dir = in->dir;
+    d->peers = source->shared ? source : NULL;
+    if (!rc) rc = load_list(d, in->name, in->options, &list, error);
+    if (!rc) rc = d->peers ? open_peers(d, in->name, genesis, error) : open_days(d, in->name, error);
+    if (!rc && !dsdn_equal32(d->input.genesis.hash, genesis->hash)) rc = indivisible(error);
+    if (!rc) (void)fseek(d->options.err, 0, SEEK_SET); /* the source has given these warnings */
+    d->pin = *trusted;
+    d->last_height = source->last;
+    if (!rc) rc = add_points(d, &list, in->options->err, error);
     dsdn_buffer_free(&list);
     return rc;
 }
@@ -176,7 +245,9 @@ void division_close(struct division *d)
 void division_tell(struct division *d, FILE *err)
 {
     if (!d->options.err || fflush(d->options.err) != 0) return;
-    for (const char *line = d->warnings, *end; (end = strchr(line, '\n')); line = end + 1) {
+    const char *stop = d->warnings + d->warnings_len;
+    for (const char *line = d->warnings, *end; (end = memchr(line, '\n', (size_t)(stop - line)));
+         line = end + 1) {
         const size_t len = (size_t)(end + 1 - line);
         if (!memmem(d->warnings, (size_t)(line - d->warnings), line, len)) (void)fwrite(line, 1, len, err);
     }

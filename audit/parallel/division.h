@@ -4,6 +4,7 @@
 #define DSDN_AUDIT_PARALLEL_DIVISION_H
 
 #include "adapters/days/checkpoints.h"
+#include "audit/heights/source.h"
 #include "audit/heights/stream.h"
 #include "audit/range.h"
 
@@ -11,6 +12,7 @@ enum division_kind {
     DIVISION_BATCHES, /* an archive or a log directory without proofs */
     DIVISION_STORED,  /* the same with proofs */
     DIVISION_DAYS,
+    DIVISION_PEERS, /* only for a head start */
 };
 
 struct point {
@@ -29,19 +31,32 @@ struct division {
     size_t warnings_len;
 
     enum division_kind kind;
-    struct input input;   /* for days, its source has the genesis and no batches */
+    struct input input;   /* unless stored, its source has the genesis and no batches */
     struct points points; /* the first is the start of the log, and has no file */
 
     /* Not for DIVISION_BATCHES. */
     struct proof_stream *days; /* nothing has been read from it */
     struct dsdn_origin pin;    /* the trusted header */
     uint64_t first_height, last_height, fork_window;
+
+    /* For a head start; both are the caller's. */
+    const char *log_dir;
+    struct height_source *peers;
 };
+
+static inline bool division_is_stored(const struct division *d)
+{
+    return d->kind == DIVISION_BATCHES || d->kind == DIVISION_STORED;
+}
 
 /* NOT_FOUND: there is no checkpoint inside the log, or this kind of source cannot be divided.  *d must not
  * move, and is closed in any case. */
 int division_open(struct division *d, const char *source, const struct audit_options *options,
                   struct dsdn_error *error);
+/* The same for days or peers that are about to be followed into in->dir.  It ends near the end of --to. */
+int division_open_followed(struct division *d, const struct input *in, const struct dsdn_genesis *genesis,
+                           struct height_source *source, const struct dsdn_origin *trusted,
+                           struct dsdn_error *error);
 void division_close(struct division *d);
 
 /* The proofs of DIVISION_STORED in `input`.  *stream stays NULL without any. */

@@ -2,6 +2,7 @@
 
 #include "audit/cache/directory.h"
 #include "audit/heights/days.h"
+#include "audit/heights/network.h"
 #include "audit/heights/proof_source.h"
 #include "audit/ledger.h"
 #include "audit/parallel/schedule.h"
@@ -22,7 +23,12 @@ struct attempt {
     bool made_state;
 };
 
-/* What needs to see every batch in order, or only a part of the log; NULL: nothing does. */
+static bool is_ticket(const char *source)
+{
+    return access(source, F_OK) != 0 && peers_named(source);
+}
+
+/* What needs the batches themselves, or only a part of the log; NULL: nothing does. */
 static const char *needs_one_pass(const struct run *run)
 {
     const struct audit_options *o = run->options;
@@ -43,11 +49,24 @@ static const char *needs_one_pass(const struct run *run)
         {"--root-every", o->root_every},
         {"--keep-checkpoints", o->keep_checkpoints},
         {"--state", days && o->state},
+        {"a ticket", is_ticket(o->arguments.items[0])},
         {"--resume", days && o->resume},
     };
     for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
         if (reasons[i].given) return reasons[i].name;
     return NULL;
+}
+
+/* A run that must see every batch could watch one pass, but has to replay what ranges derive.  That pays only
+ * with more processors than one pass can use. */
+static bool gains_from_head_start(const struct run *run)
+{
+    const struct audit_options *o = run->options;
+    const char *source = o->arguments.items[0];
+    const bool has_period = run->from.kind > PLACE_GENESIS || o->to;
+    const bool adds_replay = !has_period && !run->hooks.self && (!run_may_skip(run) || o->root_every);
+    if (o->follow || o->resume || o->given || run->hooks.ranges) return false;
+    return options_jobs(o) > (adds_replay ? 2 : 1) && (days_named(source) || is_ticket(source));
 }
 
 /* ---- saved progress ---- */
@@ -214,7 +233,8 @@ int parallel_open(struct run *run, struct dsdn_error *error)
     const struct audit_options *o = run->options;
     const char *reason = needs_one_pass(run);
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (reason && o->checkpoints)
+    run->wants_head_start = reason && gains_from_head_start(run);
+    if (reason && o->checkpoints && !run->wants_head_start)
         (void)fprintf(o->err, "dsdn-replay: warning: --checkpoints has no effect with %s\n", reason);
     struct attempt *a = reason ? NULL : calloc(1, sizeof *a);
     if (!a) return DSDN_OK;

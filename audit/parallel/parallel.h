@@ -6,7 +6,8 @@
  *
  *   division.h   the source and its checkpoints
  *   worker.h     one range, in a process of its own
- *   schedule.h   which ranges run, and how they join */
+ *   schedule.h   which ranges run, and how they join
+ *   head_start.h the same ranges, for a run that needs the batches too */
 #ifndef DSDN_AUDIT_PARALLEL_PARALLEL_H
 #define DSDN_AUDIT_PARALLEL_PARALLEL_H
 
@@ -19,7 +20,8 @@ static inline bool parallel_considered(const struct run *run)
 }
 
 /* If it sets run->adopted, the input is open and the session stands after the ranges.  Otherwise the input is
- * closed.  It fails only after an interruption, or if no mirror answers. */
+ * closed, and run->wants_head_start says how to open it.  It fails only after an interruption, or if no
+ * mirror answers. */
 int parallel_open(struct run *run, struct dsdn_error *error);
 
 /* keep.c: --keep-checkpoints, for the session's state. */

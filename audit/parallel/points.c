@@ -1,5 +1,6 @@
 /* points.c: finding and fetching checkpoints. */
 #include "audit/heights/mirror.h"
+#include "audit/heights/shared.h"
 #include "audit/parallel/division.h"
 #include "services/host/published.h"
 
@@ -80,7 +81,7 @@ int points_scan(struct points *points, const char *dir, const uint8_t genesis[32
     return rc;
 }
 
-/* ---- a folder of days ---- */
+/* ---- published with the days ---- */
 
 static const char *copy_named(const char *source, const struct audit_options *options, uint32_t number)
 {
@@ -97,34 +98,36 @@ bool points_load_list(const char *source, const struct audit_options *options, s
     return false;
 }
 
-static int receive(struct download *download, uint64_t len, const char *path, struct dsdn_error *error)
-{
-    uint8_t piece[PIECE];
-    FILE *file = fopen(path, "wbe");
-    int rc = DSDN_OK;
-    if (!file) return dsdn_fail_errno(error, errno, "cannot create %.200s", path);
-    for (size_t got = 0; !rc && len; len -= got) {
-        rc = download_read(download, piece, len < PIECE ? (size_t)len : PIECE, &got, error);
-        if (!rc && fwrite(piece, 1, got, file) != got)
-            rc = dsdn_fail_errno(error, errno, "cannot write %.200s", path);
-    }
-    return fclose(file) != 0 && !rc ? dsdn_fail_errno(error, errno, "cannot write %.200s", path) : rc;
-}
-
-/* The follower makes a copy of it, and the other ranges need room too. */
-static int download_to(const struct division *d, const char *url, uint64_t len, const char *dir,
-                       char path[DSDN_CHECKPOINT_PATH], struct dsdn_error *error)
+static int receive(const struct division *d, const char *url, uint64_t len, FILE *file,
+                   struct dsdn_error *error)
 {
     struct download_server server = {.timeout_ms = celestia_timeout_ms(&d->options), .attempts = ATTEMPTS};
     struct download *download = NULL;
-    struct statvfs disk;
-    if (statvfs(dir, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize / 4 < len)
-        return dsdn_fail(error, DSDN_E_NO_SPACE, "it would take over a quarter of the free space in TMPDIR");
-    (void)snprintf(path, DSDN_CHECKPOINT_PATH, "%.4000s/downloaded", dir);
+    uint8_t piece[PIECE];
     int rc = download_new(&server, url, len, &download, error);
-    if (!rc) rc = receive(download, len, path, error);
+    for (size_t got = 0; !rc && len; len -= got) {
+        rc = download_read(download, piece, len < PIECE ? (size_t)len : PIECE, &got, error);
+        if (!rc && fwrite(piece, 1, got, file) != got)
+            rc = dsdn_fail_errno(error, errno, "cannot store the checkpoint");
+    }
     download_free(download);
     return rc;
+}
+
+/* From the peers if `url` is NULL.  The follower makes a copy of it, and the other ranges need room too. */
+static int download_to(const struct division *d, const char *url, const struct days_checkpoint *c,
+                       const char *dir, char path[DSDN_CHECKPOINT_PATH], struct dsdn_error *error)
+{
+    struct statvfs disk;
+    if (statvfs(dir, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize / 4 < c->bytes)
+        return dsdn_fail(error, DSDN_E_NO_SPACE, "it would take over a quarter of the free space in %.200s",
+                         d->log_dir ? d->log_dir : "TMPDIR");
+    (void)snprintf(path, DSDN_CHECKPOINT_PATH, "%.4000s/downloaded", dir);
+    FILE *file = fopen(path, "wbe");
+    if (!file) return dsdn_fail_errno(error, errno, "cannot create %.200s", path);
+    const int rc =
+        url ? receive(d, url, c->bytes, file, error) : d->peers->shared->download(d->peers, c, file, error);
+    return fclose(file) != 0 && !rc ? dsdn_fail_errno(error, errno, "cannot write %.200s", path) : rc;
 }
 
 static int check_header(const struct division *d, const struct days_checkpoint *claimed, const char *path,
@@ -147,12 +150,16 @@ int point_fetch(const struct division *d, const struct point *point, const char 
         (void)snprintf(path, DSDN_CHECKPOINT_PATH, "%s", point->path);
         return check_header(d, &point->claimed, path, error);
     }
+    if (d->peers) {
+        rc = download_to(d, NULL, &point->claimed, dir, path, error);
+        return rc ? rc : check_header(d, &point->claimed, path, error);
+    }
     for (uint32_t i = 0; rc && i <= d->options.mirror.cnt; i++) {
         const char *copy = copy_named(d->input.name, &d->options, i);
         (void)snprintf(place, sizeof place, "%s%s%s", copy, copy[strlen(copy) - 1] == '/' ? "" : "/",
                        days_checkpoint_name(&point->claimed, name));
         memcpy(path, place, sizeof place);
-        rc = mirror_is_url(copy) ? download_to(d, place, point->claimed.bytes, dir, path, error) : DSDN_OK;
+        rc = mirror_is_url(copy) ? download_to(d, place, &point->claimed, dir, path, error) : DSDN_OK;
         if (!rc) rc = check_header(d, &point->claimed, path, error);
     }
     return rc;

@@ -4,8 +4,10 @@
 #include "net/clock.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 enum { TURN_MS = 100, PATIENCE_MS = 10000, SAVE_MS = 30000, WARNINGS_MAX = 1 << 20 };
 
@@ -14,6 +16,7 @@ enum { TURN_MS = 100, PATIENCE_MS = 10000, SAVE_MS = 30000, WARNINGS_MAX = 1 << 
 static void stop(struct schedule *s, size_t point)
 {
     worker_kill(&s->slots[point].worker);
+    if (!s->division->log_dir) worker_remove_scratch(&s->slots[point].worker);
     s->slots[point].waiting = false;
     for (unsigned i = 0; i < s->running_cnt; i++)
         if (s->running[i] == point) s->running[i] = s->running[--s->running_cnt];
@@ -24,6 +27,7 @@ static void discard(struct schedule *s, size_t point)
     struct slot *slot = &s->slots[point];
     if (!slot->worker.pid && !slot->entered && !slot->outcome) return;
     stop(s, point);
+    worker_remove_scratch(&slot->worker);
     range_free(&slot->range);
     free(slot->outcome);
     *slot = (struct slot){.worker = slot->worker, .tried = slot->tried};
@@ -67,11 +71,6 @@ static bool is_starting(const struct slot *slot)
     return slot->worker.pid && !slot->entered;
 }
 
-static bool has_finished(const struct slot *slot)
-{
-    return slot->outcome && slot->outcome->kind == NEWS_FINISHED;
-}
-
 /* ---- news ---- */
 
 /* Trouble with the machine or the network may be over when the chain arrives. */
@@ -105,6 +104,7 @@ static int hear(struct schedule *s, size_t point, struct dsdn_error *error)
         slot->entered = slot->waiting = true;
         slot->waiting_ms = clock_ticks();
         slot->end = news.point;
+        slot->stop = news.stop;
     }
     if (news.kind != NEWS_JOINT || news.point == s->last) slot->passed = news.point;
     if (news.point == s->last) stop(s, point);
@@ -174,7 +174,7 @@ static void find_front(struct schedule *s)
 static bool is_complete(const struct schedule *s)
 {
     const struct slot *front = &s->slots[s->front];
-    return has_finished(front) || front->passed == s->last;
+    return slot_has_finished(front) || front->passed == s->last;
 }
 
 /* A range without a worker is continued from the checkpoint at its end.  If that has failed, it is verified
@@ -232,7 +232,14 @@ static int start_all(struct schedule *s, struct dsdn_error *error)
         rc = start(s, parts[i], error);
         s->slots[parts[i].point].awaited = true;
     }
-    return rc || s->division->kind == DIVISION_DAYS ? rc : worker_start(&s->container, s->division, 1, error);
+    return rc || !division_is_stored(s->division) ? rc : worker_start(&s->container, s->division, 1, error);
+}
+
+static int tell_owner(struct schedule *s, struct dsdn_error *error)
+{
+    if (!s->after_news) return DSDN_OK;
+    find_front(s);
+    return s->after_news(s->self, error);
 }
 
 static int take_turn(struct schedule *s, struct dsdn_error *error)
@@ -241,8 +248,10 @@ static int take_turn(struct schedule *s, struct dsdn_error *error)
     int rc = is_complete(s) ? DSDN_OK : keep_front_running(s, error);
     while (!rc && !is_complete(s) && choose_another(s, &choice)) rc = start(s, choice, error);
     if (!rc) rc = listen_to_workers(s, error);
+    if (!rc) rc = tell_owner(s, error);
     answer_waiting(s);
     find_front(s);
+    if (!rc) rc = tell_owner(s, error);
     return options_stopped(s->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted") : rc;
 }
 
@@ -288,25 +297,48 @@ static void pass_on_warnings(struct schedule *s, const struct slot *slot)
     free(text);
 }
 
+size_t schedule_gather_warnings(struct schedule *s)
+{
+    size_t cnt = 0;
+    for (size_t point = s->first; s->slots[point].entered; point = s->slots[point].end) {
+        pass_on_warnings(s, &s->slots[point]);
+        cnt++;
+        if (point == s->front) break;
+    }
+    return cnt;
+}
+
 int schedule_join(struct schedule *s, struct range *whole, size_t *cnt, struct dsdn_error *error)
 {
     struct range rest = {0};
     int rc = DSDN_OK;
-    *cnt = 0;
+    *cnt = schedule_gather_warnings(s);
     for (size_t point = s->first; !rc && s->slots[point].entered; point = s->slots[point].end) {
         const struct slot *slot = &s->slots[point];
-        const bool ends_log = has_finished(slot) && s->last == s->division->points.cnt;
-        pass_on_warnings(s, slot);
+        const bool ends_log = slot_has_finished(slot) && s->last == s->division->points.cnt;
         if (ends_log) rc = worker_read_range(&slot->worker, &rest, error);
         if (!rc) rc = range_join(whole, ends_log ? &rest : &slot->range, error);
-        ++*cnt;
         if (point == s->front) break;
     }
     range_free(&rest);
+    if (!rc) rc = schedule_confirm_reposts(s, whole, error);
+    if (!rc) whole->reposts.len = 0;
     return rc;
 }
 
 /* ---- opening ---- */
+
+/* The ranges of a head start keep whole logs, for which TMPDIR may be too small. */
+static int make_home(struct schedule *s, struct dsdn_error *error)
+{
+    const char *dir = s->division->log_dir;
+    if (!dir) return temporary_directory(s->home, sizeof s->home, error);
+    if (strlen(dir) + sizeof SCHEDULE_HOME > WORKER_HOME_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "the directory's name is too long");
+    (void)snprintf(s->home, sizeof s->home, "%s/" SCHEDULE_HOME, dir);
+    return mkdir(s->home, 0700) == 0 ? DSDN_OK
+                                     : dsdn_fail_errno(error, errno, "cannot create %.200s", s->home);
+}
 
 int schedule_begin(struct schedule *s, struct division *d, const struct audit_options *options, size_t first,
                    size_t last, struct dsdn_error *error)
@@ -323,7 +355,7 @@ int schedule_begin(struct schedule *s, struct division *d, const struct audit_op
     if (!s->slots) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu ranges", last);
     for (size_t point = first; point < last; point++)
         s->slots[point].worker = (struct worker_process){.home = s->home, .point = point};
-    return temporary_directory(s->home, sizeof s->home, error);
+    return make_home(s, error);
 }
 
 void schedule_add_range(struct schedule *s, const struct range *range)

@@ -9,6 +9,8 @@
 
 #include "audit/parallel/worker.h"
 
+#define SCHEDULE_HOME "ranges.tmp" /* in the directory of a head start */
+
 /* What is known about the range from one point. */
 struct slot {
     struct worker_process worker;
@@ -16,6 +18,7 @@ struct slot {
     bool awaited; /* the worker before it may wait a little for its first joint */
     bool entered; /* `range` is valid, and ends at the point `end` */
     struct range range;
+    struct stop stop;   /* at `end` */
     size_t end, passed; /* its worker has gone on from `passed` */
     bool waiting;       /* at `end`, since `waiting_ms` */
     uint64_t waiting_ms;
@@ -25,11 +28,19 @@ struct slot {
     struct news *outcome; /* NULL: it has neither finished nor failed */
 };
 
+static inline bool slot_has_finished(const struct slot *slot)
+{
+    return slot->outcome && slot->outcome->kind == NEWS_FINISHED;
+}
+
 struct schedule {
     struct division *division;
     const struct audit_options *options;
     size_t first, last; /* points; division->points.cnt is the end of the log */
     const char *saved;  /* NULL, or a file for the progress */
+    /* May be NULL.  It is called ten times a second or more, and sees each worker that waits at a joint. */
+    int (*after_news)(void *self, struct dsdn_error *error);
+    void *self;
 
     struct slot *slots;
     size_t front;
@@ -56,6 +67,12 @@ int schedule_run(struct schedule *s, struct dsdn_error *error);
 /* Joins the chain into a zeroed range, as far as it goes, and counts its parts.  The workers' warnings go to
  * the division. */
 int schedule_join(struct schedule *s, struct range *whole, size_t *cnt, struct dsdn_error *error);
+
+/* Only passes the warnings on, and counts the parts. */
+size_t schedule_gather_warnings(struct schedule *s);
+
+/* reposts.c: fails unless each repost of a range is the batch that the chain has there. */
+int schedule_confirm_reposts(const struct schedule *s, const struct range *range, struct dsdn_error *error);
 
 /* ---- choose.c: where workers start ---- */
 

@@ -1,5 +1,6 @@
 #include "audit/parallel/worker.h"
 
+#include "audit/heights/shared.h"
 #include "audit/range_json.h"
 #include "log/archive.h"
 #include "log/typed.h"
@@ -14,11 +15,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { PROGRESS_MS = 20 };
+enum { PROGRESS_MS = 20, PEERS_TIMEOUT = 20 /* seconds */ };
 
 const char *worker_file(const struct worker_process *p, const char *name, char path[DSDN_CHECKPOINT_PATH])
 {
-    (void)snprintf(path, DSDN_CHECKPOINT_PATH, "%.4000s/%zu.%.16s", p->home, p->point, name);
+    (void)snprintf(path, DSDN_CHECKPOINT_PATH, "%.*s/%zu.%.*s", WORKER_HOME_MAX, p->home, p->point,
+                   WORKER_NAME_CAP, name);
     return path;
 }
 
@@ -127,7 +129,7 @@ static int work(struct range_worker *w, char checkpoint[DSDN_CHECKPOINT_PATH], s
     if (!d->options.err || mkdir(w->scratch, 0700) != 0)
         return dsdn_fail_errno(error, errno, "cannot write in %.200s", w->process.home);
     (void)setvbuf(d->options.err, NULL, _IOLBF, 0);
-    int rc = open_again(&w->input, error);
+    int rc = d->peers ? d->peers->shared->detach(d->peers, &d->options, error) : open_again(&w->input, error);
     if (rc || point == WORKER_CONTAINER) return rc ? rc : input_check(&w->input, error);
     w->news.at = d->points.list[point].claimed;
     if (point) {
@@ -154,6 +156,13 @@ static void detach(pid_t parent)
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
 }
 
+/* Peers may refuse a further link.  The pass after a head start has one, and waits for the full time. */
+static uint64_t timeout_of(const struct division *d)
+{
+    const bool is_shortened = d->peers && celestia_timeout_ms(&d->options) > 1000 * PEERS_TIMEOUT;
+    return is_shortened ? PEERS_TIMEOUT : d->options.timeout;
+}
+
 /* It releases nothing: most of what it has is the parent's. */
 static _Noreturn void live(struct worker_process process, struct division *d, unsigned jobs)
 {
@@ -170,7 +179,8 @@ static _Noreturn void live(struct worker_process process, struct division *d, un
                                         .jobs = jobs,
                                         .genesis = d->options.genesis,
                                         .mirror = d->options.mirror,
-                                        .timeout = d->options.timeout};
+                                        .state = d->log_dir ? d->options.state : NULL,
+                                        .timeout = timeout_of(d)};
     w.news.error.code = work(&w, checkpoint, &w.news.error);
     tell(&w, w.news.error.code ? w.failure : NEWS_FINISHED);
     _exit(0);
@@ -182,6 +192,7 @@ int worker_start(struct worker_process *p, struct division *d, unsigned jobs, st
 {
     const pid_t parent = getpid();
     int ends[2];
+    worker_remove_scratch(p);
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
         return dsdn_fail_errno(error, errno, "cannot start a worker");
     const pid_t pid = fork();
@@ -216,12 +227,16 @@ void worker_continue(const struct worker_process *p)
 
 void worker_kill(struct worker_process *p)
 {
-    char scratch[DSDN_CHECKPOINT_PATH];
     if (!p->pid) return;
     (void)kill(p->pid, SIGKILL);
     (void)TEMP_FAILURE_RETRY(waitpid(p->pid, NULL, 0));
     (void)close(p->socket);
     p->pid = 0;
+}
+
+void worker_remove_scratch(const struct worker_process *p)
+{
+    char scratch[DSDN_CHECKPOINT_PATH];
     temporary_remove(worker_file(p, "scratch", scratch));
 }
 

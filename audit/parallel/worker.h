@@ -12,6 +12,17 @@
 
 #define WORKER_CONTAINER SIZE_MAX /* in place of a point: the worker runs input_check */
 
+#define WORKER_REACHES_BACK "a header was published for a batch of an earlier range"
+
+enum { WORKER_HOME_MAX = 4000, WORKER_NAME_CAP = 40 };
+
+/* For a head start: a worker's follower at a joint, or at the last height. */
+struct stop {
+    struct dsdn_origin header; /* height 0: it has read none */
+    struct dsdn_fork_root settled;
+    uint64_t header_cnt, known_from, least_lag; /* of its struct signed_headers */
+};
+
 enum news_kind {
     NEWS_PROGRESS,
     NEWS_JOINT, /* the range up to `point` can be read, and the worker waits; the first is at its own point */
@@ -29,6 +40,7 @@ struct news {
     size_t point;
     struct days_checkpoint at; /* its state, without bytes and root */
     struct dsdn_error error;
+    struct stop stop;      /* NEWS_JOINT, NEWS_FINISHED */
     struct da_facts facts; /* NEWS_FINISHED */
 };
 
@@ -46,8 +58,9 @@ int worker_start(struct worker_process *p, struct division *d, unsigned jobs, st
 /* When the socket is readable.  A worker that has died gives NEWS_FAILED. */
 void worker_hear(const struct worker_process *p, struct news *news);
 void worker_continue(const struct worker_process *p);
-/* Only the files "range", "state" and "warnings" remain. */
 void worker_kill(struct worker_process *p);
+/* Only the files "range", "state", "batches" and "warnings" remain. */
+void worker_remove_scratch(const struct worker_process *p);
 
 const char *worker_file(const struct worker_process *p, const char *name, char path[DSDN_CHECKPOINT_PATH]);
 /* Replaces *range, unless it fails. */

@@ -4,11 +4,13 @@
  * both follow the heights from the checkpoint up to their joint, where the batch after the checkpoint is
  * final.  If their followers and light clients are equal there, the second goes on as the first would have.
  * Batches are divided at the checkpoint, and evidence at the joint. */
+#include "audit/heights/closing.h"
 #include "audit/heights/compare.h"
 #include "audit/heights/proof_source.h"
 #include "audit/ledger.h"
 #include "audit/marks.h"
-#include "audit/parallel/worker.h"
+#include "audit/parallel/derived.h"
+#include "audit/saved/series.h"
 #include "audit/verdict/invariants.h"
 #include "log/hash.h"
 #include "statemachine/follow_digest.h"
@@ -34,6 +36,14 @@ struct following {
     bool has_begun;               /* it has passed its first joint */
     struct comparison comparison; /* DIVISION_STORED */
     struct dsdn_error fault;      /* of a batch that the follower has applied */
+    struct batch_list batches;
+    char dir[DSDN_CHECKPOINT_PATH]; /* of the follower */
+
+    /* For a head start. */
+    struct closing closing;
+    struct series snapshots;
+    bool near_end;
+
     struct marks marks;
     struct passed passed[]; /* by point */
 };
@@ -70,6 +80,7 @@ static int count_batch(struct following *f, const struct dsdn_prepared *batch, s
     if (rc) return rc;
     f->range->has_failover |= dsdn_zero32(batch->batch.header.publisher);
     rc = marks_count_batch(&f->marks, &f->run, batch, error);
+    if (!rc) rc = batch_list_put(&f->batches, batch, error);
     return rc ? rc : note_state(f, error);
 }
 
@@ -102,12 +113,57 @@ static int follow_to(struct following *f, uint64_t height, struct dsdn_error *er
     if (rc) return rc;
     if (f->fault.code || facts->alarm.code)
         return *error = f->fault.code ? f->fault : facts->alarm, error->code;
-    if (f->has_begun && f->feed.headers.reaches_back)
-        return left_to_one_pass("a header was published for a batch of an earlier range", error);
+    if (f->has_begun && f->feed.headers.reaches_back) return left_to_one_pass(WORKER_REACHES_BACK, error);
     if (facts->complete != height) return left_to_one_pass("the proofs end early", error);
     if (f->comparison.source && f->comparison.equal_end < facts->settled)
         return left_to_one_pass("the source lacks a final batch, or has another", error);
-    return DSDN_OK;
+    return batch_list_flush(&f->batches, error);
+}
+
+/* Peers give only heights that follow from the header in the follower's first state, which the range before
+ * confirms with that state's root.  So their light client adds nothing to a joint. */
+static struct proofs_read light_client(const struct following *f)
+{
+    struct proofs_read read = {.step_height = UINT64_MAX, .step_trusted = true};
+    if (!f->division->peers) proof_source_result(f->proofs, &read);
+    return read;
+}
+
+/* ---- a head start ---- */
+
+static int offer_snapshot(void *self, struct dsdn_error *error)
+{
+    struct following *f = self;
+    struct dsdn_follow *follow = f->feed.follow;
+    const struct dsdn_state *state = dsdn_engine_state(dsdn_follow_engine(follow));
+    if (f->fault.code || f->near_end) return DSDN_OK;
+    const int rc = go_back(f, dsdn_head(state)->sequence, error);
+    f->near_end =
+        dsdn_follow_want(follow) + (uint64_t)DSDN_SETTING(state, fork_window) > f->division->last_height;
+    if (!rc)
+        series_offer(&f->snapshots, dsdn_follow_engine(follow), dsdn_follow_settled(follow), f->near_end);
+    return rc;
+}
+
+static void keep_everything(struct following *f)
+{
+    const struct input *in = &f->worker->input;
+    const uint64_t first = f->run.done.first;
+    f->closing = (struct closing){
+        .end = UINT64_MAX, .first = first, .settled = first, .saved = finality_open(f->dir, 0)};
+    f->snapshots = (struct series){.run = &f->run, .rules = {&in->genesis, in->catalogue}, .dir = f->dir};
+    f->feed.closing = &f->closing;
+    f->feed.fed = offer_snapshot;
+}
+
+/* A saved log that has passed the trusted header is taken to follow from it. */
+static int note_stop(struct following *f, struct dsdn_error *error)
+{
+    const bool has_passed_pin = f->division->pin.height <= f->feed.to;
+    if (has_passed_pin && !f->assumes_trust && !light_client(f).step_trusted)
+        return left_to_one_pass("some heights are not linked to the trusted header", error);
+    if (f->closing.saved) (void)fflush(f->closing.saved);
+    return derived_stop(&f->worker->process, &f->feed, &f->worker->news.stop, error);
 }
 
 /* ---- joints ---- */
@@ -118,13 +174,11 @@ static int follow_to_joint(struct following *f, const struct days_checkpoint *c,
 {
     const uint64_t window = f->division->fork_window, stride = window / TRIES_PER_WINDOW + 1;
     uint64_t height = (c->height + window + stride) / stride * stride;
-    struct proofs_read read;
     int rc = DSDN_OK;
     if (height < f->feed.to) height = f->feed.to;
     for (*found = false; !rc && !*found && height < f->division->last_height; height += stride) {
         rc = follow_to(f, height, error);
-        proof_source_result(f->proofs, &read);
-        *found = !rc && f->feed.facts->settled > c->next && read.step_height > c->height;
+        *found = !rc && f->feed.facts->settled > c->next && light_client(f).step_height > c->height;
     }
     return rc;
 }
@@ -133,9 +187,8 @@ static int follow_to_joint(struct following *f, const struct days_checkpoint *c,
  * up from range to range. */
 static void hash_joint(const struct following *f, uint8_t joint[32])
 {
-    struct proofs_read read;
+    const struct proofs_read read = light_client(f);
     uint8_t parts[97];
-    proof_source_result(f->proofs, &read);
     memcpy(parts + 32, read.step_hash, 32);
     parts[64] = f->assumes_trust || read.step_trusted;
     signed_headers_digest(&f->feed.headers, parts + 65);
@@ -152,10 +205,13 @@ static int arrive(struct following *f, size_t point, struct dsdn_error *error)
         memcpy(range->first_joint, range->last_joint, 32);
         memcpy(range->first_root, range->last_root, 32);
         conduct_free(&range->evidence);
+        range->reposts.len = 0;
         f->feed.headers.known_from = f->feed.headers.settled;
         f->feed.headers.reaches_back = false;
         f->has_begun = true;
     }
+    const int rc = point && f->division->log_dir ? note_stop(f, error) : DSDN_OK;
+    if (rc) return rc;
     struct range so_far = *range;
     so_far.done = f->run.done;
     audited_rewind(&so_far.done, &f->passed[point].mark);
@@ -184,11 +240,11 @@ static int open_follower(struct following *f, struct dsdn_error *error)
     struct range_worker *w = f->worker;
     const struct input *in = &w->input;
     const struct days_checkpoint *start = &f->division->points.list[w->process.point].claimed;
-    char dir[DSDN_CHECKPOINT_PATH + 8];
-    (void)snprintf(dir, sizeof dir, "%s/log", w->scratch);
+    const enum dsdn_follow_scratch scratch =
+        f->division->log_dir ? DSDN_FOLLOW_SCRATCH_LOG : DSDN_FOLLOW_SCRATCH_STATE;
     range_prepare_run(&f->run, in, &f->division->options);
     const struct dsdn_follow_options options = {.catalogue = in->catalogue,
-                                                .dir = dir,
+                                                .dir = derived_log(&w->process, f->dir),
                                                 .genesis = {in->genesis.bytes, in->genesis.len},
                                                 .jobs = f->run.conditions.jobs,
                                                 .hash_seed = f->run.conditions.hash_seed,
@@ -196,7 +252,7 @@ static int open_follower(struct following *f, struct dsdn_error *error)
                                                 .trusted_root = start->root,
                                                 .applied = applied,
                                                 .self = f,
-                                                .scratch = DSDN_FOLLOW_SCRATCH_STATE,
+                                                .scratch = scratch,
                                                 .event_ids = true};
     int rc = dsdn_follow_open(&options, &f->feed.follow, NULL, error);
     if (rc) return rc;
@@ -204,6 +260,7 @@ static int open_follower(struct following *f, struct dsdn_error *error)
     f->run.session.engine = dsdn_follow_engine(f->feed.follow);
     f->run.done = range_nothing_done(start->next);
     run_enter_span(&f->run);
+    if (f->division->log_dir) keep_everything(f);
     if (f->division->kind == DIVISION_STORED) {
         comparison_begin(&f->comparison, in->source, NULL);
         f->feed.headers.watcher = &f->comparison.base;
@@ -212,6 +269,12 @@ static int open_follower(struct following *f, struct dsdn_error *error)
     rc = dsdn_engine_track(f->run.session.engine, error);
     if (!rc) rc = run_ledger_begin(&f->run, error);
     return rc ? rc : note_state(f, error);
+}
+
+static int open_peers(struct following *f, struct dsdn_error *error)
+{
+    f->proofs = f->division->peers;
+    return f->proofs->ops->begin(f->proofs, f->feed.follow, error);
 }
 
 static int open_proofs(struct following *f, struct dsdn_error *error)
@@ -262,6 +325,10 @@ static int finish(struct following *f, const char *state, struct dsdn_error *err
     const struct dsdn_genesis *genesis = &f->division->input.genesis;
     struct dsdn_checkpoint_info info;
     int rc = follow_to(f, f->division->last_height, error);
+    if (!rc && f->division->log_dir) {
+        f->range->done = f->run.done;
+        return note_stop(f, error); /* the pass checks the end */
+    }
     if (!rc) rc = check_end(f, error);
     if (!rc)
         rc = dsdn_checkpoint_write(dsdn_follow_engine(f->feed.follow),
@@ -286,12 +353,15 @@ int worker_follow(struct range_worker *w, struct range *range, const char *state
                             .self = f,
                             .facts = &w->news.facts,
                             .conduct = &range->evidence,
+                            .headers.reposts = &range->reposts,
                             .without_root = true};
-    int rc = open_follower(f, error);
-    if (!rc) rc = open_proofs(f, error);
+    int rc = batch_list_open(&f->batches, &w->process, w->division, "wbe", error);
+    if (!rc) rc = open_follower(f, error);
+    if (!rc) rc = w->division->peers ? open_peers(f, error) : open_proofs(f, error);
     if (!rc) rc = pass_points(f, error);
     if (!rc) rc = finish(f, state, error);
     signed_headers_free(&f->feed.headers);
+    batch_list_close(&f->batches);
     free(f);
     return rc;
 }

@@ -144,7 +144,22 @@ struct dsdn_engine *series_restore(struct series *s, struct dsdn_source *log, ui
     return NULL;
 }
 
+bool series_newest(const struct series *s, uint64_t latest, struct snapshot_files *files)
+{
+    struct listing l;
+    locate(s, &l);
+    list(&l, false);
+    while (l.cnt && l.list[l.cnt - 1].batches > latest) l.cnt--;
+    return l.cnt && files_of(&l, &l.list[l.cnt - 1], files);
+}
+
 /* ---- taking ---- */
+
+/* A range takes the batches before it to be as large as its own. */
+static uint64_t log_bytes(const struct audited *done)
+{
+    return done->bytes + done->bytes / audited_batches(done) * done->first;
+}
 
 static bool is_due(struct series *s, const struct dsdn_engine *engine, bool is_last)
 {
@@ -152,7 +167,9 @@ static bool is_due(struct series *s, const struct dsdn_engine *engine, bool is_l
     const uint64_t bytes = s->run->done.bytes;
     if (bytes < s->saved_bytes) s->saved_bytes = 0; /* a rollback has made the last one useless */
     const uint64_t since = bytes - s->saved_bytes;
-    bool wanted = is_last || (since >= INTERVAL_BYTES && since >= bytes / LOG_PARTS);
+    if (!since) return false;
+    if (is_last && s->run->done.defers) return true; /* the pass that follows the ranges starts here */
+    bool wanted = is_last || (since >= INTERVAL_BYTES && since >= log_bytes(&s->run->done) / LOG_PARTS);
     if (!o->state) { /* the directory outlives only a run that is cut short */
         if (!s->due_ms) s->due_ms = clock_ticks() + PAUSE_MS;
         wanted = wanted && !is_last && clock_ticks() >= s->due_ms;
@@ -166,7 +183,7 @@ void series_offer(struct series *s, struct dsdn_engine *engine, uint64_t settled
     const struct series_entry entry = {.batches = run->done.next, .root_every = run->options->root_every};
     struct snapshot_files files;
     struct listing l;
-    assert(!run->done.first);
+    assert(!run->done.first || run->done.defers);
     if (!is_due(s, engine, is_last)) return;
     locate(s, &l);
     (void)mkdir(l.dir, 0777);
@@ -174,4 +191,19 @@ void series_offer(struct series *s, struct dsdn_engine *engine, uint64_t settled
     thin(&l, settled);
     s->saved_bytes = run->done.bytes;
     s->due_ms = 0;
+}
+
+void series_adopt(struct series *s, const char *dir, uint64_t settled)
+{
+    struct snapshot_files from, to;
+    struct listing its, ours;
+    locate(&(struct series){.dir = dir}, &its);
+    list(&its, false);
+    locate(s, &ours);
+    (void)mkdir(ours.dir, 0777);
+    for (const struct series_entry *e = its.list; e < its.list + its.cnt; e++) {
+        (void)snapshot_adopt(s->run, &s->rules, files_of(&its, e, &from), files_of(&ours, e, &to), NULL);
+        snapshot_remove(&from);
+    }
+    thin(&ours, settled);
 }

@@ -27,4 +27,11 @@ struct dsdn_engine *series_restore(struct series *s, struct dsdn_source *log, ui
  * final by the end of the run. */
 void series_offer(struct series *s, struct dsdn_engine *engine, uint64_t settled, bool is_last);
 
+/* A range takes snapshots in the same way, in a directory of its own.  This moves them into the series, as
+ * snapshot_adopt does. */
+void series_adopt(struct series *s, const char *dir, uint64_t settled);
+
+/* Names the newest snapshot with at most `latest` batches, without reading it. */
+bool series_newest(const struct series *s, uint64_t latest, struct snapshot_files *files);
+
 #endif

@@ -5,6 +5,7 @@
 #include "net/clock.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <unistd.h>
 
@@ -35,20 +36,14 @@ static void write_before(struct dsdn_text *t, const struct tallies *before)
     dsdn_text_close(t, ']');
 }
 
-int snapshot_write(const struct run *run, const struct rules *rules, struct dsdn_engine *engine,
-                   const struct snapshot_files *files, struct dsdn_error *error)
+static int write_findings(const struct run *run, const struct rules *rules, const uint8_t root[32],
+                          const struct snapshot_files *files, struct dsdn_error *error)
 {
     const struct catalogue_module *module = catalogue_module(rules->catalogue);
-    const struct dsdn_view genesis = {rules->genesis->bytes, rules->genesis->len};
-    struct dsdn_checkpoint_info info;
     struct dsdn_text text, *t = &text;
-    assert(run->done.next == dsdn_head(dsdn_engine_state(engine))->sequence);
-    int rc = dsdn_checkpoint_write(engine, genesis, run->conditions.jobs, &dsdn_io_system, files->checkpoint,
-                                   &info, error);
-    if (rc) return rc;
     saved_begin(t);
     dsdn_text_member_hex(t, "genesis", rules->genesis->hash, 32);
-    dsdn_text_member_hex(t, "root", info.roots.state, 32);
+    dsdn_text_member_hex(t, "root", root, 32);
     if (module) dsdn_text_member_hex(t, "module", module->hash, 32);
     dsdn_text_member_decimal(t, "checks", run->checks);
     dsdn_text_member_decimal(t, "root_every", run->options->root_every);
@@ -59,6 +54,40 @@ int snapshot_write(const struct run *run, const struct rules *rules, struct dsdn
     audited_write(t, &run->done);
     write_before(t, &run->before);
     return saved_write(t, files->json, error);
+}
+
+int snapshot_write(const struct run *run, const struct rules *rules, struct dsdn_engine *engine,
+                   const struct snapshot_files *files, struct dsdn_error *error)
+{
+    const struct dsdn_view genesis = {rules->genesis->bytes, rules->genesis->len};
+    struct dsdn_checkpoint_info info;
+    assert(run->done.next == dsdn_head(dsdn_engine_state(engine))->sequence);
+    int rc = dsdn_checkpoint_write(engine, genesis, run->conditions.jobs, &dsdn_io_system, files->checkpoint,
+                                   &info, error);
+    return rc ? rc : write_findings(run, rules, info.roots.state, files, error);
+}
+
+int snapshot_adopt(struct run *run, const struct rules *rules, const struct snapshot_files *from,
+                   const struct snapshot_files *to, struct dsdn_error *error)
+{
+    const struct audited_mark before = audited_mark(&run->done);
+    struct audited range = {.begin = before.next, .defers = true};
+    struct dsdn_json_document document;
+    uint8_t root[32];
+    bool joined = false;
+    int rc = saved_read(from->json, &document, error);
+    if (rc) return rc;
+    if (!member_hash(document.root, "root", root) || !audited_read(&range, document.root))
+        rc = saved_damaged(from->json, error);
+    dsdn_json_unload(&document);
+    if (!rc) rc = audited_join(&run->done, &range, &joined, error);
+    if (!rc && !joined) rc = dsdn_fail(error, DSDN_E_ROOT, "only a replay can judge the range");
+    if (!rc && rename(from->checkpoint, to->checkpoint) != 0)
+        rc = dsdn_fail_errno(error, errno, "cannot move %.200s", from->checkpoint);
+    if (!rc) rc = write_findings(run, rules, root, to, error);
+    audited_rewind(&run->done, &before);
+    audited_free(&range);
+    return rc;
 }
 
 /* ---- restoring ---- */

@@ -21,6 +21,10 @@ void snapshot_remove(const struct snapshot_files *files);
 int snapshot_write(const struct run *run, const struct rules *rules, struct dsdn_engine *engine,
                    const struct snapshot_files *files, struct dsdn_error *error);
 
+/* Moves the snapshot of a range that starts where run->done ends, and gives it the findings of both. */
+int snapshot_adopt(struct run *run, const struct rules *rules, const struct snapshot_files *from,
+                   const struct snapshot_files *to, struct dsdn_error *error);
+
 struct restored {
     struct dsdn_engine *engine;
     bool unverified;       /* its run began at a checkpoint that nothing vouches for */

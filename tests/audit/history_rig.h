@@ -230,6 +230,12 @@ INSTEAD(int, peers_connect,
     return dsdn_genesis_decode(&p->genesis, net.genesis.bytes, net.genesis.len, why);
 }
 
+INSTEAD(bool, peers_list_checkpoints, (struct peers * p, struct dsdn_buffer *text))
+{
+    (void)p, (void)text;
+    return false;
+}
+
 INSTEAD(uint64_t, peers_newest, (struct peers * p))
 {
     (void)p;

@@ -1,7 +1,7 @@
 /* link: --wrap=clock_time --wrap=clock_ticks --wrap=peers_connect --wrap=peers_newest --wrap=peers_read_from
    --wrap=peers_get --wrap=dsdn_follow_digest --wrap=feed_run --wrap=proof_source_result
    --wrap=invariants_check --wrap=schedule_join --wrap=proof_source_open --wrap=marks_go_back
-   --wrap=marks_count_batch */
+   --wrap=marks_count_batch --wrap=peers_list_checkpoints */
 /* Each reason for which ranges are not joined, on its own.  A real fault usually gives several at once, so
  * some are planted in what a worker is told. */
 #include "tests/audit/history_rig.h"

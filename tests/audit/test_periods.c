@@ -1,5 +1,5 @@
 /* link: --wrap=clock_time --wrap=clock_sleep --wrap=peers_connect --wrap=peers_newest --wrap=peers_read_from
-   --wrap=peers_get */
+   --wrap=peers_get --wrap=peers_list_checkpoints */
 /* A period selects what an audit prints, not what it checks, and nothing later changes its verdict. */
 #include "tests/audit/history_rig.h"
 

@@ -1,5 +1,5 @@
 /* link: --wrap=clock_time --wrap=clock_ticks --wrap=fsync --wrap=fdatasync --wrap=rename --wrap=peers_connect
-   --wrap=peers_newest --wrap=peers_read_from --wrap=peers_get */
+   --wrap=peers_newest --wrap=peers_read_from --wrap=peers_get --wrap=peers_list_checkpoints */
 /* Whatever has happened in a --state directory, an audit with it reports what a fresh audit reports. */
 #include "tests/audit/history_rig.h"
 

@@ -107,6 +107,8 @@ class Trial:
         wrong += [f"case {id} accuses an honest participant" for id in found.get("cases", []) if id not in self.oracle.ids.values()]
         if case.command == "statement" and not done.returncode and b"dsdn-replay: error" in done.stderr:
             wrong.append("it succeeds, but prints an error")
+        if case.must_join_ranges() and not re.search(rb"joined \d+ ranges", done.stderr):
+            wrong.append(f"it joins no ranges: {done.stderr.decode()}")
         if wrong:
             verdict = re.findall(r'"verdict":"(.*?)",', done.stdout.decode()) or done.stderr.decode().splitlines()[-1:]
             self.complaints += [f"command {len(self.record)}: {'; '.join(wrong)}", *verdict]

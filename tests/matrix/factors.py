@@ -101,6 +101,7 @@ COMMANDS = {
 # What has used the directory of --state before the case does (commands.py).
 SAVED = {
     "nothing": Value(),
+    "an empty directory": Value("--state {state}"),
     "a younger log": Value("--state {state}"),
     "a whole audit": Value("--state {state}"),
     "another period": Value("--state {state}"),
@@ -125,7 +126,7 @@ OPTIONS = {
     "witness": Value("--witness {node}/witness", {"source": PROVEN}),
     "second copy": Value("--mirror grown/days", {"source": DAYS, "fault": {"altered proof", "missing day"}}),
     "state on disk": Value("--state-dir {scratch}"),
-    "checkpoints": Value("--checkpoints {copy}/checkpoints", {"source": DAYS | UNPROVEN | {"recording"}}),
+    "checkpoints": Value("--checkpoints {copy}/checkpoints", {"source": DAYS | UNPROVEN | {"recording", "ticket"}}),
     "keep checkpoints": Value("--keep-checkpoints {scratch}"),
     "trusted state": Value("--trusted-state {early_root}:{early_state}", FROM_A_STATE),
     "trusted validators": Value(
@@ -169,6 +170,16 @@ PINNED = [
     {"fault": "ledger's breaches", "source": "days", "command": "verify", "period": "whole", "saved": "nothing", "threads": "3"},
 ]
 
+# Ranges that write a log.  With the fault "none", they must really be joined.
+HEAD_STARTS = [
+    {"source": "ticket", "command": "verify", "period": "whole", "saved": "nothing"},
+    {"source": "days", "command": "verify", "period": "whole", "saved": "an empty directory"},
+    {"source": "ticket", "command": "statement", "period": "day 3 by date", "saved": "an empty directory"},
+    {"source": "days", "command": "verify", "period": "day 3 by date", "saved": "nothing"},
+    {"source": "mirror", "command": "report", "period": "whole", "saved": "nothing"},
+]
+PINNED += [{**way, "fault": fault, "threads": "3"} for fault in FAULTS for way in (HEAD_STARTS if fault == "none" else HEAD_STARTS[:2])]
+
 
 class Case(NamedTuple):
     fault: str
@@ -181,6 +192,10 @@ class Case(NamedTuple):
 
     def __str__(self) -> str:
         return ", ".join(f"{factor}={value}" for factor, value in self._asdict().items())
+
+    def must_join_ranges(self) -> bool:
+        is_plain = (self.fault, self.option, self.threads) == ("none", "none", "3")
+        return is_plain and any(way.items() <= self._asdict().items() for way in HEAD_STARTS)
 
 
 def subcommand(command: str) -> str:

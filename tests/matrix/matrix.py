@@ -13,6 +13,7 @@ import contextlib
 import os
 import random
 import re
+import shutil
 import sys
 import time
 from pathlib import Path
@@ -57,6 +58,7 @@ def try_history(kind: str, deed: str, interval: int, cases: dict[int, Case], see
         servers = {"node": chain.source, "web": stack.enter_context(programs.web_server())}
         if any(case.source in FROM_PEER for case in cases.values()):
             servers["ticket"] = stack.enter_context(programs.peer(Path("grown/data"), chain))
+            shutil.copytree("grown/days", "grown/data/days", ignore=shutil.ignore_patterns("*.dsdn", "index.txt"))  # for its checkpoints
 
         oracle, failures = Oracle(history), 0
         Path("known.txt").write_text("".join(f"{id}\n" for id in oracle.ids.values()))

@@ -1,0 +1,206 @@
+#include "audit/parallel/assembly.h"
+
+#include "audit/heights/ascent.h"
+#include "audit/heights/finality.h"
+#include "audit/parallel/derived.h"
+#include "net/clock.h"
+#include "statemachine/follow_module.h"
+#include "statemachine/settled.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { PATH_CAP = INPUT_DIR_MAX + 64 };
+
+static bool has_file(const char *dir, const char *name)
+{
+    char path[PATH_CAP];
+    (void)snprintf(path, sizeof path, "%s/%s", dir, name);
+    return access(path, F_OK) == 0;
+}
+
+bool assembly_is_possible(const char *dir)
+{
+    return !has_file(dir, "follow") && !has_file(dir, "ascent") && !has_file(dir, "evidence");
+}
+
+/* ---- opening and closing ---- */
+
+static int open_log(struct assembly *a, struct dsdn_error *error)
+{
+    const char *dir = a->division->log_dir;
+    const struct dsdn_genesis *g = &a->division->input.genesis;
+    const struct dsdn_store_options options = {.genesis_hash = g->hash, .write = true};
+    struct dsdn_store_info info;
+    int rc = dsdn_store_create(dir, &options, (struct dsdn_view){g->bytes, g->len}, g->hash, NULL, error);
+    if (!rc || rc == DSDN_E_EXISTS) rc = dsdn_store_open(dir, &options, &a->log, NULL, error);
+    if (rc) return rc;
+    dsdn_store_info(a->log, &info);
+    if (!info.next_sequence && assembly_is_possible(dir)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_EXISTS, "an earlier run has begun the log");
+}
+
+int assembly_open(struct assembly *a, const struct division *d, struct dsdn_error *error)
+{
+    const struct input *in = &d->input;
+    const struct catalogue_module *module = catalogue_module(in->catalogue);
+    a->division = d;
+    a->evidence = (struct evidence_file){.dir = d->log_dir, .conduct = &a->cases, .headers = &a->headers};
+    memcpy(a->evidence.genesis, in->genesis.hash, 32);
+    if (module) memcpy(a->evidence.module, module->hash, 32);
+    a->snapshots = (struct series){.run = &a->run, .rules = {&in->genesis, in->catalogue}, .dir = d->log_dir};
+    a->options = (struct audit_options){AUDIT_DEFAULTS, .verify = true, .jobs = 1};
+    a->run.begun = clock_ticks();
+    range_prepare_run(&a->run, in, &a->options);
+    int rc = open_log(a, error);
+    if (!rc && module) rc = dsdn_follow_module_set(&dsdn_io_system, d->log_dir, module->hash, error);
+    if (rc) return rc;
+    a->finality = finality_open(d->log_dir, 0);
+    return run_start_at_base(&a->run, error);
+}
+
+static void sync_index(struct assembly *a)
+{
+    struct dsdn_index *index = dsdn_store_index(a->log);
+    if (index) (void)dsdn_index_sync(index, NULL);
+}
+
+/* A follower that nobody watches starts at a checkpoint of the log directory, and so does a rollback. */
+static void link_checkpoint(struct assembly *a)
+{
+    struct snapshot_files files;
+    struct dsdn_checkpoint_info info;
+    struct dsdn_position last;
+    char path[PATH_CAP];
+    if (!series_newest(&a->snapshots, a->stop.settled.next, &files) ||
+        dsdn_checkpoint_info(&dsdn_io_system, files.checkpoint, &info, NULL) ||
+        dsdn_store_position(a->log, info.sequence - 1, &last, NULL) ||
+        !dsdn_equal32(last.hash, info.batch_hash))
+        return;
+    struct dsdn_index *index = dsdn_store_index(a->log);
+    struct dsdn_checkpoint_row row = {.sequence = info.sequence - 1, .bytes = info.bytes, .verified = true};
+    memcpy(row.root, info.roots.state, 32);
+    memcpy(row.sha256, info.file_hash, 32);
+    (void)snprintf(row.name, sizeof row.name, "%012" PRIu64 ".checkpoint", row.sequence);
+    (void)snprintf(path, sizeof path, "%s/checkpoints", a->division->log_dir);
+    (void)mkdir(path, 0777);
+    (void)snprintf(path, sizeof path, "%s/checkpoints/%.40s", a->division->log_dir, row.name);
+    if (index && link(files.checkpoint, path) == 0) (void)dsdn_index_put_checkpoint(index, &row, NULL);
+}
+
+void assembly_close(struct assembly *a)
+{
+    if (a->stop.settled.next) {
+        link_checkpoint(a);
+        sync_index(a);
+    }
+    dsdn_store_close(a->log);
+    finality_close(a->finality);
+    signed_headers_free(&a->headers);
+    conduct_free(&a->cases);
+    a->run.input = (struct input){.fd = -1}; /* it stays the division's */
+    run_free(&a->run);
+}
+
+/* ---- batches ---- */
+
+static int copy_batch(struct assembly *a, struct dsdn_source *from, struct batch_list *list,
+                      struct dsdn_buffer *buffer, struct dsdn_error *error)
+{
+    struct dsdn_record r;
+    struct listed_batch listed;
+    if (options_stopped(&a->division->options)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
+    int rc = dsdn_source_next(from, buffer, &r, error);
+    if (!rc) rc = dsdn_record_check(&r, error);
+    if (rc) return rc;
+    if (!batch_list_get(list, r.sequence, &listed))
+        return dsdn_fail(error, DSDN_E_IO, "a range's list lacks batch %" PRIu64, r.sequence);
+    return dsdn_store_append_certified(a->log, r.certificate, r.batch, r.len, r.sequence, listed.hash,
+                                       listed.events, r.flags, error);
+}
+
+static int copy_batches(struct assembly *a, const struct worker_process *p, uint64_t first, uint64_t end,
+                        struct dsdn_error *error)
+{
+    char dir[DSDN_CHECKPOINT_PATH];
+    struct dsdn_source *from = NULL;
+    struct batch_list list;
+    struct dsdn_buffer buffer = {0};
+    int rc = batch_list_open(&list, p, a->division, "rbe", error);
+    if (!rc) rc = dsdn_log_source_open(derived_log(p, dir), NULL, &from, error);
+    if (!rc) rc = dsdn_source_seek(from, first, error);
+    for (uint64_t i = first; !rc && i < end; i++) rc = copy_batch(a, from, &list, &buffer, error);
+    dsdn_buffer_free(&buffer);
+    dsdn_source_close(from);
+    batch_list_close(&list);
+    return rc ? rc : dsdn_store_sync(a->log, error);
+}
+
+static void copy_finality(struct assembly *a, const struct worker_process *p, uint64_t first, uint64_t end)
+{
+    char dir[DSDN_CHECKPOINT_PATH];
+    finality_copy(a->finality, derived_log(p, dir), first, end);
+    finality_sync(a->finality);
+}
+
+/* ---- one step ---- */
+
+/* If the file of evidence is lost, the index supplies the cases of the batches that it marks as final. */
+static int add_case(struct assembly *a, const struct misconduct *m, struct dsdn_error *error)
+{
+    struct dsdn_index *index = dsdn_store_index(a->log);
+    bool is_news;
+    const int rc = conduct_add(&a->cases, m, &is_news, error);
+    if (!rc && is_news && index) evidence_put_in_index(m, index);
+    return rc;
+}
+
+static void mark_final(struct assembly *a, uint64_t first, uint64_t end)
+{
+    struct dsdn_index *index = dsdn_store_index(a->log);
+    for (uint64_t i = first; index && i < end; i++)
+        (void)dsdn_index_put_finality(index, i, DSDN_FINALITY_SETTLED, NULL);
+    sync_index(a);
+}
+
+static int save_evidence(struct assembly *a, const struct worker_process *p, const struct stop *stop,
+                         const struct range *range, struct dsdn_error *error)
+{
+    int rc = derived_take_headers(p, stop, &a->headers, error);
+    for (size_t i = 0; !rc && i < range->evidence.cnt; i++) rc = add_case(a, &range->evidence.list[i], error);
+    return rc ? rc : evidence_save_at(&a->evidence, stop->header.height, stop->settled.next, error);
+}
+
+int assembly_extend(struct assembly *a, const struct worker_process *p, const struct stop *stop,
+                    const struct range *range, struct dsdn_error *error)
+{
+    const struct division *d = a->division;
+    const struct dsdn_genesis *g = &d->input.genesis;
+    const uint64_t first = a->stop.settled.next, end = stop->settled.next;
+    assert(stop->header.height > a->stop.header.height && stop->known_from <= first && first <= end);
+    if (!a->reached.height && d->pin.height <= stop->header.height) {
+        a->reached = d->pin;
+        a->reached.time_ms = range->anchor_time_ms;
+    }
+    int rc = ascent_save(d->log_dir, &stop->header, &a->reached, error);
+    if (!rc && first < end) rc = copy_batches(a, p, first, end, error);
+    if (!rc) rc = save_evidence(a, p, stop, range, error);
+    if (rc) return rc;
+    copy_finality(a, p, first, end);
+    mark_final(a, first, end);
+    rc = dsdn_settled_write(&dsdn_io_system, d->log_dir, g->hash, g->event.da_start, &stop->settled, error);
+    if (!rc) a->stop = *stop;
+    return rc;
+}
+
+void assembly_take_snapshots(struct assembly *a, const struct worker_process *p, const struct audited *before)
+{
+    char dir[DSDN_CHECKPOINT_PATH];
+    const struct audited_mark genesis = audited_mark(&a->run.done);
+    bool joined = true;
+    const int rc = before->next ? audited_join(&a->run.done, before, &joined, NULL) : DSDN_OK;
+    if (!rc && joined) series_adopt(&a->snapshots, derived_log(p, dir), a->stop.settled.next);
+    audited_rewind(&a->run.done, &genesis);
+}

@@ -1,0 +1,41 @@
+/* assembly.h: a saved log (docs/formats/audit-state.md) that is put together from the chain of ranges.
+ *
+ * After each step it is what one pass would have left if it had been interrupted at that height.  As there,
+ * everything else is durable before the record of the last final batch moves. */
+#ifndef DSDN_AUDIT_PARALLEL_ASSEMBLY_H
+#define DSDN_AUDIT_PARALLEL_ASSEMBLY_H
+
+#include "audit/heights/evidence.h"
+#include "audit/parallel/worker.h"
+#include "audit/saved/series.h"
+
+struct assembly {
+    const struct division *division;
+    struct dsdn_store *log;
+    FILE *finality;
+    struct signed_headers headers;
+    struct conduct cases;
+    struct evidence_file evidence;
+    struct dsdn_origin reached; /* the trusted header, once a range has passed it */
+    struct audit_options options;
+    struct run run; /* at the genesis; it names the checks of the snapshots */
+    struct series snapshots;
+    struct stop stop; /* how far it is; zero at first */
+};
+
+/* Whether no run has followed a height in this directory. */
+bool assembly_is_possible(const char *dir);
+
+/* Locks d->log_dir.  *a is zeroed, must not move, and is closed in any case. */
+int assembly_open(struct assembly *a, const struct division *d, struct dsdn_error *error);
+void assembly_close(struct assembly *a);
+
+/* Extends the log to a later stop of a worker of the chain, which waits or has ended.  `range` ends there. */
+int assembly_extend(struct assembly *a, const struct worker_process *p, const struct stop *stop,
+                    const struct range *range, struct dsdn_error *error);
+
+/* Takes over its snapshots.  `before` is what the earlier ranges have found.  A failure costs only time. */
+void assembly_take_snapshots(struct assembly *a, const struct worker_process *p,
+                             const struct audited *before);
+
+#endif
