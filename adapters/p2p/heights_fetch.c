@@ -13,6 +13,7 @@ enum {
     COUNT_MAX = 512,         /* heights in one request */
     BEYOND_CLAIM = 16,       /* heights that a peer may have added since its announcement */
     PATIENCE_MS = 200,       /* at least, without progress */
+    QUEUED_MS = 1000,        /* the same for old heights, which wait behind those of other readers */
     PROGRESS_BYTES = 16 << 10,
     TRANSFER_MS = 2000,      /* with progress */
     TIMEOUT_MS = 60000,
@@ -418,6 +419,7 @@ static bool is_late(struct peer_reader *r, const struct swarm_peer *peer, struct
 {
     uint64_t now = now_of(r), patience = peer->rtt_ms > PATIENCE_MS / 3 ? 3 * (uint64_t)peer->rtt_ms : PATIENCE_MS;
     bool moved = t->moved_ms && peer->received - t->received >= PROGRESS_BYTES;
+    if (t->kind == KIND_PACKED && !is_stranger(peer) && patience < QUEUED_MS) patience = QUEUED_MS;
     if (!t->begun_ms) t->begun_ms = now;
     if (moved || !t->moved_ms) {
         t->moved_ms = now;
