@@ -15,12 +15,9 @@ static uint64_t record_cnt(FILE *file)
     return fstat(fileno(file), &st) == 0 ? (uint64_t)st.st_size / RECORD_LEN : 0;
 }
 
-static bool read_record(FILE *file, uint64_t number, struct finality *f)
+static bool decode(const uint8_t bytes[RECORD_LEN], struct finality *f)
 {
-    uint8_t bytes[RECORD_LEN];
-    if (pread(fileno(file), bytes, sizeof bytes, (off_t)(number * RECORD_LEN)) != RECORD_LEN ||
-        dsdn_load32(bytes + CRC_AT) != dsdn_crc32c(0, bytes, CRC_AT))
-        return false;
+    if (dsdn_load32(bytes + CRC_AT) != dsdn_crc32c(0, bytes, CRC_AT)) return false;
     f->first = dsdn_load64(bytes);
     f->settled = dsdn_load64(bytes + SETTLED_AT);
     f->included = dsdn_load64(bytes + INCLUDED_AT);
@@ -29,6 +26,13 @@ static bool read_record(FILE *file, uint64_t number, struct finality *f)
     f->header.time_ms = dsdn_load64(bytes + TIME_AT);
     memcpy(f->header.hash, bytes + HASH_AT, 32);
     return true;
+}
+
+static bool read_record(FILE *file, uint64_t number, struct finality *f)
+{
+    uint8_t bytes[RECORD_LEN];
+    return pread(fileno(file), bytes, sizeof bytes, (off_t)(number * RECORD_LEN)) == RECORD_LEN &&
+           decode(bytes, f);
 }
 
 static FILE *open_file(const char *dir, const char *mode)
@@ -92,8 +96,10 @@ void finality_copy(FILE *file, const char *dir, uint64_t first, uint64_t end)
     FILE *from = open_file(dir, "re");
     struct finality f;
     uint64_t number = 0;
-    for (bool found = search(from, first, &f, &number); found && f.settled <= end;
-         found = read_record(from, ++number, &f))
+    uint8_t bytes[RECORD_LEN];
+    const bool found =
+        search(from, first, &f, &number) && fseeko(from, (off_t)(number * RECORD_LEN), SEEK_SET) == 0;
+    while (found && fread(bytes, sizeof bytes, 1, from) == 1 && decode(bytes, &f) && f.settled <= end)
         finality_add(file, &f);
     finality_close(from);
 }

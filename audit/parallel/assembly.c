@@ -3,6 +3,7 @@
 #include "audit/heights/ascent.h"
 #include "audit/heights/finality.h"
 #include "audit/parallel/derived.h"
+#include "log/trim.h"
 #include "net/clock.h"
 #include "statemachine/follow_module.h"
 #include "statemachine/settled.h"
@@ -12,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { PATH_CAP = INPUT_DIR_MAX + 64 };
+enum { PATH_CAP = INPUT_DIR_MAX + 64, COPY_ATTEMPTS = 8, FIRST_SEGMENT_BYTES = 1 << 20 };
 
 static bool has_file(const char *dir, const char *name)
 {
@@ -135,7 +136,24 @@ static int copy_batches(struct assembly *a, const struct worker_process *p, uint
     dsdn_buffer_free(&buffer);
     dsdn_source_close(from);
     batch_list_close(&list);
-    return rc ? rc : dsdn_store_sync(a->log, error);
+    return rc;
+}
+
+/* A rollback of later batches in the worker's log makes a reader of it fail. */
+static int extend_log(struct assembly *a, const struct worker_process *p, uint64_t end,
+                      struct dsdn_error *error)
+{
+    struct dsdn_store_info log;
+    int rc, attempts = 0;
+    do {
+        dsdn_store_info(a->log, &log);
+        rc = copy_batches(a, p, log.next_sequence, end, error);
+    } while (rc && p->pid && ++attempts < COPY_ATTEMPTS);
+    if (!rc) rc = dsdn_store_sync(a->log, error);
+    /* The first segment is read again when it closes, whereas later ones are hashed as they are written. */
+    dsdn_store_info(a->log, &log);
+    return !rc && log.segments == 1 && log.bytes >= FIRST_SEGMENT_BYTES ? dsdn_store_split(a->log, error)
+                                                                        : rc;
 }
 
 static void copy_finality(struct assembly *a, const struct worker_process *p, uint64_t first, uint64_t end)
@@ -185,7 +203,7 @@ int assembly_extend(struct assembly *a, const struct worker_process *p, const st
         a->reached.time_ms = range->anchor_time_ms;
     }
     int rc = ascent_save(d->log_dir, &stop->header, &a->reached, error);
-    if (!rc && first < end) rc = copy_batches(a, p, first, end, error);
+    if (!rc && first < end) rc = extend_log(a, p, end, error);
     if (!rc) rc = save_evidence(a, p, stop, range, error);
     if (rc) return rc;
     copy_finality(a, p, first, end);

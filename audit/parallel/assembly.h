@@ -30,7 +30,7 @@ bool assembly_is_possible(const char *dir);
 int assembly_open(struct assembly *a, const struct division *d, struct dsdn_error *error);
 void assembly_close(struct assembly *a);
 
-/* Extends the log to a later stop of a worker of the chain, which waits or has ended.  `range` ends there. */
+/* Extends the log to a later stop of a worker of the chain.  `range` ends there. */
 int assembly_extend(struct assembly *a, const struct worker_process *p, const struct stop *stop,
                     const struct range *range, struct dsdn_error *error);
 

@@ -78,13 +78,16 @@ unsigned choose_evenly(struct schedule *s, struct choice parts[JOBS_MAX])
     const uint64_t fitting = leave_out_huge(s);
     const double end = work_before(s, s->last), all = end - work_before(s, s->first);
     const struct height_source *peers = s->division->peers;
+    /* In a head start, earlier parts should end first, so that later ones are copied while they still run. */
+    const double lead = s->division->log_dir ? 0.95 : 1;
     unsigned cnt = 0;
     s->at_once = fitting < jobs ? (unsigned)fitting : jobs;
     if (peers && s->at_once > peers->shared->children_max) s->at_once = peers->shared->children_max;
     for (size_t point = s->first, next; point < s->last; point = next, cnt++) {
         const double begin = work_before(s, point);
-        next = cnt + 1 < s->at_once ? nearest_after(s, point, begin + (end - begin) / (s->at_once - cnt))
-                                    : s->last;
+        next = cnt + 1 < s->at_once
+                   ? nearest_after(s, point, begin + lead * (end - begin) / (s->at_once - cnt))
+                   : s->last;
         /* A part that is clearly longer than one processor's share gets more threads. */
         const double threads = jobs * (work_before(s, next) - begin) / all + 0.75;
         parts[cnt] = (struct choice){point, threads >= jobs ? jobs : threads >= 1 ? (unsigned)threads : 1};

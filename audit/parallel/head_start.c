@@ -38,10 +38,10 @@ static void take_snapshots(struct head_start *h, size_t point)
 static int take_slot(struct head_start *h, size_t point, struct dsdn_error *error)
 {
     const struct slot *slot = &h->schedule.slots[point];
-    const bool ends_log = slot_has_finished(slot), is_at_rest = slot->waiting || !slot->worker.pid;
+    const bool ends_log = slot_has_finished(slot);
     const struct stop *stop = ends_log ? &slot->outcome->stop : &slot->stop;
     struct range rest = {0};
-    if (!is_at_rest || stop->header.height <= h->assembly.stop.header.height) return DSDN_OK;
+    if (stop->header.height <= h->assembly.stop.header.height) return DSDN_OK;
     const struct range *range = ends_log ? &rest : &slot->range;
     int rc = ends_log ? worker_read_range(&slot->worker, &rest, error) : DSDN_OK;
     if (!rc) rc = schedule_confirm_reposts(&h->schedule, range, error);

@@ -235,23 +235,15 @@ static int start_all(struct schedule *s, struct dsdn_error *error)
     return rc || !division_is_stored(s->division) ? rc : worker_start(&s->container, s->division, 1, error);
 }
 
-static int tell_owner(struct schedule *s, struct dsdn_error *error)
-{
-    if (!s->after_news) return DSDN_OK;
-    find_front(s);
-    return s->after_news(s->self, error);
-}
-
 static int take_turn(struct schedule *s, struct dsdn_error *error)
 {
     struct choice choice;
     int rc = is_complete(s) ? DSDN_OK : keep_front_running(s, error);
     while (!rc && !is_complete(s) && choose_another(s, &choice)) rc = start(s, choice, error);
     if (!rc) rc = listen_to_workers(s, error);
-    if (!rc) rc = tell_owner(s, error);
     answer_waiting(s);
     find_front(s);
-    if (!rc) rc = tell_owner(s, error);
+    if (!rc && s->after_news) rc = s->after_news(s->self, error);
     return options_stopped(s->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted") : rc;
 }
 

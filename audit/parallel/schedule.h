@@ -38,7 +38,7 @@ struct schedule {
     const struct audit_options *options;
     size_t first, last; /* points; division->points.cnt is the end of the log */
     const char *saved;  /* NULL, or a file for the progress */
-    /* May be NULL.  It is called ten times a second or more, and sees each worker that waits at a joint. */
+    /* May be NULL.  It is called ten times a second or more, while the workers go on. */
     int (*after_news)(void *self, struct dsdn_error *error);
     void *self;
 

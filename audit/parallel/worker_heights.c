@@ -13,6 +13,7 @@
 #include "audit/saved/series.h"
 #include "audit/verdict/invariants.h"
 #include "log/hash.h"
+#include "log/trim.h"
 #include "statemachine/follow_digest.h"
 
 #include <assert.h>
@@ -154,6 +155,7 @@ static void keep_everything(struct following *f)
     f->snapshots = (struct series){.run = &f->run, .rules = {&in->genesis, in->catalogue}, .dir = f->dir};
     f->feed.closing = &f->closing;
     f->feed.fed = offer_snapshot;
+    dsdn_store_skip_hashes(dsdn_follow_store(f->feed.follow));
 }
 
 /* A saved log that has passed the trusted header is taken to follow from it. */

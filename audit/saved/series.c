@@ -202,7 +202,8 @@ void series_adopt(struct series *s, const char *dir, uint64_t settled)
     locate(s, &ours);
     (void)mkdir(ours.dir, 0777);
     for (const struct series_entry *e = its.list; e < its.list + its.cnt; e++) {
-        (void)snapshot_adopt(s->run, &s->rules, files_of(&its, e, &from), files_of(&ours, e, &to), NULL);
+        if (!is_regular(files_of(&its, e, &from)->json)) continue; /* it is still being written */
+        (void)snapshot_adopt(s->run, &s->rules, &from, files_of(&ours, e, &to), NULL);
         snapshot_remove(&from);
     }
     thin(&ours, settled);
