@@ -256,7 +256,7 @@ static int open_download(struct getting *g, struct dsdn_error *error)
 {
     const struct dsdn_get_options *o = g->options;
     const struct dsdn_download_world world = {.self = g, .object = see_object, .chunk = see_chunk, .fetch = fetch, .write = to_output};
-    struct dsdn_download_options download = {.io = &dsdn_io_system, .reader = &g->agent->key};
+    struct dsdn_download_options download = {.io = &dsdn_io_system, .reader = &g->agent->key, .may_use_thread = true};
     if (o) {
         download.path = o->path;
         download.waiter = client_waiter(&g->agent->options);

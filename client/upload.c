@@ -183,6 +183,7 @@ static int send_chunk(void *self, const struct dsdn_upload_parcel *p, struct dsd
                                        .size = p->chunk.size,
                                        .hashes = p->hashes},
                              .bytes = p->bytes,
+                             .midstates = p->midstates,
                              .others = p->others,
                              .read = p->bytes ? NULL : read_leaf,
                              .user = unused};
@@ -549,6 +550,7 @@ static int open_upload(struct sending *s, char journal[AGENT_PATH_LEN], struct d
                                                .readers = s->put.readers,
                                                .layout = s->quote.layout,
                                                .read_first = s->alike,
+                                               .may_use_thread = true,
                                                .reader_cnt = s->put.reader_cnt};
     int rc = journal_path(s, true, own, error);
     if (!rc) rc = journal_path(s, false, journal, error);

@@ -27,6 +27,8 @@ struct dsdn_sha256_backend {
     /* These two take whole blocks.  They are NULL if the back end gains nothing from two messages at a time. */
     void (*two)(uint32_t *const state[2], const uint8_t *const at[2], size_t blocks);
     void (*beside)(uint32_t *state, const uint8_t *at, size_t blocks, const struct dsdn_sha256_job *jobs, size_t cnt);
+    /* Continues 1 to `lanes` states, each with its own whole blocks.  May be NULL. */
+    void (*streams)(uint32_t (*states)[8], const uint8_t *const *at, size_t cnt, size_t blocks);
 };
 
 extern const struct dsdn_sha256_backend dsdn_sha256_openssl;

@@ -19,21 +19,46 @@ static bool state_is(const uint32_t state[8], const uint8_t hash[32])
     return dsdn_equal32(bytes, hash);
 }
 
-/* Repeats the first two nodes, whose hashes are known to be right, as running hashes. */
+/* The nodes, whose hashes are known to be right, as padded messages for running hashes. */
+struct streams {
+    uint8_t padded[DSDN_SHA256_LANES_MAX][128];
+    const uint8_t *at[DSDN_SHA256_LANES_MAX];
+    uint32_t states[DSDN_SHA256_LANES_MAX][8];
+};
+
+/* Compares the first cnt states, and resets them. */
+static bool states_pass(struct streams *s, size_t cnt, const struct answers *right)
+{
+    for (size_t i = 0; i < cnt; i++) {
+        if (!state_is(s->states[i], right->nodes[i])) return false;
+        memcpy(s->states[i], initial_state, 32);
+    }
+    return true;
+}
+
 static bool streams_pass(const struct dsdn_sha256_backend *backend, const uint8_t *bytes, const struct answers *right)
 {
-    uint8_t padded[2][128] = {{1}, {1}}, hash[32];
-    uint32_t states[3][8];
-    for (size_t i = 0; i < 2; i++) {
-        memcpy(padded[i] + 1, bytes + i, 64);
-        padded[i][65] = 0x80;
-        dsdn_store64_be(padded[i] + 120, (uint64_t)65 * 8);
+    struct streams s = {0};
+    uint8_t hash[32] = {0};
+    for (size_t i = 0; i < DSDN_SHA256_LANES_MAX; i++) {
+        s.at[i] = s.padded[i];
+        s.padded[i][0] = 1;
+        memcpy(s.padded[i] + 1, bytes + i, 64);
+        s.padded[i][65] = 0x80;
+        dsdn_store64_be(s.padded[i] + 120, (uint64_t)65 * 8);
+        memcpy(s.states[i], initial_state, 32);
     }
-    for (size_t i = 0; i < 3; i++) memcpy(states[i], initial_state, 32);
-    backend->two((uint32_t *[2]){states[0], states[1]}, (const uint8_t *[2]){padded[0], padded[1]}, 2);
-    backend->beside(states[2], padded[0], 2, &(struct dsdn_sha256_job){padded[1], NULL, 65, 0, hash}, 1);
-    return state_is(states[0], right->nodes[0]) && state_is(states[1], right->nodes[1]) && state_is(states[2], right->nodes[0]) &&
-           dsdn_equal32(hash, right->nodes[1]);
+    if (backend->two) {
+        backend->two((uint32_t *[2]){s.states[0], s.states[1]}, s.at, 2);
+        if (!states_pass(&s, 2, right)) return false;
+    }
+    if (backend->beside) {
+        backend->beside(s.states[0], s.at[0], 2, &(struct dsdn_sha256_job){s.at[1], NULL, 65, 0, hash}, 1);
+        if (!states_pass(&s, 1, right) || !dsdn_equal32(hash, right->nodes[1])) return false;
+    }
+    if (!backend->streams) return true;
+    backend->streams(s.states, s.at, backend->lanes, 2);
+    return states_pass(&s, backend->lanes, right);
 }
 
 bool dsdn_sha256_self_test(const struct dsdn_sha256_backend *backend)
@@ -53,5 +78,5 @@ bool dsdn_sha256_self_test(const struct dsdn_sha256_backend *backend)
     backend->nodes(1, in, out, MESSAGES);
     backend->counted(bytes, 50, UINT32_MAX - 5, MESSAGES, got.sum, got.counted[0]);
     backend->many(&(struct dsdn_sha256_job){NULL, (const uint8_t *)&got, 0, sizeof got, all}, 1, in_lanes);
-    return dsdn_equal32(all, known) && (!backend->two || streams_pass(backend, bytes, &got));
+    return dsdn_equal32(all, known) && streams_pass(backend, bytes, &got);
 }

@@ -1,18 +1,6 @@
 /* Running hashes.  Their state is OpenSSL's. */
+#include "log/hash/context.h"
 #include "log/hash/plan.h"
-
-/* OpenSSL 3 deprecates its low-level SHA-256 in favour of EVP, which allocates and costs several times as
- * much on the short messages hashed here.  The functions stay exported for the life of the 3.x ABI. */
-#define OPENSSL_SUPPRESS_DEPRECATED
-#include <openssl/sha.h>
-
-_Static_assert(sizeof(SHA256_CTX) <= sizeof((struct dsdn_sha256 *)0)->opaque, "opaque holds OpenSSL's state");
-_Static_assert(_Alignof(SHA256_CTX) <= 16, "opaque is aligned for OpenSSL's state");
-
-static inline SHA256_CTX *context(struct dsdn_sha256 *s)
-{
-    return (SHA256_CTX *)(void *)s->opaque;
-}
 
 /* The three functions fail on no input that is possible here. */
 void dsdn_sha256_init(struct dsdn_sha256 *s)
@@ -73,24 +61,17 @@ static void fill_block(struct dsdn_sha256 *s, const uint8_t **bytes, size_t *len
     *len -= part;
 }
 
-/* Blocks that were hashed beside OpenSSL count in its length, in bits. */
-static void count_blocks(SHA256_CTX *c, size_t blocks)
-{
-    uint64_t bits = ((uint64_t)c->Nh << 32 | c->Nl) + (uint64_t)blocks * 512;
-    c->Nl = (SHA_LONG)bits;
-    c->Nh = (SHA_LONG)(bits >> 32);
-}
-
 void dsdn_sha256_update_two(struct dsdn_sha256 *a, const uint8_t *a_bytes, size_t a_len, struct dsdn_sha256 *b,
                             const uint8_t *b_bytes, size_t b_len)
 {
-    const struct dsdn_sha256_backend *narrow = dsdn_hash_plan()->narrow;
-    if (narrow->two && a_len && b_len) {
+    const struct dsdn_hash_plan *plan = dsdn_hash_plan();
+    const struct dsdn_sha256_backend *backend = plan->narrow->two || !plan->wide ? plan->narrow : plan->wide;
+    if (backend->two && a_len && b_len) {
         fill_block(a, &a_bytes, &a_len);
         fill_block(b, &b_bytes, &b_len);
         size_t blocks = (a_len < b_len ? a_len : b_len) / 64;
         if (blocks) { /* then neither has begun a block */
-            narrow->two((uint32_t *[2]){context(a)->h, context(b)->h}, (const uint8_t *[2]){a_bytes, b_bytes}, blocks);
+            backend->two((uint32_t *[2]){context(a)->h, context(b)->h}, (const uint8_t *[2]){a_bytes, b_bytes}, blocks);
             count_blocks(context(a), blocks);
             count_blocks(context(b), blocks);
             a_bytes += 64 * blocks, a_len -= 64 * blocks;

@@ -8,7 +8,7 @@
 #include <isa-l/erasure_code.h>
 #include <isa-l/igzip_lib.h>
 
-#define FUNCTIONS(X) X(gf_mul) X(gf_inv) X(gf_invert_matrix) X(ec_init_tables) X(ec_encode_data_update) X(isal_inflate_init) X(isal_inflate)
+#define FUNCTIONS(X) X(gf_mul) X(gf_inv) X(gf_invert_matrix) X(ec_init_tables) X(ec_encode_data) X(ec_encode_data_update) X(isal_inflate_init) X(isal_inflate)
 
 static struct {
 #define X(name) __typeof__(name) *name;
@@ -52,6 +52,11 @@ int gf_invert_matrix(unsigned char *in, unsigned char *out, const int n)
 void ec_init_tables(int k, int rows, unsigned char *a, unsigned char *tables)
 {
     real.ec_init_tables(k, rows, a, tables);
+}
+
+void ec_encode_data(int len, int k, int rows, unsigned char *tables, unsigned char **data, unsigned char **coding)
+{
+    real.ec_encode_data(len, k, rows, tables, data, coding);
 }
 
 void ec_encode_data_update(int len, int k, int rows, int index, unsigned char *tables, unsigned char *data, unsigned char **coding)

@@ -217,6 +217,7 @@ static int advance_push(struct remote *r, struct pushing *p, uint64_t now_ms, st
                                        .size = chunk.size,
                                        .hashes = wanted->hashes},
                              .bytes = wanted->bytes.bytes,
+                             .midstates = wanted->midstates,
                              .read = wanted->volume ? read_leaf : NULL,
                              .user = p};
     put_first(&seen, p->left);

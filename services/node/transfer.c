@@ -3,6 +3,7 @@
 
 #include "net/port_taken.h"
 #include "roles/dsdn.h"
+#include "sinks/node/midstates.h"
 
 #include <stdlib.h>
 #include <sys/random.h>
@@ -112,6 +113,13 @@ static bool address_of(void *self, const uint8_t node[32], char *out, size_t cap
     return follower_address(&p->host.follower, node, out, cap);
 }
 
+/* A decoded leaf is not part of the answer that completed it. */
+static void leaf_job_add(struct node_service *p, struct dsdn_node_job *job, const struct dsdn_client_out *out)
+{
+    if (out->midstates) dsdn_node_leaf_midstates(job, out->midstates);
+    job_add(p, job, out->decoded ? NULL : p->taken);
+}
+
 static void fetch_take(void *self, const struct dsdn_client_out *out)
 {
     struct node_service *p = self;
@@ -131,7 +139,7 @@ static void fetch_take(void *self, const struct dsdn_client_out *out)
     } else if (out->what == DSDN_CLIENT_LEAF && t->large) {
         struct dsdn_node_job *job =
             dsdn_node_large_leaf(p->node, t->chunk, out->leaf, out->bytes, out->hash, out->decoded);
-        if (job) job_add(p, job, out->decoded ? NULL : p->taken);
+        if (job) leaf_job_add(p, job, out);
         dsdn_serve_fetched(p->serve, t->chunk);
     } else if (out->what == DSDN_CLIENT_LEAVES) {
         dsdn_node_leaves(p->node, t->chunk, out->bytes.bytes, (uint32_t)out->bytes.len / 32);
@@ -147,7 +155,7 @@ static void fetch_take(void *self, const struct dsdn_client_out *out)
     } else if (out->what == DSDN_CLIENT_LEAF) {
         struct dsdn_node_job *job =
             dsdn_node_leaf(p->node, t->chunk, out->leaf, out->bytes.bytes, (uint32_t)out->bytes.len);
-        if (job) job_add(p, job, p->taken);
+        if (job) leaf_job_add(p, job, out);
     } else if (out->what == DSDN_CLIENT_DONE) {
         t->used = false;
         dsdn_hex_encode(t->chunk, 32, hex);
@@ -179,6 +187,7 @@ static void fetch_begin(struct node_service *p, const struct dsdn_node_out *out)
                                .user = t,
                                .stripe = out->stripe,
                                .ready = fetch_ready,
+                               .wants_midstates = dsdn_midstates_are_faster(),
                                .follows = out->follows};
     t->large = dsdn_size_is_large(out->size);
     t->node = p->node;
@@ -278,6 +287,7 @@ int node_transfer_open(struct node_service *p, struct dsdn_error *error)
     int rc = compute_open(p, error);
     if (rc) return rc;
     struct dsdn_serve_options serve = {.genesis = p->host.follower.genesis.hash, .key = &p->key, .seed = seeds[0]};
+    if (dsdn_midstates_are_faster()) serve.features |= DSDN_FEATURE_MIDSTATES;
     struct dsdn_client_options client = {
         .genesis = p->host.follower.genesis.hash, .key = &p->key, .seed = seeds[1]};
     p->serve = dsdn_serve_new(&serve);

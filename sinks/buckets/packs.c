@@ -232,6 +232,7 @@ void packs_close(struct packs *p)
     for (size_t i = 0; i < PACK_SHELF_CHAINS; i++)
         for (struct pack_shelf *shelf; (shelf = p->shelves[i]); free(shelf)) p->shelves[i] = shelf->next;
     pthread_mutex_destroy(&p->sync_lock);
+    midstate_file_free(p->midstates);
     free(p->dir);
     free(p);
 }

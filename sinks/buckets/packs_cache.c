@@ -175,7 +175,7 @@ int pack_piece_read(struct packs *p, struct pack_piece *piece, uint32_t offset, 
     if (piece->bytes) {
         TAILQ_REMOVE(&p->memory, piece, in_memory);
         TAILQ_INSERT_TAIL(&p->memory, piece, in_memory);
-        memcpy(out, piece->bytes + (offset - piece->offset), len);
+        if (out) memcpy(out, piece->bytes + (offset - piece->offset), len);
         return DSDN_OK;
     }
     char path[PATH_MAX];
@@ -183,7 +183,7 @@ int pack_piece_read(struct packs *p, struct pack_piece *piece, uint32_t offset, 
     if (!rc && piece->unchecked) rc = check(p, piece, path, error);
     if (!rc && piece->file == PACK_SETTLED && p->now_ms >= piece->compare_ms)
         rc = compare_with_log(p, piece, path, error);
-    if (!rc) rc = dsdn_io_read_at(p->options.io, piece->fd, out, len, offset - piece->offset, path, error);
+    if (!rc && out) rc = dsdn_io_read_at(p->options.io, piece->fd, out, len, offset - piece->offset, path, error);
     if (!rc && piece->evictable && p->writes && p->now_ms >= piece->touch_ms) {
         futimens(piece->fd, NULL);
         piece->touch_ms = p->now_ms + TOUCH_MS;

@@ -12,6 +12,7 @@
 
 #include "log/chunk_tree.h"
 #include "sinks/buckets/packs_volumes.h"
+#include "sinks/transfer/midstate_file.h"
 
 #include <limits.h>
 #include <pthread.h>
@@ -136,11 +137,13 @@ struct spooled {
     uint64_t appended_ms, retry_ms, stored_at;
     uint8_t live, copies, failures;
     uint8_t content[32], leaf_root[32], *hashes;
+    struct midstate_list midstates;
     struct pack_job *job;       /* that hashes or pushes it */
     struct dsdn_error *trouble; /* of the last such job */
 };
 
 struct packs {
+    struct midstate_file *midstates; /* of loose packs; may be NULL */
     struct packs_options options;
     char *dir;
     uint8_t owner[32], hash_key[16];

@@ -6,6 +6,7 @@
  *
  * An owner whose nodes stall must not block the readers of others: when memory is short, its old fetches are given up, and its queued
  * demands are passed over. */
+#include "sinks/buckets/packs_peek.h"
 #include "sinks/buckets/packs_private.h"
 
 #include <inttypes.h>
@@ -387,7 +388,7 @@ static int copy(struct packs *p, struct pack *pack, uint32_t from, uint32_t to, 
     for (uint32_t at = from, len; at < to; at += len) {
         struct pack_piece *piece = piece_at(pack, at);
         len = min32(to, end_of(piece)) - at;
-        int rc = pack_piece_read(p, piece, at, len, out + (at - from), error);
+        int rc = pack_piece_read(p, piece, at, len, out ? out + (at - from) : NULL, error);
         if (rc && !piece->evictable) return error ? error->code = DSDN_E_IO : DSDN_E_IO;
         if (rc) {
             pack_piece_remove(p, piece);
@@ -430,6 +431,14 @@ static bool is_local(const struct packs *p, const struct pack *pack, uint32_t fr
         if (!piece || piece->fetch || (piece->file == PACK_SETTLED && p->now_ms >= piece->compare_ms)) return false;
     }
     return true;
+}
+
+const uint8_t *packs_peek(const struct packs *p, const struct bucket_id *bucket, struct bucket_span span)
+{
+    const struct pack *pack = pack_find(p, bucket, span.pack);
+    const struct pack_piece *piece = pack ? piece_at(pack, span.offset) : NULL;
+    if (!piece || piece->fetch || !piece->bytes || span.len > end_of(piece) - span.offset) return NULL;
+    return piece->bytes + (span.offset - piece->offset);
 }
 
 bool packs_read_local(struct packs *p, const struct bucket_id *bucket, struct bucket_span span, uint8_t *out)

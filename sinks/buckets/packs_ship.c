@@ -29,6 +29,7 @@ struct pack_job {
     uint8_t content[32], hashes[BUCKET_PACK_MAX / DSDN_LEAF_BYTES * 32];
     uint8_t *bytes;
     struct remote_push push;
+    struct midstate_list midstates;
     uint64_t started_ms;
 };
 
@@ -261,7 +262,9 @@ static int hash_file(struct pack_job *job, int fd)
     for (uint32_t at = 0; !rc && at < job->size; at += DSDN_LEAF_BYTES) {
         uint32_t len = job->size - at < DSDN_LEAF_BYTES ? job->size - at : DSDN_LEAF_BYTES;
         rc = dsdn_io_read_at(job->packs->options.io, fd, leaf, len, at, job->path, &job->error);
-        if (!rc) dsdn_leaf_hash_on(leaf, len, job->hashes + (size_t)(at / DSDN_LEAF_BYTES) * 32, &content);
+        const uint32_t number = at / DSDN_LEAF_BYTES;
+        const struct midstate_leaf next = {job->midstates, leaf, job->hashes + (size_t)number * 32};
+        if (!rc) midstate_hash_leaves(&content, &next, 1, number, len);
     }
     dsdn_sha256_final(&content, job->content);
     free(leaf);
@@ -309,6 +312,8 @@ static bool start_hash(struct packs *p)
     if (!job) return false;
     struct remote_pack row;
     job->rewrite = s->found && !p->options.remote->pack(p->options.remote->self, &s->pack->bucket, s->pack->id, &row);
+    if (!p->midstates) p->midstates = midstate_file_new(job->path);
+    job->midstates = s->midstates = midstate_list_new(p->midstates, job->size);
     job->truncate = s->ragged;
     job->sync = s->dirty_in || s->found;
     job->sync_name = s->new_name;
@@ -350,7 +355,7 @@ static void advance_push(struct packs *p, struct pack_job *job)
     if (job->running) return;
     if (!job->code && !job->push.hashes) {
         job->push = (struct remote_push){.bucket = s->pack->bucket, .pack = s->pack->id, .bytes = {job->bytes, job->size}, .hashes = s->hashes,
-                                         .code = DSDN_E_AGAIN};
+                                         .midstates = &s->midstates, .code = DSDN_E_AGAIN};
         job->started_ms = p->now_ms;
         p->options.remote->push(p->options.remote->self, &job->push);
         p->changed = true; /* the caller's loop has to give the remote a turn */

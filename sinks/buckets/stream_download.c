@@ -3,8 +3,9 @@
 
 #include "sinks/buckets/customer_key.h"
 #include "sinks/buckets/hole.h"
+#include "sinks/buckets/packs_peek.h"
 #include "sinks/buckets/private.h"
-#include "sinks/files/format.h"
+#include "sinks/files/cipher.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -30,6 +31,7 @@ struct bucket_download {
     uint64_t span_start; /* in the stored bytes of the extent */
     struct dsdn_file_cipher *cipher;
     uint32_t filled; /* of the buffer, by calls that ended with AGAIN */
+    bool is_open;    /* the buffer has the text of the segment */
     uint8_t buffer[];
 };
 
@@ -105,7 +107,13 @@ static uint64_t window_of(const struct bucket_download *d)
     return share < WINDOW_MIN ? WINDOW_MIN : min64(WINDOW_MIN + d->done, share);
 }
 
-/* Reads `len` stored bytes of the extent, from `start`, into the buffer. */
+static bool open_segment(struct bucket_download *d, const uint8_t *sealed, uint32_t len)
+{
+    const uint64_t n = d->offset / DSDN_FILE_TEXT;
+    return dsdn_file_open_into(d->cipher, (uint32_t)(n >> 16), (uint32_t)(n & 0xffff), false, (struct dsdn_view){sealed, len}, d->buffer);
+}
+
+/* Reads `len` stored bytes of the extent, from `start`, into the buffer.  A segment that is in memory is decrypted on the way. */
 static int fill(struct bucket_download *d, const struct bucket_extent *x, uint64_t start, uint32_t len, struct dsdn_error *error)
 {
     uint64_t stop = stored_end(x, d->offset + d->left), window = window_of(d);
@@ -118,7 +126,9 @@ static int fill(struct bucket_download *d, const struct bucket_extent *x, uint64
         uint64_t rest = min64(d->span_start + whole->len, stop) - at;
         struct bucket_span span = {whole->pack, whole->offset + (uint32_t)(at - d->span_start), (uint32_t)min64(len - d->filled, rest)};
         uint32_t ahead = (uint32_t)min64(rest - span.len, window);
-        int rc = bucket_read(d->bucket, span, ahead, d->buffer + d->filled, error);
+        const uint8_t *sealed = x->enc && span.len == len ? packs_peek(bucket_packs(d->bucket), bucket_id(d->bucket), span) : NULL;
+        d->is_open = sealed && open_segment(d, sealed, len);
+        int rc = bucket_read(d->bucket, span, ahead, d->is_open ? NULL : d->buffer + d->filled, error);
         if ((!rc || rc == DSDN_E_AGAIN) && d->done >= d->prefetch_at) {
             prefetch(d, window - ahead);
             d->prefetch_at = d->done + PREFETCH_EVERY;
@@ -139,7 +149,7 @@ static int read_segment(struct bucket_download *d, const struct bucket_extent *x
     int rc = fill(d, x, n * DSDN_FILE_SEGMENT, len + DSDN_FILE_TAG, error);
     if (rc) return rc;
     /* After a failure the buffer holds zeros, so later calls fail too. */
-    if (!dsdn_file_open(d->cipher, (uint32_t)(n >> 16), (uint32_t)(n & 0xffff), false, d->buffer, len + DSDN_FILE_TAG))
+    if (!d->is_open && !open_segment(d, d->buffer, len + DSDN_FILE_TAG))
         return dsdn_fail(error, DSDN_E_CHECKSUM, "segment %" PRIu64 " of the object is damaged (pack %016" PRIx64 ")", n, x->spans[d->span].pack);
     *text = (struct dsdn_view){d->buffer + skip, (size_t)min64(len - skip, d->left)};
     return DSDN_OK;

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 _Static_assert(VOLUME_PIECES_MAX == DSDN_STRIPE_MAX, "a volume is at most one stripe");
+_Static_assert(VOLUME_PIECES_MAX <= DSDN_SHA256_LANES_MAX, "a band is hashed in one call");
 
 static int no_memory(struct dsdn_error *error)
 {
@@ -59,22 +60,15 @@ static int read_data(struct cursor *c, uint32_t index, uint32_t band, uint8_t *o
     return rc;
 }
 
-/* Makes the piece `target` from the k pieces that begin with `first`. */
-static void make_decoder(struct dsdn_erasure *decoder, uint32_t k, uint32_t first, uint32_t target)
-{
-    uint8_t rows[VOLUME_PIECES_MAX] = {0};
-    for (uint32_t i = 0; i < k; i++) rows[i] = (uint8_t)(first + i);
-    dsdn_erasure_decoder(decoder, k, rows, target);
-}
-
 static int read_parity(struct cursor *c, uint32_t index, uint32_t band, uint8_t *out,
                        struct dsdn_error *error)
 {
     struct dsdn_erasure coder;
-    uint8_t *data = malloc(DSDN_LEAF_BYTES);
+    uint8_t rows[VOLUME_PIECES_MAX] = {0}, *data = malloc(DSDN_LEAF_BYTES);
     int rc = DSDN_OK;
     if (!data) return no_memory(error);
-    make_decoder(&coder, c->volume->code.k, 0, index);
+    for (uint8_t i = 0; i < c->volume->code.k; i++) rows[i] = i;
+    dsdn_erasure_decoder(&coder, c->volume->code.k, rows, index);
     memset(out, 0, DSDN_LEAF_BYTES);
     for (uint32_t i = 0; i < coder.input_cnt && !(rc = read_data(c, i, band, data, error)); i++)
         dsdn_erasure_add(&coder, i, data, DSDN_LEAF_BYTES, &out);
@@ -96,54 +90,65 @@ int volume_bytes_read(const struct volume_bytes *v, uint32_t index, uint32_t fir
 
 /* ---- hashing ---- */
 
-static uint8_t *leaf_of(uint8_t *band, uint32_t index)
+enum {
+    SLICE = 4096,                   /* of each piece: parity is made and checked while it is in the cache */
+    STAGGER = 5 * 64,               /* between rows, or the same offset in each would use one set of the cache */
+    ROW = DSDN_LEAF_BYTES + STAGGER
+};
+
+struct band {
+    struct dsdn_erasure encoder, reverser;
+    _Alignas(64) uint8_t decoded[VOLUME_PIECES_MAX][SLICE + STAGGER];
+    uint8_t rows[][ROW];
+};
+
+static struct band *band_new(struct volume_code code)
 {
-    return band + (size_t)index * DSDN_LEAF_BYTES;
+    const uint32_t cnt = volume_chunk_cnt(code);
+    struct band *band = aligned_alloc(_Alignof(struct band), sizeof *band + cnt * sizeof *band->rows);
+    if (band && code.k) {
+        dsdn_erasure_encoder(&band->encoder, code.k, cnt);
+        dsdn_erasure_reverser(&band->reverser, code.k, cnt);
+    }
+    return band;
 }
 
-static void add_parity(struct volume_code code, uint8_t *band)
+/* Nodes would find false parity only at a repair.  So the first m pieces are decoded from the others. */
+static int add_parity(struct volume_code code, struct band *band, size_t offset, struct dsdn_error *error)
 {
-    struct dsdn_erasure encoder;
-    uint8_t *parity[VOLUME_PIECES_MAX];
-    dsdn_erasure_encoder(&encoder, code.k, volume_chunk_cnt(code));
-    for (uint32_t i = 0; i < code.m; i++) parity[i] = memset(leaf_of(band, code.k + i), 0, DSDN_LEAF_BYTES);
-    for (uint32_t i = 0; i < code.k; i++)
-        dsdn_erasure_add(&encoder, i, leaf_of(band, i), DSDN_LEAF_BYTES, parity);
-}
-
-/* Nodes would find false parity only at a repair.  So the first m pieces are decoded from the others, into
- * the leaf behind the band. */
-static int check_parity(struct volume_code code, uint8_t *band, struct dsdn_error *error)
-{
-    for (uint32_t target = 0; target < code.m; target++) {
-        struct dsdn_erasure decoder;
-        uint8_t *decoded = memset(leaf_of(band, volume_chunk_cnt(code)), 0, DSDN_LEAF_BYTES);
-        make_decoder(&decoder, code.k, code.m, target);
-        for (uint32_t i = 0; i < code.k; i++)
-            dsdn_erasure_add(&decoder, i, leaf_of(band, code.m + i), DSDN_LEAF_BYTES, &decoded);
-        if (memcmp(decoded, leaf_of(band, target), DSDN_LEAF_BYTES) != 0)
+    uint8_t *pieces[VOLUME_PIECES_MAX], *decoded[VOLUME_PIECES_MAX];
+    for (uint32_t i = 0; i < volume_chunk_cnt(code); i++) {
+        pieces[i] = band->rows[i] + offset;
+        decoded[i] = band->decoded[i];
+    }
+    dsdn_erasure_apply(&band->encoder, pieces, SLICE, pieces + code.k);
+    dsdn_erasure_apply(&band->reverser, pieces + code.m, SLICE, decoded);
+    for (uint32_t i = 0; i < code.m; i++)
+        if (memcmp(band->decoded[i], band->rows[i] + offset, SLICE) != 0)
             return dsdn_fail(
                 error, DSDN_E_CHECKSUM,
                 "its parity does not decode to its data; this machine's memory or processor may be faulty");
-    }
     return DSDN_OK;
 }
 
-static int hash_band(struct volume_hashes *h, struct cursor *c, uint8_t *band, struct dsdn_error *error)
+static int hash_band(struct volume_hashes *h, struct cursor *c, struct band *band, struct dsdn_error *error)
 {
     const struct volume_code code = c->volume->code;
     uint64_t left =
         volume_chunk_size(code, volume_bytes_end(c->volume)) - (uint64_t)h->band_cnt * DSDN_LEAF_BYTES;
+    struct midstate_leaf leaves[VOLUME_PIECES_MAX] = {0};
     int rc = DSDN_OK;
     for (uint32_t i = 0; !rc && i < volume_data_cnt(code); i++)
-        rc = read_data(c, i, h->band_cnt, leaf_of(band, i), error);
-    if (!rc && code.k) add_parity(code, band);
-    if (rc || (rc = check_parity(code, band, error))) return rc;
+        rc = read_data(c, i, h->band_cnt, band->rows[i], error);
+    for (size_t at = 0; !rc && code.k && at < DSDN_LEAF_BYTES; at += SLICE)
+        rc = add_parity(code, band, at, error);
+    if (rc) return rc;
     for (uint32_t i = 0; i < volume_chunk_cnt(code); i++) {
         if (!h->band_cnt) dsdn_sha256_init(&h->content[i]);
-        dsdn_leaf_hash_on(leaf_of(band, i), MIN(left, DSDN_LEAF_BYTES),
-                          h->leaves[i] + 32 * (size_t)h->band_cnt, &h->content[i]);
+        leaves[i] = (struct midstate_leaf){volume_midstates(h, code, i), band->rows[i],
+                                           h->leaves[i] + 32 * (size_t)h->band_cnt};
     }
+    midstate_hash_leaves(h->content, leaves, volume_chunk_cnt(code), h->band_cnt, MIN(left, DSDN_LEAF_BYTES));
     h->band_cnt++;
     return DSDN_OK;
 }
@@ -157,7 +162,8 @@ int volume_hashes_extend(struct volume_hashes *h, const struct volume_bytes *v, 
         if (!leaves) return no_memory(error);
         h->leaves[i] = leaves;
     }
-    uint8_t *band = malloc((size_t)(volume_chunk_cnt(v->code) + 1) * DSDN_LEAF_BYTES);
+    if (!h->midstates && v->first) h->midstates = midstate_file_new(v->first->path);
+    struct band *band = band_new(v->code);
     if (!band) return no_memory(error);
     int rc = DSDN_OK;
     while (!rc && h->band_cnt < end) rc = hash_band(h, &c, band, error);
@@ -176,4 +182,5 @@ void volume_hashes_result(const struct volume_hashes *h, uint32_t index, struct 
 void volume_hashes_free(struct volume_hashes *h)
 {
     for (uint32_t i = 0; i < VOLUME_PIECES_MAX; i++) free(h->leaves[i]);
+    midstate_file_free(h->midstates);
 }

@@ -5,6 +5,7 @@
 
 #include "log/chunk_sections.h"
 #include "sinks/buckets/volume.h"
+#include "sinks/transfer/midstate_file.h"
 
 /* A pack in a volume.  Only the last one's `next` ever changes. */
 struct volume_part {
@@ -35,7 +36,14 @@ struct volume_hashes {
     uint32_t band_cnt;
     struct dsdn_sha256 content[VOLUME_PIECES_MAX];
     uint8_t *leaves[VOLUME_PIECES_MAX]; /* 32 bytes for each band */
+    struct midstate_file *midstates;    /* may be NULL */
 };
+
+static inline struct midstate_list volume_midstates(const struct volume_hashes *h, struct volume_code code,
+                                                    uint32_t index)
+{
+    return (struct midstate_list){h->midstates, index, volume_chunk_cnt(code)};
+}
 
 /* volume_hashes_extend hashes the bands below `end`, and can be repeated after a failure.  CHECKSUM: the
  * parity did not decode. */

@@ -40,6 +40,7 @@ struct retry {
 struct sender {
     struct remote_push push;
     struct volume_writer *writer;
+    struct midstate_list midstates;
     bool pushing;
     uint32_t sent_leaves;
     struct retry retry;
@@ -259,12 +260,14 @@ static void step_sender(struct volume_writer *w, uint32_t index)
     struct sender *s = &w->senders[index];
     if (!s->pushing) {
         if (w->now_ms < s->retry.at_ms || !needs_push(w, &w->row.chunks[index])) return;
+        s->midstates = volume_midstates(&w->hashes, w->options.code, index);
         s->push = (struct remote_push){.bucket = w->options.bucket,
                                        .volume = w->options.id,
                                        .index = index,
                                        .bytes.len = chunk_size(w),
                                        .read = read_leaf,
                                        .hashes = w->hashes.leaves[index],
+                                       .midstates = &s->midstates,
                                        .code = DSDN_E_AGAIN};
         s->pushing = w->changed = true;
         w->options.remote->push(w->options.remote->self, &s->push);

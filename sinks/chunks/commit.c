@@ -39,6 +39,7 @@ static int read_leaves(struct dsdn_chunks *s, struct stage *stage, int fd, uint3
     int rc = DSDN_OK;
     uint32_t wrong = 0;
     for (uint32_t i = first; !rc && i < stage->leaf_cnt; i++) {
+        if (!all && dsdn_stage_follow_link(stage, i, whole)) continue;
         uint32_t len = leaf_len(stage->size, i);
         uint64_t at = (uint64_t)i * DSDN_LEAF_BYTES;
         bool own = dsdn_leaf_bit(stage->own, i);
@@ -51,7 +52,7 @@ static int read_leaves(struct dsdn_chunks *s, struct stage *stage, int fd, uint3
             } else if (!own)
                 rc = dsdn_io_write_at(s->io, fd, bytes, len, at, path.text, error);
         }
-        if (!rc) dsdn_sha256_update(whole, bytes, len);
+        if (!rc && !wrong) dsdn_stage_hash_leaf(stage, i, bytes, NULL, whole);
     }
     free(bytes);
     if (!rc && wrong)
@@ -78,10 +79,8 @@ static int check(struct dsdn_chunks *s, struct member *m)
     if (!rc && !dsdn_equal32(hash, stage->chunk))
         rc = dsdn_fail(&m->error, DSDN_E_MALFORMED,
                        "the leaf root declared in the log does not match the chunk with this content hash");
-    else { /* memory changed under us: the hash so far is worth nothing */
-        dsdn_sha256_init(&stage->whole);
-        stage->hashed = stage->turns = 0;
-    }
+    else /* memory changed under us: the hash so far is worth nothing */
+        dsdn_stage_restart_hash(stage);
     return rc;
 }
 
@@ -115,8 +114,7 @@ void dsdn_stage_distrust(struct dsdn_chunks *s, struct stage *stage)
 {
     pthread_mutex_lock(&s->lock);
     memset(stage->own, 0, sizeof stage->own);
-    dsdn_sha256_init(&stage->whole);
-    stage->hashed = stage->turns = 0;
+    dsdn_stage_restart_hash(stage);
     pthread_mutex_unlock(&s->lock);
 }
 

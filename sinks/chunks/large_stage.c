@@ -130,7 +130,7 @@ static int check_leaf(struct dsdn_chunks *s, struct stage *stage, int fd, uint32
         dsdn_leaf_bit_set(stage->own, leaf, true);
     }
     if (leaf != stage->hashed) return DSDN_OK;
-    dsdn_sha256_update(&stage->whole, bytes, len);
+    dsdn_stage_hash_leaf(stage, leaf, bytes, NULL, &stage->whole);
     stage->turns = ++stage->hashed;
     return DSDN_OK;
 }
@@ -141,6 +141,7 @@ static int check_some_leaves(struct dsdn_chunks *s, struct stage *stage, int fd,
     if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a leaf");
     int rc = DSDN_OK;
     for (uint32_t leaf = stage->hashed, checked = 0; !rc && leaf < stage->leaf_cnt; leaf++) {
+        if (leaf == stage->hashed && dsdn_stage_follow_link(stage, leaf, &stage->whole)) stage->turns = ++stage->hashed;
         if (!dsdn_leaf_bit(stage->there, leaf) || (dsdn_leaf_bit(stage->own, leaf) && leaf != stage->hashed))
             continue;
         rc = checked++ < DSDN_SECTION_LEAVES ? check_leaf(s, stage, fd, leaf, bytes, error)

@@ -10,6 +10,7 @@
 #include "sinks/chunks/kept.h"
 
 #include "log/hash.h"
+#include "sinks/transfer/midstate_file.h"
 
 #include <limits.h>
 #include <pthread.h>
@@ -17,6 +18,7 @@
 
 #define STAGE_BUCKETS 4096u
 #define FANOUT        256u
+#define RECENT_CHUNKS 1024u
 
 /* A chunk that is coming in.  Its table, and all fields that are not constant, are guarded by `lock`. */
 struct stage {
@@ -39,6 +41,15 @@ struct stage {
     struct dsdn_sha256 whole;         /* of the first `hashed` leaves ... */
     uint32_t hashed, turns;           /* ... and those up to `turns` are with threads that go on with it, one behind the other */
     uint32_t breaks;                  /* how often one of these failed: none behind it has a turn any more */
+    struct dsdn_leaf_link *links;     /* for each leaf; NULL: none has one */
+    struct midstate_list midstates;   /* constant */
+};
+
+/* A chunk whose midstates can be passed on. */
+struct recent_chunk {
+    uint8_t chunk[32];
+    uint32_t size;
+    struct midstate_list midstates;
 };
 
 /* The time of a pinned file in the trash: the start of a day in the year 4707, so that it sorts last and is never due. */
@@ -66,6 +77,7 @@ struct dsdn_chunks {
     bool keeps_trash, overdraws;
     uint64_t limit_bytes; /* the quota that it was opened with */
     struct kept *kept;
+    struct midstate_file *midstates; /* may be NULL */
 
     atomic_bool recovering;    /* a thread has `recovery` */
     struct recovery *recovery; /* tree_file.c; may be NULL */
@@ -89,6 +101,8 @@ struct dsdn_chunks {
     uint64_t wanted_bytes; /* of the last reserve that found no room: the trash makes some */
     uint64_t seen_ms;      /* the latest time that a caller gave */
     uint64_t credit;       /* scrub budget that is left over */
+    uint64_t recent_cnt;   /* since the start */
+    struct recent_chunk recent[RECENT_CHUNKS];
 };
 
 struct name {
@@ -165,6 +179,19 @@ int dsdn_stage_unlink(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsd
 void dsdn_stage_map_head(const struct stage *stage, uint8_t head[MAP_HEAD]);
 /* Writes the whole map, as the stage stands. */
 int dsdn_stage_map_write(struct dsdn_chunks *s, const struct stage *stage, struct dsdn_error *error);
+
+/* ---- midstates.c; `lock` is held, or the stage is busy and quiet ---- */
+
+/* For a new stage, with `lock`. */
+void dsdn_stage_list_midstates(struct dsdn_chunks *s, struct stage *stage);
+void dsdn_stage_keep_link(struct stage *stage, uint32_t leaf, const struct dsdn_leaf_link *link);
+/* Continues *whole with a leaf that this process put.  False: that takes its bytes ... */
+bool dsdn_stage_follow_link(const struct stage *stage, uint32_t leaf, struct dsdn_sha256 *whole);
+/* ... and this, which needs no lock.  hash: NULL, or where the leaf's own goes. */
+void dsdn_stage_hash_leaf(const struct stage *stage, uint32_t leaf, const uint8_t *bytes, uint8_t *hash,
+                          struct dsdn_sha256 *whole);
+/* Discards the content hash so far, and the links. */
+void dsdn_stage_restart_hash(struct stage *stage);
 
 /* ---- commit.c; the stage is busy and quiet, and `lock` is not held ---- */
 

@@ -1,4 +1,5 @@
 #include "sinks/chunks/large.h"
+#include "sinks/chunks/midstates.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -63,6 +64,7 @@ struct stage *dsdn_stage_add(struct dsdn_chunks *s, const uint8_t chunk[32], uin
     memcpy(stage->chunk, chunk, 32);
     memcpy(stage->leaf_root, leaf_root, 32);
     dsdn_sha256_init(&stage->whole);
+    dsdn_stage_list_midstates(s, stage);
     if (stage->leaf_cnt == 1) { /* the tree of one leaf is its hash */
         memcpy(stage->leaves, leaf_root, 32);
         stage->known[0] = true;
@@ -119,6 +121,7 @@ void dsdn_stage_release(struct dsdn_chunks *s, struct stage *stage, bool remove)
         s->staged_cnt--;
         s->staged_bytes -= stage->room;
         free(stage->leaves);
+        free(stage->links);
         free(stage);
     }
     pthread_cond_broadcast(&s->idle);
@@ -431,16 +434,21 @@ static void turn_over(struct dsdn_chunks *s, struct stage *stage, const struct d
     pthread_cond_broadcast(&s->idle);
 }
 
-/* A few leaves that came before their turn are read again from the file; what is left is for the commit.  `lock` is held, and left
- * in between. */
+/* Goes on with the leaves that had no turn: by their links, or else by reading a few again from the file.  What is left is for the
+ * commit.  `lock` is held, and left in between. */
 static void catch_up(struct dsdn_chunks *s, struct stage *stage)
 {
     uint8_t *early = NULL;
     struct dsdn_sha256 whole;
-    for (int i = 0; i < CATCH_UP && stage->turns < stage->leaf_cnt && dsdn_leaf_bit(stage->own, stage->turns);
-         i++) {
+    int reads = 0;
+    while (reads < CATCH_UP && stage->turns < stage->leaf_cnt && dsdn_leaf_bit(stage->own, stage->turns)) {
         uint32_t leaf = stage->turns, len = leaf_len(stage->size, leaf);
         if (!turn_take(s, stage, leaf, &whole)) break;
+        if (dsdn_stage_follow_link(stage, leaf, &whole)) {
+            turn_over(s, stage, &whole);
+            continue;
+        }
+        reads++;
         pthread_mutex_unlock(&s->lock);
         if (!early) early = malloc(DSDN_LEAF_BYTES);
         struct name path = dsdn_chunks_staging(s, stage->chunk, "");
@@ -448,7 +456,7 @@ static void catch_up(struct dsdn_chunks *s, struct stage *stage)
         bool read = early && !dsdn_io_open(s->io, path.text, O_RDONLY, 0, &fd, NULL) &&
                     !dsdn_io_read_at(s->io, fd, early, len, (uint64_t)leaf * DSDN_LEAF_BYTES, path.text, NULL);
         if (fd >= 0) s->io->close(s->io->self, fd);
-        if (read) dsdn_sha256_update(&whole, early, len);
+        if (read) dsdn_stage_hash_leaf(stage, leaf, early, NULL, &whole);
         pthread_mutex_lock(&s->lock);
         turn_over(s, stage, read ? &whole : NULL);
         if (!read) break;
@@ -461,17 +469,26 @@ static bool right(const struct stage *stage, uint32_t leaf, const uint8_t *bytes
                   struct dsdn_sha256 *whole)
 {
     uint8_t hash[32];
-    if (!known) {
-        dsdn_leaf_hash_on(bytes, len, hash, whole);
-        return dsdn_equal32(hash, stage->leaves + 32u * leaf);
-    }
-    if (whole) dsdn_sha256_update(whole, bytes, len);
-    return dsdn_equal32(known, stage->leaves + 32u * leaf);
+    if (whole)
+        dsdn_stage_hash_leaf(stage, leaf, bytes, known ? NULL : hash, whole);
+    else if (!known)
+        dsdn_leaf_hash(bytes, len, hash);
+    return dsdn_equal32(known ? known : hash, stage->leaves + 32u * leaf);
 }
 
 int dsdn_chunks_put(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t leaf, const uint8_t *bytes,
                     size_t len, const uint8_t *hash, struct dsdn_error *error)
 {
+    return dsdn_chunks_put_leaf(s, chunk, &(struct dsdn_leaf_put){leaf, {bytes, len}, hash, NULL}, error);
+}
+
+int dsdn_chunks_put_leaf(struct dsdn_chunks *s, const uint8_t chunk[32], const struct dsdn_leaf_put *put,
+                         struct dsdn_error *error)
+{
+    const uint32_t leaf = put->leaf;
+    const uint8_t *bytes = put->bytes.bytes, *hash = put->hash;
+    const size_t len = put->bytes.len;
+    struct dsdn_leaf_link link = {.is_valid = false};
     struct dsdn_sha256 whole;
     pthread_mutex_lock(&s->lock);
     struct stage *stage = dsdn_stage_wait(s, chunk);
@@ -491,7 +508,8 @@ int dsdn_chunks_put(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t lea
     if (news && !known) memcpy(stage->leaves + 32u * leaf, hash, 32);
     if (news && large && stage->since_ms < s->seen_ms) stage->since_ms = s->seen_ms;
     if (news) stage->refs++;
-    bool turn = news && turn_take(s, stage, leaf, &whole);
+    const bool has_midstates = put->midstates && known && len == DSDN_LEAF_BYTES;
+    bool turn = news && !has_midstates && turn_take(s, stage, leaf, &whole);
     pthread_mutex_unlock(&s->lock);
     if (!news) return rc;
 
@@ -502,12 +520,15 @@ int dsdn_chunks_put(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t lea
         turn_over(s, stage, rc ? NULL : &whole);
         pthread_mutex_unlock(&s->lock);
     }
+    if (!rc && has_midstates) link = dsdn_midstates_link(put->midstates, bytes);
+    if (link.is_valid) midstate_list_put(&stage->midstates, leaf, put->midstates);
     if (!rc) rc = write_leaf(s, stage, leaf, bytes, len, error);
     pthread_mutex_lock(&s->lock);
     bool came = !rc && !dsdn_leaf_bit(stage->there, leaf);
     if (came) {
         dsdn_stage_came(s, stage, leaf);
         stage->own[leaf / 8] |= (uint8_t)(1u << leaf % 8);
+        dsdn_stage_keep_link(stage, leaf, &link);
     }
     if (came) catch_up(s, stage);
     dsdn_stage_unref(s, stage);

@@ -407,6 +407,7 @@ int dsdn_chunks_open(const char *dir, const struct dsdn_chunks_options *options,
     pthread_mutex_init(&s->lock, NULL);
     pthread_cond_init(&s->idle, NULL);
     int len = snprintf(s->dir, sizeof s->dir, "%s", dir);
+    s->midstates = midstate_file_new(dsdn_chunks_sub(s, "staging").text);
     int rc = len < 0 || len >= (int)sizeof s->dir
                  ? dsdn_fail(error, DSDN_E_USAGE, "the path %s is too long", dir)
                  : start(s, options, report, error);
@@ -427,6 +428,7 @@ void dsdn_chunks_close(struct dsdn_chunks *s)
             struct stage *stage = s->stages[i];
             s->stages[i] = stage->next;
             free(stage->leaves);
+            free(stage->links);
             free(stage);
         }
     if (s->unseen == FANOUT && !memchr(s->unreadable, true, sizeof s->unreadable)) mark(s, "closed", NULL);
@@ -434,6 +436,7 @@ void dsdn_chunks_close(struct dsdn_chunks *s)
     pthread_cond_destroy(&s->idle);
     pthread_mutex_destroy(&s->lock);
     pthread_mutex_destroy(&s->names);
+    midstate_file_free(s->midstates);
     free(s->pins);
     free(s->recovery);
     free(s);

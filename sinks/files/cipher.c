@@ -1,7 +1,7 @@
 /* The two ciphers of format.h.  OpenSSL does the work of both, several times as fast as libsodium:
  * XChaCha20-Poly1305 is ChaCha20-Poly1305 under a key that HChaCha20 makes from the first 16 bytes of the
  * nonce.  These are the same for all segments of a chunk, so that key is made once a chunk. */
-#include "sinks/files/format.h"
+#include "sinks/files/cipher.h"
 
 #include <openssl/evp.h>
 #include <sodium.h>
@@ -129,13 +129,21 @@ void dsdn_file_seal(struct dsdn_file_cipher *c, uint32_t chunk, uint32_t segment
 bool dsdn_file_open(struct dsdn_file_cipher *c, uint32_t chunk, uint32_t segment, bool last, uint8_t *bytes,
                     uint32_t len)
 {
-    if (len <= DSDN_FILE_TAG || len > DSDN_FILE_SEGMENT) return false;
+    return dsdn_file_open_into(c, chunk, segment, last, (struct dsdn_view){bytes, len}, bytes);
+}
+
+bool dsdn_file_open_into(struct dsdn_file_cipher *c, uint32_t chunk, uint32_t segment, bool last,
+                         struct dsdn_view sealed, uint8_t *out)
+{
+    if (sealed.len <= DSDN_FILE_TAG || sealed.len > DSDN_FILE_SEGMENT) return false;
     EVP_CIPHER_CTX *ctx = begin(c, 0, chunk, segment, last);
+    const uint32_t len = (uint32_t)sealed.len - DSDN_FILE_TAG;
+    uint8_t tag[DSDN_FILE_TAG];
     int rest;
-    len -= DSDN_FILE_TAG;
-    bool good = EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_AEAD_SET_TAG, DSDN_FILE_TAG, bytes + len) == 1 &&
-                update(ctx, bytes, len, bytes) && EVP_CipherFinal_ex(ctx, bytes + len, &rest) == 1;
+    memcpy(tag, sealed.bytes + len, sizeof tag);
+    bool good = EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_AEAD_SET_TAG, DSDN_FILE_TAG, tag) == 1 &&
+                update(ctx, sealed.bytes, len, out) && EVP_CipherFinal_ex(ctx, out + len, &rest) == 1;
     registers_clear();
-    if (!good) memset(bytes, 0, len);
+    if (!good) memset(out, 0, len);
     return good;
 }

@@ -1,12 +1,13 @@
 #include "sinks/files/download.h"
 
 #include "log/external_key.h"
-#include "log/hash.h"
+#include "sinks/files/hash_thread.h"
 #include "sinks/files/output.h"
 
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum { STEP = 1 << 20, STEP_LEAVES = STEP / DSDN_LEAF_BYTES };
 enum { USUAL_LEAVES = 64, WIDE_LEAVES = 128 }; /* in all windows together */
@@ -36,6 +37,7 @@ struct dsdn_download {
     struct dsdn_view inside;
     struct dsdn_file_cipher *cipher;
     struct dsdn_sha256 hash;
+    struct hash_thread *hasher; /* may be NULL */
     uint64_t written, total;
     struct dsdn_view out;      /* what is to be written next: decrypted already */
     struct slot *source;       /* which has `out`; NULL: none, or the manifest */
@@ -182,6 +184,7 @@ static int range_begin(struct dsdn_download *d, struct dsdn_error *error)
     d->output.waiter = d->o.waiter;
     if (!rc && dsdn_download_path(d)) rc = dsdn_output_open(&d->output, f->enc != DSDN_FILE_PLAIN, error);
     if (rc) return rc;
+    if (d->whole && d->o.may_use_thread) d->hasher = hash_thread_new(f->size);
     d->known = true;
     return DSDN_OK;
 }
@@ -220,7 +223,10 @@ static int put(struct dsdn_download *d, struct dsdn_error *error)
     int rc = path ? dsdn_output_append(&d->output, (struct dsdn_view){d->out.bytes, len}, d->written, error)
                   : d->world.write(d->world.self, d->out.bytes, len, error);
     if (rc) return rc;
-    if (d->whole) dsdn_sha256_update(&d->hash, d->out.bytes, len);
+    for (size_t at = 0; d->whole && at < len; at += DSDN_LEAF_BYTES) {
+        const struct dsdn_view text = {d->out.bytes + at, MIN(len - at, DSDN_LEAF_BYTES)};
+        hash_thread_add(d->hasher, &(struct hash_job){.whole = &d->hash, .text = text});
+    }
     d->written += len;
     d->out.bytes += len;
     d->out.len -= len;
@@ -303,6 +309,7 @@ static int write_some(struct dsdn_download *d, struct dsdn_error *error)
 static int finish(struct dsdn_download *d, struct dsdn_error *error)
 {
     uint8_t hash[32];
+    hash_thread_wait(d->hasher);
     struct dsdn_sha256 all = d->hash;
     dsdn_sha256_final(&all, hash);
     if (d->whole && !dsdn_equal32(hash, d->file.hash))
@@ -436,6 +443,7 @@ void dsdn_download_widen(struct dsdn_download *d)
 void dsdn_download_free(struct dsdn_download *d)
 {
     if (!d) return;
+    hash_thread_free(d->hasher);
     dsdn_output_close(&d->output);
     for (uint32_t i = 0; d->slot && i < d->slot_cnt; i++) free(d->slot[i].want.bytes);
     dsdn_file_cipher_free(d->cipher);

@@ -1,5 +1,5 @@
-/* download.h: from an object back to its file, whole or a range, as a state machine without sockets, clocks
- * or threads.
+/* download.h: from an object back to its file, whole or a range, as a state machine without sockets or
+ * clocks.
  *
  * Windows of a few leaves are fetched several at once and written in order.  Nothing is written that was not checked: the
  * leaves of a chunk against leaf_root of the log, segments of a private file by their tags, the whole file by
@@ -58,6 +58,7 @@ struct dsdn_download_options {
     uint64_t offset, len; /* the range; what is behind the end is left out.  len UINT64_MAX: to the end */
     uint32_t parallel;    /* windows, 1 to 16; 0: 4.  An interleaved stripe has two for each piece */
     uint32_t attempts;    /* for each window, before the download fails; 0: 8 */
+    bool may_use_thread;  /* for the hash of the file (hash_thread.h) */
     struct dsdn_waiter waiter; /* for a path that is a pipe */
 };
 

@@ -265,7 +265,7 @@ static int slot_fill(struct dsdn_upload *u, struct slot *s, struct dsdn_error *e
         uint8_t *at = s->bytes + (reads && !u->early ? 0 : (size_t)s->leaves * DSDN_LEAF_BYTES);
         rc = dsdn_make_leaf(&u->make, c->index, s->leaves, at, &len, &text, error);
         if (rc) break;
-        if (reads) upload_read_leaf(u, 0, !s->leaves, text, at, len);
+        if (reads) upload_read_leaf(u, 0, s->leaves, text, at, len);
         dsdn_leaf_hash(at, len, s->hashes + 32 * s->leaves++);
     }
     if (rc || s->leaves < leaves) return rc;
@@ -309,6 +309,8 @@ static int slot_send(struct dsdn_upload *u, struct slot *s, struct dsdn_error *e
     s->parcel.bytes = p->leaves ? NULL : s->bytes;
     s->parcel.hashes = p->leaves ? p->leaves->hashes : s->hashes;
     s->parcel.leaf_cnt = s->leaves;
+    s->midstates = upload_midstates(u, index);
+    s->parcel.midstates = &s->midstates;
     rc = u->world.send(u->world.self, &s->parcel, error);
     if (!rc) s->state = SENDING;
     return rc;
@@ -619,6 +621,7 @@ int dsdn_upload_open(const struct dsdn_upload_options *o, const struct dsdn_uplo
     u->chunk_bytes = o->chunk_bytes;
     u->layout = o->layout;
     u->read_first = o->read_first;
+    u->may_use_thread = o->may_use_thread;
     u->reader_cnt = 1 + o->reader_cnt;
     u->make = (struct dsdn_make){.world = &u->world, .r = &u->r, .text = malloc(DSDN_LEAF_BYTES)};
     memcpy(u->readers, o->key->public_key, 32);
@@ -653,6 +656,8 @@ void dsdn_upload_widen(struct dsdn_upload *u)
 void dsdn_upload_free(struct dsdn_upload *u)
 {
     if (!u) return;
+    hash_thread_free(u->hasher);
+    midstate_file_free(u->midstates);
     for (uint32_t i = 0; u->slot && i < u->slot_cnt; i++) free(u->slot[i].bytes);
     dsdn_file_cipher_free(u->make.cipher);
     dsdn_parity_free(u->make.parity);

@@ -1,4 +1,4 @@
-/* upload.h: from a file to "stored", as a state machine without sockets, clocks or threads.
+/* upload.h: from a file to "stored", as a state machine without sockets or clocks.
  *
  *     READING    encrypts and hashes every chunk, and notes it in the resume journal.  What is noted of a private file is declared
  *                and handed over at once; then the file is looked at once more.  A public file is only read: its end makes its name
@@ -59,6 +59,7 @@ struct dsdn_upload_parcel {
     const uint8_t *bytes;  /* chunk.size; NULL: they come from dsdn_upload_leaf */
     const uint8_t *hashes; /* of its leaves of DSDN_LEAF_BYTES, 32 bytes each */
     uint32_t leaf_cnt;
+    const struct midstate_list *midstates;
 };
 
 /* What the upload needs of the world.  Each function returns 0 or a code of log/error.h, and none may call
@@ -96,6 +97,7 @@ struct dsdn_upload_options {
     uint32_t reader_cnt;             /* up to DSDN_FILE_READERS_MAX - 1 */
     uint32_t parallel;               /* chunks in memory, 1 to 16; 0: 4 */
     uint32_t layout;                 /* for dsdn_file_cut_as; a resumed upload keeps its own */
+    bool may_use_thread; /* for hashes (hash_thread.h) */
     bool read_first; /* nothing is sent before the hash of the file is known: the caller may have it stored */
     uint32_t
         chunk_bytes; /* of a full chunk: a power of two from 256 KiB to 64 MiB; 0: by the size of the file */

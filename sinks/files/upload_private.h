@@ -5,6 +5,7 @@
 
 #include "log/batch.h"
 #include "log/hash.h"
+#include "sinks/files/hash_thread.h"
 #include "sinks/files/make.h"
 #include "sinks/transfer/away.h"
 
@@ -23,6 +24,7 @@ struct scan {
     uint32_t first, cnt; /* chunks; cnt 0: no pass is under way */
     uint32_t leaf, row;  /* the next one */
     struct leaf_list *lists[DSDN_STRIPE_MAX];
+    const uint8_t *parity[DSDN_STRIPE_MAX]; /* the leaves of the band that is being made */
 };
 
 /* How far a chunk is, beside what the journal has of it. */
@@ -50,6 +52,7 @@ struct slot {
     size_t room;
     uint8_t hashes[DSDN_LEAVES_MAX * 32];
     struct dsdn_upload_parcel parcel;
+    struct midstate_list midstates;
     uint8_t *bytes;
 };
 
@@ -73,6 +76,9 @@ struct dsdn_upload {
     struct dsdn_error refused;
 
     /* READING */
+    bool may_use_thread;
+    struct hash_thread *hasher;      /* may be NULL */
+    struct midstate_file *midstates; /* likewise */
     bool rechecks; /* a resumed upload had read the whole file, and now compares its hash: `through` says how far */
     struct dsdn_sha256 whole, content[DSDN_STRIPE_MAX]; /* by a chunk's distance from `index` */
     uint32_t index;                           /* next chunk to be read; behind the last: the second look */
@@ -117,11 +123,18 @@ void upload_read_anew(struct dsdn_upload *u);
 int upload_read_recheck(struct dsdn_upload *u, struct dsdn_error *error);
 
 /* upload_read_leaf: the next leaf of chunk u->index + row was made: `text` of the file became these bytes. */
-void upload_read_leaf(struct dsdn_upload *u, uint32_t row, bool first, struct dsdn_view text, const uint8_t *bytes, uint32_t len);
+void upload_read_leaf(struct dsdn_upload *u, uint32_t row, uint32_t leaf, struct dsdn_view text, const uint8_t *bytes, uint32_t len);
+/* upload_read_parity does so for the full leaves of cnt rows from `first` on, which hold no text. */
+void upload_read_parity(struct dsdn_upload *u, uint32_t first, uint32_t cnt, uint32_t leaf, const uint8_t *const *bytes);
 /* upload_read_chunk: all leaves of chunk u->index were, and their root is that of c, whose hash is filled in.  May find that the file changed. */
 int upload_read_chunk(struct dsdn_upload *u, uint32_t row, struct dsdn_file_chunk *c, struct dsdn_error *error);
 /* upload_read_on does the next piece of what is left when all chunks were read.  Then the upload is SENDING. */
 int upload_read_on(struct dsdn_upload *u, struct dsdn_error *error);
+
+static inline struct midstate_list upload_midstates(const struct dsdn_upload *u, uint32_t index)
+{
+    return (struct midstate_list){u->midstates, (uint64_t)index * (u->r.file.chunk_bytes / DSDN_LEAF_BYTES), 1};
+}
 
 static inline bool upload_is_streamed(const struct dsdn_upload *u, uint32_t index)
 {

@@ -8,6 +8,10 @@ enum { LOOK_LEAVES = 16 /* of the second look, in one step */, BANDS_BYTES = 32 
 
 void upload_read_anew(struct dsdn_upload *u)
 {
+    hash_thread_free(u->hasher);
+    midstate_file_free(u->midstates);
+    u->hasher = u->may_use_thread ? hash_thread_new(u->r.file.size) : NULL;
+    u->midstates = midstate_file_new(u->journal);
     dsdn_sha256_init(&u->whole);
     u->phase = DSDN_UPLOAD_READING;
     u->index = u->look_index = dsdn_file_manifests(&u->r.file);
@@ -90,23 +94,40 @@ int upload_read_recheck(struct dsdn_upload *u, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-void upload_read_leaf(struct dsdn_upload *u, uint32_t row, bool first, struct dsdn_view text,
+void upload_read_leaf(struct dsdn_upload *u, uint32_t row, uint32_t leaf, struct dsdn_view text,
                       const uint8_t *bytes, uint32_t len)
 {
     struct progress *p = &u->at[u->index + row];
-    if (first) {
+    if (!leaf) {
         dsdn_sha256_init(&u->content[row]);
         p->sum = 0;
     }
-    dsdn_sha256_update_two(&u->whole, text.bytes, text.len, &u->content[row], bytes, len);
+    hash_thread_add(u->hasher, &(struct hash_job){.whole = &u->whole,
+                                                  .text = text,
+                                                  .content = &u->content[row],
+                                                  .stored = {bytes, len},
+                                                  .midstates = upload_midstates(u, u->index + row),
+                                                  .leaf = leaf});
     if (u->early) p->sum = dsdn_crc32c(p->sum, text.bytes, text.len);
     u->through += text.len;
+}
+
+void upload_read_parity(struct dsdn_upload *u, uint32_t first, uint32_t cnt, uint32_t leaf,
+                        const uint8_t *const *bytes)
+{
+    struct midstate_leaf leaves[DSDN_STRIPE_MAX] = {0};
+    for (uint32_t i = 0; i < cnt; i++) {
+        if (!leaf) dsdn_sha256_init(&u->content[first + i]);
+        leaves[i] = (struct midstate_leaf){upload_midstates(u, u->index + first + i), bytes[i], NULL};
+    }
+    midstate_hash_leaves(&u->content[first], leaves, cnt, leaf, DSDN_LEAF_BYTES);
 }
 
 int upload_read_chunk(struct dsdn_upload *u, uint32_t row, struct dsdn_file_chunk *c,
                       struct dsdn_error *error)
 {
     struct dsdn_file_chunk *known = &u->r.chunks[u->index];
+    hash_thread_wait(u->hasher);
     struct dsdn_sha256 content = u->content[row];
     dsdn_sha256_final(&content, c->content);
     if (known->size && !dsdn_equal32(known->content, c->content)) return upload_changes(u);
@@ -175,6 +196,8 @@ int upload_read_on(struct dsdn_upload *u, struct dsdn_error *error)
         u->r.chunks[0].size = 0;
         return rc;
     }
+    hash_thread_free(u->hasher);
+    u->hasher = NULL;
     u->phase = DSDN_UPLOAD_SENDING;
     u->rounds = u->survey = 0; /* there is one chunk more to ask about */
     u->declare_ms = 0;

@@ -63,13 +63,25 @@ static int scan_begin(struct dsdn_upload *u, uint32_t index, struct dsdn_error *
     return DSDN_OK;
 }
 
+/* The parity leaves of a band exist together, so they share the lanes. */
+static void read_row(struct dsdn_upload *u, uint32_t row, struct dsdn_view text, struct dsdn_view stored)
+{
+    struct scan *scan = &u->scan;
+    const uint32_t data_cnt = dsdn_file_piece(&u->r.file, scan->first).k;
+    if (!u->make.bands || row < data_cnt) {
+        upload_read_leaf(u, row, scan->leaf, text, stored.bytes, (uint32_t)stored.len);
+        return;
+    }
+    scan->parity[row - data_cnt] = stored.bytes;
+    if (row + 1 == scan->cnt) upload_read_parity(u, data_cnt, scan->cnt - data_cnt, scan->leaf, scan->parity);
+}
+
 static void scan_leaf(void *self, uint32_t row, struct dsdn_view text, struct dsdn_view stored)
 {
     struct dsdn_upload *u = self;
     struct scan *scan = &u->scan;
     if (row != scan->row) return; /* the band is made again after a failed read */
-    if (u->phase == DSDN_UPLOAD_READING)
-        upload_read_leaf(u, row, !scan->leaf, text, stored.bytes, (uint32_t)stored.len);
+    if (u->phase == DSDN_UPLOAD_READING) read_row(u, row, text, stored);
     dsdn_leaf_hash(stored.bytes, stored.len, scan->lists[row]->hashes + 32 * (size_t)scan->leaf);
     scan->lists[row]->sums[scan->leaf] = dsdn_crc32c(0, stored.bytes, stored.len);
     u->streamed += stored.len;

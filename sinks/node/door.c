@@ -5,6 +5,7 @@
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "sinks/chunks/known_leaves.h"
+#include "sinks/chunks/midstates.h"
 #include "sinks/files/exposure.h"
 #include "sinks/node/lock_watch.h"
 #include "sinks/node/node.h"
@@ -186,6 +187,13 @@ static int door_read_unchecked(void *self, const uint8_t chunk[32], uint32_t lea
     return v->refusal ? v->refusal : dsdn_chunks_read_unchecked(v->chunks, v->entry.content, leaf, bytes);
 }
 
+static bool door_midstates(void *self, const uint8_t chunk[32], uint32_t leaf, struct dsdn_midstates *midstates)
+{
+    struct dsdn_door_visit *v = self;
+    (void)chunk;
+    return !v->refusal && dsdn_chunks_midstates(v->chunks, v->entry.content, leaf, midstates);
+}
+
 /* NO_SPACE makes the owner skip this node without a warning.  Reservations, the trash and the share for spare
  * copies cost little to fill, so they do not count.  A node whose whole share is smaller than a large chunk
  * counts as full. */
@@ -231,7 +239,8 @@ static int door_put(void *self, const uint8_t peer[32], const uint8_t chunk[32],
 {
     struct dsdn_door_visit *v = self;
     (void)peer, (void)chunk;
-    int rc = v->refusal ? v->refusal : dsdn_chunks_put(v->chunks, v->entry.content, leaf, bytes, len, NULL, &v->error);
+    const struct dsdn_leaf_put put = {.leaf = leaf, .bytes = {bytes, len}, .midstates = v->midstates};
+    int rc = v->refusal ? v->refusal : dsdn_chunks_put_leaf(v->chunks, v->entry.content, &put, &v->error);
     if (!rc) v->received = len;
     return rc;
 }
@@ -417,7 +426,8 @@ void dsdn_door_enter(struct dsdn_door *g, const struct dsdn_state *s, const uint
                      struct dsdn_door_visit *v)
 {
     *v = (struct dsdn_door_visit){.store = {v, door_have, door_leaves, door_read, door_offer, door_put,
-                                            door_commit, door_section, door_read_unchecked},
+                                            door_commit, door_section, door_read_unchecked, door_midstates},
+                                  .midstates = ask->midstates,
                                   .chunks = g->options.store,
                                   .known = g->known,
                                   .time_ms = dsdn_head(s)->time_ms};

@@ -73,6 +73,7 @@ struct dsdn_door_visit {
     uint64_t time_ms; /* of the log */
     int refusal;      /* 0, or the error that the request gets */
     bool from_trash;  /* the peer may read the chunk from the trash */
+    const struct dsdn_midstates *midstates; /* of a PUT, in its frame; may be NULL */
     /* Written by the worker. */
     uint32_t received; /* bytes */
     bool stored;

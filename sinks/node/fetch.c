@@ -4,6 +4,7 @@
 #include "roles/duties/duties.h"
 #include "roles/duties/former.h"
 #include "roles/storage/copies.h"
+#include "sinks/node/midstates.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -115,6 +116,11 @@ struct dsdn_node_job *dsdn_node_leaf(struct dsdn_node *n, const uint8_t chunk[32
                                      const uint8_t *bytes, uint32_t len)
 {
     return node_leaf_job(n, chunk, leaf, (struct dsdn_view){bytes, len}, false);
+}
+
+void dsdn_node_leaf_midstates(struct dsdn_node_job *job, const struct dsdn_midstates *midstates)
+{
+    job->midstates = midstates;
 }
 
 void dsdn_node_fetched(struct dsdn_node *n, const uint8_t chunk[32], int code, const struct dsdn_error *error,

@@ -110,6 +110,7 @@ struct dsdn_node_job {
     bool is_leftover;        /* PURGE, TRASH: of no task */
     bool lists;              /* CHECK: the directories too, and not only the index */
     const uint8_t *put;      /* LEAF: its bytes */
+    const struct dsdn_midstates *midstates; /* LEAF; may be NULL */
     uint8_t hash[32];        /* LEAF of a large chunk: their hash ... */
     const struct dsdn_section *section; /* ... and its section, if a holder gave that */
     uint32_t leaf, len;      /* LEAF: bytes; CHECK: contents, and then those that are not there */

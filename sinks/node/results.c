@@ -117,6 +117,12 @@ static int results_read_unchecked(void *self, const uint8_t chunk[32], uint32_t 
     return r->chunks->read_unchecked(r->chunks->self, chunk, leaf, bytes);
 }
 
+static bool results_midstates(void *self, const uint8_t chunk[32], uint32_t leaf, struct dsdn_midstates *midstates)
+{
+    const struct dsdn_results *r = self;
+    return r->chunks->midstates && r->chunks->midstates(r->chunks->self, chunk, leaf, midstates);
+}
+
 /* Nobody brings results. */
 static int results_offer(void *self, const uint8_t peer[32], const uint8_t chunk[32],
                          const struct dsdn_offer *offer, const uint8_t leaf_root[32], struct dsdn_have *have)
@@ -141,7 +147,7 @@ static int results_commit(void *self, const uint8_t peer[32], const uint8_t chun
 void dsdn_results_init(struct dsdn_results *r, const char *dir, const struct dsdn_transfer_store *chunks)
 {
     *r = (struct dsdn_results){{r, results_have, results_leaves, results_read, results_offer, results_put,
-                                results_commit, results_section, results_read_unchecked},
+                                results_commit, results_section, results_read_unchecked, results_midstates},
                                dir,
                                chunks};
 }

@@ -1,6 +1,7 @@
 /* work.c: what a node does with its store, on any thread. */
 #include "sinks/node/private.h"
 
+#include "sinks/chunks/midstates.h"
 #include "sinks/transfer/frame.h"
 
 #include <stdlib.h>
@@ -105,6 +106,12 @@ static int reserve(struct dsdn_chunks *store, struct dsdn_node_job *job)
     return rc ? rc : dsdn_chunks_have(store, job->content, &job->have, &job->error);
 }
 
+static int put_fetched(struct dsdn_chunks *store, struct dsdn_node_job *job, const uint8_t hash[32])
+{
+    const struct dsdn_leaf_put leaf = {job->leaf, {job->put, job->len}, hash, job->midstates};
+    return dsdn_chunks_put_leaf(store, job->content, &leaf, &job->error);
+}
+
 /* Leaves may overtake the hashes that they are checked by: whoever comes first brings them. */
 static int put(struct dsdn_chunks *store, struct dsdn_node_job *job)
 {
@@ -113,7 +120,7 @@ static int put(struct dsdn_chunks *store, struct dsdn_node_job *job)
     int rc = dsdn_chunks_have(store, job->content, &have, &job->error);
     if (!rc && !have.leaves_known && slot->hash_cnt)
         rc = dsdn_chunks_give_leaves(store, job->content, slot->hashes[0], slot->hash_cnt, &job->error);
-    if (!rc) rc = dsdn_chunks_put(store, job->content, job->leaf, job->put, job->len, slot->hashes[job->leaf], &job->error);
+    if (!rc) rc = put_fetched(store, job, slot->hashes[job->leaf]);
     if (rc != DSDN_E_NOT_FOUND) return rc;
     /* Its owner may have brought it meanwhile. */
     return dsdn_chunks_have(store, job->content, &have, NULL) || have.place != DSDN_CHUNK_STORED ? rc : DSDN_OK;
@@ -124,7 +131,7 @@ static int put_large(struct dsdn_chunks *store, struct dsdn_node_job *job)
 {
     int rc =
         job->section ? dsdn_chunks_give_section(store, job->content, job->section, &job->error) : DSDN_OK;
-    if (!rc) rc = dsdn_chunks_put(store, job->content, job->leaf, job->put, job->len, job->hash, &job->error);
+    if (!rc) rc = put_fetched(store, job, job->hash);
     return rc == DSDN_E_CHECKSUM && !job->section ? DSDN_E_PROOF : rc;
 }
 

@@ -159,6 +159,7 @@ int dsdn_client_fetch_begin(struct dsdn_client *c, const struct dsdn_fetch *f, s
     t->next_leaf = f->offset / DSDN_LEAF_BYTES;
     t->ready = f->ready;
     t->follows = f->follows;
+    t->wants_midstates = f->wants_midstates;
     t->user = f->user;
     t->rootless = !f->leaf_root;
     memcpy(t->chunk, f->chunk, 32);
@@ -204,6 +205,7 @@ int dsdn_client_push(struct dsdn_client *c, const struct dsdn_push *p, uint64_t 
     t->others = p->others;
     t->status.leaves = dsdn_leaves(t->size);
     t->read = p->read;
+    if (p->midstates) t->midstates = *p->midstates;
     uint8_t roots[DSDN_SECTIONS_MAX][32];
     dsdn_section_roots(p->offer.hashes, t->status.leaves, roots);
     for (uint32_t i = 0; i < t->section_cnt; i++) {
@@ -400,6 +402,7 @@ void dsdn_client_answer(struct dsdn_client *c, uint64_t tag, const uint8_t *byte
     } else if (dsdn_client_judge(c, &r, &a)) {
         r.state = LEAF_CAME;
         r.bytes = a.bytes;
+        r.midstates = a.midstates;
         c->requests[c->request_cnt++] = r; /* the place that it had */
     }
 }
@@ -460,6 +463,7 @@ static void leaf_out(const struct request *r, struct dsdn_client_out *out)
     out->what = DSDN_CLIENT_LEAF;
     out->leaf = r->item;
     out->hash = hash_of(t, r->item);
+    out->midstates = r->midstates;
     out->offset = first;
     out->bytes = (struct dsdn_view){r->bytes.bytes + (first - from), last - first};
 }

@@ -27,6 +27,7 @@ struct piece_fetch {
     uint32_t holder_cnt;
     uint32_t size, offset, end;
     bool (*ready)(void *user);
+    bool wants_midstates;
     uint8_t have[DSDN_LARGE_LEAVES_MAX / 8]; /* leaves that the caller has, or that nobody can give it */
     uint8_t (
         *holes)[DSDN_LARGE_LEAVES_MAX / 8]; /* by row: leaves that its holders lack; NULL: none is known */
@@ -74,6 +75,7 @@ static struct dsdn_fetch part_of(const struct piece_fetch *f, uint32_t row)
                                .node_cnt = wanted ? f->holder_cnt : p->node_cnt,
                                .have = f->have,
                                .user = f->user,
+                               .wants_midstates = wanted && f->wants_midstates,
                                .ready = f->ready};
 }
 
@@ -276,6 +278,7 @@ int dsdn_client_piece_begin(struct dsdn_client *c, const struct dsdn_fetch *fetc
     f->offset = fetch->offset;
     f->end = end;
     f->ready = fetch->ready;
+    f->wants_midstates = fetch->wants_midstates;
     if (fetch->have) memcpy(f->have, fetch->have, (dsdn_leaves(f->size) + 7) / 8);
     f->link = &c->pieces;
     f->next = c->pieces;
@@ -336,6 +339,7 @@ static bool take_other_leaf(struct dsdn_client *c, struct piece_fetch *f, uint32
     f->have[leaf / 8] |= (uint8_t)(1 << leaf % 8);
     out->offset = from < f->offset ? f->offset : from;
     out->bytes = (struct dsdn_view){bytes + (out->offset - from), (from + len < f->end ? from + len : f->end) - out->offset};
+    out->midstates = NULL; /* they are those of another piece */
     out->decoded = true;
     return true;
 }

@@ -8,6 +8,7 @@
 
 #include "sinks/transfer/client.h"
 #include "sinks/transfer/credit.h"
+#include "sinks/transfer/midstate_file.h"
 
 #include <sys/param.h>
 
@@ -41,6 +42,7 @@ struct peer {
     uint8_t node[32];
     struct dsdn_session session;
     uint32_t epoch; /* of the session: answers to requests of an older one mean nothing */
+    bool has_midstates; /* the feature, in this session */
     bool wanted;    /* a transfer waits for the session */
     uint8_t prove[DSDN_FRAME_HEAD + 136]; /* the request to send now ... */
     uint32_t prove_len;                   /* ... if not 0 */
@@ -93,6 +95,8 @@ struct transfer {
     uint32_t held_leaf, hold_ms; /* HOLD */
     const uint8_t *bytes; /* PUSH */
     int (*read)(void *user, uint32_t leaf, const uint8_t **bytes);
+    struct midstate_list midstates; /* PUSH */
+    bool wants_midstates;           /* FETCH */
     bool (*ready)(void *user);
     struct dsdn_have have; /* HAVE */
     uint64_t untold;       /* a bit for each section whose hashes the caller has yet to get */
@@ -127,6 +131,7 @@ struct request {
     uint64_t sequence, sent_ms, deadline_ms;
     bool hedged;            /* another holder was asked too */
     struct dsdn_view bytes; /* LEAF_CAME; a PUT, until it is sent */
+    const struct dsdn_midstates *midstates; /* LEAF_CAME */
 };
 
 struct dsdn_client {

@@ -279,6 +279,7 @@ uint32_t dsdn_client_write(struct dsdn_client *c, struct request *r, struct dsdn
     const struct transfer *t = r->transfer;
     struct dsdn_session *session = &c->peers[r->peer].session;
     uint8_t random[32];
+    struct dsdn_midstates midstates;
     struct dsdn_ask out = {
         .kind = r->kind, .chunk = t->chunk, .random = random, .leaf = t->held_leaf, .hold_ms = t->hold_ms};
     if (r->kind == DSDN_ASK_CREDIT) {
@@ -287,6 +288,11 @@ uint32_t dsdn_client_write(struct dsdn_client *c, struct request *r, struct dsdn
     }
     if (carries_leaf(r)) out.leaf = r->item;
     if (r->kind == DSDN_ASK_PUT) out.bytes = r->bytes;
+    if (c->peers[r->peer].has_midstates) {
+        out.wants_midstates = t->wants_midstates;
+        if (out.bytes.len == DSDN_LEAF_BYTES && midstate_list_get(&t->midstates, r->item, &midstates))
+            out.midstates = &midstates;
+    }
     if (r->kind == DSDN_ASK_CHALLENGE) challenge_random(r, random);
     if (r->kind == DSDN_ASK_LEAVES || r->kind == DSDN_ASK_OFFER) out.section = r->item - ITEM_SECTION;
     if (r->kind == DSDN_ASK_OFFER)

@@ -1,5 +1,7 @@
 #include "sinks/transfer/frame.h"
 
+#include "log/midstates.h"
+
 enum {
     AT_BODY_LEN = 2,
     AT_LEAF_LEN = 4,
@@ -100,6 +102,11 @@ static uint8_t *put64(uint8_t *p, uint64_t v)
     return put(p, &v, 8);
 }
 
+static uint8_t *put_midstates(uint8_t *p, const struct dsdn_midstates *midstates)
+{
+    return midstates ? put(p, midstates, sizeof *midstates) : p;
+}
+
 /* Writes the head of a frame whose body ends at `end`. */
 static uint32_t head_write(uint8_t *out, const uint8_t *end, uint8_t kind, size_t leaf_len,
                            const uint8_t session[16], uint64_t sequence)
@@ -131,6 +138,8 @@ uint32_t dsdn_ask_encode(const struct dsdn_ask *r, uint8_t *out)
         p = put(p, r->chunk, 32);
     }
     if (r->kind == DSDN_ASK_GET || r->kind == DSDN_ASK_PUT) p = put32(p, r->leaf);
+    if (r->kind == DSDN_ASK_GET && r->wants_midstates) p = put32(p, DSDN_FEATURE_MIDSTATES);
+    if (r->kind == DSDN_ASK_PUT) p = put_midstates(p, r->midstates);
     if ((r->kind == DSDN_ASK_HAVE || r->kind == DSDN_ASK_LEAVES) && r->section) p = put32(p, r->section);
     if (r->kind == DSDN_ASK_CREDIT) p = put(p, r->signature, 64);
     if (r->kind == DSDN_ASK_CHALLENGE) p = put(p, r->random, 32);
@@ -167,7 +176,9 @@ static uint8_t *reply_body(const struct dsdn_reply *a, uint8_t *p)
     case DSDN_ASK_LEAVES:
         if (a->path.count) p = put(put32(p, a->path.count), a->path.items, (size_t)a->path.count * 32);
         return put(p, a->hashes.items, (size_t)a->hashes.count * 32);
-    case DSDN_ASK_GET: p = put(p, a->served, 32); return put(p, a->signature, 64);
+    case DSDN_ASK_GET:
+        p = put(p, a->served, 32);
+        return put_midstates(put(p, a->signature, 64), a->midstates);
     case DSDN_ASK_CREDIT: return put64(p, (uint64_t)a->credit);
     case DSDN_ASK_COMMIT: return put(p, a->signature, 64);
     case DSDN_ASK_CHALLENGE:
@@ -226,6 +237,13 @@ static struct dsdn_list take_hashes(struct body *b)
     uint32_t cnt = (uint32_t)(b->left / 32);
     if (b->left % 32) b->bad = true;
     return (struct dsdn_list){take(b, (size_t)cnt * 32), cnt, cnt * 32};
+}
+
+/* They are optional, and only a full leaf has any. */
+static const struct dsdn_midstates *take_midstates(struct body *b, size_t leaf_len)
+{
+    if (b->left != sizeof(struct dsdn_midstates) || leaf_len != DSDN_LEAF_BYTES) return NULL;
+    return (const struct dsdn_midstates *)take(b, b->left);
 }
 
 /* Version and lengths of a frame, and that it is of the wanted direction; its body, and its leaf. */
@@ -306,7 +324,14 @@ int dsdn_ask_decode(const uint8_t *bytes, size_t len, struct dsdn_ask *r, struct
     case DSDN_ASK_LEAVES: r->section = section_take(&b); break;
     case DSDN_ASK_COMMIT: break;
     case DSDN_ASK_GET:
-    case DSDN_ASK_PUT: r->leaf = take32(&b); break;
+        r->leaf = take32(&b);
+        r->wants_midstates = b.left != 0;
+        if (r->wants_midstates && take32(&b) != DSDN_FEATURE_MIDSTATES) b.bad = true;
+        break;
+    case DSDN_ASK_PUT:
+        r->leaf = take32(&b);
+        r->midstates = take_midstates(&b, r->bytes.len);
+        break;
     case DSDN_ASK_OFFER: offer_take(&b, &r->offer); break;
     case DSDN_ASK_CREDIT:
         r->peer = r->chunk;
@@ -408,6 +433,7 @@ int dsdn_reply_decode(const uint8_t *bytes, size_t len, struct dsdn_reply *a, st
     case DSDN_ASK_GET:
         a->served = take(&b, 32);
         a->signature = take(&b, 64);
+        a->midstates = take_midstates(&b, leaf_len);
         break;
     case DSDN_ASK_COMMIT: a->signature = take(&b, 64); break;
     case DSDN_ASK_CREDIT: a->credit = (int64_t)take64(&b); break;

@@ -1,6 +1,6 @@
 #include "sinks/transfer/server.h"
 
-#include "log/hash.h"
+#include "log/midstates.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/queries.h"
 
@@ -36,7 +36,7 @@ struct dsdn_serve {
     uint8_t genesis[32];
     const struct dsdn_sign_key *key;
     const struct dsdn_transfer_store *store;
-    uint32_t bytes_max, peer_bytes_max, busy_ms;
+    uint32_t bytes_max, peer_bytes_max, busy_ms, features;
     struct dsdn_sessions *sessions;
     uint32_t *peer_bytes; /* in flight, by slot */
     uint16_t *earned;     /* challenges, by slot */
@@ -57,6 +57,7 @@ struct dsdn_serve *dsdn_serve_new(const struct dsdn_serve_options *o)
     s->bytes_max = o->bytes_max ? o->bytes_max : DSDN_SERVE_BYTES;
     s->peer_bytes_max = o->peer_bytes_max ? o->peer_bytes_max : DSDN_SERVE_PEER_BYTES;
     s->busy_ms = o->busy_ms ? o->busy_ms : BUSY_MS;
+    s->features = o->features;
     s->sessions = dsdn_sessions_new(o->genesis, o->key, o->seed, peers);
     s->peer_bytes = calloc(peers, sizeof *s->peer_bytes);
     s->earned = calloc(peers, sizeof *s->earned);
@@ -188,6 +189,7 @@ struct work {
     struct dsdn_reply reply;
     uint8_t *out;
     struct dsdn_section section;
+    struct dsdn_midstates midstates;
     uint8_t path[DSDN_LARGE_PATH][32], served[32], signature[64];
 };
 
@@ -196,6 +198,13 @@ static int read_leaf(struct work *w, uint32_t leaf, uint8_t *bytes, uint32_t *le
 {
     int rc = w->job->store->read(w->job->store->self, w->ask->chunk, leaf, bytes, len, w->served);
     return rc == DSDN_E_CHECKSUM ? DSDN_E_NOT_FOUND : rc;
+}
+
+static bool find_midstates(struct work *w)
+{
+    const struct dsdn_transfer_store *store = w->job->store;
+    return w->ask->wants_midstates && store->midstates &&
+           store->midstates(store->self, w->ask->chunk, w->ask->leaf, &w->midstates);
 }
 
 /* The leaf is read to where it lies in the answer. */
@@ -207,8 +216,16 @@ static int get(struct work *w)
     w->reply.signature = w->signature;
     w->reply.bytes.len = 0;
     uint8_t *leaf = w->out + DSDN_FRAME_HEAD + sizeof w->served + sizeof w->signature;
+    if (find_midstates(w)) {
+        w->reply.midstates = &w->midstates;
+        leaf += sizeof w->midstates;
+    }
     int rc = read_leaf(w, w->ask->leaf, leaf, &len);
     if (rc) return rc;
+    if (w->reply.midstates && len < DSDN_LEAF_BYTES) { /* they are of an offer with a false size */
+        w->reply.midstates = NULL;
+        leaf = memmove(leaf - sizeof w->midstates, leaf, len);
+    }
     dsdn_served_digest(w->s->genesis, w->ask->chunk, w->ask->leaf, w->served, digest);
     if (!dsdn_zero32(w->served)) dsdn_sign(w->s->key, digest, w->signature); /* otherwise it stays zero */
     w->reply.bytes = (struct dsdn_view){leaf, len};
@@ -344,6 +361,7 @@ uint32_t dsdn_serve_run(const struct dsdn_serve *s, const struct dsdn_job *job, 
     w.reply.wait_ms = status == DSDN_STATUS_BUSY ? s->busy_ms : status == DSDN_STATUS_OK ? job->terms : 0;
     if (status == DSDN_STATUS_OK && job->ask.kind == DSDN_ASK_HELLO && job->declines)
         w.reply.wait_ms = (uint16_t)(DSDN_DECLINE_BASE_MS + (unsigned)job->declines);
+    if (status == DSDN_STATUS_OK && job->ask.kind == DSDN_ASK_PROVE) w.reply.wait_ms = s->features;
     if (job->ask.kind != DSDN_ASK_HELLO) memcpy(w.reply.session, job->ask.session, 16);
     w.reply.sequence = job->ask.sequence;
     uint32_t len = dsdn_reply_encode(&w.reply, out);

@@ -49,6 +49,8 @@ struct dsdn_transfer_store {
     int (*section)(void *self, const uint8_t chunk[32], uint32_t number, struct dsdn_section *section);
     /* A full leaf of a stored large chunk, which the caller has to check.  May be NULL. */
     int (*read_unchecked)(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes);
+    /* The midstates of a full leaf, if they are at hand.  May be NULL. */
+    bool (*midstates)(void *self, const uint8_t chunk[32], uint32_t leaf, struct dsdn_midstates *midstates);
 };
 
 /* dsdn_offer_owned: `chunk` is the key that a chunk of `peer`'s own object will have in the log, made of just
@@ -65,6 +67,7 @@ struct dsdn_serve_options {
     uint32_t peer_bytes_max;                 /* 0: DSDN_SERVE_PEER_BYTES */
     uint32_t peers_max;                      /* sessions; 0: 4,096 */
     uint32_t busy_ms;                        /* BUSY names so long a wait; 0: 50 */
+    uint32_t features;                       /* bits of enum dsdn_node_feature, which peers are told */
 };
 
 /* One request in hand.  The caller's memory, plain; the caller may read `ask` and `peer`, and set `store`,

@@ -30,9 +30,9 @@ set(phantom_apps ${phantom_node} apps)
 # The only files outside phantom/ that may include it, when it is built.
 set(phantom_users "^apps/(replay/main|mirror/main|reference)\\.c$")
 # The job pool, the resolver, the QUIC thread, the start-up of libcurl and OpenSSL, the start-up timer, and closing an nng socket;
-# the engine's fork-join; the chunk store, the sandbox, the syncing of packs and the spool's mirror; the thread of an SDK handle;
+# the engine's fork-join; the chunk store, the sandbox, a file's hashes, the syncing of packs and the spool's mirror; the thread of an SDK handle;
 # Phantom's proof of work and its miner; the guest of a virtual machine, and its disk.
-set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|guest/(machine|probe|disk/)|log/|statemachine/|verifier/include/|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|buckets/(packs|mirror_thread))|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
+set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|guest/(machine|probe|disk/)|log/|statemachine/|verifier/include/|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|files/hash_thread\\.c|buckets/(packs|mirror_thread))|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
 set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
 set(private_rooms log statemachine)

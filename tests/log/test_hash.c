@@ -13,10 +13,11 @@
 
 /* The source of the AVX-512 back end, compiled for the baseline, so that its logic is tested on every processor. */
 #define LANES 16
-#include "log/hash/lanes.h"
+#include "log/hash/lane_streams.h"
 
 static const struct dsdn_sha256_backend sixteen = {
-    .name = "16 lanes on the baseline", .lanes = LANES, .many = lanes_many, .nodes = lanes_nodes, .counted = lanes_counted};
+    .name = "16 lanes on the baseline", .lanes = LANES, .many = lanes_many, .nodes = lanes_nodes, .counted = lanes_counted,
+    .streams = lanes_streams};
 
 static const struct dsdn_sha256_backend *const backends[] = {
     &dsdn_sha256_openssl, &sixteen,
@@ -598,9 +599,9 @@ static int test_backend(const struct dsdn_sha256_backend *backend, unsigned leas
         cmocka_unit_test(every_length),         cmocka_unit_test(beside_equals_alone),    cmocka_unit_test(two_equal_one),
         cmocka_unit_test(nodes_equal_messages), cmocka_unit_test(counted_equal_messages),
     };
-    const struct dsdn_hash_plan plan = {backend->two ? backend : &dsdn_sha256_openssl, backend, {least, least, least}, false};
+    const struct dsdn_hash_plan plan = {backend->beside ? backend : &dsdn_sha256_openssl, backend, {least, least, least}, false};
     print_message("%s, from %u messages on\n", backend->name, least);
-    rounds_of_many = backend == &sixteen ? 30 : backend->two ? 400 : 150;
+    rounds_of_many = backend == &sixteen ? 30 : backend->beside ? 400 : 150;
     dsdn_hash_plan_use(&plan);
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     dsdn_hash_plan_use(NULL);

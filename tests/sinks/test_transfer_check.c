@@ -27,7 +27,7 @@ static int begin(void **unused)
     (void)unused;
     node = (struct sim_node){.chunk = &chunk, .stored = true};
     node.store = (struct dsdn_transfer_store){
-        &node, sim_store_have, sim_store_leaves, sim_store_read, NULL, NULL, NULL, NULL, NULL};
+        &node, sim_store_have, sim_store_leaves, sim_store_read, NULL, NULL, NULL, NULL, NULL, NULL};
     dsdn_sign_key_from_seed(&node.key, (const uint8_t[32]){6});
     node.serve = dsdn_serve_new(&(struct dsdn_serve_options){.genesis = sim_genesis, .key = &node.key, .seed = random_bytes, .store = &node.store});
     assert_int_equal(identity_new(&node.key, IDENTITY_NO_EXPIRY, &identity, NULL), DSDN_OK);

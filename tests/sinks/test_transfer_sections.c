@@ -124,7 +124,7 @@ static int begin(void **unused)
         struct holder *h = &nodes[i];
         *h = (struct holder){.chunk = pieces,
                              .store = {h, store_have, store_leaves, store_read, store_offer, store_put,
-                                       store_commit, store_section, NULL}};
+                                       store_commit, store_section, NULL, NULL}};
         dsdn_sign_key_from_seed(&h->key, (uint8_t[32]){i});
         memcpy(ids[i], h->key.public_key, 32);
         h->server = dsdn_serve_new(&(struct dsdn_serve_options){.genesis = genesis,

@@ -1,4 +1,4 @@
-/* link: --wrap=ec_encode_data_update */
+/* link: --wrap=ec_encode_data */
 /* The layout of volumes and their writer (sinks/buckets/volume.h), on a network in memory. */
 #include "tests/support/fake_remote.h"
 #include "tests/support/scratch.h"
@@ -17,14 +17,15 @@ static struct dsdn_error error;
 
 static bool coder_is_faulty;
 
-typedef void coder(int len, int k, int rows, int input, uint8_t *tables, uint8_t *data, uint8_t **out);
-coder __real_ec_encode_data_update, __wrap_ec_encode_data_update;
+typedef void coder(int len, int k, int rows, uint8_t *tables, uint8_t **data, uint8_t **out);
+coder __real_ec_encode_data, __wrap_ec_encode_data;
 
-void __wrap_ec_encode_data_update(int len, int k, int rows, int input, uint8_t *tables, uint8_t *data,
-                                  uint8_t **out)
+/* Calls take turns to encode and to decode.  Only the parity gets a fault. */
+void __wrap_ec_encode_data(int len, int k, int rows, uint8_t *tables, uint8_t **data, uint8_t **out)
 {
-    __real_ec_encode_data_update(len, k, rows, input, tables, data, out);
-    if (coder_is_faulty && rows > 1 && !input) out[0][len - 1] ^= 1;
+    static _Thread_local unsigned calls;
+    __real_ec_encode_data(len, k, rows, tables, data, out);
+    if (calls++ % 2 == 0 && coder_is_faulty) out[0][len - 1] ^= 1;
 }
 
 static int begin(void **unused)

@@ -66,7 +66,7 @@ static inline int porter_commit(void *self, const uint8_t peer[32], const uint8_
 static inline void porter_open(struct porter *p, const struct dsdn_door_options *options, const struct dsdn_state *state)
 {
     *p = (struct porter){.store = {p, porter_have, porter_leaves, porter_read, porter_offer, porter_put,
-                                   porter_commit, NULL, NULL},
+                                   porter_commit, NULL, NULL, NULL},
                          .chunks = options->store,
                          .state = state};
     struct dsdn_door_options with_drops = *options;

@@ -212,7 +212,7 @@ static inline void answer_one(void)
     const struct message m = dequeue();
     struct node *n = m.to;
     const struct dsdn_transfer_store store = {n,         store_have,   store_leaves, store_read, store_offer,
-                                              store_put, store_commit, NULL,         NULL};
+                                              store_put, store_commit, NULL,         NULL,       NULL};
     struct dsdn_job job;
     dsdn_serve_take(n->serve, m.bytes, m.len, 0, w.now_ms, &job);
     job.store = &store;

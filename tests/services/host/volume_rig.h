@@ -137,7 +137,7 @@ static inline void serve(const struct dsdn_client_out *out)
     static uint8_t request[DSDN_FRAME_MAX], reply[DSDN_FRAME_MAX];
     struct test_node *n = node_with(out->node);
     const struct dsdn_transfer_store store = {n,        copy_have,   copy_leaves, copy_read, copy_offer,
-                                              copy_put, copy_commit, NULL,        NULL};
+                                              copy_put, copy_commit, NULL,        NULL,      NULL};
     struct dsdn_job job;
     memcpy(request, out->head.bytes, out->head.len);
     if (out->bytes.len) memcpy(request + out->head.len, out->bytes.bytes, out->bytes.len);

@@ -5,6 +5,7 @@
 #include "tests/simulator/platform/private.h"
 
 #include "log/sign.h"
+#include "sinks/files/hash_thread.h"
 
 #include <sodium.h>
 
@@ -17,6 +18,18 @@ WRAP(int, dsdn_sign_self_test, (struct dsdn_error *error))
     int rc = self_test_passed ? DSDN_OK : REAL(dsdn_sign_self_test)(error);
     self_test_passed = !rc;
     return rc;
+}
+
+/* These two depend on the processor, and a seed must give the same run on every machine. */
+WRAP(bool, dsdn_midstates_are_faster, (void))
+{
+    return false;
+}
+
+WRAP(struct hash_thread *, hash_thread_new, (uint64_t file_bytes))
+{
+    (void)file_bytes;
+    return NULL;
 }
 
 static void stamp(const uint8_t key[32], const uint8_t digest[32], uint8_t out[32])

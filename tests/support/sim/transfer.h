@@ -148,6 +148,7 @@ static inline void sim_node_start(void *self, struct sim *s, uint32_t host)
                                             sim_store_put,
                                             sim_store_commit,
                                             NULL,
+                                            NULL,
                                             NULL};
     n->serve = dsdn_serve_new(&(struct dsdn_serve_options){.genesis = sim_genesis,
                                                            .key = &n->key,
