@@ -96,6 +96,7 @@ struct feed {
     struct closing *closing; /* ends it earlier (heights/closing.h); may be NULL */
     /* Gives the height that is wanted; it lives until the next call.  NOT_FOUND: there are no more. */
     int (*get)(void *self, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error);
+    struct height_source *source; /* that `get` asks, so that blobs need not be copied; may be NULL */
     /* Optional: called after each height, once the follower's events have been taken. */
     int (*fed)(void *self, struct dsdn_error *error);
     bool torn; /* it failed within a height, so evidence may not have been taken */

@@ -1,6 +1,8 @@
 #include "audit/celestia.h"
 #include "audit/heights/closing.h"
+#include "audit/heights/source.h"
 #include "net/clock.h"
+#include "statemachine/follow/owned_height.h"
 
 /* ---- events ---------------------------------------------------------------------------------- */
 
@@ -54,6 +56,15 @@ struct reading {
 /* What a slow source has given within this time is fed before more is asked for. */
 enum { READ_AHEAD_MS = 100 };
 
+/* Only a listener reads the proof of a waiting height. */
+static bool let_wait(struct feed *f, struct dsdn_da_height *h)
+{
+    if (f->height) return dsdn_follow_ahead(f->follow, h);
+    const bool can_take = h->blob_cnt && f->source && f->source->ops->take_blobs;
+    h->proof = h->step = (struct dsdn_view){NULL, 0};
+    return dsdn_follow_ahead_owned(f->follow, h, can_take ? f->source->ops->take_blobs(f->source, h) : NULL);
+}
+
 static void read_ahead(struct feed *f, struct reading *r, uint64_t want)
 {
     uint64_t next, end = want, until = clock_ticks() + READ_AHEAD_MS;
@@ -62,8 +73,7 @@ static void read_ahead(struct feed *f, struct reading *r, uint64_t want)
         struct dsdn_da_height h;
         r->failed_at = next;
         if ((r->rc = f->get(f->self, next, &h, &r->why))) return;
-        if (!f->height) h.proof = h.step = (struct dsdn_view){NULL, 0}; /* nobody reads the copies */
-        slow = !dsdn_follow_ahead(f->follow, &h) || clock_ticks() >= until;
+        slow = !let_wait(f, &h) || clock_ticks() >= until;
         end = next + 1;
     }
     r->resume = slow ? end : want + (end - want) / 8;
@@ -136,6 +146,7 @@ static int fill_facts(struct feed *f, struct dsdn_error *error)
 int feed_run(struct feed *f, struct dsdn_error *error)
 {
     struct dsdn_error late = DSDN_ERROR_INIT;
+    if (f->headers.watcher) dsdn_follow_use_copy(f->follow, f->headers.watcher->copy);
     int rc = feed_heights(f, error);
     dsdn_follow_forget_ahead(f->follow);
     if (f->progress) progress_hide(f->progress);

@@ -45,14 +45,15 @@ struct dsdn_batch_group {
 /* How many groups keep all workers busy. */
 static inline unsigned dsdn_batch_groups_for(const struct dsdn_workers *w)
 {
-    return dsdn_workers_jobs(w) + 2;
+    return dsdn_workers_jobs(w) == 1 ? 2 : dsdn_workers_jobs(w) + 2;
 }
 
 /* g is zeroed memory. */
 void dsdn_batch_group_init(struct dsdn_batch_group *g, struct dsdn_workers *workers, const struct dsdn_catalogue *catalogue, uint64_t seed,
                            uint32_t checks);
 
-/* _slot gives the next slot to fill, and _add counts it.  True: the group is full, at about 200 signatures or 2 MiB. */
+/* _slot gives the next slot to fill, and _add counts it.  True: the group is full.  That takes about 200 signatures or 1 MiB,
+ * and more until its bodies fill the lanes of SHA-256, up to 2 MiB. */
 struct dsdn_batch_slot *dsdn_batch_group_slot(struct dsdn_batch_group *g);
 bool dsdn_batch_group_add(struct dsdn_batch_group *g);
 

@@ -20,17 +20,22 @@ static bool zero(const uint8_t *bytes, size_t len)
     return len == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, len - 1) == 0);
 }
 
+/* Of a share of a known version. */
+static struct dsdn_view data_of(const uint8_t *share)
+{
+    const size_t len = share[INFO_AT] & START_BIT ? dsdn_share_first_len(share[INFO_AT] >> 1) : DSDN_SHARE_NEXT_LEN;
+    return (struct dsdn_view){share + DSDN_SHARE_LEN - len, len};
+}
+
 struct dsdn_share dsdn_share_parse(const uint8_t *share)
 {
     struct dsdn_share s = {.version = share[INFO_AT] >> 1, .start = share[INFO_AT] & START_BIT};
-    uint32_t data_at = SEQUENCE_AT;
     s.known = s.version <= DSDN_SHARE_VERSION_MAX;
     if (s.start && s.known) {
         s.sequence_len = load32_be(share + SEQUENCE_AT);
         if (s.version) s.signer = share + FIRST_AT;
-        data_at = DSDN_SHARE_LEN - dsdn_share_first_len(s.version);
     }
-    if (s.known) s.data = (struct dsdn_view){share + data_at, DSDN_SHARE_LEN - data_at};
+    if (s.known) s.data = data_of(share);
     return s;
 }
 
@@ -175,7 +180,7 @@ bool dsdn_blob_pieces_next(struct dsdn_blob_pieces *pieces, struct dsdn_view *pi
 {
     if (!pieces->left) return false;
     while (pieces->at == pieces->run->cnt) pieces->run++, pieces->at = 0;
-    *piece = dsdn_share_parse(pieces->run->shares + (size_t)pieces->at++ * DSDN_SHARE_LEN).data;
+    *piece = data_of(pieces->run->shares + (size_t)pieces->at++ * DSDN_SHARE_LEN);
     if (piece->len > pieces->left) piece->len = pieces->left;
     pieces->left -= (uint32_t)piece->len;
     return true;

@@ -48,6 +48,7 @@ static void opened(struct watcher *w, struct dsdn_engine *engine)
 {
     struct comparison *c = (struct comparison *)w;
     c->equal_end = UINT64_MAX;
+    c->compared = false;
     (void)go_back(c, dsdn_head(dsdn_engine_state(engine))->sequence);
     if (c->inner) c->inner->opened(c->inner, engine);
 }
@@ -55,8 +56,25 @@ static void opened(struct watcher *w, struct dsdn_engine *engine)
 static void applied(struct watcher *w, struct dsdn_engine *engine, const struct dsdn_prepared *batch)
 {
     struct comparison *c = (struct comparison *)w;
-    compare(c, &batch->batch);
+    if (!c->compared) compare(c, &batch->batch);
+    c->compared = false;
     if (c->inner) c->inner->applied(c->inner, engine, batch);
+}
+
+static bool has_batch(void *self, const struct dsdn_batch *batch)
+{
+    struct comparison *c = self;
+    compare(c, batch);
+    c->compared = true;
+    return batch->header.sequence >= c->source->first && batch->header.sequence < c->equal_end;
+}
+
+static int read_again(void *self, uint64_t sequence, struct dsdn_buffer *buffer, struct dsdn_record *record, struct dsdn_error *error)
+{
+    struct comparison *c = self;
+    c->at = UINT64_MAX;
+    int rc = dsdn_source_seek(c->source, sequence, error);
+    return rc ? rc : dsdn_source_next(c->source, buffer, record, error);
 }
 
 static bool header_of(struct watcher *w, uint64_t sequence, uint8_t out[DSDN_BATCH_FIXED_LEN])
@@ -64,9 +82,7 @@ static bool header_of(struct watcher *w, uint64_t sequence, uint8_t out[DSDN_BAT
     struct comparison *c = (struct comparison *)w;
     struct dsdn_record record;
     struct dsdn_error ignored = DSDN_ERROR_INIT;
-    c->at = UINT64_MAX;
-    const bool found = sequence < c->equal_end && !dsdn_source_seek(c->source, sequence, &ignored) &&
-                       !dsdn_source_next(c->source, &c->buffer, &record, &ignored) && record.len >= DSDN_BATCH_FIXED_LEN;
+    const bool found = sequence < c->equal_end && !read_again(c, sequence, &c->buffer, &record, &ignored) && record.len >= DSDN_BATCH_FIXED_LEN;
     if (found) memcpy(out, record.batch, DSDN_BATCH_FIXED_LEN);
     return found;
 }
@@ -76,9 +92,11 @@ void comparison_begin(struct comparison *c, struct dsdn_source *source, struct w
     *c = (struct comparison){.base = {.opening = opening, .opened = opened, .applied = applied, .header_of = header_of},
                              .inner = inner,
                              .source = source,
+                             .copy = {has_batch, read_again, c},
                              .at = UINT64_MAX,
                              .equal_end = source->first,
                              .fault = DSDN_ERROR_INIT};
+    if (strcmp(source->kind, "archive") == 0) c->base.copy = &c->copy; /* a daemon may cut or prune its log meanwhile */
 }
 
 int comparison_end(struct comparison *c, uint64_t next, struct dsdn_error *error)

@@ -8,7 +8,9 @@ struct comparison {
     struct watcher base;
     struct watcher *inner; /* is shown everything too; may be NULL */
     struct dsdn_source *source;
+    struct dsdn_second_copy copy;
     struct dsdn_buffer buffer;
+    bool compared;           /* the batch that is being applied, when the follower asked for it */
     uint64_t at;             /* where the source stands; UINT64_MAX: anywhere */
     uint64_t equal_end;      /* the source's batches below it are the follower's */
     struct dsdn_error fault; /* why batch equal_end is not; code 0: the source or the follower ends there */

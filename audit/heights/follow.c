@@ -279,6 +279,7 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
     *feed = (struct feed){.options = o, .to = last, .get = get_height, .self = p, .progress = &progress, .facts = in->da,
                           .closing = &p->closing, .conduct = &in->conduct};
     feed->headers.watcher = in->watcher;
+    feed->source = p->source;
     feed->without_root = in->without_root;
     p->asked_end = 0;
     p->trusted_end = UINT64_MAX;

@@ -305,11 +305,15 @@ static uint64_t ready_end(const struct proof_source *s)
     return s->concluded ? s->seen.trusted_end : s->stream->ops->replace ? s->covered : s->seen.end;
 }
 
+static struct dsdn_proof_check *check_at(struct window *w, uint64_t height)
+{
+    return w && height >= w->first && height - w->first < w->cnt ? &w->checks[height - w->first] : NULL;
+}
+
 static int give(struct proof_source *s, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error)
 {
     drop_below(s, height);
-    const struct window *w = s->oldest;
-    const struct dsdn_proof_check *c = w && height >= w->first && height - w->first < w->cnt ? &w->checks[height - w->first] : NULL;
+    const struct dsdn_proof_check *c = check_at(s->oldest, height);
     if (!c || !c->proved) return verify_again(s, height, out, error);
     *out = c->blobs.height;
     out->step = c->step;
@@ -331,6 +335,17 @@ static int get(struct height_source *source, uint64_t height, struct dsdn_da_hei
     s->failed_at = rc ? height : 0;
     if (!rc && height >= s->given_end) s->given_end = height + 1;
     return rc;
+}
+
+/* If the height is wanted once more, its proof is read again. */
+static void *take_blobs(struct height_source *source, const struct dsdn_da_height *given)
+{
+    struct dsdn_proof_check *c = check_at(((struct proof_source *)source)->oldest, given->height);
+    if (!c || !c->proved || c->blobs.height.blobs != given->blobs) return NULL;
+    void *memory = c->blobs.memory;
+    c->blobs = (struct dsdn_height_blobs){.memory = NULL};
+    c->proved = false;
+    return memory;
 }
 
 /* Whether all heights of a closed period are trusted. */
@@ -491,7 +506,7 @@ static int start(struct proof_source *s, const struct proof_source_options *o, s
 
 int proof_source_open(const struct proof_source_options *o, struct proof_stream *stream, struct height_source **out, struct dsdn_error *error)
 {
-    static const struct height_source_ops ops = {.get = get, .conclude = conclude, .close = close_source};
+    static const struct height_source_ops ops = {.get = get, .take_blobs = take_blobs, .conclude = conclude, .close = close_source};
     struct dsdn_error unused;
     const size_t id_len = o->genesis->event.da_chain_id.len;
     const bool on_celestia = id_len && id_len <= DSDN_CELESTIA_CHAIN_ID_MAX;

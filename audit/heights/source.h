@@ -22,6 +22,8 @@ struct height_source_ops {
     int (*begin)(struct height_source *s, struct dsdn_follow *follow, struct dsdn_error *error);
     /* Waits for a height, which lives until the next call.  A follower may go back.  NOT_FOUND: the source ends below it. */
     int (*get)(struct height_source *s, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error);
+    /* Hands over the one allocation that holds the blobs of the height that was given last, or returns NULL.  May be NULL. */
+    void *(*take_blobs)(struct height_source *s, const struct dsdn_da_height *given);
     /* Reads on as far as is needed to link the heights to the trusted header, and puts that header into the facts.  It gets and
      * may replace the outcome of following.  Heights below *trusted_end follow from the trusted header.  If higher ones were
      * followed, the caller starts again and stops below it. */

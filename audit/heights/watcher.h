@@ -2,7 +2,7 @@
 #ifndef DSDN_AUDIT_HEIGHTS_WATCHER_H
 #define DSDN_AUDIT_HEIGHTS_WATCHER_H
 
-#include "statemachine/follow.h"
+#include "statemachine/follow/second_copy.h"
 
 /* An implementation embeds this as its first member.  The follower's last state is left in in->followed. */
 struct watcher {
@@ -20,6 +20,7 @@ struct watcher {
     void (*between)(struct watcher *w, struct dsdn_follow *follow, uint64_t heights_left);
     /* Reads the header and signature of a batch that the follower has chosen, and may have deleted since.  May be NULL. */
     bool (*header_of)(struct watcher *w, uint64_t sequence, uint8_t out[DSDN_BATCH_FIXED_LEN]);
+    const struct dsdn_second_copy *copy; /* may be NULL */
 };
 
 #endif

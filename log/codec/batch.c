@@ -1,4 +1,4 @@
-#include "log/batch.h"
+#include "log/codec/batch_form.h"
 
 #include "log/hash.h"
 
@@ -79,7 +79,7 @@ void dsdn_body_hash(const uint8_t *body, size_t len, uint8_t out[32])
     dsdn_tagged("dsdn/body/1", body, len, out);
 }
 
-int dsdn_batch_decode(const uint8_t *bytes, size_t len, struct dsdn_batch *batch, struct dsdn_error *error)
+int dsdn_batch_decode_form(const uint8_t *bytes, size_t len, struct dsdn_batch *batch, struct dsdn_error *error)
 {
     int code = dsdn_header_decode(bytes, len, &batch->header, error);
     if (code) return code;
@@ -90,8 +90,14 @@ int dsdn_batch_decode(const uint8_t *bytes, size_t len, struct dsdn_batch *batch
     batch->len = len;
     batch->signature = bytes + DSDN_HEADER_LEN;
     batch->body = bytes + DSDN_BATCH_FIXED_LEN;
-    dsdn_batch_hash(bytes, batch->hash);
     return DSDN_OK;
+}
+
+int dsdn_batch_decode(const uint8_t *bytes, size_t len, struct dsdn_batch *batch, struct dsdn_error *error)
+{
+    int code = dsdn_batch_decode_form(bytes, len, batch, error);
+    if (!code) dsdn_batch_hash(bytes, batch->hash);
+    return code;
 }
 
 /* ---- bundle and event frame ------------------------------------------------------------------ */

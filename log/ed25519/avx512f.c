@@ -6,7 +6,9 @@
 #include <immintrin.h>
 
 #define TIMES_19(x)    ((words)_mm512_mul_epu32((__m512i)(x), _mm512_set1_epi64(19)))
+#define REGISTER       "+v"
 #define FUSED(a, b, c) _mm512_fmadd_pd(a, b, c)
+#define MASK_OR(x, mask, bits) ((words)_mm512_ternarylogic_epi64((__m512i)(x), (__m512i)(mask), (__m512i)(bits), 0xea))
 #define TWO_ROWS(low, high)                                                                                  \
     ((words)_mm512_inserti64x4(_mm512_castsi256_si512(_mm256_loadu_si256(low)), _mm256_loadu_si256(high), 1))
 #include "log/ed25519/eight.h"

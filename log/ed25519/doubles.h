@@ -12,6 +12,10 @@
 #define SETTLE(a, b) ((void)0)
 #endif
 
+#ifndef MASK_OR
+#define MASK_OR(x, mask, bits) (((x) & (mask)) | (bits))
+#endif
+
 typedef double reals __attribute__((vector_size(8 * LANES)));
 #define REAL(x) ((reals){0} + (x))
 
@@ -29,9 +33,16 @@ INLINE struct factor small(struct sum a)
     return r;
 }
 
+/* small(carried(a)), in an order in which AVX-512 masks a limb and sets its exponent with one instruction. */
 INLINE struct factor carry(struct sum a)
 {
-    return small(carried(a));
+    const reals two52 = REAL(0x1p52);
+    struct factor r;
+    LIMBS(i, 0) {
+        const words from_below = i ? a.limb[(i + 4) % 5] >> 51 : TIMES_19(a.limb[4] >> 51);
+        r.limb[i] = (reals)(MASK_OR(a.limb[i], ALL(LIMB), (words)two52) + from_below) - two52;
+    }
+    return r;
 }
 
 /* The product of two limbs is split exactly, in every rounding mode:

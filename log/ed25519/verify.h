@@ -29,8 +29,11 @@ INLINE void add_column(struct point *p, const digit *column, bool want_t)
     const uint64_t *at = (const uint64_t *)(const void *)column;
     const void *minus[LANES], *plus[LANES], *product[LANES];
     words w[4];
+#pragma GCC unroll 8
     for (int l = 0; l < LANES; l++) {
-        uint64_t negative = at[l] & 1, entry = at[l] - negative;
+        uint64_t signed_entry = at[l];
+        __asm__("" : "+r"(signed_entry)); /* not in vectors, whose units are busy */
+        const uint64_t negative = signed_entry & 1, entry = signed_entry - negative;
         minus[l] = (const void *)(uintptr_t)(entry + 32 * negative);
         plus[l] = (const void *)(uintptr_t)(entry + 32 - 32 * negative);
         product[l] = (const void *)(uintptr_t)(entry + 64);

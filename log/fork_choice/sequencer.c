@@ -1,3 +1,4 @@
+#include "log/codec/batch_form.h"
 #include "log/fork_choice/sequencer_state.h"
 
 #include <stdlib.h>
@@ -116,7 +117,8 @@ bool dsdn_sequencer_judge(struct dsdn_sequencer *s, uint32_t node, struct dsdn_e
     struct dsdn_error why = DSDN_ERROR_INIT;
     enum dsdn_judgement said = DSDN_JUDGED_INVALID;
     s->view->limits(s->view->self, &limits, &batch_max);
-    if (!dsdn_batch_decode(h->bytes, h->len, &batch, &why)) {
+    memcpy(batch.hash, dsdn_fork_choice_hash(s->fork, node), 32);
+    if (!dsdn_batch_decode_form(h->bytes, h->len, &batch, &why)) {
         if (batch.len > batch_max)
             dsdn_fail(&why, DSDN_E_TOO_LARGE, "a batch of %zu bytes is above batch_max %u", batch.len,
                       batch_max);
@@ -372,6 +374,7 @@ void dsdn_sequencer_free(struct dsdn_sequencer *s)
     free(s->held);
     dsdn_key_cache_free(s->keys);
     dsdn_fork_choice_free(s->fork);
+    free(s->spare);
     free(s);
 }
 

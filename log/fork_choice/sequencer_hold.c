@@ -14,10 +14,23 @@ static void charge(struct dsdn_sequencer *s, uint32_t len, uint32_t batches)
         s->stats.held_batches_peak = s->stats.held_batches;
 }
 
+/* Most batches are applied before the next one comes.  They take turns in memory that stays in the processor's cache. */
+static uint8_t *batch_memory(struct dsdn_sequencer *s, size_t len)
+{
+    enum { SPARE_BYTES = 64 << 10 };
+    if (s->spare_used || len > SPARE_BYTES) return malloc(len);
+    if (!s->spare) s->spare = malloc(SPARE_BYTES);
+    s->spare_used = s->spare != NULL;
+    return s->spare;
+}
+
 void dsdn_hold_drop(struct dsdn_sequencer *s, struct held *h)
 {
     if (!h->bytes) return;
-    free(h->bytes);
+    if (h->bytes == s->spare)
+        s->spare_used = false;
+    else
+        free(h->bytes);
     h->bytes = NULL;
     s->stats.held_bytes -= h->len;
     s->stats.held_batches--;
@@ -118,7 +131,7 @@ bool dsdn_hold_keep(struct dsdn_sequencer *s, uint32_t node, const uint8_t *byte
     if (h->bytes || h->applied) return true;
     h->place = *place;
     h->requested = false;
-    if (!make_room(s, (uint32_t)len, 1, sequence_of(s, node)) || !(h->bytes = malloc(len))) return false;
+    if (!make_room(s, (uint32_t)len, 1, sequence_of(s, node)) || !(h->bytes = batch_memory(s, len))) return false;
     memcpy(h->bytes, bytes, len);
     h->len = (uint32_t)len;
     charge(s, h->len, 1);
@@ -178,6 +191,10 @@ void dsdn_hold_refuse(struct dsdn_sequencer *s, uint32_t node, int code)
     if (e && h->bytes) {
         e->bytes = h->bytes; /* moves: the evidence owns it now */
         e->len = h->len;
+        if (h->bytes == s->spare) {
+            s->spare = NULL;
+            s->spare_used = false;
+        }
         h->bytes = NULL;
         s->stats.held_bytes -= h->len;
         s->stats.held_batches--;

@@ -66,6 +66,8 @@ struct dsdn_sequencer {
     struct source sources[DSDN_SEQUENCER_SOURCES];
     struct evidence ring[EVIDENCE_MAX];
     uint32_t ring_first, ring_count;
+    uint8_t *spare; /* memory that one batch after the other is held in; may be NULL */
+    bool spare_used;
     uint8_t *given; /* evidence bytes lent to the shell until the next call */
     struct dsdn_action alarms[4];
     uint32_t alarm_count;

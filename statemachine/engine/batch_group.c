@@ -1,5 +1,6 @@
 #include "statemachine/batch_group.h"
 
+#include "log/codec/batch_form.h"
 #include "statemachine/engine/prepare_parts.h"
 
 #include <stdlib.h>
@@ -44,15 +45,8 @@ static void decode_headers(struct dsdn_batch_group *g)
         struct dsdn_batch *b = &s->prepared.batch;
         const struct dsdn_record *r = &s->record;
         if (!s->rc) fail(s, dsdn_record_check(r, &s->error));
+        if (!s->rc) fail(s, dsdn_batch_decode_form(r->batch, r->len, b, &s->error));
         if (s->rc) continue;
-        if (dsdn_header_decode(r->batch, r->len, &b->header, NULL) || r->len != DSDN_BATCH_FIXED_LEN + (size_t)b->header.body_len) {
-            fail(s, dsdn_batch_decode(r->batch, r->len, b, &s->error));
-            continue;
-        }
-        b->bytes = r->batch;
-        b->len = r->len;
-        b->signature = r->batch + DSDN_HEADER_LEN;
-        b->body = r->batch + DSDN_BATCH_FIXED_LEN;
         s->prepared.catalogue = g->catalogue;
         jobs[n++] = (struct dsdn_sha256_job){tag, r->batch, sizeof tag - 1, DSDN_HEADER_LEN, b->hash};
     }

@@ -97,6 +97,7 @@ static int prepare_bundle(struct dsdn_prepared *p, const struct dsdn_catalogue *
         if (rc) return located(error, p, number, i);
         __builtin_prefetch(at + READ_AHEAD);
         __builtin_prefetch(at + READ_AHEAD + 64);
+        __builtin_prefetch((const uint8_t *)op + READ_AHEAD, 1);
         int event = dsdn_event_find(c->events, frame.type);
         *op = (struct dsdn_op){
             .payload = frame.payload, .len = frame.len, .version = frame.version, .author = b->bundle.author};

@@ -12,7 +12,7 @@
 
 /* Rows are hashed in groups: their encodings lie in one buffer, then all messages go through the interleaved
  * kernels. */
-enum { GROUP = 64 };
+enum { GROUP = 64, ROWS_AHEAD = 8 };
 
 /* Value hashes of rows[0..cnt) of a table into vh, and key hashes into kh (32 bytes each). */
 struct hash_work {
@@ -34,6 +34,10 @@ static void *hash_rows(void *argument)
         uint8_t *out = w->buffer;
         for (uint32_t i = 0; i < n; i++) {
             const uint8_t *row = dsdn_row_at(w->table, w->rows[from + i], desc->row_size);
+            if (from + i + ROWS_AHEAD < w->cnt) {
+                const uint8_t *later = dsdn_row_at(w->table, w->rows[from + i + ROWS_AHEAD], desc->row_size);
+                for (uint32_t at = 0; at < desc->row_size && at < 256; at += 64) __builtin_prefetch(later + at);
+            }
             jobs[i] = (struct dsdn_sha256_job){out, NULL, 0, 0, w->vh + 32 * (size_t)(from + i)};
             *out = 3;
             jobs[i].head_len = 1 + dsdn_row_encode(desc, w->state, row, out + 1, NULL);
@@ -80,8 +84,7 @@ static int flush_table(const struct dsdn_state *s, struct dsdn_table *t, unsigne
         if (!t->tree)
             return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the tree of table %s", t->desc->name);
     }
-    /* Most of a small table's capacity is reserved for deadlines and stays unused. */
-    int rc = dsdn_tree_reserve(t->tree, dsdn_sparse(t->row_end, t->row_cap - t->row_end) ? 2 * t->row_end : t->row_cap, error);
+    int rc = dsdn_tree_reserve(t->tree, t->row_end, error);
     if (rc || !t->dirty_cnt) return rc;
     uint32_t piece = threads > 1 ? PIECE_SHARED : PIECE_ALONE, most = t->dirty_cnt < piece ? t->dirty_cnt : piece;
     struct dsdn_pages room = {0};

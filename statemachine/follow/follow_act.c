@@ -125,7 +125,7 @@ static void note_settled(struct dsdn_follow *f)
 
 /* Is the batch in the log already, as after a restart?  If so under whatever signature: that is no part of
  * it. */
-static int append(struct dsdn_follow *f, const struct dsdn_action *a, uint32_t events, bool *known,
+static int append(struct dsdn_follow *f, const struct dsdn_action *a, const struct dsdn_prepared *p, bool *known,
                   struct dsdn_error *error)
 {
     struct dsdn_store_info info;
@@ -136,7 +136,7 @@ static int append(struct dsdn_follow *f, const struct dsdn_action *a, uint32_t e
         struct dsdn_record record;
         struct dsdn_error bad = DSDN_ERROR_INIT;
         if (a->sequence >= info.durable_next && (rc = dsdn_store_sync(f->store, error))) return rc;
-        rc = dsdn_store_read(f->store, a->sequence, &f->buffer, &record, &bad);
+        rc = dsdn_follow_read(f, a->sequence, &record, &bad);
         *known =
             !rc && record.len == a->bytes.len && memcmp(record.batch, a->bytes.bytes, DSDN_HEADER_LEN) == 0;
         if (*known) return DSDN_OK;
@@ -147,8 +147,9 @@ static int append(struct dsdn_follow *f, const struct dsdn_action *a, uint32_t e
         }
         if ((rc = dsdn_store_cut(f->store, a->sequence, error))) return rc;
     }
-    rc = dsdn_store_append_certified(f->store, a->certificate, a->bytes.bytes, a->bytes.len, a->sequence,
-                                     a->hash, events, DSDN_RECORD_SIGNATURES_CHECKED, error);
+    const size_t len = dsdn_follow_stored_len(f, &p->batch, a->certificate.len != 0);
+    rc = dsdn_store_append_certified(f->store, a->certificate, a->bytes.bytes, len, a->sequence,
+                                     a->hash, p->op_cnt, DSDN_RECORD_SIGNATURES_CHECKED, error);
     if (rc) return rc;
     f->unsynced_batches++;
     f->unsynced_bytes += a->bytes.len;
@@ -217,7 +218,7 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
     int rc = prepare(f, a, &p, error);
     if (!rc) rc = dsdn_follow_room(&f->applied, &f->applied_cap, f->applied_end, sizeof *f->applied, error);
     if (!rc) rc = dsdn_follow_era_room(f, error);
-    if (!rc) rc = append(f, a, p->op_cnt, &known, error);
+    if (!rc) rc = append(f, a, p, &known, error);
     if (!rc) rc = dsdn_engine_apply(f->engine, p, error);
     if (rc) return rc;
     struct follow_applied *done = &f->applied[f->applied_end++];
@@ -253,7 +254,7 @@ static int hand_back(struct dsdn_follow *f, uint64_t next, uint64_t end, struct 
     int rc = DSDN_OK;
     for (; !rc && next < end; next++) {
         struct dsdn_record record;
-        rc = dsdn_store_read(f->store, next, &f->buffer, &record, error);
+        rc = dsdn_follow_read(f, next, &record, error);
         if (!rc) dsdn_sequencer_keep(f->s, record.batch, record.len);
     }
     return rc;

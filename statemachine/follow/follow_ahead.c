@@ -8,6 +8,7 @@
  * those of any stranger, and looked at again when it learns a new key.  No blob goes into a group twice. */
 #include "statemachine/batch_group.h"
 #include "statemachine/follow/follow_internal.h"
+#include "statemachine/follow/owned_height.h"
 
 #include <stdlib.h>
 
@@ -197,11 +198,11 @@ static const uint8_t *copy_to(uint8_t **at, const uint8_t *bytes, size_t len)
     return memcpy(*at - len, bytes, len);
 }
 
-static bool copy_height(struct waiting *w, const struct dsdn_da_height *h)
+static bool keep_height(struct waiting *w, const struct dsdn_da_height *h, void *memory)
 {
-    *w = (struct waiting){.height = *h, .bytes = h->blob_cnt * sizeof *h->blobs + h->proof.len + h->step.len};
+    *w = (struct waiting){.height = *h, .copy = memory, .bytes = h->blob_cnt * sizeof *h->blobs + h->proof.len + h->step.len};
     for (uint32_t i = 0; i < h->blob_cnt; i++) w->bytes += h->blobs[i].bytes ? h->blobs[i].len : 0;
-    if (!w->bytes) return true;
+    if (memory || !w->bytes) return true;
     struct dsdn_da_blob *blobs = w->copy = malloc(w->bytes);
     if (!blobs) return false;
     uint8_t *at = (uint8_t *)(blobs + h->blob_cnt);
@@ -217,14 +218,22 @@ static bool copy_height(struct waiting *w, const struct dsdn_da_height *h)
 
 bool dsdn_follow_ahead(struct dsdn_follow *f, const struct dsdn_da_height *h)
 {
-    if (h->height == DSDN_HEIGHT_NONE || h->height != dsdn_follow_want_ahead(f) || (!f->ahead && !make_ring(f))) return false;
+    return dsdn_follow_ahead_owned(f, h, NULL);
+}
+
+bool dsdn_follow_ahead_owned(struct dsdn_follow *f, const struct dsdn_da_height *h, void *memory)
+{
+    if (h->height == DSDN_HEIGHT_NONE || h->height != dsdn_follow_want_ahead(f) || (!f->ahead && !make_ring(f))) {
+        free(memory);
+        return false;
+    }
     struct follow_ahead *a = f->ahead;
     if (a->first == a->end) {
         a->first = a->end = h->height;
         a->scan = a->grouped = (struct dsdn_cursor){h->height, 0};
     }
     struct waiting *w = &a->heights[h->height % HEIGHTS_MAX];
-    if (!copy_height(w, h)) return false;
+    if (!keep_height(w, h, memory)) return false;
     a->bytes += w->bytes;
     a->end++;
     fill_groups(f);

@@ -6,7 +6,9 @@
 
 #include "log/genesis.h"
 #include "statemachine/engine.h"
+#include "statemachine/follow/second_copy.h"
 #include "statemachine/follow_guided.h"
+#include "statemachine/replay.h"
 #include "statemachine/retention.h"
 #include "statemachine/workers.h"
 
@@ -81,6 +83,7 @@ struct dsdn_follow {
     const struct dsdn_io *io;
     struct dsdn_genesis genesis;
     struct dsdn_store *store;
+    const struct dsdn_second_copy *copy;  /* has the bodies that the store lacks; may be NULL */
     struct dsdn_engine *engine, *scratch; /* scratch: a state of the past, to confirm provisional batches */
     struct dsdn_sequencer *s;
     struct dsdn_state_view view;
@@ -198,6 +201,15 @@ const struct dsdn_io *dsdn_follow_scratch_io(void);
 bool dsdn_follow_scratch_due(struct dsdn_follow *f);
 /* A checkpoint has just been written: delete the batches below the newest settled one, if only the state is wanted. */
 int dsdn_follow_scratch_trim(struct dsdn_follow *f, struct dsdn_error *error);
+
+/* ---- second_copy.c ---- */
+
+/* How many bytes the log needs of the batch that is about to be applied. */
+size_t dsdn_follow_stored_len(struct dsdn_follow *f, const struct dsdn_batch *batch, bool certified);
+/* Read a whole batch of the log into f->buffer; replay the log from where `e` stands. */
+int dsdn_follow_read(struct dsdn_follow *f, uint64_t sequence, struct dsdn_record *record, struct dsdn_error *error);
+int dsdn_follow_replay(struct dsdn_follow *f, struct dsdn_engine *e, struct dsdn_replay_options options, struct dsdn_replay_result *result,
+                       struct dsdn_error *error);
 
 /* ---- follow_begin.c ---- */
 

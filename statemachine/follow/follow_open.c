@@ -325,13 +325,8 @@ static int replay_to(struct dsdn_follow *f, struct dsdn_engine *e, uint64_t next
                                           .trust_checked = !recheck,
                                           .end = next};
     struct dsdn_replay_result result;
-    struct dsdn_source *source = NULL;
-    uint64_t from = dsdn_head(dsdn_engine_state(e))->sequence;
-    if (from == next) return DSDN_OK;
-    int rc = dsdn_store_source(f->store, &source, error);
-    if (!rc) rc = dsdn_source_seek(source, from, error);
-    if (!rc) rc = dsdn_replay(e, source, &options, &result, error);
-    dsdn_source_close(source);
+    if (dsdn_head(dsdn_engine_state(e))->sequence == next) return DSDN_OK;
+    int rc = dsdn_follow_replay(f, e, options, &result, error);
     if (!rc && opening) f->grown_bytes = result.bytes; /* or frequent restarts would put off every large checkpoint */
     if (!rc && dsdn_head(dsdn_engine_state(e))->sequence != next)
         rc = dsdn_fail_at(error, DSDN_E_CHAIN, f->dir, DSDN_NO_OFFSET, "the log ends before batch %llu",

@@ -303,7 +303,7 @@ static enum dsdn_judgement view_confirm(void *self, uint64_t sequence, uint64_t 
     if (f->fatal.code) return *error = f->fatal, DSDN_JUDGED_HALT;
     if (f->no_space.code) return DSDN_JUDGED_WAIT; /* confirmations keep their order */
     int rc = dsdn_follow_past(f, sequence, error);
-    if (!rc) rc = dsdn_store_read(f->store, sequence, &f->buffer, &record, error);
+    if (!rc) rc = dsdn_follow_read(f, sequence, &record, error);
     if (!rc) rc = dsdn_follow_prepare(f, record.batch, record.len, error);
     if (rc) return cannot_confirm(f, wait, error);
     enum dsdn_judgement said = judge_data(f, f->scratch, p, wait, error);

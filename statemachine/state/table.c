@@ -412,7 +412,6 @@ static int grow_rows(struct dsdn_table *t, uint32_t cap, bool sparse, struct dsd
     if (!rc && t->owner) rc = grow(t, DSDN_PAGES_HEADS, (size_t)cap * sizeof *t->heads, sparse, error);
     if (!rc && t->ring) rc = grow(t, DSDN_PAGES_ON_RING, words, sparse, error);
     if (!rc && t->ring) rc = dsdn_ring_reserve(t, cap, error);
-    if (!rc && t->tree && !sparse) rc = dsdn_tree_reserve(t->tree, cap, error);
     if (!rc && cap > t->row_cap) t->row_cap = cap;
     return rc;
 }

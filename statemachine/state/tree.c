@@ -23,8 +23,7 @@ static unsigned fork_depth(const struct dsdn_tree *t, unsigned threads, uint32_t
 
 bool dsdn_tree_has(const struct dsdn_tree *t, uint32_t row)
 {
-    /* While leaves are set other threads may write other bits of the word. */
-    return row < t->row_cap && (__atomic_load_n(&t->live[row / 64], __ATOMIC_RELAXED) >> row % 64 & 1);
+    return row < t->row_cap && (t->live[row / 64] >> row % 64 & 1);
 }
 
 void dsdn_tree_remove(struct dsdn_tree *t, uint32_t row)
@@ -39,7 +38,8 @@ void dsdn_tree_remove(struct dsdn_tree *t, uint32_t row)
     t->dirty_cnt += mark_bucket(t, bucket);
 }
 
-/* Leaves to set: those whose key hash begins with the `bits` bits of `part`. */
+/* Leaves are set in two steps, each of which has 2^bits parts.  They are written by their place in the list, so that threads seldom
+ * share a page.  Then they are put into buckets, by the first bits of their key hashes. */
 struct leaves {
     struct dsdn_tree *tree;
     const uint32_t *rows;
@@ -48,6 +48,31 @@ struct leaves {
     unsigned bits, part;
     uint32_t added, dirtied;
 };
+
+static void *write_leaves(void *argument)
+{
+    const struct leaves *l = argument;
+    struct dsdn_tree *t = l->tree;
+    const size_t end = (size_t)((uint64_t)l->cnt * (l->part + 1) >> l->bits);
+    uint8_t pairs[BATCH][64];
+    const uint8_t *in[BATCH];
+    uint8_t *out[BATCH];
+    for (size_t at = (size_t)((uint64_t)l->cnt * l->part >> l->bits), n; at < end;) {
+        for (n = 0; n < BATCH && at < end; n++, at++) {
+            const size_t row = l->rows[at], later = l->rows[at + 16 < end ? at + 16 : at];
+            __builtin_prefetch(&t->leaves[later], 1);
+            __builtin_prefetch(t->vh + 32 * later, 1);
+            memcpy(pairs[n], l->kh + 32 * at, 32);
+            memcpy(pairs[n] + 32, l->vh + 32 * at, 32);
+            memcpy(t->leaves[row].kh, pairs[n], 32);
+            memcpy(t->vh + 32 * row, pairs[n] + 32, 32);
+            in[n] = pairs[n];
+            out[n] = t->leaves[row].hash;
+        }
+        dsdn_sha256_nodes(0x00, in, out, n);
+    }
+    return NULL;
+}
 
 /* Puts a row without a leaf into the chain of its bucket. */
 static void chain(struct dsdn_tree *t, uint32_t row, const uint8_t *kh)
@@ -58,25 +83,19 @@ static void chain(struct dsdn_tree *t, uint32_t row, const uint8_t *kh)
         if (order == 0) __builtin_trap(); /* two rows with one key: there is no such tree */
         if (order > 0) break;
     }
-    memcpy(t->leaves[row].kh, kh, 32);
     t->next[row] = *link;
     *link = row + 1;
-    __atomic_fetch_or(&t->live[row / 64], (uint64_t)1 << row % 64, __ATOMIC_RELAXED);
 }
 
-/* Sets n <= BATCH leaves, numbers[i] of the list each.  What they touch is all over the tree, so it is asked for
+/* Places n <= BATCH leaves, numbers[i] of the list each.  What they touch is all over the tree, so it is asked for
  * first. */
-static void set_some(struct leaves *l, const uint32_t *numbers, uint32_t n)
+static void place_some(struct leaves *l, const uint32_t *numbers, uint32_t n)
 {
     struct dsdn_tree *t = l->tree;
-    uint8_t pairs[BATCH][64];
-    const uint8_t *in[BATCH];
-    uint8_t *out[BATCH];
+    uint32_t added = 0, dirtied = 0; /* the parts share cache lines */
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = l->rows[numbers[i]];
         __builtin_prefetch(&t->heads[bucket_of(t, l->kh + 32 * (size_t)numbers[i])], 1);
-        __builtin_prefetch(&t->leaves[row], 1);
-        __builtin_prefetch(t->vh + 32 * (size_t)row, 1);
         __builtin_prefetch(&t->next[row], 1);
     }
     for (uint32_t i = 0; i < n; i++) {
@@ -86,33 +105,29 @@ static void set_some(struct leaves *l, const uint32_t *numbers, uint32_t n)
     }
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = l->rows[numbers[i]];
-        const uint8_t *kh = l->kh + 32 * (size_t)numbers[i], *vh = l->vh + 32 * (size_t)numbers[i];
+        const uint8_t *kh = l->kh + 32 * (size_t)numbers[i];
         if (!dsdn_tree_has(t, row)) {
             chain(t, row, kh);
-            l->added++;
+            added++;
         }
-        memcpy(pairs[i], kh, 32);
-        memcpy(pairs[i] + 32, vh, 32);
-        memcpy(t->vh + 32 * (size_t)row, vh, 32);
-        in[i] = pairs[i];
-        out[i] = t->leaves[row].hash;
-        l->dirtied += mark_bucket(t, bucket_of(t, kh));
+        dirtied += mark_bucket(t, bucket_of(t, kh));
     }
-    dsdn_sha256_nodes(0x00, in, out, n);
+    l->added += added;
+    l->dirtied += dirtied;
 }
 
-static void *set_leaves(void *argument)
+static void *place_leaves(void *argument)
 {
     struct leaves *l = argument;
     uint32_t numbers[BATCH], n = 0;
     for (uint32_t i = 0; i < l->cnt; i++) {
-        if ((unsigned)l->kh[32 * (size_t)i] >> (8 - l->bits) != l->part) continue;
-        numbers[n++] = i;
+        numbers[n] = i;
+        n += (unsigned)l->kh[32 * (size_t)i] >> (8 - l->bits) == l->part;
         if (n < BATCH) continue;
-        set_some(l, numbers, n);
+        place_some(l, numbers, n);
         n = 0;
     }
-    set_some(l, numbers, n);
+    place_some(l, numbers, n);
     return NULL;
 }
 
@@ -124,7 +139,9 @@ void dsdn_tree_set(struct dsdn_tree *t, const uint32_t *rows, const uint8_t *kh,
     for (uint32_t i = 0; i < cnt; i++)
         if (rows[i] >= t->row_cap) __builtin_trap(); /* a caller's mistake */
     for (unsigned i = 0; i < 1u << bits; i++) parts[i] = (struct leaves){t, rows, kh, vh, cnt, bits, i, 0, 0};
-    fork_join(set_leaves, parts, sizeof *parts, 1u << bits);
+    fork_join(write_leaves, parts, sizeof *parts, 1u << bits);
+    fork_join(place_leaves, parts, sizeof *parts, 1u << bits);
+    for (uint32_t i = 0; i < cnt; i++) t->live[rows[i] / 64] |= (uint64_t)1 << rows[i] % 64;
     for (unsigned i = 0; i < 1u << bits; i++) {
         t->leaf_cnt += parts[i].added;
         t->dirty_cnt += parts[i].dirtied;

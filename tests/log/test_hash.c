@@ -41,6 +41,20 @@ static void fill(uint8_t *p, size_t len)
     for (size_t i = 0; i < len; i++) p[i] = (uint8_t)number(256);
 }
 
+static void expect_hashes(const struct dsdn_sha256_job *jobs, size_t cnt)
+{
+    dsdn_sha256_many(jobs, cnt);
+    for (size_t i = 0; i < cnt; i++) {
+        struct dsdn_sha256 s;
+        uint8_t want[32];
+        dsdn_sha256_init(&s);
+        dsdn_sha256_update(&s, jobs[i].head, jobs[i].head_len);
+        dsdn_sha256_update(&s, jobs[i].body, jobs[i].body_len);
+        dsdn_sha256_final(&s, want);
+        assert_memory_equal(jobs[i].out, want, 32);
+    }
+}
+
 static void expect_hex(const uint8_t *bytes, const char *hex)
 {
     char text[65];
@@ -110,7 +124,7 @@ static void many_equals_one(void **state)
                                      128, 320, 321, 384, 385, 448, 1000, 9000};
     enum { EDGES = sizeof edges / sizeof *edges, JOBS_MAX = 40 };
     struct dsdn_sha256_job jobs[JOBS_MAX];
-    uint8_t got[JOBS_MAX][32], want[32], pool[10010];
+    uint8_t got[JOBS_MAX][32], pool[10010];
     fill(pool, sizeof pool);
     for (int round = 0; round < rounds_of_many; round++) {
         size_t cnt = number(JOBS_MAX + 1);
@@ -127,20 +141,33 @@ static void many_equals_one(void **state)
             jobs[i] = (struct dsdn_sha256_job){parts[0], parts[1], lens[0], lens[1], got[i]};
         }
         memset(got, 0, sizeof got);
-        dsdn_sha256_many(jobs, cnt);
-        for (size_t i = 0; i < cnt; i++) {
-            struct dsdn_sha256 s;
-            dsdn_sha256_init(&s);
-            dsdn_sha256_update(&s, jobs[i].head, jobs[i].head_len);
-            dsdn_sha256_update(&s, jobs[i].body, jobs[i].body_len);
-            dsdn_sha256_final(&s, want);
-            assert_memory_equal(got[i], want, 32);
-        }
+        expect_hashes(jobs, cnt);
         for (size_t i = 0; i < cnt; i++) {
             free((void *)(uintptr_t)jobs[i].head);
             free((void *)(uintptr_t)jobs[i].body);
         }
     }
+}
+
+/* Messages of one shape, at times with an odd one among them; then more uneven ones than are sorted at once. */
+static void alike_and_sorted_equal_one(void **state)
+{
+    (void)state;
+    static const size_t heads[] = {0, 1, 30, 55, 56, 63, 64, 65, 130};
+    enum { JOBS = 530 };
+    struct dsdn_sha256_job jobs[JOBS];
+    uint8_t got[JOBS][32], pool[4000];
+    fill(pool, sizeof pool);
+    for (size_t h = 0; h < sizeof heads / sizeof *heads; h++)
+        for (size_t len = 0; len < 200; len += len < 66 ? 1 : 31) {
+            const uint32_t cnt = 3 + number(18);
+            for (size_t i = 0; i < cnt; i++) jobs[i] = (struct dsdn_sha256_job){pool + i, pool + 500 + i, heads[h], len, got[i]};
+            if (!number(10)) jobs[number(cnt)].head_len++;
+            if (!number(10)) jobs[number(cnt)].body_len++;
+            expect_hashes(jobs, cnt);
+        }
+    for (size_t i = 0; i < JOBS; i++) jobs[i] = (struct dsdn_sha256_job){pool + i, pool, 9, number(i % 8 ? 100 : 4000), got[i]};
+    expect_hashes(jobs, JOBS);
 }
 
 /* Every length of one message, head empty and not: no padding case is left to chance. */
@@ -596,6 +623,7 @@ static int test_backend(const struct dsdn_sha256_backend *backend, unsigned leas
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(self_test_passes),     cmocka_unit_test(sha256_published),       cmocka_unit_test(many_equals_one),
+        cmocka_unit_test(alike_and_sorted_equal_one),
         cmocka_unit_test(every_length),         cmocka_unit_test(beside_equals_alone),    cmocka_unit_test(two_equal_one),
         cmocka_unit_test(nodes_equal_messages), cmocka_unit_test(counted_equal_messages),
     };

@@ -1,6 +1,7 @@
 /* Reading ahead, threads, back ends and a scratch directory change nothing that a follower says or applies.  DSDN_SEEDS=n plays n
  * worlds. */
 #include "roles/generator/shape.h"
+#include "statemachine/follow/second_copy.h"
 #include "tests/support/back_ends.h"
 #include "tests/support/follow_one.h"
 #include "tests/support/random.h"
@@ -97,6 +98,73 @@ static void read_until(uint64_t last, uint64_t window, bool erratic)
     }
 }
 
+/* ---- a second copy, which lacks every fifth batch ---- */
+
+static struct {
+    int nodes[NODES_MAX]; /* by sequence */
+    unsigned reads;
+    uint64_t damaged; /* this batch has another byte at damaged_at, unless that is 0 */
+    size_t damaged_at;
+} copied;
+
+static bool copy_has(void *self, const struct dsdn_batch *batch)
+{
+    (void)self;
+    if (batch->header.sequence % 5 == 4) return false;
+    copied.nodes[batch->header.sequence] = net_find(&net, batch->hash);
+    return true;
+}
+
+static int copy_read(void *self, uint64_t sequence, struct dsdn_buffer *buffer, struct dsdn_record *record, struct dsdn_error *why)
+{
+    const struct net_node *node = &net.nodes[copied.nodes[sequence]];
+    (void)self;
+    copied.reads++;
+    buffer->len = 0;
+    int rc = dsdn_buffer_add(buffer, node->bytes, node->len, why);
+    if (!rc && copied.damaged_at && sequence == copied.damaged) buffer->bytes[copied.damaged_at] ^= 1;
+    *record = (struct dsdn_record){.sequence = sequence, .batch = buffer->bytes, .len = buffer->len, .file = "copy"};
+    return rc;
+}
+
+static const struct dsdn_second_copy second_copy = {.has = copy_has, .read = copy_read};
+
+/* Batch 0 is replayed for the rollback, and batch 1 is handed back to fork choice. */
+static int roll_back_with_damage(uint64_t sequence, size_t at)
+{
+    struct dsdn_store_info log;
+    net_open(&net, true, NULL);
+    open_follower((struct dsdn_follow_options){.scratch = DSDN_FOLLOW_SCRATCH_STATE});
+    dsdn_follow_use_copy(fol.f, &second_copy);
+    bundles = 8;
+    net_block(&net, START + 1);
+    const int first = net_make(&net, &(struct net_batch){.parent = GENESIS, .origin = START, .fill = fill});
+    net_post(&net, first, false);
+    net_post(&net, net_make(&net, &(struct net_batch){.parent = first, .origin = START, .fill = fill}), false);
+    fol_read(&fol, START + 1);
+    dsdn_store_info(dsdn_follow_store(fol.f), &log);
+    assert_true(log.next_sequence == 2 && log.bytes < net.nodes[first].len);
+    net_block(&net, START + 2);
+    net_post(&net, net_make(&net, &(struct net_batch){.parent = first, .origin = START + 1}), true);
+    copied.damaged = sequence;
+    copied.damaged_at = at;
+    const int rc = fol_feed(&fol, START + 2);
+    copied.damaged_at = 0;
+    end();
+    return rc;
+}
+
+static void test_a_second_copy_is_not_trusted(void **unused)
+{
+    enum { IN_SIGNATURE = DSDN_HEADER_LEN, IN_BODY = DSDN_BATCH_FIXED_LEN + 10 };
+    (void)unused;
+    assert_int_equal(roll_back_with_damage(0, 0), DSDN_OK);
+    assert_int_equal(roll_back_with_damage(0, IN_SIGNATURE), DSDN_E_CHAIN);
+    assert_int_equal(roll_back_with_damage(0, IN_BODY), DSDN_E_BODY_HASH);
+    assert_int_equal(roll_back_with_damage(1, IN_SIGNATURE), DSDN_E_CHAIN);
+    assert_int_equal(roll_back_with_damage(1, IN_BODY), DSDN_E_CHAIN);
+}
+
 /* ---- worlds ---- */
 
 static int post_batch(int tip, uint64_t height)
@@ -160,6 +228,7 @@ static void test_followers_agree_however_far_they_read_ahead(void **unused)
                                                        .scratch = ways[i].scratch,
                                                        .checkpoint_small = 4096,
                                                        .direct_bytes = world % 2 ? 0 : sizeof(struct dsdn_direct)});
+            if (!ways[i].erratic || world % 2) dsdn_follow_use_copy(fol.f, &second_copy);
             read_until(last, ways[i].window, ways[i].erratic);
             fol_root(&fol, got);
             dsdn_sha256_update(&heard.all, got, 32);
@@ -178,7 +247,7 @@ static void test_followers_agree_however_far_they_read_ahead(void **unused)
         use_back_ends(0);
         net_close(&net);
     }
-    assert_true(rollbacks && refused && trimmed);
+    assert_true(rollbacks && refused && trimmed && copied.reads);
 }
 
 /* ---- what it costs ---- */
@@ -357,6 +426,7 @@ int main(void)
         cmocka_unit_test(test_followers_agree_however_far_they_read_ahead),
         cmocka_unit_test(test_each_batch_is_decoded_once_and_no_forgery_is),
         cmocka_unit_test(test_no_batch_is_verified_alone_when_the_committee_changes),
+        cmocka_unit_test(test_a_second_copy_is_not_trusted),
         cmocka_unit_test(test_the_window_is_bounded),
         cmocka_unit_test(test_workers_verify_approvals),
     };
