@@ -40,7 +40,9 @@ static struct volume_part *make_pack(void)
     const int fd = mkstemp(path);
     require(part && fd >= 0, "cannot create a file in /tmp");
     for (; part->size < VOLUME_BYTES; part->size += DSDN_LEAF_BYTES) {
-        randombytes_buf(decoded, DSDN_LEAF_BYTES);
+        uint8_t seed[randombytes_SEEDBYTES] = {0};
+        dsdn_store32(seed, part->size);
+        randombytes_buf_deterministic(decoded, DSDN_LEAF_BYTES, seed);
         require(write(fd, decoded, DSDN_LEAF_BYTES) == DSDN_LEAF_BYTES, "cannot write a file in /tmp");
     }
     close(fd);
