@@ -68,7 +68,8 @@ spoil_data() {
     for data in "$dev"/node-*/services/*/disk/files/data; do
         [ ! -d "$data" ] || mkdir -p "$data/deep/$long/$long/$long/$long/$long"
     done
-    ends 0 dsdn exec notes -- sh -c 'truncate -s 100G /data/huge; true'
+    # The guest looks only at paths that it has seen change.
+    ends 0 dsdn exec notes -- sh -c 'mv /data/deep /data/seen && mv /data/seen /data/deep; truncate -s 100G /data/huge; true'
 }
 mend_data() {
     rm -rf "$dev"/node-*/services/*/disk/files/data/deep
