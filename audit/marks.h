@@ -8,6 +8,7 @@
 
 struct mark {
     struct audited_mark done;
+    struct dsdn_minted minted;
     size_t held_len;
     uint8_t fingerprint[32];
 };

@@ -137,7 +137,7 @@ static const struct dsdn_invariant *invariant_shown(const struct run *run, size_
     *detail = 0;
     if (catalogue->bookkeeping && number-- == 0) return &movements;
     if (!catalogue->invariants || !catalogue->invariants[number].name) return NULL;
-    *holds = invariant_holds(&catalogue->invariants[number], run->session.engine, run->genesis, detail);
+    *holds = invariant_was_kept(&run->invariants, &catalogue->invariants[number], run->session.engine, run->genesis, detail);
     return &catalogue->invariants[number];
 }
 

@@ -125,10 +125,20 @@ int run_check_invariants(struct run *run, struct dsdn_error *error)
     return rc;
 }
 
+int run_begin_checks(struct run *run, struct dsdn_error *error)
+{
+    int rc = run->attesting || run->options->root_every ? dsdn_engine_track(run->session.engine, error) : DSDN_OK;
+    if (rc || !run->genesis || run_is_of_ledger(run)) return rc;
+    return invariants_begin(&run->invariants, run->session.engine, run->genesis, error);
+}
+
 static int check_rules(struct run *run, const struct dsdn_engine *e, const struct dsdn_prepared *p, struct dsdn_error *error)
 {
     if (run_is_of_ledger(run)) return ledger_checks_batch(&run->done.ledger, e, run->genesis, p, error);
-    return run->genesis && invariants_due(dsdn_engine_state(e)) ? run_check_invariants(run, error) : DSDN_OK;
+    if (!run->genesis) return DSDN_OK;
+    int rc = invariants_batch(&run->invariants, e, run->genesis, error);
+    if (!rc) run->done.sound_next = session_next(&run->session);
+    return rc;
 }
 
 static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
@@ -242,7 +252,6 @@ static int note(struct run *run, int rc, struct dsdn_error *error)
 {
     int class = dsdn_error_exit(rc);
     if (!rc || rc == DSDN_E_INTERRUPTED || class < 3 || class > 4) return rc;
-    if (rc == DSDN_E_INVARIANT && !run->hooks.answer) breach_locate(run, error);
     struct dsdn_error ignored = DSDN_ERROR_INIT;
     int added = finding_add(run, error, &ignored);
     uint64_t faulty = session_next(&run->session);
@@ -259,7 +268,7 @@ int run_span(struct run *run, struct dsdn_error *error)
     if (!rc) rc = run_start(run, error);
     if (rc) return rc;
     run->started = true;
-    if (run->attesting) rc = dsdn_engine_track(run->session.engine, error);
+    rc = run_begin_checks(run, error);
     struct dsdn_replay_options options = {
         .jobs = run->conditions.jobs,
         .checks = run_proved(run) ? run->checks & ~(uint32_t)DSDN_CHECK_SIGNATURES : run->checks,
@@ -303,6 +312,7 @@ void run_reset(struct run *run)
     session_end(&run->session);
     run->adopted = run->started = run->in_span = run->has_roots = run->has_digest = false;
     audited_free(&run->done);
+    invariants_free(&run->invariants);
     conduct_free(&run->conduct);
     run->events_seen = 0;
     run->finding_cnt = run->evidence_gathered = 0;
@@ -332,6 +342,7 @@ void run_free(struct run *run)
     recovery_free(&run->recovery);
     dsdn_buffer_free(&run->held);
     audited_free(&run->done);
+    invariants_free(&run->invariants);
     conduct_free(&run->conduct);
     known_free(&run->known);
     free(run->vouchers);

@@ -10,6 +10,7 @@
 #include "audit/receipts.h"
 #include "audit/reexecute.h"
 #include "audit/session.h"
+#include "audit/verdict/invariants.h"
 #include "audit/verdict/verdict.h"
 
 #include "log/json.h"
@@ -101,6 +102,7 @@ struct run {
     bool whole;           /* the replay came to the end of the span */
     bool started;         /* a first batch of the span may come: the fields below are valid */
     struct audited done;
+    struct invariant_checks invariants;
     uint8_t fingerprint[32]; /* of the newest batch */
     struct tallies before;   /* outcomes before the span */
     struct monitor *monitor;    /* of --follow */
@@ -154,6 +156,9 @@ void run_enter_span(struct run *run);
 /* run_choose_checks sets what depends on the log's catalogue. */
 void run_choose_checks(struct run *run, const struct dsdn_catalogue *catalogue, const struct dsdn_genesis *genesis);
 
+/* run_begin_checks comes before the session's engine gets its first batch, and checks the state that it has. */
+int run_begin_checks(struct run *run, struct dsdn_error *error);
+
 /* run_count_batch counts and checks a batch that a follower has applied to the session's engine. */
 int run_count_batch(struct run *run, const struct dsdn_prepared *p, struct dsdn_error *error);
 
@@ -177,11 +182,6 @@ uint64_t run_canonical_end(const struct run *run);
 
 /* tallies_read copies the outcome counters of a state. */
 void tallies_read(struct tallies *tallies, const struct dsdn_state *state);
-
-/* ---- breach.c ---- */
-
-/* breach_locate narrows an INVARIANT error down to one batch, if the source can be read again.  The source then stands anywhere. */
-void breach_locate(struct run *run, struct dsdn_error *breach);
 
 /* ---- watch.c ---- */
 

@@ -64,10 +64,11 @@ static void opened(struct watcher *watcher, struct dsdn_engine *engine)
     struct run *run = w->run;
     const struct dsdn_state *state = dsdn_engine_state(engine);
     w->looking = w->looking && dsdn_head(state)->sequence == run->done.next;
-    if (w->looking && (run->attesting || run->options->root_every)) w->looking = !dsdn_engine_track(engine, NULL);
-    if (!w->looking || run->in_span) return;
+    if (!w->looking) return;
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
     run->session.engine = engine; /* lent for this call */
-    run_enter_span(run);
+    w->looking = !run_begin_checks(run, &ignored);
+    if (w->looking && !run->in_span) run_enter_span(run);
     run->session.engine = NULL;
 }
 

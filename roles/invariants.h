@@ -1,7 +1,7 @@
 /* invariants.h: what `dsdn-replay --verify` checks of DSDN's state, under every protocol version.
  *
- * Each invariant adds up rows and compares the sum with a figure that the rules keep elsewhere.  No reducer
- * calls these, so they change no outcome. */
+ * Each is a set of equations between rows and the totals that the rules keep (invariants/equations.h).  No
+ * reducer calls these, so they change no outcome. */
 #ifndef DSDN_ROLES_INVARIANTS_H
 #define DSDN_ROLES_INVARIANTS_H
 

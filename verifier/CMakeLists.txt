@@ -41,7 +41,7 @@ list(FILTER sources EXCLUDE REGEX "^log/codec/(lines|filter|random_event|key_fil
 list(FILTER sources EXCLUDE REGEX "^statemachine/(state/memory|engine/(excerpt|reducer_check|nearest))")
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c")
 # What dsdn-replay needs for an archive or a folder of days, on one thread and without saved progress.
-take(audit breach celestia celestia_follow conclusion conduct_text findings ledger marks more options place progress prove recheck replay report run
+take(audit celestia celestia_follow conclusion conduct_text findings ledger marks more options place progress prove recheck replay report run
            scan second_pass session source start warnings watch)
 take(audit/heights ascent closing compare days detour directory finality follow mirror proof_source recent saved signed_headers stored
                    stream_archive stream_days trust windows)

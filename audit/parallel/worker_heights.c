@@ -268,7 +268,7 @@ static int open_follower(struct following *f, struct dsdn_error *error)
         f->feed.headers.watcher = &f->comparison.base;
         f->comparison.base.opened(&f->comparison.base, f->run.session.engine);
     }
-    rc = dsdn_engine_track(f->run.session.engine, error);
+    rc = run_begin_checks(&f->run, error);
     if (!rc) rc = run_ledger_begin(&f->run, error);
     return rc ? rc : note_state(f, error);
 }
@@ -364,6 +364,7 @@ int worker_follow(struct range_worker *w, struct range *range, const char *state
     if (!rc) rc = finish(f, state, error);
     signed_headers_free(&f->feed.headers);
     batch_list_close(&f->batches);
+    invariants_free(&f->run.invariants);
     free(f);
     return rc;
 }

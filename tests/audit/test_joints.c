@@ -1,6 +1,6 @@
 /* link: --wrap=clock_time --wrap=clock_ticks --wrap=peers_connect --wrap=peers_newest --wrap=peers_read_from
    --wrap=peers_get --wrap=dsdn_follow_digest --wrap=feed_run --wrap=proof_source_result
-   --wrap=invariants_check --wrap=schedule_join --wrap=proof_source_open --wrap=marks_go_back
+   --wrap=invariants_batch --wrap=schedule_join --wrap=proof_source_open --wrap=marks_go_back
    --wrap=marks_count_batch --wrap=peers_list_checkpoints */
 /* Each reason for which ranges are not joined, on its own.  A real fault usually gives several at once, so
  * some are planted in what a worker is told. */
@@ -127,12 +127,13 @@ INSTEAD(int, schedule_join, (struct schedule * s, struct range *whole, size_t *c
     return rc;
 }
 
-INSTEAD(int, invariants_check,
-        (const struct dsdn_engine *engine, const struct dsdn_genesis *genesis, uint64_t suspect, ERROR))
+INSTEAD(int, invariants_batch,
+        (struct invariant_checks * checks, const struct dsdn_engine *engine,
+         const struct dsdn_genesis *genesis, ERROR))
 {
     if (unsound_next && dsdn_head(dsdn_engine_state(engine))->sequence == unsound_next)
         return dsdn_fail(why, DSDN_E_INVARIANT, "planted");
-    return __real_invariants_check(engine, genesis, suspect, why);
+    return __real_invariants_batch(checks, engine, genesis, why);
 }
 
 /* ---- whole audits ---- */
@@ -172,7 +173,6 @@ static void any_doubt_keeps_ranges_apart(void **state)
     trouble = NO_TROUBLE;
 }
 
-/* Invariants are checked after every fourth batch, and after the last. */
 static void a_broken_invariant_is_left_to_one_pass(void **state)
 {
     (void)state;
