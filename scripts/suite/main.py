@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 
@@ -68,9 +69,10 @@ def run_steps(steps: Sequence[str]) -> int:
     jobs = {step: run.admit(STEPS[step]()) for step in STEPS if step in steps}
     failed = {job for own in jobs.values() for job in own if run.history.has_failed(job)}
     if "release" not in steps or build_what_ships(run, jobs["release"]):
-        run.prepare_and_test("earlier failures", list(failed))
-        for step, own in jobs.items():
-            run.prepare_and_test(step, [job for job in own if job not in failed])
+        with run.with_twin() if "release" in steps else nullcontext():
+            run.prepare_and_test("earlier failures", list(failed))
+            for step, own in jobs.items():
+                run.prepare_and_test(step, [job for job in own if job not in failed])
     return run.finish()
 
 
@@ -122,10 +124,11 @@ def run_ci(since: str | None, minutes: float, only_list: bool) -> int:
 
     if build_what_ships(run, linting + fixed):
         run.test("lint", linting)
-        run.test("fixed list", fixed)
-    if not run.failures:
-        run.deadline = run.start + 60 * minutes
-        run.work_off(run.admit(make_queue(history, changes)))
+        with run.with_twin():
+            run.test("fixed list", fixed)
+            if not run.failures:
+                run.deadline = run.start + 60 * minutes
+                run.work_off(run.admit(make_queue(history, changes)))
     if is_committed and not run.failures:
         history.green_commit = commit
     return run.finish()

@@ -26,6 +26,8 @@ WIDTH = min(int(subprocess.check_output(["scripts/jobs", "test"])), 32)
 ROUND_SECONDS = 200  # the queue is prepared in rounds, so that little is built for jobs that will not be reached
 NO_VECTORS = "no test vectors"
 NO_REASON = "no reason given"
+TWIN = Path("build/quick/bin/twin-replay")
+TWIN_AGREES = re.compile(r": the twin agrees on (\d+) of (\d+) batches, with (\d+) events")
 
 
 def reason_in(output: str) -> str:
@@ -52,6 +54,7 @@ class Run:
         self.flaky: list[str] = []
         self.skips: dict[str, list[str]] = defaultdict(list)  # the tests, by reason
         self.not_reached: dict[str, Job] = {}
+        self.compared: list[tuple[int, ...]] = []  # the figures of TWIN_AGREES, for each log
         self.installed: set[str] = set()
         self.log = Path("build/tests.log")
         self.log.parent.mkdir(exist_ok=True)
@@ -101,6 +104,17 @@ class Run:
             finally:
                 end_group(process)
         return process.returncode == 0
+
+    @contextmanager
+    def with_twin(self) -> Iterator[None]:
+        """Scripts give their logs to the twin (tests/e2e/twin.sh).  A whole run in which it compared nothing has failed."""
+        os.environ["DSDN_TWIN"] = str(TWIN.resolve())
+        yield
+        whole = sum(done == batches for done, batches, _ in self.compared)
+        events = sum(events for _, _, events in self.compared)
+        print(f"the twin agrees on {len(self.compared)} logs, {whole} of them to their end, with {events} events")
+        if not events and not self.failures and not self.earlier:
+            self.failures.append("the twin, which was given no log")
 
     def prepare_and_test(self, title: str, jobs: list[Job]) -> None:
         ready = []
@@ -180,6 +194,7 @@ class Run:
             self.failures.append(name)
             return
         self.history.note_pass(result.job, result.seconds)  # a job that this machine skips must not stay at the head of the queue
+        self.compared += [tuple(map(int, figures)) for figures in TWIN_AGREES.findall(output)]
         skips: dict[str, str] = {}
         for found in re.finditer(r"^\[  SKIPPED \] (?!(?:\w+: )?\d+ test)(.+?)(?:(?: \(|: )(.*?)\)?)?$", output, re.MULTILINE):
             said = output[: found.start()].rpartition("[ RUN ")[2]

@@ -25,6 +25,7 @@ foreach(name ${tests})
 endforeach()
 dsdn_write_test_list()
 """
+LEAVES_LOG = '[ -z "$DSDN_TWIN" ] || echo "log: the twin agrees on 2 of 3 batches, with 5 events"'
 FAILS_ONCE = '[ -e "$TRACE.once" ] || { touch "$TRACE.once"; exit 1; }'
 
 
@@ -48,7 +49,7 @@ class Suite(unittest.TestCase):
         self.write("scripts/lint", '#!/bin/sh\necho "$@" >"$TRACE.lint"; [ ! -e untidy ]')
         for path in "scripts/packages", "scripts/determinism", "compile":
             self.write(path, "#!/bin/sh\n")
-        self.add("test_default", "default 1 plain -")
+        self.add("test_default", "default 1 plain -", LEAVES_LOG)
         self.git("init", "-q")
         self.commit()
 
@@ -109,6 +110,13 @@ class Suite(unittest.TestCase):
             self.write(path, "exit 1")
             self.ran(".ci/run", 1)
             self.assertIn(f"FAILED: {failure}", self.output)
+
+    def test_ci_fails_unless_the_twin_has_compared_a_log(self):
+        self.ran(".ci/run --deadline 0")
+        self.assertIn("the twin agrees on 1 logs, 0 of them to their end, with 5 events", self.output)
+        self.add("test_default", "default 1 plain -")
+        self.ran(".ci/run --deadline 0", 1)
+        self.assertIn("FAILED: the twin", self.output)
 
     def test_warnings_stop_ci_and_no_user_even_in_the_same_tree(self):
         for command, setting in ("scripts/test", ""), (".ci/run", "ON"), ("scripts/build quick", ""), ("scripts/test release", "ON"):

@@ -20,7 +20,7 @@ succeeds python3 "$tests_folder/soak/test_rules.py"
 
 block_ms=${DSDN_BLOCK_MS:-500}
 mapfile -t periods < <(harsh_parameters "$block_ms")
-mkdir bin && ln -s "$bin"/dsdn* bin && rm bin/dsdn-host
+mkdir bin && ln -s "$bin"/dsdn* "$bin/twin-replay" bin && rm bin/dsdn-host
 printf '#!/bin/bash\ncase $1 in join | run) set -- "$@" %s ;; esac\nexec %q "$@"\n' "$(harsh_pace "$block_ms")" "$bin/dsdn-host" >bin/dsdn-host
 chmod +x bin/dsdn-host
 command=("$soak" run --bin bin --rate 5 --calm 5s --longest-fault 8s --block-ms "$block_ms" --keep "$(harsh_number window)" "${periods[@]}")
@@ -39,7 +39,8 @@ refuses 2 "began with another --rate" "${command[@]}" --rate 6
 command+=(--for "$(sql 'SELECT CAST(total(seconds) AS INT) + 20 FROM sessions')s")
 ends 0 "${command[@]}"
 says "starting the network again"
-for line in "ok     payments" "ok     s3" "ok     backups" "ok     audit: canonical" "ok     auditor" "Sustained: " ${2:+"ok     service"}; do
+for line in "ok     payments" "ok     s3" "ok     backups" "ok     audit: canonical" "ok     auditor" "ok     twin: the twin agrees" \
+    "Sustained: " ${2:+"ok     service"}; do
     says "$line" run/report.txt
 done
 [ "$(head -c 4 run/plots.png | tail -c 3)" = PNG ] || fail "there is no plot"

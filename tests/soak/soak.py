@@ -33,7 +33,7 @@ from records import Records
 from report import Report
 from samples import sample
 
-PROGRAMS = ("dsdn", "dsdn-host", "dsdn-node", "dsdn-devnet", "dsdn-replay", "dsdn-s3", "dsdn-ingress")
+PROGRAMS = ("dsdn", "dsdn-host", "dsdn-node", "dsdn-devnet", "dsdn-replay", "dsdn-s3", "dsdn-ingress", "twin-replay")
 TOOLS = ("gnuplot", "curl", "nft", "dnsmasq")
 FREE_BYTES_MIN = 2 << 30
 INSIDE = "DSDN_SOAK_INSIDE"
@@ -207,6 +207,10 @@ class Soak:
         persist(has_followed)
         return "it has followed to that batch, and finds the log canonical and no misconduct"
 
+    def check_twin(self, log: str) -> str:
+        cpu_seconds = max(60, self.options.seconds // 4)
+        return self.network.hosts["checker"].run("twin-replay", log, str(cpu_seconds), timeout=None)
+
     def check(self) -> list[str]:
         lines = [self.judge("faults", self.check_faults), self.judge("recovery", self.check_recovery)]
         lines += [self.judge(load.name, load.check) for load in self.loads]
@@ -215,6 +219,7 @@ class Soak:
             log = str(self.network.validators[0].folder / "data/log")
             lines.append(self.judge("payments", partial(self.payments.check, log, self.last_batch)))
             lines.append(self.judge("auditor", self.check_auditor))
+            lines.append(self.judge("twin", partial(self.check_twin, log)))
         return [*lines, self.judge("daemons", self.check_crashes)]
 
 
@@ -254,7 +259,7 @@ def enter_lab(options: argparse.Namespace, records: Records) -> int:
         records.set_note(name, value)
     for program in [*(str(options.bin / name) for name in PROGRAMS), *TOOLS, *([] if options.no_service else ["qemu-system-x86_64"])]:
         if not shutil.which(program, path=f"{os.environ['PATH']}:/usr/sbin:/sbin"):
-            raise Failure(f"{program} is missing; run `scripts/packages soak images` and `scripts/build release programs`")
+            raise Failure(f"{program} is missing; run `scripts/packages soak images` and `scripts/build release programs twin-replay`")
     if not options.no_service:  # while there is a way to the packages
         subprocess.run([options.bin / "dsdn", "image", "build", *IMAGES], stdout=subprocess.DEVNULL, check=True)
     (options.folder / "report.txt").unlink(missing_ok=True)

@@ -365,7 +365,7 @@ verdict bench_opened(struct twin *t)
         opening_wants(&c, 4 * drawn[i], 4);
     }
     if (!opened(&c, &proof, get_bytes(a, "root")) || proof.len) return unmet("PROOF_PATH");
-    for (uint64_t i = 0; i < ENTRIES && correct; i++) correct = bench_entry(a, drawn[i]) == dsdn_load32(c.bytes + 4 * drawn[i]);
+    for (uint64_t i = 0; i < ENTRIES && correct; i++) correct = bench_entry(a, drawn[i]) == dsdn_load32(opened_at(&c, 4 * drawn[i]));
     bench_ends(t, a, correct ? BENCH_PASSED : BENCH_WRONG);
     return OK;
 }

@@ -70,10 +70,15 @@ void first_state(const uint8_t *witness, uint8_t before[32], uint8_t after[32])
     dsdn_tagged("dsdn/wasm/run/1", text, sizeof text, after);
 }
 
-/* It judges the first step alone: no wild log has a witness of another. */
-static bool judged_step(const uint8_t *before, const uint8_t *witness, uint32_t len, uint8_t after[32])
+void twin_borrow_judge(struct twin *t, step_judge *borrowed)
+{
+    t->judge = borrowed;
+}
+
+static bool judged_step(struct twin *t, const uint8_t *before, const uint8_t *witness, uint32_t len, uint8_t after[32])
 {
     uint8_t said[32];
+    if (t->judge && len && witness[0] != 0) return t->judge(v6(t), before, witness, len, after);
     if (len != FIRST_WITNESS || witness[0] != 0) return false;
     first_state(witness, said, after);
     return same(said, before);
@@ -372,7 +377,7 @@ verdict bisection_step_proof(struct twin *t)
     uint8_t after[32];
     if (!game) return unmet("GAME_UNKNOWN");
     if (stage_of(t, game) != STEP || number(t, "lo") != get(game, "lo")) return unmet("GAME_TURN");
-    if (!judged_step(get_bytes(game, "root_lo"), bytes(t, "witness"), length(t, "witness"), after))
+    if (!judged_step(t, get_bytes(game, "root_lo"), bytes(t, "witness"), length(t, "witness"), after))
         return unmet("WITNESS");
     if (same(after, get_bytes(game, "root_hi"))) {
         saw(t, STEP_WAS_TRUE);

@@ -13,10 +13,28 @@ static struct fact *task_of(struct twin *t, const uint8_t *workload)
 
 /* ---- openings ---- */
 
+/* A wanted block among these, or NULL. */
+static uint8_t *wanted_block(struct opening *o, uint64_t first, uint64_t cnt)
+{
+    for (uint32_t i = 0; i < o->cnt; i++)
+        if (o->wanted[i] >= first && o->wanted[i] < first + cnt) return o->blocks[i];
+    return NULL;
+}
+
 void opening_wants(struct opening *o, uint64_t at, uint64_t len)
 {
-    if (o->len > MATRIX_BYTES_MOST) abort(); /* no wild log has so large a matrix */
-    for (uint64_t i = at; i < at + len; i++) o->wanted[i / BLOCK] = true;
+    for (uint64_t i = at; i < at + len; i++) {
+        if (wanted_block(o, i / BLOCK, 1)) continue;
+        if (o->cnt == OPENED_BLOCKS_MOST) abort(); /* no rule opens so many */
+        o->wanted[o->cnt++] = i / BLOCK;
+    }
+}
+
+uint8_t *opened_at(struct opening *o, uint64_t at)
+{
+    uint8_t *block = wanted_block(o, at / BLOCK, 1);
+    if (!block) abort();
+    return block + at % BLOCK;
 }
 
 static bool taken(struct dsdn_view *proof, uint8_t *out, uint64_t len)
@@ -32,11 +50,11 @@ static bool subtree(struct opening *o, struct dsdn_view *proof, uint64_t first, 
 {
     uint8_t text[1 + BLOCK] = {cnt > 1};
     uint64_t left = 1, len = cnt > 1 ? 64 : smaller(BLOCK, o->len - first * BLOCK);
-    if (!memchr(o->wanted + first, true, cnt)) return taken(proof, hash, 32);
+    if (!wanted_block(o, first, cnt)) return taken(proof, hash, 32);
     while (2 * left < cnt) left *= 2;
     if (cnt > 1 ? !subtree(o, proof, first, left, text + 1) || !subtree(o, proof, first + left, cnt - left, text + 33) : !taken(proof, text + 1, len))
         return false;
-    if (cnt == 1) memcpy(o->bytes + first * BLOCK, text + 1, len);
+    if (cnt == 1) memcpy(opened_at(o, first * BLOCK), text + 1, len);
     dsdn_sha256(text, 1 + len, hash);
     return true;
 }
@@ -217,8 +235,8 @@ static verdict entry_is_wrong(struct twin *t, const struct fact *task, const uin
     opening_wants(&c, 4 * (i * n + j), 4);
     if (!opened(&a, &proof, get_bytes(task, "a_root")) || !opened(&b, &proof, get_bytes(task, "b_root")) || !opened(&c, &proof, root) || proof.len)
         return unmet("PROOF_PATH");
-    for (uint64_t at = 0; at < k; at++) sum += (int8_t)a.bytes[i * k + at] * (int8_t)b.bytes[j * k + at];
-    return sum == (int32_t)dsdn_load32(c.bytes + 4 * (i * n + j)) ? unmet("ENTRY_CORRECT") : OK;
+    for (uint64_t at = 0; at < k; at++) sum += (int8_t)*opened_at(&a, i * k + at) * (int8_t)*opened_at(&b, j * k + at);
+    return sum == (int32_t)dsdn_load32(opened_at(&c, 4 * (i * n + j))) ? unmet("ENTRY_CORRECT") : OK;
 }
 
 verdict entry_refuted(struct twin *t)

@@ -1,9 +1,11 @@
 #include "tests/twin/player.h"
 
 #include "roles/dsdn.h"
+#include "roles/invariants/minted.h"
+#include "roles/invariants/tally.h"
 #include "statemachine/clock.h"
 #include "statemachine/listed.h"
-#include "statemachine/row_json.h"
+#include "tests/twin/compare.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -113,6 +115,9 @@ struct player {
     struct dsdn_prepared prepared;
     struct dsdn_key_cache *keys;
     struct invariants invariants;
+    const struct dsdn_genesis *genesis;
+    struct dsdn_tally *tally;
+    struct dsdn_minted minted;
     struct coverage *coverage;
     uint32_t batch; /* number of the one being played */
     uint8_t *bytes; /* of it, owned: prepared batches point into them */
@@ -126,6 +131,7 @@ struct player *player_new(const struct played_log *log, struct coverage *coverag
     struct player *p = must(calloc(1, sizeof *p));
     p->seed = log->seed;
     p->verified = log->verified;
+    p->genesis = &log->genesis;
     p->coverage = coverage;
     p->builder = must(dsdn_batch_builder_new());
     p->keys = must(dsdn_key_cache_new(128));
@@ -152,6 +158,7 @@ void player_free(struct player *p)
     dsdn_key_cache_free(p->keys);
     dsdn_engine_free(p->engine);
     twin_free(p->twin);
+    dsdn_tally_free(p->tally);
     free(p->bytes);
     free(p);
 }
@@ -286,167 +293,29 @@ static bool differ(struct player *p, const char *format, ...)
     return false;
 }
 
-static void hex(const uint8_t *bytes, size_t len, char *out, size_t cap)
-{
-    if (2 * len >= cap) len = (cap - 1) / 2;
-    dsdn_hex_encode(bytes, len, out);
-}
-
-static const char *verdict_text(verdict v, char out[64])
-{
-    snprintf(out, 64, "%s %s", twin_outcome_name(v & 0xff), twin_code_name((uint16_t)(v >> 8)));
-    return out;
-}
-
-static int id_order(const void *a, const void *b)
-{
-    return memcmp(a, b, 32);
-}
-
-/* The bytes of a column that is no number, as the twin writes them. */
-static uint32_t column_bytes(const struct dsdn_state *s, const struct dsdn_column *c, const uint8_t *row,
-                             uint8_t *out)
-{
-    const uint8_t *at = row + c->offset;
-    const struct dsdn_table *target = &s->tables[c->target];
-    switch (c->kind) {
-    case DSDN_COLUMN_ref:
-    case DSDN_COLUMN_opt_ref:
-        if (dsdn_load32(at) == DSDN_NO_ROW) return 0;
-        memcpy(out, dsdn_row_at(target, dsdn_load32(at), target->row_size), target->desc->key_len);
-        return target->desc->key_len;
-    case DSDN_COLUMN_refs:
-        for (uint32_t i = 0; i < row[c->count_offset]; i++)
-            memcpy(out + 32 * i, dsdn_row_at(target, dsdn_load32(at + 4 * i), target->row_size), 32);
-        qsort(out, row[c->count_offset], 32, id_order);
-        return 32u * row[c->count_offset];
-    case DSDN_COLUMN_str:
-    case DSDN_COLUMN_bytes: memcpy(out, at, row[c->count_offset]); return row[c->count_offset];
-    default: memcpy(out, at, 32); return 32;
-    }
-}
-
-static uint32_t number_width(enum dsdn_column_kind kind)
-{
-    switch (kind) {
-    case DSDN_COLUMN_u8: return 1;
-    case DSDN_COLUMN_u16: return 2;
-    case DSDN_COLUMN_u32: return 4;
-    case DSDN_COLUMN_u64:
-    case DSDN_COLUMN_i64:
-    case DSDN_COLUMN_time:
-    case DSDN_COLUMN_height: return 8;
-    default: return 0;
-    }
-}
-
-static bool compare_column(struct player *p, const struct dsdn_table *table, const struct dsdn_column *c,
-                           const uint8_t *row, const struct fact *fact)
-{
-    const struct dsdn_state *s = dsdn_engine_state(p->engine);
-    uint8_t bytes[1024];
-    char key[2 * DSDN_KEY_MAX + 1], its[256], theirs[256];
-    uint32_t width = number_width(c->kind);
-    const struct value *v = fact_value(fact, c->name);
-    if (width) {
-        uint64_t number = 0;
-        memcpy(&number, row + c->offset, width);
-        if (number == (v ? v->number : 0) && !(v && v->len)) return true;
-        hex(row, table->desc->key_len, key, sizeof key);
-        return differ(p, "table %s, key %s, column %s: engine %llu, twin %llu", table->desc->name, key,
-                      c->name, (unsigned long long)number, (unsigned long long)(v ? v->number : 0));
-    }
-    uint32_t len = column_bytes(s, c, row, bytes);
-    bool fixed = c->kind == DSDN_COLUMN_id || c->kind == DSDN_COLUMN_hash || c->kind == DSDN_COLUMN_addr;
-    if (fixed ? same(bytes, get_bytes(fact, c->name))
-              : len == (v ? v->len : 0) && (len == 0 || memcmp(bytes, v->bytes, len) == 0))
-        return true;
-    hex(row, table->desc->key_len, key, sizeof key);
-    hex(bytes, len, its, sizeof its);
-    hex(fixed ? get_bytes(fact, c->name)
-        : v   ? v->bytes
-              : NULL,
-        fixed ? 32
-        : v   ? v->len
-              : 0,
-        theirs, sizeof theirs);
-    return differ(p, "table %s, key %s, column %s: engine %s, twin %s", table->desc->name, key, c->name, its,
-                  theirs);
-}
-
-static bool compare_table(struct player *p, const struct dsdn_table *table)
-{
-    struct facts *facts = twin_facts(p->twin);
-    struct fact_table *theirs = facts_table(facts, table->desc->name);
-    char key[2 * DSDN_KEY_MAX + 1];
-    uint32_t cnt = 0;
-    for (uint32_t row = 0; row < table->row_end; row++) {
-        if (!dsdn_table_live(table, row)) continue;
-        const uint8_t *bytes = dsdn_row_at(table, row, table->desc->row_size);
-        struct key k = key_of(bytes, table->desc->key_len);
-        const struct fact *fact = facts_find(facts, table->desc->name, &k);
-        if (!fact) {
-            hex(bytes, table->desc->key_len, key, sizeof key);
-            return differ(p, "table %s, key %s: the engine has the row, the twin has not", table->desc->name,
-                          key);
-        }
-        for (const struct dsdn_column *c = table->desc->columns(); c->name; c++)
-            if (!c->key && !compare_column(p, table, c, bytes, fact)) return false;
-        cnt++;
-    }
-    for (uint32_t i = 0; cnt != theirs->cnt && i < theirs->cnt; i++) {
-        const uint8_t *bytes = theirs->rows[i]->key.bytes;
-        hex(bytes, theirs->rows[i]->key.len, key, sizeof key);
-        if (theirs->rows[i]->key.len != table->desc->key_len ||
-            dsdn_table_find(table, bytes, table->desc->key_len, table->desc->row_size,
-                            dsdn_key_hash(&table->state->hash_key, bytes, table->desc->key_len)) ==
-                DSDN_NO_ROW)
-            return differ(p, "table %s, key %s: the twin has the row, the engine has not", table->desc->name,
-                          key);
-    }
-    return true;
-}
-
-/* A name that the engine does not know would never be compared. */
-static bool compare_names(struct player *p)
-{
-    const struct facts *facts = twin_facts(p->twin);
-    uint32_t cnt;
-    const struct dsdn_table_desc *const *descs = dsdn_engine_tables(p->engine, &cnt);
-    for (uint32_t i = 0; i < facts->table_cnt; i++) {
-        int number = dsdn_table_named(descs, cnt, facts->tables[i].name);
-        if (number < 0) return differ(p, "the engine has no table %s", facts->tables[i].name);
-        if (!facts->tables[i].cnt) continue;
-        const struct fact *row = facts->tables[i].rows[0];
-        for (uint32_t k = 0; k < row->value_cnt; k++) {
-            const struct dsdn_column *c = descs[number]->columns();
-            while (c->name && strcmp(c->name, row->values[k].name) != 0) c++;
-            if (!c->name)
-                return differ(p, "table %s has no column %s", facts->tables[i].name, row->values[k].name);
-        }
-    }
-    return true;
-}
-
 bool player_compare(struct player *p)
 {
-    const struct dsdn_state *s = dsdn_engine_state(p->engine);
-    for (uint32_t i = 0; i < s->table_cnt; i++)
-        if (!compare_table(p, &s->tables[i])) return false;
-    return p->batch % 16 != 0 || compare_names(p);
+    struct comparison both = {.engine = p->engine, .twin = p->twin};
+    return same_rows(&both) || differ(p, "%s", both.difference);
 }
 
 static bool compare_verdicts(struct player *p, const verdict *verdicts, uint32_t cnt)
 {
-    char its[64], theirs[64];
-    if (cnt != p->prepared.op_cnt)
-        return differ(p, "the twin decoded %u events of %u", cnt, p->prepared.op_cnt);
-    for (uint32_t i = 0; i < cnt; i++)
-        if (p->prepared.outcomes[i] != verdicts[i])
-            return differ(p, "event %u (%s): engine %s, twin %s", i,
-                          dsdn_catalogue.events->events[p->prepared.ops[i].event].name,
-                          verdict_text(p->prepared.outcomes[i], its), verdict_text(verdicts[i], theirs));
-    return true;
+    struct comparison both = {.engine = p->engine, .twin = p->twin};
+    return same_outcomes(&both, &p->prepared, verdicts, cnt) || differ(p, "%s", both.difference);
+}
+
+/* No log of correct rules may break the invariants of --verify. */
+static bool passes_audit(struct player *p)
+{
+    const struct dsdn_state *s = dsdn_engine_state(p->engine);
+    char detail[200] = "";
+    bool balanced;
+    if (!dsdn_minted_advance(&p->minted, s, detail, sizeof detail)) return differ(p, "--verify: %s", detail);
+    if (dsdn_tally_update(&p->tally, s, &p->genesis->event, &balanced, NULL)) abort();
+    for (const struct dsdn_invariant *i = dsdn_catalogue.invariants; (!balanced || p->batch % 16 == 0) && i->name; i++)
+        if (!i->holds(s, &p->genesis->event, detail, sizeof detail)) return differ(p, "--verify: %s", detail);
+    return balanced || differ(p, "--verify: the tally is not that of the rows");
 }
 
 static uint32_t place_of_code(uint32_t code)
@@ -544,7 +413,7 @@ enum played player_batch(struct player *p, const struct played_batch *b)
         return DIFFERENT;
     }
     p->batch--; /* reports name the batch that was played */
-    bool fine = compare_verdicts(p, verdicts, cnt) && player_compare(p);
+    bool fine = compare_verdicts(p, verdicts, cnt) && player_compare(p) && passes_audit(p);
     if (fine && p->invariants.broken[0]) fine = differ(p, "invariant: %s", p->invariants.broken);
     p->batch++;
     if (fine) cover(p, b, verdicts, cnt);

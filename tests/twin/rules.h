@@ -30,6 +30,7 @@ struct twin {
     struct facts facts;
     uint8_t genesis[32];
     struct dsdn_key_cache *keys;
+    step_judge *judge; /* or NULL */
     uint32_t fired;
     uint64_t sights[SIGHTS];
     bool displacing; /* the replica that stops earning keeps its rent */

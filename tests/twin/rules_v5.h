@@ -92,15 +92,18 @@ void contract_missed(struct twin *t, const struct fact *workload);
 /* ---- matrix products (matrix.c) ---- */
 
 /* An opening in an event.  `wanted` marks the blocks, and opened() copies them to their places in `bytes`. */
-enum { MATRIX_BYTES_MOST = 16384 };
+enum { OPENED_BLOCKS_MOST = 64 };
 struct opening {
     uint64_t len;
-    bool wanted[MATRIX_BYTES_MOST / 1024];
-    uint8_t bytes[MATRIX_BYTES_MOST];
+    uint32_t cnt;
+    uint64_t wanted[OPENED_BLOCKS_MOST]; /* the numbers of `blocks` */
+    uint8_t blocks[OPENED_BLOCKS_MOST][1024];
 };
 void opening_wants(struct opening *o, uint64_t at, uint64_t len);
 /* It consumes the opening from *proof, and returns whether that belongs to the root. */
 bool opened(struct opening *o, struct dsdn_view *proof, const uint8_t root[32]);
+/* A byte that was wanted, and the rest of its block. */
+uint8_t *opened_at(struct opening *o, uint64_t at);
 
 /* The checks of a WorkloadSubmitted of kind 4. */
 verdict factors_fit(struct twin *t);

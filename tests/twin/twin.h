@@ -326,6 +326,10 @@ struct twin;
 struct twin *twin_new(const uint8_t *genesis, size_t len);
 void twin_free(struct twin *t);
 
+/* The twin has no WebAssembly machine, and judges only a program's first step.  For real games it borrows a judge of the others. */
+typedef bool step_judge(bool large_modules, const uint8_t before[32], const uint8_t *witness, size_t len, uint8_t after[32]);
+void twin_borrow_judge(struct twin *t, step_judge *borrowed);
+
 /* twin_valid says whether a batch is valid after the present state (wire.md, "Validity", 4 to 11; that it
  * decodes and who signed it is the caller's).  certificate: NULL without one. */
 bool twin_valid(struct twin *t, const struct dsdn_batch *batch, const struct dsdn_certificate *certificate);
