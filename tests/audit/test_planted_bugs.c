@@ -181,9 +181,9 @@ static const char minting[] =
     "batch time=2s\nbundle author=ada nonce=1\n" TRANSFER "batch\nbundle author=ada nonce=2\n" TRANSFER
     "batch\nbundle author=fay nonce=2\n"
     "event ParamChanged {\"old_value\": 2000, \"new_value\": 1, \"effective\": 6}\n"
-    "batch\nbundle author=fay nonce=3\n"
-    "event ParamChanged gives=SUPPLY_CAP {\"old_value\": 1, \"new_value\": 100000000000000, \"effective\": 7}\n"
-    "batch\nbatch\nbatch\n";
+    "batch\nbatch\nbundle author=fay nonce=3\n"
+    "event ParamChanged gives=SUPPLY_CAP {\"old_value\": 1, \"new_value\": 100000000000000, \"effective\": 8}\n"
+    "batch\nbatch\n";
 
 static char last_root[65];
 
@@ -238,7 +238,7 @@ static void every_mode_names_the_batch_even_if_the_next_hides_it(void **state)
     } rows[] = {
         {OVERDRAWS_POOL, 3, "minting",
          "the tokens minted from reward_pool went from 0 to 0.00001001, and it allows 0.00001"},
-        {RAISES_POOL_OVER_CAP, 7, "minting", "the genesis supply and both pools exceed supply_cap"},
+        {RAISES_POOL_OVER_CAP, 8, "minting", "the genesis supply and both pools exceed supply_cap"},
         {REWARD_FROM_NO_POOL, 3, "minting", "the minted tokens are not those"},
         {REWARD_FROM_SUBSIDY_POOL, 3, "minting", "the subsidies of the nodes"},
         {LENDS_A_UNIT, 3, "supply", "the balances do not add up"},
