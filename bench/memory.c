@@ -178,7 +178,7 @@ static int measure(const struct network *w, struct dsdn_error *error)
         rc = dsdn_engine_root(e, 2, &roots, error);
         printf("with all trees of roots %.1f MB, after %.2f s on 2 threads\n",
                (double)(resident() - before) / 1e6, workload_now() - start);
-        printf("%u to a file | Chunks = %u | Memory = %.0f MB | With the Merkle trees = %.0f MB\n", w->each, w->chunks,
+        printf("Chunks, %u to a file | Chunks = %u | Memory = %.0f MB | With the Merkle trees = %.0f MB\n", w->each, w->chunks,
                (double)(now - before) / 1e6, (double)(resident() - before) / 1e6);
     }
     dsdn_engine_free(e);
