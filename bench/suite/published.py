@@ -42,7 +42,7 @@ BENCHMARKS = HEADLINE | {
     "erasure-fees": Benchmark("bench/bucket-fees --erasure", "--gb 1", "--gb 0.02", "programs"),
     "upload": Benchmark("bench/upload", "--size 1024", "--size 16 --rounds 1", "programs", "bench"),
     "long-line": Benchmark(f"bench/long-line {BIN}", "100", "20", "programs bench-wire"),
-    "bad-link": Benchmark(f"bench/bad-link {BIN}", "3 50", "1 8", "programs bench-wire", "bench lab"),
+    "bad-link": Benchmark(f"bench/bad-link {BIN}", "3 100", "1 8", "programs bench-wire", "bench lab"),
     "wasm": Benchmark(f"{BIN}/bench-wasm native", "", "", "bench-wasm", "wasm"),
     "images": Benchmark("bench/images exact fast", "", "quick", "programs", "images"),
     "service": Benchmark("bench/service", "--rounds 3", "--rounds 1", "programs", "bench images node"),
@@ -52,6 +52,6 @@ BENCHMARKS = HEADLINE | {
     "copies": Benchmark(f"{BIN}/bench-petabyte", "", "copies 16", "bench-petabyte"),
     "stripes": Benchmark(f"{BIN}/bench-petabyte stripes", "200", "16", "bench-petabyte"),
     "packs": Benchmark(f"{BIN}/bench-petabyte packs", "", "16", "bench-petabyte"),
-    "state": Benchmark("bench/state", "--events 1000000", "--events 10000 --only files,growth", "dsdn-replay bench-follow"),
+    "state": Benchmark("bench/state", "--events 2000000", "--events 10000 --only files,growth", "dsdn-replay bench-follow"),
     "gas": Benchmark(f"{BIN}/bench-gas", "", "", "bench-gas"),
 }
