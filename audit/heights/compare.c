@@ -1,5 +1,7 @@
 #include "audit/heights/compare.h"
 
+#include "log/archive/in_place.h"
+
 /* The follower has the batches below `next`, and no others.  False: an earlier one is not the source's. */
 static bool go_back(struct comparison *c, uint64_t next)
 {
@@ -15,7 +17,7 @@ static bool read_next(struct comparison *c, struct dsdn_record *record)
 {
     int rc = c->at == c->equal_end ? DSDN_OK : dsdn_source_seek(c->source, c->equal_end, &c->fault);
     if (rc == DSDN_E_NOT_FOUND) rc = DSDN_E_AGAIN;
-    if (!rc) rc = dsdn_source_next(c->source, &c->buffer, record, &c->fault);
+    if (!rc) rc = dsdn_source_next_in_place(c->source, UINT64_MAX, &c->buffer, record, &c->fault);
     if (!rc) rc = dsdn_record_check(record, &c->fault);
     if (rc == DSDN_E_AGAIN) c->fault = (struct dsdn_error)DSDN_ERROR_INIT;
     c->at = rc ? UINT64_MAX : c->equal_end + 1;

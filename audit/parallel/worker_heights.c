@@ -360,6 +360,7 @@ int worker_follow(struct range_worker *w, struct range *range, const char *state
     int rc = batch_list_open(&f->batches, &w->process, w->division, "wbe", error);
     if (!rc) rc = open_follower(f, error);
     if (!rc) rc = w->division->peers ? open_peers(f, error) : open_proofs(f, error);
+    if (f->comparison.source) f->feed.source = f->proofs; /* a local file, which is cheap to read again */
     if (!rc) rc = pass_points(f, error);
     if (!rc) rc = finish(f, state, error);
     signed_headers_free(&f->feed.headers);

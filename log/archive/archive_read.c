@@ -1,4 +1,5 @@
 #include "log/archive/archive_format.h"
+#include "log/archive/in_place.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -12,6 +13,13 @@ struct certificate_place {
     uint32_t stored_len;
 };
 
+/* The content of an earlier frame, into which records may still point. */
+struct retired {
+    struct retired *next;
+    uint64_t end; /* its sequences are below this */
+    struct dsdn_buffer content;
+};
+
 struct archive {
     struct dsdn_source source; /* first */
     struct dsdn_archive_info info;
@@ -20,6 +28,8 @@ struct archive {
     int fd;
     char *path;
     struct dsdn_buffer header, table, stored, content, certificate;
+    struct retired *retired;
+    bool lent; /* records may point into `content` */
     void *dctx;
     struct dsdn_archive_walk walk; /* how far the file was checked (DSDN_ARCHIVE_CHECKED); `read` is NULL without */
     uint64_t end;         /* sections other than the seek table stand below */
@@ -193,10 +203,35 @@ static int certificates_add(struct archive *a, uint64_t sequence, struct dsdn_bu
     return rc;
 }
 
-static int archive_next(struct dsdn_source *source, struct dsdn_buffer *buffer, struct dsdn_record *record,
-                        struct dsdn_error *error)
+/* Puts the current frame aside if records need it, in exchange for the memory of one that they do not. */
+static int frame_retire(struct archive *a, uint64_t needed_from, struct dsdn_error *error)
 {
-    struct archive *a = (struct archive *)source;
+    if (a->frame == NO_FRAME || !a->lent) return DSDN_OK;
+    const struct dsdn_archive_entry e = entry_of(a, a->frame);
+    if (e.first + e.count <= needed_from) return DSDN_OK;
+    struct retired **at = &a->retired;
+    while (*at && (*at)->end > needed_from) at = &(*at)->next;
+    if (!*at && !(*at = calloc(1, sizeof **at))) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to read an archive");
+    const struct dsdn_buffer spare = (*at)->content;
+    (*at)->content = a->content;
+    (*at)->end = e.first + e.count;
+    a->content = spare;
+    a->lent = false;
+    a->frame = NO_FRAME;
+    return DSDN_OK;
+}
+
+static void free_retired(struct archive *a)
+{
+    for (struct retired *r; (r = a->retired); free(r)) {
+        a->retired = r->next;
+        dsdn_buffer_free(&r->content);
+    }
+}
+
+/* Moves a->at to batch a->next. */
+static int batch_find(struct archive *a, uint64_t needed_from, struct dsdn_error *error)
+{
     if (a->next - a->info.first == a->info.batches)
         return dsdn_fail(error, DSDN_E_AGAIN, "end of the archive");
     bool loaded = false;
@@ -205,7 +240,8 @@ static int archive_next(struct dsdn_source *source, struct dsdn_buffer *buffer, 
         loaded = a->next >= e.first && a->next - e.first < e.count;
     }
     if (!loaded) {
-        int rc = frame_load(a, frame_find(a, a->next, false), error);
+        int rc = frame_retire(a, needed_from, error);
+        if (!rc) rc = frame_load(a, frame_find(a, a->next, false), error);
         if (rc) return rc;
     }
     if (a->at_sequence > a->next) {
@@ -214,20 +250,53 @@ static int archive_next(struct dsdn_source *source, struct dsdn_buffer *buffer, 
     }
     for (; a->at_sequence < a->next; a->at_sequence++)
         a->at += 4 + (size_t)dsdn_load32(a->content.bytes + a->at);
+    return DSDN_OK;
+}
 
-    size_t len = dsdn_load32(a->content.bytes + a->at);
-    int rc = dsdn_buffer_reserve(buffer, len, error);
-    if (rc) return rc;
-    memcpy(buffer->bytes, a->content.bytes + a->at + 4, len);
-    buffer->len = len;
-    if (dsdn_batch_takeover(buffer->bytes) && (rc = certificates_add(a, a->next, buffer, error))) return rc;
+/* A takeover is always copied, because its certificates follow it. */
+static int batch_give(struct archive *a, bool in_place, struct dsdn_buffer *buffer, struct dsdn_record *record, struct dsdn_error *error)
+{
+    const size_t len = dsdn_load32(a->content.bytes + a->at);
+    struct dsdn_view all = {a->content.bytes + a->at + 4, len};
+    const bool takeover = dsdn_batch_takeover(all.bytes);
+    if (takeover || !in_place) {
+        buffer->len = 0;
+        int rc = dsdn_buffer_add(buffer, all.bytes, len, error);
+        if (!rc && takeover) rc = certificates_add(a, a->next, buffer, error);
+        if (rc) return rc;
+        all = (struct dsdn_view){buffer->bytes, buffer->len};
+    } else {
+        a->lent = true;
+    }
     *record = (struct dsdn_record){.sequence = a->next++,
-                                   .batch = buffer->bytes,
+                                   .batch = all.bytes,
                                    .len = len,
-                                   .certificate = {buffer->bytes + len, buffer->len - len},
+                                   .certificate = {all.bytes + len, all.len - len},
                                    .file = a->path,
                                    .offset = entry_of(a, a->frame).offset};
     return DSDN_OK;
+}
+
+static int archive_next(struct dsdn_source *source, struct dsdn_buffer *buffer, struct dsdn_record *record,
+                        struct dsdn_error *error)
+{
+    struct archive *a = (struct archive *)source;
+    int rc = batch_find(a, UINT64_MAX, error);
+    return rc ? rc : batch_give(a, false, buffer, record, error);
+}
+
+int dsdn_source_next_in_place(struct dsdn_source *source, uint64_t needed_from, struct dsdn_buffer *buffer, struct dsdn_record *record,
+                              struct dsdn_error *error)
+{
+    if (source->ops != &archive_ops) return dsdn_source_next(source, buffer, record, error);
+    struct archive *a = (struct archive *)source;
+    int rc = batch_find(a, needed_from, error);
+    return rc ? rc : batch_give(a, true, buffer, record, error);
+}
+
+void dsdn_source_release(struct dsdn_source *source)
+{
+    if (source->ops == &archive_ops) free_retired((struct archive *)source);
 }
 
 static int archive_seek(struct dsdn_source *source, uint64_t sequence, struct dsdn_error *error)
@@ -254,6 +323,7 @@ static void archive_close(struct dsdn_source *source)
     dsdn_buffer_free(&a->content);
     dsdn_buffer_free(&a->certificate);
     dsdn_buffer_free(&a->places);
+    free_retired(a);
     dsdn_archive_walk_free(&a->walk);
     ZSTD_freeDCtx(a->dctx);
     free(a->path);

@@ -193,10 +193,10 @@ static void prepare(struct dsdn_task *task, struct dsdn_key_cache *cache)
     decode_bodies(g);
     for (uint32_t i = 0; i < g->cnt; i++)
         if (!g->slots[i].rc) dsdn_prepare_list(&g->slots[i].prepared, &g->approvers);
-    verify(g, cache);
     for (uint32_t i = 0; i < g->cnt; i++)
         if (!g->slots[i].rc) good[n++] = &g->slots[i].prepared;
-    dsdn_prepare_hints(good, n);
+    dsdn_prepare_hints(good, n); /* first, because the tables of keys push the bodies out of the cache */
+    verify(g, cache);
 }
 
 void dsdn_batch_group_init(struct dsdn_batch_group *g, struct dsdn_workers *workers, const struct dsdn_catalogue *catalogue, uint64_t seed,

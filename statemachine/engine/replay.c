@@ -1,5 +1,6 @@
 #include "statemachine/replay.h"
 
+#include "log/archive/in_place.h"
 #include "statemachine/batch_group.h"
 #include "statemachine/quorum.h"
 
@@ -13,6 +14,7 @@
 struct stage {
     struct dsdn_task read;
     struct ring *ring;
+    uint64_t needed_from; /* the batches below were applied when it was started */
     bool last; /* the source is exhausted, failed, or its end sequence was read */
     struct {
         bool certified; /* its certificate was good for `quorum_set`, ahead of its turn */
@@ -48,7 +50,7 @@ static void read_stage(struct dsdn_task *task, struct dsdn_key_cache *cache)
     (void)cache;
     for (bool full = false; !full && !r->ended;) {
         struct dsdn_batch_slot *s = dsdn_batch_group_slot(g);
-        s->rc = dsdn_source_next(r->source, &s->buffer, &s->record, &s->error);
+        s->rc = dsdn_source_next_in_place(r->source, stage->needed_from, &s->buffer, &s->record, &s->error);
         r->ended = s->rc || s->record.sequence >= o->end;
         if (r->ended && (!s->rc || s->rc == DSDN_E_AGAIN)) break;
         s->hashes = s->record.sequence >= o->checked_below;
@@ -215,6 +217,7 @@ static int apply_all(struct ring *r, struct dsdn_replay_result *result, struct d
             if (rc || done) return rc;
         }
         if (stage->last) return DSDN_OK;
+        stage->needed_from = result->next;
         dsdn_batch_group_clear(&stage->group);
         start_stage(r, stage);
     }
@@ -224,6 +227,7 @@ static void ring_free(struct ring *r)
 {
     for (unsigned i = r->stage_cnt; i-- > 0;) dsdn_workers_cancel(r->workers, &stage_at(r, r->head + i)->read);
     for (unsigned i = r->stage_cnt; i-- > 0;) dsdn_batch_group_free(&stage_at(r, r->head + i)->group);
+    dsdn_source_release(r->source);
     free(r);
 }
 
