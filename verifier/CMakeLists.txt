@@ -63,6 +63,16 @@ list(APPEND replaced_in_audit/celestia.c celestia_witness_header)
 list(APPEND replaced_in_statemachine/engine/proof.c dsdn_proof_make)
 list(APPEND replaced_in_roles/storage/ahead.c dsdn_storage_events_ahead)
 list(APPEND replaced_in_roles/receipts/ahead.c dsdn_receipts_events_ahead dsdn_receipts_deadlines_ahead)
+
+# A precompiled header halves the time for most files that read the state.  It contains paths of this clone, so ccache does not store it, and
+# reads the .sum in its place (CCACHE_PCH_EXTSUM).  The probe changes with the compiler, whose own date may not.
+set(header ${flags} -Os -x c-header ${root}/cmake/precompiled/roles.h)
+file(SHA256 ${CMAKE_CURRENT_BINARY_DIR}/probe.wasm toolchain)
+file(CONFIGURE OUTPUT toolchain CONTENT ${toolchain})
+add_custom_command(OUTPUT roles.pch DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/toolchain DEPFILE roles.pch.d VERBATIM
+                   COMMAND ${clang} ${header} -E -P -dD -o roles.pch.sum
+                   COMMAND ${clang} ${header} -Xclang -fno-pch-timestamp -MD -MF roles.pch.d -o roles.pch)
+
 foreach(source ${sources})
   string(REGEX REPLACE "/" "-" object ${source}.o)
   set(own -Os)
@@ -84,7 +94,13 @@ foreach(source ${sources})
   if(source STREQUAL "verifier/simd.c")
     list(APPEND own -msimd128)
   endif()
-  add_custom_command(OUTPUT ${object} DEPENDS ${root}/${source} DEPFILE ${object}.d VERBATIM
+  set(precompiled "")
+  file(READ ${root}/${source} text)
+  if(source MATCHES "^(audit|roles|views)/" AND NOT replaced_in_${source} AND NOT text MATCHES "#define.*#include [^\n]*\\.h")
+    set(precompiled ${CMAKE_CURRENT_BINARY_DIR}/roles.pch)
+    list(APPEND own -include-pch roles.pch)
+  endif()
+  add_custom_command(OUTPUT ${object} DEPENDS ${root}/${source} ${precompiled} DEPFILE ${object}.d VERBATIM
                      COMMAND ${CMAKE_C_COMPILER_LAUNCHER} ${clang} ${flags} ${own} -MD -MF ${object}.d -c ${root}/${source} -o ${object}
                      COMMENT "Building WebAssembly object ${source}")
   list(APPEND objects ${object})
