@@ -80,7 +80,9 @@ function browserRequests(job) {
 
   /** @param {string} url @param {number} from @param {boolean} whole @returns {Generator<News, undefined>} */
   function* exchange(url, from, whole) {
-    const request = send('GET', url, whole ? undefined : from);
+    let request = send('GET', url, whole ? undefined : from);
+    // A browser refuses a compressed answer to a range, and an older one asks the server's permission first.
+    if (request === 'broken' && !whole && !from) request = send('GET', url);
     if (request === 'timeout') return void (yield {end: request});
     if (request === 'broken')
       return void (yield {end: isHidden(url) ? 'hidden' : request, why: 'the server is unreachable, or does not allow requests from this page (CORS)'});
