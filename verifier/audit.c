@@ -21,7 +21,7 @@ static struct audit_options options = {AUDIT_DEFAULTS, .verify = true, .jobs = 1
                                        .stop = &verifier_stopped};
 static const char *genesis_hex;
 static uint8_t genesis_hash[32];
-static struct dsdn_error failure = DSDN_ERROR_INIT;
+static struct dsdn_error failure = DSDN_ERROR_INIT, unpinned = DSDN_ERROR_INIT;
 
 bool verifier_option(const char *name, const char *value)
 {
@@ -110,14 +110,20 @@ static int pin_archive(const char *name, struct dsdn_error *error)
     return rc;
 }
 
-/* ---- the run ---- */
-
-static int before(void *self, struct dsdn_error *error)
+static int pin_source(const char *name, struct dsdn_error *error)
 {
-    const char *name = options.arguments.items[0];
-    (void)self;
     if (!genesis_hex || options.genesis) return DSDN_OK;
     return is_regular(name) || !days_named(name) ? pin_archive(name, error) : pin_days(name, error);
+}
+
+/* ---- the run ---- */
+
+/* So a source that could not be pinned gets the usual report. */
+static int before(void *self, struct dsdn_error *error)
+{
+    (void)self;
+    if (unpinned.code) *error = unpinned;
+    return unpinned.code;
 }
 
 static int opened(void *self, struct run *run, struct dsdn_error *error)
@@ -186,6 +192,7 @@ static void audit(const char *source,
     if (!rc)
         rc = options_place("from", options.from, PLACES_TO | PLACE_GENESIS, &(struct place){0},
                            &failure); /* no checkpoint */
+    if (!rc) unpinned.code = pin_source(source, &unpinned);
     if (!rc) rc = command(&options, &hooks, &failure);
     if (rc && options.err) on_problem(NULL, &failure);
     if (options.err) (void)fclose(options.err);
