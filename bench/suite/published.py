@@ -32,7 +32,7 @@ BENCHMARKS = HEADLINE | {
     "periods": Benchmark("bench/periods", "", "--days 6 --rounds 1", AUDIT),
     "questions": Benchmark("bench/questions", "", "--events 10000", AUDIT),
     "shard": Benchmark("bench/shard", "--events 500000", "--days 4 --time-step 60000 --heights 300 --events 8000 --shards 3", TICKET),
-    "browser": Benchmark("bench/browser", "", "--days 1 --events 3000", f"{AUDIT} verifier", "wasm node"),
+    "browser": Benchmark("bench/browser", "--days 2", "--days 1 --events 3000", f"{AUDIT} verifier", "wasm node"),
     "ledger": Benchmark("bench/ledger", "", "--events 2000 --rounds 1", "dsdn-replay ledger_log", "wasm rust-wasm"),
     "ledger-queries": Benchmark(f"bench/ledger-queries {BIN}", "", "20000", "programs", "wasm"),
     "sequencer": Benchmark(f"bench/ledger-sequencer {BIN}", "--seconds 40", "--seconds 2", "programs", "wasm"),
