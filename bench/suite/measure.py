@@ -5,6 +5,7 @@ Exit status: 0 all were measured, 2 one was not.  Missed targets are only listed
 """
 
 import argparse
+import fcntl
 import os
 import platform
 import re
@@ -55,11 +56,19 @@ def build(names: list[str]) -> None:
     subprocess.run([str(ROOT / "scripts/build"), "quick", "dsdn-replay", *sorted(targets)], check=True)
 
 
+def lock_until_exit(path: Path) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    try:
+        fcntl.flock(os.open(f"{path}.lock", os.O_WRONLY | os.O_CREAT, 0o644), fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError as error:
+        raise Problem(f"another run is writing {path}") from error
+
+
 def open_results(path: Path, programs: Path) -> Results:
     version = subprocess.check_output([programs / "dsdn-replay", "--version"], text=True)
     release, *_, protocol = re.findall(r"\d+\.\d+\.\d+", version)
     fresh = Results(release, protocol, describe_machine(), {})
-    path.parent.mkdir(parents=True, exist_ok=True)
+    lock_until_exit(path)
     results = Results.load(path) if path.exists() else fresh
     if results.origin != fresh.origin:
         raise Problem(f"{path} is from {results.origin}, but this is {fresh.origin}; remove it, or name another with --results")

@@ -58,6 +58,8 @@ mkdir few && ln -s "$bin/dsdn-replay" few/
 ends 2 "${all[@]}" --bin few periods
 says "lacks bench-old-network" err
 holds '.runs.periods == null and .runs.race != null'
+ends 2 flock results.lock "${all[@]}" --bin "$bin"
+says "another run is writing" err
 edit '.machine = "another machine"'
 ends 2 "${all[@]}" --bin "$bin"
 says "on another machine, but this is" err
