@@ -48,6 +48,14 @@ static bool print(struct listing *l, const char *class, off_t size, const char *
     return printf("%s %lld %s%c", class, (long long)size, path, 0) > 0;
 }
 
+/* The overlay copies a file when it is opened for writing, as SQLite does even to read it. */
+static bool is_as_shipped(const struct kept *k, const char *path)
+{
+    char shipped[DIGEST_CAP], written[DIGEST_CAP];
+    return digest_of(image_place(k), path, shipped) && *shipped &&
+           digest_of(written_place(k), path, written) && strcmp(shipped, written) == 0;
+}
+
 static bool list_written(void *self, const char *path, const struct stat *st)
 {
     struct listing *l = self;
@@ -57,6 +65,7 @@ static bool list_written(void *self, const char *path, const struct stat *st)
     if (!kept) {
         if (l->texts || l->below) return true;
         enum kept_kind kind = kind_of(l->k, path, st);
+        if (kind == KEPT_DATA && is_as_shipped(l->k, path)) return true;
         return print(l, kind == KEPT_DATA ? "lost" : kept_kind_name(kind), st->st_size, path);
     }
     if (l->texts) {

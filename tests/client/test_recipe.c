@@ -32,7 +32,7 @@ static const struct {
     {"service gunicorn|* 'app:site'", {"a.py", FLASK, "app.py", "site: Flask = flask.Flask('x')", "requirements.txt", "Flask==3.0\ngunicorn-extra"}},
     {"service * instance=instance|*'blog:create_app()'", {"blog/__init__.py", FACTORY, "blog/db.py", "sqlite3.connect(\n", "tests/app.py", FLASK}},
     {"service * instance=src/instance|* --pythonpath 'src' 'blog:create_app()'", {"src/blog/__init__.py", FACTORY}},
-    {"service *'run:site'|*", {"blog/__init__.py", FACTORY, "run.py", "site = create_app('live')"}},
+    {"service * instance=instance|*'run:site'", {"blog/__init__.py", FACTORY, "run.py", "site = create_app('live')"}},
     {"service fastapi python-multipart jinja2 uvicorn|*(FastAPI): python3 -m uvicorn * 'main:app'", {"main.py", FASTAPI}},
     {"service uvicorn|* 75 'app.main:app'", {"app/main.py", FASTAPI, "app/__init__.py", "", "requirements.txt", "fastapi[standard]"}},
     {"service fastapi uvicorn|* --app-dir 'app' 'main:app'", {"app/main.py", FASTAPI, "main.py", "print(1)", "pyproject.toml", ""}},

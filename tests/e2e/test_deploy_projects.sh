@@ -37,7 +37,7 @@ make_database() { # FILE STATEMENT
 make_database notes/prices.db 'CREATE TABLE prices AS SELECT 5'
 printf '%s\n' 'web: python3 main.py' 'release: echo released >>/data/steps' "worker: echo 'working' >>/data/steps; false" >notes/Procfile
 deploy_public notes --name app
-! file_has "are lost" err || fail "a warning about a database that is kept: $(<err)"
+! file_has "these files are" err || fail "a warning about a database that is kept: $(<err)"
 serves add "1 notes at 5"
 await dsdn exec app -- grep -q working /data/steps || fail "the worker has not run"
 ends 0 dsdn exec app -- grep -q released /data/steps

@@ -12,11 +12,17 @@ needs namespaces mkfs.erofs fsck.erofs apt-get qemu-system-x86_64
 
 open_network
 add_user alice 20000
-export DSDN_IMAGE_PUBLISHER=${key[alice]}
-node_options=(--compute 1 --compute-images --compute-isolation emulation --offer-price 0.05 --offer-images)
+publisher=$(dsdn key alice/key)
 add_nodes n1 n2 n3 n4
 export DSDN_HOME=$work/alice
 must dsdn image publish python machine-512
+for name in n{1..4}; do # they can compute only once they store a machine
+    stop "$name"
+    start_node "$name" --compute 1 --compute-images --compute-isolation emulation --offer-price 0.05 --offer-images --image-publisher "$publisher"
+done
+runs_images() { [[ $(fetch "$(http_of "$1")/metrics") = *"dsdn_worker_images 1"* ]]; }
+for name in n{1..4}; do await runs_images "$name" || give_up "$name runs no images"; done
+export DSDN_IMAGE_PUBLISHER=$publisher
 
 mkdir app
 touch app/main.py # selects the base

@@ -16,6 +16,7 @@ cat >notes/main.py <<'END'
 import http.server, os, sqlite3
 rows = sqlite3.connect("notes.db", isolation_level=None)
 rows.execute("CREATE TABLE IF NOT EXISTS notes(text)")
+open("unchanged.txt", "r+").close()
 os.makedirs("uploads", exist_ok=True)
 
 class Page(http.server.BaseHTTPRequestHandler):
@@ -25,6 +26,7 @@ class Page(http.server.BaseHTTPRequestHandler):
             for name in ("shipped.txt", f"uploads/{self.path[5:]} \n.jpg"):
                 with open(name, "a") as file:
                     file.write("x")
+            os.utime(name, (1e9, 1e9))
         count, = rows.execute("SELECT count(*) FROM notes").fetchone()
         self.send_response(200)
         self.end_headers()
@@ -32,7 +34,7 @@ class Page(http.server.BaseHTTPRequestHandler):
 
 http.server.HTTPServer(("", int(os.environ["PORT"])), Page).serve_forever()
 END
-printf s >notes/shipped.txt
+printf s | tee notes/unchanged.txt >notes/shipped.txt
 deploy() { # PROGRAM OPTION...
     ends 0 "$1" deploy notes --public "${@:2}"
     url=$(<out)

@@ -11,12 +11,18 @@ enum { DEPTH_LEAST = 2, DEPTH_MOST = 8, NAME_BYTES = 100, REST_BYTES = sizeof " 
 #define LOST        "lost"
 #define END_OF_PATH "//\n" /* which no path contains */
 
-/* The guest writes /etc/hostname when it starts, so every newer file is the program's.  The output has
- * "SIZE PATH" for each, and then a line for each database of SQLite.  BusyBox lacks -cnewer. */
+/* The guest writes /etc/hostname when it starts, so every newer file is the program's.  So is one whose time
+ * was set back, but not one that was only opened for writing and has the project's time, t; BusyBox cannot
+ * find those.  The output has "SIZE PATH" for each, and then a line for each database of SQLite. */
 const char written_search[] =
     "for tool in find stat grep; do command -v $tool >/dev/null || exit 127; done\n"
-    "newer=-cnewer; find /etc/hostname $newer /etc/hostname 2>/dev/null || newer=-newer\n"
-    "each() { find / -xdev -path /data -prune -o -type f $newer /etc/hostname -exec \"$@\" {} +; }\n"
+    "older=\n"
+    "if t=$(find . -maxdepth 1 -type f ! -cnewer /etc/hostname -printf %Ts -quit 2>/dev/null); then\n"
+    "    older=\"-o -cnewer /etc/hostname ( -newermt @${t:=1} -o ! -newermt @$((t - 1)) )\"\n"
+    "fi\n"
+    "each() {\n"
+    "    find / -xdev -path /data -prune -o -type f '(' -newer /etc/hostname $older ')' -exec \"$@\" {} +\n"
+    "}\n"
     "each stat -c '%s %n//'; echo; each grep -l '^SQLite format 3'; exit 0";
 
 /* ---- reading ---- */
