@@ -94,7 +94,7 @@ bool finality_find(FILE *file, uint64_t sequence, struct finality *out)
 void finality_copy(FILE *file, const char *dir, uint64_t first, uint64_t end)
 {
     FILE *from = open_file(dir, "re");
-    struct finality f;
+    struct finality f = {0};
     uint64_t number = 0;
     uint8_t bytes[RECORD_LEN];
     const bool found =
