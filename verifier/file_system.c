@@ -243,7 +243,7 @@ int flock(int fd, int operation)
 
 /* ---- listing a scratch folder: only the entry that was read last may be removed meanwhile ---- */
 
-struct _DIR {
+struct listing {
     const struct node *folder, *next;
     _Alignas(struct dirent) char entry[sizeof(struct dirent) + NAME_MAX + 1];
 };
@@ -252,13 +252,14 @@ DIR *opendir(const char *path)
 {
     const struct node *folder = *find(path);
     if (!folder) return fail(ENOENT), NULL;
-    DIR *dir = malloc(sizeof *dir);
-    if (dir) *dir = (DIR){.folder = folder, .next = named};
-    return dir;
+    struct listing *dir = malloc(sizeof *dir);
+    if (dir) *dir = (struct listing){.folder = folder, .next = named};
+    return (DIR *)dir;
 }
 
-struct dirent *readdir(DIR *dir)
+struct dirent *readdir(DIR *listing)
 {
+    struct listing *dir = (struct listing *)listing;
     struct dirent *entry = (struct dirent *)dir->entry;
     while (dir->next) {
         const char *name = below(dir->folder->path, dir->next->path);
@@ -316,6 +317,6 @@ FILE *fopen(const char *path, const char *mode)
     if (!s) return NULL;
     s->fd = open(path, O_RDONLY);
     FILE *file = s->fd < 0 ? NULL : fopencookie(s, "r", functions);
-    if (!file) stream_close(s);
+    if (!file) (void)stream_close(s); /* it cannot fail */
     return file;
 }

@@ -22,7 +22,7 @@ function verdictBox({ok, valid, verdict, warnings = []}, ...notes) {
   const title = reservation ? `valid, with ${reservation}` : verdict.slice(0, at).toLowerCase();
   const capital = (/** @type {string} */ text) => text.charAt(0).toUpperCase() + text.slice(1);
   return outcomeBox(ok && !reservation ? 'good' : title === 'failed' ? 'bad' : 'wait', capital(title), `${capital(verdict.slice(at + 2))}.`,
-    ...warnings.map((warning) => `Warning: ${warning}.`), ...notes);
+    ...warnings.map((warning) => `Warning: ${warning.replace(/, or pass --witness URL$/, '')}.`), ...notes);
 }
 
 const hashText = (/** @type {string | null | undefined} */ hex) => hex && element('span', 'hash', hex);
