@@ -13,15 +13,18 @@ needs namespaces mkfs.erofs fsck.erofs apt-get qemu-system-x86_64
 open_network
 add_user alice 20000
 publisher=$(dsdn key alice/key)
-add_nodes n1 n2 n3 n4
+for name in n{1..4}; do # a standby needs another operator
+    add_user "$name-operator" 7000
+    DSDN_HOME=$work/$name-operator add_nodes "$name"
+done
 export DSDN_HOME=$work/alice
 must dsdn image publish python machine-512
 for name in n{1..4}; do # they can compute only once they store a machine
     stop "$name"
     start_node "$name" --compute 1 --compute-images --compute-isolation emulation --offer-price 0.05 --offer-images --image-publisher "$publisher"
 done
-runs_images() { [[ $(fetch "$(http_of "$1")/metrics") = *"dsdn_worker_images 1"* ]]; }
-for name in n{1..4}; do await runs_images "$name" || give_up "$name runs no images"; done
+all_offer() { sleep 2 && [ "$(dsdn market book --home n1-operator 2>err | grep -c 'offer  *images')" = 4 ]; }
+await all_offer || give_up "not all nodes offer to run images"
 export DSDN_IMAGE_PUBLISHER=$publisher
 
 mkdir app
@@ -67,7 +70,7 @@ inside 'test ! -e app.pid'
 
 echo "== discarding"
 refuses 1 "add --yes" service discard app
-refuses 1 "keeps no file at /app/upload;" service discard app notes.json upload
+refuses 2 "keeps no file at /app/upload;" service discard app notes.json upload
 must dsdn service discard app settings.ini
 holds settings.ini second-token
 holds notes.json written
