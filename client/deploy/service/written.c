@@ -4,6 +4,7 @@
 #include "log/typed.h"
 #include "sinks/service/kept.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { DEPTH_LEAST = 2, DEPTH_MOST = 8, NAME_BYTES = 100, REST_BYTES = sizeof " (+4294967295)" };

@@ -5,6 +5,7 @@
 #define DSDN_CLIENT_DEPLOY_SERVICE_WRITTEN_H
 
 #include "client/deploy/service/service.h"
+#include "log/source.h"
 
 enum { WRITTEN_NAMES_CAP = 160 };
 
