@@ -185,12 +185,17 @@ def patch_django(module: Any) -> None:
     module.Settings.__init__ = load_and_adapt
 
 
+class TimelessSource:
+    def get_modified_time(self, _: str) -> None:
+        raise NotImplementedError
+
+
 def patch_collectstatic(module: Any) -> None:
     """A kept copy is newer than any file of the image. Without the source's time, Django replaces it anyway."""
     delete = module.Command.delete_file
 
     def delete_unless_remote(self: Any, path: str, prefixed_path: str, source: Any) -> Any:
-        return delete(self, path, prefixed_path, None if self.local else source)
+        return delete(self, path, prefixed_path, TimelessSource() if self.local else source)
 
     module.Command.delete_file = delete_unless_remote
 
