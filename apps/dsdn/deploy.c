@@ -274,6 +274,7 @@ static void print_deployed(struct session *s, const struct deployment *d, bool r
     if (is_visited && d->spec.encrypted) agent_info(s->client, spoken("It is private; `dsdn open %s` shows it on this machine."), d->name);
     if (d->spec.runs == INTENT_RUNS_AT_GATEWAY) agent_info(s->client, "%s", spoken("Its handler runs at gateways that were started with --apps, not on nodes."));
     if (d->spec.runs == INTENT_RUNS_HERE && d->spec.site) agent_info(s->client, "%s", spoken("Its handler runs only on this machine, in `dsdn open`."));
+    s->omits_far_dates = d->intent.type == INTENT_SERVICE && !own.verbose;
     print_space_deletion_date(s);
     if (d->intent.type == INTENT_SERVICE) print_service_end(s, d);
 }

@@ -97,6 +97,8 @@ static bool shows_end_of_account(const struct session *s, const struct holdings 
 static void tell_funds(const struct session *s, const struct holdings *sum)
 {
     char date[REPORT_DATE_LEN];
+    const uint64_t far_ms = agent_now(s->client) + 365 * DSDN_DAY_MS;
+    if (s->omits_far_dates && sum->funds.deletion_ms > far_ms && sum->empty_ms > far_ms) return;
     tell_date_of_funds(s, &sum->funds);
     tell_rent_after_locks(s, sum);
     if (shows_end_of_account(s, sum))

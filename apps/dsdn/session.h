@@ -14,6 +14,7 @@ struct session {
     struct report report;
     bool line_open; /* progress is on the terminal, without a newline */
     bool is_brief;  /* plain notices and milestones only pass by on a terminal */
+    bool omits_far_dates; /* of the account, as notices */
     struct meter meter;
     uint64_t drawn_ms;
     char home[AGENT_PATH_LEN];

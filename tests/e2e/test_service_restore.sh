@@ -11,9 +11,9 @@ ldd /bin/sh | grep -o '/[^ ]*' | xargs cp --parents -t base /bin/sh
 
 deploy() { # VERSION RELEASE
     printf %s "$1" >notes/server.js
-    printf '%s\n' 'type: service' 'visibility: public' 'command: [node, server.js]' 'memory: 64M' 'probe_seconds: 10' \
+    printf '%s\n' 'type: service' 'command: [node, server.js]' 'memory: 64M' 'probe_seconds: 10' \
         "release: '$2'" >notes/dsdn.yaml
-    ends 0 dsdn deploy notes --yes
+    ends 0 dsdn deploy notes --public --yes
 }
 deploy_snapshots() { dsdn service snapshots notes --json 2>err | jq -r '.details.snapshots[].name | select(startswith("deploy-"))'; }
 mkdir notes
