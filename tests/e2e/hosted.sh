@@ -43,9 +43,9 @@ has_role() { service_on "$1" && file_has "\"role\":\"$2\"" status; } # N ROLE
 find_roles() {
     local n
     active='' standby=''
-    for n in 1 2 3 4; do
-        ! has_role $n serving || active=$n
-        ! has_role $n standby || standby=$n
+    for ((n = 1; n <= ${node_cnt:-4}; n++)); do
+        ! has_role "$n" serving || active=$n
+        ! has_role "$n" standby || standby=$n
     done
     [[ -n $active && -n $standby ]]
 }

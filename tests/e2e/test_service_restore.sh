@@ -6,7 +6,8 @@ set -u
 . "$(dirname "$0")/hosted.sh"
 # shellcheck source=tests/e2e/journey.sh
 . "$(dirname "$0")/journey.sh"
-start_image_journey "$1" DSDN_OPERATORS=4 DSDN_BLOCK_MS=300 DSDN_IDLE_MS=1000
+node_cnt=6
+start_image_journey "$1" DSDN_OPERATORS=$node_cnt DSDN_BLOCK_MS=300 DSDN_IDLE_MS=1000 # enough for three copies without two nodes
 ldd /bin/sh | grep -o '/[^ ]*' | xargs cp --parents -t base /bin/sh
 
 deploy() { # VERSION RELEASE
@@ -24,7 +25,8 @@ echo "== a first deployment is brief"
 deploy v1 'test ! -e /data/schema2 -a -z "$SPOIL"'
 url=$(<out)
 url=${url%/}
-(($(grep -vc ' base ' err) <= 12)) || fail "it prints too much: $(<err)"
+# Only a development network has to be prepared for images.
+(($(grep -Evc ' base |take images' err) <= 12)) || fail "it prints too much: $(<err)"
 says "this takes up to" err
 says "renews from your account until you stop it" err
 set_note rows
