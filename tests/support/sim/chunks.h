@@ -7,6 +7,7 @@
 #include "log/chunk_tree.h"
 #include "log/hash.h"
 #include "sinks/chunks/chunks.h"
+#include "sinks/chunks/midstates.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -136,6 +137,20 @@ int dsdn_chunks_put(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t
     memcpy(f->bytes, bytes, len);
     f->there = true;
     return 0;
+}
+
+/* Chunks of one short leaf have no midstates. */
+int dsdn_chunks_put_leaf(struct dsdn_chunks *store, const uint8_t chunk[32], const struct dsdn_leaf_put *put,
+                         struct dsdn_error *e)
+{
+    return dsdn_chunks_put(store, chunk, put->leaf, put->bytes.bytes, put->bytes.len, put->hash, e);
+}
+
+bool dsdn_chunks_midstates(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t leaf,
+                           struct dsdn_midstates *midstates)
+{
+    (void)store, (void)chunk, (void)leaf, (void)midstates;
+    return false;
 }
 
 int dsdn_chunks_commit(struct dsdn_chunks *store, const uint8_t *chunks, uint32_t cnt, uint64_t time_ms,
