@@ -1,7 +1,7 @@
 add_compile_options(${DSDN_UPPER_LAYER})
 
 # The client (dsdn.h).  `dsdn` and the simulator link it statically.
-file(GLOB sources CONFIGURE_DEPENDS *.c)
+file(GLOB sources CONFIGURE_DEPENDS *.c buckets/*.c files/*.c money/*.c operator/*.c work/*.c)
 list(FILTER sources EXCLUDE REGEX "/subprocess\\.c$")
 add_library(dsdn_client STATIC ${sources})
 target_link_libraries(dsdn_client PUBLIC dsdn_service_host dsdn_exec PRIVATE PkgConfig::SODIUM)

@@ -1,8 +1,8 @@
 /* account.c: balances and token transfers. */
 #include "client/agent.h"
 
-#include "client/fee.h"
 #include "client/light.h"
+#include "client/money/fee.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"

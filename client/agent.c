@@ -1,8 +1,8 @@
 #include "client/agent.h"
 
-#include "client/downloads.h"
-#include "client/funds.h"
 #include "client/light.h"
+#include "client/money/downloads.h"
+#include "client/money/funds.h"
 #include "client/trail.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"

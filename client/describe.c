@@ -1,9 +1,9 @@
 #include "client/describe.h"
 
-#include "client/bucket_report.h"
-#include "client/draw.h"
+#include "client/buckets/bucket_report.h"
 #include "client/explain.h"
 #include "client/folders/folders.h"
+#include "client/work/draw.h"
 #include "roles/dsdn.h"
 #include "roles/duties/tier.h"
 #include "roles/storage/chunk.h"

@@ -1,8 +1,8 @@
 #include "client/servers.h"
 
-#include "client/fee.h"
-#include "client/rent.h"
-#include "client/spaces.h"
+#include "client/buckets/spaces.h"
+#include "client/money/fee.h"
+#include "client/money/rent.h"
 #include "log/key_file.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"

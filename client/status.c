@@ -1,11 +1,11 @@
 /* status.c: where the replicas of a file are, and whether their nodes can serve them. */
-#include "client/names.h"
-#include "client/work_account.h"
+#include "client/files/names.h"
+#include "client/work/work_account.h"
 
-#include "client/chunk_list.h"
+#include "client/buckets/chunk_list.h"
+#include "client/files/probe.h"
 #include "client/light.h"
-#include "client/probe.h"
-#include "client/rent.h"
+#include "client/money/rent.h"
 #include "log/bucket_objects.h"
 #include "roles/dsdn.h"
 #include "roles/storage/placement.h"

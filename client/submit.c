@@ -2,8 +2,8 @@
 #include "client/agent.h"
 
 #include "client/events.h"
-#include "client/fee.h"
-#include "client/funds.h"
+#include "client/money/fee.h"
+#include "client/money/funds.h"
 #include "roles/dsdn.h"
 #include "services/host/block_time.h"
 #include "sinks/publish/signing_request.h"

@@ -1,7 +1,7 @@
 /* adopt.c: `node adopt`. */
 #include "apps/dsdn/session.h"
 
-#include "client/operator.h"
+#include "client/operator/operator.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
 #include "views/tokens.h"

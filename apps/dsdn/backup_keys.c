@@ -1,10 +1,10 @@
 #include "apps/dsdn/backup_keys.h"
 
 #include "client/backup/enrol.h"
-#include "client/bucket_report.h"
+#include "client/buckets/bucket_report.h"
+#include "client/buckets/spaces.h"
 #include "client/key_backup.h"
-#include "client/rent.h"
-#include "client/spaces.h"
+#include "client/money/rent.h"
 #include "log/key_file.h"
 #include "sinks/files/renewal.h"
 #include "views/tokens.h"

@@ -3,10 +3,10 @@
 
 #include "client/backup/choice.h"
 #include "client/backup/snapshots.h"
-#include "client/bucket_health.h"
-#include "client/bucket_lock.h"
-#include "client/lock.h"
-#include "client/rent.h"
+#include "client/buckets/bucket_health.h"
+#include "client/buckets/bucket_lock.h"
+#include "client/files/lock.h"
+#include "client/money/rent.h"
 #include "log/text/duration.h"
 #include "sinks/files/renewal.h"
 

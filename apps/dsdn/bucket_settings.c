@@ -1,8 +1,8 @@
 #include "apps/dsdn/bucket_settings.h"
 
+#include "client/buckets/space.h"
+#include "client/files/lock.h"
 #include "client/folders/address.h"
-#include "client/lock.h"
-#include "client/space.h"
 #include "sinks/buckets/lock.h"
 #include "sinks/buckets/tier.h"
 

@@ -2,7 +2,7 @@
 #include "apps/dsdn/session.h"
 
 #include "apps/dsdn/bucket_settings.h"
-#include "client/car.h"
+#include "client/files/car.h"
 #include "client/folders/address.h"
 #include "client/key_backup.h"
 

@@ -1,9 +1,9 @@
 /* certify.c: `dsdn certify` checks a node and signs a report, or verifies such a report.  Reports are in English. */
 #include "apps/dsdn/session.h"
 
-#include "client/certify.h"
-#include "client/operator.h"
-#include "client/signed_report.h"
+#include "client/operator/certify.h"
+#include "client/operator/operator.h"
+#include "client/operator/signed_report.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"

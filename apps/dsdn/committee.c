@@ -1,8 +1,8 @@
 /* committee.c: `committee` and `receipt`. */
 #include "apps/dsdn/session.h"
 
-#include "client/committee.h"
-#include "client/workloads.h"
+#include "client/operator/committee.h"
+#include "client/work/workloads.h"
 #include "log/typed.h"
 #include "sinks/committee/optimistic.h"
 

@@ -1,7 +1,7 @@
 /* faucet.c: `faucet`. */
 #include "apps/dsdn/session.h"
 
-#include "client/faucet.h"
+#include "client/money/faucet.h"
 #include "views/account.h"
 #include "views/address.h"
 #include "views/amounts.h"

@@ -3,7 +3,7 @@
 
 #include "apps/dsdn/bucket_settings.h"
 #include "apps/dsdn/excludes.h"
-#include "client/tier.h"
+#include "client/files/tier.h"
 #include "log/typed.h"
 #include "views/address.h"
 #include "sinks/buckets/seal.h"

@@ -3,12 +3,12 @@
 
 #include "apps/dsdn/excludes.h"
 #include "apps/dsdn/lock.h"
-#include "client/bucket_census.h"
-#include "client/bucket_health.h"
-#include "client/bucket_history.h"
-#include "client/bucket_lock.h"
+#include "client/buckets/bucket_census.h"
+#include "client/buckets/bucket_health.h"
+#include "client/buckets/bucket_history.h"
+#include "client/buckets/bucket_lock.h"
+#include "client/files/lock.h"
 #include "client/folders/verify.h"
-#include "client/lock.h"
 #include "views/events.h"
 
 #include <inttypes.h>

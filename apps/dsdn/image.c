@@ -2,7 +2,7 @@
 #include "apps/dsdn/image_build.h"
 
 #include "client/catalog/publish.h"
-#include "client/rent.h"
+#include "client/money/rent.h"
 #include "sinks/exec/qemu/machine.h"
 #include "views/address.h"
 

@@ -3,7 +3,7 @@
 #include "apps/dsdn/language.h"
 #include "apps/dsdn/session.h"
 
-#include "client/old_ids.h"
+#include "client/files/old_ids.h"
 #include "log/io.h"
 #include "sinks/exec/wasi/initialize.h"
 #include "sinks/exec/wasi/link.h"

@@ -2,8 +2,8 @@
 #include "apps/dsdn/image.h"
 
 #include "client/catalog/publish.h"
-#include "client/terms.h"
 #include "client/wallet/trade.h"
+#include "client/work/terms.h"
 #include "views/market/market.h"
 
 /* Options that only this file reads. */

@@ -1,8 +1,8 @@
 /* multiply.c: `multiply`, and the result of a matrix product. */
 #include "apps/dsdn/session.h"
 
-#include "client/matrix_file.h"
-#include "client/product.h"
+#include "client/work/matrix_file.h"
+#include "client/work/product.h"
 
 #include <stdlib.h>
 

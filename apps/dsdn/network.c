@@ -3,8 +3,8 @@
 
 #include "client/deploy/tool.h"
 #include "apps/dsdn/drift_report.h"
-#include "client/operator.h"
-#include "client/survey.h"
+#include "client/operator/operator.h"
+#include "client/operator/survey.h"
 #include "net/channel.h"
 #include "services/host/control/client.h"
 

@@ -1,7 +1,7 @@
 /* node.c: the commands for operators: `node`, `stake`, `rewards`, `claim` and `accuse`. */
 #include "apps/dsdn/session.h"
 
-#include "client/operator.h"
+#include "client/operator/operator.h"
 #include "client/wallet/node_stats.h"
 #include "log/key_file.h"
 #include "roles/chain/queries.h"

@@ -2,7 +2,7 @@
 #include "apps/dsdn/options.h"
 
 #include "apps/dsdn/language.h"
-#include "client/old_ids.h"
+#include "client/files/old_ids.h"
 #include "services/host/read_payer.h"
 #include "sinks/exec/wasi/envelope.h"
 #include "sinks/node/node.h"

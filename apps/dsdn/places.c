@@ -3,7 +3,7 @@
 #include "client/deploy/store.h"
 #include "client/key_backup.h"
 #include "client/folders/meter.h"
-#include "client/space_rent.h"
+#include "client/buckets/space_rent.h"
 #include "log/typed.h"
 #include "roles/storage/chunk.h"
 #include "sinks/gateway/label.h"

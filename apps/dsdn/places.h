@@ -3,8 +3,8 @@
 #define DSDN_APPS_DSDN_PLACES_H
 
 #include "apps/dsdn/session.h"
-#include "client/bucket_history.h"
-#include "client/bucket_report.h"
+#include "client/buckets/bucket_history.h"
+#include "client/buckets/bucket_report.h"
 #include "client/folders/folders.h"
 
 #include <limits.h>

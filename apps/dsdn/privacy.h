@@ -3,7 +3,7 @@
 #define DSDN_APPS_DSDN_PRIVACY_H
 
 #include "apps/dsdn/session.h"
-#include "client/privacy.h"
+#include "client/work/privacy.h"
 
 /* It asks on the terminal, if there is one.  `on` must stay valid. */
 struct privacy privacy_of(const struct options *o, const struct cli_list *on);

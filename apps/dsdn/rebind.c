@@ -1,8 +1,8 @@
 /* rebind.c: `node rebind`. */
 #include "apps/dsdn/session.h"
 
-#include "client/operator.h"
-#include "client/rebind.h"
+#include "client/operator/operator.h"
+#include "client/operator/rebind.h"
 #include "client/wallet/wallet.h"
 #include "log/key_file.h"
 #include "roles/chain/queries.h"

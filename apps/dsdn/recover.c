@@ -2,8 +2,8 @@
 
 #include "apps/dsdn/backup_server.h"
 #include "client/backup/restore.h"
-#include "client/bucket_lock.h"
-#include "client/bucket_recover.h"
+#include "client/buckets/bucket_lock.h"
+#include "client/buckets/bucket_recover.h"
 #include "client/folders/transplant.h"
 #include "log/key_file.h"
 #include "roles/tables.h"

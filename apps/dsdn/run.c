@@ -4,10 +4,10 @@
 #include "apps/dsdn/privacy.h"
 
 #include "client/deploy/service/service.h"
-#include "client/job.h"
 #include "client/local.h"
-#include "client/product.h"
-#include "client/workloads.h"
+#include "client/work/job.h"
+#include "client/work/product.h"
+#include "client/work/workloads.h"
 #include "log/typed.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/wasi/folder.h"

@@ -1,8 +1,8 @@
 /* s3.c: `dsdn s3`: the data directory and the access keys of the S3 gateway. */
 #include "apps/dsdn/session.h"
 
+#include "client/buckets/space_rent.h"
 #include "client/gateways.h"
-#include "client/space_rent.h"
 #include "log/external_key.h"
 #include "log/key_file.h"
 #include "net/clock.h"

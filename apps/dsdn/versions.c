@@ -2,7 +2,7 @@
 #include "apps/dsdn/versions.h"
 
 #include "apps/dsdn/excludes.h"
-#include "client/bucket_versions.h"
+#include "client/buckets/bucket_versions.h"
 #include "sinks/buckets/lock.h"
 #include "views/events.h"
 

@@ -2,11 +2,11 @@
 #include "apps/dsdn/session.h"
 
 #include "apps/cli/confirm.h"
+#include "client/buckets/spaces.h"
 #include "client/light.h"
 #include "client/servers.h"
-#include "client/spaces.h"
 #include "client/wallet/wallet.h"
-#include "client/work_account.h"
+#include "client/work/work_account.h"
 #include "log/text/date.h"
 #include "views/address.h"
 #include "views/tokens.h"

@@ -1,7 +1,7 @@
 /* adopt.c: `adopt`.  An invited node tells the wallet its adoption code; the rest is `dsdn node adopt`. */
 #include "apps/host/reconcile.h"
 
-#include "client/operator.h"
+#include "client/operator/operator.h"
 #include "sinks/node/bond.h"
 #include "views/tokens.h"
 

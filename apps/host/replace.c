@@ -2,7 +2,7 @@
 #include "apps/host/leavers.h"
 #include "apps/host/reconcile.h"
 
-#include "client/survey.h"
+#include "client/operator/survey.h"
 #include "roles/committee/queries.h"
 #include "roles/duty/queries.h"
 #include "sinks/validator/report.h"

@@ -2,8 +2,8 @@
 #ifndef DSDN_CLIENT_BACKUP_COSTS_H
 #define DSDN_CLIENT_BACKUP_COSTS_H
 
+#include "client/buckets/space.h"
 #include "client/folders/folders.h"
-#include "client/space.h"
 
 struct backup_quote {
     uint64_t cost;

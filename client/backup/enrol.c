@@ -1,9 +1,9 @@
 #include "client/backup/enrol.h"
 
 #include "client/backup/notes.h"
-#include "client/renewal.h"
-#include "client/rent.h"
-#include "client/spaces.h"
+#include "client/buckets/spaces.h"
+#include "client/money/renewal.h"
+#include "client/money/rent.h"
 #include "log/text/env_file.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"

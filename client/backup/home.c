@@ -1,7 +1,7 @@
 #include "client/backup/home.h"
 
 #include "client/backup/record.h"
-#include "client/lock.h"
+#include "client/files/lock.h"
 #include "log/io.h"
 #include "log/private_dir.h"
 #include "log/text/duration.h"

@@ -2,7 +2,7 @@
 
 #include "client/backup/plan.h"
 #include "client/light.h"
-#include "client/rent.h"
+#include "client/money/rent.h"
 #include "client/servers.h"
 #include "roles/amount.h"
 #include "roles/dsdn.h"

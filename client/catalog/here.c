@@ -2,7 +2,7 @@
 #include "client/catalog/run.h"
 
 #include "client/images/cache.h"
-#include "client/result.h"
+#include "client/work/result.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/image/request.h"

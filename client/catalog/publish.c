@@ -1,8 +1,8 @@
 #include "client/catalog/publish.h"
 
 #include "client/light.h"
-#include "client/rent.h"
-#include "client/work_account.h"
+#include "client/money/rent.h"
+#include "client/work/work_account.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/economy/queries.h"

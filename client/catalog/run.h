@@ -5,7 +5,7 @@
 #define DSDN_CLIENT_CATALOG_RUN_H
 
 #include "client/catalog/source.h"
-#include "client/job.h"
+#include "client/work/job.h"
 
 struct image_run {
     struct image_source *source;

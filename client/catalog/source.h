@@ -11,7 +11,7 @@
 #define DSDN_CLIENT_CATALOG_SOURCE_H
 
 #include "client/images/image.h"
-#include "client/layers.h"
+#include "client/work/layers.h"
 #include "sinks/images/catalog.h"
 
 /* What the user may choose.  Zeros select the defaults. */

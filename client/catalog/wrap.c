@@ -1,7 +1,7 @@
 #include "client/catalog/wrap.h"
 
 #include "client/images/program.h"
-#include "client/privacy.h"
+#include "client/work/privacy.h"
 #include "sinks/exec/wasi/image.h"
 #include "sinks/exec/wasi/in_image.h"
 

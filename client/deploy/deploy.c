@@ -1,9 +1,9 @@
 /* deploy.c: the steps of a deployment, and the list of deployments. */
 #include "client/deploy/private.h"
 
-#include "client/bucket_history.h"
+#include "client/buckets/bucket_history.h"
 #include "client/deploy/service/service.h"
-#include "client/workloads.h"
+#include "client/work/workloads.h"
 #include "roles/duties/tier.h"
 
 #include <errno.h>

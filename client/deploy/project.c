@@ -1,6 +1,6 @@
 #include "client/deploy/project.h"
 
-#include "client/old_ids.h"
+#include "client/files/old_ids.h"
 #include "client/deploy/layout.h"
 #include "log/json_value.h"
 #include "log/typed.h"

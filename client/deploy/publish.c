@@ -1,9 +1,9 @@
 /* publish.c: compares an artifact with its bucket, and uploads what differs. */
 #include "client/deploy/private.h"
 
-#include "client/quote.h"
-#include "client/space_rent.h"
-#include "client/tier.h"
+#include "client/buckets/space_rent.h"
+#include "client/files/tier.h"
+#include "client/money/quote.h"
 #include "sinks/gateway/site_path.h"
 #include "views/tokens.h"
 

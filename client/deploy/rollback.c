@@ -1,7 +1,7 @@
 /* rollback.c: makes an earlier commit's files the current ones.  Their bytes are still in the bucket's packs, so only entries are written. */
 #include "client/deploy/private.h"
 
-#include "client/bucket_history.h"
+#include "client/buckets/bucket_history.h"
 #include "client/deploy/service/owned.h"
 
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #include "client/catalog/run.h"
 #include "client/deploy/size.h"
 #include "client/deploy/tool.h"
-#include "client/job.h"
+#include "client/work/job.h"
 #include "log/typed.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"

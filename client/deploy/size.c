@@ -1,6 +1,6 @@
 #include "client/deploy/size.h"
 
-#include "client/result.h"
+#include "client/work/result.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/qemu/machine.h"

@@ -3,8 +3,8 @@
 #ifndef DSDN_CLIENT_DEPLOY_STORE_H
 #define DSDN_CLIENT_DEPLOY_STORE_H
 
+#include "client/buckets/space.h"
 #include "client/deploy/record.h"
-#include "client/space.h"
 
 #define DEPLOY_OUTPUT ".dsdn/output"
 #define DEPLOY_LOG    ".dsdn/log"

@@ -38,7 +38,7 @@ struct folder_totals {
     uint64_t copied, bytes, updated, deleted, moved, unchanged, failed, conflicts;
 };
 
-/* The first four are the calls of client/space.h. */
+/* The first four are the calls of client/buckets/space.h. */
 struct folder_host {
     void *self;
     int (*wait)(void *self, struct dsdn_error *error);

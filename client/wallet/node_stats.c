@@ -1,7 +1,7 @@
 /* node_stats.c: replays a month of the log for `dsdn node stats`. */
 #include "client/wallet/node_stats.h"
 
-#include "client/operator.h"
+#include "client/operator/operator.h"
 #include "client/wallet/history.h"
 #include "roles/rent/queries.h"
 #include "sinks/transfer/credit.h"

@@ -1,7 +1,7 @@
 /* order.c: reads a wallet command, and finds whom it names. */
 #include "client/wallet/plan.h"
 
-#include "client/operator.h"
+#include "client/operator/operator.h"
 #include "log/hash.h"
 #include "log/text/number.h"
 #include "log/typed.h"

@@ -1,7 +1,7 @@
 /* send.c: signs and submits the wallet's transactions, and follows up on earlier ones. */
 #include "client/wallet/wallet.h"
 
-#include "client/fee.h"
+#include "client/money/fee.h"
 #include "client/wallet/outbox.h"
 #include "roles/amount.h"
 #include "roles/delegation/queries.h"

@@ -1,8 +1,8 @@
 #include "client/wallet/trade.h"
 
-#include "client/job.h"
-#include "client/names.h"
-#include "client/workloads.h"
+#include "client/files/names.h"
+#include "client/work/job.h"
+#include "client/work/workloads.h"
 #include "log/text/number.h"
 #include "roles/book/book.h"
 #include "roles/chain/price.h"

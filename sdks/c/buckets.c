@@ -1,10 +1,10 @@
 /* buckets.c: the operations on buckets.  Each opens the handle's space and closes it again, so other processes can write in between. */
 #include "sdks/c/visit.h"
 
-#include "client/bucket_history.h"
+#include "client/buckets/bucket_history.h"
+#include "client/buckets/space_rent.h"
+#include "client/buckets/space_writers.h"
 #include "client/deploy/store.h"
-#include "client/space_rent.h"
-#include "client/space_writers.h"
 #include "roles/storage/chunk.h"
 
 #include <errno.h>

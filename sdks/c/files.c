@@ -1,8 +1,8 @@
 /* files.c: the operations on single files. */
 #include "sdks/c/private.h"
 
+#include "client/files/lock.h"
 #include "client/local.h"
-#include "client/lock.h"
 #include "log/source.h"
 #include "views/address.h"
 

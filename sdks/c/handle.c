@@ -6,7 +6,7 @@
 
 #include "client/folders/address.h"
 #include "client/key_backup.h"
-#include "client/rent.h"
+#include "client/money/rent.h"
 
 #include <errno.h>
 #include <openssl/crypto.h>

@@ -4,7 +4,7 @@
 #include "client/catalog/run.h"
 #include "client/deploy/deploy.h"
 #include "client/deploy/priority.h"
-#include "client/workloads.h"
+#include "client/work/workloads.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
 

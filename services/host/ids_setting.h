@@ -1,4 +1,4 @@
-/* ids_setting.h: the variable of the environment that asks for the IDs of release 0.1.0 (client/old_ids.h).
+/* ids_setting.h: the variable of the environment that asks for the IDs of release 0.1.0 (client/files/old_ids.h).
  * It is read here, because client/ does not read the environment. */
 #ifndef DSDN_SERVICES_HOST_IDS_SETTING_H
 #define DSDN_SERVICES_HOST_IDS_SETTING_H

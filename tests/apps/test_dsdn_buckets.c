@@ -18,11 +18,11 @@
 /* The command line of dsdn: the settings, history and upkeep of a bucket (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
-#include "client/bucket_health.h"
-#include "client/bucket_history.h"
-#include "client/bucket_lock.h"
-#include "client/bucket_report.h"
-#include "client/car.h"
+#include "client/buckets/bucket_health.h"
+#include "client/buckets/bucket_history.h"
+#include "client/buckets/bucket_lock.h"
+#include "client/buckets/bucket_report.h"
+#include "client/files/car.h"
 
 /* The bucket "abc" has 5 copies, and CAROL as its second reader.  WRITER 1 is this machine. */
 static struct bucket_settings settings = {.name = "abc", .copies = 5, .reader_cnt = 2, .writer.name = "host"};

@@ -18,17 +18,17 @@
 /* The command line of dsdn: tokens, rent, nodes and workloads (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
-#include "client/certify.h"
 #include "client/deploy/deploy.h"
-#include "client/faucet.h"
-#include "client/job.h"
-#include "client/manifest.h"
-#include "client/operator.h"
-#include "client/product.h"
-#include "client/rent.h"
+#include "client/files/manifest.h"
+#include "client/money/faucet.h"
+#include "client/money/rent.h"
+#include "client/operator/certify.h"
+#include "client/operator/operator.h"
 #include "client/wallet/node_stats.h"
 #include "client/wallet/trade.h"
-#include "client/workloads.h"
+#include "client/work/job.h"
+#include "client/work/product.h"
+#include "client/work/workloads.h"
 #include "sinks/exec/wasi/folder.h"
 
 INSTEAD(int, wallet_send,

@@ -12,11 +12,11 @@
 
 #include "client/deploy/deploy.h"
 #include "client/dev/dev.h"
-#include "client/names.h"
+#include "client/files/names.h"
 #include "services/host/offer.h"
 #include "tests/support/empty_program.h"
+#include "client/money/rent.h"
 #include "client/playground/playground.h"
-#include "client/rent.h"
 #include "sinks/exec/wasi/link.h"
 #include "sinks/publish/draft.h"
 

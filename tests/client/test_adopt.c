@@ -1,7 +1,7 @@
 /* An operator submits only the registration that it asked a node to sign. */
 #include "tests/support/scratch.h"
 
-#include "client/operator.h"
+#include "client/operator/operator.h"
 #include "roles/dsdn.h"
 
 #define NOW_MS   UINT64_C(1798761600000)

@@ -6,8 +6,8 @@
  --wrap=bucket_upload_new --wrap=bucket_upload_drain --wrap=bucket_upload_finish --wrap=bucket_download_read
  --wrap=bucket_history_read */
 /* Commands on buckets when the space makes them wait or fails, and with content of more than one piece. */
-#include "client/car.h"
 #include "client/deploy/store.h"
+#include "client/files/car.h"
 #include "sinks/car/car.h"
 #include "tests/support/client_space_rig.h"
 

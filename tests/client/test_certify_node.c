@@ -3,8 +3,8 @@
 /* The verdicts of `dsdn certify`, on a real state and a node whose answers the test decides. */
 #include "tests/support/rent_util.h"
 
-#include "client/certify.h"
-#include "client/probe.h"
+#include "client/files/probe.h"
+#include "client/operator/certify.h"
 #include "roles/work/queries.h"
 #include "sinks/transfer/pin.h"
 #include "tests/support/fail_call.h"

@@ -5,10 +5,10 @@
 /* What every call of the client shares: options, the home, locks, nonces, and the outcomes of transactions (client/dsdn.h). */
 #include "tests/support/client_rig.h"
 
-#include "client/files.h"
-#include "client/manifest.h"
-#include "client/operator.h"
-#include "client/space.h"
+#include "client/buckets/space.h"
+#include "client/files/files.h"
+#include "client/files/manifest.h"
+#include "client/operator/operator.h"
 #include "sinks/files/format.h"
 
 static int set_up(void **unused)

@@ -11,8 +11,8 @@
  */
 #include "tests/support/client_rig.h"
 
-#include "client/files.h"
-#include "client/manifest.h"
+#include "client/files/files.h"
+#include "client/files/manifest.h"
 #include "client/trail.h"
 
 static int set_up(void **unused)

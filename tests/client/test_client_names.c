@@ -7,10 +7,10 @@
 /* Which version a name selects, deletes or replaces (docs/reference/files.md). */
 #include "tests/support/client_rig.h"
 
-#include "client/files.h"
-#include "client/get.h"
-#include "client/names.h"
-#include "client/probe.h"
+#include "client/files/files.h"
+#include "client/files/get.h"
+#include "client/files/names.h"
+#include "client/files/probe.h"
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 

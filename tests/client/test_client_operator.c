@@ -5,15 +5,15 @@
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
  --wrap=p2p_open --wrap=p2p_turn --wrap=p2p_close --wrap=swarm_add --wrap=swarm_find --wrap=discovery_source
  --wrap=adoption_terms_read --wrap=dsdn_retire_progress --wrap=dsdn_accuse_find */
-/* Adopting and retiring nodes (client/operator.h), whose responses and progress are scripted. */
+/* Adopting and retiring nodes (client/operator/operator.h), whose responses and progress are scripted. */
 #include "services/host/rejections.h"
 #include "tests/support/client_rig.h"
 
 #include "adapters/p2p/discovery.h"
-#include "client/fee.h"
-#include "client/operator.h"
+#include "client/money/fee.h"
+#include "client/operator/operator.h"
 #include "sinks/node/bond.h"
-#include "client/rebind.h"
+#include "client/operator/rebind.h"
 #include "roles/chain/queries.h"
 #include "roles/duties/retire.h"
 #include "roles/registry/queries.h"

@@ -9,10 +9,10 @@
  * base unit a second. */
 #include "tests/support/client_rig.h"
 
-#include "client/funds.h"
-#include "client/renewal.h"
-#include "client/rent.h"
-#include "client/space.h"
+#include "client/buckets/space.h"
+#include "client/money/funds.h"
+#include "client/money/renewal.h"
+#include "client/money/rent.h"
 #include "services/host/read_days.h"
 #include "sinks/files/renewal.h"
 

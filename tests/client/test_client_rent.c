@@ -5,18 +5,18 @@
  --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
  --wrap=dsdn_client_push --wrap=agent_open_transfers */
-/* Quotes and rent, against what the reducers then take (client/quote.h, client/rent.h), and the retirement of
+/* Quotes and rent, against what the reducers then take (client/money/quote.h, client/money/rent.h), and the retirement of
  * a node.  A copy of a small file costs one base unit a second. */
 #include "tests/support/client_rig.h"
 
-#include "client/fee.h"
-#include "client/files.h"
-#include "client/job.h"
-#include "client/operator.h"
-#include "client/raw.h"
-#include "client/rent.h"
-#include "client/space.h"
-#include "client/upload.h"
+#include "client/buckets/space.h"
+#include "client/files/files.h"
+#include "client/files/raw.h"
+#include "client/files/upload.h"
+#include "client/money/fee.h"
+#include "client/money/rent.h"
+#include "client/operator/operator.h"
+#include "client/work/job.h"
 #include "roles/economy/economy.h"
 #include "roles/gas/queries.h"
 #include "roles/work/queries.h"

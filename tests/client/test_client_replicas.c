@@ -13,9 +13,9 @@
  * Nodes 0 and 1 share a zone, as do 2 and 3.  Nodes 1 and 2 share an operator. */
 #include "tests/support/client_rig.h"
 
-#include "client/get.h"
-#include "client/probe.h"
-#include "client/raw.h"
+#include "client/files/get.h"
+#include "client/files/probe.h"
+#include "client/files/raw.h"
 #include "sinks/files/download.h"
 #include "sinks/transfer/check.h"
 #include "sinks/transfer/stripe.h"

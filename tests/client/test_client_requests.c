@@ -9,12 +9,12 @@
  * a handler's log.  The responses come from a script. */
 #include "tests/support/client_rig.h"
 
-#include "client/committee.h"
 #include "client/deploy/deploy.h"
-#include "client/faucet.h"
-#include "client/operator.h"
-#include "client/probe.h"
-#include "client/workloads.h"
+#include "client/files/probe.h"
+#include "client/money/faucet.h"
+#include "client/operator/committee.h"
+#include "client/operator/operator.h"
+#include "client/work/workloads.h"
 #include "log/chunk_tree.h"
 #include "roles/work/queries.h"
 #include "sinks/committee/optimistic.h"

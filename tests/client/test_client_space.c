@@ -13,15 +13,15 @@
  --wrap=follower_behind --wrap=fallback_current --wrap=remote_take --wrap=remote_renew
  --wrap=remote_is_renewing --wrap=bucket_get --wrap=seal_status
  --wrap=waker_wait --wrap=dsdn_carry_fd --wrap=space_check_features */
-/* Opening, funding and describing a space (client/space.h).  The space and its remote are scripted: a copy
+/* Opening, funding and describing a space (client/buckets/space.h).  The space and its remote are scripted: a copy
  * of a byte costs one base unit. */
 #include "tests/support/client_rig.h"
 
-#include "client/rent.h"
-#include "client/bucket_history.h"
-#include "client/bucket_lock.h"
-#include "client/bucket_report.h"
-#include "client/space_quote.h"
+#include "client/money/rent.h"
+#include "client/buckets/bucket_history.h"
+#include "client/buckets/bucket_lock.h"
+#include "client/buckets/bucket_report.h"
+#include "client/buckets/space_quote.h"
 #include "net/waker.h"
 #include "sinks/buckets/seal.h"
 

@@ -10,12 +10,12 @@
 /* What dsdn_put_file decides around a scripted upload: its journal, payments, versions and progress. */
 #include "tests/support/client_rig.h"
 
-#include "client/files.h"
-#include "client/get.h"
-#include "client/probe.h"
-#include "client/rent.h"
-#include "client/spare.h"
-#include "client/upload.h"
+#include "client/files/files.h"
+#include "client/files/get.h"
+#include "client/files/probe.h"
+#include "client/files/spare.h"
+#include "client/files/upload.h"
+#include "client/money/rent.h"
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 

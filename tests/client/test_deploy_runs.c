@@ -10,8 +10,8 @@
 #include "tests/support/client_space_rig.h"
 
 #include "client/deploy/store.h"
-#include "client/job.h"
-#include "client/workloads.h"
+#include "client/work/job.h"
+#include "client/work/workloads.h"
 #include "sinks/handler/logbook.h"
 #include "tests/support/empty_program.h"
 #include "sinks/exec/wasi/link.h"

@@ -4,7 +4,7 @@
 
 #include "tests/support/dispute_util.h"
 
-#include "client/draw.h"
+#include "client/work/draw.h"
 #include "roles/registry/queries.h"
 #include "roles/registry/tenure.h"
 

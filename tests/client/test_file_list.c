@@ -2,8 +2,8 @@
 /* The states in the list of files (docs/reference/files.md). */
 #include "tests/support/scratch.h"
 
-#include "client/get.h"
-#include "client/names.h"
+#include "client/files/get.h"
+#include "client/files/names.h"
 #include "tests/support/fail_call.h"
 
 /* Newest first: a name ('?': unreadable, '/': not a file), a time, and '.', 'u' (unfinished) or 'e'

@@ -3,7 +3,7 @@
 #include "tests/support/sync_trace.h"
 
 #include "client/agent.h"
-#include "client/files.h"
+#include "client/files/files.h"
 #include "client/log_copy.h"
 #include "client/wallet/outbox.h"
 #include "log/private_dir.h"

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "client/job.h"
+#include "client/work/job.h"
 #include "tests/support/wat.h"
 
 /* Exits with the number of pages that it could get. */

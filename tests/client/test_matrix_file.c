@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "client/matrix_file.h"
+#include "client/work/matrix_file.h"
 #include "log/io.h"
 
 #include <stdio.h>

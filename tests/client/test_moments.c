@@ -1,5 +1,5 @@
 /* The times that --at takes.  They include every time that `dsdn bucket history` prints. */
-#include "client/bucket_history.h"
+#include "client/buckets/bucket_history.h"
 #include "tests/support/scratch.h"
 #include "views/events.h"
 

@@ -1,8 +1,8 @@
 /* link: --wrap=follower_state --wrap=agent_do */
-/* How `dsdn node update` finds a node, and which events it sends (client/operator.h). */
+/* How `dsdn node update` finds a node, and which events it sends (client/operator/operator.h). */
 #include "tests/support/chain_util.h"
 
-#include "client/operator.h"
+#include "client/operator/operator.h"
 #include "tests/support/fail_call.h"
 
 static const uint8_t ids[3][32] = {{0xab, 0x10}, {0xab, 0x20}, {0xcd}};

@@ -6,7 +6,7 @@
 
 #include "client/deploy/project.h"
 #include "client/playground/task.h"
-#include "client/result.h"
+#include "client/work/result.h"
 #include "tests/support/chain_util.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/http_client.h"

@@ -9,7 +9,7 @@
 #define WORKLOAD_RIG_VERSION 6
 #include "tests/support/workload_rig.h"
 
-#include "client/privacy.h"
+#include "client/work/privacy.h"
 #include "sinks/exec/wasi/format.h"
 #include "sinks/images/sealing.h"
 

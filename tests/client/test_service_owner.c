@@ -14,7 +14,7 @@
 #include "tests/support/workload_rig.h"
 
 #include "client/deploy/service/contact.h"
-#include "client/privacy.h"
+#include "client/work/privacy.h"
 
 enum { SLOT_PRICE = TOKEN / 20, HOURS = 48, SLOT_MB = 512, COMMIT_FEE = TOKEN / 1000 };
 

@@ -1,7 +1,7 @@
 /* The signature under a report of `dsdn certify`. */
 #include "tests/support/scratch.h"
 
-#include "client/signed_report.h"
+#include "client/operator/signed_report.h"
 
 static void every_byte_is_covered(void **state)
 {

@@ -4,7 +4,7 @@
    --wrap=clock_ticks
  --wrap=space_list --wrap=space_upkeep --wrap=clock_time */
 /* Deployments, CAR files and upkeep on a network in memory, beside a scripted gateway. */
-#include "client/car.h"
+#include "client/files/car.h"
 #include "tests/support/client_space_rig.h"
 #include "client/deploy/store.h"
 

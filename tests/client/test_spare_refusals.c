@@ -1,12 +1,12 @@
 /* link: --wrap=follower_state --wrap=agent_turn --wrap=client_notice --wrap=client_probe_nodes
  --wrap=dsdn_client_push --wrap=dsdn_upload_make --wrap=dsdn_client_fetch --wrap=clock_ticks
  --wrap=dsdn_client_stop */
-/* Which refusals of a spare copy an upload accepts without a warning (client/spare.h).  The network is a
+/* Which refusals of a spare copy an upload accepts without a warning (client/files/spare.h).  The network is a
  * mock. */
 #include "tests/support/rent_util.h"
 
-#include "client/probe.h"
-#include "client/spare.h"
+#include "client/files/probe.h"
+#include "client/files/spare.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 

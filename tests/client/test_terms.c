@@ -1,8 +1,8 @@
 /* link: --wrap=follower_state --wrap=dsdn_get_file */
-/* The escrow that a client offers for a workload, and the program of a model (client/terms.h). */
+/* The escrow that a client offers for a workload, and the program of a model (client/work/terms.h). */
 #include "tests/support/rent_util.h"
 
-#include "client/terms.h"
+#include "client/work/terms.h"
 #include "sinks/exec/wasi/link.h"
 #include "tests/support/empty_program.h"
 #include "tests/support/fail_call.h"

@@ -2,7 +2,7 @@
 /* What the client says that a transfer costs, against what the reducers take. */
 #include "tests/support/chain_util.h"
 
-#include "client/fee.h"
+#include "client/money/fee.h"
 #include "roles/gas/queries.h"
 #include "tests/support/fail_call.h"
 

@@ -9,7 +9,7 @@
  * (client/wallet/wallet.h), and the transactions of the market (client/wallet/trade.h). */
 #include "tests/support/client_rig.h"
 
-#include "client/operator.h"
+#include "client/operator/operator.h"
 #include "client/wallet/node_stats.h"
 #include "client/wallet/outbox.h"
 #include "client/wallet/trade.h"

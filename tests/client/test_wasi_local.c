@@ -5,8 +5,8 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "client/job.h"
-#include "client/result.h"
+#include "client/work/job.h"
+#include "client/work/result.h"
 #include "log/io.h"
 #include "sinks/exec/wasi/folder.h"
 #include "sinks/exec/wasi/link.h"

@@ -12,10 +12,10 @@
 /* Workloads with a model, a contract or several nodes, and what tells one submission from another. */
 #include "tests/support/workload_rig.h"
 
-#include "client/draw.h"
-#include "client/files.h"
+#include "client/files/files.h"
+#include "client/work/draw.h"
 #include "roles/attestation/queries.h"
-#include "client/raw.h"
+#include "client/files/raw.h"
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 

@@ -2,7 +2,7 @@
  * written is read back. */
 #include "tests/fuzz/fuzz.h"
 
-#include "client/bucket_history.h"
+#include "client/buckets/bucket_history.h"
 #include "client/folders/private.h"
 #include "services/host/bucket_writer.h"
 

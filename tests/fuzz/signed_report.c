@@ -1,7 +1,7 @@
 /* A report of `dsdn certify`.  Any lines can be signed, and then verify under that key only, and only unchanged. */
 #include "tests/fuzz/fuzz.h"
 
-#include "client/signed_report.h"
+#include "client/operator/signed_report.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -3,7 +3,7 @@
 
 #include "apps/cli/confirm.h"
 #include "client/events.h"
-#include "client/fee.h"
+#include "client/money/fee.h"
 #include "log/key_file.h"
 #include "log/private_dir.h"
 #include "log/typed.h"

@@ -2,9 +2,9 @@
  * live. */
 #include "client/deploy/service/contact.h"
 
-#include "client/fee.h"
-#include "client/privacy.h"
-#include "client/terms.h"
+#include "client/money/fee.h"
+#include "client/work/privacy.h"
+#include "client/work/terms.h"
 #include "roles/amount.h"
 #include "roles/book/book.h"
 #include "roles/chain/price.h"

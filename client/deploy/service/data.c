@@ -1,6 +1,6 @@
 #include "client/deploy/service/data.h"
 
-#include "client/space_as.h"
+#include "client/buckets/space_as.h"
 #include "roles/amount.h"
 
 #include <stdlib.h>

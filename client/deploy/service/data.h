@@ -5,8 +5,8 @@
 #ifndef DSDN_CLIENT_DEPLOY_SERVICE_DATA_H
 #define DSDN_CLIENT_DEPLOY_SERVICE_DATA_H
 
-#include "client/bucket_history.h"
-#include "client/bucket_recover.h"
+#include "client/buckets/bucket_history.h"
+#include "client/buckets/bucket_recover.h"
 #include "client/deploy/private.h"
 #include "client/deploy/service/owned.h"
 

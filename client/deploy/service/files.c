@@ -1,9 +1,9 @@
 /* files.c: the layers and secrets of services among their owner's files. */
 #include "client/deploy/service/owned.h"
 
-#include "client/bucket_history.h"
-#include "client/layers.h"
+#include "client/buckets/bucket_history.h"
 #include "client/light.h"
+#include "client/work/layers.h"
 #include "roles/dsdn.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/queries.h"

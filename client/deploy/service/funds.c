@@ -2,9 +2,9 @@
  * draws from the owner's account within a limit, or before protocol 7.0.0 gets transfers. */
 #include "client/deploy/service/owned.h"
 
-#include "client/fee.h"
 #include "client/light.h"
-#include "client/rent.h"
+#include "client/money/fee.h"
+#include "client/money/rent.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"

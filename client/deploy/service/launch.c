@@ -6,8 +6,8 @@
 #include "client/deploy/private.h"
 #include "client/deploy/service/data.h"
 #include "client/deploy/service/keep.h"
-#include "client/layer_reads.h"
 #include "client/light.h"
+#include "client/work/layer_reads.h"
 #include "roles/storage/chunk.h"
 
 #include <stdlib.h>

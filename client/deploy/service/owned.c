@@ -1,6 +1,6 @@
 #include "client/deploy/service/owned.h"
 
-#include "client/bucket_history.h"
+#include "client/buckets/bucket_history.h"
 #include "client/deploy/private.h"
 #include "log/external_key.h"
 #include "log/private_dir.h"

@@ -10,7 +10,7 @@
 #include "client/deploy/service/service.h"
 #include "client/deploy/service/version.h"
 #include "client/deploy/store.h"
-#include "client/service_costs.h"
+#include "client/money/service_costs.h"
 #include "roles/book/queries.h"
 #include "sinks/images/manifest.h"
 #include "sinks/service/places.h"

@@ -5,7 +5,7 @@
  * rent whatever the limit is, so a stopped service has the least one. */
 #include "client/deploy/service/owned.h"
 
-#include "client/rent.h"
+#include "client/money/rent.h"
 #include "roles/amount.h"
 #include "roles/dsdn.h"
 #include "sinks/files/renewal.h"

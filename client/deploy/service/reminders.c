@@ -2,7 +2,7 @@
  * only a cache. */
 #include "client/deploy/service/owned.h"
 
-#include "client/rent.h"
+#include "client/money/rent.h"
 #include "log/private_dir.h"
 
 #include <stdlib.h>

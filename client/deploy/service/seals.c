@@ -5,7 +5,7 @@
  * same name, the first counts. */
 #include "client/deploy/service/data.h"
 
-#include "client/bucket_lock.h"
+#include "client/buckets/bucket_lock.h"
 #include "sinks/service/snapshots.h"
 
 #include <stdlib.h>

@@ -4,9 +4,9 @@
 
 #include "client/deploy/service/keep.h"
 #include "client/deploy/settings.h"
+#include "client/files/names.h"
 #include "client/light.h"
-#include "client/names.h"
-#include "client/work_account.h"
+#include "client/work/work_account.h"
 #include "guest/streams.h"
 
 #include <sodium.h>

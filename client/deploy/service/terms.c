@@ -4,7 +4,7 @@
  * enforces those, and all later commands keep to them. */
 #include "client/deploy/service/owned.h"
 
-#include "client/rent.h"
+#include "client/money/rent.h"
 #include "roles/amount.h"
 #include "roles/duties/tier.h"
 #include "sinks/files/outlook.h"

@@ -1,7 +1,7 @@
 /* upkeep.c: renews, starts, stops and deletes a service. */
 #include "client/deploy/service/keep.h"
 
-#include "client/bucket_lock.h"
+#include "client/buckets/bucket_lock.h"
 #include "client/deploy/service/data.h"
 #include "client/light.h"
 #include "roles/amount.h"

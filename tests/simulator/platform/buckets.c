@@ -1,7 +1,7 @@
 #include "tests/simulator/platform/buckets.h"
 
+#include "client/buckets/space.h"
 #include "client/folders/folders.h"
-#include "client/space.h"
 #include "roles/storage/queries.h"
 #include "sinks/buckets/needs.h"
 #include "tests/simulator/platform/private.h"

@@ -1,7 +1,7 @@
 /* users.c: what users and operators do with the client library, and with curl. */
 #include "tests/simulator/platform/network.h"
 
-#include "client/operator.h"
+#include "client/operator/operator.h"
 #include "net/http.h"
 #include "tests/simulator/platform/buckets.h"
 #include "tests/simulator/platform/private.h"

@@ -4,7 +4,7 @@
  * her copy lost, so that it is rebuilt on her next node, and proves it again, which makes an honest copy surplus. */
 #include "tests/simulator/players/players.h"
 
-#include "client/operator.h"
+#include "client/operator/operator.h"
 #include "log/hash.h"
 #include "roles/events.h"
 #include "roles/storage/placement.h"

@@ -2,7 +2,7 @@
  * damage. */
 #include "tests/simulator/scenario.h"
 
-#include "client/layers.h"
+#include "client/work/layers.h"
 #include "services/node/layers.h"
 #include "services/node/private.h"
 

@@ -1,8 +1,8 @@
 /* procedures.c: the view of the network, and the procedures of docs/how-to/manage-disks.md, with the parameters of mainnet. */
 #include "tests/simulator/scenario.h"
 
-#include "client/operator.h"
-#include "client/survey.h"
+#include "client/operator/operator.h"
+#include "client/operator/survey.h"
 #include "roles/duties/handover.h"
 #include "roles/storage/copies.h"
 #include "services/node/procedures.h"

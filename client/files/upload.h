@@ -1,0 +1,21 @@
+/* upload.h: the files of a workload, which are stored as public files. */
+#ifndef DSDN_CLIENT_UPLOAD_H
+#define DSDN_CLIENT_UPLOAD_H
+
+#include "client/money/quote.h"
+
+/* client_upload_for_workload stores a file whose price the user has confirmed.  It does not wait for a node that is unavailable. */
+int client_upload_for_workload(struct dsdn *a, const struct dsdn_put_options *options, uint8_t object[32], struct dsdn_error *error);
+
+enum upload_extent { UPLOAD_NOTHING, UPLOAD_REST /* of a declared object */, UPLOAD_ALL };
+
+/* client_upload_quote is client_quote_cut for prepared options and the file's bytes, less what an earlier
+ * upload of them has paid for. */
+int client_upload_quote(const struct dsdn *a, const struct dsdn_put_options *put, struct dsdn_view bytes,
+                        struct quote *q, enum upload_extent *extent, struct dsdn_error *error);
+/* These take the SHA-256 of the file.  client_upload_find: this home has stored it, with all its copies. */
+int client_upload_quote_hashed(const struct dsdn *a, const struct dsdn_put_options *put, const uint8_t hash[32],
+                               struct quote *q, enum upload_extent *extent, struct dsdn_error *error);
+bool client_upload_find(const struct dsdn *a, const struct dsdn_put_options *put, const uint8_t hash[32], uint8_t object[32]);
+
+#endif

@@ -1,0 +1,348 @@
+/* run.c: submits a workload: checks that nodes would take it and that it can be paid, and uploads its files. */
+#include "client/work/job.h"
+#include "client/work/layer_reads.h"
+
+#include "client/files/upload.h"
+#include "client/work/privacy.h"
+#include "views/tokens.h"
+
+#include "roles/amount.h"
+#include "roles/chain/queries.h"
+#include "roles/dsdn.h"
+#include "roles/storage/chunk.h"
+#include "roles/storage/queries.h"
+#include "roles/work/queries.h"
+
+#include <sys/param.h>
+
+#define SECOND_NS UINT64_C(1000000000)
+enum { NEWS_MS = 15000 }; /* in which a node that has just begun tells the log what it computes */
+
+struct running {
+    struct job job;
+    uint8_t objects[JOB_PARTS][32]; /* zeros: none */
+    uint8_t owner[32];              /* of the objects */
+    uint64_t fee;
+    struct job_bill bill;
+    struct work_terms terms;
+    struct dsdn_buffer model; /* its program */
+};
+
+int client_job_await_workers(const struct job *j, struct dsdn *a, const struct work_terms *terms, struct dsdn_error *error)
+{
+    uint64_t begun = clock_ticks(), ms = a->timeout_ms;
+    struct dsdn_error lacks = DSDN_ERROR_INIT;
+    int rc = client_job_allowed(j, a, error);
+    if (!rc && terms->contract) return client_terms_check_node(a, terms, &j->asks, error);
+    if (ms > NEWS_MS) ms = NEWS_MS;
+    for (bool told = false; !rc && client_job_taken(j, a, &lacks); told = true) {
+        if (clock_ticks() - begun >= ms) return client_job_taken(j, a, error);
+        if (!told) agent_info(a, "%s", TR(a, "too few nodes can run it; waiting briefly in case one is starting"));
+        rc = agent_turn(a, 200, error);
+    }
+    return rc;
+}
+
+int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill *bill, struct dsdn_error *error)
+{
+    char all[CLI_TOKENS_LEN], run[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65];
+    uint64_t needed = fee < UINT64_MAX - bill->files ? fee + bill->files : UINT64_MAX;
+    if (needed <= bill->spendable) {
+        agent_info(a, TR(a, "at most %s tokens for the run, and about %s to store its files"),
+                   cli_tokens_text(fee, run), cli_tokens_text(bill->files + bill->funding.prepaid, all));
+        return agent_confirm(a, &(struct dsdn_price){needed, bill->spendable, bill->days, 0}, error);
+    }
+    dsdn_hex_encode(a->key.public_key, 32, key);
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "%s tokens are needed, %s of them for the run, and the balance is %s: %s are missing.  Nothing was "
+                     "paid.  Send tokens to the account %s",
+                     cli_tokens_text(needed, all), cli_tokens_text(fee, run), cli_tokens_text(bill->spendable, there),
+                     cli_tokens_text(needed - bill->spendable, lacks), key);
+}
+
+static uint64_t cost_of(const struct running *r, uint64_t fee)
+{
+    return dsdn_capped_add(fee, r->bill.files + r->bill.funding.prepaid);
+}
+
+static bool exceeds_ceiling(const struct running *r, uint64_t fee)
+{
+    return r->terms.ceiling && cost_of(r, fee) > r->terms.ceiling;
+}
+
+static int confirm(struct running *r, struct dsdn *a, uint64_t fee, struct dsdn_error *error)
+{
+    int rc = client_work_make_room(a, fee, r->bill.files) ? client_job_bill(&r->job, a, &r->bill, error) : DSDN_OK;
+    char cost[CLI_TOKENS_LEN], ceiling[CLI_TOKENS_LEN];
+    if (!rc && exceeds_ceiling(r, fee))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the run and its files may cost %s tokens, and max_cost is %s; nothing was paid for the run",
+                         cli_tokens_text(cost_of(r, fee), cost), cli_tokens_text(r->terms.ceiling, ceiling));
+    return rc ? rc : client_job_confirm(a, fee, &r->bill, error);
+}
+
+/* Halves a default limit of time until the ceiling covers it. */
+static int fit_ceiling(struct running *r, struct dsdn *a, struct dsdn_error *error)
+{
+    uint64_t *limit = &r->job.asks.steps_max, given = *limit, least = (r->terms.least_seconds ? r->terms.least_seconds : 1) * SECOND_NS;
+    int rc = DSDN_OK;
+    if (!r->job.image || r->job.options.seconds) return DSDN_OK;
+    while (!rc && *limit > least && exceeds_ceiling(r, r->bill.most)) {
+        *limit = MAX(*limit / SECOND_NS / 2 * SECOND_NS, least);
+        rc = client_job_bill(&r->job, a, &r->bill, error);
+    }
+    if (!rc && *limit < given && !exceeds_ceiling(r, r->bill.most))
+        agent_info(a, TR(a, "max_cost limits the run to %s"), TR_COUNTED(a, *limit / SECOND_NS, "second", "seconds"));
+    return rc;
+}
+
+static int check_money(struct running *r, struct dsdn *a, struct dsdn_error *error)
+{
+    char royalty[CLI_TOKENS_LEN];
+    int rc = client_job_bill(&r->job, a, &r->bill, error);
+    if (!rc && r->terms.privacy && r->terms.privacy->needs_contract) {
+        r->fee = 0; /* --fee limits the price of the slot */
+        return confirm(r, a, r->terms.privacy->contract_price, error);
+    }
+    if (!rc) rc = fit_ceiling(r, a, error);
+    if (!rc) rc = client_terms_escrow(a, &r->terms, r->bill.least, r->bill.most, &r->fee, error);
+    if (!rc && r->terms.royalty) agent_info(a, TR(a, "the fee includes the model's royalty of %s tokens"), cli_tokens_text(r->terms.royalty, royalty));
+    if (!rc && !r->terms.privacy && !(r->job.image && r->job.image->is_private))
+        agent_info(a, TR(a, "this run is public: anybody can read its files, arguments and output; %s to upload"), TR_COUNTED(a, r->bill.bytes, "byte", "bytes"));
+    return rc ? rc : confirm(r, a, r->fee, error);
+}
+
+/* The first attempt allows about ten minutes for layers, the second twice that, and the third what is left of three hours. */
+static int check_transfer(const struct running *r, const struct dsdn *a, struct dsdn_error *error)
+{
+    enum { SLOW_MINUTES = 5, HOPELESS_MINUTES = 90 };
+    uint64_t minutes = client_job_transfer_ms(&r->job, a) / 60000;
+    if (minutes >= HOPELESS_MINUTES && !r->job.options.max_fee && !r->terms.contract)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE,
+                         "a node may need %u minutes to fetch these layers, so the run would probably fail; make the image smaller, or "
+                         "give --fee to try anyway.  Nothing was paid",
+                         (unsigned)minutes);
+    if (minutes >= SLOW_MINUTES)
+        agent_warn(a, TR(a, "warning: a node may need %s to fetch these layers; the run can take several attempts"), TR_COUNTED(a, minutes, "minute", "minutes"));
+    return DSDN_OK;
+}
+
+/* Before anything is paid: is there a network that computes it? */
+static int check(struct running *r, struct dsdn *a, struct dsdn_error *error)
+{
+    int rc = agent_begin(a, AGENT_READS, error);
+    if (rc) return rc;
+    if (!dsdn_rent_known(follower_state(&a->follower)))
+        rc = dsdn_fail(error, DSDN_E_USAGE,
+                       "this network does not run workloads: its feature level is %u",
+                       dsdn_head(follower_state(&a->follower))->feature_level);
+    if (!rc) rc = check_transfer(r, a, error);
+    if (!rc) rc = r->terms.privacy ? client_privacy_plan(a, &r->job, &r->terms, error) : client_job_await_workers(&r->job, a, &r->terms, error);
+    return agent_end(a, rc);
+}
+
+static int note_manifest(const struct running *r, const struct dsdn *a, struct dsdn_error *error)
+{
+    uint8_t key[32];
+    dsdn_object_key(r->owner, r->objects[JOB_PROGRAM], key);
+    return client_work_note_use(a, key, agent_now(a), error);
+}
+
+static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
+{
+    struct work_visit visit;
+    int rc = client_work_enter(a, r->job.options.days, &visit, error);
+    memcpy(r->owner, a->key.public_key, 32);
+    if (!rc) rc = client_job_store_layers(&r->job, a, error);
+    if (!rc && r->terms.privacy) client_privacy_bind(r->terms.privacy, &r->job);
+    for (int i = 0; i < JOB_PARTS && !rc; i++) {
+        const struct dsdn_put_options put = client_job_upload_options(&r->job, i);
+        if (r->job.parts[i].bytes.len) rc = client_upload_for_workload(a, &put, r->objects[i], error);
+        const char *const given[JOB_PARTS] = {r->job.options.program, r->job.options.input,
+                                              r->job.options.store};
+        if (rc && rc != DSDN_E_INTERRUPTED)
+            dsdn_error_at(error, given[i] ? given[i] : put.name, DSDN_NO_OFFSET);
+    }
+    if (!rc && r->job.image && !r->terms.model) rc = note_manifest(r, a, error);
+    return client_work_leave(a, &visit, rc);
+}
+
+/* A command that is repeated while the bundle of the first is on its way has the same nonce: so it means the same
+ * workload.  The name selects the nodes of a redundant workload, so the secret key goes into it: nobody else can predict it. */
+static void name_of(const struct running *r, const struct dsdn *a, uint8_t name[32])
+{
+    const struct dsdn_row_workload *asks = &r->job.asks;
+    const uint64_t numbers[] = {agent_next(a, a->key.public_key), asks->steps_max, asks->cpu, asks->memory_mb, asks->replicas, r->fee};
+    struct dsdn_sha256 all;
+    dsdn_sha256_init(&all);
+    dsdn_sha256_update(&all, "dsdn/workload-name", 18);
+    dsdn_sha256_update(&all, a->key.secret, 32);
+    dsdn_sha256_update(&all, a->key.public_key, 32);
+    dsdn_sha256_update(&all, dsdn_head(follower_state(&a->follower))->genesis, 32);
+    dsdn_sha256_update(&all, r->objects, sizeof r->objects);
+    dsdn_sha256_update(&all, numbers, sizeof numbers);
+    if (r->job.image) dsdn_sha256_update(&all, r->job.ids.program, 32);
+    if (r->terms.auction) dsdn_sha256_update(&all, "auction", 7);
+    if (r->terms.contract) dsdn_sha256_update(&all, r->terms.contract_key, 32);
+    if (r->terms.model) dsdn_sha256_update(&all, r->terms.model_key, 32);
+    dsdn_sha256_final(&all, name);
+}
+
+static int probe_workers(void *agent, struct probe *probes, uint32_t cnt, struct dsdn_error *error)
+{
+    return client_probe_nodes(agent, probes, cnt, 0, error);
+}
+
+/* Says it to the log, and looks whether that counted. */
+static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint8_t name[32], rows[3][32] = {{0}};
+    uint64_t now = agent_now(a);
+    if (r->terms.privacy)
+        memcpy(name, r->terms.privacy->name, 32);
+    else
+        name_of(r, a, name);
+    for (int i = 0; i < 3; i++)
+        if (!dsdn_zero32(r->objects[i])) {
+            uint32_t row = dsdn_query_object(s, r->owner, r->objects[i]);
+            if (row == DSDN_NO_ROW)
+                return dsdn_fail(error, DSDN_E_NOT_FOUND, "a file of the workload was deleted after its upload");
+            memcpy(rows[i], dsdn_object_at(s, row)->object, 32);
+        }
+    struct dsdn_ev_workload_submitted e = {.workload = name,
+                                           .kind = r->job.asks.kind,
+                                           .module = rows[0],
+                                           .input = rows[1],
+                                           .store = rows[2],
+                                           .program = r->job.ids.program,
+                                           .input_hash = r->job.ids.input_hash,
+                                           .state_root_before = r->job.ids.state_root,
+                                           .steps_max = r->job.asks.steps_max,
+                                           .cpu = r->job.asks.cpu,
+                                           .memory_mb = r->job.asks.memory_mb,
+                                           .max_fee = {0, r->fee},
+                                           .replicas =
+                                               (uint8_t)(r->job.asks.replicas > 1 ? r->job.asks.replicas : 0)};
+    client_terms_apply(a, &r->terms, &e);
+    struct dsdn_row_workload w = r->job.asks;
+    memcpy(w.submitter, a->key.public_key, 32);
+    dsdn_work_key(w.submitter, name, w.workload);
+    int rc = client_draw_record(a->options.home, s, &w, now, &(struct draw_prober){probe_workers, a}, error);
+    if (rc) return rc;
+    memcpy(key, w.workload, 32);
+    rc = agent_do(a, dsdn_EVENT_workload_submitted, &e, error);
+    if (dsdn_workload_find(follower_state(&a->follower), key) != DSDN_NO_ROW) return DSDN_OK;
+    if (agent_decided(a) || a->sent.end == TRACKER_REJECTED) memset(key, 0, 32);
+    return rc;
+}
+
+static int store(struct running *r, struct dsdn *a, struct dsdn_error *error)
+{
+    int rc = client_work_fund(a, &r->bill.funding, error);
+    return rc ? rc : upload(r, a, error);
+}
+
+/* Another machine with this key may have cleaned up a file that an earlier workload had left, and that this
+ * one uses too. */
+static bool has_lost_a_file(const struct running *r, const struct dsdn *a)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    for (int i = 0; i < JOB_PARTS; i++) {
+        if (dsdn_zero32(r->objects[i])) continue;
+        uint32_t row = dsdn_query_object(s, r->owner, r->objects[i]);
+        if (row == DSDN_NO_ROW || dsdn_object_gone(s, dsdn_object_at(s, row))) return true;
+    }
+    for (uint32_t i = 0; r->job.image && i < DSDN_IMAGE_LAYERS_MAX; i++) {
+        uint32_t row = dsdn_object_find(s, r->job.image->manifest.layers[i].object);
+        if (r->job.image->files[i] && (row == DSDN_NO_ROW || dsdn_object_gone(s, dsdn_object_at(s, row)))) return true;
+    }
+    return false;
+}
+
+/* A file keeps its key when it is stored again, so this also serves a workload that is submitted already. */
+static int restore_files(struct running *r, struct dsdn *a, struct dsdn_error *error)
+{
+    if (!has_lost_a_file(r, a)) return DSDN_OK;
+    int rc = client_job_bill(&r->job, a, &r->bill, error);
+    return rc ? rc : store(r, a, error);
+}
+
+/* One call that writes, so that no other command of this home uses up the funds or deletes a file in between.
+ */
+static int store_and_submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsdn_error *error)
+{
+    r->job.options.copies = client_work_copies(a, r->job.options.copies);
+    int rc = check_money(r, a, error);
+    if (rc || (rc = store(r, a, error)) || (rc = restore_files(r, a, error))) return rc;
+    if (r->terms.privacy && (rc = client_privacy_contract(a, &r->job, &r->terms, error))) return rc;
+    rc = submit(r, a, key, error);
+    if (rc && a->sent.rejected_cnt && has_lost_a_file(r, a) && !(rc = restore_files(r, a, error)))
+        rc = submit(r, a, key, error);
+    if (!rc && !r->terms.privacy) rc = restore_files(r, a, error); /* a private file would get a new key */
+    const struct layer_reads reads = client_job_layer_reads(&r->job);
+    if (!rc) client_layer_reads_pay(a, &reads);
+    if (!rc) client_work_tidy(a);
+    if (!rc && !r->terms.privacy) client_work_tell_stay(a, r->job.options.days);
+    return rc;
+}
+
+/* Finds the contract or the model, and adapts the options to them. */
+static int take_terms(struct running *r, struct dsdn *a, struct dsdn_run_options *o, struct dsdn_error *error)
+{
+    struct work_terms *t = &r->terms;
+    if (!t->auction && !t->contract && !t->model) return DSDN_OK;
+    if ((t->auction || t->contract) && o->nodes > 1) return dsdn_fail(error, DSDN_E_USAGE, "an auction or a contract has one node; leave out --nodes");
+    if (t->auction || t->contract) o->nodes = 1;
+    int rc = agent_begin(a, AGENT_READS, error);
+    if (rc) return rc;
+    rc = client_terms_resolve(a, t, error);
+    if (!rc && t->model) rc = client_terms_load_model(a, t->module, &r->model, o, error);
+    return agent_end(a, rc);
+}
+
+static int prepare_image(struct running *r, struct dsdn_error *error)
+{
+    if (!r->terms.prepare_image) return dsdn_fail(error, DSDN_E_FORMAT, JOB_NEEDS_COMMAND);
+    if (r->terms.auction)
+        return dsdn_fail(error, DSDN_E_USAGE, "scripts and images cannot be auctioned, because no vote can judge their results; leave out --auction");
+    r->job.image->is_private = r->terms.privacy != NULL;
+    int rc = r->terms.prepare_image(r->terms.self, &r->job, error);
+    r->job.asks.steps_max = MAX(r->job.asks.steps_max, r->terms.least_seconds * SECOND_NS);
+    return rc;
+}
+
+static int run(struct running *r, struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error)
+{
+    struct dsdn_run_options o;
+    memset(workload, 0, 32);
+    int rc = client_copy_in(&o, sizeof o, options, error);
+    o.struct_size = sizeof o;
+    if (!rc) rc = take_terms(r, client, &o, error);
+    if (!rc) rc = client_job_load(&r->job, &client->options, &o, false, error);
+    if (!rc && r->job.image) rc = prepare_image(r, error);
+    r->fee = r->job.options.max_fee;
+    if (!rc && with_trial && r->job.asks.kind == DSDN_WORK_WASM) rc = client_job_try(&r->job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);
+    if (r->terms.model) r->job.parts[JOB_PROGRAM].bytes.len = 0; /* its publisher stores it */
+    if (!rc) rc = check(r, client, error);
+    if (!rc) rc = agent_begin(client, AGENT_WRITES, error);
+    if (!rc) rc = agent_end(client, store_and_submit(r, client, workload, error));
+    client_job_close(&r->job);
+    dsdn_buffer_free(&r->model);
+    return rc;
+}
+
+int client_run_workload(struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error)
+{
+    return run(&(struct running){.fee = 0}, client, options, with_trial, workload, error);
+}
+
+int client_run_on_terms(struct dsdn *client, const struct dsdn_run_options *options, const struct work_terms *terms, uint8_t workload[32],
+                        struct dsdn_error *error)
+{
+    return run(&(struct running){.terms = *terms}, client, options, !terms->keeps_steps, workload, error);
+}
+
+int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32], struct dsdn_error *error)
+{
+    return client_run_workload(client, options, true, workload, error);
+}
