@@ -71,7 +71,10 @@ foreach(source ${unit_tests})
   elseif(source MATCHES "/tests/(views|client|audit)/[^/]*$")
     target_link_libraries(${name} PRIVATE dsdn_${CMAKE_MATCH_1} dsdn_cli)
   endif()
-  target_link_libraries(${name} PRIVATE $<TARGET_NAME_IF_EXISTS:dsdn_sinks> dsdn_roles dsdn_statemachine $<TARGET_NAME_IF_EXISTS:dsdn_adapters> dsdn_net dsdn_log PkgConfig::CMOCKA PkgConfig::JANSSON
+  if(NOT source MATCHES "/tests/(log|net|statemachine|roles|adapters)/") # these lie below the sinks; exceptions follow
+    target_link_libraries(${name} PRIVATE dsdn_sinks)
+  endif()
+  target_link_libraries(${name} PRIVATE dsdn_roles dsdn_statemachine $<TARGET_NAME_IF_EXISTS:dsdn_adapters> dsdn_net dsdn_log PkgConfig::CMOCKA PkgConfig::JANSSON
                                         PkgConfig::SODIUM PkgConfig::ZSTD OpenSSL::Crypto PkgConfig::LMDB)
   if(NOT source MATCHES "/tests/(net|adapters|sdks|services/host)/") # these talk to other processes, which must not draw the same numbers
     target_link_libraries(${name} PRIVATE test_entropy)
@@ -111,6 +114,10 @@ endforeach()
 
 # What single tests need beyond that.
 target_link_libraries(test_ed25519 PRIVATE m) # fesetround, fma
+foreach(name carrier certify certify_log da_conformance dispute_journals dispute_receipts dispute_stakes disputes failed_sync follow_switch
+             stake_price stake_weights validator_reports)
+  target_link_libraries(test_${name} PRIVATE dsdn_sinks)
+endforeach()
 target_sources(test_ed25519 PRIVATE log/ed25519_baseline.c)
 # Shifts and indexes are those of the other back ends, which have their sanitizers.
 set_property(SOURCE log/ed25519_baseline.c PROPERTY COMPILE_OPTIONS -O1 -g0 -Wno-psabi -fno-sanitize=all)
