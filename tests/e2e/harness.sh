@@ -4,6 +4,7 @@
 #
 #     fail MESSAGE                  the test fails, however the script ends, and also if a subshell calls this
 #     after_failure() { exit 1; }   what `fail` does next; by default the script goes on
+#     nowhere MESSAGE GREP_ARGUMENT... -- PATH...   fails with the message if grep finds something there; each path must exist
 #     needs WHAT...                 skips the test unless all of these are there
 #     if can_run PART WHAT...       the same for a part of the test
 #     skip REASON                   skips the test
@@ -37,6 +38,14 @@ fail() {
     failed=1
     after_failure
     [ -z "${DSDN_FAIL_FAST:-}" ] || exit 1
+}
+
+nowhere() {
+    local message=$1 search=() path
+    while shift && [ "$1" != -- ]; do search+=("$1"); done
+    shift
+    for path; do [ -e "$path" ] || fail "there is no $path to search"; done
+    ! path=$(grep -rlsa -D skip "${search[@]}" -- "$@" | grep .) || fail "$message: $path"
 }
 
 # A misspelled check would otherwise pass.

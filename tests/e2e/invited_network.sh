@@ -94,7 +94,7 @@ crash() { # HOST
     # shellcheck disable=SC2086
     kill -9 ${pids[$1]}
     pids[$1]=
-    await is_silent "$1"
+    await is_silent "$1" || fail "$1 still answers"
 }
 is_silent() { [ -z "$(on "$1" ss -Hltn)" ]; }
 

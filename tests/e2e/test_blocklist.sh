@@ -54,7 +54,8 @@ read -r secret _ <out
 says "encrypted, and not for this key" err
 ! as v1 delete "$secret" >out 2>err || fail "a validator deletes a file"
 [ "$(as owner get "$secret" -o - -q)" = confidential ] || fail "the owner cannot read the private file"
-! grep -rqa confidential v1 node leaked 2>/dev/null || fail "the plain text is on a validator or a node"
+nowhere "the plain text is on a validator or a node" confidential -- v1 node
+! grep -qsa confidential leaked || fail "the plain text has leaked"
 
 printf '%s %s\n' shop.example.org "$site" other.example.org "$site" >hosts
 launch gateway dsdn-ingress --genesis genesis.json --data gateway --da "$url" --token-file token.read --poll 100 --rate 0 --sites hosts \

@@ -43,7 +43,7 @@ echo unannounced >draft/index.html
 ends 0 dsdn deploy draft --json
 detail_is '.intent == {type: "static", priority: "normal", visibility: "private"} and .url == null'
 gets 404 "$DSDN_GATEWAY_URL/object/$(jq -r .details.id out)/"
-! grep -rqa unannounced dev/node* || fail "a node has the private page"
+nowhere "a node has the private page" unannounced -- dev/node*
 refuses 1 "draft is private, which cannot be changed" dsdn deploy draft --public
 echo 'visibilty: public' >draft/dsdn.yaml
 refuses 1 'line 1: unknown key "visibilty"; did you mean visibility?' dsdn deploy draft
@@ -223,7 +223,7 @@ programs() {
     ends 0 dsdn deploy job --json
     detail_is '.output == "confidential\n" and .spec.runs == "here" and .ran == "here" and .workload == null'
     says "program ran on this machine" err
-    ! grep -rqa confidential dev/node* || fail "a node has the private input"
+    nowhere "a node has the private input" confidential -- dev/node*
     ends 255 dsdn exec job -- -2147483648
     ends 3 dsdn exec job --json -- 3
     detail_is '.exit_code == 3 and .output == "confidential\n" and .log == "started with 1 arguments\n"'

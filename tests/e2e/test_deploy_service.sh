@@ -51,9 +51,9 @@ says "can read the code, the secrets" err
 serves "" "Good day, visitor 1"
 pays_for 2
 contracts=$(places contract)
-! grep -rqaE 'Good day|def count_visit' "$dev/devnet" "$dev/gateway" "$dev/coordinator" || fail "a secret or the code is in the log"
+nowhere "a secret or the code is in the log" -E 'Good day|def count_visit' -- "$dev/devnet" "$dev/gateway" "$dev/coordinator"
 ends 0 dsdn get dsdn://counter -o bucket
-! grep -rqaE 'count_visit|visits.db' bucket || fail "the public bucket has the code or its variables"
+nowhere "the public bucket has the code or its variables" -E 'count_visit|visits.db' -- bucket
 
 echo "== logs and exec"
 ends 0 elsewhere logs counter

@@ -148,7 +148,7 @@ for name in a b c store; do validator $name; done
 
 # ---- it gets what it lacks, and who reads nothing else has the same log
 quiet() { status && grep -q '"ready":true' status && fetch "$coordinator/status" >status && ! grep -q 'fallback' <(tail -1 log.coordinator); }
-await quiet
+await quiet || fail "the log does not become quiet"
 publish 6
 settled() { # the last events, too, may have come by the quorum
     status && [ "$(number settled status)" -gt 6 ] && [ "$(number pending status)" = 0 ]

@@ -38,7 +38,7 @@ echo "and those of Tuesday" >>server/shop/orders
 echo new >server/added
 rm server/obsolete
 ends 0 env -i -C / /bin/sh -c "$(crontab -l | grep dsdn-web | cut -d' ' -f6-)"
-! grep -rqa "confidential orders" n[1-3] v1 devnet || fail "the network can read the backup"
+nowhere "the network can read the backup" "confidential orders" -- n[1-3] v1 devnet
 
 rm -r server/cache "$DSDN_HOME"
 mv server tuesday

@@ -50,7 +50,7 @@ says "is canonical through batch"
 spent=$((before - $(balance)))
 echo "quoted $quoted TIA, and spent $spent utia"
 jq -en "$spent > 0 and $spent <= $quoted * 1e6" >/dev/null || fail "it has spent $spent utia, and quoted $quoted TIA"
-! grep -rqFf token.write out err launch-check/*.log || fail "the token was printed"
+nowhere "the token was printed" -Ff token.write -- out err launch-check/*.log
 
 # Somebody else empties the account while the same network runs again.
 genesis=$(<launch-check/wallet/genesis.json)

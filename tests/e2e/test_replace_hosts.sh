@@ -16,8 +16,8 @@ pasted=$(grep -E '^[a-z0-9,]+\$ ' "$root/docs/how-to/open-a-public-network.md" |
     grep -vE '^.([HN][1-4]|HOST|LOST|SPARE|CELESTIA|BACKUP)$' | sort -u | tr -d '$\n')
 [ "$pasted" = INVITATIONTICKET ] || fail "the guide pastes $pasted"
 [ "$(jq -c '.payload | [.founder_m, (.founder_keys | length)]' laptop/.dsdn/genesis.json)" = '[3,5]' ] || fail "the founders are not three of five"
-! grep -rqFf <(cat laptop/founders/*) v[1-4] || fail "a host has a founder's key"
-! grep -rqFf <(cat v[1-4]/data/key) laptop || fail "the laptop has a validator's key"
+nowhere "a host has a founder's key" -Fe "$(cat laptop/founders/*)" -- v[1-4]
+nowhere "the laptop has a validator's key" -Fe "$(cat v[1-4]/data/key)" -- laptop
 [ "$(on v1 ss -Hltn | awk '{ print $4 }')" = '*:45831' ] || fail "a host listens on $(on v1 ss -Hltn)"
 
 run_step "dsdn init --join $TICKET >&2 && dsdn keys" stranger

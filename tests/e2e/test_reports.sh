@@ -42,7 +42,7 @@ page_has v1 /metrics 'dsdn_price_source_failing{source="3"} 1' || fail "no metri
 page_has v1 /ready '"ready":true' || fail "a validator outside the quorum is not ready"
 
 # Issuance is a rate on power, so a newcomer with v1's stake would earn what v1 does for each report.  No fee has been paid yet.
-await row_is standing ".validator == \"${key[v1]}\" and .earned != \"0\""
+await row_is standing ".validator == \"${key[v1]}\" and .earned != \"0\"" || fail "the validator earns nothing"
 ends 0 "$estimate" coordinator --stake 1000000 --delegated 1000000 --commission 10 --fees 32
 says "fees            11.00000000"
 row_is standing ".validator == \"${key[v1]}\" and
@@ -63,7 +63,7 @@ await row_is validator ".id == \"${key[alice]}\"" || fail "alice is no validator
 
 # ---- metrics and alerts ----
 stop v1 # nothing is minted from now on
-await row_is duty_window '.open_end == "0"'
+await row_is duty_window '.open_end == "0"' || fail "the window of reports stays open"
 fetch "$http/metrics" >metrics
 for pair in total_supply=issued total_minted=minted total_burned=burned staked=staked delegated=delegated treasury=treasury; do
     echo "dsdn_${pair%=*} \\(.${pair#*=} // 0)"

@@ -40,7 +40,7 @@ ends 0 dsdn bucket flush
 ends 0 dsdn bucket status media
 says "lets anyone read objects"
 
-! grep -rqF -D skip -e $secret -e "$(printf %s $secret | base64)" dev || fail "the customer's key is on a disk"
+nowhere "the customer's key is on a disk" -F -e $secret -e "$(printf %s $secret | base64)" -- dev
 refuses 4 "customer's key" dsdn get dsdn://media/closed -o -
 refuses 6 "customer's key" dsdn get dsdn://media/ -o fetched
 cmp -s fetched/open file && [ ! -e fetched/closed ] || fail "a download has other files than the readable ones"

@@ -54,7 +54,7 @@ url=$AWS_ENDPOINT_URL owner=$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY
 user=$owner
 head -1 dev/s3.log >out
 says "a 200 means that the write is synced to this machine's disk"
-! grep -rqF "$(head -c 64 "$DSDN_HOME/key")" "$DSDN_HOME/s3" || fail "the data directory has the master key"
+nowhere "the data directory has the master key" -Fe "$(head -c 64 "$DSDN_HOME/key")" -- "$DSDN_HOME/s3"
 refuses 1 "is not a loopback address" dsdn-s3 --listen 0.0.0.0:0
 refuses 2 "another key or --space" dsdn s3 init --space 1
 ends 2 timeout "$patience" dsdn-s3 --listen 127.0.0.1:0 # the directory is in use

@@ -92,7 +92,7 @@ for n in "${old[@]}"; do
     answers v2:three
     control again "$n"
 done
-await status_holds '.state == "serving"'
+await status_holds '.state == "serving"' || fail "the service does not serve again: $(<out)"
 says "still has the key of /data" err
 for n in "${old[@]}"; do
     until_says "is saved; \`dsdn service status\`" "$dev/node-$n.log"

@@ -226,7 +226,7 @@ refuses 6 "before --to" dsdn-replay shard plan "$da" --genesis genesis.json --sh
 refuses 1 "is for an archive or a log directory" dsdn-replay shard plan "$url/days" --checkpoints . --shards 2 -o never
 refuses 6 "starts after --to" dsdn-replay shard plan "$da" --genesis genesis.json --shards 2 --to 1999-01-01 -o never
 for shards in 1 7; do sharded "$da" --genesis genesis.json --shards $shards; done
-! grep -rqF "$DA_AUTH_TOKEN" p || fail "the token is in the plan"
+nowhere "the token is in the plan" -Fe "$DA_AUTH_TOKEN" -- p
 merges p --source celestia:http://127.0.0.1:"$(free_port)" # the merge needs no node
 flip p/3.heights 20
 repeats 3 "3.heights is not the file that the task wrote" p
@@ -288,7 +288,7 @@ sharded "celestia:$url" --genesis genesis.json --trusted-state "$state" --shards
 # ---- Kubernetes, with a URL that must stay secret ----
 url=$node
 plan "$odd/job" "$da/secret-path" --genesis genesis.json --shards 2
-! grep -rq secret-path "$odd/job" || fail "the URL's path is in the plan"
+nowhere "the URL's path is in the plan" secret-path -- "$odd/job"
 shard 1 run "$odd/job" 0
 refuses 1 'must be celestia:URL' dsdn-replay shard run "$odd/job" 0 --source "${da#celestia:}"
 refuses 1 celestia: dsdn-replay shard plan "${da#celestia:}" --genesis genesis.json --shards 2 -o typo

@@ -22,7 +22,7 @@ says "the spare is ready" wallet.log
 is_free "dsdn-host add --spare $SPARE"
 is_free "dsdn-host add h4.lab"
 says "the validator is active" laptop.err
-! grep -rqFf laptop/.dsdn/key v[1-5] || fail "a host has the wallet's key"
+nowhere "a host has the wallet's key" -Fe "$(<laptop/.dsdn/key)" -- v[1-5]
 first=$(dsdn key v1/data/key) spare=$(dsdn key v5/data/key)
 in_quorum() { sleep 2 && dsdn-replay query v4/data/log --table quorum_member --json | grep -q "$1"; } # KEY
 ! in_quorum "$spare" || fail "the spare has displaced a member"
