@@ -90,6 +90,12 @@ static bool ends_under_earlier_rules(const struct fuzzing *f)
     return begins_under_earlier_rules(f);
 }
 
+static bool is_sandboxed(const struct dsdn_catalogue *catalogue)
+{
+    const struct dsdn_rules *rules = catalogue->rules;
+    return rules && rules->module.len && (!rules->past || is_sandboxed(rules->past));
+}
+
 /* A native module must keep the mistakes of its earlier rules, so a crash there only restarts the search. */
 static int search(struct fuzzing *f, struct dsdn_error *error)
 {
@@ -102,6 +108,12 @@ static int search(struct fuzzing *f, struct dsdn_error *error)
         if (rc) return rc;
         if (!f->died || !ends_under_earlier_rules(f)) break;
     }
+    if (f->died && is_sandboxed(catalogue))
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "the search was cut short after %s, and WebAssembly rules cannot crash it; check the "
+            "limits on its memory and time (%.200s)",
+            COUNTED(f->record->events, "event", "events"), f->failure.message);
     f->record->found |= f->died;
     if (f->died || !f->failure.code) return DSDN_OK;
     return dsdn_fail(error, f->failure.code, "%s", f->failure.message);
@@ -204,6 +216,7 @@ static int report_failure(struct fuzzing *f, struct dsdn_error *error)
     const struct audit_options *o = f->options;
     const struct dsdn_rules *rules = f->subject.catalogue->rules;
     struct dsdn_suite_job job = f->subject.limits;
+    const struct dsdn_error death = f->failure;
     job.run = check_job;
     note(f, "a rule failed after %s; minimizing", COUNTED(f->record->events, "event", "events"));
     int rc = make_story(f, error);
@@ -216,6 +229,12 @@ static int report_failure(struct fuzzing *f, struct dsdn_error *error)
         note(
             f,
             "this module also ran the batches before `upgrade`; to use the real one, give --catalogue OLD --catalogue NEW");
+    if (!f->failure.code && death.code)
+        return dsdn_fail(
+            error, DSDN_E_ROOT,
+            "the search ended (%.200s), but no rule fails when its history is played again; look for "
+            "static variables, uninitialised memory, and limits on its memory and time",
+            death.message);
     if (!f->failure.code)
         return dsdn_fail(
             error, DSDN_E_ROOT,

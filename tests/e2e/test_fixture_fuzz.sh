@@ -69,6 +69,15 @@ ends 0 fixture fuzz told --seed "$seed" --events 20000
 says 'expects Offered to trap' err
 echo 'keys boss' >told/people
 fails 6 'no event was accepted' fuzz told --events 500
+killed_search() { # MODULE
+    "$bin/dsdn-replay" fixture fuzz --catalogue "$1" --seed "$seed" --seconds "$patience" &
+    until_says 'searching with' err
+    await grep -o '[0-9][0-9]*' "/proc/$!/task/$!/children" >child && kill -KILL "$(<child)"
+    wait $!
+}
+ends 6 killed_search v1.wasm
+says 'cut short' err
+says Killed err
 refuses 1 'needs --catalogue' "$bin/dsdn-replay" fixture fuzz
 ends 0 "$bin/dsdn-replay" fixture fuzz "$root/replay-fixtures/node-register" --seed "$seed" --events 2000
 
