@@ -140,6 +140,8 @@ static int check_ledger(const struct dsdn_catalogue *c, struct dsdn_error *error
     const uint16_t strict = DSDN_RULES_NUMBER(c->strict_since);
     if (c->strict_since && (!strict || c->strict_since != DSDN_RULES(strict) || c->strict_since > c->version))
         return WRONG(".strict_since must be DSDN_RULES(N), with N from 1 to the catalogue's own rules");
+    if (c->strict_since && c->bookkeeping && c->bookkeeping->since > c->version)
+        return WRONG(".since of strict books cannot be above the catalogue's own rules, or nothing would be checked");
     if (c->strict_since && c->bookkeeping && (c->fees || c->charge))
         return WRONG("strict books cannot have .fees or .charge, which change balances outside of any rule");
     for (const struct dsdn_event_desc *e = all; e < all + c->events->event_cnt; e++) {

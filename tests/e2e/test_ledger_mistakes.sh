@@ -66,6 +66,11 @@ echo '    event Paid {"from": 1, "to": 2, "cents": 1001}' >>overdrawn/story.txt
 replay fixture record overdrawn >out 2>&1 && fail "a story with an unexplained movement was recorded"
 says "more in member.cash than its movements explain"
 
+# ---- strict books cannot be put off to later rules
+sed 's/[.]balances = balances/&, .since = DSDN_RULES(2)/; s/[.]codes = codes/&, .strict_since = DSDN_RULES(1)/' "$club/club.c" >late.c
+native late.c -o late.so
+refuses 6 ".since of strict books" dsdn-replay overdrawn --catalogue late.so
+
 # ---- running ledgers
 dsdn-devnet --listen 127.0.0.1:0 --blocks every=100 --skip-auth >devnet 2>devnet.log &
 pid[devnet]=$!
