@@ -56,6 +56,13 @@ bool ledger_alert_is_raised(const struct coordinator *c, enum ledger_alert_kind 
     return alert->next && alert->next <= dsdn_head(s)->sequence && alert->version == dsdn_head(s)->version;
 }
 
+/* Each upgrade fires the kept deadlines, so these have failed under the current rules.  A host that began
+ * with a trusted state has not seen that happen. */
+static bool has_kept_deadline(const struct dsdn_state *s)
+{
+    return dsdn_deadlines_kept(s, 1) != 0;
+}
+
 static void tell(struct coordinator *c, enum ledger_alert_kind kind, const char *message)
 {
     c->ledger->alerts.told[kind] = true;
@@ -153,6 +160,8 @@ int ledger_alerts_turn(struct coordinator *c, struct dsdn_error *error)
     if (!c->host.has_state || begun < a->check_at) return DSDN_OK;
     for (enum ledger_alert_kind kind = 0; kind < ALERT_KINDS; kind++)
         if (!a->told[kind] && ledger_alert_is_raised(c, kind, s)) tell(c, kind, a->list[kind].message);
+    if (!a->told[ALERT_FAILURE] && has_kept_deadline(s))
+        tell(c, ALERT_FAILURE, "a deadline has failed, and waits for the next upgrade");
     move_to(a, dsdn_head(s)->sequence);
     const int rc = ledger_checks_state(&a->checks, e, genesis_for_invariants(c, e), error);
     const uint64_t ended = clock_ticks();
@@ -173,5 +182,5 @@ void ledger_alerts_metrics(const struct coordinator *c, struct dsdn_text *t)
         "# HELP dsdn_ledger_rule_failed 1 if a deadline or migration has failed under the current rules\n"
         "dsdn_ledger_rule_failed %d\n",
         ledger_alert_is_raised(c, ALERT_BOOKS, s), ledger_alert_is_raised(c, ALERT_INVARIANT, s),
-        ledger_alert_is_raised(c, ALERT_FAILURE, s));
+        ledger_alert_is_raised(c, ALERT_FAILURE, s) || has_kept_deadline(s));
 }

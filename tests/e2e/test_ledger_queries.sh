@@ -31,4 +31,11 @@ pid[client]=$!
 until_says linked cut_off.log
 catalogue='' da=${da/"$url"/http://127.0.0.1:$link} start b
 wait "${pid[client]}" || fail "the standby that is cut off"
+
+# A host that begins after a deadline has failed still raises the alert.
+ends 0 dsdn-replay checkpoint create a -o trusted --json
+new_key c >/dev/null
+catalogue='' start c --trusted-state "$(text root out):trusted"
+until_answers c metrics 'dsdn_ledger_rule_failed 1'
+until_says "a deadline has failed" c.log
 exit $failed
