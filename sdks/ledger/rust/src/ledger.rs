@@ -73,7 +73,7 @@ impl Context {
     }
 }
 
-/// Takes the figures that verifiers show with an invariant: `write!(detail, "{total} points")`.
+/// Takes the figures that verifiers show with an invariant: `write!(detail, "{surplus} too many")`.
 pub struct Detail;
 
 impl Detail {
