@@ -18,6 +18,14 @@ static bool is_needed(const struct backup_record *record, const char *path)
 }
 
 /* An entry without an owner is not from a backup. */
+static int remove_stored(const struct backup_job *j, const struct folder_file *file,
+                         const struct bucket_entry *entry, struct dsdn_error *error)
+{
+    if (!bucket_entry_attribute(entry, FOLDER_OWNERSHIP)) return DSDN_OK;
+    folder_report(j->f, FOLDER_DELETE, file->name, NULL, file->size);
+    return j->f->options.dry_run ? DSDN_OK : backup_remove_key(j->f, j->top->bucket, entry->key, error);
+}
+
 static int remove_entry(void *self, const struct folder_file *file, const struct bucket_entry *entry,
                         struct dsdn_error *error)
 {
@@ -25,9 +33,7 @@ static int remove_entry(void *self, const struct folder_file *file, const struct
     char path[FOLDER_KEY_CAP + 1];
     (void)snprintf(path, sizeof path, "/%.*s", (int)strlen(file->name) - S_ISDIR(file->mode), file->name);
     if (!backup_paths_cover(&j->dropped, path) || is_needed(&j->record, path)) return DSDN_OK;
-    if (!bucket_entry_attribute(entry, FOLDER_OWNERSHIP)) return DSDN_OK;
-    folder_report(j->f, FOLDER_DELETE, file->name, NULL, file->size);
-    return j->f->options.dry_run ? DSDN_OK : backup_remove_key(j->f, j->top->bucket, entry->key, error);
+    return remove_stored(j, file, entry, error);
 }
 
 int backup_remove_dropped(struct backup_job *j, struct dsdn_error *error)
@@ -40,4 +46,28 @@ int backup_remove_dropped(struct backup_job *j, struct dsdn_error *error)
     }
     if (!j->dropped.cnt || j->run.restic || !j->top->bucket) return DSDN_OK;
     return folder_list(j->f, j->top, true, remove_entry, j, error);
+}
+
+/* ---- a folder that a file has replaced ---- */
+
+struct replacing {
+    const struct backup_job *job;
+    struct backup_result *result;
+};
+
+static int remove_replaced(void *self, const struct folder_file *file, const struct bucket_entry *entry,
+                           struct dsdn_error *error)
+{
+    const struct replacing *x = self;
+    const char *key = x->result->path + 1;
+    const size_t len = strlen(key);
+    if (strncmp(file->name, key, len) != 0 || file->name[len] != '/') return DSDN_OK;
+    x->result->forced = true;
+    return remove_stored(x->job, file, entry, error);
+}
+
+int backup_remove_replaced(const struct backup_job *j, struct backup_result *result, struct dsdn_error *error)
+{
+    if (!j->f->options.force || j->run.restic || !j->top->bucket) return DSDN_OK;
+    return folder_list(j->f, j->top, true, remove_replaced, &(struct replacing){j, result}, error);
 }

@@ -135,6 +135,7 @@ static int store_scanned(struct running *r, struct backup_scan *scan, struct dsd
     int rc = backup_scan_path(scan, error);
     if (!rc) rc = backup_guard(scan, error);
     if (!rc) rc = backup_name_omissions(scan, error);
+    if (!rc && scan->tree.is_file) rc = backup_remove_replaced(r->job, scan->result, error);
     if (rc) return rc;
     rc = scan->restic ? restic_back_up(scan, error)
                       : folder_back_up(scan->f, &scan->tree, &scan->items, &r->bucket, error);

@@ -49,5 +49,8 @@ void backup_job_free(struct backup_job *job);
 
 /* For backup_run.  With restic it changes only the record, which restic_forget follows. */
 int backup_remove_dropped(struct backup_job *job, struct dsdn_error *error);
+/* With --force, it makes room for a path that has become a file. */
+int backup_remove_replaced(const struct backup_job *j, struct backup_result *result,
+                           struct dsdn_error *error);
 
 #endif

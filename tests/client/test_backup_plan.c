@@ -41,6 +41,7 @@ static void a_plan_keeps_what_is_not_named(void **state)
     b.request.has_keep = true;
     FAILS(USAGE, "the plan's lock", back_up(BACKUP_EDIT, ""));
     RIG_OK(back_up(BACKUP_EDIT, "abc"));
+    assert_non_null(strstr(b.said, "the plan still excludes it"));
     pass_hours(48);
     RIG_OK(back_up(BACKUP_PLANNED, ""));
     assert_restores("c");
@@ -172,6 +173,21 @@ static void another_job_hides_no_failure(void **state)
     RIG_OK(restore_part(FULL("b") + 1, "part"));
     t.options.force = t.options.deletes = true;
     FAILS(USAGE, "never backed up", restore_part(FULL("a") + 1, "c"));
+}
+
+static void a_file_does_not_replace_a_folder_unasked(void **state)
+{
+    (void)state;
+    plan_two_paths(0);
+    assert_false(rename("a", "away"));
+    put("a", "a file");
+    FAILS(INCOMPLETE, "", back_up(BACKUP_PLANNED, ""));
+    assert_non_null(strstr(b.said, "a file has replaced this folder"));
+    t.options.force = true;
+    RIG_OK(back_up(BACKUP_PLANNED, ""));
+    t.options.force = false;
+    RIG_OK(restore());
+    assert_string_equal(content(RESTORED("a")), "a file");
 }
 
 static void only_untouched_paths_count_in_a_later_snapshot(void **state)
@@ -580,6 +596,7 @@ int main(void)
         TEST(the_timer_of_release_0_2_is_a_plan),
         TEST(a_damaged_record_is_never_a_shorter_one),
         TEST(another_job_hides_no_failure),
+        TEST(a_file_does_not_replace_a_folder_unasked),
         TEST(only_untouched_paths_count_in_a_later_snapshot),
         TEST(the_check_wants_the_lock),
         TEST(a_lost_pack_is_noticed_and_stored_again),
