@@ -128,11 +128,13 @@ struct searching {
     struct word_list *found;
 };
 
+/* It may be the owner's own, and have lost an exception.  A mark cannot tell which. */
 static void name_new_pattern(void *self, struct dsdn_line pattern, uint64_t digest)
 {
     const struct searching *x = self;
     if (!has_mark(&x->standard->patterns, mark_of(x->standard, "", digest)))
-        word_list_add(x->found, "the plan now leaves out %.*s", (int)pattern.len, pattern.at);
+        word_list_add(x->found, "the plan now leaves out %.*s%s", (int)pattern.len, pattern.at,
+                      x->standard->patterns.cnt ? " (a new pattern, or one with other exceptions)" : "");
 }
 
 static bool has_new_patterns(const struct backup_standard *s, const struct backup_plan *plan)

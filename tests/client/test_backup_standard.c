@@ -180,7 +180,8 @@ static void patterns_may_only_leave_out_less(void **state)
 {
     (void)state;
     SILENT(check_list("/orders\no*\n!orders\ntmp\n"));
-    FAILS(INCOMPLETE, "now leaves out o*", check_list("/orders\n!orders\no*\n"));
+    FAILS(INCOMPLETE, "now leaves out o* (a new pattern, or one with other exceptions)",
+          check_list("/orders\n!orders\no*\n"));
     SILENT(check_list("# comment\no*\n!orders\ntmp\n"));
     FAILS(INCOMPLETE, "now leaves out /orders", check_list("/orders\n"));
     RIG_OK(accept_backup());
@@ -192,6 +193,28 @@ static void patterns_may_only_leave_out_less(void **state)
     lock_up(BACKUP_ONCE, "");
     RIG_OK(restore());
     assert_string_equal(content(RESTORED("a/shop/orders")), "orders");
+}
+
+static void patterns_stay_in_their_folder(void **state)
+{
+    (void)state;
+    word_list_add(&b.request.named.paths, "%s", FULL("a/shop"));
+    word_list_add(&b.request.named.excludes, "/notes");
+    lock_up(BACKUP_EDIT, "");
+    SILENT(check());
+    lock_up(BACKUP_EDIT, "a");
+    FAILS(INCOMPLETE, "below your standard", check());
+    assert_non_null(strstr(b.said, "now apply from a folder above it"));
+}
+
+static void a_backup_by_hand_needs_the_planned_retention(void **state)
+{
+    (void)state;
+    b.request.named.lock_s = LOCK_S;
+    RIG_OK(back_up(BACKUP_EDIT, "ab"));
+    pass_hours(37);
+    lock_up(BACKUP_ONCE, "ab");
+    FAILS(INCOMPLETE, "kept for a shorter time", check());
 }
 
 static void a_lock_can_be_demanded(void **state)
@@ -258,6 +281,35 @@ static void slow_shrinking_is_noticed(void **state)
     }
 }
 
+/* No snapshot from the time of the peak is left, and the bytes hardly change. */
+static void the_most_files_are_remembered(void **state)
+{
+    (void)state;
+    write_at("b/mail", 0, 1000, 'm');
+    lock_up(BACKUP_EDIT, "ab");
+    SILENT(check());
+    for (char name[] = "b/1"; name[2] <= '3'; name[2]++) put(name, "x");
+    night_after(1);
+    SILENT(check());
+    assert_false(unlink("b/1") || unlink("b/2"));
+    night_after(9);
+    WARNS("from 4 to 2 files", check());
+}
+
+static void an_emptied_path_fails_after_the_forced_night_has_expired(void **state)
+{
+    (void)state;
+    lock_up(BACKUP_EDIT, "ab");
+    SILENT(check());
+    assert_false(unlink("b/mail"));
+    t.options.force = true;
+    night_after(1);
+    t.options.force = false;
+    night_after(9);
+    FAILS(INCOMPLETE, "below your standard", check());
+    assert_true(strstr(b.said, "from 1 to 0 files") && !strstr(b.said, "--force"));
+}
+
 /* ---- a thief's own program ---- */
 
 static void forge_with_true_digests(uint64_t time_ms)
@@ -319,9 +371,13 @@ int main(void)
         TEST(a_server_without_a_plan_has_one_too),
         TEST(a_damaged_standard_is_never_a_weaker_one),
         TEST(patterns_may_only_leave_out_less),
+        TEST(patterns_stay_in_their_folder),
+        TEST(a_backup_by_hand_needs_the_planned_retention),
         TEST(a_lock_can_be_demanded),
         TEST(the_log_tells_the_copies),
         TEST(slow_shrinking_is_noticed),
+        TEST(the_most_files_are_remembered),
+        TEST(an_emptied_path_fails_after_the_forced_night_has_expired),
         TEST(a_record_is_not_believed),
         TEST(a_seal_without_its_data_is_no_lock),
     };
