@@ -273,8 +273,16 @@ int client_space_fund_ahead(struct client_space *s, const struct space_need *nee
     return end_transfer(s, rc, error);
 }
 
+/* Its space is its account, and the log would charge it for a transfer to itself. */
+static int refuse_on_server(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "this home has the limited key of a server, which draws from its owner's account and has no other");
+}
+
 int client_space_deposit(struct client_space *s, uint64_t units, struct dsdn_error *error)
 {
+    if (client_space_is_server(s)) return refuse_on_server(error);
     int rc = begin_transfer(s, error);
     return end_transfer(s, rc ? rc : transfer(s, units, 0, NULL, error), error);
 }
@@ -299,6 +307,7 @@ static int withdraw_once(struct client_space *s, uint64_t *units, bool *applied,
 int client_space_withdraw(struct client_space *s, uint64_t *units, struct dsdn_error *error)
 {
     const uint64_t asked = *units;
+    if (client_space_is_server(s)) return refuse_on_server(error);
     for (uint32_t tries = asked ? 1 : TRIES; tries; tries--) {
         bool applied = false;
         *units = asked;

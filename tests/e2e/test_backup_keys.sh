@@ -45,6 +45,7 @@ refuses 2 "in use" dsdn backup --ticket web.ticket
 for home in web mail; do ends 0 dsdn backup --ticket $home.ticket --home $home; done
 refuses 1 "owner's machine" dsdn backup enrol web --limit 1000 --home web
 refuses 1 "owner decides" dsdn rent limit 1000 --home web
+for action in fund withdraw; do refuses 1 "draws from its owner's account" dsdn bucket $action 1 --home web; done
 refuses 1 "no other backup" dsdn backup web.files dsdn://mail --home web
 refuses 1 "enrolled server" dsdn backup web.files dsdn://web
 refuses 1 "could take" dsdn sync forged dsdn://private --space "$space"
