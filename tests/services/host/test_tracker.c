@@ -350,6 +350,8 @@ static void a_rejected_transaction_is_paid_for_again_only_after_a_change(void **
     assert_true(pays_for_deletion(1, now_ms, REJECTED) && !pays_for_deletion(1, now_ms, REJECTED));
     object->locked_ms = 0;
     assert_true(pays_for_deletion(1, now_ms, REJECTED) && !pays_for_deletion(1, now_ms, REJECTED));
+    dsdn_lease_insert(&state, author);
+    assert_true(pays_for_deletion(1, now_ms, REJECTED) && !pays_for_deletion(1, now_ms, REJECTED));
     assert_true(pays_for_deletion(3, now_ms, DSDN_OUTCOME_OK) && pays_for_deletion(1, now_ms, REJECTED));
 }
 
