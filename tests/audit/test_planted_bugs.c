@@ -1,14 +1,22 @@
 /* link: --wrap=dsdn_issuance --wrap=dsdn_rewards_mint --wrap=dsdn_fire_subsidy_due --wrap=dsdn_units_free
    --wrap=dsdn_units_undelegate --wrap=dsdn_units_move --wrap=dsdn_deadline_set --wrap=dsdn_parameter_bounds
    --wrap=dsdn_reduce_transfer --wrap=clock_ticks */
-/* Bugs in the reducers, which --verify must name with their batch.  All but the last conserve the supply. */
+/* Bugs in the reducers, which --verify must name with their batch.  All but the last conserve the supply.
+ * Then single wrong columns, for the equations that those bugs do not reach. */
 #include "tests/audit/commands/rig.h"
 
+#include "audit/verdict/invariants.h"
 #include "net/clock.h"
+#include "roles/book/queries.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
 #include "roles/economy/economy.h"
+#include "roles/fixture/fixture.h"
+#include "roles/governance/queries.h"
+#include "roles/invariants.h"
+#include "roles/invariants/equations.h"
 #include "roles/system/bounds.h"
+#include "statemachine/replay.h"
 #include "tests/support/fail_call.h"
 
 /* Progress is reported after every batch. */
@@ -28,6 +36,7 @@ static enum bug {
     REWARD_FROM_NO_POOL,
     REWARD_FROM_SUBSIDY_POOL,
     SUBSIDY_FROM_REWARD_POOL,
+    OVERDRAWS_SUBSIDY_POOL,
     LEAVER_PAID_FROM_BONDED,
     WITHDRAWAL_UNCOUNTED,
     WITHDRAWAL_NEVER_DUE,
@@ -62,9 +71,21 @@ INSTEAD(void, dsdn_rewards_mint, (struct dsdn_context * c, uint64_t *promise, ui
     if (bug == REWARD_FROM_SUBSIDY_POOL) dsdn_economy_row(c->state)->subsidy_minted += units;
 }
 
+static void pay_whole_subsidy_pool(struct dsdn_state *s, const uint8_t node[32])
+{
+    struct dsdn_row_service *service = dsdn_service_edit(s, dsdn_service_find(s, node));
+    const uint64_t units = dsdn_whole(DSDN_SETTING(s, subsidy_pool));
+    uint64_t purse = 0;
+    dsdn_units_mint(s, &purse, units);
+    dsdn_units_free(s, &purse, service->payee, units, DSDN_MOVE_subsidy);
+    dsdn_economy_row(s)->subsidy_minted += units;
+    service->paid += units;
+}
+
 INSTEAD(void, dsdn_fire_subsidy_due, (struct dsdn_context * c, const uint8_t subject[72]))
 {
     __real_dsdn_fire_subsidy_due(c, subject);
+    if (strikes(OVERDRAWS_SUBSIDY_POOL, c->state)) pay_whole_subsidy_pool(c->state, subject);
     if (!strikes(SUBSIDY_FROM_REWARD_POOL, c->state)) return;
     struct dsdn_row_economy *economy = dsdn_economy_row(c->state);
     economy->rewards_minted += economy->subsidy_minted;
@@ -147,6 +168,8 @@ static void a_payment_from_the_wrong_pot_is_named(void **state)
     } rows[] = {
         {SUBSIDY_FROM_REWARD_POOL, FIXTURE("v4-subsidy-proof"), "minting",
          "the tokens minted from reward_pool"},
+        {OVERDRAWS_SUBSIDY_POOL, FIXTURE("v4-subsidy-proof"), "minting",
+         "the tokens minted from subsidy_pool"},
         {LEAVER_PAID_FROM_BONDED, FIXTURE("v4-delegation"), "pools", "a pool has tokens without shares"},
         {WITHDRAWAL_UNCOUNTED, FIXTURE("unbonding-paid"), "stakes", "a stake's unbonding tokens"},
         {WITHDRAWAL_NEVER_DUE, FIXTURE("unbonding-paid"), "stakes", "the withdrawals and their deadlines"},
@@ -261,6 +284,112 @@ static void a_network_that_cannot_mint_may_have_any_supply(void **state)
     succeeds(audit_replay, VERIFYING("rich"));
 }
 
+/* ---- one wrong column ---- */
+
+/* X(name, story, invariant, table, which rows `r`, what goes wrong in one, part of the message) */
+/* clang-format off */
+#define SLIPS(X) \
+    X(balance, "supply", supply, account, true, r->balance++, "the balances") \
+    X(stake, "unbonding-paid", supply, stake, true, r->amount++, "the stakes") \
+    X(withdrawal, "unbonding-paid", supply, unbonding, true, r->amount++, "the withdrawals") \
+    X(pool, "v4-delegation", supply, delegation_pool, true, r->leaving++, "the delegation pools") \
+    X(rent, "v6-deposits", supply, lease, true, r->funds++, "the escrows") \
+    X(treasury, "supply", supply, supply, true, r->treasury++, "do not add up to the supply") \
+    X(gift, "supply", supply, supply, true, (r->treasury++, r->issued++), "is not") \
+    X(node_replicas, "v6-deposits", replicas, node, true, r->replica_cnt++, "but nodes count") \
+    X(chunk_replicas, "v6-deposits", replicas, chunk, true, r->suspects_cnt++, "but nodes count") \
+    X(early_burn, "supply", minting, supply, true, r->burned++, "before protocol 4.0.0") \
+    X(claims, "v4-subsidy-proof", minting, economy, true, r->claims_unpaid++, "the unpaid claims") \
+    X(shares, "v4-delegation", pools, delegation, true, r->shares++, "shares are not those of its delegations") \
+    X(leaving, "v4-delegation", pools, undelegation, true, r->shares++, "leaving shares") \
+    X(pending, "v4-delegation", pools, delegation_pool, true, r->pending++, "pending tokens") \
+    X(delegators, "v4-delegation", pools, delegation_pool, true, r->delegators++, "miscounts its delegators") \
+    X(unbacked, "v4-delegation", pools, delegation_pool, r->bonded_shares, r->bonded = 0, "too few for its shares") \
+    X(other_joiner, "v4-delegation", pools, delegation, r->pending, r->delegator[0]++, "the pending delegations") \
+    X(other_leaver, "v4-delegation", pools, undelegation, true, r->delegator[0]++, "the undelegations and") \
+    X(withdrawals, "unbonding-paid", stakes, stake, true, r->unbonding_cnt++, "miscounts its withdrawals") \
+    X(poor_order, "v5-quote-cancelled", escrows, quote, r->side == DSDN_QUOTE_ORDER, r->escrow--, "an order does not") \
+    X(rich_quote, "v5-quote-cancelled", escrows, quote, true, r->escrow++, "an order does not") \
+    X(other_quote, "v5-quote-cancelled", escrows, quote, true, r->quote[0]++, "the offers and orders") \
+    X(rich_contract, "v5-book", escrows, contract, true, r->escrow += r->price * r->slots * r->hours + 1, "a contract") \
+    X(object_deposit, "v6-deposits", escrows, object, true, r->deposit++, "a lease's deposits") \
+    X(chunk_deposit, "v6-deposits", escrows, chunk, true, r->deposit++, "a lease's deposits") \
+    X(unlocked, "v4-governance-modes", escrows, proposal, r->unlocked, r->deposit++, "keeps its deposit") \
+    X(vetoed, "v4-governance-modes", escrows, proposal, r->status == DSDN_PROPOSAL_VETOED, r->deposit++, "keeps its deposit")
+/* clang-format on */
+
+struct slip {
+    const char *name, *story, *why;
+    /* Writes what the invariant says of the changed row, and restores it.  False: it is of another kind. */
+    bool (*applies)(const struct dsdn_state *s, const struct dsdn_genesis *genesis, uint32_t row,
+                    char *detail);
+    uint32_t table;
+    unsigned tried;
+    struct dsdn_genesis genesis;
+};
+
+#define X(name, story, invariant, table, condition, change, why)                                             \
+    static bool slip_##name(const struct dsdn_state *s, const struct dsdn_genesis *genesis, uint32_t row,    \
+                            char *detail)                                                                    \
+    {                                                                                                        \
+        struct dsdn_row_##table *r = (struct dsdn_row_##table *)dsdn_##table##_at(s, row), sound = *r;       \
+        if (!(condition)) return false;                                                                      \
+        change;                                                                                              \
+        const bool holds = dsdn_invariants[DSDN_INVARIANT_##invariant].holds(s, &genesis->event, detail,     \
+                                                                             INVARIANT_DETAIL_CAP);          \
+        if (holds) *detail = 0;                                                                              \
+        *r = sound;                                                                                          \
+        return true;                                                                                         \
+    }
+SLIPS(X)
+#undef X
+
+static int try_each_row(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch,
+                        const struct dsdn_record *record, struct dsdn_error *error)
+{
+    struct slip *slip = self;
+    const struct dsdn_state *s = dsdn_engine_state(engine);
+    const struct dsdn_table *t = &s->tables[slip->table];
+    (void)batch;
+    for (uint32_t row = 0; row < t->row_end; row++) {
+        char detail[INVARIANT_DETAIL_CAP] = "";
+        if (!dsdn_table_live(t, row) || !slip->applies(s, &slip->genesis, row, detail)) continue;
+        slip->tried++;
+        if (!strstr(detail, slip->why))
+            return dsdn_fail(error, DSDN_E_INVARIANT, "batch %u gives \"%s\"", (unsigned)record->sequence,
+                             detail);
+    }
+    return DSDN_OK;
+}
+
+static void one_wrong_column_breaks_its_invariant(void **state)
+{
+#define X(id, fixture, invariant, rows, condition, change, part)                                             \
+    {.name = #id, .story = FIXTURE(fixture), .why = part, .applies = slip_##id, .table = dsdn_TABLE_##rows},
+    struct slip slips[] = {SLIPS(X)};
+#undef X
+    (void)state;
+    bug = NO_BUG;
+    for (struct slip *slip = slips; slip < slips + COUNT(slips); slip++) {
+        const struct dsdn_replay_options options = {.end = UINT64_MAX, .applied = try_each_row, .self = slip};
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        struct dsdn_replay_result result;
+        struct dsdn_source *source;
+        struct dsdn_engine *engine;
+        assert_int_equal(dsdn_fixture_source_open(&dsdn_catalogue, slip->story, &source, NULL), DSDN_OK);
+        const struct dsdn_view genesis = source->genesis;
+        assert_int_equal(dsdn_genesis_decode(&slip->genesis, genesis.bytes, genesis.len, NULL), DSDN_OK);
+        assert_int_equal(dsdn_engine_new(&dsdn_catalogue, NULL, &engine, NULL), DSDN_OK);
+        assert_int_equal(dsdn_engine_genesis(engine, genesis.bytes, genesis.len, NULL), DSDN_OK);
+        if (dsdn_replay(engine, source, &options, &result, &error))
+            fail_msg("%s: %s", slip->name, error.message);
+        if (!slip->tried) fail_msg("%s: the story has no such row", slip->name);
+        dsdn_engine_free(engine);
+        dsdn_genesis_free(&slip->genesis);
+        dsdn_source_close(source);
+    }
+}
+
 static int set_up(void **state)
 {
     if (rig_open(state)) return -1;
@@ -277,6 +406,7 @@ int main(void)
         cmocka_unit_test(a_pool_may_be_lowered_below_what_it_has_minted),
         cmocka_unit_test(every_mode_names_the_batch_even_if_the_next_hides_it),
         cmocka_unit_test(a_network_that_cannot_mint_may_have_any_supply),
+        cmocka_unit_test(one_wrong_column_breaks_its_invariant),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests(tests, set_up, rig_close);
