@@ -8,13 +8,13 @@ const http = require('node:http');
 const path = require('node:path');
 const {execFile} = require('node:child_process');
 const {once} = require('node:events');
-const {gzipSync} = require('node:zlib');
+const {brotliCompressSync, constants, gzipSync} = require('node:zlib');
 
 const [dist, way] = process.argv.slice(2), example = path.join(__dirname, '../../examples/celestia-log');
 const report = (name) => JSON.parse(fs.readFileSync(`${name}.json`, 'utf8')), native = report('native'), other = '0'.repeat(64);
 const day = fs.readdirSync('net/days').filter((name) => name.endsWith('.dsdn')).sort()[3];
 const missing = new RegExp(`day ${day.replace('.dsdn', '')}.*the file is missing`);
-const WORKING = ['plain', 'ranges', 'packed', 'moved', 'flaky'];
+const WORKING = ['plain', 'ranges', 'packed', 'brotli', 'moved', 'flaky', 'early'];
 
 /** The first part of a path says how the server behaves. */
 const asked = new Map();
@@ -28,13 +28,19 @@ const server = http.createServer(({url, method, headers}, response) => {
   if (kind === 'silent' && isChosen) return server.emit('silent');
   if (kind === 'flaky' && attempt === 1) return response.writeHead(503).end('busy');
   let bytes = fs.readFileSync(file);
-  const size = bytes.length, from = Number(/\d+/.exec(headers.range)?.[0] ?? 0);
+  const size = bytes.length, wanted = Number(/\d+/.exec(headers.range)?.[0] ?? 0);
+  const from = kind === 'early' ? Math.max(0, wanted - 100) : wanted; // as a cache of blocks may
   if (kind === 'damaged' && isChosen) bytes[size >> 1] ^= 1;
   if (kind === 'packed') {
     bytes = gzipSync(bytes);
     response.setHeader('Content-Encoding', 'gzip');
   }
-  if (['ranges', 'flaky'].includes(kind) && name.endsWith('.dsdn')) {
+  if (kind === 'early') response.setHeader('Access-Control-Expose-Headers', 'Content-Range');
+  if (kind === 'brotli') {
+    bytes = brotliCompressSync(bytes, {params: {[constants.BROTLI_PARAM_QUALITY]: 1}});
+    response.setHeader('Content-Encoding', 'br');
+  }
+  if (['ranges', 'flaky', 'early'].includes(kind) && name.endsWith('.dsdn')) {
     bytes = bytes.subarray(from, from + (size >> 2));
     response.setHeader('Content-Range', `bytes ${from}-${from + bytes.length - 1}/${size}`).statusCode = 206;
   }
@@ -60,6 +66,8 @@ async function inNode() {
   const pinned = await verifier.verifyLog(`${at('gap')}/`, {genesis: native.genesis, mirrors: [at('plain')]});
   assert.deepEqual(essentials(pinned), essentials(native));
   assert.doesNotMatch(pinned.verdict, /own genesis/);
+  assert.equal((await command(at('gap'), '--mirror', at('hidden-gap'), '--mirror', at('plain')).done).root, native.root);
+  assert.match((await verifier.verifyLog(at('plain'), {from: 'seq:2', to: 'seq:3'})).verdict, /^valid: batches 2 to 3 /);
   assert.equal((await verifier.verifyLog(at('plain'), {genesis: other})).error.code, 'WRONG_GENESIS');
   assert.match((await verifier.verifyLog(at('gap'))).verdict, missing);
   assert.match((await verifier.verifyLog(at('damaged'))).verdict, /^FAILED: damaged/);
