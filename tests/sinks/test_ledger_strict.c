@@ -23,7 +23,7 @@ enum { TRAPPED = 0xFF0007, UNDONE = 0xFF0307 };
     "column 3 0 1 uses -; event 0x1E01 1 2 1 Ordered ordered bank - -; field 2 0 1 0 purse -;"               \
     "field 3 0 1 0 added -; field 3 0 1 0 declared -; field 0 0 1 0 verb -; inserts 0 1 0 -;"                \
     "inserts -1 1 0 -; deadline 7 payday -; inserts 0 1 0 -; inserts -1 1 0 -;"                              \
-    "books 0 0 points; balance purse points%s"
+    "books 0 %d points; balance purse points%s"
 #define STRICT "; strict 1"
 
 /* clang-format off */
@@ -45,13 +45,14 @@ enum { TRAPPED = 0xFF0007, UNDONE = 0xFF0307 };
 
 static struct log plain, checked, informed;
 static uint64_t nonce;
+static int books_since;
 static char printed[256];
 
 static const struct dsdn_catalogue *module_of(int rules, const char *lines, const char *code)
 {
     const struct dsdn_catalogue *catalogue;
     char schema[1024], body[2048];
-    (void)snprintf(schema, sizeof schema, SCHEMA, rules, lines);
+    (void)snprintf(schema, sizeof schema, SCHEMA, rules, books_since, lines);
     (void)snprintf(body, sizeof body, BODY, code);
     log_must(&plain,
              dsdn_rules_open(with_data(code_of(body, ""), schema_of(schema)), &catalogue, &plain.error));
@@ -91,6 +92,7 @@ static int stop(void **unused)
     log_close(&plain);
     log_close(&checked);
     log_close(&informed);
+    books_since = 0;
     return 0;
 }
 
@@ -253,6 +255,27 @@ static void a_failed_deadline_fires_once_after_each_upgrade(void **unused)
     assert_int_equal(points(1), 400);
 }
 
+static void a_failed_deadline_of_a_height_fires_again_too(void **unused)
+{
+    (void)unused;
+    start(STRICT);
+    upgrade(2, STRICT, ON(2, "(return (call $deadline_set #1 (i64.const 0) #7 #100 #20))"));
+    SEND({1, 400, 0, SCHEDULE});
+    apply();
+    assert_int_equal(kept(), 1);
+    upgrade(3, STRICT, MENDED);
+    assert_true(kept() == 0 && points(1) == 400);
+}
+
+static void books_bind_from_the_rules_that_they_name(void **unused)
+{
+    (void)unused;
+    start(STRICT);
+    books_since = 2;
+    upgrade(2, STRICT, "");
+    assert_int_equal(SEND({1, 5, 0, ADD}), TRAPPED);
+}
+
 static void a_kept_deadline_can_be_cleared_or_set_again(void **unused)
 {
     (void)unused;
@@ -345,6 +368,8 @@ int main(void)
         cmocka_unit_test_teardown(an_unbalanced_event_is_undone, stop),
         cmocka_unit_test_teardown(each_event_of_an_atomic_transaction_must_balance, stop),
         cmocka_unit_test_teardown(a_failed_deadline_fires_once_after_each_upgrade, stop),
+        cmocka_unit_test_teardown(a_failed_deadline_of_a_height_fires_again_too, stop),
+        cmocka_unit_test_teardown(books_bind_from_the_rules_that_they_name, stop),
         cmocka_unit_test_teardown(a_kept_deadline_can_be_cleared_or_set_again, stop),
         cmocka_unit_test_teardown(revived_deadlines_have_room_for_their_rows, stop),
         cmocka_unit_test_teardown(a_ledger_becomes_strict_by_an_upgrade_and_stays_so, stop),

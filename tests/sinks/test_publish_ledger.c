@@ -234,6 +234,34 @@ static void keys_share_fuel_and_not_turns(void **state)
     assert_in_range(t.served[2], 90, 110);
 }
 
+static void a_pause_earns_the_others_no_more_than_their_half(void **state)
+{
+    (void)state;
+    submit(1, 12, BUDGET / 10);
+    assert_string_equal(publish_after((uint64_t)3 * DSDN_POOL_REFILL_MS), "BBBBB");
+}
+
+static void a_silent_key_earns_no_credit(void **state)
+{
+    (void)state;
+    submit_in_order("BC");
+    publish();
+    submit(1, 60, BUDGET / 10);
+    for (int i = 0; i < 6; i++) publish();
+    submit(2, 30, BUDGET / 10);
+    t.served[1] = 0;
+    for (int i = 0; i < 2; i++) publish();
+    assert_in_range(t.served[1], 4, 6);
+}
+
+static void a_priority_key_uses_no_room_or_cost_of_the_others(void **state)
+{
+    (void)state;
+    dsdn_pool_allow_bytes(t.pool, SENT_LEN);
+    submit(APP, ROOM / 2, 1);
+    assert_int_equal(offer(1, 1, 0), DSDN_POOL_ACCEPTED);
+}
+
 static void new_keys_delay_a_known_one_little(void **state)
 {
     (void)state;
@@ -369,6 +397,9 @@ int main(void)
         TEST(a_priority_key_has_half_of_the_size),
         TEST(an_overdraft_is_paid_off_by_the_others_alone),
         TEST(keys_share_fuel_and_not_turns),
+        TEST(a_pause_earns_the_others_no_more_than_their_half),
+        TEST(a_silent_key_earns_no_credit),
+        TEST(a_priority_key_uses_no_room_or_cost_of_the_others),
         TEST(new_keys_delay_a_known_one_little),
         TEST(each_lane_leaves_room_in_the_pool),
         TEST(only_priority_keys_are_free_of_rate_and_cost),
