@@ -57,13 +57,28 @@ static int choose_visibility(struct dsdn *client, const struct deploy_options *o
     return rc;
 }
 
-static int keep_type(struct dsdn *client, const struct deploy_options *o, struct project *p, struct dsdn_error *error)
+static int keep_type(struct dsdn *client, const struct deploy_options *o, struct project *p, bool *is_new,
+                     struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct deployment current;
     int rc = deploy_find(client, o, &current, &why);
-    if (!rc) recipe_keep_type(p, current.intent.type);
-    return rc && rc != DSDN_E_NOT_FOUND ? client_fail(error, &why) : DSDN_OK;
+    *is_new = rc == DSDN_E_NOT_FOUND;
+    if (!rc) return recipe_keep_type(p, current.intent.type, error);
+    return *is_new ? DSDN_OK : client_fail(error, &why);
+}
+
+/* Only the build shows whether its script makes pages.  If it makes none, a new name gets the server. */
+static int build_unless_server(struct project *p, bool is_new, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (!project_build(p, &why)) return DSDN_OK;
+    if (!is_new || !recipe_is_only_server(p)) return client_fail(error, &why);
+    agent_warn(p->client, "%s",
+               TR(p->client, "warning: the build script makes no pages, so the server is deployed instead"));
+    const int rc = recipe_keep_type(p, INTENT_SERVICE, error);
+    if (!rc) recipe_describe(p);
+    return rc;
 }
 
 static void take_terms(const struct project *p, struct deployment *d)
@@ -169,6 +184,7 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
     struct deploy_options o = *options;
     struct replaced old = {.may_be_other = options->name || options->force};
     struct project p;
+    bool is_new = false;
     *d = (struct deployment){.time_ms = 0};
     *run = (struct deploy_run){.exit_code = -1};
     o.name = name;
@@ -176,13 +192,14 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
     p.force = o.force;
     if (!rc) rc = choose_name(client, dir, options->name, name, error);
     if (!rc && intent_compile(p.intent).site) rc = store_site_url(o.gateway, d->id, url, error); /* a wrong URL fails before anything is paid */
-    if (!rc && p.is_ambiguous) rc = keep_type(client, &o, &p, error);
+    if (!rc && p.is_ambiguous) rc = keep_type(client, &o, &p, &is_new, error);
     if (!rc) recipe_describe(&p);
     if (!rc) rc = choose_visibility(client, &o, &p.intent, error);
     bool is_service = p.intent.type == INTENT_SERVICE;
     if (!rc && !is_service) rc = deploy_check_nodes(&o, intent_compile(p.intent), error);
     if (!rc) deploy_stage(client, &o, DEPLOY_BUILDING);
-    if (!rc && !is_service) rc = project_build(&p, error);
+    if (!rc && !is_service) rc = build_unless_server(&p, is_new, error);
+    is_service = p.intent.type == INTENT_SERVICE;
     if (!rc) {
         if (!p.intent.priority) p.intent.priority = INTENT_NORMAL;
         d->intent = p.intent;

@@ -212,6 +212,7 @@ static int choose_output(const struct build *b, struct dsdn_error *error)
     const char *server = find_server(b);
     rank_outputs(b, &best, &second);
     memcpy(p->pages, best.folder, sizeof p->pages);
+    p->lacks_pages = !best.evidence;
     if (best.evidence <= UNTOUCHED && wrote_below(b, ".next/"))
         return best.evidence ? project_object(p, ".next/", next_server, error)
                              : dsdn_fail(error, DSDN_E_USAGE, "%s", next_server);

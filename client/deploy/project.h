@@ -45,6 +45,7 @@ struct project {
 
     /* After project_build. */
     char pages[FOLDER_KEY_CAP];  /* their folder, with a final slash; "": the top one */
+    bool lacks_pages;            /* it has failed, because the build script made none */
     char title[HTML_VALUE_CAP];  /* of index.html */
     struct artifact_file *files; /* sorted by key */
     size_t file_cnt, hidden_cnt; /* the second: left out */

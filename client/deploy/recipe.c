@@ -237,19 +237,26 @@ int recipe_choose(struct project *p, unsigned plain, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-void recipe_keep_type(struct project *p, unsigned deployed)
+int recipe_keep_type(struct project *p, unsigned deployed, struct dsdn_error *error)
 {
     if (p->other_type) {
-        if (deployed != p->other_type) return;
+        if (deployed != p->other_type) return DSDN_OK;
         p->intent.type = deployed;
         p->is_image = p->language == PROJECT_NO_PROGRAM;
         recipe_free(&p->recipe); /* a worker may have become its command */
         choose_language(p, p->procfile.web, false);
-        return;
+        return DSDN_OK;
     }
-    if (deployed != INTENT_SERVICE && (deployed != INTENT_STATIC || !p->recipe.serves)) return;
+    if (deployed != INTENT_SERVICE && (deployed != INTENT_STATIC || !p->recipe.serves)) return DSDN_OK;
+    const bool becomes_service = deployed == INTENT_SERVICE && p->intent.type != INTENT_SERVICE;
     p->intent.type = deployed;
     p->is_image = deployed == INTENT_SERVICE;
+    return becomes_service ? apply_procfile(p, error) : DSDN_OK;
+}
+
+bool recipe_is_only_server(const struct project *p)
+{
+    return p->lacks_pages && p->is_ambiguous && p->recipe.has_routes;
 }
 
 /* ---- what a service keeps ---- */

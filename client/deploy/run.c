@@ -112,7 +112,7 @@ static int build_image(struct running *r, struct dsdn_error *error)
     struct server_needs needs;
     struct project p;
     int rc = project_open(&p, r->client, r->sources, error);
-    if (!rc && p.other_type) recipe_keep_type(&p, r->deployment->intent.type);
+    if (!rc && p.other_type) rc = recipe_keep_type(&p, r->deployment->intent.type, error);
     if (!rc && !p.is_image) rc = dsdn_fail(error, DSDN_E_USAGE, "the deployed files lack the program or " INTENT_FILE "; check " EXCLUSIONS_FILE);
     if (!rc) rc = recipe_image(&p, &r->source.builder, &r->image, &needs, error);
     r->run.memory_mb = (uint32_t)p.settings.numbers[SETTING_MEMORY];

@@ -132,6 +132,27 @@ static void the_output_is_what_the_build_writes(void **state)
     }
 }
 
+#define EXPRESS_APP(route)                                                                                   \
+    "f package.json '{\"scripts\":{\"build\":\"x\"},\"dependencies\":{\"express\":\"*\"}}';"                 \
+    "f node_modules/a; f app.js 'app.get(\"" route "\", f); app.listen(80)';"
+
+/* This network has no nodes for a service, so that deployment fails after its type is chosen. */
+static void a_server_whose_build_makes_no_pages_is_a_service(void **state)
+{
+    make_project(EXPRESS_APP("/notes") "f build.sh 'f static/a.js'");
+    assert_int_not_equal(deploy_project(&w.client, "p", &w.options, &w.d, &(struct deploy_run){0}, &rig.error), 0);
+    assert_non_null(strstr(warnings, "the server is deployed instead"));
+    assert_int_equal(w.d.intent.type, INTENT_SERVICE);
+
+    assert_false(shell(EXPRESS_APP("/") "f build.sh :"));
+    expect("", DSDN_E_USAGE, "has left no index.html", "a server for previews");
+    assert_false(shell(EXPRESS_APP("/notes") "f build.sh 'f dist/index.html'"));
+    expect("", 0, "only the pages are deployed", "pages");
+    assert_false(shell("rm -r dist; f build.sh :"));
+    expect("", DSDN_E_USAGE, "has left no index.html", "a deployed site");
+    assert_int_equal(stop(state), 0);
+}
+
 static void references_that_visitors_would_miss_are_named(void **state)
 {
     static const char *const cases[][2] = {
@@ -345,6 +366,7 @@ static void a_deployment_only_raises_the_copies(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_output_is_what_the_build_writes),
+                                       cmocka_unit_test(a_server_whose_build_makes_no_pages_is_a_service),
                                        cmocka_unit_test(references_that_visitors_would_miss_are_named),
                                        cmocka_unit_test(a_broken_home_page_does_not_replace_a_working_one),
                                        cmocka_unit_test(every_spelling_of_a_reference_is_resolved),

@@ -111,6 +111,7 @@ static const struct {
     {"service|*", {"index.html", "", "app.js", EXPRESS, PACKAGE(), YAML, "type: service"}},
     {"static|warning*", {"was-site", "", "index.html", "", "app.js", (EXPRESS "app.post('/a', f)"), PACKAGE()}},
     {"service|detected*", {"was-service", "", "index.html", "", "app.js", EXPRESS, PACKAGE()}},
+    {"service release=r|*", {"was-service", "", "app.js", EXPRESS, PACKAGE("\"build\": \"x\""), "Procfile", "release: r"}},
     {"service|*", {"was-service", "", "a.py", ""}},
     {"service *", {"was-site", "", "a.py", FLASK}},
     {"batch|*", {"was-site", "", "a.py", ""}},
@@ -180,9 +181,12 @@ static void detection(void **state)
         assert_int_equal(scratch_make(folder, &error), 0);
         write_files(folder, projects[i].files);
         int rc = project_open(&p, &client, folder, &error);
-        if (p.is_ambiguous && sources_find(&p.sources, "was-site")) recipe_keep_type(&p, INTENT_STATIC);
-        if (p.is_ambiguous && sources_find(&p.sources, "was-service")) recipe_keep_type(&p, INTENT_SERVICE);
-        if (p.is_ambiguous && sources_find(&p.sources, "was-batch")) recipe_keep_type(&p, INTENT_BATCH);
+        if (p.is_ambiguous && sources_find(&p.sources, "was-site"))
+            rc = recipe_keep_type(&p, INTENT_STATIC, &error);
+        if (p.is_ambiguous && sources_find(&p.sources, "was-service"))
+            rc = recipe_keep_type(&p, INTENT_SERVICE, &error);
+        if (p.is_ambiguous && sources_find(&p.sources, "was-batch"))
+            rc = recipe_keep_type(&p, INTENT_BATCH, &error);
         if (!rc) recipe_describe(&p);
         if (strcmp(projects[i].files[0], "was-built") == 0)
             recipe_keep_build(

@@ -9,6 +9,7 @@
 
 #include "client/deploy/service/keep.h"
 #include "client/deploy/settings.h"
+#include "sinks/service/kept.h"
 
 static struct dsdn_error error;
 
