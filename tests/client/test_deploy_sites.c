@@ -117,6 +117,7 @@ static void the_output_is_what_the_build_writes(void **state)
         {"f .dsdnignore '*.psd'; f src/a.psd; f src/index.html; build 'cp -r src dist'", "", "src/index.html", NULL},
         {"f .env 'VITE_KEY=for-pages\\nTOKEN=at-home-1'; build '. ./.env; f dist/index.html $VITE_KEY'", "", "for-pages", NULL},
         {"f .env 'A=${B}\\nTOKEN=at-home-1'; build '. ./.env; f dist/index.html $TOKEN'", "", NULL, "`build_files`"},
+        {"f .env DB=pg://a:at-home@db; build '. ./.env; f dist/index.html $DB'", "", NULL, "`build_files`"},
         {"f .env A=at-home-1; build 'f dist/index.html; cp .env dist/a'", "", NULL, "needs .env"},
         {"build '[ $1 = run ] || f node_modules/a; mkdir -p dist; cp node_modules/a dist/index.html';"
          "f package.json '{\"scripts\":{\"build\":\"x\"},\"devDependencies\":{}}'", "", "node_modules/a", NULL},

@@ -80,6 +80,50 @@ static void an_old_service_waits_for_its_owner(void **state)
     assert_true(!keep_of(&next) && links_databases(&next));
 }
 
+/* Its program goes on looking for databases where it has put them. */
+static void an_old_version_that_begins_to_keep_files_still_links(void **state)
+{
+    static struct service_version v;
+    (void)state;
+    make_version(&v);
+    assert_int_equal(keep_turn_on(&v, "auto", &error), 0);
+    assert_true(keep_is_on(&v) && links_databases(&v));
+}
+
+/* ---- the rule, where it needs no guest ---- */
+
+static bool ships_index(void *self, enum kept_question question, const char *path)
+{
+    (void)self;
+    return question == KEPT_IS_SHIPPED && strcmp(path, "/app/index.php") == 0;
+}
+
+static void size_place_and_origin_decide_too(void **state)
+{
+    static const struct {
+        const char *kind, *path, *directory;
+        uint64_t size;
+    } cases[] = {{"lock", "/app/notes.lock", "/app", 1024},
+                 {"data", "/app/notes.lock", "/app", 1025},
+                 {"cache", "/tmp/.cache/index.db", "/app", 1},
+                 {"code", "/usr/local/lib/wiki/pages/home", "/app", 1},
+                 {"data", "/usr/local/lib/wiki/pages/home", "/usr/local/lib/wiki", 1},
+                 {"code", "/app/index.php", "/app", 1},
+                 {"data", "/app/settings.php", "/app", 1}};
+    int wrong = 0;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const char *kind = kept_kind_name(kept_kind_of(&(struct kept_file){.path = cases[i].path,
+                                                                           .directory = cases[i].directory,
+                                                                           .size = cases[i].size,
+                                                                           .ask = ships_index}));
+        if (strcmp(kind, cases[i].kind) == 0) continue;
+        print_error("%s is %s, not %s\n", cases[i].path, kind, cases[i].kind);
+        wrong++;
+    }
+    assert_int_equal(wrong, 0);
+}
+
 /* ---- lists ---- */
 
 static void add_record(struct written *w, const char *record)
@@ -106,10 +150,11 @@ static void a_folder_stands_for_many_files(void **state)
         add_record(&w, record);
     }
     add_record(&w, "changed 7 /app/a\033b");
+    add_record(&w, "deleted 0 /app/gone");
     add_record(&w, "system 5 /etc/hosts");
     add_record(&w, "cache 1 /app/cache/x");
     assert_int_equal(written_parse(&w, &error), 0);
-    expect_names(&w, WRITTEN_KEPT, "/app/a?b, /app/public/uploads/");
+    expect_names(&w, WRITTEN_KEPT, "/app/a?b, /app/gone, /app/public/uploads/");
     assert_int_equal(written_summarize(&w).bytes, 207);
     expect_names(&w, WRITTEN_DISPENSABLE, "/app/cache/x");
     written_select(&w, WRITTEN_LOST);
@@ -149,6 +194,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(settings_become_absolute_paths),
                                        cmocka_unit_test(an_old_service_waits_for_its_owner),
+                                       cmocka_unit_test(an_old_version_that_begins_to_keep_files_still_links),
+                                       cmocka_unit_test(size_place_and_origin_decide_too),
                                        cmocka_unit_test(a_folder_stands_for_many_files),
                                        cmocka_unit_test(malformed_lists_are_refused),
                                        cmocka_unit_test(an_old_guest_gets_the_same_rule)};
