@@ -275,6 +275,8 @@ class Installer:
 
     def install(self, python: bytes) -> None:
         shutil.rmtree("root", ignore_errors=True)
+        shutil.rmtree(BUILT, ignore_errors=True)  # The lists are read again, and lack the hashes of an earlier attempt.
+        BUILT.mkdir()
         self.packages.mkdir(parents=True)
         for group in sorted(self.plan.glob("requirements-*.txt"), key=lambda path: (len(path.name), path.name)):
             self.install_list(read_list(group))
@@ -303,7 +305,6 @@ def install_first(versions: list[str], base: str, glibc: str, plan: Path) -> str
 def main(base: str, glibc: str, plan: str, *allowed: str) -> None:
     if not importlib.util.find_spec("pip"):
         sys.exit("pip is not installed; install the package python3-pip")
-    BUILT.mkdir()
     try:
         version = install_first(list(allowed), base, glibc, Path(plan))
     except SystemExit as failure:  # The file that names a version may be older than the list of packages.

@@ -228,6 +228,11 @@ class Projects(unittest.TestCase):
         self.assertIsNone(self.install())
         self.assertIn("DO NOT MATCH THE HASHES", self.said)
 
+    def test_sources_are_built_again_for_the_next_python(self) -> None:
+        native = wheel(self.index, "native", "cp311-cp311-manylinux2014_x86_64")
+        self.write("requirements.txt", f"early==1 --hash={digest(self.sources('early'))}\nnative==1 --hash={digest(native)}")
+        self.assertEqual(self.install(), {"early": "built 1", "native": "index 1"}, self.said)
+
     def test_python_follows_the_wheels(self) -> None:
         wheel(self.index, "native", "cp311-cp311-manylinux2014_x86_64")
         self.write("requirements.txt", "native==1")
