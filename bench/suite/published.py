@@ -27,7 +27,7 @@ HEADLINE = {
 }
 
 BENCHMARKS = HEADLINE | {
-    "week": Benchmark("bench/year --serve-mbit 50", "--heights 230000", "--heights 5000", TICKET),
+    "four-peers": Benchmark("bench/year --peers 4 --serve-mbit 50", "--heights 1000000", "--heights 5000", f"{TICKET} dsdn-node"),
     "days": Benchmark("bench/verify --only days,first,daily", "--days 7 --rounds 3", "--days 3 --time-step 900000 --rounds 1", AUDIT),
     "periods": Benchmark("bench/periods", "", "--days 6 --rounds 1", AUDIT),
     "questions": Benchmark("bench/questions", "", "--events 10000", AUDIT),

@@ -13,7 +13,7 @@ cd "$work" || exit 1
 audits() { # OPTION...: of a network with one key, which its coordinator continues
     rm -rf network
     ends 0 "$bin/bench-old-network" network "$@"
-    ends 0 env TMPDIR="$work" "$year" --bin "$bin" --inputs network
+    ends 0 env TMPDIR="$work" "$year" --bin "$bin" --inputs network --peers "${peers:-1}"
     grep -q '^The verdict is canonical' out || fail "not canonical: $(cat out)"
     grep -Eq 'First answer = [0-9.]+ s' out || fail "no first answer: $(cat err)"
     grep -Eq '^The Celestia node keeps [0-9]{4,} to' out || fail "the node has not pruned the genesis: $(cat out)"
@@ -21,4 +21,4 @@ audits() { # OPTION...: of a network with one key, which its coordinator continu
 
 audits --age 400d --time-step 21600000 --validators 4
 # Enough heights for compressed proofs, with events, and with a stop of the coordinator for ten minutes.
-audits --heights 20000 --keep-for 1h --stopped 10m --validators 10 --rotate-every 1000
+peers=2 audits --heights 20000 --keep-for 1h --stopped 10m --validators 10 --rotate-every 1000
