@@ -77,6 +77,19 @@ static void destroy(struct hash_thread *t)
     free(t);
 }
 
+/* A signal must interrupt the caller's waits, and a library may not change the caller's mask. */
+static bool start_without_signals(struct hash_thread *t)
+{
+    pthread_attr_t attributes;
+    sigset_t all;
+    sigfillset(&all);
+    if (pthread_attr_init(&attributes)) return false;
+    const bool started =
+        !pthread_attr_setsigmask_np(&attributes, &all) && !pthread_create(&t->id, &attributes, run_jobs, t);
+    pthread_attr_destroy(&attributes);
+    return started;
+}
+
 struct hash_thread *hash_thread_new(uint64_t file_bytes)
 {
     if (file_bytes < FILE_BYTES_MIN || dsdn_cpu_has(DSDN_CPU_SHA) || dsdn_cpu_usable() < 2) return NULL;
@@ -84,12 +97,7 @@ struct hash_thread *hash_thread_new(uint64_t file_bytes)
     if (!t) return NULL;
     pthread_mutex_init(&t->lock, NULL);
     pthread_cond_init(&t->changed, NULL);
-    sigset_t all, before; /* a signal must interrupt the caller's waits */
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    const int failed = pthread_create(&t->id, NULL, run_jobs, t);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (!failed) return t;
+    if (start_without_signals(t)) return t;
     destroy(t);
     return NULL;
 }
