@@ -3,6 +3,7 @@
 #include "tests/simulator/scenario.h"
 
 #include "client/catalog/publish.h"
+#include "client/deploy/service/keep.h"
 #include "client/deploy/service/owned.h"
 #include "log/io.h"
 #include "log/key_file.h"
@@ -252,11 +253,13 @@ static struct service_status answer_as_server(enum service_request kind)
     return status;
 }
 
+/* It has `keep: none`, because the simulator has no guest that could list its files before a stop. */
 static void run_shop(struct dsdn *client)
 {
     struct owned s;
     (void)add_version(client, &shop, 1, true);
     SUCCEEDS(owned_open(&s, client, &shop, true, &why));
+    SUCCEEDS(keep_turn_on(&s.version, KEEP_NONE, &why));
     s.deployment.service.place_cnt = 1;
     s.deployment.service.places[0] = (struct service_place){.node = {1}, .contract = {1}};
     SUCCEEDS(owned_close(&s, owned_commit(&s, &why)));
