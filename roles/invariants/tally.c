@@ -1,7 +1,7 @@
 #include "roles/invariants/tally.h"
 
 #include "roles/invariants/equations.h"
-#include "statemachine/journal.h"
+#include "statemachine/journal_rewind.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -53,6 +53,7 @@ static bool update_table(struct table_sum *kept, const struct dsdn_equations *e,
     for (uint32_t row = 0; anew && row < t->row_end; row++) read_row(kept, e, summed, row);
     for (uint32_t row; (row = dsdn_journal_next(&kept->changes, t)) != DSDN_NO_ROW;)
         read_row(kept, e, summed, row);
+    dsdn_journal_rewind(&kept->changes, t);
     return true;
 }
 

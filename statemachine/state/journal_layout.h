@@ -7,6 +7,7 @@
 struct dsdn_journal {
     uint64_t id; /* unique in the process, and not 0 */
     uint64_t written;
+    uint64_t starts; /* how often a cursor was moved to its end; 1: it has one reader */
     uint32_t rows[DSDN_JOURNAL_ROWS]; /* circular */
 };
 
