@@ -42,6 +42,11 @@ void dsdn_pages_free(struct dsdn_pages *p)
     *p = (struct dsdn_pages){0};
 }
 
+void dsdn_pages_populate(const struct dsdn_pages *p, size_t at, size_t len)
+{
+    (void)p, (void)at, (void)len;
+}
+
 /* No array is in files, so these have nothing to do. */
 
 bool dsdn_pages_wants_files(const struct dsdn_pages *p, size_t want)

@@ -86,6 +86,7 @@ static int flush_table(const struct dsdn_state *s, struct dsdn_table *t, unsigne
     }
     int rc = dsdn_tree_reserve(t->tree, t->row_end, error);
     if (rc || !t->dirty_cnt) return rc;
+    if (t->dirty_cnt > t->row_end / 2) dsdn_tree_populate(t->tree, threads);
     uint32_t piece = threads > 1 ? PIECE_SHARED : PIECE_ALONE, most = t->dirty_cnt < piece ? t->dirty_cnt : piece;
     struct dsdn_pages room = {0};
     rc = dsdn_pages_grow_in_memory(&room, (size_t)most * 68, "hashes of rows", error);

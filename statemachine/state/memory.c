@@ -52,6 +52,16 @@ static void populate(uint8_t *start, size_t len)
 #endif
 }
 
+void dsdn_pages_populate(const struct dsdn_pages *p, size_t at, size_t len)
+{
+#ifdef MADV_POPULATE_WRITE
+    if (p->len < RANGE_FROM || at >= p->len || dsdn_pages_in_files(p)) return;
+    madvise((uint8_t *)p->start + at, len < p->len - at ? len : p->len - at, MADV_POPULATE_WRITE);
+#else
+    (void)p, (void)at, (void)len;
+#endif
+}
+
 static bool limited(int resource)
 {
     struct rlimit limit;

@@ -27,5 +27,10 @@ void dsdn_table_erase_hashed(struct dsdn_table *t, uint32_t row, uint64_t hash);
 int dsdn_table_sort(const struct dsdn_table *t, struct dsdn_pages *rows, struct dsdn_error *error);
 /* dsdn_tree_read_ahead starts reading what an update of many leaves would fetch from files page by page. */
 void dsdn_tree_read_ahead(const struct dsdn_tree *t);
+/* dsdn_tree_populate lets threads share the clearing of the memory of a tree that is about to be filled.  Otherwise each of them
+ * would wait for every page. */
+void dsdn_tree_populate(const struct dsdn_tree *t, unsigned threads);
+/* dsdn_pages_populate gives memory to a part of a large array now, if the system can.  `at` is a multiple of the page size. */
+void dsdn_pages_populate(const struct dsdn_pages *p, size_t at, size_t len);
 
 #endif

@@ -60,8 +60,19 @@ uint8_t *dsdn_state_put_ref(const struct dsdn_state *s, uint32_t table, uint32_t
         return out + 4;
     }
     const struct dsdn_table_desc *desc = s->tables[table].desc;
-    memcpy(out, dsdn_row_at(&s->tables[table], row, desc->row_size), desc->key_len);
+    const uint8_t *key = dsdn_row_at(&s->tables[table], row, desc->row_size);
+    if (desc->key_len == 32)
+        memcpy(out, key, 32); /* without a call */
+    else
+        memcpy(out, key, desc->key_len);
     return out + desc->key_len;
+}
+
+/* Most keys are hashes, which differ in their first bytes. */
+static inline bool key_follows(const uint8_t *a, const uint8_t *b, uint32_t len)
+{
+    if (len >= 8 && dsdn_load64(a) != dsdn_load64(b)) return dsdn_load64_be(a) > dsdn_load64_be(b);
+    return memcmp(a, b, len) > 0;
 }
 
 uint8_t *dsdn_state_put_refs(const struct dsdn_state *s, uint32_t table, const uint32_t *rows, uint32_t cnt,
@@ -73,7 +84,7 @@ uint8_t *dsdn_state_put_refs(const struct dsdn_state *s, uint32_t table, const u
         uint32_t j = i;
         for (; j > 0 &&
                (ranks ? ranks[table][order[j - 1]] > ranks[table][rows[i]]
-                      : memcmp(dsdn_row_at(t, order[j - 1], size), dsdn_row_at(t, rows[i], size), len) > 0);
+                      : key_follows(dsdn_row_at(t, order[j - 1], size), dsdn_row_at(t, rows[i], size), len));
              j--)
             order[j] = order[j - 1];
         order[j] = rows[i];

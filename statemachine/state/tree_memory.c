@@ -1,3 +1,4 @@
+#include "statemachine/state/fork_join.h"
 #include "statemachine/state/sparse.h"
 #include "statemachine/state/tree_layout.h"
 
@@ -53,6 +54,30 @@ void dsdn_tree_read_ahead(const struct dsdn_tree *t)
         const struct dsdn_pages *p = &t->blocks[scattered[i]];
         dsdn_pages_read_ahead(p, 0, scattered[i] == BLOCK_LEAVES ? (size_t)t->leaf_cnt * sizeof *t->leaves : p->len);
     }
+}
+
+struct populating {
+    const struct dsdn_tree *tree;
+    size_t next[BLOCK_CNT]; /* offsets; atomic */
+};
+
+static void *populate_blocks(void *argument)
+{
+    const size_t huge_page = 2 << 20;
+    struct populating *p = argument;
+    for (int i = 0; i < BLOCK_CNT; i++) {
+        const struct dsdn_pages *block = &p->tree->blocks[i];
+        for (size_t at; (at = __atomic_fetch_add(&p->next[i], huge_page, __ATOMIC_RELAXED)) < block->len;)
+            dsdn_pages_populate(block, at, huge_page);
+    }
+    return NULL;
+}
+
+void dsdn_tree_populate(const struct dsdn_tree *t, unsigned threads)
+{
+    enum { PART_ROWS = 16384 };
+    const unsigned parts = fork_parts(threads, t->row_cap, PART_ROWS);
+    if (parts > 1 && !t->leaf_cnt) fork_join(populate_blocks, &(struct populating){.tree = t}, 0, parts);
 }
 
 struct dsdn_tree *dsdn_tree_new(void)
@@ -140,6 +165,7 @@ int dsdn_tree_reserve(struct dsdn_tree *t, uint32_t row_end, struct dsdn_error *
     int rc = grow_blocks(t, row_cap, depth, error);
     if (rc) return rc;
     t->row_cap = (uint32_t)row_cap;
+    if (!t->leaf_cnt && !t->dirty_cnt && t->depth < depth) t->depth = t->clean_depth = depth; /* zeros are right at any depth */
     while (t->depth < depth) deepen(t);
     return DSDN_OK;
 }
