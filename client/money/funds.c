@@ -18,9 +18,9 @@
 #define SCHEDULES "backups" /* see backup/schedule.h */
 
 enum {
-    TOLD_DAYS = 36500,  /* a date beyond this may move unannounced */
-    WARNED_DAYS = 3660, /* within this, ... */
-    WARNED_SHARE = 10,  /* ... losing this part of the time is a warning */
+    TOLD_DAYS = 36500, /* a date beyond this may move unannounced */
+    WARNED_DAYS = 365, /* within this, ... */
+    WARNED_SHARE = 10, /* ... losing this part of the time is a warning */
 };
 
 /* ---- what the home and its key know ---- */

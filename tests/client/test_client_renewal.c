@@ -237,10 +237,18 @@ static void a_transfer_that_brings_the_date_closer_says_so(void **unused)
     open_with_files(6);
     succeeds(dsdn_set_renewal(rig.client, true, no_error()));
     leave_for_rent(10 * TOKEN);
-    succeeds(dsdn_transfer_tokens(rig.client, rig_key(ALICE), TOKEN / 2, NULL, no_error()));
+    succeeds(dsdn_transfer_tokens(rig.client, rig_key(ALICE), 4 * TOKEN, NULL, no_error()));
+    assert_true(funds().deletion_ms > chain.time_ms + 365 * DAY_MS);
     assert_has(rig.notices, "your balance now keeps your data until");
     assert_lacks(rig.notices, "[warning]");
-    succeeds(dsdn_transfer_tokens(rig.client, rig_key(ALICE), 5 * TOKEN, NULL, no_error()));
+    succeeds(dsdn_transfer_tokens(rig.client, rig_key(ALICE), 4 * TOKEN, NULL, no_error()));
+    assert_has(rig.notices, "[warning] warning: your data is now deleted earlier");
+    assert_true(funds().deletion_ms < chain.time_ms + 365 * DAY_MS);
+    *rig.notices = 0;
+    succeeds(dsdn_transfer_tokens(rig.client, rig_key(ALICE), TOKEN / 10, NULL, no_error()));
+    assert_has(rig.notices, "your balance now keeps your data until");
+    assert_lacks(rig.notices, "[warning]");
+    succeeds(dsdn_transfer_tokens(rig.client, rig_key(ALICE), TOKEN, NULL, no_error()));
     assert_has(rig.notices, "[warning] warning: your data is now deleted earlier");
 }
 
