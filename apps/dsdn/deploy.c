@@ -345,7 +345,7 @@ static const struct cli_option deploy_options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "replace another project or a database, or publish what looks broken or secret"},
     {"refresh", 0, CLI_FLAG, NULL, AT(image.refresh), .doc = "resolve packages and tags again instead of using the cache"},
-    {"verbose", 'v', CLI_FLAG, NULL, CLI_OWN(own, verbose), .doc = "print each contract, payment and step of a service"},
+    {"verbose", 'v', CLI_FLAG, NULL, CLI_OWN(own, verbose), .doc = "print the output of build tools, and each contract, payment and step"},
     {"rollback", 0, CLI_FLAG, NULL, CLI_OWN(own, rollback),
      .doc = "restore the deployment before the current one"},
     {"at", 0, CLI_TEXT, "WHEN", AT(at),

@@ -19,8 +19,9 @@ static int compile_go(const struct project *p, const char *module, struct dsdn_e
 {
     const struct tool go = {.arguments = (const char *[]){"go", "build", "-trimpath", "-buildvcs=false", "-o", module, ".", NULL},
                             .environment = (const char *[]){"GOOS=wasip1", "GOARCH=wasm", NULL},
+                            .title = "go build",
                             .package = "Go 1.21 or later (the package golang-go)"};
-    return tool_run(p->client, p->dir, &go, error);
+    return project_run_tool(p, &go, error);
 }
 
 /* Each name gets ./ in front, so that the compiler takes none for an option. */
@@ -42,8 +43,9 @@ static int compile_c(const struct project *p, const char *module, struct dsdn_er
         while (named < cnt && asprintf(&arguments[FLAGS + named], "./%s", files[named]->name) >= 0) named++;
         arguments[FLAGS + cnt] = (char *)"-lm";
         arguments[FLAGS + cnt + 1] = sdk && *sdk ? NULL : (char *)"--sysroot=/usr";
-        rc = named < cnt ? folder_no_memory(error)
-                         : tool_run(p->client, p->dir, &(struct tool){.arguments = (const char *const *)arguments, .package = packages}, error);
+        const struct tool tool = {
+            .arguments = (const char *const *)arguments, .title = "clang", .package = packages};
+        rc = named < cnt ? folder_no_memory(error) : project_run_tool(p, &tool, error);
         while (named) free(arguments[FLAGS + --named]);
     }
     if (rc == DSDN_E_USAGE && !(sdk && *sdk) && access("/usr/lib/wasm32-wasi/libc.a", F_OK) != 0)
@@ -123,9 +125,10 @@ static int compile_rust(const struct project *p, char module[AGENT_PATH_LEN], st
     dsdn_text_init(&messages, CARGO_OUTPUT_MAX, 0);
     const struct tool cargo = {
         .arguments = (const char *[]){"cargo", "build", "--quiet", "--release", "--target", target, "--message-format=json-render-diagnostics", NULL},
+        .title = "cargo build",
         .package = "the package cargo",
         .output = &messages};
-    rc = tool_run(p->client, p->dir, &cargo, error);
+    rc = project_run_tool(p, &cargo, error);
     if (!rc) rc = dsdn_text_status(&messages, error);
     size_t cnt = rc ? 1 : find_executables(messages.bytes, module);
     dsdn_text_free(&messages);

@@ -68,17 +68,26 @@ static int keep_type(struct dsdn *client, const struct deploy_options *o, struct
     return *is_new ? DSDN_OK : client_fail(error, &why);
 }
 
+static int check_nodes(const struct deploy_options *o, const struct project *p, struct dsdn_error *error)
+{
+    if (p->intent.type == INTENT_SERVICE) return DSDN_OK;
+    return deploy_check_nodes(o, intent_compile(p->intent), error);
+}
+
 /* Only the build shows whether its script makes pages.  If it makes none, a new name gets the server. */
-static int build_unless_server(struct project *p, bool is_new, struct dsdn_error *error)
+static int build_site_or_server(const struct deploy_options *o, struct project *p, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (!project_build(p, &why)) return DSDN_OK;
-    if (!is_new || !recipe_is_only_server(p)) return client_fail(error, &why);
-    agent_warn(p->client, "%s",
-               TR(p->client, "warning: the build script makes no pages, so the server is deployed instead"));
-    const int rc = recipe_keep_type(p, INTENT_SERVICE, error);
-    if (!rc) recipe_describe(p);
-    return rc;
+    int rc = project_build(p, &why);
+    if (rc && p->lacks_pages) {
+        agent_warn(p->client, "%s",
+                   TR(p->client, "warning: the build script makes no pages, so the server is deployed instead"));
+        rc = recipe_keep_type(p, INTENT_SERVICE, error);
+    } else if (rc) {
+        client_fail(error, &why);
+    }
+    if (p->is_built) recipe_describe(p);
+    return rc ? rc : check_nodes(o, p, error);
 }
 
 static void take_terms(const struct project *p, struct deployment *d)
@@ -190,16 +199,21 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
     o.name = name;
     int rc = project_open(&p, client, dir, error);
     p.force = o.force;
+    p.routine = o.routine;
+    p.self = o.self;
     if (!rc) rc = choose_name(client, dir, options->name, name, error);
     if (!rc && intent_compile(p.intent).site) rc = store_site_url(o.gateway, d->id, url, error); /* a wrong URL fails before anything is paid */
     if (!rc && p.is_ambiguous) rc = keep_type(client, &o, &p, &is_new, error);
-    if (!rc) recipe_describe(&p);
+    p.may_become_server = is_new && recipe_may_be_only_server(&p);
+    if (!rc && !p.may_become_server) recipe_describe(&p);
     if (!rc) rc = choose_visibility(client, &o, &p.intent, error);
-    bool is_service = p.intent.type == INTENT_SERVICE;
-    if (!rc && !is_service) rc = deploy_check_nodes(&o, intent_compile(p.intent), error);
+    if (!rc && !p.may_become_server) rc = check_nodes(&o, &p, error);
     if (!rc) deploy_stage(client, &o, DEPLOY_BUILDING);
-    if (!rc && !is_service) rc = build_unless_server(&p, is_new, error);
-    is_service = p.intent.type == INTENT_SERVICE;
+    if (!rc && p.may_become_server)
+        rc = build_site_or_server(&o, &p, error);
+    else if (!rc && p.intent.type != INTENT_SERVICE)
+        rc = project_build(&p, error);
+    const bool is_service = p.intent.type == INTENT_SERVICE;
     if (!rc) {
         if (!p.intent.priority) p.intent.priority = INTENT_NORMAL;
         d->intent = p.intent;

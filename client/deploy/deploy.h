@@ -44,7 +44,7 @@ struct deploy_options {
     bool (*may_publish)(void *self, const char *name);
     /* Each stage is reported once, in order.  NULL: its line goes to the client's `progress`, as a milestone. */
     void (*stage)(void *self, enum deploy_stage stage, const char *line);
-    /* Called around the routine steps of a service's deployment, whose progress and plain notices may be hidden.  May be NULL. */
+    /* Called around the routine steps of a deployment, whose progress and plain notices may be hidden.  May be NULL. */
     void (*routine)(void *self, bool begins);
 };
 

@@ -59,9 +59,11 @@ static bool wrote_below(const struct build *b, const char *prefix)
 
 /* ---- running it ---- */
 
-static int run_npm(const struct project *p, const char *const *arguments, struct dsdn_error *error)
+static int run_npm(const struct project *p, const char *title, const char *const *arguments,
+                   struct dsdn_error *error)
 {
-    return tool_run(p->client, p->dir, &(struct tool){.arguments = arguments, .package = "the package npm"}, error);
+    const struct tool npm = {.arguments = arguments, .title = title, .package = "the package npm"};
+    return project_run_tool(p, &npm, error);
 }
 
 static int install_packages(struct project *p, struct dsdn_error *error)
@@ -70,7 +72,8 @@ static int install_packages(struct project *p, struct dsdn_error *error)
     if (layout_has(p->dir, "node_modules") || !recipe_grep(p, sources_find(&p->sources, "package.json"), "\"((devD|d)ependencies|workspaces)\"", NULL))
         return DSDN_OK;
     local_node_installation(p->dir, false, &command);
-    int rc = command.failed ? folder_no_memory(error) : run_npm(p, (const char *const *)command.items, error);
+    int rc = command.failed ? folder_no_memory(error)
+                            : run_npm(p, "npm install", (const char *const *)command.items, error);
     word_list_free(&command);
     return rc;
 }
@@ -80,7 +83,7 @@ static int run_script(struct build *b, struct dsdn_error *error)
     struct project *p = b->project;
     int rc = install_packages(p, error);
     if (rc) return rc;
-    rc = run_npm(p, (const char *[]){"npm", "run", "build", NULL}, error);
+    rc = run_npm(p, "npm run build", (const char *[]){"npm", "run", "build", NULL}, error);
     if (rc == DSDN_E_USAGE && !layout_has(p->dir, "node_modules"))
         return dsdn_fail(error, rc, "the build failed in `npm run build`; if it needs packages, run `npm install` first");
     if (rc) return rc;
@@ -102,6 +105,7 @@ static int run_build(struct build *b, struct dsdn_error *error)
         if (was_written(b, &p->sources.files[i])) word_list_add(&written, "%s", p->sources.files[i].name);
     rc = build_watch_end_script(&watch, written.failed ? folder_no_memory(error) : rc, &written, error);
     word_list_free(&written);
+    p->is_built = !rc;
     return rc;
 }
 
@@ -216,7 +220,7 @@ static int choose_output(const struct build *b, struct dsdn_error *error)
     if (best.evidence <= UNTOUCHED && wrote_below(b, ".next/"))
         return best.evidence ? project_object(p, ".next/", next_server, error)
                              : dsdn_fail(error, DSDN_E_USAGE, "%s", next_server);
-    if (server)
+    if (server && !(p->lacks_pages && p->may_become_server))
         agent_warn(
             p->client,
             TR(p->client,
@@ -264,8 +268,8 @@ static int build_pages(struct project *p, struct dsdn_error *error)
 int project_run_build(struct project *p, bool *has_run, struct dsdn_error *error)
 {
     struct build b = {.project = p};
-    int rc = run_build(&b, error);
-    *has_run = b.has_run;
+    int rc = p->is_built ? DSDN_OK : run_build(&b, error);
+    *has_run = b.has_run || p->is_built;
     sources_free(&b.before);
     free(b.changed);
     return rc;

@@ -2,6 +2,7 @@
 
 #include "client/files/old_ids.h"
 #include "client/deploy/layout.h"
+#include "client/deploy/tool.h"
 #include "log/json_value.h"
 #include "log/typed.h"
 #include "roles/wasm/machine.h"
@@ -133,6 +134,24 @@ int project_open(struct project *p, const struct dsdn *client, const char *dir, 
     if (p->intent.type == INTENT_STATIC || p->language != PROJECT_NO_PROGRAM) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "type %s needs a program, and %.150s has no go.mod, Cargo.toml, *.py, *.c or *.wasm",
                      intent_value_name(INTENT_TYPE, p->intent.type), dir);
+}
+
+/* ---- routine steps ---- */
+
+void project_mark_routine(const struct project *p, bool begins)
+{
+    if (p->routine) p->routine(p->self, begins);
+}
+
+int project_run_tool(const struct project *p, const struct tool *tool, struct dsdn_error *error)
+{
+    char step[RECIPE_WORD_CAP];
+    (void)snprintf(step, sizeof step, TR(p->client, "running %s..."), tool->title);
+    project_mark_routine(p, true);
+    agent_progress(p->client, &(struct dsdn_progress){.text = step, .milestone = true});
+    const int rc = tool_run(p->client, p->dir, tool, error);
+    project_mark_routine(p, false);
+    return rc;
 }
 
 /* ---- the artifact ---- */

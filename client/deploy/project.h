@@ -41,10 +41,16 @@ struct project {
     bool is_image;
     enum intent_type other_type; /* what a service could be instead, and stays if it is deployed as that; 0: nothing */
     bool is_ambiguous; /* it has no type, and either pages and a server, or a script that might be one */
-    bool force; /* the caller may set it: see project_object */
+
+    /* The caller may set these. */
+    bool force;             /* see project_object */
+    bool may_become_server; /* it is deployed as a server if the build script makes no pages */
+    void (*routine)(void *self, bool begins); /* as in struct deploy_options */
+    void *self;
 
     /* After project_build. */
     char pages[FOLDER_KEY_CAP];  /* their folder, with a final slash; "": the top one */
+    bool is_built;               /* the build script has succeeded */
     bool lacks_pages;            /* it has failed, because the build script made none */
     char title[HTML_VALUE_CAP];  /* of index.html */
     struct artifact_file *files; /* sorted by key */
@@ -69,6 +75,11 @@ int project_load_package(const char *dir, struct dsdn_json_document *document, s
 /* project_object refuses a public deployment because of a file, unless it is forced.  Otherwise it warns. */
 int project_object(const struct project *p, const char *name, const char *reason, struct dsdn_error *error);
 
+void project_mark_routine(const struct project *p, bool begins);
+/* project_run_tool is tool_run in the project's folder, as a routine step. */
+struct tool;
+int project_run_tool(const struct project *p, const struct tool *tool, struct dsdn_error *error);
+
 /* NULL: the artifact has no such key. */
 const struct artifact_file *project_file(const struct project *p, const char *key);
 bool project_is_page(const char *key);
@@ -77,7 +88,7 @@ char *project_read_page(struct project *p, const struct artifact_file *file);
 
 /* pages.c: runs the build script, if there is one, and sets `pages`.  *found is false for a web_app without pages. */
 int project_find_pages(struct project *p, bool *found, struct dsdn_error *error);
-/* project_run_build runs that script for a server, and lists the sources again.  *has_run: the script itself succeeded. */
+/* project_run_build runs that script for a server, unless project_find_pages has, and lists the sources again.  *has_run: the script itself succeeded. */
 int project_run_build(struct project *p, bool *has_run, struct dsdn_error *error);
 /* home_page.c: sets `title`.  *app_page: the page to add for the routes of a single-page app, or NULL. */
 int project_examine_home(struct project *p, const struct source **app_page, struct dsdn_error *error);

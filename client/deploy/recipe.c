@@ -254,9 +254,9 @@ int recipe_keep_type(struct project *p, unsigned deployed, struct dsdn_error *er
     return becomes_service ? apply_procfile(p, error) : DSDN_OK;
 }
 
-bool recipe_is_only_server(const struct project *p)
+bool recipe_may_be_only_server(const struct project *p)
 {
-    return p->lacks_pages && p->is_ambiguous && p->recipe.has_routes;
+    return p->intent.type != INTENT_SERVICE && p->has_build_script && p->is_ambiguous && p->recipe.has_routes;
 }
 
 /* ---- what a service keeps ---- */

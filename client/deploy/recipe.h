@@ -40,8 +40,8 @@ int recipe_choose(struct project *p, unsigned plain, struct dsdn_error *error);
 /* recipe_keep_type settles an ambiguous project by what is deployed, so that a guess neither rents nodes nor
  * stops a server. */
 int recipe_keep_type(struct project *p, unsigned deployed, struct dsdn_error *error);
-/* Whether a project that was taken for a site has turned out to be only a server, in project_build. */
-bool recipe_is_only_server(const struct project *p);
+/* Whether a project that is taken for a site is only a server, should its build script make no pages. */
+bool recipe_may_be_only_server(const struct project *p);
 void recipe_free(struct recipe *r);
 
 /* recipe_keep_build leaves a deployed service with or without its Dockerfile, because each way has its own

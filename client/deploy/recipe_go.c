@@ -41,8 +41,9 @@ static int compile(const struct project *p, const char *output, const char *pack
                                 (const char *[]){"go", "build", "-trimpath", "-buildvcs=false",
                                                  "-tags=netgo,osusergo", "-o", output, package, NULL},
                             .environment = (const char *[]){"GOOS=linux", "GOARCH=amd64", NULL},
+                            .title = "go build",
                             .package = "Go (the package golang-go)"};
-    return tool_run(p->client, p->dir, &go, error);
+    return project_run_tool(p, &go, error);
 }
 
 /* The user's commands may name any program of the module. */

@@ -78,7 +78,9 @@ static int assemble(struct project *p, const struct word_list *programs, struct 
                    "warning: %s is left out: it is a link to something that is not part of the project"),
                 file->name);
     }
+    project_mark_routine(p, true);
     int rc = local_image_of_project(builder, &project, image, error);
+    project_mark_routine(p, false);
     free(files);
     return rc;
 }

@@ -7,6 +7,7 @@
 struct tool {
     const char *const *arguments;   /* the first is looked up in PATH; ends with NULL */
     const char *const *environment; /* NAME=VALUE, in place of the process's own; ends with NULL.  May be NULL */
+    const char *title;              /* for project_run_tool, such as "go build" */
     const char *package;            /* named if the tool is missing */
     struct dsdn_text *output;       /* receives standard output; NULL: it is treated like standard error */
     bool silent;                    /* standard error is dropped */

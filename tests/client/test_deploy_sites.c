@@ -140,12 +140,13 @@ static void the_output_is_what_the_build_writes(void **state)
 /* This network has no nodes for a service, so that deployment fails after its type is chosen. */
 static void a_server_whose_build_makes_no_pages_is_a_service(void **state)
 {
-    make_project(EXPRESS_APP("/notes") "f build.sh 'f static/a.js'");
+    make_project(EXPRESS_APP("/notes") "f build.sh 'f static/a.js; f dist/server/a.js'");
+    *warnings = 0;
     assert_int_not_equal(deploy_project(&w.client, "p", &w.options, &w.d, &(struct deploy_run){0}, &rig.error), 0);
-    assert_non_null(strstr(warnings, "the server is deployed instead"));
+    assert_string_equal(warnings, "warning: the build script makes no pages, so the server is deployed instead\n");
     assert_int_equal(w.d.intent.type, INTENT_SERVICE);
 
-    assert_false(shell(EXPRESS_APP("/") "f build.sh :"));
+    assert_false(shell(EXPRESS_APP("/") "rm -r dist; f build.sh :"));
     expect("", DSDN_E_USAGE, "has left no index.html", "a server for previews");
     assert_false(shell(EXPRESS_APP("/notes") "f build.sh 'f dist/index.html'"));
     expect("", 0, "only the pages are deployed", "pages");

@@ -20,13 +20,36 @@ deploy_snapshots() { dsdn service snapshots notes --json 2>err | jq -r '.details
 mkdir notes
 echo '{}' >notes/package.json
 
-echo "== a first deployment is brief"
+echo "== a first deployment is brief, and builds once"
+printf '%s\n' '#!/bin/sh' 'echo v20.0.0' >tools/node
+cat >tools/npm <<END
+#!/bin/sh
+echo "chatter of \$1"
+echo "\$1" >>"$work/npm-calls"
+mkdir -p node_modules/express && : >node_modules/express/index.js
+[ ! -e broken ]
+END
+chmod +x tools/node tools/npm
+mkdir paste
+echo '{"scripts": {"start": "node server.js", "build": "minify"}, "dependencies": {"express": "*"}}' >paste/package.json
+echo 'app.post("/documents", add)' >paste/routes.js
+printf v1 >paste/server.js
+ends 0 dsdn deploy paste --public --yes --on any
+(($(wc -l <err) <= 13)) || fail "it prints too much: $(<err)"
+! grep -E 'chatter|only the pages' err || fail "it prints what is of no use"
+[ "$(grep -c run npm-calls)" = 1 ] || fail "npm was called for: $(<npm-calls)"
+ends 0 dsdn deploy paste --public --yes --verbose
+says "chatter of run" err
+touch paste/broken
+refuses 1 "chatter of run" dsdn deploy paste --public --yes
+ends 0 dsdn service delete paste --yes
+
+echo "== and later ones more so"
 # shellcheck disable=SC2016
 deploy v1 'test ! -e /data/schema2 -a -z "$SPOIL"'
 url=$(<out)
 url=${url%/}
-# Only a development network has to be prepared for images.
-(($(grep -Evc ' base |take images' err) <= 12)) || fail "it prints too much: $(<err)"
+(($(wc -l <err) <= 9)) || fail "it prints too much: $(<err)"
 says "this takes up to" err
 says "renews from your account until you stop it" err
 set_note rows

@@ -113,7 +113,9 @@ static int build(struct launch *l, struct dsdn_error *error)
     tell_host(l);
     int rc = recipe_image(p, &l->source.builder, &l->image, &l->needs, error);
     if (!rc) rc = exclusions_check(p->sources.exclusions, true, error);
+    owned_mark_routine(&l->service, true);
     if (!rc) rc = image_source_manifest(&l->source, &l->image, &l->manifest, error);
+    owned_mark_routine(&l->service, false);
     if (!rc) rc = set_manifest(l, error);
     return rc ? rc : apply_settings(l, &l->service.version, error);
 }
@@ -227,8 +229,10 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
     if ((rc = build(l, error))) return rc;
     mention_dotenv(l);
     if ((rc = owned_keep_present_files(s, &old->deployment, &old_version, error))) return rc;
-    if ((rc = image_source_enable(&l->source, error)) || (rc = plan_launch(l, &old_version, &plan, error)))
-        return rc;
+    owned_mark_routine(s, true);
+    rc = image_source_enable(&l->source, error);
+    owned_mark_routine(s, false);
+    if (rc || (rc = plan_launch(l, &old_version, &plan, error))) return rc;
     owned_mark_routine(s, true);
     deploy_stage(s->client, &s->options, DEPLOY_UPLOADING);
     if (!(rc = store_layers(l, &old_version, plan.cnt, error))) {
