@@ -162,7 +162,8 @@ static int status(struct session *s, const struct deploy_options *options, struc
     if (report.is_down)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s is not serving: it is down; run `dsdn service renew %s`",
                          report.deployment.name, report.deployment.name);
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s is not serving", report.deployment.name);
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s is not serving%s", report.deployment.name,
+                     report.is_being_changed ? ", while another command changes it" : "");
 }
 
 static int list_one(struct session *s, const struct deploy_options *options, struct dsdn_error *error)

@@ -106,6 +106,20 @@ static void the_contracts_of_a_killed_command_are_used_and_longer_ones_replace_t
     assert_int_equal(shop.deployment.ends_ms, chain.time_ms + 5 * DAY_MS);
 }
 
+static void no_remedy_is_advised_while_another_command_changes_the_service(void **unused)
+{
+    static const char advice[] = "`dsdn service renew shop` cancels what is not in use";
+    int lock;
+    (void)unused;
+    place(&shop);
+    succeeds(agent_lock_file(rig.client, CLIENT_SERVICE_NOTES "/.shop.lock", false, &lock, no_error()));
+    services_warn(rig.client);
+    assert_lacks(rig.notices, "service renew shop");
+    close(lock);
+    services_warn(rig.client);
+    assert_has(rig.notices, advice);
+}
+
 static void later_commands_keep_to_the_named_nodes(void **unused)
 {
     struct privacy named = {.on = (const char *[]){hex_of(rig_key(NODE_0 + 2), 16)}, .on_cnt = 1};
@@ -295,6 +309,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_service_pays_for_and_cancels_only_its_own_contracts),
         TEST(the_contracts_of_a_killed_command_are_used_and_longer_ones_replace_them),
+        TEST(no_remedy_is_advised_while_another_command_changes_the_service),
         TEST(later_commands_keep_to_the_named_nodes),
         TEST(a_plan_needs_memory_a_fair_price_consent_and_tokens),
         TEST(the_nodes_get_few_tokens_at_a_time),

@@ -98,6 +98,8 @@ rm "$dev/node-$active.pid" "$dev/node-$standby.pid"
 has_idle_successor() { ! dsdn service status notes >out 2>err && file_has "no node was left to give it" out; }
 await has_idle_successor || fail "status shows no successor: $(cat out err)"
 says "it is down; run \`dsdn service renew notes\`" err
+refuses 6 "while another command changes it" flock "$DSDN_HOME/services/.notes.lock" dsdn service status notes
+! grep "service renew" err || fail "it advises that while another command is at work"
 ends 0 dsdn service renew notes --json
 says "can no longer reach" err
 holds '.details.services[0].down == false'

@@ -5,8 +5,11 @@
 #include "log/external_key.h"
 #include "log/private_dir.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 /* ---- names ---- */
@@ -103,13 +106,30 @@ int owned_load(struct owned *s, struct dsdn_error *error)
     return rc;
 }
 
+static const char *lock_name(const struct owned *s, char name[OWNED_FILE_CAP])
+{
+    (void)snprintf(name, OWNED_FILE_CAP, CLIENT_SERVICE_NOTES "/.%s.lock", s->label);
+    return name;
+}
+
 static int take_lock(struct owned *s, struct dsdn_error *error)
 {
     char folder[AGENT_PATH_LEN], name[OWNED_FILE_CAP];
-    (void)snprintf(name, sizeof name, CLIENT_SERVICE_NOTES "/.%s.lock", s->label);
     int rc = client_path(s->client->options.home, CLIENT_SERVICE_NOTES, folder, error);
     if (!rc) rc = dsdn_private_dir_make(folder, error);
-    return rc ? rc : agent_lock_file(s->client, name, false, &s->lock, error);
+    return rc ? rc : agent_lock_file(s->client, lock_name(s, name), false, &s->lock, error);
+}
+
+/* The lock is shared, so that two commands that ask do not see each other. */
+bool owned_is_being_changed(const struct owned *s)
+{
+    char path[AGENT_PATH_LEN], name[OWNED_FILE_CAP];
+    if (s->lock >= 0 || client_path(s->client->options.home, lock_name(s, name), path, NULL)) return false;
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return false;
+    const bool is_held = flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    close(fd);
+    return is_held;
 }
 
 int owned_open(struct owned *s, struct dsdn *client, const struct deploy_options *options, bool writes,

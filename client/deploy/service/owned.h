@@ -78,6 +78,8 @@ int owned_init(struct owned *s, struct dsdn *client, const struct deploy_options
 int owned_open(struct owned *s, struct dsdn *client, const struct deploy_options *options, bool writes,
                struct dsdn_error *error);
 int owned_close(struct owned *s, int rc);
+/* Whether another command of this home has the service open for writing. */
+bool owned_is_being_changed(const struct owned *s);
 int owned_load(struct owned *s, struct dsdn_error *error);
 int owned_check_deployed(const struct owned *s, struct dsdn_error *error);
 int owned_check_running(const struct owned *s, struct dsdn_error *error);

@@ -162,11 +162,14 @@ static void warn_of_end(const struct owned *s, const char *unused)
     (void)owned_read_note(s, &note);
     /* Another command may have started the service after this one last read the log. */
     const bool is_ahead = note.generation > dsdn_head(owned_state(s))->time_ms;
-    warn_of_contracts(s, note.running, is_ahead, words);
+    /* Its contracts and funds are then half done, and that command says what remains wrong. */
+    const bool is_changing = owned_is_being_changed(s);
+    if (!is_changing) warn_of_contracts(s, note.running, is_ahead, words);
     if (!owned_has_data(s)) return;
     uint64_t deletion_ms = owned_data_end(s);
     bool ends_soon = deletion_ms < agent_now(a) + DATA_WARNING_DAYS * DSDN_DAY_MS;
-    bool is_short = note.running && owned_data_balance(s) + owned_data_drawable(s) < WARNING_COMMITS * note.commit_fee;
+    bool is_short = note.running && !is_changing &&
+                    owned_data_balance(s) + owned_data_drawable(s) < WARNING_COMMITS * note.commit_fee;
     if (owned_data_limit(s) && ends_soon)
         agent_warn(a, TR(a, "warning: /data of %s will be deleted on %s, unless your account gets more tokens"),
                    s->name, OWNED_DATE(s, deletion_ms));

@@ -84,11 +84,12 @@ static int gather(struct contact *c, struct services_report *r, struct dsdn_erro
     r->data_balance = owned_data_balance(s);
     r->node_limit = owned_renewals(s).limit;
     r->data_limit = owned_data_limit(s);
-    r->is_down = is_down(r);
+    r->is_being_changed = owned_is_being_changed(s);
+    r->is_down = !r->is_being_changed && is_down(r);
     if (r->is_down)
         agent_warn(s->client, TR(s->client, "warning: %s is down, because no node that has it answers, and its contracts are paid meanwhile; `dsdn service renew %s` starts it from the last save"),
                    s->name, s->name);
-    else
+    else if (!r->is_being_changed)
         owned_warn_of_key(s);
     if (!owned_has_data(s)) return r->price ? DSDN_OK : owned_check_deployed(s, error);
     owned_write_link(s, r->data_link);

@@ -26,7 +26,8 @@ struct services_report {
         struct service_status status;
         uint64_t ends_ms; /* of its contract; 0: that is over */
     } nodes[SERVICE_NODES_MAX];
-    bool is_down; /* it should run, but no node that answers has it */
+    bool is_being_changed;   /* by another command of this home */
+    bool is_down;            /* it should run, but no node that answers has it */
     int active;              /* an index of those, or -1 */
     uint64_t ends_ms, price; /* of all contracts, in base units for an hour */
     uint32_t memory_mb;
