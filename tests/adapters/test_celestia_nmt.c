@@ -741,6 +741,37 @@ static void inner_node_is_no_leaf(void **state)
     free(s.tree);
 }
 
+/* Builds the small row's tree again, whatever the order of its leaves. */
+static void small_build_unchecked(struct small *s)
+{
+    for (size_t i = 0; i < 15; i++) {
+        const struct dsdn_nmt_node *pair = &s->tree[2 * i];
+        const bool is_parity = !dsdn_namespace_compare(dsdn_nmt_min(&pair[1]), dsdn_namespace_parity);
+        uint8_t preimage[1 + 2 * DSDN_NMT_NODE_LEN] = {1}, *parent = s->tree[16 + i].bytes;
+        memcpy(preimage + 1, pair, 2 * sizeof *pair);
+        memcpy(parent, dsdn_nmt_min(&pair[0]), DSDN_NAMESPACE_LEN);
+        memcpy(parent + DSDN_NAMESPACE_LEN, dsdn_nmt_max(&pair[!is_parity]), DSDN_NAMESPACE_LEN);
+        dsdn_sha256(preimage, sizeof preimage, parent + 2 * (size_t)DSDN_NAMESPACE_LEN);
+    }
+    s->root = s->tree[DSDN_NMT_TREE_LEN(16) - 1];
+}
+
+/* In the row 1 1 2 2 2 7 6 7, each node of the proof for 2 is valid and on the correct side of the range. */
+static void disorder_is_refused_under_a_root_that_fits(void **state)
+{
+    (void)state;
+    static struct small s;
+    small_make(&s, 2);
+    dsdn_nmt_prove(s.tree, 16, 2, 5, s.nodes, &s.proof);
+    s.tree[5] = s.tree[6];
+    small_build_unchecked(&s);
+    assert_int_equal(small_verify(&s), 0);
+    s.tree[5] = s.tree[7];
+    small_build_unchecked(&s);
+    expect_reason(&s, "out of order");
+    free(s.tree);
+}
+
 /* What the root would give away too, but is refused before anything is computed from it. */
 static void ranges_are_bounded(void **state)
 {
@@ -900,6 +931,7 @@ int main(void)
         cmocka_unit_test(ranges_are_complete),
         cmocka_unit_test(every_corruption_is_refused),
         cmocka_unit_test(inner_node_is_no_leaf),
+        cmocka_unit_test(disorder_is_refused_under_a_root_that_fits),
         cmocka_unit_test(ranges_are_bounded),
         cmocka_unit_test(namespace_data_refuses),
         cmocka_unit_test(absent_and_present),

@@ -1,5 +1,6 @@
 /* Archives: what goes in comes out, the same calls make the same bytes, and no file, however made, is
  * believed without a reason. */
+#include "log/archive/in_place.h"
 #include "tests/support/archive_fixture.h"
 #include "tests/support/random.h"
 
@@ -229,6 +230,40 @@ static void seek_everywhere(void **state)
     dsdn_source_close(source);
     close(fd);
     dsdn_buffer_free(&buffer);
+    script_free(&s);
+    memory_free(&m);
+}
+
+/* The oldest needed record is at every place of a frame in turn, and up to several frames back. */
+static void records_in_place_last_while_they_are_needed(void **state)
+{
+    (void)state;
+    enum { BATCHES = 24 };
+    struct memory m;
+    struct script s;
+    struct dsdn_archive_info info;
+    struct dsdn_buffer buffers[BATCHES] = {0};
+    struct dsdn_record records[BATCHES];
+    memory_init(&m, 24u << 20);
+    script_init(&s, 0);
+    for (int i = 0; i < BATCHES; i++) {
+        script_batch(&s, 300000, true);
+        s.steps[i].bytes[153] = 1; /* a publisher, because takeovers are copied */
+        dsdn_batch_hash(s.steps[i].bytes, s.last);
+    }
+    memory_write(&m, &s, 0, &info);
+    assert_in_range(info.frames, 4, BATCHES / 3);
+    for (uint64_t kept = 1; kept <= 10; kept++) {
+        struct dsdn_source *source = open_archive(&m, kept % 2 ? 0 : DSDN_ARCHIVE_CHECKED);
+        for (uint64_t n = 0; n < BATCHES; n++) {
+            const uint64_t oldest = n < kept ? 0 : n - kept;
+            assert_int_equal(dsdn_source_next_in_place(source, oldest, &buffers[n], &records[n], NULL), 0);
+            assert_null(buffers[n].bytes);
+            for (uint64_t i = oldest; i <= n; i++)
+                assert_true(memcmp(records[i].batch, s.steps[i].bytes, s.steps[i].len) == 0);
+        }
+        dsdn_source_close(source);
+    }
     script_free(&s);
     memory_free(&m);
 }
@@ -1078,6 +1113,7 @@ int main(void)
         cmocka_unit_test(round_trips),
         cmocka_unit_test(same_calls_same_bytes),
         cmocka_unit_test(seek_everywhere),
+        cmocka_unit_test(records_in_place_last_while_they_are_needed),
         cmocka_unit_test(refusals_leave_the_writer_alone),
         cmocka_unit_test(unchecked_writer),
         cmocka_unit_test(every_truncation_is_noticed),

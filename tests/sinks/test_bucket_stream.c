@@ -1,6 +1,7 @@
 /* The bytes of objects, through a space with a network in memory. */
 #include "sinks/buckets/stream.h"
 
+#include "sinks/buckets/packs_peek.h"
 #include "sinks/files/format.h"
 #include "tests/support/fake_remote.h"
 #include "tests/support/store_util.h"
@@ -147,6 +148,35 @@ static void segments_follow_the_format_and_are_checked(void **state)
     end();
 }
 
+/* The pack is intact, so only the segment's tag can tell that the key is wrong. */
+static void a_fetched_segment_in_memory_is_checked_too(void **state)
+{
+    (void)state;
+    begin(DSDN_FILE_AES, 0, 1);
+    struct packs *packs = bucket_packs(w.bucket);
+    struct bucket_entry entry;
+    struct bucket_upload *u = put(0, TEXT, TEXT, TEXT, &entry);
+    struct bucket_extent extent = entry.extents[0];
+    const struct bucket_span span = extent.spans[0];
+    packs_seal(packs, bucket_id(w.bucket), span.pack);
+    while (packs_place(packs, bucket_id(w.bucket), span.pack) != PACKS_ELSEWHERE) turn();
+    expect(&entry, 0, TEXT);
+    assert_non_null(packs_peek(packs, bucket_id(w.bucket), span));
+
+    extent.key[0] ^= 1;
+    entry.extents = &extent;
+    struct bucket_download *d;
+    struct dsdn_view bytes;
+    must(bucket_download_new(w.bucket, &entry, 0, TEXT, &d, test_error()));
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(bucket_download_read(d, &bytes, NULL), DSDN_E_CHECKSUM);
+        assert_int_equal(bytes.len, 0);
+    }
+    bucket_download_free(d);
+    bucket_upload_free(u);
+    end();
+}
+
 /* Nonces count from zero in every extent, so each needs a key of its own. */
 static void equal_segments_are_never_stored_alike(void **state)
 {
@@ -281,6 +311,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(objects_and_ranges_come_back),
         cmocka_unit_test(segments_follow_the_format_and_are_checked),
+        cmocka_unit_test(a_fetched_segment_in_memory_is_checked_too),
         cmocka_unit_test(equal_segments_are_never_stored_alike),
         cmocka_unit_test(parts_pass_a_small_spool_and_are_fetched_once),
         cmocka_unit_test(an_upload_remembers_a_misuse),

@@ -242,6 +242,29 @@ static void only_true_midstates_count(void **unused)
     }
 }
 
+/* Leaf 1 comes before its turn and is damaged on the disk, so the commit finds a wrong hash and discards it.
+ * The puts have hashed all of the first chunk by then, and only a part of the second. */
+static void hashing_goes_on_when_a_damaged_leaf_comes_again(void **unused)
+{
+    (void)unused;
+    seed = 1;
+    for (uint32_t leaves = 3; leaves <= 6; leaves += 3) {
+        struct world w;
+        world_make(&w);
+        make_chunk(leaves * LEAF, UINT32_MAX);
+        offer(&w);
+        for (uint32_t leaf = 1; leaf < leaves; leaf++) put(&w, leaf, NULL);
+        flip(chunk_path(&w, &c, "staging"), LEAF);
+        put(&w, 0, NULL);
+        assert_int_equal(commit(&w), DSDN_E_INCOMPLETE);
+        memset(was_serial, 0, sizeof was_serial);
+        put(&w, 1, NULL);
+        assert_true(was_serial[0]);
+        must(commit(&w));
+        world_free(&w);
+    }
+}
+
 static void every_midstate_of_a_leaf_is_checked(void **unused)
 {
     (void)unused;
@@ -348,6 +371,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_true_midstates_count),
+        cmocka_unit_test(hashing_goes_on_when_a_damaged_leaf_comes_again),
         cmocka_unit_test(every_midstate_of_a_leaf_is_checked),
         cmocka_unit_test(any_number_of_pieces_shares_the_lanes),
         cmocka_unit_test(the_file_forgets_its_oldest_records),

@@ -171,6 +171,12 @@ static void false_parity_is_never_declared(void **unused)
     reach(VOLUME_STORED);
 }
 
+static void a_single_parity_piece_is_checked_too(void **unused)
+{
+    options.code = (struct volume_code){2, 1, 1};
+    false_parity_is_never_declared(unused);
+}
+
 static void a_head_needs_half_of_the_parity(void **unused)
 {
     (void)unused;
@@ -257,6 +263,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_largest_stripe_is_addressed_without_overflow, begin, finish),
         cmocka_unit_test_setup_teardown(sizes_and_codes_follow_the_network_and_the_spool, begin, finish),
         cmocka_unit_test_setup_teardown(false_parity_is_never_declared, begin, finish),
+        cmocka_unit_test_setup_teardown(a_single_parity_piece_is_checked_too, begin, finish),
         cmocka_unit_test_setup_teardown(a_head_needs_half_of_the_parity, begin, finish),
         cmocka_unit_test_setup_teardown(rejections_losses_and_rollbacks_are_made_good, begin, finish),
         cmocka_unit_test_setup_teardown(a_restart_continues_only_with_the_same_bytes, begin, finish),
