@@ -2,7 +2,7 @@
  *
  *     DIR/genesis.json, DIR/key, DIR/data    for dsdn-coordinator
  *     DIR/devnet                             for dsdn-devnet --home
- *     DIR/days                               with --days: the folder of days that the coordinator would publish
+ *     DIR/days                               with --days or --publish: the folder of days that the coordinator would publish
  *     DIR/network.json                       what was written; it is written last
  *
  * The generator makes the batches, a devnet's chain includes them, and a follower reads them. */
@@ -33,12 +33,12 @@ struct options {
     const char *shape;
     uint64_t heights, age_ms, stopped_ms, keep_ms, events;
     uint32_t step_ms, validator_cnt, rotate_every, foreign_k, days, protocol;
-    bool committee;
+    bool committee, publish;
 };
 
 struct network {
     const char *dir;
-    char data_dir[OLD_PATH_CAP], days_dir[OLD_PATH_CAP]; /* the second is empty without --days */
+    char data_dir[OLD_PATH_CAP], days_dir[OLD_PATH_CAP]; /* the second may be empty */
     struct dsdn_io io;
     uint64_t last, first_kept; /* heights */
     struct dsdn_devnet_chain *chain;
@@ -238,7 +238,7 @@ static int run(void *self, const struct cli_arguments *arguments, struct dsdn_er
     n = (struct network){.dir = arguments->items[0], .io = dsdn_io_system, .last = o->heights + o->age_ms / o->step_ms, .home.fd = -1};
     n.io.fsync = skip_sync;
     n.io.sync_dir = skip_sync_dir;
-    if (o->days) (void)path_of(&n, "days", n.days_dir);
+    if (o->days || o->publish) (void)path_of(&n, "days", n.days_dir);
     if (o->days) n.last = ((uint64_t)o->days * DAY_MS + o->step_ms - 1) / o->step_ms + 1; /* the first height of the next date ends a day */
     if (!o->heights + !o->age_ms + !o->days != 2 || n.last < 2)
         return dsdn_fail(error, DSDN_E_USAGE, "give one of --heights, --age and --days, for two blocks or more");
@@ -248,7 +248,7 @@ static int run(void *self, const struct cli_arguments *arguments, struct dsdn_er
     if (!rc) rc = old_data_finish(n.data, &totals, error);
     if (!rc && totals.batches != n.batches)
         rc = dsdn_fail(error, DSDN_E_CHAIN, "the follower applied %" PRIu64 " of %" PRIu64 " batches", totals.batches, n.batches);
-    if (!rc && o->days) rc = old_data_write_days(n.data, n.days_dir, &n.io, error);
+    if (!rc && *n.days_dir) rc = old_data_write_days(n.data, n.days_dir, &n.io, error);
     if (!rc) rc = write_summary(&n, &totals, error);
     network_close(&n);
     return rc;
@@ -276,6 +276,7 @@ static const struct cli_option options[] = {
     {"heights", 0, CLI_NUMBER, "N", AT(heights), 2, 1000000000, CLI_ALL, NULL, NULL, "length of the chain", NULL},
     {"age", 0, CLI_READ, "DURATION", 0, 0, 0, CLI_ALL, NULL, NULL, "the same as a time, such as 400d", read_age},
     {"days", 0, CLI_SMALL, "N", AT(days), 1, 36500, CLI_ALL, NULL, NULL, "the same in whole days, which are also written to DIR/days", NULL},
+    {"publish", 0, CLI_FLAG, NULL, AT(publish), 0, 0, CLI_ALL, NULL, NULL, "write DIR/days with --heights and --age too", NULL},
     {"committee", 0, CLI_FLAG, NULL, AT(committee), 0, 0, CLI_ALL, NULL, NULL,
      "the newest protocol, the profile mainnet and a rotating committee; DIR/key cannot continue this log", NULL},
     {"protocol", 0, CLI_SMALL, "N", AT(protocol), 6, 255, CLI_ALL, NULL, NULL, "like --committee, with protocol N.0.0", NULL},
