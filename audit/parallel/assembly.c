@@ -9,6 +9,7 @@
 #include "statemachine/settled.h"
 
 #include <assert.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -68,6 +69,15 @@ static void sync_index(struct assembly *a)
     if (index) (void)dsdn_index_sync(index, NULL);
 }
 
+static bool make_durable(const char *path)
+{
+    int fd;
+    if (dsdn_io_open(&dsdn_io_system, path, O_RDONLY, 0, &fd, NULL)) return false;
+    const int rc = dsdn_io_sync(&dsdn_io_system, fd, path, NULL);
+    (void)close(fd);
+    return !rc;
+}
+
 /* A follower that nobody watches starts at a checkpoint of the log directory, and so does a rollback. */
 static void link_checkpoint(struct assembly *a)
 {
@@ -78,7 +88,7 @@ static void link_checkpoint(struct assembly *a)
     if (!series_newest(&a->snapshots, a->stop.settled.next, &files) ||
         dsdn_checkpoint_info(&dsdn_io_system, files.checkpoint, &info, NULL) ||
         dsdn_store_position(a->log, info.sequence - 1, &last, NULL) ||
-        !dsdn_equal32(last.hash, info.batch_hash))
+        !dsdn_equal32(last.hash, info.batch_hash) || !make_durable(files.checkpoint))
         return;
     struct dsdn_index *index = dsdn_store_index(a->log);
     struct dsdn_checkpoint_row row = {.sequence = info.sequence - 1, .bytes = info.bytes, .verified = true};

@@ -165,7 +165,9 @@ static int note_stop(struct following *f, struct dsdn_error *error)
     if (has_passed_pin && !f->assumes_trust && !light_client(f).step_trusted)
         return left_to_one_pass("some heights are not linked to the trusted header", error);
     if (f->closing.saved) (void)fflush(f->closing.saved);
-    return derived_stop(&f->worker->process, &f->feed, &f->worker->news.stop, error);
+    /* The log has no index, so the parent finds a batch by reading from the start of its segment. */
+    const int rc = dsdn_store_split(dsdn_follow_store(f->feed.follow), error);
+    return rc ? rc : derived_stop(&f->worker->process, &f->feed, &f->worker->news.stop, error);
 }
 
 /* ---- joints ---- */

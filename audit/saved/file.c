@@ -1,7 +1,6 @@
 #include "audit/saved/file.h"
 
 #include "log/hash.h"
-#include "log/io.h"
 
 #include <stdlib.h>
 
@@ -28,13 +27,19 @@ void saved_begin(struct dsdn_text *text)
 
 int saved_write(struct dsdn_text *text, const char *path, struct dsdn_error *error)
 {
+    return saved_write_by(&dsdn_io_system, text, path, error);
+}
+
+int saved_write_by(const struct dsdn_io *io, struct dsdn_text *text, const char *path,
+                   struct dsdn_error *error)
+{
     uint8_t seal[32];
     dsdn_sha256(text->bytes, text->len, seal);
     dsdn_text_member_hex(text, "sha256", seal, 32);
     dsdn_text_close(text, '}');
     dsdn_text_line(text);
     int rc = dsdn_text_status(text, error);
-    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, text->bytes, text->len, error);
+    if (!rc) rc = dsdn_io_write_file(io, path, text->bytes, text->len, error);
     dsdn_text_free(text);
     return rc;
 }

@@ -11,6 +11,7 @@
 #ifndef DSDN_AUDIT_SAVED_FILE_H
 #define DSDN_AUDIT_SAVED_FILE_H
 
+#include "log/io.h"
 #include "log/json.h"
 #include "log/json_value.h"
 
@@ -20,6 +21,8 @@
  * frees the text. */
 void saved_begin(struct dsdn_text *text);
 int saved_write(struct dsdn_text *text, const char *path, struct dsdn_error *error);
+int saved_write_by(const struct dsdn_io *io, struct dsdn_text *text, const char *path,
+                   struct dsdn_error *error);
 
 /* NOT_FOUND; FORMAT if it is outdated; MALFORMED if it is damaged.  Unload the document after a success. */
 int saved_read(const char *path, struct dsdn_json_document *document, struct dsdn_error *error);

@@ -187,7 +187,9 @@ void series_offer(struct series *s, struct dsdn_engine *engine, uint64_t settled
     if (!is_due(s, engine, is_last)) return;
     locate(s, &l);
     (void)mkdir(l.dir, 0777);
-    (void)snapshot_write(run, &s->rules, engine, files_of(&l, &entry, &files), NULL);
+    (void)files_of(&l, &entry, &files);
+    if (run->done.defers) snapshot_skip_syncs(&files); /* a range's core would be idle meanwhile */
+    (void)snapshot_write(run, &s->rules, engine, &files, NULL);
     thin(&l, settled);
     s->saved_bytes = run->done.bytes;
     s->due_ms = 0;
@@ -203,7 +205,9 @@ void series_adopt(struct series *s, const char *dir, uint64_t settled)
     (void)mkdir(ours.dir, 0777);
     for (const struct series_entry *e = its.list; e < its.list + its.cnt; e++) {
         if (!is_regular(files_of(&its, e, &from)->json)) continue; /* it is still being written */
-        (void)snapshot_adopt(s->run, &s->rules, &from, files_of(&ours, e, &to), NULL);
+        (void)files_of(&ours, e, &to);
+        snapshot_skip_syncs(&to);
+        (void)snapshot_adopt(s->run, &s->rules, &from, &to, NULL);
         snapshot_remove(&from);
     }
     thin(&ours, settled);

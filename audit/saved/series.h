@@ -28,7 +28,7 @@ struct dsdn_engine *series_restore(struct series *s, struct dsdn_source *log, ui
 void series_offer(struct series *s, struct dsdn_engine *engine, uint64_t settled, bool is_last);
 
 /* A range takes snapshots in the same way, in a directory of its own.  This moves them into the series, as
- * snapshot_adopt does. */
+ * snapshot_adopt does.  They are not durable. */
 void series_adopt(struct series *s, const char *dir, uint64_t settled);
 
 /* Names the newest snapshot with at most `latest` batches, without reading it. */

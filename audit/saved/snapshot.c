@@ -13,8 +13,30 @@ enum { RESTORE_THREADS_MAX = 16 };
 
 void snapshot_name(struct snapshot_files *files, const char *dir, const char *stem)
 {
+    files->io = &dsdn_io_system;
     (void)snprintf(files->json, sizeof files->json, "%s/%s.json", dir, stem);
     (void)snprintf(files->checkpoint, sizeof files->checkpoint, "%s/%s.checkpoint", dir, stem);
+}
+
+static int skip_sync(void *self, int fd)
+{
+    (void)self, (void)fd;
+    return 0;
+}
+
+static int skip_sync_dir(void *self, const char *path)
+{
+    (void)self, (void)path;
+    return 0;
+}
+
+void snapshot_skip_syncs(struct snapshot_files *files)
+{
+    static _Thread_local struct dsdn_io io;
+    io = dsdn_io_system;
+    io.fsync = skip_sync;
+    io.sync_dir = skip_sync_dir;
+    files->io = &io;
 }
 
 void snapshot_remove(const struct snapshot_files *files)
@@ -53,7 +75,7 @@ static int write_findings(const struct run *run, const struct rules *rules, cons
     dsdn_text_member_decimal(t, "milliseconds", clock_ticks() - run->begun + run->seconds_before_ms);
     audited_write(t, &run->done);
     write_before(t, &run->before);
-    return saved_write(t, files->json, error);
+    return saved_write_by(files->io, t, files->json, error);
 }
 
 int snapshot_write(const struct run *run, const struct rules *rules, struct dsdn_engine *engine,
@@ -62,8 +84,8 @@ int snapshot_write(const struct run *run, const struct rules *rules, struct dsdn
     const struct dsdn_view genesis = {rules->genesis->bytes, rules->genesis->len};
     struct dsdn_checkpoint_info info;
     assert(run->done.next == dsdn_head(dsdn_engine_state(engine))->sequence);
-    int rc = dsdn_checkpoint_write(engine, genesis, run->conditions.jobs, &dsdn_io_system, files->checkpoint,
-                                   &info, error);
+    int rc = dsdn_checkpoint_write(engine, genesis, run->conditions.jobs, files->io, files->checkpoint, &info,
+                                   error);
     return rc ? rc : write_findings(run, rules, info.roots.state, files, error);
 }
 

@@ -12,9 +12,12 @@ struct rules {
 };
 
 struct snapshot_files {
+    const struct dsdn_io *io; /* for writing */
     char json[INPUT_DIR_MAX + 80], checkpoint[INPUT_DIR_MAX + 80];
 };
 void snapshot_name(struct snapshot_files *files, const char *dir, const char *stem);
+/* Its writer then waits for no disk.  A power loss may leave it damaged, which snapshot_restore notices. */
+void snapshot_skip_syncs(struct snapshot_files *files);
 void snapshot_remove(const struct snapshot_files *files);
 
 /* run->done must describe the engine's state. */
