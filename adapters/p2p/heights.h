@@ -47,6 +47,9 @@ int heights_open_node_da(struct heights *h, const struct dsdn_primary_options *o
 /* heights_accept_expired lets the layer that reads from peers go on from a header that is older than the trusting period.  Each
  * step is then judged at its own time, and the layer is current only once peers of three address groups have the same head. */
 void heights_accept_expired(struct heights *h);
+
+/* heights_keep_nothing is for an owner that only reads.  Called before the first height, it has none stored, announced or served. */
+void heights_keep_nothing(struct heights *h);
 /* heights_recall_expired restores heights_status.expired_to from an earlier run, for a layer that was just opened.  False: its pin
  * is at least as high as that, or as every header that is known, so nothing rests on the expired header any more. */
 bool heights_recall_expired(struct heights *h, uint64_t expired_to, uint64_t pin_height);

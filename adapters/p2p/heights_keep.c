@@ -131,8 +131,14 @@ static bool take_step(struct heights *h, const struct dsdn_da_height *height, bo
     return needed && verify_candidate(h);
 }
 
+void heights_keep_nothing(struct heights *h)
+{
+    h->options.store = h->options.spare = NULL;
+}
+
 void keep_height(struct heights *h, const struct dsdn_da_height *height, bool step_verified)
 {
+    if (!h->options.store && !h->options.spare) return;
     if (height->height < h->end || height->height <= h->announced.height || !height->proof.len) return;
     bool stores_step = height->step.len && take_step(h, height, step_verified);
     if (height->height == h->end && stores_step)
