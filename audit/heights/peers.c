@@ -29,7 +29,9 @@ static int open_links(struct peers *p, struct dsdn_error *error)
                                   .history_days = P2P_HISTORY_NONE};
     memcpy(options.genesis, p->ticket.genesis, 32);
     dsdn_lines_init(&p->lines, false, p->options->quiet ? DSDN_ERROR_LINE : DSDN_WARN);
-    return p2p_open(&options, &p->lines, &p->p2p, error);
+    int rc = p2p_open(&options, &p->lines, &p->p2p, error);
+    if (!rc) heights_keep_nothing(p->p2p->heights);
+    return rc;
 }
 
 static int check_genesis_file(const struct peers *p, struct dsdn_error *error)
@@ -91,17 +93,26 @@ static uint64_t highest_claim(const struct swarm *s, uint32_t *claims)
     return highest;
 }
 
-/* Whoever has just made a ticket expects the batches of a moment ago, which the peers may not have read back yet. */
 static uint64_t await_claims(struct peers *p)
 {
-    bool awaits_news = p->ticket.header.time_ms + NEW_TICKET_MS > clock_time();
-    uint64_t first = 0;
-    for (uint64_t end_ms = clock_ticks() + CLAIMS_MS;; (void)p2p_turn(p->p2p, TURN_MS)) {
+    const uint64_t end_ms = clock_ticks() + CLAIMS_MS;
+    if (p->ticket.header.time_ms + NEW_TICKET_MS > clock_time()) p->news_ms = end_ms;
+    for (;; (void)p2p_turn(p->p2p, TURN_MS)) {
         uint32_t claims;
         uint64_t newest = highest_claim(p->p2p->swarm, &claims);
-        if (!first) first = newest;
-        bool settled = claims && claims >= p->ticket.static_peers.cnt && (!awaits_news || newest > first);
+        if (!p->first_claim) p->first_claim = newest;
+        bool settled = claims && claims >= p->ticket.static_peers.cnt;
         if (settled || clock_ticks() >= end_ms || options_stopped(p->options)) return newest;
+    }
+}
+
+uint64_t peers_await_news(struct peers *p)
+{
+    if (!p->news_ms) return 0;
+    for (;; (void)p2p_turn(p->p2p, TURN_MS)) {
+        uint32_t claims;
+        uint64_t newest = highest_claim(p->p2p->swarm, &claims);
+        if (newest > p->first_claim || clock_ticks() >= p->news_ms || options_stopped(p->options)) return newest;
     }
 }
 
@@ -109,6 +120,7 @@ uint64_t peers_newest(struct peers *p)
 {
     uint32_t claims;
     const uint64_t before = await_claims(p);
+    if (!p->defers_news) (void)peers_await_news(p);
     if (p->options->verify) peers_ask_votes(p);
     const uint64_t after = highest_claim(p->p2p->swarm, &claims);
     return after > before ? after : before;

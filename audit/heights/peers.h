@@ -17,6 +17,8 @@ struct peers {
     struct dsdn_da *da; /* between peers_read_from and peers_stop_reading */
     uint32_t unturned;  /* heights since the links were last served */
     struct votes *votes; /* by peers_ask_votes */
+    bool defers_news;    /* the owner calls peers_await_news */
+    uint64_t first_claim, news_ms; /* a higher claim is awaited until that time; 0: none is */
 };
 
 /* ---- peers.c ---- */
@@ -30,6 +32,9 @@ int peers_redial(struct peers *p, const struct audit_options *options, struct ds
 /* The newest height that a peer claims to have, once they have had time to say so; 0: none has any.  An audit asks for
  * their votes first, so that it reads the batches that these are for. */
 uint64_t peers_newest(struct peers *p);
+/* Whoever has just made a ticket expects the batches of a moment ago, which the peers may not have read back yet.  This waits for
+ * their next height, unless that has come since peers_newest began, and returns their newest one.  0: there is nothing to wait for. */
+uint64_t peers_await_news(struct peers *p);
 
 /* Starts to read heights whose headers follow from `start`, by the signatures of their own time. */
 int peers_read_from(struct peers *p, const struct dsdn_origin *start, uint64_t height, struct dsdn_error *error);

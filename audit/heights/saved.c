@@ -3,6 +3,7 @@
 
 #include "audit/cache/directory.h"
 #include "audit/heights/detour.h"
+#include "audit/heights/shared.h"
 #include "audit/parallel/head_start.h"
 
 #include <fcntl.h>
@@ -76,6 +77,7 @@ static int follow(struct input *in, const struct dsdn_genesis *genesis, struct h
     const bool temporary = in->temporary, tries_ranges = in->in_ranges && in->detour->route != ROUTE_ASIDE;
     bool has_head_start = false;
     int rc = tries_ranges ? head_start(in, genesis, source, &ascent->anchor, &has_head_start, error) : DSDN_OK;
+    if (!rc && source->shared) source->shared->catch_up(source);
     in->temporary = temporary && !has_head_start;
     if (!rc) rc = heights_follow(in, genesis, source, error);
     in->temporary = temporary;

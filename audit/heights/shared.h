@@ -10,10 +10,12 @@ struct shared_source_ops {
     unsigned children_max;
 
     /* In the parent.  `list` reads the list of published checkpoints.  `introduce` says what is said before
-     * the first height.  `idle` keeps the links alive. */
+     * the first height.  `idle` keeps the links alive.  `catch_up` follows the ranges, or the decision to
+     * have none, and may raise the source's last height. */
     bool (*list)(struct height_source *s, struct dsdn_buffer *text);
     int (*introduce)(struct height_source *s, struct dsdn_error *error);
     void (*idle)(struct height_source *s);
+    void (*catch_up)(struct height_source *s);
 
     /* In a child.  `detach` comes first, and leaves the parent's links and files alone. */
     int (*detach)(struct height_source *s, const struct audit_options *options, struct dsdn_error *error);

@@ -130,6 +130,13 @@ static void idle(struct height_source *source)
     (void)p2p_turn(((struct ticket_source *)source)->peers.p2p, 0);
 }
 
+static void catch_up(struct height_source *source)
+{
+    struct peers *p = &((struct ticket_source *)source)->peers;
+    const uint64_t newest = p->defers_news ? peers_await_news(p) : 0;
+    if (newest > source->last) source->last = newest;
+}
+
 static int detach(struct height_source *source, const struct audit_options *options, struct dsdn_error *error)
 {
     struct ticket_source *t = (struct ticket_source *)source;
@@ -144,7 +151,8 @@ static int download(struct height_source *source, const struct days_checkpoint *
 
 /* A peer accepts four links from one address, and the parent has one. */
 static const struct shared_source_ops shared = {
-    .children_max = 3, .list = list_checkpoints, .introduce = introduce, .idle = idle, .detach = detach, .download = download};
+    .children_max = 3, .list = list_checkpoints, .introduce = introduce, .idle = idle, .catch_up = catch_up,
+    .detach = detach, .download = download};
 
 /* ---- opening ---- */
 
@@ -188,19 +196,26 @@ static int choose_end(struct ticket_source *t, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-int peers_source_open(const char *name, const struct audit_options *options, struct height_source **source,
-                      const struct dsdn_genesis **genesis, struct dsdn_error *error)
+static int open_source(const char *name, const struct audit_options *options, bool defers_news, struct height_source **source,
+                       const struct dsdn_genesis **genesis, struct dsdn_error *error)
 {
     static const struct height_source_ops ops = {.begin = begin, .get = get, .conclude = conclude, .close = close_source};
     struct ticket_source *t = calloc(1, sizeof *t);
     *source = (struct height_source *)t;
     if (!t) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     t->base = (struct height_source){.ops = &ops, .is_live = true, .shared = &shared};
+    t->peers.defers_news = defers_news;
     *genesis = &t->peers.genesis;
     int rc = peers_connect(&t->peers, name, options, error);
     if (!rc) rc = choose_anchor(t, ticket_is_meant(name), error);
     if (!rc) rc = trust_witness_first(options, &t->ascent.anchor, &t->witnessed, error);
     return rc ? rc : choose_end(t, error);
+}
+
+int peers_source_open(const char *name, const struct audit_options *options, struct height_source **source,
+                      const struct dsdn_genesis **genesis, struct dsdn_error *error)
+{
+    return open_source(name, options, false, source, genesis, error);
 }
 
 static int follow_source(struct input *in, const struct audit_options *options, struct dsdn_error *error)
@@ -209,7 +224,8 @@ static int follow_source(struct input *in, const struct audit_options *options, 
     const struct dsdn_genesis *genesis;
     in->kind = INPUT_DA;
     if (options->follow && !options->state) return dsdn_fail(error, DSDN_E_USAGE, "--follow with a ticket requires --state DIR to store the log");
-    int rc = peers_source_open(in->name, options, &source, &genesis, error);
+    /* Ranges need not wait for the newest height, unless --to depends on it. */
+    int rc = open_source(in->name, options, in->in_ranges && !options->to, &source, &genesis, error);
     if (!rc) {
         struct ticket_source *t = (struct ticket_source *)source;
         t->dir = in->dir;

@@ -1,7 +1,8 @@
 /* link: --wrap=clock_time --wrap=clock_ticks --wrap=peers_connect --wrap=peers_newest --wrap=peers_read_from
    --wrap=peers_get --wrap=dsdn_follow_digest --wrap=feed_run --wrap=proof_source_result
    --wrap=invariants_batch --wrap=schedule_join --wrap=proof_source_open --wrap=marks_go_back
-   --wrap=marks_count_batch --wrap=peers_list_checkpoints */
+   --wrap=marks_count_batch --wrap=peers_list_checkpoints --wrap=peers_redial --wrap=peers_await_news
+   --wrap=p2p_turn --wrap=first_answer */
 /* Each reason for which ranges are not joined, on its own.  A real fault usually gives several at once, so
  * some are planted in what a worker is told. */
 #include "tests/audit/history_rig.h"
@@ -32,6 +33,7 @@ static enum trouble {
     LAST_BATCH_FAILS,
     ROLLBACK_IS_TOO_DEEP,
     RIVAL_OF_AN_EARLIER_RANGE,
+    REPOST_IS_A_RIVAL,
     OTHER_FIRST_BATCH,
     OTHER_FIRST_ROOT,
     OTHER_LAST_BATCH,
@@ -76,6 +78,8 @@ INSTEAD(int, feed_run, (struct feed * feed, ERROR))
     if (worker_has(PROOFS_END_EARLY) && feed->to == HEAD) feed->facts->complete--;
     if (worker_has(PROOFS_HAVE_A_GAP)) feed->facts->gap[0] = '?';
     if (worker_has(RIVAL_OF_AN_EARLIER_RANGE) && feed->to == HEAD) feed->headers.reaches_back = true;
+    if (worker_has(REPOST_IS_A_RIVAL) && feed->to == HEAD)
+        (void)dsdn_buffer_add(feed->headers.reposts, (const uint8_t[REPOST_LEN]){0}, REPOST_LEN, NULL);
     return rc;
 }
 
@@ -136,13 +140,54 @@ INSTEAD(int, invariants_batch,
     return __real_invariants_batch(checks, engine, genesis, why);
 }
 
+/* ---- peers, of which the rig has the rest ---- */
+
+static uint64_t later_head; /* they reach it while the ranges run */
+
+INSTEAD(int, peers_redial, (struct peers * p, const struct audit_options *options, ERROR))
+{
+    (void)why;
+    p->options = options;
+    return DSDN_OK;
+}
+
+INSTEAD(uint64_t, peers_await_news, (struct peers * p))
+{
+    (void)p;
+    if (later_head) net.head = later_head;
+    return later_head;
+}
+
+INSTEAD(bool, p2p_turn, (struct p2p * p, uint32_t wait_ms))
+{
+    (void)p, (void)wait_ms;
+    return false;
+}
+
+INSTEAD(int, first_answer, (struct peers * p, const struct dsdn_origin *anchor, ERROR))
+{
+    (void)p, (void)anchor, (void)why;
+    return DSDN_OK;
+}
+
 /* ---- whole audits ---- */
+
+static void begin_with_point(struct history history)
+{
+    open_history(history);
+    (void)mkdir("points", 0777);
+    copy_file("after4", "points/000000000004.checkpoint");
+}
 
 static void begin_history(unsigned failover)
 {
-    open_history((struct history){HONEST, 2, failover});
-    (void)mkdir("points", 0777);
-    copy_file("after4", "points/000000000004.checkpoint");
+    begin_with_point((struct history){HONEST, 2, failover});
+}
+
+static unsigned long joined(void)
+{
+    const char *note = strstr(last.err, "joined ");
+    return note ? strtoul(note + strlen("joined "), NULL, 10) : 0;
 }
 
 /* Requires the report of one pass.  Returns the number of ranges that were joined. */
@@ -156,8 +201,7 @@ static unsigned long ranges_of(const char *source)
     fails(audit_replay, o, code, "");
     reports_the_same(expected);
     json_decref(expected);
-    const char *note = strstr(last.err, "joined ");
-    return note ? strtoul(note + strlen("joined "), NULL, 10) : 0;
+    return joined();
 }
 
 static void any_doubt_keeps_ranges_apart(void **state)
@@ -191,10 +235,8 @@ static void an_unexpected_root_in_days_is_left_to_one_pass(void **state)
 {
     (void)state;
     off_interval = true;
-    open_history((struct history){VALIDATOR_ROOT, 10, NO_FAILOVER});
+    begin_with_point((struct history){VALIDATOR_ROOT, 10, NO_FAILOVER});
     off_interval = false;
-    (void)mkdir("points", 0777);
-    copy_file("after4", "points/000000000004.checkpoint");
     assert_int_equal(ranges_of(offer(DAYS, TOP)), 0);
     notes("a root was signed for an unexpected batch");
     has_string("error.code", "MISCONDUCT");
@@ -221,6 +263,83 @@ static void a_log_and_its_proofs_may_end_at_different_batches(void **state)
         (void)ranges_of("data");
         notes(rows[i].note);
     }
+}
+
+/* ---- ranges that keep the log ---- */
+
+/* As ranges_of, with a new --state.  The run after it must report the same too. */
+static unsigned long saved_ranges_of(const char *source)
+{
+    struct audit_options o = ON(source, .verify = true, .json = true, .genesis = "genesis", .state = "state");
+    json_t *expected[2];
+    int codes[2];
+    remove_all("state");
+    for (size_t i = 0; i < 2; i++) {
+        codes[i] = run(audit_replay, o);
+        expected[i] = steady_report();
+    }
+    remove_all("state");
+    o.jobs = 2;
+    o.checkpoints = "points";
+    unsigned long cnt = 0;
+    for (size_t i = 0; i < 2; i++) {
+        fails(audit_replay, o, codes[i], "");
+        reports_the_same(expected[i]);
+        json_decref(expected[i]);
+        cnt += joined();
+    }
+    return cnt;
+}
+
+static void ranges_from_peers_are_compared_at_their_joint(void **state)
+{
+    (void)state;
+    begin_history(NO_FAILOVER);
+    const char *ticket = offer(PEERS, HEAD);
+    assert_int_equal(saved_ranges_of(ticket), 2);
+    has_string("assurance", "canonical");
+    trouble = FOLLOWERS_DIFFER;
+    assert_int_equal(saved_ranges_of(ticket), 1);
+    trouble = REPOST_IS_A_RIVAL;
+    assert_int_equal(saved_ranges_of(ticket), 0);
+    trouble = NO_TROUBLE;
+}
+
+/* Batch 2 is in the first range.  Batch 6 is in the second, and names a root of the first. */
+static void a_saved_log_has_the_findings_of_each_range(void **state)
+{
+    static const struct history histories[] = {
+        {SEQUENCER_ROOT, 6, NO_FAILOVER},    {VALIDATOR_ROOT, 2, NO_FAILOVER},
+        {VALIDATOR_ROOT, 6, NO_FAILOVER},    {DOUBLE_SIGNATURE, 2, NO_FAILOVER},
+        {DOUBLE_SIGNATURE, 18, NO_FAILOVER}, {INVALID_BATCH, 18, NO_FAILOVER},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(histories); i += test_stride()) {
+        begin_with_point(histories[i]);
+        assert_int_equal(saved_ranges_of(offer(PEERS, HEAD)), 2);
+        assert_non_null(json_string_value(member("error.code")));
+    }
+}
+
+static void ranges_save_no_height_that_is_not_linked_to_the_trusted_header(void **state)
+{
+    (void)state;
+    begin_history(NO_FAILOVER);
+    trouble = TRUST_DIFFERS;
+    assert_int_equal(saved_ranges_of(offer(DAYS, HEAD)), 0);
+    trouble = NO_TROUBLE;
+}
+
+static void heights_that_come_during_the_ranges_are_read(void **state)
+{
+    (void)state;
+    begin_history(NO_FAILOVER);
+    later_head = HEAD + 1;
+    succeeds(audit_replay,
+             ON(offer(PEERS, HEAD), .verify = true, .json = true, .jobs = 2, .checkpoints = "points"));
+    later_head = 0;
+    assert_int_equal(joined(), 2);
+    has_number("as_of.height", HEAD + 1);
 }
 
 /* ---- ranges of an earlier run ---- */
@@ -298,6 +417,10 @@ int main(void)
         cmocka_unit_test(a_broken_invariant_is_left_to_one_pass),
         cmocka_unit_test(an_unexpected_root_in_days_is_left_to_one_pass),
         cmocka_unit_test(a_log_and_its_proofs_may_end_at_different_batches),
+        cmocka_unit_test(ranges_from_peers_are_compared_at_their_joint),
+        cmocka_unit_test(a_saved_log_has_the_findings_of_each_range),
+        cmocka_unit_test(ranges_save_no_height_that_is_not_linked_to_the_trusted_header),
+        cmocka_unit_test(heights_that_come_during_the_ranges_are_read),
         cmocka_unit_test(ranges_meet_in_batch_root_and_joint),
         cmocka_unit_test(an_earlier_range_must_lead_from_point_to_point),
         cmocka_unit_test(no_temporary_file_is_left),
