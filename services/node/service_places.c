@@ -8,6 +8,8 @@
 
 #include "sinks/service/places.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -136,11 +138,48 @@ static void step_successor(struct hosted *h, struct hosted_successor *s, const s
 
 /* ---- a step ---- */
 
-static void tell_change(struct hosted *h, const struct service_header *now)
+/* A vacant place names the contract that the owner has bought, which may have been renewed many times. */
+static const struct dsdn_row_contract *last_contract(const struct dsdn_state *s, const uint8_t order[32],
+                                                     const uint8_t node[32])
 {
+    const struct dsdn_row_contract *last = NULL;
+    struct dsdn_walk walk;
+    dsdn_contracts_of_node(&walk, s, node);
+    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
+        const struct dsdn_row_contract *k = dsdn_contract_at(s, row);
+        if (dsdn_equal32(k->order_key, order) && (!last || k->begun_ms > last->begun_ms)) last = k;
+    }
+    return last;
+}
+
+/* The log keeps no reason, so this says what the contract shows. */
+static void tell_leaving(struct hosted *h, const uint8_t order[32], const uint8_t node[32])
+{
+    const struct dsdn_state *s = host_state(&h->node->host);
+    const struct dsdn_row_contract *k = last_contract(s, order, node);
+    const struct dsdn_contract_standing standing =
+        k ? dsdn_contract_standing(k, dsdn_clock_latest(s)) : (struct dsdn_contract_standing){.windows = 0};
+    char hex[65], why[120] = "its contract is not renewed";
+    if (k && standing.windows > k->heard)
+        (void)snprintf(why, sizeof why, "the log has had no heartbeat from it for at least %" PRIu64 " s",
+                       (standing.windows - k->heard) * k->window_ms / 1000);
+    else if (k && k->declined)
+        (void)snprintf(why, sizeof why, "it has declined to renew its contract on the same terms");
+    else if (standing.failed)
+        (void)snprintf(why, sizeof why, "its contract is not renewed, and it has missed %u of %u heartbeats",
+                       standing.failed, standing.windows);
+    dsdn_hex_encode(node, 32, hex);
+    hosted_log(h, DSDN_INFO, "node %.16s is replaced: %s", hex, why);
+}
+
+static void tell_change(struct hosted *h, const uint8_t order[32], const struct service_header *now)
+{
+    const struct service_header *before = &h->newest->header;
     char hex[65];
+    for (uint32_t i = 0; i < before->place_cnt; i++)
+        if (!service_place_of(now, before->places[i].node)) tell_leaving(h, order, before->places[i].node);
     for (uint32_t i = 0; i < now->place_cnt; i++) {
-        if (service_place_of(&h->newest->header, now->places[i].node)) continue;
+        if (service_place_of(before, now->places[i].node)) continue;
         dsdn_hex_encode(now->places[i].node, 32, hex);
         hosted_log(h, DSDN_INFO, "the network has rented node %.16s for the service", hex);
         h->data.snapshots.due_ms = clock_ticks(); /* the node that it replaces still has the key */
@@ -161,7 +200,7 @@ void hosted_places_step(struct hosted *h)
     const struct service_header now = present_header(h->node, h->newest);
     const struct service_place *own = service_place_of(&now, own_key(h));
     bool is_paid = own && dsdn_contract_running(s, own->contract);
-    if (p->paid_ms) tell_change(h, &now);
+    if (p->paid_ms) tell_change(h, order, &now);
     h->newest->header = now;
     if (own) h->next->description->header = now;
     if (is_paid || !p->paid_ms) p->paid_ms = clock_ticks();

@@ -174,6 +174,8 @@ static const char *reason_to_leave(const struct hosted *h)
     if (!h->newest->header.place_cnt) return "the owner has stopped the service";
     if (!h->newest->has_body) return "the owner has replaced this node";
     if (h->node->host.loop.stopped) return "the node is stopping";
+    if (!service_place_of(&h->newest->header, h->node->key.public_key))
+        return "the network has replaced this node";
     return h->unplaced.code ? h->unplaced.message : "the other node is to take over";
 }
 

@@ -387,6 +387,10 @@ static void check_service(void)
 
 static void replace(struct machine *dead, struct machine *spare, uint64_t price)
 {
+    char hex[65], reason[120];
+    dsdn_hex_encode(dead->node.key.public_key, 32, hex);
+    (void)snprintf(reason, sizeof reason, "node %.16s is replaced: the log has had no heartbeat from it",
+                   hex);
     destroy(dead);
     AWAIT(find(SERVICE_SERVING));
     boot(spare);
@@ -395,6 +399,7 @@ static void replace(struct machine *dead, struct machine *spare, uint64_t price)
     for (int window = 0; window < 3 && paid_nodes() < 2; window++) pass_window();
     assert_int_equal(paid_nodes(), 2);
     check_service();
+    if (!strstr(logged_text, reason)) fail_msg("no '%s' in:\n%s", reason, logged_text);
 }
 
 static size_t count_snapshots(const char *prefix)
