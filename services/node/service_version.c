@@ -12,6 +12,7 @@
 enum {
     RETRIAL_MS = 30000, /* after a release command has failed, if there is no older version */
     REFETCH_MAX_MS = 600000,
+    EMULATION_SLOWDOWN = 10,
 };
 
 struct version *version_new(struct service_description *d)
@@ -181,13 +182,20 @@ static void approve(struct hosted *h, struct instance *i)
     hosting_wake(h->node);
 }
 
+/* Only time shows that a program without a port works.  An emulated one needs seconds even to fail. */
+static uint64_t steady_ms(const struct hosted *h, const struct instance *i)
+{
+    bool is_slow = i->version->body->has_no_port && images_fast_mode(h->node) == DSDN_RUN_EMULATED;
+    return (uint64_t)INSTANCE_STEADY_MS * (is_slow ? EMULATION_SLOWDOWN : 1);
+}
+
 /* A version that was steady in its rehearsal need not keep visitors waiting to show that again. */
 static bool has_come_up(const struct hosted *h, const struct instance *i)
 {
     bool was_steady = h->steady == i->version->generation && instance_is_checked(i);
     bool awaits_workers = i->on_trial && h->had_workers && *instance_worker_failure(i);
     return instance_is_healthy(i) && !i->checks.failures && !awaits_workers &&
-           (was_steady || clock_ticks() - i->listening_ms >= INSTANCE_STEADY_MS);
+           (was_steady || clock_ticks() - i->listening_ms >= steady_ms(h, i));
 }
 
 /* A project may list a worker that cannot run here, such as one that needs a queue on another host.  So only
