@@ -13,6 +13,14 @@ ends 0 dsdn market workers --json
 fresh=$(jq -r '.details.list[].id' out | grep -v -m1 -e "${used[0]}" -e "${used[1]}")
 echo 'priority: low' >>notes/dsdn.yaml
 
+# ---- a node leaves, and the new version does not survive the stop for the new key ----
+set_note first
+echo "fs.writeFileSync('/data/once', '', {flag: 'wx'});" >>notes/server.js
+refuses 6 'has not come up again' dsdn deploy notes --yes
+write_server v1
+ends 0 dsdn deploy notes --yes
+answers v1:first
+
 for node in "${used[0]}" "$fresh" "${used[1]}"; do
     set_note deleted
     ends 0 dsdn service delete notes --yes

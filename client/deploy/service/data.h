@@ -79,8 +79,8 @@ int owned_read_sealed_running(struct owned_data *d, const struct owned_seal *sea
 
 /* owned_change_key locks out the nodes that have left, if there are any. */
 int owned_change_key(struct owned *s, struct dsdn_error *error);
-/* The same at the end of a command that has succeeded whatever comes of this. */
-void owned_lock_out(struct owned *s);
+/* The same at the end of a command that has succeeded.  It fails only if it leaves the service down. */
+int owned_lock_out(struct owned *s, struct dsdn_error *error);
 /* owned_replace_bucket gives up a bucket that cannot be read.  `fill` writes the files and the lease of an
  * empty one under a new key, and the service then runs on it. */
 int owned_replace_bucket(struct owned *s,

@@ -249,12 +249,12 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
                "%s runs with %u MiB of memory, and later deployments begin with that; `memory` sets another size"),
             s->name, (unsigned)s->version.memory_mb);
     owned_warn_of_lost_files(s);
-    owned_lock_out(s);
+    rc = owned_lock_out(s, error);
     *d = s->deployment;
     d->has_no_port = s->version.has_no_port;
     owned_tidy_layers(s, UINT64_MAX);
     owned_tell_limits(s);
-    return DSDN_OK;
+    return rc;
 }
 
 int deploy_service(struct dsdn *client, const struct deploy_options *options, struct project *p,
@@ -303,9 +303,9 @@ int deploy_restore_service(struct dsdn *client, const struct deploy_options *opt
         agent_warn(client, TR(client, "if a later version has migrated /data, `dsdn service restore %s --at SNAPSHOT --with-code` brings back code and data together; `dsdn service snapshots %s` lists the snapshots"),
                    s.name, s.name);
     if (rc) return owned_close(&s, rc);
-    owned_lock_out(&s);
+    rc = owned_lock_out(&s, error);
     *d = s.deployment;
     d->has_no_port = s.version.has_no_port;
     owned_tell_limits(&s);
-    return owned_close(&s, DSDN_OK);
+    return owned_close(&s, rc);
 }

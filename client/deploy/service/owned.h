@@ -55,6 +55,7 @@ struct owned {
     const char *taken_over; /* a value of DSDN_KEEP whose files the next guest gets in any case, or NULL */
     uint8_t pinned[32];     /* a node that plans keep for as long as its contract allows; zero: none */
     bool was_refused;       /* by the last owned_check_stop */
+    bool is_left_down;      /* by the last owned_while_stopped */
     bool stays_stopped; /* a step of owned_while_stopped has left it unknown what may be started */
 
     /* What this command has learned from nodes. */

@@ -423,11 +423,12 @@ int owned_change_key(struct owned *s, struct dsdn_error *error)
 }
 
 /* The caller's deployment has members that the record lacks. */
-void owned_lock_out(struct owned *s)
+int owned_lock_out(struct owned *s, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     const struct dsdn *a = s->client;
     struct deployment deployed = s->deployment;
+    s->is_left_down = false;
     if (owned_change_key(s, &why))
         agent_warn(
             a,
@@ -436,6 +437,10 @@ void owned_lock_out(struct owned *s)
             s->name, s->name, why.message);
     deployed.service = s->deployment.service;
     s->deployment = deployed;
+    if (!s->is_left_down) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "the change is made, but %s has not come up again after it was stopped for the new key",
+                     s->name);
 }
 
 /* ---- without the old bucket ---- */

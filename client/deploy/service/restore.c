@@ -383,7 +383,7 @@ static int restore(struct owned *s, struct restoring *r, struct dsdn_error *erro
     int rc = owned_read_secrets(s, error);
     if (rc) return rc;
     rc = r->is_lost ? replace_pair(s, r, error) : restore_in_place(s, r, error);
-    if (!rc) owned_lock_out(s);
+    if (!rc) rc = owned_lock_out(s, error);
     if (s->listed.place_cnt) return rc;
     int kept = owned_refund_data(s, false, rc ? NULL : error);
     return rc ? rc : kept;

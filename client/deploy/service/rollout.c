@@ -176,6 +176,7 @@ int owned_while_stopped(struct owned *s, int (*step)(struct owned *s, void *argu
                                 : owned_shielded(s, resume, NULL, &why);
     if (!down && rc != DSDN_E_INTERRUPTED && !(down = owned_await_server(s, &why)))
         owned_remember_generation(s, s->generation);
+    s->is_left_down = down && down != DSDN_E_INTERRUPTED;
     if (down && rc)
         agent_warn(a, TR(a, "warning: %s is not serving; run `dsdn service renew %s`: %s"), s->name, s->name,
                    why.message);

@@ -136,7 +136,7 @@ int services_change_secrets(struct dsdn *client, const struct deploy_options *op
     if (!rc) owned_name_holders(&s, (struct dsdn_view){old.bytes, old.len});
     sodium_memzero(&old, sizeof old);
     if (!is_valid) return owned_close(&s, rc);
-    if (!rc && restarts) owned_lock_out(&s);
+    if (!rc && restarts && (rc = owned_lock_out(&s, error))) return owned_close(&s, rc);
     if (rc == DSDN_E_INCOMPLETE && restarts)
         agent_warn(client, "%s",
                    TR(client, "the secrets are unchanged; --force stores them without trying them"));

@@ -224,7 +224,7 @@ int services_start(struct dsdn *client, const struct deploy_options *options, st
     if (!rc) rc = owned_check_deployed(&s, error);
     if (!rc) rc = owned_prepare(&s, error);
     if (!rc) rc = owned_restart(&s, OWNED_RESTART, error);
-    if (!rc) owned_lock_out(&s);
+    if (!rc) rc = owned_lock_out(&s, error);
     if (!rc) owned_tell_limits(&s);
     return owned_close(&s, rc);
 }
@@ -288,7 +288,7 @@ int services_stop(struct dsdn *client, const struct deploy_options *options, str
     if (!rc && !c.has_contracts) rc = owned_check_deployed(&s, error);
     if (!rc) rc = prepare_stop(&s, &c, options->force, error);
     if (!rc) rc = owned_shielded(&s, stop, NULL, error);
-    if (!rc && !options->force) owned_lock_out(&s);
+    if (!rc && !options->force) rc = owned_lock_out(&s, error);
     if (!rc) owned_tell_data_funds(&s);
     return owned_close(&s, rc);
 }
