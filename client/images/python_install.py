@@ -40,6 +40,7 @@ from python_target import (
 OLDEST_GLIBC_MINOR = 5
 BUILT = Path("built")  # wheels that were made from sources
 BINARY_VARIANTS = {"psycopg2": "psycopg2-binary"}  # the same code from the same makers, with the libraries that it needs
+SETUPTOOLS = "setuptools<81"  # the last versions that have pkg_resources
 
 # pip's --platform and --python-version select wheels, but it evaluates markers for the interpreter that runs it.
 # Older versions, such as that of Debian 12, do the same with Requires-Python.
@@ -273,6 +274,19 @@ class Installer:
             target.chmod(0o755)
         shutil.rmtree(self.packages / "bin", ignore_errors=True)
 
+    def supply_setuptools(self) -> None:
+        """Every environment had it before Python 3.12, so older packages import its pkg_resources without requiring it."""
+        if int(self.version.split(".")[1]) >= 12 or "setuptools" in installed_names(self.packages):
+            return
+        modules = filter(Path.is_file, self.packages.rglob("*.py"))
+        if not any(re.search(rb"(?m)^(import|from) pkg_resources\b", module.read_bytes()) for module in modules):
+            return
+        try:
+            self.install_list([SETUPTOOLS])
+            self.merge(Path("new"))
+        except SystemExit:  # The program may never import that module.
+            warn(f"a package imports pkg_resources, but {SETUPTOOLS} cannot be installed")
+
     def install(self, python: bytes) -> None:
         shutil.rmtree("root", ignore_errors=True)
         shutil.rmtree(BUILT, ignore_errors=True)  # The lists are read again, and lack the hashes of an earlier attempt.
@@ -284,6 +298,7 @@ class Installer:
         own = self.plan / "own"
         if own.is_dir() and not installed_names(own).keys() & installed_names(self.packages).keys():
             shutil.copytree(own, self.packages, dirs_exist_ok=True)
+        self.supply_setuptools()
         self.move_programs(python)
 
 

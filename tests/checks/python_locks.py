@@ -132,6 +132,19 @@ class Projects(unittest.TestCase):
             "b @ git+https://g.test/b@c0ffee#subdirectory=in",
         )
 
+    def test_an_old_python_has_setuptools_if_a_package_imports_it(self) -> None:
+        self.write("requirements.txt", "lib==1\n")
+        self.write(".python-version", "3.9\n")
+        with zipfile.ZipFile(self.lib, "a") as archive:
+            archive.writestr("util.py", "import os\nimport pkg_resources\n")
+        self.assertEqual(self.install(), {"lib": "index 1"}, self.said)
+        self.assertIn("imports pkg_resources", self.said)
+        wheel(self.index, "setuptools", version="80")
+        wheel(self.index, "setuptools", version="82")
+        self.assertEqual(self.install(), {"lib": "index 1", "setuptools": "index 80"}, self.said)
+        self.write("requirements.txt", "lib==2\n")
+        self.assertEqual(self.install(), {"lib": "index 2"}, self.said)
+
     def test_poetry(self) -> None:
         own = "[[package]]\nname = 'Own'\nversion = '1'\n{}" + f"files = [{{{{ hash = '{digest(self.own)}' }}}}]\n"
         own += f"source = {{{{ type = 'file', url = 'vendor/{self.own.name}' }}}}\n"
