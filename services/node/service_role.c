@@ -20,11 +20,12 @@ static bool is_ours(const struct hosted *h, const struct service_lease *lease)
 }
 
 /* A DA node that no longer answers leaves the phase HOST_LIVE for half a minute.  Peers and fallback layers
- * are not polled, so only the phase tells of those. */
+ * are not polled, so only the phase tells of those.  It lags by a tick, so it is no sign that a fallback
+ * layer has taken the DA node's place. */
 static uint64_t log_read_ms(struct hosted *h)
 {
     const struct follower *f = &h->node->host.follower;
-    if (!f->da || !f->options.url || follower_away(f)) return 0;
+    if (!f->da || !f->options.url || (follower_away(f) && fallback_current(&f->fallback))) return 0;
     uint64_t responses = dsdn_da_health(f->da).responses;
     if (responses != h->data.responses && !follower_behind(f)) {
         h->data.responses = responses;

@@ -512,6 +512,30 @@ static void the_writes_of_a_trial_reach_neither_the_standby_nor_the_bucket(void 
     assert_true(has_printed(find(SERVICE_SERVING), "kept+secret"));
 }
 
+static struct dsdn_da_health no_responses(const struct dsdn_da *da)
+{
+    return (void)da, (struct dsdn_da_health){.responses = 0};
+}
+
+/* The follower gives up its DA node between two ticks, and the host's phase follows only at the next. */
+static void an_isolated_node_does_not_serve_again_when_it_gives_up_the_log(void **unused)
+{
+    static const struct dsdn_da_ops ops = {.health = no_responses};
+    struct dsdn_da da = {.ops = &ops};
+    (void)unused;
+    launch();
+    struct machine *active = find(SERVICE_SERVING);
+    struct follower *f = &active->node.host.follower;
+    destroy(find(SERVICE_STANDBY));
+    f->da = &da;
+    f->options.url = "http://da.test";
+    f->why.code = DSDN_E_IO;
+    pass_until(clock_time() + FAILOVER_STALE_MS + 1000);
+    const enum service_role role = service_on(active)->decision.role;
+    f->da = NULL;
+    assert_int_equal(role, SERVICE_CUT_OFF);
+}
+
 /* pass_until does not wait for a guest that is starting. */
 static bool is_listening(const struct machine *m)
 {
@@ -666,6 +690,7 @@ int main(int argc, char **argv)
         TEST(a_service_runs_for_a_year_without_its_owner_while_its_nodes_die),
         TEST(a_service_returns_when_its_account_is_refilled),
         TEST(the_writes_of_a_trial_reach_neither_the_standby_nor_the_bucket),
+        TEST(an_isolated_node_does_not_serve_again_when_it_gives_up_the_log),
         TEST(a_scheduled_run_in_a_move_or_a_restart_comes_late_and_once),
         TEST(a_restart_that_loses_data_in_memory_loses_no_scheduled_run),
         TEST(a_renewal_does_not_bring_back_a_node_that_the_owner_has_replaced),
