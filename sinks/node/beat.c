@@ -19,7 +19,9 @@ bool dsdn_node_beats(const struct dsdn_node *n, const struct dsdn_node_view *v)
 {
     const struct dsdn_state *s = v->state;
     uint32_t row = dsdn_node_find(s, n->options.key->public_key);
-    if (row == DSDN_NO_ROW || !dsdn_head(s)->sequence || n->bundle) return false; /* it may be in there */
+    if (row == DSDN_NO_ROW || !dsdn_head(s)->sequence) return false;
+    /* It may be in that bundle.  One that the next look will forget must not count: a busy node makes another at once. */
+    if (node_awaits_bundle(n, s)) return false;
     const struct dsdn_row_node *me = dsdn_node_at(s, row);
     if (me->status == DSDN_NODE_CLOSED) return false;
     if (me->status == DSDN_NODE_BANNED && !(dsdn_state_v3(s) && me->replica_cnt)) return false;

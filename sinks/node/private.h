@@ -534,6 +534,8 @@ int node_seal(struct saying *s, uint8_t **bundle, size_t *len);
 uint64_t node_next_nonce(const struct dsdn_node *n, const struct dsdn_state *s);
 /* The later of the log's time and the local time. */
 uint64_t node_time(const struct dsdn_node_view *v);
+/* A bundle is under way, and this state has neither applied it nor let it expire.  It does not wait for a look. */
+bool node_awaits_bundle(const struct dsdn_node *n, const struct dsdn_state *s);
 bool node_heard(struct dsdn_node *n, const struct dsdn_node_view *v);
 bool node_say(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out);
 /* When node_say has something to do, though nothing came. */

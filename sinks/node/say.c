@@ -60,9 +60,14 @@ static void forget(struct dsdn_node *n)
     n->bundle = NULL;
 }
 
+bool node_awaits_bundle(const struct dsdn_node *n, const struct dsdn_state *s)
+{
+    return n->bundle && !node_nonce_used(n, s, n->nonce) && dsdn_head(s)->time_ms <= n->valid_until;
+}
+
 bool node_heard(struct dsdn_node *n, const struct dsdn_node_view *v)
 {
-    if (!n->bundle) return false;
+    if (!n->bundle || node_awaits_bundle(n, v->state)) return false;
     if (node_nonce_used(n, v->state, n->nonce)) {
         forget(n);
         n->squeezed = false;
@@ -73,7 +78,6 @@ bool node_heard(struct dsdn_node *n, const struct dsdn_node_view *v)
         if (n->evidence.said) n->evidence.there = n->evidence.said = false;
         return true;
     }
-    if (dsdn_head(v->state)->time_ms <= n->valid_until) return false;
     forget(n); /* too late for it */
     n->squeezed = n->expired && !n->options.direct && dsdn_state_v3(v->state);
     n->expired += n->expired < DOUBLINGS;

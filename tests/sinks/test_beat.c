@@ -145,6 +145,34 @@ static void twins_notice_later(void **unused)
     chain_close(&chain);
 }
 
+/* Each look finds the last bundle applied, or expired, and something else is ready for the next. */
+static void a_node_that_always_has_a_bundle_under_way_beats(void **unused)
+{
+    enum { VALID_MS = 600000 };
+    static const uint8_t root[32] = {3};
+    (void)unused;
+    begin();
+    chain.unchecked = true; /* the evidence is rejected, in a bundle that has an effect */
+    const struct dsdn_state *s = chain_state(&chain);
+    for (uint32_t round = 0; round < 6; round++) {
+        bool is_left_out = round == 3;
+        struct dsdn_node_out out;
+        chain_at(&chain, chain.time_ms + 3 * VALID_MS);
+        struct dsdn_node_view v = {.state = s, .time_ms = chain.time_ms, .now_ms = chain.time_ms - begun_ms[0]};
+        if (dsdn_node_beats(programs[0], &v)) v.root = root;
+        assert_int_equal(dsdn_node_look(programs[0], &v, NULL), 0);
+        dsdn_node_evidence(programs[0], root, root, sizeof root);
+        assert_true(dsdn_node_next(programs[0], &v, &out));
+        assert_false(dsdn_node_beats(programs[0], &v));
+        if (is_left_out) continue;
+        assert_int_equal(dsdn_batch_builder_bundle(chain.log.builder, out.bundle.bytes, out.bundle.len, NULL), 0);
+        chain_at(&chain, chain.time_ms + 1000);
+        assert_int_equal(dsdn_node_at(s, dsdn_node_find(s, key_bytes(&chain, NODE_0)))->last_seen_ms, chain.time_ms);
+    }
+    stop(0);
+    chain_close(&chain);
+}
+
 static void a_heartbeat_names_the_batch_of_its_root(void **unused)
 {
     (void)unused;
@@ -175,6 +203,7 @@ int main(void)
         cmocka_unit_test(who_is_alone_sees_nobody),
         cmocka_unit_test(a_clock_that_is_ahead), cmocka_unit_test(both_notice_soon),
         cmocka_unit_test(twins_notice_later), cmocka_unit_test(a_quarantined_node_beats_once_at_once),
+        cmocka_unit_test(a_node_that_always_has_a_bundle_under_way_beats),
         cmocka_unit_test(a_heartbeat_names_the_batch_of_its_root),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

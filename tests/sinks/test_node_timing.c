@@ -121,6 +121,7 @@ static void heartbeats_keep_the_minimum_interval(void **state)
     UNLESS(dsdn_node_beats(n, &view), me->last_seen_ms, TIME - 1499);
     n->beats.made_ms = NOW - 1500;
     UNLESS(dsdn_node_beats(n, &view), view.now_ms, NOW - 1);
+    n->valid_until = TIME;
     UNLESS(dsdn_node_beats(n, &view), n->bundle, task.chunk);
     me->status = DSDN_NODE_BANNED;
     me->replica_cnt = 1;

@@ -15,8 +15,10 @@ static uint64_t not_after(const struct daemon *node)
     return dsdn_node_at(s, dsdn_node_find(s, node->key.public_key))->tls_not_after;
 }
 
+/* A bundle that was under way would take the nonce of the next one, whose event is then repeated only after ten minutes. */
 static void restart(struct daemon *node, bool unpinned)
 {
+    sim_run(MINUTE);
     daemon_stop(node);
     node->options.node.unpinned = unpinned;
     daemon_start(node);
