@@ -5,8 +5,6 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
-# shellcheck source=tests/harsh/periods.sh
-. "$(dirname "$0")/../harsh/periods.sh"
 needs ip nft tc dnsmasq lab gnuplot python3
 bin=$(realpath "$1") soak=$(realpath "$(dirname "$0")/../../scripts/soak")
 work=$(mktemp -d) running='' patience=900
@@ -18,12 +16,7 @@ after_failure() { cat out err; tail -n 5 run/logs/*.log; exit 1; }
 touch out err
 succeeds python3 "$tests_folder/soak/test_rules.py"
 
-block_ms=${DSDN_BLOCK_MS:-500}
-mapfile -t periods < <(harsh_parameters "$block_ms")
-mkdir bin && ln -s "$bin"/dsdn* "$bin/twin-replay" bin && rm bin/dsdn-host
-printf '#!/bin/bash\ncase $1 in join | run) set -- "$@" %s ;; esac\nexec %q "$@"\n' "$(harsh_pace "$block_ms")" "$bin/dsdn-host" >bin/dsdn-host
-chmod +x bin/dsdn-host
-command=("$soak" run --bin bin --rate 5 --calm 5s --longest-fault 8s --block-ms "$block_ms" --keep "$(harsh_number window)" "${periods[@]}")
+command=("$soak" run --bin "$bin" --rate 5 --calm 5s --longest-fault 8s --harsh --block-ms "${DSDN_BLOCK_MS:-500}" --replace)
 [ "${2:-}" = service ] || command+=(--no-service)
 sql() { python3 -c 'import sqlite3, sys; print(*sqlite3.connect("run/records.db", isolation_level=None).execute(sys.argv[1]).fetchone() or ())' "$1"; }
 
@@ -36,11 +29,11 @@ kill -9 $running && wait $running
 await flock -n run true || fail "the network outlives the soak"
 refuses 2 "began with another --rate" "${command[@]}" --rate 6
 
-command+=(--for "$(sql 'SELECT CAST(total(seconds) AS INT) + 20 FROM sessions')s")
+command+=(--for "$(sql 'SELECT CAST(1.5 * total(seconds) AS INT) + 40 FROM sessions')s")
 ends 0 "${command[@]}"
 says "starting the network again"
 for line in "ok     payments" "ok     s3" "ok     backups" "ok     audit: canonical" "ok     auditor" "ok     twin: the twin agrees" \
-    "Sustained: " ${2:+"ok     service"}; do
+    "v2 was destroyed and replaced" "Sustained: " ${2:+"ok     service"}; do
     says "$line" run/report.txt
 done
 [ "$(head -c 4 run/plots.png | tail -c 3)" = PNG ] || fail "there is no plot"

@@ -12,9 +12,9 @@ import subprocess
 import threading
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Callable
+from typing import Callable, NamedTuple
 
-from hosts import PATIENCE, Failure, Host, lab, persist, say
+from hosts import PATIENCE, ROOT, Failure, Host, lab, persist, say
 from records import Records
 
 VALIDATORS = ("v1", "v2", "v3", "v4")
@@ -31,16 +31,33 @@ PORTS = {
 }
 CELESTIA = "http://celestia.lab:26658"
 IMAGES = ("python", "machine-512")
+REPLACED = "v2"
+
+
+class Periods(NamedTuple):
+    block_ms: int
+    keep: int  # blocks that Celestia keeps; 0: all
+    parameters: list[str]  # NAME=VALUE
+    pace: list[str]  # options of a host
+
+
+def harsh_periods(block_ms: int) -> Periods:
+    def ask(*words: str) -> list[str]:
+        return subprocess.check_output(["bash", "-c", '. "$0" && "$@"', ROOT / "tests/harsh/periods.sh", *words], text=True).split()
+
+    parameters = [option.removeprefix("--parameter=") for option in ask("harsh_parameters", str(block_ms))]
+    return Periods(block_ms, int(*ask("harsh_number", "window")), parameters, ask("harsh_pace", str(block_ms)))
 
 
 class Network:
-    def __init__(self, folder: Path, records: Records, environment: dict[str, str]) -> None:
-        self.folder, self.records = folder, records
+    def __init__(self, folder: Path, records: Records, environment: dict[str, str], periods: Periods) -> None:
+        self.folder, self.records, self.periods = folder, records, periods
         lab("host", *PORTS)
         self.hosts = {name: Host(name, folder, records, environment, port) for name, port in PORTS.items()}
         self.laptop = self.hosts["laptop"]
         self.validators = [self.hosts[name] for name in VALIDATORS]
         self.token = ["--token-file", str(folder / "celestia/token.write")]
+        self._host_options = ["--da", CELESTIA, *self.token, *periods.pace]
         self.genesis = str(self.laptop.folder / ".dsdn/genesis.json")
 
     @property
@@ -53,14 +70,17 @@ class Network:
             step()
             self.records.set_note(what, 1)
 
-    def open(self, parameters: Sequence[str], with_service: bool, block_ms: int, keep: int) -> None:
-        self._start_celestia(block_ms, keep)
+    def open(self, with_service: bool) -> None:
+        self._start_celestia(self.periods.block_ms, self.periods.keep)
         if self.records.note("ticket"):
             say("starting the network again")
             for host in self.validators:
-                host.start("dsdn-host", "run", "--da", CELESTIA, *self.token)
+                if not self._awaits_successor(host):
+                    host.start("dsdn-host", "run", *self._host_options)
+            if self.records.note(f"destroying {REPLACED}"):
+                self.replace_destroyed()
         else:
-            self._create(parameters)
+            self._create(self.periods.parameters)
         self.once("funding a second operator", lambda: self.add_user(self.hosts["operator"]))
         for wallet, names in (("laptop", NODES[:2]), ("operator", NODES[2:])):
             self._adopt(self.hosts[wallet], names, with_service)
@@ -71,7 +91,7 @@ class Network:
         self.await_ready()
 
     def audit_options(self) -> list[str]:
-        if self.records.note("--keep"):
+        if self.periods.keep:
             return ["--verify", self.records.note("ticket")]
         return ["--verify", f"celestia:{CELESTIA}", "--genesis", self.genesis, *self.token]
 
@@ -97,6 +117,22 @@ class Network:
         shutil.copy(user.folder / ".dsdn/key", home)
         checker.run("dsdn", "init", "--join", self.ticket, "--home", str(home))
         return lambda *words: checker.run("dsdn", *words, "--home", str(home), timeout=None)
+
+    def destroy(self) -> None:
+        def erase() -> None:
+            host = self.hosts[REPLACED]
+            host.kill()
+            shutil.rmtree(host.folder)
+            host.folder.mkdir()
+
+        self.once(f"destroying {REPLACED}", erase)
+
+    def replace_destroyed(self) -> None:
+        """The new host gets the name of the lost one."""
+        self.once(f"replacing {REPLACED}", lambda: self._invite_hosts(["dsdn-host", "replace", f"{REPLACED}.lab"], [REPLACED]))
+
+    def _awaits_successor(self, host: Host) -> bool:
+        return host.name == REPLACED and not (host.folder / "data/genesis.json").exists()
 
     def _start_celestia(self, block_ms: int, keep: int) -> None:
         host = self.hosts["celestia"]
@@ -127,11 +163,14 @@ class Network:
         say("creating the network" + ("" if parameters else ", which takes five to eleven minutes"))
         command = ["dsdn-host", "create", "soak", *(f"{name}.lab" for name in VALIDATORS)]
         command += ["--unsafe", *(f"--parameter={p}" for p in parameters)] if parameters else []
+        self._invite_hosts(command, VALIDATORS)
 
+    def _invite_hosts(self, command: list[str], names: Sequence[str]) -> None:
         def join(host: Host, invitation: str) -> None:
-            host.start("dsdn-host", "join", invitation, "--da", CELESTIA, *self.token)
+            if not host.process:
+                host.start("dsdn-host", "join", invitation, *self._host_options)
 
-        lines = self._invite(self.laptop, command, VALIDATORS, join)
+        lines = self._invite(self.laptop, command, names, join)
         self.records.set_note("ticket", next(line.split()[1] for line in lines if line.startswith("ticket ")))
 
     def _adopt(self, wallet: Host, names: Sequence[str], with_service: bool) -> None:

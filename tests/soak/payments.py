@@ -91,6 +91,14 @@ class Payments:
         self.records.run(statement, self.records.now(), author[:8], self._seen.get(author, 0), highest)
         self._seen[author] = highest
 
+    def note_destroyed(self, host: Host) -> None:
+        """The status 202 means "on this host's disk".  What it had not applied yet may be gone with that disk."""
+        author = self.authors[host.name].public_key
+        statement = "SELECT serial FROM payments WHERE author = ? AND nonce > ?"
+        if self.records.note("at risk") is None:
+            serials = [serial for (serial,) in self.records.run(statement, author[:8], self._seen.get(author, 0))]
+            self.records.set_note("at risk", json.dumps(serials))
+
     def check_arrived(self) -> None:
         for host in self.network.validators:
             self.watch(host)
@@ -117,9 +125,13 @@ class Payments:
             raise Failure(f"`dsdn-replay inspect` exited with {listing.returncode}")
         self.records.set_note("paid under load", under_load)
         count = self.records.value("SELECT count(*) FROM payments WHERE acknowledged")
-        lost = [str(serial) for (serial,) in self.records.scan("SELECT serial FROM payments WHERE acknowledged") if not times[serial]]
+        missing = [serial for (serial,) in self.records.scan("SELECT serial FROM payments WHERE acknowledged") if not times[serial]]
+        at_risk = set(json.loads(self.records.note("at risk") or "[]"))
+        lost = [str(serial) for serial in missing if serial not in at_risk]
         if lost:
             raise Failure(f"{len(lost)} of {count} acknowledged transfers are not in the log: {', '.join(lost[:5])}")
         if not count:
             raise Failure("no transfer was acknowledged")
+        if missing:
+            return f"{len(missing)} transfers were only on the destroyed disk; the other {count - len(missing)} are in the audited log, each once"
         return f"all {count} transfers are in the audited log, each once"

@@ -27,7 +27,7 @@ from typing import Callable
 import faults
 from hosts import LAB, ROOT, TROUBLE, Failure, persist, say
 from loads import S3, Backups, Load, Service
-from network import IMAGES, Network
+from network import IMAGES, REPLACED, Network, Periods, harsh_periods
 from payments import Payments
 from records import Records
 from report import Report
@@ -64,6 +64,8 @@ def parse_options() -> argparse.Namespace:
         help="Celestia prunes older blocks, and the audits read from the hosts (it keeps all)",
     )
     add("--parameter", metavar="NAME=VALUE", action="append", default=[], help="a parameter that differs from the profile mainnet")
+    add("--harsh", action="store_true", help="use the periods of the harsh test network, which follow --block-ms")
+    add("--replace", action="store_true", help=f"destroy the host {REPLACED} after a third of the time, and replace it")
     add("--bin", metavar="DIR", type=lambda text: Path(text).resolve(), default=ROOT / "build/release/bin", help="the programs")
     add("--report", action="store_true", help="only print and plot what DIR has so far; also while it runs")
     options = parser.parse_args()
@@ -74,13 +76,18 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
+def periods_of(options: argparse.Namespace) -> Periods:
+    usual = harsh_periods(options.block_ms) if options.harsh else Periods(options.block_ms, 0, [], [])
+    return usual._replace(keep=options.keep or usual.keep, parameters=usual.parameters + options.parameter)
+
+
 class Soak:
     def __init__(self, options: argparse.Namespace, records: Records) -> None:
         self.options, self.records = options, records
         environment = {name: value for name, value in os.environ.items() if not name.startswith(("DSDN_", "DA_", "XDG_"))}
         environment.update(PATH=f"{options.bin}:{os.environ['PATH']}", LANG="C", LC_ALL="C", DSDN_NO_CACHE="1")
         environment["XDG_CACHE_HOME"] = os.environ.get("XDG_CACHE_HOME", str(Path.home() / ".cache"))  # it has the images
-        self.network = Network(options.folder, records, environment)
+        self.network = Network(options.folder, records, environment, periods_of(options))
         self.payments = Payments(self.network, options.rate)
         self.service = None if options.no_service else Service(self.network)
         self.loads: list[Load] = [S3(self.network), Backups(self.network), *filter(None, [self.service])]
@@ -107,7 +114,7 @@ class Soak:
         never = threading.Event()
         for host in self.network.hosts.values():
             self.repeat("watch", 5, host.watch, never)
-        self.network.open(self.options.parameter, bool(self.service), self.options.block_ms, self.options.keep)
+        self.network.open(bool(self.service))
         self.payments.prepare()
         for load in self.loads:
             load.prepare()
@@ -123,10 +130,18 @@ class Soak:
                 self.service.collect_rescued()
             except TROUBLE as failure:
                 records.add_failure("rescue", failure)
+        if options.replace and records.now() >= options.seconds / 3 and not records.note(f"replacing {REPLACED}"):
+            self.replace_host()
+            return
         number = records.value("SELECT count(*) FROM faults")
         running = {name for name, host in self.network.hosts.items() if host.process}
         fault = faults.plan(options.seed, number, options.longest_fault, records.now() < options.seconds / 3, running)
         faults.cause(self.network, number, fault, self.ending)
+
+    def replace_host(self) -> None:
+        self.network.destroy()
+        self.payments.note_destroyed(self.network.hosts[REPLACED])
+        self.network.replace_destroyed()
 
     def say_progress(self) -> None:
         payments = self.records.value("SELECT max(serial) FROM payments") or 0
@@ -169,7 +184,9 @@ class Soak:
         kills, cuts = (self.records.value("SELECT count(*) FROM faults WHERE kind = ?", kind) for kind in ("kill", "partition"))
         if not kills or not cuts:
             raise Failure("the run was too short for a kill and a partition; raise --for, or lower --calm")
-        return f"{kills} by SIGKILL and {cuts} by partition"
+        if self.options.replace and not self.records.note(f"replacing {REPLACED}"):
+            raise Failure(f"{REPLACED} was not replaced; see logs/laptop.log, or raise --for")
+        return f"{kills} by SIGKILL and {cuts} by partition" + (f"; {REPLACED} was destroyed and replaced" if self.options.replace else "")
 
     def check_recovery(self) -> str:
         self.network.await_ready()
@@ -253,6 +270,7 @@ def enter_lab(options: argparse.Namespace, records: Records) -> int:
     except BlockingIOError:
         raise Failure(f"another soak is running in {options.folder}") from None
     fixed = {"--rate": options.rate, "--no-service": options.no_service, "--parameter": " ".join(options.parameter), "--keep": options.keep}
+    fixed["--harsh"] = options.harsh
     for name, value in fixed.items():
         if records.note(name) not in (None, value):
             raise Failure(f"this run began with another {name}; give the same options again, or use a new folder")
