@@ -35,7 +35,7 @@ echo '{"scripts": {"start": "node server.js", "build": "minify"}, "dependencies"
 echo 'app.post("/documents", add)' >paste/routes.js
 printf v1 >paste/server.js
 ends 0 dsdn deploy paste --public --yes --on any
-(($(wc -l <err) <= 13)) || fail "it prints too much: $(<err)"
+(($(grep -vc '^still waiting' err) <= 13)) || fail "it prints too much: $(<err)"
 ! grep -E 'chatter|only the pages' err || fail "it prints what is of no use"
 [ "$(grep -c run npm-calls)" = 1 ] || fail "npm was called for: $(<npm-calls)"
 ends 0 dsdn deploy paste --public --yes --verbose
@@ -44,12 +44,22 @@ touch paste/broken
 refuses 1 "chatter of run" dsdn deploy paste --public --yes
 ends 0 dsdn service delete paste --yes
 
-echo "== and later ones more so"
+echo "== a first deployment that cannot go on says why"
+mkdir tight
+echo '{}' >tight/package.json
+printf v1 >tight/server.js
+printf '%s\n' 'type: service' 'command: [node, server.js]' 'memory: 64M' 'priority: low' 'save_limit: 0.001' >tight/dsdn.yaml
+dsdn deploy tight --public --yes >out 2>err &
+await grep -q 'still waiting for node.*save_limit' err || fail "it gives no reason: $(<err)"
+kill $!
+! wait $! || fail "it succeeds"
+
+echo "== later deployments are briefer still"
 # shellcheck disable=SC2016
 deploy v1 'test ! -e /data/schema2 -a -z "$SPOIL"'
 url=$(<out)
 url=${url%/}
-(($(wc -l <err) <= 9)) || fail "it prints too much: $(<err)"
+(($(grep -vc '^still waiting' err) <= 9)) || fail "it prints too much: $(<err)"
 says "this takes up to" err
 says "renews from your account until you stop it" err
 set_note rows

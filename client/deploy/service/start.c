@@ -16,6 +16,7 @@ enum {
     STANDBY_MS = 30000,  /* that the standby is waited for once the server answers */
     REQUEST_MS = 60000,
     NOTICE_MS = 3000,
+    LONG_WAIT_MS = 45000, /* after which a node's reason is shown even where routine notices are not */
     END_MS = 120000,
     START_STAGES = 6, /* releasing, listening and answering, on a copy and then on /data */
     STATUS_LINE_LEN = sizeof "HTTP/1.1 200" - 1
@@ -239,8 +240,8 @@ struct starting {
     uint64_t heard_ms[SERVICE_NODES_MAX];
     uint32_t cnt;
     uint64_t listened_ms, crashes; /* when the generation was first seen to have come up */
-    uint64_t active_ms, request_ms, answered_ms, told_ms;
-    char told[SERVICE_TEXT_CAP];
+    uint64_t active_ms, request_ms, answered_ms, told_ms, warned_ms;
+    char told[SERVICE_TEXT_CAP], warned[SERVICE_TEXT_CAP];
 };
 
 static int not_up(struct starting *w, const struct contact_answer *answer, const char *reason,
@@ -302,6 +303,12 @@ static void tell_waiting(struct starting *w, const struct contact_answer *answer
 {
     const struct dsdn *a = w->contact->service->client;
     const char *text = answer->status.waiting;
+    if (*text && !w->answered_ms && clock_ticks() - w->warned_ms > LONG_WAIT_MS &&
+        strcmp(w->warned, text) != 0) {
+        w->warned_ms = clock_ticks();
+        memcpy(w->warned, text, sizeof w->warned);
+        agent_warn(a, TR(a, "still waiting for node %s: %s"), OWNED_NODE(answer->node), text);
+    }
     if (!*text || clock_ticks() - w->told_ms < NOTICE_MS || strcmp(w->told, text) == 0) return;
     w->told_ms = clock_ticks();
     memcpy(w->told, text, sizeof w->told);
@@ -359,6 +366,7 @@ int contact_await_server(struct contact *c, struct dsdn_error *error)
 {
     const struct owned *s = c->service;
     struct starting w = {.contact = c, .generation = s->generation, .told_ms = clock_ticks()};
+    w.warned_ms = w.told_ms;
     const struct contact_answer *unready = NULL;
     int rc = DSDN_OK;
     for (uint64_t end = clock_ticks() + s->client->timeout_ms + 1000 * s->version.start_s * START_STAGES; !rc;
