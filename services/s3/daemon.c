@@ -40,6 +40,15 @@ bool s3_daemon_serves(const struct s3_daemon *d)
     return d->host.has_state || d->uses_disk_state;
 }
 
+uint64_t s3_daemon_sequence(const struct s3_daemon *d)
+{
+    struct remote_log log;
+    if (!d->space) return 0;
+    const struct bucket_remote *remote = remote_calls(d->remote);
+    remote->log(remote->self, &log);
+    return log.sequence;
+}
+
 static void mark_current(struct s3_daemon *d)
 {
     char path[CONFIG_PATH_CAP];
@@ -156,15 +165,11 @@ static int on_tick(void *self, struct dsdn_error *error)
 static int on_io(void *self, struct dsdn_error *error)
 {
     struct s3_daemon *d = self;
-    const struct bucket_remote *remote = remote_calls(d->remote);
-    struct remote_log log;
     uint64_t now = clock_ticks();
     (void)error;
     bool changed = remote_turn(d->remote, now);
-    remote->log(remote->self, &log);
     expiry_trial_step(d->space, &d->expiry);
     changed |= space_step(d->space, now, clock_time());
-    d->sequence = log.sequence;
     if (changed) s3_api_wake(d->api);
     d->host.busy = remote_turn(d->remote, now) || changed;
     return DSDN_OK;
@@ -180,7 +185,7 @@ static void on_applied(void *self, const struct dsdn_engine *engine, const struc
 static int on_request(void *self, const struct request *r, struct dsdn_text *t, struct dsdn_error *error)
 {
     struct s3_daemon *d = self;
-    return space_requests_answer(d->space, d->key.public_key, d->sequence, r, t, error);
+    return space_requests_answer(d->space, d->key.public_key, s3_daemon_sequence(d), r, t, error);
 }
 
 /* ---- stopping ---- */

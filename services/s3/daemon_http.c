@@ -141,7 +141,7 @@ static bool answer_owner(struct s3_daemon *d, struct dsdn_request *r)
     if (!authorization || strncmp(authorization, SPACE_HTTP_SCHEME, strlen(SPACE_HTTP_SCHEME)) != 0)
         return false;
     const struct space_http_gateway gateway = {s3_daemon_serves(d) ? d->space : NULL, &d->key, &d->writer,
-                                               d->sequence, clock_time()};
+                                               s3_daemon_sequence(d), clock_time()};
     dsdn_text_init(&body, SPACE_HTTP_REPLY_MAX, 0);
     if (space_http_answer(&gateway, authorization + strlen(SPACE_HTTP_SCHEME), &body))
         dsdn_answer_text(r, 200, "text/plain", &body);

@@ -38,7 +38,6 @@ struct s3_daemon {
     struct sts *sts; /* NULL: there is no issuer */
 
     uint64_t opened_ms;
-    uint64_t sequence;       /* of the newest batch at the last step */
     bool was_current;        /* this directory has had the newest state, in this run or an earlier one */
     bool uses_disk_state;    /* there was an outage, so requests do not wait for the host to catch up */
     uint64_t answered_ms;    /* when the host was last not stalled */
@@ -57,6 +56,8 @@ struct s3_daemon {
 
 /* The state is good enough to answer requests. */
 bool s3_daemon_serves(const struct s3_daemon *d);
+/* Of the newest batch, which the space's answers reflect even before its next step. */
+uint64_t s3_daemon_sequence(const struct s3_daemon *d);
 
 /* ---- daemon_durability.c ---- */
 

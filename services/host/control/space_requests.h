@@ -15,7 +15,7 @@
 #include "services/host/control/request.h"
 #include "sinks/buckets/upkeep.h"
 
-/* For the `request` callback of a service.  key: the space's public key.  sequence: of the newest batch as of the last space_step.
+/* For the `request` callback of a service.  key: the space's public key.  sequence: of the newest batch that the host has applied.
  * space NULL: it is starting.  It writes members into an open object.  NOT_FOUND: it is not one of these requests. */
 int space_requests_answer(struct space *space, const uint8_t key[32], uint64_t sequence, const struct request *r, struct dsdn_text *t,
                           struct dsdn_error *error);

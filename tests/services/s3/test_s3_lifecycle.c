@@ -637,7 +637,7 @@ static void hold_then_serve(void)
         fake_turn(rig.net);
         assert_int_equal(d->host.service->io(d, NULL), DSDN_OK);
     }
-    assert_true(d->host.busy && !s3_api_stats(gw.api).waiting && d->sequence == rig.net->state.sequence);
+    assert_true(d->host.busy && !s3_api_stats(gw.api).waiting && s3_daemon_sequence(d) == rig.net->state.sequence);
     assert_int_equal(gw_close(fd), 200);
 }
 
@@ -712,7 +712,7 @@ static void pass_on_calls(void)
         assert_int_equal(s->io(d, NULL), DSDN_OK);
         assert_int_equal(d->host.busy, ends != 0);
     }
-    d->sequence = 77;
+    rig.net->state.sequence = 77; /* a batch that arrives between two steps */
     assert_int_equal(s->request(d, NULL, NULL, NULL), 77);
     expect_function_call(__wrap_remote_applied);
     d->remote = (struct remote *)d;
