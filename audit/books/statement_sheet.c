@@ -10,7 +10,7 @@
 
 #include <inttypes.h>
 
-/* The columns from ACCOUNT on are only in CSV, which has no other place for them. */
+/* The columns of CSV, which are also the members of a movement in JSON. */
 enum {
     TIME,
     SEQ,
@@ -185,7 +185,7 @@ static int put_object(struct sheet *s, const struct dsdn_cell cells[FIELDS], str
     struct dsdn_text *t = records_begin(&s->records);
     if (s->movements++) dsdn_text_put(t, ",", 1);
     dsdn_text_open(t, '{');
-    for (int i = 0; i < ACCOUNT; i++) {
+    for (int i = 0; i < FIELDS; i++) {
         dsdn_text_key(t, fields[i].name);
         if (cells[i].kind == DSDN_CELL_NULL)
             dsdn_text_null(t);

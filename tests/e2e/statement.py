@@ -81,9 +81,7 @@ class Books(unittest.TestCase):
         lines = statement("treasury")["movements"]
         run("statement - --account treasury -o treasury.csv", data=Path("log.dsdn").read_bytes())
         rows = list(csv.DictReader(Path("treasury.csv").read_text().splitlines()))
-        self.assertEqual(
-            [{k: row[k] for k in lines[0]} for row in rows[1:-1]], [{k: "" if v is None else str(v) for k, v in m.items()} for m in lines]
-        )
+        self.assertEqual(rows[1:-1], [{k: "" if v is None else str(v) for k, v in m.items()} for m in lines])
         (supply,) = json.loads(run("query log.dsdn --table supply --json"))
         self.assertEqual(units(rows[-1]["balance"]), int(supply["treasury"]))
         self.assertRegex(
