@@ -198,7 +198,9 @@ struct watcher *watch_begin(struct run *run)
     struct stand_in *stand_in = looks_itself ? NULL : stand_in_new(run);
     run->watch = looks_itself || stand_in ? malloc(sizeof *run->watch) : NULL;
     if (!run->watch) return free(stand_in), NULL;
-    *run->watch = (struct watch){.base = {opening, opened, applied, restore, between, NULL}, .run = run};
+    const struct watcher base = {
+        .opening = opening, .opened = opened, .applied = applied, .restore = restore, .between = between};
+    *run->watch = (struct watch){.base = base, .run = run};
     if (stand_in) {
         run->watch->stand_in = stand_in;
         run->watch->run = &stand_in->run;
