@@ -112,7 +112,7 @@ static void the_output_is_what_the_build_writes(void **state)
         {"f index.html; f wallet.json '{\"kty\":\"RSA\",\"qi\":\"AQ\"}'", "", NULL, "it seems to hold keys"},
         {"f index.html; f secrets.yml 'a: b'", "", NULL, "it seems to hold keys"},
         {"f index.html; f tls.key.old 'PRIVATE KEY-----'", "", NULL, "it seems to hold keys"},
-        {"f .dsdnignore pay.csv; f pay.csv; build 'f dist/index.html; rev pay.csv >dist/a'", "", NULL, "needs pay.csv"},
+        {"f .dsdnignore pay.csv; f pay.csv; build 'f dist/index.html; sum pay.csv >dist/a'", "", NULL, "needs pay.csv"},
         {"f .dsdnignore pay.csv; f pay.csv; f dsdn.yaml 'build_files: [pay.csv]'; build 'mkdir dist; cp pay.csv dist/index.html'", "", "pay.csv", NULL},
         {"f .dsdnignore '*.psd'; f src/a.psd; f src/index.html; build 'cp -r src dist'", "", "src/index.html", NULL},
         {"f .env 'VITE_KEY=for-pages\\nTOKEN=at-home-1'; build '. ./.env; f dist/index.html $VITE_KEY'", "", "for-pages", NULL},
