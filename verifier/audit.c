@@ -25,7 +25,7 @@ static struct dsdn_error failure = DSDN_ERROR_INIT, unpinned = DSDN_ERROR_INIT;
 
 bool verifier_option(const char *name, const char *value)
 {
-    static const struct {
+    static const struct option_row {
         const char *name, **text;
         bool *flag;
         uint64_t *number, most;
@@ -47,7 +47,7 @@ bool verifier_option(const char *name, const char *value)
         {"trusted-header", .text = &options.trusted_header},
         {"verbose", .flag = &options.verbose},
     };
-    for (__auto_type row = rows; row < rows + sizeof rows / sizeof *rows; row++) {
+    for (const struct option_row *row = rows; row < rows + sizeof rows / sizeof *rows; row++) {
         if (strcmp(row->name, name) != 0) continue;
         if (row->text) *row->text = value;
         if (row->flag) *row->flag = true;
