@@ -79,7 +79,7 @@ static int set_up(void **unused)
     reset_stubs();
     memset(&c, 0, sizeof c);
     memset(&t, 0, sizeof t);
-    t.options = (struct coordinator_options){.bundles = "file", .listen = "address", .api = &api};
+    t.options = (struct coordinator_options){.bundles = "file", .listen = "address", .api = &api, .host.data = "."};
     c.options = &t.options, c.api = &t.api, c.lines = noted_lines();
     return coordinator_run(&t.options, NULL);
 }
