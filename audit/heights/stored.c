@@ -253,6 +253,7 @@ static int audit_or_continue(struct audit *a, struct dsdn_error *error)
         return rc;
     }
     bookmark_free(&a->bookmark);
+    input_drop_followed(in);
     free(in->da);
     in->da = NULL;
     return audit(a, error);
