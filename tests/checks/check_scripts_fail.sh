@@ -14,7 +14,8 @@ chmod +x "$work/false"
 for program in "$1"/*; do [ -d "$program" ] || ln -s ../false "$work/bin/${program##*/}"; done
 ln -s "$(realpath -m "$1/../verifier")" "$work/verifier"
 scripts=("${@:2}")
-[ $# -gt 1 ] || scripts=("$tests_folder"/{e2e,phantom}/test_*.sh)
+# test_npm_scripts.sh compares a shell script with npm, and runs none of the programs.
+[ $# -gt 1 ] || mapfile -t scripts < <(printf '%s\n' "$tests_folder"/{e2e,phantom}/test_*.sh | grep -v '/test_npm_scripts\.sh$')
 isolated=(unshare --net --pid --fork --kill-child --mount-proc)
 [ "$(id -u)" = 0 ] || isolated+=(--map-root-user)
 
