@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks the manual against the tree:
 #   - every relative link in a Markdown file leads to a file, and its anchor to a heading;
-#   - every repository path that a page mentions exists;
+#   - every repository path that a page mentions exists, and so does every source file that a folder's README names;
 #   - every docs/ path that is mentioned outside the manual exists;
 #   - every page can be reached from docs/README.md, directly or through the indexes;
 #   - the guide's chapters on storage use none of the terms that only the reference needs;
@@ -82,6 +82,11 @@ while IFS=: read -r page line path; do
     [[ $path != replay-fixtures/* || $page != docs/*@(fixtures|replay-test).md ]] || continue # the reader creates these
     compgen -G "$path" >/dev/null || fail "$page:$line: $path does not exist"
 done < <(grep -noE "$pattern" "${pages[@]}" | grep -v '^CHANGELOG\.md:')
+
+while IFS=: read -r page line name; do
+    name=${name//\`/}
+    [[ -e ${page%/*}/$name || -e $name ]] || fail "$page:$line: $name does not exist in ${page%/*}/"
+done < <(find audit client services sinks views -name README.md -exec grep -HnoE '`[a-z0-9_/]+\.(c|h|def)`' {} +)
 
 # tests/released keeps files of earlier releases as they were.
 while IFS=: read -r file line path; do

@@ -58,6 +58,24 @@ mkdir few && ln -s "$bin/dsdn-replay" few/
 ends 2 "${all[@]}" --bin few periods
 says "lacks bench-old-network" err
 holds '.runs.periods == null and .runs.race != null'
+
+# ---- a result says how its benchmark ended, and what ran beside it ----
+periods_ends_with() { printf '%s\n' '#!/bin/sh' 'echo "A day | Time = 2 s"' "exit $1" >bench/periods; }
+periods_ends_with 3
+while :; do :; done &
+spinner=$!
+"${all[@]}" --bin "$bin" periods >out 2>err
+status=$?
+kill $spinner
+[ $status = 0 ] || fail "a missed target gives status $status: $(cat err)"
+says "Missed a target: periods"
+holds '.runs.periods | .met_targets == false and .other_work > 0 and .figures[0].value == 2'
+periods_ends_with 1
+ends 2 "${all[@]}" --bin "$bin" periods
+says "it ended with status 1" err
+holds '.runs.periods == null'
+
+# ---- one file has the results of one machine ----
 ends 2 flock results.lock "${all[@]}" --bin "$bin"
 says "another run is writing" err
 edit '.machine = "another machine"'
