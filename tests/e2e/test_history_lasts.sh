@@ -61,4 +61,12 @@ for name in "${hosts[@]}"; do
     must dsdn-replay record "$name" --genesis "$genesis" -o "$name.dsdn"
     audit "$name.dsdn" --genesis "$genesis" --to "seq:$sequence" --expect-root "$root"
 done
+
+# With --no-days a host takes its days back, as it must before it returns to release 0.3.0.
+start_host v9 run --no-days
+await file_has "is no longer needed" v9.log || give_up "v9 does not copy its days back"
+stop v9
+rm -r v9/days
+must dsdn-replay record v9 --genesis "$genesis" -o without-days.dsdn
+audit without-days.dsdn --genesis "$genesis" --to "seq:$sequence" --expect-root "$root"
 exit $failed
