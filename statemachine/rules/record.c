@@ -117,7 +117,7 @@ int dsdn_rules_match(const struct dsdn_catalogue *catalogue, const struct dsdn_r
     if (!native)
         return dsdn_fail(
             error, DSDN_E_CATALOGUE,
-            "the ledger has recorded the WebAssembly module %.16s, but --catalogue is %.16s. Readers need no --catalogue; a change of rules needs a higher .version",
+            "the ledger has recorded the WebAssembly module %.16s, but --catalogue is %.16s. Readers need no --catalogue; a change of rules needs a higher .version (in Rust, `rules`)",
             recorded, has);
     return dsdn_fail(
         error, DSDN_E_CATALOGUE,
