@@ -151,7 +151,9 @@ static int store_layers(struct launch *l, const struct service_version *old, uin
     }
     const uint32_t first = l->image.base[0] ? 1 : 0; /* nodes fetch bases in advance */
     const struct layer_reads reads = {l->manifest.layers + first, l->manifest.layer_cnt - first, nodes};
+    owned_mark_routine(s, false); /* the confirmed total does not include this payment */
     if (!rc) client_layer_reads_pay(s->client, &reads);
+    owned_mark_routine(s, true);
     return agent_end_light(s->client, rc ? rc : set_manifest(l, error), error);
 }
 
