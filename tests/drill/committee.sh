@@ -99,7 +99,8 @@ event_metrics_of_the_rules() {
     boot web
     configure web ingress "DSDN_JOIN=$ticket"
     watch web.gateway
-    grep -oh 'dsdn_[a-z_0-9]*' monitoring/{{dsdn,slo}.rules.yml,grafana.json} | grep -v _s3_ | sort -u >used
+    # test_s3_gateway.sh and test_ledger_queries.sh check the metrics of their programs.
+    grep -oh 'dsdn_[a-z_0-9]*' monitoring/{{dsdn,slo}.rules.yml,grafana.json} | grep -v -e _s3_ -e ^dsdn_ledger_ | sort -u >used
     [ "$(wc -l <used)" -gt 30 ] || fail "the rules use no metrics"
     all_are_known() {
         local target

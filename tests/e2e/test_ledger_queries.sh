@@ -38,4 +38,9 @@ new_key c >/dev/null
 catalogue='' start c --trusted-state "$(text root out):trusted"
 until_answers c metrics 'dsdn_ledger_rule_failed 1'
 until_says "a deadline has failed" c.log
+
+# The sequencer has every metric of a ledger that the alerts and the dashboard use.
+ends 0 fetch "${address[a]}/metrics"
+used=$(grep -oh 'dsdn_ledger_[a-z_0-9]*' "$root"/packaging/monitoring/{*.rules.yml,grafana.json}) || fail "the rules use no metric of a ledger"
+for name in $used; do grep -q "^${name}[ {]" out || fail "the sequencer has no metric $name"; done
 exit $failed
