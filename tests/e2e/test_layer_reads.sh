@@ -59,4 +59,14 @@ ends 0 dsdn deploy app --yes
 count_payment
 says "nodes can download the layers at full speed" err
 is_covered || fail "$(charged) bytes were served, and $paid paid for"
+
+# The total that it showed is higher, by that limit, than the total of the same service with small layers.
+tokens_after() { sed -n "s/.*$1 \([0-9.]*\) tokens.*/\1/p" err; }
+total=$(tokens_after "this takes up to") limit=$(tokens_after "paying up to")
+size=1 write_image server.js
+mv app small
+ends 0 dsdn deploy small --yes
+small=$(tokens_after "this takes up to")
+awk -v total="$total" -v small="$small" -v limit="$limit" 'BEGIN { exit !(small > 0 && (total - small - limit) ^ 2 < (limit / 10) ^ 2) }' ||
+    fail "the total was $total with a limit of $limit for the layers, and $small without"
 exit "$failed"

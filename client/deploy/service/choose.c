@@ -221,7 +221,7 @@ static int await_sized_plan(struct market *m, struct contact *contact, struct sl
 static int apply_terms(struct owned *s, const struct slot_plan *plan, struct dsdn_error *error)
 {
     uint64_t price = 0;
-    s->planned_cnt = plan->cnt;
+    s->planned_cnt = s->layer_reads.readers = plan->cnt;
     if (!s->file_bytes) return DSDN_OK;
     for (const struct slot_choice *c = plan->choices; c < plan->choices + plan->cnt; c++)
         price = MAX(price, c->hours ? c->candidate.offer.price : c->candidate.price);
@@ -328,7 +328,8 @@ static int confirm(const struct market *m, const struct slot_plan *plan, uint64_
     uint64_t fees = dsdn_row_price(owned_state(s), 2 * plan->cnt + 2) + SPARE_COMMITS * s->commit_fee +
                     client_fee_bound(s->client, dsdn_EVENT_order_posted, PAYLOAD_LEN, 2ull * plan->cnt);
     if (owned_can_renew(s)) fees += client_fee_bound(s->client, dsdn_EVENT_renewal_set, RENEWAL_LEN, m->wish.nodes);
-    const struct dsdn_price price = {.amount = plan->cost + data + fees, .balance = balance};
+    const uint64_t reads = client_layer_reads_price(s->client, &s->layer_reads);
+    const struct dsdn_price price = {.amount = plan->cost + data + reads + fees, .balance = balance};
     if (plan->cost && price.amount > balance)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,

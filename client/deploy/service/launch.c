@@ -7,7 +7,6 @@
 #include "client/deploy/service/data.h"
 #include "client/deploy/service/keep.h"
 #include "client/light.h"
-#include "client/work/layer_reads.h"
 #include "roles/storage/chunk.h"
 
 #include <stdlib.h>
@@ -133,7 +132,7 @@ static void reuse_layers(struct launch *l, const struct service_version *old)
     }
 }
 
-static int store_layers(struct launch *l, const struct service_version *old, uint32_t nodes, struct dsdn_error *error)
+static int store_layers(struct launch *l, const struct service_version *old, struct dsdn_error *error)
 {
     struct owned *s = &l->service;
     char name[OWNED_FILE_CAP];
@@ -149,11 +148,10 @@ static int store_layers(struct launch *l, const struct service_version *old, uin
             rc =
                 client_layer_store(s->client, &l->manifest.layers[i], l->image.layers[i].path, &terms, error);
     }
-    const uint32_t first = l->image.base[0] ? 1 : 0; /* nodes fetch bases in advance */
-    const struct layer_reads reads = {l->manifest.layers + first, l->manifest.layer_cnt - first, nodes};
-    owned_mark_routine(s, false); /* the confirmed total does not include this payment */
-    if (!rc) client_layer_reads_pay(s->client, &reads);
+    owned_mark_routine(s, false); /* a deployment that buys no contract has shown no total */
+    if (!rc) client_layer_reads_pay(s->client, &s->layer_reads);
     owned_mark_routine(s, true);
+    s->layer_reads.layer_cnt = 0;
     return agent_end_light(s->client, rc ? rc : set_manifest(l, error), error);
 }
 
@@ -212,6 +210,8 @@ static int plan_launch(struct launch *l, const struct service_version *old, stru
                        struct dsdn_error *error)
 {
     struct owned *s = &l->service;
+    const uint32_t first = l->image.base[0] ? 1 : 0; /* nodes fetch bases in advance */
+    s->layer_reads = (struct layer_reads){l->manifest.layers + first, l->manifest.layer_cnt - first, 0};
     if (!l->project->settings.numbers[SETTING_MEMORY])
         s->least_memory_mb = MAX(l->needs.memory_mb, SERVICE_MEMORY_MIN_MB);
     int rc = s->deployment.tier ? check_tier(s, error) : DSDN_OK;
@@ -237,7 +237,7 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
     if (rc || (rc = plan_launch(l, &old_version, &plan, error))) return rc;
     owned_mark_routine(s, true);
     deploy_stage(s->client, &s->options, DEPLOY_UPLOADING);
-    if (!(rc = store_layers(l, &old_version, plan.cnt, error))) {
+    if (!(rc = store_layers(l, &old_version, error))) {
         deploy_stage(s->client, &s->options, DEPLOY_SCHEDULING);
         deploy_stage(s->client, &s->options, DEPLOY_WAITING);
         rc = owned_roll_out(s, &plan, set_time(s, &old->deployment, &old_version), error);

@@ -11,6 +11,7 @@
 #include "client/deploy/service/version.h"
 #include "client/deploy/store.h"
 #include "client/money/service_costs.h"
+#include "client/work/layer_reads.h"
 #include "roles/book/queries.h"
 #include "sinks/images/manifest.h"
 #include "sinks/service/places.h"
@@ -51,6 +52,7 @@ struct owned {
     /* Of a deployment.  The first: its layers and other files, until the plan has been fitted to `max_cost`.
      * The second: the memory may be chosen, and is at least this; 0: the project sets it. */
     uint64_t file_bytes, least_memory_mb;
+    struct layer_reads layer_reads; /* of a deployment, until they are paid; the plan sets the readers */
     bool may_keep_nothing;  /* a new service without `keep`, which may also run on nodes of release 0.3.0 */
     const char *taken_over; /* a value of DSDN_KEEP whose files the next guest gets in any case, or NULL */
     uint8_t pinned[32];     /* a node that plans keep for as long as its contract allows; zero: none */
