@@ -59,7 +59,10 @@ static const struct page pages[] = {
     {{GET("/status", serve_status), ALWAYS}, "getStatus", "Details of the log, the pool, the publisher and the Celestia node",
      PAGE_JSON("Ready&{network:string genesis:hex version:string uptime_ms:integer " SHAPE_PEERS " " STATUS_PARTS "}")},
     {{GET("/vitals", vitals_route), ALWAYS}, "getVitals", "What the coordinator contributes to the view of the network",
-     PAGE_JSON("{service:string genesis:hex version:string protocol:integer ready:boolean key:hex? account:object? validators:object? contacts_s:object?}")},
+     PAGE_JSON("{service:string companion:string? genesis:hex version:string protocol:integer ready:boolean code:string? message:string? "
+               "key:hex? can:{sign_batches:boolean? post:boolean? sign_roots:boolean? certify:boolean? serve_history:boolean?}? "
+               "history:{held:integer? total:integer?}? disk:{free_bytes:integer? runway_s:integer?}? account:object? validators:object? "
+               "planned:[{height:integer time_ms:integer}]? contacts_s:object?}")},
     {{GET("/peers", serve_peers), ALWAYS},
      "getPeers", "URLs of the committee members and addresses of the fallback layers, for clients to fail over to",
      PAGE_JSON("{genesis:hex coordinators:[string] quorum:[string] emergency:string|null}")},
