@@ -100,7 +100,14 @@ static enum dsdn_verdict check(struct dsdn_sequencer *s, const struct parsed *p,
     return DSDN_BLOB_ACCEPTED;
 }
 
-/* Does a copy of a known batch say anything new?  If not, nothing of it needs checking. */
+static bool awaits_judgement(const struct dsdn_sequencer *s, uint32_t node, const struct dsdn_header *h)
+{
+    return dsdn_equal32(h->prev, s->head.hash) && h->sequence == s->head.next && !s->held[node].applied &&
+           dsdn_sequencer_can_judge(s, node);
+}
+
+/* Does a copy of a known batch say anything new?  If not, nothing of it needs checking.  A batch that is neither on the primary nor
+ * certified is never chosen, and so is judged only on arrival.  If it came too early, its next copy counts as that arrival. */
 static bool worth_checking(struct dsdn_sequencer *s, uint32_t node, const struct parsed *p,
                            const struct dsdn_place *place)
 {
@@ -108,7 +115,9 @@ static bool worth_checking(struct dsdn_sequencer *s, uint32_t node, const struct
     struct dsdn_signer_set set;
     if (dsdn_fork_choice_validity(s->fork, node) == DSDN_INVALID) return false;
     if (!h->bytes && !h->applied) return true;
-    if (!p->certified) return dsdn_hold_news(s, node, DSDN_CARRIER_BARE, place);
+    if (!p->certified)
+        return dsdn_hold_news(s, node, DSDN_CARRIER_BARE, place) ||
+               (place->source != DSDN_SOURCE_PRIMARY && awaits_judgement(s, node, &p->header));
     for (int i = 0; i < PENDING_MAX; i++)
         if (h->pending[i].bytes && same_place(&h->pending[i].place, place)) return false;
     if (!dsdn_hold_parent_applied(s, p->header.prev, p->header.sequence))
@@ -211,8 +220,7 @@ static enum dsdn_verdict take(struct dsdn_sequencer *s, const struct dsdn_place 
         dsdn_fail(error, DSDN_E_NO_MEMORY, "the buffer for early batches is full");
         return DSDN_BLOB_DROPPED; /* its node stays and knows where the bytes are: RESCAN when it is chosen */
     }
-    if (dsdn_equal32(p.header.prev, s->head.hash) && p.header.sequence == s->head.next &&
-        !s->held[node].applied && dsdn_sequencer_can_judge(s, node)) {
+    if (awaits_judgement(s, node, &p.header)) {
         dsdn_sequencer_judge(s, node, error);
         if (dsdn_fork_choice_validity(s->fork, node) == DSDN_INVALID) return DSDN_BLOB_INVALID;
     }

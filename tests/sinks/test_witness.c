@@ -489,6 +489,26 @@ static void the_last_blocks(void **state)
     fol_is_at(&authority, next);
 }
 
+/* The primary works, and members are asked before they have read a batch's origin.  They decide once they have. */
+static void asked_too_early(void **state)
+{
+    (void)state;
+    int tip = first_batch();
+    net_block(&net, START + 5);
+    now_ms += 2 * BLOCK_MS;
+    struct net_batch batch = {.parent = tip, .origin = START + 5, .pool = 1, .time_ms = now_ms};
+    int honest = net_make(&net, &batch);
+    batch.lie_hash = true;
+    int false_origin = net_make(&net, &batch);
+    assert_false(certified(honest, 200));
+    struct dsdn_answered said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(false_origin));
+    says(&said, DSDN_ANSWER_WAITS, "not read the DA layer up to height 105");
+    read_all(START + 5);
+    assert_int_equal(ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(false_origin)).answer, DSDN_ANSWER_REFUSED);
+    assert_true(certified(honest, 200));
+    fol_is_at(&authority, honest);
+}
+
 /* A member that says it is far ahead and gives nothing is not asked for it all the time, and keeps nobody from anything. */
 static void far_ahead(void **state)
 {
@@ -805,7 +825,8 @@ int main(void)
                                        CASE(an_old_batch), CASE(the_last_blocks), CASE(far_ahead), CASE(who_lacks_what), CASE(greedy_reader),
                                        CASE(nothing_in_memory), CASE(takeover), CASE(no_takeover), CASE(what_is_applied), CASE(what_is_kept),
                                        CASE(certified_is_no_silence), CASE(another_set), CASE(the_old_set), CASE(let_go), CASE(who_is_there),
-                                       CASE(without_room), CASE(put_back), CASE(standing_still), CASE(greedy_beside_honest)};
+                                       CASE(without_room), CASE(put_back), CASE(standing_still), CASE(greedy_beside_honest),
+                                       CASE(asked_too_early)};
     int rc = cmocka_run_group_tests(tests, NULL, NULL);
     dsdn_buffer_free(&answer);
     return rc;
