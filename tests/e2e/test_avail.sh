@@ -49,7 +49,7 @@ publish() { # SEED
 }
 
 until_shows /ready '"ready":true'
-ends 0 dsdn-coordinator ready
+await dsdn-coordinator ready >out || fail "the coordinator is not ready: $(<out)" # after any pause it catches up again
 until_shows /fallback/status \
     '"warning_latency_ms":2500,"fallback_trigger_secs":600,"emergency_trigger_secs":1800,"health_check_interval_ms":100,"reconcile_batch_size":10'
 publish 1
