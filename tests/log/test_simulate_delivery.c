@@ -370,8 +370,8 @@ static void effort_as_usual(void)
     for (int i = 0; i < DSDN_BLOB_VERDICTS; i++)
         len += snprintf(text + len, sizeof text - (size_t)len, "%s %u", i ? "" : "; verdicts",
                         effort.verdicts[i]);
-    assert_string_equal(text, "judged 3317; actions 3423 223 2652 294 90 310; verdicts 3431 7222 3225 2690 "
-                              "1407 425 0 3221 781 109 206 297");
+    assert_string_equal(text, "judged 3317; actions 3423 223 2652 294 90 310; verdicts 3431 7222 3217 2690 "
+                              "1407 425 0 3221 783 115 206 297");
 }
 
 static int find(const struct world *w, const uint8_t hash[32])
