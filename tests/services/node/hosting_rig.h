@@ -307,13 +307,18 @@ static inline struct service_status status(void)
     return s;
 }
 
-/* The clock stands still while the node waits for the guest. */
+static inline bool is_being_checked(const struct instance *i)
+{
+    return i && i->checks.stream;
+}
+
+/* The clock stands still while the node waits for a guest, also for the old version's during a rehearsal. */
 static inline void step(uint64_t begun_ms, const char *awaited)
 {
     const struct instance *i = service()->rehearsal ? service()->rehearsal : service()->instance;
     if (running_ms() - begun_ms > AWAIT_MS)
         fail_msg("not %s: %s\n%s", awaited, status().waiting, logged_text);
-    bool is_checking = i && i->checks.stream && !t.is_impatient;
+    bool is_checking = (is_being_checked(i) || is_being_checked(service()->instance)) && !t.is_impatient;
     if (i ? i->listening_ms && !i->save && !is_checking : !node.host.loop.stopped) t.ticks += STEP_MS;
     fake_turn(t.net);
     node.hosting->woken = true;
