@@ -85,11 +85,11 @@ static long echo(void)
     return 0;
 }
 
-/* Answers every HTTP request with the operand as its status, until it finds /tmp/hang. */
+/* Answers every HTTP request with the operand as its status, until it finds /tmp/hang and says so. */
 static long serve_http(void)
 {
     for (int fd; (fd = accept(file, NULL, NULL)) >= 0; close(fd)) {
-        if (remove("/tmp/hang") == 0) pause();
+        if (remove("/tmp/hang") == 0 && dprintf(STDOUT_FILENO, "hanging;\n") > 0) pause();
         if (read(fd, bytes, sizeof bytes) > 0) dprintf(fd, "HTTP/1.0 %d Status\r\n\r\n", number);
     }
     return -1;

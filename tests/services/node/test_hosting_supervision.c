@@ -34,12 +34,17 @@ static void leave_no_room_for_a_rehearsal(void)
     assert_true(images_reserve_memory(&node, images_workload_memory_mb(&node)));
 }
 
-/* Only the version that has come up may take a visitor. */
+/* Only the version that has come up may take a visitor.  Each visit costs a second of the rig's clock, so a
+ * check gets only one; more would make a slow guest miss it. */
 static bool is_refused(uint64_t good)
 {
+    static uint64_t visited_due_ms;
     const struct instance *i = service()->instance;
-    if (i && i->version->generation != good && i->checks.stream)
+    if (i && i->version->generation != good && i->checks.stream && i->checks.due_ms != visited_due_ms) {
+        visited_due_ms = i->checks.due_ms;
         assert_int_equal(ask(STRANGER, SERVICE_HTTP), MUX_UNAVAILABLE);
+        i = service()->instance;
+    }
     assert_true(!instance_admits(i) || i->version->generation == good);
     return status().failed == t.header.generation - 1;
 }
@@ -131,7 +136,7 @@ static void a_hung_server_is_reported_and_restarted_each_time(void **unused)
     for (uint64_t round = 1; round <= 2; round++) {
         t.log_position = service()->output.end;
         t.time_of_day += 60000;
-        AWAIT(has_printed("ended with status 0"));
+        AWAIT(has_printed("ended with status 0") && has_printed("hanging;"));
         t.is_impatient = true;
         AWAIT(*status().unhealthy);
         assert_string_equal(status().unhealthy, "/health does not answer");
