@@ -10,8 +10,9 @@
 
 /* The span that was written: a day, a minute, a second or a fraction of one. */
 struct text_date {
-    int64_t ms;      /* its start since 1970, negative before; without a zone, as if it were UTC */
-    int64_t span_ms; /* its length */
+    int64_t ms;        /* its start since 1970, negative before; without a zone, as if it were UTC */
+    int64_t span_ms;   /* its length */
+    int64_t offset_ms; /* by which its zone is ahead of UTC */
     bool has_time, has_zone;
     bool is_offset_day; /* 2026-03-01+07:00 */
     bool loose;         /* not ISO 8601: it lacks a digit */
@@ -70,15 +71,21 @@ static inline bool text_date_clock(const char **at, int last_second, struct text
     return hour < 24 && minute < 60 && second <= last_second;
 }
 
-static inline bool text_date_zone(const char *at, int64_t *ms)
+static inline bool text_date_zone(const char *at, int64_t *offset_ms)
 {
     int64_t hours, minutes = 0;
     if (strcasecmp(at, "Z") == 0 || strcasecmp(at, "UTC") == 0) return true;
     bool ahead = text_date_skip(&at, '+');
     if ((!ahead && !text_date_skip(&at, '-')) || !text_date_digits(&at, 2, 2, &hours)) return false;
     if ((text_date_skip(&at, ':') || *at) && !text_date_digits(&at, 2, 2, &minutes)) return false;
-    *ms += (ahead ? -60000 : 60000) * (hours * 60 + minutes);
+    *offset_ms = (ahead ? 60000 : -60000) * (hours * 60 + minutes);
     return !*at && hours < 24 && minutes < 60;
+}
+
+static inline bool text_date_zone_exists(int64_t offset_ms)
+{
+    const int64_t minutes = offset_ms / 60000;
+    return minutes >= INT64_C(-12) * 60 && minutes <= INT64_C(14) * 60 && minutes % 15 == 0;
 }
 
 /* Reads 2026-03-01, then optionally T or a space and 14:30[:05[.250]], then optionally Z, UTC, +07, +0700 or
@@ -95,7 +102,10 @@ static inline bool text_date_read(const char *text, int last_second, struct text
     date->has_zone = *text != 0;
     date->is_offset_day = !date->has_time && (*text == '+' || *text == '-');
     date->loose |= date->is_offset_day && !strchr(text, ':'); /* 2026-03-01-07 may mean an hour */
-    return !date->has_zone || text_date_zone(text, &date->ms);
+    date->offset_ms = 0;
+    if (date->has_zone && !text_date_zone(text, &date->offset_ms)) return false;
+    date->ms -= date->offset_ms;
+    return !date->is_offset_day || text_date_zone_exists(date->offset_ms); /* 2026-03-01-18:00 means a time */
 }
 
 static inline bool text_date(const char *text, struct text_date *date)

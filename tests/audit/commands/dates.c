@@ -43,6 +43,9 @@ static void times_are_read_as_people_type_them(void **state)
                                       "2026-03-01T12:00+07:000",
                                       "2026-03-01T12:00 CET",
                                       "2026-03-01-07",
+                                      "2026-03-31-18:00",
+                                      "2026-03-31-09:17",
+                                      "2026-03-31+14:15",
                                       "1970-01-01T00:00+01:00"};
     const uint64_t midnight = 1772323200000;
     (void)state;
@@ -54,6 +57,9 @@ static void times_are_read_as_people_type_them(void **state)
     assert_int_equal(time_of("to", "2026-03-01+07:00"), midnight + 61199999);
     assert_int_equal(time_of("to", "2026-03-01T00:00:00.25Z"), midnight + 250);
     assert_int_equal(time_of("from", "2026-03-01"), midnight);
+    assert_int_equal(time_of("from", "2026-03-01-12:00"), midnight + 43200000);
+    assert_int_equal(time_of("from", "2026-03-01+14:00"), midnight - 50400000);
+    assert_int_equal(time_of("from", "2026-03-01+05:45"), midnight - 20700000);
     assert_int_equal(time_of("to", "2026-03-01"), midnight + 86399999);
     assert_int_equal(time_of("at", "2026-03-01"), midnight + 86399999);
     assert_int_equal(time_of("to", "time:2026-03-01"), midnight);
