@@ -429,6 +429,12 @@ enum {
 const struct dsdn_table_desc DSDN_PASTE(DSDN_TABLES_PREFIX, _, tables)[] = {
 #include "statemachine/each_table.h"
 };
+
+/* Pass 12: the number of indexes.  A compiler only warns of one that does not fit into its descriptor. */
+#define TABLE(...)       _Static_assert(0
+#define INDEX(name, ...) +1
+#define END_TABLE(name)  <= DSDN_INDEX_MAX, "table " #name " has more than three indexes");
+#include "statemachine/each_table.h"
 #endif
 
 #undef DSDN_TB
