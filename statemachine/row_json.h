@@ -43,7 +43,7 @@ enum dsdn_cell_kind {
 };
 struct dsdn_cell {
     enum dsdn_cell_kind kind;
-    uint64_t number; /* of NUMBER; the bits of SIGNED */
+    uint64_t number; /* of NUMBER; the bits of SIGNED, and of an i64 key, which is HEX */
     size_t at, len;  /* of the others: where it stands in the text */
 };
 #define DSDN_CELLS_MAX 64u /* columns of a row */

@@ -84,6 +84,8 @@ uint32_t records_fields(const struct dsdn_table_desc *desc, struct field fields[
         for (uint32_t i = 0; i < 256; i++) /* as wide as the widest name of a number */
             if (dsdn_choice_name(c->doc, i, &is) && is.len > width) width = (unsigned)is.len;
         fields[cnt++] = (struct field){c->name, kinds[c->kind].type, c->key, width > name ? width : name};
+        if (c->kind == DSDN_COLUMN_i64 && dsdn_column_key_width(c) != sizeof(int64_t))
+            fields[cnt - 1].type = FIELD_LONG; /* such a key is only bytes */
         if (c->key && kinds[c->kind].type == FIELD_TEXT && c->kind != DSDN_COLUMN_str)
             fields[cnt - 1].width = 2u * c->max; /* in full: it is what --key wants */
     }

@@ -30,7 +30,7 @@ enum field_type {
     FIELD_TEXT,
     FIELD_NUMBER,   /* at most 32 bits */
     FIELD_LONG,     /* 64 bits */
-    FIELD_QUANTITY, /* 64 bits, which people add up */
+    FIELD_QUANTITY, /* 64 bits, which people add up; the cell has the number, even if it is shown as HEX */
     FIELD_DECIMAL,  /* a number such as -1.50, whose cell is a text */
     FIELD_ANY       /* each cell has its own type */
 };
@@ -80,7 +80,7 @@ int records_flush(struct records *r, struct dsdn_error *error);
  * its name only when rc is 0.  Returns rc, or what went wrong here. */
 int records_close(struct records *r, int rc, struct dsdn_error *error);
 
-/* ---- sqlite.c: tables of a new database, written in one transaction ---- */
+/* ---- sqlite.c: tables of a new database, written in one transaction.  A table borrows its fields. ---- */
 
 int database_open(struct database **database, const char *path, const char *name, const struct field *fields,
                   uint32_t field_cnt, struct dsdn_error *error);

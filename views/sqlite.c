@@ -11,6 +11,7 @@
 struct database {
     sqlite3 *handle;
     sqlite3_stmt *insert;
+    const struct field *fields;
     uint32_t field_cnt;
     bool added; /* the handle is another table's */
 };
@@ -90,7 +91,7 @@ static void insert_statement(struct dsdn_text *t, const char *name, const struct
     quoted(t, name);
     for (uint32_t i = 0; i < cnt; i++) dsdn_text_format(t, i ? ", ?" : " VALUES (?");
     for (uint32_t i = 0; i < cnt; i++)
-        if (fields[i].type == FIELD_QUANTITY) dsdn_text_format(t, ", CAST(?%u AS REAL)", i + 1);
+        if (fields[i].type == FIELD_QUANTITY) dsdn_text_format(t, ", ?");
     dsdn_text_format(t, ")");
 }
 
@@ -118,6 +119,7 @@ int database_open(struct database **database, const char *path, const char *name
 {
     struct database *d = calloc(1, sizeof *d);
     if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a database");
+    d->fields = fields;
     d->field_cnt = field_cnt;
     int rc = DSDN_OK;
     if (sqlite3_open_v2(path, &d->handle, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, NULL)) {
@@ -137,7 +139,7 @@ int database_add(struct database *first, struct database **table, const char *na
 {
     struct database *d = malloc(sizeof *d);
     if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a database");
-    *d = (struct database){.handle = first->handle, .field_cnt = field_cnt, .added = true};
+    *d = (struct database){.handle = first->handle, .fields = fields, .field_cnt = field_cnt, .added = true};
     int rc = prepare(d, name, fields, error);
     if (rc) return database_close(d, rc, NULL);
     *table = d;
@@ -171,13 +173,27 @@ static int bind(struct database *d, int place, const struct dsdn_text *text, con
     }
 }
 
+/* The value comes from the cell's number, and never from the way in which the cell is written. */
+static int bind_real(struct database *d, int place, const struct dsdn_cell *cell)
+{
+    switch (cell->kind) {
+    case DSDN_CELL_NUMBER: return sqlite3_bind_double(d->insert, place, (double)cell->number);
+    case DSDN_CELL_SIGNED:
+    case DSDN_CELL_HEX: return sqlite3_bind_double(d->insert, place, (double)(int64_t)cell->number);
+    default: return sqlite3_bind_null(d->insert, place);
+    }
+}
+
 int database_row(struct database *d, const struct dsdn_text *text, const struct dsdn_cell *cells,
                  struct dsdn_error *error)
 {
     int rc = dsdn_text_status(text, error);
     if (rc) return rc;
-    for (uint32_t i = 0; i < d->field_cnt; i++)
+    int real_place = (int)d->field_cnt;
+    for (uint32_t i = 0; i < d->field_cnt; i++) {
         if (bind(d, (int)i + 1, text, &cells[i])) return failed(d, "write", error);
+        if (d->fields[i].type == FIELD_QUANTITY && bind_real(d, ++real_place, &cells[i])) return failed(d, "write", error);
+    }
     if (sqlite3_step(d->insert) != SQLITE_DONE || sqlite3_reset(d->insert)) return failed(d, "write", error);
     return DSDN_OK;
 }

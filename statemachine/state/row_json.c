@@ -357,6 +357,7 @@ static void key_cell(struct dsdn_text *text, const struct dsdn_column *c, const 
         *cell = (struct dsdn_cell){.kind = DSDN_CELL_NUMBER, .number = big_endian(p, c->max)};
         return;
     }
+    if (key_form(c) == SIGNED) cell->number = big_endian(p, c->max);
     uint32_t len = form == TEXT ? text_len(p, c->max) : UINT32_MAX;
     cell->kind = len == UINT32_MAX ? DSDN_CELL_HEX : DSDN_CELL_TEXT;
     if (len == UINT32_MAX)

@@ -75,6 +75,12 @@ class Database(unittest.TestCase):
         for path in ("audit.db", "purse.db"):
             self.assertEqual(sql("SELECT name FROM purse ORDER BY balance_real DESC", path), [name for name, _ in PURSES.most_common()])
 
+    def test_a_signed_key_has_its_value_and_keeps_its_spelling(self) -> None:
+        replay("query", "log.dsdn", "--table", "floor", "-o", "floor.db")
+        expected = [(f"{(safe - 10) % 2**64:016x}", float(safe - 10)) for safe in sorted(SAFES)]
+        for path in ("audit.db", "floor.db"):
+            self.assertEqual(sql("SELECT level, level_real FROM floor ORDER BY level_real", path), expected)
+
     def test_sums_do_not_overflow(self) -> None:
         total, saved = sum(g.units for g in GRANTS), sum(SAFES.values())
         for query, expected in (
