@@ -34,6 +34,7 @@ struct download {
     uint64_t stated;            /* the file's length by the newest response, or UNKNOWN */
     char version[160];          /* ETag or Last-Modified of the first response */
     bool encoded;               /* the newest response is compressed */
+    bool as_sent;               /* its label could not be obeyed, so the next request takes the bytes as they come */
     bool no_ranges;             /* the next request asks for the whole file */
     bool joined;
     const char *doubt;
@@ -110,11 +111,24 @@ static uint64_t stated_length(const struct download *d, bool of_range)
     return text && text_number(text + of_range, &len) ? len : UNKNOWN;
 }
 
+/* An object store also keeps labels that are no compression, such as aws-chunked or UTF-8. */
+static bool is_labelled_compressed(const struct download *d)
+{
+    static const char *const codings[] = {"gzip", "x-gzip", "deflate", "br", "zstd", "compress"};
+    for (const char *at = header(d, "Content-Encoding"); *at; at += strspn(at, ", \t")) {
+        const size_t len = strcspn(at, ", \t");
+        for (size_t i = 0; i < sizeof codings / sizeof *codings; i++)
+            if (strlen(codings[i]) == len && strncasecmp(at, codings[i], len) == 0) return true;
+        at += len;
+    }
+    return false;
+}
+
 /* Servers behind one name may give the same file different versions, so a change only raises a doubt. */
 static void read_headers(struct download *d, bool of_range)
 {
-    const char *coding = header(d, "Content-Encoding");
-    d->encoded = *coding && strcasecmp(coding, "identity") != 0;
+    d->encoded = !d->as_sent && is_labelled_compressed(d);
+    if (d->as_sent && is_labelled_compressed(d)) d->doubt = dsdn_http_end_text(DSDN_HTTP_BAD_PACKING);
     const uint64_t stated = stated_length(d, of_range);
     const bool resized = stated != UNKNOWN && (stated < d->received || (d->stated != UNKNOWN && stated != d->stated));
     const char *version = header(d, *header(d, "ETag") ? "ETag" : "Last-Modified");
@@ -127,12 +141,21 @@ static void read_headers(struct download *d, bool of_range)
     d->stated = stated;
 }
 
+static bool begins_compressed(const uint8_t *bytes, size_t len)
+{
+    return len >= 3 && (memcmp(bytes, "\x1f\x8b\x08", 3) == 0 || memcmp(bytes, "\x28\xb5\x2f", 3) == 0); /* gzip, zstd */
+}
+
 static bool receive(void *self, const uint8_t *bytes, size_t len)
 {
     struct download *d = self;
     const bool partial = dsdn_http_is_partial(d->call);
     const uint64_t at = (partial ? d->from : 0) + d->streamed;
     const size_t known = d->received - at < len ? (size_t)(d->received - at) : len;
+    if (!at && d->as_sent && is_labelled_compressed(d) && begins_compressed(bytes, len)) {
+        d->as_sent = false; /* the label is true, so the last response was only damaged */
+        return false;
+    }
     if (!d->streamed) read_headers(d, partial);
     if (!at && strchr("<\r\n ", *bytes) && memchr(bytes, '<', len) && strncasecmp(header(d, "Content-Type"), "text/html", 9) == 0)
         return !dsdn_fail(&d->end, DSDN_E_NOT_FOUND, "the server sends a web page in place of the file");
@@ -157,7 +180,7 @@ static void start_call(struct download *d, const char *url)
     d->streamed = 0;
     d->round = d->server->policy.rate.round;
     const struct dsdn_http_request request = {
-        .url = url, .get = true, .from = d->from, .coding = DSDN_HTTP_PLAIN, .fresh = d->whole,
+        .url = url, .get = true, .from = d->from, .coding = d->as_sent ? DSDN_HTTP_AS_SENT : DSDN_HTTP_PLAIN, .fresh = d->whole,
         .answer_max = PAGE_MAX, .stream = receive, .self = d};
     (void)dsdn_http_start(d->http, &request, &d->call, &d->end);
 }
@@ -205,7 +228,7 @@ static void conclude_whole(struct download *d)
     if (d->received == d->stated || (!dsdn_http_is_partial(d->call) && (*header(d, "Content-Length") || *header(d, "Transfer-Encoding")))) {
         end_file(d);
     } else if (d->stated == UNKNOWN && earlier.len && earlier.len == d->ahead.len && memcmp(earlier.bytes, d->ahead.bytes, earlier.len) == 0) {
-        d->doubt = "the server states no length, so the transfer may have broken";
+        if (!d->doubt) d->doubt = "the server states no length, so the transfer may have broken";
         end_file(d);
     } else {
         if (d->ahead.len >= earlier.len) d->longest = d->ahead, d->ahead = earlier;
@@ -217,6 +240,13 @@ static void conclude_whole(struct download *d)
 static void conclude_file(struct download *d, const struct dsdn_http_answer *a)
 {
     const bool answered = a->end == DSDN_HTTP_ANSWERED, grew = d->received > d->before;
+    if (a->end == DSDN_HTTP_BAD_PACKING && !d->streamed && !(d->received && is_labelled_compressed(d))) {
+        d->as_sent = true;
+        if (is_labelled_compressed(d)) try_later(d, false, 0); /* another label is no failure */
+        return;
+    }
+    if (a->coding == DSDN_HTTP_AS_SENT && !d->as_sent)
+        (void)snprintf(d->trouble, sizeof d->trouble, "%s", dsdn_http_end_text(DSDN_HTTP_BAD_PACKING));
     if (!d->streamed) read_headers(d, a->status != 200);
     d->no_ranges = d->encoded || (a->status != 200 && !grew && d->from);
     if (answered) (void)snprintf(d->trouble, sizeof d->trouble, "the transfer stops after %llu bytes", (unsigned long long)d->received);

@@ -85,6 +85,10 @@ static void odd_answer(struct odd_request *r, FILE *out)
         (void)fputs("HTTP/1.0 200\r\nContent-Encoding: gzip\r\n\r\nThis is not gzip.", out);
         return;
     }
+    if (does(r, "hiccups") && r->earlier < 2) { /* the start of a gzip file, with flags that do not exist */
+        (void)fputs("HTTP/1.0 200\r\nContent-Encoding: gzip\r\n\r\n\x1f\x8b\x08\xff, and so on.", out);
+        return;
+    }
     if (r->is_index && does(r, "endless")) {
         (void)fputs("HTTP/1.0 200\r\n\r\n", out);
         while (!ferror(out)) (void)fprintf(out, "%04000d\n", 0);
@@ -104,6 +108,9 @@ static void odd_answer(struct odd_request *r, FILE *out)
     }
     if (!does(r, "unsized")) (void)fprintf(out, "Content-Length: %zu\r\n", end - first);
     if (does(r, "compresses")) (void)fputs("Content-Encoding: deflate\r\n", out);
+    if (does(r, "uploaded")) (void)fputs("Content-Encoding: aws-chunked\r\n", out);
+    if (does(r, "charset")) (void)fputs("Content-Encoding: identity, UTF-8\r\n", out);
+    if (does(r, "mislabels")) (void)fputs("Content-Encoding: gzip\r\n", out);
     (void)fprintf(out, "ETag: \"%u\"\r\n\r\n", does(r, "retags") ? r->earlier : 0);
     if (does(r, "breaks") && !r->earlier) end = r->is_index ? without_last_line(r) : end / 3;
     if (does(r, r->is_day ? "cutsdays" : "cutstext") && !first) end /= 3;

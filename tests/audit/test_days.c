@@ -342,7 +342,8 @@ static void intact_days_are_read_from_any_web_server(void **state)
 {
     static const char *const habits[] = {"unsized+breaks", "unsized+breaks+rangeless", "breaks+short+early+retags", "breaks+late", "breaks+refuses",
                                          "compresses", "compresses+unsized+breaks", "breaks+replaced", "windows", "proxy", "cdn",
-                                         "busy", "garbles"};
+                                         "busy", "garbles", "uploaded", "uploaded+breaks+short", "charset", "uploaded+charset",
+                                         "mislabels", "mislabels+breaks", "hiccups+compresses"};
     (void)state;
     for (size_t i = 0; i < COUNT(habits); i++) {
         if (run(audit_replay, VERIFYING(odd_url(habits[i]), .quiet = true))) fail_msg("%s: %s", habits[i], last.error.message);
@@ -363,7 +364,7 @@ static void only_a_damaged_file_is_called_damaged(void **state)
         {"unsized+rangeless+cutsdays", "the transfer stops after", 2}, {"unsized+cutstext", "the server states no length", 2},
         {"cutsdays+replaced+retags", "the file changed during the transfer", 2}, {"portal", "a web page in place of the file", 6},
         {"truncated", "the file ends after", 4}, {"unsized+truncated", "the file ends after", 4}, {"cutsdays+damaged", "day 20", 4},
-        {"garbles+always", "the compressed response is damaged", 2},
+        {"garbles+always", "the compressed response is damaged", 2}, {"uploaded+truncated", "the file ends after", 4},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
