@@ -1,53 +1,22 @@
 /* findings.c: what is wrong with a log: kept for the report, written as it is found. */
 #include "audit/conduct_text.h"
+#include "audit/events_file.h"
 #include "audit/run.h"
 #include "audit/scan.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #define LINE_BYTES 65536u
 
 int findings_open(struct run *run, struct dsdn_error *error)
 {
-    const char *path = run->options->events_out;
     run->events_fd = -1;
-    if (!path) return DSDN_OK;
-    if (strcmp(path, "-") == 0) {
-        run->events_fd = dup(fileno(run->options->out));
-        return run->events_fd < 0 ? dsdn_fail_errno(error, errno, "cannot write findings") : DSDN_OK;
-    }
-    /* Devices and pipes are there already, and that is fine; a file is not written over unasked. */
-    run->events_fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
-    if (run->events_fd < 0 && errno == EEXIST) {
-        bool special = !is_directory(path) && !is_regular(path);
-        bool appends = run->options->resume || (run->options->follow && !run->options->force);
-        if (!special && !appends && !run->options->force)
-            return dsdn_fail_at(error, DSDN_E_EXISTS, path, DSDN_NO_OFFSET,
-                                "the output exists; --force replaces a file");
-        return dsdn_io_open(&dsdn_io_system, path, O_WRONLY | (appends ? O_APPEND : O_TRUNC), 0,
-                            &run->events_fd, error);
-    }
-    if (run->events_fd >= 0) return DSDN_OK;
-    int rc = dsdn_fail_errno(error, errno, "cannot write findings");
-    return dsdn_error_at(error, path, DSDN_NO_OFFSET), rc;
+    return run->options->events_out ? events_file_open(run->options, &run->events_fd, error) : DSDN_OK;
 }
 
 static int put(struct run *run, const uint8_t *bytes, size_t len, struct dsdn_error *error)
 {
-    int rc = DSDN_OK;
-    for (size_t at = 0; !rc && at < len;) {
-        ssize_t n = write(run->events_fd, bytes + at, len - at);
-        if (n >= 0)
-            at += (size_t)n;
-        else if (errno != EINTR) {
-            rc = dsdn_fail_errno(error, errno, "cannot write findings");
-            dsdn_error_at(error, run->options->events_out, DSDN_NO_OFFSET);
-        }
-    }
-    return rc;
+    return len ? events_file_append(run->options->events_out, &run->events_fd, (struct dsdn_view){bytes, len}, error) : DSDN_OK;
 }
 
 /* One line in one write, so that a reader of the growing file sees whole lines. */
