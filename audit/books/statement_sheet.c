@@ -1,5 +1,6 @@
 #include "audit/books/statement_sheet.h"
 
+#include "audit/celestia.h"
 #include "audit/conclusion.h"
 #include "audit/recheck.h"
 #include "audit/run.h"
@@ -8,6 +9,7 @@
 #include "views/events.h"
 #include "views/tokens.h"
 
+#include <errno.h>
 #include <inttypes.h>
 
 /* The columns of CSV, which are also the members of a movement in JSON. */
@@ -59,7 +61,7 @@ static const struct field fields[FIELDS] = {{.name = "time"},
 
 #define TEXT_COLUMNS "%-24s  %-14s  %-16s  %20s  %20s"
 
-enum { TIME_CAP = 48, CELLS_MAX = 1 << 16 };
+enum { TIME_CAP = 48, CELLS_MAX = 1 << 16, TABLE_IN_MEMORY = 1 << 18 };
 
 int sheet_choose(struct sheet *s, const struct audit_options *o, struct dsdn_error *error)
 {
@@ -71,6 +73,56 @@ int sheet_choose(struct sheet *s, const struct audit_options *o, struct dsdn_err
             "statement supports the formats text, csv and json; `export --format sqlite` writes a database");
     return rc;
 }
+
+/* ---- the table of a text statement ---- */
+
+/* The file has no name, so nothing is left however the program ends.  NULL: there is no place for one. */
+static FILE *temporary_file(void)
+{
+    char dir[INPUT_DIR_MAX], path[INPUT_DIR_MAX + 8];
+    if (temporary_directory(dir, sizeof dir, &(struct dsdn_error)DSDN_ERROR_INIT)) return NULL;
+    (void)snprintf(path, sizeof path, "%s/table", dir);
+    FILE *file = fopen(path, "w+bxe");
+    temporary_remove(dir);
+    return file;
+}
+
+static int end_table_line(struct sheet *s, struct dsdn_error *error)
+{
+    dsdn_text_put(&s->table, "\n", 1);
+    int rc = dsdn_text_status(&s->table, error);
+    if (rc || s->table.len < TABLE_IN_MEMORY || s->stays_in_memory) return rc;
+    if (!s->earlier) s->earlier = temporary_file();
+    s->stays_in_memory = !s->earlier;
+    if (s->stays_in_memory) return DSDN_OK;
+    if (fwrite(s->table.bytes, 1, s->table.len, s->earlier) != s->table.len || fflush(s->earlier) != 0)
+        rc = dsdn_fail_errno(error, errno, "cannot write the statement to a temporary file in TMPDIR");
+    dsdn_text_clear(&s->table);
+    return rc;
+}
+
+/* Writes the lines that were held back, and forgets them. */
+static int release_table(struct sheet *s, struct dsdn_error *error)
+{
+    char piece[1 << 16];
+    int rc = records_flush(&s->records, error);
+    if (s->earlier) {
+        bool is_readable = fseek(s->earlier, 0, SEEK_SET) == 0;
+        while (!rc && is_readable && !feof(s->earlier)) {
+            rc = output_write(&s->records.out, piece, fread(piece, 1, sizeof piece, s->earlier), error);
+            is_readable = !ferror(s->earlier);
+        }
+        if (!rc && !is_readable)
+            rc = dsdn_fail_errno(error, errno, "cannot read the statement's temporary file");
+        (void)fclose(s->earlier);
+        s->earlier = NULL;
+    }
+    if (!rc && s->table.len) rc = output_write(&s->records.out, s->table.bytes, s->table.len, error);
+    dsdn_text_clear(&s->table);
+    return rc;
+}
+
+/* ---- rows ---- */
 
 /* Spreadsheets take ISO 8601's T and Z for text. */
 static struct dsdn_cell spreadsheet_time(struct dsdn_text *text, uint64_t time_ms)
@@ -121,16 +173,16 @@ static int put_balance(struct sheet *s, const char *name, const struct sheet_bal
     }
     event_time(balance->time_ms, time, sizeof time);
     movement_amount(balance->denomination, balance->units, tokens);
-    struct dsdn_text *t = records_begin(&s->records);
-    if (s->format == FORMAT_JSON) {
-        (void)snprintf(place, sizeof place, "%" PRIu64, balance->next - 1);
-        dsdn_text_format(
-            t, "\"%s\":{\"time\":\"%s\",\"seq\":%s,\"balance\":\"%s\",\"balance_units\":\"%" PRIu64 "\"},",
-            name, time, balance->next ? place : "null", tokens, balance->units);
-    } else {
+    if (s->format == FORMAT_TABLE) {
         if (balance->next) (void)snprintf(place, sizeof place, "after %" PRIu64, balance->next - 1);
-        dsdn_text_format(t, TEXT_COLUMNS, time, place, name, "", tokens);
+        dsdn_text_format(&s->table, TEXT_COLUMNS, time, place, name, "", tokens);
+        return end_table_line(s, error);
     }
+    (void)snprintf(place, sizeof place, "%" PRIu64, balance->next - 1);
+    dsdn_text_format(records_begin(&s->records),
+                     "\"%s\":{\"time\":\"%s\",\"seq\":%s,\"balance\":\"%s\",\"balance_units\":\"%" PRIu64
+                     "\"},",
+                     name, time, balance->next ? place : "null", tokens, balance->units);
     return records_end(&s->records, error);
 }
 
@@ -151,11 +203,13 @@ static int put_title(struct sheet *s, const char *unit, struct dsdn_error *error
     const char *account = s->account.bytes;
     char genesis[65];
     dsdn_hex_encode(s->input->genesis.hash, 32, genesis);
-    if (s->format == FORMAT_JSON)
+    if (s->format == FORMAT_JSON) {
         dsdn_text_format(t, "{\"account\":\"%s\",\"genesis\":\"%s\",", account, genesis);
-    else
-        dsdn_text_format(t, "account  %s\ngenesis  %s\n\n" TEXT_COLUMNS "  counterparty", account, genesis,
-                         "time", "place", "reason", unit, "balance");
+    } else {
+        dsdn_text_format(t, "account  %s\ngenesis  %s", account, genesis);
+        dsdn_text_format(&s->table, "\n" TEXT_COLUMNS "  counterparty\n", "time", "place", "reason", unit,
+                         "balance");
+    }
     return records_end(&s->records, error);
 }
 
@@ -169,6 +223,7 @@ int sheet_open(struct sheet *s, struct input *input, const struct sheet_balance 
     if (rc) return rc;
     dsdn_text_init(&s->cells, CELLS_MAX, 0);
     dsdn_text_init(&s->account, CELLS_MAX, 0);
+    dsdn_text_init(&s->table, SIZE_MAX / 2, 0);
     s->input = input;
     decimals_note(&s->decimals, opening->denomination, opening->units);
     rc = name_account(s, error);
@@ -217,10 +272,9 @@ int sheet_movement(struct sheet *s, const struct movement_place *place, const st
         char where[64] = "genesis";
         for (size_t i = 0, len = 0; i < 3 && parts[i] != MOVEMENT_NONE; i++)
             len += (size_t)snprintf(where + len, sizeof where - len, "%s%" PRId64, i ? "." : "", parts[i]);
-        struct dsdn_text *t = records_begin(&s->records);
-        dsdn_text_format(t, TEXT_COLUMNS "  ", time, where, reason, amount, left);
-        holder_words(t, s->catalogue, counterparty);
-        return records_end(&s->records, error);
+        dsdn_text_format(&s->table, TEXT_COLUMNS "  ", time, where, reason, amount, left);
+        holder_words(&s->table, s->catalogue, counterparty);
+        return end_table_line(s, error);
     }
     struct dsdn_cell cells[FIELDS];
     const struct sheet_balance after = {
@@ -259,11 +313,15 @@ static void finish_json(struct dsdn_text *t, const struct run *run)
     dsdn_text_put(t, "}", 1);
 }
 
-static void finish_text(struct dsdn_text *t, const struct run *run)
+/* A statement that lacks a part of its period does not end with a balance, which would pass for the closing
+ * one. */
+static int finish_text(struct sheet *s, const struct run *run, struct dsdn_error *error)
 {
-    dsdn_text_put(t, "\n", 1);
-    conclusion_notes(run, "\n", t);
-    if (run->uncovered.code) dsdn_text_format(t, "\n\nINCOMPLETE: %s", run->uncovered.message);
+    conclusion_notes(run, "\n", records_begin(&s->records));
+    if (run->uncovered.code) dsdn_text_format(&s->table, "\nINCOMPLETE: %s\n", run->uncovered.message);
+    int rc = records_end(&s->records, error);
+    if (!rc) rc = dsdn_text_status(&s->table, error);
+    return rc ? rc : release_table(s, error);
 }
 
 int sheet_finish(struct sheet *s, const struct sheet_balance *closing, const struct run *run,
@@ -275,15 +333,15 @@ int sheet_finish(struct sheet *s, const struct sheet_balance *closing, const str
     if (s->format == FORMAT_JSON) dsdn_text_put(records_begin(&s->records), "],", 2);
     int rc = put_balance(s, "closing_balance", closing, error);
     if (rc) return rc;
-    if (s->format == FORMAT_JSON)
-        finish_json(records_begin(&s->records), run);
-    else
-        finish_text(records_begin(&s->records), run);
+    if (s->format == FORMAT_TABLE) return finish_text(s, run, error);
+    finish_json(records_begin(&s->records), run);
     return records_end(&s->records, error);
 }
 
 int sheet_close(struct sheet *s, int rc, struct dsdn_error *error)
 {
+    if (rc) (void)release_table(s, NULL); /* on standard output, it shows how far the statement came */
+    dsdn_text_free(&s->table);
     dsdn_text_free(&s->account);
     dsdn_text_free(&s->cells);
     return records_close(&s->records, rc, error);

@@ -1,4 +1,7 @@
-/* statement_sheet.h: writes a statement as text, CSV or JSON, one line at a time. */
+/* statement_sheet.h: writes a statement as text, CSV or JSON.
+ *
+ * Scripts take the last row for the closing balance, so the verdict cannot follow it.  CSV has the verdict in
+ * that row.  Text has it above the table, which is therefore held back until the audit has ended. */
 #ifndef DSDN_AUDIT_BOOKS_STATEMENT_SHEET_H
 #define DSDN_AUDIT_BOOKS_STATEMENT_SHEET_H
 
@@ -13,6 +16,9 @@ struct sheet {
     struct records records;
     struct input *input;
     struct dsdn_text account, cells;
+    struct dsdn_text table; /* of text: the newest lines that are held back, */
+    FILE *earlier;          /* and a temporary file with those before them, or NULL */
+    bool stays_in_memory;   /* because no such file can be created */
     struct decimals decimals;
     uint64_t movements;
 };

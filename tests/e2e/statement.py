@@ -11,6 +11,7 @@ import unittest
 from collections import Counter
 from contextlib import closing
 from pathlib import Path
+from unittest import mock
 
 REPLAY = sys.argv.pop(1)
 FIXTURES = Path(__file__).resolve().parents[2] / "replay-fixtures"
@@ -87,6 +88,25 @@ class Books(unittest.TestCase):
         self.assertRegex(
             run(f"statement story --account {self.bert}"), rf"1\.0\.0 +transfer +\+1\.50000000 +3\.00000000  account {self.ada}\n"
         )
+
+    def test_text_ends_with_the_closing_balance(self):
+        heading, table = run(f"statement log.dsdn --account {self.bert}").split("\n\n")
+        self.assertEqual([line.split()[0] for line in heading.splitlines()], ["account", "genesis", "verdict:", "not", "check"])
+        self.assertRegex(table, r"^time .*\n.* opening_balance .*\n(.* transfer .*\n){3}.* closing_balance +4\.50000000\n$")
+        self.assertRegex(run(f"statement log.dsdn --account {self.bert} --to seq:3", 6), r" 4\.50000000\n\nINCOMPLETE: .*\n$")
+
+    def test_a_long_text_is_whole_with_or_without_a_temporary_file(self):
+        os.mkdir("long")
+        os.mkdir("scratch")
+        Path("long/story.txt").write_text(STORY + "batch\n  bundle author=ada nonce=4\n" + "    event Transfer {}\n" * 4000)
+        run("export long -o long.dsdn")
+        balances = [m["balance"] for m in statement(self.bert, source="long.dsdn")["movements"]]
+        self.assertEqual(len(balances), 4003)
+        for folder in ("scratch", "missing"):
+            with mock.patch.dict(os.environ, TMPDIR=folder):
+                rows = run(f"statement long.dsdn --account {self.bert}").split("\n\n")[1].splitlines()
+            self.assertEqual([row.split()[4] for row in rows[2:-1]] + rows[-1].split()[-1:], [*balances, balances[-1]])
+        self.assertEqual(os.listdir("scratch"), [])
 
     def test_a_period(self):
         second = statement(self.bert)["movements"][1]
