@@ -113,6 +113,7 @@ static void describe_archive(void *self, struct dsdn_text *t)
     const struct capsule *c = self;
     dsdn_text_key(t, "capsule");
     dsdn_text_open(t, '{');
+    if (c->options->from) dsdn_text_member_string(t, "from", c->options->from);
     dsdn_text_member_string(t, "to", c->log.to);
     dsdn_text_member_string(t, "proofs_omitted", c->log.omitted);
     dsdn_text_close(t, '}');
@@ -152,7 +153,8 @@ int capsule_within(const struct audit_options *o, size_t archive_max, struct dsd
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "capsule requires -o FILE.html");
     if (celestia_named(c.source))
         return dsdn_fail(error, DSDN_E_USAGE, "a capsule is made from a stored log; save this one with `record` first");
-    int rc = output_taken(o->output, o->force, error);
+    int rc = options_place("from", o->from, PLACES_TO | PLACE_GENESIS, &(struct place){0}, error); /* a browser has no checkpoint */
+    if (!rc) rc = output_taken(o->output, o->force, error);
     if (!rc) rc = temporary_directory(c.dir, sizeof c.dir, error);
     if (rc) return rc;
     if (is_pipe(c.source)) rc = keep_pipe(&c, error);

@@ -101,6 +101,7 @@ static int write_copy(struct copy *c, const char *dir, struct dsdn_error *error)
     (void)snprintf(path, sizeof path, "%s/log.dsdn", dir);
     (void)snprintf(last, sizeof last, "seq:%" PRIu64, (run->end < held ? run->end : held) - 1);
     if (run->input.kind == INPUT_DA) exporting.arguments.items[0] = run->input.dir;
+    exporting.from = NULL; /* the audit of a period checks the batches before it too */
     exporting.to = last;
     exporting.output = path;
     exporting.quiet = exporting.force = true;

@@ -180,13 +180,27 @@ static void add_confirmations(const struct run *run, char out[VERDICT_MAX])
     if (run->has_expected) add(out, "; the state root is as expected");
 }
 
+bool conclusion_awaits_finality(const struct run *run)
+{
+    return run_proved(run) && !run->input.da->closed_end && run->done.next > run->input.da->settled;
+}
+
 static void add_period_end(const struct run *run, char out[VERDICT_MAX])
 {
     const struct da_facts *da = run->input.da;
     if (!run->options->to || !run_proved(run)) return;
-    const bool is_final = da->closed_end || run->done.next <= da->settled;
     add(out, "; checked up to Celestia height %" PRIu64 ", at which batch %" PRIu64 " is %s", da->complete,
-        run->done.next - 1, is_final ? "final" : "not final yet");
+        run->done.next - 1, conclusion_awaits_finality(run) ? "not final yet" : "final");
+}
+
+static void add_subject(const struct subject *subject, char out[VERDICT_MAX])
+{
+    char period[PERIOD_CAP];
+    if (!*subject->network) return;
+    add(out, "; this concerns the network \"%s\"", subject->network);
+    if (subject_period(subject, period)) add(out, " %s", period);
+    if (subject->chain_kind)
+        add(out, ", whose Celestia chain is \"%s\" (%s)", subject->chain, subject_chain_kind(subject));
 }
 
 /* What a run without a failure has shown. */
@@ -194,6 +208,7 @@ static void describe_success(const struct run *run, char out[VERDICT_MAX])
 {
     *out = 0;
     add_assurance(run, out);
+    add_subject(&run->subject, out);
     add_confirmations(run, out);
     add_period_end(run, out);
     modules_clause(run->session.engine, &run->done.ledger, out, VERDICT_MAX);
@@ -219,6 +234,7 @@ const char *conclusion_sentence(const struct run *run, char out[VERDICT_MAX])
     else
         verdict_sentence(out, is_quiet_period(run) ? &none : &run->verdict.log, good, &run->conduct,
                          &run->known);
+    if (run->verdict.log.code && !is_quiet_period(run)) add_subject(&run->subject, out);
     return out;
 }
 
@@ -234,6 +250,7 @@ bool conclusion_is_qualified(const struct run *run)
 void conclusion_members(const struct run *run, struct dsdn_text *t)
 {
     const char *not_proven = conclusion_not_proven(run), *warning;
+    subject_members(&run->subject, t);
     dsdn_text_member_string(t, "assurance", assurance_name(run->verdict.assurance));
     dsdn_text_key(t, "not_proven");
     if (not_proven)

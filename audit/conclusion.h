@@ -26,10 +26,12 @@ uint64_t conclusion_time(const struct run *run);
 uint64_t conclusion_missing(const struct run *run);
 const char *conclusion_container(const struct run *run);
 
+/* Whether the proofs show that the last batch can still be replaced. */
+bool conclusion_awaits_finality(const struct run *run);
 /* Whether the level of assurance alone would overstate a valid result. */
 bool conclusion_is_qualified(const struct run *run);
 
-/* Writes the members "assurance", "not_proven" and "warnings" into an open object. */
+/* Writes "celestia_chain", "period", "assurance", "not_proven" and "warnings" into an open object. */
 void conclusion_members(const struct run *run, struct dsdn_text *t);
 /* For an output without a report.  Writes the sentence, the limits, the warnings and the command that checks
  * it again, as labelled notes with `separator` between them.  No note has a control character. */

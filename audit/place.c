@@ -49,6 +49,12 @@ static int read_mark(struct dsdn_source *source, uint64_t sequence, enum place_k
     return rc;
 }
 
+int place_batch_time(struct dsdn_source *source, uint64_t sequence, uint64_t *time_ms,
+                     struct dsdn_error *error)
+{
+    return read_mark(source, sequence, PLACE_TIME, time_ms, error);
+}
+
 /* ---- coverage ---- */
 
 /* Proofs cover no time: a batch reaches the chain after its own time, and after an outage much later. */

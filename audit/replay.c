@@ -318,6 +318,7 @@ static int work(struct run *run, struct dsdn_error *error)
 static int conclude(struct run *run, int rc, struct dsdn_error *error)
 {
     const struct verdict *v = &run->verdict;
+    run->subject = subject_find(run);
     int status = run_decide(run, rc, error);
     if (!rc && run->results && (!v->log.code || dsdn_error_exit(v->log.code) == 6)) {
         run->reexecuted.code = reexecution_run(run->results, run->options, &run->reexecuted);

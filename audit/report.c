@@ -8,6 +8,7 @@
 #include "audit/conduct_text.h"
 #include "audit/recheck.h"
 #include "audit/run.h"
+#include "audit/summary.h"
 #include "audit/votes.h"
 #include "audit/verdict/invariants.h"
 #include "audit/verdict/words.h"
@@ -452,6 +453,7 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
         dsdn_text_key(t, "resume");
         dsdn_text_string(t, run->resume);
     }
+    summary_member(run, t);
     dsdn_text_member_string(t, "verdict", conclusion_sentence(run, (char[VERDICT_MAX]){0}));
     dsdn_text_key(t, "error");
     if (rc)
@@ -608,6 +610,13 @@ static void lines_trusted(struct dsdn_text *t, const struct run *run)
                          "on trust:", (unsigned long long)first - 1, hex);
 }
 
+static void lines_subject(struct dsdn_text *t, const struct subject *subject)
+{
+    char period[PERIOD_CAP];
+    if (subject_period(subject, period)) dsdn_text_format(t, "%-13s %s\n", "period:", period);
+    if (subject->chain_kind) dsdn_text_format(t, "%-13s %s (%s)\n", "celestia:", subject->chain, subject_chain_kind(subject));
+}
+
 static void lines_invariants(struct dsdn_text *t, const struct run *run)
 {
     char detail[INVARIANT_DETAIL_CAP];
@@ -657,6 +666,7 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
     for (uint32_t i = 0; i < run->verdict.gaps.cnt; i++)
         dsdn_text_format(t, "%-13s %llu..%llu: %s\n", "unverified:", (unsigned long long)run->verdict.gaps.list[i].from,
                          (unsigned long long)run->verdict.gaps.list[i].to, run->verdict.gaps.list[i].why);
+    lines_subject(t, &run->subject);
     dsdn_text_format(t, "%-13s %s\n", "assurance:", assurance_name(run->verdict.assurance));
     if (whole && conclusion_not_proven(run)) dsdn_text_format(t, "%-13s %s\n", "not proven:", conclusion_not_proven(run));
     lines_trusted(t, run);

@@ -10,6 +10,7 @@
 #include "audit/receipts.h"
 #include "audit/reexecute.h"
 #include "audit/session.h"
+#include "audit/subject.h"
 #include "audit/verdict/invariants.h"
 #include "audit/verdict/verdict.h"
 
@@ -104,6 +105,7 @@ struct run {
     struct audited done;
     struct invariant_checks invariants;
     uint8_t fingerprint[32]; /* of the newest batch */
+    uint64_t first_batch_ms; /* the time of the span's first batch, if this process has applied it; else 0 */
     struct tallies before;   /* outcomes before the span */
     struct monitor *monitor;    /* of --follow */
     bool in_span;               /* the batches that come now are of the span */
@@ -127,6 +129,7 @@ struct run {
     struct dsdn_error cosigned, uncovered, reexecuted; /* as in struct found */
     bool ends_early;                           /* likewise */
     struct verdict verdict;                    /* by run_decide */
+    struct subject subject;                    /* of that verdict, once the run has ended */
     int events_fd;     /* --events-out; -1: none */
     struct dsdn_buffer held; /* lines for it about batches that a follower may still take back */
     bool saved;        /* the progress of an interrupted run */

@@ -107,6 +107,9 @@ int input_batch_hash(struct input *in, uint64_t sequence, uint8_t hash[32], stru
 
 /* ---- place.c ---- */
 
+/* Reads the time of one batch.  The source stands anywhere afterwards. */
+int place_batch_time(struct dsdn_source *source, uint64_t sequence, uint64_t *time_ms, struct dsdn_error *error);
+
 /* Finds the first batch below `end` that is later than a time or an origin height; `end` if there is none. */
 int place_first_after(struct dsdn_source *source, const struct place *place, uint64_t end, uint64_t *border, struct dsdn_error *error);
 

@@ -43,6 +43,8 @@ const struct cli_option replay_options[] = {
     {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0,
      COMMAND_REPORT | COMMAND_STATEMENT | COMMAND_REPLAY | COMMAND_INSPECT | COMMAND_AUDIT | COMMAND_EXPORT | COMMAND_FIXTURE,
      NULL, NULL, "start at a date or time, genesis, seq:N, height:N or checkpoint:FILE", NULL},
+    {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0, COMMAND_CAPSULE, NULL, NULL,
+     "start the report at a date or time, seq:N or height:N; earlier batches are still included", NULL},
     {"from", 0, CLI_READ, "checkpoint:FILE", 0, 0, 0,
      COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_SERVE,
      NULL, NULL, "start from this state, which is trusted", read_checkpoint},

@@ -1,8 +1,8 @@
 // The package's two build steps, which npm runs.  Neither downloads anything.
-//   node build.js verifier    before packing: adds the browser's verifier.wasm, if it has been built or installed
+//   node build.js verifier    before packing: adds the browser's verifier.wasm from a build of this tree, or from an installation
 //   node build.js addon       after installing: compiles addon.c with the headers of this Node, if DSDN is installed
 import {execFileSync} from 'node:child_process';
-import {copyFileSync, existsSync, readdirSync} from 'node:fs';
+import {copyFileSync, existsSync, readdirSync, statSync} from 'node:fs';
 import path from 'node:path';
 
 /** @param {string[]} options @returns {string | undefined} */
@@ -20,12 +20,24 @@ function fail(message) {
   process.exit(1);
 }
 
+const moduleIn = (/** @type {string} */ folder) => `${folder}/verifier.wasm`;
+
+/** The newest build of this source tree, whatever its preset, comes first. */
+function verifierFolder() {
+  const built = (existsSync('../../build') ? readdirSync('../../build') : []).map((preset) => `../../build/${preset}/verifier/dist`)
+    .filter((folder) => existsSync(moduleIn(folder))).sort((a, b) => statSync(moduleIn(b)).mtimeMs - statSync(moduleIn(a)).mtimeMs);
+  const include = pkgConfig('--variable=includedir'), libdir = pkgConfig('--variable=libdir'); // PREFIX/include/dsdn, and BUILD/lib of a build tree
+  const found = include ? [`${include}/../../share/dsdn/verifier`, `${libdir}/../verifier/dist`] : [];
+  return [...built, ...found].find((folder) => existsSync(moduleIn(folder)));
+}
+
 function addVerifier() {
-  const include = pkgConfig('--variable=includedir'); // PREFIX/include/dsdn
-  const folders = ['../../build/release/verifier/dist', ...(include ? [`${include}/../../share/dsdn/verifier`] : [])];
-  const built = folders.find((folder) => existsSync(`${folder}/verifier.wasm`));
-  if (built) for (const name of readdirSync(built).filter((file) => file.endsWith('.wasm'))) copyFileSync(`${built}/${name}`, `browser/${name}`);
-  else console.error('dsdn: verifier.wasm has not been built, so dsdn-verify will not work, and dsdn/browser will need its URL');
+  const folder = verifierFolder();
+  if (folder) for (const name of readdirSync(folder).filter((file) => file.endsWith('.wasm'))) copyFileSync(`${folder}/${name}`, `browser/${name}`);
+  if (existsSync(moduleIn('browser'))) return;
+  const advice = 'In the source tree, run `scripts/packages release` and `scripts/build quick verifier`, and pack again.';
+  if (!pkgConfig('--variable=libdir')) fail(`verifier.wasm has not been built, and DSDN is not installed. ${advice}`);
+  console.error(`dsdn: this DSDN has no verifier.wasm, so the package has its client, but no working dsdn-verify. ${advice}`);
 }
 
 function compileAddon() {

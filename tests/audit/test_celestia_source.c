@@ -108,7 +108,7 @@ static void more_than_two_thirds_of_the_validators_must_vouch(void **state)
     has("holds_from", "{'seq':5,'height':7,'trusted_root':'%s','validators':4,'agree':3}", roots[4]);
     succeeds(audit_replay, VOUCHED(.to = "seq:8"));
     says("vouching:     3 of 3 validators, for the state after batch 4");
-    says("blocks; 3 of 3 validators confirmed the state after batch 4; checked up to Celestia height ");
+    says("; 3 of 3 validators confirmed the state after batch 4; checked up to Celestia height ");
     says("; as of 2026-12-31 23:");
 }
 

@@ -518,7 +518,8 @@ static void test_cosigners(void **state)
     gives(audit_replay, last, DSDN_E_ROOT, "1 signed a different root");
     offer(good, BEN, false);
     gives(audit_replay, last, DSDN_OK, "for the state after batch 10; 1 signed a different root");
-    gives(audit_replay, first, DSDN_OK, "valid: batches 11 to 21 are intact and signed by authorised keys; 2 of 3 cosigners");
+    gives(audit_replay, first, DSDN_OK, "valid: batches 11 to 21 are intact and signed by authorised keys; ");
+    assert_non_null(strstr(printed, "; 2 of 3 cosigners"));
     first.from = "checkpoint:honest.d/000000000012.checkpoint";
     gives(audit_replay, first, DSDN_E_UNVERIFIED, "0 of 3 cosigners");
     first.to = "seq:99";

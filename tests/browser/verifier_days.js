@@ -14,7 +14,8 @@ const [dist, way] = process.argv.slice(2), example = path.join(__dirname, '../..
 const report = (name) => JSON.parse(fs.readFileSync(`${name}.json`, 'utf8')), native = report('native'), other = '0'.repeat(64);
 const day = fs.readdirSync('net/days').filter((name) => name.endsWith('.dsdn')).sort()[3];
 const missing = new RegExp(`day ${day.replace('.dsdn', '')}.*the file is missing`);
-const WORKING = ['plain', 'ranges', 'packed', 'brotli', 'moved', 'flaky', 'early'];
+const WORKING = ['plain', 'ranges', 'packed', 'brotli', 'moved', 'flaky', 'early', 'aws-chunked', 'UTF-8', 'none'];
+const ONLY_IN_NODE = ['gzip', 'packed,aws-chunked']; // a browser cannot read these
 
 /** The first part of a path says how the server behaves. */
 const asked = new Map();
@@ -31,10 +32,8 @@ const server = http.createServer(({url, method, headers}, response) => {
   const size = bytes.length, wanted = Number(/\d+/.exec(headers.range)?.[0] ?? 0);
   const from = kind === 'early' ? Math.max(0, wanted - 100) : wanted; // as a cache of blocks may
   if (kind === 'damaged' && isChosen) bytes[size >> 1] ^= 1;
-  if (kind === 'packed') {
-    bytes = gzipSync(bytes);
-    response.setHeader('Content-Encoding', 'gzip');
-  }
+  if (kind.startsWith('packed')) bytes = gzipSync(bytes);
+  if (/packed|aws-chunked|UTF-8|none|gzip/.test(kind)) response.setHeader('Content-Encoding', kind.replace('packed', 'gzip'));
   if (kind === 'early') response.setHeader('Access-Control-Expose-Headers', 'Content-Range');
   if (kind === 'brotli') {
     bytes = brotliCompressSync(bytes, {params: {[constants.BROTLI_PARAM_QUALITY]: 1}});
@@ -62,7 +61,7 @@ function command(...args) {
 async function inNode() {
   const verifier = await (await import(path.resolve(dist, 'index.js'))).load();
   const essentials = (log) => [log.error, log.assurance, log.root, log.genesis, log.last_header];
-  for (const kind of WORKING) assert.deepEqual(essentials(await verifier.verifyLog(at(kind))), essentials(native), kind);
+  for (const kind of [...WORKING, ...ONLY_IN_NODE]) assert.deepEqual(essentials(await verifier.verifyLog(at(kind))), essentials(native), kind);
   const pinned = await verifier.verifyLog(`${at('gap')}/`, {genesis: native.genesis, mirrors: [at('plain')]});
   assert.deepEqual(essentials(pinned), essentials(native));
   assert.doesNotMatch(pinned.verdict, /own genesis/);
@@ -88,11 +87,16 @@ async function inChromium(page) {
     assert.match(said, new RegExp(`^Valid.*Genesis hash${genesis}Last header${height}:${hash}State root${root}Assurancecanonical`));
   }
   for (const kind of WORKING) isCanonical(await audit(page, {url: at(kind)}), native);
+  const {period, summary, root} = report('period');
+  const said = await audit(page, {url: at('plain'), from: period.first_day, to: period.last_day});
+  for (const part of [summary, `Period${period.text}`, root]) assert.ok(said.includes(part), said);
+  assert.match(await audit(page, {from: '', to: '31 March'}), /^Not checked.*--to expects/);
+  await audit(page, {to: ''});
   for (const kind of ['gap', 'hidden-gap']) assert.match(await audit(page, {url: at(kind)}), missing);
-  assert.match(await audit(page, {url: at('damaged')}), /^FailedDamaged/);
+  assert.match(await audit(page, {url: at('damaged')}), /^Failed.*this copy of the records is damaged.*Full verdict: Damaged/);
   assert.match(await audit(page, {url: at('closed')}), /^Not checked.*: the server does not allow requests from this page \(CORS\)/);
   assert.match(await audit(page, {url: at('plain'), genesis: other}), /^Failed.*another network/);
-  assert.match(await audit(page, {genesis: '', header: `${native.last_header.height}:${other}`}), /^FailedFalse/);
+  assert.match(await audit(page, {genesis: '', header: `${native.last_header.height}:${other}`}), /^Failed.*Full verdict: False/);
   await Promise.all([once(server, 'silent'), start(page, {url: at('silent'), header: ''})]);
   await page.click('#stop');
   assert.match(await result(page), /was stopped/);
@@ -109,6 +113,7 @@ async function inChromium(page) {
     await page.waitForSelector('#state .done');
     assert.match(await page.$eval('#state', (node) => node.textContent), /^Checked in this browser.*It agrees.*proofs were checked/, name);
     assert.match(await page.$eval('#verdict', (node) => node.textContent), /the network's canonical log/, name);
+    if (name === 'period') assert.ok((await page.$eval('#state .summary', (node) => node.textContent)).includes(period.text));
   }
 }
 

@@ -5,8 +5,11 @@
 'use strict';
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
+const http = require('node:http');
 const path = require('node:path');
 const {execFileSync} = require('node:child_process');
+const {once} = require('node:events');
+const {pathToFileURL} = require('node:url');
 const {gzipSync} = require('node:zlib');
 
 const [dist, bin] = process.argv.slice(2), root = path.join(__dirname, '../..');
@@ -90,6 +93,43 @@ async function expectations(verifier) {
   console.log('ok expected hashes and proofs');
 }
 
+async function options(verifier) {
+  const log = fs.readFileSync('format-2.dsdn'), other = '0'.repeat(64), refusal = {name: 'VerifierError', code: 'USAGE'};
+  const empty = ['genesis', 'genesisFile', 'expectRoot', 'trustedHeader', 'require', 'from', 'to', 'timeout', 'mirrors']
+    .flatMap((name) => ['', null, false].map((value) => ({[name]: value})));
+  const misspelt = [{expectedRoot: other}, {'expect-root': other}, {assurance: 'canonical'}, {witness: undefined}, {toString: 1}, Object.create({root: other})];
+  for (const given of [...empty, ...misspelt, {expectRoot: []}, {to: 0}, {mirrors: ['']}, {signal: new AbortController()}, other, null, new Map()])
+    for (const method of ['verifyLog', 'reportLog']) await assert.rejects(verifier[method](log, given), refusal, JSON.stringify(given));
+  await assert.rejects(verifier.checkProof(log, other, {genesis: other}), {...refusal, message: /^checkProof has no option "genesis"; it takes onProgress, signal$/});
+  await assert.rejects(verifier.checkFile(log, other, {size: 1}), refusal);
+  await assert.rejects(verifier.fetchFile('http://127.0.0.1:1', other, {name: 'a'}), refusal);
+  for (const given of [{timeout: 0}, {timeout: NaN}, {require: 'all'}, {to: '2026-03-31-18:00'}]) assert.equal((await verifier.verifyLog(log, given)).error.code, 'USAGE');
+  const unset = await verifier.verifyLog(log, {expectRoot: undefined, to: undefined, signal: undefined, mirrors: []});
+  assert.deepEqual([unset.ok, unset.warnings], [true, ['the option expectRoot is undefined, so it was not checked']]);
+  console.log('ok options');
+}
+
+/** Each path gets its own name and zeros, and then its response never ends. */
+async function endlessSources(verifier) {
+  const log = fs.readFileSync('format-2.dsdn');
+  const server = http.createServer(({url}, response) => {
+    if (url === '/slow.dsdn') return void response.write(log.subarray(0, 3), () => setTimeout(() => response.end(log.subarray(3)), 50));
+    response.write(Buffer.concat([Buffer.from(url.slice(1).replace('.dsdn', '')), Buffer.alloc(url === '/genesis' ? 5 << 20 : 1 << 17)]));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const at = (name) => `http://127.0.0.1:${server.address().port}/${name}`;
+  try {
+    for (const source of [at('video.dsdn'), at('DSDNARC1.dsdn'), new URL('file:///dev/zero')]) assert.equal((await verifier.verifyLog(source)).error.code, 'FORMAT');
+    assert.equal((await verifier.verifyLog(log, {genesisFile: at('genesis')})).error.code, 'TOO_LARGE');
+    assert.equal((await verifier.checkProof(at('proof'), '0'.repeat(64))).error.code, 'TOO_LARGE');
+    for (const source of [at('slow.dsdn'), pathToFileURL('format-2.dsdn')]) assert.ok((await verifier.verifyLog(source)).ok);
+  } finally {
+    server.closeAllConnections();
+    server.close();
+  }
+  console.log('ok endless sources');
+}
+
 /** `objects` has a line "HASH NAME TYPE" for each uploaded file. */
 async function files(verifier) {
   const gateway = fs.readFileSync('gateway', 'utf8').trim();
@@ -111,5 +151,5 @@ async function files(verifier) {
   const size = ['verifier.wasm', 'index.js'].reduce((sum, name) => sum + gzipSync(fs.readFileSync(path.join(dist, name))).length, 0);
   assert.ok(size <= 650000, `the verifier has ${size} bytes when compressed`);
   await assert.rejects(load(new Uint8Array(8)), {code: 'UNSUPPORTED'});
-  for (const test of [fixtures, archives, misconduct, expectations, files]) await test(verifier);
+  for (const test of [fixtures, archives, misconduct, expectations, options, endlessSources, files]) await test(verifier);
 })().catch((error) => { console.error(error); process.exitCode = 1; });

@@ -46,11 +46,11 @@ async function verifierPage(page, server) {
   assert.match(await submit(), /^Not checkedChoose a file/);
   assert.match(await choose('wrong-1.dsdn'), /^Valid, with misconduct.*MisconductBatch 0.*State root.*InvariantssupplyHolds/);
   const native = nativeReport('format-2.dsdn'), said = await choose('format-2.dsdn');
-  for (const part of [native.verdict.replace('valid: b', 'ValidB'), native.genesis, native.root, 'authorised']) assert.ok(said.includes(part), said);
+  for (const part of [`Valid${native.summary}${native.verdict.replace('valid: b', 'Full verdict: B')}`, native.genesis, native.root, 'authorised']) assert.ok(said.includes(part), said);
   await looks(page, 'page-valid', ['light', 360]);
-  assert.match(await drop('forged.dsdn'), /^FailedFalse: SIGNATURE/);
+  assert.match(await drop('forged.dsdn'), /^Failed.*Do not rely on them.*False: SIGNATURE/);
   await looks(page, 'page-failed', ['dark', 1280]);
-  assert.match(await drop('row.proof'), /^FailedDamaged: FORMAT/);
+  assert.match(await drop('row.proof'), /^FailedThe check failed.*Damaged: FORMAT/);
 
   for (const [name, expected] of [['format-2.dsdn', /^Valid/], ['huge', /^Not checked.*larger than 2 GiB/]]) {
     await fill('url', `${server}/${name}`);
@@ -90,11 +90,12 @@ async function capsules(page) {
   const claimed = () => page.$eval('body', (body) => body.classList.contains('claimed'));
   await page.setOfflineMode(true);
 
-  assert.match(await open('long.html'), /^Checked in this browserThe report.*Compare the genesis hash/);
+  assert.match(await open('long.html'), /^Checked in this browserThis is a check.*Compare the genesis hash/);
+  assert.equal(await text(page, '#state .summary'), nativeReport('long.dsdn').summary);
   assert.ok((await text(page, '#report')).includes(nativeReport('long.dsdn').root) && !await claimed());
   await looks(page, 'capsule-valid', ['dark', 360]);
 
-  assert.match(await open('markup.html'), /^Checked in this browserThe report/);
+  assert.match(await open('markup.html'), /^Checked in this browserThis is a check of the records of the network "<\/script><img>"/);
   assert.equal(await text(page, 'h1'), '</script><img>');
   assert.equal(await page.$('img'), null);
 

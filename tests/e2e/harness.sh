@@ -63,6 +63,7 @@ is_available() {
     namespaces) unshare --map-root-user --net --mount true ;;
     lab) "$tests_folder/../scripts/lab" run true ;;
     browser) [ -d "$tests_folder/browser/node_modules" ] && type -P node && type -P "${CHROMIUM:-chromium}" ;;
+    webkit) type -P WebKitWebDriver && type -P xvfb-run ;;
     wasi) [ -e /usr/lib/wasm32-wasi/libc.a ] && type -P clang ;;
     go-wasi) go tool dist list | grep -x wasip1/wasm ;;
     rust-wasi) compgen -G '/usr/lib/rustlib/wasm32-wasi*' || [ -d "$(rustc --print sysroot)/lib/rustlib/wasm32-wasip1" ] ;;

@@ -19,11 +19,18 @@ ends 0 dsdn-replay --verify net/days --json
 mv out native.json
 ends 0 dsdn-replay --verify "$example/log.dsdn" --genesis "$example/genesis.json" --json
 mv out example.json
+day() { awk -v n="$1" 'NR == n + 1 { print $1 }' net/days/index.txt; }
+period=(--from "$(day 2)" --to "$(day 3)")
+ends 0 dsdn-replay --verify net/days "${period[@]}" --json
+mv out period.json
 
 # ---- the package, on a machine without DSDN
-cp -r "$root/sdks/node" package && cp "$dist"/*.wasm package/browser
+export PKG_CONFIG_LIBDIR=$work PKG_CONFIG_PATH='' npm_config_update_notifier=false
+mkdir -p tree/sdks tree/build/quick/verifier && cp -r "$root/sdks/node" tree/sdks && rm -f tree/sdks/node/browser/*.wasm
+refuses 1 "verifier.wasm has not been built" npm pack ./tree/sdks/node
+cp -r "$dist" tree/build/quick/verifier
 echo '{}' >package.json
-PKG_CONFIG_LIBDIR=$work PKG_CONFIG_PATH='' ends 0 npm install --offline --no-audit --no-update-notifier --install-links ./package
+ends 0 npm install --offline --no-audit "./$(npm pack --silent ./tree/sdks/node)"
 PATH=$work/node_modules/.bin:$PATH
 
 ends 0 dsdn-replay --verify net/days --jobs 1
@@ -32,6 +39,15 @@ ends 0 dsdn-verify net/days
 diff expected <(grep -v '^time:' out) || fail "the reports differ"
 ends 0 dsdn-verify <(cat log.dsdn) --genesis "$(jq -r .genesis native.json)"
 says "$(jq -r .root native.json)"
+ends 0 dsdn-verify log.dsdn --genesis "0x$(jq -r .genesis native.json)"
+refuses 4 "not a DSDN archive" dsdn-verify <(yes)
+refuses 4 "not a DSDN archive" sh -c 'yes | dsdn-verify -'
+mkfifo open && exec {writer}<>open && printf %0100d 0 >&"$writer" # a pipe that stays open and silent
+refuses 4 "not a DSDN archive" dsdn-verify open
+for option in --genesis --known; do
+    dsdn-verify log.dsdn $option <(yes) >out 2>err && fail "$option takes an endless pipe"
+    says "the limit is" err
+done
 refuses 6 "only the archive itself identifies its network" dsdn-verify log.dsdn
 refuses 3 WRONG_GENESIS dsdn-verify log.dsdn --genesis "$example/genesis.json"
 refuses 2 NOT_FOUND dsdn-verify verify none.dsdn
@@ -49,7 +65,8 @@ if can_run "the page" browser; then
     ends 0 dsdn-replay capsule net/days -o days.html
     ends 0 dsdn-replay capsule net/data -o data.html
     ends 0 dsdn-replay capsule net/days --to height:70 -o height.html
-    ends 0 dsdn-replay capsule log.dsdn --genesis net/genesis.json --to "$(awk 'NR == 3 { print $1 }' net/days/index.txt)" -o period.html
+    ends 0 dsdn-replay capsule log.dsdn --genesis net/genesis.json "${period[@]}" -o period.html
+    refuses 1 "expects" dsdn-replay capsule log.dsdn --from checkpoint:file -o checkpoint.html
     node "$tests_folder/browser/verifier_days.js" "$dist" chromium || fail "days in Chromium"
 fi
 exit $failed

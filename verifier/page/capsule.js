@@ -1,7 +1,7 @@
 // The capsule: verifies the archive in this file, and replaces the claimed report with the one that it computed.  The script of
 // views/report_page.html runs before this one and has drawn the claim.  The sender's source may have shown more than its copy does, so
 // a browser can refute a claim that a log is valid, but not one that it is false.  It passes on the cases and warnings that it cannot check.
-import {element, embedded, embeddedVerifier, find, messageOf, outcomeBox, showProgress} from './parts.js';
+import {element, embedded, embeddedVerifier, filledIn, find, messageOf, outcomeBox, showProgress, withSummary} from './parts.js';
 
 /** @typedef {import('../../sdks/node/browser/index.js').Report} Report */
 
@@ -43,7 +43,7 @@ function differences(claim, own) {
 /** @param {...Report['run']} runs */
 const warningsOf = (...runs) => [...new Set(runs.flatMap((run) => run.warnings ?? []))];
 
-/** What audit/capsule.c says of the archive. @param {Report['run'] & {capsule?: {to?: string, proofs_omitted?: string}}} claim */
+/** What audit/capsule.c says of the archive. @param {Report['run'] & {capsule?: {from?: string, to?: string, proofs_omitted?: string}}} claim */
 const packing = (claim) => claim.capsule ?? {};
 
 /** @param {Report['run']} claim @param {Report['run']} own */
@@ -66,17 +66,18 @@ function comparison(claim, own) {
   const different = differences(claim, own), replaced = 'The report below is the one that this browser computed from the archive.';
   if (different.length)
     return outcomeBox('bad', 'The claim does not hold', `The sender's report differs from the check in ${different.join(', ')}.`,
-      `The sender claimed: ${claim.run.verdict}.`, replaced);
+      ...withSummary(own.run, `The sender claimed: ${claim.run.verdict}.`, replaced));
   const elsewhere = provenOnlyFor(claim.run, own.run).length;
   const unchecked = elsewhere ? [`The sender also reports misconduct that this file does not show: ${elsewhere} of the cases below.`] : [];
   if (!own.run.valid)
-    return outcomeBox('wait', 'Checked in this browser: the log is not valid', `${replaced} The sender reported the same problem.`, ...unchecked);
+    return outcomeBox('wait', 'Checked in this browser: the log is not valid',
+      ...withSummary(own.run, `${replaced} The sender reported the same problem.`, ...unchecked));
   const known = claim.run.misconduct?.known, warned = warningsOf(claim.run, own.run).length ? ': valid, with warnings' : '';
   const qualifier = own.run.ok && !elsewhere ? warned : ': valid, with misconduct';
   const beyond = claim.run.assurance === own.run.assurance ? [] : [`Beyond this check, the sender claims: ${claim.run.verdict}.`];
-  return outcomeBox(qualifier ? 'wait' : 'good', `Checked in this browser${qualifier}`,
+  return outcomeBox(qualifier ? 'wait' : 'good', `Checked in this browser${qualifier}`, ...withSummary(own.run,
     `${replaced} It agrees with the sender's.${known ? ` The sender has acknowledged ${known} of the cases.` : ''}`, proofsNote(claim.run, own.run),
-    ...unchecked, ...beyond, 'Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.');
+    ...unchecked, ...beyond, 'Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.'));
 }
 
 /** @param {...string} found what the browser can say */
@@ -92,7 +93,8 @@ async function checkCapsule() {
   find('save', HTMLAnchorElement).href = URL.createObjectURL(archive);
   find('own', HTMLElement).hidden = false;
   const genesis = claim.run.assurance === 'canonical' ? claim.run.genesis : undefined; // the claim is about that network
-  const own = await (await embeddedVerifier()).reportLog(archive, {name: 'log.dsdn', genesis, to: packing(claim.run).to, onProgress: showProgress});
+  const {from, to} = packing(claim.run);
+  const own = await (await embeddedVerifier()).reportLog(archive, {name: 'log.dsdn', ...filledIn({genesis, from, to}), onProgress: showProgress});
   if (own.run.verdict.startsWith('NOT CHECKED: ')) throw new Error(own.run.verdict.replace('NOT CHECKED: ', ''));
   if (!claim.run.valid && differences(claim, own).length && (own.run.valid || claim.run.verdict.startsWith('FAILED')))
     return beyondTheBrowser(own.run.ok ? 'The batches in this file are signed by authorised keys.' : `Of the batches in this file it finds: ${own.run.verdict}.`,

@@ -1,5 +1,5 @@
 // The verifier's page: one form for logs, proofs and public files.
-import {counted, element, embeddedVerifier, find, messageOf, outcomeBox, showProgress, sized, visible} from './parts.js';
+import {counted, element, embeddedVerifier, filledIn, find, messageOf, outcomeBox, showProgress, sized, visible, withSummary} from './parts.js';
 
 /** @typedef {import('../../sdks/node/browser/index.js').Verifier} Verifier */
 /** @typedef {import('../../sdks/node/browser/index.js').Result} Result */
@@ -16,13 +16,17 @@ let savedUrl = '';
 
 /* ---- results ---- */
 
-/** The verdict in the words of dsdn-replay, with its first word as the title. @param {Result & {valid?: boolean, warnings?: string[]}} result @param {...string} notes */
-function verdictBox({ok, valid, verdict, warnings = []}, ...notes) {
+/**
+ * The verdict in the words of dsdn-replay, with its first word as the title.
+ * @param {Result & {valid?: boolean, warnings?: string[], summary?: string}} result @param {...string} notes
+ */
+function verdictBox({ok, valid, verdict, summary, warnings = []}, ...notes) {
   const at = verdict.indexOf(': '), reservation = valid && (ok ? warnings.length > 0 && 'warnings' : 'misconduct');
   const title = reservation ? `valid, with ${reservation}` : verdict.slice(0, at).toLowerCase();
   const capital = (/** @type {string} */ text) => text.charAt(0).toUpperCase() + text.slice(1);
-  return outcomeBox(ok && !reservation ? 'good' : title === 'failed' ? 'bad' : 'wait', capital(title), `${capital(verdict.slice(at + 2))}.`,
-    ...warnings.map((warning) => `Warning: ${warning.replace(/, or pass --witness URL$/, '')}.`), ...notes);
+  return outcomeBox(ok && !reservation ? 'good' : title === 'failed' ? 'bad' : 'wait', capital(title),
+    ...withSummary({summary}, `${summary ? 'Full verdict: ' : ''}${capital(verdict.slice(at + 2))}.`,
+      ...warnings.map((warning) => `Warning: ${warning.replace(/, or pass --witness URL$/, '')}.`), ...notes));
 }
 
 const hashText = (/** @type {string | null | undefined} */ hex) => hex && element('span', 'hash', hex);
@@ -54,7 +58,8 @@ function saveLink(file) {
 const checks = {
   async log(verifier, source, options) {
     const genesis = typed('genesis'), genesisFile = find('genesis-file', HTMLInputElement).files?.[0], isPinned = Boolean(genesis || genesisFile);
-    const log = await verifier.verifyLog(source, {...options, genesis, genesisFile, expectRoot: typed('root'), trustedHeader: typed('header')});
+    const asked = {genesis, genesisFile, expectRoot: typed('root'), trustedHeader: typed('header'), from: typed('from'), to: typed('to')};
+    const log = await verifier.verifyLog(source, {...options, ...filledIn(asked)});
     const notes = log.valid && log.not_proven ? [`Not proven: ${log.not_proven}.`] : [];
     if (log.valid && !isPinned && log.last_header && log.assurance === 'authorised')
       notes.push("No fault was found in the archive's Celestia proofs, but they count only for a network that you name. Give its genesis above, and verify again.");
@@ -64,6 +69,8 @@ const checks = {
     const rejected = Object.values(log.rejected ?? {}).reduce((sum, n) => sum + n, 0), whole = log.valid && log.verified;
     return [verdictBox(log, ...notes), ...misconduct(log), ...details('The log', [
       ['Network', log.network && element('bdi', '', log.network)],
+      ['Period', log.period?.text],
+      ['Celestia chain', log.celestia_chain && element('bdi', '', log.celestia_chain)],
       ['Genesis hash', hashText(log.genesis)],
       ['Last header', log.last_header && hashText(`${log.last_header.height}:${log.last_header.hash}`)],
       ['State root', log.valid && hashText(log.root)],

@@ -46,8 +46,13 @@ export interface Platform {
   stopped?(): boolean;
 }
 
+/** Whether a source with these first bytes, as Latin-1, and this size so far need not be read further. */
+export type Enough = (start: string, size: number) => boolean;
+
 /** The exports of index.js that index.d.ts does not promise. */
 export interface Internals {
   instantiate(module: WebAssembly.Module, platform: Platform): Promise<(job: Job, onProgress: (progress: Progress) => void) => Outcome>;
   optionList(given: Record<string, unknown>): [string, string][];
+  enoughOf: Record<'archive' | 'genesis', Enough>;
+  untilEnough(pieces: AsyncIterable<Uint8Array>, isEnough: Enough): AsyncIterable<Uint8Array>;
 }

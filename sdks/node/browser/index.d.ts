@@ -13,6 +13,7 @@ export interface Progress {
   events: number;
 }
 
+/** An unknown option, an empty one or one of the wrong type rejects the promise with the code USAGE. `undefined` leaves an option out. */
 export interface Options {
   /** Stops the work, and rejects the promise with the signal's reason. In Node, the check of a proof or a file runs to its end. */
   signal?: AbortSignal;
@@ -80,7 +81,13 @@ export interface LogResult extends Result {
   valid?: boolean;
   misconduct?: {total: number; known: number; cases: Misconduct[]};
   invariants?: {name: string; holds: boolean; detail: string}[];
+  /** The result as a short paragraph, for a reader who does not know DSDN. */
+  summary?: string;
   network?: string | null;
+  /** The ID of the Celestia chain that the genesis names. */
+  celestia_chain?: string | null;
+  /** The days that the verdict is about, as 2026-03-01, and the same in words, with the time zone. */
+  period?: {first_day: string | null; last_day: string | null; text: string} | null;
   genesis?: string | null;
   /** The final root only if `valid`; after a failure, the root of the batches before it. */
   root?: string | null;
@@ -139,7 +146,7 @@ export interface Verifier {
 
 export class VerifierError extends Error {
   constructor(code: string, message: string);
-  /** UNSUPPORTED, DOWNLOAD, TOO_LARGE, IO, INTERNAL, or the code of a finding. */
+  /** USAGE, UNSUPPORTED, DOWNLOAD, TOO_LARGE, IO, INTERNAL, or the code of a finding. */
   code: string;
 }
 

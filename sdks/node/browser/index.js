@@ -1,10 +1,11 @@
 // The DSDN verifier for browsers and Node.  index.d.ts describes the interface, and verifier/host.h the WebAssembly module.
 // A browser needs only this file and the module.  In Node, node.js adds a thread, the disk and the network.
 
-/** @import {Input, LogOptions, Options, Progress} from './index.js' */
-/** @import {HostFile, HostRequest, Job, News, Outcome, Platform} from './host.js' */
+/** @import {Input, LogOptions, LogResult, Options, Progress} from './index.js' */
+/** @import {Enough, HostFile, HostRequest, Job, News, Outcome, Platform} from './host.js' */
 
-const DOWNLOAD_MAX = 2 ** 31;
+const DOWNLOAD_MAX = 2 ** 31, GENESIS_MAX = 2 ** 22, PROOF_MAX = 2 ** 16;
+const ARCHIVE_HEADER_LEN = 96;
 
 export class VerifierError extends Error {
   /** @param {string} code @param {string} message */
@@ -55,16 +56,26 @@ function memoryFiles() {
   };
 }
 
+/** In WebKit, the Worker of a page from the disk cannot read any Blob. @param {Blob} blob */
+function isReadable(blob) {
+  try {
+    return Boolean(new (/** @type {any} */ (globalThis).FileReaderSync)().readAsArrayBuffer(blob.slice(0, 1)));
+  } catch {
+    return false;
+  }
+}
+
 /**
  * A page without cross-origin isolation can wait only for a synchronous request.  That does not stream, so each asks for a short range.
- * @param {Job} job @returns {Platform['get']}
+ * @param {Job} job @param {boolean} readsBlobs a browser can keep a Blob on disk, in case a server ignores the range
+ * @returns {Platform['get']}
  */
-function browserRequests(job) {
+function browserRequests(job, readsBlobs) {
   const RANGE = 2 ** 22, timeoutMs = 1000 * Number(new Map(job.options).get('timeout') ?? 150);
 
   /** @param {string} method @param {string} url @param {number} [from] @returns {XMLHttpRequest | 'timeout' | 'broken'} */
   function send(method, url, from) {
-    const request = Object.assign(new XMLHttpRequest(), {responseType: 'blob', timeout: timeoutMs});
+    const request = Object.assign(new XMLHttpRequest(), {responseType: readsBlobs ? 'blob' : 'arraybuffer', timeout: timeoutMs});
     try {
       request.open(method, url, false);
       if (from !== undefined) request.setRequestHeader('Range', `bytes=${from}-${from + RANGE - 1}`);
@@ -86,12 +97,14 @@ function browserRequests(job) {
     if (request === 'timeout') return void (yield {end: request});
     if (request === 'broken')
       return void (yield {end: isHidden(url) ? 'hidden' : request, why: 'the server is unreachable, or does not allow requests from this page (CORS)'});
-    const body = request.response ?? new Blob();
+    const body = request.response ?? new ArrayBuffer(0), size = body.size ?? body.byteLength;
     const headers = Object.fromEntries(request.getAllResponseHeaders().split('\r\n').map((line) => line.split(/: (.*)/)));
     // The browser has checked the length and undone any compression, which a page is seldom told of.
-    yield {headers: {...headers, ':status': String(request.status), 'content-encoding': '', 'content-length': headers['content-length'] && String(body.size)}};
-    for (let at = 0; at < body.size; at += RANGE)
-      yield {bytes: new Uint8Array(new (/** @type {any} */ (globalThis).FileReaderSync)().readAsArrayBuffer(body.slice(at, at + RANGE)))};
+    yield {headers: {...headers, ':status': String(request.status), 'content-encoding': '', 'content-length': headers['content-length'] && String(size)}};
+    for (let at = 0; at < size; at += RANGE) {
+      const piece = body.slice(at, at + RANGE);
+      yield {bytes: new Uint8Array(readsBlobs ? new (/** @type {any} */ (globalThis).FileReaderSync)().readAsArrayBuffer(piece) : piece)};
+    }
     yield {end: 'complete'};
   }
 
@@ -241,6 +254,18 @@ export async function instantiate(module, platform) {
 
 /* ---- jobs ---- */
 
+/** @param {Blob | Uint8Array} bytes */
+const inMemory = async (bytes) => (bytes instanceof Blob ? new Uint8Array(await bytes.arrayBuffer()) : bytes);
+
+/** @param {Job} job @returns {Promise<Job>} */
+async function withoutBlobs(job) {
+  try {
+    return {...job, inputs: await Promise.all(job.inputs.map(async ({name, bytes}) => ({name, bytes: await inMemory(bytes)})))};
+  } catch (error) {
+    throw new VerifierError('IO', `cannot read the file into memory: ${error instanceof Error ? error.message : error}`);
+  }
+}
+
 /**
  * Each job has a Worker of its own, whose end frees the job's memory.
  * @param {WebAssembly.Module} module @param {Job} job @param {Options} options @returns {Promise<Outcome>}
@@ -248,7 +273,9 @@ export async function instantiate(module, platform) {
 async function runInWorker(module, job, {signal, onProgress}) {
   const source = `onmessage = async ({data: {module, job}}) => {
     try {
-      const platform = {create: (${memoryFiles})(), get: (${browserRequests})(job)};
+      const isReadable = ${isReadable};
+      if (job.inputs.some(({bytes}) => bytes instanceof Blob && !isReadable(bytes))) return postMessage({needsBytes: true});
+      const platform = {create: (${memoryFiles})(), get: (${browserRequests})(job, isReadable(new Blob(['?'])))};
       postMessage({outcome: (await (${instantiate})(module, platform))(job, (progress) => postMessage({progress}))});
     } catch (error) {
       postMessage({outcome: {code: 'UNSUPPORTED', message: 'cannot start the verifier: ' + error.message}});
@@ -260,7 +287,11 @@ async function runInWorker(module, job, {signal, onProgress}) {
     return await new Promise((resolve, reject) => {
       signal?.addEventListener('abort', () => reject(signal.reason), {signal: ended.signal});
       worker.onerror = () => resolve({code: 'UNSUPPORTED', message: 'cannot start a Worker; the page must allow "worker-src blob:"'});
-      worker.onmessage = ({data}) => (data.outcome ? resolve(data.outcome) : onProgress?.(data.progress));
+      worker.onmessage = ({data}) => {
+        if (data.needsBytes) withoutBlobs(job).then((copy) => worker.postMessage({module, job: copy})).catch(reject);
+        else if (data.outcome) resolve(data.outcome);
+        else onProgress?.(data.progress);
+      };
       worker.postMessage({module, job});
     });
   } finally {
@@ -272,6 +303,38 @@ async function runInWorker(module, job, {signal, onProgress}) {
 
 /* ---- inputs ---- */
 
+/** An archive begins with its name and a small version in four bytes (docs/formats/archive.md). @param {string} start */
+const mayBeArchive = (start) => start.startsWith('DSDNARC1') && start[8] !== '\0' && start.startsWith('\0\0', 10);
+
+/** A source may be endless, so it is read only until the module has enough to refuse it.  This is exported only for verify.js. @satisfies {Record<string, Enough>} */
+export const enoughOf = {
+  archive: (start, size) => size >= ARCHIVE_HEADER_LEN && !mayBeArchive(start),
+  genesis: (_, size) => size > GENESIS_MAX,
+  proof: (_, size) => size > PROOF_MAX,
+  anything: () => false,
+};
+
+/** Passes on the pieces of a source until they are enough.  It is exported only for verify.js. @param {AsyncIterable<Uint8Array>} pieces @param {Enough} isEnough */
+export async function* untilEnough(pieces, isEnough) {
+  let start = '', size = 0;
+  for await (const piece of pieces) {
+    start += String.fromCharCode(...piece.subarray(0, ARCHIVE_HEADER_LEN - start.length));
+    size += piece.length;
+    yield piece;
+    if (isEnough(start, size)) return;
+  }
+}
+
+/** Not every browser can iterate over a stream. @param {ReadableStream<Uint8Array> | null} body */
+async function* piecesOf(body) {
+  const reader = body?.getReader();
+  try {
+    for (let piece; (piece = (await reader?.read())?.value);) yield piece;
+  } finally {
+    await reader?.cancel().catch(() => {});
+  }
+}
+
 /** A browser does not say why a request failed.  One that needs no CORS tells the causes apart. @param {URL | string} url @param {Options} options */
 async function whyUnreadable(url, {signal}) {
   const answers = (/** @type {RequestMode} */ mode) => fetch(url, {method: 'HEAD', mode, cache: 'no-store', signal}).then(() => true, () => false);
@@ -282,28 +345,32 @@ async function whyUnreadable(url, {signal}) {
   return isMixed ? 'a page from https:// may not read from http://' : 'the server is unreachable';
 }
 
-/** @param {URL | string} url @param {Options} options @returns {Promise<{blob: Blob, headers: Headers}>} */
-async function download(url, {signal, onProgress}) {
-  const tooLarge = new VerifierError('TOO_LARGE', `${url} is larger than 2 GiB; save it as a file, and check that`);
+const tooLarge = (/** @type {URL | string} */ url) => new VerifierError('TOO_LARGE', `${url} is larger than 2 GiB; save it as a file, and check that`);
+
+/** @param {URL | string} url @param {AsyncIterable<Uint8Array>} pieces @param {(done: number) => void} onPiece */
+async function collect(url, pieces, onPiece) {
+  /** @type {Blob[]} */ const parts = [];
+  let done = 0;
+  for await (const piece of pieces) {
+    done += piece.length;
+    if (done > DOWNLOAD_MAX) throw tooLarge(url);
+    parts.push(new Blob([/** @type {Uint8Array<ArrayBuffer>} */ (piece)])); // the browser may move these to disk
+    onPiece(done);
+  }
+  return new Blob(parts);
+}
+
+/** @param {URL | string} url @param {Enough} isEnough @param {Options} options @returns {Promise<{blob: Blob, headers: Headers}>} */
+async function download(url, isEnough, {signal, onProgress}) {
   try {
     const {ok, status, headers, body} = await fetch(url, {signal});
     const total = Number(headers.get('content-length'));
     if (!ok || total > DOWNLOAD_MAX) {
       await body?.cancel();
-      throw ok ? tooLarge : new VerifierError('DOWNLOAD', `cannot download ${url}: the server answered with status ${status}`);
+      throw ok ? tooLarge(url) : new VerifierError('DOWNLOAD', `cannot download ${url}: the server answered with status ${status}`);
     }
-    /** @type {Blob[]} */ const parts = [];
-    const reader = body?.getReader();
-    for (let done = 0, part; (part = (await reader?.read())?.value);) {
-      done += part.length;
-      if (done > DOWNLOAD_MAX) {
-        await reader?.cancel();
-        throw tooLarge;
-      }
-      parts.push(new Blob([part])); // the browser may move these to disk
-      onProgress?.({phase: 'downloading', unit: 'bytes', done, total: total < done ? 0 : total, events: 0});
-    }
-    return {blob: new Blob(parts), headers};
+    const onPiece = (/** @type {number} */ done) => onProgress?.({phase: 'downloading', unit: 'bytes', done, total: total < done ? 0 : total, events: 0});
+    return {blob: await collect(url, untilEnough(piecesOf(body), isEnough), onPiece), headers};
   } catch (error) {
     const failure = error instanceof VerifierError ? error : new VerifierError('DOWNLOAD', `cannot download ${url}: ${await whyUnreadable(url, {signal})}`);
     signal?.throwIfAborted();
@@ -311,15 +378,26 @@ async function download(url, {signal, onProgress}) {
   }
 }
 
-/** @param {Input} input @param {Options} options @returns {Promise<Blob | Uint8Array>} */
-async function bytesOf(input, options) {
+/** @param {Input} input @param {Enough} isEnough @param {Options} options @returns {Promise<Blob | Uint8Array>} */
+async function bytesOf(input, isEnough, options) {
   if (input instanceof Blob || input instanceof Uint8Array) return input;
   if (input instanceof ArrayBuffer) return new Uint8Array(input);
   if (typeof input !== 'string' && !(input instanceof URL)) throw new TypeError('expected a Blob, a Uint8Array, an ArrayBuffer or a URL');
-  const node = 'node:fs/promises'; // a variable, so that bundlers do not look for it
-  if (String(input).startsWith('file:') && 'process' in globalThis)
-    return (await import(/* webpackIgnore: true */ /* @vite-ignore */ node)).readFile(new URL(input));
-  return (await download(input, options)).blob;
+  const node = 'node:fs'; // a variable, so that bundlers do not look for it
+  if (!String(input).startsWith('file:') || !('process' in globalThis)) return (await download(input, isEnough, options)).blob;
+  const file = (await import(/* webpackIgnore: true */ /* @vite-ignore */ node)).createReadStream(new URL(input), {highWaterMark: 2 ** 20});
+  return collect(input, untilEnough(file, isEnough), () => options.signal?.throwIfAborted());
+}
+
+/** fetch() cannot unpack every response that node.js can, so one that it fails on is left to the audit. @param {Response} response */
+async function mayBeIndex({body, headers}) {
+  let start = '';
+  try {
+    for await (const piece of untilEnough(piecesOf(body), (_, size) => size >= 16)) start += new TextDecoder().decode(piece);
+  } catch {
+    return headers.has('content-encoding');
+  }
+  return start.startsWith('dsdn-day') || (start.startsWith('\x1f') && headers.has('content-encoding')); // gzip
 }
 
 /** The URL of the folder of days that the input names, if it does.  This also renews a cached index. @param {Input} input @param {Options} options */
@@ -328,18 +406,12 @@ async function folderOf(input, {signal}) {
   try {
     const {url} = new Request(input), folder = url.replace(/\/+(index\.(txt|html))?$/, '');
     if (!/^https?:[^?#]*$/.test(url) || url.endsWith('.dsdn')) return undefined;
-    const reader = (await fetch(`${folder}/index.txt`, {cache: 'no-cache', signal})).body?.getReader();
-    let start = '';
-    for (let part; start.length < 16 && (part = (await reader?.read())?.value);) start += new TextDecoder().decode(part);
-    await reader?.cancel();
-    return start.startsWith('dsdn-day') ? folder : undefined;
+    const response = await fetch(`${folder}/index.txt`, {cache: 'no-cache', signal});
+    return await mayBeIndex(response) && response.ok ? folder : undefined;
   } catch {
     return undefined; // downloading it as an archive will name the cause
   }
 }
-
-/** @param {Blob | Uint8Array} bytes */
-const inMemory = async (bytes) => (bytes instanceof Blob ? new Uint8Array(await bytes.arrayBuffer()) : bytes);
 
 /** @param {string} text */
 function unescaped(text) {
@@ -360,8 +432,8 @@ function nameOf(input, otherwise) {
 async function auditJob(call, source, options) {
   const folder = await folderOf(source, options), file = options.name ?? nameOf(source, 'archive');
   const name = folder ?? (file === '-' ? './-' : file); // "-" would mean standard input
-  const inputs = folder ? [] : [{name, bytes: await bytesOf(source, options)}];
-  if (options.genesisFile) inputs.push({name: 'genesis.json', bytes: await bytesOf(options.genesisFile, {signal: options.signal})});
+  const inputs = folder ? [] : [{name, bytes: await bytesOf(source, enoughOf.archive, options)}];
+  if (options.genesisFile) inputs.push({name: 'genesis.json', bytes: await bytesOf(options.genesisFile, enoughOf.genesis, {signal: options.signal})});
   const given = {
     json: true, genesis: options.genesisFile && 'genesis.json', 'genesis-hash': options.genesis, 'expect-root': options.expectRoot,
     'trusted-header': options.trustedHeader, from: options.from, to: options.to, timeout: options.timeout, mirror: options.mirrors,
@@ -372,13 +444,56 @@ async function auditJob(call, source, options) {
 
 /** It is exported only for verify.js. @param {Record<string, unknown>} given @returns {[string, string][]} */
 export const optionList = (given) =>
-  Object.entries(given).flatMap(([name, values]) => [values].flat().filter(Boolean).map((value) => /** @type {[string, string]} */ ([name, String(value)])));
+  Object.entries(given).flatMap(([name, values]) => [values].flat().filter((value) => value !== undefined && value !== false)
+    .map((value) => /** @type {[string, string]} */ ([name, String(value)])));
+
+/* ---- options: one that is misspelt or empty must not turn a check off ---- */
+
+/** @typedef {[string, (value: any) => boolean]} Kind what a value must be, in words and as a test */
+/** @type {Kind} */ const TEXT = ['a string that is not empty', (value) => typeof value === 'string' && value !== ''];
+/** @type {Kind} */ const ANY_TEXT = ['a string', (value) => typeof value === 'string'];
+const isUrl = (/** @type {unknown} */ value) => value instanceof URL || TEXT[1](value);
+
+/** @type {Record<string, Kind>} */
+const COMMON_OPTIONS = {
+  signal: ['an AbortSignal', (value) => value === null || typeof value.throwIfAborted === 'function'],
+  onProgress: ['a function', (value) => value === null || typeof value === 'function'],
+};
+const FILE_OPTIONS = {...COMMON_OPTIONS, name: ANY_TEXT, type: ANY_TEXT};
+/** What the log is compared with. @type {Record<string, Kind>} */
+const PINS = {
+  genesis: TEXT, expectRoot: TEXT, trustedHeader: TEXT, require: TEXT,
+  genesisFile: ['bytes or a URL', (value) => isUrl(value) || [Blob, Uint8Array, ArrayBuffer].some((type) => value instanceof type)],
+};
+/** @type {Record<string, Kind>} */
+const LOG_OPTIONS = {
+  ...COMMON_OPTIONS, ...PINS, from: TEXT, to: TEXT, name: ANY_TEXT,
+  mirrors: ['an array of URLs', (value) => [value].flat().every(isUrl)],
+  timeout: ['a number of seconds', (value) => typeof value === 'number' || TEXT[1](value)],
+};
+
+/** The module checks what the values say. @param {string} method @param {Record<string, Kind>} kinds @param {any} options */
+function checkOptions(method, kinds, options) {
+  if (Object.prototype.toString.call(options) !== '[object Object]') throw new VerifierError('USAGE', `the options of ${method} must be an object`);
+  for (const name in options)
+    if (!Object.hasOwn(kinds, name))
+      throw new VerifierError('USAGE', `${method} has no option ${JSON.stringify(name)}; it takes ${Object.keys(kinds).sort().join(', ')}`);
+  for (const [name, [expected, fits]] of Object.entries(kinds))
+    if (options[name] !== undefined && !fits(options[name])) throw new VerifierError('USAGE', `the option ${name} of ${method} must be ${expected}`);
+}
+
+/** `undefined` is the usual way to leave an option out, but an unset environment variable gives it too. @param {LogResult} log @param {any} options */
+function warnOfUndefinedPins(log, options) {
+  for (const name of Object.keys(PINS))
+    if (name in options && options[name] === undefined) log.warnings?.push(`the option ${name} is undefined, so it was not checked`);
+  return log;
+}
 
 /* ---- the interface ---- */
 
 /** @param {Input} source */
 async function compile(source) {
-  const bytes = await inMemory(await bytesOf(source, {}));
+  const bytes = await inMemory(await bytesOf(source, enoughOf.anything, {}));
   try {
     return await WebAssembly.compile(/** @type {BufferSource} */ (bytes));
   } catch (error) {
@@ -393,7 +508,7 @@ export async function load(source = new URL('verifier.wasm', import.meta.url)) {
 
   /** @param {Job} job @param {Options} options */
   async function runWithoutWorker(job, options) {
-    const inputs = await Promise.all(job.inputs.map(async ({name, bytes}) => ({name, bytes: await inMemory(bytes)})));
+    const {inputs} = await withoutBlobs(job);
     const isAudit = Boolean(job.options), file = './node.js'; // a bundle may lack it
     const node = job.needsNetwork || (isAudit && options.signal) ? await import(/* webpackIgnore: true */ /* @vite-ignore */ file).catch(() => {}) : undefined;
     if (node) return node.runInThread(module, {...job, inputs}, options);
@@ -416,21 +531,32 @@ export async function load(source = new URL('verifier.wasm', import.meta.url)) {
   }
 
   /** @param {'proof' | 'file'} name @param {Input} input @param {string[]} texts @param {Options} options */
-  const call = async (name, input, texts, options) => resultOf({call: name, texts, inputs: [{name: texts[0], bytes: await bytesOf(input, options)}]}, options);
+  const call = async (name, input, texts, options) =>
+    resultOf({call: name, texts, inputs: [{name: texts[0], bytes: await bytesOf(input, name === 'proof' ? enoughOf.proof : enoughOf.anything, options)}]}, options);
 
   /** @type {import('./index.js').Verifier} */
   const verifier = {
-    verifyLog: async (source, options = {}) => resultOf(await auditJob('log', source, options), options),
-    async reportLog(source, options = {}) {
-      const report = await resultOf(await auditJob('report', source, options), options); // only a result if nothing was checked
-      return report.run ? report : {run: report};
+    async verifyLog(source, options = {}) {
+      checkOptions('verifyLog', LOG_OPTIONS, options);
+      return warnOfUndefinedPins(await resultOf(await auditJob('log', source, options), options), options);
     },
-    checkProof: async (proof, root, options = {}) => ({ok: true, error: null, ...await call('proof', proof, [nameOf(proof, 'proof'), root], options)}),
-    checkFile: (file, object, options = {}) =>
-      call('file', file, [options.name ?? nameOf(file, ''), options.type ?? (file instanceof Blob ? file.type : ''), object], options),
+    async reportLog(source, options = {}) {
+      checkOptions('reportLog', LOG_OPTIONS, options);
+      const report = await resultOf(await auditJob('report', source, options), options); // only a result if nothing was checked
+      return report.run ? {...report, run: warnOfUndefinedPins(report.run, options)} : {run: report};
+    },
+    async checkProof(proof, root, options = {}) {
+      checkOptions('checkProof', COMMON_OPTIONS, options);
+      return {ok: true, error: null, ...await call('proof', proof, [nameOf(proof, 'proof'), root], options)};
+    },
+    async checkFile(file, object, options = {}) {
+      checkOptions('checkFile', FILE_OPTIONS, options);
+      return call('file', file, [options.name ?? nameOf(file, ''), options.type ?? (file instanceof Blob ? file.type : ''), object], options);
+    },
     async fetchFile(gateway, object, options = {}) {
+      checkOptions('fetchFile', COMMON_OPTIONS, options);
       if (!/^[0-9a-f]{64}$/i.test(object)) throw new VerifierError('USAGE', 'the object hash must be 64 hex digits');
-      const {blob, headers} = await download(`${String(gateway).replace(/\/+$/, '')}/object/${object}`, options);
+      const {blob, headers} = await download(`${String(gateway).replace(/\/+$/, '')}/object/${object}`, enoughOf.anything, options);
       const name = /filename\*=UTF-8''([^;]+)/.exec(headers.get('content-disposition') ?? '')?.[1];
       if (!name) throw new VerifierError('PROOF', 'the response names no file; is this a DSDN gateway?');
       const result = await verifier.checkFile(blob, object, {...options, name: unescaped(name), type: headers.get('content-type') ?? ''});

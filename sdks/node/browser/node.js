@@ -16,7 +16,7 @@ import * as index from './index.js';
 /** @typedef {{url: string, from: number, whole: boolean, port: MessagePort}} Wanted */
 /** @typedef {{copies: Map<string, number>}} Disk the job may read the user's files; `copies` has the descriptors that stand for pipes */
 
-export const {instantiate, optionList} = /** @type {typeof index & Internals} */ (index);
+export const {enoughOf, instantiate, optionList, untilEnough} = /** @type {typeof index & Internals} */ (index);
 
 const NEWS_SENT = 0, STOPPED = 1; // the shared words
 const UNREAD_MAX = 2 ** 22; // bytes of one response in its channel
@@ -80,10 +80,30 @@ if (parentPort && workerData?.dsdnAudit) {
 
 /* ---- the caller's thread ---- */
 
-/** Some servers compress although they were asked not to. @param {http.IncomingMessage} response */
-function bodyOf(response) {
-  const coding = response.headers['content-encoding']?.toLowerCase() ?? 'identity';
-  return coding === 'identity' ? response : pipeline(response, coding === 'br' ? zlib.createBrotliDecompress() : zlib.createUnzip(), () => {});
+/**
+ * Some servers compress although they were asked not to.  An object store also keeps labels that are no compression, such as
+ * aws-chunked, or that are not true of the file, which then begins with its own name.
+ * @param {string} label @param {Buffer} start @returns {import('node:stream').Transform | undefined}
+ */
+function unpackerFor(label, start) {
+  const codings = label.toLowerCase().split(/[\s,]+/);
+  if (/^dsdn/i.test(start.toString('latin1', 0, 4))) return undefined;
+  if (codings.includes('br')) return zlib.createBrotliDecompress();
+  if (codings.includes('zstd') && 'createZstdDecompress' in zlib) return /** @type {any} */ (zlib).createZstdDecompress();
+  return codings.some((coding) => /^((x-)?gzip|deflate|zstd)$/.test(coding)) ? zlib.createUnzip() : undefined;
+}
+
+/** @param {http.IncomingMessage} response @returns {Promise<{body: AsyncIterable<Buffer>, isPacked: boolean}>} */
+async function bodyOf(response) {
+  const label = response.headers['content-encoding'];
+  if (!label) return {body: response, isPacked: false};
+  const pieces = response[Symbol.asyncIterator](), first = await pieces.next();
+  const body = (async function* () {
+    if (!first.done) yield first.value;
+    yield* {[Symbol.asyncIterator]: () => pieces};
+  })();
+  const unpacker = first.done ? undefined : unpackerFor(label, first.value);
+  return {body: unpacker ? pipeline(body, unpacker, () => {}) : body, isPacked: Boolean(unpacker)};
 }
 
 /** Makes one request, which ends when its channel is closed.  Retries and redirects are the module's. @param {Wanted} wanted @param {Int32Array} shared */
@@ -105,8 +125,9 @@ async function serve({url, from, whole, port}, shared) {
       port.on('close', () => request.destroy());
     });
     const location = response.headers.location && new URL(response.headers.location, url).href;
-    send({headers: {...response.headers, location, ':status': String(response.statusCode)}});
-    for await (const bytes of bodyOf(response)) {
+    const {body, isPacked} = await bodyOf(response);
+    send({headers: {...response.headers, location, ':status': String(response.statusCode), ...!isPacked && {'content-encoding': ''}}});
+    for await (const bytes of body) {
       send({bytes});
       for (unread += bytes.length; unread > UNREAD_MAX;) await new Promise((resolve) => { wasRead = () => resolve(undefined); });
     }

@@ -1,11 +1,12 @@
 #!/usr/bin/env node
 // dsdn-verify: `dsdn-replay --verify` wherever Node runs.  The module checks the options' values, and writes the report.
 import fs from 'node:fs';
+import net from 'node:net';
 import path from 'node:path';
 import {addAbortSignal} from 'node:stream';
 import {parseArgs} from 'node:util';
 import {VerifierError} from './index.js';
-import {openScratch, optionList, runInThread} from './node.js';
+import {enoughOf, openScratch, optionList, runInThread, untilEnough} from './node.js';
 
 /** @type {Record<string, {doc: string, value?: string, short?: string, multiple?: boolean}>} */
 const OPTIONS = {
@@ -37,7 +38,7 @@ ${optionLines.join('\n')}
 Exit status: 0 success, 1 usage error, 2 unavailable or I/O error, 3 verification failed,
 4 damaged data, 5 interrupted, 6 incomplete, 7 valid, but a validator signed a wrong root.
 `;
-const STANDARD_INPUT = '(standard input)', LINE_MS = 30000;
+const STANDARD_INPUT = '(standard input)', LINE_MS = 30000, KNOWN_MAX = 2 ** 26;
 
 const usage = (/** @type {string} */ message) => new VerifierError('USAGE', message);
 const statusOf = (/** @type {string} */ name) => (fs.existsSync(name) ? fs.statSync(name) : undefined);
@@ -67,14 +68,17 @@ function refuseOtherSources(source) {
     throw usage('a ticket or a node needs dsdn-replay; pass a recording or the URL of a folder of days');
 }
 
-/** An audit reads its files in any order, so it gets copies of pipes. @param {string[]} names @param {AbortSignal} signal */
-async function copyPipes(names, signal) {
+/** Unlike a file's stream, a socket leaves no read waiting, which would keep the process from ending. @param {string} name */
+const openPipe = (name) => new net.Socket({fd: fs.openSync(name, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK), writable: false});
+
+/** An audit reads its files in any order, so it gets copies of pipes. @param {[string, import('./host.js').Enough][]} files @param {AbortSignal} signal */
+async function copyPipes(files, signal) {
   const copies = new Map();
-  for (const name of names) {
+  for (const [name, isEnough] of files) {
     if (name !== STANDARD_INPUT && !statusOf(name)?.isFIFO()) continue;
     copies.set(name, openScratch());
-    for await (const bytes of addAbortSignal(signal, name === STANDARD_INPUT ? process.stdin : fs.createReadStream(name)))
-      fs.writeFileSync(copies.get(name), bytes);
+    const pipe = name === STANDARD_INPUT ? process.stdin : openPipe(name);
+    for await (const bytes of untilEnough(addAbortSignal(signal, pipe), isEnough)) fs.writeFileSync(copies.get(name), bytes);
   }
   return copies;
 }
@@ -106,9 +110,10 @@ async function verify(args, signal) {
   if (sources.length !== 1 || !sources[0]) throw usage('expected one SOURCE; see --help');
   const source = sources[0] === '-' ? STANDARD_INPUT : sources[0], genesis = String(values.genesis ?? '');
   refuseOtherSources(source);
-  const byHash = /^[0-9a-f]{64}$/i.test(genesis) && !statusOf(genesis) ? {genesis: '', 'genesis-hash': genesis} : {};
+  const byHash = /^(0x)?[0-9a-f]{64}$/i.test(genesis) && !statusOf(genesis) ? {genesis: undefined, 'genesis-hash': genesis} : {};
   const options = optionList({...values, ...byHash, 'all-hashes': !process.stdout.isTTY});
-  const copies = await copyPipes([source, genesis, String(values.known ?? '')], signal), {note, progress} = standardError();
+  const copies = await copyPipes([[source, enoughOf.archive], [genesis, enoughOf.genesis], [String(values.known ?? ''), (_, size) => size > KNOWN_MAX]], signal);
+  const {note, progress} = standardError();
   const outcome = await runInThread(await compileModule(), {call: 'log', texts: [source], inputs: [], options},
     {signal, onNote: note, onProgress: values.quiet ? undefined : progress}, {copies});
   note('');

@@ -79,7 +79,8 @@ static void batches_that_only_the_proofs_have_are_counted(void **state)
     has_number("as_of.missing", 2);
     succeeds(replay_with_longer_proofs, ON(RECORDED, .genesis = RECORDED_GENESIS, .verify = true));
     says("missing:      2 batches (1..2) in the proofs");
-    says("canonical log, in order; the proofs show 2 further batches that the archive lacks; warning: the trusted header");
+    says("canonical log, in order; the proofs show 2 further batches that the archive lacks; this concerns the network \"released\"");
+    says("(a private chain); warning: the trusted header");
     omits("complete");
 }
 

@@ -18,7 +18,8 @@ static void each_level_finds_its_faults(void **state)
     } rows[] = {
         {"log", false, false, DSDN_OK, "none", "replayed: the chain of batches 0 to 11 is unbroken"},
         {"log", true, false, DSDN_OK, "consistent", "consistent: the hashes and the chain of batches 0 to 11"},
-        {"log", false, true, DSDN_OK, "authorised", "valid: batches 0 to 11 are intact and signed by authorised keys; as of 1970-01-01 00:00 UTC\""},
+        {"log", false, true, DSDN_OK, "authorised", "valid: batches 0 to 11 are intact and signed by authorised keys; this concerns the network \\\"test\\\" from 1970-01-01 to "
+         "1970-01-01 (UTC), whose Celestia chain is \\\"mock\\\" (a private chain); as of 1970-01-01 00:00 UTC\""},
         {"body", false, false, DSDN_OK, "none", "replayed: "},
         {"body", true, false, DSDN_E_BODY_HASH, "none", "FAILED: false: BODY_HASH"},
         {"body", false, true, DSDN_E_BODY_HASH, "none", "FAILED: false: BODY_HASH"},
@@ -281,7 +282,8 @@ static void a_trimmed_log_holds_from_its_verified_checkpoint(void **state)
     succeeds(audit_replay, ON("trimmed", .verify = true, .json = true));
     has("holds_from", "{'seq':5,'height':null,'trusted_root':'%s'}", honest.roots[4]);
     has_string("root", honest.roots[11]);
-    says("valid: batches 5 to 11 are intact and signed by authorised keys; the state after batch 4 is trusted, not verified");
+    says("valid: batches 5 to 11 are intact and signed by authorised keys; ");
+    says("; the state after batch 4 is trusted, not verified");
 }
 
 static void kept_checkpoints_are_those_of_the_declarable_roots(void **state)

@@ -339,16 +339,19 @@ static void the_digest_is_that_of_the_format(void **state)
     assert_memory_equal(digest, expected, 32);
 }
 
-/* The merge adds the member `shards`, and a caveat to the verdict. */
+/* The merge adds the member `shards`, and a caveat to the verdict and the summary. */
 static void merge_equals_verify(const char *source, int code)
 {
     fails(audit_replay, ON(formatted("%s/%s", work.text, source), .verify = true, .json = true), code, "");
     json_t *plain = steady_report();
     json_object_del(plain, "verdict");
+    json_object_del(plain, "summary");
     fails(audit_shard, MERGING(.quiet = true), code, "");
     has("shards.repeat", "[]");
     json_object_del(last.json, "shards");
+    if (!code) says("The result has reservations");
     json_object_del(last.json, "verdict");
+    json_object_del(last.json, "summary");
     reports_the_same(plain);
     json_decref(plain);
 }
