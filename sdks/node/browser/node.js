@@ -82,12 +82,12 @@ if (parentPort && workerData?.dsdnAudit) {
 
 /**
  * Some servers compress although they were asked not to.  An object store also keeps labels that are no compression, such as
- * aws-chunked, or that are not true of the file, which then begins with its own name.
+ * aws-chunked, or that are not true of the file.  A day file or an index then begins with its name, and a genesis with a brace.
  * @param {string} label @param {Buffer} start @returns {import('node:stream').Transform | undefined}
  */
 function unpackerFor(label, start) {
   const codings = label.toLowerCase().split(/[\s,]+/);
-  if (/^dsdn/i.test(start.toString('latin1', 0, 4))) return undefined;
+  if (/^\ufeff?(dsdn|\{)/i.test(start.toString('utf8', 0, 7))) return undefined;
   if (codings.includes('br')) return zlib.createBrotliDecompress();
   if (codings.includes('zstd') && 'createZstdDecompress' in zlib) return /** @type {any} */ (zlib).createZstdDecompress();
   return codings.some((coding) => /^((x-)?gzip|deflate|zstd)$/.test(coding)) ? zlib.createUnzip() : undefined;
