@@ -35,6 +35,7 @@ void audited_write(struct dsdn_text *t, const struct audited *a)
 #define X(name) dsdn_text_member_decimal(t, #name, a->name);
     NUMBERS(X)
 #undef X
+    dsdn_text_member_decimal(t, "first_ms", a->first_ms);
     dsdn_text_member_decimal(t, "sound_next", a->sound_next);
     dsdn_text_member_hex(t, "event_id_sum", a->event_id_sum, 32);
     dsdn_text_key(t, "roots");
@@ -149,6 +150,7 @@ bool audited_read(struct audited *a, const json_t *object)
 #define X(name) good = good && number(object, #name, &a->name);
     NUMBERS(X)
 #undef X
+    if (good && json_object_get(object, "first_ms")) good = number(object, "first_ms", &a->first_ms);
     a->sound_next = a->begin;
     if (good && wrong) good = number(object, "sound_next", &a->sound_next) && read_claims(&a->wrong, wrong);
     return good && a->begin <= a->first && a->first <= a->next &&

@@ -178,7 +178,6 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     struct run *run = self;
     run->replayed += !run->watch;
     run->events_seen += p->op_cnt;
-    if (record->sequence == run->done.first) run->first_batch_ms = p->batch.header.time_ms;
     progress_at(&run->progress, record->sequence + 1 - run->session.begin, run->events_seen);
     audited_count(&run->done, p, run->checks & DSDN_CHECK_SIGNATURES || run->watch || run_proved(run));
     int rc = run->picture && run->in_span ? picture_batch(run->picture, e, p, record->len, error) : DSDN_OK;

@@ -105,7 +105,6 @@ struct run {
     struct audited done;
     struct invariant_checks invariants;
     uint8_t fingerprint[32]; /* of the newest batch */
-    uint64_t first_batch_ms; /* the time of the span's first batch, if this process has applied it; else 0 */
     struct tallies before;   /* outcomes before the span */
     struct monitor *monitor;    /* of --follow */
     bool in_span;               /* the batches that come now are of the span */

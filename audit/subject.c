@@ -68,14 +68,15 @@ static struct period_bound bound_asked(const char *option, const char *value)
     return bound;
 }
 
-/* A run may have skipped its first batch, by a snapshot or by ranges, so the source is asked. */
+/* The source is asked first, because a shard's result is only its worker's word.  But a pipe cannot be read
+ * again, and parallel ranges of days keep no batches. */
 static struct period_bound first_batch_day(const struct run *run)
 {
-    uint64_t time_ms = run->first_batch_ms;
-    const bool is_known = run->input.kind == INPUT_STREAM
-                              ? time_ms != 0
-                              : !place_batch_time(run->input.source, run->done.first, &time_ms, NULL);
-    return is_known ? bound_at(time_ms, false) : (struct period_bound){0};
+    uint64_t time_ms;
+    if (run->input.kind != INPUT_STREAM &&
+        !place_batch_time(run->input.source, run->done.first, &time_ms, NULL))
+        return bound_at(time_ms, false);
+    return run->done.first_ms ? bound_at(run->done.first_ms, false) : (struct period_bound){0};
 }
 
 static void find_period(const struct run *run, struct subject *subject)

@@ -47,6 +47,7 @@ static void add_event_ids(struct audited *a, const uint8_t sum[32])
 void audited_count(struct audited *a, const struct dsdn_prepared *batch, bool signed_too)
 {
     assert(batch->batch.header.sequence == a->next);
+    if (a->next == a->first) a->first_ms = batch->batch.header.time_ms;
     a->next++;
     a->events += batch->op_cnt;
     a->bytes += batch->batch.len;
@@ -262,6 +263,7 @@ int audited_join(struct audited *a, const struct audited *range, bool *joined, s
     if (rc) return rc;
     for (const struct gap *gap = range->gaps.list; gap < range->gaps.list + range->gaps.cnt; gap++)
         gaps_add(&a->gaps, gap->from, gap->to, "%s", gap->why);
+    if (a->next == a->first) a->first_ms = range->first_ms;
     a->next = range->next;
     a->events += range->events;
     a->bytes += range->bytes;

@@ -37,6 +37,7 @@ struct audited {
         defers; /* claims about batches before `begin` are kept in `earlier`, for whoever knows their roots */
 
     uint64_t first, next; /* the batches [first, next) are counted; --from may leave out some after `begin` */
+    uint64_t first_ms;    /* the time of batch `first`; 0 if a file of an earlier release has not kept it */
     uint64_t events, bytes, signatures;
     uint64_t attestations; /* accepted declarations that are compared */
     uint64_t sound_next;   /* the invariants held before this batch */
