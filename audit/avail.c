@@ -12,6 +12,7 @@ struct reading {
     const struct audit_options *options;
     struct dsdn_da *da;
     struct feed feed;
+    bool has_height;
 };
 
 bool avail_named(const char *name)
@@ -34,6 +35,7 @@ static int get_height(void *self, uint64_t height, struct dsdn_da_height *out, s
         rc = dsdn_da_next(r->da, WAIT_MS, out, &answer, &why);
     } while (rc == DSDN_E_AGAIN && clock_ticks() < end_ms);
     if (rc && error) *error = why;
+    r->has_height |= !rc;
     if (r->feed.to == UINT64_MAX) r->feed.to = dsdn_da_head(r->da).height;
     return rc;
 }
@@ -72,6 +74,7 @@ int avail_open(struct input *in, const struct audit_options *options, struct dsd
     if (!rc) rc = closing_begin(&closing, in, r.feed.follow, error);
     r.feed.closing = &closing;
     if (!rc) rc = feed_run(&r.feed, error);
+    if (!rc && r.has_height) pins_agree(&in->pins, PIN_HEADER); /* the layer compares it before it gives any */
     if (!rc) (void)closing_apply(&closing, &facts, &in->conduct);
     closing_end(&closing);
     dsdn_follow_close(r.feed.follow);

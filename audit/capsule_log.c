@@ -106,7 +106,8 @@ static int write_copy(struct copy *c, const char *dir, struct dsdn_error *error)
     exporting.output = path;
     exporting.quiet = exporting.force = true;
     exporting.verify = false;
-    exporting.command_line = NULL;
+    exporting.command_line = exporting.trusted_header = NULL; /* the audit has compared the pins */
+    exporting.witness.cnt = 0;
     c->has_proofs = false;
     int rc = export_with(&exporting, &(struct export_proofs){append_proofs, c}, error);
     if (!rc) rc = capsule_log_load(c->log, path, error);

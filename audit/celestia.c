@@ -4,6 +4,7 @@
 #include "adapters/celestia/base64.h"
 #include "adapters/celestia/endpoint_env.h"
 #include "adapters/celestia/json_objects.h"
+#include "adapters/celestia/light.h"
 #include "adapters/celestia/rpc.h"
 
 #include <stdlib.h>
@@ -53,6 +54,15 @@ int celestia_pin(const struct audit_options *options, const struct dsdn_genesis 
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--trusted-header expects HEIGHT:HASH (64 hex digits) or node, not \"%.100s\"", text);
     return DSDN_OK;
+}
+
+int celestia_anchor(const struct audit_options *options, const struct dsdn_genesis *genesis, struct anchor *anchor,
+                    struct dsdn_error *error)
+{
+    *anchor = (struct anchor){0};
+    const int rc = celestia_pin(options, genesis, &anchor->header.height, anchor->header.hash, error);
+    anchor->kind = !anchor->header.height ? ANCHOR_SOURCE : options->trusted_header ? ANCHOR_USER : ANCHOR_BASE;
+    return rc;
 }
 
 /* The namespace of the source, which the genesis binds: a log is in no other. */
@@ -163,11 +173,7 @@ int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *e
     if (endpoint.token_open && !c->options->quiet)
         fprintf(c->options->err, "dsdn-replay: %s is readable by other users\n", c->options->token_file);
     warn_of_exposure(c, &endpoint);
-    for (uint32_t i = 0; i < c->options->witness.cnt; i++) {
-        struct dsdn_endpoint witness;
-        if (dsdn_endpoint_open(&witness, &c->witnesses[i], NULL) == 0) warn_of_exposure(c, &witness);
-        dsdn_endpoint_close(&witness);
-    }
+    for (uint32_t i = 0; i < c->options->witness.cnt; i++) celestia_warn_of_witness(c->options, c->witnesses[i].url);
     rc = ask_head(c, &endpoint, head, error);
     dsdn_endpoint_close(&endpoint);
     return rc;
@@ -181,7 +187,8 @@ static int ask_height(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint, uint
     if (ns) dsdn_base64_encode(ns, DSDN_NAMESPACE_LEN, text);
     int len = ns ? snprintf(params, sizeof params, "[%llu,\"%s\"]", (unsigned long long)height, text)
                  : snprintf(params, sizeof params, "[%llu]", (unsigned long long)height);
-    int rc = dsdn_rpc_ask(rpc, endpoint, ns ? DSDN_CELESTIA_NAMESPACE_DATA : DSDN_CELESTIA_HEADER,
+    if (!height) len = snprintf(params, sizeof params, "[]");
+    int rc = dsdn_rpc_ask(rpc, endpoint, ns ? DSDN_CELESTIA_NAMESPACE_DATA : height ? DSDN_CELESTIA_HEADER : DSDN_CELESTIA_HEAD,
                           (struct dsdn_view){(const uint8_t *)params, (size_t)len}, call, error);
     if (rc || dsdn_rpc_done(*call)->meaning.answer == DSDN_DA_PRESENT) return rc;
     const struct dsdn_rpc_end *end = dsdn_rpc_done(*call);
@@ -190,25 +197,41 @@ static int ask_height(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint, uint
                      end->meaning.answer == DSDN_DA_PRUNED ? "; use an archival node" : "");
 }
 
-static int ask_header(const struct celestia *c, uint64_t height, uint8_t hash[32], uint64_t *time_ms,
-                      enum dsdn_da_answer *meaning, struct dsdn_error *error)
+static int read_header(const struct dsdn_celestia_block *block, bool checks_commit, struct celestia_testimony *said,
+                       struct dsdn_error *error)
+{
+    const struct dsdn_light_options light = {.period = DSDN_LIGHT_PERIOD, .drift = DSDN_LIGHT_DRIFT};
+    struct dsdn_light_trusted unused;
+    enum dsdn_celestia_check check;
+    int rc = dsdn_celestia_header_shape(&block->header, error);
+    if (rc) return rc;
+    said->header.height = (uint64_t)block->header.height;
+    said->header.time_ms = dsdn_celestia_time_ms(block->header.time);
+    dsdn_celestia_header_hash(&block->header, said->header.hash);
+    said->is_signed = checks_commit && dsdn_light_anchor(&light, block, said->header.hash, &unused, &check,
+                                                         &(struct dsdn_error)DSDN_ERROR_INIT) == DSDN_LIGHT_VERIFIED;
+    return DSDN_OK;
+}
+
+enum purpose { FOR_SEARCH, FOR_HASH, FOR_TESTIMONY };
+
+static int ask_header(const struct celestia *c, uint64_t height, enum purpose purpose, struct celestia_testimony *said,
+                      struct dsdn_error *error)
 {
     struct dsdn_endpoint endpoint;
     struct dsdn_rpc *rpc = NULL;
     struct dsdn_rpc_call *call = NULL;
     struct dsdn_block_answer answer;
-    *meaning = DSDN_DA_UNAVAILABLE;
+    *said = (struct celestia_testimony){.answer = DSDN_DA_UNAVAILABLE};
     int rc = dsdn_endpoint_open(&endpoint, &c->endpoint, error);
     if (rc) return rc;
     rc = dsdn_rpc_new(&(struct dsdn_rpc_options){.connections = 1}, &rpc, error);
-    if (!rc && !time_ms) warn_of_exposure(c, &endpoint); /* not at each step of a search */
+    if (!rc && purpose == FOR_HASH) warn_of_exposure(c, &endpoint);
     if (!rc) rc = ask_height(rpc, &endpoint, height, NULL, &call, error);
-    if (call && dsdn_rpc_done(call)) *meaning = dsdn_rpc_done(call)->meaning.answer;
+    if (call && dsdn_rpc_done(call)) said->answer = dsdn_rpc_done(call)->meaning.answer;
     if (!rc) rc = dsdn_json_read_block(dsdn_rpc_done(call)->result, &answer, error);
     if (!rc) {
-        rc = dsdn_celestia_header_shape(&answer.block.header, error);
-        if (!rc) dsdn_celestia_header_hash(&answer.block.header, hash);
-        if (!rc && time_ms) *time_ms = dsdn_celestia_time_ms(answer.block.header.time);
+        rc = read_header(&answer.block, purpose == FOR_TESTIMONY, said, error);
         dsdn_block_answer_free(&answer);
     }
     if (rpc) {
@@ -221,21 +244,22 @@ static int ask_header(const struct celestia *c, uint64_t height, uint8_t hash[32
 
 int celestia_header(const struct celestia *c, uint64_t height, uint8_t hash[32], struct dsdn_error *error)
 {
-    enum dsdn_da_answer unused;
-    return ask_header(c, height, hash, NULL, &unused, error);
+    struct celestia_testimony said;
+    const int rc = ask_header(c, height, FOR_HASH, &said, error);
+    if (!rc) memcpy(hash, said.header.hash, 32);
+    return rc;
 }
 
 int celestia_height_after(const struct celestia *c, uint64_t time_ms, uint64_t low, uint64_t *high,
                           struct dsdn_error *error)
 {
     while (low < *high) {
-        enum dsdn_da_answer unused;
-        uint8_t hash[32];
-        uint64_t middle = low + (*high - low) / 2, found_ms = 0;
+        struct celestia_testimony said;
+        uint64_t middle = low + (*high - low) / 2;
         if (options_stopped(c->options)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
-        int rc = ask_header(c, middle, hash, &found_ms, &unused, error);
+        int rc = ask_header(c, middle, FOR_SEARCH, &said, error);
         if (rc) return rc;
-        if (found_ms > time_ms)
+        if (said.header.time_ms > time_ms)
             *high = middle;
         else
             low = middle + 1;
@@ -243,13 +267,25 @@ int celestia_height_after(const struct celestia *c, uint64_t time_ms, uint64_t l
     return DSDN_OK;
 }
 
-int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height, uint8_t hash[32],
-                            enum dsdn_da_answer *answer, struct dsdn_error *error)
+int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height,
+                            struct celestia_testimony *said, struct dsdn_error *error)
 {
     struct celestia c = {.options = options, .timeout_ms = celestia_timeout_ms(options)};
     endpoint_options(&c, url, &c.endpoint);
     c.endpoint.retry_cnt = 1;
-    return ask_header(&c, height, hash, NULL, answer, error);
+    const int rc = ask_header(&c, height, FOR_TESTIMONY, said, error);
+    if (rc || !height || said->header.height == height) return rc;
+    return dsdn_fail(error, DSDN_E_MALFORMED, "it was asked for height %llu, and sent another", (unsigned long long)height);
+}
+
+void celestia_warn_of_witness(const struct audit_options *options, const char *url)
+{
+    struct celestia c = {.options = options, .timeout_ms = celestia_timeout_ms(options)};
+    struct dsdn_endpoint witness;
+    endpoint_options(&c, url, &c.endpoint);
+    if (dsdn_endpoint_open(&witness, &c.endpoint, NULL)) return;
+    warn_of_exposure(&c, &witness);
+    dsdn_endpoint_close(&witness);
 }
 
 static int add_size(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint, uint64_t height, const uint8_t *ns, uint64_t *size)
@@ -305,7 +341,7 @@ int celestia_reader(const struct celestia *c, uint64_t from, uint64_t to, bool p
         .endpoints = &c->endpoint,
         .endpoint_cnt = 1,
         .witnesses = c->witnesses,
-        .witness_cnt = c->without_witnesses ? 0 : c->options->witness.cnt,
+        .witness_cnt = c->with_witnesses ? c->options->witness.cnt : 0,
         .chain_id = c->chain_id,
         .from = from ? from : c->genesis.event.da_start,
         .to = to,

@@ -6,6 +6,7 @@
 #ifndef DSDN_AUDIT_CELESTIA_H
 #define DSDN_AUDIT_CELESTIA_H
 
+#include "audit/heights/linker.h"
 #include "audit/heights/signed_headers.h"
 #include "audit/options.h"
 #include "audit/progress.h"
@@ -35,7 +36,8 @@ struct celestia {
     uint64_t pin_height; /* 0: the node's own word was asked for */
     uint8_t pin_hash[32];
     bool any_age; /* no trusting period, because the caller does not trust the pinned header anyway */
-    bool without_witnesses, own_steps; /* own_steps: as in struct dsdn_reader_options */
+    bool with_witnesses; /* its reader asks them too.  An audit asks them afterwards (heights/confirm.h). */
+    bool own_steps;      /* as in struct dsdn_reader_options */
     uint16_t ahead; /* heights to fetch ahead; 0: the reader's default */
     uint32_t timeout_ms;
     struct dsdn_endpoint_options endpoint, witnesses[AUDIT_LIST_MAX];
@@ -59,6 +61,10 @@ void celestia_release(struct celestia *c);
 int celestia_pin(const struct audit_options *options, const struct dsdn_genesis *genesis, uint64_t *height,
                  uint8_t hash[32], struct dsdn_error *error);
 
+/* The same as the anchor that a source is to lead to. */
+int celestia_anchor(const struct audit_options *options, const struct dsdn_genesis *genesis, struct anchor *anchor,
+                    struct dsdn_error *error);
+
 /* celestia_head asks the node for the newest height.  AGAIN when it cannot be reached, INCOMPLETE when the
  * token is not good enough, and what the answer is worth else. */
 int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *error);
@@ -66,9 +72,17 @@ int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *e
 /* Asks the node for the hash of a header.  Nothing is verified. */
 int celestia_header(const struct celestia *c, uint64_t height, uint8_t hash[32], struct dsdn_error *error);
 
-/* The same from a node of --witness, without the rest of struct celestia.  *answer says why there is none. */
-int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height, uint8_t hash[32],
-                            enum dsdn_da_answer *answer, struct dsdn_error *error);
+/* The same from a node of --witness, without the rest of struct celestia.  Height 0 asks for its head. */
+struct celestia_testimony {
+    enum dsdn_da_answer answer; /* also after a failure */
+    struct dsdn_origin header;
+    bool is_signed; /* by the validators that the header names */
+};
+int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height,
+                            struct celestia_testimony *said, struct dsdn_error *error);
+
+/* Warns if the token would go to that node in clear text. */
+void celestia_warn_of_witness(const struct audit_options *options, const char *url);
 
 /* Lowers *high to the first height from `low` on whose header is later than time_ms, if there is one. Nothing
  * is verified. */
@@ -131,13 +145,14 @@ int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, st
 struct given_heights {
     uint64_t to;
     struct dsdn_reader_anchor anchor;
+    const uint8_t *top; /* the hash of header `to`, which was verified from the anchor */
     /* As in struct feed.  The node is contacted only if this function reads from `node`. */
     int (*get)(void *self, struct feed_reader *node, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error);
     void *self;
 };
 
-/* feed_anchor takes the anchor of a reader into the facts. */
-void feed_anchor(struct da_facts *facts, struct dsdn_reader_anchor anchor);
+/* The linker of a node, which must outlive it. */
+struct linker celestia_linker(struct celestia *c);
 
 /* ---- heights/: both as sources ---- */
 
@@ -149,6 +164,9 @@ int celestia_open(struct input *in, const struct audit_options *options, struct 
  * stored_forget.  A daemon's proofs, also in an export, are followed only if kept_too. */
 int stored_audit(struct input *in, bool kept_too, struct dsdn_error *error);
 void stored_forget(const struct input *in);
+
+/* Compares the pins with in->da, which is from the proofs of a file or a folder of days. */
+int stored_confirm(struct input *in, struct dsdn_error *error);
 
 /* Makes in->da the facts before any height. */
 int input_facts(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error);

@@ -113,6 +113,8 @@ static int feed_heights(struct feed *f, struct dsdn_error *error)
         int told = take_events(f, want, rc ? NULL : error);
         f->torn = rc || told;
         if (rc || told) return rc ? rc : told;
+        const struct dsdn_origin header = header_make(h.height, h.time_ms, h.hash);
+        trust_grow(&f->facts->trust, &header);
         signed_headers_settle(&f->headers, dsdn_follow_settled(f->follow));
         if (f->closing) closing_height(f->closing, f->follow, f->facts);
         if (f->fed && (rc = f->fed(f->self, error))) return rc;
@@ -134,6 +136,7 @@ static int fill_facts(struct feed *f, struct dsdn_error *error)
     facts->complete = status.complete;
     facts->time_ms = status.newest.time_ms;
     memcpy(facts->hash, status.newest.hash, 32);
+    if (status.complete != DSDN_HEIGHT_NONE && !dsdn_zero32(status.newest.hash)) trust_grow(&facts->trust, &status.newest);
     facts->next = status.next;
     facts->included = status.included;
     facts->settled = status.settled;

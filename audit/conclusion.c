@@ -21,18 +21,9 @@ static __attribute__((format(printf, 2, 3))) void add(char out[VERDICT_MAX], con
 
 uint64_t conclusion_holds_from(const struct run *run, uint8_t root[32])
 {
-    uint64_t first = run->started ? run->input.source->first : 0;
-    struct dsdn_checkpoint_row row;
-    memset(root, 0, 32);
-    if (run->started && run->session.unverified && !run_proved(run)) {
-        memcpy(root, run->session.root, 32);
-        return run->session.begin;
-    }
-    struct dsdn_index *index = first && run->input.store ? dsdn_store_index(run->input.store) : NULL;
-    if (index && !dsdn_index_checkpoint_at_or_below(index, first - 1, &row, NULL) &&
-        row.sequence == first - 1)
-        memcpy(root, row.root, 32);
-    return first;
+    const struct base base = run_base(run);
+    memcpy(root, base.root, 32);
+    return base.next;
 }
 
 uint64_t conclusion_missing(const struct run *run)
@@ -60,12 +51,12 @@ static void add_directory(const struct run *run, char out[VERDICT_MAX])
     if (run->input.kept_proofs && run_unproved(run))
         add(out, "; they are proven canonical up to batch %llu",
             (unsigned long long)run_canonical_end(run) - 1);
-    if (!da->from_directory) return;
+    if (da->trust.network != NAMED_BY_DIRECTORY) return;
     dsdn_hex_encode(run->input.genesis.hash, 32, genesis);
-    dsdn_hex_encode(da->header_hash, 32, header);
+    dsdn_hex_encode(da->trust.anchor.header.hash, 32, header);
     add(out, "; this rests on the %s own genesis %s and on Celestia header %llu:%s",
         run->input.kind == INPUT_DA ? "folder's" : "directory's", genesis,
-        (unsigned long long)da->header_height, header);
+        (unsigned long long)da->trust.anchor.header.height, header);
 }
 
 const char *conclusion_not_proven(const struct run *run)
@@ -100,12 +91,15 @@ static void add_ticket_header(const struct run *run, char out[VERDICT_MAX])
 {
     const struct da_facts *da = run->input.da;
     char hex[65];
-    if (!da || !da->from_ticket) return;
-    dsdn_hex_encode(da->header_hash, 32, hex);
+    if (!da || !trust_rests_on_ticket(&da->trust, da->complete)) return;
+    const struct dsdn_origin *header = da->trust.anchor.kind == ANCHOR_TICKET
+                                           ? &da->trust.anchor.header
+                                           : &da->trust.vouches[VOUCHER_TICKET].header;
+    dsdn_hex_encode(header->hash, 32, hex);
     add(out, "; it rests on the ticket's Celestia header %llu:%s, which %s",
-        (unsigned long long)da->header_height, hex,
-        da->witnessed >= da->header_height ? "a witness confirmed"
-                                           : "was not checked independently (--witness URL)");
+        (unsigned long long)header->height, hex,
+        trust_witnessed(&da->trust) >= header->height ? "a witness confirmed"
+                                                      : "was not checked independently (--witness URL)");
 }
 
 const char *conclusion_warning(const struct run *run, uint32_t number)
@@ -177,6 +171,7 @@ static void add_confirmations(const struct run *run, char out[VERDICT_MAX])
             COUNTED(run->voucher_cnt, "validator", "validators"), from - 1);
     else if (from && !run->cosigners_checked)
         add(out, "; the state after batch %" PRIu64 " is trusted, not verified", from - 1);
+    if (run->pins & PIN_SET(PIN_CHECKPOINT)) add(out, "; the checkpoint of --from is the log's own state");
     if (run->has_expected) add(out, "; the state root is as expected");
 }
 
@@ -243,7 +238,8 @@ const char *conclusion_sentence(const struct run *run, char out[VERDICT_MAX])
 bool conclusion_is_qualified(const struct run *run)
 {
     const struct da_facts *da = run->input.da;
-    const bool has_own_anchor = da && (da->from_ticket || da->from_directory);
+    const bool has_own_anchor =
+        da && (trust_rests_on_ticket(&da->trust, da->complete) || da->trust.network == NAMED_BY_DIRECTORY);
     return has_own_anchor || run->conduct.cnt || conclusion_warning(run, 0);
 }
 

@@ -36,10 +36,13 @@ void cosign_require(struct run *run)
 {
     struct cosigners *c = run->cosigners;
     const struct session *s = &run->session;
+    const bool is_place = run->input.pins.results[PIN_CHECKPOINT] == PIN_AGREES;
+    const uint64_t begin = is_place ? run->opening.next : s->begin;
     const uint8_t *genesis = run->input.genesis.hash;
     int rc = cosigners_check(c, genesis, run->done.next - 1, run->roots.state, &run->cosigned);
     /* The first state will do instead, unless a cosigner contradicts what this run made of it. */
-    if (rc == DSDN_E_UNVERIFIED && s->begin) rc = cosigners_check(c, genesis, s->begin - 1, s->root, &run->cosigned);
+    if (rc == DSDN_E_UNVERIFIED && begin)
+        rc = cosigners_check(c, genesis, begin - 1, is_place ? run->opening.root : s->root, &run->cosigned);
     run->cosigned.code = rc;
     run->cosigners_checked = true;
 }

@@ -5,7 +5,7 @@
  * most a tenth of the time. */
 #include "audit/celestia.h"
 #include "audit/heights/kept.h"
-#include "audit/heights/trust.h"
+#include "audit/heights/review.h"
 #include "audit/votes.h"
 #include "net/clock.h"
 
@@ -38,29 +38,18 @@ static int ask_for_news(const struct input *in, const struct audit_options *opti
     return rc;
 }
 
-/* Each look rests on the one before, and so on the trusted header of the first. */
-static void advance_facts(const struct audit_options *options, struct da_facts *facts, struct da_facts *newer)
-{
-    newer->source = facts->source;
-    newer->from_ticket = facts->from_ticket;
-    newer->header_height = facts->header_height;
-    memcpy(newer->header_hash, facts->header_hash, 32);
-    if (facts->expired && !newer->expired) {
-        newer->header_time_ms = facts->header_time_ms;
-        trust_warn_of_expiry(options, newer);
-    }
-    *facts = *newer;
-}
-
 static int read_on(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     struct input again;
     int rc = input_open_again(&again, in, options, error);
-    if (!rc) rc = trust_review(&again, error);
+    if (!rc) rc = review_input(&again, true, error);
     if (!rc && in->da->complete != DSDN_HEIGHT_NONE && again.da->complete < in->da->complete)
         rc = dsdn_fail(error, DSDN_E_AGAIN, "the source has fallen behind height %llu",
                        (unsigned long long)in->da->complete);
-    if (!rc) advance_facts(options, in->da, again.da);
+    if (!rc && again.da->trust.anchor.kind == ANCHOR_PRIOR)
+        again.da->trust.anchor = in->da->trust.anchor; /* the first look has named it */
+    if (!rc) *in->da = *again.da;
+    if (again.pins.difference.code) in->pins = again.pins;
     for (size_t i = 0; !rc && i < again.conduct.cnt; i++)
         rc = conduct_add(&in->conduct, &again.conduct.list[i], NULL, error);
     if (!rc && in->votes && again.votes) votes_renew(&in->votes, again.votes);

@@ -369,13 +369,13 @@ static int work(struct outage *o, struct dsdn_error *error)
     struct proof_stream *stream = NULL;
     if (!options->genesis)
         return dsdn_fail(error, DSDN_E_USAGE, "outage requires --genesis FILE to identify the log");
-    int rc = input_open(&o->input, options->arguments.items[0], options, error);
+    int rc = input_open_unpinned(&o->input, options->arguments.items[0], options, error);
     if (!rc && o->input.kind != INPUT_ARCHIVE)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "outage requires the file that `dsdn-coordinator fallback proof` writes");
     if (!rc) rc = input_check(&o->input, error);
-    if (!rc) rc = celestia_pin(options, &o->input.genesis, &proofs.pin_height, proofs.pin_hash, error);
-    if (!rc && !proofs.pin_height && options->trusted_header)
+    if (!rc) rc = celestia_pin(options, &o->input.genesis, &proofs.pin.header.height, proofs.pin.header.hash, error);
+    if (!rc && !proofs.pin.header.height && options->trusted_header)
         rc = dsdn_fail(error, DSDN_E_UNVERIFIED,
                        "outage contacts no node, so --trusted-header node would trust the file itself; pass "
                        "HEIGHT:HASH");

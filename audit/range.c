@@ -151,7 +151,8 @@ void range_free(struct range *range)
 {
     audited_free(&range->done);
     conduct_free(&range->evidence);
-    dsdn_buffer_free(&range->reposts);
+    dsdn_buffer_free(&range->headers.late);
+    dsdn_buffer_free(&range->headers.signers);
     *range = (struct range){0};
 }
 
@@ -177,7 +178,9 @@ int range_join(struct range *range, const struct range *next, struct dsdn_error 
     int rc = audited_join(&range->done, &next->done, &joined, error);
     if (!rc && !joined) return dsdn_fail(error, DSDN_E_ROOT, "a wrong root was signed for a batch of an earlier range");
     for (size_t i = 0; !rc && i < next->evidence.cnt; i++) rc = conduct_add(&range->evidence, &next->evidence.list[i], NULL, error);
-    if (!rc && next->reposts.len) rc = dsdn_buffer_add(&range->reposts, next->reposts.bytes, next->reposts.len, error);
+    const struct range_headers *headers = &next->headers;
+    if (!rc && headers->late.len) rc = dsdn_buffer_add(&range->headers.late, headers->late.bytes, headers->late.len, error);
+    for (size_t at = 0; !rc && at < headers->signers.len; at += 32) rc = range_headers_add_signer(&range->headers, headers->signers.bytes + at, error);
     memcpy(range->last_root, next->last_root, 32);
     memcpy(range->last_joint, next->last_joint, 32);
     if (next->anchor_time_ms) range->anchor_time_ms = next->anchor_time_ms;

@@ -40,7 +40,7 @@ struct range {
     /* Only of a range that followed Celestia's heights (parallel/worker_heights.c). */
     uint8_t first_joint[32], last_joint[32]; /* hashes of its follower and light client; zero at the genesis */
     struct conduct evidence;                 /* that it found between the two */
-    struct dsdn_buffer reposts;              /* that it has assumed there (heights/signed_headers.h) */
+    struct range_headers headers;            /* what it has assumed there (heights/signed_headers.h) */
     uint64_t anchor_time_ms;                 /* of the trusted header, if it came by */
     bool has_failover;
 };

@@ -25,16 +25,36 @@ void range_write(struct dsdn_text *t, const struct range *range)
     dsdn_text_open(t, '[');
     for (size_t i = 0; i < range->evidence.cnt; i++) write_evidence(t, &range->evidence.list[i]);
     dsdn_text_close(t, ']');
-    if (range->reposts.len) dsdn_text_member_hex(t, "reposts", range->reposts.bytes, range->reposts.len);
+    const struct range_headers *h = &range->headers;
+    if (h->late.len) dsdn_text_member_hex(t, "late_headers", h->late.bytes, h->late.len);
+    dsdn_text_member_hex(t, "signers", h->signers.len ? h->signers.bytes : (const uint8_t *)"",
+                         h->signers.len);
 }
 
-static bool read_reposts(struct dsdn_buffer *reposts, const json_t *hex)
+static bool read_entries(struct dsdn_buffer *entries, size_t entry_len, const json_t *hex)
 {
     const size_t len = json_string_length(hex) / 2;
-    if (!hex) return true;
-    if (!len || len % REPOST_LEN || dsdn_buffer_reserve(reposts, len, NULL)) return false;
-    reposts->len = len;
-    return dsdn_json_hex(hex, reposts->bytes, len);
+    if (!len) return !hex || json_is_string(hex);
+    if (len % entry_len || dsdn_buffer_reserve(entries, len, NULL)) return false;
+    entries->len = len;
+    return dsdn_json_hex(hex, entries->bytes, len);
+}
+
+/* Releases up to 0.4.0 noted no keys. */
+static bool read_headers(struct range_headers *h, const json_t *object)
+{
+    const json_t *signers = json_object_get(object, "signers");
+    struct dsdn_buffer reposts = {0};
+    uint8_t late[LATE_HEADER_LEN] = {0};
+    bool good = read_entries(&h->late, LATE_HEADER_LEN, json_object_get(object, "late_headers")) &&
+                read_entries(&reposts, LATE_KEY_AT, json_object_get(object, "reposts")) &&
+                (signers ? read_entries(&h->signers, 32, signers) : !range_headers_add_signer(h, late, NULL));
+    for (size_t at = 0; good && at < reposts.len; at += LATE_KEY_AT) {
+        memcpy(late, reposts.bytes + at, LATE_KEY_AT);
+        good = !dsdn_buffer_add(&h->late, late, sizeof late, NULL);
+    }
+    dsdn_buffer_free(&reposts);
+    return good;
 }
 
 static bool read_evidence(struct conduct *evidence, const json_t *hex)
@@ -61,5 +81,5 @@ bool range_read(struct range *range, const json_t *object)
            member_number(object, "anchor_time", &range->anchor_time_ms);
     for (size_t i = 0; good && i < json_array_size(evidence); i++)
         good = read_evidence(&range->evidence, json_array_get(evidence, i));
-    return good && read_reposts(&range->reposts, json_object_get(object, "reposts"));
+    return good && read_headers(&range->headers, object);
 }

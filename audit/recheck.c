@@ -66,7 +66,8 @@ static void add_header(struct shell_line *l, const struct run *run)
     char word[WORD_CAP], hash[65];
     const struct da_facts *da = run->input.da;
     const char *header = run->options->trusted_header;
-    if (is_remote(&run->input) && run_proved(run) && da->anchored && !da->expired && !dsdn_zero32(da->hash)) {
+    if (is_remote(&run->input) && run_proved(run) && proven_is_anchored(da) && proven_is_vouched(da) &&
+        !dsdn_zero32(da->hash)) {
         dsdn_hex_encode(da->hash, 32, hash);
         (void)snprintf(word, sizeof word, "%" PRIu64 ":%s", da->complete, hash);
         header = word;

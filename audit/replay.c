@@ -1,8 +1,9 @@
 /* replay.c: `dsdn-replay [--verify] SOURCE`, and `report`. */
 #include "audit/audit.h"
 #include "audit/conduct_text.h"
+#include "audit/heights/confirm.h"
 #include "audit/heights/network.h"
-#include "audit/heights/trust.h"
+#include "audit/heights/review.h"
 #include "views/output.h"
 #include "audit/monitor.h"
 #include "audit/parallel/parallel.h"
@@ -45,6 +46,7 @@ static int read_vouchers(struct run *run, const char *list, struct dsdn_error *e
 static int read_options(struct run *run, const struct audit_options *o, struct dsdn_error *error)
 {
     run->options = o;
+    run->pins = pins_given(o);
     run->events_fd = -1;
     run->end = UINT64_MAX;
     run->begun = clock_ticks();
@@ -84,6 +86,8 @@ static int read_options(struct run *run, const struct audit_options *o, struct d
     if (o->keep_checkpoints && !o->verify) return dsdn_fail(error, DSDN_E_USAGE, "--keep-checkpoints requires --verify");
     if (o->keep_checkpoints && !is_directory(o->keep_checkpoints) && mkdir(o->keep_checkpoints, 0777) != 0)
         return dsdn_fail_errno(error, errno, "cannot create --keep-checkpoints %.200s", o->keep_checkpoints);
+    rc = o->witness.cnt ? witnesses_probe(o, false, error) : DSDN_OK;
+    if (rc) return rc;
     rc = o->known ? known_load(&run->known, o->known, error) : DSDN_OK;
     return rc ? rc : cosign_prepare(run, error);
 }
@@ -223,7 +227,8 @@ static int open_source(struct run *run, struct dsdn_error *error)
     int ended = watch_end(run, !rc || (rc == DSDN_E_INTERRUPTED && run->input.bookmarked), error);
     if (!rc) rc = ended;
     if (run->input.untouched) return rc;
-    if (!rc && (run->input.da || o->witness.cnt)) rc = trust_review(&run->input, error);
+    if (!rc && !o->verify) rc = review_unaudited(&run->input, error);
+    if (!rc) rc = review_input(&run->input, o->follow, error); /* --follow has no end at which to say so */
     if (rc == DSDN_E_INTERRUPTED && o->state && (celestia_named(o->arguments.items[0]) || peers_named(o->arguments.items[0])))
         options_again(o, run->resume, sizeof run->resume); /* the log in the directory goes on by itself */
     if (dsdn_error_exit(rc) == 6) (void)findings_gather(run, NULL); /* withholding a later part hides no evidence */
@@ -297,6 +302,7 @@ static int work(struct run *run, struct dsdn_error *error)
     if (!rc) rc = check_options(run, error);
     if (!rc && o->follow) rc = input_grows(&run->input, o, error);
     if (!rc) rc = read_places(run, &empty, error);
+    if (!rc) rc = run_place_checkpoint(run, error);
     if (!rc && run->signature_out) rc = cosign_from_genesis(run, error);
     if (!rc)
         progress_start(&run->progress, o, o->verify ? "verifying" : "replaying", expected_batches(run));
@@ -361,10 +367,12 @@ static int replay_and_tell(const struct audit_options *options, struct picture *
     if (rc != DSDN_E_INTERRUPTED && run->input.bookmarked) stored_forget(&run->input);
     progress_hide(&run->progress);
     int printed = run->hooks.decided ? run->hooks.decided(run->hooks.self, run, rc, error, &late) : DSDN_OK;
-    if (run->hooks.answer)
-        rc = run->hooks.answer(run->hooks.self, run, error);
-    else if (!printed)
+    if (run->hooks.answer) {
+        rc = run->hooks.answer(run->hooks.self, run, error); /* it may do with less assurance, but not without a pin */
+        if (!rc) rc = pins_check_compared(&run->verdict.pins, run->pins, error);
+    } else if (!printed) {
         printed = tell(run, rc, error, &late);
+    }
     if (run->resume[0]) fprintf(options->err, "resume with: %s\n", run->resume);
     if (run->events_fd >= 0 && close(run->events_fd) != 0 && !rc)
         rc = dsdn_fail(error, DSDN_E_IO, "cannot write findings");

@@ -5,6 +5,7 @@
 #include "statemachine/workers.h"
 #include "views/output.h"
 #include "audit/conclusion.h"
+#include "audit/trust_json.h"
 #include "audit/conduct_text.h"
 #include "audit/recheck.h"
 #include "audit/run.h"
@@ -252,13 +253,13 @@ static void put_as_of(struct dsdn_text *t, const struct run *run)
 static const char *anchor_source(const struct run *run)
 {
     const struct da_facts *da = run->input.da;
-    if (run->input.kind == INPUT_LOG && da && !da->anchored) da = NULL;
+    if (run->input.kind == INPUT_LOG && da && !proven_is_anchored(da)) da = NULL;
     if (run->input.kept_proofs && da && da->complete == DSDN_HEIGHT_NONE) da = NULL;
-    if (da && da->from_directory && !run->options->trusted_header && da->source != DSDN_ANCHOR_PRIOR) return "directory";
-    if (da && !da->anchored) return run->input.kind == INPUT_DA ? "node" : "archive";
-    if (da && da->from_ticket) return "ticket";
-    if (da) return da->source == DSDN_ANCHOR_PRIOR ? "prior" : "pinned";
-    return run->options->genesis || run->has_expected ? "pinned" : NULL;
+    if (!da) return run->options->genesis || run->has_expected ? "pinned" : NULL;
+    if (!proven_is_anchored(da)) return run->input.kind == INPUT_DA ? "node" : "archive";
+    const enum anchor_kind kind = da->trust.anchor.kind;
+    if (kind == ANCHOR_BASE && da->trust.network == NAMED_BY_DIRECTORY) return "directory";
+    return kind == ANCHOR_TICKET ? "ticket" : kind == ANCHOR_PRIOR ? "prior" : "pinned";
 }
 
 /* What the verdict rests on. */
@@ -270,10 +271,10 @@ static void put_anchor(struct dsdn_text *t, const struct run *run)
     dsdn_text_open(t, '{');
     put_hex(t, "genesis", run->input.genesis.hash, run->input.genesis.bytes != NULL);
     dsdn_text_key(t, "header");
-    if (da && da->header_height) {
+    if (da && da->trust.anchor.header.height) {
         dsdn_text_open(t, '{');
-        dsdn_text_member_u64(t, "height", da->header_height);
-        put_hex(t, "hash", da->header_hash, true);
+        dsdn_text_member_u64(t, "height", da->trust.anchor.header.height);
+        put_hex(t, "hash", da->trust.anchor.header.hash, true);
         dsdn_text_close(t, '}');
     } else {
         dsdn_text_null(t);
@@ -310,7 +311,7 @@ static void put_last_header(struct dsdn_text *t, const struct run *run)
     } else {
         dsdn_text_null(t);
     }
-    if (da && da->witnessed) dsdn_text_member_u64(t, "witnessed_height", da->witnessed);
+    if (da && trust_witnessed(&da->trust)) dsdn_text_member_u64(t, "witnessed_height", trust_witnessed(&da->trust));
 }
 
 static void put_holds_from(struct dsdn_text *t, const struct run *run)
@@ -403,6 +404,7 @@ static void put_verified(struct dsdn_text *t, const struct run *run)
     put_holds_from(t, run);
     put_as_of(t, run);
     put_anchor(t, run);
+    trust_members(t, run);
     put_last_header(t, run);
     dsdn_text_key(t, "verdict_time");
     if (conclusion_time(run))
@@ -581,14 +583,14 @@ static void lines_primary(struct dsdn_text *t, const struct run *run)
         dsdn_text_format(t, "%-13s %s (%llu..%llu) in the proofs, but not in the %s\n",
                          "missing:", COUNTED(missing, "batch", "batches"),
                          (unsigned long long)(da->next - missing), (unsigned long long)da->next - 1, conclusion_container(run));
-    if (!da->header_height) return;
-    dsdn_hex_encode(da->header_hash, 32, hex);
-    dsdn_text_format(t, "%-13s height %llu, %s (%s)\n", "anchor:", (unsigned long long)da->header_height, hex,
+    if (!da->trust.anchor.header.height) return;
+    dsdn_hex_encode(da->trust.anchor.header.hash, 32, hex);
+    dsdn_text_format(t, "%-13s height %llu, %s (%s)\n", "anchor:", (unsigned long long)da->trust.anchor.header.height, hex,
                      anchor_source(run));
     if (dsdn_zero32(da->hash)) return;
     dsdn_hex_encode(da->hash, 32, hex);
     dsdn_text_format(t, "%-13s height %llu, %s (%s%s)\n", "last header:", (unsigned long long)da->complete, hex,
-                     verdict_date(da->time_ms, (char[VERDICT_DATE_CAP]){0}), da->witnessed >= da->complete ? ", witnessed" : "");
+                     verdict_date(da->time_ms, (char[VERDICT_DATE_CAP]){0}), trust_witnessed(&da->trust) >= da->complete ? ", witnessed" : "");
 }
 
 static void lines_trusted(struct dsdn_text *t, const struct run *run)

@@ -23,6 +23,7 @@ static struct proven proven_of(const struct run *run)
     const struct input *in = &run->input;
     return (struct proven){.kind = in->kind == INPUT_DA ? PROVEN_NETWORK : in->kind == INPUT_LOG ? PROVEN_DIRECTORY : PROVEN_ARCHIVE,
                            .da = in->da,
+                           .base = run_base(run),
                            .first = in->source ? in->source->first : 0,
                            .unverified = in->source ? in->source->unverified : NULL,
                            .kept_proofs = in->kept_proofs,
@@ -55,7 +56,7 @@ int run_decide(struct run *run, int rc, const struct dsdn_error *failure)
                                 .required = run->required,
                                 .end = run->end,
                                 .expected_root = run->has_expected ? run->expected : NULL,
-                                .cosigners = run->cosigners != NULL,
+                                .pins = run->pins,
                                 .validators = run->voucher_cnt,
                                 .known = &run->known};
     struct found found = {.failure = DSDN_ERROR_INIT,
@@ -63,7 +64,7 @@ int run_decide(struct run *run, int rc, const struct dsdn_error *failure)
                           .audited = &run->done,
                           .conduct = &run->conduct,
                           .root = run->roots.state,
-                          .from_checkpoint = run->session.unverified,
+                          .pins = &run->input.pins,
                           .agreeing = run->agree_cnt,
                           .cosigners_checked = run->cosigners_checked,
                           .cosigned = run->cosigned,
@@ -168,6 +169,7 @@ void run_enter_span(struct run *run)
     run->done.first = run->done.next = dsdn_head(state)->sequence;
     tallies_read(&run->before, state);
     run->in_span = true;
+    run_compare_checkpoint(run);
     if (run->picture) picture_begin(run->picture, run->session.engine);
     if (run->hooks.entered) run->hooks.entered(run->hooks.self, run->session.engine);
 }

@@ -85,6 +85,11 @@ struct run {
     uint64_t checked_below; /* as in struct dsdn_replay_options */
     enum assurance required; /* by --require */
     struct known known;
+    uint32_t pins; /* the set of those that were given */
+    struct {       /* --from checkpoint:FILE, where it is only a place */
+        uint64_t next;
+        uint8_t root[32];
+    } opening;
     uint8_t expected[32];
     bool has_expected;
     bool attesting; /* compare declared roots */
@@ -139,6 +144,12 @@ struct run {
 
 /* run_start gives the run its first state, and what is known about the batches before it. */
 int run_start(struct run *run, struct dsdn_error *error);
+/* run_place_checkpoint turns --from checkpoint:FILE into a sequence and a pin, if the source has the batches before it and
+ * their proofs.  run_compare_checkpoint compares that pin with the session's state, if it is the one at that sequence. */
+int run_place_checkpoint(struct run *run, struct dsdn_error *error);
+void run_compare_checkpoint(struct run *run);
+/* run_base is the state from which the run has computed its own. */
+struct base run_base(const struct run *run);
 /* run_may_skip is the number of batches, from the genesis on, for which its own snapshot may stand in. */
 uint64_t run_may_skip(const struct run *run);
 /* run_earlier_state restores only the state of its newest snapshot with at most `latest` batches.  NULL: there is none. */

@@ -88,7 +88,7 @@ static int open_source(struct sample *s, struct audit_options *reading, struct d
     bool network = celestia_named(name) || witnesses_named(name);
     *reading = *o;
     reading->verify = false; /* or the archive would be hashed from its start */
-    int rc = network ? DSDN_OK : input_open(&s->input, name, reading, error);
+    int rc = network ? DSDN_OK : input_open_unpinned(&s->input, name, reading, error);
     if (rc) return rc;
     if (network || (s->input.kind != INPUT_ARCHIVE && s->input.kind != INPUT_LOG))
         return dsdn_fail(error, DSDN_E_USAGE, "a sample requires an archive file or a log directory");

@@ -15,6 +15,7 @@ static int next_header(struct sample *s, struct celestia *c, struct dsdn_error *
     struct feed_reader node = {.options = s->options, .timeout_ms = c->timeout_ms};
     struct dsdn_da_height next;
     uint64_t head = 0, asked_ms = clock_time();
+    c->with_witnesses = true;
     if (!s->options->trusted_header) c->pin_height = 0; /* the one in the genesis has usually expired */
     int rc = celestia_head(c, &head, error);
     if (!rc) rc = celestia_reader(c, head, head + 1, false, NULL, &node.reader, error);

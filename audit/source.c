@@ -4,6 +4,7 @@
 #include "audit/celestia.h"
 #include "audit/heights/days.h"
 #include "audit/heights/network.h"
+#include "audit/heights/review.h"
 #include "audit/ignored.h"
 #include "audit/session.h"
 #include "audit/spool.h"
@@ -179,7 +180,6 @@ static int open_container(struct input *in, const struct audit_options *options,
     if (options->mirror.cnt) warn_ignored(options, "--mirror", "a source other than a folder of days");
     if (exists) {
         if (options->trusted_state) warn_ignored(options, "--trusted-state", in->name);
-        if (options->witness.cnt && !options->seed_from && !options->verify) warn_ignored(options, "--witness", in->name);
         if (options->timeout && !options->seed_from) warn_ignored(options, "--timeout", in->name);
         if (S_ISDIR(st.st_mode))
             return is_fixture(in->name) ? open_fixture(in, error) : open_log(in, quiet, error);
@@ -274,16 +274,27 @@ static int open_input(struct input *in, struct dsdn_error *error)
     if (!rc) rc = check_known(in, error);
     bool untouched = in->untouched || rc == DSDN_E_CATALOGUE;
     struct conduct evidence = in->conduct;
+    struct pins pins = in->pins;
+    if (rc == DSDN_E_WRONG_GENESIS && !untouched) pins_differ(&pins, PIN_GENESIS, error);
     bool keeps_evidence = !in->without_root; /* an audit reports it, whatever has failed */
     if (keeps_evidence) in->conduct = (struct conduct){0};
     if (rc) input_close(in);
     if (keeps_evidence) in->conduct = evidence;
     in->untouched = untouched;
+    in->pins = pins;
     return rc;
 }
 
 int input_open(struct input *in, const char *argument, const struct audit_options *options,
                struct dsdn_error *error)
+{
+    int rc = input_open_unpinned(in, argument, options, error);
+    if (!rc && (rc = review_unaudited(in, error))) input_close(in);
+    return rc;
+}
+
+int input_open_unpinned(struct input *in, const char *argument, const struct audit_options *options,
+                        struct dsdn_error *error)
 {
     *in = (struct input){.options = options, .name = argument, .fd = -1, .without_root = true};
     return open_input(in, error);

@@ -5,6 +5,7 @@
 
 #include "audit/options.h"
 #include "audit/verdict/conduct.h"
+#include "audit/verdict/pins.h"
 #include "audit/warnings.h"
 #include "log/genesis.h"
 #include "log/source.h"
@@ -33,6 +34,7 @@ struct input {
     bool derived;             /* the log was made here by a derivation (input_add_derivation) */
     struct da_facts *da;      /* what a DA layer shows about the log (celestia.h); NULL: nothing */
     struct conduct conduct;   /* the evidence that following it has brought */
+    struct pins pins;         /* those that have been compared so far */
     struct votes *votes;      /* that the peers of a ticket gave (votes.h); NULL: nobody was asked */
     int fd;                   /* of a pipe that was opened here; -1 otherwise */
     struct warnings warnings;
@@ -68,6 +70,10 @@ void input_add_derivation(const char *prefix, input_derivation *derive);
  * zeroed. */
 int input_open(struct input *in, const char *argument, const struct audit_options *options,
                struct dsdn_error *error);
+/* input_open also fails unless --trusted-header and --witness agree with the source.  The next three leave
+ * that to their caller. */
+int input_open_unpinned(struct input *in, const char *argument, const struct audit_options *options,
+                        struct dsdn_error *error);
 int input_open_watched(struct input *in, const char *argument, const struct audit_options *options,
                        struct watcher *watcher, struct dsdn_error *error);
 int input_open_in_ranges(struct input *in, const char *argument, const struct audit_options *options,

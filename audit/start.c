@@ -1,13 +1,14 @@
 /* start.c: the state from which a run starts.
  *
- * An audit rests on its base: the genesis, or a state that the verdict names as trusted.  That is the file of
- * --from checkpoint:FILE, or the state before a log that lacks its beginning.  It starts later only at a
- * state that it has computed from the base itself, together with all that it had found until then.  A period
- * moves the span that is counted and shown, and never the base. */
+ * An audit rests on its base: the genesis, or a state that the verdict names as trusted.  That is the state
+ * before a log that lacks its beginning, or the file of --from checkpoint:FILE for a source without proofs.
+ * It starts later only at a state that it has computed from the base itself, together with all that it had
+ * found until then.  A period moves the span that is counted and shown, and never the base. */
 #include "audit/ledger.h"
 #include "audit/saved/series.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
 
 /* The first batch that --from asks for; 0: the span begins with the run. */
@@ -15,6 +16,67 @@ static uint64_t span_first(const struct run *run)
 {
     return run->from.kind == PLACE_SEQUENCE ? run->from.number : 0;
 }
+
+struct base run_base(const struct run *run)
+{
+    const struct session *s = &run->session;
+    struct base base = {.kind = BASE_UNKNOWN};
+    struct dsdn_checkpoint_row row;
+    if (!run->started) return base;
+    if (s->unverified && s->begin) {
+        base = (struct base){.kind = BASE_CHECKPOINT, .next = s->begin};
+        memcpy(base.root, s->root, 32);
+        return base;
+    }
+    base.next = run->input.source->first;
+    base.kind = base.next ? BASE_TRUSTED_STATE : BASE_GENESIS;
+    struct dsdn_index *index = base.next && run->input.store ? dsdn_store_index(run->input.store) : NULL;
+    if (index && !dsdn_index_checkpoint_at_or_below(index, base.next - 1, &row, NULL) &&
+        row.sequence == base.next - 1)
+        memcpy(base.root, row.root, 32);
+    return base;
+}
+
+/* ---- a checkpoint as a place ---- */
+
+/* The file is restored although only its root is needed, so that rows which do not fit that root are refused.
+ */
+int run_place_checkpoint(struct run *run, struct dsdn_error *error)
+{
+    struct input *in = &run->input;
+    struct session restored;
+    const bool has_proofs = in->da && in->da->complete != DSDN_HEIGHT_NONE;
+    if (run->from.kind != PLACE_CHECKPOINT || !has_proofs || (in->source->first && in->kind != INPUT_DA))
+        return DSDN_OK;
+    const int rc = session_begin(&restored, in, &run->conditions, &run->from, 0, error);
+    if (rc) return rc;
+    session_end(&restored);
+    run->opening.next = restored.begin;
+    memcpy(run->opening.root, restored.root, 32);
+    run->from = (struct place){PLACE_SEQUENCE, restored.begin, NULL};
+    run->pins |= PIN_SET(PIN_CHECKPOINT);
+    return DSDN_OK;
+}
+
+void run_compare_checkpoint(struct run *run)
+{
+    struct dsdn_roots roots;
+    struct dsdn_error how = DSDN_ERROR_INIT;
+    char computed[65];
+    if (!(run->pins & PIN_SET(PIN_CHECKPOINT)) || session_next(&run->session) != run->opening.next ||
+        dsdn_engine_root(run->session.engine, run->conditions.jobs, &roots, NULL))
+        return;
+    pins_agree(&run->input.pins, PIN_CHECKPOINT);
+    if (dsdn_equal32(roots.state, run->opening.root)) return;
+    dsdn_hex_encode(roots.state, 32, computed);
+    (void)dsdn_fail_at(&how, DSDN_E_ROOT, session_checkpoint_option(run->options), DSDN_NO_OFFSET,
+                       "the checkpoint of --from is false: the log's state before batch %" PRIu64
+                       " has the root %s",
+                       run->opening.next, computed);
+    pins_differ(&run->input.pins, PIN_CHECKPOINT, &how);
+}
+
+/* ---- the first state ---- */
 
 int run_start_at_base(struct run *run, struct dsdn_error *error)
 {
@@ -81,7 +143,9 @@ int run_start(struct run *run, struct dsdn_error *error)
 {
     if (run->adopted) return findings_release(run, error);
     if (run->hooks.begin) return run->hooks.begin(run->hooks.self, run, error);
-    if (run->options->resume && !run->resumed_ranges && resume_due(run)) return resume_load(run, error);
+    const bool may_resume = !(run->pins & PIN_SET(PIN_CHECKPOINT)); /* saved progress has passed that state */
+    if (run->options->resume && may_resume && !run->resumed_ranges && resume_due(run))
+        return resume_load(run, error);
     struct dsdn_engine *state = restore_snapshot(run, &run->input, run_may_skip(run));
     return state ? start_at_snapshot(run, state, error) : run_start_at_base(run, error);
 }

@@ -42,9 +42,9 @@ list(FILTER sources EXCLUDE REGEX "^statemachine/(state/memory|engine/(excerpt|r
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c")
 # What dsdn-replay needs for an archive or a folder of days, on one thread and without saved progress.
 take(audit celestia celestia_follow conclusion conduct_text findings ledger marks more options place progress prove recheck replay report run
-           scan second_pass session source start subject summary warnings watch)
-take(audit/heights ascent closing compare days detour directory finality follow mirror proof_source recent saved signed_headers stored
-                   stream_archive stream_days trust windows)
+           scan second_pass session source start subject summary trust_json warnings watch)
+take(audit/heights ascent closing compare confirm days detour directory finality follow mirror proof_link proof_source recent review saved
+                   signed_headers stored stream_archive stream_days trust_file windows)
 take(adapters/celestia audit chain commit commitment dah header keep light merkle namespace namespace_data nmt proof proof_check proof_read proof_steps
                        protobuf reader share step zip215)
 take(adapters/days index)
@@ -59,7 +59,6 @@ set(flags -std=gnu11 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${
           -D_WASI_EMULATED_SIGNAL "-DDSDN_VERSION=\"${PROJECT_VERSION}\"" -fno-strict-aliasing -ftls-model=local-exec -ffile-prefix-map=${root}=.
           -Werror=implicit-function-declaration -Werror=incompatible-pointer-types)
 # Functions that absent.c or absent.txt replaces, in files that the module needs.  Under another name, the linker drops them.
-list(APPEND replaced_in_audit/celestia.c celestia_witness_header)
 list(APPEND replaced_in_statemachine/engine/proof.c dsdn_proof_make)
 list(APPEND replaced_in_roles/storage/ahead.c dsdn_storage_events_ahead)
 list(APPEND replaced_in_roles/receipts/ahead.c dsdn_receipts_events_ahead dsdn_receipts_deadlines_ahead)

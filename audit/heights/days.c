@@ -11,6 +11,7 @@
 struct days_source {
     struct height_source base;
     const struct audit_options *options;
+    const char *name;
     struct dsdn_genesis genesis;
     struct proof_stream *stream;  /* until `proofs` takes it over */
     struct height_source *proofs;
@@ -30,24 +31,19 @@ static int ends_below(uint64_t last, const char *what, uint64_t height, struct d
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the days end at height %" PRIu64 ", below %s %" PRIu64, last, what, height);
 }
 
-/* To the proofs, the log begins at the header that the follower's state rests on, or at a lower one that must be compared. */
+/* To the proofs, the log begins at the header that the follower's state rests on. */
 static int begin(struct height_source *source, struct dsdn_follow *follow, struct dsdn_error *error)
 {
     struct days_source *d = (struct days_source *)source;
     const struct ascent *a = &d->ascent;
-    int rc = ascent_begin(&d->ascent, follow, d->dir, error);
+    int rc = ascent_begin(&d->ascent, &d->genesis, follow, d->dir, error);
     if (rc) return rc;
     if (a->start.height > d->stream->last) return ends_below(d->stream->last, "the saved progress at height", a->start.height, error);
-    if (a->behind && !d->options->trusted_header) ascent_rest_on_prior(&d->ascent, &d->genesis);
-    const struct dsdn_origin *pin = a->behind || (a->goal && a->anchor.height > a->start.height) ? &a->anchor : &a->start;
-    struct proof_source_options options = {
-        .options = d->options, .genesis = &d->genesis, .pin_height = pin->height, .start = &a->start, .stops_early = true};
-    memcpy(options.pin_hash, pin->hash, 32);
-    if (pin->height < a->start.height) options.start = pin;
+    const struct proof_source_options options = {
+        .options = d->options, .genesis = &d->genesis, .pin.header = *ascent_root(a), .start = &a->start, .stops_early = true};
     days_stream_skip(d->stream, a->next < options.start->height ? a->next : options.start->height);
     rc = proof_source_open(&options, d->stream, &d->proofs, error);
     d->stream = NULL;
-    if (!rc && d->proofs && a->behind) return ascent_look_back(&d->ascent, source, error);
     return rc || d->proofs ? rc : dsdn_fail(error, DSDN_E_INCOMPLETE, "no day with height %" PRIu64 " could be read", a->start.height);
 }
 
@@ -67,7 +63,6 @@ static int conclude(struct height_source *source, int rc, struct da_facts *facts
     const struct ascent *a = &d->ascent;
     struct proofs_read read;
     if (!rc) rc = ascent_finish(&d->ascent, source, d->options, error);
-    ascent_close(&d->ascent);
     d->proofs->closed_below = rc ? 0 : source->closed_below;
     rc = d->proofs->ops->conclude(d->proofs, rc, facts, trusted_end, error);
     *trusted_end = UINT64_MAX;
@@ -77,23 +72,24 @@ static int conclude(struct height_source *source, int rc, struct da_facts *facts
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", facts->gap);
     }
     if (!rc && read.end <= d->to) return ends_below(read.end - 1, "--to height", d->to, error);
-    facts->anchored = true;
-    facts->from_directory = !d->options->genesis;
-    facts->source = a->source;
-    facts->header_height = a->anchor.height;
-    facts->header_time_ms = a->anchor.time_ms ? a->anchor.time_ms : 1; /* one of unknown age counts as expired */
-    memcpy(facts->header_hash, a->anchor.hash, 32);
     facts->lag_ms = DAYS_LAG_MS;
     return rc;
 }
 
+static int link_headers(void *self, const struct dsdn_origin *known, uint64_t height, struct dsdn_origin *out,
+                        struct dsdn_error *error)
+{
+    const struct days_source *d = self;
+    return proof_source_link(&(struct proofs_place){.options = d->options, .genesis = &d->genesis, .days = d->name}, known, height, out, error);
+}
+
 static int choose_ends(struct days_source *d, struct dsdn_error *error)
 {
-    struct dsdn_origin *anchor = &d->ascent.anchor;
+    const struct dsdn_origin *anchor = &d->ascent.named.header;
     const uint64_t last = d->base.last = d->stream->last;
     struct place to;
     int rc = options_place("to", d->options->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &to, error);
-    if (!rc) rc = celestia_pin(d->options, &d->genesis, &anchor->height, anchor->hash, error);
+    if (!rc) rc = celestia_anchor(d->options, &d->genesis, &d->ascent.named, error);
     if (rc) return rc;
     if (!anchor->height) return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header node requires a Celestia source");
     if (!last) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the folder has no day yet");
@@ -109,7 +105,8 @@ static int choose_ends(struct days_source *d, struct dsdn_error *error)
 static int follow_source(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     static const struct height_source_ops ops = {.begin = begin, .get = get, .conclude = conclude};
-    struct days_source d = {.base.ops = &ops, .options = options, .ascent = {.source = DSDN_ANCHOR_PINNED}, .dir = in->dir};
+    struct days_source d = {.base.ops = &ops, .options = options, .name = in->name, .dir = in->dir};
+    d.base.linker = (struct linker){link_headers, &d};
     if (options->follow) return dsdn_fail(error, DSDN_E_USAGE, "a folder of days cannot be followed; run the command once a day with --state DIR");
     in->kind = INPUT_DA;
     int rc = days_stream_open(in->name, options, &d.genesis, &d.stream, error);

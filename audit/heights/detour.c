@@ -1,5 +1,6 @@
 #include "audit/heights/detour.h"
 
+#include "audit/heights/trust_file.h"
 #include "statemachine/checkpoint.h"
 
 #include <errno.h>
@@ -51,9 +52,9 @@ static void turn(struct detour *d, enum route next, const char *why)
 /* The source itself refuses this, after it has ruled out another chain. */
 static bool is_source_behind(const struct input *in, const struct dsdn_follow *follow, uint64_t last)
 {
-    struct dsdn_origin top, reached;
+    struct trust saved;
     return !in->options->to && !in->options->follow && last + 1 < dsdn_follow_want(follow) &&
-           ascent_recall(in->dir, &top, &reached) && reached.height;
+           trust_file_load(in->dir, &saved) == TRUST_FILE_READ && saved.anchor.kind;
 }
 
 static void choose_route(const struct input *in, struct dsdn_follow *follow,
@@ -61,17 +62,20 @@ static void choose_route(const struct input *in, struct dsdn_follow *follow,
 {
     const struct audit_options *o = in->options;
     struct detour *d = in->detour;
-    struct dsdn_origin top = {0}, reached = {0};
+    struct trust saved;
+    struct dsdn_origin start;
     struct dsdn_follow_status log;
     struct place to = {PLACE_NONE, 0, NULL};
-    char path[PATH_CAP];
     dsdn_follow_status(follow, &log);
+    dsdn_follow_anchor(follow, &start.height, start.hash);
     (void)options_place("to", o->to, PLACES_TO, &to, NULL);
-    const bool recalled = ascent_recall(in->dir, &top, &reached);
-    const bool had_record = evidence->followed || access(path_in(in->dir, "ascent", path), F_OK) == 0;
+    const enum trust_file_state record = trust_file_load(in->dir, &saved);
+    const bool recalled = record == TRUST_FILE_READ,
+               had_record = evidence->followed || record == TRUST_FILE_DAMAGED;
+    const struct dsdn_origin top = saved.top;
     const bool audits_once = o->verify && !o->follow;
     const uint64_t followed = evidence->followed ? evidence->followed : top.height;
-    const uint64_t anchor = d->ascent->anchor.height;
+    const uint64_t anchor = d->ascent->named.header.height;
     const enum route anew = o->to ? ROUTE_ASIDE : ROUTE_REBUILD;
 
     d->has_last_resort = to.kind != PLACE_HEIGHT || last + 1 >= log.want;
@@ -81,13 +85,15 @@ static void choose_route(const struct input *in, struct dsdn_follow *follow,
         turn(d, ROUTE_ASIDE, "does not start from this --trusted-state");
     else if (!recalled && had_record)
         turn(d, anew, "has lost its record of the trusted header");
-    else if (recalled && !reached.height &&
-             (anchor <= log.start || anchor < log.want || (!o->to && last < top.height)))
+    else if (recalled && !saved.anchor.kind &&
+             (anchor <= start.height || anchor < log.want || (!o->to && last < top.height)))
         turn(d, anew, "has not reached its trusted header");
     else if (audits_once && to.kind != PLACE_HEIGHT && (last < top.height || last < followed))
         turn(d, ROUTE_ASIDE, "goes beyond the end of this source");
     else if (o->verify && evidence->quality != EVIDENCE_EXACT)
         turn(d, anew, "lacks a full record of misconduct");
+    else if (o->verify && !in->kept && saved.exact_from > log.start) /* once, and not at each look */
+        turn(d, anew, "has heights that this release has not checked");
     else if (audits_once && log.first && !o->trusted_state)
         turn(d, anew, "starts from a state that this command does not trust");
 }
@@ -106,7 +112,11 @@ int detour_check(struct input *in, struct dsdn_follow *follow, struct evidence_f
         return dsdn_fail_at(error, DSDN_E_INCOMPLETE, in->dir, DSDN_NO_OFFSET,
                             "the saved log starts from another state than --trusted-state; use an empty "
                             "directory, or omit the option to rely on the earlier state");
-    if (d && evidence->quality == EVIDENCE_INEXACT) evidence->quality = EVIDENCE_EXACT; /* none is better */
+    if (d && evidence->quality ==
+                 EVIDENCE_INEXACT) { /* it is exact from here on, as the record of trust will say */
+        d->ascent->lacks_evidence = true;
+        evidence->quality = EVIDENCE_EXACT;
+    }
     if (evidence->quality == EVIDENCE_EXACT) return DSDN_OK;
     return dsdn_fail_at(
         error, DSDN_E_INCOMPLETE, in->dir, DSDN_NO_OFFSET,
@@ -135,6 +145,7 @@ static void end_attempt(struct input *in)
     input_drop_followed(in);
     if (in->temporary) temporary_remove(in->dir);
     if (in->fd >= 0) (void)close(in->fd);
+    in->pins = (struct pins){0};
     in->temporary = false;
     in->fd = -1;
 }
@@ -211,6 +222,8 @@ int detour_open(struct input *in, source_opener *open, struct dsdn_error *error)
     struct detour d = {.route = ROUTE_SAVED, .has_last_resort = true};
     in->detour = &d;
     int rc = in->options->state ? finish_rebuild(in->options->state, error) : DSDN_OK;
+    d.has_saved =
+        !rc && in->options->state && trust_file_load(in->options->state, &d.saved) != TRUST_FILE_MISSING;
     if (!rc) rc = open(in, in->options, error);
     if (rc && d.why) rc = take_detour(in, open, error);
     in->detour = NULL;

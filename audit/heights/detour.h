@@ -3,7 +3,8 @@
  * The first attempt opens the saved log, and detour_check compares it with what is asked.  If it does not
  * fit, the source is opened again and read from the start: into a temporary directory, or into DIR/rebuild,
  * which replaces the saved log once it is complete.  If the source no longer has those heights, a last
- * attempt uses the saved log after all, where that cannot give a wrong success. */
+ * attempt uses the saved log after all, where that cannot give a wrong success.  Its record of trust then
+ * keeps whatever limit made the detour necessary. */
 #ifndef DSDN_AUDIT_HEIGHTS_DETOUR_H
 #define DSDN_AUDIT_HEIGHTS_DETOUR_H
 
@@ -18,6 +19,8 @@ struct detour {
     enum route next;
     bool has_last_resort;
     struct ascent *ascent; /* of this attempt */
+    bool has_saved;        /* --state has a record of trust, */
+    struct trust saved;    /* as it was before the first attempt */
 };
 
 /* Follows a source on the network, by saved_follow. */

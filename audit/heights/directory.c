@@ -43,7 +43,8 @@ int log_directory(struct input *in, const char *state, struct dsdn_error *error)
 
 /* Without the first two there is no log, whatever a crash leaves of the rest. */
 static const char *const parts[] = {"follow",   "durable", "genesis.bin", "segments", "index", "checkpoints",
-                                    "evidence", "ascent",  "headers",     "module",   "audited", "finality"};
+                                    "evidence", "ascent",  "headers",     "module",   "audited", "finality",
+                                    "trust"};
 
 void log_directory_clear(const char *dir)
 {

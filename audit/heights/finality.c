@@ -91,6 +91,23 @@ bool finality_find(FILE *file, uint64_t sequence, struct finality *out)
     return search(file, sequence, out, &number);
 }
 
+struct dsdn_origin finality_header_near(FILE *file, uint64_t height, bool above)
+{
+    struct dsdn_origin best = {0};
+    struct finality f;
+    for (uint64_t low = 0, high = file ? record_cnt(file) : 0; low < high;) {
+        const uint64_t middle = low + ((high - low) / 2);
+        if (!read_record(file, middle, &f)) break;
+        if (f.header.height == height || (f.header.height > height) == above) best = f.header;
+        if (f.header.height == height) break;
+        if (f.header.height < height)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return best;
+}
+
 void finality_copy(FILE *file, const char *dir, uint64_t first, uint64_t end)
 {
     FILE *from = open_file(dir, "re");

@@ -21,6 +21,8 @@ struct finality {
 FILE *finality_open(const char *dir, uint64_t settled);
 void finality_add(FILE *file, const struct finality *f);
 bool finality_find(FILE *file, uint64_t sequence, struct finality *out);
+/* The nearest header at or below a height, or at or above it.  Height 0: there is none. */
+struct dsdn_origin finality_header_near(FILE *file, uint64_t height, bool above);
 /* Appends the records of another directory for the batches [first, end). */
 void finality_copy(FILE *file, const char *dir, uint64_t first, uint64_t end);
 void finality_sync(FILE *file);

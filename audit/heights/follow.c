@@ -152,6 +152,34 @@ static int refuse_other_network(const struct input *in, struct dsdn_error *error
                         "the source belongs to another network than the earlier runs with this --state; give each network its own directory");
 }
 
+/* Nothing has been read from the source yet, so the fault is the directory's.  A directory without the file
+ * `ascent` may be no audit's, and is never replaced. */
+static int refuse_damaged(struct input *in, struct dsdn_error *error)
+{
+    const struct dsdn_error cause = *error;
+    if (in->detour->has_saved) detour_renew(in, "is damaged");
+    return dsdn_fail_at(error, DSDN_E_CHECKSUM, *cause.file ? cause.file : in->dir, DSDN_NO_OFFSET,
+                        "the saved progress is damaged (%.250s); use an empty directory", cause.message);
+}
+
+static bool is_damage(const struct input *in, int rc, const struct dsdn_error *error)
+{
+    const bool concerns_trusted_state = in->options->trusted_state && strncmp(error->file, in->dir, strlen(in->dir)) != 0;
+    if (!in->detour || concerns_trusted_state) return false;
+    return dsdn_error_exit(rc) == 3 || dsdn_error_exit(rc) == 4 || (rc == DSDN_E_NOT_FOUND && in->detour->has_saved);
+}
+
+/* A follower has the genesis from its caller, so it does not notice if the directory's copy is damaged. */
+static int check_saved_genesis(const struct pass *p, struct dsdn_error *error)
+{
+    struct dsdn_source *log = NULL;
+    int rc = dsdn_store_source(dsdn_follow_store(p->feed.follow), &log, error);
+    if (!rc && (log->genesis.len != p->genesis->len || memcmp(log->genesis.bytes, p->genesis->bytes, p->genesis->len) != 0))
+        rc = dsdn_fail(error, DSDN_E_CHECKSUM, "genesis.bin is not the network's genesis");
+    dsdn_source_close(log);
+    return rc;
+}
+
 static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_error *error)
 {
     struct input *in = p->in;
@@ -165,6 +193,8 @@ static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_
     p->was_kept = p->feed.follow != NULL;
     int rc = p->was_kept ? DSDN_OK : open_follower(o, &guide, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error);
     if (rc == DSDN_E_WRONG_GENESIS && in->detour && in->options->verify && error && strcmp(error->file, in->dir) == 0) return refuse_other_network(in, error);
+    if (!rc && in->detour && in->detour->has_saved && !p->was_kept) rc = check_saved_genesis(p, error);
+    if (rc && rc != DSDN_E_WRONG_GENESIS && error && is_damage(in, rc, error)) return refuse_damaged(in, error);
     if (rc == DSDN_E_INCOMPLETE && in->options->verify && !in->options->trusted_state) detour_renew(in, "has lost the state that it starts from");
     if (!rc) head_start_tidy(in->dir);
     if (!rc) rc = evidence_load(&p->evidence, p->feed.follow, error);
@@ -254,7 +284,9 @@ static int open_pass(struct pass *p, struct dsdn_error *error)
     if (!rc) rc = closing_begin(&p->closing, in, p->feed.follow, error);
     if (rc) return rc;
     rc = p->source->ops->begin ? p->source->ops->begin(p->source, p->feed.follow, error) : DSDN_OK;
-    if (rc && rc != DSDN_E_INTERRUPTED && closing_is_done(&p->closing)) detour_renew(in, "ends after --to, in a part of the source that cannot be read");
+    const bool contradicts = dsdn_error_exit(rc) == 3; /* which ascent_conclude explains */
+    if (rc && rc != DSDN_E_INTERRUPTED && !contradicts && closing_is_done(&p->closing))
+        detour_renew(in, "ends after --to, in a part of the source that cannot be read");
     return rc;
 }
 
@@ -291,6 +323,7 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
         rc = in->temporary ? feed_run(feed, error) : feed_saved(p, error);
         rc = conclude(p, rc, error);
     }
+    if (in->detour && in->da) rc = ascent_conclude(in->detour->ascent, in, p->source, p->closing.saved, rc, error);
     if (!rc && is_short_lived(in)) rc = dsdn_settled_save(feed->follow, error);
     if (in->watcher && (!rc || rc == DSDN_E_INTERRUPTED) && feed->follow) in->followed = dsdn_follow_take_engine(feed->follow);
     close_pass(p, rc);

@@ -5,7 +5,6 @@
 #include "audit/heights/ascent.h"
 #include "audit/heights/detour.h"
 #include "audit/heights/network.h"
-#include "audit/heights/trust.h"
 #include "net/clock.h"
 
 #include <stdlib.h>
@@ -18,38 +17,10 @@ struct node_source {
     struct ascent ascent;
     struct feed_reader reading;
     bool climbs;                 /* `reading` is the first of the two readers */
-    struct dsdn_origin previous; /* the highest header of the climb */
+    struct dsdn_origin previous; /* the highest header that was read */
     const char *dir;             /* of the follower; NULL: nothing is kept there */
     uint64_t first;              /* that the follower wanted */
 };
-
-/* ---- a node that had nothing new ---- */
-
-/* Fails if the node's header at da_start is not the one that the genesis names.  A node that has pruned it passes. */
-static int check_same_chain(struct celestia *c, struct dsdn_error *error)
-{
-    struct feed_reader source = {.options = c->options, .timeout_ms = c->timeout_ms};
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    struct dsdn_da_height first;
-    c->pin_height = c->genesis.event.da_start;
-    memcpy(c->pin_hash, c->genesis.event.da_start_hash, 32);
-    int rc = celestia_reader(c, 0, c->pin_height, false, NULL, &source.reader, &why);
-    if (!rc) rc = feed_from_reader(&source, c->pin_height, &first, &why);
-    dsdn_reader_free(source.reader);
-    if (dsdn_error_exit(rc) != 3 && rc != DSDN_E_INTERRUPTED) return DSDN_OK;
-    if (error) *error = why;
-    return rc;
-}
-
-/* --state had everything that was asked for, so nothing has been compared with the node yet. */
-static int check_unread_node(struct celestia *c, uint64_t head, uint64_t known, struct dsdn_error *error)
-{
-    int rc = check_same_chain(c, error);
-    if (rc || head >= known || c->options->to || c->options->follow) return rc;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                     "the node is behind, or its chain was reset: its head is height %llu, and --state has already read %llu",
-                     (unsigned long long)head, (unsigned long long)known);
-}
 
 /* ---- the two readers ---- */
 
@@ -86,10 +57,9 @@ static int open_climb(struct node_source *n, struct dsdn_error *error)
 {
     struct celestia climb = n->celestia;
     pin(&climb, &n->ascent.start);
-    climb.any_age = climb.without_witnesses = true;
+    climb.any_age = true;
     n->climbs = true;
-    n->previous = n->ascent.start;
-    return celestia_reader(&climb, n->first, n->ascent.anchor.height, climb.own_steps, NULL, &n->reading.reader, error);
+    return celestia_reader(&climb, n->first, n->ascent.named.header.height, climb.own_steps, NULL, &n->reading.reader, error);
 }
 
 static int open_trusted(struct node_source *n, uint64_t from, struct dsdn_error *error)
@@ -101,7 +71,7 @@ static int open_trusted(struct node_source *n, uint64_t from, struct dsdn_error 
     return celestia_reader(&n->celestia, from, to, n->celestia.own_steps, n->dir, &n->reading.reader, error);
 }
 
-/* The reader accepts a header on the signatures of validators who may have left long ago, so each link is checked. */
+/* A reader may accept a header on its signatures alone, but a vouch for a later one holds only along the links. */
 static int check_link(struct node_source *n, const struct dsdn_da_height *h, struct dsdn_error *error)
 {
     if (h->height <= n->previous.height) return DSDN_OK;
@@ -110,28 +80,40 @@ static int check_link(struct node_source *n, const struct dsdn_da_height *h, str
                          (unsigned long long)h->height, (unsigned long long)n->previous.height);
     n->previous.height = h->height;
     memcpy(n->previous.hash, h->hash, 32);
-    return h->height % RELEASE_EVERY ? DSDN_OK : dsdn_reader_release(n->reading.reader, h->height, error);
+    return !n->climbs || h->height % RELEASE_EVERY ? DSDN_OK : dsdn_reader_release(n->reading.reader, h->height, error);
 }
 
 /* ---- the source ---- */
 
-/* --trusted-header node means the last header, as the node tells it. */
-static int choose_anchor(struct node_source *n, struct dsdn_follow *follow, struct dsdn_error *error)
+static bool has_expired(const struct celestia *c, uint64_t height)
 {
-    struct celestia *c = &n->celestia;
-    struct dsdn_follow_status log;
-    int rc = DSDN_OK;
-    dsdn_follow_status(follow, &log);
-    n->ascent.source = c->pin_height ? DSDN_ANCHOR_PINNED : DSDN_ANCHOR_NODE;
-    if (!c->options->trusted_header) dsdn_follow_anchor(follow, &c->pin_height, c->pin_hash);
-    if (!c->options->trusted_header && log.settled > (c->options->trusted_state ? log.first : 0)) n->ascent.source = DSDN_ANCHOR_PRIOR;
-    if (!c->pin_height) {
-        c->pin_height = n->base.last;
-        rc = celestia_header(c, c->pin_height, c->pin_hash, error);
-    }
-    n->ascent.anchor.height = c->pin_height;
-    memcpy(n->ascent.anchor.hash, c->pin_hash, 32);
-    return rc;
+    const uint64_t oldest_ms = clock_time() - (1000 * (uint64_t)DSDN_LIGHT_PERIOD);
+    uint64_t first_valid = height + 1;
+    return !celestia_height_after(c, oldest_ms, height, &first_valid, NULL) && first_valid > height;
+}
+
+/* A node is not read beyond an expired header.  A log that is read a second time can do with the newest header
+ * of the first, although nobody may have vouched for it. */
+static void prefer_saved_header(struct node_source *n)
+{
+    const struct trust *saved = n->ascent.replaced;
+    const uint64_t named = n->ascent.named.header.height;
+    uint8_t unused[32];
+    if (saved && saved->anchor.kind > ANCHOR_SOURCE && saved->top.height > named &&
+        has_expired(&n->celestia, named) && !celestia_header(&n->celestia, saved->top.height, unused, NULL))
+        n->ascent.named = (struct anchor){saved->top, ANCHOR_PRIOR};
+}
+
+/* --trusted-header node means the last header, as the node tells it.  A merge names the last header of its
+ * plan, which proves as little until confirm_plan() has compared it. */
+static int name_header(struct node_source *n, struct dsdn_error *error)
+{
+    const struct given_heights *given = n->celestia.options->given;
+    struct anchor *named = &n->ascent.named;
+    if (given) *named = (struct anchor){header_make(given->to, 0, given->top), ANCHOR_SOURCE};
+    if (given || named->kind != ANCHOR_SOURCE) return DSDN_OK;
+    named->header.height = n->base.last;
+    return celestia_header(&n->celestia, n->base.last, named->header.hash, error);
 }
 
 static int begin(struct height_source *source, struct dsdn_follow *follow, struct dsdn_error *error)
@@ -140,13 +122,14 @@ static int begin(struct height_source *source, struct dsdn_follow *follow, struc
     struct celestia *c = &n->celestia;
     n->first = dsdn_follow_want(follow);
     n->reading = (struct feed_reader){.options = c->options, .timeout_ms = c->timeout_ms, .whole = c->own_steps};
-    if (c->options->given) { /* other workers have read the heights up to the trusted header */
-        if (!c->options->trusted_header) dsdn_follow_anchor(follow, &c->pin_height, c->pin_hash);
-        return open_trusted(n, 0, error);
-    }
-    int rc = choose_anchor(n, follow, error);
-    if (!rc) rc = ascent_begin(&n->ascent, follow, n->dir, error);
-    if (rc || !n->ascent.goal) return rc ? rc : open_trusted(n, 0, error);
+    int rc = name_header(n, error);
+    if (!rc) prefer_saved_header(n);
+    if (!rc) rc = ascent_begin(&n->ascent, &c->genesis, follow, n->dir, error);
+    if (rc) return rc;
+    n->previous = n->ascent.start;
+    if (c->options->given) return open_trusted(n, 0, error);
+    pin(c, ascent_root(&n->ascent));
+    if (!n->ascent.goal) return open_trusted(n, 0, error);
     rc = try_anchor(n, error);
     if (!rc && n->first == c->genesis.event.da_start) rc = check_genesis_header(c, error);
     return rc ? rc : open_climb(n, error);
@@ -156,41 +139,19 @@ static int get(struct height_source *source, uint64_t height, struct dsdn_da_hei
 {
     struct node_source *n = (struct node_source *)source;
     const struct given_heights *given = n->celestia.options->given;
-    if (given) return given->get(given->self, &n->reading, height, out, error);
-    int rc = n->climbs && height > n->ascent.anchor.height ? open_trusted(n, height, error) : DSDN_OK;
-    if (!rc) rc = feed_from_reader(&n->reading, height, out, error);
-    if (!rc && n->climbs) rc = check_link(n, out, error);
+    int rc = n->climbs && height > n->ascent.named.header.height ? open_trusted(n, height, error) : DSDN_OK;
+    if (!rc) rc = given ? given->get(given->self, &n->reading, height, out, error) : feed_from_reader(&n->reading, height, out, error);
+    if (!rc && !given) rc = check_link(n, out, error);
     return rc ? rc : ascent_pass(&n->ascent, out, error);
-}
-
-static struct dsdn_reader_anchor anchor_of(const struct node_source *n)
-{
-    const struct ascent *a = &n->ascent;
-    struct dsdn_reader_anchor anchor = {.source = a->source, .height = a->anchor.height};
-    memcpy(anchor.hash, a->anchor.hash, 32);
-    if (n->celestia.options->given) return n->celestia.options->given->anchor;
-    return anchor;
-}
-
-/* The reader compares the trusted header only on its way to a height, and none was read. */
-static int check_unread_anchor(struct node_source *n, struct dsdn_error *error)
-{
-    struct dsdn_da_height header = {.height = n->ascent.anchor.height};
-    int rc = celestia_header(&n->celestia, header.height, header.hash, NULL) ? DSDN_OK : ascent_pass(&n->ascent, &header, error);
-    ascent_rest_on_prior(&n->ascent, &n->celestia.genesis); /* the node's word proves nothing */
-    return rc;
 }
 
 static int conclude(struct height_source *source, int rc, struct da_facts *facts, uint64_t *trusted_end, struct dsdn_error *error)
 {
     struct node_source *n = (struct node_source *)source;
     if (!rc) rc = ascent_finish(&n->ascent, source, n->celestia.options, error);
-    if (!rc && !facts->heights && n->ascent.behind && n->celestia.options->trusted_header) rc = check_unread_anchor(n, error);
-    if (!rc && !facts->heights && n->ascent.start.height) rc = trust_witness_first(n->celestia.options, &n->ascent.start, &facts->witnessed, error);
-    ascent_close(&n->ascent);
     *trusted_end = UINT64_MAX;
-    feed_anchor(facts, anchor_of(n));
-    return rc || facts->heights ? rc : check_unread_node(&n->celestia, source->last, n->first - 1, error);
+    facts->trust.anchor = n->ascent.trust.anchor;
+    return rc;
 }
 
 static void close_source(struct height_source *source)
@@ -213,6 +174,8 @@ int node_source_open(const char *name, const struct audit_options *options, stru
     *genesis = &n->celestia.genesis;
     int rc = celestia_bind(&n->celestia, name, options, error);
     n->celestia.own_steps = true;
+    n->base.linker = celestia_linker(&n->celestia);
+    if (!rc) rc = celestia_anchor(options, *genesis, &n->ascent.named, error);
     return rc || options->given ? rc : celestia_end(&n->celestia, &n->base.last, error);
 }
 
@@ -221,12 +184,19 @@ static bool ends_at_expired_header(const struct node_source *n)
 {
     const struct celestia *c = &n->celestia;
     const struct audit_options *o = c->options;
-    const uint64_t oldest_ms = clock_time() - 1000 * (uint64_t)DSDN_LIGHT_PERIOD;
-    uint64_t first_valid = c->pin_height + 1;
     struct place to;
     if (!o->verify || !o->trusted_header || !o->to || o->state || o->given) return false;
     if (options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME, &to, NULL) || !c->pin_height || c->pin_height >= n->base.last) return false;
-    return !celestia_height_after(c, oldest_ms, c->pin_height, &first_valid, NULL) && first_valid > c->pin_height;
+    return has_expired(c, c->pin_height);
+}
+
+static int check_not_behind(const struct node_source *n, struct dsdn_error *error)
+{
+    const struct audit_options *o = n->celestia.options;
+    if (n->base.last + 1 >= n->first || !n->ascent.saved_top || o->to || o->follow) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "the node is behind, or its chain was reset: its head is height %llu, and --state has already read %llu",
+                     (unsigned long long)n->base.last, (unsigned long long)n->first - 1);
 }
 
 static int follow_source(struct input *in, const struct audit_options *options, struct dsdn_error *error)
@@ -237,13 +207,15 @@ static int follow_source(struct input *in, const struct audit_options *options, 
     int rc = node_source_open(in->name, options, &source, &genesis, error);
     if (!rc) {
         struct node_source *n = (struct node_source *)source;
-        n->ascent.anchor.height = n->celestia.pin_height;
-        memcpy(n->ascent.anchor.hash, n->celestia.pin_hash, 32);
         n->celestia.own_steps = false; /* nor proofs */
         n->dir = in->dir;
         const bool is_cut = ends_at_expired_header(n);
         if (is_cut) source->last = n->celestia.pin_height;
         rc = saved_follow(in, genesis, source, "node", &n->ascent, error);
+        if (!rc && !in->pins.difference.code) rc = check_not_behind(n, error);
+        /* A node's reader has verified nothing from the genesis' header, if it continued a saved log. */
+        if (!rc && in->da->trust.anchor.kind == ANCHOR_BASE && n->ascent.saved_top && n->first > in->da->start)
+            in->da->trust.anchor.kind = ANCHOR_PRIOR;
         if (!rc && is_cut && !in->da->closed_end)
             input_warn(in, "the trusted header has expired, so no later height was read; to go on, pass a newer one with --trusted-header");
     }

@@ -39,10 +39,36 @@ int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, st
     return rc;
 }
 
-void feed_anchor(struct da_facts *facts, struct dsdn_reader_anchor anchor)
+/* ---- as a linker ---- */
+
+/* A reader goes down from its trusted header by hashes, and up by signatures. */
+static int read_from(const struct celestia *c, const struct dsdn_origin *known, uint64_t height,
+                     struct dsdn_origin *out, struct dsdn_error *error)
 {
-    facts->source = anchor.source;
-    facts->anchored = anchor.source != DSDN_ANCHOR_NODE;
-    facts->header_height = anchor.height;
-    memcpy(facts->header_hash, anchor.hash, 32);
+    struct celestia node = *c;
+    struct feed_reader reading = {.options = c->options, .timeout_ms = c->timeout_ms, .whole = true};
+    struct dsdn_da_height found;
+    node.pin_height = known->height;
+    memcpy(node.pin_hash, known->hash, 32);
+    node.any_age = true;
+    int rc = celestia_reader(&node, height, height, false, NULL, &reading.reader, error);
+    if (!rc) rc = feed_from_reader(&reading, height, &found, error);
+    if (!rc) *out = header_make(height, found.time_ms, found.hash);
+    dsdn_reader_free(reading.reader);
+    return rc;
+}
+
+/* A reader would wait for a height that the node does not have yet, so the higher one is asked for first. */
+static int link_headers(void *self, const struct dsdn_origin *known, uint64_t height, struct dsdn_origin *out,
+                        struct dsdn_error *error)
+{
+    const struct celestia *c = self;
+    *out = (struct dsdn_origin){.height = known && known->height > height ? known->height : height};
+    const int rc = celestia_header(c, out->height, out->hash, error);
+    return rc || !known ? rc : read_from(c, known, height, out, error);
+}
+
+struct linker celestia_linker(struct celestia *c)
+{
+    return (struct linker){link_headers, c};
 }

@@ -9,6 +9,7 @@
 #include "audit/heights/windows.h"
 #include "log/hash.h"
 #include "log/text/plural.h"
+#include "net/clock.h"
 
 #include <stdlib.h>
 
@@ -190,7 +191,7 @@ static int cover(struct proof_source *s, const struct dsdn_proof_check *c, struc
 {
     const uint64_t height = s->seen.end - 1;
     if (height == s->covered || height == s->seen.first) memcpy(s->uncovered_file, s->newest->file, sizeof s->uncovered_file);
-    if (height == s->start) {
+    if (height == s->start && !dsdn_zero32(s->start_hash)) {
         if (!dsdn_equal32(c->hash, s->start_hash))
             return dsdn_fail(error, DSDN_E_CHAIN, "height %llu: the header is not the one that the genesis names", (unsigned long long)height);
         s->from_start = s->seen.signed_end != 0 || s->options.midway;
@@ -256,6 +257,7 @@ static int scan_proof(struct proof_source *s, uint64_t height, const struct dsdn
     int rc = dsdn_celestia_audit_take(s->audit, c, error);
     if (rc) return rc;
     dsdn_celestia_audit_result(s->audit, &s->seen);
+    if (s->options.sought && height == s->options.sought->height) *s->options.sought = header_make(height, s->seen.time_ms, c->hash);
     if ((s->seen.end - s->seen.first) % SEGMENT == 0) rc = dsdn_buffer_add(&s->marks, c->hash, 32, error);
     return rc || !s->stream->ops->replace ? rc : cover(s, c, error);
 }
@@ -384,14 +386,22 @@ static int conclude(struct height_source *source, int rc, struct da_facts *facts
     if (s->overran || (s->failed_at && s->failed_at >= *trusted_end)) rc = DSDN_OK;
     const bool has_untrusted_rest = s->ended && *trusted_end < s->seen.end && !has_enough(s);
     s->given_end = s->failed_at = 0;
-    /* A genesis that only the audited party names pins nothing. */
-    facts->anchored = s->options.pin_height && s->options.options->genesis;
-    facts->source = facts->anchored ? DSDN_ANCHOR_PINNED : DSDN_ANCHOR_NODE;
-    facts->header_height = s->options.pin_height;
-    facts->header_time_ms = s->seen.anchor_time_ms;
-    memcpy(facts->header_hash, s->options.pin_hash, 32);
+    struct anchor met = s->options.pin;
+    met.header.time_ms = s->seen.anchor_time_ms;
+    if (*trusted_end && (s->seen.pinned || !met.header.height)) trust_anchor(&facts->trust, &met, clock_time());
     if (has_untrusted_rest) proof_source_explain(source, 0, facts);
     return rc;
+}
+
+int proof_source_scan_to(struct height_source *source, uint64_t height, struct dsdn_error *error)
+{
+    struct proof_source *s = (struct proof_source *)source;
+    s->options.stops_early = true;
+    s->base.closed_below = s->given_end = height + 1;
+    const int rc = scan_the_rest(s, error);
+    if (rc || s->seen.trusted_end > height) return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the proofs do not link height %llu to the header of height %llu", (unsigned long long)height,
+                     (unsigned long long)s->options.pin.header.height);
 }
 
 static void close_source(struct height_source *source)
@@ -445,8 +455,8 @@ static void seal(const struct proof_source *s, const uint8_t *bytes, size_t len,
     struct dsdn_sha256 hash;
     dsdn_tag_init(&hash, "dsdn/audit/proofs/1");
     dsdn_sha256_update(&hash, s->identity, 32);
-    dsdn_sha256_update(&hash, &s->options.pin_height, 8);
-    dsdn_sha256_update(&hash, s->options.pin_hash, 32);
+    dsdn_sha256_update(&hash, &s->options.pin.header.height, 8);
+    dsdn_sha256_update(&hash, s->options.pin.header.hash, 32);
     dsdn_sha256_update(&hash, bytes, len);
     dsdn_sha256_final(&hash, out);
 }
@@ -487,9 +497,9 @@ static int restore(struct proof_source *s, struct dsdn_view saved, struct dsdn_e
 static int start(struct proof_source *s, const struct proof_source_options *o, struct dsdn_error *error)
 {
     char chain_id[DSDN_CELESTIA_CHAIN_ID_MAX + 1] = "";
-    struct dsdn_audit_options options = {.chain_id = chain_id, .pin_height = o->pin_height, .recall = recall, .self = s};
+    struct dsdn_audit_options options = {.chain_id = chain_id, .pin_height = o->pin.header.height, .recall = recall, .self = s};
     memcpy(chain_id, o->genesis->event.da_chain_id.bytes, o->genesis->event.da_chain_id.len);
-    memcpy(options.pin_hash, o->pin_hash, 32);
+    memcpy(options.pin_hash, o->pin.header.hash, 32);
     memcpy(s->ns, o->genesis->event.da_namespace, sizeof s->ns);
     memcpy(s->identity, o->genesis->hash, 32);
     memcpy(s->start_hash, o->start ? o->start->hash : o->genesis->event.da_start_hash, 32);

@@ -15,9 +15,9 @@
 struct proof_source_options {
     const struct audit_options *options; /* must outlive the source */
     const struct dsdn_genesis *genesis;
-    uint64_t pin_height; /* the trusted header; 0: the first step stands for it */
-    uint8_t pin_hash[32];
-    const struct dsdn_origin *start; /* a known header that stands in for the genesis' one, if the stream skips what is below; may be NULL */
+    struct anchor pin; /* the trusted header; height 0: the first step stands for it */
+    struct dsdn_origin *sought; /* if it is not NULL, it gets the header at its height when that is scanned */
+    const struct dsdn_origin *start; /* stands in for the genesis' header, if the stream skips what is below; its hash may be zero; may be NULL */
     bool midway;            /* the caller confirms the steps later, so none is needed at or below `start` */
     bool stops_early;       /* `conclude` stops as soon as the heights that were given are trusted */
     struct dsdn_view saved; /* by proof_source_save; it is ignored unless it is intact and has the same genesis and trusted header */
@@ -47,6 +47,21 @@ void proof_source_result(const struct height_source *source, struct proofs_read 
 void proof_source_explain(const struct height_source *source, uint64_t proved, struct da_facts *facts);
 /* The same for proofs that are all trusted. */
 void proofs_fall_short(uint64_t first, uint64_t last, uint64_t proved, struct da_facts *facts);
+
+/* Reads headers without their blobs, until those up to `height` follow from the trusted header.  INCOMPLETE: they do not. */
+int proof_source_scan_to(struct height_source *source, uint64_t height, struct dsdn_error *error);
+
+/* ---- proof_link.c: a linker (linker.h) that opens stored proofs once more ---- */
+
+/* One of the last three is set. */
+struct proofs_place {
+    const struct audit_options *options;
+    const struct dsdn_genesis *genesis;
+    const char *days;
+    struct dsdn_source *archive;
+    const char *dir; /* of a daemon's proofs */
+};
+int proof_source_link(void *place, const struct dsdn_origin *known, uint64_t height, struct dsdn_origin *out, struct dsdn_error *error);
 
 /* Appends what a later source needs to go on without reading the earlier proofs: 20 KB, and 100 KB for a year of heights.  That source
  * believes it, so keep it where the follower's state is kept.  NO_MEMORY. */

@@ -2,8 +2,10 @@
 #include "audit/heights/ascent.h"
 
 #include "audit/cache/directory.h"
+#include "audit/heights/confirm.h"
 #include "audit/heights/detour.h"
 #include "audit/heights/shared.h"
+#include "audit/heights/trust_file.h"
 #include "audit/parallel/head_start.h"
 
 #include <fcntl.h>
@@ -51,10 +53,11 @@ static bool discard(struct input *in, const struct dsdn_genesis *genesis, const 
 /* Saved progress is used only if this run's own trusted header vouches for it. */
 static bool open_cache(struct input *in, const struct dsdn_genesis *genesis, const char *kind, const struct dsdn_origin *anchor, uint64_t last)
 {
-    struct dsdn_origin top, reached;
+    struct trust saved;
     if (!lock_cache_directory(in, genesis, kind)) return false;
-    bool fits = ascent_recall(in->dir, &top, &reached) && top.height <= last &&
-                (anchor->height >= top.height || (anchor->height == reached.height && dsdn_equal32(anchor->hash, reached.hash)));
+    const bool is_own = trust_file_load(in->dir, &saved) == TRUST_FILE_READ && saved.exact_from == TRUST_ALL_HEIGHTS;
+    const struct dsdn_origin top = saved.top;
+    const bool fits = is_own && top.height <= last && (anchor->height >= top.height || header_is(anchor, &saved.anchor.header));
     if (!fits) return discard(in, genesis, kind);
     if (!in->options->quiet)
         (void)fprintf(in->options->err, "dsdn-replay: continuing an earlier run, which had read up to height %llu\n", (unsigned long long)top.height);
@@ -64,10 +67,11 @@ static bool open_cache(struct input *in, const struct dsdn_genesis *genesis, con
 /* A source that failed may work later, or be replaced.  A log that is false or damaged is not built upon. */
 static bool can_continue(const struct input *in, const struct dsdn_genesis *genesis, int rc)
 {
-    struct dsdn_origin top, reached;
-    int class = dsdn_error_exit(rc);
-    return (class == 2 || class == 5 || class == 6) && rc != DSDN_E_NO_SPACE && ascent_recall(in->dir, &top, &reached) &&
-           top.height > genesis->event.da_start;
+    struct trust saved;
+    const bool lacks_answer = !in->pins.difference.code && pins_check_compared(&in->pins, pins_given(in->options) & PINS_OF_CHAIN, NULL);
+    const int class = !rc && lacks_answer ? 6 : dsdn_error_exit(rc);
+    return (class == 2 || class == 5 || class == 6) && rc != DSDN_E_NO_SPACE && trust_file_load(in->dir, &saved) == TRUST_FILE_READ &&
+           saved.top.height > genesis->event.da_start;
 }
 
 /* What ranges have derived is continued as a saved log, even in a temporary directory. */
@@ -76,22 +80,29 @@ static int follow(struct input *in, const struct dsdn_genesis *genesis, struct h
 {
     const bool temporary = in->temporary, tries_ranges = in->in_ranges && in->detour->route != ROUTE_ASIDE;
     bool has_head_start = false;
-    int rc = tries_ranges ? head_start(in, genesis, source, &ascent->anchor, &has_head_start, error) : DSDN_OK;
+    int rc = tries_ranges ? head_start(in, genesis, source, &ascent->named, &has_head_start, error) : DSDN_OK;
     if (!rc && source->shared) source->shared->catch_up(source);
     in->temporary = temporary && !has_head_start;
     if (!rc) rc = heights_follow(in, genesis, source, error);
     in->temporary = temporary;
-    if (rc == DSDN_E_CHAIN && ascent->was_unreached && !has_head_start) detour_renew(in, "has not reached its trusted header");
+    if (rc == DSDN_E_CHAIN && ascent->has_begun && !ascent->before.kind && !has_head_start) detour_renew(in, "has not reached its trusted header");
     return rc;
 }
 
 int saved_follow(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, const char *kind,
                  struct ascent *ascent, struct dsdn_error *error)
 {
-    const struct dsdn_origin *anchor = &ascent->anchor;
+    const struct dsdn_origin *anchor = &ascent->named.header;
     const struct audit_options *o = in->options;
+    const enum route route = in->detour->route;
+    const bool is_long = !in->kept && source->last >= genesis->event.da_start + WORTH_SAVING;
+    int rc = o->witness.cnt ? witnesses_probe(o, is_long, error) : DSDN_OK;
+    if (rc) return rc;
     bool cached = is_worth_saving(o, genesis, source->last) && open_cache(in, genesis, kind, anchor, source->last);
-    int rc = cached ? DSDN_OK : detour_directory(in, error);
+    if (!cached) rc = detour_directory(in, error);
+    if (in->detour->has_saved && (route == ROUTE_ASIDE || route == ROUTE_REBUILD)) ascent->replaced = &in->detour->saved;
+    ascent->is_saved = in->detour->has_saved && !ascent->replaced;
+    ascent->is_rebuild = route == ROUTE_REBUILD;
     in->detour->ascent = ascent;
     if (!rc) rc = follow(in, genesis, source, ascent, error);
     if (!cached) return rc;

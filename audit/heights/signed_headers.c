@@ -122,6 +122,25 @@ void signed_headers_free(struct signed_headers *s)
     *s = (struct signed_headers){0};
 }
 
+/* ---- what a range notes ---- */
+
+static bool lists_key(const struct dsdn_buffer *keys, const uint8_t key[32])
+{
+    for (size_t at = 0; at < keys->len; at += 32)
+        if (dsdn_equal32(keys->bytes + at, key)) return true;
+    return false;
+}
+
+int range_headers_add_signer(struct range_headers *r, const uint8_t key[32], struct dsdn_error *error)
+{
+    return lists_key(&r->signers, key) ? DSDN_OK : dsdn_buffer_add(&r->signers, key, 32, error);
+}
+
+bool range_headers_has_signer(const struct range_headers *r, const uint8_t key[32])
+{
+    return dsdn_zero32(key) || lists_key(&r->signers, key) || lists_key(&r->signers, (uint8_t[32]){0});
+}
+
 /* ---- one header ---- */
 
 struct published {
@@ -187,6 +206,7 @@ static int admit(struct signed_headers *s, struct dsdn_follow *follow, const str
     const uint8_t *hash = verified_hash(follow, p);
     int rc = hash ? keep(s, p->header.sequence, p->bytes, hash, false, error)
                   : signed_headers_keep(s, p->bytes, false, error);
+    if (!rc && s->range) rc = range_headers_add_signer(s->range, p->header.publisher, error);
     if (rc || !rival) return rc;
     struct misconduct m;
     struct dsdn_follow_event pair = {.kind = DSDN_FOLLOW_EVIDENCE,
@@ -221,12 +241,14 @@ static int read_final(const struct signed_headers *s, struct dsdn_follow *follow
     return rc;
 }
 
-static int assume_repost(struct signed_headers *s, const struct published *p, struct dsdn_error *error)
+static int assume_no_case(struct signed_headers *s, const struct published *p, bool is_of_sequencer,
+                          struct dsdn_error *error)
 {
-    uint8_t repost[REPOST_LEN];
-    dsdn_store64(repost, p->header.sequence);
-    dsdn_batch_hash(p->bytes, repost + 8);
-    return dsdn_buffer_add(s->reposts, repost, sizeof repost, error);
+    uint8_t late[LATE_HEADER_LEN] = {0};
+    dsdn_store64(late, p->header.sequence);
+    dsdn_batch_hash(p->bytes, late + LATE_HASH_AT);
+    if (!is_of_sequencer) memcpy(late + LATE_KEY_AT, p->header.publisher, 32);
+    return dsdn_buffer_add(&s->range->late, late, sizeof late, error);
 }
 
 static int admit_late(struct signed_headers *s, struct dsdn_follow *follow, const struct published *p,
@@ -236,14 +258,17 @@ static int admit_late(struct signed_headers *s, struct dsdn_follow *follow, cons
     const bool of_past_epoch = p->header.committee_epoch < dsdn_head(state_of(follow))->authority_epoch;
     uint8_t bytes[DSDN_BATCH_FIXED_LEN] = {0};
     struct published final;
-    if (!of_past_epoch && !dsdn_follow_knows_publisher(follow, &p->header)) return DSDN_OK;
+    const bool is_of_sequencer = dsdn_follow_knows_publisher(follow, &p->header);
+    if (!of_past_epoch && !is_of_sequencer) return DSDN_OK;
     if (!is_signed(follow, p)) return DSDN_OK;
     int rc = read_final(s, follow, sequence, bytes, error);
     if (rc || memcmp(bytes, p->bytes, DSDN_HEADER_LEN) == 0) return rc; /* anybody can post a batch again */
     const bool lacks_batch = dsdn_zero32(bytes);
-    if (lacks_batch && s->reposts) return assume_repost(s, p, error);
     const bool has_final = decode(bytes, sizeof bytes, &final);
-    s->reaches_back |= sequence < s->known_from || !has_final;
+    const bool reaches_back = sequence < s->known_from || !has_final;
+    if (s->range && (lacks_batch || (reaches_back && !is_of_sequencer)))
+        return assume_no_case(s, p, is_of_sequencer, error);
+    s->reaches_back |= reaches_back;
     if (has_final && dsdn_equivocation(&final.header, &p->header, s->least_lag) &&
         !has_header(s, sequence, bytes))
         rc = signed_headers_keep(s, bytes, true, error);

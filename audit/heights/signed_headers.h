@@ -21,9 +21,17 @@ struct signed_header {
     bool applied; /* it was the last batch that the follower applied at this sequence */
 };
 
-/* A range takes a header for a final batch that it lacks to be a copy of that batch.  It notes the sequence
- * (u64) and the hash, which are compared when the ranges are joined. */
-enum { REPOST_LEN = 40 };
+/* A range cannot judge a header for a final batch that it lacks, and assumes that it makes no case.  That is
+ * true if it is a copy of that batch, or if its key has never signed as a sequencer.  So the range notes the
+ * sequence (u64), the hash and the key, which are checked when the ranges are joined.  The key is zero if it
+ * is known to be a sequencer's. */
+enum { LATE_HASH_AT = 8, LATE_KEY_AT = 40, LATE_HEADER_LEN = 72 };
+struct range_headers {
+    struct dsdn_buffer late;
+    struct dsdn_buffer signers; /* the keys of all headers that were kept; a zero key stands for any */
+};
+int range_headers_add_signer(struct range_headers *r, const uint8_t key[32], struct dsdn_error *error);
+bool range_headers_has_signer(const struct range_headers *r, const uint8_t key[32]);
 
 /* Zero it first. */
 struct signed_headers {
@@ -39,7 +47,7 @@ struct signed_headers {
     uint64_t known_from;     /* of a range: earlier ranges have the headers of the sequences below, */
     bool reaches_back;       /* and one was published that only they could judge */
 
-    struct dsdn_buffer *reposts; /* of a range; otherwise NULL */
+    struct range_headers *range; /* NULL unless a range reads them */
 };
 
 /* The three steps after the follower has had a height: its blobs, each batch that was applied, and the number

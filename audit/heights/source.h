@@ -2,10 +2,12 @@
  *
  * Every source is read once, upward.  A height that it gives is proved complete against its own header, and that header links
  * to the one below.  Whether the headers are Celestia's is known only when the trusted header has been reached, so the verdict
- * waits for `conclude`.  An implementation embeds struct height_source as its first member. */
+ * waits for `conclude`.  No source compares a pin with the saved log, or asks a witness: confirm.h does that for all of them.
+ * An implementation embeds struct height_source as its first member. */
 #ifndef DSDN_AUDIT_HEIGHTS_SOURCE_H
 #define DSDN_AUDIT_HEIGHTS_SOURCE_H
 
+#include "audit/heights/linker.h"
 #include "audit/source.h"
 #include "statemachine/follow.h"
 
@@ -14,6 +16,7 @@ struct height_source {
     uint64_t last; /* the last height to follow; `get` may end earlier */
     uint64_t closed_below; /* for `conclude`: higher heights were only read ahead, and their faults do not count; 0: all count */
     bool is_live;  /* a node or peers: with --follow, the follower is kept for the next look */
+    struct linker linker;  /* may be zero; it may be used after `conclude`, and then `get` may not */
     const struct shared_source_ops *shared; /* for ranges in other processes (shared.h); may be NULL */
 };
 
@@ -24,7 +27,7 @@ struct height_source_ops {
     int (*get)(struct height_source *s, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error);
     /* Hands over the one allocation that holds the blobs of the height that was given last, or returns NULL.  May be NULL. */
     void *(*take_blobs)(struct height_source *s, const struct dsdn_da_height *given);
-    /* Reads on as far as is needed to link the heights to the trusted header, and puts that header into the facts.  It gets and
+    /* Reads on as far as is needed to link the heights to the trusted header, and makes it the facts' anchor.  It gets and
      * may replace the outcome of following.  Heights below *trusted_end follow from the trusted header.  If higher ones were
      * followed, the caller starts again and stops below it. */
     int (*conclude)(struct height_source *s, int rc, struct da_facts *facts, uint64_t *trusted_end, struct dsdn_error *error);

@@ -6,6 +6,7 @@
 #include "audit/celestia.h"
 #include "audit/heights/bookmark.h"
 #include "audit/heights/compare.h"
+#include "audit/heights/confirm.h"
 #include "audit/heights/proof_source.h"
 
 #include <errno.h>
@@ -121,19 +122,10 @@ static void judge_kept(struct audit *a)
     if (c->differs && (!c->takeover || c->equal_end < da->settled)) da->differs = c->fault;
 }
 
-/* An archive is passed around, but a directory has the genesis that its owner has joined.  The verdict names it. */
-static void anchor_directory(struct audit *a)
-{
-    struct da_facts *da = a->in->da;
-    da->anchored = a->trust.pin_height != 0;
-    da->from_directory = !a->in->options->genesis;
-    if (da->anchored) da->source = DSDN_ANCHOR_PINNED;
-}
-
 static int judge(struct audit *a, struct dsdn_error *error)
 {
     struct input *in = a->in;
-    if (in->kind != INPUT_ARCHIVE) anchor_directory(a);
+    in->da->trust.exact_from = TRUST_ALL_HEIGHTS; /* a bookmark is continued only by the release that left it */
     if (has_period(a)) {
         in->da->equal_end = in->da->closed_end;
         in->da->gap[0] = 0;
@@ -165,8 +157,7 @@ static void retract(struct audit *a, int rc)
         a->in->da = NULL;
         return;
     }
-    da->anchored = false;
-    da->header_height = 0;
+    da->trust = (struct trust){0};
     da->gap[0] = 0;
 }
 
@@ -181,7 +172,7 @@ static int open_proofs(struct audit *a, struct dsdn_error *error)
     if (in->kind == INPUT_ARCHIVE)
         rc = archive_stream_open(in->source, &stream, error);
     else if (input_proofs_dir(in, dir))
-        rc = store_stream_open(dir, in->genesis.event.da_start, a->trust.pin_height, &stream, error);
+        rc = store_stream_open(dir, in->genesis.event.da_start, a->trust.pin.header.height, &stream, error);
     a->trust.saved = a->bookmark.scan;
     return rc || !stream ? rc : proof_source_open(&a->trust, stream, &a->proofs, error);
 }
@@ -259,6 +250,37 @@ static int audit_or_continue(struct audit *a, struct dsdn_error *error)
     return audit(a, error);
 }
 
+static struct confirmation confirmation_of(struct input *in, struct proofs_place *place, char dir[INPUT_DIR_MAX], struct trust *trust)
+{
+    const struct dsdn_ev_genesis_declared *g = &in->genesis.event;
+    *place = (struct proofs_place){.options = in->options, .genesis = &in->genesis, .dir = input_proofs_dir(in, dir) ? dir : NULL};
+    if (in->kind == INPUT_DA) place->days = in->name;
+    if (in->kind == INPUT_ARCHIVE) place->archive = in->source;
+    return (struct confirmation){.options = in->options,
+                                 .trust = trust,
+                                 .pins = &in->pins,
+                                 .linker = {proof_source_link, place},
+                                 .base = header_make(g->da_start, g->genesis_time, g->da_start_hash)};
+}
+
+int stored_confirm(struct input *in, struct dsdn_error *error)
+{
+    struct proofs_place place;
+    char dir[INPUT_DIR_MAX];
+    if (!in->da) return DSDN_OK;
+    const struct confirmation c = confirmation_of(in, &place, dir, &in->da->trust);
+    return confirm_pins(&c, error);
+}
+
+static int explain_failure(struct input *in, int rc, struct dsdn_error *error)
+{
+    struct proofs_place place;
+    struct trust none = {0};
+    char dir[INPUT_DIR_MAX];
+    const struct confirmation c = confirmation_of(in, &place, dir, &none);
+    return confirm_after_failure(&c, rc, error);
+}
+
 int stored_audit(struct input *in, bool kept_too, struct dsdn_error *error)
 {
     const struct audit_options *o = in->options;
@@ -271,10 +293,11 @@ int stored_audit(struct input *in, bool kept_too, struct dsdn_error *error)
     a->in = in;
     a->trust = (struct proof_source_options){.options = o, .genesis = &in->genesis, .stops_early = o->to != NULL};
     int rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &a->to, &failure);
-    if (!rc) rc = celestia_pin(o, &in->genesis, &a->trust.pin_height, a->trust.pin_hash, &failure);
+    if (!rc) rc = celestia_anchor(o, &in->genesis, &a->trust.pin, &failure);
     if (!rc) rc = audit_or_continue(a, &failure);
     bookmark_free(&a->bookmark);
     free(a);
+    rc = rc ? explain_failure(in, rc, &failure) : stored_confirm(in, &failure);
     bool unchecked = dsdn_error_exit(rc) == 2 || dsdn_error_exit(rc) == 6;
     if (unchecked && in->kept_proofs) return do_without(in, failure.message, error);
     if (rc && error) *error = failure;

@@ -6,19 +6,19 @@
 #include "audit/heights/network.h"
 #include "audit/heights/peers.h"
 #include "audit/heights/shared.h"
-#include "audit/heights/trust.h"
 #include "services/host/p2p/networks.h"
 
 #include <stdlib.h>
+
+enum { ONE_HEADER_MS = 3000 };
 
 struct ticket_source {
     struct height_source base;
     struct peers peers;
     struct ascent ascent;
     bool introduced;    /* it is too late for a first answer */
-    bool from_ticket;   /* the trusted header is the ticket's */
-    uint64_t witnessed; /* its height, once --witness has confirmed it */
     uint64_t required;  /* heights up to it must be delivered, whatever the peers claim */
+    uint64_t newest;    /* the highest height that they claim, or must have */
     const char *dir;    /* of the follower; NULL: nothing is kept there */
 };
 
@@ -40,32 +40,13 @@ uint64_t peers_header_height(const char *name)
 
 /* ---- the source ---- */
 
-/* A header below the follower's state is compared, unless it is only the default, or the ticket's and the peers no longer have it.
- * A recording has no directory here, and compares the header with its own proofs. */
-static int look_back(struct ticket_source *t, struct dsdn_error *error)
-{
-    struct ascent *a = &t->ascent;
-    const bool stated = t->peers.options->trusted_header;
-    if (t->dir && (stated || a->anchor.height > t->peers.genesis.event.da_start)) {
-        struct dsdn_error why = DSDN_ERROR_INIT;
-        int rc = peers_read_from(&t->peers, &a->start, a->anchor.height, &why);
-        if (!rc) rc = ascent_look_back(a, &t->base, &why);
-        if (!rc) return DSDN_OK;
-        if (stated || dsdn_error_exit(rc) != 6) return *error = why, rc;
-    }
-    ascent_rest_on_prior(a, &t->peers.genesis);
-    t->from_ticket = false;
-    t->witnessed = 0;
-    return DSDN_OK;
-}
-
 static int introduce(struct height_source *source, struct dsdn_error *error)
 {
     struct ticket_source *t = (struct ticket_source *)source;
     const struct audit_options *o = t->peers.options;
     if (t->introduced || !o->verify || o->quiet || o->to) return DSDN_OK;
     t->introduced = true;
-    return first_answer(&t->peers, &t->ascent.anchor, error);
+    return first_answer(&t->peers, &t->ascent.named.header, error);
 }
 
 static int begin(struct height_source *source, struct dsdn_follow *follow, struct dsdn_error *error)
@@ -73,15 +54,13 @@ static int begin(struct height_source *source, struct dsdn_follow *follow, struc
     struct ticket_source *t = (struct ticket_source *)source;
     struct ascent *a = &t->ascent;
     const struct audit_options *o = t->peers.options;
-    int rc = ascent_begin(a, follow, t->dir, error);
+    int rc = ascent_begin(a, &t->peers.genesis, follow, t->dir, error);
     if (rc) return rc;
     if (!o->to && !o->follow && t->dir && source->last + 1 < a->next)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the peers are behind: their newest height is %llu, and --state has already read %llu",
                          (unsigned long long)source->last, (unsigned long long)a->next - 1);
-    if (a->behind && !t->dir && o->trusted_header && a->anchor.height > a->start.height) a->start = a->reached = a->anchor;
-    if (a->behind && (rc = look_back(t, error))) return rc;
     if (a->goal > t->required) t->required = a->goal;
-    bool is_new = a->top.height == t->peers.genesis.event.da_start;
+    bool is_new = a->trust.top.height == t->peers.genesis.event.da_start;
     if (is_new) rc = introduce(source, error);
     return rc ? rc : peers_read_from(&t->peers, &a->start, a->next, error);
 }
@@ -96,18 +75,27 @@ static int get(struct height_source *source, uint64_t height, struct dsdn_da_hei
 static int conclude(struct height_source *source, int rc, struct da_facts *facts, uint64_t *trusted_end, struct dsdn_error *error)
 {
     struct ticket_source *t = (struct ticket_source *)source;
-    const struct ascent *a = &t->ascent;
     if (!rc) rc = ascent_finish(&t->ascent, source, t->peers.options, error);
-    ascent_close(&t->ascent);
     *trusted_end = UINT64_MAX;
-    facts->anchored = true;
-    facts->source = a->source;
-    facts->from_ticket = t->from_ticket;
-    facts->header_height = a->anchor.height;
-    facts->header_time_ms = a->anchor.time_ms ? a->anchor.time_ms : 1; /* one of unknown age counts as expired */
-    memcpy(facts->header_hash, a->anchor.hash, 32);
-    facts->witnessed = t->witnessed;
-    return rc ? rc : trust_witness_last(t->peers.options, facts, true, error);
+    facts->trust.anchor = t->ascent.trust.anchor;
+    return rc;
+}
+
+/* Peers that lack a header say nothing, so the question whether they have a mistyped one gets little time. */
+static int link_headers(void *self, const struct dsdn_origin *known, uint64_t height, struct dsdn_origin *out,
+                        struct dsdn_error *error)
+{
+    struct ticket_source *t = self;
+    struct dsdn_da_height found;
+    if (!known) return dsdn_fail(error, DSDN_E_NOT_FOUND, "peers give no unverified header");
+    const uint64_t higher = known->height > height ? known->height : height;
+    if (higher > t->newest)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the peers have no height %llu", (unsigned long long)higher);
+    const uint32_t limit_ms = known->height == height ? ONE_HEADER_MS : celestia_timeout_ms(t->peers.options);
+    int rc = peers_read_from(&t->peers, known, height, error);
+    if (!rc) rc = peers_get(&t->peers, height, higher, limit_ms, &found, error);
+    if (!rc) *out = header_make(height, found.time_ms, found.hash);
+    return rc;
 }
 
 static void close_source(struct height_source *source)
@@ -134,7 +122,7 @@ static void catch_up(struct height_source *source)
 {
     struct peers *p = &((struct ticket_source *)source)->peers;
     const uint64_t newest = p->defers_news ? peers_await_news(p) : 0;
-    if (newest > source->last) source->last = newest;
+    if (newest > source->last) ((struct ticket_source *)source)->newest = source->last = newest;
 }
 
 static int detach(struct height_source *source, const struct audit_options *options, struct dsdn_error *error)
@@ -161,16 +149,12 @@ static int choose_anchor(struct ticket_source *t, bool is_ticket, struct dsdn_er
 {
     const struct audit_options *o = t->peers.options;
     const struct ticket_header *offered = &t->peers.ticket.header;
-    struct dsdn_origin *anchor = &t->ascent.anchor;
-    t->ascent.source = DSDN_ANCHOR_PINNED;
-    bool takes_offered = !o->trusted_header && offered->height;
-    t->from_ticket = takes_offered && is_ticket;
-    int rc = celestia_pin(o, &t->peers.genesis, &anchor->height, anchor->hash, error);
-    if (!rc && !anchor->height) return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header node requires a Celestia source; a ticket has its own header");
-    if (takes_offered) {
-        *anchor = (struct dsdn_origin){.height = offered->height};
-        memcpy(anchor->hash, offered->hash, 32);
-    }
+    struct anchor *named = &t->ascent.named;
+    int rc = celestia_anchor(o, &t->peers.genesis, named, error);
+    if (!rc && named->kind == ANCHOR_SOURCE)
+        return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header node requires a Celestia source; a ticket has its own header");
+    if (!o->trusted_header && offered->height)
+        *named = (struct anchor){header_make(offered->height, 0, offered->hash), is_ticket ? ANCHOR_TICKET : ANCHOR_BASE};
     return rc;
 }
 
@@ -182,9 +166,10 @@ static int choose_end(struct ticket_source *t, struct dsdn_error *error)
     struct place to;
     int rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &to, error);
     if (rc) return rc;
-    t->required = t->peers.ticket.header.height > t->ascent.anchor.height ? t->peers.ticket.header.height : t->ascent.anchor.height;
+    const uint64_t named = t->ascent.named.header.height;
+    t->required = t->peers.ticket.header.height > named ? t->peers.ticket.header.height : named;
     if (t->required < start) t->required = start;
-    t->base.last = newest > t->required ? newest : t->required;
+    t->newest = t->base.last = newest > t->required ? newest : t->required;
     if (to.kind != PLACE_HEIGHT) return DSDN_OK;
     if (to.number < start)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log starts at height %llu, above the last height to read, %llu",
@@ -203,12 +188,11 @@ static int open_source(const char *name, const struct audit_options *options, bo
     struct ticket_source *t = calloc(1, sizeof *t);
     *source = (struct height_source *)t;
     if (!t) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    t->base = (struct height_source){.ops = &ops, .is_live = true, .shared = &shared};
+    t->base = (struct height_source){.ops = &ops, .is_live = true, .linker = {link_headers, t}, .shared = &shared};
     t->peers.defers_news = defers_news;
     *genesis = &t->peers.genesis;
     int rc = peers_connect(&t->peers, name, options, error);
     if (!rc) rc = choose_anchor(t, ticket_is_meant(name), error);
-    if (!rc) rc = trust_witness_first(options, &t->ascent.anchor, &t->witnessed, error);
     return rc ? rc : choose_end(t, error);
 }
 

@@ -1,7 +1,7 @@
 #include "audit/parallel/assembly.h"
 
-#include "audit/heights/ascent.h"
 #include "audit/heights/finality.h"
+#include "audit/heights/trust_file.h"
 #include "audit/parallel/derived.h"
 #include "log/trim.h"
 #include "net/clock.h"
@@ -44,11 +44,14 @@ static int open_log(struct assembly *a, struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_EXISTS, "an earlier run has begun the log");
 }
 
-int assembly_open(struct assembly *a, const struct division *d, struct dsdn_error *error)
+int assembly_open(struct assembly *a, const struct division *d, enum anchor_kind pin_kind,
+                  struct dsdn_error *error)
 {
     const struct input *in = &d->input;
     const struct catalogue_module *module = catalogue_module(in->catalogue);
     a->division = d;
+    a->pin_kind = pin_kind;
+    a->trust.exact_from = TRUST_ALL_HEIGHTS; /* the chain of ranges starts at the genesis */
     a->evidence = (struct evidence_file){.dir = d->log_dir, .conduct = &a->cases, .headers = &a->headers};
     memcpy(a->evidence.genesis, in->genesis.hash, 32);
     if (module) memcpy(a->evidence.module, module->hash, 32);
@@ -208,11 +211,13 @@ int assembly_extend(struct assembly *a, const struct worker_process *p, const st
     const struct dsdn_genesis *g = &d->input.genesis;
     const uint64_t first = a->stop.settled.next, end = stop->settled.next;
     assert(stop->header.height > a->stop.header.height && stop->known_from <= first && first <= end);
-    if (!a->reached.height && d->pin.height <= stop->header.height) {
-        a->reached = d->pin;
-        a->reached.time_ms = range->anchor_time_ms;
+    trust_grow(&a->trust, &stop->header);
+    if (!a->trust.anchor.kind && d->pin.height <= stop->header.height) {
+        const struct anchor met = {header_make(d->pin.height, range->anchor_time_ms, d->pin.hash),
+                                   a->pin_kind};
+        trust_anchor(&a->trust, &met, clock_time());
     }
-    int rc = ascent_save(d->log_dir, &stop->header, &a->reached, error);
+    int rc = trust_file_save(d->log_dir, &a->trust, error);
     if (!rc && first < end) rc = extend_log(a, p, end, error);
     if (!rc) rc = save_evidence(a, p, stop, range, error);
     if (rc) return rc;

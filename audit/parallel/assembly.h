@@ -16,7 +16,8 @@ struct assembly {
     struct signed_headers headers;
     struct conduct cases;
     struct evidence_file evidence;
-    struct dsdn_origin reached; /* the trusted header, once a range has passed it */
+    struct trust trust;
+    enum anchor_kind pin_kind; /* who has named the division's trusted header */
     struct audit_options options;
     struct run run; /* at the genesis; it names the checks of the snapshots */
     struct series snapshots;
@@ -27,7 +28,8 @@ struct assembly {
 bool assembly_is_possible(const char *dir);
 
 /* Locks d->log_dir.  *a is zeroed, must not move, and is closed in any case. */
-int assembly_open(struct assembly *a, const struct division *d, struct dsdn_error *error);
+int assembly_open(struct assembly *a, const struct division *d, enum anchor_kind pin_kind,
+                  struct dsdn_error *error);
 void assembly_close(struct assembly *a);
 
 /* Extends the log to a later stop of a worker of the chain.  `range` ends there. */

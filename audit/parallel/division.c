@@ -92,7 +92,7 @@ static int open_stored(struct division *d, const char *name, struct dsdn_error *
     struct proof_stream *stream = NULL;
     struct stored_proof first = {0};
     if (strcmp(name, "-") == 0 || (!is_regular(name) && !is_directory(name))) return indivisible(error);
-    int rc = input_open(in, name, &d->options, error);
+    int rc = input_open_unpinned(in, name, &d->options, error);
     if (!rc && in->kind != INPUT_ARCHIVE && in->kind != INPUT_LOG) rc = indivisible(error);
     if (!rc) rc = celestia_pin(&d->options, &in->genesis, &d->pin.height, d->pin.hash, error);
     if (!rc) rc = division_stored_proofs(d, in, &stream, error);

@@ -87,16 +87,16 @@ static int run_ranges(struct head_start *h, const struct audit_options *o, struc
 }
 
 int head_start(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source,
-               const struct dsdn_origin *trusted, bool *given, struct dsdn_error *error)
+               const struct anchor *trusted, bool *given, struct dsdn_error *error)
 {
     const struct audit_options *o = in->options;
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct head_start *h = calloc(1, sizeof *h);
     if (!h) return DSDN_OK;
     int unfit = assembly_is_possible(in->dir)
-                    ? division_open_followed(&h->division, in, genesis, source, trusted, &why)
+                    ? division_open_followed(&h->division, in, genesis, source, &trusted->header, &why)
                     : dsdn_fail(&why, DSDN_E_EXISTS, "a saved log is continued in one pass");
-    if (!unfit) unfit = assembly_open(&h->assembly, &h->division, &why);
+    if (!unfit) unfit = assembly_open(&h->assembly, &h->division, trusted->kind, &why);
     if (!unfit) head_start_tidy(in->dir);
     if (!unfit) unfit = schedule_begin(&h->schedule, &h->division, o, 0, h->division.points.cnt, &why);
     if (unfit && o->checkpoints)

@@ -11,7 +11,7 @@
 
 /* *given: in->dir now has a saved log.  It fails only after an interruption. */
 int head_start(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source,
-               const struct dsdn_origin *trusted, bool *given, struct dsdn_error *error);
+               const struct anchor *trusted, bool *given, struct dsdn_error *error);
 
 /* Removes what the ranges of a killed run have left.  The caller has locked the directory. */
 void head_start_tidy(const char *dir);

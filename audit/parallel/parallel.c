@@ -7,6 +7,7 @@
 #include "audit/ledger.h"
 #include "audit/parallel/schedule.h"
 #include "log/text/plural.h"
+#include "net/clock.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -125,13 +126,11 @@ static int take_facts(struct attempt *a, const struct da_facts *last, struct dsd
     struct da_facts *da = in->da;
     *da = *last;
     da->da_start = da->start = in->genesis.event.da_start;
-    da->header_height = d->pin.height;
-    da->header_time_ms = a->whole.anchor_time_ms;
-    memcpy(da->header_hash, d->pin.hash, 32);
+    const struct anchor met = {header_make(d->pin.height, a->whole.anchor_time_ms, d->pin.hash),
+                               in->options->trusted_header ? ANCHOR_USER : ANCHOR_BASE};
+    trust_anchor(&da->trust, &met, clock_time());
+    da->trust.exact_from = TRUST_ALL_HEIGHTS;
     memcpy(da->root, a->whole.last_root, 32);
-    da->from_directory = in->kind != INPUT_ARCHIVE && !in->options->genesis;
-    da->anchored = da->from_directory || in->options->genesis;
-    da->source = da->anchored ? DSDN_ANCHOR_PINNED : DSDN_ANCHOR_NODE;
     in->conduct = a->whole.evidence;
     a->whole.evidence = (struct conduct){0};
     if (d->days) {
@@ -180,6 +179,7 @@ static int adopt(struct attempt *a, struct dsdn_error *error)
     run->input.applied = audited_batches(&a->whole.done);
     a->division.input = (struct input){0};
     int rc = a->division.kind == DIVISION_BATCHES ? DSDN_OK : take_facts(a, &last->outcome->facts, error);
+    if (!rc && a->division.kind != DIVISION_BATCHES) rc = stored_confirm(&run->input, error);
     if (!rc) rc = take_batches(a, worker_file(&last->worker, "state", state), error);
     if (rc) {
         run_forget(run);

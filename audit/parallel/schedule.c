@@ -314,7 +314,7 @@ int schedule_join(struct schedule *s, struct range *whole, size_t *cnt, struct d
     }
     range_free(&rest);
     if (!rc) rc = schedule_confirm_reposts(s, whole, error);
-    if (!rc) whole->reposts.len = 0;
+    if (!rc) whole->headers.late.len = 0;
     return rc;
 }
 

@@ -209,7 +209,7 @@ static int arrive(struct following *f, size_t point, struct dsdn_error *error)
         memcpy(range->first_joint, range->last_joint, 32);
         memcpy(range->first_root, range->last_root, 32);
         conduct_free(&range->evidence);
-        range->reposts.len = 0;
+        range->headers.late.len = 0;
         f->feed.headers.known_from = f->feed.headers.settled;
         f->feed.headers.reaches_back = false;
         f->has_begun = true;
@@ -293,11 +293,10 @@ static int open_proofs(struct following *f, struct dsdn_error *error)
     f->assumes_trust = midway && d->pin.height < lowest;
     struct proof_source_options options = {.options = &d->options,
                                            .genesis = &d->input.genesis,
-                                           .pin_height = f->assumes_trust ? 0 : d->pin.height,
+                                           .pin.header = f->assumes_trust ? (struct dsdn_origin){0} : d->pin,
                                            .start = &start,
                                            .midway = midway,
                                            .stops_early = d->days != NULL};
-    memcpy(options.pin_hash, d->pin.hash, 32);
     int rc = stream ? DSDN_OK : division_stored_proofs(d, &f->worker->input, &stream, error);
     if (!rc && stream && midway) rc = stream->ops->seek(stream, lowest, error);
     if (!rc && stream) rc = proof_source_open(&options, stream, &f->proofs, error);
@@ -357,7 +356,7 @@ int worker_follow(struct range_worker *w, struct range *range, const char *state
                             .self = f,
                             .facts = &w->news.facts,
                             .conduct = &range->evidence,
-                            .headers.reposts = &range->reposts,
+                            .headers.range = &range->headers,
                             .without_root = true};
     int rc = batch_list_open(&f->batches, &w->process, w->division, "wbe", error);
     if (!rc) rc = open_follower(f, error);

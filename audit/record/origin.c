@@ -40,17 +40,17 @@ static int open_archive(struct origin *o, const char *name, struct proof_stream 
 /* A daemon's proofs are beside its log. */
 static int open_directory(struct origin *o, const char *name, uint64_t from, struct proof_stream **stream, struct dsdn_error *error)
 {
-    char log[INPUT_DIR_MAX], proofs[INPUT_DIR_MAX + 16];
+    char log[INPUT_DIR_MAX];
     struct dsdn_store *store = NULL;
     struct dsdn_source *batches = NULL;
     input_log_dir(name, log);
-    (void)snprintf(proofs, sizeof proofs, "%s/../proofs", log);
+    (void)snprintf(o->proofs_dir, sizeof o->proofs_dir, "%s/../proofs", log);
     int rc = dsdn_store_open(log, NULL, &store, NULL, error);
     if (!rc) rc = dsdn_store_source(store, &batches, error);
     if (!rc) rc = take_genesis(o, name, batches->genesis, error);
     dsdn_source_close(batches);
     if (store) dsdn_store_close(store);
-    return rc ? rc : store_stream_open(proofs, from ? from : o->own_genesis.event.da_start, 0, stream, error);
+    return rc ? rc : store_stream_open(o->proofs_dir, from ? from : o->own_genesis.event.da_start, 0, stream, error);
 }
 
 static int open_stored(struct origin *o, const char *name, const struct dsdn_origin *skipped, struct dsdn_error *error)
@@ -64,9 +64,12 @@ static int open_stored(struct origin *o, const char *name, const struct dsdn_ori
     o->is_stored = true;
     o->genesis = &o->own_genesis;
     if (!rc && days_named(name)) days_stream_skip(stream, from);
-    if (!rc) rc = celestia_pin(&o->options, &o->own_genesis, &options.pin_height, options.pin_hash, error);
+    if (!rc) rc = celestia_anchor(&o->options, &o->own_genesis, &options.pin, error);
     if (rc) return proof_stream_close(stream), rc;
     rc = proof_source_open(&options, stream, &o->heights, error);
+    o->place = (struct proofs_place){.options = &o->options, .genesis = &o->own_genesis, .archive = o->archive, .dir = o->proofs_dir};
+    if (days_named(name)) o->place.days = name;
+    if (o->heights) o->heights->linker = (struct linker){proof_source_link, &o->place};
     if (rc || o->heights) return rc;
     return dsdn_fail_at(error, DSDN_E_INCOMPLETE, name, DSDN_NO_OFFSET, "the source has no Celestia proofs from height %" PRIu64 " on",
                         from ? from : o->own_genesis.event.da_start);

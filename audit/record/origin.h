@@ -2,7 +2,7 @@
 #ifndef DSDN_AUDIT_RECORD_ORIGIN_H
 #define DSDN_AUDIT_RECORD_ORIGIN_H
 
-#include "audit/heights/source.h"
+#include "audit/heights/proof_source.h"
 
 struct origin {
     struct height_source *heights;
@@ -11,6 +11,8 @@ struct origin {
 
     struct audit_options options; /* as the source sees them */
     char trusted_header[24 + 65];
+    struct proofs_place place; /* of stored proofs */
+    char proofs_dir[INPUT_DIR_MAX + 16];
     struct dsdn_genesis own_genesis;
     struct dsdn_source *archive;
 };

@@ -7,14 +7,16 @@
  * signed.  Both are rare, and cause a second attempt. */
 #include "audit/audit.h"
 #include "audit/celestia.h"
+#include "audit/heights/confirm.h"
 #include "audit/heights/proof_source.h"
-#include "audit/heights/trust.h"
+#include "audit/heights/review.h"
 #include "audit/log_output.h"
 #include "audit/record/earlier.h"
 #include "audit/record/origin.h"
 
 #include "adapters/celestia/recorder.h"
 #include "log/text/plural.h"
+#include "net/clock.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -46,6 +48,7 @@ struct recording {
     const struct dsdn_recorder_status *headers;
     struct feed feed;
     struct da_facts facts;
+    struct pins pins;
     struct conduct conduct;
     struct progress progress;
     struct dsdn_buffer batch;
@@ -131,7 +134,8 @@ static int check_trusted_header(struct recording *r, struct dsdn_error *error)
     int rc = celestia_pin(r->options, r->genesis, &height, hash, error);
     if (rc || !r->options->trusted_header || height < r->genesis->event.da_start || height > r->old_last) return rc;
     rc = earlier_height(&r->earlier, height, &h, error);
-    if (rc || dsdn_equal32(h.hash, hash)) return rc;
+    if (rc) return rc;
+    if (dsdn_equal32(h.hash, hash)) return pins_agree(&r->pins, PIN_HEADER), DSDN_OK;
     return dsdn_fail_at(error, r->mode == RESUME ? DSDN_E_USAGE : DSDN_E_CHAIN, r->earlier.path, DSDN_NO_OFFSET,
                         "height %" PRIu64 ": the archive's header is not the trusted one", height);
 }
@@ -140,6 +144,9 @@ static int open_follower(struct recording *r, const char *trusted, struct dsdn_e
 {
     r->feed = (struct feed){.options = r->options, .self = r, .listener = r, .progress = &r->progress, .facts = &r->facts,
                             .conduct = &r->conduct};
+    const struct dsdn_ev_genesis_declared *g = &r->genesis->event;
+    const struct dsdn_origin base = header_make(g->da_start, g->genesis_time, g->da_start_hash);
+    trust_vouch(&r->facts.trust, VOUCHER_BASE, &base, &base, clock_time());
     int rc = dsdn_recorder_new(r->genesis->hash, &r->recorder, error);
     if (!rc) r->headers = dsdn_recorder_status(r->recorder);
     if (!rc) rc = temporary_directory(r->dir, sizeof r->dir, error);
@@ -163,6 +170,7 @@ static int follow_earlier(struct recording *r, struct dsdn_error *error)
     if (rc) return rc;
     r->old_last = r->headers->last.height;
     r->old_settled = r->facts.settled;
+    trust_vouch(&r->facts.trust, VOUCHER_USER, &r->headers->proven, &r->headers->proven, clock_time()); /* the archive is the user's own */
     return check_trusted_header(r, error);
 }
 
@@ -266,6 +274,17 @@ static int check_archive_end(struct recording *r, uint64_t trusted_end, struct d
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source has no signed header between heights %" PRIu64 " and %" PRIu64, r->feed.first, h->last.height);
 }
 
+static int compare_pins(struct recording *r, struct dsdn_error *error)
+{
+    const struct confirmation c = {.options = r->options, .trust = &r->facts.trust, .pins = &r->pins, .linker = r->origin.heights->linker};
+    const uint32_t given = pins_given(r->options) & PINS_OF_CHAIN;
+    const struct anchor reached = c.trust->anchor; /* by the source, which keeps a record of its own */
+    if (reached.header.time_ms && reached.header.height > r->genesis->event.da_start) trust_anchor(c.trust, &reached, clock_time());
+    int rc = confirm_pins(&c, error);
+    if (!rc) rc = pins_check_differences(&r->pins, given, NULL, error);
+    return rc ? rc : pins_check_compared(&r->pins, given, error);
+}
+
 static int record_heights(struct recording *r, struct dsdn_error *error)
 {
     uint64_t trusted_end;
@@ -278,8 +297,8 @@ static int record_heights(struct recording *r, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends at height %" PRIu64 ", before --to", r->headers->proven.height);
     if (!rc && r->plan->past_ms && !has_later_batch(r))
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the source has no batch after --to, so it may lack earlier ones; omit --to to record all that it has");
-    if (!rc && r->recorded && r->origin.is_stored) rc = trust_witness_last(r->options, &r->facts, true, error);
-    if (!rc && r->recorded) trust_warn_of_expiry(r->options, &r->facts);
+    if (!rc) rc = compare_pins(r, error);
+    if (!rc && r->recorded) review_vouches(r->options, &r->facts);
     return rc ? rc : put_batches(r, r->facts.next, error); /* what is canonical now, final or not */
 }
 
@@ -483,6 +502,7 @@ int audit_record(const struct audit_options *given, struct dsdn_error *error)
     if (log_output_is_directory(o->output))
         return dsdn_fail(error, DSDN_E_USAGE, "record writes an archive; use `export` to convert it to a log directory");
     rc = options_place("to", o->to, PLACE_HEIGHT | PLACE_TIME, &to, error);
+    if (!rc) rc = witnesses_probe(o, false, error);
     if (!rc && o->state) rc = output_check_state(o->state, error);
     if (rc) return rc;
     options.resume = o->resume || has_unfinished(o);

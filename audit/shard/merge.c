@@ -5,6 +5,7 @@
 #include "log/typed.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
 
 /* ---- results ---- */
 
@@ -183,6 +184,15 @@ static void put_shards(void *self, struct dsdn_text *t)
     dsdn_text_close(t, '}');
 }
 
+/* A log from the workers' heights rests on their word, so no other audit may continue it. */
+static void keep_apart(struct merge *m)
+{
+    if (!m->options.state) return;
+    (void)mkdir(m->options.state, 0777); /* a failure shows when the log is created */
+    (void)snprintf(m->state, sizeof m->state, "%s/merge", m->options.state);
+    m->options.state = m->state;
+}
+
 static int merge(struct merge *m, struct dsdn_error *error)
 {
     const struct plan *plan = m->plan;
@@ -191,13 +201,15 @@ static int merge(struct merge *m, struct dsdn_error *error)
     m->results = calloc(plan->task_cnt, sizeof *m->results);
     if (!m->results) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     m->options.verify = true;
-    m->given = (struct given_heights){plan->tasks[plan->task_cnt - 1].end - 1, plan->anchor, give_height, m};
-    if (plan->mode == SHARD_HEIGHTS)
+    m->given = (struct given_heights){plan->tasks[plan->task_cnt - 1].end - 1, plan->anchor, plan->top, give_height, m};
+    if (plan->mode == SHARD_HEIGHTS) {
         m->options.given = &m->given;
-    else if (plan->mode == SHARD_DAYS)
+        keep_apart(m);
+    } else if (plan->mode == SHARD_DAYS) {
         hooks.ranges = give_range;
-    else
+    } else {
         merge_batches_hook(m, &hooks);
+    }
     int rc = replay_hooked(&m->options, &hooks, error);
     for (uint32_t task = 0; task < plan->task_cnt; task++) range_free(&m->results[task].range);
     return rc;

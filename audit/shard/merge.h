@@ -20,6 +20,7 @@ struct merge {
 
     struct heights heights;
     struct given_heights given;
+    char state[INPUT_DIR_MAX + 8]; /* its own folder in --state */
     bool unlinked; /* the tasks below the doubted one have no trusted header, so their heights are read again */
 
     struct run *run;

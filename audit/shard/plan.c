@@ -2,7 +2,9 @@
 #include "audit/audit.h"
 #include "audit/shard/shard.h"
 
+#include "audit/heights/confirm.h"
 #include "audit/heights/days.h"
+#include "audit/heights/proof_source.h"
 #include "audit/heights/mirror.h"
 #include "audit/parallel/division.h"
 #include "log/text/plural.h"
@@ -148,6 +150,19 @@ static int first_height(struct planner *p, struct celestia *node, uint64_t *firs
     return rc;
 }
 
+/* The reader has verified that height from the trusted header. */
+static int ask_witnesses(const struct planner *p, struct celestia *node, const struct dsdn_da_height *top, struct dsdn_error *error)
+{
+    const struct dsdn_origin header = header_make(top->height, top->time_ms, top->hash);
+    const uint32_t given = pins_given(p->options) & PIN_SET(PIN_WITNESS);
+    struct trust trust = {0};
+    struct pins pins = {0};
+    trust_grow(&trust, &header);
+    (void)witnesses_ask(&(struct confirmation){.options = p->options, .trust = &trust, .pins = &pins, .linker = celestia_linker(node)});
+    const int rc = pins_check_differences(&pins, given, NULL, error);
+    return rc ? rc : pins_check_compared(&pins, given, error);
+}
+
 static int verify_top(struct planner *p, struct celestia *node, uint64_t last, const struct place *to, struct dsdn_error *error)
 {
     struct feed_reader source = {.options = p->options, .timeout_ms = node->timeout_ms};
@@ -159,6 +174,7 @@ static int verify_top(struct planner *p, struct celestia *node, uint64_t last, c
     if (!rc) {
         memcpy(p->plan.top, top.hash, 32);
         p->plan.anchor = dsdn_reader_anchor(source.reader);
+        rc = ask_witnesses(p, node, &top, error);
     }
     dsdn_reader_free(source.reader);
     return rc;
@@ -215,6 +231,15 @@ static int plan_heights(struct planner *p, struct celestia *node, struct dsdn_er
 
 /* ---- by days ---- */
 
+/* The workers verify the chain through that header.  This spares them a plan that must fail. */
+static int check_header_of_days(const struct division *d, const char *source, struct dsdn_error *error)
+{
+    struct proofs_place place = {.options = &d->options, .genesis = &d->input.genesis, .days = source};
+    struct dsdn_origin found;
+    if (!d->options.trusted_header) return DSDN_OK;
+    return proof_source_link(&place, &d->pin, d->pin.height, &found, error);
+}
+
 /* The last task ends at the newest checkpoint, and the merge verifies the rest. */
 static int plan_days(struct planner *p, const char *source, struct dsdn_error *error)
 {
@@ -224,6 +249,7 @@ static int plan_days(struct planner *p, const char *source, struct dsdn_error *e
         return dsdn_fail(error, DSDN_E_USAGE, "--to, --trusted-state and --witness are for a Celestia node");
     int rc = division_open(&d, source, o, error);
     division_tell(&d, o->err);
+    if (!rc) rc = check_header_of_days(&d, source, error);
     for (size_t i = 0; !rc && i < d.points.cnt; i++)
         rc = add_border(p, d.points.list[i].claimed.next, (uint64_t)division_work_before(&d, i), NULL, error);
     if (!rc && !mirror_is_url(source)) rc = absolute(source, p->source, error);

@@ -1,11 +1,15 @@
-/* proven.h: what Celestia's proofs show about the batches of a source (docs/protocol.md, section 13). */
+/* proven.h: the record of evidence, from which alone the assurance is computed (docs/protocol.md, section
+ * 13).
+ *
+ * It says which heights Celestia's proofs cover, which chain of headers they belong to and who has vouched
+ * for it (trust.h), and from which state the batches were applied.  Zero is "not shown" throughout. */
 #ifndef DSDN_AUDIT_VERDICT_PROVEN_H
 #define DSDN_AUDIT_VERDICT_PROVEN_H
 
-#include "adapters/celestia/reader.h"
+#include "audit/verdict/pins.h"
 #include "log/sequencer.h"
 
-#define DA_WARNINGS_MAX 4u
+#define DA_WARNINGS_MAX 5u
 #define DA_WARNING_CAP  480u
 
 struct da_facts {
@@ -21,33 +25,37 @@ struct da_facts {
     uint64_t rollbacks, refused;
     uint64_t equal_end; /* of an archive or a data directory: its batches below are the canonical ones */
     struct dsdn_error differs; /* of a data directory: batch equal_end is not; code 0: that is not known */
-    bool from_directory;       /* only the data directory or the folder of days names the genesis */
     uint64_t to_height;        /* of an archive: N of --to height:N, or 0 */
-    bool anchored;             /* the headers follow from one that the caller trusts, or from a prior run's */
-    enum dsdn_anchor_source source;
-    uint64_t header_height; /* of the trusted header */
-    uint8_t header_hash[32];
-    uint64_t header_time_ms; /* 0: not known, or the source has refused an expired header itself */
-    bool expired;            /* later headers rest on it although it is too old; a warning says so */
-    bool from_ticket;        /* the trusted header is a ticket's */
-    uint8_t hash[32];        /* of the header of `complete` */
+    struct trust trust;
+    uint8_t hash[32]; /* of the header of `complete` */
     uint64_t lag_ms; /* by which the source is normally behind the chain, for the warning about an old head */
-    uint64_t
-        witnessed; /* the highest header that a node of --witness has confirmed (heights/trust.h); 0: none */
     char warnings[DA_WARNINGS_MAX][DA_WARNING_CAP];
     uint32_t warning_cnt;
     char gap[160];           /* "": none; else why the heights behind `complete` are not proved */
     struct dsdn_error alarm; /* the first one of the follower that is about the log; code 0: none */
 };
 
+/* The state to which the audit has applied its first batch. */
+struct base {
+    enum {
+        BASE_UNKNOWN,
+        BASE_GENESIS,
+        BASE_TRUSTED_STATE, /* the one before a log that lacks its beginning */
+        BASE_CHECKPOINT     /* of --from, where the source cannot show that it is true */
+    } kind;
+    uint64_t next;    /* the first batch after it */
+    uint8_t root[32]; /* zero: it is the genesis, or the root is not known */
+};
+
 struct proven {
     enum { PROVEN_ARCHIVE, PROVEN_DIRECTORY, PROVEN_NETWORK } kind;
     const struct da_facts *da; /* NULL: no proofs were read */
-    uint64_t first;            /* the first batch of the source */
-    const char *unverified;    /* why the source cannot vouch for its batches, or NULL */
-    bool kept_proofs;          /* they are a daemon's, and need not cover its log */
-    bool derived;              /* the log was computed again from whatever ordered it */
-    bool saved;                /* earlier runs may have added batches */
+    struct base base;
+    uint64_t first;         /* the first batch of the source */
+    const char *unverified; /* why the source cannot vouch for its batches, or NULL */
+    bool kept_proofs;       /* they are a daemon's, and need not cover its log */
+    bool derived;           /* the log was computed again from whatever ordered it */
+    bool saved;             /* earlier runs may have added batches */
 };
 
 /* Whether the proofs make every batch of the source canonical.  Then its signatures were checked on the way
@@ -55,6 +63,19 @@ struct proven {
 static inline bool proven_whole(const struct da_facts *da)
 {
     return da && !da->gap[0] && da->complete != DSDN_HEIGHT_NONE;
+}
+
+/* Whether the proven heights are Celestia's, and were searched for misconduct, if only by an earlier release.
+ */
+static inline bool proven_is_anchored(const struct da_facts *da)
+{
+    return trust_is_anchored(&da->trust) && da->trust.exact_from;
+}
+
+/* Whether a vouch reaches the last height.  Otherwise former validators may have signed its header. */
+static inline bool proven_is_vouched(const struct da_facts *da)
+{
+    return trust_best_vouch(&da->trust, da->complete)->reach >= da->complete;
 }
 
 /* Why a daemon's proofs do not cover the batches below `next`; NULL if they do. */
@@ -68,7 +89,7 @@ static inline const char *proven_gap(const struct proven *source, uint64_t next)
 static inline uint64_t proven_canonical_end(const struct proven *source)
 {
     const struct da_facts *da = source->da;
-    if (!da || !da->anchored || da->equal_end <= source->first) return 0;
+    if (!da || !proven_is_anchored(da) || da->equal_end <= source->first) return 0;
     return da->equal_end < da->included ? da->equal_end : da->included;
 }
 

@@ -21,13 +21,29 @@ int assurance_find(const char *name)
     return -1;
 }
 
-/* Of batches without a fault or a gap. */
-static enum assurance assurance_shown(const struct asked *asked, const struct proven *source, uint64_t next)
+static bool has_followed_root(const struct da_facts *da, const struct audited *a)
+{
+    return proven_whole(da) && a->next == da->next && !(da->closed_end && dsdn_zero32(da->root));
+}
+
+/* The heights start at the genesis, and the last state was computed from there: by the audit, or at least by
+ * the follower, whose root the audit has arrived at. */
+static bool reaches_genesis(const struct proven *source, const struct audited *a)
 {
     const struct da_facts *da = source->da;
-    if (proven_whole(da) || (source->kept_proofs && da && !proven_gap(source, next))) {
-        if (!da->anchored || next > da->included) return ASSURANCE_AUTHORISED;
-        return da->start <= da->da_start ? ASSURANCE_CANONICAL : ASSURANCE_INCLUDED;
+    return da->start <= da->da_start && (source->base.kind == BASE_GENESIS || has_followed_root(da, a));
+}
+
+/* Of batches without a fault or a gap. */
+static enum assurance assurance_shown(const struct asked *asked, const struct proven *source,
+                                      const struct audited *a, const struct pins *pins)
+{
+    const struct da_facts *da = source->da;
+    if (source->base.kind == BASE_UNKNOWN) return ASSURANCE_NONE;
+    if (proven_whole(da) || (source->kept_proofs && da && !proven_gap(source, a->next))) {
+        const bool is_in_doubt = pins_check_compared(pins, asked->pins & PINS_OF_CHAIN, NULL) != DSDN_OK;
+        if (!proven_is_anchored(da) || is_in_doubt || a->next > da->included) return ASSURANCE_AUTHORISED;
+        return reaches_genesis(source, a) ? ASSURANCE_CANONICAL : ASSURANCE_INCLUDED;
     }
     if (!(asked->checks & DSDN_CHECK_BODY)) return ASSURANCE_NONE;
     if (!(asked->checks & DSDN_CHECK_SIGNATURES)) return ASSURANCE_CONSISTENT;
@@ -38,7 +54,9 @@ static enum assurance assurance_required(const struct asked *asked, const struct
 {
     if (asked->required || !asked->verify) return asked->required;
     if (!source->da || source->kept_proofs) return ASSURANCE_AUTHORISED;
-    return source->kind == PROVEN_NETWORK && source->first ? ASSURANCE_INCLUDED : ASSURANCE_CANONICAL;
+    const bool starts_later =
+        source->base.kind == BASE_CHECKPOINT || (source->kind == PROVEN_NETWORK && source->first);
+    return starts_later ? ASSURANCE_INCLUDED : ASSURANCE_CANONICAL;
 }
 
 static const char *why_not_higher(const struct proven *source, enum assurance shown)
@@ -46,21 +64,16 @@ static const char *why_not_higher(const struct proven *source, enum assurance sh
     const struct da_facts *da = source->da;
     if (da && shown == ASSURANCE_INCLUDED) return "; the log starts from a trusted state, not from genesis";
     if (!da || shown != ASSURANCE_AUTHORISED) return "";
-    if (da->anchored && source->kind == PROVEN_NETWORK && source->saved)
+    if (proven_is_anchored(da) && source->kind == PROVEN_NETWORK && source->saved)
         return "; --state has batches that this source does not reach, so use a newer source or an empty directory";
-    if (da->anchored) return "; the latest batches are not on Celestia";
+    if (proven_is_anchored(da)) return "; the latest batches are not on Celestia";
     if (source->kind == PROVEN_DIRECTORY) return "; no header is trusted (--trusted-header HEIGHT:HASH)";
     if (source->kind == PROVEN_NETWORK)
         return "; the trusted header was taken from the node itself (--trusted-header HEIGHT:HASH)";
     return "; only the archive itself identifies its network (--genesis FILE)";
 }
 
-/* ---- roots to compare the last one with ---- */
-
-static bool has_followed_root(const struct da_facts *da, const struct audited *a)
-{
-    return proven_whole(da) && a->next == da->next && !(da->closed_end && dsdn_zero32(da->root));
-}
+/* ---- pins ---- */
 
 /* The expected root is that of --to, so a copy that ends earlier cannot contradict it. */
 static bool has_expected_root(const struct asked *asked, const struct found *found)
@@ -70,36 +83,49 @@ static bool has_expected_root(const struct asked *asked, const struct found *fou
     return asked->expected_root && (!is_short || dsdn_equal32(asked->expected_root, found->root));
 }
 
-/* ---- gaps ---- */
-
-/* A checkpoint is confirmed by the expected root, by cosigners, or by ending in the state that the proofs
- * lead to. */
-static void add_start_gap(const struct asked *asked, const struct proven *source, const struct found *found,
-                          struct gaps *gaps)
+static void compare_expected_root(const struct asked *asked, const struct found *found, struct pins *pins)
 {
-    const uint64_t begin = found->audited->begin;
-    if (!found->from_checkpoint || !begin || has_expected_root(asked, found)) return;
-    if (asked->cosigners) {
-        if (!found->cosigners_checked || found->cosigned.code)
-            gaps_add(gaps, 0, begin - 1, "too few cosigners confirmed the checkpoint's root");
-    } else if (has_followed_root(source->da, found->audited)) {
-        return;
-    } else if (!proven_whole(source->da) || found->audited->next == source->da->next) {
-        gaps_add(gaps, 0, begin - 1, "the checkpoint's root is not linked to a trusted root (--expect-root)");
-    } else {
-        gaps_add(gaps, 0, begin - 1,
-                 "the checkpoint's root is not linked to a trusted root before batch %" PRIu64
-                 " (--expect-root)",
-                 source->da->next - 1);
-    }
+    struct dsdn_error how = DSDN_ERROR_INIT;
+    char computed[65];
+    if (found->failure.code || !has_expected_root(asked, found)) return;
+    pins_agree(pins, PIN_ROOT);
+    if (dsdn_equal32(asked->expected_root, found->root)) return;
+    dsdn_hex_encode(found->root, 32, computed);
+    (void)dsdn_fail(&how, DSDN_E_ROOT, "the state root is %s, not the expected one", computed);
+    if (found->audited->next) dsdn_error_in(&how, found->audited->next - 1);
+    pins_differ(pins, PIN_ROOT, &how);
 }
 
-static void find_gaps(const struct asked *asked, const struct proven *source, const struct found *found,
-                      struct gaps *gaps)
+/* Adds the pins that concern the last state to those that were compared on the way. */
+static void compare_pins(const struct asked *asked, const struct found *found, struct pins *pins)
+{
+    *pins = *found->pins;
+    compare_expected_root(asked, found, pins);
+    if (found->cosigners_checked && !found->cosigned.code) pins_agree(pins, PIN_COSIGNERS);
+    if (found->cosigned.code == DSDN_E_ROOT) pins_differ(pins, PIN_COSIGNERS, &found->cosigned);
+    if (found->agreeing * UINT64_C(3) > asked->validators * UINT64_C(2)) pins_agree(pins, PIN_VALIDATORS);
+}
+
+/* ---- gaps ---- */
+
+/* A checkpoint that is taken on trust needs someone's word for where it leads. */
+static void add_start_gap(const struct asked *asked, const struct proven *source, const struct audited *a,
+                          struct verdict *v)
+{
+    const uint64_t last = source->base.next - 1;
+    if (source->base.kind != BASE_CHECKPOINT || v->pins.results[PIN_ROOT] ||
+        v->pins.results[PIN_COSIGNERS] == PIN_AGREES)
+        return;
+    if (asked->pins & PIN_SET(PIN_COSIGNERS))
+        gaps_add(&v->gaps, 0, last, "too few cosigners confirmed the checkpoint's root");
+    else if (!has_followed_root(source->da, a))
+        gaps_add(&v->gaps, 0, last, "the checkpoint's root is not linked to a trusted root (--expect-root)");
+}
+
+static void find_gaps(const struct proven *source, const struct found *found, struct gaps *gaps)
 {
     const struct audited *a = found->audited;
     const struct da_facts *da = source->da;
-    add_start_gap(asked, source, found, gaps);
     for (const struct gap *gap = a->gaps.list; gap < a->gaps.list + a->gaps.cnt; gap++)
         gaps_add(gaps, gap->from, gap->to, "%s", gap->why);
     if (found->failure.code || !audited_batches(a)) return;
@@ -117,21 +143,15 @@ static int pass_on(const struct dsdn_error *cause, struct dsdn_error *error)
 }
 
 static int find_fault(const struct asked *asked, const struct da_facts *da, const struct found *found,
-                      struct dsdn_error *error)
+                      const struct pins *pins, struct dsdn_error *error)
 {
     const struct audited *a = found->audited;
-    char computed[65];
     if (da && da->alarm.code) return pass_on(&da->alarm, error);
     if (da && da->differs.code && da->equal_end < a->next) return pass_on(&da->differs, error);
-    dsdn_hex_encode(found->root, 32, computed);
-    if (has_followed_root(da, a) && audited_batches(a) && !dsdn_equal32(da->root, found->root))
-        dsdn_fail(error, DSDN_E_ROOT,
-                  "the state root differs from the one computed while following Celestia");
-    else if (has_expected_root(asked, found) && !dsdn_equal32(asked->expected_root, found->root))
-        dsdn_fail(error, DSDN_E_ROOT, "the state root is %s, not the expected one", computed);
-    else
-        return found->cosigned.code == DSDN_E_ROOT ? pass_on(&found->cosigned, error) : DSDN_OK;
-    if (a->next) dsdn_error_in(error, a->next - 1);
+    if (!has_followed_root(da, a) || !audited_batches(a) || dsdn_equal32(da->root, found->root))
+        return pins_check_differences(pins, asked->pins, da ? &da->trust : NULL, error);
+    dsdn_fail(error, DSDN_E_ROOT, "the state root differs from the one computed while following Celestia");
+    dsdn_error_in(error, a->next - 1);
     return DSDN_E_ROOT;
 }
 
@@ -160,9 +180,8 @@ static int check_trust(const struct asked *asked, const struct proven *source, c
 {
     const enum assurance required = assurance_required(asked, source);
     const char *unproven = proven_gap(source, found->audited->next);
-    assert(asked->cosigners == found->cosigners_checked);
     if (found->cosigned.code) return pass_on(&found->cosigned, &v->log);
-    if (asked->validators && found->agreeing * UINT64_C(3) <= asked->validators * UINT64_C(2))
+    if (asked->validators && v->pins.results[PIN_VALIDATORS] != PIN_AGREES)
         return dsdn_fail(
             &v->log, DSDN_E_INCOMPLETE,
             "only %u of %s confirmed the state after batch %" PRIu64 "; more than two thirds are required",
@@ -170,6 +189,7 @@ static int check_trust(const struct asked *asked, const struct proven *source, c
     if (asked->verify && v->gaps.cnt)
         return dsdn_fail(&v->log, DSDN_E_INCOMPLETE, "batches %" PRIu64 " to %" PRIu64 " are unverified: %s",
                          v->gaps.list->from, v->gaps.list->to, v->gaps.list->why);
+    if (pins_check_compared(&v->pins, asked->pins, &v->log)) return v->log.code;
     if (v->assurance >= required) return DSDN_OK;
     if (unproven)
         return dsdn_fail(
@@ -207,11 +227,13 @@ void verdict_decide(const struct asked *asked, const struct proven *source, cons
     if (decisive && found->failure.code != DSDN_E_INTERRUPTED) v->log = misconduct_error(worst);
     const bool whole = !v->log.code;
 
-    find_gaps(asked, source, found, &v->gaps);
-    v->new_fault = whole && find_fault(asked, source->da, found, &v->log);
+    compare_pins(asked, found, &v->pins);
+    add_start_gap(asked, source, found->audited, v);
+    find_gaps(source, found, &v->gaps);
+    v->new_fault = whole && find_fault(asked, source->da, found, &v->pins, &v->log);
     const bool is_unchecked = v->gaps.cnt || (asked->verify && audited_first_open(found->audited));
     if (!found->faulty && !decisive && !v->new_fault && !is_unchecked && audited_batches(found->audited))
-        v->assurance = assurance_shown(asked, source, found->audited->next);
+        v->assurance = assurance_shown(asked, source, found->audited, &v->pins);
     if (!v->log.code && !check_extent(asked, source->da, found, &v->log))
         (void)check_trust(asked, source, found, v);
     if (found->reexecuted.code &&
@@ -220,5 +242,6 @@ void verdict_decide(const struct asked *asked, const struct proven *source, cons
     v->status = verdict_status(&v->log, found->conduct, asked->known);
 
     assert(v->log.code || (!found->faulty && v->assurance >= assurance_required(asked, source)));
+    assert(v->log.code || !pins_check_compared(&v->pins, asked->pins, NULL));
     assert(v->status.code || (!v->log.code && !worst));
 }

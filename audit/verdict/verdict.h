@@ -6,7 +6,9 @@
  *   claims.h       signed state roots, and when a wrong one makes the log false
  *   invariants.h   a built-in catalogue's invariants
  *   audited.h      what the batches have shown
- *   proven.h       what Celestia's proofs have shown
+ *   proven.h       the record of evidence, from which the assurance is computed
+ *   trust.h        its part about Celestia's headers, and who has vouched for them
+ *   pins.h         what the user insists on
  *   conduct.h      what participants did wrong
  *   verdict.h      the decision
  *   words.h        the decision as a sentence
@@ -28,8 +30,8 @@ struct asked {
     uint32_t checks;              /* DSDN_CHECK_* */
     enum assurance required;      /* NONE: with `verify`, what such a source should show */
     uint64_t end;                 /* the batches below must be there; UINT64_MAX: as many as there are */
+    uint32_t pins;                /* the set of those that were given */
     const uint8_t *expected_root; /* or NULL */
-    bool cosigners;               /* they must confirm the first state or the last */
     uint32_t validators;          /* over two thirds of this many must confirm the first state */
     const struct known *known;
 };
@@ -40,9 +42,9 @@ struct found {
     bool faulty;               /* it has reported a fault of the log */
     const struct audited *audited;
     const struct conduct *conduct;
-    const uint8_t *root;  /* after the last batch */
-    bool from_checkpoint; /* it began at one that nothing vouches for */
-    uint32_t agreeing;    /* of the validators that were asked for */
+    const uint8_t *root;     /* after the last batch */
+    const struct pins *pins; /* those that were compared on the way */
+    uint32_t agreeing;       /* of the validators that were asked for */
     bool cosigners_checked;
     struct dsdn_error cosigned;   /* the result of that */
     struct dsdn_error uncovered;  /* the source lacks a part of --from and --to */
@@ -56,6 +58,7 @@ struct verdict {
     bool new_fault;           /* `log` is a fault that only this decision found */
     enum assurance assurance;
     struct gaps gaps;
+    struct pins pins; /* `log` is a failure unless all that were given agree */
 };
 
 void verdict_decide(const struct asked *asked, const struct proven *source, const struct found *found,

@@ -244,9 +244,9 @@ INSTEAD(uint64_t, peers_newest, (struct peers * p))
 
 INSTEAD(int, peers_read_from, (struct peers * p, const struct dsdn_origin *start, uint64_t height, ERROR))
 {
-    (void)p, (void)height, (void)why;
-    assert_memory_equal(start->hash, proof_chain_at(net.chain, start->height)->hash, 32);
-    return DSDN_OK;
+    (void)p, (void)height;
+    if (dsdn_equal32(start->hash, proof_chain_at(net.chain, start->height)->hash)) return DSDN_OK;
+    return dsdn_fail(why, DSDN_E_PROOF, "the header is not the trusted one");
 }
 
 INSTEAD(int, peers_get,

@@ -2,20 +2,22 @@
 #include "tests/audit/commands/rig.h"
 
 #include "audit/heights/ascent.h"
+#include "audit/heights/trust_file.h"
 #include "statemachine/follow.h"
 
 enum { HONEST = 1, FORK = 2 };
 
 static struct dsdn_follow *follow;
 static struct ascent ascent;
+static struct dsdn_genesis genesis;
 static uint64_t start;
 
 /* Heights are counted from the start of the log. */
 static int begin_run(uint64_t trusted, uint8_t branch)
 {
     ascent_close(&ascent);
-    ascent = (struct ascent){.anchor = {.height = start + trusted, .hash = {branch, (uint8_t)trusted}}};
-    return ascent_begin(&ascent, follow, "followed", NULL);
+    ascent = (struct ascent){.named = {{.height = start + trusted, .hash = {branch, (uint8_t)trusted}}, ANCHOR_USER}};
+    return ascent_begin(&ascent, &genesis, follow, "followed", NULL);
 }
 
 static int read_heights(uint64_t from, uint64_t to, uint8_t branch)
@@ -29,9 +31,9 @@ static int read_heights(uint64_t from, uint64_t to, uint8_t branch)
 /* The trusted header that the saved progress rests on; 0: none. */
 static uint64_t saved_trust(void)
 {
-    struct dsdn_origin top, reached;
-    assert_true(ascent_recall("followed", &top, &reached));
-    return reached.height ? reached.height - start : 0;
+    struct trust saved;
+    assert_int_equal(trust_file_load("followed", &saved), TRUST_FILE_READ);
+    return saved.anchor.kind ? saved.anchor.header.height - start : 0;
 }
 
 static void only_the_trusted_header_ends_the_way(void **state)
@@ -55,9 +57,8 @@ static void a_lower_header_does_not_vouch_for_what_was_read_above_it(void **stat
     assert_int_equal(begin_run(20, HONEST), DSDN_OK);
     assert_int_equal(read_heights(1, 15, FORK), DSDN_OK);
     assert_int_equal(begin_run(10, HONEST), DSDN_OK);
-    assert_int_equal(read_heights(1, 14, HONEST), DSDN_OK);
+    assert_int_equal(read_heights(1, 15, HONEST), DSDN_E_CHAIN);
     assert_int_equal(saved_trust(), 0);
-    assert_int_equal(read_heights(15, 15, HONEST), DSDN_E_CHAIN);
     assert_int_equal(begin_run(10, FORK), DSDN_OK);
     assert_int_equal(read_heights(1, 15, FORK), DSDN_OK);
     assert_int_equal(saved_trust(), 10);
@@ -83,6 +84,7 @@ static int open_follower(void **state)
     assert_int_equal(mkdir("followed", 0700), 0);
     log_must(&l, dsdn_follow_open(&options, &follow, &report, &l.error));
     start = dsdn_follow_want(follow);
+    log_must(&l, dsdn_genesis_decode(&genesis, l.genesis.bytes, l.genesis.len, &l.error));
     log_close(&l);
     return 0;
 }
@@ -92,6 +94,7 @@ static int close_follower(void **state)
     (void)state;
     ascent_close(&ascent);
     dsdn_follow_close(follow);
+    dsdn_genesis_free(&genesis);
     scratch_remove(&(struct path){"followed"});
     return 0;
 }

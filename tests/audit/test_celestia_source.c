@@ -57,17 +57,22 @@ static void the_assurance_depends_on_the_trusted_header(void **state)
     fails(audit_replay, ON(NODE, .genesis = "without-layer"), DSDN_E_USAGE, "has no DA layer");
 }
 
-static void the_follower_confirms_a_checkpoint_only_at_the_end(void **state)
+static void with_proofs_a_checkpoint_is_only_a_place(void **state)
 {
     (void)state;
-    succeeds(audit_replay, VERIFYING(NODE, .from = "checkpoint:after4", .state = "confirmed"));
-    has_number("holds_from.seq", 0);
-    struct audit_options part =
-        VERIFYING(NODE, .from = "checkpoint:after4", .state = "confirmed", .to = "seq:7");
-    fails(audit_replay, part, DSDN_E_INCOMPLETE,
-          "0 to 4 are unverified: the checkpoint's root is not linked to a trusted root before batch 8");
-    part.expect_root = roots[7];
-    succeeds(audit_replay, part);
+    for (unsigned last_batch = 7; last_batch <= 11; last_batch += 4) {
+        succeeds(audit_replay, VERIFYING(NODE, .from = "checkpoint:after4", .state = "confirmed",
+                                         .to = formatted("seq:%u", last_batch)));
+        has_number("first_seq", 5);
+        has_number("holds_from.seq", 0);
+        has_string("root", roots[last_batch]);
+        has("pins.1", "{'option':'--from','result':'agrees'}");
+        has("taken_on_trust", "[]");
+    }
+    fails(audit_replay, VERIFYING(NODE, .from = "checkpoint:after4", .to = "seq:2"), DSDN_E_INCOMPLETE, "no batches");
+    has("pins.1", "{'option':'--from','result':'not_compared'}");
+    succeeds(audit_replay, VERIFYING(NODE, .trusted_state = trusted_state));
+    has("taken_on_trust", "[{'kind':'trusted_state','seq':4,'root':'%s'}]", roots[4]);
 }
 
 static void a_trusted_state_gives_inclusion(void **state)
@@ -299,7 +304,7 @@ static void avail_is_read_up_to_its_head(void **state)
     const struct refused rows[] = {
         {READING(NODE, .quiet = true), DSDN_E_USAGE, "is on Avail, not on Celestia"},
         {READING(AVAIL, .state = "x"), DSDN_E_USAGE, "takes no --state"},
-        {READING(AVAIL, .witness = {{"x"}, 1}), DSDN_E_USAGE, "takes no --state"},
+        {READING(AVAIL, .witness = {{"http://x"}, 1}), DSDN_E_USAGE, "takes no --state"},
         {READING(AVAIL "?namespace=1", .quiet = true), DSDN_E_USAGE, "takes no --state"},
         {READING(AVAIL, .follow = true), DSDN_E_USAGE, "does not grow"},
         {VERIFYING(AVAIL, .token_file = "token", .trusted_header = trusted_header), DSDN_OK, ""},
@@ -769,7 +774,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(the_assurance_depends_on_the_trusted_header),
-        TEST(the_follower_confirms_a_checkpoint_only_at_the_end),
+        TEST(with_proofs_a_checkpoint_is_only_a_place),
         TEST(a_trusted_state_gives_inclusion),
         TEST(more_than_two_thirds_of_the_validators_must_vouch),
         TEST(a_state_directory_is_continued_and_compared_with_the_node),

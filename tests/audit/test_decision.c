@@ -18,6 +18,7 @@ static struct audited audited;
 static struct misconduct cases[2];
 static struct conduct conduct;
 static struct known known;
+static struct pins pins;
 static struct found found;
 static struct verdict verdict;
 
@@ -27,19 +28,23 @@ static void begin(void)
                            .checks = DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES,
                            .end = UINT64_MAX,
                            .known = &known};
-    da = (struct da_facts){.da_start = 1, .start = 1, .complete = HEIGHT, .root = {1}, .anchored = true};
+    da = (struct da_facts){.da_start = 1, .start = 1, .complete = HEIGHT, .root = {1}};
+    da.trust = (struct trust){.anchor.kind = ANCHOR_BASE, .network = NAMED_BY_USER, .exact_from = 1};
+    pins = (struct pins){0};
     da.next = da.included = da.equal_end = NEXT;
-    source = (struct proven){.kind = PROVEN_NETWORK, .da = &da};
+    source = (struct proven){.kind = PROVEN_NETWORK, .da = &da, .base.kind = BASE_GENESIS};
     audited = (struct audited){.next = NEXT};
     conduct = (struct conduct){.list = cases};
     known = (struct known){0};
-    found = (struct found){.audited = &audited, .conduct = &conduct, .root = root};
+    found = (struct found){.audited = &audited, .conduct = &conduct, .root = root, .pins = &pins};
 }
 
 /* The sentence ends with a full stop here, so that `part` can name its end. */
 static void expect(int code, enum assurance assurance, const char *part, int line)
 {
     char sentence[VERDICT_MAX + 1] = "";
+    if (asked.expected_root) asked.pins |= PIN_SET(PIN_ROOT);
+    if (asked.validators) asked.pins |= PIN_SET(PIN_VALIDATORS);
     verdict_decide(&asked, &source, &found, &verdict);
     verdict_sentence(sentence, &verdict.log, "valid", &conduct, &known);
     sentence[strlen(sentence)] = '.';
@@ -56,7 +61,7 @@ static void expect(int code, enum assurance assurance, const char *part, int lin
 
 static void without_proofs(void)
 {
-    source = (struct proven){.kind = PROVEN_ARCHIVE};
+    source = (struct proven){.kind = PROVEN_ARCHIVE, .base = source.base};
 }
 
 static void proofs_end_before(uint64_t next)
@@ -73,14 +78,22 @@ static void of_a_daemon(void)
 
 static void from_a_checkpoint(void)
 {
-    found.from_checkpoint = true;
+    source.base = (struct base){.kind = BASE_CHECKPOINT, .next = 4};
     audited.begin = audited.first = 4;
 }
 
 static void cosigners_say(int code)
 {
-    asked.cosigners = found.cosigners_checked = true;
+    asked.pins |= PIN_SET(PIN_COSIGNERS);
+    found.cosigners_checked = true;
     found.cosigned.code = code;
+}
+
+static void pinned(enum pin pin, enum pin_result result)
+{
+    asked.pins |= PIN_SET(pin);
+    if (result == PIN_AGREES) pins_agree(&pins, pin);
+    if (result == PIN_DIFFERS) pins_differ(&pins, pin, &(struct dsdn_error){.code = DSDN_E_CHAIN});
 }
 
 static void fault(int code)
@@ -122,9 +135,11 @@ static void the_assurance_is_what_was_shown(void **state)
     FAILS(INCOMPLETE, AUTHORISED, "--state has batches", da.included--, source.saved = true);
     FAILS(INCOMPLETE, AUTHORISED, "not on Celestia", da.included--, source.saved = true,
           source.kind = PROVEN_ARCHIVE);
-    FAILS(INCOMPLETE, AUTHORISED, "from the node itself", da.anchored = false, source.saved = true);
-    FAILS(INCOMPLETE, AUTHORISED, "--genesis", da.anchored = false, source.kind = PROVEN_ARCHIVE);
-    FAILS(INCOMPLETE, AUTHORISED, "no header is trusted", da.anchored = false,
+    FAILS(INCOMPLETE, AUTHORISED, "from the node itself", da.trust.anchor.kind = ANCHOR_SOURCE,
+          source.saved = true);
+    FAILS(INCOMPLETE, AUTHORISED, "--genesis", da.trust.anchor.kind = ANCHOR_SOURCE,
+          source.kind = PROVEN_ARCHIVE);
+    FAILS(INCOMPLETE, AUTHORISED, "no header is trusted", da.trust.anchor.kind = ANCHOR_SOURCE,
           source.kind = PROVEN_DIRECTORY);
     FAILS(INCOMPLETE, AUTHORISED, "required canonical", da.complete = DSDN_HEIGHT_NONE);
     FAILS(INCOMPLETE, AUTHORISED, "required canonical;", proofs_end_before(NEXT), da.equal_end = 0);
@@ -149,7 +164,7 @@ static void the_proofs_of_a_daemon_need_not_cover_its_log(void **state)
     PASSES(AUTHORISED, of_a_daemon(), source.da = NULL);
     IS_UNPROVEN("from 7 on are not proven: pruned", da.included = NEXT);
     IS_UNPROVEN("from 5 on", da.included = 5);
-    IS_UNPROVEN("from 0 on", da.anchored = false);
+    IS_UNPROVEN("from 0 on", da.trust.anchor.kind = ANCHOR_SOURCE);
     IS_UNPROVEN("from 0 on", source.first = 7);
     IS_UNPROVEN("not on Celestia", da.gap[0] = 0);
 }
@@ -176,20 +191,46 @@ static void a_checkpoint_must_be_confirmed(void **state)
     PASSES(CANONICAL, from_a_checkpoint(), da.closed_end = NEXT);
     PASSES(AUTHORISED, from_a_checkpoint(), without_proofs(), asked.expected_root = root);
     PASSES(AUTHORISED, from_a_checkpoint(), without_proofs(), cosigners_say(DSDN_OK));
-    PASSES(AUTHORISED, from_a_checkpoint(), without_proofs(), audited.begin = 0);
-    PASSES(AUTHORISED, from_a_checkpoint(), without_proofs(), found.from_checkpoint = false);
+    PASSES(INCLUDED, from_a_checkpoint(), da.next++, asked.expected_root = root);
+    PASSES(AUTHORISED, from_a_checkpoint(), without_proofs(), source.base.kind = BASE_TRUSTED_STATE);
     FAILS(INCOMPLETE, NONE, "root (--expect-root)", from_a_checkpoint(), without_proofs());
     FAILS(INCOMPLETE, NONE, "root (--expect-root)", from_a_checkpoint(), proofs_end_before(NEXT));
     FAILS(INCOMPLETE, NONE, "root (--expect-root)", from_a_checkpoint(), da.closed_end = NEXT,
           da.root[0] = 0);
-    FAILS(INCOMPLETE, NONE, "root before batch 10", from_a_checkpoint(), da.next++);
+    FAILS(INCOMPLETE, NONE, "root (--expect-root)", from_a_checkpoint(), da.next++);
     FAILS(UNVERIFIED, NONE, "INCOMPLETE", from_a_checkpoint(), cosigners_say(DSDN_E_UNVERIFIED));
-    FAILS(IO, NONE, "NOT CHECKED", from_a_checkpoint(), asked.cosigners = true,
+    FAILS(IO, NONE, "NOT CHECKED", from_a_checkpoint(), asked.pins = PIN_SET(PIN_COSIGNERS),
           found.failure.code = DSDN_E_IO);
     FAILS(INCOMPLETE, NONE, "before --to", from_a_checkpoint(), da.next = asked.end = 12,
           asked.expected_root = other);
-    FAILS(INCOMPLETE, CANONICAL, "before --to", from_a_checkpoint(), da.next = asked.end = 12,
+    FAILS(INCOMPLETE, INCLUDED, "before --to", from_a_checkpoint(), da.next = asked.end = 12,
           asked.expected_root = root);
+}
+
+static void each_missing_piece_of_evidence_lowers_the_assurance(void **state)
+{
+    (void)state;
+    FAILS(INCOMPLETE, AUTHORISED, "required canonical", da.trust = (struct trust){0});
+    FAILS(INCOMPLETE, AUTHORISED, "required canonical", da.trust.anchor.kind = ANCHOR_NONE);
+    FAILS(INCOMPLETE, AUTHORISED, "required canonical", da.trust.network = NAMED_BY_NOBODY);
+    FAILS(INCOMPLETE, AUTHORISED, "required canonical", da.trust.exact_from = 0);
+    FAILS(INCOMPLETE, NONE, "required canonical", source.base.kind = BASE_UNKNOWN);
+    PASSES(CANONICAL, da.trust.exact_from = HEIGHT, da.trust.anchor.kind = ANCHOR_PRIOR);
+}
+
+static void every_pin_must_agree(void **state)
+{
+    (void)state;
+    for (enum pin pin = 0; pin < PINS; pin++) {
+        PASSES(CANONICAL, pinned(pin, PIN_AGREES));
+        FAILS(CHAIN, NONE, "FAILED: false", pinned(pin, PIN_DIFFERS), pins_agree(&pins, pin));
+        begin(), pinned(pin, PIN_NOT_COMPARED), asked.required = ASSURANCE_CONSISTENT;
+        expect(DSDN_E_INCOMPLETE, PIN_SET(pin) & PINS_OF_CHAIN ? ASSURANCE_AUTHORISED : ASSURANCE_CANONICAL,
+               pin_option(pin), __LINE__);
+    }
+    FAILS(EQUIVOCATION, NONE, "contradicted the saved log", da.trust.conflict.height = 7);
+    FAILS(EQUIVOCATION, NONE, "contradicted", da.trust.conflict.height = 7, pinned(PIN_GENESIS, PIN_AGREES));
+    PASSES(CANONICAL, da.trust.conflict.height = 7, pinned(PIN_HEADER, PIN_AGREES));
 }
 
 static void a_contradiction_makes_the_log_false(void **state)
@@ -265,6 +306,8 @@ int main(void)
         cmocka_unit_test(the_proofs_of_a_daemon_need_not_cover_its_log),
         cmocka_unit_test(a_gap_leaves_no_assurance),
         cmocka_unit_test(a_checkpoint_must_be_confirmed),
+        cmocka_unit_test(each_missing_piece_of_evidence_lowers_the_assurance),
+        cmocka_unit_test(every_pin_must_agree),
         cmocka_unit_test(a_contradiction_makes_the_log_false),
         cmocka_unit_test(less_than_was_asked_is_incomplete),
         cmocka_unit_test(an_open_claim_is_never_passed_over),

@@ -79,7 +79,8 @@ INSTEAD(int, feed_run, (struct feed * feed, ERROR))
     if (worker_has(PROOFS_HAVE_A_GAP)) feed->facts->gap[0] = '?';
     if (worker_has(RIVAL_OF_AN_EARLIER_RANGE) && feed->to == HEAD) feed->headers.reaches_back = true;
     if (worker_has(REPOST_IS_A_RIVAL) && feed->to == HEAD)
-        (void)dsdn_buffer_add(feed->headers.reposts, (const uint8_t[REPOST_LEN]){0}, REPOST_LEN, NULL);
+        (void)dsdn_buffer_add(&feed->headers.range->late, (const uint8_t[LATE_HEADER_LEN]){0},
+                              LATE_HEADER_LEN, NULL);
     return rc;
 }
 

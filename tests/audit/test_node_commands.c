@@ -565,7 +565,7 @@ static void a_reader_gets_the_settings_of_its_source(void **state)
     (void)state;
     spew_private("token", "secret");
     assert_int_equal(celestia_bind(&bound, SOURCE, &o, &last.error), DSDN_OK);
-    bound.any_age = true;
+    bound.any_age = bound.with_witnesses = true;
     bound.ahead = 3;
     assert_int_equal(celestia_reader(&bound, 0, 77, true, "home", &opened, NULL), DSDN_OK);
     assert_true(got->from == START && got->to == 77 && got->proofs && got->period == UINT64_MAX &&
@@ -611,7 +611,7 @@ static void a_sample_uses_the_options_for_the_node_of_its_seed(void **state)
         OPTIONS(.seed_from = SOURCE, .timeout = 5, .witness = {{WITNESS}, 1}, .err = tmpfile());
     struct input input;
     (void)state;
-    assert_int_equal(input_open(&input, "log", &o, &last.error), DSDN_OK);
+    assert_int_equal(input_open_unpinned(&input, "log", &o, &last.error), DSDN_OK);
     input_close(&input);
     assert_int_equal(ftell(o.err), 0);
     (void)fclose(o.err);

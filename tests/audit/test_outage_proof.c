@@ -19,7 +19,7 @@ static char said[8192];
 
 /* ---- what the command asks ---- */
 
-int input_open(struct input *in, const char *argument, const struct audit_options *o, struct dsdn_error *why)
+int input_open_unpinned(struct input *in, const char *argument, const struct audit_options *o, struct dsdn_error *why)
 {
     (void)o;
     in->kind = INPUT_ARCHIVE;
@@ -75,7 +75,7 @@ int proof_source_open(const struct proof_source_options *o, struct proof_stream 
 {
     static const struct height_source_ops ops = {.get = get_height, .conclude = conclude, .close = close_source};
     static struct height_source source = {.ops = &ops};
-    assert_true(o->pin_height == net.now && dsdn_equal32(o->pin_hash, header_at(net.now).hash));
+    assert_true(o->pin.header.height == net.now && dsdn_equal32(o->pin.header.hash, header_at(net.now).hash));
     *out = &source;
     return (void)stream, (void)why, DSDN_OK;
 }

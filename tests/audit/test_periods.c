@@ -221,7 +221,10 @@ static void a_false_checkpoint_is_named_and_not_used(void **state)
         fails(audit_replay, audits[i], DSDN_E_ROOT, "this checkpoint is not the state after batch 6");
         has_string("root", hex(net.roots[net.sequences[30]]));
     }
-    fails(audit_replay, VERIFYING(data, .from = "checkpoint:after4"), DSDN_E_ROOT, "one of the two is false");
+    fails(audit_replay, VERIFYING(data, .from = "checkpoint:after4"), DSDN_E_ROOT,
+          "not the state after batch 6");
+    fails(audit_replay, VERIFYING("data/log", .from = "checkpoint:after4"), DSDN_E_ROOT,
+          "one of the two is false");
     copy_file("imported", "forged");
     remove_all(stored);
     succeeds(audit_replay, audits[0]);

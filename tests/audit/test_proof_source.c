@@ -104,12 +104,12 @@ static struct height_source *open_source(const struct proof_chain *c, struct pro
 {
     static struct dsdn_genesis genesis;
     struct height_source *source;
-    struct proof_source_options o = {.options = &options, .genesis = &genesis, .pin_height = pin, .saved = saved};
+    struct proof_source_options o = {.options = &options, .genesis = &genesis, .pin = {{.height = pin}, ANCHOR_USER}, .saved = saved};
     genesis.event.da_chain_id = (struct dsdn_view){(const uint8_t *)c->chain->config.chain_id, strlen(c->chain->config.chain_id)};
     genesis.event.da_start = START;
     genesis.event.da_start_hash = proof_chain_at(c, START)->hash;
     genesis.event.da_namespace = c->ns;
-    memcpy(o.pin_hash, proof_chain_at(c, pin)->hash, 32);
+    memcpy(o.pin.header.hash, proof_chain_at(c, pin)->hash, 32);
     options.jobs = jobs;
     int rc = proof_source_open(&o, stream, &source, error);
     assert_int_equal(rc == DSDN_OK, source != NULL);
@@ -316,7 +316,7 @@ static void each_proof_is_read_once(void **state)
         is_whole(&o, LAST);
         assert_int_equal(stream.reads, copy.cnt);
         assert_memory_equal(o.read.hash, proof_chain_at(chain, LAST)->hash, 32);
-        assert_true(o.read.time_ms == proof_chain_at(chain, LAST)->time_ms && o.read.step_height == LAST && o.facts.anchored);
+        assert_true(o.read.time_ms == proof_chain_at(chain, LAST)->time_ms && o.read.step_height == LAST && o.facts.trust.anchor.kind);
     }
     copy_free(&copy);
 }

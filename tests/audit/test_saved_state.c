@@ -84,6 +84,16 @@ static void tell(const char *what, const struct audit_options *o)
                    o->to ? o->to : "-", o->trusted_state ? o->trusted_state : "-", (unsigned)o->root_every);
 }
 
+/* A saved log may still rest on the ticket of an earlier run, and its verdict says so. */
+static void forget_ticket(json_t *report)
+{
+    const char *verdict = json_string_value(json_object_get(report, "verdict"));
+    const char *clause = verdict ? strstr(verdict, "; it rests on the ticket's") : NULL;
+    if (!clause) return;
+    json_object_set_new(report, "verdict",
+                        json_sprintf("%.*s%s", (int)(clause - verdict), verdict, strchr(clause, ')') + 1));
+}
+
 /* A false header is refused in other words, depending on who notices it. */
 static json_t *outcome(int rc, const struct audit_options *o)
 {
@@ -96,6 +106,7 @@ static json_t *outcome(int rc, const struct audit_options *o)
     if (!o->trusted_header && !net.ticket_height) { /* the anchor may then be an earlier run's */
         json_object_del(report, "anchor");
         json_object_del(report, "warnings");
+        forget_ticket(report);
     }
     json_object_set_new(report, "status", json_integer(dsdn_error_exit(rc)));
     return report;
@@ -527,6 +538,7 @@ static void a_header_that_cannot_be_compared_is_not_the_anchor(void **state)
         fails(audit_replay, VERIFYING(offer(kind, TOP), .to = "height:20"), DSDN_E_INCOMPLETE, "");
     }
     net.ticket_height = 9;
+    net.pruned = 30; /* the signatures between that header and the anchor cannot be checked */
     succeeds(audit_replay, VERIFYING(offer(PEERS, TOP), .jobs = 1));
     has_string("anchor.source", "prior");
     has_number("anchor.header.height", 28);

@@ -168,7 +168,8 @@ run 0 --verify $source --to seq:3 --json
 says '"batches":4' out
 says '"assurance":"canonical"' out
 # shellcheck disable=SC2086
-DA_RETRY_DELAY_MS=20 run 0 --verify $source --expect-root "$root" --witness http://127.0.0.1:1
+DA_RETRY_DELAY_MS=20 run 6 --verify $source --expect-root "$root" --witness http://127.0.0.1:1
+says "--witness was not compared" err
 # shellcheck disable=SC2086
 run 0 inspect $source --format ndjson
 [ "$(wc -l <out)" = 15000 ] || fail "inspect lists $(wc -l <out) events"
@@ -220,7 +221,7 @@ run 0 --verify $source --from checkpoint:five.ckp --json
 says "\"root\":\"$root\"" out
 says '"assurance":"canonical"' out
 # shellcheck disable=SC2086
-run 6 --verify $source --from checkpoint:five.ckp --to seq:7
+run 0 --verify $source --from checkpoint:five.ckp --to seq:7
 hold_headers
 # shellcheck disable=SC2086
 "$replay" --verify $source --state slow >out 2>err &
@@ -376,7 +377,7 @@ dropped=$(grep -o '"fired":1' faults | wc -l)
 [ "$dropped" -ge $((head - start)) ] || fail "only $dropped sockets dropped"
 # shellcheck disable=SC2086
 run 3 --verify $source --witness "$other_url"
-says "have different headers" err
+says "but the node of --witness has" err
 # shellcheck disable=SC2086
 call devnet.Fault '[{"kind":"wrong_share","method":"share.GetNamespaceData"}]' >/dev/null
 # shellcheck disable=SC2086

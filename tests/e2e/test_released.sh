@@ -57,6 +57,7 @@ same "an interrupted audit" "$fresh" "$(verdict audit/log.dsdn --root-every 1 --
 same "one of a recording" "$fresh" "$(verdict audit/recording.dsdn --root-every 1 --from seq:1 --state audit/bookmarked --resume)"
 rm "audit/days/$(sed -n '2s/ .*//p' audit/days/index.txt).dsdn" # now only the saved log has that batch
 for time in first second; do same "a daily audit, the $time time" "$fresh" "$(verdict audit/days --state audit/daily)"; done
+same "the limit of its saved heights" 1 "$(grep -c '^warning: .* were not checked again' report)"
 same "its old snapshots" "" "$(find audit/daily/audited -name '0.*')"
 
 "$bin/dsdn-devnet" --listen 127.0.0.1:0 --home devnet --blocks demand --skip-auth >devnet.out 2>>messages &

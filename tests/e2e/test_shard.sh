@@ -27,7 +27,8 @@ run_all() {                                       # DIR OPTION...
 }
 comparable() { # FILE: a report without its measurements and without what only a merge says
     sed -E 's/"(seconds|events_per_second|peak_rss_bytes|apply_cpu_seconds)":[0-9.]+,//g; s/"shards":\{[^}]*\},//
-            s/; the workers are trusted to have run this program//' "$1"
+            s/; the workers are trusted to have run this program//; s/ The result has reservations, which the full verdict names\.//
+            s/"pins":\[[^]]*\],//' "$1" # a plan always pins a header
 }
 plain() { # STATUS ARGUMENTS...: the report that `merges` expects
     ends "$1" dsdn-replay --verify --json "${@:2}"

@@ -114,10 +114,10 @@ class Celestia:
 
 
 @contextlib.contextmanager
-def celestia(first_date: str, block_ms: int) -> Iterator[Celestia]:
-    log = Path("celestia.log")
+def celestia(first_date: str, block_ms: int, *options: str, home: str = "celestia") -> Iterator[Celestia]:
+    log = Path(f"{home}.log")
     pace = f"--blocks submit --first-blocks 1 --time-step {block_ms} --genesis-time {first_date}T00:00:00Z"
-    with daemon(log, "dsdn-devnet", "--listen", "127.0.0.1:0", "--skip-auth", "--home", "celestia", *pace.split()) as wait_for:
+    with daemon(log, "dsdn-devnet", "--listen", "127.0.0.1:0", "--skip-auth", "--home", home, *pace.split(), *options) as wait_for:
         yield Celestia(wait_for(lambda: re.search(r"(127\.0\.0\.1:\d+)\D", log.read_text()))[1])
 
 

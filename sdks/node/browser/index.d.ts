@@ -101,6 +101,8 @@ export interface LogResult extends Result {
   not_proven?: string | null;
   /** The last Celestia header that the proofs reach, to compare with a block explorer. */
   last_header?: {height: number; hash: string} | null;
+  /** What the caller insisted on, by the option of dsdn-replay.  `ok` is true only if all agree. */
+  pins?: {option: string; result: 'agrees' | 'differs' | 'not_compared'}[];
   warnings?: string[];
   seconds?: number;
 }

@@ -301,8 +301,7 @@ static void an_option_that_has_no_effect_gets_a_warning(void **state)
         const char *ignored;
     } rows[] = {
         {audit_export, ON("log", .output = "warned/", .trusted_state = "x"), "--trusted-state"},
-        {audit_prove, ON("warned", .table = "head", .key = "0", .output = "row", .witness = {{"x"}, 1}),
-         "--witness"},
+        {audit_prove, ON("warned", .table = "head", .key = "0", .output = "row", .timeout = 5), "--timeout"},
         {audit_prove, OPTIONS(.check = "row", .root = honest.roots[11], .genesis = "x"), "--genesis"},
         {audit_checkpoint, VERB("list", "warned", .expect_root = ZEROS, .quiet = true), "--expect-root"},
         {audit_checkpoint, VERB("list", "warned", .trusted_header = "node"), "--trusted-header"},

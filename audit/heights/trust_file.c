@@ -1,0 +1,157 @@
+#include "audit/heights/trust_file.h"
+
+#include "audit/source.h"
+#include "log/hash.h"
+
+#include <assert.h>
+#include <fcntl.h>
+#include <stdlib.h>
+
+enum { HEADER_LEN = 48, CRC_LEN = 4, PATH_CAP = INPUT_DIR_MAX + 16 };
+enum { WRITER_AT = 2 * HEADER_LEN, TOP_LEN = WRITER_AT + 4 + CRC_LEN, WRITER_WITH_TRUST = 2 };
+enum { REST_LEN = 24 + (TRAIL_LEN * HEADER_LEN) + (VOUCHERS * (HEADER_LEN + 32)) + 80 + CRC_LEN };
+
+static const char magic[8] = {'D', 'S', 'D', 'N', 'T', 'R', 'S', '1'};
+
+static const char *path_of(const char *dir, const char *name, char out[PATH_CAP])
+{
+    (void)snprintf(out, PATH_CAP, "%s/%s", dir, name);
+    return out;
+}
+
+/* ---- one description of the fields, for both directions ---- */
+
+struct cursor {
+    uint8_t *at;
+    bool writes;
+};
+
+static void move_number(struct cursor *c, uint64_t *number)
+{
+    if (c->writes) dsdn_store64(c->at, *number);
+    *number = dsdn_load64(c->at);
+    c->at += 8;
+}
+
+static void move_hash(struct cursor *c, uint8_t hash[32])
+{
+    memcpy(c->writes ? c->at : hash, c->writes ? hash : c->at, 32);
+    c->at += 32;
+}
+
+static void move_header(struct cursor *c, struct dsdn_origin *header)
+{
+    move_number(c, &header->height);
+    move_number(c, &header->time_ms);
+    move_hash(c, header->hash);
+}
+
+static void move_rest(uint8_t bytes[REST_LEN], bool writes, struct trust *t)
+{
+    struct cursor cursor = {bytes + sizeof magic, writes}, *c = &cursor;
+    uint64_t by = t->conflict.by;
+    move_number(c, &t->exact_from);
+    move_number(c, &t->parted);
+    for (size_t i = 0; i < TRAIL_LEN; i++) move_header(c, &t->trail[i]);
+    for (struct vouch *v = t->vouches; v < t->vouches + VOUCHERS; v++) {
+        move_header(c, &v->header);
+        move_number(c, &v->given_ms);
+        move_number(c, &v->linked);
+        move_number(c, &v->reach);
+        move_number(c, &v->reach_ms);
+    }
+    move_number(c, &t->conflict.height);
+    move_number(c, &by);
+    move_hash(c, t->conflict.ours);
+    move_hash(c, t->conflict.theirs);
+    t->conflict.by = by == VOUCHER_WITNESS ? VOUCHER_WITNESS : VOUCHER_USER;
+    assert(c->at + CRC_LEN == bytes + REST_LEN);
+}
+
+/* ---- reading ---- */
+
+static enum trust_file_state read_sealed(const char *dir, const char *name, uint8_t *out, size_t wanted)
+{
+    char path[PATH_CAP];
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    const int rc = dsdn_io_read_file(&dsdn_io_system, path_of(dir, name, path), wanted, &bytes, &len, NULL);
+    const bool intact =
+        !rc && len == wanted && dsdn_load32(bytes + len - CRC_LEN) == dsdn_crc32c(0, bytes, len - CRC_LEN);
+    if (intact) memcpy(out, bytes, len);
+    free(bytes);
+    return intact ? TRUST_FILE_READ : rc == DSDN_E_NOT_FOUND ? TRUST_FILE_MISSING : TRUST_FILE_DAMAGED;
+}
+
+enum trust_file_state trust_file_load(const char *dir, struct trust *t)
+{
+    uint8_t top[TOP_LEN], rest[REST_LEN];
+    *t = (struct trust){0};
+    const enum trust_file_state state = read_sealed(dir, "ascent", top, sizeof top);
+    const bool has_rest = read_sealed(dir, "trust", rest, sizeof rest) == TRUST_FILE_READ &&
+                          memcmp(rest, magic, sizeof magic) == 0;
+    if (has_rest) move_rest(rest, false, t);
+    if (state != TRUST_FILE_READ || dsdn_load32(top + WRITER_AT) != WRITER_WITH_TRUST)
+        *t = (struct trust){.conflict = t->conflict};
+    if (state != TRUST_FILE_READ) return state;
+
+    struct cursor c = {top, false};
+    move_header(&c, &t->top);
+    move_header(&c, &t->anchor.header);
+    if (t->anchor.header.height) t->anchor.kind = ANCHOR_PRIOR;
+    if (!t->exact_from) t->exact_from = t->top.height + 1;
+    trust_cut(t, t->top.height, t->top.time_ms); /* after a power loss, `trust` may be the newer file */
+    return state;
+}
+
+/* ---- writing ---- */
+
+static void seal(uint8_t *bytes, size_t len)
+{
+    dsdn_store32(bytes + len - CRC_LEN, dsdn_crc32c(0, bytes, len - CRC_LEN));
+}
+
+static void encode_top(const struct trust *t, uint8_t out[TOP_LEN])
+{
+    struct cursor c = {out, true};
+    struct dsdn_origin top = t->top, anchor = t->anchor.kind ? t->anchor.header : (struct dsdn_origin){0};
+    move_header(&c, &top);
+    move_header(&c, &anchor);
+    dsdn_store32(out + WRITER_AT, WRITER_WITH_TRUST);
+    seal(out, TOP_LEN);
+}
+
+int trust_file_save_rest(const char *dir, const struct trust *t, struct dsdn_error *error)
+{
+    char path[PATH_CAP];
+    uint8_t bytes[REST_LEN];
+    struct trust copy = *t;
+    memcpy(bytes, magic, sizeof magic);
+    move_rest(bytes, true, &copy);
+    seal(bytes, sizeof bytes);
+    return dsdn_io_write_file(&dsdn_io_system, path_of(dir, "trust", path), bytes, sizeof bytes, error);
+}
+
+/* `trust` comes first, because the new `ascent` makes it count. */
+int trust_file_save(const char *dir, const struct trust *t, struct dsdn_error *error)
+{
+    char path[PATH_CAP];
+    uint8_t bytes[TOP_LEN];
+    encode_top(t, bytes);
+    const int rc = trust_file_save_rest(dir, t, error);
+    return rc ? rc
+              : dsdn_io_write_file(&dsdn_io_system, path_of(dir, "ascent", path), bytes, sizeof bytes, error);
+}
+
+int trust_file_open_top(const char *dir, int *fd, struct dsdn_error *error)
+{
+    char path[PATH_CAP];
+    return dsdn_io_open(&dsdn_io_system, path_of(dir, "ascent", path), O_WRONLY, 0, fd, error);
+}
+
+int trust_file_write_top(const char *dir, int fd, const struct trust *t, struct dsdn_error *error)
+{
+    uint8_t bytes[TOP_LEN];
+    encode_top(t, bytes);
+    return dsdn_io_write_at(&dsdn_io_system, fd, bytes, sizeof bytes, 0, dir, error);
+}

@@ -1,0 +1,135 @@
+/* witness.c: the nodes of --witness, for confirm.h.
+ *
+ * A witness is asked for the highest header of the own chain, which confirms all below it.  One that is
+ * behind is asked for the highest that it can have.  A light node keeps only recent headers, so for a past
+ * period it is asked for its oldest, and the source supplies the hash links down to the own chain. */
+#include "audit/celestia.h"
+#include "audit/heights/confirm.h"
+#include "net/clock.h"
+
+#include <inttypes.h>
+
+enum {
+    BEHIND_HEIGHTS = 3, /* a witness that lacks no more is waited for */
+    BEHIND_TRIES = 2,
+    BEHIND_MS = 2000,
+};
+
+struct witness {
+    const struct audit_options *options;
+    const char *url;
+    struct celestia_testimony said; /* its last answer */
+    struct dsdn_error why;          /* or why there was none */
+};
+
+/* Height 0 asks for its head. */
+static bool ask(struct witness *w, uint64_t height)
+{
+    w->why = (struct dsdn_error)DSDN_ERROR_INIT;
+    w->said = (struct celestia_testimony){.answer = DSDN_DA_UNAVAILABLE};
+    return !options_stopped(w->options) &&
+           !celestia_witness_header(w->options, w->url, height, &w->said, &w->why);
+}
+
+static bool ask_behind(const struct confirmation *c, struct witness *w, uint64_t wanted)
+{
+    if (!ask(w, 0)) return false;
+    const uint64_t head = w->said.header.height;
+    for (unsigned i = 0; i < BEHIND_TRIES && head + BEHIND_HEIGHTS >= wanted; i++) {
+        clock_sleep(BEHIND_MS);
+        if (ask(w, wanted)) return true;
+    }
+    const struct dsdn_origin own = confirm_own_below(c, head);
+    if (own.height) return ask(w, own.height);
+    (void)dsdn_fail(&w->why, DSDN_E_INCOMPLETE, "its head is height %" PRIu64 ", below the log", head);
+    return false;
+}
+
+static bool ask_for_oldest(struct witness *w, uint64_t pruned)
+{
+    if (!ask(w, 0)) return false;
+    struct celestia_testimony oldest = w->said;
+    while (pruned + 1 < oldest.header.height && !options_stopped(w->options)) {
+        const uint64_t middle = pruned + ((oldest.header.height - pruned) / 2);
+        if (ask(w, middle))
+            oldest = w->said;
+        else
+            pruned = middle;
+    }
+    w->said = oldest;
+    return true;
+}
+
+static bool hear(const struct confirmation *c, struct witness *w)
+{
+    const uint64_t highest = confirm_own_below(c, UINT64_MAX).height;
+    if (ask(w, highest)) return true;
+    if (w->said.answer == DSDN_DA_FUTURE) return ask_behind(c, w, highest);
+    return w->said.answer == DSDN_DA_PRUNED && ask_for_oldest(w, highest);
+}
+
+/* As a linker, which is only asked for single headers. */
+static int give_header(void *self, const struct dsdn_origin *known, uint64_t height, struct dsdn_origin *out,
+                       struct dsdn_error *error)
+{
+    struct witness *w = self;
+    if (known || !ask(w, height)) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the witness lacks the header");
+    *out = w->said.header;
+    return DSDN_OK;
+}
+
+static void note_obstacle(const struct confirmation *c, const char *what, const struct dsdn_error *why)
+{
+    char *obstacle = c->pins->obstacles[PIN_WITNESS];
+    (void)snprintf(obstacle, sizeof *c->pins->obstacles, "%.70s: %.125s", what, why->message);
+    if (c->options->witness.cnt > 1 && !c->options->quiet)
+        (void)fprintf(c->options->err, "dsdn-replay: warning: %s\n", obstacle);
+}
+
+static uint64_t compare(const struct confirmation *c, struct witness *w)
+{
+    if (!hear(c, w)) return note_obstacle(c, "a node of --witness cannot be asked", &w->why), 0;
+    const struct celestia_testimony said = w->said;
+    const struct relation r = confirm_relate(c, &said.header);
+    if (r.result == PIN_NOT_COMPARED)
+        note_obstacle(c, "the source does not lead to the oldest header of a witness", &r.obstacle);
+    if (r.result == PIN_DIFFERS)
+        confirm_contradict(c, PIN_WITNESS, r, said.is_signed ? &(struct linker){give_header, w} : NULL);
+    if (r.result != PIN_AGREES) return 0;
+    trust_vouch(c->trust, VOUCHER_WITNESS, &said.header, &r.ours, clock_time());
+    pins_agree(c->pins, PIN_WITNESS);
+    return r.ours.height;
+}
+
+static struct witness witness_at(const struct audit_options *o, uint32_t i)
+{
+    const char *url = celestia_witness_url(o->witness.items[i]);
+    return (struct witness){.options = o, .url = url, .why = DSDN_ERROR_INIT};
+}
+
+uint64_t witnesses_ask(const struct confirmation *c)
+{
+    uint64_t highest = 0;
+    for (uint32_t i = 0; i < c->options->witness.cnt; i++) {
+        struct witness w = witness_at(c->options, i);
+        if (!celestia_named(c->options->arguments.items[0])) /* celestia_head has done it */
+            celestia_warn_of_witness(c->options, w.url);
+        const uint64_t confirmed = compare(c, &w);
+        if (confirmed > highest) highest = confirmed;
+    }
+    return highest;
+}
+
+int witnesses_probe(const struct audit_options *o, bool asks, struct dsdn_error *error)
+{
+    struct witness w = {.why = DSDN_ERROR_INIT};
+    int rc = DSDN_OK;
+    for (uint32_t i = 0; !rc && i < o->witness.cnt; i++)
+        rc = dsdn_primary_check_url(witness_at(o, i).url, error);
+    for (uint32_t i = 0; !rc && asks && i < o->witness.cnt; i++) {
+        w = witness_at(o, i);
+        if (ask(&w, 0)) return DSDN_OK;
+    }
+    if (rc || !w.why.code) return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node of --witness can be asked: %.300s", w.why.message);
+}
