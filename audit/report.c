@@ -612,11 +612,14 @@ static void lines_trusted(struct dsdn_text *t, const struct run *run)
                          "on trust:", (unsigned long long)first - 1, hex);
 }
 
-static void lines_subject(struct dsdn_text *t, const struct subject *subject)
+/* The verdict always names both.  To keep a report short, they get lines only where the audit has dealt with them. */
+static void lines_subject(struct dsdn_text *t, const struct run *run)
 {
+    const struct subject *subject = &run->subject;
     char period[PERIOD_CAP];
-    if (subject_period(subject, period)) dsdn_text_format(t, "%-13s %s\n", "period:", period);
-    if (subject->chain_kind) dsdn_text_format(t, "%-13s %s (%s)\n", "celestia:", subject->chain, subject_chain_kind(subject));
+    if ((run->options->from || run->options->to) && subject_period(subject, period)) dsdn_text_format(t, "%-13s %s\n", "period:", period);
+    if (run->input.da && subject->chain_kind)
+        dsdn_text_format(t, "%-13s %s (%s)\n", "celestia:", subject->chain, subject_chain_kind(subject));
 }
 
 static void lines_invariants(struct dsdn_text *t, const struct run *run)
@@ -668,7 +671,7 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
     for (uint32_t i = 0; i < run->verdict.gaps.cnt; i++)
         dsdn_text_format(t, "%-13s %llu..%llu: %s\n", "unverified:", (unsigned long long)run->verdict.gaps.list[i].from,
                          (unsigned long long)run->verdict.gaps.list[i].to, run->verdict.gaps.list[i].why);
-    lines_subject(t, &run->subject);
+    lines_subject(t, run);
     dsdn_text_format(t, "%-13s %s\n", "assurance:", assurance_name(run->verdict.assurance));
     if (whole && conclusion_not_proven(run)) dsdn_text_format(t, "%-13s %s\n", "not proven:", conclusion_not_proven(run));
     lines_trusted(t, run);

@@ -86,7 +86,7 @@ class Names(unittest.TestCase):
             self.assertEqual(report["celestia_chain"], chain)
             self.assertIn(f'Celestia chain is "{chain}" ({kind})', report["verdict"])
             self.assertRegex(report["summary"], f'"{chain}", .*{meaning}')
-            self.assertIn(f"\ncelestia:     {chain} ({kind})\n", replay(f"--verify {log}"))
+        self.assertRegex(replay(f"--verify {EXAMPLE}/log.dsdn --require authorised"), r"\ncelestia: +\S+ \(a private chain\)\n")
         report = audit(make_log("chainless"))
         self.assertIsNone(report["celestia_chain"])
         self.assertNotIn("Celestia", report["verdict"] + report["summary"])
