@@ -31,7 +31,8 @@ says 'not proven:   that the batches are on Celestia'
 for label in system: transcript: 'event ids:' root:; do says "$label"; done # scripts read them
 rejected=$(awk '$1 == "rejected:" { print $2 }' out)
 script -qec "$(printf %q "$bin/dsdn-replay") --verify log.dsdn --progress never" /dev/null >out </dev/null
-[ "$(grep -cE '[0-9a-f]{64}' out)" = 2 ] && [ "$(wc -L <out)" -le 120 ] || fail "the report on a terminal is not short: $(cat out)"
+[ "$(grep -cE '[0-9a-f]{64}' out)" = 2 ] && [ "$(sed '$d' out | wc -L)" -le 120 ] && [ "$(wc -L <out)" -le 200 ] || # the verdict is last
+    fail "the report on a terminal is not short: $(cat out)"
 run 0 --verify log.dsdn -v
 [ "$(awk '/^ +[A-Z_:]+ [0-9]+$/ { sum += $2 } END { print sum }' out)" = "$rejected" ] || fail "-v does not list $rejected rejected events: $(cat out)"
 run 0 log.dsdn
