@@ -61,7 +61,8 @@ if(DSDN_PROGRAMS)
   install(FILES ${root}/scripts/replay_json.py DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(FILES ${root}/.env.mainnet.example DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(DIRECTORY ${root}/docs DESTINATION ${doc}/dsdn COMPONENT programs)
-  install(DIRECTORY ${root}/examples/celestia-log DESTINATION ${doc}/dsdn/examples USE_SOURCE_PERMISSIONS COMPONENT programs) # for the README
+  install(DIRECTORY ${root}/examples/celestia-log ${root}/examples/celestia-network # these need only dsdn-replay
+          DESTINATION ${doc}/dsdn/examples USE_SOURCE_PERMISSIONS COMPONENT programs PATTERN report.html EXCLUDE)
   install(FILES ${root}/README.md ${root}/CHANGELOG.md ${root}/LICENSE DESTINATION ${doc}/dsdn COMPONENT programs)
   install(FILES ${root}/LICENSE DESTINATION ${doc}/dsdn RENAME copyright COMPONENT programs)
 endif()

@@ -110,6 +110,7 @@ if can_run "the Debian packages" dpkg-shlibdeps; then
     succeeds debian/usr/bin/dsdn-replay capsule log.dsdn -o capsule.html
     [ -s debian/usr/share/dsdn/verifier/verifier.html ] || fail "the package lacks the browser verifier"
     succeeds env PATH="$work/debian/usr/bin:$PATH" debian/usr/share/doc/dsdn/examples/celestia-log/run.sh
+    succeeds env PATH="$work/debian/usr/bin:$PATH" debian/usr/share/doc/dsdn/examples/celestia-network/run.sh
     succeeds own --remove dsdn dsdn-dev
     [ ! -L debian/etc/apparmor.d/dsdn ] || fail "removing leaves the AppArmor profile"
     [ -z "$(find debian -path debian/var -prune -o -type f -print)" ] || fail "removing leaves files"
