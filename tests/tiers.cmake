@@ -38,7 +38,7 @@ function(dsdn_test name)
   list(JOIN test_TARGETS "," targets)
   set_property(GLOBAL APPEND_STRING PROPERTY test_list "${name}\t${line}\t${targets}\n")
 
-  string(REGEX REPLACE "short|fixed" slow labels ${tier})
+  string(REGEX REPLACE "short|always" slow labels ${tier})
   if(tier STREQUAL "short")
     add_test(NAME ${name}.short COMMAND ${test_COMMAND})
     set_tests_properties(${name}.short PROPERTIES LABELS default TIMEOUT 900 COST 1 ENVIRONMENT "DSDN_STEP=7;DSDN_CRASH_CYCLES=12")

@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "0 3 * * 0"
 
 permissions:
   contents: read
@@ -12,6 +14,11 @@ jobs:
   test:
     runs-on: ubuntu-latest
     timeout-minutes: 90
+    # A change gets the slice whose turn it is.  Once a week, all slices run.
+    strategy:
+      fail-fast: false
+      matrix:
+        slice: ${{ fromJSON(github.event_name == 'schedule' && '["1", "2", "3", "4", "5", "6", "7", "8"]' || '[""]') }}
     container:
       image: debian:12
       # The tests make namespaces and mounts of their own, and keep scratch files in memory.
@@ -26,10 +33,10 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - name: Keep the compiler cache and the record of passed tests
+      - name: Keep the compiler cache and the record of earlier runs
         uses: actions/cache@v4
         with:
           path: ~/.cache/ccache
-          key: ci-${{ github.run_id }}
+          key: ci-${{ github.run_id }}-${{ matrix.slice }}
           restore-keys: ci-
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.slice && format('--slice {0}', matrix.slice) }}

@@ -1,31 +1,18 @@
-"""What earlier runs on this machine found: when each job last passed, and how long it took.
+"""What earlier runs on this machine found: the last green commit, the next slice, the jobs that are owed, and how long each job took.
 
-The record is kept with the compiler cache, so that a fresh clone has it.  It orders the queue, and never counts as a pass.  A record
-that is missing, damaged or overwritten by another run therefore costs only that order.
+The record is kept with the compiler cache, so that a fresh clone has it.  It never counts as a pass.  Without it, the commit chooses
+the slice, and nothing is owed.
 """
 
 from __future__ import annotations
 
-import hashlib
 import json
 import os
 import shutil
 import subprocess
-import time
-from collections import defaultdict
-from collections.abc import Iterable
-from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from jobs import Job
-
-
-@dataclass
-class Entry:
-    passed_at: float = 0
-    seconds: float = 0
-    failed: bool = False  # in its last run
-    changed: bool = False  # its own file, since it last passed
 
 
 def default_path() -> Path:
@@ -36,45 +23,35 @@ def default_path() -> Path:
 class History:
     def __init__(self, path: Path) -> None:
         self.path = path
-        self.entries: dict[str, Entry] = defaultdict(Entry)
         self.green_commit = ""  # the last one that passed CI
+        self.turn: int | None = None  # grows by one with each slice that is done in its turn
+        self.owed: set[str] = set()  # the jobs that failed in their last run, or that CI owed to a change and did not reach
+        self.durations: dict[str, float] = {}  # these only decide which job starts first
         try:
             record = json.loads(path.read_text())
-            self.entries.update({name: Entry(**entry) for name, entry in record["jobs"].items()})
             self.green_commit = str(record["green_commit"])
+            self.owed = set(map(str, record["owed"]))
+            self.durations = {name: float(seconds) for name, seconds in record["durations"].items()}
+            self.turn = int(record["turn"])
         except (OSError, ValueError, LookupError, TypeError, AttributeError):
-            self.entries.clear()
+            pass
 
     def save(self) -> None:
-        record = {"green_commit": self.green_commit, "jobs": {name: asdict(entry) for name, entry in self.entries.items()}}
+        record = {"green_commit": self.green_commit, "turn": self.turn, "owed": sorted(self.owed), "durations": self.durations}
         draft = self.path.with_suffix(f".{os.getpid()}")
         try:
             self.path.parent.mkdir(parents=True, exist_ok=True)
             draft.write_text(json.dumps(record))
             draft.replace(self.path)
         except OSError as error:
-            print(f"warning: the next run will not know which tests have passed: {error}")
+            print(f"warning: the next run will not know which slice is next, or which tests have failed: {error}")
 
     def note_pass(self, job: Job, seconds: float) -> None:
-        self.entries[job.name] = Entry(time.time(), seconds)
+        self.owed.discard(job.name)
+        self.durations[job.name] = round(seconds, 1)
 
-    def note_failure(self, job: Job) -> None:
-        self.entries[job.name].failed = True
-
-    def note_change(self, job: Job) -> None:
-        self.entries[job.name].changed = True
-
-    def has_failed(self, job: Job) -> bool:
-        return self.entries[job.name].failed
+    def owe(self, job: Job) -> None:
+        self.owed.add(job.name)
 
     def seconds(self, job: Job) -> float:
-        return self.entries[job.name].seconds or job.seconds
-
-    def most_urgent_first(self, jobs: Iterable[Job], commit: str) -> list[Job]:
-        """Jobs that have never passed are shuffled by the commit, so that machines without a record do not all take the same ones."""
-
-        def rank(job: Job) -> tuple[bool, bool, float, bytes]:
-            entry = self.entries[job.name]
-            return not entry.failed, not entry.changed, entry.passed_at, hashlib.sha256(f"{commit} {job.name}".encode()).digest()
-
-        return sorted(jobs, key=rank)
+        return self.durations.get(job.name, job.seconds)

@@ -1,13 +1,14 @@
 """What there is to run.
 
 A job is one test in one build, one fuzzer, or one check.  CMake says which tests exist and how to start them, and tests/tiers.txt gives
-each its tier.  Whether a job is in CI's fixed list depends on its row alone, never on what has changed or on the time that is left.
+each its tier and its cost.  A cost is always CPU seconds on the machine that the table names, never a time that was measured here.
 """
 
 from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
@@ -20,7 +21,8 @@ SHORT_SHARE = 7  # a short form, and a run under sanitizers, takes every seventh
 # also record 30 frames for each allocation.
 ASAN_OPTIONS = "ASAN_OPTIONS=clear_shadow_mmap_threshold=786432:malloc_context_size=6:" + os.environ.get("ASAN_OPTIONS", "")
 # The sanitizers need every path, and a share of the repetitions reaches those.
-SANITIZED = ("env", f"DSDN_STEP={SHORT_SHARE}", "DSDN_CRASH_CYCLES=12", ASAN_OPTIONS)
+SANITIZED = ("env", "-u", "DSDN_TWIN", f"DSDN_STEP={SHORT_SHARE}", "DSDN_CRASH_CYCLES=12", ASAN_OPTIONS)
+SLOWDOWN = {"quick": 1, "sanitized": 1.5, "tsan": 3}  # the cost of a test in each build, as a multiple of the cost in its row
 OWN_NETWORK = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
 
 
@@ -28,8 +30,8 @@ OWN_NETWORK = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"',
 class Job:
     test: str
     preset: str = "quick"
-    tier: str = "slow"
-    seconds: float = 1  # the expected duration, until one has been measured
+    tier: str = "slow"  # that of its row; "check" if it has no row
+    seconds: float = 1  # its cost
     packages: tuple[str, ...] = ()
     targets: tuple[str, ...] = ()
     command: tuple[str, ...] = ()  # for a test of CMake, `with_commands` fills in this and what follows
@@ -44,24 +46,15 @@ class Job:
     def is_script(self) -> bool:
         return self.test.endswith(".sh")
 
-    @property
-    def is_fixed(self) -> bool:
-        return self.preset == "quick" and (self.tier in ("default", "fixed") or not self.packages)
+
+def werror_of_build() -> str:
+    """The value of DSDN_WERROR with which the plain build is configured."""
+    settings = Path("build/quick/CMakeCache.txt")
+    found = re.search(r"^DSDN_WERROR:\w*=(.*)", settings.read_text(), re.MULTILINE) if settings.exists() else None
+    return found[1] if found else ""
 
 
-def names_in_file(path: str) -> set[str]:
-    """The names that a test in this file would have."""
-    file = Path(path)
-    if file.parts[0] == "replay-fixtures":
-        return {f"fixture_{file.parts[1]}"}
-    if file.parts[:2] in (("tests", "fuzz"), ("tests", "corpus")):
-        return {f"fuzz-{Path(file.parts[2]).stem}"}
-    if file.parts[:2] == ("tests", "simulator") and file.suffix == ".c" and file.exists():
-        lines = [line for line in file.read_text().splitlines() if line.startswith("SCENARIO(")]
-        return {"simulator_" + line.removeprefix("SCENARIO(").partition(",")[0] for line in lines}
-    return {file.name, file.stem} if file.parts[0] in ("tests", "scripts") else set()
-
-
+@cache
 def tests_of(preset: str) -> list[Job]:
     """Configures the preset, and reads what tests/tiers.cmake wrote."""
 
@@ -72,7 +65,7 @@ def tests_of(preset: str) -> list[Job]:
     jobs = []
     for line in sorted(Path("build", preset, "tests/tests.tsv").read_text().splitlines()):
         name, tier, seconds, _, packages, targets = line.split("\t")
-        jobs.append(Job(name, preset, tier, float(seconds), words(packages), words(targets)))
+        jobs.append(Job(name, preset, tier, float(seconds) * SLOWDOWN[preset], words(packages), words(targets)))
     return jobs
 
 
@@ -91,17 +84,17 @@ def fuzzers() -> list[Job]:
     """The plain build has a test of the corpus for each fuzzer that this machine can build."""
     run = ("env", ASAN_OPTIONS, "DSDN_BIN=build/sanitized/bin", "tests/fuzz/run", "--fixed")
     names = [job.test.removeprefix("corpus_") for job in tests_of("quick") if job.test.startswith("corpus_")]
-    return [Job(f"fuzz-{name}", "sanitized", seconds=6, targets=(f"fuzz-{name}",), command=(*run, name)) for name in names]
+    return [Job(f"fuzz-{name}", "sanitized", "check", 6, targets=(f"fuzz-{name}",), command=(*run, name)) for name in names]
 
 
 def determinism() -> Job:
     command = ("env", "DSDN_BIN=build/quick/bin", "scripts/determinism", os.environ.get("DSDN_EVENTS", "1000000"))
-    return Job("determinism", seconds=400, packages=("clang",), targets=("dsdn-replay", "replay_root"), command=command)
+    return Job("determinism", "quick", "check", 400, ("clang",), ("dsdn-replay", "replay_root"), command)
 
 
 def lint(files: Iterable[str] = ()) -> Job:
     """Without files, it takes all."""
-    return Job("lint", tier="fixed", packages=("lint", "python", "node", "go", "rust"), command=("scripts/lint", *files))
+    return Job("lint", tier="check", packages=("lint", "python", "node", "go", "rust"), command=("scripts/lint", *files))
 
 
 def ask_ctest(preset: str, *selection: str) -> dict[str, Any]:

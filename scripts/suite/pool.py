@@ -1,6 +1,6 @@
 """Runs jobs side by side.  Each has a process group of its own, which ends with it, at its timeout, or when the run is interrupted.
 
-ctest cannot do this part: at a deadline it kills the running tests, and it cannot take tests of several builds.
+ctest cannot do this part: it gives a script no time to stop its daemons, and it cannot take tests of several builds.
 """
 
 from __future__ import annotations
@@ -72,12 +72,12 @@ class Running:
         return Result(self.job, status, output, seconds, children_cpu_seconds() - cpu_before)
 
 
-def run_jobs(jobs: Iterable[Job], width: int, report: Callable[[Result], None]) -> None:
-    """Takes a job from the iterable only at the moment when it can start."""
+def run_jobs(jobs: Iterable[Job], width: int, report: Callable[[Result], None], stop: float) -> None:
+    """At the monotonic time `stop` it ends the running jobs.  They are not reported, and neither are those that have not started."""
     waiting = iter(jobs)
     running: list[Running] = []
     try:
-        while True:
+        while time.monotonic() < stop:
             while len(running) < width and (job := next(waiting, None)):
                 running.append(Running(job))
             if not running:

@@ -1,6 +1,6 @@
 """One run of the suite: it installs and builds what its jobs need, runs them, and counts the results.
 
-Every job that is given to a run ends as passed, skipped, flaky or failed, or is listed as not reached.  Only a deadline or a failure
+Every job that is given to a run ends as passed, skipped, flaky or failed, or is listed as not reached.  Only the last stop or a failure
 leaves a job unreached.
 """
 
@@ -13,7 +13,7 @@ import subprocess
 import sys
 import textwrap
 import time
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -23,7 +23,6 @@ from jobs import Job, with_commands
 from pool import Result, children_cpu_seconds, end_group, run_jobs
 
 WIDTH = min(int(subprocess.check_output(["scripts/jobs", "test"])), 32)
-ROUND_SECONDS = 200  # the queue is prepared in rounds, so that little is built for jobs that will not be reached
 NO_VECTORS = "no test vectors"
 NO_REASON = "no reason given"
 TWIN = Path("build/quick/bin/twin-replay")
@@ -37,6 +36,10 @@ def reason_in(output: str) -> str:
     return NO_VECTORS if NO_VECTORS in output else NO_REASON
 
 
+def print_names(names: Iterable[str]) -> None:
+    print(textwrap.indent(textwrap.fill(", ".join(names), 136, break_on_hyphens=False), "    "))
+
+
 def may_retry(result: Result) -> bool:
     """Never under a sanitizer, whose report may be in the log of a daemon that the script does not show."""
     return result.status == "Failed" and result.job.is_script and result.job.preset == "quick"
@@ -48,13 +51,14 @@ class Run:
     def __init__(self, history: History, journal: Path | None = None) -> None:
         """What the journal lists has passed in an earlier run, and is not run again."""
         self.history, self.journal = history, journal
-        self.start, self.deadline = time.monotonic(), math.inf
+        self.start, self.stop = time.monotonic(), math.inf  # at the last stop, whatever still runs is ended
         self.passed = 0
         self.failures: list[str] = []
         self.flaky: list[str] = []
         self.skips: dict[str, list[str]] = defaultdict(list)  # the tests, by reason
         self.not_reached: dict[str, Job] = {}
         self.compared: list[tuple[int, ...]] = []  # the figures of TWIN_AGREES, for each log
+        self.dear: dict[str, float] = {}  # the CPU seconds of jobs that cost far more than their rows say
         self.installed: set[str] = set()
         self.log = Path("build/tests.log")
         self.log.parent.mkdir(exist_ok=True)
@@ -71,17 +75,19 @@ class Run:
         self.not_reached.update({job.name: job for job in new})
         return new
 
-    def fits(self, job: Job) -> bool:
-        return time.monotonic() + self.history.seconds(job) <= self.deadline
+    @property
+    def has_stopped(self) -> bool:
+        return time.monotonic() >= self.stop
 
     @contextmanager
     def stage(self, title: str) -> Iterator[None]:
         start, cpu, failures = time.monotonic(), children_cpu_seconds(), len(self.failures)
         yield
-        verdict = "ok" if len(self.failures) == failures else "FAILED"
-        print(f"{title:<20} {verdict:<6} {time.monotonic() - start:5.0f} s  {children_cpu_seconds() - cpu:5.0f} s of CPU time")
+        verdict = "FAILED" if len(self.failures) > failures else "STOPPED" if self.has_stopped else "ok"
+        print(f"{title:<20} {verdict:<7} {time.monotonic() - start:5.0f} s  {children_cpu_seconds() - cpu:5.0f} s of CPU time")
 
     def install(self, groups: Iterable[str]) -> bool:
+        """The last stop does not interrupt this, because that could leave the package manager broken."""
         missing = set(groups) - self.installed
         if missing:
             with self.stage("packages"):
@@ -92,57 +98,46 @@ class Run:
         return True
 
     def build(self, preset: str, targets: Iterable[str]) -> bool:
-        """The deadline stops a build.  The compiler cache keeps its work for the next run."""
+        """The last stop ends a build.  The compiler cache keeps its work for the next run."""
         command = ["scripts/build", preset, *sorted(set(targets))]
         with self.stage(f"build {preset}"):
             process = subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True)
             try:
-                if process.wait(self.deadline - time.monotonic()):
+                if process.wait(self.stop - time.monotonic()):
                     self.failures.append(f"build {preset}")
             except subprocess.TimeoutExpired:
-                print(f"build/{preset}: stopped at the deadline")
+                pass
             finally:
                 end_group(process)
         return process.returncode == 0
 
     @contextmanager
-    def with_twin(self) -> Iterator[None]:
+    def with_twin(self, is_required: bool = True) -> Iterator[None]:
         """Scripts give their logs to the twin (tests/e2e/twin.sh).  A whole run in which it compared nothing has failed."""
         os.environ["DSDN_TWIN"] = str(TWIN.resolve())
         yield
         whole = sum(done == batches for done, batches, _ in self.compared)
         events = sum(events for _, _, events in self.compared)
-        print(f"the twin agrees on {len(self.compared)} logs, {whole} of them to their end, with {events} events")
-        if not events and not self.failures and not self.earlier:
+        if events or is_required:
+            print(f"the twin agrees on {len(self.compared)} logs, {whole} of them to their end, with {events} events")
+        if is_required and not events and not self.failures and not self.earlier and not self.has_stopped:
             self.failures.append("the twin, which was given no log")
 
     def prepare_and_test(self, title: str, jobs: list[Job]) -> None:
         ready = []
         for preset in sorted({job.preset for job in jobs}):
-            own = [job for job in jobs if job.preset == preset and self.fits(job)]
-            if not own or f"build {preset}" in self.failures or not self.install(group for job in own for group in job.packages):
+            own = [job for job in jobs if job.preset == preset]
+            if self.has_stopped or f"build {preset}" in self.failures or not self.install(group for job in own for group in job.packages):
                 continue
             if self.build(preset, (target for job in own for target in job.targets)):
                 ready += own
-            if self.deadline < math.inf:  # the next build may take all the time that is left
-                self.test(title, ready)
-                ready = []
         self.test(title, ready)
-
-    def work_off(self, queue: list[Job]) -> None:
-        """Runs the jobs, roughly in their order, as far as they can end before the deadline."""
-        while queue := [job for job in queue if self.fits(job)]:
-            taken, seconds = [], 0.0
-            while queue and seconds < ROUND_SECONDS * WIDTH:
-                taken.append(queue.pop(0))
-                seconds += self.history.seconds(taken[-1])
-            self.prepare_and_test("queue", taken)
 
     def test(self, title: str, jobs: list[Job]) -> None:
         """Runs jobs that are built.  Scripts and long jobs start first, so that none is left to run alone at the end."""
-        if not jobs:
+        if not jobs or self.has_stopped:
             return
-        jobs = sorted(with_commands(jobs), key=lambda job: (not job.is_script, -self.history.seconds(job)))
+        jobs = sorted(with_commands(jobs), key=lambda job: (not job.is_script and job.seconds < 60, -self.history.seconds(job)))
         doubtful: list[Result] = []
         done, shown = 0, time.monotonic()
 
@@ -161,31 +156,34 @@ class Run:
 
         with self.stage(title):
             try:
-                run_jobs(filter(self.fits, jobs), WIDTH, report)
+                run_jobs(jobs, WIDTH, report, self.stop)
                 self.retry(doubtful)
             finally:
                 self.history.save()
 
     def retry(self, failed: list[Result]) -> None:
         """Runs each script once more, alone.  After one has failed twice the run is lost, and the rest are not worth their time."""
-        again: list[Result] = []
+        is_lost = False
         for first in failed:
-            if not again or again[-1].status == "Passed":
+            again: list[Result] = []
+            if not is_lost:
                 print(f"running {first.job.name} once more, alone")
-                run_jobs([first.job], 1, again.append)
-                self.show(again[-1])
-            if again[-1].status == "Passed":
+                run_jobs([first.job], 1, again.append, self.stop)
+            for second in again:
+                self.show(second)
+            if again and again[0].status == "Passed":
                 self.flaky.append(first.job.name)
                 self.passed += 1
             else:
                 self.count(first)
+                is_lost = True
 
     def show(self, result: Result) -> None:
         heading = f"---- {result.job.name}: {result.status} after {result.seconds:.1f} s, {result.cpu_seconds:.1f} s of CPU time ----"
         with self.log.open("a") as log:
             print(heading, result.output, sep="\n", file=log)
         if result.status not in ("Passed", "Skipped"):
-            self.history.note_failure(result.job)
+            self.history.owe(result.job)
             print("", heading, *result.output.splitlines()[-200:], sep="\n")
 
     def count(self, result: Result) -> None:
@@ -193,7 +191,9 @@ class Run:
         if status not in ("Passed", "Skipped"):
             self.failures.append(name)
             return
-        self.history.note_pass(result.job, result.seconds)  # a job that this machine skips must not stay at the head of the queue
+        self.history.note_pass(result.job, result.seconds)  # a job that this machine skips must not be owed for ever
+        if result.job.preset == "quick" and result.job.tier != "check" and result.cpu_seconds > 2 * result.job.seconds + 10:
+            self.dear[name] = result.cpu_seconds
         self.compared += [tuple(map(int, figures)) for figures in TWIN_AGREES.findall(output)]
         skips: dict[str, str] = {}
         for found in re.finditer(r"^\[  SKIPPED \] (?!(?:\w+: )?\d+ test)(.+?)(?:(?: \(|: )(.*?)\)?)?$", output, re.MULTILINE):
@@ -212,19 +212,19 @@ class Run:
     def list_not_reached(self) -> None:
         listing = Path("build/not-reached.txt")
         listing.write_text("".join(f"{name}\n" for name in self.not_reached))
-        if not self.not_reached:
-            return
-        presets = Counter(job.preset for job in self.not_reached.values())
-        print(f"not reached ({listing}):", ", ".join(f"{count} in build/{preset}" for preset, count in sorted(presets.items())))
-        if presets["quick"] and not self.failures:
-            names = sorted(name for name, job in self.not_reached.items() if job.preset == "quick")
-            print(textwrap.indent(textwrap.fill(" ".join(names), 136), "    "))
+        if self.not_reached and self.has_stopped:
+            print(f"NOT CHECKED: the run came to its last stop, and left out these {len(self.not_reached)} tests ({listing}):")
+            print_names(self.not_reached)
+        elif self.not_reached:
+            print(f"not reached after the failure: {len(self.not_reached)} tests ({listing})")
 
     def finish(self) -> int:
         """Prints the summary, and returns the exit status."""
-        assert self.failures or not any(job.is_fixed or self.deadline == math.inf for job in self.not_reached.values())
+        assert self.failures or self.has_stopped or not self.not_reached
         self.history.save()
         self.list_not_reached()
+        for name, seconds in self.dear.items():
+            print(f"note: {name} took {seconds:.0f} s of CPU time, far more than its row in tests/tiers.txt says")
         for reason, names in sorted(self.skips.items()):
             if reason == NO_VECTORS:
                 folder = os.environ.get("DSDN_VECTORS", "../shared/vectors")

@@ -20,6 +20,19 @@ def head() -> str:
     return git("rev-parse", "HEAD") if Path(".git").exists() else ""
 
 
+def commit_number() -> int:
+    """Grows by one with each commit.  A shallow clone cannot count its commits, and takes the hash."""
+    if not head():
+        return 0
+    is_shallow = git("rev-parse", "--is-shallow-repository") == "true"
+    return int(head()[:6], 16) if is_shallow else int(git("rev-list", "--count", "HEAD"))
+
+
+def upstream_base() -> str:
+    """The commit at which this branch left the one that it tracks; empty if it tracks none."""
+    return subprocess.run(["git", "merge-base", "HEAD", "@{upstream}"], capture_output=True, text=True).stdout.strip()
+
+
 def default_base(green_commit: str) -> str:
     """The last commit that passed on this machine; or else the last that is half a day older than the newest; or else an empty tree."""
     if subprocess.run(["git", "merge-base", "--is-ancestor", green_commit, "HEAD"], capture_output=True).returncode == 0:
@@ -49,11 +62,11 @@ def files_to_lint(changes: list[str]) -> list[str]:
     return sorted(chosen)
 
 
-def journal() -> Path | None:
-    """A run is resumed only with the same sources and settings."""
+def journal(kind: str) -> Path | None:
+    """A run is resumed only by one of its kind, with the same sources and settings."""
     if not head():
         return None
-    state = hashlib.sha256(git("rev-parse", "HEAD^{tree}").encode())
+    state = hashlib.sha256((kind + git("rev-parse", "HEAD^{tree}")).encode())
     for path in changes_since("HEAD"):
         state.update(path.encode() + (Path(path).read_bytes() if Path(path).is_file() else b""))
     state.update(repr(sorted(item for item in os.environ.items() if item[0].startswith("DSDN_"))).encode())

@@ -3,6 +3,7 @@
 import fcntl
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -26,6 +27,7 @@ endforeach()
 dsdn_write_test_list()
 """
 LEAVES_LOG = '[ -z "$DSDN_TWIN" ] || echo "log: the twin agrees on 2 of 3 batches, with 5 events"'
+PROMISES = "| Promise | Tests |\n| --- | --- |\n| It works. | {} |\n"
 FAILS_ONCE = '[ -e "$TRACE.once" ] || { touch "$TRACE.once"; exit 1; }'
 
 
@@ -47,8 +49,13 @@ class Suite(unittest.TestCase):
         self.write("CMakeLists.txt", PROJECT)
         self.write("tests/lint/older", "old.c\n")
         self.write("scripts/lint", '#!/bin/sh\necho "$@" >"$TRACE.lint"; [ ! -e untidy ]')
-        for path in "scripts/packages", "scripts/determinism", "compile":
+        for path in "scripts/packages", "compile":
             self.write(path, "#!/bin/sh\n")
+        self.write("scripts/determinism", '#!/bin/sh\necho determinism >>"$TRACE"')
+        self.write("tests/tools/mutants", '#!/bin/sh\necho planted >>"$TRACE"; cp "$1" "$TRACE.planted"')
+        self.write("tests/mutants", "= product: test_default\n\n-right\n+wrong\n")
+        self.write("tests/folders.txt", "")
+        self.write("docs/contributing/testing.md", PROMISES.format("`test_default`"))
         self.add("test_default", "default 1 plain -", LEAVES_LOG)
         self.git("init", "-q")
         self.commit()
@@ -80,46 +87,174 @@ class Suite(unittest.TestCase):
         self.assertNotIn("Traceback", self.output)
         return sorted(self.trace.read_text().split())
 
-    def queue(self):
+    def next_slice(self):
         self.assertEqual(self.ran(".ci/run --list --since HEAD"), [])
-        return [line.split()[1] for line in self.output.splitlines() if line.startswith("queue test_")]
+        return int(re.search(r"and slice (\d) ", self.output)[1])
 
-    def test_the_fixed_list_is_whole_after_a_large_change_and_without_time(self):
-        self.add("test_slow", "slow 9999 all -")
-        self.add("test_short", "short 9999 plain -")
-        self.add("test_fixed", "fixed 9999 plain node")
-        self.add("test_queued", "slow 1 plain node")
-        for number in range(1000):
-            self.write(f"many/{number}.c", "")
-        self.assertEqual(self.ran(".ci/run --deadline 0"), ["test_default", "test_fixed", "test_short", "test_slow"])
-        left = (self.tree / "build/not-reached.txt").read_text().splitlines()
-        self.assertCountEqual(left, ["test_queued", "test_slow (sanitized)", "determinism"])
+    def slice_of_the_long_test(self):
+        self.ran("scripts/test plan")
+        return int(re.search(r"slice (\d) +1 tests .* long tests", self.output)[1])
+
+    def set_next_slice(self, number):
+        self.ran("scripts/test test_default")
+        record = next(self.work.rglob("dsdn-tests.json"))
+        record.write_text(json.dumps({**json.loads(record.read_text()), "turn": number - 1}))
+
+    def test_cost_decides_what_every_run_has(self):
+        self.add("test_cheap", "slow 20 all node")
+        self.add("test_dear", "slow 21 all -")
+        self.add("test_short", "short 70 plain -")
+        self.add("test_promised", "always 100 plain node")
+        self.commit()
+        expected = ["test_cheap", "test_default", "test_promised", "test_short"]
+        self.assertEqual(self.ran(".ci/run --slice 0 --since HEAD"), expected)
+        self.assertEqual(self.ran(".ci/run --deadline 0 --since HEAD"), expected)
         self.assertEqual(self.ran("scripts/test"), ["test_default", "test_short/7"])
 
-    def test_the_queue_starts_only_what_can_end_in_time(self):
-        self.add("test_long", "slow 2701 plain node")
-        self.add("test_queued", "slow 1 all node")
-        self.assertEqual(self.ran(".ci/run"), ["test_default", "test_queued", "test_queued/7"])
-        self.assertIn("test_long", self.output.partition("not reached")[2])
+    def test_eight_green_runs_have_every_other_job_once(self):
+        for number in range(9):
+            self.add(f"test_{number}", f"slow {30 + 20 * number} all node")
+        self.commit()
+        ran = [name for _ in range(8) for name in self.ran(".ci/run --since HEAD")]
+        others = [f"test_{number}{build}" for number in range(9) for build in ("", "/7")]
+        self.assertCountEqual(ran, ["test_default"] * 8 + others + ["determinism", "planted"])
+
+    def test_without_a_readable_record_the_commit_chooses_the_slice(self):
+        first = self.next_slice()
+        self.set_next_slice(first % 8 + 1)
+        next(self.work.rglob("dsdn-tests.json")).write_text('{"turn": [')
+        self.assertEqual(self.next_slice(), first)
+        self.commit()
+        self.assertEqual(self.next_slice(), first % 8 + 1)
+
+    def test_only_a_green_run_of_the_slice_whose_turn_it_is_advances(self):
+        self.add("test_dear", "slow 30 plain -", FAILS_ONCE)
+        self.commit()
+        number = self.slice_of_the_long_test()
+        self.set_next_slice(number)
+        self.ran(".ci/run --since HEAD", 1)
+        self.assertEqual(self.ran(f"scripts/test slice-{number}"), ["test_dear"])
+        self.ran(".ci/run --since HEAD --slice 8")
+        self.assertEqual(self.next_slice(), number)
+        self.assertEqual(self.ran(".ci/run --since HEAD"), ["test_dear", "test_default"])
+        self.assertEqual(self.next_slice(), number + 1)
+
+    def test_a_run_has_what_has_changed_and_what_failed_last_time(self):
+        for name in "abc":
+            self.add(f"test_{name}", "slow 30 all node", FAILS_ONCE if name == "a" else "")
+        self.commit()
+        self.ran("scripts/test test_a", 1)
+        self.add("test_b", "slow 30 all node", "true")
+        self.assertEqual(self.ran(".ci/run --slice 0 --since HEAD"), ["test_a", "test_b", "test_default"])
+        self.commit()
+        self.assertEqual(self.ran(".ci/run --slice 0 --since HEAD"), ["test_default"])
+
+    def test_the_last_stop_names_what_it_left_out_and_the_slice_is_not_done(self):
+        self.add("test_endless", "slow 30 plain -", 'exec 9<"$TRACE"; flock 9; sleep 600')
+        self.commit()
+        number = self.slice_of_the_long_test()
+        self.set_next_slice(number)
+        self.ran(".ci/run --since HEAD --deadline 0.1")
+        self.assertRegex(self.output, f"slice {number} is NOT done(.|\\n)*NOT CHECKED.*\\n +test_endless")
+        self.assertEqual(self.next_slice(), number)
+        with self.trace.open() as file:
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+
+    def test_a_changed_test_that_the_stop_left_out_is_in_the_next_run(self):
+        self.add("test_dear", "slow 30 plain -")
+        self.commit()
+        self.assertEqual(self.ran(".ci/run --since HEAD~ --slice 0 --deadline 0.00001"), ["test_default"])
+        self.assertEqual(self.ran(".ci/run --slice 0"), ["test_dear", "test_default"])
+
+    def test_a_run_that_is_stopped_before_its_slice_is_red(self):
+        main = (self.tree / "scripts/suite/main.py").read_text()
+        self.write("scripts/suite/main.py", main.replace("LAST_STOP_MINUTES = 85", "LAST_STOP_MINUTES = 0.1"))
+        self.add("test_default", "default 1 plain -", "sleep 600")
+        for compiler in "", "sleep 600":
+            self.write("compile", compiler)
+            self.ran(".ci/run", 1)
+            self.assertIn("FAILED: the last stop came before", self.output)
+
+    def test_a_run_that_would_take_too_long_fails_whichever_slice_it_is(self):
+        self.ran("scripts/test plan")
+        self.add("test_dear", "slow 3600 plain -")
+        self.commit()
+        for command in "scripts/test plan", ".ci/run --slice 8 --since HEAD":
+            self.ran(command, 1)
+            self.assertRegex(self.output, r"FAILED: a run with slice \d would take [\d.]+ minutes, and may take 75")
+
+    def test_every_run_must_have_a_test_of_each_promise(self):
+        self.add("test_dear", "slow 30 plain -")
+        for tests, fault in ("`test_dear`", "not every run has a test"), ("`test_default`, `test_gone`", "there is no test test_gone"):
+            self.write("docs/contributing/testing.md", PROMISES.format(tests))
+            self.ran("scripts/test plan", 1)
+            self.assertIn(fault, self.output)
 
     def test_each_part_can_turn_the_run_red(self):
-        self.add("test_queued", "slow 1 plain node", "kill -9 $$")
-        self.ran(".ci/run", 1)
-        self.assertIn("FAILED: test_queued", self.output)
+        self.add("test_dear", "slow 30 plain node", "kill -9 $$")
+        self.commit()
+        for number in self.slice_of_the_long_test(), 0:  # the second time, it runs because it has failed
+            self.ran(f".ci/run --since HEAD --slice {number}", 1)
+            self.assertIn("FAILED: test_dear", self.output)
         for path, failure in ("untidy", "lint"), ("compile", "build quick"):
             self.write(path, "exit 1")
             self.ran(".ci/run", 1)
             self.assertIn(f"FAILED: {failure}", self.output)
 
+    def test_the_rounds_try_every_planted_bug(self):
+        self.write("tests/mutants", "".join(f"= product: test_default\n\n-right {number}\n+wrong\n\n" for number in range(40)))
+        samples = []
+        for round_number in range(2):
+            self.set_next_slice(8 * round_number + 1)
+            self.ran("scripts/test planted")
+            samples += re.findall(r"right (\d+)", (self.work / "trace.planted").read_text())
+        self.assertCountEqual(map(int, samples), range(40))
+
+    def test_a_planted_bug_must_be_found_by_a_test_that_passes_without_it(self):
+        self.write("tests/tools/mutants", (ROOT / "tests/tools/mutants").read_text())
+        self.write("product", "right\nunused\n")
+        self.add("test_default", "default 1 plain -", 'grep -q right "$(dirname "$0")/../product"')
+        self.ran("scripts/test planted")
+        self.write("tests/mutants", "= product: test_default\n\n-unused\n+wrong\n")
+        self.ran("scripts/test planted", 1)
+        self.assertIn("survived   product: 2: wrong", self.output)
+        self.add("test_default", "default 1 plain -", "exit 1")
+        self.ran("scripts/test planted", 1)
+        self.assertIn("test_default fails without any bug", self.output)
+
+    def test_changed_adds_the_tests_of_the_changes_and_names_those_for_which_it_has_no_time(self):
+        for name, cost in ("inner", 10), ("outer", 10), ("long", 500), ("other", 1), ("edited", 500):
+            self.add(f"test_{name}.sh", f"slow {cost} plain -")
+        self.add("test_module", "slow 5 plain -")
+        self.write("tests/unit/test_module.c", '#include "part/inner/module.h"\n')
+        self.write("tests/folders.txt", "part/ outer long\npart/inner/ inner\nother/ other\n")
+        self.commit()
+        self.write("part/inner/module.c", "")
+        self.add("test_edited.sh", "slow 500 plain -", "true")
+        expected = ["test_default", "test_edited.sh", "test_inner.sh", "test_module", "test_outer.sh"]
+        self.assertEqual(self.ran("scripts/test changed --since HEAD"), expected)
+        self.assertIn("test_long.sh", self.output.partition("would take too long")[2])
+        self.assertEqual((self.work / "trace.lint").read_text(), "part/inner/module.c tests/test_edited.sh\n")
+        self.write("untidy", "")
+        self.ran("scripts/test changed --since HEAD", 1)
+
+    def test_the_table_of_folders_is_checked(self):
+        self.write("tests/folders.txt", "gone/ missing\n")
+        self.write("part/CMakeLists.txt", "")
+        self.ran("scripts/test plan", 1)
+        for fault in "there is no folder gone/", "there is no script test_missing.sh", "no script belongs to part/":
+            self.assertIn(fault, self.output)
+
     def test_ci_fails_unless_the_twin_has_compared_a_log(self):
-        self.ran(".ci/run --deadline 0")
+        self.ran(".ci/run --slice 0")
         self.assertIn("the twin agrees on 1 logs, 0 of them to their end, with 5 events", self.output)
         self.add("test_default", "default 1 plain -")
-        self.ran(".ci/run --deadline 0", 1)
+        self.ran(".ci/run --slice 0", 1)
         self.assertIn("FAILED: the twin", self.output)
 
     def test_warnings_stop_ci_and_no_user_even_in_the_same_tree(self):
-        for command, setting in ("scripts/test", ""), (".ci/run", "ON"), ("scripts/build quick", ""), ("scripts/test release", "ON"):
+        settings = [("scripts/test", ""), ("scripts/test changed", ""), (".ci/run", "ON"), ("scripts/test changed", "ON")]
+        for command, setting in *settings, ("scripts/build quick", ""), ("scripts/test release", "ON"):
             self.ran(command)
             self.assertEqual((self.work / "trace.werror").read_text(), setting, command)
 
@@ -128,37 +263,13 @@ class Suite(unittest.TestCase):
         self.ran("scripts/test")
         self.assertIn("test_default: needs /dev/fuse", self.output)
 
-    def test_the_order_of_the_queue(self):
-        for name in "abcde":
-            self.add(f"test_{name}", "slow 1 plain node", "exit 1" if name == "e" else "")
-        self.commit()
-        for name in "bade":
-            self.ran(f"scripts/test test_{name}$", int(name == "e"))
-        self.add("test_d", "slow 1 plain node", "true")
-        expected = ["test_e", "test_d", "test_c", "test_b", "test_a"]
-        self.assertEqual(self.queue(), expected)
-        self.ran(".ci/run --deadline 0 --since HEAD")
-        self.commit()
-        self.assertEqual(self.queue(), expected, "a changed test that was not reached lost its place")
-
-    def test_without_a_readable_record_the_commit_shuffles_the_queue(self):
-        for number in range(20):
-            self.add(f"test_{number}", "slow 1 plain node")
-        self.commit()
-        first = self.queue()
-        self.ran("scripts/test test_1")
-        next(self.work.rglob("dsdn-tests.json")).write_text('{"jobs": [')
-        self.assertEqual(self.queue(), first)
-        self.commit()
-        self.assertNotEqual(self.queue(), first)
-
     def test_a_change_is_linted_until_it_has_passed(self):
-        self.ran(".ci/run --deadline 0")
+        self.ran(".ci/run --slice 0")
         for path in "old.c", "new.c", "untidy":
             self.write(path, "")
         self.commit()
         for _ in range(2):
-            self.ran(".ci/run --deadline 0", 1)
+            self.ran(".ci/run --slice 0", 1)
             self.assertEqual((self.work / "trace.lint").read_text(), "new.c untidy\n")
 
     def test_a_script_gets_one_more_try(self):
@@ -178,11 +289,11 @@ class Suite(unittest.TestCase):
     def test_all_resumes_whatever_is_edited(self):
         self.add("test_once", "slow 9999 plain node", FAILS_ONCE)
         self.commit()
-        self.assertEqual(self.ran("scripts/test all", 1), ["test_default", "test_once"])
+        self.assertEqual(self.ran("scripts/test all", 1), ["determinism", "planted", "test_default", "test_once"])
         self.write("compile", "exit 1")
         self.assertEqual(self.ran("scripts/test all"), ["test_once"])
         self.assertIn("uncommitted changes are not tested", self.output)
-        self.assertIn("\n4 passed, 0 failed", self.output)
+        self.assertIn("\n5 passed, 0 failed", self.output)
 
     def test_all_starts_anew_on_another_commit_with_the_failures_first(self):
         self.add("test_once", "slow 0.001 plain node", FAILS_ONCE)
@@ -191,7 +302,7 @@ class Suite(unittest.TestCase):
         self.write("new.c", "")
         self.commit()
         self.ran("scripts/test all")
-        self.assertEqual(self.trace.read_text().split(), ["test_once", "test_default"])
+        self.assertEqual(self.trace.read_text().split(), ["test_once", "test_default", "determinism", "planted"])
 
     def test_a_step_starts_anew_when_an_uncommitted_file_is_edited_again(self):
         self.add("test_broken", "slow 1 plain -", "exit 1")

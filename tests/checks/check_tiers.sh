@@ -19,7 +19,7 @@ groups=" $(scripts/packages --groups) "
 
 while read -r name tier seconds builds packages more; do
     where="tests/tiers.txt: $name"
-    [[ $tier =~ ^(default|short|slow|fixed)$ && $seconds =~ ^[0-9]+(\.[0-9]+)?$ && $builds =~ ^(all|plain|tsan)$ && $packages && ! $more ]] ||
+    [[ $tier =~ ^(default|short|slow|always)$ && $seconds =~ ^[0-9]+(\.[0-9]+)?$ && $builds =~ ^(all|plain|tsan)$ && $packages && ! $more ]] ||
         fail "$where: expected a tier, seconds, builds and packages"
     [[ $name = *\** || ${known[$name]:-} = exists ]] || fail "$where: there is no such test, or it has two rows"
     known[$name]=listed
