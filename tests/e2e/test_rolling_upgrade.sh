@@ -6,7 +6,7 @@ set -u
 . "$(dirname "$0")/harness.sh"
 after_failure() { exit 1; }
 "$1/dsdn" --version || fail "the new programs do not run"
-version=
 # shellcheck source=tests/e2e/previous_release.sh
 . "$tests_folder/e2e/previous_release.sh"
+use_release "$previous_release"
 "$tests_folder/e2e/rolling-upgrade" "$old" "$1"

@@ -5,10 +5,11 @@ set -u
 # shellcheck source=tests/e2e/hosted.sh
 . "$(dirname "$0")/hosted.sh"
 export DSDN_FAIL_FAST=1
-new=$(realpath "$1") version=0.3.0
+new=$(realpath "$1")
 "$new/dsdn-node" --version || { fail "the new programs do not run"; exit 1; }
 # shellcheck source=tests/e2e/previous_release.sh
 . "$tests_folder/e2e/previous_release.sh"
+use_release 0.3.0
 start_image_network "$old" DSDN_OPERATORS=4 DSDN_S3=0
 
 mkdir notes
