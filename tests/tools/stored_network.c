@@ -1,5 +1,5 @@
 /* stored_network.c: preloaded into the programs of a stored network (tests/e2e/test_released_upgrade.sh), whose log names a date
- * and fixed ports.
+ * and fixed ports.  test_previous_output.sh sets only the date with it.
  *
  *   STORED_SHIFT  seconds to add to the wall clock
  *   STORED_PORTS  " OLD=NEW OLD=NEW": ports to replace in bind and connect */
