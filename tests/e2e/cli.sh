@@ -27,7 +27,7 @@ nap() { # SECONDS
     read -rt "$1" -u "$never" || true
 }
 file_has() { # TEXT FILE: the file is there and has the text
-    local part LC_ALL=C
+    local part= LC_ALL=C # a read that fails, as in /proc when a process ends, assigns nothing
     while IFS= read -rd '' part || [ -n "$part" ]; do
         [[ $part != *"$1"* ]] || return 0
     done 2>/dev/null <"$2"
