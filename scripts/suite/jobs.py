@@ -23,6 +23,7 @@ ASAN_OPTIONS = "ASAN_OPTIONS=clear_shadow_mmap_threshold=786432:malloc_context_s
 # The sanitizers need every path, and a share of the repetitions reaches those.
 SANITIZED = ("env", "-u", "DSDN_TWIN", f"DSDN_STEP={SHORT_SHARE}", "DSDN_CRASH_CYCLES=12", ASAN_OPTIONS)
 SLOWDOWN = {"quick": 1, "sanitized": 1.5, "tsan": 3}  # the cost of a test in each build, as a multiple of the cost in its row
+COMPILE_SECONDS = 1.5  # to build the program of one test with a sanitizer; only the slice that runs it pays for that
 OWN_NETWORK = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
 
 
@@ -65,7 +66,8 @@ def tests_of(preset: str) -> list[Job]:
     jobs = []
     for line in sorted(Path("build", preset, "tests/tests.tsv").read_text().splitlines()):
         name, tier, seconds, _, packages, targets = line.split("\t")
-        jobs.append(Job(name, preset, tier, float(seconds) * SLOWDOWN[preset], words(packages), words(targets)))
+        cost = float(seconds) * SLOWDOWN[preset] + (COMPILE_SECONDS if preset != "quick" and targets == name else 0)
+        jobs.append(Job(name, preset, tier, cost, words(packages), words(targets)))
     return jobs
 
 

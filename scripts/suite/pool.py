@@ -5,6 +5,7 @@ ctest cannot do this part: it gives a script no time to stop its daemons, and it
 
 from __future__ import annotations
 
+import ctypes
 import os
 import signal
 import subprocess
@@ -18,6 +19,8 @@ from jobs import Job
 
 STATUSES = {0: "Passed", 77: "Skipped"}
 CLEAN_UP_SECONDS = 5
+LIBC = ctypes.CDLL(None)
+PR_SET_CHILD_SUBREAPER = 36
 
 
 @dataclass(frozen=True)
@@ -48,13 +51,24 @@ def children_cpu_seconds() -> float:
     return times.children_user + times.children_system
 
 
+def adopt_orphans() -> None:
+    """Makes a script the parent of daemons that detach from it, so that their CPU time counts towards its cost."""
+    LIBC.prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+
+
 class Running:
     def __init__(self, job: Job) -> None:
         assert job.command
         self.job, self.start = job, time.monotonic()
         self.output = tempfile.TemporaryFile("a+", errors="replace")
         self.process = subprocess.Popen(
-            job.command, cwd=job.folder, stdin=subprocess.DEVNULL, stdout=self.output, stderr=self.output, start_new_session=True
+            job.command,
+            cwd=job.folder,
+            stdin=subprocess.DEVNULL,
+            stdout=self.output,
+            stderr=self.output,
+            start_new_session=True,
+            preexec_fn=adopt_orphans if job.is_script else None,
         )
 
     def result(self) -> Result | None:

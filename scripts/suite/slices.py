@@ -22,7 +22,7 @@ CORES = 2
 # What a run costs besides its tests, in minutes on the machine of tests/tiers.txt, with an empty compiler cache and no packages.
 PACKAGES_MINUTES = 5
 LINT_MINUTES = 2
-BUILD_MINUTES = {"quick": 13, "sanitized": 8, "tsan": 4}
+BUILD_MINUTES = {"quick": 13, "sanitized": 10.5, "tsan": 7}  # with a sanitizer, only what the tests share
 
 
 @dataclass(frozen=True)

@@ -317,6 +317,16 @@ class Suite(unittest.TestCase):
         self.ran("scripts/test")
         self.assertEqual(subprocess.run(["flock", "--wait", "30", self.trace, "true"]).returncode, 0)
 
+    def test_the_cost_of_a_script_includes_daemons_that_detach(self):
+        busy = "python3 -c 'import time\nwhile time.process_time() < 1: pass'"
+        self.add(
+            "test_daemon.sh",
+            "slow 1 plain -",
+            f'(setsid {busy} & echo $! >"$TRACE")\nwhile [ -e /proc/$(cat "$TRACE") ]; do sleep 0.1; done',
+        )
+        self.ran("scripts/test daemon")
+        self.assertGreaterEqual(float(re.search(r"([\d.]+) s of CPU time", (self.tree / "build/tests.log").read_text())[1]), 1)
+
     def test_a_terminated_run_ends_its_tests(self):
         self.add("test_default", "default 1 plain -", 'exec 9<"$TRACE"; flock 9; sleep 600 & kill $PPID; wait')
         self.ran("scripts/test", 130)
