@@ -1,6 +1,7 @@
 /* inspect.c: `inspect`: events with what became of them. */
 #include "audit/audit.h"
 #include "audit/cache/cache.h"
+#include "audit/fixture/labels.h"
 #include "views/events.h"
 #include "audit/session.h"
 #include "audit/where.h"
@@ -17,6 +18,7 @@ struct listing {
     struct place from, to;
     enum format format;
     struct records records;
+    struct field table_fields[EVENT_TABLE_FIELDS + 1]; /* the last has a story's names; it is otherwise empty, and has no title */
     struct event_filter filter;
     struct dsdn_text text; /* of the cells of an event */
     uint64_t first, seen;
@@ -29,6 +31,7 @@ static int show(struct listing *l, const struct shown *e, struct dsdn_error *err
     if (l->filter.filter && !dsdn_filter_match(l->filter.filter, &e->seen)) return DSDN_OK;
     if (!records_json(&l->records)) {
         int rc = event_cells(&l->text, e, l->format == FORMAT_TABLE, cells, error);
+        if (!rc && l->format == FORMAT_TABLE) cells[EVENT_TABLE_FIELDS] = labels_of_event(&l->input, e, &l->text);
         return rc ? rc : records_row(&l->records, &l->text, cells, error);
     }
     struct dsdn_text *t = records_begin(&l->records);
@@ -145,9 +148,11 @@ static int list(struct listing *l, struct dsdn_error *error)
     progress_start(&l->progress, o, "reading", count == UINT64_MAX ? 0 : count);
     if (output_is_standard(o->output))
         l->progress.options = o->force_progress ? l->progress.options : NULL; /* lines would mix */
+    memcpy(l->table_fields, event_table_fields, sizeof event_table_fields);
+    l->table_fields[EVENT_TABLE_FIELDS] = (struct field){"", FIELD_TEXT, true, 0};
     if (!rc)
-        rc = records_open(&l->records, o->out, o->output, o->force, l->format, "events", people ? event_table_fields : event_fields,
-                          people ? EVENT_TABLE_FIELDS : EVENT_FIELDS, error);
+        rc = records_open(&l->records, o->out, o->output, o->force, l->format, "events", people ? l->table_fields : event_fields,
+                          people ? EVENT_TABLE_FIELDS + 1 : EVENT_FIELDS, error);
     if (rc) return rc;
     rc = list_events(l, error);
     progress_hide(&l->progress);

@@ -2,6 +2,7 @@
  * words. */
 #include "views/names.h"
 #include "views/reasons.h"
+#include "audit/fixture/labels.h"
 #include "audit/refusal.h"
 #include "views/story.h"
 
@@ -284,6 +285,8 @@ static void answer_people(const struct refusal *r, struct dsdn_text *t, const st
         dsdn_text_format(t, "possibly blocked by:\n");
     dsdn_text_put(t, facts.bytes, facts.len);
     dsdn_text_free(&facts);
+    if (r->outcome != DSDN_OUTCOME_OK) labels_outage(&r->side.input, r->place.sequence, t);
+    labels_insert(&r->side.input, t, 0);
     put_verdict(r, found, &one, verdict, sizeof verdict);
     dsdn_text_format(t, "verdict: %s\n", verdict);
 }

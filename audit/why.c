@@ -1,6 +1,7 @@
 /* why.c: `why`: what made a row what it is: every event, deadline and schedule after which it was another,
  * each with what proves that it is in the log. */
 #include "audit/audit.h"
+#include "audit/fixture/labels.h"
 #include "audit/ignored.h"
 #include "audit/cache/answer.h"
 #include "audit/cache/cache.h"
@@ -161,7 +162,8 @@ static struct dsdn_text *begin_record(struct why *w)
 
 static int end_record(struct why *w, struct dsdn_error *error)
 {
-    const struct dsdn_text *t = &w->records.text;
+    struct dsdn_text *t = &w->records.text;
+    if (w->people) labels_insert(&w->input, t, w->record_at);
     if (!t->failed) answer_add(&w->answer, t->bytes + w->record_at, t->len - w->record_at);
     answer_add(&w->answer, "", 1);
     return records_end(&w->records, error);

@@ -191,7 +191,7 @@ const struct cli_command replay_commands[] = {
      "columns in declared order, joined by `/`, with ids in hex and strings percent-encoded.",
      .run = command_audit},
     {"fixture", COMMAND_FIXTURE, 1, CLI_ARGUMENTS_MAX,
-     "fixture check DIR... [--junit FILE]\nfixture record DIR...\nfixture bless DIR... [--review]\nfixture coverage DIR...\n"
+     "fixture check DIR... [--newest] [--junit FILE]\nfixture record DIR...\nfixture bless DIR... [--review]\nfixture coverage DIR... [--newest]\n"
      "fixture fuzz [DIR...] [--catalogue FILE] [--seconds N] [--seed N] [-o DIR]\n"
      "fixture extract SOURCE --from PLACE --to PLACE [--where EXPR] -o DIR\nfixture minimize DIR... [--where EXPR] [-o DIR]",
      "Runs replay tests: folders with a story.txt.\n"

@@ -8,6 +8,7 @@
 #include "log/text/plural.h"
 #include "log/typed.h"
 #include "roles/fixture/fixture_extracted.h"
+#include "roles/fixture/fixture_newest.h"
 #include "roles/fixture/fixture_print.h"
 #include "statemachine/ledger.h"
 #include "views/catalogue_load.h"
@@ -57,8 +58,9 @@ static int work(const void *self, const char *path, struct dsdn_text *report, st
                 struct dsdn_error *error)
 {
     const struct command *c = self;
+    if (c->verb == CHECK && c->options->newest) return dsdn_fixture_check_newest(catalogue_of_story(path), path, report, result, error);
     if (c->verb == CHECK) return dsdn_fixture_check(catalogue_of_story(path), path, report, result, error);
-    if (c->verb == COVERAGE) return coverage_play(path, report, error);
+    if (c->verb == COVERAGE) return coverage_play(path, c->options->newest, report, error);
     if (c->verb == EXTRACT) return fixture_extract(path, &c->options->audit, error);
     int rc = c->verb == MINIMIZE ? minimize(path, &c->options->audit, report, error)
                                  : dsdn_fixture_record(catalogue_of_story(path), path, c->verb == BLESS, error);
@@ -276,6 +278,8 @@ int command_fixture(void *self, const struct cli_arguments *arguments, struct ds
     if (o->audit.output && arguments->cnt > 2 && c.verb != FUZZ) return dsdn_fail(error, DSDN_E_USAGE, "-o takes only one source or fixture");
     if (o->state_dir && c.verb != EXTRACT) return dsdn_fail(error, DSDN_E_USAGE, "--state-dir works only with `fixture extract`");
     if (o->review && c.verb != BLESS) return dsdn_fail(error, DSDN_E_USAGE, "--review works only with `fixture bless`");
+    if (o->newest && c.verb != CHECK && c.verb != COVERAGE)
+        return dsdn_fail(error, DSDN_E_USAGE, "--newest works only with `fixture check` and `fixture coverage`");
     if (o->review) c.verb = CHECK;
     junit_init(&c.junit);
     int rc = c.verb == MINIMIZE || c.verb == EXTRACT ? run_in_turn(&c, arguments, error) : run_suite(&c, arguments, error);

@@ -187,6 +187,7 @@ const struct cli_option replay_options[] = {
      "WASI: where the clock starts, in seconds since 1970 (default: 2026-01-01)", NULL},
     {"reserve", 0, CLI_NUMBER, "MIB", AT(audit.wasi.reserve_mb), 1, 63, COMMAND_EXEC, NULL, NULL,
      "WASI: the part of the 64 MiB of memory that holds /tmp and the names of files (default 4)", NULL},
+    {"newest", 0, CLI_FLAG, NULL, AT(newest), 0, 0, COMMAND_FIXTURE, NULL, NULL, "check, coverage: play each story under the newest protocol too", NULL},
     {"review", 0, CLI_FLAG, NULL, AT(review), 0, 0, COMMAND_FIXTURE, NULL, NULL, "bless: show each change, and ask whether to accept it", NULL},
     {"max-memory", 0, CLI_NUMBER, "MIB", AT(max_memory), 1, 1 << 24, COMMAND_FIXTURE, NULL, NULL,
      "stop a story whose rules take more memory (default 1024)", NULL},

@@ -11,7 +11,7 @@
 struct options {
     struct audit_options audit; /* most options are read straight into it */
     uint64_t command;           /* its bit in commands.h */
-    bool quiet, no_color, review;
+    bool quiet, no_color, review, newest;
     uint64_t max_memory, seconds;
     const char *progress, *listen, *http, *state_dir, *junit;
     struct cli_list witness, mirror, without, inputs, folders, set;

@@ -40,7 +40,8 @@ static void take_statement(void *self, struct dsdn_word name, struct dsdn_word s
     struct dsdn_text *network = &r->example->network;
     for (const struct dsdn_directive *d = dsdn_parser_steps; d->name; d++)
         r->has_begun |= dsdn_word_is(name, d->name);
-    if (r->has_begun || dsdn_word_in(name, "title why catalogue protocol primary outcomes recut defaults"))
+    if (r->has_begun ||
+        dsdn_word_in(name, "title why catalogue protocol superseded primary outcomes recut defaults"))
         return;
     if (!dsdn_word_in(name, "keys hashes")) {
         dsdn_text_format(network, "%.*s\n", (int)statement.len, statement.at);

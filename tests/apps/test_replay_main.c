@@ -121,6 +121,7 @@ static const struct field fields[] = {
     RANGE("reserve", audit.wasi.reserve_mb, 1, 63),
     PLAIN("junit", junit),
     PLAIN("review", review),
+    PLAIN("newest", newest),
     RANGE("seconds", seconds, 1, 1 << 24),
     RANGE("max-memory", max_memory, 1, 1 << 24),
     PLAIN("listen", listen),
