@@ -249,7 +249,7 @@ file(GLOB stories CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replay-fixtures/*/stor
 foreach(story ${stories})
   get_filename_component(folder ${story} DIRECTORY)
   get_filename_component(name ${folder} NAME)
-  dsdn_test(fixture_${name} TARGETS dsdn-replay COMMAND dsdn-replay fixture check ${folder})
+  dsdn_test(fixture_${name} TARGETS dsdn-replay COMMAND dsdn-replay fixture check --newest ${folder})
 endforeach()
 
 # What ThreadSanitizer runs: `cmake --build --preset tsan --target threaded`, then `ctest -L threads`.  A test that starts threads, itself or

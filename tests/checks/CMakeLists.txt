@@ -23,6 +23,9 @@ dsdn_test(check_container TARGETS programs test-tools ${contained}
                   test_catalogue.sh test_dht_commands.sh test_first_steps.sh test_journey_lock.sh test_verify_data.sh)
 dsdn_test(check_audit_options TARGETS dsdn-replay
           COMMAND python3 -B ${PROJECT_SOURCE_DIR}/tests/matrix/check_options.py $<TARGET_FILE_DIR:dsdn-replay>)
+dsdn_test(check_story_coverage TARGETS dsdn-replay
+          COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_story_coverage.sh $<TARGET_FILE:dsdn-replay> ${PROJECT_SOURCE_DIR}/replay-fixtures
+                  ${CMAKE_CURRENT_SOURCE_DIR}/unreachable.txt)
 dsdn_test(check_tiers COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_tiers.sh ${PROJECT_SOURCE_DIR})
 dsdn_test(check_scripts_fail TARGETS programs test-tools COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_scripts_fail.sh $<TARGET_FILE_DIR:dsdn>)
 if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
