@@ -27,6 +27,7 @@ struct command {
     const struct options *options;
     enum verb verb;
     unsigned cnt, failed, left_out;
+    unsigned unplayed; /* stories that passed, but of which something was not played under the newest protocol */
     struct dsdn_error first; /* failure */
     struct junit junit;
     struct coverage *coverage;
@@ -92,7 +93,8 @@ static bool prints_junit(const struct command *c)
 static void print_result(const struct command *c, const struct dsdn_suite_verdict *v)
 {
     const bool good = !v->error.code && !v->left_out, talks = good && !c->options->quiet;
-    if (v->report.len && (c->verb == CHECK || (c->verb == MINIMIZE && good)))
+    const bool reports_check = c->verb == CHECK && (!good || talks || c->options->newest);
+    if (v->report.len && (reports_check || (c->verb == MINIMIZE && good)))
         (void)fwrite(v->report.bytes, 1, v->report.len, stdout);
     if (v->left_out) printf("left out %s: %s\n", PRINTABLE(v->path), PRINTABLE(v->left_out));
     if (c->verb == CHECK && v->error.code) printf("FAIL %s\n", PRINTABLE(base_name(v->path)));
@@ -117,6 +119,17 @@ static const struct dsdn_catalogue *given_catalogue(void)
     return catalogue_loaded(catalogue_loaded(1) != NULL);
 }
 
+/* The story has passed under its own protocol, so the way that --newest left out is a test case of its own. */
+static void count_unplayed(struct command *c, const struct dsdn_suite_verdict *v)
+{
+    char name[PATH_CAP + sizeof " (newest protocol)"], reason[PATH_CAP];
+    c->unplayed++;
+    if (!c->options->junit || !c->options->newest) return;
+    (void)snprintf(name, sizeof name, "%s (newest protocol)", v->path);
+    (void)snprintf(reason, sizeof reason, "%.*s", (int)v->report.len - 1, (const char *)v->report.bytes);
+    junit_add(&c->junit, &(struct dsdn_suite_verdict){.path = name, .left_out = reason, .notes = ""});
+}
+
 static void heard(void *self, const struct dsdn_suite_verdict *v)
 {
     struct command *c = self;
@@ -125,6 +138,7 @@ static void heard(void *self, const struct dsdn_suite_verdict *v)
     c->cnt += !v->left_out;
     if (given_catalogue() && v->version > c->played && catalogue_of_story(v->path) == given_catalogue()) c->played = v->version;
     if (c->options->junit) junit_add(&c->junit, v);
+    if (c->verb == CHECK && !v->error.code && v->report.len) count_unplayed(c, v);
     if (!prints_junit(c)) print_result(c, v);
     if (c->verb == COVERAGE && v->report.len) failure.code = coverage_add(&c->coverage, v->path, v->report, &failure);
     if (v->warning.code)
@@ -248,6 +262,8 @@ static void print_verdict(const struct command *c)
         printf("verdict: FAILED: %u of %s failed", c->failed, COUNTED(c->cnt, "story", "stories"));
     else
         printf("verdict: %s passed", COUNTED(c->cnt, "story", "stories"));
+    if (c->unplayed)
+        printf(", %u %s", c->unplayed, c->options->newest ? "not played under the newest protocol" : "with lines that only --newest plays");
     if (c->left_out) printf(", %u left out", c->left_out);
     printf("\n");
 }

@@ -34,9 +34,13 @@ ends 3 dsdn-replay fixture coverage --newest old
 refuses 1 'works only with' dsdn-replay fixture bless --newest old
 
 recorded mended "${accounts[@]}" 'since 2.0.0 parameter row_fee 0' "${pays[@]}"
+ends 0 dsdn-replay fixture check mended old
+says 'mended has lines that only --newest plays, such as line 6 of story.txt'
+says 'verdict: 2 stories passed, 1 with lines that only --newest plays'
 cmp -s old/expect.txt mended/expect.txt || fail "a condition that does not hold changes the recording"
 ends 0 dsdn-replay fixture check --newest mended
 says '10 ways'
+lacks 'not played' out
 echo 'since 2.0.0 expect account $bob absent' >>mended/story.txt
 ends 3 dsdn-replay fixture check --newest mended
 says 'line 11: account $bob: the row exists' err
@@ -48,7 +52,8 @@ ends 0 dsdn-replay fixture check --newest new
 says '9 ways'
 
 # ---- conditions hold from their own version on, and cover what is indented below them
-recorded conditions 'protocol 3.0.0' "${accounts[@]}" 'since 3.0.0 account bob 1' 'before 3.0.0 account bob 2' batch \
+echo 'before 3.0.0 account bob 2' >shared.inc # an included file may have lines for other stories' protocols
+recorded conditions 'protocol 3.0.0' "${accounts[@]}" 'since 3.0.0 account bob 1' 'include ../shared.inc' batch \
     'since 4.0.0 batch' '  bundle author=ann nonce=1' '    since 1.0.0 event Transfer {"to": "$bob",' '"amount": 1}' \
     'since 2.0.0 before 4.0.0 expect account $bob {"balance": "1t"}' 'since 4.0.0 expect account $bob {"balance": "2t"}'
 ends 0 dsdn-replay fixture check --newest conditions
@@ -63,9 +68,35 @@ write a version and a statement|before 3.0.0|
 must come before|since 2.0.0 level 1|protocol 3.0.0
 from OLDER|protocol 3.0.0 from 3.0.0|
 and the reason|superseded by new:|
+not hidden|superseded by .new: a|
+beside this one|superseded by ../new: a|
 one successor only|superseded by new: a|superseded by mended: b
 a power of two|tree t size=4096 leaf=3000|
 END
+
+# ---- no line is lost: some play reads each one, and a condition takes only its own statement's parts
+while IFS='|' read -r text first second third; do
+    story wrong 'protocol 2.0.0' "${accounts[@]}" batch 'expect account $bob absent' "$first" "$second" "$third"
+    refuses 4 "$text" dsdn-replay fixture record wrong
+done <<'END'
+line 9: there is no protocol 0.4.0|before 0.4.0 expect account $ann absent
+line 9: there is no protocol 2.5.0|since 2.5.0 expect account $ann absent
+line 9: this line is never played: no protocol|before 1.0.0 expect account $ann absent
+line 9: this line is never played: no protocol|since 5.0.0 before 3.0.0 expect account $ann absent
+line 9: this line is never played: its conditions|before 2.0.0 expect account $ann absent
+line 9: this line is never played: its conditions|since 3.0.0 before 5.0.0 expect account $ann absent
+line 10: this line is never played|since 3.0.0 batch|  before 5.0.0 bundle author=ann nonce=1
+line 9: unknown statement|since 3.0.0 expcet account $ann absent
+line 9: the JSON is not closed|since 3.0.0 expect account $ann {"balance": "10t"|expect account $ann absent
+line 9: the JSON is not closed|since 3.0.0 expect account $ann {"balance": "10t"|before 3.0.0 expect account $ann absent}
+line 10: `expect` is indented below line 9|since 3.0.0 expect account $bob absent| expect account $ann absent
+line 10: `expect` is indented below line 9|before 3.0.0 expect account $bob absent| expect account $bob absent
+line 11: `expect` is indented below line 9|since 3.0.0 batch|  bundle author=ann nonce=1|  expect account $ann absent
+line 11: `bundle` is indented below line 10|batch|  since 3.0.0 bundle author=ann nonce=1|   bundle author=ann nonce=2
+indent the bundle below it|since 3.0.0 batch|bundle author=ann nonce=1
+END
+echo 'before 1.0.0 account bob 1' >shared.inc
+refuses 4 'line 1: this line is never played' dsdn-replay fixture check conditions
 
 # ---- an upgrade goes to the protocol under test
 upgrade() { # MAJOR
@@ -90,6 +121,12 @@ for successor in new mended; do
     says "not played under protocol $newest: gone is superseded by $successor"
     says '9 ways'
 done
+ends 0 dsdn-replay fixture check --newest gone new --junit report.xml
+says 'verdict: 2 stories passed, 1 not played under the newest protocol'
+says 'tests="3" failures="0" errors="0"' report.xml
+grep -q 'name="gone (newest protocol)".*<skipped message="not played.* by mended"/>' report.xml || fail "not skipped: $(cat report.xml)"
+superseded new 'since 2.0.0 parameter row_fee'
+refuses 4 "under protocol $newest: line 7: write" dsdn-replay fixture check --newest gone
 for successor in missing old gone; do
     superseded $successor
     refuses 3 "line 3: the successor $successor" dsdn-replay fixture check --newest gone
@@ -126,7 +163,12 @@ ends 0 dsdn-replay fixture fuzz ready --seed 1 --events 100
 story wrong "protocol $newest" 'include <redy>'
 refuses 2 'comes with the program is <ready>' dsdn-replay fixture record wrong
 story wrong "protocol $newest" 'keys uma' 'include <ready>'
-refuses 4 'the name uma is taken (file <ready>)' dsdn-replay fixture record wrong
+refuses 4 'line 5: in line 2 of <ready>: the name uma is taken (file wrong/story.txt)' dsdn-replay fixture record wrong
+for setting in 'level 1' 'parameter ring_wait_ms 5000' 'founders 2 of ann bob'; do
+    story wrong "protocol $newest" 'keys ann bob' "$setting" 'include <ready>'
+    refuses 4 "line 5: <ready> needs another value for \`${setting%% *}" dsdn-replay fixture record wrong
+done
+recorded agrees "protocol $newest" 'keys ann' 'level 2' 'parameter ring_wait_ms 0' 'founders 1 of ann' 'include <ready>'
 
 # ---- a failure after time that the fair clock left out says so
 silent() { # FOLDER TIME GIVES [LINE]

@@ -177,6 +177,18 @@ refuses 4 'line 4: write the version' fixture check twice
 ends 0 dsdn-replay query bad/well --table box --json --catalogue 1.so
 says '"@names":{"place":"nowhere, 1 hopes"}'
 
+# ---- conditions on a ledger's rules
+conditional() { story conditional "$count" "$@" && sed -i '2a protocol 5.1.0' conditional/story.txt; }
+for version in 2.0.0 5.0.0 5.1.1; do
+    conditional "since $version expect box 1 absent"
+    refuses 4 "line 8: there is no protocol $version" fixture record conditional
+done
+conditional 'upgrade 2' 'since 5.2.0 expect box 1 absent'
+refuses 4 'line 9: this line is never played' fixture record conditional
+conditional 'since 5.2.0 expect box 1 absent'
+ends 0 fixture record conditional
+refuses 3 'under protocol 5.2.0: line 8' fixture check --newest conditional
+
 # ---- atomic transactions
 story atomic "$count" ' bundle author=ann nonce=2 atomic' "$count" '  event Counted gives=CONFLICT {"fault": "reject"}' \
     ' bundle author=ann nonce=3 atomic' "$count" 'expect box 1 {"names": 2}' 'expect box 0 absent'
