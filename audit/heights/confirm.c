@@ -86,7 +86,8 @@ static struct dsdn_origin own_above(const struct confirmation *c, uint64_t heigh
 }
 
 /* Only hash links, which run downward, show that two headers are of one chain.  If the source lacks the upper
- * header, signatures from the lower one can still show that they are not. */
+ * header, signatures from the lower one can still show that they are not.  Peers tell that they lack it only
+ * by their silence. */
 struct relation confirm_relate(const struct confirmation *c, const struct dsdn_origin *header)
 {
     struct relation r = {.theirs = *header, .obstacle = DSDN_ERROR_INIT};
@@ -104,8 +105,8 @@ struct relation confirm_relate(const struct confirmation *c, const struct dsdn_o
         r.ours = is_inside ? found : own;
         if (!is_inside) r.theirs = found;
         r.result = header_is(&r.ours, &r.theirs) ? PIN_AGREES : PIN_DIFFERS;
-    } else if (is_contradiction(rc) && !linker_link(&c->linker, lower, upper->height, &found, NULL) &&
-               !header_is(&found, upper)) {
+    } else if ((is_contradiction(rc) || rc == DSDN_E_AGAIN) &&
+               !linker_link(&c->linker, lower, upper->height, &found, NULL) && !header_is(&found, upper)) {
         r.ours = is_inside ? own : found;
         if (is_inside) r.theirs = found;
         r.result = PIN_DIFFERS;

@@ -4,13 +4,15 @@
 #include "audit/heights/ascent.h"
 #include "audit/heights/detour.h"
 #include "audit/heights/network.h"
+#include "audit/heights/patience.h"
 #include "audit/heights/peers.h"
 #include "audit/heights/shared.h"
+#include "net/clock.h"
 #include "services/host/p2p/networks.h"
 
 #include <stdlib.h>
 
-enum { ONE_HEADER_MS = 3000 };
+enum { ONE_HEADER_MS = 3000, LINK_START_MS = 10000 };
 
 struct ticket_source {
     struct height_source base;
@@ -81,7 +83,23 @@ static int conclude(struct height_source *source, int rc, struct da_facts *facts
     return rc;
 }
 
-/* Peers that lack a header say nothing, so the question whether they have a mistyped one gets little time. */
+/* Peers never say that they lack a header, and it may be mistyped or of another chain.  Their other headers would count as
+ * progress for ever, so the time for this question is fixed. */
+static int await_header(struct ticket_source *t, const struct dsdn_origin *header, uint64_t limit_ms, struct dsdn_origin *out,
+                        struct dsdn_error *error)
+{
+    struct dsdn_da_height found;
+    enum dsdn_da_answer answer;
+    const uint64_t deadline = clock_ticks() + limit_ms;
+    const int rc = peers_read_from(&t->peers, header, header->height, error);
+    if (rc) return rc;
+    while (dsdn_da_next(t->peers.da, PATIENCE_WAIT_MS, &found, &answer, NULL))
+        if (clock_ticks() >= deadline || options_stopped(t->peers.options))
+            return dsdn_fail(error, DSDN_E_AGAIN, "no peer has delivered that header of height %llu", (unsigned long long)header->height);
+    *out = header_make(header->height, found.time_ms, found.hash);
+    return DSDN_OK;
+}
+
 static int link_headers(void *self, const struct dsdn_origin *known, uint64_t height, struct dsdn_origin *out,
                         struct dsdn_error *error)
 {
@@ -91,9 +109,10 @@ static int link_headers(void *self, const struct dsdn_origin *known, uint64_t he
     const uint64_t higher = known->height > height ? known->height : height;
     if (higher > t->newest)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the peers have no height %llu", (unsigned long long)higher);
-    const uint32_t limit_ms = known->height == height ? ONE_HEADER_MS : celestia_timeout_ms(t->peers.options);
-    int rc = peers_read_from(&t->peers, known, height, error);
-    if (!rc) rc = peers_get(&t->peers, height, higher, limit_ms, &found, error);
+    if (known->height == height) return await_header(t, known, ONE_HEADER_MS, out, error);
+    int rc = known->height > height ? await_header(t, known, LINK_START_MS, &(struct dsdn_origin){0}, error) : DSDN_OK;
+    if (!rc) rc = peers_read_from(&t->peers, known, height, error);
+    if (!rc) rc = peers_get(&t->peers, height, higher, celestia_timeout_ms(t->peers.options), &found, error);
     if (!rc) *out = header_make(height, found.time_ms, found.hash);
     return rc;
 }

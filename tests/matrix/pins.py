@@ -299,6 +299,12 @@ class Player:
         self.audit(f"days --trusted-header {world.header(world.chain, FORK_HEIGHT + 5)}", 0)
         self.audit("days", 0)
 
+    def silent_peers_do_not_hold_up_a_verdict(self) -> None:
+        """They say nothing about a header of another chain."""
+        self.start_anew()
+        self.audit("days --to height:40", 0)
+        self.audit(f"{{ticket}} --trusted-header {self.world.header(self.world.fork, self.world.head)} --to seq:14 --jobs 1", FALSE)
+
     def a_confirmation_is_saved(self) -> None:
         self.start_anew()
         self.audit("days --to seq:8 --jobs 1", 0, "more than 7 days old")
@@ -391,6 +397,7 @@ def main() -> int:
                 player.an_earlier_state_is_inexact_and_vouched_for_by_nobody()
             else:
                 player.only_a_verified_header_marks_the_log()
+                player.silent_peers_do_not_hold_up_a_verdict()
                 player.a_damaged_state_makes_no_log_false()
                 player.only_a_sequencer_stops_the_ranges()
             failures += player.failures
