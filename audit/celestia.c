@@ -250,6 +250,14 @@ int celestia_header(const struct celestia *c, uint64_t height, uint8_t hash[32],
     return rc;
 }
 
+int celestia_check_genesis(const struct celestia *c, struct dsdn_error *error)
+{
+    const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
+    uint8_t hash[32];
+    if (celestia_header(c, g->da_start, hash, NULL) || dsdn_equal32(hash, g->da_start_hash)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_CHAIN, "the DA header at height %llu does not match the genesis", (unsigned long long)g->da_start);
+}
+
 int celestia_height_after(const struct celestia *c, uint64_t time_ms, uint64_t low, uint64_t *high,
                           struct dsdn_error *error)
 {

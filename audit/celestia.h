@@ -72,6 +72,9 @@ int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *e
 /* Asks the node for the hash of a header.  Nothing is verified. */
 int celestia_header(const struct celestia *c, uint64_t height, uint8_t hash[32], struct dsdn_error *error);
 
+/* Fails early if the node has another header than the genesis names.  Success proves nothing. */
+int celestia_check_genesis(const struct celestia *c, struct dsdn_error *error);
+
 /* The same from a node of --witness, without the rest of struct celestia.  Height 0 asks for its head. */
 struct celestia_testimony {
     enum dsdn_da_answer answer; /* also after a failure */

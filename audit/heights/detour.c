@@ -130,6 +130,15 @@ void detour_renew(struct input *in, const char *why)
     turn(in->detour, in->options->to ? ROUTE_ASIDE : ROUTE_REBUILD, why);
 }
 
+void detour_leave_empty(struct input *in)
+{
+    struct detour *d = in->detour;
+    const uint64_t base = d->saved.vouches[VOUCHER_BASE].header.height;
+    if (!d->has_saved || !base || d->saved.top.height > base || d->route != ROUTE_SAVED) return;
+    detour_renew(in, "is empty and names another network");
+    d->has_saved = d->has_last_resort = false;
+}
+
 /* ---- the attempts ---- */
 
 int detour_directory(struct input *in, struct dsdn_error *error)

@@ -39,4 +39,8 @@ int detour_check(struct input *in, struct dsdn_follow *follow, struct evidence_f
 /* Asks for a new log in place of the saved one, if this failed attempt is the first. */
 void detour_renew(struct input *in, const char *why);
 
+/* For a state of another network.  If the run with the wrong genesis has read nothing, there is nothing to
+ * keep. */
+void detour_leave_empty(struct input *in);
+
 #endif

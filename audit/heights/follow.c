@@ -192,6 +192,7 @@ static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_
     if (in->kept) p->feed.follow = kept_take(in->kept, in->dir, p->genesis->hash, p->feed.to);
     p->was_kept = p->feed.follow != NULL;
     int rc = p->was_kept ? DSDN_OK : open_follower(o, &guide, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error);
+    if (rc == DSDN_E_WRONG_GENESIS && in->detour) detour_leave_empty(in);
     if (rc == DSDN_E_WRONG_GENESIS && in->detour && in->options->verify && error && strcmp(error->file, in->dir) == 0) return refuse_other_network(in, error);
     if (!rc && in->detour && in->detour->has_saved && !p->was_kept) rc = check_saved_genesis(p, error);
     if (rc && rc != DSDN_E_WRONG_GENESIS && error && is_damage(in, rc, error)) return refuse_damaged(in, error);

@@ -44,15 +44,6 @@ static int try_anchor(struct node_source *n, struct dsdn_error *error)
     return rc;
 }
 
-/* The reader would blame the trusted header.  If the node lacks this one, the reader says so better. */
-static int check_genesis_header(const struct celestia *c, struct dsdn_error *error)
-{
-    const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
-    uint8_t hash[32];
-    if (celestia_header(c, g->da_start, hash, NULL) || dsdn_equal32(hash, g->da_start_hash)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_CHAIN, "the DA header at height %llu does not match the genesis", (unsigned long long)g->da_start);
-}
-
 static int open_climb(struct node_source *n, struct dsdn_error *error)
 {
     struct celestia climb = n->celestia;
@@ -131,7 +122,7 @@ static int begin(struct height_source *source, struct dsdn_follow *follow, struc
     pin(c, ascent_root(&n->ascent));
     if (!n->ascent.goal) return open_trusted(n, 0, error);
     rc = try_anchor(n, error);
-    if (!rc && n->first == c->genesis.event.da_start) rc = check_genesis_header(c, error);
+    if (!rc && n->first == c->genesis.event.da_start) rc = celestia_check_genesis(c, error);
     return rc ? rc : open_climb(n, error);
 }
 

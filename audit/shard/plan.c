@@ -216,6 +216,7 @@ static int plan_heights(struct planner *p, struct celestia *node, struct dsdn_er
     int rc = options_place("to", p->options->to, PLACE_HEIGHT | PLACE_TIME, &to, error);
     if (!rc) rc = celestia_end(node, &last, error);
     if (!rc) rc = first_height(p, node, &first, error);
+    if (!rc && first == node->genesis.event.da_start) rc = celestia_check_genesis(node, error);
     if (!rc && first > last)
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "there are no heights to read up to height %llu", (unsigned long long)last);
     if (!rc && to.kind == PLACE_TIME) rc = celestia_height_after(node, to.number, first, &last, error);

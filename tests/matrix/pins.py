@@ -136,7 +136,9 @@ def is_possible(row: Row) -> bool:
     needed = {option, *["--from"] * bool(start), *["--to"] * bool(end)}
     unfit = {
         "replay": option == "--cosigners",
-        "capsule": source not in ("days", "mirror", "recording", "data", "archive", None) or not has_capsules(),
+        "capsule": source not in ("days", "mirror", "recording", "data", "archive", None)
+        or start.startswith("checkpoint")
+        or not has_capsules(),
         "copy": option == "--expect-root" or start.startswith("checkpoint"),
         "record": source == "archive" or end.startswith("seq"),
         "query": bool(start) and not start.startswith("checkpoint"),
@@ -299,6 +301,14 @@ class Player:
         self.audit(f"days --trusted-header {world.header(world.chain, FORK_HEIGHT + 5)}", 0)
         self.audit("days", 0)
 
+    def a_wrong_genesis_does_not_claim_the_state(self) -> None:
+        self.start_anew()
+        for command in "--verify {node} --state state", "shard plan {node} --shards 2 -o out":
+            done = self.run(f"{command} --genesis other.json --trusted-header {{recent_header}}")
+            self.expect(done.returncode == FALSE, "another genesis passes")
+        for arguments in "days --to seq:3", "days", "{light}":
+            self.audit(f"{arguments} --trusted-header {{recent_header}}", 0)
+
     def silent_peers_do_not_hold_up_a_verdict(self) -> None:
         """They say nothing about a header of another chain."""
         self.start_anew()
@@ -394,6 +404,7 @@ def main() -> int:
             player.play_sequences(part)
             if player.world.is_old:
                 player.a_confirmation_is_saved()
+                player.a_wrong_genesis_does_not_claim_the_state()
                 player.an_earlier_state_is_inexact_and_vouched_for_by_nobody()
             else:
                 player.only_a_verified_header_marks_the_log()
