@@ -177,7 +177,8 @@ static int wait_for(struct peers *p, uint64_t height, uint64_t required, uint64_
         advise(answer, height, required, &why);
         patience.limit_ms = rc == DSDN_E_AGAIN || limit_ms < REFUSED_MS ? limit_ms : REFUSED_MS;
         /* A reader that is current counts each quiet moment as a response. */
-        rc = patience_check(&patience, height, is_current(p) ? patience.responses : dsdn_da_health(p->da).responses, answer, &why, error);
+        const bool is_idle = p->has_fixed_limit || is_current(p);
+        rc = patience_check(&patience, height, is_idle ? patience.responses : dsdn_da_health(p->da).responses, answer, &why, error);
         if (rc) return rc;
     }
 }

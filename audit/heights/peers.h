@@ -18,6 +18,7 @@ struct peers {
     uint32_t unturned;  /* heights since the links were last served */
     struct votes *votes; /* by peers_ask_votes */
     bool defers_news;    /* the owner calls peers_await_news */
+    bool has_fixed_limit; /* responses do not extend the time of peers_get */
     uint64_t first_claim, news_ms; /* a higher claim is awaited until that time; 0: none is */
 };
 

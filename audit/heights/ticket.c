@@ -4,10 +4,8 @@
 #include "audit/heights/ascent.h"
 #include "audit/heights/detour.h"
 #include "audit/heights/network.h"
-#include "audit/heights/patience.h"
 #include "audit/heights/peers.h"
 #include "audit/heights/shared.h"
-#include "net/clock.h"
 #include "services/host/p2p/networks.h"
 
 #include <stdlib.h>
@@ -89,15 +87,12 @@ static int await_header(struct ticket_source *t, const struct dsdn_origin *heade
                         struct dsdn_error *error)
 {
     struct dsdn_da_height found;
-    enum dsdn_da_answer answer;
-    const uint64_t deadline = clock_ticks() + limit_ms;
-    const int rc = peers_read_from(&t->peers, header, header->height, error);
-    if (rc) return rc;
-    while (dsdn_da_next(t->peers.da, PATIENCE_WAIT_MS, &found, &answer, NULL))
-        if (clock_ticks() >= deadline || options_stopped(t->peers.options))
-            return dsdn_fail(error, DSDN_E_AGAIN, "no peer has delivered that header of height %llu", (unsigned long long)header->height);
-    *out = header_make(header->height, found.time_ms, found.hash);
-    return DSDN_OK;
+    int rc = peers_read_from(&t->peers, header, header->height, error);
+    t->peers.has_fixed_limit = true;
+    if (!rc) rc = peers_get(&t->peers, header->height, header->height, limit_ms, &found, error);
+    t->peers.has_fixed_limit = false;
+    if (!rc) *out = header_make(header->height, found.time_ms, found.hash);
+    return rc;
 }
 
 static int link_headers(void *self, const struct dsdn_origin *known, uint64_t height, struct dsdn_origin *out,

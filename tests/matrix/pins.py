@@ -227,6 +227,8 @@ class Player:
         source, option = row["source"], option_of(row["pin"])
         if source == "light node" or (source == "node" and self.world.is_old and row["pin"] == "any header"):
             return False  # a node is not read beyond an expired header
+        if row["command"] == "shard" and row["pin"] == "slow witness":
+            return False  # a plan has verified only its last header, which that witness may lack
         if source == "archive" and row["start"].startswith("checkpoint"):
             return option in ("--expect-root", "--cosigners")  # something must confirm it
         return not (self.may_be_marked and source in SAVING and option in ("--genesis", "--from"))
