@@ -1,8 +1,9 @@
 /* witness.c: the nodes of --witness, for confirm.h.
  *
  * A witness is asked for the highest header of the own chain, which confirms all below it.  One that is
- * behind is asked for the highest that it can have.  A light node keeps only recent headers, so for a past
- * period it is asked for its oldest, and the source supplies the hash links down to the own chain. */
+ * behind is compared at its head, since a lower header would hide a fork between the two.  A light node keeps
+ * only recent headers, so for a past period it is asked for its oldest.  In both cases, the source supplies
+ * the hash links between that header and the own chain. */
 #include "audit/celestia.h"
 #include "audit/heights/confirm.h"
 #include "net/clock.h"
@@ -31,24 +32,21 @@ static bool ask(struct witness *w, uint64_t height)
            !celestia_witness_header(w->options, w->url, height, &w->said, &w->why);
 }
 
-static bool ask_behind(const struct confirmation *c, struct witness *w, uint64_t wanted)
+/* A node does not refuse the height after its head, but waits for it.  So only the head is asked for. */
+static bool await_head(struct witness *w, uint64_t wanted)
 {
-    if (!ask(w, 0)) return false;
-    const uint64_t head = w->said.header.height;
-    for (unsigned i = 0; i < BEHIND_TRIES && head + BEHIND_HEIGHTS >= wanted; i++) {
+    bool has_answered = ask(w, 0);
+    for (unsigned i = 0; has_answered && i < BEHIND_TRIES; i++) {
+        const uint64_t head = w->said.header.height;
+        if (head >= wanted || head + BEHIND_HEIGHTS < wanted) break;
         clock_sleep(BEHIND_MS);
-        if (ask(w, wanted)) return true;
+        has_answered = ask(w, 0);
     }
-    const struct dsdn_origin own = confirm_own_below(c, head);
-    if (own.height) return ask(w, own.height);
-    (void)dsdn_fail(&w->why, DSDN_E_INCOMPLETE, "its head is height %" PRIu64 ", below the log", head);
-    return false;
+    return has_answered;
 }
 
-static bool ask_for_oldest(struct witness *w, uint64_t pruned)
+static void ask_for_oldest(struct witness *w, uint64_t pruned, struct celestia_testimony oldest)
 {
-    if (!ask(w, 0)) return false;
-    struct celestia_testimony oldest = w->said;
     while (pruned + 1 < oldest.header.height && !options_stopped(w->options)) {
         const uint64_t middle = pruned + ((oldest.header.height - pruned) / 2);
         if (ask(w, middle))
@@ -57,15 +55,24 @@ static bool ask_for_oldest(struct witness *w, uint64_t pruned)
             pruned = middle;
     }
     w->said = oldest;
-    return true;
 }
 
 static bool hear(const struct confirmation *c, struct witness *w)
 {
     const uint64_t highest = confirm_own_below(c, UINT64_MAX).height;
-    if (ask(w, highest)) return true;
-    if (w->said.answer == DSDN_DA_FUTURE) return ask_behind(c, w, highest);
-    return w->said.answer == DSDN_DA_PRUNED && ask_for_oldest(w, highest);
+    if (!await_head(w, highest)) return false;
+    const struct celestia_testimony newest = w->said;
+    const uint64_t head = newest.header.height;
+    if (head < c->base.height) {
+        (void)dsdn_fail(&w->why, DSDN_E_INCOMPLETE, "its head is height %" PRIu64 ", below the log", head);
+        return false;
+    }
+    /* The highest header may be a vouched one above all that the audit has read. */
+    const uint64_t wanted = head >= highest ? highest : c->trust->top.height;
+    if (head <= wanted || ask(w, wanted)) return true;
+    if (w->said.answer != DSDN_DA_PRUNED) return false;
+    ask_for_oldest(w, wanted, newest);
+    return true;
 }
 
 /* As a linker, which is only asked for single headers. */
@@ -92,7 +99,7 @@ static uint64_t compare(const struct confirmation *c, struct witness *w)
     const struct celestia_testimony said = w->said;
     const struct relation r = confirm_relate(c, &said.header);
     if (r.result == PIN_NOT_COMPARED)
-        note_obstacle(c, "the source does not lead to the oldest header of a witness", &r.obstacle);
+        note_obstacle(c, "the source does not lead to the header of a witness", &r.obstacle);
     if (r.result == PIN_DIFFERS)
         confirm_contradict(c, PIN_WITNESS, r, said.is_signed ? &(struct linker){give_header, w} : NULL);
     if (r.result != PIN_AGREES) return 0;

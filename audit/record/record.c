@@ -276,7 +276,12 @@ static int check_archive_end(struct recording *r, uint64_t trusted_end, struct d
 
 static int compare_pins(struct recording *r, struct dsdn_error *error)
 {
-    const struct confirmation c = {.options = r->options, .trust = &r->facts.trust, .pins = &r->pins, .linker = r->origin.heights->linker};
+    const struct dsdn_ev_genesis_declared *g = &r->genesis->event;
+    const struct confirmation c = {.options = r->options,
+                                   .trust = &r->facts.trust,
+                                   .pins = &r->pins,
+                                   .linker = r->origin.heights->linker,
+                                   .base = header_make(g->da_start, g->genesis_time, g->da_start_hash)};
     const uint32_t given = pins_given(r->options) & PINS_OF_CHAIN;
     const struct anchor reached = c.trust->anchor; /* by the source, which keeps a record of its own */
     if (reached.header.time_ms && reached.header.height > r->genesis->event.da_start) trust_anchor(c.trust, &reached, clock_time());

@@ -153,12 +153,17 @@ static int first_height(struct planner *p, struct celestia *node, uint64_t *firs
 /* The reader has verified that height from the trusted header. */
 static int ask_witnesses(const struct planner *p, struct celestia *node, const struct dsdn_da_height *top, struct dsdn_error *error)
 {
+    const struct dsdn_ev_genesis_declared *g = &node->genesis.event;
     const struct dsdn_origin header = header_make(top->height, top->time_ms, top->hash);
     const uint32_t given = pins_given(p->options) & PIN_SET(PIN_WITNESS);
     struct trust trust = {0};
     struct pins pins = {0};
     trust_grow(&trust, &header);
-    (void)witnesses_ask(&(struct confirmation){.options = p->options, .trust = &trust, .pins = &pins, .linker = celestia_linker(node)});
+    (void)witnesses_ask(&(struct confirmation){.options = p->options,
+                                               .trust = &trust,
+                                               .pins = &pins,
+                                               .linker = celestia_linker(node),
+                                               .base = header_make(g->da_start, g->genesis_time, g->da_start_hash)});
     const int rc = pins_check_differences(&pins, given, NULL, error);
     return rc ? rc : pins_check_compared(&pins, given, error);
 }
