@@ -227,7 +227,8 @@ static int open_source(struct run *run, struct dsdn_error *error)
     int ended = watch_end(run, !rc || (rc == DSDN_E_INTERRUPTED && run->input.bookmarked), error);
     if (!rc) rc = ended;
     if (run->input.untouched) return rc;
-    if (!rc && !o->verify) rc = review_unaudited(&run->input, error);
+    const bool has_skipped_proofs = !o->verify || (o->follow && run->input.kind == INPUT_LOG);
+    if (!rc && has_skipped_proofs) rc = review_unaudited(&run->input, error);
     if (!rc) rc = review_input(&run->input, o->follow, error); /* --follow has no end at which to say so */
     if (rc == DSDN_E_INTERRUPTED && o->state && (celestia_named(o->arguments.items[0]) || peers_named(o->arguments.items[0])))
         options_again(o, run->resume, sizeof run->resume); /* the log in the directory goes on by itself */

@@ -2,6 +2,7 @@
 
 #include "audit/avail.h"
 #include "audit/celestia.h"
+#include "audit/heights/confirm.h"
 #include "audit/heights/days.h"
 #include "audit/heights/network.h"
 #include "audit/heights/review.h"
@@ -149,7 +150,8 @@ static int open_stream(struct input *in, int fd, struct dsdn_error *error)
     int rc = dsdn_archive_open_stream(fd, name, &in->source, error);
     if (rc) return rc;
     if (o->verify && may_be_read_twice(in->source)) in->kind = INPUT_ARCHIVE;
-    const bool needs_file = in->kind == INPUT_ARCHIVE || is_time(o->from) || is_time(o->to) || is_time(o->at);
+    const bool needs_proofs = pins_given(o) & PINS_OF_CHAIN;
+    const bool needs_file = in->kind == INPUT_ARCHIVE || needs_proofs || is_time(o->from) || is_time(o->to) || is_time(o->at);
     return needs_file ? spool_input(in, fd, name, error) : DSDN_OK;
 }
 

@@ -5,6 +5,7 @@
 #include "audit/heights/days.h"
 #include "audit/heights/network.h"
 #include "audit/verdict/words.h"
+#include "log/archive.h"
 #include "log/text/plural.h"
 #include "net/clock.h"
 
@@ -142,14 +143,25 @@ int review_input(struct input *in, bool is_strict, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* A pipe can be read only once, so its copy stands in for it. */
+static int open_once_more(struct input *again, const struct input *in, const struct audit_options *options,
+                          struct dsdn_error *error)
+{
+    if (!in->spooled.self) return input_open_watched(again, in->name, options, NULL, error);
+    *again = (struct input){
+        .options = options, .kind = INPUT_ARCHIVE, .name = in->name, .fd = -1, .catalogue = in->catalogue};
+    const int rc = dsdn_genesis_decode(&again->genesis, in->genesis.bytes, in->genesis.len, error);
+    return rc ? rc : dsdn_archive_open(&in->spooled, in->name, 0, &again->source, error);
+}
+
 /* The file is opened once more, because its proofs would change what a height means to the command. */
 static int compare_with_proofs(struct input *in, struct dsdn_error *error)
 {
     struct audit_options options = *in->options;
     struct input proven;
     options.state = options.from = options.to = NULL;
-    options.resume = false;
-    int rc = input_open_watched(&proven, in->name, &options, NULL, error);
+    options.resume = options.follow = false;
+    int rc = open_once_more(&proven, in, &options, error);
     if (!rc) rc = stored_audit(&proven, true, error);
     if (!rc && proven.da && proven.da->differs.code) rc = (*error = proven.da->differs).code;
     in->pins = proven.pins;
@@ -175,7 +187,7 @@ int review_unaudited(struct input *in, struct dsdn_error *error)
 {
     const uint32_t given = pins_given(in->options) & PINS_OF_CHAIN;
     const bool is_file =
-        (in->kind == INPUT_ARCHIVE && !in->spooled.self) || (in->kind == INPUT_LOG && !in->temporary);
+        in->kind == INPUT_ARCHIVE || in->spooled.self || (in->kind == INPUT_LOG && !in->temporary);
     if (given && is_file && names_network_source(in->options)) return DSDN_OK; /* the pins are for that one */
     const int rc = given && is_file ? compare_with_proofs(in, error) : DSDN_OK;
     return rc ? rc : check_pins(in, given, true, error);
