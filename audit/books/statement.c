@@ -168,7 +168,8 @@ static int finish_sheet(struct account_statement *st, struct dsdn_error *error)
     const struct run *run = st->run;
     const uint64_t first = first_asked(run);
     if (st->failure.code) return pass_on(&st->failure, error);
-    if (first && run->end != first && session_next(&run->session) <= first)
+    const bool has_reached_checkpoint = run->input.pins.results[PIN_CHECKPOINT] == PIN_AGREES;
+    if (first && run->end != first && !has_reached_checkpoint && session_next(&run->session) <= first)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "the range contains no batches: the source ends before --from");
     int rc = st->column.kind ? check_row_known(st, error) : check_known(st, error);
