@@ -140,6 +140,8 @@ int session_begin(struct session *s, struct input *input, const struct condition
         s->begin = session_next(s);
         rc = seek(s, error);
     }
+    if (!rc && checkpoint && s->begin && input->without_root && input->da && !input->options->quiet)
+        fprintf(input->options->err, "dsdn-replay: warning: this command takes the checkpoint on trust; --verify compares it with the log\n");
     if (rc) session_end(s);
     return rc;
 }
