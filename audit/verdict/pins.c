@@ -59,12 +59,12 @@ int pins_check_differences(const struct pins *pins, uint32_t given, const struct
         *error = pins->difference;
         return error->code;
     }
-    if (!trust || !trust->conflict.height ||
-        (with_result(pins, PIN_AGREES) & given & (PINS_OF_CHAIN | PINS_OF_ROOT)))
+    /* A header or a witness that reaches the conflict has removed it.  A lower one fits both chains. */
+    if (!trust || !trust->conflict.height || (with_result(pins, PIN_AGREES) & given & PINS_OF_ROOT))
         return DSDN_OK;
     return dsdn_fail(
         error, DSDN_E_EQUIVOCATION,
-        "%s; confirm the saved log with --witness or a recent --trusted-header, or use an empty --state",
+        "%s; confirm the saved log with a --witness or --trusted-header that reaches that height, or use an empty --state",
         conflict_text(&trust->conflict, (char[CONFLICT_TEXT_CAP]){0}));
 }
 

@@ -1,6 +1,7 @@
 """An honest audit needs every step that adds evidence, on each of the paths by which headers arrive.
 
 tests/mutants leaves these steps out one at a time.  The audits here must then report less than `canonical`, or a pin that was not compared.
+True and false pins are also tried on paths that pins.py lacks: a pipe, --follow, and a witness that differs only at its head.
 
 usage: evidence.py BIN SCRATCH
 """
@@ -11,6 +12,7 @@ import contextlib
 import json
 import os
 import shutil
+import subprocess
 import sys
 from pathlib import Path
 
@@ -49,11 +51,38 @@ def shortfall(line: str) -> str | None:
     return f"status {done.returncode}, assurance {report['assurance']}, open pins {open_pins}, limits {limits}"
 
 
+def expected_statuses(world: World) -> dict[str, int]:
+    node, header = world.chain.source, world.header(world.chain, world.head - 3)
+    newest = world.checkpoint(len(world.log.log) - 1, Path("newest.checkpoint"))
+    statuses = {f"statement days --account {world.log.account} --from checkpoint:{newest}": 0}
+    for command in "-", "query - --table head", "inspect -", "--verify data --follow --to seq:3":
+        statuses[f"{command} --trusted-header {header}"] = statuses[f"{command} --witness {node}"] = 0
+        statuses[f"{command} --witness {world.other.source}"] = 3
+    world.behind.post([b"only this node has this block"])
+    for command in (
+        *(f"--verify {source}" for source in (node, "days", "recording.dsdn", "data")),
+        "query recording.dsdn --table head",
+        "record days -o contradicted.dsdn",
+        f"shard plan {node} --shards 2 -o contradicted.plan",
+    ):
+        statuses[f"{command} --witness {world.behind.source}"] = 3
+    return statuses
+
+
+def wrong_status(line: str, status: int) -> str | None:
+    words = ["dsdn-replay", *line.split(), "--genesis", "genesis.json"]
+    done = subprocess.run(words, input=Path("recording.dsdn").read_bytes(), capture_output=True, check=False, timeout=120)
+    return None if done.returncode == status else f"status {done.returncode}, not {status}: {done.stderr.decode()}"
+
+
 def main(folder: Path, scratch: Path) -> int:
     os.environ.update(PATH=f"{folder}:{os.environ['PATH']}", HOME=str(scratch), TMPDIR=str(scratch), no_proxy="*")
     os.chdir(scratch)
     with contextlib.ExitStack() as stack:
-        failures = [f"FAIL: dsdn-replay {line}: {lack}" for line in audits(World(stack, 3)) if (lack := shortfall(line))]
+        world = World(stack, 3)
+        faults = {line: shortfall(line) for line in audits(world)}
+        faults |= {line: wrong_status(line, status) for line, status in expected_statuses(world).items()}
+    failures = [f"FAIL: dsdn-replay {line}: {fault}" for line, fault in faults.items() if fault]
     print(*failures, sep="\n")
     return int(bool(failures))
 

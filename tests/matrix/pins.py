@@ -13,6 +13,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import shutil
 import subprocess
 import sys
@@ -227,11 +228,17 @@ class Player:
         source, option = row["source"], option_of(row["pin"])
         if source == "light node" or (source == "node" and self.world.is_old and row["pin"] == "any header"):
             return False  # a node is not read beyond an expired header
-        if row["command"] == "shard" and row["pin"] == "slow witness":
-            return False  # a plan has verified only its last header, which that witness may lack
         if source == "archive" and row["start"].startswith("checkpoint"):
             return option in ("--expect-root", "--cosigners")  # something must confirm it
+        if self.may_be_marked and self.is_below_the_mark(row["pin"]):
+            return False
         return not (self.may_be_marked and source in SAVING and option in ("--genesis", "--from"))
+
+    def is_below_the_mark(self, pin: str) -> bool:
+        """Whether the last command has named a conflict at a height that this true pin does not reach."""
+        heights = {"recent header": self.world.head - 3, "any header": self.names["height"], "slow witness": self.world.behind.head.height}
+        mark = re.search(r"contradicted the saved log, which has header \w+ at height (\d+)", self.messages)
+        return bool(mark and pin in heights and int(str(heights[pin])) < int(mark[1]))
 
     def play(self, row: Row) -> None:
         pin, option = PINS[row["pin"]], option_of(row["pin"])
@@ -298,7 +305,8 @@ class Player:
             self.audit(f"days --trusted-header {world.header(world.chain, 20)}", 0)
             self.audit("days", 0)
         self.audit("days --witness {fork}", FALSE)
-        self.audit(f"days --trusted-header {world.header(world.chain, FORK_HEIGHT - 5)}", 0, "contradicted")
+        self.audit(f"days --trusted-header {world.header(world.chain, FORK_HEIGHT - 5)}", FALSE)
+        self.audit(f"days --expect-root {world.roots[len(world.log.log) - 1]}", 0, "contradicted")
         self.audit("days", FALSE)
         self.audit(f"days --trusted-header {world.header(world.chain, FORK_HEIGHT + 5)}", 0)
         self.audit("days", 0)
