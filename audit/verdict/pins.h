@@ -41,8 +41,8 @@ const char *pin_result_name(enum pin_result result);
 void pins_agree(struct pins *pins, enum pin pin);
 void pins_differ(struct pins *pins, enum pin pin, const struct dsdn_error *how);
 
-/* Fails if one of the given pins differs, or if an earlier pin has contradicted the chain and no header,
- * witness or root agrees with it now.  `trust` may be NULL. */
+/* Fails if one of the given pins differs, or if an earlier pin has contradicted the chain and no root
+ * agrees with it now.  `trust` may be NULL. */
 int pins_check_differences(const struct pins *pins, uint32_t given, const struct trust *trust,
                            struct dsdn_error *error);
 
