@@ -37,14 +37,18 @@ class Slice:
 
     @property
     def minutes(self) -> float:
-        """What it adds to a run, which has the plain build already."""
-        return minutes_of(self.jobs) + sum(BUILD_MINUTES[preset] for preset in {job.preset for job in self.jobs} - {"quick"})
+        return minutes_with_builds(self.jobs)
 
 
 def minutes_of(jobs: Sequence[Job]) -> float:
     """One job cannot be spread over the cores, so the longest may decide."""
     costs = [job.seconds for job in jobs]
     return max([sum(costs) / CORES, *costs]) / 60
+
+
+def minutes_with_builds(jobs: Sequence[Job]) -> float:
+    """What the jobs add to a run, which has the plain build already."""
+    return minutes_of(jobs) + sum(BUILD_MINUTES[preset] for preset in {job.preset for job in jobs} - {"quick"})
 
 
 def is_in_every_run(job: Job) -> bool:
@@ -55,10 +59,10 @@ def every_run() -> list[Job]:
     return [job for job in tests_of("quick") if is_in_every_run(job)]
 
 
-def cut(jobs: Sequence[Job], count: int) -> list[list[Job]]:
-    """A job goes to the part in which the middle of its cost falls."""
+def cut(jobs: Sequence[Job], count: int, reserved_minutes: float = 0) -> list[list[Job]]:
+    """A job goes to the part in which the middle of its cost falls.  The last part is smaller by the minutes that are reserved."""
     parts: list[list[Job]] = [[] for _ in range(count)]
-    total, before = sum(job.seconds for job in jobs), 0.0
+    total, before = sum(job.seconds for job in jobs) + reserved_minutes * 60 * CORES, 0.0
     for job in sorted(jobs, key=lambda job: job.name):
         parts[int((before + job.seconds / 2) * count / (total + 1))].append(job)
         before += job.seconds
@@ -67,17 +71,18 @@ def cut(jobs: Sequence[Job], count: int) -> list[list[Job]]:
 
 def all_slices(round_number: int) -> list[Slice]:
     """The kinds alternate, so that a few runs in a row see some of each.  The round chooses the sample of planted bugs."""
-    long = cut([job for job in tests_of("quick") if not is_in_every_run(job)], 4)
-    sanitized = cut(tests_of("sanitized") + fuzzers(), 3)
+    special = [*threaded_tests(), determinism(), planted_bugs(round_number)]
+    long = cut([job for job in tests_of("quick") if not is_in_every_run(job)], 4, minutes_with_builds(special))
+    sanitized = cut(tests_of("sanitized") + fuzzers(), 4)
     contents = [
-        ("long tests", long[0]),
         ("sanitizers and fuzzers", sanitized[0]),
-        ("long tests", long[1]),
+        ("long tests", long[0]),
         ("sanitizers", sanitized[1]),
-        ("long tests", long[2]),
+        ("long tests", long[1]),
         ("sanitizers", sanitized[2]),
-        ("long tests", long[3]),
-        ("ThreadSanitizer, determinism and planted bugs", [*threaded_tests(), determinism(), planted_bugs(round_number)]),
+        ("long tests", long[2]),
+        ("sanitizers", sanitized[3]),
+        ("ThreadSanitizer, determinism, planted bugs and the last long tests", special + long[3]),
     ]
     assert len(contents) == SLICES
     return [Slice(number, title, jobs) for number, (title, jobs) in enumerate(contents, 1)]
