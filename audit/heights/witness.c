@@ -89,8 +89,10 @@ static void note_obstacle(const struct confirmation *c, const char *what, const 
 {
     char *obstacle = c->pins->obstacles[PIN_WITNESS];
     (void)snprintf(obstacle, sizeof *c->pins->obstacles, "%.70s: %.125s", what, why->message);
-    if (c->options->witness.cnt > 1 && !c->options->quiet)
-        (void)fprintf(c->options->err, "dsdn-replay: warning: %s\n", obstacle);
+    const bool is_cut =
+        strlen(obstacle) < strlen(what) + 2 + strlen(why->message); /* the advice comes last */
+    if ((c->options->witness.cnt > 1 && !c->options->quiet) || (is_cut && c->options->err))
+        (void)fprintf(c->options->err, "dsdn-replay: warning: %s: %s\n", what, why->message);
 }
 
 static uint64_t compare(const struct confirmation *c, struct witness *w)
