@@ -42,7 +42,8 @@ async function verification(page, dist) {
   const {root} = JSON.parse(replay('--verify', 'log.dsdn', '--json'));
   await page.setOfflineMode(true);
   await open(page, 'capsule.html');
-  await shows(page, '#state', 'Checked in this browserThe report');
+  await shows(page, '#state', 'Checked in this browserThis is a check of the records');
+  await shows(page, '#state', 'The report below is the one that this browser computed from the archive. It agrees with the sender');
   await shows(page, '#report', root);
   await open(page, dist, 'verifier.html');
   await (await page.$('#file')).uploadFile(path.resolve('log.dsdn'));

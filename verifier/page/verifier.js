@@ -26,7 +26,7 @@ function verdictBox({ok, valid, verdict, summary, warnings = []}, ...notes) {
   const capital = (/** @type {string} */ text) => text.charAt(0).toUpperCase() + text.slice(1);
   return outcomeBox(ok && !reservation ? 'good' : title === 'failed' ? 'bad' : 'wait', capital(title),
     ...withSummary({summary}, `${summary ? 'Full verdict: ' : ''}${capital(verdict.slice(at + 2))}.`,
-      ...warnings.map((warning) => `Warning: ${warning.replace(/, or pass --witness URL$/, '')}.`), ...notes));
+      ...warnings.map((warning) => `Warning: ${warning.replace('pass --witness URL or a recent --trusted-header, or ', '')}.`), ...notes));
 }
 
 const hashText = (/** @type {string | null | undefined} */ hex) => hex && element('span', 'hash', hex);
