@@ -230,7 +230,8 @@ static void every_pin_must_agree(void **state)
     }
     FAILS(EQUIVOCATION, NONE, "contradicted the saved log", da.trust.conflict.height = 7);
     FAILS(EQUIVOCATION, NONE, "contradicted", da.trust.conflict.height = 7, pinned(PIN_GENESIS, PIN_AGREES));
-    PASSES(CANONICAL, da.trust.conflict.height = 7, pinned(PIN_HEADER, PIN_AGREES));
+    FAILS(EQUIVOCATION, NONE, "contradicted", da.trust.conflict.height = 7, pinned(PIN_HEADER, PIN_AGREES));
+    PASSES(CANONICAL, da.trust.conflict.height = 7, pinned(PIN_ROOT, PIN_AGREES));
 }
 
 static void a_contradiction_makes_the_log_false(void **state)

@@ -108,7 +108,7 @@ async function inChromium(page) {
   await (await page.$('#genesis-file')).uploadFile(`${example}/genesis.json`);
   isCanonical(await audit(page, {genesis: ''}), report('example'));
 
-  for (const name of ['days', 'period', 'height', 'data']) {
+  for (const name of ['days', 'period', 'height', 'unsigned', 'data']) {
     await page.goto(`file://${path.resolve(name)}.html`);
     await page.waitForSelector('#state .done');
     assert.match(await page.$eval('#state', (node) => node.textContent), /^Checked in this browser.*It agrees.*proofs were checked/, name);

@@ -287,7 +287,12 @@ run 0 --verify $source --trusted-state "$root0:0.ckp" --trusted-header "$old"
 node
 old=$(header 5)
 # shellcheck disable=SC2086
-run 6 --verify $source --trusted-state "$root0:0.ckp" --trusted-header "$old"
+run 0 --verify $source --trusted-state "$root0:0.ckp" --trusted-header "$old" --json # the state's own header has not expired
+jq -e '.pins[] | select(.option == "--trusted-header") | .result == "agrees"' out >/dev/null || fail "the old header was not compared: $(<out)"
+# shellcheck disable=SC2086
+run 3 --verify $source --trusted-state "$root0:0.ckp" --trusted-header "5:${young#*:}"
+# shellcheck disable=SC2086
+run 6 --verify $source --trusted-header "$old"
 says "UNVERIFIED" err
 says "--trusted-header HEIGHT:HASH" err
 [ -z "$(ls tmp)" ] || fail "left behind: $(ls tmp)"
