@@ -2,13 +2,13 @@ add_compile_options(${DSDN_UPPER_LAYER})
 
 # The client (dsdn.h).  `dsdn` and the simulator link it statically.
 file(GLOB sources CONFIGURE_DEPENDS *.c buckets/*.c files/*.c money/*.c operator/*.c work/*.c)
-list(FILTER sources EXCLUDE REGEX "/subprocess\\.c$")
+list(FILTER sources EXCLUDE REGEX "/(subprocess|program_json)\\.c$")
 add_library(dsdn_client STATIC ${sources})
 target_link_libraries(dsdn_client PUBLIC dsdn_service_host dsdn_exec PRIVATE PkgConfig::SODIUM)
 
 # Building images.  Unlike the client, it runs other programs and reads the environment.
 file(GLOB image_sources CONFIGURE_DEPENDS images/*.c)
-add_library(dsdn_images STATIC ${image_sources} subprocess.c)
+add_library(dsdn_images STATIC ${image_sources} subprocess.c program_json.c)
 target_link_libraries(dsdn_images PUBLIC dsdn_client PRIVATE PkgConfig::SODIUM)
 dsdn_embed(dsdn_images images/base.sh image_base_script)
 dsdn_embed(dsdn_images images/npm.sh npm_script)

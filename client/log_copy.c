@@ -134,7 +134,7 @@ static bool copy_tree(struct level parent, const char *from, const char *old, co
     struct level l = {open_dir(parent.from, from), open_dir(parent.old, old), open_dir(parent.to, to)};
     DIR *dir = l.from >= 0 ? fdopendir(l.from) : NULL;
     bool copied = dir && l.to >= 0;
-    for (const struct dirent *entry; copied && (entry = readdir(dir));) {
+    for (const struct dirent *entry; copied && (errno = 0, entry = readdir(dir));) {
         const char *name = entry->d_name;
         struct stat st;
         if (*name == '.' || strncmp(name, LOG_DAMAGE_PREFIX, strlen(LOG_DAMAGE_PREFIX)) == 0) continue;
@@ -142,7 +142,7 @@ static bool copy_tree(struct level parent, const char *from, const char *old, co
                  (S_ISDIR(st.st_mode) ? copy_tree(l, name, name, name, depth + 1)
                                       : S_ISREG(st.st_mode) && (link_unchanged(l, name, &st) || copy_file(l, name, &st)));
     }
-    copied = copied && fsync(l.to) == 0;
+    copied = copied && !errno && fsync(l.to) == 0;
     if (dir)
         closedir(dir);
     else if (l.from >= 0)

@@ -74,7 +74,12 @@ static int collect(const struct dsdn_options *o, const struct subprocess *tool, 
             char piece[16 << 10];
             ssize_t len = pipes[i].revents ? read(pipes[i].fd, piece, sizeof piece) : -1;
             if (len > 0) dsdn_text_put(texts[i], piece, (size_t)len);
-            if (len == 0) pipes[i].fd = -1;
+            const bool has_failed = len < 0 && pipes[i].revents && errno != EINTR;
+            if (has_failed && !rc) {
+                rc = dsdn_fail_errno(error, errno, "reading the output of %.200s", *tool->arguments);
+                if (!ended) (void)kill(pid, SIGKILL);
+            }
+            if (len == 0 || has_failed) pipes[i].fd = -1;
         }
         if (ended && ready <= 0) break;
         pid_t found = ended ? pid : waitpid(pid, status, WNOHANG);

@@ -1,6 +1,7 @@
 /* restic.c: runs restic, and serves its requests meanwhile. */
 #include "client/backup/restic.h"
 
+#include "client/folders/private.h"
 #include "client/subprocess.h"
 #include "log/private_dir.h"
 
@@ -10,7 +11,7 @@
 #include <stdlib.h>
 #include <sys/wait.h>
 
-enum { OUTPUT_MAX = 16 << 20, FUNDING_STEP = 16 << 20, QUOTED_MAX = 200 };
+enum { OUTPUT_MAX = 16 << 20, FUNDING_STEP = 16 << 20, QUOTED_MAX = 200, WARNINGS_MAX = 20 };
 
 int restic_check_installed(const struct restic_host *host, struct dsdn_error *error)
 {
@@ -115,7 +116,8 @@ static int fail_command(const struct restic *r, const char *command, struct dsdn
                      len < QUOTED_MAX ? (int)len : QUOTED_MAX, said);
 }
 
-int restic_run(struct restic *r, const char *folder, const char *const *arguments, struct dsdn_error *error)
+int restic_run_silently(struct restic *r, const char *folder, const char *const *arguments,
+                        struct dsdn_error *error)
 {
     enum { SIGNALLED = 128 };
     struct word_list words = {0};
@@ -139,6 +141,23 @@ int restic_run(struct restic *r, const char *folder, const char *const *argument
     r->f->stopped |= rc != DSDN_OK;
     r->status = WIFSIGNALED(status) ? SIGNALLED + WTERMSIG(status) : WEXITSTATUS(status);
     return rc || !r->status ? rc : fail_command(r, *arguments, error);
+}
+
+static void pass_on_warnings(struct restic *r)
+{
+    size_t cnt = 0;
+    for (char *rest = r->messages.len ? r->messages.bytes : NULL, *line; (line = strsep(&rest, "\n"));)
+        if (*line && cnt++ < WARNINGS_MAX) folder_warn(r->f, "restic", "%s", line);
+    if (cnt > WARNINGS_MAX) folder_warn(r->f, "restic", "it has printed %zu more lines", cnt - WARNINGS_MAX);
+}
+
+int restic_run(struct restic *r, const char *folder, const char *const *arguments, struct dsdn_error *error)
+{
+    int rc = restic_run_silently(r, folder, arguments, error);
+    if (rc) return rc;
+    pass_on_warnings(r);
+    if (!r->output.failed) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_MALFORMED, "the output of `restic %s` is too long to read", *arguments);
 }
 
 /* In a file, restic also trims white space and expands variables. */

@@ -8,6 +8,7 @@
 
 #include "client/backup/record.h"
 #include "client/dsdn.h"
+#include "client/program_json.h"
 
 /* The S3 server, which belongs to a higher layer. */
 struct restic_host {
@@ -56,9 +57,12 @@ void restic_add_password(const struct dsdn_sign_key *key, const char *bucket, st
 int restic_open(struct restic *r, bool writes, struct dsdn_error *error);
 /* Also for one that was not opened. */
 void restic_close(struct restic *r);
-/* Runs restic in `folder`; NULL ends the arguments.  IO: its status is not 0.  A failure of the host sets
- * f->stopped. */
+/* Runs restic in `folder`; NULL ends the arguments.  IO: its status is not 0; otherwise its messages become
+ * warnings.  A failure of the host sets f->stopped. */
 int restic_run(struct restic *r, const char *folder, const char *const *arguments, struct dsdn_error *error);
+/* The same for a caller that reports all of r->messages itself. */
+int restic_run_silently(struct restic *r, const char *folder, const char *const *arguments,
+                        struct dsdn_error *error);
 /* Writes a pattern that matches just this text; `in_file`: for a line of --exclude-file. */
 void restic_put_literal(struct dsdn_text *t, const char *text, bool in_file);
 
@@ -92,13 +96,13 @@ int restic_keep_last_copy(const struct backup_record *record, const char *path, 
                           struct dsdn_error *error);
 
 /* These two add what a restore of the path gives, sorted, with names below it.  A file has the name "". After
- * IO, the list has what could be read. */
+ * IO or MALFORMED, the list has what could be read. */
 int restic_list(struct restic *r, const struct backup_record *record, const char *path,
                 struct folder_items *list, struct dsdn_error *error);
 int restic_list_parts(struct restic *r, const struct restic_parts *parts, const char *path,
                       struct folder_items *list, struct dsdn_error *error);
 
-#define RESTIC_REPLACEMENT "\xef\xbf\xbd" /* stands in restic's JSON for each byte that is not UTF-8 */
+#define RESTIC_REPLACEMENT PROGRAM_JSON_REPLACEMENT /* stands in restic's JSON for each byte that is not UTF-8 */
 enum { RESTIC_NAME_CAP = 3 * PATH_MAX };
 /* A local name as such a list has it. */
 const char *restic_listed_name(const char *name, char listed[RESTIC_NAME_CAP]);

@@ -10,7 +10,6 @@
 #include "log/store/remove_tree.h"
 
 #include <errno.h>
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -96,40 +95,57 @@ static int write_targets(const struct backup_scan *s, const char *file, struct d
 
 /* ---- restic backup ---- */
 
-/* The next line that is a JSON message of this type, for json_decref; NULL: the end. */
-static json_t *next_message(const char **text, const char *type)
+/* What `restic backup` has printed. */
+struct outcome {
+    const struct backup_scan *scan;
+    char *id;
+    bool names_unread; /* it has named a file that it could not read */
+};
+
+static bool member_is(const json_t *message, const char *member, const char *text)
 {
-    while (*text && **text) {
-        size_t len = strcspn(*text, "\n");
-        json_t *message = json_loadb(*text, len, 0, NULL);
-        const char *found = json_string_value(json_object_get(message, "message_type"));
-        *text += len + ((*text)[len] != 0);
-        if (found && strcmp(found, type) == 0) return message;
-        json_decref(message);
-    }
-    return NULL;
+    const char *found = json_string_value(json_object_get(message, member));
+    return found && strcmp(found, text) == 0;
 }
 
 /* A file that has vanished meanwhile is no gap. */
-static void report_unread(const struct backup_scan *s)
+static void report_unread(const struct backup_scan *s, const char *name)
 {
-    const char *text = s->restic->messages.len ? s->restic->messages.bytes : NULL;
-    bool is_explained = false;
-    for (json_t *message; (message = next_message(&text, "error")); json_decref(message)) {
-        const char *name = json_string_value(json_object_get(message, "item"));
-        struct stat st;
-        if (!name) continue;
-        is_explained = true;
-        bool is_exact = *name == '/' && !strstr(name, RESTIC_REPLACEMENT);
-        bool has_vanished =
-            is_exact && strcmp(name, s->result->path) != 0 && lstat(name, &st) != 0 && errno == ENOENT;
-        if (!has_vanished)
-            folder_report(s->f, FOLDER_FAILED, name, "restic cannot read it", 0);
-        else if (!s->f->options.quiet)
-            folder_warn(s->f, name, "left out, because it has vanished");
+    struct stat st;
+    bool is_exact = *name == '/' && !strstr(name, RESTIC_REPLACEMENT);
+    bool has_vanished =
+        is_exact && strcmp(name, s->result->path) != 0 && lstat(name, &st) != 0 && errno == ENOENT;
+    if (!has_vanished)
+        folder_report(s->f, FOLDER_FAILED, name, "restic cannot read it", 0);
+    else if (!s->f->options.quiet)
+        folder_warn(s->f, name, "left out, because it has vanished");
+}
+
+/* One such line only repeats the status SOME_FILES_FAILED. */
+static void take_warning(void *self, const char *line)
+{
+    const struct outcome *o = self;
+    if (!strstr(line, "at least one source file could not be read"))
+        folder_warn(o->scan->f, "restic", "%s", line);
+}
+
+/* restic's scan only counts the files.  It reports one again if it then cannot read it. */
+static int take_message(void *self, const json_t *message, struct dsdn_error *error)
+{
+    struct outcome *o = self;
+    const char *name = json_string_value(json_object_get(message, "item"));
+    const char *text = json_string_value(json_object_get(message, "message"));
+    const bool is_error = member_is(message, "message_type", "error");
+    if (is_error && member_is(message, "during", "scan")) return DSDN_OK;
+    if (is_error && name) {
+        report_unread(o->scan, name);
+        o->names_unread = true;
+    } else if (!is_error && text) {
+        take_warning(o, text);
+    } else {
+        return dsdn_fail(error, DSDN_E_MALFORMED, "`restic backup` has reported trouble in an unknown form");
     }
-    if (!is_explained || s->restic->messages.failed)
-        folder_report(s->f, FOLDER_FAILED, s->result->path, "restic cannot read some of its files", 0);
+    return DSDN_OK;
 }
 
 static uint64_t count_of(const json_t *summary, const char *name)
@@ -137,16 +153,37 @@ static uint64_t count_of(const json_t *summary, const char *name)
     return (uint64_t)json_integer_value(json_object_get(summary, name));
 }
 
-static int take_summary(const struct restic *r, char **id, struct dsdn_error *error)
+static int take_summary(void *self, const json_t *summary, struct dsdn_error *error)
 {
-    const char *text = r->output.len ? r->output.bytes : NULL;
-    json_t *summary = next_message(&text, "summary");
-    const char *found = json_string_value(json_object_get(summary, "snapshot_id"));
-    *id = found ? strdup(found) : NULL;
-    r->f->totals.copied += count_of(summary, "files_new") + count_of(summary, "files_changed");
-    r->f->totals.unchanged += count_of(summary, "files_unmodified");
-    json_decref(summary);
-    return *id ? DSDN_OK : dsdn_fail(error, DSDN_E_IO, "restic has not named its snapshot");
+    struct outcome *o = self;
+    struct folder_totals *totals = &o->scan->f->totals;
+    const char *id = json_string_value(json_object_get(summary, "snapshot_id"));
+    if (!member_is(summary, "message_type", "summary") || !id || !*id || o->id) return DSDN_OK;
+    totals->copied += count_of(summary, "files_new") + count_of(summary, "files_changed");
+    totals->unchanged += count_of(summary, "files_unmodified");
+    o->id = strdup(id);
+    return o->id ? DSDN_OK : backup_no_memory(error);
+}
+
+/* A line that does not parse may have named a file that is missing, so it is a gap of the whole path. */
+static int run_backup(const struct backup_scan *s, const char *folder, const char *const *arguments,
+                      char **id, struct dsdn_error *error)
+{
+    struct restic *r = s->restic;
+    struct outcome o = {.scan = s};
+    struct program_lines output = {"the output of `restic backup`", &o, .take_object = take_summary};
+    struct program_lines messages = {"the standard error of `restic backup`", &o, .take_object = take_message,
+                                     .take_text = take_warning};
+    int rc = restic_run_silently(r, folder, arguments, error);
+    if (rc && (s->f->stopped || r->status != SOME_FILES_FAILED)) return rc;
+    if (program_lines_finish(&messages, &r->messages, error))
+        folder_report(s->f, FOLDER_FAILED, s->result->path, error->message, 0);
+    else if (r->status && !o.names_unread)
+        folder_report(s->f, FOLDER_FAILED, s->result->path, "restic cannot read some of its files", 0);
+    rc = program_lines_finish(&output, &r->output, error);
+    if (rc) free(o.id);
+    *id = rc ? NULL : o.id;
+    return rc || *id ? rc : dsdn_fail(error, DSDN_E_IO, "restic has not named its snapshot");
 }
 
 /* Without a parent, all files are read. */
@@ -166,11 +203,7 @@ static int store_tree(const struct backup_scan *s, char **id, struct dsdn_error 
                                NULL};
     int rc = write_excluded(s, own_file(s, "excluded", excluded), error);
     if (!rc) rc = write_targets(s, own_file(s, "targets", targets), error);
-    if (rc) return rc;
-    rc = restic_run(s->restic, "/", arguments, error);
-    if (rc && (s->f->stopped || s->restic->status != SOME_FILES_FAILED)) return rc;
-    if (rc) report_unread(s);
-    return take_summary(s->restic, id, error);
+    return rc ? rc : run_backup(s, "/", arguments, id, error);
 }
 
 /* ---- databases ---- */
@@ -217,8 +250,7 @@ static int store_databases(struct backup_scan *s, char **id, struct dsdn_error *
         has_copies |= copy_if_busy(s, &s->items.items[i]);
         rc = folder_turn(s->f, error);
     }
-    if (!rc && has_copies) rc = restic_run(s->restic, dir, arguments, error);
-    if (!rc && has_copies) rc = take_summary(s->restic, id, error);
+    if (!rc && has_copies) rc = run_backup(s, dir, arguments, id, error);
     (void)dsdn_remove_tree(dir, NULL); /* otherwise the next backup does */
     return rc;
 }

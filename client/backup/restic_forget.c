@@ -10,7 +10,6 @@
 #include "log/text/date.h"
 
 #include <inttypes.h>
-#include <jansson.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -104,12 +103,29 @@ static bool is_obsolete(const struct forgetting *x, const json_t *snapshot)
     return time_of(snapshot) + MAX(x->run->keep_ms, BACKUP_OVERDUE_MS) < x->newest_ms;
 }
 
+/* A snapshot whose time is not understood would pass for the oldest. */
+static int read_snapshots(const struct restic *r, json_t **all, struct dsdn_error *error)
+{
+    static const char source[] = "the output of `restic snapshots`";
+    int rc = program_json_read(source, r->output.bytes, r->output.len, all, error);
+    bool is_whole = json_is_array(*all);
+    uint64_t ms;
+    for (size_t i = 0; is_whole && i < json_array_size(*all); i++) {
+        const json_t *snapshot = json_array_get(*all, i);
+        is_whole = *text_of(snapshot, "id") && text_date_ms(text_of(snapshot, "time"), &ms);
+    }
+    if (rc || is_whole) return rc;
+    json_decref(*all);
+    return dsdn_fail(error, DSDN_E_MALFORMED, "%s does not give the ID and time of each snapshot", source);
+}
+
 static int choose(struct restic *r, struct forgetting *x, struct word_list *ids, struct dsdn_error *error)
 {
     int rc = restic_run(r, "/", (const char *[]){"snapshots", "--json", "--no-lock", NULL}, error);
     if (rc) return rc;
-    json_t *all = json_loadb(r->output.bytes, r->output.len, 0, NULL);
-    if (!all) return dsdn_fail(error, DSDN_E_IO, "the output of `restic snapshots` is not JSON, or too long");
+    json_t *all;
+    rc = read_snapshots(r, &all, error);
+    if (rc) return rc;
     for (size_t i = 0; i < json_array_size(all); i++)
         if (is_named(x, json_array_get(all, i)))
             x->newest_ms = MAX(x->newest_ms, time_of(json_array_get(all, i)));

@@ -5,7 +5,7 @@
 #include "client/folders/private.h"
 #include "log/text/date.h"
 
-#include <jansson.h>
+#include <inttypes.h>
 #include <stdlib.h>
 
 /* ---- parts ---- */
@@ -92,6 +92,8 @@ struct listing {
     struct restic_part *part;
     const char *top; /* as restic lists it */
     struct folder_items *list;
+    struct program_lines lines;
+    bool has_snapshot; /* its line comes first */
 };
 
 static bool is_in_later_part(const struct listing *l, const char *path)
@@ -102,26 +104,47 @@ static bool is_in_later_part(const struct listing *l, const char *path)
     return false;
 }
 
-static struct folder_file file_of_node(const json_t *node, const char *type)
+static const char *text_of(const json_t *object, const char *member)
 {
-    const char *time = json_string_value(json_object_get(node, "mtime"));
-    struct folder_file file = {.size = (uint64_t)json_integer_value(json_object_get(node, "size"))};
+    return json_string_value(json_object_get(object, member));
+}
+
+/* 0: restic restores nothing of this type. */
+static uint32_t mode_of_type(const char *type)
+{
+    static const struct {
+        const char *type;
+        uint32_t mode;
+    } types[] = {{"file", S_IFREG}, {"dir", S_IFDIR}, {"symlink", S_IFLNK},
+                 {"fifo", S_IFIFO}, {"dev", S_IFBLK}, {"chardev", S_IFCHR}};
+    for (size_t i = 0; i < sizeof types / sizeof *types; i++)
+        if (strcmp(type, types[i].type) == 0) return types[i].mode;
+    return 0;
+}
+
+/* The name is the full path.  A file system can have times that are no date. */
+static bool read_node(const json_t *node, struct folder_file *file)
+{
+    const char *type = text_of(node, "type"), *time = text_of(node, "mtime");
+    const json_t *size = json_object_get(node, "size");
     struct text_date date;
-    if (time && text_date(time, &date)) file.time.tv_sec = date.ms / 1000;
-    if (strcmp(type, "file") == 0) file.mode = S_IFREG;
-    if (strcmp(type, "dir") == 0) file.mode = S_IFDIR;
-    if (strcmp(type, "symlink") == 0) file.mode = S_IFLNK;
-    return file;
+    file->name = text_of(node, "path");
+    if (!file->name || *file->name != '/' || !type) return false;
+    file->mode = mode_of_type(type);
+    file->size = (uint64_t)json_integer_value(size);
+    if (time && text_date(time, &date)) file->time.tv_sec = date.ms / 1000;
+    return !S_ISREG(file->mode) || (json_is_integer(size) && json_integer_value(size) >= 0);
 }
 
 static int add_node(const struct listing *l, const json_t *node, struct dsdn_error *error)
 {
-    const char *path = json_string_value(json_object_get(node, "path"));
-    const char *type = json_string_value(json_object_get(node, "type"));
+    struct folder_item item = {0};
     char name[RESTIC_NAME_CAP];
-    if (!path || *path != '/' || !type || !folder_path_within(path, l->top) || is_in_later_part(l, path))
-        return DSDN_OK;
-    struct folder_item item = {.file = file_of_node(node, type)};
+    if (!read_node(node, &item.file))
+        return dsdn_fail(error, DSDN_E_MALFORMED, "%s, line %" PRIu64 ", lacks a file's path, type or size",
+                         l->lines.source, l->lines.cnt + 1);
+    const char *path = item.file.name;
+    if (!folder_path_within(path, l->top) || is_in_later_part(l, path)) return DSDN_OK;
     const char *rest = path + strlen(l->top);
     l->part->exists = true;
     if (!*rest && S_ISDIR(item.file.mode)) return DSDN_OK;
@@ -131,18 +154,35 @@ static int add_node(const struct listing *l, const json_t *node, struct dsdn_err
     return folder_items_add(l->list, item, error);
 }
 
-static int take_lines(void *self, struct dsdn_text *output, struct dsdn_error *error)
+/* restic 0.17 has renamed the member.  A line of an unknown kind may be a file, so it must read as one. */
+static int take_object(void *self, const json_t *object, struct dsdn_error *error)
 {
-    const char *line = output->bytes;
-    int rc = DSDN_OK;
-    for (const char *end; !rc && (end = strchr(line, '\n')); line = end + 1) {
-        json_t *node = json_loadb(line, (size_t)(end - line), 0, NULL);
-        rc = add_node(self, node, error);
-        json_decref(node);
-    }
-    output->len -= (size_t)(line - output->bytes);
-    memmove(output->bytes, line, output->len + 1);
-    return rc;
+    struct listing *l = self;
+    const char *kind = text_of(object, "message_type");
+    if (!kind) kind = text_of(object, "struct_type");
+    if (!kind || strcmp(kind, "snapshot") != 0) return add_node(l, object, error);
+    l->has_snapshot = true;
+    return DSDN_OK;
+}
+
+static int take_output(void *self, struct dsdn_text *output, struct dsdn_error *error)
+{
+    (void)error;
+    program_lines_take(&((struct listing *)self)->lines, output);
+    return DSDN_OK;
+}
+
+/* For a snapshot that the repository lacks, older versions list nothing and exit with 0. */
+static int list_part(struct restic *r, struct listing *l, struct dsdn_error *error)
+{
+    l->lines = (struct program_lines){"the output of `restic ls`", l, .take_object = take_object};
+    l->has_snapshot = false;
+    int rc = restic_run(
+        r, "/", (const char *[]){"ls", "--json", "--recursive", "--", l->part->tree, l->part->path, NULL},
+        error);
+    if (!rc) rc = program_lines_finish(&l->lines, &r->output, error);
+    if (rc || l->has_snapshot) return rc;
+    return dsdn_fail(error, DSDN_E_IO, "restic finds no snapshot of %.200s in the repository", l->part->path);
 }
 
 int restic_list_parts(struct restic *r, const struct restic_parts *parts, const char *path,
@@ -151,12 +191,10 @@ int restic_list_parts(struct restic *r, const struct restic_parts *parts, const 
     char top[RESTIC_NAME_CAP];
     struct listing l = {.parts = parts, .top = restic_listed_name(path, top), .list = list};
     int rc = DSDN_OK;
-    r->drain = (struct restic_drain){&l, take_lines};
+    r->drain = (struct restic_drain){&l, take_output};
     for (size_t i = 0; i < parts->cnt && !r->f->stopped; i++) {
         l.part = &parts->items[i];
-        int listed = restic_run(
-            r, "/", (const char *[]){"ls", "--json", "--recursive", "--", l.part->tree, l.part->path, NULL},
-            error);
+        int listed = list_part(r, &l, error);
         l.part->exists |= listed != DSDN_OK;
         if (listed) rc = listed;
     }

@@ -7,6 +7,7 @@
 #include "client/backup/restic.h"
 
 #include "client/folders/backup.h"
+#include "client/folders/compare.h"
 #include "client/folders/database.h"
 #include "client/folders/ownership.h"
 #include "log/store/remove_tree.h"
@@ -27,6 +28,7 @@ struct restoring {
     char target[PATH_MAX];
     char scratch[PATH_MAX];            /* for a subfolder, in the home */
     bool makes_holes, takes_subfolder; /* this version of restic does */
+    bool has_failed;                   /* restic has, so a file that is there may still be the old one */
 };
 
 /* ---- restic restore ---- */
@@ -47,12 +49,13 @@ static int run(const struct restoring *x, struct word_list *words, struct dsdn_e
 {
     struct restic *r = x->restic;
     int rc = words->failed ? backup_no_memory(error)
-                           : restic_run(r, "/", (const char *const *)words->items, error);
+                           : restic_run_silently(r, "/", (const char *const *)words->items, error);
     word_list_free(words);
     for (char *rest = r->messages.len ? r->messages.bytes : NULL, *line; (line = strsep(&rest, "\n"));)
         if (*line)
             folder_report(r->f, strstr(line, "ignoring error") ? FOLDER_FAILED : FOLDER_WARNING, "restic",
                           line, 0);
+    if (r->messages.failed) folder_report(r->f, FOLDER_FAILED, "restic", "it has reported too much to read", 0);
     return rc;
 }
 
@@ -194,7 +197,8 @@ static bool is_restored(const struct restoring *x, const struct folder_file *loc
     const char *name = restic_listed_name(local->name, buffer);
     const struct folder_item *listed = folder_items_find(&x->listed, name);
     if (!listed || folder_database_of(&x->copied, local->name)) return false;
-    if (name == local->name && !x->f->totals.failed) return true;
+    if (name == local->name && listed->failed) return false;
+    if (name == local->name && !x->has_failed) return true;
     for (; listed < x->listed.items + x->listed.cnt && strcmp(listed->file.name, name) == 0; listed++)
         if (listed->file.size == local->size && listed->file.time.tv_sec == local->time.tv_sec) return true;
     return false;
@@ -220,6 +224,20 @@ static int remove_companions(struct restoring *x, struct dsdn_error *error)
 }
 
 /* ---- all parts ---- */
+
+/* The listing has the size of a database as restic read it, and not that of SQLite's copy. */
+static int compare_with_listing(struct restoring *x, struct dsdn_error *error)
+{
+    char buffer[RESTIC_NAME_CAP];
+    for (size_t i = 0; i < x->copied.cnt; i++) {
+        const char *name = restic_listed_name(x->copied.items[i].file.name, buffer);
+        struct folder_item *item = folder_items_find(&x->listed, name);
+        for (; item && item < x->listed.items + x->listed.cnt && strcmp(item->file.name, name) == 0; item++)
+            item->is_in_use = true;
+    }
+    x->has_failed = x->f->totals.failed > 0;
+    return folder_compare_restored(x->f, x->target, &x->listed, restic_listed_name, error);
+}
 
 static int restore_part(struct restoring *x, const struct restic_part *part, struct dsdn_error *error)
 {
@@ -261,6 +279,7 @@ static int restore_parts(struct restoring *x, const char *target, struct dsdn_er
     int rc = prepare(x, target, error);
     for (size_t i = first; i < x->parts.cnt && !rc; i++)
         if (parts[i].exists) rc = restore_part(x, &parts[i], error);
+    if (!rc) rc = compare_with_listing(x, error);
     if (!rc) rc = remove_companions(x, error);
     if (!rc && x->path[1]) rc = folder_excuse(x->f, target, restore_top(x, &parts[first], error), error);
     return rc ? rc : sync_target(x->target, error);

@@ -6,6 +6,7 @@
 #include "client/folders/private.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,11 +87,14 @@ static int check_empty(const char *target, struct dsdn_error *error)
 {
     DIR *dir = opendir(target);
     bool is_empty = true;
-    if (!dir) return DSDN_OK; /* it is created, or that fails */
-    for (const struct dirent *d; is_empty && (d = readdir(dir));)
+    if (!dir && (errno == ENOENT || errno == ENOTDIR)) return DSDN_OK; /* it is created, or that fails */
+    if (!dir) return dsdn_fail_errno(error, errno, "reading %.200s", target);
+    for (const struct dirent *d; is_empty && (errno = 0, d = readdir(dir));)
         is_empty = strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0 ||
                    strcmp(d->d_name, "lost+found") == 0;
+    const int cause = is_empty ? errno : 0;
     closedir(dir);
+    if (cause) return dsdn_fail_errno(error, cause, "reading %.200s", target);
     return is_empty ? DSDN_OK
                     : dsdn_fail(error, DSDN_E_EXISTS, "%.200s is not empty; --force replaces the files in it",
                                 target);

@@ -341,5 +341,6 @@ int backup_run(struct backup_job *j, struct dsdn_error *error)
     if (rc || !j->top->bucket || j->f->options.dry_run) return rc;
     rc = take_snapshot(j, error);
     if (!rc) rc = save_plan(j, error);
+    if (j->dropped.cnt) return rc; /* the user has only now been told when their last copies end */
     return rc ? rc : backup_delete_expired(j->f, j->top->bucket, &j->expired, error);
 }

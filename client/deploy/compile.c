@@ -4,7 +4,7 @@
 #include "log/lines.h"
 
 #include "client/deploy/tool.h"
-#include "log/json_value.h"
+#include "client/program_json.h"
 #include "sinks/exec/wasi/link.h"
 
 #include <fcntl.h>
@@ -80,28 +80,40 @@ static int find_rust_target(const struct project *p, const char **target, struct
                      "Rust's library for WASI is not installed; run `rustup target add wasm32-wasip1`, or install the package libstd-rust-dev-wasm32");
 }
 
-/* Counts the programs in cargo's messages, and copies the path of the last. */
-static size_t find_executables(char *messages, char module[AGENT_PATH_LEN])
+struct executables {
+    const struct dsdn *client;
+    char *module; /* the path of the last */
+    size_t cnt;
+};
+
+static int take_artifact(void *self, const json_t *message, struct dsdn_error *error)
 {
-    size_t cnt = 0;
-    for (const char *line; (line = strsep(&messages, "\n"));) {
-        struct dsdn_json_document document;
-        if (dsdn_json_load(&document, line, strlen(line), NULL)) continue;
-        const char *path = json_string_value(json_object_get(document.root, "executable"));
-        if (path) cnt += snprintf(module, AGENT_PATH_LEN, "%s", path) > 0;
-        dsdn_json_unload(&document);
-    }
-    return cnt;
+    struct executables *found = self;
+    const char *path = json_string_value(json_object_get(message, "executable"));
+    if (!path) return DSDN_OK;
+    found->cnt++;
+    if (snprintf(found->module, AGENT_PATH_LEN, "%s", path) < AGENT_PATH_LEN) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "the path of the program that cargo has built is too long");
+}
+
+/* A procedural macro can print anything. */
+static void take_printed(void *self, const char *line)
+{
+    agent_info(((const struct executables *)self)->client, "%s", line);
 }
 
 /* cargo reads no source that is unchanged, but lists all beside the module.  Opening them shows them to the watch. */
-static void open_sources(const char *module)
+static void open_sources(const struct dsdn *client, const char *module)
 {
     char path[AGENT_PATH_LEN], *list = NULL;
     const char *extension = strrchr(module, '.');
     size_t len = 0;
     if (!extension || snprintf(path, sizeof path, "%.*s.d", (int)(extension - module), module) < 0) return;
-    if (dsdn_lines_read(path, CARGO_OUTPUT_MAX, &list, NULL)) return;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (dsdn_lines_read(path, CARGO_OUTPUT_MAX, &list, &why)) {
+        agent_warn(client, "warning: cannot check whether the build has read private files: %s", why.message);
+        return;
+    }
     for (const char *at = list; *at; at++) {
         if (*at != ' ' && *at != '\n') {
             at += strncmp(at, "\\ ", 2) == 0;
@@ -129,10 +141,12 @@ static int compile_rust(const struct project *p, char module[AGENT_PATH_LEN], st
         .package = "the package cargo",
         .output = &messages};
     rc = project_run_tool(p, &cargo, error);
-    if (!rc) rc = dsdn_text_status(&messages, error);
-    size_t cnt = rc ? 1 : find_executables(messages.bytes, module);
+    struct executables found = {.client = p->client, .module = module};
+    struct program_lines lines = {"the output of `cargo build`", &found, .take_object = take_artifact, .take_text = take_printed};
+    if (!rc) rc = program_lines_finish(&lines, &messages, error);
+    const size_t cnt = rc ? 1 : found.cnt;
     dsdn_text_free(&messages);
-    if (!rc && cnt == 1) open_sources(module);
+    if (!rc && cnt == 1) open_sources(p->client, module);
     return cnt == 1 ? rc : dsdn_fail(error, DSDN_E_USAGE, "cargo has built %zu programs; a deployment needs exactly one", cnt);
 }
 

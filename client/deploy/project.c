@@ -3,6 +3,7 @@
 #include "client/files/old_ids.h"
 #include "client/deploy/layout.h"
 #include "client/deploy/tool.h"
+#include "client/program_json.h"
 #include "log/json_value.h"
 #include "log/typed.h"
 #include "roles/wasm/machine.h"
@@ -12,6 +13,7 @@
 #include "sinks/gateway/site_path.h"
 #include "sinks/handler/handlers.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 enum { PACKAGE_JSON_MAX = 1 << 20, ARTIFACT_FILES_MAX = 100000, ADDED_FILES = 2 /* the program, and the page of an app */ };
@@ -45,7 +47,8 @@ static int read_text(const char *dir, const char *name, size_t max, char path[AG
     *text = NULL;
     *len = 0;
     int rc = client_path(dir, name, path, error);
-    if (rc || lstat(path, &st) != 0) return rc;
+    if (rc) return rc;
+    if (lstat(path, &st) != 0) return errno == ENOENT || errno == ENOTDIR ? DSDN_OK : dsdn_fail_errno(error, errno, "reading %.200s", path);
     if (dsdn_io_special(path)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a regular file", path);
     return dsdn_typed_read(&dsdn_io_system, path, max, text, len, error);
 }
@@ -67,9 +70,9 @@ int project_load_package(const char *dir, struct dsdn_json_document *document, s
     char path[AGENT_PATH_LEN];
     uint8_t *text;
     size_t len;
-    document->root = NULL;
+    *document = (struct dsdn_json_document){NULL, NULL};
     int rc = read_text(dir, "package.json", PACKAGE_JSON_MAX, path, &text, &len, error);
-    if (!rc && text && (rc = dsdn_json_load(document, text, len, error))) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    if (!rc && text) rc = program_json_read(path, (const char *)text, len, &document->root, error);
     free(text);
     return rc;
 }

@@ -37,12 +37,14 @@ static int compile_programs(struct project *p, const char *folder, struct word_l
     rc = build_watch_end(&watch, rc ? rc : recipe_compile_go(p, folder, error), error);
     DIR *programs = rc ? NULL : opendir(folder);
     if (!programs) return rc ? rc : dsdn_fail_errno(error, errno, "reading %.200s", folder);
-    for (const struct dirent *entry; (entry = readdir(programs));) {
+    for (const struct dirent *entry; (errno = 0, entry = readdir(programs));) {
         if (*entry->d_name == '.') continue;
         word_list_add(paths, GO_PROGRAMS "%s", entry->d_name);
         word_list_add(paths, "%s/%s", folder, entry->d_name);
     }
+    const int cause = errno;
     closedir(programs);
+    if (cause) return dsdn_fail_errno(error, cause, "reading %.200s", folder);
     return paths->failed ? folder_no_memory(error) : DSDN_OK;
 }
 

@@ -137,9 +137,11 @@ static bool is_empty(const char *path)
 {
     DIR *dir = opendir(path);
     unsigned entries = 0;
-    while (dir && entries <= 2 && readdir(dir)) entries++;
-    if (dir) closedir(dir);
-    return entries <= 2;
+    if (!dir) return false;
+    while (entries <= 2 && (errno = 0, readdir(dir))) entries++;
+    const bool is_whole = !errno;
+    closedir(dir);
+    return is_whole && entries <= 2;
 }
 
 static int check_programs(const struct dev_network *n, struct dsdn_error *error)

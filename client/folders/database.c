@@ -31,7 +31,7 @@ static bool has_content(const char *path, const char *suffix)
     char name[PATH_MAX + SUFFIX_CAP];
     struct stat st;
     (void)snprintf(name, sizeof name, "%s%s", path, suffix);
-    return lstat(name, &st) == 0 && st.st_size;
+    return lstat(name, &st) == 0 ? st.st_size > 0 : errno != ENOENT && errno != ENAMETOOLONG;
 }
 
 bool folder_database_is_in_use(int fd)
@@ -117,6 +117,24 @@ static bool remove_entry(struct folder_tree *target, const char *leaf)
     return true;
 }
 
+/* It enters the database's folder.  A dry run has not made the database. */
+static bool is_restored_database(struct folders *f, struct folder_tree *target,
+                                 const struct folder_item *database, const char *companion)
+{
+    struct stat st;
+    int fd;
+    if (!S_ISREG(database->file.mode)) return false;
+    if (folder_tree_open(target, database->file.name, &fd, &st, NULL)) {
+        if (!f->options.dry_run)
+            folder_report(f, FOLDER_FAILED, companion,
+                          "it may damage a restored database, which cannot be read; remove it if it is SQLite's", 0);
+        return false;
+    }
+    bool is_database = folder_is_database(fd);
+    close(fd);
+    return is_database;
+}
+
 void folder_remove_companions(struct folders *f, struct folder_tree *target,
                               const struct folder_items *restored, const struct folder_items *local)
 {
@@ -124,9 +142,8 @@ void folder_remove_companions(struct folders *f, struct folder_tree *target,
         const struct folder_item *item = &local->items[i];
         const char *name = item->file.name;
         const struct folder_item *database = item->deleted ? NULL : folder_database_of(restored, name);
-        bool is_in_use;
         if (!database || database->failed || folder_items_find(restored, name) ||
-            !look_at(target, database, &is_in_use))
+            !is_restored_database(f, target, database, name))
             continue;
         if (f->options.dry_run || remove_entry(target, basename(name)))
             folder_report(f, FOLDER_DELETE, name, NULL, item->file.size);

@@ -140,6 +140,7 @@ static int remove_attributes(const struct pinned *file, struct dsdn_error *error
 {
     char names[XATTR_LIST_MAX];
     ssize_t len = listxattr(file->path, names, sizeof names);
+    if (len < 0 && errno != ENOTSUP) return dsdn_fail_errno(error, errno, "listing its extended attributes");
     for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1) {
         const char *name = names + at;
         if (strcmp(name, "security.selinux") == 0 || strcmp(name, "system.nfs4_acl") == 0) continue;

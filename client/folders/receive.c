@@ -3,6 +3,7 @@
  * Files are written under temporary names.  One sync makes a whole batch of them durable, and only then do they get their names. */
 #include "client/folders/plan.h"
 
+#include "client/folders/compare.h"
 #include "client/folders/database.h"
 #include "client/folders/nodes.h"
 #include "client/folders/ownership.h"
@@ -260,6 +261,7 @@ static int restore_all(struct receiving *r, struct dsdn_error *error)
         bool copies = item->todo == FOLDER_TODO_COPY;
         if (copies ? !dry_run && !S_ISDIR(item->file.mode) : !item->todo || !r->f->options.replaces) continue;
         rc = dry_run ? rehearse(r, item, error) : restore(r, item, error);
+        item->failed |= rc && copies && r->f->options.exact;
         if (!rc) folder_state_synced(&r->plan.state, item, &item->content, folder_stamp(&item->file));
         if (!rc) folder_report(r->f, copies ? FOLDER_DOWNLOAD : FOLDER_UPDATE, item->file.name, NULL, item->file.size);
         rc = folder_excuse(r->f, item->file.name, rc, error);
@@ -473,6 +475,7 @@ int folder_receive(struct folders *f, const struct folder_place *place, const ch
     if (!rc && !f->options.dry_run) rc = folder_make_nodes(&r.plan, &r.aside, error);
     if (!rc && f->options.deletes) rc = delete_rest(&r, error);
     if (!rc && f->options.exact) folder_remove_companions(f, &r.tree, &r.remote, &r.local);
+    if (!rc && f->options.exact && !f->options.dry_run) rc = folder_compare_restored(f, path, &r.remote, NULL, error);
     if (!rc) rc = folder_ownership_restore(f, place, &r.tree, &r.remote, error);
     if (!rc) rc = sync_other_changes(&r, error);
     if (!rc && f->host.rewind && !f->totals.failed && !f->options.dry_run) rc = accept_present(&r, error);

@@ -21,7 +21,7 @@ struct build_step {
     const char *failure;       /* "cannot unpack the image"; the tool's last message is appended */
     int code;                  /* of a failure; 0: IO */
     bool warns;                /* its messages are shown after a success too */
-    struct subprocess process; /* without `messages` */
+    struct subprocess process; /* `messages` may be NULL */
 };
 
 int build_run(const struct image_builder *b, const struct build_step *step, struct dsdn_error *error);

@@ -69,15 +69,18 @@ static int depend_on_folder(struct layer_recipe *recipe, const char *folder, str
 {
     DIR *dir = opendir(folder);
     if (!dir) return dsdn_fail_errno(error, errno, "%s", folder);
-    for (const struct dirent *entry; (entry = readdir(dir));) {
+    for (const struct dirent *entry; (errno = 0, entry = readdir(dir));) {
         struct stat st;
-        if (fstatat(dirfd(dir), entry->d_name, &st, 0) != 0 || !S_ISREG(st.st_mode)) continue;
+        const bool is_found = fstatat(dirfd(dir), entry->d_name, &st, 0) == 0;
+        if (!is_found && errno != ENOENT && errno != ELOOP) break;
+        if (!is_found || !S_ISREG(st.st_mode)) continue;
         const int64_t facts[] = {st.st_size, st.st_ctim.tv_sec, st.st_ctim.tv_nsec};
         recipe_depends_on_text(recipe, entry->d_name);
         recipe_depends_on(recipe, facts, sizeof facts);
     }
+    const int cause = errno;
     (void)closedir(dir);
-    return DSDN_OK;
+    return cause ? dsdn_fail_errno(error, cause, "reading %.200s", folder) : DSDN_OK;
 }
 
 /* `source` is an absolute path or a name on the hub. */

@@ -1,18 +1,24 @@
 /* The production dependencies of a Node project.  Its package manager runs on a copy of the files
- * that describe them. */
+ * that describe them.
+ *
+ * Newer package managers run only the install scripts that the project allows, and merely warn of the others.
+ * That choice is the user's, and many packages work without their script, so the build goes on.  The warning
+ * is kept with the layer, and repeated whenever the layer is used. */
 #include "client/images/build.h"
 #include "client/images/context.h"
 
+#include "client/program_json.h"
 #include "log/io.h"
+#include "log/typed.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { PACKAGE_JSON_MAX = 16 << 20, LOCK_START_CAP = 256 };
+enum { PACKAGE_JSON_MAX = 16 << 20, LOCK_START_CAP = 256, MESSAGES_MAX = 4 << 20, WARNINGS_MAX = 40 };
 
 struct dependencies {
-    char node[LOCAL_NAME_CAP];
+    char node[LOCAL_NAME_CAP], own_node[LOCAL_NAME_CAP]; /* the versions of the base and of this machine */
     char inputs[PATH_MAX]; /* a folder */
     struct word_list parts; /* subfolders with packages of their own, in which the start script runs others */
     bool any;
@@ -40,15 +46,18 @@ static long major_version(const char *text)
     return strtol(text + strcspn(text, "0123456789"), NULL, 10);
 }
 
+/* A lock that cannot be read is left to its tool, which says why. */
 static const struct manager *find_manager(const char *folder)
 {
     for (size_t i = 0; i < sizeof managers / sizeof *managers; i++) {
         char path[PATH_MAX], start[LOCK_START_CAP] = "";
-        FILE *file = client_path(folder, managers[i].lock, path, NULL) ? NULL : fopen(path, "re");
-        if (!file) continue;
-        start[fread(start, 1, sizeof start - 1, file)] = 0;
-        (void)fclose(file);
-        if (strstr(start, managers[i].mark)) return &managers[i];
+        if (client_path(folder, managers[i].lock, path, NULL)) continue;
+        FILE *file = fopen(path, "re");
+        if (!file && errno == ENOENT) continue;
+        if (file) start[fread(start, 1, sizeof start - 1, file)] = 0;
+        const bool is_unread = !file || ferror(file);
+        if (file) (void)fclose(file);
+        if (is_unread || strstr(start, managers[i].mark)) return &managers[i];
     }
     return NULL;
 }
@@ -63,7 +72,7 @@ void local_node_installation(const char *folder, bool for_production, struct wor
         return;
     }
     word_list_extend(command, WORDS("npm", m ? "ci" : "install", "--no-audit", "--no-fund",
-                                    "--no-update-notifier", "--no-engine-strict", "--loglevel=error"));
+                                    "--no-update-notifier", "--no-engine-strict", "--loglevel=warn"));
     word_list_extend(command, for_production ? WORDS("--omit=dev", "--os=linux", "--cpu=x64", "--libc=glibc",
                                                      "--install-links=false")
                                              : WORDS("--include=dev", m ? NULL : "--no-package-lock"));
@@ -73,18 +82,12 @@ void local_node_installation(const char *folder, bool for_production, struct wor
 
 static int read_package(const char *path, json_t **package, struct dsdn_error *error)
 {
-    static const char bom[] = "\xef\xbb\xbf";
     uint8_t *text = NULL;
     size_t len = 0;
-    json_error_t why;
-    const int rc = dsdn_io_read_file(&dsdn_io_system, path, PACKAGE_JSON_MAX, &text, &len, error);
-    if (rc) return rc;
-    const size_t start = len >= strlen(bom) && memcmp(text, bom, strlen(bom)) == 0 ? strlen(bom) : 0;
-    *package = json_loadb((const char *)text + start, len - start, 0, &why);
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, PACKAGE_JSON_MAX, &text, &len, error);
+    if (!rc) rc = program_json_read(path, (const char *)text, len, package, error);
     free(text);
-    return *package ? DSDN_OK
-                    : dsdn_fail(error, DSDN_E_MALFORMED, "%.200s, line %d, is not JSON in UTF-8: %s", path,
-                                why.line, why.text);
+    return rc;
 }
 
 static int examine_package(const struct image_builder *b, json_t *package, struct dependencies *d,
@@ -171,36 +174,109 @@ static int copy_input(const struct image_builder *b, const char *folder, const s
 
 /* ---- installing ---- */
 
-/* Without a target, addons are built with the installed headers instead of downloaded ones. */
-static int choose_target(const struct image_builder *b, const struct dependencies *d,
-                         struct word_list *environment, struct dsdn_error *error)
+/* *answer is for dsdn_text_free, also after a failure. */
+static int ask(const struct image_builder *b, const struct dependencies *d, const char *const *command,
+               struct dsdn_text *answer, struct dsdn_error *error)
 {
-    struct dsdn_text own;
-    dsdn_text_init(&own, LOCAL_NAME_CAP, 0);
-    const struct build_step node = {
-        .failure = "cannot run node",
-        .process = {.arguments = WORDS("node", "--version"), .folder = "/", .output = &own}};
-    const int rc = build_run(b, &node, error);
-    word_list_extend(environment,
-                     WORDS("NODE_ENV=production", "npm_config_arch=x64", "npm_config_platform=linux"));
-    if (!own.len || major_version(own.bytes) != major_version(d->node))
-        word_list_add(environment, "npm_config_target=%s", d->node);
-    dsdn_text_free(&own);
-    return !rc && environment->failed ? dsdn_fail_errno(error, ENOMEM, "starting npm") : rc;
+    char failure[LOCAL_NAME_CAP];
+    (void)snprintf(failure, sizeof failure, "cannot run %s", *command);
+    dsdn_text_init(answer, MESSAGES_MAX, 0);
+    const struct build_step step = {.failure = failure,
+                                    .process = {.arguments = command, .folder = d->inputs, .output = answer}};
+    const int rc = build_run(b, &step, error);
+    return rc || answer->len ? rc : dsdn_fail(error, DSDN_E_MALFORMED, "`%s %s` has printed nothing", *command, command[1]);
 }
 
-static int run_npm(const struct image_builder *b, const struct dependencies *d, const char *app,
+/* What is installed depends on the versions of the tools, and on the scripts that the user lets them run. */
+static int depend_on_tools(const struct image_builder *b, struct dependencies *d, struct layer_recipe *recipe,
+                           struct dsdn_error *error)
+{
+    struct dsdn_text node = {0}, npm = {0}, policy = {0};
+    int rc = build_needs(WORDS("npm", "node"), error);
+    if (!rc) rc = ask(b, d, WORDS("node", "--version"), &node, error);
+    if (!rc) rc = ask(b, d, WORDS("npm", "--version"), &npm, error);
+    if (!rc)
+        rc = ask(b, d, WORDS("npm", "config", "get", "ignore-scripts", "allow-scripts", "dangerously-allow-all-scripts"),
+                 &policy, error);
+    if (!rc) {
+        (void)snprintf(d->own_node, sizeof d->own_node, "%s", node.bytes);
+        recipe_depends_on(recipe, node.bytes, node.len);
+        recipe_depends_on(recipe, npm.bytes, npm.len);
+        recipe_depends_on(recipe, policy.bytes, policy.len);
+    }
+    if (!rc && policy.len && strstr(policy.bytes, "ignore-scripts=true"))
+        client_notice(b->options, DSDN_NOTICE_WARNING,
+                      "npm is set to ignore-scripts, so a dependency that needs its install script will not work");
+    dsdn_text_free(&node);
+    dsdn_text_free(&npm);
+    dsdn_text_free(&policy);
+    return rc;
+}
+
+/* In the words of npm, pnpm and Bun. */
+static bool tells_of_skipped_scripts(const char *line)
+{
+    return context_matches(WORDS("npm warn install-scripts*", "npm warn allow-scripts*", "*Ignored build scripts*",
+                                 "*Blocked * postinstall*"),
+                           line);
+}
+
+static bool is_warning(const char *line)
+{
+    return strcasestr(line, "warn") != NULL;
+}
+
+/* The fact "scripts" gets the lines that tell of skipped install scripts.  Other warnings are shown once. */
+static int pass_on_warnings(const struct image_builder *b, struct dsdn_text *said, json_t *facts,
+                            struct dsdn_error *error)
+{
+    json_t *scripts = json_object_get(facts, "scripts");
+    size_t cnt = 0;
+    for (char *rest = said->len ? said->bytes : NULL, *line; (line = strsep(&rest, "\n"));) {
+        line[dsdn_shown(line, strlen(line))] = 0;
+        if (tells_of_skipped_scripts(line)) {
+            if (json_array_append_new(scripts, json_string(line)))
+                return dsdn_fail_errno(error, ENOMEM, "describing the layer");
+        } else if (is_warning(line) && cnt++ < WARNINGS_MAX) {
+            client_notice(b->options, DSDN_NOTICE_WARNING, "%s", line);
+        }
+    }
+    if (cnt > WARNINGS_MAX)
+        client_notice(b->options, DSDN_NOTICE_WARNING, "the installation has %zu more warnings", cnt - WARNINGS_MAX);
+    if (!said->failed) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_MALFORMED, "the installation of the dependencies has printed too much to read");
+}
+
+static void repeat_skipped_scripts(const struct image_builder *b, const json_t *facts)
+{
+    const json_t *lines = json_object_get(facts, "scripts");
+    for (size_t i = 0; i < json_array_size(lines); i++)
+        client_notice(b->options, DSDN_NOTICE_WARNING, "%s", json_string_value(json_array_get(lines, i)));
+    if (json_array_size(lines))
+        client_notice(b->options, DSDN_NOTICE_WARNING,
+                      "a dependency that needs its install script will not work; allow that script in your project, and try again");
+}
+
+/* Without a target, addons are built with the installed headers instead of downloaded ones. */
+static int run_npm(const struct image_builder *b, const struct dependencies *d, const char *app, json_t *facts,
                    struct dsdn_error *error)
 {
     struct word_list environment = {0}, command = {0};
-    int rc = choose_target(b, d, &environment, error);
+    struct dsdn_text said;
+    dsdn_text_init(&said, MESSAGES_MAX, 0);
+    word_list_extend(&environment, WORDS("NODE_ENV=production", "npm_config_arch=x64", "npm_config_platform=linux"));
+    if (major_version(d->own_node) != major_version(d->node))
+        word_list_add(&environment, "npm_config_target=%s", d->node);
     local_node_installation(app, true, &command);
     const struct build_step npm = {.failure = "cannot install the dependencies of package.json",
                                    .code = DSDN_E_USAGE,
                                    .process = {.arguments = (const char *const *)command.items,
                                                .environment = (const char *const *)environment.items,
-                                               .folder = app}};
-    if (!rc) rc = command.failed ? dsdn_fail_errno(error, ENOMEM, "starting npm") : build_run(b, &npm, error);
+                                               .folder = app,
+                                               .messages = &said}};
+    int rc = command.failed || environment.failed ? dsdn_fail_errno(error, ENOMEM, "starting npm") : build_run(b, &npm, error);
+    if (!rc) rc = pass_on_warnings(b, &said, facts, error);
+    dsdn_text_free(&said);
     word_list_free(&environment);
     word_list_free(&command);
     return rc;
@@ -224,14 +300,27 @@ static int install(struct image_builder *b, const void *input, const char *work,
 {
     const struct dependencies *d = input;
     char app[PATH_MAX], part[PATH_MAX];
-    int rc = build_needs(WORDS("npm", "node"), error);
+    int rc = json_object_set_new(out->facts, "scripts", json_array())
+                 ? dsdn_fail_errno(error, ENOMEM, "describing the layer")
+                 : DSDN_OK;
     if (!rc) rc = tree_make_parents(work, "root" LOCAL_APP_FOLDER, app, error);
     if (!rc && rename(d->inputs, app)) rc = dsdn_fail_errno(error, errno, "moving %.200s", d->inputs);
-    if (!rc) rc = run_npm(b, d, app, error);
+    if (!rc) rc = run_npm(b, d, app, out->facts, error);
     for (size_t i = 0; !rc && i < d->parts.cnt; i++)
-        if (!(rc = client_path(app, d->parts.items[i], part, error))) rc = run_npm(b, d, part, error);
+        if (!(rc = client_path(app, d->parts.items[i], part, error))) rc = run_npm(b, d, part, out->facts, error);
     if (!rc) rc = tree_walk(app, remove_private, NULL, error);
     return rc ? rc : build_layer(b, work, (struct tree_style){.time = TREE_TIME}, &out->layer, error);
+}
+
+static int add_layer(struct image_builder *b, struct dependencies *d, struct layer_recipe *recipe,
+                     struct local_image *image, struct dsdn_error *error)
+{
+    struct built built = {0};
+    int rc = depend_on_tools(b, d, recipe, error);
+    if (!rc) rc = build_cache_make(b, recipe, &built, error);
+    if (!rc) repeat_skipped_scripts(b, built.facts);
+    json_decref(built.facts);
+    return rc ? rc : build_add_layer(image, &built.layer, error);
 }
 
 int build_node_dependencies(struct image_builder *b, const struct local_project *project,
@@ -253,7 +342,7 @@ int build_node_dependencies(struct image_builder *b, const struct local_project 
     recipe_depends_on_text(&recipe, "npm 2");
     recipe_depends_on_text(&recipe, image->platform);
     for (size_t i = 0; i < d.parts.cnt; i++) recipe_depends_on_text(&recipe, d.parts.items[i]);
-    if (!rc && d.any) rc = build_add_recipe(b, &recipe, image, error);
+    if (!rc && d.any) rc = add_layer(b, &d, &recipe, image, error);
     word_list_free(&d.parts);
     return rc;
 }

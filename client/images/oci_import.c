@@ -1,5 +1,6 @@
 /* Converts a container image: skopeo fetches it, and umoci applies its layers. */
 #include "client/images/build.h"
+#include "client/program_json.h"
 
 #include "client/images/model.h"
 #include "client/images/oci_format.h"
@@ -80,8 +81,8 @@ static int inspect(struct image_builder *b, const char *reference, enum document
                               part == CONFIG_AS_OCI ? "--raw=false" : "--raw", reference,
                               oci_reference_is_loopback(reference) ? "--tls-verify=false" : NULL),
                         &text, error);
-    *document = rc ? NULL : json_loadb(text.bytes, text.len, 0, NULL);
-    if (!rc && !json_is_object(*document))
+    *document = NULL;
+    if (!rc && (program_json_read(reference, text.bytes, text.len, document, NULL) || !json_is_object(*document)))
         rc = dsdn_fail(error, DSDN_E_MALFORMED, "the manifest or configuration of %.200s is not valid JSON",
                        reference);
     dsdn_text_free(&text);
@@ -186,9 +187,11 @@ static int note_home(const char *root, const json_t *config, json_t *facts, stru
         return DSDN_OK;
     FILE *file = fopen(path, "re");
     if (!file) return dsdn_fail_errno(error, errno, "reading %.200s", path);
-    while (!fgetpwent_r(file, &entry, line, sizeof line, &found) && !is_user(found, user ? user : ""))
+    int cause;
+    while (!(cause = fgetpwent_r(file, &entry, line, sizeof line, &found)) && !is_user(found, user ? user : ""))
         continue;
     (void)fclose(file);
+    if (cause && cause != ENOENT) return dsdn_fail_errno(error, cause, "reading the image's /etc/passwd");
     if (found && json_object_set_new(facts, "home", json_string(found->pw_dir)))
         return dsdn_fail(error, DSDN_E_MALFORMED, "the image's /etc/passwd has an invalid home folder");
     return DSDN_OK;

@@ -237,6 +237,8 @@ class Installer:
             if not cause:
                 sys.exit(errors_of(done.stdout) + next(iter(re.findall(r"(?m)^ERROR: (.+)", done.stdout)), "pip failed"))
             tried.add(cause)
+        for warning in dict.fromkeys(re.findall(r"(?m)^ *((?:WARNING|DEPRECATION): .*)", done.stdout)):
+            warn(f"pip: {warning}")
 
     def merge(self, new: Path) -> None:
         """A package of an earlier list stays, so that nothing replaces one that is locked."""

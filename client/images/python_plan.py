@@ -12,7 +12,7 @@ from __future__ import annotations
 import ast
 import codecs
 import hashlib
-import importlib
+import importlib.util
 import json
 import os
 import re
@@ -521,6 +521,11 @@ def own_package(pyproject: Any, folder: Path) -> dict[str, str]:
     return files
 
 
+def installer_version() -> str:
+    pip = importlib.import_module("pip").__version__ if importlib.util.find_spec("pip") else "none"
+    return f"pip {pip} on Python {sys.version_info.major}.{sys.version_info.minor}\n"
+
+
 def main(version: str, kind: str, path: str, named: str, *packages: str) -> None:
     script = Path(path) if kind == "script" else None
     foreign = copy_script(script) if script else set()
@@ -532,6 +537,8 @@ def main(version: str, kind: str, path: str, named: str, *packages: str) -> None
     versions = requirements.choose_versions(script is not None)
     Path("versions").write_text(" ".join(versions), "utf-8")
     requirements.write(versions, list(packages), {} if script else own_package(requirements.pyproject, Path(path)))
+    if Path("plan").exists():  # The plan is the key of the layer in the cache.
+        Path("plan/installer").write_text(installer_version(), "utf-8")
     foreign -= {"__main__", *getattr(sys, "stdlib_module_names", foreign)}
     if foreign and not requirements.lines and not requirements.lock:
         warn(f"the script imports {', '.join(sorted(foreign))}, but has no requirements; list its packages in requirements.txt beside it")

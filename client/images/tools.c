@@ -106,16 +106,16 @@ static int report(const struct image_builder *b, const struct build_step *step, 
 
 int build_run(const struct image_builder *b, const struct build_step *step, struct dsdn_error *error)
 {
-    struct dsdn_text said;
+    struct dsdn_text own;
     struct subprocess process = step->process;
     int status = 0;
-    process.messages = &said;
-    dsdn_text_init(&said, MESSAGES_MAX, 0);
+    dsdn_text_init(&own, MESSAGES_MAX, 0);
+    if (!process.messages) process.messages = &own;
     int rc = build_needs(WORDS(*process.arguments), error);
     if (!rc) rc = subprocess_run(b->options, &process, &status, error);
-    if (!rc && status) rc = report(b, step, &said, status, error);
+    if (!rc && status) rc = report(b, step, process.messages, status, error);
     if (!rc && process.output) rc = dsdn_text_status(process.output, error);
-    if (!rc && step->warns) subprocess_pass_on(b->options, DSDN_NOTICE_WARNING, said.bytes);
-    dsdn_text_free(&said);
+    if (!rc && step->warns) subprocess_pass_on(b->options, DSDN_NOTICE_WARNING, process.messages->bytes);
+    dsdn_text_free(&own);
     return rc;
 }

@@ -9,6 +9,7 @@
 #include "statemachine/partial.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <sys/param.h>
 
 /* ---- the leases of /data ---- */
@@ -16,17 +17,18 @@
 void client_service_labels(const struct dsdn *a, void (*each)(void *self, const char *label), void *self)
 {
     char folder[AGENT_PATH_LEN], own[17];
-    DIR *notes = a->options.home && !client_path(a->options.home, CLIENT_SERVICE_NOTES, folder, NULL)
-                     ? opendir(folder)
-                     : NULL;
-    if (!notes) return;
+    if (!a->options.home || client_path(a->options.home, CLIENT_SERVICE_NOTES, folder, NULL)) return;
+    DIR *notes = opendir(folder);
+    if (!notes && errno == ENOENT) return;
+    int cause = notes ? 0 : errno;
     dsdn_hex_encode(a->key.public_key, 8, own);
-    for (struct dirent *entry; (entry = readdir(notes));) {
+    for (struct dirent *entry; notes && (errno = 0, entry = readdir(notes), cause = errno, entry);) {
         char *rest = entry->d_name;
         const char *key = strsep(&rest, ":"), *label = strsep(&rest, ":");
         if (rest && strcmp(rest, "note") == 0 && strcmp(key, own) == 0) each(self, label);
     }
-    closedir(notes);
+    if (notes) closedir(notes);
+    if (cause) agent_warn(a, "warning: the rent of services is left out, because %s cannot be read: %s", folder, strerror(cause));
 }
 
 void client_service_key(const struct dsdn *a, const char *label, uint32_t number, struct dsdn_sign_key *key)

@@ -15,7 +15,9 @@ function loadAddon() {
   try {
     process.dlopen(module, fileURLToPath(new URL('dsdn.node', import.meta.url)), RTLD_NOW | RTLD_DEEPBIND);
   } catch (cause) {
-    throw new Error('dsdn: cannot load the addon. Install libdsdn-sdk or set PKG_CONFIG_PATH, then run `npm rebuild dsdn`.', {cause});
+    // From version 12 on, npm skips the install script of a dependency, also in `npm rebuild`.
+    const folder = fileURLToPath(new URL('.', import.meta.url));
+    throw new Error(`dsdn: cannot load the addon. Install libdsdn-sdk or set PKG_CONFIG_PATH, then run \`npm run install\` in ${folder}`, {cause});
   }
   return module.exports;
 }

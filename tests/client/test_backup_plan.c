@@ -1,5 +1,8 @@
 /* link: dsdn_deploy dsdn_folders */
 /* The plan of a backup, what its check vouches for, and what a restore gives. */
+#include "client/backup/sqlite.h"
+#include "client/folders/compare.h"
+#include "sinks/buckets/lock.h"
 #include "sinks/buckets/loss.h"
 #include "tests/support/backup_rig.h"
 
@@ -84,6 +87,49 @@ static void a_path_leaves_the_plan_only_by_name(void **state)
     RIG_OK(back_up(BACKUP_EDIT, "b"));
     RIG_OK(check());
     assert_false(b.locked_ms);
+}
+
+static void drop(const char *name)
+{
+    word_list_add(&b.request.drops, "%s", FULL(name));
+    RIG_OK(back_up(BACKUP_EDIT, ""));
+}
+
+static void assert_last_copy(uint64_t end_ms, const char *snapshot)
+{
+    char day[LOCK_DATE_CAP];
+    lock_date(end_ms, day);
+    day[strlen("2030-01-31")] = 0;
+    if (!strstr(b.said, day) || !strstr(b.said, snapshot)) fail_msg("not %s and %s: %s", day, snapshot, b.said);
+}
+
+static void a_drop_names_the_end_of_the_last_copy(void **state)
+{
+    char longest[sizeof b.taken], last[sizeof b.taken];
+    (void)state;
+    put("c/four", "4");
+    b.request.named.lock_s = 365 * DAY_S; /* a snapshot that has neither of the dropped paths */
+    RIG_OK(back_up(BACKUP_ONCE, "c"));
+    plan_two_paths(90);
+    const uint64_t end_ms = rig.net->time_ms + 90 * BACKUP_DAY_MS;
+    memcpy(longest, b.taken, sizeof longest);
+    put("d/five", "5");
+    b.request.named.lock_s = 2 * DAY_S;
+    b.request.has_keep = true;
+    b.request.named.keep_ms = 2 * BACKUP_DAY_MS;
+    RIG_OK(back_up(BACKUP_EDIT, "abd"));
+    drop("b");
+    assert_last_copy(end_ms, longest);
+
+    /* The nights have been off for longer than the retention.  The last copy outlasts this command. */
+    b.at_ms = rig.net->time_ms;
+    memcpy(last, b.taken, sizeof last);
+    pass_hours(240);
+    drop("d");
+    assert_last_copy(rig.net->time_ms, "at the next backup");
+    RIG_OK(restore());
+    assert_string_equal(b.chosen, last);
+    assert_int_equal(hash_tree(RESTORED("d")), hash_tree("d"));
 }
 
 static void patterns_outlast_their_file(void **state)
@@ -521,6 +567,48 @@ static void a_busy_file_is_kept_as_doubtful(void **state)
     assert_restores("a");
 }
 
+static void a_result_is_compared_with_its_listing(void **state)
+{
+    static const struct folder_file files[] = {
+        {"Report", 1, .mode = S_IFREG}, {"gone/", .mode = S_IFDIR},      {"gone/x", 1, .mode = S_IFREG},
+        {"link", .mode = S_IFLNK},      {"report", 1, .mode = S_IFREG},  {"sub/short", 2, .mode = S_IFREG},
+        {"twice", 1, .mode = S_IFREG},  {"twice", 1, .mode = S_IFREG}};
+    struct folder_items listing = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+        RIG_OK(folder_items_add(&listing, (struct folder_item){.file = files[i]}, &rig.error));
+    put("a/Report", "1");
+    put("a/link", "1");
+    put("a/sub/short", "1");
+    put("a/twice", "1");
+    put("a/unlisted", "1");
+    start_process(0);
+    RIG_OK(folder_compare_restored(&t.f, "a", &listing, NULL, &rig.error));
+    assert_int_equal(t.f.totals.failed, 5);
+    assert_true(strstr(b.said, "gone/: it is missing") && strstr(b.said, "report: it is missing") &&
+                strstr(b.said, "twice: it is missing") && strstr(b.said, "link: after the restore, it is another type") &&
+                strstr(b.said, "sub/short: after the restore, it has another size"));
+    folder_items_free(&listing);
+}
+
+static void remove_restored_file(void)
+{
+    (void)unlink("part/one");
+}
+
+static void a_restore_notices_a_file_that_has_not_stayed(void **state)
+{
+    (void)state;
+    put("a/one", "1");
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    RIG_OK(restore_part(FULL("a") + 1, "part"));
+    t.options.force = t.options.deletes = true;
+    b.on_event = remove_restored_file;
+    put("part/more", "2");
+    FAILS(INCOMPLETE, "1 of the files", restore_part(FULL("a") + 1, "part"));
+    assert_non_null(strstr(b.said, "one: it is missing"));
+}
+
 /* ---- databases ---- */
 
 static sqlite3 *database;
@@ -575,6 +663,47 @@ static void a_database_in_use_is_stored_in_one_state(void **state)
     assert_false(sqlite3_close(database));
 }
 
+/* The database has one committed row, and stays locked. */
+static void lock_database(const char *journal_mode, bool is_writing)
+{
+    char *start = sqlite3_mprintf("PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = OFF; PRAGMA cache_size = 1;"
+                                  "PRAGMA journal_mode = %s; CREATE TABLE t AS SELECT zeroblob(90000) AS a",
+                                  journal_mode);
+    RIG_OK(dsdn_remove_tree("a", &rig.error));
+    put("a/notes", "not a database");
+    assert_false(sqlite3_open("a/db", &database) || sqlite3_exec(database, start, NULL, NULL, NULL));
+    sqlite3_free(start);
+    if (is_writing) assert_false(sqlite3_exec(database, "BEGIN; DELETE FROM t WHERE length(a)", NULL, NULL, NULL));
+    for (int i = 0; is_writing && i < 30; i++) add_row();
+}
+
+static void a_locked_database_is_stored_as_it_was_committed(void **state)
+{
+    static const char *const modes[] = {"DELETE", "WAL"};
+    (void)state;
+    for (unsigned i = 0; i < 4; i++) {
+        lock_database(modes[i / 2], i % 2);
+        RIG_OK(back_up(BACKUP_ONCE, "a"));
+        assert_false(sqlite3_close(database));
+        RIG_OK(restore());
+        assert_int_equal(count_entries(RESTORED("a")), 2);
+        assert_int_equal(count_rows(RESTORED("a/db")), 1);
+    }
+}
+
+/* Nothing can undo what it has written so far. */
+static void a_locked_database_without_a_journal_is_checked(void **state)
+{
+    struct stat st;
+    (void)state;
+    lock_database("MEMORY", true);
+    int fd = open("a/db", O_RDONLY);
+    assert_int_equal(backup_sqlite_copy_to(fd, "copy", &rig.error), DSDN_E_IO);
+    assert_non_null(strstr(rig.error.message, "malformed"));
+    assert_true(stat("copy", &st) != 0);
+    assert_false(sqlite3_close(database) || close(fd));
+}
+
 static void a_database_that_sqlite_cannot_read_keeps_its_companions(void **state)
 {
     (void)state;
@@ -592,6 +721,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_plan_keeps_what_is_not_named),
         TEST(a_path_leaves_the_plan_only_by_name),
+        TEST(a_drop_names_the_end_of_the_last_copy),
         TEST(patterns_outlast_their_file),
         TEST(the_timer_of_release_0_2_is_a_plan),
         TEST(a_damaged_record_is_never_a_shorter_one),
@@ -609,7 +739,11 @@ int main(void)
         TEST(files_that_look_alike_keep_their_contents),
         TEST(a_restore_in_place_undoes_each_change),
         TEST(a_busy_file_is_kept_as_doubtful),
+        TEST(a_result_is_compared_with_its_listing),
+        TEST(a_restore_notices_a_file_that_has_not_stayed),
         TEST(a_database_in_use_is_stored_in_one_state),
+        TEST(a_locked_database_is_stored_as_it_was_committed),
+        TEST(a_locked_database_without_a_journal_is_checked),
         TEST(a_database_that_sqlite_cannot_read_keeps_its_companions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

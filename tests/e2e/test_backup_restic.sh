@@ -31,6 +31,20 @@ restores() { # STATUS ROWS [OPTION...]
 sys.exit(len(sqlite3.connect(sys.argv[1]).execute("select * from t").fetchall()) != int(sys.argv[2]))' "$tree/shop.db" "$2" || fail "rows are missing"
 }
 
+# This restic lists inode numbers of 64 bits, as it does for mergerfs.  With $FAULTY it also warns, loses a file, and cuts its listing.
+mkdir tools
+install /dev/stdin tools/restic <<END
+#!/bin/bash
+set -o pipefail
+case " \$* \${FAULTY:-}" in
+*" ls "*yes) echo "the cache is old" >&2; $(type -P restic) "\$@" | head -c -20 ;;
+*" ls "*) $(type -P restic) "\$@" | sed -E 's/"inode":[0-9]+,//; s/"path":/"inode":12297829382473034410,&/' ;;
+*" restore --target "*yes) $(type -P restic) "\$@" && rm -f "$work/faulty/archive/film" ;;
+*) exec $(type -P restic) "\$@" ;;
+esac
+END
+PATH=$work/tools:$PATH
+
 mkdir -p server/{photos,cache.tmp} mail
 head -c 3000000 /dev/urandom >server/photos/film
 ln server/photos/film server/link
@@ -55,6 +69,9 @@ ends 0 dsdn backup --check web --home laptop
 says "locked in the log" out
 restores 0 2
 refuses 1 "without --delete" dsdn restore "dsdn://web$work/server" part --delete
+FAULTY=yes refuses 6 "is not JSON" dsdn restore "dsdn://web$work/server" faulty
+says "archive/film: it is missing" err
+says "restic: the cache is old" err
 
 # ---- the pack with the film is overwritten, and a path is gone: the rest is whole again after one night ----
 ends 0 dsdn sync dsdn://web repository

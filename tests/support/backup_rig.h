@@ -53,6 +53,7 @@ static struct {
     bool is_broke;
     uint64_t restored_files;
     char said[8192]; /* the last command's warnings */
+    void (*on_event)(void);
 } b;
 
 /* Valid for the next few calls. */
@@ -102,6 +103,7 @@ static inline void note_event(void *self, const struct folder_event *e)
     size_t len = strlen(b.said);
     if (e->action >= FOLDER_FAILED)
         (void)snprintf(b.said + len, sizeof b.said - len, "%s: %s\n", e->name, e->detail);
+    if (b.on_event) b.on_event();
     on_event(self, e);
 }
 
