@@ -192,8 +192,9 @@ static int ask_height(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint, uint
                           (struct dsdn_view){(const uint8_t *)params, (size_t)len}, call, error);
     if (rc || dsdn_rpc_done(*call)->meaning.answer == DSDN_DA_PRESENT) return rc;
     const struct dsdn_rpc_end *end = dsdn_rpc_done(*call);
-    return dsdn_fail(error, end->error.code ? end->error.code : DSDN_E_INCOMPLETE, "height %llu: %.300s%s",
-                     (unsigned long long)height, end->error.message,
+    char place[32] = "";
+    if (height) (void)snprintf(place, sizeof place, "height %llu: ", (unsigned long long)height);
+    return dsdn_fail(error, end->error.code ? end->error.code : DSDN_E_INCOMPLETE, "%s%.300s%s", place, end->error.message,
                      end->meaning.answer == DSDN_DA_PRUNED ? "; use an archival node" : "");
 }
 

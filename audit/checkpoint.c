@@ -135,14 +135,6 @@ static int check_rows(const struct audit_options *o, struct dsdn_checkpoint_info
     return rc;
 }
 
-static int compare_root(const uint8_t expected[32], const uint8_t root[32], struct dsdn_error *error)
-{
-    char hex[65];
-    if (dsdn_equal32(expected, root)) return DSDN_OK;
-    dsdn_hex_encode(root, 32, hex);
-    return dsdn_fail(error, DSDN_E_ROOT, "the state root is %s, not the expected one", hex);
-}
-
 static int info(const struct audit_options *o, struct dsdn_error *error)
 {
     struct dsdn_checkpoint_info found;
@@ -152,7 +144,8 @@ static int info(const struct audit_options *o, struct dsdn_error *error)
     rc = o->cosigners || o->expect_root
              ? check_rows(o, &found, error)
              : dsdn_checkpoint_info(&dsdn_io_system, o->arguments.items[1], &found, error);
-    if (!rc && o->expect_root) rc = compare_root(expected, found.roots.state, error);
+    if (!rc && o->expect_root) rc = require_root(expected, found.roots.state, error);
+    if (!rc) rc = require_genesis(o, found.genesis, o->arguments.items[1], error);
     if (!rc) rc = cosigned(o, &found, error);
     return rc ? rc : show(o, o->arguments.items[1], &found, o->out, error);
 }
@@ -179,7 +172,7 @@ static int create(const struct audit_options *o, struct dsdn_error *error)
     if (o->expect_root) {
         struct dsdn_roots roots;
         rc = dsdn_engine_root(session.engine, threads, &roots, error);
-        if (!rc) rc = compare_root(expected, roots.state, error);
+        if (!rc) rc = require_root(expected, roots.state, error);
     }
     if (!rc)
         rc = dsdn_checkpoint_write(session.engine, genesis, threads, &dsdn_io_system,
@@ -245,6 +238,7 @@ static int import(const struct audit_options *o, struct dsdn_error *error)
     if (rc) return rc;
     struct dsdn_view bytes = dsdn_store_genesis(store);
     rc = dsdn_genesis_decode(&genesis, bytes.bytes, bytes.len, error);
+    if (!rc) rc = require_genesis(o, genesis.hash, dir, error);
     if (!rc) rc = catalogue_check(&genesis, error);
     struct dsdn_checkpoint_options restore = {.expect_root = o->expect_root ? expected : NULL,
                                               .verify = true,
@@ -273,6 +267,17 @@ static int import(const struct audit_options *o, struct dsdn_error *error)
     return rc;
 }
 
+static int require_genesis_of_store(const struct audit_options *o, struct dsdn_store *store, const char *dir, struct dsdn_error *error)
+{
+    struct dsdn_genesis genesis = {0};
+    if (!o->genesis) return DSDN_OK;
+    const struct dsdn_view bytes = dsdn_store_genesis(store);
+    int rc = dsdn_genesis_decode(&genesis, bytes.bytes, bytes.len, error);
+    if (!rc) rc = require_genesis(o, genesis.hash, dir, error);
+    dsdn_genesis_free(&genesis);
+    return rc;
+}
+
 static int list(const struct audit_options *o, struct dsdn_error *error)
 {
     struct dsdn_store *store;
@@ -284,7 +289,8 @@ static int list(const struct audit_options *o, struct dsdn_error *error)
     struct dsdn_checkpoint_row row;
     struct dsdn_text text;
     dsdn_text_init(&text, DOCUMENT_MAX * 64, 0);
-    if (!index) {
+    rc = require_genesis_of_store(o, store, dir, error);
+    if (!rc && !index) {
         rc = index_copy_open(dir, store, &copy, error);
         index = copy;
     }
@@ -336,8 +342,9 @@ int audit_checkpoint(const struct audit_options *o, struct dsdn_error *error)
         if (strcmp(o->arguments.items[0], verbs[i].name) != 0) continue;
         if ((o->cosigners || o->cosignatures) && verbs[i].run != import && verbs[i].run != info)
             return dsdn_fail(error, DSDN_E_USAGE, "--cosigners applies only to checkpoint import and checkpoint info");
-        if (verbs[i].run != create) warn_source_options(o);
-        if (verbs[i].run == list && o->expect_root) warn_ignored(o, "--expect-root", "this command");
+        const uint32_t compared = PIN_SET(PIN_GENESIS) | (verbs[i].run == list ? 0 : PIN_SET(PIN_ROOT) | PIN_SET(PIN_COSIGNERS));
+        const int rc = verbs[i].run == create ? DSDN_OK : refuse_source_options(o, compared, error);
+        if (rc) return rc;
         if (o->arguments.cnt == verbs[i].arguments) return verbs[i].run(o, error);
         return dsdn_fail(error, DSDN_E_USAGE,
                          "checkpoint %s takes %s; see `dsdn-replay help checkpoint`", verbs[i].name,
@@ -372,9 +379,8 @@ int checkpoint_place(const struct input *input, struct place *place, struct dsdn
     struct dsdn_checkpoint_info info;
     if (place->kind != PLACE_CHECKPOINT) return DSDN_OK;
     int rc = dsdn_checkpoint_info(&dsdn_io_system, place->path, &info, error);
+    if (!rc) rc = session_check_network(input, info.genesis, place->path, error);
     if (rc) return rc;
-    if (!dsdn_equal32(info.genesis, input->genesis.hash))
-        return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, place->path, DSDN_NO_OFFSET, "the checkpoint belongs to another network");
     *place = (struct place){PLACE_SEQUENCE, info.sequence, NULL};
     return DSDN_OK;
 }

@@ -188,22 +188,12 @@ static void add_period_end(const struct run *run, char out[VERDICT_MAX])
         run->done.next - 1, conclusion_awaits_finality(run) ? "not final yet" : "final");
 }
 
-static void add_subject(const struct subject *subject, char out[VERDICT_MAX])
-{
-    char period[PERIOD_CAP];
-    if (!*subject->network) return;
-    add(out, "; this concerns the network \"%s\"", subject->network);
-    if (subject_period(subject, period)) add(out, " %s", period);
-    if (subject->chain_kind)
-        add(out, ", whose Celestia chain is \"%s\" (%s)", subject->chain, subject_chain_kind(subject));
-}
-
 /* What a run without a failure has shown. */
 static void describe_success(const struct run *run, char out[VERDICT_MAX])
 {
     *out = 0;
     add_assurance(run, out);
-    add_subject(&run->subject, out);
+    subject_add_clause(&run->subject, out, VERDICT_MAX);
     add_confirmations(run, out);
     add_period_end(run, out);
     modules_clause(run->session.engine, &run->done.ledger, out, VERDICT_MAX);
@@ -229,7 +219,7 @@ const char *conclusion_sentence(const struct run *run, char out[VERDICT_MAX])
     else
         verdict_sentence(out, is_quiet_period(run) ? &none : &run->verdict.log, good, &run->conduct,
                          &run->known);
-    if (run->verdict.log.code && !is_quiet_period(run)) add_subject(&run->subject, out);
+    if (run->verdict.log.code && !is_quiet_period(run)) subject_add_clause(&run->subject, out, VERDICT_MAX);
     return out;
 }
 

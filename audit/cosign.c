@@ -36,7 +36,7 @@ void cosign_require(struct run *run)
 {
     struct cosigners *c = run->cosigners;
     const struct session *s = &run->session;
-    const bool is_place = run->input.pins.results[PIN_CHECKPOINT] == PIN_AGREES;
+    const bool is_place = run->opening.is_place && run->input.pins.results[PIN_CHECKPOINT] == PIN_AGREES;
     const uint64_t begin = is_place ? run->opening.next : s->begin;
     const uint8_t *genesis = run->input.genesis.hash;
     int rc = cosigners_check(c, genesis, run->done.next - 1, run->roots.state, &run->cosigned);

@@ -1,5 +1,6 @@
-/* ignored.h: warnings for options that a command line accepts but cannot honour.  Such an option looks like a
- * check that passed, so --quiet does not suppress the warning. */
+/* ignored.h: no option is ignored in silence, because it would look like a check that passed.  A command without
+ * a verdict compares its pins here, and fails for those that it cannot compare.  Any other option without an
+ * effect gets a warning, which --quiet does not suppress. */
 #ifndef DSDN_AUDIT_IGNORED_H
 #define DSDN_AUDIT_IGNORED_H
 
@@ -10,17 +11,17 @@ static inline void warn_ignored(const struct audit_options *o, const char *optio
     (void)fprintf(o->err, "dsdn-replay: warning: %s has no effect on %s\n", option, subject);
 }
 
-/* For a command that takes no SOURCE. */
-static inline void warn_source_options(const struct audit_options *o)
-{
-    if (o->from) warn_ignored(o, "--from", "this command");
-    if (o->at) warn_ignored(o, "--at", "this command");
-    if (o->genesis) warn_ignored(o, "--genesis", "this command");
-    if (o->trusted_header) warn_ignored(o, "--trusted-header", "this command");
-    if (o->trusted_state) warn_ignored(o, "--trusted-state", "this command");
-    if (o->witness.cnt) warn_ignored(o, "--witness", "this command");
-    if (o->mirror.cnt) warn_ignored(o, "--mirror", "this command");
-    if (o->timeout) warn_ignored(o, "--timeout", "this command");
-}
+/* For a command that takes no SOURCE.  It warns of the options for a source, and then refuses the pins. */
+int refuse_source_options(const struct audit_options *o, uint32_t compared, struct dsdn_error *error);
+
+/* INCOMPLETE if a pin is given that is not in the set `compared` (verdict/pins.h). */
+int refuse_other_pins(const struct audit_options *o, uint32_t compared, struct dsdn_error *error);
+
+/* Compares --genesis, if it is given, with the genesis hash in the file or directory `name`. */
+int require_genesis(const struct audit_options *o, const uint8_t hash[32], const char *name,
+                    struct dsdn_error *error);
+
+/* Compares a state root with that of --expect-root. */
+int require_root(const uint8_t expected[32], const uint8_t root[32], struct dsdn_error *error);
 
 #endif

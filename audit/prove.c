@@ -84,8 +84,8 @@ static int check(const struct audit_options *o, struct dsdn_error *error)
     struct dsdn_proof proof;
     if (!o->root || o->arguments.cnt || o->output || o->table || o->key || o->at)
         return dsdn_fail(error, DSDN_E_USAGE, "prove --check FILE requires --root HEX and takes no other arguments");
-    warn_source_options(o);
-    int rc = options_hex32("root", o->root, root, error);
+    int rc = refuse_source_options(o, PIN_SET(PIN_GENESIS), error);
+    if (!rc) rc = options_hex32("root", o->root, root, error);
     if (!rc) rc = dsdn_io_read_file(&dsdn_io_system, o->check, DSDN_PROOF_MAX, &bytes, &len, error);
     if (rc) return rc;
     const struct dsdn_catalogue *catalogue = catalogue_of_proof(bytes, len);
@@ -94,10 +94,9 @@ static int check(const struct audit_options *o, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_CATALOGUE,
                        "the proof is from a ledger with its own catalogue; pass its module with --catalogue FILE. To get WebAssembly "
                        "rules: curl -s LEDGER_URL/module | jq -r .webassembly | xxd -r -p > rules.wasm");
-    if (rc)
-        dsdn_error_at(error, o->check, DSDN_NO_OFFSET);
-    else
-        rc = show(o, catalogue, &proof, error);
+    if (rc) dsdn_error_at(error, o->check, DSDN_NO_OFFSET);
+    if (!rc) rc = require_genesis(o, proof.head.genesis, o->check, error);
+    if (!rc) rc = show(o, catalogue, &proof, error);
     free(bytes);
     return rc;
 }
@@ -111,17 +110,19 @@ static int make(const struct audit_options *o, struct dsdn_error *error)
     struct dsdn_buffer bytes = {0};
     struct dsdn_proof proof;
     struct output out;
-    uint8_t key[DSDN_KEY_MAX];
+    uint8_t key[DSDN_KEY_MAX], root[32];
     uint32_t table = 0;
     if (!o->arguments.cnt || !o->table || !o->key || !o->output)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "prove requires SOURCE, --table, --key and -o FILE (or --check FILE --root HEX)");
     int rc = output_taken(o->output, o->force, error);
+    if (!rc && o->root) rc = options_hex32("root", o->root, root, error);
     if (!rc) rc = session_open(&session, &input, o, "replaying", error);
     if (rc) return rc;
     rc = session_row(&session, o, &table, key, error);
     if (!rc) rc = dsdn_proof_make(session.engine, table, key, options_jobs(o), &bytes, error);
     if (!rc) rc = dsdn_proof_check_of(input.catalogue, bytes.bytes, bytes.len, NULL, &proof, error);
+    if (!rc && o->root) rc = require_root(root, proof.root, error);
     if (!rc) rc = output_open(&out, o->out, o->output, o->force, error);
     if (!rc) {
         rc = output_write(&out, bytes.bytes, bytes.len, error);

@@ -49,6 +49,7 @@ struct run_hooks {
     const struct range *(*ranges)(void *self, size_t number);
     /* Answers a question about the span, in place of the report, and returns the command's status.  Such a span may be empty. */
     int (*answer)(void *self, struct run *run, struct dsdn_error *error);
+    uint32_t implied_pins;                            /* not given by the user, so listed only if they differ */
     const char *caveat;                               /* added to a good verdict */
 };
 
@@ -87,6 +88,7 @@ struct run {
     struct known known;
     uint32_t pins; /* the set of those that were given */
     struct {       /* --from checkpoint:FILE, where it is only a place */
+        bool is_place;
         uint64_t next;
         uint8_t root[32];
     } opening;
@@ -144,8 +146,8 @@ struct run {
 
 /* run_start gives the run its first state, and what is known about the batches before it. */
 int run_start(struct run *run, struct dsdn_error *error);
-/* run_place_checkpoint turns --from checkpoint:FILE into a sequence and a pin, if the source has the batches before it and
- * their proofs.  run_compare_checkpoint compares that pin with the session's state, if it is the one at that sequence. */
+/* run_place_checkpoint turns --from checkpoint:FILE into a pin if the source allows it (opening.h), and for an audit into a
+ * sequence.  run_compare_checkpoint compares that pin with the session's state, if it is the one at that sequence. */
 int run_place_checkpoint(struct run *run, struct dsdn_error *error);
 void run_compare_checkpoint(struct run *run);
 /* run_base is the state from which the run has computed its own. */

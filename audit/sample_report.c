@@ -151,6 +151,7 @@ static void put_json(struct dsdn_text *t, const struct sample *s, const struct d
     dsdn_text_bool(t, false);
     dsdn_text_member_string(t, "assurance", assurance_name(ASSURANCE_NONE));
     if (member(t, "genesis", s->input.genesis.bytes)) dsdn_text_hex(t, s->input.genesis.hash, 32);
+    subject_members(&s->subject, t);
     if (member(t, "sample", s->ranges)) put_sample(t, s);
     if (member(t, "bound", !log->code)) put_bound(t, s);
     conduct_member(t, &s->conduct, &s->known);
@@ -167,14 +168,16 @@ int sample_report(const struct sample *s, const struct dsdn_error *log, struct d
 {
     const struct audit_options *o = s->options;
     const int rc = log->code;
-    char good[640] = "", verdict[VERDICT_MAX];
+    char good[VERDICT_MAX] = "", verdict[VERDICT_MAX];
     struct dsdn_text text;
     if (rc == DSDN_E_USAGE && !o->json) return DSDN_OK;
     if (!rc) good_verdict(s, good, sizeof good);
+    subject_add_clause(&s->subject, good, sizeof good);
     if (s->input.untouched)
         verdict_write(verdict, DSDN_E_IO, log, good);
     else
         verdict_sentence(verdict, log, good, &s->conduct, &s->known);
+    if (rc) subject_add_clause(&s->subject, verdict, sizeof verdict);
     dsdn_text_init(&text, REPORT_MAX, 0);
     if (o->json) {
         put_json(&text, s, log, verdict);

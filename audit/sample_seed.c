@@ -1,6 +1,7 @@
 /* sample_seed.c: a seed that the author of the log could not know. */
 #include "audit/sample.h"
 
+#include "audit/heights/confirm.h"
 #include "net/clock.h"
 
 #include <errno.h>
@@ -24,6 +25,7 @@ static int next_header(struct sample *s, struct celestia *c, struct dsdn_error *
     if (!rc && next.time_ms + LAG_MAX_MS < asked_ms)
         rc = dsdn_fail(error, DSDN_E_AGAIN, "the node is behind: header %llu is %llu s old, so it cannot serve as a seed",
                        (unsigned long long)next.height, (unsigned long long)(asked_ms - next.time_ms) / 1000);
+    if (!rc) rc = witnesses_require(c, &next, error);
     if (!rc) {
         s->seed_height = next.height;
         memcpy(s->seed_header, next.hash, 32);

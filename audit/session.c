@@ -26,6 +26,12 @@ uint64_t session_next(const struct session *s)
 
 /* ---- where it starts ------------------------------------------------------------------------- */
 
+int session_check_network(const struct input *input, const uint8_t genesis[32], const char *path, struct dsdn_error *error)
+{
+    if (dsdn_equal32(genesis, input->genesis.hash)) return DSDN_OK;
+    return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, DSDN_NO_OFFSET, "the checkpoint belongs to another network");
+}
+
 static int begin_checkpoint(struct session *s, const struct dsdn_engine_options *options, unsigned jobs,
                             const char *path, struct dsdn_error *error)
 {
@@ -37,10 +43,8 @@ static int begin_checkpoint(struct session *s, const struct dsdn_engine_options 
     if (!rc)
         rc = dsdn_checkpoint_restore(s->input->catalogue, &restore, &dsdn_io_system, file, &s->engine, &info,
                                      error);
+    if (!rc) rc = session_check_network(s->input, info.genesis, path, error);
     if (rc) return rc;
-    if (!dsdn_equal32(info.genesis, s->input->genesis.hash))
-        return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, DSDN_NO_OFFSET,
-                            "the checkpoint belongs to another network");
     snprintf(s->checkpoint, sizeof s->checkpoint, "%s", path);
     memcpy(s->root, info.roots.state, 32);
     s->unverified = true;
@@ -140,8 +144,6 @@ int session_begin(struct session *s, struct input *input, const struct condition
         s->begin = session_next(s);
         rc = seek(s, error);
     }
-    if (!rc && checkpoint && s->begin && input->without_root && input->da && !input->options->quiet)
-        fprintf(input->options->err, "dsdn-replay: warning: this command takes the checkpoint on trust; --verify compares it with the log\n");
     if (rc) session_end(s);
     return rc;
 }

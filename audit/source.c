@@ -7,7 +7,7 @@
 #include "audit/heights/network.h"
 #include "audit/heights/review.h"
 #include "audit/ignored.h"
-#include "audit/session.h"
+#include "audit/opening.h"
 #include "audit/spool.h"
 #include "audit/witnesses.h"
 #include "log/archive.h"
@@ -132,12 +132,12 @@ static bool is_time(const char *text)
     return text && !options_place("to", text, PLACE_TIME, &place, NULL);
 }
 
-/* Proofs are read beside the batches, and a signed root may need a second replay. */
-static bool may_be_read_twice(const struct dsdn_source *stream)
+/* Proofs are read beside the batches, and a signed root may need a second replay.  So does a checkpoint that is a pin. */
+static bool may_be_read_twice(const struct dsdn_source *stream, bool compares_roots)
 {
     struct dsdn_genesis genesis;
     if (dsdn_genesis_decode(&genesis, stream->genesis.bytes, stream->genesis.len, NULL)) return true;
-    const bool twice = genesis.event.da_chain_id.len || claims_exist(catalogue_of_genesis(&genesis));
+    const bool twice = genesis.event.da_chain_id.len || (compares_roots && claims_exist(catalogue_of_genesis(&genesis)));
     dsdn_genesis_free(&genesis);
     return twice;
 }
@@ -149,8 +149,8 @@ static int open_stream(struct input *in, int fd, struct dsdn_error *error)
     in->kind = INPUT_STREAM;
     int rc = dsdn_archive_open_stream(fd, name, &in->source, error);
     if (rc) return rc;
-    if (o->verify && may_be_read_twice(in->source)) in->kind = INPUT_ARCHIVE;
-    const bool needs_proofs = pins_given(o) & PINS_OF_CHAIN;
+    if (o->verify && may_be_read_twice(in->source, true)) in->kind = INPUT_ARCHIVE;
+    const bool needs_proofs = pins_given(o) & PINS_OF_CHAIN || (session_checkpoint_option(o) && may_be_read_twice(in->source, false));
     const bool needs_file = in->kind == INPUT_ARCHIVE || needs_proofs || is_time(o->from) || is_time(o->to) || is_time(o->at);
     return needs_file ? spool_input(in, fd, name, error) : DSDN_OK;
 }
@@ -291,7 +291,10 @@ int input_open(struct input *in, const char *argument, const struct audit_option
                struct dsdn_error *error)
 {
     int rc = input_open_unpinned(in, argument, options, error);
-    if (!rc && (rc = review_unaudited(in, error))) input_close(in);
+    if (rc) return rc;
+    rc = review_unaudited(in, error);
+    if (!rc) rc = opening_require(in, error);
+    if (rc) input_close(in);
     return rc;
 }
 

@@ -70,8 +70,8 @@ void input_add_derivation(const char *prefix, input_derivation *derive);
  * zeroed. */
 int input_open(struct input *in, const char *argument, const struct audit_options *options,
                struct dsdn_error *error);
-/* input_open also fails unless --trusted-header and --witness agree with the source.  The next three leave
- * that to their caller. */
+/* input_open also fails unless --trusted-header, --witness and the checkpoint of --from (opening.h) agree with
+ * the source.  The next three leave that to their caller. */
 int input_open_unpinned(struct input *in, const char *argument, const struct audit_options *options,
                         struct dsdn_error *error);
 int input_open_watched(struct input *in, const char *argument, const struct audit_options *options,

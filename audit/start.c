@@ -5,10 +5,10 @@
  * It starts later only at a state that it has computed from the base itself, together with all that it had
  * found until then.  A period moves the span that is counted and shown, and never the base. */
 #include "audit/ledger.h"
+#include "audit/opening.h"
 #include "audit/saved/series.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <stdlib.h>
 
 /* The first batch that --from asks for; 0: the span begins with the run. */
@@ -23,7 +23,7 @@ struct base run_base(const struct run *run)
     struct base base = {.kind = BASE_UNKNOWN};
     struct dsdn_checkpoint_row row;
     if (!run->started) return base;
-    if (s->unverified && s->begin) {
+    if (s->unverified && s->begin && run->input.pins.results[PIN_CHECKPOINT] != PIN_AGREES) {
         base = (struct base){.kind = BASE_CHECKPOINT, .next = s->begin};
         memcpy(base.root, s->root, 32);
         return base;
@@ -39,18 +39,28 @@ struct base run_base(const struct run *run)
 
 /* ---- a checkpoint as a place ---- */
 
+/* A plain replay of a file starts from the checkpoint, as a question does.  --follow has no end at which to
+ * report a difference. */
+static int check_before_replay(struct run *run, struct dsdn_error *error)
+{
+    const struct pins *pins = &run->input.pins;
+    const int rc = opening_check(&run->input, error);
+    if (pins->results[PIN_CHECKPOINT] != PIN_NOT_COMPARED) run->pins |= PIN_SET(PIN_CHECKPOINT);
+    return rc || !run->options->follow ? rc : pins_check_differences(pins, run->pins, NULL, error);
+}
+
 /* The file is restored although only its root is needed, so that rows which do not fit that root are refused.
  */
 int run_place_checkpoint(struct run *run, struct dsdn_error *error)
 {
     struct input *in = &run->input;
     struct session restored;
-    const bool has_proofs = in->da && in->da->complete != DSDN_HEIGHT_NONE;
-    if (run->from.kind != PLACE_CHECKPOINT || !has_proofs || (in->source->first && in->kind != INPUT_DA))
-        return DSDN_OK;
+    if (run->from.kind != PLACE_CHECKPOINT || !opening_is_pin(in)) return DSDN_OK;
+    if (!run->options->verify && !in->da) return check_before_replay(run, error);
     const int rc = session_begin(&restored, in, &run->conditions, &run->from, 0, error);
     if (rc) return rc;
     session_end(&restored);
+    run->opening.is_place = true;
     run->opening.next = restored.begin;
     memcpy(run->opening.root, restored.root, 32);
     run->from = (struct place){PLACE_SEQUENCE, restored.begin, NULL};
@@ -60,20 +70,8 @@ int run_place_checkpoint(struct run *run, struct dsdn_error *error)
 
 void run_compare_checkpoint(struct run *run)
 {
-    struct dsdn_roots roots;
-    struct dsdn_error how = DSDN_ERROR_INIT;
-    char computed[65];
-    if (!(run->pins & PIN_SET(PIN_CHECKPOINT)) || session_next(&run->session) != run->opening.next ||
-        dsdn_engine_root(run->session.engine, run->conditions.jobs, &roots, NULL))
-        return;
-    pins_agree(&run->input.pins, PIN_CHECKPOINT);
-    if (dsdn_equal32(roots.state, run->opening.root)) return;
-    dsdn_hex_encode(roots.state, 32, computed);
-    (void)dsdn_fail_at(&how, DSDN_E_ROOT, session_checkpoint_option(run->options), DSDN_NO_OFFSET,
-                       "the checkpoint of --from is false: the log's state before batch %" PRIu64
-                       " has the root %s",
-                       run->opening.next, computed);
-    pins_differ(&run->input.pins, PIN_CHECKPOINT, &how);
+    if (run->opening.is_place && session_next(&run->session) == run->opening.next)
+        (void)opening_compare(&run->session, run->opening.root, NULL); /* a failure leaves it not compared */
 }
 
 /* ---- the first state ---- */
@@ -143,7 +141,7 @@ int run_start(struct run *run, struct dsdn_error *error)
 {
     if (run->adopted) return findings_release(run, error);
     if (run->hooks.begin) return run->hooks.begin(run->hooks.self, run, error);
-    const bool may_resume = !(run->pins & PIN_SET(PIN_CHECKPOINT)); /* saved progress has passed that state */
+    const bool may_resume = !run->opening.is_place; /* saved progress has passed that state */
     if (run->options->resume && may_resume && !run->resumed_ranges && resume_due(run))
         return resume_load(run, error);
     struct dsdn_engine *state = restore_snapshot(run, &run->input, run_may_skip(run));

@@ -94,15 +94,33 @@ static void find_period(const struct run *run, struct subject *subject)
                             : unknown;
 }
 
-struct subject subject_find(const struct run *run)
+static struct subject subject_of_network(const struct input *in)
 {
-    const struct dsdn_ev_genesis_declared *genesis = &run->input.genesis.event;
+    const struct dsdn_ev_genesis_declared *genesis = &in->genesis.event;
     struct subject subject = {0};
-    if (!run->started) return subject;
     copy_name(subject.network, sizeof subject.network, genesis->network_id.bytes, genesis->network_id.len);
     copy_name(subject.chain, sizeof subject.chain, genesis->da_chain_id.bytes, genesis->da_chain_id.len);
     subject.chain_kind = kind_of_chain(subject.chain);
+    return subject;
+}
+
+struct subject subject_find(const struct run *run)
+{
+    if (!run->started) return (struct subject){0};
+    struct subject subject = subject_of_network(&run->input);
     if (!catalogue_time_unit(run->input.catalogue)) find_period(run, &subject); /* others count no days */
+    return subject;
+}
+
+struct subject subject_of_batches(const struct input *in, uint64_t first, uint64_t last)
+{
+    struct subject subject = subject_of_network(in);
+    uint64_t time_ms;
+    if (catalogue_time_unit(in->catalogue)) return subject;
+    if (!place_batch_time(in->source, first, &time_ms, NULL)) subject.first = bound_at(time_ms, false);
+    subject.last = bound_asked("to", in->options->to);
+    if (!*subject.last.day && !place_batch_time(in->source, last, &time_ms, NULL))
+        subject.last = bound_at(time_ms, false);
     return subject;
 }
 
@@ -129,6 +147,19 @@ const char *subject_period(const struct subject *subject, char out[PERIOD_CAP])
     else
         (void)snprintf(out, PERIOD_CAP, "from %.23s to %.23s (%.9s)", from, to, last->zone);
     return out;
+}
+
+void subject_add_clause(const struct subject *subject, char *sentence, size_t cap)
+{
+    char words[PERIOD_CAP], chain[CHAIN_CAP + 64] = "";
+    const char *period = subject_period(subject, words);
+    const size_t len = strlen(sentence);
+    if (!*subject->network) return;
+    if (subject->chain_kind)
+        (void)snprintf(chain, sizeof chain, ", whose Celestia chain is \"%s\" (%s)", subject->chain,
+                       subject_chain_kind(subject));
+    (void)snprintf(sentence + len, cap - len, "; this concerns the network \"%s\"%s%s%s", subject->network,
+                   period ? " " : "", period ? period : "", chain);
 }
 
 /* ---- JSON ---- */

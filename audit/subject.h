@@ -1,9 +1,8 @@
 /* subject.h: what a verdict is about: a network, its Celestia chain, and a period.
  *
- * The period runs from the day of the first counted batch to the day of the last.  A date or time in --from
- * or
- * --to takes the place of such a day, but only if the source covers it, so that a verdict never names a day
- * that it does not hold for.  A run that has stopped early has only the bounds that were asked for. */
+ * The period runs from the day of the first counted batch to the day of the last.  A date or time that was
+ * asked for takes the place of such a day, but only if the source covers it, so that a verdict never names a
+ * day that it does not hold for.  A run that has stopped early has only the bounds that were asked for. */
 #ifndef DSDN_AUDIT_SUBJECT_H
 #define DSDN_AUDIT_SUBJECT_H
 
@@ -31,11 +30,17 @@ struct subject {
 struct run;
 /* Call it when the run has ended, because it moves the position of the source. */
 struct subject subject_find(const struct run *run);
+/* The same for a sample, whose source covers --to. */
+struct input;
+struct subject subject_of_batches(const struct input *in, uint64_t first, uint64_t last);
 
 /* Writes "from 2026-03-01 to 2026-03-31 (UTC)" or the like, and returns `out`; NULL if there is no period. */
 const char *subject_period(const struct subject *subject, char out[PERIOD_CAP]);
 /* "Celestia's main chain" or the like; NULL if the network has no chain. */
 const char *subject_chain_kind(const struct subject *subject);
+
+/* Appends "; this concerns the network ..." to a verdict. */
+void subject_add_clause(const struct subject *subject, char *sentence, size_t cap);
 
 /* Writes the members "celestia_chain" and "period" into an open object. */
 void subject_members(const struct subject *subject, struct dsdn_text *t);

@@ -5,7 +5,9 @@ static void put_pins(struct dsdn_text *t, const struct run *run)
     dsdn_text_key(t, "pins");
     dsdn_text_open(t, '[');
     for (enum pin pin = 0; pin < PINS; pin++) {
-        if (!(run->pins & PIN_SET(pin))) continue;
+        const bool is_implied = run->hooks.implied_pins & PIN_SET(pin);
+        if (!(run->pins & PIN_SET(pin)) || (is_implied && run->verdict.pins.results[pin] != PIN_DIFFERS))
+            continue;
         dsdn_text_open(t, '{');
         dsdn_text_member_string(t, "option", pin_option(pin));
         dsdn_text_member_string(t, "result", pin_result_name(run->verdict.pins.results[pin]));

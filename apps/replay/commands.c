@@ -185,7 +185,7 @@ const struct cli_command replay_commands[] = {
      "row against the checksums and the root, and exits with status 4 if the file is invalid.",
      .run = command_audit},
     {"prove", COMMAND_PROVE, 0, 1,
-     "prove SOURCE --table T --key K [--at PLACE] -o FILE\n"
+     "prove SOURCE --table T --key K [--at PLACE] [--root HEX] -o FILE\n"
      "prove --check FILE --root HEX",
      "Creates or checks a proof that a row is, or is not, in the state with a given root.  K is the key\n"
      "columns in declared order, joined by `/`, with ids in hex and strings percent-encoded.",

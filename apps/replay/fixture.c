@@ -5,6 +5,7 @@
 #include "apps/replay/progress.h"
 #include "audit/fixture/fixture.h"
 #include "audit/fuzz/fuzz.h"
+#include "audit/ignored.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
 #include "roles/fixture/fixture_extracted.h"
@@ -296,6 +297,7 @@ int command_fixture(void *self, const struct cli_arguments *arguments, struct ds
     if (o->review && c.verb != BLESS) return dsdn_fail(error, DSDN_E_USAGE, "--review works only with `fixture bless`");
     if (o->newest && c.verb != CHECK && c.verb != COVERAGE)
         return dsdn_fail(error, DSDN_E_USAGE, "--newest works only with `fixture check` and `fixture coverage`");
+    if (c.verb != EXTRACT && refuse_other_pins(&o->audit, 0, error)) return error->code;
     if (o->review) c.verb = CHECK;
     junit_init(&c.junit);
     int rc = c.verb == MINIMIZE || c.verb == EXTRACT ? run_in_turn(&c, arguments, error) : run_suite(&c, arguments, error);

@@ -176,8 +176,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     if (!rc) rc = dsdn_pages_use_files(options->state_dir, DSDN_PAGES_FILES_FROM, error);
     if (!rc) rc = dsdn_typed_keep(&o->genesis, DSDN_GENESIS_MAX, error);
     if (!rc) rc = dsdn_typed_keep(&o->token_file, DSDN_GENESIS_MAX, error);
-    if (!rc && command->bit & (COMMAND_WHY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_SERVE | COMMAND_EXPORT))
-        rc = keep_checkpoint(o, error);
+    if (!rc) rc = keep_checkpoint(o, error);
     if (!rc && command->bit & (COMMAND_CHECKPOINT | COMMAND_SNAPSHOT) && strcmp(arguments->items[0], "create") != 0)
         rc = dsdn_typed_keep(&arguments->items[1], UINT64_MAX - 1, error);
     else if (!rc && o->output && command->bit != COMMAND_FIXTURE) /* that creates missing folders */
@@ -189,12 +188,11 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
 static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --from --output --force", "create", NULL},
                                           {COMMAND_SHARD, "--shards --checkpoints --output", "plan", NULL},
                                           {COMMAND_SHARD, "--worker-key", "run", NULL},
-                                          {COMMAND_PROVE, "--root --expect-root", "--check", NULL},
-                                          {COMMAND_SHARD, "--workers --json --roles --expect-root --max-errors --known --require --verbose", "merge", NULL},
+                                          {COMMAND_SHARD, "--workers --json --roles --max-errors --known --require --verbose", "merge", NULL},
                                           {COMMAND_SHARD, "--source --jobs --progress --state-dir", "run merge", NULL},
                                           {COMMAND_SHARD, "--force", "plan run", NULL},
-                                          {COMMAND_FIXTURE, "--from --to --progress --state --state-dir --genesis", "extract", NULL},
-                                          {COMMAND_FIXTURE, "--trusted-header --trusted-state --ca-file --token-file --witness --mirror", "extract", NULL},
+                                          {COMMAND_FIXTURE, "--from --to --progress --state --state-dir", "extract", NULL},
+                                          {COMMAND_FIXTURE, "--trusted-header --trusted-state --ca-file --token-file --mirror", "extract", NULL},
                                           {COMMAND_FIXTURE, "--where", "extract minimize", NULL},
                                           {COMMAND_FIXTURE, "--output --force", "extract minimize fuzz", NULL},
                                           {COMMAND_FIXTURE, "--seed --events --seconds", "fuzz", NULL},

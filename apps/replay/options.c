@@ -47,7 +47,7 @@ const struct cli_option replay_options[] = {
      "start the report at a date or time, seq:N or height:N; earlier batches are still included", NULL},
     {"from", 0, CLI_READ, "checkpoint:FILE", 0, 0, 0,
      COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_SERVE,
-     NULL, NULL, "start from this state, which is trusted", read_checkpoint},
+     NULL, NULL, "start from this state, which is trusted unless SOURCE has Celestia proofs", read_checkpoint},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0,
      COMMAND_REPORT | COMMAND_STATEMENT | COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_AUDIT | COMMAND_COSIGN |
          COMMAND_CAPSULE | COMMAND_FIXTURE,
@@ -236,7 +236,7 @@ const struct cli_option replay_options[] = {
     {"check", 0, CLI_TEXT, "FILE", AT(audit.check), 0, 0, COMMAND_PROVE, NULL, "FILE", "check the proof in FILE",
      NULL},
     {"root", 0, CLI_TEXT, "HEX", AT(audit.root), 0, 0, COMMAND_PROVE, NULL, NULL,
-     "the state root to check it against", NULL},
+     "the state root that the proof must have", NULL},
     {"expect-root", 0, CLI_TEXT, "HEX", AT(audit.root), 0, 0, COMMAND_PROVE, NULL, NULL, "the same as --root", NULL},
     {"seed", 0, CLI_NUMBER, "N", AT(audit.seed), 0, SEED_NONE - 1, COMMAND_GENERATE, NULL, NULL,
      "random seed", NULL},

@@ -242,6 +242,8 @@ int ascent_conclude(struct ascent *a, struct input *in, struct height_source *so
         rc = confirm_offered(&c, &a->named, error);
     if (!rc && in->options->given) rc = confirm_plan(&c, in->options->given, error);
     if (!rc) rc = confirm_pins(&c, error);
+    const bool keeps_saved_log = rc ? dsdn_error_exit(rc) == 3 : !a->is_rebuild;
+    if (a->replaced && keeps_saved_log) confirm_bypassed(&c, a->replaced);
 
     if (a->trust.parted || in->options->given) /* a plan is no evidence for later runs */
         a->trust.conflict = own->conflict;

@@ -15,7 +15,7 @@
 struct ascent {
     /* These are set before ascent_begin, and the rest is zeroed. */
     struct anchor named;          /* by the user, the ticket or the genesis; its time is added on the way */
-    const struct trust *replaced; /* of the saved log that this run does without; may be NULL */
+    struct trust *replaced;       /* of the saved log that this run does without; may be NULL */
     bool is_rebuild;              /* the new log will take the place of that one */
     bool is_saved;                /* it continues the log of --state */
     bool lacks_evidence;          /* the saved record of misconduct is not exact */

@@ -195,7 +195,7 @@ static uint64_t compare_trusted_header(const struct confirmation *c)
     const struct relation r = confirm_relate(c, &header);
     if (r.result == PIN_DIFFERS) contradict_by_user(c, &r, &header);
     if (r.result == PIN_NOT_COMPARED)
-        (void)snprintf(c->pins->obstacles[PIN_HEADER], sizeof *c->pins->obstacles, "%.199s",
+        (void)snprintf(c->pins->obstacles[PIN_HEADER], OBSTACLE_CAP, "%.*s", OBSTACLE_CAP - 1,
                        r.obstacle.message);
     if (r.result != PIN_AGREES) return 0;
     if (anchor_at(c, ANCHOR_USER, &r, &header, &why)) return pins_differ(c->pins, PIN_HEADER, &why), 0;
@@ -232,6 +232,23 @@ int confirm_pins(const struct confirmation *c, struct dsdn_error *error)
                               options_stopped(c->options);
     return is_cut_short ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted while comparing headers")
                         : DSDN_OK;
+}
+
+void confirm_bypassed(const struct confirmation *c, struct trust *saved)
+{
+    struct trust record = *saved;
+    struct pins pins = {0};
+    if (!saved->anchor.kind || !(pins_given(c->options) & PINS_OF_CHAIN)) return;
+    const struct confirmation of_saved = {.options = c->options,
+                                          .trust = &record,
+                                          .pins = &pins,
+                                          .linker = c->linker,
+                                          .base = c->base,
+                                          .is_saved = true};
+    (void)confirm_pins(&of_saved, NULL);
+    for (enum pin pin = 0; pin < PINS; pin++)
+        if (pins.results[pin] == PIN_DIFFERS) pins_differ(c->pins, pin, &pins.difference);
+    saved->conflict = record.conflict;
 }
 
 /* ---- headers that are no pins ---- */

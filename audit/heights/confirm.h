@@ -54,6 +54,12 @@ int confirm_source(const struct confirmation *c, struct dsdn_error *error);
 int confirm_replaced(const struct confirmation *c, const struct trust *replaced, bool reads_on,
                      struct dsdn_error *error);
 
+/* ---- a saved log that the run does without ---- */
+
+/* Compares the pins with that log too, whose record is `saved`.  A difference goes into c->pins, and
+ * saved->conflict is set or cleared as in a run that uses the log. */
+void confirm_bypassed(const struct confirmation *c, struct trust *saved);
+
 /* ---- messages that name both chains ---- */
 
 int headers_differ(struct dsdn_error *error, int code, const char *one, const struct dsdn_origin *first,
@@ -82,6 +88,11 @@ void confirm_contradict(const struct confirmation *c, enum pin pin, struct relat
 
 /* Asks each --witness.  Returns the highest own header that one has confirmed; 0: none has. */
 uint64_t witnesses_ask(const struct confirmation *c);
+
+/* For a command that reads one header of a node, and no log.  Fails unless the witnesses agree with it. */
+struct celestia;
+struct dsdn_da_height;
+int witnesses_require(struct celestia *node, const struct dsdn_da_height *top, struct dsdn_error *error);
 
 /* Checks the URLs.  If `asks`, it also fails when none answers, which spares a long run. */
 int witnesses_probe(const struct audit_options *options, bool asks, struct dsdn_error *error);

@@ -197,16 +197,34 @@ static int rebuild(struct input *in, source_opener *open, struct dsdn_error *err
     return rc ? rc : log_directory(in, state, error);
 }
 
+/* A pin has marked the saved log that the attempt did without, or has cleared its mark. */
+static void save_conflict(struct input *in)
+{
+    const char *state = in->options->state;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct trust now;
+    int lock = -1, rc = lock_state(state, &lock, &why);
+    if (!rc && trust_file_load(state, &now) == TRUST_FILE_READ) {
+        now.conflict = in->detour->saved.conflict;
+        rc = trust_file_save_rest(state, &now, &why);
+    }
+    if (lock >= 0) (void)close(lock);
+    if (rc)
+        input_warn(in, "the saved log does not record what the pins have shown about it: %s", why.message);
+}
+
 static int take_detour(struct input *in, source_opener *open, struct dsdn_error *error)
 {
     const struct audit_options *o = in->options;
     struct detour *d = in->detour;
+    const uint64_t marked = d->saved.conflict.height;
     if (!o->quiet)
         (void)fprintf(o->err, "dsdn-replay: the saved progress %s; reading the log from its start\n", d->why);
     end_attempt(in);
     d->route = d->next;
     *error = (struct dsdn_error)DSDN_ERROR_INIT;
     int rc = d->route == ROUTE_REBUILD && o->state ? rebuild(in, open, error) : open(in, o, error);
+    if (d->saved.conflict.height != marked) save_conflict(in);
     if (dsdn_error_exit(rc) != 6 || !d->has_last_resort || !o->state) return rc;
     end_attempt(in);
     input_warn(in, "continuing the saved progress, although it %s: %s", d->why, error->message);

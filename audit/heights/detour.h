@@ -20,7 +20,7 @@ struct detour {
     bool has_last_resort;
     struct ascent *ascent; /* of this attempt */
     bool has_saved;        /* --state has a record of trust, */
-    struct trust saved;    /* as it was before the first attempt */
+    struct trust saved;    /* as it was before the first attempt, but for its conflict */
 };
 
 /* Follows a source on the network, by saved_follow. */

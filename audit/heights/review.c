@@ -188,7 +188,11 @@ int review_unaudited(struct input *in, struct dsdn_error *error)
     const uint32_t given = pins_given(in->options) & PINS_OF_CHAIN;
     const bool is_file =
         in->kind == INPUT_ARCHIVE || in->spooled.self || (in->kind == INPUT_LOG && !in->temporary);
-    if (given && is_file && names_network_source(in->options)) return DSDN_OK; /* the pins are for that one */
-    const int rc = given && is_file ? compare_with_proofs(in, error) : DSDN_OK;
-    return rc ? rc : check_pins(in, given, true, error);
+    if (!given || !is_file) return check_pins(in, given, true, error);
+    /* If another source will compare the pins, this one must only not contradict them. */
+    const bool is_strict = !names_network_source(in->options);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const int rc = compare_with_proofs(in, &why);
+    if (rc && (is_strict || dsdn_error_exit(rc) != 6)) return *error = why, rc;
+    return check_pins(in, given, is_strict, error);
 }

@@ -87,10 +87,8 @@ static int give_header(void *self, const struct dsdn_origin *known, uint64_t hei
 
 static void note_obstacle(const struct confirmation *c, const char *what, const struct dsdn_error *why)
 {
-    char *obstacle = c->pins->obstacles[PIN_WITNESS];
-    (void)snprintf(obstacle, sizeof *c->pins->obstacles, "%.70s: %.125s", what, why->message);
-    const bool is_cut =
-        strlen(obstacle) < strlen(what) + 2 + strlen(why->message); /* the advice comes last */
+    const int len = snprintf(c->pins->obstacles[PIN_WITNESS], OBSTACLE_CAP, "%s: %s", what, why->message);
+    const bool is_cut = len >= OBSTACLE_CAP; /* the advice comes last */
     if ((c->options->witness.cnt > 1 && !c->options->quiet) || (is_cut && c->options->err))
         (void)fprintf(c->options->err, "dsdn-replay: warning: %s: %s\n", what, why->message);
 }
@@ -127,6 +125,24 @@ uint64_t witnesses_ask(const struct confirmation *c)
         if (confirmed > highest) highest = confirmed;
     }
     return highest;
+}
+
+int witnesses_require(struct celestia *node, const struct dsdn_da_height *top, struct dsdn_error *error)
+{
+    const struct dsdn_ev_genesis_declared *g = &node->genesis.event;
+    const struct dsdn_origin header = header_make(top->height, top->time_ms, top->hash);
+    const uint32_t given = pins_given(node->options) & PIN_SET(PIN_WITNESS);
+    struct trust trust = {0};
+    struct pins pins = {0};
+    const struct confirmation c = {.options = node->options,
+                                   .trust = &trust,
+                                   .pins = &pins,
+                                   .linker = celestia_linker(node),
+                                   .base = header_make(g->da_start, g->genesis_time, g->da_start_hash)};
+    trust_grow(&trust, &header);
+    (void)witnesses_ask(&c);
+    const int rc = pins_check_differences(&pins, given, NULL, error);
+    return rc ? rc : pins_check_compared(&pins, given, error);
 }
 
 int witnesses_probe(const struct audit_options *o, bool asks, struct dsdn_error *error)

@@ -198,6 +198,7 @@ static int merge(struct merge *m, struct dsdn_error *error)
     const struct plan *plan = m->plan;
     struct run_hooks hooks = {.self = m, .before = collect, .opened = opened, .json = put_shards,
                               .caveat = "the workers are trusted to have run this program"};
+    hooks.implied_pins = plan->header_pinned ? 0 : PIN_SET(PIN_HEADER);
     m->results = calloc(plan->task_cnt, sizeof *m->results);
     if (!m->results) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     m->options.verify = true;

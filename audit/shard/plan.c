@@ -6,6 +6,7 @@
 #include "audit/heights/days.h"
 #include "audit/heights/proof_source.h"
 #include "audit/heights/mirror.h"
+#include "audit/ignored.h"
 #include "audit/parallel/division.h"
 #include "log/text/plural.h"
 #include "statemachine/rules.h"
@@ -150,24 +151,6 @@ static int first_height(struct planner *p, struct celestia *node, uint64_t *firs
     return rc;
 }
 
-/* The reader has verified that height from the trusted header. */
-static int ask_witnesses(const struct planner *p, struct celestia *node, const struct dsdn_da_height *top, struct dsdn_error *error)
-{
-    const struct dsdn_ev_genesis_declared *g = &node->genesis.event;
-    const struct dsdn_origin header = header_make(top->height, top->time_ms, top->hash);
-    const uint32_t given = pins_given(p->options) & PIN_SET(PIN_WITNESS);
-    struct trust trust = {0};
-    struct pins pins = {0};
-    trust_grow(&trust, &header);
-    (void)witnesses_ask(&(struct confirmation){.options = p->options,
-                                               .trust = &trust,
-                                               .pins = &pins,
-                                               .linker = celestia_linker(node),
-                                               .base = header_make(g->da_start, g->genesis_time, g->da_start_hash)});
-    const int rc = pins_check_differences(&pins, given, NULL, error);
-    return rc ? rc : pins_check_compared(&pins, given, error);
-}
-
 static int verify_top(struct planner *p, struct celestia *node, uint64_t last, const struct place *to, struct dsdn_error *error)
 {
     struct feed_reader source = {.options = p->options, .timeout_ms = node->timeout_ms};
@@ -179,7 +162,7 @@ static int verify_top(struct planner *p, struct celestia *node, uint64_t last, c
     if (!rc) {
         memcpy(p->plan.top, top.hash, 32);
         p->plan.anchor = dsdn_reader_anchor(source.reader);
-        rc = ask_witnesses(p, node, &top, error);
+        rc = witnesses_require(node, &top, error);
     }
     dsdn_reader_free(source.reader);
     return rc;
@@ -373,6 +356,7 @@ static int plan(struct planner *p, struct input *input, struct celestia *node, s
 {
     const char *source = p->options->arguments.items[1];
     p->plan.pinned = p->options->genesis != NULL;
+    p->plan.header_pinned = pins_given(p->options) & PIN_SET(PIN_HEADER);
     int rc = has_published_checkpoints(source, p->options) ? plan_days(p, source, error) : plan_log(p, input, node, error);
     if (rc == DSDN_E_NOT_FOUND && p->plan.mode == SHARD_DAYS && is_directory(source)) rc = plan_log(p, input, node, error); /* all are too new */
     if (!rc) divide(p);
@@ -391,7 +375,8 @@ int shard_plan(const struct audit_options *o, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_USAGE, "a plan is a directory and cannot go to standard output; use -o DIR");
     if (o->expect_plan) return dsdn_fail(error, DSDN_E_USAGE, "--expect-plan belongs to `shard run` and `shard merge`");
     snprintf(path, sizeof path, "%.4000s/plan", o->output);
-    int rc = output_taken(path, o->force, error);
+    int rc = refuse_other_pins(o, PIN_SET(PIN_GENESIS) | PINS_OF_CHAIN, error);
+    if (!rc) rc = output_taken(path, o->force, error);
     if (rc) return rc;
     struct planner *p = calloc(1, sizeof *p);
     struct celestia *node = calloc(1, sizeof *node);

@@ -36,6 +36,8 @@ int plan_write(struct plan *plan, struct dsdn_error *error)
     if (plan_has_anchor(plan)) {
         dsdn_text_key(t, "anchored");
         dsdn_text_bool(t, plan->anchor.source != DSDN_ANCHOR_NODE);
+        dsdn_text_key(t, "header_pinned");
+        dsdn_text_bool(t, plan->header_pinned);
         dsdn_text_member_decimal(t, "anchor_height", plan->anchor.height);
         dsdn_text_member_hex(t, "anchor_hash", plan->anchor.hash, 32);
         dsdn_text_member_hex(t, "top", plan->top, 32);
@@ -79,6 +81,7 @@ static bool read_members(struct plan *plan, const json_t *object)
     plan->source = json_string_value(json_object_get(object, "source"));
     plan->trusted_state = json_string_value(json_object_get(object, "trusted_state"));
     plan->pinned = json_is_true(json_object_get(object, "pinned"));
+    plan->header_pinned = json_is_true(json_object_get(object, "header_pinned"));
     if (!member_hash(object, "genesis", plan->genesis) || !read_tasks(plan, json_object_get(object, "tasks"))) return false;
     if (!plan_has_anchor(plan)) return true;
     plan->anchor.source = json_is_true(json_object_get(object, "anchored")) ? DSDN_ANCHOR_PINNED : DSDN_ANCHOR_NODE;

@@ -47,6 +47,7 @@ struct plan {
     const char *source; /* NULL: its URL may contain a secret, so every command needs --source */
     uint8_t genesis[32];
     bool pinned;               /* --genesis was given, and the directory has a copy */
+    bool header_pinned;        /* --trusted-header HEIGHT:HASH was given */
     const char *trusted_state; /* or NULL */
     const char
         *module; /* of --catalogue, or NULL; only for the scripts, since a plan must not name code to run */

@@ -2,6 +2,7 @@
  * checksum and signature as a finished one. */
 #include "audit/shard/shard.h"
 
+#include "audit/ignored.h"
 #include "audit/parallel/schedule.h"
 #include "audit/scan.h"
 #include "log/key_file.h"
@@ -289,6 +290,8 @@ int shard_run(const struct audit_options *o, struct dsdn_error *error)
     int fd = -1, rc = plan_open(o, &w.plan, &w.options, error);
     if (!rc && (!text_number(o->arguments.items[2], &number) || number >= w.plan->task_cnt))
         rc = dsdn_fail(error, DSDN_E_USAGE, "the plan has tasks 0 to %u, not \"%.40s\"", w.plan->task_cnt - 1, o->arguments.items[2]);
+    if (!rc) rc = refuse_other_pins(o, PIN_SET(PIN_GENESIS), error);
+    if (!rc) rc = require_genesis(o, w.plan->genesis, w.plan->dir, error); /* a finished task opens no source */
     if (!rc) rc = dsdn_sign_self_test(error);
     if (!rc && o->worker_key) rc = dsdn_key_file_load(o->worker_key, w.key = &key, error);
     if (!rc) {

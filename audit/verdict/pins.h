@@ -27,11 +27,14 @@ enum pin {
 
 enum pin_result { PIN_NOT_COMPARED, PIN_AGREES, PIN_DIFFERS };
 
+/* What an error's message has room for, after "--trusted-header was not compared: ". */
+enum { OBSTACLE_CAP = sizeof((struct dsdn_error *)0)->message - 35 };
+
 /* Zeroed: nothing has been compared. */
 struct pins {
     enum pin_result results[PINS];
-    struct dsdn_error difference; /* of the first pin that differs */
-    char obstacles[PINS][200];    /* why a pin could not be compared; may be "" */
+    struct dsdn_error difference;       /* of the first pin that differs */
+    char obstacles[PINS][OBSTACLE_CAP]; /* why a pin could not be compared; may be "" */
 };
 
 const char *pin_option(enum pin pin); /* with its dashes */

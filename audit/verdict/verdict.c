@@ -70,6 +70,8 @@ static const char *why_not_higher(const struct proven *source, enum assurance sh
     if (source->kind == PROVEN_DIRECTORY) return "; no header is trusted (--trusted-header HEIGHT:HASH)";
     if (source->kind == PROVEN_NETWORK)
         return "; the trusted header was taken from the node itself (--trusted-header HEIGHT:HASH)";
+    if (da->trust.anchor.kind <= ANCHOR_SOURCE)
+        return "; only the archive itself names its Celestia chain (--trusted-header HEIGHT:HASH)";
     return "; only the archive itself identifies its network (--genesis FILE)";
 }
 

@@ -206,7 +206,7 @@ static const struct command_line lines[] = {
     {"shard merge d --shards 1 --worker-key k --force --json -j1", 0,
      "--shards has no|--worker-key has no|--force has no|!--json|!--jobs"},
     {"shard plan d --shards 1 --force --json -j1", 0, "!--shards|!--force|--json has no|--jobs has no"},
-    {"prove --root r", 0, "audit_prove|without `--check`"},
+    {"prove --root r", 0, "audit_prove|.audit.root=r"},
     {"checkpoint list . --force", 0, "audit_checkpoint|without `create`"},
     {"explain ROOT", 0, "exit status 3|!To see why"},
     {"explain ok", 0, "outcome 0|!To see why"},

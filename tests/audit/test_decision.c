@@ -137,7 +137,9 @@ static void the_assurance_is_what_was_shown(void **state)
           source.kind = PROVEN_ARCHIVE);
     FAILS(INCOMPLETE, AUTHORISED, "from the node itself", da.trust.anchor.kind = ANCHOR_SOURCE,
           source.saved = true);
-    FAILS(INCOMPLETE, AUTHORISED, "--genesis", da.trust.anchor.kind = ANCHOR_SOURCE,
+    FAILS(INCOMPLETE, AUTHORISED, "--genesis", da.trust.network = NAMED_BY_NOBODY,
+          source.kind = PROVEN_ARCHIVE);
+    FAILS(INCOMPLETE, AUTHORISED, "--trusted-header", da.trust.anchor.kind = ANCHOR_SOURCE,
           source.kind = PROVEN_ARCHIVE);
     FAILS(INCOMPLETE, AUTHORISED, "no header is trusted", da.trust.anchor.kind = ANCHOR_SOURCE,
           source.kind = PROVEN_DIRECTORY);

@@ -108,11 +108,12 @@ async function inChromium(page) {
   await (await page.$('#genesis-file')).uploadFile(`${example}/genesis.json`);
   isCanonical(await audit(page, {genesis: ''}), report('example'));
 
-  for (const name of ['days', 'period', 'height', 'unsigned', 'data']) {
+  for (const name of ['days', 'period', 'noon', 'height', 'unsigned', 'data']) {
     await page.goto(`file://${path.resolve(name)}.html`);
     await page.waitForSelector('#state .done');
     assert.match(await page.$eval('#state', (node) => node.textContent), /^Checked in this browser.*It agrees.*proofs were checked/, name);
     assert.match(await page.$eval('#verdict', (node) => node.textContent), /the network's canonical log/, name);
+    assert.equal(/The sender's period is from .* 12:00/.test(await page.$eval('#state', (node) => node.textContent)), name === 'noon', name);
     if (name === 'period') assert.ok((await page.$eval('#state .summary', (node) => node.textContent)).includes(period.text));
   }
 }

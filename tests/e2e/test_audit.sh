@@ -84,7 +84,8 @@ run 0 prove home --table zone --key nowhere -o absent.proof --json
 run 0 prove --check absent.proof --expect-root "$state_root"
 run 3 prove --check absent.proof --expect-root "$(printf '%064d' 7)"
 run 0 prove home --table zone --key nowhere -o other.proof --expect-root "$state_root"
-grep -q "has no effect without" err || fail "an unused root: $(cat err)"
+run 3 prove home --table zone --key nowhere -o refused.proof --expect-root "$(printf '%064d' 7)"
+[ ! -e refused.proof ] || fail "a proof with another root than the expected one"
 gzip <short.dsdn >packed
 for wrong in four.checkpoint:'is a checkpoint' absent.proof:'is a proof' packed:gzip wanted:'like JSON'; do
     run 4 --verify "${wrong%%:*}"

@@ -32,6 +32,7 @@ read -ra again < <(sed -n 's/^repeat with://p' out)
 sed -n 's|^needs: *few/|all/|p' out | xargs cp -t few
 ends 0 "${sample[@]}" --sample 3 "${again[@]}"
 says 'sampled: no fault in 3 of the 9 ranges in batches 0 to 8000'
+grep -q '; this concerns the network "[^"]*" from 20.* (UTC)$' out || fail "the verdict lacks its subject: $(tail -1 out)"
 
 # ---- a sample reads only its ranges ----
 sample=(dsdn-replay --verify log.dsdn --checkpoints all)
@@ -92,6 +93,8 @@ url=${node#celestia:}
 header=$(header_hash "$(number seed_height out)")
 [ "$(text seed_header out)" = "${header,,}" ] || fail "the seed is not from the node's header $header: $(cat out)"
 [ "$(text seed out)" = $((0x${header:0:16} >> 1 & 0x7fffffffffffffff)) ] || fail "the seed does not follow from $header: $(cat out)"
+refuses 6 'witness was not compared' dsdn-replay --verify data --checkpoints kept --sample 2 --genesis genesis.json --seed-from "$node" \
+    --witness "http://127.0.0.1:$(free_port)" --timeout 5
 
 ends 0 dsdn-replay cosign "$node" --genesis genesis.json --to seq:3 --key auditor.key -o signed --force
 says ' canonical ' signed

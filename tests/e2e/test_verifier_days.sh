@@ -69,6 +69,7 @@ if can_run "the page" browser; then
     ends 0 bench-old-network fast --days 2 --time-step 300000 --validators 4 --keep-for 0
     ends 0 dsdn-replay capsule fast/days --to height:70 -o unsigned.html
     ends 0 dsdn-replay capsule log.dsdn --genesis net/genesis.json "${period[@]}" -o period.html
+    ends 0 dsdn-replay capsule net/days --to "$(day 2)T12:00Z" -o noon.html
     refuses 1 "expects" dsdn-replay capsule log.dsdn --from checkpoint:file -o checkpoint.html
     node "$tests_folder/browser/verifier_days.js" "$dist" chromium || fail "days in Chromium"
 fi

@@ -86,11 +86,17 @@ COMMANDS = {
     "export": "export {source} --format sqlite -o out",
     "copy": "export {source} -o out",
     "record": "record {source} -o out",
-    "query": "query {source} --table head",
-    "inspect": "inspect {source}",
+    "query": "query {source} --table head",  # stands for any of QUESTIONS
+    "inspect": "inspect {source}",  # stands for any of LISTINGS
     "shard": "shard plan {source} --shards 2 -o out",
 }
-AUDITS = {"verify", "replay", "report", "statement", "export"}  # in which a checkpoint is only a place
+QUESTIONS = [
+    COMMANDS["query"],
+    "why {source} --table head --key 0",
+    "prove {source} --table head --key 0 -o out",
+    "checkpoint create {source} -o out",
+]
+LISTINGS = [COMMANDS["inspect"], "audit {source}"]
 
 FORMS_OF_FROM = [
     "",
@@ -126,10 +132,8 @@ def is_possible(row: Row) -> bool:
     """Whether the command line is free of usage errors.  Factors that are missing are taken to fit."""
     pin, source, command = row.get("pin", "true genesis"), row.get("source"), row.get("command")
     option, start, end = option_of(pin), row.get("start", ""), row.get("end", "")
-    if option == "--from" and (start or source == "archive" or command not in AUDITS | {None}):
-        return False
-    if option == "--from" and command == "replay" and source in ("recording", "data"):
-        return False  # it reads no proofs, and takes the checkpoint on trust
+    if option == "--from" and (start or source == "archive"):
+        return False  # without proofs, a checkpoint is no pin
     if option == "--trusted-validators" and (source not in ("node", None) or start or end):
         return False
     if not command:
@@ -139,8 +143,9 @@ def is_possible(row: Row) -> bool:
         "replay": option == "--cosigners",
         "capsule": source not in ("days", "mirror", "recording", "data", "archive", None)
         or start.startswith("checkpoint")
+        or option == "--from"
         or not has_capsules(),
-        "copy": option == "--expect-root" or start.startswith("checkpoint"),
+        "copy": option == "--expect-root",
         "record": source == "archive" or end.startswith("seq"),
         "query": bool(start) and not start.startswith("checkpoint"),
         "shard": source not in ("node", "other node", None) or end.startswith("seq") or option == "--expect-root",
@@ -214,7 +219,8 @@ class Player:
 
     def command_line(self, row: Row) -> str:
         source, option = row["source"], option_of(row["pin"])
-        line = f"{COMMANDS[row['command']].replace('{source}', SOURCES[source])} {PINS[row['pin']].arguments}"
+        command = self.dice.choice({"query": QUESTIONS, "inspect": LISTINGS}.get(row["command"], [COMMANDS[row["command"]]]))
+        line = f"{command.replace('{source}', SOURCES[source])} {PINS[row['pin']].arguments}"
         line += f" --from {row['start']}" * bool(row["start"]) + f" --to {row['end']}" * bool(row["end"])
         line += " --genesis genesis.json" * (option != "--genesis")
         if option == "--trusted-validators" or (self.world.is_old and "node" in source and option != "--trusted-header"):
@@ -310,6 +316,23 @@ class Player:
         self.audit("days", FALSE)
         self.audit(f"days --trusted-header {world.header(world.chain, FORK_HEIGHT + 5)}", 0)
         self.audit("days", 0)
+
+    def a_bypassed_log_is_marked_too(self) -> None:
+        """A period that ends at a height below the saved progress is read without it."""
+        period, forked = "days --to height:40", f"{{fork}} --to height:{FORK_HEIGHT}"
+        self.start_anew()
+        self.audit("days", 0)
+        self.audit(f"{period} --witness {{other}}", FALSE)
+        self.audit("days", FALSE)
+        self.audit(f"{period} --witness {{node}}", 0)
+        self.audit("days", 0)
+        for pin in "--witness {node}", "--trusted-header {recent_header}":
+            self.start_anew()
+            self.audit(forked, 0)
+            verdict = self.audit(f"days --to height:{FORK_HEIGHT - 1} {pin}", FALSE)["verdict"]
+            self.expect("the saved log has header" in verdict, "it does not name the saved log")
+            self.expect("contradicted" in self.audit(forked, FALSE)["verdict"], "the mark is not named")
+        self.audit(f"{forked} --witness {{fork}}", 0)
 
     def a_wrong_genesis_does_not_claim_the_state(self) -> None:
         self.start_anew()
@@ -418,6 +441,7 @@ def main() -> int:
                 player.an_earlier_state_is_inexact_and_vouched_for_by_nobody()
             else:
                 player.only_a_verified_header_marks_the_log()
+                player.a_bypassed_log_is_marked_too()
                 player.silent_peers_do_not_hold_up_a_verdict()
                 player.a_damaged_state_makes_no_log_false()
                 player.only_a_sequencer_stops_the_ranges()

@@ -53,6 +53,13 @@ function proofsNote(claim, own) {
   return `This file has no Celestia proofs${why ? `, according to the sender because ${why}` : ''}. Only its batches were checked.`;
 }
 
+/** Only the batch after a period shows that none is missing at its end, and the file ends before that batch.
+ * @param {Report['run']} claim @param {Report['run']} own */
+function periodNote({period: claimed}, {period: checked}) {
+  if (!claimed || claimed.text === checked?.text) return [];
+  return [`The sender's period is ${claimed.text}. This file ends with the last batch of that period, so only the sender's word says that no later one belongs to it.`];
+}
+
 /** The browser's result, with the cases and warnings that only the sender could find. @param {Report['run']} claim @param {Report['run']} own */
 function joined(claim, own) {
   const passedOn = provenOnlyFor(claim, own).map((c) => ({...c, known: false, message: `${c.message} (according to the sender)`}));
@@ -77,7 +84,7 @@ function comparison(claim, own) {
   const beyond = claim.run.assurance === own.run.assurance ? [] : [`Beyond this check, the sender claims: ${claim.run.verdict}.`];
   return outcomeBox(qualifier ? 'wait' : 'good', `Checked in this browser${qualifier}`, ...withSummary(own.run,
     `${replaced} It agrees with the sender's.${known ? ` The sender has acknowledged ${known} of the cases.` : ''}`, proofsNote(claim.run, own.run),
-    ...unchecked, ...beyond, 'Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.'));
+    ...periodNote(claim.run, own.run), ...unchecked, ...beyond, 'Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.'));
 }
 
 /** @param {...string} found what the browser can say */

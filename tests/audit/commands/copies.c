@@ -302,13 +302,10 @@ static void an_option_that_has_no_effect_gets_a_warning(void **state)
     } rows[] = {
         {audit_export, ON("log", .output = "warned/", .trusted_state = "x"), "--trusted-state"},
         {audit_prove, ON("warned", .table = "head", .key = "0", .output = "row", .timeout = 5), "--timeout"},
-        {audit_prove, OPTIONS(.check = "row", .root = honest.roots[11], .genesis = "x"), "--genesis"},
-        {audit_checkpoint, VERB("list", "warned", .expect_root = ZEROS, .quiet = true), "--expect-root"},
-        {audit_checkpoint, VERB("list", "warned", .trusted_header = "node"), "--trusted-header"},
+        {audit_prove, OPTIONS(.check = "row", .root = honest.roots[11], .genesis = "log.json"), NULL},
+        {audit_checkpoint, VERB("list", "warned", .trusted_header = "node", .quiet = true), "--trusted-header"},
         {audit_checkpoint, VERB("info", AFTER_4, .trusted_state = "x"), "--trusted-state"},
-        {audit_checkpoint, VERB("info", AFTER_4, .witness = {{"x"}, 1}), "--witness"},
-        {audit_checkpoint, IMPORTING(AFTER_4, "warned", .expect_root = honest.roots[4], .genesis = "x"),
-         "--genesis"},
+        {audit_checkpoint, IMPORTING(AFTER_4, "warned", .expect_root = honest.roots[4], .genesis = "log.json"), NULL},
         {audit_replay, ON("log", .timeout = 5), "--timeout"},
         {audit_checkpoint, VERB("info", AFTER_4, .timeout = 5), "--timeout"},
         {audit_checkpoint, VERB("create", "log", .output = "unwarned", .genesis = "log.json"), NULL},
@@ -319,6 +316,9 @@ static void an_option_that_has_no_effect_gets_a_warning(void **state)
         assert_int_equal(count_of(last.err, "warning"), rows[i].ignored != NULL);
         if (rows[i].ignored) notes(formatted("warning: %s has no effect", rows[i].ignored));
     }
+    fails(audit_checkpoint, VERB("list", "warned", .expect_root = ZEROS), DSDN_E_INCOMPLETE, "--expect-root was not compared");
+    fails(audit_checkpoint, IMPORTING(AFTER_4, "warned", .expect_root = honest.roots[4], .witness = {{"x"}, 1}), DSDN_E_INCOMPLETE,
+          "--witness was not compared");
 }
 
 static void only_a_snapshot_is_read_to_its_end(void **state)

@@ -84,6 +84,9 @@ async function inBrowser() {
 
 async function scripted() {
   const {connect, Key} = await import(localModule);
+  for (const options of [{genesisHash: '00'}, {genesis: null}, {allowStale: 'false'}]) {
+    await assert.rejects(connect(url, options), {code: 'INVALID'});
+  }
   const ledger = await connect(url), key = await Key.generate(), watcher = ledger.watch('t'), event = {type: 'E', payload: {}};
   for (const values of [['a2', 'b2'], ['b2'], ['rolled back'], ['gone']]) {
     assert.deepEqual((await watcher.next()).value.map(({v}) => v), values);
