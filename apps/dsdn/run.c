@@ -3,6 +3,7 @@
 #include "apps/dsdn/image.h"
 #include "apps/dsdn/privacy.h"
 
+#include "client/deploy/outgoing.h"
 #include "client/deploy/service/service.h"
 #include "client/local.h"
 #include "client/work/job.h"
@@ -267,6 +268,8 @@ static int submit(const struct session *s, const struct dsdn_run_options *run, u
     if (terms.privacy && terms.auction) return dsdn_fail(error, DSDN_E_USAGE, "a private run cannot be auctioned, because its node must be known first");
     struct named_image n;
     int rc = named_image_open(&n, s->options, &s->client->options, s->client, names_image(run->program) ? run->program : NULL, error);
+    const struct outgoing_run sent = {run, n.run.image, terms.privacy != NULL, s->options->force};
+    if (!rc) rc = outgoing_check_run(s->client, &sent, error);
     if (!rc) rc = image_run_submit(&n.run, run, &terms, workload, error);
     if (!rc && terms.contract && s->client->connected) services_warn_of_contract(s->client, terms.contract);
     if (!dsdn_zero32(workload)) privacy_describe(&privacy);
@@ -402,7 +405,7 @@ static int command_cancel(void *options, const struct cli_arguments *arguments, 
 
 static const struct cli_option run_options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force),
-     .doc = "let the output replace the program, or the input of a failed run"},
+     .doc = "publish what looks secret; let the output replace the program, or the input of a failed run"},
     {"model", 0, CLI_TEXT, "ID", CLI_OWN(own, model),
      .doc = "run this published model instead of a PROGRAM, and pay its royalty"},
     {"private", 0, CLI_FLAG, NULL, CLI_OWN(own, is_private), .doc = "encrypt program, data and result, so that only the nodes of --on can read them"},

@@ -1,8 +1,6 @@
 #include "client/deploy/build_watch.h"
 
-#include "client/deploy/service/service.h"
 #include "client/images/context.h"
-#include "log/lines.h"
 #include "sinks/patterns/private_files.h"
 
 #include <errno.h>
@@ -10,11 +8,7 @@
 #include <sys/inotify.h>
 #include <unistd.h>
 
-enum {
-    WATCHED_MAX = 8000, /* each gives two events, and the kernel's queue holds 16,384 */
-    SECRET_MIN = 8,     /* shorter values occur by chance */
-    SEARCHED_FILE_MAX = 64 << 20
-};
+enum { WATCHED_MAX = 8000 /* each gives two events, and the kernel's queue holds 16,384 */ };
 
 struct watched_file {
     int id;
@@ -104,60 +98,7 @@ static bool is_output_or_copied(const struct build_watch *w, const char *name, c
     return was_changed(w, name);
 }
 
-/* Frameworks put the variables with these prefixes into pages on purpose. */
-static bool is_secret(const char *variable)
-{
-    static const char *const for_pages[] = {"*PUBLIC_*=*", "VITE_*",   "REACT_APP_*", "VUE_APP_*",
-                                            "NG_APP_*",    "GATSBY_*", NULL};
-    static const char *const secrets[] = {"*KEY*=*",        "*SECRET*=*", "*TOKEN*=*", "*PASS*=*",
-                                          "*CREDENTIAL*=*", "*://*:*@*",  NULL};
-    return context_matches(secrets, variable) && !context_matches(for_pages, variable);
-}
-
-/* The values of its secrets, and its whole text. */
-static int read_secrets(const struct project *p, const char *name, struct word_list *secrets,
-                        struct dsdn_error *error)
-{
-    char path[AGENT_PATH_LEN], *text = NULL;
-    struct word_list variables = {0}, doubtful = {0};
-    int rc = client_path(p->dir, name, path, error);
-    if (rc || (rc = dsdn_lines_read(path, SEARCHED_FILE_MAX, &text, error))) return rc;
-    word_list_add(secrets, "%s", text);
-    if (dotenv_parse(text, &variables, &doubtful, NULL))
-        for (char *rest = text; rest;) (void)dotenv_parse(strsep(&rest, "\n"), &variables, &doubtful, NULL);
-    for (size_t i = 0; i < variables.cnt; i++)
-        if (is_secret(variables.items[i])) word_list_add(secrets, "%s", strchr(variables.items[i], '=') + 1);
-    rc = variables.failed || secrets->failed ? folder_no_memory(error) : DSDN_OK;
-    word_list_free(&variables);
-    word_list_free(&doubtful);
-    free(text);
-    return rc;
-}
-
-static int search_output(struct project *p, const char *dotenv, const struct word_list *written,
-                         struct dsdn_error *error)
-{
-    struct word_list secrets = {0};
-    int rc = read_secrets(p, dotenv, &secrets, error);
-    for (size_t i = 0; !rc && i < written->cnt; i++) {
-        const struct source *file = sources_find(&p->sources, written->items[i]);
-        uint8_t *bytes = NULL;
-        if (!file || file->size > SEARCHED_FILE_MAX) continue;
-        rc = sources_read(&p->sources, file, SEARCHED_FILE_MAX, &bytes, error);
-        for (size_t j = 0; !rc && j < secrets.cnt; j++) {
-            const size_t len = strlen(secrets.items[j]);
-            if (len >= SECRET_MIN && memmem(bytes, file->size, secrets.items[j], len))
-                rc = context_refuse(dotenv, error);
-        }
-        if (rc == DSDN_E_USAGE) dsdn_error_at(error, file->name, DSDN_NO_OFFSET);
-        free(bytes);
-    }
-    word_list_free(&secrets);
-    return rc;
-}
-
-int build_watch_end_script(struct build_watch *w, int rc, const struct word_list *written,
-                           struct dsdn_error *error)
+int build_watch_end_script(struct build_watch *w, int rc, struct dsdn_error *error)
 {
     struct word_list after = {0};
     if (rc || w->fd < 0) return build_watch_end(w, rc, error);
@@ -167,8 +108,6 @@ int build_watch_end_script(struct build_watch *w, int rc, const struct word_list
         const char *name = w->names.items[i];
         const bool is_dotenv = context_matches((const char *[]){PRIVATE_DOTENV, NULL}, basename(name));
         if (!w->files[i].was_read) continue;
-        if (is_dotenv && time_of_change(w->project, name).tv_sec)
-            rc = search_output(w->project, name, written, error);
         w->files[i].was_read = !is_dotenv && !is_output_or_copied(w, name, &after);
     }
     word_list_free(&after);

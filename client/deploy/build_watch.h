@@ -21,9 +21,8 @@ int build_watch_begin(struct build_watch *w, struct project *p, struct dsdn_erro
 /* Returns `rc`, the result of the build, unless that is 0. */
 int build_watch_end(struct build_watch *w, int rc, struct dsdn_error *error);
 
-/* The same for a build script, which has written these sources.  It may copy a private file to a name that is
- * private too, and take variables other than secrets from a .env. */
-int build_watch_end_script(struct build_watch *w, int rc, const struct word_list *written,
-                           struct dsdn_error *error);
+/* The same for a build script.  It may copy a private file to a name that is private too.  It may also read
+ * a .env, whose secrets outgoing.h seeks in all that is sent. */
+int build_watch_end_script(struct build_watch *w, int rc, struct dsdn_error *error);
 
 #endif

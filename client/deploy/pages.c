@@ -96,15 +96,11 @@ static int run_build(struct build *b, struct dsdn_error *error)
 {
     struct project *p = b->project;
     struct build_watch watch;
-    struct word_list written = {0};
     if (!(b->changed = calloc(p->sources.cnt + 1, sizeof *b->changed))) return folder_no_memory(error);
     for (size_t i = 0; i < p->sources.cnt; i++) b->changed[i] = status_of(p, &p->sources.files[i]).st_ctim;
     int rc = build_watch_begin(&watch, p, error);
     if (!rc) rc = run_script(b, error);
-    for (size_t i = 0; !rc && i < p->sources.cnt; i++)
-        if (was_written(b, &p->sources.files[i])) word_list_add(&written, "%s", p->sources.files[i].name);
-    rc = build_watch_end_script(&watch, written.failed ? folder_no_memory(error) : rc, &written, error);
-    word_list_free(&written);
+    rc = build_watch_end_script(&watch, rc, error);
     p->is_built = !rc;
     return rc;
 }

@@ -2,6 +2,7 @@
 
 #include "client/files/old_ids.h"
 #include "client/deploy/layout.h"
+#include "client/deploy/outgoing.h"
 #include "client/deploy/tool.h"
 #include "client/program_json.h"
 #include "log/json_value.h"
@@ -15,6 +16,8 @@
 
 #include <errno.h>
 #include <stdlib.h>
+
+#define FOLDER_MARK ".keep"
 
 enum { PACKAGE_JSON_MAX = 1 << 20, ARTIFACT_FILES_MAX = 100000, ADDED_FILES = 2 /* the program, and the page of an app */ };
 
@@ -199,13 +202,11 @@ static int add_file(struct project *p, const char *prefix, const char *name, con
         return DSDN_OK;
     }
     if (source) sources_check_content(&p->sources, p->client, source);
-    int rc = source && p->intent.visibility == INTENT_PUBLIC ? project_refuse_secret(p, source, error) : DSDN_OK;
-    if (rc) return rc;
     if (p->file_cnt == ARTIFACT_FILES_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a deployment has at most %d files", ARTIFACT_FILES_MAX);
     if (asprintf(&file->key, "%s%s", prefix, name) < 0) return folder_no_memory(error);
     file->source = source;
     p->file_cnt++;
-    rc = bucket_key_check(bucket_key_of(file->key), error);
+    const int rc = bucket_key_check(bucket_key_of(file->key), error);
     if (rc) dsdn_error_at(error, name, DSDN_NO_OFFSET);
     return rc;
 }
@@ -255,7 +256,6 @@ static int add_pages(struct project *p, struct dsdn_error *error)
             rc = add_file(p, "", name, &files[i], error);
     }
     if (!rc) rc = project_examine_home(p, &app_page, error);
-    if (!rc && p->intent.visibility == INTENT_PUBLIC) rc = project_check_working_files(p, error);
     if (rc || !app_page) return rc;
     agent_info(p->client, TR(p->client, "a single-page app: %s also answers for its routes"), app_page->name);
     return add_file(p, "", SITE_APP_KEY, app_page, error);
@@ -302,17 +302,38 @@ static int add_program(struct project *p, struct dsdn_error *error)
     return rc ? rc : add_file(p, "", is_handler ? HANDLER_KEY : DEPLOY_PROGRAM, NULL, error);
 }
 
+static bool is_input(const char *name)
+{
+    return strcmp(name, "input") == 0 || strncmp(name, "input/", strlen("input/")) == 0;
+}
+
 static int add_sources(struct project *p, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
     for (size_t i = 0; i < p->sources.cnt && !rc; i++) {
         const struct source *file = &p->sources.files[i];
-        bool is_input = strcmp(file->name, "input") == 0 || strncmp(file->name, "input/", strlen("input/")) == 0;
-        if (is_input || !recipe_includes(file)) continue;
+        if (is_input(file->name) || !recipe_includes(file)) continue;
         if (file->size > PROJECT_FILE_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "%.200s has more than 1 GiB; list it in " EXCLUSIONS_FILE, file->name);
         rc = add_file(p, DEPLOY_SOURCES "/", file->name, file, error);
     }
     return rc;
+}
+
+/* A bucket has only files, so each folder gets a hidden one, which no image includes. */
+static int add_empty_folders(struct project *p, struct dsdn_error *error)
+{
+    static const struct source mark = {.name = (char *)FOLDER_MARK};
+    for (size_t i = 0; i < p->empty_folders.cnt; i++) {
+        const char *folder = p->empty_folders.items[i];
+        struct artifact_file *file = &p->files[p->file_cnt];
+        if (is_input(folder)) continue;
+        if (asprintf(&file->key, DEPLOY_SOURCES "/%s/" FOLDER_MARK, folder) < 0) return folder_no_memory(error);
+        file->source = &mark;
+        p->file_cnt++;
+        const int rc = bucket_key_check(bucket_key_of(file->key), error);
+        if (rc) return rc;
+    }
+    return DSDN_OK;
 }
 
 int project_build(struct project *p, struct dsdn_error *error)
@@ -321,14 +342,16 @@ int project_build(struct project *p, struct dsdn_error *error)
     int rc = is_site ? project_find_pages(p, &has_pages, error) : DSDN_OK;
     bool only_warns = p->force || p->intent.visibility != INTENT_PUBLIC;
     if (!rc) rc = exclusions_check(p->sources.exclusions, only_warns, error);
-    if (!rc && !(p->files = calloc(p->sources.cnt + ADDED_FILES, sizeof *p->files))) return folder_no_memory(error);
+    if (!rc && p->is_image) rc = recipe_find_empty_folders(p, error);
+    if (!rc && !(p->files = calloc(p->sources.cnt + p->empty_folders.cnt + ADDED_FILES, sizeof *p->files))) return folder_no_memory(error);
     if (!rc && has_pages) rc = add_pages(p, error);
     if (!rc && !is_site) rc = add_input(p, error);
     if (!rc && p->hidden_cnt) agent_warn(p->client, TR(p->client, "warning: hidden files are left out: %s (%zu in all)"), p->first_hidden, p->hidden_cnt);
     if (!rc && p->is_image) rc = add_sources(p, error);
+    if (!rc && p->is_image) rc = add_empty_folders(p, error);
     if (!rc && !p->is_image && p->intent.type != INTENT_STATIC && !(rc = project_compile(p, error))) rc = add_program(p, error);
     if (!rc) qsort(p->files, p->file_cnt, sizeof *p->files, compare_keys);
-    return rc;
+    return rc ? rc : outgoing_check_artifact(p, error);
 }
 
 void project_close(struct project *p)
@@ -336,6 +359,7 @@ void project_close(struct project *p)
     for (size_t i = 0; i < p->file_cnt; i++) free(p->files[i].key);
     free(p->files);
     free(p->program);
+    word_list_free(&p->empty_folders);
     recipe_free(&p->recipe);
     procfile_free(&p->procfile);
     settings_free(&p->settings);

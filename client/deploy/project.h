@@ -16,7 +16,7 @@ enum project_language { PROJECT_NO_PROGRAM, PROJECT_GO, PROJECT_RUST, PROJECT_C,
 
 struct artifact_file {
     char *key;
-    const struct source *source; /* NULL: it is the program */
+    const struct source *source; /* NULL: it is the program.  Without `real`: it is empty, and marks a folder */
 };
 
 /* From package.json. */
@@ -54,6 +54,7 @@ struct project {
     bool lacks_pages;            /* it has failed, because the build script made none */
     char title[HTML_VALUE_CAP];  /* of index.html */
     struct artifact_file *files; /* sorted by key */
+    struct word_list empty_folders; /* of a program in an image; see recipe_find_empty_folders */
     size_t file_cnt, hidden_cnt; /* the second: left out */
     const char *first_hidden;
     const char *module_file; /* the name of the program among the sources; NULL: it was compiled */
@@ -92,10 +93,6 @@ int project_find_pages(struct project *p, bool *found, struct dsdn_error *error)
 int project_run_build(struct project *p, bool *has_run, struct dsdn_error *error);
 /* home_page.c: sets `title`.  *app_page: the page to add for the routes of a single-page app, or NULL. */
 int project_examine_home(struct project *p, const struct source **app_page, struct dsdn_error *error);
-/* secrets.c: fails if a file must not be published. */
-int project_refuse_secret(struct project *p, const struct source *source, struct dsdn_error *error);
-/* working_files.c: refuses, or warns about, files among the pages that seem not to be for visitors. */
-int project_check_working_files(const struct project *p, struct dsdn_error *error);
 
 /* compile.c: sets program and program_len. */
 int project_compile(struct project *p, struct dsdn_error *error);

@@ -27,7 +27,7 @@ static int visit_file(struct publishing *u, size_t i, const struct bucket_entry 
 {
     const struct artifact_file *file = &u->project->files[i];
     struct store_content content = {file->key, size_of(u->project, file), u->project->program, -1};
-    int rc = file->source ? sources_open(&u->project->sources, file->source, &content.fd, error) : DSDN_OK;
+    int rc = file->source && file->source->real ? sources_open(&u->project->sources, file->source, &content.fd, error) : DSDN_OK;
     if (!rc) rc = entry ? store_is_same(u->store, &content, entry, &u->unchanged[i], error) : store_put(u->store, &content, error);
     if (content.fd >= 0) close(content.fd);
     return rc;

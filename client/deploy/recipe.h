@@ -53,6 +53,9 @@ void recipe_describe(struct project *p);
 void recipe_name_unread_files(struct project *p);
 /* False for hidden files and the output of tools. */
 bool recipe_includes(const struct source *file);
+/* Sets p->empty_folders to the folders from which recipe_includes takes no file, such as one with only a
+ * .gitkeep.  Their names have no final slash. */
+int recipe_find_empty_folders(struct project *p, struct dsdn_error *error);
 /* recipe_image.c.  The image is freed after a failure too. */
 int recipe_image(struct project *p, struct image_builder *builder, struct local_image *image,
                  struct server_needs *needs, struct dsdn_error *error);

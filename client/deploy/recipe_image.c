@@ -63,6 +63,7 @@ static int assemble(struct project *p, const struct word_list *programs, struct 
     struct local_project project = {.base = is_go ? "python" : p->recipe.base,
                                     .folder = p->dir,
                                     .files = files,
+                                    .empty_folders = (const char *const *)p->empty_folders.items,
                                     .packages = (const char *const *)p->recipe.packages.items,
                                     .is_service = p->intent.type == INTENT_SERVICE,
                                     .is_compiled = is_go};
@@ -97,6 +98,7 @@ static int build_sources(struct project *p, struct image_builder *builder, struc
     int rc = p->has_build_script && p->intent.type == INTENT_SERVICE ? build_assets(p, error) : DSDN_OK;
     if (!rc && recipe_is(&p->recipe, "go") && !(rc = scratch_make(scratch, error)))
         rc = compile_programs(p, scratch, &programs, error);
+    if (!rc) rc = recipe_find_empty_folders(p, error);
     if (!rc) rc = assemble(p, &programs, builder, image, error);
     word_list_free(&programs);
     scratch_remove(scratch);

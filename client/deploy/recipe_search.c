@@ -3,6 +3,7 @@
 #include "client/deploy/project.h"
 
 #include "log/lines.h"
+#include "sinks/patterns/private_files.h"
 
 #include <regex.h>
 #include <stdlib.h>
@@ -31,6 +32,33 @@ bool recipe_includes(const struct source *file)
     if (!file->real || has_folder(file->name, generated)) return false;
     if (layout_is_one_of(file->real, settings)) return true;
     return (*file->real != '.' && !strstr(file->real, "/.")) || has_folder(file->real, needed);
+}
+
+static bool includes_any_below(const struct project *p, const char *folder)
+{
+    const struct source *files;
+    const size_t cnt = sources_below(&p->sources, folder, &files);
+    for (size_t i = 0; i < cnt; i++)
+        if (recipe_includes(&files[i])) return true;
+    return false;
+}
+
+/* The items are sorted, so those in a folder follow it. */
+int recipe_find_empty_folders(struct project *p, struct dsdn_error *error)
+{
+    const char *installed = NULL;
+    word_list_free(&p->empty_folders);
+    for (size_t i = 0; i < p->sources.items.cnt; i++) {
+        const struct folder_file *item = &p->sources.items.items[i].file;
+        const struct source folder = {(char *)item->name, item->name, 0};
+        if (!S_ISDIR(item->mode) || (installed && strncmp(item->name, installed, strlen(installed)) == 0)) continue;
+        if (!recipe_includes(&folder) || includes_any_below(p, item->name)) continue;
+        if (private_files_is_installed(p->dir, item->name))
+            installed = item->name;
+        else
+            word_list_add(&p->empty_folders, "%.*s", (int)strlen(item->name) - 1, item->name);
+    }
+    return p->empty_folders.failed ? folder_no_memory(error) : DSDN_OK;
 }
 
 static bool find_in_file(struct project *p, const struct source *file, const regex_t *pattern, char *word)

@@ -14,6 +14,7 @@ void local_image_free(struct local_image *image)
     word_list_free(&image->environment);
     word_list_free(&image->volumes);
     word_list_free(&image->warnings);
+    word_list_free(&image->local_packages);
 }
 
 int local_image_of_base(struct image_builder *b, const char *name, struct local_image *image,

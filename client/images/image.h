@@ -15,6 +15,7 @@
 #include <limits.h>
 
 #define LOCAL_APP_FOLDER "/app" /* where a script or a project is in its image */
+#define LOCAL_PYTHON_HOOKS "/.dsdn-python" /* the folder of local_image_adapt_python */
 #define LOCAL_TREE_SUFFIX                                                                                    \
     ".tree" /* after the path of a layer: its extracted copy, which is evicted with it */
 
@@ -57,6 +58,8 @@ struct local_image {
     int stop_signal;                             /* that stops a service; 0: SIGTERM */
     struct word_list warnings;                   /* about what a container image asks for in vain */
     char private_file[NAME_MAX];                 /* one that a script imports; "": none */
+    char sources[PATH_MAX];                      /* the folder whose files the last layer has; "": none */
+    struct word_list local_packages;             /* the folders from which packages were installed */
 };
 
 /* Fails if the image has a private file, and so can run only on this machine. */
@@ -121,6 +124,7 @@ struct local_project {
     const struct local_file
         *files; /* node_modules, virtual environments, __pycache__ and registry credentials are left out */
     size_t file_cnt;
+    const char *const *empty_folders; /* relative; NULL, or ends with NULL */
     const char *requirements;    /* Python: a file; NULL: requirements.txt, else pyproject.toml */
     const char *const *packages; /* Python: further requirements, such as a server; NULL, or ends with NULL */
     bool is_service;             /* Python: its SQLite databases are kept in /data */

@@ -178,6 +178,8 @@ int local_project_copy(const struct local_project *project, const char *target, 
     int rc = choose_files(project, &kept, error);
     if (!rc) rc = survey_files(&kept, NULL, error);
     if (!rc) rc = copy_files(&kept, target, error);
+    for (const char *const *name = project->empty_folders; !rc && name && *name; name++)
+        rc = tree_make_folder(target, *name, (char[PATH_MAX]){0}, error);
     free((void *)kept.files);
     return rc;
 }
@@ -224,6 +226,7 @@ int local_image_of_project(struct image_builder *b, const struct local_project *
     if (!rc && !project->is_compiled) rc = add_dependencies(b, project, work, image, error);
     if (!rc) rc = build_add_sources(b, work, image, error);
     (void)snprintf(image->folder, sizeof image->folder, LOCAL_APP_FOLDER);
+    (void)snprintf(image->sources, sizeof image->sources, "%s", project->folder);
     (void)dsdn_remove_tree(work, NULL);
     return rc;
 }

@@ -19,7 +19,7 @@ extern const char python_target_script[], python_lock_script[], python_plan_scri
     python_interpreter_script[], python_service_script[];
 
 #define PYTHON "python3", "-BE", "-Xutf8"
-#define HOOKS  "/.dsdn-python" /* in a container image */
+#define HOOKS  LOCAL_PYTHON_HOOKS
 
 enum { MODULE_LIST_MAX = 16 << 20, FIRST_LINE_CAP = 128, VERSIONS_MAX = 256 };
 
@@ -29,6 +29,7 @@ struct requirements {
     char plan[PATH_MAX];
     struct word_list versions; /* such as 3.12, the best first */
     struct word_list folders;  /* of the local packages that have private files */
+    struct word_list *all_folders; /* of local packages */
 };
 
 static int write_text(const char *folder, const char *name, const char *text, struct dsdn_error *error)
@@ -191,6 +192,7 @@ static int examine_local_packages(const struct image_builder *b, struct requirem
         const char *folder = strsep(&rest, "\n");
         struct word_list private = {0};
         rc = context_list_private((struct build_context){folder, b->build_files}, &private, error);
+        word_list_add(r->all_folders, "%s", folder);
         if (private.cnt) word_list_add(&r->folders, "%s", folder);
         for (size_t i = 0; i < private.cnt; i++) recipe_depends_on_text(recipe, private.items[i]);
         word_list_free(&private);
@@ -328,7 +330,7 @@ static int add_layers(struct image_builder *b, struct requirements *r, struct lo
 static int add_requirements(struct image_builder *b, const struct python_program *program, const char *work,
                             struct local_image *image, char version[LOCAL_NAME_CAP], struct dsdn_error *error)
 {
-    struct requirements r = {.base = image};
+    struct requirements r = {.base = image, .all_folders = &image->local_packages};
     int rc = build_base_version(image, "python", r.python, error);
     if (!rc) rc = build_base_version(image, "glibc", r.glibc, error);
     if (!rc) rc = client_path(work, "plan", r.plan, error);
@@ -418,6 +420,7 @@ int local_image_of_script(struct image_builder *b, const char *script, const cha
         rc = add_requirements(b, &(struct python_program){"script", path, requirements, NULL}, work, image,
                               version, error);
     if (!rc) rc = build_add_sources(b, work, image, error);
+    (void)snprintf(image->sources, sizeof image->sources, "%.*s", (int)(basename(path) - path), path);
     word_list_add(&image->command, "python3");
     word_list_add(&image->command, LOCAL_APP_FOLDER "/%s", basename(path));
     (void)snprintf(image->folder, sizeof image->folder, LOCAL_APP_FOLDER);

@@ -143,7 +143,7 @@ int client_layer_store(struct dsdn *a, struct dsdn_layer *layer, const char *pat
 
 /* ---- anybody's public files ---- */
 
-static int find_public(const struct dsdn *a, const uint8_t object[32], const char *what, uint32_t *row,
+static int find_stored(const struct dsdn *a, const uint8_t object[32], const char *what, uint32_t *row,
                        struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
@@ -153,8 +153,15 @@ static int find_public(const struct dsdn *a, const uint8_t object[32], const cha
                          "%s is no longer stored: its owner deleted it, or its rent ran out", what);
     if (dsdn_object_blocked(s, dsdn_object_at(s, *row)))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s is on the network's blocklist", what);
-    return dsdn_object_at(s, *row)->enc ? dsdn_fail(error, DSDN_E_INCOMPLETE, "%s is private", what)
-                                        : DSDN_OK;
+    return DSDN_OK;
+}
+
+static int find_public(const struct dsdn *a, const uint8_t object[32], const char *what, uint32_t *row,
+                       struct dsdn_error *error)
+{
+    const int rc = find_stored(a, object, what, row, error);
+    if (rc || !dsdn_object_at(follower_state(&a->follower), *row)->enc) return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s is private", what);
 }
 
 static uint32_t fewest_copies(const struct dsdn_state *s, uint32_t row)
@@ -205,13 +212,13 @@ int client_layer_check(const struct dsdn *a, const struct dsdn_layer *layer, con
 }
 
 /* A longer file is cut off after one byte too many. */
-static int download(struct dsdn *a, const uint8_t object[32], uint64_t most, const char *what,
+static int download(struct dsdn *a, const uint8_t object[32], bool is_own, uint64_t most, const char *what,
                     struct dsdn_get_options get, struct dsdn_error *error)
 {
     struct dsdn_file_info info = {.struct_size = sizeof info};
     char id[65];
     uint32_t row;
-    int rc = find_public(a, object, what, &row, error);
+    int rc = (is_own ? find_stored : find_public)(a, object, what, &row, error);
     if (rc) return rc;
     const struct dsdn_row_object o = *dsdn_object_at(follower_state(&a->follower), row);
     dsdn_hex_encode(dsdn_zero32(o.root) ? o.object : o.root, 32, id);
@@ -228,7 +235,13 @@ static int download(struct dsdn *a, const uint8_t object[32], uint64_t most, con
 int client_object_save(struct dsdn *a, const uint8_t object[32], uint64_t most, const char *what,
                        const char *path, struct dsdn_error *error)
 {
-    return download(a, object, most, what, (struct dsdn_get_options){.path = path, .replace = true}, error);
+    return download(a, object, false, most, what, (struct dsdn_get_options){.path = path, .replace = true}, error);
+}
+
+int client_layer_save(struct dsdn *a, const struct dsdn_layer *layer, const char *path, struct dsdn_error *error)
+{
+    return download(a, layer->object, true, layer->size, "a layer",
+                    (struct dsdn_get_options){.path = path, .replace = true}, error);
 }
 
 static int append(void *content, const void *bytes, size_t len)
@@ -242,7 +255,7 @@ int client_object_read(struct dsdn *a, const uint8_t object[32], uint64_t most, 
     void (*progress)(void *self, const struct dsdn_progress *progress) = a->options.progress;
     a->options.progress = NULL;
     int rc =
-        download(a, object, most, what, (struct dsdn_get_options){.write = append, .self = content}, error);
+        download(a, object, false, most, what, (struct dsdn_get_options){.write = append, .self = content}, error);
     a->options.progress = progress;
     return rc;
 }

@@ -26,6 +26,9 @@ int client_layer_store(struct dsdn *a, struct dsdn_layer *layer, const char *pat
 bool client_layer_find(const struct dsdn *a, struct dsdn_layer *layer, const char *path,
                        const struct layer_terms *terms);
 
+/* client_layer_save downloads a layer that this key has stored. */
+int client_layer_save(struct dsdn *a, const struct dsdn_layer *layer, const char *path, struct dsdn_error *error);
+
 /* The sum of several quotes. */
 struct layer_bill {
     struct quote all;

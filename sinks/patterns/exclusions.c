@@ -99,7 +99,8 @@ static int load(struct exclusions *x, size_t depth, struct dsdn_error *error)
 {
     char folder[PATH_MAX], path[PATH_MAX];
     struct stat st;
-    if (!local_path(x, depth, "", folder) || !local_path(x, depth, EXCLUSIONS_FILE, path)) return DSDN_OK;
+    const char *name = x->options.file_name ? x->options.file_name : EXCLUSIONS_FILE;
+    if (!local_path(x, depth, "", folder) || !local_path(x, depth, name, path)) return DSDN_OK;
     struct ignore_file **known = (struct ignore_file **)tfind(&(struct ignore_file){.folder = folder},
                                                               &x->files_by_folder, compare_folders);
     if (known) x->levels[depth].rules = &(*known)->rules;

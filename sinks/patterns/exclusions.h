@@ -33,6 +33,7 @@ struct exclusion_options {
     const char *address; /* of the tree in a bucket, with a final slash; may be NULL */
     const char *pattern_file; /* its lines apply from the top of the tree; may be NULL */
     bool finds_files; /* each .dsdnignore in, below and above the roots applies, and is left out itself */
+    const char *file_name; /* of another tool's files, which are found in place of those; may be NULL */
     bool publishes, deletes; /* what may happen to a name that is not excluded */
     void (*warn)(void *self, const char *subject, const char *text); /* may be NULL */
     void *self;

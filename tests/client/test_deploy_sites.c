@@ -44,16 +44,19 @@ static void make_project(const char *script)
     assert_false(chmod("bin/npm", 0755) || shell(script));
 }
 
-/* said: a part of the error or the warnings; NULL: there are none. */
+/* said: a part of the error or the warnings; NULL: there are none.  A refusal must hold twice in a row. */
 static void expect(const char *folder, int rc, const char *said, const char *script)
 {
     struct deploy_run run;
     char path[64];
     (void)snprintf(path, sizeof path, "p/%s", folder);
-    *warnings = 0;
-    int got = deploy_project(&w.client, path, &w.options, &w.d, &run, &rig.error);
-    const char *text = got ? rig.error.message : warnings;
-    if (got != rc || (said ? !strstr(text, said) : *text != 0)) fail_msg("%s: %d, \"%s\"", script, got, text);
+    for (int attempt = 1; attempt <= (rc ? 2 : 1); attempt++) {
+        *warnings = 0;
+        int got = deploy_project(&w.client, path, &w.options, &w.d, &run, &rig.error);
+        const char *text = got ? rig.error.message : warnings;
+        if (got != rc || (said ? !strstr(text, said) : *text != 0))
+            fail_msg("%s, attempt %d: %d, \"%s\"", script, attempt, got, text);
+    }
 }
 
 static void expect_stored(const char *key, const char *text)
@@ -118,7 +121,22 @@ static void the_output_is_what_the_build_writes(void **state)
         {"f .env 'VITE_KEY=for-pages\\nTOKEN=at-home-1'; build '. ./.env; f dist/index.html $VITE_KEY'", "", "for-pages", NULL},
         {"f .env 'A=${B}\\nTOKEN=at-home-1'; build '. ./.env; f dist/index.html $TOKEN'", "", NULL, "`build_files`"},
         {"f .env DB=pg://a:at-home@db; build '. ./.env; f dist/index.html $DB'", "", NULL, "`build_files`"},
-        {"f .env A=at-home-1; build 'f dist/index.html; cp .env dist/a'", "", NULL, "needs .env"},
+        {"f .env A=at-home-1; build 'f dist/index.html; cp .env dist/a'", "", NULL, "dist/a has the text of .env"},
+        {"f .env TOKEN=at-home-1; build '. ./.env; [ -e dist ] || f dist/a.js $TOKEN; f dist/index.html'", "", NULL,
+         "dist/a.js has the value of TOKEN from .env"},
+        {"f .env TOKEN=at-home-1; f dist/index.html; f dist/a.js at-home-1", "dist", NULL, "a.js has the value"},
+        {"f api/.env.local TOKEN=at-home-1; f public/index.html at-home-1", "", NULL, "from api/.env.local"},
+        {"f ../kept TOKEN=at-home-1; ln -s ../kept .env; f index.html at-home-1", "", NULL, "index.html has the value"},
+        {"f .env \"KEY='at\\nhome-1'\"; f index.html 'at\\\\nhome-1'", "", NULL, "the value of KEY"},
+        {"f .env TOKEN=at-home-1; f index.html at-home-1; f dsdn.yaml 'build_files: [index.html]'", "", "at-home-1", NULL},
+        {"f .env.example TOKEN=your-token; f index.html your-token", "", "your-token", NULL},
+        {"f .env 'KEY=robots.txt\\nPASS=password'; f robots.txt password; f index.html robots.txt", "", "robots.txt", NULL},
+        {"f .env 'ABC\\0DEF'; f index.html", "", "index.html", "not searched for the secrets of .env"},
+        {"f index.html; f db/a.sql; f db/.gitignore '*.sql'", "", NULL, "db/a.sql: Git ignores it"},
+        {"f index.html; f settings.js; f .gitignore settings.js", "", "index.html", "private: settings.js"},
+        {"f index.html; f notes/a; f notes/b; f .dockerignore notes", "", "index.html", "out: notes/ (1 in all)"},
+        {"f index.html; f .gitignore 'abc\\0def'", "", "index.html", "not compared with .gitignore"},
+        {"f index.html; f id_rsa 'PRIVATE KEY-----'; f dsdn.yaml 'build_files: [id_rsa]'", "", NULL, "has a private key"},
         {"build '[ $1 = run ] || f node_modules/a; mkdir -p dist; cp node_modules/a dist/index.html';"
          "f package.json '{\"scripts\":{\"build\":\"x\"},\"devDependencies\":{}}'", "", "node_modules/a", NULL},
         {"f index.html; f prod.env A=1", "", NULL, "prod.env: it seems to hold keys"},

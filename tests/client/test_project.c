@@ -189,7 +189,7 @@ static void put(const char *name, const char *text)
     assert_true(file && fputs(text, file) >= 0 && fclose(file) == 0);
 }
 
-static int look(bool build)
+static int look_once(bool build)
 {
     struct project p;
     int rc = project_open(&p, &client, ".", &error);
@@ -198,6 +198,14 @@ static int look(bool build)
     for (size_t i = 0; i < p.file_cnt; i++) (void)snprintf(keys + strlen(keys), sizeof keys - strlen(keys), "%s%s", i ? " " : "", p.files[i].key);
     detected = p.intent.type;
     project_close(&p);
+    return rc;
+}
+
+/* A refusal must hold twice in a row. */
+static int look(bool build)
+{
+    const int rc = look_once(build);
+    if (rc) assert_int_equal(look_once(build), rc);
     return rc;
 }
 

@@ -139,7 +139,17 @@ ends() {
     shift
     "$@" >out 2>err </dev/null
     local got=$?
+    if [ "$got" = "$want" ] && is_refusal_of_deploy "$got" "$@"; then
+        "$@" >out 2>err </dev/null
+        got=$?
+    fi
     [ "$got" = "$want" ] || fail "exit $got, not $want: $(basename "$1") ${*:2} ($(head -c 600 err))"
+}
+
+# A refusal must hold at the second attempt, whatever the first has built, so `ends` repeats it.  A version that nodes have tried was not refused.
+is_refusal_of_deploy() { # STATUS COMMAND...
+    [[ $1 != 0 && "${*:2} " = *"dsdn deploy "* ]] || return 1
+    [ "$1" = 1 ] || grep -q "have changed" err || ! grep -q "Scheduling workload" err
 }
 
 # succeeds COMMAND...: its output is shown only when it fails.

@@ -45,6 +45,8 @@ ends 0 dsdn secret set counter --from counter/.env
 ends 0 elsewhere secret list counter --json
 holds '[.details.secrets[].name] == ["GREETING", "SPARE"]'
 cp good/server.py counter/
+echo KEY=old >counter/prod.env
+echo 'build_files: [prod.env]' >>counter/dsdn.yaml
 deploy_public counter --days 2 --verbose
 says "48 hours at 0.05000000" err
 says "can read the code, the secrets" err
@@ -84,16 +86,32 @@ ends 0 dsdn secret list counter
 [ "$(cat out)" = GREETING ] || fail "the secrets: $(cat out)"
 
 echo "== versions"
+dates() { # sets `changed` and `same` to the times of a file that each version changes, and of one that none does
+    ends 0 dsdn exec counter -- stat -c %Y server.py prod.env
+    read -r changed same < <(xargs <out)
+}
+dates
+first=$changed
 sed -i 's/, visitor/, guest/' counter/server.py
-deploy_public counter
+echo KEY=new >counter/test.env
+refuses 1 "test.env: it seems to hold keys" dsdn deploy counter --public --force --yes
+echo test.env >counter/.dsdnignore
+sed -i /build_files/d counter/dsdn.yaml
+deploy_public counter --quiet
+says "prod.env: it seems to hold keys or passwords; nodes have it already" err
 serves "" "Welcome, guest 4"
+dates
+second=$changed
+((second > first && same == first)) || fail "the times $changed and $same after a change, and $first before"
 sed -i 's|== "/health"|== "/elsewhere"|; s/, guest/, intruder/' counter/server.py
 echo 'start_seconds: 15' >>counter/dsdn.yaml
 ends 6 dsdn deploy counter --public
 says "previous version of counter stays" err
 serves "" "Welcome, guest 5"
-ends 0 elsewhere deploy --rollback counter
+XDG_CACHE_HOME=$work/other/cache ends 0 elsewhere deploy --rollback counter
 serves "" "Welcome, visitor 6"
+dates
+((changed > second && same == first)) || fail "the times $changed and $same after a rollback, and $second and $first before"
 [ "$(places contract)" = "$contracts" ] || fail "the contracts were not reused"
 ends 0 elsewhere service download counter -o saved
 [ "$(python3 -c 'import sqlite3; print(*sqlite3.connect("saved/visits.db").execute("SELECT count(*) FROM visits"))')" = "(6,)" ] || fail "the download is old"
@@ -154,6 +172,7 @@ refuses 1 --yes dsdn service delete counter
 ends 0 elsewhere service delete counter --yes
 
 echo "== interruptions"
+rm counter/prod.env
 sed -i '1i import time; time.sleep(3600)' counter/server.py
 cp good/dsdn.yaml counter/ && printf 'priority: low\nstart_seconds: 3600\n' >>counter/dsdn.yaml
 for signal in TERM KILL; do

@@ -3,9 +3,12 @@
 
 #include "client/catalog/source.h"
 #include "client/deploy/layout.h"
+#include "client/deploy/outgoing.h"
 #include "client/deploy/private.h"
 #include "client/deploy/service/data.h"
 #include "client/deploy/service/keep.h"
+#include "client/deploy/service/shipped.h"
+#include "client/images/model.h"
 #include "client/light.h"
 #include "roles/storage/chunk.h"
 
@@ -16,12 +19,13 @@ enum { MEMORY_MB = 512 };
 
 struct launch {
     struct owned service;
-    struct project *project;
+    struct project *project; /* NULL: it is a rollback */
     const struct service_version *deployed; /* NULL: the service is new */
     struct image_source source;
     struct local_image image;
     struct server_needs needs;
     struct dsdn_image_manifest manifest;
+    struct shipped shipped;
 };
 
 /* ---- the version ---- */
@@ -79,8 +83,9 @@ static int set_manifest(struct launch *l, struct dsdn_error *error)
 {
     struct service_version *v = &l->service.version;
     const struct project *p = l->project;
+    const int rc = service_version_set_manifest(v, &l->manifest, error);
+    if (!p) return rc;
     const struct word_list *keep = &p->settings.words[SETTING_KEEP];
-    int rc = service_version_set_manifest(v, &l->manifest, error);
     l->service.may_keep_nothing = !keep->cnt && !l->deployed && l->service.creates_data;
     return rc ? rc : keep_configure(v, keep, l->deployed, recipe_is(&p->recipe, "python"), error);
 }
@@ -104,6 +109,39 @@ static void tell_host(struct launch *l)
     word_list_add(&recipe->environment, "DSDN_HOST=%.*s", (int)strcspn(host, ":/"), host);
 }
 
+static int open_replaced(void *self, size_t layer, const struct layer_files **files, struct dsdn_error *error)
+{
+    struct launch *l = self;
+    return shipped_replaced(&l->shipped, &l->manifest, (uint32_t)layer, l->image.layers[layer].path, files, error);
+}
+
+/* Flask's folder for data is replaced by a link, whether it is shipped or not. */
+static int check_folders(struct launch *l, struct dsdn_error *error)
+{
+    const struct project *p = l->project;
+    struct word_list folders = {0};
+    for (size_t i = 0; i < p->empty_folders.cnt; i++)
+        if (strcmp(p->empty_folders.items[i], p->recipe.instance) != 0)
+            word_list_add(&folders, "%s", p->empty_folders.items[i]);
+    const int rc = folders.failed ? folder_no_memory(error) : shipped_check_folders(&l->shipped, &folders, error);
+    word_list_free(&folders);
+    return rc;
+}
+
+/* The server of a model has none of the project's files. */
+static int prepare_files(struct launch *l, struct dsdn_error *error)
+{
+    struct project *p = l->project;
+    const char *reference = settings_text(&p->settings, SETTING_IMAGE);
+    if (settings_text(&p->settings, SETTING_MODEL) ||
+        (reference && strncmp(reference, MODEL_PREFIX, strlen(MODEL_PREFIX)) == 0))
+        return DSDN_OK;
+    version_drop_files_id(&l->manifest); /* only shipped_date may set it */
+    int rc = outgoing_check_service(p, &l->image, (struct outgoing_earlier){open_replaced, l}, error);
+    if (!rc) rc = check_folders(l, error);
+    return rc ? rc : shipped_date(&l->shipped, &l->manifest, l->image.layers, error);
+}
+
 static int build(struct launch *l, struct dsdn_error *error)
 {
     struct project *p = l->project;
@@ -115,6 +153,7 @@ static int build(struct launch *l, struct dsdn_error *error)
     owned_mark_routine(&l->service, true);
     if (!rc) rc = image_source_manifest(&l->source, &l->image, &l->manifest, error);
     owned_mark_routine(&l->service, false);
+    if (!rc) rc = prepare_files(l, error);
     if (!rc) rc = set_manifest(l, error);
     return rc ? rc : apply_settings(l, &l->service.version, error);
 }
@@ -228,8 +267,10 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
     s->deployment = *d;
     l->deployed = s->deployed ? &old_version : NULL;
     if (rc || (rc = owned_prepare(s, error))) return rc;
+    shipped_open(&l->shipped, s);
     if ((rc = build(l, error))) return rc;
     mention_dotenv(l);
+    shipped_name_changed_files(&l->shipped, &l->manifest);
     if ((rc = owned_keep_present_files(s, &old->deployment, &old_version, error))) return rc;
     owned_mark_routine(s, true);
     rc = image_source_enable(&l->source, error);
@@ -270,6 +311,7 @@ int deploy_service(struct dsdn *client, const struct deploy_options *options, st
         rc = image_source_open(&l->source, &(struct image_settings){.refresh = options->refresh},
                                &client->options, client, error);
     rc = owned_close(&l->service, rc ? rc : launch(l, old, d, error));
+    shipped_close(&l->shipped);
     local_image_free(&l->image);
     image_source_close(&l->source);
     free(l);
@@ -286,28 +328,77 @@ int owned_restart(struct owned *s, enum owned_change change, struct dsdn_error *
     return rc ? rc : owned_roll_out(s, &plan, change, error);
 }
 
+/* A rollback is often urgent, so it goes on with the old times if the layer cannot be read.  Of the versions
+ * of earlier releases, only those made from sources are known not to be models. */
+static int date_restored(struct launch *l, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const struct dsdn *a = l->service.client;
+    const struct dsdn_image_manifest *m = &l->manifest;
+    const bool has_files = version_has_files_id(m) || version_has_files_id(&l->shipped.deployed) ||
+                           strcmp(m->folder, LOCAL_APP_FOLDER) == 0;
+    if (!has_files || !dsdn_layer_is_private(&m->layers[version_own_layer(m)])) return DSDN_OK;
+    const int rc = shipped_date(&l->shipped, &l->manifest, l->image.layers, &why);
+    if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
+    if (rc)
+        agent_warn(a, TR(a, "warning: the restored files keep their old times, so the program may go on using what it has made from the newer ones: %s"),
+                   why.message);
+    return DSDN_OK;
+}
+
+/* `version` is the one to restore. */
+static int restore(struct launch *l, const struct service_version *version, struct dsdn_error *error)
+{
+    struct owned *s = &l->service;
+    struct slot_plan plan;
+    int rc = owned_check_layers(s, error);
+    if (!rc) rc = dsdn_image_manifest_read((struct dsdn_view){version->manifest, version->manifest_len}, &l->manifest, error);
+    if (rc || (rc = date_restored(l, error))) return rc;
+    shipped_name_changed_files(&l->shipped, &l->manifest);
+    const struct dsdn_layer *own = &l->manifest.layers[version_own_layer(&l->manifest)];
+    if (dsdn_zero32(own->object)) s->layer_reads = (struct layer_reads){own, 1, 0};
+    if ((rc = owned_choose(s, &plan, error))) return rc;
+    owned_mark_routine(s, true);
+    rc = store_layers(l, &l->shipped.version, error);
+    owned_mark_routine(s, false);
+    return rc ? rc : owned_roll_out(s, &plan, OWNED_VERSION, error);
+}
+
+static int roll_back(struct launch *l, struct service_version *version, struct deployment *d, struct dsdn_error *error)
+{
+    struct owned *s = &l->service;
+    const struct dsdn *client = s->client;
+    int rc = DSDN_OK;
+    shipped_open(&l->shipped, s);
+    if (s->deployed)
+        memcpy(version->on, s->version.on, sizeof version->on); /* today's secrets go only to today's nodes */
+    if (s->deployed && keep_of(&s->version) && !keep_of(version))
+        rc = keep_turn_on(version, keep_of(&s->version), error); /* an old node would lack the files */
+    s->deployment = *d;
+    s->version = *version;
+    if (!rc) rc = owned_prepare(s, error);
+    if (!rc && s->creates_data)
+        agent_warn(client, TR(client, "warning: /data of %s is no longer stored, and starts empty"), s->name);
+    if (!rc) rc = restore(l, version, error);
+    if (rc == DSDN_E_INCOMPLETE && s->generation && !s->creates_data)
+        agent_warn(client, TR(client, "if a later version has migrated /data, `dsdn service restore %s --at SNAPSHOT --with-code` brings back code and data together; `dsdn service snapshots %s` lists the snapshots"),
+                   s->name, s->name);
+    if (rc) return rc;
+    rc = owned_lock_out(s, error);
+    *d = s->deployment;
+    d->has_no_port = s->version.has_no_port;
+    owned_tell_limits(s);
+    return rc;
+}
+
 int deploy_restore_service(struct dsdn *client, const struct deploy_options *options,
                            struct service_version *version, struct deployment *d, struct dsdn_error *error)
 {
-    struct owned s;
-    int rc = owned_open(&s, client, options, true, error);
-    if (s.deployed)
-        memcpy(version->on, s.version.on, sizeof version->on); /* today's secrets go only to today's nodes */
-    if (!rc && s.deployed && keep_of(&s.version) && !keep_of(version))
-        rc = keep_turn_on(version, keep_of(&s.version), error); /* an old node would lack the files */
-    s.deployment = *d;
-    s.version = *version;
-    if (!rc) rc = owned_prepare(&s, error);
-    if (!rc && s.creates_data)
-        agent_warn(client, TR(client, "warning: /data of %s is no longer stored, and starts empty"), s.name);
-    if (!rc) rc = owned_restart(&s, OWNED_VERSION, error);
-    if (rc == DSDN_E_INCOMPLETE && s.generation && !s.creates_data)
-        agent_warn(client, TR(client, "if a later version has migrated /data, `dsdn service restore %s --at SNAPSHOT --with-code` brings back code and data together; `dsdn service snapshots %s` lists the snapshots"),
-                   s.name, s.name);
-    if (rc) return owned_close(&s, rc);
-    rc = owned_lock_out(&s, error);
-    *d = s.deployment;
-    d->has_no_port = s.version.has_no_port;
-    owned_tell_limits(&s);
-    return owned_close(&s, rc);
+    struct launch *l = calloc(1, sizeof *l);
+    if (!l) return folder_no_memory(error);
+    int rc = owned_open(&l->service, client, options, true, error);
+    rc = owned_close(&l->service, rc ? rc : roll_back(l, version, d, error));
+    shipped_close(&l->shipped);
+    free(l);
+    return rc;
 }

@@ -1,6 +1,7 @@
 /* version.c: the file is a nonce, which is a keyed hash of the text, and a secret box with a JSON object. */
 #include "client/deploy/service/version.h"
 
+#include "client/images/image.h"
 #include "log/json.h"
 #include "log/json_value.h"
 #include "sinks/buckets/entry.h"
@@ -139,7 +140,72 @@ int service_version_open(struct dsdn_view file, const struct dsdn_sign_key *owne
                            DEPLOY_VERSION " is missing, damaged, or another key's; deploy the project again");
 }
 
+/* ---- the own layer ---- */
+
+/* The index of the variable that begins like this, or of the list's end. */
+static size_t find_variable(const struct dsdn_image_manifest *m, const char *start)
+{
+    size_t i = 0;
+    while (m->environment[i] && strncmp(m->environment[i], start, strlen(start)) != 0) i++;
+    return i;
+}
+
+/* Only the hooks for the Python of a container image lie above it. */
+uint32_t version_own_layer(const struct dsdn_image_manifest *m)
+{
+    assert(m->layer_cnt);
+    const bool has_hooks = m->environment[find_variable(m, "PYTHONPATH=" LOCAL_PYTHON_HOOKS)];
+    return m->layer_cnt - 1 - (has_hooks && m->layer_cnt > 1);
+}
+
+bool version_has_files_id(const struct dsdn_image_manifest *m)
+{
+    return m->environment[find_variable(m, VERSION_FILES_ID "=")];
+}
+
+void version_files_id(const struct dsdn_image_manifest *m, char id[VERSION_FILES_ID_LEN + 1])
+{
+    const char *variable = m->environment[find_variable(m, VERSION_FILES_ID "=")];
+    memset(id, 0, VERSION_FILES_ID_LEN + 1);
+    if (variable)
+        (void)snprintf(id, VERSION_FILES_ID_LEN + 1, "%s", strchr(variable, '=') + 1);
+    else
+        dsdn_hex_encode(m->layers[version_own_layer(m)].hash, VERSION_FILES_ID_LEN / 2, id);
+}
+
+void version_drop_files_id(struct dsdn_image_manifest *m)
+{
+    for (size_t i = find_variable(m, VERSION_FILES_ID "="); m->environment[i]; i++)
+        m->environment[i] = m->environment[i + 1];
+}
+
 /* ---- the code of a description ---- */
+
+/* Writes a manifest in which the ID of its files stands for the own layer.  The caller frees *bytes. */
+static bool write_undated(struct dsdn_view manifest, uint8_t **bytes, size_t *len)
+{
+    struct dsdn_image_manifest m;
+    char id[VERSION_FILES_ID_LEN + 1];
+    if (dsdn_image_manifest_read(manifest, &m, NULL) || !m.layer_cnt) return false;
+    struct dsdn_layer *own = &m.layers[version_own_layer(&m)];
+    version_files_id(&m, id);
+    version_drop_files_id(&m);
+    *own = (struct dsdn_layer){.size = own->size};
+    memcpy(own->hash, id, sizeof own->hash);
+    return !dsdn_image_manifest_write(&m, bytes, len, NULL);
+}
+
+static bool is_same_image(struct dsdn_view a, struct dsdn_view b)
+{
+    uint8_t *left = NULL, *right = NULL;
+    size_t left_len, right_len;
+    const bool is_same = !bucket_key_compare(a, b) ||
+                         (write_undated(a, &left, &left_len) && write_undated(b, &right, &right_len) &&
+                          left_len == right_len && memcmp(left, right, left_len) == 0);
+    free(left);
+    free(right);
+    return is_same;
+}
 
 static bool equals(struct dsdn_view view, const char *text)
 {
@@ -149,7 +215,7 @@ static bool equals(struct dsdn_view view, const char *text)
 /* Secrets are not part of a version, and a node of 0.2.0 is not told `health`. */
 bool service_version_has_code(const struct service_version *v, const struct service_body *b)
 {
-    return !bucket_key_compare(b->manifest, (struct dsdn_view){v->manifest, v->manifest_len}) &&
+    return is_same_image(b->manifest, (struct dsdn_view){v->manifest, v->manifest_len}) &&
            b->has_no_port == v->has_no_port && equals(b->release, v->release) &&
            equals(b->workers, v->workers) && equals(b->schedule, v->schedule);
 }

@@ -36,7 +36,19 @@ int service_version_seal(const struct service_version *v, const struct dsdn_sign
 int service_version_open(struct dsdn_view file, const struct dsdn_sign_key *owner, struct service_version *v,
                          struct dsdn_error *error);
 
-/* The code of a version is its image and the way that it is run, but not its resources, prices or nodes. */
+/* A variable of a manifest whose own layer has been dated (shipped.h): the start of its hash before that. */
+#define VERSION_FILES_ID "DSDN_FILES_ID"
+enum { VERSION_FILES_ID_LEN = 32 };
+
+/* The index of the layer with the project's files.  The manifest has a layer. */
+uint32_t version_own_layer(const struct dsdn_image_manifest *m);
+/* It is the same for equal files, whatever their times, and also without the variable. */
+void version_files_id(const struct dsdn_image_manifest *m, char id[VERSION_FILES_ID_LEN + 1]);
+bool version_has_files_id(const struct dsdn_image_manifest *m);
+void version_drop_files_id(struct dsdn_image_manifest *m);
+
+/* The code of a version is its image and the way that it is run, but not its resources, prices or nodes, nor
+ * the times of its files. */
 bool service_version_has_code(const struct service_version *v, const struct service_body *body);
 void service_version_take_code(struct service_version *v, const struct service_body *body);
 
