@@ -45,6 +45,7 @@ struct hosted_snapshots {
     struct snapshot_plan *plan;    /* while a lock is being priced */
     uint64_t due_ms;               /* of the next look at them */
     uint64_t generation;           /* the last that has had its snapshot, or needed none */
+    uint64_t unpublished;          /* the serial of that snapshot until it is in the log, and then 0 */
     uint64_t unlocked_ms;          /* until then no lock is tried, because the last was too dear */
     char lock_failure[SERVICE_TEXT_CAP]; /* why the last lock was left out */
     uint64_t serial;               /* up to which locks are being sealed */

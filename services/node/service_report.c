@@ -125,16 +125,18 @@ static struct service_loss last_loss(const struct hosted *h)
     return lease.loss.returned || is_open ? lease.earlier : lease.loss;
 }
 
-/* A generation counts as running only once a standby would find it in the bucket. */
+/* A generation counts as running only once a standby would find it in the bucket, and the owner the
+ * snapshot that was taken before it. */
 void hosted_status(const struct hosted *h, struct service_status *s)
 {
     const struct service_lease *lease = &h->data.lease.published;
     const struct instance *i = h->instance;
     struct remote_status funds = {.balance = 0};
+    const bool is_in_log = lease->newest >= h->running && !h->data.snapshots.unpublished;
     if (h->data.remote) remote_status(h->data.remote, &funds);
     *s = (struct service_status){
         .probe = hosted_probe(h),
-        .running = lease->newest >= h->running ? h->running : lease->running,
+        .running = is_in_log ? h->running : lease->running,
         .failed = h->failed,
         .started_ms = instance_admits(i) ? i->started_ms : 0,
         .crashes = h->crashes,

@@ -123,8 +123,18 @@ static void take_before_new_version(struct hosted *h)
     const struct version *v = h->instance ? h->instance->version : NULL;
     if (!v || v->generation <= d->lease.spooled.running || v->generation == d->snapshots.generation) return;
     const bool is_due = d->lease.spooled.usage.entries && !has_used_data(h, v);
-    if (is_due && take(h, SERVICE_SNAPSHOT_DEPLOY) == DSDN_E_AGAIN) return;
+    int rc = is_due ? take(h, SERVICE_SNAPSHOT_DEPLOY) : DSDN_E_NOT_FOUND;
+    if (rc == DSDN_E_AGAIN) return;
     d->snapshots.generation = v->generation;
+    d->snapshots.unpublished = rc ? 0 : space_serial(d->space);
+}
+
+/* The deployment waits for this, so that its owner's next command finds the way back. */
+static void publish(struct hosted_space *d)
+{
+    struct dsdn_error error;
+    if (space_reached(d->space, d->bucket, d->snapshots.unpublished, BUCKET_LOG, &error) != DSDN_E_AGAIN)
+        d->snapshots.unpublished = 0;
 }
 
 static int delete_surplus(struct hosted *h)
@@ -169,6 +179,7 @@ void hosted_snapshots_step(struct hosted *h)
     uint64_t now_ms = clock_ticks();
     if (h->decision.action != FAILOVER_RUN || !d->bucket || d->unread.code) return;
     take_before_new_version(h);
+    if (s->unpublished) publish(d);
     if (s->seals) seal(h);
     if (!s->due_ms) s->due_ms = now_ms + LOOK_EVERY_MS;
     if (now_ms < s->due_ms || d->late.code) return; /* the history shows only what is in the log */
