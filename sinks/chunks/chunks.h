@@ -200,7 +200,8 @@ int dsdn_chunks_section(struct dsdn_chunks *store, const uint8_t chunk[32], uint
 int dsdn_chunks_read(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes,
                      size_t *len, struct dsdn_error *error);
 
-/* The same two for a chunk in the trash, which stays there.  NOT_FOUND also for a damaged one; `lost` is not told. */
+/* The same two for a chunk in the trash, which stays there, or for the intact leaves of a small one in bad/.  NOT_FOUND also for a
+ * damaged leaf; `lost` is not told. */
 int dsdn_chunks_trash_section(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t number,
                               struct dsdn_section *section, uint32_t *size, struct dsdn_error *error);
 int dsdn_chunks_trash_read(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, size_t *len,

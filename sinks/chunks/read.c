@@ -265,10 +265,18 @@ static int not_in_trash(struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_NOT_FOUND, "the trash has no intact copy of the chunk");
 }
 
-/* After a rebuild of the index, the leaf hashes are computed once from the file. */
-static int trash_row(struct dsdn_chunks *s, const uint8_t chunk[32], struct kept_row *row, struct dsdn_error *error)
+/* Only known leaf hashes can tell which leaves of a file in bad/ are intact. */
+static bool has_bad_row(struct dsdn_chunks *s, const uint8_t chunk[32], struct kept_row *row)
 {
-    if (dsdn_kept_get(s->kept, KEPT_TRASH, chunk, row, NULL)) return not_in_trash(error);
+    return !dsdn_kept_get(s->kept, KEPT_BAD, chunk, row, NULL) && row->leaf_cnt && !dsdn_size_is_large(row->size);
+}
+
+/* After a rebuild of the index, the leaf hashes are computed once from the file. */
+static int trash_row(struct dsdn_chunks *s, const uint8_t chunk[32], struct kept_row *row, enum kept_kind *kind,
+                     struct dsdn_error *error)
+{
+    *kind = dsdn_kept_get(s->kept, KEPT_TRASH, chunk, row, NULL) ? KEPT_BAD : KEPT_TRASH;
+    if (*kind == KEPT_BAD) return has_bad_row(s, chunk, row) ? DSDN_OK : not_in_trash(error);
     if (row->leaf_cnt) return DSDN_OK;
     if (dsdn_size_is_large(row->size))
         return dsdn_tree_file_recover(s, KEPT_TRASH, chunk, error) == DSDN_E_AGAIN ? DSDN_E_AGAIN
@@ -289,22 +297,23 @@ int dsdn_chunks_trash_section(struct dsdn_chunks *s, const uint8_t chunk[32], ui
                               struct dsdn_section *section, uint32_t *size, struct dsdn_error *error)
 {
     struct kept_row row;
-    int rc = trash_row(s, chunk, &row, error);
-    return rc ? rc
-              : section_of_row(&(struct large){s, KEPT_TRASH, chunk, &row}, number, section, size, error);
+    enum kept_kind kind;
+    int rc = trash_row(s, chunk, &row, &kind, error);
+    return rc ? rc : section_of_row(&(struct large){s, kind, chunk, &row}, number, section, size, error);
 }
 
 int dsdn_chunks_trash_read(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, size_t *len,
                            struct dsdn_error *error)
 {
     struct kept_row row;
-    int rc = trash_row(s, chunk, &row, error);
+    enum kept_kind kind;
+    int rc = trash_row(s, chunk, &row, &kind, error);
     if (rc) return rc;
     if (dsdn_size_is_large(row.size))
         return dsdn_large_read(&(struct large){s, KEPT_TRASH, chunk, &row}, leaf, bytes, len, NULL)
                    ? not_in_trash(error)
                    : DSDN_OK;
-    struct name path = dsdn_chunks_file(s, KEPT_TRASH, chunk, row.time_ms);
+    struct name path = dsdn_chunks_file(s, kind, chunk, row.time_ms);
     if (leaf >= row.leaf_cnt || dsdn_chunks_judge(s, path.text, chunk, &row, leaf, bytes, NULL)) return not_in_trash(error);
     *len = leaf_len(row.size, leaf);
     return DSDN_OK;

@@ -16,8 +16,10 @@
  * `have`.
  *
  * Large chunks.  Their leaf hashes travel section by section, ahead of the leaves, and all holders serve at
- * once.  A holder that lacks a leaf still serves the others.  A fetch delivers every leaf that can be had
- * before it fails with NOT_FOUND.
+ * once.
+ *
+ * Damaged copies.  A holder that lacks a leaf still serves the others.  A fetch delivers every leaf that can
+ * be had before it fails with NOT_FOUND.
  *
  * Pieces.  A fetch with `stripe` reads the piece from its holders if it can, and otherwise decodes the range
  * from k other pieces, a few MiB at a time.  Their leaves are checked as usual.  The result is checked against

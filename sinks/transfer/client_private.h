@@ -70,6 +70,7 @@ struct holder {
     bool out; /* not asked again, because: */
     int code;
     char why[WHY];
+    uint32_t lack_cnt;  /* leaves for which it answered ABSENT */
     uint32_t fails;     /* in a row */
     uint64_t failed_ms; /* of the last one: what was sent before tells nothing new */
     uint64_t busy_ms;   /* since when it says only BUSY; 0: it does not */

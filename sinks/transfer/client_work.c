@@ -483,13 +483,22 @@ static void committed(struct dsdn_client *c, const struct request *r, const stru
     dsdn_client_finish(c, t, 0);
 }
 
-/* A holder of a large chunk keeps serving its good leaves. */
+/* A holder with a damaged copy keeps serving its good leaves.  One that lacks many leaves of a small chunk
+ * probably has none. */
+static bool may_have_other_leaves(const struct request *r)
+{
+    enum { SMALL_LACKS_MAX = 8 };
+    const uint32_t size = r->transfer->size;
+    return dsdn_size_is_large(size) || holder_of(r)->lack_cnt + 1 < MIN(dsdn_leaves(size), SMALL_LACKS_MAX + 1U);
+}
+
 static void leaf_absent(struct dsdn_client *c, const struct request *r)
 {
     struct transfer *t = r->transfer;
     struct holder *h = holder_of(r);
     t->sections[section_at(t, r->item)].lacking[r->item % DSDN_SECTION_LEAVES] |= (uint16_t)(1u << r->holder);
     c->peers[r->peer].heard_ms = c->now_ms;
+    h->lack_cnt++;
     if (h->out) return;
     h->code = DSDN_E_NOT_FOUND;
     (void)snprintf(h->why, sizeof h->why, "it lacks leaf %u", r->item);
@@ -502,8 +511,7 @@ static void refused(struct dsdn_client *c, const struct request *r, const struct
     bool lost = a->status == DSDN_STATUS_ABSENT && r->kind == DSDN_ASK_PUT;
     if (a->status == DSDN_STATUS_BUSY) {
         dsdn_client_busy(c, r, a->wait_ms);
-    } else if (a->status == DSDN_STATUS_ABSENT && r->kind == DSDN_ASK_GET &&
-               dsdn_size_is_large(r->transfer->size)) {
+    } else if (a->status == DSDN_STATUS_ABSENT && r->kind == DSDN_ASK_GET && may_have_other_leaves(r)) {
         leaf_absent(c, r);
     } else if (lost || (r->kind == DSDN_ASK_COMMIT &&
                         (a->status == DSDN_STATUS_INCOMPLETE || a->status == DSDN_STATUS_ABSENT))) {

@@ -230,6 +230,8 @@ static void test_damage(void **state)
     assert_true(exists(chunk_path(&w, &c[0], "bad")));
     assert_int_equal(place_of(w.s, &c[0]), DSDN_CHUNK_ABSENT);
     check_usage(&w);
+    for (uint32_t leaf = 0; leaf < 3; leaf++) /* the other leaves may be the last good ones anywhere */
+        assert_int_equal(dsdn_chunks_trash_read(w.s, c[0].id, leaf, bytes, &len, NULL), leaf == 1 ? DSDN_E_NOT_FOUND : 0);
     must(store(w.s, &c[0], NOW + 9, test_error())); /* fetched anew */
     must(read_back(w.s, &c[0], test_error()));
 
