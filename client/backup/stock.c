@@ -1,6 +1,6 @@
 #include "client/backup/stock.h"
 
-#include "client/folders/private.h"
+#include "client/folders/losses.h"
 #include "log/hash.h"
 #include "sinks/buckets/map_private.h"
 #include "sinks/buckets/needs.h"
@@ -108,26 +108,11 @@ static int read_pick(struct folders *f, struct bucket *bucket, const struct pick
 /* ---- lost packs ---- */
 
 struct walk {
-    struct folders *f;
-    struct bucket *bucket;
+    struct folder_losses losses;
     folder_list_fn *on_lost;
     void *self;
     struct sample *sample; /* may be NULL */
-    uint64_t last_found;   /* neighbours often share a pack */
 };
-
-/* Only the log's word counts: a failure to ask is not a loss. */
-static int is_lost(struct walk *w, uint64_t pack, bool *lost, struct dsdn_error *error)
-{
-    struct pack_place place;
-    int rc;
-    if (pack == w->last_found) return DSDN_OK;
-    FOLDER_AWAIT(rc, w->f, error, bucket_locate(w->bucket, pack, &place, error));
-    if (w->f->stopped || (rc && rc != DSDN_E_INCOMPLETE)) return rc;
-    *lost = bucket_pack_is_lost(w->bucket, pack);
-    if (!*lost) w->last_found = pack;
-    return *lost ? folder_turn(w->f, error) : DSDN_OK; /* it fails if a row could not be fetched */
-}
 
 static int visit_entry(void *self, const struct folder_file *file, const struct bucket_entry *entry,
                        struct dsdn_error *error)
@@ -136,7 +121,7 @@ static int visit_entry(void *self, const struct folder_file *file, const struct 
     for (const struct bucket_extent *x = entry->extents; x < entry->extents + entry->extent_cnt; x++)
         for (uint32_t i = 0; i < x->span_cnt; i++) {
             bool lost = false;
-            int rc = is_lost(w, x->spans[i].pack, &lost, error);
+            int rc = folder_pack_is_lost(&w->losses, x->spans[i].pack, &lost, error);
             if (rc || lost) return rc ? rc : w->on_lost(w->self, file, entry, error);
             if (w->sample) offer(w->sample, x->spans[i], file->name);
         }
@@ -146,7 +131,7 @@ static int visit_entry(void *self, const struct folder_file *file, const struct 
 int backup_each_lost(struct folders *f, const struct folder_place *top, folder_list_fn *each, void *self,
                      struct dsdn_error *error)
 {
-    struct walk w = {.f = f, .bucket = top->bucket, .on_lost = each, .self = self};
+    struct walk w = {.losses = {.f = f, .bucket = top->bucket}, .on_lost = each, .self = self};
     return folder_list(f, top, true, visit_entry, &w, error);
 }
 
@@ -170,13 +155,13 @@ static int fail_lost(void *self, const struct folder_file *file, const struct bu
 
 static int check_index(struct walk *w, struct dsdn_error *error)
 {
-    struct bucket_needs *needs = bucket_needs_new(w->bucket);
+    struct bucket_needs *needs = bucket_needs_new(w->losses.bucket);
     struct needed_place place;
     bool lost = false;
     int rc = needs ? DSDN_OK : folder_no_memory(error);
     while (!rc && !lost) {
-        FOLDER_AWAIT(rc, w->f, error, bucket_needs_next(needs, &place, error));
-        if (!rc) rc = is_lost(w, place.pack, &lost, error);
+        FOLDER_AWAIT(rc, w->losses.f, error, bucket_needs_next(needs, &place, error));
+        if (!rc) rc = folder_pack_is_lost(&w->losses, place.pack, &lost, error);
     }
     bucket_needs_free(needs);
     if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
@@ -190,7 +175,7 @@ int backup_check_commit(struct folders *f, const struct folder_place *top, const
     int rc;
     FOLDER_AWAIT(rc, f, error, space_visit(f->space, &top->id, root, &state.bucket, error));
     if (rc) return rc;
-    rc = check_index(&(struct walk){.f = f, .bucket = state.bucket}, error);
+    rc = check_index(&(struct walk){.losses = {.f = f, .bucket = state.bucket}}, error);
     if (!rc) rc = backup_each_lost(f, &state, fail_lost, NULL, error);
     folder_release(&state);
     return rc;
@@ -200,7 +185,7 @@ int backup_check_bytes(struct folders *f, const struct folder_place *top, uint64
                        struct dsdn_error *error)
 {
     struct sample sample = {.cnt = 0};
-    struct walk w = {.f = f, .bucket = top->bucket, .on_lost = fail_lost, .sample = &sample};
+    struct walk w = {.losses = {.f = f, .bucket = top->bucket}, .on_lost = fail_lost, .sample = &sample};
     randombytes_buf(sample.key, sizeof sample.key);
     int rc = folder_list(f, top, true, visit_entry, &w, error);
     for (size_t i = 0; i < sample.cnt && !rc; i++) bucket_prefetch(top->bucket, sample.picks[i].span);

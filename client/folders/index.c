@@ -1,6 +1,7 @@
 /* index.c: a bucket's entries as files. */
 #include "client/folders/private.h"
 
+#include "client/folders/losses.h"
 #include "client/folders/nodes.h"
 #include "client/folders/ownership.h"
 #include "sinks/buckets/versions.h"
@@ -153,11 +154,12 @@ struct indexing {
     const struct folder_place *place;
     bool with_conflicts;
     struct folder_items *list;
+    struct folder_losses losses;
 };
 
 static int add_entry(void *self, const struct folder_file *file, const struct bucket_entry *entry, struct dsdn_error *error)
 {
-    const struct indexing *x = self;
+    struct indexing *x = self;
     struct folder_item item = folder_item_of_entry(x->f, *file, entry);
     char raw[FOLDER_KEY_CAP];
     if (!x->with_conflicts && folder_is_conflict_copy(entry)) return DSDN_OK;
@@ -168,7 +170,8 @@ static int add_entry(void *self, const struct folder_file *file, const struct bu
     if (folder_keeps_excluded(x->f) && folder_excluded(x->f, item.file.name)) return folder_items_leave_out(x->list, item.file, false, error);
     if (!x->place->foreign) folder_node_parse(bucket_entry_attribute(entry, FOLDER_NODE), &item);
     if (!x->place->is_folder) item.file.name = "";
-    return folder_items_add(x->list, item, error);
+    int rc = folder_mark_loss(&x->losses, entry, &item, error);
+    return rc ? rc : folder_items_add(x->list, item, error);
 }
 
 static int add_raw_entry(void *self, const struct folder_file *file, const struct bucket_entry *entry, struct dsdn_error *error)
@@ -181,7 +184,7 @@ static int add_raw_entry(void *self, const struct folder_file *file, const struc
 
 int folder_index(struct folders *f, const struct folder_place *place, bool with_conflicts, struct folder_items *list, struct dsdn_error *error)
 {
-    struct indexing x = {f, place, with_conflicts || *place->key, list};
+    struct indexing x = {f, place, with_conflicts || *place->key, list, {.f = f, .bucket = place->bucket}};
     char raw[FOLDER_KEY_CAP];
     int rc = folder_list(f, place, true, add_entry, &x, error);
     if (!rc && place->exists && raw_key(place, "", raw)) rc = list_prefix(f, place, raw, true, add_raw_entry, &x, error);

@@ -3,6 +3,7 @@
 
 #include "client/folders/database.h"
 #include "client/folders/holes.h"
+#include "client/folders/losses.h"
 #include "sinks/files/format.h"
 
 #include <errno.h>
@@ -31,6 +32,7 @@ static int add_source(struct sending *s, const struct folder_source *source, str
 /* Files that are named one by one are looked up, so that they cost nothing in a large bucket. */
 static int index_destination(struct sending *s, bool only_files, struct dsdn_error *error)
 {
+    struct folder_losses losses = {.f = s->f, .bucket = s->place->bucket};
     int rc = DSDN_OK;
     if (!s->place->exists) return DSDN_OK;
     if (!only_files) rc = folder_index(s->f, s->place, false, &s->remote, error);
@@ -40,8 +42,10 @@ static int index_destination(struct sending *s, bool only_files, struct dsdn_err
         char key[FOLDER_KEY_CAP];
         if (folder_key(s->place, name, key, NULL)) continue; /* the upload reports it */
         rc = folder_entry(s->f, s->place, name, &entry, error);
-        if (!rc)
-            rc = folder_items_add(&s->remote, folder_item_of_entry(s->f, folder_file_of_entry(s->place, name, entry), entry), error);
+        if (!rc) {
+            struct folder_item item = folder_item_of_entry(s->f, folder_file_of_entry(s->place, name, entry), entry);
+            if (!(rc = folder_mark_loss(&losses, entry, &item, error))) rc = folder_items_add(&s->remote, item, error);
+        }
         if (rc == DSDN_E_NOT_FOUND) rc = DSDN_OK;
         free(entry);
     }
@@ -113,6 +117,7 @@ static int plan(struct sending *s, const struct folder_source *sources, uint32_t
     if (!rc && !only_files) rc = load_state(s, sources, cnt, error);
     s->plan.only_files = only_files;
     if (!rc) rc = folder_plan_make(&s->plan, error);
+    if (!rc) rc = folder_plan_losses(&s->plan, error);
     if (!rc && s->f->options.copy_database) folder_plan_databases(&s->plan);
     if (!rc && s->f->options.backup && !s->f->options.dry_run) rc = send_plan_reuse(s, error);
     if (!rc && publishes) warn_of_published(s);

@@ -114,7 +114,7 @@ bool bucket_pack_is_lost(struct bucket *b, uint64_t pack)
     return s.code != DSDN_E_IO || !try_loose(&(struct search){.bucket = b, .pack = b->unread_map_pack});
 }
 
-static bool is_spooled(const struct bucket *b, uint64_t pack)
+bool bucket_pack_is_spooled(const struct bucket *b, uint64_t pack)
 {
     return space_writes(b->space) && packs_place(b->space->packs, &b->id, pack) == PACKS_IN_SPOOL;
 }
@@ -122,7 +122,7 @@ static bool is_spooled(const struct bucket *b, uint64_t pack)
 int bucket_pack_stored(struct bucket *b, uint64_t pack, struct dsdn_error *error)
 {
     struct pack_place place;
-    if (!has_volumes(b) || is_spooled(b, pack)) return packs_stored(b->space->packs, &b->id, pack, error);
+    if (!has_volumes(b) || bucket_pack_is_spooled(b, pack)) return packs_stored(b->space->packs, &b->id, pack, error);
     int rc = bucket_locate(b, pack, &place, error);
     if (rc && !space_log(b->space).live)
         return dsdn_fail(error, DSDN_E_AGAIN, "waiting for the newest state of the log");
@@ -134,10 +134,10 @@ static int read_located(struct bucket *b, struct bucket_span span, uint32_t ahea
 {
     struct packs *packs = b->space->packs;
     struct pack_place place;
-    if ((!ahead || is_spooled(b, span.pack)) && packs_read_local(packs, &b->id, span, out)) return DSDN_OK;
+    if ((!ahead || bucket_pack_is_spooled(b, span.pack)) && packs_read_local(packs, &b->id, span, out)) return DSDN_OK;
     int rc = bucket_locate(b, span.pack, &place, error);
     if (!rc) return packs_read_at(packs, &b->id, &place, span, ahead, out, error);
-    if (rc == DSDN_E_INCOMPLETE && is_spooled(b, span.pack))
+    if (rc == DSDN_E_INCOMPLETE && bucket_pack_is_spooled(b, span.pack))
         return packs_read(packs, &b->id, span, 0, out, error);
     return packs_read_local(packs, &b->id, span, out) ? DSDN_OK : rc;
 }
@@ -158,6 +158,6 @@ int bucket_read(struct bucket *b, struct bucket_span span, uint32_t ahead, uint8
 void bucket_prefetch(struct bucket *b, struct bucket_span span)
 {
     struct pack_place place = {0};
-    if (has_volumes(b) && (is_spooled(b, span.pack) || bucket_locate(b, span.pack, &place, NULL))) return;
+    if (has_volumes(b) && (bucket_pack_is_spooled(b, span.pack) || bucket_locate(b, span.pack, &place, NULL))) return;
     packs_prefetch_at(b->space->packs, &b->id, &place, span);
 }

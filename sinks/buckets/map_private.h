@@ -54,6 +54,7 @@ enum volume_presence { VOLUME_ABSENT, VOLUME_UNREADABLE, VOLUME_READABLE };
 enum volume_presence map_volume_presence(const struct bucket *b, uint64_t volume);
 /* True if waiting for nodes cannot help: no node has the pack, or the map that leads to it. */
 bool bucket_pack_is_lost(struct bucket *b, uint64_t pack);
+bool bucket_pack_is_spooled(const struct bucket *b, uint64_t pack);
 
 /* ---- map_build.c; each call does a bounded amount of work, and is repeated until it sets *done ---- */
 

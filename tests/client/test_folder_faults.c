@@ -3,6 +3,7 @@
  --wrap=flock --wrap=clock_ticks
  --wrap=folder_screen --wrap=folder_file_of_entry --wrap=bucket_prefetch --wrap=poll */
 /* client/folders/ when system calls fail, when files change under it, and at the limits of names. */
+#include "log/store/remove_tree.h"
 #include "net/clock.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/folders_rig.h"
@@ -360,6 +361,40 @@ static void the_same_inode_on_another_device_is_not_the_home(void **unused)
                          device == 2);
 }
 
+/* The index stays, since it is in smaller packs. */
+static void lose_large_packs(void)
+{
+    for (size_t i = 0; i < rig.net->state.cnt; i++) {
+        struct fake_row *row = &rig.net->state.rows[i];
+        if (row->key.kind != FAKE_PACK || row->pack.size < 100000) continue;
+        rig.loses_data = true;
+        row->pushed = row->pack.live = 0;
+        row->blob = NULL;
+    }
+    side_stop(t.side);
+    RIG_OK(dsdn_remove_tree("spool/cache", &rig.error));
+    use_side(0);
+}
+
+static void an_upload_stores_again_what_the_nodes_have_lost(void **unused)
+{
+    static char text[200000];
+    (void)unused;
+    t.home = "home";
+    assert_int_equal(mkdir("home", 0700), 0);
+    memset(text, 'a', sizeof text - 1);
+    put("in/kept", text);
+    put("in/removed", text + 1);
+    RIG_OK(up("in", "dsdn://test"));
+    lose_large_packs();
+    assert_int_equal(unlink("in/removed"), 0);
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(t.events, "W:kept W:removed U:kept ");
+    assert_int_equal(t.f.totals.unchanged, 0);
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(t.events, "W:removed ");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rig_teardown)
 
 int main(void)
@@ -376,6 +411,7 @@ int main(void)
         TEST(neighbours_are_prefetched_together_and_further_ahead_on_a_slow_line),
         TEST(a_silent_producer_is_awaited),
         TEST(the_same_inode_on_another_device_is_not_the_home),
+        TEST(an_upload_stores_again_what_the_nodes_have_lost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
