@@ -2,6 +2,7 @@
 
 #include "client/money/rent.h"
 #include "client/buckets/bucket_census.h"
+#include "client/buckets/bucket_health.h"
 #include "client/buckets/bucket_history.h"
 #include "client/buckets/bucket_lock.h"
 #include "client/describe.h"
@@ -166,6 +167,9 @@ static void print_bucket(const struct report *r, const struct bucket *bucket, co
         report_line(r, TR(r, "incomplete:  %s with too few copies, %llu of them with none"),
                     c->log.volumes ? TR_COUNTED(r, c->log.short_cnt, "pack or volume", "packs or volumes") : TR_COUNTED(r, c->log.short_cnt, "pack", "packs"),
                     (unsigned long long)c->log.empty_cnt);
+    if (c->surveyed && c->usage.weak)
+        report_line(r, TR(r, "at risk:     %s with too few copies on nodes that respond; `dsdn status` names the nodes"),
+                    TR_COUNTED(r, c->usage.weak, "pack", "packs"));
 }
 
 /* What an S3 gateway serves without a signature. */
@@ -204,9 +208,9 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, const st
     struct census c = {.surveyed = false};
     struct space_status status;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    int rc = client_bucket_survey(s, bucket, &c.usage, &why);
+    int rc = client_bucket_verify(s, bucket, &c.usage, &why);
     if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
-    if (rc) agent_warn(s->client, TR(s->client, "warning: the cost of the history is not known: %s"), why.message);
+    if (rc) agent_warn(s->client, TR(s->client, "warning: the copies and the cost of the history are not known: %s"), why.message);
     c.surveyed = !rc;
     space_status(s->space, bucket, &status);
     client_bucket_census(s, bucket_id(bucket), &c.log);
@@ -227,6 +231,7 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, const st
     if (c.surveyed) put_usage(json, &c.usage);
     if (bucket_settings(bucket)->format2) put_volumes(json, &c);
     put_spool(json, &status, others);
+    if (c.surveyed) dsdn_text_member_u64(json, "packs_at_risk", c.usage.weak);
     return client_locks_report(s, bucket, out, json, error);
 }
 

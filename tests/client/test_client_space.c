@@ -12,7 +12,7 @@
  --wrap=client_space_flush_gateway --wrap=client_space_await_gateway --wrap=follower_away
  --wrap=follower_behind --wrap=fallback_current --wrap=remote_take --wrap=remote_renew
  --wrap=remote_is_renewing --wrap=bucket_get --wrap=seal_status
- --wrap=waker_wait --wrap=dsdn_carry_fd --wrap=space_check_features */
+ --wrap=bucket_survey_places --wrap=waker_wait --wrap=dsdn_carry_fd --wrap=space_check_features */
 /* Opening, funding and describing a space (client/buckets/space.h).  The space and its remote are scripted: a copy
  * of a byte costs one base unit. */
 #include "tests/support/client_rig.h"
@@ -24,6 +24,7 @@
 #include "client/buckets/space_quote.h"
 #include "net/waker.h"
 #include "sinks/buckets/seal.h"
+#include "sinks/buckets/survey_places.h"
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 
@@ -275,6 +276,13 @@ INSTEAD(int, bucket_survey_run, (struct bucket * b, struct bucket_survey **s, st
                                .history = {1, 18, 19},
                                .unused = {0, 20, 21}};
     return t.survey_rc ? dsdn_fail(why, t.survey_rc, "no survey") : call_fails("bucket_survey_run", why);
+}
+
+INSTEAD(void, bucket_survey_places,
+        (struct bucket_survey * s, bool (*is_whole)(void *, struct needed_place), void *self, struct bucket_usage *u))
+{
+    (void)s, (void)is_whole, (void)self;
+    u->weak = 22;
 }
 
 INSTEAD(int, bucket_history_read, (struct bucket * b, struct bucket_history *h, ERROR))
@@ -546,6 +554,7 @@ static void reports_have_each_figure_in_its_place(void **unused)
                                         "16 bytes for snapshots, for 0.00000017 ",
                                         "14 bytes in 13 files",
                                         "2 packs with too few copies, 1 of",
+                                        "22 packs with too few copies on nodes that respond",
                                         "5 changes and 7 bytes"};
     (void)unused;
     t.buckets[0] = (struct bucket_settings){.name = "b",
@@ -572,7 +581,7 @@ static void reports_have_each_figure_in_its_place(void **unused)
                              "'history_bytes':18,'history_rent_per_day':'19','snapshots':12,"
                              "'snapshot_bytes':16,'snapshot_rent_per_day':'17','unused_bytes':20,"
                              "'unused_rent_per_day':'21','unpublished':5,'unpublished_age_ms':6,"
-                             "'unstored_bytes':7");
+                             "'unstored_bytes':7,'packs_at_risk':22");
     t.status = (struct space_status){.generation = 0};
     t.survey_rc = DSDN_E_IO;
     succeeds(describe(&t.buckets[1]));
