@@ -76,12 +76,14 @@ static int describe(const struct dsdn_door *g, const struct dsdn_state *s, const
 
 /* While a chunk has a live replica, only its owner gets it from the trash.  Otherwise a holder could drop its file and pass
  * its isolation probes with blocks from here.  A node that is out of service makes an exception for locked data, whose
- * holders may be a thief's and whose owner then has a new key. */
-static bool serves_trash(const struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const uint8_t chunk[32])
+ * holders may be a thief's and whose owner then has a new key.  A node that the log still lists offers what is left of its
+ * copy only when no better one exists. */
+static bool serves_trash(const struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const uint8_t chunk[32], bool is_listed)
 {
     uint32_t row = dsdn_chunk_find(s, chunk);
     if (row == DSDN_NO_ROW) return false;
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
+    if (is_listed) return !k->live_cnt;
     uint32_t me = dsdn_node_find(s, g->node);
     if (dsdn_object_at(s, k->object)->locked_ms && me != DSDN_NO_ROW && !node_is_in_service(dsdn_node_at(s, me))) return true;
     return !k->live_cnt || (peer && dsdn_equal32(dsdn_object_at(s, k->object)->owner, peer));
@@ -434,7 +436,7 @@ void dsdn_door_enter(struct dsdn_door *g, const struct dsdn_state *s, const uint
     memcpy(v->chunk, ask->chunk, 32);
     if (ask->kind == DSDN_ASK_OFFER) v->refusal = judge_offer(g, s, peer, ask->chunk, &ask->offer);
     if (!v->refusal) v->refusal = describe(g, s, ask->chunk, &v->entry);
-    v->from_trash = !v->refusal && !v->entry.given && serves_trash(g, s, peer, ask->chunk);
+    v->from_trash = !v->refusal && serves_trash(g, s, peer, ask->chunk, v->entry.given);
     if (!v->refusal && !v->entry.given && ask->kind == DSDN_ASK_PUT)
         v->refusal = promise_fits(g, ask->chunk, (uint32_t)ask->bytes.len);
 }

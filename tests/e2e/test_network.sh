@@ -105,6 +105,17 @@ dsdn-node scrub --now --data "network/$name" >out || fail "scrub: $(cat out)"
 until_says "a local chunk was lost" "network/$name.log"
 await whole || fail "verify after a byte was flipped: $(cat out err)"
 
+# ---- each copy is damaged in another leaf
+leaf=0
+for copy in network/node-?/chunks/objects/*/"${victim##*/}"; do
+    chmod u+w "$copy"
+    flip "$copy" $((++leaf * 262144))
+done
+for n in 1 2 3 4; do dsdn-node scrub --now --data "network/node-$n" >out || fail "scrub: $(cat out)"; done
+is_mended() { (($(sha256sum network/node-?/chunks/objects/*/"${victim##*/}" 2>/dev/null | grep -c "^${victim##*/}") >= 3)); }
+await is_mended || fail "the damaged copies do not mend each other"
+await whole || fail "verify after each copy was damaged: $(cat out err)"
+
 # ---- a node that stands still holds up nobody who reads, and is named
 slow=$(cat network/node-4.pid)
 kill -STOP "$slow"
