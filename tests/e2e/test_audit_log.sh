@@ -74,6 +74,8 @@ await send v3 "{\"type\":\"AuditRecordPosted\",\"version\":1,\"payload\":{\"log_
 start_validator v1 --audit off
 has_wrong_entry() { dsdn-replay audit whole v1/log --json 2>/dev/null | jq -e '.wrong_entries == 1' >/dev/null || { nap 0.3 && false; }; }
 await has_wrong_entry || fail "the wrong entry is not counted"
+has_checkpoint() { compgen -G 'v1/log/checkpoints/*.checkpoint' >/dev/null || { deposit && false; }; } # it takes eleven batches
+await has_checkpoint || fail "v1 writes no checkpoint"
 stop v1
 dsdn-replay audit v1/log >whole
 check whole v3 3 '.finding == "mirror"'
