@@ -69,10 +69,11 @@ ends 0 fixture fuzz told --seed "$seed" --events 20000
 says 'expects Offered to trap' err
 echo 'keys boss' >told/people
 fails 6 'no event was accepted' fuzz told --events 500
+kill_child_of() { grep -o '[0-9][0-9]*' "/proc/$1/task/$1/children" >child && kill -KILL "$(<child)"; } # PID
 killed_search() { # MODULE
     "$bin/dsdn-replay" fixture fuzz --catalogue "$1" --seed "$seed" --seconds "$patience" &
     until_says 'searching with' err
-    await grep -o '[0-9][0-9]*' "/proc/$!/task/$!/children" >child && kill -KILL "$(<child)"
+    await kill_child_of $!
     wait $!
 }
 ends 6 killed_search v1.wasm
