@@ -68,7 +68,8 @@ struct hosted_space {
     uint64_t seen;               /* the file of that name */
     uint64_t most_saves;         /* as in sinks/service/pace.h */
     uint64_t retry_ms;
-    uint64_t responses, responded_ms; /* of the DA layer, and when the last came that left nothing unread */
+    uint64_t primary_count, fallback_count; /* of responses or blocks, as they were last seen */
+    uint64_t sign_ms;                       /* of the last of those that left nothing unread */
     uint64_t tier_generation;         /* the last whose tier the bucket has been given */
     struct hosted_snapshots snapshots;
 };

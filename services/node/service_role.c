@@ -1,7 +1,9 @@
 /* service_role.c: gathers the facts for sinks/service/failover.h, and carries out its decisions. */
 #include "services/node/service_instance.h"
 
+#include "adapters/p2p/beacons.h"
 #include "roles/amount.h"
+#include "services/host/p2p/p2p.h"
 #include "services/node/service_changes.h"
 
 #include <inttypes.h>
@@ -19,20 +21,47 @@ static bool is_ours(const struct hosted *h, const struct service_lease *lease)
     return lease->term && dsdn_equal32(lease->holder, h->node->key.public_key);
 }
 
-/* A DA node that no longer answers leaves the phase HOST_LIVE for half a minute.  Peers and fallback layers
- * are not polled, so only the phase tells of those.  It lags by a tick, so it is no sign that a fallback
- * layer has taken the DA node's place. */
+/* ---- the age of the lease ----
+ *
+ * A node that is cut off stays in the phase HOST_LIVE for up to a minute, which is longer than a takeover takes.
+ * So the lease is only as new as the last sign from whatever supplies the log. */
+
+/* A DA node is polled.  Peers may be cut off together with this node, so only a new block counts. */
+static uint64_t primary_sign_ms(struct hosted_space *d, const struct follower *f)
+{
+    const bool is_polled = f->options.url != NULL;
+    if (!is_polled && !dsdn_da_head(f->da).time_ms) return 0; /* that head is only a peer's claim */
+    const uint64_t count = is_polled ? dsdn_da_health(f->da).responses : dsdn_da_head(f->da).height;
+    if (count == d->primary_count || follower_behind(f)) return 0;
+    d->primary_count = count;
+    return is_polled ? clock_ticks() : f->router.primary.head_ms;
+}
+
+/* The members of fallback layers are polled.  Where peers pass their batches on, the sequencer's beacon counts. */
+static uint64_t fallback_sign_ms(struct hosted_space *d, const struct follower *f)
+{
+    struct beacon_status beacon = {.coordinator_age_ms = BEACON_NEVER};
+    const uint64_t before = d->fallback_count;
+    d->fallback_count = 0;
+    for (enum dsdn_da_kind kind = DSDN_DA_QUORUM; kind < DSDN_DA_KIND_CNT; kind++)
+        if (f->router.layers[kind]) d->fallback_count += dsdn_da_health(f->router.layers[kind]).responses;
+    if (!follower_away(f) || !fallback_current(&f->fallback)) return 0;
+    if (d->fallback_count != before) return clock_ticks();
+    if (f->fallback.peers_current && f->options.p2p && f->options.p2p->beacons)
+        beacons_status(f->options.p2p->beacons, &beacon);
+    return dsdn_capped_sub(clock_ticks(), beacon.coordinator_age_ms);
+}
+
 static uint64_t log_read_ms(struct hosted *h)
 {
     const struct follower *f = &h->node->host.follower;
-    if (!f->da || !f->options.url || (follower_away(f) && fallback_current(&f->fallback))) return 0;
-    uint64_t responses = dsdn_da_health(f->da).responses;
-    if (responses != h->data.responses && !follower_behind(f)) {
-        h->data.responses = responses;
-        h->data.responded_ms = clock_ticks();
-    }
-    return MAX(1, h->data.responded_ms);
+    if (!f->da) return 0;
+    const uint64_t primary_ms = primary_sign_ms(&h->data, f), fallback_ms = fallback_sign_ms(&h->data, f);
+    h->data.sign_ms = MAX(h->data.sign_ms, MAX(primary_ms, fallback_ms));
+    return MAX(1, h->data.sign_ms);
 }
+
+/* ---- the other facts ---- */
 
 /* The writes of a deposed node hide the bucket from it, until the log has rejected them. */
 static bool is_current(const struct hosted *h)

@@ -1,5 +1,5 @@
 /* link: --wrap=open --wrap=follower_state --wrap=follower_address --wrap=clock_ticks --wrap=clock_time
- * --wrap=remote_calls --wrap=statvfs */
+ * --wrap=remote_calls --wrap=statvfs --wrap=follower_behind */
 /* A service runs for a year without its owner, while its nodes die one after another.  The nodes, their
  * guests and the reducers are real, and the storage network is in memory.  The nodes are stepped only while
  * something happens to them, and the days between pass in the log alone. */
@@ -48,6 +48,11 @@ static struct {
 INSTEAD(const struct dsdn_state *, follower_state, (const struct follower *f))
 {
     return (void)f, chain_state(&chain);
+}
+
+INSTEAD(bool, follower_behind, (const struct follower *f))
+{
+    return (void)f, false;
 }
 
 INSTEAD(bool, follower_address, (const struct follower *f, const uint8_t node[32], char *out, size_t cap))
@@ -536,6 +541,47 @@ static void an_isolated_node_does_not_serve_again_when_it_gives_up_the_log(void 
     assert_int_equal(role, SERVICE_CUT_OFF);
 }
 
+static struct dsdn_da_head peers_head;
+
+static struct dsdn_da_head head_of_peers(const struct dsdn_da *da)
+{
+    return (void)da, peers_head;
+}
+
+/* The peers on its side go on answering, and the phase stays HOST_LIVE. */
+static struct dsdn_da_health many_responses(const struct dsdn_da *da)
+{
+    return (void)da, (struct dsdn_da_health){.responses = clock_ticks()};
+}
+
+/* Returns the role after some seconds in which the peers report such a head, which rises by `step`. */
+static enum service_role role_after(struct machine *m, struct dsdn_da_head head, uint64_t step)
+{
+    static const struct dsdn_da_ops ops = {.head = head_of_peers, .health = many_responses};
+    struct dsdn_da da = {.ops = &ops, .from_peers = true};
+    struct follower *f = &m->node.host.follower;
+    f->da = f->router.layers[DSDN_DA_PRIMARY] = &da;
+    peers_head = head;
+    for (uint64_t ms = 0; ms < FAILOVER_STALE_MS + 2000; ms += 2000, peers_head.height += step) {
+        dsdn_router_watch_head(&f->router);
+        pass_until(clock_time() + 2000);
+    }
+    f->da = f->router.layers[DSDN_DA_PRIMARY] = NULL;
+    return service_on(m)->decision.role;
+}
+
+static void a_node_that_follows_peers_serves_alone_only_while_blocks_arrive(void **unused)
+{
+    (void)unused;
+    launch();
+    struct machine *active = find(SERVICE_SERVING);
+    destroy(find(SERVICE_STANDBY));
+    assert_int_equal(role_after(active, (struct dsdn_da_head){100, 1}, 1), SERVICE_SERVING);
+    assert_int_equal(role_after(active, (struct dsdn_da_head){105, 1}, 0), SERVICE_CUT_OFF);
+    assert_int_equal(role_after(active, (struct dsdn_da_head){106, 0}, 1), SERVICE_CUT_OFF); /* mere claims */
+    assert_int_equal(role_after(active, (struct dsdn_da_head){106, 1}, 1), SERVICE_SERVING);
+}
+
 /* pass_until does not wait for a guest that is starting. */
 static bool is_listening(const struct machine *m)
 {
@@ -691,6 +737,7 @@ int main(int argc, char **argv)
         TEST(a_service_returns_when_its_account_is_refilled),
         TEST(the_writes_of_a_trial_reach_neither_the_standby_nor_the_bucket),
         TEST(an_isolated_node_does_not_serve_again_when_it_gives_up_the_log),
+        TEST(a_node_that_follows_peers_serves_alone_only_while_blocks_arrive),
         TEST(a_scheduled_run_in_a_move_or_a_restart_comes_late_and_once),
         TEST(a_restart_that_loses_data_in_memory_loses_no_scheduled_run),
         TEST(a_renewal_does_not_bring_back_a_node_that_the_owner_has_replaced),
