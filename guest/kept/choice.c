@@ -186,7 +186,8 @@ enum kept_kind kind_of(struct kept *k, const char *path, const struct stat *st)
 {
     bool is_folder = S_ISDIR(st->st_mode);
     uint64_t size = is_folder ? 0 : (uint64_t)st->st_size;
-    return kept_kind_of(&(struct kept_file){path, k->directory.text, size, is_folder, answer, k});
+    const struct kept_file file = {path, k->directory.text, size, is_folder, answer, k, is_late(k, st)};
+    return kept_kind_of(&file);
 }
 
 bool is_wanted(struct kept *k, const char *path, const struct stat *st)

@@ -15,6 +15,7 @@ struct listing {
     struct kept *k;
     const struct words *texts; /* NULL, or only kept files that contain one */
     const char *below;         /* NULL, or only kept files there */
+    bool only_late;            /* only files that are not kept, and may have been written for visitors */
     struct words discarded;
     size_t cnt;
 };
@@ -62,6 +63,7 @@ static bool list_written(void *self, const char *path, const struct stat *st)
     if (!is_savable(st) || (l->below && !kept_covers(l->below, path))) return true;
     bool kept = l->k->g->keeps && is_kept(l->k, path, st);
     if (S_ISDIR(st->st_mode)) return l->cnt += kept, true;
+    if (l->only_late && (kept || !may_be_late(l->k, st) || is_as_shipped(l->k, path))) return true;
     if (!kept) {
         if (l->texts || l->below) return true;
         enum kept_kind kind = kind_of(l->k, path, st);
@@ -89,7 +91,7 @@ static bool list_deleted(void *self, const char *path, const struct stat *record
 static int list(struct listing *l)
 {
     bool done = read_discarded(l->k, &l->discarded) && place_walk(written_place(l->k), "", list_written, l) &&
-                (l->texts || place_walk(record_place(l->k), "", list_deleted, l));
+                (l->texts || l->only_late || place_walk(record_place(l->k), "", list_deleted, l));
     words_free(&l->discarded);
     return done && fflush(stdout) == 0 ? 0 : complain("cannot list the written files");
 }
@@ -101,6 +103,15 @@ static int list_holding(struct kept *k)
                                                   : complain("cannot read the texts");
     words_free(&texts);
     return status;
+}
+
+/* The child has a copy of the counts, so it needs no lock. */
+static int print_room(const struct kept *k)
+{
+    const struct disk_room room = disk_room();
+    if (k->g->store >= 0)
+        printf("%llu %llu\n", (unsigned long long)room.bytes, (unsigned long long)room.bytes_max);
+    return fflush(stdout) == 0 ? 0 : complain("cannot print the use of the disk");
 }
 
 /* ---- discarding ---- */
@@ -150,10 +161,14 @@ static bool is_verb(const struct words *arguments, const char *verb, bool has_op
 static int run(void *self, const struct words *arguments)
 {
     if (is_verb(arguments, "list", false)) return list(&(struct listing){.k = self});
+    if (is_verb(arguments, "late", false)) return list(&(struct listing){.k = self, .only_late = true});
+    if (is_verb(arguments, "room", false)) return print_room(self);
     if (is_verb(arguments, "holding", false)) return list_holding(self);
     if (is_verb(arguments, "discard", true)) return discard(self, arguments->items + 2);
     if (is_verb(arguments, "keep", true)) return 0;
-    (void)fputs("usage: " DSDN_KEPT_COMMAND " list | holding | discard PATH... | keep PATH...\n", stderr);
+    (void)fputs("usage: " DSDN_KEPT_COMMAND
+                " list | late | room | holding | discard PATH... | keep PATH...\n",
+                stderr);
     return USAGE;
 }
 

@@ -30,10 +30,16 @@ bool kept_admits(struct kept *k, const char *path, const struct stat *st);
 bool kept_record(struct kept *k);
 bool kept_lacks_records(const struct kept *k);
 
+/* ---- serving.c ---- */
+
+/* The program is about to start, or has begun to listen. */
+void kept_starting(struct kept *k);
+void kept_serving(struct kept *k);
+/* kept_crashed says that the previous guest may not have saved all of its files, or written their records. */
+void kept_crashed(struct kept *k);
+
 /* ---- start.c ---- */
 
-/* kept_crashed says that the previous guest may not have written all of its records. */
-void kept_crashed(struct kept *k);
 /* kept_prepare fits the kept files to this image, before the root is mounted; kept_delete follows that. */
 bool kept_prepare(struct kept *k, char why[START_WHY_CAP]);
 void kept_delete(struct kept *k);

@@ -19,6 +19,8 @@ struct kept {
     struct service *s;
     struct guest *g;
     bool is_automatic, has_crashed;
+    int64_t serving_ns;       /* when this run of the program began to listen; 0: it has not */
+    int64_t first_serving_ns; /* the same for the first run in this guest that did */
     struct words named;
     struct words unrecorded;
     off_t discard_at; /* in DSDN_KEPT_DISCARD, for the command that is starting */
@@ -53,6 +55,13 @@ enum kept_kind kind_of(struct kept *k, const char *path, const struct stat *st);
 /* is_wanted asks the settings, and is_kept also whether the path has been kept so far. */
 bool is_wanted(struct kept *k, const char *path, const struct stat *st);
 bool is_kept(struct kept *k, const char *path, const struct stat *st);
+
+/* ---- serving.c ---- */
+
+bool is_late(const struct kept *k, const struct stat *st);
+/* may_be_late also includes what was written since an earlier run began to listen, and all files of a program
+ * that has never listened. */
+bool may_be_late(const struct kept *k, const struct stat *st);
 
 /* ---- shipped.c ---- */
 

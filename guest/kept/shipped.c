@@ -95,7 +95,8 @@ static void need_record(struct kept *k, const char *path, bool is_folder)
 
 static bool on_hidden(void *self, const char *path, const struct stat *shipped)
 {
-    if (is_wanted(self, path, shipped)) need_record(self, path, S_ISDIR(shipped->st_mode));
+    const struct stat timeless = {.st_mode = shipped->st_mode, .st_size = shipped->st_size}; /* so not late */
+    if (is_wanted(self, path, &timeless)) need_record(self, path, S_ISDIR(shipped->st_mode));
     return true;
 }
 

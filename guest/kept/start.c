@@ -19,11 +19,6 @@ struct start {
     struct words conflicts;
 };
 
-void kept_crashed(struct kept *k)
-{
-    k->has_crashed = true;
-}
-
 /* A folder that is not empty stays. */
 static bool remove_path(int root, const char *prefix, const char *path)
 {
@@ -177,6 +172,7 @@ bool kept_prepare(struct kept *k, char why[START_WHY_CAP])
                        strerror(errno));
     done = done && !s.conflicts.cnt;
     save_read_ahead(k->s); /* what was removed no longer counts as kept */
+    k->serving_ns = 0;     /* it was the previous guest's */
     words_free(&s.discarded);
     words_free(&s.ours);
     words_free(&s.paths);

@@ -1,7 +1,7 @@
 /* program.c: the RUN stream, which keeps the program running. */
 #include "guest/service/service.h"
 
-#include "guest/disk/disk.h"
+#include "guest/kept/kept.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -67,6 +67,7 @@ __attribute__((format(printf, 2, 3))) static void note(struct program *p, const 
 static void set_listener(struct program *p, struct listener listener)
 {
     uint32_t port = listener.port;
+    if (port) kept_serving(p->s->kept);
     if (port != p->s->listener.port) {
         if (port && port != p->search.wanted)
             note(p, "using port %u, since nothing listens on $PORT (%u)", port, p->search.wanted);
@@ -129,6 +130,7 @@ static void start(struct program *p)
     records_put(&p->records, DSDN_GUEST_RECORD_STARTED, NULL, 0);
     char why[START_WHY_CAP] = "";
     bool ready = service_prepare(p->s, why);
+    if (ready) kept_starting(p->s->kept);
     command.stdio[0] = open("/dev/null", O_RDONLY | O_CLOEXEC);
     command.stdio[1] = command.stdio[2] = p->log[1];
     enum dsdn_guest_ending ending = ready ? command_start(g, &command, &p->pid) : DSDN_GUEST_BAD_IMAGE;

@@ -1,5 +1,9 @@
 /* kept.c: a file is data unless its place or its name says otherwise.  Visitors choose the names of uploads,
- * so a name that could be anything, such as `build` or `x.py`, counts only among the program's own files. */
+ * so a name that could be anything, such as `build` or `x.py`, counts only among the program's own files.
+ *
+ * Once the program serves, only scripts and styles can still be rebuilt copies, and only a tool's folder
+ * makes a file code.  Those guesses may be wrong too, so the owner's commands name such files before a stop.
+ */
 #include "sinks/service/kept.h"
 
 #include <limits.h>
@@ -22,7 +26,7 @@ static const char CODE_PATHS[] =
 static const char CODE_FOLDERS[] = "node_modules site-packages dist-packages .venv .gem .cargo .rustup ";
 static const char CACHE_FOLDERS[] = "__pycache__ .npm .yarn .pnpm-store .bun .node-gyp .m2 .gradle .nuget "
                                     ".turbo .vite .pm2 ";
-static const char BUILD_FOLDERS[] = ".next .nuxt .output .svelte-kit .astro .angular staticfiles ";
+static const char BUILD_FOLDERS[] = ".next .nuxt .output .svelte-kit .astro .angular ";
 /* These count only among the program's own files. */
 static const char OWN_CODE_FOLDERS[] = "venv vendor ";
 static const char OWN_CACHE_FOLDERS[] = "cache caches ";
@@ -161,6 +165,8 @@ static enum kept_kind kind_of_folder(const struct kept_file *f, size_t parent_le
     if (find(name, equals, CACHE_FOLDERS) || (*name == '.' && find(name, ends_with, "cache ")))
         return KEPT_CACHE;
     if (find(name, equals, BUILD_FOLDERS)) return KEPT_BUILD;
+    if (strcmp(name, "staticfiles") == 0)
+        return !f->is_late || find(f->path, ends_with, ASSET_ENDINGS) ? KEPT_BUILD : KEPT_DATA;
     if (find(name, equals, OWN_CACHE_FOLDERS)) {
         bool is_own = in_work_folder || ask(f, KEPT_IS_SHIPPED, parent_len + 1 + strlen(name));
         return is_own || is_code_folder(f, parent_len) ? KEPT_CACHE : KEPT_DATA;
@@ -209,6 +215,7 @@ static enum kept_kind kind_by_name(const struct kept_file *f)
     size_t len = strlen(f->path), folder_len = (size_t)(strrchr(f->path, '/') - f->path);
     if (find(f->path, ends_with, CACHE_ENDINGS) && is_code_folder(f, folder_len)) return KEPT_CACHE;
     if (find(f->path, ends_with, CACHE_ENDINGS) && f->path[folder_len + 1] == '.') return KEPT_CACHE;
+    if (f->is_late) return KEPT_DATA;
     if (find(f->path, ends_with, ".php ")) return ask(f, KEPT_IS_SHIPPED, len) ? KEPT_CODE : KEPT_DATA;
     if (kept_is_code_name(f->path)) return is_code_folder(f, folder_len) ? KEPT_CODE : KEPT_DATA;
     return ask(f, KEPT_IS_PROGRAM, len) ? KEPT_CODE : KEPT_DATA;

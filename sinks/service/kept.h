@@ -44,6 +44,7 @@ struct kept_file {
     bool is_folder;
     bool (*ask)(void *self, enum kept_question question, const char *path); /* NULL: the answer is no */
     void *self;
+    bool is_late; /* it was written after the program had begun to listen */
 };
 
 enum kept_kind kept_kind_of(const struct kept_file *file);

@@ -140,6 +140,64 @@ static void data_is_kept_and_nothing_else(void **state)
     if (data_mb) DO("list /data");
 }
 
+/* The times of files are coarse, so those that the test has written get a moment to age. */
+static struct mux_stream *serve(void)
+{
+    DO("sleep 20");
+    struct mux_stream *s = run_program("A=1");
+    await(s, "[port 8080]");
+    return s;
+}
+
+static void boot_server(void)
+{
+    deploy_first(AUTO);
+    boot_with(AUTO, "do listen 0" FOREVER);
+    assert_string_equal(restore((uint8_t[HEAD]) { RECORD(END) }, HEAD), "");
+}
+
+static void what_a_server_writes_for_visitors_is_kept_or_listed_as_late(void **state)
+{
+    (void)state;
+    boot_server();
+    create("/app/staticfiles/logo.png");
+    DO("open /app/made.py open /tmp/early");
+    assert_non_null(strstr(ask(FILES "late", ""), " /tmp/early|")); /* it may be a program without a port */
+    struct mux_stream *server = serve();
+    create("/app/staticfiles/media/a.png");
+    create("/app/cache/a");
+    DO("open /app/upload.py open /app/server.js write my; open /app/dist/main.js");
+    assert_string_equal(ask(FILES "late", ""), "|cache 0 /app/cache/a|");
+    DO("open /app/staticfiles/a.css open /app/last.py");
+    stop_program(server, 0);
+
+    stop_program(serve(), 0); /* a restart in the same guest forgets none of it */
+    lists("|kept 0 /app/last.py|");
+    assert_non_null(strstr(ask(FILES "late", ""), "|build 0 /app/staticfiles/a.css|"));
+    move(AUTO);
+    SHOWS("cat /app/server.js cat /app/upload.py cat /app/last.py list /app/staticfiles", "my;media;");
+    DO("cat /app/staticfiles/media/a.png");
+    MISSING("/app/made.py");
+    MISSING("/app/cache");
+}
+
+static void late_files_survive_a_crash_before_their_save(void **state)
+{
+    (void)state;
+    boot_server();
+    DO("open /app/made.py");
+    (void)serve();
+    DO("open /app/upload.py write my; sync 0");
+    boot_here(AUTO);
+    SHOWS("cat /app/upload.py", "my;");
+    MISSING("/app/made.py");
+    DO("open /app/made.py open /tmp/log fill 3");
+    lists("|code 0 /app/made.py|");
+    char *end;
+    assert_in_range(strtoull(ask(FILES "room", "") + 1, &end, 10), 3 << 20, 4 << 20);
+    assert_string_equal(end, " 16777216\n");
+}
+
 static void a_database_is_kept_from_when_it_shows(void **state)
 {
     (void)state;
@@ -331,6 +389,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         BOTH(data_is_kept_and_nothing_else),
+        BOTH(what_a_server_writes_for_visitors_is_kept_or_listed_as_late),
+        ON_DISK(late_files_survive_a_crash_before_their_save),
         BOTH(a_database_is_kept_from_when_it_shows),
         BOTH(mappings_are_in_the_same_save_as_data),
         BOTH(shipped_files_stay_replaced_and_deleted),
