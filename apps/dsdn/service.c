@@ -41,6 +41,7 @@ static void describe_node(struct dsdn_text *t, const struct service_place *place
     client_describe_time(t, "copied_ms", status->copied_ms);
     dsdn_text_member_u64(t, "crashes", status->crashes);
     dsdn_text_member_u64(t, "data_bytes", status->data_bytes);
+    client_describe_name(t, "outbound", node->outbound);
     client_describe_name(t, "waiting", *status->waiting ? status->waiting : NULL);
     client_describe_name(t, "unhealthy", *status->unhealthy ? status->unhealthy : NULL);
     client_describe_name(t, "save_failure", *status->save_failure ? status->save_failure : NULL);

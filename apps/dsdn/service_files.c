@@ -11,6 +11,8 @@ static void print_fate(enum written_fate fate, const struct written_summary *fil
     if (!files->cnt) return;
     if (fate == WRITTEN_KEPT)
         say_line(spoken("kept with /data (%s): %s"), SIZE(files->bytes), files->names);
+    else if (fate == WRITTEN_DELETED)
+        say_line(spoken("shipped, but deleted by the program: %s"), files->names);
     else if (fate == WRITTEN_LOST)
         say_line(
             spoken("not kept, and lost at a restart or move (%s): %s; `keep: auto` in dsdn.yaml keeps them"),
@@ -22,7 +24,7 @@ static void print_fate(enum written_fate fate, const struct written_summary *fil
 
 static void report_fates(struct written *w)
 {
-    static const char *const keys[WRITTEN_FATES] = {"kept", "lost", "dispensable"};
+    static const char *const keys[WRITTEN_FATES] = {"kept", "lost", "dispensable", "deleted"};
     struct dsdn_text *t = answer_details();
     dsdn_text_key(t, "written");
     dsdn_text_open(t, '{');
@@ -74,7 +76,7 @@ int list_service_files(struct session *s, const struct deploy_options *options, 
         const struct written_file *file = &w.files[i];
         struct dsdn_text *t = describe_file("files", file);
         dsdn_text_member_string(t, "kind", file->kind);
-        client_describe_bool(t, "kept", file->fate == WRITTEN_KEPT);
+        client_describe_bool(t, "kept", file->fate == WRITTEN_KEPT || file->fate == WRITTEN_DELETED);
         (void)snprintf(path, sizeof path, "%s", file->path);
         path[dsdn_shown(path, strlen(path))] = 0;
         printf("%-10s %10s  %s\n", file->kind, SIZE(file->size), path);

@@ -106,12 +106,22 @@ static bool is_schedule(const char *text)
     return service_schedule_parse((struct dsdn_view){(const uint8_t *)text, strlen(text)}, &schedule);
 }
 
+/* Each of these would be taken for a path, and so turn `auto` off. */
+static const char *misreading_of_keep(const char *value)
+{
+    static const char *const words[] = {"auto", "automatic", "default", "everything", "none", "nothing", NULL};
+    if (strcmp(value, "auto") == 0 || strcmp(value, "none") == 0) return NULL;
+    if (layout_is_one_of(value, words)) return "its only words are auto and none, in lower case; put ./ before a folder of that name";
+    return *value == '!' || *value == '-' ? "it cannot leave files out; put ./ before a name that begins like that" : NULL;
+}
+
 /* Why a line that can be parsed would not run as it is meant; NULL: it would. */
 static const char *misreading(enum setting key, const char *value)
 {
     static const char *const users[] = {"root", "www-data", "nobody", "daemon", "ubuntu", NULL};
     struct service_schedule schedule;
     char first[WORD_CAP];
+    if (key == SETTING_KEEP) return misreading_of_keep(value);
     if (key == SETTING_WORKERS && !value[strspn(value, "0123456789")]) return "it takes commands, and not their number";
     if (key != SETTING_SCHEDULE || !service_schedule_parse((struct dsdn_view){(const uint8_t *)value, strlen(value)}, &schedule)) return NULL;
     const char *command = (const char *)schedule.command.bytes;

@@ -1,6 +1,9 @@
 /* service_requests.c: answers the streams of dsdn-svc/1 (sinks/service/request.h). */
 #include "services/node/service_instance.h"
 
+#include "net/proxy/destinations.h"
+
+#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -58,6 +61,14 @@ static void respond_status(const struct hosted *h, struct mux_stream *s)
     struct service_status status;
     hosted_status(h, &status);
     respond(s, bytes, service_status_encode(&status, bytes));
+}
+
+static void respond_calls(const struct hosting *all, struct mux_stream *s, struct dsdn_view hosts)
+{
+    char wanted[MUX_HEAD_MAX + 1], response[1 + DESTINATION_HOST_CAP] = "";
+    (void)snprintf(wanted, sizeof wanted, "%.*s", (int)hosts.len, (const char *)hosts.bytes);
+    *response = destinations_cover(all->node->options->service_outbound, wanted, response + 1);
+    respond(s, response, 1 + strlen(response + 1));
 }
 
 /* ---- requests that take time ---- */
@@ -227,10 +238,12 @@ static void on_stream(void *self, struct mux_stream *s, uint8_t kind, const uint
     struct hosted *h = head_len >= 32 ? hosting_find(c->all, head) : NULL;
     TAILQ_REMOVE(&c->all->callers, c, link);
     TAILQ_INSERT_TAIL(&c->all->callers, c, link);
-    if (head_len < 32 || kind < SERVICE_PROBE || kind > SERVICE_CHANGES)
+    if (head_len < 32 || kind < SERVICE_PROBE || kind > SERVICE_CALLS)
         mux_reset(s, MUX_REFUSED, "this node does not know the request");
     else if (kind == SERVICE_START || kind == SERVICE_STOP)
         defer(c, s, (enum service_request)kind, (struct dsdn_view){head, head_len}, 0);
+    else if (kind == SERVICE_CALLS)
+        respond_calls(c->all, s, (struct dsdn_view){head + 32, head_len - 32});
     else if (!h)
         mux_reset(s, MUX_ELSEWHERE, "this node does not have the service");
     else if (kind == SERVICE_CHANGES && mux_link_remote(c->mux))

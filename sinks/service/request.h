@@ -28,6 +28,11 @@ enum service_request {
     SERVICE_RESTART,  /* restarts the program.  The response is a service_status. */
     /* The active node. */
     SERVICE_CHANGES, /* a patch for the standby (chain.h) */
+    /* Anybody, also before the node has the service.  Release 0.4.0 refuses it.  The head adds a list of hosts
+     * (net/proxy/destinations.h).  The response is the byte 1 if the operator allows calls to all of them, and
+     * otherwise 0 and the first that is not allowed.  The operator's own list may name private hosts, so it is
+     * not sent. */
+    SERVICE_CALLS,
 };
 
 enum service_role {

@@ -48,11 +48,29 @@ static void settings_become_absolute_paths(void **state)
         {"keep: ['*.db']", "refused"},
         {"keep: ['a:b']", "refused"},
         {"keep: ..", "refused"},
+        {"keep: Auto", "refused"},
+        {"keep: [uploads, NONE]", "refused"},
+        {"keep: default", "refused"},
+        {"keep: [auto, '!cache']", "refused"},
+        {"keep: uploads app.db", "refused"},
+        {"keep: [auto, a;b]", "refused"},
+        {"keep: /srv/a /srv/b", "refused"},
+        {"keep: ./uploads/ app.db", "refused"},
+        {"keep: [./Auto, ./My Files]", "/app/Auto:/app/My Files"},
         {"keep: /dev/shm", "refused"}};
     static struct service_version v;
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         assert_string_equal(deploy(&v, cases[i][0], NULL), cases[i][1]);
+}
+
+static void a_deployed_path_with_a_space_stays_valid(void **state)
+{
+    static struct service_version old, next;
+    (void)state;
+    assert_string_equal(deploy(&old, "keep: ./My Files", NULL), "/app/My Files");
+    assert_string_equal(deploy(&next, "keep: My Files", &old), "/app/My Files");
+    assert_string_equal(deploy(&next, "keep: My File", &old), "refused");
 }
 
 static bool links_databases(const struct service_version *v)
@@ -154,13 +172,80 @@ static void a_folder_stands_for_many_files(void **state)
     add_record(&w, "system 5 /etc/hosts");
     add_record(&w, "cache 1 /app/cache/x");
     assert_int_equal(written_parse(&w, &error), 0);
-    expect_names(&w, WRITTEN_KEPT, "/app/a?b, /app/gone, /app/public/uploads/");
+    expect_names(&w, WRITTEN_KEPT, "/app/a?b, /app/public/uploads/");
     assert_int_equal(written_summarize(&w).bytes, 207);
+    expect_names(&w, WRITTEN_DELETED, "/app/gone");
     expect_names(&w, WRITTEN_DISPENSABLE, "/app/cache/x");
     written_select(&w, WRITTEN_LOST);
     const struct written_summary lost = written_summarize(&w);
     assert_non_null(strstr(lost.names, "01 (+98)"));
     written_free(&w);
+}
+
+static const char *outline_of(struct written *w)
+{
+    static char text[4096];
+    struct written_line lines[WRITTEN_LINES_MAX];
+    char *at = text;
+    *at = 0;
+    for (size_t i = 0; i < w->cnt; i++) w->files[i].is_selected = written_may_matter(&w->files[i]);
+    for (size_t i = 0, cnt = written_outline(w, lines); i < cnt; i++)
+        at += sprintf(at, "%.*s:%zu ", (int)lines[i].len, lines[i].path, lines[i].cnt);
+    return text;
+}
+
+static void a_large_cache_hides_no_file_that_may_be_data(void **state)
+{
+    static const char *const records[] = {"lock 12 /app/share/Cargo.lock",
+                                          "build 0 /app/static/a.css",
+                                          "temporary 1 /tmp/up/a",
+                                          "temporary 1 /tmp/up/b",
+                                          "lock 8 /app/a.pid",
+                                          "lock 32768 /app/a.db-shm",
+                                          "system 99 /var/log/a",
+                                          "cache 99 /app/__pycache__/a.pyc",
+                                          "kept 1 /app/cache/deep/5x",
+                                          "lost 1 /app/b"};
+    struct written w = {0};
+    char record[64];
+    (void)state;
+    assert_string_equal(outline_of(&w), "");
+    for (size_t i = 0; i < sizeof records / sizeof *records; i++) add_record(&w, records[i]);
+    for (int i = 0; i < 500; i++) {
+        (void)snprintf(record, sizeof record, "cache 1 /app/cache/deep/%d/x", i);
+        add_record(&w, record);
+    }
+    assert_int_equal(written_parse(&w, &error), 0);
+    assert_string_equal(
+        outline_of(&w),
+        "/app/cache/deep/:500 /app/share/Cargo.lock:1 /app/static/a.css:1 /tmp/up/a:1 /tmp/up/b:1 ");
+    written_free(&w);
+}
+
+static void an_outline_covers_each_file_once(void **state)
+{
+    (void)state;
+    for (unsigned seed = 0; seed < 200; seed++) {
+        struct written w = {0};
+        struct written_line lines[WRITTEN_LINES_MAX];
+        unsigned random = seed;
+        for (unsigned i = 0; i < seed; i++) {
+            char record[128] = "cache 1 ", *end = record + strlen(record);
+            for (int depth = rand_r(&random) % 20; depth--;)
+                end += sprintf(end, "/%d", rand_r(&random) % (int)(1 + seed % 50));
+            (void)sprintf(end, "/f%u", i);
+            add_record(&w, record);
+        }
+        assert_int_equal(written_parse(&w, &error), 0);
+        written_select(&w, WRITTEN_DISPENSABLE);
+        const struct written_file *f = w.files;
+        const size_t cnt = written_outline(&w, lines);
+        for (size_t i = 0; i < cnt; i++)
+            for (size_t j = 0; j < lines[i].cnt; j++, f++)
+                assert_int_equal(strncmp(f->path, lines[i].path, lines[i].len), 0);
+        assert_ptr_equal(f, w.files + w.cnt);
+        written_free(&w);
+    }
 }
 
 static void malformed_lists_are_refused(void **state)
@@ -197,6 +282,9 @@ int main(void)
                                        cmocka_unit_test(an_old_version_that_begins_to_keep_files_still_links),
                                        cmocka_unit_test(size_place_and_origin_decide_too),
                                        cmocka_unit_test(a_folder_stands_for_many_files),
+                                       cmocka_unit_test(a_deployed_path_with_a_space_stays_valid),
+                                       cmocka_unit_test(a_large_cache_hides_no_file_that_may_be_data),
+                                       cmocka_unit_test(an_outline_covers_each_file_once),
                                        cmocka_unit_test(malformed_lists_are_refused),
                                        cmocka_unit_test(an_old_guest_gets_the_same_rule)};
     return cmocka_run_group_tests(tests, NULL, NULL);

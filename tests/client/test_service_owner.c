@@ -247,11 +247,20 @@ static void on_request(void *self, struct mux_stream *s)
     rig.ticks += HOUR_MS;
 }
 
+static struct dsdn_view calls_response;
+
 static void on_stream(void *self, struct mux_stream *s, uint8_t kind, const uint8_t *head, size_t len)
 {
-    (void)kind;
-    assert_true(len == 32 && dsdn_equal32(head, shop.id));
-    mux_watch(s, on_request, self);
+    assert_true(len == 32 + (kind == SERVICE_CALLS ? strlen(shop.version.outbound) : 0));
+    assert_true(dsdn_equal32(head, shop.id));
+    if (kind != SERVICE_CALLS) {
+        mux_watch(s, on_request, self);
+    } else if (is_old) {
+        mux_reset(s, MUX_REFUSED, "this node does not know the request");
+    } else {
+        (void)mux_write(s, calls_response.bytes, calls_response.len);
+        mux_close(s);
+    }
 }
 
 static int with_node(int (*step)(struct contact *c, struct dsdn_error *error))
@@ -303,6 +312,49 @@ static void a_node_of_0_2_0_gets_a_plain_description_unless_a_setting_would_be_l
     is_old = false;
 }
 
+static enum slot_calls verdict;
+
+static int check_node(struct contact *c, struct dsdn_error *error)
+{
+    return contact_check_node(c, rig_key(NODE_0), &verdict, error);
+}
+
+static void only_a_node_that_says_so_allows_calls(void **unused)
+{
+    static const struct {
+        const char *response; /* NULL: the node is of release 0.4.0 */
+        size_t len;
+        enum slot_calls verdict;
+    } cases[] = {{"\1", 1, SLOT_CALLS_ALLOWED},   {"\0api.test", 9, SLOT_CALLS_REFUSED},
+                 {"", 0, SLOT_CALLS_UNCHECKED},    {"\2", 1, SLOT_CALLS_UNCHECKED},
+                 {NULL, 0, SLOT_CALLS_UNCHECKED}};
+    (void)unused;
+    strcpy(shop.version.outbound, "api.test");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        calls_response = (struct dsdn_view){(const uint8_t *)cases[i].response, cases[i].len};
+        is_old = !cases[i].response;
+        succeeds(with_node(check_node));
+        assert_int_equal(verdict, cases[i].verdict);
+    }
+    is_old = false;
+}
+
+/* ---- keys ---- */
+
+static void the_nodes_of_a_record_with_an_earlier_key_count_as_holders(void **unused)
+{
+    struct service_listing record = {.place_cnt = 1, .order = {1}, .holder_cnt = 1, .holders = {{9}}};
+    (void)unused;
+    memcpy(record.places[0].node, rig_key(NODE_0), 32);
+    shop.key_number = 1;
+    owned_follow_holders(&shop, &record);
+    shop.listed = record;
+    assert_null(owned_former_holder(&shop));
+    memcpy(shop.listed.places[0].node, rig_key(NODE_0 + 1), 32);
+    assert_non_null(owned_former_holder(&shop));
+    assert_memory_equal(owned_former_holder(&shop), rig_key(NODE_0), 32);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_market, tear_down)
@@ -317,6 +369,8 @@ int main(void)
         TEST(a_refund_leaves_the_data_and_its_rent_unless_it_is_to_delete_them),
         TEST(the_node_gets_a_newer_description_and_is_awaited_at_the_end),
         TEST(a_node_of_0_2_0_gets_a_plain_description_unless_a_setting_would_be_lost),
+        TEST(only_a_node_that_says_so_allows_calls),
+        TEST(the_nodes_of_a_record_with_an_earlier_key_count_as_holders),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

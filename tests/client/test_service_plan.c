@@ -65,6 +65,11 @@ static const struct {
     {"too old to come back", "b0 =0", .candidates = {NODE('a', LISTED(24, 24), .health = SLOT_TOO_OLD), NODE('b', LISTED(24, 24))}},
     {"it has files", "b0 c24 =24", .candidates = {NODE('a', LISTED(3, 24)), NODE('b', LISTED(3, 24), .is_pinned = true), NODE('c', OFFERS(1, 24)), NODE('d', OFFERS(1, 24))}},
     {"but no time", "b24 =24", {NODE('a', LISTED(2, 24), .is_pinned = true), NODE('b', OFFERS(1, 24))}, {.nodes = 1}},
+    {"calls are worth more", "c720 b720 =3600", .candidates = {NODE('a', OFFERS(1, 720), .calls = SLOT_CALLS_REFUSED), NODE('b', OFFERS(2, 720), .calls = SLOT_CALLS_UNCHECKED), NODE('c', OFFERS(3, 720), .calls = SLOT_CALLS_ALLOWED)}},
+    {"it refuses calls", "b24 =24", {NODE('a', LISTED(24, 24), .calls = SLOT_CALLS_REFUSED), NODE('b', OFFERS(1, 24), .calls = SLOT_CALLS_ALLOWED)}, {.nodes = 1}},
+    {"but so may the others", "a0 =0", {NODE('b', OFFERS(1, 24), .calls = SLOT_CALLS_UNCHECKED), NODE('c', OFFERS(1, 24), .calls = SLOT_CALLS_REFUSED), NODE('a', LISTED(24, 24), .calls = SLOT_CALLS_REFUSED)}, {.nodes = 1}},
+    {"an old node stays", "a0 =0", {NODE('b', OFFERS(1, 24), .calls = SLOT_CALLS_ALLOWED), NODE('a', LISTED(24, 24), .calls = SLOT_CALLS_UNCHECKED)}, {.nodes = 1}},
+    {"files before calls", "a0 =0", {NODE('b', OFFERS(1, 24), .calls = SLOT_CALLS_ALLOWED), NODE('a', LISTED(24, 24), .calls = SLOT_CALLS_REFUSED, .is_pinned = true)}, {.nodes = 1}},
     {"all dead", "=0", .candidates = {NODE('a', LISTED(24, 24), .health = SLOT_SILENT)}},
 };
 /* clang-format on */

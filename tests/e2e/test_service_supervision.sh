@@ -40,14 +40,25 @@ answers v1:migrated
 
 echo "== a change of the allowed hosts alone"
 deploy v4 'priority: low' 'outbound: ["localhost:9"]'
+! file_has outbound err || fail "a node that allows the host is warned of: $(<err)"
 ends 0 dsdn exec notes -- node --call localhost:9
 says loopback
-deploy v4 'priority: low' 'outbound: ["localhost:7"]'
+deploy v4 'priority: low' 'outbound: ["localhost:7"]' 'disk: 32M'
+says "does not allow calls to localhost:7" err
 ends 0 dsdn exec notes -- node --call localhost:9
 says "list does not have"
 
-echo "== a secret whose name begins another's"
+echo "== status shows a full disk before the next save"
+ends 0 dsdn exec notes -- sh -c ': >/tmp/draft; echo >>package.json; printf %1000000s 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 >/tmp/big.log'
+ends 0 dsdn service status notes --json
+succeeds jq -e '.details.nodes[0].outbound == "refused"' <<<"$(<out)"
+ends 0 dsdn service status notes
+says "MiB: /tmp/big.log" err
+
+echo "== a secret whose name begins another's; its restart names what it discards, and what may hold old values"
 ends 0 dsdn secret set notes DB_PASSWORD=long DB=short
+says "  /tmp/draft" err
+says "/package.json" err
 # shellcheck disable=SC2016
 ends 0 dsdn exec notes -- sh -c 'echo "$DB_PASSWORD $DB"'
 says "long short"

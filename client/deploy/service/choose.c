@@ -21,6 +21,7 @@ enum {
     CANDIDATES_MAX = 256,
     SHELF_CANDIDATES = 24, /* the cheapest of each tier and term ... */
     SHELF_ROWS = 1024,     /* ... among so many offers */
+    ASKED_MAX = OWNED_NODES_MAX / 2, /* nodes, after which no more are tried for the sake of `outbound` */
     OFFERS_MS = 15000,
     RESTART_MS = 5000, /* that a listed node gets to answer again */
     PAYLOAD_LEN = 120, /* of an order, at most */
@@ -44,6 +45,22 @@ static bool are_related(const void *self, const uint8_t a[32], const uint8_t b[3
     return dsdn_chain_affinity(owned_state(self), a, b) & DSDN_AFFINE_SAME_OWNER;
 }
 
+static bool has_new_outbound(const struct owned *s)
+{
+    uint8_t hash[32];
+    dsdn_sha256((const uint8_t *)s->version.outbound, strlen(s->version.outbound), hash);
+    return !dsdn_equal32(hash, s->outbound_hash);
+}
+
+/* A move costs tokens and a new key, so only `renew` and a change of `outbound` leave a node for its refusal. */
+static enum slot_calls calls_of(const struct owned *s, const uint8_t node[32])
+{
+    const enum slot_calls calls = owned_calls(s, node);
+    if (!*s->version.outbound || (owned_lists(&s->listed, node) && !s->seeks_calls && !has_new_outbound(s)))
+        return SLOT_CALLS_ALLOWED;
+    return calls == SLOT_CALLS_UNASKED && s->node_cnt >= ASKED_MAX ? SLOT_CALLS_REFUSED : calls;
+}
+
 static struct slot_candidate *candidate_of(struct market *m, const uint8_t node[32])
 {
     const struct owned *s = m->service;
@@ -63,6 +80,7 @@ static struct slot_candidate *candidate_of(struct market *m, const uint8_t node[
     }
     struct slot_candidate *c = &m->candidates[m->cnt++];
     *c = (struct slot_candidate){.health = owned_health(s, node),
+                                 .calls = calls_of(s, node),
                                  .listed = owned_lists(&s->listed, node),
                                  .is_pinned = dsdn_equal32(s->pinned, node),
                                  .sold =
@@ -176,6 +194,30 @@ static int probe(struct contact *contact, const struct slot_candidate *c, struct
     return DSDN_OK;
 }
 
+static bool is_unasked(const struct slot_candidate *c)
+{
+    return c->health == SLOT_UNASKED || (c->health < SLOT_SILENT && c->calls == SLOT_CALLS_UNASKED);
+}
+
+static int ask(struct contact *contact, const struct slot_candidate *c, struct dsdn_error *error)
+{
+    struct owned *s = contact->service;
+    struct contact_calls calls;
+    int rc = c->health == SLOT_UNASKED ? probe(contact, c, error) : DSDN_OK;
+    if (rc || !*s->version.outbound || owned_health(s, c->node) >= SLOT_SILENT) return rc;
+    if (!(rc = contact_ask_calls(contact, c->node, &calls, error))) owned_set_calls(s, c->node, calls.verdict);
+    return rc;
+}
+
+static int check_nodes(struct contact *contact, const struct slot_plan *plan, struct dsdn_error *error)
+{
+    enum slot_calls verdict;
+    int rc = DSDN_OK;
+    for (const struct slot_choice *c = plan->choices; !rc && c < plan->choices + plan->cnt; c++)
+        if (c->candidate.health < SLOT_SILENT) rc = contact_check_node(contact, c->candidate.node, &verdict, error);
+    return rc;
+}
+
 static int find_plan(struct market *m, struct contact *contact, struct slot_plan *plan,
                      struct dsdn_error *error)
 {
@@ -183,8 +225,8 @@ static int find_plan(struct market *m, struct contact *contact, struct slot_plan
         uint32_t i = 0;
         gather(m);
         *plan = slot_plan_make(m->candidates, m->cnt, &m->wish);
-        while (i < plan->cnt && plan->choices[i].candidate.health != SLOT_UNASKED) i++;
-        int rc = i < plan->cnt ? probe(contact, &plan->choices[i].candidate, error) : DSDN_OK;
+        while (i < plan->cnt && !is_unasked(&plan->choices[i].candidate)) i++;
+        int rc = i < plan->cnt ? ask(contact, &plan->choices[i].candidate, error) : DSDN_OK;
         if (rc || i == plan->cnt) return rc;
     }
 }
@@ -369,6 +411,7 @@ static int choose(struct owned *s, struct contact *contact, struct slot_plan *pl
     int rc = client_market_admitted(s->client, error);
     if (!rc) rc = resolve_nodes(s, error);
     if (!rc) rc = await_sized_plan(&m, contact, plan, error);
+    if (!rc) rc = check_nodes(contact, plan, error);
     if (!rc && plan->cnt) rc = apply_terms(s, plan, error);
     return rc ? rc : plan->cnt ? confirm(&m, plan, balance, error) : explain_shortage(&m, error);
 }

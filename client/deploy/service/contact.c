@@ -158,6 +158,63 @@ int contact_ask(struct contact *c, enum service_request kind, struct dsdn_view b
     return rc;
 }
 
+static void on_calls(void *self, const struct mux_response *r)
+{
+    struct contact_calls *calls = self;
+    *calls = (struct contact_calls){.verdict = SLOT_CALLS_UNCHECKED, .is_old = r->code == MUX_REFUSED};
+    if (r->code) return;
+    if (r->len == 1 && *r->bytes == 1) calls->verdict = SLOT_CALLS_ALLOWED;
+    if (r->len > 1 && *r->bytes == 0) {
+        calls->verdict = SLOT_CALLS_REFUSED;
+        (void)snprintf(calls->missing, sizeof calls->missing, "%.*s", (int)r->len - 1, (const char *)r->bytes + 1);
+    }
+    free(r->bytes);
+}
+
+int contact_ask_calls(struct contact *c, const uint8_t node[32], struct contact_calls *calls,
+                      struct dsdn_error *error)
+{
+    const struct owned *s = c->service;
+    uint8_t head[32 + VERSION_TEXT_CAP];
+    _Static_assert(sizeof head <= MUX_HEAD_MAX, "the hosts fit into a head");
+    const size_t len = strlen(s->version.outbound);
+    memcpy(head, s->id, 32);
+    memcpy(head + 32, s->version.outbound, len);
+    const struct mux_request request = {SERVICE_CALLS, {head, 32 + len}, {NULL, 0}, SERVICE_STATUS_MAX, CONTACT_ANSWER_MS};
+    struct mux_link *link = link_to(c, node);
+    *calls = (struct contact_calls){.verdict = SLOT_CALLS_UNCHECKED};
+    calls->call = link ? mux_call_start(link, &request, on_calls, calls) : NULL;
+    int rc = calls->call ? DSDN_OK : no_memory(error);
+    while (!rc && calls->call) rc = contact_turn(c, error);
+    mux_call_cancel(calls->call);
+    return rc;
+}
+
+int contact_check_node(struct contact *c, const uint8_t node[32], enum slot_calls *verdict,
+                       struct dsdn_error *error)
+{
+    const struct owned *s = c->service;
+    const struct dsdn *a = s->client;
+    const bool is_hasty = s->version.probe_s && s->version.probe_s < SERVICE_PROBE_S &&
+                          intent_compile(s->deployment.intent).nodes > 1;
+    struct contact_calls calls;
+    *verdict = SLOT_CALLS_UNASKED;
+    if (!*s->version.outbound && !is_hasty) return DSDN_OK;
+    int rc = contact_ask_calls(c, node, &calls, error);
+    if (rc) return rc;
+    if (*s->version.outbound) *verdict = calls.verdict;
+    if (*verdict == SLOT_CALLS_REFUSED)
+        agent_warn(a, TR(a, "warning: node %s does not allow calls to %s (`outbound`), so they fail while it runs %s; its operator can allow them with --service-outbound, and `dsdn service renew %s` looks for another node"),
+                   OWNED_NODE(node), calls.missing, s->name, s->name);
+    if (*verdict == SLOT_CALLS_UNCHECKED)
+        agent_warn(a, TR(a, "warning: `outbound` is not checked for node %s, which does not say whether it allows those calls"),
+                   OWNED_NODE(node));
+    if (is_hasty && calls.is_old)
+        agent_warn(a, TR(a, "warning: node %s runs an older release, and may go on serving after its standby has taken over; set `probe_seconds` to at least %d"),
+                   OWNED_NODE(node), SERVICE_PROBE_S);
+    return DSDN_OK;
+}
+
 int contact_survey(struct contact *c, struct contact_answer answers[SERVICE_NODES_MAX], int *active,
                    struct dsdn_error *error)
 {

@@ -4,6 +4,7 @@
 
 #include "client/deploy/service/owned.h"
 #include "net/mux/call.h"
+#include "net/proxy/destinations.h"
 
 enum { CONTACT_ANSWER_MS = 10000, CONTACT_POLL_MS = 250 };
 
@@ -45,6 +46,21 @@ struct contact_answer {
  * for reasons of its own. */
 int contact_ask(struct contact *c, enum service_request kind, struct dsdn_view body,
                 struct contact_answer *answers, uint32_t cnt, struct dsdn_error *error);
+
+struct contact_calls {
+    enum slot_calls verdict; /* never SLOT_CALLS_UNASKED */
+    bool is_old;             /* the node is of release 0.4.0 or earlier */
+    char missing[DESTINATION_HOST_CAP]; /* the first host that it refuses */
+    struct mux_call *call;
+};
+/* contact_ask_calls asks a node whether it allows the version's `outbound`.  It fails like contact_ask. */
+int contact_ask_calls(struct contact *c, const uint8_t node[32], struct contact_calls *calls,
+                      struct dsdn_error *error);
+/* contact_check_node asks that too, if the version needs it, and warns of what the node lacks.  *verdict stays
+ * SLOT_CALLS_UNASKED without `outbound`. */
+int contact_check_node(struct contact *c, const uint8_t node[32], enum slot_calls *verdict,
+                       struct dsdn_error *error);
+
 /* contact_survey asks the listed nodes for their status.  *active is an index, or -1. */
 int contact_survey(struct contact *c, struct contact_answer answers[SERVICE_NODES_MAX], int *active,
                    struct dsdn_error *error);

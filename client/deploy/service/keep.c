@@ -63,16 +63,43 @@ bool keep_is_on(const struct service_version *v)
     return keep && strcmp(keep, KEEP_NONE) != 0;
 }
 
+static bool has_word(const char *keep, const char *word)
+{
+    for (size_t len; keep && *keep; keep += len + (keep[len] == ':'))
+        if ((len = strcspn(keep, ":")) == strlen(word) && strncmp(keep, word, len) == 0) return true;
+    return false;
+}
+
+bool keep_is_automatic(const struct service_version *v)
+{
+    return has_word(keep_of(v), DSDN_KEEP_AUTO);
+}
+
 bool keep_includes(const char *keep, const struct written_file *file)
 {
     char word[PATH_MAX];
-    for (size_t len; file->fate != WRITTEN_KEPT && *keep; keep += len + (keep[len] == ':')) {
+    for (size_t len; file->fate != WRITTEN_KEPT && file->fate != WRITTEN_DELETED && *keep;
+         keep += len + (keep[len] == ':')) {
         len = strcspn(keep, ":");
         (void)snprintf(word, sizeof word, "%.*s", (int)len, keep);
         if (strcmp(word, DSDN_KEEP_AUTO) == 0 && file->fate == WRITTEN_LOST) return true;
         if (*word == '/' && kept_covers(word, file->path)) return true;
     }
     return false;
+}
+
+void keep_hash_variables(const struct service_version *v, uint8_t hash[32])
+{
+    struct dsdn_image_manifest m;
+    uint8_t one[32];
+    memset(hash, 0, 32);
+    if (read_manifest(v, &m, NULL)) return;
+    for (const char *const *entry = m.environment; *entry; entry++) {
+        if (assigns(*entry, DSDN_KEEP) || assigns(*entry, DSDN_KEEP_OURS) || assigns(*entry, LINKS_DATABASES))
+            continue;
+        dsdn_sha256((const uint8_t *)*entry, strlen(*entry), one);
+        for (size_t i = 0; i < sizeof one; i++) hash[i] ^= one[i]; /* their order means nothing */
+    }
 }
 
 int keep_turn_on(struct service_version *v, const char *keep, struct dsdn_error *error)
@@ -118,7 +145,25 @@ static int check_keepable(const char *path, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static int apply_setting(struct service_version *v, const struct word_list *setting, struct dsdn_error *error)
+/* Words with spaces between them are more often a list than one path.  Release 0.4.0 took them for a path, so
+ * a service that has this one goes on keeping it. */
+static int check_single(const char *item, const char *path, const struct service_version *deployed,
+                        struct dsdn_error *error)
+{
+    const bool is_marked = *item == '/' || strncmp(item, "./", 2) == 0 || strncmp(item, "~/", 2) == 0;
+    const bool has_second =
+        strstr(item, "/ ") || strstr(item, " /") || strstr(item, " ./") || strstr(item, " ~/");
+    if (!strpbrk(item, " \t;") || (is_marked && !has_second) ||
+        (deployed && has_word(keep_of(deployed), path)))
+        return DSDN_OK;
+    return dsdn_fail(
+        error, DSDN_E_USAGE,
+        "`keep` has \"%.100s\"; write several paths as [uploads, app.db], and one with a space as ./My Files",
+        item);
+}
+
+static int apply_setting(struct service_version *v, const struct word_list *setting,
+                         const struct service_version *deployed, struct dsdn_error *error)
 {
     struct word_list words = {.items = NULL};
     struct dsdn_text value;
@@ -127,8 +172,8 @@ static int apply_setting(struct service_version *v, const struct word_list *sett
         const char *item = setting->items[i];
         if (strcmp(item, DSDN_KEEP_AUTO) == 0 || strcmp(item, KEEP_NONE) == 0)
             word_list_add(&words, "%s", item);
-        else
-            rc = keep_add_path(v, item, &words, error);
+        else if (!(rc = keep_add_path(v, item, &words, error)))
+            rc = check_single(item, words.items[words.cnt - 1], deployed, error);
     }
     dsdn_text_init(&value, VERSION_MANIFEST_MAX, 0);
     for (size_t i = 0; !rc && i < words.cnt; i++) {
@@ -148,6 +193,6 @@ int keep_configure(struct service_version *v, const struct word_list *setting,
     const bool awaits_opt_in = deployed && deployed->manifest_len && !keep_of(deployed);
     const bool began_without = awaits_opt_in || (deployed && get_variable(deployed, LINKS_DATABASES));
     int rc = is_python && began_without ? set_variable(v, LINKS_DATABASES, "1", error) : DSDN_OK;
-    if (rc || setting->cnt) return rc ? rc : apply_setting(v, setting, error);
+    if (rc || setting->cnt) return rc ? rc : apply_setting(v, setting, deployed, error);
     return awaits_opt_in ? DSDN_OK : set_variable(v, DSDN_KEEP, DSDN_KEEP_AUTO, error);
 }

@@ -1,7 +1,9 @@
 /* keep.h: the owner's side of keeping what a program writes outside /data.
  *
  * The guest keeps the files, as the manifest's variable DSDN_KEEP says (sinks/service/kept.h).  The owner's
- * commands set that variable, and end no guest that has data which would be lost with it. */
+ * commands set that variable, and end no guest that has data which would be lost with it.  The rule may
+ * take a visitor's file for a cache or for code, so they also name whatever else the program wrote while it
+ * served. They do not refuse for those, since nearly every program fills some cache. */
 #ifndef DSDN_CLIENT_DEPLOY_SERVICE_KEEP_H
 #define DSDN_CLIENT_DEPLOY_SERVICE_KEEP_H
 
@@ -18,8 +20,12 @@
 const char *keep_of(const struct service_version *v);
 const char *keep_directory(const struct service_version *v);
 bool keep_is_on(const struct service_version *v);
+bool keep_is_automatic(const struct service_version *v);
 /* keep_includes says whether that value of the variable keeps a file which is not kept now. */
 bool keep_includes(const char *keep, const struct written_file *file);
+
+/* keep_hash_variables hashes the version's variables, except those of `keep`. */
+void keep_hash_variables(const struct service_version *v, uint8_t hash[32]);
 
 /* keep_configure sets the variables of a new version.  `deployed` is NULL for a new service. */
 int keep_configure(struct service_version *v, const struct word_list *setting,
@@ -42,6 +48,16 @@ int owned_ask_guest(struct owned *s, const char *const *words, struct dsdn_view 
                     struct dsdn_buffer *output, struct dsdn_error *error);
 /* With the same codes. */
 int owned_list_written(struct owned *s, struct written *w, struct dsdn_error *error);
+/* owned_list_late lists those that are not kept, and were written while the program served.  A guest of
+ * release 0.4.0 or earlier cannot tell. */
+int owned_list_late(struct owned *s, struct written *w, struct dsdn_error *error);
+/* owned_print_outline names the selected files, in the lines after a warning. */
+void owned_print_outline(const struct owned *s, const struct written *w);
+/* owned_warn_of_room warns if the disk is nearly full now. */
+void owned_warn_of_room(struct owned *s);
+/* owned_name_changed_files follows a change of variables.  It warns of shipped files that the program has
+ * changed. */
+void owned_name_changed_files(struct owned *s);
 /* owned_name_holders warns of kept files with one of these values, each of which ends with a zero byte. */
 void owned_name_holders(struct owned *s, struct dsdn_view values);
 

@@ -112,6 +112,20 @@ static int take_over(struct owned *s, const char *keep, struct dsdn_error *error
     return restart_keeping(s, keep, has_old_guest, error);
 }
 
+/* A mistyped word is a valid path too, so a new list without `auto` is read back to the owner. */
+static void tell_list(const struct owned *s, const char *keep, const char *before)
+{
+    const struct dsdn *a = s->client;
+    char paths[WRITTEN_NAMES_CAP * 2] = "";
+    if (!keep_is_on(&s->version) || keep_is_automatic(&s->version)) return;
+    if (before && strcmp(before, keep) == 0 && !strchr(keep, ' ')) return;
+    for (size_t len, at = 0; *keep && at < sizeof paths; keep += len + (keep[len] == ':'))
+        at += (size_t)snprintf(paths + at, sizeof paths - at, "%s\"%.*s\"", at ? ", " : "",
+                               (int)(len = strcspn(keep, ":")), keep);
+    agent_warn(a, TR(a, "besides /data, %s keeps only %s; `auto` in `keep` would add all other data"),
+               s->name, paths);
+}
+
 int owned_keep_present_files(struct owned *s, const struct deployment *deployed,
                              const struct service_version *deployed_version, struct dsdn_error *error)
 {
@@ -120,6 +134,7 @@ int owned_keep_present_files(struct owned *s, const struct deployment *deployed,
     struct deployment deployment = s->deployment;
     const char *keep = keep_of(&version), *before = keep_of(deployed_version);
     const bool runs = s->listed.place_cnt && deployed_version->manifest_len;
+    tell_list(s, keep, before);
     if (!runs || !keep_is_on(&version) || (before && strcmp(before, keep) == 0)) return DSDN_OK;
 
     s->version = *deployed_version;

@@ -2,13 +2,16 @@
 #include "client/deploy/service/keep.h"
 
 #include "client/deploy/private.h"
+#include "client/folders/meter.h"
 #include "log/typed.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 enum { COMMAND_MS = 120000, OUTPUT_MAX = 256 << 20, COMPLAINT_CAP = 200, NO_SUCH_COMMAND = 127 };
+enum { LARGE_SHARE = 20 }; /* a smaller part of the disk is not worth naming */
 
 static const struct dsdn_view NO_INPUT = {NULL, 0};
 
@@ -73,13 +76,106 @@ int owned_list_written(struct owned *s, struct written *w, struct dsdn_error *er
     return rc ? rc : written_parse_search(w, keep_directory(&s->version), error);
 }
 
+int owned_list_late(struct owned *s, struct written *w, struct dsdn_error *error)
+{
+    return ask_for_files(s, (const char *[]){DSDN_KEPT_COMMAND, "late", NULL}, NO_INPUT, w, error);
+}
+
+/* False: the guest is of release 0.4.0 or earlier, has no disk, or does not answer. */
+static bool ask_for_room(struct owned *s, uint64_t *used)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct dsdn_buffer text = {.bytes = NULL};
+    char *end = NULL;
+    int rc = owned_ask_guest(s, (const char *[]){DSDN_KEPT_COMMAND, "room", NULL}, NO_INPUT, &text, &why);
+    if (!rc && !dsdn_buffer_add(&text, (const uint8_t *)"", 1, &why))
+        *used = strtoull((const char *)text.bytes, &end, 10);
+    const bool is_known = end && *end == ' ';
+    free(text.bytes);
+    return is_known;
+}
+
+/* A save leaves out what is not kept, and may be a quarter of an hour old, so its size does not show this. */
+static void warn_of_room(struct owned *s, const struct written *w)
+{
+    const struct dsdn *a = s->client;
+    const uint64_t disk_mb = service_disk_mb(s->version.disk_mb, s->version.memory_mb);
+    const struct written_file *largest = NULL;
+    char used_text[METER_SIZE_CAP], size_text[METER_SIZE_CAP];
+    uint64_t written = 0, used = 0;
+    for (size_t i = 0; keep_is_on(&s->version) && i < w->cnt; i++) {
+        written += w->files[i].size;
+        if (!largest || w->files[i].size > largest->size) largest = &w->files[i];
+    }
+    if (!ask_for_room(s, &used)) used = written;
+    if (!service_data_is_tight(used, disk_mb)) return;
+    agent_warn(
+        a,
+        TR(a,
+           "warning: the files of %s take %s of its %llu MiB, and writes fail when those are full; delete files, or raise `disk` in dsdn.yaml"),
+        s->name, meter_size(used, used_text), (unsigned long long)disk_mb);
+    if (largest && largest->size >= used / LARGE_SHARE)
+        agent_warn(a, TR(a, "the largest file outside /data has %s: %s"),
+                   meter_size(largest->size, size_text), largest->path);
+}
+
+void owned_warn_of_room(struct owned *s)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct written w = {.cnt = 0};
+    uint64_t used;
+    const bool has_room =
+        ask_for_room(s, &used) &&
+        !service_data_is_tight(used, service_disk_mb(s->version.disk_mb, s->version.memory_mb));
+    if (!has_room && !owned_list_written(s, &w, &why)) warn_of_room(s, &w);
+    written_free(&w);
+}
+
 int services_files(struct dsdn *client, const struct deploy_options *options, struct written *w,
                    struct dsdn_error *error)
 {
     struct owned s;
     int rc = owned_open(&s, client, options, false, error);
     if (!rc) rc = owned_check_running(&s, error);
-    return owned_close(&s, rc ? rc : owned_list_written(&s, w, error));
+    if (!rc) rc = owned_list_written(&s, w, error);
+    if (!rc) warn_of_room(&s, w);
+    return owned_close(&s, rc);
+}
+
+void owned_name_changed_files(struct owned *s)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const struct dsdn *a = s->client;
+    struct written w = {.cnt = 0};
+    if (!keep_is_on(&s->version)) return;
+    const int rc = owned_list_written(s, &w, &why);
+    for (size_t i = 0; !rc && i < w.cnt; i++)
+        w.files[i].is_selected = strcmp(w.files[i].kind, "changed") == 0;
+    if (rc) {
+        agent_warn(a, TR(a, "warning: the files that %s has written outside /data cannot be listed: %s"),
+                   s->name, why.message);
+    } else if (written_summarize(&w).cnt) {
+        agent_warn(
+            a,
+            TR(a,
+               "warning: the variables are new, but these files of the project stay as the program has changed them, and may hold old values; `dsdn service discard %s PATH` brings back the project's copy:"),
+            s->name);
+        owned_print_outline(s, &w);
+    }
+    written_free(&w);
+}
+
+void owned_print_outline(const struct owned *s, const struct written *w)
+{
+    const struct dsdn *a = s->client;
+    struct written_line lines[WRITTEN_LINES_MAX];
+    const size_t cnt = written_outline(w, lines);
+    for (const struct written_line *line = lines; line < lines + cnt; line++)
+        if (line->cnt == 1)
+            agent_warn(a, "  %s", line->path);
+        else
+            agent_warn(a, "  %.*s (%s)", (int)line->len, line->path,
+                       TR_COUNTED(a, line->cnt, "file", "files"));
 }
 
 void owned_name_holders(struct owned *s, struct dsdn_view values)
@@ -110,9 +206,10 @@ static int select_discarded(const struct owned *s, const struct word_list *paths
 {
     for (size_t i = 0; i < paths->cnt; i++) {
         bool is_found = false;
-        for (size_t j = 0; j < w->cnt; j++)
-            if (w->files[j].fate == WRITTEN_KEPT && kept_covers(paths->items[i], w->files[j].path))
-                is_found = w->files[j].is_selected = true;
+        for (struct written_file *f = w->files; f < w->files + w->cnt; f++)
+            if ((f->fate == WRITTEN_KEPT || f->fate == WRITTEN_DELETED) &&
+                kept_covers(paths->items[i], f->path))
+                is_found = f->is_selected = true;
         if (!is_found)
             return dsdn_fail(error, DSDN_E_NOT_FOUND,
                              "%s keeps no file at %.150s; `dsdn service files %s` lists its files", s->name,

@@ -1,5 +1,6 @@
 #include "client/deploy/service/owned.h"
 
+#include "client/deploy/service/keep.h"
 #include "client/buckets/bucket_history.h"
 #include "client/deploy/private.h"
 #include "log/external_key.h"
@@ -62,15 +63,6 @@ int owned_read_version(struct store *store, struct bucket *bucket, struct servic
     return rc;
 }
 
-/* The record still names the nodes that renewals have replaced. */
-static void follow_log(struct owned *s)
-{
-    struct service_listing *listing = &s->deployment.service;
-    service_listing_follow(owned_state(s), listing);
-    for (uint32_t i = 0; !dsdn_zero32(listing->order) && i < listing->place_cnt; i++)
-        owned_add_holder(listing, listing->places[i].node);
-}
-
 /* The record of a bucket that was copied names another service. */
 static int read_bucket(struct owned *s, struct store *store, struct dsdn_error *error)
 {
@@ -87,10 +79,12 @@ static int read_bucket(struct owned *s, struct store *store, struct dsdn_error *
         return dsdn_fail(error, DSDN_E_IO, "the record of %s cannot be read now", s->name);
     s->deployed = !rc && dsdn_equal32(s->deployment.service.id, s->id);
     owned_find_key(s);
-    if (s->deployed) follow_log(s);
+    if (s->deployed) owned_follow_holders(s, &s->deployment.service);
     s->listed = s->deployed ? s->deployment.service : (struct service_listing){.place_cnt = 0};
     if (s->deployed && (rc = owned_read_version(store, store->bucket, &s->version, &why)) == DSDN_E_MALFORMED)
         return DSDN_OK;
+    keep_hash_variables(&s->version, s->variables_hash);
+    dsdn_sha256((const uint8_t *)s->version.outbound, strlen(s->version.outbound), s->outbound_hash);
     return rc && rc != DSDN_E_NOT_FOUND ? client_fail(error, &why) : DSDN_OK;
 }
 
@@ -264,6 +258,19 @@ void owned_set_health(struct owned *s, const uint8_t node[32], enum slot_health 
     uint32_t i = index_of(s, node);
     if (i == OWNED_NODES_MAX) return;
     memcpy(s->nodes[i].id, node, 32);
+    if (i == s->node_cnt) s->nodes[i].calls = SLOT_CALLS_UNASKED;
     s->nodes[i].health = health;
     s->node_cnt += i == s->node_cnt;
+}
+
+enum slot_calls owned_calls(const struct owned *s, const uint8_t node[32])
+{
+    const uint32_t i = index_of(s, node);
+    return i < s->node_cnt ? s->nodes[i].calls : SLOT_CALLS_UNASKED;
+}
+
+void owned_set_calls(struct owned *s, const uint8_t node[32], enum slot_calls calls)
+{
+    owned_set_health(s, node, owned_health(s, node)); /* it adds the node */
+    if (index_of(s, node) < s->node_cnt) s->nodes[index_of(s, node)].calls = calls;
 }

@@ -42,6 +42,7 @@ struct owned {
     struct service_listing listed; /* with the present places */
     struct bucket_version replaced;
     uint64_t commit_fee;
+    uint8_t variables_hash[32], outbound_hash[32]; /* of the deployed version */
     struct service_description *running; /* from owned_open_current; NULL: unknown */
 
     struct deployment deployment;
@@ -57,6 +58,8 @@ struct owned {
     const char *taken_over; /* a value of DSDN_KEEP whose files the next guest gets in any case, or NULL */
     uint8_t pinned[32];     /* a node that plans keep for as long as its contract allows; zero: none */
     bool was_refused;       /* by the last owned_check_stop */
+    uint64_t named_hash;    /* of the files that it has last named */
+    bool seeks_calls;       /* a plan may leave a node because it refuses the hosts of `outbound` */
     bool is_left_down;      /* by the last owned_while_stopped */
     bool stays_stopped; /* a step of owned_while_stopped has left it unknown what may be started */
 
@@ -64,6 +67,7 @@ struct owned {
     struct owned_node {
         uint8_t id[32];
         enum slot_health health;
+        enum slot_calls calls;
     } nodes[OWNED_NODES_MAX];
     uint32_t node_cnt;
     uint64_t generation; /* the highest */
@@ -101,6 +105,8 @@ const char *owned_short_id(const uint8_t id[32], char out[OWNED_SHORT_CAP]);
 bool owned_lists(const struct service_listing *listing, const uint8_t node[32]);
 enum slot_health owned_health(const struct owned *s, const uint8_t node[32]);
 void owned_set_health(struct owned *s, const uint8_t node[32], enum slot_health health);
+enum slot_calls owned_calls(const struct owned *s, const uint8_t node[32]);
+void owned_set_calls(struct owned *s, const uint8_t node[32], enum slot_calls calls);
 
 static inline void owned_mark_routine(const struct owned *s, bool begins)
 {
@@ -156,6 +162,8 @@ void owned_tell_limits(struct owned *s);
 
 void owned_use_key(struct owned *s, uint32_t number);
 void owned_find_key(struct owned *s);
+/* owned_follow_holders brings a record's places and holders up to date with the log. */
+void owned_follow_holders(const struct owned *s, struct service_listing *listing);
 void owned_add_holder(struct service_listing *listing, const uint8_t node[32]);
 /* A node that has the present key and no place; NULL: there is none. */
 const uint8_t *owned_former_holder(const struct owned *s);

@@ -47,6 +47,25 @@ void owned_add_holder(struct service_listing *listing, const uint8_t node[32])
     if (listing->holder_cnt < SERVICE_HOLDERS_MAX) memcpy(listing->holders[listing->holder_cnt++], node, 32);
 }
 
+static void add_places(struct service_listing *listing)
+{
+    for (uint32_t i = 0; !dsdn_zero32(listing->order) && i < listing->place_cnt; i++)
+        owned_add_holder(listing, listing->places[i].node);
+}
+
+/* The record still names the nodes that renewals have replaced.  It also names an earlier key if a command
+ * was cut off after it had changed that; any node of the record may then have got the present one. */
+void owned_follow_holders(const struct owned *s, struct service_listing *listing)
+{
+    if (listing->key_number < s->key_number && !dsdn_zero32(listing->order)) {
+        listing->key_number = s->key_number;
+        listing->holder_cnt = 0;
+        add_places(listing);
+    }
+    service_listing_follow(owned_state(s), listing);
+    add_places(listing);
+}
+
 const uint8_t *owned_former_holder(const struct owned *s)
 {
     for (uint32_t i = 0; s->listed.key_number == s->key_number && i < s->listed.holder_cnt; i++)

@@ -48,10 +48,24 @@ static enum merit merit_of(const struct slot_candidate *c, const struct slot_wis
     return c->listed ? STAYS : lasts ? PAID_ALREADY : c->hours_left ? TRIED : FOR_SALE;
 }
 
+/* Less is better.  A listed node is left only if it refuses, and only for one that may allow the calls. */
+static int rank_of_calls(const struct slot_candidate *c)
+{
+    if (c->listed) return c->calls == SLOT_CALLS_REFUSED;
+    return c->calls == SLOT_CALLS_REFUSED ? 2 : c->calls == SLOT_CALLS_UNCHECKED;
+}
+
+static bool is_sound(enum merit merit)
+{
+    return merit >= STAYS && merit <= FOR_SALE;
+}
+
 static bool is_better(const struct slot_candidate *a, const struct slot_candidate *b,
                       const struct slot_wish *wish)
 {
     enum merit merit = merit_of(a, wish);
+    if (is_sound(merit) && is_sound(merit_of(b, wish)) && rank_of_calls(a) != rank_of_calls(b))
+        return rank_of_calls(a) < rank_of_calls(b);
     if (merit != merit_of(b, wish)) return merit < merit_of(b, wish);
     if (merit != FOR_SALE) return merit == ENDING && a->listed && !b->listed;
     return slot_offer_is_better(&a->offer, &b->offer, wish) ||

@@ -15,10 +15,14 @@ struct slot_offer {
 
 enum slot_health { SLOT_UNASKED, SLOT_ANSWERS, SLOT_FAULTY, SLOT_SILENT, SLOT_TOO_OLD /* for this version */ };
 
+/* Whether a node allows calls to the hosts of `outbound`.  A node that has yet to be asked may. */
+enum slot_calls { SLOT_CALLS_UNASKED, SLOT_CALLS_ALLOWED, SLOT_CALLS_UNCHECKED /* it does not say */, SLOT_CALLS_REFUSED };
+
 /* A node that is large enough, and that the user accepts. */
 struct slot_candidate {
     uint8_t node[32], operator[32];
     enum slot_health health;
+    enum slot_calls calls;
     bool listed;                /* the service has it now */
     bool is_pinned;             /* leaving it would discard files */
     bool renews;                /* the log buys its next contract */

@@ -381,6 +381,13 @@ static int record_holders(struct owned *s, struct dsdn_error *error)
     return owned_commit(s, error);
 }
 
+/* The key has changed, even if the service has not come up with it. */
+static void record_after_failure(struct owned *s)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (!s->stays_stopped) (void)record_holders(s, &why); /* owned_follow_holders makes up for a failure */
+}
+
 static int check_due(struct owned *s, bool *is_due, bool *has_rescued, struct dsdn_error *error)
 {
     int rc = owned_load(s, error);
@@ -410,7 +417,8 @@ int owned_change_key(struct owned *s, struct dsdn_error *error)
     if (!rc && s->key_number != c.old_number)
         rc = dsdn_fail(error, DSDN_E_EXISTS, "another machine has changed the key of %s meanwhile", s->name);
     if (!rc) rc = owned_read_secrets(s, error);
-    if (!rc) rc = owned_while_stopped(s, finish_copy, &c, error);
+    if (!rc && (rc = owned_while_stopped(s, finish_copy, &c, error)) && s->key_number == c.new_number)
+        record_after_failure(s);
     if (!rc) rc = record_holders(s, error);
     if (!rc) rc = owned_retire_keys(s, false, error);
     if (!rc)

@@ -67,6 +67,17 @@ static bool is_down(const struct services_report *r)
     return cnt && r->ends_ms;
 }
 
+static int describe_node(struct contact *c, const struct contact_answer *answer, struct services_node *node,
+                         struct dsdn_error *error)
+{
+    enum slot_calls calls = SLOT_CALLS_UNCHECKED;
+    *node = (struct services_node){.answers = contact_reached(answer), .status = answer->status};
+    int rc = node->answers ? contact_check_node(c, answer->node, &calls, error) : DSDN_OK;
+    if (*c->service->version.outbound)
+        node->outbound = calls == SLOT_CALLS_ALLOWED ? "allowed" : calls == SLOT_CALLS_REFUSED ? "refused" : "not checked";
+    return rc;
+}
+
 static int gather(struct contact *c, struct services_report *r, struct dsdn_error *error)
 {
     const struct owned *s = c->service;
@@ -77,7 +88,7 @@ static int gather(struct contact *c, struct services_report *r, struct dsdn_erro
     int rc = contact_survey(c, answers, &r->active, error);
     if (rc) return rc;
     for (uint32_t i = 0; i < s->listed.place_cnt; i++)
-        r->nodes[i] = (struct services_node){contact_reached(&answers[i]), answers[i].status, 0};
+        if ((rc = describe_node(c, &answers[i], &r->nodes[i], error))) return rc;
     if (r->active >= 0) owned_warn_of_data(s, &answers[r->active].status);
     add_contracts(s, r);
     r->state = state_of(r);

@@ -2,6 +2,7 @@
 #include "client/deploy/service/keep.h"
 
 #include "client/light.h"
+#include "sinks/buckets/entry.h"
 
 enum { ATTEMPTS = 3 };
 
@@ -269,12 +270,24 @@ static int finish(struct owned *s, void *unused, struct dsdn_error *error)
     return rc;
 }
 
+static bool has_new_variables(const struct owned *s, enum owned_change change)
+{
+    uint8_t hash[32];
+    const struct dsdn_view secrets = {s->secrets.bytes, s->secrets.len};
+    if (!s->deployed || s->creates_data) return false;
+    if (change == OWNED_SECRETS || (s->running && bucket_key_compare(secrets, s->running->body.secrets) != 0))
+        return true;
+    keep_hash_variables(&s->version, hash);
+    return !dsdn_equal32(hash, s->variables_hash);
+}
+
 int owned_roll_out(struct owned *s, struct slot_plan *plan, enum owned_change change,
                    struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = change == OWNED_PLACES ? DSDN_OK : owned_check_stop(s, error);
     if (rc) return rc;
+    const bool changes_variables = has_new_variables(s, change);
     owned_remember(s, s->listed.place_cnt > 0);
     owned_remember_generation(s, 0);
     if ((rc = owned_fund_data(s, 1, error))) return rc;
@@ -294,5 +307,6 @@ int owned_roll_out(struct owned *s, struct slot_plan *plan, enum owned_change ch
             TR(s->client,
                "warning: you may still pay for nodes that %s does not use; run `dsdn service renew %s`: %s"),
             s->name, s->name, why.message);
+    if (!rc && changes_variables) owned_name_changed_files(s);
     return rc;
 }

@@ -25,6 +25,7 @@ struct services_report {
         bool answers;
         struct service_status status;
         uint64_t ends_ms; /* of its contract; 0: that is over */
+        const char *outbound; /* "allowed", "refused" or "not checked"; NULL: the service calls no hosts */
     } nodes[SERVICE_NODES_MAX];
     bool is_being_changed;   /* by another command of this home */
     bool is_down;            /* it should run, but no node that answers has it */

@@ -12,19 +12,19 @@ static bool is_log(const char *path)
     return ending && (!ending[strlen(".log")] || ending[strlen(".log")] == '.');
 }
 
-static int find_loss(struct owned *s, struct loss *loss, struct dsdn_error *error)
+static bool is_taken_over(const struct owned *s, const struct written_file *f)
 {
-    struct written w = {.cnt = 0};
-    int rc = owned_list_written(s, &w, error);
-    loss->has_data = false;
-    for (size_t i = 0; !rc && i < w.cnt; i++) {
-        struct written_file *f = &w.files[i];
-        f->is_selected = f->fate == WRITTEN_LOST && !(s->taken_over && keep_includes(s->taken_over, f));
-        loss->has_data |= f->is_selected && f->size && !is_log(f->path);
+    return s->taken_over && keep_includes(s->taken_over, f);
+}
+
+static struct loss find_loss(const struct owned *s, struct written *w)
+{
+    bool has_data = false;
+    for (struct written_file *f = w->files; f < w->files + w->cnt; f++) {
+        f->is_selected = f->fate == WRITTEN_LOST && !is_taken_over(s, f);
+        has_data |= f->is_selected && f->size && !is_log(f->path);
     }
-    loss->files = written_summarize(&w);
-    written_free(&w);
-    return rc;
+    return (struct loss){written_summarize(w), has_data};
 }
 
 static bool keeps_none(const struct owned *s)
@@ -32,13 +32,51 @@ static bool keeps_none(const struct owned *s)
     return keep_of(&s->version) && !keep_is_on(&s->version);
 }
 
-static int check(struct owned *s, struct dsdn_error *error)
+/* ---- files that are left out on purpose ---- */
+
+/* Returns a hash of the selected paths, or 0 if there are none. */
+static uint64_t select_doubtful(const struct owned *s, struct written *w)
+{
+    uint64_t sum = 0;
+    uint8_t hash[32];
+    for (struct written_file *f = w->files; f < w->files + w->cnt; f++) {
+        if (!(f->is_selected = written_may_matter(f) && !is_taken_over(s, f))) continue;
+        dsdn_sha256((const uint8_t *)f->path, strlen(f->path), hash);
+        sum = (sum + dsdn_load64(hash)) | UINT64_C(1) << 63;
+    }
+    return sum;
+}
+
+/* If the guest cannot tell which were written while the program served, all are named.  A command may check
+ * several times, and names the same files only once. */
+static void name_doubtful(struct owned *s, struct written *all)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const struct dsdn *a = s->client;
+    struct written late = {.cnt = 0};
+    if (keeps_none(s) || !select_doubtful(s, all)) return;
+    struct written *w = all->has_old_guest || owned_list_late(s, &late, &why) ? all : &late;
+    const uint64_t hash = select_doubtful(s, w);
+    if (hash && hash != s->named_hash) {
+        agent_warn(
+            a,
+            TR(a,
+               "warning: a restart of %s discards these files, which look like code, caches or temporary files; if one is data, add its folder to `keep` in dsdn.yaml, as in `keep: [auto, FOLDER]`:"),
+            s->name);
+        owned_print_outline(s, w);
+        s->named_hash = hash;
+    }
+    written_free(&late);
+}
+
+/* ---- the check ---- */
+
+static int check(struct owned *s, struct written *w, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     const struct dsdn *a = s->client;
     const bool is_accepted = s->options.force || keeps_none(s);
-    struct loss loss;
-    const int rc = s->listed.place_cnt ? find_loss(s, &loss, &why) : DSDN_E_NOT_FOUND;
+    const int rc = s->listed.place_cnt ? owned_list_written(s, w, &why) : DSDN_E_NOT_FOUND;
     const bool can_never_list = rc == DSDN_E_FORMAT;
     if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
     if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
@@ -47,22 +85,28 @@ static int check(struct owned *s, struct dsdn_error *error)
             error, DSDN_E_USAGE,
             "%s keeps running, because it is unknown which files a restart would discard: %.200s; try again, or add --force",
             s->name, why.message);
+    if (rc) {
+        agent_warn(a, TR(a, "warning: the files that %s has written outside /data cannot be listed: %s"),
+                   s->name, why.message);
+        return DSDN_OK;
+    }
+    const struct loss loss = find_loss(s, w);
     if (loss.has_data && !is_accepted)
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "%s keeps running, because a restart would discard %s; deploy it with `keep: auto` in dsdn.yaml to keep its files, or give them up with --force",
             s->name, loss.files.names);
-    if (rc)
-        agent_warn(a, TR(a, "warning: the files that %s has written outside /data cannot be listed: %s"),
-                   s->name, why.message);
-    else if (loss.files.cnt)
+    if (loss.files.cnt)
         agent_warn(a, TR(a, "warning: these files are not kept, and are discarded: %s"), loss.files.names);
+    name_doubtful(s, w);
     return DSDN_OK;
 }
 
 int owned_check_stop(struct owned *s, struct dsdn_error *error)
 {
-    const int rc = check(s, error);
+    struct written w = {.cnt = 0};
+    const int rc = check(s, &w, error);
+    written_free(&w);
     s->was_refused = rc == DSDN_E_USAGE;
     return rc;
 }
@@ -70,8 +114,11 @@ int owned_check_stop(struct owned *s, struct dsdn_error *error)
 void owned_warn_of_lost_files(struct owned *s)
 {
     const struct dsdn *a = s->client;
-    struct loss loss;
-    if (keeps_none(s) || find_loss(s, &loss, &(struct dsdn_error){0}) || !loss.has_data) return;
+    struct written w = {.cnt = 0};
+    const bool is_listed = !keeps_none(s) && !owned_list_written(s, &w, &(struct dsdn_error){0});
+    const struct loss loss = is_listed ? find_loss(s, &w) : (struct loss){.has_data = false};
+    written_free(&w);
+    if (!loss.has_data) return;
     agent_warn(
         a,
         TR(a,

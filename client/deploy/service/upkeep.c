@@ -196,8 +196,10 @@ int services_renew(struct dsdn *client, const struct deploy_options *options, bo
     struct owned s;
     int rc = owned_open_current(&s, client, options, error);
     s.unattended = unattended;
+    s.seeks_calls = !unattended;
     if (rc || (rc = examine(&s, &c, error))) return owned_close(&s, rc);
     if (!unattended && !c.has_contracts && !c.has_data) rc = owned_check_deployed(&s, error);
+    if (c.serves) owned_warn_of_room(&s);
     if (!rc) rc = s.listed.place_cnt ? renew_running(&s, &c, &refusal, error) : renew_idle(&s, &c, error);
     if (rc && rc != DSDN_E_INTERRUPTED && s.listed.place_cnt && !c.serves) keep_data(&s);
     if (rc && rc != DSDN_E_INTERRUPTED && s.listed.place_cnt) keep_searching(&s);
@@ -269,7 +271,7 @@ static int stop(struct owned *s, void *unused, struct dsdn_error *error)
 static int prepare_stop(struct owned *s, const struct condition *c, bool forced, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (!forced && owned_check_stop(s, &why)) return client_fail(error, &why);
+    if ((!forced || c->serves) && owned_check_stop(s, &why)) return client_fail(error, &why);
     if (c->is_busy || c->is_unsaved) (void)owned_fund_data(s, 0, &why); /* for the last save */
     int rc = c->serves && !forced ? owned_save(s, &why) : DSDN_OK;
     if (rc != DSDN_E_IO) return rc ? client_fail(error, &why) : DSDN_OK;

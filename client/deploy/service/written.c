@@ -4,10 +4,14 @@
 #include "log/typed.h"
 #include "sinks/service/kept.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum { DEPTH_LEAST = 2, DEPTH_MOST = 8, NAME_BYTES = 100, REST_BYTES = sizeof " (+4294967295)" };
+
+enum { PID_BYTES_MAX = sizeof "   4194304\n" - 1 };
 
 #define LOST        "lost"
 #define END_OF_PATH "//\n" /* which no path contains */
@@ -58,9 +62,10 @@ static bool read_size_and_path(const char *text, struct written_file *file)
 
 static enum written_fate fate_of(const char *kind)
 {
-    static const char *const kept[] = {"kept", "changed", "deleted", "discarded" /* by the next guest */};
+    static const char *const kept[] = {"kept", "changed", "discarded" /* by the next guest */};
     for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
         if (strcmp(kind, kept[i]) == 0) return WRITTEN_KEPT;
+    if (strcmp(kind, "deleted") == 0) return WRITTEN_DELETED;
     return strcmp(kind, LOST) == 0 ? WRITTEN_LOST : WRITTEN_DISPENSABLE;
 }
 
@@ -185,4 +190,74 @@ struct written_summary written_summarize(const struct written *w)
         if (!write_names(w, depth, sum.names)) break;
     sum.names[dsdn_shown(sum.names, strlen(sum.names))] = 0;
     return sum;
+}
+
+bool written_may_matter(const struct written_file *f)
+{
+    if (f->fate != WRITTEN_DISPENSABLE || kept_is_bytecode(f->path)) return false;
+    if (strcmp(f->kind, kept_kind_name(KEPT_LOCK)) != 0)
+        return strcmp(f->kind, kept_kind_name(KEPT_SYSTEM)) != 0;
+    const char *ending = strrchr(f->path, '-');
+    return f->size > PID_BYTES_MAX && !(ending && strcmp(ending, "-shm") == 0);
+}
+
+/* ---- an outline ---- */
+
+/* Neighbours in the list: one file, or all below a folder.  Only selected ones count. */
+struct group {
+    const struct written_file *first, *end;
+    size_t len; /* of the file's path, or of the folder's with its slash */
+    size_t cnt;
+};
+
+/* The entry of a folder that begins at or after `from`.  Its count is 0 if there is none. */
+static struct group next_entry(const struct group *folder, const struct written_file *from)
+{
+    while (from < folder->end && !from->is_selected) from++;
+    if (from == folder->end) return (struct group){.cnt = 0};
+    const char *slash = strchr(from->path + folder->len, '/');
+    struct group entry = {from, from + 1, slash ? (size_t)(slash + 1 - from->path) : strlen(from->path), 1};
+    for (; slash && entry.end < folder->end && !strncmp(entry.end->path, from->path, entry.len); entry.end++)
+        entry.cnt += entry.end->is_selected;
+    return entry;
+}
+
+#define FOR_EACH_ENTRY(e, folder)                                                                            \
+    for (struct group e = next_entry(folder, (folder)->first); e.cnt; e = next_entry(folder, e.end))
+
+/* The most lines that each entry can have, so that all fit; 0: there are too many entries. */
+static size_t fair_share(const struct group *folder, size_t room)
+{
+    size_t counts[WRITTEN_LINES_MAX], cnt = 0;
+    FOR_EACH_ENTRY(e, folder)
+    {
+        if (cnt == room) return 0;
+        counts[cnt++] = e.cnt;
+    }
+    for (size_t share = room;; share--) {
+        size_t needed = 0;
+        for (size_t i = 0; i < cnt; i++) needed += MIN(counts[i], share);
+        if (needed <= room) return share;
+    }
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): the depth is limited
+static size_t outline(const struct group *g, int depth, size_t room, struct written_line *lines)
+{
+    size_t cnt = 0;
+    const size_t share = g->cnt > 1 && depth < 2 * DEPTH_MOST ? fair_share(g, room) : 0;
+    if (!share) {
+        *lines = (struct written_line){g->first->path, g->cnt > 1 ? g->len : strlen(g->first->path), g->cnt};
+        return 1;
+    }
+    FOR_EACH_ENTRY(e, g) cnt += outline(&e, depth + 1, MIN(share, e.cnt), lines + cnt);
+    assert(cnt <= room);
+    return cnt;
+}
+
+size_t written_outline(const struct written *w, struct written_line lines[WRITTEN_LINES_MAX])
+{
+    const struct group all = {w->files, w->files + w->cnt, 0, w->cnt};
+    const struct group root = w->cnt ? next_entry(&all, all.first) : all;
+    return root.cnt ? outline(&root, 0, WRITTEN_LINES_MAX, lines) : 0;
 }

@@ -7,13 +7,14 @@
 #include "client/deploy/service/service.h"
 #include "log/source.h"
 
-enum { WRITTEN_NAMES_CAP = 160 };
+enum { WRITTEN_NAMES_CAP = 160, WRITTEN_LINES_MAX = 40 };
 
 /* What becomes of a file when its guest ends. */
 enum written_fate {
     WRITTEN_KEPT,
     WRITTEN_LOST,        /* it looks like data, but is not kept */
     WRITTEN_DISPENSABLE, /* such as a cache */
+    WRITTEN_DELETED,     /* the project ships it, and it stays deleted */
     WRITTEN_FATES
 };
 
@@ -51,6 +52,19 @@ void written_free(struct written *w);
 void written_select(struct written *w, enum written_fate fate);
 /* Of the selected files. */
 struct written_summary written_summarize(const struct written *w);
+
+/* written_may_matter says whether a file that is left out on purpose could be data all the same.  Bytecode,
+ * the system's files and locks with at most a process ID cannot. */
+bool written_may_matter(const struct written_file *file);
+
+/* A file, or with a final slash a folder that stands for `cnt` of them. */
+struct written_line {
+    const char *path; /* not safe to print */
+    size_t len, cnt;
+};
+/* written_outline covers every selected file with a line, and returns the number of lines.  A folder with
+ * many files does not crowd out the names of the others. */
+size_t written_outline(const struct written *w, struct written_line lines[WRITTEN_LINES_MAX]);
 
 /* ---- kept_files.c ---- */
 

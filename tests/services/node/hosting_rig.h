@@ -40,6 +40,7 @@ static struct {
     struct service_header header;
     struct service_body body;
     struct mux_response response;
+    const char *after_id; /* in the head of a request; may be NULL */
 } t;
 
 INSTEAD(const struct dsdn_state *, follower_state, (const struct follower *f))
@@ -239,7 +240,9 @@ static inline enum mux_code call(int person, uint8_t kind, struct dsdn_view body
 {
     const struct ip_port address = listener_address(t.listener);
     char text[IP_TEXT_CAP];
-    uint8_t id[32];
+    uint8_t id[128];
+    const size_t len =
+        32 + (size_t)snprintf((char *)id + 32, sizeof id - 32, "%s", t.after_id ? t.after_id : "");
     struct mux_target target = {.address = ip_format(&address, text), .dialer = dialer_new(1u << WAY_TCP)};
     t.ticks += 1000;
     free(t.response.bytes);
@@ -247,7 +250,7 @@ static inline enum mux_code call(int person, uint8_t kind, struct dsdn_view body
     service_id(key_bytes(&chain, OWNER), t.header.name, id);
     assert_int_equal(identity_new(&chain.keys[person], IDENTITY_NO_EXPIRY, &target.identity, NULL), 0);
     struct mux_link *link = mux_link_dial(&(struct mux_link_options){.loop = &node.host.loop.uv}, &target);
-    (void)mux_call(link, &(struct mux_request){kind, {id, 32}, body, SERVICE_DESCRIPTION_MAX, PATIENT_MS},
+    (void)mux_call(link, &(struct mux_request){kind, {id, len}, body, SERVICE_DESCRIPTION_MAX, PATIENT_MS},
                    &t.response);
     mux_link_close(link);
     uv_run(&node.host.loop.uv, UV_RUN_NOWAIT);

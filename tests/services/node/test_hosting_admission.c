@@ -151,6 +151,20 @@ static void outbound_calls_need_the_consent_of_the_operator(void **unused)
     assert_true(has_printed("operator allows no outbound calls"));
 }
 
+static void anybody_may_ask_whether_hosts_are_allowed(void **unused)
+{
+    (void)unused;
+    t.after_id = "a.test,db.test:5432";
+    assert_int_equal(ask(STRANGER, SERVICE_CALLS), MUX_OK);
+    assert_true(t.response.len == 7 && memcmp(t.response.bytes, "\0a.test", 7) == 0);
+    t.options.service_outbound = "*.test";
+    assert_int_equal(ask(STRANGER, SERVICE_CALLS), MUX_OK);
+    assert_true(t.response.len == 13 && memcmp(t.response.bytes, "\0db.test:5432", 13) == 0);
+    t.options.service_outbound = "*.test:*";
+    assert_int_equal(ask(STRANGER, SERVICE_CALLS), MUX_OK);
+    assert_true(t.response.len == 1 && *t.response.bytes == 1);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -163,6 +177,7 @@ int main(int argc, char **argv)
         TEST(a_workload_needs_a_published_machine_and_memory_that_no_service_has),
         TEST(a_node_that_fails_its_self_test_takes_nothing),
         TEST(outbound_calls_need_the_consent_of_the_operator),
+        TEST(anybody_may_ask_whether_hosts_are_allowed),
     };
     if (argc == 3 && strcmp(argv[2], IMAGE_TASK_ARGUMENT) == 0) return perform_task();
     return cmocka_run_group_tests(tests, NULL, NULL);
