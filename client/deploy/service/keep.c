@@ -95,8 +95,7 @@ void keep_hash_variables(const struct service_version *v, uint8_t hash[32])
     memset(hash, 0, 32);
     if (read_manifest(v, &m, NULL)) return;
     for (const char *const *entry = m.environment; *entry; entry++) {
-        if (assigns(*entry, DSDN_KEEP) || assigns(*entry, DSDN_KEEP_OURS) || assigns(*entry, LINKS_DATABASES))
-            continue;
+        if (strncmp(*entry, "DSDN_", strlen("DSDN_")) == 0) continue;
         dsdn_sha256((const uint8_t *)*entry, strlen(*entry), one);
         for (size_t i = 0; i < sizeof one; i++) hash[i] ^= one[i]; /* their order means nothing */
     }

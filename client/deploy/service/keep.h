@@ -24,7 +24,7 @@ bool keep_is_automatic(const struct service_version *v);
 /* keep_includes says whether that value of the variable keeps a file which is not kept now. */
 bool keep_includes(const char *keep, const struct written_file *file);
 
-/* keep_hash_variables hashes the version's variables, except those of `keep`. */
+/* keep_hash_variables hashes the version's variables, except those that DSDN sets for itself. */
 void keep_hash_variables(const struct service_version *v, uint8_t hash[32]);
 
 /* keep_configure sets the variables of a new version.  `deployed` is NULL for a new service. */

@@ -270,7 +270,6 @@ static int launch(struct launch *l, struct replaced *old, struct deployment *d, 
     shipped_open(&l->shipped, s);
     if ((rc = build(l, error))) return rc;
     mention_dotenv(l);
-    shipped_name_changed_files(&l->shipped, &l->manifest);
     if ((rc = owned_keep_present_files(s, &old->deployment, &old_version, error))) return rc;
     owned_mark_routine(s, true);
     rc = image_source_enable(&l->source, error);
@@ -354,7 +353,6 @@ static int restore(struct launch *l, const struct service_version *version, stru
     int rc = owned_check_layers(s, error);
     if (!rc) rc = dsdn_image_manifest_read((struct dsdn_view){version->manifest, version->manifest_len}, &l->manifest, error);
     if (rc || (rc = date_restored(l, error))) return rc;
-    shipped_name_changed_files(&l->shipped, &l->manifest);
     const struct dsdn_layer *own = &l->manifest.layers[version_own_layer(&l->manifest)];
     if (dsdn_zero32(own->object)) s->layer_reads = (struct layer_reads){own, 1, 0};
     if ((rc = owned_choose(s, &plan, error))) return rc;

@@ -133,16 +133,6 @@ int shipped_date(struct shipped *sh, struct dsdn_image_manifest *manifest, struc
 
 /* ---- what the program has written ---- */
 
-static bool has_all_variables(const struct dsdn_image_manifest *m, const struct dsdn_image_manifest *of)
-{
-    for (const char *const *wanted = of->environment; *wanted; wanted++) {
-        const char *const *found = m->environment;
-        while (*found && strcmp(*found, *wanted) != 0) found++;
-        if (!*found && strncmp(*wanted, "DSDN_", strlen("DSDN_")) != 0) return false;
-    }
-    return true;
-}
-
 /* A service that does not run has no guest to ask. */
 static bool list_written(const struct shipped *sh, struct written *w)
 {
@@ -153,25 +143,6 @@ static bool list_written(const struct shipped *sh, struct written *w)
     if (rc && rc != DSDN_E_NOT_FOUND)
         agent_warn(a, TR(a, "warning: cannot list the files that the program has changed: %s"), why.message);
     return !rc;
-}
-
-void shipped_name_changed_files(struct shipped *sh, const struct dsdn_image_manifest *manifest)
-{
-    const struct dsdn *a = sh->service->client;
-    struct written w = {.cnt = 0};
-    if (!sh->deployed.layer_cnt || !keep_is_on(&sh->version)) return;
-    if (has_all_variables(manifest, &sh->deployed) && has_all_variables(&sh->deployed, manifest)) return;
-    const bool is_listed = list_written(sh, &w);
-    for (size_t i = 0; is_listed && i < w.cnt; i++)
-        w.files[i].is_selected = strcmp(w.files[i].kind, "changed") == 0;
-    const struct written_summary changed = written_summarize(&w);
-    if (changed.cnt)
-        agent_warn(
-            a,
-            TR(a,
-               "warning: variables change, but these shipped files stay as the program has changed them: %s; if one has an old value, `dsdn service discard %s PATH` brings back the project's copy"),
-            changed.names, sh->service->name);
-    written_free(&w);
 }
 
 int shipped_check_folders(struct shipped *sh, const struct word_list *folders, struct dsdn_error *error)

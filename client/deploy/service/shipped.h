@@ -39,9 +39,6 @@ int shipped_replaced(struct shipped *sh, const struct dsdn_image_manifest *manif
 int shipped_date(struct shipped *sh, struct dsdn_image_manifest *manifest, struct local_layer *layers,
                  struct dsdn_error *error);
 
-/* If `manifest` changes a variable, this warns of the shipped files that the program has changed. */
-void shipped_name_changed_files(struct shipped *sh, const struct dsdn_image_manifest *manifest);
-
 /* Earlier releases shipped no empty folders, so a program may have put a link in the place of one.  USAGE:
  * it has, and the command is not forced.  `folders` are relative to LOCAL_APP_FOLDER. */
 int shipped_check_folders(struct shipped *sh, const struct word_list *folders, struct dsdn_error *error);
