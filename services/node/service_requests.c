@@ -67,7 +67,7 @@ static void respond_calls(const struct hosting *all, struct mux_stream *s, struc
 {
     char wanted[MUX_HEAD_MAX + 1], response[1 + DESTINATION_HOST_CAP] = "";
     (void)snprintf(wanted, sizeof wanted, "%.*s", (int)hosts.len, (const char *)hosts.bytes);
-    *response = destinations_cover(all->node->options->service_outbound, wanted, response + 1);
+    if (destinations_cover(all->node->options->service_outbound, wanted, response + 1)) *response = 1;
     respond(s, response, 1 + strlen(response + 1));
 }
 

@@ -11,6 +11,8 @@
 #include "client/deploy/settings.h"
 #include "sinks/service/kept.h"
 
+#include <stdlib.h>
+
 static struct dsdn_error error;
 
 /* ---- the setting ---- */
