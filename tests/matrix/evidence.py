@@ -118,7 +118,8 @@ def expected_statuses(world: World) -> dict[str, int]:
     forked = f"record {world.fork.source} --genesis genesis.json -o forked.dsdn"
     programs.output_of("dsdn-replay", *forked.split())
     for file, status in ("recording.dsdn", 0), ("archive.dsdn", 0), ("forked.dsdn", 3):
-        statuses[f"diff {file} days --to seq:3 --trusted-header {header}"] = status
+        comparing = f"diff {file} days --to seq:3"
+        statuses |= {comparing: 0, f"{comparing} --trusted-header {header}": status, f"{comparing} --witness {node}": status}
     world.behind.post([b"only this node has this block"])
     for command in (
         *(f"--verify {source}" for source in (node, "days", "recording.dsdn", "data")),
