@@ -27,7 +27,7 @@
 
 /* Options that only this file reads. */
 static struct {
-    bool nightly, plan, check, accept, stop, no_lock, no_exclude;
+    bool nightly, daily, plan, check, accept, stop, no_lock, no_exclude;
     const char *with;
     struct cli_list drops;
     struct backup_key_flags keys;
@@ -158,7 +158,7 @@ static int read_arguments(struct backup *b, const struct options *o, struct dsdn
             address = argument;
     }
     if (rc) return rc;
-    int forms = (b->request.named.paths.cnt > 0) + own.plan + own.check + own.stop;
+    int forms = (b->request.named.paths.cnt > 0) + own.plan + (own.check || own.stop);
     if (forms > 1 || (!forms && !own.nightly))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "give either the paths to back up, --plan, --check or --stop; see `dsdn help backup`");
@@ -173,10 +173,11 @@ static int read_arguments(struct backup *b, const struct options *o, struct dsdn
  * plan and the bucket have the rest. */
 static int count_omitted(const struct backup *b, const char *word)
 {
-    static const char *const flags[] = {"--nightly", "--force", "--json", "--no-lock", "--no-exclude", "--"};
+    static const char *const flags[] = {"--nightly", "--force", "--json", "--no-lock", "--no-exclude", "--check", "--daily", "--accept", "--"};
     static const char *const valued[] = {"--lock", "--keep", "--exclude", "--exclude-from", "--days", "--drop", "--with",
                                          "--copies", "--erasure", "--tier"};
     size_t len = strcspn(word, "=");
+    if (own.check && len == strlen("--lock") && strncmp(word, "--lock", len) == 0) return 0; /* a demand, which no plan has */
     for (uint32_t i = 0; i < b->arguments->cnt; i++)
         if (b->arguments->items[i] == word) return 1;
     for (size_t i = 0; i < sizeof flags / sizeof *flags; i++)
@@ -187,7 +188,7 @@ static int count_omitted(const struct backup *b, const char *word)
 }
 
 /* The bucket is named, because the host's name may change. */
-static int repeat_nightly(struct backup *b, struct dsdn_error *error)
+static int repeat(struct backup *b, struct dsdn_error *error)
 {
     const struct options *o = b->visit.session.options;
     struct word_list words = {0};
@@ -196,12 +197,12 @@ static int repeat_nightly(struct backup *b, struct dsdn_error *error)
         if (!omitted) word_list_add(&words, "%s", o->argv[i++]);
         i += omitted;
     }
-    word_list_extend(&words, (const char *[]){"--quiet", "--plan", b->address, NULL});
+    word_list_extend(&words, (const char *[]){"--quiet", own.check ? "--check" : "--plan", b->address, NULL});
     int rc = words.failed ? backup_no_memory(error) : schedule_add(&b->schedule, (const char *const *)words.items, error);
     word_list_free(&words);
     if (rc) return rc;
-    say_line(spoken("%s repeats this every night at %02u:%02u, as %s"), b->schedule.scheduler,
-             b->schedule.hour, b->schedule.minute, b->schedule.name);
+    say_line(own.check ? spoken("%s repeats this check every day at %02u:%02u, as %s") : spoken("%s repeats this every night at %02u:%02u, as %s"),
+             b->schedule.scheduler, b->schedule.hour, b->schedule.minute, b->schedule.name);
     dsdn_text_member_string(answer_details(), "scheduler", b->schedule.scheduler);
     client_describe_name(answer_details(), "script", b->schedule.script);
     return DSDN_OK;
@@ -217,6 +218,26 @@ static int stop(struct backup *b, const struct options *o, struct dsdn_error *er
     if (!rc)
         say_line(spoken("stopped; the backups in %s stay, and cost rent until you delete the bucket"),
                  b->address);
+    return session_close(&b->visit.session, rc);
+}
+
+/* A check that has failed is the one that most needs repeating.  `rc` is its result, which counts first. */
+static int repeat_check(struct backup *b, int rc, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (rc == DSDN_E_INTERRUPTED) return rc;
+    int failed = schedule_open_check(b->visit.session.client, b->bucket.settings.name, &b->schedule, &why);
+    if (!failed) failed = repeat(b, &why);
+    if (failed && rc) agent_warn(b->visit.session.client, "warning: %s", why.message);
+    return rc || !failed ? rc : client_fail(error, &why);
+}
+
+static int stop_check(struct backup *b, const struct options *o, struct dsdn_error *error)
+{
+    int rc = session_open(&b->visit.session, o, error);
+    if (!rc) rc = schedule_open_check(b->visit.session.client, b->bucket.settings.name, &b->schedule, error);
+    if (!rc) rc = schedule_remove(&b->schedule, error);
+    if (!rc) say_line(spoken("%s is no longer checked every day"), b->address);
     return session_close(&b->visit.session, rc);
 }
 
@@ -417,7 +438,7 @@ static int back_up(struct backup *b, const struct options *o, struct dsdn_error 
     if (is_stored) tell_job(b);
     if (rc) return visit_close(v, rc);
     rc = visit_finish(v, false, error);
-    int scheduled = is_stored && own.nightly && rc != DSDN_E_INTERRUPTED ? repeat_nightly(b, error) : DSDN_OK;
+    int scheduled = is_stored && own.nightly && rc != DSDN_E_INTERRUPTED ? repeat(b, error) : DSDN_OK;
     if (is_stored) backup_tell_costs(v->space, v->place.bucket, b->bucket.settings.name, b->job.run.lock_s != 0, own.nightly);
     return visit_close(v, scheduled ? scheduled : rc);
 }
@@ -448,7 +469,7 @@ static int check(struct backup *b, const struct options *o, struct dsdn_error *e
     visit_check_tell(&c);
     if (!rc) rc = client_health_of_state(v->space, night->state.bucket, answer_details(), error);
     backup_check_free(&c.check);
-    return visit_close(v, rc);
+    return visit_close(v, own.daily ? repeat_check(b, rc, error) : rc);
 }
 
 static int load_home(struct backup *b, struct options *o, struct dsdn_error *error)
@@ -469,7 +490,7 @@ static int command_backup(void *options, const struct cli_arguments *arguments, 
     struct backup b = {.arguments = arguments};
     int rc = read_arguments(&b, options, error);
     if (!rc) rc = load_home(&b, options, error);
-    if (!rc) rc = (own.check ? check : own.stop ? stop : back_up)(&b, options, error);
+    if (!rc) rc = (own.check ? own.stop ? stop_check : check : own.stop ? stop : back_up)(&b, options, error);
     backup_job_free(&b.job);
     backup_home_free(&b.home);
     backup_request_free(&b.request);
@@ -490,15 +511,16 @@ static const struct cli_option backup_options[] = {
     {"no-exclude", 0, CLI_FLAG, NULL, CLI_OWN(own, no_exclude), .doc = "take all patterns out of the plan"},
     {"check", 0, CLI_FLAG, NULL, CLI_OWN(own, check),
      .doc = "exit with status 6 unless a backup from the last 36 hours fulfils the plan, your standard and --lock"},
+    {"daily", 0, CLI_FLAG, NULL, CLI_OWN(own, daily), .doc = "with --check: have systemd or cron repeat it every day"},
     {"accept", 0, CLI_FLAG, NULL, CLI_OWN(own, accept), .doc = "with --check: make the present plan and sizes your standard, even if they are less"},
-    {"stop", 0, CLI_FLAG, NULL, CLI_OWN(own, stop), .doc = "end the nightly backup"},
+    {"stop", 0, CLI_FLAG, NULL, CLI_OWN(own, stop), .doc = "end the nightly backup, or with --check the daily check"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "accept, this once, a folder that has become empty or is no longer mounted"},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650,
      .doc = "keep the rent of the space paid for this long (30)"},
     {"limit", 0, CLI_TEXT, "TOKENS", CLI_OWN(own, keys.limit), .doc = "with enrol: what the server may draw from your account in 30 days"},
-    {"output", 'o', CLI_TEXT, "FILE", AT(output), .words = "FILE", .doc = "with enrol: write the ticket to this file"},
-    {"ticket", 0, CLI_TEXT, "FILE", CLI_OWN(own, keys.ticket), .words = "FILE", .doc = "on a server: make the ticket's limited key that of this home"},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), .words = "FILE", .doc = "with enrol: write the server's key to this file"},
+    {"install-key", 0, CLI_TEXT, "FILE", CLI_OWN(own, keys.ticket), .words = "FILE", .doc = "on a server: make the limited key from enrol that of this home"},
     {"servers", 0, CLI_FLAG, NULL, CLI_OWN(own, keys.servers), .doc = "list your servers, with their limits and newest locks"},
     {"revoke", 0, CLI_TEXT, "NAME", CLI_OWN(own, keys.revoke), .doc = "pay nothing more for this server's key"},
     {"monitor", 0, CLI_TEXT, "ADDRESS", CLI_OWN(own, keys.monitor),
@@ -512,9 +534,11 @@ static const struct cli_scope backup_scopes[] = {
      .not_with = "--check --stop"},
     {.options = "--with --drop --no-lock --no-exclude", .not_with = "--check --stop"},
     {.options = "--keep --force --days --copies --erasure --tier --exclude --exclude-from --with --drop --no-lock --no-exclude --space --yes",
-     .not_with = "--limit --ticket --servers --revoke --monitor"},
-    {.options = "--lock", .not_with = "--stop --limit --ticket --servers --revoke"},
+     .not_with = "--limit --install-key --servers --revoke --monitor"},
+    {.options = "--lock", .not_with = "--stop --limit --install-key --servers --revoke"},
     {.options = "--output", .only_with = "--limit"},
+    {.options = "--daily", .only_with = "--check"},
+    {.options = "--daily --accept", .not_with = "--stop"},
     {.options = "--max-age", .only_with = "--monitor"},
     {.options = "--dry-run", .not_with = "--check"},
     {.options = NULL}};
@@ -524,9 +548,9 @@ const struct cli_command backup_command = {
     .most = CLI_ARGUMENTS_MAX,
     .usage = "backup PATH... [dsdn://BUCKET] [--lock DURATION] [--nightly] [--with restic]\n"
              "backup --plan|--stop [dsdn://BUCKET]\n"
-             "backup --check [dsdn://BUCKET] [--lock DURATION] [--accept]\n"
+             "backup --check [dsdn://BUCKET] [--lock DURATION] [--accept] [--daily|--stop]\n"
              "backup enrol NAME --limit TOKENS [-o FILE]\n"
-             "backup --ticket FILE|--servers|--revoke NAME\n"
+             "backup --install-key FILE|--servers|--revoke NAME\n"
              "backup --monitor dsdn://OWNER/HEAD --lock DURATION",
     .doc = "Copies what has changed in these folders and files to a private bucket, by default\n"
            "backup-HOSTNAME, and takes a snapshot.  It keeps their full paths, owners and extended\n"

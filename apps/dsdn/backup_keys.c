@@ -80,7 +80,7 @@ static int give_ticket(const struct session *s, const struct enrolled_server *se
     agent_info(
         s->client, "%s",
         spoken(
-            "the ticket is a secret; on the server, run `dsdn init` and then `dsdn backup --ticket FILE`"));
+            "this key is a secret; on the server, run `dsdn init` and then `dsdn backup --install-key FILE`"));
     client_key_backup_remind(s->client);
     return DSDN_OK;
 }
@@ -92,7 +92,7 @@ static int enrol(const struct session *s, const char *name, uint64_t limit, stru
     char tokens[CLI_TOKENS_LEN];
     bool is_new;
     if (output && access(output, F_OK) == 0)
-        return dsdn_fail(error, DSDN_E_EXISTS, "%.200s exists; give the ticket a new file", output);
+        return dsdn_fail(error, DSDN_E_EXISTS, "%.200s exists; give the key a new file", output);
     int rc = backup_enrol(s->client, name, limit, &server, &is_new, error);
     if (rc) return rc;
     (void)describe_server(s->client, &server);
@@ -102,7 +102,7 @@ static int enrol(const struct session *s, const char *name, uint64_t limit, stru
             "%s may draw %s tokens in 30 days from your account, which also renews its rent, up to as much again"),
         name, cli_tokens_text(limit, tokens));
     if (is_new || output) return give_ticket(s, &server, error);
-    agent_info(s->client, "%s", spoken("it keeps its key; -o FILE writes its ticket again"));
+    agent_info(s->client, "%s", spoken("it keeps its key; -o FILE writes that key again"));
     return DSDN_OK;
 }
 
@@ -121,25 +121,43 @@ static int revoke_server(struct dsdn *a, const char *name, struct dsdn_error *er
     return DSDN_OK;
 }
 
+static int enter_server(struct visit *v, const struct enrolled_server *server, struct dsdn_error *error)
+{
+    if (server->revoked)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "the key of %s is revoked; restore with --before and a time at which it was still safe, or if it was never stolen, add --space %u",
+            server->name, server->space);
+    struct client_space_options how = v->space->options;
+    how.number = server->space;
+    client_space_close(v->space);
+    int rc = client_space_open(v->session.client, &how, &v->space, error);
+    if (rc) return rc;
+    v->folders.space = v->space->space;
+    v->folders.key = &v->space->key;
+    return DSDN_OK;
+}
+
 int visit_open_backup(struct visit *v, const struct options *o, const char *name, struct dsdn_error *error)
 {
     struct enrolled_server server;
     int rc = visit_open_as(v, o, (struct client_space_options){.nodes_only = true}, error);
     struct dsdn *a = v->session.client;
     if (rc || o->space || !client_server_find(a, &a->key, name, UINT64_MAX, &server)) return rc;
-    if (server.revoked)
-        return dsdn_fail(
-            error, DSDN_E_INCOMPLETE,
-            "the key of %s is revoked; restore with --before and a time at which it was still safe, or if it was never stolen, add --space %u",
-            name, server.space);
-    struct client_space_options how = v->space->options;
-    how.number = server.space;
-    client_space_close(v->space);
-    rc = client_space_open(a, &how, &v->space, error);
-    if (rc) return rc;
-    v->folders.space = v->space->space;
-    v->folders.key = &v->space->key;
-    return DSDN_OK;
+    return enter_server(v, &server, error);
+}
+
+int visit_resolve_to_read(struct visit *v, const char *address, unsigned flags, struct dsdn_error *error)
+{
+    const struct dsdn *a = v->session.client;
+    struct enrolled_server server;
+    int rc = folder_resolve(&v->folders, address, flags, &v->place, error);
+    if (rc != DSDN_E_NOT_FOUND || v->place.bucket || !*v->place.name || v->session.options->space ||
+        !client_server_find(a, &a->key, v->place.name, UINT64_MAX, &server))
+        return rc;
+    folder_release(&v->place);
+    rc = enter_server(v, &server, error);
+    return rc ? rc : folder_resolve(&v->folders, address, flags, &v->place, error);
 }
 
 /* ---- on the server ---- */
@@ -154,7 +172,7 @@ static int install_key(const struct session *s, const char *name, const struct d
     if (!rc && !has_it && !client_key_is_unused(s->home, path, hex))
         return dsdn_fail(
             error, DSDN_E_EXISTS,
-            "%.200s has a key that is in use, and was not changed; a ticket needs a new home from `dsdn init`",
+            "%.200s has a key that is in use, and was not changed; a server's key needs a new home from `dsdn init`",
             s->home);
     if (!rc) rc = client_server_mark_home(s->home, key->public_key, name, error);
     if (rc || has_it) return rc;
@@ -168,14 +186,14 @@ static int take_ticket(const struct session *s, const char *path, struct dsdn_er
     char name[SERVER_NAME_MAX + 1];
     struct dsdn_sign_key key;
     if (s->options->key)
-        return dsdn_fail(error, DSDN_E_USAGE, "a ticket becomes the key of the home; leave out --key");
+        return dsdn_fail(error, DSDN_E_USAGE, "--install-key replaces the key of the home; leave out --key");
     int rc = backup_ticket_read(s->client, path, name, &key, error);
     if (!rc) rc = install_key(s, name, &key, error);
     dsdn_sign_wipe(&key);
     if (rc) return rc;
     client_describe_name(answer_details(), "name", name);
     say_line(
-        spoken("this home now has the limited key of %s, which needs no backup; you can delete the ticket"),
+        spoken("this home now has the limited key of %s, which needs no backup; you can delete the key's file"),
         name);
     return DSDN_OK;
 }
@@ -197,7 +215,7 @@ int command_backup_keys(const struct options *o, const struct backup_key_flags *
         return dsdn_fail(error, DSDN_E_USAGE,
                          "usage: dsdn backup enrol NAME --limit TOKENS, with a number above 0");
     if (!flags->limit && arguments->cnt)
-        return dsdn_fail(error, DSDN_E_USAGE, "--servers, --revoke, --ticket and --monitor take no paths");
+        return dsdn_fail(error, DSDN_E_USAGE, "--servers, --revoke, --install-key and --monitor take no paths");
     if (o->dry_run) return dsdn_fail(error, DSDN_E_USAGE, "this form of backup has no dry run");
     if (flags->monitor) return backup_monitor(o, flags, error);
     int rc = session_begin_light(&s, o, flags->limit || flags->revoke ? AGENT_WRITES : AGENT_READS, error);

@@ -17,6 +17,9 @@ int command_backup_keys(const struct options *o, const struct backup_key_flags *
  * space of the server of this name, if there is one.  INCOMPLETE: that server is revoked, so its bucket
  * proves nothing. */
 int visit_open_backup(struct visit *v, const struct options *o, const char *name, struct dsdn_error *error);
+/* visit_resolve_to_read is folder_resolve into v->place.  Without --space, a name that none of the user's own
+ * buckets has leads to the backup of the server of this name. */
+int visit_resolve_to_read(struct visit *v, const char *address, unsigned flags, struct dsdn_error *error);
 
 /* backup_monitor.c */
 int backup_monitor(const struct options *o, const struct backup_key_flags *flags, struct dsdn_error *error);

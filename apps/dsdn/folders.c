@@ -1,4 +1,5 @@
 /* folders.c: `sync`, `mv` and `share`, and `upload`, `get` and `delete` for buckets. */
+#include "apps/dsdn/backup_keys.h"
 #include "apps/dsdn/places.h"
 
 #include "apps/dsdn/bucket_settings.h"
@@ -166,7 +167,7 @@ int get_from_bucket(const struct options *o, const char *address, struct dsdn_er
     char *name = NULL;
     if (o->owner) return dsdn_fail(error, DSDN_E_USAGE, "--owner is for single files; another owner's bucket has a link, dsdn://OWNER/HEAD");
     int rc = visit_open(&v, o, false, error);
-    if (!rc) rc = folder_resolve(&v.folders, address, o->versions.id ? FOLDER_PATH : 0, &v.place, error);
+    if (!rc) rc = visit_resolve_to_read(&v, address, o->versions.id ? FOLDER_PATH : 0, error);
     if (!rc && o->versions.id) rc = folder_choose_version(&v.folders, &v.place, o->versions.id, error);
     if (!rc) rc = folder_check_exists(&v.place, error);
     if (!rc && !(name = base_name(v.place.key, false))) rc = no_memory(error);

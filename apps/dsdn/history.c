@@ -1,4 +1,5 @@
 /* history.c: `bucket history`, `snapshot`, `verify`, `compact` and `purge`. */
+#include "apps/dsdn/backup_keys.h"
 #include "apps/dsdn/places.h"
 
 #include "apps/dsdn/excludes.h"
@@ -341,6 +342,7 @@ static int open_head(struct call *c, const struct action *a, const struct option
                                              .with_deleted = a->run == history};
     int rc = visit_open_as(&c->visit, o, how, error);
     c->visit.folders.host.rewind = NULL;
+    if (!rc && a->kind == READS) return visit_resolve_to_read(&c->visit, address, 0, error);
     return rc ? rc
               : folder_resolve(&c->visit.folders, address, a->kind == MAY_BE_DELETED ? FOLDER_NEW : 0,
                                &c->visit.place, error);

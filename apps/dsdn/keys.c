@@ -1,4 +1,5 @@
 /* keys.c: the key that opens one's files: made, taken over, cut into shares, and put together again. */
+#include "apps/dsdn/language.h"
 #include "apps/dsdn/options.h"
 
 #include "client/key_backup.h"
@@ -107,6 +108,15 @@ static int write_share(const struct options *o, uint32_t i, const uint8_t *share
     return rc;
 }
 
+/* Standard output has only the public key, which scripts read. */
+static void tell_shares(const struct options *o, uint32_t cnt)
+{
+    char text[3 * PATH_LEN];
+    (void)snprintf(text, sizeof text, spoken("wrote %s-1 to %s-%u; any %u of them restore the key whose public key follows"), o->output,
+                   o->output, cnt, (unsigned)own.needed);
+    (void)fprintf(stderr, "%.*s\n", (int)dsdn_shown(text, strlen(text)), text);
+}
+
 static int share(const struct options *o, const char *path, const char *const *files, uint32_t cnt,
                  struct dsdn_sign_key *key, struct dsdn_error *error)
 {
@@ -130,6 +140,7 @@ static int share(const struct options *o, const char *path, const char *const *f
         if (share_path(o, i, written)) client_describe_name(answer_item("shares"), "file", written);
     }
     if (!rc) dsdn_text_member_u64(answer_details(), "needed", own.needed);
+    if (!rc && !o->quiet) tell_shares(o, done);
     explicit_bzero(shares, sizeof shares);
     return rc;
 }

@@ -1,4 +1,5 @@
 /* listing.c: `ls` for buckets and their keys. */
+#include "apps/dsdn/backup_keys.h"
 #include "apps/dsdn/places.h"
 #include "apps/dsdn/versions.h"
 
@@ -36,7 +37,7 @@ int list_address(const struct options *o, const char *address, struct dsdn_error
     if (o->all) return dsdn_fail(error, DSDN_E_USAGE, "--all is for files outside buckets; -r lists subfolders too");
     if (o->versions.all || o->versions.deleted) return list_versions(o, address, error);
     int rc = visit_open(&v, o, false, error);
-    if (!rc) rc = folder_resolve(&v.folders, address, 0, &v.place, error);
+    if (!rc) rc = visit_resolve_to_read(&v, address, 0, error);
     if (!rc) rc = folder_check_exists(&v.place, error);
     return visit_close(&v, rc ? rc : folder_list(&v.folders, &v.place, o->recursive, print_key, &v, error));
 }

@@ -35,7 +35,8 @@ static const char *settings(const void *o)
 }
 
 static const struct cli_alias aliases[] = {
-    {"rm", "delete"}, {"download", "get"}, {"--patience", "--timeout"}, {"--open", "--public"}, {"--here", "--local"}, {NULL, NULL}};
+    {"rm", "delete"}, {"download", "get"}, {"--patience", "--timeout"}, {"--open", "--public"}, {"--here", "--local"},
+    {"--ticket", "--install-key"}, {NULL, NULL}};
 
 static bool is_answering;
 

@@ -9,6 +9,7 @@
 #include "sinks/gateway/label.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 
 enum { LINE_MAX_LEN = 1 << 16, SITE_PORT = 45850 };
 
@@ -65,6 +66,7 @@ static void on_event(void *self, const struct folder_event *e)
     const struct options *o = v->session.options;
     if (e->action == FOLDER_FAILED) agent_warn(v->session.client, spoken("failed: %s: %s"), e->name, e->detail);
     if (e->action == FOLDER_WARNING) agent_warn(v->session.client, spoken("warning: %s: %s"), e->name, e->detail);
+    v->copied_folders += v->folders.options.backup && e->action == FOLDER_UPLOAD && *e->name && e->name[strlen(e->name) - 1] == '/';
     client_describe_folder_event(answer_item("actions"), e);
     if (o->dry_run && e->action < FOLDER_FAILED) {
         printf("%s ", client_describe_folder_action(e));
@@ -157,7 +159,9 @@ static void print_summary(const struct visit *v)
     char size[METER_SIZE_CAP];
     struct dsdn_text line;
     dsdn_text_init(&line, LINE_MAX_LEN, 0);
-    if (t->copied) dsdn_text_format(&line, spoken("%s copied (%s)"), SPOKEN_COUNTED(t->copied, "file", "files"), meter_size(t->bytes, size));
+    const uint64_t files = t->copied - MIN(v->copied_folders, t->copied);
+    if (files) dsdn_text_format(&line, spoken("%s copied (%s)"), SPOKEN_COUNTED(files, "file", "files"), meter_size(t->bytes, size));
+    if (v->copied_folders) dsdn_text_format(&line, "%s%s", line.len ? ", " : "", SPOKEN_COUNTED(v->copied_folders, "folder", "folders"));
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
         if (parts[i].cnt) dsdn_text_format(&line, "%s%" PRIu64 " %s", line.len ? ", " : "", parts[i].cnt, parts[i].what);
     agent_info(v->session.client, "%s%s", line.len ? line.bytes : spoken("no files"), v->folders.options.dry_run ? spoken(" (dry run: nothing was changed)") : "");

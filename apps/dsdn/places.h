@@ -15,6 +15,7 @@ struct visit {
     struct folders folders;
     struct folder_place place;
     struct client_moment moment; /* --at */
+    uint64_t copied_folders;     /* those of folders.totals.copied that are folders of a backup */
 };
 
 /* visit_open opens the space, for writing unless --dry-run is given.  visit_close is due after a failure too, and returns rc. */

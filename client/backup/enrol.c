@@ -141,16 +141,16 @@ int backup_ticket_read(const struct dsdn *a, const char *path, char name[SERVER_
     char *text = NULL;
     if (strncmp(path, TICKET_PREFIX, strlen(TICKET_PREFIX)) == 0)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "--ticket takes a file or /dev/stdin, because other users can see a command line");
+                         "--install-key takes a file or /dev/stdin, because other users can see a command line");
     int rc = dsdn_lines_read(path, TICKET_FILE_MAX, &text, error);
     if (rc) return rc;
     bool is_valid = parse_ticket(text, name, key);
     sodium_memzero(text, strlen(text));
     free(text);
     if (!is_valid)
-        return dsdn_fail(error, DSDN_E_USAGE, "%.200s is damaged, or is no ticket of `dsdn backup enrol`",
+        return dsdn_fail(error, DSDN_E_USAGE, "%.200s is damaged, or is no key from `dsdn backup enrol`",
                          path);
     const struct dsdn_rent_view view = client_rent_view(a, key->public_key);
     if (dsdn_renewal_of(&view).limited) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "the ticket of %s is revoked, or is for another network", name);
+    return dsdn_fail(error, DSDN_E_USAGE, "the key of %s is revoked, or is for another network", name);
 }

@@ -3,6 +3,7 @@
 #include "client/deploy/tool.h"
 #include "log/hash.h"
 #include "log/io.h"
+#include "sinks/buckets/space.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -10,7 +11,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { TEXT_MAX = 8 << 20, FIRST_HOUR = 4, HOURS = 2 /* clocks change for the summer before four */ };
+enum { TEXT_MAX = 8 << 20, HOURS = 2 };
+
+/* Clocks change for the summer before four.  A check comes when the night is done, and a laptop is on. */
+enum { NIGHT_HOUR = 4, CHECK_HOUR = 10 };
 
 /* A run that hangs must end before the next is due.  That one continues its work. */
 enum { NIGHTLY_LIMIT_S = 22 * 3600, HOURLY_LIMIT_S = 55 * 60 };
@@ -19,6 +23,7 @@ struct schedule_job {
     const char *folder, *command, *title;
     const char *done, *noun; /* for messages */
     bool hourly;
+    unsigned first_hour;
 };
 
 static const struct schedule_job BACKUP = {"backups",
@@ -26,13 +31,22 @@ static const struct schedule_job BACKUP = {"backups",
                                            "Nightly DSDN backup",
                                            "this backup is stored",
                                            "nightly backup to that bucket",
-                                           false};
+                                           false,
+                                           NIGHT_HOUR};
+static const struct schedule_job CHECK = {"checks",
+                                          "backup --check --daily",
+                                          "Daily check of a DSDN backup",
+                                          "this check has run",
+                                          "daily check of that bucket",
+                                          false,
+                                          CHECK_HOUR};
 static const struct schedule_job RENEWAL = {"services",
                                             "service renew --hourly",
                                             "Renewal of DSDN services",
                                             "this renewal has run",
                                             "timer that renews services",
-                                            true};
+                                            true,
+                                            0};
 
 static int open_job(const struct dsdn *client, const struct schedule_job *job, const char *name,
                     struct schedule *s, struct dsdn_error *error)
@@ -48,13 +62,21 @@ static int open_job(const struct dsdn *client, const struct schedule_job *job, c
     uint32_t hash = dsdn_crc32c(0, s->script, strlen(s->script));
     (void)snprintf(s->name, sizeof s->name, "dsdn-%s-%04x", name, hash & 0xffff);
     s->minute = hash % 60;
-    s->hour = FIRST_HOUR + hash / 60 % HOURS;
+    s->hour = job->first_hour + hash / 60 % HOURS;
     return DSDN_OK;
 }
 
 int schedule_open(const struct dsdn *client, const char *bucket, struct schedule *s, struct dsdn_error *error)
 {
     return open_job(client, &BACKUP, bucket, s, error);
+}
+
+int schedule_open_check(const struct dsdn *client, const char *bucket, struct schedule *s,
+                        struct dsdn_error *error)
+{
+    char name[sizeof "check-" + BUCKET_NAME_MAX];
+    (void)snprintf(name, sizeof name, "check-%s", bucket);
+    return open_job(client, &CHECK, name, s, error);
 }
 
 int schedule_open_renewal(const struct dsdn *client, uint32_t space, struct schedule *s,

@@ -1,7 +1,8 @@
-/* schedule.h: repeats a backup every night, or the renewal of services every hour, through systemd or else
- * cron.
+/* schedule.h: repeats a backup every night, its check every day, or the renewal of services every hour,
+ * through systemd or else cron.
  *
  *     HOME/backups/BUCKET.sh         the command, with its directory and environment
+ *     HOME/checks/check-BUCKET.sh    the same for a check
  *     HOME/services/renew-SPACE.sh   the same for a renewal */
 #ifndef DSDN_CLIENT_BACKUP_SCHEDULE_H
 #define DSDN_CLIENT_BACKUP_SCHEDULE_H
@@ -21,6 +22,8 @@ struct schedule {
 
 int schedule_open(const struct dsdn *client, const char *bucket, struct schedule *schedule,
                   struct dsdn_error *error);
+int schedule_open_check(const struct dsdn *client, const char *bucket, struct schedule *schedule,
+                        struct dsdn_error *error);
 
 /* After that, schedule_is_on says whether a scheduler has taken it. */
 int schedule_open_renewal(const struct dsdn *client, uint32_t space, struct schedule *schedule,

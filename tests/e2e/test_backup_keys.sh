@@ -42,7 +42,8 @@ ends 0 dsdn backup enrol mail --limit 100
 mv out mail.ticket
 refuses 1 "damaged" dsdn backup --ticket <(sed s/:web:/:wed:/ web.ticket) --home web
 refuses 2 "in use" dsdn backup --ticket web.ticket
-for home in web mail; do ends 0 dsdn backup --ticket $home.ticket --home $home; done
+ends 0 dsdn backup --ticket web.ticket --home web
+ends 0 dsdn backup --install-key mail.ticket --home mail
 refuses 1 "owner's machine" dsdn backup enrol web --limit 1000 --home web
 refuses 1 "owner decides" dsdn rent limit 1000 --home web
 for action in fund withdraw; do refuses 1 "draws from its owner's account" dsdn bucket $action 1 --home web; done
@@ -64,13 +65,25 @@ ends 0 dsdn backup --check --home web
 ends 0 dsdn backup --check web --home laptop
 restores web --before now --home web
 
+# ---- the owner reads a server's backup by its name ----
+ends 0 dsdn ls "dsdn://mail$work/mail.files/" --home laptop
+says inbox
+ends 0 dsdn bucket snapshot list mail --home laptop
+ends 0 dsdn get "dsdn://mail$work/mail.files/inbox" --at "$(grep -o 'backup-[^ ]*' out)" -o inbox --home laptop
+cmp inbox mail.files/inbox || fail "another file is downloaded"
+refuses 2 "no bucket named post" dsdn ls dsdn://post --home laptop
+
 # ---- the standard is in the owner's account, and a new one replaces the rows of the old ----
 owners_rows() { dsdn-replay query "$dev/coordinator/log" --table object --format ndjson --quiet | grep -c "$(dsdn key laptop/key)"; }
 has_rows() { (($(owners_rows) >= $1 && $(owners_rows) <= $2)); } # LEAST MOST
 private_scheduler "$work/cron"
 ends 0 dsdn backup --check mail --lock 2d --quiet
 ! grep -v "web is near or at its limit" err || fail "a first check soon after the enrolment warns"
-refuses 6 "shorter lock than --lock" dsdn backup --check mail --lock 3d
+refuses 6 "shorter lock than --lock" dsdn backup --check mail --lock 3d --daily
+! grep -- --daily "$DSDN_HOME/checks/check-mail.sh" | grep -v '^#' || fail "the timer would install itself again"
+refuses 6 "shorter lock than --lock" env -i -C / /bin/sh -c "$(crontab -l | cut -d' ' -f6-)"
+ends 0 dsdn backup --check --stop mail
+[ -z "$(crontab -l)" ] || fail "the daily check goes on: $(crontab -l)"
 ends 0 dsdn backup mail.files --lock 2d --nightly --exclude-from <(seq 300) --home mail
 refuses 1 "only its owner's key" dsdn backup --check --accept --home mail
 refuses 1 "goes with --check" dsdn backup --accept mail

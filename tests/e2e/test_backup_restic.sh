@@ -58,6 +58,7 @@ refuses 1 "only restic" dsdn backup server dsdn://web --with tar
 ends 0 dsdn backup server dsdn://web --with restic --dry-run
 [ "$(dsdn balance)" = "$balance" ] || fail "a refusal or a dry run has cost tokens"
 ends 0 dsdn backup mail dsdn://plain
+says "1 file copied" err
 refuses 1 "needs one of its own" dsdn backup mail dsdn://plain --with restic
 
 # ---- two nights ----
