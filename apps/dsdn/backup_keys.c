@@ -193,7 +193,8 @@ static int take_ticket(const struct session *s, const char *path, struct dsdn_er
     if (rc) return rc;
     client_describe_name(answer_details(), "name", name);
     say_line(
-        spoken("this home now has the limited key of %s, which needs no backup; you can delete the key's file"),
+        spoken(
+            "this home now has the limited key of %s, which needs no backup; you can delete the key's file"),
         name);
     return DSDN_OK;
 }
@@ -215,7 +216,8 @@ int command_backup_keys(const struct options *o, const struct backup_key_flags *
         return dsdn_fail(error, DSDN_E_USAGE,
                          "usage: dsdn backup enrol NAME --limit TOKENS, with a number above 0");
     if (!flags->limit && arguments->cnt)
-        return dsdn_fail(error, DSDN_E_USAGE, "--servers, --revoke, --install-key and --monitor take no paths");
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--servers, --revoke, --install-key and --monitor take no paths");
     if (o->dry_run) return dsdn_fail(error, DSDN_E_USAGE, "this form of backup has no dry run");
     if (flags->monitor) return backup_monitor(o, flags, error);
     int rc = session_begin_light(&s, o, flags->limit || flags->revoke ? AGENT_WRITES : AGENT_READS, error);

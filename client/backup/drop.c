@@ -30,8 +30,8 @@ static int by_latest_end(const void *a, const void *b)
 }
 
 /* A snapshot with a long lock may be older than the path.  One of release 0.2.0 has no record. */
-static int has_path(const struct backup_job *j, const struct bucket_snapshot *s, const char *path, bool *has_it,
-                    struct dsdn_error *error)
+static int has_path(const struct backup_job *j, const struct bucket_snapshot *s, const char *path,
+                    bool *has_it, struct dsdn_error *error)
 {
     struct backup_night night = {.name = NULL};
     uint64_t digest = 0;
@@ -48,7 +48,8 @@ static int tell_last_copy(const struct backup_job *j, const struct bucket_histor
                           struct dsdn_error *error)
 {
     char date[LOCK_DATE_CAP];
-    for (const struct bucket_snapshot *s = h->snapshots; s < h->snapshots + h->snapshot_cnt && end_of(s); s++) {
+    for (const struct bucket_snapshot *s = h->snapshots; s < h->snapshots + h->snapshot_cnt && end_of(s);
+         s++) {
         bool has_it;
         int rc = has_path(j, s, path, &has_it, error);
         if (rc && j->f->stopped) return rc;
@@ -56,8 +57,8 @@ static int tell_last_copy(const struct backup_job *j, const struct bucket_histor
         const uint64_t now_ms = j->now_ms(j->self);
         folder_warn(j->f, path,
                     "dropped, so new snapshots lack it; its last copy ends on %s%s, with the snapshot %s",
-                    lock_date(MAX(end_of(s), now_ms), date), end_of(s) > now_ms ? "" : " (at the next backup)",
-                    s->name);
+                    lock_date(MAX(end_of(s), now_ms), date),
+                    end_of(s) > now_ms ? "" : " (at the next backup)", s->name);
         return DSDN_OK;
     }
     folder_warn(j->f, path, "dropped, and no snapshot of a backup is known to have a copy of it");

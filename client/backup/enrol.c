@@ -140,8 +140,9 @@ int backup_ticket_read(const struct dsdn *a, const char *path, char name[SERVER_
 {
     char *text = NULL;
     if (strncmp(path, TICKET_PREFIX, strlen(TICKET_PREFIX)) == 0)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "--install-key takes a file or /dev/stdin, because other users can see a command line");
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "--install-key takes a file or /dev/stdin, because other users can see a command line");
     int rc = dsdn_lines_read(path, TICKET_FILE_MAX, &text, error);
     if (rc) return rc;
     bool is_valid = parse_ticket(text, name, key);

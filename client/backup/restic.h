@@ -102,7 +102,8 @@ int restic_list(struct restic *r, const struct backup_record *record, const char
 int restic_list_parts(struct restic *r, const struct restic_parts *parts, const char *path,
                       struct folder_items *list, struct dsdn_error *error);
 
-#define RESTIC_REPLACEMENT PROGRAM_JSON_REPLACEMENT /* stands in restic's JSON for each byte that is not UTF-8 */
+#define RESTIC_REPLACEMENT                                                                                   \
+    PROGRAM_JSON_REPLACEMENT /* stands in restic's JSON for each byte that is not UTF-8 */
 enum { RESTIC_NAME_CAP = 3 * PATH_MAX };
 /* A local name as such a list has it. */
 const char *restic_listed_name(const char *name, char listed[RESTIC_NAME_CAP]);

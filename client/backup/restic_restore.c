@@ -55,7 +55,8 @@ static int run(const struct restoring *x, struct word_list *words, struct dsdn_e
         if (*line)
             folder_report(r->f, strstr(line, "ignoring error") ? FOLDER_FAILED : FOLDER_WARNING, "restic",
                           line, 0);
-    if (r->messages.failed) folder_report(r->f, FOLDER_FAILED, "restic", "it has reported too much to read", 0);
+    if (r->messages.failed)
+        folder_report(r->f, FOLDER_FAILED, "restic", "it has reported too much to read", 0);
     return rc;
 }
 

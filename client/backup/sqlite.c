@@ -81,7 +81,7 @@ static int copy_pages(const char *source, const char *target, struct dsdn_error 
 
 /* ---- without a lock ---- */
 
-/* All zero for a part that does not exist. */
+/* All zero for a part that does not exist.  Not the ctime, which SQLite changes if root opens a journal. */
 struct stamps {
     struct {
         uint64_t inode, size;
@@ -102,7 +102,7 @@ static int take_stamps(const char *database, struct stamps *stamps, struct dsdn_
         if (!S_ISREG(st.st_mode)) return dsdn_fail(error, DSDN_E_IO, "%.200s is not a regular file", path);
         stamps->parts[i].inode = st.st_ino;
         stamps->parts[i].size = (uint64_t)st.st_size;
-        stamps->parts[i].changed = st.st_ctim;
+        stamps->parts[i].changed = st.st_mtim;
     }
     return DSDN_OK;
 }
@@ -159,9 +159,11 @@ static int copy_parts(int fd, const char *source, const char *target, const stru
     for (size_t i = 0; i < PART_CNT && !rc; i++) {
         if (i != MAIN && !stamps->parts[i].size) continue;
         if (i != MAIN)
-            from[i] = open(part_path(source, SUFFIXES[i], path), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+            from[i] =
+                open(part_path(source, SUFFIXES[i], path), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
         if (from[i] < 0)
-            rc = errno == ENOENT ? fail_changing(error) : dsdn_fail_errno(error, errno, "opening %.200s", path);
+            rc = errno == ENOENT ? fail_changing(error)
+                                 : dsdn_fail_errno(error, errno, "opening %.200s", path);
         if (!rc) rc = create(part_path(target, SUFFIXES[i], path), &to[i], error);
     }
     for (enum pass pass = PASS_COPY; pass <= PASS_COMPARE && !rc; pass++) {
@@ -212,7 +214,9 @@ static int try_to_copy(int fd, const char *source, const char *target, struct ds
     if (rc || !(rc = copy_pages(source, target, error))) return rc;
     remove_database(target);
     if (check_unchanged(source, &stamps, NULL)) return rc;
+    const bool is_locked = rc == DSDN_E_LOCKED;
     rc = copy_parts(fd, source, target, &stamps, error);
+    if (rc == DSDN_E_LOCKED && !is_locked) rc = error->code = DSDN_E_IO; /* there is no writer to wait for */
     return rc ? rc : recover(target, error);
 }
 

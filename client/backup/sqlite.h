@@ -1,9 +1,10 @@
 /* sqlite.h: copies one state of an SQLite database while other programs use it.  `fd` is the open database.
  *
  * SQLite makes the copy if it gets a lock.  Some programs, such as browsers, never give theirs up.  The file
- * and its journals are then read twice without one.  If they have not changed meanwhile, they are what a crash
- * would have left, and SQLite recovers the copy as it would after that crash.  Only a database that stays
- * locked and keeps changing fails, after ten seconds.  Either way the result is one file. */
+ * and its journals are then read twice without one.  If they have not changed meanwhile, they are what a
+ * crash would have left, and SQLite recovers the copy as it would after that crash.  Only a database that
+ * stays locked and keeps changing fails, after ten seconds.  Either way the result is one file. `error` is
+ * never NULL. */
 #ifndef DSDN_CLIENT_BACKUP_SQLITE_H
 #define DSDN_CLIENT_BACKUP_SQLITE_H
 

@@ -106,7 +106,8 @@ static void report(const struct comparing *c)
 int folder_compare_restored(struct folders *f, const char *folder, struct folder_items *listing,
                             folder_spelling_fn *spell, struct dsdn_error *error)
 {
-    struct comparing c = {.f = f, .listing = listing, .spell = spell, .findings = calloc(listing->cnt + 1, 1)};
+    struct comparing c = {
+        .f = f, .listing = listing, .spell = spell, .findings = calloc(listing->cnt + 1, 1)};
     if (!c.findings) return folder_no_memory(error);
     int rc = compare_folder(&c, open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC), error);
     if (!rc) report(&c);

@@ -126,8 +126,9 @@ static bool is_restored_database(struct folders *f, struct folder_tree *target,
     if (!S_ISREG(database->file.mode)) return false;
     if (folder_tree_open(target, database->file.name, &fd, &st, NULL)) {
         if (!f->options.dry_run)
-            folder_report(f, FOLDER_FAILED, companion,
-                          "it may damage a restored database, which cannot be read; remove it if it is SQLite's", 0);
+            folder_report(
+                f, FOLDER_FAILED, companion,
+                "it may damage a restored database, which cannot be read; remove it if it is SQLite's", 0);
         return false;
     }
     bool is_database = folder_is_database(fd);

@@ -28,7 +28,9 @@ void client_service_labels(const struct dsdn *a, void (*each)(void *self, const 
         if (rest && strcmp(rest, "note") == 0 && strcmp(key, own) == 0) each(self, label);
     }
     if (notes) closedir(notes);
-    if (cause) agent_warn(a, "warning: the rent of services is left out, because %s cannot be read: %s", folder, strerror(cause));
+    if (cause)
+        agent_warn(a, "warning: the rent of services is left out, because %s cannot be read: %s", folder,
+                   strerror(cause));
 }
 
 void client_service_key(const struct dsdn *a, const char *label, uint32_t number, struct dsdn_sign_key *key)

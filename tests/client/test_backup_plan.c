@@ -6,6 +6,7 @@
 #include "sinks/buckets/loss.h"
 #include "tests/support/backup_rig.h"
 
+#include <arpa/inet.h>
 #include <sqlite3.h>
 #include <sys/sysmacros.h>
 #include <sys/xattr.h>
@@ -100,7 +101,8 @@ static void assert_last_copy(uint64_t end_ms, const char *snapshot)
     char day[LOCK_DATE_CAP];
     lock_date(end_ms, day);
     day[strlen("2030-01-31")] = 0;
-    if (!strstr(b.said, day) || !strstr(b.said, snapshot)) fail_msg("not %s and %s: %s", day, snapshot, b.said);
+    if (!strstr(b.said, day) || !strstr(b.said, snapshot))
+        fail_msg("not %s and %s: %s", day, snapshot, b.said);
 }
 
 static void a_drop_names_the_end_of_the_last_copy(void **state)
@@ -570,8 +572,8 @@ static void a_busy_file_is_kept_as_doubtful(void **state)
 static void a_result_is_compared_with_its_listing(void **state)
 {
     static const struct folder_file files[] = {
-        {"Report", 1, .mode = S_IFREG}, {"gone/", .mode = S_IFDIR},      {"gone/x", 1, .mode = S_IFREG},
-        {"link", .mode = S_IFLNK},      {"report", 1, .mode = S_IFREG},  {"sub/short", 2, .mode = S_IFREG},
+        {"Report", 1, .mode = S_IFREG}, {"gone/", .mode = S_IFDIR},     {"gone/x", 1, .mode = S_IFREG},
+        {"link", .mode = S_IFLNK},      {"report", 1, .mode = S_IFREG}, {"sub/short", 2, .mode = S_IFREG},
         {"twice", 1, .mode = S_IFREG},  {"twice", 1, .mode = S_IFREG}};
     struct folder_items listing = {0};
     (void)state;
@@ -586,7 +588,8 @@ static void a_result_is_compared_with_its_listing(void **state)
     RIG_OK(folder_compare_restored(&t.f, "a", &listing, NULL, &rig.error));
     assert_int_equal(t.f.totals.failed, 5);
     assert_true(strstr(b.said, "gone/: it is missing") && strstr(b.said, "report: it is missing") &&
-                strstr(b.said, "twice: it is missing") && strstr(b.said, "link: after the restore, it is another type") &&
+                strstr(b.said, "twice: it is missing") &&
+                strstr(b.said, "link: after the restore, it is another type") &&
                 strstr(b.said, "sub/short: after the restore, it has another size"));
     folder_items_free(&listing);
 }
@@ -666,14 +669,16 @@ static void a_database_in_use_is_stored_in_one_state(void **state)
 /* The database has one committed row, and stays locked. */
 static void lock_database(const char *journal_mode, bool is_writing)
 {
-    char *start = sqlite3_mprintf("PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = OFF; PRAGMA cache_size = 1;"
-                                  "PRAGMA journal_mode = %s; CREATE TABLE t AS SELECT zeroblob(90000) AS a",
-                                  journal_mode);
+    char *start =
+        sqlite3_mprintf("PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = OFF; PRAGMA cache_size = 1;"
+                        "PRAGMA journal_mode = %s; CREATE TABLE t AS SELECT zeroblob(90000) AS a",
+                        journal_mode);
     RIG_OK(dsdn_remove_tree("a", &rig.error));
     put("a/notes", "not a database");
     assert_false(sqlite3_open("a/db", &database) || sqlite3_exec(database, start, NULL, NULL, NULL));
     sqlite3_free(start);
-    if (is_writing) assert_false(sqlite3_exec(database, "BEGIN; DELETE FROM t WHERE length(a)", NULL, NULL, NULL));
+    if (is_writing)
+        assert_false(sqlite3_exec(database, "BEGIN; DELETE FROM t WHERE length(a)", NULL, NULL, NULL));
     for (int i = 0; is_writing && i < 30; i++) add_row();
 }
 
@@ -702,6 +707,35 @@ static void a_locked_database_without_a_journal_is_checked(void **state)
     assert_non_null(strstr(rig.error.message, "malformed"));
     assert_true(stat("copy", &st) != 0);
     assert_false(sqlite3_close(database) || close(fd));
+}
+
+/* The record at the end of a journal: a page number, the name, its length and its sum, and SQLite's magic. */
+static void name_super_journal(const char *journal, const char *name)
+{
+    uint32_t sum = 0;
+    for (const char *c = name; *c; c++) sum += (uint8_t)*c;
+    const uint32_t page = htonl((1 << 30) / 4096 + 1),
+                   tail[] = {htonl((uint32_t)strlen(name)), htonl(sum), htonl(0xd9d505f9), htonl(0x20a163d7)};
+    FILE *file = fopen(journal, "a");
+    assert_true(file && fwrite(&page, sizeof page, 1, file) && fputs(name, file) >= 0 &&
+                fwrite(tail, sizeof tail, 1, file) && !fclose(file));
+}
+
+static void a_crashed_database_is_recovered_only_in_its_copy(void **state)
+{
+    (void)state;
+    lock_database("DELETE", true);
+    assert_int_equal(system("cp -r a crashed"), 0); /* NOLINT(cert-env33-c) */
+    assert_false(sqlite3_close(database));
+    const uint64_t before = hash_tree("crashed");
+    int fd = open("crashed/db", O_RDONLY);
+    RIG_OK(backup_sqlite_copy_to(fd, "copy", &rig.error));
+    assert_int_equal(count_rows("copy"), 1);
+    assert_int_equal(hash_tree("crashed"), before);
+
+    name_super_journal("crashed/db-journal", FULL("a/notes"));
+    FAILS(IO, "several databases", backup_sqlite_copy_to(fd, "copy", &rig.error));
+    assert_false(access("a/notes", F_OK) || close(fd));
 }
 
 static void a_database_that_sqlite_cannot_read_keeps_its_companions(void **state)
@@ -744,6 +778,7 @@ int main(void)
         TEST(a_database_in_use_is_stored_in_one_state),
         TEST(a_locked_database_is_stored_as_it_was_committed),
         TEST(a_locked_database_without_a_journal_is_checked),
+        TEST(a_crashed_database_is_recovered_only_in_its_copy),
         TEST(a_database_that_sqlite_cannot_read_keeps_its_companions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -32,7 +32,8 @@ static void what_programs_write_is_read(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char text[200];
         json_t *value, *expected = json_loads(cases[i][1], JSON_DECODE_ANY, NULL);
-        int len = snprintf(text, sizeof text, "\xef\xbb\xbf{\"a\": %s, \"inode\": 12297829382473034410}", cases[i][0]);
+        int len = snprintf(text, sizeof text, "\xef\xbb\xbf{\"a\": %s, \"inode\": 12297829382473034410}",
+                           cases[i][0]);
         if (program_json_read("it", text, (size_t)len, &value, &why)) fail_msg("%s: %s", text, why.message);
         if (!json_equal(json_object_get(value, "a"), expected)) fail_msg("%s is misread", text);
         json_decref(value);
@@ -75,7 +76,8 @@ static int read_lines(const char *text, size_t len, size_t step, bool allows_tex
 
 static void output_that_is_cut_within_a_line_is_an_error(void **state)
 {
-    static const char text[] = "{\"n\":18446744073709551615}\n{\"s\":\"\xff\\ud83d\\ude00\"}\n\n{\"x\":[-1]}\n";
+    static const char text[] =
+        "{\"n\":18446744073709551615}\n{\"s\":\"\xff\\ud83d\\ude00\"}\n\n{\"x\":[-1]}\n";
     struct seen seen;
     (void)state;
     for (size_t len = 1; len < sizeof text; len++) {
@@ -91,7 +93,8 @@ static void output_that_is_cut_within_a_line_is_an_error(void **state)
 
 static void a_bad_line_is_reported_and_hides_no_other(void **state)
 {
-    static const char mixed[] = "{}\nwarning\n{ braces\n{\"a\":1}\n", refused[] = "{\"bad\":1}\n[]\n{\"a\":1}";
+    static const char mixed[] = "{}\nwarning\n{ braces\n{\"a\":1}\n",
+                      refused[] = "{\"bad\":1}\n[]\n{\"a\":1}";
     static const char zero[] = "{\"a\":1\0}\n";
     char long_line[300] = "{}\n{\"a\":\"";
     struct seen seen;
