@@ -438,6 +438,7 @@ static int back_up(struct backup *b, const struct options *o, struct dsdn_error 
     if (is_stored) tell_job(b);
     if (rc) return visit_close(v, rc);
     rc = visit_finish(v, false, error);
+    if (!rc) rc = backup_check_writer(&b->job, error);
     int scheduled = is_stored && own.nightly && rc != DSDN_E_INTERRUPTED ? repeat(b, error) : DSDN_OK;
     if (is_stored) backup_tell_costs(v->space, v->place.bucket, b->bucket.settings.name, b->job.run.lock_s != 0, own.nightly);
     return visit_close(v, scheduled ? scheduled : rc);
@@ -515,7 +516,7 @@ static const struct cli_option backup_options[] = {
     {"accept", 0, CLI_FLAG, NULL, CLI_OWN(own, accept), .doc = "with --check: make the present plan and sizes your standard, even if they are less"},
     {"stop", 0, CLI_FLAG, NULL, CLI_OWN(own, stop), .doc = "end the nightly backup, or with --check the daily check"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
-     .doc = "accept, this once, a folder that has become empty or is no longer mounted"},
+     .doc = "accept, this once, a folder that has become empty or is no longer mounted, or that another machine backs up"},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650,
      .doc = "keep the rent of the space paid for this long (30)"},
     {"limit", 0, CLI_TEXT, "TOKENS", CLI_OWN(own, keys.limit), .doc = "with enrol: what the server may draw from your account in 30 days"},

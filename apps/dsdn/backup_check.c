@@ -43,24 +43,17 @@ void visit_check_init(struct visit_check *c, struct visit *v, const struct backu
                                      .enrolled_ms = server.enrolled_ms};
 }
 
-static void tell_findings(const struct dsdn *a, const struct backup_check *check,
-                          const struct word_list *findings, bool fails)
-{
-    for (size_t i = 0; i < findings->cnt; i++) {
-        struct dsdn_text *t = answer_item("below_standard");
-        client_describe_name(t, "reason", findings->items[i]);
-        client_describe_bool(t, "fails", fails && !check->has_accepted);
-        if (check->has_accepted) agent_warn(a, spoken("accepted: %s"), findings->items[i]);
-    }
-}
-
 void visit_check_tell(const struct visit_check *c)
 {
     const struct backup_check *check = &c->check;
     const struct dsdn *a = c->server.visit->session.client;
     answer_list("below_standard");
-    tell_findings(a, check, &check->findings.weakenings, true);
-    tell_findings(a, check, &check->findings.doubts, false);
+    for (size_t i = 0; i < check->findings.cnt; i++) {
+        struct dsdn_text *t = answer_item("below_standard");
+        client_describe_name(t, "reason", check->findings.items[i]);
+        client_describe_bool(t, "fails", !check->has_accepted);
+        if (check->has_accepted) agent_warn(a, spoken("accepted: %s"), check->findings.items[i]);
+    }
     dsdn_text_member_u64(answer_details(), "sampled_packs", check->sampled_packs);
     dsdn_text_member_u64(answer_details(), "restored_files", check->restored_files);
     if (check->restored_files)

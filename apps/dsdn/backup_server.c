@@ -34,10 +34,17 @@ static void on_close(void *self)
     s3_loopback_close(&((struct backup_server *)self)->s3);
 }
 
+static void on_postpone(void *self, bool (*postpones)(void *postponer, const char *key), void *postponer)
+{
+    struct s3_loopback *server = &((struct backup_server *)self)->s3;
+    server->postpones = postpones;
+    server->postponer = postponer;
+}
+
 const struct restic_host *backup_server_init(struct backup_server *server, struct visit *v)
 {
     *server = (struct backup_server){
-        .host = {&v->session.client->options, server, on_open, on_turn, on_close}, .visit = v};
+        .host = {&v->session.client->options, server, on_open, on_turn, on_close, on_postpone}, .visit = v};
     return &server->host;
 }
 

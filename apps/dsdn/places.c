@@ -205,10 +205,11 @@ int visit_finish(struct visit *v, bool names, struct dsdn_error *error)
     if (rc) return rc;
     if (t->conflicts && t->moved)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "another writer changed some of the keys first, and those were not moved; run the command again");
-    if (t->conflicts && v->place.bucket && bucket_settings(v->place.bucket)->features.versioning)
+    const bool keeps_conflicts = t->conflicts && !v->folders.options.backup; /* a backup starts again instead */
+    if (keeps_conflicts && v->place.bucket && bucket_settings(v->place.bucket)->features.versioning)
         agent_warn(v->session.client, spoken("warning: another writer changed %s first, and that change stays; `dsdn ls --versions` shows your uploads"),
                    SPOKEN_COUNTED(t->conflicts, "file", "files"));
-    else if (t->conflicts)
+    else if (keeps_conflicts)
         agent_warn(v->session.client, spoken("warning: another writer changed %s first, and that change stays; your uploads are in dsdn://%s/%s"),
                    SPOKEN_COUNTED(t->conflicts, "file", "files"), v->place.name, BUCKET_CONFLICTS);
     session_clear_line(&v->session);

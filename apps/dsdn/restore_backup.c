@@ -60,7 +60,12 @@ static int restore(struct visit *v, const struct folder_address *source, const c
         .dir = v->session.home, .bucket = source->name, .space = v->session.options->space};
     struct visit_check c;
     struct backup_night *night = &c.check.choice.night;
+    char wanted[FOLDER_KEY_CAP + 1];
+    size_t len = strlen(source->key);
+    (void)snprintf(wanted, sizeof wanted, "/%.*s", (int)len - (len && source->key[len - 1] == '/'),
+                   source->key);
     visit_check_init(&c, v, &home);
+    c.check.choice.wanted = wanted;
     const char *at = v->session.options->at;
     const char *snapshot = at && v->moment.kind == MOMENT_SNAPSHOT ? at : NULL;
     uint64_t time_ms = at && v->moment.kind == MOMENT_TIME ? v->moment.number : UINT64_MAX;
@@ -68,12 +73,14 @@ static int restore(struct visit *v, const struct folder_address *source, const c
     if (backup_home_load(&home, error)) agent_warn(v->session.client, "warning: %s", error->message);
     int rc = backup_find_source(&v->folders, source->name, snapshot, time_ms, &v->place, error);
     if (!rc) rc = choose(v, &c.check.choice, error);
-    if (!rc && !at) backup_warn_of_weakening(&c.check);
     if (!rc) {
         client_describe_name(answer_details(), "name", source->name);
         client_describe_name(answer_details(), "snapshot", night->name);
-        rc = own.serves ? backup_serve(v, &night->state, error)
-                        : restore_state(v, &night->state, night->name, source->key, target, error);
+        if (!own.serves) rc = restore_state(v, &night->state, night->name, source->key, target, error);
+        /* This reads earlier snapshots, whose nodes must not hold up the restore. */
+        if (!at && !v->folders.stopped && (!rc || rc == DSDN_E_INCOMPLETE))
+            backup_warn_of_weakening(&c.check);
+        if (own.serves) rc = backup_serve(v, &night->state, error);
     }
     backup_check_free(&c.check);
     backup_home_free(&home);

@@ -1,6 +1,7 @@
 #include "client/backup/check.h"
 
 #include "client/backup/contents.h"
+#include "client/backup/dispute.h"
 #include "client/backup/snapshots.h"
 #include "client/backup/stock.h"
 #include "client/folders/private.h"
@@ -13,7 +14,8 @@
 /* Storing a standard costs fees.  It is done for so much growth, and often enough that a check reads few
  * snapshots. */
 enum { GROWTH_SHARE = 16 };
-#define RENEWAL_MS (30 * BACKUP_DAY_MS)
+#define RENEWAL_MS       (30 * BACKUP_DAY_MS)
+#define SERVER_MEMORY_MS (2 * BACKUP_OVERDUE_MS)
 
 struct checking {
     struct backup_check *check;
@@ -102,6 +104,19 @@ static bool can_list(const struct checking *x, const struct backup_night *night,
 
 /* ---- the snapshots since the last check ---- */
 
+static bool answers_for_commands(const struct checking *x)
+{
+    return !x->choice->is_delegated;
+}
+
+static void take_practice(struct checking *x, const struct backup_practice *p, bool is_present)
+{
+    if (answers_for_commands(x))
+        (is_present ? standard_accept_paths : standard_accept_terms)(&x->standard, p);
+    else if (p->plan->paths.cnt)
+        standard_raise(&x->standard, p);
+}
+
 /* Trials by hand before the plan was made set no standard. */
 static int raise_terms(struct checking *x, const struct backup_night *night, struct dsdn_error *error)
 {
@@ -113,9 +128,9 @@ static int raise_terms(struct checking *x, const struct backup_night *night, str
                                              bucket_settings(night->state.bucket), is_planned};
     if (is_first && !is_planned && !night->locked_ms && x->present.is_planned) return DSDN_OK;
     int rc = is_planned ? DSDN_OK : imply_plan(night, night->time_ms, &implied, error);
-    if (!rc && practice.plan->paths.cnt) standard_raise(s, &practice);
+    if (!rc) take_practice(x, &practice, false);
     backup_plan_free(&implied);
-    if (rc || !is_first) return rc;
+    if (rc || !is_first || answers_for_commands(x)) return rc;
     rc = backup_find_protection(x->f, &night->state, &protection, error);
     if (!rc) s->stored_copies = protection.copies;
     return rc;
@@ -134,7 +149,7 @@ static int learn_from(struct checking *x, const struct bucket_snapshot *snapshot
     int rc = backup_night_open(c, snapshot, seal, &night, error);
     if (!rc && backup_record_is_of(&night.record, name)) {
         bool is_chosen = c->night.name && strcmp(name, c->night.name) == 0;
-        if (c->is_delegated) rc = raise_terms(x, &night, error);
+        rc = raise_terms(x, &night, error);
         bool has_sizes = raise_to_claims(&x->standard, &night.record);
         if (!rc && !has_sizes && !is_chosen && can_list(x, &night, error)) rc = measure(x, &night, error);
     }
@@ -148,7 +163,6 @@ static int learn(struct checking *x, struct dsdn_error *error)
 {
     const struct backup_choice *c = x->choice;
     int rc = DSDN_OK;
-    if (!c->is_delegated && x->present.plan) standard_accept(&x->standard, &x->present);
     for (size_t i = 0; i < c->seals.seal_cnt && !rc; i++) {
         const struct found_seal *seal = &c->seals.seals[i];
         x->lacks_history |= seal->fault.code == DSDN_E_IO;
@@ -159,8 +173,8 @@ static int learn(struct checking *x, struct dsdn_error *error)
             rc = learn_from(x, &c->history.snapshots[i], NULL, error);
     /* If the newest bucket is lost, an earlier one has a plan that the owner may have lowered since. */
     const bool is_current = x->newest_ms >= x->stored.seen_ms;
-    if (!rc && is_current && c->is_delegated && x->present.plan && x->present.plan->paths.cnt)
-        standard_raise(&x->standard, &x->present);
+    if (!rc && x->present.plan && (is_current || answers_for_commands(x)))
+        take_practice(x, &x->present, true);
     return rc;
 }
 
@@ -221,7 +235,10 @@ static int load(struct checking *x, struct dsdn_error *error)
 {
     const struct standard_store *store = x->check->store;
     struct dsdn_text text;
-    if (!store) return DSDN_OK;
+    if (!store) {
+        x->stored.seen_ms = dsdn_capped_sub(x->choice->now_ms, SERVER_MEMORY_MS);
+        return DSDN_OK;
+    }
     dsdn_text_init(&text, STANDARD_MAX, 0);
     int rc = store->load(store->self, &text, error);
     const struct dsdn_view bytes = {(const uint8_t *)text.bytes, text.len};
@@ -253,38 +270,32 @@ static bool exceeds(struct backup_size size, struct backup_size other, uint64_t 
     return size.files - size.files / share > other.files || size.bytes - size.bytes / share > other.bytes;
 }
 
-/* Of a backup that is not delegated, only a peak that it has left behind is worth the fees. */
 static bool is_worth_saving(const struct checking *x)
 {
     const struct backup_standard *s = &x->standard;
-    bool is_delegated = x->choice->is_delegated;
     if (!x->check->store || !s->is_set) return false;
-    if (is_delegated && (s->has_changed || s->seen_ms > x->stored.seen_ms + RENEWAL_MS)) return true;
+    if (s->has_changed || s->seen_ms > x->stored.seen_ms + RENEWAL_MS) return true;
     for (size_t i = 0; i < s->folder_cnt; i++) {
         const struct standard_folder *folder = &s->folders[i];
         const struct standard_folder *stored = standard_find(&x->stored, folder->path, strlen(folder->path));
-        bool has_grown = !stored || exceeds(folder->peak, stored->peak, GROWTH_SHARE);
-        bool has_shrunk = x->is_measured && exceeds(folder->peak, folder->size, UINT64_MAX);
-        if (has_grown && (is_delegated || has_shrunk)) return true;
+        if (!stored || exceeds(folder->peak, stored->peak, GROWTH_SHARE)) return true;
     }
     return false;
 }
 
 static int compare(struct checking *x, struct dsdn_error *error)
 {
-    struct standard_findings *found = &x->check->findings;
+    struct word_list *found = &x->check->findings;
     struct backup_standard *s = &x->standard;
-    bool is_delegated = x->choice->is_delegated;
-    if (is_delegated && s->is_set && x->present.plan) standard_compare(s, &x->present, found);
-    if (is_delegated && x->copies && x->copies < s->stored_copies)
-        word_list_add(&found->weakenings,
-                      "some data now survives the loss of only %" PRIu64 " nodes, not of %" PRIu64,
-                      x->copies - 1, s->stored_copies - 1);
-    s->has_changed |= x->copies > s->stored_copies;
-    s->stored_copies = MAX(s->stored_copies, x->copies);
-    if (x->is_measured)
-        standard_compare_sizes(s, &found->doubts, is_delegated ? &found->weakenings : &found->doubts);
-    return s->failed || found->weakenings.failed || found->doubts.failed ? backup_no_memory(error) : DSDN_OK;
+    const uint64_t copies = answers_for_commands(x) ? 0 : x->copies;
+    if (s->is_set && x->present.plan) standard_compare(s, &x->present, found);
+    if (copies && copies < s->stored_copies)
+        word_list_add(found, "some data now survives the loss of only %" PRIu64 " nodes, not of %" PRIu64,
+                      copies - 1, s->stored_copies - 1);
+    s->has_changed |= copies > s->stored_copies;
+    s->stored_copies = MAX(s->stored_copies, copies);
+    if (x->is_measured) standard_compare_sizes(s, found);
+    return s->failed || found->failed ? backup_no_memory(error) : DSDN_OK;
 }
 
 static int accept_present(struct checking *x, struct dsdn_error *error)
@@ -298,16 +309,11 @@ static int accept_present(struct checking *x, struct dsdn_error *error)
     return rc;
 }
 
-static void warn_of_findings(const struct checking *x)
+static void warn_of_findings(const struct checking *x, const char *advice)
 {
-    const struct standard_findings *found = &x->check->findings;
-    const char *name = x->choice->home->bucket;
-    for (size_t i = 0; i < found->weakenings.cnt; i++)
-        folder_warn(x->f, name, "%s", found->weakenings.items[i]);
-    for (size_t i = 0; i < found->doubts.cnt; i++)
-        folder_warn(x->f, name, "%s%s", found->doubts.items[i],
-                    x->check->store ? "; if that is meant, run `dsdn backup --check --accept` for it once"
-                                    : "");
+    const struct word_list *found = &x->check->findings;
+    for (size_t i = 0; i < found->cnt; i++)
+        folder_warn(x->f, x->choice->home->bucket, "%s%s", found->items[i], advice);
 }
 
 static void keep_standard(struct checking *x)
@@ -336,29 +342,31 @@ static void end_checking(struct checking *x)
 
 static int run_check(struct checking *x, struct dsdn_error *error)
 {
-    const struct word_list *weakenings = &x->check->findings.weakenings;
+    const struct word_list *weakenings = &x->check->findings;
     struct dsdn_error fault = DSDN_ERROR_INIT;
     int rc = load(x, error);
     if (!rc) rc = backup_choice_begin(x->choice, x->stored.seen_ms, error);
     if (rc) return rc;
     int failed = backup_find_fulfilling(x->choice, &fault);
+    const char *disputed = backup_dispute_warn(x->f, &x->choice->published, "/");
+    if (disputed) failed = backup_dispute_fail(disputed, &fault);
     rc = find_present(x, error);
     if (!rc && !x->f->stopped) rc = learn(x, error);
     if (!rc && !failed) failed = check_snapshot(x, &fault);
     if (!rc) rc = compare(x, error);
     if (rc) return rc;
     if (!failed && x->check->accepts) return accept_present(x, error);
-    warn_of_findings(x);
+    warn_of_findings(x, "");
     if (!x->f->stopped) keep_standard(x);
     if (failed)
         return dsdn_fail(error, failed, "%s%s", x->check->accepts ? "nothing was accepted: " : "",
                          fault.message);
     if (!weakenings->cnt) return DSDN_OK;
     return dsdn_fail(
-        error, DSDN_E_INCOMPLETE,
-        "the backup is below your standard: %.100s.  If you did not change it, its key may be stolen; "
-        "if you did, add --accept once",
-        *weakenings->items);
+        error, DSDN_E_INCOMPLETE, "the backup is below your standard: %.150s.  %s", *weakenings->items,
+        x->check->store ? "If you did not cause that, look at the machine, whose key may be stolen; "
+                          "if you did, add --accept once"
+                        : "Only the owner's key can accept that; here the alarm ends in three days");
 }
 
 int backup_check(struct backup_check *check, struct dsdn_error *error)
@@ -371,23 +379,34 @@ int backup_check(struct backup_check *check, struct dsdn_error *error)
     return error->code;
 }
 
+/* A restore is not worth a listing, so this believes the record. */
+static void take_claimed_sizes(struct checking *x)
+{
+    for (size_t i = 0; i < x->standard.folder_cnt; i++) {
+        struct standard_folder *folder = &x->standard.folders[i];
+        const struct backup_result *result = backup_record_find(&x->choice->night.record, folder->path);
+        bool has_claim = result && result->has_survey && strcmp(result->path, folder->path) == 0;
+        folder->size = has_claim ? (struct backup_size){result->files, result->bytes} : folder->peak;
+    }
+    x->is_measured = true;
+}
+
 void backup_warn_of_weakening(struct backup_check *check)
 {
     struct checking x = {.check = check, .choice = &check->choice, .f = check->choice.f};
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (!x.choice->is_delegated) return;
-    if (load(&x, &why) || find_present(&x, &why) || compare(&x, &why))
-        folder_warn(x.f, x.choice->home->bucket, "%s", why.message);
-    for (size_t i = 0; i < check->findings.weakenings.cnt; i++)
-        folder_warn(x.f, x.choice->home->bucket,
-                    "%s, which you have not accepted; --before restores an earlier state",
-                    check->findings.weakenings.items[i]);
+    int rc = load(&x, &why);
+    if (!rc) rc = find_present(&x, &why);
+    if (!rc) rc = learn(&x, &why);
+    take_claimed_sizes(&x);
+    if (rc || compare(&x, &why))
+        folder_warn(x.f, x.choice->home->bucket, "it was not compared with your standard: %s", why.message);
+    warn_of_findings(&x, ", which you have not accepted; --at or --before restores an earlier state");
     end_checking(&x);
 }
 
 void backup_check_free(struct backup_check *check)
 {
     backup_choice_free(&check->choice);
-    word_list_free(&check->findings.weakenings);
-    word_list_free(&check->findings.doubts);
+    word_list_free(&check->findings);
 }

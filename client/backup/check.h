@@ -5,8 +5,11 @@
  *     contents.h   measures the snapshot's files, and restores a few
  *
  * The standard first rises with the snapshots since the last check.  It is stored also if the check fails, so
- * that it outlasts their locks.  A backup that is not delegated is written with the owner's key, so each of
- * its plans is accepted, and only sizes are compared. */
+ * that it outlasts their locks.  Whatever is below it fails the check, with any key.
+ *
+ * A command needs no acceptance if it was given with the key that checks, since whoever has that key could
+ * accept it too.  What happens to the files always does.  A server cannot read what its owner has accepted,
+ * so its own check compares the files only with those of the last days. */
 #ifndef DSDN_CLIENT_BACKUP_CHECK_H
 #define DSDN_CLIENT_BACKUP_CHECK_H
 
@@ -29,14 +32,14 @@ struct backup_check {
     uint64_t enrolled_ms;               /* if it is delegated */
     bool accepts;                       /* the backup as it is becomes the standard */
 
-    struct standard_findings findings;
+    struct word_list findings; /* sentences about what is below the standard */
     uint64_t sampled_packs, restored_files;
     bool has_saved, has_accepted;
 };
 
 /* INCOMPLETE, with the reason.  Findings are also warnings of `f`, unless they are accepted. */
 int backup_check(struct backup_check *check, struct dsdn_error *error);
-/* After backup_choose, this warns if the plan is below the stored standard. */
+/* After backup_choose, this warns if the plan or the sizes are below the standard. */
 void backup_warn_of_weakening(struct backup_check *check);
 void backup_check_free(struct backup_check *check);
 

@@ -1,5 +1,6 @@
 #include "client/backup/choice.h"
 
+#include "client/backup/dispute.h"
 #include "client/backup/patterns.h"
 #include "client/backup/snapshots.h"
 #include "client/backup/stock.h"
@@ -90,7 +91,7 @@ static int judge_lock(const struct backup_choice *c, const struct bucket_snapsho
                      lock_s == c->lock_s ? "--lock" : "the plan");
 }
 
-/* ---- a snapshot that a thief may have made ---- */
+/* ---- a snapshot that a thief or another machine may have had a hand in ---- */
 
 static int fail_server(const char *what, struct dsdn_error *error)
 {
@@ -137,7 +138,7 @@ static int judge_server(struct backup_choice *c, struct dsdn_error *error)
         return fail_server("is kept for a shorter time than the plan says", error);
     if (has_other_patterns(&c->night.record, &c->plan))
         return fail_server("leaves out other files than the plan", error);
-    return judge_results(c, error);
+    return DSDN_OK;
 }
 
 static int judge(struct backup_choice *c, const struct bucket_snapshot *snapshot, struct dsdn_error *error)
@@ -147,13 +148,16 @@ static int judge(struct backup_choice *c, const struct bucket_snapshot *snapshot
     char date[LOCK_DATE_CAP];
     int rc = backup_night_open(c, snapshot, is_locked ? seal : NULL, &c->night, error);
     if (rc) return rc;
+    if (snapshot->commit.generation <= c->published.settled)
+        return fail_server("is from before --force has chosen one of two machines", error);
     if (is_overdue(c, c->night.time_ms))
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "the newest complete backup in " FOLDER_SCHEME "%s is from %s", c->top->name,
                          lock_date(c->night.time_ms, date));
     for (size_t i = 0; i < c->plan.paths.cnt && !rc; i++) rc = judge_path(c, c->plan.paths.items[i], error);
     if (!rc) rc = judge_lock(c, snapshot, error);
-    return rc || !c->is_delegated ? rc : judge_server(c, error);
+    if (!rc && c->is_delegated) rc = judge_server(c, error);
+    return rc || !backup_record_is_of(&c->night.record, c->night.name) ? rc : judge_results(c, error);
 }
 
 /* ---- choosing ---- */
@@ -227,6 +231,13 @@ int backup_choose(struct backup_choice *c, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "bucket %s has no backup; `dsdn sync` downloads its files",
                          c->top->name);
     rc = backup_find_fulfilling(c, error);
+    const char *disputed = backup_dispute_warn(c->f, &c->published, c->wanted ? c->wanted : "/");
+    if (disputed)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "nothing was restored, because two machines seem to back up %.120s; choose with --at "
+            "between a snapshot that is named above and the newest, %s",
+            disputed, newest->name);
     if (!rc && strcmp(c->night.name, newest->name) != 0)
         folder_warn(
             c->f, newest->name,

@@ -27,8 +27,9 @@ struct backup_choice {
     const struct backup_home *home; /* loaded */
     uint32_t space;                 /* the number of the one that has the bucket, for messages */
     uint64_t now_ms;
-    bool is_delegated; /* an enrolled server writes the bucket, and we are its owner */
-    uint64_t lock_s;   /* that is demanded besides the plan's */
+    bool is_delegated;  /* an enrolled server writes the bucket, and we are its owner */
+    uint64_t lock_s;    /* that is demanded besides the plan's */
+    const char *wanted; /* the absolute path that backup_choose is for; NULL: all */
 
     struct backup_record published; /* of the head */
     struct backup_plan plan;
@@ -43,7 +44,8 @@ int backup_choice_begin(struct backup_choice *c, uint64_t from_ms, struct dsdn_e
  * open. */
 int backup_find_fulfilling(struct backup_choice *c, struct dsdn_error *error);
 
-/* Both of those.  If none fulfils the plan, it takes the newest. */
+/* Both of those.  If none fulfils the plan, it takes the newest.  INCOMPLETE: two machines have backed up the
+ * wanted path, so the caller has to name a snapshot. */
 int backup_choose(struct backup_choice *c, struct dsdn_error *error);
 /* The one of that name, or with NULL the last one until that time.  NOT_FOUND. */
 int backup_choose_at(struct backup_choice *c, const char *name, uint64_t time_ms, struct dsdn_error *error);

@@ -119,6 +119,7 @@ static int list_trees(struct reading *r, struct dsdn_error *error)
 {
     const struct backup_standard *s = r->contents->standard;
     int rc = restic_open(&r->restic, false, error);
+    if (!rc && r->contents->restores) rc = restic_check_index(&r->restic, error);
     if (!rc && !s->folder_cnt) rc = list_folder(r, "/", error);
     for (size_t i = 0; i < s->folder_cnt && !rc; i++)
         if (is_outermost(s, i)) rc = list_folder(r, s->folders[i].path, error);

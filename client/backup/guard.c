@@ -1,9 +1,11 @@
 /* guard.c: tells files that were deleted from files that cannot be seen tonight.
  *
  * The record says which directory a path was, and where file systems were mounted.  If that has changed and
- * most of the stored files are missing, they keep their last copy until they are back or --force is given. */
+ * most of the stored files are missing, they keep their last copy until they are back or --force is given.
+ * Only a container's file system may vanish without that (containers.h). */
 #include "client/backup/scan.h"
 
+#include "client/backup/containers.h"
 #include "client/backup/contents.h"
 #include "client/folders/backup.h"
 #include "client/folders/database.h"
@@ -73,10 +75,21 @@ static void recall_from_home(struct backup_scan *s, struct memory *m)
     folder_state_free(&state);
 }
 
+/* Whoever unmounts an overlay but keeps its folder may want it again. */
+static void recall_overlays(const struct backup_scan *s, struct word_list *mounts)
+{
+    struct stat st;
+    for (size_t i = 0; i < s->earlier->overlays.cnt; i++) {
+        const char *overlay = s->earlier->overlays.items[i];
+        if (lstat(overlay, &st) == 0 || backup_is_in_fstab(overlay)) word_list_add(mounts, "%s", overlay);
+    }
+}
+
 static int recall(struct backup_scan *s, struct memory *m, struct dsdn_error *error)
 {
     m->identity = s->earlier->identity;
     recall_mounts(s, &m->mounts);
+    recall_overlays(s, &m->mounts);
     m->certain_cnt = m->mounts.cnt;
     if (!s->earlier->has_survey) recall_from_home(s, m);
     m->was_mount = backup_paths_cover(&m->mounts, s->result->path);
@@ -158,6 +171,7 @@ static int guard_mount(struct backup_scan *s, const char *mount, bool had_files,
 {
     char name[FOLDER_KEY_CAP];
     if (!backup_scan_folder_name(s, mount, name) || backup_scan_excludes_all(s, name)) return DSDN_OK;
+    if (backup_is_container_path(mount)) return DSDN_OK;
     const struct folder_item *folder = folder_items_find(&s->items, name);
     if (folder && folder->is_mount) return DSDN_OK;
     int rc = backup_scan_stored(s, error);
@@ -198,8 +212,9 @@ static void describe_items(const struct backup_scan *s)
             S_ISREG(item->file.mode) && backup_size_counts(s->tree.is_file ? result->path : item->file.name);
         result->files += counts;
         result->bytes += counts ? item->file.size : 0;
-        if (item->is_mount && folder_overlap_of(&s->items, &nothing, item->file.name).added)
-            word_list_add(&result->mounts, "%s", backup_scan_absolute(s, item->file.name, path));
+        if (!item->is_mount || !folder_overlap_of(&s->items, &nothing, item->file.name).added) continue;
+        if (backup_is_container_path(backup_scan_absolute(s, item->file.name, path))) continue;
+        word_list_add(backup_is_overlay(path) ? &result->overlays : &result->mounts, "%s", path);
     }
 }
 
@@ -210,7 +225,8 @@ int backup_guard(struct backup_scan *s, struct dsdn_error *error)
     int rc = s->tree.is_file ? DSDN_OK : guard_folder(s, error);
     if (rc) return rc;
     describe_items(s);
-    return s->held.failed || s->result->mounts.failed ? backup_no_memory(error) : DSDN_OK;
+    bool has_failed = s->held.failed || s->result->mounts.failed || s->result->overlays.failed;
+    return has_failed ? backup_no_memory(error) : DSDN_OK;
 }
 
 static void check_still_mounted(const struct backup_scan *s, const char *mount, const char *affected)
@@ -247,8 +263,9 @@ int backup_guard_keep_earlier(const struct backup_scan *s, struct dsdn_error *er
     result->disk = earlier->disk ? strdup(earlier->disk) : NULL;
     word_list_free(&result->mounts);
     recall_mounts(s, &result->mounts);
-    bool is_copied =
-        replace_words(&result->left_out, &earlier->left_out) && replace_words(&result->told, &earlier->told);
+    bool is_copied = replace_words(&result->left_out, &earlier->left_out) &&
+                     replace_words(&result->told, &earlier->told) &&
+                     replace_words(&result->overlays, &earlier->overlays);
     return is_copied && !result->mounts.failed && !result->disk == !earlier->disk ? DSDN_OK
                                                                                   : backup_no_memory(error);
 }

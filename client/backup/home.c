@@ -1,6 +1,5 @@
 #include "client/backup/home.h"
 
-#include "client/backup/record.h"
 #include "client/files/lock.h"
 #include "log/io.h"
 #include "log/private_dir.h"
@@ -103,18 +102,25 @@ static int load_old(const struct backup_home *h, struct backup_plan *plan, struc
 
 /* ---- files ---- */
 
+static int load_record(const char *path, struct backup_record *record, struct dsdn_error *error)
+{
+    char *text;
+    size_t len;
+    int rc = read_text(path, &text, &len, error);
+    if (text) rc = backup_record_decode(text, record, error);
+    free(text);
+    return rc;
+}
+
 static int load(const struct backup_home *h, const char *suffix, struct backup_plan *plan,
                 struct dsdn_error *error)
 {
     struct backup_record record = {0};
-    char path[PATH_MAX], *text;
-    size_t len;
-    int rc = read_text(path_of(h, suffix, path), &text, &len, error);
-    if (text) rc = backup_record_decode(text, &record, error);
+    char path[PATH_MAX];
+    int rc = load_record(path_of(h, suffix, path), &record, error);
     *plan = record.plan;
     record.plan = (struct backup_plan){0};
     backup_record_free(&record);
-    free(text);
     if (rc != DSDN_E_MALFORMED) return rc;
     return dsdn_fail(
         error, rc,
@@ -128,13 +134,13 @@ static int load_active(const struct backup_home *h, struct backup_plan *plan, st
     return rc || plan->paths.cnt ? rc : load_old(h, plan, error);
 }
 
-static int save(const struct backup_home *h, const char *suffix, const struct backup_plan *plan,
+static int save(const struct backup_home *h, const char *suffix, const struct backup_record *record,
                 struct dsdn_error *error)
 {
     char path[PATH_MAX];
     struct dsdn_text t;
     dsdn_text_init(&t, BACKUP_RECORD_MAX, 0);
-    backup_record_encode(&(struct backup_record){.plan = *plan}, &t);
+    backup_record_encode(record, &t);
     (void)snprintf(path, sizeof path, "%s/backups", h->dir);
     int rc = dsdn_text_status(&t, error);
     if (!rc) rc = dsdn_private_dir_make(path, error);
@@ -172,14 +178,15 @@ void backup_home_free(struct backup_home *h)
 
 int backup_home_save(const struct backup_home *h, const struct backup_plan *plan, struct dsdn_error *error)
 {
-    int rc = save(h, "plan", plan, error);
+    int rc = save(h, "plan", &(struct backup_record){.plan = *plan}, error);
     return rc ? rc : remove_file(h, "paths", error);
 }
 
 int backup_home_stop(const struct backup_home *h, struct dsdn_error *error)
 {
     struct backup_plan plan;
-    int rc = !load_active(h, &plan, error) && plan.paths.cnt ? save(h, "stopped", &plan, error) : DSDN_OK;
+    bool has_plan = !load_active(h, &plan, error) && plan.paths.cnt;
+    int rc = has_plan ? save(h, "stopped", &(struct backup_record){.plan = plan}, error) : DSDN_OK;
     backup_plan_free(&plan);
     if (!rc) rc = remove_file(h, "paths", error);
     return rc ? rc : remove_file(h, "plan", error);
@@ -188,4 +195,25 @@ int backup_home_stop(const struct backup_home *h, struct dsdn_error *error)
 void backup_home_forget_stopped(const struct backup_home *h)
 {
     if (h->ended.cnt) (void)remove_file(h, "stopped", NULL); /* otherwise the next backup does */
+}
+
+enum { SUFFIX_CAP = 16 };
+
+static const char *suffix_of_runs(const struct backup_home *h, char suffix[SUFFIX_CAP])
+{
+    (void)snprintf(suffix, SUFFIX_CAP, "runs-%u", h->space);
+    return suffix;
+}
+
+int backup_home_load_runs(const struct backup_home *h, struct backup_record *runs, struct dsdn_error *error)
+{
+    char suffix[SUFFIX_CAP], path[PATH_MAX];
+    return load_record(path_of(h, suffix_of_runs(h, suffix), path), runs, error);
+}
+
+int backup_home_save_runs(const struct backup_home *h, const struct backup_record *runs,
+                          struct dsdn_error *error)
+{
+    char suffix[SUFFIX_CAP];
+    return save(h, suffix_of_runs(h, suffix), runs, error);
 }

@@ -2,11 +2,12 @@
  *
  *     HOME/backups/BUCKET.plan      a record with only the plan (record.h)
  *     HOME/backups/BUCKET.stopped   the same after --stop, until a backup has taken it out of the bucket
+ *     HOME/backups/BUCKET.runs-N    a record with only the runs that this home knows in space N (writer.h)
  *     HOME/backups/BUCKET.paths     from release 0.2.0, which has the options in the timer's script */
 #ifndef DSDN_CLIENT_BACKUP_HOME_H
 #define DSDN_CLIENT_BACKUP_HOME_H
 
-#include "client/backup/plan.h"
+#include "client/backup/record.h"
 
 /* The caller sets the first group and zeroes the rest. */
 struct backup_home {
@@ -25,5 +26,11 @@ int backup_home_save(const struct backup_home *home, const struct backup_plan *p
 int backup_home_stop(const struct backup_home *home, struct dsdn_error *error);
 /* Due once the bucket's plan lacks the ended paths. */
 void backup_home_forget_stopped(const struct backup_home *home);
+
+/* The record is empty if there is no such file.  MALFORMED. */
+int backup_home_load_runs(const struct backup_home *home, struct backup_record *runs,
+                          struct dsdn_error *error);
+int backup_home_save_runs(const struct backup_home *home, const struct backup_record *runs,
+                          struct dsdn_error *error);
 
 #endif

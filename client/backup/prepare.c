@@ -131,11 +131,30 @@ static int choose_published(struct backup_job *j, struct dsdn_error *error)
     return rc;
 }
 
-int backup_prepare(struct backup_job *j, struct dsdn_error *error)
+static int read_record(struct backup_job *j, struct dsdn_error *error)
 {
     int rc = backup_record_read(j->f, j->top->bucket, &j->record, error);
-    if (rc == DSDN_E_MALFORMED) folder_warn(j->f, j->top->name, "%s, and is written anew", error->message);
-    if (rc && rc != DSDN_E_MALFORMED) return rc;
+    if (rc != DSDN_E_MALFORMED) return rc;
+    folder_warn(j->f, j->top->name, "%s, and is written anew", error->message);
+    return DSDN_OK;
+}
+
+int backup_prepare_again(struct backup_job *j, struct dsdn_error *error)
+{
+    backup_record_free(&j->record);
+    j->lacking = NULL;
+    int rc = read_record(j, error);
+    if (!rc && j->record.result_cnt && j->record.restic != j->run.restic)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "another machine has begun bucket %s %s restic; give each machine its own",
+                         j->top->name, j->record.restic ? "with" : "without");
+    return rc ? rc : choose_published(j, error);
+}
+
+int backup_prepare(struct backup_job *j, struct dsdn_error *error)
+{
+    int rc = read_record(j, error);
+    if (rc) return rc;
     j->f->options.backup = true;
     j->f->options.copy_database = backup_sqlite_copy;
     rc = choose_run(j, error);

@@ -22,10 +22,12 @@ void backup_result_free(struct backup_result *result)
 {
     free(result->path);
     free(result->disk);
+    free(result->host);
     free(result->tree);
     free(result->databases);
     word_list_free(&result->gaps);
     word_list_free(&result->mounts);
+    word_list_free(&result->overlays);
     word_list_free(&result->left_out);
     word_list_free(&result->told);
     word_list_free(&result->kept);
@@ -38,6 +40,7 @@ void backup_record_free(struct backup_record *r)
     free(r->results);
     free(r->snapshot);
     free(r->home);
+    word_list_free(&r->disputes);
     backup_plan_free(&r->plan);
     *r = (struct backup_record){0};
 }
@@ -116,6 +119,10 @@ static const struct field RECORD_FIELDS[] = {{"path", LIST, OF_RECORD(plan.paths
                                              {"home", TEXT, OF_RECORD(home)},
                                              {"expects-lock", FLAG, OF_RECORD(expects_lock)},
                                              {"repository", FLAG, OF_RECORD(restic)},
+                                             {"packs", NUMBER, OF_RECORD(packs)},
+                                             {"packs-generation", NUMBER, OF_RECORD(packs_generation)},
+                                             {"dispute", LIST, OF_RECORD(disputes)},
+                                             {"settled", NUMBER, OF_RECORD(settled)},
                                              {.name = NULL}};
 
 /* The first begins a result. */
@@ -133,8 +140,13 @@ static const struct field RESULT_FIELDS[] = {{"result", TEXT, OF_RESULT(path)},
                                              {"identity", NUMBER, OF_RESULT(identity)},
                                              {"disk", TEXT, OF_RESULT(disk)},
                                              {"mount", LIST, OF_RESULT(mounts)},
+                                             {"overlay", LIST, OF_RESULT(overlays)},
                                              {"left-out", LIST, OF_RESULT(left_out)},
                                              {"told", LIST, OF_RESULT(told)},
+                                             {"run", NUMBER, OF_RESULT(run)},
+                                             {"writer", NUMBER, OF_RESULT(writer)},
+                                             {"begun-ms", NUMBER, OF_RESULT(begun_ms)},
+                                             {"host", TEXT, OF_RESULT(host)},
                                              {"kept", LIST, OF_RESULT(kept)},
                                              {"has-files", FLAG, OF_RESULT(has_files)},
                                              {"tree", TEXT, OF_RESULT(tree)},
@@ -253,8 +265,8 @@ int backup_record_read(struct folders *f, struct bucket *bucket, struct backup_r
                      &entry, error));
     if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
     const char *text = bucket_entry_attribute(entry, ATTRIBUTE);
-    r->generation = entry->version.generation;
     rc = backup_record_decode(text ? text : "", r, error);
+    r->version = entry->version;
     free(entry);
     return rc;
 }
@@ -264,20 +276,44 @@ bool backup_record_is_of(const struct backup_record *r, const char *snapshot)
     return r->snapshot && strcmp(r->snapshot, snapshot) == 0;
 }
 
-int backup_record_write(struct folders *f, struct bucket *bucket, const struct backup_record *r,
-                        struct dsdn_error *error)
+/* The new version is read at once, before any wait could bring another machine's. */
+static int write_changes(struct folders *f, struct bucket *bucket, const struct bucket_change *changes,
+                         uint32_t cnt, struct bucket_version *version, struct dsdn_error *error)
 {
+    struct bucket_entry *written;
+    int rc;
+    FOLDER_AWAIT(rc, f, error, bucket_write(bucket, changes, cnt, BUCKET_NO_RESCUE, NULL, error));
+    if (!rc) rc = bucket_get(bucket, changes->entry->key, &written, error);
+    if (rc) return rc;
+    *version = written->version;
+    free(written);
+    return DSDN_OK;
+}
+
+int backup_record_replace(struct folders *f, struct bucket *bucket, struct backup_record *r,
+                          const struct word_list *deleted, struct dsdn_error *error)
+{
+    const uint32_t cnt = 1 + (deleted ? (uint32_t)deleted->cnt : 0);
+    struct bucket_entry *entries = calloc(cnt, sizeof *entries);
+    struct bucket_change *changes = calloc(cnt, sizeof *changes);
     struct dsdn_text t;
     dsdn_text_init(&t, BACKUP_RECORD_MAX, 0);
     backup_record_encode(r, &t);
     const struct bucket_attribute attribute = {ATTRIBUTE, t.bytes};
-    const struct bucket_entry entry = {
-        .key = {KEY, sizeof KEY}, .kind = BUCKET_OBJECT, .attribute_cnt = 1, .attributes = &attribute};
-    int rc = dsdn_text_status(&t, error);
-    if (!rc)
-        FOLDER_AWAIT(
-            rc, f, error,
-            bucket_write(bucket, &(struct bucket_change){.entry = &entry}, 1, BUCKET_NO_RESCUE, NULL, error));
+    int rc = entries && changes ? dsdn_text_status(&t, error) : backup_no_memory(error);
+    if (!rc) {
+        entries[0] = (struct bucket_entry){
+            .key = {KEY, sizeof KEY}, .kind = BUCKET_OBJECT, .attribute_cnt = 1, .attributes = &attribute};
+        changes[0] = (struct bucket_change){entries, true, r->version};
+        for (uint32_t i = 1; i < cnt; i++) {
+            entries[i] =
+                (struct bucket_entry){.key = bucket_key_of(deleted->items[i - 1]), .kind = BUCKET_DELETED};
+            changes[i].entry = &entries[i];
+        }
+        rc = write_changes(f, bucket, changes, cnt, &r->version, error);
+    }
     dsdn_text_free(&t);
+    free(entries);
+    free(changes);
     return rc;
 }

@@ -25,11 +25,17 @@ struct backup_result {
     bool forced;               /* --force has overridden a guard */
     uint64_t files, bytes;     /* of regular files */
     uint64_t patterns;         /* the digest of those of its run (patterns.h) */
-    uint64_t identity;         /* folder_tree_identity */
+    uint64_t identity;         /* backup_place_identity */
     char *disk;                /* the mount point that it is on; NULL for a file */
     struct word_list mounts;   /* the mount points in it that have files */
+    struct word_list overlays; /* such mount points that may be a container's (containers.h), listed apart */
     struct word_list left_out; /* folders whose content is not stored, although no pattern excludes it */
     struct word_list told;     /* hashes of the warnings that need no repeating (omissions.c) */
+
+    /* Who has stored it (writer.h).  Release 0.4.0 did not record that. */
+    uint64_t run, writer; /* the number of the run, and the identity of its home */
+    uint64_t begun_ms;    /* the start of the scan, by the clock of the machine's files */
+    char *host;           /* for messages only */
 
     /* For restic. */
     bool has_files;
@@ -47,7 +53,12 @@ struct backup_record {
     struct backup_plan plan;
     struct backup_result *results; /* oldest first; none is in the path of a later one */
     size_t result_cnt;
-    uint64_t generation; /* of the commit that brought it; not in the text */
+    struct word_list disputes; /* dispute.h */
+    uint64_t settled;          /* the generation at which --force has last ended one */
+    /* With restic: the digest of the packs and snapshots in that generation.  0: the repository is in doubt.
+     */
+    uint64_t packs, packs_generation;
+    struct bucket_version version; /* of its entry; not in the text */
 };
 
 void backup_record_free(struct backup_record *record);
@@ -73,7 +84,9 @@ int backup_record_read(struct folders *f, struct bucket *bucket, struct backup_r
 /* False for a snapshot that was taken by hand or by release 0.2.0, which may hold the record of an earlier
  * one. */
 bool backup_record_is_of(const struct backup_record *record, const char *snapshot);
-int backup_record_write(struct folders *f, struct bucket *bucket, const struct backup_record *record,
-                        struct dsdn_error *error);
+/* One transaction writes the record and deletes the keys, which may be NULL.  It loses in the log unless the
+ * bucket's record still has record->version, which then names the new one. */
+int backup_record_replace(struct folders *f, struct bucket *bucket, struct backup_record *record,
+                          const struct word_list *deleted, struct dsdn_error *error);
 
 #endif

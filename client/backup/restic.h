@@ -20,6 +20,8 @@ struct restic_host {
     /* Serves for a moment.  *received: the bytes of all uploads so far. */
     int (*turn)(void *self, uint64_t *received, struct dsdn_error *error);
     void (*close)(void *self);
+    /* From now on, the open server deletes no key for which `postpones` returns true.  NULL ends that. */
+    void (*postpone)(void *self, bool (*postpones)(void *postponer, const char *key), void *postponer);
 };
 
 struct backup_scan;
@@ -36,8 +38,11 @@ struct restic {
     const struct restic_host *host;
     struct folders *f;
     struct folder_place *top;
-    bool is_intact; /* the repository is as the last backup has left it */
 
+    bool is_intact;   /* the repository is as the last backup has left it */
+    bool was_damaged; /* it was, but its index named a pack that does not exist */
+    bool has_failed_to_forget;
+    struct word_list deletions; /* the keys that restic_forget wants deleted, in order; for word_list_free */
     bool is_open, writes;
     struct word_list variables;
     uint64_t paid_bytes;
@@ -70,7 +75,14 @@ void restic_put_literal(struct dsdn_text *t, const char *text, bool in_file);
 
 /* USAGE: the bucket has files, so it cannot become a repository. */
 int restic_check_empty(struct folders *f, const struct folder_place *top, struct dsdn_error *error);
-/* Creates or repairs the bucket and the repository, and opens it for writing. */
+/* Compares the bucket with the record, and marks the results as altered if they may have lost data. */
+int restic_take_stock(struct restic *r, struct backup_record *record, struct dsdn_error *error);
+/* Gives the record the digests that the repository will have after r->deletions. */
+int restic_describe(const struct restic *r, struct backup_record *record, struct dsdn_error *error);
+/* For an open repository.  INCOMPLETE: its index names a pack that the bucket lacks. */
+int restic_check_index(struct restic *r, struct dsdn_error *error);
+/* After restic_take_stock, this creates or repairs the bucket and the repository, and opens it for writing.
+ * EXISTS: another machine has created it at the same time. */
 int restic_begin(struct restic *r, const struct folder_bucket *bucket, struct backup_record *record,
                  struct dsdn_error *error);
 
@@ -121,7 +133,7 @@ enum { RESTIC_TAG_CAP = 48 };
 
 /* A tag has a hash of the path, because it may not hold every character.  `kind` is one of the two above. */
 const char *restic_tag_option(const char *path, const char *kind, char option[RESTIC_TAG_CAP]);
-/* If restic fails, that is a warning. */
+/* It deletes nothing, but fills r->deletions.  If restic fails, that is a warning. */
 int restic_forget(struct restic *r, const struct backup_record *record, const struct backup_plan *run,
                   const struct word_list *dropped, struct dsdn_error *error);
 

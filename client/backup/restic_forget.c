@@ -14,11 +14,13 @@
 #include <sys/param.h>
 
 enum { FORGOTTEN_MAX = 4096 /* in one command; the next backup goes on */, TAG_DIGITS = 16 };
+enum { DELETIONS_MAX = 1 << 16 }; /* they share a transaction with the record */
 
 struct forgetting {
     const struct backup_record *record;
     const struct backup_plan *run;
     const struct word_list *dropped;
+    bool keeps_history;
     struct restic_parts parts;
     uint64_t newest_ms; /* of the named snapshots, by restic's clock */
 };
@@ -99,7 +101,7 @@ static bool is_obsolete(const struct forgetting *x, const json_t *snapshot)
 {
     uint64_t hash;
     if (!read_tag(snapshot, &hash) || is_named(x, snapshot) || is_of_another_job(x, hash)) return false;
-    if (x->record->plan.newest_only || has_hash(x->dropped, hash)) return true;
+    if (!x->keeps_history || has_hash(x->dropped, hash)) return true;
     return time_of(snapshot) + MAX(x->run->keep_ms, BACKUP_OVERDUE_MS) < x->newest_ms;
 }
 
@@ -138,32 +140,45 @@ static int choose(struct restic *r, struct forgetting *x, struct word_list *ids,
 
 /* ---- removing ---- */
 
-/* The record goes first, so that a killed run leaves none that names a removed snapshot.  Packs are written
- * again only if much of the repository is unused, since the old ones stay locked. */
-static int forget(struct restic *r, const struct backup_record *record, const struct word_list *ids,
-                  struct dsdn_error *error)
+/* restic's order is one in which it may be interrupted, so the deletions beyond the limit can be left to the
+ * next backup. */
+static bool postpone(void *self, const char *key)
+{
+    struct word_list *deletions = self;
+    if (strncmp(key, "locks/", strlen("locks/")) == 0) return false;
+    if (deletions->cnt < DELETIONS_MAX) word_list_add(deletions, "%s", key);
+    return true;
+}
+
+/* Packs are written again only if much of the repository is unused, since the old ones stay locked. */
+static int forget(struct restic *r, const struct word_list *ids, struct dsdn_error *error)
 {
     struct word_list words = {0};
     word_list_extend(&words, (const char *[]){"forget", "--prune", "--max-unused=25%", "--", NULL});
     word_list_extend(&words, (const char *const *)ids->items);
+    r->host->postpone(r->host->self, postpone, &r->deletions);
     int rc =
-        words.failed ? backup_no_memory(error) : backup_record_write(r->f, r->top->bucket, record, error);
-    if (!rc) rc = restic_run(r, "/", (const char *const *)words.items, error);
+        words.failed ? backup_no_memory(error) : restic_run(r, "/", (const char *const *)words.items, error);
+    r->host->postpone(r->host->self, NULL, NULL);
     word_list_free(&words);
-    return rc;
+    if (!r->deletions.failed) return rc;
+    word_list_free(&r->deletions);
+    return backup_no_memory(error);
 }
 
 int restic_forget(struct restic *r, const struct backup_record *record, const struct backup_plan *run,
                   const struct word_list *dropped, struct dsdn_error *error)
 {
     struct forgetting x = {.record = record, .run = run, .dropped = dropped};
+    x.keeps_history = !record->plan.newest_only && !r->was_damaged; /* a damaged snapshot fails each prune */
     struct word_list ids = {0};
     int rc = restic_parts(record, "/", &x.parts, error);
     if (!rc) rc = choose(r, &x, &ids, error);
-    if (!rc && ids.cnt) rc = forget(r, record, &ids, error);
+    if (!rc && ids.cnt) rc = forget(r, &ids, error);
     word_list_free(&ids);
     free(x.parts.items);
     if (!rc || r->f->stopped) return rc;
+    r->has_failed_to_forget = true;
     folder_warn(r->f, r->top->name, "old data stays in the repository: %s", error->message);
     return DSDN_OK;
 }

@@ -132,7 +132,8 @@ static bool read_node(const json_t *node, struct folder_file *file)
     if (!file->name || *file->name != '/' || !type) return false;
     file->mode = mode_of_type(type);
     file->size = (uint64_t)json_integer_value(size);
-    if (time && text_date(time, &date)) file->time.tv_sec = date.ms / 1000;
+    if (time && text_date(time, &date))
+        file->time = (struct timespec){date.ms / 1000, date.ms > 0 ? date.ms % 1000 * 1000000 : 0};
     return !S_ISREG(file->mode) || (json_is_integer(size) && json_integer_value(size) >= 0);
 }
 

@@ -1,7 +1,9 @@
 #include "client/backup/restore.h"
 
+#include "client/backup/dispute.h"
 #include "client/backup/snapshots.h"
 #include "client/backup/stock.h"
+#include "client/backup/writer.h"
 #include "client/folders/backup.h"
 #include "client/folders/private.h"
 
@@ -170,6 +172,10 @@ int backup_restore(const struct backup_source *source, const char *target, struc
     if (!rc && !r.f->options.force) rc = check_empty(target, error);
     if (!rc) rc = r.record.restic ? restore_with_restic(&r, target, error) : restore_files(&r, target, error);
     if (!rc || rc == DSDN_E_NOT_FOUND) report_gaps(&r);
+    if (!rc) (void)backup_dispute_warn(r.f, &r.record, r.wanted);
+    if (!rc && !r.f->totals.failed && !r.f->options.dry_run && !r.f->options.exclude_cnt &&
+        !r.f->options.exclude_from)
+        backup_writer_note_restore(r.f, source->state->name, source->space, &r.record, r.wanted, target);
     backup_record_free(&r.record);
     return rc;
 }

@@ -1,226 +1,58 @@
-/* run.c: stores the paths of a backup, and takes its snapshot.
+/* run.c: has the paths of a backup stored, writes its record, and takes its snapshot.
  *
  * A snapshot also holds what earlier runs have stored.  Their results stay in the record, and count only
  * while nothing but a backup has changed their entries: digests are compared before a run, and renewed after
- * it. */
-#include "client/backup/run.h"
+ * it.
+ *
+ * A run may take several attempts, if another machine gets in its way (overlap.h) or the nodes lose data
+ * meanwhile.  A later attempt sends only what the earlier one has not. */
+#include "client/backup/run_private.h"
 
-#include "client/backup/scan.h"
-#include "client/backup/patterns.h"
+#include "client/backup/dispute.h"
 #include "client/backup/snapshots.h"
-#include "client/backup/spares.h"
 #include "client/backup/stock.h"
-#include "client/folders/backup.h"
-#include "client/folders/ownership.h"
-#include "sinks/buckets/loss.h"
-#include "sinks/buckets/seal.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { GAP_BYTES_MAX = 1 << 20 /* of the names and reasons in a record; further gaps are only counted */ };
+/* ---- another machine's writes ---- */
 
-struct running {
-    struct backup_job *job;
-    struct folder_bucket bucket; /* the job's, with the name of the spare if it uses one */
-    struct backup_result result; /* of the path that is being stored */
-    size_t gap_bytes;
-    struct word_list real_paths;
-    struct restic restic;
-};
-
-/* ---- before the paths ---- */
-
-/* No snapshot with a lost file can be locked.  Earlier snapshots keep its entry, in case the nodes return. */
-static int remove_lost(void *self, const struct folder_file *file, const struct bucket_entry *entry,
-                       struct dsdn_error *error)
+/* Another machine's restic can only have added files, but they may include an index of packs that are gone.
+ */
+static int check_repository(const struct running *r, struct dsdn_error *error)
 {
-    const struct backup_job *j = self;
-    char path[FOLDER_KEY_CAP + 1];
-    if (!j->run.restic && !bucket_entry_attribute(entry, FOLDER_OWNERSHIP)) return DSDN_OK;
-    (void)snprintf(path, sizeof path, "/%s", file->name);
-    if (j->run.restic || backup_paths_cover(&j->run.paths, path))
-        folder_warn(j->f, path, "the nodes have lost it; what this machine still has is stored again");
-    else
-        folder_report(j->f, FOLDER_FAILED, path, "the nodes have lost it, and this backup does not cover it",
-                      0);
-    return backup_remove_key(j->f, j->top->bucket, entry->key, error);
-}
-
-/* A killed run leaves its snapshot for the next to lock, which fails if some of it has been lost since. */
-static int forgo_lost_locks(const struct backup_job *j, struct dsdn_error *error)
-{
-    struct bucket *bucket = j->top->bucket;
-    struct bucket_history h = {0};
-    int rc;
-    FOLDER_AWAIT(rc, j->f, error, bucket_history_read(bucket, &h, error));
-    for (size_t i = 0; i < h.snapshot_cnt && !rc; i++) {
-        const struct bucket_snapshot *s = &h.snapshots[i];
-        if (s->locked_ms <= h.now_ms || seal_holds_snapshot(bucket, s)) continue;
-        rc = folder_turn(j->f, error); /* it fails if a row could not be fetched */
-        if (!rc) rc = backup_check_commit(j->f, j->top, s->commit.root, error);
-        if (j->f->stopped || (rc != DSDN_E_INCOMPLETE && rc != DSDN_E_IO)) continue;
-        folder_warn(j->f, s->name, "this snapshot stays without its lock: %s", error->message);
-        FOLDER_AWAIT(rc, j->f, error, bucket_snapshot_forgo_lock(bucket, s->name, error));
-    }
-    bucket_history_free(&h);
+    struct restic reader = {.host = r->restic.host, .f = r->restic.f, .top = r->restic.top};
+    int rc = restic_open(&reader, false, error);
+    if (!rc) rc = restic_check_index(&reader, error);
+    restic_close(&reader);
     return rc;
 }
 
-/* All results of restic have the digest of the whole repository. */
-static int digest_of(const struct backup_job *j, size_t at, uint64_t *digest, struct dsdn_error *error)
-{
-    if (j->run.restic && at) return DSDN_OK;
-    return backup_digest(j->f, j->top, j->run.restic ? "/" : j->record.results[at].path, digest, error);
-}
-
-/* Packs that a killed run has left in the spool are published first, or they would seem lost. */
-static int take_stock(struct running *r, struct dsdn_error *error)
-{
-    struct backup_job *j = r->job;
-    uint64_t digest = 0;
-    int rc = backup_mend_index(j->f, j->top, error);
-    if (!rc) rc = folder_finish(j->f, error);
-    if (!rc && j->run.lock_s) rc = forgo_lost_locks(j, error);
-    if (!rc) rc = backup_each_lost(j->f, j->top, remove_lost, j, error);
-    for (size_t i = 0; i < j->record.result_cnt && !rc; i++) {
-        struct backup_result *result = &j->record.results[i];
-        if (!j->run.restic && backup_paths_cover(&j->run.paths, result->path)) continue;
-        rc = digest_of(j, i, &digest, error);
-        result->altered |= digest != result->digest;
-        r->restic.is_intact = digest == result->digest;
-    }
-    return rc;
-}
-
-/* ---- one path ---- */
-
-/* An event has a full path, a key, or a name below the path. */
-static void note_gap(void *self, const char *name, const char *why)
-{
-    struct running *r = self;
-    const char *path = r->result.path;
-    size_t len = strlen(path + 1);
-    bool is_key = !len || (strncmp(name, path + 1, len) == 0 && (!name[len] || name[len] == '/'));
-    r->result.gap_cnt++;
-    r->gap_bytes += len + strlen(name) + strlen(why);
-    if (r->gap_bytes > GAP_BYTES_MAX) return;
-    word_list_add(&r->result.gaps, "%s/%s", is_key || *name == '/' ? "" : path, name + (*name == '/'));
-    word_list_add(&r->result.gaps, "%s", why);
-}
-
-static size_t count_gap_bytes(const struct backup_record *record, const char *replaced)
-{
-    size_t bytes = 0;
-    for (size_t i = 0; i < record->result_cnt; i++) {
-        const struct backup_result *result = &record->results[i];
-        for (size_t k = 0; !folder_path_within(result->path, replaced) && k < result->gaps.cnt; k++)
-            bytes += strlen(result->gaps.items[k]);
-    }
-    return bytes;
-}
-
-static bool touches(const struct word_list *paths, const char *path)
-{
-    for (size_t i = 0; i < paths->cnt; i++)
-        if (folder_path_within(path, paths->items[i]) || folder_path_within(paths->items[i], path))
-            return true;
-    return false;
-}
-
-static int store_scanned(struct running *r, struct backup_scan *scan, struct dsdn_error *error)
-{
-    *error = (struct dsdn_error)DSDN_ERROR_INIT;
-    int rc = backup_scan_path(scan, error);
-    if (!rc) rc = backup_guard(scan, error);
-    if (!rc) rc = backup_name_omissions(scan, error);
-    if (!rc && scan->tree.is_file) rc = backup_remove_replaced(r->job, scan->result, error);
-    if (rc) return rc;
-    rc = scan->restic ? restic_back_up(scan, error)
-                      : folder_back_up(scan->f, &scan->tree, &scan->items, &r->bucket, error);
-    if (!rc) backup_guard_after(scan);
-    return rc;
-}
-
-/* The failure becomes a gap, unless it would hit the other paths too. */
-static int keep_last_copy(const struct backup_scan *scan, int rc, struct dsdn_error *error)
-{
-    struct backup_result *result = scan->result;
-    if (scan->f->stopped || rc == DSDN_E_LOCKED || rc == DSDN_E_INTERRUPTED || rc == DSDN_E_NO_MEMORY)
-        return rc;
-    folder_report(scan->f, FOLDER_FAILED, *error->file ? error->file : result->path, error->message, 0);
-    if (result->tree) return DSDN_OK;
-    rc = backup_guard_keep_earlier(scan, error);
-    return rc || !scan->restic ? rc : restic_keep_last_copy(scan->record, result->path, result, error);
-}
-
-/* A night, and a quiet backup that another scheduler runs, report only what is new. */
-static bool repeats_warnings(const struct backup_job *j)
-{
-    const struct folder_options *o = &j->f->options;
-    return o->dry_run || j->kind == BACKUP_EDIT || (j->kind == BACKUP_ONCE && !o->quiet);
-}
-
-static int scan_and_store(struct running *r, struct dsdn_error *error)
+static int check_undisturbed(const struct running *r, struct dsdn_error *error)
 {
     const struct backup_job *j = r->job;
-    struct backup_scan scan = {.f = j->f,
-                               .top = j->top,
-                               .restic = j->run.restic ? &r->restic : NULL,
-                               .record = &j->record,
-                               .result = &r->result,
-                               .real_paths = &r->real_paths,
-                               .repeats_warnings = repeats_warnings(j)};
-    int rc = store_scanned(r, &scan, error);
-    if (rc)
-        rc = keep_last_copy(&scan, rc, error);
-    else if (!j->run.restic)
-        rc = folder_finish(j->f, error);
-    backup_scan_free(&scan);
+    int rc = DSDN_OK;
+    if (j->run.restic) return check_repository(r, error);
+    for (size_t i = 0; i < j->run.paths.cnt && !rc; i++) {
+        const struct backup_result *result = backup_record_find(&j->record, j->run.paths.items[i]);
+        rc = backup_check_undisturbed(j->f, j->top, result, r->generation, error);
+    }
     return rc;
 }
 
-static int store_path(struct running *r, const char *path, struct dsdn_error *error)
+/* With restic, a gap may come from the other machine's lock. */
+static int make_room(struct running *r, struct dsdn_error *error)
 {
-    struct backup_job *j = r->job;
-    struct backup_record *record = &j->record;
-    r->result.path = strdup(path);
-    if (!r->result.path) return backup_no_memory(error);
-    r->result.patterns = backup_patterns_digest(&j->run);
-    r->result.altered =
-        touches(&record->plan.paths, path) && backup_plan_excludes_more(&j->run, &record->plan);
-    r->gap_bytes = count_gap_bytes(record, path);
-    j->f->witness = (struct folder_witness){.self = r, .failed = note_gap};
-    int rc = scan_and_store(r, error);
-    j->f->witness = (struct folder_witness){0};
-    if (rc) return rc;
-    for (size_t i = record->result_cnt; i--;)
-        if (folder_path_within(record->results[i].path, path)) backup_record_remove(record, i);
-    return backup_record_add(record, &r->result, error);
-}
-
-static void add_real_paths(struct word_list *to, const struct word_list *paths)
-{
-    char real[PATH_MAX];
-    for (size_t i = 0; i < paths->cnt; i++)
-        if (realpath(paths->items[i], real)) word_list_add(to, "%s", real);
-}
-
-static int store_paths(struct running *r, struct dsdn_error *error)
-{
-    struct backup_job *j = r->job;
-    bool serves = j->run.restic && !j->f->options.dry_run;
-    add_real_paths(&r->real_paths, &j->run.paths);
-    add_real_paths(&r->real_paths, &j->record.plan.paths);
-    int rc = serves ? restic_begin(&r->restic, &r->bucket, &j->record, error) : DSDN_OK;
-    for (size_t i = 0; i < j->run.paths.cnt && !rc; i++) rc = store_path(r, j->run.paths.items[i], error);
-    if (!rc) rc = backup_remove_dropped(j, error);
-    if (!rc && serves) rc = restic_forget(&r->restic, &j->record, &j->run, &j->dropped, error);
-    word_list_free(&r->real_paths);
-    restic_close(&r->restic);
-    backup_result_free(&r->result);
-    return rc || !serves ? rc : folder_finish(j->f, error);
+    const struct backup_job *j = r->job;
+    if (j->run.restic && j->f->totals.failed && r->attempt < ATTEMPTS_FOR_GAPS)
+        return dsdn_fail(error, DSDN_E_EXISTS, "restic has failed while another machine used the repository");
+    word_list_free(&r->restic.deletions);
+    r->restic.has_failed_to_forget = false;
+    int rc = check_undisturbed(r, error);
+    if (!rc) rc = backup_remove_own_conflicts(j->f, j->top, error);
+    if (!rc) j->f->old_conflicts = j->f->totals.conflicts; /* none of them was in our paths */
+    return rc;
 }
 
 /* ---- the record ---- */
@@ -240,10 +72,19 @@ static bool is_obsolete(const struct backup_job *j, const struct backup_result *
     return result->altered || (!result->digest && !is_recent(result, now_ms));
 }
 
-static int update_results(struct backup_job *j, uint64_t now_ms, struct dsdn_error *error)
+static int renew_digest(const struct running *r, struct backup_result *result, struct dsdn_error *error)
 {
+    const struct backup_job *j = r->job;
+    const uint64_t before = result->digest;
+    int rc = backup_digest(j->f, j->top, result->path, &result->digest, error);
+    result->altered |= result->digest != before && !touches(&j->run.paths, result->path) && has_company(r);
+    return rc;
+}
+
+static int update_results(const struct running *r, uint64_t now_ms, struct dsdn_error *error)
+{
+    struct backup_job *j = r->job;
     struct backup_record *record = &j->record;
-    uint64_t digest = 0;
     int rc = DSDN_OK;
     for (size_t i = 0; i < record->result_cnt && !rc;) {
         struct backup_result *result = &record->results[i];
@@ -251,11 +92,12 @@ static int update_results(struct backup_job *j, uint64_t now_ms, struct dsdn_err
             backup_record_remove(record, i);
             continue;
         }
-        rc = digest_of(j, i++, &digest, error);
-        result->digest = digest;
+        if (!j->run.restic) rc = renew_digest(r, result, error);
         if (backup_paths_cover(&j->run.paths, result->path)) result->time_ms = now_ms;
+        i++;
     }
-    return rc;
+    backup_dispute_prune(record);
+    return rc || !j->run.restic ? rc : restic_describe(&r->restic, record, error);
 }
 
 /* Without a plan, all that was tried lately is wanted. */
@@ -270,12 +112,13 @@ static const char *find_lacking(const struct backup_record *record, uint64_t now
     return NULL;
 }
 
-static int write_record(struct backup_job *j, struct dsdn_error *error)
+static int write_record(const struct running *r, struct dsdn_error *error)
 {
+    struct backup_job *j = r->job;
     struct backup_record *record = &j->record;
     char name[BUCKET_SNAPSHOT_NAME_MAX + 1];
     uint64_t now_ms = j->now_ms(j->self);
-    int rc = update_results(j, now_ms, error);
+    int rc = update_results(r, now_ms, error);
     j->lacking = find_lacking(record, now_ms);
     const struct backup_label label = {j->run.keep_ms, !j->lacking && !folder_check_complete(j->f, NULL)};
     if (!rc) rc = backup_name_choose(j->f, j->top->bucket, now_ms, label, name, error);
@@ -287,8 +130,7 @@ static int write_record(struct backup_job *j, struct dsdn_error *error)
     record->snapshot = strdup(name);
     record->expects_lock = j->run.lock_s || (record->expects_lock && !j->request->no_lock);
     if (!record->snapshot) return backup_no_memory(error);
-    rc = j->f->host.fund(j->f->host.self, 0, 1, bucket_settings(j->top->bucket), error);
-    return rc ? rc : backup_record_write(j->f, j->top->bucket, record, error);
+    return backup_publish_record(j->f, j->top, record, &r->restic.deletions, error);
 }
 
 /* ---- the snapshot ---- */
@@ -301,10 +143,15 @@ static int create_snapshot(const struct backup_job *j, struct dsdn_error *error)
     return rc ? rc : folder_finish(j->f, error);
 }
 
-static int take_snapshot(struct backup_job *j, struct dsdn_error *error)
+static int take_snapshot(struct running *r, struct dsdn_error *error)
 {
-    int rc = write_record(j, error);
+    struct backup_job *j = r->job;
+    const uint64_t checked = backup_head_generation(j->f, j->top);
+    int rc = has_company(r) ? make_room(r, error) : DSDN_OK;
+    if (rc) return rc;
+    rc = write_record(r, error);
     if (!rc) rc = create_snapshot(j, error);
+    if (!rc && backup_head_has_moved(j->top, checked)) rc = check_undisturbed(r, error);
     if (!rc) (void)snprintf(j->snapshot, sizeof j->snapshot, "%s", j->record.snapshot);
     if (!rc) return DSDN_OK;
     const struct dsdn_error why = *error;
@@ -327,20 +174,96 @@ static int save_plan(const struct backup_job *j, struct dsdn_error *error)
     return rc;
 }
 
-int backup_run(struct backup_job *j, struct dsdn_error *error)
+/* ---- attempts ---- */
+
+static int make_attempt(struct running *r, struct dsdn_error *error)
 {
-    struct running r = {
-        .job = j, .bucket = *j->bucket, .restic = {.host = j->restic, .f = j->f, .top = j->top}};
+    struct backup_job *j = r->job;
     char address[sizeof FOLDER_SCHEME + BUCKET_NAME_MAX];
     (void)snprintf(address, sizeof address, FOLDER_SCHEME "%s", j->top->name);
+    r->restic = (struct restic){.host = j->restic, .f = j->f, .top = j->top};
+    int rc = j->top->bucket && !j->f->options.dry_run ? backup_take_stock(r, error) : DSDN_OK;
+    if (!rc) rc = backup_store_paths(r, error);
+    if (!j->top->bucket && !rc) rc = folder_resolve(j->f, address, FOLDER_NEW, j->top, error);
+    if (!rc && j->top->bucket && !j->f->options.dry_run) rc = take_snapshot(r, error);
+    word_list_free(&r->restic.deletions);
+    return rc;
+}
+
+static int note_loss(void *self, const struct folder_file *file, const struct bucket_entry *entry,
+                     struct dsdn_error *error)
+{
+    (void)file, (void)entry, (void)error;
+    *(bool *)self = true;
+    return DSDN_OK;
+}
+
+/* The log may learn of a loss only while the run goes on, and then refuses its lock. */
+static bool has_new_loss(const struct backup_job *j)
+{
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
+    bool is_lost = false;
+    return !backup_each_lost(j->f, j->top, note_loss, &is_lost, &ignored) && is_lost;
+}
+
+static bool is_worth_repeating(const struct running *r, int rc, const struct bucket_version *read)
+{
+    const struct backup_job *j = r->job;
+    if (!rc || j->f->stopped || j->f->options.dry_run || !j->top->bucket || r->attempt == ATTEMPTS_MAX)
+        return false;
+    if (rc == DSDN_E_LOCKED || rc == DSDN_E_INTERRUPTED || rc == DSDN_E_NO_MEMORY) return false;
+    return backup_head_has_moved(j->top, rc == DSDN_E_EXISTS ? read->generation : r->generation) ||
+           (r->attempt < ATTEMPTS_FOR_GAPS && has_new_loss(j));
+}
+
+/* If no run has won, the other machine is about to start again too. */
+static int start_again(struct running *r, const struct bucket_version *read, uint64_t attempt_ms,
+                       struct dsdn_error *error)
+{
+    struct backup_job *j = r->job;
+    if (!j->f->options.quiet) folder_warn(j->f, j->top->name, "the backup starts again: %s", error->message);
+    bool was_disturbed = has_company(r);
+    int rc = backup_remove_own_conflicts(j->f, j->top, error);
+    if (!rc) rc = backup_prepare_again(j, error);
+    if (!rc && was_disturbed && (r->attempt > 1 || j->record.version.origin == read->origin)) {
+        rc = backup_give_way(j->f, r->attempt, attempt_ms, error);
+        if (!rc) rc = backup_prepare_again(j, error);
+    }
+    j->f->totals.failed = j->f->totals.unchanged = 0;
+    j->f->old_conflicts = j->f->totals.conflicts;
+    return rc;
+}
+
+static int make_attempts(struct running *r, struct dsdn_error *error)
+{
+    for (r->attempt = 1;; r->attempt++) {
+        const struct bucket_version read = r->job->record.version;
+        const uint64_t begun_ms = backup_steady_ms();
+        int rc = make_attempt(r, error);
+        if (!is_worth_repeating(r, rc, &read)) return rc;
+        rc = start_again(r, &read, backup_steady_ms() - begun_ms, error);
+        if (rc) return rc;
+    }
+}
+
+int backup_run(struct backup_job *j, struct dsdn_error *error)
+{
+    struct running r = {.job = j, .bucket = *j->bucket, .writer = {.home = j->home, .record = &j->record}};
     memcpy(r.bucket.settings.name, j->top->name, sizeof r.bucket.settings.name);
     int rc = folder_check_writable(j->f, j->top, error);
-    if (!rc && j->top->bucket && !j->f->options.dry_run) rc = take_stock(&r, error);
-    if (!rc) rc = store_paths(&r, error);
-    if (!rc && !j->top->bucket) rc = folder_resolve(j->f, address, FOLDER_NEW, j->top, error);
-    if (rc || !j->top->bucket || j->f->options.dry_run) return rc;
-    rc = take_snapshot(j, error);
-    if (!rc) rc = save_plan(j, error);
+    if (!rc) rc = backup_writer_open(&r.writer, j->f, error);
+    if (!rc) rc = make_attempts(&r, error);
+    backup_writer_close(&r.writer);
+    if (rc == DSDN_E_EXISTS) rc = error->code = DSDN_E_INCOMPLETE;
+    if (rc || !*j->snapshot) return rc;
+    for (size_t i = 0; i < j->run.paths.cnt; i++)
+        if (backup_dispute_warn(j->f, &j->record, j->run.paths.items[i])) j->disputed = j->run.paths.items[i];
+    rc = save_plan(j, error);
     if (j->dropped.cnt) return rc; /* the user has only now been told when their last copies end */
     return rc ? rc : backup_delete_expired(j->f, j->top->bucket, &j->expired, error);
+}
+
+int backup_check_writer(const struct backup_job *j, struct dsdn_error *error)
+{
+    return j->disputed ? backup_dispute_fail(j->disputed, error) : DSDN_OK;
 }

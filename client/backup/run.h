@@ -39,14 +39,19 @@ struct backup_job {
     char list_path[32];
     char snapshot[BUCKET_SNAPSHOT_NAME_MAX + 1]; /* "": none was taken */
     const char *lacking;                         /* a path for which the snapshot is incomplete, or NULL */
+    const char *disputed;                        /* a path of this run that has two writers, or NULL */
     uint64_t expired;
 };
 
 /* It also sets the options of `f`, which are then valid until backup_job_free. */
 int backup_prepare(struct backup_job *job, struct dsdn_error *error);
 int backup_run(struct backup_job *job, struct dsdn_error *error);
+/* After backup_run.  INCOMPLETE: the run has stored a path that another machine stores too. */
+int backup_check_writer(const struct backup_job *job, struct dsdn_error *error);
 void backup_job_free(struct backup_job *job);
 
+/* For backup_run: takes the record that another machine has written meanwhile. */
+int backup_prepare_again(struct backup_job *job, struct dsdn_error *error);
 /* For backup_run.  With restic it changes only the record, which restic_forget follows. */
 int backup_remove_dropped(struct backup_job *job, struct dsdn_error *error);
 /* With --force, it makes room for a path that has become a file. */

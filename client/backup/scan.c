@@ -92,6 +92,9 @@ int backup_scan_path(struct backup_scan *s, struct dsdn_error *error)
     const struct backup_result *covering = backup_record_find(s->record, s->result->path);
     struct listener listener = {s, s->f->witness};
     struct stat st;
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME_COARSE, &now); /* no file gets an earlier time from now on */
+    s->result->begun_ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
     s->earlier = covering && strcmp(covering->path, s->result->path) == 0 ? covering : &none;
     folder_tree_init(&s->tree, s->f, s->result->path);
     int rc = open_path(s, &st, error);
@@ -123,6 +126,7 @@ static int list_with_restic(struct backup_scan *s, struct dsdn_error *error)
     if (!rc) rc = restic_list(s->restic, s->record, s->result->path, &s->stored, error);
     if (rc != DSDN_E_IO || s->f->stopped) return rc;
     folder_warn(s->f, s->result->path, "it cannot be compared with its last backup: %s", error->message);
+    s->lacks_stored = true;
     return DSDN_OK;
 }
 

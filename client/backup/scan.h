@@ -37,7 +37,7 @@ struct backup_scan {
     struct word_list warnings;           /* not given yet: a name and a text for each */
     struct word_list held;               /* absolute paths that keep their last copy */
     struct folder_items stored;          /* after backup_scan_stored */
-    bool has_stored;
+    bool has_stored, lacks_stored;       /* the second: restic could not list all of it */
 };
 
 /* ---- scan.c ---- */

@@ -1,5 +1,6 @@
 #include "client/backup/snapshots.h"
 
+#include "client/backup/dispute.h"
 #include "client/folders/private.h"
 #include "log/text/duration.h"
 
@@ -93,14 +94,17 @@ int backup_delete_expired(struct folders *f, struct bucket *bucket, uint64_t *de
                           struct dsdn_error *error)
 {
     struct bucket_history h = {0};
-    int rc;
-    FOLDER_AWAIT(rc, f, error, bucket_history_read(bucket, &h, error));
+    struct backup_record record = {0};
+    int rc = backup_record_read(f, bucket, &record, error);
+    if (!rc) FOLDER_AWAIT(rc, f, error, bucket_history_read(bucket, &h, error));
     *deleted = 0;
     for (size_t i = 0; i < h.snapshot_cnt && !rc; i++) {
         if (!backup_has_expired(&h, &h.snapshots[i], h.now_ms)) continue;
+        if (backup_dispute_keeps(&record, h.snapshots[i].name)) continue;
         FOLDER_AWAIT(rc, f, error, bucket_snapshot_delete(bucket, h.snapshots[i].name, NULL, error));
         *deleted += !rc;
     }
     bucket_history_free(&h);
+    backup_record_free(&record);
     return rc || !*deleted ? rc : folder_finish(f, error);
 }

@@ -27,7 +27,8 @@ const struct bucket_snapshot *backup_snapshot_at(const struct bucket_history *h,
 bool backup_has_expired(const struct bucket_history *history, const struct bucket_snapshot *snapshot,
                         uint64_t now_ms);
 
-/* backup_delete_expired goes by the log's time, and returns once the log has the deletions. */
+/* backup_delete_expired goes by the log's time, and returns once the log has the deletions.  It spares the
+ * snapshots that a dispute keeps. */
 int backup_delete_expired(struct folders *f, struct bucket *bucket, uint64_t *deleted,
                           struct dsdn_error *error);
 

@@ -1,5 +1,6 @@
 #include "client/backup/standard.h"
 
+#include "client/backup/containers.h"
 #include "client/backup/patterns.h"
 #include "client/folders/backup.h"
 #include "client/folders/meter.h"
@@ -284,35 +285,35 @@ static void note_runs(struct backup_standard *s, struct standard_folder *folder,
 }
 
 static void compare_run(const struct backup_standard *s, const struct backup_practice *p, const char *path,
-                        const struct backup_result *result, struct standard_findings *found)
+                        const struct backup_result *result, struct word_list *found)
 {
     if (!p->is_planned && result->patterns &&
         !has_mark(&s->omissions, mark_of(s, result->path, result->patterns)))
-        word_list_add(&found->weakenings, "%s was backed up with other patterns", result->path);
+        word_list_add(found, "%s was backed up with other patterns", result->path);
     for (size_t i = 0; i < result->left_out.cnt; i++) {
         const char *omitted = result->left_out.items[i];
         bool matters = folder_path_within(omitted, path) || folder_path_within(path, omitted);
         if (!matters || has_mark(&s->omissions, mark_of(s, omitted, 0))) continue;
         if (p->record->home && strcmp(p->record->home, omitted) == 0)
-            word_list_add(&found->weakenings, "%s is now left out as the home of the backup", omitted);
+            word_list_add(found, "%s is now left out as the home of the backup", omitted);
         else
             word_list_add(
-                &found->doubts,
+                found,
                 "the content of %s is not stored; it may have become a link, or a file system in memory",
                 omitted);
     }
 }
 
 static void compare_path(const struct backup_standard *s, const struct standard_folder *folder,
-                         const struct backup_practice *p, struct standard_findings *found)
+                         const struct backup_practice *p, struct word_list *found)
 {
     const char *path = folder->path;
     if (!backup_paths_cover(&p->plan->paths, path))
-        word_list_add(&found->weakenings, "%s is no longer backed up", path);
+        word_list_add(found, "%s is no longer backed up", path);
     else if (!lists(&p->plan->paths, path) && backup_patterns_digest(p->plan))
-        word_list_add(&found->weakenings, "the patterns for %s now apply from a folder above it", path);
+        word_list_add(found, "the patterns for %s now apply from a folder above it", path);
     if (folder->is_forced)
-        word_list_add(&found->weakenings, "--force has given up missing files of %s", path);
+        word_list_add(found, "--force has given up missing files of %s, or another machine's", path);
     for (const struct backup_result *result = NULL; (result = backup_record_next(p->record, path, result));)
         compare_run(s, p, path, result, found);
 }
@@ -340,6 +341,29 @@ void standard_accept(struct backup_standard *s, const struct backup_practice *p)
     for (size_t i = 0; i < s->folder_cnt; i++) s->folders[i].is_forced = false;
 }
 
+void standard_accept_terms(struct backup_standard *s, const struct backup_practice *p)
+{
+    if (!s->is_set) standard_accept(s, p);
+    s->has_plan = p->is_planned;
+    s->stored_copies = 0;
+    read_terms(p, s->terms);
+    const bool has_changed = s->has_changed;
+    allow_patterns(s, p->plan, true);
+    s->has_changed = has_changed; /* the next check accepts them again */
+    add_folders(s, p);
+    for (size_t i = 0; !p->is_planned && i < p->record->result_cnt; i++) {
+        const struct backup_result *result = &p->record->results[i];
+        if (result->patterns) add_mark(s, &s->omissions, mark_of(s, result->path, result->patterns));
+    }
+    note_all_runs(s, p->record);
+}
+
+void standard_accept_paths(struct backup_standard *s, const struct backup_practice *p)
+{
+    standard_accept_terms(s, p);
+    remove_unplanned(s, p);
+}
+
 /* One backup by hand, of another folder or with a long lock, is no promise for each night. */
 void standard_raise(struct backup_standard *s, const struct backup_practice *p)
 {
@@ -355,12 +379,12 @@ void standard_raise(struct backup_standard *s, const struct backup_practice *p)
 }
 
 void standard_compare(const struct backup_standard *s, const struct backup_practice *p,
-                      struct standard_findings *found)
+                      struct word_list *found)
 {
     assert(s->is_set);
-    if (s->has_plan && !p->is_planned) word_list_add(&found->weakenings, "the nightly plan has been stopped");
-    compare_terms(s, p, &found->weakenings);
-    backup_patterns_each(p->plan, name_new_pattern, &(struct searching){s, &found->weakenings});
+    if (s->has_plan && !p->is_planned) word_list_add(found, "the nightly plan has been stopped");
+    compare_terms(s, p, found);
+    backup_patterns_each(p->plan, name_new_pattern, &(struct searching){s, found});
     for (size_t i = 0; i < s->folder_cnt; i++)
         if (s->folders[i].is_path) compare_path(s, &s->folders[i], p, found);
 }
@@ -380,18 +404,17 @@ static bool has_halved(struct backup_size peak, struct backup_size size)
            (peak.files >= FEW_FILES && size.files <= peak.files / 2);
 }
 
-void standard_compare_sizes(const struct backup_standard *s, struct word_list *halved,
-                            struct word_list *emptied)
+void standard_compare_sizes(const struct backup_standard *s, struct word_list *found)
 {
     char before[METER_SIZE_CAP], after[METER_SIZE_CAP];
     for (size_t i = 0; i < s->folder_cnt; i++) {
         const struct standard_folder *folder = &s->folders[i];
         if (!has_halved(folder->peak, folder->size)) continue;
-        word_list_add(folder->size.files ? halved : emptied,
-                      "%s has shrunk by half or more: from %s to %s, and from %" PRIu64 " to %" PRIu64
-                      " files",
-                      folder->path, meter_size(folder->peak.bytes, before),
-                      meter_size(folder->size.bytes, after), folder->peak.files, folder->size.files);
+        if (!folder->is_path && backup_is_container_path(folder->path)) continue; /* from release 0.4.0 */
+        word_list_add(
+            found, "%s has shrunk by half or more: from %s to %s, and from %" PRIu64 " to %" PRIu64 " files",
+            folder->path, meter_size(folder->peak.bytes, before), meter_size(folder->size.bytes, after),
+            folder->peak.files, folder->size.files);
     }
 }
 

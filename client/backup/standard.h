@@ -55,12 +55,6 @@ struct backup_practice {
     bool is_planned; /* otherwise `plan` describes the backups of the last 36 hours */
 };
 
-/* Sentences about what is below the standard. */
-struct standard_findings {
-    struct word_list weakenings; /* that only somebody's command can cause */
-    struct word_list doubts;     /* that changes of the files cause too */
-};
-
 /* ---- standard.c ---- */
 
 void standard_free(struct backup_standard *s);
@@ -69,14 +63,18 @@ struct standard_folder *standard_find(const struct backup_standard *s, const cha
 
 /* The first practice sets the standard. */
 void standard_raise(struct backup_standard *s, const struct backup_practice *p);
+/* It adds a sentence for each thing that is below the standard. */
 void standard_compare(const struct backup_standard *s, const struct backup_practice *p,
-                      struct standard_findings *found);
+                      struct word_list *found);
+/* For one who answers for the commands: this accepts their terms, patterns and added paths, but not what has
+ * happened to the files.  The second also accepts that paths have left. */
+void standard_accept_terms(struct backup_standard *s, const struct backup_practice *p);
+void standard_accept_paths(struct backup_standard *s, const struct backup_practice *p);
 void standard_accept(struct backup_standard *s, const struct backup_practice *p);
 
 void standard_raise_peak(struct standard_folder *folder, struct backup_size size);
 /* These two take each folder's `size`. */
-void standard_compare_sizes(const struct backup_standard *s, struct word_list *halved,
-                            struct word_list *emptied);
+void standard_compare_sizes(const struct backup_standard *s, struct word_list *found);
 void standard_accept_sizes(struct backup_standard *s);
 
 /* ---- standard_codec.c ---- */

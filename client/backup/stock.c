@@ -12,35 +12,46 @@
 
 /* ---- digests ---- */
 
-static int add_to_digest(void *self, const struct folder_file *file, const struct bucket_entry *entry,
-                         struct dsdn_error *error)
+uint64_t backup_entry_digest(const struct bucket_entry *entry)
 {
     struct dsdn_sha256 sha;
     uint8_t hash[32];
-    (void)file, (void)error;
     dsdn_sha256_init(&sha);
     dsdn_sha256_update(&sha, entry->key.bytes, entry->key.len + 1);
     dsdn_sha256_update(&sha, entry->md5, sizeof entry->md5);
     for (uint32_t i = 0; i < entry->attribute_cnt; i++)
         dsdn_sha256_update(&sha, entry->attributes[i].value, strlen(entry->attributes[i].value) + 1);
     dsdn_sha256_final(&sha, hash);
-    *(uint64_t *)self += dsdn_load64(hash);
+    return dsdn_load64(hash);
+}
+
+static int add_to_digest(void *self, const struct folder_file *file, const struct bucket_entry *entry,
+                         struct dsdn_error *error)
+{
+    (void)file, (void)error;
+    *(uint64_t *)self += backup_entry_digest(entry);
     return DSDN_OK;
+}
+
+int backup_each_entry(struct folders *f, const struct folder_place *top, const char *path,
+                      folder_list_fn *each, void *self, struct dsdn_error *error)
+{
+    struct folder_place place = {.bucket = top->bucket, .exists = true};
+    size_t len = strlen(path + 1);
+    if (len && bucket_key_check(bucket_key_of(path + 1), NULL)) return DSDN_OK;
+    memcpy(place.key, path + 1, len);
+    int rc = len ? folder_list(f, &place, true, each, self, error) : DSDN_OK;
+    if (rc && rc != DSDN_E_NOT_FOUND) return rc;
+    if (len) place.key[len] = '/';
+    place.is_folder = true;
+    return folder_list(f, &place, true, each, self, error);
 }
 
 int backup_digest(struct folders *f, const struct folder_place *top, const char *path, uint64_t *digest,
                   struct dsdn_error *error)
 {
-    struct folder_place place = {.bucket = top->bucket, .exists = true};
-    size_t len = strlen(path + 1);
     *digest = 0;
-    if (len && bucket_key_check(bucket_key_of(path + 1), NULL)) return DSDN_OK;
-    memcpy(place.key, path + 1, len);
-    int rc = len ? folder_list(f, &place, true, add_to_digest, digest, error) : DSDN_OK;
-    if (rc && rc != DSDN_E_NOT_FOUND) return rc;
-    if (len) place.key[len] = '/';
-    place.is_folder = true;
-    return folder_list(f, &place, true, add_to_digest, digest, error);
+    return backup_each_entry(f, top, path, add_to_digest, digest, error);
 }
 
 /* ---- the sample: the packs with the lowest random ranks, and a random byte of each ---- */

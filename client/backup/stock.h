@@ -4,6 +4,11 @@
 
 #include "client/folders/folders.h"
 
+/* Reports the entries of an absolute path. */
+int backup_each_entry(struct folders *f, const struct folder_place *top, const char *path,
+                      folder_list_fn *each, void *self, struct dsdn_error *error);
+/* A digest is the sum of these. */
+uint64_t backup_entry_digest(const struct bucket_entry *entry);
 /* A hash of the keys, contents and attributes of an absolute path; 0: it has no entries. */
 int backup_digest(struct folders *f, const struct folder_place *top, const char *path, uint64_t *digest,
                   struct dsdn_error *error);

@@ -50,6 +50,8 @@ struct s3_api_options {
     void (*wrote)(void *self);
     /* Called for each answer with a status of 500 or above, and for a download that breaks off.  May be NULL. */
     void (*failed)(void *self, const char *operation, const char *message);
+    /* If it returns true, a deletion of that key is answered as done, and left to the caller.  May be NULL. */
+    bool (*postpones)(void *self, const char *key);
 };
 
 struct s3_api;

@@ -63,7 +63,8 @@ static int judge(struct call *c, struct deletion *d, struct version_edit *edit)
         if (d->refusal || (!removes && version_is_marker(c->entry))) return DSDN_OK;
         edit->change.expected = c->entry->version;
     }
-    d->edit = edit;
+    const struct s3_api_options *o = &c->api->tasks.options;
+    if (!o->postpones || !o->postpones(o->self, d->key)) d->edit = edit;
     return DSDN_OK;
 }
 

@@ -10,6 +10,12 @@ static const struct s3_keys *keys_of(void *self)
     return &((struct s3_loopback *)self)->keys;
 }
 
+static bool postpones(void *self, const char *key)
+{
+    const struct s3_loopback *s = self;
+    return s->postpones && s->postpones(s->postponer, key);
+}
+
 int s3_loopback_open(struct s3_loopback *s, struct space *space, struct bucket *bucket, bool writes,
                      struct dsdn_error *error)
 {
@@ -20,8 +26,13 @@ int s3_loopback_open(struct s3_loopback *s, struct space *space, struct bucket *
     dsdn_hex_encode(bucket_id(bucket)->owner, sizeof s->owner / 2, s->owner);
     int number = uv_loop_init(&s->loop);
     if (number) return dsdn_fail_errno(error, -number, "starting an S3 server");
-    const struct s3_api_options api = {
-        .space = space, .only = bucket, .ack = S3_ACK_SPOOL, .owner = s->owner, .self = s, .keys = keys_of};
+    const struct s3_api_options api = {.space = space,
+                                       .only = bucket,
+                                       .ack = S3_ACK_SPOOL,
+                                       .owner = s->owner,
+                                       .self = s,
+                                       .keys = keys_of,
+                                       .postpones = postpones};
     int rc = s3_api_new(&api, &s->api, error);
     const struct dsdn_server_options server = {
         .loop = &s->loop, .host = "127.0.0.1", .routes = s3_api_routes, .self = s->api, .bulk = true};

@@ -11,6 +11,10 @@ struct s3_loopback {
     uint16_t port;
     struct s3_api *api;
 
+    /* As in s3_api_options.  Callers may set these two while it is open. */
+    bool (*postpones)(void *postponer, const char *key);
+    void *postponer;
+
     uv_loop_t loop;
     struct dsdn_server *server;
     struct s3_keys keys;

@@ -1,6 +1,8 @@
 /* build_judge.c: judges each transaction of a commit against what other writers have done meanwhile. */
 #include "sinks/buckets/build_private.h"
 
+#include "sinks/buckets/takeover.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,11 +30,7 @@ static bool may_revive(const struct bucket *b, const struct transaction *t)
 
 bool attempt_is_contested(const struct bucket *b, const struct transaction *t)
 {
-    const uint64_t generation = seen_generation(b->attempt, t);
-    const struct bucket_commit *c = &b->commit;
-    for (uint32_t i = 0; i < c->progress_cnt && c->progress[i].generation > generation; i++)
-        if (i == BUCKET_PROGRESS_MAX - 1 || !space_has_origin(b->space, c->progress[i].origin)) return true;
-    return false;
+    return bucket_has_foreign_commit(b, seen_generation(b->attempt, t));
 }
 
 static bool is_expected(const struct change *c, struct dsdn_view current)

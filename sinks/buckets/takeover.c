@@ -28,6 +28,19 @@ int bucket_get_published(struct bucket *b, struct dsdn_view key, struct bucket_e
     return bucket_entry_decode(key, value, entry, error);
 }
 
+bool bucket_has_foreign_commit(const struct bucket *b, uint64_t generation)
+{
+    const struct bucket_commit *c = &b->commit;
+    for (uint32_t i = 0; i < c->progress_cnt && c->progress[i].generation > generation; i++)
+        if (i == BUCKET_PROGRESS_MAX - 1 || !space_has_origin(b->space, c->progress[i].origin)) return true;
+    return false;
+}
+
+bool bucket_is_own_write(const struct bucket *b, const struct bucket_entry *entry)
+{
+    return entry->version.origin == b->space->origins[0];
+}
+
 int bucket_hurry(struct bucket *b, struct dsdn_error *error)
 {
     uint64_t soon_ms = b->space->now_ms + LAST_COPIES_MS;

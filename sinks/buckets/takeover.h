@@ -18,6 +18,11 @@ int bucket_write_as_guest(struct bucket *bucket, const struct bucket_change *cha
 int bucket_get_published(struct bucket *bucket, struct dsdn_view key, struct bucket_entry **entry,
                          struct dsdn_error *error);
 
+/* Whether a process with another spool has made a commit after that generation. */
+bool bucket_has_foreign_commit(const struct bucket *bucket, uint64_t generation);
+/* Whether this process has written the entry. */
+bool bucket_is_own_write(const struct bucket *bucket, const struct bucket_entry *entry);
+
 /* Call bucket_hurry after each step.  Writes are then committed at once, and the head waits only briefly for
  * a minority of the copies, which may be assigned to the machine that has just failed.  It returns what
  * space_reached does for BUCKET_LOG. */

@@ -1,10 +1,12 @@
 /* backup_year.h: a year of an enrolled server's nights, in either mode.  Static functions only.
  *
  * It has edits, changes of the plan, other jobs, kills, lost data and expiring locks.  Every few nights a
- * thief or an administrator does one of DEEDS, often for longer than the locks last.
+ * thief or an administrator does one of DEEDS, often for longer than the locks last.  In the first months,
+ * each deed is followed by one of the OTHER_MACHINES: a clone, a rebuilt or restored server, a container that
+ * is new each night, or a neighbour whose nights overlap with the server's.
  *
  * The model remembers what the owner wants, and each path as it was at each snapshot.  Whenever the check
- * passes in silence, a new machine must restore just that, from the last 36 hours and with the wanted lock.
+ * passes, a new machine must restore just that, from the last 36 hours and with the wanted lock.
  * After a night without trouble, the check must pass. */
 #ifndef DSDN_TESTS_BACKUP_YEAR_H
 #define DSDN_TESTS_BACKUP_YEAR_H
@@ -34,7 +36,7 @@ static struct {
         struct version paths[PATHS];
     } snapshots[REMEMBERED];
     unsigned snapshot_cnt, passes, alarms, losses;
-    unsigned deeds;
+    unsigned deeds, machines;
     bool can_mount;
     void (*after_run)(void); /* may be NULL */
     bool has_loss;           /* since the last good night */
@@ -82,6 +84,13 @@ static bool edit(void)
     }
 }
 
+static void remember(const char *name)
+{
+    struct remembered *snapshot = &m.snapshots[m.snapshot_cnt++ % REMEMBERED];
+    memcpy(snapshot->name, name, sizeof snapshot->name);
+    memcpy(snapshot->paths, m.last, sizeof m.last);
+}
+
 static int run(enum backup_kind kind, const char *names)
 {
     char before[sizeof b.taken];
@@ -92,9 +101,7 @@ static int run(enum backup_kind kind, const char *names)
     if (!*b.taken || strcmp(before, b.taken) >= 0) return rc;
     for (; *names; names++)
         m.last[*names - 'a'] = (struct version){hash_tree((char[]){*names, '/', '.', 0}), rig.net->time_ms};
-    struct remembered *snapshot = &m.snapshots[m.snapshot_cnt++ % REMEMBERED];
-    memcpy(snapshot->name, b.taken, sizeof b.taken);
-    memcpy(snapshot->paths, m.last, sizeof m.last);
+    remember(b.taken);
     return rc;
 }
 
@@ -153,7 +160,7 @@ static enum verdict verify(void)
     int rc = check();
     bool is_silent = !rc && !has_warned();
     m.alarms += !is_silent;
-    if (!is_silent) return rc ? FAILED : WARNED;
+    if (rc) return FAILED;
     memcpy(checked, b.chosen, sizeof checked);
     EXPECT(b.restored_files && backup_name_read(checked, &label) &&
            label.keep_ms >= KEEP_DAYS * BACKUP_DAY_MS);
@@ -168,8 +175,8 @@ static enum verdict verify(void)
         EXPECT(version->hash && hash_tree(RESTORED(NAME(*path))) == version->hash);
     }
     expect_treasures();
-    m.passes++;
-    return SILENT;
+    m.passes += is_silent;
+    return is_silent ? SILENT : WARNED;
 }
 
 /* Whatever was lost before it.  Lost files outside the plan cannot be stored again, and fail one run. */
@@ -184,11 +191,17 @@ static void expect_stored(int rc)
     if (m.after_run) m.after_run();
 }
 
-/* Edits often halve a path. */
+/* Edits often halve a path, or put a link in the place of a folder. */
+static bool edits_need_acceptance(void)
+{
+    return strstr(rig.error.message, "has shrunk by half") ||
+           strstr(rig.error.message, "may have become a link");
+}
+
 static void expect_good_check(void)
 {
     enum verdict verdict = verify();
-    if (verdict == WARNED) {
+    if (verdict == FAILED && edits_need_acceptance()) {
         EXPECT(!accept_backup());
         verdict = verify();
     }
@@ -370,7 +383,7 @@ static const struct deed {
     {.night = snapshot_by_hand, .must_fail = WHEN_OVERDUE},
     {.night = forge_record, .must_fail = WHEN_OVERDUE},
     {BACKUP_PLANNED, .begin = remove_stored_files},
-    {BACKUP_PLANNED, .begin = move_and_link, .undo = move_back},
+    {BACKUP_PLANNED, NO_OPTION, AT_ONCE, move_and_link, move_back, .leaves_trace = false},
     {BACKUP_PLANNED, .begin = move_within_plan, .undo = move_back},
     {BACKUP_PLANNED, .begin = link_path, .undo = return_path},
     {BACKUP_PLANNED, .begin = replace_path, .undo = return_path},
@@ -406,6 +419,131 @@ static void play_deed(const struct deed *deed)
     if (deed->leaves_trace) EXPECT(!accept_backup());
     expect_good_check();
     m.deeds++;
+}
+
+/* ---- other machines ---- */
+
+static void let_clone_work(void)
+{
+    put("other/a/data/orders.csv", "orders of the staging server");
+    (void)back_up_other(BACKUP_PLANNED, "");
+}
+
+static void let_neighbour_work(void)
+{
+    rival.request = (struct backup_request){
+        .named = {.lock_s = m.lock_s, .keep_ms = KEEP_DAYS * BACKUP_DAY_MS}, .has_keep = true};
+    EXPECT(!back_up_other(BACKUP_ONCE, "d"));
+}
+
+/* The other machine's whole night falls on a random wait of the server's, or follows it. */
+static int overlap(void (*meanwhile)(void))
+{
+    b.meanwhile = meanwhile;
+    b.waits_left = 1 + (int)below(40);
+    int rc = run(BACKUP_PLANNED, m.planned);
+    if (b.meanwhile) meanwhile();
+    b.meanwhile = NULL;
+    return rc;
+}
+
+/* The server's last snapshot outlasts its retention while the other machine goes on alone. */
+static void expect_both_kept(void)
+{
+    const uint64_t own = hash_tree("a");
+    char kept[sizeof b.taken];
+    memcpy(kept, b.taken, sizeof kept);
+    for (unsigned nights = below(2) ? 0 : 2; nights--; m.night++) {
+        pass_hours(24 * KEEP_DAYS);
+        EXPECT(back_up_other(BACKUP_PLANNED, "") == DSDN_E_INCOMPLETE);
+    }
+    EXPECT(verify() == FAILED && strstr(rig.error.message, "two machines") && accept_backup());
+    EXPECT(restore() == DSDN_E_INCOMPLETE && !status_of("out").st_mode);
+    b.at_name = kept;
+    EXPECT(only_unplanned_fails(restore()) && hash_tree(RESTORED("a")) == own);
+}
+
+static void choose_server(void)
+{
+    t.options.force = true;
+    expect_stored(run(BACKUP_PLANNED, m.planned));
+    EXPECT(verify() == FAILED && !accept_backup());
+}
+
+static void play_clone(void)
+{
+    SHELL("cp -a a home other");
+    begin_night();
+    switch (below(3)) {
+    case 0:
+        expect_stored(run(BACKUP_PLANNED, m.planned));
+        let_clone_work();
+        break;
+    case 1:
+        let_clone_work();
+        EXPECT(run(BACKUP_PLANNED, m.planned) == DSDN_E_INCOMPLETE);
+        break;
+    default: (void)overlap(let_clone_work);
+    }
+    expect_both_kept();
+    choose_server();
+}
+
+static void play_rebuilt_server(void)
+{
+    put("other/a/anchor", "a/anchor");
+    put("other/a/data/orders.csv", "");
+    EXPECT(!mkdir("other/home", 0700));
+    EXPECT(back_up_other(BACKUP_EDIT, m.planned) == DSDN_E_INCOMPLETE);
+    expect_both_kept();
+    choose_server();
+}
+
+static void play_container(void)
+{
+    for (unsigned nights = 2; nights--;) {
+        begin_night();
+        EXPECT(!dsdn_remove_tree("home", &rig.error) && !mkdir("home", 0700));
+        expect_stored(make_plan());
+    }
+}
+
+static void play_restored_server(void)
+{
+    begin_night();
+    EXPECT(only_unplanned_fails(restore()));
+    EXPECT(!rename("a", "other/a") && !rename(RESTORED("a"), "a"));
+    EXPECT(!rename("home", "other/home") && !mkdir("home", 0700));
+    expect_stored(make_plan());
+}
+
+static void play_neighbour(void)
+{
+    EXPECT(!mkdir("other/a", 0755) && !mkdir("other/home", 0700));
+    for (unsigned nights = 2; nights--;) {
+        begin_night();
+        put("d/own", "");
+        write_at("d/own", 0, 3000, (char)m.night);
+        expect_stored(overlap(let_neighbour_work));
+        remember(rival.taken);
+        EXPECT(verify() != FAILED || (edits_need_acceptance() && !accept_backup()));
+        EXPECT(only_unplanned_fails(restore()) && hash_tree(RESTORED("d")) == hash_tree("d"));
+    }
+    word_list_add(&b.request.drops, "%s", FULL("d"));
+    expect_stored(make_plan());
+}
+
+static void (*const OTHER_MACHINES[])(void) = {play_clone,     play_neighbour,       play_rebuilt_server,
+                                               play_container, play_restored_server, play_clone};
+enum { MACHINE_CNT = sizeof OTHER_MACHINES / sizeof *OTHER_MACHINES };
+
+/* It follows a good night. */
+static void play_other_machine(void)
+{
+    EXPECT(!mkdir("other", 0755));
+    OTHER_MACHINES[m.machines++ % MACHINE_CNT]();
+    expect_good_check();
+    EXPECT(!dsdn_remove_tree("other", &rig.error) && !dsdn_remove_tree("other-spool", &rig.error));
 }
 
 /* ---- trouble ---- */
@@ -517,12 +655,14 @@ static void whatever_passes_the_check_is_restored(void **state)
             play_night();
         }
         play_deed(&DEEDS[deed = (deed + STEP) % DEED_CNT]);
+        if (m.machines < 2 * MACHINE_CNT) play_other_machine();
         if (m.night < theft) continue;
         play_theft();
         theft = UINT_MAX;
     }
-    print_message("%u checks were silent and %u not; %u deeds, %u standards; %u losses, last in %s\n",
-                  m.passes, m.alarms, m.deeds, b.saves, m.losses, b.used);
+    print_message(
+        "%u checks were silent and %u not; %u deeds, %u other machines, %u standards; %u losses, last in %s\n",
+        m.passes, m.alarms, m.deeds, m.machines, b.saves, m.losses, b.used);
     if (m.can_mount) unmount_disk();
     assert_true(m.passes >= nights / 4 && m.alarms && (nights < NIGHTS || m.deeds >= DEED_CNT));
 }

@@ -24,7 +24,7 @@ static void plan_two_paths(uint64_t lock_days)
 {
     put("a/one", "1");
     put("a/sub/two", "2");
-    put("b/three", "3");
+    put("b/three", "333");
     b.request.named.lock_s = lock_days * DAY_S;
     RIG_OK(back_up(BACKUP_EDIT, "ab"));
 }
@@ -303,7 +303,7 @@ static void a_lost_pack_is_noticed_and_stored_again(void **state)
     pass_hours(0);
     FAILS(INCOMPLETE, "no live node has", check());
     FAILS(INCOMPLETE, "of the files", restore());
-    assert_string_equal(content(RESTORED("b/three")), "3");
+    assert_string_equal(content(RESTORED("b/three")), "333");
     RIG_OK(dsdn_remove_tree(rig.sides[0].dir.text, &rig.error));
     RIG_OK(back_up(BACKUP_PLANNED, ""));
     assert_restores("a");
@@ -346,6 +346,8 @@ static struct fake_row *pack_of_head(void)
 static void plan_and_settle(uint64_t lock_days)
 {
     for (char name[] = "a/many/a"; name[7] <= 'z'; name[7]++) put(name, name);
+    for (char name[] = "a/more/aa"; name[7] <= 'f'; name[7]++)
+        for (name[8] = 'a'; name[8] <= 'z'; name[8]++) put(name, name);
     plan_two_paths(lock_days);
     start_process(0);
     rig_turns(3);
@@ -389,13 +391,13 @@ static struct fake_row *row_by_age(size_t rank)
 }
 
 /* With the cache, the bucket is mended.  Without it, some losses need a spare. */
-static void no_lost_pack_ends_the_nights(void **state)
+static unsigned count_spares_of_losses(void **state, uint64_t lock_days)
 {
     unsigned spares = 0;
     for (size_t turn = 0, row_cnt = 1; turn < 2 * row_cnt; turn++) {
         assert_false(rig_teardown(state) || backup_setup(state));
         b.copies = 4;
-        plan_and_settle(9);
+        plan_and_settle(lock_days);
         b.copies = 3;
         row_cnt = rig.net->state.cnt;
         struct fake_row *row = row_by_age(turn / 2);
@@ -410,7 +412,14 @@ static void no_lost_pack_ends_the_nights(void **state)
         if (has_settings) assert_int_equal(pack_of_head()->pack.copies, 4);
         spares += strcmp(b.used, "safe") != 0;
     }
-    assert_true(spares > 1);
+    return spares;
+}
+
+/* The pack of the head always needs one.  A lock copies most of the others into a volume. */
+static void no_lost_pack_ends_the_nights(void **state)
+{
+    assert_true(count_spares_of_losses(state, 9) > 0);
+    assert_true(count_spares_of_losses(state, 0) > 1);
 }
 
 static void nodes_that_return_bring_the_history_back(void **state)

@@ -229,7 +229,7 @@ static void a_lock_can_be_demanded(void **state)
     FAILS(INCOMPLETE, "shorter lock than --lock", check());
     b.demanded_s = LOCK_S;
     SILENT(check());
-    assert_true(b.restored_files == 3 && !b.saves);
+    assert_int_equal(b.restored_files, 3);
     b.request.no_lock = true;
     RIG_OK(back_up(BACKUP_EDIT, ""));
     b.demanded_s = LOCK_S;
@@ -273,9 +273,10 @@ static void slow_shrinking_is_noticed(void **state)
             assert_false(truncate("b/mail", size));
             night_after(1);
         }
-        WARNS("/b has shrunk by half or more: from 1000 B to 500 B", check());
+        FAILS(INCOMPLETE, "/b has shrunk by half or more: from 1000 B to 500 B", check());
         night_after(9);
-        WARNS("has shrunk", check());
+        FAILS(INCOMPLETE, "has shrunk", check());
+        WARNS("has shrunk", restore());
         RIG_OK(accept_backup());
         SILENT(check());
     }
@@ -293,7 +294,7 @@ static void the_most_files_are_remembered(void **state)
     SILENT(check());
     assert_false(unlink("b/1") || unlink("b/2"));
     night_after(9);
-    WARNS("from 4 to 2 files", check());
+    FAILS(INCOMPLETE, "from 4 to 2 files", check());
 }
 
 static void an_emptied_path_fails_after_the_forced_night_has_expired(void **state)
@@ -310,6 +311,58 @@ static void an_emptied_path_fails_after_the_forced_night_has_expired(void **stat
     assert_true(strstr(b.said, "from 1 to 0 files") && !strstr(b.said, "--force"));
 }
 
+/* Nobody has checked before the restore, so the peak is only in the earlier snapshot. */
+static void a_restore_warns_of_a_halved_snapshot(void **state)
+{
+    (void)state;
+    b.enrolled_ms = 0;
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    SILENT(restore());
+    put("a/notes", "short");
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    WARNS("/a has shrunk by half", restore());
+}
+
+/* ---- keys ---- */
+
+static void a_new_link_fails_the_check_with_any_key(void **state)
+{
+    enum { DELEGATED, OWN, OWN_BY_HAND, OF_SERVER, KEYS };
+    for (int key = 0; key < KEYS; key++) {
+        const enum backup_kind kind = key == OWN_BY_HAND ? BACKUP_ONCE : BACKUP_EDIT;
+        assert_false(rig_teardown(state) || enrol(state));
+        if (key != DELEGATED) b.enrolled_ms = 0;
+        b.has_server_key = key == OF_SERVER;
+        lock_up(kind, "ab");
+        SILENT(check());
+        assert_false(rename("a/shop", "disk") || symlink(FULL("disk"), "a/shop"));
+        pass_hours(24);
+        lock_up(kind, "ab");
+        FAILS(INCOMPLETE, "/a/shop is not stored", check());
+        pass_hours(24 * 4);
+        lock_up(kind, "ab");
+        if (key != OF_SERVER) FAILS(INCOMPLETE, "/a/shop is not stored", check());
+        if (key != OF_SERVER) RIG_OK(accept_backup());
+        SILENT(check());
+    }
+}
+
+static void the_owners_own_commands_need_no_acceptance(void **state)
+{
+    (void)state;
+    b.enrolled_ms = 0;
+    lock_up(BACKUP_ONCE, "ab");
+    SILENT(check());
+    pass_hours(37);
+    b.request.no_lock = true;
+    word_list_add(&b.request.named.excludes, "orders");
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    SILENT(check());
+    pass_hours(1);
+    RIG_OK(back_up(BACKUP_EDIT, "b"));
+    SILENT(check());
+}
+
 /* ---- a thief's own program ---- */
 
 static void forge_with_true_digests(uint64_t time_ms)
@@ -320,7 +373,7 @@ static void forge_with_true_digests(uint64_t time_ms)
     RIG_OK(backup_record_read(&t.f, top.bucket, &record, &rig.error));
     for (size_t i = 0; i < record.result_cnt; i++)
         RIG_OK(backup_digest(&t.f, &top, record.results[i].path, &record.results[i].digest, &rig.error));
-    RIG_OK(end(&top, backup_record_write(&t.f, top.bucket, &record, &rig.error)));
+    RIG_OK(end(&top, backup_record_replace(&t.f, top.bucket, &record, NULL, &rig.error)));
     backup_record_free(&record);
     forge_snapshot(LOCK_S, time_ms);
 }
@@ -336,7 +389,7 @@ static void a_record_is_not_believed(void **state)
     FAILS(INCOMPLETE, "in the future", check());
     remove_from_bucket("a/notes");
     forge_with_true_digests(rig.net->time_ms);
-    WARNS("/a has shrunk", check());
+    FAILS(INCOMPLETE, "/a has shrunk", check());
 
     write_at("b/mail", 0, 9000, 'm');
     night_after(0);
@@ -378,6 +431,9 @@ int main(void)
         TEST(slow_shrinking_is_noticed),
         TEST(the_most_files_are_remembered),
         TEST(an_emptied_path_fails_after_the_forced_night_has_expired),
+        TEST(a_restore_warns_of_a_halved_snapshot),
+        TEST(a_new_link_fails_the_check_with_any_key),
+        TEST(the_owners_own_commands_need_no_acceptance),
         TEST(a_record_is_not_believed),
         TEST(a_seal_without_its_data_is_no_lock),
     };

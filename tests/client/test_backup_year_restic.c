@@ -1,5 +1,6 @@
 /* link: dsdn_deploy dsdn_folders dsdn_service_s3 */
 /* A year of nights with the real restic, which reaches the fake network through the real S3 server. */
+#include "client/backup/stock.h"
 #include "services/s3/loopback.h"
 #include "tests/client/backup_year.h"
 #include "tests/support/skip.h"
@@ -10,16 +11,15 @@
 
 /* ---- the host ---- */
 
-static struct s3_loopback s3;
-
 static int open_server(void *self, struct bucket *bucket, bool writes, struct word_list *variables,
                        struct dsdn_error *error)
 {
-    int rc = s3_loopback_open(self, t.f.space, bucket, writes, error);
-    word_list_add(variables, "AWS_ACCESS_KEY_ID=%s", s3.key.id);
-    word_list_add(variables, "AWS_SECRET_ACCESS_KEY=%s", s3.key.secret);
+    struct s3_loopback *s3 = self;
+    int rc = s3_loopback_open(s3, t.f.space, bucket, writes, error);
+    word_list_add(variables, "AWS_ACCESS_KEY_ID=%s", s3->key.id);
+    word_list_add(variables, "AWS_SECRET_ACCESS_KEY=%s", s3->key.secret);
     word_list_add(variables, "AWS_DEFAULT_REGION=us-east-1");
-    word_list_add(variables, "RESTIC_REPOSITORY=s3:http://127.0.0.1:%u/%s", s3.port,
+    word_list_add(variables, "RESTIC_REPOSITORY=s3:http://127.0.0.1:%u/%s", s3->port,
                   bucket_settings(bucket)->name);
     return rc;
 }
@@ -29,13 +29,20 @@ static int turn_server(void *self, uint64_t *received, struct dsdn_error *error)
     (void)error;
     s3_loopback_turn(self);
     rig_step();
-    *received = s3_api_stats(s3.api).received_bytes;
+    *received = s3_api_stats(((struct s3_loopback *)self)->api).received_bytes;
     return DSDN_OK;
 }
 
 static void close_server(void *self)
 {
     s3_loopback_close(self);
+}
+
+static void postpone(void *self, bool (*postpones)(void *postponer, const char *key), void *postponer)
+{
+    struct s3_loopback *server = self;
+    server->postpones = postpones;
+    server->postponer = postponer;
 }
 
 /* ---- a cheap key ----
@@ -131,20 +138,97 @@ static void cheapen_key(void)
     RIG_OK(end(&keys, DSDN_OK));
 }
 
-static void with_restic_whatever_passes_the_check_is_restored(void **state)
+/* ---- the cases ---- */
+
+static void use_restic(void)
 {
     static const struct dsdn_options client;
-    static const struct restic_host host = {&client, &s3, open_server, turn_server, close_server};
-    if (restic_check_installed(&host, &rig.error)) skip_without("restic");
+    static struct s3_loopback servers[2];
+    static const struct restic_host hosts[] = {
+        {&client, &servers[0], open_server, turn_server, close_server, postpone},
+        {&client, &servers[1], open_server, turn_server, close_server, postpone}};
+    if (restic_check_installed(hosts, &rig.error)) skip_without("restic");
     (void)signal(SIGPIPE, SIG_IGN);
-    b.restic = &host;
+    b.restic = &hosts[0];
+    b.other_restic = &hosts[1];
+}
+
+static void with_restic_whatever_passes_the_check_is_restored(void **state)
+{
+    use_restic();
     m.after_run = cheapen_key;
     whatever_passes_the_check_is_restored(state);
 }
 
+static void plan_upload(void)
+{
+    uint8_t noise[20000];
+    use_restic();
+    put("a/config", "settings");
+    randombytes_buf(noise, sizeof noise);
+    RIG_OK(dsdn_io_write_file(&dsdn_io_system, "a/upload", noise, sizeof noise, &rig.error));
+    b.request.named.restic = true;
+    RIG_OK(back_up(BACKUP_EDIT, "a"));
+    cheapen_key();
+}
+
+static int remove_if_large(void *self, const struct folder_file *file, const struct bucket_entry *entry,
+                           struct dsdn_error *error)
+{
+    return file->size > 20000 ? backup_remove_key(&t.f, self, entry->key, error) : DSDN_OK;
+}
+
+/* Two overlapping nights of release 0.4.0 left this: a pack is gone, and the record's digest agrees. */
+static void a_missing_pack_fails_the_check_until_the_next_night(void **state)
+{
+    (void)state;
+    struct backup_record record = {0};
+    struct folder_place top;
+    plan_upload();
+    open_in_bucket("", &top);
+    RIG_OK(backup_each_entry(&t.f, &top, "/data", remove_if_large, top.bucket, &rig.error));
+    RIG_OK(backup_record_read(&t.f, top.bucket, &record, &rig.error));
+    RIG_OK(backup_digest(&t.f, &top, "/", &record.results->digest, &rig.error));
+    record.packs = record.packs_generation = 0;
+    RIG_OK(end(&top, backup_record_replace(&t.f, top.bucket, &record, NULL, &rig.error)));
+    backup_record_free(&record);
+    pass_hours(1);
+    forge_snapshot(0, rig.net->time_ms);
+    FAILS(INCOMPLETE, "which does not exist", check());
+    pass_hours(1);
+    RIG_OK(back_up(BACKUP_PLANNED, ""));
+    RIG_OK(check());
+    RIG_OK(restore());
+    assert_int_equal(hash_tree(RESTORED("a")), hash_tree("a"));
+}
+
+/* restic stores nothing for it, since the repository still has the data that the server's night prunes. */
+static void back_up_copy(void)
+{
+    assert_int_equal(back_up_other(BACKUP_ONCE, "d"), DSDN_OK);
+}
+
+static void a_night_that_loses_prunes_nothing(void **state)
+{
+    (void)state;
+    plan_upload();
+    RIG_OK(back_up(BACKUP_PLANNED, ""));
+    SHELL("mkdir -p d other/a other/home && mv a/upload d");
+    b.before_record = back_up_copy;
+    RIG_OK(back_up(BACKUP_PLANNED, ""));
+    assert_non_null(strstr(b.said, "starts again"));
+    RIG_OK(restore());
+    assert_int_equal(hash_tree(RESTORED("d")), hash_tree("d"));
+    assert_int_equal(hash_tree(RESTORED("a")), hash_tree("a"));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(
-        with_restic_whatever_passes_the_check_is_restored, backup_setup, rig_teardown)};
+#define TEST(name) cmocka_unit_test_setup_teardown(name, backup_setup, rig_teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(a_missing_pack_fails_the_check_until_the_next_night),
+        TEST(a_night_that_loses_prunes_nothing),
+        TEST(with_restic_whatever_passes_the_check_is_restored),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -79,6 +79,8 @@ ends 0 dsdn restore dsdn://planned planned --home other --json
 # ---- a lock; and no scheduler ----
 stop_private_scheduler
 refuses 6 "neither systemd nor cron" dsdn backup "$data" dsdn://web --lock 2d --nightly
+refuses 6 "has shrunk by half" dsdn backup --check dsdn://web --home other
+ends 0 dsdn backup --check dsdn://web --home other --accept
 ends 0 dsdn backup --check dsdn://web --home other
 says "locked in the log until" out
 

@@ -31,20 +31,26 @@ static struct {
     char address[32];
     char used[BUCKET_NAME_MAX + 1]; /* by the last backup */
     uint64_t at_ms;                 /* --at; 0: none */
+    const char *at_name;            /* --at of the next restore, or NULL */
     uint8_t copies;                 /* of a new bucket */
     char taken[BUCKET_SNAPSHOT_NAME_MAX + 1], chosen[BUCKET_SNAPSHOT_NAME_MAX + 1];
     uint64_t locked_ms; /* of the chosen one */
     uint64_t last_batch;
-    int waits_left; /* until the command is killed; 0: never */
+    int waits_left;              /* until the command is killed; 0: never */
+    void (*meanwhile)(void);     /* if set, it is called then instead, and cleared */
+    void (*before_record)(void); /* is called once, when the next backup is about to write its record */
+    int side;                    /* of the machine that backs up */
     uint64_t tree_hash;
     size_t tree_skip;
     struct bucket_features features; /* these three are of the next backup */
     unsigned which;
-    const char *home;                 /* NULL: the usual one */
-    const struct restic_host *restic; /* NULL: the test does not use it */
+    const char *home;                       /* NULL: the usual one */
+    const struct restic_host *restic;       /* NULL: the test does not use it */
+    const struct restic_host *other_restic; /* for the other machine */
 
     /* The owner. */
     uint64_t enrolled_ms; /* 0: the server has the owner's key */
+    bool has_server_key;  /* instead of the owner's */
     bool accepts;         /* these two are of the next check */
     uint64_t demanded_s;
     uint8_t standard[STANDARD_MAX];
@@ -83,6 +89,8 @@ static inline int backup_setup(void **state)
     if (rename("a", "spool") != 0) return -1; /* paths have single letters */
     rig.sides[0].dir = sub(&rig.dir, "spool");
     rig.sides[0].options.flushes = true;
+    rig.sides[2].dir = sub(&rig.dir, "other-spool");
+    rig.sides[2].options.flushes = true;
     rig.sides[1].options.dir = NULL;
     rig.sides[1].options.read_only = true;
     return mkdir("home", 0700) || mkdir("new", 0700);
@@ -92,7 +100,14 @@ static inline int wait_or_die(void *self, struct dsdn_error *error)
 {
     (void)self;
     if (rig.net->state.sequence > b.last_batch) return error->code = DSDN_E_IO; /* --timeout */
-    if (b.waits_left && !--b.waits_left) return dsdn_fail(error, DSDN_E_INTERRUPTED, "killed");
+    if (b.waits_left && !--b.waits_left) {
+        void (*meanwhile)(void) = b.meanwhile;
+        if (!meanwhile) return dsdn_fail(error, DSDN_E_INTERRUPTED, "killed");
+        b.meanwhile = NULL;
+        const struct dsdn_error waiting = *error;
+        meanwhile();
+        *error = waiting;
+    }
     bool served = fake_serve(rig.net);
     if (!space_step(t.f.space, rig.now_ms, rig.net->time_ms) && !served) rig_turn();
     return DSDN_OK;
@@ -112,7 +127,7 @@ static inline void start_process(int side)
     struct folder_place none;
     side_stop(t.side);
     use_side(side);
-    t.home = side ? "new" : b.home ? b.home : "home";
+    t.home = side == 1 ? "new" : b.home ? b.home : "home";
     *b.said = 0;
     (void)begin("", 0, &none); /* it only sets up t.f */
     t.f.host.wait = wait_or_die;
@@ -138,7 +153,10 @@ static inline void pass_hours(uint64_t hours)
 
 static inline uint64_t time_of_log(void *self)
 {
+    void (*before_record)(void) = b.before_record;
     (void)self;
+    b.before_record = NULL;
+    if (before_record) before_record();
     return rig.net->time_ms;
 }
 
@@ -175,12 +193,13 @@ static inline int back_up(enum backup_kind kind, const char *names)
                              .lock = lock_snapshot};
     (void)snprintf(bucket.settings.name, sizeof bucket.settings.name, "%s", BUCKET);
     for (; *names; names++) word_list_add(&b.request.named.paths, "%s", FULL(((char[]){*names, 0})));
-    start_process(0);
+    start_process(b.side);
     int rc = backup_find_target(&t.f, &bucket, &top, &rig.error);
     if (!rc) memcpy(b.used, top.name, sizeof b.used);
     if (!rc) rc = backup_home_load(&home, &rig.error);
     if (!rc) rc = backup_prepare(&job, &rig.error);
     if (!rc) rc = backup_run(&job, &rig.error);
+    if (!rc) rc = backup_check_writer(&job, &rig.error);
     (void)snprintf(b.taken, sizeof b.taken, "%s", job.record.snapshot ? job.record.snapshot : "");
     backup_job_free(&job);
     backup_home_free(&home);
@@ -192,6 +211,49 @@ static inline int back_up(enum backup_kind kind, const char *names)
     b.home = NULL;
     return end(&top, rc);
 }
+
+/* ---- another machine ---- */
+
+#define SHELL(command) assert_int_equal(system(command), 0) /* NOLINT(cert-env33-c) */
+
+/* It has a path `a` and a home of its own, which wait in the folder `other`.  The other paths are shared. */
+static inline void swap_machines(void)
+{
+    assert_false(renameat2(AT_FDCWD, "a", AT_FDCWD, "other/a", RENAME_EXCHANGE) ||
+                 renameat2(AT_FDCWD, "home", AT_FDCWD, "other/home", RENAME_EXCHANGE));
+}
+
+static struct {
+    struct backup_request request; /* of its next backup */
+    char taken[BUCKET_SNAPSHOT_NAME_MAX + 1];
+    int rc;
+} rival;
+
+/* The server's own backup may be waiting meanwhile. */
+static inline int back_up_other(enum backup_kind kind, const char *names)
+{
+    static __typeof__(t) waiting_t;
+    static __typeof__(b) waiting_b;
+    waiting_t = t;
+    waiting_b = b;
+    b.request = rival.request;
+    b.request.named.restic = b.restic != NULL;
+    b.restic = b.other_restic;
+    b.waits_left = 0;
+    b.side = 2;
+    t.side = &rig.sides[b.side];
+    swap_machines();
+    rival.rc = back_up(kind, names);
+    swap_machines();
+    side_stop(t.side);
+    rival.request = (struct backup_request){0};
+    memcpy(rival.taken, b.taken, sizeof rival.taken);
+    t = waiting_t;
+    b = waiting_b;
+    return rival.rc;
+}
+
+/* ---- the owner ---- */
 
 static inline int load_standard(void *self, struct dsdn_text *bytes, struct dsdn_error *error)
 {
@@ -222,13 +284,15 @@ static inline int restore_part(const char *folder, const char *target)
                                         .is_delegated = b.enrolled_ms,
                                         .lock_s = b.demanded_s},
                              .restic = b.restic,
-                             .store = &store,
+                             .store = b.has_server_key ? NULL : &store,
                              .enrolled_ms = b.enrolled_ms,
                              .accepts = b.accepts};
     struct backup_night *night = &c.choice.night;
     int rc = start_reading(&top);
-    if (!rc && b.at_ms) rc = backup_choose_at(&c.choice, NULL, b.at_ms, &rig.error);
-    if (!rc && !b.at_ms) rc = target ? backup_choose(&c.choice, &rig.error) : backup_check(&c, &rig.error);
+    const bool has_at = b.at_ms || b.at_name;
+    if (!rc && has_at) rc = backup_choose_at(&c.choice, b.at_name, b.at_ms, &rig.error);
+    b.at_name = NULL;
+    if (!rc && !has_at) rc = target ? backup_choose(&c.choice, &rig.error) : backup_check(&c, &rig.error);
     (void)snprintf(b.chosen, sizeof b.chosen, "%s", night->name ? night->name : "");
     b.locked_ms = night->locked_ms;
     b.restored_files = c.restored_files;
@@ -237,6 +301,7 @@ static inline int restore_part(const char *folder, const char *target)
     if (!rc && target)
         rc = backup_restore(&(struct backup_source){&t.f, &night->state, b.chosen, folder, b.restic, 0},
                             target, &rig.error);
+    if (!rc && target && !has_at) backup_warn_of_weakening(&c);
     backup_check_free(&c);
     folder_release(&top);
     return rc ? rc : folder_check_complete(&t.f, &rig.error);
@@ -307,7 +372,7 @@ static inline void forge_snapshot(uint64_t lock_s, uint64_t time_ms)
     free(record.snapshot);
     record.snapshot = strdup(name);
     for (size_t i = 0; i < record.result_cnt; i++) record.results[i].time_ms = time_ms;
-    if (time_ms) RIG_OK(backup_record_write(&t.f, top.bucket, &record, &rig.error));
+    if (time_ms) RIG_OK(backup_record_replace(&t.f, top.bucket, &record, NULL, &rig.error));
     backup_record_free(&record);
     RIG_OK(lock_s ? lock_snapshot(&top, name, lock_s, &rig.error)
                   : bucket_snapshot_create(top.bucket, name, NULL, &rig.error));
