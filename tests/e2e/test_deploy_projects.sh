@@ -107,6 +107,9 @@ END
     deploy_public container --name app
     ends 0 dsdn exec app -- test -s /srv/customers.csv -a ! -e /srv/.env
 
+    echo KEY=1 >container/prod.env
+    refuses 1 "prod.env: it seems to hold keys" dsdn deploy container --name app --public
+
     echo 'RUN false' >>container/Dockerfile
     ends 1 dsdn deploy container --name app --public
     says "buildah cannot build Dockerfile" err
