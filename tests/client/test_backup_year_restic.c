@@ -140,6 +140,8 @@ static void cheapen_key(void)
 
 /* ---- the cases ---- */
 
+enum { UPLOAD_LEN = 200000 };
+
 static void use_restic(void)
 {
     static const struct dsdn_options client;
@@ -162,7 +164,7 @@ static void with_restic_whatever_passes_the_check_is_restored(void **state)
 
 static void plan_upload(void)
 {
-    uint8_t noise[20000];
+    static uint8_t noise[UPLOAD_LEN];
     use_restic();
     put("a/config", "settings");
     randombytes_buf(noise, sizeof noise);
@@ -175,7 +177,7 @@ static void plan_upload(void)
 static int remove_if_large(void *self, const struct folder_file *file, const struct bucket_entry *entry,
                            struct dsdn_error *error)
 {
-    return file->size > 20000 ? backup_remove_key(&t.f, self, entry->key, error) : DSDN_OK;
+    return file->size > UPLOAD_LEN ? backup_remove_key(&t.f, self, entry->key, error) : DSDN_OK;
 }
 
 /* Two overlapping nights of release 0.4.0 left this: a pack is gone, and the record's digest agrees. */
@@ -205,7 +207,9 @@ static void a_missing_pack_fails_the_check_until_the_next_night(void **state)
 /* restic stores nothing for it, since the repository still has the data that the server's night prunes. */
 static void back_up_copy(void)
 {
+    const uint64_t before = rig.net->count.pushed_bytes;
     assert_int_equal(back_up_other(BACKUP_ONCE, "d"), DSDN_OK);
+    assert_in_range(rig.net->count.pushed_bytes - before, 1, UPLOAD_LEN);
 }
 
 static void a_night_that_loses_prunes_nothing(void **state)
