@@ -217,8 +217,10 @@ int sample_audit(const struct audit_options *options, struct dsdn_error *error)
     if (!rc) rc = sample_roots(s, error);
     if (!rc) rc = judge_tail(s, error);
     if (!rc) rc = draw(s, &chosen, error);
-    if (!rc) s->subject = subject_of_batches(&s->input, s->from, s->end - 1);
-    if (!rc) rc = verify_ranges(s, error);
+    if (!rc) {
+        rc = verify_ranges(s, error);
+        s->subject = subject_of_batches(&s->input, s->from, s->end - 1); /* the last block may be at hand */
+    }
     if (rc == DSDN_E_INTERRUPTED) dsdn_fail(error, rc, "interrupted; nothing was saved, so run the command again");
     error->code = rc;
     int printed = sample_report(s, error, &late);

@@ -39,7 +39,7 @@ struct sample {
     uint64_t total, wrong, drawn; /* ranges: in scope; the least that the bound is about; chosen */
     struct sampled *ranges;       /* NULL until they are drawn */
     uint64_t batches, events;     /* verified, including the tail */
-    struct subject subject;       /* empty until the ranges are drawn */
+    struct subject subject;       /* empty if no ranges were drawn */
 
     struct known known;
     struct conduct conduct;

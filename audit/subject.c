@@ -117,10 +117,10 @@ struct subject subject_of_batches(const struct input *in, uint64_t first, uint64
     struct subject subject = subject_of_network(in);
     uint64_t time_ms;
     if (catalogue_time_unit(in->catalogue)) return subject;
-    if (!place_batch_time(in->source, first, &time_ms, NULL)) subject.first = bound_at(time_ms, false);
     subject.last = bound_asked("to", in->options->to);
     if (!*subject.last.day && !place_batch_time(in->source, last, &time_ms, NULL))
         subject.last = bound_at(time_ms, false);
+    if (!place_batch_time(in->source, first, &time_ms, NULL)) subject.first = bound_at(time_ms, false);
     return subject;
 }
 
