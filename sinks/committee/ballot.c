@@ -85,6 +85,20 @@ static bool may_lead(const struct dsdn_ballot *b, const struct dsdn_signing *abo
            about->view <= dsdn_ballot_turn(b, time_ms + slot).view;
 }
 
+static void enter_view(struct dsdn_ballot *b, uint32_t view)
+{
+    b->view = view;
+    b->committed = false;
+    b->bad = 0;
+}
+
+/* A view or a time that lies ahead of the clock was noted while the clock was wrong.  ballot.h says why it may be forgotten. */
+static void forget_the_future(struct dsdn_ballot *b, uint64_t time_ms)
+{
+    if (b->view > dsdn_ballot_turn(b, time_ms + b->options.slot_ms).view) enter_view(b, 0);
+    if (b->signed_ms > time_ms) b->signed_ms = time_ms;
+}
+
 static enum dsdn_seat_word hear_leader(struct dsdn_ballot *b, const struct dsdn_signing *about,
                                        uint64_t time_ms, struct dsdn_error *why)
 {
@@ -101,17 +115,13 @@ static enum dsdn_seat_word hear_leader(struct dsdn_ballot *b, const struct dsdn_
     if (b->sequence != head->sequence || !dsdn_equal32(b->prev, head->batch_hash)) {
         b->sequence = head->sequence;
         memcpy(b->prev, head->batch_hash, 32);
-        b->view = b->bad = 0;
-        b->committed = false;
+        enter_view(b, 0);
         b->batch.len = b->signers.len = 0;
         b->signed_ms = 0;
     }
+    forget_the_future(b, time_ms);
     if (about->view < b->view) return say(DSDN_SEAT_NO, why, "the next leader's turn has started");
-    if (about->view > b->view) {
-        b->committed = false;
-        b->bad = 0;
-    }
-    b->view = about->view;
+    if (about->view > b->view) enter_view(b, about->view);
     return DSDN_SEAT_YES;
 }
 

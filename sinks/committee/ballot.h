@@ -3,7 +3,11 @@
  * sequence against the rule of log/signer_lock.h.
  *
  * One leader at a time: members[(sequence + view) mod size], where views follow each other by the clock
- * (members.h).  Whoever answered in a view answers in no lower one, and commits to one batch in each. */
+ * (members.h).  Whoever answered in a view answers in no lower one, and commits to one batch in each.
+ *
+ * Views only keep leaders out of each other's way.  Safety rests on the signer lock, which is durable and does not depend on
+ * this member's clock.  So a member may forget a view, as it does at every restart.  It does so when its clock is set back
+ * before that view, because it would otherwise refuse every leader for as long as the clock had been ahead. */
 #ifndef DSDN_SINKS_COMMITTEE_BALLOT_H
 #define DSDN_SINKS_COMMITTEE_BALLOT_H
 

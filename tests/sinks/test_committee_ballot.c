@@ -230,6 +230,30 @@ static void a_signed_batch_is_left_to_its_leader_for_six_slots(void **unused)
     assert_int_equal(stands(), DSDN_STAND_UNDER_WAY);
 }
 
+static void a_corrected_clock_leaves_nothing_behind_but_the_lock(void **unused)
+{
+    (void)unused;
+    propose(one, 9);
+    agrees(COMMIT);
+    propose(rival, 8); /* the clock is right, and the next leader was a little early */
+    refuses(LOOK, "the next leader's turn");
+    propose(one, 0); /* the clock is set back */
+    refuses(SIGN, "did not commit");
+    propose(rival, 0);
+    agrees(COMMIT);
+
+    propose(one, 9);
+    agrees(COMMIT);
+    agrees(SIGN);
+    propose(rival, 1);
+    refuses(COMMIT, "already signed");
+    assert_int_equal(stands(), DSDN_STAND_UNDER_WAY);
+    propose(one, 7); /* six slots after the correction, not after the signature's time */
+    assert_int_equal(stands(), DSDN_STAND_HOLDS);
+    agrees(COMMIT);
+    agrees(SIGN);
+}
+
 /* Two seats of one coordinator share the signer lock. */
 static void the_lock_has_the_last_word_until_its_batch_expires(void **unused)
 {
@@ -375,6 +399,7 @@ int main(void)
         TEST(the_batch_must_match_the_request_the_committee_and_the_clock),
         TEST(eight_invalid_batches_end_a_turn_but_early_ones_do_not),
         TEST(a_signed_batch_is_left_to_its_leader_for_six_slots),
+        TEST(a_corrected_clock_leaves_nothing_behind_but_the_lock),
         TEST(the_lock_has_the_last_word_until_its_batch_expires),
         TEST(a_batch_that_is_truncated_or_of_a_later_sequence_or_epoch_is_refused),
         TEST(the_signers_of_an_expired_batch_do_not_vouch_for_its_replacement),
