@@ -96,8 +96,7 @@ static void take_answer(struct delivery *d, const struct forward *f, struct dsdn
     out->code = answer.bytes[ANSWER_AT_CODE];
     peer_text((struct dsdn_view){answer.bytes + ANSWER_AT_CODE + 1, answer.len - ANSWER_AT_CODE - 1}, out->text, sizeof out->text);
     if (out->code <= ANSWER_KNOWN) {
-        memcpy(r->accepted, d->attempt.id, 32);
-        r->accepted_link = f->link;
+        acceptances_note(&r->accepted, d->attempt.id, f->link);
     } else if (beacons_coordinator_count(r->beacons) > 1) { /* one member may refuse everything */
         routing_mark(r, d->author, f->link, true);
     }
@@ -133,7 +132,8 @@ static enum gate_refusal prepare(struct delivery *d)
     d->author = routing_author(r, t.bundle.author);
     if (!t.facts.established) begin_work(d);
     /* It was accepted and has not reached the log, so another member should get it. */
-    if (dsdn_equal32(t.id, r->accepted) && beacons_coordinator_count(r->beacons) > 1) routing_mark(r, d->author, r->accepted_link, true);
+    const struct acceptance *earlier = acceptances_find(&r->accepted, t.id);
+    if (earlier && beacons_coordinator_count(r->beacons) > 1) routing_mark(r, d->author, earlier->route, true);
     return REFUSAL_NONE;
 }
 

@@ -2,6 +2,7 @@
 #ifndef DSDN_ADAPTERS_P2P_ROUTING_PRIVATE_H
 #define DSDN_ADAPTERS_P2P_ROUTING_PRIVATE_H
 
+#include "adapters/p2p/acceptances.h"
 #include "adapters/p2p/routing.h"
 
 enum {
@@ -44,8 +45,8 @@ struct routing {
     struct delivery *deliveries; /* oldest first */
     struct mark *marks;          /* allocated for the first failure */
     uint32_t mark_cnt;
-    uint64_t last_tag, accepted_link, obstructed_until_ms;
-    uint8_t accepted[32]; /* our own transaction that was accepted last, over accepted_link */
+    uint64_t last_tag, obstructed_until_ms;
+    struct acceptances accepted; /* of our own transactions; the routes are links */
     size_t receiving, sending;
 };
 

@@ -65,6 +65,9 @@ bool committee_leads(const struct committee *m);
 bool committee_brings(const struct committee *m);
 /* Does a bundle that comes in here get to members who publish it, though this coordinator has no seat? */
 bool committee_forwards(const struct committee *m);
+/* Are the members that it cannot reach enough to make batches?  Then the log may go on without what is accepted here.  If they are
+ * fewer, no batch is made without a member that gets those transactions. */
+bool committee_is_cut_off(const struct committee *m);
 /* A bundle came in here. */
 void committee_share(struct committee *m, const uint8_t *bundle, size_t len);
 /* The log was rolled back, so the members may lack bundles that it had. */

@@ -44,6 +44,7 @@ struct committee {
     struct heard {
         uint8_t key[32];
         uint64_t ms;      /* when it said something last; 0: it does not answer */
+        uint64_t answered_ms; /* when it last answered a message from here; 0: the latest one failed */
         bool fails, told; /* it does not sign when it is asked; people know */
         uint64_t since_ms;
     } heard[DSDN_FROST_MEMBERS_MAX];

@@ -7,6 +7,7 @@
 enum {
     LATE_MS = 5000,   /* for an answer */
     HEARD_MS = 10000, /* who said nothing for so long is away */
+    ANSWERED_MS = 5000, /* two signs of life in a row were not answered */
 };
 
 static const struct dsdn_state *state_of(const struct committee *m)
@@ -55,6 +56,24 @@ uint32_t committee_present(const struct committee *m, const struct dsdn_members 
     uint32_t cnt = 0;
     for (uint32_t i = 0; i < members->cnt; i++) cnt += committee_is_present(m, members->list[i].key);
     return cnt;
+}
+
+/* That a member can call here does not show that transactions reach it. */
+static bool is_reached(const struct committee *m, const uint8_t key[32], uint64_t now)
+{
+    if (dsdn_equal32(key, m->key.public_key)) return true;
+    for (const struct heard *h = m->heard; h < m->heard + DSDN_FROST_MEMBERS_MAX; h++)
+        if (dsdn_equal32(h->key, key)) return h->answered_ms && now - h->answered_ms < ANSWERED_MS;
+    return false;
+}
+
+bool committee_is_cut_off(const struct committee *m)
+{
+    struct dsdn_members members;
+    uint32_t unreached = 0;
+    if (!m || !dsdn_members_of(state_of(m), dsdn_head(state_of(m))->authority_epoch, &members)) return false;
+    for (uint32_t i = 0; i < members.cnt; i++) unreached += !is_reached(m, members.list[i].key, clock_ticks());
+    return unreached >= members.threshold;
 }
 
 void committee_name(struct committee *m, uint64_t now)
@@ -134,7 +153,8 @@ static void take_answer(struct committee *m, const struct dsdn_carry_in *in)
     if (ask < m->asks + COMMITTEE_ASKS) {
         ask->late_ms = 0;
         bool as_member = (in->tag & PEERS_TAG) != PEERS_TAG; /* a coordinator without a share also tells its URL */
-        if (as_member) heard_of(m, ask->key)->ms = heard ? now : 0;
+        struct heard *member = as_member ? heard_of(m, ask->key) : NULL;
+        if (member) member->ms = member->answered_ms = heard ? now : 0;
         bool is_ping = !as_member && (uint16_t)in->tag == PEERS_PING;
         if (heard && (as_member || is_ping)) vacancy_heard(&m->vacancy, ask->key, now);
         if (heard && is_ping) fitness_heard(&m->c->fitness, ask->key, in->bytes);

@@ -210,7 +210,9 @@ static void warn_if_not_ready(const struct coordinator *c, struct dsdn_text *t)
 {
     static const char warning[] = ",\"warning\":\"this coordinator is not ready, and the others may not have these transactions. "
                                   "If you change to another one, send it all unconfirmed transactions first\"";
+    static const char cut_off[] = ",\"cut_off\":true";
     if (coordinator_members(c) && c->host.health.code) dsdn_text_put(t, warning, sizeof warning - 1);
+    if (committee_is_cut_off(coordinator_members(c))) dsdn_text_put(t, cut_off, sizeof cut_off - 1);
 }
 
 static void answer_job(struct intake_job *job, const struct dsdn_error *unsynced)
@@ -273,10 +275,11 @@ bool intake_judge(struct intake_queue *queue)
 
 /* ---- peers ---- */
 
+/* Without a key it sends no beacons, and relays transactions like any other peer. */
 static const struct dsdn_sign_key *key_for_peers(void *self)
 {
     const struct coordinator *c = self;
-    if (!c->host.has_state || !serve_takes_bundles(c)) return NULL;
+    if (!c->host.has_state || !serve_takes_bundles(c) || committee_is_cut_off(coordinator_members(c))) return NULL;
     const struct dsdn_sign_key *key = c->committee ? &c->committee->key : &c->key;
     return beacons_is_coordinator(c->host.p2p->beacons, key->public_key) ? key : NULL;
 }

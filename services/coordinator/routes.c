@@ -22,7 +22,7 @@
 #define WRITE(members)             .type = JSON, .statuses = "202 default", .schema = "Write", .body = "{" members " bundle:string?}"
 
 #define API_PARTS "summary:object? details:object? audit:object?" /* only with the management routes */
-#define SUBMITTED "accepted:[hex]? refused:[{index:integer id:hex|null code:string message:string}]? warning:string?"
+#define SUBMITTED "accepted:[hex]? refused:[{index:integer id:hex|null code:string message:string}]? warning:string? cut_off:boolean?"
 #define FAUCET    "genesis:hex faucet:hex amount:decimal cooldown_ms:decimal"
 #define FALLBACK  "enabled:boolean type:string|null configured:boolean"
 #define NODE      "id:hex label:string zone:string addr:string capacity_gb:integer status:string role:integer operator:hex registered_ms:integer"

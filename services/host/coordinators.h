@@ -6,6 +6,7 @@
 #ifndef DSDN_SERVICES_HOST_COORDINATORS_H
 #define DSDN_SERVICES_HOST_COORDINATORS_H
 
+#include "adapters/p2p/acceptances.h"
 #include "net/http.h"
 
 enum {
@@ -23,7 +24,7 @@ struct coordinators {
     uint32_t preferred;                               /* the one to try first (submission.h) */
     struct routing *peers;                            /* one more route, set by the owner (adapters/p2p/routing.h); NULL: none */
     bool prefers_peers;                               /* they are tried before the URLs */
-    uint8_t accepted[32];                             /* hash of the bundle that was accepted last */
+    struct acceptances accepted;                      /* the routes are indexes in urls, or COORDINATORS_MAX for the peers */
     char fallback[COORDINATORS_FALLBACK_CAP];         /* discovered layers, as in layer.h; "": none */
     struct dsdn_http *http;                           /* NULL after coordinators_parse alone */
     struct {

@@ -175,11 +175,24 @@ static void prefer_next_route(struct coordinators *c)
     c->prefers_peers = c->peers && !c->prefers_peers && !c->preferred;
 }
 
+static uint64_t preferred_route(const struct coordinators *c)
+{
+    return c->prefers_peers ? COORDINATORS_MAX : c->preferred;
+}
+
+static void note_acceptance(const struct submission *s)
+{
+    uint8_t hash[32];
+    dsdn_sha256(s->bundle.bytes, s->bundle.len, hash);
+    acceptances_note(&s->coordinators->accepted, hash, s->delivery ? COORDINATORS_MAX : s->at);
+}
+
 int submission_start(struct submission *s, struct coordinators *c, struct dsdn_view bundle, struct dsdn_error *error)
 {
     uint8_t hash[32];
     dsdn_sha256(bundle.bytes, bundle.len, hash);
-    if (dsdn_equal32(hash, c->accepted)) prefer_next_route(c);
+    const struct acceptance *earlier = acceptances_find(&c->accepted, hash);
+    if (earlier && earlier->route == preferred_route(c)) prefer_next_route(c);
     *s = (struct submission){.coordinators = c, .bundle = bundle, .at = c->preferred, .error = DSDN_ERROR_INIT};
     return try_next_route(s, error);
 }
@@ -195,6 +208,23 @@ static enum submission_result poll_peers(struct submission *s)
     return result;
 }
 
+static bool says_cut_off(const struct dsdn_http_answer *answer)
+{
+    struct dsdn_json_document document;
+    (void)dsdn_json_load(&document, answer->body.bytes, answer->body.len, NULL);
+    bool is_cut_off = json_is_true(json_object_get(document.root, "cut_off"));
+    dsdn_json_unload(&document);
+    return is_cut_off;
+}
+
+static void set_acceptance_aside(struct submission *s)
+{
+    if (s->cut_off.call) return;
+    s->cut_off.call = s->call;
+    s->cut_off.answer = s->answer;
+    s->call = NULL;
+}
+
 static enum submission_result poll_url(struct submission *s)
 {
     struct coordinators *c = s->coordinators;
@@ -202,6 +232,10 @@ static enum submission_result poll_url(struct submission *s)
     if (!dsdn_http_done(s->call, &s->answer)) return SUBMISSION_PENDING;
     enum submission_result result = submission_classify(c->urls[s->at], &s->answer, &why);
     bool configured = s->at < c->configured_cnt;
+    if (result == SUBMISSION_ACCEPTED && has_route_left(s) && says_cut_off(&s->answer)) {
+        set_acceptance_aside(s);
+        result = SUBMISSION_UNAVAILABLE;
+    }
     if (result == SUBMISSION_FOREIGN && !configured) { /* not the user's mistake, and not the user's to correct */
         result = SUBMISSION_UNAVAILABLE;
         why.code = DSDN_E_AGAIN;
@@ -214,19 +248,7 @@ static enum submission_result poll_url(struct submission *s)
     return result;
 }
 
-enum submission_result submission_poll(struct submission *s)
-{
-    if (s->result) return s->result;
-    enum submission_result result = s->delivery ? poll_peers(s) : poll_url(s);
-    if (result == SUBMISSION_ACCEPTED) dsdn_sha256(s->bundle.bytes, s->bundle.len, s->coordinators->accepted);
-    if (result == SUBMISSION_UNAVAILABLE && has_route_left(s)) {
-        submission_end(s);
-        if (!try_next_route(s, &s->error)) return SUBMISSION_PENDING;
-    }
-    return s->result = result;
-}
-
-void submission_end(struct submission *s)
+static void end_route(struct submission *s)
 {
     if (s->call) dsdn_http_end_call(s->coordinators->http, s->call);
     delivery_end(s->delivery);
@@ -234,4 +256,35 @@ void submission_end(struct submission *s)
     s->call = NULL;
     s->delivery = NULL;
     s->body = NULL;
+}
+
+/* Whatever the other routes have said, the bundle is in a pool and may be published. */
+static enum submission_result take_acceptance_back(struct submission *s)
+{
+    end_route(s);
+    s->call = s->cut_off.call;
+    s->answer = s->cut_off.answer;
+    s->cut_off.call = NULL;
+    s->error = (struct dsdn_error)DSDN_ERROR_INIT;
+    return SUBMISSION_ACCEPTED;
+}
+
+enum submission_result submission_poll(struct submission *s)
+{
+    if (s->result) return s->result;
+    enum submission_result result = s->delivery ? poll_peers(s) : poll_url(s);
+    if (result == SUBMISSION_ACCEPTED) note_acceptance(s);
+    if (result == SUBMISSION_UNAVAILABLE && has_route_left(s)) {
+        end_route(s);
+        if (!try_next_route(s, &s->error)) return SUBMISSION_PENDING;
+    }
+    bool has_failed = result != SUBMISSION_PENDING && result != SUBMISSION_ACCEPTED && result != SUBMISSION_DUPLICATE;
+    return s->result = has_failed && s->cut_off.call ? take_acceptance_back(s) : result;
+}
+
+void submission_end(struct submission *s)
+{
+    end_route(s);
+    if (s->cut_off.call) dsdn_http_end_call(s->coordinators->http, s->cut_off.call);
+    s->cut_off.call = NULL;
 }

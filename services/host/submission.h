@@ -30,6 +30,10 @@ struct submission {
     char *body;                /* their answer, as POST /bundles would give it */
     uint32_t at, tried;        /* of the URLs */
     bool tried_peers;
+    struct {
+        struct dsdn_http_call *call; /* NULL: none */
+        struct dsdn_http_answer answer;
+    } cut_off; /* an acceptance by a coordinator that cannot pass the bundle on; it counts only if no other route works */
     enum submission_result result;
     struct dsdn_error error;        /* why it was not accepted; safe to print */
     struct dsdn_http_answer answer; /* the last response, until submission_end */

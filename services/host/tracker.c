@@ -13,7 +13,8 @@
 
 enum {
     RETRY_MS = 1000,
-    RESUBMIT_MS = 30000, /* a coordinator may accept a bundle and then fail, or be cut off from its committee */
+    FIRST_RESUBMIT_MS = 10000, /* a coordinator may accept a bundle and then fail, or be cut off from its committee */
+    RESUBMIT_MS = 30000,       /* after a second acceptance it is more likely that the log stands still */
     NONCE_WINDOW = 64
 };
 
@@ -196,8 +197,8 @@ static void take_response(struct tracker *t, struct tracked *s, enum submission_
         s->result.error = s->submission.error;
     }
     submission_end(&s->submission);
+    s->again_ms = refused ? UINT64_MAX : now_ms + (s->accepted ? RESUBMIT_MS : retry ? RETRY_MS : FIRST_RESUBMIT_MS);
     s->accepted |= !retry && !refused;
-    s->again_ms = refused ? UINT64_MAX : now_ms + (s->accepted ? RESUBMIT_MS : RETRY_MS);
 }
 
 /* A light follower does not see a batch that the validators have not signed. */

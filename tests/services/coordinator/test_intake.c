@@ -1,6 +1,7 @@
 /* link: --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_follow_engine --wrap=dsdn_pool_offer
    --wrap=dsdn_pool_sync --wrap=committee_share --wrap=dsdn_answer_text --wrap=dsdn_answer_error
-   --wrap=routing_set_pool --wrap=serve_takes_bundles --wrap=beacons_is_coordinator --wrap=dsdn_feed_tell */
+   --wrap=routing_set_pool --wrap=serve_takes_bundles --wrap=beacons_is_coordinator --wrap=dsdn_feed_tell
+   --wrap=committee_is_cut_off */
 /* How transactions from requests, members, peers and files reach a mock pool.  The first byte of each
  * transaction is the pool's answer to it. */
 #include "tests/support/host_says.h"
@@ -90,6 +91,13 @@ INSTEAD(bool, serve_takes_bundles, (const struct coordinator *self))
 {
     (void)self;
     return !mock.refuses;
+}
+
+static bool is_cut_off;
+
+INSTEAD(bool, committee_is_cut_off, (const struct committee *m))
+{
+    return m && is_cut_off;
 }
 
 INSTEAD(bool, beacons_is_coordinator, (const struct beacons *b, const uint8_t key[32]))
@@ -236,6 +244,9 @@ static void peers_are_answered_with_a_key_that_the_log_names(void **unused)
     assert_ptr_equal(mock.pool.key(&c), &c.key);
     c.committee = &member;
     assert_ptr_equal(mock.pool.key(&c), &member.key);
+    is_cut_off = true;
+    assert_null(mock.pool.key(&c));
+    is_cut_off = false;
     mock.refuses = true;
     assert_null(mock.pool.key(&c));
     mock.refuses = c.host.has_state = false;

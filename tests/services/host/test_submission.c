@@ -182,6 +182,27 @@ static void a_bundle_that_got_lost_goes_to_the_next(void **unused)
     }
 }
 
+static void several_lost_bundles_change_the_route_once(void **unused)
+{
+    (void)unused;
+    for (int i = 0; i < SERVERS; i++) respond_with(i, 202, "", ACCEPTED);
+    for (int i = 0; i < SERVERS; i++) {
+        assert_true(submit("one") == SUBMISSION_ACCEPTED && submit("two") == SUBMISSION_ACCEPTED);
+        assert_int_equal(servers[i].requests, 2);
+    }
+}
+
+static void a_coordinator_that_is_cut_off_counts_only_if_no_other_works(void **unused)
+{
+    (void)unused;
+    respond_with(0, 202, "", "{\"accepted\":[\"00\"],\"refused\":[],\"cut_off\":true}");
+    assert_int_equal(submit("one"), SUBMISSION_ACCEPTED);
+    assert_true(last.answer.status == 202 && !last.error.code);
+    respond_with(2, 202, "", ACCEPTED);
+    assert_true(submit("two") == SUBMISSION_ACCEPTED && submit("three") == SUBMISSION_ACCEPTED);
+    assert_true(servers[0].requests == 2 && servers[2].requests == 2);
+}
+
 /* ---- discovery ---- */
 
 static void reopen(const char *urls, const char *dir)
@@ -262,6 +283,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(fails_over_and_stays_with_the_one_that_works, start_servers, stop_servers),
         cmocka_unit_test_setup_teardown(a_redirect_fails_at_once_and_names_its_target, start_servers, stop_servers),
         cmocka_unit_test_setup_teardown(a_bundle_that_got_lost_goes_to_the_next, start_servers, stop_servers),
+        cmocka_unit_test_setup_teardown(several_lost_bundles_change_the_route_once, start_servers, stop_servers),
+        cmocka_unit_test_setup_teardown(a_coordinator_that_is_cut_off_counts_only_if_no_other_works, start_servers, stop_servers),
         cmocka_unit_test_setup_teardown(members_are_discovered_and_remembered, start_servers, stop_servers),
         cmocka_unit_test_setup_teardown(a_discovered_member_cannot_keep_a_client_by_refusing, start_servers, stop_servers),
         cmocka_unit_test(a_remote_coordinator_cannot_name_local_addresses),

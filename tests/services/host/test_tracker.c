@@ -225,7 +225,8 @@ static void sent_again_until_it_times_out(void **unused)
         enum submission_result response;
         uint32_t sent_cnt;
     } steps[] = {{0, SUBMISSION_UNAVAILABLE, 1}, {999, SUBMISSION_PENDING, 1},   {1000, SUBMISSION_PENDING, 2},  {1000, SUBMISSION_ACCEPTED, 2},
-                 {30999, SUBMISSION_PENDING, 2}, {31000, SUBMISSION_PENDING, 3}, {31000, SUBMISSION_REFUSED, 3}, {DEADLINE_MS, SUBMISSION_PENDING, 3}};
+                 {10999, SUBMISSION_PENDING, 2}, {11000, SUBMISSION_PENDING, 3}, {11000, SUBMISSION_ACCEPTED, 3},
+                 {40999, SUBMISSION_PENDING, 3}, {41000, SUBMISSION_PENDING, 4}, {41000, SUBMISSION_REFUSED, 4}, {DEADLINE_MS, SUBMISSION_PENDING, 4}};
     (void)unused;
     assert_int_equal(submit(1, 'a'), 0);
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {

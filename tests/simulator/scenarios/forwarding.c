@@ -69,10 +69,15 @@ SCENARIO(forwarding_through_partitions, 2)
     begin(seed);
     all_pay(5);
     SIM_CHECK(!strstr(desk.response.body, "warning"), "a ready member warns");
+    SIM_CHECK(!strstr(desk.response.body, "cut_off"), "a connected member calls itself cut off");
     cut_off(member, true);
     all_pay(40);
     pay(member, member);
-    HAS("{'warning':'~is not ready'}");
+    HAS("{'warning':'~is not ready','cut_off':true}");
+    machine_cut(network.members[member]->machine, network.members[(member + 1) % MEMBERS]->machine, false);
+    sim_run(30 * SECOND);
+    pay(member, member);
+    SIM_CHECK(!strstr(desk.response.body, "cut_off"), "one member is enough to pass transactions on");
     cut_off(member, false);
     all_pay(25);
     cut_off((member + 1) % MEMBERS, true); /* too briefly for anybody to notice */

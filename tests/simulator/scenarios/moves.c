@@ -446,7 +446,7 @@ static void await_spent_budget(const struct daemon *node)
     const struct post *post = &daemon_host(node)->post;
     uint8_t hash[32];
     dsdn_sha256(post->bundle, post->len, hash);
-    SIM_CHECK(dsdn_equal32(daemon_host(validator)->post.coordinators.accepted, hash), "the validator did not ask the sequencer first");
+    SIM_CHECK(acceptances_find(&daemon_host(validator)->post.coordinators.accepted, hash), "the validator did not ask the sequencer first");
     SIM_CHECK(own_posts == 1 && daemon_host(node)->post.direct == 1, "the node paid for %u posts", own_posts);
     sim_run(30 * SECOND);
     const char *metrics = http_get(network.users[0]->machine, validator, "/metrics").body;
