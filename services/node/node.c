@@ -249,9 +249,19 @@ static int load_key(const struct node_options *o, struct dsdn_sign_key *key, str
     return rc;
 }
 
-/* For `errors` and `scrub`, which ask this process. */
+static bool file_holds(const char *path, const char *text)
+{
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    bool holds = !dsdn_io_read_file(&dsdn_io_system, path, 4096, &bytes, &len, NULL) && len == strlen(text) && memcmp(bytes, text, len) == 0;
+    free(bytes);
+    return holds;
+}
+
+/* For `errors` and `scrub`, which ask this process.  A node must serve its chunks even if the disk takes no more. */
 static int write_address(const struct node_service *p, struct dsdn_error *error)
 {
+    struct dsdn_error why = DSDN_ERROR_INIT;
     char path[4096], url[300];
     int rc = node_path(p->options, "http", path, error);
     const char *address =
@@ -261,7 +271,11 @@ static int write_address(const struct node_service *p, struct dsdn_error *error)
     int len =
         snprintf(url, sizeof url, brackets ? "http://[%.*s]:%u" : "http://%.*s:%u", (int)(colon - address),
                  address, dsdn_server_port(p->local ? p->local : p->host.server));
-    return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, url, (size_t)len, error);
+    if (rc || file_holds(path, url) || !dsdn_io_write_file(&dsdn_io_system, path, url, (size_t)len, &why)) return rc;
+    (void)remove(path); /* another program may have the old address now */
+    dsdn_line(&p->host.lines, DSDN_WARN, "node", "cannot save the address %s, so `dsdn-node errors` and `scrub` cannot find this node: %s",
+              url, why.message);
+    return DSDN_OK;
 }
 
 /* Without the cgroup the node still stores chunks, and the self-test says whether images need one. */

@@ -107,3 +107,24 @@ SCENARIO(gateway_starts_on_full_disk, 2)
     SIM_AWAIT(daemon_live(network.gateway), MINUTE);
     network_end();
 }
+
+SCENARIO(nodes_start_on_full_disks, 1)
+{
+    struct test_file page = {.name = "page", .seed = seed, .size = 70000, .is_public = true};
+    network_create(seed, (struct network_plan){.nodes = 3, .users = 1, .gateway = true});
+    network_start();
+    USER_DOES(network.users[0], action_put, &page);
+    network_check_roots(NULL);
+    for (uint32_t i = 0; i < network.node_cnt; i++) {
+        daemon_stop(network.nodes[i]);
+        network.nodes[i]->machine->disk_full = true;
+        daemon_start(network.nodes[i]);
+    }
+    sim_run(MINUTE);
+    read_through_gateway(&page);
+    for (uint32_t i = 0; i < network.node_cnt; i++) {
+        network.nodes[i]->machine->disk_full = false;
+        SIM_AWAIT(daemon_live(network.nodes[i]), 2 * MINUTE);
+    }
+    network_end();
+}
