@@ -278,6 +278,7 @@ static uint32_t patience_of(const struct dsdn *a)
 
 static int catch_up_log(struct dsdn *a, struct dsdn_error *error)
 {
+    a->outage.seen = seen_load(a->options.home, a->follower.genesis.hash);
     (void)client_log_copy_enter(&a->copy, true);
     a->progress_ms = clock_ticks();
     int rc = follower_catch_up(&a->follower, patience_of(a), error);
@@ -285,9 +286,15 @@ static int catch_up_log(struct dsdn *a, struct dsdn_error *error)
     client_log_copy_leave(&a->copy);
     if (!a->connected) a->followed_ms = clock_ticks();
     while (!rc && client_outage_pending(a)) rc = agent_turn(a, FALLBACK_BEAT_MS, error);
+    if (!rc) rc = client_outage_await_seen(a, error);
     if (!rc) client_outage_report(a);
     a->connected = !rc;
     return rc;
+}
+
+static void note_seen(const struct dsdn *a)
+{
+    if (a->connected) seen_raise(a->options.home, a->follower.genesis.hash, dsdn_head(follower_state(&a->follower)));
 }
 
 static void tell_of_log(const struct dsdn *a, const char *reason)
@@ -299,6 +306,7 @@ static int switch_to_log(struct dsdn *a, const char *reason, struct dsdn_error *
 {
     struct follower light = a->follower;
     tell_of_log(a, reason);
+    note_seen(a);
     a->follower = (struct follower){.da = NULL};
     a->connected = a->outage.reported = false;
     int rc = connect_follower(a, false, error);
@@ -471,6 +479,7 @@ int agent_end(struct dsdn *a, int rc)
     if (--a->depth) return rc;
     if (lost) a->connected = false;
     if (a->connected) light_remember(&a->follower, a->options.home);
+    note_seen(a);
     agent_close_transfers(a);
     client_funds_tell(a);
     tracker_clear(&a->tracker);

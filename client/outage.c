@@ -9,6 +9,8 @@
 enum {
     GRACE_MS = 5000,       /* without progress before a reader goes on; a slow link needs a few seconds for one header */
     FALLBACK_MS = 3000,    /* for the fallback layers to respond */
+    SEEN_MS = 10000,       /* for them to deliver another of the batches that the home has seen */
+    SEEN_BEAT_MS = 50,
     OLD_BLOCK_MS = 30000,  /* the primary makes a block every few seconds */
     OLD_BATCH_MS = 150000, /* an idle coordinator publishes a batch every minute */
     STOPPED_MS = 300000    /* from then on batches go to the fallback layers */
@@ -82,11 +84,17 @@ static bool needs_fallback(const struct follower *f)
     return follower_away(f) || age_of(dsdn_da_head(f->da).time_ms) > OLD_BLOCK_MS || batch_age(f) > OLD_BATCH_MS;
 }
 
+static bool lacks_seen(const struct dsdn *a)
+{
+    return seen_is_newer(a->outage.seen, dsdn_head(follower_state(&a->follower)));
+}
+
 void client_outage_turn(struct dsdn *a)
 {
     struct follower *f = &a->follower;
     f->prefer_fallback = !follower_behind(f);
-    if (a->outage.fallback_ms || !*follower_layers(f) || !needs_fallback(f)) return;
+    if (a->outage.fallback_ms || !*follower_layers(f)) return;
+    if (!needs_fallback(f) && (follower_behind(f) || !lacks_seen(a))) return;
     a->outage.fallback_ms = clock_ticks();
     f->hold_fallback = false;
     follower_open_layers(f);
@@ -107,6 +115,31 @@ bool client_outage_pending(const struct dsdn *a)
     if (layers->peers_current) return false;
     if (!layers->cnt) return a->coordinators.discovery.call && needs_fallback(&a->follower);
     return !fallback_current(layers) && clock_ticks() - a->outage.fallback_ms < FALLBACK_MS;
+}
+
+static int fail_older_than_seen(const struct dsdn *a, struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "this home has seen %llu batches, but only %llu can be read now, so the result would be out of date; "
+                     "try again later, or remove %.200s/" SEEN_FILE " to accept the older state",
+                     (unsigned long long)a->outage.seen.batch_cnt,
+                     (unsigned long long)dsdn_head(follower_state(&a->follower))->sequence, a->options.home);
+}
+
+int client_outage_await_seen(struct dsdn *a, struct dsdn_error *error)
+{
+    const struct follower *f = &a->follower;
+    uint64_t batch_cnt = dsdn_head(follower_state(f))->sequence, moved_ms = clock_ticks();
+    int rc = DSDN_OK;
+    while (!rc && lacks_seen(a)) {
+        const uint64_t waited_ms = clock_ticks() - moved_ms;
+        if (waited_ms > a->timeout_ms || (waited_ms > SEEN_MS && a->use == AGENT_READS && is_unavailable(f)))
+            return fail_older_than_seen(a, error);
+        rc = agent_turn(a, SEEN_BEAT_MS, error);
+        if (batch_cnt != dsdn_head(follower_state(f))->sequence) moved_ms = clock_ticks();
+        batch_cnt = dsdn_head(follower_state(f))->sequence;
+    }
+    return rc;
 }
 
 void client_outage_report(struct dsdn *a)

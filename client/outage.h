@@ -2,11 +2,14 @@
  *
  * It follows the fallback layers, as given by --fallback or reported by the coordinator.  If none responds, a command that
  * only reads uses the log that it has and prints a warning with its age.  A command that writes has to know the next nonce, so
- * it keeps waiting.  While the primary works, the fallback layers are not contacted. */
+ * it keeps waiting.  While the primary works, the fallback layers are not contacted.
+ *
+ * No command goes on with a log that is older than a state which the home has already shown (services/host/seen.h). */
 #ifndef DSDN_CLIENT_OUTAGE_H
 #define DSDN_CLIENT_OUTAGE_H
 
 #include "log/error.h"
+#include "services/host/seen.h"
 #include "sinks/fallback/shelf.h"
 
 struct dsdn;
@@ -14,6 +17,7 @@ struct dsdn;
 struct outage {
     struct dsdn_shelf *certificates; /* of batches that the primary lacks, so that the next command has them too */
     uint64_t fallback_ms;            /* when the fallback layers were opened; 0: they were not */
+    struct seen seen;                /* when catching up began */
     bool reported;                   /* the command has gone on without the primary, and the user was told */
 };
 
@@ -30,6 +34,9 @@ bool client_outage_may_read(const struct dsdn *a, uint64_t stalled_ms);
 
 /* client_outage_pending: catching up has ended, but the fallback layers may still have newer batches. */
 bool client_outage_pending(const struct dsdn *a);
+
+/* client_outage_await_seen follows the log until it has all that the home has seen.  INCOMPLETE: no source delivers that. */
+int client_outage_await_seen(struct dsdn *a, struct dsdn_error *error);
 
 /* client_outage_report tells the user when the state is not, or not only, from the primary. */
 void client_outage_report(struct dsdn *a);

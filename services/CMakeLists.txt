@@ -18,7 +18,7 @@ target_link_libraries(dsdn_service_host PUBLIC dsdn_build dsdn_views dsdn_adapte
                                                PkgConfig::JANSSON PkgConfig::SODIUM)
 target_link_libraries(dsdn_service_host PRIVATE PkgConfig::TOML)
 dsdn_split(dsdn_service_host INCLUDE "host/(light|p2p|checkpoints|declared_root|fallback|follower|health|height_cache|join(_fetch|_peers)?)"
-           "host/(log_damage|offer|openapi|pages|rejections|schema|submission|tickets|tracker)")
+           "host/(log_damage|offer|openapi|pages|rejections|schema|seen|submission|tickets|tracker)")
 dsdn_embed(dsdn_service_host_core host/openapi_docs.html openapi_docs_html)
 dsdn_embed(dsdn_service_host_core host/openapi_docs.js openapi_docs_js)
 dsdn_embed(dsdn_service_coordinator ../sdks/node/ledger.js ledger_client_js)

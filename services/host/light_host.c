@@ -2,6 +2,7 @@
 
 #include "net/restart.h"
 #include "net/service.h"
+#include "services/host/seen.h"
 #include "sinks/rows/votes.h"
 
 #include <stdlib.h>
@@ -112,6 +113,7 @@ int host_light_standby(struct host *h, struct dsdn_error *error)
     h->phase = phase;
     h->generation += switched;
     const uint64_t before = h->log.next, now = dsdn_head(host_state(h))->sequence;
+    if (h->has_state && now != before) seen_raise(h->options->data, f->genesis.hash, dsdn_head(host_state(h)));
     if (switched || !before || before / REMEMBER_BATCHES != now / REMEMBER_BATCHES) light_remember(f, h->options->data);
     return rc;
 }

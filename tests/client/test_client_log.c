@@ -158,6 +158,33 @@ static void fallback_layers_are_opened_once_and_only_when_needed(void **unused)
     }
 }
 
+static void the_bound_of_a_home_only_rises(void **unused)
+{
+    static const uint8_t network[32] = {1}, another[32] = {2};
+    static const struct {
+        struct dsdn_sys_row_head head;
+        bool is_older;
+    } states[] = {{{.time_ms = 50, .sequence = 5}, false}, {{.time_ms = 40, .sequence = 4}, true}, {{.time_ms = 50, .sequence = 4}, true},
+                  {{.time_ms = 49, .sequence = 5}, false}, /* these two follow a rollback */
+                  {{.time_ms = 60, .sequence = 3}, false}, {{.time_ms = 55, .sequence = 2}, true}};
+    struct path dir = scratch_make();
+    (void)unused;
+    for (size_t i = 0; i < COUNT(states); i++) {
+        const struct seen before = seen_load(dir.text, network);
+        assert_int_equal(seen_is_newer(before, &states[i].head), states[i].is_older);
+        seen_raise(dir.text, network, &states[i].head);
+        assert_int_equal(seen_load(dir.text, network).time_ms, states[i].is_older ? before.time_ms : states[i].head.time_ms);
+    }
+    assert_int_equal(seen_load(dir.text, another).batch_cnt, 0);
+    scratch_remove(&dir);
+
+    begin((struct situation){.behind = false}); /* the primary works, but may lack what the quorum has certified */
+    client.follower.options.fallback = "layers";
+    client.outage.seen = (struct seen){NOW_MS, 2};
+    client_outage_turn(&client);
+    assert_int_equal(opened_cnt, 1);
+}
+
 static void fallback_layers_have_three_seconds_to_respond(void **unused)
 {
     static const struct {
@@ -450,6 +477,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(fallback_layers_are_opened_once_and_only_when_needed),
         TEST(fallback_layers_have_three_seconds_to_respond),
+        TEST(the_bound_of_a_home_only_rises),
         TEST(a_reader_with_a_log_goes_on_after_five_seconds),
         TEST(each_outage_is_reported_once),
         TEST(a_copy_is_replaced_if_it_is_missing_or_more_than_16_heights_behind),

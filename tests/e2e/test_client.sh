@@ -117,6 +117,8 @@ cmp -s third back || fail "get without any DA layer"
 grep -q "using the local log, which is [0-9]* [a-z]* old" err || fail "no age of the log: $(cat err)"
 refuses 6 "the coordinator has later changes" dsdn get second -o - --home stale
 refuses 2 "AGAIN" dsdn rm third --timeout 3
+cp -a user behind && rm -r behind/follow && cp -a stale/follow behind # this copy of the log is older than what the home has shown
+refuses 6 "the result would be out of date" dsdn get first -o - --home behind --timeout 4
 
 # ---- a copy on a node that accepts connections and says nothing does not count
 devnet

@@ -7,6 +7,7 @@
 #include "services/host/light_trips.h"
 #include "services/host/p2p/rows.h"
 #include "sinks/rows/evidence.h"
+#include "services/host/seen.h"
 #include "sinks/rows/view.h"
 
 enum { LIGHT_AUTHORS = 64 };
@@ -62,6 +63,7 @@ struct light {
     bool is_lost; /* atomic: `io` is used by other threads */
 
     struct trust trust;
+    struct seen seen;          /* at the start */
     bool remembered;           /* the trust is from an earlier run, or from a ticket */
     struct rows_signed root;   /* of the view, if it has facts */
     struct position fetching;  /* the root of its facts */
