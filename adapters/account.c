@@ -16,6 +16,8 @@ enum {
     IDLE_BATCHES_A_DAY = 1440
 };
 
+_Static_assert(DSDN_SPENDING_USUAL_PRICE == DSDN_PRICE_MIN && DSDN_SPENDING_PRICE_LIMIT == DSDN_PRICE_MAX, "those of Celestia");
+
 /* ---- the estimate ---- */
 
 static uint64_t scaled(uint64_t value, uint64_t factor, uint64_t divisor)

@@ -17,6 +17,12 @@ bool dsdn_spending_known(const struct dsdn_spending *s, uint64_t now_ms);
 uint64_t dsdn_spending_daily(const struct dsdn_spending *s);
 uint64_t dsdn_spending_runway_s(const struct dsdn_spending *s);
 
+/* In 10^-9 utia: the price of gas while blocks have room, and the most that a node pays unless it is told otherwise. */
+enum { DSDN_SPENDING_USUAL_PRICE = 4000000, DSDN_SPENDING_PRICE_LIMIT = 400000000 };
+
+/* Words in the refusal of a node whose estimate is above its limit. */
+#define DSDN_SPENDING_ABOVE_LIMIT "exceeds max gas"
+
 /* The utia that these bytes add to a batch; with `alone`, also those of the batch and its submission.  A price of 0 is the usual one. */
 uint64_t dsdn_spending_for(uint64_t bytes, bool alone, uint64_t price_nano);
 /* The bytes that so many utia pay for, alone in a batch. */

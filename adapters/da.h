@@ -73,6 +73,7 @@ struct dsdn_da_cost {
 struct dsdn_da_post_options {
     const uint8_t *ns;   /* another namespace than the layer's, copied; NULL: the layer's */
     uint64_t gas_price;  /* in 10^-9 utia; 0: the node estimates it */
+    uint64_t max_gas_price; /* the node refuses the blobs if its estimate is higher; 0: its own limit */
     uint32_t timeout_ms; /* of one request; 0: the layer's default */
 };
 

@@ -72,7 +72,7 @@ read_file() {
 declare -A given=() kind=(
     [DA_RPC_URL]=url [DA_NETWORK]="mainnet mocha local" [DA_NAMESPACE]=namespace [DA_TOKEN_FILE]=secret [DA_AUTH_TOKEN]=token
     [DA_TIMEOUT_MS]=1-3600000 [DA_CHAIN_ID]=text [DA_RETRY_COUNT]=0-1000 [DA_RETRY_DELAY_MS]=0-3600000 [DSDN_GENESIS]=file
-    [DA_REPOST_FEE]=0-1000000000 [DSDN_CA_FILE]=file [SSL_CERT_FILE]=file
+    [DA_REPOST_FEE]=0-1000000000 [DA_MAX_GAS_PRICE]=price [DSDN_CA_FILE]=file [SSL_CERT_FILE]=file
     [COORDINATOR_DATA]=directory [COORDINATOR_KEY]=secret [COORDINATOR_HOST]=text [COORDINATOR_PORT]=1-65535
     [COORDINATOR_OTHERS]=urls [COORDINATOR_PUBLIC_URL]=url [COORDINATOR_PUBLIC_DA]=url [COORDINATOR_PROXY]=flag
     [DSDN_AUTHOR_RATE]=1-1048576 [DSDN_HISTORY_FROM]=text
@@ -120,6 +120,7 @@ check_value() {
         fi
         ;;
     address) [[ $value =~ ^[^[:blank:]]+:[0-9]+$ ]] || say "$name is not HOST:PORT" ;;
+    price) [[ $value =~ ^[0-9]{1,3}(\.[0-9]{1,9})?$ && $value = *[1-9]* ]] || say "$name is not a price in utia, such as 0.04" ;;
     days) [[ $value =~ ^(all|[1-9][0-9]{0,4})$ ]] || say "$name is not a number of days, or all" ;;
     directory) [[ $value = /* ]] || say "$name is not an absolute path" ;;
     flag) [[ $value =~ ^(0|1|true|false|yes|no|)$ ]] || say "$name is not true or false" ;;

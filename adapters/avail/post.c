@@ -238,7 +238,7 @@ int avail_post_open(struct avail_client *c, const struct dsdn_da_post_options *o
 {
     static const struct dsdn_da_post_ops ops = {prepare, send_first, ask_head, run, result, head, cancel, cost, close_post};
     *post = NULL;
-    if (options->gas_price) return dsdn_fail(error, DSDN_E_USAGE, "a gas price cannot be set on Avail");
+    if (options->gas_price || options->max_gas_price) return dsdn_fail(error, DSDN_E_USAGE, "a gas price cannot be set on Avail");
     struct avail_post *p = calloc(1, sizeof *p);
     if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the Avail client");
     int rc = dsdn_http_new(2, &p->http, error);

@@ -136,7 +136,8 @@ int dsdn_celestia_post_open(struct dsdn_endpoint *endpoint, const struct dsdn_da
     p->base = (struct dsdn_da_post){.ops = &ops, .pause_ms = endpoint->retry_delay_ms};
     p->endpoint = endpoint;
     memcpy(p->ns, options->ns, DSDN_NAMESPACE_LEN);
-    p->config = (struct dsdn_tx_config){.gas_price_set = options->gas_price != 0, .gas_price = options->gas_price};
+    p->config = (struct dsdn_tx_config){
+        .gas_price_set = options->gas_price != 0, .gas_price = options->gas_price, .max_gas_price = options->max_gas_price};
     p->timeout_ms = options->timeout_ms ? options->timeout_ms : DSDN_SUBMIT_TIMEOUT_MS;
     dsdn_text_init(&p->params, 2 * (size_t)DSDN_SUBMIT_BYTES_MAX, 0); /* base64 and the JSON around it */
     *post = &p->base;

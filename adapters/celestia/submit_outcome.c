@@ -11,6 +11,8 @@
  * the whole uncertain. */
 #include "adapters/celestia/submit.h"
 
+#include "adapters/account.h"
+
 #include <stdlib.h>
 
 #define UNSURE "no action needed; the blobs are posted again if they do not appear in a block"
@@ -54,9 +56,7 @@ static const struct {
     {"context canceled", NULL, {DSDN_OUTCOME_UNKNOWN, UNSURE}},
     {"timed out waiting for tx", NULL, {DSDN_OUTCOME_UNKNOWN, UNSURE}},
     {"without state access", NULL, {DSDN_OUTCOME_REFUSED, "start the node with --core.ip"}},
-    {"gas price exceeds max",
-     NULL,
-     {DSDN_OUTCOME_REFUSED, "gas prices are high: set a gas price, or wait"}},
+    {DSDN_SPENDING_ABOVE_LIMIT, NULL, {DSDN_OUTCOME_REFUSED, "gas prices are high: raise --max-gas-price, set a gas price, or wait"}},
     {"queue full", NULL, {DSDN_OUTCOME_LATER, WAIT}},
     {"sequence mismatch", NULL, {DSDN_OUTCOME_LATER, "make sure that no other program posts from this account"}},
     {"insufficient funds", NULL, {DSDN_OUTCOME_REFUSED, FUND}},

@@ -1,5 +1,6 @@
 #include "apps/cli/cli.h"
 
+#include "apps/cli/fallback_names.h"
 #include "apps/cli/scope.h"
 #include "log/cpu.h"
 #include "log/external_key.h"
@@ -218,6 +219,15 @@ static int option_take(struct parse *p, int argc, char **argv, int *i)
 
 /* ---- the environment ---- */
 
+/* A command with options for the aliases reads them itself, and they win, because a shared file may have DSDN_FALLBACK for the other
+ * roles alone.  A file that was merely found must name the layers in so many words. */
+static const char *fallback_value(const struct parse *p, const struct env_file *file, const char *value)
+{
+    const struct cli_option *enable = option_find(p, "enable-fallback", strlen("enable-fallback"));
+    if (enable) return p->given[cli_row_index(&p->rows, enable)] || fallback_aliases_decide(file) ? NULL : value;
+    return (value && *value) || (env_file_found(file) && p->cli->trusts_found) ? value : fallback_of_aliases(file);
+}
+
 /* Takes what `value` says of each option that nobody has said yet. */
 static int take_values(struct parse *p, const struct env_file *file, bool environment)
 {
@@ -227,6 +237,7 @@ static int take_values(struct parse *p, const struct env_file *file, bool enviro
         if (rc || !o->variable || *given || !cli_takes(p->cli, p->command, o)) continue;
         const char *value = environment ? getenv(o->variable) : env_file_value(file, o->variable);
         const char *found = env_file_found(file);
+        if ((environment || file) && strcmp(o->variable, FALLBACK_VARIABLE) == 0) value = fallback_value(p, file, value);
         if (!value || !*value) continue;
         if (found && p->cli->trusts_found && !p->cli->trusts_found(p->command, o->variable, value))
             return dsdn_fail(p->error, DSDN_E_USAGE,
@@ -259,7 +270,7 @@ static bool reads_variable(const void *rows, const char *variable)
         if (o->variable && strcmp(o->variable, variable) == 0) return true;
     for (const char *const *name = client_variables; *name; name++)
         if (strcmp(*name, variable) == 0) return true;
-    return false;
+    return fallback_is_alias(variable);
 }
 
 static int take_environment(struct parse *p)

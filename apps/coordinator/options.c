@@ -106,6 +106,11 @@ static bool read_daily_cost(void *self, const char *text)
 }
 
 /* "0.004" utia per gas, at most nine digits behind the point. */
+static bool read_max_gas_price(void *self, const char *text)
+{
+    return gas_price_parse(text, &run_of(self)->max_gas_price_nano);
+}
+
 static bool read_gas_price(void *self, const char *text)
 {
     return gas_price_parse(text, &run_of(self)->gas_price_nano);
@@ -203,7 +208,6 @@ static bool read_member(void *self, const char *t)
 
 /* ---- options ---- */
 
-#define FALLBACK_HELP "layers that certify batches while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL"
 #define AT(field) offsetof(struct settings, field)
 static const struct cli_option options[] = {
     /* what runs keep, and where the primary is */
@@ -264,9 +268,8 @@ static const struct cli_option options[] = {
      "also take missing history from this folder of days, its URL, or a recording", NULL},
     {"no-days", 0, CLI_FLAG, NULL, AT(run.no_days), 0, 0, SERVE | RUN, NULL, NULL,
      "in a peer network or for a ledger, do not write the daily files of proofs for web mirrors, DIR/days", NULL},
-    {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL, FALLBACK_HELP, NULL},
-    /* Without the variable, which a shared env file may set for the nodes alone. */
-    {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, SERVE, NULL, NULL, FALLBACK_HELP, NULL},
+    {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, RUN | SERVE, "DSDN_FALLBACK", NULL,
+     "layers that certify batches while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL", NULL},
     {"warning-latency-ms", 0, CLI_NUMBER, "MS", AT(run.warning_ms), 1, 86400000, RUN | SERVE, "WARNING_LATENCY_MS", NULL,
      "time without a new block after which Celestia's status is a warning (30000; devnet: 5000; Avail: 90000)", NULL},
     {"fallback-trigger-secs", 0, CLI_NUMBER, "S", AT(run.fallback_s), 1, 86400, RUN | SERVE, "FALLBACK_TRIGGER_SECS", NULL,
@@ -289,6 +292,8 @@ static const struct cli_option options[] = {
      "a Celestia endpoint that needs no token, to publish for `dsdn init` (none)", NULL},
     {"gas-price", 0, CLI_READ, "UTIA", 0, 0, 0, SERVE | RUN | ESTIMATE, NULL, NULL,
      "price per unit of gas, such as 0.004 (default: the Celestia node's estimate)", read_gas_price},
+    {"max-gas-price", 0, CLI_READ, "UTIA", 0, 0, 0, SERVE | RUN, "DA_MAX_GAS_PRICE", NULL,
+     "hold batches back while the Celestia node's estimate is above this price (the node's own limit)", read_max_gas_price},
     {"repost-fee", 0, CLI_NUMBER, "UTIA", AT(run.repost_fee), 0, 1000000000, RUN | SERVE, "DA_REPOST_FEE", NULL,
      "fees that may be paid twice, to repost 4 blocks after an unknown outcome instead of 44 (10000)", NULL},
     {"faucet-key", 0, CLI_TEXT, "FILE", AT(run.faucet_key), 0, 0, RUN | SERVE, NULL, "FILE",

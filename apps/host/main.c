@@ -61,6 +61,11 @@ static bool read_gas_price(void *options, const char *text)
     return gas_price_parse(text, &((struct options *)options)->coordinator.gas_price_nano);
 }
 
+static bool read_max_gas_price(void *options, const char *text)
+{
+    return gas_price_parse(text, &((struct options *)options)->coordinator.max_gas_price_nano);
+}
+
 static bool read_expires(void *options, const char *text)
 {
     struct options *o = options;
@@ -101,6 +106,8 @@ static const struct cli_option rows[] = {
      "publish an empty batch after this long without a batch (60000)", NULL},
     {"gas-price", 0, CLI_READ, "UTIA", 0, 0, 0, RUN, NULL, NULL,
      "price per unit of gas for batches, such as 0.004 (the Celestia node's estimate)", read_gas_price},
+    {"max-gas-price", 0, CLI_READ, "UTIA", 0, 0, 0, RUN, "DA_MAX_GAS_PRICE", NULL,
+     "hold batches back while that estimate is above this price (the node's own limit)", read_max_gas_price},
     VALIDATOR_DUTY_OPTIONS(RUN, RUN),
     DAEMON_STATE_DIR(RUN),
     DAEMON_LOG_OPTIONS(RUN),

@@ -47,6 +47,11 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} publishes through a fallback layer", runbook: "MAINNET_OPERATIONS.md#celestia-is-unavailable"}
+      - alert: DsdnPruningAhead
+        expr: dsdn_fallback_pruning_seconds < 6 * 86400
+        for: 5m
+        labels: {severity: page}
+        annotations: {summary: "Celestia prunes the next height of {{ $labels.instance }} in {{ $value | humanizeDuration }}", runbook: "MAINNET_OPERATIONS.md#celestia-is-unavailable"}
       - alert: DsdnFallbackMemberAbsent
         expr: dsdn_fallback_members_absent > 0
         for: 5m

@@ -21,6 +21,8 @@ tests:
       - {series: 'dsdn_token_price_stale{instance="b"}', values: "1x80"}
       - {series: 'dsdn_fallback_active{instance="a"}', values: "0x80"}
       - {series: 'dsdn_fallback_members_absent{instance="a"}', values: "0x80"}
+      - {series: 'dsdn_fallback_pruning_seconds{instance="a"}', values: "604000x80"}
+      - {series: 'dsdn_fallback_pruning_seconds{instance="b"}', values: "520000-300x80"}
       - {series: 'dsdn_fallback_active{instance="b"}', values: "1x80"}
       - {series: 'dsdn_fallback_members_absent{instance="b"}', values: "1x80"}
       - {series: 'bootstrap_required_role_missing{instance="a"}', values: "0x80"}
@@ -43,6 +45,7 @@ tests:
           - {labels: '{alertname="DsdnAuditLogFails", instance="b"}', value: 1}
           - {labels: '{alertname="DsdnPriceStale"}', value: 1}
           - {labels: '{alertname="DsdnFallbackActive", instance="b"}', value: 1}
+          - {labels: '{alertname="DsdnPruningAhead", instance="b"}', value: 1}
           - {labels: '{alertname="DsdnFallbackMemberAbsent", instance="b"}', value: 1}
           - {labels: '{alertname="DsdnRequiredRoleMissing", instance="b"}', value: 1}
           - {labels: '{alertname="DsdnSelfDealingSuspected"}', value: 1}

@@ -38,6 +38,11 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} cannot post batches", runbook: batches-are-refused}
+      - alert: DsdnGasPriceTooHigh
+        expr: dsdn_gas_price_too_high == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} holds batches back, because gas on Celestia costs more than its limit", runbook: batches-are-refused}
       - alert: DsdnCelestiaFundsLow
         expr: dsdn_celestia_runway_seconds < 7 * 86400 or dsdn_celestia_balance_utia == 0
         for: 15m

@@ -29,6 +29,8 @@ tests:
       - {series: 'dsdn_partition_alarm{instance="lonely"}', values: "1x120"}
       - {series: 'dsdn_unready{instance="anew", reason="NODE_BEHIND"}', values: "1x120"}
       - {series: 'dsdn_unready{instance="poor", reason="POSTING"}', values: "1x120"}
+      - {series: 'dsdn_gas_price_too_high{instance="dear"}', values: "1x120"}
+      - {series: 'dsdn_gas_price_too_high{instance="poor"}', values: "0x120"}
       - {series: 'dsdn_unready{instance="old", reason="HALTED"}', values: "1x120"}
       - {series: 'dsdn_unready{instance="alone", reason="MEMBERS_AWAY"}', values: "1x120"}
       - {series: 'dsdn_unready{instance="waits", reason="FRESH_LOCK"}', values: "1x120"}
@@ -88,6 +90,7 @@ tests:
           - {labels: '{alertname="DsdnPrimaryAway", instance="silent"}', value: 1}
           - {labels: '{alertname="DsdnChainReset", instance="anew"}', value: 1}
           - {labels: '{alertname="DsdnPostingFails", instance="poor"}', value: 1}
+          - {labels: '{alertname="DsdnGasPriceTooHigh", instance="dear"}', value: 1}
           - {labels: '{alertname="DsdnUpgradeRequired", instance="old"}', value: 1}
           - {labels: '{alertname="DsdnMembersAway", instance="alone"}', value: 1}
           - {labels: '{alertname="DsdnWaitsForItsLock", instance="waits"}', value: 1}

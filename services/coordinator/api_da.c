@@ -111,6 +111,7 @@ void api_fallback_status(void *self, struct dsdn_request *r)
         api_put_text(&t, "message_id", "tidak ada lapisan cadangan yang dikonfigurasi");
         api_put_text(&t, "message_en", "no fallback layer is configured");
     }
+    outage_write_pruning(outage, &t);
     put_settings(&outage->rules, &t);
     dsdn_text_key(&t, "markers");
     markers_write(a->c, &t);

@@ -12,7 +12,6 @@
 enum {
     SLOT_MS = 5000, /* of a turn (members.h) ... */
     SLOT_DEVNET_MS = 1000,
-    BRING_MS = 60000, /* so long each member's share of an outage's batches is his */
     RECORD_BYTES = 64 << 20
 };
 
@@ -235,13 +234,6 @@ const struct dsdn_sign_key *committee_member_key(const struct committee *m)
 bool committee_leads(const struct committee *m)
 {
     return m && dsdn_seats_view(m->seats).leads;
-}
-
-bool committee_brings(const struct committee *m)
-{
-    if (!m) return true;
-    struct dsdn_seats_view here = dsdn_seats_view(m->seats);
-    return here.members && clock_time() / BRING_MS % here.members->cnt == here.place;
 }
 
 void committee_applied(struct committee *m, const struct dsdn_state *s)

@@ -60,9 +60,8 @@ const struct dsdn_sign_key *committee_member_key(const struct committee *m);
 /* committee_look finds out by the log which committee makes the next batch, and whether this member does: it
  * is called before the publisher is stepped. */
 void committee_look(struct coordinator *c);
-/* Is it this member's turn to make the next batch?  And to bring old ones to the primary after an outage? */
+/* Is it this member's turn to make the next batch? */
 bool committee_leads(const struct committee *m);
-bool committee_brings(const struct committee *m);
 /* Does a bundle that comes in here get to members who publish it, though this coordinator has no seat? */
 bool committee_forwards(const struct committee *m);
 /* Are the members that it cannot reach enough to make batches?  Then the log may go on without what is accepted here.  If they are

@@ -10,6 +10,7 @@
 #include "services/coordinator/days.h"
 #include "services/coordinator/drills.h"
 #include "services/coordinator/faucet.h"
+#include "services/coordinator/fees.h"
 #include "services/coordinator/fitness.h"
 #include "services/coordinator/handoff.h"
 #include "services/coordinator/intake.h"
@@ -62,6 +63,7 @@ struct coordinator {
     const struct dsdn_catalogue *catalogue;
     struct ledger *ledger; /* NULL: the catalogue is the storage network's (ledger.h) */
     struct dsdn_celestia_account account;
+    struct fees fees;
     struct fitness fitness;
     uint64_t probe_ms;    /* when Celestia may be probed again (publish.c) */
     bool probed_account;  /* since it was last seen with funds */

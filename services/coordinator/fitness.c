@@ -13,6 +13,7 @@ enum {
     LOOK_MS = 250,
     PING_MS = 5000,
     SILENT_MS = 3 * PING_MS,
+    BACKLOG_TURN_MS = 60000,
     UNSTORED_MAX = 16, /* heights by which the store may lag behind the reader */
     RECORD_MAX = 4096,
     FULL_BYTES = 16 << 20 /* with less, the next few batches can end the process */
@@ -36,7 +37,10 @@ static void watch_account(struct coordinator *c, uint64_t now_ms)
     const struct follower_options *o = &c->host.follower.options;
     const struct dsdn_primary_options node = {
         .url = o->url, .token_file = o->token_file, .without_token = o->without_token};
+    const struct dsdn_spending *spending = &c->account.spending;
+    const uint64_t read_ms = spending->read_ms;
     if (posts_to_celestia(c)) dsdn_celestia_account_turn(&c->account, &node, now_ms);
+    if (spending->read_ms != read_ms) fees_note(&c->fees, spending->balance_utia, backfill_total_spent(c).gas);
 }
 
 static void note_account(const struct coordinator *c, uint64_t now_ms, struct abilities *a)
@@ -94,6 +98,7 @@ static void look_at_self(struct coordinator *c, uint64_t now_ms)
     if (fills_history) c->fitness.disk = (struct disk_trend){.cnt = 0}; /* that growth does not last */
     note_disk(c, now_ms, a);
     note_faults(c, a);
+    if (a->can[DSDN_POSTS] != DSDN_PRESENT) c->fitness.unable_ms = now_ms;
     c->fitness.is_disk_full = a->disk_free_bytes < FULL_BYTES;
 }
 
@@ -200,15 +205,30 @@ static bool says_it_cannot_post(const struct coordinator *c, const uint8_t key[3
     return a && a->can[DSDN_POSTS] == DSDN_ABSENT;
 }
 
+/* After an outage all members recover at once, and each has old records of the others.  Standing in by those would post twice. */
+bool fitness_posts_backlog(const struct coordinator *c)
+{
+    if (!c->committee) return true;
+    const struct dsdn_seats_view here = dsdn_seats_view(c->committee->seats);
+    if (!here.members) return false;
+    const bool may_stand_in = clock_ticks() - c->fitness.unable_ms > SILENT_MS;
+    uint64_t place = clock_time() / BACKLOG_TURN_MS % here.members->cnt;
+    while (place != here.place && may_stand_in && says_it_cannot_post(c, here.members->list[place].key))
+        place = (place + 1) % here.members->cnt;
+    return place == here.place;
+}
+
 /* If no member can post, all take their turns, because the fallback layers need batches too. */
 static void route_around_refusals(struct coordinator *c)
 {
     const struct dsdn_members *members = dsdn_seats_view(c->committee->seats).members;
     bool has_publisher = false;
+    c->fitness.others_post = false;
     for (uint32_t i = 0; members && i < members->cnt; i++) {
         const uint8_t *key = members->list[i].key;
-        has_publisher |=
-            can(c, key, DSDN_SIGNS_BATCHES) == DSDN_PRESENT && can(c, key, DSDN_POSTS) == DSDN_PRESENT;
+        bool publishes = can(c, key, DSDN_SIGNS_BATCHES) == DSDN_PRESENT && can(c, key, DSDN_POSTS) == DSDN_PRESENT;
+        has_publisher |= publishes;
+        c->fitness.others_post |= publishes && !dsdn_equal32(key, own_key(c));
     }
     c->fitness.skips_turn = has_publisher && coordinator_is_refused(c);
     for (uint32_t i = 0; has_publisher && i < members->cnt; i++)

@@ -1,7 +1,7 @@
 /* fitness.h: what this host can do, and what the other hosts say they can (views/abilities.h).
  *
  * Hosts ping each other (peers.h), and the response carries the record.  It is not signed, and decides
- * nothing that safety depends on: only the margins, and who waits for whom to post a batch. */
+ * nothing that safety depends on: only the margins, who posts a batch, and when fallback begins. */
 #ifndef DSDN_SERVICES_COORDINATOR_FITNESS_H
 #define DSDN_SERVICES_COORDINATOR_FITNESS_H
 
@@ -23,11 +23,16 @@ struct fitness {
     uint32_t other_cnt;
     uint64_t look_ms, ping_ms; /* when each is due */
     bool is_disk_full;
+    uint64_t unable_ms; /* when this host last could not post */
+    bool others_post;   /* another member can */
     bool skips_turn; /* it cannot post, and another member can */
 };
 
 void fitness_turn(struct coordinator *c);
 void fitness_health(const struct fitness *f, struct health *h);
+
+/* Members take turns to post the batches of an outage, and the next in line stands in for one that cannot.  True: it is for this one. */
+bool fitness_posts_backlog(const struct coordinator *c);
 
 /* Takes the response to a ping, whatever its bytes are. */
 void fitness_heard(struct fitness *f, const uint8_t key[32], struct dsdn_view response);

@@ -20,6 +20,14 @@ static uint64_t spent_utia(const struct ledger_pool *p)
     return sum;
 }
 
+/* The account may have other users, but the node pays no more than its limit for a batch.  0: the usual price. */
+static uint64_t gas_price_nano(const struct coordinator *c)
+{
+    const struct coordinator_options *o = c->options;
+    const uint64_t paid = fees_price_nano(&c->fees), limit = o->max_gas_price_nano ? o->max_gas_price_nano : DSDN_SPENDING_PRICE_LIMIT;
+    return o->gas_price_nano ? o->gas_price_nano : paid < limit ? paid : limit;
+}
+
 /* A batch that has no transaction of a priority key is published for the others alone. */
 static uint64_t utia_without_priority(const struct coordinator *c, const struct dsdn_prepared *batch)
 {
@@ -33,7 +41,7 @@ static uint64_t utia_without_priority(const struct coordinator *c, const struct 
         else
             bytes += DSDN_BUNDLE_LEN + b->events_len;
     }
-    return bytes ? dsdn_spending_for(bytes, !is_shared, c->options->gas_price_nano) : 0;
+    return bytes ? dsdn_spending_for(bytes, !is_shared, gas_price_nano(c)) : 0;
 }
 
 static void allow_the_rest(const struct coordinator *c)
@@ -41,7 +49,7 @@ static void allow_the_rest(const struct coordinator *c)
     const struct ledger_pool *p = &c->ledger->pool;
     if (p->limit_utia == UINT64_MAX) return;
     const uint64_t spent = spent_utia(p), left = p->limit_utia > spent ? p->limit_utia - spent : 0;
-    dsdn_pool_allow_bytes(c->pool, dsdn_spending_buys(left, c->options->gas_price_nano));
+    dsdn_pool_allow_bytes(c->pool, dsdn_spending_buys(left, gas_price_nano(c)));
 }
 
 void ledger_pool_count(void *coordinator, const struct dsdn_prepared *batch)

@@ -76,6 +76,10 @@ static void put_publisher(const struct coordinator *c, struct dsdn_text *t)
     put(t, COUNTER, "submissions", "submissions that were included", spent.submissions);
     put(t, COUNTER, "submitted_bytes", "size of the included submissions", spent.bytes);
     put(t, COUNTER, "fees_utia", "estimated fees of the included submissions", spent.utia);
+    if (c->fees.is_measured) put(t, COUNTER, "fees_paid_utia", "what has left the Celestia node's account", c->fees.paid_utia);
+    const struct dsdn_submitter_trouble *trouble = dsdn_submitter_trouble(c->submitter);
+    put(t, GAUGE, "gas_price_too_high", "1 while batches are held back because gas costs more than the limit",
+        trouble->cnt && strstr(trouble->error.message, DSDN_SPENDING_ABOVE_LIMIT));
 }
 
 static void put_fallback(const struct coordinator *c, struct dsdn_text *t)
@@ -85,6 +89,8 @@ static void put_fallback(const struct coordinator *c, struct dsdn_text *t)
     put(t, GAUGE, "fallback_members_absent", "validators and emergency stores that do not respond", absence_count(c));
     put(t, GAUGE, "fallback_pending_batches", "certified batches that are not on Celestia yet", outage_pending(c));
     put(t, COUNTER, "fallback_brought_batches", "certified batches that were posted to Celestia", c->outage.rules.reconciled);
+    if (c->outage.pruning_ms)
+        put(t, GAUGE, "fallback_pruning_seconds", "time until Celestia prunes the next height to read", outage_pruning_s(&c->outage));
     put(t, COUNTER, "drills", "successful failover tests", d->told.done);
     put(t, COUNTER, "drills_failed", "failed failover tests", d->told.failed);
     put(t, GAUGE, "drill_time_seconds", "Unix time at which the latest failover test ended; 0 if there was none", c->drills.ended_time_ms / 1000);

@@ -53,6 +53,9 @@ static int open_submitter(struct coordinator *c, struct dsdn_error *error)
     const struct coordinator_options *o = c->options;
     const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
     struct dsdn_submitter_options submitter = {.post.gas_price = o->gas_price_nano, .save = save_submission, .self = c};
+    if (o->max_gas_price_nano && o->gas_price_nano > o->max_gas_price_nano)
+        return dsdn_fail(error, DSDN_E_USAGE, "--gas-price is above --max-gas-price, so no batch could be posted");
+    submitter.post.max_gas_price = o->max_gas_price_nano;
     if (g->chain_profile == DSDN_PROFILE_DEVNET) submitter.window = WINDOW_DEVNET;
     submitter.repost_fee_max = o->repost_fee;
     if (c->da->token_readable && !dsdn_service_credential(o->host.token_file))

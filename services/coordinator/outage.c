@@ -6,6 +6,7 @@
 #include "services/coordinator/coordinator.h"
 
 #include <stdio.h>
+#include <time.h>
 
 /* ---- opening ---- */
 
@@ -68,7 +69,8 @@ int outage_open(struct coordinator *c, struct dsdn_error *error)
     struct dsdn_outage_options rules = rules_of(c);
     rules.monitor.quorum = f->router.layers[DSDN_DA_QUORUM] != NULL;
     rules.monitor.emergency = f->router.layers[DSDN_DA_EMERGENCY] != NULL;
-    dsdn_outage_init(&o->rules, &rules, clock_ticks());
+    o->read_ms = clock_ticks();
+    dsdn_outage_init(&o->rules, &rules, o->read_ms);
     return rc;
 }
 
@@ -79,14 +81,71 @@ void outage_close(struct outage *o)
     *o = (struct outage){.shelf = NULL};
 }
 
+/* ---- pruning ---- */
+
+enum { PRUNING_TEXT_CAP = 120 };
+
+/* The next height is a few seconds younger than the newest that was read.  Avail keeps its blocks. */
+static uint64_t pruning_ms(const struct coordinator *c, const struct dsdn_follow_status *log)
+{
+    uint64_t read_ms = log->newest.time_ms ? log->newest.time_ms : dsdn_head(host_state(&c->host))->origin_time;
+    if (!read_ms || !outage_routes(&c->outage) || drills_on(c) || dsdn_avail_genesis(&c->genesis)) return 0;
+    return read_ms + 1000 * (uint64_t)DSDN_PRIMARY_PERIOD;
+}
+
+uint64_t outage_pruning_s(const struct outage *o)
+{
+    const uint64_t now_ms = clock_time();
+    return o->pruning_ms > now_ms ? (o->pruning_ms - now_ms) / 1000 : 0;
+}
+
+/* A clause to append to a message; "" outside fallback. */
+static const char *pruning_text(const struct outage *o, char text[PRUNING_TEXT_CAP])
+{
+    const time_t seconds = (time_t)(o->pruning_ms / 1000);
+    const uint64_t hours = outage_pruning_s(o) / 3600;
+    char day[16];
+    struct tm at;
+    if (!o->pruning_ms || !gmtime_r(&seconds, &at) || !strftime(day, sizeof day, "%Y-%m-%d", &at)) return "";
+    if (!outage_pruning_s(o))
+        snprintf(text, PRUNING_TEXT_CAP, "; since %s, only an archival Celestia node or a peer has the next height", day);
+    else
+        snprintf(text, PRUNING_TEXT_CAP, "; Celestia prunes the next height on %s, in %.40s", day,
+                 hours < 48 ? COUNTED(hours, "hour", "hours") : COUNTED(hours / 24, "day", "days"));
+    return text;
+}
+
+void outage_write_pruning(const struct outage *o, struct dsdn_text *t)
+{
+    if (!o->pruning_ms) return;
+    dsdn_text_member_u64(t, "pruning_at_ms", o->pruning_ms);
+    dsdn_text_member_u64(t, "pruning_in_s", outage_pruning_s(o));
+}
+
+void outage_health(const struct outage *o, struct health *h)
+{
+    char text[PRUNING_TEXT_CAP];
+    const size_t len = strlen(h->message);
+    if (h->code) (void)snprintf(h->message + len, sizeof h->message - len, "%s", pruning_text(o, text));
+}
+
 /* ---- looking ---- */
 
-/* Blocks that cannot be read are as good as none. */
+/* Blocks that cannot be read are as good as none.  Far behind nobody asks for a newer head, so reading old heights begins no outage;
+ * but only a new head and a new height together end one. */
 static uint64_t worked(const struct coordinator *c)
 {
     uint64_t at = c->host.health.head_ms ? c->host.health.head_ms : c->host.health.begun_ms;
-    if (at < c->outage.read_ms) at = c->outage.read_ms;
+    if (outage_routes(&c->outage) ? at > c->outage.read_ms : at < c->outage.read_ms) at = c->outage.read_ms;
     return c->host.reading.on && c->host.reading.since_ms < at ? c->host.reading.since_ms : at;
+}
+
+/* It compares two times of the log, so this host's clock does not matter.  A ledger records no outages. */
+static bool shows_no_outage(const struct coordinator *c, const struct dsdn_follow_status *log)
+{
+    const struct dsdn_state *s = host_state(&c->host);
+    return !c->host.follower.why.code && dsdn_head(s)->time_ms < log->newest.time_ms + c->outage.rules.monitor.options.warning_ms &&
+           (c->ledger || dsdn_markers_open(s) == DSDN_NO_ROW);
 }
 
 static struct dsdn_outage_facts facts_of(const struct coordinator *c)
@@ -95,6 +154,7 @@ static struct dsdn_outage_facts facts_of(const struct coordinator *c)
     struct dsdn_follow_status log;
     dsdn_publisher_status(c->publisher, &publisher);
     dsdn_follow_status(c->follow, &log);
+    const struct follower *f = &c->host.follower;
     return (struct dsdn_outage_facts){.now_ms = clock_ticks(),
                                       .worked_ms = worked(c),
                                       .refusals = dsdn_submitter_trouble(c->submitter)->cnt,
@@ -103,6 +163,9 @@ static struct dsdn_outage_facts facts_of(const struct coordinator *c)
                                       .included = log.included,
                                       .read = log.newest.height,
                                       .head = dsdn_da_head(c->da).height,
+                                      .has_read_all = !f->fallback.resuming && (f->why.code || !follower_behind(f)),
+                                      .saw_certified = f->fallback.read != 0,
+                                      .others_post = c->fitness.others_post,
                                       .late = publisher.late};
 }
 
@@ -116,12 +179,12 @@ static void tell(struct coordinator *c)
 {
     struct outage *o = &c->outage;
     enum dsdn_primary_status status = o->rules.monitor.status;
-    char text[300];
+    char text[300], pruning[PRUNING_TEXT_CAP];
     if (outage_is_manual(c)) return;
     if (status == DSDN_PRIMARY_DEGRADED || status == DSDN_PRIMARY_EMERGENCY) {
         enum dsdn_batch_route route = outage_route(c);
-        snprintf(text, sizeof text, "Celestia is unavailable; batches go to the %s%s", dsdn_batch_route_name(route),
-                 route == DSDN_ROUTE_EMERGENCY ? " store" : "");
+        snprintf(text, sizeof text, "Celestia is unavailable; batches go to the %s%s%s", dsdn_batch_route_name(route),
+                 route == DSDN_ROUTE_EMERGENCY ? " store" : "", pruning_text(o, pruning));
         dsdn_trouble_on(c->lines, &o->trouble, "fallback", text, "restore the Celestia node; no data is lost meanwhile");
     } else if (status == DSDN_PRIMARY_RECOVERING) {
         dsdn_line(c->lines, DSDN_INFO, "fallback", "Celestia is available again; %s to reconcile",
@@ -137,17 +200,18 @@ int outage_turn(struct coordinator *c, struct dsdn_error *error)
     struct dsdn_follow_status log;
     if (!c->host.health.begun_ms) return DSDN_OK; /* nobody has looked at the primary yet */
     dsdn_follow_status(c->follow, &log);
-    /* Far behind nobody asks for a newer head: a long way to it is no outage. */
-    if (log.newest.height > o->read && !outage_routes(o)) {
+    if (log.newest.height > o->read) {
         o->read = log.newest.height;
         o->read_ms = clock_ticks();
     }
     dsdn_outage_let_go(&o->rules, log.settled, log.durable, o->shelf, c->signer);
     struct dsdn_outage_facts facts = facts_of(c);
+    facts.shows_no_outage = shows_no_outage(c, &log);
     bool changed = dsdn_outage_look(&o->rules, &facts);
     enum dsdn_batch_route route = outage_route(c);
     if (route != o->route && o->rules.monitor.status != DSDN_PRIMARY_RECOVERING) changed = true;
     o->route = route;
+    o->pruning_ms = pruning_ms(c, &log);
     if (changed && !drills_on(c)) tell(c);
     c->host.follower.prefer_fallback = dsdn_outage_certifies(&o->rules, &facts);
     return dsdn_shelf_settled(o->shelf, dsdn_signer_floor(c->signer), error);

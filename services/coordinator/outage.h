@@ -8,6 +8,7 @@
 #include "sinks/fallback/outage.h"
 
 struct coordinator;
+struct health;
 
 struct outage {
     struct dsdn_shelf *shelf;
@@ -18,7 +19,8 @@ struct outage {
     char layers[4096];
     struct dsdn_buffer blobs[DSDN_OUTAGE_BATCHES]; /* of the open submission */
     uint64_t reconciled_ms; /* Unix time when the primary got batches the last time */
-    uint64_t read, read_ms; /* the highest height that was read while batches went to the primary, and when */
+    uint64_t read, read_ms; /* the highest height that was read, and when */
+    uint64_t pruning_ms;    /* during fallback, the Unix time at which Celestia prunes the next height; otherwise 0 */
 };
 
 int outage_open(struct coordinator *c, struct dsdn_error *error);
@@ -38,6 +40,12 @@ bool outage_routes(const struct outage *o);
 enum dsdn_batch_route outage_route(const struct coordinator *c);
 /* Batches of the log that the primary lacks. */
 uint64_t outage_pending(const struct coordinator *c);
+
+/* The time left until pruning_ms. */
+uint64_t outage_pruning_s(const struct outage *o);
+/* During fallback, these add the time left until pruning to an open JSON object, and to the reason for not being ready. */
+void outage_write_pruning(const struct outage *o, struct dsdn_text *t);
+void outage_health(const struct outage *o, struct health *h);
 
 /* May the publisher post to the primary itself? */
 bool outage_publishes(const struct coordinator *c);

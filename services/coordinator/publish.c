@@ -135,7 +135,7 @@ static int post(struct coordinator *c, struct dsdn_error *error)
     }
     int rc = DSDN_OK;
     if (dsdn_submitter_free_to_post(c->submitter)) {
-        uint32_t cnt = committee_brings(c->committee) && !backfill_busy(&c->backfill) ? outage_post(c, blobs, error) : 0;
+        uint32_t cnt = fitness_posts_backlog(c) && !backfill_busy(&c->backfill) ? outage_post(c, blobs, error) : 0;
         uint32_t certified = cnt;
         if (!cnt && outage_publishes(c)) {
             cnt = dsdn_publisher_post(c->publisher, &view, blobs, DSDN_SUBMIT_BLOBS_MAX - 1, DSDN_SUBMIT_BYTES_MAX - WORD_BYTES);

@@ -49,7 +49,7 @@ static const struct page_input events_inputs[] = {{"Last-Event-ID", "header", NU
     ANSWERS("status:string " FALLBACK " fallback_active:boolean manual:boolean pending:integer|null", \
             "reason:string|null celestia_last_blob_height:integer since_ms:integer settings:object markers:object drill:object|null layers:[object] " \
             "celestia_last_success:integer|null? celestia_latency_ms:integer|null? quorum_validators:any? quorum_threshold:integer|null? " \
-            "emergency_da_url:string|null? message_en:string? message_id:string?")
+            "emergency_da_url:string|null? pruning_at_ms:integer? pruning_in_s:integer? message_en:string? message_id:string?")
 
 /* The basic routes come first, up to /register. */
 static const struct page pages[] = {
@@ -166,7 +166,7 @@ static const struct page pages[] = {
     {{.method = "POST", .path = "/da/post", .answer = api_da_post, .body_max = 2 << 20, ALWAYS, ADMIN},
      "postBlob", "Posts a blob to the DA layer of a mock network",
      ANSWERS("height:integer commitment:string", "layer:string namespace:string rpc_url:string get:object"), .body = "{data:string}"},
-    {{GET("/da/metrics", api_da_metrics), ALWAYS}, "getDaMetrics", "Requests to each DA layer, the fees paid, and the last batch and event that were applied",
+    {{GET("/da/metrics", api_da_metrics), ALWAYS}, "getDaMetrics", "Requests to each DA layer, the estimated fees, and the last batch and event that were applied",
      ANSWERS("submissions:integer blob_bytes:integer utia:integer last_sequence:integer|null last_ordinal:integer|null",
              "primary:object layers:[object]")},
     {{GET("/da/routing", api_da_routing), ALWAYS}, "getDaRouting", "The DA layer that batches are sent to, and why",

@@ -164,6 +164,7 @@ static void name_outdated_node(const struct coordinator *c, struct health *h)
 static void on_health(void *self, struct health *health, bool reading)
 {
     name_outdated_node(self, health);
+    outage_health(&((struct coordinator *)self)->outage, health); /* so far, only reading has been judged */
     const struct companion *v = ((struct coordinator *)self)->validating.validator;
     if (reading) coordinator_health(self, health);
     if (v && !health->code) v->service.health(v->self, health, reading);

@@ -56,6 +56,7 @@ struct coordinator_options {
     uint64_t batch_bytes;     /* limit */
     uint32_t author_rate_kib; /* sinks/publish/pool.h */
     uint64_t gas_price_nano;  /* in 10^-9 utia; 0: the node's estimate */
+    uint64_t max_gas_price_nano; /* the highest estimate that is paid; 0: the node's own limit */
     uint64_t repost_fee;      /* dsdn_submitter_options.repost_fee_max; 0: never repost early */
 
     /* Outages (sinks/fallback/monitor.h) */

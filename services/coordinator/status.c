@@ -114,6 +114,7 @@ static void status_publisher(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_member_u64(t, "submissions", spent.submissions);
     dsdn_text_member_u64(t, "blob_bytes", spent.bytes);
     dsdn_text_member_u64(t, "utia", spent.utia);
+    if (c->fees.is_measured) dsdn_text_member_u64(t, "paid_utia", c->fees.paid_utia);
     status_trouble(c, t);
     dsdn_text_close(t, '}');
 }
@@ -126,6 +127,7 @@ static void status_fallback(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_member_string(t, "status", dsdn_primary_status_name(m->status));
     dsdn_text_member_string(t, "route", dsdn_batch_route_name(outage_route(c)));
     dsdn_text_member_u64(t, "pending", outage_pending(c));
+    outage_write_pruning(&c->outage, t);
     dsdn_text_key(t, "markers");
     markers_write(c, t);
     dsdn_text_key(t, "drill");

@@ -73,6 +73,14 @@ bool dsdn_monitor_look(struct dsdn_monitor *m, const struct dsdn_monitor_facts *
     return changed;
 }
 
+bool dsdn_monitor_resume(struct dsdn_monitor *m, uint64_t now_ms)
+{
+    if (dsdn_monitor_away(m) || !(m->options.quorum || m->options.emergency)) return false;
+    m->good = 0;
+    m->looked_ms = now_ms; /* what was read until now is nothing new, and the layers need a moment to answer */
+    return become(m, DSDN_PRIMARY_DEGRADED, now_ms);
+}
+
 void dsdn_monitor_force(struct dsdn_monitor *m, int status, uint64_t now_ms)
 {
     m->released = m->forced >= 0 && status < 0;

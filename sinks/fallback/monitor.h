@@ -58,13 +58,16 @@ void dsdn_monitor_init(struct dsdn_monitor *m, const struct dsdn_monitor_options
 struct dsdn_monitor_facts {
     uint64_t now_ms;
     uint64_t worked_ms; /* when the primary was last seen to do its work: a new block was read */
-    bool refused;       /* it answers, but takes no batches */
+    bool refused;       /* its blocks arrive, but nobody can post batches to it */
     bool quorum_works;  /* enough members answer */
     uint64_t pending;   /* batches that the primary lacks */
 };
 
 /* dsdn_monitor_look is due every look_ms; sooner it does nothing.  True: the status is another one than before. */
 bool dsdn_monitor_look(struct dsdn_monitor *m, const struct dsdn_monitor_facts *facts);
+
+/* dsdn_monitor_resume: the outage began before this process did, so the waiting time is over.  True: the status is another one. */
+bool dsdn_monitor_resume(struct dsdn_monitor *m, uint64_t now_ms);
 
 /* dsdn_monitor_force: by hand; -1 lets the monitor decide again. */
 void dsdn_monitor_force(struct dsdn_monitor *m, int status, uint64_t now_ms);

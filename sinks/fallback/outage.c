@@ -24,7 +24,9 @@ bool dsdn_outage_away(const struct dsdn_outage *o)
 
 bool dsdn_outage_certifies(const struct dsdn_outage *o, const struct dsdn_outage_facts *f)
 {
-    return dsdn_outage_away(o) || dsdn_outage_pending(f) || f->late;
+    /* A process that was down when the outage began learns of it only from the layers, and needs them to catch up. */
+    bool may_have_missed = !o->start.over && f->saw_certified && f->now_ms - f->worked_ms >= o->monitor.options.warning_ms;
+    return dsdn_outage_away(o) || dsdn_outage_pending(f) || f->late || may_have_missed;
 }
 
 bool dsdn_outage_saves(const struct dsdn_outage *o, const struct dsdn_outage_facts *f)
@@ -34,14 +36,22 @@ bool dsdn_outage_saves(const struct dsdn_outage *o, const struct dsdn_outage_fac
     return dsdn_outage_away(o) || !o->late_ms || f->now_ms - o->late_ms < SAVE_MS;
 }
 
+static bool resume(struct dsdn_outage *o, const struct dsdn_outage_facts *f)
+{
+    if (o->start.over || !f->has_read_all) return false;
+    if (!o->start.head && f->head && f->read >= f->head) o->start.head = f->read;
+    o->start.over = o->start.head && f->read > o->start.head;
+    return dsdn_outage_pending(f) && !f->shows_no_outage && dsdn_monitor_resume(&o->monitor, f->now_ms);
+}
+
 bool dsdn_outage_look(struct dsdn_outage *o, const struct dsdn_outage_facts *f)
 {
     struct dsdn_monitor_facts facts = {.now_ms = f->now_ms,
                                        .worked_ms = f->worked_ms,
-                                       .refused = f->refusals > DSDN_OUTAGE_REFUSALS,
+                                       .refused = (f->refusals > DSDN_OUTAGE_REFUSALS || f->lacks_node) && !f->others_post,
                                        .quorum_works = f->quorum_works,
                                        .pending = dsdn_outage_pending(f)};
-    bool changed = dsdn_monitor_look(&o->monitor, &facts);
+    bool changed = resume(o, f) || dsdn_monitor_look(&o->monitor, &facts);
     if (!f->late || !o->late_ms) o->late_ms = f->late ? f->now_ms : 0;
     if (changed) {
         o->back.next = f->next;
@@ -74,7 +84,7 @@ uint32_t dsdn_outage_brings(const struct dsdn_outage *o, const struct dsdn_outag
 {
     uint64_t pending = dsdn_outage_pending(f);
     bool away = f->now_ms - f->worked_ms >= o->monitor.options.warning_ms || f->read + UNREAD < f->head;
-    if (away || o->posting || f->read < o->posted_height || f->now_ms < o->again_ms) return 0;
+    if (away || f->lacks_node || o->posting || f->read < o->posted_height || f->now_ms < o->again_ms) return 0;
     return pending < o->options.batches ? (uint32_t)pending : o->options.batches;
 }
 

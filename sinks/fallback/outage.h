@@ -3,6 +3,10 @@
  * certificate.  What the primary lacks is no list of its own: it is what the log has beyond what the primary
  * includes.
  *
+ * Nor is the outage itself stored.  A process that has read all it can, and finds that the primary lacks batches of its log, resumes
+ * the outage at once, unless those are stray batches, as a failover test leaves them.  That holds until it sees the primary make a
+ * block; afterwards only the monitor begins an outage.
+ *
  * A plain state machine: it is told what was seen, and its answers depend on nothing else.
  *
  *     dsdn_outage_look(&o, &facts)              every turn; true: the status is another one
@@ -43,6 +47,10 @@ struct dsdn_outage {
         uint64_t newest, newest_ms; /* the log's next batch, and since when it is that */
     } back;
     uint64_t reconciled, given_up; /* batches that the primary got; that failed too often in a row */
+    struct {
+        bool over;     /* the primary has made a block in this process's time */
+        uint64_t head; /* the first height at which all had been read; 0: none yet */
+    } start;
     uint64_t let_go;               /* batches below need not be in the signer's memory */
     uint64_t late_ms;              /* since when the publisher's first batch is late; 0: it is not */
 };
@@ -54,6 +62,11 @@ struct dsdn_outage_facts {
     bool quorum_works;       /* enough members answer */
     uint64_t next, included; /* of the log: the next batch; the primary has those below */
     uint64_t read, head;     /* height up to which the log is read; the newest that is known */
+    bool has_read_all;       /* no further height or stored batch can be read now, whether or not the primary has one */
+    bool shows_no_outage;    /* the primary is read, its newest block is as recent as the log, and the log has no open outage */
+    bool saw_certified;      /* a layer has sent a certified batch that the log did not have */
+    bool lacks_node;         /* heights arrive from other sources, but the own node is down */
+    bool others_post;        /* another member of the committee can post */
     bool late;               /* the publisher's first batch comes too late for the primary: a certificate alone can save it */
 };
 

@@ -86,9 +86,25 @@ until_says 'insufficient fee' once.log
 kill "$pid"
 wait "$pid"
 [ $? = 5 ] || fail "an unfinished --once does not end as interrupted: $(tail -3 once.log)"
+
+# ---- a ceiling below the node's estimate holds the batch back ----
+: >line
+# shellcheck disable=SC2086
+"$bin/dsdn-coordinator" $run --max-gas-price 0.003 --listen 127.0.0.1:0 >line 2>log </dev/null &
+pid=$!
+wait_line line
+http=$(text listening line)
+is_held_back() { fetch "$http/metrics" >metrics && grep -qx 'dsdn_gas_price_too_high 1' metrics && grep -qx 'dsdn_fees_paid_utia_total 0' metrics; }
+await is_held_back || fail "no sign of the ceiling: $(cat log)"
+until_says 'raise --max-gas-price' log
+grep -qx 'dsdn_submissions_total 0' metrics || fail "a batch was posted above the ceiling"
+kill "$pid"
+wait "$pid"
 pid=
 # shellcheck disable=SC2086
-timeout "$patience" "$bin/dsdn-coordinator" $run --bundles bundles --once >status 2>err || fail "at another price: $(cat err)"
+refuses 1 "above --max-gas-price" "$bin/dsdn-coordinator" $run --max-gas-price 0.003 --gas-price 0.004
+# shellcheck disable=SC2086
+timeout "$patience" "$bin/dsdn-coordinator" $run --max-gas-price 0.004 --bundles bundles --once >status 2>err || fail "at another price: $(cat err)"
 until_says '"events":10,' status
 until_says '"trouble":null' status
 exit $failed

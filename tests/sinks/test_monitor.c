@@ -493,6 +493,59 @@ static void looks(void **state)
     }
 }
 
+static void restarted(void **state)
+{
+    struct dsdn_outage o;
+    struct dsdn_outage_facts f = {.now_ms = S, .worked_ms = S, .quorum_works = true, .next = 9, .included = 5, .read = 70};
+    const struct dsdn_outage_options options = {.monitor.quorum = true};
+    (void)state;
+    dsdn_outage_init(&o, &options, f.now_ms);
+    assert_false(dsdn_outage_look(&o, &f)); /* the primary may have them in heights that are not read yet */
+    f.has_read_all = f.shows_no_outage = true;
+    assert_false(dsdn_outage_look(&o, &f));
+    f.shows_no_outage = false;
+    assert_true(dsdn_outage_look(&o, &f) && o.monitor.status == DSDN_PRIMARY_DEGRADED && dsdn_outage_offers(&o, &f));
+
+    dsdn_outage_init(&o, &(struct dsdn_outage_options){.batches = 1}, f.now_ms); /* without layers */
+    assert_false(dsdn_outage_look(&o, &f));
+
+    for (uint64_t blocks = 0; blocks < 2; blocks++) { /* it was down when the others began to certify */
+        f = (struct dsdn_outage_facts){.now_ms = S, .worked_ms = S, .next = 5, .included = 5, .read = 70, .head = 70, .has_read_all = true};
+        dsdn_outage_init(&o, &options, f.now_ms);
+        dsdn_outage_look(&o, &f);
+        f.read = f.head += blocks;
+        f.now_ms += 30 * S;
+        assert_false(dsdn_outage_certifies(&o, &f));
+        f.worked_ms = f.now_ms;
+        f.saw_certified = true;
+        f.now_ms += 29 * S;
+        dsdn_outage_look(&o, &f);
+        assert_false(dsdn_outage_certifies(&o, &f));
+        f.now_ms += S;
+        assert_int_equal(dsdn_outage_certifies(&o, &f), !blocks);
+        f.next++;
+        dsdn_outage_look(&o, &f);
+        assert_int_equal(dsdn_outage_away(&o), !blocks);
+    }
+}
+
+static void nobody_posts(void **state)
+{
+    (void)state;
+    for (int all = 0; all < 8; all++) {
+        struct dsdn_outage o;
+        struct dsdn_outage_facts f = {.quorum_works = true, .lacks_node = all & 1, .refusals = all & 2 ? 3 : 0, .others_post = all & 4};
+        dsdn_outage_init(&o, &(struct dsdn_outage_options){.monitor.quorum = true, .batches = 1}, 0);
+        for (int i = 0; i < 300; i++) {
+            f.worked_ms = f.now_ms += S; /* heights arrive all the time */
+            dsdn_outage_look(&o, &f);
+        }
+        assert_int_equal(dsdn_outage_away(&o), all && !f.others_post);
+        f.next = 1;
+        assert_int_equal(dsdn_outage_brings(&o, &f), !f.lacks_node);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -501,7 +554,7 @@ int main(void)
         cmocka_unit_test(taking_nothing),  cmocka_unit_test(times),        cmocka_unit_test(hasty),
         cmocka_unit_test(good_looks),      cmocka_unit_test(by_hand),      cmocka_unit_test(nothing_pending),
         cmocka_unit_test(the_last_few),    cmocka_unit_test(second_outage), cmocka_unit_test(every_bound),
-        cmocka_unit_test(looks),           cmocka_unit_test(taken_back),
-        cmocka_unit_test(sooner_than_a_warning)};
+        cmocka_unit_test(looks),           cmocka_unit_test(taken_back),   cmocka_unit_test(restarted),
+        cmocka_unit_test(nobody_posts),    cmocka_unit_test(sooner_than_a_warning)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

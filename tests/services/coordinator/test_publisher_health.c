@@ -226,6 +226,7 @@ static void the_first_batch_needs_all_members(void **unused)
 
 static void each_figure_of_a_committee_has_its_own_counter(void **unused)
 {
+    static struct coordinator host = {.committee = &member}, single;
     static const char *const metrics[] = {"members_present 1",       "members_seats 3",
                                           "members_needed 2",        "group_signatures_total 21",
                                           "group_receipts_total 22", "group_failures_total 23",
@@ -254,9 +255,9 @@ static void each_figure_of_a_committee_has_its_own_counter(void **unused)
         assert_has(t->bytes, "\ndsdn_%s\n", metrics[i]);
 
     for (unix_ms = 59999; unix_ms <= 120000; unix_ms += unix_ms == 60000 ? 59999 : 1)
-        assert_int_equal(committee_brings(&member), unix_ms >= 60000 && unix_ms < 120000);
+        assert_int_equal(fitness_posts_backlog(&host), unix_ms >= 60000 && unix_ms < 120000);
     mock.seat.members = NULL;
-    assert_true(!committee_brings(&member) && committee_brings(NULL));
+    assert_true(!fitness_posts_backlog(&host) && fitness_posts_backlog(&single));
 }
 
 static void see(uint64_t height, uint64_t head)

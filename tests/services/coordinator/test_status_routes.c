@@ -342,7 +342,7 @@ static void each_metric_has_its_own_source(void **unused)
     assert_has(
         text,
         "batches_in_flight 21, batches_made_total 22, batches_included_total 23, batches_abandoned_total 24, "
-        "submissions_total 51, submitted_bytes_total 52, fees_utia_total 53, fallback_active 1, "
+        "submissions_total 51, submitted_bytes_total 52, fees_utia_total 53, gas_price_too_high 0, fallback_active 1, "
         "fallback_members_absent 32, fallback_pending_batches 33, fallback_brought_batches_total 34, "
         "drills_total 41, drills_failed_total 42, drill_time_seconds 43, drill_good 1, "
         "drill_certified_milliseconds 44, node_calls_total{method='m'} 81, node_failures_total{method='m'} "

@@ -284,6 +284,66 @@ SCENARIO(coordinator_reports_an_outage, 1)
     network_end();
 }
 
+static void restart_and_pay(uint64_t nonce)
+{
+    daemon_kill(network.coordinator);
+    daemon_start(network.coordinator);
+    sim_run(15 * SECOND);
+    EXPECT_FINALITY(nonce, "quorum");
+    GET(200, "/fallback/status");
+    HAS("{'summary':{'status':'Degraded'}}");
+}
+
+/* The waiting time is the default of 285 s, and Celestia's node is first frozen and then gone. */
+SCENARIO(coordinator_resumes_an_outage, 1)
+{
+    create(seed, (struct network_plan){.validators = 3});
+    options()->warning_ms = 30000;
+    options()->fallback_s = 300;
+    options()->emergency_s = 1800;
+    network_start();
+    EXPECT_FINALITY(1, "primary");
+    celestia.halted = true;
+    await_status("Degraded", 6 * MINUTE);
+    EXPECT_FINALITY(2, "quorum");
+    restart_and_pay(3);
+    celestia.down = true;
+    restart_and_pay(4);
+
+    const uint64_t pruning_ms = log_status().newest.time_ms + 7 * 24 * 60 * MINUTE;
+    HAS("{'details':{'pruning_at_ms':%llu,'reason':'~Celestia prunes the next height on'}}", ULL(pruning_ms));
+    GET(200, "/metrics");
+    SIM_CHECK(strstr(desk.response.body, "\ndsdn_fallback_pruning_seconds 604"), "no countdown");
+
+    celestia.halted = celestia.down = false;
+    SIM_AWAIT(desk_shows("/fallback/status", "{'summary':{'status':'Healthy','pending':0},'details':{'markers':{'state':'closed'}}}"), 5 * MINUTE);
+    SIM_CHECK(!strstr(desk.response.body, "pruning"), "%s", desk.response.body);
+    daemon_kill(network.coordinator); /* the certified batches are not final yet, but Celestia has them */
+    daemon_start(network.coordinator);
+    sim_run(MINUTE);
+    const uint32_t outages = daemon_state(network.coordinator)->tables[dsdn_TABLE_fallback].live_cnt;
+    SIM_CHECK(outages == 1, "the log records %u outages", outages);
+    network_end();
+}
+
+SCENARIO(member_joins_an_outage, 1)
+{
+    create(seed, (struct network_plan){.validators = 3, .committee = 3});
+    network_start();
+    EXPECT_FINALITY(1, "primary");
+    daemon_kill(network.members[2]);
+    EXPECT_FINALITY(2, "primary");
+    celestia.down = true;
+    await_status("Degraded", 6 * MINUTE);
+    EXPECT_FINALITY(3, "quorum");
+    network.members[2]->options.coordinator.fallback_s = 3600;
+    daemon_start(network.members[2]);
+    desk_open(network.members[2]);
+    SIM_AWAIT(desk_shows("/status", "{'fallback':{'status':'Degraded'}}"), MINUTE);
+    celestia.down = false;
+    network_end();
+}
+
 /* The flags of `serve` name the layers, instead of --fallback. */
 SCENARIO(coordinator_enters_fallback_manually, 1)
 {

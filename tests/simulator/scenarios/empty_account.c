@@ -55,8 +55,15 @@ SCENARIO(empty_account, 2)
     GET(200, "/metrics");
     METRIC("margin{function=\"ordering\"}", 0);
 
+    sim_run(6 * MINUTE);
+    for (uint32_t i = 0; i < HARSH_HOSTS; i++)
+        SIM_CHECK(!machine_logged(network.members[i]->machine, "batches go to the quorum"), "fallback began although a member can post");
+
     poor.cnt = HARSH_HOSTS; /* nobody can post, so all lead again, for the fallback quorum */
     await_batches(3, 10 * MINUTE);
+
+    poor.cnt = 3; /* the one that can post brings the backlog, whoever's turn it is */
+    SIM_AWAIT(daemon_log(network.members[3]).included == daemon_log(network.members[3]).next, MINUTE);
 
     poor.cnt = 0;
     SIM_AWAIT(is_ready(0) && is_ready(1) && is_ready(2) && is_ready(3), 20 * SECOND);
