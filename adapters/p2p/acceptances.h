@@ -1,5 +1,6 @@
-/* acceptances.h: which route accepted each of a submitter's latest transactions.  One that is submitted again did not reach the
- * log, so its route is suspect.  Several are remembered, because a client has many under way and repeats only some. */
+/* acceptances.h: which route accepted each of a submitter's latest transactions.  One that is submitted again
+ * did not reach the log, so its route is suspect.  Several are remembered, because a client has many under
+ * way and repeats only some. */
 #ifndef DSDN_ADAPTERS_P2P_ACCEPTANCES_H
 #define DSDN_ADAPTERS_P2P_ACCEPTANCES_H
 

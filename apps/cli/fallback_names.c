@@ -8,7 +8,8 @@
 #include <string.h>
 
 enum { ENABLE, TYPE, VALIDATORS, STORE, ALIASES };
-static const char *const aliases[ALIASES] = {"ENABLE_FALLBACK", "FALLBACK_DA_TYPE", "QUORUM_VALIDATORS", "EMERGENCY_DA_URL"};
+static const char *const aliases[ALIASES] = {"ENABLE_FALLBACK", "FALLBACK_DA_TYPE", "QUORUM_VALIDATORS",
+                                             "EMERGENCY_DA_URL"};
 
 bool fallback_is_alias(const char *variable)
 {
@@ -34,10 +35,11 @@ const char *fallback_of_aliases(const struct env_file *file)
     const char *validators = strcmp(value_of(file, TYPE), "quorum") == 0 ? value_of(file, VALIDATORS) : "";
     const char *store = value_of(file, STORE);
     bool is_enabled = false;
-    if (!text_truth(value_of(file, ENABLE), &is_enabled) || !is_enabled || (!*validators && !*store)) return NULL;
+    if (!text_truth(value_of(file, ENABLE), &is_enabled) || !is_enabled || (!*validators && !*store))
+        return NULL;
     free(layers);
-    if (asprintf(&layers, "%s%s%s%s%s", *validators ? "quorum:" : "", validators, *validators && *store ? " " : "",
-                 *store ? "emergency:" : "", store) < 0)
+    if (asprintf(&layers, "%s%s%s%s%s", *validators ? "quorum:" : "", validators,
+                 *validators && *store ? " " : "", *store ? "emergency:" : "", store) < 0)
         layers = NULL;
     return layers;
 }

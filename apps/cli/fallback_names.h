@@ -1,5 +1,5 @@
-/* fallback_names.h: DSDN_FALLBACK is the one setting that names the fallback layers for every role.  The older variables of
- * `dsdn-coordinator serve` are aliases of it. */
+/* fallback_names.h: DSDN_FALLBACK is the one setting that names the fallback layers for every role.  The
+ * older variables of `dsdn-coordinator serve` are aliases of it. */
 #ifndef DSDN_APPS_CLI_FALLBACK_NAMES_H
 #define DSDN_APPS_CLI_FALLBACK_NAMES_H
 

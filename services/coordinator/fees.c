@@ -2,7 +2,11 @@
 
 #include "adapters/account.h"
 
-enum { PRICES_MIN = 3, NOISE_NANO = DSDN_SPENDING_USUAL_PRICE / 4 /* a reading may be a submission ahead of the count of gas, or behind it */ };
+enum {
+    PRICES_MIN = 3,
+    NOISE_NANO = DSDN_SPENDING_USUAL_PRICE /
+                 4 /* a reading may be a submission ahead of the count of gas, or behind it */
+};
 
 static void begin_period(struct fees *f, uint64_t gas)
 {
@@ -19,7 +23,8 @@ void fees_note(struct fees *f, uint64_t balance_utia, uint64_t gas)
     f->is_measured = true;
     f->balance_utia = balance_utia;
     if (f->paid_utia == f->priced.paid_utia || gas == f->priced.gas) return;
-    __extension__ unsigned __int128 nano = (unsigned __int128)(f->paid_utia - f->priced.paid_utia) * 1000000000 / (gas - f->priced.gas);
+    __extension__ unsigned __int128 nano =
+        (unsigned __int128)(f->paid_utia - f->priced.paid_utia) * 1000000000 / (gas - f->priced.gas);
     f->prices_nano[f->price_cnt++ % FEES_PRICES] = nano < UINT64_MAX ? (uint64_t)nano : UINT64_MAX;
     begin_period(f, gas);
 }
@@ -38,6 +43,7 @@ static uint64_t lower_median(const uint64_t *values, uint64_t cnt)
 uint64_t fees_price_nano(const struct fees *f)
 {
     if (f->price_cnt < PRICES_MIN) return 0;
-    const uint64_t price = lower_median(f->prices_nano, f->price_cnt < FEES_PRICES ? f->price_cnt : FEES_PRICES);
+    const uint64_t price =
+        lower_median(f->prices_nano, f->price_cnt < FEES_PRICES ? f->price_cnt : FEES_PRICES);
     return price > DSDN_SPENDING_USUAL_PRICE + NOISE_NANO ? price : 0;
 }

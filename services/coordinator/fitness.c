@@ -40,7 +40,8 @@ static void watch_account(struct coordinator *c, uint64_t now_ms)
     const struct dsdn_spending *spending = &c->account.spending;
     const uint64_t read_ms = spending->read_ms;
     if (posts_to_celestia(c)) dsdn_celestia_account_turn(&c->account, &node, now_ms);
-    if (spending->read_ms != read_ms) fees_note(&c->fees, spending->balance_utia, backfill_total_spent(c).gas);
+    if (spending->read_ms != read_ms)
+        fees_note(&c->fees, spending->balance_utia, backfill_total_spent(c).gas);
 }
 
 static void note_account(const struct coordinator *c, uint64_t now_ms, struct abilities *a)
@@ -205,7 +206,8 @@ static bool says_it_cannot_post(const struct coordinator *c, const uint8_t key[3
     return a && a->can[DSDN_POSTS] == DSDN_ABSENT;
 }
 
-/* After an outage all members recover at once, and each has old records of the others.  Standing in by those would post twice. */
+/* After an outage all members recover at once, and each has old records of the others.  Standing in by those
+ * would post twice. */
 bool fitness_posts_backlog(const struct coordinator *c)
 {
     if (!c->committee) return true;
@@ -226,7 +228,8 @@ static void route_around_refusals(struct coordinator *c)
     c->fitness.others_post = false;
     for (uint32_t i = 0; members && i < members->cnt; i++) {
         const uint8_t *key = members->list[i].key;
-        bool publishes = can(c, key, DSDN_SIGNS_BATCHES) == DSDN_PRESENT && can(c, key, DSDN_POSTS) == DSDN_PRESENT;
+        bool publishes =
+            can(c, key, DSDN_SIGNS_BATCHES) == DSDN_PRESENT && can(c, key, DSDN_POSTS) == DSDN_PRESENT;
         has_publisher |= publishes;
         c->fitness.others_post |= publishes && !dsdn_equal32(key, own_key(c));
     }

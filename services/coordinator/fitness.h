@@ -25,13 +25,14 @@ struct fitness {
     bool is_disk_full;
     uint64_t unable_ms; /* when this host last could not post */
     bool others_post;   /* another member can */
-    bool skips_turn; /* it cannot post, and another member can */
+    bool skips_turn;    /* it cannot post, and another member can */
 };
 
 void fitness_turn(struct coordinator *c);
 void fitness_health(const struct fitness *f, struct health *h);
 
-/* Members take turns to post the batches of an outage, and the next in line stands in for one that cannot.  True: it is for this one. */
+/* Members take turns to post the batches of an outage, and the next in line stands in for one that cannot.
+ * True: it is for this one. */
 bool fitness_posts_backlog(const struct coordinator *c);
 
 /* Takes the response to a ping, whatever its bytes are. */

@@ -20,11 +20,13 @@ static uint64_t spent_utia(const struct ledger_pool *p)
     return sum;
 }
 
-/* The account may have other users, but the node pays no more than its limit for a batch.  0: the usual price. */
+/* The account may have other users, but the node pays no more than its limit for a batch.  0: the usual
+ * price. */
 static uint64_t gas_price_nano(const struct coordinator *c)
 {
     const struct coordinator_options *o = c->options;
-    const uint64_t paid = fees_price_nano(&c->fees), limit = o->max_gas_price_nano ? o->max_gas_price_nano : DSDN_SPENDING_PRICE_LIMIT;
+    const uint64_t paid = fees_price_nano(&c->fees),
+                   limit = o->max_gas_price_nano ? o->max_gas_price_nano : DSDN_SPENDING_PRICE_LIMIT;
     return o->gas_price_nano ? o->gas_price_nano : paid < limit ? paid : limit;
 }
 

@@ -88,9 +88,9 @@ enum { PRUNING_TEXT_CAP = 120 };
 /* The next height is a few seconds younger than the newest that was read.  Avail keeps its blocks. */
 static uint64_t pruning_ms(const struct coordinator *c, const struct dsdn_follow_status *log)
 {
+    if (!outage_routes(&c->outage) || drills_on(c) || dsdn_avail_genesis(&c->genesis)) return 0;
     uint64_t read_ms = log->newest.time_ms ? log->newest.time_ms : dsdn_head(host_state(&c->host))->origin_time;
-    if (!read_ms || !outage_routes(&c->outage) || drills_on(c) || dsdn_avail_genesis(&c->genesis)) return 0;
-    return read_ms + 1000 * (uint64_t)DSDN_PRIMARY_PERIOD;
+    return read_ms ? read_ms + 1000 * (uint64_t)DSDN_PRIMARY_PERIOD : 0;
 }
 
 uint64_t outage_pruning_s(const struct outage *o)
@@ -125,8 +125,9 @@ void outage_write_pruning(const struct outage *o, struct dsdn_text *t)
 void outage_health(const struct outage *o, struct health *h)
 {
     char text[PRUNING_TEXT_CAP];
+    if (!o->pruning_ms || !h->code) return;
     const size_t len = strlen(h->message);
-    if (h->code) (void)snprintf(h->message + len, sizeof h->message - len, "%s", pruning_text(o, text));
+    (void)snprintf(h->message + len, sizeof h->message - len, "%s", pruning_text(o, text));
 }
 
 /* ---- looking ---- */
@@ -143,8 +144,9 @@ static uint64_t worked(const struct coordinator *c)
 /* It compares two times of the log, so this host's clock does not matter.  A ledger records no outages. */
 static bool shows_no_outage(const struct coordinator *c, const struct dsdn_follow_status *log)
 {
+    if (c->host.follower.why.code) return false;
     const struct dsdn_state *s = host_state(&c->host);
-    return !c->host.follower.why.code && dsdn_head(s)->time_ms < log->newest.time_ms + c->outage.rules.monitor.options.warning_ms &&
+    return dsdn_head(s)->time_ms < log->newest.time_ms + c->outage.rules.monitor.options.warning_ms &&
            (c->ledger || dsdn_markers_open(s) == DSDN_NO_ROW);
 }
 
@@ -206,7 +208,7 @@ int outage_turn(struct coordinator *c, struct dsdn_error *error)
     }
     dsdn_outage_let_go(&o->rules, log.settled, log.durable, o->shelf, c->signer);
     struct dsdn_outage_facts facts = facts_of(c);
-    facts.shows_no_outage = shows_no_outage(c, &log);
+    if (facts.has_read_all && !o->rules.start.over) facts.shows_no_outage = shows_no_outage(c, &log);
     bool changed = dsdn_outage_look(&o->rules, &facts);
     enum dsdn_batch_route route = outage_route(c);
     if (route != o->route && o->rules.monitor.status != DSDN_PRIMARY_RECOVERING) changed = true;

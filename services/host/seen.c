@@ -10,7 +10,8 @@
 
 enum { AT_TIME = 32, AT_BATCHES = 40, AT_CRC = 48, LEN = 52 };
 
-/* Commands of one home run side by side.  Where the file system has no locks, the bound can at worst be a little low. */
+/* Commands of one home run side by side.  Where the file system has no locks, the bound can at worst be a
+ * little low. */
 static int open_locked(const char *dir, int flags, int lock)
 {
     char path[PATH_MAX];
@@ -23,9 +24,11 @@ static int open_locked(const char *dir, int flags, int lock)
 static struct seen read_bound(int fd, const uint8_t genesis[32])
 {
     uint8_t bytes[LEN];
-    bool is_valid = pread(fd, bytes, LEN, 0) == LEN && dsdn_load32(bytes + AT_CRC) == dsdn_crc32c(0, bytes, AT_CRC) &&
+    bool is_valid = pread(fd, bytes, LEN, 0) == LEN &&
+                    dsdn_load32(bytes + AT_CRC) == dsdn_crc32c(0, bytes, AT_CRC) &&
                     dsdn_equal32(bytes, genesis);
-    return is_valid ? (struct seen){dsdn_load64(bytes + AT_TIME), dsdn_load64(bytes + AT_BATCHES)} : (struct seen){0, 0};
+    return is_valid ? (struct seen){dsdn_load64(bytes + AT_TIME), dsdn_load64(bytes + AT_BATCHES)}
+                    : (struct seen){0, 0};
 }
 
 struct seen seen_load(const char *dir, const uint8_t genesis[32])
@@ -53,6 +56,7 @@ void seen_raise(const char *dir, const uint8_t genesis[32], const struct dsdn_sy
     if (fd < 0) return;
     const struct seen seen = read_bound(fd, genesis);
     bool is_same = seen.batch_cnt == head->sequence && seen.time_ms == head->time_ms;
-    if (!is_same && !seen_is_newer(seen, head)) (void)write_bound(fd, genesis, head); /* the earlier bound still holds */
+    if (!is_same && !seen_is_newer(seen, head))
+        (void)write_bound(fd, genesis, head); /* the earlier bound still holds */
     close(fd);
 }

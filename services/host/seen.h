@@ -1,10 +1,11 @@
 /* seen.h: the newest state that a home or a gateway has shown, as a lower bound for all later reads.
  *
- * A home has several followers: one that reads rows by proof, and copies of the log.  Each can be behind another, above all while
- * the DA layer is unavailable, so all of them obey this one bound.
+ * A home has several followers: one that reads rows by proof, and copies of the log.  Each can be behind
+ * another, above all while the DA layer is unavailable, so all of them obey this one bound.
  *
- * DIR/seen holds the genesis hash, the log's time, the number of batches, and a CRC32C of these.  It is overwritten in place and
- * not synced, so it costs a command next to nothing, and works on a full disk.  If it is missing or damaged, there is no bound. */
+ * DIR/seen holds the genesis hash, the log's time, the number of batches, and a CRC32C of these.  It is
+ * overwritten in place and not synced, so it costs a command next to nothing, and works on a full disk.  If
+ * it is missing or damaged, there is no bound. */
 #ifndef DSDN_SERVICES_HOST_SEEN_H
 #define DSDN_SERVICES_HOST_SEEN_H
 
@@ -22,7 +23,8 @@ struct seen seen_load(const char *dir, const uint8_t genesis[32]);
 /* seen_raise records a state, unless a newer one is recorded. */
 void seen_raise(const char *dir, const uint8_t genesis[32], const struct dsdn_sys_row_head *head);
 
-/* A rollback can lower either figure, so a state counts as older only if both are lower, or if it has fewer batches at the same time. */
+/* A rollback can lower either figure, so a state counts as older only if both are lower, or if it has fewer
+ * batches at the same time. */
 static inline bool seen_is_newer(struct seen seen, const struct dsdn_sys_row_head *head)
 {
     return head->sequence < seen.batch_cnt && head->time_ms <= seen.time_ms;

@@ -79,7 +79,8 @@ void stall_turn(struct stall *s, struct host *h, const uint8_t validator[32], ui
         ask_coordinator(s, &h->post.coordinators);
     }
     /* On Avail the newest readable block is over a minute old, and no batch for new work can be in the next ones. */
-    if (!s->work) s->work_ms = clock_time() > h->log.newest.time_ms ? clock_time() : h->log.newest.time_ms;
+    const uint64_t time_ms = clock_time() > h->log.newest.time_ms ? clock_time() : h->log.newest.time_ms;
+    if (!s->work || s->work_ms > time_ms) s->work_ms = time_ms; /* a clock that was ahead must not delay the alarm */
     s->work = waiting_work(s, h, validator);
 }
 

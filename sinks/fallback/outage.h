@@ -63,7 +63,8 @@ struct dsdn_outage_facts {
     uint64_t next, included; /* of the log: the next batch; the primary has those below */
     uint64_t read, head;     /* height up to which the log is read; the newest that is known */
     bool has_read_all;       /* no further height or stored batch can be read now, whether or not the primary has one */
-    bool shows_no_outage;    /* the primary is read, its newest block is as recent as the log, and the log has no open outage */
+    bool shows_no_outage;    /* the primary is read, its newest block is as recent as the log, and the log has no open outage;
+                                needed only until start.over */
     bool saw_certified;      /* a layer has sent a certified batch that the log did not have */
     bool lacks_node;         /* heights arrive from other sources, but the own node is down */
     bool others_post;        /* another member of the committee can post */

@@ -54,7 +54,7 @@ WRAPPED(void, dsdn_follow_status, const struct dsdn_follow *f, struct dsdn_follo
     (void)f;
     *status = (struct dsdn_follow_status){
         .next = world.next, .included = world.included, .settled = world.settled, .durable = world.durable,
-        .newest.height = world.height};
+        .newest = {.height = world.height, .time_ms = 1800000000000 + START + SECOND * world.height}};
 }
 
 WRAPPED(int, dsdn_follow_sync, struct dsdn_follow *f, struct dsdn_error *error)
@@ -164,6 +164,12 @@ const struct dsdn_sign_key *committee_member_key(const struct committee *m)
     (void)m;
     fail_msg("no case has a committee");
     return NULL;
+}
+
+bool follower_behind(const struct follower *f)
+{
+    (void)f;
+    return true; /* so that the state is not read */
 }
 
 const struct dsdn_state *follower_state(const struct follower *f)
@@ -344,6 +350,26 @@ static void far_behind(void **state)
     assert_int_equal(c.outage.rules.monitor.status, DSDN_PRIMARY_DEGRADED);
 }
 
+/* An updated node announces new blocks, but has pruned the next one. */
+static void only_a_height_that_was_read_ends_an_outage(void **state)
+{
+    (void)state;
+    open_with("quorum:a:1,b:1,c:1");
+    pass(1);
+    world.up = false;
+    pass(60);
+    assert_non_null(strstr(world.said, "Celestia prunes the next height on 2027-01-22, in 6 days"));
+    assert_int_equal(outage_pruning_s(&c.outage), 7 * 86400 - 60);
+    for (int i = 0; i < 60; i++, world.unread++) {
+        c.host.health.head_ms = world.now_ms + SECOND;
+        pass(1);
+        assert_int_equal(c.outage.rules.monitor.status, DSDN_PRIMARY_DEGRADED);
+    }
+    world.up = true;
+    pass(10);
+    assert_true(c.outage.rules.monitor.status == DSDN_PRIMARY_HEALTHY && !c.outage.pruning_ms);
+}
+
 /* After a restart certified batches that are not settled count as lacking until the primary is read again. */
 static void head_unknown(void **state)
 {
@@ -518,7 +544,8 @@ int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
     const struct CMUnitTest tests[] = {CASE(both_layers), CASE(late_batches), CASE(taking_nothing),
-                                       CASE(no_layers), CASE(far_behind), CASE(head_unknown),
+                                       CASE(no_layers), CASE(far_behind),
+        CASE(only_a_height_that_was_read_ends_an_outage), CASE(head_unknown),
                                        CASE(submissions), CASE(settings), CASE(silence),
                                        CASE(failures), CASE(forgetting)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -53,7 +53,8 @@ static void withdrawals_deposits_and_late_readings_do_not_change_the_price(void 
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test_setup(the_price_follows_what_is_paid, begin),
-                                       cmocka_unit_test_setup(withdrawals_deposits_and_late_readings_do_not_change_the_price, begin)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(the_price_follows_what_is_paid, begin),
+        cmocka_unit_test_setup(withdrawals_deposits_and_late_readings_do_not_change_the_price, begin)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

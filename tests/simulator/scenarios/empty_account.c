@@ -57,7 +57,8 @@ SCENARIO(empty_account, 2)
 
     sim_run(6 * MINUTE);
     for (uint32_t i = 0; i < HARSH_HOSTS; i++)
-        SIM_CHECK(!machine_logged(network.members[i]->machine, "batches go to the quorum"), "fallback began although a member can post");
+        SIM_CHECK(!machine_logged(network.members[i]->machine, "batches go to the quorum"),
+                  "fallback began although a member can post");
 
     poor.cnt = HARSH_HOSTS; /* nobody can post, so all lead again, for the fallback quorum */
     await_batches(3, 10 * MINUTE);
