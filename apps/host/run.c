@@ -74,8 +74,8 @@ static int run(struct options *o, const struct host_files *files, struct dsdn_er
 
 int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    static struct launch l;
-    struct options *o = options;
+    struct launch l = {.ticket = ""};
+    struct options own = *(const struct options *)options, *o = &own; /* it will point into the launch */
     struct host_options *h = &o->validator.host;
     /* A printed line has an address, or "ticket", before its word. */
     const char *word = arguments->cnt ? arguments->items[arguments->cnt - 1] : h->peering.join;

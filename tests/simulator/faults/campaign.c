@@ -15,7 +15,8 @@ static const struct plan *playing;
 static void print_failed_plan(void)
 {
     if (!playing) return;
-    puts("# The plan.  To replay or shrink it: SIM_PLAN=FILE dsdn-simulator plan|shrink");
+    puts("# The plan follows.  Save it in FILE; `SIM_PLAN=FILE dsdn-simulator plan` replays it, and `... shrink` prints a shorter one.\n"
+         "# Commit that as tests/simulator/faults/cases/NAME.txt with the fix, so that every run plays it.");
     plan_write(playing, stdout);
 }
 
@@ -32,12 +33,34 @@ static uint64_t play(const struct plan *p)
     return result;
 }
 
-SCENARIO(faults, 35)
+SCENARIO(faults, 48)
 {
     struct plan p;
     plan_make(&p, seed);
     uint64_t result = play(&p);
     SIM_CHECK(seed != 1 || play(&p) == result, "the same plan led to another state");
+}
+
+/* Without a repository, as in a source archive, the seeds are always the same. */
+static uint64_t first_seed_of_commit(void)
+{
+    char hash[12] = "";
+    FILE *git = popen("git -C '" DSDN_SOURCE_DIR "' rev-parse HEAD 2>/dev/null", "r"); // NOLINT(cert-env33-c)
+    SIM_CHECK(git, "cannot start a shell");
+    if (!fgets(hash, sizeof hash, git)) puts("git names no commit, so these seeds are not new");
+    (void)pclose(git);
+    return 1000 * (1 + strtoull(hash, NULL, 16));
+}
+
+/* Each commit plays seeds of its own.  They are fair, so a failure is a fault of the product, if perhaps an old one. */
+SCENARIO(new_faults, 0)
+{
+    static uint64_t first;
+    struct plan p;
+    if (!first) first = first_seed_of_commit();
+    printf("dsdn-simulator faults %llu\n", (unsigned long long)(first + seed));
+    plan_make(&p, first + seed);
+    play(&p);
 }
 
 SCENARIO(fault_cases, 1)
@@ -63,6 +86,13 @@ SCENARIO(steady_traffic, 1)
     world_run(4 * CELESTIA_BLOCK_MS);
     SIM_CHECK(!traffic_owed(observer_state()), "%s", traffic_owed(observer_state()));
     world_end();
+}
+
+SCENARIO(print_plan, 0)
+{
+    struct plan p;
+    plan_make(&p, seed);
+    plan_write(&p, stdout);
 }
 
 SCENARIO(plan, 0)

@@ -6,16 +6,26 @@
 
 enum { WRITES_MAX = 40, CLOCK_MAX_MS = 600000 };
 
-/* One of the daemons that take part; the sequencer is chosen more often. */
+/* Of hosts, one of the first four. */
+static struct daemon *validator(const struct planned *p)
+{
+    return network.validators[p->who % (world->plan.hosts ? FIRST_HOSTS : MEMBERS)];
+}
+
+/* One of the daemons that take part; the sequencer or a host is chosen more often.  Only a validator may fail for good. */
 static struct daemon *victim(const struct planned *p)
 {
     struct daemon *d = network.daemons[p->who / 3 % network.daemon_cnt];
+    if (p->to_ms == PLAN_STAYS || (world->plan.hosts && p->who % 3)) return validator(p);
+    if (world->plan.hosts) return d;
     return p->who % 3 == 0 || d == world->twin || d == world->successor ? world->sequencer : d;
 }
 
-static struct daemon *validator(const struct planned *p)
+/* One of the daemons that `who` selects, about half of all; NULL: this draw has met another. */
+static struct daemon *any_of(const struct planned *p)
 {
-    return network.validators[p->who % MEMBERS];
+    uint32_t i = (uint32_t)sim_random(network.daemon_cnt);
+    return p->who >> i & 1 ? network.daemons[i] : NULL;
 }
 
 static uint64_t duration(const struct planned *p)
@@ -55,6 +65,20 @@ static void withheld(const struct planned *p, bool on)
         if (p->who >> i & 1) network.daemons[i]->machine->celestia_cut = on;
 }
 
+/* Nodes fall behind by a block or two, and catch up. */
+static void jitter(const struct planned *p, bool on)
+{
+    const struct daemon *d = any_of(p);
+    if (on && d) d->machine->celestia_lag = sim_chance(50) ? (uint32_t)sim_between(1, 2) : 0;
+    for (uint32_t i = 0; !on && i < network.daemon_cnt; i++) network.daemons[i]->machine->celestia_lag = 0;
+}
+
+static void manual(const struct planned *p, bool on)
+{
+    (void)p;
+    world->manual = on;
+}
+
 /* Submissions are included late, are lost, or stay unanswered and are therefore included twice. */
 static void mempool(const struct planned *p, bool on)
 {
@@ -87,7 +111,44 @@ static void partition(const struct planned *p, bool on)
     for (uint32_t i = 0; i < network.daemon_cnt; i++) machine_cut(m, network.daemons[i]->machine, on);
 }
 
+/* The victim cannot send to some of the others, or they cannot send to it. */
+static void one_way(const struct planned *p, bool on)
+{
+    const struct machine *m = victim(p)->machine;
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) {
+        const struct machine *other = network.daemons[i]->machine;
+        bool is_deaf = p->who >> 8 & 1, all = p->who >> 9 & 1;
+        if (all || p->who >> (10 + i) & 1) machine_cut_one_way(is_deaf ? other : m, is_deaf ? m : other, on);
+    }
+}
+
+static void mend_links(void)
+{
+    for (uint32_t i = 0; i < network.daemon_cnt; i++)
+        for (uint32_t k = 0; k < i; k++) machine_cut(network.daemons[i]->machine, network.daemons[k]->machine, false);
+}
+
+/* Single directions of links come and go. */
+static void flap(const struct planned *p, bool on)
+{
+    const struct daemon *from = any_of(p), *to = network.daemons[sim_random(network.daemon_cnt)];
+    if (on && from) machine_cut_one_way(from->machine, to->machine, sim_chance(35));
+    if (!on) mend_links();
+}
+
 /* ---- processes ---- */
+
+static void gone(const struct planned *p, bool on)
+{
+    struct daemon *d = victim(p);
+    if (!on) {
+        world_enter(d);
+        return;
+    }
+    machine_lose_power(d->machine);
+    world_kill(d, 0);
+    world_leave(d);
+}
 
 static void kill_soon(const struct planned *p, bool loses_power)
 {
@@ -124,15 +185,26 @@ static void slow_start(const struct planned *p, bool on)
     world_slow_start(victim(p), 20 + p->who / 64 % 500);
 }
 
+static void set_frozen(const struct daemon *d, bool on)
+{
+    if (d && daemon_running(d) && !d->machine->stopped) process_freeze(d->process, on);
+}
+
 static void freeze(const struct planned *p, bool on)
 {
-    const struct daemon *d = victim(p);
-    if (daemon_running(d) && !d->machine->stopped) process_freeze(d->process, on);
+    set_frozen(victim(p), on);
+}
+
+/* Many pauses of a few seconds or less, as on overloaded machines. */
+static void stutter(const struct planned *p, bool on)
+{
+    if (on) set_frozen(any_of(p), sim_chance(40));
+    for (uint32_t i = 0; !on && i < network.daemon_cnt; i++) set_frozen(network.daemons[i], false);
 }
 
 static void no_quorum(const struct planned *p, bool on)
 {
-    for (uint32_t i = 0; on && i < MEMBERS; i++)
+    for (uint32_t i = 0; on && i < MEMBERS; i++) /* of four hosts, two or three */
         if (network.validators[i] != validator(p)) world_kill(network.validators[i], duration(p));
 }
 
@@ -145,6 +217,22 @@ static void clock_jump(const struct planned *p, bool on)
 {
     int64_t ms = p->who / 64 % CLOCK_MAX_MS;
     victim(p)->machine->clock_offset_ms = !on ? 0 : p->who & 32 ? ms : -ms;
+}
+
+/* By an hour, a day or a month, as after a mistake with time zones or a dead battery. */
+static void far_clock(const struct planned *p, bool on)
+{
+    static const int64_t errors_ms[] = {HOUR, HOUR, DAY, 30 * DAY};
+    int64_t ms = errors_ms[p->who >> 6 & 3];
+    victim(p)->machine->clock_offset_ms = !on ? 0 : p->who >> 8 & 3 ? ms : -ms;
+}
+
+/* Clocks jump about within an hour of the true time. */
+static void wild_clocks(const struct planned *p, bool on)
+{
+    const struct daemon *d = any_of(p);
+    if (on && d && sim_chance(60)) d->machine->clock_offset_ms = sim_chance(50) ? (int64_t)sim_random(2 * HOUR) - (int64_t)HOUR : 0;
+    for (uint32_t i = 0; !on && i < network.daemon_cnt; i++) network.daemons[i]->machine->clock_offset_ms = 0;
 }
 
 /* ---- sick hosts ---- */
@@ -199,6 +287,16 @@ static bool emptied(struct attempt *a)
 static void no_space(const struct planned *p, bool on)
 {
     victim(p)->machine->disk_full = on;
+}
+
+static void slow_sync(const struct planned *p, bool on)
+{
+    victim(p)->machine->sync_ms = on ? 100u << p->who / 64 % 7 : 0;
+}
+
+static void io_error(const struct planned *p, bool on)
+{
+    victim(p)->machine->io_error_percent = on ? 1u << p->who / 64 % 7 : 0;
 }
 
 /* ---- disks and keys ---- */
@@ -320,6 +418,10 @@ enum {
     OLDER = 64,     /* only under an older protocol */
     NODES = 128,
     HARMLESS = 256, /* uploads must not wait for it */
+    APART = 512,    /* not with hosts */
+    LINGERS = 1024, /* its harm outlasts it by design, so that a further fault would not be tolerated */
+    OFTEN = 2048,   /* `turn` is called again and again */
+    ALL = 4096,     /* if it stays, it has no single victim */
     SICK = NODES | HARMLESS,
     FORGERY = MISUSE | SINGLE
 };
@@ -329,56 +431,69 @@ static const struct fault {
     uint32_t weight, flags;
     void (*turn)(const struct planned *p, bool on); /* called at the start and at the end, or ... */
     attack *attempt;                                /* ... from the start on until it succeeds */
+    uint32_t stays;                                 /* its weight as the fault that stays; 0: that is not tolerated */
 } faults[] = {
-    {"outage", 1, CELESTIA, outage, NULL},
-    {"cut", 1, CELESTIA, cut, NULL},
-    {"alone", 2, CELESTIA, alone, NULL},
-    {"late", 1, CELESTIA, late, NULL},
-    {"withheld", 1, CELESTIA, withheld, NULL},
-    {"mempool", 3, CELESTIA, mempool, NULL},
-    {"junk", 1, 0, junk, NULL},
-    {"noise", 2, 0, noise, NULL},
-    {"partition", 2, 0, partition, NULL},
-    {"crash", 4, 0, crash, NULL},
-    {"power", 4, 0, power, NULL},
-    {"blackout", 1, 0, blackout, NULL},
-    {"slow_start", 3, 0, slow_start, NULL},
-    {"freeze", 1, CELESTIA, freeze, NULL},
-    {"no_quorum", 1, 0, no_quorum, NULL},
-    {"lies", 1, 0, lies, NULL},
-    {"clock", 1, 0, clock_jump, NULL},
-    {"disk_full", 1, SICK, disk_full, NULL},
-    {"capacity_full", 1, SICK, capacity_full, NULL},
-    {"read_only", 1, SICK, read_only, NULL},
-    {"behind", 1, SICK, behind, NULL},
-    {"clock_fast", 1, SICK, clock_fast, NULL},
-    {"clock_slow", 1, SICK, clock_slow, NULL},
-    {"emptied", 1, SICK, NULL, emptied},
-    {"no_space", 2, 0, no_space, NULL},
-    {"key_lost", 1, SINGLE, key_lost, NULL},
-    {"standby", 1, SINGLE, standby, NULL},
-    {"wiped", 2, COMMITTEE, wiped, NULL},
-    {"restored", 1, HONEST, NULL, restored},
-    {"twin", 4, FORGERY, NULL, twin},
-    {"rival", 2, FORGERY, NULL, attack_rival},
-    {"censor", 1, FORGERY, NULL, attack_censor},
-    {"frozen", 1, FORGERY | SHORT, NULL, attack_frozen},
-    {"ahead", 1, FORGERY, NULL, attack_ahead},
-    {"back", 1, FORGERY, NULL, attack_back},
-    {"bad_bundle", 1, FORGERY, NULL, attack_bad_bundle},
-    {"far", 1, FORGERY, NULL, attack_far},
-    {"late_certificate", 1, FORGERY | SHORT, NULL, attack_late_certificate},
-    {"loser", 1, FORGERY, NULL, attack_loser},
-    {"two_certificates", 1, FORGERY, NULL, attack_two_certificates},
-    {"hand_off", 1, FORGERY | SHORT, NULL, attack_hand_off},
-    {"signed_twice", 1, SINGLE, NULL, attack_signed_twice},
-    {"upgrade", 0, SINGLE | OLDER, NULL, attack_upgrade}, /* plan_make places these two */
-    {"timed_upload", 0, NODES | HARMLESS, NULL, traffic_timed_upload},
-    {"challenge", 1, SINGLE | SHORT | NODES, NULL, attack_challenge},
-    {"checkpoint", 1, 0, NULL, attack_checkpoint},
-    {"overflow", 0, FORGERY, NULL, attack_overflow}, /* these two are expensive; the cases have them */
-    {"flood", 0, 0, NULL, attack_flood},
+    {"outage", 1, CELESTIA | ALL, outage, NULL, 2},
+    {"cut", 1, CELESTIA | ALL, cut, NULL, 0},
+    {"alone", 2, CELESTIA, alone, NULL, 1},
+    {"late", 1, CELESTIA, late, NULL, 0},
+    {"withheld", 1, CELESTIA, withheld, NULL, 0},
+    {"mempool", 3, CELESTIA, mempool, NULL, 0},
+    {"jitter", 1, CELESTIA | OFTEN, jitter, NULL, 0},
+    {"manual", 2, CELESTIA | ALL, manual, NULL, 6},
+    {"junk", 1, 0, junk, NULL, 0},
+    {"noise", 2, 0, noise, NULL, 0},
+    {"partition", 2, 0, partition, NULL, 1},
+    {"one_way", 3, 0, one_way, NULL, 1},
+    {"flap", 2, OFTEN, flap, NULL, 0},
+    {"gone", 0, 0, gone, NULL, 5},
+    {"crash", 4, 0, crash, NULL, 0},
+    {"power", 4, 0, power, NULL, 0},
+    {"blackout", 1, 0, blackout, NULL, 0},
+    {"slow_start", 3, 0, slow_start, NULL, 0},
+    {"freeze", 1, CELESTIA, freeze, NULL, 1},
+    {"stutter", 4, CELESTIA | OFTEN, stutter, NULL, 0},
+    {"no_quorum", 1, 0, no_quorum, NULL, 0},
+    {"lies", 1, 0, lies, NULL, 1},
+    {"clock", 1, 0, clock_jump, NULL, 0},
+    {"far_clock", 2, CELESTIA, far_clock, NULL, 1},
+    {"wild_clocks", 4, CELESTIA | OFTEN, wild_clocks, NULL, 0},
+    {"disk_full", 1, SICK, disk_full, NULL, 0},
+    {"capacity_full", 1, SICK, capacity_full, NULL, 0},
+    {"read_only", 1, SICK, read_only, NULL, 0},
+    {"behind", 1, SICK, behind, NULL, 0},
+    {"clock_fast", 1, SICK, clock_fast, NULL, 0},
+    {"clock_slow", 1, SICK, clock_slow, NULL, 0},
+    {"emptied", 1, SICK, NULL, emptied, 0},
+    {"no_space", 2, 0, no_space, NULL, 1},
+    {"slow_sync", 2, CELESTIA, slow_sync, NULL, 1},
+    {"io_error", 2, 0, io_error, NULL, 1},
+    {"key_lost", 1, SINGLE | LINGERS, key_lost, NULL, 0},
+    {"standby", 1, SINGLE, standby, NULL, 0},
+    {"wiped", 2, COMMITTEE | LINGERS, wiped, NULL, 0},
+    {"restored", 1, HONEST | APART | LINGERS, NULL, restored, 0},
+    {"twin", 4, FORGERY, NULL, twin, 0},
+    {"rival", 2, FORGERY, NULL, attack_rival, 0},
+    {"censor", 1, FORGERY, NULL, attack_censor, 0},
+    {"frozen", 1, FORGERY | SHORT, NULL, attack_frozen, 0},
+    {"ahead", 1, FORGERY, NULL, attack_ahead, 0},
+    {"back", 1, FORGERY, NULL, attack_back, 0},
+    {"bad_bundle", 1, FORGERY, NULL, attack_bad_bundle, 0},
+    {"far", 1, FORGERY, NULL, attack_far, 0},
+    {"late_certificate", 1, FORGERY | SHORT, NULL, attack_late_certificate, 0},
+    {"loser", 1, FORGERY, NULL, attack_loser, 0},
+    {"two_certificates", 1, FORGERY, NULL, attack_two_certificates, 0},
+    {"hand_off", 1, FORGERY | SHORT, NULL, attack_hand_off, 0},
+    {"signed_twice", 1, SINGLE, NULL, attack_signed_twice, 0},
+    {"upgrade", 0, SINGLE | OLDER, NULL, attack_upgrade, 0}, /* plan_make places these two */
+    {"timed_upload", 0, NODES | HARMLESS, NULL, traffic_timed_upload, 0},
+    {"challenge", 1, SINGLE | SHORT | NODES, NULL, attack_challenge, 0},
+    {"checkpoint", 1, APART, NULL, attack_checkpoint, 0},
+    {"overflow", 0, FORGERY, NULL, attack_overflow, 0}, /* these two are expensive; the cases have them */
+    {"flood", 0, 0, NULL, attack_flood, 0},
 };
+
+_Static_assert(sizeof faults / sizeof *faults <= FAULT_KINDS_MAX, "too many kinds");
 
 uint32_t fault_kinds(void)
 {
@@ -392,13 +507,15 @@ const char *fault_name(uint32_t kind)
 
 static uint32_t unfit(const struct plan *p)
 {
-    return (p->committee ? SINGLE : COMMITTEE) | (protocol_of(p->version) == protocol_of(0) ? OLDER : 0) |
+    return (p->hosts ? SINGLE | COMMITTEE | APART : p->committee ? SINGLE : COMMITTEE) | (protocol_of(p->version) == protocol_of(0) ? OLDER : 0) |
            (p->nodes ? 0 : NODES);
 }
 
-uint32_t fault_weight(uint32_t kind, const struct plan *p, bool honest)
+uint32_t fault_weight(uint32_t kind, const struct plan *p, enum fault_use use)
 {
-    return faults[kind].flags & (unfit(p) | (honest ? MISUSE : HONEST) | (p->mainnet ? SHORT : 0)) ? 0 : faults[kind].weight;
+    if (faults[kind].flags & (unfit(p) | (use == FAULT_MISUSES ? HONEST : MISUSE) | (p->mainnet ? SHORT : 0))) return 0;
+    if (use == FAULT_PASSES && faults[kind].flags & LINGERS) return 0;
+    return use == FAULT_STAYS ? faults[kind].stays : faults[kind].weight;
 }
 
 /* After faults_mend, only attempts that have already had an effect continue. */
@@ -408,15 +525,15 @@ void faults_step(void)
         const struct planned *p = &world->plan.faults[i];
         const struct fault *f = &faults[p->kind];
         struct attempt *a = &world->attempts[i];
-        if (a->ended || sim.now_ms < world->begun_ms + p->from_ms || (world->quiet && !a->batch.len && !a->stage)) continue;
+        if (a->ended || sim.now_ms < world->begun_ms + p->from_ms || (world->mended && !a->batch.len && !a->stage)) continue;
         if (f->flags & NODES && !network.node_cnt) continue; /* shrinking has removed them */
         SIM_CHECK(!(f->flags & unfit(&world->plan)), "the fault %s does not fit this network", f->name);
         if (!a->begun) sim_note("fault %s %u begins", f->name, p->who);
-        if (!a->begun && f->turn) f->turn(p, true);
+        if (f->turn && (!a->begun || f->flags & OFTEN)) f->turn(p, true);
         a->begun = true;
         world->celestia_troubled |= f->flags & CELESTIA;
         world->disturbed |= !(f->flags & HARMLESS);
-        a->ended = f->turn ? sim.now_ms >= world->begun_ms + p->to_ms : f->attempt(a);
+        a->ended = f->turn ? sim.now_ms - world->begun_ms >= p->to_ms : f->attempt(a);
         if (a->ended) sim_note("fault %s ends", f->name);
         if (a->ended && f->turn) f->turn(p, false);
     }
@@ -424,7 +541,10 @@ void faults_step(void)
 
 void faults_mend(void)
 {
+    const struct planned *lasting = plan_lasting(&world->plan);
     sim_note("all faults end");
+    if (lasting) faults[lasting->kind].turn(lasting, false);
+    world->mended = true;
     celestia.halted = celestia.down = false;
     world->junk = 0;
     for (uint32_t i = 0; i < network.daemon_cnt; i++) {
@@ -434,7 +554,24 @@ void faults_mend(void)
         m->celestia_cut = false; /* after a takeover, a fault ends for another victim than it began for */
         m->clock_offset_ms = 0;
         m->disk_full = false;
-        for (uint32_t k = 0; k < i; k++) machine_cut(m, network.daemons[k]->machine, false);
-        if (daemon_running(d) && !m->stopped) process_freeze(d->process, false);
+        m->sync_ms = m->io_error_percent = 0;
+        set_frozen(d, false);
     }
+    mend_links();
+}
+
+/* The end of another fault may have undone it. */
+void faults_keep_lasting(void)
+{
+    const struct planned *p = plan_lasting(&world->plan);
+    faults_mend();
+    if (!p) return;
+    sim_note("fault %s stays", faults[p->kind].name);
+    faults[p->kind].turn(p, true);
+}
+
+const struct daemon *faults_lasting_victim(void)
+{
+    const struct planned *p = plan_lasting(&world->plan);
+    return p && !(faults[p->kind].flags & ALL) ? victim(p) : NULL;
 }

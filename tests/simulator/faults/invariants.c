@@ -205,7 +205,7 @@ void invariants_post(struct machine *from, const struct dsdn_view *blobs, uint32
     struct dsdn_batch batch;
     (void)fate;
     if (world->misused || dsdn_certified_decode(blobs[cnt - 1].bytes, blobs[cnt - 1].len, &certificate, &batch, NULL)) return;
-    SIM_CHECK(batch.header.sequence >= s->shown_included || world->plan.committee, "%s posts batch %llu, which it has seen on Celestia",
+    SIM_CHECK(batch.header.sequence >= s->shown_included || network.plan.committee, "%s posts batch %llu, which it has seen on Celestia",
               from->name, NUMBER(batch.header.sequence));
 }
 
@@ -255,7 +255,7 @@ static void check_vouched(struct subject *s, const uint8_t *frame, size_t len)
     MUST(dsdn_batch_decode(asked.body.bytes, asked.body.len, &batch, &failure));
     if (dsdn_zero32(batch.header.publisher)) return;
     SIM_CHECK(batch.header.sequence < BATCHES_MAX, "too many batches");
-    uint8_t *before = s->signs[batch.header.sequence].hash;
+    uint8_t *before = s->vouched[batch.header.sequence];
     SIM_CHECK(dsdn_zero32(before) || dsdn_equal32(before, batch.hash), "%s signs two batches %llu", name_of(s),
               NUMBER(batch.header.sequence));
     memcpy(before, batch.hash, 32);

@@ -8,12 +8,11 @@
 #include "roles/storage/queries.h"
 #include "tests/simulator/platform/private.h"
 
-enum { AMOUNT = 1000000, REQUEST_MS = 5000, DIRECT_PERCENT = 12, COPIES = 3, BODY_CAP = 400 };
+enum { REQUEST_MS = 5000, DIRECT_PERCENT = 12, COPIES = 3, BODY_CAP = 400 };
 
 static uint64_t next_ms, direct_height;
 
-/* Returns the status, or 0 without a response.  `text` receives the body. */
-static long exchange(const struct daemon *to, const char *target, struct dsdn_view body, char *text, size_t cap)
+long traffic_exchange(const struct daemon *to, const char *target, struct dsdn_view body, char *text, size_t cap)
 {
     char url[100];
     struct dsdn_http *http;
@@ -33,15 +32,21 @@ static long exchange(const struct daemon *to, const char *target, struct dsdn_vi
 
 /* ---- transfers ---- */
 
-static struct transfer *build_transfer(uint32_t user, uint8_t kind)
+struct transfer *traffic_new_transfer(void)
 {
     SIM_CHECK(world->transfer_cnt < TRANSFERS_MAX, "too many transfers");
     struct transfer *t = &world->transfers[world->transfer_cnt++];
     memset(t->recipient, 0x77, 32);
     dsdn_store32(t->recipient, world->transfer_cnt);
+    return t;
+}
+
+static struct transfer *build_transfer(uint32_t user, uint8_t kind)
+{
+    struct transfer *t = traffic_new_transfer();
     dsdn_batch_builder_reset(builder);
     forge_transaction(&network.users[user]->key, kind, ++world->nonces[user], dsdn_EVENT_transfer,
-                      &(struct dsdn_ev_transfer){.to = t->recipient, .amount = {0, AMOUNT}, .max_fee = {0, TOKEN}});
+                      &(struct dsdn_ev_transfer){.to = t->recipient, .amount = {0, TRANSFER_UNITS}, .max_fee = {0, TOKEN}});
     return t;
 }
 
@@ -59,7 +64,7 @@ static int submit(void *offer, struct dsdn_error *error)
     (void)error;
     free(offer);
     uint64_t lock_lost_height = subject_of(to->machine)->lock_lost_height;
-    if (exchange(to, "/bundles", (struct dsdn_view){s.bytes, s.len}, text, sizeof text) != 202) return DSDN_OK;
+    if (traffic_exchange(to, "/bundles", (struct dsdn_view){s.bytes, s.len}, text, sizeof text) != 202) return DSDN_OK;
     SIM_CHECK(to != world->successor || world->takeover, "a coordinator that is not the sequencer accepted a transaction");
     s.transfer->acknowledged = lock_lost_height == subject_of(to->machine)->lock_lost_height;
     return DSDN_OK;
@@ -72,6 +77,16 @@ void traffic_submit(uint32_t user, struct daemon *to)
     s.transfer->by = to;
     memcpy(s.bytes, body.bytes, s.len = body.len);
     process_start(network.users[user]->machine, submit, sim_duplicate(&s, sizeof s));
+}
+
+/* An author keeps to one coordinator, so that a transfer which waits there is not overtaken until its nonce is too old. */
+void traffic_submit_anywhere(void)
+{
+    uint32_t i = (uint32_t)sim_random(world->plan.hosts ? SPARE + 1 : POOL_USERS);
+    if (world->plan.hosts)
+        traffic_submit(USER_OF_HOST + i, network.members[i]);
+    else
+        traffic_submit(USER_POOL + i, world->plan.committee ? network.members[i % world->plan.committee] : world->sequencer);
 }
 
 /* A batch takes only four transactions of one author and height, so there is one for each block. */
@@ -170,7 +185,7 @@ static void read_state(const struct daemon *d, const char *target)
     static char text[8192];
     const struct subject *s = subject_of(d->machine);
     uint64_t shown = s->shown, retractions = s->retractions;
-    if (exchange(d, target, (struct dsdn_view){NULL, 0}, text, sizeof text) != 200 || strstr(text, "\"pending\":null")) return;
+    if (traffic_exchange(d, target, (struct dsdn_view){NULL, 0}, text, sizeof text) != 200 || strstr(text, "\"pending\":null")) return;
     const char *next = strstr(text, "\"audit\":{\"next\":");
     SIM_CHECK(next, "%s has no audit member: %s", target, text);
     uint64_t batches = strtoull(next + strlen("\"audit\":{\"next\":"), NULL, 10);
@@ -203,8 +218,9 @@ void traffic_begin(void)
 
 void traffic_step(void)
 {
+    if (!world->quiet && world->plan.hosts) light_user_step();
     if (world->quiet || sim.now_ms < next_ms) return;
-    next_ms = sim.now_ms + sim_between(SECOND / 2, world->plan.mainnet ? 50 * SECOND : 9 * SECOND);
+    next_ms = sim.now_ms + sim_between(SECOND / 2, world->plan.mainnet && !plan_lasting(&world->plan) ? 50 * SECOND : 9 * SECOND);
     upload_at_random();
     if (world->successor && world->successor != world->sequencer && daemon_running(world->successor))
         traffic_submit(USER_STRAY, world->successor);
@@ -212,11 +228,10 @@ void traffic_step(void)
         traffic_post_direct();
         return;
     }
-    uint32_t user = (uint32_t)sim_random(POOL_USERS);
-    traffic_submit(USER_POOL + user, world->plan.committee ? network.members[user % world->plan.committee] : world->sequencer);
+    traffic_submit_anywhere();
 }
 
-static uint64_t received(const struct dsdn_state *s, const struct transfer *t)
+uint64_t traffic_received(const struct dsdn_state *s, const struct transfer *t)
 {
     uint32_t row = dsdn_account_find(s, t->recipient);
     return row == DSDN_NO_ROW ? 0 : dsdn_account_at(s, row)->balance;
@@ -226,11 +241,12 @@ const char *traffic_owed(const struct dsdn_state *s)
 {
     static char text[100];
     for (const struct transfer *t = world->transfers; t < world->transfers + world->transfer_cnt; t++) {
-        if (!t->acknowledged || received(s, t)) continue;
+        if (!t->acknowledged || traffic_received(s, t)) continue;
         (void)snprintf(text, sizeof text, "transfer %u, accepted by %s, is not applied", dsdn_load32(t->recipient),
-                       t->by ? t->by->machine->name : "Celestia");
+                       t->by ? t->by->machine->name : "Celestia or a peer");
         return text;
     }
+    if (light_user_is_busy()) return "a light client neither succeeds nor fails";
     if (uploading()) return "an upload neither succeeds nor fails";
     for (const struct upload *u = world->uploads; u < world->uploads + world->upload_cnt; u++)
         if (!world->misused && is_promised(u) && !u->file.in_bucket && !is_replicated(s, u))
@@ -255,9 +271,9 @@ static void check_file(struct upload *u)
 void traffic_check(void)
 {
     for (const struct transfer *t = world->transfers; t < world->transfers + world->transfer_cnt; t++) {
-        uint64_t units = received(observer_state(), t);
-        SIM_CHECK(units == AMOUNT || (!units && !t->acknowledged), "transfer %u was applied %llu times", dsdn_load32(t->recipient),
-                  (unsigned long long)(units / AMOUNT));
+        uint64_t units = traffic_received(observer_state(), t);
+        SIM_CHECK(units == TRANSFER_UNITS || (!units && !t->acknowledged), "transfer %u was applied %llu times", dsdn_load32(t->recipient),
+                  (unsigned long long)(units / TRANSFER_UNITS));
     }
     for (struct upload *u = world->uploads; u < world->uploads + world->upload_cnt; u++)
         if (is_promised(u)) check_file(u);

@@ -5,13 +5,15 @@
 #include "roles/committee/queries.h"
 #include "roles/duty/queries.h"
 #include "services/coordinator/profiles.h"
+#include "tests/simulator/platform/harsh.h"
 #include "tests/simulator/platform/private.h"
 
-#define SHORT_WINDOWS "fork_window=6 origin_lag_max=20 authority_timeout_ms=120000 handoff_ms=60000"
+#define SHORT_FINALITY "fork_window=6 origin_lag_max=20"
+#define SHORT_WINDOWS SHORT_FINALITY " authority_timeout_ms=120000 handoff_ms=60000"
 #define SHORT_PROOFS  "leave_ms=1200000 answer_ms=180000 proof_rest_ms=0"
 #define SHORT_DUTIES  "duty_ms=120000"
 
-enum { STEP_MS = 500, CALM_MS = 30000, RESTART_MS = 10000 };
+enum { STEP_MS = 500, CALM_MS = 30000, RESTART_MS = 10000, RECOVERY_MS = 1200000 };
 
 struct world *world;
 struct dsdn_error failure;
@@ -70,7 +72,7 @@ static void supervise(struct daemon *d)
         if (s->loses_power) machine_lose_power(d->machine);
         world_kill(d, s->down_ms);
     }
-    bool disk_fails = d->machine->disk_full || d->machine->read_only;
+    bool disk_fails = d->machine->disk_full || d->machine->read_only || d->machine->io_error_percent;
     s->disk_failed |= disk_fails;
     if (s->absent || daemon_running(d)) return;
     const struct process_status *status = d->process ? process_status(d->process) : NULL;
@@ -84,6 +86,8 @@ static void supervise(struct daemon *d)
     if (sim.now_ms < s->start_ms) return;
     s->disk_failed = disk_fails;
     if (disk_fails) s->start_ms = sim.now_ms + RESTART_MS;
+    if (d->kind == DAEMON_COORDINATOR && !network.plan.committee && d->machine->clock_offset_ms > 0)
+        d->machine->clock_offset_ms = 0; /* not tolerated: in an outage, a single sequencer cannot check the time at its start */
     daemon_start(d);
 }
 
@@ -92,6 +96,7 @@ static void step(uint64_t ms)
     uint64_t height = celestia.height;
     for (uint32_t i = 0; i < network.daemon_cnt; i++) supervise(network.daemons[i]);
     traffic_step();
+    operator_step();
     sim_run(ms);
     if (celestia.height == height) return;
     observer_read();
@@ -103,15 +108,26 @@ void world_run(uint64_t ms)
     for (uint64_t end = sim.now_ms + ms; sim.now_ms < end;) step(end - sim.now_ms < STEP_MS ? end - sim.now_ms : STEP_MS);
 }
 
+/* The other plans may have faults whose repair takes hours by design. */
+static bool owes_progress(void)
+{
+    return world->plan.hosts || plan_lasting(&world->plan);
+}
+
 void world_play(void)
 {
     uint64_t end = 0;
-    for (uint32_t i = 0; i < world->plan.fault_cnt; i++)
-        if (world->plan.faults[i].to_ms > end) end = world->plan.faults[i].to_ms;
-    while (sim.now_ms < world->begun_ms + end + CALM_MS) {
+    for (const struct planned *f = world->plan.faults; f < world->plan.faults + world->plan.fault_cnt; f++) {
+        uint64_t last_ms = f->to_ms == PLAN_STAYS ? f->from_ms : f->to_ms;
+        if (last_ms > end) end = last_ms;
+    }
+    while (sim.now_ms < world->begun_ms + end + (world->plan.hosts ? SECOND : CALM_MS)) {
         faults_step();
         step(sim_between(1, STEP_MS));
     }
+    if (!owes_progress()) return;
+    faults_keep_lasting();
+    progress_check();
 }
 
 /* ---- the start ---- */
@@ -122,9 +138,10 @@ static void configure(struct daemon *d)
     struct coordinator_options *o = &d->options.coordinator;
     subject_of(d->machine)->daemon = d;
     d->machine->track_names = true;
-    d->options.host.coordinator = d->kind == DAEMON_COORDINATOR ? NULL : world->coordinators;
+    d->options.host.coordinator = d->kind == DAEMON_COORDINATOR || world->plan.hosts ? NULL : world->coordinators;
     if (d->kind != DAEMON_COORDINATOR) return;
     o->api = &api;
+    o->host.admin_from = "any";
     if (world->plan.mainnet) return;
     o->idle_ms = 20 * SECOND;
     o->warning_ms = 15 * SECOND;
@@ -142,7 +159,14 @@ static void list_coordinators(void)
     for (uint32_t i = 0; i < USER_CNT; i++) network.users[i]->options.coordinator = world->coordinators;
 }
 
-void world_begin(const struct plan *plan, const char *parameters)
+static void create_hosts(const struct plan *plan)
+{
+    const char *parameters = plan->mainnet ? NULL : harsh_parameters(SHORT_FINALITY);
+    hosts_create(plan->seed, (struct network_plan){.users = HOST_USER_CNT, .nodes = plan->nodes, .gateway = true, .parameters = parameters},
+                 USER_SPARE);
+}
+
+static void create_separate_daemons(const struct plan *plan, const char *parameters)
 {
     char all[300];
     bool has_profile = protocol_of(plan->version) >= PROFILE_PROTOCOL;
@@ -159,30 +183,45 @@ void world_begin(const struct plan *plan, const char *parameters)
                                                      .committee = plan->committee,
                                                      .version = plan->version,
                                                      .parameters = all});
+}
+
+void world_begin(const struct plan *plan, const char *parameters)
+{
+    SIM_CHECK(!plan->hosts || !(parameters || plan->committee || plan->version), "hosts have their own committee, protocol and parameters");
+    if (plan->hosts)
+        create_hosts(plan);
+    else
+        create_separate_daemons(plan, parameters);
     world = sim_alloc(sizeof *world);
     world->plan = *plan;
     world->sequencer = network.coordinator;
     world->observer_subject = sim_alloc(sizeof(struct subject));
     builder = dsdn_batch_builder_new();
-    if (!plan->committee) {
+    if (!network.plan.committee) {
         world->twin = daemon_new(DAEMON_COORDINATOR, "twin");
         world->twin->options.coordinator.key = network.coordinator->key_file;
         world->successor = daemon_new(DAEMON_COORDINATOR, "successor");
         world_leave(world->twin);
         world_leave(world->successor);
     }
+    if (network.emergency && plan_lasting(plan)) world_leave(network.emergency); /* it would hide a stalled quorum */
     list_coordinators();
     for (uint32_t i = 0; i < network.daemon_cnt; i++) configure(network.daemons[i]);
     celestia.on_post = invariants_post;
     observer_open();
     world->quiet = true;
     WORLD_AWAIT(daemon_live(network.coordinator), MINUTE);
+    if (plan->hosts) {
+        operator_give_power();
+        light_user_begin();
+        WORLD_AWAIT(!plan->nodes || operator_has_given_power(), 2 * MINUTE); /* its next nonce registers a node */
+    }
     for (uint32_t i = 0; i < plan->nodes; i++) {
         struct daemon *d = node_new();
         configure(d); /* it starts when time next passes */
         USER_DOES(network.operator, action_register, d);
     }
-    WORLD_AWAIT(observer_log().next && network_is_placed(), 5 * MINUTE);
+    WORLD_AWAIT(observer_log().next && (!plan->nodes || network_is_placed()), 5 * MINUTE);
     world->quiet = false;
     world->junk = 1;
     world->begun_ms = sim.now_ms;
@@ -204,10 +243,11 @@ static const char *unrest(uint64_t awaited)
                        (unsigned long long)observed.next);
         return text;
     }
-    if (!dsdn_equal32(dsdn_head(observer_state())->authority, world->sequencer->key.public_key) && !world->plan.committee)
+    if (!dsdn_equal32(dsdn_head(observer_state())->authority, world->sequencer->key.public_key) && !network.plan.committee)
         return "the successor has not taken over";
     if (world->upgrades && dsdn_head(observer_state())->version != protocol_of(0))
         return "the upgrade does not happen";
+    if (world->plan.hosts && !operator_has_given_power()) return "the spare has no delegation";
     if (observed.next <= awaited) return "no new batch is published";
     if (!world->plan.mainnet && observed.settled < awaited) return "batches do not become final";
     return traffic_owed(observer_state());
@@ -216,7 +256,7 @@ static const char *unrest(uint64_t awaited)
 /* With mainnet's parameters a takeover needs six hours of silence and the new signer lock two more. */
 static void await_recovery(uint64_t awaited)
 {
-    uint64_t begun_ms = sim.now_ms, limit_ms = world->plan.mainnet ? 12 * HOUR : HOUR;
+    uint64_t begun_ms = sim.now_ms, limit_ms = owes_progress() ? RECOVERY_MS : world->plan.mainnet ? 12 * HOUR : HOUR;
     for (const char *why; (why = unrest(awaited));) {
         uint64_t waited_ms = sim.now_ms - begun_ms;
         SIM_CHECK(waited_ms < limit_ms, "the network does not recover: %s", why);
@@ -272,7 +312,7 @@ uint64_t world_end(void)
     uint32_t last = world->transfer_cnt;
     for (uint64_t begun_ms = sim.now_ms; last == world->transfer_cnt || !world->transfers[world->transfer_cnt - 1].acknowledged;) {
         SIM_CHECK(sim.now_ms - begun_ms < 10 * MINUTE, "the network accepts no transactions after the faults");
-        traffic_submit(USER_POOL, world->sequencer);
+        traffic_submit_anywhere();
         world_run(2 * SECOND);
     }
     await_recovery(observer_log().next);

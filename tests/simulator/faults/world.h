@@ -1,18 +1,23 @@
-/* world.h: a network under a fault plan (docs/contributing/testing.md).
+/* world.h: a network under a fault plan (docs/contributing/simulator.md).
  *
  *     world_begin(&plan);     starts the daemons, the traffic and the checks
- *     world_play();           applies the faults of the plan; a directed scenario calls world_run and applies its own
+ *     world_play();           applies the faults of the plan, and requires progress; a directed scenario calls world_run instead
  *     world_end();            ends all faults, waits for recovery and checks the result */
 #ifndef DSDN_TESTS_SIMULATOR_FAULTS_WORLD_H
 #define DSDN_TESTS_SIMULATOR_FAULTS_WORLD_H
 
 #include "tests/simulator/faults/plan.h"
+#include "tests/simulator/platform/hosts.h"
 #include "tests/simulator/scenario.h"
 
 enum { MEMBERS = 3, BATCHES_MAX = 8192, TRANSFERS_MAX = 4096, UPLOADS_MAX = 4, SUBJECTS_MAX = 48 };
+enum { TRANSFER_UNITS = 1000000, FAULT_KINDS_MAX = 64 };
+enum { PROGRESS_MINUTES = 10 /* fallback begins after five */ };
 
 /* The users of network.users, by what they do. */
 enum { USER_POOL = 0, POOL_USERS = 3, USER_DIRECT = POOL_USERS, USER_STRAY, USER_FILES, USER_FORGER, USER_CNT };
+/* A network of hosts has these too.  Each host has an author of its own, from USER_OF_HOST on. */
+enum { USER_OF_HOST = USER_CNT, USER_LIGHT = USER_OF_HOST + SPARE + 1, USER_SPARE, HOST_USER_CNT };
 
 /* A machine, as the supervisor and the checks see it. */
 struct subject {
@@ -23,6 +28,7 @@ struct subject {
     uint64_t start_ms;
     uint64_t down_ms; /* after a kill that waits for machine->writes_left */
     bool loses_power;
+    uint64_t switch_ms; /* when the operator may again ask it to enter or leave fallback */
 
     bool lies;     /* one bit of each response is flipped */
     bool outdated; /* its release knows only the protocol of the genesis */
@@ -40,6 +46,7 @@ struct subject {
         uint8_t hash[32];
         uint64_t origin;
     } signs[BATCHES_MAX];
+    uint8_t vouched[BATCHES_MAX][32]; /* as a validator */
 };
 
 /* The progress of a fault that waits for an opportunity. */
@@ -55,7 +62,15 @@ struct attempt {
 struct transfer {
     uint8_t recipient[32];
     bool acknowledged;
-    const struct daemon *by; /* NULL: it was posted to Celestia */
+    const struct daemon *by; /* NULL: it was posted to Celestia, or sent to peers */
+};
+
+struct light_user {
+    struct process *process;
+    uint64_t next_ms;
+    uint64_t most; /* that its balance can be, by what it has seen */
+    bool pays;     /* in the newest process */
+    bool has_paid, has_paid_and_read; /* since light_user_restart */
 };
 
 struct world {
@@ -74,6 +89,8 @@ struct world {
     bool celestia_troubled; /* a fault has affected somebody's access to Celestia */
     bool disturbed;         /* a fault has begun that may delay uploads; a sick node must not */
     bool upgrades;          /* the log has to reach the newest protocol */
+    bool manual;            /* the operator wants all coordinators in fallback */
+    bool mended;            /* no further fault begins */
     uint32_t junk;          /* blobs of strangers in each block, at most */
     bool quiet;             /* users submit nothing more */
 
@@ -87,7 +104,8 @@ struct world {
         uint64_t begun_ms, took_ms;
     } uploads[UPLOADS_MAX];
     uint32_t upload_cnt;
-    uint64_t nonces[USER_CNT];
+    uint64_t nonces[HOST_USER_CNT];
+    struct light_user light;
 };
 extern struct world *world; /* NULL in scenarios that have none */
 
@@ -125,11 +143,42 @@ void world_wipe(struct daemon *d);
 
 uint32_t fault_kinds(void);
 const char *fault_name(uint32_t kind);
-/* How often a generated plan of this shape contains it, relative to the others. */
-uint32_t fault_weight(uint32_t kind, const struct plan *p, bool honest);
+enum fault_use {
+    FAULT_MISUSES, /* in a plan in which keys may be misused */
+    FAULT_HONEST,  /* in one without that */
+    FAULT_PASSES,  /* in a storm, after which it must leave no harm */
+    FAULT_STAYS
+};
+/* How often a generated plan of this shape uses it so, relative to the others. */
+uint32_t fault_weight(uint32_t kind, const struct plan *p, enum fault_use use);
 /* Begins, retries and ends the faults that are due. */
 void faults_step(void);
 void faults_mend(void);
+/* Ends all faults but the one that stays. */
+void faults_keep_lasting(void);
+/* NULL: no fault stays, or it affects everybody alike. */
+const struct daemon *faults_lasting_victim(void);
+
+/* ---- progress.c ---- */
+
+/* Fails unless all daemons that no fault affects apply new transfers within PROGRESS_MINUTES. */
+void progress_check(void);
+
+/* ---- operator.c ---- */
+
+/* By forced inclusion, without waiting. */
+void operator_give_power(void);
+bool operator_has_given_power(void);
+/* Asks each coordinator to enter or leave fallback, until it agrees with world->manual. */
+void operator_step(void);
+
+/* ---- light_user.c ---- */
+
+void light_user_begin(void);
+void light_user_step(void);
+bool light_user_is_busy(void);
+/* The user interrupts the running command, and begins with a payment. */
+void light_user_restart(void);
 
 /* ---- attacks.c: each is called until it returns true ---- */
 
@@ -180,6 +229,13 @@ void traffic_begin(void);
 void traffic_step(void);
 /* Submits a transfer to this coordinator, without waiting. */
 void traffic_submit(uint32_t user, struct daemon *to);
+/* The same, to a coordinator that is chosen at random. */
+void traffic_submit_anywhere(void);
+/* One that somebody else signs. */
+struct transfer *traffic_new_transfer(void);
+uint64_t traffic_received(const struct dsdn_state *s, const struct transfer *t);
+/* In a process.  Returns the status, or 0 without a response.  `text` receives the body. */
+long traffic_exchange(const struct daemon *to, const char *target, struct dsdn_view body, char *text, size_t cap);
 /* Posts a transfer to Celestia. */
 void traffic_post_direct(void);
 /* Uploads a file, which may take twice as long as the first one did, or ten seconds more. */

@@ -2,12 +2,13 @@
 #include "tests/simulator/platform/private.h"
 
 #include "net/address.h"
-#include "net/link/identity.h"
+#include "net/link/listener.h"
 #include "net/rpc/carrier.h"
 #include "net/rpc/services.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <stdio.h>
 
 enum { FIRST_FD = 1 << 20 /* no real descriptor is this high */ };
 
@@ -231,21 +232,14 @@ int dsdn_carry_listen(struct dsdn_carry *c, const char *address, uint16_t *port,
     return DSDN_OK;
 }
 
-/* OpenSSL's memory would outlive a process that is killed. */
-WRAP(int, identity_new, (const struct dsdn_sign_key *key, uint64_t not_after_ms, struct identity **identity, struct dsdn_error *error))
-{
-    (void)key, (void)not_after_ms, (void)error;
-    *identity = NULL;
-    return DSDN_OK;
-}
-
 int dsdn_carry_serve(struct dsdn_carry *c, struct listener *listener, struct dsdn_error *error)
 {
-    (void)c, (void)listener;
-    return dsdn_fail(error, DSDN_E_USAGE, "the simulator has no peer port");
+    char address[16];
+    (void)snprintf(address, sizeof address, "*:%u", listener_address(listener).port);
+    return dsdn_carry_listen(c, address, NULL, error);
 }
 
-/* The simulator has no byte streams, so no such connection arrives. */
+/* No such connection arrives. */
 void dsdn_carry_handle_services(struct dsdn_carry *c, void (*take)(void *self, struct connection *c), void *self)
 {
     (void)c, (void)take, (void)self;

@@ -254,6 +254,10 @@ static void deliver(struct reader *r, struct dsdn_da_height *out)
         }
         out->blobs = blobs;
     }
+    if (proofs_at(out->height)) {
+        out->proof = proofs_at(out->height)->proof;
+        out->step = proofs_at(out->height)->step;
+    }
     if (out->height > r->trusted) r->trusted = out->height;
     if (r->keeps_headers && out->height > m->verified_height) m->verified_height = out->height;
     if (m->block_read_ms) r->busy_until_ms = sim.now_ms + m->block_read_ms;

@@ -1,7 +1,6 @@
 /* chain.c: the simulated Celestia chain: mempool, blocks and pruning. */
 #include "tests/simulator/platform/chain.h"
 
-#include "log/hash.h"
 #include "roles/dsdn.h"
 
 enum { FIRST_BLOCKS = 10 };
@@ -70,6 +69,7 @@ static void produce(struct timer *timer)
         for (uint32_t i = 0; i < t->cnt; i++) eventful |= !is_routine(&t->blobs[i]);
         if (t->included) t->included(t->sender, celestia.height);
     }
+    proofs_add(blocks[celestia.height].time_ms, blocks[celestia.height].transactions);
     if (eventful) celestia_alert_readers();
 }
 
@@ -81,8 +81,15 @@ void celestia_begin(void)
     timer_set(&producer, CELESTIA_BLOCK_MS);
 }
 
+void celestia_use_proofs(const uint8_t *ns)
+{
+    proofs_begin(ns);
+    for (uint64_t height = 1; height <= celestia.height; height++) proofs_add(blocks[height].time_ms, blocks[height].transactions);
+}
+
 void celestia_end(void)
 {
+    proofs_end();
     timer_cancel(&producer);
     free_transactions(&mempool);
     for (uint64_t height = celestia.tail; height <= celestia.height; height++) free_transactions(&blocks[height].transactions);
@@ -92,6 +99,7 @@ void celestia_header(uint64_t height, uint64_t *time_ms, uint8_t hash[32])
 {
     *time_ms = blocks[height].time_ms;
     for (size_t i = 0; i < 4; i++) dsdn_store64(hash + 8 * i, random_mix(4 * height + i));
+    if (height && proofs_at(height)) memcpy(hash, proofs_at(height)->hash, 32);
 }
 
 const struct transaction *chain_transactions(uint64_t height)
@@ -109,7 +117,7 @@ struct transaction *chain_transaction_new(const uint8_t *ns, const struct dsdn_v
     t->cnt = cnt;
     for (uint32_t i = 0; i < cnt; bytes += blobs[i++].len) {
         t->blobs[i] = (struct dsdn_da_blob){.bytes = memcpy(bytes, blobs[i].bytes, blobs[i].len), .len = blobs[i].len};
-        dsdn_sha256(bytes, blobs[i].len, t->blobs[i].commitment);
+        proofs_commit(ns, &t->blobs[i]);
     }
     return t;
 }

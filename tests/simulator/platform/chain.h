@@ -29,4 +29,15 @@ const struct transaction *chain_transactions(uint64_t height);
 /* Called by the chain for a block that holds more than empty batches and heartbeats. */
 void celestia_alert_readers(void);
 
+/* ---- proofs.c; without proofs_begin, a block has no proof, and its hash is a mere number ---- */
+
+/* Only blobs of this namespace are proved. */
+void proofs_begin(const uint8_t ns[DSDN_NAMESPACE_LEN]);
+void proofs_end(void);
+void proofs_add(uint64_t time_ms, const struct transaction *transactions);
+/* NULL: there are no proofs. */
+const struct dsdn_da_height *proofs_at(uint64_t height);
+/* Sets the blob's commitment. */
+void proofs_commit(const uint8_t *ns, struct dsdn_da_blob *blob);
+
 #endif

@@ -108,14 +108,22 @@ bool disk_is_read_only(void)
     return true;
 }
 
-/* Before a write of len bytes, or with len 0 a truncation, at `offset`.  False: the disk is full or read-only. */
+static bool has_io_error(void)
+{
+    if (!current || !sim_chance(current->machine->io_error_percent)) return false;
+    errno = EIO;
+    return true;
+}
+
+/* Before a write of len bytes, or with len 0 a truncation, at `offset`.  False: it fails. */
 static bool before_change(int fd, off_t offset, size_t len)
 {
     struct machine *m = current ? current->machine : NULL;
     struct stat st;
     disk_count_write();
-    if (!m || (!m->track_writes && !m->disk_full && !m->read_only) || fstat(fd, &st) || !S_ISREG(st.st_mode)) return true;
-    if (disk_is_read_only()) return false;
+    if (!m || (!m->track_writes && !m->disk_full && !m->read_only && !m->io_error_percent)) return true;
+    if (fstat(fd, &st) || !S_ISREG(st.st_mode)) return true;
+    if (disk_is_read_only() || has_io_error()) return false;
     if (m->disk_full && offset + (off_t)len > st.st_size) {
         errno = ENOSPC;
         return false;
@@ -198,6 +206,8 @@ WRAP(int, fsync, (int fd))
 {
     struct stat st;
     disk_count_write();
+    if (current && current->machine->sync_ms) sim_run(sim_random(current->machine->sync_ms));
+    if (has_io_error()) return -1;
     names_synced(fd);
     if (!current || !current->machine->dirty || fstat(fd, &st)) return 0;
     struct dirty_file **link = find_dirty(current->machine, st.st_ino);

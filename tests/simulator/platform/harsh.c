@@ -48,7 +48,7 @@ uint64_t harsh_number(const char *name)
     return row->number;
 }
 
-static const char *parameters_with(const char *overrides)
+const char *harsh_parameters(const char *overrides)
 {
     static char list[PLAN_PARAMETERS_CAP];
     size_t len = 0;
@@ -71,7 +71,7 @@ void harsh_create(uint64_t seed, struct network_plan plan)
     plan.profile = "mainnet";
     plan.recovery = true;
     plan.committee = HARSH_HOSTS;
-    plan.parameters = parameters_with(plan.parameters ? plan.parameters : "");
+    plan.parameters = harsh_parameters(plan.parameters ? plan.parameters : "");
     network_create(seed, plan);
     network_make_hosts();
     celestia.retention_ms = harsh_number("window") * CELESTIA_BLOCK_MS;

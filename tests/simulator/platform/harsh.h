@@ -19,6 +19,9 @@ void harsh_start(void);
 /* Runs until Celestia refuses this height. */
 void harsh_prune_through(uint64_t height);
 
+/* Its periods and then the overrides, for network_plan.parameters. */
+const char *harsh_parameters(const char *overrides);
+
 struct harsh_row {
     char kind[8], name[40];
     uint64_t number; /* 0 in a row "keep" */

@@ -2,13 +2,18 @@
  * the link is cut, and refused where nothing listens. */
 #include "tests/simulator/platform/private.h"
 
-enum { BYTES_PER_MS = 12500 /* 100 Mbit/s */, FIRST_FREE_PORT = 50000 };
+enum { BYTES_PER_MS = 12500 /* 100 Mbit/s */ };
 
 static struct {
     uint64_t arrival_ms; /* of the last message */
     bool cut;
 } links[MACHINES_MAX][MACHINES_MAX];
 static struct sim_listener *listeners[MACHINES_MAX];
+
+void machine_cut_one_way(const struct machine *from, const struct machine *to, bool cut)
+{
+    links[from->index][to->index].cut = cut;
+}
 
 void machine_cut(const struct machine *a, const struct machine *b, bool cut)
 {
@@ -27,12 +32,17 @@ uint64_t link_latency(const struct machine *m)
     return m->latency_ms + sim_random(m->latency_ms / 2 + 1);
 }
 
-static bool connected(const struct machine *a, const struct machine *b)
+bool link_is_open(const struct machine *from, const struct machine *to)
 {
-    return a == b || (!a->isolated && !b->isolated && !links[a->index][b->index].cut);
+    return from == to || (!from->isolated && !to->isolated && !links[from->index][to->index].cut);
 }
 
-static uint64_t arrival(const struct machine *from, const struct machine *to, size_t len)
+uint64_t link_backoff_ms(uint32_t *retries)
+{
+    return 250u << (*retries < 7 ? (*retries)++ : 7);
+}
+
+uint64_t link_arrival(const struct machine *from, const struct machine *to, size_t len)
 {
     uint64_t *last = &links[from->index][to->index].arrival_ms, at = sim.now_ms + link_latency(from) + to->latency_ms;
     return *last = (at > *last ? at : *last) + len / BYTES_PER_MS;
@@ -43,12 +53,12 @@ static bool breaks(const struct call *c)
     return sim_chance((c->from->loss_percent + c->to->loss_percent + 1) / 2);
 }
 
-static struct machine *machine_at(const struct call *c)
+struct machine *link_machine_at(struct machine *from, const char *address)
 {
-    size_t len = strcspn(c->address, ":/");
-    if (strncmp(c->address, "127.0.0.1:", len + 1) == 0 || strncmp(c->address, "0.0.0.0:", len + 1) == 0) return c->from;
+    size_t len = strcspn(address, ":/");
+    if (strncmp(address, "127.0.0.1:", len + 1) == 0 || strncmp(address, "0.0.0.0:", len + 1) == 0) return from;
     for (uint32_t i = 0; i < sim.machine_cnt; i++)
-        if (!sim.machines[i]->ip[len < 15 ? len : 15] && strncmp(sim.machines[i]->ip, c->address, len) == 0) return sim.machines[i];
+        if (!sim.machines[i]->ip[len < 15 ? len : 15] && strncmp(sim.machines[i]->ip, address, len) == 0) return sim.machines[i];
     return NULL;
 }
 
@@ -72,7 +82,7 @@ static void call_free(struct call *c)
 static void retry(struct call *c)
 {
     if (c->client)
-        timer_set(&c->timer, sim.now_ms + (250u << (c->retries < 7 ? c->retries++ : 7)));
+        timer_set(&c->timer, sim.now_ms + link_backoff_ms(&c->retries));
     else
         call_free(c);
 }
@@ -80,7 +90,7 @@ static void retry(struct call *c)
 static void response_arrives(struct timer *t)
 {
     struct call *c = CONTAINER(t, struct call, timer);
-    if (!c->client || !connected(c->from, c->to) || (c->to->off && c->end != CALL_ANSWERED))
+    if (!c->client || !link_is_open(c->to, c->from) || (c->to->off && c->end != CALL_ANSWERED))
         retry(c);
     else
         c->ended(c);
@@ -91,15 +101,15 @@ static void send_back(struct call *c, enum call_end end)
     c->end = end;
     c->retries = 0;
     c->timer.fire = response_arrives;
-    timer_set(&c->timer, arrival(c->to, c->from, c->response_len));
+    timer_set(&c->timer, link_arrival(c->to, c->from, c->response_len));
 }
 
 static void request_arrives(struct timer *t)
 {
     struct call *c = CONTAINER(t, struct call, timer);
     const char *port = strchr(c->address, ':');
-    if (c->retries) c->to = machine_at(c);
-    bool reached = c->to && !c->to->off && connected(c->from, c->to) && (c->client || !c->retries);
+    if (c->retries) c->to = link_machine_at(c->from, c->address);
+    bool reached = c->to && !c->to->off && link_is_open(c->from, c->to) && (c->client || !c->retries);
     struct sim_listener *l = reached && port ? listener_at(c->to, strtoul(port + 1, NULL, 10)) : NULL;
     if (!reached || (!l && c->persistent)) {
         retry(c);
@@ -124,9 +134,9 @@ struct call *call_start(const struct call *call)
 {
     struct call *c = sim_duplicate(call, sizeof *call);
     c->from = current->machine;
-    c->to = machine_at(c);
+    c->to = link_machine_at(c->from, c->address);
     c->timer = (struct timer){.fire = request_arrives};
-    timer_set(&c->timer, c->to ? arrival(c->from, c->to, c->request_len) : sim.now_ms);
+    timer_set(&c->timer, c->to ? link_arrival(c->from, c->to, c->request_len) : sim.now_ms);
     return c;
 }
 

@@ -1,4 +1,5 @@
-/* loop.c: the part of libuv that the services use, under virtual time.  A process has one loop.
+/* loop.c: the part of libuv that the services use, under virtual time.  Beside its own loop,
+ * a process may have that of its peer links.
  *
  * A repeating timer is a daemon's tick.  It is on time after input; for some seconds after an alert its pauses grow
  * fourfold; otherwise it is up to sim.idle_ms late. */
@@ -8,10 +9,12 @@
 #include <uv.h>
 
 enum { ALERT_MS = 3000, GATHER_MS = 300 /* between ticks at least, if idle ticks are more than a second late */ };
+enum { PEERS_FD = -2 /* stands for the loop of the peer links */ };
 
 struct watcher {
     struct watcher *next;
     uv_handle_t *handle;
+    const uv_loop_t *loop;
     bool active, closing;
     uint64_t due_ms, repeat_ms; /* timers */
     int number;                 /* descriptor or signal */
@@ -36,6 +39,7 @@ static struct watcher *watcher_new(uv_loop_t *loop, void *object, uv_handle_type
     struct watcher *w = calloc(1, sizeof *w), **link = &current->watchers;
     SIM_CHECK(w, "out of memory");
     w->handle = handle;
+    w->loop = loop;
     handle->loop = loop;
     handle->type = type;
     handle->flags = 0;
@@ -65,7 +69,7 @@ static uint64_t ready_at(const struct watcher *w)
     if (!w->active) return NEVER;
     switch (w->handle->type) {
     case UV_TIMER: return due_of(w);
-    case UV_POLL: return carrier_readable(w->number) ? 0 : NEVER;
+    case UV_POLL: return (w->number == PEERS_FD ? peers_have_input() : carrier_readable(w->number)) ? 0 : NEVER;
     case UV_SIGNAL: return current->terminated && w->number == SIGTERM ? 0 : NEVER;
     default: return 0;
     }
@@ -91,10 +95,10 @@ static void dispatch(struct watcher *w)
     }
 }
 
-static void finish_closing(void)
+static void finish_closing(const uv_loop_t *loop)
 {
     for (struct watcher **link = &current->watchers, *w; (w = *link);) {
-        if (!w->closing) {
+        if (!w->closing || w->loop != loop) {
             link = &w->next;
             continue;
         }
@@ -104,11 +108,11 @@ static void finish_closing(void)
     }
 }
 
-static uint64_t next_due(void)
+static uint64_t next_due(const uv_loop_t *loop)
 {
-    uint64_t due = NEVER;
+    uint64_t due = peers_own_loop(loop) && peers_have_input() ? 0 : NEVER;
     for (const struct watcher *w = current->watchers; w; w = w->next) {
-        uint64_t at = ready_at(w);
+        uint64_t at = w->loop == loop ? ready_at(w) : NEVER;
         if (at < due) due = at;
     }
     return due;
@@ -117,13 +121,14 @@ static uint64_t next_due(void)
 /* A turn that does not wait still takes a millisecond, so a busy process cannot stop the clock. */
 WRAP(int, uv_run, (uv_loop_t *loop, uv_run_mode mode))
 {
-    (void)loop;
-    if (mode == UV_RUN_NOWAIT) thread_wait(NULL, sim.now_ms + 1);
-    if (mode == UV_RUN_ONCE) process_wait(0);
-    for (uint64_t due; mode == UV_RUN_ONCE && (due = next_due()) > sim.now_ms;) thread_wait(current, due);
+    if (mode == UV_RUN_NOWAIT && !peers_own_loop(loop))
+        thread_wait(NULL, sim.now_ms + 1);
+    else if (mode != UV_RUN_DEFAULT)
+        process_wait(0);
+    for (uint64_t due; mode == UV_RUN_ONCE && (due = next_due(loop)) > sim.now_ms;) thread_wait(current, due);
     for (struct watcher *w = current->watchers; w; w = w->next)
-        if (!w->closing && ready_at(w) <= sim.now_ms) dispatch(w);
-    finish_closing();
+        if (w->loop == loop && !w->closing && ready_at(w) <= sim.now_ms) dispatch(w);
+    finish_closing(loop);
     return 0;
 }
 
@@ -135,8 +140,27 @@ WRAP(int, uv_loop_init, (uv_loop_t *loop))
 
 WRAP(int, uv_loop_close, (uv_loop_t *loop))
 {
+    const struct watcher *w = current->watchers;
+    while (w && w->loop != loop) w = w->next;
+    return w ? UV_EBUSY : 0;
+}
+
+/* Only the loop of the peer links is watched by another, or stopped.  It runs once at a time, and watches no descriptor. */
+WRAP(int, uv_backend_fd, (const uv_loop_t *loop))
+{
     (void)loop;
-    return current->watchers ? UV_EBUSY : 0;
+    return PEERS_FD;
+}
+
+WRAP(int, uv_loop_alive, (const uv_loop_t *loop))
+{
+    (void)loop;
+    return 0;
+}
+
+WRAP(void, uv_stop, (uv_loop_t *loop))
+{
+    (void)loop;
 }
 
 WRAP(void, uv_update_time, (uv_loop_t *loop))
@@ -197,7 +221,7 @@ WRAP(int, uv_async_send, (uv_async_t *async))
 
 WRAP(int, uv_poll_init, (uv_loop_t *loop, uv_poll_t *poll, int fd))
 {
-    SIM_CHECK(carrier_is_fd(fd), "only the descriptor of a carrier can be watched");
+    SIM_CHECK(carrier_is_fd(fd) || fd == PEERS_FD, "only a carrier or the peer links can be watched");
     watcher_new(loop, poll, UV_POLL)->number = fd;
     return 0;
 }

@@ -5,6 +5,7 @@
 #include "roles/tables.h"
 #include "services/coordinator/ceremony.h"
 #include "services/coordinator/genesis.h"
+#include "tests/simulator/platform/hosts.h"
 #include "tests/simulator/platform/private.h"
 
 #include <errno.h>
@@ -27,7 +28,7 @@ static void make_key(const char *path, struct dsdn_sign_key *key)
 
 static void name_addresses(struct daemon *d)
 {
-    (void)snprintf(d->address, sizeof d->address, "%s:%d", d->machine->ip, RPC_PORT);
+    (void)snprintf(d->address, sizeof d->address, "%s:%d", d->machine->ip, network.plan.peers ? P2P_PORT : RPC_PORT);
     (void)snprintf(d->url, sizeof d->url, "http://%s:%d", d->machine->ip, HTTP_PORT);
 }
 
@@ -98,6 +99,7 @@ struct daemon *daemon_new(enum daemon_kind kind, const char *name)
     else if (kind != DAEMON_GATEWAY)
         make_key(d->key_file, &d->key);
     dsdn_hex_encode(d->key.public_key, 32, d->id);
+    if (network.plan.peers) hosts_add_peer(d);
     return network.daemons[network.daemon_cnt++] = d;
 }
 
@@ -105,7 +107,7 @@ static int daemon_main(void *daemon, struct dsdn_error *error)
 {
     const struct daemon *d = daemon;
     switch (d->kind) {
-    case DAEMON_COORDINATOR: return coordinator_run(&d->options.coordinator, error);
+    case DAEMON_COORDINATOR: return network.plan.peers ? hosts_run(d, error) : coordinator_run(&d->options.coordinator, error);
     case DAEMON_VALIDATOR: return validator_run(&d->options.validator, error);
     case DAEMON_NODE: return node_run(&d->options.node, error);
     default: return gateway_run(&d->options.gateway, error);
@@ -341,7 +343,9 @@ void network_create(uint64_t seed, struct network_plan plan)
               "the plan is too large");
     network = (struct network){.plan = plan};
     memcpy(network.ns + DSDN_NAMESPACE_LEN - 10, "dsdn-simul", 10);
-    network.coordinator = daemon_new(DAEMON_COORDINATOR, "coordinator");
+    sim.many_providers = plan.peers;
+    if (plan.peers) celestia_use_proofs(network.ns);
+    network.coordinator = daemon_new(DAEMON_COORDINATOR, plan.peers ? "member-0" : "coordinator");
     struct genesis_options genesis = {.output = GENESIS_FILE,
                                       .network = "simulated",
                                       .profile = plan.profile,

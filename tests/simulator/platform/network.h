@@ -56,6 +56,7 @@ struct network_plan {
     uint32_t users;      /* each has a million tokens */
     uint32_t nodes;      /* for network_start */
     bool gateway;
+    bool peers;             /* set by hosts_create (hosts.h) */
     bool staked;            /* the members of the committee have the stake and the tokens that rotation needs */
     bool recovery;          /* the genesis is written without --no-recovery */
     uint32_t founders;      /* the first users are the founders; 0: the default */

@@ -150,14 +150,20 @@ void output_reset(void);
 void random_seed(uint64_t seed);
 uint64_t random_mix(uint64_t value);
 
-/* ---- loop.c, carrier.c, celestia.c ---- */
+/* ---- loop.c, carrier.c, peers.c, celestia.c ---- */
 
+/* The loop is that of a p2p, which runs inside another. */
+bool peers_own_loop(const void *loop);
+/* Of the current process. */
+bool peers_have_input(void);
 bool carrier_is_fd(int fd);
 bool carrier_readable(int fd);
 void celestia_begin(void);
 void celestia_end(void);
 
 /* ---- link.c: a request and its response between two machines ---- */
+
+enum { FIRST_FREE_PORT = 50000 };
 
 enum call_end { CALL_ANSWERED, CALL_REFUSED, CALL_BROKEN };
 
@@ -210,6 +216,13 @@ void call_break(struct call *call);
 void call_ignore(struct call *call);
 
 uint64_t link_latency(const struct machine *m);
+bool link_is_open(const struct machine *from, const struct machine *to);
+/* When a message that is sent now arrives, after those before it. */
+uint64_t link_arrival(const struct machine *from, const struct machine *to, size_t len);
+/* The pause before the next attempt to get through, which is counted. */
+uint64_t link_backoff_ms(uint32_t *retries);
+/* address: IP:PORT.  NULL: nobody has it. */
+struct machine *link_machine_at(struct machine *from, const char *address);
 void links_reset(void);
 
 #endif

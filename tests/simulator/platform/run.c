@@ -111,11 +111,11 @@ struct machine *machine_new(const char *format, ...)
     return sim.machines[sim.machine_cnt++] = m;
 }
 
-/* 198.18.0.0/16 is reserved for tests (RFC 2544).  Each address has its own /24. */
+/* 198.18.0.0/16 is reserved for tests (RFC 2544).  Each address has its own /24.  No packet leaves the simulator. */
 void machine_renumber(struct machine *m)
 {
     last_address++;
-    (void)snprintf(m->ip, sizeof m->ip, "198.18.%u.%u", last_address % 256, 1 + last_address / 256 % 250);
+    (void)snprintf(m->ip, sizeof m->ip, sim.many_providers ? "11.%u.0.%u" : "198.18.%u.%u", last_address % 256, 1 + last_address / 256 % 250);
 }
 
 void machine_lose_power(struct machine *m)

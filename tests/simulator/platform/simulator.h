@@ -36,6 +36,7 @@ struct sim {
     uint64_t idle_ms; /* sim_set_idle */
 
     /* Settings. */
+    bool many_providers; /* each new address is in another /16; peers avoid two links to one */
     bool verbose; /* print all log output; initially true if SIM_VERBOSE is set */
     void (*on_line)(struct machine *m, const char *line); /* called for each line of log output */
 };
@@ -101,6 +102,8 @@ struct machine {
     uint32_t block_read_ms; /* time to download one block; for slow catching up */
     bool disk_full;         /* writes that extend a file fail */
     bool read_only;         /* every change to a file or directory fails with EROFS */
+    uint32_t sync_ms;       /* a sync blocks its thread for up to this long */
+    uint32_t io_error_percent; /* of writes and syncs fail with EIO, and change nothing */
     bool quota_full;        /* its chunk store has no room within its quota, from the node's next look at the log on */
     uint32_t writes_left;   /* above 0: the process freezes before that many-th write or sync, and sets `stopped` */
     bool stopped;
@@ -131,6 +134,8 @@ void machine_lose_power(struct machine *m);
 void machine_set_doze(struct machine *m, uint64_t ms);
 /* Cuts or restores the link between two machines. */
 void machine_cut(const struct machine *a, const struct machine *b, bool cut);
+/* The same for one direction. */
+void machine_cut_one_way(const struct machine *from, const struct machine *to, bool cut);
 
 /* The size of its files whose path contains `part`. */
 uint64_t machine_disk_bytes(const struct machine *m, const char *part);
@@ -197,6 +202,8 @@ struct celestia {
 };
 extern struct celestia celestia;
 
+/* From now on headers are real, and the blobs of this namespace have proofs.  Call it before anybody has read a header. */
+void celestia_use_proofs(const uint8_t *ns);
 /* Puts a blob into the next block, as anyone can. */
 void celestia_post(const uint8_t *ns, struct dsdn_view blob);
 void celestia_header(uint64_t height, uint64_t *time_ms, uint8_t hash[32]);
