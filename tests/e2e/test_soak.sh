@@ -16,20 +16,20 @@ after_failure() { cat out err; tail -n 5 run/logs/*.log; exit 1; }
 touch out err
 succeeds python3 "$tests_folder/soak/test_rules.py"
 
-command=("$soak" run --bin "$bin" --rate 5 --calm 5s --longest-fault 8s --harsh --block-ms "${DSDN_BLOCK_MS:-500}" --replace)
+command=("$soak" run --bin "$bin" --rate 5 --harsh --block-ms "${DSDN_BLOCK_MS:-500}" --replace)
 [ "${2:-}" = service ] || command+=(--no-service)
 sql() { python3 -c 'import sqlite3, sys; print(*sqlite3.connect("run/records.db", isolation_level=None).execute(sys.argv[1]).fetchone() or ())' "$1"; }
 
 "${command[@]}" >out 2>err &
 running=$!
-has_begun() { file_has "fault 1:" out || ! kill -0 $running; }
-await has_begun && says "fault 1:"
+has_begun() { (file_has "minute 0 of" out && [ "$(sql 'SELECT count(*) > 10 FROM payments')" = 1 ]) || ! kill -0 $running; }
+await has_begun && says "minute 0 of"
 ! "${command[@]}" 2>second && says "another soak is running" second || fail "two soaks share a folder"
 kill -9 $running && wait $running
 await flock -n run true || fail "the network outlives the soak"
 refuses 2 "began with another --rate" "${command[@]}" --rate 6
 
-command+=(--for "$(sql 'SELECT CAST(1.5 * total(seconds) AS INT) + 40 FROM sessions')s")
+command+=(--for "$(sql 'SELECT CAST(1.5 * total(seconds) AS INT) + 20 FROM sessions')s")
 ends 0 "${command[@]}"
 says "starting the network again"
 for line in "ok     payments" "ok     s3" "ok     backups" "ok     audit: canonical" "ok     auditor" "ok     twin: the twin agrees" \

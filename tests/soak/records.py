@@ -24,7 +24,6 @@ CREATE UNIQUE INDEX IF NOT EXISTS payments_by_nonce ON payments(author, nonce);
 CREATE TABLE IF NOT EXISTS writes(load, name, digest, at, latency);
 CREATE TABLE IF NOT EXISTS rescued(name PRIMARY KEY);
 CREATE TABLE IF NOT EXISTS failures(source, at, message);
-CREATE TABLE IF NOT EXISTS faults(number INTEGER PRIMARY KEY, kind, host, at, seconds);
 CREATE TABLE IF NOT EXISTS crashes(host, at, status);
 CREATE TABLE IF NOT EXISTS samples(host, life, at, memory, files, cpu, disk, latency);
 CREATE TABLE IF NOT EXISTS folders(host, name, at, bytes);

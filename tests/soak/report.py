@@ -140,16 +140,11 @@ class Report:
         return "\n".join(lines)
 
     def plot(self, path: Path) -> None:
-        """Faults are grey bands."""
         panels = {m.title: {host: self._series(host, m) for host in self.hosts} for m in (MEMORY, DISK, FILES, LATENCY)}
         panels["mean latency of writes (s)"] = {load: self._load_curve(load, "avg(latency)") for load in LOADS}
         panels["applied transfers a second"] = {"payments": self._load_curve("payments", "count(*) / :w")}
         script = ["set terminal pngcairo size 1600,1350 noenhanced", f"set output '{path.name}'", "set multiplot layout 3,2"]
         script += [f"set xrange [0:{max(self.seconds, 1) / 60}]", "set xlabel 'minutes'", "set key outside", "set grid"]
-        for at, seconds in self.records.scan("SELECT at, seconds FROM faults"):
-            script.append(
-                f"set object rectangle from {at / 60}, graph 0 to {(at + seconds) / 60}, graph 1 behind fc 'gray90' fs solid noborder"
-            )
         for title, all_curves in panels.items():
             if not (curves := {name: series for name, series in all_curves.items() if series}):
                 continue

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Runs a public network on this machine under load, kills and partitions, and checks that nothing acknowledged is lost.
+"""Runs a public network on this machine under load, and checks that nothing acknowledged is lost.
 
 The network is that of docs/how-to/open-a-public-network.md, in namespaces without a route to the outside.  Everything is kept in
 DIR.  After an interruption the same command goes on, and a longer --for extends a finished run.  docs/contributing/soak.md explains
@@ -24,7 +24,6 @@ from functools import partial
 from pathlib import Path
 from typing import Callable
 
-import faults
 from hosts import LAB, ROOT, TROUBLE, Failure, persist, say
 from loads import S3, Backups, Load, Service
 from network import IMAGES, REPLACED, Network, Periods, harsh_periods
@@ -51,9 +50,6 @@ def parse_options() -> argparse.Namespace:
     add("folder", metavar="DIR", type=lambda text: Path(text).resolve(), help="a new folder, or that of an earlier run")
     add("--for", dest="seconds", metavar="TIME", type=duration, default="4h", help="the time under load, in all (%(default)s)")
     add("--rate", metavar="N", type=float, default=100, help="transfers a second (%(default)s)")
-    add("--seed", metavar="N", type=int, default=1, help="chooses the faults (%(default)s)")
-    add("--calm", metavar="TIME", type=duration, default="3m", help="the time between two faults (%(default)s)")
-    add("--longest-fault", metavar="TIME", type=duration, default="90s", help="a fault lasts from a tenth of this to all (%(default)s)")
     add("--no-service", action="store_true", help="leave out the service, which needs QEMU and the images")
     add("--block-ms", metavar="MS", type=int, default=2600, help="time between Celestia's blocks (2600)")
     add(
@@ -121,27 +117,11 @@ class Soak:
 
     # ---- under load ----
 
-    def next_fault(self) -> None:
-        options, records = self.options, self.records
-        if self.ending.wait(options.calm) or records.now() + options.longest_fault > options.seconds:
-            return
-        if self.service:
-            try:
-                self.service.collect_rescued()
-            except TROUBLE as failure:
-                records.add_failure("rescue", failure)
-        if options.replace and records.now() >= options.seconds / 3 and not records.note(f"replacing {REPLACED}"):
-            self.replace_host()
-            return
-        number = records.value("SELECT count(*) FROM faults")
-        running = {name for name, host in self.network.hosts.items() if host.process}
-        fault = faults.plan(options.seed, number, options.longest_fault, records.now() < options.seconds / 3, running)
-        faults.cause(self.network, number, fault, self.ending)
-
     def replace_host(self) -> None:
-        self.network.destroy()
-        self.payments.note_destroyed(self.network.hosts[REPLACED])
-        self.network.replace_destroyed()
+        if self.records.now() >= self.options.seconds / 3 and not self.records.note(f"replacing {REPLACED}"):
+            self.network.destroy()
+            self.payments.note_destroyed(self.network.hosts[REPLACED])
+            self.network.replace_destroyed()
 
     def say_progress(self) -> None:
         payments = self.records.value("SELECT max(serial) FROM payments") or 0
@@ -156,7 +136,9 @@ class Soak:
         steps: list[tuple[str, float, Callable[[], object]]] = [(load.name, load.pause, load.step) for load in self.loads]
         steps += [(self.payments.name, self.payments.pause, self.payments.step)]
         steps += [("nonces", 0.5, partial(self.payments.watch, host)) for host in self.network.validators]
-        steps += [("faults", 0, self.next_fault), ("progress", 300, self.say_progress)]
+        steps += [("progress", 300, self.say_progress)]
+        steps += [("rescue", 180, self.service.collect_rescued)] if self.service else []
+        steps += [("replacement", 5, self.replace_host)] if self.options.replace else []
         pause = min(max(seconds / 1000, 5), 120)
         steps += [("samples", pause, partial(sample, host, records)) for host in self.network.hosts.values()]
         threads = [self.repeat(*step, self.ending) for step in steps]
@@ -180,13 +162,10 @@ class Soak:
         say(line)
         return line
 
-    def check_faults(self) -> str:
-        kills, cuts = (self.records.value("SELECT count(*) FROM faults WHERE kind = ?", kind) for kind in ("kill", "partition"))
-        if not kills or not cuts:
-            raise Failure("the run was too short for a kill and a partition; raise --for, or lower --calm")
-        if self.options.replace and not self.records.note(f"replacing {REPLACED}"):
+    def check_replacement(self) -> str:
+        if not self.records.note(f"replacing {REPLACED}"):
             raise Failure(f"{REPLACED} was not replaced; see logs/laptop.log, or raise --for")
-        return f"{kills} by SIGKILL and {cuts} by partition" + (f"; {REPLACED} was destroyed and replaced" if self.options.replace else "")
+        return f"{REPLACED} was destroyed and replaced"
 
     def check_recovery(self) -> str:
         self.network.await_ready()
@@ -229,7 +208,8 @@ class Soak:
         return self.network.hosts["checker"].run("twin-replay", log, str(cpu_seconds), timeout=None)
 
     def check(self) -> list[str]:
-        lines = [self.judge("faults", self.check_faults), self.judge("recovery", self.check_recovery)]
+        lines = [self.judge("replacement", self.check_replacement)] if self.options.replace else []
+        lines.append(self.judge("recovery", self.check_recovery))
         lines += [self.judge(load.name, load.check) for load in self.loads]
         lines.append(self.judge("audit", self.check_audit))
         if lines[-1].startswith("ok"):

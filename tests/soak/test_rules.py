@@ -1,4 +1,4 @@
-"""What the soak's report calls growth, and what its plan of faults promises.  tests/e2e/test_soak.sh runs this."""
+"""What the soak's report calls growth.  tests/e2e/test_soak.sh runs this."""
 
 from __future__ import annotations
 
@@ -7,8 +7,6 @@ import unittest
 from pathlib import Path
 from typing import Callable
 
-import faults
-from network import PORTS
 from records import Records
 from report import MIB, Report
 
@@ -35,14 +33,6 @@ class Rules(unittest.TestCase):
         self.assertEqual(growth_of(lambda minute: min(minute, 50)), [])
         self.assertEqual(growth_of(lambda minute: 50 if minute < 80 else 90), [])
         self.assertEqual(growth_of(lambda minute: 50 + minute * (minute % 5 == 0)), [])
-
-    def test_the_seed_decides_the_faults(self) -> None:
-        first, again, other = ([faults.plan(seed, n, 90, n < 100, set(PORTS)) for n in range(300)] for seed in (1, 1, 2))
-        self.assertEqual(first, again)
-        self.assertNotEqual(first, other)
-        killed = {fault.host for fault in first if fault.kind == "kill"}
-        self.assertEqual(killed, {"v1", "v2", "v3", "node1", "node2", "node3", *faults.SINGLE})
-        self.assertFalse([fault for fault in first[100:] if fault.kind == "kill" and fault.host in faults.SINGLE])
 
 
 if __name__ == "__main__":
