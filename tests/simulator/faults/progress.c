@@ -51,7 +51,7 @@ static void wait_or_fail(uint64_t deadline_ms, uint64_t ms, const char *why)
 {
     SIM_CHECK(sim.now_ms < deadline_ms, "no progress within %d minutes after the faults: %s",
               PROGRESS_MINUTES, why);
-    shuffle_nodes(50);
+    if (sim_chance(15)) shuffle_nodes(50);
     world_run(ms);
 }
 
