@@ -47,7 +47,7 @@ take(audit/heights ascent closing compare confirm days detour directory finality
                    signed_headers stored stream_archive stream_days trust_file windows)
 take(adapters/celestia audit chain commit commitment dah header keep light merkle namespace namespace_data nmt proof proof_check proof_read proof_steps
                        protobuf reader share step zip215)
-take(adapters/days index)
+take(adapters/days index proof_sections)
 take(net download http_policy http_rate)
 take(views catalogues event events flows invariants ledger_checks ledger_flows ledger_rules names output picture recovery)
 take(sinks/files format)

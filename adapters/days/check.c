@@ -58,6 +58,8 @@ static int begin(struct day_check *c, struct dsdn_error *error)
     memcpy(heading + TABLE_HASH, c->hash, 32);
     table_seal(0, heading, sizeof heading);
     int rc = proof_archive_open(&c->file, c->path, c->genesis->hash, PROOFS_CHECKED, error);
+    if (!rc && c->file.sections.kind != DSDN_ARCHIVE_PROOF)
+        rc = dsdn_fail(error, DSDN_E_MALFORMED, "it is an export, and not a day");
     if (!rc && stamp.bytes != c->day.bytes)
         rc = dsdn_fail(error, DSDN_E_MALFORMED, "it has %" PRIu64 " bytes instead of %" PRIu64, stamp.bytes,
                        c->day.bytes);
@@ -88,7 +90,7 @@ static int check_height(struct day_check *c, struct dsdn_error *error)
     struct proof_archive *file = &c->file;
     int rc = proof_archive_next(file, error);
     if (rc) return rc;
-    const bool has_other_steps = file->joined.len != file->proof.len + file->step.len;
+    const bool has_other_steps = file->stored_len != file->proof.len + file->step.len;
     if (file->height != c->span.next || has_other_steps)
         return dsdn_fail(error, DSDN_E_MALFORMED,
                          "height %" PRIu64 " is missing, or has the steps of other heights", c->span.next);
@@ -113,7 +115,7 @@ static int write_table(struct day_check *c, struct dsdn_error *error)
 enum day_verdict day_check_slice(struct day_check *c, struct dsdn_error *why)
 {
     int rc = c->file.source ? DSDN_OK : begin(c, why);
-    for (size_t bytes = 0; !rc && c->span.next <= c->day.last; bytes += c->file.joined.len) {
+    for (size_t bytes = 0; !rc && c->span.next <= c->day.last; bytes += c->file.stored_len) {
         if (bytes >= SLICE_BYTES) return DAY_UNFINISHED;
         rc = check_height(c, why);
     }

@@ -243,7 +243,7 @@ static int check_contents(const char *name, const uint8_t *genesis, struct dsdn_
     days_index_free(&c.index);
     if (!rc) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "the history %.150s is not %s: %.200s", name,
-                     is_file ? "a recording of this network"
+                     is_file ? "a recording or an export of this network"
                              : "a folder of this network's days, such as DATA/days, with an " DAYS_INDEX,
                      why.message);
 }

@@ -4,7 +4,6 @@
 #include "adapters/celestia/proof_format.h"
 #include "adapters/celestia/step.h"
 
-#include <assert.h>
 #include <inttypes.h>
 
 enum { LATER_STEPS_MAX = DSDN_PROOF_STEPS_MAX * DSDN_STEP_MAX };
@@ -17,48 +16,19 @@ int proof_archive_open(struct proof_archive *a, const char *path, const uint8_t 
                                &a->source, error);
     if (!rc && genesis && !dsdn_equal32(dsdn_archive_info(a->source)->genesis, genesis))
         rc = dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the file belongs to another network");
-    if (!rc && access != PROOFS_AT_RANDOM) rc = dsdn_archive_blobs_open(a->source, &a->blobs, error);
+    if (!rc) rc = proof_sections_open(&a->sections, a->source, access != PROOFS_AT_RANDOM, error);
     if (rc) proof_archive_close(a);
     return rc;
 }
 
 void proof_archive_close(struct proof_archive *a)
 {
-    dsdn_archive_blobs_close(a->blobs);
+    proof_sections_close(&a->sections);
     dsdn_source_close(a->source);
-    dsdn_buffer_free(&a->joined);
-    dsdn_buffer_free(&a->section);
     dsdn_buffer_free(&a->later_steps);
     dsdn_buffer_free(&a->proof);
     dsdn_buffer_free(&a->step);
     *a = (struct proof_archive){.source = NULL};
-}
-
-static int next_section(struct proof_archive *a, struct dsdn_buffer *buffer, struct dsdn_archive_blob *blob,
-                        struct dsdn_error *error)
-{
-    const unsigned kinds = 1u << DSDN_ARCHIVE_PROOF;
-    return a->blobs ? dsdn_archive_blobs_next(a->blobs, &a->cursor, kinds, buffer, blob, error)
-                    : dsdn_archive_blob_next(a->source, &a->cursor, kinds, buffer, blob, error);
-}
-
-/* A proof that fills its section may go on in further ones with the same key. */
-static int join_sections(struct proof_archive *a, struct dsdn_archive_blob blob, struct dsdn_error *error)
-{
-    const uint64_t height = blob.key;
-    int rc = DSDN_OK;
-    while (!rc && blob.len == DSDN_ARCHIVE_CONTENT_MAX) {
-        const uint64_t end = a->cursor;
-        rc = next_section(a, &a->section, &blob, error);
-        if (rc == DSDN_E_AGAIN || (!rc && blob.key != height)) {
-            a->cursor = end;
-            return DSDN_OK;
-        }
-        if (!rc && blob.len > DSDN_HEIGHT_PROOF_MAX - a->joined.len)
-            rc = dsdn_fail(error, DSDN_E_TOO_LARGE, "the proof of height %" PRIu64 " is too large", height);
-        if (!rc) rc = dsdn_buffer_add(&a->joined, blob.bytes, blob.len, error);
-    }
-    return rc;
 }
 
 /* Steps rise, so those up to this height are the first ones. */
@@ -84,41 +54,38 @@ static int take_own_step(struct proof_archive *a, uint64_t height, struct dsdn_e
 
 int proof_archive_next(struct proof_archive *a, struct dsdn_error *error)
 {
-    struct dsdn_archive_blob blob;
+    struct proof_entry e;
     struct proof_parts parts;
     a->height = 0;
-    int rc = next_section(a, &a->joined, &blob, error);
-    if (rc == DSDN_E_AGAIN) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the file has no further proofs");
-    if (!rc) rc = join_sections(a, blob, error);
-    const struct dsdn_view joined = {a->joined.bytes, a->joined.len};
-    if (!rc) rc = proof_split(joined, &parts, error);
+    int rc = proof_sections_next(&a->sections, &e, error);
+    if (!rc) rc = proof_split(e.proof, &parts, error);
     if (!rc && parts.steps.len)
         rc = dsdn_buffer_add(&a->later_steps, parts.steps.bytes, parts.steps.len, error);
-    if (!rc) rc = take_own_step(a, blob.key, error);
-    if (!rc) rc = dsdn_proof_set_steps(joined, (struct dsdn_view){NULL, 0}, 0, &a->proof, error);
+    if (!rc) rc = take_own_step(a, e.height, error);
+    if (!rc && e.step.len && !a->step.len) rc = dsdn_buffer_add(&a->step, e.step.bytes, e.step.len, error);
+    if (!rc) rc = dsdn_proof_set_steps(e.proof, (struct dsdn_view){NULL, 0}, 0, &a->proof, error);
     if (rc) return rc;
-    a->height = blob.key;
-    a->offset = blob.offset;
+    a->height = e.height;
+    a->offset = e.offset;
+    a->stored_len = e.proof.len + e.step.len;
     return DSDN_OK;
 }
 
 int proof_archive_read_at(struct proof_archive *a, uint64_t offset, struct dsdn_error *error)
 {
-    a->cursor = offset;
+    proof_sections_go_to(&a->sections, offset);
     a->later_steps.len = 0;
     return proof_archive_next(a, error);
 }
 
 int proof_archive_seek(struct proof_archive *a, uint64_t height, struct dsdn_error *error)
 {
-    assert(a->blobs);
     a->height = a->later_steps.len = 0;
-    return dsdn_archive_blobs_seek(a->blobs, DSDN_ARCHIVE_PROOF, height, &a->cursor, error);
+    return proof_sections_seek(&a->sections, height, error);
 }
 
 int proof_archive_check(struct proof_archive *a, struct dsdn_error *error)
 {
-    dsdn_archive_blobs_close(a->blobs);
-    a->blobs = NULL;
+    proof_sections_close(&a->sections);
     return dsdn_archive_check(a->source, error);
 }

@@ -1,9 +1,9 @@
-/* proof_archive.h: the proofs of a day or a recording, in the form that a store of proofs has: each without
- * steps, and each step beside the proof of its own height.  Only checksums are checked. */
+/* proof_archive.h: the proofs of a day, a recording or an export (proof_sections.h), in the form that a store
+ * of proofs has: each without steps, and each step beside the proof of its own height. */
 #ifndef DSDN_ADAPTERS_DAYS_PROOF_ARCHIVE_H
 #define DSDN_ADAPTERS_DAYS_PROOF_ARCHIVE_H
 
-#include "log/archive.h"
+#include "adapters/days/proof_sections.h"
 
 enum proof_access {
     PROOFS_AT_RANDOM,
@@ -14,13 +14,12 @@ enum proof_access {
 /* Zeroed: closed. */
 struct proof_archive {
     struct dsdn_source *source;
-    struct dsdn_archive_blobs *blobs;
-    uint64_t cursor;
-    struct dsdn_buffer joined, section;
+    struct proof_sections sections;
     struct dsdn_buffer later_steps; /* a recording may have a step in the proof of an earlier height */
 
     /* What was read last; height 0: nothing. */
     uint64_t height, offset;
+    size_t stored_len; /* of the proof as the file has it, with all its steps */
     struct dsdn_buffer proof, step;
 };
 
