@@ -24,6 +24,7 @@ struct doctor {
     uint32_t row_cnt;
     uint64_t head, tail;
     int64_t head_seconds;
+    char head_hash[65];
     bool has_tail;
     bool may_write; /* says the token */
 };

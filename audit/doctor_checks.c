@@ -218,6 +218,7 @@ static bool check_head(struct doctor *d)
         head.chain_id, d->node.chain_id);
     d->head = head.height;
     d->head_seconds = head.seconds;
+    dsdn_hex_encode(head.hash, 32, d->head_hash);
     doctor_say(d, "head", DOCTOR_FINE, "height %llu", (unsigned long long)head.height);
     check_clock(d, head.seconds);
     return true;
@@ -288,6 +289,8 @@ static void check_start(struct doctor *d)
     dsdn_rpc_end_call(d->rpc, call);
 }
 
+#define OWN_HEAD ". If you trust this node, its newest header is %llu:%s"
+
 /* Is the trusted header young enough to go upwards from it? */
 static void check_trust(struct doctor *d)
 {
@@ -300,8 +303,8 @@ static void check_trust(struct doctor *d)
     }
     if (d->node.pin_height > d->head || (d->has_tail && d->node.pin_height < d->tail)) {
         doctor_say(d, "trust", DOCTOR_WARNING,
-            "the node does not have the trusted header (height %llu); pass another with --trusted-header",
-            (unsigned long long)d->node.pin_height);
+            "the node does not have the trusted header (height %llu); pass another with --trusted-header" OWN_HEAD,
+            (unsigned long long)d->node.pin_height, (unsigned long long)d->head, d->head_hash);
         return;
     }
     snprintf(params, sizeof params, "[%llu]", (unsigned long long)d->node.pin_height);
@@ -316,8 +319,8 @@ static void check_trust(struct doctor *d)
     else if (age > DSDN_LIGHT_PERIOD)
         doctor_say(d, "trust", DOCTOR_WARNING,
             "the trusted header (height %llu) is %lld days old, more than %u: pass a newer one with "
-            "--trusted-header, or the --state directory of an earlier run",
-            (unsigned long long)d->node.pin_height, (long long)(age / DAY_S), DSDN_LIGHT_PERIOD / DAY_S);
+            "--trusted-header, or the --state directory of an earlier run" OWN_HEAD,
+            (unsigned long long)d->node.pin_height, (long long)(age / DAY_S), DSDN_LIGHT_PERIOD / DAY_S, (unsigned long long)d->head, d->head_hash);
     else
         doctor_say(d, "trust", DOCTOR_FINE, "the trusted header (height %llu) is valid for %s",
             (unsigned long long)d->node.pin_height, COUNTED((uint64_t)(DSDN_LIGHT_PERIOD - age) / 3600, "more hour", "more hours"));

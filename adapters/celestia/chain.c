@@ -63,6 +63,12 @@ uint64_t dsdn_chain_above(const struct dsdn_chain *chain, uint64_t height)
     return 0;
 }
 
+uint64_t dsdn_chain_highest(const struct dsdn_chain *chain)
+{
+    const uint64_t highest = hash_at(chain, chain->high - 1) ? chain->high - 1 : 0;
+    return chain->rung_cnt && chain->rungs[0].height > highest ? chain->rungs[0].height : highest;
+}
+
 /* Room for one more at either end: the hashes are moved to the middle of twice as much. */
 static int make_room(struct dsdn_chain *c, struct dsdn_error *error)
 {
@@ -426,6 +432,18 @@ uint64_t dsdn_chain_top(const struct dsdn_chain *chain)
 const uint8_t *dsdn_chain_top_hash(const struct dsdn_chain *chain)
 {
     return chain->light.trusted.hash;
+}
+
+const struct dsdn_light_trusted *dsdn_chain_light(const struct dsdn_chain *chain)
+{
+    return &chain->light.trusted;
+}
+
+void dsdn_chain_advance(struct dsdn_chain *chain, const struct dsdn_light_trusted *verified)
+{
+    if (verified->height <= chain->light.trusted.height || (uint64_t)verified->height < chain->anchor.height) return;
+    chain->light.trusted = *verified;
+    dsdn_light_aim(&chain->light, verified->height);
 }
 
 uint64_t dsdn_chain_wanted(struct dsdn_chain *chain, uint64_t target)

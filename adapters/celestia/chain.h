@@ -58,6 +58,12 @@ uint64_t dsdn_chain_top(const struct dsdn_chain *chain);
 /* The 32-byte hash of that header. */
 const uint8_t *dsdn_chain_top_hash(const struct dsdn_chain *chain);
 
+/* What the light client knows of that header. */
+const struct dsdn_light_trusted *dsdn_chain_light(const struct dsdn_chain *chain);
+/* dsdn_chain_advance makes a header the top, which another reader of this chain has verified.  One below the top or
+ * the anchor is ignored.  The chain's own reader must seek afterwards. */
+void dsdn_chain_advance(struct dsdn_chain *chain, const struct dsdn_light_trusted *verified);
+
 /* dsdn_chain_wanted is the height of the block to give next on the way up to target (above the top, or
  * anything before the anchor was verified): the target itself unless something has to come before it. */
 uint64_t dsdn_chain_wanted(struct dsdn_chain *chain, uint64_t target);
@@ -76,6 +82,9 @@ bool dsdn_chain_hash(const struct dsdn_chain *chain, uint64_t height, uint8_t ha
 
 /* dsdn_chain_above is the lowest remembered height above `height`, 0 for none. */
 uint64_t dsdn_chain_above(const struct dsdn_chain *chain, uint64_t height);
+
+/* dsdn_chain_highest is the highest remembered height, 0 for none. */
+uint64_t dsdn_chain_highest(const struct dsdn_chain *chain);
 
 /* dsdn_chain_learn remembers a trusted header.  CHAIN when another one is remembered; NO_MEMORY; IO. */
 int dsdn_chain_learn(struct dsdn_chain *chain, uint64_t height, const uint8_t hash[32],

@@ -1,5 +1,6 @@
 #include "adapters/celestia/light.h"
 
+#include "adapters/celestia/expired.h"
 #include <time.h>
 
 /* The code of each check that fails here, and of what header.h reports with its own. */
@@ -137,7 +138,7 @@ enum dsdn_light_verdict dsdn_light_upward(const struct dsdn_light_options *optio
     if (apart(&trusted->time, &now, options->period)) {
         dsdn_fail(error, DSDN_E_UNVERIFIED,
                   "the trusted header of height %lld is older than the trusting period of %llu s, by this "
-                  "machine's clock: a newer one is needed (--trusted-header)",
+                  "machine's clock: " EXPIRED_HEADER_ADVICE,
                   (long long)trusted->height, (unsigned long long)options->period);
         return DSDN_LIGHT_EXPIRED;
     }

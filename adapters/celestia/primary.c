@@ -197,6 +197,11 @@ const char *dsdn_primary_chain_id(const struct dsdn_da *da)
     return da->ops == &ops ? dsdn_reader_chain_id(((const struct primary *)da)->reader) : NULL;
 }
 
+struct dsdn_chain *dsdn_celestia_chain(struct dsdn_da *da)
+{
+    return da->ops == &ops ? dsdn_reader_chain(((struct primary *)da)->reader) : NULL;
+}
+
 /* Allocates a layer with its own copy of the options. */
 static struct primary *primary_new(const struct dsdn_primary_options *options)
 {

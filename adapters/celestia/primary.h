@@ -7,4 +7,7 @@
 /* As dsdn_primary_open. */
 int dsdn_celestia_open(const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error);
 
+/* The trusted headers of a Celestia layer (chain.h), until it is closed or seeks with a trusted header.  NULL for any other layer. */
+struct dsdn_chain *dsdn_celestia_chain(struct dsdn_da *da);
+
 #endif

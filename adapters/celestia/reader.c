@@ -332,6 +332,11 @@ struct dsdn_reader_anchor dsdn_reader_anchor(const struct dsdn_reader *reader)
     return dsdn_chain_anchor(reader->chain);
 }
 
+struct dsdn_chain *dsdn_reader_chain(struct dsdn_reader *reader)
+{
+    return reader->chain;
+}
+
 const uint8_t *dsdn_reader_parent(const struct dsdn_reader *reader)
 {
     return reader->parent;

@@ -110,6 +110,9 @@ struct dsdn_reader_anchor dsdn_reader_anchor(const struct dsdn_reader *reader);
  * da_origin.  false: not known. */
 bool dsdn_reader_header_hash(const struct dsdn_reader *reader, uint64_t height, uint8_t hash[32]);
 
+/* Its trusted headers (chain.h).  What another reader adds to them, this one need not verify again. */
+struct dsdn_chain *dsdn_reader_chain(struct dsdn_reader *reader);
+
 /* Endpoints in the order of the options, witnesses behind them; NULL behind the last. */
 const struct dsdn_endpoint *dsdn_reader_endpoint(const struct dsdn_reader *reader, uint32_t index);
 

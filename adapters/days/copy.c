@@ -2,8 +2,8 @@
 
 #include "adapters/celestia/step.h"
 #include "adapters/days/proof_archive.h"
+#include "adapters/days/recent.h"
 #include "adapters/days/store.h"
-#include "adapters/p2p/proof_store.h"
 #include "net/download.h"
 #include "net/http.h"
 #include "net/workers.h"
@@ -25,7 +25,7 @@ enum {
     TIMEOUT_MS = 30000,
     ATTEMPTS = 3,
     SLOTS = 2, /* for downloads: the heights that are wanted next may lie on both sides of a midnight */
-    LENGTHS = 8,
+    ENTRY_FIXED = 16,
 };
 
 struct history_copy {
@@ -33,12 +33,14 @@ struct history_copy {
     struct workers *workers;
     const char *name, *scratch_dir;
     const uint8_t *genesis;
+    unsigned user;
     atomic_bool cancelled;
     bool working;
 
     /* The job's while it is working. */
     uint64_t next, last;
-    struct dsdn_buffer slice; /* from `next` on: the lengths of a proof and its step as u32, and both */
+    struct dsdn_buffer
+        slice; /* from `next` on: a height as u64, the lengths of its proof and step as u32, and both */
     size_t taken;
     struct dsdn_error why; /* the height after the slice cannot be read */
     struct download_server server;
@@ -46,6 +48,12 @@ struct history_copy {
     const struct day *downloaded[SLOTS];
     struct proof_archive file;
     uint64_t file_last;
+
+    /* A ledger's heights after its last day (recent.h). */
+    struct dsdn_buffer newest_step, page;
+    uint64_t newest;      /* the height of that step; 0: it was not asked for */
+    uint64_t page_height; /* of the entry at page_at */
+    size_t page_at;
 };
 
 static bool is_url(const char *name)
@@ -71,7 +79,7 @@ static const char *name_in(const struct history_copy *c, const char *file, const
 
 static const char *slot_path(const struct history_copy *c, size_t slot, char out[DAY_PATH_CAP])
 {
-    (void)snprintf(out, DAY_PATH_CAP, "%s/day%zu.download", c->scratch_dir, slot);
+    (void)snprintf(out, DAY_PATH_CAP, "%s/day%zu.download", c->scratch_dir, (size_t)c->user * SLOTS + slot);
     return out;
 }
 
@@ -87,16 +95,24 @@ static int receive(const struct history_copy *c, struct download *d, struct dsdn
     return rc;
 }
 
-static int download_index(struct history_copy *c, struct dsdn_error *error)
+static int download_whole(struct history_copy *c, const char *file, size_t most, struct dsdn_buffer *out,
+                          struct dsdn_error *error)
 {
     char url[DAY_PATH_CAP];
-    struct dsdn_buffer text = {NULL, 0, 0};
     struct download *d = NULL;
-    int rc = download_new_whole(&c->server, name_in(c, DAYS_INDEX, "", url), DAYS_INDEX_MAX, &d, error);
-    while (!rc) rc = receive(c, d, &text, error);
-    if (rc == DSDN_E_TRUNCATED)
-        rc = days_index_parse((struct dsdn_view){text.bytes, text.len}, &c->index, error);
+    int rc = download_new_whole(&c->server, name_in(c, file, "", url), most, &d, error);
+    out->len = 0;
+    while (!rc) rc = receive(c, d, out, error);
     download_free(d);
+    if (rc != DSDN_E_TRUNCATED) out->len = 0;
+    return rc == DSDN_E_TRUNCATED ? DSDN_OK : rc;
+}
+
+static int download_index(struct history_copy *c, struct dsdn_error *error)
+{
+    struct dsdn_buffer text = {NULL, 0, 0};
+    int rc = download_whole(c, DAYS_INDEX, DAYS_INDEX_MAX, &text, error);
+    if (!rc) rc = days_index_parse((struct dsdn_view){text.bytes, text.len}, &c->index, error);
     dsdn_buffer_free(&text);
     return rc;
 }
@@ -160,13 +176,10 @@ static int fetch_day(struct history_copy *c, const struct day *day, char path[DA
     return rc;
 }
 
-static int open_day(struct history_copy *c, uint64_t height, struct dsdn_error *error)
+static int open_day(struct history_copy *c, const struct day *day, uint64_t height, struct dsdn_error *error)
 {
     char path[DAY_PATH_CAP];
-    int rc = c->index.cnt ? DSDN_OK : load_index(c, error);
-    if (rc) return rc;
-    const struct day *day = days_index_find(&c->index, height);
-    if (!day || day->first > height) return lacks(height, error);
+    int rc = DSDN_OK;
     c->file_last = day->last;
     if (is_url(c->name))
         rc = fetch_day(c, day, path, error);
@@ -183,31 +196,77 @@ static int open_recording(struct history_copy *c, uint64_t height, struct dsdn_e
     int rc =
         c->file.source ? DSDN_OK : proof_archive_open(&c->file, c->name, c->genesis, PROOFS_IN_ORDER, error);
     return rc ? rc
-              : proof_archive_seek(
-                    &c->file, height > PROOF_STORE_STEP_REACH ? height - PROOF_STORE_STEP_REACH : 0, error);
+              : proof_archive_seek(&c->file, height > COPY_STEP_REACH ? height - COPY_STEP_REACH : 0, error);
 }
 
-static int read_height(struct history_copy *c, uint64_t height, struct dsdn_error *error)
+/* A plain mirror has no such files, and may refuse them with any status. */
+static int find_newest(struct history_copy *c, uint64_t height, struct dsdn_error *error)
+{
+    struct dsdn_header_link link;
+    if (height <= c->newest) return DSDN_OK;
+    if (download_whole(c, RECENT_STEP, DSDN_STEP_MAX, &c->newest_step, error) ||
+        !dsdn_step_link_read((struct dsdn_view){c->newest_step.bytes, c->newest_step.len}, &link))
+        link.height = 0;
+    c->newest = link.height;
+    return height <= c->newest ? DSDN_OK : lacks(height, error);
+}
+
+static int read_recent(struct history_copy *c, uint64_t height, struct dsdn_da_height *out,
+                       struct dsdn_error *error)
+{
+    char name[32];
+    int rc = find_newest(c, height, error);
+    if (!rc && (c->page_height != height || c->page_at >= c->page.len)) {
+        (void)snprintf(name, sizeof name, RECENT_PROOFS "%" PRIu64, height);
+        c->page_at = 0;
+        rc = download_whole(c, name, DOWNLOAD_AHEAD - 1, &c->page, error);
+    }
+    if (rc) return rc;
+    *out = (struct dsdn_da_height){.height = height};
+    if (!recent_take_entry((struct dsdn_view){c->page.bytes, c->page.len}, &c->page_at, &out->step,
+                           &out->proof))
+        return dsdn_fail(error, DSDN_E_TRUNCATED, "the proof of height %" PRIu64 " is cut off", height);
+    if (height == c->newest) out->step = (struct dsdn_view){c->newest_step.bytes, c->newest_step.len};
+    c->page_height = height + 1;
+    return DSDN_OK;
+}
+
+/* The first height from this one on. */
+static int read_height(struct history_copy *c, uint64_t height, struct dsdn_da_height *out,
+                       struct dsdn_error *error)
 {
     struct proof_archive *file = &c->file;
     const bool is_next = file->height && file->height + 1 == height && height <= c->file_last;
     int rc = DSDN_OK;
-    if (!is_next) rc = is_recording(c->name) ? open_recording(c, height, error) : open_day(c, height, error);
+    if (!is_next && is_recording(c->name)) {
+        rc = open_recording(c, height, error);
+    } else if (!is_next) {
+        if (dsdn_zero32(c->index.genesis)) rc = load_index(c, error);
+        if (rc) return rc;
+        const struct day *day = days_index_find(&c->index, height);
+        if (!day && is_url(c->name)) return read_recent(c, height, out, error);
+        rc = day && day->first <= c->last ? open_day(c, day, height, error) : lacks(height, error);
+    }
     if (rc) return rc;
     while (!rc && file->height < height && !c->cancelled) rc = proof_archive_next(file, error);
-    return rc == DSDN_E_NOT_FOUND || (!rc && file->height != height) ? lacks(height, error) : rc;
+    if (rc == DSDN_E_NOT_FOUND || (!rc && (file->height < height || file->height > c->last)))
+        return lacks(height, error);
+    *out = (struct dsdn_da_height){.height = file->height,
+                                   .proof = {file->proof.bytes, file->proof.len},
+                                   .step = {file->step.bytes, file->step.len}};
+    return rc;
 }
 
-static int add_to_slice(struct history_copy *c, struct dsdn_error *error)
+static int add_to_slice(struct history_copy *c, const struct dsdn_da_height *h, struct dsdn_error *error)
 {
-    const struct proof_archive *file = &c->file;
     const size_t before = c->slice.len;
-    uint8_t lengths[LENGTHS];
-    dsdn_store32(lengths, (uint32_t)file->proof.len);
-    dsdn_store32(lengths + 4, (uint32_t)file->step.len);
-    int rc = dsdn_buffer_add(&c->slice, lengths, sizeof lengths, error);
-    if (!rc) rc = dsdn_buffer_add(&c->slice, file->proof.bytes, file->proof.len, error);
-    if (!rc && file->step.len) rc = dsdn_buffer_add(&c->slice, file->step.bytes, file->step.len, error);
+    uint8_t fixed[ENTRY_FIXED];
+    dsdn_store64(fixed, h->height);
+    dsdn_store32(fixed + 8, (uint32_t)h->proof.len);
+    dsdn_store32(fixed + 12, (uint32_t)h->step.len);
+    int rc = dsdn_buffer_add(&c->slice, fixed, sizeof fixed, error);
+    if (!rc && h->proof.len) rc = dsdn_buffer_add(&c->slice, h->proof.bytes, h->proof.len, error);
+    if (!rc && h->step.len) rc = dsdn_buffer_add(&c->slice, h->step.bytes, h->step.len, error);
     if (rc) c->slice.len = before;
     return rc;
 }
@@ -215,11 +274,12 @@ static int add_to_slice(struct history_copy *c, struct dsdn_error *error)
 static void read_slice(struct work_item *job)
 {
     struct history_copy *c = (struct history_copy *)job;
+    struct dsdn_da_height h = {.height = c->next - 1};
     int rc = DSDN_OK;
     c->slice.len = c->taken = 0;
-    for (uint64_t height = c->next; !rc && height <= c->last && c->slice.len < SLICE_BYTES; height++) {
-        rc = read_height(c, height, &c->why);
-        if (!rc) rc = add_to_slice(c, &c->why);
+    while (!rc && h.height < c->last && c->slice.len < SLICE_BYTES) {
+        rc = read_height(c, h.height + 1, &h, &c->why);
+        if (!rc) rc = add_to_slice(c, &h, &c->why);
     }
     if (rc) proof_archive_close(&c->file);
     c->why.code = rc == DSDN_E_AGAIN ? DSDN_E_IO : rc; /* a download has given up */
@@ -261,26 +321,28 @@ int history_copy_check(const char *name, const uint8_t *genesis, struct dsdn_err
         name);
 }
 
-static int take_height(struct history_copy *c, struct dsdn_da_height *out, struct dsdn_error *error)
+static int take_height(struct history_copy *c, struct dsdn_da_height *out)
 {
     const uint8_t *at = c->slice.bytes + c->taken;
-    struct dsdn_header_link link;
-    *out = (struct dsdn_da_height){.height = c->next++, .proof = {at + LENGTHS, dsdn_load32(at)}};
-    out->step = (struct dsdn_view){out->proof.bytes + out->proof.len, dsdn_load32(at + 4)};
-    c->taken += LENGTHS + out->proof.len + out->step.len;
-    if (!dsdn_proof_link_read(out->proof, &link))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the proof of height %" PRIu64 " cannot be parsed",
-                         out->height);
-    out->time_ms = link.time_ms;
+    *out =
+        (struct dsdn_da_height){.height = dsdn_load64(at), .proof = {at + ENTRY_FIXED, dsdn_load32(at + 8)}};
+    out->step = (struct dsdn_view){out->proof.bytes + out->proof.len, dsdn_load32(at + 12)};
+    c->taken += ENTRY_FIXED + out->proof.len + out->step.len;
+    c->next = out->height + 1;
     return DSDN_OK;
+}
+
+bool history_copy_is_busy(struct history_copy *c)
+{
+    if (c->working) workers_done(c->workers);
+    return c->working;
 }
 
 int history_copy_get(struct history_copy *c, uint64_t height, uint64_t last, struct dsdn_da_height *out,
                      struct dsdn_error *error)
 {
-    if (c->working) workers_done(c->workers);
-    if (c->working) return DSDN_E_AGAIN;
-    if (height == c->next && c->taken < c->slice.len) return take_height(c, out, error);
+    if (history_copy_is_busy(c)) return DSDN_E_AGAIN;
+    if (height == c->next && c->taken < c->slice.len) return take_height(c, out);
     if (height == c->next && c->why.code) return dsdn_fail(error, c->why.code, "%s", c->why.message);
     c->next = height;
     c->last = last;
@@ -296,7 +358,7 @@ static void on_wake(void *self)
     (void)self;
 }
 
-int history_copy_open(const char *name, const uint8_t *genesis, const char *scratch_dir,
+int history_copy_open(const char *name, const uint8_t *genesis, const char *scratch_dir, unsigned user,
                       struct history_copy **out, struct dsdn_error *error)
 {
     struct history_copy *c = calloc(1, sizeof *c);
@@ -304,6 +366,7 @@ int history_copy_open(const char *name, const uint8_t *genesis, const char *scra
     c->name = name;
     c->genesis = genesis;
     c->scratch_dir = scratch_dir;
+    c->user = user;
     c->server = (struct download_server){.timeout_ms = TIMEOUT_MS, .attempts = ATTEMPTS};
     const int rc = workers_new(2, on_wake, NULL, &c->workers, error);
     if (rc) free(c);
@@ -321,5 +384,7 @@ void history_copy_close(struct history_copy *c)
     proof_archive_close(&c->file);
     days_index_free(&c->index);
     dsdn_buffer_free(&c->slice);
+    dsdn_buffer_free(&c->newest_step);
+    dsdn_buffer_free(&c->page);
     free(c);
 }

@@ -200,20 +200,22 @@ static void on_message(void *self, struct swarm_peer *peer, const struct swarm_m
         heights_serve(self, peer, m);
 }
 
-static struct peer_reader *open_reader(const struct heights *h)
+/* New heights come first, whichever reader has left the peer idle. */
+static void run_readers(const struct heights *h)
 {
-    return h->reader ? h->reader : h->past;
+    if (h->reader) peer_reader_run(h->reader);
+    if (h->past && !h->past_sources.node_leads) peer_reader_run(h->past);
 }
 
 static void on_response(void *self, struct swarm_peer *peer, const struct swarm_response *response)
 {
-    struct peer_reader *r = open_reader(self);
-    if (!r) {
+    const struct heights *h = self;
+    struct peer_reader *r = heights_peer_of(peer)->transfer.for_past ? h->past : h->reader;
+    if (r)
+        fetch_response(r, peer, response);
+    else
         fetch_end(heights_peer_of(peer));
-        return;
-    }
-    fetch_response(r, peer, response);
-    peer_reader_run(r);
+    run_readers(h);
 }
 
 static void on_tick(void *self)
@@ -221,10 +223,9 @@ static void on_tick(void *self)
     struct heights *h = self;
     keep_tick(h);
     tell_all(h);
-    struct peer_reader *r = open_reader(h);
-    if (!r) return;
-    fetch_tick(r);
-    peer_reader_run(r);
+    if (h->reader) fetch_tick(h->reader);
+    if (h->past) fetch_tick(h->past);
+    run_readers(h);
 }
 
 static const struct swarm_kind kinds[] = {
@@ -264,6 +265,8 @@ void heights_free(struct heights *h)
 {
     if (!h) return;
     if (h->swarm) swarm_remove(h->swarm, &heights_protocol);
+    copies_close(h, READER_NEW, true);
+    copies_close(h, READER_PAST, true);
     keep_close(h);
     dsdn_buffer_free(&h->stored.bytes);
     dsdn_buffer_free(&h->announced.bytes);
@@ -274,6 +277,11 @@ void heights_free(struct heights *h)
 void heights_accept_expired(struct heights *h)
 {
     h->accepts_expired = true;
+}
+
+void heights_await_node(struct heights *h)
+{
+    h->awaits_node = true;
 }
 
 bool heights_recall_expired(struct heights *h, uint64_t expired_to, uint64_t pin_height)
@@ -289,7 +297,7 @@ void heights_status(const struct heights *h, struct heights_status *out)
     *out = h->status;
     out->newest = (struct dsdn_origin){.height = h->announced.height, .time_ms = h->announced.time_ms};
     memcpy(out->newest.hash, h->announced.hash, 32);
-    if (!r) return;
+    if (!r || (r->beside_node && !h->others_lead)) return;
     out->from_peers = true;
     out->current = r->current && r->next > r->top;
     out->expired = had_expired(r);

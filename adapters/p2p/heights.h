@@ -1,9 +1,10 @@
 /* heights.h: Celestia heights with their proofs, passed from peer to peer (docs/formats/peers.md, "Heights").
  *
- *     Celestia node --> heights_open_node_da  --+--> the follower
- *     peers ----------> heights_open_peers_da --+--> the store --> announced and served to peers
+ *     Celestia node, peers, copies --> heights_open_node_da  --+--> the follower
+ *     peers -------------------------> heights_open_peers_da --+--> the store --> announced and served to peers
+ *     Celestia node, peers, copies --> heights_past_open ---------> gaps in the store
  *
- * Everything from peers is verified from a trusted header, so a peer can only withhold.  Without an open layer the protocol
+ * Every height is verified from a trusted header, so a source can only withhold.  Without an open layer the protocol
  * serves what the store has. */
 #ifndef DSDN_ADAPTERS_P2P_HEIGHTS_H
 #define DSDN_ADAPTERS_P2P_HEIGHTS_H
@@ -14,6 +15,7 @@
 
 enum { HEIGHTS_SPANS_MAX = 8 };
 
+struct dsdn_lines;
 struct heights;
 
 struct heights_options {
@@ -27,26 +29,40 @@ struct heights_options {
     /* No connected peer delivers the height that is needed, so others should be dialled.  Called often.  May be NULL. */
     void (*look_further)(void *self);
     void *self;
+    const struct dsdn_lines *lines; /* told of a false copy, and when other sources replace the Celestia node; may be NULL */
 };
 
-/* Without a swarm it only keeps what a Celestia node delivers. */
+/* Copies of the history (adapters/days/copy.h).  All of it must outlive the protocol. */
+struct heights_copies {
+    const uint8_t *genesis; /* its hash */
+    const char *scratch_dir;
+    const char *own_days, *given; /* the process's own folder of days, and --history-from; either may be NULL */
+};
+
+/* Without a swarm it reads only from a Celestia node and from copies. */
 int heights_new(struct swarm *s, const struct heights_options *options, struct heights **heights, struct dsdn_error *error);
 /* After its layer is closed.  NULL is fine. */
 void heights_free(struct heights *h);
+/* Makes them sources of a process that has a Celestia node. */
+void heights_add_copies(struct heights *h, const struct heights_copies *copies);
 
 /* ---- the primary DA layer; one at a time ---- */
 
 /* heights_open_peers_da reads from peers.  Of the options it uses ns, chain_id, from, pin, trusted and state_dir. */
 int heights_open_peers_da(struct heights *h, const struct dsdn_primary_options *options, struct dsdn_da **da,
                           struct dsdn_error *error);
-/* heights_open_node_da passes on what `node` reads.  That was opened with `options`, in which `proofs` is set; it is closed with
- * *da, or at once after a failure. */
+/* heights_open_node_da reads from `node`, and from peers and copies while that fails or lags.  Only posts, counters and
+ * dsdn_da_health.cannot_post are the node's alone.  It was opened with `options`, in which `proofs` is set; it is closed with *da,
+ * or at once after a failure. */
 int heights_open_node_da(struct heights *h, const struct dsdn_primary_options *options, struct dsdn_da *node, struct dsdn_da **da,
                          struct dsdn_error *error);
 
 /* heights_accept_expired lets the layer that reads from peers go on from a header that is older than the trusting period.  Each
  * step is then judged at its own time, and the layer is current only once peers of three address groups have the same head. */
 void heights_accept_expired(struct heights *h);
+
+/* heights_await_node is for stored headers that rest on an expired one: no other source is asked until the node has confirmed them. */
+void heights_await_node(struct heights *h);
 
 /* heights_keep_nothing is for an owner that only reads.  Called before the first height, it has none stored, announced or served. */
 void heights_keep_nothing(struct heights *h);
@@ -63,19 +79,21 @@ struct heights_gap;
 bool heights_find_gap(struct heights *h, uint64_t start, uint32_t most, uint64_t *first, struct dsdn_origin *above);
 /* heights_gap_new keeps such heights, with the steps that peers need, in an empty store.  NULL: no memory. */
 struct heights_gap *heights_gap_new(const struct heights *h, struct proof_store *into, uint64_t last);
-/* Takes the next height from a Celestia node.  False: it was not stored. */
-bool heights_gap_add(struct heights_gap *g, const struct dsdn_da_height *height);
+/* Takes the next height.  A Celestia node has the step of each, of which few are kept; other sources have only those few.  False: it
+ * was not stored. */
+bool heights_gap_add(struct heights_gap *g, const struct dsdn_da_height *height, bool from_node);
 /* NULL is fine. */
 void heights_gap_free(struct heights_gap *g);
 
-/* heights_past_open asks peers for the heights from options->from up to below options->trusted, while the layer reads from a Celestia
- * node.  They are verified, but not stored.  NOT_FOUND: no connected peer announces the first one. */
-int heights_past_open(struct heights *h, const struct dsdn_primary_options *options, struct dsdn_error *error);
-/* As dsdn_da_next, without waiting. */
-int heights_past_next(struct heights *h, struct dsdn_da_height *height, enum dsdn_da_answer *answer, struct dsdn_error *error);
-/* Steps were left out, so the peers that sent those heights are asked last from now on. */
-void heights_past_distrust(struct heights *h);
-void heights_past_close(struct heights *h);
+/* heights_past_open reads the heights from `first` up to below the stored height `above`, from any source.  They are verified, but
+ * not stored.  node: how to reach the Celestia node; its heights and headers are ignored.  Close it after a failure too. */
+int heights_past_open(struct heights *h, const struct dsdn_primary_options *node, uint64_t first, uint64_t above, struct dsdn_error *error);
+/* Gives the next one without waiting.  AGAIN: not yet.  Any other error: no source has it. */
+int heights_past_next(struct heights *h, struct dsdn_da_height *height, bool *from_node, struct dsdn_error *error);
+/* Steps were left out, so whoever sent those heights is asked last from now on.  True: a copy did, which has been logged. */
+bool heights_past_distrust(struct heights *h, const struct dsdn_error *why);
+/* Copies stay open for the next range, with what they have downloaded, unless with_copies is set. */
+void heights_past_close(struct heights *h, bool with_copies);
 
 /* heights_announce takes the spans from the stores, and tells peers what has changed. */
 void heights_announce(struct heights *h);
@@ -84,7 +102,7 @@ void heights_announce(struct heights *h);
 
 struct heights_status {
     struct dsdn_origin newest; /* the newest verified header that peers can verify too: for tickets.  Height 0: none */
-    bool from_peers;           /* the open layer reads from peers, and ... */
+    bool from_peers;           /* the open layer reads from peers or a copy, and ... */
     bool current;              /* ... has the newest block, as far as it can verify */
     bool expired;              /* ... went on from an expired header, so the assurance is only `authorised` */
     uint64_t expired_to;       /* the last step that was verified from an expired one; 0: none */

@@ -1,4 +1,5 @@
-/* heights_da.c: the primary DA layer of a process that has peers.  It reads from a Celestia node or from the peers.
+/* heights_da.c: the primary DA layer of a process that keeps proofs.  It reads from all its sources
+ * (heights_sources.c), or without a Celestia node from the peers.
  *
  * After a restart its caller may want a height above the end of the store, because it has a cache of its own.  The source is
  * then set back to that end, and the heights in between go to the store alone. */
@@ -12,7 +13,8 @@ enum { REFILL_MAX = 4096, REFILL_AT_ONCE = 256, REFILL_MS = 30000, TRUSTED_REACH
 struct heights_da {
     struct dsdn_da base;
     struct heights *heights;
-    struct dsdn_da *node; /* NULL: heights->reader is the source */
+    struct dsdn_da *node; /* that of `sources`; NULL: heights->reader is the source */
+    struct heights_sources sources;
     struct dsdn_primary_options options;
     char *chain_id, *state_dir;
     uint64_t wanted, trusted;
@@ -37,13 +39,13 @@ static const struct heights_da *const_self_of(const struct dsdn_da *da)
 
 static uint64_t position(const struct heights_da *d)
 {
-    return d->node ? dsdn_da_wanted(d->node) : d->heights->reader->next;
+    return d->node ? d->sources.next : d->heights->reader->next;
 }
 
 static int move_source(struct heights_da *d, uint64_t height, struct dsdn_error *error)
 {
     if (position(d) == height) return DSDN_OK;
-    if (d->node) return dsdn_da_seek(d->node, height, NULL, error);
+    if (d->node) return heights_sources_seek(&d->sources, height, NULL, error);
     peer_reader_seek(d->heights->reader, height);
     return DSDN_OK;
 }
@@ -61,17 +63,14 @@ static uint64_t start_of_reading(const struct heights_da *d)
 static int read_source(struct heights_da *d, uint32_t wait_ms, struct dsdn_da_height *height, enum dsdn_da_answer *answer,
                        struct dsdn_error *error)
 {
-    if (!d->node) return peer_reader_next(d->heights->reader, wait_ms, height, answer, error);
-    int rc = dsdn_da_next(d->node, wait_ms, height, answer, error);
-    if (!rc) keep_height(d->heights, height, false);
-    if (rc || height->height >= dsdn_da_head(d->node).height) keep_flush(d->heights);
-    return rc;
+    return d->node ? heights_sources_next(&d->sources, wait_ms, height, answer, error)
+                   : peer_reader_next(d->heights->reader, wait_ms, height, answer, error);
 }
 
 /* A peer that alone has the heights below the wanted one could hand them out for hours. */
 static bool is_refill_overdue(const struct heights_da *d)
 {
-    return !d->node && d->refill_ms && swarm_now(d->heights->swarm) - d->refill_ms >= REFILL_MS;
+    return d->heights->reader && d->refill_ms && heights_now(d->heights) - d->refill_ms >= REFILL_MS;
 }
 
 /* ---- posting, which peers refuse ---- */
@@ -148,7 +147,7 @@ static int next(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *hei
         d->too_old = rc && (*answer == DSDN_DA_PRUNED || rc == DSDN_E_UNVERIFIED);
         d->unreachable = rc && (*answer == DSDN_DA_UNAVAILABLE || *answer == DSDN_DA_TIMEOUT);
         if (rc) return rc;
-        if (!d->node && !d->refill_ms) d->refill_ms = swarm_now(d->heights->swarm);
+        if (d->heights->reader && !d->refill_ms) d->refill_ms = heights_now(d->heights);
         if (height->height < d->wanted) continue;
         d->refill_ms = 0;
         d->wanted++;
@@ -175,7 +174,7 @@ static int seek(struct dsdn_da *da, uint64_t height, const struct dsdn_origin *t
 {
     struct heights_da *d = self_of(da);
     if (!height || height > INT64_MAX) return dsdn_fail(error, DSDN_E_USAGE, "invalid block height: %llu", (unsigned long long)height);
-    int rc = !trusted ? DSDN_OK : d->node ? dsdn_da_seek(d->node, height, trusted, error) : open_reader(d, height, trusted, error);
+    int rc = !trusted ? DSDN_OK : d->node ? heights_sources_seek(&d->sources, height, trusted, error) : open_reader(d, height, trusted, error);
     if (rc) return rc;
     if (trusted) d->trusted = trusted->height;
     d->wanted = height;
@@ -201,7 +200,7 @@ static uint64_t wanted(const struct dsdn_da *da)
 static struct dsdn_da_head head(const struct dsdn_da *da)
 {
     const struct heights_da *d = const_self_of(da);
-    if (d->node) return dsdn_da_head(d->node);
+    if (d->node) return heights_sources_head(&d->sources);
     const struct peer_reader *r = d->heights->reader;
     struct dsdn_da_head found = peer_reader_head(r);
     /* While the store is refilled the head may lie below the wanted height, which would read as "nothing is missing". */
@@ -211,7 +210,7 @@ static struct dsdn_da_head head(const struct dsdn_da *da)
 static struct dsdn_da_health health(const struct dsdn_da *da)
 {
     const struct heights_da *d = const_self_of(da);
-    if (d->node) return dsdn_da_health(d->node);
+    if (d->node) return heights_sources_health(&d->sources);
     return (struct dsdn_da_health){
         .responses = d->heights->reader->responses, .too_old = d->too_old, .cannot_read = d->unreachable, .cannot_post = true};
 }
@@ -259,7 +258,7 @@ static void write_status(const struct dsdn_da *da, struct dsdn_text *t)
 static void close_da(struct dsdn_da *da)
 {
     struct heights_da *d = self_of(da);
-    dsdn_da_close(d->node);
+    heights_sources_close(&d->sources);
     peer_reader_free(d->heights->reader);
     d->heights->reader = NULL;
     free(d->chain_id);
@@ -312,6 +311,7 @@ int heights_open_node_da(struct heights *h, const struct dsdn_primary_options *o
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to pass heights on to peers");
     }
     d->node = node;
+    (void)heights_sources_open(&d->sources, h, options, node, 0, NULL); /* only that of a gap can fail */
     d->base.name = node->name;
     d->base.token_exposed = node->token_exposed;
     d->base.token_readable = node->token_readable;

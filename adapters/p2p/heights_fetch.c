@@ -26,11 +26,11 @@ enum {
 };
 
 #define FOR_EACH_PEER(r, peer) \
-    for (struct swarm_peer *peer = swarm_next((r)->heights->swarm, NULL); peer; peer = swarm_next((r)->heights->swarm, peer))
+    for (struct swarm_peer *peer = heights_next_peer((r)->heights, NULL); peer; peer = heights_next_peer((r)->heights, peer))
 
 static uint64_t now_of(const struct peer_reader *r)
 {
-    return swarm_now(r->heights->swarm);
+    return heights_now(r->heights);
 }
 
 static uint64_t lower(uint64_t a, uint64_t b)
@@ -45,6 +45,12 @@ static bool is_stranger(const struct swarm_peer *peer)
 }
 
 /* ---- one request ---- */
+
+/* The reader of new heights and that of a gap share each peer's one request. */
+static bool is_own(const struct peer_reader *r, const struct pull *t)
+{
+    return t->purpose && t->for_past == (r->end != 0);
+}
 
 void fetch_end(struct heights_peer *p)
 {
@@ -61,7 +67,7 @@ static void distrust(struct peer_reader *r, struct heights_peer *p)
 
 void fetch_distrust(struct peer_reader *r, uint64_t peer)
 {
-    const struct swarm_peer *found = swarm_find_id(r->heights->swarm, peer);
+    const struct swarm_peer *found = heights_find_peer(r->heights, peer);
     if (found) distrust(r, heights_peer_of(found));
 }
 
@@ -84,6 +90,7 @@ static void send_request(struct peer_reader *r, struct swarm_peer *peer)
 
 static void begin(struct peer_reader *r, struct swarm_peer *peer, struct pull t)
 {
+    t.for_past = r->end != 0;
     heights_peer_of(peer)->transfer = t;
     send_request(r, peer);
 }
@@ -131,10 +138,10 @@ static struct pull trust_needed(const struct peer_reader *r)
 {
     uint64_t start = lower(r->top, r->next), light = (uint64_t)r->light.height;
     if (r->anchor.height) return descent(r, r->anchor.height);
-    if (!light) return (struct pull){.purpose = FOR_ANCHOR, .kind = KIND_STEP, .from = start, .to = reach_down(start)};
+    if (needs_anchor(r)) return (struct pull){.purpose = FOR_ANCHOR, .kind = KIND_STEP, .from = start, .to = reach_down(start)};
     if (verify_knows(r, r->next)) return (struct pull){.purpose = FOR_NOTHING};
     bool waited = r->unknown_ms && now_of(r) - r->unknown_ms >= PATIENCE_MS;
-    if (r->next < r->top && (waited || verify_known_above(r, r->next) - r->next > LINK_REACH)) return descent(r, r->next);
+    if (r->next < r->top && (waited || r->end || verify_known_above(r, r->next) - r->next > LINK_REACH)) return descent(r, r->next);
     /* After a seek far upward no slot can be linked either. */
     if (r->next > r->top && (waited || r->next - r->top > LINK_REACH) && !verify_is_expired(r))
         return (struct pull){.purpose = FOR_NEXT_STEP, .kind = KIND_STEP, .from = light + 1, .to = light + STEP_REACH};
@@ -154,7 +161,7 @@ static void ask_for_trust(struct peer_reader *r, struct pull t)
 {
     FOR_EACH_PEER (r, peer) {
         const struct pull *open = &heights_peer_of(peer)->transfer;
-        if (open->purpose == t.purpose && !open->late) return;
+        if (is_own(r, open) && open->purpose == t.purpose && !open->late) return;
     }
     struct swarm_peer *peer = choose(r, t.purpose == FOR_ANCHOR ? t.to : t.from, t.from);
     if (!peer) return;
@@ -228,7 +235,7 @@ static void ask_for_proofs(struct peer_reader *r)
         const struct heights_peer *p = heights_peer_of(peer);
         const struct pull *t = &p->transfer;
         if (is_idle(r, p) && claimed_last(p) >= end) end = claimed_last(p) + 1;
-        if (t->purpose != FOR_PROOFS || t->late || t->to < r->next) continue;
+        if (!is_own(r, t) || t->purpose != FOR_PROOFS || t->late || t->to < r->next) continue;
         if (c.cnt == PARALLEL && t->from > r->next) continue;
         if (c.cnt == PARALLEL) return;
         c.ranges[c.cnt++] = (struct height_span){t->from, t->to};
@@ -251,7 +258,7 @@ void fetch_run(struct peer_reader *r)
 {
     struct pull t = trust_needed(r);
     if (t.purpose) ask_for_trust(r, t);
-    if (r->light.height && (r->next <= r->top || !verify_is_expired(r))) ask_for_proofs(r);
+    if (!needs_anchor(r) && (r->next <= r->top || !verify_is_expired(r))) ask_for_proofs(r);
     if (had_expired(r) && !r->agreed && r->next > r->top) ask_for_agreement(r);
 }
 
@@ -449,7 +456,7 @@ void fetch_tick(struct peer_reader *r)
     FOR_EACH_PEER (r, peer) {
         struct heights_peer *p = heights_peer_of(peer);
         struct pull *t = &p->transfer;
-        bool is_overdue = t->purpose && is_late(r, peer, t, slow);
+        bool is_overdue = is_own(r, t) && is_late(r, peer, t, slow);
         report_withholding(r, peer);
         if (!is_overdue || t->late) continue;
         /* Nothing waits for a range that lies behind another open one. */

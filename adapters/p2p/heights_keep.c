@@ -18,6 +18,7 @@ enum {
     ANNOUNCE_MS = 18000,
     ANNOUNCE_HEIGHTS = 8, /* on a fast chain */
     QUIET_MS = 10000,     /* on one that has stopped */
+    PROMPT_MS = 60000,
 };
 
 static const struct dsdn_view nothing = {NULL, 0};
@@ -146,7 +147,7 @@ void keep_height(struct heights *h, const struct dsdn_da_height *height, bool st
     else if (stores_step || (h->end && height->height == h->end + 1)) /* a span begins with a step */
         store_height(h, height, stores_step);
     h->due = h->due || height->blob_cnt || height->time_ms / ANNOUNCE_MS != h->end_time_ms / ANNOUNCE_MS ||
-             height->height - h->announced.height >= ANNOUNCE_HEIGHTS;
+             height->height - h->announced.height >= ANNOUNCE_HEIGHTS || (h->swarm && swarm_now(h->swarm) < h->prompt_until_ms);
     h->end_time_ms = height->time_ms;
     if (stores_step || (height->step.len && step_verified)) announce_candidate(h);
 }
@@ -159,6 +160,12 @@ struct dsdn_view heights_newest_step(const struct heights *h)
 void keep_flush(struct heights *h)
 {
     if (h->due) announce_candidate(h);
+}
+
+/* A member of the committee signs a batch only once it has read the leader's newest height, and a turn is shorter than ANNOUNCE_MS. */
+void keep_note_follower(struct heights *h, const struct swarm_peer *peer)
+{
+    if (peer->standing.roles >> ROLE_COORDINATOR & 1) h->prompt_until_ms = swarm_now(h->swarm) + PROMPT_MS;
 }
 
 void keep_tick(struct heights *h)
@@ -200,12 +207,13 @@ struct heights_gap *heights_gap_new(const struct heights *h, struct proof_store 
 }
 
 /* The last height has its step too, so the first one of the span above verifies as its direct successor. */
-bool heights_gap_add(struct heights_gap *g, const struct dsdn_da_height *height)
+bool heights_gap_add(struct heights_gap *g, const struct dsdn_da_height *height, bool from_node)
 {
     struct heights *h = &g->kept;
-    if (!height->proof.len || !height->step.len) return false;
-    bool stores_step = take_step(h, height, false) || (height->height == g->last && verify_candidate(h));
-    if (stores_step || height->height == h->end + 1) store_height(h, height, stores_step);
+    if (!height->proof.len || (from_node && !height->step.len)) return false;
+    bool stores_step = from_node ? take_step(h, height, false) || (height->height == g->last && verify_candidate(h))
+                                 : height->step.len && step_set(&h->candidate, height->step);
+    if (stores_step || !from_node || height->height == h->end + 1) store_height(h, height, stores_step);
     return h->end == height->height;
 }
 

@@ -4,15 +4,19 @@
  *     heights_keep.c     which heights and steps are stored and announced
  *     heights_serve.c    responses to peers
  *     heights_fetch.c    requests to peers: what to ask, whom, and when to ask another
+ *     heights_copies.c   the same for copies of the history
  *     heights_verify.c   which of the headers and proofs that arrived are Celestia's
  *     heights_reader.c   delivery in order; whether the reader is current, and why it has nothing
- *     heights_past.c     a reader of heights that the store lacks
- *     heights_da.c       the DA interface over the reader or a Celestia node */
+ *     heights_sources.c  the choice between that reader and a Celestia node
+ *     heights_past.c     heights that the store lacks
+ *     heights_da.c       the DA interface over the reader or that choice */
 #ifndef DSDN_ADAPTERS_P2P_HEIGHTS_PRIVATE_H
 #define DSDN_ADAPTERS_P2P_HEIGHTS_PRIVATE_H
 
 #include "adapters/celestia/step.h"
 #include "adapters/p2p/heights.h"
+#include "net/clock.h"
+#include "net/lines.h"
 
 enum { KIND_SPANS = 0x20, KIND_RECENT, KIND_PROOFS, KIND_HEADERS, KIND_STEP, KIND_PACKED };
 enum { REQUEST_KINDS = KIND_STEP - KIND_SPANS }; /* that are counted; KIND_PACKED counts as KIND_PROOFS */
@@ -38,6 +42,7 @@ enum purpose { FOR_NOTHING, FOR_PROOFS, FOR_HEADERS, FOR_ANCHOR, FOR_NEXT_STEP, 
 /* What we ask one peer.  A proof that comes in pieces takes several requests. */
 struct pull {
     enum purpose purpose;
+    bool for_past; /* the response goes to heights.past */
     uint8_t kind;
     uint64_t from, to; /* the heights that it is expected to cover; `to` is the lower one when going down */
     uint32_t count;    /* that was asked for */
@@ -79,6 +84,50 @@ struct step {
     struct dsdn_buffer bytes;
 };
 
+enum reader_kind { READER_NEW, READER_PAST, READERS };
+enum { COPY_OWN, COPY_GIVEN, COPIES };
+
+/* Who has supplied something: the id of a peer, or this plus the number of a copy. */
+#define FIRST_COPY_ID (UINT64_MAX - COPIES)
+
+/* One reader's use of a copy. */
+struct copy_source {
+    const char *name;          /* NULL: there is none */
+    struct history_copy *open; /* may be NULL */
+    struct dsdn_error why;     /* it was last of no use; code 0: it was */
+    uint32_t failures, refusals;
+    uint64_t retry_ms, distrusted_ms; /* it is not asked before either; the second follows something false */
+};
+
+/* A pass over consecutive heights of a copy. */
+struct scan {
+    struct copy_source *copy; /* NULL: none is running */
+    uint64_t at, last;
+    bool wants_proofs, was_useful;
+    struct dsdn_buffer links; /* struct dsdn_header_link, rising; their hashes are not known yet */
+    struct step step;         /* the newest one among them, while the reader needs an anchor */
+};
+
+/* A Celestia node, and a reader of the other sources while that is needed. */
+struct heights_sources {
+    struct heights *heights;
+    struct dsdn_da *node; /* NULL: closed */
+    struct dsdn_primary_options options; /* `trusted` is the highest header that was given or delivered */
+    char chain_id[DSDN_CELESTIA_CHAIN_ID_MAX + 1];
+    uint64_t next;
+    uint64_t end;    /* of a gap; 0: it follows the chain */
+    bool node_leads; /* the last height was the node's, and it has not failed since */
+
+    uint64_t lacks_ms;  /* since when another source may have had `next`; 0: none has */
+    bool was_announced; /* by a peer, at that time */
+    uint64_t supplied;  /* heights from the others since their reader was opened */
+    struct dsdn_da_head newest; /* the highest one from them */
+    uint64_t responses;         /* calls in which they made up for the node */
+    uint64_t woken_for, woken_ms; /* the height for which the copies were last asked out of turn, and when */
+    bool has_expired;           /* they have the heights that the node has pruned, but no trusted header for them */
+    struct dsdn_trouble trouble;
+};
+
 struct heights {
     struct swarm *swarm;
     struct heights_options options;
@@ -94,16 +143,23 @@ struct heights {
     struct step candidate;     /* the newest one that was read, unless it is `announced`; a Celestia node's is not verified yet */
     bool candidate_verified, due;
     uint64_t candidate_ms;
+    uint64_t prompt_until_ms; /* a coordinator follows the head through this peer, so every height is announced */
     size_t unsigned_bytes; /* of the proofs above `stored` */
 
     struct peer_reader *reader; /* NULL: none is open */
-    struct peer_reader *past;   /* of heights that the store lacks; only while there is no `reader` */
+    struct peer_reader *past;   /* of heights that the store lacks */
+    struct heights_sources past_sources;
+    struct heights_copies copy_options;
+    struct copy_source copies[READERS][COPIES];
+    unsigned copies_sent_past; /* a bit for each that has sent proofs to `past` */
+    bool others_lead;          /* the layer has a Celestia node, but `reader` has delivered since that did */
+    bool awaits_node;
     bool accepts_expired; /* until the steps are recent again */
 };
 
 /* A height that has arrived and is not verified yet. */
 struct arrival {
-    uint64_t peer;
+    uint64_t peer; /* or a copy */
     struct dsdn_header_link link;
     uint32_t len, step_len, size; /* step_len becomes 0 if the step is of no use */
     bool step_verified;
@@ -118,9 +174,13 @@ struct peer_reader {
     uint64_t next;
     uint64_t end; /* no proof from this height on is asked for; 0: no limit */
     bool active; /* a height was asked for since the last seek */
+    bool beside_node; /* it is one of the sources of a process that has a Celestia node */
+    unsigned copies;  /* a bit for each copy that it may ask */
+    struct scan scan;
 
     /* Trust. */
     struct dsdn_chain *chain;   /* the hashes that are known */
+    bool shares_chain;          /* it belongs to the Celestia node's reader, which adds to it too */
     struct dsdn_key_cache *keys; /* of Celestia's validators; may be NULL */
     struct dsdn_origin trusted; /* where it began; in the chain only once a peer has shown that header */
     bool confirmed;             /* a peer has shown a header with a known hash */
@@ -141,6 +201,7 @@ struct peer_reader {
     /* What the caller is told. */
     bool current, was_current;
     uint64_t progress_ms, fresh_ms, pruned_ms;
+    uint64_t advanced_ms; /* when it began, or last got a new hash or height; no claim moves this */
     uint64_t unannounced_ms; /* when a stall was last reported in which no peer claimed the height */
     uint64_t responses;
     struct dsdn_error refusal; /* the last false response since there was progress */
@@ -155,6 +216,33 @@ struct peer_reader {
 static inline struct heights_peer *heights_peer_of(const struct swarm_peer *peer)
 {
     return swarm_state(peer, &heights_protocol);
+}
+
+/* A ledger's sequencer has no swarm. */
+static inline uint64_t heights_now(const struct heights *h)
+{
+    return h->swarm ? swarm_now(h->swarm) : clock_ticks();
+}
+
+static inline uint64_t heights_time(const struct heights *h)
+{
+    return h->swarm ? swarm_time(h->swarm) : clock_time();
+}
+
+static inline struct swarm_peer *heights_next_peer(const struct heights *h, const struct swarm_peer *peer)
+{
+    return h->swarm ? swarm_next(h->swarm, peer) : NULL;
+}
+
+static inline struct swarm_peer *heights_find_peer(const struct heights *h, uint64_t supplier)
+{
+    return h->swarm && supplier < FIRST_COPY_ID ? swarm_find_id(h->swarm, supplier) : NULL;
+}
+
+/* It has no validator set yet.  In a gap none is needed, because all hashes follow from links. */
+static inline bool needs_anchor(const struct peer_reader *r)
+{
+    return !r->light.height && !r->end;
 }
 
 static inline uint64_t claimed_last(const struct heights_peer *p)
@@ -194,6 +282,8 @@ void keep_height(struct heights *h, const struct dsdn_da_height *height, bool st
 /* Announces the newest step if one is due.  For when the source has no more heights at hand. */
 void keep_flush(struct heights *h);
 void keep_tick(struct heights *h);
+/* This peer has asked for heights that were just announced. */
+void keep_note_follower(struct heights *h, const struct swarm_peer *peer);
 /* Stores the newest step, so that an audit can prove the store to its end. */
 void keep_close(struct heights *h);
 
@@ -212,6 +302,21 @@ void fetch_end(struct heights_peer *p);
 void fetch_distrust(struct peer_reader *r, uint64_t peer);
 /* The height without which the reader cannot go on. */
 uint64_t fetch_needed(const struct peer_reader *r);
+
+/* ---- heights_copies.c ---- */
+
+/* Hands the reader what the copies have ready, and has more read. */
+void copies_run(struct peer_reader *r);
+bool copies_are_busy(const struct peer_reader *r);
+void copies_end_scan(struct peer_reader *r);
+/* Ends the pause after a failure, or only that after a missing height. */
+void copies_wake(struct peer_reader *r, bool only_lacking);
+/* The copy has supplied something false, and is not asked for a while.  Returns its name for messages. */
+const char *copies_distrust(struct peer_reader *r, uint64_t supplier, const struct dsdn_error *why);
+/* Why --history-from was of no use; NULL: it was. */
+const char *copies_failure(const struct peer_reader *r);
+/* Unless it `waits`, a copy whose job is running stays open. */
+void copies_close(struct heights *h, enum reader_kind reader, bool waits);
 
 /* ---- heights_verify.c ---- */
 
@@ -237,6 +342,10 @@ bool verify_take_checked(struct peer_reader *r, uint64_t peer, uint64_t height, 
                          const struct dsdn_proof_check *check);
 bool verify_take_headers(struct peer_reader *r, uint64_t peer, const struct pull *t, struct dsdn_view body);
 bool verify_take_step(struct peer_reader *r, struct swarm_peer *peer, const struct pull *t, struct dsdn_view step);
+/* A header whose hash is known. */
+bool verify_take_link(struct peer_reader *r, uint64_t peer, const struct dsdn_header_link *link);
+/* A step whose hash is known, or that follows from the last verified one. */
+bool verify_take_any_step(struct peer_reader *r, uint64_t peer, struct dsdn_view step);
 
 /* Extends the known hashes with what has arrived. */
 void verify_advance(struct peer_reader *r);
@@ -247,6 +356,9 @@ bool verify_next(struct peer_reader *r);
 
 int peer_reader_new(struct heights *h, const struct dsdn_primary_options *options, struct peer_reader **reader,
                     struct dsdn_error *error);
+/* The same beside a Celestia node, with that node's chain.  If it has none, the options name the trusted header. */
+int peer_reader_share(struct heights *h, const struct dsdn_primary_options *options, struct dsdn_chain *chain,
+                      struct peer_reader **reader, struct dsdn_error *error);
 void peer_reader_free(struct peer_reader *r);
 void peer_reader_seek(struct peer_reader *r, uint64_t height);
 /* Verifies, asks and judges, after anything has happened. */
@@ -255,5 +367,17 @@ void peer_reader_progress(struct peer_reader *r);
 int peer_reader_next(struct peer_reader *r, uint32_t wait_ms, struct dsdn_da_height *height, enum dsdn_da_answer *answer,
                      struct dsdn_error *error);
 struct dsdn_da_head peer_reader_head(const struct peer_reader *r);
+
+/* ---- heights_sources.c ---- */
+
+/* It takes over `node`, which was opened with `options`; close it after a failure too.  end: as in struct heights_sources. */
+int heights_sources_open(struct heights_sources *s, struct heights *h, const struct dsdn_primary_options *options, struct dsdn_da *node, uint64_t end,
+                 struct dsdn_error *error);
+void heights_sources_close(struct heights_sources *s);
+/* As the operations of a DA layer.  New heights are also stored and announced. */
+int heights_sources_next(struct heights_sources *s, uint32_t wait_ms, struct dsdn_da_height *height, enum dsdn_da_answer *answer, struct dsdn_error *error);
+int heights_sources_seek(struct heights_sources *s, uint64_t height, const struct dsdn_origin *trusted, struct dsdn_error *error);
+struct dsdn_da_head heights_sources_head(const struct heights_sources *s);
+struct dsdn_da_health heights_sources_health(const struct heights_sources *s);
 
 #endif

@@ -1,8 +1,9 @@
-/* heights_reader.c: the heights that peers have, in order.
+/* heights_reader.c: the heights that peers and copies have, in order.
  *
  * The reader is current when its newest verified header is recent, or the owner can show that the log is complete.  What peers
  * claim decides whom it asks, and delays that verdict only at the start and for a moment. */
 #include "adapters/celestia/chain.h"
+#include "adapters/celestia/expired.h"
 #include "adapters/p2p/heights_private.h"
 
 #include <stdio.h>
@@ -46,8 +47,24 @@ static int open_trust(struct peer_reader *r, const struct dsdn_primary_options *
     return DSDN_OK;
 }
 
-int peer_reader_new(struct heights *h, const struct dsdn_primary_options *options, struct peer_reader **reader,
-                    struct dsdn_error *error)
+/* It begins at the newest header that the node has verified. */
+static int share_trust(struct peer_reader *r, struct dsdn_chain *chain, struct dsdn_error *error)
+{
+    const struct dsdn_reader_anchor anchor = dsdn_chain_anchor(chain);
+    r->chain = chain;
+    r->shares_chain = true;
+    r->light = *dsdn_chain_light(chain);
+    if (!anchor.height) return dsdn_fail(error, DSDN_E_USAGE, "there is no trusted Celestia header yet");
+    int rc = r->light.height ? dsdn_chain_learn(chain, (uint64_t)r->light.height, r->light.hash, error) : DSDN_OK;
+    if (rc) return rc;
+    r->confirmed = dsdn_chain_highest(chain) >= anchor.height;
+    r->top = r->trusted.height = r->confirmed ? dsdn_chain_highest(chain) : anchor.height;
+    if (!dsdn_chain_hash(chain, r->top, r->trusted.hash)) memcpy(r->trusted.hash, anchor.hash, 32);
+    return DSDN_OK;
+}
+
+static int reader_new(struct heights *h, const struct dsdn_primary_options *options, struct dsdn_chain *chain,
+                      struct peer_reader **reader, struct dsdn_error *error)
 {
     struct peer_reader *r = calloc(1, sizeof *r);
     *reader = NULL;
@@ -58,12 +75,33 @@ int peer_reader_new(struct heights *h, const struct dsdn_primary_options *option
     r->keys = dsdn_key_cache_new(VALIDATOR_KEYS);
     memcpy(r->ns, options->ns, DSDN_NAMESPACE_LEN);
     (void)snprintf(r->chain_id, sizeof r->chain_id, "%s", options->chain_id ? options->chain_id : "");
-    int rc = open_trust(r, options, error);
+    int rc = chain ? share_trust(r, chain, error) : open_trust(r, options, error);
     if (rc)
         peer_reader_free(r);
     else
         *reader = r;
     return rc;
+}
+
+int peer_reader_new(struct heights *h, const struct dsdn_primary_options *options, struct peer_reader **reader,
+                    struct dsdn_error *error)
+{
+    return reader_new(h, options, NULL, reader, error);
+}
+
+int peer_reader_share(struct heights *h, const struct dsdn_primary_options *options, struct dsdn_chain *chain,
+                      struct peer_reader **reader, struct dsdn_error *error)
+{
+    int rc = reader_new(h, options, chain, reader, error);
+    if (rc) return rc;
+    struct peer_reader *r = *reader;
+    uint8_t hash[32];
+    r->beside_node = true;
+    /* The newest stored step spares it the search for a first validator set.  If it does not verify, there is a search after all. */
+    if (!r->light.height && dsdn_chain_hash(r->chain, h->announced.height, hash) &&
+        dsdn_step_anchor(step_view(&h->announced), hash, options->chain_id, r->keys, &r->light, NULL) != DSDN_LIGHT_VERIFIED)
+        r->light.height = 0;
+    return DSDN_OK;
 }
 
 void peer_reader_free(struct peer_reader *r)
@@ -74,7 +112,8 @@ void peer_reader_free(struct peer_reader *r)
     dsdn_height_blobs_free(&r->blobs);
     dsdn_buffer_free(&r->anchor.bytes);
     dsdn_buffer_free(&r->separate.bytes);
-    dsdn_chain_close(r->chain);
+    copies_end_scan(r);
+    if (!r->shares_chain) dsdn_chain_close(r->chain);
     dsdn_key_cache_free(r->keys);
     free(r);
 }
@@ -82,13 +121,14 @@ void peer_reader_free(struct peer_reader *r)
 void peer_reader_seek(struct peer_reader *r, uint64_t height)
 {
     slots_clear(r);
+    copies_end_scan(r);
     r->next = height;
     r->active = false;
 }
 
 void peer_reader_progress(struct peer_reader *r)
 {
-    r->progress_ms = swarm_now(r->heights->swarm);
+    r->progress_ms = heights_now(r->heights);
     r->pruned_ms = 0;
     r->refusal.code = DSDN_OK;
     r->responses++;
@@ -99,9 +139,8 @@ void peer_reader_progress(struct peer_reader *r)
 /* The highest claim of a peer that has not failed, or may still respond; 0: none. */
 static uint64_t highest_claim(const struct peer_reader *r)
 {
-    const struct swarm *s = r->heights->swarm;
     uint64_t highest = 0;
-    for (const struct swarm_peer *peer = swarm_next(s, NULL); peer; peer = swarm_next(s, peer)) {
+    for (const struct swarm_peer *peer = heights_next_peer(r->heights, NULL); peer; peer = heights_next_peer(r->heights, peer)) {
         const struct heights_peer *p = heights_peer_of(peer);
         if ((!p->failures || p->transfer.purpose) && claimed_last(p) > highest) highest = claimed_last(p);
     }
@@ -111,11 +150,10 @@ static uint64_t highest_claim(const struct peer_reader *r)
 /* Peers of three address groups, or of all if there are fewer, are on our chain. */
 static bool peers_agree(const struct peer_reader *r)
 {
-    const struct swarm *s = r->heights->swarm;
     uint64_t groups[ENOUGH_PEERS];
     uint32_t cnt = 0;
     for (int agreeing = 1; agreeing >= 0; agreeing--)
-        for (const struct swarm_peer *peer = swarm_next(s, NULL); peer; peer = swarm_next(s, peer)) {
+        for (const struct swarm_peer *peer = heights_next_peer(r->heights, NULL); peer; peer = heights_next_peer(r->heights, peer)) {
             const struct heights_peer *p = heights_peer_of(peer);
             uint32_t i = 0;
             if (!p->span_cnt || peer_agrees(r, p) != agreeing) continue;
@@ -134,27 +172,29 @@ static bool is_fresh(struct peer_reader *r)
     if (!r->light.height || verify_is_expired(r)) return false;
     if (had_expired(r) && !r->agreed) r->agreed = peers_agree(r);
     if (had_expired(r) && !r->agreed) return false;
-    return dsdn_celestia_time_ms(r->light.time) + FRESH_MS > swarm_time(h->swarm) ||
+    return dsdn_celestia_time_ms(r->light.time) + FRESH_MS > heights_time(h) ||
            (h->options.is_log_complete && h->options.is_log_complete(h->options.self));
 }
 
 static void judge(struct peer_reader *r)
 {
-    uint64_t now = swarm_now(r->heights->swarm);
+    uint64_t now = heights_now(r->heights);
     bool fresh = is_fresh(r);
     if (!fresh || !r->fresh_ms) r->fresh_ms = fresh ? now : 0;
     uint64_t since = r->fresh_ms > r->progress_ms ? r->fresh_ms : r->progress_ms;
     r->current = fresh && (r->current || highest_claim(r) <= r->top || now - since >= CLAIM_MS);
     r->was_current |= r->current;
-    if (r->current && r->next > r->top && swarm_count(r->heights->swarm)) peer_reader_progress(r);
+    if (r->current && r->next > r->top && heights_next_peer(r->heights, NULL)) peer_reader_progress(r);
 }
 
 void peer_reader_run(struct peer_reader *r)
 {
     if (!r->active || r->stuck.code) return;
     r->freed = 0;
+    if (r->shares_chain && dsdn_chain_highest(r->chain) > r->top) r->top = dsdn_chain_highest(r->chain);
     verify_advance(r);
-    fetch_run(r);
+    copies_run(r);
+    if (!r->end || !copies_are_busy(r)) fetch_run(r); /* a gap can wait for a copy, which costs the peers nothing */
     judge(r);
 }
 
@@ -182,10 +222,10 @@ struct census {
 };
 
 /* Anybody can connect, so the peers that we chose decide whether the height has been passed, if there are several. */
-static struct census count_peers(const struct swarm *s, uint64_t height)
+static struct census count_peers(const struct peer_reader *r, uint64_t height)
 {
     struct census all = {0, 0, 0}, chosen = {0, 0, 0};
-    for (const struct swarm_peer *peer = swarm_next(s, NULL); peer; peer = swarm_next(s, peer)) {
+    for (const struct swarm_peer *peer = heights_next_peer(r->heights, NULL); peer; peer = heights_next_peer(r->heights, peer)) {
         const struct heights_peer *p = heights_peer_of(peer);
         bool holding = claimed_span(p, height), above = !holding && claimed_last(p) > height, below = !holding && !above && p->span_cnt;
         all = (struct census){all.holding + holding, all.above + above, all.below + below};
@@ -197,7 +237,7 @@ static struct census count_peers(const struct swarm *s, uint64_t height)
 /* More peers have passed the height than have yet to reach it, and nobody delivers it. */
 static bool is_pruned(struct peer_reader *r, struct census c)
 {
-    uint64_t now = swarm_now(r->heights->swarm);
+    uint64_t now = heights_now(r->heights);
     if (c.above <= c.below || !r->pruned_ms) r->pruned_ms = c.above <= c.below ? 0 : now;
     return r->pruned_ms && now - r->pruned_ms >= (c.holding ? STALL_MS : c.above >= ENOUGH_PEERS ? PRUNED_MS : PRUNED_FEW_MS);
 }
@@ -205,15 +245,14 @@ static bool is_pruned(struct peer_reader *r, struct census c)
 static int explain_stall(struct peer_reader *r, struct census c, uint64_t needed, enum dsdn_da_answer *answer,
                          struct dsdn_error *error)
 {
-    const struct swarm *s = r->heights->swarm;
-    unsigned long long height = needed, stalled_ms = swarm_now(s) - r->progress_ms;
+    unsigned long long height = needed, stalled_ms = heights_now(r->heights) - r->progress_ms;
     bool at_head = r->light.height && r->next > r->top;
-    if (!c.holding) r->unannounced_ms = swarm_now(s);
-    unsigned long long announced_ms = r->unannounced_ms > r->progress_ms ? swarm_now(s) - r->unannounced_ms : stalled_ms;
-    uint64_t time_ms = dsdn_celestia_time_ms(r->light.time), now = swarm_time(s);
+    if (!c.holding) r->unannounced_ms = heights_now(r->heights);
+    unsigned long long announced_ms = r->unannounced_ms > r->progress_ms ? heights_now(r->heights) - r->unannounced_ms : stalled_ms;
+    uint64_t time_ms = dsdn_celestia_time_ms(r->light.time), now = heights_time(r->heights);
     *answer = r->refusal.code ? r->refusal_answer : DSDN_DA_UNAVAILABLE;
     if (r->refusal.code) return dsdn_fail(error, r->refusal.code, "%s", r->refusal.message);
-    if (!swarm_count(s)) return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no peers are connected", height);
+    if (!heights_next_peer(r->heights, NULL)) return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no peers are connected", height);
     /* The peer that ends an outage is not to blame for it.  Its claim alone does not end the failure. */
     if (c.holding && (!at_head || announced_ms >= GRACE_MS)) {
         *answer = stalled_ms >= STALL_MS ? DSDN_DA_TIMEOUT : DSDN_DA_FUTURE;
@@ -229,7 +268,6 @@ static int explain_stall(struct peer_reader *r, struct census c, uint64_t needed
 
 static int explain(struct peer_reader *r, enum dsdn_da_answer *answer, struct dsdn_error *error)
 {
-    const struct swarm *s = r->heights->swarm;
     uint64_t needed = fetch_needed(r);
     if (r->stuck.code) {
         int rc = dsdn_fail(error, r->stuck.code, "%s", r->stuck.message);
@@ -241,10 +279,10 @@ static int explain(struct peer_reader *r, enum dsdn_da_answer *answer, struct ds
         *answer = DSDN_DA_BAD_HEADER;
         return dsdn_fail(error, DSDN_E_UNVERIFIED,
                          "height %llu: the trusted header of height %llu is older than the trusting period of %u s, by this "
-                         "machine's clock: a newer one is needed (--trusted-header)",
+                         "machine's clock: " EXPIRED_HEADER_ADVICE,
                          (unsigned long long)r->next, (unsigned long long)r->top, DSDN_LIGHT_PERIOD);
     }
-    struct census c = count_peers(s, needed);
+    struct census c = count_peers(r, needed);
     if (is_pruned(r, c)) {
         const struct heights_options *o = &r->heights->options;
         if (o->look_further) o->look_further(o->self);
@@ -252,7 +290,7 @@ static int explain(struct peer_reader *r, enum dsdn_da_answer *answer, struct ds
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "height %llu: the peers no longer have it (%u have only later heights)",
                          (unsigned long long)needed, c.above);
     }
-    if (swarm_now(s) - r->progress_ms >= GRACE_MS) return explain_stall(r, c, needed, answer, error);
+    if (heights_now(r->heights) - r->progress_ms >= GRACE_MS) return explain_stall(r, c, needed, answer, error);
     return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no peer has delivered it yet", (unsigned long long)r->next);
 }
 
@@ -277,13 +315,14 @@ int peer_reader_next(struct peer_reader *r, uint32_t wait_ms, struct dsdn_da_hei
     /* A caller without an event loop of its own keeps the links busy while it works through what has arrived. */
     if (wait_ms) swarm_wait(s, 0);
     if (!r->active) peer_reader_progress(r);
+    if (!r->active) r->advanced_ms = heights_now(r->heights);
     r->active = true;
     *answer = DSDN_DA_FUTURE;
-    for (uint64_t deadline = swarm_now(s) + wait_ms;;) {
+    for (uint64_t deadline = heights_now(r->heights) + wait_ms;;) {
         if (deliver(r, height, answer)) return DSDN_OK;
         peer_reader_run(r);
         if (deliver(r, height, answer)) return DSDN_OK;
-        if (swarm_now(s) >= deadline || r->stuck.code || (r->current && !was_current)) return explain(r, answer, error);
-        swarm_wait(s, (uint32_t)(deadline - swarm_now(s)));
+        if (heights_now(r->heights) >= deadline || r->stuck.code || (r->current && !was_current)) return explain(r, answer, error);
+        swarm_wait(s, (uint32_t)(deadline - heights_now(r->heights)));
     }
 }

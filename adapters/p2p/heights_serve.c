@@ -132,6 +132,7 @@ void heights_serve(struct heights *h, struct swarm_peer *peer, const struct swar
         put_step(h, dsdn_load64(m->body.bytes), dsdn_load64(m->body.bytes + 8), &out);
     else
         status = put_proofs(h, heights_peer_of(peer), m, &out);
+    if (m->kind == KIND_RECENT && out.len) keep_note_follower(h, peer);
     if (m->kind == KIND_PACKED && out.len) status = pack(peer, &out);
     h->status.served_bytes += out.len;
     swarm_respond(peer, m->kind, m->request, status == SWARM_OK && !out.len ? SWARM_NOT_FOUND : status, (struct dsdn_view){out.bytes, out.len});

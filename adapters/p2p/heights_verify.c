@@ -4,6 +4,7 @@
  * the anchor, lies at or below the trusted header, so that its validator set follows from hash links.  A proof is delivered when
  * it matches the known hash of its height. */
 #include "adapters/celestia/chain.h"
+#include "adapters/days/copy.h"
 #include "adapters/p2p/heights_private.h"
 
 #include <stdio.h>
@@ -56,6 +57,7 @@ uint64_t verify_known_above(const struct peer_reader *r, uint64_t height)
 
 static bool learn(struct peer_reader *r, uint64_t height, const uint8_t hash[32])
 {
+    if (!verify_knows(r, height)) r->advanced_ms = heights_now(r->heights);
     if (dsdn_chain_learn(r->chain, height, hash, &r->stuck)) return false;
     if (height > r->top) r->top = height;
     peer_reader_progress(r);
@@ -66,10 +68,14 @@ static bool learn(struct peer_reader *r, uint64_t height, const uint8_t hash[32]
 
 static void note_refusal(struct peer_reader *r, uint64_t peer, enum dsdn_da_answer answer, const char *text, bool ban)
 {
-    struct swarm_peer *found = swarm_find_id(r->heights->swarm, peer);
+    struct swarm_peer *found = heights_find_peer(r->heights, peer);
     char address[IP_TEXT_CAP] = "an earlier link";
     if (found) (void)ip_format(&found->address, address);
     dsdn_fail(&r->refusal, DSDN_E_PROOF, "%.300s (from the peer at %s)", text, address);
+    if (peer >= FIRST_COPY_ID) {
+        dsdn_fail(&r->refusal, DSDN_E_PROOF, "%s", text);
+        (void)copies_distrust(r, peer, &r->refusal);
+    }
     r->refusal_answer = answer;
     r->heights->status.false_responses++;
     for (uint64_t i = 0; i < WINDOW; i++)
@@ -118,7 +124,7 @@ static bool link_down(struct peer_reader *r, uint64_t peer, const struct dsdn_he
 
 static bool is_too_old(const struct peer_reader *r)
 {
-    return dsdn_celestia_time_ms(r->light.time) + 1000 * (uint64_t)DSDN_LIGHT_PERIOD <= swarm_time(r->heights->swarm);
+    return dsdn_celestia_time_ms(r->light.time) + 1000 * (uint64_t)DSDN_LIGHT_PERIOD <= heights_time(r->heights);
 }
 
 bool verify_is_expired(const struct peer_reader *r)
@@ -148,7 +154,7 @@ static void note_if_early(struct peer_reader *r, struct dsdn_view step, const st
 {
     struct dsdn_light_trusted light = r->light;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (link->height <= r->early.height || link->time_ms <= swarm_time(r->heights->swarm)) return;
+    if (link->height <= r->early.height || link->time_ms <= heights_time(r->heights)) return;
     if (dsdn_step_upward(step, link->time_ms + 1, r->keys, &light, &why) == DSDN_LIGHT_VERIFIED)
         r->early = (struct dsdn_da_head){link->height, link->time_ms};
 }
@@ -158,7 +164,7 @@ static bool climb(struct peer_reader *r, uint64_t peer, struct dsdn_view step, c
 {
     struct dsdn_light_trusted light = r->light;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    uint64_t now = swarm_time(r->heights->swarm);
+    uint64_t now = heights_time(r->heights);
     bool too_old = is_too_old(r);
     if (verify_knows(r, link->height)) return matches(r, peer, link->height, link->hash) && check_step(r, peer, step, link->height, link->hash);
     if (verify_is_expired(r)) return false;
@@ -186,7 +192,7 @@ static bool climb(struct peer_reader *r, uint64_t peer, struct dsdn_view step, c
 static void begin_span_at(struct peer_reader *r, uint64_t height)
 {
     const struct heights *h = r->heights;
-    if (!h->options.store || height >= r->next || (h->end && r->next <= h->end + 1)) return;
+    if (!h->options.store || r->beside_node || height >= r->next || (h->end && r->next <= h->end + 1)) return;
     slots_clear(r);
     r->next = height;
 }
@@ -195,7 +201,7 @@ static void settle_anchor(struct peer_reader *r)
 {
     struct step *a = &r->anchor;
     if (!verify_knows(r, a->height)) {
-        if (swarm_now(r->heights->swarm) - (r->anchor_ms > r->progress_ms ? r->anchor_ms : r->progress_ms) < ANCHOR_MS) return;
+        if (heights_now(r->heights) - (r->anchor_ms > r->progress_ms ? r->anchor_ms : r->progress_ms) < ANCHOR_MS) return;
         fetch_distrust(r, r->anchor_peer);
     } else if (matches(r, r->anchor_peer, a->height, a->hash) && check_step(r, r->anchor_peer, step_view(a), a->height, a->hash)) {
         peer_reader_progress(r);
@@ -233,9 +239,20 @@ bool verify_take_step(struct peer_reader *r, struct swarm_peer *peer, const stru
     if (t->purpose == FOR_NEXT_STEP) return take_next_step(r, peer->id, step, &link);
     if (r->light.height || r->anchor.height || link.height > r->top || !step_set(&r->anchor, step)) return true;
     r->anchor_peer = peer->id;
-    r->anchor_ms = swarm_now(r->heights->swarm);
+    r->anchor_ms = heights_now(r->heights);
     settle_anchor(r);
     return r->light.height || r->anchor.height;
+}
+
+bool verify_take_any_step(struct peer_reader *r, uint64_t peer, struct dsdn_view step)
+{
+    struct dsdn_header_link link;
+    return dsdn_step_link_read(step, &link) && (r->light.height || verify_knows(r, link.height)) && climb(r, peer, step, &link);
+}
+
+bool verify_take_link(struct peer_reader *r, uint64_t peer, const struct dsdn_header_link *link)
+{
+    return link_down(r, peer, link);
 }
 
 bool verify_take_headers(struct peer_reader *r, uint64_t peer, const struct pull *t, struct dsdn_view body)
@@ -323,21 +340,22 @@ void verify_advance(struct peer_reader *r)
 {
     if (r->anchor.height) settle_anchor(r);
     /* Whoever sent the proofs below the trusted header has left the steps out. */
-    if (r->next > r->top && r->top - (uint64_t)r->light.height >= STEP_REACH) r->light.height = 0;
-    if (r->light.height && slot_at(r, r->next) && !verify_knows(r, r->next)) {
+    const uint64_t reach = r->copies ? 2 * COPY_STEP_REACH : STEP_REACH;
+    if (r->next > r->top && r->top - (uint64_t)r->light.height >= reach) r->light.height = 0;
+    if (!needs_anchor(r) && slot_at(r, r->next) && !verify_knows(r, r->next)) {
         if (r->next < r->top || (r->next - r->top <= STEP_REACH && climb_in_window(r))) link_window(r);
     }
     if (!slot_at(r, r->next) || verify_knows(r, r->next))
         r->unknown_ms = 0;
     else if (!r->unknown_ms)
-        r->unknown_ms = swarm_now(r->heights->swarm);
+        r->unknown_ms = heights_now(r->heights);
 }
 
 bool verify_next(struct peer_reader *r)
 {
     struct arrival *s = slot_at(r, r->next);
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (!s || !r->light.height || !matches(r, s->peer, r->next, s->link.hash)) return false;
+    if (!s || needs_anchor(r) || !matches(r, s->peer, r->next, s->link.hash)) return false;
     if (s->step_len && !s->step_verified && !check_step(r, s->peer, slot_step(s), r->next, s->link.hash)) return false;
     dsdn_height_blobs_free(&r->blobs);
     r->blobs.height = (struct dsdn_da_height){.height = r->next, .time_ms = s->link.time_ms, .proof = {s->bytes, s->len}};
@@ -352,7 +370,7 @@ bool verify_next(struct peer_reader *r)
     if (r->next > r->trusted.height && verify_knows(r, r->next - 1) && !link_down(r, s->peer, &s->link))
         return false;
     r->blobs.height.step = r->separate.height == r->next ? step_view(&r->separate) : slot_step(s);
-    struct swarm_peer *peer = s->step_len ? swarm_find_id(r->heights->swarm, s->peer) : NULL;
+    struct swarm_peer *peer = s->step_len ? heights_find_peer(r->heights, s->peer) : NULL;
     if (peer) {
         heights_peer_of(peer)->has_delivered = true;
         swarm_useful(peer);
@@ -361,7 +379,8 @@ bool verify_next(struct peer_reader *r)
     r->delivered = s;
     r->held -= s->size;
     r->slots[r->next++ % WINDOW] = NULL;
-    r->heights->status.received++;
+    r->heights->status.received += s->peer < FIRST_COPY_ID;
+    r->advanced_ms = heights_now(r->heights);
     peer_reader_progress(r);
     return true;
 }

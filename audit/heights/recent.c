@@ -50,14 +50,7 @@ static int load_page(struct recent *r, uint64_t height, struct dsdn_error *error
 
 static bool take_entry(struct recent *r, struct dsdn_view *step, struct dsdn_view *proof)
 {
-    const size_t left = r->page.len - r->at;
-    if (left < RECENT_FIXED) return false;
-    const uint8_t *entry = r->page.bytes + r->at;
-    const uint32_t step_len = dsdn_load32(entry), proof_len = dsdn_load32(entry + 4);
-    if ((uint64_t)step_len + proof_len > left - RECENT_FIXED) return false;
-    *step = (struct dsdn_view){entry + RECENT_FIXED, step_len};
-    *proof = (struct dsdn_view){step->bytes + step_len, proof_len};
-    r->at += RECENT_FIXED + step->len + proof->len;
+    if (!recent_take_entry((struct dsdn_view){r->page.bytes, r->page.len}, &r->at, step, proof)) return false;
     r->height++;
     return true;
 }

@@ -104,6 +104,8 @@ bool publish_done(const struct coordinator *c);
 
 /* Whether its Celestia node refuses blobs, as far as the latest attempts show. */
 bool coordinator_is_refused(const struct coordinator *c);
+/* Its own Celestia node is down, while heights arrive from other sources. */
+bool coordinator_lacks_node(const struct coordinator *c);
 /* Adds the reasons why a transaction that is submitted now would not be published soon. */
 void coordinator_health(const struct coordinator *c, struct health *h);
 void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t);

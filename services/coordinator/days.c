@@ -1,10 +1,10 @@
 #include "services/coordinator/days.h"
 
 #include "adapters/days/copy.h"
+#include "adapters/p2p/heights.h"
 #include "services/coordinator/coordinator.h"
 #include "services/host/p2p/day_keeper.h"
 #include "services/host/p2p/heights.h"
-#include "services/host/p2p/proof_gaps.h"
 #include "services/host/published.h"
 
 #include <inttypes.h>
@@ -67,7 +67,8 @@ int days_start(struct coordinator *c, struct p2p *p, struct dsdn_error *error)
     d->coordinator = c;
     d->keeper = day_keeper_new(p, &folder, !c->options->no_days);
     if (!d->keeper) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to write days");
-    return proof_gaps_add_copies(p, c->genesis.hash, d->dir, copy, error);
+    heights_add_copies(p->heights, &(struct heights_copies){c->genesis.hash, p->options.dir, d->dir, copy});
+    return DSDN_OK;
 }
 
 void days_turn(struct days *d)

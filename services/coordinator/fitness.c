@@ -85,7 +85,7 @@ static void note_faults(const struct coordinator *c, struct abilities *a)
     if (v) v->service.health(v->self, &validator, false);
     abilities_limit(a, validator.code, in_fallback);
     if (c->committee && !dsdn_seats_can_sign(c->committee->seats)) a->can[DSDN_SIGNS_BATCHES] = DSDN_ABSENT;
-    if (coordinator_is_refused(c)) a->can[DSDN_POSTS] = DSDN_ABSENT;
+    if (coordinator_is_refused(c) || coordinator_lacks_node(c)) a->can[DSDN_POSTS] = DSDN_ABSENT;
 }
 
 static void look_at_self(struct coordinator *c, uint64_t now_ms)
@@ -233,7 +233,7 @@ static void route_around_refusals(struct coordinator *c)
         has_publisher |= publishes;
         c->fitness.others_post |= publishes && !dsdn_equal32(key, own_key(c));
     }
-    c->fitness.skips_turn = has_publisher && coordinator_is_refused(c);
+    c->fitness.skips_turn = has_publisher && (coordinator_is_refused(c) || coordinator_lacks_node(c));
     for (uint32_t i = 0; has_publisher && i < members->cnt; i++)
         if (says_it_cannot_post(c, members->list[i].key))
             dsdn_seats_stop_waiting(c->committee->seats, members->list[i].key);

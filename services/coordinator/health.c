@@ -14,6 +14,12 @@ bool coordinator_is_refused(const struct coordinator *c)
     return posting->cnt > DSDN_OUTAGE_REFUSALS || (posting->cnt && posting->meaning.outcome == DSDN_OUTCOME_REFUSED);
 }
 
+bool coordinator_lacks_node(const struct coordinator *c)
+{
+    const struct dsdn_da_health health = dsdn_da_health(c->da);
+    return health.cannot_post && !health.cannot_read && !c->da->from_peers;
+}
+
 static void judge_publishing(struct health *h, const struct coordinator *c, enum dsdn_publisher_state state)
 {
     const struct dsdn_submitter_trouble *posting = dsdn_submitter_trouble(c->submitter);
@@ -28,6 +34,9 @@ static void judge_publishing(struct health *h, const struct coordinator *c, enum
     else if (coordinator_is_refused(c))
         health_because(h, "POSTING", posting->meaning.advice, "the Celestia node does not accept batches: %s",
                        posting->error.message);
+    else if (coordinator_lacks_node(c))
+        health_because(h, "POSTING", "check that the Celestia node is running and reachable, and that it accepts the token",
+                       "the Celestia node does not respond, so this host cannot post; it reads from other sources meanwhile");
 }
 
 void coordinator_health(const struct coordinator *c, struct health *h)

@@ -167,6 +167,7 @@ static struct dsdn_outage_facts facts_of(const struct coordinator *c)
                                       .head = dsdn_da_head(c->da).height,
                                       .has_read_all = !f->fallback.resuming && (f->why.code || !follower_behind(f)),
                                       .saw_certified = f->fallback.read != 0,
+                                      .lacks_node = coordinator_lacks_node(c),
                                       .others_post = c->fitness.others_post,
                                       .late = publisher.late};
 }

@@ -268,7 +268,9 @@ static bool may_pass(int code)
 static void judge(struct follower *f)
 {
     bool behind = follower_behind(f);
-    if (dsdn_router_watch_responses(&f->router, behind) && !behind) f->why.code = 0;
+    /* A follower that fallback layers keep current is not behind, but may still be unable to read a height that exists. */
+    bool lacks_height = dsdn_follow_want(f->follow) <= dsdn_da_head(f->da).height;
+    if (dsdn_router_watch_responses(&f->router, behind) && !behind && !lacks_height) f->why.code = 0;
     if (!f->why.code && dsdn_router_silence_ms(&f->router) > SILENT_MS)
         dsdn_fail(&f->why, DSDN_E_AGAIN, "no response from %s", f->da->name);
 }
@@ -338,6 +340,17 @@ static void read_ahead(struct follower *f, struct reading *later)
     }
 }
 
+/* A ledger's sequencer has nobody to ask for a checkpoint or a header. */
+static bool asks_for_help(struct follower *f, struct reading *r)
+{
+    if (!f->options.keep_direct || !catalogue_of_genesis(&f->genesis)->rules) return join_failed(&f->join, r->answer, &r->why);
+    const struct dsdn_error why = r->why;
+    if (r->answer == DSDN_DA_PRUNED)
+        dsdn_fail(&r->why, why.code, "%.260s; restart with --history-from and a recording, a mirror or the standby's URL, or with an archival node",
+                  why.message);
+    return false;
+}
+
 static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
 {
     struct dsdn_da_height height;
@@ -355,7 +368,7 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
             r.rc = next_height(f, want, wait_ms, &height, &r.answer, &r.why);
         if ((rc = r.rc)) {
             bool failed = r.answer != DSDN_DA_FUTURE || rc != DSDN_E_AGAIN;
-            if (failed && !join_failed(&f->join, r.answer, &r.why) && !may_pass(rc)) {
+            if (failed && !asks_for_help(f, &r) && !may_pass(rc)) {
                 if (error) *error = r.why;
                 return rc;
             }

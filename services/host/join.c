@@ -1,5 +1,6 @@
 #include "services/host/join.h"
 
+#include "adapters/celestia/expired.h"
 #include "adapters/p2p/discovery.h"
 #include "net/backoff.h"
 #include "net/clock.h"
@@ -313,7 +314,9 @@ int join_turn(struct join *j, struct dsdn_follow *follow, bool *moved, struct ds
 void join_explain(const struct join *j, struct dsdn_error *why)
 {
     const char *remedy = j->p2p && j->refusal.code == DSDN_E_UNVERIFIED ? "; if this lasts, join again with a new ticket from `dsdn peers invite`" : "";
-    if (j->refusal.code)
+    if (j->refusal.code && !j->pruned)
+        dsdn_fail(why, j->refusal.code, "%s; %.170s; " EXPIRED_HEADER_ADVICE, j->cause, j->refusal.message);
+    else if (j->refusal.code)
         dsdn_fail(why, j->refusal.code, "%s; %.250s%s", j->cause, j->refusal.message, remedy);
     else if (j->p2p)
         dsdn_fail(why, DSDN_E_AGAIN, "%s; %s", j->cause, swarm_count(j->p2p->swarm) ? "asking peers for a checkpoint" : "no peer is connected");

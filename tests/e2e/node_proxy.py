@@ -65,6 +65,7 @@ class Handler(socketserver.BaseRequestHandler):
             relay(client, first)
 
 
+socketserver.ThreadingTCPServer.allow_reuse_address = True
 with socketserver.ThreadingTCPServer((sys.argv[1], int(sys.argv[2])), Handler) as server:
     print('{}', flush=True)
     server.serve_forever()

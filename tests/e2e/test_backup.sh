@@ -180,9 +180,10 @@ holds_up_to "$end" "$base/stalls" --timeout 2 --mirror www/history
 # ---- a coordinator that has lost what its node has pruned ----
 ! (coordinate --history-from nowhere) >out 2>err || fail "a copy that does not exist is accepted"
 says "neither a URL nor" err
-for copy in "$base/drops" log.dsdn; do
+run 0 export data -o export.dsdn
+for copy in "$base/drops" log.dsdn export.dsdn; do
     rm -r data/proofs data/days
-    coordinate --history-from "$copy" >coordinator.out 2>coordinator.err &
+    coordinate --history-from "$copy" --idle 2000 >coordinator.out 2>coordinator.err &
     coordinator=$!
     await test -e "data/proofs/day-$(date -u -d '-2 days' +%F)" || fail "no history from $copy: $(tail -3 coordinator.err)"
     kill $coordinator && wait $coordinator

@@ -125,10 +125,9 @@ stop c -KILL
 cp -r c/days days-copy
 rm -r c d.key
 sequencer() { start c "$@"; }
-dsdn-replay() { command dsdn-replay "$@" --catalogue v1.so; }
+HEADER=$(dsdn-replay doctor "$da" --genesis genesis.json --token-file token.read 2>&1 | grep -Eo -m1 '[0-9]+:[0-9a-f]{64}')
 recovery=$(sed -n '/^## Recover from day files/,/^## /p' "$root/docs/how-to/run-a-ledger.md" | sed -n '/^```sh/,/^```/{/^```/!p}')
-EPOCH=4 NEXT_PUBLIC_KEY=$b eval "${recovery//data\//c/}" >recovery.log 2>&1
-unset -f dsdn-replay
+EPOCH=4 NEXT_PUBLIC_KEY=$b HEADER=$HEADER eval "$recovery" >recovery.log 2>&1
 write c
 until_answers c ledger '"epoch":4'
 await dsdn-replay --verify "${address[c]}" --catalogue v1.so >recovered.log 2>&1 || fail "the recovered ledger does not verify"

@@ -194,7 +194,7 @@ struct chain_peer {
     struct proof_store *own_store, *spare;
     struct dsdn_da *da;
     struct chain_node *node;         /* NULL: it reads from peers */
-    const struct proof_chain *chain; /* that what it reads from peers is compared with */
+    const struct proof_chain *chain; /* that what it reads is compared with; may be NULL */
     int rc;                          /* of the last read */
     enum dsdn_da_answer answer;
     struct dsdn_error why;
@@ -239,7 +239,9 @@ static inline void chain_peer_read_node(struct chain_peer *p, const struct proof
         .next = chain_node_next, .seek = chain_node_seek, .wanted = chain_node_wanted, .head = chain_node_head, .close = chain_node_close};
     p->node = malloc(sizeof *p->node);
     *p->node = (struct chain_node){.base = {.ops = &ops, .name = "node"}, .chain = chain, .wanted = from};
-    PROOF_CHAIN_MUST(!heights_open_node_da(p->heights, &(struct dsdn_primary_options){.from = from}, &p->node->base, &p->da, NULL));
+    struct dsdn_primary_options options = {.from = from};
+    memcpy(options.ns, chain->ns, DSDN_NAMESPACE_LEN);
+    PROOF_CHAIN_MUST(!heights_open_node_da(p->heights, &options, &p->node->base, &p->da, NULL));
 }
 
 static inline void chain_peer_read_peers(struct chain_peer *p, const struct proof_chain *chain, uint64_t from, uint64_t trusted)
@@ -258,7 +260,7 @@ static inline void chain_peer_turn(struct chain_peer *p)
     for (uint64_t wanted; p->da && (wanted = dsdn_da_wanted(p->da), !(p->rc = dsdn_da_next(p->da, 0, &got, &p->answer, &p->why)));) {
         p->read_ms = p->host->net->now_ms;
         PROOF_CHAIN_MUST(got.height == wanted);
-        if (p->node) continue;
+        if (!p->chain) continue;
         const struct dsdn_da_height *real = proof_chain_at(p->chain, wanted);
         PROOF_CHAIN_MUST(dsdn_equal32(got.hash, real->hash) && got.time_ms == real->time_ms && got.blob_cnt == real->blob_cnt);
         for (uint32_t i = 0; i < got.blob_cnt; i++)

@@ -1,6 +1,7 @@
 #include "services/host/p2p/heights.h"
 
 #include "adapters/avail.h"
+#include "adapters/celestia/expired.h"
 #include "adapters/p2p/beacons.h"
 #include "adapters/p2p/discovery.h"
 #include "adapters/p2p/heights.h"
@@ -77,7 +78,7 @@ static int open_heights(struct p2p *p, struct dsdn_error *error)
     if (!p->recent_proofs) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the store of proofs");
     const struct heights_options options = {
         .store = p->proofs, .spare = p->recent_proofs, .is_log_complete = is_log_complete, .withholds = withholds,
-        .look_further = look_further, .self = p};
+        .look_further = look_further, .self = p, .lines = p->lines};
     return heights_new(p->swarm, &options, &p->heights, error);
 }
 
@@ -124,9 +125,15 @@ static void read_record(struct p2p *p, const struct dsdn_primary_options *o)
     if (holds)
         dsdn_line(p->lines, DSDN_WARN, "peers",
                   "the Celestia headers rest on an expired one, so former Celestia validators could have forged them. "
-                  "To do: restart with a new ticket or --trusted-header");
+                  "To do: restart with a new ticket or --trusted-header, which " EXPIRED_HEADER_COMMAND " prints");
     else
         (void)unlink(path);
+}
+
+static bool rests_on_expired(const struct dsdn_primary_options *o)
+{
+    char path[PATH_CAP];
+    return o->state_dir && access(record_path(o->state_dir, path), F_OK) == 0;
 }
 
 int p2p_accept_expired(struct p2p *p, const char *state_dir, struct dsdn_error *error)
@@ -136,7 +143,7 @@ int p2p_accept_expired(struct p2p *p, const char *state_dir, struct dsdn_error *
     heights_accept_expired(p->heights);
     dsdn_line(p->lines, DSDN_WARN, "peers",
               "the trusted Celestia header has expired, and nobody offers a newer one; going on from it, which former Celestia "
-              "validators could mislead. To do: restart with a new ticket or --trusted-header");
+              "validators could mislead. To do: restart with a new ticket or --trusted-header, which " EXPIRED_HEADER_COMMAND " prints");
     return DSDN_OK;
 }
 
@@ -162,6 +169,7 @@ int p2p_open_primary(struct p2p *p, const struct dsdn_primary_options *options, 
     with_proofs.proofs = true;
     int rc = options->url ? dsdn_primary_open(&with_proofs, da, error) : heights_open_peers_da(p->heights, options, da, error);
     if (rc) return rc;
+    if (options->url && rests_on_expired(options)) heights_await_node(p->heights);
     if (options->url) return heights_open_node_da(p->heights, &with_proofs, *da, da, error);
     read_record(p, options);
     return DSDN_OK;

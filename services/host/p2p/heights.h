@@ -9,7 +9,7 @@ extern const struct p2p_part heights_part;
 
 bool p2p_keeps_all_history(const struct p2p *p);
 
-/* As dsdn_primary_open, but what is read is also served to peers.  Without a url it is read from them. */
+/* As dsdn_primary_open, but what is read is also served to peers.  It is read from them if there is no url, or that node fails. */
 int p2p_open_primary(struct p2p *p, const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error);
 
 /* follower.c: a follower without peers keeps proofs in a p2p that has only its options, its lines and heights_part.  Call the first

@@ -3,7 +3,7 @@
  * Such a process lacks the heights before its checkpoint, those of an absence or a full disk, and damaged
  * ones.  It takes them in ranges, newest first, so that each range ends below a header that it trusts:
  *
- *     fetch    into a store of its own; where one source fails, the next goes on
+ *     fetch    into a store of its own, from any source (adapters/p2p/heights.h)
  *     verify   with the stored heights up to the nearest step on each side (adapters/days/span_check.h)
  *     merge    and announce
  *
@@ -13,11 +13,6 @@
 
 #include "adapters/primary.h"
 #include "services/host/p2p/p2p.h"
-
-/* Adds two sources to the peers and the Celestia node: the process's own folder of days, for what is intact
- * in a damaged day, and a copy (adapters/days/copy.h), which may be NULL.  The arguments must outlive p. */
-int proof_gaps_add_copies(struct p2p *p, const uint8_t *genesis, const char *own_days, const char *copy,
-                          struct dsdn_error *error);
 
 /* proof_gaps_turn handles a few of the missing heights, in about 20 ms at most.  node: how to reach the
  * Celestia node; its heights and headers are ignored.  start: the height at which the log begins. */

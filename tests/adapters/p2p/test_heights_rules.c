@@ -277,7 +277,7 @@ static void a_gap_is_filled_in_order_with_verified_steps(void **state)
     for (size_t i = 0; i < COUNT(cases); i++) {
         const struct dsdn_da_height height = tip_at(cases[i][0], cases[i][1], cases[i][2]);
         tip.is_false = cases[i][3];
-        assert_int_equal(heights_gap_add(gap, &height), cases[i][4]);
+        assert_int_equal(heights_gap_add(gap, &height, true), cases[i][4]);
     }
     assert_int_equal(into->ops->find_step(into, 9, 1), 3);
     heights_gap_free(gap);

@@ -118,7 +118,7 @@ static void a_gap_is_filled_downward_while_validators_change(void **state)
         assert_int_equal(first, i ? 3 : 4);
         assert_memory_equal(above.hash, proof_chain_at(chain, i ? 4 : 25)->hash, 32);
         struct heights_gap *gap = heights_gap_new(upper->heights, stores[i] = proof_memory_new(64, 1 << 20), above.height - 1);
-        for (uint64_t height = first; height < above.height; height++) assert_true(heights_gap_add(gap, proof_chain_at(chain, height)));
+        for (uint64_t height = first; height < above.height; height++) assert_true(heights_gap_add(gap, proof_chain_at(chain, height), true));
         heights_gap_free(gap);
         dial(joined, upper = add_peer(stores[i]));
     }

@@ -39,6 +39,12 @@ uint64_t __wrap_clock_time(void)
     return 1800000000000 + world.now_ms;
 }
 
+bool coordinator_lacks_node(const struct coordinator *self)
+{
+    (void)self;
+    return false;
+}
+
 bool drills_on(const struct coordinator *c)
 {
     (void)c;

@@ -3,7 +3,7 @@
    --wrap=dsdn_submitter_trouble --wrap=dsdn_submitter_saw --wrap=dsdn_signer_saw --wrap=dsdn_signer_find
    --wrap=dsdn_signer_floor --wrap=soft_promise --wrap=dsdn_follow_engine --wrap=dsdn_members_of
    --wrap=dsdn_members_take_part --wrap=committee_present --wrap=dsdn_seats_view --wrap=dsdn_seats_lead
-   --wrap=dsdn_lead_shuns --wrap=committee_is_present */
+   --wrap=dsdn_lead_shuns --wrap=committee_is_present --wrap=dsdn_da_health */
 /* What a coordinator concludes from its publisher, its signer and its committee: readiness, promises and
  * rivals. */
 #include "tests/support/chain_util.h"
@@ -21,6 +21,7 @@ static struct {
     struct dsdn_pool_stats pool;
     struct dsdn_submitter_trouble posting;
     struct dsdn_da_head head;
+    struct dsdn_da_health reading;
     struct dsdn_signed locks[8];
     struct dsdn_view batch;
     struct dsdn_members members;
@@ -48,6 +49,7 @@ static struct {
 RETURNS(const struct dsdn_state *, follower_state, const struct follower *self, chain_state(&chain))
 RETURNS(struct dsdn_engine *, dsdn_follow_engine, struct dsdn_follow *self, chain.log.engine)
 RETURNS(struct dsdn_da_head, dsdn_da_head, const struct dsdn_da *self, mock.head)
+RETURNS(struct dsdn_da_health, dsdn_da_health, const struct dsdn_da *self, mock.reading)
 RETURNS(struct dsdn_view, dsdn_publisher_first, const struct dsdn_publisher *self, mock.batch)
 RETURNS(uint64_t, dsdn_signer_floor, const struct dsdn_signer_file *self, mock.floor)
 RETURNS(const struct dsdn_submitter_trouble *, dsdn_submitter_trouble, const struct dsdn_submitter *self,
@@ -174,6 +176,14 @@ static void readiness_follows_the_publisher_and_its_posts(void **unused)
         assert_string_equal(reason(), cases[i].code);
         assert_has(health.advice, "%s", cases[i].advice);
     }
+
+    static struct dsdn_da own_node;
+    c.da = &own_node;
+    mock.publisher.state = DSDN_PUBLISHER_PUBLISHING;
+    mock.reading = (struct dsdn_da_health){.cannot_post = true}; /* it reads from peers */
+    assert_string_equal(reason(), "POSTING");
+    mock.reading.cannot_read = true; /* an outage, which has a reason of its own */
+    assert_string_equal(reason(), "");
 }
 
 static void transactions_are_taken_if_somebody_will_publish_them(void **unused)

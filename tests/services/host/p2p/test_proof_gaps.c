@@ -1,4 +1,4 @@
-/* link: --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_primary_open */
+/* link: --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_primary_open --wrap=dsdn_celestia_chain */
 /* A host's history: filling it from each source, keeping it in days, and repairing it.  The proofs and files
  * are real, and the links and the Celestia node are simulated. */
 #include "tests/support/heights_net.h"
@@ -6,7 +6,9 @@
 #include "tests/support/engine_util.h"
 #include "tests/support/host_says.h"
 
+#include "adapters/celestia/chain.h"
 #include "adapters/celestia/keep.h"
+#include "adapters/celestia/primary.h"
 #include "adapters/days/copy.h"
 #include "adapters/days/store.h"
 #include "roles/dsdn.h"
@@ -34,18 +36,49 @@ static struct {
     struct day_keeper *keeper;
 } host;
 
+/* As a real one, it verifies the headers from the trusted one down to the wanted one, as far as it has them.
+ */
+struct gap_node {
+    struct chain_node node;
+    struct dsdn_chain *chain;
+};
+
+static int gap_node_next(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *height,
+                         enum dsdn_da_answer *answer, struct dsdn_error *why)
+{
+    struct gap_node *n = (struct gap_node *)da;
+    const uint64_t trusted = dsdn_chain_anchor(n->chain).height;
+    for (uint64_t at = trusted; trusted >= n->node.first && at >= n->node.wanted && at + 1 >= n->node.first;
+         at--)
+        assert_int_equal(dsdn_chain_learn(n->chain, at, proof_chain_at(history, at)->hash, NULL), 0);
+    return chain_node_next(da, wait_ms, height, answer, why);
+}
+
+static void gap_node_close(struct dsdn_da *da)
+{
+    dsdn_chain_close(((struct gap_node *)da)->chain);
+    free(da);
+}
+
+INSTEAD(struct dsdn_chain *, dsdn_celestia_chain, (struct dsdn_da * da))
+{
+    return da->ops->next == gap_node_next ? ((struct gap_node *)da)->chain : NULL;
+}
+
 INSTEAD(int, dsdn_primary_open,
         (const struct dsdn_primary_options *o, struct dsdn_da **da, struct dsdn_error *why))
 {
-    static const struct dsdn_da_ops ops = {.next = chain_node_next, .close = chain_node_close};
-    struct chain_node *node = malloc(sizeof *node);
-    (void)why;
+    static const struct dsdn_da_ops ops = {
+        .next = gap_node_next, .seek = chain_node_seek, .wanted = chain_node_wanted, .close = gap_node_close};
+    struct dsdn_chain_options trust = {.pin_height = o->trusted.height};
+    struct gap_node *n = malloc(sizeof *n);
     assert_memory_equal(o->trusted.hash, proof_chain_at(history, o->trusted.height)->hash, 32);
     assert_false(o->pin.height || o->state_dir || o->subscribe || !o->proofs);
-    *node = (struct chain_node){.base.ops = &ops, .chain = history, .wanted = o->from, .first = node_first};
-    *da = &node->base;
+    n->node = (struct chain_node){.base.ops = &ops, .chain = history, .wanted = o->from, .first = node_first};
+    memcpy(trust.pin_hash, o->trusted.hash, 32);
+    *da = &n->node.base;
     node_opens++;
-    return DSDN_OK;
+    return dsdn_chain_open(&trust, &n->chain, why);
 }
 
 /* ---- the host ---- */
@@ -66,7 +99,8 @@ static void start_host(const char *copy)
     chain_peer_read_node(host.peer, history, CHECKPOINT);
     chain_peer_turn(host.peer);
     host.keeper = day_keeper_new(p, &folder, writes_days);
-    assert_int_equal(proof_gaps_add_copies(p, follower.genesis.hash, folder.dir, copy, NULL), 0);
+    p->heights->options.lines = p->lines;
+    heights_add_copies(p->heights, &(struct heights_copies){follower.genesis.hash, "data", folder.dir, copy});
 }
 
 static void stop_all(void)
@@ -233,7 +267,8 @@ static void a_false_copy_is_never_served(void **unused)
     for (enum flaw flaw = FALSE_BLOB; flaw < FLAWS; flaw++) {
         record(CHECKPOINT, flaw);
         restart_alone("recording");
-        turn_until("from --history-from is refused", 1);
+        turn_until("cannot serve", 1);
+        assert_int_equal(count_in(said, "from --history-from is refused"), 1);
         assert_int_equal(status_of(host.peer).spans[0].first, CHECKPOINT);
         assert_int_equal(scratch_count("data/proofs"), 1);
     }
