@@ -1,6 +1,6 @@
 #include "adapters/celestia/light.h"
 
-#include "adapters/celestia/expired.h"
+#include "adapters/expired.h"
 #include <time.h>
 
 /* The code of each check that fails here, and of what header.h reports with its own. */

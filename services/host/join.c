@@ -1,6 +1,6 @@
 #include "services/host/join.h"
 
-#include "adapters/celestia/expired.h"
+#include "adapters/expired.h"
 #include "adapters/p2p/discovery.h"
 #include "net/backoff.h"
 #include "net/clock.h"

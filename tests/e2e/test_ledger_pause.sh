@@ -59,7 +59,7 @@ has_all a
 await verifies a || fail "the ledger does not verify from its sequencer"
 
 # ---- a standby that has no data, and whose Celestia node is down
-da=celestia:http://127.0.0.1:$(free_port)?${da#*\?}
+da="celestia:http://127.0.0.1:$(free_port)?${da#*\?}"
 launch b --history-from "${address[a]}" --trusted-header "$header"
 has_all b
 write a
