@@ -117,6 +117,14 @@ static int on_duties(void *self, struct dsdn_error *error)
     return c->api && c->api->mock ? mock_turn(c->api->mock, error) : DSDN_OK;
 }
 
+/* After a failed sync only a new process can accept transactions.  Those that were refused get their responses first. */
+static int check_pool(struct coordinator *c, struct dsdn_error *error)
+{
+    enum { RESPONSES_MS = 2000 };
+    if (!dsdn_pool_check(c->pool, NULL)) c->pool_sound_ms = clock_ticks();
+    return clock_ticks() - c->pool_sound_ms < RESPONSES_MS ? DSDN_OK : dsdn_pool_check(c->pool, error);
+}
+
 static int on_tick(void *self, struct dsdn_error *error)
 {
     struct coordinator *c = self;
@@ -124,6 +132,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     if (c->host.reopen) return DSDN_OK;
     joining_turn(c);
     int rc = validating_tick(c, error);
+    if (!rc) rc = check_pool(c, error);
     if (!rc) rc = outage_turn(c, error);
     absence_turn(c);
     recovery_turn(c);

@@ -287,6 +287,11 @@ int dsdn_journal_append(struct dsdn_journal *j, const struct dsdn_view *parts, u
     return rc;
 }
 
+int dsdn_journal_check(const struct dsdn_journal *j, struct dsdn_error *error)
+{
+    return poisoned(j, error);
+}
+
 int dsdn_journal_sync(struct dsdn_journal *j, struct dsdn_error *error)
 {
     int rc = poisoned(j, error);

@@ -66,6 +66,8 @@ void dsdn_journal_close(struct dsdn_journal *journal);
 int dsdn_journal_append(struct dsdn_journal *journal, const struct dsdn_view *parts, uint32_t cnt,
                         struct dsdn_error *error);
 int dsdn_journal_sync(struct dsdn_journal *journal, struct dsdn_error *error);
+/* dsdn_journal_check returns the error that has poisoned the handle, if any. */
+int dsdn_journal_check(const struct dsdn_journal *journal, struct dsdn_error *error);
 
 /* dsdn_journal_rewrite replaces the file, atomically and durably, by one that holds the records that `live`
  * appends to the journal it is given.  When it fails before the new file took the place of the old one, the

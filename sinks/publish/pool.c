@@ -340,6 +340,11 @@ int dsdn_pool_sync(struct dsdn_pool *pool, struct dsdn_error *error)
     return dsdn_journal_sync(pool->journal, error);
 }
 
+int dsdn_pool_check(const struct dsdn_pool *pool, struct dsdn_error *error)
+{
+    return dsdn_journal_check(pool->journal, error);
+}
+
 /* ---- giving out ---- */
 
 void pool_put_aside(struct dsdn_pool *pool, uint64_t time_ms, uint64_t next)

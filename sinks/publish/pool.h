@@ -128,6 +128,8 @@ bool dsdn_pool_find(const struct dsdn_pool *pool, const uint8_t author[32], uint
 
 /* dsdn_pool_sync makes everything accepted durable: only then may it be acknowledged. */
 int dsdn_pool_sync(struct dsdn_pool *pool, struct dsdn_error *error);
+/* dsdn_pool_check fails once a sync has failed.  The pool then accepts nothing until it is opened again. */
+int dsdn_pool_check(const struct dsdn_pool *pool, struct dsdn_error *error);
 
 /* dsdn_pool_fill adds bundles that are good after the state of e, at time_ms, to the batch being built, until
  * its body would be above bytes_max or its events above events_max (a first bundle goes in whatever its size

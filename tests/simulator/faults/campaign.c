@@ -58,8 +58,9 @@ SCENARIO(new_faults, 0)
     static uint64_t first;
     struct plan p;
     if (!first) first = first_seed_of_commit();
-    printf("dsdn-simulator faults %llu\n", (unsigned long long)(first + seed));
-    plan_make(&p, first + seed);
+    seed += first;
+    printf("dsdn-simulator faults %llu\n", (unsigned long long)seed);
+    plan_make(&p, seed);
     play(&p);
 }
 
