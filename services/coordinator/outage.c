@@ -291,7 +291,7 @@ uint32_t outage_post(struct coordinator *c, struct dsdn_view *blobs, struct dsdn
     struct outage *o = &c->outage;
     struct dsdn_outage_facts facts = facts_of(c);
     /* After a restart, the heights that are still unread may have them all. */
-    if (!facts.head || !c->first_head || facts.read < c->first_head) return 0;
+    if (!facts.head || facts.read < c->first_head) return 0;
     uint32_t cnt = dsdn_outage_brings(&o->rules, &facts);
     if (!cnt || dsdn_follow_sync(c->follow, error)) return 0;
     cnt = dsdn_outage_blobs(o->shelf, dsdn_follow_store(c->follow), facts.included, cnt, DSDN_SUBMIT_BYTES_MAX, o->blobs,

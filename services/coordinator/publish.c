@@ -84,7 +84,7 @@ void publish_promises(struct coordinator *c)
 static uint64_t confirmed_time(struct coordinator *c, const struct dsdn_publisher_view *view)
 {
     enum { STEP_MS = 10000 };
-    uint64_t ticks = clock_ticks(), batch_ms = dsdn_head(dsdn_engine_state(view->engine))->time_ms;
+    uint64_t ticks = clock_ticks(), batch_ms = dsdn_head(follower_state(&c->host.follower))->time_ms;
     c->confirmed_ms = c->confirmed_ms ? c->confirmed_ms + (ticks - c->confirmed_ticks) : view->now_ms;
     c->confirmed_ticks = ticks;
     if (c->confirmed_ms < view->newest.time_ms) c->confirmed_ms = view->newest.time_ms;

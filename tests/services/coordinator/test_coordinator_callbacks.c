@@ -7,7 +7,8 @@
    --wrap=joining_declare --wrap=faucet_turn --wrap=mock_turn --wrap=joining_turn --wrap=outage_turn
    --wrap=absence_turn --wrap=recovery_turn --wrap=markers_turn --wrap=rival_turn --wrap=prober_turn
    --wrap=publish_turn --wrap=trail_turn --wrap=committee_turn --wrap=coordinator_status --wrap=host_stop
-   --wrap=coordinator_health --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_submitter_state */
+   --wrap=coordinator_health --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_submitter_state
+   --wrap=dsdn_pool_check */
 /* Which parts of the coordinator each callback of its service calls, and in which order. */
 #include "tests/services/stubs.h"
 
@@ -30,6 +31,7 @@ STUB(const struct dsdn_state *, dsdn_engine_state, (const struct dsdn_engine *e)
 STUB_VOID(intake_from_peers, (struct coordinator * self, bool on), called("peers %d", on))
 STUB(int, intake_read, (struct intake * in, struct coordinator *given_c, bool *more, ERROR),
      *more = t.more_in_file, called("intake_read"), call_fails("intake_read", why))
+STUB(int, dsdn_pool_check, (const struct dsdn_pool *pool, ERROR), DSDN_OK)
 STUB(bool, intake_judge, (struct intake_queue * queue), t.more_requests)
 STUB(bool, publish_done, (const struct coordinator *self), t.published)
 STEP(coordinator_open, struct coordinator *self)

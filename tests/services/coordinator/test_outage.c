@@ -385,6 +385,9 @@ static void head_unknown(void **state)
     world.next += 5;
     assert_int_equal(outage_post(&c, blobs, &error), 0);
     pass(1);
+    c.first_head = world.height + 1;
+    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    c.first_head = world.height;
     assert_int_equal(outage_post(&c, blobs, &error), 5);
 }
 
