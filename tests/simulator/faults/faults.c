@@ -422,6 +422,7 @@ enum {
     LINGERS = 1024, /* its harm outlasts it by design, so that a further fault would not be tolerated */
     OFTEN = 2048,   /* `turn` is called again and again */
     ALL = 4096,     /* if it stays, it has no single victim */
+    PEERS = 8192,   /* it may stay only with peers: without them, whoever has missed the last blocks cannot get them */
     SICK = NODES | HARMLESS,
     FORGERY = MISUSE | SINGLE
 };
@@ -434,7 +435,7 @@ static const struct fault {
     uint32_t stays;                                 /* its weight as the fault that stays; 0: that is not tolerated */
 } faults[] = {
     {"outage", 1, CELESTIA | ALL, outage, NULL, 2},
-    {"cut", 1, CELESTIA | ALL, cut, NULL, 0},
+    {"cut", 1, CELESTIA | ALL | PEERS, cut, NULL, 2},
     {"alone", 2, CELESTIA, alone, NULL, 1},
     {"late", 1, CELESTIA, late, NULL, 0},
     {"withheld", 1, CELESTIA, withheld, NULL, 0},
@@ -514,6 +515,7 @@ static uint32_t unfit(const struct plan *p)
 uint32_t fault_weight(uint32_t kind, const struct plan *p, enum fault_use use)
 {
     if (faults[kind].flags & (unfit(p) | (use == FAULT_MISUSES ? HONEST : MISUSE) | (p->mainnet ? SHORT : 0))) return 0;
+    if (use == FAULT_STAYS && faults[kind].flags & PEERS && !p->hosts) return 0;
     if (use == FAULT_PASSES && faults[kind].flags & LINGERS) return 0;
     return use == FAULT_STAYS ? faults[kind].stays : faults[kind].weight;
 }
