@@ -255,8 +255,9 @@ static void a_recording_and_the_node_each_give_a_part(void **unused)
 {
     (void)unused;
     record(600, HONEST);
-    node_first = 590;
     restart_alone("recording");
+    turn_until("cannot serve", 1); /* by now the recording is asked rarely */
+    node_first = 590;
     becomes_whole();
     serves_all_alone();
 }
