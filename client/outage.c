@@ -9,6 +9,7 @@
 enum {
     GRACE_MS = 5000,       /* without progress before a reader goes on; a slow link needs a few seconds for one header */
     FALLBACK_MS = 3000,    /* for the fallback layers to respond */
+    OVERDUE_MS = 20000,    /* a transaction that takes longer may be in a batch that only the fallback layers have */
     SEEN_MS = 10000,       /* for them to deliver another of the batches that the home has seen */
     SEEN_BEAT_MS = 50,
     OLD_BLOCK_MS = 30000,  /* the primary makes a block every few seconds */
@@ -80,7 +81,10 @@ static bool is_unavailable(const struct follower *f)
 /* Old batches beside new blocks mean that the coordinator cannot post, which also sends batches to the fallback layers. */
 static bool needs_fallback(const struct follower *f)
 {
+    struct dsdn_follow_status log;
     if (follower_behind(f)) return is_unavailable(f);
+    dsdn_follow_status(f->follow, &log);
+    if (log.included < log.next) return true; /* an earlier command has followed them, and the primary has not caught up */
     return follower_away(f) || age_of(dsdn_da_head(f->da).time_ms) > OLD_BLOCK_MS || batch_age(f) > OLD_BATCH_MS;
 }
 
@@ -93,8 +97,10 @@ void client_outage_turn(struct dsdn *a)
 {
     struct follower *f = &a->follower;
     f->prefer_fallback = !follower_behind(f);
+    if (!a->tracker.pending || !a->outage.waiting_ms) a->outage.waiting_ms = a->tracker.pending ? clock_ticks() : 0;
     if (a->outage.fallback_ms || !*follower_layers(f)) return;
-    if (!needs_fallback(f) && (follower_behind(f) || !lacks_seen(a))) return;
+    const bool is_overdue = a->outage.waiting_ms && clock_ticks() - a->outage.waiting_ms > OVERDUE_MS;
+    if (!needs_fallback(f) && (follower_behind(f) || !(is_overdue || lacks_seen(a)))) return;
     a->outage.fallback_ms = clock_ticks();
     f->hold_fallback = false;
     follower_open_layers(f);

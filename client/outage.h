@@ -17,6 +17,7 @@ struct dsdn;
 struct outage {
     struct dsdn_shelf *certificates; /* of batches that the primary lacks, so that the next command has them too */
     uint64_t fallback_ms;            /* when the fallback layers were opened; 0: they were not */
+    uint64_t waiting_ms;             /* since when transactions have been under way; 0: none is */
     struct seen seen;                /* when catching up began */
     bool reported;                   /* the command has gone on without the primary, and the user was told */
 };

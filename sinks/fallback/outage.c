@@ -40,8 +40,9 @@ static bool resume(struct dsdn_outage *o, const struct dsdn_outage_facts *f)
 {
     if (o->start.over || !f->has_read_all) return false;
     if (!o->start.head && f->head && f->read >= f->head) o->start.head = f->read;
-    o->start.over = o->start.head && f->read > o->start.head;
-    return dsdn_outage_pending(f) && !f->shows_no_outage && dsdn_monitor_resume(&o->monitor, f->now_ms);
+    const bool is_pending = dsdn_outage_pending(f), cannot_post = (f->refusals || f->lacks_node) && !f->others_post;
+    o->start.over = o->start.head && f->read > o->start.head && !is_pending;
+    return is_pending && (cannot_post || !f->shows_no_outage) && dsdn_monitor_resume(&o->monitor, f->now_ms);
 }
 
 bool dsdn_outage_look(struct dsdn_outage *o, const struct dsdn_outage_facts *f)

@@ -4,8 +4,8 @@
  * includes.
  *
  * Nor is the outage itself stored.  A process that has read all it can, and finds that the primary lacks batches of its log, resumes
- * the outage at once, unless those are stray batches, as a failover test leaves them.  That holds until it sees the primary make a
- * block; afterwards only the monitor begins an outage.
+ * the outage at once.  If they look like stray ones, as a failover test leaves them, it does so at the first failure to post them.
+ * Once the primary has made a block and has all batches, only the monitor begins an outage.
  *
  * A plain state machine: it is told what was seen, and its answers depend on nothing else.
  *
@@ -48,7 +48,7 @@ struct dsdn_outage {
     } back;
     uint64_t reconciled, given_up; /* batches that the primary got; that failed too often in a row */
     struct {
-        bool over;     /* the primary has made a block in this process's time */
+        bool over;     /* the primary has made a block in this process's time, and lacked nothing */
         uint64_t head; /* the first height at which all had been read; 0: none yet */
     } start;
     uint64_t let_go;               /* batches below need not be in the signer's memory */

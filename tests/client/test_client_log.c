@@ -30,7 +30,7 @@ static char notice[256];
 
 static struct situation {
     int why, block_age_ms, batch_age_ms;
-    bool behind, away, fallback_current, from_peers;
+    bool uncopied, behind, away, fallback_current, from_peers;
 } now;
 
 INSTEAD(uint64_t, clock_ticks, (void))
@@ -82,7 +82,7 @@ INSTEAD(void, dsdn_follow_status, (const struct dsdn_follow *f, struct dsdn_foll
 {
     (void)f;
     *status =
-        (struct dsdn_follow_status){.newest.time_ms = (uint64_t)(NOW_MS - now.block_age_ms), .settled = 7};
+        (struct dsdn_follow_status){.newest.time_ms = (uint64_t)(NOW_MS - now.block_age_ms), .settled = 7, .next = now.uncopied};
 }
 
 INSTEAD(struct dsdn_da_head, dsdn_da_head, (const struct dsdn_da *da))
@@ -137,6 +137,7 @@ static void fallback_layers_are_opened_once_and_only_when_needed(void **unused)
         {{.block_age_ms = 30001}, true},
         {{.batch_age_ms = 150001}, true},
         {{.away = true}, true},
+        {{.uncopied = true}, true},
         {{.behind = true, .batch_age_ms = 150001}, false},
         {{.behind = true, .why = DSDN_E_AGAIN}, true},
         {{.behind = true, .why = DSDN_E_MALFORMED}, true},
@@ -156,6 +157,20 @@ static void fallback_layers_are_opened_once_and_only_when_needed(void **unused)
         assert_int_equal(opened_cnt, cases[i].needed);
         assert_int_equal(client.outage.fallback_ms, cases[i].needed ? TICKS : 0);
     }
+}
+
+static void an_overdue_transaction_opens_the_fallback_layers(void **unused)
+{
+    (void)unused;
+    begin((struct situation){.behind = false});
+    client.follower.options.fallback = "layers";
+    client.tracker.pending = (void *)&client;
+    for (uint64_t waited_ms = 0; waited_ms <= 30000; waited_ms += 10000) {
+        ticks = TICKS + waited_ms;
+        client_outage_turn(&client);
+        assert_int_equal(opened_cnt, waited_ms > 20000);
+    }
+    ticks = TICKS;
 }
 
 static void the_bound_of_a_home_only_rises(void **unused)
@@ -478,6 +493,7 @@ int main(void)
         TEST(fallback_layers_are_opened_once_and_only_when_needed),
         TEST(fallback_layers_have_three_seconds_to_respond),
         TEST(the_bound_of_a_home_only_rises),
+        TEST(an_overdue_transaction_opens_the_fallback_layers),
         TEST(a_reader_with_a_log_goes_on_after_five_seconds),
         TEST(each_outage_is_reported_once),
         TEST(a_copy_is_replaced_if_it_is_missing_or_more_than_16_heights_behind),

@@ -506,6 +506,12 @@ static void restarted(void **state)
     f.shows_no_outage = false;
     assert_true(dsdn_outage_look(&o, &f) && o.monitor.status == DSDN_PRIMARY_DEGRADED && dsdn_outage_offers(&o, &f));
 
+    dsdn_outage_init(&o, &options, f.now_ms); /* blocks arrive, and it is the posting that fails */
+    f.shows_no_outage = true;
+    for (f.head = f.read; f.read < 75; f.head = ++f.read) assert_false(dsdn_outage_look(&o, &f));
+    f.refusals = 1;
+    assert_true(dsdn_outage_look(&o, &f) && dsdn_outage_away(&o));
+
     dsdn_outage_init(&o, &(struct dsdn_outage_options){.batches = 1}, f.now_ms); /* without layers */
     assert_false(dsdn_outage_look(&o, &f));
 
@@ -514,6 +520,7 @@ static void restarted(void **state)
         dsdn_outage_init(&o, &options, f.now_ms);
         dsdn_outage_look(&o, &f);
         f.read = f.head += blocks;
+        dsdn_outage_look(&o, &f);
         f.now_ms += 30 * S;
         assert_false(dsdn_outage_certifies(&o, &f));
         f.worked_ms = f.now_ms;
