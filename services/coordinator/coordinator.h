@@ -10,6 +10,7 @@
 #include "services/coordinator/days.h"
 #include "services/coordinator/drills.h"
 #include "services/coordinator/faucet.h"
+#include "services/coordinator/fees.h"
 #include "services/coordinator/fitness.h"
 #include "services/coordinator/handoff.h"
 #include "services/coordinator/intake.h"
@@ -62,6 +63,7 @@ struct coordinator {
     const struct dsdn_catalogue *catalogue;
     struct ledger *ledger; /* NULL: the catalogue is the storage network's (ledger.h) */
     struct dsdn_celestia_account account;
+    struct fees fees;
     struct fitness fitness;
     uint64_t probe_ms;    /* when Celestia may be probed again (publish.c) */
     bool probed_account;  /* since it was last seen with funds */
@@ -70,6 +72,9 @@ struct coordinator {
     uint64_t self_dealing; /* suspected receipts since the start */
     uint64_t first_head; /* Celestia's newest height at the start: what is above is newer than this process; 0: not known yet */
     uint64_t saw_height; /* the highest height that was read since the start */
+    /* A Unix time that others have confirmed, and when (publish.c). */
+    uint64_t confirmed_ms, confirmed_ticks;
+    uint64_t pool_sound_ms; /* when the pool last had no failed sync */
     uint64_t origin_lag; /* origin_lag_max in the state before the next height */
     uint8_t receipt_signature[64]; /* of the receipt that was signed last */
     bool advised;                  /* tuning.h */
@@ -100,6 +105,8 @@ bool publish_done(const struct coordinator *c);
 
 /* Whether its Celestia node refuses blobs, as far as the latest attempts show. */
 bool coordinator_is_refused(const struct coordinator *c);
+/* Its own Celestia node is down, while heights arrive from other sources. */
+bool coordinator_lacks_node(const struct coordinator *c);
 /* Adds the reasons why a transaction that is submitted now would not be published soon. */
 void coordinator_health(const struct coordinator *c, struct health *h);
 void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t);

@@ -30,7 +30,7 @@ static char notice[256];
 
 static struct situation {
     int why, block_age_ms, batch_age_ms;
-    bool behind, away, fallback_current, from_peers;
+    bool uncopied, behind, away, fallback_current, from_peers;
 } now;
 
 INSTEAD(uint64_t, clock_ticks, (void))
@@ -82,7 +82,7 @@ INSTEAD(void, dsdn_follow_status, (const struct dsdn_follow *f, struct dsdn_foll
 {
     (void)f;
     *status =
-        (struct dsdn_follow_status){.newest.time_ms = (uint64_t)(NOW_MS - now.block_age_ms), .settled = 7};
+        (struct dsdn_follow_status){.newest.time_ms = (uint64_t)(NOW_MS - now.block_age_ms), .settled = 7, .next = now.uncopied};
 }
 
 INSTEAD(struct dsdn_da_head, dsdn_da_head, (const struct dsdn_da *da))
@@ -137,6 +137,7 @@ static void fallback_layers_are_opened_once_and_only_when_needed(void **unused)
         {{.block_age_ms = 30001}, true},
         {{.batch_age_ms = 150001}, true},
         {{.away = true}, true},
+        {{.uncopied = true}, true},
         {{.behind = true, .batch_age_ms = 150001}, false},
         {{.behind = true, .why = DSDN_E_AGAIN}, true},
         {{.behind = true, .why = DSDN_E_MALFORMED}, true},
@@ -156,6 +157,47 @@ static void fallback_layers_are_opened_once_and_only_when_needed(void **unused)
         assert_int_equal(opened_cnt, cases[i].needed);
         assert_int_equal(client.outage.fallback_ms, cases[i].needed ? TICKS : 0);
     }
+}
+
+static void an_overdue_transaction_opens_the_fallback_layers(void **unused)
+{
+    (void)unused;
+    begin((struct situation){.behind = false});
+    client.follower.options.fallback = "layers";
+    client.tracker.pending = (void *)&client;
+    for (uint64_t waited_ms = 0; waited_ms <= 30000; waited_ms += 10000) {
+        ticks = TICKS + waited_ms;
+        client_outage_turn(&client);
+        assert_int_equal(opened_cnt, waited_ms > 20000);
+    }
+    ticks = TICKS;
+}
+
+static void the_bound_of_a_home_only_rises(void **unused)
+{
+    static const uint8_t network[32] = {1}, another[32] = {2};
+    static const struct {
+        struct dsdn_sys_row_head head;
+        bool is_older;
+    } states[] = {{{.time_ms = 50, .sequence = 5}, false}, {{.time_ms = 40, .sequence = 4}, true}, {{.time_ms = 50, .sequence = 4}, true},
+                  {{.time_ms = 49, .sequence = 5}, false}, /* these two follow a rollback */
+                  {{.time_ms = 60, .sequence = 3}, false}, {{.time_ms = 55, .sequence = 2}, true}};
+    struct path dir = scratch_make();
+    (void)unused;
+    for (size_t i = 0; i < COUNT(states); i++) {
+        const struct seen before = seen_load(dir.text, network);
+        assert_int_equal(seen_is_newer(before, &states[i].head), states[i].is_older);
+        seen_raise(dir.text, network, &states[i].head);
+        assert_int_equal(seen_load(dir.text, network).time_ms, states[i].is_older ? before.time_ms : states[i].head.time_ms);
+    }
+    assert_int_equal(seen_load(dir.text, another).batch_cnt, 0);
+    scratch_remove(&dir);
+
+    begin((struct situation){.behind = false}); /* the primary works, but may lack what the quorum has certified */
+    client.follower.options.fallback = "layers";
+    client.outage.seen = (struct seen){NOW_MS, 2};
+    client_outage_turn(&client);
+    assert_int_equal(opened_cnt, 1);
 }
 
 static void fallback_layers_have_three_seconds_to_respond(void **unused)
@@ -450,6 +492,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(fallback_layers_are_opened_once_and_only_when_needed),
         TEST(fallback_layers_have_three_seconds_to_respond),
+        TEST(the_bound_of_a_home_only_rises),
+        TEST(an_overdue_transaction_opens_the_fallback_layers),
         TEST(a_reader_with_a_log_goes_on_after_five_seconds),
         TEST(each_outage_is_reported_once),
         TEST(a_copy_is_replaced_if_it_is_missing_or_more_than_16_heights_behind),
