@@ -2,6 +2,7 @@
 #include "apps/dsdn/image_build.h"
 
 #include "client/catalog/publish.h"
+#include "client/deploy/outgoing.h"
 #include "client/money/rent.h"
 #include "sinks/exec/qemu/machine.h"
 #include "views/address.h"
@@ -91,11 +92,16 @@ static int build(struct image_builder *builder, const char *name, const char *re
                       : local_base(builder, name, image, error);
 }
 
+static bool names_own_image(const char *const *names, size_t cnt)
+{
+    return cnt == 2 && local_image_is_reference(names[1]);
+}
+
 static int build_all(struct image_builder *builder, const char *const *names, size_t cnt, struct built *b,
                      struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    if (cnt == 2 && local_image_is_reference(names[1])) return build(builder, names[0], names[1], b, error);
+    if (names_own_image(names, cnt)) return build(builder, names[0], names[1], b, error);
     for (size_t i = 0; !rc && i < cnt; i++) rc = build(builder, names[i], NULL, b, error);
     if (cnt) return rc;
     for (const char *const *name = image_build_names; !rc && *name; name++)
@@ -133,6 +139,8 @@ static int publish(struct session *s, struct image_source *source, const struct 
     struct built *b = calloc(1, sizeof *b);
     if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of bases");
     int rc = build_all(&source->builder, arguments->items + 1, arguments->cnt - 1, b, error);
+    if (!rc && names_own_image(arguments->items + 1, arguments->cnt - 1))
+        rc = outgoing_check_base(s->client, b->images, s->options->force, error);
     if (!rc) rc = agent_begin(s->client, AGENT_WRITES, error);
     if (!rc) rc = catalog_publish(source, b->entries, b->cnt, &terms, error);
     for (size_t i = 0; i < b->cnt; i++) local_image_free(&b->images[i]);
@@ -186,6 +194,7 @@ static int command_image(void *options, const struct cli_arguments *arguments, s
 
 static const struct cli_option build_options[] = {
     {"refresh", 0, CLI_FLAG, NULL, AT(image.refresh), .doc = "build again with the newest packages"},
+    {"force", 0, CLI_FLAG, NULL, AT(force), .doc = "publish an image that has a secret of .env"},
     {"llama", 0, CLI_TEXT, "DIR", CLI_OWN(own, llama_folder), .words = "DIR",
      .doc = "make the base llama from this build of llama.cpp (default: conda-forge's)"},
     {"local", 0, CLI_FLAG, NULL, AT(local), .doc = "export the base of your cache, not the network's"},
@@ -198,7 +207,7 @@ static const struct cli_scope image_scopes[] = {
     {.options = "--request --approver", .only_with = "delegate"},
     {.options = "--llama", .only_with = "build"},
     {.options = "--local", .only_with = "build export"},
-    {.options = "--copies --days", .only_with = "publish"},
+    {.options = "--copies --days --force", .only_with = "publish"},
     {.options = "--gas-price --wait", .only_with = "publish delegate"},
     {.options = NULL}};
 

@@ -19,6 +19,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -258,8 +259,23 @@ int await_result(const struct session *s, const uint8_t workload[32], struct dsd
     return dsdn_fail(error, rc, "stopped; the workload continues, and `dsdn result %s` fetches its result", hex);
 }
 
-static int submit(const struct session *s, const struct dsdn_run_options *run, uint8_t workload[32], struct dsdn_error *error)
+/* A pipe can be read only once, and the check on what is sent needs it too.  The caller frees *bytes. */
+static int read_piped_input(const struct session *s, struct dsdn_run_options *run, uint8_t **bytes,
+                            struct dsdn_error *error)
 {
+    const char *path = client_input_path(run->input);
+    if (!path || !client_is_stream(path)) return DSDN_OK;
+    const int rc =
+        client_read_input(&s->client->options, path, DSDN_WASM_INPUT_MAX, bytes, &run->input_len, error);
+    run->input = NULL;
+    run->input_bytes = *bytes;
+    return rc;
+}
+
+static int submit(const struct session *s, const struct dsdn_run_options *given, uint8_t workload[32], struct dsdn_error *error)
+{
+    struct dsdn_run_options copy = *given, *run = &copy;
+    uint8_t *input = NULL;
     struct privacy privacy = privacy_of(s->options, &own.on);
     const struct work_terms terms = {.auction = s->options->market.auction,
                                      .contract = s->options->market.contract,
@@ -269,10 +285,12 @@ static int submit(const struct session *s, const struct dsdn_run_options *run, u
     struct named_image n;
     int rc = named_image_open(&n, s->options, &s->client->options, s->client, names_image(run->program) ? run->program : NULL, error);
     const struct outgoing_run sent = {run, n.run.image, terms.privacy != NULL, s->options->force};
+    if (!rc) rc = read_piped_input(s, run, &input, error);
     if (!rc) rc = outgoing_check_run(s->client, &sent, error);
     if (!rc) rc = image_run_submit(&n.run, run, &terms, workload, error);
     if (!rc && terms.contract && s->client->connected) services_warn_of_contract(s->client, terms.contract);
     if (!dsdn_zero32(workload)) privacy_describe(&privacy);
+    free(input);
     return named_image_close(&n, rc);
 }
 

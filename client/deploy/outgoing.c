@@ -98,17 +98,45 @@ static int holds_own_key(const struct outgoing_file *f, bool *holds, struct dsdn
     return rc;
 }
 
+/* These have no dsdn.yaml, so only --force overrides. */
+static void report_without_project(struct outgoing *o, const char *name, const char *reason)
+{
+    if (o->force)
+        report(o, false, name, reason, "it becomes public, so change that secret");
+    else if (o->is_base)
+        report(o, true, name, reason, "a base is public, so take it out, or publish it anyway with --force");
+    else
+        report(o, true, name, reason,
+               "all of a run is public, so use --local or --on, or publish it anyway with --force");
+}
+
 static void report_public_credential(struct outgoing *o, const char *name, enum credential kind,
                                      const char *reason)
 {
-    if (o->is_run)
-        report(o, !o->force, name, reason,
-               "the files of a run are public, so use --local or --on, or publish it anyway with --force");
+    if (o->is_run || o->is_base)
+        report_without_project(o, name, reason);
     else if (kind == CREDENTIAL_PRIVATE_KEY)
         report(o, true, name, reason, "move it out of the project, or " LEAVE_OUT);
     else
         report(o, !o->force, name, reason,
                o->force ? LEAVE_OUT : LEAVE_OUT ", or publish anyway with --force");
+}
+
+/* Such as example.env.  A site has no use for one, and the values of .env are sought in it anyway. */
+static bool is_settings_template(const struct outgoing *o, const struct outgoing_file *f)
+{
+    const char *name = layout_last_part(f->name);
+    return !o->is_site && strstr(name, "env") && secrets_is_template(name);
+}
+
+/* `COPY . .` takes these along.  Other authors' images have harmless ones, so this only warns. */
+static void check_foreign_name(struct outgoing *o, const struct outgoing_file *f)
+{
+    const char *name = layout_last_part(f->name);
+    const bool is_login = strstr(f->name, "/.ssh/id_") && strcmp(layout_extension(name), ".pub") != 0;
+    if (o->audience == OUTGOING_PUBLIC && f->content.size && (is_login || secrets_is_dotenv(name)))
+        report(o, false, f->name, ": it seems to hold keys or passwords",
+               "it becomes public, so change any that are yours");
 }
 
 static int check_credential(struct outgoing *o, const struct outgoing_file *f, bool *found,
@@ -119,6 +147,7 @@ static int check_credential(struct outgoing *o, const struct outgoing_file *f, b
     int rc = holds_own_key(f, &is_own_key, error);
     if (!rc && is_own_key && o->audience == OUTGOING_PUBLIC) return dsdn_secret_refuse(f->name, error);
     if (!rc) rc = secrets_examine((const char *[]){f->name, f->other_name, NULL}, &f->content, &kind, error);
+    if (!rc && kind == CREDENTIAL_LIKELY && is_settings_template(o, f)) kind = CREDENTIAL_NONE;
     if (rc || !(*found = kind || is_own_key)) return rc;
     const char *reason =
         kind == CREDENTIAL_PRIVATE_KEY ? " has a private key" : ": it seems to hold keys or passwords";
@@ -141,7 +170,8 @@ static bool counts_in(const struct outgoing *o, const struct outgoing_file *f, s
 {
     const struct secret_values *values = &o->around.values;
     if (secrets_is_whole_file(values, value))
-        return (o->is_site && o->is_built) || f->content.size == strlen(values->texts.items[value]);
+        return (o->is_site && o->is_built) ||
+               (f->content.size == strlen(values->texts.items[value]) && !is_settings_template(o, f));
     return !f->is_foreign || !secrets_is_word(values, value);
 }
 
@@ -151,9 +181,8 @@ static void report_value(struct outgoing *o, const char *name, size_t value)
     (void)snprintf(reason, sizeof reason, " has %.120s", o->around.values.labels.items[value]);
     if (o->audience == OUTGOING_CHOSEN && !o->is_built)
         report(o, false, name, reason, "it is sent, encrypted");
-    else if (o->is_run)
-        report(o, !o->force, name, reason,
-               "the files of a run are public, so use --local or --on, or publish it anyway with --force");
+    else if (o->is_run || o->is_base)
+        report_without_project(o, name, reason);
     else if (o->earlier_values[value])
         report(
             o, false, name, reason,
@@ -274,6 +303,7 @@ int outgoing_file(struct outgoing *o, const struct outgoing_file *f, struct dsdn
     if (allowed && !is_public) return DSDN_OK;
     if (!f->is_foreign) rc = check_credential(o, f, &found, error);
     if (!rc && !allowed) rc = check_values(o, f, &found, error);
+    if (!rc && !found && f->is_foreign) check_foreign_name(o, f);
     if (!rc && !found && !f->is_foreign && !f->is_named) check_lists(o, f);
     return rc;
 }

@@ -9,7 +9,7 @@
  *     outgoing_file(&o, &file, error);       each file
  *     return outgoing_end(&o, rc, error);    the warnings, and the first refusal
  *
- * outgoing.c has the rules, and outgoing_lists.c the three lists of files.  USAGE: a file is refused. */
+ * outgoing.c has the rules, and outgoing_lists.c the lists of files.  USAGE: a file is refused. */
 #ifndef DSDN_CLIENT_DEPLOY_OUTGOING_H
 #define DSDN_CLIENT_DEPLOY_OUTGOING_H
 
@@ -38,6 +38,9 @@ struct outgoing_run {
     bool is_private, force;
 };
 int outgoing_check_run(const struct dsdn *client, const struct outgoing_run *run, struct dsdn_error *error);
+/* An image of the user's that `dsdn image publish` makes a base of. */
+int outgoing_check_base(const struct dsdn *client, const struct local_image *image, bool force,
+                        struct dsdn_error *error);
 
 /* ---- outgoing.c ---- */
 
@@ -52,7 +55,7 @@ enum outgoing_audience {
 struct outgoing {
     enum outgoing_audience audience;
     bool is_site, is_built; /* the second: by a script, during this deployment */
-    bool is_run;            /* of `dsdn run`, which has no dsdn.yaml */
+    bool is_run, is_base;   /* these have no dsdn.yaml */
     bool force;
     struct outgoing_earlier earlier;
     size_t layer; /* that is being checked */

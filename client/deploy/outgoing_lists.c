@@ -152,7 +152,7 @@ int outgoing_check_service(struct project *p, const struct local_image *image,
 /* ---- runs ---- */
 
 /* What is missing or is no regular file is left to the run: it reports the first, and a pipe can be read
- * only once. */
+ * only once.  `dsdn run` therefore gives the bytes of a pipe. */
 static int check_path(struct outgoing *o, const char *path, const char *name, struct dsdn_error *error)
 {
     char real[PATH_MAX];
@@ -167,6 +167,32 @@ static int check_path(struct outgoing *o, const char *path, const char *name, st
     const int rc = outgoing_file(o, &f, error);
     close(f.content.fd);
     return rc;
+}
+
+static int check_bytes(struct outgoing *o, const char *name, const void *bytes, size_t len,
+                       struct dsdn_error *error)
+{
+    const struct outgoing_file f = {name, NULL, {name, bytes, -1, .size = len}, .is_named = true};
+    return bytes ? outgoing_file(o, &f, error) : DSDN_OK;
+}
+
+/* As a word of a command, 64 hex digits are likelier to be a hash than a key, so only values are sought. */
+static int check_words(struct outgoing *o, const char *name, const char *const *words, size_t cnt,
+                       struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (size_t i = 0; !rc && i < cnt; i++) {
+        const struct file_content content = {name, (const uint8_t *)words[i], -1, .size = strlen(words[i])};
+        rc = outgoing_file(o, &(struct outgoing_file){name, NULL, content, .is_foreign = true}, error);
+    }
+    return rc;
+}
+
+static int check_command(struct outgoing *o, const struct dsdn_run_options *options, struct dsdn_error *error)
+{
+    int rc = check_bytes(o, "the input", options->input_bytes, options->input_len, error);
+    if (!rc) rc = check_words(o, "an argument", options->arguments, options->argument_cnt, error);
+    return rc ? rc : check_words(o, "a variable", options->environment, options->environment_cnt, error);
 }
 
 /* The run refuses these itself, and --force does not change that. */
@@ -199,6 +225,11 @@ static int check_folder(struct outgoing *o, const char *folder, struct dsdn_erro
     return rc;
 }
 
+static int learn_here(struct outgoing *o, struct dsdn_error *error)
+{
+    return access(".", R_OK) ? DSDN_OK : surroundings_learn(&o->around, ".", "", false, error);
+}
+
 static int learn_beside(struct outgoing *o, const char *file, struct dsdn_error *error)
 {
     char folder[PATH_MAX];
@@ -214,12 +245,13 @@ static int check_run(struct outgoing *o, const struct outgoing_run *run, const s
     const char *const files[] = {run->options->program, client_input_path(run->options->input),
                                  run->options->store};
     const size_t file_cnt = sizeof files / sizeof *files;
-    int rc = access(".", R_OK) ? DSDN_OK : surroundings_learn(&o->around, ".", "", false, error);
+    int rc = learn_here(o, error);
     for (size_t i = 0; !rc && i < file_cnt; i++) rc = learn_beside(o, files[i], error);
     for (size_t i = 0; !rc && i < folders->cnt; i++)
         rc = surroundings_learn(&o->around, folders->items[i], "", false, error);
     if (!rc && image) rc = learn_packages(o, image, NULL, error);
 
+    if (!rc) rc = check_command(o, run->options, error);
     for (size_t i = image != NULL; !rc && i < file_cnt; i++) rc = check_path(o, files[i], NULL, error);
     if (!rc && image && *image->sources) surroundings_enter(&o->around, image->sources);
     if (!rc && image) rc = check_image(o, image, error);
@@ -251,4 +283,15 @@ int outgoing_check_run(const struct dsdn *client, const struct outgoing_run *run
     const int rc = folders.failed ? folder_no_memory(error) : check_run(&o, run, &folders, error);
     word_list_free(&folders);
     return outgoing_end(&o, rc, error);
+}
+
+/* ---- bases ---- */
+
+int outgoing_check_base(const struct dsdn *client, const struct local_image *image, bool force,
+                        struct dsdn_error *error)
+{
+    struct outgoing o = {
+        .audience = OUTGOING_PUBLIC, .is_base = true, .force = force, .around.client = client};
+    const int rc = learn_here(&o, error);
+    return outgoing_end(&o, rc ? rc : check_image(&o, image, error), error);
 }

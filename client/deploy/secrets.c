@@ -9,11 +9,13 @@
 #include <ctype.h>
 #include <fnmatch.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 enum {
     SECRET_MIN = 8, /* shorter values occur by chance */
     WORD_MAX = 19,
+    NAME_CAP = 256,
     DOTENV_MAX = 1 << 20
 };
 
@@ -60,6 +62,17 @@ static const struct secret {
                {"credentials", "aws_secret_access_key", false},
                {"wp-config.php*", "DB_PASSWORD", false}};
 
+/* A manual or a program that only quotes a key does not begin with it. */
+static int begins_with_key(const struct file_content *content, enum credential *found,
+                           struct dsdn_error *error)
+{
+    char head[sizeof "-----BEGIN PGP PRIVATE KEY BLOCK-----" + sizeof "ENCRYPTED"] = "";
+    const int rc = file_content_read(content, 0, (uint8_t *)head, MIN(sizeof head - 1, content->size), error);
+    head[strcspn(head, "\n")] = 0;
+    if (!rc && fnmatch("-----BEGIN *PRIVATE KEY*-----*", head, 0) == 0) *found = CREDENTIAL_LIKELY;
+    return rc;
+}
+
 int secrets_examine(const char *const *names, const struct file_content *content, enum credential *found,
                     struct dsdn_error *error)
 {
@@ -73,29 +86,86 @@ int secrets_examine(const char *const *names, const struct file_content *content
         if (rc) return rc;
         if (has_mark) *found = s->is_certain ? CREDENTIAL_PRIVATE_KEY : CREDENTIAL_LIKELY;
     }
-    return DSDN_OK;
+    const bool is_page = strcmp(layout_extension(*names), ".html") == 0;
+    return *found || !content->size || is_page ? DSDN_OK : begins_with_key(content, found, error);
 }
 
 /* ---- the values of a .env ---- */
 
+bool secrets_is_template(const char *file_name)
+{
+    static const char *const templates[] = {"*example*", "*sample*", "*template*", "*.dist", NULL};
+    return context_matches(templates, file_name);
+}
+
 bool secrets_is_dotenv(const char *file_name)
 {
     static const char *const dotenvs[] = {PRIVATE_DOTENV, NULL};
-    static const char *const templates[] = {"*example*", "*sample*", "*template*", "*.dist", NULL};
-    return context_matches(dotenvs, file_name) && !context_matches(templates, file_name);
+    return context_matches(dotenvs, file_name) && !secrets_is_template(file_name);
 }
 
-/* Frameworks put the variables with these prefixes into pages on purpose. */
+/* Capital and small letters count as the same. */
+static bool is_like(const char *const *patterns, const char *text)
+{
+    while (*patterns && fnmatch(*patterns, text, FNM_CASEFOLD) != 0) patterns++;
+    return *patterns;
+}
+
+/* Frameworks and payment services mean these variables for pages. */
+static bool is_for_pages(const char *name)
+{
+    static const char *const patterns[] = {"*PUBLIC_*",     "VITE_*",    "REACT_APP_*",
+                                           "VUE_APP_*",     "NG_APP_*",  "GATSBY_*",
+                                           "*PUBLISHABLE*", "*SITE_KEY", NULL};
+    return is_like(patterns, name);
+}
+
+/* It erases the words that only contain such a part. */
+static bool sounds_secret(char *name)
+{
+    static const char *const harmless[] = {"KEYCLOAK", "KEYWORD", "TOKENIZER", "PASSPORT", NULL};
+    static const char *const parts[] = {"*KEY*", "*SECRET*", "*TOKEN*", "*PASS*", "*CREDENTIAL*", NULL};
+    for (const char *const *word = harmless; *word; word++)
+        for (char *at; (at = strcasestr(name, *word));) memset(at, '_', strlen(*word));
+    return is_like(parts, name);
+}
+
+/* Manuals, and the defaults in a program, have the same text. */
+static bool is_placeholder(const char *value)
+{
+    static const char *const patterns[] = {"PASSWORD",        "POSTGRES",      "CHANGEME",
+                                           "CHANGE[-_]ME",    "<*>",           "YOUR[-_]*KEY",
+                                           "YOUR[-_]*SECRET", "YOUR[-_]*HERE", NULL};
+    const bool is_reference = *value == '$' && !value[1 + strspn(value + 1, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_")];
+    return is_reference || is_like(patterns, value);
+}
+
+static bool has_password(const char *value)
+{
+    static const char *const any[] = {"*://*:*@*", NULL};
+    static const char *const usual[] = {"*:PASSWORD@*", "*:POSTGRES@*", "*:CHANGEME@*", NULL};
+    return is_like(any, value) && !is_like(usual, value);
+}
+
+/* Such as TOKEN_ENDPOINT=https://example.com/token.  The address of a webhook has its secret in the path,
+ * which then has digits. */
+static bool is_plain_address(const char *name, const char *value)
+{
+    static const char *const names[] = {"*_URL", "*_URI", "*_ENDPOINT", NULL};
+    static const char *const urls[] = {"HTTP://*", "HTTPS://*", NULL};
+    const char *path = is_like(urls, value) ? strstr(value, "//") + 2 : value;
+    if (path != value) path += strcspn(path, "/?#@");
+    return is_like(names, name) && (!*path || *path == '/') &&
+           !path[strspn(path, "abcdefghijklmnopqrstuvwxyz/-_.")];
+}
+
 static bool is_secret(const char *variable)
 {
-    static const char *const for_pages[] = {"*PUBLIC_*=*", "VITE_*",   "REACT_APP_*", "VUE_APP_*",
-                                            "NG_APP_*",    "GATSBY_*", NULL};
-    static const char *const private[] = {"*KEY*=*",        "*SECRET*=*", "*TOKEN*=*", "*PASS*=*",
-                                          "*CREDENTIAL*=*", "*://*:*@*",  NULL};
-    static const char *const placeholders[] = {"password", "postgres", "changeme", NULL};
+    char name[NAME_CAP];
     const char *value = strchr(variable, '=') + 1;
-    return context_matches(private, variable) && !context_matches(for_pages, variable) &&
-           strlen(value) >= SECRET_MIN && !layout_is_one_of(value, placeholders);
+    (void)snprintf(name, sizeof name, "%.*s", (int)(value - 1 - variable), variable);
+    if (strlen(value) < SECRET_MIN || is_for_pages(name) || is_placeholder(value)) return false;
+    return has_password(value) || (!is_plain_address(name, value) && sounds_secret(name));
 }
 
 /* Such as KEY_FILE=certs/server.key. */
@@ -128,6 +198,32 @@ static void add_value(struct secret_values *values, const char *variable, const 
     free(quoted);
 }
 
+/* Libraries also take `NAME: value` and backquotes, and some end a plain value at any #.  This adds what
+ * they would read from a line, so that one which dotenv_parse refuses hides nothing. */
+static void read_loosely(const char *line, struct word_list *variables)
+{
+    line += strspn(line, " \t");
+    if (strncmp(line, "export ", strlen("export ")) == 0) line += strlen("export ");
+    line += strspn(line, " \t");
+    const size_t name_len = strcspn(line, " \t=:#\n");
+    const char *value = line + name_len + strspn(line + name_len, " \t");
+    if (!name_len || (*value != '=' && *value != ':')) return;
+    value += 1 + strspn(value + 1, " \t");
+    const char *end = *value && strchr("\"'`", *value) ? strchr(value + 1, *value) : NULL;
+    const bool is_literal = end && *value == '\'';
+    size_t len = end ? (size_t)(end - ++value) : strcspn(value, "#\r\n");
+    while (len && isspace((unsigned char)value[len - 1])) len--;
+    if (is_literal || !memmem(value, len, "${", 2))
+        word_list_add(variables, "%.*s=%.*s", (int)name_len, line, (int)len, value);
+}
+
+static bool is_repeated(const struct word_list *variables, size_t i)
+{
+    for (size_t earlier = 0; earlier < i; earlier++)
+        if (strcmp(variables->items[earlier], variables->items[i]) == 0) return true;
+    return false;
+}
+
 int secrets_read_dotenv(struct secret_values *values, const char *path, const char *name,
                         struct dsdn_error *error)
 {
@@ -138,8 +234,11 @@ int secrets_read_dotenv(struct secret_values *values, const char *path, const ch
     char *lines = strdup(text);
     if (dotenv_parse(text, &variables, &doubtful, NULL)) /* it stops at the first line that it refuses */
         for (char *rest = lines; rest;) (void)dotenv_parse(strsep(&rest, "\n"), &variables, &doubtful, NULL);
+    for (const char *line = text; *line; line += strcspn(line, "\n"), line += *line != 0)
+        read_loosely(line, &variables);
     for (size_t i = 0; i < variables.cnt; i++)
-        if (is_secret(variables.items[i]) && !names_file(path, strchr(variables.items[i], '=') + 1))
+        if (is_secret(variables.items[i]) && !is_repeated(&variables, i) &&
+            !names_file(path, strchr(variables.items[i], '=') + 1))
             add_value(values, variables.items[i], name);
     if (strlen(text) >= SECRET_MIN && strchr(text, '=')) {
         word_list_add(&values->texts, "%s", text);

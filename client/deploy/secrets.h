@@ -1,7 +1,8 @@
 /* secrets.h: recognises keys and passwords.  outgoing.h decides what follows.
  *
  * The files of other tools are known by their usual names and a mark in their content, so a page may show a
- * key.  The values of a .env are sought in any file. */
+ * key.  Any other file counts if it begins with a private key.  The values of a .env are sought in
+ * any file. */
 #ifndef DSDN_CLIENT_DEPLOY_SECRETS_H
 #define DSDN_CLIENT_DEPLOY_SECRETS_H
 
@@ -20,7 +21,9 @@ struct secret_values {
     struct word_list labels; /* "the value of API_KEY from .env", or "the text of .env" */
 };
 
-/* False also for a template, such as .env.example. */
+/* Such as .env.example or sample.env. */
+bool secrets_is_template(const char *file_name);
+/* False also for a template. */
 bool secrets_is_dotenv(const char *file_name);
 /* Adds the secret values of a .env, and its whole text.  The labels call it `name`. */
 int secrets_read_dotenv(struct secret_values *values, const char *path, const char *name,

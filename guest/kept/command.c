@@ -2,14 +2,16 @@
  * nothing from the image.  It runs in a confined child, so that reading holds up no visitor. */
 #include "guest/kept/private.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <time.h>
 #include <unistd.h>
 
-enum { SEARCH_BYTES = 1 << 20, USAGE = 2 };
+enum { SEARCH_BYTES = 1 << 20, USAGE = 2, MISSED_LEN = 280, MISSED_PATH_LEN = 180 };
 
 struct listing {
     struct kept *k;
@@ -151,6 +153,44 @@ static int discard(struct kept *k, char *const *paths)
     return done ? 0 : complain("cannot note what to discard");
 }
 
+/* ---- what is written between the owner's check and the stop ---- */
+
+struct missed {
+    struct kept *k;
+    char names[MISSED_LEN + MISSED_PATH_LEN + sizeof ", "];
+    size_t unnamed_cnt;
+};
+
+static bool find_missed(void *self, const char *path, const struct stat *st)
+{
+    struct missed *m = self;
+    struct kept *k = m->k;
+    if (!is_savable(st) || S_ISDIR(st->st_mode) || ns_of(st->st_ctim) < k->checked_ns) return true;
+    if (!may_be_late(k, st) || ((k->g->keeps || kept_is_asked(k)) && is_kept(k, path, st))) return true;
+    if (!kept_may_matter(kept_kind_name(kind_of(k, path, st)), path, (uint64_t)st->st_size)) return true;
+    const size_t len = strlen(m->names);
+    if (len >= MISSED_LEN)
+        m->unnamed_cnt++;
+    else if (!is_as_shipped(k, path))
+        (void)snprintf(m->names + len, sizeof m->names - len, "%s%.*s", len ? ", " : "", MISSED_PATH_LEN,
+                       path);
+    return true;
+}
+
+bool kept_report_stop(struct kept *k, char *line, size_t cap)
+{
+    struct missed m = {.k = k};
+    char rest[sizeof " and 18446744073709551615 more"] = "";
+    if (!*k->check_word) return false;
+    const bool is_whole = place_walk(written_place(k), "", find_missed, &m);
+    for (char *at = m.names; *at; at++) *at = iscntrl((unsigned char)*at) ? '?' : *at;
+    if (m.unnamed_cnt) (void)snprintf(rest, sizeof rest, " and %zu more", m.unnamed_cnt);
+    (void)snprintf(line, cap, "%s" DSDN_KEPT_MISSED "%s%s%s", k->check_word, m.names, rest,
+                   is_whole ? "" : " (the list is incomplete)");
+    *k->check_word = 0;
+    return *m.names || !is_whole;
+}
+
 /* ---- the command ---- */
 
 static bool is_verb(const struct words *arguments, const char *verb, bool has_operands)
@@ -165,15 +205,26 @@ static int run(void *self, const struct words *arguments)
     if (is_verb(arguments, "room", false)) return print_room(self);
     if (is_verb(arguments, "holding", false)) return list_holding(self);
     if (is_verb(arguments, "discard", true)) return discard(self, arguments->items + 2);
-    if (is_verb(arguments, "keep", true)) return 0;
+    if (is_verb(arguments, "keep", true) || is_verb(arguments, "checked", true)) return 0;
     (void)fputs("usage: " DSDN_KEPT_COMMAND
-                " list | late | room | holding | discard PATH... | keep PATH...\n",
+                " list | late | room | holding | discard PATH... | keep PATH... | checked WORD\n",
                 stderr);
     return USAGE;
 }
 
+static void note_check(struct kept *k, const struct words *arguments)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME_COARSE, &now); /* which no later file's time is before */
+    if (is_verb(arguments, "list", false)) k->listed_ns = ns_of(now);
+    if (!is_verb(arguments, "checked", true)) return;
+    k->checked_ns = k->listed_ns;
+    (void)snprintf(k->check_word, sizeof k->check_word, "%s", arguments->items[2]);
+}
+
 enum dsdn_guest_ending kept_command(struct kept *k, struct command command, pid_t *pid)
 {
+    note_check(k, command.arguments);
     bool names_more = is_verb(command.arguments, "keep", true);
     for (size_t i = 2; names_more && i < command.arguments->cnt; i++)
         kept_name(k, command.arguments->items[i]);

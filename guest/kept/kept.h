@@ -48,6 +48,9 @@ void kept_delete(struct kept *k);
 
 /* kept_command starts DSDN_KEPT_COMMAND, like command_start. */
 enum dsdn_guest_ending kept_command(struct kept *k, struct command command, pid_t *pid);
+/* kept_report_stop writes a line for the log, if the stop discards files that the owner's check has not seen.
+ * The program has ended. */
+bool kept_report_stop(struct kept *k, char *line, size_t cap);
 /* kept_copy copies into /data what that command has told a guest to keep whose root is in memory. */
 int kept_copy(struct kept *k, struct dsdn_error *error);
 

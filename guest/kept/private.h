@@ -21,6 +21,9 @@ struct kept {
     bool is_automatic, has_crashed;
     int64_t serving_ns;       /* when this run of the program began to listen; 0: it has not */
     int64_t first_serving_ns; /* the same for the first run in this guest that did */
+    int64_t listed_ns;        /* when the written files were last listed */
+    int64_t checked_ns;       /* the same for the list that preceded `check_word` */
+    char check_word[40];      /* with which the owner finds the report of the stop; "": none is wanted */
     struct words named;
     struct words unrecorded;
     off_t discard_at; /* in DSDN_KEPT_DISCARD, for the command that is starting */
@@ -58,6 +61,7 @@ bool is_kept(struct kept *k, const char *path, const struct stat *st);
 
 /* ---- serving.c ---- */
 
+int64_t ns_of(struct timespec t);
 bool is_late(const struct kept *k, const struct stat *st);
 /* may_be_late also includes what was written since an earlier run began to listen, and all files of a program
  * that has never listened. */

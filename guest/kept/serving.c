@@ -10,7 +10,7 @@
 
 #define MARK "serving"
 
-static int64_t ns_of(struct timespec t)
+int64_t ns_of(struct timespec t)
 {
     return (int64_t)t.tv_sec * 1000000000 + t.tv_nsec;
 }

@@ -19,7 +19,8 @@ enum {
     EAGER_MS = 10000,  /* so long the port is sought at every tick */
     SEARCH_MS = 1000,
     REVIEW_MS = 10000, /* of a port other than $PORT; a search reads all sockets of the machine */
-    WARNING_MS = 60000
+    WARNING_MS = 60000,
+    NOTE_CAP = 600
 };
 
 enum phase { CONFIGURING, RUNNING, WAITING, STOPPING, STOPPED };
@@ -55,7 +56,7 @@ const char *failure_of_start(enum dsdn_guest_ending ending)
 
 __attribute__((format(printf, 2, 3))) static void note(struct program *p, const char *format, ...)
 {
-    char text[600], line[sizeof text + 16];
+    char text[NOTE_CAP], line[sizeof text + 16];
     va_list values;
     va_start(values, format);
     (void)vsnprintf(text, sizeof text, format, values);
@@ -291,7 +292,9 @@ void program_tick(struct service *s)
         records_flush(&p->records))
         start(p);
     if (p->phase == STOPPING && !signal_program(s, due ? SIGKILL : 0) && !p->pid) {
+        char line[NOTE_CAP];
         records_drain(&p->records, DSDN_GUEST_RECORD_OUTPUT, &p->log[0]);
+        if (kept_report_stop(s->kept, line, sizeof line)) note(p, "%s", line);
         p->phase = STOPPED;
     }
     advance(p, false);

@@ -88,6 +88,15 @@ bool kept_is_bytecode(const char *path)
     return strstr(path, "/__pycache__/");
 }
 
+bool kept_may_matter(const char *kind, const char *path, uint64_t size)
+{
+    enum { PID_BYTES_MAX = sizeof "   4194304\n" - 1 };
+    if (kept_is_bytecode(path) || strcmp(kind, kept_kind_name(KEPT_SYSTEM)) == 0) return false;
+    if (strcmp(kind, kept_kind_name(KEPT_LOCK)) != 0) return true;
+    const char *ending = strrchr(path, '-');
+    return size > PID_BYTES_MAX && !(ending && strcmp(ending, "-shm") == 0);
+}
+
 size_t kept_journal_ending(const char *path)
 {
     return find(path, ends_with, JOURNAL_ENDINGS);

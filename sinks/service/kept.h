@@ -25,6 +25,8 @@
 #define DSDN_KEPT_COMMAND "dsdn-files"
 /* In the log of a version that cannot start, followed by paths. */
 #define DSDN_KEPT_CONFLICT "both the program and this version have changed "
+/* In the log of a program that has stopped: a word of the owner's, this, and paths. */
+#define DSDN_KEPT_MISSED ": this stop discards "
 
 enum kept_kind { KEPT_DATA, KEPT_CODE, KEPT_CACHE, KEPT_BUILD, KEPT_TEMPORARY, KEPT_LOCK, KEPT_SYSTEM };
 
@@ -55,6 +57,8 @@ bool kept_is_code_name(const char *name);
 bool kept_marks_database(const char *name);
 /* Python may prefer such a file to a new version of its source, so not even a list keeps it. */
 bool kept_is_bytecode(const char *path);
+/* kept_may_matter says whether the owner is told before a file is discarded.  `kind` is the name of one. */
+bool kept_may_matter(const char *kind, const char *path, uint64_t size);
 /* kept_journal_ending returns the length of the ending that makes a path a database's journal, or 0. */
 size_t kept_journal_ending(const char *path);
 /* kept_covers says whether `path` is `named`, lies below it, or is a journal of that database. */

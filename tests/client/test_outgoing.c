@@ -125,6 +125,49 @@ static void a_service_stops_before_it_sends_a_credential(void **state)
     expect_service("f .env PORT=3000; cp .env settings", true, "settings has the text of .env");
 }
 
+static void expect_dotenv(const char *dotenv, const char *value, const char *said)
+{
+    char script[800];
+    (void)snprintf(script, sizeof script, "cat >.env <<'END'\n%s\nEND\ncat >a.js <<'END'\nx = %s;\nEND",
+                   dotenv, value);
+    expect_service(script, said != NULL, said);
+}
+
+static void a_dotenv_is_read_as_any_library_would(void **state)
+{
+    static const char *const dotenvs[] = {"KEY=`at-home-1`", "KEY: at-home-1", "KEY=at-home-1#old",
+                                          "app.key = 'at-home-1' ?", "A=${B}\nexport KEY=\"at-home-1\"\r"};
+    (void)state;
+    for (size_t i = 0; i < sizeof dotenvs / sizeof *dotenvs; i++)
+        expect_dotenv(dotenvs[i], "at-home-1", "a.js has the value of");
+    expect_dotenv("A=${B}\nKEY=\"at-home-1\nat-home-2\"", "at-home-1\\nat-home-2",
+                  "a.js has the value of KEY");
+    expect_service("f notes.txt " KEY, true, "notes.txt: it seems");
+    expect_service("f notes.txt 'A key begins with -----BEGIN PRIVATE KEY-----'", false, NULL);
+}
+
+static void ordinary_settings_are_no_secrets(void **state)
+{
+    static const char *const settings[] = {"DB=postgres://postgres:postgres@localhost/a",
+                                           "KEYCLOAK_CLIENT=shop-front",
+                                           "TOKEN_URL=https://h1.example:8443/oauth/token",
+                                           "PASSWORD_RESET_URL=/reset-password",
+                                           "PAY_PUBLISHABLE_KEY=pk_12345678",
+                                           "API_KEY=your-api-key-here",
+                                           "KEY=$OTHER_KEY",
+                                           "KEY=${OTHER_KEY}"};
+    static const char *const secrets[] = {"DB=postgres://postgres:at-home-1@localhost/a",
+                                          "KEYCLOAK_SECRET=at-home-1", "TOKEN_URL=https://h.example/T0/x7Yq",
+                                          "TOKEN_URL=https://abcdefgh@h.example", "KEY=/abcdefgh"};
+    (void)state;
+    for (size_t i = 0; i < sizeof settings / sizeof *settings; i++)
+        expect_dotenv(settings[i], strchr(settings[i], '=') + 1, NULL);
+    for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++)
+        expect_dotenv(secrets[i], strchr(secrets[i], '=') + 1, "a.js has the value of");
+    expect_service("f example.env PORT=3000; cp example.env .env", false, NULL);
+    expect_service("f example.env KEY=at-home-1; cp example.env .env", true, "example.env has the value");
+}
+
 static void what_the_running_version_has_only_warns(void **state)
 {
     (void)state;
@@ -227,6 +270,24 @@ static void a_public_run_is_refused_and_a_private_one_warned(void **state)
     expect_run("f .env KEY=at-home-1; f in/a/b at-home-1", with_folder, "a/b has the value");
     expect_run("f in/a.csv; f .gitignore '*.csv'", with_folder, "a.csv (1 in all)");
     expect_run("f a.csv; f .gitignore '*.csv'", (struct dsdn_run_options){.input = "p/a.csv"}, NULL);
+
+    const char *const words[] = {"-v", "KEY=at-home-1"};
+    expect_run("f ../.env KEY=at-home-1", (struct dsdn_run_options){.arguments = words, .argument_cnt = 2},
+               "an argument has");
+    expect_run(":", (struct dsdn_run_options){.environment = words, .environment_cnt = 2}, "a variable has");
+    expect_run(":", (struct dsdn_run_options){.input_bytes = "at-home-1", .input_len = 9}, "the input has");
+}
+
+static void a_base_is_checked_before_it_is_published(void **state)
+{
+    (void)state;
+    shell("f" CONTAINER "srv/a at-home-1; f" CONTAINER "srv/.env A=1; f ../.env KEY=at-home-1");
+    const struct local_image image = {.layers = {layer_in("container")}, .layer_cnt = 1};
+    *warnings = 0;
+    expect_said("base", outgoing_check_base(&client, &image, false, &why), true,
+                "/srv/a has the value of KEY");
+    expect_said("forced", outgoing_check_base(&client, &image, true, &why), false, "/srv/a has the value");
+    assert_non_null(strstr(warnings, "/srv/.env: it seems"));
 }
 
 /* ---- layers ---- */
@@ -322,6 +383,9 @@ static void times_are_not_part_of_the_code(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(a_service_stops_before_it_sends_a_credential),
+                                       TEST(a_dotenv_is_read_as_any_library_would),
+                                       TEST(ordinary_settings_are_no_secrets),
+                                       TEST(a_base_is_checked_before_it_is_published),
                                        TEST(what_the_running_version_has_only_warns),
                                        TEST(ignored_files_are_named),
                                        TEST(a_copy_in_any_layer_is_traced_to_the_project),

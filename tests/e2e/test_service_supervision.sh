@@ -43,7 +43,7 @@ deploy v4 'priority: low' 'outbound: ["localhost:9"]'
 ! file_has outbound err || fail "a node that allows the host is warned of: $(<err)"
 ends 0 dsdn exec notes -- node --call localhost:9
 says loopback
-deploy v4 'priority: low' 'outbound: ["localhost:7"]' 'disk: 32M'
+deploy v4 'priority: low' 'outbound: ["localhost:7"]' 'disk: 32M' "workers: ['trap \": >/tmp/farewell; exit\" TERM; WAIT_S=9999 node server.js & wait']"
 says "does not allow calls to localhost:7" err
 ends 0 dsdn exec notes -- node --call localhost:9
 says "list does not have"
@@ -58,6 +58,7 @@ says "MiB: /tmp/big.log" err
 echo "== a secret whose name begins another's; its restart names what it discards, and what may hold old values"
 ends 0 dsdn secret set notes DB_PASSWORD=long DB=short
 says "  /tmp/draft" err
+says "they are discarded: /tmp/farewell" err
 says "/package.json" err
 # shellcheck disable=SC2016
 ends 0 dsdn exec notes -- sh -c 'echo "$DB_PASSWORD $DB"'

@@ -104,6 +104,8 @@ ends 0 dsdn sync dsdn://site published --delete --force --key published/mine
 cmp -s published/mine "$DSDN_HOME/key" || fail "the key is lost"
 ends 0 dsdn upload site/other.key
 DSDN_KEY_GUARD=off ends 0 dsdn upload site/other.key --public
+echo TOKEN=at-home-1 >site/.env
+refuses 1 "the input has the value of TOKEN" dsdn run site/index.html --input <(echo at-home-1)
 printf '\xef\xbb\xbf\r\n{"kty": "RSA", "e": "AQAB", "n": "%0683d", "d": "%0683d"}\r\n' 1 2 >arweave.json
 refuses 1 "holds a secret key" dsdn upload arweave.json --public
 printf '{"keys": [{"kty": "RSA", "e": "AQAB", "n": "%0683d"}]}\n' 1 >jwks.json

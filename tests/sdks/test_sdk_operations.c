@@ -315,6 +315,13 @@ static void run_options_are_passed_on(void **unused)
     }
 }
 
+static void a_run_with_a_secret_gets_a_warning(void **unused)
+{
+    (void)unused;
+    returns("the input: it seems to hold keys",
+            call_with("run", "{'program':'p'}", "-----BEGIN PRIVATE KEY-----"));
+}
+
 static void options_of_images_need_one(void **unused)
 {
     (void)unused;
@@ -442,6 +449,7 @@ int main(void)
         TEST(balances_are_read_and_only_send_is_soft),
         TEST(file_options_are_passed_on),
         TEST(run_options_are_passed_on),
+        TEST(a_run_with_a_secret_gets_a_warning),
         TEST(options_of_images_need_one),
         TEST(waiting_times_out_in_each_state_and_checks_the_result),
         TEST(deployments_and_workloads_have_a_status),

@@ -181,6 +181,21 @@ static void what_a_server_writes_for_visitors_is_kept_or_listed_as_late(void **s
     MISSING("/app/cache");
 }
 
+static void a_stop_names_what_it_discards_after_the_check(void **state)
+{
+    (void)state;
+    boot_server();
+    struct mux_stream *server = serve();
+    DO("open /tmp/seen sleep 20");
+    lists("/tmp/seen");
+    DO("open /tmp/a\nb sleep 20");
+    (void)ask(FILES "checked word", "");
+    create("/app/__pycache__/a.pyc");
+    DO("open /app/kept.json open /app/a.pid");
+    assert_non_null(strstr(stop_program(server, 0), "word" DSDN_KEPT_MISSED "/tmp/a?b\n"));
+    assert_null(strstr(stop_program(serve(), 0), DSDN_KEPT_MISSED));
+}
+
 static void late_files_survive_a_crash_before_their_save(void **state)
 {
     (void)state;
@@ -390,6 +405,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         BOTH(data_is_kept_and_nothing_else),
         BOTH(what_a_server_writes_for_visitors_is_kept_or_listed_as_late),
+        BOTH(a_stop_names_what_it_discards_after_the_check),
         ON_DISK(late_files_survive_a_crash_before_their_save),
         BOTH(a_database_is_kept_from_when_it_shows),
         BOTH(mappings_are_in_the_same_save_as_data),

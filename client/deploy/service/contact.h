@@ -77,6 +77,9 @@ void contact_show_log(struct contact *c, const uint8_t node[32]);
 
 /* contact_find_in_log gives the rest of the newest generation's first line with a mark, or "". */
 void contact_find_in_log(struct contact *c, const uint8_t node[32], const char *mark, char *rest, size_t cap);
+/* contact_search_log does so for all of the log, and fails if that cannot be read. */
+int contact_search_log(struct contact *c, const uint8_t node[32], const char *mark, char *rest, size_t cap,
+                       struct dsdn_error *error);
 
 /* exec.c: runs a command on the active node.  NOT_FOUND: no guest runs now.  IO: it has not ended in time. */
 int contact_run(struct owned *s, const struct services_command *command, uint32_t limit_ms, int *status,

@@ -137,6 +137,7 @@ int contact_run(struct owned *s, const struct services_command *command, uint32_
     if (!rc && active < 0) rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "no node runs %s now", s->name);
     if (rc) return contact_close(&x.contact, rc);
     x.deadline = clock_ticks() + limit_ms;
+    memcpy(s->ran_on, answers[active].node, 32);
     rc = contact_stream(&x.contact, answers[active].node, SERVICE_EXEC, false, &x.stream, error);
     if (!rc) rc = send_command(&x, error);
     if (!rc) rc = relay(&x, error);

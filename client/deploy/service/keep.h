@@ -66,6 +66,8 @@ void owned_name_holders(struct owned *s, struct dsdn_view values);
 /* owned_check_stop precedes whatever ends the active guest.  USAGE: that would discard data, and the command
  * is not forced. */
 int owned_check_stop(struct owned *s, struct dsdn_error *error);
+/* owned_name_missed_files follows that end, and names what was written since the check and is discarded. */
+void owned_name_missed_files(struct owned *s);
 void owned_warn_of_lost_files(struct owned *s);
 
 /* ---- keep_present.c ---- */

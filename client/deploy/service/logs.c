@@ -92,16 +92,35 @@ void contact_show_log(struct contact *c, const uint8_t node[32])
     free(log.bytes);
 }
 
+/* `from` is in the log, or NULL. */
+static void copy_rest(const struct dsdn_buffer *log, const uint8_t *from, const char *mark, char *rest,
+                      size_t cap)
+{
+    const size_t mark_len = strlen(mark);
+    const uint8_t *found = from ? memmem(from, log->len - (size_t)(from - log->bytes), mark, mark_len) : NULL;
+    *rest = 0;
+    if (!found) return;
+    found += mark_len;
+    (void)snprintf(rest, cap, "%.*s", (int)(log->len - (size_t)(found - log->bytes)), (const char *)found);
+    rest[dsdn_shown(rest, strcspn(rest, "\n"))] = 0;
+}
+
 void contact_find_in_log(struct contact *c, const uint8_t node[32], const char *mark, char *rest, size_t cap)
 {
     struct dsdn_buffer log = {.bytes = NULL};
     (void)read_log(c, node, &(struct reader){services_collect, &log, false}, &(struct dsdn_error){0});
-    const bool is_terminated = !dsdn_buffer_add(&log, (const uint8_t *)"", 1, NULL);
-    const uint8_t *started = is_terminated ? find_start(&log, c->service->generation) : NULL;
-    const char *found = started ? strstr((const char *)started, mark) : NULL;
-    (void)snprintf(rest, cap, "%s", found ? found + strlen(mark) : "");
-    rest[dsdn_shown(rest, strcspn(rest, "\n"))] = 0;
+    copy_rest(&log, find_start(&log, c->service->generation), mark, rest, cap);
     free(log.bytes);
+}
+
+int contact_search_log(struct contact *c, const uint8_t node[32], const char *mark, char *rest, size_t cap,
+                       struct dsdn_error *error)
+{
+    struct dsdn_buffer log = {.bytes = NULL};
+    const int rc = read_log(c, node, &(struct reader){services_collect, &log, false}, error);
+    copy_rest(&log, log.bytes, mark, rest, cap);
+    free(log.bytes);
+    return rc;
 }
 
 /* Why a service has moved is in the log of the node that it left. */

@@ -59,6 +59,9 @@ struct owned {
     uint8_t pinned[32];     /* a node that plans keep for as long as its contract allows; zero: none */
     bool was_refused;       /* by the last owned_check_stop */
     uint64_t named_hash;    /* of the files that it has last named */
+    uint8_t ran_on[32];     /* the node of the last contact_run */
+    uint8_t checked_on[32]; /* the same for the last check */
+    char check_word[24];    /* with which that node's log reports the stop after the check; "": it will not */
     bool seeks_calls;       /* a plan may leave a node because it refuses the hosts of `outbound` */
     bool is_left_down;      /* by the last owned_while_stopped */
     bool stays_stopped; /* a step of owned_while_stopped has left it unknown what may be started */

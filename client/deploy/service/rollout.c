@@ -47,6 +47,7 @@ int owned_release(struct owned *s, struct dsdn_error *error)
     s->listed.place_cnt = s->deployment.service.place_cnt = 0;
     int rc = owned_cancel_unlisted(s, error);
     if (!rc) rc = announce(s, contact_await_end, error);
+    if (!rc) owned_name_missed_files(s);
     return rc;
 }
 
@@ -171,6 +172,7 @@ int owned_while_stopped(struct owned *s, int (*step)(struct owned *s, void *argu
     s->deployment.service.place_cnt = 0;
     rc = announce(s, contact_await_end, error);
     s->deployment.service.place_cnt = place_cnt;
+    if (!rc) owned_name_missed_files(s);
     if (!rc) rc = step(s, argument, error);
 
     int down = s->stays_stopped ? dsdn_fail(&why, DSDN_E_IO, "the log does not answer")
@@ -307,6 +309,7 @@ int owned_roll_out(struct owned *s, struct slot_plan *plan, enum owned_change ch
             TR(s->client,
                "warning: you may still pay for nodes that %s does not use; run `dsdn service renew %s`: %s"),
             s->name, s->name, why.message);
+    if (rc != DSDN_E_INTERRUPTED) owned_name_missed_files(s);
     if (!rc && changes_variables) owned_name_changed_files(s);
     return rc;
 }

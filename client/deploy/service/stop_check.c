@@ -1,5 +1,13 @@
-/* stop_check.c: the check before every planned end of a guest, for data that would be lost with it. */
+/* stop_check.c: the check before every planned end of a guest, for data that would be lost with it.
+ *
+ * The program goes on writing after the check, and may write when it is told to stop.  Only the guest sees
+ * that, and it is gone afterwards.  It therefore names those files in the log, after a random word of ours.
+ */
 #include "client/deploy/service/keep.h"
+
+#include <sodium.h>
+
+enum { MISSED_CAP = 600 };
 
 struct loss {
     struct written_summary files;
@@ -69,6 +77,41 @@ static void name_doubtful(struct owned *s, struct written *all)
     written_free(&late);
 }
 
+/* ---- files that are written after the check ---- */
+
+/* A guest of release 0.4.0 refuses, and then reports nothing. */
+static void ask_for_report(struct owned *s)
+{
+    const char *const words[] = {DSDN_KEPT_COMMAND, "checked", s->check_word, NULL};
+    (void)snprintf(s->check_word, sizeof s->check_word, "check-%08x", randombytes_random());
+    if (owned_ask_guest(s, words, (struct dsdn_view){NULL, 0}, NULL, &(struct dsdn_error){0}))
+        *s->check_word = 0;
+    memcpy(s->checked_on, s->ran_on, 32);
+}
+
+void owned_name_missed_files(struct owned *s)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const struct dsdn *a = s->client;
+    char mark[sizeof s->check_word + sizeof DSDN_KEPT_MISSED], names[MISSED_CAP] = "";
+    struct contact contact;
+    if (!*s->check_word) return;
+    (void)snprintf(mark, sizeof mark, "%s" DSDN_KEPT_MISSED, s->check_word);
+    *s->check_word = 0;
+    int rc = contact_open(&contact, s, &why);
+    if (!rc) rc = contact_search_log(&contact, s->checked_on, mark, names, sizeof names, &why);
+    rc = contact_close(&contact, rc);
+    if (*names)
+        agent_warn(
+            a,
+            TR(a,
+               "warning: %s wrote these files just before it stopped, and they are discarded: %s; if one is data, add its folder to `keep` in dsdn.yaml"),
+            s->name, names);
+    else if (rc && rc != DSDN_E_INTERRUPTED)
+        agent_info(a, TR(a, "it is unknown whether %s wrote files just before it stopped: %s"), s->name,
+                   why.message);
+}
+
 /* ---- the check ---- */
 
 static int check(struct owned *s, struct written *w, struct dsdn_error *error)
@@ -98,6 +141,7 @@ static int check(struct owned *s, struct written *w, struct dsdn_error *error)
             s->name, loss.files.names);
     if (loss.files.cnt)
         agent_warn(a, TR(a, "warning: these files are not kept, and are discarded: %s"), loss.files.names);
+    if (!keeps_none(s) && !w->has_old_guest) ask_for_report(s);
     name_doubtful(s, w);
     return DSDN_OK;
 }

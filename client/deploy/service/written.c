@@ -11,8 +11,6 @@
 
 enum { DEPTH_LEAST = 2, DEPTH_MOST = 8, NAME_BYTES = 100, REST_BYTES = sizeof " (+4294967295)" };
 
-enum { PID_BYTES_MAX = sizeof "   4194304\n" - 1 };
-
 #define LOST        "lost"
 #define END_OF_PATH "//\n" /* which no path contains */
 
@@ -194,11 +192,7 @@ struct written_summary written_summarize(const struct written *w)
 
 bool written_may_matter(const struct written_file *f)
 {
-    if (f->fate != WRITTEN_DISPENSABLE || kept_is_bytecode(f->path)) return false;
-    if (strcmp(f->kind, kept_kind_name(KEPT_LOCK)) != 0)
-        return strcmp(f->kind, kept_kind_name(KEPT_SYSTEM)) != 0;
-    const char *ending = strrchr(f->path, '-');
-    return f->size > PID_BYTES_MAX && !(ending && strcmp(ending, "-shm") == 0);
+    return f->fate == WRITTEN_DISPENSABLE && kept_may_matter(f->kind, f->path, f->size);
 }
 
 /* ---- an outline ---- */
