@@ -15,6 +15,8 @@ static const char *const ROOTS[] = {"overlay2/*/merged",
                                     "fuse-overlayfs/*/merged",
                                     "rootfs/overlayfs/*",
                                     "zfs/graph/*",
+                                    "docker/btrfs/subvolumes/*",
+                                    "storage/btrfs/subvolumes/*",
                                     "devicemapper/mnt/*",
                                     "aufs/mnt/*",
                                     "io.containerd.runtime.*/*/*/rootfs"};

@@ -4,7 +4,8 @@
  * because the run would have seen it.  Apart from that, the directory that was stored may change in any way.
  *
  * A copy, such as a restored tree or a new dump, must not have gone back in time.  It may lack a file only if
- * it has had it, which an unchanged file of the same age or newer shows. */
+ * it has had it, which an unchanged file of the same age or newer shows.  A tree that is made anew for each
+ * run, such as a container's checkout, can never show that, and so may lack fewer than half of the files. */
 #include "client/backup/writer.h"
 
 #include "client/backup/contents.h"
@@ -23,9 +24,9 @@ struct tracing {
     size_t added_cnt;
 
     bool has_old_file; /* a stored one that was here before that run */
-    uint64_t same_cnt, lost_cnt;
+    uint64_t stored_cnt, same_cnt, lost_cnt;
     int64_t newest_same_ms;
-    const struct folder_file *untouched, *older, *newest_lost; /* stored files, or NULL */
+    const struct folder_file *untouched, *older, *newest_lost, *newest_shrunk; /* stored files, or NULL */
 };
 
 static int64_t ms_of(struct timespec time)
@@ -41,6 +42,14 @@ uint64_t backup_place_identity(const char *path)
     char *slash = strrchr(folder, '/');
     if (slash && stat(folder, &st) == 0 && !S_ISDIR(st.st_mode)) slash[1] = 0;
     return folder_tree_identity(&(struct folder_tree){.path = folder});
+}
+
+bool backup_was_born_before(const char *path, uint64_t time_ms)
+{
+    struct statx st;
+    if (statx(AT_FDCWD, path, 0, STATX_BTIME | STATX_CTIME, &st) != 0) return false;
+    const struct statx_timestamp born = st.stx_mask & STATX_BTIME ? st.stx_btime : st.stx_ctime;
+    return ms_of((struct timespec){born.tv_sec, born.tv_nsec}) <= (int64_t)time_ms;
 }
 
 /* ---- names with dates ---- */
@@ -83,12 +92,9 @@ static bool has_successor(const struct tracing *t, const char *name)
 
 /* ---- one file ---- */
 
-static bool was_born_before(const struct tracing *t, const char *path)
+static void keep_newest(const struct folder_file **newest, const struct folder_file *file)
 {
-    struct statx st;
-    if (statx(AT_FDCWD, path, 0, STATX_BTIME | STATX_CTIME, &st) != 0) return false;
-    const struct statx_timestamp born = st.stx_mask & STATX_BTIME ? st.stx_btime : st.stx_ctime;
-    return ms_of((struct timespec){born.tv_sec, born.tv_nsec}) <= (int64_t)t->earlier->begun_ms;
+    if (!*newest || ms_of(file->time) > ms_of((*newest)->time)) *newest = file;
 }
 
 /* A change shows in the ctime of the file, or if it is missing in that of the nearest folder.  A folder that
@@ -109,13 +115,24 @@ static bool is_untouched(const struct tracing *t, char *path)
     }
 }
 
+/* The stored copy of a database also has what is only in its write-ahead log, and may be far larger. */
+static bool has_write_ahead_log(const struct tracing *t, const char *path)
+{
+    char log[BACKUP_PATH_CAP + sizeof "-wal"], real[PATH_MAX];
+    struct stat st;
+    (void)snprintf(log, sizeof log, "%s-wal", t->scan->tree.is_file && realpath(path, real) ? real : path);
+    return lstat(log, &st) == 0 && st.st_size > 0;
+}
+
 static void trace_file(struct tracing *t, const struct folder_file *stored, char *path)
 {
     const struct folder_item *item = folder_items_find(&t->scan->items, stored->name);
     const struct folder_file *now = item && S_ISREG(item->file.mode) ? &item->file : NULL;
     const int64_t stored_ms = ms_of(stored->time);
-    if (now && !t->has_old_file) t->has_old_file = was_born_before(t, path);
-    if (now && folder_time_same(now->time, stored->time) && now->size > stored->size / 2) {
+    t->stored_cnt++;
+    if (now && !t->has_old_file) t->has_old_file = backup_was_born_before(path, t->earlier->begun_ms);
+    if (now && folder_time_same(now->time, stored->time) &&
+        (now->size > stored->size / 2 || has_write_ahead_log(t, path))) {
         t->same_cnt++;
         t->newest_same_ms = MAX(t->newest_same_ms, stored_ms);
         return;
@@ -123,8 +140,9 @@ static void trace_file(struct tracing *t, const struct folder_file *stored, char
     if (now && ms_of(now->time) < stored_ms) t->older = stored;
     if (now ? now->size <= stored->size / 2 : !has_successor(t, stored->name)) {
         t->lost_cnt++;
-        if (!t->newest_lost || stored_ms > ms_of(t->newest_lost->time)) t->newest_lost = stored;
+        keep_newest(&t->newest_lost, stored);
     }
+    if (now && now->size < stored->size) keep_newest(&t->newest_shrunk, stored);
     /* After a gap, the bucket may have an older version than that run has seen. */
     if (!t->untouched && !t->earlier->gap_cnt && !t->earlier->altered && is_untouched(t, path))
         t->untouched = stored;
@@ -162,6 +180,23 @@ static void name_doubt(const struct tracing *t, const struct folder_file *file, 
                    backup_scan_absolute(t->scan, file->name, path), what);
 }
 
+static bool lacks_files(const struct tracing *t)
+{
+    if (!t->newest_lost) return false;
+    if (!t->same_cnt && t->earlier->arrival == BACKUP_ARRIVAL_REMADE) return 2 * t->lost_cnt >= t->stored_cnt;
+    return t->lost_cnt > t->same_cnt || ms_of(t->newest_lost->time) > t->newest_same_ms;
+}
+
+static void describe_changes(const struct tracing *t, struct backup_lineage *lineage)
+{
+    char path[BACKUP_PATH_CAP];
+    lineage->has_unchanged = t->same_cnt > 0;
+    lineage->has_changed = t->same_cnt < t->stored_cnt || t->added_cnt;
+    if (t->newest_shrunk && ms_of(t->newest_shrunk->time) > t->newest_same_ms)
+        (void)snprintf(lineage->shrunk, sizeof lineage->shrunk, "%.150s",
+                       backup_scan_absolute(t->scan, t->newest_shrunk->name, path));
+}
+
 static void conclude(const struct tracing *t, struct backup_lineage *lineage)
 {
     const bool is_copy = !lineage->is_same_place || !t->has_old_file;
@@ -170,11 +205,11 @@ static void conclude(const struct tracing *t, struct backup_lineage *lineage)
     else if (t->untouched)
         name_doubt(t, t->untouched, "differs from the last backup, although nothing has changed it since",
                    lineage);
-    else if (is_copy && t->newest_lost &&
-             (t->lost_cnt > t->same_cnt || ms_of(t->newest_lost->time) > t->newest_same_ms))
+    else if (is_copy && lacks_files(t))
         name_doubt(t, t->newest_lost, "is missing or has lost most of its bytes", lineage);
     else if (!lineage->is_same_place && t->scan->lacks_stored)
-        (void)snprintf(lineage->doubt, sizeof lineage->doubt, "the two cannot be compared");
+        (void)snprintf(lineage->doubt, sizeof lineage->doubt,
+                       "its files cannot be compared with the stored ones");
 }
 
 int backup_trace_lineage(struct backup_scan *s, const struct backup_result *earlier,
@@ -193,6 +228,7 @@ int backup_trace_lineage(struct backup_scan *s, const struct backup_result *earl
             trace_file(&t, stored, path);
         rc = folder_work(s->f, FOLDER_ITEM_WORK, error);
     }
+    if (!rc) describe_changes(&t, lineage);
     if (!rc) conclude(&t, lineage);
     free(t.added);
     return rc;

@@ -11,6 +11,14 @@
 
 enum { BACKUP_RECORD_MAX = 6 << 20, BACKUP_RESULTS_MAX = 4096 };
 
+/* How a run relates to the one before it.  The numbers are stored. */
+enum backup_arrival {
+    BACKUP_ARRIVAL_UNKNOWN, /* it is the first, or has a new home for the same directory */
+    BACKUP_ARRIVAL_STAYED,  /* the same home has made both */
+    BACKUP_ARRIVAL_COPIED,  /* the home and the directory are new, but some files are unchanged */
+    BACKUP_ARRIVAL_REMADE   /* all files are new too */
+};
+
 /* Of the last run that had this path. */
 struct backup_result {
     char *path;
@@ -35,6 +43,7 @@ struct backup_result {
     /* Who has stored it (writer.h).  Release 0.4.0 did not record that. */
     uint64_t run, writer; /* the number of the run, and the identity of its home */
     uint64_t begun_ms;    /* the start of the scan, by the clock of the machine's files */
+    uint64_t arrival;     /* enum backup_arrival */
     char *host;           /* for messages only */
 
     /* For restic. */

@@ -146,8 +146,10 @@ int restic_run_silently(struct restic *r, const char *folder, const char *const 
 static void pass_on_warnings(struct restic *r)
 {
     size_t cnt = 0;
-    for (char *rest = r->messages.len ? r->messages.bytes : NULL, *line; (line = strsep(&rest, "\n"));)
+    for (char *rest = r->messages.len ? r->messages.bytes : NULL, *line; (line = strsep(&rest, "\n"));) {
+        if (r->routine && strncmp(line, r->routine, strlen(r->routine)) == 0) continue;
         if (*line && cnt++ < WARNINGS_MAX) folder_warn(r->f, "restic", "%s", line);
+    }
     if (cnt > WARNINGS_MAX) folder_warn(r->f, "restic", "it has printed %zu more lines", cnt - WARNINGS_MAX);
 }
 

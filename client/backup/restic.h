@@ -39,8 +39,9 @@ struct restic {
     struct folders *f;
     struct folder_place *top;
 
-    bool is_intact;   /* the repository is as the last backup has left it */
-    bool was_damaged; /* it was, but its index named a pack that does not exist */
+    bool is_intact;      /* the repository is as the last backup has left it */
+    bool was_damaged;    /* it was, but its index named a pack that does not exist */
+    const char *routine; /* the start of the messages that are no warnings for now, or NULL */
     bool has_failed_to_forget;
     struct word_list deletions; /* the keys that restic_forget wants deleted, in order; for word_list_free */
     bool is_open, writes;

@@ -245,14 +245,18 @@ static int start_anew(struct restic *r, struct backup_record *record, struct dsd
     return rc ? rc : create_repository(r, error);
 }
 
-/* The command has another name since restic 0.16. */
-static int rebuild_index(struct restic *r, struct dsdn_error *error)
+/* The command has another name since restic 0.16.  A run that has lost may leave an index of packs that the
+ * winner has pruned, which is no news while the record still has all its packs. */
+static int rebuild_index(struct restic *r, const struct backup_record *record, struct dsdn_error *error)
 {
     bool is_new = !restic_run(r, "/", (const char *[]){"repair", "index", "--help", NULL}, error);
     if (r->f->stopped) return error->code;
-    return restic_run(
+    if (!record->result_cnt || !record->results->altered) r->routine = "removing not found pack file";
+    int rc = restic_run(
         r, "/", is_new ? (const char *[]){"repair", "index", NULL} : (const char *[]){"rebuild-index", NULL},
         error);
+    r->routine = NULL;
+    return rc;
 }
 
 /* Two runs of release 0.4.0 could leave a repository that lacks packs, with a digest that says nothing of it.
@@ -280,5 +284,5 @@ int restic_begin(struct restic *r, const struct folder_bucket *bucket, struct ba
     if (rc) return rc;
     if (!x.has_config || !x.has_key) return start_anew(r, record, error);
     if (r->is_intact && !record->packs_generation) rc = examine(r, record, error);
-    return rc || r->is_intact ? rc : rebuild_index(r, error);
+    return rc || r->is_intact ? rc : rebuild_index(r, record, error);
 }

@@ -248,7 +248,10 @@ static int make_attempts(struct running *r, struct dsdn_error *error)
 
 int backup_run(struct backup_job *j, struct dsdn_error *error)
 {
-    struct running r = {.job = j, .bucket = *j->bucket, .writer = {.home = j->home, .record = &j->record}};
+    struct running r = {
+        .job = j,
+        .bucket = *j->bucket,
+        .writer = {.home = j->home, .record = &j->record, .makes_plan = j->kind == BACKUP_EDIT}};
     memcpy(r.bucket.settings.name, j->top->name, sizeof r.bucket.settings.name);
     int rc = folder_check_writable(j->f, j->top, error);
     if (!rc) rc = backup_writer_open(&r.writer, j->f, error);

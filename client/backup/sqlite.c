@@ -213,8 +213,8 @@ static int try_to_copy(int fd, const char *source, const char *target, struct ds
     remove_database(target);
     if (rc || !(rc = copy_pages(source, target, error))) return rc;
     remove_database(target);
-    if (check_unchanged(source, &stamps, NULL)) return rc;
     const bool is_locked = rc == DSDN_E_LOCKED;
+    if (check_unchanged(source, &stamps, NULL)) return is_locked ? fail_changing(error) : rc;
     rc = copy_parts(fd, source, target, &stamps, error);
     if (rc == DSDN_E_LOCKED && !is_locked) rc = error->code = DSDN_E_IO; /* there is no writer to wait for */
     return rc ? rc : recover(target, error);

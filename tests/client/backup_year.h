@@ -481,6 +481,7 @@ static void play_clone(void)
         break;
     case 1:
         let_clone_work();
+        EXPECT(verify() == FAILED);
         EXPECT(run(BACKUP_PLANNED, m.planned) == DSDN_E_INCOMPLETE);
         break;
     default: (void)overlap(let_clone_work);

@@ -6,6 +6,7 @@
 
 #include <poll.h>
 #include <sched.h>
+#include <sqlite3.h>
 #include <sys/mount.h>
 
 /* The clock of files has ticks of some milliseconds. */
@@ -55,6 +56,28 @@ static void assert_disputed(const char *why)
     FAILS(INCOMPLETE, "nothing was restored", restore());
 }
 
+/* Leaves the head and the home as release 0.4.0 does.  A rival of that release has another directory. */
+static void pretend_old_release(bool is_rival)
+{
+    struct backup_record record = {0};
+    struct folder_place top;
+    struct timespec now;
+    open_in_bucket("", &top);
+    RIG_OK(backup_record_read(&t.f, top.bucket, &record, &rig.error));
+    clock_gettime(CLOCK_REALTIME_COARSE, &now);
+    struct backup_result *r = record.results;
+    r->run = r->writer = r->begun_ms = r->arrival = 0;
+    r->identity += is_rival;
+    r->time_ms =
+        (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000; /* it is compared with files */
+    word_list_free(&record.disputes);
+    RIG_OK(backup_record_replace(&t.f, top.bucket, &record, NULL, &rig.error));
+    backup_record_free(&record);
+    RIG_OK(end(&top, DSDN_OK));
+    if (!is_rival) SHELL("rm home/backups/*.runs-*");
+    tick();
+}
+
 /* ---- the same machine ---- */
 
 static void a_container_with_a_volume_may_do_anything(void **state)
@@ -73,6 +96,21 @@ static void a_container_with_a_volume_may_do_anything(void **state)
     }
 }
 
+static void a_database_may_be_smaller_than_its_copy(void **state)
+{
+    sqlite3 *db;
+    (void)state;
+    assert_false(sqlite3_open("a/db", &db) ||
+                 sqlite3_exec(db, "PRAGMA journal_mode = WAL; CREATE TABLE t AS SELECT zeroblob(99999)", NULL,
+                              NULL, NULL));
+    tick();
+    put("a/orders", "order 2\n");
+    night();
+    renew_home();
+    RIG_OK(back_up(BACKUP_ONCE, "a"));
+    sqlite3_close(db);
+}
+
 static void a_container_may_make_its_files_anew(void **state)
 {
     (void)state;
@@ -82,6 +120,48 @@ static void a_container_may_make_its_files_anew(void **state)
         put(dump, "rows");
         assert_goes_on(BACKUP_PLANNED);
     }
+}
+
+static void a_container_may_check_out_fewer_files(void **state)
+{
+    (void)state;
+    SHELL("cp -a home image");
+    for (int nights = 0; nights < 3; nights++) {
+        SHELL("mv a old && mv home old && cp -r old a && rm -rf old a/home && cp -a image home");
+        if (nights) assert_false(unlink(nights == 1 ? "a/pages/a" : "a/pages/b"));
+        assert_goes_on(BACKUP_PLANNED);
+    }
+    SHELL("mv a old && mkdir a && cp old/orders a && rm -r home && cp -a image home");
+    FAILS(INCOMPLETE, "two machines", back_up(BACKUP_PLANNED, ""));
+}
+
+/* The first such night looks like a clone's. */
+static void a_home_may_be_handed_on_with_its_files(void **state)
+{
+    (void)state;
+    for (int nights = 0; nights < 3; nights++) {
+        SHELL("mkdir old && mv a home old && cp -a old/a old/home . && rm -r old && echo order >>a/orders");
+        if (nights == 2) assert_false(unlink("a/orders"));
+        t.options.force = !nights;
+        night();
+    }
+}
+
+static void a_new_release_of_the_files_survives_the_upgrade(void **state)
+{
+    (void)state;
+    pretend_old_release(false);
+    SHELL("mv a old && cp -r old a && rm a/pages/b");
+    assert_goes_on(BACKUP_PLANNED);
+}
+
+static void a_restored_folder_may_be_moved_into_place(void **state)
+{
+    (void)state;
+    RIG_OK(restore());
+    assert_false(rename("a", "lost") || rename(RESTORED("a"), "a") || unlink("a/orders"));
+    SHELL("rm -r home && mv new home && mkdir new");
+    assert_goes_on(BACKUP_EDIT);
 }
 
 static void a_restored_server_goes_on(void **state)
@@ -132,6 +212,53 @@ static void a_clone_forks_the_chain(void **state)
     RIG_OK(accept_backup());
     assert_goes_on(BACKUP_PLANNED);
     FAILS(INCOMPLETE, "two machines", back_up_other(BACKUP_PLANNED, ""));
+}
+
+static void a_clone_that_runs_first_is_noticed(void **state)
+{
+    (void)state;
+    SHELL("cp -a a home other && echo of the clone >>other/a/orders");
+    FAILS(INCOMPLETE, "two machines", back_up_other(BACKUP_PLANNED, ""));
+    assert_disputed("as on a clone");
+}
+
+/* Neither home lists a run, and the clone's files look like those of a restored server. */
+static void a_clone_from_before_the_upgrade_is_noticed(void **state)
+{
+    (void)state;
+    pretend_old_release(false);
+    SHELL("cp -a a home other");
+    night();
+    SHELL("echo of the clone >>other/a/orders");
+    FAILS(INCOMPLETE, "two machines", back_up_other(BACKUP_PLANNED, ""));
+    assert_disputed("did not make the last backup");
+}
+
+static void the_check_notices_a_clone_that_is_not_upgraded(void **state)
+{
+    (void)state;
+    pretend_old_release(true);
+    assert_disputed("release 0.4.0");
+    t.options.force = true;
+    night();
+    (void)accept_backup();
+    RIG_OK(check());
+}
+
+/* Its set-up has made files of the same names, which are newer and not much smaller. */
+static void a_rebuilt_server_is_noticed_by_its_new_files(void **state)
+{
+    (void)state;
+    SHELL("cp -r a other && mkdir other/home && echo header >other/a/orders");
+    FAILS(INCOMPLETE, "two machines", back_up_other(BACKUP_EDIT, "a"));
+    assert_disputed("orders is smaller");
+
+    assert_false(rig_teardown(state) || set_up_server(state));
+    night();
+    RIG_OK(restore()); /* a restore elsewhere vouches for nothing */
+    SHELL("cp -r a other && mv new other/home && mkdir new");
+    FAILS(INCOMPLETE, "two machines", back_up_other(BACKUP_ONCE, "a"));
+    assert_disputed("not restored yet");
 }
 
 /* Its directories have the same inodes as the server's. */
@@ -260,6 +387,7 @@ static void only_the_root_of_a_container_is_its_own(void **state)
     (void)state;
     assert_true(backup_is_container_path("/var/lib/docker/overlay2/0a1b/merged"));
     assert_true(backup_is_container_path("/home/ann/.local/share/containers/storage/overlay/0a1b/merged"));
+    assert_true(backup_is_container_path("/var/lib/docker/btrfs/subvolumes/0a1b"));
     assert_false(backup_is_container_path("/var/lib/docker/overlay2/0a1b/merged/share"));
     assert_false(backup_is_container_path("/var/lib/docker/volumes/share/_data"));
     assert_false(backup_is_container_path("/media/ann/disk") || backup_is_overlay("a"));
@@ -294,10 +422,19 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_server, rig_teardown)
     const struct CMUnitTest tests[] = {
         TEST(a_container_with_a_volume_may_do_anything),
+        TEST(a_database_may_be_smaller_than_its_copy),
         TEST(a_container_may_make_its_files_anew),
+        TEST(a_container_may_check_out_fewer_files),
+        TEST(a_home_may_be_handed_on_with_its_files),
+        TEST(a_new_release_of_the_files_survives_the_upgrade),
+        TEST(a_restored_folder_may_be_moved_into_place),
         TEST(a_restored_server_goes_on),
         TEST(a_killed_night_is_no_fork),
         TEST(a_clone_forks_the_chain),
+        TEST(a_clone_that_runs_first_is_noticed),
+        TEST(a_clone_from_before_the_upgrade_is_noticed),
+        TEST(the_check_notices_a_clone_that_is_not_upgraded),
+        TEST(a_rebuilt_server_is_noticed_by_its_new_files),
         TEST(a_copy_of_the_whole_disk_forks_it_too),
         TEST(a_new_home_is_judged_by_its_files),
         TEST(an_untouched_difference_gives_a_tree_away),

@@ -226,12 +226,41 @@ static void a_night_that_loses_prunes_nothing(void **state)
     assert_int_equal(hash_tree(RESTORED("a")), hash_tree("a"));
 }
 
+/* A neighbour whose night has lost leaves such an index, of packs that the winner has pruned. */
+static void a_stray_index_is_no_news(void **state)
+{
+    struct folder_place folder;
+    uint8_t *bytes;
+    char name[65];
+    size_t len;
+    (void)state;
+    plan_upload();
+    open_in_bucket("/index/", &folder);
+    *t.listing = 0;
+    RIG_OK(folder_list(&t.f, &folder, true, add_name, NULL, &rig.error));
+    (void)snprintf(name, sizeof name, "%.64s", t.listing);
+    struct folder_place file = {.bucket = folder.bucket, .exists = true};
+    (void)snprintf(file.key, sizeof file.key, "index/%s", name);
+    RIG_OK(end(&folder, folder_get_bytes(&t.f, &file, 0, UPLOAD_LEN, &bytes, &len, &rig.error)));
+    assert_false(unlink("a/upload"));
+    RIG_OK(back_up(BACKUP_PLANNED, ""));
+    open_in_bucket("/index/", &folder);
+    RIG_OK(end(&folder, folder_send_bytes(&t.f, (struct dsdn_view){bytes, len}, name, &folder, &t.bucket,
+                                          &rig.error)));
+    free(bytes);
+    RIG_OK(back_up(BACKUP_PLANNED, ""));
+    assert_string_equal(b.said, "");
+    RIG_OK(restore());
+    assert_int_equal(hash_tree(RESTORED("a")), hash_tree("a"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, backup_setup, rig_teardown)
     const struct CMUnitTest tests[] = {
         TEST(a_missing_pack_fails_the_check_until_the_next_night),
         TEST(a_night_that_loses_prunes_nothing),
+        TEST(a_stray_index_is_no_news),
         TEST(with_restic_whatever_passes_the_check_is_restored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
