@@ -64,6 +64,9 @@ void heights_accept_expired(struct heights *h);
 /* heights_await_node is for stored headers that rest on an expired one: no other source is asked until the node has confirmed them. */
 void heights_await_node(struct heights *h);
 
+/* While this is on, peers do not make up for a node that has pruned the next height, so that the owner hears of it. */
+void heights_prefer_checkpoint(struct heights *h, bool on);
+
 /* heights_keep_nothing is for an owner that only reads.  Called before the first height, it has none stored, announced or served. */
 void heights_keep_nothing(struct heights *h);
 /* heights_recall_expired restores heights_status.expired_to from an earlier run, for a layer that was just opened.  False: its pin

@@ -153,7 +153,7 @@ struct heights {
     struct copy_source copies[READERS][COPIES];
     unsigned copies_sent_past; /* a bit for each that has sent proofs to `past` */
     bool others_lead;          /* the layer has a Celestia node, but `reader` has delivered since that did */
-    bool awaits_node;
+    bool awaits_node, prefers_checkpoint;
     bool accepts_expired; /* until the steps are recent again */
 };
 

@@ -98,6 +98,8 @@ static bool needs_others(struct heights_sources *s, const struct attempt *node)
     const uint64_t now = heights_now(s->heights);
     const bool of_peers = is_announced(s->heights, s->next);
     if (s->heights->awaits_node || (!of_peers && !copies_to_ask(s, node))) return false;
+    const bool is_down = has_failed(node) && !is_too_old(node);
+    if (s->heights->prefers_checkpoint && !is_down && !s->heights->copy_options.given) return false;
     if (!s->lacks_ms || of_peers != s->was_announced) s->lacks_ms = now;
     s->was_announced = of_peers;
     return has_failed(node) || now - s->lacks_ms >= (of_peers ? PEERS_LAG_MS : COPY_LAG_MS);

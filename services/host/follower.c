@@ -1,6 +1,7 @@
 #include "services/host/follower.h"
 
 #include "adapters/avail.h"
+#include "adapters/p2p/heights.h"
 #include "log/private_dir.h"
 #include "net/clock.h"
 #include "roles/tables.h"
@@ -458,9 +459,19 @@ void follower_fill_proofs(const struct follower *f, struct p2p *keeper)
     if (!dsdn_avail_chain(chain_id)) proof_gaps_turn(keeper, &node, f->genesis.event.da_start);
 }
 
+/* A new follower would otherwise replay years of history from its peers, although they offer a checkpoint. */
+static void prefer_checkpoint(const struct follower *f)
+{
+    struct dsdn_store_info log;
+    if (!f->options.url || !f->options.p2p || !f->options.p2p->heights) return;
+    dsdn_store_info(dsdn_follow_store(f->follow), &log);
+    heights_prefer_checkpoint(f->options.p2p->heights, !log.next_sequence && !f->join.refusal.code);
+}
+
 static int turn_log(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
 {
     wait_ms = join_wait(&f->join, wait_ms);
+    prefer_checkpoint(f);
     /* Otherwise a turn in which no height arrives would pass for the end of a full state directory. */
     int rc = dsdn_pages_refusals() ? dsdn_follow_resume(f->follow, error) : DSDN_OK;
     if (!rc && !f->join.starting) rc = read_some(f, wait_ms, error);

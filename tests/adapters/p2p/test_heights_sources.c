@@ -225,6 +225,19 @@ static void headers_that_rest_on_an_expired_one_wait_for_the_node(void **unused)
     read_to(host, PAST, 4000);
 }
 
+static void a_new_follower_hears_of_pruning_before_peers_are_asked(void **unused)
+{
+    (void)unused;
+    start_host(PRUNED, START + 20);
+    heights_prefer_checkpoint(host->heights, true);
+    dial(host, maker_of(shared, 1, 0));
+    run(5000);
+    expect_failure(host, DSDN_E_INCOMPLETE, DSDN_DA_PRUNED, "pruned");
+    assert_int_equal(dsdn_da_wanted(host->da), START + 21);
+    heights_prefer_checkpoint(host->heights, false);
+    read_to(host, PAST, 4000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -235,6 +248,7 @@ int main(void)
         TEST(the_failure_shows_when_the_peers_stop_too),
         TEST(liars_change_no_height_and_stop_nothing),
         TEST(a_claim_neither_delays_the_node_nor_hides_pruning),
+        TEST(a_new_follower_hears_of_pruning_before_peers_are_asked),
         TEST(peers_do_not_replace_an_expired_header),
         TEST(headers_that_rest_on_an_expired_one_wait_for_the_node),
     };
