@@ -53,7 +53,7 @@ static uint64_t first_seed_of_commit(void)
 }
 
 /* Each commit plays seeds of its own.  They are fair, so a failure is a fault of the product, if perhaps an old one. */
-SCENARIO(new_faults, 0)
+SCENARIO(new_faults, 20)
 {
     static uint64_t first;
     struct plan p;
