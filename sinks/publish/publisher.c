@@ -111,6 +111,7 @@ int publisher_judge(struct dsdn_publisher *p, const uint8_t *bytes, size_t len, 
 static int take_up(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, struct dsdn_error *error)
 {
     uint64_t lag = publisher_lag(p->ahead);
+    p->has_more_signed = false;
     while (p->flight_cnt < DSDN_PUBLISHER_FLIGHT) {
         const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(p->ahead));
         const struct dsdn_signed *lock = dsdn_signer_find(p->options.signer, head->sequence);
@@ -128,6 +129,7 @@ static int take_up(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
         p->resumed++;
         tell(p, &p->prepared, DSDN_BATCH_NOT_DUE, true);
     }
+    p->has_more_signed = true;
     return DSDN_OK;
 }
 
@@ -462,6 +464,7 @@ int dsdn_publisher_step(struct dsdn_publisher *p, const struct dsdn_publisher_vi
     }
     set_clock(p, view->now_ms);
     if (!o->group && !p->ahead) rc = copy_state(p, view, error);
+    if (!rc && p->has_more_signed && (rc = take_up(p, view, error))) forget_ahead(p);
     p->late = publisher_late(p, view);
     if (rc) return rc;
     return o->group ? publisher_group_step(p, view, error) : make_all(p, view, error);

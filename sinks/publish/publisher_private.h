@@ -22,6 +22,7 @@ struct dsdn_publisher {
     struct flight flight[DSDN_PUBLISHER_FLIGHT];
     uint32_t flight_cnt;
     size_t flight_bytes;
+    bool has_more_signed; /* the signer may have batches for which the flight had no room */
     struct dsdn_batch_builder *builder;
     struct dsdn_batch_builder *spare; /* ledger_batch.c swaps the two; may be NULL */
     struct dsdn_prepared prepared;
