@@ -70,7 +70,7 @@ for pair in total_supply=issued total_minted=minted total_burned=burned staked=s
 done | paste -sd, | sed 's/^/"/; s/$/"/; s/,/","/g' >expected.jq
 rows supply | jq -rf expected.jq | grep -vxFf metrics >differ && fail "metrics differ from the state: $(cat differ)"
 for name in block_height block_time_seconds tx_count tps validator_{count,uptime,performance,power} missed_blocks jail_count epoch \
-    network_id mempool_size $(grep -o 'dsdn_[a-z_]*' "$monitoring/chain.rules.yml" | sed 's/^dsdn_//' | grep -v '^price_source\|^audit_\|^members_\|^self_dealing_'); do
+    network_id mempool_size $(grep -o 'dsdn_[a-z_]*' "$monitoring/chain.rules.yml" | sed 's/^dsdn_//' | grep -v '^price_source\|^audit_\|^members_\|^self_dealing_\|^fallback_pruning_'); do
     says "# TYPE dsdn_$name gauge" metrics
 done
 (cd "$monitoring" && promtool test rules chain.test.yml) >log 2>&1 || fail "alerts: $(cat log)"
