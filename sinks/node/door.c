@@ -83,7 +83,7 @@ static bool serves_trash(const struct dsdn_door *g, const struct dsdn_state *s, 
     uint32_t row = dsdn_chunk_find(s, chunk);
     if (row == DSDN_NO_ROW) return false;
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
-    if (is_listed) return !k->live_cnt;
+    if (is_listed) return dsdn_chunk_lost(s, row);
     uint32_t me = dsdn_node_find(s, g->node);
     if (dsdn_object_at(s, k->object)->locked_ms && me != DSDN_NO_ROW && !node_is_in_service(dsdn_node_at(s, me))) return true;
     return !k->live_cnt || (peer && dsdn_equal32(dsdn_object_at(s, k->object)->owner, peer));

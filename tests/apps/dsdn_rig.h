@@ -10,6 +10,7 @@
 
 #include "apps/dsdn/places.h"
 #include "client/trail.h"
+#include "services/host/seen.h"
 
 #define OPTIONS struct options
 
@@ -70,6 +71,7 @@ static inline void run_with_keys(const struct command_line *lines, size_t cnt)
 static inline void before_main(void)
 {
     (void)setenv("DSDN_HOME", ".", 0);
+    (void)unlink(SEEN_FILE); /* each line begins with the same log, whatever the one before has added */
     chain.time_ms += scripted("DAYS_LATER") * DAY_MS;
     if (getenv("STDIN") && !freopen(getenv("STDIN"), "r", stdin)) abort();
     if (scripted("NOHUP")) (void)signal(SIGHUP, SIG_IGN);

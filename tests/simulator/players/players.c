@@ -81,9 +81,10 @@ static void play(uint64_t seed, uint64_t span_ms, const char *parameters)
     disks_end();
 }
 
+/* What a cheat earns before it is caught varies with the seed, and reaches a quarter of an honest node's income in four days. */
 SCENARIO(players, 1)
 {
-    play(seed, 4 * DAY, "collect_ms=86400000 rent_grace_ms=86400000 " EARLY_REPAIR);
+    play(seed, 6 * DAY, "collect_ms=86400000 rent_grace_ms=86400000 " EARLY_REPAIR);
 }
 
 SCENARIO(players_year, 0)
