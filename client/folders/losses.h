@@ -1,4 +1,5 @@
-/* losses.h: finds the files of a bucket whose content the nodes have lost, so that an upload stores them again.
+/* losses.h: finds the files of a bucket whose content the nodes have lost, so that an upload stores them
+ * again.
  *
  * Only the log's word counts: a failure to ask is not a loss. */
 #ifndef DSDN_CLIENT_FOLDERS_LOSSES_H
@@ -14,8 +15,8 @@ struct folder_losses {
 };
 
 int folder_pack_is_lost(struct folder_losses *l, uint64_t pack, bool *lost, struct dsdn_error *error);
-/* folder_mark_loss sets `is_lost` in the item of an entry, during an upload.  A backup has removed such entries
- * by then.  A pack in this machine's spool is not lost, because the space sends it by itself. */
+/* folder_mark_loss sets `is_lost` in the item of an entry, during an upload.  A backup has removed such
+ * entries by then.  A pack in this machine's spool is not lost, because the space sends it by itself. */
 int folder_mark_loss(struct folder_losses *l, const struct bucket_entry *entry, struct folder_item *item,
                      struct dsdn_error *error);
 

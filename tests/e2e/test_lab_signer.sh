@@ -13,7 +13,7 @@ export SSH_AUTH_SOCK=$socket SOFTHSM2_CONF=$work/softhsm.conf SSH_ASKPASS=$work/
 manual() { awk -v heading="## $1" '$0 == heading { seen = 1 } inside && /^```/ { exit } inside; seen && $0 == "```sh" { inside = 1 }' \
     "$tests/../docs/how-to/keep-a-key-in-an-hsm.md"; }
 start_agent() {
-    rm -f "$socket"
+    rm -f "$socket" agent.out # or the last agent's line would count
     ssh-agent -D -a "$socket" >agent.out 2>&1 &
     pids[agent]=$!
     until_says "Agent pid" agent.out

@@ -201,9 +201,10 @@ static void late_files_survive_a_crash_before_their_save(void **state)
     (void)state;
     boot_server();
     DO("open /app/made.py");
-    (void)serve();
+    struct mux_stream *server = serve();
     DO("open /app/upload.py write my; sync 0");
     boot_here(AUTO);
+    mux_close(server);
     SHOWS("cat /app/upload.py", "my;");
     MISSING("/app/made.py");
     DO("open /app/made.py open /tmp/log fill 3");

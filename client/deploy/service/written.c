@@ -251,7 +251,8 @@ static size_t outline(const struct group *g, int depth, size_t room, struct writ
 
 size_t written_outline(const struct written *w, struct written_line lines[WRITTEN_LINES_MAX])
 {
+    if (!w->cnt) return 0;
     const struct group all = {w->files, w->files + w->cnt, 0, w->cnt};
-    const struct group root = w->cnt ? next_entry(&all, all.first) : all;
+    const struct group root = next_entry(&all, all.first);
     return root.cnt ? outline(&root, 0, WRITTEN_LINES_MAX, lines) : 0;
 }
