@@ -131,6 +131,7 @@ EPOCH=4 NEXT_PUBLIC_KEY=$b HEADER=$HEADER eval "$recovery" >recovery.log 2>&1
 write c
 until_answers c ledger '"epoch":4'
 await dsdn-replay --verify "${address[c]}" --catalogue v1.so >recovered.log 2>&1 || fail "the recovered ledger does not verify"
+await has_days c 4 || fail "the recovered ledger has not written its days again"
 
 stop devnet
 verifies "${address[c]}"
