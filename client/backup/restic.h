@@ -41,7 +41,7 @@ struct restic {
 
     bool is_intact;      /* the repository is as the last backup has left it */
     bool was_damaged;    /* it was, but its index named a pack that does not exist */
-    const char *routine; /* the start of the messages that are no warnings for now, or NULL */
+    const char *routine; /* messages of restic that begin so are expected, and not shown; may be NULL */
     bool has_failed_to_forget;
     struct word_list deletions; /* the keys that restic_forget wants deleted, in order; for word_list_free */
     bool is_open, writes;

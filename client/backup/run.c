@@ -229,6 +229,7 @@ static int start_again(struct running *r, const struct bucket_version *read, uin
         rc = backup_give_way(j->f, r->attempt, attempt_ms, error);
         if (!rc) rc = backup_prepare_again(j, error);
     }
+    backup_writer_start_again(&r->writer);
     j->f->totals.failed = j->f->totals.unchanged = 0;
     j->f->old_conflicts = j->f->totals.conflicts;
     return rc;

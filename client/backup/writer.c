@@ -15,6 +15,7 @@ int backup_writer_open(struct backup_writer *w, struct folders *f, struct dsdn_e
 {
     randombytes_buf(&w->run, sizeof w->run);
     w->run |= 1; /* 0 stands for a run of release 0.4.0 */
+    w->first_run = w->run;
     w->identity = backup_place_identity(w->home->dir);
     int rc = backup_home_load_runs(w->home, &w->memory, error);
     if (rc != DSDN_E_MALFORMED) return rc;
@@ -26,6 +27,16 @@ int backup_writer_open(struct backup_writer *w, struct folders *f, struct dsdn_e
 void backup_writer_close(struct backup_writer *w)
 {
     backup_record_free(&w->memory);
+}
+
+void backup_writer_start_again(struct backup_writer *w)
+{
+    w->run += 2;
+}
+
+static bool is_own_attempt(const struct backup_writer *w, uint64_t run)
+{
+    return run - w->first_run <= w->run - w->first_run;
 }
 
 static const char *inner_path(const char *one, const char *other)
@@ -196,7 +207,8 @@ static int judge(const struct backup_writer *w, struct backup_scan *s, const str
     if (!earlier->identity) return DSDN_OK;
     const enum standing standing = find_standing(w, s, path, earlier);
     if (standing == WRITER) {
-        const bool has_made_it = !earlier->run || (earlier->writer == w->identity && earlier->run != w->run);
+        const bool has_made_it =
+            !earlier->run || (earlier->writer == w->identity && !is_own_attempt(w, earlier->run));
         s->result->arrival = has_made_it ? BACKUP_ARRIVAL_STAYED : earlier->arrival;
         return DSDN_OK;
     }

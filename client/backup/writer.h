@@ -28,7 +28,7 @@ struct backup_writer {
     struct backup_record *record;
     bool makes_plan; /* as the set-up of a server does */
 
-    uint64_t run;                /* the number of this one */
+    uint64_t first_run, run;     /* the numbers of the first attempt and of this one; odd */
     uint64_t identity;           /* of the home's directory */
     struct backup_record memory; /* its results have the runs that this home has made or continued */
     bool has_forgotten;          /* that list was damaged */
@@ -38,6 +38,9 @@ struct backup_writer {
 
 int backup_writer_open(struct backup_writer *w, struct folders *f, struct dsdn_error *error);
 void backup_writer_close(struct backup_writer *w);
+/* Each attempt has a number of its own.  Another machine may have replaced the last one, and would take a
+ * second with that number for a run that it has continued. */
+void backup_writer_start_again(struct backup_writer *w);
 /* Comes between the guard and the engine, and marks the scan's result as ours.  A new dispute is in the log
  * when it returns, so a night that is killed later cannot hide it.  EXISTS: another run has written the
  * record meanwhile. */

@@ -352,6 +352,24 @@ static void no_snapshot_mixes_two_machines(void **state)
     }
 }
 
+/* The clone may have replaced the server's first attempt, and must not take the second for the same run. */
+static void both_are_kept_after_overlapping_nights(void **state)
+{
+    char kept[sizeof b.taken];
+    for (int waits = 1, rc;; waits++) {
+        assert_false(rig_teardown(state) || set_up_server(state));
+        SHELL("cp -a a home other && echo 2 >>a/orders && : >other/a/own");
+        if (!overlap_at(waits, back_up_clone, &rc)) break;
+        memcpy(kept, b.taken, sizeof kept);
+        for (int nights = 0; nights < 2; nights++) {
+            pass_hours(24 * 60);
+            back_up_clone();
+            assert_int_equal(rival.rc, DSDN_E_INCOMPLETE);
+        }
+        assert_snapshot_has(kept, "a");
+    }
+}
+
 static void neighbours_both_succeed(void **state)
 {
     for (int waits = 1, rc;; waits++) {
@@ -440,6 +458,7 @@ int main(void)
         TEST(an_untouched_difference_gives_a_tree_away),
         TEST(a_folder_in_a_path_has_its_writer),
         TEST(no_snapshot_mixes_two_machines),
+        TEST(both_are_kept_after_overlapping_nights),
         TEST(neighbours_both_succeed),
         TEST(neighbours_may_have_other_terms),
         TEST(only_the_root_of_a_container_is_its_own),
