@@ -2,9 +2,11 @@
 #include "client/agent.h"
 
 #include "client/events.h"
+#include "client/heights.h"
 #include "client/money/fee.h"
 #include "client/money/funds.h"
 #include "roles/dsdn.h"
+#include "roles/governance/queries.h"
 #include "services/host/block_time.h"
 #include "sinks/publish/signing_request.h"
 #include "statemachine/clock.h"
@@ -209,9 +211,19 @@ static bool unsafe_by_variable(const struct dsdn *a)
     return a->options.use_environment && safety_variable_is_set();
 }
 
+/* A change for a height that has passed would only use up the nonce. */
+static int check_height(const struct dsdn *a, const struct signing_request *r, struct dsdn_error *error)
+{
+    uint64_t height = signing_request_height(r), latest = dsdn_height_latest(follower_state(&a->follower));
+    if (!r->sooner_cnt || height > latest) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the request expired at height %llu, and the log is at %llu; write and sign a new one",
+                     (unsigned long long)height, (unsigned long long)latest);
+}
+
 static int send_request(struct dsdn *a, const struct signing_request *r, struct send_options options, struct dsdn_error *error)
 {
-    const struct dsdn_view bundle = {r->bundle.bytes, r->bundle.len};
+    const struct signing_request *chosen = r->sooner_cnt ? signing_request_choose(r, client_height_soon(a, options.direct)) : r;
+    const struct dsdn_view bundle = {chosen->bundle.bytes, chosen->bundle.len};
     const struct safety safety = client_safety(a, options.unsafe);
     const uint8_t *missing = signing_request_next(r);
     char hex[65];
@@ -221,10 +233,15 @@ static int send_request(struct dsdn *a, const struct signing_request *r, struct 
         return dsdn_fail(error, DSDN_E_SIGNATURE, "the request lacks the signature of %s, whose holder adds it with `dsdn approve`", hex);
     }
     int rc = check_unsent(a, bundle, error);
+    if (!rc) rc = check_height(a, r, error);
     if (!rc) rc = safety_check_bundle(&safety, bundle, error);
     if (rc) return rc;
     a->sent = (struct tracker_result){.nonce = r->draft.nonce, .event_cnt = r->draft.event_cnt};
-    return options.direct ? client_send_direct_signed(a, bundle, error) : agent_send_signed(a, bundle, error);
+    rc = options.direct ? client_send_direct_signed(a, bundle, error) : agent_send_signed(a, bundle, error);
+    if (!rc && r->sooner_cnt)
+        agent_warn(a, "the decision takes effect only at height %llu; the log is at %llu", (unsigned long long)signing_request_height(chosen),
+                   (unsigned long long)dsdn_height_latest(follower_state(&a->follower)));
+    return rc;
 }
 
 static int submit_request(struct dsdn *a, struct dsdn_view json, struct send_options options, struct dsdn_error *error)

@@ -47,6 +47,7 @@ static unsigned prevented_by(const char *code, bool in_fallback)
                  {"LOG_STALLED", 0},
                  {"JAILED", 0}, /* the log shows these two */
                  {"NO_MEMBER", 0},
+                 {"NOT_REGISTERED", 0}, /* a member keeps its duties until the next committee */
                  {"NO_SEAT", BATCHES},
                  {"NO_AUTHORITY", BATCHES},
                  {"LOCKED", BATCHES},

@@ -5,6 +5,7 @@
 #include "views/address.h"
 #include "views/market/market.h"
 #include "views/amounts.h"
+#include "views/operators.h"
 
 #include <inttypes.h>
 
@@ -41,7 +42,7 @@ static void put_duration(struct dsdn_text *t, dsdn_u128 ms)
     dsdn_text_format(t, "%s %s", decimal_text(ms / units[i].ms, 0, 0, number), units[i].name);
 }
 
-static void put_parameter(struct dsdn_text *t, const struct dsdn_ev_param_changed *e)
+static void put_value(struct dsdn_text *t, const struct dsdn_ev_param_changed *e)
 {
     const struct dsdn_parameter_desc *p = dsdn_parameter_find(e->key.bytes, e->key.len);
     char from[AMOUNT_TEXT_LEN], to[AMOUNT_TEXT_LEN];
@@ -57,6 +58,18 @@ static void put_parameter(struct dsdn_text *t, const struct dsdn_ev_param_change
     } else {
         bool has_unit = p && (p->unit[0] < '0' || p->unit[0] > '9'); /* and not a range, such as "0 to 2" */
         dsdn_text_format(t, "%" PRId64 " to %" PRId64 "%s%s", e->old_value, e->new_value, has_unit ? " " : "", has_unit ? p->unit : "");
+    }
+}
+
+static void put_parameter(struct dsdn_text *t, const struct dsdn_ev_param_changed *e)
+{
+    uint8_t key[32];
+    char address[ADDRESS_TEXT_LEN], hex[65];
+    if (operator_of_parameter(e->key.bytes, e->key.len, key) && (e->new_value == 0 || e->new_value == 1)) {
+        dsdn_hex_encode(key, 32, hex);
+        dsdn_text_format(t, "%s the operator %s (%s)", e->new_value ? "admit" : "remove", address_text(key, address), hex);
+    } else {
+        put_value(t, e);
     }
     if (e->effective) dsdn_text_format(t, ", not before height %" PRIu64, e->effective);
 }

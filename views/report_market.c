@@ -10,7 +10,7 @@
 
 enum { COLUMNS_MAX = 11, CELL_LEN = 96, ID_DIGITS = 12 };
 
-enum cell_type { CELL_ID, CELL_TEXT, CELL_CLASS, CELL_FLAG, CELL_DATE, CELL_COUNT, CELL_TOKENS, CELL_PERCENT }; /* from CELL_COUNT on, aligned right */
+enum cell_type { CELL_ID, CELL_STATE, CELL_TEXT, CELL_CLASS, CELL_FLAG, CELL_DATE, CELL_COUNT, CELL_TOKENS, CELL_PERCENT }; /* from CELL_COUNT on, aligned right */
 
 struct column {
     const char *heading;
@@ -39,7 +39,7 @@ static struct layout layout_of(const struct report *r, enum market_list list)
                               {TR(r, "node"), CELL_ID, "bidder", NULL}, {TR(r, "bids until"), CELL_DATE, "closes_ms", NULL}}},
         [MARKET_CONTRACTS] = {TR(r, "There are no such contracts."),
                               TR(r, "Prices are NUSA for one slot and one hour.  More failed windows than allowed are a breach."),
-                              {{"ID", CELL_ID, "id", NULL}, {TR(r, "state"), CELL_TEXT, "state", NULL}, {TR(r, "node"), CELL_ID, "node", NULL},
+                              {{"ID", CELL_ID, "id", NULL}, {TR(r, "state"), CELL_STATE, "state", NULL}, {TR(r, "node"), CELL_ID, "node", NULL},
                                {TR(r, "tier"), CELL_TEXT, "tier", NULL}, {TR(r, "slots"), CELL_COUNT, "slots", NULL}, {TR(r, "price"), CELL_TOKENS, "price", NULL},
                                {TR(r, "windows"), CELL_COUNT, "windows", NULL}, {TR(r, "failed"), CELL_COUNT, "failed", NULL},
                                {TR(r, "allowed"), CELL_COUNT, "allowed", NULL}, {TR(r, "ends"), CELL_DATE, "ends_ms", NULL}}},
@@ -66,6 +66,9 @@ static const char *cell_text(const struct report *r, const struct column *c, con
     if (!value || json_is_null(value)) return "-";
     switch (c->type) {
     case CELL_ID: (void)snprintf(out, CELL_LEN, "%.*s", ID_DIGITS, json_string_value(value)); return out;
+    case CELL_STATE:
+        if (json_is_true(json_object_get(entry, "breached")) && strcmp(json_string_value(value), "running") == 0) return "in breach";
+        __attribute__((fallthrough));
     case CELL_TEXT: return report_name((const uint8_t *)json_string_value(value), json_string_length(value), out);
     case CELL_CLASS:
         if (json_is_true(json_object_get(entry, "images"))) return "images";

@@ -90,6 +90,17 @@ int approval_show(const struct dsdn_draft *d, const struct dsdn_genesis *genesis
     return rc;
 }
 
+int approval_show_request(const struct signing_request *r, struct dsdn_error *error)
+{
+    const struct signing_request *first = signing_request_choose(r, 0);
+    int rc = approval_show(&first->draft, &r->genesis, error);
+    if (!rc && first != r)
+        TELL("height",
+             "from %" PRIu64 " to %" PRIu64 "; you sign for each, and the sender takes the earliest",
+             signing_request_height(first), signing_request_height(r));
+    return rc;
+}
+
 void approval_show_next(const struct signing_request *r)
 {
     const uint8_t *next = signing_request_next(r);

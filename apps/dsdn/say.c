@@ -190,7 +190,7 @@ static int approve_request(const struct options *o, struct dsdn_view text, const
     struct signing_request r;
     int rc = signing_request_read(&r, text, error);
     if (rc) dsdn_error_at(error, o->input, DSDN_NO_OFFSET);
-    if (!rc) rc = approval_show(&r.draft, &r.genesis, error);
+    if (!rc) rc = approval_show_request(&r, error);
     if (!rc) rc = check_safety(o, &r.genesis, &r.draft, error);
     if (!rc && !o->dry_run) rc = sign_request(o, &r, key, error);
     if (!rc) note_draft(&r.draft);

@@ -3,6 +3,7 @@
 
 #include "client/operator/operator.h"
 #include "sinks/node/bond.h"
+#include "views/operators.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>
@@ -79,8 +80,13 @@ static int adopt(struct organizer *g, struct invitee *nodes, uint32_t cnt, struc
     struct wanted wanted = wanted_nothing(g);
     wanted.nodes = nodes;
     wanted.node_cnt = cnt;
-    for (uint32_t i = 0; i < cnt; i++) (void)invitee_recognize(&nodes[i]);
-    return reconcile(&wanted, error);
+    bool has_new = false;
+    for (uint32_t i = 0; i < cnt; i++) {
+        (void)invitee_recognize(&nodes[i]);
+        has_new |= !is_registered(&nodes[i]);
+    }
+    int rc = has_new ? operator_check_listed(organizer_state(g), g->key.public_key, error) : DSDN_OK;
+    return rc ? rc : reconcile(&wanted, error);
 }
 
 int command_adopt(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

@@ -25,6 +25,9 @@ struct options {
     uint64_t power, expires_ms;
     bool has_power; /* --power was given */
     bool watch_bond, spare, dry_run;
+    const char *first_spare, *request;
+    const char *approvers[GENESIS_KEYS_MAX];
+    uint32_t approver_cnt;
     struct genesis_options network;
 };
 
@@ -41,6 +44,10 @@ struct host_files {
 /* enrol returns once the host has a genesis, or has staked and has a ticket.  Otherwise `ticket` stays. */
 int enrol(const struct options *o, const struct host_files *files, const struct invitation *invitation,
           char ticket[WORD_TEXT_CAP], struct dsdn_error *error);
+
+/* What `add --spare` does, for a spare that `create` has invited. */
+struct invitee;
+int add_first_spare(struct invitee *spare, struct dsdn_error *error);
 
 /* ---- main.c ---- */
 

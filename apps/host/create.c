@@ -1,8 +1,9 @@
 /* create.c: `create`.  The hosts make their keys and hold the ceremony.  The genesis is written here, so that
  * a host decides nothing in it but its own key and the first block. */
+#include "apps/host/first_accounts.h"
 #include "apps/host/reconcile.h"
 
-#include "log/private_dir.h"
+#include "views/operators.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -10,7 +11,6 @@
 
 enum {
     HOSTS_MAX = 5, /* with more, the power limit refuses the first delegation */
-    FOUNDERS = 5,
     CEREMONIES_MAX = 4,
     NAMESPACE_FREE_LEN = 10
 };
@@ -18,8 +18,9 @@ enum {
 struct creation {
     struct organizer organizer;
     const char *name;
-    struct invitee hosts[HOSTS_MAX];
-    uint32_t cnt;
+    const struct profile *profile;
+    struct invitee hosts[HOSTS_MAX + 1]; /* the members, and then the spare */
+    uint32_t cnt, invited_cnt;           /* without and with the spare */
     char genesis[PATH_MAX];
     struct progress {
         struct dsdn_origin head;
@@ -80,7 +81,7 @@ static void call_ceremony(struct creation *c)
 static int form_committee(struct creation *c, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    for (uint32_t i = 0; !rc && i < c->cnt; i++) rc = invitee_greet(&c->hosts[i], error);
+    for (uint32_t i = 0; !rc && i < c->invited_cnt; i++) rc = invitee_greet(&c->hosts[i], error);
     for (int held = 0;; held++) {
         for (uint32_t i = 0; !rc && i < c->cnt; i++) rc = ask_progress(c, i, error);
         if (rc || (held && all_agree(c))) return rc;
@@ -93,29 +94,6 @@ static int form_committee(struct creation *c, struct dsdn_error *error)
 }
 
 /* ---- the genesis ---- */
-
-static int add_account(struct genesis_options *n, const uint8_t key[32], uint64_t units,
-                       struct dsdn_error *error)
-{
-    struct genesis_account account = {.units = units, .source = "create"};
-    memcpy(account.key, key, 32);
-    return accounts_put_balance(&n->accounts, &account, error);
-}
-
-static int add_founders(struct genesis_options *n, const char *dir, struct dsdn_error *error)
-{
-    char name[] = "1.key", path[PATH_MAX];
-    struct dsdn_sign_key key;
-    int rc = dsdn_private_dirs_make(dir, error);
-    for (; !rc && n->founders.cnt < FOUNDERS; name[0]++) {
-        rc = client_path(dir, name, path, error);
-        if (!rc) rc = load_or_make_key(path, &key, error);
-        if (!rc) memcpy(n->founders.keys[n->founders.cnt++], key.public_key, 32);
-        if (!rc) rc = add_account(n, key.public_key, HOST_FEE_MONEY, error);
-    }
-    dsdn_sign_wipe(&key);
-    return rc;
-}
 
 static int by_height(const void *left, const void *right)
 {
@@ -147,12 +125,13 @@ static int write_genesis(struct creation *c, struct dsdn_error *error)
     n.ns = ns;
     n.committee = committee;
     n.notice = on_notice;
+    memcpy(n.operators.keys[n.operators.cnt++], g->key.public_key, 32);
+    if (c->invited_cnt > c->cnt) memcpy(n.operators.keys[n.operators.cnt++], c->hosts[c->cnt].key, 32);
     int rc = client_path(g->home, "committee.json", committee, error);
     if (rc) return rc;
     rc =
         dsdn_io_write_file(&dsdn_io_system, committee, median->committee.bytes, median->committee.len, error);
-    if (!rc) rc = add_founders(&n, g->options->founders, error);
-    if (!rc) rc = add_account(&n, g->key.public_key, ACCOUNTS_REST, error);
+    if (!rc) rc = first_accounts_add(&n, g->options, c->profile, g->key.public_key, error);
     if (!rc) rc = genesis_create(&n, &created, error);
     if (!rc) say("wrote %s, for the chain %s", c->genesis, created.chain_id);
     accounts_free(&n.accounts);
@@ -208,6 +187,21 @@ static int give_power(struct creation *c, struct dsdn_error *error)
     return reconcile(&wanted, error);
 }
 
+/* A command that is repeated with further options cannot change the genesis. */
+static void tell_of_list(const struct organizer *g)
+{
+    const struct dsdn_state *s = organizer_state(g);
+    const struct genesis_keys *operators = &g->options->network.operators;
+    char remedy[OPERATOR_REMEDY_LEN];
+    for (uint32_t i = 0; i < operators->cnt; i++)
+        if (!dsdn_operator_allowed(s, operators->keys[i]))
+            say("warning: the genesis was written without one --operator; %s",
+                operator_remedy(s, operators->keys[i], remedy));
+    if (DSDN_SETTING(s, gate_pilot))
+        say("only listed keys register nodes%s; `dsdn-validator operators` prints them, and `dsdn-validator decide admit` adds more",
+            DSDN_SETTING(s, market_listed) ? " and trade in the market" : "");
+}
+
 static int create(struct creation *c, struct dsdn_error *error)
 {
     struct organizer *g = &c->organizer;
@@ -215,7 +209,7 @@ static int create(struct creation *c, struct dsdn_error *error)
     bool has_genesis = exists(c->genesis);
     int rc = has_genesis ? read_genesis(c, ticket, error) : DSDN_OK;
     if (!rc) say("on each host, run `dsdn-host join INVITATION --da URL` with the invitation of its line");
-    for (uint32_t i = 0; !rc && i < c->cnt; i++) rc = invitee_invite(&c->hosts[i], error);
+    for (uint32_t i = 0; !rc && i < c->invited_cnt; i++) rc = invitee_invite(&c->hosts[i], error);
     if (!rc && !has_genesis) {
         rc = form_committee(c, error);
         if (!rc) rc = write_genesis(c, error);
@@ -224,27 +218,31 @@ static int create(struct creation *c, struct dsdn_error *error)
     if (!rc) rc = start_hosts(c, error);
     if (!rc) rc = organizer_connect(g, ticket, error);
     if (!rc) rc = give_power(c, error);
-    return rc ? rc : organizer_print_ticket(g, error);
+    if (!rc) rc = organizer_print_ticket(g, error);
+    if (rc) return rc;
+    first_accounts_tell(g->options, c->profile, g->home);
+    tell_of_list(g);
+    return c->invited_cnt > c->cnt ? add_first_spare(&c->hosts[c->cnt], error) : DSDN_OK;
 }
 
 int command_create(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     static struct creation c;
     const struct options *o = options;
-    const struct profile *profile;
+    const char *addresses[HOSTS_MAX + 1];
     c.name = arguments->items[0];
-    c.cnt = arguments->cnt - 1;
-    int rc = profile_find(o->network.profile, &profile, error);
-    if (!rc && (!profile_is_public(profile) || profile->pools[1].name))
-        rc = dsdn_fail(error, DSDN_E_USAGE, "the profile %s needs `dsdn-coordinator init`", profile->name);
+    c.invited_cnt = c.cnt = arguments->cnt - 1;
+    memcpy(addresses, arguments->items + 1, c.cnt * sizeof *addresses);
+    if (o->first_spare) addresses[c.invited_cnt++] = o->first_spare;
+    int rc = profile_find(o->network.profile, &c.profile, error);
+    if (!rc && !profile_is_public(c.profile))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "the profile %s needs `dsdn-coordinator init`", c.profile->name);
+    if (!rc) rc = first_accounts_check(o, c.profile, error);
     if (!rc) rc = organizer_open(&c.organizer, o, true, error);
     if (!rc) rc = client_path(c.organizer.home, "genesis.json", c.genesis, error);
-    if (!rc) rc = invitees_open(c.hosts, &c.organizer, arguments->items + 1, c.cnt, INVITED_VALIDATOR, error);
+    if (!rc) rc = invitees_open(c.hosts, &c.organizer, addresses, c.invited_cnt, INVITED_VALIDATOR, error);
     if (!rc) rc = create(&c, error);
-    if (!rc)
-        say("the network is open. Back up %s/key, and give each key in %s to another person",
-            c.organizer.home, o->founders);
     for (uint32_t i = 0; !rc && i < c.cnt; i++) invitee_finish(&c.hosts[i]);
-    for (uint32_t i = 0; i < c.cnt; i++) invitee_close(&c.hosts[i]);
+    for (uint32_t i = 0; i < c.invited_cnt; i++) invitee_close(&c.hosts[i]);
     return organizer_close(&c.organizer, rc);
 }

@@ -92,8 +92,10 @@ void invitee_close(struct invitee *v)
 static bool has_wrong_port(const struct invitee *v)
 {
     const struct organizer *g = v->organizer;
+    const struct profile *profile = NULL;
+    if (!g->client) (void)profile_find(g->options->network.profile, &profile, NULL);
     bool is_mainnet = g->client ? g->client->follower.genesis.event.chain_profile == DSDN_PROFILE_MAINNET
-                                : strcmp(g->options->network.profile, "mainnet") == 0;
+                                : profile && profile->chain_profile == DSDN_PROFILE_MAINNET;
     return is_mainnet && v->invitation.role == INVITED_VALIDATOR &&
            strtoul(strrchr(v->invitation.address, ':') + 1, NULL, 10) != P2P_PORT;
 }
@@ -103,8 +105,9 @@ int invitee_invite(struct invitee *v, struct dsdn_error *error)
     struct invitation *i = &v->invitation;
     char word[WORD_TEXT_CAP];
     if (has_wrong_port(v))
-        return dsdn_fail(error, DSDN_E_USAGE, "%s: with the profile mainnet, a validator's port must be %d",
-                         i->address, P2P_PORT);
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "%s: except with the profile testnet, a validator's port must be %d", i->address,
+                         P2P_PORT);
     if (clock_time() >= i->expires_ms) {
         memcpy(i->wallet, v->organizer->key.public_key, 32);
         randombytes_buf(i->secret, sizeof i->secret);

@@ -7,6 +7,7 @@
 #include "log/typed.h"
 #include "roles/dsdn.h"
 #include "services/host/p2p/peering.h"
+#include "views/operators.h"
 #include "views/tokens.h"
 
 #include <signal.h>
@@ -77,6 +78,30 @@ static bool read_parameter(void *options, const char *text)
     return parameters_add(&((struct options *)options)->network.parameters, text);
 }
 
+/* One place stays free for the wallet, and one for the spare. */
+static bool add_key(struct genesis_keys *k, const char *text)
+{
+    return k->cnt < GENESIS_KEYS_MAX - 2 && !operator_parse("", text, k->keys[k->cnt++], NULL);
+}
+
+static bool read_operator(void *options, const char *text)
+{
+    return add_key(&((struct options *)options)->network.operators, text);
+}
+
+static bool read_founder(void *options, const char *text)
+{
+    return add_key(&((struct options *)options)->network.founders, text);
+}
+
+static bool read_approver(void *options, const char *text)
+{
+    struct options *o = options;
+    if (o->approver_cnt == GENESIS_KEYS_MAX) return false;
+    o->approvers[o->approver_cnt++] = text;
+    return true;
+}
+
 #define AT(field) offsetof(struct options, field)
 
 static const struct cli_option rows[] = {
@@ -120,14 +145,25 @@ static const struct cli_option rows[] = {
      read_power},
     {"spare", 0, CLI_FLAG, NULL, AT(spare), 0, 0, ADMIT, NULL, NULL,
      "the new host ranks below every member, and takes a lost one's place by itself", NULL},
+    {"spare", 0, CLI_TEXT, "HOST", AT(first_spare), 0, 1, CREATE, NULL, NULL,
+     "a further host that joins as a spare; a pilot's genesis lists it, so it needs no founder", NULL},
+    {"approver", 0, CLI_READ, "KEY", 0, 0, 0, ADMIT, NULL, NULL,
+     "in a pilot, a founder who will sign for the new host; repeat for each (the first three)",
+     read_approver},
+    {"request", 0, CLI_TEXT, "FILE", AT(request), 0, 0, ADMIT, NULL, "FILE",
+     "in a pilot, the file that those founders sign (HOME/requests/admit-KEY.json)", NULL},
     {"dry-run", 0, CLI_FLAG, NULL, AT(dry_run), 0, 0, ADMIT | ADOPT | UNJAIL, NULL, NULL,
      "only show the cost", NULL},
     {"watch-bond", 0, CLI_FLAG, NULL, AT(watch_bond), 0, 0, ADOPT, NULL, NULL,
      "also send each new node the bond that lets it challenge false results", NULL},
     {"founders", 0, CLI_TEXT, "DIR", AT(founders), 0, 0, CREATE, NULL, "DIR",
      "directory for the five founder keys (./founders)", NULL},
-    {"profile", 0, CLI_TEXT, "NAME", AT(network.profile), 0, 0, CREATE, NULL, "mainnet pilot testnet",
-     "the network's economic parameters (mainnet)", NULL},
+    {"founder", 0, CLI_READ, "KEY", 0, 0, 0, CREATE, NULL, NULL,
+     "public key of a founder, instead of new keys; give at least three", read_founder},
+    {"operator", 0, CLI_READ, "KEY", 0, 0, 0, CREATE, NULL, NULL,
+     "public key that a pilot lists beside its hosts and the wallet; may be repeated", read_operator},
+    {"profile", 0, CLI_TEXT, "NAME", AT(network.profile), 0, 0, CREATE, NULL,
+     "mainnet pilot testnet computechain", "the network's economic parameters (mainnet)", NULL},
     {"parameter", 0, CLI_READ, "NAME=VALUE", 0, 0, 0, CREATE, NULL, NULL,
      "a parameter that differs from the profile; may be repeated", read_parameter},
     {"unsafe", 0, CLI_FLAG, NULL, AT(network.unsafe), 0, 0, CREATE, "DSDN_UNSAFE", NULL,
@@ -141,17 +177,19 @@ static int command_rerun(void *options, const struct cli_arguments *arguments, s
 }
 
 static const struct cli_command commands[] = {
-    {"create", CREATE, 5, 6, "create NAME HOST HOST HOST HOST [HOST]",
+    {"create", CREATE, 5, 6, "create NAME HOST HOST HOST HOST [HOST] [--profile NAME] [--spare HOST]",
      "Opens a network with these validators, and gives all other tokens to the wallet. Prints an invitation for each\n"
-     "host, and a ticket once the validators have their power.",
+     "host, and a ticket once the validators have their power. A pilot's genesis lists the hosts and the wallet as operators.",
      .run = command_create},
     {"replace", ADMIT, 1, 2, "replace HOST|VALIDATOR [NEW_HOST]",
      "Prints an invitation for a new host, by default at the lost one's address. Then it pays the new validator's stake,\n"
      "moves the wallet's delegation to it, and waits until it does all duties and has the whole history.\n"
-     "If NEW_HOST is a spare, it is promoted without an invitation.",
+     "If NEW_HOST is a spare, it is promoted without an invitation. In a pilot, any other host first needs a decision of the\n"
+     "founders, for whom the command writes a request.",
      .run = command_replace},
     {"add", ADMIT, 1, 1, "add [--spare] HOST",
-     "Prints an invitation for a further validator, pays its stake, and delegates to it.",
+     "Prints an invitation for a further validator, pays its stake, and delegates to it. In a pilot it first writes a\n"
+     "request for the founders, and waits for their decision.",
      .run = command_add},
     {"unjail", UNJAIL, 1, 1, "unjail HOST",
      "Asks a jailed host that runs again to leave jail now, and gives it the fee.", .run = command_unjail},
@@ -198,7 +236,6 @@ int main(int argc, char **argv)
                                              .relay_budget = VALIDATOR_RELAY_BUDGET,
                                              .rerun_mb = VALIDATOR_RERUN_MB},
                                .coordinator = {.repost_fee = 10000, .quorum_threshold = 67},
-                               .founders = "founders",
                                .power = 10000000 * TOKEN,
                                .expires_ms = UINT64_C(24) * 3600000,
                                .network = {.profile = "mainnet",

@@ -108,6 +108,10 @@ int organizer_ticket(const struct organizer *g, char text[TICKET_TEXT_CAP], stru
         t.peer_cnt += follower_address(f, peer->key, peer->address, sizeof peer->address) &&
                       ticket_address_valid(peer->address);
     }
+    if (!t.peer_cnt && members.cnt && DSDN_SETTING(s, rotation))
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "no member of the committee has registered its address; `dsdn network status` or a host's /ready says why");
     if (!t.peer_cnt)
         return dsdn_fail(
             error, DSDN_E_USAGE,

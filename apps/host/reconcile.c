@@ -1,5 +1,6 @@
 #include "apps/host/reconcile.h"
 
+#include "apps/host/listing.h"
 #include "log/typed.h"
 #include "roles/duty/queries.h"
 #include "sinks/validator/release.h"
@@ -17,6 +18,7 @@ struct run {
     struct host_plan plan;
     uint32_t named_cnt; /* hosts of the command; those that follow are in `jailed` */
     struct invitee jailed[DSDN_DELEGATIONS_MAX];
+    struct listing listing;
     uint32_t told_waits; /* a bit for each kind of step */
 };
 
@@ -109,6 +111,13 @@ static void tell_payment(const struct run *r, const struct host_step *step)
     }
 }
 
+static bool has_unknown_host(const struct host_wishes *w)
+{
+    for (uint32_t i = 0; i < w->host_cnt; i++)
+        if (dsdn_zero32(w->hosts[i].key)) return true;
+    return false;
+}
+
 static void tell_cost(const struct run *r)
 {
     char tokens[CLI_TOKENS_LEN];
@@ -118,6 +127,9 @@ static void tell_cost(const struct run *r)
         node_tell_cost(&r->wanted->nodes[i]);
         has_nodes |= r->wanted->nodes[i].is_invited;
     }
+    if (r->plan.cost && DSDN_SETTING(organizer_state(r->organizer), gate_pilot) &&
+        has_unknown_host(r->wishes))
+        say("the founders must list the new host before that; this command writes a request for them");
     if (r->plan.cost)
         say("the hosts cost %s tokens in all, plus gas", cli_tokens_text(r->plan.cost, tokens));
     else if (!has_nodes)
@@ -277,6 +289,21 @@ static int pay_next(struct organizer *g, void *run, struct dsdn_error *error)
 
 /* ---- rounds ---- */
 
+/* A host stops listening when its invitation expires. */
+static int advance_listing(struct run *r, struct dsdn_error *error)
+{
+    uint8_t keys[HOSTS_CAP][32];
+    uint32_t cnt = 0;
+    for (const struct host_step *step = r->plan.steps; step < r->plan.steps + r->plan.cnt; step++) {
+        if (step->kind != STEP_AWAIT_LISTING) continue;
+        const struct invitee *v = r->wanted->hosts[step->index];
+        int rc = v->is_invited ? invitation_check_time(&v->invitation, clock_time(), error) : DSDN_OK;
+        if (rc) return rc;
+        memcpy(keys[cnt++], v->key, 32);
+    }
+    return listing_advance(&r->listing, r->organizer, keys, cnt, error);
+}
+
 static int advance_hosts(struct run *r, struct dsdn_error *error)
 {
     int rc = observe_hosts(r, error);
@@ -285,6 +312,7 @@ static int advance_hosts(struct run *r, struct dsdn_error *error)
         rc = organizer_write(r->organizer, pay_next, r, error);
         if (!rc) rc = plan(r, error);
     }
+    if (!rc) rc = advance_listing(r, error);
     if (!rc && r->plan.cnt) tell_wait(r, r->plan.steps->kind);
     for (const struct host_step *step = r->plan.steps; !rc && step < r->plan.steps + r->plan.cnt; step++)
         if (step->kind == STEP_AWAIT_START)

@@ -1,5 +1,6 @@
 /* replace.c: `replace`, `add` and `unjail`.  Each wants one host, and leaves the steps to reconcile.h. */
 #include "apps/host/leavers.h"
+#include "apps/host/listing.h"
 #include "apps/host/reconcile.h"
 
 #include "client/operator/survey.h"
@@ -145,7 +146,9 @@ static void tell_of_limit(const struct dsdn_state *s, const uint8_t key[32])
     if (dsdn_validator_active(s, key) && !has_displaced_member(s, key))
         say("the validator is active");
     else
-        say("the validator has its power. To make a place for it, the founders run `dsdn-validator decide parameter max_validators %lld`",
+        say("the validator has its power. To make a place for it, %s parameter max_validators %lld`",
+            dsdn_governance_mode(s) == DSDN_MODE_BOOTSTRAP ? "the founders run `dsdn-validator decide"
+                                                           : "a validator runs `dsdn-validator propose",
             limit + 1);
 }
 
@@ -156,7 +159,8 @@ static int admit(struct invitee *v, const char *lost, struct dsdn_error *error)
 {
     struct organizer *g = v->organizer;
     struct wanted w = wanted_nothing(g);
-    int rc = want_successor(&w, v, lost, error);
+    int rc = listing_check_options(g, error);
+    if (!rc) rc = want_successor(&w, v, lost, error);
     if (!rc) rc = reconcile(&w, error);
     if (rc || g->options->dry_run) return rc;
     leavers_forget(g, &w.wishes);
@@ -167,6 +171,18 @@ static int admit(struct invitee *v, const char *lost, struct dsdn_error *error)
     if (lost) return confirm_protection(&w, v, error);
     tell_of_limit(organizer_state(g), v->key);
     return DSDN_OK;
+}
+
+int add_first_spare(struct invitee *spare, struct dsdn_error *error)
+{
+    const struct options *given = spare->organizer->options;
+    struct options o = *given;
+    o.spare = true;
+    o.has_power = false; /* --power is that of the members */
+    spare->organizer->options = &o;
+    int rc = admit(spare, NULL, error);
+    spare->organizer->options = given;
+    return rc;
 }
 
 static int unjail(struct invitee *v, const char *lost, struct dsdn_error *error)

@@ -158,6 +158,7 @@ GOVERN_COMMAND(proposals)
 GOVERN_COMMAND(decide)
 GOVERN_COMMAND(execute)
 GOVERN_COMMAND(veto)
+GOVERN_COMMAND(operators)
 
 static const struct cli_command commands[] = {
     {"", RUN, 0, 0, "--genesis FILE --da URL --key FILE [--listen HOST:PORT] [--http HOST:PORT]\n--join TICKET|NAME|HOST --da URL --key FILE",
@@ -187,7 +188,8 @@ static const struct cli_command commands[] = {
      "propose parameter NAME VALUE\npropose upgrade VERSION --height N|--epoch N|--delay DURATION\npropose cancel-upgrade VERSION\n"
      "propose treasury ADDRESS AMOUNT --title TEXT [--vest DURATION [--cliff DURATION]]\npropose subsidy PERCENT LAST_MONTH\n"
      "propose mode transition|full\npropose pause issuance|tariff DURATION\npropose block|unblock TARGET...\n"
-     "propose list-gpu|unlist-gpu DRIVER|PCI[=DURATION]...\npropose dispute KEY uphold|dismiss\npropose text --title TEXT\npropose event FILE",
+     "propose list-gpu|unlist-gpu DRIVER|PCI[=DURATION]...\npropose admit|remove KEY\npropose open operators|market\npropose ban NODE\n"
+     "propose dispute KEY uphold|dismiss\npropose text --title TEXT\npropose event FILE",
      "Opens a vote, for a deposit. It first shows the action, the time lock and the cost. The network is that of --genesis, --da\n"
      "and --coordinator, or else the one that `dsdn init` set up.",
      .run = command_propose},
@@ -195,12 +197,18 @@ static const struct cli_command commands[] = {
      "Casts or changes a vote. In Full mode, over a third of the power can still veto during the time lock.", .run = command_vote},
     {"proposals", PROPOSALS, 0, 1, "proposals [NUMBER] [--json]", "Lists the proposals and the undecided disputes, or shows one proposal with its description and ballots.",
      .run = command_proposals},
-    {"decide", DECIDE, 1, 8, "decide KIND ARGUMENT... [--with FILE ...] [--approver KEY ... -o FILE]\n"
-     "decide KIND ARGUMENT... --request FILE --approver KEY ...\ndecide quorum KEY...\ndecide founder OLD|none NEW|none [--threshold N]",
+    {"operators", PROPOSALS, 0, 0, "operators [--json]",
+     "Prints the keys that may register nodes and trade on a network that admits only listed ones, with the scheduled changes.",
+     .run = command_operators},
+    {"decide", DECIDE, 1, CLI_ARGUMENTS_MAX, "decide KIND ARGUMENT... [--with FILE ...] [--approver KEY ... -o FILE]\n"
+     "decide KIND ARGUMENT... --request FILE --approver KEY ...\ndecide quorum KEY...\ndecide founder OLD|none NEW|none [--threshold N]\n"
+     "decide admit|remove KEY... --request FILE\ndecide ban|unban NODE... --request FILE\ndecide open [operators|market] --request FILE",
      "Submits an event as the founders, without a vote. It takes the kinds of `propose`. That is possible in Bootstrap mode, and\n"
      "for urgent events in Transition mode. In Bootstrap mode one validator can simulate `block` and `unblock`.\n"
      "`quorum` names the first quorum set of a network that has none, and `founder` replaces, adds or removes a founder, both\n"
-     "in any mode. OLD is a public key, and NEW a public key or a key file.",
+     "in any mode. OLD is a public key, and NEW a public key or a key file.\n"
+     "`admit` and `remove` change the one list that serves operators and the market, `ban` stops storage nodes, and `open` lets\n"
+     "everybody in. Their requests need no --delay, and without --approver they ask the first founders of the genesis.",
      .run = command_decide},
     {"execute", EXECUTE, 1, 1, "execute NUMBER [--with FILE ...] [--approver KEY ... -o FILE]",
      "Submits the event of a proposal whose time lock has ended. Before Full mode that needs the founders; in Full mode running\n"
@@ -222,6 +230,7 @@ static const struct cli_summary overview[] = {
     {"vote", "Cast or change a vote"},
     {"execute", "Carry out a proposal whose time lock has ended"},
     {"decide", "Submit an event as the founders, without a vote"},
+    {"operators", "Print the list of operators"},
     {"veto", "Close a proposal as the founders"},
     {"Sequencer and quorum", NULL},
     {"agree", "Approve the next sequencer or quorum set"},

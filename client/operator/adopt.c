@@ -10,6 +10,7 @@
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
 #include "sinks/node/bond.h"
+#include "views/operators.h"
 #include "views/network_node.h"
 #include "views/tokens.h"
 
@@ -214,8 +215,8 @@ int client_adopt_plan(struct dsdn *a, const struct adopt_changes *changes, struc
         if (changes->watch_bond) price->amount = dsdn_capped_add(price->amount, plan_bond(a, &nodes[i]));
         if (nodes[i].registered) continue;
         /* The stake would be taken although the registration is rejected. */
-        if (dsdn_gate_operator(follower_state(&a->follower), a->key.public_key))
-            return dsdn_fail(error, DSDN_E_AUTHORITY, "this network admits only operators whom its founders have listed, and your key is not one");
+        rc = operator_check_listed(follower_state(&a->follower), a->key.public_key, error);
+        if (rc) return rc;
         price->amount = dsdn_capped_add(price->amount, dsdn_capped_add(nodes[i].stake, fees_of_one(a)));
     }
     price->balance = dsdn_chain_spendable(follower_state(&a->follower), a->key.public_key, agent_now(a));

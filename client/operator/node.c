@@ -6,6 +6,7 @@
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
 #include "views/tokens.h"
+#include "views/operators.h"
 
 #include <strings.h>
 
@@ -39,6 +40,7 @@ int client_node_register(struct dsdn *a, const struct dsdn_registration *registr
     memcpy(draft.genesis, a->follower.genesis.hash, 32);
     memcpy(draft.author, a->key.public_key, 32);
     int rc = dsdn_registration_write(registration, dsdn_head(follower_state(&a->follower))->version, clock_time(), &draft, error);
+    if (!rc) rc = operator_check_listed(follower_state(&a->follower), a->key.public_key, error);
     if (!rc) rc = check_stake(a, node, registration->datacenter, error);
     if (!rc) rc = agent_send(a, &draft, error);
     dsdn_draft_free(&draft);

@@ -7,6 +7,7 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
+#include "views/operators.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>
@@ -27,9 +28,7 @@ static int check(const struct dsdn *a, const struct dsdn_row_node *n, struct dsd
     if (n->status == DSDN_NODE_CLOSED)
         return dsdn_fail(error, DSDN_E_USAGE, "this node has left the network; `dsdn node register` brings it back");
     if (n->status == DSDN_NODE_BANNED) return dsdn_fail(error, DSDN_E_AUTHORITY, "this node is banned");
-    if (!dsdn_gate_operator(follower_state(&a->follower), a->key.public_key)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_AUTHORITY,
-                     "this network admits only operators whom its founders have listed, and your key is not one");
+    return operator_check_listed(follower_state(&a->follower), a->key.public_key, error);
 }
 
 static int price(const struct dsdn *a, const struct dsdn_row_node *n, struct preview *p, struct dsdn_error *error)

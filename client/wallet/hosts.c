@@ -5,6 +5,7 @@
 #include "roles/committee/queries.h"
 #include "roles/duties/hosts.h"
 #include "roles/duty/queries.h"
+#include "roles/registry/queries.h"
 #include "services/host/agreement.h"
 #include "statemachine/clock.h"
 #include "statemachine/partial.h"
@@ -246,6 +247,13 @@ static bool has_started(const struct planner *p, const struct wanted_host *h)
            (dsdn_node_find(p->s, h->key) != DSDN_NO_ROW || has_seat(p->s, h->key));
 }
 
+/* The log would refuse its registration, so it could never be drawn for a committee. */
+static bool needs_listing(const struct planner *p, const struct wanted_host *h)
+{
+    return !dsdn_zero32(h->key) && dsdn_gate_operator(p->s, h->key) &&
+           dsdn_node_find(p->s, h->key) == DSDN_NO_ROW;
+}
+
 static void plan_start(struct planner *p, uint32_t host)
 {
     const struct wanted_host *h = &p->w->hosts[host];
@@ -253,7 +261,7 @@ static void plan_start(struct planner *p, uint32_t host)
     uint64_t balance = is_known ? dsdn_chain_spendable(p->s, h->key, p->now_ms) : 0;
     if (!own_stake(p->s, h->key) && balance <= hosts_stake(p->s))
         add_step(p, STEP_PAY_STAKE, host, hosts_stake(p->s) + HOST_FEE_MONEY - balance, is_known);
-    add_wait(p, STEP_AWAIT_START, host);
+    if (!needs_listing(p, h)) add_wait(p, STEP_AWAIT_START, host);
 }
 
 static void plan_release(struct planner *p, uint32_t host)
@@ -309,10 +317,13 @@ static void plan_host(struct planner *p, uint32_t host)
     /* A first member that is lost early still gets its delegation, so that it can be replaced as usual. */
     bool runs = has_started(p, h) || (!h->succeeds && hosts_in_quorum(p->s, h->key));
     bool is_jailed = dsdn_validator_jailed(p->s, h->key);
+    const uint32_t first = p->plan->cnt;
+    if (needs_listing(p, h)) add_wait(p, STEP_AWAIT_LISTING, host);
     if (!runs) plan_start(p, host);
     if (is_jailed) plan_release(p, host);
     plan_power(p, host, runs && !is_jailed);
     if (h->needs_place) plan_duties(p, host);
+    for (uint32_t i = first; needs_listing(p, h) && i < p->plan->cnt; i++) p->plan->steps[i].is_due = false;
 }
 
 int hosts_plan(const struct dsdn_state *s, const struct host_wishes *w, uint64_t now_ms,

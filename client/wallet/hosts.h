@@ -44,7 +44,8 @@ enum host_step_kind {
     STEP_AWAIT_POWER,
     STEP_AWAIT_PLACE,
     STEP_AWAIT_COMMITTEE,
-    STEP_AWAIT_QUORUM
+    STEP_AWAIT_QUORUM,
+    STEP_AWAIT_LISTING /* the founders'; none of the host's payments is due before it */
 };
 
 struct host_step {

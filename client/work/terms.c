@@ -10,6 +10,7 @@
 #include "sinks/exec/wasi/link.h"
 #include "views/market/market.h"
 #include "views/tokens.h"
+#include "views/operators.h"
 
 enum { DEADLINE_MS = 3 * 3600000 }; /* room for three tries of the longest workload */
 
@@ -26,7 +27,9 @@ int client_market_admitted(const struct dsdn *a, struct dsdn_error *error)
     const struct dsdn_state *s = follower_state(&a->follower);
     int rc = client_market_needed(s, error);
     if (rc || dsdn_market_admits(s, a->key.public_key)) return rc;
-    return dsdn_fail(error, DSDN_E_USAGE, "MARKET_UNLISTED: only listed accounts trade on this network, and this key is not listed");
+    char remedy[OPERATOR_REMEDY_LEN];
+    return dsdn_fail(error, DSDN_E_USAGE, "MARKET_UNLISTED: only listed accounts trade on this network, and this key is not listed; %s",
+                     operator_remedy(s, a->key.public_key, remedy));
 }
 
 static int resolve_contract(const struct dsdn *a, struct work_terms *t, struct dsdn_error *error)

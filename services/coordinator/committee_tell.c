@@ -2,6 +2,7 @@
 #include "services/coordinator/committee_private.h"
 #include "sinks/committee/stand.h"
 #include "views/committee.h"
+#include "views/operators.h"
 
 #define TAKEOVER_ADVICE "use `dsdn-validator takeover` (docs/how-to/rotate-keys.md)"
 
@@ -30,11 +31,22 @@ bool committee_forwards(const struct committee *m)
     return m && authority(m, &members) && takes_part(m);
 }
 
+static bool reports_refusal(const struct committee *m, struct health *h)
+{
+    char remedy[OPERATOR_REMEDY_LEN];
+    if (!dsdn_applicant_is_unlisted(state_of(m), m->key.public_key)) return false;
+    health_because(h, "NOT_REGISTERED", "keep it running: it registers itself once it is listed",
+                   "the log refuses this host's registration, because it is not a listed operator; %s",
+                   operator_remedy(state_of(m), m->key.public_key, remedy));
+    return true;
+}
+
 void committee_health(const struct committee *m, struct health *h)
 {
     struct dsdn_members members;
     if (!m || h->code) return;
     if (!authority(m, &members) || !takes_part(m)) {
+        if (reports_refusal(m, h)) return;
         health_because(
             h, "NO_SEAT",
             "use the --key and --share of a current member, or stake with this key and wait to be selected",
@@ -54,6 +66,8 @@ void committee_health(const struct committee *m, struct health *h)
     if (cnt < needed)
         health_because(h, "MEMBERS_AWAY", advice, "%u of %u members are reachable, and the %s batch needs %u", cnt, members.cnt,
                        needed > members.threshold ? "first" : "next", needed);
+    else
+        (void)reports_refusal(m, h);
 }
 
 static void put_members(const struct committee *m, const struct dsdn_members *members, struct dsdn_text *t)

@@ -4,6 +4,7 @@
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "services/coordinator/parameters.h"
+#include "services/coordinator/first_operators.h"
 #include "services/coordinator/resilience.h"
 #include "sinks/files/output.h"
 
@@ -152,6 +153,7 @@ struct assembly {
     struct genesis_draft draft;
     struct accounts accounts;
     struct dsdn_genesis genesis;
+    bool lists_nobody; /* as releases up to 0.4.0 assembled a pilot, whose market was open */
 };
 
 static int assembly_open(struct assembly *a, const char *draft, const char *const *entries, uint32_t cnt, struct dsdn_error *error)
@@ -176,7 +178,8 @@ static int assemble(struct assembly *a, bool no_recovery, struct dsdn_error *err
     dsdn_genesis_free(&a->genesis);
     a->genesis = made;
     rc = resilience_complete(&a->genesis, no_recovery, error);
-    return rc ? rc : resilience_guard(&a->genesis, a->draft.profile, false, error);
+    if (!rc) rc = resilience_guard(&a->genesis, a->draft.profile, false, error);
+    return rc || a->lists_nobody ? rc : first_operators_list(&a->genesis, NULL, error);
 }
 
 static void report(const struct assembly *a, uint32_t entry_cnt, const struct genesis_options *o, struct dsdn_text *out)
@@ -241,6 +244,7 @@ int entries_verify(const char *draft, const char *const *entries, uint32_t cnt, 
     int rc = dsdn_genesis_load(&found, &dsdn_io_system, genesis, error);
     if (rc) return rc;
     rc = assembly_open(&a, draft, entries, cnt, error);
+    a.lists_nobody = !dsdn_genesis_parameter(&found.event, DSDN_PARAMETER_market_listed) && !first_operators_are_listed(&found.event);
     bool is_without_recovery = !rc && !assemble(&a, true, NULL) && dsdn_equal32(found.hash, a.genesis.hash);
     if (!rc && !is_without_recovery) rc = assemble(&a, false, error);
     if (!rc && !dsdn_equal32(found.hash, a.genesis.hash)) {

@@ -7,6 +7,7 @@
 #include "log/timing/block_time.h"
 #include "roles/dsdn.h"
 #include "services/coordinator/entries.h"
+#include "services/coordinator/first_operators.h"
 #include "services/coordinator/resilience.h"
 #include "services/coordinator/roster.h"
 #include "sinks/safety/safety.h"
@@ -372,6 +373,7 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     if (rc) return rc;
     if (recovers) rc = resilience_complete(&genesis, on_chain.no_recovery, error);
     if (!rc && recovers) rc = resilience_guard(&genesis, profile, o->parameters.chosen[DSDN_PARAMETER_stake_min_validator], error);
+    if (!rc && recovers) rc = first_operators_list(&genesis, &o->operators, error);
     if (!rc && recovers && !o->no_recovery) rc = resilience_check(&genesis.event, profile, error);
     if (!rc) rc = genesis_save(o->output, &genesis, o->draft ? profile : NULL, error);
     if (!rc && recovers) resilience_warn(&genesis.event, o);

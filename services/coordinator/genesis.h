@@ -48,6 +48,7 @@ struct genesis_options {
     struct parameters parameters;
     struct genesis_keys founders; /* none: the members, the validators or the sequencer, except on a devnet */
     struct genesis_keys validators, emergency;
+    struct genesis_keys operators; /* are listed beside the validators (first_operators.h) */
     uint64_t quorum_threshold; /* percent */
     bool unsafe;               /* only warn of unsafe parameter values */
 

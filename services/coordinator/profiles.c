@@ -19,7 +19,7 @@ static const struct profile_setting mainnet[] = {
     SET(governance_start, 1), SET(tariff_mode, 1), SET(rotation, 1), END};
 
 static const struct profile_setting pilot[] = {
-    SET(subsidy_pool, 0), SET(tariff_mode, 0), SET(gate_pilot, 1), SET(challenge_ms, 14400000), END};
+    SET(subsidy_pool, 0), SET(tariff_mode, 0), SET(gate_pilot, 1), SET(market_listed, 1), SET(challenge_ms, 14400000), END};
 
 static const struct profile_setting computechain[] = {
     SET(supply_cap, MILLIONS(1000)), SET(reward_pool, MILLIONS(500)),
@@ -45,7 +45,7 @@ enum { MAINNET, PILOT, COMPUTECHAIN, TESTNET, DEVNET, PROFILE_CNT };
 static const struct profile profiles[PROFILE_CNT] = {
     [MAINNET] = {"mainnet", "A public network: rewards by a yearly rate, a subsidy for storage nodes, and the tariff in shadow mode",
                  NULL, mainnet, DSDN_PROFILE_MAINNET, {{"genesis", MILLIONS(400), 0}}, TOKENS(55000), false},
-    [PILOT] = {"pilot", "Like mainnet, with fixed prices, no subsidy, and only listed operators",
+    [PILOT] = {"pilot", "Like mainnet, with fixed prices, no subsidy, and only listed operators and traders",
                &profiles[MAINNET], pilot, DSDN_PROFILE_MAINNET, {{"genesis", MILLIONS(400), 0}}, TOKENS(55000), false},
     [COMPUTECHAIN] = {"computechain", "Governed by validators from the start: fixed rewards, burnt slashes, and a batch every 5 seconds",
                       NULL, computechain, DSDN_PROFILE_MAINNET,

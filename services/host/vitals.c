@@ -26,6 +26,7 @@ static const char *public_message(const struct health *health)
                  {"NODE_BEHIND", NULL},
                  {"NO_NEW_BLOCKS", NULL},
                  {"NOT_ACTIVE", NULL},
+                 {"NOT_REGISTERED", NULL},
                  {"RUNS_TWICE", NULL},
                  {"CANNOT_SUBMIT", "its transactions reach neither a coordinator nor Celestia"},
                  {"LOG_DAMAGED", "its copy of the log is damaged"},

@@ -8,6 +8,7 @@
 #include "services/host/p2p/reach.h"
 #include "services/host/tracker.h"
 #include "views/network_node.h"
+#include "views/operators.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -192,6 +193,9 @@ static void submit_queued(struct node_service *p, const struct dsdn_row_node *ro
     } else if (tracker_nonce_spent(host_state(&p->host), &bundle)) {
         problem = "the log rejected it, or its nonce was used before. Check the node's stake, and repeat `dsdn-node init` with the "
                   "--nonce that `dsdn nonce` prints";
+    } else if (operator_check_listed(host_state(&p->host), bundle.author, &why)) {
+        e->queued = true; /* to send it now would only use up its nonce */
+        if (!was_queued) dsdn_line(&p->host.lines, DSDN_WARN, "node", "%s waits: %s", ENROL_QUEUED, why.message);
     } else {
         e->queued = true;
         if (!was_queued || now >= e->resubmit_ms) {

@@ -80,7 +80,10 @@ static void judge_row(struct health *h, const struct node_service *p)
     uint32_t row = dsdn_node_find(s, p->key.public_key);
     uint8_t status = row == DSDN_NO_ROW ? 0 : dsdn_node_at(s, row)->status;
     if (row == DSDN_NO_ROW)
-        health_because(h, "NOT_REGISTERED", enrol_advice(p), "this node is not registered");
+        health_because(h, "NOT_REGISTERED", enrol_advice(p), "this node is not registered%s",
+                       DSDN_SETTING(s, gate_pilot) ? "; the log refuses that unless its operator is listed, which the founders decide with "
+                                                     "`dsdn-validator decide admit OPERATOR`"
+                                                   : "");
     else if (status == DSDN_NODE_QUARANTINED && dsdn_gate_node_stake(s, dsdn_node_at(s, row)))
         lacks_stake(h, s, dsdn_node_at(s, row));
     else if (dsdn_isolation_quarantined(dsdn_node_at(s, row)))

@@ -3,6 +3,7 @@
 
 #include "roles/book/queries.h"
 #include "roles/codes.h"
+#include "statemachine/clock.h"
 #include "views/amounts.h"
 
 int offer_policy(const struct node_options *o, struct dsdn_node_offer *out, struct dsdn_error *error)
@@ -32,6 +33,32 @@ int offer_policy(const struct node_options *o, struct dsdn_node_offer *out, stru
     return o->offer_programs && !o->programs ? dsdn_fail(error, DSDN_E_USAGE, "--offer-linux needs --compute-linux") : DSDN_OK;
 }
 
+/* A contract in breach runs on to its end, so nothing else shows the seller that it has lost the holdback. */
+static void tell_breaches(struct node_service *p)
+{
+    const struct dsdn_state *s = host_state(&p->host);
+    struct told_breaches now = {.cnt = 0};
+    struct dsdn_walk walk;
+    char id[17];
+    dsdn_contracts_of_node(&walk, s, p->key.public_key);
+    for (uint32_t row; now.cnt < BREACHES_TOLD_MAX && (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
+        const struct dsdn_row_contract *k = dsdn_contract_at(s, row);
+        if (k->state != DSDN_CONTRACT_RUNNING) break;
+        const struct dsdn_contract_standing standing = dsdn_contract_standing(k, dsdn_clock_latest(s));
+        if (!standing.breached) continue;
+        bool is_told = false;
+        now.ids[now.cnt++] = dsdn_load64(k->contract);
+        for (uint32_t i = 0; i < p->told_breaches.cnt; i++) is_told |= p->told_breaches.ids[i] == dsdn_load64(k->contract);
+        dsdn_hex_encode(k->contract, 8, id);
+        if (!is_told)
+            dsdn_line(&p->host.lines, DSDN_WARN, "offer",
+                      "contract %s is in breach: %u windows have failed, and %u may. This node loses the holdback, but still earns for the "
+                      "windows that it serves",
+                      id, standing.failed, k->allowed);
+    }
+    p->told_breaches = now;
+}
+
 void offer_tell(struct node_service *p)
 {
     const struct dsdn_row_seller *seller = dsdn_seller_of(host_state(&p->host), p->key.public_key);
@@ -39,10 +66,11 @@ void offer_tell(struct node_service *p)
     if (now.offered != p->told_seller.offered || now.sold != p->told_seller.sold)
         dsdn_line(&p->host.lines, DSDN_INFO, "offer", "slots on offer: %u; in contracts: %u", now.offered, now.sold);
     p->told_seller = now;
+    if (now.sold) tell_breaches(p);
     bool unlisted = dsdn_node_offer_refusal(p->node) == DSDN_PRECONDITION(DSDN_CODE_MARKET_UNLISTED);
     bool closed = p->options->offer_price && !dsdn_state_v5(host_state(&p->host));
     if ((unlisted || closed) && !p->told_no_offer)
         dsdn_line(&p->host.lines, DSDN_WARN, "offer", "no slots are offered: %s",
-                  closed ? "this network has no order book before protocol 5.0.0" : "only listed operators can trade on this network");
+                  closed ? "this network has no order book before protocol 5.0.0" : "only listed operators can trade on this network, and the founders list one with `dsdn-validator decide admit`");
     p->told_no_offer = unlisted || closed;
 }

@@ -74,6 +74,13 @@ struct disk {
     enum dsdn_decline declines;
 };
 
+enum { BREACHES_TOLD_MAX = 64 };
+
+struct told_breaches {
+    uint64_t ids[BREACHES_TOLD_MAX]; /* the first bytes of each running contract that is in breach */
+    uint32_t cnt;
+};
+
 struct node_service {
     struct host host;
     struct openapi openapi;
@@ -130,6 +137,7 @@ struct node_service {
     struct dsdn_row_worker told; /* what the operator heard last of node_worker */
     struct dsdn_node_offer offer;
     struct dsdn_row_seller told_seller;
+    struct told_breaches told_breaches;
     bool told_no_offer;
     uint64_t told_bar_ms;
     struct dsdn_node_bid_policy bid;

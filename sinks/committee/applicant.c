@@ -11,6 +11,7 @@
 #include "roles/dsdn.h"
 #include "roles/duties/dealer.h"
 #include "roles/receipts/queries.h"
+#include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/rules.h"
 #include "roles/tables.h"
@@ -193,10 +194,9 @@ static int deal(struct dsdn_applicant *c, const struct dsdn_state *s, struct dsd
 }
 
 /* Has this validator a coordinator, here or elsewhere? */
-static bool registered(const struct dsdn_applicant *c, const struct dsdn_state *s)
+static bool registered(const struct dsdn_state *s, const uint8_t key[32])
 {
     const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
-    const uint8_t *key = c->options.key->public_key;
     for (uint32_t i = 0; i < nodes->row_end; i++) {
         const struct dsdn_row_node *n = dsdn_node_at(s, i);
         if (!dsdn_table_live(nodes, i)) continue;
@@ -239,13 +239,18 @@ static bool may_be_drawn(const struct dsdn_state *s, const uint8_t key[32])
     return dsdn_validator_active(s, key) || (stands_by && dsdn_state_rule(s, ceremonies_can_be_early));
 }
 
+bool dsdn_applicant_is_unlisted(const struct dsdn_state *s, const uint8_t key[32])
+{
+    return dsdn_gate_operator(s, key) && DSDN_SETTING(s, rotation) && may_be_drawn(s, key) && !registered(s, key);
+}
+
 /* What it takes to sit in the next committee. */
 static int stand(struct dsdn_applicant *c, const struct dsdn_state *s, uint64_t height, uint64_t time_ms,
                  struct dsdn_error *error)
 {
     if (deals(c, s) && dsdn_committee_ceremony(s)->state != DSDN_CEREMONY_DONE) return deal(c, s, error);
-    if (!c->options.address || !may_be_drawn(s, c->options.key->public_key) || registered(c, s))
-        return DSDN_OK;
+    const uint8_t *key = c->options.key->public_key;
+    if (!c->options.address || !may_be_drawn(s, key) || registered(s, key) || dsdn_gate_operator(s, key)) return DSDN_OK;
     c->lacks = lacks(c, s, time_ms);
     c->applies = !c->lacks && (!c->applied_height || height >= c->applied_height + REST_APPLIED);
     return c->applies ? register_itself(c, s, time_ms, error) : DSDN_OK;

@@ -46,6 +46,9 @@ void dsdn_applicant_request(struct dsdn_applicant *c, uint64_t epoch);
 /* dsdn_applicant_lacks: base units that its account lacks for the registration; 0: none, as of the newest
  * look for a word. */
 uint64_t dsdn_applicant_lacks(const struct dsdn_applicant *c);
+/* dsdn_applicant_is_unlisted: this validator has to register, but the log refuses that until its key is listed as an
+ * operator.  It does not apply before then, since each try costs a fee on the primary. */
+bool dsdn_applicant_is_unlisted(const struct dsdn_state *s, const uint8_t key[32]);
 /* dsdn_applicant_said: the newest word was handed to the primary's node. */
 void dsdn_applicant_said(struct dsdn_applicant *c, uint64_t height);
 

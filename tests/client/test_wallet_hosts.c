@@ -6,6 +6,7 @@
 #include "client/wallet/hosts.h"
 #include "roles/committee/queries.h"
 #include "sinks/validator/release.h"
+#include "tests/support/listed_util.h"
 
 #define POWER (100000 * TOKEN)
 #define STAKE (1100 * TOKEN)
@@ -139,6 +140,23 @@ static void a_replacement_costs_what_it_showed_however_long_it_pauses(void **unu
     }
 }
 
+static void nothing_is_due_before_the_founders_have_listed_a_host(void **unused)
+{
+    (void)unused;
+    want(V4, POWER, V0);
+    assert_int_equal(replan(), 0);
+    const uint64_t cost = plan.cost;
+    chain_set(&c, "gate_pilot", 1);
+    assert_int_equal(replan(), 0);
+    assert_true(plan.steps->kind == STEP_AWAIT_LISTING && !hosts_next(&plan) && plan.cost == cost);
+    for (uint32_t i = 0; i < plan.cnt; i++) assert_int_not_equal(plan.steps[i].kind, STEP_AWAIT_START);
+    chain_list_operator(&c, key_bytes(&c, V4), true);
+    assert_string_equal(carry_out(V4, 0), "SWDE");
+    chain_list_operator(&c, key_bytes(&c, V4), false); /* a registered host needs no entry */
+    assert_int_equal(replan(), 0);
+    assert_int_not_equal(plan.steps->kind, STEP_AWAIT_LISTING);
+}
+
 static void a_host_that_never_starts_gets_only_its_stake(void **unused)
 {
     (void)unused;
@@ -240,6 +258,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(a_replacement_costs_what_it_showed_however_long_it_pauses),
+        CASE(nothing_is_due_before_the_founders_have_listed_a_host),
         CASE(a_host_that_never_starts_gets_only_its_stake),
         CASE(a_lost_successor_must_leave_before_another_is_paid),
         CASE(a_spare_ranks_last_until_it_is_promoted),

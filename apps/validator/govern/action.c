@@ -2,6 +2,7 @@
 #include "apps/validator/govern/private.h"
 
 #include "client/files/manifest.h"
+#include "client/heights.h"
 #include "log/text/duration.h"
 #include "log/typed.h"
 #include "roles/amount.h"
@@ -9,16 +10,13 @@
 #include "roles/dsdn.h"
 #include "roles/duty/queries.h"
 #include "roles/system/notice.h"
-#include "log/timing/block_time.h"
-#include "services/host/block_time.h"
 #include "views/account.h"
 #include "views/address.h"
+#include "views/operators.h"
 
 #include <stdlib.h>
 
 enum {
-    FOUNDERS_LEAD_MS = 60000, /* for the founders' event to reach the log before its height */
-    FOUNDERS_LEAD_LEAST = 10, /* heights */
     EVENT_FILE_MAX = 1 << 16,
     QUORUM_PERCENT = 67,
     QUORUM_MEMBERS_MAX = 7, /* keys that fit into ACTION_MAX */
@@ -32,7 +30,8 @@ struct request {
     const char *const *words; /* after the kind */
     uint32_t word_cnt;
     bool by_founders;
-    struct action *action;
+    struct actions *actions;
+    struct action *action; /* the first of them */
 };
 
 bool govern_duration(const char *text, uint64_t *ms)
@@ -62,24 +61,6 @@ static struct dsdn_view view_of(const char *text)
 
 /* ---- heights ---- */
 
-/* Estimates the DA height at a time from the measured block time, or else the average since the genesis.  False: there is neither. */
-static bool height_at(const struct request *r, uint64_t time_ms, uint64_t *height)
-{
-    const struct dsdn_ev_genesis_declared *genesis = &r->g->client->follower.genesis.event;
-    const struct dsdn_sys_row_head *head = dsdn_head(r->s);
-    const struct follower *f = &r->g->client->follower;
-    struct dsdn_follow_status log = {.newest = {.height = head->origin_height, .time_ms = head->origin_time}};
-    if (!head->sequence && f->follow) dsdn_follow_status(f->follow, &log); /* no batch names a header yet */
-    uint64_t blocks = dsdn_capped_sub(log.newest.height, genesis->da_start), ms = dsdn_capped_sub(log.newest.time_ms, genesis->genesis_time);
-    uint64_t block_ms = follower_block_time(f);
-    bool is_new = head->sequence <= 1 && log.newest.height == genesis->da_start && log.newest.time_ms;
-    if (is_new) block_ms = block_time_of_genesis(genesis);
-    if (block_ms) blocks = 1, ms = block_ms;
-    if (!head->has_primary || !blocks || !ms) return false;
-    *height = dsdn_capped_add(log.newest.height, dsdn_mul_div_up(dsdn_capped_sub(time_ms, log.newest.time_ms), blocks, ms));
-    return true;
-}
-
 /* `notice` is the least number of heights that the log asks for. */
 static int choose_height(const struct request *r, uint64_t notice, uint64_t *height, struct dsdn_error *error)
 {
@@ -94,15 +75,14 @@ static int choose_height(const struct request *r, uint64_t notice, uint64_t *hei
         uint64_t time_ms = o->epoch ? dsdn_capped_mul(o->epoch, epoch_ms) : dsdn_capped_add(now, o->delay_ms);
         if (time_ms <= now)
             return dsdn_fail(error, DSDN_E_USAGE, "epoch %" PRIu64 " has begun; the current one is %" PRIu64, o->epoch, now / epoch_ms);
-        if (!height_at(r, time_ms, height))
+        if (!client_height_at(r->g->client, time_ms, height))
             return dsdn_fail(error, DSDN_E_USAGE, "this log has no DA blocks from which to estimate a height; use --height");
         govern_tell("height", "%" PRIu64 ", expected at %s if blocks keep their pace", *height, report_date(NULL, time_ms, date));
     } else if (!o->height && r->by_founders) {
-        uint64_t soon = 0;
-        (void)height_at(r, now + FOUNDERS_LEAD_MS, &soon);
-        if (o->direct) notice += dsdn_whole(DSDN_SETTING(r->s, origin_lag_max)); /* by which the sequencer can delay it */
-        if (o->output || o->request) return dsdn_fail(error, DSDN_E_USAGE, "a draft needs --height, --epoch or --delay, late enough to collect its signatures");
-        *height = dsdn_capped_add(soon > latest + FOUNDERS_LEAD_LEAST ? soon : latest + FOUNDERS_LEAD_LEAST, notice);
+        r->g->is_height_open = o->request && r->actions->is_list;
+        if ((o->output || o->request) && !r->g->is_height_open)
+            return dsdn_fail(error, DSDN_E_USAGE, "a draft needs --height, --epoch or --delay, late enough to collect its signatures");
+        *height = dsdn_capped_add(client_height_soon(r->g->client, o->direct), notice);
     }
     if (*height && *height <= latest)
         return dsdn_fail(error, DSDN_E_USAGE, "height %" PRIu64 " has passed; the log is at %" PRIu64, *height, latest);
@@ -131,13 +111,58 @@ static int read_value(const struct dsdn_parameter_desc *rule, const char *text, 
 
 static int make_parameter(const struct request *r, struct dsdn_error *error)
 {
-    struct dsdn_ev_param_changed e = {.key = view_of(r->words[0])};
-    const struct dsdn_parameter_desc *rule = dsdn_parameter_rule(e.key.bytes, e.key.len), *listed = dsdn_parameter_find(e.key.bytes, e.key.len);
-    if (!rule) return dsdn_fail(error, DSDN_E_USAGE, "there is no parameter \"%.48s\"; see docs/reference/parameters.md", r->words[0]);
-    e.old_value = listed ? dsdn_parameter(r->s, (uint32_t)(listed - dsdn_parameters)) : dsdn_parameter_named(r->s, r->words[0]);
-    int rc = read_value(rule, r->words[1], &e.new_value, error);
-    if (!rc) rc = choose_height(r, dsdn_state_v3(r->s) ? dsdn_parameter_wait(r->s, listed, e.new_value) : 0, &e.effective, error);
-    return rc ? rc : encode(r, dsdn_EVENT_param_changed, &e, error);
+    char entry[DSDN_OPERATOR_NAME];
+    const char *name = r->words[0];
+    uint8_t key[32];
+    int64_t value;
+    uint64_t height;
+    if (!dsdn_parameter_rule(name, strlen(name)) && strncmp(name, "op:", 3) == 0) {
+        int rc = operator_parse("the key after op:", name, key, error);
+        if (rc) return rc;
+        dsdn_operator_parameter(key, entry);
+        name = entry;
+    }
+    const struct dsdn_parameter_desc *rule = dsdn_parameter_rule(name, strlen(name)), *listed = dsdn_parameter_find(name, strlen(name));
+    if (!rule) return dsdn_fail(error, DSDN_E_USAGE, "there is no parameter \"%.48s\"; see docs/reference/parameters.md", name);
+    int rc = read_value(rule, r->words[1], &value, error);
+    if (!rc) rc = choose_height(r, dsdn_state_v3(r->s) ? dsdn_parameter_wait(r->s, listed, value) : 0, &height, error);
+    return rc ? rc : decision_parameter(r->s, name, value, height, r->action->payload, &r->action->event, error);
+}
+
+static int change_list(const struct request *r, bool lists, struct dsdn_error *error)
+{
+    uint64_t height;
+    int rc = choose_height(r, 0, &height, error);
+    return rc ? rc : govern_change_list(r->g, r->words, r->word_cnt, lists, height, r->actions, error);
+}
+
+static int make_admission(const struct request *r, struct dsdn_error *error)
+{
+    return change_list(r, true, error);
+}
+
+static int make_removal(const struct request *r, struct dsdn_error *error)
+{
+    return change_list(r, false, error);
+}
+
+static int make_opening(const struct request *r, struct dsdn_error *error)
+{
+    uint64_t height;
+    int rc = choose_height(r, 0, &height, error);
+    return rc ? rc : govern_open_network(r->g, r->word_cnt ? r->words[0] : NULL, height, r->actions, error);
+}
+
+static int make_ban(const struct request *r, struct dsdn_error *error)
+{
+    return govern_ban(r->g, r->words, r->word_cnt, true, r->actions, error);
+}
+
+static int make_unban(const struct request *r, struct dsdn_error *error)
+{
+    if (!r->by_founders)
+        return dsdn_fail(error, DSDN_E_USAGE, "that takes two proposals: `propose event` with a NodeStatusSet to Pending, and then one to Active");
+    return govern_ban(r->g, r->words, r->word_cnt, false, r->actions, error);
 }
 
 static int read_version(const char *text, uint64_t *version, struct dsdn_error *error)
@@ -355,6 +380,7 @@ static int read_event(const struct request *r, struct dsdn_error *error)
 }
 
 enum { WHEN = 1, MIGRATION = 2, VESTING = 4, TARGETS = 8, THRESHOLD = 16 }; /* what only some kinds take */
+enum { SEVERAL = 32 /* it makes several events */, OPTIONAL = 64 /* it needs no argument */ };
 
 static const struct kind {
     const char *name, *arguments;
@@ -372,6 +398,11 @@ static const struct kind {
     {"unblock", " TARGET...", DSDN_BLOCK_ENTRIES_PROPOSED, TARGETS, make_unblock},
     {"list-gpu", " DRIVER|PCI[=DURATION]...", GPU_ENTRIES_MAX, TARGETS, make_gpu_listing},
     {"unlist-gpu", " DRIVER|PCI...", GPU_ENTRIES_MAX, TARGETS, make_gpu_removal},
+    {"admit", " KEY...", ACTIONS_MAX, WHEN | TARGETS | SEVERAL, make_admission},
+    {"remove", " KEY...", ACTIONS_MAX, WHEN | TARGETS | SEVERAL, make_removal},
+    {"open", " [operators|market]", 1, WHEN | OPTIONAL | SEVERAL, make_opening},
+    {"ban", " NODE...", ACTIONS_MAX, TARGETS | SEVERAL, make_ban},
+    {"unban", " NODE...", ACTIONS_MAX / 2, TARGETS | SEVERAL, make_unban},
     {"dispute", " KEY uphold|dismiss", 2, 0, make_decision},
     {"quorum", " KEY...", QUORUM_MEMBERS_MAX, TARGETS, make_quorum},
     {"founder", " OLD|none NEW|none", 2, THRESHOLD, make_founder},
@@ -387,24 +418,26 @@ static const char *unused_option(const struct govern_options *o, const struct ki
     return !(k->takes & VESTING) && (o->vest_ms || o->cliff_ms) ? "--vest or --cliff" : NULL;
 }
 
-int govern_action(struct govern *g, const char *const *words, uint32_t cnt, bool by_founders, struct action *action,
+int govern_action(struct govern *g, const char *const *words, uint32_t cnt, bool by_founders, struct actions *actions,
                   struct dsdn_error *error)
 {
-    const struct request r = {g, g->options, govern_state(g), words + 1, cnt - 1, by_founders, action};
+    const struct request r = {g, g->options, govern_state(g), words + 1, cnt - 1, by_founders, actions, actions->list};
     const char *title = g->options->title;
     if (title && (strlen(title) > TITLE_MAX || !dsdn_text_valid((const uint8_t *)title, strlen(title))))
         return dsdn_fail(error, DSDN_E_USAGE, "--title must be UTF-8 text of at most %d bytes", TITLE_MAX);
     for (const struct kind *k = kinds; k < kinds + sizeof kinds / sizeof *kinds; k++) {
         if (strcmp(k->name, words[0]) != 0) continue;
         if (k->takes & TARGETS && cnt - 1 > k->cnt) return dsdn_fail(error, DSDN_E_USAGE, "`%s` takes at most %u entries at a time", k->name, k->cnt);
-        if (k->takes & TARGETS ? cnt == 1 : cnt - 1 != k->cnt)
+        if (cnt == 1 ? k->cnt && !(k->takes & OPTIONAL) : !(k->takes & TARGETS) && cnt - 1 != k->cnt)
             return dsdn_fail(error, DSDN_E_USAGE, "the form is `%s%s`", k->name, k->arguments);
         const char *unused = unused_option(g->options, k);
+        actions->is_list = k->takes & SEVERAL;
+        actions->cnt = actions->is_list ? 0 : 1;
         return unused ? dsdn_fail(error, DSDN_E_USAGE, "`%s` does not take %s", k->name, unused) : k->make(&r, error);
     }
     return dsdn_fail(error, DSDN_E_USAGE,
                      "unknown kind \"%.40s\"; choose parameter, upgrade, cancel-upgrade, treasury, subsidy, mode, pause, block, unblock, "
-                     "list-gpu, unlist-gpu, dispute, quorum, founder, text or event",
+                     "list-gpu, unlist-gpu, admit, remove, open, ban, unban, dispute, quorum, founder, text or event",
                      words[0]);
 }
 

@@ -128,16 +128,19 @@ static int submit_proposal(struct govern *g, struct dsdn_proposed action, struct
 
 static int propose(struct govern *g, const char *const *words, uint32_t cnt, struct dsdn_error *error)
 {
-    struct action action;
+    struct actions actions;
+    const struct action *action = actions.list;
     struct dsdn_view description;
     uint8_t *file = NULL;
     char drafted[DISPUTE_TEXT_LEN];
     int rc = govern_needs_votes(g, error);
     if (!rc) rc = read_description(g->options, &file, &description, error);
-    if (!rc) rc = govern_action(g, words, cnt, false, &action, error);
-    if (!rc && !description.len && govern_describe_dispute(g, action.event, drafted))
+    if (!rc) rc = govern_action(g, words, cnt, false, &actions, error);
+    if (!rc && actions.cnt > 1)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "a proposal has one event: name one key, or `open operators` or `open market`");
+    if (!rc && !description.len && govern_describe_dispute(g, action->event, drafted))
         description = (struct dsdn_view){(const uint8_t *)drafted, strlen(drafted)};
-    if (!rc) rc = submit_proposal(g, action.event, description, error);
+    if (!rc) rc = submit_proposal(g, action->event, description, error);
     free(file);
     return rc;
 }
@@ -189,21 +192,39 @@ int govern_vote(const struct govern_options *o, const char *const *words, uint32
 
 /* ---- founders ---- */
 
-static int print_decision(const struct govern *g, struct dsdn_proposed event, struct dsdn_error *error)
+static void write_action(struct dsdn_text *t, struct dsdn_proposed event)
+{
+    char summary[ACTION_TEXT_LEN];
+    dsdn_text_open(t, '{');
+    dsdn_text_member_string(t, "summary", action_text(event, summary));
+    dsdn_text_key(t, "action");
+    action_write(t, event);
+    dsdn_text_close(t, '}');
+}
+
+static void write_decision(struct dsdn_text *t, const struct actions *actions)
+{
+    if (actions->is_list) {
+        dsdn_text_open(t, '{');
+        dsdn_text_key(t, "actions");
+        dsdn_text_open(t, '[');
+    }
+    for (uint32_t i = 0; i < actions->cnt; i++) write_action(t, actions->list[i].event);
+    if (actions->is_list) {
+        dsdn_text_close(t, ']');
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_line(t);
+}
+
+static int print_decision(const struct govern *g, const struct actions *actions, struct dsdn_error *error)
 {
     char summary[ACTION_TEXT_LEN];
     struct dsdn_text t;
-    dsdn_text_init(&t, 1 << 16, 0);
-    if (g->options->json) {
-        dsdn_text_open(&t, '{');
-        dsdn_text_member_string(&t, "summary", action_text(event, summary));
-        dsdn_text_key(&t, "action");
-        action_write(&t, event);
-        dsdn_text_close(&t, '}');
-        dsdn_text_line(&t);
-    } else {
-        dsdn_text_format(&t, "Decided: %s\n", action_text(event, summary));
-    }
+    dsdn_text_init(&t, 1 << 20, 0);
+    if (g->options->json) write_decision(&t, actions);
+    for (uint32_t i = 0; !g->options->json && i < actions->cnt; i++)
+        dsdn_text_format(&t, "Decided: %s\n", action_text(actions->list[i].event, summary));
     return govern_print(&t, error);
 }
 
@@ -214,32 +235,41 @@ static bool is_simulation(const struct govern *g, struct dsdn_proposed event)
     return (index == dsdn_EVENT_pointer_blocked || index == dsdn_EVENT_pointer_unblocked) && dsdn_governance_mode(govern_state(g)) == DSDN_MODE_BOOTSTRAP;
 }
 
+static int check_decision(const struct dsdn_state *s, struct dsdn_proposed event, struct dsdn_error *error)
+{
+    enum dsdn_governance_mode mode = dsdn_governance_mode(s);
+    bool is_governed = event.type != dsdn_event_table.events[dsdn_EVENT_quorum_validator_set_declared].type &&
+                       event.type != dsdn_event_table.events[dsdn_EVENT_founder_changed].type;
+    if (is_governed && (mode == DSDN_MODE_FULL || (mode == DSDN_MODE_TRANSITION && !dsdn_action_urgent(event))))
+        return dsdn_fail(error, DSDN_E_AUTHORITY, "PROPOSAL_NEEDED: in %s mode the founders cannot decide this alone; a validator must propose it",
+                         governance_mode_name(mode));
+    if (dsdn_event_table.events[dsdn_event_find(&dsdn_event_table, event.type)].since > dsdn_head(s)->version)
+        return dsdn_fail(error, DSDN_E_USAGE, "the network's protocol version does not have this event");
+    /* The checks of a parameter change differ before 3.0.0. */
+    dsdn_outcome outcome = is_governed ? dsdn_action_refusal(s, event, dsdn_height_latest(s)) : DSDN_OUTCOME_OK;
+    return dsdn_state_v3(s) || outcome == DSDN_PRECONDITION(DSDN_CODE_PROPOSAL_ACTION) ? govern_refused(outcome, error) : DSDN_OK;
+}
+
 static int decide(struct govern *g, const char *const *words, uint32_t cnt, struct dsdn_error *error)
 {
     const struct dsdn_state *s = govern_state(g);
-    enum dsdn_governance_mode mode = dsdn_governance_mode(s);
-    struct action action;
+    struct actions actions;
+    struct dsdn_proposed events[ACTIONS_MAX];
     bool applied = false;
-    int rc = govern_action(g, words, cnt, true, &action, error);
+    int rc = govern_action(g, words, cnt, true, &actions, error);
+    for (uint32_t i = 0; !rc && i < actions.cnt; i++) rc = check_decision(s, actions.list[i].event, error);
     if (rc) return rc;
-    bool is_governed = action.event.type != dsdn_event_table.events[dsdn_EVENT_quorum_validator_set_declared].type &&
-                       action.event.type != dsdn_event_table.events[dsdn_EVENT_founder_changed].type;
-    if (is_governed && (mode == DSDN_MODE_FULL || (mode == DSDN_MODE_TRANSITION && !dsdn_action_urgent(action.event))))
-        return dsdn_fail(error, DSDN_E_AUTHORITY, "PROPOSAL_NEEDED: in %s mode the founders cannot decide this alone; a validator must propose it",
-                         governance_mode_name(mode));
-    if (dsdn_event_table.events[dsdn_event_find(&dsdn_event_table, action.event.type)].since > dsdn_head(s)->version)
-        return dsdn_fail(error, DSDN_E_USAGE, "the network's protocol version does not have this event");
-    /* The checks of a parameter change differ before 3.0.0. */
-    dsdn_outcome outcome = is_governed ? dsdn_action_refusal(s, action.event, dsdn_height_latest(s)) : DSDN_OUTCOME_OK;
-    if (dsdn_state_v3(s) || outcome == DSDN_PRECONDITION(DSDN_CODE_PROPOSAL_ACTION)) rc = govern_refused(outcome, error);
-    if (rc) return rc;
-    tell_action(g, action.event);
-    bool simulated = is_simulation(g, action.event);
+    for (uint32_t i = 0; i < actions.cnt; i++) {
+        events[i] = actions.list[i].event;
+        tell_action(g, events[i]);
+    }
+    bool simulated = is_simulation(g, actions.list->event);
     if (simulated) govern_tell("effect", "none: in bootstrap mode blocks are simulated; each target that is added costs row_fee");
     bool by_founders = !simulated || dsdn_sys_validator_find(s, g->client->key.public_key) == DSDN_NO_ROW || g->options->with.cnt || g->options->output ||
                        g->options->request;
-    rc = govern_submit(g, action.event, by_founders, &applied, error);
-    return rc || !applied ? rc : print_decision(g, action.event, error);
+    g->has_default_signers = actions.is_list;
+    rc = govern_submit_all(g, events, actions.cnt, by_founders, &applied, error);
+    return rc || !applied ? rc : print_decision(g, &actions, error);
 }
 
 int govern_decide(const struct govern_options *o, const char *const *words, uint32_t cnt, struct dsdn_error *error)

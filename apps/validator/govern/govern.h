@@ -44,6 +44,7 @@ govern_command govern_vote;      /* NUMBER VOTE */
 govern_command govern_proposals; /* [NUMBER] */
 govern_command govern_decide;    /* KIND ARGUMENT...: the founders submit the event without a proposal */
 govern_command govern_execute;   /* NUMBER */
+govern_command govern_operators; /* prints their list */
 govern_command govern_veto;      /* NUMBER */
 
 /* govern_list_add returns false if the list is full. */

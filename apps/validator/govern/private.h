@@ -3,7 +3,7 @@
 #define DSDN_APPS_VALIDATOR_GOVERN_PRIVATE_H
 
 #include "apps/validator/govern/govern.h"
-#include "client/agent.h"
+#include "client/wallet/decision.h"
 #include "statemachine/clock.h"
 #include "views/amounts.h"
 #include "views/proposals.h"
@@ -11,12 +11,15 @@
 
 #include <inttypes.h>
 
-enum { ACTION_MAX = 255, TITLE_MAX = 128, DESCRIPTION_MAX = 8192 };
+enum { ACTIONS_MAX = 64 /* the log takes so many changes for one height */ };
+enum { ACTION_MAX = DECISION_PAYLOAD_MAX, TITLE_MAX = 128, DESCRIPTION_MAX = 8192 };
 
 struct govern {
     const struct govern_options *options;
     struct dsdn *client;
     uint64_t spent; /* what the event takes from the balance, without gas */
+    bool is_height_open; /* the request is for several heights (signing_request.h) */
+    bool has_default_signers; /* a request needs no --approver */
     bool has_entrant; /* a new founder whose secret key is here */
     struct dsdn_sign_key entrant;
     char home[AGENT_PATH_LEN];
@@ -48,6 +51,9 @@ const char *govern_amount(const struct govern *g, uint64_t units, char out[AMOUN
 /* govern_submit checks its safety, shows its cost, asks for confirmation, and waits until the event has been applied.  `by_founders` adds the approvals
  * that the options name to a payload that has none.  *applied stays false after a dry run, or if a draft was written instead. */
 int govern_submit(struct govern *g, struct dsdn_proposed event, bool by_founders, bool *applied, struct dsdn_error *error);
+/* The same for several events of one type, in one transaction. */
+int govern_submit_all(struct govern *g, const struct dsdn_proposed *events, uint32_t cnt, bool by_founders, bool *applied,
+                      struct dsdn_error *error);
 
 /* govern_print writes a text to standard output, and frees it. */
 int govern_print(struct dsdn_text *t, struct dsdn_error *error);
@@ -59,12 +65,18 @@ struct action {
     uint8_t payload[ACTION_MAX];
 };
 
+struct actions {
+    struct action list[ACTIONS_MAX];
+    uint32_t cnt;
+    bool is_list; /* the kind can make several, so the result names them in an array */
+};
+
 /* govern_encode: `event` is the index in the catalogue, and `fields` its struct. */
 int govern_encode(uint32_t event, const void *fields, uint8_t *out, size_t cap, struct dsdn_proposed *encoded, struct dsdn_error *error);
 
-/* govern_action makes the event that KIND ARGUMENT... describes.  Without --height, --epoch or --delay, a proposal gets the height 0,
+/* govern_action makes the events that KIND ARGUMENT... describes.  Without --height, --epoch or --delay, a proposal gets the height 0,
  * and the founders get the first one that they can expect to be accepted. */
-int govern_action(struct govern *g, const char *const *words, uint32_t cnt, bool by_founders, struct action *action,
+int govern_action(struct govern *g, const char *const *words, uint32_t cnt, bool by_founders, struct actions *actions,
                   struct dsdn_error *error);
 
 /* govern_warn prints what a voter or founder should know about an event, beyond its summary. */
@@ -85,6 +97,15 @@ void govern_put_disputes(struct dsdn_text *t, const struct govern *g);
 
 int govern_founder_change(struct govern *g, const char *old_word, const char *new_word, struct action *action, struct dsdn_error *error);
 void govern_tell_founders(const struct dsdn_state *s);
+
+/* ---- operators.c: each appends to `actions` ---- */
+
+int govern_change_list(const struct govern *g, const char *const *words, uint32_t cnt, bool lists, uint64_t height, struct actions *actions,
+                       struct dsdn_error *error);
+/* part: "operators", "market", or NULL for both. */
+int govern_open_network(const struct govern *g, const char *part, uint64_t height, struct actions *actions, struct dsdn_error *error);
+/* To lift a ban takes two events. */
+int govern_ban(const struct govern *g, const char *const *words, uint32_t cnt, bool bans, struct actions *actions, struct dsdn_error *error);
 
 /* ---- list.c ---- */
 

@@ -20,7 +20,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-enum { APPROVAL_LEN = 32 + 64, ATTEMPTS = 4, NONCE_LEAD = 8 };
+enum { ATTEMPTS = 4, NONCE_LEAD = 8 };
 
 static void on_notice(void *self, enum dsdn_notice_level level, const char *text)
 {
@@ -133,77 +133,51 @@ bool govern_list_add(struct govern_list *list, const char *item)
 
 struct founders {
     struct dsdn_sign_key keys[GOVERN_FOUNDERS_MAX]; /* of --with */
-    uint8_t ids[2 * GOVERN_FOUNDERS_MAX][32];       /* of --with and --approver, sorted */
-    uint32_t key_cnt, cnt;
+    uint32_t key_cnt;
+    struct signers signers; /* the others are those of --with and --approver */
 };
 
-static int compare_ids(const void *a, const void *b)
-{
-    return memcmp(a, b, 32);
-}
-
-static int require_founder(const struct dsdn_state *s, const uint8_t id[32], struct dsdn_error *error)
-{
-    char hex[65];
-    if (dsdn_sys_founder_find(s, id) != DSDN_NO_ROW) return DSDN_OK;
-    dsdn_hex_encode(id, 32, hex);
-    return dsdn_fail(error, DSDN_E_AUTHORITY, "NOT_AUTHORISED: the key %s is not a founder's; nothing was signed", hex);
-}
-
-static int read_request_author(const struct govern *g, uint8_t author[32], struct dsdn_error *error)
+static int read_request_signers(const struct govern *g, struct signers *signers, struct dsdn_error *error)
 {
     const struct govern_options *o = g->options;
     const struct dsdn_state *s = govern_state(g);
     if (o->output || o->with.cnt || o->direct)
         return dsdn_fail(error, DSDN_E_USAGE, "--request neither signs nor submits; leave out -o, --with and --direct");
-    if (o->approvers.cnt && o->approvers.cnt >= dsdn_head(s)->founder_m)
-        return address_parse("--approver", o->approvers.items[o->approvers.cnt - 1], author, error);
+    if (o->approvers.cnt ? o->approvers.cnt >= dsdn_head(s)->founder_m : g->has_default_signers)
+        return decision_choose_signers(s, o->approvers.items, o->approvers.cnt, signers, error);
     govern_tell_founders(s);
     return dsdn_fail(error, DSDN_E_USAGE, "%u of these founders must agree: name each with --approver KEY", dsdn_head(s)->founder_m);
 }
 
-static int read_founders(const struct govern *g, uint8_t author[32], struct founders *f, struct dsdn_error *error)
+static int read_founders(const struct govern *g, struct founders *f, struct dsdn_error *error)
 {
     const struct govern_options *o = g->options;
     const struct dsdn_state *s = govern_state(g);
-    int rc = o->request ? read_request_author(g, author, error) : DSDN_OK;
-    if (!rc) rc = require_founder(s, author, error);
+    struct signers *signers = &f->signers;
+    int rc = DSDN_OK;
+    if (o->request) return read_request_signers(g, signers, error);
+    if (o->with.cnt + o->approvers.cnt > GOVERN_FOUNDERS_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "an event has room for %d further founders", GOVERN_FOUNDERS_MAX);
     for (; !rc && f->key_cnt < o->with.cnt; f->key_cnt++) {
         rc = dsdn_key_file_load(o->with.items[f->key_cnt], &f->keys[f->key_cnt], error);
-        memcpy(f->ids[f->cnt++], f->keys[f->key_cnt].public_key, 32);
+        memcpy(signers->others[signers->cnt++], f->keys[f->key_cnt].public_key, 32);
     }
-    for (uint32_t i = 0; !rc && i + (o->request != NULL) < o->approvers.cnt; i++)
-        rc = address_parse("--approver", o->approvers.items[i], f->ids[f->cnt++], error);
-    qsort(f->ids, f->cnt, 32, compare_ids);
-    for (uint32_t i = 0; !rc && i < f->cnt; i++)
-        rc = dsdn_equal32(f->ids[i], author) || (i && dsdn_equal32(f->ids[i], f->ids[i - 1]))
-                 ? dsdn_fail(error, DSDN_E_USAGE, "one founder is named twice")
-                 : require_founder(s, f->ids[i], error);
+    for (uint32_t i = 0; !rc && i < o->approvers.cnt; i++)
+        rc = address_parse("--approver", o->approvers.items[i], signers->others[signers->cnt++], error);
+    if (!rc) rc = decision_check_signers(s, signers, error);
     if (rc) return rc;
-    if (f->cnt > GOVERN_FOUNDERS_MAX) return dsdn_fail(error, DSDN_E_USAGE, "an event has room for %d further founders", GOVERN_FOUNDERS_MAX);
-    if (o->approvers.cnt && !o->output && !o->request) return dsdn_fail(error, DSDN_E_USAGE, "--approver needs -o FILE for the draft that they will sign");
-    if (f->cnt + 1 >= dsdn_head(s)->founder_m) return DSDN_OK;
+    if (o->approvers.cnt && !o->output) return dsdn_fail(error, DSDN_E_USAGE, "--approver needs -o FILE for the draft that they will sign");
+    if (signers->cnt + 1 >= dsdn_head(s)->founder_m) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "%u founders must agree: name the others with --with KEY_FILE, or write a --request FILE for them",
                      dsdn_head(s)->founder_m);
 }
 
-/* The payload ends with an empty list of approvals, which gets an unsigned entry for each founder. */
-static int add_approvals(struct dsdn_proposed event, const struct founders *f, struct dsdn_draft_event *out, struct dsdn_error *error)
-{
-    out->len = (uint32_t)event.payload.len + f->cnt * APPROVAL_LEN;
-    out->payload = calloc(1, out->len);
-    if (!out->payload) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
-    memcpy(out->payload, event.payload.bytes, event.payload.len);
-    if (f->cnt) out->payload[event.payload.len - 1] = (uint8_t)f->cnt;
-    for (size_t i = 0; i < f->cnt; i++) memcpy(out->payload + event.payload.len + i * APPROVAL_LEN, f->ids[i], 32);
-    return DSDN_OK;
-}
-
 /* ---- submitting ---- */
 
-static void tell_cost(const struct govern *g, const struct report *r, const struct dsdn_draft_event *e)
+static void tell_cost(const struct govern *g, const struct report *r, const struct dsdn_draft *draft)
 {
-    struct preview p = {.gas = client_fee_bound(g->client, e->event, e->len, 1)};
+    const struct dsdn_draft_event *e = draft->events;
+    struct preview p = {.gas = client_fee_bound(g->client, e->event, e->len, draft->event_cnt)};
     bool is_duty = dsdn_catalogue.reducers[e->event].duty != DSDN_GAS_DUTY_NONE;
     if (g->options->direct) {
         govern_tell("route", "forced inclusion, for Celestia's fee and at most direct_fee");
@@ -236,13 +210,20 @@ static int write_draft(const struct govern *g, const struct dsdn_draft *draft, s
     return rc;
 }
 
-static int write_request(const struct govern *g, const struct dsdn_draft *draft, struct dsdn_error *error)
+static int write_request(const struct govern *g, const struct dsdn_draft *draft, const struct signers *signers, struct dsdn_error *error)
 {
+    const char *path = g->options->request;
     char hex[65];
-    int rc = signing_request_create(g->options->request, &g->client->follower.genesis, draft, error);
-    dsdn_hex_encode(draft->author, 32, hex);
-    if (!rc) govern_tell("next", "each signer runs `dsdn approve` on the file, %.16s last; then anybody runs `dsdn send`", hex);
-    return rc;
+    int rc = g->is_height_open ? decision_write_request(g->client, draft, path, error)
+                               : signing_request_create(path, &g->client->follower.genesis, draft, error);
+    if (rc) return rc;
+    if (g->is_height_open) govern_tell("valid", "for %d days; it takes effect soon after it is sent", DECISION_DAYS);
+    for (uint32_t i = 0; i <= signers->cnt; i++) {
+        dsdn_hex_encode(i < signers->cnt ? signers->others[i] : signers->author, 32, hex);
+        govern_tell("signer", "%s", hex);
+    }
+    govern_tell("next", "each signer runs `dsdn approve` on the file, %.16s last; then anybody runs `dsdn send`", hex);
+    return DSDN_OK;
 }
 
 /* A running validator signs with the same key, and its transaction can take the nonce first.  Later attempts skip the
@@ -263,32 +244,36 @@ static int send_draft(struct govern *g, struct dsdn_draft *draft, const struct f
 
 int govern_submit(struct govern *g, struct dsdn_proposed event, bool by_founders, bool *applied, struct dsdn_error *error)
 {
+    return govern_submit_all(g, &event, 1, by_founders, applied, error);
+}
+
+int govern_submit_all(struct govern *g, const struct dsdn_proposed *events, uint32_t cnt, bool by_founders, bool *applied,
+                      struct dsdn_error *error)
+{
     const struct govern_options *o = g->options;
-    struct founders f = {.cnt = 0};
-    struct dsdn_draft_event e = {.event = (uint32_t)dsdn_event_find(&dsdn_event_table, event.type), .version = event.version};
-    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .events = &e, .event_cnt = 1};
-    memcpy(draft.genesis, g->client->follower.genesis.hash, 32);
-    memcpy(draft.author, g->client->key.public_key, 32);
+    struct founders f = {.key_cnt = 0};
+    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue};
+    memcpy(f.signers.author, g->client->key.public_key, 32);
     *applied = false;
     if (!by_founders && (o->with.cnt || o->approvers.cnt || o->output || o->request))
         return dsdn_fail(error, DSDN_E_USAGE, "this needs no founders; leave out --with, --approver, --request and -o");
-    int rc = by_founders ? read_founders(g, draft.author, &f, error) : DSDN_OK;
-    if (!rc) rc = add_approvals(event, &f, &e, error);
+    int rc = by_founders ? read_founders(g, &f, error) : DSDN_OK;
+    if (!rc) rc = decision_draft(g->client, events, cnt, &f.signers, &draft, error);
     const struct safety safety = client_safety(g->client, o->unsafe);
     const struct report report = {stderr, govern_state(g), agent_now(g->client), .user = draft.author};
     if (!rc) rc = safety_check_draft(&safety, &draft, error);
-    if (!rc) tell_cost(g, &report, &e);
+    if (!rc) tell_cost(g, &report, &draft);
     if (!rc && o->dry_run) {
         (void)fputs("This is a dry run; nothing was signed.\n", stderr);
     } else if (!rc && (o->output || o->request)) {
         approve(g, &draft, &f, 0);
-        rc = o->request ? write_request(g, &draft, error) : write_draft(g, &draft, error);
+        rc = o->request ? write_request(g, &draft, &f.signers, error) : write_draft(g, &draft, error);
     } else if (!rc) {
         rc = o->yes ? DSDN_OK : cli_confirm(&report, error);
         if (!rc) rc = send_draft(g, &draft, &f, error);
         *applied = !rc;
     }
     explicit_bzero(&f, sizeof f);
-    free(e.payload);
+    dsdn_draft_free(&draft);
     return rc;
 }

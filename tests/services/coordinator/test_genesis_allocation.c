@@ -341,6 +341,7 @@ static void profiles_have_the_documented_parameters(void **state)
                 ROW(worker_score_min, 70, 70, UNSET, 60, 0),
                 ROW(worker_vram_mb_min, 16384, 16384, UNSET, 12288, 0),
                 ROW(gate_pilot, UNSET, 1, UNSET, UNSET, UNSET),
+                ROW(market_listed, UNSET, 1, UNSET, UNSET, UNSET),
                 ROW(challenge_ms, UNSET, 14400000, UNSET, UNSET, UNSET),
                 ROW(fee_model, UNSET, UNSET, 1, UNSET, UNSET),
                 ROW(batch_interval_ms, UNSET, UNSET, 5000, UNSET, UNSET),

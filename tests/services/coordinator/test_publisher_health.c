@@ -9,8 +9,10 @@
 #include "tests/support/chain_util.h"
 
 #include "adapters/p2p/soft.h"
+#include "roles/chain/queries.h"
 #include "services/coordinator/committee_private.h"
 #include "tests/support/host_says.h"
+#include "tests/support/listed_util.h"
 
 static struct chain chain;
 static struct coordinator c;
@@ -234,6 +236,31 @@ static void the_first_batch_needs_all_members(void **unused)
     assert_string_equal(reason(), "HALTED");
 }
 
+static void a_host_whose_registration_is_refused_is_not_ready(void **unused)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    (void)unused;
+    c.committee = &member;
+    mock.takes_part = true;
+    mock.present = mock.members.cnt = 4, mock.members.threshold = 3;
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_validator], 1, NULL), 0);
+    uint32_t row = dsdn_sys_validator_insert(s, member.key.public_key);
+    dsdn_sys_validator_edit_indexed(s, row)->status = DSDN_VALIDATOR_ACTIVE;
+    dsdn_state_settle(s);
+    chain_set(&chain, "rotation", 1);
+    assert_string_equal(reason(), "");
+    chain_set(&chain, "gate_pilot", 1);
+    assert_string_equal(reason(), "NOT_REGISTERED");
+    assert_has(health.message, " admit dsdn1");
+    mock.present = 2;
+    assert_string_equal(reason(), "MEMBERS_AWAY");
+    mock.present = 4, mock.takes_part = false;
+    assert_string_equal(reason(), "NOT_REGISTERED");
+    mock.takes_part = true;
+    chain_list_operator(&chain, member.key.public_key, true);
+    assert_string_equal(reason(), "");
+}
+
 static void each_figure_of_a_committee_has_its_own_counter(void **unused)
 {
     static struct coordinator host = {.committee = &member}, single;
@@ -377,6 +404,7 @@ int main(void)
         TEST(readiness_follows_the_publisher_and_its_posts),
         TEST(transactions_are_taken_if_somebody_will_publish_them),
         TEST(the_first_batch_needs_all_members),
+        TEST(a_host_whose_registration_is_refused_is_not_ready),
         TEST(each_figure_of_a_committee_has_its_own_counter),
         TEST(a_height_is_new_once_and_has_the_lag_from_before_it),
         TEST(publishing_is_done_when_nothing_is_left),

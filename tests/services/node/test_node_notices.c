@@ -118,6 +118,23 @@ static void an_unlisted_operator_is_warned_once(void **unused)
     assert_int_equal(count_in(said, "slots on offer: 0; in contracts: 0"), 2);
 }
 
+static void a_seller_is_told_once_of_each_breach(void **unused)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_seller], 1, NULL), 0);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_contract], 2, NULL), 0);
+    dsdn_seller_edit(s, dsdn_seller_insert(s, node.key.public_key))->sold = 2;
+    for (uint8_t i = 0; i < 2; i++) { /* all four windows have failed */
+        struct dsdn_row_contract *k = dsdn_contract_edit_indexed(s, dsdn_contract_insert(s, (const uint8_t[32]){0xc0, i}));
+        memcpy(k->node, node.key.public_key, 32);
+        k->hours = 1, k->allowed = 3 + i;
+        dsdn_state_settle(s);
+    }
+    for (int i = 0; i < 2; i++) offer_tell(&node);
+    assert_int_equal(count_in(said, "contract c000000000000000 is in breach: 4 windows have failed, and 3 may"), 1);
+    assert_int_equal(count_in(said, "is in breach"), 1);
+}
+
 static void an_offer_has_a_price_in_tokens_and_a_known_term(void **unused)
 {
     assert_true(!offer_policy(&options, &node.offer, NULL) && node.offer.price == UINT64_C(1) << 48);
@@ -270,6 +287,7 @@ int main(void)
         TEST(each_change_of_the_subsidy_is_logged_once),
         TEST(watching_by_default_is_told_with_its_price),
         TEST(an_unlisted_operator_is_warned_once),
+        TEST(a_seller_is_told_once_of_each_breach),
         TEST(an_offer_has_a_price_in_tokens_and_a_known_term),
         TEST(peers_decide_about_reach_unless_a_probe_succeeded),
         TEST(each_reason_comes_with_its_details_and_advice),

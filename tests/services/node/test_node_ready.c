@@ -111,6 +111,8 @@ static void each_status_has_its_reason(void **state)
     expect("NOT_ACTIVE", "its stake is 0.00000000 of 5.00000000 tokens");
     node.key = chain.keys[CAROL];
     expect("NOT_REGISTERED", "");
+    chain_set(&chain, "gate_pilot", 1);
+    expect("NOT_REGISTERED", "decide admit");
 }
 
 static void the_last_probe_decides_about_reach(void **state)
