@@ -172,6 +172,7 @@ static int enqueue(struct dsdn_devnet_call *call, const struct dsdn_devnet_accou
 {
     struct dsdn_devnet_chain *c = call->node->chain;
     bool own = flags & DSDN_DEVNET_TX_OWN;
+    later += call->node->is_proposed;
     struct dsdn_devnet_tx tx = {
         .flags = flags, .fee = own ? price.fee : 0, .not_before = later ? c->head + 1 + later : 0};
     /* a transaction of others says nothing about most of its blobs, so that very many fit one square */

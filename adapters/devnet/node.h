@@ -33,6 +33,7 @@ struct dsdn_devnet_node {
     bool skip_auth;                /* everybody may do everything */
     bool bridge;                   /* serves the namespace data of wide squares, which a light node cannot */
     bool produce_on_submit;        /* a block as soon as something is submitted */
+    bool is_proposed;              /* the next block is fixed, so a submission waits for the one after it */
     bool current;                  /* an aged chain has caught up with the clock, and keeps up with it */
     struct dsdn_celestia_time now; /* set by whoever has a clock, before each use */
     uint64_t garbage_cnt;     /* calls of devnet.Garbage and devnet.Post so far: part of their contents */

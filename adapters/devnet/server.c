@@ -5,9 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Celestia proposes a block 0.5 s after the last one, and commits it 2.1 s later. */
+enum { CELESTIA_COMMIT_MS = 2100, CELESTIA_BLOCK_MS = 2600 };
+
 void session_now(struct dsdn_devnet_server *s)
 {
+    const uint64_t commit_ms = s->options.block_every_ms * CELESTIA_COMMIT_MS / CELESTIA_BLOCK_MS;
     s->node->now = dsdn_celestia_time_of(clock_time());
+    s->node->is_proposed = s->options.has_two_phases && uv_timer_get_due_in(&s->timer) <= commit_ms;
 }
 
 /* ---- sessions ---------------------------------------------------------------------------------- */

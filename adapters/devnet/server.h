@@ -16,6 +16,7 @@ struct dsdn_devnet_server_options {
     uint16_t port;                     /* 0: a free one */
     uint64_t block_every_ms;           /* 0: blocks on demand only */
     const atomic_int *stop; /* the server ends when a signal handler or another thread sets it */
+    bool has_two_phases;    /* as on Celestia, a block's contents are fixed long before it appears */
 };
 
 /* dsdn_devnet_server_new listens.  The node stays the caller's.  IO when the port cannot be had;

@@ -156,7 +156,8 @@ static void set_now(struct dsdn_devnet_node *node)
 static int serve(const struct options *o, struct dsdn_devnet_node *node, struct dsdn_error *error)
 {
     struct dsdn_devnet_server_options options = {o->host, o->port,
-                                                 o->blocks == BLOCKS_EVERY ? o->every_ms : 0, &stopped};
+                                                 o->blocks == BLOCKS_EVERY ? o->every_ms : 0, &stopped,
+                                                 o->has_two_phases};
     node->skip_auth = o->skip_auth;
     node->bridge = o->bridge;
     node->produce_on_submit = o->blocks == BLOCKS_SUBMIT;
@@ -208,7 +209,7 @@ static const struct cli_summary overview[] = {
     {"Essential options", NULL},
     {"--listen ADDRESS:PORT", "Address of the JSON-RPC API"},
     {"--home DIR", "Store the blocks here, and resume from them"},
-    {"--blocks WHEN", "When to produce blocks: every=MS, demand or submit"},
+    {"--blocks WHEN", "When to produce blocks: every=MS, celestia=MS, demand or submit"},
     {"--token-file FILE", "Write the access tokens to this file"},
     {"--skip-auth", "Do not require a token"},
     {"--fault SPEC", "Inject a fault; the kinds are listed with all options"},

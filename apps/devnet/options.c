@@ -21,8 +21,9 @@ static bool read_blocks(void *self, const char *text)
 {
     struct options *o = self;
     o->blocks = BLOCKS_EVERY;
-    if (strncmp(text, "every=", 6) == 0)
-        return cli_number(text + 6, &o->every_ms) && o->every_ms && o->every_ms <= 3600000;
+    o->has_two_phases = strncmp(text, "celestia=", 9) == 0;
+    if (o->has_two_phases || strncmp(text, "every=", 6) == 0)
+        return cli_number(strchr(text, '=') + 1, &o->every_ms) && o->every_ms && o->every_ms <= 3600000;
     o->blocks = strcmp(text, "submit") == 0 ? BLOCKS_SUBMIT : BLOCKS_DEMAND;
     return o->blocks == BLOCKS_SUBMIT || strcmp(text, "demand") == 0;
 }
@@ -60,8 +61,9 @@ const struct cli_option devnet_options[] = {
      "address to listen on (127.0.0.1:26658); port 0 selects a free port", read_listen},
     {"home", 0, CLI_TEXT, "DIR", AT(home), 0, 0, CLI_ALL, NULL, "DIR",
      "store the blocks in DIR and resume from them (default: in memory only)", NULL},
-    {"blocks", 0, CLI_READ, "WHEN", 0, 0, 0, CLI_ALL, NULL, "every=1000 demand submit",
-     "when to produce blocks: every=MS (every=1000); demand: on devnet.Produce; submit: on each submission",
+    {"blocks", 0, CLI_READ, "WHEN", 0, 0, 0, CLI_ALL, NULL, "every=1000 celestia=2600 demand submit",
+     "when to produce blocks: every=MS (every=1000); celestia=MS: the same, but fixed long before they appear; "
+     "demand: on devnet.Produce; submit: on each submission",
      read_blocks},
     {"first-blocks", 0, CLI_NUMBER, "N", AT(first_blocks), 0, 1000000, CLI_ALL, NULL, NULL,
      "produce N blocks before listening, if there are none yet", NULL},

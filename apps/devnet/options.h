@@ -15,7 +15,7 @@ struct options {
     char host[64];
     uint16_t port;
     const char *home, *token_file;
-    bool skip_auth, bridge;
+    bool skip_auth, bridge, has_two_phases;
     enum blocks blocks;
     uint64_t every_ms, first_blocks;
     struct dsdn_devnet_fault faults[FAULT_OPTIONS_MAX];

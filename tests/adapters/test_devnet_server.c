@@ -260,6 +260,20 @@ static void by_the_clock(void **state)
     assert_int_equal(devnet_stop(&d), 0);
 }
 
+/* On a slow machine the second blob only lands later still. */
+static void a_late_blob_misses_the_proposed_block(void **state)
+{
+    (void)state;
+    struct devnet d;
+    const struct devnet_options options = {.blocks = DEVNET_EVERY, .every_ms = 200, .has_two_phases = true};
+    assert_int_equal(devnet_start(&d, &options), 0);
+    const uint64_t first = (uint64_t)devnet_submit(&d, ns, "x", 1);
+    assert_true(first > 0);
+    usleep(60000);
+    assert_true((uint64_t)devnet_submit(&d, ns, "y", 1) >= first + 2);
+    assert_int_equal(devnet_stop(&d), 0);
+}
+
 /* ---- WebSocket --------------------------------------------------------------------------------- */
 
 struct socket_client {
@@ -652,7 +666,7 @@ static void a_block_that_cannot_be_stored_ends_the_server(void **state)
     struct dsdn_devnet_node *node;
     assert_int_equal(dsdn_devnet_node_new(&config, &dsdn_io_system, folder.text, &node, NULL), 0);
     assert_int_equal(dsdn_devnet_server_new(
-                         node, &(struct dsdn_devnet_server_options){"127.0.0.1", 0, 1, &stop}, &server, NULL),
+                         node, &(struct dsdn_devnet_server_options){"127.0.0.1", 0, 1, &stop, false}, &server, NULL),
                      0);
     node->store.damaged = true;
     assert_true(dsdn_devnet_server_run(server, &error) == DSDN_E_IO && error.code == DSDN_E_IO);
@@ -744,6 +758,7 @@ int main(void)
         cmocka_unit_test(wire_faults),
         cmocka_unit_test(waiting),
         cmocka_unit_test(by_the_clock),
+        cmocka_unit_test(a_late_blob_misses_the_proposed_block),
         cmocka_unit_test(subscriptions),
         cmocka_unit_test(damaged_files),
         cmocka_unit_test(full_disk),

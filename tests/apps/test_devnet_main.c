@@ -20,6 +20,7 @@ INSTEAD(int, dsdn_devnet_server_new,
     struct stat st;
     TRACE("%s:%u every=%d submit=%d step=%d", o->host, o->port, (int)o->block_every_ms,
           node->produce_on_submit, (int)c->step_ms);
+    if (o->has_two_phases) TRACE("two phases");
     TRACE("chain=%s seed=%s validators=%d rotate=%d replace=%d", c->chain_id, c->seed, (int)c->validator_cnt,
           (int)c->rotate_every, (int)c->replace_at);
     TRACE("square=%d keep=%d balance=%" PRIu64 " open=%d bridge=%d", (int)c->square_max, (int)c->keep_heights,
@@ -117,6 +118,8 @@ static const struct command_line lines[] = {
     {"--keep-for 7", 1, "--keep-for"},
     {"--foreign-blobs 12", 1, "power of two from 4 to 64"},
     {"--blocks every=3600001", 1, "--blocks"},
+    {"--blocks celestia=2600", 5, "every=2600 submit=0 step=0|two phases"},
+    {"--blocks celestia=0", 1, "--blocks"},
     {"--blocks every=0", 1, "--blocks"},
     {"--blocks never", 1, "--blocks"},
     {"--listen h{64}:1", 1, "--listen"},

@@ -21,7 +21,7 @@ esac
 exec "$1/dsdn-host" "\$@"
 END
 chmod +x bin/dsdn-host
-start_celestia "$block_ms" --keep "$(harsh_number window)"
+start_celestia "$block_ms" --keep "$(harsh_number window)" --blocks "celestia=$block_ms"
 cp celestia/token.write laptop
 commands=0 wallet=
 

@@ -4,7 +4,7 @@
 . "$root/tests/harsh/periods.sh"
 block_ms=${DSDN_BLOCK_MS:-500}
 
-start_celestia() { start_devnet --chain-id celestia --keep "$(harsh_number window)" --blocks "every=$block_ms" --first-blocks 3; }
+start_celestia() { start_devnet --chain-id celestia --keep "$(harsh_number window)" --blocks "celestia=$block_ms" --first-blocks 3; }
 
 found_harsh_ledger() {
     # shellcheck disable=SC2046

@@ -103,7 +103,7 @@ add_user() { # NAME TOKENS
 
 # ---- Celestia ----
 
-start_celestia() { start_devnet --chain-id celestia --keep "$(harsh_number window)"; }
+start_celestia() { start_devnet --chain-id celestia --keep "$(harsh_number window)" --blocks "celestia=$block_ms"; }
 celestia_head() { call devnet.Info '[]' >info && number head info; }
 is_pruned() { [[ $(call header.GetByHeight "[$1]") = *"($1) is below Tail"* ]]; } # HEIGHT
 

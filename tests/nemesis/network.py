@@ -69,7 +69,7 @@ class Network:
         return self.machines["celestia"].json("/", request.encode(), CELESTIA_PORT).get("result")
 
     def _start_celestia(self) -> None:
-        chain = ["--chain-id", "celestia", "--blocks", f"every={self.shape.block_ms}", "--first-blocks", "3"]
+        chain = ["--chain-id", "celestia", "--blocks", f"celestia={self.shape.block_ms}", "--first-blocks", "3"]
         chain += ["--keep", *harsh("harsh_number", "window"), "--home", "blocks"]
         self.machines["celestia"].serve("dsdn-devnet", "--listen", f"0.0.0.0:{CELESTIA_PORT}", "--skip-auth", *chain)
         if not within(300, lambda: self.ask_celestia("devnet.Info")):

@@ -136,7 +136,7 @@ class Network:
 
     def _start_celestia(self, block_ms: int, keep: int) -> None:
         host = self.hosts["celestia"]
-        chain = ["--chain-id", "celestia", "--blocks", f"every={block_ms}", "--first-blocks", "3", "--home", "blocks"]
+        chain = ["--chain-id", "celestia", "--blocks", f"celestia={block_ms}", "--first-blocks", "3", "--home", "blocks"]
         chain += ["--keep", str(keep)] if keep else []
         host.start("dsdn-devnet", "--listen", "0.0.0.0:26658", *chain, "--token-file", "token")
         persist(lambda: self.laptop.run("curl", "-s", CELESTIA), pause=0.2)

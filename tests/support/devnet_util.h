@@ -36,7 +36,7 @@ struct devnet_options {
     const char *seed;      /* NULL: "devnet" */
     const char *chain_id;  /* NULL: "devnet-1" */
     const char *faults[8]; /* as on the command line: "kind=drop,every=2" */
-    bool skip_auth, bridge;
+    bool skip_auth, bridge, has_two_phases;
     uint16_t port; /* 0: a free one */
 };
 
@@ -91,7 +91,8 @@ static inline void devnet_child(const struct devnet_options *o, int out)
     struct dsdn_devnet_config config = devnet_config(o);
     struct dsdn_devnet_node *node;
     struct dsdn_devnet_server_options options = {
-        "127.0.0.1", o->port, o->blocks == DEVNET_EVERY ? o->every_ms : 0, &devnet_stopped};
+        "127.0.0.1", o->port, o->blocks == DEVNET_EVERY ? o->every_ms : 0, &devnet_stopped,
+        o->has_two_phases};
     bool found;
     static const int test_signals[] = {SIGSEGV, SIGBUS, SIGFPE,
                                        SIGILL}; /* the test's own ways are not ours */

@@ -131,7 +131,9 @@ void chain_submit(struct transaction *t, uint32_t delay)
     }
     while (*link) link = &(*link)->next;
     *link = t;
-    t->due_height = celestia.height + 1 + delay;
+    const uint64_t since_block_ms = SIM_EPOCH_MS + sim.now_ms - blocks[celestia.height].time_ms;
+    const bool is_proposed = celestia.has_two_phases && since_block_ms > CELESTIA_BLOCK_MS / 5;
+    t->due_height = celestia.height + 1 + delay + is_proposed;
 }
 
 void chain_forget(const void *sender)

@@ -74,6 +74,7 @@ void harsh_create(uint64_t seed, struct network_plan plan)
     plan.parameters = harsh_parameters(plan.parameters ? plan.parameters : "");
     network_create(seed, plan);
     network_make_hosts();
+    celestia.has_two_phases = true;
     celestia.retention_ms = harsh_number("window") * CELESTIA_BLOCK_MS;
     for (uint32_t i = 0; i < HARSH_HOSTS; i++)
         network.members[i]->options.coordinator.idle_ms =

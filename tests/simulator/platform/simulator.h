@@ -195,6 +195,7 @@ struct celestia {
     /* Settings. */
     bool halted;           /* no blocks are made */
     bool down;             /* no node responds */
+    bool has_two_phases;   /* a block takes only what was posted in the first fifth of its time */
     uint64_t retention_ms; /* initially seven days */
     uint32_t late_percent, lost_percent, unanswered_percent;
     /* Sees every transaction and may change its fate. */
