@@ -67,6 +67,10 @@ struct dsdn {
     uint64_t nonce;             /* the highest that was handed out */
     struct tracker_result sent; /* of the transaction that was submitted last */
     struct dsdn_error refused;  /* the first refusal by a coordinator; code 0: none */
+
+    /* Set by a caller whose next transactions may share a batch with this one.  Sending then does not wait, and clears it. */
+    bool sends_ahead;
+    struct tracker_result ahead; /* of the transaction that was last sent so */
 };
 
 /* ---- open.c ---- */

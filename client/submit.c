@@ -17,6 +17,7 @@ static void on_ended(void *self, const struct tracker_result *result)
 {
     struct dsdn *a = self;
     if (dsdn_equal32(result->hash, a->sent.hash)) a->sent = *result;
+    if (dsdn_equal32(result->hash, a->ahead.hash)) a->ahead = *result;
     if (result->end == TRACKER_REJECTED && !result->rejected_cnt && !a->refused.code) a->refused = result->error;
 }
 
@@ -109,6 +110,12 @@ static int send_and_wait(struct dsdn *a, struct dsdn_view bundle, bool own, stru
     struct dsdn_error repeated = DSDN_ERROR_INIT;
     const bool may_repeat = !rc && check_unsent(a, bundle, &repeated);
     if (!rc) rc = track(a, bundle, error);
+    if (!rc && a->sends_ahead) {
+        a->sends_ahead = false;
+        a->ahead = a->sent;
+        dsdn_batch_builder_free(builder);
+        return DSDN_OK;
+    }
     const uint64_t begun = clock_ticks();
     bool told = !own; /* whoever signed it does that */
     while (!rc && a->sent.end == TRACKER_PENDING && !a->soft.promise.held) {

@@ -35,7 +35,7 @@ static int store_bytes(struct dsdn *a, const char *name, struct dsdn_view bytes,
                                          .is_public = true,
                                          .copies = terms->copies,
                                          .days = terms->days};
-    return terms->confirmed ? client_upload_for_workload(a, &put, object, error)
+    return terms->confirmed ? client_upload_for_workload(a, &(struct upload_file){&put, object, NULL}, 1, error)
                             : dsdn_put_file(a, &put, object, error);
 }
 

@@ -30,6 +30,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -66,6 +67,7 @@ struct sending {
     uint8_t current[32];      /* a private version that differs at most in its content ... */
     uint8_t current_hash[32]; /* ... and the hash of that; zeros: none */
     bool paid;
+    struct rent_payment payment;
     uint64_t lock_cost;   /* that the user has accepted; 0: not asked yet */
     uint8_t credited[32]; /* the declared object whose fees the quote left out; zeros: none */
     int stage; /* that was reported last */
@@ -77,6 +79,21 @@ struct sending {
     uint8_t *leaf; /* of a streamed chunk */
     struct copy_watch copies;
     uint64_t moved_ms; /* the last progress */
+    uint64_t looked_ms; /* the last progress, or search for the obstacle */
+    struct dsdn_upload_status moved; /* as of that progress */
+    enum dsdn_upload_next next;
+    bool is_over;
+    bool is_shown; /* of several files, the first that is not over */
+    bool has_company; /* other files are on their way at the same time */
+    uint8_t last_tier;
+    char journal[AGENT_PATH_LEN];
+};
+
+/* Files that share their batches. */
+struct group {
+    struct sending *files;
+    uint32_t cnt;
+    uint32_t current; /* the one that an error is about */
 };
 
 static void status_of(const struct sending *s, struct dsdn_upload_status *status)
@@ -206,7 +223,9 @@ static void note_declined(struct sending *s, const struct dsdn_client_out *out)
 
 static void on_out(void *self, const struct dsdn_client_out *out)
 {
-    struct sending *s = self;
+    const struct group *g = self;
+    struct sending *s = g->files + g->cnt - 1;
+    while (s > g->files && (uintptr_t)out->user < (uintptr_t)s) s--; /* `user` is a member of its file */
     if (out->user == &s->copies) {
         if (client_copies_take(&s->copies, out)) s->moved_ms = clock_ticks();
         return;
@@ -226,6 +245,7 @@ static void show(struct sending *s, bool end)
 {
     struct dsdn_upload_status status;
     char text[LINE_CAP];
+    if (!s->is_shown) return;
     status_of(s, &status);
     progress_line(s, &status, text);
     bool copies = status.phase == DSDN_UPLOAD_WAITING && status.declared == status.chunks;
@@ -386,11 +406,13 @@ static int check_price(const struct sending *s, const uint8_t *object, struct ds
         TR(s->agent, "the network takes no new files until its validators report a token price again (STALE_PRICE)"));
 }
 
+/* The declaration follows the payment without waiting for it, unless another file's quote needs to see it. */
 static int pay_quote(struct sending *s, struct dsdn_error *error)
 {
     bool asks = s->put.lock_s && !s->lock_cost && !s->known;
     int rc = asks ? client_lock_agree(s->agent, &s->put, &s->quote, &s->lock_cost, error) : DSDN_OK;
-    return rc ? rc : client_rent_ahead(s->agent, &s->quote, !s->for_workload, error);
+    if (!rc) rc = client_rent_begin(s->agent, &s->quote, !s->for_workload, &s->payment, error);
+    return rc || !s->has_company ? rc : client_rent_finish(s->agent, &s->payment, error);
 }
 
 /* Versions are ordered by their declaration, so a superseded object has to be declared again to become current.  A public one keeps
@@ -398,7 +420,8 @@ static int pay_quote(struct sending *s, struct dsdn_error *error)
 static int declare_again(struct sending *s, const uint8_t object[32], bool resumed, struct dsdn_error *error)
 {
     bool is_public = s->put.is_public;
-    int rc = check_price(s, NULL, error);
+    int rc = client_rent_finish(s->agent, &s->payment, error);
+    if (!rc) rc = check_price(s, NULL, error);
     if (!rc && is_public)
         rc = client_lock_refuse(
             s->agent, object,
@@ -412,6 +435,7 @@ static int declare_again(struct sending *s, const uint8_t object[32], bool resum
         client_quote_money(s->agent, &s->put, NULL, &s->quote);
         rc = pay_quote(s, error);
     }
+    if (!rc) rc = client_rent_finish(s->agent, &s->payment, error); /* nothing is deleted that is not paid to come back */
     if (!rc && is_public)
         rc = agent_do(s->agent, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = object}, error);
     if (!rc && resumed) dsdn_upload_restart(s->upload);
@@ -468,6 +492,7 @@ static int pay_ahead(struct sending *s, struct dsdn_error *error)
     int rc = check_price(s, status.object, error);
     bool restarted = !dsdn_zero32(s->credited) && !dsdn_equal32(s->credited, status.object);
     if (rc || (s->paid && !restarted) || (s->known && !s->put.days)) return rc;
+    if ((rc = client_rent_finish(s->agent, &s->payment, error))) return rc;
     s->paid = true;
     memset(s->credited, 0, 32);
     if (client_quote_object(s->agent, status.object) != DSDN_NO_ROW) memcpy(s->credited, status.object, 32);
@@ -609,96 +634,160 @@ static uint32_t pause_of(const struct sending *s, const struct dsdn_upload_statu
     return status->streamed && clock_ticks() - s->moved_ms < PAUSE_MS ? BRIEF_PAUSE_MS : PAUSE_MS;
 }
 
-static int run(struct sending *s, struct dsdn_error *error)
+static int watch_progress(struct sending *s, struct dsdn_upload_status *now, struct dsdn_error *error)
 {
-    enum dsdn_upload_next next = DSDN_UPLOAD_WORK;
-    struct dsdn_upload_status was = {.size = 0}, now;
-    uint64_t looked = s->moved_ms = clock_ticks();
-    dsdn_upload_status(s->upload, &now);
-    int rc = compare_versions(s, &now, error);
-    while (!rc && next != DSDN_UPLOAD_DONE && !s->known && !serves(s)) {
-        rc = agent_turn(s->agent, next == DSDN_UPLOAD_WAIT ? pause_of(s, &now) : 0, error);
-        if (s->agent->refused.code) dsdn_upload_refused(s->upload, &s->agent->refused);
-        if (s->agent->transfers.client && dsdn_client_is_far(s->agent->transfers.client)) dsdn_upload_widen(s->upload);
-        if (!rc) rc = dsdn_upload_step(s->upload, clock_ticks(), &next, error);
-        dsdn_upload_status(s->upload, &now);
-        if (!rc) rc = compare_versions(s, &now, error);
-        if (!rc) rc = note(s, &now, error);
-        if (!rc) rc = pay_ahead(s, error);
-        if (moved_on(&was, &now)) {
-            was = now;
-            s->stalled = false;
-            s->moved_ms = looked = clock_ticks();
-            if (next != DSDN_UPLOAD_DONE) show(s, false);
-        } else if (!rc && clock_ticks() - looked > LOOK_MS) {
-            s->obstacle = client_upload_obstacle(s->agent, &now);
-            s->stalled = true;
-            show(s, false);
-            uint64_t paused = clock_ticks();
-            rc = let_others_write(s->agent, &now, error);
-            looked = clock_ticks();
-            if (looked - paused > LOOK_MS) s->moved_ms = looked;
-            if (!rc) client_copies_ask(s->agent, now.object, &s->copies);
-        } else if (!rc && clock_ticks() - s->moved_ms > s->agent->timeout_ms) {
-            char text[LINE_CAP];
-            status_of(s, &now);
-            progress_line(s, &now, text);
-            rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "%s; run the command again to resume", text);
-        }
+    if (moved_on(&s->moved, now)) {
+        s->moved = *now;
+        s->stalled = false;
+        s->moved_ms = s->looked_ms = clock_ticks();
+        if (s->next != DSDN_UPLOAD_DONE) show(s, false);
+    } else if (clock_ticks() - s->looked_ms > LOOK_MS) {
+        s->obstacle = client_upload_obstacle(s->agent, now);
+        s->stalled = true;
+        show(s, false);
+        uint64_t paused = clock_ticks();
+        int rc = let_others_write(s->agent, now, error);
+        s->looked_ms = clock_ticks();
+        if (s->looked_ms - paused > LOOK_MS) s->moved_ms = s->looked_ms;
+        if (!rc) client_copies_ask(s->agent, now->object, &s->copies);
+        return rc;
+    } else if (clock_ticks() - s->moved_ms > s->agent->timeout_ms) {
+        char text[LINE_CAP];
+        status_of(s, now);
+        progress_line(s, now, text);
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s; run the command again to resume", text);
     }
-    return rc;
+    return DSDN_OK;
 }
 
-static int store(struct sending *s, struct dsdn_error *error)
+static int advance(struct sending *s, struct dsdn_error *error)
 {
     struct dsdn *a = s->agent;
-    char journal[AGENT_PATH_LEN];
+    struct dsdn_upload_status now;
+    int rc = client_rent_has_ended(a, &s->payment) ? client_rent_finish(a, &s->payment, error) : DSDN_OK;
+    if (a->refused.code) dsdn_upload_refused(s->upload, &a->refused);
+    if (a->transfers.client && dsdn_client_is_far(a->transfers.client)) dsdn_upload_widen(s->upload);
+    if (!rc) rc = dsdn_upload_step(s->upload, clock_ticks(), &s->next, error);
+    dsdn_upload_status(s->upload, &now);
+    if (!rc) rc = compare_versions(s, &now, error);
+    if (!rc) rc = note(s, &now, error);
+    if (!rc) rc = pay_ahead(s, error);
+    return rc ? rc : watch_progress(s, &now, error);
+}
+
+/* False if all files are over.  Otherwise *pause_ms is the shortest that one of them asks for. */
+static bool plan_turn(struct group *g, uint32_t *pause_ms)
+{
+    bool goes_on = false;
+    *pause_ms = PAUSE_MS;
+    for (struct sending *s = g->files; s < g->files + g->cnt; s++) {
+        s->is_over = s->is_over || s->next == DSDN_UPLOAD_DONE || s->known || serves(s);
+        if (s->is_over) continue;
+        s->is_shown = !goes_on;
+        goes_on = true;
+        *pause_ms = MIN(*pause_ms, s->next == DSDN_UPLOAD_WAIT ? pause_of(s, &s->moved) : 0);
+    }
+    return goes_on;
+}
+
+static int begin(struct sending *s, struct dsdn_error *error)
+{
+    struct dsdn *a = s->agent;
+    struct dsdn_upload_status status;
     int rc = client_quote_check_erasure(a, &s->put, error);
     if (!rc) rc = client_tier_offer_file(a, &s->put, error);
     if (!rc && !s->for_workload) client_upload_warn_if_hiding(a, &s->put);
     if (!rc) rc = find_alike(s, s->put.size, error);
-    uint8_t last_tier = rc || s->for_workload ? TIER_NONE : client_tier_left_out(a, &s->put);
-    if (!rc) rc = agent_open_transfers(a, error);
-    a->out = on_out;
-    a->self = s;
+    s->last_tier = rc || s->for_workload ? TIER_NONE : client_tier_left_out(a, &s->put);
     if (!rc) rc = client_quote_cut(a, &s->put, &s->quote, error);
-    if (!rc) rc = open_upload(s, journal, error);
-    if (!rc && !s->for_workload) rc = open_census(s, journal, error);
+    if (!rc) rc = open_upload(s, s->journal, error);
+    if (!rc && !s->for_workload) rc = open_census(s, s->journal, error);
     if (!rc) rc = pay_ahead(s, error);
-    if (!rc) rc = run(s, error);
+    if (rc) return rc;
+    s->next = DSDN_UPLOAD_WORK;
+    s->looked_ms = s->moved_ms = clock_ticks();
+    dsdn_upload_status(s->upload, &status);
+    return compare_versions(s, &status, error);
+}
+
+static int conclude(struct sending *s, struct dsdn_error *error)
+{
+    struct dsdn *a = s->agent;
+    s->is_shown = true;
+    int rc = client_rent_finish(a, &s->payment, error);
     if (!rc && !s->for_workload) rc = client_audit_holders(a, s->noted, error);
     if (!rc && !s->known) show(s, true);
-    if (!rc && !s->known && last_tier) client_tier_warn_if_lost(a, s->put.name, s->noted, last_tier);
+    if (!rc && !s->known && s->last_tier) client_tier_warn_if_lost(a, s->put.name, s->noted, s->last_tier);
     if (!rc && !s->for_workload) client_ids_tell_of_file(a, &s->put, s->quote.layout);
-    if (!rc) rc = remember(s, journal, error);
+    if (!rc) rc = remember(s, s->journal, error);
     if (!rc && s->known && !s->paid && !a->as_work_account)
         rc = client_rent_keep_alive(a, a->key.public_key, 0, error);
     if (!rc && !s->for_workload) rc = client_spare_copies(a, s->noted, s->upload, &s->census, s->known, error);
     if (!rc && s->put.lock_s) rc = client_lock_upload(a, &s->put, s->noted, s->lock_cost, error);
-    free(s->census.census.nodes);
-    agent_close_transfers(a);
-    dsdn_upload_free(s->upload);
-    free(s->leaf);
     return rc;
 }
 
-static int put_file(struct dsdn *a, const struct dsdn_put_options *options, bool for_workload, uint8_t *object, struct dsdn_error *error)
+static int for_each(struct group *g, int (*step)(struct sending *, struct dsdn_error *), struct dsdn_error *error)
 {
-    struct sending s = {.agent = a, .for_workload = for_workload, .fd = -1, .stage = -1};
+    int rc = DSDN_OK;
+    for (uint32_t i = 0; i < g->cnt && !rc; i++) {
+        g->current = i;
+        if (step != advance || !g->files[i].is_over) rc = step(&g->files[i], error);
+    }
+    return rc;
+}
+
+static int store(struct dsdn *a, struct group *g, struct dsdn_error *error)
+{
+    uint32_t pause_ms;
+    int rc = for_each(g, begin, error);
+    if (!rc) rc = agent_open_transfers(a, error);
+    a->out = on_out;
+    a->self = g;
+    while (!rc && plan_turn(g, &pause_ms)) {
+        rc = agent_turn(a, pause_ms, error);
+        if (!rc) rc = for_each(g, advance, error);
+    }
+    if (!rc) rc = for_each(g, conclude, error);
+    agent_close_transfers(a);
+    return rc;
+}
+
+static int open_file(struct sending *s, const struct dsdn_put_options *options, struct dsdn_error *error)
+{
     struct dsdn_error why = DSDN_ERROR_INIT;
-    int rc = client_copy_in(&s.put, sizeof s.put, options, error);
-    bool named = s.put.name != NULL;
-    if (!rc) rc = client_quote_prepare(&s.put, error);
+    int rc = client_copy_in(&s->put, sizeof s->put, options, error);
+    bool named = s->put.name != NULL;
+    if (!rc) rc = client_quote_prepare(&s->put, error);
     if (rc) return rc;
-    if (dsdn_file_name_check(s.put.name, strlen(s.put.name), &why))
+    if (dsdn_file_name_check(s->put.name, strlen(s->put.name), &why))
         return dsdn_fail(error, DSDN_E_USAGE, "%s: %s", why.message, named ? "choose another --name" : "choose another name with --name");
-    if (s.put.path && (s.fd = open(s.put.path, O_RDONLY | O_CLOEXEC)) < 0) return dsdn_fail_errno(error, errno, "opening %s", s.put.path);
-    rc = client_upload_check_secret(&s.put, s.fd, error);
+    if (s->put.path && (s->fd = open(s->put.path, O_RDONLY | O_CLOEXEC)) < 0) return dsdn_fail_errno(error, errno, "opening %s", s->put.path);
+    return client_upload_check_secret(&s->put, s->fd, error);
+}
+
+static int put_files(struct dsdn *a, const struct upload_file *files, uint32_t cnt, bool for_workload, struct dsdn_error *error)
+{
+    struct group g = {.files = calloc(cnt, sizeof *g.files)};
+    int rc = g.files ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
+    while (!rc && g.cnt < cnt) {
+        g.current = g.cnt++;
+        g.files[g.current] = (struct sending){.agent = a, .for_workload = for_workload, .fd = -1, .stage = -1, .has_company = cnt > 1};
+        rc = open_file(&g.files[g.current], files[g.current].put, error);
+    }
     if (!rc) rc = agent_begin_light(a, AGENT_WRITES, error);
-    if (!rc) rc = agent_end_light(a, store(&s, error), error);
-    if (!rc && s.attempt) client_upload_warn_if_changed(a, s.put.path, s.fd, &s.file);
-    if (!rc && object) memcpy(object, s.noted, 32);
-    if (s.fd >= 0) close(s.fd);
+    if (!rc) rc = agent_end_light(a, store(a, &g, error), error);
+    if (rc && rc != DSDN_E_INTERRUPTED && files[g.current].source) dsdn_error_at(error, files[g.current].source, DSDN_NO_OFFSET);
+    for (uint32_t i = 0; i < g.cnt; i++) {
+        struct sending *s = &g.files[i];
+        if (!rc && s->attempt) client_upload_warn_if_changed(a, s->put.path, s->fd, &s->file);
+        if (!rc && files[i].object) memcpy(files[i].object, s->noted, 32);
+        if (s->fd >= 0) close(s->fd);
+        free(s->census.census.nodes);
+        dsdn_upload_free(s->upload);
+        free(s->leaf);
+    }
+    free(g.files);
     return rc;
 }
 
@@ -710,14 +799,27 @@ int dsdn_put_file(struct dsdn *client, const struct dsdn_put_options *options, u
     if (rc) return rc;
     put.struct_size = sizeof put;
     rc = client_source_open(&source, &client->options, &put, false, error);
-    if (!rc) rc = put_file(client, &put, false, object, error);
+    if (!rc) rc = put_files(client, &(struct upload_file){.put = &put, .object = object}, 1, false, error);
     client_source_close(&source);
     return rc;
 }
 
-int client_upload_for_workload(struct dsdn *a, const struct dsdn_put_options *options, uint8_t object[32], struct dsdn_error *error)
+/* Files of one name would share a journal. */
+static bool have_own_names(const struct upload_file *files, uint32_t cnt)
 {
-    return put_file(a, options, true, object, error);
+    for (uint32_t i = 0; i < cnt; i++)
+        for (uint32_t j = 0; j < i; j++)
+            if (strcmp(files[i].put->name, files[j].put->name) == 0) return false;
+    return true;
+}
+
+/* On the user's own lease, a file's quote counts the files before it only once they are declared. */
+int client_upload_for_workload(struct dsdn *a, const struct upload_file *files, uint32_t cnt, struct dsdn_error *error)
+{
+    const uint32_t at_once = a->as_work_account && have_own_names(files, cnt) ? cnt : 1;
+    int rc = DSDN_OK;
+    for (uint32_t i = 0; i < cnt && !rc; i += at_once) rc = put_files(a, files + i, at_once, true, error);
+    return rc;
 }
 
 int client_upload_quote(const struct dsdn *a, const struct dsdn_put_options *put, struct dsdn_view bytes,

@@ -4,8 +4,15 @@
 
 #include "client/money/quote.h"
 
-/* client_upload_for_workload stores a file whose price the user has confirmed.  It does not wait for a node that is unavailable. */
-int client_upload_for_workload(struct dsdn *a, const struct dsdn_put_options *options, uint8_t object[32], struct dsdn_error *error);
+struct upload_file {
+    const struct dsdn_put_options *put;
+    uint8_t *object;    /* receives 32 bytes; may be NULL */
+    const char *source; /* that an error names; may be NULL */
+};
+
+/* client_upload_for_workload stores files whose price the user has confirmed.  In the account of workloads they
+ * share their batches.  It does not wait for a node that is unavailable. */
+int client_upload_for_workload(struct dsdn *a, const struct upload_file *files, uint32_t cnt, struct dsdn_error *error);
 
 enum upload_extent { UPLOAD_NOTHING, UPLOAD_REST /* of a declared object */, UPLOAD_ALL };
 

@@ -18,6 +18,7 @@
 #include "roles/rent/queries.h"
 #include "roles/storage/queries.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -113,8 +114,9 @@ static int pay(struct dsdn *a, const uint8_t owner[32], uint64_t units, uint64_t
     return client_renewal_send(a, &write, error);
 }
 
-int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struct dsdn_error *error)
+int client_rent_begin(struct dsdn *a, const struct quote *q, bool confirm, struct rent_payment *p, struct dsdn_error *error)
 {
+    assert(!p->is_under_way);
     char tokens[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65], date[REPORT_DATE_LEN];
     uint64_t all = q->pay + q->fee;
     if (!q->rented) return confirm ? agent_confirm(a, &(struct dsdn_price){all, q->spendable, q->days, 0}, error) : DSDN_OK;
@@ -139,17 +141,40 @@ int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struc
     else if (confirm)
         agent_info(a, TR(a, "%s tokens for %s, already paid"), tokens, TR_COUNTED(a, q->days, "day", "days"));
     client_rent_tell_move(a, view.owner, &q->keeper, q->after_ms);
-    uint64_t before = funds(a, a->key.public_key);
+    *p = (struct rent_payment){.units = q->pay, .funds_before = funds(a, a->key.public_key)};
     int rc = confirm ? agent_confirm(a, &(struct dsdn_price){all, q->spendable, q->days, 0}, error) : DSDN_OK;
     if (!rc) client_rent_record(a, view.owner, &q->keeper, q->days, q->pay);
     if (rc) return rc;
     client_funds_mark(a);
+    a->sends_ahead = true;
     rc = pay(a, a->key.public_key, q->pay, dsdn_capped_sub(q->fee, client_renewal_fee_of_files(a, q->pay)),
              error);
+    p->is_under_way = !a->sends_ahead; /* there may have been nothing to send */
+    a->sends_ahead = false;
+    return rc;
+}
+
+bool client_rent_has_ended(const struct dsdn *a, const struct rent_payment *p)
+{
+    return !p->is_under_way || a->ahead.end != TRACKER_PENDING;
+}
+
+int client_rent_finish(struct dsdn *a, struct rent_payment *p, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    while (!rc && !client_rent_has_ended(a, p)) rc = agent_turn(a, 1000, error);
+    if (rc || !p->is_under_way) return rc;
+    p->is_under_way = false;
     /* The payment of the same upload, which was stopped, may have come first. */
-    return rc && a->sent.end == TRACKER_OVERTAKEN && (!q->pay || funds(a, a->key.public_key) > before)
-               ? DSDN_OK
-               : rc;
+    const bool is_made = a->ahead.end == TRACKER_OVERTAKEN && (!p->units || funds(a, a->key.public_key) > p->funds_before);
+    return is_made || a->ahead.end == TRACKER_APPLIED ? DSDN_OK : client_fail(error, &a->ahead.error);
+}
+
+int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struct dsdn_error *error)
+{
+    struct rent_payment payment = {0};
+    int rc = client_rent_begin(a, q, confirm, &payment, error);
+    return rc ? rc : client_rent_finish(a, &payment, error);
 }
 
 static uint64_t spendable(const struct dsdn *a)

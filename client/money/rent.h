@@ -11,6 +11,16 @@ enum { RENT_WRITE_DAYS = 30 }; /* that a write pays for by default */
  * paid, when we have too little: the message says how much, and where it has to go.  Nothing where storage is free. */
 int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struct dsdn_error *error);
 
+/* client_rent_begin does the same without waiting, so that a declaration can share the payment's batch.  The caller must not succeed
+ * before client_rent_finish has, which waits.  client_rent_has_ended: it would not have to. */
+struct rent_payment {
+    bool is_under_way;
+    uint64_t units, funds_before;
+};
+int client_rent_begin(struct dsdn *a, const struct quote *q, bool confirm, struct rent_payment *p, struct dsdn_error *error);
+bool client_rent_has_ended(const struct dsdn *a, const struct rent_payment *p);
+int client_rent_finish(struct dsdn *a, struct rent_payment *p, struct dsdn_error *error);
+
 /* client_rent_view: an owner's rent as of now; valid until the agent's next turn. */
 struct dsdn_rent_view client_rent_view(const struct dsdn *a, const uint8_t owner[32]);
 

@@ -147,6 +147,19 @@ static int note_manifest(const struct running *r, const struct dsdn *a, struct d
     return client_work_note_use(a, key, agent_now(a), error);
 }
 
+static int upload_parts(struct running *r, struct dsdn *a, struct dsdn_error *error)
+{
+    const char *const given[JOB_PARTS] = {r->job.options.program, r->job.options.input, r->job.options.store};
+    struct dsdn_put_options puts[JOB_PARTS];
+    struct upload_file files[JOB_PARTS];
+    uint32_t cnt = 0;
+    for (int i = 0; i < JOB_PARTS; i++) {
+        puts[i] = client_job_upload_options(&r->job, i);
+        if (r->job.parts[i].bytes.len) files[cnt++] = (struct upload_file){&puts[i], r->objects[i], given[i] ? given[i] : puts[i].name};
+    }
+    return client_upload_for_workload(a, files, cnt, error);
+}
+
 static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
 {
     struct work_visit visit;
@@ -154,14 +167,7 @@ static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
     memcpy(r->owner, a->key.public_key, 32);
     if (!rc) rc = client_job_store_layers(&r->job, a, error);
     if (!rc && r->terms.privacy) client_privacy_bind(r->terms.privacy, &r->job);
-    for (int i = 0; i < JOB_PARTS && !rc; i++) {
-        const struct dsdn_put_options put = client_job_upload_options(&r->job, i);
-        if (r->job.parts[i].bytes.len) rc = client_upload_for_workload(a, &put, r->objects[i], error);
-        const char *const given[JOB_PARTS] = {r->job.options.program, r->job.options.input,
-                                              r->job.options.store};
-        if (rc && rc != DSDN_E_INTERRUPTED)
-            dsdn_error_at(error, given[i] ? given[i] : put.name, DSDN_NO_OFFSET);
-    }
+    if (!rc) rc = upload_parts(r, a, error);
     if (!rc && r->job.image && !r->terms.model) rc = note_manifest(r, a, error);
     return client_work_leave(a, &visit, rc);
 }

@@ -20,7 +20,7 @@ INSTEAD(int, dsdn_devnet_server_new,
     struct stat st;
     TRACE("%s:%u every=%d submit=%d step=%d", o->host, o->port, (int)o->block_every_ms,
           node->produce_on_submit, (int)c->step_ms);
-    if (o->has_two_phases) TRACE("two phases");
+    if (o->has_two_phases) TRACE("%s", "two phases");
     TRACE("chain=%s seed=%s validators=%d rotate=%d replace=%d", c->chain_id, c->seed, (int)c->validator_cnt,
           (int)c->rotate_every, (int)c->replace_at);
     TRACE("square=%d keep=%d balance=%" PRIu64 " open=%d bridge=%d", (int)c->square_max, (int)c->keep_heights,

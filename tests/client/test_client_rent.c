@@ -357,7 +357,7 @@ static uint64_t begin_upload(const struct job *job, int part)
     const uint64_t before = chain_balance(&chain, BOB);
     put = client_job_upload_options(job, part);
     dsdn_set_timeout(rig.client, 5);
-    fails(INCOMPLETE, "again to resume", client_upload_for_workload(rig.client, &put, NULL, no_error()));
+    fails(INCOMPLETE, "again to resume", client_upload_for_workload(rig.client, &(struct upload_file){.put = &put}, 1, no_error()));
     return before - chain_balance(&chain, BOB);
 }
 
@@ -409,6 +409,49 @@ static void an_upload_pays_only_what_was_confirmed(void **unused)
     succeeds(pay_ahead(q, true));
     assert_has(rig.notices, "already paid");
     assert_int_equal(rig.submitted_cnt, 3);
+}
+
+static const struct job two_files = {.parts = {[JOB_PROGRAM] = {.bytes = {(const uint8_t *)"code", 4}, .name = "p"},
+                                               [JOB_INPUT] = {.bytes = {(const uint8_t *)"data", 4}, .name = "i"}}};
+
+static void a_declaration_does_not_wait_for_its_payment(void **unused)
+{
+    (void)unused;
+    open_network(5);
+    rig.stalled = true;
+    put = client_job_upload_options(&two_files, JOB_PROGRAM);
+    dsdn_set_timeout(rig.client, 5);
+    fails(INCOMPLETE, "not in the log yet", dsdn_put_file(rig.client, &put, NULL, no_error()));
+    assert_int_equal(rig.held_cnt, 2);
+    assert_int_equal(held_bundle(1).nonce, held_bundle(0).nonce + 1);
+}
+
+static void an_upload_fails_if_its_payment_is_lost(void **unused)
+{
+    (void)unused;
+    open_network(5);
+    put = client_job_upload_options(&two_files, JOB_PROGRAM);
+    rig.meanwhile = bob_does_something_else;
+    fails(INCOMPLETE, "used nonce", dsdn_put_file(rig.client, &put, NULL, no_error()));
+}
+
+static void the_files_of_a_run_are_declared_together(void **unused)
+{
+    const struct dsdn_put_options puts[] = {client_job_upload_options(&two_files, JOB_PROGRAM),
+                                            client_job_upload_options(&two_files, JOB_INPUT)};
+    const struct upload_file files[] = {{.put = &puts[0]}, {.put = &puts[1]}};
+    const struct work_funding funding = {.rent = 10 * TOKEN, .tokens = TOKEN};
+    struct work_visit visit;
+    (void)unused;
+    open_network(5);
+    dsdn_set_timeout(rig.client, 5);
+    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+    succeeds(client_work_fund(rig.client, &funding, no_error()));
+    rig.stalled = true;
+    succeeds(client_work_enter(rig.client, 0, &visit, no_error()));
+    fails(INCOMPLETE, "again to resume", client_upload_for_workload(rig.client, files, 2, no_error()));
+    succeeds(agent_end(rig.client, client_work_leave(rig.client, &visit, DSDN_OK)));
+    assert_int_equal(rig.held_cnt, 2);
 }
 
 /* ---- keeping the date ---- */
@@ -789,6 +832,9 @@ int main(void)
         TEST(without_a_token_price_an_older_version_is_not_deleted),
         TEST(a_run_is_billed_for_more_days_of_files_that_are_stored),
         TEST(a_run_is_not_billed_again_for_an_unfinished_upload),
+        TEST(a_declaration_does_not_wait_for_its_payment),
+        TEST(an_upload_fails_if_its_payment_is_lost),
+        TEST(the_files_of_a_run_are_declared_together),
         TEST(an_upload_pays_only_what_was_confirmed),
         TEST(a_write_keeps_a_date_that_anybody_has_paid_for),
         TEST(rotating_backups_do_not_inflate_the_lease),

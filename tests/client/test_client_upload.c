@@ -1,6 +1,6 @@
 /* link: --wrap=dsdn_upload_open --wrap=dsdn_upload_step --wrap=dsdn_upload_status
  --wrap=dsdn_upload_restart --wrap=dsdn_upload_refused --wrap=agent_open_transfers
- --wrap=client_get_manifest --wrap=client_rent_ahead --wrap=client_census_open --wrap=client_spare_copies
+ --wrap=client_get_manifest --wrap=client_rent_begin --wrap=client_census_open --wrap=client_spare_copies
  --wrap=client_quote_placement --wrap=client_quote_check_erasure --wrap=clock_ticks --wrap=clock_time
  --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
  --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
@@ -89,9 +89,10 @@ INSTEAD(int, client_get_manifest,
     return up.manifest_rc;
 }
 
-INSTEAD(int, client_rent_ahead, (struct dsdn * a, const struct quote *q, bool confirm, ERROR))
+INSTEAD(int, client_rent_begin,
+        (struct dsdn * a, const struct quote *q, bool confirm, struct rent_payment *payment, ERROR))
 {
-    (void)a, (void)why;
+    (void)a, (void)payment, (void)why;
     up.quote = *q;
     APPEND(up.trace, confirm ? "pay " : "pay-unasked ");
     return rig.declines ? DSDN_E_INTERRUPTED : DSDN_OK;
@@ -166,8 +167,8 @@ static int put(struct dsdn_put_options o, const struct dsdn_upload_status *scrip
     up.status = script;
     up.last = script + cnt - 1;
     *up.trace = *up.milestones = *rig.notices = 0;
-    return (up.for_workload ? client_upload_for_workload : dsdn_put_file)(rig.client, &o, up.object,
-                                                                          no_error());
+    if (!up.for_workload) return dsdn_put_file(rig.client, &o, up.object, no_error());
+    return client_upload_for_workload(rig.client, &(struct upload_file){&o, up.object, NULL}, 1, no_error());
 }
 
 #define OPTIONS(...) ((struct dsdn_put_options){__VA_ARGS__})

@@ -121,11 +121,9 @@ INSTEAD(bool, client_probe_refuses, (const struct dsdn *a, const uint8_t node[32
 enum { FILE_OWNER = sizeof chain.keys / sizeof *chain.keys - 1 }; /* takes the key of whoever uploads */
 
 /* The object's number is the size of the file. */
-INSTEAD(int, client_upload_for_workload,
-        (struct dsdn * a, const struct dsdn_put_options *put, uint8_t object[32], ERROR))
+static void declare_file(struct dsdn *a, const struct dsdn_put_options *put, uint8_t object[32])
 {
     struct file f;
-    (void)why;
     assert_true(put->is_public);
     nodes.upload_cnt++;
     chain.keys[FILE_OWNER] = a->key;
@@ -133,6 +131,12 @@ INSTEAD(int, client_upload_for_workload,
     memcpy(object, f.id, 32);
     chain.nonces[FILE_OWNER] = nonce_of(FILE_OWNER);
     if (client_quote_object(a, f.id) == DSDN_NO_ROW) gives(OK, file_declare(&chain, &f, 1));
+}
+
+INSTEAD(int, client_upload_for_workload, (struct dsdn * a, const struct upload_file *files, uint32_t cnt, ERROR))
+{
+    (void)why;
+    for (uint32_t i = 0; i < cnt; i++) declare_file(a, files[i].put, files[i].object);
     return DSDN_OK;
 }
 
