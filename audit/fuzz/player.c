@@ -139,7 +139,11 @@ static void find_failure(struct player *p, const struct dsdn_reducer_fault *mist
                        mistake->table ? mistake->table->name : "");
     } else if (has_changed || !p->batch.header.sequence) {
         const struct dsdn_invariant *broken = dsdn_story_broken_invariant(&p->story, p->engine);
-        if (broken) (void)snprintf(p->failure, sizeof p->failure, "invariant %s", broken->name);
+        const struct dsdn_story_pending *unmet = NULL;
+        if (broken)
+            (void)snprintf(p->failure, sizeof p->failure, "invariant %s", broken->name);
+        else if (dsdn_story_check_pending(&p->story, 0, dsdn_engine_state(p->engine), &unmet, NULL) && unmet)
+            (void)snprintf(p->failure, sizeof p->failure, "pending %s", unmet->kind->name);
     }
 }
 

@@ -243,14 +243,29 @@ int genesis_check_safety(const struct genesis_options *o, const struct dsdn_ev_g
     return safety_check_genesis(&(struct safety){g, .unsafe = o->unsafe, .warn = warn_of_value, .self = (void *)&o, .block_ms = o->parameters.block_ms}, error);
 }
 
+/* The sequencer would otherwise be the first to learn that its rules refuse the genesis. */
+static int try_genesis_function(const struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    struct dsdn_engine *engine = NULL;
+    int rc = dsdn_engine_new(catalogue_loaded(0), &(struct dsdn_engine_options){0}, &engine, error);
+    if (!rc) rc = dsdn_engine_genesis(engine, genesis->bytes, genesis->len, error);
+    dsdn_engine_free(engine);
+    return rc;
+}
+
 /* A ledger has only a sequencer, and starts at its catalogue's newest rules. */
 static int encode_ledger(const struct genesis_options *o, struct dsdn_ev_genesis_declared *g, struct lists *d, struct dsdn_genesis *genesis,
                          struct dsdn_error *error)
 {
     char name[sizeof DSDN_CATALOGUE_PREFIX + DSDN_CATALOGUE_NAME_MAX];
     bool devnet = g->chain_profile == DSDN_PROFILE_DEVNET;
-    if (o->profile || o->committee || o->founders.cnt || o->validators.cnt || o->emergency.cnt || o->accounts.balance_cnt || o->accounts.validator_cnt)
-        return dsdn_fail(error, DSDN_E_USAGE, "with --catalogue, a genesis has no profile, committee, founders, validators or accounts");
+    if (o->profile || o->committee || o->validators.cnt || o->emergency.cnt || o->accounts.balance_cnt || o->accounts.validator_cnt)
+        return dsdn_fail(error, DSDN_E_USAGE, "with --catalogue, a genesis has no profile, committee, validators or accounts");
+    if (o->founders.cnt && !catalogue_loaded(0)->genesis)
+        return dsdn_fail(error, DSDN_E_USAGE, "these rules have no genesis function, so --founder would give nobody any right");
+    d->founders = o->founders;
+    g->founder_keys = genesis_keys_sorted(&d->founders);
+    g->founder_m = (uint8_t)(d->founders.cnt ? d->founders.cnt / 2 + 1 : 0);
     (void)snprintf(name, sizeof name, DSDN_CATALOGUE_PREFIX "%s", catalogue_loaded(0)->name);
     g->profile = (struct dsdn_view){(const uint8_t *)name, strlen(name)};
     /* Even a short trial should have declared roots. */
@@ -262,6 +277,7 @@ static int encode_ledger(const struct genesis_options *o, struct dsdn_ev_genesis
     if (!rc && catalogue_loaded(0)->rules) rc = dsdn_rules_found(catalogue_loaded(0), g, &with_rules, error);
     if (!rc) rc = dsdn_genesis_encode(genesis, g, error);
     dsdn_buffer_free(&with_rules);
+    if (!rc && catalogue_loaded(0)->genesis && (rc = try_genesis_function(genesis, error))) dsdn_genesis_free(genesis);
     return rc;
 }
 

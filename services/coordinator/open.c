@@ -104,7 +104,7 @@ static int open_authority(struct coordinator *c, struct dsdn_error *error)
     struct dsdn_authority_options authority = {
         .admit = is_mock(&c->genesis.event), .also = joining_say, .self = c, .sign = receipts_sign, .signer = c};
     authority.upgrade = o->upgrade;
-    if (o->upgrade && c->genesis.event.founder_m)
+    if (o->upgrade && c->genesis.event.founder_m && !catalogue_loaded(0))
         return dsdn_fail(error, DSDN_E_USAGE, "--upgrade is for a network without founders; this one needs their UpgradeScheduled");
     rc = prober_open(c, &authority, error);
     if (rc) return rc;

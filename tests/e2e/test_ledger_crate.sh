@@ -59,6 +59,80 @@ refuses 3 "ran out of fuel" dsdn-replay fixture record savings --catalogue whole
 mkdir "another folder"
 (cd "another folder" && rust_module rules.wasm <../savings.rs && cmp rules.wasm ../rules.wasm) || fail "the module depends on its folder"
 
+# ---- the template with the manual's administrator, who alone issues tickets
+# shellcheck disable=SC2016 # Markdown's fences
+{
+    sed 's/tables: \[Ticket/&, Administrator/; s/^fn issue.*/& require_administrator(c)?;/
+        /^ledger!/,/^}/s/^}/genesis: begin inserts { Administrator: 1 }, }/' "$rust_template/src/lib.rs"
+    sed -n '/^## An administrator/,/^```$/p' "$tests_folder/../docs/reference/ledgers-in-rust.md" | sed '1,/^```rust/d; $d'
+} >office.rs
+mkdir office
+cat >office/story.txt <<'END'
+title Only the administrator issues tickets
+why   Otherwise anybody could.
+catalogue tickets
+keys bank ann
+parameter attest_every 7
+account ann 5
+quorum ann
+founders 1 of bank
+pending expiry for ticket {"state": "valid"}
+batch
+  bundle author=ann nonce=1
+    event TicketIssued gives=NOT_AUTHORISED {"seat": 7, "valid_s": 60}
+  bundle author=bank nonce=1
+    event TicketIssued {"seat": 7, "valid_s": 60}
+batch time=+1h
+expect ticket 7 {"state": "expired"}
+END
+succeeds rust_module rules.wasm <office.rs
+ends 0 replay fixture record office
+! file_has warning err || fail "a warning: $(cat err)"
+ends 0 replay query office --table administrator --format ndjson
+bank=$(jq -r .key out)
+
+dsdn-devnet --listen 127.0.0.1:0 --blocks every=50 --first-blocks 3 --skip-auth >devnet.out 2>devnet.log &
+pids=($!)
+trap 'clean_up "${pids[@]}"' EXIT
+wait_line devnet.out
+da=(--da "celestia:$(text url devnet.out)?namespace=$(printf %038d 0)6f666669636530303031")
+init=(dsdn-coordinator init --network office --key sequencer.key "${da[@]}" -o genesis.json)
+founder=$(dsdn key founder.key)
+refuses 6 "exactly one founder" "${init[@]}" --catalogue rules.wasm
+[ ! -e genesis.json ] || fail "a genesis that its rules refuse was written"
+succeeds rust_module plain.wasm <"$rust_template/src/lib.rs"
+refuses 1 "no genesis function" "${init[@]}" --catalogue plain.wasm --founder "$founder"
+ends 0 "${init[@]}" --catalogue rules.wasm --founder "$founder"
+
+# Founders take nothing away from the sequencer, which can still upgrade the rules.
+succeeds rust_module next.wasm < <(sed 's/rules: 1,/rules: 2,/' office.rs)
+sequencer=http://127.0.0.1:$(free_port)
+dsdn-coordinator --catalogue next.wasm --upgrade --genesis genesis.json --key sequencer.key --data data "${da[@]}" \
+    --listen "${sequencer#http://}" --delay 20 --poll 30 >sequencer.log 2>&1 &
+pids+=($!)
+until_says "ready at" sequencer.log
+echo '{"type": "TicketIssued", "payload": {"seat": 7, "valid_s": 3600}}' >issue.json
+refuses 3 NOT_AUTHORISED dsdn send issue.json --coordinator "$sequencer" --key sequencer.key
+ends 0 dsdn send issue.json --coordinator "$sequencer" --key founder.key
+ends 0 dsdn-replay --verify "$sequencer"
+says "rules 2"
+
+for use in "founder()/Address::from_hex(\"$bank\")" "Administrator::get(c.author).is_some()/c.author.0 == { const B: Address = Address::from_hex(\"$bank\"); B.0 }"; do
+    succeeds rust_module fixed.wasm < <(sed "s/$use/" office.rs)
+    ends 0 dsdn-replay fixture check office --catalogue fixed.wasm
+    says "the story's key \$bank" err
+done
+
+# ---- a rule that forgets a deadline, but only for some input
+succeeds rust_module rules.wasm < <(sed 's/^    Expiry { seat: e.seat }.*/if e.valid_s > 0 { & }/' office.rs)
+ends 0 replay fixture check office
+ends 3 replay fixture fuzz office --seed 1 --events 200000 -o found
+ends 3 replay fixture check found
+cat out err >said
+says "has no pending deadline expiry" said
+sed -i '/^pending/d' office/story.txt
+ends 0 replay fixture fuzz office --seed 1 --events 2000
+
 does_not_compile() { # EDIT MESSAGE
     ! sed "$1" mistakes/mistakes.rs | rust_module wrong.wasm 2>out || fail "it compiles after $1"
     says "$2"

@@ -30,6 +30,29 @@ pub unsafe fn read_input<const N: usize>(length: usize) -> [u8; N] {
     bytes
 }
 
+/// Returns an input of any length, in new pages of the memory.
+///
+/// # Safety
+/// As for [`read_input`].
+pub unsafe fn read_long_input(length: usize) -> &'static [u8] {
+    let to = new_pages(length);
+    input(to);
+    core::slice::from_raw_parts(to, length)
+}
+
+#[cfg(target_arch = "wasm32")]
+fn new_pages(length: usize) -> *mut u8 {
+    const PAGE: usize = 65536;
+    let first = core::arch::wasm32::memory_grow(0, length / PAGE + 1);
+    assert!(first != usize::MAX, "the memory has no room for the genesis");
+    (first * PAGE) as *mut u8
+}
+
+#[cfg(not(target_arch = "wasm32"))]
+fn new_pages(length: usize) -> *mut u8 {
+    std::vec![0; length].leak().as_mut_ptr()
+}
+
 pub fn write_output(bytes: &[u8]) {
     // SAFETY: the host only reads the slice.
     unsafe { output(bytes.as_ptr(), bytes.len()) };

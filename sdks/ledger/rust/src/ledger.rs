@@ -213,7 +213,7 @@ macro_rules! ledger {
                     (dsdn::entry::INVARIANT, _) => return u32::from(!dsdn::not_inlined(invariants[number as usize])(&mut $crate::Detail)),
                     $(
                         (dsdn::entry::GENESIS_ROOM, _) => dsdn::write_room(&[$((<$genesis_table as dsdn::Counted>::NUMBER, $genesis_rows)),*]),
-                        (dsdn::entry::GENESIS, _) => $crate::Context::with($genesis),
+                        (dsdn::entry::GENESIS, _) => dsdn::run_genesis(length, $genesis),
                     )?
                     (dsdn::entry::MIGRATION_ROOM, _) => rooms[number as usize](),
                     (dsdn::entry::MIGRATION, _) => $crate::Context::with(dsdn::not_inlined(migrations[number as usize])),

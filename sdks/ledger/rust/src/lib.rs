@@ -16,6 +16,7 @@ mod crypto;
 mod deadline;
 mod enumeration;
 mod event;
+mod genesis;
 mod host;
 mod ledger;
 mod outcome;
@@ -28,6 +29,7 @@ mod walk;
 pub use books::{moved, Balance, Holder, OUTSIDE};
 pub use crypto::{sha256, signature_valid};
 pub use deadline::{Deadline, Deadlines};
+pub use genesis::{founder, founders};
 pub use ledger::{Context, Detail};
 pub use outcome::{require, Outcome, Rejection};
 pub use table::{Rows, Table};
@@ -39,6 +41,7 @@ pub use walk::Walk;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::event::Event;
+    pub use crate::genesis::run_genesis;
     pub use crate::host::read_input;
     pub use crate::ledger::{entry, not_inlined, write_room, Counted, ListedInLedger};
     pub use crate::outcome::outcome_number;
