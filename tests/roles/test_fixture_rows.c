@@ -9,8 +9,9 @@
 #define IN_BATCH(event) BEGIN "batch\nauthority\nevent " event "\n" /* the event is on line 8 */
 
 /* Two registered nodes, of which node1 is banned for an hour.  Takes lines 1 to 15. */
-#define BANNED(capacity)                                                                                     \
-    BEGIN NODE "batch name=first\nbundle author=olga nonce=1\n"                                              \
+#define BANNED(capacity) BANNED_AFTER("", capacity)
+#define BANNED_AFTER(statements, capacity)                                                                   \
+    BEGIN statements NODE "batch name=first\nbundle author=olga nonce=1\n"                                              \
                "event NodeRegistered {\"node_id\": \"$node1\", \"node_sig\": \"sign:node1\", \"capacity_gb\": " capacity \
                "}\n" REGISTER("node2") "authority\nevent NodeStatusSet {\"node_id\": \"$node1\",\n"          \
                                        "\"status\": \"Banned\", \"until\": \"@1h\"}\n"
@@ -21,7 +22,7 @@ struct failure {
 
 static int play(const char *story, struct dsdn_error *error)
 {
-    static const struct dsdn_play_options straight = {.seed = 0};
+    static const struct dsdn_play_options straight = {.checks = true};
     struct dsdn_story s;
     struct dsdn_text out;
     dsdn_text_init(&out, DSDN_FIXTURE_MAX, 0);
@@ -215,6 +216,31 @@ static void mistakes_in_assertions_are_named(void **state)
     assert_failures(cases, sizeof cases / sizeof *cases, DSDN_E_MALFORMED);
 }
 
+static void a_story_demands_deadlines_for_the_rows_that_it_selects(void **state)
+{
+#define PENDING(rest) BANNED_AFTER("pending " rest "\n", "1")
+    static const struct failure unmet[] = {
+        {PENDING("ban_end for node"), "after this batch, node $node2 has no pending deadline ban_end"},
+        {PENDING("bar_end for node {\"status\": \"Banned\"}"), "node $node1 has no pending deadline bar_end"},
+        {PENDING("ban_end for node {\"status\": \"Banned\"}\npending bar_end for head"), "line 7: after the genesis"},
+    };
+    static const struct failure mistakes[] = {
+        {PENDING("ban_end"), "write `pending DEADLINE for TABLE`"},
+        {PENDING("ban_end of node"), "write `pending DEADLINE for TABLE`"},
+        {PENDING("ban_ends for node"), "did you mean ban_end?"},
+        {PENDING("ban_end for nodes"), "did you mean node?"},
+        {PENDING("ban_end for node $node1"), "$node1"},
+        {PENDING("ban_end for node {\"statsu\": 1}"), "did you mean status?"},
+        {PENDING("ban_end for deadline"), "longer than a deadline's subject"},
+        {BEGIN "batch\npending ban_end for node\n", "pending"},
+    };
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    (void)state;
+    if (play(PENDING("ban_end for node {\"status\": \"Banned\"}") "batch time=+2h\n", &error)) fail_msg("%s", error.message);
+    assert_failures(unmet, sizeof unmet / sizeof *unmet, DSDN_E_TRANSCRIPT);
+    assert_failures(mistakes, sizeof mistakes / sizeof *mistakes, DSDN_E_MALFORMED);
+}
+
 static void every_allocation_may_fail(void **state)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
@@ -376,6 +402,7 @@ int main(void)
         cmocka_unit_test(false_assertions_fail),
         cmocka_unit_test(lists_of_references_are_compared_in_any_order),
         cmocka_unit_test(mistakes_in_assertions_are_named),
+        cmocka_unit_test(a_story_demands_deadlines_for_the_rows_that_it_selects),
         cmocka_unit_test(every_allocation_may_fail),
         cmocka_unit_test(a_report_shows_the_changed_columns),
         cmocka_unit_test(a_report_shows_lines_if_no_row_changed),
