@@ -51,7 +51,7 @@ decide() { # SECTION of the guide to governance
         esac
     done
 }
-list_has() { on laptop dsdn-validator operators --json >list && jq -e "$1" list >/dev/null || ! nap 2; } # FILTER
+list_has() { on laptop dsdn-validator operators --json >list 2>list.log && jq -e "$1" list >/dev/null || ! nap 2; } # FILTER
 
 echo "$SECONDS s: a user"
 run_step "dsdn init --join $TICKET >&2 && dsdn keys" stranger

@@ -62,6 +62,7 @@ int govern_open(struct govern *g, const struct govern_options *o, enum agent_use
                                          .token_file = n->token_file,
                                          .trusted_header = n->pin_height ? pin : NULL,
                                          .trusted_state = n->trusted,
+                                         .full = true,
                                          .use_environment = true,
                                          .notice = on_notice};
     int rc = choose_home(g, use, error);
