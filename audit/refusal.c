@@ -1,14 +1,16 @@
 /* refusal.c: `why --event`: why an event was refused: the fact in the way, and the event that made it.
  *
- * Reducers say no by a code.  Which fact they looked at is found by trying: the rows that the event is about
- * are watched from genesis on, and the log is replayed without each of the events that made them what they
- * are, the newest first.  Without which the refused event is applied, that one is in its way. */
+ * The fact comes from the rule that refused, if it names one (statemachine/blame.h).  The event is found by
+ * trying: the rows that the refused event is about are watched from genesis on, and the log is replayed without
+ * each of the events that made them what they are, the newest first.  The first without which the refused event
+ * is applied is in its way. */
 #include "audit/cache/answer.h"
 #include "views/names.h"
 #include "audit/named_rows.h"
 #include "audit/refusal.h"
 #include "views/story.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 /* ---- what the event is about ----------------------------------------------------------------- */
@@ -45,8 +47,7 @@ static void read_ids(struct refusal *r, const char *json, size_t len)
     }
 }
 
-static void add_fact(struct refusal *r, const struct dsdn_state *s, uint32_t table, uint32_t row,
-                     bool touched)
+static void add_fact(struct refusal *r, const struct dsdn_state *s, uint32_t table, uint32_t row)
 {
     const struct dsdn_table_desc *desc = s->tables[table].desc;
     const uint8_t *key = dsdn_row_at(&s->tables[table], row, desc->row_size);
@@ -55,7 +56,6 @@ static void add_fact(struct refusal *r, const struct dsdn_state *s, uint32_t tab
     if (r->fact_cnt == FACTS_MAX) return;
     struct fact *f = &r->facts[r->fact_cnt++];
     f->table = table;
-    f->touched = touched;
     memcpy(f->key, key, desc->key_len);
 }
 
@@ -84,7 +84,7 @@ static void add_touched(struct refusal *r, const struct dsdn_state *s, const str
                  dsdn_key_hash(&s->hash_key, dsdn_row_at(t, row, size), t->desc->key_len) == op->hash[i]))
             row++;
         if (row < t->row_end)
-            add_fact(r, s, op->table[i], row, true);
+            add_fact(r, s, op->table[i], row);
         else if (named_key(r, s, op->table[i], op->hash[i], r->missing[r->missing_cnt].key))
             r->missing[r->missing_cnt++].table = op->table[i];
     }
@@ -92,7 +92,7 @@ static void add_touched(struct refusal *r, const struct dsdn_state *s, const str
 
 static void add_named(void *self, const struct dsdn_state *s, uint32_t table, uint32_t row)
 {
-    add_fact(self, s, table, row, true);
+    add_fact(self, s, table, row);
 }
 
 /* Rows that go by one id which the event names, and those that rows found so far refer to. */
@@ -103,7 +103,7 @@ static void add_related(struct refusal *r, const struct dsdn_state *s)
         for (uint32_t i = 0; desc->key_len == 32 && i < r->id_cnt; i++) {
             uint32_t row = dsdn_table_find(&s->tables[t], r->ids[i], 32, desc->row_size,
                                            dsdn_key_hash(&s->hash_key, r->ids[i], 32));
-            if (row != DSDN_NO_ROW) add_fact(r, s, t, row, false);
+            if (row != DSDN_NO_ROW) add_fact(r, s, t, row);
         }
     }
     for (uint32_t i = 0, cnt = r->fact_cnt; i < cnt; i++) {
@@ -115,7 +115,7 @@ static void add_related(struct refusal *r, const struct dsdn_state *s)
             uint32_t target;
             if (c->kind != DSDN_COLUMN_ref) continue;
             memcpy(&target, dsdn_row_at(t, row, t->desc->row_size) + c->offset, sizeof target);
-            add_fact(r, s, c->target, target, false);
+            add_fact(r, s, c->target, target);
         }
     }
 }
@@ -131,10 +131,32 @@ static void write_event(struct refusal *r, const struct dsdn_state *s, uint32_t 
     dsdn_text_close(object, '}');
 }
 
+/* The rule for fees runs when the bundle's nonce is judged, and its refusal is that of all the bundle's events. */
+static void take_blame(struct refusal *r, const struct dsdn_step *step)
+{
+    bool own_bundle = step->kind == DSDN_STEP_NONCE && step->number == r->place.bundle;
+    if (r->latest.outcome && (own_bundle || here(r, &r->place, step))) r->blame = r->latest;
+    r->latest.outcome = DSDN_OUTCOME_OK;
+}
+
+/* It is added first, so there is room for it. */
+static void add_blamed(struct refusal *r, const struct dsdn_state *s, dsdn_outcome outcome)
+{
+    struct dsdn_blame_record *b = &r->blame;
+    if (!outcome || b->outcome != outcome) *b = (struct dsdn_blame_record){.outcome = DSDN_OUTCOME_OK};
+    if (b->what != DSDN_BLAMED_CELL && b->what != DSDN_BLAMED_ROW) return;
+    const struct dsdn_table *t = &s->tables[b->table];
+    uint32_t len = t->desc->key_len, row = dsdn_table_find(t, b->key, len, t->row_size, dsdn_key_hash(&s->hash_key, b->key, len));
+    assert(row != DSDN_NO_ROW && !r->fact_cnt);
+    add_fact(r, s, b->table, row);
+    r->blamed = r->facts;
+}
+
 /* A refused event leaves the state as it was: what is here now is what it met. */
 static void look(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
 {
     struct refusal *r = self;
+    take_blame(r, step);
     if (!here(r, &r->place, step)) return;
     const struct dsdn_op *op = &r->side.prepared.ops[r->op];
     const struct dsdn_bundle *bundle = &r->side.prepared.bundles[r->place.bundle].bundle;
@@ -150,10 +172,15 @@ static void look(void *self, const struct dsdn_state *s, const struct dsdn_step 
         uint32_t row = dsdn_sys_nonce_find(s, bundle->author);
         r->highest = row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(s, row)->highest;
         r->too_far = DSDN_OUTCOME_NUMBER(step->outcome) == DSDN_OUTCOME_LIMIT && r->nonce > r->highest;
+        if (r->too_far && row != DSDN_NO_ROW) {
+            dsdn_blame(s, step->outcome, &dsdn_sys_nonce_at(s, row)->highest);
+            take_blame(r, step);
+        }
     }
     const char *payload = strstr(r->event_object.bytes, "\"payload\":");
     if (payload)
         read_ids(r, payload + 10, r->event_object.len - (size_t)(payload + 10 - r->event_object.bytes));
+    add_blamed(r, s, step->outcome);
     add_touched(r, s, op);
     if (r->side.input.catalogue->loaded) named_rows(r->side.input.catalogue, s, op, add_named, r);
     add_related(r, s);
@@ -175,7 +202,9 @@ static void made(struct refusal *r, struct fact *f, const struct maker *maker)
     while (at && member_next(&at, now.bytes + now.len, &d, &m)) {
         bool same = old && member_next(&old, f->row.bytes + f->row.len, &d, &was) &&
                     was.value_len == m.value_len && memcmp(was.value, m.value, m.value_len) == 0;
-        if (!same && m.column) f->makers[m.column - columns] = *maker;
+        if (same || !m.column) continue;
+        f->makers[m.column - columns] = *maker;
+        if (maker->event) f->events[m.column - columns] = *maker;
     }
     dsdn_text_free(&f->row);
     f->row = now;
@@ -198,18 +227,26 @@ static bool watch_fact(struct refusal *r, const struct dsdn_state *s, struct fac
     return true;
 }
 
+static void mark_shared(struct refusal *r, const struct event_place *place)
+{
+    for (struct fact *f = r->facts; f < r->facts + r->fact_cnt; f++)
+        for (struct maker *m = f->makers; m < f->makers + DSDN_CELLS_MAX; m++)
+            m->changed_others |= m->event && newest_first(&m->place, place) == 0;
+}
+
 static void watch(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
 {
     struct refusal *r = self;
     struct maker maker = {.place = {r->side.prepared.batch.header.sequence, UINT32_MAX, UINT32_MAX},
                           .event = step->kind == DSDN_STEP_EVENT,
                           .op = step->number};
-    bool changed = false;
+    uint32_t changed = 0;
     r->reached = r->reached || here(r, &r->place, step);
     if (r->reached) return;
     if (maker.event)
         dsdn_prepared_position(&r->side.prepared, step->number, &maker.place.bundle, &maker.place.event);
-    for (uint32_t i = 0; i < r->fact_cnt; i++) changed |= watch_fact(r, s, &r->facts[i], &maker);
+    for (uint32_t i = 0; i < r->fact_cnt; i++) changed += watch_fact(r, s, &r->facts[i], &maker);
+    if (maker.event && changed > 1) mark_shared(r, &maker.place);
     /* A transaction that is not admitted changes no row and keeps its nonce. */
     if (step->kind == DSDN_STEP_NONCE && changed && !r->repeated) {
         const struct dsdn_bundle *b = &r->side.prepared.bundles[step->number].bundle;
@@ -260,6 +297,7 @@ static int replay(struct refusal *r, const struct event_place *place, const stru
                              (unsigned long long)place->sequence, place->bundle, place->event);
         if (last) r->op = s->prepared.bundles[place->bundle].first_op + place->event;
         if (step && (all || last)) dsdn_engine_observe(s->session.engine, step, r);
+        if (last && step == look) dsdn_engine_record_blame(s->session.engine, &r->latest);
         rc = side_apply(s, error);
         if (!rc && r->failed) rc = dsdn_fail(error, r->failed, "out of memory for the rows of an event");
         if (!rc && options_stopped(r->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
@@ -284,7 +322,7 @@ static uint32_t candidates(const struct refusal *r, struct event_place *out)
     uint32_t cnt = 0, kept = 0;
     for (uint32_t i = 0; i < r->fact_cnt; i++)
         for (uint32_t c = 0; c < DSDN_CELLS_MAX; c++)
-            if (r->facts[i].present && r->facts[i].makers[c].event) out[cnt++] = r->facts[i].makers[c].place;
+            if (r->facts[i].present && r->facts[i].events[c].event) out[cnt++] = r->facts[i].events[c].place;
     qsort(out, cnt, sizeof *out, newest_first);
     for (uint32_t i = 0; i < cnt; i++)
         if (!kept || newest_first(&out[kept - 1], &out[i]) != 0) out[kept++] = out[i];
@@ -326,16 +364,9 @@ static void describe_maker(void *self, const struct dsdn_state *s, const struct 
 static void explain_outcome(struct refusal *r)
 {
     const struct dsdn_catalogue *catalogue = r->catalogue = r->side.input.catalogue;
-    uint16_t code = DSDN_OUTCOME_CODE(r->outcome);
     snprintf(r->meaning, sizeof r->meaning, "%s", event_meaning(catalogue, r->outcome));
     snprintf(r->may, sizeof r->may, "%s",
              catalogue->events->events[r->side.prepared.ops[r->op].event].author_doc);
-    if (code)
-        snprintf(r->words, sizeof r->words, "%s", dsdn_code_name(catalogue, code));
-    else if (DSDN_OUTCOME_NUMBER(r->outcome) == DSDN_OUTCOME_NOT_AUTHORISED)
-        snprintf(r->words, sizeof r->words, "%s", r->may);
-    else if (r->too_far)
-        snprintf(r->words, sizeof r->words, "highest"); /* of the author's nonces */
 }
 
 /* False: the reducer itself rejected the event, so the cause is in the state. */

@@ -5,6 +5,7 @@
 
 #include "audit/sides.h"
 
+#include "statemachine/blame.h"
 #include "statemachine/row_json.h"
 #include "views/records.h"
 #include "statemachine/undo.h"
@@ -19,12 +20,12 @@ struct maker {
     struct event_place place;
     uint32_t op;
     bool event;
+    bool changed_others; /* it also changed another of the facts */
 };
 
 /* A row that the refused event is about. */
 struct fact {
     uint32_t table;
-    bool touched; /* the event says so itself; other rows go by an id that it names */
     uint8_t key[DSDN_KEY_MAX];
     uint64_t hash;
     uint8_t value[DSDN_VALUE_MAX];
@@ -32,6 +33,7 @@ struct fact {
     bool present;
     struct dsdn_text row;                /* the value as JSON */
     struct maker makers[DSDN_CELLS_MAX]; /* by column */
+    struct maker events[DSDN_CELLS_MAX]; /* the last event among them, which a fee or a deadline may have followed */
 };
 
 /* A row that it is about and that is not there. */
@@ -54,7 +56,9 @@ struct refusal {
     uint32_t missing_cnt;
     struct dsdn_text event_line, event_object, maker_line, maker_object;
     char meaning[256], may[160]; /* of the outcome; who may say such an event */
-    char words[256];             /* whose columns are worth a look: the code's name, or who may say it */
+    struct dsdn_blame_record latest;    /* of the step that runs now */
+    struct dsdn_blame_record blame;     /* of the rule that refused the event; its outcome is OK if there is none */
+    const struct fact *blamed;   /* the row of that blame, or NULL */
     uint64_t nonce, valid_until; /* of the event's bundle */
     uint8_t author[32];
     struct event_place same_nonce; /* a bundle before it with the same one */

@@ -1,13 +1,22 @@
 /* refusal_tell.c: says why an event was refused: which columns of which rows are in its way, since when, in
- * words. */
+ * words.
+ *
+ * Nothing is guessed from a column's name.  A value is in the way only if the rule blamed it, or if the event
+ * that was found changed no other row.  Otherwise the rows are listed, and the verdict names none of them. */
 #include "views/names.h"
 #include "views/reasons.h"
 #include "audit/fixture/labels.h"
 #include "audit/refusal.h"
 #include "views/story.h"
+#include "views/tokens.h"
 
 #include <stdlib.h>
 #include <strings.h>
+
+enum {
+    NARROW_COLUMNS = 10, /* a list leaves out the empty columns of a wider table */
+    KEY_DIGITS = 16
+};
 
 static void put_key(struct dsdn_text *t, const struct refusal *r, uint32_t table, const uint8_t *key)
 {
@@ -21,87 +30,70 @@ static void put_key(struct dsdn_text *t, const struct refusal *r, uint32_t table
     dsdn_text_free(&inner);
 }
 
-/* Is one of the words of `words` a part of the column's name, or do they begin alike?  The table's own name
- * says nothing about a column. */
-static bool worded(const char *words, const char *column, const char *table)
+/* ---- which values ---- */
+
+enum choice { IN_THE_WAY, ALL_ROWS };
+
+static bool is_empty(const struct member *m)
 {
-    while (*column) {
-        size_t len = strcspn(column, "_");
-        bool own = (strlen(table) == len && strncasecmp(column, table, len) == 0) ||
-                   strncmp(column, "not_", 4) == 0 || strcmp(column, "ms") == 0;
-        for (const char *w = words; *w && !own;) {
-            size_t word = strcspn(w, "_ ,;-"), least = len < word ? len : word;
-            if (word && (len == word || least >= 5) && strncasecmp(column, w, least < 5 ? least : 5) == 0)
-                return true;
-            w += word + (w[word] != 0);
-        }
-        column += len + (column[len] != 0);
-    }
+    return strspn(m->value, "\"0[]") >= m->value_len || strncmp(m->value, "null", 4) == 0;
+}
+
+static bool is_listed(const struct refusal *r, const struct fact *f, const struct member *m)
+{
+    uint32_t cnt = 0;
+    for (const struct dsdn_column *c = dsdn_table_columns(r->descs[f->table]); c->name; c++) cnt++;
+    return cnt <= NARROW_COLUMNS || !is_empty(m);
+}
+
+static bool is_made_by(const struct maker *maker, const struct event_place *found)
+{
+    return found && maker->event && newest_first(&maker->place, found) == 0;
+}
+
+static bool is_changed_by(const struct fact *f, const struct event_place *found)
+{
+    for (uint32_t i = 0; i < DSDN_CELLS_MAX; i++)
+        if (is_made_by(&f->makers[i], found)) return true;
     return false;
 }
 
-/* NODE_CLOSED is about the event's node, not about the node_cnt of its zone. */
-static bool counts_a_fact(const struct refusal *r, const char *column)
+/* In a blamed row, what the found event has set is shown too, such as the end of a ban beside the status. */
+static bool is_chosen(const struct refusal *r, const struct fact *f, const struct member *m,
+                      const struct event_place *found, enum choice choice)
 {
-    for (uint32_t i = 0; i < r->fact_cnt; i++) {
-        const char *table = r->descs[r->facts[i].table]->name;
-        size_t len = strlen(table);
-        if (strncmp(column, table, len) == 0 && strcmp(column + len, "_cnt") == 0) return true;
-    }
-    return false;
-}
-
-static bool begins_with_word(const char *code, const char *word)
-{
-    size_t len = strlen(word);
-    return strncasecmp(code, word, len) == 0 && code[len] == '_';
-}
-
-/* REPORT_WINDOW is not about the window of nonces, and CONTRACT_ENDED is not about the end of a lease. */
-static bool code_is_about(const struct refusal *r, const struct fact *f)
-{
-    if (f->table == dsdn_sys_TABLE_nonce) return r->too_far;
-    for (uint32_t i = 0; !f->touched && i < r->fact_cnt; i++)
-        if (r->facts[i].touched && begins_with_word(r->words, r->descs[r->facts[i].table]->name))
-            return false;
-    return true;
-}
-
-/* What the event says about a column of this name: something else, the same, or nothing. */
-enum saying { SAYS_NOTHING, SAYS_SAME, SAYS_OTHER };
-static enum saying said(const struct refusal *r, const struct member *column)
-{
-    static const struct described nothing;
-    struct member m;
-    const char *payload = strstr(r->event_object.bytes, "\"payload\":"),
-               *end = r->event_object.bytes + r->event_object.len;
-    const char *at = payload ? member_first(payload + 10) : end;
-    while (member_next(&at, end, &nothing, &m))
-        if (m.name_len == column->name_len && memcmp(m.name, column->name, m.name_len) == 0)
-            return m.value_len == column->value_len && memcmp(m.value, column->value, m.value_len) == 0
-                       ? SAYS_SAME
-                       : SAYS_OTHER;
-    return SAYS_NOTHING;
-}
-
-/* Which columns are in the way: those that the found event made; without one, those that the code speaks of;
- * and when it speaks of none, those of which the event says something else, or, being true already, the same.
- */
-enum rule { BY_MAKER, BY_WORDS, BY_SAYING, RULES };
-static bool matters(const struct refusal *r, const struct fact *f, const struct member *m,
-                    const struct event_place *found, enum rule rule)
-{
-    if (!m->column || m->column->key || strstr(m->column->doc, "information")) return false;
+    if (!m->column || m->column->key) return false;
+    if (choice == ALL_ROWS) return f->table != dsdn_sys_TABLE_nonce && is_listed(r, f, m);
     const struct maker *maker = &f->makers[m->column - dsdn_table_columns(r->descs[f->table])];
-    bool already = DSDN_OUTCOME_NUMBER(r->outcome) == DSDN_OUTCOME_NO_EFFECT;
-    if (rule == BY_MAKER)
-        return found && maker->event && newest_first(&maker->place, found) == 0 &&
-               m->column->kind != DSDN_COLUMN_hash;
-    if (rule == BY_WORDS)
-        return code_is_about(r, f) && worded(r->words, m->column->name, r->descs[f->table]->name) &&
-               !counts_a_fact(r, m->column->name);
-    if (already && m->value_len == 1 && *m->value == '0') return false; /* says little */
-    return f->touched && (r->words[0] || already) && said(r, m) == (already ? SAYS_SAME : SAYS_OTHER);
+    const bool by_found = is_made_by(maker, found) && m->column->kind != DSDN_COLUMN_hash &&
+                          !strstr(m->column->doc, "information");
+    if (!r->blame.outcome) return by_found && !maker->changed_others;
+    if (f != r->blamed) return false;
+    if (r->blame.what == DSDN_BLAMED_ROW) return is_changed_by(f, found) ? by_found : is_listed(r, f, m);
+    return m->column->offset == r->blame.offset || (by_found && !r->blame.amounts.first_words);
+}
+
+/* A rule can also name a table by its code, as TABLE_UNKNOWN.  A ledger's rules have no other way. */
+static bool code_names(const struct refusal *r, uint32_t table)
+{
+    const uint16_t code = DSDN_OUTCOME_CODE(r->outcome);
+    const char *name = code ? dsdn_code_name(r->catalogue, code) : "";
+    const size_t len = strlen(r->descs[table]->name);
+    return strncasecmp(name, r->descs[table]->name, len) == 0 && strcmp(name + len, "_UNKNOWN") == 0;
+}
+
+/* Writes the rows whose absence the rule refused on, and returns their number. */
+static uint32_t list_missed(const struct refusal *r, struct missing out[DSDN_EVENT_KEYS_MAX])
+{
+    uint32_t cnt = 0;
+    if (r->blame.what == DSDN_BLAMED_ABSENT_ROW) {
+        out->table = r->blame.table;
+        memcpy(out->key, r->blame.key, sizeof out->key);
+        return 1;
+    }
+    for (uint32_t i = 0; !r->blame.outcome && i < r->missing_cnt; i++)
+        if (code_names(r, r->missing[i].table)) out[cnt++] = r->missing[i];
+    return cnt;
 }
 
 /* One column, and since which event it is so. */
@@ -110,7 +102,6 @@ struct told {
     struct member column;
     struct event_place since;
     bool event;
-    enum rule rule;
 };
 
 static void told_json(const struct refusal *r, struct dsdn_text *t, const struct told *is)
@@ -151,22 +142,23 @@ static void told_line(const struct refusal *r, struct dsdn_text *t, const struct
     dsdn_text_put(t, "\n", 1);
 }
 
-/* Writes what is in the way by one rule, and keeps the first of it, for the verdict. */
-static void tell_by(const struct refusal *r, struct dsdn_text *t, const struct event_place *found,
-                    enum rule rule, bool json, struct told *one)
+/* Writes the chosen values, and returns the first, for the verdict.  Its `fact` is NULL if there is none. */
+static struct told tell(const struct refusal *r, struct dsdn_text *t, const struct event_place *found,
+                        enum choice choice, bool json)
 {
+    struct told one = {.fact = NULL};
     for (uint32_t i = 0; i < r->fact_cnt; i++) {
         const struct fact *f = &r->facts[i];
         struct described d = {.columns = dsdn_table_columns(r->descs[f->table])};
-        struct told is = {.fact = f, .rule = rule};
+        struct told is = {.fact = f};
         bool first = true;
         const char *at = f->present ? member_first(f->row.bytes) : NULL;
         while (at && member_next(&at, f->row.bytes + f->row.len, &d, &is.column)) {
-            if (!matters(r, f, &is.column, found, rule)) continue;
+            if (!is_chosen(r, f, &is.column, found, choice)) continue;
             const struct maker *maker = &f->makers[is.column.column - d.columns];
             is.event = maker->event;
             is.since = maker->place;
-            if (!one->fact) *one = is;
+            if (!one.fact) one = is;
             if (json)
                 told_json(r, t, &is);
             else
@@ -174,24 +166,10 @@ static void tell_by(const struct refusal *r, struct dsdn_text *t, const struct e
             first = false;
         }
     }
+    return one;
 }
 
-/* A row is missed when the code says so. */
-static bool missed(const struct refusal *r, uint32_t i)
-{
-    size_t len = strlen(r->words);
-    return len > 8 && strcmp(r->words + len - 8, "_UNKNOWN") == 0 &&
-           strncasecmp(r->words, r->descs[r->missing[i].table]->name, len - 8) == 0;
-}
-
-static void tell_facts(const struct refusal *r, struct dsdn_text *t, const struct event_place *found,
-                       bool json, struct told *one)
-{
-    one->fact = NULL;
-    for (uint32_t i = 0; i < r->missing_cnt; i++)
-        if (missed(r, i)) return;
-    for (enum rule rule = BY_MAKER; rule < RULES && !one->fact; rule++) tell_by(r, t, found, rule, json, one);
-}
+/* ---- the verdict ---- */
 
 static void put_outcome(const struct refusal *r, char *out, size_t cap)
 {
@@ -222,73 +200,141 @@ static bool nonce_verdict(const struct refusal *r, char *out, size_t cap)
     return true;
 }
 
-static void put_verdict(const struct refusal *r, const struct event_place *found, const struct told *one,
-                        char *out, size_t cap)
+/* The start of each part of its key.  The lines above the verdict have the whole key. */
+static void put_blamed_row(const struct refusal *r, struct dsdn_text *t)
 {
-    char outcome[96], why[256] = "no single value in the state was identified as the cause";
-    put_outcome(r, outcome, sizeof outcome);
+    struct dsdn_text key;
+    dsdn_text_init(&key, 4 * DSDN_KEY_MAX, 0);
+    dsdn_key_text(&key, r->descs[r->blame.table], r->blame.key);
+    dsdn_text_format(t, "%s ", r->descs[r->blame.table]->name);
+    for (const char *part = key.bytes; part && *part;) {
+        const size_t len = strcspn(part, "/");
+        dsdn_text_format(t, "%.*s%.1s", len < KEY_DIGITS ? (int)len : KEY_DIGITS, part, part + len);
+        part += len + (part[len] != 0);
+    }
+    dsdn_text_free(&key);
+}
+
+static void put_tokens(struct dsdn_text *t, uint64_t units)
+{
+    char text[CLI_TOKENS_LEN];
+    size_t len = strlen(cli_tokens_text(units, text));
+    while (text[len - 1] == '0') len--;
+    dsdn_text_put(t, text, len - (text[len - 1] == '.'));
+}
+
+static void put_amounts(const struct refusal *r, struct dsdn_text *t)
+{
+    const struct dsdn_amounts *a = &r->blame.amounts;
+    if (r->blamed) put_blamed_row(r, t);
+    dsdn_text_format(t, "%s%s ", r->blamed ? " " : "", a->first_words);
+    put_tokens(t, a->first);
+    dsdn_text_format(t, " tokens, %s ", a->second_words);
+    put_tokens(t, a->second);
+}
+
+static void put_cell(const struct refusal *r, struct dsdn_text *t, const struct told *one)
+{
+    const struct dsdn_column *column = one->column.column;
+    struct dsdn_view name;
+    bool plain = one->column.value_len && *one->column.value != '"' && !member_name(&one->column, &name);
+    dsdn_text_format(t, "%s of the %s is ", column->name, r->descs[one->fact->table]->name);
+    story_value(t, &one->column);
+    if (plain || column->kind == DSDN_COLUMN_u64 || column->kind == DSDN_COLUMN_i64)
+        dsdn_text_format(t, " (%s)", column->doc);
+    if (one->event)
+        dsdn_text_format(t, " since event %llu.%u.%u", (unsigned long long)one->since.sequence,
+                         one->since.bundle, one->since.event);
+}
+
+static void put_cause(const struct refusal *r, struct dsdn_text *t, const struct event_place *found,
+                      const struct told *one)
+{
+    struct missing missed[DSDN_EVENT_KEYS_MAX];
+    if (r->blame.amounts.first_words) {
+        put_amounts(r, t);
+        if (found) dsdn_text_format(t, "; ");
+    }
+    if (found)
+        dsdn_text_format(t, "it would have been applied without event %llu.%u.%u",
+                         (unsigned long long)found->sequence, found->bundle, found->event);
+    if (found || r->blame.amounts.first_words) return;
+
+    if (r->blame.what == DSDN_BLAMED_ABSENT_ROW) {
+        put_blamed_row(r, t);
+        dsdn_text_format(t, " does not exist");
+    } else if (list_missed(r, missed))
+        dsdn_text_format(t, "there is no such %s", r->descs[missed->table]->name);
+    else if (r->blame.what == DSDN_BLAMED_CELL && one->fact)
+        put_cell(r, t, one);
+    else if (r->blamed) {
+        put_blamed_row(r, t);
+        dsdn_text_format(t, " is in its way: %s", r->meaning);
+    } else if (DSDN_OUTCOME_CODE(r->outcome))
+        dsdn_text_format(t, "%s", r->meaning);
+    else
+        dsdn_text_format(t, "no single value in the state was identified as the cause");
+}
+
+static void put_verdict(const struct refusal *r, struct dsdn_text *t, const struct event_place *found,
+                        const struct told *one)
+{
+    char outcome[96], nonce[256];
     if (r->outcome == DSDN_OUTCOME_OK) {
-        snprintf(out, cap, "applied: this event was not rejected");
+        dsdn_text_format(t, "applied: this event was not rejected");
         return;
     }
-    for (uint32_t i = r->missing_cnt; i-- > 0;)
-        if (missed(r, i))
-            snprintf(why, sizeof why, "there is no such %s", r->descs[r->missing[i].table]->name);
-    if (nonce_verdict(r, why, sizeof why)) {
-    } else if (found)
-        snprintf(why, sizeof why, "it would have been applied without event %llu.%u.%u",
-                 (unsigned long long)found->sequence, found->bundle, found->event);
-    else if (one->fact && one->rule == BY_SAYING && DSDN_OUTCOME_CODE(r->outcome))
-        snprintf(why, sizeof why, "%.255s", r->meaning); /* the column only shares its name with a field */
-    else if (one->fact) {
-        struct dsdn_text value;
-        dsdn_text_init(&value, TEXT_BYTES, 0);
-        story_value(&value, &one->column);
-        struct dsdn_view name;
-        bool plain = one->column.value_len && *one->column.value != '"' && !member_name(&one->column, &name);
-        bool amount =
-            one->column.column->kind == DSDN_COLUMN_u64 || one->column.column->kind == DSDN_COLUMN_i64;
-        const char *doc = one->column.column->doc;
-        int len =
-            snprintf(why, sizeof why, "%s of the %s is %.80s%s%s%s", one->column.column->name,
-                     r->descs[one->fact->table]->name, value.bytes ? value.bytes : "",
-                     plain || amount ? " (" : "", plain || amount ? doc : "", plain || amount ? ")" : "");
-        if (one->event && len > 0 && (size_t)len < sizeof why)
-            snprintf(why + len, sizeof why - (size_t)len, " since event %llu.%u.%u",
-                     (unsigned long long)one->since.sequence, one->since.bundle, one->since.event);
-        dsdn_text_free(&value);
-    }
-    snprintf(out, cap, "rejected with %s: %s", outcome, r->cause[0] ? r->cause : why);
+    put_outcome(r, outcome, sizeof outcome);
+    dsdn_text_format(t, "rejected with %s: ", outcome);
+    if (r->cause[0])
+        dsdn_text_format(t, "%s", r->cause);
+    else if (nonce_verdict(r, nonce, sizeof nonce))
+        dsdn_text_format(t, "%s", nonce);
+    else
+        put_cause(r, t, found, one);
+}
+
+/* ---- the answer ---- */
+
+/* Whether nothing explains the refusal, so that the reader needs the rows. */
+static bool needs_rows(const struct refusal *r, const struct told *one)
+{
+    struct missing missed[DSDN_EVENT_KEYS_MAX];
+    char nonce[256];
+    return !one->fact && !r->blame.amounts.first_words && !list_missed(r, missed) &&
+           !nonce_verdict(r, nonce, sizeof nonce);
 }
 
 static void answer_people(const struct refusal *r, struct dsdn_text *t, const struct event_place *found)
 {
-    struct told one;
-    struct dsdn_text facts;
-    char verdict[512];
-    dsdn_text_init(&facts, TEXT_BYTES, 0);
+    struct missing missed[DSDN_EVENT_KEYS_MAX];
+    struct dsdn_text rows;
+    dsdn_text_init(&rows, TEXT_BYTES, 0);
     dsdn_text_format(t, "%s\n  %s\n", r->event_line.bytes, r->meaning);
     if (r->catalogue == catalogue_default() && reason_of(r->outcome).advice)
         dsdn_text_format(t, "  what to do: %s\n", reason_of(r->outcome).advice);
     if (DSDN_OUTCOME_NUMBER(r->outcome) == DSDN_OUTCOME_NOT_AUTHORISED)
         dsdn_text_format(t, "  allowed authors: %s\n", r->may);
-    for (uint32_t i = 0; i < r->missing_cnt; i++) {
-        if (!missed(r, i)) continue;
-        dsdn_text_format(t, "missing: %s ", r->descs[r->missing[i].table]->name);
-        dsdn_key_text(t, r->descs[r->missing[i].table], r->missing[i].key);
+    for (uint32_t i = 0, cnt = list_missed(r, missed); i < cnt; i++) {
+        dsdn_text_format(t, "missing: %s ", r->descs[missed[i].table]->name);
+        dsdn_key_text(t, r->descs[missed[i].table], missed[i].key);
         dsdn_text_put(t, "\n", 1);
     }
-    tell_facts(r, &facts, found, false, &one);
     if (found)
         dsdn_text_format(t, "blocked by\n%s:\n", r->maker_line.bytes);
-    else if (facts.len)
-        dsdn_text_format(t, "possibly blocked by:\n");
-    dsdn_text_put(t, facts.bytes, facts.len);
-    dsdn_text_free(&facts);
+    else if (r->blamed)
+        dsdn_text_format(t, "blocked by:\n");
+    const struct told one = tell(r, t, found, IN_THE_WAY, false);
+    if (needs_rows(r, &one) && tell(r, &rows, found, ALL_ROWS, false).fact) {
+        dsdn_text_format(t, "the rule names no row as the cause; the event is about these:\n");
+        dsdn_text_put(t, rows.bytes, rows.len);
+    }
+    dsdn_text_free(&rows);
     if (r->outcome != DSDN_OUTCOME_OK) labels_outage(&r->side.input, r->place.sequence, t);
     labels_insert(&r->side.input, t, 0);
-    put_verdict(r, found, &one, verdict, sizeof verdict);
-    dsdn_text_format(t, "verdict: %s\n", verdict);
+    dsdn_text_format(t, "verdict: ");
+    put_verdict(r, t, found, &one);
+    dsdn_text_put(t, "\n", 1);
 }
 
 static void put_object(struct dsdn_text *t, const char *key, const struct dsdn_text *object)
@@ -301,8 +347,8 @@ static void put_object(struct dsdn_text *t, const char *key, const struct dsdn_t
 
 static void answer_json(const struct refusal *r, struct dsdn_text *t, const struct event_place *found)
 {
-    struct told one;
-    char verdict[512];
+    struct missing missed[DSDN_EVENT_KEYS_MAX];
+    struct dsdn_text verdict;
     dsdn_text_open(t, '{');
     put_object(t, "event", &r->event_object);
     dsdn_text_key(t, "meaning");
@@ -311,16 +357,19 @@ static void answer_json(const struct refusal *r, struct dsdn_text *t, const stru
     dsdn_text_string(t, r->may);
     dsdn_text_key(t, "missing");
     dsdn_text_open(t, '[');
-    for (uint32_t i = 0; i < r->missing_cnt; i++) {
-        if (!missed(r, i)) continue;
+    for (uint32_t i = 0, cnt = list_missed(r, missed); i < cnt; i++) {
         dsdn_text_open(t, '{');
-        put_key(t, r, r->missing[i].table, r->missing[i].key);
+        put_key(t, r, missed[i].table, missed[i].key);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
     dsdn_text_key(t, "in_the_way");
     dsdn_text_open(t, '[');
-    tell_facts(r, t, found, true, &one);
+    const struct told one = tell(r, t, found, IN_THE_WAY, true);
+    dsdn_text_close(t, ']');
+    dsdn_text_key(t, "about");
+    dsdn_text_open(t, '[');
+    if (needs_rows(r, &one)) (void)tell(r, t, found, ALL_ROWS, true);
     dsdn_text_close(t, ']');
     if (found)
         put_object(t, "made_by", &r->maker_object);
@@ -328,10 +377,13 @@ static void answer_json(const struct refusal *r, struct dsdn_text *t, const stru
         dsdn_text_key(t, "made_by");
         dsdn_text_null(t);
     }
-    put_verdict(r, found, &one, verdict, sizeof verdict);
+    dsdn_text_init(&verdict, TEXT_BYTES, 0);
+    put_verdict(r, &verdict, found, &one);
+    if (verdict.failed) t->failed = verdict.failed;
     if (r->fault.code) dsdn_text_member_string(t, "function", r->fault.function);
     dsdn_text_key(t, "verdict");
-    dsdn_text_string(t, verdict);
+    dsdn_text_string(t, verdict.bytes ? verdict.bytes : "");
+    dsdn_text_free(&verdict);
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
 }

@@ -46,6 +46,7 @@ struct dsdn_movements {
     bool lost;         /* there was no memory for one */
     struct dsdn_holder
         transit; /* for the catalogue: who holds the value that a rule keeps in a local variable */
+    struct dsdn_blame_record *blame; /* where a rule says what it refused on (blame.h); NULL: nobody asked */
 };
 
 static inline bool dsdn_holder_equal(const struct dsdn_holder *a, const struct dsdn_holder *b)

@@ -1,6 +1,7 @@
 /* audit.c: the mirror of write-once audit logs: a chain of hashes for each author, sealed in segments
  * (docs/rules/audit.md, "Audit"). */
 #include "log/hash.h"
+#include "roles/blame.h"
 #include "roles/reducers.h"
 #include "roles/committee/queries.h"
 
@@ -54,8 +55,8 @@ dsdn_outcome dsdn_reduce_audit_record_posted(struct dsdn_context *c,
         bool newest = e->seq == known->next_seq - 1 && dsdn_equal32(hash, known->head);
         return newest ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
     }
-    if (e->seq != known->next_seq) return DSDN_UNMET(AUDIT_SEQUENCE);
-    if (!dsdn_equal32(e->prev, known->head)) return DSDN_UNMET(AUDIT_PREVIOUS);
+    if (e->seq != known->next_seq) return DSDN_UNMET_BY(s, AUDIT_SEQUENCE, known->next_seq);
+    if (!dsdn_equal32(e->prev, known->head)) return DSDN_UNMET_BY(s, AUDIT_PREVIOUS, known->head);
 
     if (row == DSDN_NO_ROW) row = dsdn_audit_chain_insert(s, c->author);
     struct dsdn_row_audit_chain *chain = dsdn_audit_chain_edit(s, row);
@@ -77,10 +78,10 @@ dsdn_outcome dsdn_reduce_worm_segment_sealed(struct dsdn_context *c,
                       dsdn_equal32(e->root, known->sealed_root);
         return newest ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
     }
-    if (e->segment != known->segments) return DSDN_UNMET(AUDIT_SEGMENT);
+    if (e->segment != known->segments) return DSDN_UNMET_BY(s, AUDIT_SEGMENT, known->segments);
     if (e->first != known->sealed || e->last < e->first || e->last != known->next_seq - 1)
         return DSDN_UNMET(AUDIT_RANGE);
-    if (!dsdn_equal32(e->root, known->head)) return DSDN_UNMET(AUDIT_ROOT);
+    if (!dsdn_equal32(e->root, known->head)) return DSDN_UNMET_BY(s, AUDIT_ROOT, known->head);
 
     struct dsdn_row_audit_chain *chain = dsdn_audit_chain_edit(s, row);
     chain->segments++;

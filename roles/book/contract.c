@@ -1,5 +1,6 @@
 /* contract.c: a contract from the match to its last payment (docs/rules/book.md, "Contracts"). */
 #include "log/hash.h"
+#include "roles/blame.h"
 #include "roles/book/book.h"
 #include "roles/book/effects.h"
 #include "roles/chain/effects.h"
@@ -85,7 +86,7 @@ dsdn_outcome dsdn_reduce_contract_collected(struct dsdn_context *c, const struct
     uint32_t row = dsdn_contract_find_hashed(s, e->contract, c->hash[0]);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(CONTRACT_UNKNOWN);
     const struct dsdn_row_contract *known = dsdn_contract_at(s, row);
-    if (!dsdn_equal32(c->author, known->node)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_equal32(c->author, known->node)) return DSDN_RESULT_BY(s, NOT_AUTHORISED, known->node);
     const struct dsdn_contract_standing standing = dsdn_contract_standing(known, dsdn_clock(c));
     if (!standing.due) return DSDN_RESULT(NO_EFFECT);
     dsdn_receipt_place(c, known->contract, known->node, &place);
@@ -132,8 +133,8 @@ dsdn_outcome dsdn_reduce_contract_cancelled(struct dsdn_context *c, const struct
     uint32_t row = dsdn_contract_find_hashed(c->state, e->contract, c->hash[0]);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(CONTRACT_UNKNOWN);
     const struct dsdn_row_contract *known = dsdn_contract_at(c->state, row);
-    if (!dsdn_equal32(c->author, known->buyer)) return DSDN_RESULT(NOT_AUTHORISED);
-    if (known->state != DSDN_CONTRACT_RUNNING) return DSDN_UNMET(CONTRACT_ENDED);
+    if (!dsdn_equal32(c->author, known->buyer)) return DSDN_RESULT_BY(c->state, NOT_AUTHORISED, known->buyer);
+    if (known->state != DSDN_CONTRACT_RUNNING) return DSDN_UNMET_BY(c->state, CONTRACT_ENDED, known->state);
     uint32_t renewal = dsdn_contract_renewal(c->state, known);
     if (renewal != DSDN_NO_ROW) dsdn_renewal_end(c, renewal);
     return dsdn_contract_shorten(c, row) || renewal != DSDN_NO_ROW ? DSDN_RESULT(OK) : DSDN_RESULT(NO_EFFECT);

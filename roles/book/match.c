@@ -2,6 +2,7 @@
  *
  * The index has a shelf for each side, class, tier and term.  Every row on the shelves that a quote looks at suits it in all but the
  * price, so nobody can hide the book behind rows that cannot be filled. */
+#include "roles/blame.h"
 #include "roles/book/book.h"
 #include "roles/book/effects.h"
 #include "roles/chain/queries.h"
@@ -54,7 +55,7 @@ dsdn_outcome dsdn_seller_refusal(const struct dsdn_state *s, const uint8_t node[
     if (row == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
     const struct dsdn_row_node *n = dsdn_node_at(s, row);
     if (n->status != DSDN_NODE_ACTIVE || n->retiring) return DSDN_UNMET(NODE_STATUS);
-    if (n->barred_until) return DSDN_UNMET(NODE_COOLDOWN);
+    if (n->barred_until) return DSDN_UNMET_BY(s, NODE_COOLDOWN, n->barred_until);
     dsdn_outcome papers = dsdn_gate_papers(n->tls_not_after, n->binding_expiry, time_ms);
     if (papers) return papers;
     return dsdn_market_admits(s, n->operator) ? DSDN_RESULT(OK) : DSDN_UNMET(MARKET_UNLISTED);

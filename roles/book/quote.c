@@ -1,5 +1,6 @@
 /* quote.c: posting, cancelling and expiry of offers and orders (docs/rules/book.md, "The book"). */
 #include "log/hash.h"
+#include "roles/blame.h"
 #include "roles/book/book.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
@@ -73,7 +74,8 @@ static dsdn_outcome order_refusal(const struct dsdn_state *s, struct dsdn_row_qu
     if (outcome) return outcome;
     if (e->expiry && !dsdn_zero32(e->node)) return DSDN_UNMET(QUOTE_SHAPE);
     if (!dsdn_market_admits(s, buyer)) return DSDN_UNMET(MARKET_UNLISTED);
-    return dsdn_capped_add(escrow_needed(q), fee) > dsdn_chain_spendable(s, buyer, time_ms) ? DSDN_UNMET(BALANCE_TOO_LOW) : DSDN_RESULT(OK);
+    uint64_t needs = dsdn_capped_add(escrow_needed(q), fee);
+    return needs > dsdn_chain_spendable(s, buyer, time_ms) ? dsdn_short_of(s, DSDN_UNMET(BALANCE_TOO_LOW), buyer, time_ms, needs) : DSDN_RESULT(OK);
 }
 
 dsdn_outcome dsdn_offer_refusal(const struct dsdn_state *s, const uint8_t node[32], const struct dsdn_ev_offer_posted *e, uint64_t time_ms)
@@ -181,7 +183,8 @@ dsdn_outcome dsdn_reduce_quote_cancelled(struct dsdn_context *c, const struct ds
 {
     uint32_t row = dsdn_quote_find_hashed(c->state, e->quote, c->hash[0]);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(QUOTE_UNKNOWN);
-    if (!dsdn_equal32(c->author, dsdn_quote_at(c->state, row)->owner)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_equal32(c->author, dsdn_quote_at(c->state, row)->owner))
+        return DSDN_RESULT_BY(c->state, NOT_AUTHORISED, dsdn_quote_at(c->state, row)->owner);
 
     dsdn_quote_remove(c, row);
     return DSDN_RESULT(OK);

@@ -3,6 +3,7 @@
  * A renewal holds no tokens.  It either has a running contract, which is continued when it ends, or is vacant
  * and has a review scheduled.  Only deadlines buy, and each buys at most one contract. */
 #include "log/hash.h"
+#include "roles/blame.h"
 #include "roles/book/book.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/price.h"
@@ -246,8 +247,8 @@ static dsdn_outcome adoption_refusal(const struct dsdn_state *s, const uint8_t c
     uint32_t row = dsdn_contract_find(s, contract);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(CONTRACT_UNKNOWN);
     const struct dsdn_row_contract *k = dsdn_contract_at(s, row);
-    if (!dsdn_equal32(k->order_key, order_key)) return DSDN_RESULT(NOT_AUTHORISED);
-    if (k->state != DSDN_CONTRACT_RUNNING) return DSDN_UNMET(CONTRACT_ENDED);
+    if (!dsdn_equal32(k->order_key, order_key)) return DSDN_RESULT_BY(s, NOT_AUTHORISED, k->order_key);
+    if (k->state != DSDN_CONTRACT_RUNNING) return DSDN_UNMET_BY(s, CONTRACT_ENDED, k->state);
     uint32_t other = dsdn_contract_renewal(s, k);
     bool taken = other == DSDN_NO_ROW ? k->declined : other != renewal;
     return taken ? DSDN_RESULT(CONFLICT) : DSDN_RESULT(OK);
@@ -311,9 +312,9 @@ dsdn_outcome dsdn_reduce_renewal_declined(struct dsdn_context *c, const struct d
     uint32_t contract = dsdn_contract_find_hashed(s, e->contract, c->hash[0]);
     if (contract == DSDN_NO_ROW) return DSDN_UNMET(CONTRACT_UNKNOWN);
     const struct dsdn_row_contract *k = dsdn_contract_at(s, contract);
-    if (!dsdn_equal32(c->author, k->node)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_equal32(c->author, k->node)) return DSDN_RESULT_BY(s, NOT_AUTHORISED, k->node);
     if (e->price.asset) return DSDN_UNMET(ASSET_UNKNOWN);
-    if (k->state != DSDN_CONTRACT_RUNNING) return DSDN_UNMET(CONTRACT_ENDED);
+    if (k->state != DSDN_CONTRACT_RUNNING) return DSDN_UNMET_BY(s, CONTRACT_ENDED, k->state);
     uint32_t row = dsdn_contract_renewal(s, k);
     if (k->declined && (row == DSDN_NO_ROW || e->price.units == dsdn_renewal_at(s, row)->asked))
         return DSDN_RESULT(NO_EFFECT);

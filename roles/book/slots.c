@@ -1,5 +1,6 @@
 /* slots.c: the workloads that run in the slots of a contract (docs/rules/book.md, "Workloads"). */
 #include "roles/attestation/queries.h"
+#include "roles/blame.h"
 #include "roles/book/book.h"
 #include "roles/book/effects.h"
 #include "roles/registry/queries.h"
@@ -22,7 +23,7 @@ dsdn_outcome dsdn_contract_refusal(const struct dsdn_state *s, const uint8_t con
     uint32_t row = dsdn_contract_find(s, contract);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(CONTRACT_UNKNOWN);
     const struct dsdn_row_contract *k = dsdn_contract_at(s, row);
-    if (!dsdn_equal32(submitter, k->buyer)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_equal32(submitter, k->buyer)) return DSDN_RESULT_BY(s, NOT_AUTHORISED, k->buyer);
     if (k->state != DSDN_CONTRACT_RUNNING || reading >= dsdn_contract_ends(k)) return DSDN_UNMET(CONTRACT_ENDED);
     bool covered = e->kind != DSDN_WORK_GPU && k->programs >= dsdn_programs_needed(e->kind);
     return covered && !e->max_fee.units && e->replicas <= 1 ? DSDN_RESULT(OK) : DSDN_UNMET(CONTRACT_UNSUITED);

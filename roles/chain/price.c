@@ -1,6 +1,7 @@
 /* price.c: rows that stay are paid for by whoever has them made. */
 #include "roles/chain/effects.h"
 
+#include "roles/blame.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/price.h"
 #include "roles/chain/queries.h"
@@ -26,7 +27,7 @@ dsdn_outcome dsdn_price(struct dsdn_context *c, uint32_t rows)
 {
     uint64_t price = dsdn_price_of(c, rows);
     if (!price) return DSDN_RESULT(OK);
-    if (price > dsdn_chain_spendable(c->state, c->author, c->time_ms)) return DSDN_UNMET(BALANCE_TOO_LOW);
+    if (price > dsdn_chain_spendable(c->state, c->author, c->time_ms)) return dsdn_author_short_of(c, price);
     dsdn_chain_charge(c->state, c->author, price, DSDN_MOVE_row_fee);
     return DSDN_RESULT(OK);
 }

@@ -5,6 +5,7 @@
 
 #include "log/batch.h"
 #include "log/hash.h"
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/evidence.h"
 #include "roles/chain/queries.h"
@@ -42,7 +43,8 @@ static dsdn_outcome look_liveness(const struct claim *claim, struct fault *fault
     const struct dsdn_state *s = claim->c->state;
     if (claim->evidence.len) return DSDN_UNMET(EVIDENCE_SHAPE);
     if (claim->node == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
-    if (dsdn_node_at(s, claim->node)->status != DSDN_NODE_ACTIVE) return DSDN_UNMET(NODE_STATUS);
+    if (dsdn_node_at(s, claim->node)->status != DSDN_NODE_ACTIVE)
+        return DSDN_UNMET_BY(s, NODE_STATUS, dsdn_node_at(s, claim->node)->status);
     dsdn_store64(fault->named, dsdn_node_heard(s, dsdn_node_at(s, claim->node)));
     fault->named_len = 8;
     fault->bps = dsdn_whole(DSDN_SETTING(s, slash_liveness_bps));
@@ -72,7 +74,8 @@ static dsdn_outcome look_corruption(const struct claim *claim, struct fault *fau
     if (dsdn_v3(claim->c)) { /* only by a proof has the node agreed that the declared tree is that of its file */
         uint32_t replica = dsdn_query_replica(s, chunk, claim->node);
         if (replica == DSDN_NO_ROW) return DSDN_UNMET(REPLICA_UNKNOWN);
-        if (dsdn_replica_at(s, replica)->state == DSDN_REPLICA_ASSIGNED) return DSDN_UNMET(REPLICA_STATE);
+        if (dsdn_replica_at(s, replica)->state == DSDN_REPLICA_ASSIGNED)
+            return DSDN_UNMET_BY(s, REPLICA_STATE, dsdn_replica_at(s, replica)->state);
     }
     memcpy(fault->named, claim->evidence.bytes, AT_SERVED);
     fault->named_len = AT_SERVED;
@@ -114,7 +117,7 @@ static dsdn_outcome look_repeated(const struct claim *claim, struct fault *fault
     if (claim->evidence.len) return DSDN_UNMET(EVIDENCE_SHAPE);
     if (claim->node == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
     const struct dsdn_row_node *node = dsdn_node_at(s, claim->node);
-    if (node->status == DSDN_NODE_BANNED) return DSDN_RESULT(NO_EFFECT);
+    if (node->status == DSDN_NODE_BANNED) return DSDN_RESULT_BY(s, NO_EFFECT, node->status);
     dsdn_store64(fault->named, node->fault1_ms);
     fault->named_len = 8;
     return DSDN_RESULT(OK);

@@ -1,4 +1,5 @@
 /* stake.c: stake behind nodes and validators: deposits, withdrawals, unbonding. */
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/price.h"
@@ -82,12 +83,12 @@ dsdn_outcome dsdn_reduce_stake_deposited(struct dsdn_context *c, const struct ds
     memcpy(key, e->beneficiary, 32);
     memcpy(key + 32, e->staker, 32);
     uint32_t row = dsdn_stake_find_hashed(s, key, c->hash[0]);
-    if (dsdn_stake_held(s, row) && dsdn_stake_at(s, row)->role != e->role) return DSDN_UNMET(STAKE_ROLE);
+    if (dsdn_stake_held(s, row) && dsdn_stake_at(s, row)->role != e->role)
+        return DSDN_UNMET_BY(s, STAKE_ROLE, dsdn_stake_at(s, row)->role);
     uint32_t account = dsdn_account_find(s, c->author);
     uint64_t price = dsdn_price_of(c, row == DSDN_NO_ROW);
-    if (account == DSDN_NO_ROW ||
-        dsdn_capped_add(e->amount.units, price) > dsdn_chain_spendable(s, c->author, c->time_ms))
-        return DSDN_UNMET(BALANCE_TOO_LOW);
+    uint64_t needs = dsdn_capped_add(e->amount.units, price);
+    if (account == DSDN_NO_ROW || needs > dsdn_chain_spendable(s, c->author, c->time_ms)) return dsdn_author_short_of(c, needs);
     bool validator = becomes_validator(s, e, row == DSDN_NO_ROW ? 0 : dsdn_stake_at(s, row)->amount);
     if (validator && s->tables[dsdn_sys_TABLE_validator].live_cnt >= DSDN_VALIDATOR_MAX)
         return DSDN_RESULT(LIMIT);
@@ -185,11 +186,13 @@ dsdn_outcome dsdn_reduce_stake_withdraw_requested(struct dsdn_context *c,
 {
     struct dsdn_state *s = c->state;
     uint32_t row = dsdn_stake_row(s, e->beneficiary, c->author);
-    if (row == DSDN_NO_ROW || !dsdn_stake_at(s, row)->amount) return DSDN_UNMET(STAKE_UNKNOWN);
+    if (row == DSDN_NO_ROW) return DSDN_UNMET(STAKE_UNKNOWN);
     const struct dsdn_row_stake *stake = dsdn_stake_at(s, row);
+    if (!stake->amount) return DSDN_UNMET_BY(s, STAKE_UNKNOWN, stake->amount);
     if (e->amount.asset) return DSDN_UNMET(ASSET_UNKNOWN);
     if (!e->amount.units) return DSDN_UNMET(AMOUNT_ZERO);
-    if (e->amount.units > stake->amount) return DSDN_UNMET(STAKE_TOO_LOW);
+    if (e->amount.units > stake->amount)
+        return dsdn_blame_amounts(s, DSDN_UNMET(STAKE_TOO_LOW), &stake->amount, "has", stake->amount, "but the event withdraws", e->amount.units);
     uint32_t node = dsdn_node_find_hashed(s, e->beneficiary, c->hash[0]);
     if (node != DSDN_NO_ROW && dsdn_equal32(c->author, dsdn_node_owner(dsdn_node_at(s, node))) &&
         (dsdn_node_at(s, node)->cooldown_until > c->time_ms || dsdn_node_at(s, node)->barred_until))

@@ -1,4 +1,5 @@
 /* transfer.c: tokens move from account to account. */
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/price.h"
@@ -30,6 +31,18 @@ uint64_t dsdn_chain_spendable(const struct dsdn_state *s, const uint8_t account[
     if (row == DSDN_NO_ROW) return 0;
     const struct dsdn_row_account *a = dsdn_account_at(s, row);
     return dsdn_capped_sub(a->balance, dsdn_account_locked(a, now_ms));
+}
+
+void dsdn_account_blame(const struct dsdn_state *s, dsdn_outcome outcome, const uint8_t account[32], uint64_t time_ms, uint64_t needs)
+{
+    uint32_t row = dsdn_account_find(s, account);
+    if (row == DSDN_NO_ROW) {
+        dsdn_blame_absent(s, outcome, dsdn_TABLE_account, account);
+        return;
+    }
+    const struct dsdn_row_account *a = dsdn_account_at(s, row);
+    dsdn_blame_amounts(s, outcome, &a->balance, "can spend", dsdn_chain_spendable(s, account, time_ms),
+                       dsdn_account_locked(a, time_ms) ? "because the rest still vests, but needs" : "but needs", needs);
 }
 
 /* A large transfer links its two wallets for a while.  A link lives as long as its newest deadline. */
@@ -88,9 +101,9 @@ dsdn_outcome dsdn_reduce_transfer(struct dsdn_context *c, const struct dsdn_ev_t
     if (e->amount.asset || e->max_fee.asset) return DSDN_UNMET(ASSET_UNKNOWN);
     if (!units) return DSDN_UNMET(AMOUNT_ZERO);
     if (dsdn_equal32(e->to, c->author)) return DSDN_UNMET(TRANSFER_SELF);
-    if (fee > e->max_fee.units) return DSDN_UNMET(FEE_ABOVE_MAX);
+    if (fee > e->max_fee.units) return dsdn_above_max_fee(s, fee, e->max_fee.units);
     if (__builtin_add_overflow(units, fee, &total) || total > dsdn_chain_spendable(s, c->author, c->time_ms))
-        return DSDN_UNMET(BALANCE_TOO_LOW);
+        return dsdn_author_short_of(c, dsdn_capped_add(units, fee));
 
     if (to == DSDN_NO_ROW) to = dsdn_account_insert_hashed(s, e->to, c->hash[0]);
     uint32_t from = dsdn_account_find(s, c->author);

@@ -1,6 +1,7 @@
 /* authority.c: a quorum puts a new authority in place of a lost one (protocol.md, section 9).  That the batch
  * is a takeover batch with its certificate is the batch's validity; here only the shape of the new authority
  * is judged. */
+#include "roles/blame.h"
 #include "roles/committee/committee.h"
 #include "roles/committee/queries.h"
 
@@ -34,7 +35,7 @@ dsdn_outcome dsdn_reduce_authority_replaced(struct dsdn_context *c,
         return DSDN_UNMET(AUTHORITY_THRESHOLD);
     struct dsdn_state *s = c->state;
     const struct dsdn_sys_row_head *known = dsdn_head(s);
-    if (dsdn_equal32(known->authority, key)) return DSDN_RESULT(NO_EFFECT);
+    if (dsdn_equal32(known->authority, key)) return DSDN_RESULT_BY(s, NO_EFFECT, known->authority);
 
     uint64_t epoch = dsdn_authority_replace(c, key);
     if (committee) {

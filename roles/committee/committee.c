@@ -5,6 +5,7 @@
  * A committee is formed by decision (method 1), or, with parameter rotation, after a key ceremony (method 2,
  * rotation.h).  Method 0 stands in the genesis.  A next key that never signs changes nothing: the old
  * authority goes on and may form the same epoch anew once the window is over. */
+#include "roles/blame.h"
 #include "roles/committee/committee.h"
 #include "roles/committee/rotation.h"
 
@@ -99,7 +100,8 @@ dsdn_outcome dsdn_reduce_committee_handoff_completed(struct dsdn_context *c,
     if (e->to_epoch != dsdn_head(s)->authority_epoch) return DSDN_UNMET(COMMITTEE_EPOCH);
     uint32_t at = dsdn_committee_find(s, e->to_epoch);
     if (at == DSDN_NO_ROW) return DSDN_UNMET(COMMITTEE_UNKNOWN);
-    if (dsdn_sys_committee_at(s, at)->completed) return DSDN_RESULT(NO_EFFECT);
+    if (dsdn_sys_committee_at(s, at)->completed)
+        return DSDN_RESULT_BY(s, NO_EFFECT, dsdn_sys_committee_at(s, at)->completed);
 
     struct dsdn_sys_row_committee *row = dsdn_sys_committee_edit(s, at);
     row->completed = 1;

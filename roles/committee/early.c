@@ -1,5 +1,6 @@
 #include "roles/committee/early.h"
 
+#include "roles/blame.h"
 #include "roles/committee/committee.h"
 #include "roles/committee/queries.h"
 #include "roles/rules.h"
@@ -50,7 +51,8 @@ dsdn_outcome dsdn_early_refusal(const struct dsdn_state *s, const uint8_t coordi
         return DSDN_UNMET(HANDOFF_OPEN);
     /* Otherwise each early ceremony could follow the last, and the regular draw would never come. */
     if (time_ms >= dsdn_committee_epoch_end(s)) return DSDN_RESULT(LIMIT);
-    if (is_recent(s, dsdn_sys_committee_at(s, current)->called_ms, time_ms)) return DSDN_RESULT(LIMIT);
+    if (is_recent(s, dsdn_sys_committee_at(s, current)->called_ms, time_ms))
+        return DSDN_RESULT_BY(s, LIMIT, dsdn_sys_committee_at(s, current)->called_ms);
     if (is_recent(s, dsdn_sys_committee_member_at(s, seat)->requested_ms, time_ms))
         return DSDN_RESULT(NO_EFFECT);
     return DSDN_RESULT(OK);

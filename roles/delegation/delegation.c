@@ -1,4 +1,5 @@
 /* delegation.c: tokens enter a validator's pool and leave it again (docs/rules/delegation.md). */
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/delegation/shares.h"
@@ -77,9 +78,10 @@ uint32_t dsdn_delegation_refusal(const struct dsdn_state *s, const uint8_t deleg
     if (dsdn_validator_closed(s, validator)) return DSDN_UNMET(VALIDATOR_CLOSED);
     if (dsdn_validator_jailed(s, validator)) return DSDN_UNMET(VALIDATOR_JAILED);
     if (!validator_exists(s, validator)) return DSDN_UNMET(VALIDATOR_UNKNOWN);
-    if (units < dsdn_whole(DSDN_SETTING(s, delegation_min))) return DSDN_UNMET(DELEGATION_TOO_SMALL);
+    uint64_t least = dsdn_whole(DSDN_SETTING(s, delegation_min));
+    if (units < least) return dsdn_blame_amounts(s, DSDN_UNMET(DELEGATION_TOO_SMALL), NULL, "the amount is", units, "but delegation_min is", least);
     if (first && has_rows(&s->tables[dsdn_TABLE_delegation], delegator, 32, DSDN_DELEGATIONS_MAX)) return DSDN_UNMET(DELEGATIONS_TOO_MANY);
-    if (pool && depleted(pool)) return DSDN_UNMET(POOL_DEPLETED);
+    if (pool && depleted(pool)) return DSDN_UNMET_BY(s, POOL_DEPLETED, *pool);
     if (units > dsdn_power_room(s, validator)) return DSDN_UNMET(POWER_TOO_HIGH);
     if ((pool ? (dsdn_u128)pool->bonded + pool->leaving + pool->pending : 0) + units > DSDN_POOL_UNITS_MAX) return DSDN_RESULT(LIMIT);
     return DSDN_RESULT(OK);
@@ -94,7 +96,8 @@ dsdn_outcome dsdn_reduce_delegated(struct dsdn_context *c, const struct dsdn_ev_
     dsdn_outcome refusal = dsdn_delegation_refusal(s, c->author, e->validator, units, &rows);
     if (refusal) return refusal;
     uint64_t price = dsdn_price_of(c, rows);
-    if (dsdn_capped_add(units, price) > dsdn_chain_spendable(s, c->author, c->time_ms)) return DSDN_UNMET(BALANCE_TOO_LOW);
+    uint64_t needs = dsdn_capped_add(units, price);
+    if (needs > dsdn_chain_spendable(s, c->author, c->time_ms)) return dsdn_author_short_of(c, needs);
 
     struct key key = key_of(c->author, e->validator, 0);
     struct dsdn_row_delegation_pool *pool = dsdn_pool_write(s, e->validator);
@@ -179,8 +182,11 @@ dsdn_outcome dsdn_reduce_undelegated(struct dsdn_context *c, const struct dsdn_e
     const struct dsdn_row_delegation *known = dsdn_delegation_at(s, row);
     uint64_t worth = dsdn_capped_add(known->pending, dsdn_delegation_value(s, known));
     uint64_t units = e->amount.units == UINT64_MAX ? worth : e->amount.units;
-    if (units > worth) return DSDN_UNMET(DELEGATION_TOO_LOW);
-    if (units < worth && worth - units < dsdn_whole(DSDN_SETTING(s, delegation_min))) return DSDN_UNMET(DELEGATION_TOO_SMALL);
+    if (units > worth)
+        return dsdn_blame_amounts(s, DSDN_UNMET(DELEGATION_TOO_LOW), known, "is worth", worth, "but the event withdraws", units);
+    uint64_t least = dsdn_whole(DSDN_SETTING(s, delegation_min));
+    if (units < worth && worth - units < least)
+        return dsdn_blame_amounts(s, DSDN_UNMET(DELEGATION_TOO_SMALL), known, "would keep", worth - units, "but delegation_min is", least);
     uint64_t pending = units < known->pending ? units : known->pending;
     if (units > pending && dsdn_undelegation_find(s, key.bytes) == DSDN_NO_ROW &&
         has_rows(&s->tables[dsdn_TABLE_undelegation], key.bytes, dsdn_KEY_LEN_delegation, DSDN_UNDELEGATIONS_MAX))

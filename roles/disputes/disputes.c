@@ -4,6 +4,7 @@
 #include "log/hash.h"
 #include "log/signer_lock.h"
 #include "roles/amount.h"
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
@@ -151,8 +152,8 @@ static dsdn_outcome accuse(struct dsdn_context *c, const struct dsdn_ev_dispute_
     dsdn_outcome outcome = look(s, c->genesis, e->kind, e->evidence, &a);
     if (outcome) return outcome;
     uint64_t bond = dsdn_whole(DSDN_SETTING(s, dispute_bond));
-    if (dsdn_capped_add(bond, dsdn_price_of(c, 1)) > dsdn_chain_spendable(s, c->author, c->time_ms))
-        return DSDN_UNMET(BALANCE_TOO_LOW);
+    uint64_t needs = dsdn_capped_add(bond, dsdn_price_of(c, 1));
+    if (needs > dsdn_chain_spendable(s, c->author, c->time_ms)) return dsdn_author_short_of(c, needs);
     if (!said(c, &a.word, a.fault.member) ||
         (a.kind == DSDN_DISPUTE_BATCHES && !said(c, &a.other, a.fault.member)))
         return DSDN_RESULT(BAD_SIGNATURE);

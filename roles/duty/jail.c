@@ -1,4 +1,5 @@
 /* jail.c: missed windows, jail, release, and keys that are closed for good (docs/rules/duty.md). */
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/duty/duty.h"
@@ -81,8 +82,8 @@ dsdn_outcome dsdn_reduce_unjail_requested(struct dsdn_context *c, const struct d
     if (dsdn_validator_closed(s, c->author)) return DSDN_UNMET(VALIDATOR_CLOSED);
     if (!dsdn_validator_jailed(s, c->author)) return DSDN_UNMET(VALIDATOR_NOT_JAILED);
     uint64_t fee = dsdn_unjail_fee(s, dsdn_standing_of(s, c->author), dsdn_clock(c));
-    if (fee > e->max_fee.units) return DSDN_UNMET(FEE_ABOVE_MAX);
-    if (fee > dsdn_chain_spendable(s, c->author, c->time_ms)) return DSDN_UNMET(BALANCE_TOO_LOW);
+    if (fee > e->max_fee.units) return dsdn_above_max_fee(s, fee, e->max_fee.units);
+    if (fee > dsdn_chain_spendable(s, c->author, c->time_ms)) return dsdn_author_short_of(c, fee);
 
     dsdn_chain_charge(s, c->author, fee, DSDN_MOVE_unjail_fee);
     dsdn_penalty_burn(s, fee);

@@ -1,4 +1,5 @@
 /* faucet.c: an ordinary account that pays each recipient a limited amount, at most once in its cooldown. */
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/economy/economy.h"
@@ -43,13 +44,16 @@ dsdn_outcome dsdn_reduce_faucet_dispensed(struct dsdn_context *c, const struct d
     if (e->amount.asset) return DSDN_UNMET(ASSET_UNKNOWN);
     if (!e->amount.units) return DSDN_UNMET(AMOUNT_ZERO);
     if (dsdn_equal32(e->to, c->author)) return DSDN_UNMET(TRANSFER_SELF);
-    if (e->amount.units > faucet->limit) return DSDN_UNMET(EXCEEDS_LIMIT);
-    if (dsdn_faucet_grant_find(s, key) != DSDN_NO_ROW) return DSDN_UNMET(COOLDOWN_ACTIVE);
+    if (e->amount.units > faucet->limit)
+        return dsdn_blame_amounts(s, DSDN_UNMET(EXCEEDS_LIMIT), &faucet->limit, "pays at most", faucet->limit, "but the amount is", e->amount.units);
+    uint32_t grant = dsdn_faucet_grant_find(s, key);
+    if (grant != DSDN_NO_ROW) return DSDN_UNMET_BY(s, COOLDOWN_ACTIVE, dsdn_faucet_grant_at(s, grant)->until_ms);
     bool new_account = dsdn_account_find(s, e->to) == DSDN_NO_ROW;
     uint64_t flat = dsdn_whole(DSDN_SETTING(s, transfer_fee));
     uint64_t fee = dsdn_capped_add(flat, dsdn_price_of(c, (uint32_t)new_account + (faucet->cooldown_ms != 0)));
     uint64_t spendable = dsdn_chain_spendable(s, c->author, c->time_ms), held = 0;
-    if (fee > spendable || e->amount.units > spendable - fee) return DSDN_UNMET(FAUCET_EMPTY);
+    if (fee > spendable || e->amount.units > spendable - fee)
+        return dsdn_short_of(s, DSDN_UNMET(FAUCET_EMPTY), c->author, c->time_ms, dsdn_capped_add(e->amount.units, fee));
 
     if (new_account) dsdn_account_insert(s, e->to);
     dsdn_chain_charge(s, c->author, flat, DSDN_MOVE_transfer_fee);

@@ -2,6 +2,7 @@
  *
  * The percentage and the budget are fixed when a month ends, and nothing is paid before all claims are known.  So the order of
  * the claims changes no amount. */
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/economy/economy.h"
 #include "roles/governance/effects.h"
@@ -86,12 +87,13 @@ static dsdn_outcome eligibility(const struct dsdn_state *s, const struct dsdn_ro
 {
     const struct dsdn_row_economy *economy = dsdn_economy_of(s);
     uint64_t windows = dsdn_capped_sub(economy->month_start, economy->last_start);
-    if (node->status == DSDN_NODE_CLOSED) return DSDN_UNMET(NODE_CLOSED);
-    if (node->status == DSDN_NODE_BANNED) return DSDN_UNMET(NODE_BANNED);
+    if (node->status == DSDN_NODE_CLOSED) return DSDN_UNMET_BY(s, NODE_CLOSED, node->status);
+    if (node->status == DSDN_NODE_BANNED) return DSDN_UNMET_BY(s, NODE_BANNED, node->status);
     dsdn_outcome staked = dsdn_gate_node_stake(s, node);
     if (staked) return staked;
-    if (service->last_faults) return DSDN_UNMET(SUBSIDY_FAULT);
-    if (100ull * service->last_windows < dsdn_capped_mul(UPTIME_PERCENT, windows)) return DSDN_UNMET(SUBSIDY_UPTIME);
+    if (service->last_faults) return DSDN_UNMET_BY(s, SUBSIDY_FAULT, service->last_faults);
+    if (100ull * service->last_windows < dsdn_capped_mul(UPTIME_PERCENT, windows))
+        return DSDN_UNMET_BY(s, SUBSIDY_UPTIME, service->last_windows);
     if (!service->last_stored || dsdn_capped_mul(2, service->last_stored) < service->last_offered) return DSDN_UNMET(SUBSIDY_USAGE);
     return service->proven_month < economy->last_month ? DSDN_UNMET(SUBSIDY_UNPROVEN) : DSDN_RESULT(OK);
 }
@@ -122,7 +124,7 @@ dsdn_outcome dsdn_subsidy_claim(const struct dsdn_state *s, const uint8_t id[32]
     };
     if (node == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
     claim->units = capped(s, dsdn_node_at(s, node), claim);
-    if (dsdn_clock_at(s, time_ms) >= economy->claims_end) return DSDN_UNMET(SUBSIDY_CLOSED);
+    if (dsdn_clock_at(s, time_ms) >= economy->claims_end) return DSDN_UNMET_BY(s, SUBSIDY_CLOSED, economy->claims_end);
     if (service.claim_month == economy->last_month) return DSDN_RESULT(NO_EFFECT);
     return eligibility(s, dsdn_node_at(s, node), &service);
 }

@@ -1,4 +1,5 @@
 /* treasury.c: grants from the treasury, and the daily burn. */
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/economy/economy.h"
@@ -32,7 +33,9 @@ static dsdn_outcome grant(struct dsdn_context *c, const struct dsdn_ev_treasury_
     if (!e->amount.units) return DSDN_UNMET(AMOUNT_ZERO);
     if (e->vest_cliff_s > e->vest_len_s) return DSDN_UNMET(VESTING_SHAPE);
     if (e->vest_len_s && dsdn_chain_locked(s, e->to, c->time_ms)) return DSDN_UNMET(VESTING_EXISTS);
-    if (e->amount.units > dsdn_grant_limit(s, c->time_ms)) return DSDN_UNMET(TREASURY_LIMIT);
+    uint64_t limit = dsdn_grant_limit(s, c->time_ms);
+    if (e->amount.units > limit)
+        return dsdn_blame_amounts(s, DSDN_UNMET(TREASURY_LIMIT), NULL, "the treasury may still grant", limit, "but the amount is", e->amount.units);
 
     uint64_t before = granted(s, c->time_ms);
     struct dsdn_row_economy *economy = dsdn_economy_row(s);

@@ -1,5 +1,6 @@
 /* fallback.c: activations of a fallback and the reconciliation behind them (docs/rules/fallback.md,
  * "Fallback"). Recorded facts: nothing else follows from them. */
+#include "roles/blame.h"
 #include "roles/reducers.h"
 #include "roles/committee/queries.h"
 #include "roles/governance/effects.h"
@@ -90,7 +91,7 @@ dsdn_outcome dsdn_reduce_reconciliation_started(struct dsdn_context *c,
     uint32_t row = dsdn_fallback_find(s, e->activation_id);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(FALLBACK_UNKNOWN);
     const struct dsdn_row_fallback *known = dsdn_fallback_at(s, row);
-    if (known->state == CLOSED) return DSDN_UNMET(FALLBACK_CLOSED);
+    if (known->state == CLOSED) return DSDN_UNMET_BY(s, FALLBACK_CLOSED, known->state);
     if (known->state == RECONCILING)
         return known->pending_cnt == e->pending_count && known->started_at == e->started_at
                    ? DSDN_RESULT(NO_EFFECT)
@@ -112,8 +113,8 @@ dsdn_outcome dsdn_reduce_reconciliation_completed(struct dsdn_context *c,
     uint32_t row = dsdn_fallback_find(s, e->activation_id);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(FALLBACK_UNKNOWN);
     const struct dsdn_row_fallback *known = dsdn_fallback_at(s, row);
-    if (known->state == CLOSED) return DSDN_UNMET(FALLBACK_CLOSED);
-    if (known->state == OPEN) return DSDN_UNMET(RECONCILIATION_NOT_STARTED);
+    if (known->state == CLOSED) return DSDN_UNMET_BY(s, FALLBACK_CLOSED, known->state);
+    if (known->state == OPEN) return DSDN_UNMET_BY(s, RECONCILIATION_NOT_STARTED, known->state);
     if (known->state == RECONCILED) {
         bool same = known->reconciled_cnt == e->reconciled_count && known->failed_cnt == e->failed_count &&
                     known->completed_at == e->completed_at;

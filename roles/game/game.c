@@ -5,6 +5,7 @@
  * something about a list brings it along.  Nothing here looks at a run; only the judge carries out a step. */
 #include "log/hash.h"
 #include "roles/amount.h"
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/game/queries.h"
@@ -193,10 +194,12 @@ dsdn_outcome dsdn_reduce_challenge_opened(struct dsdn_context *c, const struct d
              work = dsdn_workload_find(s, e->workload);
     if (execution == DSDN_NO_ROW || work == DSDN_NO_ROW || !dsdn_execution_at(s, execution)->until_ms)
         return DSDN_UNMET(RESULT_FINAL);
-    if (dsdn_workload_at(s, work)->kind != DSDN_WORK_WASM) return DSDN_UNMET(WORKLOAD_KIND);
+    if (dsdn_workload_at(s, work)->kind != DSDN_WORK_WASM)
+        return DSDN_UNMET_BY(s, WORKLOAD_KIND, dsdn_workload_at(s, work)->kind);
     if (e->bond.asset) return DSDN_UNMET(ASSET_UNKNOWN);
-    if (e->bond.units != dsdn_whole(DSDN_SETTING(s, challenge_bond))) return DSDN_UNMET(GAME_BOND);
-    if (e->bond.units > dsdn_chain_spendable(s, c->author, c->time_ms)) return DSDN_UNMET(BALANCE_TOO_LOW);
+    uint64_t bond = dsdn_whole(DSDN_SETTING(s, challenge_bond));
+    if (e->bond.units != bond) return dsdn_blame_amounts(s, DSDN_UNMET(GAME_BOND), NULL, "the bond is", e->bond.units, "but challenge_bond is", bond);
+    if (e->bond.units > dsdn_chain_spendable(s, c->author, c->time_ms)) return dsdn_author_short_of(c, e->bond.units);
 
     struct dsdn_row_game *g = dsdn_game_edit_indexed(s, dsdn_game_insert(s, key));
     memcpy(g->workload, e->workload, 32);

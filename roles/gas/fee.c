@@ -1,5 +1,6 @@
 /* fee.c: the fee of a pool bundle. */
 #include "roles/amount.h"
+#include "roles/blame.h"
 #include "roles/chain/queries.h"
 #include "roles/gas/effects.h"
 #include "roles/gas/queries.h"
@@ -56,8 +57,11 @@ dsdn_outcome dsdn_gas_charge(struct dsdn_context *c, const struct dsdn_bundle *b
     if (*exempt) return DSDN_RESULT(OK);
 
     dsdn_outcome outcome = dsdn_fee_due(&terms, least, &fee);
+    if (outcome == DSDN_UNMET(FEE_TOO_LOW))
+        return dsdn_blame_amounts(s, outcome, NULL, "the offered gas price is", terms.price, "but gas_price_min is", least);
     if (outcome) return outcome;
-    if (fee > dsdn_chain_spendable(s, c->author, c->time_ms)) return DSDN_UNMET(FEE_TOO_LOW);
+    if (fee > dsdn_chain_spendable(s, c->author, c->time_ms))
+        return dsdn_short_of(s, DSDN_UNMET(FEE_TOO_LOW), c->author, c->time_ms, fee);
     if (fee) dsdn_fee_pay(c, fee);
     return DSDN_RESULT(OK);
 }

@@ -3,6 +3,7 @@
  * An owner causes one for each copy of a chunk, and a node for each replica that it gives up.  A node's key has no balance, so it
  * has a quota: all its replicas at once, as after a disk failure, and one more every five minutes. */
 #include "roles/amount.h"
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/gas/effects.h"
@@ -23,7 +24,7 @@ dsdn_outcome dsdn_proofs_price(struct dsdn_context *c, uint32_t proofs, uint32_t
 {
     uint64_t fee = dsdn_capped_mul(dsdn_proof_fee(c->state), proofs);
     if (fee && dsdn_capped_add(fee, dsdn_price_of(c, rows)) > dsdn_chain_spendable(c->state, c->author, c->time_ms))
-        return DSDN_UNMET(BALANCE_TOO_LOW);
+        return dsdn_author_short_of(c, dsdn_capped_add(fee, dsdn_price_of(c, rows)));
     dsdn_outcome outcome = dsdn_price(c, rows);
     if (!outcome && fee) dsdn_publisher_pay(c, fee);
     return outcome;

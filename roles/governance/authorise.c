@@ -1,6 +1,7 @@
 /* authorise.c: who may submit a governed event in each mode. */
 #include "roles/governance/governance.h"
 
+#include "roles/blame.h"
 #include "roles/committee/queries.h"
 
 uint32_t dsdn_proposal_with(const struct dsdn_state *s, uint8_t status, const uint8_t action_hash[32])
@@ -30,7 +31,8 @@ static dsdn_outcome find_proposal(const struct dsdn_context *c, const struct dsd
     dsdn_action_hash(c->event->type, c->event_version, (struct dsdn_view){c->payload, c->payload_len - list_len}, hash);
     uint32_t row = dsdn_proposal_with(c->state, DSDN_PROPOSAL_PASSED, hash);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(PROPOSAL_NEEDED);
-    if (!dsdn_proposal_at(c->state, row)->unlocked) return DSDN_UNMET(PROPOSAL_LOCKED);
+    if (!dsdn_proposal_at(c->state, row)->unlocked)
+        return DSDN_UNMET_BY(c->state, PROPOSAL_LOCKED, dsdn_proposal_at(c->state, row)->unlocked);
     *proposal = row;
     return DSDN_RESULT(OK);
 }

@@ -4,6 +4,7 @@
  * which it can be executed.  Until it is unlocked or closed it also has its deposit and its ballots. */
 #include "roles/governance/governance.h"
 
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
@@ -53,7 +54,8 @@ static dsdn_outcome place_refusal(const struct dsdn_state *s, const uint8_t auth
     uint32_t voting = 0;
     dsdn_proposals_walk(&w, s, DSDN_PROPOSAL_VOTING);
     for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW; voting++)
-        if (dsdn_equal32(dsdn_proposal_at(s, row)->proposer, author)) return DSDN_UNMET(PROPOSER_BUSY);
+        if (dsdn_equal32(dsdn_proposal_at(s, row)->proposer, author))
+            return DSDN_UNMET_BY(s, PROPOSER_BUSY, dsdn_proposal_at(s, row)->proposer);
     bool room = voting < VOTING_MAX && has_room(&s->tables[dsdn_TABLE_ballot], VOTERS_MAX) && !dsdn_proposal_of(s, next_number(s)) &&
                 (has_room(&s->tables[dsdn_TABLE_proposal], 1) || oldest_closed(s) != DSDN_NO_ROW);
     return room ? DSDN_RESULT(OK) : DSDN_RESULT(LIMIT);
@@ -71,13 +73,16 @@ dsdn_outcome dsdn_proposal_refusal(const struct dsdn_state *s, const uint8_t aut
                                    uint64_t time_ms, uint64_t height)
 {
     if (!dsdn_validator_active(s, author)) return DSDN_UNMET(VALIDATOR_INACTIVE);
-    if (dsdn_sys_validator_at(s, dsdn_sys_validator_find(s, author))->stake < dsdn_whole(DSDN_SETTING(s, proposal_threshold)))
-        return DSDN_UNMET(PROPOSER_TOO_SMALL);
+    const uint64_t *power = &dsdn_sys_validator_at(s, dsdn_sys_validator_find(s, author))->stake;
+    uint64_t threshold = dsdn_whole(DSDN_SETTING(s, proposal_threshold)), deposit = dsdn_whole(DSDN_SETTING(s, proposal_deposit));
+    if (*power < threshold)
+        return dsdn_blame_amounts(s, DSDN_UNMET(PROPOSER_TOO_SMALL), power, "has a power of", *power, "but proposal_threshold is", threshold);
     dsdn_outcome outcome = place_refusal(s, author);
     if (!outcome) outcome = dsdn_action_refusal(s, action_of(e), height);
     if (outcome) return outcome;
     if (e->action_type && is_proposed(s, action_of(e))) return DSDN_RESULT(CONFLICT);
-    if (dsdn_chain_spendable(s, author, time_ms) < dsdn_whole(DSDN_SETTING(s, proposal_deposit))) return DSDN_UNMET(BALANCE_TOO_LOW);
+    if (dsdn_chain_spendable(s, author, time_ms) < deposit)
+        return dsdn_short_of(s, DSDN_UNMET(BALANCE_TOO_LOW), author, time_ms, deposit);
     return DSDN_RESULT(OK);
 }
 
@@ -199,7 +204,7 @@ dsdn_outcome dsdn_veto_refusal(const struct dsdn_state *s, uint64_t proposal)
 {
     const struct dsdn_row_proposal *p = dsdn_proposal_of(s, proposal);
     if (!p) return DSDN_UNMET(PROPOSAL_UNKNOWN);
-    if (p->status == DSDN_PROPOSAL_VETOED) return DSDN_RESULT(NO_EFFECT);
+    if (p->status == DSDN_PROPOSAL_VETOED) return DSDN_RESULT_BY(s, NO_EFFECT, p->status);
     if (is_closed(p)) return DSDN_UNMET(VOTE_ENDED);
     bool locked = p->status == DSDN_PROPOSAL_PASSED && !p->unlocked;
     return locked || dsdn_governance_mode(s) == DSDN_MODE_BOOTSTRAP ? DSDN_RESULT(OK) : DSDN_UNMET(GOVERNANCE_MODE);

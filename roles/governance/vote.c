@@ -1,6 +1,7 @@
 /* vote.c: ballots and their count.  A vote moves one ballot between the sums of its proposal, so a count reads one row. */
 #include "roles/governance/governance.h"
 
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/delegation/queries.h"
 
@@ -106,7 +107,7 @@ dsdn_outcome dsdn_community_vote_refusal(const struct dsdn_state *s, const uint8
 {
     const struct dsdn_row_proposal *p = dsdn_proposal_of(s, e->proposal);
     if (!p) return DSDN_UNMET(PROPOSAL_UNKNOWN);
-    if (p->status != DSDN_PROPOSAL_VOTING) return DSDN_UNMET(VOTE_ENDED);
+    if (p->status != DSDN_PROPOSAL_VOTING) return DSDN_UNMET_BY(s, VOTE_ENDED, p->status);
     uint8_t key[dsdn_KEY_LEN_community_vote];
     ballot_key(key, e->proposal, author);
     uint32_t row = dsdn_community_vote_find(s, key);

@@ -1,6 +1,7 @@
 /* auction.c: bids, their bonds, and the award of a workload. */
 #include "roles/amount.h"
 #include "roles/attestation/queries.h"
+#include "roles/blame.h"
 #include "roles/book/queries.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
@@ -61,7 +62,7 @@ static dsdn_outcome bidder_refusal(const struct dsdn_state *s, const struct dsdn
     uint32_t row = dsdn_node_find(s, node), worker = dsdn_worker_find(s, node);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
     const struct dsdn_row_node *n = dsdn_node_at(s, row);
-    if (n->barred_until) return DSDN_UNMET(NODE_COOLDOWN);
+    if (n->barred_until) return DSDN_UNMET_BY(s, NODE_COOLDOWN, n->barred_until);
     if (!dsdn_market_admits(s, n->operator)) return DSDN_UNMET(MARKET_UNLISTED);
     if (dsdn_chain_affinity(s, n->operator, w->submitter)) return DSDN_UNMET(SELF_DEALING);
     if (worker == DSDN_NO_ROW || !dsdn_worker_fits(dsdn_worker_at(s, worker), w) || !has_room(s, dsdn_worker_at(s, worker), leads) ||
@@ -89,8 +90,8 @@ dsdn_outcome dsdn_bid_refusal(const struct dsdn_state *s, const uint8_t node[32]
         return DSDN_UNMET(BID_RANGE);
     uint32_t reputation = dsdn_reputation(s, node, time_ms);
     if (dsdn_bid_score(price, reputation) > score_to_reach(a)) return DSDN_UNMET(BID_BEATEN);
-    uint64_t funds = dsdn_capped_add(dsdn_chain_spendable(s, node, time_ms), leads ? a->bond : 0);
-    return dsdn_bid_bond(w->escrow, reputation) > funds ? DSDN_UNMET(BALANCE_TOO_LOW) : DSDN_RESULT(OK);
+    uint64_t needs = dsdn_capped_sub(dsdn_bid_bond(w->escrow, reputation), leads ? a->bond : 0);
+    return needs > dsdn_chain_spendable(s, node, time_ms) ? dsdn_short_of(s, DSDN_UNMET(BALANCE_TOO_LOW), node, time_ms, needs) : DSDN_RESULT(OK);
 }
 
 /* The best bid of an open auction is beaten, wins, or lapses. */

@@ -1,6 +1,7 @@
 /* model.c: published models and their royalties. */
 #include "log/hash.h"
 #include "roles/amount.h"
+#include "roles/blame.h"
 #include "roles/book/queries.h"
 #include "roles/chain/effects.h"
 #include "roles/market/effects.h"
@@ -35,9 +36,11 @@ dsdn_outcome dsdn_model_refusal(const struct dsdn_state *s, const uint8_t author
     if (row != DSDN_NO_ROW) return same(dsdn_model_at(s, row), e) ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
     if (!dsdn_market_admits(s, author)) return DSDN_UNMET(MARKET_UNLISTED);
     if (object == DSDN_NO_ROW || dsdn_object_gone(s, dsdn_object_at(s, object))) return DSDN_UNMET(OBJECT_UNKNOWN);
-    if (!dsdn_equal32(dsdn_object_at(s, object)->owner, author)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_equal32(dsdn_object_at(s, object)->owner, author))
+        return DSDN_RESULT_BY(s, NOT_AUTHORISED, dsdn_object_at(s, object)->owner);
     /* Royalties for a key without an account would go to the treasury. */
-    return e->royalty.units && dsdn_account_find(s, author) == DSDN_NO_ROW ? DSDN_UNMET(BALANCE_TOO_LOW) : DSDN_RESULT(OK);
+    if (!e->royalty.units || dsdn_account_find(s, author) != DSDN_NO_ROW) return DSDN_RESULT(OK);
+    return dsdn_blame_absent(s, DSDN_UNMET(BALANCE_TOO_LOW), dsdn_TABLE_account, author);
 }
 
 dsdn_outcome dsdn_reduce_model_published(struct dsdn_context *c, const struct dsdn_ev_model_published *e)

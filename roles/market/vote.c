@@ -1,5 +1,6 @@
 /* vote.c: disputes about results that the log cannot check, decided by the validators. */
 #include "roles/amount.h"
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/market/effects.h"
@@ -53,12 +54,12 @@ dsdn_outcome dsdn_task_challenge_refusal(const struct dsdn_state *s, const uint8
     uint32_t row = dsdn_workload_find(s, workload);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(WORKLOAD_UNKNOWN);
     const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
-    if (!dsdn_equal32(author, w->submitter)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_equal32(author, w->submitter)) return DSDN_RESULT_BY(s, NOT_AUTHORISED, w->submitter);
     if (!dsdn_work_voted_on(w)) return DSDN_UNMET(WORKLOAD_KIND);
     if (dsdn_task_disputed(s, workload)) return DSDN_RESULT(NO_EFFECT);
     if (!dsdn_work_until(s, workload)) return DSDN_UNMET(RESULT_FINAL);
     uint64_t bond = dsdn_whole(DSDN_SETTING(s, challenge_bond));
-    return bond > dsdn_chain_spendable(s, author, time_ms) ? DSDN_UNMET(BALANCE_TOO_LOW) : DSDN_RESULT(OK);
+    return bond > dsdn_chain_spendable(s, author, time_ms) ? dsdn_short_of(s, DSDN_UNMET(BALANCE_TOO_LOW), author, time_ms, bond) : DSDN_RESULT(OK);
 }
 
 dsdn_outcome dsdn_reduce_task_challenged(struct dsdn_context *c, const struct dsdn_ev_task_challenged *e)

@@ -1,5 +1,6 @@
 /* claim.c: nodes claim what receipts owe them, and are paid. */
 #include "roles/amount.h"
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/economy/effects.h"
@@ -24,9 +25,9 @@ struct dsdn_claim_due dsdn_claim_due(const struct dsdn_state *s, uint32_t receip
 /* Is the node in a state in which it is paid? */
 static dsdn_outcome standing(const struct dsdn_state *s, const struct dsdn_row_node *node, uint64_t time_ms)
 {
-    if (node->status == DSDN_NODE_CLOSED) return DSDN_UNMET(NODE_CLOSED);
-    if (node->status == DSDN_NODE_BANNED) return DSDN_UNMET(NODE_BANNED);
-    if (node->cooldown_until > time_ms) return DSDN_UNMET(NODE_COOLDOWN);
+    if (node->status == DSDN_NODE_CLOSED) return DSDN_UNMET_BY(s, NODE_CLOSED, node->status);
+    if (node->status == DSDN_NODE_BANNED) return DSDN_UNMET_BY(s, NODE_BANNED, node->status);
+    if (node->cooldown_until > time_ms) return DSDN_UNMET_BY(s, NODE_COOLDOWN, node->cooldown_until);
     return dsdn_gate_node_stake(s, node);
 }
 
@@ -43,9 +44,9 @@ dsdn_outcome dsdn_payee_refusal(const struct dsdn_state *s, uint32_t node, const
 dsdn_outcome dsdn_claim_refusal(const struct dsdn_state *s, uint32_t receipt, uint64_t time_ms)
 {
     const struct dsdn_row_receipt *r = dsdn_receipt_at(s, receipt);
-    if (r->state == DSDN_RECEIPT_OPEN) return DSDN_UNMET(RECEIPT_UNSIGNED);
+    if (r->state == DSDN_RECEIPT_OPEN) return DSDN_UNMET_BY(s, RECEIPT_UNSIGNED, r->state);
     if (r->state == DSDN_RECEIPT_SIGNED) return dsdn_receipt_pooled(r) ? DSDN_UNMET(RECEIPT_UNPROVEN) : DSDN_UNMET(RECEIPT_UNDRAWN);
-    if (r->state != DSDN_RECEIPT_READY) return DSDN_UNMET(RECEIPT_CLAIMED);
+    if (r->state != DSDN_RECEIPT_READY) return DSDN_UNMET_BY(s, RECEIPT_CLAIMED, r->state);
     return dsdn_payee_refusal(s, dsdn_node_find(s, r->node), r->payer, time_ms);
 }
 

@@ -1,5 +1,6 @@
 /* collect.c: RewardCollected gathers a node's holdings and makes its storage receipt. */
 #include "roles/amount.h"
+#include "roles/blame.h"
 #include "roles/economy/queries.h"
 #include "roles/receipts/receipts.h"
 #include "roles/registry/queries.h"
@@ -11,11 +12,13 @@ dsdn_outcome dsdn_collect_refusal(const struct dsdn_state *s, const uint8_t id[3
 {
     uint32_t node = dsdn_node_find(s, id), row = dsdn_pot_find(s, id);
     if (node == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
-    if (dsdn_node_at(s, node)->status == DSDN_NODE_CLOSED) return DSDN_UNMET(NODE_CLOSED);
-    if (dsdn_node_at(s, node)->status == DSDN_NODE_BANNED) return DSDN_UNMET(NODE_BANNED);
+    if (dsdn_node_at(s, node)->status == DSDN_NODE_CLOSED)
+        return DSDN_UNMET_BY(s, NODE_CLOSED, dsdn_node_at(s, node)->status);
+    if (dsdn_node_at(s, node)->status == DSDN_NODE_BANNED)
+        return DSDN_UNMET_BY(s, NODE_BANNED, dsdn_node_at(s, node)->status);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(HOLDING_UNKNOWN);
     const struct dsdn_row_pot *pot = dsdn_pot_at(s, row);
-    if (pot->stage != DSDN_POT_IDLE) return DSDN_UNMET(RECEIPT_PENDING);
+    if (pot->stage != DSDN_POT_IDLE) return DSDN_UNMET_BY(s, RECEIPT_PENDING, pot->stage);
     return dsdn_time_after(time_ms, DSDN_SETTING(s, collect_ms)) < pot->due_ms ? DSDN_UNMET(RECEIPT_EARLY) : DSDN_RESULT(OK);
 }
 

@@ -2,6 +2,7 @@
  *
  * The state knows everything that a receipt says, so the committee decides nothing about amounts: it says that it has looked. */
 #include "log/hash.h"
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
@@ -110,8 +111,9 @@ dsdn_outcome dsdn_reduce_optimistic_receipt_published(struct dsdn_context *c,
     if (!dsdn_equal32(c->author, dsdn_head(s)->authority) &&
         !dsdn_committee_seated(s, dsdn_head(s)->authority_epoch, c->author))
         return DSDN_RESULT(NOT_AUTHORISED);
-    if (dsdn_receipt_at(s, row)->state != DSDN_RECEIPT_OPEN) return DSDN_UNMET(RECEIPT_STATE);
-    if (dsdn_receipt_at(s, row)->vouched_ms) return DSDN_RESULT(NO_EFFECT);
+    if (dsdn_receipt_at(s, row)->state != DSDN_RECEIPT_OPEN)
+        return DSDN_UNMET_BY(s, RECEIPT_STATE, dsdn_receipt_at(s, row)->state);
+    if (dsdn_receipt_at(s, row)->vouched_ms) return DSDN_RESULT_BY(s, NO_EFFECT, dsdn_receipt_at(s, row)->vouched_ms);
 
     struct dsdn_row_receipt *r = dsdn_receipt_edit(s, row);
     r->vouched_ms = c->time_ms;

@@ -1,4 +1,5 @@
 /* gate.c: the rules of admission, each once, and the queries that combine them. */
+#include "roles/blame.h"
 #include "roles/registry/queries.h"
 #include "roles/chain/queries.h"
 
@@ -42,14 +43,29 @@ dsdn_outcome dsdn_gate_operator(const struct dsdn_state *s, const uint8_t operat
     return DSDN_UNMET(OPERATOR_NOT_ALLOWED);
 }
 
+static void blame_stake(const struct dsdn_state *s, dsdn_outcome outcome, const uint8_t node_id[32], const uint8_t staker[32],
+                        uint8_t role, uint64_t minimum)
+{
+    const struct dsdn_row_stake *stake = dsdn_chain_stake(s, node_id, staker);
+    uint8_t key[dsdn_KEY_LEN_stake];
+    memcpy(key, node_id, 32);
+    memcpy(key + 32, staker, 32);
+    if (!stake) dsdn_blame_absent(s, outcome, dsdn_TABLE_stake, key);
+    else if (stake->role != role) dsdn_blame(s, outcome, &stake->role);
+    else dsdn_blame_amounts(s, outcome, &stake->amount, "has", stake->amount, "but the minimum is", minimum);
+}
+
 dsdn_outcome dsdn_gate_stake(const struct dsdn_state *s, const uint8_t node_id[32],
                              const uint8_t operator[32], uint8_t role, uint8_t class_column)
 {
     if (!dsdn_stake_judged(s)) return DSDN_RESULT(OK);
-    uint64_t stake = dsdn_stake_of(s, node_id, role == DSDN_NODE_ROLE_STORAGE ? operator : node_id, role);
+    const uint8_t *staker = role == DSDN_NODE_ROLE_STORAGE ? operator : node_id;
+    uint64_t stake = dsdn_stake_of(s, node_id, staker, role);
     uint64_t minimum = dsdn_stake_minimum(s, role, class_column);
     if (stake >= minimum) return DSDN_RESULT(OK);
-    return stake ? DSDN_UNMET(STAKE_BELOW_MINIMUM) : DSDN_UNMET(STAKE_MISSING);
+    dsdn_outcome outcome = stake ? DSDN_UNMET(STAKE_BELOW_MINIMUM) : DSDN_UNMET(STAKE_MISSING);
+    if (dsdn_blame_wanted(s)) blame_stake(s, outcome, node_id, staker, role, minimum);
+    return outcome;
 }
 
 dsdn_outcome dsdn_gate_store(const struct dsdn_row_node *node, uint32_t size, uint64_t time_ms)
@@ -165,8 +181,8 @@ dsdn_outcome dsdn_gate_eligible(const struct dsdn_state *s, uint64_t time_ms, co
     if (!node) return DSDN_UNMET(NODE_UNKNOWN);
     dsdn_outcome reason = dsdn_gate_store(node, DSDN_CHUNK_MAX, time_ms);
     if (reason != DSDN_UNMET(NODE_STATUS)) return reason;
-    if (node->status == DSDN_NODE_BANNED) return DSDN_UNMET(NODE_BANNED);
+    if (node->status == DSDN_NODE_BANNED) return DSDN_UNMET_BY(s, NODE_BANNED, node->status);
     if (node->status != DSDN_NODE_QUARANTINED) return reason;
-    if (node->cause == DSDN_CAUSE_SLASHED) return DSDN_UNMET(NODE_COOLDOWN);
+    if (node->cause == DSDN_CAUSE_SLASHED) return DSDN_UNMET_BY(s, NODE_COOLDOWN, node->cause);
     return node->cause == DSDN_CAUSE_STAKE ? DSDN_UNMET(STAKE_BELOW_MINIMUM) : reason;
 }

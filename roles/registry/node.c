@@ -1,5 +1,6 @@
 /* node.c: the node registry (docs/rules/registry.md, section Nodes).  Whether a node may come in is gate.c's to say, what its status brings with it life.c's.  At
  * feature level 0 nothing is staked, so a registered node is Pending until NodeStatusSet lets it in. */
+#include "roles/blame.h"
 #include "roles/economy/effects.h"
 #include "roles/registry/queries.h"
 #include "roles/book/effects.h"
@@ -134,7 +135,7 @@ dsdn_outcome dsdn_reduce_node_registered(struct dsdn_context *c, const struct ds
     if (row != DSDN_NO_ROW) {
         const struct dsdn_row_node *known = dsdn_node_at(s, row);
         if (known->status != DSDN_NODE_CLOSED)
-            return same_registration(s, known, e) ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
+            return dsdn_repeated(s, same_registration(s, known, e), known);
         if (dsdn_rule(c, returning_node_keeps_role) && dsdn_stake_judged(s) && e->role != known->role)
             return DSDN_UNMET(NODE_ROLE);
         if ((gate = dsdn_gate_return(known, c->time_ms))) return gate;
@@ -159,9 +160,9 @@ dsdn_outcome dsdn_reduce_node_registered(struct dsdn_context *c, const struct ds
 static dsdn_outcome present(const struct dsdn_state *s, uint32_t row)
 {
     if (row == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
-    uint8_t status = dsdn_node_at(s, row)->status;
-    if (status == DSDN_NODE_CLOSED) return DSDN_UNMET(NODE_CLOSED);
-    if (status == DSDN_NODE_BANNED) return DSDN_UNMET(NODE_BANNED);
+    const struct dsdn_row_node *known = dsdn_node_at(s, row);
+    if (known->status == DSDN_NODE_CLOSED) return DSDN_UNMET_BY(s, NODE_CLOSED, known->status);
+    if (known->status == DSDN_NODE_BANNED) return DSDN_UNMET_BY(s, NODE_BANNED, known->status);
     return DSDN_RESULT(OK);
 }
 
@@ -172,8 +173,8 @@ dsdn_outcome dsdn_reduce_node_updated(struct dsdn_context *c, const struct dsdn_
     dsdn_outcome there = present(s, row);
     if (there) return there;
     const struct dsdn_row_node *known = dsdn_node_at(s, row);
-    if (!dsdn_equal32(c->author, known->operator)) return DSDN_RESULT(NOT_AUTHORISED);
-    if (known->binding_expiry <= c->time_ms) return DSDN_UNMET(BINDING_EXPIRED);
+    if (!dsdn_equal32(c->author, known->operator)) return DSDN_RESULT_BY(s, NOT_AUTHORISED, known->operator);
+    if (known->binding_expiry <= c->time_ms) return DSDN_UNMET_BY(s, BINDING_EXPIRED, known->binding_expiry);
     if (!e->zone.len) return DSDN_UNMET(ZONE_EMPTY);
     if (known->role == DSDN_NODE_ROLE_STORAGE && !e->capacity_gb) return DSDN_UNMET(CAPACITY_ZERO);
     if (zone_is(s, known->zone, e->zone) && text_is(known->address, known->address_len, e->address) &&
@@ -226,7 +227,7 @@ dsdn_outcome dsdn_reduce_node_tls_rotated(struct dsdn_context *c, const struct d
     dsdn_outcome there = present(s, row);
     if (there) return there;
     const struct dsdn_row_node *known = dsdn_node_at(s, row);
-    if (known->status == DSDN_NODE_PENDING) return DSDN_UNMET(NODE_STATUS);
+    if (known->status == DSDN_NODE_PENDING) return DSDN_UNMET_BY(s, NODE_STATUS, known->status);
     if (dsdn_zero32(e->tls_fingerprint)) return DSDN_UNMET(TLS_MISSING);
     if (e->tls_not_after <= c->time_ms) return DSDN_UNMET(TLS_EXPIRED);
     if (dsdn_equal32(known->tls_fingerprint, e->tls_fingerprint) && known->tls_not_after == e->tls_not_after)
@@ -281,8 +282,8 @@ dsdn_outcome dsdn_reduce_node_deregistered(struct dsdn_context *c, const struct 
     uint32_t row = dsdn_node_find_hashed(s, e->node_id, c->hash[0]);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
     const struct dsdn_row_node *known = dsdn_node_at(s, row);
-    if (!dsdn_equal32(c->author, known->operator)) return DSDN_RESULT(NOT_AUTHORISED);
-    if (known->status == DSDN_NODE_CLOSED) return DSDN_RESULT(NO_EFFECT);
+    if (!dsdn_equal32(c->author, known->operator)) return DSDN_RESULT_BY(s, NOT_AUTHORISED, known->operator);
+    if (known->status == DSDN_NODE_CLOSED) return DSDN_RESULT_BY(s, NO_EFFECT, known->status);
 
     dsdn_node_ban_clear(c, known);
     dsdn_node_cooldown_clear(c, known);

@@ -9,6 +9,7 @@
  *
  * A quarantine by decision is lifted by decision alone; one for stake or cooldown also when its reason is
  * gone (life.c). */
+#include "roles/blame.h"
 #include "roles/registry/queries.h"
 #include "roles/registry/effects.h"
 #include "roles/chain/queries.h"
@@ -34,7 +35,7 @@ static dsdn_outcome admission(const struct dsdn_context *c, const struct dsdn_ro
 {
     dsdn_outcome papers = dsdn_gate_papers(n->tls_not_after, n->binding_expiry, c->time_ms);
     if (papers || !dsdn_stake_judged(c->state)) return papers;
-    if (n->cooldown_until > c->time_ms) return DSDN_UNMET(NODE_COOLDOWN);
+    if (n->cooldown_until > c->time_ms) return DSDN_UNMET_BY(c->state, NODE_COOLDOWN, n->cooldown_until);
     return dsdn_gate_node_stake(c->state, n) ? DSDN_UNMET(STAKE_BELOW_MINIMUM) : DSDN_RESULT(OK);
 }
 
@@ -44,7 +45,7 @@ static dsdn_outcome set_status(struct dsdn_context *c, const struct dsdn_ev_node
     uint32_t row = dsdn_node_find_hashed(s, e->node_id, c->hash[0]);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
     const struct dsdn_row_node *known = dsdn_node_at(s, row);
-    if (known->status == DSDN_NODE_CLOSED) return DSDN_UNMET(NODE_CLOSED);
+    if (known->status == DSDN_NODE_CLOSED) return DSDN_UNMET_BY(s, NODE_CLOSED, known->status);
     bool ban = e->status == DSDN_NODE_BANNED;
     if (ban ? e->until && e->until <= c->time_ms : e->until != 0) return DSDN_UNMET(UNTIL_WRONG);
     uint64_t until = ban ? (e->until ? e->until : UINT64_MAX) : 0;
@@ -56,7 +57,7 @@ static dsdn_outcome set_status(struct dsdn_context *c, const struct dsdn_ev_node
         n->reason = e->reason;
         return DSDN_RESULT(OK);
     }
-    if (!transition_allowed(known->status, e->status)) return DSDN_UNMET(STATUS_TRANSITION);
+    if (!transition_allowed(known->status, e->status)) return DSDN_UNMET_BY(s, STATUS_TRANSITION, known->status);
     if (e->status == DSDN_NODE_ACTIVE) {
         dsdn_outcome admitted = admission(c, known);
         if (admitted) return admitted;

@@ -1,6 +1,7 @@
 #include "roles/registry/tenure.h"
 
 #include "log/hash.h"
+#include "roles/blame.h"
 #include "roles/registry/absence.h"
 #include "roles/registry/effects.h"
 #include "roles/registry/queries.h"
@@ -161,10 +162,10 @@ dsdn_outcome dsdn_reduce_node_retiring(struct dsdn_context *c, const struct dsdn
     uint32_t row = dsdn_node_find_hashed(s, e->node_id, c->hash[0]);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
     const struct dsdn_row_node *known = dsdn_node_at(s, row);
-    if (!dsdn_equal32(c->author, known->operator)) return DSDN_RESULT(NOT_AUTHORISED);
-    if (known->status == DSDN_NODE_CLOSED) return DSDN_UNMET(NODE_CLOSED);
-    if (known->role != DSDN_NODE_ROLE_STORAGE) return DSDN_UNMET(NODE_ROLE);
-    if (known->retiring == e->retiring) return DSDN_RESULT(NO_EFFECT);
+    if (!dsdn_equal32(c->author, known->operator)) return DSDN_RESULT_BY(s, NOT_AUTHORISED, known->operator);
+    if (known->status == DSDN_NODE_CLOSED) return DSDN_UNMET_BY(s, NODE_CLOSED, known->status);
+    if (known->role != DSDN_NODE_ROLE_STORAGE) return DSDN_UNMET_BY(s, NODE_ROLE, known->role);
+    if (known->retiring == e->retiring) return DSDN_RESULT_BY(s, NO_EFFECT, known->retiring);
     /* Others have copied its chunks meanwhile.  A node can always leave, but it cannot change its mind again and again. */
     if (!e->retiring && dsdn_retirement_final_until(s, known) > c->time_ms) return DSDN_RESULT(LIMIT);
     struct dsdn_row_node *n = dsdn_node_edit(s, row);

@@ -1,4 +1,5 @@
 /* lease.c: what owners pay for storage, what of it nodes collect, and what happens when it is used up. */
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/receipts/effects.h"
@@ -28,7 +29,7 @@ dsdn_outcome dsdn_reduce_rent_paid(struct dsdn_context *c, const struct dsdn_ev_
     if (!e->amount.units) return DSDN_UNMET(AMOUNT_ZERO);
     uint32_t row = dsdn_lease_find_hashed(s, e->owner, c->hash[0]);
     uint64_t all = dsdn_capped_add(e->amount.units, dsdn_price_of(c, row == DSDN_NO_ROW));
-    if (all > dsdn_chain_spendable(s, c->author, c->time_ms)) return DSDN_UNMET(BALANCE_TOO_LOW);
+    if (all > dsdn_chain_spendable(s, c->author, c->time_ms)) return dsdn_author_short_of(c, all);
 
     dsdn_price(c, row == DSDN_NO_ROW); /* it is there */
     if (row == DSDN_NO_ROW) row = dsdn_lease_insert_hashed(s, e->owner, c->hash[0]);
@@ -51,7 +52,9 @@ dsdn_outcome dsdn_reduce_rent_withdrawn(struct dsdn_context *c, const struct dsd
     struct dsdn_row_lease now = *dsdn_lease_at(s, row);
     dsdn_lease_settle(s, &now, c->time_ms);
     dsdn_lease_reprice(s, &now);
-    if (e->amount.units > dsdn_lease_spare(s, &now)) return DSDN_UNMET(RENT_TOO_LOW);
+    uint64_t spare = dsdn_lease_spare(s, &now);
+    if (e->amount.units > spare)
+        return dsdn_blame_amounts(s, DSDN_UNMET(RENT_TOO_LOW), &dsdn_lease_at(s, row)->funds, "can spare", spare, "but the event withdraws", e->amount.units);
 
     struct dsdn_row_lease *lease = dsdn_lease_edit(s, row);
     *lease = now;
@@ -88,8 +91,10 @@ static dsdn_outcome collect(const struct dsdn_state *s, const uint8_t owner[32],
 {
     uint32_t node = dsdn_node_find(s, id), held = dsdn_holding_row(s, owner, id), row = dsdn_lease_find(s, owner);
     if (node == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
-    if (dsdn_node_at(s, node)->status == DSDN_NODE_CLOSED) return DSDN_UNMET(NODE_CLOSED);
-    if (dsdn_node_at(s, node)->status == DSDN_NODE_BANNED) return DSDN_UNMET(NODE_BANNED);
+    if (dsdn_node_at(s, node)->status == DSDN_NODE_CLOSED)
+        return DSDN_UNMET_BY(s, NODE_CLOSED, dsdn_node_at(s, node)->status);
+    if (dsdn_node_at(s, node)->status == DSDN_NODE_BANNED)
+        return DSDN_UNMET_BY(s, NODE_BANNED, dsdn_node_at(s, node)->status);
     if (held == DSDN_NO_ROW || row == DSDN_NO_ROW) return DSDN_UNMET(HOLDING_UNKNOWN);
     struct dsdn_row_lease *lease = &out->lease;
     struct dsdn_row_holding *holding = &out->holding;

@@ -3,6 +3,7 @@
  * A locked object moves to a fixed lease of its own, which is prepaid at a fixed price and has a key for
  * which nobody can sign.  So nothing that happens to the owner's key, account or lease affects it. */
 #include "log/hash.h"
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/price.h"
 #include "roles/chain/queries.h"
@@ -191,8 +192,8 @@ dsdn_outcome dsdn_reduce_object_locked(struct dsdn_context *c, const struct dsdn
     dsdn_outcome refusal = dsdn_lock_price(s, object, e->until, c->time_ms, &price);
     if (refusal) return refusal;
     if (e->max_fee.asset) return DSDN_UNMET(ASSET_UNKNOWN);
-    if (price > e->max_fee.units) return DSDN_UNMET(FEE_ABOVE_MAX);
-    if (price > dsdn_chain_spendable(s, c->author, c->time_ms)) return DSDN_UNMET(BALANCE_TOO_LOW);
+    if (price > e->max_fee.units) return dsdn_above_max_fee(s, price, e->max_fee.units);
+    if (price > dsdn_chain_spendable(s, c->author, c->time_ms)) return dsdn_author_short_of(c, price);
 
     lock(c, object, e->until, price - dsdn_row_price(s, 1));
     return dsdn_price(c, 1);

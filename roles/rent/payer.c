@@ -1,4 +1,5 @@
 /* payer.c: an account that renews a lease, and funds its owner within a limit (docs/rules/rent.md). */
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/rent/rent.h"
@@ -42,7 +43,8 @@ dsdn_outcome dsdn_rent_within_limit(const struct dsdn_state *s, const uint8_t ow
     if (row == DSDN_NO_ROW || !dsdn_lease_sponsored(dsdn_lease_at(s, row))) return DSDN_RESULT(OK);
     const struct dsdn_row_lease *lease = dsdn_lease_at(s, row);
     uint64_t rent = dsdn_rent_against_limit(s, owner, bytes);
-    return rent > lease->limit ? DSDN_UNMET(EXCEEDS_LIMIT) : DSDN_RESULT(OK);
+    if (rent <= lease->limit) return DSDN_RESULT(OK);
+    return dsdn_blame_amounts(s, DSDN_UNMET(EXCEEDS_LIMIT), &lease->limit, "has a limit of", lease->limit, "but a month would cost", rent);
 }
 
 /* Returns what is still needed. */
@@ -126,9 +128,11 @@ dsdn_outcome dsdn_reduce_funds_drawn(struct dsdn_context *c, const struct dsdn_e
     if (!e->amount.units) return DSDN_UNMET(AMOUNT_ZERO);
     const struct dsdn_row_lease *known = dsdn_lease_at(s, row);
     if (!dsdn_lease_sponsored(known)) return DSDN_UNMET(PAYER_MISSING);
-    if (e->amount.units > dsdn_lease_drawable(known, c->time_ms)) return DSDN_UNMET(EXCEEDS_LIMIT);
+    uint64_t drawable = dsdn_lease_drawable(known, c->time_ms);
+    if (e->amount.units > drawable)
+        return dsdn_blame_amounts(s, DSDN_UNMET(EXCEEDS_LIMIT), &known->limit, "may still draw", drawable, "but the amount is", e->amount.units);
     if (e->amount.units > dsdn_payer_available(s, known->payer, c->time_ms))
-        return DSDN_UNMET(BALANCE_TOO_LOW);
+        return dsdn_short_of(s, DSDN_UNMET(BALANCE_TOO_LOW), known->payer, c->time_ms, dsdn_capped_add(e->amount.units, DSDN_PAYER_KEEPS));
 
     struct dsdn_row_lease *lease = dsdn_lease_edit(s, row);
     uint64_t moving = 0;

@@ -1,5 +1,6 @@
 #include "roles/rent/queries.h"
 
+#include "roles/blame.h"
 #include "roles/economy/queries.h"
 #include "roles/rent/rent.h"
 
@@ -21,11 +22,12 @@ dsdn_outcome dsdn_rent_covers(const struct dsdn_state *s, const uint8_t owner[32
 {
     if (!dsdn_rent_known(s) || !dsdn_storage_price(s)) return DSDN_RESULT(OK);
     uint32_t row = dsdn_lease_find(s, owner);
-    if (row == DSDN_NO_ROW || (dsdn_lease_at(s, row)->over && !dsdn_state_v3(s))) return DSDN_UNMET(RENT_MISSING);
+    if (row == DSDN_NO_ROW) return dsdn_blame_absent(s, DSDN_UNMET(RENT_MISSING), dsdn_TABLE_lease, owner);
+    if (dsdn_lease_at(s, row)->over && !dsdn_state_v3(s)) return DSDN_UNMET_BY(s, RENT_MISSING, dsdn_lease_at(s, row)->over);
     struct dsdn_row_lease lease = *dsdn_lease_at(s, row);
     dsdn_lease_settle(s, &lease, time_ms);
     lease.price = dsdn_storage_price(s);
-    return dsdn_lease_left(&lease) > dsdn_lease_kept(s, &lease, bytes) ? DSDN_RESULT(OK) : DSDN_UNMET(RENT_MISSING);
+    return dsdn_lease_left(&lease) > dsdn_lease_kept(s, &lease, bytes) ? DSDN_RESULT(OK) : DSDN_UNMET_BY(s, RENT_MISSING, *dsdn_lease_at(s, row));
 }
 
 dsdn_u128 dsdn_rent_of(const struct dsdn_state *s, uint64_t bytes, uint64_t seconds)

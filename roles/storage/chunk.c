@@ -2,6 +2,7 @@
 #include "roles/storage/chunk.h"
 
 #include "log/hash.h"
+#include "roles/blame.h"
 #include "roles/rent/effects.h"
 #include "roles/storage/deposit.h"
 #include "roles/storage/hints.h"
@@ -93,8 +94,9 @@ static dsdn_outcome shape(const struct dsdn_context *c, const struct dsdn_row_ob
                           const struct dsdn_ev_chunk_declared *e, const struct dsdn_rec_erasure *ec)
 {
     bool v2 = dsdn_v2(c);
-    if (dsdn_object_gone(c->state, o)) return DSDN_UNMET(DELETE_REQUESTED);
-    if (e->index >= o->chunk_count) return DSDN_UNMET(CHUNK_INDEX);
+    if (dsdn_object_gone(c->state, o))
+        return o->deleted ? DSDN_UNMET_BY(c->state, DELETE_REQUESTED, o->deleted) : DSDN_UNMET(DELETE_REQUESTED);
+    if (e->index >= o->chunk_count) return DSDN_UNMET_BY(c->state, CHUNK_INDEX, o->chunk_count);
     if (e->size < 1 || e->size > dsdn_chunk_limit(c->state) || (v2 && dsdn_zero32(e->chunk))) return DSDN_UNMET(CHUNK_SIZE);
     if (e->leaf_size < DSDN_BLOCK || e->leaf_size > DSDN_CHUNK_MAX || (e->leaf_size & (e->leaf_size - 1)) ||
         (v2 && c->event_version < 2 && e->leaf_size != DSDN_BLOCK))
@@ -135,7 +137,7 @@ static dsdn_outcome declare_bytes(struct dsdn_context *c, const struct dsdn_ev_c
     uint32_t object = dsdn_object_find_hashed(s, e->object, c->hash[0]);
     if (object == DSDN_NO_ROW) return DSDN_UNMET(OBJECT_UNKNOWN);
     const struct dsdn_row_object *o = dsdn_object_at(s, object);
-    if (!dsdn_equal32(c->author, o->owner)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_equal32(c->author, o->owner)) return DSDN_RESULT_BY(s, NOT_AUTHORISED, o->owner);
     struct dsdn_rec_erasure ec = erasure_of(e);
     dsdn_outcome sound = shape(c, o, e, &ec);
     if (sound) return sound;
@@ -143,7 +145,7 @@ static dsdn_outcome declare_bytes(struct dsdn_context *c, const struct dsdn_ev_c
     if (row != DSDN_NO_ROW) {
         const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
         bool same = !k->deleted && k->object == object && k->index == e->index && same_bytes(k, e, &ec);
-        return same ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
+        return dsdn_repeated(s, same, k);
     }
     if (dsdn_chunk_slot_find_hashed(s, slot, slot_hash) != DSDN_NO_ROW) return DSDN_RESULT(CONFLICT);
 
@@ -174,8 +176,7 @@ static dsdn_outcome declare_place(struct dsdn_context *c, const struct dsdn_ev_c
         const struct dsdn_row_chunk *k = dsdn_chunk_at(s, old);
         held = dsdn_chunk_held(k);
         if (!dsdn_chunk_to_go(s, old))
-            return dsdn_equal32(dsdn_chunk_content(k), e->chunk) && same_bytes(k, e, &ec) ? DSDN_RESULT(NO_EFFECT)
-                                                                                          : DSDN_RESULT(CONFLICT);
+            return dsdn_repeated(s, dsdn_equal32(dsdn_chunk_content(k), e->chunk) && same_bytes(k, e, &ec), k);
         if (held && k->life == o->life) return DSDN_UNMET(DELETE_REQUESTED);
     }
     if (hint && !o->life && dsdn_equal32(o->object, hint->object)) memcpy(key, hint->chunk, 32);

@@ -1,6 +1,7 @@
 #include "roles/storage/copies.h"
 
 #include "roles/amount.h"
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/gas/effects.h"
@@ -208,13 +209,14 @@ dsdn_outcome dsdn_copies_remove(struct dsdn_context *c, const struct dsdn_replic
         if (assigned) return DSDN_UNMET(REPLICA_STATE);
         break;
     case DSDN_REMOVED_FAILED:
-        if (r->state != DSDN_REPLICA_SUSPECT) return DSDN_UNMET(REPLICA_NOT_SUSPECT);
+        if (r->state != DSDN_REPLICA_SUSPECT) return DSDN_UNMET_BY(s, REPLICA_NOT_SUSPECT, r->state);
         if (dsdn_from_authority(c)) break;
         if (r->deadline_ms && (o->locked_ms || !dsdn_equal32(c->author, o->owner))) return DSDN_UNMET(LAST_REPLICA);
         allowed = true;
         break;
     default:
-        if (dsdn_node_at(s, rows->node)->status != DSDN_NODE_CLOSED) return DSDN_UNMET(NODE_NOT_CLOSED);
+        if (dsdn_node_at(s, rows->node)->status != DSDN_NODE_CLOSED)
+            return DSDN_UNMET_BY(s, NODE_NOT_CLOSED, dsdn_node_at(s, rows->node)->status);
         allowed |= assigned;
     }
     if (!allowed) return DSDN_UNMET(REPLICA_NOT_SURPLUS);

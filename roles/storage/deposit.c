@@ -1,6 +1,7 @@
 #include "roles/storage/deposit.h"
 
 #include "roles/amount.h"
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/price.h"
 #include "roles/chain/queries.h"
@@ -32,8 +33,8 @@ dsdn_outcome dsdn_declaration_charge(struct dsdn_context *c, uint32_t proofs, ui
     if (deposit) {
         uint64_t fees =
             dsdn_capped_add(dsdn_capped_mul(dsdn_proof_fee(c->state), proofs), dsdn_price_of(c, fee_rows));
-        if (dsdn_capped_add(fees, deposit) > dsdn_chain_spendable(c->state, c->author, c->time_ms))
-            return DSDN_UNMET(BALANCE_TOO_LOW);
+        uint64_t needs = dsdn_capped_add(fees, deposit);
+        if (needs > dsdn_chain_spendable(c->state, c->author, c->time_ms)) return dsdn_author_short_of(c, needs);
     }
     return dsdn_proofs_price(c, proofs, fee_rows);
 }
@@ -96,7 +97,7 @@ dsdn_outcome dsdn_erase_refusal(const struct dsdn_state *s, enum dsdn_row_kind k
     }
     const struct dsdn_row_object *o = dsdn_object_at(s, row);
     if (!dsdn_object_gone(s, o)) return DSDN_UNMET(DELETE_NOT_REQUESTED);
-    if (o->chunk_rows) return DSDN_UNMET(ROW_IN_USE);
+    if (o->chunk_rows) return DSDN_UNMET_BY(s, ROW_IN_USE, o->chunk_rows);
     /* A bucket's head has no chunks, and is still in use while it is marked as deleted. */
     return by_sequencer && !o->chunk_count && !dsdn_rent_expired(s, o) ? DSDN_RESULT(NOT_AUTHORISED)
                                                                        : DSDN_RESULT(OK);

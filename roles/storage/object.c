@@ -1,5 +1,6 @@
 /* object.c: objects, and the deletion of objects and chunks (docs/rules/storage.md, "Objects and chunks"). */
 #include "roles/amount.h"
+#include "roles/blame.h"
 #include "roles/economy/queries.h"
 #include "roles/rent/effects.h"
 #include "roles/storage/chunk.h"
@@ -8,12 +9,25 @@
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 
-static bool same_object(const struct dsdn_row_object *o, const struct dsdn_ev_object_declared *e)
+/* The first column that contradicts the event; NULL: it declares the same object. */
+static const void *difference(const struct dsdn_row_object *o, const struct dsdn_ev_object_declared *e)
 {
-    return !o->deleted && dsdn_equal32(o->owner, e->owner) && o->size == e->size &&
-           o->chunk_count == e->chunk_count && o->rf == e->rf && o->visibility == e->visibility &&
-           o->enc == e->enc && o->has_manifest == (e->manifest != NULL) &&
-           (!e->manifest || dsdn_equal32(o->manifest, e->manifest));
+    if (o->deleted) return &o->deleted;
+    if (!dsdn_equal32(o->owner, e->owner)) return o->owner;
+    if (o->size != e->size) return &o->size;
+    if (o->chunk_count != e->chunk_count) return &o->chunk_count;
+    if (o->rf != e->rf) return &o->rf;
+    if (o->visibility != e->visibility) return &o->visibility;
+    if (o->enc != e->enc) return &o->enc;
+    if (o->has_manifest != (e->manifest != NULL)) return &o->has_manifest;
+    return e->manifest && !dsdn_equal32(o->manifest, e->manifest) ? o->manifest : NULL;
+}
+
+static dsdn_outcome declared_again(const struct dsdn_state *s, uint32_t row, const struct dsdn_ev_object_declared *e)
+{
+    const struct dsdn_row_object *o = dsdn_object_at(s, row);
+    const void *cell = difference(o, e);
+    return dsdn_repeated(s, !cell, cell ? cell : o);
 }
 
 /* Writes what the event says; chunks are declared from the first on. */
@@ -41,8 +55,7 @@ static dsdn_outcome declare_name(struct dsdn_context *c, const struct dsdn_ev_ob
 {
     struct dsdn_state *s = c->state;
     uint32_t row = dsdn_object_find_hashed(s, e->object, c->hash[0]);
-    if (row != DSDN_NO_ROW)
-        return same_object(dsdn_object_at(s, row), e) ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
+    if (row != DSDN_NO_ROW) return declared_again(s, row, e);
     object_write(c, dsdn_object_insert_hashed(s, e->object, c->hash[0]), e);
     return DSDN_RESULT(OK);
 }
@@ -54,8 +67,7 @@ static dsdn_outcome declare_own(struct dsdn_context *c, const struct dsdn_ev_obj
     struct dsdn_state *s = c->state;
     uint8_t key[32];
     uint32_t own = dsdn_object_of_author(c, dsdn_hint_of(c, dsdn_EVENT_object_declared), e->object, key);
-    if (own != DSDN_NO_ROW && !dsdn_object_gone(s, dsdn_object_at(s, own)))
-        return same_object(dsdn_object_at(s, own), e) ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
+    if (own != DSDN_NO_ROW && !dsdn_object_gone(s, dsdn_object_at(s, own))) return declared_again(s, own, e);
     uint32_t row = dsdn_object_find(s, key);
     bool again = row != DSDN_NO_ROW;
     if (again && !dsdn_equal32(dsdn_object_at(s, row)->owner, e->owner)) return DSDN_RESULT(CONFLICT);
@@ -113,7 +125,8 @@ void dsdn_request_drop(struct dsdn_state *s, uint8_t kind, const uint8_t target[
 
 static dsdn_outcome delete_object(struct dsdn_context *c, const struct dsdn_ev_delete_requested *e, uint32_t object)
 {
-    if (dsdn_object_at(c->state, object)->deleted) return DSDN_RESULT(NO_EFFECT);
+    if (dsdn_object_at(c->state, object)->deleted)
+        return DSDN_RESULT_BY(c->state, NO_EFFECT, dsdn_object_at(c->state, object)->deleted);
     dsdn_rent_release_object(c->state, object);
     dsdn_object_edit(c->state, object)->deleted = 1;
     request_put(c, e, dsdn_object_at(c->state, object)->object);
@@ -150,9 +163,10 @@ dsdn_outcome dsdn_reduce_delete_requested(struct dsdn_context *c, const struct d
                             : dsdn_object_find_hashed(s, e->target, c->hash[1]);
         if (object == DSDN_NO_ROW) return DSDN_UNMET(OBJECT_UNKNOWN);
     }
-    if (!dsdn_equal32(c->author, dsdn_object_at(s, object)->owner)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_equal32(c->author, dsdn_object_at(s, object)->owner))
+        return DSDN_RESULT_BY(s, NOT_AUTHORISED, dsdn_object_at(s, object)->owner);
     if (dsdn_sys_validator_find(s, c->author) != DSDN_NO_ROW)
         return DSDN_RESULT(NOT_AUTHORISED); /* a validator deletes nothing, not even its own */
-    if (dsdn_object_at(s, object)->locked_ms) return DSDN_UNMET(OBJECT_LOCKED);
+    if (dsdn_object_at(s, object)->locked_ms) return DSDN_UNMET_BY(s, OBJECT_LOCKED, dsdn_object_at(s, object)->locked_ms);
     return e->kind == 1 ? delete_chunk(c, e, chunk) : delete_object(c, e, object);
 }

@@ -7,6 +7,7 @@
 #include "roles/storage/effects.h"
 
 #include "roles/amount.h"
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/gas/effects.h"
@@ -428,9 +429,10 @@ dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, f.chunk);
     const struct dsdn_row_replica *r = dsdn_replica_at(s, f.replica);
     bool live = r->state == DSDN_REPLICA_LIVE, suspect = r->state == DSDN_REPLICA_SUSPECT;
-    if (!dsdn_equal32(k->leaf_root, e->leaf_root)) return DSDN_RESULT(CONFLICT);
+    if (!dsdn_equal32(k->leaf_root, e->leaf_root)) return DSDN_RESULT_BY(s, CONFLICT, k->leaf_root);
     if (live && !r->deadline_ms) return DSDN_RESULT(NO_EFFECT); /* nobody asked */
-    if (suspect && !dsdn_rule(c, suspect_returns_by_proof)) return DSDN_UNMET(REPLICA_STATE);
+    if (suspect && !dsdn_rule(c, suspect_returns_by_proof))
+        return DSDN_UNMET_BY(s, REPLICA_STATE, dsdn_replica_at(s, f.replica)->state);
     bool any_status = live || (suspect && dsdn_reserve_backs(s, dsdn_node_at(s, f.node)));
     if (!any_status && dsdn_node_at(s, f.node)->status != DSDN_NODE_ACTIVE) return DSDN_UNMET(NODE_STATUS);
     if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
@@ -469,7 +471,7 @@ static dsdn_outcome removal_rule(const struct dsdn_state *s, const struct dsdn_r
     switch (reason) {
     case DSDN_REMOVED_DELETED: return dsdn_chunk_to_go(s, f->chunk) ? DSDN_RESULT(OK) : DSDN_UNMET(DELETE_NOT_REQUESTED);
     case DSDN_REMOVED_SURPLUS:
-        if (state == DSDN_REPLICA_ASSIGNED) return DSDN_UNMET(REPLICA_STATE);
+        if (state == DSDN_REPLICA_ASSIGNED) return DSDN_UNMET_BY(s, REPLICA_STATE, dsdn_replica_at(s, f->replica)->state);
         return k->live_cnt - (state == DSDN_REPLICA_LIVE) >= rf ? DSDN_RESULT(OK)
                                                                 : DSDN_UNMET(REPLICA_NOT_SURPLUS);
     case DSDN_REMOVED_FAILED: return state == DSDN_REPLICA_SUSPECT ? DSDN_RESULT(OK) : DSDN_UNMET(REPLICA_NOT_SUSPECT);
@@ -528,8 +530,9 @@ static dsdn_outcome missing_believed(struct dsdn_context *c, const struct dsdn_e
     if (known) return known;
     uint8_t state = dsdn_replica_at(s, f.replica)->state;
     if (state == DSDN_REPLICA_SUSPECT) return DSDN_RESULT(NO_EFFECT);
-    if (state != DSDN_REPLICA_LIVE) return DSDN_UNMET(REPLICA_STATE);
-    if (dsdn_chunk_at(s, f.chunk)->suspects_cnt == DSDN_SUSPECT_MAX) return DSDN_RESULT(LIMIT);
+    if (state != DSDN_REPLICA_LIVE) return DSDN_UNMET_BY(s, REPLICA_STATE, dsdn_replica_at(s, f.replica)->state);
+    if (dsdn_chunk_at(s, f.chunk)->suspects_cnt == DSDN_SUSPECT_MAX)
+        return DSDN_RESULT_BY(s, LIMIT, dsdn_chunk_at(s, f.chunk)->suspects_cnt);
     replica_suspect(c, &f);
     return DSDN_RESULT(OK);
 }
@@ -567,7 +570,7 @@ static dsdn_outcome ask(struct dsdn_context *c, const struct dsdn_replica_rows *
     enum { PRICE = 10 }; /* rows: what the bytes of the answer cost as a direct bundle */
     struct dsdn_state *s = c->state;
     const struct dsdn_row_replica *known = dsdn_replica_at(s, f->replica);
-    if (known->deadline_ms) return DSDN_RESULT(NO_EFFECT);
+    if (known->deadline_ms) return DSDN_RESULT_BY(s, NO_EFFECT, known->deadline_ms);
     if (is_resting(c, known, dsdn_node_at(s, f->node))) return DSDN_RESULT(LIMIT);
     uint64_t busy_until = dsdn_challenge_slot(s, dsdn_node_at(s, f->node), dsdn_clock(c));
     if (dsdn_rule(c, challenges_are_rate_limited) && !busy_until) return DSDN_RESULT(LIMIT);
@@ -590,12 +593,13 @@ static dsdn_outcome missing_asked(struct dsdn_context *c, const struct dsdn_ev_r
     if (!authority && !itself && !may_ask(c, f.chunk)) return DSDN_RESULT(NOT_AUTHORISED);
     uint8_t state = dsdn_replica_at(s, f.replica)->state;
     if (state == DSDN_REPLICA_SUSPECT) return DSDN_RESULT(NO_EFFECT);
-    if (state != DSDN_REPLICA_LIVE) return DSDN_UNMET(REPLICA_STATE);
+    if (state != DSDN_REPLICA_LIVE) return DSDN_UNMET_BY(s, REPLICA_STATE, dsdn_replica_at(s, f.replica)->state);
     if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
     if (!itself) return ask(c, &f);
     if (dsdn_chunk_at(s, f.chunk)->suspects_cnt == DSDN_SUSPECT_MAX) {
         if (!dsdn_rule(c, lost_replica_waits_for_room)) return DSDN_RESULT(LIMIT);
-        if (dsdn_replica_at(s, f.replica)->leaving == DSDN_LEAVING_LOST) return DSDN_RESULT(NO_EFFECT);
+        if (dsdn_replica_at(s, f.replica)->leaving == DSDN_LEAVING_LOST)
+            return DSDN_RESULT_BY(s, NO_EFFECT, dsdn_replica_at(s, f.replica)->leaving);
     }
     dsdn_outcome paid = dsdn_quota_use(c, dsdn_node_at(s, f.node));
     if (paid) return paid;
@@ -624,7 +628,8 @@ dsdn_outcome dsdn_reduce_replica_healed(struct dsdn_context *c, const struct dsd
     if (!dsdn_rule(c, healing_needs_no_proof)) return DSDN_UNMET(PROOF_NEEDED);
     if ((state == DSDN_REPLICA_ASSIGNED || dsdn_rule(c, suspect_returns_by_proof)) && !dsdn_from_authority(c))
         return DSDN_UNMET(PROOF_NEEDED);
-    if (dsdn_node_at(s, f.node)->status != DSDN_NODE_ACTIVE) return DSDN_UNMET(NODE_STATUS);
+    if (dsdn_node_at(s, f.node)->status != DSDN_NODE_ACTIVE)
+        return DSDN_UNMET_BY(s, NODE_STATUS, dsdn_node_at(s, f.node)->status);
     if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
     if (state != DSDN_REPLICA_ASSIGNED && dsdn_chunk_at(s, f.chunk)->holders_cnt == DSDN_HOLDER_MAX)
         return DSDN_RESULT(LIMIT);
@@ -644,7 +649,8 @@ dsdn_outcome dsdn_reduce_replica_released(struct dsdn_context *c, const struct d
     struct dsdn_replica_rows f;
     dsdn_outcome known = find(c, e->chunk, e->node, &f);
     if (known) return known;
-    if (dsdn_replica_at(s, f.replica)->state != DSDN_REPLICA_LIVE) return DSDN_UNMET(REPLICA_STATE);
+    if (dsdn_replica_at(s, f.replica)->state != DSDN_REPLICA_LIVE)
+        return DSDN_UNMET_BY(s, REPLICA_STATE, dsdn_replica_at(s, f.replica)->state);
     if (dsdn_replica_leaving(s, f.replica)) return DSDN_RESULT(NO_EFFECT);
     if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
     if (authority && !dsdn_spread_crowded(s, c->time_ms, f.chunk, f.node)) return DSDN_UNMET(OPERATORS_SPREAD);

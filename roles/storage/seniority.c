@@ -1,5 +1,6 @@
 #include "roles/storage/seniority.h"
 
+#include "roles/blame.h"
 #include "roles/chain/queries.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/queries.h"
@@ -47,7 +48,8 @@ dsdn_outcome dsdn_seniority_return(const struct dsdn_state *s, uint32_t chunk, u
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     if (k->live_cnt < dsdn_object_at(s, k->object)->rf || !dsdn_replica_protected(s, chunk, node)) return DSDN_RESULT(OK);
-    if (dsdn_node_at(s, node)->status != DSDN_NODE_ACTIVE) return DSDN_UNMET(NODE_STATUS);
+    if (dsdn_node_at(s, node)->status != DSDN_NODE_ACTIVE)
+        return DSDN_UNMET_BY(s, NODE_STATUS, dsdn_node_at(s, node)->status);
     for (uint32_t i = 0; i < k->holders_cnt; i++) {
         const struct dsdn_row_replica *r = replica_of(s, chunk, k->holders[i]);
         if (r->state == DSDN_REPLICA_LIVE && r->deadline_ms) return DSDN_RESULT(LIMIT);

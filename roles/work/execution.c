@@ -1,5 +1,6 @@
 /* execution.c: what nodes computed, and what it used. */
 #include "log/hash.h"
+#include "roles/blame.h"
 #include "roles/chain/effects.h"
 #include "roles/economy/queries.h"
 #include "roles/market/effects.h"
@@ -65,14 +66,14 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
     uint32_t row = dsdn_workload_find_hashed(s, e->workload, c->hash[0]);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(WORKLOAD_UNKNOWN);
     const struct dsdn_row_workload *known = dsdn_workload_at(s, row);
-    if (!dsdn_equal32(c->author, known->node)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_equal32(c->author, known->node)) return DSDN_RESULT_BY(s, NOT_AUTHORISED, known->node);
     uint8_t commitment[32];
     dsdn_tagged("dsdn/commitment/2", c->payload, c->payload_len, commitment);
     uint32_t before = dsdn_execution_find_hashed(s, e->workload, c->hash[1]);
     if (before != DSDN_NO_ROW)
         return dsdn_equal32(commitment, dsdn_execution_at(s, before)->commitment) ? DSDN_RESULT(NO_EFFECT)
                                                                                   : DSDN_RESULT(CONFLICT);
-    if (known->state != DSDN_WORK_ASSIGNED) return DSDN_UNMET(WORKLOAD_STATE);
+    if (known->state != DSDN_WORK_ASSIGNED) return DSDN_UNMET_BY(s, WORKLOAD_STATE, known->state);
     if (!fits(known, e) || (known->kind == DSDN_WORK_MATRIX && !dsdn_matrix_fits(s, e->workload, e)))
         return DSDN_UNMET(COMMITMENT_SHAPE);
     uint32_t node = dsdn_node_find(s, known->node);
@@ -165,9 +166,9 @@ dsdn_outcome dsdn_work_reward(const struct dsdn_state *s, const uint8_t author[3
     *reward = 0;
     if (row == DSDN_NO_ROW) return DSDN_UNMET(WORKLOAD_UNKNOWN);
     const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
-    if (!dsdn_equal32(author, w->node)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_equal32(author, w->node)) return DSDN_RESULT_BY(s, NOT_AUTHORISED, w->node);
     if (w->state != DSDN_WORK_DONE || execution == DSDN_NO_ROW) return DSDN_UNMET(WORKLOAD_STATE);
-    if (!dsdn_zero32(w->receipt)) return DSDN_UNMET(USAGE_KNOWN);
+    if (!dsdn_zero32(w->receipt)) return DSDN_UNMET_BY(s, USAGE_KNOWN, w->receipt);
     if (u->period_start < w->assigned_ms || u->period_end <= u->period_start || u->period_end > w->done_ms)
         return DSDN_UNMET(USAGE_PERIOD);
     const struct dsdn_work_use may = dsdn_work_use_most(w, dsdn_execution_at(s, execution), u->period_end - u->period_start);

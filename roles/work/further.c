@@ -3,6 +3,7 @@
  * A further node says its result before the first one does, and sealed: nobody can copy what he has not
  * computed. */
 #include "log/hash.h"
+#include "roles/blame.h"
 #include "roles/reducers.h"
 #include "roles/work/work.h"
 
@@ -91,7 +92,7 @@ dsdn_outcome dsdn_reduce_redundant_result_posted(struct dsdn_context *c,
         return dsdn_equal32(e->result, second ? known->second_result : known->third_result)
                    ? DSDN_RESULT(NO_EFFECT)
                    : DSDN_RESULT(CONFLICT);
-    if (known->state != DSDN_WORK_ASSIGNED) return DSDN_UNMET(WORKLOAD_STATE);
+    if (known->state != DSDN_WORK_ASSIGNED) return DSDN_UNMET_BY(s, WORKLOAD_STATE, known->state);
     if (dsdn_v3(c)) return dsdn_crew_post(c, row, e->result);
     /* To find them may take a walk past a thousand nodes, and nobody pays for what is refused. */
     uint32_t author = dsdn_node_find(s, c->author);

@@ -3,6 +3,7 @@
  *
  * They have a ring of their own, so that a few of them are found among many that only store. */
 #include "roles/attestation/effects.h"
+#include "roles/blame.h"
 #include "roles/book/effects.h"
 #include "roles/book/queries.h"
 #include "roles/chain/effects.h"
@@ -36,7 +37,8 @@ dsdn_outcome dsdn_reduce_worker_declared(struct dsdn_context *c, const struct ds
     if (!dsdn_equal32(c->author, e->node_id)) return DSDN_RESULT(NOT_AUTHORISED);
     uint32_t node = dsdn_node_find_hashed(s, e->node_id, c->hash[0]);
     if (node == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
-    if (dsdn_node_at(s, node)->role != DSDN_NODE_ROLE_STORAGE) return DSDN_UNMET(NODE_ROLE);
+    if (dsdn_node_at(s, node)->role != DSDN_NODE_ROLE_STORAGE)
+        return DSDN_UNMET_BY(s, NODE_ROLE, dsdn_node_at(s, node)->role);
     if (dsdn_worker_said(s, e)) return DSDN_RESULT(NO_EFFECT);
     if (!dsdn_book_covered(s, e)) return DSDN_UNMET(SLOTS_COMMITTED);
 

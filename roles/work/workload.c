@@ -1,4 +1,5 @@
 /* workload.c: from the order to the node that has it (docs/rules/work.md, "Work"). */
+#include "roles/blame.h"
 #include "roles/book/effects.h"
 #include "roles/book/queries.h"
 #include "roles/chain/effects.h"
@@ -116,8 +117,8 @@ dsdn_outcome dsdn_reduce_workload_submitted(struct dsdn_context *c, const struct
     dsdn_outcome outcome = shape(c, e);
     if (!outcome) outcome = terms(c, e);
     if (outcome) return outcome;
-    if (dsdn_capped_add(e->max_fee.units, dsdn_price_of(c, 1)) > dsdn_chain_spendable(s, c->author, c->time_ms))
-        return DSDN_UNMET(BALANCE_TOO_LOW);
+    uint64_t needs = dsdn_capped_add(e->max_fee.units, dsdn_price_of(c, 1));
+    if (needs > dsdn_chain_spendable(s, c->author, c->time_ms)) return dsdn_author_short_of(c, needs);
 
     dsdn_price(c, 1); /* it is there */
     struct dsdn_row_workload *w = dsdn_workload_edit_indexed(s, dsdn_workload_insert(s, key));
@@ -174,7 +175,7 @@ dsdn_outcome dsdn_reduce_workload_assigned(struct dsdn_context *c, const struct 
     const struct dsdn_row_workload *known = dsdn_workload_at(s, row);
     if (known->state == DSDN_WORK_ASSIGNED && dsdn_equal32(known->node, e->node) && known->due_ms == e->deadline)
         return DSDN_RESULT(NO_EFFECT);
-    if (known->state != DSDN_WORK_QUEUED) return DSDN_UNMET(WORKLOAD_STATE);
+    if (known->state != DSDN_WORK_QUEUED) return DSDN_UNMET_BY(s, WORKLOAD_STATE, known->state);
     if (e->deadline <= c->time_ms || e->deadline > known->deadline) return DSDN_UNMET(DEADLINE_PAST);
     uint32_t workers[DSDN_WORK_SEATS], cnt = planned(c, known, workers);
     if (!cnt || !dsdn_equal32(dsdn_worker_at(s, workers[0])->node, e->node)) return DSDN_UNMET(NOT_PLANNED);
@@ -246,7 +247,7 @@ dsdn_outcome dsdn_reduce_workload_failed(struct dsdn_context *c, const struct ds
     if (!dsdn_from_authority(c) && !dsdn_equal32(c->author, known->node) && !dsdn_work_awaits(known, c->author))
         return DSDN_RESULT(NOT_AUTHORISED);
     bool late = known->state == DSDN_WORK_QUEUED && (known->deadline <= c->time_ms || dsdn_contract_lapsed(c->state, known));
-    if (known->state != DSDN_WORK_ASSIGNED && !late) return DSDN_UNMET(WORKLOAD_STATE);
+    if (known->state != DSDN_WORK_ASSIGNED && !late) return DSDN_UNMET_BY(c->state, WORKLOAD_STATE, known->state);
     if (late)
         dsdn_work_fail(c, row);
     else if (dsdn_from_authority(c))
@@ -261,7 +262,7 @@ dsdn_outcome dsdn_reduce_workload_cancelled(struct dsdn_context *c, const struct
     uint32_t row = dsdn_workload_find_hashed(c->state, e->workload, c->hash[0]);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(WORKLOAD_UNKNOWN);
     const struct dsdn_row_workload *known = dsdn_workload_at(c->state, row);
-    if (!dsdn_equal32(c->author, known->submitter)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_equal32(c->author, known->submitter)) return DSDN_RESULT_BY(c->state, NOT_AUTHORISED, known->submitter);
     const struct dsdn_row_auction *auction = dsdn_auction_of(c->state, e->workload);
     if (known->state != DSDN_WORK_QUEUED || (auction && auction->bids)) return DSDN_UNMET(WORKLOAD_STATE);
 

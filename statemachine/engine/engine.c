@@ -560,7 +560,8 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     if (!rc && needs_guard(e)) rc = dsdn_guard_prepare(e, p, dsdn_version_at(s, &tick), error);
     if (rc) return dsdn_error_in(error, h->sequence), rc;
     if (s->changes) dsdn_changes_forget(s);
-    if (s->movements) e->movements = (struct dsdn_movements){.list = e->movements.list, .cap = e->movements.cap};
+    if (s->movements)
+        e->movements = (struct dsdn_movements){.list = e->movements.list, .cap = e->movements.cap, .blame = e->movements.blame};
     read_ahead(e, p);
     for (uint32_t k = 0; k < AHEAD_SLOTS && k < p->op_cnt; k++) prefetch_slots(s, &p->ops[k]);
 

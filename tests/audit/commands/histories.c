@@ -145,11 +145,11 @@ static void a_rejection_is_explained_by_the_state_that_the_event_met(void **stat
         {"node-status", "1.0.3", "    status             Active  (since 1.0.0)\n"},
         {"node-status", "1.0.3", "APPROVALS_UNEXPECTED: an event from the sequencer must not carry approvals\n"},
         {"transfer-refused", "0.0.6", "    balance            10000000000\n"},
-        {"transfer-refused", "0.0.6", "\npossibly blocked by:\n"},
+        {"transfer-refused", "0.0.6", "\nblocked by:\n"},
         {"heartbeat-limit", "1.0.0", "it would have been applied without event 0.1.0\n"},
         /* Other rows have columns with words of these codes. */
-        {"v4-jail", "0.1.0", "REPORT_WINDOW: no single value"},
-        {"v5-book", "9.0.0", "CONTRACT_ENDED: no single value"},
+        {"v4-jail", "0.1.0", "REPORT_WINDOW: that window has ended\n"},
+        {"v5-book", "9.0.0", "CONTRACT_ENDED: state of the contract is breached\n"},
         /* A row has a column with the name of one of the event's fields. */
         {"stake-role", "3.0.1", "STAKE_OWNER: a validator can only be staked by itself\n"},
         {"replica-removal", "1.1.6", "NODE_NOT_CLOSED: the node has not been deregistered\n"},
@@ -166,6 +166,62 @@ static void a_rejection_is_explained_by_the_state_that_the_event_met(void **stat
     succeeds(audit_why, ON(FIXTURE("placement-zone-moves"), .event = "1.1.1", .format = "story"));
     assert_int_equal(count_of(last.out, "\n  zone "),
                      2); /* the one that the event names, and that of the node */
+}
+
+static void a_shortfall_names_the_row_that_is_short_and_both_amounts(void **state)
+{
+    static const struct {
+        const char *fixture, *event, *table, *verdict;
+    } rows[] = {
+        {"transfer-refused", "0.0.6", "account", "account 36989748a729e4ac can spend 100 tokens, but needs 100.01\""},
+        {"row-fee", "1.0.0", "account", "account 0b4ddb06c5bdf3b2 can spend 1001 tokens, but needs 1001.0001\""},
+        {"workload-refused", "1.0.4", "account", "account 2af64b723a6d8809 can spend 1 tokens, but needs 2\""},
+        {"v4-treasury-grant", "2.0.0", "account", "2031 tokens, because the rest still vests, but needs 2031.00000001\""},
+        /* The fee is refused before any event of the transaction runs. */
+        {"v3-free-events", "1.0.2", "account", "account 2303d25d91204afd can spend 0.00169599 tokens, but needs 0.00317824\""},
+        /* Somebody else has a stake on the same node. */
+        {"stake-stranger", "3.0.0", "stake", "stake bbd1bc46de6aad5f/2303d25d91204afd has 501 tokens, but the event withdraws"},
+        {"stake-stranger", "2.2.0", "stake", "stake bbd1bc46de6aad5f/0b4ddb06c5bdf3b2 has 499.99999999 tokens, but the minimum is 500"},
+        {"v3-rent-free", "1.0.2", "lease", "can spare 0.99995442 tokens, but the event withdraws 1; it would have been"},
+        {"v4-faucet", "0.0.7", "faucet", "faucet 651c0bf72ea6e45a pays at most 1000 tokens"},
+        {"transfer-refused", "0.0.4", NULL, "FEE_ABOVE_MAX: the fee is 0.01 tokens, but max_fee is 0\""},
+        {"paid-work", "1.0.0", NULL, "RENT_MISSING: lease 37144878a119542a does not exist\""},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        succeeds(audit_why, ON(formatted(FIXTURE("%s"), rows[i].fixture), .event = rows[i].event));
+        says(rows[i].verdict);
+        assert_int_equal(json_array_size(member("in_the_way")), rows[i].table != NULL);
+        if (rows[i].table) has_string("in_the_way.0.table", rows[i].table);
+        has("about", "[]");
+    }
+    has_string("missing.0.table", "lease");
+}
+
+/* The payee's row is the first that a Transfer touches, and the payer's own gas was the last to change its balance. */
+static void an_overdraft_does_not_blame_the_payee(void **state)
+{
+    (void)state;
+    succeeds(audit_why, ON(DSDN_SOURCE_DIR "/examples/celestia-network/log.dsdn", .event = "16.0.1"));
+    assert_int_equal(json_array_size(member("in_the_way")), 1);
+    assert_true(json_equal(member("in_the_way.0.key"), member("event.author")));
+    has_string("in_the_way.0.value", "1499534080");
+    has_string("made_by.seq", "15");
+}
+
+static void without_a_hint_the_rows_are_listed_and_none_is_blamed(void **state)
+{
+    (void)state;
+    succeeds(audit_why, ON(FIXTURE("stake-role"), .event = "3.0.1"));
+    has("in_the_way", "[]");
+    has_string("about.0.table", "stake");
+    succeeds(audit_why, ON(FIXTURE("stake-role"), .event = "3.0.1", .format = "story"));
+    assert_int_equal(count_of(last.out, "\n  account "), 2);
+    omits("blocked by");
+    /* The rule's check of the stake has failed with another code than the event. */
+    succeeds(audit_why, ON(FIXTURE("stake-owner"), .event = "1.1.0"));
+    has("missing", "[]");
+    has("in_the_way", "[]");
 }
 
 static void a_duplicate_names_the_transaction_that_was_admitted(void **state)
@@ -282,6 +338,9 @@ int test_histories(void)
         cmocka_unit_test(only_a_wrong_proof_for_a_draw_counts),
         cmocka_unit_test(earnings_name_a_receipt_that_was_paid_by_a_deadline),
         cmocka_unit_test(a_rejection_is_explained_by_the_state_that_the_event_met),
+        cmocka_unit_test(a_shortfall_names_the_row_that_is_short_and_both_amounts),
+        cmocka_unit_test(an_overdraft_does_not_blame_the_payee),
+        cmocka_unit_test(without_a_hint_the_rows_are_listed_and_none_is_blamed),
         cmocka_unit_test(a_duplicate_names_the_transaction_that_was_admitted),
         cmocka_unit_test(whatif_lists_a_thousand_changes_and_counts_the_rest),
         cmocka_unit_test(a_wrong_proof_counts_by_the_state_that_it_met),
