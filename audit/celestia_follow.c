@@ -33,6 +33,7 @@ static int take_events(struct feed *f, uint64_t height, struct dsdn_error *error
         if (e.kind == DSDN_FOLLOW_APPLIED) f->events += e.events;
         if (e.kind == DSDN_FOLLOW_APPLIED) signed_headers_applied(&f->headers, e.sequence, e.hash);
         if (!rc && e.error.code && about_the_log(e.error.code)) rc = note(f, &e, height, error);
+        certified_event(&f->facts->certified, f->follow, &e);
         if (f->closing) closing_event(f->closing, &e);
         if (!rc && f->event) rc = f->event(f->listener, &e, error);
         if (!rc && e.kind == DSDN_FOLLOW_HALTED) {
@@ -110,6 +111,7 @@ static int feed_heights(struct feed *f, struct dsdn_error *error)
         if (f->height) rc = f->height(f->listener, &h, error);
         if (!rc) rc = dsdn_follow_height(f->follow, &h, error);
         if (!rc) rc = signed_headers_read(&f->headers, f->follow, &h, f->conduct, error);
+        if (!rc) certified_height(&f->facts->certified, f->follow, &h);
         int told = take_events(f, want, rc ? NULL : error);
         f->torn = rc || told;
         if (rc || told) return rc ? rc : told;
@@ -150,6 +152,7 @@ int feed_run(struct feed *f, struct dsdn_error *error)
 {
     struct dsdn_error late = DSDN_ERROR_INIT;
     if (f->headers.watcher) dsdn_follow_use_copy(f->follow, f->headers.watcher->copy);
+    certified_begin(&f->facts->certified, f->follow, f->facts->da_start);
     int rc = feed_heights(f, error);
     dsdn_follow_forget_ahead(f->follow);
     if (f->progress) progress_hide(f->progress);

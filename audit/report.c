@@ -8,6 +8,7 @@
 #include "audit/trust_json.h"
 #include "audit/conduct_text.h"
 #include "audit/recheck.h"
+#include "audit/report_outages.h"
 #include "audit/run.h"
 #include "audit/summary.h"
 #include "audit/votes.h"
@@ -491,6 +492,7 @@ int report_page(struct run *run, int rc, const struct dsdn_error *failure, struc
     dsdn_text_key(t, "run");
     put_report(t, run, rc, failure);
     picture_members(run->picture, t, newest_catalogue(run));
+    report_outages(run, t);
     recovery_member(&run->recovery, run->session.engine, t);
     dsdn_text_close(t, '}');
     dsdn_text_line(t);

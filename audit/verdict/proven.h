@@ -6,6 +6,7 @@
 #ifndef DSDN_AUDIT_VERDICT_PROVEN_H
 #define DSDN_AUDIT_VERDICT_PROVEN_H
 
+#include "audit/heights/certified.h"
 #include "audit/verdict/pins.h"
 #include "log/sequencer.h"
 
@@ -33,6 +34,7 @@ struct da_facts {
     uint32_t warning_cnt;
     char gap[160];           /* "": none; else why the heights behind `complete` are not proved */
     struct dsdn_error alarm; /* the first one of the follower that is about the log; code 0: none */
+    struct certified certified;
 };
 
 /* The state to which the audit has applied its first batch. */

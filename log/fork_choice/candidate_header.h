@@ -9,4 +9,7 @@
 const uint8_t *dsdn_sequencer_candidate_hash(const struct dsdn_sequencer *s, uint64_t sequence,
                                              const uint8_t head[DSDN_BATCH_FIXED_LEN]);
 
+/* The header of an applied batch that is not settled, for as long.  NULL: there is none. */
+const uint8_t *dsdn_sequencer_applied_header(const struct dsdn_sequencer *s, uint64_t sequence);
+
 #endif

@@ -1,4 +1,5 @@
 #include "log/codec/batch_form.h"
+#include "log/fork_choice/candidate_header.h"
 #include "log/fork_choice/sequencer_state.h"
 
 #include <stdlib.h>
@@ -399,6 +400,12 @@ bool dsdn_sequencer_facts(const struct dsdn_sequencer *s, uint64_t sequence, str
         .provisional = dsdn_fork_choice_validity(s->fork, node) == DSDN_PROVISIONAL,
     };
     return true;
+}
+
+const uint8_t *dsdn_sequencer_applied_header(const struct dsdn_sequencer *s, uint64_t sequence)
+{
+    uint32_t node = applied_at(s, sequence);
+    return node == DSDN_FORK_NONE ? NULL : s->held[node].head;
 }
 
 uint64_t dsdn_sequencer_settled(const struct dsdn_sequencer *s)

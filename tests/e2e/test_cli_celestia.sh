@@ -128,6 +128,7 @@ says "verdict:      valid: batches 0 to $((batches - 1)) are the network's canon
 # shellcheck disable=SC2086
 run 0 report $source --json
 says "\"as_of\":{\"height\":$head," out
+says '"outages":{"certified":[],"unknown":[],"declared":[]}' out
 until_says "batch $((batches - 1)): 15000 events so far, no problems" told
 kill -INT $pid
 wait $pid || fail "--follow ends with $?: $(tail -c 600 told)"
@@ -214,6 +215,10 @@ run 0 --verify $source --state state --to height:$((start + 4))
 run 0 --verify $source --state state --json
 says "\"root\":\"$root\"" out
 says '"assurance":"canonical"' out
+# shellcheck disable=SC2086
+run 0 report $source --state state --json
+says '"outages":{"certified":[],"unknown":[{"first":0,' out
+says "did not read their heights" out
 run 0 --verify state --expect-root "$root"
 run 0 checkpoint create state --at seq:5 -o five.ckp
 # shellcheck disable=SC2086

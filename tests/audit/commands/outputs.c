@@ -1,4 +1,5 @@
 /* What the commands share: their outputs, the kinds of source, and saved progress. */
+#include "audit/heights/certified.h"
 #include "tests/audit/commands/rig.h"
 #include "tests/support/skip.h"
 
@@ -159,6 +160,49 @@ static void a_capsule_has_the_archive_and_its_report(void **state)
 static int small_capsule(const struct audit_options *options, struct dsdn_error *error)
 {
     return capsule_within(options, 8192, error);
+}
+
+static void a_report_lists_each_outage_or_says_that_it_cannot(void **state)
+{
+    static const char recording[] = DSDN_SOURCE_DIR "/examples/celestia-network/log.dsdn";
+#define TRUSTED                                                                                              \
+    .genesis = DSDN_SOURCE_DIR "/examples/celestia-network/genesis.json", .json = true, .output = "-",       \
+    .trusted_header = "288:819d6c556662b775b8502d557f6d80450dd96e731716443332372b538aa9697e"
+    static const uint64_t stretches[][3] = {{50, 55, 182}, {61, 61, 223}, {64, 65, 274}};
+    (void)state;
+    succeeds(audit_report, ON(recording, TRUSTED));
+    assert_int_equal(json_array_size(member("outages.certified")), COUNT(stretches));
+    for (size_t i = 0; i < COUNT(stretches); i++) {
+        has_number(formatted("outages.certified.%zu.first", i), stretches[i][0]);
+        has_number(formatted("outages.certified.%zu.last", i), stretches[i][1]);
+        has_number(formatted("outages.certified.%zu.height", i), stretches[i][2]);
+    }
+    has("outages.unknown", "[]");
+    has_number("outages.declared.0.last_height", 163);
+
+    succeeds(audit_report, ON(recording, TRUSTED, .from = "seq:56", .to = "seq:63"));
+    assert_int_equal(json_array_size(member("outages.certified")), 1);
+    has_number("outages.certified.0.first", 61);
+
+    succeeds(audit_report, ON(FIXTURE("primary-direct"), .json = true, .output = "-"));
+    has("outages.certified", "[]");
+    has_number("outages.unknown.0.first", 0);
+    assert_true(json_equal(member("outages.unknown.0.last"), member("run.last_seq")));
+}
+
+static void certified_batches_join_in_any_order_and_the_oldest_make_room(void **state)
+{
+    static struct certified c;
+    static const uint64_t order[] = {7, 3, 5, 4, 4, 9, 6, 3};
+    (void)state;
+    for (size_t i = 0; i < COUNT(order); i++)
+        certified_add(&c, &(struct certified_stretch){order[i], order[i], order[i], order[i], order[i], order[i] == 5});
+    const struct certified_stretch *s = c.stretches;
+    assert_true(c.cnt == 2 && s->first == 3 && s->last == 7 && s->from_ms == 3 && s->to_ms == 7 && s->height == 3);
+    assert_true(s->emergency && s[1].first == 9 && !s[1].emergency && !c.known_from);
+    for (uint64_t i = 0; i < CERTIFIED_STRETCHES_MAX - 2; i++)
+        certified_add(&c, &(struct certified_stretch){.first = 20 + 2 * i, .last = 20 + 2 * i});
+    assert_true(c.overflowed && c.known_from == 8 && s->first == 9);
 }
 
 static void a_capsule_says_so_if_the_proofs_do_not_fit(void **state)
@@ -778,6 +822,8 @@ int test_outputs(void)
         cmocka_unit_test(only_force_replaces_a_file),
         cmocka_unit_test(a_report_that_cannot_be_written_is_a_failure),
         cmocka_unit_test(a_capsule_has_the_archive_and_its_report),
+        cmocka_unit_test(a_report_lists_each_outage_or_says_that_it_cannot),
+        cmocka_unit_test(certified_batches_join_in_any_order_and_the_oldest_make_room),
         cmocka_unit_test(a_capsule_says_so_if_the_proofs_do_not_fit),
         cmocka_unit_test(the_report_has_the_hashes_that_were_asked_for),
         cmocka_unit_test(checkpoints_are_listed_as_text),
