@@ -1,8 +1,6 @@
 #include "client/money/faucet.h"
 
-#include "adapters/p2p/beacons.h"
-#include "adapters/p2p/discovery.h"
-#include "adapters/p2p/faucet_exchange.h"
+#include "client/coordinator_peers.h"
 #include "client/light.h"
 #include "log/json_value.h"
 #include "log/typed.h"
@@ -22,10 +20,8 @@ struct asking {
     struct dsdn *a;
     struct faucet_request request;
     uint64_t deadline_ms, search_end_ms;
-    const char *url; /* of the coordinator that is being asked; NULL: it is this peer */
-    uint8_t peer[32];
-    struct ip_port peer_address;
-    struct faucet_call call;
+    const char *url; /* of the coordinator that is being asked; NULL: it is the peer of `round` */
+    struct coordinator_round round;
     struct dsdn_json_document response; /* of the last request, if it succeeded */
     struct faucet_payment *payment;
     bool decided; /* the log has the payment, with this outcome */
@@ -118,47 +114,24 @@ static int ask_url(struct asking *q, struct dsdn_error *error)
 
 static int ask_peer(struct asking *q, struct dsdn_error *error)
 {
-    const struct faucet_response *response = &q->call.response;
-    int rc = DSDN_OK;
-    faucet_call_start(&q->call, q->a->peers.p2p->swarm, q->peer, &q->peer_address, &q->request);
-    while (!rc && !q->call.done) rc = agent_turn(q->a, TURN_MS, error);
+    const struct coordinator_call *call = &q->round.call;
+    const struct coordinator_request request = faucet_request_encode(&q->request);
+    int rc = client_round_ask(q->a, &q->round, &request, error);
     if (rc) return rc;
-    if (q->call.status == SWARM_UNSUPPORTED) return fail_no_faucet(error);
-    if (q->call.status != SWARM_OK) return fail_no_response(q, "the coordinator", "no response", error);
-    return read_response(q, response->status, (struct dsdn_view){response->json, response->len}, error);
+    if (call->status == SWARM_UNSUPPORTED) return fail_no_faucet(error);
+    if (call->status != SWARM_OK) return fail_no_response(q, "the coordinator", "no response", error);
+    return read_response(q, call->response.status,
+                         (struct dsdn_view){call->response.json, call->response.len}, error);
 }
 
-/* Moves q->peer to the coordinator with the next higher key.  The address book changes between calls. */
-static bool next_coordinator(struct asking *q)
-{
-    const struct p2p *p = q->a->peers.p2p;
-    const struct book *book = discovery_book(p->discovery);
-    for (uint32_t i = 0; i < book->cnt; i++) {
-        const struct book_entry *e = book->entries[i];
-        if (memcmp(e->key, q->peer, 32) <= 0 || !beacons_is_coordinator(p->beacons, e->key)) continue;
-        memcpy(q->peer, e->key, 32);
-        q->peer_address = e->address;
-        return true;
-    }
-    return false;
-}
-
-/* Peers do not relay these requests, so it makes no difference which release they run. */
 static int find_among_peers(struct asking *q, struct dsdn_error *error)
 {
-    const struct p2p *p = q->a->peers.p2p;
-    uint32_t without_faucet = 0;
     int rc = DSDN_E_NOT_FOUND;
     q->url = NULL;
-    memset(q->peer, 0, 32);
-    while (rc == DSDN_E_NOT_FOUND && next_coordinator(q)) {
-        rc = ask_peer(q, error);
-        without_faucet += q->call.status == SWARM_UNSUPPORTED;
-    }
+    q->round = (struct coordinator_round){.unsupported_cnt = 0};
+    while (rc == DSDN_E_NOT_FOUND && client_round_next(q->a, &q->round)) rc = ask_peer(q, error);
     if (rc != DSDN_E_NOT_FOUND) return rc;
-    if (without_faucet && without_faucet >= beacons_coordinator_count(p->beacons))
-        return fail_no_faucet(error);
-    discovery_insist(p->discovery, ROLE_COORDINATOR, SEARCH_MS);
+    if (!client_round_may_repeat(q->a, &q->round)) return fail_no_faucet(error);
     return dsdn_fail(
         error, clock_ticks() < q->search_end_ms ? DSDN_E_AGAIN : DSDN_E_NOT_FOUND,
         "no coordinator with a faucet can be reached; try again later, or pass its URL as --coordinator");
@@ -243,9 +216,7 @@ int client_faucet(struct dsdn *a, const uint8_t address[32], uint64_t units, str
     q.search_end_ms = clock_ticks() + SEARCH_MS;
     a->applied = on_applied;
     a->self = &q;
-    int rc = a->peers.p2p ? swarm_add(a->peers.p2p->swarm, &faucet_client_protocol, &q.call, error) : DSDN_OK;
-    if (!rc) rc = ask(&q, error);
-    if (a->peers.p2p) swarm_remove(a->peers.p2p->swarm, &faucet_client_protocol);
+    int rc = ask(&q, error);
     for (q.deadline_ms = clock_ticks() + a->timeout_ms; !rc && !(rc = agent_need_votes(a, error)) && !q.decided;)
         rc = clock_ticks() < q.deadline_ms ? agent_turn(a, 1000, error)
                                            : dsdn_fail(error, DSDN_E_AGAIN,

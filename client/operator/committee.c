@@ -1,5 +1,6 @@
 #include "client/operator/committee.h"
 
+#include "client/coordinator_peers.h"
 #include "client/operator/survey.h"
 #include "client/work/workloads.h"
 #include "log/json_value.h"
@@ -138,6 +139,48 @@ static int read_receipt(struct dsdn *a, void *self, struct dsdn_view body, struc
     return dsdn_fail(error, DSDN_E_PROOF, "a coordinator has sent the receipt of another workload");
 }
 
+/* The errors are those of `ask`. */
+static int ask_peers(struct dsdn *a, struct wanted *w, struct dsdn_error *error)
+{
+    const struct coordinator_request request = receipt_request_encode(w->workload);
+    struct coordinator_round round = {.unsupported_cnt = 0};
+    const struct coordinator_response *response = &round.call.response;
+    struct dsdn_error refused = DSDN_ERROR_INIT;
+    bool is_behind = false;
+    while (client_round_next(a, &round)) {
+        int rc = client_round_ask(a, &round, &request, error);
+        if (rc) return rc;
+        if (round.call.status != SWARM_OK) continue;
+        if (response->status != 200)
+            is_behind = true;
+        else if (!read_receipt(a, w, (struct dsdn_view){response->json, response->len}, &refused))
+            return DSDN_OK;
+    }
+    const bool may_repeat = client_round_may_repeat(a, &round);
+    if (is_behind) return dsdn_fail(error, DSDN_E_AGAIN, "no coordinator can sign the receipt yet; try again later");
+    if (refused.code) return client_fail(error, &refused);
+    if (round.unsupported_cnt)
+        return dsdn_fail(error, may_repeat ? DSDN_E_AGAIN : DSDN_E_INCOMPLETE,
+                         "the coordinators that answer run release 0.4.0 or earlier, and give receipts only over HTTP; "
+                         "pass the URL of one as --coordinator");
+    return dsdn_fail(error, DSDN_E_AGAIN, "no coordinator can be reached; try again later, or pass the URL of one as --coordinator");
+}
+
+/* URLs come first, because somebody has chosen them. */
+static int ask_for_receipt(struct dsdn *a, struct wanted *w, struct dsdn_error *error)
+{
+    struct dsdn_error by_peers = DSDN_ERROR_INIT;
+    char hex[65], path[128];
+    dsdn_hex_encode(w->workload, 32, hex);
+    (void)snprintf(path, sizeof path, "/receipt/%s/optimistic", hex);
+    const int rc = ask(a, path, read_receipt, w, error);
+    if (!rc || rc == DSDN_E_INTERRUPTED || !a->peers.p2p) return rc;
+    const int peers_rc = ask_peers(a, w, &by_peers);
+    if (!peers_rc) return DSDN_OK;
+    const bool urls_say_more = a->coordinators.cnt && (rc == DSDN_E_AGAIN || peers_rc == DSDN_E_INCOMPLETE);
+    return urls_say_more && peers_rc != DSDN_E_INTERRUPTED ? rc : client_fail(error, &by_peers);
+}
+
 /* AGAIN: not yet. */
 static int check_billed(const struct dsdn_state *s, const uint8_t workload[32], struct dsdn_error *error)
 {
@@ -161,9 +204,6 @@ int client_receipt_fetch(struct dsdn *a, const uint8_t workload[32], struct dsdn
 {
     struct wanted w = {.workload = workload};
     struct dsdn_error why = DSDN_ERROR_INIT;
-    char hex[65], path[128];
-    dsdn_hex_encode(workload, 32, hex);
-    (void)snprintf(path, sizeof path, "/receipt/%s/optimistic", hex);
     int rc = client_workloads_wait(a, workload, error);
     if (rc) return rc;
     uint64_t end_ms = clock_ticks() + a->timeout_ms;
@@ -171,7 +211,7 @@ int client_receipt_fetch(struct dsdn *a, const uint8_t workload[32], struct dsdn
         if ((rc = pause_briefly(a, error))) return rc;
     if (rc) return client_fail(error, &why);
     end_ms = clock_ticks() + (a->timeout_ms < LAG_MS ? a->timeout_ms : LAG_MS);
-    while ((rc = ask(a, path, read_receipt, &w, &why)) == DSDN_E_AGAIN && clock_ticks() < end_ms)
+    while ((rc = ask_for_receipt(a, &w, &why)) == DSDN_E_AGAIN && clock_ticks() < end_ms)
         if ((rc = pause_briefly(a, error))) return rc;
     if (rc) return client_fail(error, &why);
     dsdn_text_open(document, '{');

@@ -59,6 +59,7 @@ struct coordinator {
     struct joining joining;
     struct prober prober;
     struct faucet faucet;
+    struct receipt_server receipt_server;
     struct validating validating;
     const struct dsdn_catalogue *catalogue;
     struct ledger *ledger; /* NULL: the catalogue is the storage network's (ledger.h) */

@@ -351,7 +351,7 @@ void faucet_pay(void *self, struct dsdn_request *r)
 
 /* ---- over peer links ---- */
 
-static void answer_peer(void *self, const struct faucet_request *request, struct faucet_response *response)
+static void answer_peer(void *self, const struct faucet_request *request, struct coordinator_response *response)
 {
     struct coordinator *c = self;
     struct exchange x = {.request = *request};
@@ -366,7 +366,7 @@ static void answer_peer(void *self, const struct faucet_request *request, struct
         end_json(&x);
     }
     response->status = (uint16_t)x.status;
-    response->len = x.json.len <= sizeof response->json ? x.json.len : 0;
+    response->len = x.json.len <= FAUCET_JSON_MAX ? x.json.len : 0;
     if (response->len) memcpy(response->json, x.json.bytes, response->len);
     dsdn_text_free(&x.json);
 }

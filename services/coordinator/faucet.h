@@ -5,7 +5,7 @@
 #ifndef DSDN_SERVICES_COORDINATOR_FAUCET_H
 #define DSDN_SERVICES_COORDINATOR_FAUCET_H
 
-#include "adapters/p2p/faucet_exchange.h"
+#include "adapters/p2p/coordinator_exchange.h"
 #include "log/sign.h"
 #include "net/server.h"
 

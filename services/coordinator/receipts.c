@@ -40,22 +40,60 @@ void receipts_applied(struct coordinator *c, const struct dsdn_state *s, const s
     }
 }
 
+/* ---- optimistic receipts ---- */
+
+/* The caller frees the document, also after a failure. */
+static int issue(struct coordinator *c, const uint8_t id[32], struct dsdn_text *document, struct dsdn_error *error)
+{
+    struct dsdn_optimistic receipt;
+    const struct dsdn_sign_key *key = c->committee ? committee_member_key(c->committee) : &c->key;
+    dsdn_text_init(document, DSDN_OPTIMISTIC_TEXT_MAX, 0);
+    int rc = dsdn_optimistic_issue(host_state(&c->host), id, key, &receipt, error);
+    if (rc) return rc;
+    dsdn_text_open(document, '{');
+    dsdn_optimistic_write(&receipt, document);
+    dsdn_text_close(document, '}');
+    dsdn_text_line(document);
+    return DSDN_OK;
+}
+
 void receipts_serve_optimistic(void *self, struct dsdn_request *r)
 {
-    struct coordinator *c = self;
-    struct dsdn_optimistic receipt;
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct dsdn_text t;
-    const struct dsdn_sign_key *key = c->committee ? committee_member_key(c->committee) : &c->key;
-    int rc = dsdn_optimistic_issue(host_state(&c->host), r->values[0].id, key, &receipt, &why);
-    if (rc) {
-        api_refuse(r, rc == DSDN_E_NOT_FOUND ? API_RECEIPT_UNKNOWN : API_NO_SEAT, why.message);
+    int rc = issue(self, r->values[0].id, &t, &why);
+    if (!rc) {
+        dsdn_answer_text(r, 200, "application/json", &t);
         return;
     }
-    dsdn_text_init(&t, DSDN_OPTIMISTIC_TEXT_MAX, 0);
-    dsdn_text_open(&t, '{');
-    dsdn_optimistic_write(&receipt, &t);
-    dsdn_text_close(&t, '}');
-    dsdn_text_line(&t);
-    dsdn_answer_text(r, 200, "application/json", &t);
+    dsdn_text_free(&t);
+    api_refuse(r, rc == DSDN_E_NOT_FOUND ? API_RECEIPT_UNKNOWN : API_NO_SEAT, why.message);
+}
+
+/* As over HTTP, nothing is signed on the basis of a state that is not current. */
+static void answer_peer(void *self, const uint8_t id[32], struct coordinator_response *response)
+{
+    struct coordinator *c = self;
+    struct dsdn_text t;
+    response->status = 503;
+    if (!c->host.has_state || c->host.calling) return;
+    int rc = issue(c, id, &t, NULL);
+    if (rc == DSDN_E_NOT_FOUND) response->status = 404;
+    if (!rc && !t.failed && t.len <= sizeof response->json) {
+        response->status = 200;
+        response->len = t.len;
+        memcpy(response->json, t.bytes, t.len);
+    }
+    dsdn_text_free(&t);
+}
+
+int receipts_serve_peers(struct coordinator *c, struct dsdn_error *error)
+{
+    c->receipt_server = (struct receipt_server){answer_peer, c};
+    return c->host.p2p ? swarm_add(c->host.p2p->swarm, &receipt_server_protocol, &c->receipt_server, error) : DSDN_OK;
+}
+
+void receipts_leave_peers(struct coordinator *c)
+{
+    if (c->host.p2p) swarm_remove(c->host.p2p->swarm, &receipt_server_protocol);
 }

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 
 struct coordinator;
+struct dsdn_error;
 struct dsdn_ev_receipt_signed;
 struct dsdn_prepared;
 struct dsdn_request;
@@ -18,5 +19,9 @@ void receipts_applied(struct coordinator *c, const struct dsdn_state *s, const s
 
 /* GET /receipt/{id}/optimistic; self is the coordinator. */
 void receipts_serve_optimistic(void *self, struct dsdn_request *r);
+
+/* Between these two calls it also answers that on peer links, if there is a peer network. */
+int receipts_serve_peers(struct coordinator *c, struct dsdn_error *error);
+void receipts_leave_peers(struct coordinator *c);
 
 #endif

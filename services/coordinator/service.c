@@ -26,6 +26,7 @@ static int on_open(void *self, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_USAGE, "--tls-cert and --tls-key need --listen");
     if (!rc && o->listen) rc = serve_open(c, error);
     if (!rc) rc = faucet_serve_peers(c, error);
+    if (!rc) rc = receipts_serve_peers(c, error);
     if (!rc) rc = validating_open(c, error);
     if (rc) return rc;
     intake_from_peers(c, true);
@@ -51,6 +52,7 @@ static void on_close(void *self)
     validating_close(c);
     intake_from_peers(c, false);
     faucet_leave_peers(c);
+    receipts_leave_peers(c);
     serve_close(c);
     api_close(c);
     intake_close(&c->file);
