@@ -96,6 +96,9 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
     if (!rc) rc = dsdn_typed_plain(&text, &len, error);
     if (!rc) rc = client_submit_events(s.client, (struct dsdn_view){text, len}, (struct send_options){s.options->unsafe, own.direct}, &sent, error);
     if (rc && text && !sent.event_cnt) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    if (rc == DSDN_E_MALFORMED && text && !sent.event_cnt && s.options->coordinator)
+        (void)fputs("note: these were read as events of your storage network.  To send to a ledger, check that --coordinator answers; "
+                    "native rules also need --catalogue FILE.so\n", stderr);
     bool is_soft = !rc && s.client->soft.promise.held;
     if (!rc) printf("%s: %s, nonce %llu\n", is_soft ? "sent" : "in the log", COUNTED(sent.event_cnt, "event", "events"), (unsigned long long)sent.nonce);
     if (is_soft) report_promise(session_report(&s), &s.client->soft.promise);

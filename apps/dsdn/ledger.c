@@ -29,8 +29,19 @@ static bool names_catalogue(const struct dsdn_genesis *genesis, const char *name
     return !*name || profile.len == len || !profile.bytes[len] || profile.bytes[len] == '\n';
 }
 
-/* Keeps the genesis of --genesis, or of a home that has joined such a ledger.  A user of a storage network has joined that, or names a
- * DA layer to read from. */
+/* Only a ledger's servers have the route /ledger.  A storage network can do without its coordinators, so each is tried just once. */
+static bool serves_ledger(const struct options *o)
+{
+    enum { FAILING_S = 2 }; /* for one that answers with errors */
+    struct ledger_servers servers;
+    ledger_servers_begin(&servers, o->coordinator, FAILING_S);
+    servers.silent_end_ms = 0;
+    const bool serves = !ledger_ask(&servers, "/ledger", "", NULL, NULL) && servers.response.status == HTTP_OK;
+    response_free(&servers.response);
+    return serves;
+}
+
+/* Keeps the genesis of --genesis, or of a home that has joined such a ledger.  Otherwise the coordinator says what it is. */
 static int find_genesis(struct sending *s, bool *may_be_ledger, struct dsdn_error *error)
 {
     const struct options *o = s->options;
@@ -47,7 +58,7 @@ static int find_genesis(struct sending *s, bool *may_be_ledger, struct dsdn_erro
     if (has_joined && names_catalogue(&s->genesis, given ? given->name : "")) return DSDN_OK;
     if (has_joined) dsdn_genesis_free(&s->genesis);
     s->genesis = (struct dsdn_genesis){.bytes = NULL};
-    *may_be_ledger = given || (!has_joined && o->coordinator && (!o->da || s->request.direct));
+    *may_be_ledger = given || (o->coordinator && ((!has_joined && (!o->da || s->request.direct)) || serves_ledger(o)));
     return DSDN_OK;
 }
 

@@ -1,12 +1,13 @@
 #!/bin/bash
 # The validators, faucet and ticket of `dsdn dev`: a newcomer joins, gets tokens, adds a node and delegates, and a proposal passes.
+# The newcomer also gets a receipt, and sends to a ledger.
 # usage: test_dev_economy.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
 PATH=$(realpath "$1"):$PATH
 work=$(in_memory)
-trap 'dsdn dev stop >/dev/null; clean_up ${node:-}' EXIT
+trap 'dsdn dev stop >/dev/null; clean_up ${node:-} ${sequencer:-}' EXIT
 cd "$work" || exit 1
 unset DSDN_HOME
 export HOME=$work LANG=C DSDN_DEV=$work/dev DSDN_PORTS=$port_range DSDN_BLOCK_MS=200 DSDN_PLAYGROUND=0
@@ -53,6 +54,30 @@ await prints '1 NUSA = $0.05' dsdn balance --long || fail "there is no price: $(
 ends 0 dsdn pay "$(dsdn address --home second)" 2usd --yes
 says "40 NUSA" err
 await prints ,reward, dsdn delegations history --csv || fail "the delegation earns nothing: $(cat out err)"
+
+# ---- that home knows no coordinator's URL, and has joined a storage network
+if can_run "a receipt and a ledger" wasi; then
+    root=$tests_folder/..
+    clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first -o words.wasm "$root/docs/examples/guest/words.c"
+    echo three short words >text
+    ends 0 dsdn run words.wasm --input text --json
+    workload=$(jq -r .details.workload.id out)
+    ends 0 dsdn receipt "$workload" -o receipt.json
+    jq -e --arg workload "$workload" '.workload == $workload' receipt.json >/dev/null || fail "the receipt is $(<receipt.json)"
+    ends 0 dsdn receipt verify receipt.json
+
+    clang "@$root/sdks/ledger/c/flags.txt" -I"$root/sdks/ledger/c" -I"$root" -I"$root/examples/ledger" "$root/examples/ledger/tickets.c" -o tickets.wasm
+    port=$(free_port)
+    dsdn-coordinator serve --mock-da --catalogue tickets.wasm --data ledger --port "$port" --delay 1 --poll 20 >ledger.out 2>ledger.log &
+    sequencer=$!
+    until_says listening ledger.out
+    echo '{"type": "TicketIssued", "payload": {"seat": 7, "valid_s": 86400}}' >issue.json
+    ends 0 dsdn send issue.json --coordinator "http://127.0.0.1:$(free_port),http://127.0.0.1:$port" --timeout "$patience"
+    says "in the log: 1 event"
+    kill $sequencer && wait $sequencer
+    sequencer=
+    refuses 4 "check that --coordinator answers" dsdn send issue.json --coordinator "http://127.0.0.1:$port"
+fi
 
 # ---- an urgent proposal passes with the last vote, and the validators execute it
 ends 0 govern propose pause tariff 2d --yes
