@@ -54,9 +54,8 @@ for page in "${pages[@]}"; do
         continue
     fi
     dir=$work/$name
-    mkdir -p "$dir/tree/build/release" "$dir/home" "$dir/tmp"
-    ln -s "$DSDN_BIN" "$dir/tree/build/release/bin"
-    ln -s release "$dir/tree/build/quick"
+    mkdir -p "$dir/tree/build/quick" "$dir/home" "$dir/tmp"
+    ln -s "$DSDN_BIN" "$dir/tree/build/quick/bin" # the only build that a reader of the README has
     ln -s "$root/README.md" "$root/scripts" "$root/docs" "$root/examples" "$dir/tree/"
     cp -r "$root/replay-fixtures" "$dir/tree/"
     extract "$page" "$dir" >"$dir/commands"
