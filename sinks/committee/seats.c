@@ -280,6 +280,8 @@ int dsdn_seats_work(struct dsdn_seats *s, struct dsdn_view proposal, uint64_t ti
         batch.header.sequence != dsdn_head(state_of(s))->sequence || /* the log went on since it was made */
         !dsdn_equal32(batch.header.publisher, here.members->group_key))
         return rc;
+    /* A clock that is behind the log must not make the session outlast its turn: no other begins meanwhile. */
+    uint64_t log_ms = dsdn_head(state_of(s))->time_ms, left_ms = here.turn.ends_ms - (time_ms > log_ms ? time_ms : log_ms);
     struct dsdn_lead_work work = {
         .subject = DSDN_SUBJECT_BATCH,
         .sequence = batch.header.sequence,
@@ -288,7 +290,7 @@ int dsdn_seats_work(struct dsdn_seats *s, struct dsdn_view proposal, uint64_t ti
         .look = true,
         .height = batch.header.origin.height,
         .lag_max = (uint64_t)DSDN_SETTING(state_of(s), origin_lag_max),
-        .until_ms = now_ms + (here.turn.ends_ms - time_ms)};
+        .until_ms = now_ms + left_ms};
     dsdn_batch_message(batch.bytes, work.digest);
     s->session_next = work.sequence;
     return dsdn_lead_begin(s->lead, here.members, &work, now_ms, &s->session, error);
