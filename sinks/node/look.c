@@ -280,6 +280,8 @@ static void take(struct look *l, const struct dsdn_duty *d)
     if (!aim_of(l, d, old, &t)) {
         if (old) l->old--; /* for the second duty, or to vanish */
         bool live = d->duty == DSDN_DUTY_HOLD && dsdn_replica_at(l->v->state, d->replica)->state == DSDN_REPLICA_LIVE;
+        /* An earlier process proved it, and the check after the start passed it over.  The disk may have been replaced since. */
+        if (live && old && old->assigned && !old->proof) dsdn_node_recheck(n);
         l->held += dsdn_state_v3(l->v->state) ? live : d->reason == DSDN_DUTY_REASON_LIVE;
         return;
     }
