@@ -198,6 +198,7 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     if (!rc) rc = open_or_replace_log(f, log, error);
     if (!rc) rc = open_primary(f, options->p2p, primary, error);
     if (!rc) f->cache = height_cache_open(dir, f->genesis.hash, HEIGHT_CACHE_BYTES);
+    if (options->routes || options->shelf) height_cache_make_durable(f->cache); /* it signs batches */
     if (!rc) join_begin(&f->join, f->follow, options->url);
     f->fallback.shelf = options->shelf;
     (void)snprintf(f->layers, sizeof f->layers, "%s", options->fallback ? options->fallback : "");

@@ -19,7 +19,8 @@ struct height_cache {
     char dir[PATH_LEN];
     uint32_t crc_seed;
     uint64_t bytes, max_bytes; /* of all files */
-    bool read_only;
+    bool read_only, durable;
+    bool is_name_synced; /* of the open file */
     int fd; /* of the file that begins at height `first`; -1: none is open */
     uint64_t first, end;
     struct {
@@ -44,12 +45,27 @@ struct height_cache *height_cache_open(const char *dir, const uint8_t genesis[32
     return c;
 }
 
+void height_cache_make_durable(struct height_cache *c)
+{
+    if (c) c->durable = true;
+}
+
+static void sync_file(struct height_cache *c)
+{
+    const struct dsdn_io *io = &dsdn_io_system;
+    if (dsdn_io_sync(io, c->fd, c->dir, NULL) || c->is_name_synced) return;
+    c->is_name_synced = !dsdn_io_sync_dir(io, c->dir, NULL) && !dsdn_io_sync_parent(io, c->dir, NULL);
+}
+
 void height_cache_flush(struct height_cache *c)
 {
     size_t len = c ? c->pending.len : 0;
     if (!len) return;
     c->pending.len = 0;
-    if (!dsdn_io_write_at(&dsdn_io_system, c->fd, c->pending.bytes, len, c->end - len, c->dir, NULL)) return;
+    if (!dsdn_io_write_at(&dsdn_io_system, c->fd, c->pending.bytes, len, c->end - len, c->dir, NULL)) {
+        if (c->durable) sync_file(c);
+        return;
+    }
     c->end -= len;
     c->bytes -= len;
     for (size_t at = 0; at < HEIGHT_CACHE_SPAN; at++)
@@ -105,6 +121,7 @@ static bool open_file(struct height_cache *c, uint64_t height, bool create)
     (void)snprintf(path, sizeof path, "%s/%012" PRIu64, c->dir, first);
     c->fd = open(path, (c->read_only ? O_RDONLY : O_RDWR) | (create ? O_CREAT : 0) | O_CLOEXEC, 0600);
     c->first = first;
+    c->is_name_synced = false;
     if (c->fd >= 0 && fstat(c->fd, &st) == 0)
         index_file(c, (uint64_t)st.st_size);
     else

@@ -9,7 +9,8 @@
  *            16 time_ms u64   24 header hash[32]   56 number of blobs u32   60 blobs
  *     blob    0 index u32   4 length u32 (all ones: unreadable)   8 commitment[32]   40 bytes
  *
- * Nothing is synced and no failure is reported: a height that is missing or damaged is read from the DA node again. */
+ * No failure is reported: a height that is missing or damaged is read from the DA node again.  That may be unreachable after a power loss,
+ * and then no batch can be signed on top of one whose heights nobody has.  So the cache of a process that signs batches is durable. */
 #ifndef DSDN_SERVICES_HOST_HEIGHT_CACHE_H
 #define DSDN_SERVICES_HOST_HEIGHT_CACHE_H
 
@@ -23,6 +24,8 @@ struct height_cache;
 /* height_cache_open: past max_bytes only heights without blobs are added.  NULL: no memory.  All functions take NULL. */
 struct height_cache *height_cache_open(const char *dir, const uint8_t genesis[32], uint64_t max_bytes);
 void height_cache_close(struct height_cache *c);
+/* From now on, every write is synced. */
+void height_cache_make_durable(struct height_cache *c);
 
 /* height_cache_put collects heights, so that a run of them takes one write.  Every other function writes them first. */
 void height_cache_put(struct height_cache *c, const struct dsdn_da_height *height);

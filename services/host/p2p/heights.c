@@ -66,7 +66,8 @@ static int open_files(struct p2p *p, struct dsdn_error *error)
     if (days == P2P_HISTORY_NONE) return DSDN_OK;
     (void)snprintf(dir, sizeof dir, "%s/proofs", p->options.dir);
     const struct proof_files_options options = {
-        .dir = dir, .keep_ms = days == P2P_HISTORY_ALL ? 0 : (uint64_t)days * DAY_MS, .reserve = RESERVE, .lines = p->lines};
+        .dir = dir, .keep_ms = days == P2P_HISTORY_ALL ? 0 : (uint64_t)days * DAY_MS, .reserve = RESERVE, .lines = p->lines,
+        .durable = p->options.role == ROLE_COORDINATOR || p->options.role == ROLE_VALIDATOR};
     return proof_files_open(&options, &p->proofs, error);
 }
 

@@ -72,6 +72,7 @@ struct files {
     struct read_ahead ahead;
     int note_fd; /* -1: none */
     bool note_slot;
+    bool are_names_synced; /* those of the newest file and of the note */
     uint64_t time_ms; /* of the height that was added last */
     uint64_t unlooked; /* bytes */
     bool failing;
@@ -437,6 +438,7 @@ static int begin_file(struct files *s, uint64_t height, struct dsdn_error *error
     (void)mkdir(s->dir, 0700);
     if (!append_to_list(s, f)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a file of proofs");
     memset(o->index, 0, sizeof o->index);
+    s->are_names_synced = false;
     o->first = height;
     o->size = DATA_AT;
     rc = dsdn_io_open(s->options.io, path_of(s, &f, path), O_RDWR | O_CREAT | O_TRUNC, 0600, &o->fd, error);
@@ -513,6 +515,14 @@ static void report(struct files *s, const struct dsdn_error *why)
     s->failing = why->code != DSDN_OK;
 }
 
+/* A failure is not reported: the heights can still be served, and are usually read again after a power loss. */
+static void make_durable(struct files *s, int fd)
+{
+    const struct dsdn_io *io = s->options.io;
+    if (!s->options.durable || fd < 0 || dsdn_io_sync(io, fd, s->dir, NULL) || s->are_names_synced) return;
+    s->are_names_synced = !dsdn_io_sync_dir(io, s->dir, NULL) && !dsdn_io_sync_parent(io, s->dir, NULL);
+}
+
 static bool add(struct proof_store *store, uint64_t height, uint64_t time_ms, struct dsdn_view proof, struct dsdn_view step)
 {
     struct files *s = (struct files *)store;
@@ -527,6 +537,7 @@ static bool add(struct proof_store *store, uint64_t height, uint64_t time_ms, st
     if (!rc) s->list[s->cnt - 1].heights.last = height;
     if (rc && s->cnt && s->list[s->cnt - 1].heights.first == height) delete_file(s, s->cnt - 1);
     s->time_ms = time_ms;
+    if (!rc && step.len) make_durable(s, s->newest.fd);
     if (step.len) prune(s);
     report(s, &why);
     return !rc;
@@ -536,7 +547,9 @@ static bool add_step(struct proof_store *store, uint64_t height, struct dsdn_vie
 {
     struct files *s = (struct files *)store;
     struct open_file *o;
-    return find_entry(s, height, &o) && !write_entry(s, o, height, (struct dsdn_view){NULL, 0}, step, NULL);
+    if (!find_entry(s, height, &o) || write_entry(s, o, height, (struct dsdn_view){NULL, 0}, step, NULL)) return false;
+    make_durable(s, o->fd);
+    return true;
 }
 
 /* ---- the newest step ---- */
@@ -555,6 +568,8 @@ static void note_step(struct proof_store *store, uint64_t height, struct dsdn_vi
     char path[PATH_CAP];
     uint8_t fixed[NOTE_STEP];
     if (s->failing || step.len > NOTE_SLOT - NOTE_STEP) return;
+    make_durable(s, s->newest.fd);
+    s->are_names_synced &= s->note_fd >= 0;
     if (s->note_fd < 0 && dsdn_io_open(io, note_path(s->dir, path), O_WRONLY | O_CREAT, 0600, &s->note_fd, NULL)) return;
     dsdn_store64(fixed + NOTE_HEIGHT, height);
     dsdn_store32(fixed + NOTE_LEN, (uint32_t)step.len);
@@ -563,6 +578,7 @@ static void note_step(struct proof_store *store, uint64_t height, struct dsdn_vi
     if (!dsdn_io_write_at(io, s->note_fd, step.bytes, step.len, at + NOTE_STEP, s->dir, NULL) &&
         !dsdn_io_write_at(io, s->note_fd, fixed, sizeof fixed, at, s->dir, NULL))
         s->note_slot = !s->note_slot;
+    make_durable(s, s->note_fd);
 }
 
 uint64_t proof_files_read_note(const char *dir, struct dsdn_buffer *out)
@@ -582,6 +598,17 @@ uint64_t proof_files_read_note(const char *dir, struct dsdn_buffer *out)
     }
     free(bytes);
     return newest;
+}
+
+/* A process that stops in order stores that step itself. */
+static void take_in_note(struct files *s)
+{
+    struct dsdn_buffer step = {NULL, 0, 0};
+    struct open_file *o;
+    uint64_t height = proof_files_read_note(s->dir, &step);
+    const uint8_t *e = height ? find_entry(s, height, &o) : NULL;
+    if (e && !dsdn_load32(e + STEP_LEN)) (void)add_step(&s->base, height, (struct dsdn_view){step.bytes, step.len});
+    dsdn_buffer_free(&step);
 }
 
 /* ---- opening ---- */
@@ -667,6 +694,7 @@ int proof_files_open(const struct proof_files_options *options, struct proof_sto
     }
     if (s->cnt) qsort(s->list, s->cnt, sizeof *s->list, by_first_height);
     take_files(s, s->cnt);
+    if (!options->read_only) take_in_note(s);
     day_store_load_all(s->days); /* after the files, which are deleted only when their day has a table */
     *store = &s->base;
     return DSDN_OK;

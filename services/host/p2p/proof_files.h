@@ -1,6 +1,8 @@
 /* proof_files.h: a store of proofs on disk (docs/formats/peers.md, "The store of proofs").
  *
- * Only a completed file is synced.  What a crash has damaged at the end is dropped when the store is opened, and read again.
+ * A completed file is synced.  What a crash has damaged at the end is dropped when the store is opened, and read again.  If Celestia cannot be
+ * reached then, the hosts must get the last heights from each other.  So a durable store also syncs whenever it gets a step, and after a
+ * crash every store takes in the step that was noted last, without which the heights before it could not be passed on.
  * Heights that its own files lack are read from the verified days beside it (adapters/days/store.h).  In a store that keeps all history, a
  * file that is lost or fails a checksum leaves the spans, and is deleted once its heights have been replaced. */
 #ifndef DSDN_SERVICES_HOST_P2P_PROOF_FILES_H
@@ -15,6 +17,7 @@ struct proof_files_options {
     uint64_t keep_ms;  /* by the times of the headers; 0: all */
     uint64_t reserve;  /* bytes that it leaves free on the disk */
     bool read_only;    /* nothing may be added; another process may be adding meanwhile */
+    bool durable;
     const struct dsdn_io *io;       /* NULL: the system's */
     const struct dsdn_lines *lines; /* told when storing stops and resumes; may be NULL */
 };

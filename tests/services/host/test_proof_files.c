@@ -346,6 +346,33 @@ static void a_file_is_synced_before_it_is_complete(void **state)
     assert_true(add(302) && !*logged_text);
 }
 
+static unsigned syncs;
+
+static int counted_sync(void *self, int fd)
+{
+    return (void)self, (void)fd, syncs++, 0;
+}
+
+static void the_noted_step_is_synced_and_is_stored_after_a_crash(void **state)
+{
+    (void)state;
+    io.fsync = counted_sync;
+    add_all(1, 2);
+    store->ops->note_step(store, 2, step_of(2));
+    assert_int_equal(syncs, 0);
+    proof_store_close(store);
+    assert_int_equal(
+        proof_files_open(&(struct proof_files_options){.dir = dir.text, .io = &io, .durable = true}, &store,
+                         NULL),
+        0);
+    assert_true(store->ops->find_step(store, 2, 1) == 2 && has(2));
+    syncs = 0;
+    add_all(3, 4);
+    assert_int_equal(syncs, 0);
+    store->ops->note_step(store, 4, step_of(4));
+    assert_int_equal(syncs, 2); /* the heights, and the note */
+}
+
 static void foreign_and_overlapping_names_are_ignored(void **state)
 {
     static const char *const names[] = {
@@ -472,6 +499,7 @@ int main(void)
         TEST(pruning_passes_over_a_deleted_or_truncated_file),
         TEST(a_file_stays_for_the_whole_retention),
         TEST(a_file_is_synced_before_it_is_complete),
+        TEST(the_noted_step_is_synced_and_is_stored_after_a_crash),
         TEST(foreign_and_overlapping_names_are_ignored),
         TEST(a_damaged_step_ends_the_recovered_heights),
         TEST(a_step_begins_a_file_after_1024_heights),
