@@ -162,7 +162,7 @@ foreach(name language game governance market)
 endforeach()
 # What the coordinator's part sees of log, node and publisher the test says.
 foreach(name follow_status follow_sync follow_store submitter_trouble publisher_status publisher_first signer_floor signer_find
-             shelf_settled outage_blobs)
+             shelf_settled outage_blobs fallback_confirms_clock)
   target_link_options(test_outage PRIVATE LINKER:--wrap=dsdn_${name})
 endforeach()
 target_link_options(test_outage PRIVATE LINKER:--wrap=clock_ticks LINKER:--wrap=clock_time)

@@ -1,5 +1,8 @@
 #include "adapters/fallback/certify.h"
 
+#include "adapters/fallback/clocks.h"
+#include "log/fork_choice.h"
+#include "log/witness_clock.h"
 #include "net/backoff.h"
 
 #include <stdio.h>
@@ -20,6 +23,7 @@ struct member {
     struct dsdn_certify_member seen;
     enum dsdn_witness_ask asked; /* 0: nothing is under way */
     uint64_t again_ms, lost_ms, asked_ms;
+    uint64_t clock_ms; /* its Unix time at seen.heard_ms; 0: it reports none */
     uint64_t lacks; /* UINT64_MAX, or what it waits for and nobody has a certificate of */
     uint64_t compared_ms;       /* when its newest batch was asked for */
     uint64_t read_from, read_ms; /* what it was asked for last, and when; 0: nothing yet */
@@ -329,6 +333,7 @@ void dsdn_certify_take(struct dsdn_certify *c, uint32_t number, const uint8_t *f
         .took_ms = now_ms - m->asked_ms, .lies = m->seen.lies};
     m->seen.vain = m->read_ms && m->read_from == c->have && a.next > c->have && m->pause_ms >= VAIN_MS;
     memcpy(m->seen.key, a.witness, 32);
+    m->clock_ms = dsdn_witness_clock(frame);
     if (has_read(c, number)) {
         m->gave = a.answer == DSDN_ANSWER_BATCHES && is_certified(a.body);
         if (a.answer == DSDN_ANSWER_BATCHES && c->read.len)
@@ -394,20 +399,34 @@ const struct dsdn_certify_member *dsdn_certify_member(const struct dsdn_certify 
     return &c->members[member].seen;
 }
 
-static bool is_present(const struct dsdn_certify *c, const uint8_t key[32], uint64_t now_ms)
+/* NULL: no member with this key has answered recently. */
+static const struct member *find_present(const struct dsdn_certify *c, const uint8_t key[32], uint64_t now_ms)
 {
     for (const struct member *m = c->members; m < c->members + c->options.members; m++)
         if (m->seen.heard_ms && now_ms - m->seen.heard_ms < PRESENT_MS && !m->lost_ms &&
             dsdn_equal32(m->seen.key, key))
-            return true;
-    return false;
+            return m;
+    return NULL;
 }
 
 uint32_t dsdn_certify_present(const struct dsdn_certify *c, const struct dsdn_signer_set *set,
                               uint64_t now_ms)
 {
     uint32_t cnt = 0;
-    for (size_t i = 0; i < set->count; i++) cnt += is_present(c, set->members + 32 * i, now_ms);
+    for (size_t i = 0; i < set->count; i++) cnt += find_present(c, set->members + 32 * i, now_ms) != NULL;
+    return cnt;
+}
+
+uint32_t dsdn_certify_agreeing(const struct dsdn_certify *c, const struct dsdn_signer_set *set,
+                               uint64_t now_ms, uint64_t time_ms)
+{
+    uint32_t cnt = 0;
+    for (size_t i = 0; i < set->count; i++) {
+        const struct member *m = find_present(c, set->members + 32 * i, now_ms);
+        if (!m) continue;
+        uint64_t own_ms = m->clock_ms + (now_ms - m->seen.heard_ms);
+        cnt += !m->clock_ms || (own_ms < time_ms ? time_ms - own_ms : own_ms - time_ms) <= DSDN_CLOCK_SLACK_MS;
+    }
     return cnt;
 }
 

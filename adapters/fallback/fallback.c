@@ -2,6 +2,7 @@
  * different transports (layer.h). */
 #include "adapters/fallback.h"
 
+#include "adapters/fallback/clocks.h"
 #include "net/clock.h"
 
 #include <stdlib.h>
@@ -527,4 +528,13 @@ bool dsdn_fallback_is_up(const struct dsdn_da *da, const uint8_t key[32])
         if (is_recent(m, clock_ticks()) && !m->lost && dsdn_equal32(m->key, key)) return true;
     }
     return false;
+}
+
+bool dsdn_fallback_confirms_clock(const struct dsdn_da *da, uint64_t time_ms)
+{
+    const struct fallback_da *l = (const struct fallback_da *)da;
+    struct dsdn_signer_set set;
+    uint32_t id;
+    return l->log.signers(l->log.self, da->kind, DSDN_FALLBACK_NEXT, &id, &set) &&
+           dsdn_certify_agreeing(l->certify, &set, clock_ticks(), time_ms) >= dsdn_quorum_needed(set.count, set.percent);
 }

@@ -73,8 +73,6 @@ struct coordinator {
     uint64_t self_dealing; /* suspected receipts since the start */
     uint64_t first_head; /* Celestia's newest height at the start: what is above is newer than this process; 0: not known yet */
     uint64_t saw_height; /* the highest height that was read since the start */
-    /* A Unix time that others have confirmed, and when (publish.c). */
-    uint64_t confirmed_ms, confirmed_ticks;
     uint64_t pool_sound_ms; /* when the pool last had no failed sync */
     uint64_t origin_lag; /* origin_lag_max in the state before the next height */
     uint8_t receipt_signature[64]; /* of the receipt that was signed last */

@@ -65,7 +65,7 @@ static int sign_alone(struct coordinator *c, struct dsdn_marker *due, struct dsd
     return DSDN_OK;
 }
 
-static void prove_manual(struct coordinator *c, const struct dsdn_ev_fallback_activated *e)
+static void sign_request(struct coordinator *c, const struct dsdn_ev_fallback_activated *e)
 {
     uint8_t digest[32];
     dsdn_manual_message(c->genesis.hash, e->activation_id, e->activated_at, digest);
@@ -79,17 +79,24 @@ static bool is_entry_recorded(const struct coordinator *c)
     return c->committee && dsdn_activations_since(dsdn_engine_state(dsdn_follow_engine(c->follow)), entered_ms - CLOCK_GRAIN_MS);
 }
 
+/* The reason of an activation that validators sign only at the sequencer's request; NULL: they can observe it themselves. */
+static const char *requested_reason(const struct coordinator *c, const struct dsdn_marker *due)
+{
+    if (due->event != dsdn_EVENT_fallback_activated) return NULL;
+    return outage_is_manual(c) ? DSDN_REASON_MANUAL : outage_is_of_posting(c) ? DSDN_REASON_POSTING : NULL;
+}
+
 static int ask(struct coordinator *c, struct dsdn_marker *due, struct dsdn_error *error)
 {
     struct markers *m = &c->markers;
     struct dsdn_error why = DSDN_ERROR_INIT;
     m->event = due->event;
     m->again_ms = clock_ticks() + AGAIN_MS;
-    bool manual = due->event == dsdn_EVENT_fallback_activated && outage_is_manual(c);
-    if (manual && is_entry_recorded(c)) return DSDN_OK;
-    if (manual) due->fields.activated.reason = (struct dsdn_view){(const uint8_t *)DSDN_REASON_MANUAL, strlen(DSDN_REASON_MANUAL)};
+    const char *reason = requested_reason(c, due);
+    if (reason && is_entry_recorded(c)) return DSDN_OK;
+    if (reason) due->fields.activated.reason = (struct dsdn_view){(const uint8_t *)reason, strlen(reason)};
     int rc = agreement_ask(&m->agreement, &c->host.follower.fallback, due->event, &due->fields, &why);
-    if (!rc && manual) prove_manual(c, &due->fields.activated);
+    if (!rc && reason) sign_request(c, &due->fields.activated);
     if (rc == DSDN_E_AUTHORITY && (rc = sign_alone(c, due, &why)) == DSDN_E_AUTHORITY) {
         m->trouble = why;
         return DSDN_OK;
@@ -151,7 +158,8 @@ int markers_turn(struct coordinator *c, struct dsdn_error *error)
     if (drills_on(c)) return DSDN_OK;
     look(c);
     if (c->host.phase != HOST_LIVE) return DSDN_OK; /* an outage that is open in this state may have been closed since */
-    if (!dsdn_markers_due(&m->rules, dsdn_engine_state(dsdn_follow_engine(c->follow)), &due) || !due.agreed) {
+    /* A spare or a standby does not know how batches travel: it would end a manual fallback in the log. */
+    if (!dsdn_markers_due(&m->rules, dsdn_engine_state(dsdn_follow_engine(c->follow)), &due) || !due.agreed || !outage_orders_batches(c)) {
         if (m->agreement.asking) agreement_end(&m->agreement, &c->host.follower.fallback);
         m->trouble.code = 0;
         m->again_ms = 0;

@@ -1,12 +1,54 @@
 #include "services/coordinator/outage.h"
 
 #include "adapters/avail.h"
+#include "adapters/fallback/clocks.h"
+#include "log/hash.h"
 #include "log/text/plural.h"
 #include "roles/committee/queries.h"
 #include "services/coordinator/coordinator.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <time.h>
+
+/* ---- the file `reconciled` ----
+ *
+ * A restarted coordinator learns only by reading which certified batches the primary has, and its node may be behind.  So this file has
+ * the height that was read when the last of them arrived, as u64, and its CRC32C.  No batch is posted again before that height is read.
+ * Its loss costs a fee at most, so failures are ignored. */
+
+enum { RECONCILED_LEN = 12, PATH_CAP = 4096 };
+
+static const char *reconciled_path(const struct coordinator *c, char out[PATH_CAP])
+{
+    (void)snprintf(out, PATH_CAP, "%.4000s/reconciled", c->options->host.data);
+    return out;
+}
+
+static uint64_t read_reconciled(const struct coordinator *c)
+{
+    char path[PATH_CAP];
+    uint8_t *bytes;
+    size_t len;
+    if (dsdn_io_read_file(&dsdn_io_system, reconciled_path(c, path), RECONCILED_LEN, &bytes, &len, NULL)) return 0;
+    uint64_t height = len == RECONCILED_LEN && dsdn_load32(bytes + 8) == dsdn_crc32c(0, bytes, 8) ? dsdn_load64(bytes) : 0;
+    free(bytes);
+    return height;
+}
+
+static void record_reconciled(struct coordinator *c, const struct dsdn_follow_status *log)
+{
+    struct outage *o = &c->outage;
+    char path[PATH_CAP];
+    uint8_t bytes[RECONCILED_LEN];
+    uint64_t at = o->recorded > log->settled ? o->recorded : log->settled;
+    while (at < log->included && !dsdn_shelf_any(o->shelf, at)) at++;
+    o->recorded = log->included;
+    if (at >= log->included || log->newest.height <= read_reconciled(c)) return;
+    dsdn_store64(bytes, log->newest.height);
+    dsdn_store32(bytes + 8, dsdn_crc32c(0, bytes, 8));
+    (void)dsdn_io_write_file(&dsdn_io_system, reconciled_path(c, path), bytes, sizeof bytes, NULL);
+}
 
 /* ---- opening ---- */
 
@@ -71,6 +113,7 @@ int outage_open(struct coordinator *c, struct dsdn_error *error)
     rules.monitor.emergency = f->router.layers[DSDN_DA_EMERGENCY] != NULL;
     o->read_ms = clock_ticks();
     dsdn_outage_init(&o->rules, &rules, o->read_ms);
+    o->rules.posted_height = read_reconciled(c);
     return rc;
 }
 
@@ -207,6 +250,7 @@ int outage_turn(struct coordinator *c, struct dsdn_error *error)
         o->read = log.newest.height;
         o->read_ms = clock_ticks();
     }
+    record_reconciled(c, &log);
     dsdn_outage_let_go(&o->rules, log.settled, log.durable, o->shelf, c->signer);
     struct dsdn_outage_facts facts = facts_of(c);
     if (facts.has_read_all && !o->rules.start.over) facts.shows_no_outage = shows_no_outage(c, &log);
@@ -225,7 +269,7 @@ bool outage_is_manual(const struct coordinator *c)
     return c->outage.rules.monitor.forced >= 0 && !drills_on(c);
 }
 
-static bool orders_batches(const struct coordinator *c)
+bool outage_orders_batches(const struct coordinator *c)
 {
     const struct dsdn_state *s = host_state(&c->host);
     if (!c->committee) return dsdn_equal32(c->key.public_key, dsdn_head(s)->authority);
@@ -239,7 +283,7 @@ const char *outage_set_manual(struct coordinator *c, bool manual)
     if (manual && !fallback_works(&c->host.follower.fallback, true) && !fallback_works(&c->host.follower.fallback, false))
         return "too few validators respond to certify batches, so the log would stop; they are asked every 30 s";
     if (manual && drills_on(c)) return "a failover test is running; try again in a moment";
-    if (manual && !orders_batches(c))
+    if (manual && !outage_orders_batches(c))
         return "only a single sequencer or a member of the committee can enter fallback manually, and this coordinator is neither";
     dsdn_monitor_force(&c->outage.rules.monitor, manual ? DSDN_PRIMARY_DEGRADED : -1, clock_ticks());
     dsdn_line(c->lines, DSDN_WARN, "fallback",
@@ -260,6 +304,24 @@ enum dsdn_batch_route outage_route(const struct coordinator *c)
     return routes[dsdn_router_route(&c->host.follower.router, !outage_routes(&c->outage))];
 }
 
+/* If more than a third of the validators read on, too few of them will confirm that the primary is silent. */
+static bool validators_read_on(const struct coordinator *c)
+{
+    enum { AHEAD = 10 /* heights; more than a node that works lags by */ };
+    const struct dsdn_da *quorum = c->host.follower.router.layers[DSDN_DA_QUORUM];
+    uint32_t cnt = quorum ? layer_members(dsdn_fallback_members(quorum)) : 0, ahead = 0;
+    uint64_t read = dsdn_head(host_state(&c->host))->origin_height;
+    if (read < c->outage.read) read = c->outage.read;
+    for (uint32_t i = 0; i < cnt; i++) ahead += dsdn_fallback_member(quorum, i)->height > read + AHEAD;
+    return 3 * ahead > cnt;
+}
+
+bool outage_is_of_posting(const struct coordinator *c)
+{
+    const struct dsdn_monitor *m = &c->outage.rules.monitor;
+    return follower_away(&c->host.follower) ? validators_read_on(c) : m->taken_ms < m->looked_ms;
+}
+
 bool outage_saves(const struct coordinator *c)
 {
     struct dsdn_outage_facts facts = facts_of(c);
@@ -270,6 +332,37 @@ bool outage_publishes(const struct coordinator *c)
 {
     struct dsdn_outage_facts facts = facts_of(c);
     return dsdn_outage_publishes(&c->outage.rules, &facts);
+}
+
+/* ---- the time of batches ---- */
+
+static bool layer_confirms_clock(const struct coordinator *c, uint64_t now_ms)
+{
+    const struct dsdn_router *router = &c->host.follower.router;
+    enum dsdn_da_kind kind = dsdn_router_route(router, false);
+    return kind != DSDN_DA_PRIMARY && dsdn_fallback_confirms_clock(router->layers[kind], now_ms);
+}
+
+/* Validators refuse a batch from the future, and its signer may sign no other.  So a clock that is ahead in an outage would stop the log
+ * until that time, however soon it is corrected.  A single sequencer therefore counts on from the newest block or batch, and approaches its
+ * clock in steps that the validators confirm.  It cannot know how long it was down, so once after its start it takes a time on which they
+ * agree with it.  It does not do so again, because the clocks of one operator can jump together.  A committee's members check each other. */
+uint64_t outage_time(struct coordinator *c, uint64_t block_ms, uint64_t batch_ms)
+{
+    enum { STEP_MS = 10000 };
+    struct outage *o = &c->outage;
+    const uint64_t now_ms = clock_time(), ticks = clock_ticks();
+    if (c->committee) return now_ms;
+    uint64_t time_ms = o->confirmed.time_ms ? o->confirmed.time_ms + (ticks - o->confirmed.ticks) : 0;
+    if (!o->confirmed.is_checked && layer_confirms_clock(c, now_ms)) {
+        o->confirmed.is_checked = true;
+        time_ms = now_ms;
+    }
+    if (time_ms < block_ms) time_ms = block_ms;
+    if (time_ms < batch_ms) time_ms = batch_ms;
+    o->confirmed.time_ms = time_ms;
+    o->confirmed.ticks = ticks;
+    return outage_routes(o) && now_ms > time_ms + STEP_MS ? time_ms + STEP_MS : now_ms;
 }
 
 /* ---- batches ---- */

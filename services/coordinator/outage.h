@@ -21,6 +21,11 @@ struct outage {
     uint64_t reconciled_ms; /* Unix time when the primary got batches the last time */
     uint64_t read, read_ms; /* the highest height that was read, and when */
     uint64_t pruning_ms;    /* during fallback, the Unix time at which Celestia prunes the next height; otherwise 0 */
+    uint64_t recorded;      /* the file `reconciled` covers the batches below this one */
+    struct {
+        uint64_t time_ms, ticks; /* a Unix time that others have confirmed, and when it was that; 0: none yet */
+        bool is_checked;         /* a layer's members have agreed with this host's clock since the start */
+    } confirmed;
 };
 
 int outage_open(struct coordinator *c, struct dsdn_error *error);
@@ -33,6 +38,14 @@ int outage_turn(struct coordinator *c, struct dsdn_error *error);
  * cannot; NULL: done. */
 const char *outage_set_manual(struct coordinator *c, bool manual);
 bool outage_is_manual(const struct coordinator *c);
+
+/* Is this coordinator the single sequencer, or a member of the current committee? */
+bool outage_orders_batches(const struct coordinator *c);
+/* Is there evidence that the primary makes blocks, although batches cannot be posted to it? */
+bool outage_is_of_posting(const struct coordinator *c);
+
+/* outage_time returns the Unix time for a new batch, given those of the newest block and of the newest batch. */
+uint64_t outage_time(struct coordinator *c, uint64_t block_ms, uint64_t batch_ms);
 
 /* Do batches go to the primary now, or to a fallback layer? */
 bool outage_routes(const struct outage *o);

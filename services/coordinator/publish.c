@@ -78,26 +78,11 @@ void publish_promises(struct coordinator *c)
 
 /* ---- publishing ---- */
 
-/* Validators refuse a batch from the future, and its signer may sign no other.  So a clock that jumps ahead in an outage would
- * stop the log until that time, however soon it is corrected.  A single sequencer therefore counts on from the newest block or
- * batch, or from its start, and follows a jump in steps that the validators confirm.  A committee's members check each other. */
-static uint64_t confirmed_time(struct coordinator *c, const struct dsdn_publisher_view *view)
-{
-    enum { STEP_MS = 10000 };
-    uint64_t ticks = clock_ticks(), batch_ms = dsdn_head(follower_state(&c->host.follower))->time_ms;
-    c->confirmed_ms = c->confirmed_ms ? c->confirmed_ms + (ticks - c->confirmed_ticks) : view->now_ms;
-    c->confirmed_ticks = ticks;
-    if (c->confirmed_ms < view->newest.time_ms) c->confirmed_ms = view->newest.time_ms;
-    if (c->confirmed_ms < batch_ms) c->confirmed_ms = batch_ms;
-    bool has_jumped = view->now_ms > c->confirmed_ms + STEP_MS;
-    return has_jumped && view->certified && !c->committee ? c->confirmed_ms + STEP_MS : view->now_ms;
-}
-
 static struct dsdn_publisher_view view_of(struct coordinator *c)
 {
     struct dsdn_publisher_view view =
         dsdn_publisher_look(c->follow, dsdn_da_head(c->da).height, clock_time(), outage_routes(&c->outage));
-    view.now_ms = confirmed_time(c, &view);
+    view.now_ms = outage_time(c, view.newest.time_ms, dsdn_head(follower_state(&c->host.follower))->time_ms);
     view.leads = committee_leads(c->committee) && !c->fitness.skips_turn;
     view.saves = outage_saves(c);
     return view;

@@ -58,10 +58,11 @@ static enum dsdn_witness_answer judge_activated(const struct dsdn_approver *a, c
                                                 struct dsdn_error *why)
 {
     uint8_t digest[32];
-    if (has_reason(e, DSDN_REASON_MANUAL)) {
+    const bool is_of_posting = has_reason(e, DSDN_REASON_POSTING);
+    if (is_of_posting || has_reason(e, DSDN_REASON_MANUAL)) {
         dsdn_manual_message(a->genesis, e->activation_id, e->activated_at, digest);
         if (!dsdn_verify(NULL, dsdn_head(a->state)->authority, digest, b->signature) && !member_asks(a, digest, b->signature))
-            return refuse(why, "the sequencer has not asked for a manual fallback");
+            return refuse(why, is_of_posting ? "the sequencer has not said that it cannot post" : "the sequencer has not asked for a manual fallback");
         if (dsdn_fallback_find(a->state, e->activation_id) != DSDN_NO_ROW) return refuse(why, "the log already has this activation");
     } else if (!a->away) {
         dsdn_fail(why, DSDN_E_AGAIN, "this validator can reach the DA layer: it has read height %llu",
@@ -70,7 +71,12 @@ static enum dsdn_witness_answer judge_activated(const struct dsdn_approver *a, c
     } else if (!has_reason(e, DSDN_REASON_SILENT)) {
         return refuse(why, "this validator cannot confirm the given reason");
     }
-    if (apart(e->celestia_last_height, a->read, NEAR))
+    if (is_of_posting && a->included >= a->next) {
+        dsdn_fail(why, DSDN_E_AGAIN, "this validator finds no batch missing from the DA layer");
+        return DSDN_ANSWER_WAITS;
+    }
+    /* A sequencer whose own node is down is far behind. */
+    if (is_of_posting ? e->celestia_last_height > a->read + NEAR : apart(e->celestia_last_height, a->read, NEAR))
         return refuse(why, "this validator last read a different height");
     return apart(e->activated_at, a->time_ms, DSDN_CLOCK_SLACK_MS)
                ? refuse(why, "its time is too far from this validator's clock")

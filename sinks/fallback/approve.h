@@ -19,6 +19,9 @@
 /* The sequencer's operator chose the fallback layers.  Validators agree if the place of the author's signature holds the
  * sequencer's signature of dsdn_manual_message, until the author signs. */
 #define DSDN_REASON_MANUAL "manual"
+/* The primary makes blocks, which validators see, but takes no batches.  The sequencer asks in the same way, and validators agree if
+ * their own log has batches that the primary lacks. */
+#define DSDN_REASON_POSTING "batches cannot be posted to the DA layer"
 void dsdn_manual_message(const uint8_t genesis[32], const uint8_t activation_id[32], uint64_t activated_at, uint8_t digest[32]);
 
 #define DSDN_APPROVAL_MS 600000u /* so long a bundle may be good that a validator signs as its author */

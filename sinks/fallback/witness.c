@@ -2,6 +2,7 @@
 
 #include "log/fork_choice.h"
 #include "log/text/paths.h"
+#include "log/witness_clock.h"
 #include "sinks/fallback/admit.h"
 #include "sinks/fallback/past.h"
 #include "sinks/fallback/takeover.h"
@@ -443,6 +444,7 @@ int dsdn_witness_answer(struct dsdn_witness *w, uint64_t from, const uint8_t *fr
     a.height = log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete;
     memcpy(a.witness, w->options.key->public_key, 32);
     dsdn_answered_encode(&a, out->bytes);
+    dsdn_witness_clock_put(out->bytes, time_ms);
     if (a.answer == DSDN_ANSWER_SIGNED) return dsdn_buffer_add(out, signature, sizeof signature, error);
     if (a.answer != DSDN_ANSWER_WAITS && a.answer != DSDN_ANSWER_REFUSED) return DSDN_OK;
     const char *reason = WITHOUT_PATHS(why.message);

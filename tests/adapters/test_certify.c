@@ -3,6 +3,9 @@
  * test_witness.c. */
 #include "tests/support/certify_util.h"
 
+#include "adapters/fallback/clocks.h"
+#include "log/witness_clock.h"
+
 /* ---- signatures ---- */
 
 /* A certificate is there with the signature that was missing, not before and not later, and holds for whoever
@@ -341,6 +344,30 @@ static void present(void **state)
     dsdn_certify_free(c);
 }
 
+/* The first member's clock is right, the second's an hour ahead, and the third does not report one. */
+static void clocks(void **state)
+{
+    const uint64_t time_ms = 1800000000000, clocks_ms[] = {time_ms, time_ms + 3600000, 0};
+    const struct dsdn_signer_set set = {.members = members[0], .count = 3};
+    (void)state;
+    begin(3);
+    assert_int_equal(dsdn_certify_agreeing(c, &set, now_ms, time_ms), 0);
+    for (uint32_t i = 0; i < 3; i++) {
+        uint8_t frame[DSDN_WITNESS_ANSWER_LEN];
+        struct dsdn_answered a = {.answer = DSDN_ANSWER_BATCHES, .next = SEQUENCE};
+        memcpy(a.witness, members[i], 32);
+        dsdn_answered_encode(&a, frame);
+        dsdn_witness_clock_put(frame, clocks_ms[i]);
+        assert_int_equal(asks(i), DSDN_ASK_READ);
+        dsdn_certify_take(c, i, frame, sizeof frame, now_ms);
+    }
+    assert_int_equal(dsdn_certify_agreeing(c, &set, now_ms, time_ms + 120000), 2);
+    assert_int_equal(dsdn_certify_agreeing(c, &set, now_ms, time_ms + 120001), 1);
+    assert_int_equal(dsdn_certify_agreeing(c, &set, now_ms + 1, time_ms + 120001), 2);
+    assert_int_equal(dsdn_certify_agreeing(c, &set, now_ms, time_ms - 120001), 1);
+    dsdn_certify_free(c);
+}
+
 /* ---- reading from members ---- */
 
 /* Two members have more than the caller, and the first is asked for it. */
@@ -455,6 +482,7 @@ int main(void)
                                        cmocka_unit_test(after_silence),
                                        cmocka_unit_test(quiet),
                                        cmocka_unit_test(present),
+                                       cmocka_unit_test(clocks),
                                        cmocka_unit_test(one_reader),
                                        cmocka_unit_test(in_vain),
                                        cmocka_unit_test(a_late_signature),

@@ -282,6 +282,39 @@ static void a_manual_request_is_good_once(void **state)
     dsdn_engine_free(engine);
 }
 
+static void a_failure_to_post_needs_the_sequencer_and_a_backlog(void **state)
+{
+    enum { READ = 1000 };
+    static const struct {
+        bool is_signed;
+        uint64_t lacks, height;
+        enum dsdn_witness_answer answer;
+    } rows[] = {{true, 1, READ + 30, DSDN_ANSWER_SIGNED},
+                {true, 1, READ - 500, DSDN_ANSWER_SIGNED},
+                {true, 1, READ + 31, DSDN_ANSWER_REFUSED},
+                {true, 0, READ, DSDN_ANSWER_WAITS},
+                {false, 1, READ, DSDN_ANSWER_REFUSED}};
+    struct dsdn_engine *engine = engine_of_network();
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        const struct dsdn_approver a = {.genesis = net.genesis.hash, .key = members[1].key, .state = dsdn_engine_state(engine), .needed = 2,
+                                        .time_ms = now_ms, .read = READ, .next = 50, .included = 50 - rows[i].lacks};
+        struct dsdn_ev_fallback_activated e = {.activation_id = net.genesis.hash,
+                                               .reason = {(const uint8_t *)DSDN_REASON_POSTING, strlen(DSDN_REASON_POSTING)},
+                                               .celestia_last_height = rows[i].height,
+                                               .activated_at = now_ms,
+                                               .layer = 1};
+        struct dsdn_petition p = {.cnt = 0};
+        uint8_t digest[32], signature[64];
+        need(dsdn_petition_begin(&p, net.genesis.hash, dsdn_EVENT_fallback_activated, &e, 1, now_ms + 60000, keys[0], 2, &error));
+        dsdn_manual_message(net.genesis.hash, e.activation_id, now_ms, digest);
+        dsdn_sign(rows[i].is_signed ? &net.authority : &net.member[0], digest, p.bundle.bytes + DSDN_BUNDLE_AT_SIGNATURE);
+        assert_int_equal(dsdn_approve(&a, (struct dsdn_view){p.bundle.bytes, p.bundle.len}, signature, NULL), rows[i].answer);
+        dsdn_petition_end(&p);
+    }
+    dsdn_engine_free(engine);
+}
+
 /* A validator says that the primary is silent, or back and complete, when that is what it sees itself. */
 static void as_seen(void **state)
 {
@@ -600,6 +633,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(silent, begin, end),
         cmocka_unit_test_setup_teardown(manual_needs_the_sequencer, begin, end),
         cmocka_unit_test_setup_teardown(a_manual_request_is_good_once, begin, end),
+        cmocka_unit_test_setup_teardown(a_failure_to_post_needs_the_sequencer_and_a_backlog, begin, end),
         cmocka_unit_test_setup_teardown(set_of_members, begin, end),
         cmocka_unit_test_setup_teardown(too_few, begin, end),
         cmocka_unit_test_setup_teardown(a_later_nonce, begin, end),

@@ -1,6 +1,7 @@
 /* What the coordinator makes of what it sees of primary and layers: which way batches go, who is asked to
  * certify them, what the primary gets, and what people are told.  Log, node and layers are numbers that a
  * table changes. */
+#include "adapters/fallback/clocks.h"
 #include "services/coordinator/coordinator.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
@@ -8,13 +9,14 @@
 enum { SECOND = 1000, START = 1000 * SECOND };
 
 static struct {
-    uint64_t now_ms;
+    uint64_t now_ms, ahead_ms;
     /* the primary: makes a block a second; refuses so many submissions in a row */
     bool up;
     uint32_t refuses;
     uint64_t height, unread;
     /* enough members answer */
     bool quorum, store;
+    bool clocks_agree;
     /* the log, and what the publisher has beyond it */
     uint64_t next, included, durable, settled;
     uint32_t uncertified; /* so many of the newest batches have no certificate here */
@@ -36,7 +38,7 @@ uint64_t __wrap_clock_ticks(void)
 uint64_t __wrap_clock_time(void);
 uint64_t __wrap_clock_time(void)
 {
-    return 1800000000000 + world.now_ms;
+    return 1800000000000 + world.now_ms + world.ahead_ms;
 }
 
 bool coordinator_lacks_node(const struct coordinator *self)
@@ -143,6 +145,16 @@ int fallback_open(struct fallback *f, struct dsdn_router *router, const char *la
     if (strstr(layers, "quorum:")) f->cnt++, router->layers[DSDN_DA_QUORUM] = &quorum;
     if (strstr(layers, "emergency:")) f->cnt++, router->layers[DSDN_DA_EMERGENCY] = &store;
     return call_fails("open", error);
+}
+
+WRAPPED(bool, dsdn_fallback_confirms_clock, const struct dsdn_da *da, uint64_t time_ms)
+{
+    return da == &quorum && time_ms == clock_time() && world.clocks_agree;
+}
+
+bool follower_away(const struct follower *f)
+{
+    return (void)f, !world.up;
 }
 
 bool fallback_works(const struct fallback *f, bool of_quorum)
@@ -549,6 +561,49 @@ static void forgetting(void **state)
     assert_int_equal(c.outage.rules.let_go, 13);
 }
 
+static void a_restart_waits_for_the_height_that_has_the_backlog(void **state)
+{
+    struct dsdn_view blobs[DSDN_OUTAGE_BATCHES];
+    (void)state;
+    open_with("quorum:a:1");
+    world.included = world.next = 11; /* a bare batch */
+    pass(10);
+    assert_int_equal(access(sub(&dir, "reconciled").text, F_OK), -1);
+    assert_int_equal(dsdn_shelf_put(c.outage.shelf, 11, c.genesis.hash, (struct dsdn_view){c.genesis.hash, 1}, &error), 0);
+    world.included = world.next = 13;
+    pass(5);
+
+    assert_int_equal(open_anew(), 0);
+    world.included = 11, world.height = 9;
+    pass(1);
+    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    pass(1);
+    assert_int_equal(outage_post(&c, blobs, &error), 2);
+
+    spew(sub(&dir, "reconciled").text, (const uint8_t *)"damaged file", 12);
+    assert_int_equal(open_anew(), 0);
+    pass(1);
+    assert_int_equal(outage_post(&c, blobs, &error), 2);
+}
+
+static void a_clock_counts_once_the_validators_agree(void **state)
+{
+    enum { STEP = 10 * SECOND, HOUR = 3600 * SECOND };
+    (void)state;
+    open_with("quorum:a:1");
+    const uint64_t block_ms = clock_time() - 2 * HOUR, batch_ms = block_ms + HOUR;
+    assert_int_equal(outage_time(&c, block_ms, batch_ms), clock_time()); /* Celestia's blocks bound it */
+    dsdn_monitor_force(&c.outage.rules.monitor, DSDN_PRIMARY_DEGRADED, world.now_ms);
+    assert_int_equal(outage_time(&c, block_ms, batch_ms), batch_ms + STEP);
+    world.now_ms += SECOND;
+    assert_int_equal(outage_time(&c, block_ms, batch_ms), batch_ms + SECOND + STEP);
+    assert_int_equal(outage_time(&c, block_ms, batch_ms + STEP), batch_ms + 2 * STEP);
+    world.clocks_agree = true; /* so it was down for an hour */
+    assert_int_equal(outage_time(&c, block_ms, batch_ms), clock_time());
+    world.ahead_ms = HOUR; /* all clocks jump together */
+    assert_int_equal(outage_time(&c, block_ms, batch_ms), clock_time() - HOUR + STEP);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -556,6 +611,7 @@ int main(void)
                                        CASE(no_layers), CASE(far_behind),
         CASE(only_a_height_that_was_read_ends_an_outage), CASE(head_unknown),
                                        CASE(submissions), CASE(settings), CASE(silence),
-                                       CASE(failures), CASE(forgetting)};
+                                       CASE(failures), CASE(forgetting),
+        CASE(a_restart_waits_for_the_height_that_has_the_backlog), CASE(a_clock_counts_once_the_validators_agree)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

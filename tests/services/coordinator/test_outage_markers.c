@@ -12,7 +12,7 @@ static struct net net;
 static struct fol fol;
 static struct coordinator c;
 static uint64_t now_ms, pending;
-static bool drill, full_governance;
+static bool drill, full_governance, is_spare, only_posting_fails;
 static unsigned asked, syncs;
 static enum agreement_state outcome;
 static struct dsdn_ev_fallback_activated proposed;
@@ -54,6 +54,16 @@ const struct dsdn_sign_key *committee_member_key(const struct committee *m)
 bool outage_is_manual(const struct coordinator *of)
 {
     return (void)of, false;
+}
+
+bool outage_orders_batches(const struct coordinator *of)
+{
+    return (void)of, !is_spare;
+}
+
+bool outage_is_of_posting(const struct coordinator *of)
+{
+    return (void)of, only_posting_fails;
 }
 
 enum dsdn_batch_route outage_route(const struct coordinator *of)
@@ -126,6 +136,7 @@ static int begin(void **state)
     dsdn_outage_init(&c.outage.rules, &(struct dsdn_outage_options){.monitor.quorum = true}, now_ms = 1000);
     c.outage.rules.monitor.status = DSDN_PRIMARY_DEGRADED;
     asked = syncs = 0;
+    is_spare = only_posting_fails = false;
     outcome = AGREEMENT_OPEN;
     return 0;
 }
@@ -270,6 +281,24 @@ static void a_rejection_by_the_pool_is_reported(void **state)
     assert_non_null(strstr(c.markers.trouble.message, "the pool rejected"));
 }
 
+static void a_spare_asks_nobody(void **state)
+{
+    (void)state;
+    is_spare = true;
+    assert_int_equal(asked_after(2000), 0);
+    is_spare = false;
+    assert_int_equal(asked_after(0), 1);
+}
+
+static void the_reason_says_that_only_posting_fails(void **state)
+{
+    (void)state;
+    only_posting_fails = true;
+    assert_int_equal(asked_after(0), 1);
+    assert_int_equal(proposed.reason.len, strlen(DSDN_REASON_POSTING));
+    assert_memory_equal(proposed.reason.bytes, DSDN_REASON_POSTING, proposed.reason.len);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -278,6 +307,8 @@ int main(void)
                                        CASE(founder_alone),
                                        CASE(while_catching_up),
                                        CASE(a_rejection_by_the_pool_is_reported),
+                                       CASE(a_spare_asks_nobody),
+                                       CASE(the_reason_says_that_only_posting_fails),
                                        CASE(said_by_the_authority)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
