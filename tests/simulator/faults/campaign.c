@@ -111,7 +111,7 @@ static bool fails(const struct plan *p)
     (void)fflush(stdout);
     pid_t child = fork();
     if (!child) {
-        SIM_CHECK(freopen("/dev/null", "w", stdout), "cannot discard the output");
+        SIM_CHECK(freopen("/dev/null", "w", stdout) && freopen("/dev/null", "w", stderr), "cannot discard the output");
         (void)setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = SHRINK_RUN_S}, NULL);
         play(p);
         exit(0);

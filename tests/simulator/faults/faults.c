@@ -12,9 +12,12 @@ static struct daemon *validator(const struct planned *p)
     return network.validators[p->who % (world->plan.hosts ? FIRST_HOSTS : MEMBERS)];
 }
 
-/* One of the daemons that take part; the sequencer or a host is chosen more often.  Only a validator may fail for good. */
+/* One of the daemons that take part; the sequencer or a host is chosen more often.  Only a validator, or one member of four, may fail
+ * for good. */
 static struct daemon *victim(const struct planned *p)
 {
+    bool may_be_member = world->plan.committee == PLAN_COMMITTEE && strcmp(fault_name(p->kind), "lies") != 0;
+    if (p->to_ms == PLAN_STAYS && may_be_member && p->who >> 25 & 3) return network.members[p->who % PLAN_COMMITTEE];
     struct daemon *d = network.daemons[p->who / 3 % network.daemon_cnt];
     if (p->to_ms == PLAN_STAYS || (world->plan.hosts && p->who % 3)) return validator(p);
     if (world->plan.hosts) return d;
@@ -79,6 +82,13 @@ static void manual(const struct planned *p, bool on)
     world->manual = on;
 }
 
+/* Blocks arrive, but no coordinator can post, as with empty accounts. */
+static void refused(const struct planned *p, bool on)
+{
+    (void)p;
+    world->refuses = on;
+}
+
 /* Submissions are included late, are lost, or stay unanswered and are therefore included twice. */
 static void mempool(const struct planned *p, bool on)
 {
@@ -107,7 +117,7 @@ static void noise(const struct planned *p, bool on)
 /* It still reaches Celestia. */
 static void partition(const struct planned *p, bool on)
 {
-    const struct machine *m = (p->who & 1 << 20 ? victim(p) : validator(p))->machine;
+    const struct machine *m = (p->who & 1 << 20 || p->to_ms == PLAN_STAYS ? victim(p) : validator(p))->machine;
     for (uint32_t i = 0; i < network.daemon_cnt; i++) machine_cut(m, network.daemons[i]->machine, on);
 }
 
@@ -442,6 +452,7 @@ static const struct fault {
     {"mempool", 3, CELESTIA, mempool, NULL, 0},
     {"jitter", 1, CELESTIA | OFTEN, jitter, NULL, 0},
     {"manual", 2, CELESTIA | ALL, manual, NULL, 6},
+    {"refused", 1, CELESTIA | ALL, refused, NULL, 2},
     {"junk", 1, 0, junk, NULL, 0},
     {"noise", 2, 0, noise, NULL, 0},
     {"partition", 2, 0, partition, NULL, 1},
@@ -547,7 +558,7 @@ void faults_mend(void)
     sim_note("all faults end");
     if (lasting) faults[lasting->kind].turn(lasting, false);
     world->mended = true;
-    celestia.halted = celestia.down = false;
+    celestia.halted = celestia.down = world->refuses = false;
     world->junk = 0;
     for (uint32_t i = 0; i < network.daemon_cnt; i++) {
         const struct daemon *d = network.daemons[i];

@@ -162,7 +162,9 @@ static void check_validator(const struct subject *s, const struct host *host)
 static bool cannot_restore(const struct subject *s, const struct host *host, uint64_t batch_cnt)
 {
     const struct dsdn_da *quorum = host->follower.router.layers[DSDN_DA_QUORUM];
-    bool without_celestia = follower_away(&host->follower) || s->daemon->machine->celestia_lag;
+    const struct dsdn_da *primary = host->follower.da;
+    bool source_lags = primary->from_peers ? dsdn_da_head(primary).height < s->shown_height : s->daemon->machine->celestia_lag;
+    bool without_celestia = follower_away(&host->follower) || source_lags;
     return without_celestia && (!quorum || dsdn_da_head(quorum).height <= batch_cnt);
 }
 
@@ -180,7 +182,7 @@ static void check_host(struct subject *s, const struct host *host)
     SIM_CHECK(log.next >= s->shown, "%s serves requests as of batch %llu, after it had shown batch %llu", name_of(s), NUMBER(log.next),
               NUMBER(s->shown));
     uint64_t restorable = host->follower.fallback.shelf ? log.durable : log.included;
-    if (restorable > s->shown) s->shown = restorable;
+    if (restorable > s->shown) s->shown = restorable, s->shown_height = log.newest.height;
     if (log.included > s->shown_included) s->shown_included = log.included;
 }
 
@@ -194,7 +196,10 @@ WRAP(int, follower_turn, (struct follower *f, uint32_t wait_ms, struct dsdn_erro
 WRAP(int, dsdn_petition_begin, (struct dsdn_petition *p, const uint8_t genesis[32], uint32_t event, void *fields, uint64_t nonce,
                                 uint64_t valid_until, const uint8_t *signers, uint32_t cnt, struct dsdn_error *error))
 {
-    if (caller()) check_current(caller(), "requests signatures for an event");
+    struct subject *s = caller();
+    if (s) check_current(s, "requests signatures for an event");
+    if (s && (event == dsdn_EVENT_fallback_activated || event == dsdn_EVENT_fallback_deactivated))
+        SIM_CHECK(outage_orders_batches((const struct coordinator *)current->status.host), "%s records an outage, but orders no batches", name_of(s));
     return REAL(dsdn_petition_begin)(p, genesis, event, fields, nonce, valid_until, signers, cnt, error);
 }
 
@@ -203,7 +208,7 @@ void invariants_post(struct machine *from, const struct dsdn_view *blobs, uint32
     const struct subject *s = subject_of(from);
     struct dsdn_certificate certificate;
     struct dsdn_batch batch;
-    (void)fate;
+    fate->refused = world->refuses && s->daemon && s->daemon->kind == DAEMON_COORDINATOR;
     if (world->misused || dsdn_certified_decode(blobs[cnt - 1].bytes, blobs[cnt - 1].len, &certificate, &batch, NULL)) return;
     SIM_CHECK(batch.header.sequence >= s->shown_included || network.plan.committee, "%s posts batch %llu, which it has seen on Celestia",
               from->name, NUMBER(batch.header.sequence));

@@ -138,9 +138,6 @@ static void plan_storm(struct plan *p, uint64_t *random, bool hosts)
     }
     const struct menu tolerated = draw_menu(random, p, FAULT_STAYS, 100);
     uint32_t kind = any_kind(random, &tolerated);
-    /* Power loss can take the last blocks from every host's disk.  Only Celestia has them then, so it must answer. */
-    if (kind == fault_named("cut") && (menu.weights[fault_named("power")] || menu.weights[fault_named("blackout")]))
-        kind = fault_named("outage");
     uint64_t at = from + below(random, storm * 3 / 4);
     add_fault(p, kind, at, PLAN_STAYS, below(random, 1 << 30));
     if (below(random, 3)) add_fault(p, fault_named("jitter"), from, from + storm, UINT32_MAX); /* real nodes are seldom in step */

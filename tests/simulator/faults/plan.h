@@ -28,6 +28,7 @@ enum { PLAN_FAULTS = 16, PLAN_NODES = 6, PLAN_COMMITTEE = 4 };
     X(alarm)          /* a daemon saw two certificates for one sequence number */                            \
     X(quorum)         /* a batch was applied on the quorum's certificate */                                  \
     X(emergency)      /* a batch was applied on the emergency store's */                                     \
+    X(recorded)       /* the log has the record of an outage */                                              \
     X(takeover)       /* a new sequencer took over */                                                        \
     X(forged_applied) /* a daemon applied a forged batch */                                                  \
     X(torn_step)      /* a process died between two writes */                                                \

@@ -91,6 +91,26 @@ SCENARIO(restart_without_cache, 1)
     world_end();
 }
 
+/* Without peers, the last blocks are then only in each daemon's cache.  They have a forced-inclusion transaction. */
+SCENARIO(power_loss_after_cut, 2)
+{
+    world_begin(&(struct plan){.seed = seed, .committee = seed % 2 ? 0 : 3}, NULL);
+    world_run(MINUTE);
+    traffic_post_direct();
+    world_run(2 * CELESTIA_BLOCK_MS);
+    uint64_t height = celestia.height;
+    WORLD_AWAIT(celestia.height > height, MINUTE);
+    world_run(CELESTIA_BLOCK_MS / 2); /* so that all have read that block */
+    world->celestia_troubled = celestia.down = true;
+    uint64_t shown = daemon_log(network.coordinator).next;
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) {
+        machine_lose_power(network.daemons[i]->machine);
+        world_kill(network.daemons[i], SECOND);
+    }
+    WORLD_AWAIT(daemon_log(network.coordinator).next > shown + 3, PROGRESS_MINUTES * MINUTE);
+    world_end();
+}
+
 /* Catching up takes longer than Celestia may be silent. */
 SCENARIO(long_catch_up, 1)
 {

@@ -86,8 +86,6 @@ static void supervise(struct daemon *d)
     if (sim.now_ms < s->start_ms) return;
     s->disk_failed = disk_fails;
     if (disk_fails) s->start_ms = sim.now_ms + RESTART_MS;
-    if (d->kind == DAEMON_COORDINATOR && !network.plan.committee && d->machine->clock_offset_ms > 0)
-        d->machine->clock_offset_ms = 0; /* not tolerated: in an outage, a single sequencer cannot check the time at its start */
     daemon_start(d);
 }
 
@@ -298,6 +296,7 @@ static void check_expected(void)
     for (uint32_t i = 0; i < world->plan.fault_cnt; i++) all = all && world->attempts[i].ended;
     if (all) OCCURRED(all_faults);
     if (world->upgrades) OCCURRED(upgraded);
+    if (observer_state()->tables[dsdn_TABLE_fallback].live_cnt) OCCURRED(recorded);
     for (enum occurrence o = 0; o < OCCURRENCES; o++) {
         if (world->occurred >> o & 1) sim_note("occurred: %s", occurrence_name(o));
         SIM_CHECK(!(world->plan.expected & ~world->occurred & 1u << o), "the plan expects %s, which did not occur", occurrence_name(o));

@@ -38,6 +38,7 @@ struct subject {
     /* What it has done over all its restarts. */
     uint64_t settled, settled_on_disk;
     uint64_t shown, shown_included; /* batches that it had applied while it served requests; of them, those on Celestia */
+    uint64_t shown_height;          /* up to which it had read Celestia when `shown` last rose */
     uint64_t retractions;           /* times that `shown` was rightly lowered */
     uint64_t rollbacks;             /* of the running process */
     uint64_t lock_lost_height;      /* Celestia's height when its signer lock was deleted; 0: never */
@@ -90,6 +91,7 @@ struct world {
     bool disturbed;         /* a fault has begun that may delay uploads; a sick node must not */
     bool upgrades;          /* the log has to reach the newest protocol */
     bool manual;            /* the operator wants all coordinators in fallback */
+    bool refuses;           /* Celestia takes no transaction of a coordinator */
     bool mended;            /* no further fault begins */
     uint32_t junk;          /* blobs of strangers in each block, at most */
     bool quiet;             /* users submit nothing more */
