@@ -162,8 +162,8 @@ static void check_validator(const struct subject *s, const struct host *host)
 static bool cannot_restore(const struct subject *s, const struct host *host, uint64_t batch_cnt)
 {
     const struct dsdn_da *quorum = host->follower.router.layers[DSDN_DA_QUORUM];
-    const struct dsdn_da *primary = host->follower.da;
-    bool source_lags = primary->from_peers ? dsdn_da_head(primary).height < s->shown_height : s->daemon->machine->celestia_lag;
+    uint64_t head = dsdn_da_head(host->follower.da).height; /* of its node or its peers, when it last asked */
+    bool source_lags = (head && head < s->shown_height) || s->daemon->machine->celestia_lag;
     bool without_celestia = follower_away(&host->follower) || source_lags;
     return without_celestia && (!quorum || dsdn_da_head(quorum).height <= batch_cnt);
 }
