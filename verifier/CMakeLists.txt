@@ -43,11 +43,11 @@ list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|
 # What dsdn-replay needs for an archive or a folder of days, on one thread and without saved progress.
 take(audit celestia celestia_follow conclusion conduct_text findings ignored ledger marks more opening options place progress prove recheck
            replay report report_outages run scan second_pass session source start subject summary trust_json warnings watch)
-take(audit/heights ascent certified closing compare confirm days detour directory finality follow mirror proof_link proof_source recent review saved
+take(audit/heights ascent certified closing compare confirm days detour directory finality follow proof_link proof_source review saved
                    signed_headers stored stream_archive stream_days trust_file windows)
 take(adapters/celestia audit chain commit commitment dah header keep light merkle namespace namespace_data nmt proof proof_check proof_read proof_steps
                        protobuf reader share step zip215)
-take(adapters/days index proof_sections)
+take(adapters/days index mirror proof_sections recent)
 take(net download http_policy http_rate)
 take(views catalogues event events flows invariants ledger_checks ledger_flows ledger_rules names output picture recovery)
 take(sinks/files format)

@@ -14,8 +14,8 @@ struct history_copy;
 /* USAGE: it is neither an HTTP URL, which is not asked, nor a folder or archive with this genesis hash. */
 int history_copy_check(const char *name, const uint8_t *genesis, struct dsdn_error *error);
 
-/* Up to two days are downloaded to scratch_dir, under names that differ for each `user`.  All arguments must
- * outlive the copy; genesis is a hash. */
+/* From a URL, up to two days are downloaded to scratch_dir, under names that differ for each `user`.  All
+ * arguments must outlive the copy; genesis is a hash. */
 int history_copy_open(const char *name, const uint8_t *genesis, const char *scratch_dir, unsigned user,
                       struct history_copy **out, struct dsdn_error *error);
 /* Whether closing it would wait for its job. */

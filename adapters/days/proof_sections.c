@@ -23,6 +23,11 @@ int proof_sections_open(struct proof_sections *s, struct dsdn_source *archive, b
     return in_order ? dsdn_archive_blobs_open(archive, &s->blobs, error) : DSDN_OK;
 }
 
+void proof_sections_open_scan(struct proof_sections *s, struct dsdn_archive_scan *scan)
+{
+    *s = (struct proof_sections){.scan = scan, .kind = DSDN_ARCHIVE_PROOF};
+}
+
 void proof_sections_close(struct proof_sections *s)
 {
     dsdn_archive_blobs_close(s->blobs);
@@ -31,9 +36,18 @@ void proof_sections_close(struct proof_sections *s)
     *s = (struct proof_sections){.source = NULL};
 }
 
+static int next_scanned(struct proof_sections *s, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (s->pending = false; !rc && !s->pending; s->pending = !rc && s->blob.kind == s->kind)
+        rc = dsdn_archive_scan_next(s->scan, &s->blob, error);
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+}
+
 /* After the last section nothing is pending. */
 static int next_section(struct proof_sections *s, struct dsdn_error *error)
 {
+    if (s->scan) return next_scanned(s, error);
     const unsigned kinds = 1u << s->kind;
     const int rc = s->blobs
                        ? dsdn_archive_blobs_next(s->blobs, &s->cursor, kinds, &s->section, &s->blob, error)
@@ -53,15 +67,39 @@ static int split_kept(struct proof_entry *e, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-int proof_sections_next(struct proof_sections *s, struct proof_entry *out, struct dsdn_error *error)
+int proof_sections_peek(struct proof_sections *s, uint64_t *height, struct dsdn_error *error)
 {
-    int rc = s->pending ? DSDN_OK : next_section(s, error);
+    const int rc = s->pending ? DSDN_OK : next_section(s, error);
     if (rc) return rc;
-    if (!s->pending) return dsdn_fail(error, DSDN_E_NOT_FOUND, "no more proofs");
+    *height = s->blob.key;
+    return s->pending ? DSDN_OK : dsdn_fail(error, DSDN_E_NOT_FOUND, "no more proofs");
+}
+
+/* Makes the pending section the beginning of `whole`. */
+static int keep_section(struct proof_sections *s, struct dsdn_error *error)
+{
     const struct dsdn_buffer spare = s->whole;
-    *out = (struct proof_entry){.height = s->blob.key, .offset = s->blob.offset};
+    if (s->scan) {
+        s->whole.len = 0;
+        return dsdn_buffer_add(&s->whole, s->blob.bytes, s->blob.len, error);
+    }
     s->whole = s->section;
     s->section = spare;
+    return DSDN_OK;
+}
+
+int proof_sections_next(struct proof_sections *s, struct proof_entry *out, struct dsdn_error *error)
+{
+    uint64_t height;
+    int rc = proof_sections_peek(s, &height, error);
+    if (rc) return rc;
+    *out = (struct proof_entry){
+        .height = height, .offset = s->blob.offset, .proof = {s->blob.bytes, s->blob.len}};
+    if (s->scan && !s->looks_ahead && s->blob.len < DSDN_ARCHIVE_CONTENT_MAX) {
+        s->pending = false;
+        return DSDN_OK;
+    }
+    rc = keep_section(s, error);
     while (!rc && !(rc = next_section(s, error)) && s->pending && s->blob.key == out->height) {
         if (s->blob.len > DSDN_HEIGHT_PROOF_MAX - s->whole.len)
             return dsdn_fail(error, DSDN_E_TOO_LARGE,

@@ -12,9 +12,13 @@
 struct proof_sections {
     struct dsdn_source *source;       /* borrowed */
     struct dsdn_archive_blobs *blobs; /* NULL: it does not read ahead */
+    struct dsdn_archive_scan *scan;   /* borrowed, in place of both: a day that arrives piece by piece */
+    /* A scan gives a proof whose section is not full at once, without copying it.  While this is set, it
+     * first reads on to the next proof or the footer, as the others always do. */
+    bool looks_ahead;
     enum dsdn_archive_kind kind;
     uint64_t cursor;
-    bool pending; /* `blob` is the first section of the next proof, and its bytes are in `section` */
+    bool pending; /* `blob` is the first section of the next proof */
     struct dsdn_archive_blob blob;
     struct dsdn_buffer section, whole;
 };
@@ -32,9 +36,12 @@ enum dsdn_archive_kind proof_sections_kind(struct dsdn_source *archive);
  * and before dsdn_archive_check. */
 int proof_sections_open(struct proof_sections *s, struct dsdn_source *archive, bool in_order,
                         struct dsdn_error *error);
+void proof_sections_open_scan(struct proof_sections *s, struct dsdn_archive_scan *scan);
 void proof_sections_close(struct proof_sections *s);
 
-/* NOT_FOUND: there are no more. */
+/* The height of the next proof.  NOT_FOUND: there are no more. */
+int proof_sections_peek(struct proof_sections *s, uint64_t *height, struct dsdn_error *error);
+/* Reads it, or fails in the same way. */
 int proof_sections_next(struct proof_sections *s, struct proof_entry *out, struct dsdn_error *error);
 /* Makes the proof with this offset the next one; 0: the first. */
 void proof_sections_go_to(struct proof_sections *s, uint64_t offset);

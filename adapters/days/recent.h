@@ -1,9 +1,9 @@
 /* recent.h: what a ledger's sequencer serves beside its days, so that an audit reaches its newest batch
- * (docs/formats/days.md, "Heights after the last day"). */
+ * (docs/formats/days.md, "Heights after the last day"), and the reader of it.  Nothing is verified here. */
 #ifndef DSDN_ADAPTERS_DAYS_RECENT_H
 #define DSDN_ADAPTERS_DAYS_RECENT_H
 
-#include "log/base.h"
+#include "adapters/days/mirror.h"
 
 #define RECENT_STEP   "newest.step"
 #define RECENT_PROOFS "proofs/" /* and the first height of a page */
@@ -13,19 +13,23 @@ enum {
     RECENT_PAGE_BYTES = 1 << 20 /* a page ends with the entry that reaches this size */
 };
 
-/* Reads the entry at *at, and moves past it.  False: the page ends before it does. */
-static inline bool recent_take_entry(struct dsdn_view page, size_t *at, struct dsdn_view *step,
-                                     struct dsdn_view *proof)
-{
-    const size_t left = page.len - *at;
-    if (left < RECENT_FIXED) return false;
-    const uint8_t *entry = page.bytes + *at;
-    const uint32_t step_len = dsdn_load32(entry), proof_len = dsdn_load32(entry + 4);
-    if ((uint64_t)step_len + proof_len > left - RECENT_FIXED) return false;
-    *step = (struct dsdn_view){entry + RECENT_FIXED, step_len};
-    *proof = (struct dsdn_view){step->bytes + step_len, proof_len};
-    *at += RECENT_FIXED + step->len + proof->len;
-    return true;
-}
+/* Zeroed: closed. */
+struct recent {
+    struct mirror *mirror;
+    uint64_t last;           /* 0: the copy offers none */
+    struct dsdn_buffer step; /* of `last` */
+    struct dsdn_buffer page;
+    uint64_t first;  /* the height at which the page begins */
+    size_t at;       /* of the next entry in the page */
+    uint64_t height; /* of that entry */
+};
+
+/* Asks for the newest height, also again later.  False: the copy has nothing above that one. */
+bool recent_open(struct recent *r, struct mirror *m, uint64_t above);
+void recent_close(struct recent *r);
+
+/* Gives a proof without steps, and its step, which may be empty.  Both live until the next call. */
+int recent_read(struct recent *r, uint64_t height, struct dsdn_view *proof, struct dsdn_view *step,
+                struct dsdn_error *error);
 
 #endif

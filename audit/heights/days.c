@@ -3,7 +3,6 @@
 
 #include "audit/heights/ascent.h"
 #include "audit/heights/detour.h"
-#include "audit/heights/mirror.h"
 #include "audit/heights/proof_source.h"
 
 #include <inttypes.h>

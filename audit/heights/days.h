@@ -2,6 +2,7 @@
 #ifndef DSDN_AUDIT_HEIGHTS_DAYS_H
 #define DSDN_AUDIT_HEIGHTS_DAYS_H
 
+#include "adapters/days/mirror.h"
 #include "audit/heights/stream.h"
 #include "audit/source.h"
 
@@ -9,6 +10,9 @@
 
 /* Whether a SOURCE argument is an http or https URL, or a folder with an index of days. */
 bool days_named(const char *name);
+
+/* --timeout, the signal to stop, and --quiet.  options must outlive the result. */
+struct mirror_patience days_patience(const struct audit_options *options);
 
 /* days_stream_open reads the indexes of the folder and of options->mirror, and fills *genesis, which the caller frees: from --genesis, or
  * else from the first copy that answers.  options must outlive the stream. */

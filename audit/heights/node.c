@@ -2,6 +2,7 @@
  *
  * Up to the trusted header, a reader climbs from the start of the log, however old that is, and hash links tie its heights to the
  * trusted header.  Above it, a second reader follows the signatures of Celestia's validators, within the trusting period. */
+#include "adapters/expired.h"
 #include "audit/heights/ascent.h"
 #include "audit/heights/detour.h"
 #include "audit/heights/network.h"
@@ -208,7 +209,8 @@ static int follow_source(struct input *in, const struct audit_options *options, 
         if (!rc && in->da->trust.anchor.kind == ANCHOR_BASE && n->ascent.saved_top && n->first > in->da->start)
             in->da->trust.anchor.kind = ANCHOR_PRIOR;
         if (!rc && is_cut && !in->da->closed_end)
-            input_warn(in, "the trusted header has expired, so no later height was read; to go on, pass a newer one with --trusted-header");
+            input_warn(in, "the trusted header has expired, so no later height was read; to go on, pass a newer one with --trusted-header, which "
+                           EXPIRED_HEADER_COMMAND " prints");
     }
     height_source_close(source);
     return rc;

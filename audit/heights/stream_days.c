@@ -7,7 +7,9 @@
 
 #include "adapters/celestia/keep.h"
 #include "adapters/celestia/proof.h"
-#include "audit/heights/recent.h"
+#include "adapters/days/proof_sections.h"
+#include "adapters/days/recent.h"
+#include "audit/celestia.h"
 #include "audit/verdict/words.h"
 #include "log/archive_unhashed.h"
 #include "net/clock.h"
@@ -41,6 +43,7 @@ struct days {
     uint32_t copy_cnt;
     uint64_t days_last; /* the last height of the last day */
     struct recent recent;
+    struct dsdn_buffer signed_proof; /* a recent one with its step */
     struct transfer transfers[TRANSFERS]; /* a ring: the day that is being read, and those after it */
     uint32_t head, transfer_cnt;
     uint64_t turned_ms;
@@ -51,10 +54,8 @@ struct days {
 
     /* The day that is being read. */
     struct dsdn_archive_scan *scan;
-    uint64_t height;                  /* whose proof comes next in it */
-    struct dsdn_archive_blob section; /* if has_section: read, and not used yet */
-    bool has_section;
-    struct dsdn_buffer joined;
+    struct proof_sections sections;
+    uint64_t height; /* whose proof comes next in it */
 };
 
 /* ---- copies ---- */
@@ -108,9 +109,9 @@ static struct transfer *transfer_at(struct days *s, uint32_t i)
 
 static void end_transfer(struct days *s)
 {
+    proof_sections_close(&s->sections);
     dsdn_archive_scan_close(s->scan);
     s->scan = NULL;
-    s->has_section = false;
     mirror_file_close(&transfer_at(s, 0)->file);
     s->head++;
     s->transfer_cnt--;
@@ -175,39 +176,23 @@ static int open_day(struct days *s, struct transfer *t, struct dsdn_error *error
     *state_of(t->copy, t->day) = READ;
     int rc = dsdn_archive_scan_open(pull, s, t->file.name, genesis, &s->scan, error);
     if (!rc) dsdn_archive_scan_skip_hashes(s->scan); /* Celestia's headers authenticate the proofs and their order */
+    if (!rc) proof_sections_open_scan(&s->sections, s->scan);
     return rc || dsdn_equal32(genesis, s->genesis) ? rc : dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the file belongs to another network");
 }
 
-/* has_section stays false at the end of the file. */
-static int peek(struct days *s, struct dsdn_error *error)
-{
-    while (!s->has_section) {
-        int rc = dsdn_archive_scan_next(s->scan, &s->section, error);
-        if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
-        s->has_section = s->section.kind == DSDN_ARCHIVE_PROOF;
-    }
-    return DSDN_OK;
-}
-
-/* Only a full section may be continued.  The last proof of a day is given after the footer has been checked. */
+/* The last proof of a day is given after the footer has been checked. */
 static int read_proof(struct days *s, const struct day *day, struct dsdn_view *proof, struct dsdn_error *error)
 {
-    int rc = peek(s, error);
+    struct proof_entry e;
+    int rc = proof_sections_peek(&s->sections, &e.height, error);
+    if (rc == DSDN_E_NOT_FOUND) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the file ends before height %" PRIu64, s->height);
     if (rc) return rc;
-    if (!s->has_section) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the file ends before height %" PRIu64, s->height);
-    if (s->section.key != s->height)
-        return dsdn_fail(error, DSDN_E_CHAIN, "the file has height %" PRIu64 " in place of height %" PRIu64, s->section.key, s->height);
-    *proof = (struct dsdn_view){s->section.bytes, s->section.len};
-    if (s->section.len < DSDN_ARCHIVE_CONTENT_MAX && s->height < day->last) return s->has_section = false, DSDN_OK;
-    for (s->joined.len = 0; !rc && s->has_section && s->section.key == s->height;) {
-        if (s->section.len > DSDN_HEIGHT_PROOF_MAX - s->joined.len)
-            return dsdn_fail(error, DSDN_E_TOO_LARGE, "the proof has more than %u bytes", DSDN_HEIGHT_PROOF_MAX);
-        s->has_section = false;
-        rc = dsdn_buffer_add(&s->joined, s->section.bytes, s->section.len, error);
-        if (!rc) rc = peek(s, error);
-    }
-    *proof = (struct dsdn_view){s->joined.bytes, s->joined.len};
-    if (rc || s->height < day->last || !s->has_section) return rc;
+    if (e.height != s->height)
+        return dsdn_fail(error, DSDN_E_CHAIN, "the file has height %" PRIu64 " in place of height %" PRIu64, e.height, s->height);
+    s->sections.looks_ahead = s->height == day->last;
+    rc = proof_sections_next(&s->sections, &e, error);
+    if (!rc) *proof = e.proof;
+    if (rc || s->height < day->last || !s->sections.pending) return rc;
     return dsdn_fail(error, DSDN_E_CHAIN, "the file goes on after the last height that the index lists");
 }
 
@@ -218,6 +203,17 @@ static int read_wanted(struct days *s, struct stored_proof *out, struct dsdn_err
     *out = (struct stored_proof){.height = s->wanted, .file = t->file.name};
     for (; !rc && s->height <= s->wanted; s->height++) rc = read_proof(s, t->day, &out->proof, error);
     return rc;
+}
+
+/* In the form of a day's proofs, which contain their steps. */
+static int read_recent(struct days *s, struct stored_proof *out, struct dsdn_error *error)
+{
+    struct dsdn_view proof, step;
+    int rc = recent_read(&s->recent, s->wanted, &proof, &step, error);
+    if (!rc) rc = dsdn_proof_set_steps(proof, step, step.len != 0, &s->signed_proof, error);
+    if (rc) return rc;
+    *out = (struct stored_proof){.height = s->wanted++, .proof = {s->signed_proof.bytes, s->signed_proof.len}, .file = s->recent.mirror->name};
+    return DSDN_OK;
 }
 
 /* ---- the end ---- */
@@ -259,11 +255,7 @@ static int next(struct proof_stream *stream, struct stored_proof *out, struct ds
     s->probed.height = 0;
     if (out->height) return DSDN_OK;
     if (s->transfer_cnt && s->wanted > transfer_at(s, 0)->day->last) end_transfer(s);
-    if (s->wanted > s->days_last && s->wanted <= s->recent.last) {
-        rc = recent_read(&s->recent, s->wanted, out, error);
-        s->wanted += !rc;
-        return rc;
-    }
+    if (s->wanted > s->days_last && s->wanted <= s->recent.last) return read_recent(s, out, error);
     while (!(rc = begin_transfers(s, &why)) && s->transfer_cnt) {
         rc = read_wanted(s, out, &why);
         if (!rc) return s->wanted++, DSDN_OK;
@@ -312,16 +304,51 @@ static void close_days(struct proof_stream *stream)
         free(s->copies[i].states);
     }
     recent_close(&s->recent);
-    dsdn_buffer_free(&s->joined);
+    dsdn_buffer_free(&s->signed_proof);
     free(s);
 }
 
 /* ---- opening ---- */
 
+static bool is_stopped(const void *options)
+{
+    return options_stopped(options);
+}
+
+static void tell_of_retries(const void *self, const char *trouble)
+{
+    const struct audit_options *options = self;
+    (void)fprintf(options->err, "dsdn-replay: the mirror fails (%s); retrying until --timeout\n", trouble);
+}
+
+struct mirror_patience days_patience(const struct audit_options *options)
+{
+    return (struct mirror_patience){celestia_timeout_ms(options), is_stopped, options->quiet ? NULL : tell_of_retries, options};
+}
+
+/* It also reads the genesis, if there is none yet. */
+static int open_mirror(struct mirror *m, const char *name, const struct audit_options *options, struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    const struct mirror_patience patience = days_patience(options);
+    const bool alone = !options->mirror.cnt, takes_genesis = !genesis->bytes;
+    int rc = mirror_open(m, name, alone, &patience, error);
+    if (alone && mirror_is_url(name) && (rc == DSDN_E_NOT_FOUND || rc == DSDN_E_IO || rc == DSDN_E_FORMAT)) {
+        const size_t len = strlen(error->message);
+        (void)snprintf(error->message + len, sizeof error->message - len, "; if this is a Celestia node, write celestia:%.200s and add --genesis FILE",
+                       name);
+    }
+    if (!rc && takes_genesis) rc = mirror_read_genesis(m, genesis, error);
+    if (rc) return rc;
+    if (alone) m->server.attempts = 0; /* requests for days are repeated until the timeout */
+    rc = mirror_check_network(m, genesis->hash, error);
+    if (rc && takes_genesis) dsdn_genesis_free(genesis);
+    return rc;
+}
+
 static int add_copy(struct days *s, const char *name, struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
     struct copy *c = &s->copies[s->copy_cnt];
-    int rc = mirror_open(&c->mirror, name, !s->options->mirror.cnt, s->options, genesis, error);
+    int rc = open_mirror(&c->mirror, name, s->options, genesis, error);
     if (!rc && !(c->states = calloc(c->mirror.index.cnt + 1, 1))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an index of days");
     if (rc) return mirror_close(&c->mirror), rc;
     s->order[s->copy_cnt++] = c;
@@ -362,7 +389,7 @@ static void add_recent(struct days *s, struct dsdn_view profile)
     const bool is_ledger = profile.len >= len && memcmp(profile.bytes, DSDN_CATALOGUE_PREFIX, len) == 0;
     s->days_last = s->base.last;
     for (uint32_t i = 0; is_ledger && i < s->copy_cnt && !s->recent.last; i++)
-        if (recent_open(&s->recent, &s->copies[i].mirror, s->options, s->days_last)) s->base.last = s->recent.last;
+        if (recent_open(&s->recent, &s->copies[i].mirror, s->days_last)) s->base.last = s->recent.last;
 }
 
 /* Looks for a signed height shortly below this one, which saves reading the day before.  Other copies may have signed other heights. */

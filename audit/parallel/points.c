@@ -1,5 +1,5 @@
 /* points.c: finding and fetching checkpoints. */
-#include "audit/heights/mirror.h"
+#include "audit/heights/days.h"
 #include "audit/heights/shared.h"
 #include "audit/parallel/division.h"
 #include "services/host/published.h"
@@ -90,9 +90,10 @@ static const char *copy_named(const char *source, const struct audit_options *op
 
 bool points_load_list(const char *source, const struct audit_options *options, struct dsdn_buffer *text)
 {
+    const struct mirror_patience patience = days_patience(options);
     for (uint32_t i = 0; i <= options->mirror.cnt; i++) {
         text->len = 0;
-        if (mirror_read_optional(copy_named(source, options, i), DAYS_CHECKPOINTS, options, text))
+        if (mirror_read_optional(copy_named(source, options, i), DAYS_CHECKPOINTS, &patience, text))
             return true;
     }
     return false;

@@ -5,7 +5,6 @@
 #include "audit/heights/confirm.h"
 #include "audit/heights/days.h"
 #include "audit/heights/proof_source.h"
-#include "audit/heights/mirror.h"
 #include "audit/ignored.h"
 #include "audit/parallel/division.h"
 #include "log/text/plural.h"

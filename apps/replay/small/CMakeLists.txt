@@ -6,7 +6,8 @@ pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv>=1.44.2)
 set(patterns
     net/clock.c net/download.c net/http.c net/http_policy.c net/http_rate.c net/lines.c net/workers.c
     adapters/account.c adapters/da.c adapters/avail/*.c adapters/celestia/*.c adapters/p2p/ticket.c adapters/p2p/word.c
-    adapters/days/checkpoints.c adapters/days/index.c adapters/days/proof_archive.c adapters/days/proof_sections.c adapters/days/store.c
+    adapters/days/checkpoints.c adapters/days/index.c adapters/days/mirror.c adapters/days/proof_archive.c
+    adapters/days/proof_sections.c adapters/days/recent.c adapters/days/store.c
     sinks/audit/*.c sinks/files/descriptor.c sinks/files/format.c sinks/files/output*.c sinks/join/signers.c sinks/patterns/*.c sinks/validator/outbox.c
     services/host/p2p/proof_files.c views/*.c views/tiers/*.c verifier/capsule_page.c
     audit/*.c audit/*/*.c apps/cli/*.c apps/replay/*.c)

@@ -1,8 +1,7 @@
-#include "audit/heights/recent.h"
+#include "adapters/days/recent.h"
 
 #include "adapters/celestia/keep.h"
 #include "adapters/celestia/step.h"
-#include "adapters/days/recent.h"
 
 #include <inttypes.h>
 
@@ -13,15 +12,14 @@ static struct dsdn_view last_step(const struct recent *r)
     return (struct dsdn_view){r->step.bytes, r->step.len};
 }
 
-bool recent_open(struct recent *r, struct mirror *m, const struct audit_options *options, uint64_t above)
+bool recent_open(struct recent *r, struct mirror *m, uint64_t above)
 {
     struct dsdn_header_link link;
-    r->step.len = 0;
-    if (!mirror_read_optional(m->name, RECENT_STEP, options, &r->step)) return false;
+    r->last = r->step.len = 0;
+    if (!mirror_read_optional(m->name, RECENT_STEP, &m->patience, &r->step)) return false;
     if (!dsdn_step_link_read(last_step(r), &link) || link.height <= above || link.height > INT64_MAX)
         return false;
     r->mirror = m;
-    r->options = options;
     r->last = link.height;
     return true;
 }
@@ -30,7 +28,6 @@ void recent_close(struct recent *r)
 {
     dsdn_buffer_free(&r->step);
     dsdn_buffer_free(&r->page);
-    dsdn_buffer_free(&r->joined);
 }
 
 static int load_page(struct recent *r, uint64_t height, struct dsdn_error *error)
@@ -40,7 +37,7 @@ static int load_page(struct recent *r, uint64_t height, struct dsdn_error *error
     (void)snprintf(name, sizeof name, RECENT_PROOFS "%" PRIu64, height);
     r->page.len = r->at = 0;
     r->first = r->height = height;
-    int rc = mirror_read(r->mirror, name, PAGE_MAX, r->options, &r->page, &why);
+    int rc = mirror_read(r->mirror, name, PAGE_MAX, &r->page, &why);
     if (!rc) return DSDN_OK;
     r->page.len = 0;
     return dsdn_fail(error, rc == DSDN_E_NOT_FOUND ? DSDN_E_INCOMPLETE : rc,
@@ -48,9 +45,17 @@ static int load_page(struct recent *r, uint64_t height, struct dsdn_error *error
                      why.message);
 }
 
+/* False: the page ends before the entry does. */
 static bool take_entry(struct recent *r, struct dsdn_view *step, struct dsdn_view *proof)
 {
-    if (!recent_take_entry((struct dsdn_view){r->page.bytes, r->page.len}, &r->at, step, proof)) return false;
+    const size_t left = r->page.len - r->at;
+    if (left < RECENT_FIXED) return false;
+    const uint8_t *entry = r->page.bytes + r->at;
+    const uint32_t step_len = dsdn_load32(entry), proof_len = dsdn_load32(entry + 4);
+    if ((uint64_t)step_len + proof_len > left - RECENT_FIXED) return false;
+    *step = (struct dsdn_view){entry + RECENT_FIXED, step_len};
+    *proof = (struct dsdn_view){step->bytes + step_len, proof_len};
+    r->at += RECENT_FIXED + step->len + proof->len;
     r->height++;
     return true;
 }
@@ -67,17 +72,14 @@ static bool find_in_page(struct recent *r, uint64_t height)
     return r->height == height && r->at < r->page.len;
 }
 
-int recent_read(struct recent *r, uint64_t height, struct stored_proof *out, struct dsdn_error *error)
+int recent_read(struct recent *r, uint64_t height, struct dsdn_view *proof, struct dsdn_view *step,
+                struct dsdn_error *error)
 {
-    struct dsdn_view step, proof;
     int rc = find_in_page(r, height) ? DSDN_OK : load_page(r, height, error);
     if (rc) return rc;
-    if (!take_entry(r, &step, &proof))
+    if (!take_entry(r, step, proof))
         return dsdn_fail(error, DSDN_E_TRUNCATED, "the proof of height %" PRIu64 ", from %.120s, is cut off",
                          height, r->mirror->name);
-    if (height == r->last) step = last_step(r);
-    rc = dsdn_proof_set_steps(proof, step, step.len != 0, &r->joined, error);
-    *out = (struct stored_proof){
-        .height = height, .proof = {r->joined.bytes, r->joined.len}, .file = r->mirror->name};
-    return rc;
+    if (height == r->last) *step = last_step(r);
+    return DSDN_OK;
 }
