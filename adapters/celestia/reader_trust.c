@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #define CHUNK_WAIT_MS 300u /* a stalled header holds up the verification of those below it so long */
-#define RECORDED_CHUNK 1000u /* a daemon serves no history whose steps are further apart than 1,024 heights */
 
 static struct dsdn_celestia_time now_time(const struct dsdn_reader *r)
 {
@@ -220,7 +219,6 @@ static int verify_chunk(struct dsdn_reader *r, struct dsdn_error *error)
     bool reached;
     if (goal > r->head_seen.height) goal = r->head_seen.height;
     if (r->to && goal > r->to) goal = r->to;
-    if (r->proofs && !r->own_steps && goal >= r->next + RECORDED_CHUNK) goal = r->next + RECORDED_CHUNK - 1;
     if (r->chunk_limit >= r->next && goal > r->chunk_limit) goal = r->chunk_limit;
     for (struct slot *s; top <= goal && (s = reader_slot(r, top)) && s->block.memory;) top++;
     if (top == r->next) return DSDN_OK;

@@ -1,7 +1,7 @@
 /* heights.h: Celestia heights with their proofs, passed from peer to peer (docs/formats/peers.md, "Heights").
  *
  *     Celestia node, peers, copies --> heights_open_node_da  --+--> the follower
- *     peers -------------------------> heights_open_peers_da --+--> the store --> announced and served to peers
+ *     peers, a copy -----------------> heights_open_peers_da --+--> the store --> announced and served to peers
  *     Celestia node, peers, copies --> heights_past_open ---------> gaps in the store
  *
  * Every height is verified from a trusted header, so a source can only withhold.  Without an open layer the protocol
@@ -32,23 +32,19 @@ struct heights_options {
     const struct dsdn_lines *lines; /* told of a false copy, and when other sources replace the Celestia node; may be NULL */
 };
 
-/* Copies of the history (adapters/days/copy.h).  All of it must outlive the protocol. */
-struct heights_copies {
-    const uint8_t *genesis; /* its hash */
-    const char *scratch_dir;
-    const char *own_days, *given; /* the process's own folder of days, and --history-from; either may be NULL */
-};
-
 /* Without a swarm it reads only from a Celestia node and from copies. */
 int heights_new(struct swarm *s, const struct heights_options *options, struct heights **heights, struct dsdn_error *error);
 /* After its layer is closed.  NULL is fine. */
 void heights_free(struct heights *h);
-/* Makes them sources of a process that has a Celestia node. */
-void heights_add_copies(struct heights *h, const struct heights_copies *copies);
+/* These make a copy of the history (adapters/days/copy.h) a source: the process's own folder of days, and --history-from, whose days are
+ * downloaded to scratch_dir.  The strings must outlive the protocol; genesis is a hash. */
+void heights_add_own_days(struct heights *h, const uint8_t genesis[32], const char *dir);
+void heights_add_copy(struct heights *h, const uint8_t genesis[32], const char *name, const char *scratch_dir);
 
 /* ---- the primary DA layer; one at a time ---- */
 
-/* heights_open_peers_da reads from peers.  Of the options it uses ns, chain_id, from, pin, trusted and state_dir. */
+/* heights_open_peers_da reads from peers, and from a copy while it is behind.  Of the options it uses ns,
+ * chain_id, from, pin, trusted and state_dir. */
 int heights_open_peers_da(struct heights *h, const struct dsdn_primary_options *options, struct dsdn_da **da,
                           struct dsdn_error *error);
 /* heights_open_node_da reads from `node`, and from peers and copies while that fails or lags.  Only posts, counters and

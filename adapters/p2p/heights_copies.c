@@ -4,9 +4,9 @@
  *
  *     it needs                           the scan covers
  *     the hashes below a known one       the heights below that one
- *     a first validator set              the heights around the trusted one, until a step with a known hash
- *     a hash above all known ones        the heights up to the next step
- *     proofs                             the wanted height and those after it
+ *     a first validator set              the heights up to the trusted one, and on to a step if those have
+ * none a hash above all known ones        the heights up to the next step proofs the wanted height and those
+ * after it
  *
  * A scan treats every height alike.  It hands over the proof and the step, and collects the header.  When it
  * comes to a height whose hash is known, it hands over the collected headers from the top down.  All of that
@@ -41,13 +41,21 @@ static uint64_t supplier_of(const struct peer_reader *r, const struct copy_sourc
     return FIRST_COPY_ID + (uint64_t)(c - copies_of(r));
 }
 
-void heights_add_copies(struct heights *h, const struct heights_copies *copies)
+static void add(struct heights *h, unsigned copy, const uint8_t genesis[32], const char *name)
 {
-    h->copy_options = *copies;
-    for (size_t i = 0; i < READERS; i++) {
-        h->copies[i][COPY_OWN].name = copies->own_days;
-        h->copies[i][COPY_GIVEN].name = copies->given;
-    }
+    memcpy(h->genesis, genesis, 32);
+    for (size_t i = 0; i < READERS; i++) h->copies[i][copy].name = name;
+}
+
+void heights_add_own_days(struct heights *h, const uint8_t genesis[32], const char *dir)
+{
+    add(h, COPY_OWN, genesis, dir);
+}
+
+void heights_add_copy(struct heights *h, const uint8_t genesis[32], const char *name, const char *scratch_dir)
+{
+    add(h, COPY_GIVEN, genesis, name);
+    h->scratch_dir = scratch_dir;
 }
 
 /* ---- whom to ask ---- */
@@ -193,7 +201,8 @@ static bool take_height(struct peer_reader *r, const struct dsdn_da_height *h,
     }
     if (!verify_knows(r, h->height)) return true;
     if (!hand_over_headers(r, supplier)) return false;
-    if (s->step.height && verify_knows(r, s->step.height)) {
+    /* The next step is sure to verify only from the last one before it. */
+    if (s->step.height && verify_knows(r, s->step.height) && h->height >= lower(top, r->next)) {
         if (!verify_take_any_step(r, supplier, step_view(&s->step))) return false;
         s->was_useful = true;
     }
@@ -204,7 +213,7 @@ static bool take_height(struct peer_reader *r, const struct dsdn_da_height *h,
 static int read_height(struct peer_reader *r, struct dsdn_da_height *h, struct dsdn_header_link *link,
                        struct dsdn_error *error)
 {
-    const struct heights_copies *o = &r->heights->copy_options;
+    const struct heights *o = r->heights;
     struct scan *s = &r->scan;
     struct copy_source *c = s->copy;
     const unsigned user = (unsigned)(c - &r->heights->copies[0][0]);

@@ -63,8 +63,9 @@ static uint64_t start_of_reading(const struct heights_da *d)
 static int read_source(struct heights_da *d, uint32_t wait_ms, struct dsdn_da_height *height, enum dsdn_da_answer *answer,
                        struct dsdn_error *error)
 {
-    return d->node ? heights_sources_next(&d->sources, wait_ms, height, answer, error)
-                   : peer_reader_next(d->heights->reader, wait_ms, height, answer, error);
+    if (d->node) return heights_sources_next(&d->sources, wait_ms, height, answer, error);
+    heights_sources_choose_copies(d->heights->reader);
+    return peer_reader_next(d->heights->reader, wait_ms, height, answer, error);
 }
 
 /* A peer that alone has the heights below the wanted one could hand them out for hours. */

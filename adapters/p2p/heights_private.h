@@ -149,7 +149,8 @@ struct heights {
     struct peer_reader *reader; /* NULL: none is open */
     struct peer_reader *past;   /* of heights that the store lacks */
     struct heights_sources past_sources;
-    struct heights_copies copy_options;
+    uint8_t genesis[32];     /* of the copies */
+    const char *scratch_dir; /* for their downloads */
     struct copy_source copies[READERS][COPIES];
     unsigned copies_sent_past; /* a bit for each that has sent proofs to `past` */
     bool others_lead;          /* the layer has a Celestia node, but `reader` has delivered since that did */
@@ -305,6 +306,12 @@ uint64_t fetch_needed(const struct peer_reader *r);
 
 /* ---- heights_copies.c ---- */
 
+/* The bit of a copy for peer_reader.copies, or 0 if the process has no such copy. */
+static inline unsigned copy_bit(const struct heights *h, unsigned copy)
+{
+    return h->copies[READER_NEW][copy].name ? 1u << copy : 0;
+}
+
 /* Hands the reader what the copies have ready, and has more read. */
 void copies_run(struct peer_reader *r);
 bool copies_are_busy(const struct peer_reader *r);
@@ -374,6 +381,8 @@ struct dsdn_da_head peer_reader_head(const struct peer_reader *r);
 int heights_sources_open(struct heights_sources *s, struct heights *h, const struct dsdn_primary_options *options, struct dsdn_da *node, uint64_t end,
                  struct dsdn_error *error);
 void heights_sources_close(struct heights_sources *s);
+/* For a process without a Celestia node, before each height that it reads. */
+void heights_sources_choose_copies(struct peer_reader *r);
 /* As the operations of a DA layer.  New heights are also stored and announced. */
 int heights_sources_next(struct heights_sources *s, uint32_t wait_ms, struct dsdn_da_height *height, enum dsdn_da_answer *answer, struct dsdn_error *error);
 int heights_sources_seek(struct heights_sources *s, uint64_t height, const struct dsdn_origin *trusted, struct dsdn_error *error);

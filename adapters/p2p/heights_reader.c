@@ -283,12 +283,13 @@ static int explain(struct peer_reader *r, enum dsdn_da_answer *answer, struct ds
                          (unsigned long long)r->next, (unsigned long long)r->top, DSDN_LIGHT_PERIOD);
     }
     struct census c = count_peers(r, needed);
-    if (is_pruned(r, c)) {
+    if (!copies_are_busy(r) && is_pruned(r, c)) {
+        const char *of_copy = copies_failure(r);
         const struct heights_options *o = &r->heights->options;
         if (o->look_further) o->look_further(o->self);
         *answer = DSDN_DA_PRUNED;
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "height %llu: the peers no longer have it (%u have only later heights)",
-                         (unsigned long long)needed, c.above);
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "height %llu: the peers no longer have it%s%.100s (%u have only later heights)",
+                         (unsigned long long)needed, of_copy ? "; --history-from: " : "", of_copy ? of_copy : "", c.above);
     }
     if (heights_now(r->heights) - r->progress_ms >= GRACE_MS) return explain_stall(r, c, needed, answer, error);
     return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no peer has delivered it yet", (unsigned long long)r->next);

@@ -10,7 +10,11 @@
  *
  * New heights come from the node, which has each of them first.  The others are asked while it fails or lags,
  * and it is still asked beside them, so they cannot delay it.  For a gap the node comes last, since it sends
- * fifty times as much for a height.
+ * fifty times as much for a height.  A process without a node asks its peers, and a copy while it is behind.
+ *
+ * An audit makes no such choice: its verdict is about the one source that its user has named.  It shares the
+ * readers (this layer for a ticket, adapters/days/ for files and URLs), but verifies stored proofs in
+ * parallel ranges and at their own time, where a daemon must verify each height before it uses it.
  *
  * The node's failure is the caller's, unless the others have shown that they make up for it.  What peers only
  * claim never changes the head, and hides no outage. */
@@ -31,6 +35,7 @@ enum {
     STILL_MS = 30000,  /* and for so long after the last; peers announce empty blocks about every 18 s */
     TRYING_MS = 15000, /* for a peer to deliver a pruned height that it announces */
     DESCENT_MS = 3000, /* for the node to begin its way down from a trusted header */
+    DOUBT_MS = 5000,   /* before a node that lags is blamed for it: it may turn out to be down */
     SLICE_MS = 10,     /* of waiting for one source, while another may have something */
 };
 
@@ -88,9 +93,15 @@ static int open_reader(struct heights_sources *s, struct dsdn_error *error)
 /* The own days cannot have a height that is still to come. */
 static unsigned copies_to_ask(const struct heights_sources *s, const struct attempt *node)
 {
-    const struct heights_copies *o = &s->heights->copy_options;
-    return (o->given ? 1u << COPY_GIVEN : 0) |
-           (o->own_days && (s->end || is_too_old(node)) ? 1u << COPY_OWN : 0);
+    return copy_bit(s->heights, COPY_GIVEN) |
+           (s->end || is_too_old(node) ? copy_bit(s->heights, COPY_OWN) : 0);
+}
+
+/* Without a node the peers have each new height first. */
+void heights_sources_choose_copies(struct peer_reader *r)
+{
+    const bool is_behind = !r->current || r->top >= r->next + RECENT_HEIGHTS;
+    r->copies = is_behind ? copy_bit(r->heights, COPY_GIVEN) : 0;
 }
 
 static bool needs_others(struct heights_sources *s, const struct attempt *node)
@@ -99,7 +110,7 @@ static bool needs_others(struct heights_sources *s, const struct attempt *node)
     const bool of_peers = is_announced(s->heights, s->next);
     if (s->heights->awaits_node || (!of_peers && !copies_to_ask(s, node))) return false;
     const bool is_down = has_failed(node) && !is_too_old(node);
-    if (s->heights->prefers_checkpoint && !is_down && !s->heights->copy_options.given) return false;
+    if (s->heights->prefers_checkpoint && !is_down && !copy_bit(s->heights, COPY_GIVEN)) return false;
     if (!s->lacks_ms || of_peers != s->was_announced) s->lacks_ms = now;
     s->was_announced = of_peers;
     return has_failed(node) || now - s->lacks_ms >= (of_peers ? PEERS_LAG_MS : COPY_LAG_MS);
@@ -207,6 +218,7 @@ static void warn_of_node(struct heights_sources *s, const struct attempt *node)
     (void)snprintf(text, sizeof text,
                    "heights come from peers or a copy, and not from the Celestia node: %.300s",
                    node->why.message);
+    s->trouble.passing_ms = has_failed(node) ? 0 : DOUBT_MS;
     dsdn_trouble_on(s->heights->options.lines, &s->trouble, "node", text,
                     is_too_old(node)   ? NULL
                     : has_failed(node) ? "restore the Celestia node, which is needed to post"
@@ -219,7 +231,7 @@ static int explain(struct heights_sources *s, struct attempt *node, const struct
     const struct peer_reader *r = *reader_of(s);
     /* A new header helps only if somebody has the heights. */
     s->has_expired = r && is_too_old(node) && others->rc == DSDN_E_UNVERIFIED &&
-                     (s->heights->copy_options.given || is_announced(s->heights, s->next));
+                     (copy_bit(s->heights, COPY_GIVEN) || is_announced(s->heights, s->next));
     if (is_local(node) || !r) return pass_on(node, answer, error);
     if (is_local(others) || s->has_expired) return pass_on(others, answer, error);
     if (s->end || is_too_old(node) ? are_trying(s) : make_up_for_node(s)) {

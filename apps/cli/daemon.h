@@ -31,7 +31,11 @@ void daemon_announce(const char *line);
         {"trusted-header", 0, CLI_READ, "HEIGHT:HASH", 0, 0, 0, commands, NULL, NULL,                                         \
          "a Celestia header of the last seven days, from a source that you trust", daemon_read_trusted_header},               \
         {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", HOST_AT(trusted), 0, 0, commands, NULL, NULL,                             \
-         "start from this checkpoint, which must have this state root", NULL}
+         "start from this checkpoint, which must have this state root", NULL},                                                \
+        DAEMON_HISTORY_FROM(commands)
+#define DAEMON_HISTORY_FROM(commands)                                                                                         \
+    {"history-from", 0, CLI_TEXT, "SOURCE", HOST_AT(history_from), 0, 0, commands, "DSDN_HISTORY_FROM", "FILE",               \
+     "also take missing history from this folder of days, its URL, or a recording", NULL}
 /* The peer network.  `prefix` begins the names of the variables that differ between the programs on one machine. */
 #define DAEMON_PEER_OPTIONS(commands, prefix)                                                                                 \
     {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", HOST_AT(peering.join), 0, 0, commands, "DSDN_JOIN", NULL,                       \

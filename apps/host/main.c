@@ -117,8 +117,6 @@ static const struct cli_option rows[] = {
      "confirm that --data was moved here and its old location is no longer in use", NULL},
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(coordinator.listen), 0, 0, RUN, "DSDN_HOST_HTTP", NULL,
      "address for health, metrics, the dashboard and the API (the peer port on loopback)", NULL},
-    {"history-from", 0, CLI_TEXT, "SOURCE", AT(coordinator.history_from), 0, 0, RUN, "DSDN_HISTORY_FROM",
-     "FILE", "also take missing history from this folder of days, its URL, or a recording", NULL},
     {"no-days", 0, CLI_FLAG, NULL, AT(coordinator.no_days), 0, 0, RUN, NULL, NULL,
      "keep all proofs in DATA/proofs, and write no daily files for web mirrors", NULL},
     {"fallback", 0, CLI_TEXT, "LAYERS", HOST_AT(fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL,

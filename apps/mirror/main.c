@@ -50,7 +50,7 @@ static const struct cli_option rows[] = {
     {.name = NULL}};
 
 static const struct cli_scope scopes[] = {
-    {CLI_ALL, "--da --token-file --fallback --data --trusted-header --trusted-state", NULL, "--log"},
+    {CLI_ALL, "--da --token-file --fallback --data --trusted-header --trusted-state --history-from", NULL, "--log"},
     {CLI_ALL, "--join --peers --address --mdns --port-mapping --history --serve-mbit --relay-mbit --strangers --keep-log", NULL, "--log"},
     {CLI_ALL, "--stream --nats-credentials --unsettled", "--nats", NULL},
     {.options = NULL}};

@@ -146,6 +146,7 @@ static const struct cli_option rows[] = {
     {"full", 0, CLI_FLAG, NULL, AT(host.full), 0, 0, CLI_ALL, "DSDN_FULL", NULL, "verify the log instead of trusting the validators", NULL},
     {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", AT(host.trusted), 0, 0, CLI_ALL, NULL, NULL,
      "start from this checkpoint, which must have this state root", NULL},
+    DAEMON_HISTORY_FROM(CLI_ALL),
     CLI_CA_FILE(CLI_ALL),
     CLI_ENV_FILE(CLI_ALL),
     DAEMON_KEEP_LOG(CLI_ALL),

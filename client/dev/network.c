@@ -269,7 +269,7 @@ int dev_enter(struct dev_network *n, struct dsdn_error *error)
 {
     static const char *const of_other_networks[] = {"DSDN_JOIN",       "DSDN_PUBLIC_DA", "DSDN_FALLBACK", "DSDN_TRUSTED_HEADER",
                                                     "DSDN_TOKEN_FILE", "DSDN_S3_DATA",   "DA_AUTH_TOKEN", "DSDN_GENESIS",
-                                                    "DSDN_IMAGE_PUBLISHER"};
+                                                    "DSDN_IMAGE_PUBLISHER", "DSDN_HISTORY_FROM"};
     char path[FILE_CAP];
     int rc = dev_inspect(n, error);
     if (rc) return rc;

@@ -1,10 +1,8 @@
 #include "services/coordinator/days.h"
 
-#include "adapters/days/copy.h"
 #include "adapters/p2p/heights.h"
 #include "services/coordinator/coordinator.h"
 #include "services/host/p2p/day_keeper.h"
-#include "services/host/p2p/heights.h"
 #include "services/host/published.h"
 
 #include <inttypes.h>
@@ -57,17 +55,13 @@ static void offer_newest(struct days *d)
 int days_start(struct coordinator *c, struct p2p *p, struct dsdn_error *error)
 {
     struct days *d = &c->days;
-    const char *copy = c->options->history_from;
-    if (copy && (!p || !p2p_keeps_all_history(p)))
-        return dsdn_fail(error, DSDN_E_USAGE, "--history-from needs a ledger, or a peer network and --history all");
-    int rc = copy ? history_copy_check(copy, c->genesis.hash, error) : DSDN_OK;
-    if (rc || !p || !p->proofs) return rc;
+    if (!p || !p->proofs) return DSDN_OK;
     (void)snprintf(d->dir, sizeof d->dir, "%s/days", p->options.dir);
     const struct days_writer_options folder = {.dir = d->dir, .genesis = &c->genesis, .reserve = RESERVE, .io = &dsdn_io_system};
     d->coordinator = c;
     d->keeper = day_keeper_new(p, &folder, !c->options->no_days);
     if (!d->keeper) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to write days");
-    heights_add_copies(p->heights, &(struct heights_copies){c->genesis.hash, p->options.dir, d->dir, copy});
+    heights_add_own_days(p->heights, c->genesis.hash, d->dir);
     return DSDN_OK;
 }
 

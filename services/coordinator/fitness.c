@@ -65,7 +65,7 @@ static void note_disk(struct coordinator *c, uint64_t now_ms, struct abilities *
 
 static void note_history(const struct coordinator *c, struct abilities *a)
 {
-    const struct p2p *keeper = c->ledger ? c->ledger->keeper : c->host.p2p;
+    const struct p2p *keeper = c->ledger ? c->host.follower.keeper : c->host.p2p;
     if (!keeper || dsdn_avail_genesis(&c->genesis)) return; /* it keeps no proofs */
     const struct history_status history = history_status(keeper);
     a->can[DSDN_SERVES_HISTORY] = history.whole ? DSDN_PRESENT : DSDN_ABSENT;

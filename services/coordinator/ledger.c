@@ -54,7 +54,6 @@ int ledger_open(struct coordinator *c, struct dsdn_error *error)
 void ledger_close(struct coordinator *c)
 {
     if (!c->ledger) return;
-    ledger_proofs_close(c);
     ledger_forget_orders(c->ledger);
     ledger_alerts_close(&c->ledger->alerts);
     ledger_history_close(&c->ledger->history);
@@ -176,7 +175,7 @@ int ledger_tick(void *self, struct dsdn_error *error)
     if (!rc) rc = ledger_pool_turn(c, error);
     if (rc) return rc;
     ledger_changes_turn(c);
-    ledger_proofs_turn(c);
+    days_turn(&c->days);
     tell_rules(c);
     rival_turn(c);
     fitness_turn(c);

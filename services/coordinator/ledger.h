@@ -35,7 +35,6 @@ struct ledger {
     struct ledger_keys keys;
     struct ledger_pool pool;
     struct ledger_changes changes;
-    struct p2p *keeper;                      /* of proofs; it has no peers */
     uint32_t *orders[DSDN_STATE_TABLES_MAX]; /* the rows of each table by key; NULL: not asked for ... */
     uint64_t orders_next, orders_rollbacks;  /* ... since the log got here */
     struct page pages[OPENAPI_ROUTES_MAX];

@@ -4,7 +4,6 @@
 #include "adapters/days/recent.h"
 #include "adapters/p2p/heights.h"
 #include "services/coordinator/ledger.h"
-#include "services/host/p2p/heights.h"
 #include "sinks/gateway/http.h"
 
 #include <errno.h>
@@ -17,31 +16,6 @@
 #define BINARY "application/octet-stream"
 
 enum { NAME_CAP = 40, PIECE_BYTES = 64 << 10 };
-
-/* ---- keeping ---- */
-
-int ledger_proofs_open(struct coordinator *c, struct dsdn_error *error)
-{
-    struct p2p *keeper = c->ledger->keeper = calloc(1, sizeof *keeper);
-    if (!keeper) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    keeper->options = (struct p2p_options){.dir = c->options->host.data, .history_days = P2P_HISTORY_ALL};
-    keeper->lines = c->lines;
-    keeper->follower = &c->host.follower;
-    int rc = heights_part.open(keeper, error);
-    return rc ? rc : follower_keep_proofs(&c->host.follower, keeper, error);
-}
-
-void ledger_proofs_close(struct coordinator *c)
-{
-    if (c->ledger->keeper) heights_part.close(c->ledger->keeper);
-    free(c->ledger->keeper);
-}
-
-void ledger_proofs_turn(struct coordinator *c)
-{
-    follower_fill_proofs(&c->host.follower, c->ledger->keeper);
-    days_turn(&c->days);
-}
 
 /* ---- the folder of days ---- */
 
@@ -150,7 +124,7 @@ void ledger_serve_days(void *self, struct dsdn_request *r)
 void ledger_serve_step(void *self, struct dsdn_request *r)
 {
     const struct coordinator *c = self;
-    const struct dsdn_view step = heights_newest_step(c->ledger->keeper->heights);
+    const struct dsdn_view step = heights_newest_step(c->host.follower.keeper->heights);
     if (step.len)
         dsdn_answer(r, 200, BINARY, step.bytes, step.len);
     else
@@ -211,7 +185,7 @@ void ledger_serve_proofs(void *self, struct dsdn_request *r)
     const struct coordinator *c = self;
     struct proof_page *p = ledger_request_state(r, sizeof *p, free_page);
     if (!p) return;
-    p->store = c->ledger->keeper->proofs;
+    p->store = c->host.follower.keeper->proofs;
     p->height = r->values[0].number;
     if (load_piece(p))
         dsdn_answer_stream(r, 200, BINARY, DSDN_STREAM_OPEN, read_page);

@@ -1,18 +1,13 @@
 /* ledger_proofs.h: a ledger's history outlives what Celestia keeps.
  *
- * The sequencer keeps the proof of every height in DATA/proofs, as a peer does, and days.c makes DATA/days of
- * them.  Its URL is that folder of days, followed by the heights after the last day. */
+ * The sequencer's follower keeps the proof of every height in DATA/proofs, as a peer does, and days.c makes
+ * DATA/days of them.  Its URL is that folder of days, followed by the heights after the last day. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_PROOFS_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_PROOFS_H
 
 #include "net/server.h"
 
 struct coordinator;
-
-/* Call it when the follower is open, and has read nothing yet.  Close it after the follower. */
-int ledger_proofs_open(struct coordinator *c, struct dsdn_error *error);
-void ledger_proofs_close(struct coordinator *c);
-void ledger_proofs_turn(struct coordinator *c);
 
 /* Whether the request's path is a name that a folder of days can have. */
 bool ledger_asks_for_days(void *self, const struct dsdn_request *r);

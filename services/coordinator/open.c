@@ -190,12 +190,12 @@ static int open_log(struct coordinator *c, struct dsdn_error *error)
     options.header = c->joining.header;
     options.fallback = NULL; /* outage_open opens the layers, once the directory is locked */
     options.keep_direct = options.routes = true;
+    options.keeps_proofs = c->ledger != NULL;
     /* A single sequencer may have the only copy of the log, so its operator decides. */
     if (!c->options->seat) options.replaced = NULL;
     options.subscribe = c->options->subscribe;
     options.timeout_ms = c->options->timeout_ms;
     int rc = follower_open(f, &options, error);
-    if (!rc && c->ledger) rc = ledger_proofs_open(c, error);
     if (rc) return rc;
     if (c->ledger) ledger_keys_note(c, host_state(&c->host));
     c->follow = f->follow;

@@ -18,7 +18,7 @@ static int on_open(void *self, struct dsdn_error *error)
     const struct coordinator_options *o = c->options;
     int rc = coordinator_open(c, error);
     if (!rc) rc = host_open_jobs(&c->host, THREADS, error);
-    if (!rc) rc = days_start(c, c->ledger ? c->ledger->keeper : c->host.p2p, error);
+    if (!rc) rc = days_start(c, c->ledger ? c->host.follower.keeper : c->host.p2p, error);
     if (!rc) rc = committee_listen(c, error);
     if (!rc && o->bundles) rc = intake_open(&c->file, o->bundles, error);
     if (!rc && o->api && !c->ledger) rc = api_open(c, error);

@@ -29,7 +29,6 @@ struct coordinator_options {
     uint32_t timeout_ms;      /* of a request to the Celestia node */
     bool subscribe;           /* also listen for new blocks on a WebSocket */
     bool no_days;             /* do not write DATA/days */
-    const char *history_from; /* a copy of the history, for missing heights (adapters/days/copy.h); may be NULL */
 
     /* A ledger's keys (ledger_keys.h) */
     const uint8_t *standby; /* the public key to announce; zero: withdraw it; NULL: leave it as it is */

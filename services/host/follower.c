@@ -19,6 +19,7 @@
 #include "statemachine/settled.h"
 #include "views/saved_state.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <sys/random.h>
@@ -124,9 +125,24 @@ static struct dsdn_primary_options node_options(const struct follower *f, char c
     return primary;
 }
 
-static int open_primary(struct follower *f, struct p2p *p2p, const char *dir, struct dsdn_error *error)
+/* Who has its sources of heights and its proofs; NULL: it reads a Celestia node alone. */
+static struct p2p *keeper_of(const struct follower *f)
+{
+    return f->keeper ? f->keeper : f->options.p2p;
+}
+
+static int open_sources(struct follower *f, struct dsdn_error *error)
 {
     const struct follower_options *o = &f->options;
+    const bool needs_keeper = o->keeps_proofs || (o->history_from && !o->p2p);
+    int rc = needs_keeper ? p2p_open_keeper(f, o->keeps_proofs ? o->dir : NULL, &f->keeper, error) : DSDN_OK;
+    return rc || !o->history_from ? rc : p2p_add_history(keeper_of(f), f, error);
+}
+
+static int open_primary(struct follower *f, const char *dir, struct dsdn_error *error)
+{
+    const struct follower_options *o = &f->options;
+    struct p2p *p2p = keeper_of(f);
     char chain_id[64];
     struct dsdn_primary_options primary = node_options(f, chain_id);
     struct dsdn_follow_status status;
@@ -139,15 +155,6 @@ static int open_primary(struct follower *f, struct p2p *p2p, const char *dir, st
     int rc = p2p ? p2p_open_primary(p2p, &primary, &f->da, error) : dsdn_primary_open(&primary, &f->da, error);
     f->router.layers[DSDN_DA_PRIMARY] = f->da;
     return rc;
-}
-
-int follower_keep_proofs(struct follower *f, struct p2p *keeper, struct dsdn_error *error)
-{
-    char dir[PATH_LEN];
-    (void)snprintf(dir, sizeof dir, "%s/primary", f->options.dir);
-    dsdn_da_close(f->da);
-    f->da = NULL;
-    return open_primary(f, keeper, dir, error);
 }
 
 static int open_layers(struct follower *f, const char *layers, struct dsdn_error *error)
@@ -196,7 +203,8 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     if (!rc) rc = make_dir(log, options->dir, "/log", error);
     if (!rc) rc = make_dir(primary, options->dir, "/primary", error);
     if (!rc) rc = open_or_replace_log(f, log, error);
-    if (!rc) rc = open_primary(f, options->p2p, primary, error);
+    if (!rc) rc = open_sources(f, error);
+    if (!rc) rc = open_primary(f, primary, error);
     if (!rc) f->cache = height_cache_open(dir, f->genesis.hash, HEIGHT_CACHE_BYTES);
     if (options->routes || options->shelf) height_cache_make_durable(f->cache); /* it signs batches */
     if (!rc) join_begin(&f->join, f->follow, options->url);
@@ -215,6 +223,7 @@ void follower_close(struct follower *f)
     fallback_close(&f->fallback);
     height_cache_close(f->cache);
     dsdn_router_close(&f->router);
+    p2p_close_keeper(f->keeper);
     if (f->follow) (void)dsdn_follow_sync(f->follow, NULL);
     dsdn_follow_close(f->follow);
     dsdn_genesis_free(&f->genesis);
@@ -225,6 +234,7 @@ void follower_close(struct follower *f)
 void follower_move(struct follower *to, struct follower *from)
 {
     const struct fallback before = from->fallback;
+    assert(!from->keeper);
     fallback_close(&from->fallback);
     *to = *from;
     *from = (struct follower){.da = NULL};
@@ -452,8 +462,9 @@ static int pass_expiry(struct follower *f, struct dsdn_error *error)
 }
 
 /* The log comes first: only a follower that has nothing to read does this. */
-void follower_fill_proofs(const struct follower *f, struct p2p *keeper)
+static void fill_proofs(const struct follower *f)
 {
+    struct p2p *keeper = keeper_of(f);
     char chain_id[64];
     if (!keeper || !f->options.url || !p2p_keeps_all_history(keeper) || f->why.code || follower_behind(f)) return;
     const struct dsdn_primary_options node = node_options(f, chain_id);
@@ -486,7 +497,7 @@ static int turn_log(struct follower *f, uint32_t wait_ms, struct dsdn_error *err
     }
     if (rc) return mark_damage(f, rc, error);
     judge(f);
-    follower_fill_proofs(f, f->options.p2p);
+    fill_proofs(f);
     return DSDN_OK;
 }
 

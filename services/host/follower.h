@@ -19,6 +19,7 @@
 #include <signal.h>
 
 struct checkpoints;
+struct dsdn_lines;
 struct light;
 struct p2p;
 
@@ -42,6 +43,9 @@ struct follower_options {
     struct dsdn_retention retention; /* zero: keep the whole log */
     bool any_catalogue; /* false: the program reads the tables of the default catalogue (views/catalogues.h) */
     struct dsdn_origin header; /* a header that a coordinator supplied before the follower was reopened; height 0: none */
+    const char *history_from;  /* a copy of the history, as a further source of heights (adapters/days/copy.h); may be NULL */
+    bool keeps_proofs;         /* of all heights, in dir/proofs, although it has no peers */
+    const struct dsdn_lines *lines; /* needed for either */
     bool keep_direct;          /* keep forced-inclusion transactions, to put them into batches (statemachine/follow.h) */
     bool routes;               /* the owner alone decides when the fallback layers are used, with prefer_fallback */
     bool subscribe;            /* adapters/primary.h, as is the next */
@@ -75,6 +79,7 @@ struct follower {
     struct dsdn_genesis genesis;
     struct dsdn_router router;
     struct dsdn_da *da; /* the router's primary; the same object until follower_close */
+    struct p2p *keeper; /* for history_from or keeps_proofs without a peer network (p2p/heights.h); otherwise NULL */
     struct dsdn_follow *follow;
     struct light *light; /* not NULL: rows are read by proof (light.h), and there is no `da`, `follow` or `fallback` */
     struct dsdn_follow_report report; /* of opening the log */

@@ -23,6 +23,13 @@ static uint64_t free_bytes(const char *dir)
     return statvfs(dir, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize : 0;
 }
 
+/* Some file systems report no size at all. */
+static bool has_no_room(const char *dir)
+{
+    struct statvfs disk;
+    return statvfs(dir, &disk) == 0 && disk.f_blocks && !disk.f_bavail;
+}
+
 /* A file system that stops writing after an error does not always show that in its mount flags. */
 static bool is_read_only(const char *dir)
 {
@@ -52,6 +59,7 @@ int full_bear(struct full *f, const struct dsdn_lines *lines, const char *dir, i
 {
     char text[sizeof f->trouble.message];
     f->read_only = rc == DSDN_E_IO && f->bears_read_only && is_read_only(dir);
+    if (!rc && f->on && has_no_room(dir)) return DSDN_OK; /* this attempt had nothing to write yet */
     if (rc != DSDN_E_NO_SPACE && !f->read_only) {
         if (!rc && f->on) dsdn_trouble_off(lines, &f->trouble, "disk");
         if (!rc) f->on = false, f->vain = 0;

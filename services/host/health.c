@@ -136,7 +136,7 @@ struct source_texts {
 static const struct source_texts of_node = {
     "the Celestia node has not responded",
     "check that the Celestia node is running and reachable, and that it accepts the token",
-    "name a coordinator that has a newer checkpoint, or use an archival Celestia node",
+    "name a coordinator that has a newer checkpoint, or use an archival Celestia node or --history-from",
     "`dsdn-replay doctor` tests the Celestia node and reports what is wrong",
     "the newest block of the Celestia node is",
     "the Celestia node responds, but has had",
@@ -145,7 +145,7 @@ static const struct source_texts of_node = {
 static const struct source_texts of_peers = {
     "no peer has delivered a recent block",
     "`dsdn peers list` shows the connected peers; check the network connection and the system clock",
-    "join with a new ticket, or add a peer that keeps more history",
+    "join with a new ticket, add a peer that keeps more history, or use --history-from",
     "`dsdn peers list` shows the connected peers; add one that is current with `dsdn peers add`",
     "the newest block from peers is",
     "the peers have had",
@@ -173,6 +173,8 @@ bool health_reads(struct health *h, const struct health_view *v)
     else if (h->head && near && v->now_ms - h->head_ms > still_after(h, v->da->from_peers))
         health_because(h, "NO_NEW_BLOCKS", v->da->from_peers ? t->still_advice : frozen_advice, "%s no block above %llu for %llu s", t->still,
                        (unsigned long long)h->head, (unsigned long long)((v->now_ms - h->head_ms) / 1000));
+    else if (!v->caught_up && !h->head && v->read)
+        health_because(h, "CATCHING_UP", "wait", "the log is being read: height %llu; the newest is not known yet", (unsigned long long)v->read);
     else if (!v->caught_up || !near)
         health_because(h, "CATCHING_UP", "wait", "the log is being read: height %llu of %llu",
                        (unsigned long long)v->read, (unsigned long long)h->head);
@@ -197,7 +199,7 @@ void health_end(struct health *h, const struct health_view *v)
         dsdn_service_tell("STATUS=%s", h->code ? h->message : "ready");
         if (!h->code) dsdn_trouble_off(v->lines, &h->trouble, v->component);
         if (!h->code && !h->was_ready)
-            dsdn_line(v->lines, DSDN_INFO, v->component, "ready at height %llu", (unsigned long long)h->head);
+            dsdn_line(v->lines, DSDN_INFO, v->component, "ready at height %llu", (unsigned long long)(h->head ? h->head : v->read));
         h->was_ready = h->was_ready || !h->code;
     }
     if (!is_news(h->code) || h->told || v->now_ms - h->since_ms < PASSING_MS) return;

@@ -113,6 +113,8 @@ struct follower_options host_follower_options(struct host *h)
                                         .without_token = o->without_token,
                                         .pin_height = o->pin_height,
                                         .trusted = o->trusted,
+                                        .history_from = o->history_from,
+                                        .lines = &h->lines,
                                         .coordinators = &h->post.coordinators,
                                         .attests = h->service->attests,
                                         .any_catalogue = h->service->any_catalogue,
@@ -215,7 +217,8 @@ static bool is_behind(struct host *h)
     dsdn_follow_status(h->follower.follow, &log);
     dsdn_store_info(dsdn_follow_store(h->follower.follow), &stored);
     if (behind || !h->behind_ms || fallback_is_ahead(&h->follower, log.next)) h->behind_ms = clock_ticks();
-    return behind || (log.next < stored.next_sequence && clock_ticks() - h->behind_ms < RESTORE_MS);
+    if (behind || (log.next < stored.next_sequence && clock_ticks() - h->behind_ms < RESTORE_MS)) return true;
+    return h->bound.seen.batch_cnt && seen_holds_back(&h->bound, dsdn_head(host_state(h)), h->options->data, &h->lines);
 }
 
 static int follow(struct host *h, struct dsdn_error *error)
@@ -261,6 +264,7 @@ static int tick(struct host *h, struct dsdn_error *error)
     bool reads = h->follower.follow && !full_rests(&h->full);
     int rc = reads ? follow(h, &why) : h->follower.light ? host_follow_light(h, &why) : DSDN_OK;
     if (!rc && host_is_light(h)) rc = host_light_standby(h, &why);
+    host_raise_seen(h);
     if (!rc && !h->reopen && h->service->tick) rc = h->service->tick(h, &why);
     if ((reads || rc || h->follower.light) && !h->service->needs_disk) rc = full_bear(&h->full, &h->lines, h->options->data, rc, &why);
     if (rc && error) *error = why;

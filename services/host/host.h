@@ -26,6 +26,7 @@
 #include "services/host/p2p/peering.h"
 #include "services/host/pages.h"
 #include "services/host/post.h"
+#include "services/host/seen.h"
 #include "services/host/vitals.h"
 
 struct request;
@@ -149,6 +150,7 @@ struct host {
     bool busy;           /* set by the service while it has work at hand: the loop does not sleep */
 
     struct dsdn_trouble reading;
+    struct seen_wait bound; /* of a gateway that reads rows by proof, or has done so; otherwise zero */
     uint64_t behind_ms; /* until it has a state: when a DA layer was last known to have more */
     uint64_t watchdog_ms, watched_ms;
 };

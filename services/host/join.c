@@ -318,6 +318,8 @@ void join_explain(const struct join *j, struct dsdn_error *why)
         dsdn_fail(why, j->refusal.code, "%s; %.170s; " EXPIRED_HEADER_ADVICE, j->cause, j->refusal.message);
     else if (j->refusal.code)
         dsdn_fail(why, j->refusal.code, "%s; %.250s%s", j->cause, j->refusal.message, remedy);
+    else if (j->p2p && !j->pruned && !swarm_count(j->p2p->swarm)) /* a single sequencer may never get a peer */
+        dsdn_fail(why, DSDN_E_AGAIN, "%s; no peer is connected; " EXPIRED_HEADER_ADVICE, j->cause);
     else if (j->p2p)
         dsdn_fail(why, DSDN_E_AGAIN, "%s; %s", j->cause, swarm_count(j->p2p->swarm) ? "asking peers for a checkpoint" : "no peer is connected");
     else

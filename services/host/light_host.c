@@ -45,12 +45,12 @@ static int keep_log(struct host *h, struct dsdn_error *error)
     return rc;
 }
 
-int host_open_light(struct host *h, struct dsdn_error *error)
+static int open_either(struct host *h, struct dsdn_error *error)
 {
     const struct host_options *o = h->options;
     const struct follower_options follower = host_follower_options(h);
     struct coordinators *coordinators = &h->post.coordinators;
-    if (o->full || o->da || o->feed || !h->p2p || o->trusted) return host_open_log(h, NULL, error);
+    if (o->full || o->da || o->feed || !h->p2p || o->trusted || o->history_from) return host_open_log(h, NULL, error);
     if (!light_suits(&follower, o->data)) return keep_log(h, error);
     int rc = coordinators_open(coordinators, o->coordinator, error);
     if (!rc)
@@ -60,6 +60,22 @@ int host_open_light(struct host *h, struct dsdn_error *error)
     coordinators->peers = h->p2p->routing;
     if (o->coordinator) coordinators_discover(coordinators, o->data, h->follower.genesis.hash);
     return light_declined(&h->follower) ? host_follow_light(h, error) : host_save_network(h, error);
+}
+
+int host_open_light(struct host *h, struct dsdn_error *error)
+{
+    int rc = open_either(h, error);
+    if (!rc) h->bound.seen = seen_load(h->options->data, h->follower.genesis.hash);
+    return rc;
+}
+
+void host_raise_seen(struct host *h)
+{
+    if (!h->has_state || (!host_is_light(h) && !h->bound.seen.batch_cnt)) return;
+    const struct dsdn_sys_row_head *head = dsdn_head(host_state(h));
+    if (head->sequence == h->bound.seen.batch_cnt) return;
+    seen_raise(h->options->data, h->follower.genesis.hash, head);
+    h->bound.seen = (struct seen){head->time_ms, head->sequence};
 }
 
 static int switch_to_log(struct host *h, struct dsdn_error *error)
@@ -113,7 +129,6 @@ int host_light_standby(struct host *h, struct dsdn_error *error)
     h->phase = phase;
     h->generation += switched;
     const uint64_t before = h->log.next, now = dsdn_head(host_state(h))->sequence;
-    if (h->has_state && now != before) seen_raise(h->options->data, f->genesis.hash, dsdn_head(host_state(h)));
     if (switched || !before || before / REMEMBER_BATCHES != now / REMEMBER_BATCHES) light_remember(f, h->options->data);
     return rc;
 }

@@ -21,4 +21,8 @@ enum host_admission host_light_admission(const struct host *h, struct dsdn_reque
 /* host_light_health takes the place of health_reads. */
 bool host_light_health(struct host *h);
 
+/* host_raise_seen records the state that a gateway is about to show (seen.h).  One that has read rows by proof goes on with that
+ * under --full. */
+void host_raise_seen(struct host *h);
+
 #endif

@@ -1,6 +1,7 @@
 #include "services/host/seen.h"
 
 #include "log/hash.h"
+#include "net/lines.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -59,4 +60,18 @@ void seen_raise(const char *dir, const uint8_t genesis[32], const struct dsdn_sy
     if (!is_same && !seen_is_newer(seen, head))
         (void)write_bound(fd, genesis, head); /* the earlier bound still holds */
     close(fd);
+}
+
+bool seen_holds_back(struct seen_wait *w, const struct dsdn_sys_row_head *head, const char *dir,
+                     const struct dsdn_lines *lines)
+{
+    if (!seen_is_newer(w->seen, head)) return false;
+    if (!w->was_told)
+        dsdn_line(
+            lines, DSDN_WARN, "log",
+            "this gateway has served %llu batches, but only %llu can be read now, so it refuses requests. "
+            "To do: wait, or remove %s/" SEEN_FILE " and restart to serve the older state",
+            (unsigned long long)w->seen.batch_cnt, (unsigned long long)head->sequence, dir);
+    w->was_told = true;
+    return true;
 }

@@ -11,6 +11,8 @@
 
 #include "statemachine/system.h"
 
+struct dsdn_lines;
+
 #define SEEN_FILE "seen"
 
 struct seen {
@@ -29,5 +31,15 @@ static inline bool seen_is_newer(struct seen seen, const struct dsdn_sys_row_hea
 {
     return head->sequence < seen.batch_cnt && head->time_ms <= seen.time_ms;
 }
+
+/* A gateway's bound, while its log catches up. */
+struct seen_wait {
+    struct seen seen;
+    bool was_told;
+};
+
+/* seen_holds_back: a log that is otherwise current may not be shown yet.  The first time, it logs why. */
+bool seen_holds_back(struct seen_wait *w, const struct dsdn_sys_row_head *head, const char *dir,
+                     const struct dsdn_lines *lines);
 
 #endif

@@ -23,7 +23,7 @@ void host_check_health(struct host *h)
     if (follows && v.da->from_peers) v.peers_tip = heights_tip(h->p2p->heights);
     health_begin(&h->health, &v);
     if (!h->follower.follow) h->health.head = v.read;
-    if (h->calling) h->health.answered_ms = h->health.head_ms = v.now_ms; /* Celestia is not silent: it is not being asked */
+    if (!follows) h->health.answered_ms = h->health.head_ms = v.now_ms; /* Celestia is not silent: it is not being asked */
     if (h->full.on) {
         health_because(&h->health, s->disk_code ? s->disk_code : "DISK", full_advice(&h->full), "%s", h->full.trouble.message);
     } else {

@@ -33,7 +33,7 @@ static const char *public_message(const struct health *health)
                  {"MEMBERS_AWAY", "too few members of the committee are reachable"},
                  {"NODE_SILENT", "its Celestia node or its peers deliver no blocks"},
                  {"PARTITIONED", "it is cut off from the sequencer"},
-                 {"POSTING", "Celestia refuses its batches"},
+                 {"POSTING", "its Celestia node is down, or refuses its batches"},
                  {"READING", "it cannot read the log"},
                  {"UNREACHABLE", "the coordinator or its peers cannot connect to it"}};
     for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)

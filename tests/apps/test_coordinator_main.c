@@ -223,7 +223,7 @@ static const struct field fields[] = {
     RANGE("idle", run.idle_ms, 1, 86400000),
     RANGE("poll", run.host.poll_ms, 10, 600000),
     PLAIN("subscribe", run.subscribe),
-    PLAIN("history-from DSDN_HISTORY_FROM", run.history_from),
+    PLAIN("history-from DSDN_HISTORY_FROM", run.host.history_from),
     PLAIN("no-days", run.no_days),
     PLAIN("fallback DSDN_FALLBACK", run.host.fallback),
     RANGE("warning-latency-ms WARNING_LATENCY_MS", run.warning_ms, 1, 86400000),

@@ -58,6 +58,7 @@ static const struct field fields[] = {
     PARSED("trusted-header DSDN_TRUSTED_HEADER"),
     PLAIN("full DSDN_FULL", host.full),
     PLAIN("trusted-state", host.trusted),
+    PLAIN("history-from DSDN_HISTORY_FROM", host.history_from),
     PARSED("ca-file DSDN_CA_FILE"),
     PARSED("env-file DSDN_ENV_FILE"),
     RANGE("keep-log", host.keep_log_days, 0, 36500),

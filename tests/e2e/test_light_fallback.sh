@@ -110,6 +110,21 @@ start ingress dsdn-ingress --data ingress --listen 127.0.0.1:0 --peers 127.0.0.1
 web=$(text listening ingress.out)
 await answers 200 "$web/object/$page" || fail "after a restart: $(<out)"
 
+# ---- a gateway that has served more batches than it can read now serves nothing, with either kind of log ----
+mkdir -m 700 ahead
+python3 -c 'import struct, sys
+bound, crc = open("ingress/seen", "rb").read(32) + struct.pack("<QQ", 2**62, 10**9), 0xFFFFFFFF
+for byte in bound:
+    crc ^= byte
+    for _ in range(8): crc = crc >> 1 ^ 0x82F63B78 * (crc & 1)
+sys.stdout.buffer.write(bound + struct.pack("<I", crc ^ 0xFFFFFFFF))' >ahead/seen
+for option in --join="$first" --full; do
+    start ahead dsdn-ingress "$option" --data ahead --listen 127.0.0.1:0 --peers 127.0.0.1:0
+    until_says "has served 1000000000 batches" ahead.err
+    answers 503 "$(text listening ahead.out)/object/$page" || fail "$option: a read goes back: $(<out)"
+    stop ahead
+done
+
 # ---- another validator signs, and no checkpoint leads to it ----
 validator 2
 succeeds dsdn validator stake 1000000 --key 2.key --home full --yes

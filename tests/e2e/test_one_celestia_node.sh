@@ -1,6 +1,6 @@
 #!/bin/bash
-# Three of four hosts lose their Celestia nodes for longer than Celestia keeps blocks.  They read from the fourth, the log never enters
-# fallback, and each host alone then gives a canonical audit from the genesis.
+# Three of four hosts lose their Celestia nodes for longer than Celestia keeps blocks.  They read from the fourth, although one peer
+# invents heights and another withholds them.  The log never enters fallback, and each host alone then gives a canonical audit.
 # usage: test_one_celestia_node.sh DIRECTORY with the programs
 # shellcheck disable=SC2317 # await calls functions
 set -u
@@ -8,6 +8,7 @@ set -u
 . "$(dirname "$0")/harness.sh"
 needs python3
 proxy=$(realpath "$(dirname "$0")/node_proxy.py")
+liar=$(realpath "$(dirname "$0")/peer/liar.mjs")
 # shellcheck source=tests/harsh/network.sh
 . "$(dirname "$0")/../harsh/network.sh" "$1"
 port[shared]=$(free_port)
@@ -35,6 +36,14 @@ invite "v1 v2 v3 v4" create harsh --unsafe "${parameters[@]}"
 await_ready v{1..4}
 payee=$(dsdn key payee.key 2>/dev/null)
 
+lies=()
+if can_run "peers that lie" node; then lies=(invent height); fi
+for lie in "${lies[@]}"; do
+    add_machine "$lie"
+    launch "$lie" node "$liar" "${ip[v1]}" "$lie" "${ip[$lie]}"
+    for name in v{2..4}; do must dsdn peers add "$(address_of "$lie")" --data "$name"; done
+done
+
 # ---- the nodes die, and one of their hosts restarts meanwhile
 stop nodes KILL
 for name in v{2..4}; do
@@ -42,11 +51,18 @@ for name in v{2..4}; do
     until_says "heights come from peers" "$name.log"
 done
 pays
+if [ ${#lies[@]} != 0 ]; then
+    for name in v{2..4}; do
+        until_says "banned $(text key invent.line)" "$name.log"
+        until_says "$(text key height.line) at $(address_of height) does not deliver" "$name.log"
+    done
+fi
 stop v4 KILL
 start_host v4 run
 pays
 must dsdn balance --json --level 3
 read -r sequence root < <(jq -r '.audit | "\(.batch.sequence) \(.state_root)"' out)
+for lie in "${lies[@]}"; do stop "$lie"; done
 prune_through "$(celestia_head)" # that state is then final, and Celestia has nothing from before the nodes died
 pays
 for name in v{1..4}; do must dsdn peers invite --data "$name" && cp out "$name.ticket"; done

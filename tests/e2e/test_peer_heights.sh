@@ -1,7 +1,7 @@
 #!/bin/bash
 # A node and a client read Celestia from their peers alone: on a chain with changing validators, after everybody was killed, and from a
-# node whose coordinator has gone.
-# usage: test_peer_heights.sh DIRECTORY with dsdn, dsdn-coordinator, dsdn-devnet and dsdn-node
+# node whose coordinator has gone.  Without peers, they read a copy of the history.
+# usage: test_peer_heights.sh DIRECTORY with dsdn, dsdn-coordinator, dsdn-devnet, dsdn-ingress, dsdn-node and dsdn-replay
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
@@ -102,8 +102,23 @@ await grep -q "history for peers is complete" co.log || fail "the coordinator ha
 grep -q "reading Celestia heights up to [0-9]\{4\} again" co.log || fail "the gap had only one range: $(grep again co.log)"
 ends 0 dsdn init --join "$first" --home last
 ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home last
-stop co
+dsdn balance --key user.key --home last --json --level 3 >out 2>err
+batch=$(jq -r .audit.batch.sequence out)
+kill "${pid[co]}"
+wait "${pid[co]}"
+unset "pid[co]"
 stop devnet
+
+# Neither peers nor Celestia are left.  A node that has joined, and a gateway that has not, read an export.
+ends 0 dsdn-replay export co -o history.dsdn
+has_batch() { (($(fetch "http://$http/metrics" | sed -n 's/^dsdn_log_next //p') + 0 > batch)); }
+node --history-from history.dsdn
+await has_batch || fail "the node does not read the export: $(tail -3 node.log)"
+stop node
+start gateway dsdn-ingress --genesis genesis.json --da "$url" --data gateway --listen "$http" --history-from history.dsdn
+await has_batch || fail "the gateway does not read the export: $(tail -3 gateway.log)"
+stop gateway
+refuses 1 "is not a recording or an export" dsdn-ingress --genesis genesis.json --da "$url" --data gateway --history-from gift.json
 
 # Virtual time, a week behind: the header in the genesis expires, and only the beacon shows that the log is complete.
 rm -r co node home genesis.json

@@ -17,7 +17,7 @@
 #define DA_FIELDS(host)                                                                                      \
     PLAIN("da DSDN_DA", host.da), PLAIN("token-file DSDN_TOKEN_FILE", host.token_file),                      \
         RANGE("poll", host.poll_ms, 10, 600000), PARSED("trusted-header"),                                   \
-        PLAIN("trusted-state", host.trusted)
+        PLAIN("trusted-state", host.trusted), PLAIN("history-from DSDN_HISTORY_FROM", host.history_from)
 
 #define LOG_FIELDS(host)                                                                                     \
     PLAIN("feed", host.feed), PLAIN("log-format", host.log_format), PLAIN("verbose -v", host.verbose),       \

@@ -63,7 +63,7 @@ struct light {
     bool is_lost; /* atomic: `io` is used by other threads */
 
     struct trust trust;
-    struct seen seen;          /* at the start */
+    struct seen_wait bound;    /* at the start */
     bool remembered;           /* the trust is from an earlier run, or from a ticket */
     struct rows_signed root;   /* of the view, if it has facts */
     struct position fetching;  /* the root of its facts */

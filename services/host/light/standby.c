@@ -44,12 +44,13 @@ bool standby_is_busy(const struct light *l)
 /* ---- to the log ---- */
 
 /* The servers may claim batches that do not exist, so the end of the log is enough too. */
-static bool has_caught_up(const struct light *l)
+static bool has_caught_up(struct light *l, const struct dsdn_lines *lines)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(follower_state(l->standby.log));
     const uint64_t known = servers_progress(l).applied;
     if (is_before(position_of(head), position_of(&l->root.head))) return false;
-    return (known && head->sequence >= known) || p2p_is_current(l->p2p);
+    const bool is_current = (known && head->sequence >= known) || p2p_is_current(l->p2p);
+    return is_current && !seen_holds_back(&l->bound, head, l->options.dir, lines);
 }
 
 static void use_log(struct light *l, const struct dsdn_lines *lines)
@@ -74,7 +75,7 @@ static void catch_up(struct light *l, const struct dsdn_lines *lines)
         dsdn_line(lines, DSDN_WARN, "log", "cannot read the log into %s: %s", l->standby.dir, why.message);
         standby_close(l);
         l->standby.retry_ms = clock_ticks() + RETRY_MS;
-    } else if (has_caught_up(l)) {
+    } else if (has_caught_up(l, lines)) {
         use_log(l, lines);
     }
 }

@@ -4,7 +4,8 @@
  *        ^---------------------------(many batches in a row were signed in time)----------------'
  *
  * The log catches up in DATA/standby, beside the owner's follower, which keeps its last root meanwhile.
- * So neither switch shows the owner an older state than before, and its transactions stay tracked. */
+ * So neither switch shows the owner an older state than before, and its transactions stay tracked.
+ * After a restart there is no such root, and the log must reach the bound of seen.h. */
 #ifndef DSDN_SERVICES_HOST_LIGHT_STANDBY_H
 #define DSDN_SERVICES_HOST_LIGHT_STANDBY_H
 

@@ -130,7 +130,7 @@ int trust_open(struct light *l, struct dsdn_error *error)
 {
     const struct join_start *start = &l->follower->options.start;
     struct join_need need = {.log_end = 0};
-    l->seen = seen_load(l->options.dir, l->follower->genesis.hash);
+    l->bound.seen = seen_load(l->options.dir, l->follower->genesis.hash);
     l->remembered = load(l->options.dir, l->follower->genesis.hash, &l->trust);
     if (start->signers && (!l->remembered || l->trust.at.time_ms < start->signers->time_ms))
         return trust_ticket(l, start->signers, error);
@@ -319,7 +319,7 @@ static bool try_offer(struct light *l, const struct swarm_peer *peer, struct row
         return false;
     }
     if (is_before(at, offered)) servers_rest(l, id);
-    if (!is_before(at, offered) && !is_before(at, l->trust.at) && !seen_is_newer(l->seen, &root->head)) return true;
+    if (!is_before(at, offered) && !is_before(at, l->trust.at) && !seen_is_newer(l->bound.seen, &root->head)) return true;
     dsdn_fail(&l->refusal, DSDN_E_UNVERIFIED, "the peers' signed root is stale: a later batch is known");
     return false;
 }

@@ -1,6 +1,7 @@
 #include "services/host/p2p/heights.h"
 
 #include "adapters/avail.h"
+#include "adapters/days/copy.h"
 #include "adapters/expired.h"
 #include "adapters/p2p/beacons.h"
 #include "adapters/p2p/discovery.h"
@@ -94,6 +95,34 @@ static void close_heights(struct p2p *p)
 }
 
 const struct p2p_part heights_part = {open_heights, close_heights};
+
+int p2p_open_keeper(struct follower *f, const char *dir, struct p2p **keeper, struct dsdn_error *error)
+{
+    struct p2p *p = *keeper = calloc(1, sizeof *p);
+    if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the sources of heights");
+    p->options = (struct p2p_options){.dir = dir, .history_days = P2P_HISTORY_ALL};
+    p->lines = f->options.lines;
+    p->follower = f;
+    int rc = open_heights(p, error);
+    if (!rc && !dir) heights_keep_nothing(p->heights);
+    return rc;
+}
+
+void p2p_close_keeper(struct p2p *keeper)
+{
+    if (keeper) close_heights(keeper);
+    free(keeper);
+}
+
+int p2p_add_history(struct p2p *p, const struct follower *f, struct dsdn_error *error)
+{
+    const struct follower_options *o = &f->options;
+    int rc = history_copy_check(o->history_from, f->genesis.hash, error);
+    if (rc) return rc;
+    if (dsdn_avail_genesis(&f->genesis)) dsdn_line(p->lines, DSDN_WARN, "history", "--history-from has no effect on Avail");
+    heights_add_copy(p->heights, f->genesis.hash, o->history_from, o->dir);
+    return DSDN_OK;
+}
 
 /* ---- the record of an expired header: the last height that rests on it, as u64 ---- */
 

@@ -1,5 +1,5 @@
 // Stands in front of an honest peer under a key of its own, and passes everything on but for one lie.
-// usage: node liar.mjs IPV4_ADDRESS LIE; prints its key, and then a line whenever it lies.
+// usage: node liar.mjs IPV4_ADDRESS LIE [OWN_ADDRESS]; prints its key, and then a line whenever it lies.
 import { existsSync, writeFileSync } from 'node:fs';
 import { Identity, join, sha256, u16, u32, u64, u8, zeros } from './bytes.mjs';
 import {
@@ -7,7 +7,7 @@ import {
     dial, listen,
 } from './link.mjs';
 
-const [honest, lie] = process.argv.slice(2);
+const [honest, lie, own] = process.argv.slice(2);
 const PART_BYTES = 512 << 10;
 const notFound = () => u8(NOT_FOUND);
 const nothing = () => null;
@@ -49,6 +49,25 @@ async function swapFirstTwo(_, forward) {
     return second ? told(join(u8(OK), second, first, ...rest)) : response;
 }
 
+// The height in a header, as field 3 of its protobuf.
+function heightField(height) {
+    const bytes = [0x18];
+    for (; height > 127n; height >>= 7n) bytes.push(Number(height & 127n) | 128);
+    return Buffer.from([...bytes, Number(height)]);
+}
+
+// Delivers any height at once, even before Celestia has made it: an earlier proof under the new number.
+async function inventHeight(request, forward) {
+    const height = request.readBigUInt64LE();
+    const [earlier, wanted] = [height - 1n, height].map(heightField);
+    request.writeBigUInt64LE(height - 1n);
+    const response = await forward();
+    if (response[0] !== OK || earlier.length !== wanted.length) return notFound();
+    const proof = response.subarray(13, 13 + response.readUInt32LE(5));
+    wanted.copy(proof, proof.indexOf(earlier, 16));
+    return told(join(u8(OK), u32(proof.length), u32(proof.length), u32(0), proof));
+}
+
 const WITHHELD = 9n;
 async function withholdOne(request, forward) {
     const before = Number(WITHHELD - request.readBigUInt64LE());
@@ -88,6 +107,7 @@ const lies = {
     order: { ...heightsOnly, [RECENT]: swapFirstTwo, [PROOFS]: swapFirstTwo },
     gap: { ...heightsOnly, [RECENT]: withholdOne, [PROOFS]: withholdOne },
     height: { ...heightsOnly, [SPANS]: () => told(join(u64(1), u64(2n ** 62n))), [RECENT]: notFound, [PROOFS]: notFound },
+    invent: { ...heightsOnly, [SPANS]: () => join(u64(1), u64(2n ** 62n)), [PROOFS]: inventHeight },
     silence: { ...heightsOnly, [RECENT]: silence, [PROOFS]: silence, [HEADERS]: silence, [STEP]: silence },
     part: {
         ...checkpointsOnly,
@@ -134,5 +154,5 @@ async function serve(victim) {
 }
 
 const identity = new Identity();
-await listen(identity, (victim) => serve(victim).catch(() => victim.socket.end()));
+await listen(identity, (victim) => serve(victim).catch(() => victim.socket.end()), own);
 console.log(JSON.stringify({ key: identity.key.toString('hex') }));

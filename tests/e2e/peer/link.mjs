@@ -169,6 +169,6 @@ export async function dial(host, identity = new Identity()) {
     return new Link(socket);
 }
 
-export async function listen(identity, accept) {
-    await once(tls.createServer(options(identity), (socket) => accept(new Link(socket))).listen(PORT, '0.0.0.0'), 'listening');
+export async function listen(identity, accept, address = '0.0.0.0') {
+    await once(tls.createServer(options(identity), (socket) => accept(new Link(socket))).listen(PORT, address), 'listening');
 }

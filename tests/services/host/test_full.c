@@ -1,4 +1,4 @@
-/* link: --wrap=dsdn_pages_refusals */
+/* link: --wrap=dsdn_pages_refusals --wrap=statvfs */
 /* A full disk is borne, and one that loses what it took is not. */
 #include "services/host/full.h"
 #include "net/clock.h"
@@ -8,6 +8,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <sys/statvfs.h>
 
 #include <cmocka.h>
 
@@ -78,12 +79,34 @@ static void a_full_state_directory_or_a_success_restarts_the_count(void **unused
     }
 }
 
+static bool is_full;
+
+INSTEAD(int, statvfs, (const char *path, struct statvfs *disk))
+{
+    const int rc = __real_statvfs(path, disk);
+    if (!rc && is_full) disk->f_bavail = 0;
+    return rc;
+}
+
+static void a_turn_without_a_write_does_not_end_it(void **unused)
+{
+    (void)unused;
+    struct full f = {.advice = "make room"};
+    is_full = true;
+    assert_false(bear(&f, DSDN_SOURCE_DIR, DSDN_OK) || f.on);
+    assert_false(bear(&f, DSDN_SOURCE_DIR, DSDN_E_NO_SPACE) || bear(&f, DSDN_SOURCE_DIR, DSDN_OK));
+    assert_true(f.on && f.trouble.on);
+    is_full = false;
+    assert_false(bear(&f, DSDN_SOURCE_DIR, DSDN_OK) || f.on || f.trouble.on);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_room),
         cmocka_unit_test(attempts_become_rare_until_space_is_freed),
         cmocka_unit_test(room_in_vain),
+        cmocka_unit_test(a_turn_without_a_write_does_not_end_it),
         cmocka_unit_test(a_full_state_directory_or_a_success_restarts_the_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -736,6 +736,11 @@ static void without_a_log_the_head_is_what_the_service_has_read(void **unused)
         (struct host){.service = &service, .options = &options, .lines = *noted_lines(), .log.complete = 9};
     host_check_health(&host);
     assert_true(!host.health.code && host.health.head == 9);
+
+    /* A light gateway may turn to the log at any time, and has not waited for a block until then. */
+    ticks_ms += 1000000;
+    host_check_health(&host);
+    assert_true(host.health.head_ms == ticks_ms && host.health.answered_ms == ticks_ms);
 }
 
 int main(void)

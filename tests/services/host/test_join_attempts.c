@@ -119,6 +119,14 @@ static void silent_peers_are_awaited_for_20_seconds(void **unused)
     assert_true(moves_after(1, "ask 0") && !j.starting);
 }
 
+static void without_peers_the_command_for_a_new_header_is_named(void **unused)
+{
+    struct dsdn_error why = {.code = DSDN_E_UNVERIFIED};
+    t.peers = 0;
+    assert_true(join_failed(&j, DSDN_DA_BAD_HEADER, &why));
+    assert_non_null(strstr(explanation(), "`dsdn-replay doctor celestia:URL --genesis FILE`"));
+}
+
 static void with_its_own_node_it_waits_for_3_seconds(void **unused)
 {
     t.expects_links = t.round.answered = true;
@@ -207,6 +215,7 @@ int main(void)
         TEST(only_an_empty_log_of_our_catalogue_waits),
         TEST(a_ticket_counts_as_far_as_it_is_ahead_of_the_log),
         TEST(silent_peers_are_awaited_for_20_seconds),
+        TEST(without_peers_the_command_for_a_new_header_is_named),
         TEST(with_its_own_node_it_waits_for_3_seconds),
         TEST(further_links_are_awaited_for_3_seconds),
         TEST(an_unfinished_download_has_limited_attempts),

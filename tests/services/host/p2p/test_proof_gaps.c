@@ -1,4 +1,5 @@
-/* link: --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_primary_open --wrap=dsdn_celestia_chain */
+/* link: --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_primary_open --wrap=dsdn_celestia_chain
+   --wrap=workers_done */
 /* A host's history: filling it from each source, keeping it in days, and repairing it.  The proofs and files
  * are real, and the links and the Celestia node are simulated. */
 #include "tests/support/heights_net.h"
@@ -11,6 +12,7 @@
 #include "adapters/celestia/primary.h"
 #include "adapters/days/copy.h"
 #include "adapters/days/store.h"
+#include "net/workers.h"
 #include "roles/dsdn.h"
 #include "services/host/follower.h"
 #include "services/host/p2p/day_keeper.h"
@@ -28,7 +30,7 @@ static struct follower follower;
 static struct path work;
 static uint64_t node_first; /* what Celestia still has */
 static uint32_t node_opens;
-static bool writes_days;
+static bool writes_days, copy_is_slow;
 
 static struct {
     struct p2p p2p;
@@ -81,6 +83,11 @@ INSTEAD(int, dsdn_primary_open,
     return dsdn_chain_open(&trust, &n->chain, why);
 }
 
+INSTEAD(void, workers_done, (struct workers * w))
+{
+    if (!copy_is_slow) __real_workers_done(w);
+}
+
 /* ---- the host ---- */
 
 static void start_host(const char *copy)
@@ -100,7 +107,8 @@ static void start_host(const char *copy)
     chain_peer_turn(host.peer);
     host.keeper = day_keeper_new(p, &folder, writes_days);
     p->heights->options.lines = p->lines;
-    heights_add_copies(p->heights, &(struct heights_copies){follower.genesis.hash, "data", folder.dir, copy});
+    heights_add_own_days(p->heights, follower.genesis.hash, folder.dir);
+    heights_add_copy(p->heights, follower.genesis.hash, copy, "data");
 }
 
 static void stop_all(void)
@@ -207,9 +215,16 @@ static void flip_byte(const char *path, size_t percent)
     assert_int_equal(utimensat(AT_FDCWD, path, (struct timespec[]){status.st_atim, status.st_mtim}, 0), 0);
 }
 
-enum flaw { HONEST, FALSE_BLOB, FALSE_STEP, NO_STEPS, FLAWS };
+enum flaw { HONEST, FALSE_BLOB, FALSE_STEP, NO_STEPS, FAR_STEPS, FLAWS };
 
-/* As in the recording of a node, a step is in the proof of an earlier height. */
+/* The height whose step is in the proof of this one, as in the recordings of the first releases; 0: none. */
+static uint64_t step_in(uint64_t height, enum flaw flaw)
+{
+    if (height == START) return START;
+    if (flaw == FAR_STEPS) return height == START + 1 ? CHECKPOINT + 50 : 0;
+    return height % 50 == 0 && flaw != NO_STEPS ? height + 40 : 0;
+}
+
 static void record(uint64_t last, enum flaw flaw)
 {
     const struct dsdn_archive_options options = {.genesis = {follower.genesis.bytes, follower.genesis.len}};
@@ -218,8 +233,9 @@ static void record(uint64_t last, enum flaw flaw)
     (void)unlink("recording");
     assert_int_equal(dsdn_archive_create(&dsdn_io_system, "recording", &options, &w, NULL), 0);
     for (uint64_t height = START; height <= last; height++) {
-        const struct dsdn_view bytes = proof_chain_at(history, height == START ? START : height + 40)->step;
-        const bool has_step = height == START || (height % 50 == 0 && flaw != NO_STEPS);
+        const bool has_step = step_in(height, flaw) != 0;
+        const struct dsdn_view bytes =
+            proof_chain_at(history, has_step ? step_in(height, flaw) : START)->step;
         step.len = 0;
         if (has_step) assert_int_equal(dsdn_buffer_add(&step, bytes.bytes, bytes.len, NULL), 0);
         if (height == LARGE && flaw == FALSE_STEP) step.bytes[step.len - 9] ^= 1;
@@ -260,6 +276,20 @@ static void a_recording_and_the_node_each_give_a_part(void **unused)
     node_first = 590;
     becomes_whole();
     serves_all_alone();
+}
+
+static void a_failing_copy_is_asked_again_where_the_node_ends(void **unused)
+{
+    (void)unused;
+    spew_private("recording", "not written yet");
+    restart_alone("recording");
+    for (node_opens = 0; node_opens < 10; (void)usleep(20)) turn(); /* its pause is now minutes long */
+    while (host.p2p.heights->past) turn();
+    record(600, HONEST);
+    node_first = 590;
+    node_opens = 0;
+    becomes_whole();
+    assert_int_equal(node_opens, 2); /* once for each range */
 }
 
 static void a_false_copy_is_never_served(void **unused)
@@ -314,6 +344,53 @@ static void with_no_days_the_folder_becomes_unnecessary(void **unused)
     assert_lacks(said, "data/days");
     assert_int_equal(rename("data/days", "elsewhere"), 0);
     serves_all_alone();
+}
+
+/* ---- a follower without a Celestia node, whose peer has only the heights from the checkpoint on ---- */
+
+static struct chain_peer *follower_with(const char *copy)
+{
+    struct chain_peer *p = reader_of(history, START, START);
+    heights_add_copy(p->heights, follower.genesis.hash, copy, "data");
+    dial(p, host.peer);
+    return p;
+}
+
+static void follow_until(const struct chain_peer *p, uint64_t height)
+{
+    for (int i = 0; i < 100000 && dsdn_da_wanted(p->da) <= height && p->answer != DSDN_DA_PRUNED; i++) {
+        run(50);
+        (void)usleep(200);
+    }
+}
+
+static void a_copy_gives_what_no_peer_has(void **unused)
+{
+    const enum flaw kinds[] = {HONEST, FAR_STEPS};
+    (void)unused;
+    for (size_t i = 0; i < 2; i++, restart_alone(NULL)) {
+        record(CHECKPOINT + 100, kinds[i]);
+        const struct chain_peer *p = follower_with("recording");
+        copy_is_slow = true;
+        run(20000);
+        assert_int_not_equal(p->answer, DSDN_DA_PRUNED); /* or it would skip to a checkpoint */
+        copy_is_slow = false;
+        follow_until(p, TOP);
+        if (dsdn_da_wanted(p->da) <= TOP) fail_msg("%s", p->why.message);
+    }
+}
+
+static void the_follower_is_told_why_its_copy_does_not_help(void **unused)
+{
+    const enum flaw kinds[] = {HONEST, FALSE_BLOB};
+    (void)unused;
+    for (size_t i = 0; i < 2; i++, restart_alone(NULL)) {
+        record(600, kinds[i]);
+        const struct chain_peer *p = follower_with("recording");
+        follow_until(p, TOP);
+        expect_failure(p, DSDN_E_INCOMPLETE, DSDN_DA_PRUNED, "; --history-from: ");
+        assert_int_equal(dsdn_da_wanted(p->da), kinds[i] == HONEST ? 591 : LARGE); /* 590 has the last step */
+    }
 }
 
 /* ---- repairing ---- */
@@ -446,10 +523,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH_HOST(it_waits_for_a_peer_that_has_the_pruned_heights),
         WITH_HOST(a_recording_and_the_node_each_give_a_part),
+        WITH_HOST(a_failing_copy_is_asked_again_where_the_node_ends),
         WITH_HOST(a_false_copy_is_never_served),
         WITH_HOST(a_lost_folder_is_restored_from_its_mirror),
         WITH_HOST(a_wrong_copy_is_refused_at_the_start),
         WITH_HOST(with_no_days_the_folder_becomes_unnecessary),
+        WITH_HOST(a_copy_gives_what_no_peer_has),
+        WITH_HOST(the_follower_is_told_why_its_copy_does_not_help),
         WITH_HOST(a_day_is_repaired_however_its_damage_shows),
         WITH_HOST(a_repaired_day_still_ends_with_a_step),
         WITH_HOST(what_is_intact_in_a_damaged_day_is_used),
