@@ -33,8 +33,14 @@ class History:
             entry = {"t": now, "kind": kind, **facts}
             self._by_kind[kind].append(entry)
             self._times[kind].append(now)
-            print(json.dumps(entry), file=self._journal, flush=True)
+            if not self._journal.closed:
+                print(json.dumps(entry), file=self._journal, flush=True)
         return entry
+
+    def close(self) -> None:
+        """The watchers' threads go on until the process ends."""
+        with self._lock:
+            self._journal.close()
 
     def find(self, kind: str, since: float = 0, **wanted: object) -> list[Entry]:
         """The entries with these facts that were asked for at that second or later."""

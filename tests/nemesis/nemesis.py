@@ -17,6 +17,7 @@ import subprocess
 import sys
 import threading
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import memory
@@ -145,8 +146,8 @@ def main() -> int:
         kept |= {INSIDE: "1", "PATH": f"{o.bin}:{os.environ['PATH']}:/usr/sbin:/sbin", "LANG": "C", "LC_ALL": "C"}
         os.execve(LAB, [str(LAB), "run", sys.executable, "-B", __file__, *sys.argv[1:]], kept)
     o.folder.mkdir(parents=True)
-    with (o.folder / "history.jsonl").open("w") as journal:
-        return run(o, History(journal))
+    with (o.folder / "history.jsonl").open("w") as journal, closing(History(journal)) as history:
+        return run(o, history)
 
 
 if __name__ == "__main__":
