@@ -158,14 +158,15 @@ static void check_validator(const struct subject *s, const struct host *host)
               "%s takes its own data for a backup", name_of(s));
 }
 
-/* No DA layer offers the batches that it has lost, so it carries on without them. */
+/* No DA layer offers the batches that it has lost, so it carries on without them.  It does not wait for the quorum for batches of which its
+ * full disk has kept no trace. */
 static bool cannot_restore(const struct subject *s, const struct host *host, uint64_t batch_cnt)
 {
     const struct dsdn_da *quorum = host->follower.router.layers[DSDN_DA_QUORUM];
     uint64_t head = dsdn_da_head(host->follower.da).height; /* of its node or its peers, when it last asked */
     bool source_lags = (head && head < s->shown_height) || s->daemon->machine->celestia_lag;
     bool without_celestia = follower_away(&host->follower) || source_lags;
-    return without_celestia && (!quorum || dsdn_da_head(quorum).height <= batch_cnt);
+    return without_celestia && (!quorum || dsdn_da_head(quorum).height <= batch_cnt || s->shown_durable <= batch_cnt);
 }
 
 /* Only coordinators and validators store certificates, so only they can restore batches that Celestia does not have. */
@@ -183,6 +184,7 @@ static void check_host(struct subject *s, const struct host *host)
               NUMBER(s->shown));
     uint64_t restorable = host->follower.fallback.shelf ? log.durable : log.included;
     if (restorable > s->shown) s->shown = restorable, s->shown_height = log.newest.height;
+    if (log.durable > s->shown_durable) s->shown_durable = log.durable;
     if (log.included > s->shown_included) s->shown_included = log.included;
 }
 

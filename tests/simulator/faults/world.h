@@ -39,6 +39,7 @@ struct subject {
     uint64_t settled, settled_on_disk;
     uint64_t shown, shown_included; /* batches that it had applied while it served requests; of them, those on Celestia */
     uint64_t shown_height;          /* up to which it had read Celestia when `shown` last rose */
+    uint64_t shown_durable;         /* the most batches that its disk has had */
     uint64_t retractions;           /* times that `shown` was rightly lowered */
     uint64_t rollbacks;             /* of the running process */
     uint64_t lock_lost_height;      /* Celestia's height when its signer lock was deleted; 0: never */
