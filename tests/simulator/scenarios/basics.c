@@ -75,7 +75,7 @@ SCENARIO(power_loss_everywhere, 5)
 SCENARIO(repair, 2)
 {
     struct test_file file = {.name = "file", .seed = seed, .size = 500000};
-    network_create(seed, (struct network_plan){.nodes = 3, .users = 1});
+    network_create(seed, (struct network_plan){.nodes = 3, .users = 1, .parameters = EARLY_REPAIR});
     network_start();
     USER_DOES(network.users[0], action_put, &file);
     for (uint32_t i = 0; i < 3; i++) {
