@@ -7,10 +7,8 @@
 
 enum { FIRST_MS = 20000, MAINNET_SCALE = 6 /* its outage timeouts are this much longer */ };
 enum {
-    UPLOAD_MS = 40000, /* longer than an upload takes */
-    /* The network must pass over a node that has been sick for this long: the node needs a block to notice it, the next probe comes within
-     * 30 s, and the quarantine needs a batch. */
-    SICKNESS_NOTICE_MS = 60000
+    UPLOAD_MS = 40000,         /* longer than an upload takes */
+    SICKNESS_NOTICE_MS = 30000 /* the network must pass over a node that has been sick for this long */
 };
 
 const char *occurrence_name(enum occurrence o)

@@ -150,7 +150,7 @@ bool traffic_timed_upload(struct attempt *a)
     const struct upload *u = &world->uploads[world->upload_cnt - 1];
     uint64_t usual_ms = world->uploads[0].took_ms,
              took_ms = uploading() ? sim.now_ms - u->begun_ms : u->took_ms;
-    SIM_CHECK(took_ms <= 2 * usual_ms || took_ms <= usual_ms + 10 * SECOND,
+    SIM_CHECK(took_ms <= usual_ms + 5 * CELESTIA_BLOCK_MS,
               "a sick node holds up an upload, which usually takes %llu ms", (unsigned long long)usual_ms);
     if (uploading()) return false;
     SIM_CHECK(!process_status(u->process)->rc, "an upload fails because a node is sick");

@@ -241,7 +241,7 @@ uint64_t traffic_received(const struct dsdn_state *s, const struct transfer *t);
 long traffic_exchange(const struct daemon *to, const char *target, struct dsdn_view body, char *text, size_t cap);
 /* Posts a transfer to Celestia. */
 void traffic_post_direct(void);
-/* Uploads a file, which may take twice as long as the first one did, or ten seconds more. */
+/* Uploads a file, which may take five blocks longer than the first one did. */
 attack traffic_timed_upload;
 /* What the network still owes its users in this state; NULL: nothing. */
 const char *traffic_owed(const struct dsdn_state *s);
