@@ -12,6 +12,7 @@
 enum {
     HOSTS_MAX = 5, /* with more, the power limit refuses the first delegation */
     CEREMONIES_MAX = 4,
+    REGISTRATION_MS = 600000,
     NAMESPACE_FREE_LEN = 10
 };
 
@@ -187,6 +188,17 @@ static int give_power(struct creation *c, struct dsdn_error *error)
     return reconcile(&wanted, error);
 }
 
+/* A ticket needs the address of a member, and one that has just been listed has not registered it yet. */
+static int await_address(struct organizer *g, struct dsdn_error *error)
+{
+    char ticket[TICKET_TEXT_CAP];
+    const uint64_t end_ms = clock_ticks() + REGISTRATION_MS;
+    int rc = DSDN_OK;
+    while (!rc && clock_ticks() < end_ms && organizer_ticket(g, ticket, NULL) == DSDN_E_INCOMPLETE)
+        rc = organizer_pause(g, error);
+    return rc;
+}
+
 /* A command that is repeated with further options cannot change the genesis. */
 static void tell_of_list(const struct organizer *g)
 {
@@ -218,6 +230,7 @@ static int create(struct creation *c, struct dsdn_error *error)
     if (!rc) rc = start_hosts(c, error);
     if (!rc) rc = organizer_connect(g, ticket, error);
     if (!rc) rc = give_power(c, error);
+    if (!rc) rc = await_address(g, error);
     if (!rc) rc = organizer_print_ticket(g, error);
     if (rc) return rc;
     first_accounts_tell(g->options, c->profile, g->home);

@@ -26,7 +26,7 @@ for name in $(jq -r 'keys[]' log); do
             fail "a small $name differs from one with --no-recovery: $(diff "$name".{small,json})"
     fi
     dsdn-coordinator profile "$name" >"$name.profile"
-    jq -e --slurpfile p "$name.profile" '.payload | (.params | from_entries) as $declared | .feature_level == 2
+    jq -e --slurpfile p "$name.profile" '.payload | (.params | map(select(.key[:3] != "op:")) | from_entries) as $declared | .feature_level == 2
         and .validators[0].stake.units == $p[0].stake and ($p[0].parameters + ($declared | del(.max_validators)) == $p[0].parameters)
         and $declared.max_validators == (if $p[0].name == "devnet" then null else "4" end)
         and ([.allocations[].amount, .validators[].stake | .units[:-8] | tonumber] | add) == ([$p[0].pools[].units[:-8] | tonumber] | add)' \
@@ -35,6 +35,9 @@ done
 holds mainnet.profile '.pools[0].units == "40000000000000000" and (.parameters | .reward_pool == "50000000000000000"
     and .subsidy_pool == "10000000000000000" and .supply_cap == "100000000000000000" and .tariff_mode == "1" and .gas_price_min == "8")'
 holds pilot.json '.payload.params | from_entries | .gate_pilot == "1" and .challenge_ms == "14400000" and .issue_model == "2" and .subsidy_pool == null and .tariff_mode == null'
+# The pilot lists its sequencer and its validator.
+holds pilot.json '.payload.params | (from_entries | .market_listed == "1") and (map(select(.key[:3] == "op:") | .value) == ["1", "1"])'
+nowhere "an open network lists operators" -Fe '"op:' -- {mainnet,computechain,testnet,devnet}.json
 holds testnet.profile '.stake == "100000000000000" and (.parameters | .stake_min_validator == "10000000000000" and .max_validators == "100"
     and .validator_epoch_ms == "3600000" and .vote_ms == "86400000")'
 holds computechain.json '.payload | (.params | from_entries | [.batch_bundles, .batch_gas, .batch_interval_ms] == ["500", "50000000", "5000"])
@@ -96,6 +99,18 @@ ends 0 dsdn-coordinator genesis verify genesis.json draft "${shuffled[@]}"
 sed 's/"Validator 57"/"Validator 5"/' genesis.json >forged.json
 refuses 3 'has "name": "Validator 5" instead of "name": "Validator 57"' dsdn-coordinator genesis verify forged.json draft "${entries[@]}"
 refuses 3 "not the genesis of the draft" dsdn-coordinator genesis verify genesis.json draft "${entries[@]:1}"
+
+# A pilot lists its validators.  Only one with an open market, as 0.4.0 made them, may list nobody.
+for market in 0 1; do
+    succeeds "${init[@]}" --profile pilot --draft --parameter market_listed=$market -o pilot$market
+    succeeds sign pilot$market --key 1.key --name One -o pilot$market.one
+    succeeds sign pilot$market --key carol.key --balance rest -o pilot$market.rest
+    ends 0 dsdn-coordinator genesis assemble pilot$market pilot$market.{one,rest} -o listed$market.json
+    holds listed$market.json '.payload.params | map(select(.key[:3] == "op:")) | length == 2'
+    ends 0 dsdn-coordinator genesis verify listed$market.json pilot$market pilot$market.{one,rest}
+    jq 'del(.payload.params[] | select(.key[:3] == "op:"))' listed$market.json >unlisted.json
+    ends $((market * 3)) dsdn-coordinator genesis verify unlisted.json pilot$market pilot$market.{one,rest}
+done
 
 ends 0 dsdn-coordinator genesis assemble draft entries/{1,3,4,rest} -o small.json
 says "ends for good, with all balances" err

@@ -10,10 +10,12 @@ if [ -z "${PROFILE:-}" ]; then
     needs ip nft tc dnsmasq lab jq
     profiles=$("$1/dsdn-coordinator" profile | jq -r 'keys_unsorted[] | select(. != "devnet")')
     [[ $profiles == *pilot* ]] || fail "the table of profiles is: $profiles"
+    declare -A networks # they mostly wait for blocks, so they run side by side
     for profile in $profiles; do
-        echo "== $profile"
-        PROFILE=$profile bash "$0" "$1" || fail "the profile $profile"
+        (set -o pipefail && PROFILE=$profile bash "$0" "$1" 2>&1 | sed -u "s/^/$profile: /") &
+        networks[$profile]=$!
     done
+    for profile in $profiles; do wait "${networks[$profile]}" || fail "the profile $profile"; done
     exit $failed
 fi
 is_closed=$("$1/dsdn-coordinator" profile "$PROFILE" | jq -r '.parameters.gate_pilot // empty')
