@@ -123,15 +123,11 @@ static void write_refusal(struct dsdn_text *t, uint64_t index, const uint8_t id[
 struct intake_job {
     struct intake_queue *queue;
     struct intake_job *next, *previous;
-    struct dsdn_request *request;
-    size_t at;      /* bytes judged */
-    uint64_t index; /* bundles judged */
-    bool queued;    /* not judged to its end */
-    bool any;       /* one was accepted, or known */
-    bool in_vain;   /* one was refused, or known */
-    uint32_t forged; /* signatures that do not verify: each costs as much as a good one */
-    unsigned status;
-    struct dsdn_text accepted, refused;
+    const struct intake_listener *listener;
+    void *self;
+    struct dsdn_view rest; /* not judged yet */
+    bool in_vain;          /* one was refused, or known */
+    uint32_t forged;       /* signatures that do not verify: each costs as much as a good one */
 };
 
 static void dequeue(struct intake_job *job)
@@ -139,7 +135,6 @@ static void dequeue(struct intake_job *job)
     *(job->previous ? &job->previous->next : &job->queue->first) = job->next;
     *(job->next ? &job->next->previous : &job->queue->last) = job->previous;
     job->next = job->previous = NULL;
-    job->queued = false;
 }
 
 static void enqueue(struct intake_job *job)
@@ -147,62 +142,64 @@ static void enqueue(struct intake_job *job)
     job->previous = job->queue->last;
     *(job->previous ? &job->previous->next : &job->queue->first) = job;
     job->queue->last = job;
-    job->queued = true;
 }
 
-/* The client has its answer, or went away: what it brought and is judged stays. */
-static void on_gone(struct dsdn_request *r)
+struct intake_job *intake_submit(struct intake_queue *queue, struct dsdn_view bundles,
+                                 const struct intake_listener *listener, void *self)
 {
-    struct intake_job *job = r->state;
-    if (job->queued) dequeue(job);
-    dsdn_text_free(&job->accepted);
-    dsdn_text_free(&job->refused);
-    free(job);
-}
-
-void intake_request(struct intake_queue *queue, struct dsdn_request *r)
-{
-    struct intake_job *job = r->body_len ? calloc(1, sizeof *job) : NULL;
-    if (!r->body_len) {
-        dsdn_answer_error(r, 400, "MALFORMED", "the request contains no transaction");
-        return;
-    }
-    if (!job) {
-        dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");
-        return;
-    }
-    job->queue = queue;
-    job->request = r;
-    dsdn_text_init(&job->accepted, (size_t)32 << 20, 0);
-    dsdn_text_init(&job->refused, (size_t)8 << 20, 0);
-    dsdn_text_open(&job->accepted, '[');
-    dsdn_text_open(&job->refused, '[');
-    r->state = job;
-    r->gone = on_gone;
+    struct intake_job *job = malloc(sizeof *job);
+    if (!job) return NULL;
+    *job = (struct intake_job){.queue = queue, .listener = listener, .self = self, .rest = bundles};
     enqueue(job);
+    return job;
+}
+
+void intake_cancel(struct intake_job *job)
+{
+    dequeue(job);
+    free(job);
 }
 
 /* Returns whether it has more. */
 static bool judge_one(struct intake_job *job)
 {
-    const struct dsdn_request *r = job->request;
     struct dsdn_error why = DSDN_ERROR_INIT;
+    struct dsdn_view bundle = job->rest;
     uint8_t id[32];
-    size_t used;
     enum dsdn_pool_answer answer =
-        offer_and_share(job->queue->coordinator, r->body + job->at, r->body_len - job->at, &used, id, &why);
-    if (answer <= DSDN_POOL_KNOWN) {
-        job->any = true;
-        dsdn_text_hex(&job->accepted, id, 32);
-    } else {
-        if (!job->status) job->status = submission_status_of(answer);
-        write_refusal(&job->refused, job->index, id, answer, &why);
-    }
-    job->index++;
+        offer_and_share(job->queue->coordinator, job->rest.bytes, job->rest.len, &bundle.len, id, &why);
+    job->listener->judged(job->self, bundle, id, answer, &why);
     job->in_vain |= answer != DSDN_POOL_ACCEPTED;
-    job->at += used;
+    job->rest = (struct dsdn_view){job->rest.bytes + bundle.len, job->rest.len - bundle.len};
     job->forged += answer == DSDN_POOL_BAD_SIGNATURE;
-    return used && job->at < r->body_len && job->forged < FORGED_MAX;
+    return bundle.len && job->rest.len && job->forged < FORGED_MAX;
+}
+
+/* ---- POST /bundles ---- */
+
+struct posting {
+    struct coordinator *coordinator;
+    struct dsdn_request *request;
+    struct intake_job *job; /* NULL: it is done */
+    uint64_t index;         /* bundles judged */
+    bool any;               /* one was accepted, or known */
+    unsigned status;
+    struct dsdn_text accepted, refused;
+};
+
+static void on_judged(void *self, struct dsdn_view bundle, const uint8_t id[32], enum dsdn_pool_answer answer,
+                      const struct dsdn_error *why)
+{
+    struct posting *p = self;
+    (void)bundle;
+    if (answer <= DSDN_POOL_KNOWN) {
+        p->any = true;
+        dsdn_text_hex(&p->accepted, id, 32);
+    } else {
+        if (!p->status) p->status = submission_status_of(answer);
+        write_refusal(&p->refused, p->index, id, answer, why);
+    }
+    p->index++;
 }
 
 /* The others can publish an author's later transactions without those that only this coordinator has. */
@@ -215,32 +212,65 @@ static void warn_if_not_ready(const struct coordinator *c, struct dsdn_text *t)
     if (committee_is_cut_off(coordinator_members(c))) dsdn_text_put(t, cut_off, sizeof cut_off - 1);
 }
 
-static void answer_job(struct intake_job *job, const struct dsdn_error *unsynced)
+static void on_done(void *self, const struct dsdn_error *unsynced)
 {
+    struct posting *p = self;
     struct dsdn_text t;
-    if (job->any && unsynced->code) {
-        dsdn_answer_error(job->request, 503, "UNAVAILABLE", unsynced->message);
+    p->job = NULL;
+    if (p->any && unsynced->code) {
+        dsdn_answer_error(p->request, 503, "UNAVAILABLE", unsynced->message);
         return;
     }
-    dsdn_text_close(&job->accepted, ']');
-    dsdn_text_close(&job->refused, ']');
+    dsdn_text_close(&p->accepted, ']');
+    dsdn_text_close(&p->refused, ']');
     dsdn_text_init(&t, (size_t)48 << 20, 0);
     dsdn_text_put(&t, "{\"accepted\":", 12);
-    dsdn_text_put(&t, job->accepted.bytes, job->accepted.len);
+    dsdn_text_put(&t, p->accepted.bytes, p->accepted.len);
     dsdn_text_put(&t, ",\"refused\":", 11);
-    dsdn_text_put(&t, job->refused.bytes, job->refused.len);
-    if (job->any) warn_if_not_ready(job->queue->coordinator, &t);
+    dsdn_text_put(&t, p->refused.bytes, p->refused.len);
+    if (p->any) warn_if_not_ready(p->coordinator, &t);
     dsdn_text_put(&t, "}\n", 2);
-    if (job->accepted.failed || job->refused.failed) t.failed = DSDN_E_NO_MEMORY;
-    dsdn_answer_text(job->request, job->any ? 202 : job->status, "application/json", &t);
+    if (p->accepted.failed || p->refused.failed) t.failed = DSDN_E_NO_MEMORY;
+    dsdn_answer_text(p->request, p->any ? 202 : p->status, "application/json", &t);
 }
+
+/* The client has its answer, or went away: what it brought and is judged stays. */
+static void on_gone(struct dsdn_request *r)
+{
+    struct posting *p = r->state;
+    if (p->job) intake_cancel(p->job);
+    dsdn_text_free(&p->accepted);
+    dsdn_text_free(&p->refused);
+    free(p);
+}
+
+void intake_request(struct intake_queue *queue, struct dsdn_request *r)
+{
+    static const struct intake_listener listener = {on_judged, on_done};
+    if (!r->body_len) {
+        dsdn_answer_error(r, 400, "MALFORMED", "the request contains no transaction");
+        return;
+    }
+    struct posting *p = r->state = calloc(1, sizeof *p);
+    if (p) {
+        r->gone = on_gone;
+        *p = (struct posting){.coordinator = queue->coordinator, .request = r};
+        dsdn_text_init(&p->accepted, (size_t)32 << 20, 0);
+        dsdn_text_init(&p->refused, (size_t)8 << 20, 0);
+        dsdn_text_open(&p->accepted, '[');
+        dsdn_text_open(&p->refused, '[');
+        p->job = intake_submit(queue, (struct dsdn_view){r->body, r->body_len}, &listener, p);
+    }
+    if (!p || !p->job) dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");
+}
+
+/* ---- judging in turns ---- */
 
 /* Anybody can name a key, or repeat its transactions, so a request loses its priority with the first that is not new and valid. */
 static bool has_priority(const struct intake_job *job)
 {
-    const struct dsdn_request *r = job->request;
-    return !job->in_vain && r->body_len - job->at >= DSDN_BUNDLE_LEN &&
-           dsdn_pool_has_priority(job->queue->coordinator->pool, r->body + job->at + DSDN_BUNDLE_AT_AUTHOR);
+    return !job->in_vain && job->rest.len >= DSDN_BUNDLE_LEN &&
+           dsdn_pool_has_priority(job->queue->coordinator->pool, job->rest.bytes + DSDN_BUNDLE_AT_AUTHOR);
 }
 
 static struct intake_job *next_job(const struct intake_queue *queue, bool prefers_priority)
@@ -269,7 +299,11 @@ bool intake_judge(struct intake_queue *queue)
             done[done_cnt++] = job;
     }
     if (done_cnt) dsdn_pool_sync(queue->coordinator->pool, &why); /* once for all of them */
-    for (size_t i = 0; i < done_cnt; i++) answer_job(done[i], &why);
+    for (size_t i = 0; i < done_cnt; i++) {
+        const struct intake_job job = *done[i];
+        free(done[i]);
+        job.listener->done(job.self, &why);
+    }
     return queue->first != NULL;
 }
 

@@ -3,10 +3,9 @@
 #define DSDN_SERVICES_COORDINATOR_INTAKE_H
 
 #include "net/server.h"
+#include "sinks/publish/pool.h"
 
 struct coordinator;
-struct dsdn_buffer;
-struct dsdn_pool_end;
 
 /* Requests whose bundles are being judged: some at a turn, those of all requests in turn, so that a large one
  * stops nobody. */
@@ -15,6 +14,20 @@ struct intake_queue {
     struct coordinator *coordinator;
     struct intake_job *first, *last;
 };
+
+struct intake_listener {
+    /* Called for each bundle, in order.  If nothing can be read there, `bundle` is empty, `id` is zero, and no call follows. */
+    void (*judged)(void *self, struct dsdn_view bundle, const uint8_t id[32], enum dsdn_pool_answer answer,
+                   const struct dsdn_error *why);
+    /* Called last, when the job is gone.  What was accepted is durable, unless `unsynced` has a code. */
+    void (*done)(void *self, const struct dsdn_error *unsynced);
+};
+
+/* intake_submit queues bundles, which must outlive the job.  NULL: out of memory. */
+struct intake_job *intake_submit(struct intake_queue *queue, struct dsdn_view bundles,
+                                 const struct intake_listener *listener, void *self);
+/* intake_cancel ends a job that is not done.  What the pool has accepted stays. */
+void intake_cancel(struct intake_job *job);
 
 /* intake_request takes up a request with bundles.  It is answered when all of them are judged, and what it
  * says is accepted is durable. */
