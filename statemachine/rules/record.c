@@ -44,10 +44,16 @@ bool dsdn_rules_find(const struct dsdn_state *s, uint16_t number, struct dsdn_ru
 
 bool dsdn_rules_next(const struct dsdn_state *s, struct dsdn_rules_record *record)
 {
+    const struct dsdn_table *t = &s->tables[dsdn_built_in_TABLE_dsdn_rules];
+    const uint16_t after = record->number;
     if (!has_records(s)) return false;
-    for (uint32_t number = record->number + 1u; number <= UINT16_MAX; number++)
-        if (dsdn_rules_find(s, (uint16_t)number, record)) return true;
-    return false;
+    for (uint32_t row = 0; row < t->row_end; row++) {
+        if (!dsdn_table_live(t, row)) continue;
+        const struct dsdn_rules_record found = record_at(s, row);
+        if (found.number > after && (record->number == after || found.number < record->number))
+            *record = found;
+    }
+    return record->number != after;
 }
 
 bool dsdn_rules_recorded(const struct dsdn_catalogue *catalogue, const struct dsdn_state *s)
