@@ -6,6 +6,7 @@
 #include "net/networks.h"
 #include "net/private.h"
 #include "net/proxying.h"
+#include "net/request_parts.h"
 #include "net/socket_private.h"
 
 #include <assert.h>
@@ -104,6 +105,32 @@ const char *dsdn_request_header(const struct dsdn_request *open, const char *nam
 const char *dsdn_request_query(const struct dsdn_request *r, const char *name)
 {
     return MHD_lookup_connection_value(of(r)->connection->mhd, MHD_GET_ARGUMENT_KIND, name);
+}
+
+struct name_visitor {
+    bool (*visit)(void *self, const char *name);
+    void *self;
+};
+
+static enum MHD_Result visit_name(void *self, enum MHD_ValueKind kind, const char *name, const char *value)
+{
+    const struct name_visitor *v = self;
+    (void)kind;
+    if (!*name && !value) return MHD_YES; /* "a=1&&b=2" */
+    return v->visit(v->self, name) ? MHD_YES : MHD_NO;
+}
+
+void dsdn_request_each_name(const struct dsdn_request *r, bool (*visit)(void *self, const char *name), void *self)
+{
+    MHD_get_connection_values(of(r)->connection->mhd, MHD_GET_ARGUMENT_KIND, visit_name, &(struct name_visitor){visit, self});
+}
+
+void dsdn_request_drop_body(struct dsdn_request *r)
+{
+    r->server->bodies -= of(r)->body_cap;
+    of(r)->body_cap = r->body_len = 0;
+    free(r->body);
+    r->body = NULL;
 }
 
 void dsdn_request_address(const struct dsdn_request *r, uint8_t out[16])

@@ -69,8 +69,7 @@ void dsdn_sequencer_follow(struct dsdn_sequencer *s)
     dsdn_hold_read_pending(s, node);
 }
 
-/* How far the primary's data is here for batches of this sequence: not beyond what was let go. */
-static uint64_t complete_for(const struct dsdn_sequencer *s, uint64_t sequence)
+uint64_t dsdn_sequencer_complete_for(const struct dsdn_sequencer *s, uint64_t sequence)
 {
     const struct source *primary = &s->sources[DSDN_SOURCE_PRIMARY];
     uint64_t from = dsdn_rescan_from(&primary->ahead, sequence);
@@ -85,7 +84,7 @@ static void settle(struct dsdn_sequencer *s)
         uint32_t root = dsdn_fork_choice_root(s->fork), child = dsdn_fork_choice_child(s->fork, root);
         uint64_t next = dsdn_fork_choice_next(s->fork, root);
         if (child == DSDN_FORK_NONE || !s->held[child].applied) break;
-        if (s->config.primary ? dsdn_fork_choice_settles(s->fork, complete_for(s, next)) == DSDN_FORK_NONE
+        if (s->config.primary ? dsdn_fork_choice_settles(s->fork, dsdn_sequencer_complete_for(s, next)) == DSDN_FORK_NONE
                               : s->head.next - next <= DSDN_SEQUENCER_AHEAD)
             break;
         dsdn_fork_choice_advance(s->fork, dsdn_hold_forget, s);
@@ -378,8 +377,7 @@ void dsdn_sequencer_free(struct dsdn_sequencer *s)
     free(s);
 }
 
-/* The applied batch of a sequence, DSDN_FORK_NONE when it is settled or not there. */
-static uint32_t applied_at(const struct dsdn_sequencer *s, uint64_t sequence)
+uint32_t dsdn_sequencer_applied_at(const struct dsdn_sequencer *s, uint64_t sequence)
 {
     uint32_t node = DSDN_FORK_NONE;
     while ((node = dsdn_fork_choice_each(s->fork, sequence, node)) != DSDN_FORK_NONE &&
@@ -390,7 +388,7 @@ static uint32_t applied_at(const struct dsdn_sequencer *s, uint64_t sequence)
 
 bool dsdn_sequencer_facts(const struct dsdn_sequencer *s, uint64_t sequence, struct dsdn_applied_facts *facts)
 {
-    uint32_t node = applied_at(s, sequence);
+    uint32_t node = dsdn_sequencer_applied_at(s, sequence);
     if (node == DSDN_FORK_NONE) return false;
     *facts = (struct dsdn_applied_facts){
         .inclusions = *dsdn_fork_choice_inclusions(s->fork, node),
@@ -409,7 +407,7 @@ uint64_t dsdn_sequencer_settled(const struct dsdn_sequencer *s)
 enum dsdn_finality dsdn_sequencer_finality(const struct dsdn_sequencer *s, uint64_t sequence)
 {
     if (sequence < dsdn_sequencer_settled(s)) return DSDN_FINALITY_SETTLED;
-    uint32_t node = applied_at(s, sequence);
+    uint32_t node = dsdn_sequencer_applied_at(s, sequence);
     return node == DSDN_FORK_NONE ? DSDN_FINALITY_NONE : dsdn_fork_choice_finality(s->fork, node);
 }
 

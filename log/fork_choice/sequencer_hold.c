@@ -59,10 +59,12 @@ void dsdn_hold_forget(void *self, uint32_t node)
 void dsdn_hold_let_go(struct dsdn_sequencer *s, const struct dsdn_place *place, uint64_t sequence)
 {
     struct source *source = &s->sources[place->source];
-    if (sequence > s->head.next)
+    if (sequence > s->head.next) {
         dsdn_rescan_mark(&source->ahead, sequence, place->height);
-    else if (place->height < source->beside)
-        source->beside = place->height;
+        return;
+    }
+    if (place->height < source->beside) source->beside = place->height;
+    if (sequence >= source->beside_end) source->beside_end = sequence + 1;
 }
 
 /* What was let go beside the applied chain is wanted after all, at once. */

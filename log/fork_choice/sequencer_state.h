@@ -45,6 +45,7 @@ struct source {
     struct dsdn_rescan ahead; /* let go above the tip */
     uint64_t beside; /* lowest height let go beside the applied chain: of use if that is left, or a full tree
                         has room */
+    uint64_t beside_end; /* those blobs have sequences below this */
     uint64_t strangers; /* lowest height of what nobody known signed: of use if the rights change */
 };
 
@@ -130,6 +131,10 @@ void dsdn_hold_read_own(struct dsdn_sequencer *s, uint32_t node); /* those of on
 
 /* Look where the applied head is, and catch up with it. */
 void dsdn_sequencer_follow(struct dsdn_sequencer *s);
+/* How far the primary's data is here for batches of this sequence: not beyond what was let go. */
+uint64_t dsdn_sequencer_complete_for(const struct dsdn_sequencer *s, uint64_t sequence);
+/* The applied batch of a sequence, DSDN_FORK_NONE when it is settled or not there. */
+uint32_t dsdn_sequencer_applied_at(const struct dsdn_sequencer *s, uint64_t sequence);
 /* Can the state be asked about this child of the head, as far as is known here?  _judge asks; its bytes must
  * be held. False: nothing changed. */
 bool dsdn_sequencer_can_judge(const struct dsdn_sequencer *s, uint32_t node);

@@ -4,6 +4,7 @@
 #include "log/text/paths.h"
 #include "services/coordinator/api.h"
 #include "services/coordinator/committee_private.h"
+#include "services/coordinator/ledger.h"
 #include "sinks/publish/pool_ledger.h"
 
 #include <errno.h>
@@ -192,6 +193,9 @@ static void on_judged(void *self, struct dsdn_view bundle, const uint8_t id[32],
 {
     struct posting *p = self;
     (void)bundle;
+    /* A ledger's pool forgets a transaction when it is final.  A client that repeats it must not conclude that it has failed. */
+    const bool is_spent = answer == DSDN_POOL_NONCE_USED || answer == DSDN_POOL_EXPIRED;
+    if (is_spent && p->coordinator->ledger && ledger_has_recent_outcome(p->coordinator, id)) answer = DSDN_POOL_KNOWN;
     if (answer <= DSDN_POOL_KNOWN) {
         p->any = true;
         dsdn_text_hex(&p->accepted, id, 32);

@@ -2,10 +2,14 @@
 
 #include "services/coordinator/ledger_upgrade.h"
 #include "statemachine/catalogue_name.h"
+#include "statemachine/final.h"
 #include "statemachine/rules.h"
 #include "views/catalogues.h"
 
 #include <stdlib.h>
+
+/* A restart checks at most about so many bytes of batches again, which takes two seconds. */
+enum { RESTART_BYTES = 16 << 20, FIRST_REPLAY_MS = 1000 };
 
 /* ---- opening ---- */
 
@@ -49,6 +53,26 @@ int ledger_open(struct coordinator *c, struct dsdn_error *error)
     if (!c->ledger) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     const int rc = ledger_history_open(&c->ledger->history, c, error);
     return rc ? rc : ledger_alerts_open(c, error);
+}
+
+int ledger_attach(struct coordinator *c, struct dsdn_error *error)
+{
+    const struct outcomes_options options = {.follow = c->follow,
+                                             .catalogue = catalogue_of_genesis(&c->genesis),
+                                             .lines = c->lines,
+                                             .data = c->options->host.data,
+                                             .log_dir = c->follow_dir,
+                                             .first_replay_ms = FIRST_REPLAY_MS};
+    c->ledger->keys.was_sequencer |= dsdn_follow_had_sequencer(c->follow, c->key.public_key);
+    dsdn_follow_checkpoint_for_restarts(c->follow, RESTART_BYTES);
+    return outcomes_open(&options, &c->ledger->outcomes, error);
+}
+
+void ledger_detach(struct coordinator *c)
+{
+    if (!c->ledger) return;
+    outcomes_close(c->ledger->outcomes);
+    c->ledger->outcomes = NULL;
 }
 
 void ledger_close(struct coordinator *c)
@@ -153,13 +177,21 @@ void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_p
     struct coordinator *c = self;
     struct ledger *l = c->ledger;
     if (l->failure.code || ledger_history_note(&l->history, e, &l->failure)) return;
+    if (outcomes_add(l->outcomes, e, batch, &l->failure)) return;
     if (c->pool) dsdn_pool_set_catalogue(c->pool, dsdn_engine_rules(e));
     if (c->pool) dsdn_pool_applied(c->pool, e, batch);
     if (c->pool) ledger_pool_count(c, batch);
-    ledger_keep_results(l, batch);
     ledger_changes_add(c, e, batch);
     ledger_keys_note(c, dsdn_engine_state(e));
     (void)ledger_alerts_batch(c, e, batch, &l->failure);
+}
+
+/* The batches before the restart point are not applied again, so everything that is derived from them must be durable by now. */
+static int save_progress(struct coordinator *c, struct dsdn_error *error)
+{
+    outcomes_turn(c->ledger->outcomes, c->host.jobs);
+    const int rc = dsdn_signer_final(c->signer, dsdn_follow_final(c->follow), error);
+    return rc ? rc : dsdn_follow_save_restart_point(c->follow, outcomes_saved(c->ledger->outcomes), error);
 }
 
 int ledger_tick(void *self, struct dsdn_error *error)
@@ -174,7 +206,9 @@ int ledger_tick(void *self, struct dsdn_error *error)
     if (!rc) rc = outage_turn(c, error);
     if (!rc) rc = ledger_keys_turn(c, error);
     if (!rc) rc = ledger_pool_turn(c, error);
+    if (!rc) rc = save_progress(c, error);
     if (rc) return rc;
+    ledger_waiting_turn(c);
     ledger_changes_turn(c);
     ledger_proofs_turn(c);
     tell_rules(c);

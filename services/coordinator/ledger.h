@@ -12,25 +12,16 @@
 #include "services/coordinator/ledger_pool.h"
 #include "services/coordinator/ledger_proofs.h"
 #include "services/coordinator/ledger_stamp.h"
+#include "services/coordinator/ledger_waiting.h"
+#include "services/coordinator/outcomes.h"
 #include "services/coordinator/selection.h"
 #include "sinks/publish/ledger_hooks.h"
 
-enum { LEDGER_RESULTS = 1 << 16 };
-
-/* What became of a transaction. */
-struct ledger_result {
-    uint8_t id[32];
-    uint64_t sequence;
-    uint32_t bundle, rejected_cnt;
-    uint32_t event;       /* the first rejected one, */
-    dsdn_outcome outcome; /* and its outcome */
-};
-
 struct ledger {
     struct ledger_history history;
-    struct dsdn_error failure;                    /* found while a batch was applied; it ends the next turn */
-    struct ledger_result results[LEDGER_RESULTS]; /* a ring of the newest */
-    uint64_t result_first, result_end;
+    struct dsdn_error failure; /* found while a batch was applied; it ends the next turn */
+    struct outcomes *outcomes;
+    struct ledger_waiting waiting;
     struct ledger_alerts alerts;
     struct ledger_keys keys;
     struct ledger_pool pool;
@@ -52,6 +43,9 @@ extern const struct dsdn_ledger_hooks ledger_hooks;
 int ledger_check_options(const struct coordinator_options *o, struct dsdn_error *error);
 /* Sets c->ledger.  It needs the genesis and the paths, and the log must not be open yet. */
 int ledger_open(struct coordinator *c, struct dsdn_error *error);
+/* These two follow the opening of the log, and precede its closing. */
+int ledger_attach(struct coordinator *c, struct dsdn_error *error);
+void ledger_detach(struct coordinator *c);
 void ledger_close(struct coordinator *c);
 /* The SHA-256 of the file, whether it was given or found in the log. */
 const uint8_t *ledger_module_hash(const struct dsdn_catalogue *catalogue);
@@ -64,13 +58,18 @@ int ledger_tick(void *self, struct dsdn_error *error);
 
 /* ---- ledger_routes.c ---- */
 
-void ledger_keep_results(struct ledger *l, const struct dsdn_prepared *batch);
+/* Writes the members from `sequence` on, of a transaction's outcome. */
+void ledger_write_outcome(const struct coordinator *c, struct dsdn_text *t, const struct outcome_row *row);
+/* Whether the transaction has an outcome in a batch that is not settled. */
+bool ledger_has_recent_outcome(const struct coordinator *c, const uint8_t id[32]);
 void ledger_serve(void *self, struct dsdn_request *r);
 void ledger_serve_transaction(void *self, struct dsdn_request *r);
 void ledger_serve_script(void *self, struct dsdn_request *r);
 
 /* These answer the request if they return false or NULL. */
 bool ledger_has_its_rules(const struct coordinator *c, struct dsdn_request *r);
+/* The query may have only `_`, and the names that the page lists, each once.  A file is the same whatever its query is. */
+bool ledger_check_names(const struct page *page, struct dsdn_request *r);
 bool ledger_read_flag(struct dsdn_request *r, uint32_t parameter, bool *flag);
 /* Gives the request a zeroed state, which `gone` frees. */
 void *ledger_request_state(struct dsdn_request *r, size_t size, void (*gone)(struct dsdn_request *r));

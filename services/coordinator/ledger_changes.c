@@ -2,6 +2,7 @@
 
 #include "services/coordinator/change_message.h"
 #include "services/coordinator/ledger.h"
+#include "statemachine/final.h"
 
 #include <stdlib.h>
 
@@ -43,7 +44,7 @@ static void tell_storing(struct coordinator *c, int rc, const struct dsdn_error 
         dsdn_trouble_off(c->lines, storing, "changes");
 }
 
-/* After a restart, the batches that are not final come again. */
+/* After a restart, the newest batches come again. */
 void ledger_changes_add(struct coordinator *c, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
     struct change_files *files = &c->ledger->changes.files;
@@ -118,7 +119,7 @@ static enum outlook load_message(struct change_listener *l)
     if (change_cursor_equal(at, head)) return WAITS;
     if (!change_files_find(files, at, &m)) return at.next > head.next ? AHEAD : GONE;
     const bool is_batch = m.to.next > at.next;
-    if (is_batch && m.to.next > (l->only_final ? dsdn_follow_settled(c->follow) : head.next)) return WAITS;
+    if (is_batch && m.to.next > (l->only_final ? dsdn_follow_final(c->follow) : head.next)) return WAITS;
     if (!change_file_map(files, &m, &l->file)) return NO_MEMORY;
     l->cursor = m.to;
     return is_batch && l->request->values[TABLE_NAME].given ? load_excerpt(l) : load_whole(l, l->file.text);
@@ -257,14 +258,15 @@ void ledger_changes_turn(struct coordinator *c)
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct dsdn_follow_status log;
     const bool stale = ledger_staleness(c) != NULL;
+    const uint64_t final = dsdn_follow_final(c->follow);
     dsdn_follow_status(c->follow, &log);
     if (log.rollbacks != changes->rollbacks) /* no batch may have taken the place of the others yet */
         tell_storing(c, change_files_roll_back(&changes->files, ledger_cursor(c), &why), &why);
-    else if (log.next == changes->next && log.settled == changes->settled && stale == changes->stale)
+    else if (log.next == changes->next && final == changes->final && stale == changes->stale)
         return;
     changes->stale = stale;
     changes->next = log.next;
-    changes->settled = log.settled;
+    changes->final = final;
     changes->rollbacks = log.rollbacks;
     for (const struct change_listener *l = changes->listeners; l; l = l->next) wake(l->request);
 }

@@ -19,8 +19,8 @@ struct ledger_changes {
     struct dsdn_trouble storing;
     struct change_listener *listeners;
     uint32_t listener_cnt;
-    uint64_t next, settled, rollbacks; /* of the log, when the listeners were last woken */
-    bool stale;                        /* likewise */
+    uint64_t next, final, rollbacks; /* of the log, when the listeners were last woken */
+    bool stale;                      /* likewise */
 };
 
 int ledger_changes_open(struct coordinator *c, struct dsdn_error *error);

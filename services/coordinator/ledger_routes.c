@@ -1,11 +1,13 @@
 /* ledger_routes.c: what a client that submits asks a ledger's sequencer, and what all of its routes share. */
 #include "services/coordinator/ledger.h"
 
+#include "net/request_parts.h"
 #include "views/event.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
-enum { ANSWER_MAX = 16 << 20 };
+enum { ANSWER_MAX = 16 << 20, QUERY_INPUTS_MAX = 8 };
 
 extern const char ledger_client_js[]; /* embedded by the build */
 
@@ -26,6 +28,62 @@ void ledger_answer_failure(const struct coordinator *c, struct dsdn_request *r, 
         dsdn_answer_error(r, 503, "UNAVAILABLE", why->message);
     else if (ledger_has_its_rules(c, r)) /* the new ones may have it */
         dsdn_answer_error(r, 404, "NOT_FOUND", why->message);
+}
+
+struct name_check {
+    const char *names[DSDN_PARAMS_MAX + QUERY_INPUTS_MAX];
+    bool given[DSDN_PARAMS_MAX + QUERY_INPUTS_MAX];
+    uint32_t cnt;
+    struct dsdn_text mistake;
+};
+
+static void list_names(const struct page *page, struct name_check *check)
+{
+    char in_path[64];
+    for (const struct dsdn_param *p = page->route.params; p < page->route.params + DSDN_PARAMS_MAX && p->name; p++) {
+        (void)snprintf(in_path, sizeof in_path, "{%s}", p->name);
+        if (!strstr(page->route.path, in_path)) check->names[check->cnt++] = p->name;
+    }
+    for (const struct page_input *input = page->inputs; input && input->name; input++) {
+        assert(input - page->inputs < QUERY_INPUTS_MAX);
+        if (strcmp(input->in, "query") == 0) check->names[check->cnt++] = input->name;
+    }
+}
+
+static bool check_name(void *self, const char *name)
+{
+    struct name_check *check = self;
+    uint32_t at = 0;
+    if (strcmp(name, "_") == 0) return true;
+    while (at < check->cnt && strcmp(check->names[at], name) != 0) at++;
+    if (at < check->cnt && !check->given[at]) return check->given[at] = true;
+    if (at < check->cnt) {
+        dsdn_text_format(&check->mistake, "the parameter %s is given twice", name);
+        return false;
+    }
+    dsdn_text_format(&check->mistake, "the parameter \"%.60s\" is unknown; this route takes%s", name, check->cnt ? "" : " none");
+    for (at = 0; at < check->cnt; at++) dsdn_text_format(&check->mistake, "%s %s", at ? "," : "", check->names[at]);
+    return false;
+}
+
+static bool serves_file(const struct page *page)
+{
+    const struct dsdn_route *route = &page->route;
+    return route->answer == ledger_serve_script || route->answer == ledger_serve_step ||
+           route->answer == ledger_serve_proofs || route->answer == ledger_serve_days;
+}
+
+bool ledger_check_names(const struct page *page, struct dsdn_request *r)
+{
+    struct name_check check = {.cnt = 0};
+    if (serves_file(page)) return true;
+    dsdn_text_init(&check.mistake, 1 << 10, 0);
+    list_names(page, &check);
+    dsdn_request_each_name(r, check_name, &check);
+    const bool is_good = !check.mistake.len && !check.mistake.failed;
+    if (!is_good) dsdn_answer_error(r, 400, "PARAMETER", check.mistake.len ? check.mistake.bytes : "a parameter is unknown");
+    dsdn_text_free(&check.mistake);
+    return is_good;
 }
 
 bool ledger_read_flag(struct dsdn_request *r, uint32_t parameter, bool *flag)
@@ -64,72 +122,42 @@ void ledger_end_answer(struct dsdn_request *r, struct dsdn_text *t)
 
 /* ---- transactions ---- */
 
-static struct ledger_result *result_at(struct ledger *l, uint64_t number)
+void ledger_write_outcome(const struct coordinator *c, struct dsdn_text *t, const struct outcome_row *row)
 {
-    return &l->results[number % LEDGER_RESULTS];
+    dsdn_text_member_u64(t, "sequence", row->sequence);
+    dsdn_text_member_u64(t, "bundle", row->bundle);
+    dsdn_text_member_u64(t, "rejected_events", row->rejected_cnt);
+    if (!row->rejected_cnt) return;
+    const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(dsdn_follow_engine(c->follow));
+    const uint16_t code = DSDN_OUTCOME_CODE(row->outcome);
+    dsdn_text_member_u64(t, "event", row->event);
+    dsdn_text_member_string(
+        t, "code", code ? dsdn_code_name(catalogue, code) : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(row->outcome)));
+    dsdn_text_member_string(t, "message", event_meaning(catalogue, row->outcome));
 }
 
-static void keep_result(struct ledger *l, const struct dsdn_prepared *batch, uint32_t bundle)
+bool ledger_has_recent_outcome(const struct coordinator *c, const uint8_t id[32])
 {
-    const struct dsdn_prepared_bundle *b = &batch->bundles[bundle];
-    struct ledger_result *r = result_at(l, l->result_end++);
-    if (l->result_end - l->result_first > LEDGER_RESULTS) l->result_first++;
-    *r = (struct ledger_result){.sequence = batch->batch.header.sequence, .bundle = bundle};
-    dsdn_bundle_message(batch->batch.header.genesis, &b->bundle, r->id);
-    const dsdn_outcome *outcomes = batch->outcomes + b->first_op;
-    r->rejected_cnt = dsdn_ledger_rejections(outcomes, b->op_cnt, &r->event);
-    if (r->rejected_cnt) r->outcome = outcomes[r->event];
-}
-
-void ledger_keep_results(struct ledger *l, const struct dsdn_prepared *batch)
-{
-    while (l->result_end > l->result_first &&
-           result_at(l, l->result_end - 1)->sequence >= batch->batch.header.sequence)
-        l->result_end--; /* rolled back */
-    for (uint32_t i = 0; i < batch->bundle_cnt; i++) {
-        const struct dsdn_prepared_bundle *b = &batch->bundles[i];
-        /* Anybody can post a transaction to Celestia again; that must not hide its first result. */
-        dsdn_outcome first = batch->outcomes[b->first_op];
-        bool repeated =
-            b->bundle.kind == DSDN_BUNDLE_DIRECT &&
-            (first == DSDN_OUTCOME_DUPLICATE || first == DSDN_OUTCOME_STALE || first == DSDN_OUTCOME_EXPIRED);
-        if (b->bundle.kind != DSDN_BUNDLE_AUTHORITY && !repeated) keep_result(l, batch, i);
-    }
-}
-
-static const struct ledger_result *find_result(struct ledger *l, const uint8_t id[32])
-{
-    for (uint64_t number = l->result_end; number-- > l->result_first;)
-        if (dsdn_equal32(result_at(l, number)->id, id)) return result_at(l, number);
-    return NULL;
+    const struct outcomes_view v = outcomes_view(c->ledger->outcomes);
+    struct outcome_row row;
+    return outcomes_find(&v, id, &row) && row.sequence >= dsdn_follow_settled(c->follow);
 }
 
 void ledger_serve_transaction(void *self, struct dsdn_request *r)
 {
     const struct coordinator *c = self;
-    const struct ledger_result *found = find_result(c->ledger, r->values[0].id);
-    struct dsdn_follow_status log;
+    const struct outcomes_view v = outcomes_view(c->ledger->outcomes);
+    struct outcome_row row;
     struct dsdn_text t;
-    dsdn_follow_status(c->follow, &log);
-    if (!found || found->sequence >= log.included || found->sequence >= log.durable) {
-        dsdn_answer_error(r, 404, "NOT_FOUND", "the transaction is not among the newest on Celestia");
+    if (!outcomes_find(&v, r->values[0].id, &row)) {
+        dsdn_answer_error(r, 404, "NOT_FOUND",
+                          "no outcome is known; to learn whether there can still be one, POST the transaction to /transactions");
         return;
     }
     ledger_begin_answer(&t);
     ledger_write_stamp(c, &t);
-    dsdn_text_member_string(&t, "state", found->sequence < log.settled ? "final" : "included");
-    dsdn_text_member_u64(&t, "sequence", found->sequence);
-    dsdn_text_member_u64(&t, "bundle", found->bundle);
-    dsdn_text_member_u64(&t, "rejected_events", found->rejected_cnt);
-    if (found->rejected_cnt) {
-        const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(dsdn_follow_engine(c->follow));
-        uint16_t code = DSDN_OUTCOME_CODE(found->outcome);
-        dsdn_text_member_u64(&t, "event", found->event);
-        dsdn_text_member_string(&t, "code",
-                                code ? dsdn_code_name(catalogue, code)
-                                     : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(found->outcome)));
-        dsdn_text_member_string(&t, "message", event_meaning(catalogue, found->outcome));
-    }
+    dsdn_text_member_string(&t, "state", row.sequence < v.final ? "final" : "included");
+    ledger_write_outcome(c, &t, &row);
     ledger_end_answer(r, &t);
 }
 

@@ -1,10 +1,11 @@
 #include "services/coordinator/ledger_stamp.h"
 
 #include "services/coordinator/ledger.h"
+#include "statemachine/final.h"
 
 #define STAMP_HEADER "x-dsdn-state"
 
-enum { OLD_BLOCKS_S = 300 };
+enum { OLD_BLOCKS_S = 300, API_VERSION = 2 };
 
 const char *ledger_staleness(const struct coordinator *c)
 {
@@ -38,9 +39,10 @@ void ledger_write_stamp(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_member_hex(t, "genesis", c->genesis.hash, 32);
     dsdn_text_member_string(t, "cursor", change_cursor_text(cursor, text));
     dsdn_text_member_u64(t, "next", cursor.next);
-    dsdn_text_member_u64(t, "final", log.settled);
+    dsdn_text_member_u64(t, "final", dsdn_follow_final(c->follow));
     dsdn_text_member_u64(t, "height", log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete);
     dsdn_text_member_u64(t, "now_ms", now_ms(&log));
+    dsdn_text_member_u64(t, "api", API_VERSION);
     dsdn_text_key(t, "stale");
     if (stale)
         dsdn_text_string(t, stale);
@@ -63,7 +65,7 @@ void ledger_serve_stamped(void *self, struct dsdn_request *r)
         dsdn_answer_header(r, STAMP_HEADER, t.bytes);
         dsdn_answer_header(r, "Access-Control-Expose-Headers", STAMP_HEADER);
         dsdn_answer_header(r, "Cache-Control", "no-store");
-        page->route.answer(self, r);
+        if (ledger_check_names(page, r)) page->route.answer(self, r);
     }
     dsdn_text_free(&t);
 }

@@ -197,7 +197,6 @@ static int open_log(struct coordinator *c, struct dsdn_error *error)
     int rc = follower_open(f, &options, error);
     if (!rc && c->ledger) rc = ledger_proofs_open(c, error);
     if (rc) return rc;
-    if (c->ledger) ledger_keys_note(c, host_state(&c->host));
     c->follow = f->follow;
     c->da = f->da;
     c->origin_lag = (uint64_t)DSDN_SETTING(host_state(&c->host), origin_lag_max);
@@ -208,7 +207,7 @@ static int open_log(struct coordinator *c, struct dsdn_error *error)
     if (status.first)
         dsdn_line(c->lines, DSDN_INFO, "log", "starts at batch %llu; the state before it is trusted",
                   (unsigned long long)status.first);
-    return DSDN_OK;
+    return c->ledger ? ledger_attach(c, error) : DSDN_OK;
 }
 
 static int check_genesis(const struct coordinator *c, struct dsdn_error *error)
@@ -282,6 +281,7 @@ void coordinator_close(struct coordinator *c)
     dsdn_pool_close(c->pool);
     event_history_close(c->serve.lines.history);
     c->serve.lines.history = NULL;
+    ledger_detach(c);
     follower_close(&c->host.follower); /* its layers point to the genesis */
     ledger_close(c);
     dsdn_genesis_free(&c->genesis);

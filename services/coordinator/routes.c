@@ -215,7 +215,7 @@ const struct dsdn_route *serve_routes(struct openapi *openapi, bool api, bool mo
 
 /* ---- a user's catalogue ---- */
 
-#define STAMP     "genesis:hex cursor:string next:integer final:integer height:integer now_ms:integer stale:string|null"
+#define STAMP     "genesis:hex cursor:string next:integer final:integer height:integer now_ms:integer api:integer stale:string|null"
 #define ROW_ENTRY "table:string key:string row:object|null proof:string?"
 #define SELECTION {"index", "query", NULL}, {"prefix", "query", NULL}, {"from", "query", NULL}, {"to", "query", NULL}
 
@@ -228,7 +228,8 @@ static const struct page ledger_pages[] = {
     {{GET("/module", ledger_serve_module)}, "getLedgerModule", "The WebAssembly module of the ledger's rules, in hex",
      PAGE_JSON("{rules:integer webassembly:string}")},
     {{GET("/schema", ledger_serve_schema)}, "getLedgerSchema", "The events, tables and codes of the rules in force",
-     PAGE_JSON("{" STAMP " catalogue:string rules:integer events:[object] atomic:object|null tables:[object] codes:[object]}")},
+     PAGE_JSON("{" STAMP " catalogue:string rules:integer events:[object] atomic:object|null tables:[object] codes:[object]}"),
+     .inputs = rows_inputs}, /* clients send their selection along, to find a server that can answer it */
     {{GET("/row/{table}", ledger_serve_row), .params = {{"table", DSDN_PARAM_TEXT}, {"key", DSDN_PARAM_TEXT}, {"proof", DSDN_PARAM_TEXT}}},
      "getLedgerRow", "The row with a key, or null; with proof=true also its proof", PAGE_JSON("{" STAMP " root:hex? " ROW_ENTRY "}")},
     {{GET("/rows/{table}", ledger_serve_rows),
@@ -243,8 +244,12 @@ static const struct page ledger_pages[] = {
     {{GET("/" RECENT_PROOFS "{height}", ledger_serve_proofs), ALWAYS, .params = {{"height", DSDN_PARAM_U64}}},
      "getProofs", "The proofs of Celestia's heights from that one on, for audits", PAGE_OF(BINARY)},
     {{GET("/{file}", ledger_serve_days), NAME("file"), ALWAYS, .applies = ledger_asks_for_days}, .id = NULL},
+    {{.method = "POST", .path = "/transactions", .answer = ledger_serve_transactions, .body_max = SERVE_BODY_MAX,
+      .params = {{"wait", DSDN_PARAM_TEXT}, {"timeout", DSDN_PARAM_U64}, {"join", DSDN_PARAM_TEXT}}},
+     "postLedgerTransactions", "Submits signed transactions, and waits for the outcome of each or for the proof that it has none; one JSON object a line",
+     PAGE_OF("application/x-ndjson")},
     {{GET("/transaction/{id}", ledger_serve_transaction), KEY("id")},
-     "getLedgerTransaction", "The position of a recent transaction, and its first rejected event",
+     "getLedgerTransaction", "The position of a transaction, and its first rejected event",
      PAGE_JSON("{" STAMP " state:string sequence:integer bundle:integer rejected_events:integer event:integer? code:string? message:string?}")}};
 
 static bool serves_any_catalogue(const struct page *page)

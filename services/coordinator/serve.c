@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 /* A publisher that is not at work yet says nothing about its key; the log does. */
-static enum dsdn_publisher_state publisher_state(const struct coordinator *c)
+enum dsdn_publisher_state serve_publisher_state(const struct coordinator *c)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(dsdn_follow_engine(c->follow)));
     struct dsdn_publisher_status publisher;
@@ -25,14 +25,14 @@ static enum dsdn_publisher_state publisher_state(const struct coordinator *c)
 /* Transactions are accepted while Celestia is unavailable, and published later; but not if nobody will publish them. */
 bool serve_takes_bundles(const struct coordinator *c)
 {
-    enum dsdn_publisher_state state = publisher_state(c);
+    enum dsdn_publisher_state state = serve_publisher_state(c);
     return state == DSDN_PUBLISHER_NO_AUTHORITY ? committee_forwards(coordinator_members(c)) : state != DSDN_PUBLISHER_HALTED;
 }
 
 void serve_bundles(void *self, struct dsdn_request *r)
 {
     struct coordinator *c = self;
-    enum dsdn_publisher_state state = publisher_state(c);
+    enum dsdn_publisher_state state = serve_publisher_state(c);
     if (!serve_takes_bundles(c))
         dsdn_answer_error(r, 503, dsdn_publisher_state_name(state), dsdn_publisher_state_text(state));
     else

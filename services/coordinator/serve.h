@@ -5,6 +5,7 @@
 #include "net/events.h"
 #include "services/coordinator/intake.h"
 #include "services/host/openapi.h"
+#include "sinks/publish/publisher.h"
 #include "views/dashboard/dashboard.h"
 #include "views/dashboard/directory.h"
 
@@ -25,6 +26,8 @@ int serve_open(struct coordinator *c, struct dsdn_error *error);
 void serve_close(struct coordinator *c);
 
 bool serve_takes_bundles(const struct coordinator *c);
+/* The reason, if it takes none. */
+enum dsdn_publisher_state serve_publisher_state(const struct coordinator *c);
 
 /* serve_refuse is service.refuse (services/host/host.h). */
 bool serve_refuse(struct dsdn_request *r);

@@ -19,6 +19,7 @@ struct dsdn_signer_file {
     struct dsdn_signed *locks; /* sequences [floor, floor + cnt); header.sequence is that of its place, or
                                   nothing was signed: then lock.sequence is UINT64_MAX */
     uint64_t floor;
+    uint64_t final; /* of the last dsdn_signer_final */
     uint32_t cnt, cap;
     uint64_t read; /* records of an earlier life */
     bool fresh;    /* none of them is a signature, and none can have been left out */
@@ -375,6 +376,23 @@ static int write_live(void *self, struct dsdn_journal *to, struct dsdn_error *er
     return rc;
 }
 
+static int compact(struct dsdn_signer_file *f, struct dsdn_error *error)
+{
+    uint64_t live = DSDN_JOURNAL_HEADER_LEN;
+    for (uint32_t i = 0; i < f->cnt; i++)
+        live += DSDN_JOURNAL_RECORD_LEN + 1 + (f->locks[i].bytes ? f->locks[i].len : DSDN_HEADER_LEN);
+    if (dsdn_journal_bytes(f->journal) <= FILE_SMALL + 2 * live) return DSDN_OK;
+    return dsdn_journal_rewrite(f->journal, write_live, f, error);
+}
+
+int dsdn_signer_final(struct dsdn_signer_file *f, uint64_t next, struct dsdn_error *error)
+{
+    if (next <= f->final) return DSDN_OK;
+    f->final = next;
+    for (uint32_t i = 0; i < f->cnt && f->floor + i < next; i++) let_go(&f->locks[i]);
+    return compact(f, error);
+}
+
 int dsdn_signer_settled(struct dsdn_signer_file *f, uint64_t next, struct dsdn_error *error)
 {
     if (next <= f->floor) return DSDN_OK;
@@ -383,10 +401,5 @@ int dsdn_signer_settled(struct dsdn_signer_file *f, uint64_t next, struct dsdn_e
     dsdn_store64(settled + 1, next);
     /* Durable with the next signature: until then the locks below are in the file. */
     int rc = dsdn_journal_append(f->journal, &(struct dsdn_view){settled, sizeof settled}, 1, error);
-    if (rc) return rc;
-    uint64_t live = DSDN_JOURNAL_HEADER_LEN;
-    for (uint32_t i = 0; i < f->cnt; i++)
-        live += DSDN_JOURNAL_RECORD_LEN + 1 + (f->locks[i].bytes ? f->locks[i].len : DSDN_HEADER_LEN);
-    if (dsdn_journal_bytes(f->journal) <= FILE_SMALL + 2 * live) return DSDN_OK;
-    return dsdn_journal_rewrite(f->journal, write_live, f, error);
+    return rc ? rc : compact(f, error);
 }

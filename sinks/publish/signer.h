@@ -105,6 +105,10 @@ void dsdn_signer_certified(struct dsdn_signer_file *f, uint64_t sequence);
  * rival of the same key won, as when two operators had it. */
 void dsdn_signer_behind(struct dsdn_signer_file *f, uint64_t next, const uint8_t settled[32]);
 
+/* dsdn_signer_final: the batches below `next` are final, so none of them is posted again.  Their locks stay until they are
+ * settled, but their bytes go, and the file is rewritten when most of it is dead. */
+int dsdn_signer_final(struct dsdn_signer_file *f, uint64_t next, struct dsdn_error *error);
+
 /* dsdn_signer_settled: batches below `next` are settled and forgotten.  Rewrites the file when most of it is
  * dead. */
 int dsdn_signer_settled(struct dsdn_signer_file *f, uint64_t next, struct dsdn_error *error);

@@ -75,6 +75,7 @@ void dsdn_engine_free(struct dsdn_engine *e)
     dsdn_key_cache_free(e->keys);
     free(e->transcript);
     free(e->movements.list);
+    dsdn_buffer_free(&e->nonce_uses);
     free(e);
 }
 
@@ -171,7 +172,7 @@ static int reserve(struct dsdn_engine *e, const struct dsdn_prepared *p, const s
     if (revives_deadlines(e, before, after)) rows[dsdn_sys_TABLE_deadline] += dsdn_deadlines_kept(&e->state, budget); /* due at once */
     if (after >= DSDN_PROTOCOL(3, 0, 0) && e->catalogue->fees) e->catalogue->fees->rows(&e->state, p->bundle_cnt, p->op_cnt, rows);
     dsdn_deadlines_rows(e, tick, budget, rows);
-    int rc = DSDN_OK;
+    int rc = e->options.changes ? dsdn_buffer_reserve(&e->nonce_uses, p->signed_cnt * sizeof(struct dsdn_nonce_use), error) : DSDN_OK;
     for (uint32_t t = 0; !rc && t < e->table_cnt; t++) {
         if (!rows[t]) continue;
         struct dsdn_table *table = &e->state.tables[t];
@@ -338,8 +339,10 @@ static dsdn_outcome admit(struct run *r, uint32_t bundle, const struct dsdn_op *
         outcome = r->fees->charge(c, b, ops, exempt);
         if (c->state->settling) dsdn_state_settle_event(c->state);
     }
-    if (outcome == DSDN_OUTCOME_OK) dsdn_nonce_accept(c->state, b, row);
-    return outcome;
+    if (outcome != DSDN_OUTCOME_OK) return outcome;
+    if (r->e->options.changes) dsdn_nonce_note_use(r->e, bundle, row);
+    dsdn_nonce_accept(c->state, b, row);
+    return DSDN_OUTCOME_OK;
 }
 
 void (*dsdn_rule_watcher)(const struct dsdn_rule_call *call);
@@ -560,6 +563,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     if (!rc && needs_guard(e)) rc = dsdn_guard_prepare(e, p, dsdn_version_at(s, &tick), error);
     if (rc) return dsdn_error_in(error, h->sequence), rc;
     if (s->changes) dsdn_changes_forget(s);
+    e->nonce_uses.len = 0;
     if (s->movements) e->movements = (struct dsdn_movements){.list = e->movements.list, .cap = e->movements.cap};
     read_ahead(e, p);
     for (uint32_t k = 0; k < AHEAD_SLOTS && k < p->op_cnt; k++) prefetch_slots(s, &p->ops[k]);

@@ -4,6 +4,7 @@
 
 #include "statemachine/engine.h"
 #include "statemachine/engine/excerpt.h"
+#include "statemachine/engine/nonces.h"
 #include "statemachine/engine/print.h"
 #include "statemachine/movements.h"
 #include "statemachine/partial.h"
@@ -50,6 +51,7 @@ struct dsdn_engine {
     void *missed_self;
     const struct dsdn_bundle_place *places; /* NULL unless the batch is abridged */
     struct dsdn_movements movements;        /* empty unless the state points here */
+    struct dsdn_buffer nonce_uses;          /* of struct dsdn_nonce_use; kept with options.changes */
 };
 
 void dsdn_movements_attribute(struct dsdn_movements *m, enum dsdn_cause cause, uint32_t number);
@@ -141,6 +143,8 @@ void dsdn_direct_charge(struct dsdn_engine *e, const struct dsdn_prepared *p, ui
 /* dsdn_nonce_judge decides one bundle's nonce: OK, DUPLICATE, STALE, LIMIT or EXPIRED; changes nothing. */
 uint8_t dsdn_nonce_judge(const struct dsdn_state *s, const struct dsdn_bundle *b, uint64_t time_ms,
                          uint32_t *row);
+/* dsdn_nonce_note_use comes before dsdn_nonce_accept.  e->nonce_uses has room. */
+void dsdn_nonce_note_use(struct dsdn_engine *e, uint32_t bundle, uint32_t row);
 /* dsdn_nonce_accept records an accepted nonce. */
 void dsdn_nonce_accept(struct dsdn_state *s, const struct dsdn_bundle *b, uint32_t row);
 

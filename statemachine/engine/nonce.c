@@ -3,23 +3,59 @@
  * what lies beyond it: its author is not late. */
 #include "statemachine/engine/engine_internal.h"
 
+#include <assert.h>
+
 #define AHEAD_MAX 65536u
 #define WINDOW    64u
+
+static struct dsdn_nonces nonces_at(const struct dsdn_state *s, uint32_t row)
+{
+    if (row == DSDN_NO_ROW) return (struct dsdn_nonces){0, 0};
+    const struct dsdn_sys_row_nonce *n = dsdn_sys_nonce_at(s, row);
+    return (struct dsdn_nonces){n->highest, n->window};
+}
+
+struct dsdn_nonces dsdn_nonces_of(const struct dsdn_state *s, const uint8_t author[32])
+{
+    return nonces_at(s, dsdn_sys_nonce_find(s, author));
+}
+
+static uint8_t judge(struct dsdn_nonces n, uint64_t nonce)
+{
+    if (nonce > n.highest) return nonce - n.highest > AHEAD_MAX ? DSDN_OUTCOME_LIMIT : DSDN_OUTCOME_OK;
+    const uint64_t behind = n.highest - nonce;
+    if (behind >= WINDOW) return DSDN_OUTCOME_STALE;
+    return n.window >> behind & 1 ? DSDN_OUTCOME_DUPLICATE : DSDN_OUTCOME_OK;
+}
+
+bool dsdn_nonce_is_spent(struct dsdn_nonces nonces, uint64_t nonce)
+{
+    const uint8_t outcome = judge(nonces, nonce);
+    return outcome == DSDN_OUTCOME_STALE || outcome == DSDN_OUTCOME_DUPLICATE;
+}
 
 uint8_t dsdn_nonce_judge(const struct dsdn_state *s, const struct dsdn_bundle *b, uint64_t time_ms,
                          uint32_t *row)
 {
     *row = dsdn_sys_nonce_find(s, b->author);
-    struct dsdn_sys_row_nonce fresh = {.highest = 0};
-    const struct dsdn_sys_row_nonce *n = *row == DSDN_NO_ROW ? &fresh : dsdn_sys_nonce_at(s, *row);
-    if (b->nonce > n->highest) {
-        if (b->nonce - n->highest > AHEAD_MAX) return DSDN_OUTCOME_LIMIT;
-    } else {
-        uint64_t behind = n->highest - b->nonce;
-        if (behind >= WINDOW) return DSDN_OUTCOME_STALE;
-        if (n->window >> behind & 1) return DSDN_OUTCOME_DUPLICATE;
-    }
+    const uint8_t outcome = judge(nonces_at(s, *row), b->nonce);
+    if (outcome != DSDN_OUTCOME_OK) return outcome;
     return b->valid_until && time_ms > b->valid_until ? DSDN_OUTCOME_EXPIRED : DSDN_OUTCOME_OK;
+}
+
+void dsdn_nonce_note_use(struct dsdn_engine *e, uint32_t bundle, uint32_t row)
+{
+    const struct dsdn_nonce_use use = {bundle, nonces_at(&e->state, row)};
+    assert(e->nonce_uses.cap - e->nonce_uses.len >= sizeof use);
+    memcpy(e->nonce_uses.bytes + e->nonce_uses.len, &use, sizeof use);
+    e->nonce_uses.len += sizeof use;
+}
+
+const struct dsdn_nonce_use *dsdn_engine_nonce_uses(const struct dsdn_engine *e, uint32_t *cnt)
+{
+    assert(e->options.changes);
+    *cnt = (uint32_t)(e->nonce_uses.len / sizeof(struct dsdn_nonce_use));
+    return (const void *)e->nonce_uses.bytes;
 }
 
 void dsdn_nonce_accept(struct dsdn_state *s, const struct dsdn_bundle *b, uint32_t row)

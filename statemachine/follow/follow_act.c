@@ -189,6 +189,7 @@ static bool checkpoint_due(struct dsdn_follow *f, uint64_t next)
     uint64_t at = f->options.attested ? next - 1 : next;
     bool declared = f->options.attested && at % (uint64_t)DSDN_SETTING(dsdn_engine_state(f->engine), attest_every) == 0;
     if (f->options.scratch && !f->looked_back) return dsdn_follow_scratch_due(f);
+    if (dsdn_follow_restart_due(f, next)) return true;
     if (!at || (!declared && at % f->options.checkpoint_every)) return false;
     if (f->guided && !f->options.short_lived) return outweighs_state(f, next);
     /* The first one is estimated once, so it is written even if the state grows faster than the log. */
@@ -382,6 +383,7 @@ int dsdn_follow_act(struct dsdn_follow *f, struct dsdn_error *error)
         if (!more) break;
         if ((rc = carry_out(f, &action, error))) return rc;
     }
+    dsdn_follow_note_final(f);
     dsdn_engine_free(f->scratch);
     f->scratch = NULL;
     tell_full(f); /* the last turn left room for it */

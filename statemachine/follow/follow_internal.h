@@ -149,7 +149,25 @@ struct dsdn_follow {
     bool full,
         told_full; /* there is no room for the direct bundles from queue_next on; the alarm was given */
     uint64_t rollbacks, refused;
+
+    uint64_t final;         /* statemachine/final.h; it may lag behind root.next */
+    uint64_t restart_point; /* the one in DIR/final; 0: none */
+    uint64_t restart_bytes; /* of dsdn_follow_checkpoint_for_restarts */
 };
+
+/* ---- follow_final.c ---- */
+
+struct saved_point;
+
+/* Call it when the sequencer has nothing more to do. */
+void dsdn_follow_note_final(struct dsdn_follow *f);
+/* Is a checkpoint of the state with `next` batches due for the sake of restarts? */
+bool dsdn_follow_restart_due(struct dsdn_follow *f, uint64_t next);
+/* The three steps of a restart.  _read_point sets f->restart_point, and the caller frees the result; NULL: there is none.
+ * _restore_point needs the list of checkpoints, and sets f->engine; false: start at the settled point instead. */
+struct saved_point *dsdn_follow_read_point(struct dsdn_follow *f);
+bool dsdn_follow_restore_point(struct dsdn_follow *f, struct saved_point *p);
+int dsdn_follow_resume_at(struct dsdn_follow *f, struct saved_point *p, struct dsdn_error *error);
 
 /* follow_reopen.c: writes a checkpoint of the settled state, if it spares the next opening enough bytes of batches. */
 void dsdn_follow_save_settled(struct dsdn_follow *f, uint64_t spared);
@@ -172,6 +190,11 @@ void dsdn_follow_vouch_first(struct dsdn_follow *f);
 /* Make an engine from one checkpoint. */
 int dsdn_follow_restore(struct dsdn_follow *f, const struct follow_checkpoint *c, struct dsdn_engine **engine,
                         struct dsdn_error *error);
+/* The first height that can matter after a state with `next` batches and this cursor. */
+uint64_t dsdn_follow_height_after(const struct dsdn_follow *f, uint64_t next, const struct dsdn_cursor *cursor);
+/* The last steps of opening, with f->engine: read after its state, or from `earlier` if that is lower; make the sequencer. */
+void dsdn_follow_begin_reading(struct dsdn_follow *f, uint64_t earlier);
+int dsdn_follow_begin_choosing(struct dsdn_follow *f, struct dsdn_error *error);
 /* Write DIR/follow if the settled point moved. */
 int dsdn_follow_record(struct dsdn_follow *f, struct dsdn_error *error);
 

@@ -243,7 +243,7 @@ void dsdn_follow_vouch_first(struct dsdn_follow *f)
     if (!dsdn_checkpoint_info(f->io, path, &info, NULL) && info.sequence == f->first) checkpoint_vouch(f, &info);
 }
 
-/* The files in DIR/checkpoints whose state is this log's and not beyond the settled point: their row in the
+/* The files in DIR/checkpoints whose state is this log's and not beyond the settled or the restart point: their row in the
  * index says that this installation computed them, or nobody keeps an index here. */
 static int checkpoints_find(struct dsdn_follow *f, struct dsdn_error *error)
 {
@@ -257,7 +257,7 @@ static int checkpoints_find(struct dsdn_follow *f, struct dsdn_error *error)
         struct dsdn_checkpoint_row row;
         struct dsdn_index *index = dsdn_store_index(f->store);
         checkpoint_name(name, found.next);
-        if (strcmp(name, entry->d_name) != 0 || found.next > f->root.next) continue;
+        if (strcmp(name, entry->d_name) != 0 || (found.next > f->root.next && found.next > f->restart_point)) continue;
         bool own = index ? !dsdn_index_checkpoint_at_or_below(index, found.next - 1, &row, NULL) &&
                                row.sequence == found.next - 1 && row.verified
                          : f->options.no_index;
@@ -452,19 +452,35 @@ static int find_root(struct dsdn_follow *f, struct dsdn_follow_report *report, s
                         (unsigned long long)info.durable_next);
 }
 
-/* The first height to read: nothing that matters can be below (log/sequencer.h), and direct bundles behind
- * the cursor of the settled state come again. */
-static void begin_reading(struct dsdn_follow *f)
+/* Nothing that matters can be below it (log/sequencer.h), and direct bundles behind the cursor come again. */
+uint64_t dsdn_follow_height_after(const struct dsdn_follow *f, uint64_t next, const struct dsdn_cursor *cursor)
 {
-    uint64_t start = f->genesis.event.da_start;
-    f->queue_from = f->settled_cursor = follow_cursor(f->engine);
-    if (f->root.next) {
-        const struct dsdn_cursor *at = &f->queue_from;
-        uint64_t from = at->blob_index == DSDN_CURSOR_END ? at->height + 1 : at->height;
-        if (from > start) start = from;
-    }
-    f->want = f->headers_from = f->queue_next = start;
-    f->read_to = start ? start - 1 : DSDN_HEIGHT_NONE;
+    const uint64_t start = f->genesis.event.da_start;
+    const uint64_t from = cursor->blob_index == DSDN_CURSOR_END ? cursor->height + 1 : cursor->height;
+    return next && from > start ? from : start;
+}
+
+void dsdn_follow_begin_reading(struct dsdn_follow *f, uint64_t earlier)
+{
+    f->queue_from = follow_cursor(f->engine);
+    f->queue_next = dsdn_follow_height_after(f, dsdn_head(dsdn_engine_state(f->engine))->sequence, &f->queue_from);
+    f->want = f->headers_from = earlier < f->queue_next ? earlier : f->queue_next;
+    f->read_to = f->want ? f->want - 1 : DSDN_HEIGHT_NONE;
+}
+
+int dsdn_follow_begin_choosing(struct dsdn_follow *f, struct dsdn_error *error)
+{
+    int rc = dsdn_follow_era_room(f, error);
+    if (!rc) rc = dsdn_follow_era(f, error);
+    if (rc) return rc;
+    struct dsdn_sequencer_config config = {.primary = f->primary,
+                                           .sources = DSDN_FOLLOW_SOURCES,
+                                           .max_unsettled = f->options.max_unsettled,
+                                           .root = f->root};
+    memcpy(config.genesis, f->genesis.hash, 32);
+    dsdn_follow_view(f);
+    f->s = dsdn_sequencer_new(&config, &f->view, error);
+    return f->s ? DSDN_OK : DSDN_E_NO_MEMORY;
 }
 
 /* A log that was just begun at a checkpoint has that state in f->engine.  A restore takes seconds, so it is not repeated. */
@@ -478,6 +494,23 @@ static int load_state(struct dsdn_follow *f, struct dsdn_follow_report *report, 
     struct dsdn_engine_options options = dsdn_follow_engine_options(f);
     f->engine = f->guide.restore ? f->guide.restore(f->options.self, f->store, f->root.next, &options) : NULL;
     return f->engine ? DSDN_OK : dsdn_follow_state_at(f, f->root.next, &f->engine, report, error);
+}
+
+static int start_at_root(struct dsdn_follow *f, struct dsdn_follow_report *report, struct dsdn_error *error)
+{
+    int rc = load_state(f, report, error);
+    if (rc) return rc;
+    bool unrecorded = f->first && f->primary && !f->recorded.next;
+    if (unrecorded) begin_at_state(f);
+    if (!dsdn_equal32(dsdn_head(dsdn_engine_state(f->engine))->batch_hash, f->root.hash))
+        return dsdn_fail_at(error, DSDN_E_CHAIN, f->dir, DSDN_NO_OFFSET,
+                            "the log does not match the recorded final state after %llu batches",
+                            (unsigned long long)f->root.next);
+    if (f->options.short_lived) dsdn_follow_save_settled(f, f->grown_bytes);
+    f->settled_cursor = follow_cursor(f->engine);
+    dsdn_follow_begin_reading(f, DSDN_HEIGHT_NONE);
+    if (unrecorded) f->start = f->want;
+    return dsdn_follow_begin_choosing(f, error);
 }
 
 static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struct dsdn_error *error)
@@ -495,29 +528,16 @@ static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struc
     if (!f->workers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a cache of checked keys");
     f->keys = dsdn_workers_cache(f->workers);
     if (f->first && f->options.advance) dsdn_follow_vouch_first(f);
+    struct saved_point *point = dsdn_follow_read_point(f);
     rc = checkpoints_find(f, error);
-    if (!rc) rc = load_state(f, report, error);
-    if (rc) return rc;
-    bool unrecorded = f->first && f->primary && !f->recorded.next;
-    if (unrecorded) begin_at_state(f);
-    if (!dsdn_equal32(dsdn_head(dsdn_engine_state(f->engine))->batch_hash, f->root.hash))
-        return dsdn_fail_at(error, DSDN_E_CHAIN, f->dir, DSDN_NO_OFFSET,
-                            "the log does not match the recorded final state after %llu batches",
-                            (unsigned long long)f->root.next);
-    if (f->options.short_lived) dsdn_follow_save_settled(f, f->grown_bytes);
-    begin_reading(f);
-    if (unrecorded) f->start = f->want;
-    rc = dsdn_follow_era_room(f, error);
-    if (!rc) rc = dsdn_follow_era(f, error);
-    if (rc) return rc;
-    struct dsdn_sequencer_config config = {.primary = f->primary,
-                                           .sources = DSDN_FOLLOW_SOURCES,
-                                           .max_unsettled = f->options.max_unsettled,
-                                           .root = f->root};
-    memcpy(config.genesis, f->genesis.hash, 32);
-    dsdn_follow_view(f);
-    f->s = dsdn_sequencer_new(&config, &f->view, error);
-    return f->s ? DSDN_OK : DSDN_E_NO_MEMORY;
+    if (!rc && point && dsdn_follow_restore_point(f, point)) {
+        report->checkpoint = f->restart_point;
+        rc = dsdn_follow_resume_at(f, point, error);
+    } else if (!rc) {
+        rc = start_at_root(f, report, error);
+    }
+    free(point);
+    return rc;
 }
 
 int dsdn_follow_init(struct dsdn_follow *f, const struct dsdn_follow_options *options,
