@@ -129,4 +129,5 @@ def main() -> None:
         print(f"the flood: {published} published, {applied} of them applied; {sequencer.metric('pool_bundles')} still wait")
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -1,5 +1,7 @@
 #include "net/event_history.h"
 
+#include "log/source.h"
+
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -23,6 +25,8 @@ struct event_history {
     uint64_t segment_bytes, run;
     struct segment old, current; /* old.end is current.begin */
     char last_id[EVENT_ID_LEN + 1];
+    bool gathers;
+    struct dsdn_buffer gathered; /* follows current.end */
 };
 
 static void segment_close(const struct event_history *h, struct segment *s)
@@ -108,11 +112,28 @@ static bool store(struct event_history *h, const char *bytes, size_t len)
     return !dsdn_io_write_at(h->io, s->fd, bytes, len, s->end - s->begin, s->path, NULL);
 }
 
+void event_history_gather(struct event_history *h)
+{
+    h->gathers = true;
+}
+
+void event_history_flush(struct event_history *h)
+{
+    bool kept = !h->gathered.len || store(h, (const char *)h->gathered.bytes, h->gathered.len);
+    h->current.end += h->gathered.len;
+    h->gathered.len = 0;
+    h->gathers = false;
+    if (!kept) forget_all(h);
+}
+
 void event_history_append(struct event_history *h, struct dsdn_text *text, size_t from)
 {
-    uint64_t end = h->current.end + (text->len - from) + TRAILER_LEN - 1;
+    uint64_t end = h->current.end + h->gathered.len + (text->len - from) + TRAILER_LEN - 1;
     (void)snprintf(h->last_id, sizeof h->last_id, "%012" PRIx64 "-%012" PRIx64, h->run & ID_MASK, end & ID_MASK);
     dsdn_text_format(text, "id: %s\n\n", h->last_id);
+    if (h->gathers && !text->failed && !dsdn_buffer_add(&h->gathered, (const uint8_t *)text->bytes + from, text->len - from, NULL))
+        return;
+    event_history_flush(h);
     bool kept = !text->failed && store(h, text->bytes + from, text->len - from);
     h->current.end = end;
     if (!kept) forget_all(h);
@@ -179,5 +200,6 @@ void event_history_close(struct event_history *h)
     append_mark(h, stopped); /* if it is lost, the next start only reports a gap that is none */
     segment_close(h, &h->old);
     segment_close(h, &h->current);
+    dsdn_buffer_free(&h->gathered);
     free(h);
 }

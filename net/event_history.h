@@ -26,6 +26,10 @@ void event_history_close(struct event_history *h);
 /* `text` has the lines of an event from offset `from` on.  This adds the ID and the empty line to it, and stores the event. */
 void event_history_append(struct event_history *h, struct dsdn_text *text, size_t from);
 
+/* The events that are appended between these two are stored with one write.  Call nothing else meanwhile. */
+void event_history_gather(struct event_history *h);
+void event_history_flush(struct event_history *h);
+
 /* The position and the ID of the end of the stream. */
 uint64_t event_history_end(const struct event_history *h);
 const char *event_history_last_id(const struct event_history *h);

@@ -15,9 +15,12 @@
 
 #define CONNECT_TIMEOUT_MS 10000
 
+enum { SENT_AT_ONCE = 64 << 10 /* by libcurl */, SENDS_A_RUN = 64 };
+
 struct dsdn_http {
     CURLM *multi;
     uint64_t read_ms; /* when the sockets were last read */
+    uint32_t large_cnt; /* calls whose body has more than SENT_AT_ONCE bytes */
 };
 
 struct dsdn_http_call {
@@ -29,7 +32,7 @@ struct dsdn_http_call {
     bool (*stream)(void *self, const uint8_t *bytes, size_t len);
     void *self;
     enum dsdn_http_end refused; /* why the answer was not taken: TOO_LARGE, NO_MEMORY, DROPPED, BAD_PACKING; else ANSWERED */
-    bool done, streaming;
+    bool done, streaming, is_large;
     uint64_t from, unwanted; /* the offset that was asked for, and how many bytes before it are still to come */
     uint64_t moved_ms; /* when it got its connection, or DSDN_HTTP_PROGRESS more bytes; 0: it has no connection yet */
     struct dsdn_http_answer answer;
@@ -400,6 +403,8 @@ int dsdn_http_start(struct dsdn_http *http, const struct dsdn_http_request *requ
         release(c);
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a request");
     }
+    c->is_large = request->body.len > SENT_AT_ONCE;
+    http->large_cnt += c->is_large;
     *call = c;
     return DSDN_OK;
 }
@@ -470,11 +475,18 @@ static bool collect(struct dsdn_http *http)
     return any;
 }
 
+/* A large body fills its socket.  Otherwise a caller that comes every 20 ms would send 3 MB a second on any line. */
 static CURLMcode perform(struct dsdn_http *http)
 {
-    int running;
+    int running, ready = 0;
     http->read_ms = now_ms();
-    return curl_multi_perform(http->multi, &running);
+    CURLMcode code = curl_multi_perform(http->multi, &running);
+    for (int i = 1; !code && running && http->large_cnt && i < SENDS_A_RUN; i++) {
+        code = curl_multi_wait(http->multi, NULL, 0, 0, &ready);
+        if (code || !ready) break;
+        code = curl_multi_perform(http->multi, &running);
+    }
+    return code;
 }
 
 int dsdn_http_run(struct dsdn_http *http, uint32_t timeout_ms, struct dsdn_error *error)
@@ -506,6 +518,7 @@ uint64_t dsdn_http_silent_ms(const struct dsdn_http_call *call)
 void dsdn_http_end_call(struct dsdn_http *http, struct dsdn_http_call *call)
 {
     if (!call) return;
+    http->large_cnt -= call->is_large;
     if (!call->done) curl_multi_remove_handle(http->multi, call->easy);
     release(call);
 }

@@ -11,6 +11,7 @@
 #include "services/host/service.h"
 #include "sinks/committee/accuse.h"
 #include "statemachine/engine.h"
+#include "views/catalogue_load.h"
 #include "views/output.h"
 
 #include <stdlib.h>
@@ -153,6 +154,9 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
     if (rc) return rc;
     if (!s->network.chain_id && !s->run.host.quiet)
         (void)fprintf(stderr, "dsdn-coordinator: the node is on chain %s\n", created.chain_id);
+    if (catalogue_loaded(0) && !s->run.host.quiet)
+        (void)fputs("dsdn-coordinator: every event of this ledger will be public for ever, and so will every row; "
+                    "nobody can delete them. Keep personal data and secrets out of them\n", stderr);
     dsdn_hex_encode(created.hash, 32, hash);
     (void)fprintf(dsdn_output_is_stdout(s->output) ? stderr : stdout, "{\"%s\":\"%s\",\"da_start\":%llu}\n",
                   s->network.draft ? "draft" : "genesis", hash, (unsigned long long)created.da_start);

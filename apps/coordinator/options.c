@@ -77,18 +77,25 @@ static bool read_standby(void *self, const char *text)
     return !dsdn_typed_hex("--standby", text, strlen(text), s->standby, sizeof s->standby, NULL) && dsdn_key_valid(s->standby);
 }
 
-static bool read_priority_key(void *self, const char *text)
+static bool add_priority_key(struct settings *s, const char *text, size_t len)
 {
-    struct settings *s = self;
     struct dsdn_view *keys = &s->run.priority_keys;
     uint8_t key[32];
-    if (dsdn_typed_hex("--priority-key", text, strlen(text), key, sizeof key, NULL) || !dsdn_key_valid(key)) return false;
+    if (dsdn_typed_hex("--priority-key", text, len, key, sizeof key, NULL) || !dsdn_key_valid(key)) return false;
     for (size_t at = 0; at < keys->len; at += sizeof key)
         if (dsdn_equal32(keys->bytes + at, key)) return true;
     if (keys->len == sizeof s->priority_keys) return false;
     memcpy(s->priority_keys + keys->len, key, sizeof key);
     *keys = (struct dsdn_view){s->priority_keys, keys->len + sizeof key};
     return true;
+}
+
+/* A variable cannot be repeated, so a value may list several keys. */
+static bool read_priority_key(void *self, const char *text)
+{
+    for (const char *comma; (comma = strchr(text, ',')); text = comma + 1)
+        if (!add_priority_key(self, text, (size_t)(comma - text))) return false;
+    return add_priority_key(self, text, strlen(text));
 }
 
 static bool read_daily_cost(void *self, const char *text)
@@ -250,11 +257,11 @@ static const struct cli_option options[] = {
      "announce the key that may replace a ledger's sequencer, or withdraw it", read_standby},
     {"take-over", 0, CLI_NUMBER, "EPOCH", AT(run.take_over), 1, UINT32_MAX, RUN | SERVE, NULL, NULL,
      "as a ledger's standby, replace its sequencer; the log output names the epoch", NULL},
-    {"priority-key", 0, CLI_READ, "PUBLIC_KEY", 0, 0, 0, RUN | SERVE, NULL, NULL,
+    {"priority-key", 0, CLI_READ, "PUBLIC_KEY[,...]", 0, 0, 0, RUN | SERVE, "DSDN_PRIORITY_KEY", NULL,
      "a ledger's key that is free of --author-rate and --daily-cost; up to 64 of them share a reserved half of each batch", read_priority_key},
     {"batch-fuel", 0, CLI_NUMBER, "N", AT(run.batch_fuel), 4000000, 1000000000000, RUN | SERVE, NULL, NULL,
      "fuel after which a ledger's batch is closed (200000000)", NULL},
-    {"daily-cost", 0, CLI_READ, "TIA|none", 0, 0, 0, RUN | SERVE, NULL, NULL,
+    {"daily-cost", 0, CLI_READ, "TIA|none", 0, 0, 0, RUN | SERVE, "DSDN_DAILY_COST", NULL,
      "what a ledger's keys without priority may cost on Celestia in a day, up to 10000 (2; none if release 0.3.0 or older created it)", read_daily_cost},
     {"delay", 0, CLI_SMALL, "MS", AT(run.delay_ms), 1, 3600000, SERVE | RUN, NULL, NULL,
      "maximum time to wait for more transactions before publishing a batch (1000)", NULL},

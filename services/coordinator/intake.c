@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 enum { CHUNK = 1 << 20, TURN_BUNDLES = 256, SLICE_BUNDLES = 8, TURN_MS = 10, REFUSED_SHOWN = 10, FORGED_MAX = 16 };
+enum { STOPPED_KEYS_MAX = 1024 }; /* of one request; beyond that, all of its keys are stopped */
 
 static struct dsdn_engine *engine_of(const struct coordinator *c)
 {
@@ -129,6 +130,10 @@ struct intake_job {
     struct dsdn_view rest; /* not judged yet */
     bool in_vain;          /* one was refused, or known */
     uint32_t forged;       /* signatures that do not verify: each costs as much as a good one */
+    uint32_t verified;     /* bundles at the front of `rest` that have been in a group of signatures */
+    bool (*has_outcome)(void *self, const uint8_t id[32]); /* NULL: nothing is skipped */
+    struct dsdn_buffer stopped_keys;                       /* whose bundles are skipped */
+    bool stops_all;
 };
 
 static void dequeue(struct intake_job *job)
@@ -158,7 +163,38 @@ struct intake_job *intake_submit(struct intake_queue *queue, struct dsdn_view bu
 void intake_cancel(struct intake_job *job)
 {
     dequeue(job);
+    dsdn_buffer_free(&job->stopped_keys);
     free(job);
+}
+
+void intake_keep_order(struct intake_job *job, bool (*has_outcome)(void *self, const uint8_t id[32]))
+{
+    job->has_outcome = has_outcome;
+}
+
+const char *intake_answer_name(enum dsdn_pool_answer answer)
+{
+    return answer == INTAKE_SKIPPED ? "SKIPPED" : dsdn_pool_answer_name(answer);
+}
+
+static void stop_key(struct intake_job *job, const uint8_t key[32])
+{
+    job->stops_all |= job->stopped_keys.len == 32 * STOPPED_KEYS_MAX || dsdn_buffer_add(&job->stopped_keys, key, 32, NULL);
+}
+
+/* If the job skips its next bundle, gives that bundle's length and ID.  One that the pool has already is not skipped. */
+static bool skips(const struct intake_job *job, size_t *len, uint8_t id[32])
+{
+    const struct coordinator *c = job->queue->coordinator;
+    const uint8_t *bytes = job->rest.bytes, *end = bytes;
+    struct dsdn_bundle bundle;
+    struct dsdn_view kept;
+    const size_t stopped_len = deferred_len(&job->stopped_keys, bytes, job->rest.len);
+    if ((!stopped_len && !job->stops_all) || dsdn_bundle_next(bytes, &end, bytes + job->rest.len, &bundle, NULL)) return false;
+    *len = (size_t)(end - bytes);
+    dsdn_bundle_message(c->genesis.hash, &bundle, id);
+    return !dsdn_pool_find(c->pool, bundle.author, bundle.nonce, clock_time(), &kept) || kept.len != *len ||
+           memcmp(kept.bytes, bytes, *len) != 0;
 }
 
 /* Returns whether it has more. */
@@ -167,11 +203,18 @@ static bool judge_one(struct intake_job *job)
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct dsdn_view bundle = job->rest;
     uint8_t id[32];
-    enum dsdn_pool_answer answer =
-        offer_and_share(job->queue->coordinator, job->rest.bytes, job->rest.len, &bundle.len, id, &why);
+    enum dsdn_pool_answer answer = INTAKE_SKIPPED;
+    if (skips(job, &bundle.len, id)) {
+        dsdn_fail(&why, DSDN_E_AGAIN, "an earlier transaction of this request was refused, and this one must not pass it");
+    } else {
+        answer = offer_and_share(job->queue->coordinator, job->rest.bytes, job->rest.len, &bundle.len, id, &why);
+        if (job->has_outcome && answer > DSDN_POOL_KNOWN && bundle.len && !job->has_outcome(job->self, id))
+            stop_key(job, bundle.bytes + DSDN_BUNDLE_AT_AUTHOR);
+    }
     job->listener->judged(job->self, bundle, id, answer, &why);
     job->in_vain |= answer != DSDN_POOL_ACCEPTED;
     job->rest = (struct dsdn_view){job->rest.bytes + bundle.len, job->rest.len - bundle.len};
+    job->verified -= job->verified != 0;
     job->forged += answer == DSDN_POOL_BAD_SIGNATURE;
     return bundle.len && job->rest.len && job->forged < FORGED_MAX;
 }
@@ -284,6 +327,24 @@ static struct intake_job *next_job(const struct intake_queue *queue, bool prefer
     return queue->first;
 }
 
+/* A ledger's pool verifies the job's next signatures together.  Requests with few transactions share a group. */
+static void verify_group(struct intake_job *job)
+{
+    const struct coordinator *c = job->queue->coordinator;
+    struct dsdn_bundle group[DSDN_POOL_GROUP];
+    uint32_t cnt = 0;
+    for (struct intake_job *next = job->queue->first; job && !job->verified && cnt < DSDN_POOL_GROUP; next = job ? job->next : NULL) {
+        const uint8_t *at = job->rest.bytes, *end = at + job->rest.len;
+        for (; at < end && cnt < DSDN_POOL_GROUP && job->verified < DSDN_POOL_GROUP; job->verified++) {
+            const bool is_skipped = deferred_len(&job->stopped_keys, at, (size_t)(end - at)) != 0;
+            if (dsdn_bundle_next(job->rest.bytes, &at, end, &group[cnt], NULL)) break;
+            cnt += !is_skipped;
+        }
+        job = next;
+    }
+    dsdn_pool_verify_ahead(c->pool, engine_of(c), clock_time(), group, cnt);
+}
+
 /* The first half of a turn belongs to a ledger's priority keys, however many requests the others have open. */
 bool intake_judge(struct intake_queue *queue)
 {
@@ -296,7 +357,8 @@ bool intake_judge(struct intake_queue *queue)
         struct intake_job *job = next_job(queue, queue->coordinator->ledger && left > TURN_BUNDLES / 2 && clock_ticks() < end - TURN_MS / 2);
         bool more = true;
         dequeue(job);
-        for (int slice = SLICE_BUNDLES; more && slice && left; slice--, left--) more = judge_one(job);
+        if (queue->coordinator->ledger && !job->verified && !job->stops_all) verify_group(job);
+        for (uint32_t slice = job->verified ? job->verified : SLICE_BUNDLES; more && slice && left; slice--, left--) more = judge_one(job);
         if (more)
             enqueue(job);
         else
@@ -305,6 +367,7 @@ bool intake_judge(struct intake_queue *queue)
     if (done_cnt) dsdn_pool_sync(queue->coordinator->pool, &why); /* once for all of them */
     for (size_t i = 0; i < done_cnt; i++) {
         const struct intake_job job = *done[i];
+        dsdn_buffer_free(&done[i]->stopped_keys);
         free(done[i]);
         job.listener->done(job.self, &why);
     }

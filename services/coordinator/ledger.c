@@ -200,6 +200,7 @@ int ledger_tick(void *self, struct dsdn_error *error)
     if (c->ledger->failure.code) return *error = c->ledger->failure, error->code;
     /* A restored checkpoint and a rollback change the rules without a batch. */
     dsdn_pool_set_catalogue(c->pool, dsdn_engine_rules(dsdn_follow_engine(c->follow)));
+    ledger_pause_again(c);
     int rc = ledger_history_sync(&c->ledger->history, error);
     if (!rc) rc = ledger_upgrade_check(c, error);
     if (!rc) rc = ledger_alerts_turn(c, error);
@@ -214,7 +215,9 @@ int ledger_tick(void *self, struct dsdn_error *error)
     tell_rules(c);
     rival_turn(c);
     fitness_turn(c);
-    return publish_turn(c, error);
+    rc = publish_turn(c, error);
+    if (!rc) ledger_meanwhile_turn(c);
+    return rc;
 }
 
 bool ledger_upgrades(const struct coordinator *c)

@@ -9,6 +9,7 @@
 #include "services/coordinator/ledger_crashes.h"
 #include "services/coordinator/ledger_history.h"
 #include "services/coordinator/ledger_keys.h"
+#include "services/coordinator/ledger_meanwhile.h"
 #include "services/coordinator/ledger_pool.h"
 #include "services/coordinator/ledger_proofs.h"
 #include "services/coordinator/ledger_stamp.h"
@@ -25,6 +26,7 @@ struct ledger {
     struct ledger_alerts alerts;
     struct ledger_keys keys;
     struct ledger_pool pool;
+    struct ledger_meanwhile meanwhile;
     struct ledger_changes changes;
     struct p2p *keeper;                      /* of proofs; it has no peers */
     uint32_t *orders[DSDN_STATE_TABLES_MAX]; /* the rows of each table by key; NULL: not asked for ... */
@@ -100,6 +102,15 @@ int ledger_read_selection(const struct coordinator *c, const struct dsdn_request
 void ledger_forget_orders(struct ledger *l);
 void ledger_serve_row(void *self, struct dsdn_request *r);
 void ledger_serve_rows(void *self, struct dsdn_request *r);
+
+/* ---- intake.c ---- */
+
+#define INTAKE_SKIPPED DSDN_POOL_ANSWER_CNT /* it was not offered to the pool */
+
+/* Call it right after intake_submit.  Once the pool has refused a transaction that has no outcome, the job skips that
+ * key's later ones, which would otherwise run before it.  `has_outcome` gets the listener's `self`. */
+void intake_keep_order(struct intake_job *job, bool (*has_outcome)(void *self, const uint8_t id[32]));
+const char *intake_answer_name(enum dsdn_pool_answer answer);
 
 /* ---- service.c ---- */
 

@@ -3,6 +3,7 @@
 #include "log/hash.h"
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/ledger_upgrade.h"
+#include "statemachine/rules.h"
 #include "statemachine/undo.h"
 
 #include <stdlib.h>
@@ -125,6 +126,36 @@ static const struct dsdn_genesis *genesis_for_invariants(const struct coordinato
     return ledger_upgrade_hides_rules(c, e) ? NULL : &c->genesis;
 }
 
+struct checking {
+    struct ledger_checks *checks;
+    const struct dsdn_engine *e;
+    const struct dsdn_genesis *genesis;
+    const struct dsdn_prepared *batch; /* NULL: an extra check */
+    struct dsdn_error *error;
+    int rc;
+};
+
+static void run_checks(void *checking)
+{
+    struct checking *k = checking;
+    k->rc = k->batch ? ledger_checks_batch(k->checks, k->e, k->genesis, k->batch, k->error)
+                     : ledger_checks_state(k->checks, k->e, k->genesis, k->error);
+}
+
+static int check(struct coordinator *c, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
+                 struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT; /* `error` may be one that requests read */
+    struct checking k = {&c->ledger->alerts.checks, e, genesis_for_invariants(c, e), batch, &why, DSDN_OK};
+    const struct dsdn_invariant *first = dsdn_engine_rules(e)->invariants;
+    if (k.genesis && first && first->name && k.checks->at.checked_next != dsdn_head(dsdn_engine_state(e))->sequence)
+        ledger_hand_over_scan(c, run_checks, &k);
+    else
+        run_checks(&k);
+    if (k.rc && error) *error = why;
+    return k.rc;
+}
+
 /* One line for a batch, and no alert, since anybody can make a faulty rule fail, and sees the outcome. */
 static void tell_failed_events(const struct coordinator *c, const struct dsdn_state *s)
 {
@@ -147,7 +178,7 @@ int ledger_alerts_batch(struct coordinator *c, const struct dsdn_engine *e, cons
     a->next++;
     tell_failed_events(c, s);
     int rc = forget_replaced(a, dsdn_head(s), error);
-    if (!rc) rc = ledger_checks_batch(&a->checks, e, genesis_for_invariants(c, e), batch, error);
+    if (!rc) rc = check(c, e, batch, error);
     return rc ? rc : take_notes(c, s, error);
 }
 
@@ -163,7 +194,7 @@ int ledger_alerts_turn(struct coordinator *c, struct dsdn_error *error)
     if (!a->told[ALERT_FAILURE] && has_kept_deadline(s))
         tell(c, ALERT_FAILURE, "a deadline has failed, and waits for the next upgrade");
     move_to(a, dsdn_head(s)->sequence);
-    const int rc = ledger_checks_state(&a->checks, e, genesis_for_invariants(c, e), error);
+    const int rc = check(c, e, NULL, error);
     const uint64_t ended = clock_ticks();
     a->check_at = ended + PAUSE_PER_CHECK * (ended - begun);
     return rc ? rc : take_notes(c, s, error);

@@ -44,26 +44,45 @@ static void tell_storing(struct coordinator *c, int rc, const struct dsdn_error 
         dsdn_trouble_off(c->lines, storing, "changes");
 }
 
+struct storing {
+    struct change_files *files;
+    struct change_cursor from, to;
+    const struct dsdn_engine *e;
+    const struct dsdn_prepared *batch;
+    struct dsdn_error why;
+    int rc;
+};
+
+static void store_message(void *storing)
+{
+    struct storing *s = storing;
+    struct dsdn_buffer index = {0};
+    struct dsdn_text message;
+    dsdn_text_init(&message, MESSAGE_MAX, 0);
+    change_message_begin(&message, "batch", s->to);
+    s->rc = change_message_write(&message, &index, s->e, s->batch, &s->why);
+    if (!s->rc)
+        s->rc = change_files_add(s->files, s->from, s->to, &message, (struct dsdn_view){index.bytes, index.len}, &s->why);
+    dsdn_buffer_free(&index);
+    dsdn_text_free(&message);
+}
+
 /* After a restart, the newest batches come again. */
 void ledger_changes_add(struct coordinator *c, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
-    struct change_files *files = &c->ledger->changes.files;
+    struct ledger_changes *changes = &c->ledger->changes;
     const struct change_cursor from =
         change_cursor_of(batch->batch.header.sequence, batch->batch.header.prev);
-    const struct change_cursor to = cursor_at(dsdn_engine_state(e));
-    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct storing s = {&changes->files, from, cursor_at(dsdn_engine_state(e)), e, batch, DSDN_ERROR_INIT, DSDN_OK};
     struct change_message kept;
-    struct dsdn_buffer index = {0};
-    struct dsdn_text message;
-    if (change_files_find(files, from, &kept) && change_cursor_equal(kept.to, to)) return;
-    dsdn_text_init(&message, MESSAGE_MAX, 0);
-    change_message_begin(&message, "batch", to);
-    int rc = change_message_write(&message, &index, e, batch, &why);
-    if (!rc)
-        rc = change_files_add(files, from, to, &message, (struct dsdn_view){index.bytes, index.len}, &why);
-    dsdn_buffer_free(&index);
-    dsdn_text_free(&message);
-    tell_storing(c, rc, &why);
+    if (change_files_find(s.files, from, &kept) && change_cursor_equal(kept.to, s.to)) return;
+    changes->writing = &from;
+    if (batch->batch.len >= LEDGER_SLICE_BYTES)
+        ledger_hand_over(c, store_message, &s);
+    else
+        store_message(&s);
+    changes->writing = NULL;
+    tell_storing(c, s.rc, &s.why);
 }
 
 /* ---- listeners ---- */
@@ -116,7 +135,8 @@ static enum outlook load_message(struct change_listener *l)
     const struct change_files *files = &c->ledger->changes.files;
     const struct change_cursor at = l->cursor, head = ledger_cursor(c);
     struct change_message m;
-    if (change_cursor_equal(at, head)) return WAITS;
+    const struct change_cursor *writing = c->ledger->changes.writing;
+    if (change_cursor_equal(at, head) || (writing && change_cursor_equal(at, *writing))) return WAITS;
     if (!change_files_find(files, at, &m)) return at.next > head.next ? AHEAD : GONE;
     const bool is_batch = m.to.next > at.next;
     if (is_batch && m.to.next > (l->only_final ? dsdn_follow_final(c->follow) : head.next)) return WAITS;

@@ -16,6 +16,7 @@ struct coordinator;
 
 struct ledger_changes {
     struct change_files files;
+    const struct change_cursor *writing; /* the message that follows it is not stored yet; NULL: all are */
     struct dsdn_trouble storing;
     struct change_listener *listeners;
     uint32_t listener_cnt;

@@ -1,6 +1,7 @@
 #include "services/coordinator/ledger_pool.h"
 
 #include "log/hash.h"
+#include "net/event_history.h"
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/parameters.h"
 #include "sinks/exec/ledger/fuel.h"
@@ -135,6 +136,14 @@ static uint64_t fuel_bound(const struct dsdn_prepared *transaction)
     return fuel;
 }
 
+static void on_ended(void *coordinator, const struct dsdn_pool_end *ends, uint32_t cnt)
+{
+    const struct coordinator *c = coordinator;
+    event_history_gather(c->serve.lines.history);
+    for (uint32_t i = 0; i < cnt; i++) intake_ended(coordinator, &ends[i]);
+    event_history_flush(c->serve.lines.history);
+}
+
 int ledger_pool_open(struct coordinator *c, struct dsdn_error *error)
 {
     const struct coordinator_options *o = c->options;
@@ -148,7 +157,9 @@ int ledger_pool_open(struct coordinator *c, struct dsdn_error *error)
                                             .batch_fuel = o->batch_fuel,
                                             .fuel_bound =
                                                 has_default_limit || o->batch_fuel ? fuel_bound : NULL,
-                                            .spill_dir = p->spill_dir};
+                                            .spill_dir = p->spill_dir,
+                                            .pause = ledger_pause,
+                                            .ended = on_ended};
     int rc = dsdn_pool_serve_ledger(c->pool, &policy, error);
     if (!rc) rc = load(p, error);
     if (rc) return rc;

@@ -50,11 +50,20 @@ void ledger_write_stamp(const struct coordinator *c, struct dsdn_text *t)
         dsdn_text_null(t);
 }
 
+static bool asks_for_proof(const struct dsdn_request *r)
+{
+    for (uint32_t i = 0; i < DSDN_PARAMS_MAX && r->route->params[i].name; i++)
+        if (strcmp(r->route->params[i].name, "proof") == 0)
+            return r->values[i].given && strcmp(r->values[i].text, "true") == 0;
+    return false;
+}
+
 void ledger_serve_stamped(void *self, struct dsdn_request *r)
 {
     const struct coordinator *c = self;
     const struct page *page = &c->ledger->pages[r->route - c->ledger->routes];
     struct dsdn_text t;
+    if (asks_for_proof(r) && ledger_waits_for_root(self, r)) return;
     dsdn_text_init(&t, LEDGER_STAMP_MAX, 0);
     dsdn_text_open(&t, '{');
     ledger_write_stamp(c, &t);

@@ -199,6 +199,7 @@ static int open_log(struct coordinator *c, struct dsdn_error *error)
     if (rc) return rc;
     c->follow = f->follow;
     c->da = f->da;
+    if (c->ledger) ledger_meanwhile_open(c);
     c->origin_lag = (uint64_t)DSDN_SETTING(host_state(&c->host), origin_lag_max);
     if (f->report.store.cut_bytes)
         dsdn_line(c->lines, DSDN_WARN, "log", "a crash cut %llu unacknowledged bytes from the log; they are read again",

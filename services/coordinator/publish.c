@@ -4,6 +4,7 @@
 #include "adapters/p2p/soft.h"
 #include "log/text/plural.h"
 #include "services/coordinator/committee_private.h"
+#include "services/coordinator/ledger_meanwhile.h"
 
 enum { WORD_BYTES = 4096 /* more than a message of a key ceremony has */, PROBE_MS = 5000, EMPTY_RUNWAY_S = 60 };
 
@@ -183,6 +184,7 @@ int publish_turn(struct coordinator *c, struct dsdn_error *error)
     committee_look(c);
     int rc = step_publisher(c, error);
     if (rc) return rc;
+    if (c->ledger) ledger_pause_again(c);
     publish_promises(c);
     drills_turn(c);
     rc = outage_offer(c, error);

@@ -85,7 +85,7 @@ static const struct page pages[] = {
      PAGE_JSON("{reachable:boolean|null last_contact_ms:integer|null reason:string bad_replicas:integer}")},
     {{GET("/nonce/{id}", serve_nonce), KEY("id"), ALWAYS},
      "getNonce", "The highest nonce of a key in the part of the log that this coordinator has read",
-     PAGE_JSON("{nonce:integer}")},
+     PAGE_JSON("{nonce:integer pending:integer?}")},
     {{GET("/faucet/{address}", faucet_challenge), ALWAYS, .any_origin = true, .params = {{"address", DSDN_PARAM_ID}, {"amount", DSDN_PARAM_U64}}},
      "getFaucetChallenge", "The challenge to solve for a payment from the faucet, or why it would not pay",
      PAGE_JSON("{" FAUCET " time:decimal challenge:hex bits:integer}")},

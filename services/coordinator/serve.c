@@ -6,6 +6,7 @@
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/node_health.h"
 #include "services/coordinator/outlook.h"
+#include "sinks/publish/pool_ledger.h"
 #include "views/explorer/http.h"
 
 #include <stdlib.h>
@@ -121,11 +122,16 @@ void serve_node_health(void *self, struct dsdn_request *r)
 
 void serve_nonce(void *self, struct dsdn_request *r)
 {
+    const struct coordinator *c = self;
     const struct dsdn_state *state = host_state(self);
     uint32_t row = dsdn_sys_nonce_find(state, r->values[0].id);
+    const uint64_t nonce = row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(state, row)->highest;
+    const uint64_t pooled = c->ledger ? dsdn_pool_highest_nonce(c->pool, r->values[0].id) : 0;
     struct dsdn_text t;
     dsdn_text_init(&t, 1 << 10, 0);
-    dsdn_text_format(&t, "{\"nonce\":%llu}\n", row == DSDN_NO_ROW ? 0ull : (unsigned long long)dsdn_sys_nonce_at(state, row)->highest);
+    dsdn_text_format(&t, "{\"nonce\":%llu", (unsigned long long)nonce);
+    if (pooled > nonce) dsdn_text_format(&t, ",\"pending\":%llu", (unsigned long long)pooled);
+    dsdn_text_put(&t, "}\n", 2);
     dsdn_answer_text(r, 200, "application/json", &t);
 }
 

@@ -70,6 +70,7 @@ static void on_height(void *self, const struct dsdn_da_height *height)
     publish_saw(c, height);
     if (c->ledger) {
         ledger_keys_saw(c, height);
+        ledger_pause_again(c);
         return;
     }
     drills_saw(c, height);

@@ -218,9 +218,17 @@ static bool is_behind(struct host *h)
     return behind || (log.next < stored.next_sequence && clock_ticks() - h->behind_ms < RESTORE_MS);
 }
 
+/* Requests wait while the read does, and those to a ledger's sequencer must be answered within milliseconds. */
+static uint32_t read_wait_ms(const struct host *h)
+{
+    enum { LEDGER_WAIT_MS = 3 };
+    if (!follower_behind(&h->follower) || h->busy) return 1;
+    return h->has_state && h->service->any_catalogue && h->follower.options.keep_direct ? LEDGER_WAIT_MS : LOOP_TICK_MS;
+}
+
 static int follow(struct host *h, struct dsdn_error *error)
 {
-    int rc = follower_turn(&h->follower, follower_behind(&h->follower) && !h->busy ? LOOP_TICK_MS : 1, error);
+    int rc = follower_turn(&h->follower, read_wait_ms(h), error);
     if (rc == DSDN_E_NO_SPACE && !h->reopen && !is_behind(h)) h->has_state = true; /* it was read, though not saved */
     if (rc && rc != DSDN_E_AGAIN) return rc; /* on_waits has logged the reason for AGAIN */
     if (h->reopen) return DSDN_OK;

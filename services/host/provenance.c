@@ -60,7 +60,7 @@ static void put_root(const struct follower *f, struct dsdn_text *t)
 {
     struct dsdn_roots roots;
     if (f->light && light_is_consistent(f)) dsdn_text_member_hex(t, "state_root", light_root(f->light), 32);
-    if (!f->light && root_is_cheap(follower_state(f)) &&
+    if (!f->light && !f->lent && root_is_cheap(follower_state(f)) &&
         !dsdn_engine_root(dsdn_follow_engine(f->follow), 1, &roots, NULL))
         dsdn_text_member_hex(t, "state_root", roots.state, 32);
 }

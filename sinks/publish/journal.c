@@ -1,6 +1,7 @@
 #include "sinks/publish/journal.h"
 
 #include "log/hash.h"
+#include "log/source.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,6 +12,7 @@
 #define RECORD_MAGIC 0x524a5344u /* "DSJR" */
 /* More bytes than one sync leaves behind are no torn tail. */
 #define TAIL_MAX ((uint64_t)256 << 20)
+#define GATHERED_MAX ((size_t)256 << 10)
 
 static const uint8_t file_magic[8] = {'D', 'S', 'D', 'N', 'J', 'N', 'L', '1'};
 
@@ -24,6 +26,8 @@ struct dsdn_journal {
     uint64_t end, durable;
     bool replacing;           /* a rewrite: all of it is synced before anybody can read it */
     struct dsdn_error poison; /* code 0: sound */
+    bool gathers, is_stuck;   /* is_stuck: the last flush has failed */
+    struct dsdn_buffer gathered; /* the bytes before `end` that are not written yet */
 };
 
 static void header_encode(const struct dsdn_journal *j, uint8_t out[DSDN_JOURNAL_HEADER_LEN])
@@ -245,6 +249,8 @@ int dsdn_journal_read(const struct dsdn_journal_options *options, uint64_t *left
 void dsdn_journal_close(struct dsdn_journal *j)
 {
     if (!j) return;
+    (void)dsdn_journal_flush(j, NULL); /* none of it was acknowledged */
+    dsdn_buffer_free(&j->gathered);
     if (j->fd >= 0) j->io->close(j->io->self, j->fd);
     free(j->path);
     free(j->fresh);
@@ -255,6 +261,34 @@ static int poisoned(const struct dsdn_journal *j, struct dsdn_error *error)
 {
     if (error && j->poison.code) *error = j->poison;
     return j->poison.code;
+}
+
+void dsdn_journal_gather(struct dsdn_journal *j)
+{
+    j->gathers = true;
+}
+
+int dsdn_journal_flush(struct dsdn_journal *j, struct dsdn_error *error)
+{
+    int rc = poisoned(j, error);
+    if (rc || !j->gathered.len) return rc;
+    rc = dsdn_io_write_at(j->io, j->fd, j->gathered.bytes, j->gathered.len, j->end - j->gathered.len, j->path, error);
+    j->is_stuck = rc != DSDN_OK;
+    if (!rc) j->gathered.len = 0;
+    return rc;
+}
+
+static int gather(struct dsdn_journal *j, const uint8_t *head, const struct dsdn_view *parts, uint32_t cnt,
+                  struct dsdn_error *error)
+{
+    const size_t len = DSDN_JOURNAL_RECORD_LEN + (size_t)dsdn_load32(head + 4);
+    int rc = j->is_stuck || j->gathered.len >= GATHERED_MAX ? dsdn_journal_flush(j, error) : DSDN_OK;
+    if (!rc) rc = dsdn_buffer_reserve(&j->gathered, j->gathered.len + len, error);
+    if (rc) return rc;
+    (void)dsdn_buffer_add(&j->gathered, head, DSDN_JOURNAL_RECORD_LEN, NULL); /* there is room */
+    for (uint32_t i = 0; i < cnt; i++) (void)dsdn_buffer_add(&j->gathered, parts[i].bytes, parts[i].len, NULL);
+    j->end += len;
+    return DSDN_OK;
 }
 
 int dsdn_journal_append(struct dsdn_journal *j, const struct dsdn_view *parts, uint32_t cnt,
@@ -273,6 +307,7 @@ int dsdn_journal_append(struct dsdn_journal *j, const struct dsdn_view *parts, u
     dsdn_store32(head + 4, (uint32_t)len);
     dsdn_store64(head + 8, j->replacing ? j->end : j->durable);
     dsdn_store32(head + 16, record_crc(j, head, parts, cnt));
+    if (j->gathers) return gather(j, head, parts, cnt, error);
     uint64_t at = j->end;
     for (; i < cnt && parts[i].len <= sizeof head - head_len; head_len += parts[i].len, i++)
         if (parts[i].len) memcpy(head + head_len, parts[i].bytes, parts[i].len);
@@ -294,7 +329,7 @@ int dsdn_journal_check(const struct dsdn_journal *j, struct dsdn_error *error)
 
 int dsdn_journal_sync(struct dsdn_journal *j, struct dsdn_error *error)
 {
-    int rc = poisoned(j, error);
+    int rc = dsdn_journal_flush(j, error);
     if (rc || j->durable == j->end) return rc;
     rc = dsdn_io_sync(j->io, j->fd, j->path, &j->poison);
     if (rc) return poisoned(j, error);
@@ -312,12 +347,17 @@ int dsdn_journal_rewrite(struct dsdn_journal *j,
     if (rc) return rc;
     to.fd = -1;
     to.replacing = true;
+    to.is_stuck = false;
+    to.gathered = (struct dsdn_buffer){0};
     to.end = to.durable = DSDN_JOURNAL_HEADER_LEN;
     header_encode(&to, header);
     rc = dsdn_io_open(j->io, j->fresh, O_RDWR | O_CREAT | O_TRUNC, 0600, &to.fd, error);
     if (!rc) rc = dsdn_io_lock(j->io, to.fd, j->fresh, error);
     if (!rc) rc = dsdn_io_write_at(j->io, to.fd, header, sizeof header, 0, j->fresh, error);
     if (!rc) rc = live(self, &to, error);
+    if (!rc) rc = dsdn_journal_flush(&to, error);
+    dsdn_buffer_free(&to.gathered);
+    if (!rc) rc = poisoned(j, error); /* `live` may have synced the old file too */
     if (!rc) rc = dsdn_io_sync(j->io, to.fd, j->fresh, error);
     if (rc) {
         if (to.fd >= 0) j->io->close(j->io->self, to.fd);
@@ -333,6 +373,8 @@ int dsdn_journal_rewrite(struct dsdn_journal *j,
     j->io->close(j->io->self, j->fd);
     j->fd = to.fd;
     j->end = j->durable = to.end;
+    j->gathered.len = 0;
+    j->is_stuck = false;
     rc = dsdn_io_sync_parent(j->io, j->path, &j->poison);
     return rc ? poisoned(j, error) : DSDN_OK;
 }

@@ -66,6 +66,10 @@ void dsdn_journal_close(struct dsdn_journal *journal);
 int dsdn_journal_append(struct dsdn_journal *journal, const struct dsdn_view *parts, uint32_t cnt,
                         struct dsdn_error *error);
 int dsdn_journal_sync(struct dsdn_journal *journal, struct dsdn_error *error);
+/* After dsdn_journal_gather, appended records stay in memory until enough have gathered, or until a flush, a sync or the
+ * closing.  If that write fails, they stay for the next attempt, and until one succeeds no append does. */
+void dsdn_journal_gather(struct dsdn_journal *journal);
+int dsdn_journal_flush(struct dsdn_journal *journal, struct dsdn_error *error);
 /* dsdn_journal_check returns the error that has poisoned the handle, if any. */
 int dsdn_journal_check(const struct dsdn_journal *journal, struct dsdn_error *error);
 

@@ -11,6 +11,8 @@
 #define NONCE_AHEAD    65536u
 #define NONCE_WINDOW   64u
 #define JOURNAL_SMALL  ((uint64_t)1 << 20)
+#define LEDGER_JOURNAL_SMALL ((uint64_t)8 << 20) /* its pool empties within seconds */
+#define REWRITE_PIECE  ((size_t)1 << 20)
 #define KEY_CACHE_KEYS 4096u
 #define FREE_KIB       64u /* refused, or of a stranger in one batch */
 #define RESTING_BYTES  ((size_t)1 << 20)
@@ -242,8 +244,17 @@ static enum dsdn_pool_answer judge_content(struct dsdn_pool *pool, const struct 
     const struct dsdn_prepared *p = &pool->prepared;
     const struct dsdn_bundle *bundle = &p->bundles[0].bundle;
     if (pool->ledger && pool_judge_fuel(pool, bundle->author, error)) return DSDN_POOL_TOO_LARGE;
-    bool good = dsdn_verify(pool->cache, bundle->author, id, bundle->signature);
-    return good ? check_events(pool, p, error) : DSDN_POOL_BAD_SIGNATURE;
+    return pool_verify(pool, bundle, id) ? check_events(pool, p, error) : DSDN_POOL_BAD_SIGNATURE;
+}
+
+bool pool_may_take(const struct dsdn_pool *pool, const struct dsdn_state *s, const struct dsdn_bundle *bundle, uint64_t now_ms)
+{
+    const size_t len = DSDN_BUNDLE_LEN + (size_t)bundle->events_len;
+    return bundle->kind == DSDN_BUNDLE_POOL && !pool_expired(bundle->valid_until, now_ms) &&
+           !pool_entries_find(&pool->entries, bundle->author, bundle->nonce) &&
+           pool_judge_nonce(s, bundle->author, bundle->nonce) == DSDN_POOL_ACCEPTED &&
+           author_has_room(pool, bundle->author, false, 1, len, now_ms) && !pool_full(pool, false, 1, len) &&
+           !pool_judge_share(pool, s, bundle->author, len, NULL) && !author_unknown(pool, s, bundle->author);
 }
 
 /* `judged` has the bundle's terms and rank.  `old` is the waiting bundle that it replaces, or NULL. */
@@ -276,6 +287,7 @@ static enum dsdn_pool_answer offer(struct dsdn_pool *pool, const struct dsdn_eng
     if (is_barred(pool, id, error)) return DSDN_POOL_MALFORMED;
     struct pool_entry *same = pool_entries_find(&pool->entries, bundle->author, bundle->nonce);
     bool lapsed = same && !same->taken && pool_expired(same->valid_until, now_ms); /* nobody looked at it since */
+    if (pool->ledger && pool->ledger->is_paused) lapsed = false;
     if (lapsed && !priced) {
         pool->expired++;
         pool_drop(pool, same, "EXPIRED");
@@ -486,15 +498,23 @@ void dsdn_pool_charge_shared(struct dsdn_pool *pool, const struct dsdn_state *s,
     pool->shared_us += volume_us(pool, bytes) / DSDN_POOL_SHARED_AUTHORS;
 }
 
+/* A ledger's pool syncs the new file in pieces, and pauses after each.  What arrives then goes into the old file, and to the
+ * end of the waiting list, where this loop finds it. */
 static int write_live(void *self, struct dsdn_journal *to, struct dsdn_error *error)
 {
     struct dsdn_pool *pool = self;
     const struct pool_list *lists[2] = {&pool->entries.taken, &pool->entries.waiting};
+    size_t unsynced = 0;
     int rc = DSDN_OK;
     for (int i = 0; i < 2; i++)
         for (const struct pool_entry *entry = lists[i]->first; entry && !rc; entry = entry->next) {
             struct dsdn_view record = {entry->bytes, entry->len};
             rc = dsdn_journal_append(to, &record, 1, error);
+            unsynced += entry->len;
+            if (rc || !pool->ledger || unsynced < REWRITE_PIECE) continue;
+            rc = dsdn_journal_sync(to, error);
+            dsdn_pool_pause(pool, unsynced);
+            unsynced = 0;
         }
     return rc;
 }
@@ -507,13 +527,10 @@ int pool_rewrite_journal(struct dsdn_pool *pool, struct dsdn_error *error)
 int dsdn_pool_settled(struct dsdn_pool *pool, uint64_t next, struct dsdn_error *error)
 {
     struct pool_entries *entries = &pool->entries;
-    while (entries->taken.first && entries->taken.first->taken <= next) {
-        pool->settled++;
-        pool_settle(pool, entries->taken.first);
-    }
+    pool_settle(pool, pool->ledger && pool->ledger->final > next ? pool->ledger->final : next);
     uint64_t live = DSDN_JOURNAL_HEADER_LEN + entries->waiting.bytes + entries->taken.bytes +
                     (uint64_t)DSDN_JOURNAL_RECORD_LEN * (entries->waiting.cnt + entries->taken.cnt);
-    if (dsdn_journal_bytes(pool->journal) <= JOURNAL_SMALL + 2 * live) return DSDN_OK;
+    if (dsdn_journal_bytes(pool->journal) <= (pool->ledger ? LEDGER_JOURNAL_SMALL : JOURNAL_SMALL) + 2 * live) return DSDN_OK;
     return pool_rewrite_journal(pool, error);
 }
 

@@ -10,6 +10,7 @@
 #include "statemachine/undo.h"
 
 enum { END_MARK = 0xFF, END_AUTHOR = 1, END_NONCE = 33, END_ID = 41, END_LEN = 73 };
+enum { ENDS_MAX = 256 };
 
 const char *dsdn_pool_end_name(enum dsdn_pool_end_kind kind)
 {
@@ -17,20 +18,28 @@ const char *dsdn_pool_end_name(enum dsdn_pool_end_kind kind)
     return names[kind];
 }
 
-static void finish(struct dsdn_pool *pool, struct pool_entry *entry, enum dsdn_pool_end_kind kind, const char *reason)
+static struct dsdn_pool_end end_of(const struct pool_entry *entry, enum dsdn_pool_end_kind kind, const char *reason)
 {
-    if (pool->priced || pool->options.catalogue->loaded) {
+    return (struct dsdn_pool_end){kind, entry->id, entry->author->key, entry->nonce, entry->decided, reason};
+}
+
+/* If a write fails, a restart finds the bundle again.  Its nonce still keeps it from counting twice. */
+static void report(struct dsdn_pool *pool, const struct dsdn_pool_end *ends, uint32_t cnt)
+{
+    if (!pool->priced && !pool->options.catalogue->loaded) return;
+    for (const struct dsdn_pool_end *end = ends; end < ends + cnt; end++) {
         uint8_t record[END_LEN] = {END_MARK};
-        struct dsdn_pool_end end = {kind, entry->id, entry->author->key, entry->nonce, entry->decided, reason};
-        memcpy(record + END_AUTHOR, end.author, 32);
-        dsdn_store64(record + END_NONCE, end.nonce);
-        memcpy(record + END_ID, end.id, 32);
-        /* If this fails, a restart finds the bundle again.  Its nonce still keeps it from counting twice. */
+        memcpy(record + END_AUTHOR, end->author, 32);
+        dsdn_store64(record + END_NONCE, end->nonce);
+        memcpy(record + END_ID, end->id, 32);
         (void)dsdn_journal_append(pool->journal, &(struct dsdn_view){record, sizeof record}, 1, NULL);
-        pool->ends[kind]++;
-        if (pool->options.ended) pool->options.ended(pool->options.self, &end);
+        pool->ends[end->kind]++;
     }
-    pool_entries_drop(&pool->entries, entry);
+    if (pool->ledger) (void)dsdn_journal_flush(pool->journal, NULL);
+    if (pool->ledger && pool->ledger->policy.ended)
+        pool->ledger->policy.ended(pool->options.self, ends, cnt);
+    else
+        for (uint32_t i = 0; pool->options.ended && i < cnt; i++) pool->options.ended(pool->options.self, &ends[i]);
 }
 
 bool pool_recall_end(struct dsdn_pool *pool, const uint8_t *record, size_t len)
@@ -44,22 +53,39 @@ bool pool_recall_end(struct dsdn_pool *pool, const uint8_t *record, size_t len)
 void pool_drop(struct dsdn_pool *pool, struct pool_entry *entry, const char *reason)
 {
     entry->decided = 0;
-    finish(pool, entry, DSDN_POOL_DROPPED, reason);
+    const struct dsdn_pool_end end = end_of(entry, DSDN_POOL_DROPPED, reason);
+    report(pool, &end, 1);
+    pool_entries_drop(&pool->entries, entry);
 }
 
-void pool_settle(struct dsdn_pool *pool, struct pool_entry *entry)
+static struct dsdn_pool_end settled_end(const struct dsdn_pool *pool, const struct pool_entry *entry)
 {
     dsdn_outcome outcome = entry->outcome;
-    if (entry->decided && !outcome)
-        finish(pool, entry, DSDN_POOL_CONFIRMED, NULL);
-    else if (entry->decided)
-        finish(pool, entry, DSDN_POOL_FAILED,
-               DSDN_OUTCOME_CODE(outcome) ? dsdn_code_name(pool->options.catalogue, DSDN_OUTCOME_CODE(outcome))
-                                          : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(outcome)));
-    else if (entry->expired)
-        finish(pool, entry, DSDN_POOL_FAILED, "EXPIRED");
-    else
-        pool_drop(pool, entry, entry->vacated ? "REPLACED" : "NONCE_USED");
+    if (entry->decided && !outcome) return end_of(entry, DSDN_POOL_CONFIRMED, NULL);
+    if (entry->decided)
+        return end_of(entry, DSDN_POOL_FAILED,
+                      DSDN_OUTCOME_CODE(outcome) ? dsdn_code_name(pool->options.catalogue, DSDN_OUTCOME_CODE(outcome))
+                                                 : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(outcome)));
+    if (entry->expired) return end_of(entry, DSDN_POOL_FAILED, "EXPIRED");
+    return end_of(entry, DSDN_POOL_DROPPED, entry->vacated ? "REPLACED" : "NONCE_USED");
+}
+
+/* A ledger's transactions end in groups, with one write for each. */
+void pool_settle(struct dsdn_pool *pool, uint64_t next)
+{
+    const struct pool_list *taken = &pool->entries.taken;
+    const uint32_t group_max = pool->ledger ? ENDS_MAX : 1;
+    while (taken->first && taken->first->taken <= next) {
+        struct dsdn_pool_end ends[ENDS_MAX];
+        const size_t bytes = taken->bytes;
+        uint32_t cnt = 0;
+        for (const struct pool_entry *entry = taken->first; entry && entry->taken <= next && cnt < group_max; entry = entry->next)
+            ends[cnt++] = settled_end(pool, entry);
+        pool->settled += cnt;
+        report(pool, ends, cnt);
+        while (cnt--) pool_entries_drop(&pool->entries, taken->first);
+        dsdn_pool_pause(pool, bytes - taken->bytes);
+    }
 }
 
 static struct pool_entry *first_to_expire(const struct dsdn_pool *pool, bool open_ended)

@@ -317,7 +317,7 @@ int pool_entries_add(struct pool_entries *p, const struct dsdn_bundle *bundle, c
     struct pool_entry **slot = slot_of(p, bundle->author, bundle->nonce);
     entry->hash_next = *slot;
     *slot = entry;
-    author->cnt++;
+    if (!author->cnt++ || bundle->nonce > author->nonce_max) author->nonce_max = bundle->nonce;
     author->bytes += len;
     list_insert(&p->waiting, entry, NULL);
     author_insert(p, entry);

@@ -59,6 +59,7 @@ struct pool_author {
     size_t picked;                       /* bytes, in it */
     uint32_t cnt;                        /* bundles, taken ones included */
     size_t bytes;
+    uint64_t nonce_max;           /* of those that it has had since `cnt` was last 0 */
     struct pool_amount published; /* of those */
     uint64_t debt_ms; /* when what was refused of him is forgotten; he is remembered until then */
     uint64_t volume_us; /* when the bytes charged to the author are paid off, in microseconds */

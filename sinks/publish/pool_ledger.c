@@ -16,6 +16,7 @@ int dsdn_pool_serve_ledger(struct dsdn_pool *pool, const struct dsdn_pool_policy
     if (!policy->spill_bundles) l->policy.spill_bundles = DSDN_POOL_SPILL_BUNDLES;
     l->other_bytes = UINT64_MAX;
     pool->entries.publishes_unpaid = true;
+    dsdn_journal_gather(pool->journal);
     return pool_spills_open(pool, error);
 }
 
@@ -36,7 +37,22 @@ int dsdn_pool_follow(struct dsdn_pool *pool, const struct dsdn_state *s, uint64_
     pool->applied = next;
     pool_retake(pool, s);
     pool_shares_refill(pool->ledger, now_ms);
-    return pool_spills_turn(pool, next, settled, error);
+    return pool_spills_turn(pool, next, settled > pool->ledger->final ? settled : pool->ledger->final, error);
+}
+
+void dsdn_pool_set_final(struct dsdn_pool *pool, uint64_t next)
+{
+    pool->ledger->final = next;
+}
+
+void dsdn_pool_pause(struct dsdn_pool *pool, size_t bytes)
+{
+    struct pool_ledger *l = pool->ledger;
+    if (!l || !l->policy.pause) return;
+    assert(!l->is_paused);
+    l->is_paused = true;
+    l->policy.pause(pool->options.self, bytes);
+    l->is_paused = false;
 }
 
 bool dsdn_pool_has_priority(const struct dsdn_pool *pool, const uint8_t author[32])
@@ -46,6 +62,12 @@ bool dsdn_pool_has_priority(const struct dsdn_pool *pool, const uint8_t author[3
     for (size_t at = 0; at < keys.len; at += 32)
         if (dsdn_equal32(keys.bytes + at, author)) return true;
     return false;
+}
+
+uint64_t dsdn_pool_highest_nonce(const struct dsdn_pool *pool, const uint8_t author[32])
+{
+    const struct pool_author *a = pool_entries_author(&pool->entries, author);
+    return a && a->cnt ? a->nonce_max : 0;
 }
 
 enum pool_lane pool_lane_of(const struct dsdn_pool *pool, const struct dsdn_state *s,

@@ -14,6 +14,7 @@
 #define DSDN_POOL_BATCH_FUEL    200000000u
 #define DSDN_POOL_REFILL_MS     2000u /* keys without priority get half of a batch's fuel in this time */
 #define DSDN_POOL_SPILL_BUNDLES 16384u
+#define DSDN_POOL_GROUP         32u /* signatures that are verified together */
 
 struct dsdn_pool_policy {
     struct dsdn_view priority_keys; /* 32 bytes each, all different; they outlive the pool */
@@ -23,6 +24,11 @@ struct dsdn_pool_policy {
     uint64_t (*fuel_bound)(const struct dsdn_prepared *transaction);
     const char *spill_dir;  /* for published transactions that are not final; outlives the pool */
     uint32_t spill_bundles; /* so many of them make a file; 0: DSDN_POOL_SPILL_BUNDLES */
+    /* Long work calls this with the bytes of the transactions that it has handled since the last call.  It may offer
+     * transactions, sync the pool and read it.  May be NULL. */
+    void (*pause)(void *self, size_t bytes);
+    /* Stands for `ended` of the pool's options, for transactions that end together.  May be NULL. */
+    void (*ended)(void *self, const struct dsdn_pool_end *ends, uint32_t cnt);
 };
 
 /* Call it right after dsdn_pool_open.  CHECKSUM: a file in spill_dir is damaged. */
@@ -30,6 +36,20 @@ int dsdn_pool_serve_ledger(struct dsdn_pool *pool, const struct dsdn_pool_policy
                            struct dsdn_error *error);
 
 bool dsdn_pool_has_priority(const struct dsdn_pool *pool, const uint8_t author[32]);
+
+/* A nonce that none of the key's transactions in the pool exceeds; 0 if there are none. */
+uint64_t dsdn_pool_highest_nonce(const struct dsdn_pool *pool, const uint8_t author[32]);
+
+/* Verifies up to DSDN_POOL_GROUP transactions that are about to be offered, several times as fast as dsdn_pool_offer
+ * would.  It leaves out those that will be refused or known without that. */
+void dsdn_pool_verify_ahead(struct dsdn_pool *pool, const struct dsdn_engine *e, uint64_t now_ms,
+                            const struct dsdn_bundle *bundles, uint32_t cnt);
+
+/* Nothing can displace the batches below `next`, so the pool treats them as settled. */
+void dsdn_pool_set_final(struct dsdn_pool *pool, uint64_t next);
+
+/* Calls the policy's `pause`.  Transactions that arrive while a batch is being made wait for the next one. */
+void dsdn_pool_pause(struct dsdn_pool *pool, size_t bytes);
 
 /* Sets how many more bytes the keys without priority may publish.  At first there is no limit. */
 void dsdn_pool_allow_bytes(struct dsdn_pool *pool, uint64_t bytes);

@@ -1,4 +1,4 @@
-/* pool_ledger_private.h: what pool_ledger.c, pool_shares.c and pool_spill.c share. */
+/* pool_ledger_private.h: what the files of a ledger's pool share. */
 #ifndef DSDN_SINKS_PUBLISH_POOL_LEDGER_PRIVATE_H
 #define DSDN_SINKS_PUBLISH_POOL_LEDGER_PRIVATE_H
 
@@ -35,6 +35,7 @@ struct pool_shares {
     struct dsdn_buffer heaps[POOL_LANE_CNT], candidates;
     uint32_t active[POOL_LANE_CNT]; /* authors that wait */
     uint32_t candidate_cnt;
+    uint64_t arrivals; /* transactions from this number on came in a pause, and are no candidates */
     uint64_t bytes_max, events_max, bundles_max, gas_max; /* 0: no limit */
     bool is_full;                                         /* by one of those */
     uint64_t fuel, priority_fuel;
@@ -48,11 +49,24 @@ struct pool_spills {
     struct dsdn_error failure;
 };
 
+enum { POOL_VERDICTS = 4 * DSDN_POOL_GROUP };
+
+struct pool_verdicts {
+    struct pool_verdict {
+        uint8_t id[32], signature[DSDN_SIGNATURE_LEN];
+        bool is_good;
+    } ring[POOL_VERDICTS];
+    uint64_t end; /* how many there have been */
+};
+
 struct pool_ledger {
     struct dsdn_pool_policy policy;
     uint64_t other_bytes; /* dsdn_pool_allow_bytes */
+    uint64_t final;       /* dsdn_pool_set_final */
+    bool is_paused;       /* work that points to entries is under way, so none may be dropped */
     struct pool_shares shares;
     struct pool_spills spills;
+    struct pool_verdicts verdicts;
 };
 
 /* ---- pool_ledger.c ---- */
@@ -72,6 +86,11 @@ void pool_shares_refill(struct pool_ledger *l, uint64_t now_ms);
 int pool_fill_by_shares(struct dsdn_pool *pool, const struct dsdn_engine *e,
                         const struct dsdn_pool_batch *batch, struct dsdn_batch_builder *builder,
                         struct dsdn_pool_filled *filled, struct dsdn_error *error);
+
+/* ---- pool_signatures.c ---- */
+
+/* Whether the signature is good.  `id` is the bundle's signed message. */
+bool pool_verify(struct dsdn_pool *pool, const struct dsdn_bundle *bundle, const uint8_t id[32]);
 
 /* ---- pool_spill.c ---- */
 

@@ -44,6 +44,8 @@ bool pool_throttled(const struct dsdn_pool *pool, const struct dsdn_state *s, co
 struct pool_amount pool_pending(const struct dsdn_pool *pool, bool duty);
 /* Has the pool no room for `bundles` more bundles of `bytes` bytes? */
 bool pool_full(const struct dsdn_pool *pool, bool duty, uint32_t bundles, size_t bytes);
+/* False if a ledger's pool will answer this bundle without a look at its signature, for one of the common reasons. */
+bool pool_may_take(const struct dsdn_pool *pool, const struct dsdn_state *s, const struct dsdn_bundle *bundle, uint64_t now_ms);
 /* Decodes a bundle into pool->prepared, and checks that the state enables its events. */
 enum dsdn_pool_answer pool_decode(struct dsdn_pool *pool, const struct dsdn_engine *e, const uint8_t *bytes, size_t len,
                                   struct dsdn_error *error);
@@ -85,8 +87,8 @@ int pool_fill_by_price(struct dsdn_pool *pool, const struct dsdn_state *s, const
 
 /* Removes a bundle.  Under 3.0.0 that is written to the journal and reported. */
 void pool_drop(struct dsdn_pool *pool, struct pool_entry *entry, const char *reason);
-/* The same for one whose batch is settled. */
-void pool_settle(struct dsdn_pool *pool, struct pool_entry *entry);
+/* The same for those of the batches below `next`, which are settled. */
+void pool_settle(struct dsdn_pool *pool, uint64_t next);
 /* Starts DSDN_POOL_KEEP_MS for the bundles from the journal, at the first current state.  A start replays all batches that are not
  * final, which can span more than that time. */
 void pool_start_timeouts(struct dsdn_pool *pool, const struct dsdn_state *s);

@@ -282,6 +282,7 @@ int pool_fill_by_shares(struct dsdn_pool *pool, const struct dsdn_engine *e,
     sh->bundles_max = (uint64_t)DSDN_SETTING(s, batch_bundles);
     sh->gas_max = (uint64_t)DSDN_SETTING(s, batch_gas);
     sh->fuel = sh->priority_fuel = sh->candidate_cnt = 0;
+    sh->arrivals = pool->entries.arrivals;
     sh->is_full = false;
     sh->running = NULL;
 
@@ -339,6 +340,7 @@ bool dsdn_pool_choose(struct dsdn_pool *pool, uint64_t fuel, uint32_t *candidate
 {
     struct pool_shares *sh = &pool->ledger->shares;
     if (sh->running) count_run(pool->ledger, sh->running, fuel);
+    dsdn_pool_pause(pool, sh->running ? sh->running->len : 0);
     struct pool_entry *entry = sh->running = next_to_run(pool->ledger, pool->entries.picked_cnt);
     if (!entry) {
         const bool took_all = pool->entries.picked_cnt == sh->candidate_cnt;
@@ -350,6 +352,7 @@ bool dsdn_pool_choose(struct dsdn_pool *pool, uint64_t fuel, uint32_t *candidate
     struct pool_author *a = entry->author;
     assert(entry == a->turn && a->share.candidate_cnt);
     a->turn = --a->share.candidate_cnt ? entry->higher : NULL;
+    while (a->turn && a->turn->arrival >= sh->arrivals) a->turn = a->turn->higher;
     pool_entries_pick(&pool->entries, entry);
     pool->held_bytes -= entry->len;
     pool->held_events -= entry->events;

@@ -46,6 +46,7 @@ static int feed(struct dsdn_follow *f, const struct dsdn_da_height *h, struct ds
             rc = dsdn_follow_queue_add(f, h, blob, error);
             continue;
         }
+        if (f->owner) f->owner->pause(f->owner_self, blob->len);
         f->ready = dsdn_follow_ahead_take(f, blob);
         enum dsdn_verdict verdict = f->ready ? dsdn_sequencer_verified(f->s, &place, &f->ready->batch)
                                              : dsdn_sequencer_blob(f->s, &place, blob->bytes, blob->len, NULL);
@@ -266,6 +267,12 @@ int dsdn_follow_select(struct dsdn_follow *f, const struct dsdn_origin *origin, 
                        (unsigned long long)d->height);
     }
     return rc;
+}
+
+void dsdn_follow_set_owner(struct dsdn_follow *f, const struct dsdn_follow_owner *owner, void *self)
+{
+    f->owner = owner;
+    f->owner_self = self;
 }
 
 struct dsdn_engine *dsdn_follow_engine(struct dsdn_follow *f)

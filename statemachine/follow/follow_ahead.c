@@ -54,6 +54,9 @@ static bool is_new_batch(struct dsdn_follow *f, const struct dsdn_da_blob *blob,
         return false;
     if (h.sequence < head->sequence || !dsdn_equal32(h.genesis, f->genesis.hash) || dsdn_zero32(h.publisher)) return false;
     if (!dsdn_equal32(h.publisher, head->authority) && !dsdn_equal32(h.publisher, head->next_authority)) return false;
+    uint8_t hash[32];
+    if (f->owner) dsdn_batch_hash(blob->bytes, hash);
+    if (f->owner && f->owner->has_verified(f->owner_self, h.sequence, hash)) return false; /* little is left for a worker */
     uint64_t *recent = &f->ahead->recent[h.sequence % RECENT], mark = dsdn_load64(blob->bytes + DSDN_HEADER_LEN);
     if (*recent == mark) return false;
     *recent = mark;

@@ -8,6 +8,7 @@
 #include "statemachine/engine.h"
 #include "statemachine/follow/second_copy.h"
 #include "statemachine/follow_guided.h"
+#include "statemachine/follow_owner.h"
 #include "statemachine/replay.h"
 #include "statemachine/retention.h"
 #include "statemachine/workers.h"
@@ -79,6 +80,8 @@ struct dsdn_follow {
     struct dsdn_follow_options options;
     struct dsdn_follow_guide guide;
     bool guided;
+    const struct dsdn_follow_owner *owner; /* may be NULL */
+    void *owner_self;
     char dir[FOLLOW_PATH];
     const struct dsdn_io *io;
     struct dsdn_genesis genesis;

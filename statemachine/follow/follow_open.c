@@ -168,10 +168,25 @@ int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error)
     return dsdn_follow_checkpoint_of(f, f->engine, error);
 }
 
+struct writing {
+    const struct dsdn_follow *f;
+    struct dsdn_engine *engine;
+    const char *path;
+    struct dsdn_checkpoint_info *info;
+    struct dsdn_error *error;
+    int rc;
+};
+
+static void write_checkpoint(void *writing)
+{
+    struct writing *w = writing;
+    const struct dsdn_view genesis = {w->f->genesis.bytes, w->f->genesis.len};
+    w->rc = dsdn_checkpoint_write(w->engine, genesis, w->f->options.jobs, w->f->io, w->path, w->info, w->error);
+}
+
 int dsdn_follow_checkpoint_of(struct dsdn_follow *f, struct dsdn_engine *engine, struct dsdn_error *error)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(engine));
-    struct dsdn_view genesis = {f->genesis.bytes, f->genesis.len};
     struct dsdn_checkpoint_info info;
     char path[FOLLOW_PATH + 64];
     path_of(f, path, "checkpoints");
@@ -180,10 +195,13 @@ int dsdn_follow_checkpoint_of(struct dsdn_follow *f, struct dsdn_engine *engine,
     dsdn_follow_checkpoint_path(f, path, head->sequence);
     int rc = dsdn_follow_room(&f->checkpoints, &f->checkpoint_cap, f->checkpoint_cnt, sizeof *f->checkpoints,
                               error);
-    if (!rc)
-        rc =
-            dsdn_checkpoint_write(engine, genesis, f->options.jobs, f->io, path, &info, error);
     if (rc) return rc;
+    struct writing writing = {f, engine, path, &info, error, DSDN_OK};
+    if (f->owner)
+        f->owner->hand_over(f->owner_self, write_checkpoint, &writing);
+    else
+        write_checkpoint(&writing);
+    if (writing.rc) return writing.rc;
     struct follow_checkpoint *made = &f->checkpoints[f->checkpoint_cnt++];
     for (; made > f->checkpoints && made[-1].next > head->sequence; made--) *made = made[-1];
     *made = (struct follow_checkpoint){.next = head->sequence};

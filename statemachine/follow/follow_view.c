@@ -178,12 +178,21 @@ static bool was_verified_before(struct dsdn_follow *f, const struct dsdn_batch *
     return verified;
 }
 
+/* The bundles that need a check end here.  Direct ones come first, and the owner has not verified those. */
+static uint32_t unverified_end(const struct dsdn_follow *f, const struct dsdn_prepared *p)
+{
+    uint32_t end = 0;
+    if (!f->owner || !f->owner->has_verified(f->owner_self, p->batch.header.sequence, p->batch.hash)) return UINT32_MAX;
+    while (end < p->bundle_cnt && p->bundles[end].bundle.kind == DSDN_BUNDLE_DIRECT) end++;
+    return end;
+}
+
 static int verify_bundles(struct dsdn_follow *f, const struct dsdn_batch *batch, struct dsdn_error *error)
 {
     struct dsdn_prepared *p = &f->prepared;
     int rc = dsdn_follow_prepare(f, batch->bytes, batch->len, error);
     if (!rc) rc = dsdn_prepare_hashes(&p, 1, DSDN_CHECK_SIGNATURES | (f->options.event_ids ? DSDN_CHECK_EVENT_IDS : 0), error);
-    if (!rc && !was_verified_before(f, batch)) rc = dsdn_prepare_signatures(p, false, 0, UINT32_MAX, f->keys, error);
+    if (!rc && !was_verified_before(f, batch)) rc = dsdn_prepare_signatures(p, false, 0, unverified_end(f, p), f->keys, error);
     f->verified = !rc;
     return rc;
 }

@@ -23,10 +23,11 @@ has_spent() { [ "$(metric "$1" cost)" = "$2" ]; }
 
 start_celestia
 found_harsh_ledger
+file_has "public for ever" log || fail "init does not warn that events are public"
 policy=(--priority-key "$(new_key app)" --batch-fuel 20000000) standby=$(new_key b)
 new_key user >/dev/null
 start a "${policy[@]}" --standby "$standby"
-start b "${policy[@]}"
+DSDN_PRIORITY_KEY=$standby,${policy[1]} start b "${policy[@]:2}"
 export DSDN_COORDINATOR_URL=${address[b]},${address[a]}
 [ "$(metric b cost_limit)" = 2000000 ] || fail "a new ledger has no daily cost"
 ends 0 open_purse app 1
@@ -49,8 +50,9 @@ spent=$(metric a cost)
 await has_spent b "$spent" || fail "the sequencer counts $spent utia, and the standby $(metric b cost)"
 pass_period window a b
 stop a -KILL
-policy+=(--daily-cost "$(printf 0.%06d $((spent + 500)))") # one more batch
-start a "${policy[@]}"
+limit=$(printf 0.%06d $((spent + 500))) # one more batch
+DSDN_DAILY_COST=$limit start a "${policy[@]}"
+policy+=(--daily-cost "$limit")
 has_spent a "$spent" || fail "a restart makes $(metric a cost) of $spent utia"
 until_says "most of their daily cost" a.log
 ends 0 open_purse user 6

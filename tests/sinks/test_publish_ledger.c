@@ -1,11 +1,16 @@
-/* A ledger's pool: shares of a batch, and published transactions on disk.  Each test says how much fuel a
- * key's transactions use. */
+/* link: --wrap=dsdn_verify */
+/* A ledger's pool: shares of a batch, groups, pauses, and published transactions on disk.  Each test says how much
+ * fuel a key's transactions use. */
 #include "tests/support/engine_util.h"
 
+#include "sinks/publish/journal.h"
 #include "sinks/publish/pool_ledger.h"
 #include "statemachine/rules.h"
 #include "tests/support/ledger_rig.h"
 #include "tests/support/scratch.h"
+
+#include <errno.h>
+#include <sys/stat.h>
 
 enum {
     KEYS = 40,
@@ -24,9 +29,15 @@ static struct {
     struct path dir, journal, spills;
     struct dsdn_sign_key keys[KEYS];
     uint64_t nonces[KEYS], fuel[KEYS], now_ms, settled;
-    uint32_t served[KEYS], events_max, ends[DSDN_POOL_END_CNT];
+    uint32_t served[KEYS], events_max, room, ends[DSDN_POOL_END_CNT];
     char order[ROOM + 1]; /* of the last batch: a letter for each key */
     struct dsdn_buffer batches[BATCHES];
+    struct dsdn_io io;
+    uint32_t writes, verified_alone;
+    bool is_disk_full;
+    void (*in_pause)(void);
+    uint8_t late[4][SENT_LEN]; /* transactions for it */
+    uint32_t late_cnt;
 } t;
 static struct log *const l = &t.ledger.log;
 
@@ -36,19 +47,41 @@ static void on_ended(void *self, const struct dsdn_pool_end *end)
     t.ends[end->kind]++;
 }
 
+static void on_pause(void *self, size_t bytes)
+{
+    (void)self, (void)bytes;
+    if (t.in_pause) t.in_pause();
+}
+
+static ssize_t count_write(void *self, int fd, const void *bytes, size_t len, uint64_t offset)
+{
+    t.writes++;
+    errno = ENOSPC;
+    return t.is_disk_full ? -1 : dsdn_io_system.pwrite(self, fd, bytes, len, offset);
+}
+
+__typeof__(dsdn_verify) __real_dsdn_verify, __wrap_dsdn_verify;
+bool __wrap_dsdn_verify(struct dsdn_key_cache *cache, const uint8_t key[32], const uint8_t digest[32],
+                        const uint8_t signature[64])
+{
+    t.verified_alone++;
+    return __real_dsdn_verify(cache, key, digest, signature);
+}
+
 static int open_pool(void)
 {
     struct dsdn_pool_report report;
-    const struct dsdn_pool_options options = {.io = &dsdn_io_system,
+    const struct dsdn_pool_options options = {.io = &t.io,
                                               .path = t.journal.text,
                                               .catalogue = l->catalogue,
                                               .genesis = l->genesis.hash,
-                                              .bundles_max = ROOM,
+                                              .bundles_max = t.room,
                                               .ended = on_ended};
     const struct dsdn_pool_policy policy = {.priority_keys = {t.keys[APP].public_key, 32},
                                             .batch_fuel = BUDGET,
                                             .spill_dir = t.spills.text,
-                                            .spill_bundles = SPILL};
+                                            .spill_bundles = SPILL,
+                                            .pause = on_pause};
     dsdn_pool_close(t.pool);
     log_must(l, dsdn_pool_open(&options, &t.pool, &report, &l->error));
     return dsdn_pool_serve_ledger(t.pool, &policy, &l->error);
@@ -70,6 +103,9 @@ static int set_up(void **state)
     t.journal = sub(&t.dir, "pool");
     t.spills = sub(&t.dir, "published");
     t.events_max = 10000;
+    t.room = ROOM;
+    t.io = dsdn_io_system;
+    t.io.pwrite = count_write;
     for (int key = 0; key < KEYS; key++) t.keys[key] = key_of((uint8_t)key);
     open_log();
     return open_pool();
@@ -85,16 +121,28 @@ static int tear_down(void **state)
     return 0;
 }
 
-static enum dsdn_pool_answer offer(int key, uint64_t nonce, uint64_t valid_until)
+static void sign(int key, uint64_t nonce, uint64_t valid_until, uint8_t bytes[SENT_LEN])
 {
-    uint8_t id[32];
-    size_t used;
     log_bundle(l, DSDN_BUNDLE_POOL, &t.keys[key], nonce, valid_until);
     log_event_raw(l, DSDN_TYPE_ATOMIC, 1, "", 1);
     log_end(l);
     log_prepare(l);
     log_begin(l);
-    return dsdn_pool_offer(t.pool, l->engine, 0, l->batch + DSDN_BATCH_FIXED_LEN, SENT_LEN, &used, id, NULL);
+    memcpy(bytes, l->batch + DSDN_BATCH_FIXED_LEN, SENT_LEN);
+}
+
+static enum dsdn_pool_answer offer_bytes(const uint8_t bytes[SENT_LEN], uint64_t now_ms)
+{
+    uint8_t id[32];
+    size_t used;
+    return dsdn_pool_offer(t.pool, l->engine, now_ms, bytes, SENT_LEN, &used, id, NULL);
+}
+
+static enum dsdn_pool_answer offer(int key, uint64_t nonce, uint64_t valid_until)
+{
+    uint8_t bytes[SENT_LEN];
+    sign(key, nonce, valid_until, bytes);
+    return offer_bytes(bytes, 0);
 }
 
 static void submit(int key, int cnt, uint64_t fuel)
@@ -386,6 +434,154 @@ static void a_damaged_file_is_reported(void **state)
     assert_int_equal(open_pool(), DSDN_E_CHECKSUM);
 }
 
+static void what_is_final_ends_at_once_and_is_never_spilled(void **state)
+{
+    (void)state;
+    dsdn_pool_set_final(t.pool, 1);
+    submit(APP, 2 * SPILL, 1);
+    publish();
+    assert_int_equal(t.ends[DSDN_POOL_CONFIRMED], 2 * SPILL);
+    assert_int_equal(rmdir(t.spills.text), 0);
+    submit(APP, 1, 1);
+    publish();
+    assert_int_equal(t.ends[DSDN_POOL_CONFIRMED], 2 * SPILL);
+    assert_int_equal(dsdn_pool_highest_nonce(t.pool, t.keys[APP].public_key), 2 * SPILL + 1);
+}
+
+/* ---- groups ---- */
+
+/* Each round has copies of one transaction with other signatures, and damage in other places. */
+static void a_group_gives_each_signature_its_own_verdict(void **state)
+{
+    enum { AT_SIGNATURE = DSDN_BUNDLE_LEN - DSDN_SIGNATURE_LEN };
+    uint8_t sent[DSDN_POOL_GROUP][SENT_LEN];
+    struct dsdn_bundle group[DSDN_POOL_GROUP];
+    (void)state;
+    for (uint32_t round = 0; round < 6; round++) {
+        const uint32_t cnt = DSDN_POOL_GROUP - round;
+        for (uint32_t i = 0; i < cnt; i++) {
+            const uint8_t *at = sent[i];
+            sign((int)(i / 3), 1 + round, 0, sent[i]);
+            if (i % 3 != 1) sent[i][AT_SIGNATURE + (11 * round + i) % DSDN_SIGNATURE_LEN] ^= (uint8_t)(1 << i % 8);
+            log_must(l, dsdn_bundle_next(at, &at, at + SENT_LEN, &group[i], &l->error));
+        }
+        t.verified_alone = 0;
+        dsdn_pool_verify_ahead(t.pool, l->engine, 0, group, cnt);
+        for (uint32_t i = 0; i < cnt; i++) {
+            const enum dsdn_pool_answer answers[] = {DSDN_POOL_BAD_SIGNATURE, DSDN_POOL_ACCEPTED, DSDN_POOL_KNOWN};
+            assert_int_equal(offer_bytes(sent[i], 0), answers[i % 3]);
+        }
+        assert_int_equal(t.verified_alone, 0);
+    }
+}
+
+/* What a process that starts after a kill would find. */
+static uint64_t written(void)
+{
+    struct stat file;
+    assert_int_equal(stat(t.journal.text, &file), 0);
+    return ((uint64_t)file.st_size - DSDN_JOURNAL_HEADER_LEN) / (DSDN_JOURNAL_RECORD_LEN + SENT_LEN);
+}
+
+static void a_sync_writes_once_and_fails_until_all_is_written(void **state)
+{
+    (void)state;
+    t.writes = 0;
+    submit(APP, 20, 1);
+    log_must(l, dsdn_pool_sync(t.pool, &l->error));
+    assert_int_equal(t.writes, 1);
+    assert_int_equal(written(), 20);
+
+    t.is_disk_full = true;
+    submit(APP, 2, 1);
+    for (int i = 0; i < 2; i++) assert_int_equal(dsdn_pool_sync(t.pool, NULL), DSDN_E_NO_SPACE);
+    assert_int_equal(offer(1, 1, 0), DSDN_POOL_UNAVAILABLE);
+    t.is_disk_full = false;
+    assert_int_equal(offer(1, 1, 0), DSDN_POOL_ACCEPTED);
+    log_must(l, dsdn_pool_sync(t.pool, &l->error));
+    assert_int_equal(written(), 23);
+    log_must(l, open_pool());
+    assert_int_equal(strlen(publish()), 23);
+}
+
+/* ---- pauses ---- */
+
+static void offer_late_ones(void)
+{
+    while (t.late_cnt) assert_int_equal(offer_bytes(t.late[--t.late_cnt], 0), DSDN_POOL_ACCEPTED);
+    log_must(l, dsdn_pool_sync(t.pool, &l->error));
+}
+
+static void what_arrives_in_a_pause_waits_for_the_next_batch(void **state)
+{
+    (void)state;
+    for (uint64_t nonce = 2; nonce <= 6; nonce += 2) assert_int_equal(offer(APP, nonce, 0), DSDN_POOL_ACCEPTED);
+    submit(1, 1, 1);
+    for (uint64_t nonce = 1; nonce <= 7; nonce += 2) sign(APP, nonce, 0, t.late[t.late_cnt++]);
+    t.in_pause = offer_late_ones;
+    assert_string_equal(publish(), "AAAB");
+    assert_string_equal(publish(), "AAAA");
+    all_end_once(8);
+}
+
+static void offer_a_replacement(void)
+{
+    t.in_pause = NULL;
+    assert_int_equal(offer_bytes(t.late[0], UINT64_MAX), DSDN_POOL_NONCE_TAKEN);
+}
+
+static void a_candidate_that_expires_in_a_pause_stays(void **state)
+{
+    (void)state;
+    assert_int_equal(offer(APP, 1, UINT64_MAX - 1), DSDN_POOL_ACCEPTED);
+    sign(APP, 1, 0, t.late[0]);
+    t.in_pause = offer_a_replacement;
+    assert_string_equal(publish(), "A");
+    assert_null(t.in_pause);
+}
+
+/* The journal has these records, but the pool does not look at their signatures again. */
+static void append_to_journal(uint32_t cnt, uint32_t repeats)
+{
+    struct dsdn_journal *journal;
+    uint8_t bytes[SENT_LEN];
+    uint64_t cut;
+    bool created;
+    const struct dsdn_journal_options options = {.io = &t.io,
+                                                 .path = t.journal.text,
+                                                 .kind = DSDN_JOURNAL_POOL,
+                                                 .genesis = l->genesis.hash,
+                                                 .payload_max = SENT_LEN};
+    sign(1, 1, 0, bytes);
+    log_must(l, dsdn_journal_open(&options, &journal, &created, &cut, &l->error));
+    dsdn_journal_gather(journal);
+    for (uint32_t i = 0; i < cnt * repeats; i++) {
+        dsdn_store64(bytes + DSDN_BUNDLE_AT_NONCE, 1 + i % cnt);
+        log_must(l, dsdn_journal_append(journal, &(struct dsdn_view){bytes, SENT_LEN}, 1, &l->error));
+    }
+    dsdn_journal_close(journal);
+}
+
+static void what_arrives_during_a_rewrite_is_in_the_new_journal(void **state)
+{
+    enum { LIVE = 9000 }; /* more than a piece */
+    struct dsdn_pool_stats stats;
+    (void)state;
+    dsdn_pool_close(t.pool);
+    t.pool = NULL;
+    t.room = 2 * LIVE;
+    append_to_journal(LIVE, 9);
+    log_must(l, open_pool());
+    sign(APP, 1, 0, t.late[t.late_cnt++]);
+    t.in_pause = offer_late_ones;
+    follow();
+    assert_int_equal(t.late_cnt, 0);
+    assert_int_equal(written(), LIVE + 1);
+    log_must(l, open_pool());
+    dsdn_pool_stats(t.pool, &stats);
+    assert_int_equal(stats.waiting, LIVE + 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -407,6 +603,12 @@ int main(void)
         TEST(what_is_rolled_back_is_published_again_in_its_order),
         TEST(a_rollback_of_more_than_a_batch_keeps_its_order_too),
         TEST(a_damaged_file_is_reported),
+        TEST(what_is_final_ends_at_once_and_is_never_spilled),
+        TEST(a_group_gives_each_signature_its_own_verdict),
+        TEST(a_sync_writes_once_and_fails_until_all_is_written),
+        TEST(what_arrives_in_a_pause_waits_for_the_next_batch),
+        TEST(a_candidate_that_expires_in_a_pause_stays),
+        TEST(what_arrives_during_a_rewrite_is_in_the_new_journal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

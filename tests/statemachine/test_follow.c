@@ -1,4 +1,5 @@
 /* The follower, story by story: the cases of protocol.md, section 15, that it has to survive. */
+#include "statemachine/follow_owner.h"
 #include "tests/support/follow_one.h"
 
 #include <sodium.h>
@@ -143,6 +144,44 @@ static void test_refusals(void **state)
     refused((struct net_batch){.lie_ms = 1, .time_ms = 618005}, DSDN_E_TIME, "the header at height 103 has 618000");
     refused((struct net_batch){.pool = 2, .bad_bundle = true}, DSDN_E_SIGNATURE, "bundle's signature");
     refused((struct net_batch){.origin = 101}, DSDN_E_TIME, "decreases");
+}
+
+static bool is_own_batch(void *node, uint64_t sequence, const uint8_t hash[32])
+{
+    (void)sequence;
+    uint8_t own[32];
+    dsdn_batch_hash(((const struct net_node *)node)->bytes, own);
+    return dsdn_equal32(hash, own);
+}
+
+static void go_on(void *self, size_t bytes)
+{
+    (void)self, (void)bytes;
+}
+
+static void run_here(void *self, void (*step)(void *argument), void *argument)
+{
+    (void)self;
+    step(argument);
+}
+
+/* A forged bundle shows which of two rivals is checked. */
+static void test_an_owner_answers_only_for_its_own_batch(void **state)
+{
+    static const struct dsdn_follow_owner owner = {is_own_batch, go_on, run_here};
+    (void)state;
+    begin(NULL);
+    const int tip = chain_of(GENESIS, 101, 103);
+    const int rival = net_make(&net, &(struct net_batch){.parent = tip, .origin = 103, .pool = 1, .bad_bundle = true, .invalid = true});
+    const int own = net_make(&net, &(struct net_batch){.parent = tip, .origin = 103, .pool = 2, .bad_bundle = true, .invalid = true});
+    net_block(&net, 104);
+    net_post(&net, rival, false);
+    net_post(&net, own, false);
+    dsdn_follow_set_owner(fol.f, &owner, &net.nodes[own]);
+    fol_read(&fol, 104);
+    assert_int_equal(status_now().refused, 1);
+    assert_true(is_own_batch(&net.nodes[own], 0, dsdn_head(dsdn_engine_state(dsdn_follow_engine(fol.f)))->batch_hash));
+    end();
 }
 
 /* ---- origins ---- */
@@ -454,6 +493,7 @@ int main(void)
         cmocka_unit_test(test_an_ordinary_day),
         cmocka_unit_test(test_wrong_calls),
         cmocka_unit_test(test_refusals),
+        cmocka_unit_test(test_an_owner_answers_only_for_its_own_batch),
         cmocka_unit_test(test_frozen_origin),
         cmocka_unit_test(test_future_origin),
         cmocka_unit_test(test_rollback_beyond_a_checkpoint),

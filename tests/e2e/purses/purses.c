@@ -40,4 +40,23 @@ static dsdn_outcome purses_reduce_spun(struct dsdn_context *c, const struct purs
 static const struct dsdn_balance balances[] = {DSDN_BALANCE(purse, coins), {0}};
 static const struct dsdn_bookkeeping books = {.unit = "coins", .balances = balances};
 
-DSDN_DEFINE_CATALOGUE(.version = DSDN_RULES(1), .strict_since = DSDN_RULES(1), .bookkeeping = &books);
+#ifdef WITH_INVARIANT
+static bool keeps_all_coins(const struct dsdn_state *s, const struct dsdn_ev_genesis_declared *genesis, char *detail,
+                            size_t cap)
+{
+    const struct dsdn_table *purses = &s->tables[purses_TABLE_purse];
+    uint64_t coins = 0;
+    (void)genesis, (void)detail, (void)cap;
+    for (uint32_t row = 0; row < purses->row_end; row++)
+        if (dsdn_table_live(purses, row)) coins += purses_purse_at(s, row)->coins;
+    return coins == (uint64_t)purses->live_cnt * FIRST_COINS;
+}
+
+static const struct dsdn_invariant invariants[] = {{"supply", "no coin is lost", keeps_all_coins}, {0}};
+#define INVARIANTS invariants
+#else
+#define INVARIANTS NULL
+#endif
+
+DSDN_DEFINE_CATALOGUE(.version = DSDN_RULES(1), .strict_since = DSDN_RULES(1), .bookkeeping = &books,
+                      .invariants = INVARIANTS);
