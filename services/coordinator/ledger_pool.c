@@ -6,6 +6,7 @@
 #include "services/coordinator/parameters.h"
 #include "sinks/exec/ledger/fuel.h"
 #include "sinks/publish/pool_ledger.h"
+#include "statemachine/final.h"
 #include "statemachine/rules.h"
 
 #include <stdlib.h>
@@ -96,6 +97,7 @@ int ledger_pool_turn(struct coordinator *c, struct dsdn_error *error)
 {
     struct ledger_pool *p = &c->ledger->pool;
     const bool runs_out = p->limit_utia && 100 * spent_utia(p) / p->limit_utia >= WARNING_PERCENT;
+    dsdn_pool_set_final(c->pool, dsdn_follow_final(c->follow));
     if (!runs_out)
         dsdn_trouble_off(c->lines, &p->running_out, "pool");
     else if (!p->running_out.on)

@@ -339,7 +339,7 @@ static void on_judged(void *self, struct dsdn_view bytes, const uint8_t id[32], 
                       const struct dsdn_error *why)
 {
     struct waiting_request *s = self;
-    struct refusal refusal = {dsdn_pool_answer_name(answer), why->message,
+    struct refusal refusal = {intake_answer_name(answer), why->message,
                               answer == DSDN_POOL_NONCE_USED || answer == DSDN_POOL_NONCE_TAKEN || answer == DSDN_POOL_EXPIRED};
     const uint8_t *end = bytes.bytes;
     struct dsdn_bundle bundle;
@@ -350,6 +350,14 @@ static void on_judged(void *self, struct dsdn_view bytes, const uint8_t id[32], 
     else
         write_refusal(&s->lines, id, &s->judged_cnt, refusal);
     s->judged_cnt++;
+}
+
+static bool has_outcome(void *self, const uint8_t id[32])
+{
+    const struct waiting_request *s = self;
+    const struct outcomes_view v = outcomes_view(s->coordinator->ledger->outcomes);
+    struct outcome_row row;
+    return outcomes_find(&v, id, &row);
 }
 
 static struct waiting_request *find_open(const struct waiting_request *s)
@@ -485,6 +493,9 @@ void ledger_serve_transactions(void *self, struct dsdn_request *r)
         continue_without_pool(r);
     } else {
         s->job = intake_submit(&c->serve.queue, (struct dsdn_view){r->body, r->body_len}, &listener, s);
-        if (!s->job) dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");
+        if (s->job)
+            intake_keep_order(s->job, has_outcome);
+        else
+            dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");
     }
 }

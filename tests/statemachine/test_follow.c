@@ -173,7 +173,7 @@ static void test_an_owner_answers_only_for_its_own_batch(void **state)
     begin(NULL);
     const int tip = chain_of(GENESIS, 101, 103);
     const int rival = net_make(&net, &(struct net_batch){.parent = tip, .origin = 103, .pool = 1, .bad_bundle = true, .invalid = true});
-    const int own = net_make(&net, &(struct net_batch){.parent = tip, .origin = 103, .pool = 2, .bad_bundle = true, .invalid = true});
+    const int own = net_make(&net, &(struct net_batch){.parent = tip, .origin = 103, .pool = 2, .bad_bundle = true});
     net_block(&net, 104);
     net_post(&net, rival, false);
     net_post(&net, own, false);
