@@ -10,7 +10,7 @@ needs wasi python3 jq
 # shellcheck source=tests/harsh/ledger.sh
 . "$root/tests/harsh/ledger.sh"
 purses=$root/tests/e2e/purses catalogue=purses.wasm
-succeeds clang "@$root/sdks/ledger/c/flags.txt" -I"$root/sdks/ledger/c" -I"$root" -I"$purses" "$purses/purses.c" -o $catalogue
+succeeds clang "@$root/sdks/ledger/c/flags.txt" -I"$root/sdks/ledger/c" -I"$root" -I"$purses" -DWITH_INVARIANT "$purses/purses.c" -o $catalogue
 
 open_purse() { # KEY ID OPTION...
     echo "{\"type\": \"Opened\", \"payload\": {\"id\": $2}}" | dsdn send - --key "$1.key" --timeout "$patience" "${@:3}"
@@ -36,6 +36,7 @@ truncate -s 1 days_ago # the sender's clock is a day slow
 LD_PRELOAD=$bin/days_ago.so ends 0 open_purse user 2
 client flood
 client oversize
+client large
 
 # ---- forced inclusion, with a server and without
 ends 0 force 3

@@ -81,6 +81,9 @@ def answers():
         assert joined.head["joined"] and list(joined) == first[:1]
         says(Response(signed(4), "timeout=0"), "pending")
         says(Response(signed(4), "timeout=1"), "pending")
+        passing = Response(signed(3, "rival") + signed(4) + signed(6), "timeout=0")
+        says(passing, "refused NONCE_TAKEN waits", "pending", "pending", "refused SKIPPED")
+        assert json.load(request(f"/nonce/{key.public_key}")) == {"nonce": 2, "pending": 5}
     lines = list(third)
     says(lines, "final", "final", "final")
     assert [line["id"] for line in lines] == [line["id"] for line in Response(signed(3) + signed(4) + signed(5))]

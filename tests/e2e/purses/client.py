@@ -1,4 +1,4 @@
-"""The senders of test_ledger_pool.sh.  Usage: client.py flood|oversize|pay URL"""
+"""The senders of test_ledger_pool.sh.  Usage: client.py flood|oversize|large|pay URL"""
 
 import json
 import sys
@@ -58,6 +58,19 @@ def oversize() -> None:
     sys.exit("one transaction may use more than a batch has")
 
 
+def large() -> None:
+    """A batch and a state for which the stream's message, the invariant and the root are made on another thread."""
+    ids = range(100, 9100)
+    changes = LEDGER.subscribe(cursor=call("/ledger")["cursor"])
+    opened = LEDGER.sign(key_of("app"), [{"type": "Opened", "payload": {"id": i}} for i in ids], nonce=3)
+    submit([opened])
+    while not (proved := call(f"/row/purse?key={ids[-1]}&proof=true"))["row"]:
+        assert proved["proof"], proved
+        time.sleep(0.005)
+    message = next(message for message in changes if message["events"])
+    assert len(message["events"]) == len(message["changes"]) == len(ids) and message["next"] <= proved["next"]
+
+
 def pay() -> None:
     """More than the pool keeps in memory.  Sending the first again is harmless."""
     key = key_of("app")
@@ -68,4 +81,4 @@ def pay() -> None:
     submit(payments[:1])
 
 
-{"flood": flood, "oversize": oversize, "pay": pay}[sys.argv[1]]()
+{"flood": flood, "oversize": oversize, "large": large, "pay": pay}[sys.argv[1]]()
