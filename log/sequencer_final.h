@@ -12,8 +12,12 @@ bool dsdn_sequencer_is_first(const struct dsdn_sequencer *s, uint64_t sequence);
 /* The header and the signature of an applied batch that is not settled, for dsdn_sequencer_restore. */
 struct dsdn_view dsdn_sequencer_header(const struct dsdn_sequencer *s, uint64_t sequence);
 
-/* The lowest height of the primary with a candidate that is not applied, or with a blob that may be read again.
- * DSDN_HEIGHT_NONE: the applied batches are all that is known. */
-uint64_t dsdn_sequencer_others_from(const struct dsdn_sequencer *s);
+/* What it knows beside the applied batches. */
+struct dsdn_sequencer_others {
+    uint64_t height;  /* the lowest of the primary with another candidate, or with a mark; DSDN_HEIGHT_NONE: none */
+    uint64_t invalid; /* the lowest sequence with a candidate that the state has refused; UINT64_MAX: none */
+};
+
+struct dsdn_sequencer_others dsdn_sequencer_others(const struct dsdn_sequencer *s);
 
 #endif

@@ -24,7 +24,8 @@ void dsdn_follow_checkpoint_for_restarts(struct dsdn_follow *f, uint64_t bytes);
 /* The number of batches in the newest final checkpoint that has at most `limit` of them; 0: there is none. */
 uint64_t dsdn_follow_restart_point(const struct dsdn_follow *f, uint64_t limit);
 
-/* Syncs, and saves that point, unless it is settled or saved already. */
+/* Syncs, and saves that point, unless it is settled or saved already.  While an invalid batch is not settled, an earlier
+ * point is saved. */
 int dsdn_follow_save_restart_point(struct dsdn_follow *f, uint64_t limit, struct dsdn_error *error);
 
 /* Whether the key is the sequencer's in the settled state or a later one. */

@@ -47,12 +47,12 @@ struct dsdn_view dsdn_sequencer_header(const struct dsdn_sequencer *s, uint64_t 
 
 struct search {
     const struct dsdn_sequencer *s;
-    uint64_t height;
+    struct dsdn_sequencer_others found;
 };
 
 static void lower_to(struct search *search, uint64_t height)
 {
-    if (height < search->height) search->height = height;
+    if (height < search->found.height) search->found.height = height;
 }
 
 static void visit_other(void *self, uint32_t node)
@@ -62,12 +62,15 @@ static void visit_other(void *self, uint32_t node)
     if (h->applied || node == dsdn_fork_choice_root(search->s->fork)) return;
     if (h->place.source == DSDN_SOURCE_PRIMARY) lower_to(search, h->place.height);
     lower_to(search, lowest_height(search->s, node));
+    const uint64_t sequence = sequence_of(search->s, node);
+    if (dsdn_fork_choice_validity(search->s->fork, node) == DSDN_INVALID && sequence < search->found.invalid)
+        search->found.invalid = sequence;
 }
 
-uint64_t dsdn_sequencer_others_from(const struct dsdn_sequencer *s)
+struct dsdn_sequencer_others dsdn_sequencer_others(const struct dsdn_sequencer *s)
 {
-    struct search search = {s, dsdn_sequencer_rescan_from(s, DSDN_SOURCE_PRIMARY)};
+    struct search search = {s, {dsdn_sequencer_rescan_from(s, DSDN_SOURCE_PRIMARY), UINT64_MAX}};
     lower_to(&search, s->sources[DSDN_SOURCE_PRIMARY].beside);
     dsdn_fork_choice_visit(s->fork, visit_other, &search);
-    return search.height;
+    return search.found;
 }

@@ -265,6 +265,10 @@ static int roll_back(struct dsdn_follow *f, const struct dsdn_action *a, struct 
 {
     struct dsdn_engine *engine = NULL;
     uint64_t from = dsdn_head(dsdn_engine_state(f->engine))->sequence;
+    if (a->sequence < f->restart_point) /* the headers that would judge a rival are not at hand */
+        return dsdn_fail_at(error, DSDN_E_CHAIN, f->dir, DSDN_NO_OFFSET,
+                            "batch %llu was saved as final, but another precedes it; delete the file `final` there to judge both again",
+                            (unsigned long long)a->sequence);
     int rc = dsdn_store_sync(f->store, error);
     if (!rc) rc = dsdn_follow_state_at(f, a->sequence, &engine, NULL, error);
     if (rc) return rc;

@@ -146,12 +146,12 @@ static void fill_point(const struct dsdn_follow *f, struct saved_point *p)
     for (uint32_t i = 0; i < p->seen_cnt; i++) places_of(p)[i] = f->seen[f->seen_first + i];
 }
 
-static int write_point(const struct dsdn_follow *f, uint64_t next, struct dsdn_error *error)
+static int write_point(const struct dsdn_follow *f, uint64_t next, uint64_t others_from, struct dsdn_error *error)
 {
     char path[FOLLOW_PATH + 64];
     struct saved_point head = {.first = f->root.next,
                                .next = next,
-                               .others_from = dsdn_sequencer_others_from(f->s),
+                               .others_from = others_from,
                                .cursor = f->settled_cursor};
     memcpy(head.magic, point_magic, sizeof point_magic);
     while (head.era_cnt < f->era_cnt && f->eras[head.era_cnt].next < next) head.era_cnt++;
@@ -168,13 +168,21 @@ static int write_point(const struct dsdn_follow *f, uint64_t next, struct dsdn_e
     return rc;
 }
 
-/* The sync records the settled point, so a restart never finds one that is older than the file's. */
+static bool is_progress(const struct dsdn_follow *f, uint64_t next)
+{
+    return next > f->root.next && next > f->restart_point;
+}
+
+/* An invalid batch may precede the winner, and only its parent's state can refuse it again.  So the point never passes one.
+ * The sync records the settled point, so a restart never finds one that is older than the file's. */
 int dsdn_follow_save_restart_point(struct dsdn_follow *f, uint64_t limit, struct dsdn_error *error)
 {
-    const uint64_t next = dsdn_follow_restart_point(f, limit);
-    if (next <= f->root.next || next <= f->restart_point) return DSDN_OK;
+    if (!is_progress(f, dsdn_follow_restart_point(f, limit))) return DSDN_OK;
+    const struct dsdn_sequencer_others others = dsdn_sequencer_others(f->s);
+    const uint64_t next = dsdn_follow_restart_point(f, others.invalid < limit ? others.invalid : limit);
+    if (!is_progress(f, next)) return DSDN_OK;
     int rc = dsdn_follow_sync(f, error);
-    if (!rc) rc = write_point(f, next, error);
+    if (!rc) rc = write_point(f, next, others.height, error);
     if (rc) return rc;
     f->restart_point = next;
     forget_older_checkpoints(f);

@@ -6,10 +6,12 @@
  * room; on a disk that fails and loses power.  All that they say on the way is held against the world
  * (follow_watch.h).  All must end with the same head, the same root, the same settled batches and a log that
  * replays to that root.  DSDN_SEEDS=n plays n worlds; DSDN_SEED=k plays only that one. */
+#include "tests/support/follow_no_quorum.h"
 #include "tests/support/follow_watch.h"
 #include "tests/support/io_fault.h"
 #include "tests/support/random.h"
 
+#include "statemachine/final.h"
 #include "tests/support/stamp.h"
 
 static uint64_t state;
@@ -32,6 +34,7 @@ struct world {
     int off_cnt;
     uint64_t last;
     bool taken_over;
+    bool is_bare; /* it has no quorum, and so no certificates */
 };
 
 static int make(struct world *w, int parent, uint64_t now)
@@ -81,9 +84,9 @@ static int make(struct world *w, int parent, uint64_t now)
 
 static void post(struct world *w, int node)
 {
-    bool certified = one_in(6);
+    bool certified = one_in(6) && !w->is_bare;
     net_post(&w->net, node, certified);
-    if (one_in(6) && w->off_cnt < 64) w->off[w->off_cnt++] = node;
+    if (one_in(6) && !w->is_bare && w->off_cnt < 64) w->off[w->off_cnt++] = node;
 }
 
 static void make_world(struct world *w)
@@ -94,6 +97,7 @@ static void make_world(struct world *w)
     w->off_cnt = 0;
     w->taken_over = false;
     struct fol live; /* the publisher goes on from where its own follower stands */
+    net_amend = w->is_bare ? net_has_no_quorum : NULL;
     net_open(n, true, NULL);
     fol_open(&live, n);
     for (uint64_t h = START + 1; h <= START + length && n->node_cnt < NODES_MAX - 20; h++) {
@@ -113,8 +117,8 @@ static void make_world(struct world *w)
             else
                 net_direct(n, user, nonce, 1 + (uint32_t)rnd(3));
         }
-        while (late_cnt && one_in(3)) net_post(n, late[--late_cnt], one_in(2));
-        if (h == takeover) {
+        while (late_cnt && one_in(3)) net_post(n, late[--late_cnt], one_in(2) && !w->is_bare);
+        if (h == takeover && !w->is_bare) {
             int node = net_make(
                 n, &(struct net_batch){.parent = tip, .origin = h - 1, .takeover = n->next.public_key});
             net_post(n, node, true);
@@ -138,7 +142,7 @@ static void make_world(struct world *w)
                 tip = node;
         }
     }
-    while (late_cnt) net_post(n, late[--late_cnt], one_in(2));
+    while (late_cnt) net_post(n, late[--late_cnt], one_in(2) && !w->is_bare);
     w->last = n->now + WINDOW + 4;
     fol_close(&live);
 }
@@ -361,9 +365,71 @@ static void test_followers_agree(void **unused)
     for (int i = 0; i < 7; i++) assert_true(totals[i] > seeds); /* the worlds are not dull */
 }
 
+/* ---- without a quorum ---- */
+
+static bool has_evidence[NODES_MAX]; /* by sequence */
+
+static void watch_and_note(struct fol *f, const struct dsdn_follow_event *e)
+{
+    watch_event(f, e);
+    if (e->kind == DSDN_FOLLOW_EVIDENCE && e->evidence == DSDN_EVIDENCE_EQUIVOCATION) has_evidence[e->sequence] = true;
+}
+
+/* Whatever it calls final is in the log that `first` has at the end.  Returns how often it restarted after the settled point. */
+static uint64_t read_with_restart_points(struct world *w, struct fol *f, const struct fol *first)
+{
+    uint64_t late_starts = 0;
+    for (uint64_t want; (want = dsdn_follow_want(f->f)) <= w->last;) {
+        need(fol_feed(f, want));
+        const uint64_t final = dsdn_follow_final(f->f);
+        assert_true(final >= f->settled && final <= f->next && final <= first->next);
+        assert_memory_equal(f->chain, first->chain, final * sizeof *f->chain);
+        if (one_in(3)) need(dsdn_follow_save_restart_point(f->f, final - rnd(2), &error));
+        if (!one_in(8)) continue;
+        fol_restart(f);
+        late_starts += f->next > f->settled;
+    }
+    return late_starts;
+}
+
+static void test_final_batches_stay(void **unused)
+{
+    static struct world w = {.is_bare = true};
+    const char *text = getenv("DSDN_SEEDS");
+    const uint64_t seeds = text ? strtoull(text, NULL, 10) : USUAL_WORLDS;
+    uint64_t late_starts = 0;
+    (void)unused;
+    for (playing = 1; playing <= seeds; playing += test_stride()) {
+        struct fol first, f;
+        bool evidence_of_first[NODES_MAX];
+        state = playing * 0x9e3779b97f4a7c15u | 1;
+        make_world(&w);
+        memset(has_evidence, 0, sizeof has_evidence);
+        fol_open(&first, &w.net);
+        first.watch = watch_and_note;
+        fol_read(&first, w.last);
+        memcpy(evidence_of_first, has_evidence, sizeof has_evidence);
+        for (int is_cramped = 0; is_cramped < 2; is_cramped++) {
+            memset(has_evidence, 0, sizeof has_evidence);
+            fol_open(&f, &w.net);
+            f.watch = watch_and_note;
+            f.options.direct_bytes = is_cramped ? (1 + playing % 8) * sizeof(struct dsdn_direct) : 0;
+            fol_restart(&f);
+            late_starts += read_with_restart_points(&w, &f, &first);
+            assert_true(f.next == first.next && f.settled == first.settled);
+            if (f.next) fol_is_at(&f, first.chain[f.next - 1]);
+            if (!is_cramped) assert_memory_equal(has_evidence, evidence_of_first, sizeof has_evidence);
+            fol_close(&f);
+        }
+        fol_close(&first);
+        net_close(&w.net);
+    }
+    assert_true(late_starts > 0);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_followers_agree)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_final_batches_stay), cmocka_unit_test(test_followers_agree)};
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     if (failed) print_error("the last world was that of DSDN_SEED=%llu\n", (unsigned long long)playing);
     return failed;
