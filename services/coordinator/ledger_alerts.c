@@ -148,7 +148,8 @@ static int check(struct coordinator *c, const struct dsdn_engine *e, const struc
     struct dsdn_error why = DSDN_ERROR_INIT; /* `error` may be one that requests read */
     struct checking k = {&c->ledger->alerts.checks, e, genesis_for_invariants(c, e), batch, &why, DSDN_OK};
     const struct dsdn_invariant *first = dsdn_engine_rules(e)->invariants;
-    if (k.genesis && first && first->name && k.checks->at.checked_next != dsdn_head(dsdn_engine_state(e))->sequence)
+    if (k.genesis && first && first->name &&
+        k.checks->at.checked_next != dsdn_head(dsdn_engine_state(e))->sequence)
         ledger_hand_over_scan(c, run_checks, &k);
     else
         run_checks(&k);

@@ -62,7 +62,8 @@ static void store_message(void *storing)
     change_message_begin(&message, "batch", s->to);
     s->rc = change_message_write(&message, &index, s->e, s->batch, &s->why);
     if (!s->rc)
-        s->rc = change_files_add(s->files, s->from, s->to, &message, (struct dsdn_view){index.bytes, index.len}, &s->why);
+        s->rc = change_files_add(s->files, s->from, s->to, &message,
+                                 (struct dsdn_view){index.bytes, index.len}, &s->why);
     dsdn_buffer_free(&index);
     dsdn_text_free(&message);
 }
@@ -73,7 +74,8 @@ void ledger_changes_add(struct coordinator *c, const struct dsdn_engine *e, cons
     struct ledger_changes *changes = &c->ledger->changes;
     const struct change_cursor from =
         change_cursor_of(batch->batch.header.sequence, batch->batch.header.prev);
-    struct storing s = {&changes->files, from, cursor_at(dsdn_engine_state(e)), e, batch, DSDN_ERROR_INIT, DSDN_OK};
+    struct storing s = {&changes->files, from,   cursor_at(dsdn_engine_state(e)), e, batch,
+                        DSDN_ERROR_INIT, DSDN_OK};
     struct change_message kept;
     if (change_files_find(s.files, from, &kept) && change_cursor_equal(kept.to, s.to)) return;
     changes->writing = &from;

@@ -64,7 +64,8 @@ static void on_done(struct work_item *item)
     ((struct job *)item)->has_ended = true;
 }
 
-/* The first walk over some tables makes their indexes, which must not happen while another thread reads them. */
+/* The first walk over some tables makes their indexes, which must not happen while another thread reads them.
+ */
 static bool make_indexes(const struct dsdn_state *s)
 {
     struct dsdn_walk walk = {.scan = false};

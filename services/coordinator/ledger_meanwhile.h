@@ -3,15 +3,16 @@
  * A tick reads blocks and makes batches on the loop's thread.  It lets requests in at two kinds of places:
  *
  * - A pause serves the requests that wait.  Work that can be cut into slices pauses between them.
- * - A hand-over runs a step on another thread, and serves requests until it has ended.  It is for steps that only read
- *   the rows: roots, checkpoints, invariants and the stream's messages.
+ * - A hand-over runs a step on another thread, and serves requests until it has ended.  It is for steps that
+ * only read the rows: roots, checkpoints, invariants and the stream's messages.
  *
- * In both, the tick stands still, so the state is the one after a whole batch, and it does not change.  A request may
- * read it and add to the pool.  The order of a tick's own steps is the same as without them, and there is no lock.
- * A second thread for the whole follower would need a third copy of the state for requests to read.
+ * In both, the tick stands still, so the state is the one after a whole batch, and it does not change.  A
+ * request may read it and add to the pool.  The order of a tick's own steps is the same as without them, and
+ * there is no lock. A second thread for the whole follower would need a third copy of the state for requests
+ * to read.
  *
- * Neither happens for small amounts of work, before the first current state, after a failure, or in a tick that has
- * seen a rollback.  Requests then see the tick as one step. */
+ * Neither happens for small amounts of work, before the first current state, after a failure, or in a tick
+ * that has seen a rollback.  Requests then see the tick as one step. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_MEANWHILE_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_MEANWHILE_H
 
@@ -44,7 +45,8 @@ void ledger_hand_over(struct coordinator *c, void (*step)(void *argument), void 
 /* The same if the state is large, and otherwise a plain call. */
 void ledger_hand_over_scan(void *coordinator, void (*step)(void *argument), void *argument);
 
-/* For a request that needs the state's root.  True: its handler is called again when that takes little time. */
+/* For a request that needs the state's root.  True: its handler is called again when that takes little time.
+ */
 bool ledger_waits_for_root(struct coordinator *c, struct dsdn_request *r);
 
 #endif

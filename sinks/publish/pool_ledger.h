@@ -24,8 +24,8 @@ struct dsdn_pool_policy {
     uint64_t (*fuel_bound)(const struct dsdn_prepared *transaction);
     const char *spill_dir;  /* for published transactions that are not final; outlives the pool */
     uint32_t spill_bundles; /* so many of them make a file; 0: DSDN_POOL_SPILL_BUNDLES */
-    /* Long work calls this with the bytes of the transactions that it has handled since the last call.  It may offer
-     * transactions, sync the pool and read it.  May be NULL. */
+    /* Long work calls this with the bytes of the transactions that it has handled since the last call.  It
+     * may offer transactions, sync the pool and read it.  May be NULL. */
     void (*pause)(void *self, size_t bytes);
     /* Stands for `ended` of the pool's options, for transactions that end together.  May be NULL. */
     void (*ended)(void *self, const struct dsdn_pool_end *ends, uint32_t cnt);
@@ -40,8 +40,8 @@ bool dsdn_pool_has_priority(const struct dsdn_pool *pool, const uint8_t author[3
 /* A nonce that none of the key's transactions in the pool exceeds; 0 if there are none. */
 uint64_t dsdn_pool_highest_nonce(const struct dsdn_pool *pool, const uint8_t author[32]);
 
-/* Verifies up to DSDN_POOL_GROUP transactions that are about to be offered, several times as fast as dsdn_pool_offer
- * would.  It leaves out those that will be refused or known without that. */
+/* Verifies up to DSDN_POOL_GROUP transactions that are about to be offered, several times as fast as
+ * dsdn_pool_offer would.  It leaves out those that will be refused or known without that. */
 void dsdn_pool_verify_ahead(struct dsdn_pool *pool, const struct dsdn_engine *e, uint64_t now_ms,
                             const struct dsdn_bundle *bundles, uint32_t cnt);
 

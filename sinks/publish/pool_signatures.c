@@ -1,8 +1,8 @@
 /* pool_signatures.c: verifies the signatures of transactions in groups, before they are offered one by one.
  *
- * dsdn_verify_many is what audits use, and it gives each signature its own verdict.  So the size and the members of a
- * group change only the speed.  The latest verdicts are kept under the signed message, which covers the author, and
- * the signature.  A transaction without one is verified alone. */
+ * dsdn_verify_many is what audits use, and it gives each signature its own verdict.  So the size and the
+ * members of a group change only the speed.  The latest verdicts are kept under the signed message, which
+ * covers the author, and the signature.  A transaction without one is verified alone. */
 #include "sinks/publish/pool_ledger_private.h"
 
 #include "log/hash.h"

@@ -1,6 +1,6 @@
 /* link: --wrap=dsdn_verify */
-/* A ledger's pool: shares of a batch, groups, pauses, and published transactions on disk.  Each test says how much
- * fuel a key's transactions use. */
+/* A ledger's pool: shares of a batch, groups, pauses, and published transactions on disk.  Each test says how
+ * much fuel a key's transactions use. */
 #include "tests/support/engine_util.h"
 
 #include "sinks/publish/journal.h"
@@ -462,13 +462,15 @@ static void a_group_gives_each_signature_its_own_verdict(void **state)
         for (uint32_t i = 0; i < cnt; i++) {
             const uint8_t *at = sent[i];
             sign((int)(i / 3), 1 + round, 0, sent[i]);
-            if (i % 3 != 1) sent[i][AT_SIGNATURE + (11 * round + i) % DSDN_SIGNATURE_LEN] ^= (uint8_t)(1 << i % 8);
+            if (i % 3 != 1)
+                sent[i][AT_SIGNATURE + (11 * round + i) % DSDN_SIGNATURE_LEN] ^= (uint8_t)(1 << i % 8);
             log_must(l, dsdn_bundle_next(at, &at, at + SENT_LEN, &group[i], &l->error));
         }
         t.verified_alone = 0;
         dsdn_pool_verify_ahead(t.pool, l->engine, 0, group, cnt);
         for (uint32_t i = 0; i < cnt; i++) {
-            const enum dsdn_pool_answer answers[] = {DSDN_POOL_BAD_SIGNATURE, DSDN_POOL_ACCEPTED, DSDN_POOL_KNOWN};
+            const enum dsdn_pool_answer answers[] = {DSDN_POOL_BAD_SIGNATURE, DSDN_POOL_ACCEPTED,
+                                                     DSDN_POOL_KNOWN};
             assert_int_equal(offer_bytes(sent[i], 0), answers[i % 3]);
         }
         assert_int_equal(t.verified_alone, 0);
@@ -515,7 +517,8 @@ static void offer_late_ones(void)
 static void what_arrives_in_a_pause_waits_for_the_next_batch(void **state)
 {
     (void)state;
-    for (uint64_t nonce = 2; nonce <= 6; nonce += 2) assert_int_equal(offer(APP, nonce, 0), DSDN_POOL_ACCEPTED);
+    for (uint64_t nonce = 2; nonce <= 6; nonce += 2)
+        assert_int_equal(offer(APP, nonce, 0), DSDN_POOL_ACCEPTED);
     submit(1, 1, 1);
     for (uint64_t nonce = 1; nonce <= 7; nonce += 2) sign(APP, nonce, 0, t.late[t.late_cnt++]);
     t.in_pause = offer_late_ones;

@@ -41,8 +41,8 @@ static const struct dsdn_balance balances[] = {DSDN_BALANCE(purse, coins), {0}};
 static const struct dsdn_bookkeeping books = {.unit = "coins", .balances = balances};
 
 #ifdef WITH_INVARIANT
-static bool keeps_all_coins(const struct dsdn_state *s, const struct dsdn_ev_genesis_declared *genesis, char *detail,
-                            size_t cap)
+static bool keeps_all_coins(const struct dsdn_state *s, const struct dsdn_ev_genesis_declared *genesis,
+                            char *detail, size_t cap)
 {
     const struct dsdn_table *purses = &s->tables[purses_TABLE_purse];
     uint64_t coins = 0;
