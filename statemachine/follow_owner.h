@@ -9,8 +9,8 @@ struct dsdn_follow_owner {
     /* Whether the owner has made the batch with this hash, and has verified the signatures of its pool
      * bundles.  The follower still checks the batch's own signature, its body hash and its other bundles. */
     bool (*has_verified)(void *self, uint64_t sequence, const uint8_t hash[32]);
-    /* Called before a blob of so many bytes is taken.  The owner may read the state and the follower's
-     * status. */
+    /* Called before a blob of so many bytes is taken, and before its batch is applied.  The owner may read
+     * the state and the follower's status. */
     void (*pause)(void *self, size_t bytes);
     /* Runs step(argument), on any thread, and returns when it has ended.  The step reads the rows and updates
      * their trees.  Meanwhile the owner may do what it may in a pause, except ask for a root or a proof. */

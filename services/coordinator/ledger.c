@@ -179,9 +179,9 @@ void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_p
     if (l->failure.code || ledger_history_note(&l->history, e, &l->failure)) return;
     if (outcomes_add(l->outcomes, e, batch, &l->failure)) return;
     if (c->pool) dsdn_pool_set_catalogue(c->pool, dsdn_engine_rules(e));
-    if (c->pool) dsdn_pool_applied(c->pool, e, batch);
     if (c->pool) ledger_pool_count(c, batch);
-    ledger_changes_add(c, e, batch);
+    ledger_changes_add(c, e, batch); /* requests may be served from here on */
+    if (c->pool) dsdn_pool_applied(c->pool, e, batch);
     ledger_keys_note(c, dsdn_engine_state(e));
     (void)ledger_alerts_batch(c, e, batch, &l->failure);
 }

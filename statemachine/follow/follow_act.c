@@ -220,6 +220,7 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
     if (!rc) rc = dsdn_follow_room(&f->applied, &f->applied_cap, f->applied_end, sizeof *f->applied, error);
     if (!rc) rc = dsdn_follow_era_room(f, error);
     if (!rc) rc = append(f, a, p, &known, error);
+    if (!rc && f->owner) f->owner->pause(f->owner_self, a->bytes.len);
     if (!rc) rc = dsdn_engine_apply(f->engine, p, error);
     if (rc) return rc;
     struct follow_applied *done = &f->applied[f->applied_end++];
