@@ -5,8 +5,8 @@
 
 #include "log/sequencer.h"
 
-/* Whether this applied batch has the first valid position among the children of its parent, whatever is read later.  Only a
- * quorum's certificate, or the loss of its parent, can then displace it. */
+/* Whether this applied batch has the first valid position among the children of its parent, whatever is read
+ * later.  Only a quorum's certificate, or the loss of its parent, can then displace it. */
 bool dsdn_sequencer_is_first(const struct dsdn_sequencer *s, uint64_t sequence);
 
 /* The header and the signature of an applied batch that is not settled, for dsdn_sequencer_restore. */
@@ -14,7 +14,7 @@ struct dsdn_view dsdn_sequencer_header(const struct dsdn_sequencer *s, uint64_t 
 
 /* What it knows beside the applied batches. */
 struct dsdn_sequencer_others {
-    uint64_t height;  /* the lowest of the primary with another candidate, or with a mark; DSDN_HEIGHT_NONE: none */
+    uint64_t height;  /* the lowest of the primary with another candidate or a mark; or DSDN_HEIGHT_NONE */
     uint64_t invalid; /* the lowest sequence with a candidate that the state has refused; UINT64_MAX: none */
 };
 

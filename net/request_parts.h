@@ -5,7 +5,8 @@
 #include "net/server.h"
 
 /* Calls `visit` with each name of the query, decoded and in order, until it returns false. */
-void dsdn_request_each_name(const struct dsdn_request *r, bool (*visit)(void *self, const char *name), void *self);
+void dsdn_request_each_name(const struct dsdn_request *r, bool (*visit)(void *self, const char *name),
+                            void *self);
 
 /* Frees the body, so that a request that stays open leaves the room to others. */
 void dsdn_request_drop_body(struct dsdn_request *r);

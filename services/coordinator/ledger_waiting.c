@@ -94,7 +94,8 @@ static void write_verdict(struct dsdn_text *t, const uint8_t id[32], const char 
 }
 
 /* False: the waiter has no answer yet. */
-static bool write_answer(struct waiting_request *s, const struct waiter *w, enum fate fate, const struct outcome_row *row)
+static bool write_answer(struct waiting_request *s, const struct waiter *w, enum fate fate,
+                         const struct outcome_row *row)
 {
     struct dsdn_text *t = &s->lines;
     const uint8_t *id = w->terms.id;
@@ -103,12 +104,14 @@ static bool write_answer(struct waiting_request *s, const struct waiter *w, enum
         ledger_write_outcome(s->coordinator, t, row);
         end_line(t);
     } else if (fate == FATE_NEVER_NONCE_USED) {
-        write_verdict(t, id, "never", "NONCE_USED", "another transaction has used its nonce, or a much higher one");
+        write_verdict(t, id, "never", "NONCE_USED",
+                      "another transaction has used its nonce, or a much higher one");
     } else if (fate == FATE_NEVER_EXPIRED) {
         write_verdict(t, id, "never", "EXPIRED", "it has expired before it took effect");
     } else if (fate == FATE_UNKNOWN) {
-        write_verdict(t, id, "unknown", "INDEX_INCOMPLETE",
-                      "it may have taken effect in a batch that this server does not have; ask another server");
+        write_verdict(
+            t, id, "unknown", "INDEX_INCOMPLETE",
+            "it may have taken effect in a batch that this server does not have; ask another server");
     } else {
         return false;
     }
@@ -118,8 +121,9 @@ static bool write_answer(struct waiting_request *s, const struct waiter *w, enum
 static void write_no_answer(struct waiting_request *s, const struct waiter *w, enum fate fate)
 {
     if (fate == FATE_REBUILDING) {
-        write_verdict(&s->lines, w->terms.id, "unknown", "INDEX_INCOMPLETE",
-                      "it may have taken effect in a batch that this server has not indexed yet; ask again later");
+        write_verdict(
+            &s->lines, w->terms.id, "unknown", "INDEX_INCOMPLETE",
+            "it may have taken effect in a batch that this server has not indexed yet; ask again later");
     } else {
         begin_line(&s->lines, w->terms.id, "pending");
         end_line(&s->lines);
@@ -132,7 +136,8 @@ struct refusal {
 };
 
 /* The index may be NULL. */
-static void write_refusal(struct dsdn_text *t, const uint8_t id[32], const uint64_t *index, struct refusal refusal)
+static void write_refusal(struct dsdn_text *t, const uint8_t id[32], const uint64_t *index,
+                          struct refusal refusal)
 {
     begin_line(t, id, "refused");
     if (index) dsdn_text_member_u64(t, "index", *index);
@@ -148,7 +153,8 @@ static struct refusal refusal_of_server(const struct coordinator *c)
     return (struct refusal){dsdn_publisher_state_name(state), dsdn_publisher_state_text(state), false};
 }
 
-static void begin_stamp(struct waiting_request *s, struct dsdn_text *t, const char *type, const struct outcomes_view *v)
+static void begin_stamp(struct waiting_request *s, struct dsdn_text *t, const char *type,
+                        const struct outcomes_view *v)
 {
     s->told_next = dsdn_head(v->state)->sequence;
     s->told_final = v->final;
@@ -185,7 +191,8 @@ static void wake(struct dsdn_request *r)
     dsdn_request_more(r);
 }
 
-/* The pool drops a transaction that crashes the rules, for example.  Its client learns the reason when it submits it again. */
+/* The pool drops a transaction that crashes the rules, for example.  Its client learns the reason when it
+ * submits it again. */
 static bool is_abandoned(const struct coordinator *c, const struct waiter *w)
 {
     const uint64_t now_ms = clock_time();
@@ -197,8 +204,8 @@ static bool is_abandoned(const struct coordinator *c, const struct waiter *w)
 }
 
 /* True: it has its last line. */
-static bool look_at(struct waiting_request *s, const struct outcomes_view *v, const struct waiter *w, uint64_t now_ms,
-                    bool takes_bundles)
+static bool look_at(struct waiting_request *s, const struct outcomes_view *v, const struct waiter *w,
+                    uint64_t now_ms, bool takes_bundles)
 {
     struct outcome_row row;
     const enum fate fate = outcomes_fate(v, &w->terms, &row);
@@ -224,7 +231,8 @@ static bool continue_pass(struct waiting_request *s, const struct outcomes_view 
             if (w->end_ms < s->wake_ms) s->wake_ms = w->end_ms;
             waiters[s->kept++] = *w;
         }
-        if (s->lines.len >= STEP_BYTES || (s->at % CLOCK_EVERY == 0 && clock_ticks() >= now_ms + STEP_MS)) return false;
+        if (s->lines.len >= STEP_BYTES || (s->at % CLOCK_EVERY == 0 && clock_ticks() >= now_ms + STEP_MS))
+            return false;
     }
     waiting_of(s)->waiter_cnt -= s->at - s->kept;
     s->waiters.len = s->kept * sizeof *waiters;
@@ -287,16 +295,16 @@ void ledger_waiting_turn(struct coordinator *c)
     struct ledger_waiting *all = &c->ledger->waiting;
     if (!all->open) return;
     const struct outcomes_view v = outcomes_view(c->ledger->outcomes);
-    const struct waiting_facts was = all->facts,
-                               is = {dsdn_head(v.state)->sequence,
-                                     v.included,
-                                     v.final,
-                                     c->host.log.rollbacks,
-                                     outcomes_are_complete(v.outcomes),
-                                     serve_takes_bundles(c),
-                                     ledger_staleness(c) != NULL};
-    if (is.next == was.next && is.included == was.included && is.final == was.final && is.rollbacks == was.rollbacks &&
-        is.is_indexed == was.is_indexed && is.takes_bundles == was.takes_bundles && is.is_stale == was.is_stale)
+    const struct waiting_facts was = all->facts, is = {dsdn_head(v.state)->sequence,
+                                                       v.included,
+                                                       v.final,
+                                                       c->host.log.rollbacks,
+                                                       outcomes_are_complete(v.outcomes),
+                                                       serve_takes_bundles(c),
+                                                       ledger_staleness(c) != NULL};
+    if (is.next == was.next && is.included == was.included && is.final == was.final &&
+        is.rollbacks == was.rollbacks && is.is_indexed == was.is_indexed &&
+        is.takes_bundles == was.takes_bundles && is.is_stale == was.is_stale)
         return;
     all->facts = is;
     for (const struct waiting_request *s = all->open; s; s = s->next) wake(s->request);
@@ -314,8 +322,10 @@ static bool add_waiter(struct waiting_request *s, const struct waiter *w, bool i
     return true;
 }
 
-/* Whatever the pool says, an answer from the log comes first.  `refusal` is NULL if the pool has the transaction. */
-static void judge(struct waiting_request *s, const struct dsdn_bundle *bundle, const uint8_t id[32], struct refusal *refusal)
+/* Whatever the pool says, an answer from the log comes first.  `refusal` is NULL if the pool has the
+ * transaction. */
+static void judge(struct waiting_request *s, const struct dsdn_bundle *bundle, const uint8_t id[32],
+                  struct refusal *refusal)
 {
     const struct outcomes_view v = outcomes_view(s->coordinator->ledger->outcomes);
     struct waiter w = {.terms = {.nonce = bundle->nonce, .valid_until = bundle->valid_until},
@@ -340,7 +350,8 @@ static void on_judged(void *self, struct dsdn_view bytes, const uint8_t id[32], 
 {
     struct waiting_request *s = self;
     struct refusal refusal = {intake_answer_name(answer), why->message,
-                              answer == DSDN_POOL_NONCE_USED || answer == DSDN_POOL_NONCE_TAKEN || answer == DSDN_POOL_EXPIRED};
+                              answer == DSDN_POOL_NONCE_USED || answer == DSDN_POOL_NONCE_TAKEN ||
+                                  answer == DSDN_POOL_EXPIRED};
     const uint8_t *end = bytes.bytes;
     struct dsdn_bundle bundle;
     s->has_accepted |= answer <= DSDN_POOL_KNOWN;
@@ -371,7 +382,8 @@ static struct waiting_request *find_open(const struct waiting_request *s)
 /* They are behind the place of the pass, so the response looks at them next. */
 static bool hand_over(struct waiting_request *s, struct waiting_request *open)
 {
-    if (s->waiters.len && dsdn_buffer_add(&open->waiters, s->waiters.bytes, s->waiters.len, NULL)) return false;
+    if (s->waiters.len && dsdn_buffer_add(&open->waiters, s->waiters.bytes, s->waiters.len, NULL))
+        return false;
     dsdn_buffer_free(&s->waiters);
     dsdn_request_more(open->request);
     return true;

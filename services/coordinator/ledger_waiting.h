@@ -1,11 +1,14 @@
-/* ledger_waiting.h: POST /transactions, the request that can be repeated for ever (docs/reference/ledger-api.md).
+/* ledger_waiting.h: POST /transactions, the request that can be repeated for ever
+ * (docs/reference/ledger-api.md).
  *
- * The transactions go to the pool like those of POST /bundles.  Each then gets a line with its fate (outcomes.h), at once if that
- * is known, and otherwise when the log has decided.  Until then it is a *waiter* of an open response.  A later request can hand
- * its waiters to that response, so that a client needs two connections however many calls it has.
+ * The transactions go to the pool like those of POST /bundles.  Each then gets a line with its fate
+ * (outcomes.h), at once if that is known, and otherwise when the log has decided.  Until then it is a
+ * *waiter* of an open response.  A later request can hand its waiters to that response, so that a client
+ * needs two connections however many calls it has.
  *
- * A response goes through its waiters whenever the log has moved, and makes the lines only as fast as the client reads them.  So
- * a slow client costs no more than its waiters, and one with many waiters does not hold up the others. */
+ * A response goes through its waiters whenever the log has moved, and makes the lines only as fast as the
+ * client reads them.  So a slow client costs no more than its waiters, and one with many waiters does not
+ * hold up the others. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_WAITING_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_WAITING_H
 

@@ -15,7 +15,7 @@
 
 enum { FORMAT = 1, CRC_LEN = 4, ROW_LEN = 24, COVERAGE_LEN = 84 };
 
-/* A transaction holds its changed pages in memory.  Each row can change and split a leaf and a few branches. */
+/* A transaction holds its changed pages in memory.  Each row can split a leaf and a few branches. */
 enum { TRANSACTION_ROWS = 4096, PAGES_A_ROW = 8, SPARE_PAGES = 256 };
 
 struct outcome_file {
@@ -56,7 +56,9 @@ static int step(MDB_cursor *cursor, MDB_val *key, MDB_val *value, MDB_cursor_op 
     if (rc) return rc;
     const size_t len = key->mv_size == sizeof coverage_key ? COVERAGE_LEN : ROW_LEN;
     const uint8_t *bytes = value->mv_data;
-    return value->mv_size == len + CRC_LEN && dsdn_load32(bytes + len) == crc_of(key, bytes, len) ? 0 : MDB_CORRUPTED;
+    return value->mv_size == len + CRC_LEN && dsdn_load32(bytes + len) == crc_of(key, bytes, len)
+               ? 0
+               : MDB_CORRUPTED;
 }
 
 static int search(MDB_cursor *cursor, const MDB_val *wanted, MDB_val *value)
@@ -73,7 +75,8 @@ static int search(MDB_cursor *cursor, const MDB_val *wanted, MDB_val *value)
     return mdb_cmp(txn, table, &key, wanted) < 0 ? MDB_NOTFOUND : MDB_CORRUPTED;
 }
 
-static int get(struct outcome_file *f, struct dsdn_view key, uint8_t *out, size_t len, struct dsdn_error *error)
+static int get(struct outcome_file *f, struct dsdn_view key, uint8_t *out, size_t len,
+               struct dsdn_error *error)
 {
     const MDB_val wanted = {key.len, (void *)(uintptr_t)key.bytes};
     MDB_txn *txn = NULL;
@@ -91,7 +94,8 @@ static int get(struct outcome_file *f, struct dsdn_view key, uint8_t *out, size_
     return rc ? fail_lmdb(f, rc, "read", error) : DSDN_OK;
 }
 
-int outcome_file_get(struct outcome_file *f, const uint8_t key[32], struct outcome_row *row, struct dsdn_error *error)
+int outcome_file_get(struct outcome_file *f, const uint8_t key[32], struct outcome_row *row,
+                     struct dsdn_error *error)
 {
     uint8_t value[ROW_LEN];
     const int rc = get(f, (struct dsdn_view){key, 32}, value, sizeof value, error);
@@ -126,7 +130,8 @@ static int map_with_room(struct outcome_file *f, size_t row_cnt)
     if (!rc) rc = mdb_env_stat(f->env, &stat);
     if (rc) return rc;
     pthread_mutex_lock(&f->map);
-    rc = mdb_env_set_mapsize(f->env, (info.me_last_pgno + SPARE_PAGES + PAGES_A_ROW * row_cnt) * stat.ms_psize);
+    rc = mdb_env_set_mapsize(f->env,
+                             (info.me_last_pgno + SPARE_PAGES + PAGES_A_ROW * row_cnt) * stat.ms_psize);
     f->unmapped = rc != 0;
     pthread_mutex_unlock(&f->map);
     return rc;
@@ -149,7 +154,8 @@ static int put_row(MDB_cursor *cursor, const struct outcome_row *row)
     return put(cursor, (struct dsdn_view){row->key, 32}, value, ROW_LEN);
 }
 
-static int put_coverage(const struct outcome_file *f, MDB_cursor *cursor, const struct outcome_coverage *coverage)
+static int put_coverage(const struct outcome_file *f, MDB_cursor *cursor,
+                        const struct outcome_coverage *coverage)
 {
     uint8_t value[COVERAGE_LEN + CRC_LEN];
     dsdn_store32(value, FORMAT);

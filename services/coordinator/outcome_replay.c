@@ -16,8 +16,8 @@ void outcome_floor_key(const uint8_t author[32], uint8_t key[32])
     dsdn_tagged("dsdn/outcomes/floor", author, 32, key);
 }
 
-static int add_bundle(struct outcome_rows *t, const struct dsdn_prepared *batch, uint32_t bundle, bool used_nonce,
-                      struct dsdn_error *error)
+static int add_bundle(struct outcome_rows *t, const struct dsdn_prepared *batch, uint32_t bundle,
+                      bool used_nonce, struct dsdn_error *error)
 {
     const struct dsdn_prepared_bundle *b = &batch->bundles[bundle];
     const dsdn_outcome *outcomes = batch->outcomes + b->first_op;
@@ -30,8 +30,8 @@ static int add_bundle(struct outcome_rows *t, const struct dsdn_prepared *batch,
     return outcome_rows_add(t, &row, error);
 }
 
-int outcome_rows_add_batch(struct outcome_rows *t, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
-                           struct dsdn_error *error)
+int outcome_rows_add_batch(struct outcome_rows *t, const struct dsdn_engine *e,
+                           const struct dsdn_prepared *batch, struct dsdn_error *error)
 {
     uint32_t use_cnt, next_use = 0;
     const struct dsdn_nonce_use *uses = dsdn_engine_nonce_uses(e, &use_cnt);
@@ -62,10 +62,12 @@ static int add_floors(struct outcome_rows *t, const struct dsdn_state *s, struct
     return rc;
 }
 
-int outcome_replay_begin(struct outcome_replay *r, struct dsdn_follow *follow, const struct dsdn_catalogue *catalogue,
-                         const char *log_dir, uint64_t from, bool floors, struct dsdn_error *error)
+int outcome_replay_begin(struct outcome_replay *r, struct dsdn_follow *follow,
+                         const struct dsdn_catalogue *catalogue, const char *log_dir, uint64_t from,
+                         bool floors, struct dsdn_error *error)
 {
-    const struct dsdn_engine_options engine = {.hash_seed = dsdn_follow_engine_options(follow).hash_seed, .changes = true};
+    const struct dsdn_engine_options engine = {.hash_seed = dsdn_follow_engine_options(follow).hash_seed,
+                                               .changes = true};
     const struct dsdn_checkpoint_options restore = {.engine = &engine, .verify = true};
     struct dsdn_store *store = dsdn_follow_store(follow);
     const struct dsdn_view genesis = dsdn_store_genesis(store);
@@ -84,13 +86,14 @@ int outcome_replay_begin(struct outcome_replay *r, struct dsdn_follow *follow, c
                         "the checkpoint at which the log begins cannot be restored");
 }
 
-int outcome_replay_step(struct outcome_replay *r, struct dsdn_follow *follow, const struct dsdn_catalogue *catalogue,
-                        struct dsdn_error *error)
+int outcome_replay_step(struct outcome_replay *r, struct dsdn_follow *follow,
+                        const struct dsdn_catalogue *catalogue, struct dsdn_error *error)
 {
     const uint64_t sequence = dsdn_head(dsdn_engine_state(r->engine))->sequence;
     struct dsdn_record record;
     int rc = dsdn_store_read(dsdn_follow_store(follow), sequence, &r->bytes, &record, error);
-    if (!rc) rc = dsdn_prepare(&r->batch, catalogue, dsdn_engine_seed(r->engine), record.batch, record.len, error);
+    if (!rc)
+        rc = dsdn_prepare(&r->batch, catalogue, dsdn_engine_seed(r->engine), record.batch, record.len, error);
     if (!rc) rc = dsdn_engine_judge(r->engine, &r->batch, &dsdn_certificate_verified, error);
     if (!rc) rc = dsdn_engine_apply(r->engine, &r->batch, error);
     return rc || sequence < r->from ? rc : outcome_rows_add_batch(&r->rows, r->engine, &r->batch, error);

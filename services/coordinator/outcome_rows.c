@@ -45,7 +45,8 @@ static int grow(struct outcome_rows *t, struct dsdn_error *error)
     struct outcome_row *rows = cap <= CAP_MAX ? realloc(t->rows, cap * sizeof *rows) : NULL;
     if (rows) t->rows = rows;
     uint32_t *slots = rows ? realloc(t->slots, 2 * cap * sizeof *slots) : NULL;
-    if (!slots) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the outcomes of %u transactions", t->cnt);
+    if (!slots)
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the outcomes of %u transactions", t->cnt);
     t->slots = slots;
     t->cap = (uint32_t)cap;
     randombytes_buf(&t->seed, sizeof t->seed);

@@ -1,7 +1,8 @@
 /* outcome_rows.h: the rows of the index of outcomes (outcomes.h), and a table of them in memory.
  *
- * The table is a queue in the order of the log with a hash table beside it.  New batches are added at one end and rolled back
- * from there, and old ones leave at the other.  Removing rows costs as much as the rows that stay. */
+ * The table is a queue in the order of the log with a hash table beside it.  New batches are added at one end
+ * and rolled back from there, and old ones leave at the other.  Removing rows costs as much as the rows that
+ * stay. */
 #ifndef DSDN_SERVICES_COORDINATOR_OUTCOME_ROWS_H
 #define DSDN_SERVICES_COORDINATOR_OUTCOME_ROWS_H
 

@@ -123,7 +123,8 @@ int outcomes_add(struct outcomes *o, const struct dsdn_engine *e, const struct d
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(e));
     roll_back(o, batch->batch.header.sequence);
     if (batch->batch.header.sequence != next_of(o))
-        return dsdn_fail(error, DSDN_E_CHAIN, "the index of outcomes has missed batch %llu", (unsigned long long)next_of(o));
+        return dsdn_fail(error, DSDN_E_CHAIN, "the index of outcomes has missed batch %llu",
+                         (unsigned long long)next_of(o));
     int rc = outcome_rows_add_batch(&o->recent, e, batch, error);
     if (!rc) rc = add_nonces(o, e, batch, error);
     return rc ? rc : add_mark(o, head, error);
@@ -164,12 +165,13 @@ static bool is_usable(const struct outcomes *o)
     return o->file && !o->is_damaged;
 }
 
-/* A file that is ahead of the log is believed only when the log has reached it with the same batch.  Rows that this process
- * has saved are newer than that. */
+/* A file that is ahead of the log is believed only when the log has reached it with the same batch.  Rows
+ * that this process has saved are newer than that. */
 static bool is_confirmed(const struct outcomes *o)
 {
     if (!o->coverage.exists || o->coverage.next < o->recent_first) return true;
-    return o->coverage.next <= next_of(o) && dsdn_equal32(mark_at(o, o->coverage.next)->hash, o->coverage.hash);
+    return o->coverage.next <= next_of(o) &&
+           dsdn_equal32(mark_at(o, o->coverage.next)->hash, o->coverage.hash);
 }
 
 bool outcomes_are_complete(const struct outcomes *o)
@@ -337,7 +339,8 @@ static bool saving_is_due(const struct outcomes *o, uint64_t final)
 static int begin_replay(struct outcomes *o, struct dsdn_error *error)
 {
     const uint64_t from = o->coverage.exists ? o->coverage.next : log_first(o);
-    dsdn_line(o->options.lines, DSDN_INFO, "outcomes", "indexing the outcomes from batch %llu on", (unsigned long long)from);
+    dsdn_line(o->options.lines, DSDN_INFO, "outcomes", "indexing the outcomes from batch %llu on",
+              (unsigned long long)from);
     return outcome_replay_begin(&o->replay, o->options.follow, o->options.catalogue, o->options.log_dir, from,
                                 !o->coverage.exists && from, error);
 }
@@ -355,8 +358,9 @@ static bool has_replayed_group(const struct outcomes *o)
 static void save_replayed(struct outcomes *o, struct workers *workers)
 {
     const struct dsdn_sys_row_head *head = replayed_head(o);
-    struct job job = {.row_cnt = o->replay.rows.cnt,
-                      .coverage = {true, o->coverage.exists ? o->coverage.first : o->replay.from, head->sequence, {0}}};
+    struct job job = {
+        .row_cnt = o->replay.rows.cnt,
+        .coverage = {true, o->coverage.exists ? o->coverage.first : o->replay.from, head->sequence, {0}}};
     memcpy(job.coverage.hash, head->batch_hash, 32);
     if (head->sequence == o->follow_first) { /* and so it joins what this process has saved */
         job.coverage.next = o->recent_first;
@@ -375,9 +379,10 @@ static void replay_until(struct outcomes *o, uint64_t end_ms, struct workers *wo
     if (!rc) return;
     o->cannot_replay = true;
     outcome_replay_end(&o->replay);
-    dsdn_line(o->options.lines, DSDN_ERROR_LINE, "outcomes",
-              "old outcomes stay unknown, because the log cannot be replayed: %s. To do: restore %.200s, and restart",
-              why.message, o->options.log_dir);
+    dsdn_line(
+        o->options.lines, DSDN_ERROR_LINE, "outcomes",
+        "old outcomes stay unknown, because the log cannot be replayed: %s. To do: restore %.200s, and restart",
+        why.message, o->options.log_dir);
 }
 
 static bool is_idle(const struct outcomes *o)
@@ -403,7 +408,8 @@ static void begin_empty(struct outcomes *o)
 void outcomes_turn(struct outcomes *o, struct workers *workers)
 {
     const uint64_t final = outcomes_view(o).final;
-    if (is_usable(o) && o->coverage.exists && o->coverage.next >= o->recent_first && o->coverage.next <= final)
+    if (is_usable(o) && o->coverage.exists && o->coverage.next >= o->recent_first &&
+        o->coverage.next <= final)
         compare_with_log(o, mark_at(o, o->coverage.next)->hash);
     if (is_idle(o) && !is_usable(o)) start_opening(o, workers);
     begin_empty(o);
@@ -411,7 +417,7 @@ void outcomes_turn(struct outcomes *o, struct workers *workers)
     if (is_idle(o) && needs_replay(o)) replay_until(o, clock_ticks() + REPLAY_STEP_MS, workers);
 }
 
-/* A large file is checked on a worker.  Otherwise the first request after a restart finds the index complete. */
+/* The first request after a restart should find the index complete.  A large file is left to a worker. */
 static void catch_up(struct outcomes *o)
 {
     const uint64_t end_ms = clock_ticks() + o->options.first_replay_ms;
@@ -434,8 +440,8 @@ int outcomes_open(const struct outcomes_options *options, struct outcomes **out,
     dsdn_store_info(dsdn_follow_store(options->follow), &log);
     memcpy(o->genesis, log.genesis, 32);
     const bool fits = snprintf(o->dir, sizeof o->dir, "%s/transactions", options->data) < (int)sizeof o->dir;
-    const int rc =
-        fits ? add_mark(o, head, error) : dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
+    const int rc = fits ? add_mark(o, head, error)
+                        : dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
     if (rc) {
         free(o);
         return rc;
@@ -500,7 +506,8 @@ static enum fate without_coverage(const struct outcomes *o)
     return o->cannot_replay ? FATE_UNKNOWN : FATE_REBUILDING;
 }
 
-/* The nonce is spent for good, and no batch of the log has used it for this transaction.  But the log may begin too late. */
+/* The nonce is spent for good, and no batch of the log has used it for this transaction.  But the log may
+ * begin too late. */
 static enum fate judge_by_floor(struct outcomes *o, const struct transaction_terms *t)
 {
     struct outcome_row floor;
@@ -509,17 +516,21 @@ static enum fate judge_by_floor(struct outcomes *o, const struct transaction_ter
     outcome_floor_key(t->author, key);
     const enum presence presence = find_in_file(o, key, &floor);
     if (presence == CANNOT_TELL) return without_coverage(o);
-    return presence == PRESENT && dsdn_nonce_is_spent(floor.nonces, t->nonce) ? FATE_UNKNOWN : FATE_NEVER_NONCE_USED;
+    return presence == PRESENT && dsdn_nonce_is_spent(floor.nonces, t->nonce) ? FATE_UNKNOWN
+                                                                              : FATE_NEVER_NONCE_USED;
 }
 
-enum fate outcomes_fate(const struct outcomes_view *v, const struct transaction_terms *t, struct outcome_row *row)
+enum fate outcomes_fate(const struct outcomes_view *v, const struct transaction_terms *t,
+                        struct outcome_row *row)
 {
     struct outcomes *o = v->outcomes;
     if (next_of(o) != dsdn_head(v->state)->sequence) return FATE_UNKNOWN; /* outcomes_add has failed */
     const bool is_spent = dsdn_nonce_is_spent(dsdn_nonces_of(v->state, t->author), t->nonce);
     const enum presence presence = is_spent ? find_row(o, t->id, row) : ABSENT;
     if (presence == PRESENT)
-        return row->sequence < v->final ? FATE_FINAL : row->sequence < v->included ? FATE_INCLUDED : FATE_ARRIVING;
+        return row->sequence < v->final      ? FATE_FINAL
+               : row->sequence < v->included ? FATE_INCLUDED
+                                             : FATE_ARRIVING;
     if (is_spent && dsdn_nonce_is_spent(final_nonces(v, t->author), t->nonce))
         return presence == ABSENT ? judge_by_floor(o, t) : without_coverage(o);
     if (t->valid_until && v->final_time_ms > t->valid_until) return FATE_NEVER_EXPIRED;

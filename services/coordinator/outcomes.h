@@ -1,17 +1,21 @@
 /* outcomes.h: what became of each transaction of a ledger, and when it is safe to say "never"
  * (docs/reference/ledger-api.md).
  *
- * The index is derived from the log, so every server of a ledger has the same.  The rows of new batches are in memory, where a
- * rollback can remove them.  Final rows go to a file in large groups, on a worker thread.  IDs are random, so a write for each
- * batch would cost a page for each transaction.  A crash loses the rows in memory, and the follower applies their batches again:
- * its restart point (statemachine/final.h) is saved only when the file has reached it.
+ * The index is derived from the log, so every server of a ledger has the same.  The rows of new batches are
+ * in memory, where a rollback can remove them.  Final rows go to a file in large groups, on a worker thread.
+ * IDs are random, so a write for each batch would cost a page for each transaction.  A crash loses the rows
+ * in memory, and the follower applies their batches again: its restart point (statemachine/final.h) is saved
+ * only when the file has reached it.
  *
- * Whatever else the file lacks is replayed from the log in short steps, while requests are served.  That fills the file after an
- * upgrade, and after it was deleted or damaged.
+ * Whatever else the file lacks is replayed from the log in short steps, while requests are served.  That
+ * fills the file after an upgrade, and after it was deleted or damaged.
  *
- * "Never" makes an application sign again, so a wrong one pays twice.  It needs one of two proofs, both from the final state:
- *   - The nonce is not spent there, so no batch has run the transaction, and the state's time is past its expiry.
- *   - The nonce is spent there, and the index has no outcome although it covers every batch that could have used the nonce. */
+ * "Never" makes an application sign again, so a wrong one pays twice.  It needs one of two proofs, both from
+ * the final state:
+ *   - The nonce is not spent there, so no batch has run the transaction, and the state's time is past its
+ *     expiry.
+ *   - The nonce is spent there, and the index has no outcome although it covers every batch that could have
+ *     used the nonce. */
 #ifndef DSDN_SERVICES_COORDINATOR_OUTCOMES_H
 #define DSDN_SERVICES_COORDINATOR_OUTCOMES_H
 
@@ -79,9 +83,11 @@ enum fate {
 };
 
 /* Sets *row if the transaction has an outcome. */
-enum fate outcomes_fate(const struct outcomes_view *v, const struct transaction_terms *t, struct outcome_row *row);
+enum fate outcomes_fate(const struct outcomes_view *v, const struct transaction_terms *t,
+                        struct outcome_row *row);
 
-/* Finds the outcome of a transaction in an included batch, or else an attempt (outcome_replay.h).  False proves nothing. */
+/* Finds the outcome of a transaction in an included batch, or else an attempt (outcome_replay.h).  False
+ * proves nothing. */
 bool outcomes_find(const struct outcomes_view *v, const uint8_t id[32], struct outcome_row *row);
 
 #endif

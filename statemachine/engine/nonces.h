@@ -1,7 +1,8 @@
 /* nonces.h: which nonces of an author are spent, and which transactions of a batch have used theirs.
  *
- * A transaction can be in the log many times, and only the occurrence that uses the nonce runs its events.  The outcomes do not
- * tell which one that is, because a ledger's rules may return the same outcomes as the check of the nonce. */
+ * A transaction can be in the log many times, and only the occurrence that uses the nonce runs its events.
+ * The outcomes do not tell which one that is, because a ledger's rules may return the same outcomes as the
+ * check of the nonce. */
 #ifndef DSDN_STATEMACHINE_ENGINE_NONCES_H
 #define DSDN_STATEMACHINE_ENGINE_NONCES_H
 

@@ -1,8 +1,9 @@
 /* follow_final.c: finality, and the restart point (statemachine/final.h).
  *
- * DIR/final is a struct saved_point, a struct saved_batch for each batch from `first` to `next`, a struct saved_era for each of
- * their eras, a struct follow_seen for each of their places, and a CRC-32C.  The structures are as this machine lays them out,
- * because the file only saves time: one of another length is ignored. */
+ * DIR/final is a struct saved_point, a struct saved_batch for each batch from `first` to `next`, a struct
+ * saved_era for each of their eras, a struct follow_seen for each of their places, and a CRC-32C.  The
+ * structures are as this machine lays them out, because the file only saves time: one of another length is
+ * ignored. */
 #include "statemachine/final.h"
 
 #include "log/hash.h"
@@ -87,7 +88,8 @@ uint64_t dsdn_follow_restart_point(const struct dsdn_follow *f, uint64_t limit)
     return 0;
 }
 
-/* No rollback needs those before the restart point.  Those whose roots are declared must stay until they are settled. */
+/* No rollback needs those before the restart point.  Those whose roots are declared must stay until they are
+ * settled. */
 static void forget_older_checkpoints(struct dsdn_follow *f)
 {
     const uint64_t every = (uint64_t)DSDN_SETTING(dsdn_engine_state(f->engine), attest_every);
@@ -108,8 +110,8 @@ static void point_path(const struct dsdn_follow *f, char out[FOLLOW_PATH + 64])
 static uint64_t length_of(const struct saved_point *p)
 {
     return sizeof *p + (p->next - p->first) * sizeof(struct saved_batch) +
-           (uint64_t)p->era_cnt * sizeof(struct saved_era) + (uint64_t)p->seen_cnt * sizeof(struct follow_seen) +
-           CRC_LEN;
+           (uint64_t)p->era_cnt * sizeof(struct saved_era) +
+           (uint64_t)p->seen_cnt * sizeof(struct follow_seen) + CRC_LEN;
 }
 
 static struct saved_batch *batches_of(struct saved_point *p)
@@ -139,20 +141,20 @@ static void fill_point(const struct dsdn_follow *f, struct saved_point *p)
         const struct follow_era *era = &f->eras[i];
         struct saved_era *saved = &eras_of(p)[i];
         assert(!era->member_cnt || !era->quorum_pct);
-        *saved = (struct saved_era){era->next, era->epoch, era->next_epoch, era->quorum_set, era->quorum_pct, {0}, {0}};
+        *saved = (struct saved_era){era->next, era->epoch, era->next_epoch, era->quorum_set, era->quorum_pct,
+                                    {0},       {0}};
         memcpy(saved->authority, era->authority, 32);
         memcpy(saved->next_authority, era->next_authority, 32);
     }
     for (uint32_t i = 0; i < p->seen_cnt; i++) places_of(p)[i] = f->seen[f->seen_first + i];
 }
 
-static int write_point(const struct dsdn_follow *f, uint64_t next, uint64_t others_from, struct dsdn_error *error)
+static int write_point(const struct dsdn_follow *f, uint64_t next, uint64_t others_from,
+                       struct dsdn_error *error)
 {
     char path[FOLLOW_PATH + 64];
-    struct saved_point head = {.first = f->root.next,
-                               .next = next,
-                               .others_from = others_from,
-                               .cursor = f->settled_cursor};
+    struct saved_point head = {
+        .first = f->root.next, .next = next, .others_from = others_from, .cursor = f->settled_cursor};
     memcpy(head.magic, point_magic, sizeof point_magic);
     while (head.era_cnt < f->era_cnt && f->eras[head.era_cnt].next < next) head.era_cnt++;
     for (size_t i = f->seen_first; i < f->seen_end && f->seen[i].sequence < next; i++) head.seen_cnt++;
@@ -173,8 +175,9 @@ static bool is_progress(const struct dsdn_follow *f, uint64_t next)
     return next > f->root.next && next > f->restart_point;
 }
 
-/* An invalid batch may precede the winner, and only its parent's state can refuse it again.  So the point never passes one.
- * The sync records the settled point, so a restart never finds one that is older than the file's. */
+/* An invalid batch may precede the winner, and only its parent's state can refuse it again.  So the point
+ * never passes one. The sync records the settled point, so a restart never finds one that is older than the
+ * file's. */
 int dsdn_follow_save_restart_point(struct dsdn_follow *f, uint64_t limit, struct dsdn_error *error)
 {
     if (!is_progress(f, dsdn_follow_restart_point(f, limit))) return DSDN_OK;
@@ -203,7 +206,8 @@ static bool continues_root(const struct dsdn_follow *f, struct saved_point *p)
 {
     struct dsdn_header header;
     return p->first <= f->root.next && f->root.next < p->next &&
-           !dsdn_header_decode(batches_of(p)[f->root.next - p->first].header, DSDN_BATCH_FIXED_LEN, &header, NULL) &&
+           !dsdn_header_decode(batches_of(p)[f->root.next - p->first].header, DSDN_BATCH_FIXED_LEN, &header,
+                               NULL) &&
            dsdn_equal32(header.prev, f->root.hash);
 }
 
@@ -228,9 +232,11 @@ bool dsdn_follow_restore_point(struct dsdn_follow *f, struct saved_point *p)
 {
     const struct follow_checkpoint *c = f->checkpoint_cnt ? &f->checkpoints[f->checkpoint_cnt - 1] : NULL;
     const uint8_t *hash = batches_of(p)[p->next - p->first - 1].applied.hash;
-    if (c && c->next == p->next && dsdn_equal32(c->hash, hash) && !dsdn_follow_restore(f, c, &f->engine, NULL))
+    if (c && c->next == p->next && dsdn_equal32(c->hash, hash) &&
+        !dsdn_follow_restore(f, c, &f->engine, NULL))
         return true;
-    while (f->checkpoint_cnt && f->checkpoints[f->checkpoint_cnt - 1].next > f->root.next) f->checkpoint_cnt--;
+    while (f->checkpoint_cnt && f->checkpoints[f->checkpoint_cnt - 1].next > f->root.next)
+        f->checkpoint_cnt--;
     f->restart_point = 0;
     return false;
 }
@@ -272,7 +278,8 @@ static int resume_batches(struct dsdn_follow *f, struct saved_point *p, struct d
     return rc;
 }
 
-/* Rivals are not saved.  Their heights are read again, so that they are found and reported as after any restart. */
+/* Rivals are not saved.  Their heights are read again, so that they are found and reported as after any
+ * restart. */
 int dsdn_follow_resume_at(struct dsdn_follow *f, struct saved_point *p, struct dsdn_error *error)
 {
     const uint64_t settled_cnt = f->root.next - p->first;

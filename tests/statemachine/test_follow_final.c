@@ -1,4 +1,5 @@
-/* Batches that are final before they are settled, and restarts that begin there.  test_follow_simulate.c has random logs. */
+/* Batches that are final before they are settled, and restarts that begin there.  test_follow_simulate.c has
+ * random logs. */
 #include "tests/support/follow_no_quorum.h"
 #include "tests/support/follow_one.h"
 
@@ -75,7 +76,8 @@ static void a_mark_puts_finality_off_until_its_height_is_read_again(void **state
     post_at(103, chain[0], false);
     for (uint64_t want; (want = dsdn_follow_want(fol.f)) <= 103;) {
         need(fol_feed(&fol, want));
-        assert_true(dsdn_follow_final(fol.f) <= DSDN_SEQUENCER_AHEAD || fol.chain[DSDN_SEQUENCER_AHEAD] == early);
+        assert_true(dsdn_follow_final(fol.f) <= DSDN_SEQUENCER_AHEAD ||
+                    fol.chain[DSDN_SEQUENCER_AHEAD] == early);
     }
     assert_int_equal(dsdn_follow_final(fol.f), DSDN_SEQUENCER_AHEAD + 1);
 }

@@ -1,4 +1,5 @@
-/* follow_no_quorum.h: a network of follow_util.h in which no certificate can displace a batch, as in a ledger. */
+/* follow_no_quorum.h: a network of follow_util.h in which no certificate can displace a batch, as in a
+ * ledger. */
 #ifndef DSDN_TESTS_FOLLOW_NO_QUORUM_H
 #define DSDN_TESTS_FOLLOW_NO_QUORUM_H
 

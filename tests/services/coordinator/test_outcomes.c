@@ -1,4 +1,4 @@
-/* The index of outcomes on a real follower: each condition of "never" by itself, with and without a quorum. */
+/* The index of outcomes on a real follower: each condition of "never" by itself, also with a quorum. */
 #include "tests/support/follow_no_quorum.h"
 #include "tests/support/follow_one.h"
 
@@ -163,7 +163,8 @@ static void expiry_goes_by_the_time_of_final_batches(void **state)
     (void)state;
     start(false);
     const uint64_t time_ms = header_at(net.now).time_ms;
-    const struct tx in_time = {.nonce = 1, .valid_until = time_ms}, late = {.nonce = 2, .valid_until = time_ms};
+    const struct tx in_time = {.nonce = 1, .valid_until = time_ms},
+                    late = {.nonce = 2, .valid_until = time_ms};
     include(in_time);
     assert_int_equal(fate_of(late), FATE_OPEN);
     close_window();
@@ -239,7 +240,8 @@ static void with_a_quorum_only_the_closed_window_decides(void **state)
     assert_int_equal(fate_of(paid), FATE_FINAL);
     assert_int_equal(fate_of(rival), FATE_NEVER_NONCE_USED);
     assert_int_equal(fate_of(late), FATE_NEVER_EXPIRED);
-    assert_int_equal(fate_of((struct tx){.nonce = 2}), FATE_DISPLACED); /* stale, but not in the final state */
+    assert_int_equal(fate_of((struct tx){.nonce = 2}),
+                     FATE_DISPLACED); /* stale, but not in the final state */
 }
 
 /* ---- coverage ---- */
@@ -331,8 +333,8 @@ static void a_log_that_begins_later_knows_only_later_nonces(void **state)
     start(false);
     include(paid);
     const struct path checkpoint = sub(&data, "trusted");
-    need(dsdn_checkpoint_write(net_state(&net, tip), (struct dsdn_view){net.genesis.bytes, net.genesis.len}, 1,
-                               &dsdn_io_system, checkpoint.text, &info, &error));
+    need(dsdn_checkpoint_write(net_state(&net, tip), (struct dsdn_view){net.genesis.bytes, net.genesis.len},
+                               1, &dsdn_io_system, checkpoint.text, &info, &error));
     outcomes_close(outcomes);
     assert_int_equal(unlink(index_file().text), 0);
     fol_close(&fol);
