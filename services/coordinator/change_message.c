@@ -120,6 +120,8 @@ int change_message_write(struct dsdn_text *t, struct dsdn_buffer *index, const s
 
 /* ---- excerpts ---- */
 
+#define MESSAGE_END "}\n\n"
+
 struct excerpt {
     struct dsdn_buffer *pieces;
     struct dsdn_error *error;
@@ -163,19 +165,50 @@ static void put_change(struct excerpt *x, struct dsdn_view message, const struct
     }
 }
 
+static void put_selected(struct excerpt *x, const struct change_file *file, const struct selection *s)
+{
+    struct dsdn_buffer selected = {0};
+    if (!x->rc) x->rc = change_index_select(file->index, s, &selected, x->error);
+    const struct selected_change *changes = (const void *)selected.bytes;
+    put_literal(x, "[");
+    for (size_t i = 0; !x->rc && i < selected.len / sizeof *changes; i++) {
+        if (i) put_literal(x, ",");
+        put_change(x, file->text, &changes[i]);
+    }
+    put_literal(x, "]");
+    dsdn_buffer_free(&selected);
+}
+
 int change_message_excerpt(const struct change_file *file, const struct selection *s,
                            struct dsdn_buffer *pieces, struct dsdn_error *error)
 {
-    struct dsdn_buffer selected = {0};
-    struct excerpt x = {pieces, error, change_index_select(file->index, s, &selected, error)};
-    const struct selected_change *changes = (const void *)selected.bytes;
+    struct excerpt x = {pieces, error, DSDN_OK};
     put_up_to(&x, file->text, ",\"events\":");
-    put_literal(&x, ",\"events\":[],\"changes\":[");
-    for (size_t i = 0; !x.rc && i < selected.len / sizeof *changes; i++) {
-        if (i) put_literal(&x, ",");
-        put_change(&x, file->text, &changes[i]);
+    put_literal(&x, ",\"events\":[],\"changes\":");
+    put_selected(&x, file, s);
+    put_literal(&x, MESSAGE_END);
+    return x.rc;
+}
+
+int change_message_selected(const struct change_file *file, const struct selection *s,
+                            struct dsdn_buffer *pieces, struct dsdn_error *error)
+{
+    struct excerpt x = {pieces, error, DSDN_OK};
+    put_selected(&x, file, s);
+    return x.rc;
+}
+
+int change_message_unclosed(const struct change_file *file, bool whole, struct dsdn_buffer *pieces,
+                            struct dsdn_error *error)
+{
+    struct excerpt x = {pieces, error, DSDN_OK};
+    if (!whole) {
+        put_up_to(&x, file->text, ",\"events\":");
+        put_literal(&x, ",\"events\":[],\"changes\":[]");
+    } else if (file->text.len < strlen(MESSAGE_END)) {
+        fail_damaged(&x);
+    } else {
+        put(&x, (struct dsdn_view){file->text.bytes, file->text.len - strlen(MESSAGE_END)});
     }
-    put_literal(&x, "]}\n\n");
-    dsdn_buffer_free(&selected);
     return x.rc;
 }

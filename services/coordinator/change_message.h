@@ -16,5 +16,12 @@ int change_message_write(struct dsdn_text *t, struct dsdn_buffer *index, const s
  * NOT_FOUND: see change_index_select. */
 int change_message_excerpt(const struct change_file *file, const struct selection *s,
                            struct dsdn_buffer *pieces, struct dsdn_error *error);
+/* The same for only the array of that selection's changes. */
+int change_message_selected(const struct change_file *file, const struct selection *s,
+                            struct dsdn_buffer *pieces, struct dsdn_error *error);
+/* The same for the message without its end, so that members can follow.  Unless it is whole, its events and
+ * changes are empty. */
+int change_message_unclosed(const struct change_file *file, bool whole, struct dsdn_buffer *pieces,
+                            struct dsdn_error *error);
 
 #endif

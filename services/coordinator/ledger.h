@@ -97,7 +97,7 @@ uint32_t ledger_find_row(const struct dsdn_state *s, uint32_t table, const uint8
 /* Writes the members `table`, `key` and `row`, which is null for an absent key. */
 void ledger_write_row(struct dsdn_text *t, const struct dsdn_state *s, uint32_t table, const uint8_t *key);
 struct selection_query ledger_selection_query(const struct dsdn_request *r);
-int ledger_read_selection(const struct coordinator *c, const struct dsdn_request *r, const char *table, struct selection *s,
+int ledger_read_selection(const struct coordinator *c, const char *table, const struct selection_query *query, struct selection *s,
                           struct dsdn_error *error);
 void ledger_forget_orders(struct ledger *l);
 void ledger_serve_row(void *self, struct dsdn_request *r);

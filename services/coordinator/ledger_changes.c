@@ -1,6 +1,7 @@
 #include "services/coordinator/ledger_changes.h"
 
 #include "services/coordinator/change_message.h"
+#include "services/coordinator/change_selections.h"
 #include "services/coordinator/ledger.h"
 #include "statemachine/final.h"
 
@@ -9,7 +10,7 @@
 #define GONE_TEXT                                                                                            \
     "the changes after this cursor are not kept; read the rows again, and go on from their cursor"
 
-enum { CURSOR, FINAL, TABLE_NAME }; /* parameters of the route */
+enum { CURSOR, FINAL, TABLE_NAME, SELECT }; /* parameters of the route */
 enum { KEPT_BATCHES = 1 << 16, KEPT_BYTES = 1 << 30, MESSAGE_MAX = 256 << 20, HEARTBEAT_MS = 15000 };
 
 static struct change_cursor cursor_at(const struct dsdn_state *s)
@@ -94,6 +95,7 @@ struct change_listener {
     struct change_listener *next, *previous;
     struct dsdn_request *request;
     struct change_cursor cursor; /* after the last message that was begun */
+    struct change_selections selections;
     bool only_final;
     bool heartbeat_due;
     bool ends; /* once it has all messages, because the server is cut off */
@@ -120,15 +122,20 @@ static enum outlook load_whole(struct change_listener *l, struct dsdn_view text)
     return dsdn_buffer_add(&l->pieces, (const uint8_t *)&text, sizeof text, NULL) ? NO_MEMORY : FOLLOWS;
 }
 
+static enum outlook outlook_of(int rc)
+{
+    if (!rc) return FOLLOWS;
+    return rc == DSDN_E_NO_MEMORY ? NO_MEMORY : GONE;
+}
+
 /* The selection is read again for each batch, since upgrades and rollbacks change the tables. */
 static enum outlook load_excerpt(struct change_listener *l)
 {
+    const struct selection_query query = ledger_selection_query(l->request);
     struct selection selection;
-    int rc = ledger_read_selection(l->coordinator, l->request, l->request->values[TABLE_NAME].text,
-                                   &selection, NULL);
-    if (!rc) rc = change_message_excerpt(&l->file, &selection, &l->pieces, NULL);
-    if (!rc) return FOLLOWS;
-    return rc == DSDN_E_NO_MEMORY ? NO_MEMORY : GONE;
+    const int rc =
+        ledger_read_selection(l->coordinator, l->request->values[TABLE_NAME].text, &query, &selection, NULL);
+    return outlook_of(rc ? rc : change_message_excerpt(&l->file, &selection, &l->pieces, NULL));
 }
 
 static enum outlook load_message(struct change_listener *l)
@@ -144,6 +151,8 @@ static enum outlook load_message(struct change_listener *l)
     if (is_batch && m.to.next > (l->only_final ? dsdn_follow_final(c->follow) : head.next)) return WAITS;
     if (!change_file_map(files, &m, &l->file)) return NO_MEMORY;
     l->cursor = m.to;
+    if (is_batch && l->selections.entries.root)
+        return outlook_of(change_selections_begin(&l->selections, &l->file, &l->pieces));
     return is_batch && l->request->values[TABLE_NAME].given ? load_excerpt(l) : load_whole(l, l->file.text);
 }
 
@@ -184,7 +193,13 @@ static size_t copy_pieces(struct change_listener *l, char *out, size_t cap)
 static ssize_t read_changes(struct dsdn_request *r, uint64_t at, char *out, size_t cap)
 {
     struct change_listener *l = r->state;
-    const size_t len = copy_pieces(l, out, cap);
+    size_t len = copy_pieces(l, out, cap);
+    while (len < cap && l->selections.parts_left) {
+        l->pieces.len = l->pieces_sent = 0;
+        if (change_selections_continue(&l->selections, l->coordinator, &l->file, &l->pieces))
+            return DSDN_STREAM_BREAK;
+        len += copy_pieces(l, out + len, cap - len);
+    }
     if (len) return (ssize_t)len;
     unload(l);
     const enum outlook outlook = l->heartbeat_due ? load_heartbeat(l, at == 0) : load_message(l);
@@ -207,14 +222,17 @@ static void on_gone(struct dsdn_request *r)
     if (l->next) l->next->previous = l->previous;
     changes->listener_cnt--;
     unload(l);
+    change_selections_free(&l->selections);
     free(l);
 }
 
-static void join(struct ledger_changes *changes, const struct change_listener *asked, struct dsdn_request *r)
+/* The listener takes the selections over. */
+static void join(struct ledger_changes *changes, struct change_listener *asked, struct dsdn_request *r)
 {
     struct change_listener *l = ledger_request_state(r, sizeof *l, on_gone);
     if (!l) return;
     *l = *asked;
+    asked->selections = (struct change_selections){.parts_left = 0};
     l->next = changes->listeners;
     if (l->next) l->next->previous = l;
     changes->listeners = l;
@@ -235,19 +253,15 @@ static bool read_cursor(const struct coordinator *c, struct dsdn_request *r, str
     return false;
 }
 
-static bool check_selection(const struct coordinator *c, struct dsdn_request *r)
+static int read_selections(struct change_listener *l, struct dsdn_error *error)
 {
-    const struct selection_query query = ledger_selection_query(r);
-    const char *table = r->values[TABLE_NAME].text;
-    struct dsdn_error why = DSDN_ERROR_INIT;
+    const struct selection_query query = ledger_selection_query(l->request);
+    const char *table = l->request->values[TABLE_NAME].text, *select = l->request->values[SELECT].text;
     struct selection s;
-    if (!table && !selection_is_asked(&query)) return true;
-    int rc = table ? ledger_read_selection(c, r, table, &s, &why)
-                   : dsdn_fail(&why, DSDN_E_USAGE, "index, prefix, from and to need a table");
-    if (table && !rc && !ledger_is_own_table(host_state(&c->host), s.table->number))
-        rc = dsdn_fail(&why, DSDN_E_USAGE, "the stream has only the tables that /schema lists");
-    if (rc) ledger_answer_failure(c, r, &why);
-    return !rc;
+    if (!table && !selection_is_asked(&query))
+        return select ? change_selections_parse(&l->selections, l->coordinator, select, error) : DSDN_OK;
+    if (select) return dsdn_fail(error, DSDN_E_USAGE, "select excludes table, index, prefix, from and to");
+    return change_selection_read(l->coordinator, table, &query, &s, error);
 }
 
 static enum outlook try_first_message(struct change_listener copy)
@@ -262,9 +276,12 @@ void ledger_serve_changes(void *self, struct dsdn_request *r)
     struct coordinator *c = self;
     struct change_listener asked = {.coordinator = c, .request = r};
     if (!read_cursor(c, r, &asked.cursor) || !ledger_read_flag(r, FINAL, &asked.only_final)) return;
-    if (!check_selection(c, r)) return;
-    const enum outlook outlook = try_first_message(asked);
-    if (outlook == GONE)
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const bool is_valid = !read_selections(&asked, &why);
+    const enum outlook outlook = is_valid ? try_first_message(asked) : WAITS;
+    if (!is_valid)
+        ledger_answer_failure(c, r, &why);
+    else if (outlook == GONE)
         dsdn_answer_error(r, 410, "CURSOR_GONE", GONE_TEXT);
     else if (outlook == AHEAD)
         dsdn_answer_error(r, 503, "CURSOR_AHEAD", "this server's log has not reached the cursor");
@@ -272,6 +289,7 @@ void ledger_serve_changes(void *self, struct dsdn_request *r)
         dsdn_answer_error(r, 503, "UNAVAILABLE", "subscribers have half of this server's connections");
     else
         join(&c->ledger->changes, &asked, r);
+    change_selections_free(&asked.selections);
 }
 
 void ledger_changes_turn(struct coordinator *c)

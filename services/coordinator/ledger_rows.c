@@ -83,12 +83,11 @@ struct selection_query ledger_selection_query(const struct dsdn_request *r)
                                     dsdn_request_query(r, "from"), dsdn_request_query(r, "to")};
 }
 
-int ledger_read_selection(const struct coordinator *c, const struct dsdn_request *r, const char *table,
+int ledger_read_selection(const struct coordinator *c, const char *table, const struct selection_query *query,
                           struct selection *s, struct dsdn_error *error)
 {
-    const struct selection_query query = ledger_selection_query(r);
     const struct dsdn_table *found = find_table(c, table, error);
-    return found ? selection_parse(found, &query, s, error) : DSDN_E_NOT_FOUND;
+    return found ? selection_parse(found, query, s, error) : DSDN_E_NOT_FOUND;
 }
 
 static int write_root(struct dsdn_text *t, const struct lookup *q, struct dsdn_error *error)

@@ -402,6 +402,13 @@ static void stay_open(struct waiting_request *s)
     open_response(s);
 }
 
+static uint64_t count_lines(const struct dsdn_text *t)
+{
+    uint64_t cnt = 0;
+    for (size_t at = 0; at < t->len; at++) cnt += t->bytes[at] == '\n';
+    return cnt;
+}
+
 static void respond(struct waiting_request *s)
 {
     const struct outcomes_view v = outcomes_view(s->coordinator->ledger->outcomes);
@@ -414,6 +421,7 @@ static void respond(struct waiting_request *s)
     dsdn_text_member_string(&s->lines, "join", joined ? open->token : s->token);
     write_flag(&s->lines, "joined", joined);
     dsdn_text_member_u64(&s->lines, "judged", s->judged_cnt);
+    dsdn_text_member_u64(&s->lines, "lines", count_lines(&first));
     end_line(&s->lines);
     if (first.len) dsdn_text_put(&s->lines, first.bytes, first.len);
     if (first.failed) s->lines.failed = first.failed;
