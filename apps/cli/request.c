@@ -27,21 +27,37 @@ static int await_answer(struct dsdn_http *http, const struct dsdn_http_call *cal
     return rc;
 }
 
-static int take_answer(const char *url, bool streamed, const struct dsdn_http_answer *a, struct response *r,
-                       struct dsdn_error *error)
+static bool load_line(struct dsdn_view text, const struct wanted_line *wanted, struct dsdn_json_document *json)
+{
+    struct dsdn_view found = {NULL, 0};
+    for (size_t at = 0, len; at < text.len && (wanted->last || !found.len); at += len + 1) {
+        const uint8_t *end = memchr(text.bytes + at, '\n', text.len - at);
+        len = end ? (size_t)(end - text.bytes) - at : text.len - at;
+        if (dsdn_json_load(json, text.bytes + at, len, NULL)) return false;
+        if (json_object_get(json->root, wanted->member)) found = (struct dsdn_view){text.bytes + at, len};
+        dsdn_json_unload(json);
+    }
+    return found.len && !dsdn_json_load(json, found.bytes, found.len, NULL);
+}
+
+/* `wanted` may be NULL. */
+static int take_answer(const char *url, bool streamed, const struct wanted_line *wanted, const struct dsdn_http_answer *a,
+                       struct response *r, struct dsdn_error *error)
 {
     if (a->end != DSDN_HTTP_ANSWERED)
         return dsdn_fail(error, DSDN_E_IO, "no coordinator answers at %s: %s%s", url,
                          *a->detail ? a->detail : dsdn_http_end_text(a->end), dsdn_http_tls_advice(a));
     r->status = a->status;
     if (streamed && a->status == 200) return DSDN_OK;
-    if (a->body.len && !dsdn_json_load(&r->json, a->body.bytes, a->body.len, NULL)) return DSDN_OK;
+    if (wanted && a->status == 200 ? load_line(a->body, wanted, &r->json)
+                                   : a->body.len && !dsdn_json_load(&r->json, a->body.bytes, a->body.len, NULL))
+        return DSDN_OK;
     r->json = (struct dsdn_json_document){.root = NULL};
     return dsdn_fail(error, DSDN_E_MALFORMED, "the server at %s is not a coordinator", url);
 }
 
-static int perform(const char *url, const char *path, struct dsdn_http_request request, struct response *r,
-                   struct dsdn_error *error)
+static int perform(const char *url, const char *path, struct dsdn_http_request request, const struct wanted_line *wanted,
+                   struct response *r, struct dsdn_error *error)
 {
     char whole[2048];
     struct dsdn_http *http = NULL;
@@ -58,7 +74,7 @@ static int perform(const char *url, const char *path, struct dsdn_http_request r
         if (rc) break;
         rc = await_answer(http, call, &answer, error);
         bool again = !rc && answer.end == DSDN_HTTP_CONNECT && clock_ticks() < end_ms;
-        if (!rc && !again) rc = take_answer(url, request.stream != NULL, &answer, r, error);
+        if (!rc && !again) rc = take_answer(url, request.stream != NULL, wanted, &answer, r, error);
         dsdn_http_end_call(http, call);
         if (!again) break;
     }
@@ -71,7 +87,15 @@ int request_json(const char *url, const char *path, const struct dsdn_text *body
     struct dsdn_http_request request = {.timeout_ms = TIMEOUT_MS, .get = !body};
     *r = (struct response){.status = 0};
     if (body) request.body = (struct dsdn_view){(const uint8_t *)body->bytes, body->len};
-    return perform(url, path, request, r, error);
+    return perform(url, path, request, NULL, r, error);
+}
+
+int request_line(const char *url, const char *path, const struct dsdn_text *body, const struct wanted_line *wanted, struct response *r,
+                 struct dsdn_error *error)
+{
+    const struct dsdn_http_request request = {.timeout_ms = TIMEOUT_MS, .body = {(const uint8_t *)body->bytes, body->len}};
+    *r = (struct response){.status = 0};
+    return perform(url, path, request, wanted, r, error);
 }
 
 struct download {
@@ -93,7 +117,7 @@ int request_file(const char *url, const char *path, const char *file, struct res
     struct dsdn_http_request request = {.timeout_ms = INT32_MAX, .get = true, .stream = write_piece, .self = &d};
     *r = (struct response){.status = 0};
     int rc = stream_open(&d.out, file, error);
-    if (!rc) rc = perform(url, path, request, r, error);
+    if (!rc) rc = perform(url, path, request, NULL, r, error);
     if (d.write_errno) rc = dsdn_fail_errno(error, d.write_errno, "cannot write %s", file);
     if (rc || r->status == 200) return stream_close(&d.out, rc, error);
     (void)stream_close(&d.out, DSDN_E_NOT_FOUND, NULL); /* discards the file */

@@ -19,6 +19,7 @@
 /* Options that only this file reads. */
 static struct {
     bool direct, atomic;
+    const char *reference;
 } own;
 
 static void tell_space_balance(void *self, uint32_t number, const uint8_t key[32])
@@ -85,9 +86,10 @@ static int command_send(void *options, const struct cli_arguments *arguments, st
     uint8_t *text = NULL;
     size_t len;
     bool is_ledger;
-    int rc = ledger_send(options, (struct ledger_request){path, own.atomic, own.direct}, &is_ledger, error);
+    int rc = ledger_send(options, (struct ledger_request){path, own.atomic, own.direct, own.reference}, &is_ledger, error);
     if (rc || is_ledger) return rc;
     if (own.atomic) return dsdn_fail(error, DSDN_E_USAGE, "--atomic is only for a ledger; pass its module with --catalogue");
+    if (own.reference) return dsdn_fail(error, DSDN_E_USAGE, "--reference is only for a ledger; pass its module with --catalogue");
     rc = session_begin(&s, options, AGENT_WRITES, error);
     if (rc == DSDN_E_USAGE && s.options->coordinator && !s.options->da)
         (void)fputs("note: to send to a ledger with native rules, pass its module with --catalogue FILE.so\n",
@@ -113,6 +115,8 @@ static const struct cli_option balance_options[] = {
 
 static const struct cli_option send_options[] = {
     {"atomic", 0, CLI_FLAG, NULL, CLI_OWN(own, atomic), .doc = "on a ledger: apply all of the events, or none"},
+    {"reference", 0, CLI_TEXT, "TEXT", CLI_OWN(own, reference),
+     .doc = "on a ledger, such as an invoice number: this home sends each reference only once"},
     {"direct", 0, CLI_FLAG, NULL, CLI_OWN(own, direct),
      .doc = "post it to Celestia through --da, so that the sequencer cannot leave it out"},
     {"genesis", 0, CLI_TEXT, "FILE", AT(genesis), .words = "FILE",
@@ -120,6 +124,7 @@ static const struct cli_option send_options[] = {
     {.name = NULL}};
 
 static const struct cli_scope send_scopes[] = {
+    {.options = "--reference", .not_with = "--direct"},
     {.options = "--unsafe --wait --gas-price --public-da --fallback", .not_with = "--catalogue --genesis"},
     {.options = "--da --token-file --trusted-header --trusted-state --full", .not_with = "--catalogue --genesis !--direct"},
     {.options = NULL}};
@@ -137,7 +142,7 @@ const struct cli_command send_command = {
     .name = "send",
     .least = 1,
     .most = 1,
-    .usage = "send EVENTS|REQUEST\nsend EVENTS --coordinator URL [--catalogue FILE] [--key FILE]",
+    .usage = "send EVENTS|REQUEST\nsend EVENTS --coordinator URL [--catalogue FILE] [--key FILE] [--reference TEXT]",
     .doc = "Signs events with your key, submits them and waits for the outcome.  EVENTS is a JSON file with one event or an array of\n"
            "events (docs/reference/events.md).  A ledger's sequencer reports the outcome itself; native rules need --catalogue.\n"
            "A REQUEST that all have signed with `dsdn approve` is submitted as it is, at no cost to you.",

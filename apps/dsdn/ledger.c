@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { RESEND_MS = 2000, EXPIRY_SPREAD_MS = 1 << 20 };
+enum { EXPIRY_SPREAD_MS = 1 << 20 };
 #define NEVER_MS UINT64_C(32503680000000) /* the year 3000 */
 
 const struct cli_option catalogue_option[] = {CLI_CATALOGUE(0), {.name = NULL}};
@@ -64,7 +64,7 @@ static int open_module(const char *hex, const struct dsdn_catalogue **catalogue,
 
 static int ask_ledger(struct sending *s, struct dsdn_error *error)
 {
-    int rc = ledger_ask(&s->servers, "/ledger", "", NULL, error);
+    int rc = ledger_ask(&s->servers, "/ledger", "", error);
     if (rc) return rc;
     const char *genesis = ledger_answer_text(&s->servers, "genesis");
     s->server_ms = ledger_answer_number(&s->servers, "now_ms");
@@ -90,7 +90,7 @@ static int ask_rules(struct sending *s, struct dsdn_error *error)
     memcpy(s->servers.genesis, s->genesis.hash, 32);
     s->draft.catalogue = catalogue_loaded(0);
     if (s->draft.catalogue) return ask_ledger(s, error);
-    int rc = ledger_ask(&s->servers, "/module", "", NULL, error);
+    int rc = ledger_ask(&s->servers, "/module", "", error);
     if (rc || s->servers.response.status != HTTP_OK) return rc;
     rc = open_module(ledger_answer_text(&s->servers, "webassembly"), &s->draft.catalogue, error);
     return rc ? rc : ask_ledger(s, error);
@@ -111,7 +111,7 @@ static int load_key(const struct options *o, struct dsdn_sign_key *key, struct d
 }
 
 /* The random part keeps equal events of two commands apart.  A censor could wait for a forced transaction to expire. */
-static uint64_t choose_expiry(const struct sending *s)
+uint64_t sending_choose_expiry(const struct sending *s)
 {
     const uint64_t now_ms = s->server_ms + (clock_ticks() - s->server_ticks);
     return (s->request.direct ? NEVER_MS : now_ms + 1000 * s->options->timeout_s) + randombytes_uniform(EXPIRY_SPREAD_MS);
@@ -128,10 +128,12 @@ int sending_read_events(struct sending *s, struct dsdn_error *error)
     int rc = dsdn_typed_read(&dsdn_io_system, strcmp(path, "-") == 0 ? "/dev/stdin" : path,
                              DSDN_DRAFT_TEXT_MAX, &text, &len, error);
     if (rc) return rc;
-    s->draft.valid_until = choose_expiry(s);
+    const uint64_t expiry = s->draft.valid_until = sending_choose_expiry(s);
     s->servers.end_ms = s->servers.silent_end_ms = clock_ticks() + 1000 * s->options->timeout_s;
     rc = dsdn_draft_read(&s->draft, s->protocol, text, len, error);
     free(text);
+    s->chooses_nonce = !s->draft.nonce;
+    s->chooses_expiry = s->draft.valid_until == expiry;
     if (!rc && !dsdn_equal32(genesis, s->draft.genesis))
         rc = dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the draft is for another ledger");
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
@@ -165,61 +167,12 @@ int sending_ask_nonce(struct sending *s, uint64_t *nonce, struct dsdn_error *err
 {
     char author[65];
     dsdn_hex_encode(s->key.public_key, 32, author);
-    const int rc = ledger_ask(&s->servers, "/nonce/", author, NULL, error);
+    const int rc = ledger_ask(&s->servers, "/nonce/", author, error);
     *nonce = ledger_answer_number(&s->servers, "nonce");
     return rc || s->servers.response.status == HTTP_OK ? rc : response_error(&s->servers.response, error);
 }
 
-static bool is_refused_as(const struct sending *s, const char *code)
-{
-    return strcmp(ledger_refusal(&s->servers, "code"), code) == 0;
-}
-
-/* Another command may use the same key at the same time.  But events that may have been accepted are never
- * signed twice. */
-static int submit(struct sending *s, struct dsdn_error *error)
-{
-    bool any_nonce = !s->draft.nonce;
-    do {
-        uint64_t logged = 0;
-        int rc = any_nonce ? sending_ask_nonce(s, &logged, error) : DSDN_OK;
-        if (any_nonce) s->draft.nonce = 1 + (logged > s->draft.nonce ? logged : s->draft.nonce);
-        if (!rc) rc = sending_seal(s, error);
-        if (!rc) rc = ledger_ask(&s->servers, "/bundles", "", &s->bundle, error);
-        if (s->servers.in_doubt) return DSDN_OK;
-        if (rc || s->servers.response.status == HTTP_ACCEPTED) return rc;
-    } while (any_nonce && (is_refused_as(s, "NONCE_TAKEN") || is_refused_as(s, "NONCE_USED")) && clock_ticks() < s->servers.end_ms);
-    return ledger_refused(&s->servers, DSDN_E_AUTHORITY, error);
-}
-
 /* ---- its outcome ---- */
-
-static void read_outcome(const struct ledger_servers *servers, struct sent_outcome *out)
-{
-    *out = (struct sent_outcome){.is_known = json_is_integer(json_object_get(servers->response.json.root, "rejected_events")),
-                                 .sequence = ledger_answer_number(servers, "sequence"),
-                                 .bundle = (uint32_t)ledger_answer_number(servers, "bundle"),
-                                 .rejected_cnt = (uint32_t)ledger_answer_number(servers, "rejected_events"),
-                                 .event = (uint32_t)ledger_answer_number(servers, "event")};
-    (void)snprintf(out->code, sizeof out->code, "%s", ledger_answer_text(servers, "code"));
-    (void)snprintf(out->message, sizeof out->message, "%s", ledger_answer_text(servers, "message"));
-}
-
-/* Submitting it again tells whether the sequencer still has it. */
-int sending_await_outcome(struct sending *s, struct dsdn_error *error)
-{
-    struct ledger_servers *servers = &s->servers;
-    uint64_t resend_ms = clock_ticks() + RESEND_MS;
-    for (bool pending = true; !ledger_ask(servers, "/transaction/", s->id, NULL, NULL); clock_sleep(LEDGER_POLL_MS)) {
-        if (servers->response.status == HTTP_OK) read_outcome(servers, &s->outcome);
-        if (servers->response.status != HTTP_NOT_FOUND || !pending || clock_ticks() >= servers->end_ms) break;
-        if (s->request.direct || clock_ticks() < resend_ms) continue;
-        pending = !ledger_ask(servers, "/bundles", "", &s->bundle, NULL) && servers->response.status == HTTP_ACCEPTED;
-        if (is_refused_as(s, "MALFORMED")) return ledger_refused(servers, DSDN_E_AUTHORITY, error); /* dropped after it was accepted */
-        resend_ms = clock_ticks() + RESEND_MS;
-    }
-    return DSDN_OK;
-}
 
 static int fail_unknown(const struct sending *s, struct dsdn_error *error)
 {
@@ -229,11 +182,15 @@ static int fail_unknown(const struct sending *s, struct dsdn_error *error)
                          "transaction %s (nonce %llu) is at Celestia height %llu, but has no outcome yet. If it is eligible, the "
                          "sequencer must include it within origin_lag_max heights, or fall silent",
                          s->id, nonce, (unsigned long long)s->height);
+    if (!s->reference.is_open)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "transaction %s (nonce %llu) may be in the log or get there later, and the home could not store it; "
+                         "look with `dsdn-replay inspect` before you send the events again (%s)",
+                         s->id, nonce, s->doubt);
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                     "the sequencer has reported no outcome of transaction %s (nonce %llu), which may be "
-                     "in the log or get there later; "
-                     "look with `dsdn-replay inspect` before you send the events again",
-                     s->id, nonce);
+                     "the transaction with nonce %llu may be in the log or get there later; repeat this command %s%s, and its events "
+                     "count only once (%s)",
+                     nonce, s->request.reference ? "as it is" : "with --reference ", s->request.reference ? "" : s->id, s->doubt);
 }
 
 static int report(const struct sending *s, struct dsdn_error *error)
@@ -260,14 +217,14 @@ static int report(const struct sending *s, struct dsdn_error *error)
 
 static int send_through_pool(struct sending *s, struct dsdn_error *error)
 {
-    int rc = sending_read_events(s, error);
-    if (!rc) rc = submit(s, error);
-    return rc ? rc : sending_await_outcome(s, error);
+    const int rc = sending_read_events(s, error);
+    return rc ? rc : sending_submit(s, error);
 }
 
 static int send_events(struct sending *s, bool *is_ledger, struct dsdn_error *error)
 {
     const struct options *o = s->options;
+    if (s->request.reference && !*s->request.reference) return dsdn_fail(error, DSDN_E_USAGE, "--reference is empty");
     if (s->request.direct && !o->da)
         return dsdn_fail(error, DSDN_E_USAGE, "--direct needs a Celestia node with funds: give --da, and its write token with --token-file");
     int rc = catalogue_loaded(0) ? load_key(o, &s->key, error) : DSDN_OK;
@@ -295,6 +252,7 @@ int ledger_send(const struct options *o, struct ledger_request request, bool *is
     else
         *error = (struct dsdn_error)DSDN_ERROR_INIT; /* of a request that was repeated */
     response_free(&s.servers.response);
+    ledger_reference_close(&s.reference);
     dsdn_text_free(&s.bundle);
     dsdn_draft_free(&s.draft);
     return rc;

@@ -10,6 +10,7 @@ extern const struct cli_option catalogue_option[];
 struct ledger_request {
     const char *path; /* of the events */
     bool atomic, direct;
+    const char *reference; /* may be NULL */
 };
 
 /* `send` to a ledger: signs the events, gets them into the log, and reports the outcome.  If the options name no ledger, it does nothing

@@ -31,7 +31,7 @@ static int post(struct sending *s, const struct follower *f, uint64_t last_nonce
 
 static int ask_genesis(struct sending *s, struct dsdn_error *error)
 {
-    int rc = ledger_ask(&s->servers, "/genesis", "", NULL, error);
+    int rc = ledger_ask(&s->servers, "/genesis", "", error);
     if (rc) return rc;
     char *text = json_dumps(s->servers.response.json.root, JSON_COMPACT);
     if (!text) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the genesis");
@@ -60,7 +60,8 @@ static int post_with_server(struct sending *s, uint64_t last_nonce, struct dsdn_
     if (rc) return rc;
     rc = post(s, &without_log, last_nonce, error);
     dsdn_da_close(without_log.da);
-    return rc ? rc : sending_await_outcome(s, error);
+    if (!rc) sending_poll_outcome(s, s->servers.end_ms);
+    return rc;
 }
 
 /* ---- with the log ---- */

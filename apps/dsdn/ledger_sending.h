@@ -1,9 +1,10 @@
-/* ledger_sending.h: one transaction on its way to a ledger.  ledger.c submits it, and ledger_direct.c posts
- * it to Celestia. */
+/* ledger_sending.h: one transaction on its way to a ledger.  ledger.c makes it, ledger_submit.c
+ * submits it, and ledger_direct.c posts it to Celestia instead. */
 #ifndef DSDN_APPS_DSDN_LEDGER_SENDING_H
 #define DSDN_APPS_DSDN_LEDGER_SENDING_H
 
 #include "apps/dsdn/ledger.h"
+#include "apps/dsdn/ledger_reference.h"
 #include "apps/dsdn/ledger_servers.h"
 #include "log/genesis.h"
 #include "sinks/publish/draft.h"
@@ -19,9 +20,13 @@ struct sending {
     uint64_t server_ms, server_ticks; /* the server's time, and when it was read */
     struct dsdn_sign_key key;
     struct dsdn_draft draft;
+    bool chooses_nonce, chooses_expiry; /* the draft has not brought its own */
     uint64_t protocol;
     struct dsdn_text bundle;
     char id[65];
+    bool in_doubt;   /* it may have been accepted */
+    char doubt[256]; /* why it has no outcome */
+    struct ledger_reference reference;
     uint64_t height; /* where it was posted; 0: it was not */
     struct sent_outcome {
         bool is_known;
@@ -36,8 +41,12 @@ struct sending {
 int sending_ask_nonce(struct sending *s, uint64_t *nonce, struct dsdn_error *error);
 int sending_read_events(struct sending *s, struct dsdn_error *error);
 int sending_seal(struct sending *s, struct dsdn_error *error);
-/* Asks the servers until the outcome is known, or will not be in time. */
-int sending_await_outcome(struct sending *s, struct dsdn_error *error);
+uint64_t sending_choose_expiry(const struct sending *s);
+
+/* Signs and submits the events.  It fails only if they have had no effect; otherwise see outcome.is_known. */
+int sending_submit(struct sending *s, struct dsdn_error *error);
+/* Asks the servers until the outcome is known, or until end_ms by clock_ticks. */
+void sending_poll_outcome(struct sending *s, uint64_t end_ms);
 
 /* Without a server, it needs the genesis. */
 int sending_post_directly(struct sending *s, bool has_server, struct dsdn_error *error);

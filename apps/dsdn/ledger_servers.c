@@ -45,7 +45,7 @@ int ledger_refused(const struct ledger_servers *s, int code, struct dsdn_error *
 
 /* ---- requests ---- */
 
-static void use_next(struct ledger_servers *s)
+void ledger_use_next(struct ledger_servers *s)
 {
     const char *url = *s->rest ? s->rest : s->urls;
     const size_t len = strcspn(url, ", ");
@@ -59,16 +59,24 @@ void ledger_servers_begin(struct ledger_servers *s, const char *urls, uint64_t t
                                  .rest = urls,
                                  .end_ms = clock_ticks() + 1000 * timeout_s,
                                  .silent_end_ms = clock_ticks() + SILENT_MS};
-    use_next(s);
+    ledger_use_next(s);
 }
 
-static int request(struct ledger_servers *s, const char *path, const struct dsdn_text *body,
-                   struct dsdn_error *error)
+static int request(struct ledger_servers *s, const char *path, struct dsdn_error *error)
 {
     response_free(&s->response);
-    const int rc = request_json(s->url, path, body, &s->response, error);
+    const int rc = request_json(s->url, path, NULL, &s->response, error);
     if (rc != DSDN_E_IO) s->silent_end_ms = s->end_ms;
+    if (!rc && strcmp(path, "/ledger") == 0) s->is_old = !ledger_answer_number(s, "api");
     return rc;
+}
+
+int ledger_post(struct ledger_servers *s, const char *path, const struct dsdn_text *body,
+                const struct wanted_line *wanted, struct dsdn_error *error)
+{
+    response_free(&s->response);
+    return wanted ? request_line(s->url, path, body, wanted, &s->response, error)
+                  : request_json(s->url, path, body, &s->response, error);
 }
 
 /* IO: another server is better.  A stale one without an alternative is used, since it publishes what it has
@@ -77,7 +85,7 @@ static int check_server(struct ledger_servers *s, struct dsdn_error *error)
 {
     uint8_t genesis[32];
     if (!strchr(s->urls, ',')) return DSDN_OK;
-    if (request(s, "/ledger", NULL, error)) return DSDN_E_IO;
+    if (request(s, "/ledger", error)) return DSDN_E_IO;
     if (!dsdn_json_hex(json_object_get(s->response.json.root, "genesis"), genesis, sizeof genesis))
         return DSDN_OK;
     if (dsdn_zero32(s->genesis)) memcpy(s->genesis, genesis, sizeof genesis);
@@ -88,28 +96,19 @@ static int check_server(struct ledger_servers *s, struct dsdn_error *error)
                   : DSDN_OK;
 }
 
-static int fail_busy(const struct ledger_servers *s, struct dsdn_error *error)
-{
-    if (!first_refusal(s)) return response_error(&s->response, error);
-    return ledger_refused(s, s->response.status == HTTP_TOO_MANY ? DSDN_E_IO : DSDN_E_INCOMPLETE, error);
-}
-
-int ledger_ask(struct ledger_servers *s, const char *route, const char *name, const struct dsdn_text *body,
-               struct dsdn_error *error)
+int ledger_ask(struct ledger_servers *s, const char *route, const char *name, struct dsdn_error *error)
 {
     char path[ROUTE_CAP];
     (void)snprintf(path, sizeof path, "%s%s", route, name);
     for (;; clock_sleep(LEDGER_POLL_MS)) {
         int rc = check_server(s, error);
-        const bool is_sent = !rc;
-        if (is_sent) rc = request(s, path, body, error);
-        const bool is_busy = s->response.status == HTTP_TOO_MANY ||
-                             (s->response.status >= HTTP_SERVER_ERROR && first_refusal(s));
+        if (!rc) rc = request(s, path, error);
+        const bool is_busy = s->response.status == HTTP_TOO_MANY;
         const bool failed = !is_busy && (rc == DSDN_E_IO || s->response.status >= HTTP_SERVER_ERROR);
         if (!failed && !is_busy) return rc;
-        s->in_doubt |= failed && is_sent && body;
         const bool all_are_silent = clock_ticks() >= s->silent_end_ms && !*s->rest;
-        if (clock_ticks() >= s->end_ms || all_are_silent) return rc ? rc : fail_busy(s, error);
-        if (failed) use_next(s);
+        if (clock_ticks() >= s->end_ms || all_are_silent)
+            return rc ? rc : response_error(&s->response, error);
+        if (failed) ledger_use_next(s);
     }
 }

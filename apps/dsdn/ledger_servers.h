@@ -20,15 +20,18 @@ struct ledger_servers {
     char url[1024];
     uint8_t genesis[32];            /* zero: not known yet */
     uint64_t end_ms, silent_end_ms; /* by clock_ticks: when to give up; the same while nothing has answered */
-    bool in_doubt; /* a request with a transaction went unanswered, so it may have been accepted */
+    bool is_old;                    /* the server in use is of 0.4.0 or earlier, by its last GET /ledger */
     struct response response;
 };
 
 void ledger_servers_begin(struct ledger_servers *s, const char *urls, uint64_t timeout_s);
 
 /* Requests ROUTE followed by NAME, and repeats that while the servers restart or are busy. */
-int ledger_ask(struct ledger_servers *s, const char *route, const char *name, const struct dsdn_text *body,
-               struct dsdn_error *error);
+int ledger_ask(struct ledger_servers *s, const char *route, const char *name, struct dsdn_error *error);
+/* One attempt at the server in use.  `wanted` is that of request_line, or NULL. */
+int ledger_post(struct ledger_servers *s, const char *path, const struct dsdn_text *body,
+                const struct wanted_line *wanted, struct dsdn_error *error);
+void ledger_use_next(struct ledger_servers *s);
 
 /* Members of the last response, and of its first refusal; 0 or "" if they are absent. */
 uint64_t ledger_answer_number(const struct ledger_servers *s, const char *name);
