@@ -1,4 +1,4 @@
-// A client of a ledger's sequencer, for Node 20 and for browsers.  See docs/reference/ledger-api.md.
+// A client of a ledger's sequencer, for Node 20 and for browsers.  See docs/reference/ledger-clients.md.
 
 /** Integers of 64 bits are decimal strings, and keys and bytes are hex digits. */
 export type Row = Record<string, string | number | string[] | null>;
@@ -33,12 +33,14 @@ export interface Schema {
 export interface Event { type: string; payload: Record<string, unknown> }
 export interface Outcome extends Event { transaction: string; author: string; outcome: string; code: string | null }
 export interface Transaction { id: string; bytes: Uint8Array }
+/** A transaction, or only its bytes, also in hex. */
+export type Stored = {id?: string; bytes: Uint8Array | string} | Uint8Array | string;
 export interface Sent { id: string; sequence: number }
 export interface Entry { table: string; key: string; row: Row | null }
 /** A state of the ledger; `next` is the number of its batches. */
 export interface Position { cursor: string; next: number }
 /** Whose state an answer comes from, and how new it is. */
-export interface Stamp extends Position { genesis: string; final: number; height: number; now_ms: number; stale: string | null }
+export interface Stamp extends Position { api?: number; genesis: string; final: number; height: number; now_ms: number; stale: string | null }
 /** With `left`, the row is null because it is no longer in the selection. */
 export interface Change extends Entry { left?: true }
 export interface FailedDeadline {
@@ -74,6 +76,11 @@ export interface ConnectOptions {
   /** Also believe a server that is cut off from Celestia. */
   allowStale?: boolean;
 }
+export interface PrepareOptions {
+  atomic?: boolean;
+  /** The least number of seconds for which it is valid, or Infinity; 1,200 by default. */
+  expiresIn?: number;
+}
 export interface Selection {
   /** By default, the key. */
   index?: string;
@@ -95,6 +102,10 @@ export class LedgerError extends Error {
   id?: string;
   /** The index of the rejected event. */
   event?: number;
+  /** From `send` and `submit`.  'rejected' and 'never' are a transaction's answer.  After any other failure, submit it again. */
+  outcome?: 'rejected' | 'never' | 'refused' | 'unknown';
+  /** For `submit`, if it may still take effect. */
+  readonly transaction?: Transaction;
 }
 
 export class Key {
@@ -112,6 +123,10 @@ export interface Ledger {
   schema: Schema;
   /** Signs one transaction, submits it, and waits until it is on Celestia. */
   send(key: Key, events: Event | Event[], options?: {atomic?: boolean}): Promise<Sent>;
+  /** Signs one transaction with the key's next nonce, and does not submit it.  Store it, and then call `submit`. */
+  prepare(key: Key, events: Event | Event[], options?: PrepareOptions): Promise<Transaction>;
+  /** Submits a signed transaction and waits for its outcome.  It counts once, however often and whenever this is called. */
+  submit(transaction: Stored): Promise<Sent>;
   /** Makes the bytes for POST /bundles, without a request. */
   sign(key: Key, events: Event | Event[], terms: {nonce: number; validUntil?: number; atomic?: boolean}): Promise<Transaction>;
   row(table: string, key: KeyColumn | KeyColumn[]): Promise<Row | null>;

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A ledger's schema, rows, proofs and stream with the Python client, across a crash, an upgrade and a rollback.
+# A ledger's transactions, schema, rows, proofs and stream with the Python client, across a crash, an upgrade and a rollback.
 # Usage: test_ledger_api.sh BIN
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -14,6 +14,33 @@ follows_script "${client[@]}"
 module 1
 module 2
 catalogue=v1.so
+start_devnet --blocks submit --first-blocks 3
+found_ledger
+start a
+succeeds "${client[@]}" sending "${address[a]}"
+
+# `dsdn send` pays once, although it times out and is repeated.
+send() { # ADD OPTION...
+    echo "{\"type\": \"Written\", \"payload\": {\"topic\": \"shell\", \"number\": 0, \"add\": $1}}" |
+        dsdn send - --catalogue v1.so --key user.key --coordinator "${address[a]}" --timeout "$patience" "${@:2}"
+}
+new_key user >/dev/null
+call devnet.Fault '[{"kind":"status","method":"blob.Submit","value":503}]' >/dev/null
+ends 6 send 1 --timeout 1
+reference=$(grep -oP -- '--reference \K[0-9a-f]{64}' err) || fail "no way to repeat it: $(cat err)"
+call devnet.Clear '[0]' >/dev/null
+for _ in 1 2; do ends 0 send 1 --reference "$reference"; done
+for i in 1 2; do send 10 --reference invoice >/dev/null 2>>send.log & pid[send$i]=$!; done
+for i in 1 2; do wait "${pid[send$i]}" || fail "two commands with one reference"; done
+ends 1 send 100 --reference invoice
+says "used for other events" err
+ends 1 send 100 --reference ''
+until_answers a 'row/note?key=shell/0' '"count":"11"'
+stop a
+stop devnet
+rm -r a genesis.json devnet.out
+
+# ---- a ledger with a quorum, whose batches can be rolled back
 start_devnet --blocks submit --first-blocks 3
 found_ledger --parameter attest_every=1000
 add_quorum

@@ -9,6 +9,7 @@ needs cc python3 node
 . "$(dirname "$0")/notes/rig.sh" "$1"
 client=(timeout $((3 * patience)) node --experimental-global-webcrypto "$notes/client.mjs") # Node 18 needs the option
 
+succeeds python3 "$root/scripts/join-ledger-js" --check
 follows_script "${client[@]}"
 
 module 1

@@ -61,7 +61,8 @@ stop a -KILL
 stop b
 start b "${policy[@]}" --take-over 1
 ends 0 open_purse app 7
-fails 6 "--daily-cost" open_purse user 8 --timeout 1 --coordinator "${address[b]}"
+fails 6 "--daily-cost" open_purse user 8 --coordinator "${address[b]}"
+succeeds timeout "$patience" python3 "$purses/client.py" over-daily-cost "${address[b]}"
 ends 0 force 8
 ends 0 dsdn-replay --verify "${address[b]}" --require canonical
 stop b

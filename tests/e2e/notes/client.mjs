@@ -1,4 +1,4 @@
-// The JavaScript client of a ledger.  Usage: node client.mjs node|browser|scripted LEDGER_URL
+// The JavaScript client of a ledger.  Usage: node client.mjs node|browser|scripted|old-server LEDGER_URL
 import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
 import {once} from 'node:events';
@@ -46,6 +46,19 @@ async function tour(module, url, topic, samples) {
   stop.abort();
   seen.stopped = (await waiting).done;
 
+  // A browser has six connections for a server.
+  const halt = new AbortController();
+  const watchers = Array.from({length: 12}, (_, number) => ledger.watch('note', {prefix: [`w${topic}`, number], signal: halt.signal}));
+  await Promise.all(watchers.map((each) => each.next()));
+  const changed = Promise.all(watchers.map((each) => each.next()));
+  await Promise.all(watchers.map((_, number) => ledger.send(key, {type: 'Written', payload: {topic: `w${topic}`, number, add: number}})));
+  seen.watched = (await changed).map(({value}) => value.map(({count}) => count)).join();
+  halt.abort();
+
+  const stored = await ledger.prepare(key, written(5000));
+  seen.stored = [(await ledger.submit(stored)).id === stored.id, (await other.submit(stored.bytes)).id === stored.id];
+  seen.stored.push((await failure(ledger.submit(await ledger.sign(key, written(5000), {nonce: 1})))).outcome, (await ledger.row('note', [topic, 5000])).count);
+
   const refused = [connect(url, {genesis: '00'}), ledger.rows('other'), ledger.subscribe({cursor: `1-${'0'.repeat(32)}`}).next()];
   seen.refusals = (await Promise.all(refused.map(failure))).map((error) => error.code);
   seen.showsSecret = JSON.stringify(key).includes(key.seed);
@@ -54,11 +67,86 @@ async function tour(module, url, topic, samples) {
 
 const expected = {
   payload: JSON.parse(samples).good, accepted: [], atomic: ['NO_NOTE', 1, null], count: '6', rows: [1, 1100, 1100], stopped: true,
+  watched: '0,1,2,3,4,5,6,7,8,9,10,11', stored: [true, true, 'never', '1'],
   refusals: ['WRONG_GENESIS', 'NOT_FOUND', 'CURSOR_GONE'], showsSecret: false,
 };
 
+const {connect, Key} = await import(localModule);
+const written = (topic, add = 1) => ({type: 'Written', payload: {topic, number: 0, add}});
+const erased = (topic) => ({type: 'Erased', payload: {topic, number: 0}});
+
+const requests = [], plainFetch = fetch;
+globalThis.fetch = (address, options) => {
+  requests.push({address, signal: options.signal});
+  return plainFetch(address, options);
+};
+
+async function refusesMistakes(ledger, key) {
+  const event = written('once'), stored = await ledger.prepare(key, event);
+  const mistakes = [
+    () => ledger.send(key, event, {atomc: true}), () => ledger.send(key, event, true), () => ledger.send(key, {...event, atomic: true}),
+    () => ledger.send(key, event, {atomic: 'false'}), () => ledger.send(key, event, {nonce: 1}), () => ledger.send(key.seed, event),
+    () => ledger.sign(key, event, {nonce: 1, valid_until: 1}), () => ledger.prepare(key, event, {validUntil: 1}),
+    () => ledger.prepare(key, event, {expiresIn: '60'}), () => ledger.submit(stored, {timeout: 1}), () => ledger.submit(),
+    () => ledger.submit({...stored, id: '00'}), () => ledger.submit(stored.bytes.slice(0, -1)), () => ledger.row('note', ['a', 0], {proof: true}),
+    () => ledger.page('note', {prefx: 'a'}), () => ledger.rows('note', 'a'), () => ledger.subscribe({finall: true}).next(),
+  ];
+  await ledger.submit(stored);
+  await assert.rejects(ledger.submit(stored.bytes.map((byte, i, {length}) => (i === length - 1 ? 7 : byte))), {code: 'BAD_SIGNATURE'}); // and not "never"
+  for (const mistake of mistakes) await assert.rejects(mistake, {code: 'INVALID'}, String(mistake));
+}
+
+/** Each call undoes the one before it, and another program has taken the first nonces. */
+async function keepsOrder(ledger, key) {
+  await ledger.send(key, written('before'));
+  for (let i = 0; i < 2; i++) await (await connect(url)).send(key, written('before'));
+  await Promise.all(Array.from({length: 10}, (_, i) => ledger.send(key, (i % 2 ? erased : written)('in turn'))));
+  assert.equal(await ledger.row('note', ['in turn', 0]), null);
+}
+
+async function sharesRequests(ledger, key) {
+  requests.length = 0;
+  await Promise.all(Array.from({length: 1500}, () => ledger.send(key, written('crowd'))));
+  assert.deepEqual(requests.map(({address}) => new URL(address).pathname.split('/')[1]), ['nonce', 'transactions', 'transactions']);
+  assert.equal((await ledger.row('note', ['crowd', 0])).count, '1500');
+}
+
+/** `idle` falls behind, and must neither hold up the others nor lose a message. */
+async function sharesStream(ledger, key, streams) {
+  const {cursor} = await ledger.page('note', {limit: 1}), topics = ['x', 'y', 'z'];
+  const watchers = topics.map((prefix) => ledger.watch('note', {prefix})), idle = ledger.subscribe({cursor});
+  const counts = async () => (await Promise.all(watchers.map((each) => each.next()))).map(({value}) => value.map(({count}) => count)).join();
+  const nextCount = async () => (await idle.next()).value.changes[0]?.row.count ?? nextCount();
+  requests.length = 0;
+  assert.equal(await counts(), ',,');
+  for (let count = 1; count <= 11; count++) {
+    const changed = Promise.all([counts(), count === 1 && nextCount()]);
+    if (count === 2) await assert.rejects(ledger.subscribe({table: 'note', index: 'absent'}).next(), {code: 'NOT_FOUND'});
+    await ledger.send(key, topics.map((topic, i) => written(topic, i + 1)));
+    assert.equal((await changed)[0], [count, 2 * count, 3 * count].join());
+    if (count !== 10) continue;
+    for (let missed = 2; missed <= 10; missed++) assert.equal(await nextCount(), String(missed));
+    await idle.return();
+  }
+  assert.equal(requests.filter(({address, signal}) => address.includes('/changes') && !signal.aborted).length, streams);
+  await Promise.all(watchers.map((each) => each.return()));
+}
+
 async function inNode() {
   assert.deepEqual(await tour(localModule, url, 'a/b %41+&é', samples), expected);
+  const ledger = await connect(url);
+  for (const part of [refusesMistakes, keepsOrder, sharesRequests]) await part(ledger, await Key.generate());
+  await sharesStream(ledger, await Key.generate(), 1);
+}
+
+async function withOldServer() {
+  const ledger = await connect(url), key = await Key.generate();
+  const stored = await ledger.prepare(key, written('old script')), loser = await ledger.sign(key, written('old script', 100), {nonce: 1});
+  assert.deepEqual(await ledger.submit(stored), await ledger.submit(stored));
+  const connectBriefly = () => connect(url, {timeout: 1}).catch(connectBriefly); // a busy machine may need several attempts
+  await assert.rejects((await connectBriefly()).submit(loser), {code: 'OUTCOME_UNKNOWN', outcome: 'unknown', transaction: loser});
+  await keepsOrder(ledger, key);
+  await sharesStream(ledger, key, 3);
 }
 
 /** The page has another origin than the sequencer. */
@@ -83,7 +171,6 @@ async function inBrowser() {
 }
 
 async function scripted() {
-  const {connect, Key} = await import(localModule);
   for (const options of [{genesisHash: '00'}, {genesis: null}, {allowStale: 'false'}]) {
     await assert.rejects(connect(url, options), {code: 'INVALID'});
   }
@@ -113,6 +200,13 @@ async function scripted() {
   await readsGood();
   assert.equal((await both.subscribe({cursor: '4b'}).next()).value.cursor, '5b');
   await readsGood();
+
+  const current = await connect([`${url}/c`, `${url}/d`]), stored = await ledger.sign(key, {type: 'E', payload: {a: 1}}, {nonce: 9});
+  assert.equal((await current.send(key, event)).sequence, 2);
+  await assert.rejects(current.send(key, event), {code: 'POOL_FULL', outcome: 'refused', id: undefined});
+  await assert.rejects(current.submit(stored), {code: 'POOL_FULL', outcome: 'refused'});
+  await assert.rejects(current.submit(stored), {code: 'OUTCOME_UNKNOWN', outcome: 'unknown'});
+  assert.equal((await current.submit(stored)).sequence, 2);
 }
 
-await {node: inNode, browser: inBrowser, scripted}[mode]();
+await {node: inNode, browser: inBrowser, scripted, 'old-server': withOldServer}[mode]();

@@ -1,12 +1,17 @@
 """The routes of a ledger, through the Python client.  Usage: client.py PART LEDGER_URL [DEVNET_URL|SECOND_URL]"""
 
 import json
+import math
 import os
 import sys
+import time
 import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager, suppress
 from pathlib import Path
+from unittest import mock
+from urllib.parse import quote
 
 import rival
 from dsdn.ledger import Key, LedgerError, connect
@@ -85,6 +90,115 @@ def one_key_in_two_programs():
     assert ledger.row("note", ["shared", 0])["count"] == "8"
 
 
+@contextmanager
+def requests_made():
+    """Gives a list that gets the URL and the response of each request."""
+    made, urlopen = [], urllib.request.urlopen
+
+    def noting(request, **options):
+        made.append((request.full_url, urlopen(request, **options)))
+        return made[-1][1]
+
+    with mock.patch("urllib.request.urlopen", noting):
+        yield made
+
+
+def stored_transactions():
+    payer = Key.generate()
+    stored, spoilt = ledger.prepare(payer, written("stored")), ledger.prepare(payer, erased("absent"))
+    loser = ledger.sign(payer, written("stored", add=100), nonce=1)
+    sent = ledger.submit(stored)
+    assert sent.id == stored.id and connect(url).submit(stored.bytes.hex()) == ledger.submit(memoryview(stored.bytes)) == sent
+    assert [fails("NO_NOTE", ledger.submit, spoilt).outcome for _ in range(2)] == ["rejected"] * 2
+    assert fails("NEVER", ledger.submit, loser).outcome == "never"
+    fails("NEVER", ledger.submit, ledger.sign(payer, written("stored"), nonce=3, valid_until=1))
+    assert fails("NONCE_FAR", ledger.submit, ledger.sign(payer, written("stored"), nonce=10**6)).outcome == "refused"
+    damaged = stored.bytes[:-1] + b"\7"
+    fails("BAD_SIGNATURE", ledger.submit, damaged)  # "never" would be true of these bytes, and make a back end pay again
+    for wrong in stored._replace(bytes=damaged), stored.bytes[:-1], stored.bytes * 2, b"", None:
+        fails("INVALID", ledger.submit, wrong)
+    assert ledger.row("note", ["stored", 0])["count"] == "1"
+
+    for options, least_s, most_s in ({}, 1200, 2249), ({"expires_in": 30}, 30, 60), ({"expires_in": math.inf}, 10**10, 10**11):
+        before, prepared, after = get("/ledger")["now_ms"], ledger.prepare(payer, written("unsent"), **options), get("/ledger")["now_ms"]
+        assert before + 1000 * (least_s - 20) <= int.from_bytes(prepared.bytes[42:50], "little") <= after + 1000 * (most_s + 1)
+    for options in {"expires_in": 0}, {"expires_in": "60"}, {"atomic": "false"}:
+        fails("INVALID", ledger.prepare, payer, written("unsent"), **options)
+    fails("INVALID", ledger.send, payer, written("unsent") | {"atomic": True})
+    fails("INVALID", ledger.subscribe, final="false")
+
+
+def calls_keep_their_order():
+    """Each call undoes the one before it, and another program has taken the first nonces."""
+    payer = Key.generate()
+    ledger.send(payer, written("before"))
+    for _ in range(2):
+        connect(url).send(payer, written("before"))
+    for call in [ledger.send_async(payer, event) for event in [written("in turn"), erased("in turn")] * 5]:
+        call.result()
+    assert ledger.row("note", ["in turn", 0]) is None
+
+
+def calls_share_requests():
+    with requests_made() as made:
+        payer, begun = Key.generate(), time.monotonic()
+        calls = [ledger.send_async(payer, written("crowd")) for _ in range(300)]
+        calling_s = time.monotonic() - begun
+        assert len({call.result().id for call in calls}) == 300
+    assert sum("/nonce/" in asked for asked, _ in made) == 1 and len(made) <= 4 + calling_s / 0.01, made
+    child = os.fork() or os._exit(not ledger.send(payer, written("crowd")))
+    assert os.waitpid(child, 0)[1] == 0 and ledger.row("note", ["crowd", 0])["count"] == "301"
+
+
+def selections_share_a_stream(streams=1):
+    cursor, topics = get("/ledger")["cursor"], [f"shared {number}" for number in range(8)]
+    with requests_made() as made:
+        client = connect(url, timeout=patience)
+        watchers, idle = [client.watch("note", prefix=topic) for topic in topics], client.subscribe(cursor=cursor)
+        assert [next(watcher) for watcher in watchers] == [[]] * 8
+        for count in range(1, 11):  # `idle` falls behind, and must neither hold up the others nor lose a message
+            ledger.send(key, [written(topic, add=add) for add, topic in enumerate(topics, 1)])
+            with ThreadPoolExecutor(8) as threads:
+                assert [[row["count"] for row in rows] for rows in threads.map(next, watchers)] == [
+                    [str(count * add)] for add in range(1, 9)
+                ]
+            if count == 1:
+                next(message for message in idle if message["events"])
+        assert [next(message for message in idle if message["events"])["changes"][0]["row"]["count"] for _ in range(9)] == list(
+            map(str, range(2, 11))
+        )
+        fails("NOT_FOUND", next, client.subscribe(table="note", index="absent"))
+        idle.close()
+        ledger.send(key, [written(topic) for topic in topics])
+        assert all(next(watcher) for watcher in watchers)
+    assert sum("/changes" in asked and not response.closed for asked, response in made) == streams
+
+
+def old_server():
+    payer = Key.generate()
+    stored, loser = ledger.prepare(payer, written("old")), ledger.sign(payer, written("old", add=100), nonce=1)
+    assert ledger.submit(stored) == ledger.submit(stored)
+    failure = fails("OUTCOME_UNKNOWN", connect_briefly().submit, loser)
+    assert (failure.outcome, failure.transaction) == ("unknown", loser)
+    Path("stored").write_text(f"{stored.bytes.hex()} {loser.bytes.hex()}")
+    calls_keep_their_order()
+    selections_share_a_stream(streams=8)
+
+
+def connect_briefly():
+    """On a busy machine a second may not even be enough to connect."""
+    while True:
+        with suppress(LedgerError):
+            return connect(url, timeout=1)
+
+
+def upgraded_server():
+    stored, loser = Path("stored").read_text().split()
+    ledger.submit(stored)
+    fails("NEVER", ledger.submit, loser)
+    assert ledger.row("note", ["old", 0])["count"] == "1"
+
+
 def rows_and_changes():
     topics = ["", "a/b %41+&é", ".."]
     assert [change["row"]["topic"] for change in batch_of([written(topic) for topic in topics])["changes"]] == topics
@@ -105,6 +219,7 @@ def rows_and_changes():
 
 
 def refusals():
+    wrong_selections = "", "[]", "{}", "[1]", '[{"prefix":"a"}]', '[{"table":"note","prefx":"a"}]', '[{"table":"note","to":1}]', str([{}] * 257)
     statuses = {
         400: [
             "/row/note",
@@ -115,6 +230,8 @@ def refusals():
             "/rows/note?proof=1",
             "/changes?cursor=1",
             "/changes?final=yes",
+            "/changes?table=note&select=[{}]",
+            *(f"/changes?select={quote(wrong)}" for wrong in wrong_selections),
         ],
         404: ["/row/other?key=1", "/rows/other"],
         410: ["/changes?cursor=1-" + "0" * 32],
@@ -154,6 +271,11 @@ def rollback():
     assert next(messages)["changes"] == undone["changes"]
     rival.call(sys.argv[3], "devnet.Produce", 25)
     assert json.loads(next(line for line in final if line.startswith(b"data: "))[6:]) == winner
+
+
+def sending():
+    for part in stored_transactions, calls_share_requests, calls_keep_their_order, selections_share_a_stream:
+        part()
 
 
 def first():
@@ -219,5 +341,13 @@ def scripted():
     assert next(both.subscribe(cursor="4b"))["cursor"] == "5b"
     assert both.row("t", 1) == good
 
+    both, stored = connect([url + "/c", url + "/d"]), ledger.sign(key, {"type": "E", "payload": {"a": 1}}, nonce=9)
+    assert both.send(key, event).sequence == 2
+    failure = fails("POOL_FULL", both.send, key, event)
+    assert (failure.outcome, failure.id) == ("refused", None)
+    assert [fails(code, both.submit, stored).outcome for code in ("POOL_FULL", "OUTCOME_UNKNOWN")] == ["refused", "unknown"]
+    assert both.submit(stored).sequence == 2
 
-{"first": first, "restarted": restarted, "busy": busy, "scripted": scripted}[sys.argv[1]]()
+
+parts = sending, first, restarted, busy, scripted, old_server, upgraded_server
+{part.__name__.replace("_", "-"): part for part in parts}[sys.argv[1]]()

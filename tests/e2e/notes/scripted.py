@@ -1,5 +1,6 @@
 """Answers a client with races and broken connections in a fixed order, which a real sequencer cannot be made to do."""
 
+import hashlib
 import json
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
@@ -21,7 +22,7 @@ def message(cursor, kind="batch", **rows):
 
 
 def refused(code):
-    return {"refused": [{"code": code, "message": ""}]}
+    return {"refused": [{"index": 0, "code": code, "message": ""}]}
 
 
 def stamp(cursor, height, **others):
@@ -30,6 +31,22 @@ def stamp(cursor, height, **others):
 
 def heartbeat(*state, **others):
     return f": state {json.dumps(stamp(*state, **others))}\n\n"
+
+
+NEW = stamp("3a", 10, api=2)
+ACCEPTED = {"accepted": ["ID"], "refused": []}
+FINAL = {"state": "final", "sequence": 2, "rejected_events": 0}
+
+
+def answers(first=(), later=(), ends=True, **state):
+    """Of POST /transactions, about one transaction."""
+    head = NEW | state | {"type": "head", "join": "token", "joined": False, "judged": 1, "lines": len(first)}
+    lines = [head, *({"id": "ID", "message": ""} | line for line in [*first, *later]), *[{"type": "end"}] * ends]
+    return "".join(f"{json.dumps(line)}\n" for line in lines)
+
+
+def refusal(code, waits=False, message=""):
+    return {"state": "refused", "index": 0, "code": code, "waits": waits, "message": message}
 
 
 # A part of the expected request, the status, the response, and its stamp unless the server is of 0.3.0.
@@ -53,6 +70,7 @@ script = [
     ("/bundles nonce 5", 409, refused("NONCE_TAKEN")),
     ("/nonce/", 200, {"nonce": 4}),
     ("/bundles nonce 6", 502, "a proxy has failed"),
+    ("/ledger", 200, {"genesis": SCHEMA["genesis"]}),
     ("/bundles nonce 6", 409, refused("NONCE_USED")),
     ("/transaction/", 200, {"rejected_events": 0, "sequence": 7}),
     ("/nonce/", 200, {"nonce": 9}),
@@ -69,10 +87,11 @@ script = [
     ("/a/row/", 200, BAD, stamp("9a", 99, genesis=OTHER)),
     # The standby's clock is slow, and the sequencer's is used instead.
     ("/b/nonce/", 200, {"nonce": 0}, stamp("3a", 10, now_ms=1)),
-    ("/b/bundles nonce 1 era 0", 503, refused("NO_AUTHORITY"), stamp("3a", 10)),
+    ("/b/bundles nonce 1 era 0", 503, {"code": "NO_AUTHORITY", "message": ""}, stamp("3a", 10)),
+    ("/a/ledger", 200, {"epoch": 0}, stamp("3a", 10)),
     ("/a/bundles nonce 1 era 0", 400, refused("EXPIRED"), stamp("3a", 10)),
     ("/a/nonce/", 200, {"nonce": 0}, stamp("3a", 10)),
-    ("/a/bundles nonce 2 era 5", 202, {"accepted": []}, stamp("3a", 10)),
+    ("/a/bundles nonce 2 era 5", 202, ACCEPTED, stamp("3a", 10)),
     ("/a/transaction/", 200, {"rejected_events": 0, "sequence": 4}, stamp("5a", 12)),
     # Behind that write, cut off, without a final batch, on another chain.  At last a rollback, and a server that has missed it.
     ("/a/row/", 200, BAD, stamp("4a", 11)),
@@ -89,15 +108,49 @@ script = [
     ("/a/changes", 200, heartbeat("5b", 15) + message("5b")),
     ("/a/row/", 200, BAD, stamp("4b", 14)),
     ("/b/row/", 200, GOOD, stamp("5b", 15)),
+    # From here on the servers are /c and /d, which have POST /transactions.  A response is cut off, so only "never" allows a new signature.
+    ("/c/schema", 200, SCHEMA, NEW),
+    ("/c/nonce/", 200, {"nonce": 1, "pending": 2}, NEW),
+    ("/c/transactions nonce 3", 200, answers(ends=False), NEW),
+    ("/d/ledger", 200, NEW, NEW),
+    ("/d/transactions nonce 3", 200, answers([refusal("NO_AUTHORITY")]), NEW),
+    ("/c/ledger", 200, NEW, NEW),
+    ("/c/transactions nonce 3", 200, answers([refusal("POOL_FULL")]), NEW),
+    ("/c/transactions nonce 3", 200, answers([refusal("NONCE_TAKEN", waits=True)], [NEW | {"type": "state", "stale": "READING"}]), NEW),
+    ("/d/ledger", 200, NEW, NEW),
+    ("/d/transactions nonce 3", 200, answers([{"state": "never", "code": "NONCE_USED"}]), NEW),
+    ("/d/nonce/", 200, {"nonce": 3}, NEW),
+    ("/d/transactions nonce 4", 200, answers(later=[FINAL]), NEW),
+    # The nonce is counted.  A full pool is waited for, but not the daily cost.
+    ("/d/transactions nonce 5", 200, answers([refusal("POOL_FULL")]), NEW),
+    ("/d/transactions nonce 5", 200, answers([refusal("POOL_FULL", message="--daily-cost")]), NEW),
+    # A stored transaction: a refusal, two servers that cannot tell, and an outcome from a server that is cut off.
+    ("/d/transactions nonce 9", 200, answers([refusal("POOL_FULL")]), NEW),
+    ("/d/transactions nonce 9", 200, answers([{"state": "unknown", "code": "INDEX_INCOMPLETE"}]), NEW),
+    ("/c/ledger", 200, NEW, NEW),
+    ("/c/transactions nonce 9", 200, answers([{"state": "unknown", "code": "INDEX_INCOMPLETE"}]), NEW),
+    ("/c/transactions nonce 9", 200, answers([FINAL | {"state": "included", "sequence": 1}], stale="READING"), NEW),
+    ("/d/ledger", 200, NEW, NEW),
+    ("/d/transactions nonce 9", 200, answers([FINAL]), NEW),
 ]
 asked_before = set()
+posted = []  # the IDs
 
 
 class Handler(BaseHTTPRequestHandler):
     def answer(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        asked = f"{self.path} nonce {body[34]} era {body[46]}" if body else self.path  # the era is valid_until >> 32
-        expected, status, response, *stamps = script.pop(0)
+        asked = f"{self.path.split('?')[0]} nonce {body[34]} era {body[46]}" if body else self.path  # the era is valid_until >> 32
+        if body:
+            posted.append(hashlib.sha256(b"\x0ddsdn/bundle/1" + bytes(32) + body[1:56] + body[120:]).hexdigest())
+        # An old server is polled, and gets transactions again, at times that depend on the machine.
+        awaits_poll = "/transaction/" in script[0][0]
+        if "/transaction/" in asked and not (awaits_poll and posted[-1] in asked):
+            expected, status, response, *stamps = "", 404, {"code": "NOT_FOUND"}
+        elif body and awaits_poll and posted[-1] == posted[-2]:
+            expected, status, response, *stamps = "", 202, ACCEPTED
+        else:
+            expected, status, response, *stamps = script.pop(0)
         if expected not in asked:
             status, response = 400, {"code": "UNEXPECTED", "message": f"{asked} instead of {expected}"}
         if not body and asked in asked_before:
@@ -108,7 +161,8 @@ class Handler(BaseHTTPRequestHandler):
             self.send_header("x-dsdn-state", json.dumps(each))
         self.send_header("Content-Type", "text/event-stream" if isinstance(response, str) else "application/json")
         self.end_headers()
-        self.wfile.write((response if isinstance(response, str) else json.dumps(response)).encode())
+        text = response if isinstance(response, str) else json.dumps(response)
+        self.wfile.write(text.replace('"ID"', json.dumps(posted and posted[-1])).encode())
 
     def log_message(self, *_):
         pass

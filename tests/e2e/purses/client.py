@@ -1,4 +1,4 @@
-"""The senders of test_ledger_pool.sh.  Usage: client.py flood|oversize|large|pay URL"""
+"""The senders of test_ledger_pool.sh.  Usage: client.py flood|oversize|large|pay|over-daily-cost URL"""
 
 import json
 import sys
@@ -81,4 +81,14 @@ def pay() -> None:
     submit(payments[:1])
 
 
-{"flood": flood, "oversize": oversize, "large": large, "pay": pay}[sys.argv[1]]()
+def over_daily_cost() -> None:
+    """The test would end before this timeout."""
+    try:
+        connect(URL, timeout=36000).send(key_of("user"), PAYMENT)
+    except LedgerError as refusal:
+        if (refusal.code, refusal.outcome) == ("POOL_FULL", "refused"):
+            return
+    sys.exit("the daily cost is not reported as a refusal")
+
+
+{"over-daily-cost": over_daily_cost, "flood": flood, "oversize": oversize, "large": large, "pay": pay}[sys.argv[1]]()

@@ -1,0 +1,44 @@
+// errors.js: how calls fail, and the check of their options.
+
+/** @import * as api from '../ledger.js' */
+
+export class LedgerError extends Error {
+  /** @param {string} code @param {string} message
+   * @param {{id?: string, event?: number, outcome?: api.LedgerError['outcome'], transaction?: api.Transaction}} [details] */
+  constructor(code, message, {id, event, outcome, transaction} = {}) {
+    super(`${code}: ${message}`);
+    this.name = 'LedgerError';
+    this.code = code;
+    this.id = id;
+    this.event = event;
+    this.outcome = outcome;
+    // Whoever reads a log with these bytes could submit them, so they are not printed with the error.
+    Object.defineProperty(this, 'transaction', {value: transaction});
+  }
+}
+
+/** @param {string} place @param {string} problem */
+export const invalid = (place, problem) => new LedgerError('INVALID', `${place} ${problem}`);
+
+/** @param {any} answer */
+export function refusal(answer) {
+  const {code, message} = answer?.refused?.[0] ?? answer ?? {};
+  return new LedgerError(code ?? 'MALFORMED', message ?? "the server is not a ledger's sequencer");
+}
+
+/** Every call passes its options through here, because a misspelt one must not turn a check off or select other rows.
+ * @template {object} T @param {T | undefined} options @param {string[]} names @returns {Partial<T>} */
+export function known(options, names) {
+  if (options === undefined) return {};
+  if (typeof options !== 'object' || options === null || Array.isArray(options)) throw invalid('the options', 'must be an object');
+  for (const name of Object.keys(options)) {
+    if (!names.includes(name)) throw invalid(`the option ${name}`, `is unknown; this call has ${names.join(', ') || 'none'}`);
+  }
+  return options;
+}
+
+/** The text 'false' would count as true.  @param {unknown} value @param {string} name */
+export function flag(value, name) {
+  if (typeof value === 'string') throw invalid(name, 'must be true or false');
+  return Boolean(value);
+}

@@ -1,0 +1,232 @@
+// links.js: hands transactions to one server, and reports what it says about each, as the lines of POST /transactions.
+//
+// `post` returns the lines that the server knows at once.  Later ones go to the listener.  A link makes one attempt: after a failure its
+// owner closes it, and submits everything again through a new one.
+
+/** @import * as api from '../ledger.js' */
+/** @import {Servers} from './servers.js' */
+import {join} from './encoding.js';
+import {refusal} from './errors.js';
+import {mayPass, pauseMs, readAnswer, readLines, sleep} from './servers.js';
+
+const ANSWERS_SILENT_MS = 12000; // the response has a line every 5 seconds
+const SERVER_WAIT_MAX_S = 3600;
+const RESEND_MS = 2000;
+const POLLS_AT_ONCE = 4;
+
+/** @typedef {object} Line
+ * @property {string} id
+ * @property {'included' | 'final' | 'never' | 'unknown' | 'pending' | 'refused' | 'lost'} state `lost`: this link will not report on it.
+ * @property {string} [code]
+ * @property {string} [message]
+ * @property {boolean} [waits] Of a refusal: another line will follow.
+ * @property {number} [index]
+ * @property {number} [sequence]
+ * @property {number} [rejected_events]
+ * @property {number} [event] */
+
+/** @typedef {{line: (line: Line) => void, failure: (failure: unknown) => void}} Listener */
+
+/** The server has failed before it could accept anything of the request. */
+class NothingAccepted extends Error {}
+
+/** A browser does not tell a refused connection from a broken one.  @param {any} failure */
+export const hadNoEffect = (failure) => failure instanceof NothingAccepted || failure.code === 'WRONG_GENESIS' || failure.cause?.code === 'ECONNREFUSED';
+
+/** Turns the refusal of a whole request into lines, or throws if another attempt may succeed.
+ * @param {api.Transaction[]} transactions @param {number} status @param {any} answer @returns {Line[]} */
+function refuseAll(transactions, status, answer) {
+  const {code, message} = answer?.code ? answer : {code: status === 413 ? 'TOO_LARGE' : undefined, message: `HTTP status ${status}`};
+  if (code === 'NO_AUTHORITY' || code === 'HALTED' || (status === 404 && !answer?.refused)) throw new NothingAccepted(message);
+  if (mayPass(status) || status < 400) throw new Error(message);
+  return transactions.map(({id}) => ({id, state: 'refused', code: code ?? refusal(null).code, message}));
+}
+
+/** One response stays open for the answers, and later requests join it.  So any number of calls needs two connections. */
+export class Link {
+  isOld = false;
+  #servers;
+  #listener;
+  /** @type {Set<AbortController>} */
+  #connections = new Set();
+  /** @type {{token: string, connection: AbortController, ids: Set<string>} | null} With the IDs whose last line it owes. */
+  #open = null;
+  /** @type {Set<string>} The IDs of the request under way.  A last line can overtake its head. */
+  #posted = new Set();
+
+  /** @param {Servers} servers @param {Listener} listener */
+  constructor(servers, listener) {
+    this.#servers = servers;
+    this.#listener = listener;
+    this.url = servers.url;
+  }
+
+  close() {
+    this.#open = null;
+    for (const connection of this.#connections) connection.abort();
+  }
+
+  /** @param {api.Transaction[]} transactions @returns {Promise<Line[]>} */
+  async post(transactions) {
+    const connection = new AbortController(), joined = this.#open;
+    const timer = setTimeout(() => connection.abort(), this.#servers.attemptMs);
+    const timeout = String(Math.min(Math.ceil(this.#servers.timeoutMs / 1000) + 1, SERVER_WAIT_MAX_S));
+    const query = new URLSearchParams({timeout, ...(joined && {join: joined.token})});
+    const body = join(transactions.map(({bytes}) => bytes));
+    this.#posted = new Set(transactions.map(({id}) => id));
+    this.#connections.add(connection);
+    try {
+      const response = await fetch(`${this.url}/transactions?${query}`, {method: 'POST', body, signal: connection.signal});
+      const answer = response.status === 200 ? null : await readAnswer(response);
+      this.#servers.identify(this.url, response, answer);
+      if (response.status !== 200 || !response.body) return refuseAll(transactions, response.status, answer);
+      return await this.#readFirstLines(transactions, this.#lines(response.body, connection), connection, joined);
+    } finally {
+      clearTimeout(timer);
+      if (this.#open?.connection !== connection) {
+        connection.abort();
+        this.#connections.delete(connection);
+      }
+    }
+  }
+
+  /** An outcome that a rollback could undo counts only if the server has the current state.
+   * @param {ReadableStream<Uint8Array>} body @param {AbortController} connection @returns {AsyncGenerator<any, void>} */
+  async* #lines(body, connection) {
+    let isCurrent = false, hasEnded = false;
+    for await (const texts of readLines(body, () => connection.abort(), ANSWERS_SILENT_MS)) {
+      for (const text of texts) {
+        const line = JSON.parse(text);
+        if (line.type === 'head' || line.type === 'state') isCurrent = this.#servers.note({...line, url: this.url});
+        if (line.type === 'state' && line.stale) throw new Error(`its state may be out of date (${line.stale})`); // it may have been replaced
+        hasEnded ||= line.type === 'end';
+        if (line.type === 'head' || (!line.type && line.state)) yield line.state === 'included' && !isCurrent ? {id: line.id, state: 'pending'} : line;
+      }
+    }
+    if (!hasEnded) throw new Error('the response was cut off');
+  }
+
+  /** @param {api.Transaction[]} transactions @param {AsyncGenerator<any, void>} lines @param {AbortController} connection
+   * @param {{ids: Set<string>} | null} joined */
+  async #readFirstLines(transactions, lines, connection, joined) {
+    const {value: head} = await lines.next();
+    if (head?.type !== 'head') throw new Error(refusal(null).message);
+    /** @type {Line[]} */
+    const first = transactions.slice(head.judged).map(({id}) => ({id, state: 'refused', code: 'SKIPPED'}));
+    for (let left = head.joined ? Infinity : head.lines; left > 0; left--) {
+      const {value: line} = await lines.next();
+      if (!line) break;
+      first.push({...line, id: line.id ?? transactions[line.index]?.id});
+    }
+    for (const {id, waits} of first) if (!waits) this.#posted.delete(id);
+    if (!head.joined) {
+      this.#closeOpen();
+      this.#open = {token: head.join, connection, ids: this.#posted};
+      this.#listen(lines, this.#open);
+    } else if (joined && joined === this.#open) {
+      for (const id of this.#posted) joined.ids.add(id);
+    } else {
+      for (const id of this.#posted) first.push({id, state: 'lost'});
+    }
+    return first;
+  }
+
+  /** Another server may have the same URL now, and know nothing of the earlier transactions. */
+  #closeOpen() {
+    const open = this.#open;
+    if (!open) return;
+    this.#open = null;
+    open.connection.abort();
+    this.#connections.delete(open.connection);
+    for (const id of open.ids) this.#listener.line({id, state: 'lost'});
+  }
+
+  /** @param {AsyncGenerator<any, void>} lines @param {{ids: Set<string>}} open */
+  async #listen(lines, open) {
+    await sleep(0); // the caller of `post` gets its lines first
+    try {
+      for await (const line of lines) {
+        if (this.#open !== open) return;
+        if (!line.waits) {
+          open.ids.delete(line.id);
+          this.#posted.delete(line.id);
+        }
+        this.#listener.line(line);
+      }
+      if (this.#open === open) this.#closeOpen();
+    } catch (failure) {
+      if (this.#open === open) this.#listener.failure(failure);
+    }
+  }
+}
+
+/** A server of 0.4.0 or earlier takes transactions at /bundles, and must be polled.  It forgets outcomes, so there is no `never`. */
+export class OldLink {
+  isOld = true;
+  #servers;
+  #listener;
+  /** @type {Map<string, number>} When each transaction without an outcome was submitted. */
+  #submitted = new Map();
+  #isPolling = false;
+
+  /** @param {Servers} servers @param {Listener} listener */
+  constructor(servers, listener) {
+    this.#servers = servers;
+    this.#listener = listener;
+    this.url = servers.url;
+  }
+
+  close() {
+    this.#submitted.clear();
+    this.#listener = {line() {}, failure() {}};
+  }
+
+  /** @param {api.Transaction[]} transactions @returns {Promise<Line[]>} */
+  async post(transactions) {
+    const {response, answer} = await this.#servers.request(this.url, '/bundles', {}, join(transactions.map(({bytes}) => bytes)));
+    this.#servers.identify(this.url, response, answer);
+    if (!answer?.refused) return refuseAll(transactions, response.status, answer);
+    for (const {id} of transactions) this.#submitted.set(id, performance.now());
+    if (!this.#isPolling) this.#poll();
+    return answer.refused.map((/** @type {{index: number, code: string, message: string}} */ {index, code, message}) => {
+      const {id} = transactions[index], waits = ['NONCE_USED', 'NONCE_TAKEN', 'EXPIRED'].includes(code);
+      if (!waits) this.#submitted.delete(id);
+      return {id, state: 'refused', code, message, waits};
+    });
+  }
+
+  async #poll() {
+    this.#isPolling = true;
+    try {
+      while (this.#submitted.size) {
+        await sleep(pauseMs(0));
+        const ids = [...this.#submitted.keys()];
+        while (ids.length && this.#submitted.size) await Promise.all(ids.splice(0, POLLS_AT_ONCE).map((id) => this.#ask(id)));
+        this.#giveBack();
+      }
+    } catch (failure) {
+      this.#listener.failure(failure);
+    }
+    this.#isPolling = false;
+  }
+
+  /** @param {string} id */
+  async #ask(id) {
+    const {response, answer} = await this.#servers.request(this.url, `/transaction/${id}`);
+    const stamp = this.#servers.identify(this.url, response, answer);
+    if (stamp.api) throw new Error('it has been upgraded');
+    if (!this.#servers.note(stamp)) throw new Error('its state may be out of date');
+    if (response.status === 404) return;
+    if (!response.ok || !answer) throw refusal(answer);
+    this.#submitted.delete(id);
+    this.#listener.line({state: 'included', ...answer, id});
+  }
+
+  /** Only another submission shows whether the server still has them.  They go back together, and so keep their order. */
+  #giveBack() {
+    const [oldest = Infinity] = this.#submitted.values();
+    if (performance.now() - oldest < RESEND_MS) return;
+    for (const id of this.#submitted.keys()) this.#listener.line({id, state: 'lost'});
+    this.#submitted.clear();
+  }
+}

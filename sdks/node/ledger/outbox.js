@@ -1,0 +1,464 @@
+// outbox.js: carries the calls of `send` and `submit` to their answers.
+//
+// A call is in one of two places: in the queue, or in flight at the server of the current link.  One loop takes calls from the queue
+// into one request at a time, so each key's transactions reach the pool in order.  When a server fails, everything in flight returns to
+// the queue, and goes to the next server in the order of its nonces.  That matters because a nonce 64 below the highest is dead.
+//
+// Events count once, because of one rule: a call is in doubt from the moment that its bytes may have been accepted anywhere, and it is
+// then signed again only after a server has said "never".  A stored transaction is always in doubt, and has no key to sign with.
+
+/** @import * as api from '../ledger.js' */
+/** @import {Author, Authors} from './authors.js' */
+/** @import {Line} from './links.js' */
+/** @import {Servers} from './servers.js' */
+import {LedgerError} from './errors.js';
+import {Link, OldLink, hadNoEffect} from './links.js';
+import {describe, pauseMs, sleep} from './servers.js';
+
+const REQUEST_CALLS_MAX = 1024;
+const REQUEST_BYTES_MAX = 512 << 10;
+const REQUEST_EVERY_MS = 10; // a request costs as much CPU time as ten signatures
+const NONCE_REQUESTS_MAX = 32;
+const QUICK_CONFLICTS_MAX = 16;
+const SWEEP_MS = 100;
+const SIGNED_OVERHEAD = 120;
+const CONFLICTS = ['NONCE_USED', 'NONCE_TAKEN', 'EXPIRED'];
+const SHORTAGES = ['POOL_FULL', 'AUTHOR_FULL', 'NONCE_FAR'];
+const SERVER_TROUBLES = ['NO_AUTHORITY', 'HALTED', 'UNAVAILABLE'];
+
+/** How fast one key's calls go out.
+ * @typedef {object} Lane
+ * @property {Author} author
+ * @property {number} calls How many have no answer yet.
+ * @property {number} window How many may be in one request.  A refusal wastes the rest, and so halves it.
+ * @property {number} restsUntil
+ * @property {number | null} refusedSince
+ * @property {number} acceptedAt Calls do not time out in the queue while earlier ones get through.
+ * @property {number} submittedNonce That of the last call of `submit`.
+ * @property {Line | null} refusal The last one, unless a transaction was accepted since. */
+
+/** @typedef {object} Call
+ * @property {number} order
+ * @property {Lane} lane
+ * @property {{key: api.Key, frames: Uint8Array[]} | null} unsigned Only `send` has it.
+ * @property {api.Transaction | null} transaction
+ * @property {number} nonce
+ * @property {number} generation Its author's, when it was signed.
+ * @property {boolean} inDoubt
+ * @property {boolean} wasAccepted
+ * @property {number} since When its timeout began.
+ * @property {number} unknowns How often a server could not tell its outcome.
+ * @property {(sent: api.Sent) => void} resolve
+ * @property {(failure: unknown) => void} reject */
+
+/** @param {Call} call */
+const needsSignature = ({transaction, inDoubt, generation, lane}) => !transaction || (!inDoubt && generation !== lane.author.generation);
+
+/** @param {Call} call */
+const sizeOf = ({transaction, unsigned}) => transaction?.bytes.length ?? (unsigned?.frames ?? []).reduce((sum, {length}) => sum + length, SIGNED_OVERHEAD);
+
+/** Waiting does not help against it within a call's timeout.  @param {Line} line */
+const isDailyCost = ({message}) => message?.includes('--daily-cost') ?? false;
+
+/** @param {Line} line */
+const troubleOf = ({message = 'it cannot report an outcome now'}) => new Error(message);
+
+/** In the order of the calls, except that each key's signed transactions come first among its own, by nonce.  @param {Call[]} calls */
+function inSendingOrder(calls) {
+  const rank = (/** @type {Call} */ call) => (needsSignature(call) ? Number.MAX_VALUE : call.nonce);
+  /** @type {Map<Lane, Call[]>} */
+  const lanes = new Map(calls.map(({lane}) => [lane, []]));
+  calls.sort((a, b) => a.order - b.order);
+  for (const call of calls) lanes.get(call.lane)?.push(call);
+  for (const own of lanes.values()) own.sort((a, b) => rank(a) - rank(b)).reverse();
+  return calls.flatMap(({lane}) => lanes.get(lane)?.pop() ?? []);
+}
+
+export class Outbox {
+  #servers;
+  #authors;
+  /** @type {Set<Call>} All that have no answer. */
+  #calls = new Set();
+  /** @type {Call[]} It may still hold calls that have ended. */
+  #queue = [];
+  #isSorted = true;
+  /** @type {Map<string, Call>} By ID. */
+  #inFlight = new Map();
+  /** @type {Set<Call>} Those of the request that is being made. */
+  #posting = new Set();
+  /** @type {Map<string, Promise<api.Sent>>} Calls of `submit` with the same transaction share an answer. */
+  #submitted = new Map();
+  /** @type {Map<Author, Lane>} */
+  #lanes = new Map();
+  /** @type {Link | OldLink | null} */
+  #link = null;
+  /** @type {{since: number, reasons: Map<string, string>} | null} Since the last request that went well. */
+  #trouble = null;
+  #nextRequestAt = 0;
+  #nextOrder = 0;
+  #isRunning = false;
+  /** @type {ReturnType<typeof setInterval> | undefined} */
+  #sweeper;
+
+  /** @param {Servers} servers @param {Authors} authors */
+  constructor(servers, authors) {
+    this.#servers = servers;
+    this.#authors = authors;
+  }
+
+  /** @param {Author} author @param {api.Key} key @param {Uint8Array[]} frames */
+  send(author, key, frames) {
+    return this.#add(this.#laneOf(author), {key, frames}, null, 0);
+  }
+
+  /** @param {Author} author @param {api.Transaction} transaction @param {number} nonce */
+  submit(author, transaction, nonce) {
+    let answer = this.#submitted.get(transaction.id);
+    if (answer) return answer;
+    const lane = this.#laneOf(author);
+    if (nonce < lane.submittedNonce) this.#isSorted = false;
+    lane.submittedNonce = nonce;
+    author.nonce = Math.max(author.nonce, nonce);
+    answer = this.#add(lane, null, transaction, nonce);
+    this.#submitted.set(transaction.id, answer);
+    return answer;
+  }
+
+  /** @param {Author} author */
+  #laneOf(author) {
+    const lane = this.#lanes.get(author) ??
+      {author, calls: 0, window: REQUEST_CALLS_MAX, restsUntil: 0, refusedSince: null, acceptedAt: 0, submittedNonce: 0, refusal: null};
+    this.#lanes.set(author, lane);
+    return lane;
+  }
+
+  /** @param {Lane} lane @param {Call['unsigned']} unsigned @param {Call['transaction']} transaction @param {number} nonce @returns {Promise<api.Sent>} */
+  #add(lane, unsigned, transaction, nonce) {
+    return new Promise((resolve, reject) => {
+      const call = {
+        order: this.#nextOrder++, lane, unsigned, transaction, nonce, generation: 0, inDoubt: !unsigned, wasAccepted: false,
+        since: performance.now(), unknowns: 0, resolve, reject,
+      };
+      lane.calls++;
+      this.#calls.add(call);
+      this.#queue.push(call);
+      this.#sweeper ??= setInterval(() => this.#sweep(), SWEEP_MS);
+      this.#start();
+    });
+  }
+
+  // ---- requests ----
+
+  #start() {
+    if (this.#isRunning || !this.#queue.length) return;
+    this.#isRunning = true;
+    this.#run();
+  }
+
+  /** The sweeper starts it again for lanes that rest. */
+  async #run() {
+    for (;;) {
+      await sleep(Math.max(0, this.#nextRequestAt - performance.now()));
+      if (performance.now() + 1 < this.#nextRequestAt) continue;
+      this.#nextRequestAt = performance.now() + REQUEST_EVERY_MS;
+      const calls = this.#take();
+      if (!calls.length) break;
+      this.#posting = new Set(calls);
+      await this.#post(calls);
+      for (const call of this.#posting) this.#requeue(call); // those that were not sent
+      this.#posting.clear();
+      if (!this.#queue.length) break;
+    }
+    this.#isRunning = false;
+  }
+
+  /** Takes the calls for the next request out of the queue. */
+  #take() {
+    if (!this.#isSorted) this.#queue = inSendingOrder(this.#queue.filter((call) => this.#calls.has(call)));
+    this.#isSorted = true;
+    const now = performance.now(), isOld = this.#link?.isOld ?? this.#servers.isOld;
+    /** @type {Map<Lane, number>} */
+    const room = new Map();
+    const taken = [], passed = [];
+    let bytes = 0, nonceRequests = 0, end = 0;
+    for (; end < this.#queue.length && taken.length < REQUEST_CALLS_MAX; end++) {
+      const call = this.#queue[end], {lane} = call;
+      if (!this.#calls.has(call) || this.#endIfOverdue(call, now)) continue;
+      const left = room.get(lane) ?? (lane.restsUntil > now ? 0 : lane.window);
+      if (!left) {
+        passed.push(call);
+        continue;
+      }
+      bytes += sizeOf(call);
+      if (needsSignature(call) && (isOld || (!room.has(lane) && lane.author.askedAt === -Infinity))) nonceRequests++;
+      if (taken.length && (bytes > REQUEST_BYTES_MAX || nonceRequests > NONCE_REQUESTS_MAX)) break;
+      room.set(lane, isOld && !call.inDoubt ? 0 : left - 1); // an old server would accept the next although it refused this one
+      taken.push(call);
+    }
+    this.#queue = passed.concat(this.#queue.slice(end));
+    return taken;
+  }
+
+  /** @param {Call[]} calls */
+  async #post(calls) {
+    const since = Math.min(...calls.map((call) => this.#startOf(call))), plannedForOld = this.#link?.isOld ?? this.#servers.isOld;
+    const earlierLink = this.#link;
+    try {
+      await this.#sign(calls, since, plannedForOld);
+      if (!this.#link && !this.#servers.isAnswering) await this.#servers.get('/ledger', {}, {anyAge: true, since});
+    } catch (failure) {
+      return this.#handleSilence(calls, /** @type {LedgerError} */ (failure));
+    }
+    if (earlierLink !== this.#link || !this.#isSorted) return; // older transactions have come back, and must go first
+    const link = this.#link ??= this.#openLink();
+    const signed = calls.filter((call) => this.#calls.has(call));
+    if (link.isOld !== plannedForOld || !signed.length) return;
+    const transactions = signed.flatMap(({transaction}) => transaction ?? []);
+    signed.forEach((call, i) => this.#inFlight.set(transactions[i].id, call));
+    try {
+      const lines = await link.post(transactions);
+      if (link === this.#link) this.#handleFirstLines(signed, lines);
+    } catch (failure) {
+      if (hadNoEffect(failure) && link === this.#link) for (const call of [...this.#posting]) this.#requeue(call);
+      this.#leave(link, failure);
+    }
+  }
+
+  /** @param {Call[]} calls @param {number} since @param {boolean} isOld An old server cannot say "never", so a conflict must be rare. */
+  async #sign(calls, since, isOld) {
+    const unsigned = calls.filter(needsSignature);
+    const authors = [...new Set(unsigned.map(({lane}) => lane.author))];
+    await Promise.all(authors.filter(({askedAt}) => isOld || askedAt === -Infinity).map((author) => this.#authors.ask(author, since)));
+    await Promise.all(unsigned.map(async (call) => {
+      const {author} = call.lane;
+      if (call.inDoubt || !call.unsigned) throw new Error('a transaction that may have been accepted was about to be signed again');
+      const sealed = this.#authors.sign(author, call.unsigned.key, call.unsigned.frames, this.#servers.timeoutMs);
+      call.nonce = author.nonce;
+      call.generation = author.generation;
+      call.transaction = await sealed.catch((failure) => {
+        this.#end(call).reject(failure);
+        return null;
+      });
+    }));
+  }
+
+  #openLink() {
+    /** @type {Link | OldLink} */
+    const link = new (this.#servers.isOld ? OldLink : Link)(this.#servers, {
+      line: (line) => {
+        const call = link === this.#link && this.#inFlight.get(line.id);
+        if (!call) return;
+        call.inDoubt = true;
+        if (this.#isServerTrouble(call, line)) this.#leave(link, troubleOf(line));
+        else this.#handleLine(call, line);
+      },
+      failure: (failure) => this.#leave(link, failure),
+    });
+    return link;
+  }
+
+  /** No server has answered a question that comes before a submission.  @param {Call[]} calls @param {LedgerError} failure */
+  #handleSilence(calls, failure) {
+    this.#noteTrouble('', failure.message.replace(/^UNAVAILABLE: /, ''));
+    if (failure.code === 'UNAVAILABLE') return; // each call has its own timeout
+    for (const call of calls) this.#end(call).reject(call.inDoubt ? this.#unknown(call, failure.message) : failure);
+  }
+
+  /** @param {string} url @param {string} reason */
+  #noteTrouble(url, reason) {
+    const isFirst = !this.#trouble;
+    this.#trouble ??= {since: performance.now(), reasons: new Map()};
+    this.#trouble.reasons.set(url, reason);
+    if (!isFirst) this.#nextRequestAt = performance.now() + pauseMs(performance.now() - this.#trouble.since);
+  }
+
+  /** @param {Link | OldLink} link @param {any} failure */
+  #leave(link, failure) {
+    if (link !== this.#link) return;
+    this.#link = null;
+    link.close();
+    this.#servers.leave(link.url);
+    this.#noteTrouble(link.url, describe(link.url, failure));
+    for (const lane of this.#lanes.values()) lane.refusal = null;
+    for (const call of this.#inFlight.values()) {
+      call.inDoubt = true;
+      this.#requeue(call);
+    }
+  }
+
+  /** @param {Call} call */
+  #requeue(call) {
+    this.#land(call);
+    if (!this.#calls.has(call)) return;
+    this.#queue.push(call);
+    this.#isSorted = false;
+    this.#start();
+  }
+
+  /** @param {Call} call */
+  #land(call) {
+    this.#posting.delete(call);
+    if (call.transaction) this.#inFlight.delete(call.transaction.id);
+  }
+
+  // ---- answers ----
+
+  /** @param {Call[]} calls @param {Line[]} lines */
+  #handleFirstLines(calls, lines) {
+    const link = this.#link, now = performance.now();
+    /** @type {Map<string, Line[]>} */
+    const linesById = new Map(lines.map(({id}) => [id, []]));
+    for (const line of lines) linesById.get(line.id)?.push(line);
+    /** @type {Set<Lane>} */
+    const refused = new Set();
+    /** @type {Line | undefined} */
+    let trouble;
+    for (const call of calls.filter((each) => this.#posting.delete(each))) {
+      const own = linesById.get(call.transaction?.id ?? '') ?? [];
+      if (own.length && ['refused', 'never', 'unknown'].includes(own[0].state)) refused.add(call.lane);
+      else this.#noteAcceptance(call, now);
+      for (const line of own) {
+        if (!this.#inFlight.has(line.id)) break;
+        if (this.#isServerTrouble(call, line)) {
+          trouble = line;
+          this.#requeue(call);
+        } else {
+          this.#handleLine(call, line);
+        }
+      }
+    }
+    for (const lane of new Set(calls.map((call) => call.lane))) {
+      lane.window = refused.has(lane) ? Math.ceil(lane.window / 2) : Math.min(2 * lane.window, REQUEST_CALLS_MAX);
+      if (refused.has(lane)) continue;
+      lane.refusedSince = lane.refusal = null;
+      lane.author.conflicts = 0;
+    }
+    if (trouble && link) this.#leave(link, troubleOf(trouble));
+  }
+
+  /** @param {Call} call @param {number} now */
+  #noteAcceptance(call, now) {
+    call.inDoubt = true;
+    if (call.wasAccepted) return;
+    call.wasAccepted = true;
+    call.since = call.lane.acceptedAt = now;
+  }
+
+  /** Whether the line says more about the server than about the transaction.  @param {Call} call @param {Line} line */
+  #isServerTrouble(call, {state, code = ''}) {
+    if (state === 'unknown') return call.inDoubt && call.unknowns++ < this.#servers.urls.length - 1;
+    return state === 'refused' ? SERVER_TROUBLES.includes(code) : !['included', 'final', 'never', 'lost'].includes(state);
+  }
+
+  /** @param {Call} call @param {Line} line */
+  #handleLine(call, line) {
+    const {id, state, code = 'MALFORMED', message = ''} = line;
+    if (state === 'included' || state === 'final') {
+      this.#trouble = null;
+      if (line.rejected_events === 0) this.#end(call).resolve({id, sequence: Number(line.sequence)});
+      else this.#end(call).reject(new LedgerError(code, message, {id, event: line.event, outcome: 'rejected'}));
+    } else if (state === 'lost') {
+      this.#requeue(call);
+    } else if (state === 'refused') {
+      this.#handleRefusal(call, line);
+    } else if (state === 'unknown' && call.inDoubt) {
+      this.#end(call).reject(this.#unknown(call, message));
+    } else if (call.unsigned) {
+      this.#signAgain(call, line);
+    } else {
+      call.lane.author.countAgain();
+      this.#end(call).reject(new LedgerError('NEVER', `transaction ${id} has had no effect, and never can (${code}: ${message})`, {id, outcome: 'never'}));
+    }
+  }
+
+  /** @param {Call} call @param {Line} line */
+  #handleRefusal(call, line) {
+    const {lane} = call, {code = 'MALFORMED'} = line;
+    if (code === 'SKIPPED') return this.#requeue(call);
+    lane.refusal = line;
+    if (!call.inDoubt && CONFLICTS.includes(code)) return this.#signAgain(call, line);
+    if (line.waits) return;
+    if (code === 'NONCE_FAR' && ![...this.#inFlight.values()].some((other) => other.lane === lane && other.nonce < call.nonce)) {
+      lane.author.nonce = 0; // it has counted transactions that were never accepted
+      lane.author.countAgain();
+    }
+    const mayPass = call.inDoubt ? code !== 'MALFORMED' : SHORTAGES.includes(code) && !isDailyCost(line);
+    if (!call.unsigned || !mayPass) return this.#end(call).reject(this.#refused(call, line));
+    this.#rest(lane);
+    this.#requeue(call);
+  }
+
+  /** Its bytes can have no effect.  Later calls that were not accepted get new nonces too, and so stay behind it.
+   * @param {Call} call @param {Line} line */
+  #signAgain(call, line) {
+    const {lane} = call, {author} = lane;
+    lane.refusal = line;
+    if (call.generation === author.generation) {
+      author.countAgain();
+      if (++author.conflicts > QUICK_CONFLICTS_MAX) this.#rest(lane);
+    }
+    this.#requeue(call);
+    call.transaction = null;
+    call.inDoubt = false;
+  }
+
+  /** @param {Lane} lane */
+  #rest(lane) {
+    const now = performance.now();
+    lane.refusedSince ??= now;
+    lane.restsUntil = now + pauseMs(now - lane.refusedSince);
+  }
+
+  // ---- the end of a call ----
+
+  /** @param {Call} call */
+  #end(call) {
+    this.#land(call);
+    if (!this.#calls.delete(call)) return call;
+    if (!call.unsigned && call.transaction) this.#submitted.delete(call.transaction.id);
+    if (--call.lane.calls === 0) this.#lanes.delete(call.lane.author);
+    return call;
+  }
+
+  /** @param {Call} call @param {Line} line */
+  #refused({inDoubt, transaction}, {code = 'MALFORMED', message = ''}) {
+    return new LedgerError(code, message, {outcome: 'refused', ...(inDoubt && transaction && {id: transaction.id, transaction})});
+  }
+
+  /** @param {Call} call @param {string} reason */
+  #unknown({transaction}, reason) {
+    const message = `transaction ${transaction?.id} may be in the log, or get there later (${reason}); submit it again to learn its outcome`;
+    return new LedgerError('OUTCOME_UNKNOWN', message, {id: transaction?.id, outcome: 'unknown', transaction: transaction ?? undefined});
+  }
+
+  /** @param {Call} call */
+  #startOf({since, wasAccepted, lane}) {
+    return wasAccepted ? since : Math.max(since, lane.acceptedAt);
+  }
+
+  /** @param {Call} call @param {number} now */
+  #endIfOverdue(call, now) {
+    if (now - this.#startOf(call) < this.#servers.timeoutMs) return false;
+    const {refusal} = call.lane;
+    const reason = [...(this.#trouble?.reasons.values() ?? [])].join('; ');
+    const refusalText = refusal && `${refusal.code}: ${refusal.message}`;
+    if (call.inDoubt) this.#end(call).reject(this.#unknown(call, refusalText || reason || 'no outcome came in time'));
+    else if (refusal) this.#end(call).reject(this.#refused(call, refusal));
+    else this.#end(call).reject(new LedgerError('UNAVAILABLE', reason || 'it was not submitted in time'));
+    return true;
+  }
+
+  /** Ends the calls that are overdue.  Without calls it closes everything, so that Node can exit. */
+  #sweep() {
+    const now = performance.now();
+    for (const call of this.#calls) {
+      if (!this.#posting.has(call)) this.#endIfOverdue(call, now);
+    }
+    this.#start();
+    if (this.#calls.size || this.#isRunning) return;
+    clearInterval(this.#sweeper);
+    this.#link?.close();
+    this.#sweeper = undefined;
+    this.#link = this.#trouble = null;
+  }
+}

@@ -1,0 +1,258 @@
+// servers.js: requests to a sequencer and its standby.
+//
+// Every answer and heartbeat that a read relies on passes Servers.check.  The local clock only measures how long something takes.
+
+/** @import * as api from '../ledger.js' */
+import {LedgerError, refusal} from './errors.js';
+import {selects} from './selection.js';
+
+const PAUSE_MIN_MS = 100;
+const PAUSE_MAX_MS = 2000;
+const SILENT_MS = 45000; // the stream has a line every 15 seconds
+const HEARTBEAT = ': state ';
+const MESSAGE = 'data: ';
+
+/** @param {number} ms */
+export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
+/** The pause before the next attempt grows with the time that a trouble has lasted.  @param {number} waitedMs */
+export const pauseMs = (waitedMs) => Math.min(PAUSE_MIN_MS + waitedMs / 4, PAUSE_MAX_MS);
+
+/** @param {string} url @param {any} failure */
+export const describe = (url, {cause, message}) => `${url}: ${cause?.message || message}`;
+
+/** Null unless the response is JSON.  @param {Response} response */
+export async function readAnswer(response) {
+  const content = await response.text();
+  return response.headers.get('Content-Type')?.includes('json') ? JSON.parse(content) : null;
+}
+
+/** @param {number} status */
+export const mayPass = (status) => status >= 500 || status === 429 || status === 408;
+
+/** Yields the complete lines that have arrived.  @param {ReadableStream<Uint8Array>} body @param {() => void} cutOff @param {number} silentMs */
+export async function* readLines(body, cutOff, silentMs) {
+  const reader = body.getReader();
+  const decoder = new TextDecoder();
+  let begun = '';
+  for (;;) {
+    const timer = setTimeout(cutOff, silentMs);
+    const {value} = await reader.read().finally(() => clearTimeout(timer));
+    if (!value) return;
+    const parts = decoder.decode(value, {stream: true}).split('\n');
+    parts[0] = begun + parts[0];
+    begun = parts.pop() ?? '';
+    yield parts;
+  }
+}
+
+/** @typedef {Partial<api.Stamp> & {url: string}} Stamp */
+
+/** A server of 0.3.0 has only some of it, and not in a header.
+ * @param {string} url @param {Response} response @param {any} answer @returns {Stamp} */
+function stampOf(url, {headers}, answer) {
+  const stated = JSON.parse(headers.get('x-dsdn-state') ?? 'null') ?? answer ?? {};
+  const {api, genesis, cursor, next, final, height, stale = headers.has('x-dsdn-stale') ? 'READING' : null} = stated;
+  return {url, api, genesis, cursor, next, final, height, stale, now_ms: stated.now_ms ?? (Date.parse(headers.get('Date') ?? '') || undefined)};
+}
+
+/** A rollback lowers `next`, so the height of Celestia says which state is newer.  @param {Stamp} stamp @param {Stamp} [seen] */
+function isBehind({url, cursor, next, height}, seen) {
+  if (next === undefined || seen?.next === undefined || cursor === seen.cursor) return false;
+  if (next < (seen.final ?? 0)) return true;
+  if (height === undefined || seen.height === undefined) return url !== seen.url && next < seen.next;
+  return height === seen.height ? next <= seen.next : height < seen.height;
+}
+
+/** Asking this server again will not help. */
+class WrongServer extends LedgerError {}
+
+/** A server of 0.4.0 was asked for several selections, and would have ignored them. */
+export class CannotShare extends LedgerError {}
+
+/** Some caches ignore Cache-Control, so no URL is used twice.  @param {string} path @param {Record<string, string>} query */
+const uncached = (path, query) => `${path}?${new URLSearchParams({...query, _: Math.random().toString(36).slice(2)})}`;
+
+/** A server of 0.3.0 sends everything.  @param {string | undefined} table @param {api.Batch | api.Rollback} message */
+function only(table, message) {
+  if (table === undefined || message.type !== 'batch') return message;
+  return {...message, events: [], changes: message.changes.filter((change) => change.table === table)};
+}
+
+/** Repeats requests while a server restarts, is busy or is behind, at each of the URLs in turn. */
+export class Servers {
+  /** @type {Stamp | undefined} The newest state that any server has shown. */
+  #newest;
+  /** @type {Set<string>} */
+  #answering = new Set();
+  /** @type {Set<string>} Those of 0.4.0 and earlier. */
+  #old = new Set();
+  /** @type {number | undefined} The time of the server that answered last, less performance.now(). */
+  #clockOffset;
+
+  /** @param {string[]} urls @param {number} timeoutMs @param {string | undefined} genesis @param {boolean} allowStale */
+  constructor(urls, timeoutMs, genesis, allowStale) {
+    this.urls = [...new Set(urls.map((url) => url.replace(/\/+$/, '')))];
+    this.url = this.urls[0];
+    this.timeoutMs = timeoutMs;
+    this.genesis = genesis?.toLowerCase();
+    this.allowStale = allowStale;
+  }
+
+  /** One silent server must leave time for the others. */
+  get attemptMs() {
+    return Math.ceil(Math.min(SILENT_MS, this.timeoutMs / this.urls.length));
+  }
+
+  /** The server's time, by which transactions expire. */
+  get nowMs() {
+    return this.#clockOffset === undefined ? Date.now() : this.#clockOffset + performance.now();
+  }
+
+  /** Whether the server in use has answered since it last failed, so that its release is known. */
+  get isAnswering() {
+    return this.#answering.has(this.url);
+  }
+
+  get isOld() {
+    return this.#old.has(this.url);
+  }
+
+  /** Goes on to the next URL.  @param {string} url */
+  leave(url) {
+    this.#answering.delete(url);
+    this.url = this.urls[(this.urls.indexOf(url) + 1) % this.urls.length];
+  }
+
+  /** Checks whose response this is, and learns that server's release and time.  @param {string} url @param {Response} response @param {any} answer */
+  identify(url, response, answer) {
+    const stamp = stampOf(url, response, answer);
+    this.#check(stamp, {selection: false, anyAge: true});
+    if (!response.ok && stamp.genesis === undefined) return stamp; // it may be a proxy's
+    this.#answering.add(url);
+    if (stamp.api) this.#old.delete(url);
+    else this.#old.add(url);
+    if (stamp.now_ms) this.#clockOffset = stamp.now_ms - performance.now();
+    return stamp;
+  }
+
+  /** Later reads must not be older than this state.  Returns whether it is the ledger's current one.  @param {Stamp} stamp */
+  note(stamp) {
+    const behind = stamp.url !== this.#newest?.url && isBehind(stamp, this.#newest);
+    if (stamp.cursor && !isBehind(stamp, this.#newest)) this.#newest = stamp;
+    return !behind && (!stamp.stale || this.allowStale);
+  }
+
+  /** Throws unless the answer with this stamp may be believed.  `seen` was the newest state when the request began.
+   * @param {Stamp} stamp @param {{seen?: Stamp, selection: boolean, anyAge?: boolean}} needs */
+  #check(stamp, {seen, selection, anyAge}) {
+    const {url, genesis = this.genesis} = stamp;
+    if (this.genesis !== undefined && genesis !== this.genesis) throw new WrongServer('WRONG_GENESIS', `${url} has the ledger ${genesis}`);
+    if (selection && stamp.height === undefined) throw new WrongServer('UNSUPPORTED', `${url} is too old for index, prefix, from and to`);
+    if (anyAge) return;
+    if (stamp.stale && !this.allowStale) throw new Error(`its state may be out of date (${stamp.stale})`);
+    if (isBehind(stamp, seen)) throw new Error(`it has the state ${stamp.cursor}, but this client has already seen ${seen?.cursor}`);
+    this.note(stamp);
+  }
+
+  /** @param {string} url @param {any} failure @param {{since: number, failures: Map<string, any>}} attempts */
+  async #recover(url, failure, {since, failures}) {
+    const waited = performance.now() - since;
+    failures.set(url, failure);
+    this.leave(url);
+    if (this.urls.every((each) => failures.get(each) instanceof WrongServer)) throw failure;
+    if (waited >= this.timeoutMs) {
+      throw new LedgerError('UNAVAILABLE', Array.from(failures, ([each, why]) => describe(each, why)).join('; '));
+    }
+    await sleep(pauseMs(waited));
+  }
+
+  /** One attempt.  @param {string} url @param {string} path @param {Record<string, string>} [query] @param {Uint8Array} [body] */
+  async request(url, path, query = {}, body) {
+    const signal = AbortSignal.timeout(this.attemptMs);
+    const response = await (body ? fetch(url + path, {method: 'POST', body: body.slice(), signal}) : fetch(url + uncached(path, query), {signal}));
+    return {response, answer: await readAnswer(response)};
+  }
+
+  /** Throws if the request is to be repeated.
+   * @param {string} url @param {Response} response @param {any} answer @param {{seen?: Stamp, query: Record<string, string>, anyAge?: boolean}} needs */
+  #admit(url, response, answer, {seen, query, anyAge}) {
+    const stamp = this.identify(url, response, answer), busy = mayPass(response.status);
+    this.#check(stamp, {seen, selection: selects(query) && !busy, anyAge: anyAge && response.ok});
+    if (busy) throw new Error(refusal(answer).message);
+  }
+
+  /** `anyAge`: a success counts even if it comes from an old state.  `since`: when the timeout began.
+   * @param {string} path @param {Record<string, string>} [query] @param {{anyAge?: boolean, since?: number}} [options] */
+  async get(path, query = {}, {anyAge = false, since = performance.now()} = {}) {
+    const attempts = {since, failures: new Map()}, seen = this.#newest;
+    for (;;) {
+      const {url} = this;
+      let reply;
+      try {
+        reply = await this.request(url, path, query);
+        this.#admit(url, reply.response, reply.answer, {seen, query, anyAge});
+      } catch (failure) {
+        await this.#recover(url, failure, attempts);
+        continue;
+      }
+      if (!reply.response.ok || !reply.answer) throw refusal(reply.answer);
+      return reply.answer;
+    }
+  }
+
+  /** The lines of one connection, from its first stamp on.  @param {string} url @param {Record<string, string>} query @param {AbortSignal} [signal] */
+  async* #stream(url, query, signal) {
+    const connection = new AbortController();
+    const cutOff = () => connection.abort();
+    let seen = this.#newest, checked = false;
+    signal?.addEventListener('abort', cutOff);
+    try {
+      const timer = setTimeout(cutOff, this.attemptMs);
+      const response = await fetch(url + uncached('/changes', query), {signal: connection.signal}).finally(() => clearTimeout(timer));
+      if (!response.ok || !response.body) {
+        const answer = await response.json().catch(() => null);
+        this.#admit(url, response, answer, {seen, query});
+        throw refusal(answer);
+      }
+      const {api} = this.identify(url, response, null);
+      if ('select' in query && !api) throw new CannotShare('UNSUPPORTED', `${url} is too old for several selections in one stream`);
+      for await (const lines of readLines(response.body, cutOff, SILENT_MS)) {
+        for (const line of lines) {
+          if (line.startsWith('id:')) continue;
+          if (this.#newest?.url !== url) seen = this.#newest; // this server's own answers can overtake its stream
+          const heartbeat = line.startsWith(HEARTBEAT) ? {...JSON.parse(line.slice(HEARTBEAT.length)), url} : null;
+          if (heartbeat || !checked) this.#check(heartbeat ?? stampOf(url, response, null), {seen, selection: selects(query)});
+          checked = true;
+          yield line;
+        }
+      }
+      throw new Error('the stream has ended');
+    } finally {
+      signal?.removeEventListener('abort', cutOff);
+      cutOff();
+    }
+  }
+
+  /** @param {string} cursor @param {Record<string, string>} query @param {AbortSignal} [signal]
+   * @returns {AsyncGenerator<any, void>} */
+  async* changes(cursor, query, signal) {
+    let at = cursor, attempts = null;
+    while (!signal?.aborted) {
+      const {url} = this;
+      try {
+        for await (const line of this.#stream(url, {cursor: at, ...query}, signal)) {
+          attempts = null;
+          if (!line.startsWith(MESSAGE) || signal?.aborted) continue;
+          const message = JSON.parse(line.slice(MESSAGE.length));
+          at = message.cursor;
+          yield only(query.table, message);
+        }
+      } catch (failure) {
+        if (failure instanceof LedgerError && !(failure instanceof WrongServer)) throw failure;
+        attempts ??= {since: performance.now(), failures: new Map()};
+        if (!signal?.aborted) await this.#recover(url, failure, attempts);
+      }
+    }
+  }
+}

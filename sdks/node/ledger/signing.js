@@ -1,0 +1,107 @@
+// signing.js: keys, and the bytes of a signed transaction (docs/formats/wire.md).
+
+/** @import * as api from '../ledger.js' */
+import {binary, integer, join, toHex} from './encoding.js';
+import {LedgerError, invalid} from './errors.js';
+
+const BUNDLE_TAG = new TextEncoder().encode('\x0ddsdn/bundle/1'); // after its length
+const POOL_KIND = 1;
+const ED25519_SCHEME = 1;
+const PKCS8_PREFIX = '302e020100300506032b657004220420';
+const OFFSETS = {terms: 1, author: 2, nonce: 34, eventsSize: 52, signature: 56, events: 120};
+
+/** Node's own functions take half the CPU time of its WebCrypto.  An import of them would fail in a browser.
+ * @type {typeof import('node:crypto') | undefined} */
+const nodeCrypto = globalThis.process?.getBuiltinModule?.('node:crypto');
+
+function webCrypto() {
+  if (!globalThis.crypto?.subtle) throw new LedgerError('UNSUPPORTED', 'signing needs Node 20, or a page from https or localhost');
+  return globalThis.crypto;
+}
+
+export class Key {
+  #seed;
+  #secret;
+  #nodeSecret;
+
+  /** @param {string} seed @param {CryptoKey} secret @param {string} publicKey */
+  constructor(seed, secret, publicKey) {
+    this.#seed = seed;
+    this.#secret = secret;
+    this.#nodeSecret = nodeCrypto?.KeyObject.from(secret);
+    this.publicKey = publicKey;
+  }
+
+  static async generate() {
+    return Key.fromSeed(webCrypto().getRandomValues(new Uint8Array(32)));
+  }
+
+  /** @param {string | Uint8Array} seed */
+  static async fromSeed(seed) {
+    const {subtle} = webCrypto();
+    const bytes = binary(typeof seed === 'string' ? seed.trim() : seed, 'the seed', 32);
+    const secret = await subtle.importKey('pkcs8', join([binary(PKCS8_PREFIX, 'the prefix'), bytes]), 'Ed25519', true, ['sign']);
+    const {x = ''} = await subtle.exportKey('jwk', secret);
+    const point = atob(x.replaceAll('-', '+').replaceAll('_', '/'));
+    return new Key(toHex(bytes), secret, toHex(Uint8Array.from(point, (character) => character.charCodeAt(0))));
+  }
+
+  get seed() {
+    return this.#seed;
+  }
+
+  /** @param {Uint8Array} digest */
+  async sign(digest) {
+    if (nodeCrypto && this.#nodeSecret) return new Uint8Array(nodeCrypto.sign(null, digest, this.#nodeSecret));
+    return new Uint8Array(await crypto.subtle.sign('Ed25519', this.#secret, digest.slice()));
+  }
+}
+
+/** What the author signs, which is also the transaction's ID.  @param {string} genesis @param {Uint8Array} bytes */
+async function digestOf(genesis, bytes) {
+  const terms = bytes.subarray(OFFSETS.terms, OFFSETS.signature);
+  const message = join([BUNDLE_TAG, binary(genesis, 'the genesis hash', 32), terms, bytes.subarray(OFFSETS.events)]);
+  return new Uint8Array(nodeCrypto ? nodeCrypto.createHash('sha256').update(message).digest() : await webCrypto().subtle.digest('SHA-256', message));
+}
+
+/** @param {string} genesis @param {api.Key} key @param {Uint8Array[]} frames @param {number} nonce @param {number} validUntil
+ * @returns {Promise<api.Transaction>} */
+export async function seal(genesis, key, frames, nonce, validUntil) {
+  const bytes = join([
+    [POOL_KIND, ED25519_SCHEME],
+    binary(key.publicKey, 'the public key', 32),
+    integer(nonce, 'the nonce', {width: 8}),
+    integer(validUntil, 'validUntil', {width: 8}),
+    integer(frames.length, 'the number of events', {width: 2}),
+    integer(frames.reduce((sum, {length}) => sum + length, 0), 'the size of the events', {width: 4}),
+    new Uint8Array(OFFSETS.events - OFFSETS.signature),
+    ...frames,
+  ]);
+  const digest = await digestOf(genesis, bytes);
+  const id = toHex(digest);
+  bytes.set(await key.sign(digest), OFFSETS.signature);
+  return {id, bytes};
+}
+
+/** Reads what an application has stored.  @param {string} genesis @param {api.Stored} stored */
+export async function unseal(genesis, stored) {
+  const given = typeof stored === 'string' || stored instanceof Uint8Array ? {id: undefined, bytes: stored} : stored;
+  const bytes = new Uint8Array(binary(given?.bytes, "a transaction's bytes"));
+  const view = new DataView(bytes.buffer);
+  const isWhole = bytes.length > OFFSETS.events && bytes.length === OFFSETS.events + view.getUint32(OFFSETS.eventsSize, true);
+  if (!isWhole || bytes[0] !== POOL_KIND) throw invalid('these bytes', 'are not one signed transaction');
+  const id = toHex(await digestOf(genesis, bytes));
+  if (given.id !== undefined && given.id !== id) throw invalid(`the transaction ${given.id}`, 'is damaged, or was signed for another ledger');
+  return {
+    transaction: {id, bytes},
+    publicKey: toHex(bytes.subarray(OFFSETS.author, OFFSETS.nonce)),
+    nonce: Number(view.getBigUint64(OFFSETS.nonce, true)),
+  };
+}
+
+/** @param {api.Transaction} transaction */
+export async function isSigned({id, bytes}) {
+  const {subtle} = webCrypto();
+  const author = await subtle.importKey('raw', bytes.slice(OFFSETS.author, OFFSETS.nonce), 'Ed25519', false, ['verify']).catch(() => null);
+  return author !== null && subtle.verify('Ed25519', author, bytes.slice(OFFSETS.signature, OFFSETS.events), binary(id, 'the ID').slice());
+}
