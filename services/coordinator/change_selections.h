@@ -8,6 +8,7 @@
 #define DSDN_SERVICES_COORDINATOR_CHANGE_SELECTIONS_H
 
 #include "log/json_value.h"
+#include "log/source.h"
 #include "services/coordinator/change_files.h"
 #include "services/coordinator/selection.h"
 

@@ -219,7 +219,16 @@ def rows_and_changes():
 
 
 def refusals():
-    wrong_selections = "", "[]", "{}", "[1]", '[{"prefix":"a"}]', '[{"table":"note","prefx":"a"}]', '[{"table":"note","to":1}]', str([{}] * 257)
+    wrong_selections = (
+        "",
+        "[]",
+        "{}",
+        "[1]",
+        '[{"prefix":"a"}]',
+        '[{"table":"note","prefx":"a"}]',
+        '[{"table":"note","to":1}]',
+        str([{}] * 257),
+    )
     statuses = {
         400: [
             "/row/note",
