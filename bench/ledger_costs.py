@@ -63,7 +63,9 @@ def signed_requests(sequencer: Sequencer, key_count: int, count: int, purses: in
     keys = [numbered_key(number) for number in range(min(key_count, count))]
 
     def payment(i: int) -> bytes:
-        return sequencer.sign(keys[i % key_count], 1 + i // key_count, head + PAYMENT.pack(i * 2654435761 % purses, (7 * i + 1) % purses, 1))
+        return sequencer.sign(
+            keys[i % key_count], 1 + i // key_count, head + PAYMENT.pack(i * 2654435761 % purses, (7 * i + 1) % purses, 1)
+        )
 
     return [b"".join(map(payment, range(first, min(first + size, count)))) for first in range(0, count, size)]
 
@@ -182,7 +184,10 @@ def measure_steady(sequencer: Sequencer, options: argparse.Namespace) -> None:
     longest_wait = pay(sequencer, Key.from_seed(Path("app.key").read_text()), STEADY_RATE, seconds)
     if sequencer.applied() != PURSES + seconds * STEADY_RATE:
         sys.exit("payments were rejected")
-    print(f"{seconds} s at {STEADY_RATE:,} a second | Longest wait = {longest_wait:.1f} s | Memory = {sequencer.megabytes('VmHWM')} MB", end="")
+    print(
+        f"{seconds} s at {STEADY_RATE:,} a second | Longest wait = {longest_wait:.1f} s | Memory = {sequencer.megabytes('VmHWM')} MB",
+        end="",
+    )
 
 
 def main() -> None:
