@@ -4,8 +4,9 @@ import {readFileSync} from 'node:fs';
 import {pathToFileURL} from 'node:url';
 
 const OPEN_CALLS = 40_000; // each waits some seconds for Celestia
-const [client, url, keyFile, count, purses] = process.argv.slice(2);
-const {Key, connect} = await import(pathToFileURL(client));
+const [client, url, keyFile] = process.argv.slice(2);
+const [count, purses] = process.argv.slice(5).map(Number);
+const {Key, connect} = await import(pathToFileURL(client).href);
 const ledger = await connect(url, {timeout: 300});
 const key = await Key.fromSeed(readFileSync(keyFile, 'utf8').trim());
 
