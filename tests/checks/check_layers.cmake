@@ -31,8 +31,8 @@ set(phantom_apps ${phantom_node} apps)
 set(phantom_users "^apps/(replay/main|mirror/main|reference)\\.c$")
 # The job pool, the resolver, the QUIC thread, the start-up of libcurl and OpenSSL, the start-up timer, and closing an nng socket;
 # the engine's fork-join; the chunk store, the sandbox, a file's hashes, the syncing of packs and the spool's mirror; the thread of an SDK handle;
-# Phantom's proof of work and its miner; the guest of a virtual machine, and its disk.
-set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|guest/(machine|probe|disk/)|log/|statemachine/|verifier/include/|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|files/hash_thread\\.c|buckets/(packs|mirror_thread))|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
+# Phantom's proof of work and its miner; the guest of a virtual machine, and its disk; a ledger's index of outcomes, which the loop reads while a job writes it.
+set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|guest/(machine|probe|disk/)|log/|statemachine/|verifier/include/|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|files/hash_thread\\.c|buckets/(packs|mirror_thread))|services/coordinator/outcome_file\\.c|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
 set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
 set(private_rooms log statemachine)
@@ -78,7 +78,7 @@ foreach(folder log net adapters statemachine roles sinks views services client s
         list(APPEND bad "${source}: includes ${path}, which is private to its service")
       elseif(target_room STREQUAL "adapters/celestia" AND NOT source MATCHES "${celestia}")
         list(APPEND bad "${source}: includes ${path}: use the DA interface, adapters/da.h")
-      elseif(path MATCHES "^(log/text/[a-z0-9_]+|log/store/(remove_tree|suspend)|log/archive/in_place|log/codec/(batch_form|filter_warning)|log/timing/block_time|log/fork_choice/candidate_header|statemachine/follow/(owned_height|publishers|second_copy)|statemachine/engine/(books|choose|excerpt|hooks|meter|print|reducer_check|rule_watch)|statemachine/state/(sparse|fork_join|reshape|undo_log)).h$") # shared, but not installed
+      elseif(path MATCHES "^(log/text/[a-z0-9_]+|log/store/(remove_tree|suspend)|log/archive/in_place|log/codec/(batch_form|filter_warning)|log/timing/block_time|log/fork_choice/candidate_header|statemachine/follow/(owned_height|publishers|second_copy)|statemachine/engine/(books|choose|excerpt|hooks|meter|nonces|print|reducer_check|rule_watch)|statemachine/state/(sparse|fork_join|reshape|undo_log)).h$") # shared, but not installed
       elseif(target_room STREQUAL "log/lists") # installed
       elseif(folder STREQUAL "verifier" AND target_room MATCHES "^(log/hash|statemachine/state)$") # it replaces parts of them
       elseif(target IN_LIST private_rooms AND NOT target_room STREQUAL target AND NOT target_room STREQUAL room)
