@@ -1,7 +1,8 @@
 // authors.js: counts each key's nonces, and signs with the next one.
 //
-// The server is asked for a key's highest nonce at its first use, and when another process has turned out to use the key too.  Two busy
-// processes would take each other's nonces for ever, so each conflict in a row leaves a larger random gap.
+// The server is asked for a key's highest nonce at its first use, and when another process has turned out to use the key too.  One busy
+// process could take another's nonces for ever, so each conflict in a row leaves a larger random gap.  Otherwise gaps are avoided: the
+// pool accepts a transaction in a gap, but it dies there if a batch with much higher nonces is already on its way.
 
 /** @import * as api from '../ledger.js' */
 /** @import {Servers} from './servers.js' */
@@ -16,8 +17,10 @@ const PREPARE_TRUSTS_COUNT_MS = 1000; // a conflict costs a stored transaction a
 
 /** What a client knows about one key. */
 export class Author {
-  /** The highest nonce that this client has used or heard of. */
+  /** The last nonce that was handed out. */
   nonce = 0;
+  /** The highest one that is stored, may have been accepted, or was found taken.  Those above it can be handed out again. */
+  kept = 0;
   /** When the server was last asked for it; -Infinity if it must be asked before the next signature. */
   askedAt = -Infinity;
   /** @type {Promise<void> | null} */
@@ -30,6 +33,12 @@ export class Author {
   /** @param {string} publicKey */
   constructor(publicKey) {
     this.publicKey = publicKey;
+  }
+
+  /** @param {number} nonce */
+  keep(nonce) {
+    this.kept = Math.max(this.kept, nonce);
+    this.nonce = Math.max(this.nonce, nonce);
   }
 
   countAgain() {
@@ -66,8 +75,8 @@ export class Authors {
   /** Calls that come meanwhile share the request.  @param {Author} author @param {number} [since] When the timeout began. */
   ask(author, since) {
     return author.asking ??= this.#servers.get(`/nonce/${author.publicKey}`, {}, {anyAge: true, since}).then(({nonce, pending = 0}) => {
-      const gap = Math.floor(Math.random() * Math.min(2 ** (author.conflicts - 1), GAP_MAX));
-      author.nonce = Math.max(author.nonce, nonce, pending) + gap;
+      const gap = Math.floor(Math.random() * Math.min(4 ** (author.conflicts - 1), GAP_MAX));
+      author.nonce = Math.max(author.askedAt === -Infinity ? author.kept : author.nonce, nonce, pending) + gap;
       author.askedAt = performance.now();
     }).finally(() => { author.asking = null; });
   }
@@ -82,6 +91,8 @@ export class Authors {
   /** @param {Author} author @param {api.Key} key @param {Uint8Array[]} frames @param {number} lifetimeMs */
   async prepare(author, key, frames, lifetimeMs) {
     if (author.asking || performance.now() - author.askedAt > PREPARE_TRUSTS_COUNT_MS) await this.ask(author);
-    return this.sign(author, key, frames, lifetimeMs, Math.min(lifetimeMs, EXPIRY_SPREAD_MS));
+    const sealed = this.sign(author, key, frames, lifetimeMs, Math.min(lifetimeMs, EXPIRY_SPREAD_MS));
+    author.keep(author.nonce);
+    return sealed;
   }
 }

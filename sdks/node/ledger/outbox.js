@@ -17,7 +17,7 @@ import {describe, pauseMs, sleep} from './servers.js';
 
 const REQUEST_CALLS_MAX = 1024;
 const REQUEST_BYTES_MAX = 512 << 10;
-const REQUEST_EVERY_MS = 10; // a request costs as much CPU time as ten signatures
+const REQUEST_EVERY_MS = 20; // a request costs as much CPU time as twenty signatures
 const NONCE_REQUESTS_MAX = 32;
 const QUICK_CONFLICTS_MAX = 16;
 const SWEEP_MS = 100;
@@ -53,6 +53,12 @@ const SERVER_TROUBLES = ['NO_AUTHORITY', 'HALTED', 'UNAVAILABLE'];
 
 /** @param {Call} call */
 const needsSignature = ({transaction, inDoubt, generation, lane}) => !transaction || (!inDoubt && generation !== lane.author.generation);
+
+/** @param {Call} call */
+function doubt(call) {
+  call.inDoubt = true;
+  call.lane.author.keep(call.nonce);
+}
 
 /** @param {Call} call */
 const sizeOf = ({transaction, unsigned}) => transaction?.bytes.length ?? (unsigned?.frames ?? []).reduce((sum, {length}) => sum + length, SIGNED_OVERHEAD);
@@ -118,7 +124,7 @@ export class Outbox {
     const lane = this.#laneOf(author);
     if (nonce < lane.submittedNonce) this.#isSorted = false;
     lane.submittedNonce = nonce;
-    author.nonce = Math.max(author.nonce, nonce);
+    author.keep(nonce);
     answer = this.#add(lane, null, transaction, nonce);
     this.#submitted.set(transaction.id, answer);
     return answer;
@@ -160,7 +166,7 @@ export class Outbox {
     for (;;) {
       await sleep(Math.max(0, this.#nextRequestAt - performance.now()));
       if (performance.now() + 1 < this.#nextRequestAt) continue;
-      this.#nextRequestAt = performance.now() + REQUEST_EVERY_MS;
+      this.#nextRequestAt = performance.now() + (this.#link?.isOld ? 0 : REQUEST_EVERY_MS);
       const calls = this.#take();
       if (!calls.length) break;
       this.#posting = new Set(calls);
@@ -248,7 +254,7 @@ export class Outbox {
       line: (line) => {
         const call = link === this.#link && this.#inFlight.get(line.id);
         if (!call) return;
-        call.inDoubt = true;
+        doubt(call);
         if (this.#isServerTrouble(call, line)) this.#leave(link, troubleOf(line));
         else this.#handleLine(call, line);
       },
@@ -281,7 +287,7 @@ export class Outbox {
     this.#noteTrouble(link.url, describe(link.url, failure));
     for (const lane of this.#lanes.values()) lane.refusal = null;
     for (const call of this.#inFlight.values()) {
-      call.inDoubt = true;
+      doubt(call);
       this.#requeue(call);
     }
   }
@@ -309,6 +315,7 @@ export class Outbox {
     /** @type {Map<string, Line[]>} */
     const linesById = new Map(lines.map(({id}) => [id, []]));
     for (const line of lines) linesById.get(line.id)?.push(line);
+    const conflicts = new Map(calls.map(({lane}) => [lane, lane.author.conflicts]));
     /** @type {Set<Lane>} */
     const refused = new Set();
     /** @type {Line | undefined} */
@@ -327,7 +334,8 @@ export class Outbox {
         }
       }
     }
-    for (const lane of new Set(calls.map((call) => call.lane))) {
+    for (const [lane, before] of conflicts) {
+      if (lane.author.conflicts > before) continue; // against another process, a full request is the quickest way
       lane.window = refused.has(lane) ? Math.ceil(lane.window / 2) : Math.min(2 * lane.window, REQUEST_CALLS_MAX);
       if (refused.has(lane)) continue;
       lane.refusedSince = lane.refusal = null;
@@ -338,7 +346,7 @@ export class Outbox {
 
   /** @param {Call} call @param {number} now */
   #noteAcceptance(call, now) {
-    call.inDoubt = true;
+    doubt(call);
     if (call.wasAccepted) return;
     call.wasAccepted = true;
     call.since = call.lane.acceptedAt = now;
@@ -379,7 +387,7 @@ export class Outbox {
     if (!call.inDoubt && CONFLICTS.includes(code)) return this.#signAgain(call, line);
     if (line.waits) return;
     if (code === 'NONCE_FAR' && ![...this.#inFlight.values()].some((other) => other.lane === lane && other.nonce < call.nonce)) {
-      lane.author.nonce = 0; // it has counted transactions that were never accepted
+      lane.author.kept = 0; // it has counted transactions that were never accepted
       lane.author.countAgain();
     }
     const mayPass = call.inDoubt ? code !== 'MALFORMED' : SHORTAGES.includes(code) && !isDailyCost(line);
@@ -394,6 +402,7 @@ export class Outbox {
     const {lane} = call, {author} = lane;
     lane.refusal = line;
     if (call.generation === author.generation) {
+      author.keep(call.nonce);
       author.countAgain();
       if (++author.conflicts > QUICK_CONFLICTS_MAX) this.#rest(lane);
     }

@@ -29,7 +29,7 @@ from ._ledger_wire import SIGNED_OVERHEAD, Json, Key, LedgerError, Sent, Transac
 
 _REQUEST_CALLS_MAX = 1024
 _REQUEST_BYTES_MAX = 512 << 10
-_REQUEST_EVERY_S = 0.01  # a request costs as much CPU time as ten signatures
+_REQUEST_EVERY_S = 0.02  # a request costs as much CPU time as twenty signatures
 _NONCE_REQUESTS_MAX = 32
 _QUICK_CONFLICTS_MAX = 16
 _SWEEP_S = 0.1
@@ -68,6 +68,10 @@ class _Call:
     since: float = field(default_factory=time.monotonic)
     unknowns: int = 0  # how often a server could not tell its outcome
     answer: Future[Sent] = field(default_factory=Future)
+
+    def doubt(self) -> None:
+        self.in_doubt = True
+        self.lane.author.keep(self.nonce)
 
     def needs_signature(self) -> bool:
         return not self.transaction or (not self.in_doubt and self.generation != self.lane.author.generation)
@@ -159,7 +163,7 @@ class Outbox:
                 lane = self._lane_of(public_key)
                 self._is_sorted &= nonce >= lane.submitted_nonce
                 lane.submitted_nonce = nonce
-                lane.author.count(at_least=nonce)
+                lane.author.keep(nonce)
                 self._submitted[transaction.id] = self._add(_Call(next(self._orders), lane, None, transaction, nonce, in_doubt=True))
             return self._submitted[transaction.id]
 
@@ -232,7 +236,7 @@ class Outbox:
             room[lane] = 0 if is_old and not call.in_doubt else left - 1  # an old server would accept the next although it refused this one
             taken.append(call)
         self._queue, self._posting = [*passed, *rest], set(taken)
-        if taken:
+        if taken and not is_old:
             self._next_request_at = now + _REQUEST_EVERY_S
         return taken
 
@@ -303,7 +307,7 @@ class Outbox:
         for lane in self._lanes.values():
             lane.refusal = None
         for call in list(self._in_flight.values()):
-            call.in_doubt = True
+            call.doubt()
             self._requeue(call)
 
     def _requeue(self, call: _Call) -> None:
@@ -327,7 +331,7 @@ class Outbox:
             call = self._in_flight.get(line["id"]) if link is self._link else None
             if not call:
                 return
-            call.in_doubt = True
+            call.doubt()
             if self._is_server_trouble(call, line):
                 self._leave(link, _trouble_of(line))
             else:
@@ -335,12 +339,13 @@ class Outbox:
 
     def _handle_first_lines(self, link: Link | OldLink, calls: list[_Call], lines: list[Json]) -> None:
         not_accepted = {line["id"] for line in lines if line["state"] in ("refused", "never", "unknown")}
+        conflicts = {call.lane: call.lane.author.conflicts for call in calls}
         refused, trouble, now = set(), None, time.monotonic()
         for call in self._posting:
             if call.transaction and call.transaction.id in not_accepted:
                 refused.add(call.lane)
                 continue
-            call.in_doubt = True
+            call.doubt()
             if not call.was_accepted:
                 call.was_accepted, call.since, call.lane.accepted_at = True, now, now
         self._posting = set()
@@ -351,7 +356,9 @@ class Outbox:
                 self._requeue(answered)
             elif answered:
                 self._handle_line(answered, line)
-        for lane in {call.lane for call in calls}:
+        for lane, before in conflicts.items():
+            if lane.author.conflicts > before:  # against another process, a full request is the quickest way
+                continue
             lane.window = math.ceil(lane.window / 2) if lane in refused else min(2 * lane.window, _REQUEST_CALLS_MAX)
             if lane not in refused:
                 lane.refused_since, lane.refusal, lane.author.conflicts = None, None, 0
@@ -408,6 +415,7 @@ class Outbox:
         lane, author = call.lane, call.lane.author
         lane.refusal = line
         if call.generation == author.generation:
+            author.keep(call.nonce)
             author.count_again()
             author.conflicts += 1
             if author.conflicts > _QUICK_CONFLICTS_MAX:
