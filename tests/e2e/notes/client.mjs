@@ -96,11 +96,11 @@ async function refusesMistakes(ledger, key) {
   for (const mistake of mistakes) await assert.rejects(mistake, {code: 'INVALID'}, String(mistake));
 }
 
-/** Each call undoes the one before it, and another program has taken the first nonces. */
-async function keepsOrder(ledger, key) {
+/** The last call undoes the first, and another program has taken the first nonces.  By default they need two requests. */
+async function keepsOrder(ledger, key, length = 1100) {
   await ledger.send(key, written('before'));
   for (let i = 0; i < 2; i++) await (await connect(url)).send(key, written('before'));
-  await Promise.all(Array.from({length: 10}, (_, i) => ledger.send(key, (i % 2 ? erased : written)('in turn'))));
+  await Promise.all([written('in turn'), ...Array(length).fill(written('between')), erased('in turn')].map((event) => ledger.send(key, event)));
   assert.equal(await ledger.row('note', ['in turn', 0]), null);
 }
 
@@ -145,7 +145,7 @@ async function withOldServer() {
   assert.deepEqual(await ledger.submit(stored), await ledger.submit(stored));
   const connectBriefly = () => connect(url, {timeout: 1}).catch(connectBriefly); // a busy machine may need several attempts
   await assert.rejects((await connectBriefly()).submit(loser), {code: 'OUTCOME_UNKNOWN', outcome: 'unknown', transaction: loser});
-  await keepsOrder(ledger, key);
+  await keepsOrder(ledger, key, 4);
   await sharesStream(ledger, key, 3);
 }
 

@@ -128,13 +128,13 @@ def stored_transactions():
     fails("INVALID", ledger.subscribe, final="false")
 
 
-def calls_keep_their_order():
-    """Each call undoes the one before it, and another program has taken the first nonces."""
+def calls_keep_their_order(between=1100):
+    """The last call undoes the first, and another program has taken the first nonces. By default they need two requests."""
     payer = Key.generate()
     ledger.send(payer, written("before"))
     for _ in range(2):
         connect(url).send(payer, written("before"))
-    for call in [ledger.send_async(payer, event) for event in [written("in turn"), erased("in turn")] * 5]:
+    for call in [ledger.send_async(payer, event) for event in [written("in turn"), *[written("between")] * between, erased("in turn")]]:
         call.result()
     assert ledger.row("note", ["in turn", 0]) is None
 
@@ -181,7 +181,7 @@ def old_server():
     failure = fails("OUTCOME_UNKNOWN", connect_briefly().submit, loser)
     assert (failure.outcome, failure.transaction) == ("unknown", loser)
     Path("stored").write_text(f"{stored.bytes.hex()} {loser.bytes.hex()}")
-    calls_keep_their_order()
+    calls_keep_their_order(between=4)
     selections_share_a_stream(streams=8)
 
 
