@@ -92,10 +92,10 @@ for fault in $faults; do
     echo "$fault"
     run_shell
     nap "${fault#*:}"
-    stop shell -KILL
+    ! is_ours "${pid[shell]}" || stop shell -KILL
     run_shell
     cause "${fault%:*}"
-    wait "${pid[shell]}" || fail "dsdn send"
+    wait "${pid[shell]}" || { run_shell; wait "${pid[shell]}"; } || fail "dsdn send" # it gives up early if no server answers at its start
     shell_payments=$((shell_payments + 1))
     for name in javascript python; do await has_applied $name "$(applied $name)" || fail "$name pays no more"; done
 done
@@ -103,6 +103,7 @@ touch enough
 for name in javascript python; do wait "${pid[$name]}" || fail "$name"; done
 
 # ---- the audit
+until_answers $sequencer metrics 'ability="serve_history"} 1'
 ends 0 dsdn-replay --verify "${address[$sequencer]}" --catalogue v1.so --require canonical
 ends 0 dsdn-replay inspect "$da" --genesis genesis.json --token-file token.read --catalogue v1.so --format ndjson
 mv out audit.ndjson

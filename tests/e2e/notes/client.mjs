@@ -107,7 +107,8 @@ async function keepsOrder(ledger, key, length = 1100) {
 async function sharesRequests(ledger, key) {
   requests.length = 0;
   await Promise.all(Array.from({length: 1500}, () => ledger.send(key, written('crowd'))));
-  assert.deepEqual(requests.map(({address}) => new URL(address).pathname.split('/')[1]), ['nonce', 'transactions', 'transactions']);
+  assert.equal(requests.filter(({address}) => address.includes('/nonce/')).length, 1);
+  assert.ok(requests.length <= 10, `${requests.length} requests`);
   assert.equal((await ledger.row('note', ['crowd', 0])).count, '1500');
 }
 

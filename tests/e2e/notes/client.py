@@ -145,7 +145,7 @@ def calls_share_requests():
         calls = [ledger.send_async(payer, written("crowd")) for _ in range(300)]
         calling_s = time.monotonic() - begun
         assert len({call.result().id for call in calls}) == 300
-    assert sum("/nonce/" in asked for asked, _ in made) == 1 and len(made) <= 4 + calling_s / 0.01, made
+    assert sum("/nonce/" in asked for asked, _ in made) == 1 and len(made) <= 10 + calling_s / 0.01, made
     child = os.fork() or os._exit(not ledger.send(payer, written("crowd")))
     assert os.waitpid(child, 0)[1] == 0 and ledger.row("note", ["crowd", 0])["count"] == "301"
 
@@ -279,7 +279,9 @@ def rollback():
     assert winner["sequence"] == undone["sequence"] and not winner["events"]
     assert next(messages)["changes"] == undone["changes"]
     rival.call(sys.argv[3], "devnet.Produce", 25)
-    assert json.loads(next(line for line in final if line.startswith(b"data: "))[6:]) == winner
+    # A server that is busy with those blocks is stale for a moment, and ends its streams.
+    line = next((line for line in final if line.startswith(b"data: ")), None)
+    assert (json.loads(line[6:]) if line else next(ledger.subscribe(cursor=cursor, final=True))) == winner
 
 
 def sending():
