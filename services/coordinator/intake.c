@@ -4,6 +4,7 @@
 #include "log/text/paths.h"
 #include "services/coordinator/api.h"
 #include "services/coordinator/committee_private.h"
+#include "services/coordinator/ledger.h"
 #include "sinks/publish/pool_ledger.h"
 
 #include <errno.h>
@@ -14,6 +15,7 @@
 #include <unistd.h>
 
 enum { CHUNK = 1 << 20, TURN_BUNDLES = 256, SLICE_BUNDLES = 8, TURN_MS = 10, REFUSED_SHOWN = 10, FORGED_MAX = 16 };
+enum { STOPPED_KEYS_MAX = 1024 }; /* of one request; beyond that, all of its keys are stopped */
 
 static struct dsdn_engine *engine_of(const struct coordinator *c)
 {
@@ -123,15 +125,15 @@ static void write_refusal(struct dsdn_text *t, uint64_t index, const uint8_t id[
 struct intake_job {
     struct intake_queue *queue;
     struct intake_job *next, *previous;
-    struct dsdn_request *request;
-    size_t at;      /* bytes judged */
-    uint64_t index; /* bundles judged */
-    bool queued;    /* not judged to its end */
-    bool any;       /* one was accepted, or known */
-    bool in_vain;   /* one was refused, or known */
-    uint32_t forged; /* signatures that do not verify: each costs as much as a good one */
-    unsigned status;
-    struct dsdn_text accepted, refused;
+    const struct intake_listener *listener;
+    void *self;
+    struct dsdn_view rest; /* not judged yet */
+    bool in_vain;          /* one was refused, or known */
+    uint32_t forged;       /* signatures that do not verify: each costs as much as a good one */
+    uint32_t verified;     /* bundles at the front of `rest` that have been in a group of signatures */
+    bool (*has_outcome)(void *self, const uint8_t id[32]); /* NULL: nothing is skipped */
+    struct dsdn_buffer stopped_keys;                       /* whose bundles are skipped */
+    bool stops_all;
 };
 
 static void dequeue(struct intake_job *job)
@@ -139,7 +141,6 @@ static void dequeue(struct intake_job *job)
     *(job->previous ? &job->previous->next : &job->queue->first) = job->next;
     *(job->next ? &job->next->previous : &job->queue->last) = job->previous;
     job->next = job->previous = NULL;
-    job->queued = false;
 }
 
 static void enqueue(struct intake_job *job)
@@ -147,62 +148,105 @@ static void enqueue(struct intake_job *job)
     job->previous = job->queue->last;
     *(job->previous ? &job->previous->next : &job->queue->first) = job;
     job->queue->last = job;
-    job->queued = true;
 }
 
-/* The client has its answer, or went away: what it brought and is judged stays. */
-static void on_gone(struct dsdn_request *r)
+struct intake_job *intake_submit(struct intake_queue *queue, struct dsdn_view bundles,
+                                 const struct intake_listener *listener, void *self)
 {
-    struct intake_job *job = r->state;
-    if (job->queued) dequeue(job);
-    dsdn_text_free(&job->accepted);
-    dsdn_text_free(&job->refused);
+    struct intake_job *job = malloc(sizeof *job);
+    if (!job) return NULL;
+    *job = (struct intake_job){.queue = queue, .listener = listener, .self = self, .rest = bundles};
+    enqueue(job);
+    return job;
+}
+
+void intake_cancel(struct intake_job *job)
+{
+    dequeue(job);
+    dsdn_buffer_free(&job->stopped_keys);
     free(job);
 }
 
-void intake_request(struct intake_queue *queue, struct dsdn_request *r)
+void intake_keep_order(struct intake_job *job, bool (*has_outcome)(void *self, const uint8_t id[32]))
 {
-    struct intake_job *job = r->body_len ? calloc(1, sizeof *job) : NULL;
-    if (!r->body_len) {
-        dsdn_answer_error(r, 400, "MALFORMED", "the request contains no transaction");
-        return;
-    }
-    if (!job) {
-        dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");
-        return;
-    }
-    job->queue = queue;
-    job->request = r;
-    dsdn_text_init(&job->accepted, (size_t)32 << 20, 0);
-    dsdn_text_init(&job->refused, (size_t)8 << 20, 0);
-    dsdn_text_open(&job->accepted, '[');
-    dsdn_text_open(&job->refused, '[');
-    r->state = job;
-    r->gone = on_gone;
-    enqueue(job);
+    job->has_outcome = has_outcome;
+}
+
+const char *intake_answer_name(enum dsdn_pool_answer answer)
+{
+    return answer == INTAKE_SKIPPED ? "SKIPPED" : dsdn_pool_answer_name(answer);
+}
+
+static void stop_key(struct intake_job *job, const uint8_t key[32])
+{
+    job->stops_all |= job->stopped_keys.len == 32 * STOPPED_KEYS_MAX || dsdn_buffer_add(&job->stopped_keys, key, 32, NULL);
+}
+
+/* If the job skips its next bundle, gives that bundle's length and ID.  One that the pool has already is not skipped. */
+static bool skips(const struct intake_job *job, size_t *len, uint8_t id[32])
+{
+    const struct coordinator *c = job->queue->coordinator;
+    const uint8_t *bytes = job->rest.bytes, *end = bytes;
+    struct dsdn_bundle bundle;
+    struct dsdn_view kept;
+    const size_t stopped_len = deferred_len(&job->stopped_keys, bytes, job->rest.len);
+    if ((!stopped_len && !job->stops_all) || dsdn_bundle_next(bytes, &end, bytes + job->rest.len, &bundle, NULL)) return false;
+    *len = (size_t)(end - bytes);
+    dsdn_bundle_message(c->genesis.hash, &bundle, id);
+    return !dsdn_pool_find(c->pool, bundle.author, bundle.nonce, clock_time(), &kept) || kept.len != *len ||
+           memcmp(kept.bytes, bytes, *len) != 0;
 }
 
 /* Returns whether it has more. */
 static bool judge_one(struct intake_job *job)
 {
-    const struct dsdn_request *r = job->request;
     struct dsdn_error why = DSDN_ERROR_INIT;
+    struct dsdn_view bundle = job->rest;
     uint8_t id[32];
-    size_t used;
-    enum dsdn_pool_answer answer =
-        offer_and_share(job->queue->coordinator, r->body + job->at, r->body_len - job->at, &used, id, &why);
-    if (answer <= DSDN_POOL_KNOWN) {
-        job->any = true;
-        dsdn_text_hex(&job->accepted, id, 32);
+    enum dsdn_pool_answer answer = INTAKE_SKIPPED;
+    if (skips(job, &bundle.len, id)) {
+        dsdn_fail(&why, DSDN_E_AGAIN, "an earlier transaction of this request was refused, and this one must not pass it");
     } else {
-        if (!job->status) job->status = submission_status_of(answer);
-        write_refusal(&job->refused, job->index, id, answer, &why);
+        answer = offer_and_share(job->queue->coordinator, job->rest.bytes, job->rest.len, &bundle.len, id, &why);
+        if (job->has_outcome && answer > DSDN_POOL_KNOWN && bundle.len && !job->has_outcome(job->self, id))
+            stop_key(job, bundle.bytes + DSDN_BUNDLE_AT_AUTHOR);
     }
-    job->index++;
+    job->listener->judged(job->self, bundle, id, answer, &why);
     job->in_vain |= answer != DSDN_POOL_ACCEPTED;
-    job->at += used;
+    job->rest = (struct dsdn_view){job->rest.bytes + bundle.len, job->rest.len - bundle.len};
+    job->verified -= job->verified != 0;
     job->forged += answer == DSDN_POOL_BAD_SIGNATURE;
-    return used && job->at < r->body_len && job->forged < FORGED_MAX;
+    return bundle.len && job->rest.len && job->forged < FORGED_MAX;
+}
+
+/* ---- POST /bundles ---- */
+
+struct posting {
+    struct coordinator *coordinator;
+    struct dsdn_request *request;
+    struct intake_job *job; /* NULL: it is done */
+    uint64_t index;         /* bundles judged */
+    bool any;               /* one was accepted, or known */
+    unsigned status;
+    struct dsdn_text accepted, refused;
+};
+
+static void on_judged(void *self, struct dsdn_view bundle, const uint8_t id[32], enum dsdn_pool_answer answer,
+                      const struct dsdn_error *why)
+{
+    struct posting *p = self;
+    (void)bundle;
+    /* A ledger's pool forgets a transaction when it is final.  A client that repeats it must not conclude that it has failed. */
+    const bool is_spent = answer == DSDN_POOL_NONCE_USED || answer == DSDN_POOL_EXPIRED;
+    if (is_spent && p->coordinator->ledger && ledger_has_recent_outcome(p->coordinator, id)) answer = DSDN_POOL_KNOWN;
+    if (answer <= DSDN_POOL_KNOWN) {
+        p->any = true;
+        dsdn_text_hex(&p->accepted, id, 32);
+    } else {
+        if (!p->status) p->status = submission_status_of(answer);
+        write_refusal(&p->refused, p->index, id, answer, why);
+    }
+    p->index++;
 }
 
 /* The others can publish an author's later transactions without those that only this coordinator has. */
@@ -215,32 +259,65 @@ static void warn_if_not_ready(const struct coordinator *c, struct dsdn_text *t)
     if (committee_is_cut_off(coordinator_members(c))) dsdn_text_put(t, cut_off, sizeof cut_off - 1);
 }
 
-static void answer_job(struct intake_job *job, const struct dsdn_error *unsynced)
+static void on_done(void *self, const struct dsdn_error *unsynced)
 {
+    struct posting *p = self;
     struct dsdn_text t;
-    if (job->any && unsynced->code) {
-        dsdn_answer_error(job->request, 503, "UNAVAILABLE", unsynced->message);
+    p->job = NULL;
+    if (p->any && unsynced->code) {
+        dsdn_answer_error(p->request, 503, "UNAVAILABLE", unsynced->message);
         return;
     }
-    dsdn_text_close(&job->accepted, ']');
-    dsdn_text_close(&job->refused, ']');
+    dsdn_text_close(&p->accepted, ']');
+    dsdn_text_close(&p->refused, ']');
     dsdn_text_init(&t, (size_t)48 << 20, 0);
     dsdn_text_put(&t, "{\"accepted\":", 12);
-    dsdn_text_put(&t, job->accepted.bytes, job->accepted.len);
+    dsdn_text_put(&t, p->accepted.bytes, p->accepted.len);
     dsdn_text_put(&t, ",\"refused\":", 11);
-    dsdn_text_put(&t, job->refused.bytes, job->refused.len);
-    if (job->any) warn_if_not_ready(job->queue->coordinator, &t);
+    dsdn_text_put(&t, p->refused.bytes, p->refused.len);
+    if (p->any) warn_if_not_ready(p->coordinator, &t);
     dsdn_text_put(&t, "}\n", 2);
-    if (job->accepted.failed || job->refused.failed) t.failed = DSDN_E_NO_MEMORY;
-    dsdn_answer_text(job->request, job->any ? 202 : job->status, "application/json", &t);
+    if (p->accepted.failed || p->refused.failed) t.failed = DSDN_E_NO_MEMORY;
+    dsdn_answer_text(p->request, p->any ? 202 : p->status, "application/json", &t);
 }
+
+/* The client has its answer, or went away: what it brought and is judged stays. */
+static void on_gone(struct dsdn_request *r)
+{
+    struct posting *p = r->state;
+    if (p->job) intake_cancel(p->job);
+    dsdn_text_free(&p->accepted);
+    dsdn_text_free(&p->refused);
+    free(p);
+}
+
+void intake_request(struct intake_queue *queue, struct dsdn_request *r)
+{
+    static const struct intake_listener listener = {on_judged, on_done};
+    if (!r->body_len) {
+        dsdn_answer_error(r, 400, "MALFORMED", "the request contains no transaction");
+        return;
+    }
+    struct posting *p = r->state = calloc(1, sizeof *p);
+    if (p) {
+        r->gone = on_gone;
+        *p = (struct posting){.coordinator = queue->coordinator, .request = r};
+        dsdn_text_init(&p->accepted, (size_t)32 << 20, 0);
+        dsdn_text_init(&p->refused, (size_t)8 << 20, 0);
+        dsdn_text_open(&p->accepted, '[');
+        dsdn_text_open(&p->refused, '[');
+        p->job = intake_submit(queue, (struct dsdn_view){r->body, r->body_len}, &listener, p);
+    }
+    if (!p || !p->job) dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");
+}
+
+/* ---- judging in turns ---- */
 
 /* Anybody can name a key, or repeat its transactions, so a request loses its priority with the first that is not new and valid. */
 static bool has_priority(const struct intake_job *job)
 {
-    const struct dsdn_request *r = job->request;
-    return !job->in_vain && r->body_len - job->at >= DSDN_BUNDLE_LEN &&
-           dsdn_pool_has_priority(job->queue->coordinator->pool, r->body + job->at + DSDN_BUNDLE_AT_AUTHOR);
+    return !job->in_vain && job->rest.len >= DSDN_BUNDLE_LEN &&
+           dsdn_pool_has_priority(job->queue->coordinator->pool, job->rest.bytes + DSDN_BUNDLE_AT_AUTHOR);
 }
 
 static struct intake_job *next_job(const struct intake_queue *queue, bool prefers_priority)
@@ -248,6 +325,24 @@ static struct intake_job *next_job(const struct intake_queue *queue, bool prefer
     for (struct intake_job *job = queue->first; prefers_priority && job; job = job->next)
         if (has_priority(job)) return job;
     return queue->first;
+}
+
+/* A ledger's pool verifies the job's next signatures together.  Requests with few transactions share a group. */
+static void verify_group(struct intake_job *job)
+{
+    const struct coordinator *c = job->queue->coordinator;
+    struct dsdn_bundle group[DSDN_POOL_GROUP];
+    uint32_t cnt = 0;
+    for (struct intake_job *next = job->queue->first; job && !job->verified && cnt < DSDN_POOL_GROUP; next = job ? job->next : NULL) {
+        const uint8_t *at = job->rest.bytes, *end = at + job->rest.len;
+        for (; at < end && cnt < DSDN_POOL_GROUP && job->verified < DSDN_POOL_GROUP; job->verified++) {
+            const bool is_skipped = deferred_len(&job->stopped_keys, at, (size_t)(end - at)) != 0;
+            if (dsdn_bundle_next(job->rest.bytes, &at, end, &group[cnt], NULL)) break;
+            cnt += !is_skipped;
+        }
+        job = next;
+    }
+    dsdn_pool_verify_ahead(c->pool, engine_of(c), clock_time(), group, cnt);
 }
 
 /* The first half of a turn belongs to a ledger's priority keys, however many requests the others have open. */
@@ -262,14 +357,20 @@ bool intake_judge(struct intake_queue *queue)
         struct intake_job *job = next_job(queue, queue->coordinator->ledger && left > TURN_BUNDLES / 2 && clock_ticks() < end - TURN_MS / 2);
         bool more = true;
         dequeue(job);
-        for (int slice = SLICE_BUNDLES; more && slice && left; slice--, left--) more = judge_one(job);
+        if (queue->coordinator->ledger && !job->verified && !job->stops_all) verify_group(job);
+        for (uint32_t slice = job->verified ? job->verified : SLICE_BUNDLES; more && slice && left; slice--, left--) more = judge_one(job);
         if (more)
             enqueue(job);
         else
             done[done_cnt++] = job;
     }
     if (done_cnt) dsdn_pool_sync(queue->coordinator->pool, &why); /* once for all of them */
-    for (size_t i = 0; i < done_cnt; i++) answer_job(done[i], &why);
+    for (size_t i = 0; i < done_cnt; i++) {
+        const struct intake_job job = *done[i];
+        dsdn_buffer_free(&done[i]->stopped_keys);
+        free(done[i]);
+        job.listener->done(job.self, &why);
+    }
     return queue->first != NULL;
 }
 

@@ -1,14 +1,16 @@
 #include "services/coordinator/ledger_changes.h"
 
 #include "services/coordinator/change_message.h"
+#include "services/coordinator/change_selections.h"
 #include "services/coordinator/ledger.h"
+#include "statemachine/final.h"
 
 #include <stdlib.h>
 
 #define GONE_TEXT                                                                                            \
     "the changes after this cursor are not kept; read the rows again, and go on from their cursor"
 
-enum { CURSOR, FINAL, TABLE_NAME }; /* parameters of the route */
+enum { CURSOR, FINAL, TABLE_NAME, SELECT }; /* parameters of the route */
 enum { KEPT_BATCHES = 1 << 16, KEPT_BYTES = 1 << 30, MESSAGE_MAX = 256 << 20, HEARTBEAT_MS = 15000 };
 
 static struct change_cursor cursor_at(const struct dsdn_state *s)
@@ -43,26 +45,47 @@ static void tell_storing(struct coordinator *c, int rc, const struct dsdn_error 
         dsdn_trouble_off(c->lines, storing, "changes");
 }
 
-/* After a restart, the batches that are not final come again. */
-void ledger_changes_add(struct coordinator *c, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
+struct storing {
+    struct change_files *files;
+    struct change_cursor from, to;
+    const struct dsdn_engine *e;
+    const struct dsdn_prepared *batch;
+    struct dsdn_error why;
+    int rc;
+};
+
+static void store_message(void *storing)
 {
-    struct change_files *files = &c->ledger->changes.files;
-    const struct change_cursor from =
-        change_cursor_of(batch->batch.header.sequence, batch->batch.header.prev);
-    const struct change_cursor to = cursor_at(dsdn_engine_state(e));
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    struct change_message kept;
+    struct storing *s = storing;
     struct dsdn_buffer index = {0};
     struct dsdn_text message;
-    if (change_files_find(files, from, &kept) && change_cursor_equal(kept.to, to)) return;
     dsdn_text_init(&message, MESSAGE_MAX, 0);
-    change_message_begin(&message, "batch", to);
-    int rc = change_message_write(&message, &index, e, batch, &why);
-    if (!rc)
-        rc = change_files_add(files, from, to, &message, (struct dsdn_view){index.bytes, index.len}, &why);
+    change_message_begin(&message, "batch", s->to);
+    s->rc = change_message_write(&message, &index, s->e, s->batch, &s->why);
+    if (!s->rc)
+        s->rc = change_files_add(s->files, s->from, s->to, &message,
+                                 (struct dsdn_view){index.bytes, index.len}, &s->why);
     dsdn_buffer_free(&index);
     dsdn_text_free(&message);
-    tell_storing(c, rc, &why);
+}
+
+/* After a restart, the newest batches come again. */
+void ledger_changes_add(struct coordinator *c, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
+{
+    struct ledger_changes *changes = &c->ledger->changes;
+    const struct change_cursor from =
+        change_cursor_of(batch->batch.header.sequence, batch->batch.header.prev);
+    struct storing s = {&changes->files, from,   cursor_at(dsdn_engine_state(e)), e, batch,
+                        DSDN_ERROR_INIT, DSDN_OK};
+    struct change_message kept;
+    if (change_files_find(s.files, from, &kept) && change_cursor_equal(kept.to, s.to)) return;
+    changes->writing = &from;
+    if (batch->batch.len >= LEDGER_SLICE_BYTES)
+        ledger_hand_over(c, store_message, &s);
+    else
+        store_message(&s);
+    changes->writing = NULL;
+    tell_storing(c, s.rc, &s.why);
 }
 
 /* ---- listeners ---- */
@@ -72,6 +95,7 @@ struct change_listener {
     struct change_listener *next, *previous;
     struct dsdn_request *request;
     struct change_cursor cursor; /* after the last message that was begun */
+    struct change_selections selections;
     bool only_final;
     bool heartbeat_due;
     bool ends; /* once it has all messages, because the server is cut off */
@@ -98,15 +122,20 @@ static enum outlook load_whole(struct change_listener *l, struct dsdn_view text)
     return dsdn_buffer_add(&l->pieces, (const uint8_t *)&text, sizeof text, NULL) ? NO_MEMORY : FOLLOWS;
 }
 
+static enum outlook outlook_of(int rc)
+{
+    if (!rc) return FOLLOWS;
+    return rc == DSDN_E_NO_MEMORY ? NO_MEMORY : GONE;
+}
+
 /* The selection is read again for each batch, since upgrades and rollbacks change the tables. */
 static enum outlook load_excerpt(struct change_listener *l)
 {
+    const struct selection_query query = ledger_selection_query(l->request);
     struct selection selection;
-    int rc = ledger_read_selection(l->coordinator, l->request, l->request->values[TABLE_NAME].text,
-                                   &selection, NULL);
-    if (!rc) rc = change_message_excerpt(&l->file, &selection, &l->pieces, NULL);
-    if (!rc) return FOLLOWS;
-    return rc == DSDN_E_NO_MEMORY ? NO_MEMORY : GONE;
+    const int rc =
+        ledger_read_selection(l->coordinator, l->request->values[TABLE_NAME].text, &query, &selection, NULL);
+    return outlook_of(rc ? rc : change_message_excerpt(&l->file, &selection, &l->pieces, NULL));
 }
 
 static enum outlook load_message(struct change_listener *l)
@@ -115,12 +144,15 @@ static enum outlook load_message(struct change_listener *l)
     const struct change_files *files = &c->ledger->changes.files;
     const struct change_cursor at = l->cursor, head = ledger_cursor(c);
     struct change_message m;
-    if (change_cursor_equal(at, head)) return WAITS;
+    const struct change_cursor *writing = c->ledger->changes.writing;
+    if (change_cursor_equal(at, head) || (writing && change_cursor_equal(at, *writing))) return WAITS;
     if (!change_files_find(files, at, &m)) return at.next > head.next ? AHEAD : GONE;
     const bool is_batch = m.to.next > at.next;
-    if (is_batch && m.to.next > (l->only_final ? dsdn_follow_settled(c->follow) : head.next)) return WAITS;
+    if (is_batch && m.to.next > (l->only_final ? dsdn_follow_final(c->follow) : head.next)) return WAITS;
     if (!change_file_map(files, &m, &l->file)) return NO_MEMORY;
     l->cursor = m.to;
+    if (is_batch && l->selections.entries.root)
+        return outlook_of(change_selections_begin(&l->selections, &l->file, &l->pieces));
     return is_batch && l->request->values[TABLE_NAME].given ? load_excerpt(l) : load_whole(l, l->file.text);
 }
 
@@ -161,7 +193,13 @@ static size_t copy_pieces(struct change_listener *l, char *out, size_t cap)
 static ssize_t read_changes(struct dsdn_request *r, uint64_t at, char *out, size_t cap)
 {
     struct change_listener *l = r->state;
-    const size_t len = copy_pieces(l, out, cap);
+    size_t len = copy_pieces(l, out, cap);
+    while (len < cap && l->selections.parts_left) {
+        l->pieces.len = l->pieces_sent = 0;
+        if (change_selections_continue(&l->selections, l->coordinator, &l->file, &l->pieces))
+            return DSDN_STREAM_BREAK;
+        len += copy_pieces(l, out + len, cap - len);
+    }
     if (len) return (ssize_t)len;
     unload(l);
     const enum outlook outlook = l->heartbeat_due ? load_heartbeat(l, at == 0) : load_message(l);
@@ -184,14 +222,17 @@ static void on_gone(struct dsdn_request *r)
     if (l->next) l->next->previous = l->previous;
     changes->listener_cnt--;
     unload(l);
+    change_selections_free(&l->selections);
     free(l);
 }
 
-static void join(struct ledger_changes *changes, const struct change_listener *asked, struct dsdn_request *r)
+/* The listener takes the selections over. */
+static void join(struct ledger_changes *changes, struct change_listener *asked, struct dsdn_request *r)
 {
     struct change_listener *l = ledger_request_state(r, sizeof *l, on_gone);
     if (!l) return;
     *l = *asked;
+    asked->selections = (struct change_selections){.parts_left = 0};
     l->next = changes->listeners;
     if (l->next) l->next->previous = l;
     changes->listeners = l;
@@ -212,19 +253,15 @@ static bool read_cursor(const struct coordinator *c, struct dsdn_request *r, str
     return false;
 }
 
-static bool check_selection(const struct coordinator *c, struct dsdn_request *r)
+static int read_selections(struct change_listener *l, struct dsdn_error *error)
 {
-    const struct selection_query query = ledger_selection_query(r);
-    const char *table = r->values[TABLE_NAME].text;
-    struct dsdn_error why = DSDN_ERROR_INIT;
+    const struct selection_query query = ledger_selection_query(l->request);
+    const char *table = l->request->values[TABLE_NAME].text, *select = l->request->values[SELECT].text;
     struct selection s;
-    if (!table && !selection_is_asked(&query)) return true;
-    int rc = table ? ledger_read_selection(c, r, table, &s, &why)
-                   : dsdn_fail(&why, DSDN_E_USAGE, "index, prefix, from and to need a table");
-    if (table && !rc && !ledger_is_own_table(host_state(&c->host), s.table->number))
-        rc = dsdn_fail(&why, DSDN_E_USAGE, "the stream has only the tables that /schema lists");
-    if (rc) ledger_answer_failure(c, r, &why);
-    return !rc;
+    if (!table && !selection_is_asked(&query))
+        return select ? change_selections_parse(&l->selections, l->coordinator, select, error) : DSDN_OK;
+    if (select) return dsdn_fail(error, DSDN_E_USAGE, "select excludes table, index, prefix, from and to");
+    return change_selection_read(l->coordinator, table, &query, &s, error);
 }
 
 static enum outlook try_first_message(struct change_listener copy)
@@ -239,9 +276,12 @@ void ledger_serve_changes(void *self, struct dsdn_request *r)
     struct coordinator *c = self;
     struct change_listener asked = {.coordinator = c, .request = r};
     if (!read_cursor(c, r, &asked.cursor) || !ledger_read_flag(r, FINAL, &asked.only_final)) return;
-    if (!check_selection(c, r)) return;
-    const enum outlook outlook = try_first_message(asked);
-    if (outlook == GONE)
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const bool is_valid = !read_selections(&asked, &why);
+    const enum outlook outlook = is_valid ? try_first_message(asked) : WAITS;
+    if (!is_valid)
+        ledger_answer_failure(c, r, &why);
+    else if (outlook == GONE)
         dsdn_answer_error(r, 410, "CURSOR_GONE", GONE_TEXT);
     else if (outlook == AHEAD)
         dsdn_answer_error(r, 503, "CURSOR_AHEAD", "this server's log has not reached the cursor");
@@ -249,6 +289,7 @@ void ledger_serve_changes(void *self, struct dsdn_request *r)
         dsdn_answer_error(r, 503, "UNAVAILABLE", "subscribers have half of this server's connections");
     else
         join(&c->ledger->changes, &asked, r);
+    change_selections_free(&asked.selections);
 }
 
 void ledger_changes_turn(struct coordinator *c)
@@ -257,14 +298,15 @@ void ledger_changes_turn(struct coordinator *c)
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct dsdn_follow_status log;
     const bool stale = ledger_staleness(c) != NULL;
+    const uint64_t final = dsdn_follow_final(c->follow);
     dsdn_follow_status(c->follow, &log);
     if (log.rollbacks != changes->rollbacks) /* no batch may have taken the place of the others yet */
         tell_storing(c, change_files_roll_back(&changes->files, ledger_cursor(c), &why), &why);
-    else if (log.next == changes->next && log.settled == changes->settled && stale == changes->stale)
+    else if (log.next == changes->next && final == changes->final && stale == changes->stale)
         return;
     changes->stale = stale;
     changes->next = log.next;
-    changes->settled = log.settled;
+    changes->final = final;
     changes->rollbacks = log.rollbacks;
     for (const struct change_listener *l = changes->listeners; l; l = l->next) wake(l->request);
 }

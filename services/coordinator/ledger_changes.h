@@ -16,11 +16,12 @@ struct coordinator;
 
 struct ledger_changes {
     struct change_files files;
+    const struct change_cursor *writing; /* the message that follows it is not stored yet; NULL: all are */
     struct dsdn_trouble storing;
     struct change_listener *listeners;
     uint32_t listener_cnt;
-    uint64_t next, settled, rollbacks; /* of the log, when the listeners were last woken */
-    bool stale;                        /* likewise */
+    uint64_t next, final, rollbacks; /* of the log, when the listeners were last woken */
+    bool stale;                      /* likewise */
 };
 
 int ledger_changes_open(struct coordinator *c, struct dsdn_error *error);

@@ -1,10 +1,12 @@
 #include "services/coordinator/ledger_pool.h"
 
 #include "log/hash.h"
+#include "net/event_history.h"
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/parameters.h"
 #include "sinks/exec/ledger/fuel.h"
 #include "sinks/publish/pool_ledger.h"
+#include "statemachine/final.h"
 #include "statemachine/rules.h"
 
 #include <stdlib.h>
@@ -95,6 +97,7 @@ int ledger_pool_turn(struct coordinator *c, struct dsdn_error *error)
 {
     struct ledger_pool *p = &c->ledger->pool;
     const bool runs_out = p->limit_utia && 100 * spent_utia(p) / p->limit_utia >= WARNING_PERCENT;
+    dsdn_pool_set_final(c->pool, dsdn_follow_final(c->follow));
     if (!runs_out)
         dsdn_trouble_off(c->lines, &p->running_out, "pool");
     else if (!p->running_out.on)
@@ -135,6 +138,14 @@ static uint64_t fuel_bound(const struct dsdn_prepared *transaction)
     return fuel;
 }
 
+static void on_ended(void *coordinator, const struct dsdn_pool_end *ends, uint32_t cnt)
+{
+    const struct coordinator *c = coordinator;
+    event_history_gather(c->serve.lines.history);
+    for (uint32_t i = 0; i < cnt; i++) intake_ended(coordinator, &ends[i]);
+    event_history_flush(c->serve.lines.history);
+}
+
 int ledger_pool_open(struct coordinator *c, struct dsdn_error *error)
 {
     const struct coordinator_options *o = c->options;
@@ -148,7 +159,9 @@ int ledger_pool_open(struct coordinator *c, struct dsdn_error *error)
                                             .batch_fuel = o->batch_fuel,
                                             .fuel_bound =
                                                 has_default_limit || o->batch_fuel ? fuel_bound : NULL,
-                                            .spill_dir = p->spill_dir};
+                                            .spill_dir = p->spill_dir,
+                                            .pause = ledger_pause,
+                                            .ended = on_ended};
     int rc = dsdn_pool_serve_ledger(c->pool, &policy, error);
     if (!rc) rc = load(p, error);
     if (rc) return rc;

@@ -189,6 +189,7 @@ static bool checkpoint_due(struct dsdn_follow *f, uint64_t next)
     uint64_t at = f->options.attested ? next - 1 : next;
     bool declared = f->options.attested && at % (uint64_t)DSDN_SETTING(dsdn_engine_state(f->engine), attest_every) == 0;
     if (f->options.scratch && !f->looked_back) return dsdn_follow_scratch_due(f);
+    if (dsdn_follow_restart_due(f, next)) return true;
     if (!at || (!declared && at % f->options.checkpoint_every)) return false;
     if (f->guided && !f->options.short_lived) return outweighs_state(f, next);
     /* The first one is estimated once, so it is written even if the state grows faster than the log. */
@@ -219,6 +220,7 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
     if (!rc) rc = dsdn_follow_room(&f->applied, &f->applied_cap, f->applied_end, sizeof *f->applied, error);
     if (!rc) rc = dsdn_follow_era_room(f, error);
     if (!rc) rc = append(f, a, p, &known, error);
+    if (!rc && f->owner) f->owner->pause(f->owner_self, a->bytes.len);
     if (!rc) rc = dsdn_engine_apply(f->engine, p, error);
     if (rc) return rc;
     struct follow_applied *done = &f->applied[f->applied_end++];
@@ -264,6 +266,10 @@ static int roll_back(struct dsdn_follow *f, const struct dsdn_action *a, struct 
 {
     struct dsdn_engine *engine = NULL;
     uint64_t from = dsdn_head(dsdn_engine_state(f->engine))->sequence;
+    if (a->sequence < f->restart_point) /* the headers that would judge a rival are not at hand */
+        return dsdn_fail_at(error, DSDN_E_CHAIN, f->dir, DSDN_NO_OFFSET,
+                            "batch %llu was saved as final, but another precedes it; delete the file `final` there to judge both again",
+                            (unsigned long long)a->sequence);
     int rc = dsdn_store_sync(f->store, error);
     if (!rc) rc = dsdn_follow_state_at(f, a->sequence, &engine, NULL, error);
     if (rc) return rc;
@@ -382,6 +388,7 @@ int dsdn_follow_act(struct dsdn_follow *f, struct dsdn_error *error)
         if (!more) break;
         if ((rc = carry_out(f, &action, error))) return rc;
     }
+    dsdn_follow_note_final(f);
     dsdn_engine_free(f->scratch);
     f->scratch = NULL;
     tell_full(f); /* the last turn left room for it */

@@ -10,7 +10,7 @@ needs wasi python3 jq
 # shellcheck source=tests/harsh/ledger.sh
 . "$root/tests/harsh/ledger.sh"
 purses=$root/tests/e2e/purses catalogue=purses.wasm
-succeeds clang "@$root/sdks/ledger/c/flags.txt" -I"$root/sdks/ledger/c" -I"$root" -I"$purses" "$purses/purses.c" -o $catalogue
+succeeds clang "@$root/sdks/ledger/c/flags.txt" -I"$root/sdks/ledger/c" -I"$root" -I"$purses" -DWITH_INVARIANT "$purses/purses.c" -o $catalogue
 
 open_purse() { # KEY ID OPTION...
     echo "{\"type\": \"Opened\", \"payload\": {\"id\": $2}}" | dsdn send - --key "$1.key" --timeout "$patience" "${@:3}"
@@ -23,10 +23,11 @@ has_spent() { [ "$(metric "$1" cost)" = "$2" ]; }
 
 start_celestia
 found_harsh_ledger
+file_has "public for ever" log || fail "init does not warn that events are public"
 policy=(--priority-key "$(new_key app)" --batch-fuel 20000000) standby=$(new_key b)
 new_key user >/dev/null
 start a "${policy[@]}" --standby "$standby"
-start b "${policy[@]}"
+DSDN_PRIORITY_KEY=$standby,${policy[1]} start b "${policy[@]:2}"
 export DSDN_COORDINATOR_URL=${address[b]},${address[a]}
 [ "$(metric b cost_limit)" = 2000000 ] || fail "a new ledger has no daily cost"
 ends 0 open_purse app 1
@@ -35,6 +36,7 @@ truncate -s 1 days_ago # the sender's clock is a day slow
 LD_PRELOAD=$bin/days_ago.so ends 0 open_purse user 2
 client flood
 client oversize
+client large
 
 # ---- forced inclusion, with a server and without
 ends 0 force 3
@@ -49,8 +51,9 @@ spent=$(metric a cost)
 await has_spent b "$spent" || fail "the sequencer counts $spent utia, and the standby $(metric b cost)"
 pass_period window a b
 stop a -KILL
-policy+=(--daily-cost "$(printf 0.%06d $((spent + 500)))") # one more batch
-start a "${policy[@]}"
+limit=$(printf 0.%06d $((spent + 500))) # one more batch
+DSDN_DAILY_COST=$limit start a "${policy[@]}"
+policy+=(--daily-cost "$limit")
 has_spent a "$spent" || fail "a restart makes $(metric a cost) of $spent utia"
 until_says "most of their daily cost" a.log
 ends 0 open_purse user 6
@@ -58,7 +61,8 @@ stop a -KILL
 stop b
 start b "${policy[@]}" --take-over 1
 ends 0 open_purse app 7
-fails 6 "--daily-cost" open_purse user 8 --timeout 1 --coordinator "${address[b]}"
+fails 6 "--daily-cost" open_purse user 8 --coordinator "${address[b]}"
+succeeds timeout "$patience" python3 "$purses/client.py" over-daily-cost "${address[b]}"
 ends 0 force 8
 ends 0 dsdn-replay --verify "${address[b]}" --require canonical
 stop b
