@@ -265,6 +265,7 @@ export class Outbox {
 
   /** No server has answered a question that comes before a submission.  @param {Call[]} calls @param {LedgerError} failure */
   #handleSilence(calls, failure) {
+    this.#trouble?.reasons.clear(); // its message has the reason of each URL
     this.#noteTrouble('', failure.message.replace(/^UNAVAILABLE: /, ''));
     if (failure.code === 'UNAVAILABLE') return; // each call has its own timeout
     for (const call of calls) this.#end(call).reject(call.inDoubt ? this.#unknown(call, failure.message) : failure);

@@ -286,6 +286,7 @@ class Outbox:
         """No server has answered a question that comes before a submission."""
         with self._locked():
             if isinstance(failure, LedgerError) and failure.code == "UNAVAILABLE":  # each call has its own timeout
+                self._troubles = {}  # its message has the reason of each URL
                 return self._note_trouble("", failure.message)
             for call in calls:
                 self._end(call, call.unknown(str(failure)) if call.in_doubt else failure)

@@ -2,7 +2,8 @@
 
 import hashlib
 import json
-from http.server import BaseHTTPRequestHandler, HTTPServer
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 SCHEMA = {"genesis": "00" * 32, "events": [{"name": "E", "type": 1, "version": 1, "fields": []}], "atomic": None, "tables": [{"name": "t"}]}
 NOW_MS, OTHER = 5 << 32, "11" * 32
@@ -135,11 +136,15 @@ script = [
 ]
 asked_before = set()
 posted = []  # the IDs
+turn = threading.Lock()  # Node opens connections that it does not use, so each has a thread
 
 
 class Handler(BaseHTTPRequestHandler):
     def answer(self):
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        with turn:
+            self.answer_in_turn(self.rfile.read(int(self.headers.get("Content-Length", 0))))
+
+    def answer_in_turn(self, body):
         asked = f"{self.path.split('?')[0]} nonce {body[34]} era {body[46]}" if body else self.path  # the era is valid_until >> 32
         if body:
             posted.append(hashlib.sha256(b"\x0ddsdn/bundle/1" + bytes(32) + body[1:56] + body[120:]).hexdigest())
@@ -170,7 +175,6 @@ class Handler(BaseHTTPRequestHandler):
     do_GET = do_POST = answer
 
 
-server = HTTPServer(("127.0.0.1", 0), Handler)
+server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
 print(f'{{"url":"http://127.0.0.1:{server.server_port}"}}', flush=True)
-while script:
-    server.handle_request()
+server.serve_forever()
