@@ -31,7 +31,7 @@ succeeds dsdn-coordinator init --network test --key co.key --da "$da" --chain-id
 first=127.0.0.1:$(free_port) second=127.0.0.1:$(free_port) http=127.0.0.1:$(free_port)
 coordinator() { # OPTION...
     start co dsdn-coordinator --genesis genesis.json --key co.key --data co --da "$da" --token-file token.write --poll 50 --delay 50 \
-        --idle 1000 --peers "$first" "$@"
+        --idle "${idle:-1000}" --peers "$first" "$@"
 }
 node() { start node dsdn-node --join "$first" --data node --peers "$second" --http "$http" "$@"; }
 has_read() { fetch "http://$http/ready" | grep -q NOT_REGISTERED; } # it has no stake
@@ -102,8 +102,8 @@ await grep -q "history for peers is complete" co.log || fail "the coordinator ha
 grep -q "reading Celestia heights up to [0-9]\{4\} again" co.log || fail "the gap had only one range: $(grep again co.log)"
 ends 0 dsdn init --join "$first" --home last
 ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home last
-dsdn balance --key user.key --home last --json --level 3 >out 2>err
-batch=$(jq -r .audit.batch.sequence out)
+ends 0 dsdn balance --key user.key --home last --json --level 3
+batch=$(jq -er .audit.batch.sequence out) || fail "the balance names no batch: $(<out)"
 kill "${pid[co]}"
 wait "${pid[co]}"
 unset "pid[co]"
@@ -129,6 +129,7 @@ da="celestia:$url?namespace=$(printf '%038d' 0)6473646e2d7065657273"
 succeeds dsdn-coordinator init --network test --key co.key --da "$da" --chain-id devnet-1 -o genesis.json \
     --feature-level 1 --account "$(dsdn key user.key)=1000"
 call devnet.Produce '[420]' >/dev/null
+idle=600000 # an empty batch would give the node a newer header, which the sequencer has signed
 coordinator --trusted-header "423:$(header_hash 423)"
 node
 await has_read || fail "the node has not read an old log: $(tail -3 node.log)"
