@@ -101,7 +101,7 @@ static unsigned copies_to_ask(const struct heights_sources *s, const struct atte
 void heights_sources_choose_copies(struct peer_reader *r)
 {
     const bool is_behind = !r->current || r->top >= r->next + RECENT_HEIGHTS;
-    r->copies = is_behind ? copy_bit(r->heights, COPY_GIVEN) : 0;
+    r->copies = is_behind || !heights_next_peer(r->heights, NULL) ? copy_bit(r->heights, COPY_GIVEN) : 0;
 }
 
 static bool needs_others(struct heights_sources *s, const struct attempt *node)
