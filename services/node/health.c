@@ -81,7 +81,7 @@ static void judge_row(struct health *h, const struct node_service *p)
     uint8_t status = row == DSDN_NO_ROW ? 0 : dsdn_node_at(s, row)->status;
     if (row == DSDN_NO_ROW)
         health_because(h, "NOT_REGISTERED", enrol_advice(p), "this node is not registered%s",
-                       DSDN_SETTING(s, gate_pilot) ? "; the log refuses that unless its operator is listed, which the founders decide with "
+                       DSDN_SETTING(s, gate_pilot) ? "; on this network only a listed operator can register it. The founders list one with "
                                                      "`dsdn-validator decide admit OPERATOR`"
                                                    : "");
     else if (status == DSDN_NODE_QUARANTINED && dsdn_gate_node_stake(s, dsdn_node_at(s, row)))
