@@ -229,11 +229,12 @@ static void clock_jump(const struct planned *p, bool on)
     victim(p)->machine->clock_offset_ms = !on ? 0 : p->who & 32 ? ms : -ms;
 }
 
-/* By an hour, a day or a month, as after a mistake with time zones or a dead battery. */
+/* By about an hour, a day or a month, as after a mistake with time zones or a dead battery.  No two machines agree: a committee whose
+ * threshold of members has the same wrong time cannot notice it. */
 static void far_clock(const struct planned *p, bool on)
 {
     static const int64_t errors_ms[] = {HOUR, HOUR, DAY, 30 * DAY};
-    int64_t ms = errors_ms[p->who >> 6 & 3];
+    int64_t ms = errors_ms[p->who >> 6 & 3] + (int64_t)(5 * MINUTE * victim(p)->machine->index);
     victim(p)->machine->clock_offset_ms = !on ? 0 : p->who >> 8 & 3 ? ms : -ms;
 }
 
