@@ -8,14 +8,9 @@ set -u
 . "$(dirname "$0")/harness.sh"
 bin=$(realpath "$1")
 shift
-needs /usr/lib/systemd/systemd prometheus promtool nats-server ip nft tc dnsmasq faketime "$bin/next"
-[ "$(id -u)" = 0 ] && grep -q 4294967295 /proc/self/uid_map || skip "needs root, because each service gets a user of its own"
-isolated=(unshare --net --mount --pid --fork --kill-child --mount-proc)
-"${isolated[@]}" mount -t overlay -o ro,lowerdir=/etc:/usr test /mnt 2>/dev/null || skip "needs namespaces and overlayfs"
-hierarchy=$(findmnt -fnt cgroup2 -o TARGET) && DRILL_CGROUP=$(mktemp -qd "$hierarchy$(sed -n 's/^0:://p' /proc/self/cgroup)/dsdn-drill.XXXXXX") ||
-    skip "needs a cgroup (version 2) of its own"
-export DRILL_CGROUP
-trap 'find "$DRILL_CGROUP" -depth -type d -exec rmdir {} +' EXIT
+needs prometheus promtool nats-server faketime "$bin/next"
+# shellcheck source=tests/drill/cgroup.sh
+. "$tests_folder/drill/cgroup.sh"
 python3 "$tests_folder/checks/check_alerts.py" || fail "the runbook, the alerts and the drill do not agree"
 
 groups=(nodes coordinator gateways committee)

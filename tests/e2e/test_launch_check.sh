@@ -1,8 +1,9 @@
 #!/bin/bash
-# scripts/launch-check against dsdn-devnet: it spends nothing before it has said the cost and got consent, keeps to its estimate and its
-# limit, and goes on with the same network later.
+# scripts/launch-check against dsdn-devnet: it spends nothing before it has said the cost and got consent, runs the steps of the owner's
+# page on a pilot, keeps to its estimate and its limit, and goes on with the same network later.
 # usage: test_launch_check.sh DIRECTORY with the programs
 set -u
+: "${DSDN_PATIENCE:=600}" # a run has many steps
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
 needs jq setpriv
@@ -40,17 +41,31 @@ is_refused "too little" --yes
 start_chain mocha-5
 is_refused "within --limit" --yes --limit 0.001
 is_refused "cannot publish" --dry-run --token-file token.read
+is_refused "nothing was spent" --yes --profile none
+is_refused "does not go with --inventory" --yes --inventory token.write
 is_refused "give --yes"
 says "TIA a day"
 quoted=$(sed -n 's/^cost *about \([0-9.]*\) TIA.*/\1/p' out)
 
+# The steps come from the page: a copy of the script, whose page has a mistake, fails there.
+mkdir copy && cp "$launch" "${launch%/*}/launch-trial.sh" copy
+sed 's/dsdn key /dsdn kye /' "$tests_folder/../docs/how-to/open-a-pilot.md" >copy/open-a-pilot.md
+launch=copy/launch-check ends 1 check --yes --once --dir mistaken --force
+says 'FAILED    founder1$ dsdn kye' err
+
 before=$(balance)
 ends 0 check --yes --once
+cat out
+for step in "5. Serve a first user" "6. Have a stranger audit it" "8. Admit an operator"; do says "ok        $step"; done
 says "is canonical through batch"
+nowhere "a founder's key is with the wallet" -Ff launch-check/founder1/founder.key -- launch-check/{wallet,desk.*}
 spent=$((before - $(balance)))
 echo "quoted $quoted TIA, and spent $spent utia"
 jq -en "$spent > 0 and $spent <= $quoted * 1e6" >/dev/null || fail "it has spent $spent utia, and quoted $quoted TIA"
 nowhere "the token was printed" -Ff token.write -- out err launch-check/*.log
+
+ends 2 check --yes --profile mainnet
+says "has a network with the profile pilot" err
 
 # Somebody else empties the account while the same network runs again.
 genesis=$(<launch-check/wallet/genesis.json)
