@@ -402,7 +402,7 @@ bool dsdn_sequencer_facts(const struct dsdn_sequencer *s, uint64_t sequence, str
 
 const uint8_t *dsdn_sequencer_applied_header(const struct dsdn_sequencer *s, uint64_t sequence)
 {
-    uint32_t node = applied_at(s, sequence);
+    uint32_t node = dsdn_sequencer_applied_at(s, sequence);
     return node == DSDN_FORK_NONE ? NULL : s->held[node].head;
 }
 
