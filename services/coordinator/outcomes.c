@@ -524,7 +524,8 @@ enum fate outcomes_fate(const struct outcomes_view *v, const struct transaction_
                         struct outcome_row *row)
 {
     struct outcomes *o = v->outcomes;
-    if (next_of(o) != dsdn_head(v->state)->sequence) return FATE_UNKNOWN; /* outcomes_add has failed */
+    /* outcomes_add has failed.  "Unknown" would let a client sign again what the pool has just accepted. */
+    if (next_of(o) != dsdn_head(v->state)->sequence) return FATE_ARRIVING;
     const bool is_spent = dsdn_nonce_is_spent(dsdn_nonces_of(v->state, t->author), t->nonce);
     const enum presence presence = is_spent ? find_row(o, t->id, row) : ABSENT;
     if (presence == PRESENT)

@@ -72,7 +72,7 @@ struct transaction_terms {
 
 enum fate {
     FATE_OPEN,       /* it can still take effect */
-    FATE_ARRIVING,   /* it has an outcome in a batch that is not on Celestia, or not durable here */
+    FATE_ARRIVING,   /* it may have an outcome in a batch that is not on Celestia, durable or indexed */
     FATE_DISPLACED,  /* its nonce is spent without it, but not in the final state */
     FATE_REBUILDING, /* its nonce is spent for good, and the index will tell by whom */
     FATE_UNKNOWN,    /* the same, but this server cannot tell */

@@ -3,7 +3,10 @@
 #include "tests/support/follow_no_quorum.h"
 #include "tests/support/follow_one.h"
 
+#include "log/fork_choice/sequencer_state.h"
+#include "log/sequencer_final.h"
 #include "statemachine/final.h"
+#include "statemachine/follow/follow_internal.h"
 
 static const struct net_parameter long_window[] = {{"fork_window", 100}, {NULL, 0}};
 
@@ -61,25 +64,62 @@ static void an_attested_batch_is_final_only_on_the_primary(void **state)
     assert_int_equal(fol.settled, 0);
 }
 
-/* The first batch for sequence 256 comes too early to be kept, and wins when its height is read again. */
+/* Makes the batches below sequence 256, and posts one for that sequence, which comes too early to be kept. */
+static int post_too_early(int chain[DSDN_SEQUENCER_AHEAD])
+{
+    int tip = GENESIS;
+    for (uint32_t i = 0; i < DSDN_SEQUENCER_AHEAD; i++) tip = chain[i] = MAKE(.parent = tip, .origin = START);
+    return post_at(101, MAKE(.parent = tip, .origin = START, .pool = 1), false);
+}
+
+/* The later rival is applied first, and loses when the early one's height is read again. */
 static void a_mark_puts_finality_off_until_its_height_is_read_again(void **state)
 {
     (void)state;
-    int chain[DSDN_SEQUENCER_AHEAD], tip = GENESIS;
+    int chain[DSDN_SEQUENCER_AHEAD];
     begin_without_quorum();
     fol.options.checkpoint_every = 1000;
     fol_restart(&fol);
-    for (uint32_t i = 0; i < DSDN_SEQUENCER_AHEAD; i++) tip = chain[i] = MAKE(.parent = tip, .origin = START);
-    const int early = post_at(101, MAKE(.parent = tip, .origin = START, .pool = 1), false);
-    post_at(102, MAKE(.parent = tip, .origin = START, .pool = 2), false);
-    for (uint32_t i = 1; i < DSDN_SEQUENCER_AHEAD; i++) post_at(102, chain[i], false);
-    post_at(103, chain[0], false);
-    for (uint64_t want; (want = dsdn_follow_want(fol.f)) <= 103;) {
+    const int early = post_too_early(chain);
+    post_at(102, chain[0], false);
+    post_at(103, MAKE(.parent = chain[DSDN_SEQUENCER_AHEAD - 1], .origin = START, .pool = 2), false);
+    for (uint32_t i = 2; i < DSDN_SEQUENCER_AHEAD; i++) post_at(103, chain[i], false);
+    post_at(104, chain[1], false);
+    for (uint64_t want; (want = dsdn_follow_want(fol.f)) <= 104;) {
         need(fol_feed(&fol, want));
         assert_true(dsdn_follow_final(fol.f) <= DSDN_SEQUENCER_AHEAD ||
                     fol.chain[DSDN_SEQUENCER_AHEAD] == early);
     }
+    assert_int_equal(fol.seen[DSDN_FOLLOW_ROLLED_BACK], 1);
     assert_int_equal(dsdn_follow_final(fol.f), DSDN_SEQUENCER_AHEAD + 1);
+}
+
+/* A follower turns every mark that is due into a rescan before it asks, so this asks fork choice itself. */
+static void a_batch_is_not_first_while_a_possible_rival_is_let_go(void **state)
+{
+    (void)state;
+    begin_without_quorum();
+    chain_of(GENESIS, 101, 103);
+    fol_read(&fol, 103);
+    struct dsdn_sequencer *s = fol.f->s;
+    assert_true(dsdn_sequencer_is_first(s, 1));
+    dsdn_hold_let_go(s, &(struct dsdn_place){.source = DSDN_SOURCE_PRIMARY, .height = 102}, 1);
+    assert_true(dsdn_sequencer_is_first(s, 0) && !dsdn_sequencer_is_first(s, 1));
+    dsdn_hold_want_beside(s); /* now it is a mark */
+    assert_true(dsdn_sequencer_is_first(s, 0) && !dsdn_sequencer_is_first(s, 1));
+}
+
+static void a_restart_reads_the_height_of_a_mark_again(void **state)
+{
+    (void)state;
+    int chain[DSDN_SEQUENCER_AHEAD];
+    begin_without_quorum();
+    post_too_early(chain);
+    for (uint32_t i = 0; i < 6; i++) post_at(102 + i, chain[i], false);
+    fol_read(&fol, 107);
+    save_and_restart();
+    assert_int_equal(fol.next, 4);
+    assert_int_equal(dsdn_follow_want(fol.f), 101);
 }
 
 static void a_restart_reads_only_what_follows_its_point(void **state)
@@ -177,6 +217,8 @@ int main(void)
         cmocka_unit_test_teardown(a_quorum_puts_finality_off_until_the_window_closes, finish),
         cmocka_unit_test_teardown(an_attested_batch_is_final_only_on_the_primary, finish),
         cmocka_unit_test_teardown(a_mark_puts_finality_off_until_its_height_is_read_again, finish),
+        cmocka_unit_test_teardown(a_batch_is_not_first_while_a_possible_rival_is_let_go, finish),
+        cmocka_unit_test_teardown(a_restart_reads_the_height_of_a_mark_again, finish),
         cmocka_unit_test_teardown(a_restart_reads_only_what_follows_its_point, finish),
         cmocka_unit_test_teardown(a_late_double_signature_is_evidence_before_and_after_a_restart, finish),
         cmocka_unit_test_teardown(a_restart_does_not_pass_an_invalid_batch, finish),

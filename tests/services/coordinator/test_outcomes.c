@@ -22,11 +22,12 @@ static struct dsdn_lines lines;
 static struct outcome_row row;
 static struct tx posted;
 static int tip;
+static bool misses_batches;
 
 static void on_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
     (void)self;
-    need(outcomes_add(outcomes, e, batch, &error));
+    if (!misses_batches) need(outcomes_add(outcomes, e, batch, &error));
 }
 
 static void open_outcomes(void)
@@ -156,6 +157,17 @@ static void a_spent_nonce_means_never_for_all_but_its_user(void **state)
     assert_int_equal(fate_of((struct tx){.nonce = 3}), FATE_OPEN);
     assert_int_equal(fate_of((struct tx){.nonce = 1000000}), FATE_OPEN);
     assert_int_equal(fate_of(paid), FATE_FINAL);
+}
+
+static void an_index_that_has_missed_a_batch_decides_nothing(void **state)
+{
+    (void)state;
+    start(false);
+    misses_batches = true;
+    include(paid);
+    misses_batches = false;
+    assert_int_equal(fate_of(paid), FATE_ARRIVING);
+    assert_int_equal(fate_of((struct tx){.nonce = 2}), FATE_ARRIVING);
 }
 
 static void expiry_goes_by_the_time_of_final_batches(void **state)
@@ -429,6 +441,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_spent_nonce_means_never_for_all_but_its_user, finish),
+        cmocka_unit_test_teardown(an_index_that_has_missed_a_batch_decides_nothing, finish),
         cmocka_unit_test_teardown(expiry_goes_by_the_time_of_final_batches, finish),
         cmocka_unit_test_teardown(the_outcome_is_that_of_the_occurrence_that_used_the_nonce, finish),
         cmocka_unit_test_teardown(a_height_that_is_not_read_whole_decides_nothing, finish),
