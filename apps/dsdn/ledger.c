@@ -36,7 +36,7 @@ static bool serves_ledger(const struct options *o)
     struct ledger_servers servers;
     ledger_servers_begin(&servers, o->coordinator, FAILING_S);
     servers.silent_end_ms = 0;
-    const bool serves = !ledger_ask(&servers, "/ledger", "", NULL, NULL) && servers.response.status == HTTP_OK;
+    const bool serves = !ledger_ask(&servers, "/ledger", "", NULL) && servers.response.status == HTTP_OK;
     response_free(&servers.response);
     return serves;
 }
