@@ -229,9 +229,13 @@ static void tell(struct coordinator *c)
     if (outage_is_manual(c)) return;
     if (status == DSDN_PRIMARY_DEGRADED || status == DSDN_PRIMARY_EMERGENCY) {
         enum dsdn_batch_route route = outage_route(c);
-        snprintf(text, sizeof text, "Celestia is unavailable; batches go to the %s%s%s", dsdn_batch_route_name(route),
+        const struct dsdn_submitter_trouble *posting = dsdn_submitter_trouble(c->submitter);
+        const bool is_refused = posting->cnt && posting->meaning.outcome == DSDN_OUTCOME_REFUSED && !follower_away(&c->host.follower);
+        snprintf(text, sizeof text, "%s; batches go to the %s%s%s",
+                 is_refused ? "the Celestia node refuses to post" : "Celestia is unavailable", dsdn_batch_route_name(route),
                  route == DSDN_ROUTE_EMERGENCY ? " store" : "", pruning_text(o, pruning));
-        dsdn_trouble_on(c->lines, &o->trouble, "fallback", text, "restore the Celestia node; no data is lost meanwhile");
+        dsdn_trouble_on(c->lines, &o->trouble, "fallback", text,
+                        is_refused ? posting->meaning.advice : "restore the Celestia node; no data is lost meanwhile");
     } else if (status == DSDN_PRIMARY_RECOVERING) {
         dsdn_line(c->lines, DSDN_INFO, "fallback", "Celestia is available again; %s to reconcile",
                   COUNTED(outage_pending(c), "batch", "batches"));

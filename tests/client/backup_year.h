@@ -552,7 +552,8 @@ static void play_other_machine(void)
 /* So many at once that some packs and volumes have no copy left. */
 static void lose_nodes(void)
 {
-    /* The rows depend on real times and inode numbers, so their count must not change the rest of the year. */
+    /* The rows depend on real times and inode numbers, so their count must not change the rest of the year.
+     */
     unsigned random = below(INT_MAX);
     for (size_t i = 0; i < rig.net->state.cnt; i++)
         if (rig.net->state.rows[i].blob && rand_r(&random) % 8 == 0) lose(&rig.net->state.rows[i]);

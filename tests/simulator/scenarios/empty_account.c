@@ -62,6 +62,8 @@ SCENARIO(empty_account, 2)
 
     poor.cnt = HARSH_HOSTS; /* nobody can post, so all lead again, for the fallback quorum */
     await_batches(3, 10 * MINUTE);
+    SIM_CHECK(machine_logged(network.members[3]->machine, "refuses to post; batches go to the quorum"),
+              "the warning does not name the cause");
 
     poor.cnt = 3; /* the one that can post brings the backlog, whoever's turn it is */
     SIM_AWAIT(daemon_log(network.members[3]).included == daemon_log(network.members[3]).next, MINUTE);
