@@ -72,6 +72,7 @@ struct coordinator {
     uint64_t evidence;   /* proofs of the sequencer's misbehaviour since the start */
     uint64_t self_dealing; /* suspected receipts since the start */
     uint64_t first_head; /* Celestia's newest height at the start: what is above is newer than this process; 0: not known yet */
+    uint64_t first_head_ms; /* when it became known, by clock_ticks */
     uint64_t saw_height; /* the highest height that was read since the start */
     uint64_t pool_sound_ms; /* when the pool last had no failed sync */
     uint64_t origin_lag; /* origin_lag_max in the state before the next height */

@@ -32,7 +32,9 @@ static void note_origin_lag(struct coordinator *c)
 static void note_first_head(struct coordinator *c)
 {
     uint64_t head = dsdn_da_head(c->da).height;
-    if (!c->first_head && head >= c->saw_height) c->first_head = head;
+    if (c->first_head || head < c->saw_height) return;
+    c->first_head = head;
+    c->first_head_ms = clock_ticks();
 }
 
 void publish_saw(struct coordinator *c, const struct dsdn_da_height *height)
@@ -158,7 +160,8 @@ static int post(struct coordinator *c, struct dsdn_error *error)
 static int step_publisher(struct coordinator *c, struct dsdn_error *error)
 {
     struct dsdn_publisher_view view = view_of(c);
-    if (!view.certified && (!c->first_head || c->saw_height < c->first_head)) view.head_height = UINT64_MAX;
+    const bool is_behind = !c->first_head || c->saw_height < c->first_head || host_awaits_stored_batches(&c->host, c->first_head_ms);
+    if (is_behind && !view.certified) view.head_height = UINT64_MAX;
     return dsdn_publisher_follow(c->publisher, c->follow, &c->once, view, error);
 }
 

@@ -20,7 +20,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { READING_PASSES_MS = 3000 /* a shorter interruption is not logged */, RESTORE_MS = 5000 };
+enum { READING_PASSES_MS = 3000 /* a shorter interruption is not logged */ };
 
 /* ---- the log ---- */
 
@@ -206,18 +206,26 @@ static bool fallback_is_ahead(const struct follower *f, uint64_t batch_cnt)
     return false;
 }
 
-/* After a restart during an outage, the log on disk may hold batches that have not been applied again.  Requests were answered
- * from them before, so the host waits for them while a fallback layer has them, and otherwise for RESTORE_MS. */
+bool host_awaits_stored_batches(const struct host *h, uint64_t since_ms)
+{
+    enum { RESTORE_MS = 5000 };
+    struct dsdn_follow_status log;
+    struct dsdn_store_info stored;
+    if (h->has_state) return false;
+    dsdn_follow_status(h->follower.follow, &log);
+    dsdn_store_info(dsdn_follow_store(h->follower.follow), &stored);
+    return log.next < stored.next_sequence && clock_ticks() - since_ms < RESTORE_MS;
+}
+
+/* Requests were answered from the stored batches before, so the host waits for them for as long as a fallback layer has them. */
 static bool is_behind(struct host *h)
 {
     struct dsdn_follow_status log;
-    struct dsdn_store_info stored;
     bool behind = h->service->lags ? h->service->lags(h) : follower_behind(&h->follower);
     if (h->has_state) return behind;
     dsdn_follow_status(h->follower.follow, &log);
-    dsdn_store_info(dsdn_follow_store(h->follower.follow), &stored);
     if (behind || !h->behind_ms || fallback_is_ahead(&h->follower, log.next)) h->behind_ms = clock_ticks();
-    if (behind || (log.next < stored.next_sequence && clock_ticks() - h->behind_ms < RESTORE_MS)) return true;
+    if (behind || host_awaits_stored_batches(h, h->behind_ms)) return true;
     return h->bound.seen.batch_cnt && seen_holds_back(&h->bound, dsdn_head(host_state(h)), h->options->data, &h->lines);
 }
 

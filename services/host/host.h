@@ -216,6 +216,10 @@ static inline const struct dsdn_state *host_state(const struct host *host)
     return follower_state(&host->follower);
 }
 
+/* After a restart, the log on disk may hold batches that have not been applied again, because of an outage or a node that lags.  This is
+ * true while it does, but only for a few seconds from since_ms, by clock_ticks. */
+bool host_awaits_stored_batches(const struct host *h, uint64_t since_ms);
+
 /* ---- peers.c ---- */
 
 /* These two come first in `open`, and do nothing unless the options or DATA/dsdn.toml name a peer network.  host_find_network reads
