@@ -264,7 +264,7 @@ int heights_new(struct swarm *s, const struct heights_options *options, struct h
 void heights_free(struct heights *h)
 {
     if (!h) return;
-    if (h->swarm) swarm_remove(h->swarm, &heights_protocol);
+    swarm_remove(h->swarm, &heights_protocol);
     copies_close(h, READER_NEW, true);
     copies_close(h, READER_PAST, true);
     keep_close(h);

@@ -462,7 +462,7 @@ int swarm_add(struct swarm *s, const struct swarm_protocol *protocol, void *self
 
 void swarm_remove(struct swarm *s, const struct swarm_protocol *protocol)
 {
-    uint32_t slot = slot_of(s, protocol);
+    uint32_t slot = s ? slot_of(s, protocol) : PROTOCOLS_MAX;
     if (slot == PROTOCOLS_MAX) return;
     for (const struct swarm_kind *k = protocol->kinds; k && k->kind; k++) s->kinds[k->kind] = NULL;
     for (struct link *l = s->links; l; l = l->next) {

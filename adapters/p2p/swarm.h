@@ -150,7 +150,8 @@ struct swarm_counters {
 
 /* swarm_add calls `up` for the peers that are up.  NO_MEMORY; USAGE: a kind is taken, or there are too many protocols. */
 int swarm_add(struct swarm *s, const struct swarm_protocol *protocol, void *self, struct dsdn_error *error);
-/* swarm_remove forgets its open requests and calls `down`.  Not from a callback.  A protocol that was not added is fine. */
+/* swarm_remove forgets its open requests and calls `down`.  Not from a callback.  A protocol that was not added is fine, and so
+ * is NULL for the swarm. */
 void swarm_remove(struct swarm *s, const struct swarm_protocol *protocol);
 void *swarm_state(const struct swarm_peer *peer, const struct swarm_protocol *protocol);
 

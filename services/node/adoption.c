@@ -205,5 +205,5 @@ int adoption_open(struct node_service *p, struct dsdn_error *error)
 
 void adoption_close(struct node_service *p)
 {
-    if (p->host.p2p && p->host.p2p->swarm) swarm_remove(p->host.p2p->swarm, &adoptee_protocol);
+    if (p->host.p2p) swarm_remove(p->host.p2p->swarm, &adoptee_protocol);
 }
