@@ -212,6 +212,7 @@ static struct dsdn_outage_facts facts_of(const struct coordinator *c)
                                       .saw_certified = f->fallback.read != 0,
                                       .lacks_node = coordinator_lacks_node(c),
                                       .others_post = c->fitness.others_post,
+                                      .has_batch = publisher.flight != 0,
                                       .late = publisher.late};
 }
 

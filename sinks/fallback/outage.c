@@ -8,7 +8,7 @@ enum {
 
 void dsdn_outage_init(struct dsdn_outage *o, const struct dsdn_outage_options *options, uint64_t now_ms)
 {
-    *o = (struct dsdn_outage){.options = *options};
+    *o = (struct dsdn_outage){.options = *options, .waiting_ms = now_ms};
     dsdn_monitor_init(&o->monitor, &options->monitor, now_ms);
 }
 
@@ -54,6 +54,7 @@ bool dsdn_outage_look(struct dsdn_outage *o, const struct dsdn_outage_facts *f)
                                        .pending = dsdn_outage_pending(f)};
     bool changed = resume(o, f) || dsdn_monitor_look(&o->monitor, &facts);
     if (!f->late || !o->late_ms) o->late_ms = f->late ? f->now_ms : 0;
+    if (!f->has_batch || f->next != o->back.newest) o->waiting_ms = f->now_ms;
     if (changed) {
         o->back.next = f->next;
         o->back.brought = o->reconciled;
@@ -94,7 +95,8 @@ bool dsdn_outage_publishes(const struct dsdn_outage *o, const struct dsdn_outage
     if (dsdn_outage_pending(f)) return false;
     /* Where no layer certifies anything there is nothing else to try a node with that refused batches. */
     bool works = f->now_ms - f->worked_ms < o->monitor.options.warning_ms;
-    return !dsdn_outage_away(o) || (works && f->refusals > DSDN_OUTAGE_REFUSALS);
+    bool is_stuck = f->has_batch && f->now_ms - o->waiting_ms >= SAVE_MS;
+    return !dsdn_outage_away(o) || (works && (is_stuck || f->refusals > DSDN_OUTAGE_REFUSALS));
 }
 
 void dsdn_outage_posting(struct dsdn_outage *o, uint32_t batches)

@@ -53,6 +53,7 @@ struct dsdn_outage {
     } start;
     uint64_t let_go;               /* batches below need not be in the signer's memory */
     uint64_t late_ms;              /* since when the publisher's first batch is late; 0: it is not */
+    uint64_t waiting_ms;           /* since when a signed batch waits, and the log has not grown */
 };
 
 struct dsdn_outage_facts {
@@ -68,6 +69,7 @@ struct dsdn_outage_facts {
     bool saw_certified;      /* a layer has sent a certified batch that the log did not have */
     bool lacks_node;         /* heights arrive from other sources, but the own node is down */
     bool others_post;        /* another member of the committee can post */
+    bool has_batch;          /* the publisher has signed a batch that the log lacks */
     bool late;               /* the publisher's first batch comes too late for the primary: a certificate alone can save it */
 };
 
@@ -92,7 +94,8 @@ bool dsdn_outage_certifies(const struct dsdn_outage *o, const struct dsdn_outage
 
 bool dsdn_outage_offers(const struct dsdn_outage *o, const struct dsdn_outage_facts *facts);
 uint32_t dsdn_outage_brings(const struct dsdn_outage *o, const struct dsdn_outage_facts *facts);
-/* Also to try a node that refused batches, where no layer certifies any that could be brought. */
+/* Also during fallback, if the primary works and the layers certify nothing that could be brought: to try a node that refused batches,
+ * and for a batch that has waited for 20 s.  One that replaces another may never be certified, since a witness signs only one of them. */
 bool dsdn_outage_publishes(const struct dsdn_outage *o, const struct dsdn_outage_facts *facts);
 
 /* height: where the blobs are, 0: nowhere. */
