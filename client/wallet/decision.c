@@ -4,6 +4,7 @@
 #include "roles/dsdn.h"
 #include "roles/events.h"
 #include "sinks/publish/signing_request.h"
+#include "statemachine/partial.h"
 #include "views/address.h"
 
 #include <assert.h>
@@ -45,7 +46,7 @@ int decision_check_signers(const struct dsdn_state *s, struct signers *signers, 
 
 static uint32_t first_founders(const struct dsdn_state *s, uint8_t keys[DECISION_FOUNDERS_MAX][32])
 {
-    const struct dsdn_table *t = &s->tables[dsdn_sys_TABLE_founder];
+    const struct dsdn_table *t = dsdn_table_whole(s, dsdn_sys_TABLE_founder);
     uint32_t cnt = 0;
     for (unsigned position = 0; position < DECISION_FOUNDERS_MAX; position++)
         for (uint32_t row = 0; row < t->row_end && cnt < dsdn_head(s)->founder_m; row++)

@@ -426,7 +426,7 @@ static void a_contract_counts_its_windows_on_the_fair_clock(void **unused)
     writes("{'list':[{'id':'#A','state':'running','buyer':'#P','node':'#N','linux':true,'tier':'silver','slots':2,'busy':1,'hours':3,'price':'400',"
            "'escrow':'2400','earned':'900','windows':7,'failed':2,'allowed':1,'breached':true,'ends_ms':1800000045000},"
            "{'state':'fulfilled','breached':false},{'state':'breached'}]}");
-    mentions("#A/12  running    #N/12  silver      2  0.00000400        7       2        1  2027-01-15 08:00:45 UTC\n");
+    mentions("#A/12  in breach  #N/12  silver      2  0.00000400        7       2        1  2027-01-15 08:00:45 UTC\n");
     only_a_is_found_by(MARKET_CONTRACTS, "APQNO");
 }
 
