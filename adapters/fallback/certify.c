@@ -190,11 +190,11 @@ static void reads(struct dsdn_certify *c, uint32_t number, uint64_t now_ms)
     c->reading_ms = now_ms;
 }
 
-/* May what this member has beyond the caller be read from it now?  One whose answer was of no use is asked for the same ever
+/* Is it time to read what this member has beyond the caller?  One whose answer was of no use is asked for the same ever
  * more seldom: it lies, or what it has is on the primary, which is being read. */
-static bool may_read(const struct dsdn_certify *c, const struct member *m, uint64_t now_ms)
+static bool is_worth_reading(const struct dsdn_certify *c, const struct member *m, uint64_t now_ms)
 {
-    if (!is_idle(c, now_ms) || m->seen.next <= c->have) return false;
+    if (m->seen.next <= c->have) return false;
     return !m->read_ms || (m->gave && m->read_from != c->have) || now_ms >= m->read_ms + m->pause_ms;
 }
 
@@ -224,7 +224,8 @@ static bool ask(struct dsdn_certify *c, uint32_t number, uint64_t now_ms, struct
         return say(c, number, DSDN_ASK_READ, !sample ? UINT64_MAX : c->have ? c->have - 1 : 0,
                    (struct dsdn_view){NULL, 0}, out);
     }
-    if (may_read(c, m, now_ms)) return read_from(c, number, now_ms, out);
+    const bool has_more = is_worth_reading(c, m, now_ms);
+    if (has_more && is_idle(c, now_ms)) return read_from(c, number, now_ms, out);
     if (m->seen.next < end && !(wants && c->sequence == m->seen.next)) {
         if (c->options.earlier(c->options.self, m->seen.next, &c->earlier))
             return say(c, number, DSDN_ASK_KEEP, 0, (struct dsdn_view){c->earlier.bytes, c->earlier.len}, out);
@@ -239,6 +240,10 @@ static bool ask(struct dsdn_certify *c, uint32_t number, uint64_t now_ms, struct
         m->set = c->set;
         memcpy(m->digest, c->digest, 32);
         return say(c, number, DSDN_ASK_SIGN, 0, (struct dsdn_view){c->batch, c->len}, out);
+    }
+    if (has_more) { /* It waits for its turn.  After a whole pause, a member with nothing of use could be first again. */
+        m->again_ms = now_ms + WAIT_MS;
+        return false;
     }
     m->again_ms = now_ms + c->look_ms;
     m->seen.known = false;
