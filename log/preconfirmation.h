@@ -33,9 +33,9 @@ struct dsdn_preconfirmation_terms {
 };
 
 struct dsdn_preconfirmation_entry {
-    uint8_t transaction[32]; /* its ID: dsdn_bundle_message */
-    uint32_t bundle;         /* its index among all bundles of the batch, forced ones included */
-    uint32_t outcome_cnt;    /* 1 to 65,535 */
+    uint8_t transaction[32];  /* its ID: dsdn_bundle_message */
+    uint32_t bundle;          /* its index among all bundles of the batch, forced ones included */
+    uint32_t outcome_cnt;     /* 1 to 65,535 */
     const uint32_t *outcomes; /* a dsdn_outcome for each event */
 };
 
@@ -67,7 +67,8 @@ int dsdn_preconfirmation_group_add(struct dsdn_preconfirmation_group *group,
                                    const struct dsdn_preconfirmation_entry *entry, struct dsdn_error *error);
 
 /* Signs a group of at least one entry.  Of the open batch's header it reads the genesis, sequence, parent,
- * epoch and origin.  `origin_lag_max` is that of the state before the batch.  Only an external key can fail. */
+ * epoch and origin.  `origin_lag_max` is that of the state before the batch.  Only an external key can fail.
+ */
 int dsdn_preconfirmation_group_sign(struct dsdn_preconfirmation_group *group, const struct dsdn_header *open,
                                     uint64_t origin_lag_max, const struct dsdn_sign_key *key,
                                     struct dsdn_error *error);
