@@ -35,12 +35,49 @@ export interface Outcome extends Event { transaction: string; author: string; ou
 export interface Transaction { id: string; bytes: Uint8Array }
 /** A transaction, or only its bytes, also in hex. */
 export type Stored = {id?: string; bytes: Uint8Array | string} | Uint8Array | string;
-export interface Sent { id: string; sequence: number }
+/** Whether an answer rests on Celestia, or on the sequencer's promise. */
+export type State = 'included' | 'preconfirmed';
+/** The sequencer's signed statement, which can be stored as JSON.  See docs/formats/preconfirmation.md. */
+export interface Preconfirmation {
+  version: 1;
+  genesis: string;
+  signer: string;
+  epoch: number;
+  sequence: number;
+  parent: string;
+  by_height: number;
+  transaction: string;
+  bundle: number;
+  outcomes: number[];
+  path: string[];
+  signature: string;
+}
+export interface Sent {
+  id: string;
+  sequence: number;
+  state: State;
+  /** Only in the state 'preconfirmed'.  Its signature has been checked. */
+  preconfirmation?: Preconfirmation;
+  /** Only in that state: what to submit again if the preconfirmation is not kept. */
+  transaction?: Transaction;
+}
 export interface Entry { table: string; key: string; row: Row | null }
 /** A state of the ledger; `next` is the number of its batches. */
 export interface Position { cursor: string; next: number }
 /** Whose state an answer comes from, and how new it is. */
-export interface Stamp extends Position { api?: number; genesis: string; final: number; height: number; now_ms: number; stale: string | null }
+export interface Stamp extends Position {
+  api?: number;
+  genesis: string;
+  final: number;
+  height: number;
+  now_ms: number;
+  stale: string | null;
+  preconfirmed?: {sequence: number; bundles: number} | null;
+  no_preconfirmations?: string | null;
+}
+/** The state that was read.  A preconfirmed one has further transactions after its position. */
+export interface Source extends Position { state: State }
+export interface Reading extends Source { row: Row | null }
 /** With `left`, the row is null because it is no longer in the selection. */
 export interface Change extends Entry { left?: true }
 export interface FailedDeadline {
@@ -76,6 +113,15 @@ export interface ConnectOptions {
   /** Also believe a server that is cut off from Celestia. */
   allowStale?: boolean;
 }
+export interface SubmitOptions {
+  /** With 'preconfirmed', the call ends at the sequencer's promise if it gives one. */
+  wait?: State;
+}
+export interface SendOptions extends SubmitOptions { atomic?: boolean }
+export interface ReadOptions {
+  /** With 'preconfirmed', the answer includes this client's preconfirmed transactions. */
+  state?: State;
+}
 export interface PrepareOptions {
   atomic?: boolean;
   /** The least number of seconds for which it is valid, or Infinity; 1,200 by default. */
@@ -90,9 +136,9 @@ export interface Selection {
   from?: KeyColumn;
   to?: KeyColumn;
 }
-export interface PageOptions extends Selection { limit?: number; after?: string | null }
+export interface PageOptions extends Selection, ReadOptions { limit?: number; after?: string | null }
 /** `after` leads to the next page, and is null on the last. */
-export interface Page extends Position { rows: Row[]; after: string | null }
+export interface Page extends Source { rows: Row[]; after: string | null }
 /** With a `table`, batches have only its changes, and no events. */
 export interface SubscribeOptions extends Selection { table?: string; cursor?: string; final?: boolean; signal?: AbortSignal }
 
@@ -104,6 +150,9 @@ export class LedgerError extends Error {
   event?: number;
   /** From `send` and `submit`.  'rejected' and 'never' are a transaction's answer.  After any other failure, submit it again. */
   outcome?: 'rejected' | 'never' | 'refused' | 'unknown';
+  /** Of a rejection.  A preconfirmed one holds only if its preconfirmation is kept. */
+  state?: State;
+  preconfirmation?: Preconfirmation;
   /** For `submit`, if it may still take effect. */
   readonly transaction?: Transaction;
 }
@@ -121,15 +170,19 @@ export class Key {
 
 export interface Ledger {
   schema: Schema;
-  /** Signs one transaction, submits it, and waits until it is on Celestia. */
-  send(key: Key, events: Event | Event[], options?: {atomic?: boolean}): Promise<Sent>;
+  /** Signs one transaction, submits it, and waits until it is on Celestia, or as `wait` says. */
+  send(key: Key, events: Event | Event[], options?: SendOptions): Promise<Sent>;
   /** Signs one transaction with the key's next nonce, and does not submit it.  Store it, and then call `submit`. */
   prepare(key: Key, events: Event | Event[], options?: PrepareOptions): Promise<Transaction>;
   /** Submits a signed transaction and waits for its outcome.  It counts once, however often and whenever this is called. */
-  submit(transaction: Stored): Promise<Sent>;
+  submit(transaction: Stored, options?: SubmitOptions): Promise<Sent>;
+  /** Waits until the transaction is on Celestia as it was promised, and fails otherwise. */
+  confirm(preconfirmation: Preconfirmation): Promise<Sent>;
   /** Makes the bytes for POST /bundles, without a request. */
   sign(key: Key, events: Event | Event[], terms: {nonce: number; validUntil?: number; atomic?: boolean}): Promise<Transaction>;
-  row(table: string, key: KeyColumn | KeyColumn[]): Promise<Row | null>;
+  row(table: string, key: KeyColumn | KeyColumn[], options?: ReadOptions): Promise<Row | null>;
+  /** The same, and which state it is from. */
+  read(table: string, key: KeyColumn | KeyColumn[], options?: ReadOptions): Promise<Reading>;
   prove(table: string, key: KeyColumn | KeyColumn[]): Promise<Proven>;
   page(table: string, options?: PageOptions): Promise<Page>;
   /** All selected rows, from one state. */

@@ -4,14 +4,16 @@
 
 export class LedgerError extends Error {
   /** @param {string} code @param {string} message
-   * @param {{id?: string, event?: number, outcome?: api.LedgerError['outcome'], transaction?: api.Transaction}} [details] */
-  constructor(code, message, {id, event, outcome, transaction} = {}) {
+   * @param {Pick<api.LedgerError, 'id' | 'event' | 'outcome' | 'state' | 'preconfirmation' | 'transaction'>} [details] */
+  constructor(code, message, {id, event, outcome, state, preconfirmation, transaction} = {}) {
     super(`${code}: ${message}`);
     this.name = 'LedgerError';
     this.code = code;
     this.id = id;
     this.event = event;
     this.outcome = outcome;
+    this.state = state;
+    this.preconfirmation = preconfirmation;
     // Whoever reads a log with these bytes could submit them, so they are not printed with the error.
     Object.defineProperty(this, 'transaction', {value: transaction});
   }
@@ -35,6 +37,12 @@ export function known(options, names) {
     if (!names.includes(name)) throw invalid(`the option ${name}`, `is unknown; this call has ${names.join(', ') || 'none'}`);
   }
   return options;
+}
+
+/** For the options `wait` and `state`.  @param {unknown} value @param {string} name */
+export function isPreconfirmed(value, name) {
+  if (value !== undefined && value !== 'included' && value !== 'preconfirmed') throw invalid(name, "must be 'included' or 'preconfirmed'");
+  return value === 'preconfirmed';
 }
 
 /** The text 'false' would count as true.  @param {unknown} value @param {string} name */

@@ -4,8 +4,9 @@
 /** @import {Event, KeyColumn, Row, Schema} from '../ledger.js' */
 import {Authors} from './authors.js';
 import {encodeEvents} from './encoding.js';
-import {LedgerError, flag, invalid, known, refusal} from './errors.js';
+import {LedgerError, flag, invalid, isPreconfirmed, known, refusal} from './errors.js';
 import {Outbox} from './outbox.js';
+import {Preconfirmations} from './preconfirmations.js';
 import {SELECTION_OPTIONS, keyText, selectionQuery, selects, sorted} from './selection.js';
 import {Servers} from './servers.js';
 import {Key, isSigned, seal, unseal} from './signing.js';
@@ -14,9 +15,16 @@ import {Streams} from './streams.js';
 const PAGE_ROWS_MAX = 1000;
 const EXPIRES_IN_S = 1200;
 
+/** @param {unknown} state @returns {Record<string, string>} */
+const stateQuery = (state) => (isPreconfirmed(state, 'state') ? {state: 'preconfirmed'} : {});
+
+/** @param {api.Stamp} answer @returns {api.Source} */
+const sourceOf = ({preconfirmed, cursor, next}) => ({state: preconfirmed ? 'preconfirmed' : 'included', cursor, next});
+
 class Ledger {
   #servers;
   #authors;
+  #preconfirmations;
   #outbox;
   #streams;
   /** @type {Promise<unknown> | null} While a call waits for a new schema, later ones wait behind it. */
@@ -26,7 +34,8 @@ class Ledger {
   constructor(servers, schema) {
     this.#servers = servers;
     this.#authors = new Authors(servers, schema.genesis);
-    this.#outbox = new Outbox(servers, this.#authors);
+    this.#preconfirmations = new Preconfirmations(servers, (code) => this.#codeOf(code));
+    this.#outbox = new Outbox(servers, this.#authors, this.#preconfirmations);
     this.#streams = new Streams(servers);
     this.schema = schema;
   }
@@ -45,22 +54,35 @@ class Ledger {
     return this.#withFrames(events, flag(atomic, 'atomic'), (frames) => this.#authors.prepare(author, key, frames, 1000 * expiresIn));
   }
 
-  /** @param {api.Stored} stored @param {object} [options] */
+  /** @param {api.Stored} stored @param {api.SubmitOptions} [options] */
   async submit(stored, options) {
-    known(options, []);
+    const early = isPreconfirmed(known(options, ['wait']).wait, 'wait');
     const {transaction, publicKey, nonce} = await unseal(this.schema.genesis, stored);
-    return this.#outbox.submit(this.#authors.of(publicKey), transaction, nonce).catch(async (failure) => {
+    return this.#outbox.submit(this.#authors.of(publicKey), transaction, nonce, early).catch(async (failure) => {
       // "Never" is true of damaged bytes too, but the application would take it for the answer to the intact ones, and pay again.
       if (failure.outcome !== 'never' || await isSigned(transaction)) throw failure;
       throw new LedgerError('BAD_SIGNATURE', 'these bytes are damaged, or were signed for another ledger', {outcome: 'refused'});
     });
   }
 
-  /** @param {api.Key} key @param {Event | Event[]} events @param {{atomic?: boolean}} [options] */
+  /** @param {api.Key} key @param {Event | Event[]} events @param {api.SendOptions} [options] */
   async send(key, events, options) {
-    const atomic = flag(known(options, ['atomic']).atomic, 'atomic');
+    const {atomic, wait} = known(options, ['atomic', 'wait']), early = isPreconfirmed(wait, 'wait');
     const author = this.#authors.ofKey(key);
-    return this.#withFrames(events, atomic, (frames) => this.#outbox.send(author, key, frames));
+    return this.#withFrames(events, flag(atomic, 'atomic'), (frames) => this.#outbox.send(author, key, frames, early));
+  }
+
+  /** @param {api.Preconfirmation} preconfirmation @param {object} [options] */
+  async confirm(preconfirmation, options) {
+    known(options, []);
+    return this.#preconfirmations.confirm(preconfirmation, (id) => this.#outbox.lastLineOf(id));
+  }
+
+  /** A code that the schema lacks may be one of newer rules.  @param {number} number */
+  async #codeOf(number) {
+    const find = () => this.schema.codes.find(({code}) => code === number);
+    if (!find()) this.schema = await loadSchema(this.#servers);
+    return find();
   }
 
   /** Calls `use` in the order of the calls.  Events that do not fit may be those of newer rules.
@@ -93,13 +115,19 @@ class Ledger {
 
   /** @param {string} table @param {KeyColumn | KeyColumn[]} key @param {boolean} proof @param {unknown} options */
   async #entry(table, key, proof, options) {
-    if (options && typeof options === 'object') known(options, []);
-    return this.#servers.get(`/row/${encodeURIComponent(table)}`, {key: keyText(key), proof: String(proof)});
+    const {state} = /** @type {api.ReadOptions} */ (options && typeof options === 'object' ? known(options, proof ? [] : ['state']) : {});
+    return this.#servers.get(`/row/${encodeURIComponent(table)}`, {key: keyText(key), proof: String(proof), ...stateQuery(state)});
   }
 
-  /** @param {string} table @param {KeyColumn | KeyColumn[]} key @param {unknown} [options] */
+  /** @param {string} table @param {KeyColumn | KeyColumn[]} key @param {api.ReadOptions} [options] */
   async row(table, key, options) {
     return (await this.#entry(table, key, false, options)).row;
+  }
+
+  /** @param {string} table @param {KeyColumn | KeyColumn[]} key @param {api.ReadOptions} [options] */
+  async read(table, key, options) {
+    const answer = await this.#entry(table, key, false, known(options, ['state']));
+    return {row: answer.row, ...sourceOf(answer)};
   }
 
   /** @param {string} table @param {KeyColumn | KeyColumn[]} key @param {unknown} [options] */
@@ -109,17 +137,17 @@ class Ledger {
 
   /** @param {string} table @param {api.PageOptions} [options] */
   async page(table, options) {
-    const {limit = 100, after, ...selection} = known(options, [...SELECTION_OPTIONS, 'limit', 'after']);
+    const {limit = 100, after, state, ...selection} = known(options, [...SELECTION_OPTIONS, 'limit', 'after', 'state']);
     if (!Number.isInteger(limit) || limit < 1 || limit > PAGE_ROWS_MAX) throw invalid('limit', `must be 1 to ${PAGE_ROWS_MAX}`);
-    const page = await this.#page(table, selectionQuery(selection), limit, after ?? null);
+    const page = await this.#page(table, {...selectionQuery(selection), ...stateQuery(state)}, limit, after ?? null);
     return {...page, rows: page.rows.map(({row}) => row)};
   }
 
   /** @param {string} table @param {Record<string, string>} query @param {number} limit @param {string | null} after
-   * @returns {Promise<api.Position & {rows: {key: string, row: Row}[], after: string | null}>} */
+   * @returns {Promise<api.Source & {rows: {key: string, row: Row}[], after: string | null}>} */
   async #page(table, query, limit, after) {
     const page = await this.#servers.get(`/rows/${encodeURIComponent(table)}`, {...query, limit: String(limit), ...(after === null ? {} : {after})});
-    return {cursor: page.cursor, next: page.next, rows: page.rows, after: page.more ? page.after ?? page.rows.at(-1).key : null};
+    return {...sourceOf(page), rows: page.rows, after: page.more ? page.after ?? page.rows.at(-1).key : null};
   }
 
   /** @param {string} table @param {api.Selection} [selection] */

@@ -4,24 +4,30 @@
 // owner closes it, and submits everything again through a new one.
 
 /** @import * as api from '../ledger.js' */
+/** @import {Body} from './posting.js' */
 /** @import {Servers} from './servers.js' */
 import {join} from './encoding.js';
 import {refusal} from './errors.js';
-import {mayPass, pauseMs, readAnswer, readLines, sleep} from './servers.js';
+import {post} from './posting.js';
+import {mayPass, nextTurn, pauseMs, readAnswer, readLines, sleep} from './servers.js';
 
 const ANSWERS_SILENT_MS = 12000; // the response has a line every 5 seconds
 const SERVER_WAIT_MAX_S = 3600;
 const RESEND_MS = 2000;
 const POLLS_AT_ONCE = 4;
+const UNSETTLED = ['preconfirmed', 'included'];
 
 /** @typedef {object} Line
  * @property {string} id
- * @property {'included' | 'final' | 'never' | 'unknown' | 'pending' | 'refused' | 'lost'} state `lost`: this link will not report on it.
+ * @property {'preconfirmed' | 'included' | 'final' | 'never' | 'unknown' | 'pending' | 'refused' | 'lost'} state `lost`: this link will not report on it.
  * @property {string} [code]
  * @property {string} [message]
- * @property {boolean} [waits] Of a refusal: another line will follow.
+ * @property {boolean} [waits] Another line will follow.
  * @property {number} [index]
+ * @property {api.Preconfirmation} [preconfirmation] Not checked yet.
  * @property {number} [sequence]
+ * @property {number} [bundle]
+ * @property {number} [included_height]
  * @property {number} [rejected_events]
  * @property {number} [event] */
 
@@ -66,17 +72,17 @@ export class Link {
     for (const connection of this.#connections) connection.abort();
   }
 
-  /** @param {api.Transaction[]} transactions @returns {Promise<Line[]>} */
-  async post(transactions) {
+  /** @param {api.Transaction[]} transactions @param {boolean} preconfirm Whether to ask for preconfirmations too.  @returns {Promise<Line[]>} */
+  async post(transactions, preconfirm) {
     const connection = new AbortController(), joined = this.#open;
     const timer = setTimeout(() => connection.abort(), this.#servers.attemptMs);
     const timeout = String(Math.min(Math.ceil(this.#servers.timeoutMs / 1000) + 1, SERVER_WAIT_MAX_S));
-    const query = new URLSearchParams({timeout, ...(joined && {join: joined.token})});
+    const query = new URLSearchParams({timeout, ...(preconfirm && {preconfirm: 'true'}), ...(joined && {join: joined.token})});
     const body = join(transactions.map(({bytes}) => bytes));
     this.#posted = new Set(transactions.map(({id}) => id));
     this.#connections.add(connection);
     try {
-      const response = await fetch(`${this.url}/transactions?${query}`, {method: 'POST', body, signal: connection.signal});
+      const response = await post(`${this.url}/transactions?${query}`, body, connection.signal, preconfirm);
       const answer = response.status === 200 ? null : await readAnswer(response);
       this.#servers.identify(this.url, response, answer);
       if (response.status !== 200 || !response.body) return refuseAll(transactions, response.status, answer);
@@ -90,8 +96,8 @@ export class Link {
     }
   }
 
-  /** An outcome that a rollback could undo counts only if the server has the current state.
-   * @param {ReadableStream<Uint8Array>} body @param {AbortController} connection @returns {AsyncGenerator<any, void>} */
+  /** A preconfirmation, or an outcome that a rollback could undo, counts only if the server has the current state.
+   * @param {Body} body @param {AbortController} connection @returns {AsyncGenerator<any, void>} */
   async* #lines(body, connection) {
     let isCurrent = false, hasEnded = false;
     for await (const texts of readLines(body, () => connection.abort(), ANSWERS_SILENT_MS)) {
@@ -100,7 +106,7 @@ export class Link {
         if (line.type === 'head' || line.type === 'state') isCurrent = this.#servers.note({...line, url: this.url});
         if (line.type === 'state' && line.stale) throw new Error(`its state may be out of date (${line.stale})`); // it may have been replaced
         hasEnded ||= line.type === 'end';
-        if (line.type === 'head' || (!line.type && line.state)) yield line.state === 'included' && !isCurrent ? {id: line.id, state: 'pending'} : line;
+        if (line.type === 'head' || (!line.type && line.state)) yield isCurrent || !UNSETTLED.includes(line.state) ? line : {id: line.id, state: 'pending'};
       }
     }
     if (!hasEnded) throw new Error('the response was cut off');
@@ -143,7 +149,7 @@ export class Link {
 
   /** @param {AsyncGenerator<any, void>} lines @param {{ids: Set<string>}} open */
   async #listen(lines, open) {
-    await sleep(0); // the caller of `post` gets its lines first
+    await nextTurn(); // the caller of `post` gets its lines first
     try {
       for await (const line of lines) {
         if (this.#open !== open) return;

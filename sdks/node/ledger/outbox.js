@@ -6,18 +6,22 @@
 //
 // Events count once, because of one rule: a call is in doubt from the moment that its bytes may have been accepted anywhere, and it is
 // then signed again only after a server has said "never".  A stored transaction is always in doubt, and has no key to sign with.
+//
+// A preconfirmation answers the caller, but does not end the call.  That goes on like a stored transaction until it is on Celestia.  So if
+// the promise is not kept, the same bytes are submitted again, before the key's later ones, and the events are never signed again.
 
 /** @import * as api from '../ledger.js' */
 /** @import {Author, Authors} from './authors.js' */
 /** @import {Line} from './links.js' */
+/** @import {Preconfirmations} from './preconfirmations.js' */
 /** @import {Servers} from './servers.js' */
 import {LedgerError} from './errors.js';
 import {Link, OldLink, hadNoEffect} from './links.js';
-import {describe, pauseMs, sleep} from './servers.js';
+import {describe, nextTurn, pauseMs} from './servers.js';
 
 const REQUEST_CALLS_MAX = 1024;
 const REQUEST_BYTES_MAX = 512 << 10;
-const REQUEST_EVERY_MS = 20; // a request costs as much CPU time as twenty signatures
+const REQUEST_EVERY_MS = 20; // a request costs as much CPU time as twenty signatures; a call that wants a preconfirmation does not wait for that
 const NONCE_REQUESTS_MAX = 32;
 const QUICK_CONFLICTS_MAX = 16;
 const SWEEP_MS = 100;
@@ -40,7 +44,7 @@ const SERVER_TROUBLES = ['NO_AUTHORITY', 'HALTED', 'UNAVAILABLE'];
 /** @typedef {object} Call
  * @property {number} order
  * @property {Lane} lane
- * @property {{key: api.Key, frames: Uint8Array[]} | null} unsigned Only `send` has it.
+ * @property {{key: api.Key, frames: Uint8Array[]} | null} unsigned Only `send` has it, until it is preconfirmed.
  * @property {api.Transaction | null} transaction
  * @property {number} nonce
  * @property {number} generation Its author's, when it was signed.
@@ -48,8 +52,25 @@ const SERVER_TROUBLES = ['NO_AUTHORITY', 'HALTED', 'UNAVAILABLE'];
  * @property {boolean} wasAccepted
  * @property {number} since When its timeout began.
  * @property {number} unknowns How often a server could not tell its outcome.
- * @property {(sent: api.Sent) => void} resolve
- * @property {(failure: unknown) => void} reject */
+ * @property {Line | null} lastLine With its outcome on Celestia, or "never".
+ * @property {Deferred} answer That from Celestia.
+ * @property {Deferred | null} early The preconfirmation or else `answer`, if a caller has asked for it.
+ * @property {Promise<void> | null} checking Of a preconfirmation.  If that came first, it is the early answer.
+ * @property {boolean} wasAnsweredEarly Its callers have the transaction, and will not learn of a refusal. */
+
+/** @typedef {{promise: Promise<api.Sent>, resolve: (sent: api.Sent) => void, reject: (failure: unknown) => void}} Deferred */
+
+function deferred() {
+  const parts = /** @type {Deferred} */ ({});
+  parts.promise = new Promise((resolve, reject) => {
+    parts.resolve = resolve;
+    parts.reject = reject;
+  });
+  return parts;
+}
+
+/** @param {Call} call */
+const wantsPreconfirmation = ({early, wasAnsweredEarly}) => early !== null && !wasAnsweredEarly;
 
 /** @param {Call} call */
 const needsSignature = ({transaction, inDoubt, generation, lane}) => !transaction || (!inDoubt && generation !== lane.author.generation);
@@ -83,6 +104,7 @@ function inSendingOrder(calls) {
 export class Outbox {
   #servers;
   #authors;
+  #preconfirmations;
   /** @type {Set<Call>} All that have no answer. */
   #calls = new Set();
   /** @type {Call[]} It may still hold calls that have ended. */
@@ -92,7 +114,7 @@ export class Outbox {
   #inFlight = new Map();
   /** @type {Set<Call>} Those of the request that is being made. */
   #posting = new Set();
-  /** @type {Map<string, Promise<api.Sent>>} Calls of `submit` with the same transaction share an answer. */
+  /** @type {Map<string, Call>} Stored and preconfirmed transactions by ID.  Further calls of `submit` share their answers. */
   #submitted = new Map();
   /** @type {Map<Author, Lane>} */
   #lanes = new Map();
@@ -100,34 +122,60 @@ export class Outbox {
   #link = null;
   /** @type {{since: number, reasons: Map<string, string>} | null} Since the last request that went well. */
   #trouble = null;
+  /** After a trouble. */
   #nextRequestAt = 0;
+  /** Calls are gathered until then, unless one in the queue is hurried because it wants a preconfirmation. */
+  #gatherUntil = 0;
+  #isHurried = false;
+  /** Ends the pause before a request. */
+  #wake = () => {};
   #nextOrder = 0;
   #isRunning = false;
   /** @type {ReturnType<typeof setInterval> | undefined} */
   #sweeper;
 
-  /** @param {Servers} servers @param {Authors} authors */
-  constructor(servers, authors) {
+  /** @param {Servers} servers @param {Authors} authors @param {Preconfirmations} preconfirmations */
+  constructor(servers, authors, preconfirmations) {
     this.#servers = servers;
     this.#authors = authors;
+    this.#preconfirmations = preconfirmations;
   }
 
-  /** @param {Author} author @param {api.Key} key @param {Uint8Array[]} frames */
-  send(author, key, frames) {
-    return this.#add(this.#laneOf(author), {key, frames}, null, 0);
+  /** @param {Author} author @param {api.Key} key @param {Uint8Array[]} frames @param {boolean} early */
+  send(author, key, frames, early) {
+    return this.#answerOf(this.#add(this.#laneOf(author), {key, frames}, null, 0), early);
   }
 
-  /** @param {Author} author @param {api.Transaction} transaction @param {number} nonce */
-  submit(author, transaction, nonce) {
-    let answer = this.#submitted.get(transaction.id);
-    if (answer) return answer;
+  /** @param {Author} author @param {api.Transaction} transaction @param {number} nonce @param {boolean} early */
+  submit(author, transaction, nonce, early) {
+    let call = this.#submitted.get(transaction.id);
+    if (call && early && !call.early && this.#inFlight.has(transaction.id)) this.#requeue(call); // its request did not ask for that
+    if (call) return this.#answerOf(call, early);
     const lane = this.#laneOf(author);
     if (nonce < lane.submittedNonce) this.#isSorted = false;
     lane.submittedNonce = nonce;
     author.keep(nonce);
-    answer = this.#add(lane, null, transaction, nonce);
-    this.#submitted.set(transaction.id, answer);
-    return answer;
+    call = this.#add(lane, null, transaction, nonce);
+    this.#submitted.set(transaction.id, call);
+    return this.#answerOf(call, early);
+  }
+
+  /** Undefined unless a call has this transaction.  It gives null if that call ends without an answer.  @param {string} id */
+  lastLineOf(id) {
+    const call = this.#submitted.get(id);
+    return call?.answer.promise.catch(() => {}).then(() => call.lastLine);
+  }
+
+  /** @param {Call} call @param {boolean} early */
+  #answerOf(call, early) {
+    if (!early) return call.answer.promise;
+    if (!call.early) {
+      call.early = deferred();
+      call.answer.promise.finally(() => call.checking).then(call.early.resolve, call.early.reject);
+      this.#preconfirmations.expect();
+      this.#hurry();
+    }
+    return call.early.promise;
   }
 
   /** @param {Author} author */
@@ -138,19 +186,18 @@ export class Outbox {
     return lane;
   }
 
-  /** @param {Lane} lane @param {Call['unsigned']} unsigned @param {Call['transaction']} transaction @param {number} nonce @returns {Promise<api.Sent>} */
+  /** @param {Lane} lane @param {Call['unsigned']} unsigned @param {Call['transaction']} transaction @param {number} nonce @returns {Call} */
   #add(lane, unsigned, transaction, nonce) {
-    return new Promise((resolve, reject) => {
-      const call = {
-        order: this.#nextOrder++, lane, unsigned, transaction, nonce, generation: 0, inDoubt: !unsigned, wasAccepted: false,
-        since: performance.now(), unknowns: 0, resolve, reject,
-      };
-      lane.calls++;
-      this.#calls.add(call);
-      this.#queue.push(call);
-      this.#sweeper ??= setInterval(() => this.#sweep(), SWEEP_MS);
-      this.#start();
-    });
+    const call = {
+      order: this.#nextOrder++, lane, unsigned, transaction, nonce, generation: 0, inDoubt: !unsigned, wasAccepted: false,
+      since: performance.now(), unknowns: 0, lastLine: null, answer: deferred(), early: null, checking: null, wasAnsweredEarly: false,
+    };
+    lane.calls++;
+    this.#calls.add(call);
+    this.#queue.push(call);
+    this.#sweeper ??= setInterval(() => this.#sweep(), SWEEP_MS);
+    this.#start();
+    return call;
   }
 
   // ---- requests ----
@@ -161,13 +208,31 @@ export class Outbox {
     this.#run();
   }
 
+  #hurry() {
+    this.#isHurried = true;
+    this.#wake();
+  }
+
+  /** Calls of the same turn share a request in any case. */
+  async #pause() {
+    await nextTurn();
+    for (;;) {
+      const leftMs = Math.max(this.#nextRequestAt, this.#isHurried ? 0 : this.#gatherUntil) - performance.now();
+      if (leftMs <= 1) return;
+      await new Promise((resolve) => {
+        const timer = setTimeout(resolve, leftMs);
+        this.#wake = () => resolve(clearTimeout(timer));
+      });
+    }
+  }
+
   /** The sweeper starts it again for lanes that rest. */
   async #run() {
     for (;;) {
-      await sleep(Math.max(0, this.#nextRequestAt - performance.now()));
-      if (performance.now() + 1 < this.#nextRequestAt) continue;
-      this.#nextRequestAt = performance.now() + (this.#link?.isOld ? 0 : REQUEST_EVERY_MS);
+      await this.#pause();
+      this.#gatherUntil = performance.now() + (this.#link?.isOld ? 0 : REQUEST_EVERY_MS);
       const calls = this.#take();
+      this.#isHurried &&= this.#queue.some(wantsPreconfirmation);
       if (!calls.length) break;
       this.#posting = new Set(calls);
       await this.#post(calls);
@@ -222,7 +287,7 @@ export class Outbox {
     const transactions = signed.flatMap(({transaction}) => transaction ?? []);
     signed.forEach((call, i) => this.#inFlight.set(transactions[i].id, call));
     try {
-      const lines = await link.post(transactions);
+      const lines = await link.post(transactions, signed.some(wantsPreconfirmation));
       if (link === this.#link) this.#handleFirstLines(signed, lines);
     } catch (failure) {
       if (hadNoEffect(failure) && link === this.#link) for (const call of [...this.#posting]) this.#requeue(call);
@@ -299,6 +364,7 @@ export class Outbox {
     if (!this.#calls.has(call)) return;
     this.#queue.push(call);
     this.#isSorted = false;
+    if (wantsPreconfirmation(call)) this.#hurry();
     this.#start();
   }
 
@@ -356,16 +422,19 @@ export class Outbox {
   /** Whether the line says more about the server than about the transaction.  @param {Call} call @param {Line} line */
   #isServerTrouble(call, {state, code = ''}) {
     if (state === 'unknown') return call.inDoubt && call.unknowns++ < this.#servers.urls.length - 1;
-    return state === 'refused' ? SERVER_TROUBLES.includes(code) : !['included', 'final', 'never', 'lost'].includes(state);
+    return state === 'refused' ? SERVER_TROUBLES.includes(code) : !['preconfirmed', 'included', 'final', 'never', 'lost'].includes(state);
   }
 
   /** @param {Call} call @param {Line} line */
   #handleLine(call, line) {
     const {id, state, code = 'MALFORMED', message = ''} = line;
-    if (state === 'included' || state === 'final') {
+    if (state === 'preconfirmed') {
+      call.checking = this.#handlePreconfirmation(call, line);
+    } else if (state === 'included' || state === 'final') {
       this.#trouble = null;
-      if (line.rejected_events === 0) this.#end(call).resolve({id, sequence: Number(line.sequence)});
-      else this.#end(call).reject(new LedgerError(code, message, {id, event: line.event, outcome: 'rejected'}));
+      call.lastLine = line;
+      if (line.rejected_events === 0) this.#end(call).resolve({id, sequence: Number(line.sequence), state: 'included'});
+      else this.#end(call).reject(new LedgerError(code, message, {id, event: line.event, outcome: 'rejected', state: 'included'}));
     } else if (state === 'lost') {
       this.#requeue(call);
     } else if (state === 'refused') {
@@ -376,8 +445,26 @@ export class Outbox {
       this.#signAgain(call, line);
     } else {
       call.lane.author.countAgain();
+      call.lastLine = line;
       this.#end(call).reject(new LedgerError('NEVER', `transaction ${id} has had no effect, and never can (${code}: ${message})`, {id, outcome: 'never'}));
     }
+  }
+
+  /** The call may end, or be signed again, while its preconfirmation is checked.  @param {Call} call @param {Line} line */
+  async #handlePreconfirmation(call, line) {
+    const {early, transaction} = call;
+    if (!early || !transaction || call.wasAnsweredEarly) return;
+    const answer = await this.#preconfirmations.answerOf(line, transaction).catch((failure) => {
+      if (failure.code !== 'BAD_PRECONFIRMATION') return null; // it could not be checked
+      return new LedgerError(failure.code, failure.message.replace(/^\w+: /, ''), {id: transaction.id, outcome: 'unknown', transaction});
+    });
+    if (!answer || call.transaction !== transaction) return;
+    call.wasAnsweredEarly = true;
+    call.unsigned = null; // the caller gets these bytes
+    if (this.#calls.has(call)) this.#submitted.set(transaction.id, call);
+    if (answer.preconfirmation) this.#servers.notePromise(answer.preconfirmation);
+    if (answer instanceof LedgerError) early.reject(answer);
+    else early.resolve(answer);
   }
 
   /** @param {Call} call @param {Line} line */
@@ -392,7 +479,7 @@ export class Outbox {
       lane.author.countAgain();
     }
     const mayPass = call.inDoubt ? code !== 'MALFORMED' : SHORTAGES.includes(code) && !isDailyCost(line);
-    if (!call.unsigned || !mayPass) return this.#end(call).reject(this.#refused(call, line));
+    if (!(call.unsigned || call.wasAnsweredEarly) || !mayPass) return this.#end(call).reject(this.#refused(call, line));
     this.#rest(lane);
     this.#requeue(call);
   }
@@ -424,10 +511,10 @@ export class Outbox {
   /** @param {Call} call */
   #end(call) {
     this.#land(call);
-    if (!this.#calls.delete(call)) return call;
+    if (!this.#calls.delete(call)) return call.answer;
     if (!call.unsigned && call.transaction) this.#submitted.delete(call.transaction.id);
     if (--call.lane.calls === 0) this.#lanes.delete(call.lane.author);
-    return call;
+    return call.answer;
   }
 
   /** @param {Call} call @param {Line} line */

@@ -3,6 +3,7 @@
 // Every answer and heartbeat that a read relies on passes Servers.check.  The local clock only measures how long something takes.
 
 /** @import * as api from '../ledger.js' */
+/** @import {Body, Reply} from './posting.js' */
 import {LedgerError, refusal} from './errors.js';
 import {selects} from './selection.js';
 
@@ -15,13 +16,16 @@ const MESSAGE = 'data: ';
 /** @param {number} ms */
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
+/** A timer of 0 ms takes at least 1 ms in Node. */
+export const nextTurn = () => new Promise((resolve) => { (globalThis.setImmediate ?? setTimeout)(resolve); });
+
 /** The pause before the next attempt grows with the time that a trouble has lasted.  @param {number} waitedMs */
 export const pauseMs = (waitedMs) => Math.min(PAUSE_MIN_MS + waitedMs / 4, PAUSE_MAX_MS);
 
 /** @param {string} url @param {any} failure */
 export const describe = (url, {cause, message}) => `${url}: ${cause?.message || message}`;
 
-/** Null unless the response is JSON.  @param {Response} response */
+/** Null unless the response is JSON.  @param {Reply} response */
 export async function readAnswer(response) {
   const content = await response.text();
   return response.headers.get('Content-Type')?.includes('json') ? JSON.parse(content) : null;
@@ -30,7 +34,7 @@ export async function readAnswer(response) {
 /** @param {number} status */
 export const mayPass = (status) => status >= 500 || status === 429 || status === 408;
 
-/** Yields the complete lines that have arrived.  @param {ReadableStream<Uint8Array>} body @param {() => void} cutOff @param {number} silentMs */
+/** Yields the complete lines that have arrived.  @param {Body} body @param {() => void} cutOff @param {number} silentMs */
 export async function* readLines(body, cutOff, silentMs) {
   const reader = body.getReader();
   const decoder = new TextDecoder();
@@ -49,7 +53,7 @@ export async function* readLines(body, cutOff, silentMs) {
 /** @typedef {Partial<api.Stamp> & {url: string}} Stamp */
 
 /** A server of 0.3.0 has only some of it, and not in a header.
- * @param {string} url @param {Response} response @param {any} answer @returns {Stamp} */
+ * @param {string} url @param {Reply} response @param {any} answer @returns {Stamp} */
 function stampOf(url, {headers}, answer) {
   const stated = JSON.parse(headers.get('x-dsdn-state') ?? 'null') ?? answer ?? {};
   const {api, genesis, cursor, next, final, height, stale = headers.has('x-dsdn-stale') ? 'READING' : null} = stated;
@@ -62,6 +66,14 @@ function isBehind({url, cursor, next, height}, seen) {
   if (next < (seen.final ?? 0)) return true;
   if (height === undefined || seen.height === undefined) return url !== seen.url && next < seen.next;
   return height === seen.height ? next <= seen.next : height < seen.height;
+}
+
+/** @typedef {{sequence: number, bundle: number}} Place Of a transaction. */
+
+/** Whether the state of an answer lacks that place.  @param {api.Stamp} answer @param {Place} place */
+function lacks({next, preconfirmed}, {sequence, bundle}) {
+  const {sequence: open = next, bundles = 0} = preconfirmed ?? {};
+  return Math.max(next, open) <= sequence && !(open === sequence && bundles > bundle);
 }
 
 /** Asking this server again will not help. */
@@ -83,6 +95,8 @@ function only(table, message) {
 export class Servers {
   /** @type {Stamp | undefined} The newest state that any server has shown. */
   #newest;
+  /** @type {Place | undefined} The last one that was promised to this client. */
+  #promised;
   /** @type {Set<string>} */
   #answering = new Set();
   /** @type {Set<string>} Those of 0.4.0 and earlier. */
@@ -109,6 +123,11 @@ export class Servers {
     return this.#clockOffset === undefined ? Date.now() : this.#clockOffset + performance.now();
   }
 
+  /** The newest height of Celestia that a server has read. */
+  get height() {
+    return this.#newest?.height ?? 0;
+  }
+
   /** Whether the server in use has answered since it last failed, so that its release is known. */
   get isAnswering() {
     return this.#answering.has(this.url);
@@ -124,7 +143,7 @@ export class Servers {
     this.url = this.urls[(this.urls.indexOf(url) + 1) % this.urls.length];
   }
 
-  /** Checks whose response this is, and learns that server's release and time.  @param {string} url @param {Response} response @param {any} answer */
+  /** Checks whose response this is, and learns that server's release and time.  @param {string} url @param {Reply} response @param {any} answer */
   identify(url, response, answer) {
     const stamp = stampOf(url, response, answer);
     this.#check(stamp, {selection: false, anyAge: true});
@@ -141,6 +160,12 @@ export class Servers {
     const behind = stamp.url !== this.#newest?.url && isBehind(stamp, this.#newest);
     if (stamp.cursor && !isBehind(stamp, this.#newest)) this.#newest = stamp;
     return !behind && (!stamp.stale || this.allowStale);
+  }
+
+  /** Later reads of the preconfirmed state must include this place.  @param {Place} place */
+  notePromise({sequence, bundle}) {
+    const last = this.#promised;
+    if (!last || sequence > last.sequence || (sequence === last.sequence && bundle > last.bundle)) this.#promised = {sequence, bundle};
   }
 
   /** Throws unless the answer with this stamp may be believed.  `seen` was the newest state when the request began.
@@ -185,13 +210,14 @@ export class Servers {
   /** `anyAge`: a success counts even if it comes from an old state.  `since`: when the timeout began.
    * @param {string} path @param {Record<string, string>} [query] @param {{anyAge?: boolean, since?: number}} [options] */
   async get(path, query = {}, {anyAge = false, since = performance.now()} = {}) {
-    const attempts = {since, failures: new Map()}, seen = this.#newest;
+    const attempts = {since, failures: new Map()}, seen = this.#newest, promised = query.state === 'preconfirmed' && this.#promised;
     for (;;) {
       const {url} = this;
       let reply;
       try {
         reply = await this.request(url, path, query);
         this.#admit(url, reply.response, reply.answer, {seen, query, anyAge});
+        if (promised && reply.response.ok && lacks(reply.answer, promised)) throw new Error(`it lacks a preconfirmed transaction of batch ${promised.sequence}`);
       } catch (failure) {
         await this.#recover(url, failure, attempts);
         continue;

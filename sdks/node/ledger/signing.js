@@ -4,11 +4,10 @@
 import {binary, integer, join, toHex} from './encoding.js';
 import {LedgerError, invalid} from './errors.js';
 
-const BUNDLE_TAG = new TextEncoder().encode('\x0ddsdn/bundle/1'); // after its length
 const POOL_KIND = 1;
 const ED25519_SCHEME = 1;
 const PKCS8_PREFIX = '302e020100300506032b657004220420';
-const OFFSETS = {terms: 1, author: 2, nonce: 34, eventsSize: 52, signature: 56, events: 120};
+const OFFSETS = {terms: 1, author: 2, nonce: 34, eventCount: 50, eventsSize: 52, signature: 56, events: 120};
 
 /** Node's own functions take half the CPU time of its WebCrypto.  An import of them would fail in a browser.
  * @type {typeof import('node:crypto') | undefined} */
@@ -57,11 +56,31 @@ export class Key {
   }
 }
 
-/** What the author signs, which is also the transaction's ID.  @param {string} genesis @param {Uint8Array} bytes */
-async function digestOf(genesis, bytes) {
-  const terms = bytes.subarray(OFFSETS.terms, OFFSETS.signature);
-  const message = join([BUNDLE_TAG, binary(genesis, 'the genesis hash', 32), terms, bytes.subarray(OFFSETS.events)]);
+/** @param {string} tag @param {ArrayLike<number>[]} parts */
+export async function taggedHash(tag, parts) {
+  const message = join([[tag.length], Array.from(tag, (character) => character.charCodeAt(0)), ...parts]);
   return new Uint8Array(nodeCrypto ? nodeCrypto.createHash('sha256').update(message).digest() : await webCrypto().subtle.digest('SHA-256', message));
+}
+
+/** @type {{publicKey: string, imported: Promise<CryptoKey | null>} | undefined} To import a key takes longer than to verify a signature. */
+let lastSigner;
+
+/** @param {string} publicKey @param {Uint8Array} digest @param {Uint8Array} signature */
+export async function verifies(publicKey, digest, signature) {
+  const {subtle} = webCrypto();
+  if (lastSigner?.publicKey !== publicKey) {
+    lastSigner = {publicKey, imported: subtle.importKey('raw', binary(publicKey, 'the public key').slice(), 'Ed25519', false, ['verify']).catch(() => null)};
+  }
+  const signer = await lastSigner.imported;
+  if (!signer) return false;
+  if (nodeCrypto) return nodeCrypto.verify(null, digest, nodeCrypto.KeyObject.from(signer), signature);
+  return subtle.verify('Ed25519', signer, signature.slice(), digest.slice());
+}
+
+/** What the author signs, which is also the transaction's ID.  @param {string} genesis @param {Uint8Array} bytes */
+function digestOf(genesis, bytes) {
+  const terms = bytes.subarray(OFFSETS.terms, OFFSETS.signature);
+  return taggedHash('dsdn/bundle/1', [binary(genesis, 'the genesis hash', 32), terms, bytes.subarray(OFFSETS.events)]);
 }
 
 /** @param {string} genesis @param {api.Key} key @param {Uint8Array[]} frames @param {number} nonce @param {number} validUntil
@@ -100,8 +119,9 @@ export async function unseal(genesis, stored) {
 }
 
 /** @param {api.Transaction} transaction */
-export async function isSigned({id, bytes}) {
-  const {subtle} = webCrypto();
-  const author = await subtle.importKey('raw', bytes.slice(OFFSETS.author, OFFSETS.nonce), 'Ed25519', false, ['verify']).catch(() => null);
-  return author !== null && subtle.verify('Ed25519', author, bytes.slice(OFFSETS.signature, OFFSETS.events), binary(id, 'the ID').slice());
+export function isSigned({id, bytes}) {
+  return verifies(toHex(bytes.subarray(OFFSETS.author, OFFSETS.nonce)), binary(id, 'the ID'), bytes.subarray(OFFSETS.signature, OFFSETS.events));
 }
+
+/** @param {api.Transaction} transaction */
+export const eventCount = ({bytes}) => bytes[OFFSETS.eventCount] + 256 * bytes[OFFSETS.eventCount + 1];

@@ -81,6 +81,13 @@ globalThis.fetch = (address, options) => {
   return plainFetch(address, options);
 };
 
+/** The server gives no preconfirmations. */
+async function waitsForCelestia(ledger, key) {
+  const {state, preconfirmation} = await ledger.send(key, written('patient'), {wait: 'preconfirmed'});
+  const reading = await ledger.read('note', ['patient', 0], {state: 'preconfirmed'});
+  assert.deepEqual([state, preconfirmation, reading.state, Boolean(reading.row)], ['included', undefined, 'included', true]);
+}
+
 async function refusesMistakes(ledger, key) {
   const event = written('once'), stored = await ledger.prepare(key, event);
   const mistakes = [
@@ -136,7 +143,7 @@ async function sharesStream(ledger, key, streams) {
 async function inNode() {
   assert.deepEqual(await tour(localModule, url, 'a/b %41+&é', samples), expected);
   const ledger = await connect(url);
-  for (const part of [refusesMistakes, keepsOrder, sharesRequests]) await part(ledger, await Key.generate());
+  for (const part of [refusesMistakes, waitsForCelestia, keepsOrder, sharesRequests]) await part(ledger, await Key.generate());
   await sharesStream(ledger, await Key.generate(), 1);
 }
 
@@ -146,6 +153,7 @@ async function withOldServer() {
   assert.deepEqual(await ledger.submit(stored), await ledger.submit(stored));
   const connectBriefly = () => connect(url, {timeout: 1}).catch(connectBriefly); // a busy machine may need several attempts
   await assert.rejects((await connectBriefly()).submit(loser), {code: 'OUTCOME_UNKNOWN', outcome: 'unknown', transaction: loser});
+  await waitsForCelestia(ledger, key);
   await keepsOrder(ledger, key, 4);
   await sharesStream(ledger, key, 3);
 }

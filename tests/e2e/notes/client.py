@@ -174,6 +174,12 @@ def selections_share_a_stream(streams=1):
     assert sum("/changes" in asked and not response.closed for asked, response in made) == streams
 
 
+def waits_for_celestia():
+    """The server gives no preconfirmations."""
+    sent, reading = ledger.send(key, written("patient py"), wait="preconfirmed"), ledger.read("note", ["patient py", 0], state="preconfirmed")
+    assert (sent.state, sent.preconfirmation, reading.state, reading.row["count"]) == ("included", None, "included", "1")
+
+
 def old_server():
     payer = Key.generate()
     stored, loser = ledger.prepare(payer, written("old")), ledger.sign(payer, written("old", add=100), nonce=1)
@@ -181,6 +187,7 @@ def old_server():
     failure = fails("OUTCOME_UNKNOWN", connect_briefly().submit, loser)
     assert (failure.outcome, failure.transaction) == ("unknown", loser)
     Path("stored").write_text(f"{stored.bytes.hex()} {loser.bytes.hex()}")
+    waits_for_celestia()
     calls_keep_their_order(between=4)
     selections_share_a_stream(streams=8)
 
@@ -285,7 +292,7 @@ def rollback():
 
 
 def sending():
-    for part in stored_transactions, calls_share_requests, calls_keep_their_order, selections_share_a_stream:
+    for part in stored_transactions, waits_for_celestia, calls_share_requests, calls_keep_their_order, selections_share_a_stream:
         part()
 
 
