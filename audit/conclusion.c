@@ -163,6 +163,9 @@ static void add_confirmations(const struct run *run, char out[VERDICT_MAX])
     if (run->results)
         add(out, "; re-execution reproduced %s",
             COUNTED(reexecution_good(run->results), "workload result", "workload results"));
+    if (run->preconfirmed.cnt)
+        add(out, "; %zu of %s kept", preconfirmed_count(&run->preconfirmed, PRECONFIRMED_KEPT),
+            COUNTED(run->preconfirmed.cnt, "preconfirmation", "preconfirmations"));
     if (run->cosigners_checked)
         add(out, "; %u of %s confirmed the state after batch %" PRIu64, run->cosigners->agree,
             COUNTED(run->cosigners->key_cnt, "cosigner", "cosigners"), run->cosigners->sequence);
@@ -209,6 +212,20 @@ static void describe_success(const struct run *run, char out[VERDICT_MAX])
         add(out, "; as of %s", verdict_date(conclusion_time(run), (char[VERDICT_DATE_CAP]){0}));
 }
 
+/* The sentence must not begin with "valid" then. */
+static void describe_unkept(const struct run *run, char out[VERDICT_MAX])
+{
+    static const char *const titles[] = {[PRECONFIRMED_BROKEN] = "BROKEN",
+                                         [PRECONFIRMED_LAPSED] = "LAPSED",
+                                         [PRECONFIRMED_NOT_CHECKED] = "INCOMPLETE",
+                                         [PRECONFIRMED_PENDING] = "PENDING"};
+    char about_log[VERDICT_MAX];
+    memcpy(about_log, out, strlen(out) + 1);
+    *out = 0;
+    add(out, "%s: %s; apart from that, %s", titles[preconfirmed_worst(&run->preconfirmed)->fate],
+        run->verdict.status.message, about_log);
+}
+
 const char *conclusion_sentence(const struct run *run, char out[VERDICT_MAX])
 {
     const struct dsdn_error none = DSDN_ERROR_INIT;
@@ -220,6 +237,7 @@ const char *conclusion_sentence(const struct run *run, char out[VERDICT_MAX])
         verdict_sentence(out, is_quiet_period(run) ? &none : &run->verdict.log, good, &run->conduct,
                          &run->known);
     if (run->verdict.log.code && !is_quiet_period(run)) subject_add_clause(&run->subject, out, VERDICT_MAX);
+    if (run->verdict.is_only_unkept) describe_unkept(run, out);
     return out;
 }
 

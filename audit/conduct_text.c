@@ -106,6 +106,10 @@ static void write_evidence(struct dsdn_text *t, const struct misconduct *m)
         dsdn_text_member_string(t, "invariant", m->evidence.breach.invariant);
         dsdn_text_member_string(t, "detail", m->evidence.breach.detail);
         if (m->evidence.breach.count) dsdn_text_member_u64(t, "unexplained", m->evidence.breach.count);
+    } else if (m->kind == MISCONDUCT_BROKEN_PRECONFIRMATION) {
+        dsdn_text_member_hex(t, "header", m->evidence.broken.header, DSDN_BATCH_FIXED_LEN);
+        dsdn_text_key(t, "preconfirmation");
+        dsdn_preconfirmation_write(t, m->evidence.broken.promise);
     } else {
         dsdn_text_member_u64(t, "height", m->seen_at);
         dsdn_text_key(t, "headers");

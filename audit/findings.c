@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#define LINE_BYTES 65536u
+#define LINE_BYTES (1u << 20) /* evidence may have 65,535 outcomes */
 
 int findings_open(struct run *run, struct dsdn_error *error)
 {

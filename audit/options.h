@@ -60,7 +60,7 @@ struct audit_options {
     const char *token_file, *trusted_header, *trusted_state, *trusted_validators;
     struct audit_list witness, mirror, without, inputs, set;
     const char *store, *objects;
-    const char *cosigners, *cosignatures, *keep_checkpoints, *known;
+    const char *cosigners, *cosignatures, *keep_checkpoints, *known, *preconfirmation;
     const char *confidence, *of, *checkpoints, *seed_from;
     uint64_t sample;
     const char *families, *where, *format, *table, *view, *key, *check, *root, *batches, *event, *protocol, *shape;

@@ -7,6 +7,7 @@
 #include "views/output.h"
 #include "audit/monitor.h"
 #include "audit/parallel/parallel.h"
+#include "audit/preconfirmed_text.h"
 #include "audit/sample.h"
 #include "audit/scan.h"
 #include "audit/stored_states.h"
@@ -83,6 +84,10 @@ static int read_options(struct run *run, const struct audit_options *o, struct d
     if (o->objects && !o->reexecute) return dsdn_fail(error, DSDN_E_USAGE, "--objects requires --reexecute");
     if (o->objects && !is_directory(o->objects)) /* a long replay comes before it is read */
         return dsdn_fail_at(error, DSDN_E_NOT_FOUND, o->objects, DSDN_NO_OFFSET, "--objects must be a directory");
+    if (o->preconfirmation && (!o->verify || o->follow || o->resume))
+        return dsdn_fail(error, DSDN_E_USAGE, "--preconfirmation requires --verify, and cannot be used with --follow or --resume");
+    rc = o->preconfirmation ? preconfirmed_load(&run->preconfirmed, o->preconfirmation, error) : DSDN_OK;
+    if (rc) return rc;
     if (o->keep_checkpoints && !o->verify) return dsdn_fail(error, DSDN_E_USAGE, "--keep-checkpoints requires --verify");
     if (o->keep_checkpoints && !is_directory(o->keep_checkpoints) && mkdir(o->keep_checkpoints, 0777) != 0)
         return dsdn_fail_errno(error, errno, "cannot create --keep-checkpoints %.200s", o->keep_checkpoints);
@@ -274,7 +279,7 @@ static int interrupted(struct run *run, struct dsdn_error *error)
     unsigned long long next = session_next(&run->session);
     if (run->signature_out || run->cosigners) /* saved progress would be taken on trust */
         return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted before batch %llu; run the command again", next);
-    if (run->hooks.self) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
+    if (run->hooks.self || run->preconfirmed.cnt) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
     int rc = resume_save(run, error);
     if (rc) return rc;
     return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted before batch %llu; %s", next,
@@ -330,6 +335,10 @@ static int conclude(struct run *run, int rc, struct dsdn_error *error)
     if (!rc && run->results && (!v->log.code || dsdn_error_exit(v->log.code) == 6)) {
         run->reexecuted.code = reexecution_run(run->results, run->options, &run->reexecuted);
         status = run_decide(run, rc, error);
+    }
+    if (run->preconfirmed.cnt) {
+        const int failed = run_decide_preconfirmed(run, error);
+        status = run_decide(run, failed ? failed : rc, error);
     }
     rc = v->new_fault ? finding_add(run, &v->log, error) : DSDN_OK;
     /* One validator must not keep auditors from signing a valid log. */

@@ -7,6 +7,7 @@
 #include "audit/conclusion.h"
 #include "audit/trust_json.h"
 #include "audit/conduct_text.h"
+#include "audit/preconfirmed_text.h"
 #include "audit/recheck.h"
 #include "audit/report_outages.h"
 #include "audit/run.h"
@@ -444,6 +445,7 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
     if (run->hooks.json) run->hooks.json(run->hooks.self, t);
     if (run->receipts) receipts_json(run->receipts, t);
     if (run->results) reexecution_json(run->results, t);
+    if (run->preconfirmed.cnt) preconfirmed_member(t, &run->preconfirmed);
     dsdn_text_key(t, "seconds");
     dsdn_text_milli(t, ms);
     dsdn_text_member_u64(t, "events_per_second", per_second(run->done.events, ms));
@@ -666,6 +668,7 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
     modules_lines(run->session.engine, &run->input.genesis, &run->done.ledger, t);
     lines_invariants(t, run);
     if (run->input.votes) votes_lines(t, run->input.votes);
+    if (run->preconfirmed.cnt) preconfirmed_lines(t, &run->preconfirmed, run->options->verbose);
     conduct_lines(t, &run->conduct, &run->known, run->options->verbose);
     lines_primary(t, run);
     if (run_unproved(run))

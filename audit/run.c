@@ -71,11 +71,31 @@ int run_decide(struct run *run, int rc, const struct dsdn_error *failure)
                           .uncovered = run->uncovered,
                           .ends_early = run->ends_early,
                           .reexecuted = run->reexecuted};
+    if (run->preconfirmed.cnt) found.unkept = preconfirmed_status(&run->preconfirmed);
     if (rc) found.failure = *failure;
     found.failure.code = rc;
     verdict_decide(&asked, &source, &found, &run->verdict);
     if (asked.verify) modules_review(run->session.engine, run->options->follow ? NULL : run->input.source, &run->verdict);
     return run->verdict.status.code;
+}
+
+int run_decide_preconfirmed(struct run *run, struct dsdn_error *error)
+{
+    struct preconfirmed *set = &run->preconfirmed;
+    const struct proven source = proven_of(run);
+    preconfirmed_decide(set, &(struct audit_end){.verdict = &run->verdict,
+                                                 .source = &source,
+                                                 .audited = &run->done,
+                                                 .genesis = run->input.genesis.hash,
+                                                 .has_period_end = run->options->to != NULL});
+    int rc = DSDN_OK;
+    for (size_t i = 0; !rc && i < set->cnt; i++) {
+        struct misconduct m;
+        if (set->items[i].fate != PRECONFIRMED_BROKEN) continue;
+        preconfirmed_case(&set->items[i], &m);
+        rc = findings_add_case(run, &m, error);
+    }
+    return rc;
 }
 
 void tallies_read(struct tallies *tallies, const struct dsdn_state *state)
@@ -189,6 +209,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
         rc = run->receipts ? receipts_batch(run->receipts, p, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for receipts");
     if (!rc && run->options->reexecute && run->in_span)
         rc = run->results ? reexecution_batch(run->results, dsdn_engine_state(e), p, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for results");
+    if (!rc && run->preconfirmed.cnt) rc = preconfirmed_batch(&run->preconfirmed, e, p, error);
     if (!rc && run->conditions.fingerprint && run->in_span) {
         rc = dsdn_engine_fingerprint(e, run->fingerprint, error);
         if (!rc) rc = finding_fingerprint(run, record->sequence, run->fingerprint, error);
@@ -316,6 +337,7 @@ void run_reset(struct run *run)
     audited_free(&run->done);
     invariants_free(&run->invariants);
     conduct_free(&run->conduct);
+    preconfirmed_forget(&run->preconfirmed);
     run->events_seen = 0;
     run->finding_cnt = run->evidence_gathered = 0;
     run->wrong_gathered = (struct wrong_cursor){0};
@@ -346,6 +368,7 @@ void run_free(struct run *run)
     audited_free(&run->done);
     invariants_free(&run->invariants);
     conduct_free(&run->conduct);
+    preconfirmed_free(&run->preconfirmed);
     known_free(&run->known);
     free(run->vouchers);
     cosigners_free(run->cosigners);

@@ -12,6 +12,7 @@
 #include "audit/session.h"
 #include "audit/subject.h"
 #include "audit/verdict/invariants.h"
+#include "audit/verdict/preconfirmed.h"
 #include "audit/verdict/verdict.h"
 
 #include "log/json.h"
@@ -78,6 +79,7 @@ struct run {
     struct recovery recovery; /* for `report`, if conditions.changes */
     struct receipts *receipts; /* --receipts; NULL: nobody asked, or the span did not begin */
     struct reexecution *results; /* --reexecute; NULL: as above */
+    struct preconfirmed preconfirmed; /* --preconfirmation; empty: nobody asked */
 
     /* asked for */
     struct place from, to;
@@ -180,6 +182,10 @@ int run_count_batch(struct run *run, const struct dsdn_prepared *p, struct dsdn_
 /* run_decide hands the facts to verdict_decide.  rc and failure are how the run has ended, or 0 if it came to its end.  It may
  * be called again when more is known.  Returns the code of run->verdict.status. */
 int run_decide(struct run *run, int rc, const struct dsdn_error *failure);
+
+/* run_decide_preconfirmed gives each preconfirmation its fate under the current verdict, and adds the cases of the broken ones.
+ * Call run_decide before and after it. */
+int run_decide_preconfirmed(struct run *run, struct dsdn_error *error);
 
 /* run_check_invariants checks the session's state.  It needs run->genesis.  A ledger's breach is no failure. */
 int run_check_invariants(struct run *run, struct dsdn_error *error);

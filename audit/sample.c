@@ -32,7 +32,7 @@ static const char *unsuitable(const struct audit_options *o)
         {"fingerprint", o->fingerprint},   {"digest", o->digest},
         {"events-out", o->events_out},     {"max-errors", o->max_errors > 1},
         {"trusted-state", o->trusted_state}, {"trusted-validators", o->trusted_validators},
-        {"force", o->force},
+        {"force", o->force},               {"preconfirmation", o->preconfirmation},
     };
     for (size_t i = 0; i < sizeof options / sizeof *options; i++)
         if (options[i].given) return options[i].name;

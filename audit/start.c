@@ -95,7 +95,7 @@ uint64_t run_may_skip(const struct run *run)
 {
     const struct audit_options *o = run->options;
     const bool takes_nothing_on_trust = run->signature_out || run->cosigners;
-    const bool needs_every_state = o->keep_checkpoints || o->repeat > 1;
+    const bool needs_every_state = o->keep_checkpoints || o->repeat > 1 || o->preconfirmation;
     const bool shows_span =
         run->picture || run->hooks.self || o->receipts || o->reexecute || o->events_out || o->fingerprint;
     if (!o->verify || takes_nothing_on_trust || needs_every_state || run->from.kind == PLACE_CHECKPOINT)

@@ -52,14 +52,27 @@ static const char *success(const struct run *run)
 static const char *misconduct(const struct run *run)
 {
     const int status = run->verdict.status.code;
-    if (status == run->verdict.log.code)
-        return !status && run->conduct.cnt ? "Rules were broken, but the auditor has acknowledged each case."
-                                           : NULL;
+    if (status == run->verdict.log.code || run->verdict.is_only_unkept)
+        return !run->verdict.log.code && run->conduct.cnt
+                   ? "Rules were broken, but the auditor has acknowledged each case."
+                   : NULL;
     if (status == DSDN_E_MISCONDUCT)
         return "One of those who confirm the records has signed a wrong result, which did not affect them.";
     if (status == DSDN_E_INVARIANT)
         return "The check failed, because the books break their own rules. Do not rely on the balances.";
     return "The check failed, because those who keep the records have signed something that the rules forbid.";
+}
+
+static const char *preconfirmations(const struct preconfirmed *set)
+{
+    static const char *const means[PRECONFIRMED_FATES] = {
+        [PRECONFIRMED_BROKEN] = "A preconfirmation is broken: its signer has published something else.",
+        [PRECONFIRMED_LAPSED] = "A preconfirmation has lapsed. That is no proof of dishonesty, and its "
+                                "transaction may have run elsewhere or may still run.",
+        [PRECONFIRMED_NOT_CHECKED] = "A preconfirmation could not be checked.",
+        [PRECONFIRMED_PENDING] = "A preconfirmation is not decided yet. Check again later.",
+        [PRECONFIRMED_KEPT] = "Every preconfirmation that was given to this check has been kept."};
+    return set->cnt ? means[preconfirmed_worst(set)->fate] : NULL;
 }
 
 static void say_limits(struct dsdn_text *t, const struct run *run)
@@ -90,6 +103,7 @@ void summary_member(const struct run *run, struct dsdn_text *t)
     const bool is_valid = !run->verdict.log.code;
     dsdn_text_init(&text, SUMMARY_MAX, 0);
     say_subject(&text, &run->subject);
+    say(&text, preconfirmations(&run->preconfirmed));
     say(&text, misconduct(run));
     say(&text, is_valid ? success(run) : failure(run));
     say_chain(&text, &run->subject);

@@ -41,7 +41,7 @@ list(FILTER sources EXCLUDE REGEX "^log/codec/(lines|filter|random_event|key_fil
 list(FILTER sources EXCLUDE REGEX "^statemachine/(state/memory|engine/(excerpt|reducer_check|nearest))")
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c")
 # What dsdn-replay needs for an archive or a folder of days, on one thread and without saved progress.
-take(audit celestia celestia_follow conclusion conduct_text findings ignored ledger marks more opening options place progress prove recheck
+take(audit celestia celestia_follow conclusion conduct_text findings ignored ledger marks more opening options place preconfirmed_text progress prove recheck
            replay report report_outages run scan second_pass session source start subject summary trust_json warnings watch)
 take(audit/heights ascent certified closing compare confirm days detour directory finality follow proof_link proof_source review saved
                    signed_headers stored stream_archive stream_days trust_file windows)

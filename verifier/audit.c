@@ -40,6 +40,7 @@ bool verifier_option(const char *name, const char *value)
         {"known", .text = &options.known},
         {"max-errors", .number = &options.max_errors, .most = 1000000},
         {"mirror", .list = &options.mirror},
+        {"preconfirmation", .text = &options.preconfirmation},
         {"quiet", .flag = &options.quiet},
         {"require", .text = &options.require},
         {"timeout", .number = &options.timeout, .most = 86400},

@@ -127,6 +127,8 @@ const struct cli_option replay_options[] = {
      "with --verify: re-execute the workloads in the range and compare their results", NULL},
     {"objects", 0, CLI_TEXT, "DIR", AT(audit.objects), 0, 0, COMMAND_REPLAY, NULL, "DIR",
      "for --reexecute: directory with the modules, inputs and stores, under any names", NULL},
+    {"preconfirmation", 0, CLI_TEXT, "FILE", AT(audit.preconfirmation), 0, 1, COMMAND_REPLAY, NULL, "FILE",
+     "with --verify: say whether each preconfirmation in FILE is kept, pending, lapsed or broken", NULL},
     {"jobs", 'j', CLI_NUMBER, "N", AT(audit.jobs), 1, JOBS_MAX, COMMAND_SHARD | STATEFUL | COMMAND_COSIGN | COMMAND_CAPSULE | COMMAND_FIXTURE, NULL, NULL,
      "number of threads (default: one per processor)", NULL},
     {"max-errors", 0, CLI_NUMBER, "N", AT(audit.max_errors), 1, 1000000, COMMAND_SHARD | COMMAND_REPORT | COMMAND_REPLAY, NULL,

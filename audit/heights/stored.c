@@ -34,7 +34,7 @@ static bool kept_directory(const struct audit_options *o, char dir[INPUT_DIR_MAX
 
 static bool can_resume(const struct audit_options *o)
 {
-    return !o->receipts && !o->reexecute && !o->cosigners && !o->key && o->repeat <= 1;
+    return !o->receipts && !o->reexecute && !o->preconfirmation && !o->cosigners && !o->key && o->repeat <= 1;
 }
 
 /* A --state that cannot be written matters only after an interruption, which then says so. */

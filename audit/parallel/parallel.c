@@ -46,6 +46,7 @@ static const char *needs_one_pass(const struct run *run)
         {"--repeat", o->repeat > 1},
         {"--receipts", o->receipts},
         {"--reexecute", o->reexecute},
+        {"--preconfirmation", o->preconfirmation},
         {"--fingerprint", o->fingerprint},
         {"--root-every", o->root_every},
         {"--keep-checkpoints", o->keep_checkpoints},

@@ -9,8 +9,9 @@
 
 const char *misconduct_kind_name(enum misconduct_kind kind)
 {
-    static const char *const names[MISCONDUCT_KINDS] = {"wrong_root", "invalid_batch", "double_signature",
-                                                        "double_certificate", "breach"};
+    static const char *const names[MISCONDUCT_KINDS] = {"wrong_root",       "invalid_batch",
+                                                        "double_signature", "double_certificate",
+                                                        "breach",           "broken_preconfirmation"};
     return names[kind];
 }
 
@@ -63,6 +64,26 @@ void misconduct_of_breach(struct misconduct *m, const struct ledger_note *breach
     memcpy(m->evidence.breach.invariant, breach->name, sizeof breach->name);
     memcpy(m->evidence.breach.detail, breach->text, sizeof breach->text);
     ledger_note_message(breach, m->message, sizeof m->message);
+}
+
+void misconduct_of_preconfirmation(struct misconduct *m, const struct dsdn_preconfirmation *promise,
+                                   const uint8_t header[DSDN_BATCH_FIXED_LEN], const char *difference)
+{
+    uint8_t hash[32];
+    char transaction[65];
+    *m = (struct misconduct){.kind = MISCONDUCT_BROKEN_PRECONFIRMATION,
+                             .sequence = promise->terms.sequence,
+                             .seen_at = promise->terms.sequence,
+                             .code = DSDN_E_EQUIVOCATION,
+                             .evidence.broken.promise = promise};
+    memcpy(m->signer, promise->terms.signer, 32);
+    memcpy(m->evidence.broken.header, header, DSDN_BATCH_FIXED_LEN);
+    dsdn_batch_hash(header, hash);
+    set_id(m, hash, 1);
+    dsdn_hex_encode(promise->entry.transaction, 32, transaction);
+    (void)snprintf(m->message, sizeof m->message,
+                   "the sequencer has broken its preconfirmation of transaction %.16s: the batch %.128s",
+                   transaction, difference);
 }
 
 int misconduct_of_event(struct misconduct *m, const struct dsdn_follow_event *event, uint64_t height,

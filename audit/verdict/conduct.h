@@ -6,6 +6,9 @@
  *
  * A breach of a ledger's books or invariants is a case too: the log is valid, but its rules have a bug.
  *
+ * A batch that breaks preconfirmations is one case, however many it breaks.  So all who hold one get the same
+ * ID.
+ *
  * A competing branch makes a case for each of its batches.  So the pairs of headers of one signer at
  * consecutive sequences form an incident.  The ID of one pair acknowledges those of its incident that were
  * published no later. */
@@ -13,6 +16,7 @@
 #define DSDN_AUDIT_VERDICT_CONDUCT_H
 
 #include "audit/verdict/claims.h"
+#include "log/preconfirmation.h"
 #include "statemachine/follow.h"
 #include "views/ledger_checks.h"
 
@@ -23,6 +27,7 @@ enum misconduct_kind {
     MISCONDUCT_DOUBLE_SIGNATURE,
     MISCONDUCT_DOUBLE_CERTIFICATE,
     MISCONDUCT_BREACH,
+    MISCONDUCT_BROKEN_PRECONFIRMATION,
     MISCONDUCT_KINDS
 };
 const char *misconduct_kind_name(enum misconduct_kind kind);
@@ -32,7 +37,7 @@ struct misconduct {
     enum misconduct_kind kind;
     uint64_t sequence;  /* the batch that it is about */
     uint8_t signer[32]; /* zero: the sequencer for a root, nobody for a breach, and the quorum otherwise */
-    uint64_t seen_at; /* where it was published: the batch with a wrong root or a breach, or else a height */
+    uint64_t seen_at;   /* where it was published: a height for the headers of `evidence`, or else a batch */
     bool decisive;
     int code; /* with which the audit ends unless this is acknowledged */
     char message[256];
@@ -44,6 +49,10 @@ struct misconduct {
             char invariant[NOTE_NAME_CAP], detail[NOTE_TEXT_CAP];
             uint64_t count;
         } breach; /* in one of the batches from `sequence` to `seen_at` */
+        struct {
+            const struct dsdn_preconfirmation *promise; /* borrowed */
+            uint8_t header[DSDN_BATCH_FIXED_LEN];
+        } broken;
         uint8_t
             headers[2][DSDN_BATCH_FIXED_LEN]; /* with their signatures; an invalid batch has only the first */
     } evidence;
@@ -56,6 +65,9 @@ struct misconduct {
 
 void misconduct_of_claim(struct misconduct *m, const struct claim *wrong, const uint8_t truth[32]);
 void misconduct_of_breach(struct misconduct *m, const struct ledger_note *breach);
+/* `header` is that of the promised batch, with its signature.  `difference` completes "the batch ...". */
+void misconduct_of_preconfirmation(struct misconduct *m, const struct dsdn_preconfirmation *promise,
+                                   const uint8_t header[DSDN_BATCH_FIXED_LEN], const char *difference);
 /* From a follower's event of kind EVIDENCE.  NO_MEMORY if the follower could not copy the headers. */
 int misconduct_of_event(struct misconduct *m, const struct dsdn_follow_event *event, uint64_t height,
                         struct dsdn_error *error);

@@ -40,8 +40,10 @@ void modules_review(const struct dsdn_engine *engine, struct dsdn_source *rest, 
     else
         return;
     const int status = verdict->status.code;
-    if (status == before.code || status == DSDN_E_MISCONDUCT || status == DSDN_E_INVARIANT)
+    if (status == before.code || status == DSDN_E_MISCONDUCT || status == DSDN_E_INVARIANT ||
+        verdict->is_only_unkept)
         verdict->status = verdict->log;
+    verdict->is_only_unkept = false;
     verdict->assurance = ASSURANCE_NONE;
     verdict->new_fault = false;
 }

@@ -242,8 +242,10 @@ void verdict_decide(const struct asked *asked, const struct proven *source, cons
         (!v->log.code || (is_incomplete(&v->log) && !is_incomplete(&found->reexecuted))))
         v->log = found->reexecuted;
     v->status = verdict_status(&v->log, found->conduct, asked->known);
+    v->is_only_unkept = !v->status.code && found->unkept.code;
+    if (v->is_only_unkept) v->status = found->unkept;
 
     assert(v->log.code || (!found->faulty && v->assurance >= assurance_required(asked, source)));
     assert(v->log.code || !pins_check_compared(&v->pins, asked->pins, NULL));
-    assert(v->status.code || (!v->log.code && !worst));
+    assert(v->status.code || (!v->log.code && !worst && !found->unkept.code));
 }

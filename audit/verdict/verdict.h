@@ -10,12 +10,13 @@
  *   trust.h        its part about Celestia's headers, and who has vouched for them
  *   pins.h         what the user insists on
  *   conduct.h      what participants did wrong
+ *   preconfirmed.h what became of a ledger's preconfirmations
  *   verdict.h      the decision
  *   words.h        the decision as a sentence
  *
  * The exit status is that of the first of these that applies: the run failed, or the log is false or damaged;
- * a double signature, an invalid batch or a ledger's breach is not acknowledged; less was shown than was
- * asked; a wrong root is not acknowledged. */
+ * a double signature, an invalid batch, a ledger's breach or a broken preconfirmation is not acknowledged;
+ * less was shown than was asked; a wrong root is not acknowledged; a preconfirmation is not kept. */
 #ifndef DSDN_AUDIT_VERDICT_VERDICT_H
 #define DSDN_AUDIT_VERDICT_VERDICT_H
 
@@ -50,11 +51,13 @@ struct found {
     struct dsdn_error uncovered;  /* the source lacks a part of --from and --to */
     bool ends_early;              /* that part is at the end */
     struct dsdn_error reexecuted; /* the result of --reexecute */
+    struct dsdn_error unkept;     /* that of --preconfirmation, which says nothing about the log */
 };
 
 struct verdict {
     struct dsdn_error log;    /* code 0: the log is valid, and all that was asked has been shown */
     struct dsdn_error status; /* the same, unless misconduct comes first */
+    bool is_only_unkept;      /* or the only thing wrong is found.unkept, which is then the status */
     bool new_fault;           /* `log` is a fault that only this decision found */
     enum assurance assurance;
     struct gaps gaps;

@@ -91,6 +91,7 @@ static const struct field fields[] = {
     PLAIN("receipts", audit.receipts),
     PLAIN("reexecute", audit.reexecute),
     PLAIN("objects", audit.objects),
+    ONCE("preconfirmation", audit.preconfirmation),
     RANGE("jobs -j", audit.jobs, 1, 64),
     RANGE("max-errors", audit.max_errors, 1, 1000000),
     RANGE("repeat", audit.repeat, 1, 1000000),

@@ -21,6 +21,10 @@ target_link_libraries(verdicts PRIVATE dsdn_audit)
 add_executable(ledger_log ledger_log.c)
 target_link_libraries(ledger_log PRIVATE dsdn_audit dsdn_exec)
 dsdn_loads_catalogues(ledger_log)
+# For test_false_preconfirmations.sh: a sequencer that does not keep its word.
+add_executable(false_sequencer false_sequencer.c)
+target_link_libraries(false_sequencer PRIVATE dsdn_audit dsdn_exec dsdn_adapters)
+dsdn_loads_catalogues(false_sequencer)
 # For test_names.sh: a program that uses the shared client library.
 add_executable(client_calls client_calls.c)
 target_link_libraries(client_calls PRIVATE dsdn::client PkgConfig::CMOCKA PkgConfig::JANSSON Threads::Threads)

@@ -1,4 +1,4 @@
-/* Replaces libjansson in the WebAssembly build, which reads no JSON but a genesis. */
+/* Replaces libjansson in the WebAssembly build, which reads no JSON but a genesis and preconfirmations. */
 #ifndef DSDN_VERIFIER_JANSSON_H
 #define DSDN_VERIFIER_JANSSON_H
 

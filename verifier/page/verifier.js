@@ -3,6 +3,7 @@ import {counted, element, embeddedVerifier, filledIn, find, messageOf, outcomeBo
 
 /** @typedef {import('../../sdks/node/browser/index.js').Verifier} Verifier */
 /** @typedef {import('../../sdks/node/browser/index.js').Result} Result */
+/** @typedef {import('../../sdks/node/browser/index.js').LogResult} LogResult */
 /** @typedef {(verifier: Verifier, source: File | string, options: import('../../sdks/node/browser/index.js').Options) => Promise<Node[]>} Check */
 
 const form = find('form', HTMLFormElement), picker = find('file', HTMLInputElement), address = find('url', HTMLInputElement);
@@ -16,15 +17,18 @@ let savedUrl = '';
 
 /* ---- results ---- */
 
+const capital = (/** @type {string} */ text) => text.charAt(0).toUpperCase() + text.slice(1);
+const fateText = (/** @type {string} */ fate) => fate.replace('_', ' ');
+
 /**
- * The verdict in the words of dsdn-replay, with its first word as the title.
- * @param {Result & {valid?: boolean, warnings?: string[], summary?: string}} result @param {...string} notes
+ * The verdict in the words of dsdn-replay.  The title is its first word, or what became of the preconfirmations in a valid log.
+ * @param {Pick<LogResult, keyof Result | 'valid' | 'warnings' | 'summary' | 'preconfirmations'>} result @param {...string} notes
  */
-function verdictBox({ok, valid, verdict, summary, warnings = []}, ...notes) {
-  const at = verdict.indexOf(': '), reservation = valid && (ok ? warnings.length > 0 && 'warnings' : 'misconduct');
-  const title = reservation ? `valid, with ${reservation}` : verdict.slice(0, at).toLowerCase();
-  const capital = (/** @type {string} */ text) => text.charAt(0).toUpperCase() + text.slice(1);
-  return outcomeBox(ok && !reservation ? 'good' : title === 'failed' ? 'bad' : 'wait', capital(title),
+function verdictBox({ok, valid, verdict, summary, warnings = [], preconfirmations}, ...notes) {
+  const at = verdict.indexOf(': '), fate = valid && preconfirmations && fateText(preconfirmations.result);
+  const reservation = valid && (!fate || fate === 'kept') && (ok ? warnings.length > 0 && 'warnings' : 'misconduct');
+  const title = reservation ? `${fate || 'valid'}, with ${reservation}` : fate || verdict.slice(0, at).toLowerCase();
+  return outcomeBox(ok && !reservation ? 'good' : ['failed', 'broken'].includes(title) ? 'bad' : 'wait', capital(title),
     ...withSummary({summary}, `${summary ? 'Full verdict: ' : ''}${capital(verdict.slice(at + 2))}.`,
       ...warnings.map((warning) => `Warning: ${warning.replace('pass --witness URL or a recent --trusted-header, or ', '')}.`), ...notes));
 }
@@ -37,7 +41,17 @@ function details(title, rows) {
   return list.length ? [element('section', '', element('h2', '', title), element('dl', 'rows', ...list))] : [];
 }
 
-/** @param {import('../../sdks/node/browser/index.js').LogResult} log */
+/** Those that most need attention come first. @param {LogResult} log */
+function preconfirmationList({preconfirmations}) {
+  if (!preconfirmations) return [];
+  const fates = /** @type {const} */ (['broken', 'lapsed', 'not_checked', 'pending', 'kept']).filter((fate) => preconfirmations[fate]);
+  const listed = fates.flatMap((fate) => preconfirmations.items.filter(({result}) => result === fate)).slice(0, 100);
+  const counts = fates.map((fate) => `${counted(preconfirmations[fate])} ${fateText(fate)}`).join(', ');
+  return details(`Preconfirmations: ${counts}${listed.length < preconfirmations.total ? `; the first ${listed.length} follow` : ''}`,
+    listed.map(({result, transaction, seq, reason}) => [capital(fateText(result)), `Transaction ${transaction} in batch ${counted(seq)}: ${reason}.`]));
+}
+
+/** @param {LogResult} log */
 function misconduct({misconduct: {total, cases} = {total: 0, known: 0, cases: []}}) {
   const listed = cases.slice(0, 100);
   return details(total > listed.length ? `Misconduct: ${listed.length} of ${counted(total)} cases` : 'Misconduct',
@@ -58,7 +72,8 @@ function saveLink(file) {
 const checks = {
   async log(verifier, source, options) {
     const genesis = typed('genesis'), genesisFile = find('genesis-file', HTMLInputElement).files?.[0], isPinned = Boolean(genesis || genesisFile);
-    const asked = {genesis, genesisFile, expectRoot: typed('root'), trustedHeader: typed('header'), from: typed('from'), to: typed('to')};
+    const asked = {genesis, genesisFile, expectRoot: typed('root'), trustedHeader: typed('header'), from: typed('from'), to: typed('to'),
+      preconfirmation: find('preconfirmations', HTMLInputElement).files?.[0]};
     const log = await verifier.verifyLog(source, {...options, ...filledIn(asked)});
     const notes = log.valid && log.not_proven ? [`Not proven: ${log.not_proven}.`] : [];
     if (log.valid && !isPinned && log.last_header && log.assurance === 'authorised')
@@ -67,7 +82,7 @@ const checks = {
       notes.push('Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.');
     if (log.valid && log.last_header) notes.push('Compare the last header below with a Celestia block explorer.');
     const rejected = Object.values(log.rejected ?? {}).reduce((sum, n) => sum + n, 0), whole = log.valid && log.verified;
-    return [verdictBox(log, ...notes), ...misconduct(log), ...details('The log', [
+    return [verdictBox(log, ...notes), ...preconfirmationList(log), ...misconduct(log), ...details('The log', [
       ['Network', log.network && element('bdi', '', log.network)],
       ['Period', log.period?.text],
       ['Celestia chain', log.celestia_chain && element('bdi', '', log.celestia_chain)],
@@ -177,7 +192,7 @@ find('stop', HTMLElement).addEventListener('click', () => {
 for (const name of ['dragover', 'dragleave', 'drop'])
   document.addEventListener(name, (event) => {
     const transfer = event instanceof DragEvent ? event.dataTransfer : null;
-    if (!transfer?.types.includes('Files') || event.target === find('genesis-file', HTMLElement)) return;
+    if (!transfer?.types.includes('Files') || ['genesis-file', 'preconfirmations'].some((id) => event.target === find(id, HTMLElement))) return;
     event.preventDefault();
     find('drop', HTMLElement).classList.toggle('over', name === 'dragover');
     if (name !== 'drop') return;

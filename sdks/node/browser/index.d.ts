@@ -42,6 +42,11 @@ export interface LogOptions extends Options {
   name?: string;
 }
 
+export interface VerifyOptions extends LogOptions {
+  /** A ledger's preconfirmation, an array of them, or a file of them. `ok` is then true only if all are kept. It must not be `undefined`. */
+  preconfirmation?: object | Input;
+}
+
 export interface FileOptions extends Options {
   /** The name under which the file was uploaded. The default is the name of a `File`. */
   name?: string;
@@ -59,7 +64,7 @@ export interface Finding {
 /** Something that a participant signed and should not have, or a ledger's breach. Without Celestia proofs, only wrong roots and breaches show. */
 export interface Misconduct {
   id: string;
-  kind: 'wrong_root' | 'invalid_batch' | 'double_signature' | 'double_certificate' | 'breach';
+  kind: 'wrong_root' | 'invalid_batch' | 'double_signature' | 'double_certificate' | 'breach' | 'broken_preconfirmation';
   seq: number;
   /** Null for the sequencer's root, and for a breach. */
   signer: string | null;
@@ -68,17 +73,29 @@ export interface Misconduct {
   decisive: boolean;
 }
 
+export type Fate = 'broken' | 'lapsed' | 'not_checked' | 'pending' | 'kept';
+
+/** What became of the preconfirmations that were given, with a count for each fate. */
+export interface Preconfirmations extends Record<Fate, number> {
+  /** The first fate that any of them has, in the order of `Fate`. */
+  result: Fate;
+  total: number;
+  /** In the order in which they were given. `misconduct` is the ID of a broken one's case. */
+  items: {transaction: string; seq: number; bundle: number; by_height: number; result: Fate; reason: string; misconduct?: string}[];
+}
+
 export interface Result {
   ok: boolean;
-  /** One sentence. It starts with "valid", "proven", "FAILED", "INCOMPLETE" or "NOT CHECKED". */
+  /** One sentence. It starts with "valid", "proven", "FAILED", "INCOMPLETE" or "NOT CHECKED", or for preconfirmations "PENDING" or "LAPSED". */
   verdict: string;
   error: Finding | null;
 }
 
 /** The object of `dsdn-replay --verify --json`; these are its main members. After a usage error it has only those of `Result`. */
 export interface LogResult extends Result {
-  /** True also if `ok` is false only because of misconduct. */
+  /** True also if `ok` is false only because of misconduct or a preconfirmation. */
   valid?: boolean;
+  preconfirmations?: Preconfirmations;
   misconduct?: {total: number; known: number; cases: Misconduct[]};
   invariants?: {name: string; holds: boolean; detail: string}[];
   /** The result as a short paragraph, for a reader who does not know DSDN. */
@@ -135,7 +152,7 @@ export interface FileResult extends Result {
 /** Wrong or damaged input gives a result whose `ok` is false. A promise is rejected only if there is no result. */
 export interface Verifier {
   /** Verifies an archive, or the URL of a network's or a ledger's day files, like `dsdn-replay --verify`. */
-  verifyLog(source: Input, options?: LogOptions): Promise<LogResult>;
+  verifyLog(source: Input, options?: VerifyOptions): Promise<LogResult>;
   /** The same, like `dsdn-replay report --json`. */
   reportLog(source: Input, options?: LogOptions): Promise<Report>;
   /** Checks a file from `dsdn-replay prove` against a state root. */

@@ -1,10 +1,10 @@
 // The DSDN verifier for browsers and Node.  index.d.ts describes the interface, and verifier/host.h the WebAssembly module.
 // A browser needs only this file and the module.  In Node, node.js adds a thread, the disk and the network.
 
-/** @import {Input, LogOptions, LogResult, Options, Progress} from './index.js' */
+/** @import {Input, LogResult, Options, Progress, VerifyOptions} from './index.js' */
 /** @import {Enough, HostFile, HostRequest, Job, News, Outcome, Platform} from './host.js' */
 
-const DOWNLOAD_MAX = 2 ** 31, GENESIS_MAX = 2 ** 22, PROOF_MAX = 2 ** 16;
+const DOWNLOAD_MAX = 2 ** 31, GENESIS_MAX = 2 ** 22, PROOF_MAX = 2 ** 16, PRECONFIRMATIONS_MAX = 2 ** 27;
 const ARCHIVE_HEADER_LEN = 96;
 
 export class VerifierError extends Error {
@@ -311,6 +311,7 @@ export const enoughOf = {
   archive: (start, size) => size >= ARCHIVE_HEADER_LEN && !mayBeArchive(start),
   genesis: (_, size) => size > GENESIS_MAX,
   proof: (_, size) => size > PROOF_MAX,
+  preconfirmations: (_, size) => size > PRECONFIRMATIONS_MAX,
   anything: () => false,
 };
 
@@ -428,16 +429,23 @@ function nameOf(input, otherwise) {
   return globalThis.File && input instanceof File ? input.name : otherwise;
 }
 
-/** @param {'log' | 'report'} call @param {Input} source @param {LogOptions} options @returns {Promise<Job>} */
+/** @param {Input | object} given @param {Options} options */
+function preconfirmationBytes(given, {signal}) {
+  const file = isInput(given) ? given : new TextEncoder().encode(JSON.stringify(given));
+  return bytesOf(file, enoughOf.preconfirmations, {signal});
+}
+
+/** @param {'log' | 'report'} call @param {Input} source @param {VerifyOptions} options @returns {Promise<Job>} */
 async function auditJob(call, source, options) {
   const folder = await folderOf(source, options), file = options.name ?? nameOf(source, 'archive');
   const name = folder ?? (file === '-' ? './-' : file); // "-" would mean standard input
   const inputs = folder ? [] : [{name, bytes: await bytesOf(source, enoughOf.archive, options)}];
   if (options.genesisFile) inputs.push({name: 'genesis.json', bytes: await bytesOf(options.genesisFile, enoughOf.genesis, {signal: options.signal})});
+  if (options.preconfirmation) inputs.push({name: 'preconfirmation.json', bytes: await preconfirmationBytes(options.preconfirmation, options)});
   const given = {
     json: true, genesis: options.genesisFile && 'genesis.json', 'genesis-hash': options.genesis, 'expect-root': options.expectRoot,
     'trusted-header': options.trustedHeader, from: options.from, to: options.to, timeout: options.timeout, mirror: options.mirrors,
-    require: options.require ?? (folder ? undefined : 'authorised'),
+    require: options.require ?? (folder ? undefined : 'authorised'), preconfirmation: options.preconfirmation && 'preconfirmation.json',
   };
   return {call, texts: [name], inputs, options: optionList(given), needsNetwork: Boolean(folder)};
 }
@@ -453,6 +461,8 @@ export const optionList = (given) =>
 /** @type {Kind} */ const TEXT = ['a string that is not empty', (value) => typeof value === 'string' && value !== ''];
 /** @type {Kind} */ const ANY_TEXT = ['a string', (value) => typeof value === 'string'];
 const isUrl = (/** @type {unknown} */ value) => value instanceof URL || TEXT[1](value);
+/** @param {unknown} value @returns {value is Input} */
+const isInput = (value) => isUrl(value) || [Blob, Uint8Array, ArrayBuffer].some((type) => value instanceof type);
 
 /** @type {Record<string, Kind>} */
 const COMMON_OPTIONS = {
@@ -463,13 +473,19 @@ const FILE_OPTIONS = {...COMMON_OPTIONS, name: ANY_TEXT, type: ANY_TEXT};
 /** What the log is compared with. @type {Record<string, Kind>} */
 const PINS = {
   genesis: TEXT, expectRoot: TEXT, trustedHeader: TEXT, require: TEXT,
-  genesisFile: ['bytes or a URL', (value) => isUrl(value) || [Blob, Uint8Array, ArrayBuffer].some((type) => value instanceof type)],
+  genesisFile: ['bytes or a URL', isInput],
 };
 /** @type {Record<string, Kind>} */
 const LOG_OPTIONS = {
   ...COMMON_OPTIONS, ...PINS, from: TEXT, to: TEXT, name: ANY_TEXT,
   mirrors: ['an array of URLs', (value) => [value].flat().every(isUrl)],
   timeout: ['a number of seconds', (value) => typeof value === 'number' || TEXT[1](value)],
+};
+
+/** @type {Record<string, Kind>} */
+const VERIFY_OPTIONS = {
+  ...LOG_OPTIONS,
+  preconfirmation: ['a preconfirmation, an array of them, bytes or a URL', (value) => isInput(value) || (typeof value === 'object' && value !== null)],
 };
 
 /** The module checks what the values say. @param {string} method @param {Record<string, Kind>} kinds @param {any} options */
@@ -537,7 +553,9 @@ export async function load(source = new URL('verifier.wasm', import.meta.url)) {
   /** @type {import('./index.js').Verifier} */
   const verifier = {
     async verifyLog(source, options = {}) {
-      checkOptions('verifyLog', LOG_OPTIONS, options);
+      checkOptions('verifyLog', VERIFY_OPTIONS, options);
+      if ('preconfirmation' in options && options.preconfirmation === undefined) // as from a call that waited for Celestia
+        throw new VerifierError('USAGE', 'the option preconfirmation of verifyLog is undefined; leave it out if there is none');
       return warnOfUndefinedPins(await resultOf(await auditJob('log', source, options), options), options);
     },
     async reportLog(source, options = {}) {

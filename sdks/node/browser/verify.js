@@ -17,6 +17,7 @@ const OPTIONS = {
   from: {value: 'PLACE', doc: 'start the period at a date, an ISO 8601 time, seq:N or height:N'},
   to: {value: 'PLACE', doc: 'end it there'},
   known: {value: 'FILE', doc: 'acknowledge the misconduct whose IDs are listed in FILE'},
+  preconfirmation: {value: 'FILE', doc: 'say whether each preconfirmation in FILE is kept, pending, lapsed or broken'},
   mirror: {value: 'URL', multiple: true, doc: 'another copy of a folder of days, as a URL or a path; may be repeated'},
   timeout: {value: 'SECONDS', doc: 'give up when nothing has arrived for this long (default 150)'},
   'max-errors': {value: 'N', doc: 'stop after N errors (default 1)'},
@@ -112,7 +113,8 @@ async function verify(args, signal) {
   refuseOtherSources(source);
   const byHash = /^(0x)?[0-9a-f]{64}$/i.test(genesis) && !statusOf(genesis) ? {genesis: undefined, 'genesis-hash': genesis} : {};
   const options = optionList({...values, ...byHash, 'all-hashes': !process.stdout.isTTY});
-  const copies = await copyPipes([[source, enoughOf.archive], [genesis, enoughOf.genesis], [String(values.known ?? ''), (_, size) => size > KNOWN_MAX]], signal);
+  const copies = await copyPipes([[source, enoughOf.archive], [genesis, enoughOf.genesis], [String(values.known ?? ''), (_, size) => size > KNOWN_MAX],
+    [String(values.preconfirmation ?? ''), enoughOf.preconfirmations]], signal);
   const {note, progress} = standardError();
   const outcome = await runInThread(await compileModule(), {call: 'log', texts: [source], inputs: [], options},
     {signal, onNote: note, onProgress: values.quiet ? undefined : progress}, {copies});
