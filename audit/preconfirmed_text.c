@@ -22,7 +22,7 @@ static bool is_at_end(struct reader *r)
     return r->at == r->end;
 }
 
-static bool take(struct reader *r, char mark)
+static bool take(struct reader *r, uint8_t mark)
 {
     const bool is_next = !is_at_end(r) && *r->at == mark;
     r->at += is_next;

@@ -67,8 +67,8 @@ static const char *preconfirmations(const struct preconfirmed *set)
 {
     static const char *const means[PRECONFIRMED_FATES] = {
         [PRECONFIRMED_BROKEN] = "A preconfirmation is broken: its signer has published something else.",
-        [PRECONFIRMED_LAPSED] = "A preconfirmation has lapsed. That is no proof of dishonesty, and its "
-                                "transaction may have run elsewhere or may still run.",
+        [PRECONFIRMED_LAPSED] =
+            "A preconfirmation has lapsed. Nobody is accused, and its transaction may run at another place.",
         [PRECONFIRMED_NOT_CHECKED] = "A preconfirmation could not be checked.",
         [PRECONFIRMED_PENDING] = "A preconfirmation is not decided yet. Check again later.",
         [PRECONFIRMED_KEPT] = "Every preconfirmation that was given to this check has been kept."};

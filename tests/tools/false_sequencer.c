@@ -53,6 +53,7 @@ static void must(int rc)
 
 static uint32_t below(uint32_t n)
 {
+    PROOF_CHAIN_MUST(n);
     dice = dice * 6364136223846793005u + 1442695040888963407u;
     return (uint32_t)(dice >> 33) % n;
 }
