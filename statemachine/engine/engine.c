@@ -8,11 +8,13 @@
 #include "statemachine/engine/meter.h"
 #include "statemachine/engine/prepare_parts.h"
 #include "statemachine/engine/rule_watch.h"
+#include "statemachine/gas.h"
 #include "statemachine/ledger.h"
 #include "statemachine/rules.h"
 #include "statemachine/state/sparse.h"
 #include "statemachine/step_fingerprint.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define TRANSCRIPT_ENTRY 11u /* event ordinal u64, outcome u8, code u16 */
@@ -74,6 +76,7 @@ void dsdn_engine_free(struct dsdn_engine *e)
     dsdn_state_free(&e->state);
     dsdn_key_cache_free(e->keys);
     free(e->transcript);
+    free(e->paused);
     free(e->movements.list);
     dsdn_buffer_free(&e->nonce_uses);
     free(e);
@@ -150,12 +153,12 @@ static bool revives_deadlines(const struct dsdn_engine *e, uint64_t before, uint
 }
 
 /* Room for everything a batch can add, before anything changes.  One call a table: reserving twice is no
- * sum. */
+ * sum.  The outcomes of `earlier` parts of the batch are still to be counted. */
 static int reserve(struct dsdn_engine *e, const struct dsdn_prepared *p, const struct dsdn_tick *tick,
-                   uint32_t budget, struct dsdn_error *error)
+                   uint32_t budget, uint32_t earlier, struct dsdn_error *error)
 {
     uint32_t rows[DSDN_STATE_TABLES_MAX];
-    size_t need = 32 + 32 + (size_t)p->op_cnt * TRANSCRIPT_ENTRY;
+    size_t need = 32 + 32 + ((size_t)earlier + p->op_cnt) * TRANSCRIPT_ENTRY;
     if (need > e->transcript_cap) {
         uint8_t *grown = realloc(e->transcript, need + need / 4);
         if (!grown)
@@ -166,7 +169,7 @@ static int reserve(struct dsdn_engine *e, const struct dsdn_prepared *p, const s
     memcpy(rows, p->reserve, e->table_cnt * sizeof *rows);
     rows[dsdn_sys_TABLE_nonce] += p->signed_cnt;
     rows[dsdn_sys_TABLE_parameter] += dsdn_schedules_rows(&e->state);
-    rows[dsdn_sys_TABLE_outcome_count] += p->op_cnt; /* at worst each event is the first of its outcome */
+    rows[dsdn_sys_TABLE_outcome_count] += earlier + p->op_cnt; /* at worst each event is the first of its outcome */
     uint64_t before = dsdn_head(&e->state)->version, after = dsdn_version_at(&e->state, tick);
     dsdn_hook_migration_rows(e->catalogue, &e->state, after, rows);
     if (revives_deadlines(e, before, after)) rows[dsdn_sys_TABLE_deadline] += dsdn_deadlines_kept(&e->state, budget); /* due at once */
@@ -498,6 +501,15 @@ static void write_head(struct run *r)
     head->event_count = r->context.ordinal;
 }
 
+static void point_context(struct run *r)
+{
+    struct dsdn_context *c = &r->context;
+    c->genesis = r->p->batch.header.genesis;
+    c->listed = r->p->listed;
+    c->listed_cnt = r->p->listed_cnt;
+    c->op_end = r->p->op_cnt ? r->p->ops + r->p->op_cnt : NULL;
+}
+
 /* The rest of the context is zero. */
 static void begin_context(struct run *r)
 {
@@ -510,13 +522,10 @@ static void begin_context(struct run *r)
     c->version = head->version;
     c->ordinal = head->event_count;
     c->has_primary = head->has_primary;
-    c->genesis = h->genesis;
     c->reducers = r->e->catalogue->reducers;
     c->keys = r->e->keys;
     c->good = &r->e->good;
-    c->listed = r->p->listed;
-    c->listed_cnt = r->p->listed_cnt;
-    c->op_end = r->p->op_cnt ? r->p->ops + r->p->op_cnt : NULL;
+    point_context(r);
     c->author = nobody;
     c->bundle_kind = DSDN_BUNDLE_AUTHORITY;
 }
@@ -549,8 +558,17 @@ static void migrate(struct dsdn_engine *e, struct dsdn_context *c, uint64_t befo
     }
 }
 
-int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsdn_error *error)
+static bool runs_stepwise(const struct dsdn_engine *e)
 {
+    return dsdn_rule_watcher || e->observer || e->state.undo;
+}
+
+/* Runs all that comes before the first bundle that is not forced, and sets *next to that bundle.  *r is zero but for the engine
+ * and the batch. */
+static int begin_batch(struct run *r, uint32_t *next, struct dsdn_error *error)
+{
+    struct dsdn_engine *e = r->e;
+    struct dsdn_prepared *p = r->p;
     struct dsdn_state *s = &e->state;
     const struct dsdn_header *h = &p->batch.header;
     struct dsdn_tick tick = dsdn_tick_of(s, h);
@@ -559,7 +577,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     for (uint32_t k = 0; k < AHEAD_NONCE_SLOTS && k < p->bundle_cnt; k++) __builtin_prefetch(&p->bundles[k]);
     int rc = e->is_ledger ? dsdn_rules_adopt(e, s, dsdn_version_at(s, &tick), error) : DSDN_OK;
     if (!rc && e->is_ledger) rc = dsdn_prepare_again(p, e->catalogue, s->seed, error);
-    if (!rc) rc = reserve(e, p, &tick, budget, error);
+    if (!rc) rc = reserve(e, p, &tick, budget, 0, error);
     if (!rc && needs_guard(e)) rc = dsdn_guard_prepare(e, p, dsdn_version_at(s, &tick), error);
     if (rc) return dsdn_error_in(error, h->sequence), rc;
     if (s->changes) dsdn_changes_forget(s);
@@ -580,37 +598,145 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     bool version_2 = dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0) && dsdn_head(s)->version < DSDN_PROTOCOL(3, 0, 0);
     if (version_2 && h->time_ms - dsdn_head(s)->time_ms >= silence)
         dsdn_sys_head_edit(s, 0)->resumed_ms = h->time_ms; /* nobody could be heard meanwhile */
-    struct run r = {.e = e, .p = p, .transcript = e->transcript + 64, .stepwise = dsdn_rule_watcher || e->observer || s->undo};
+    r->transcript = e->transcript + 64;
+    r->stepwise = runs_stepwise(e);
     if (s->undo) dsdn_guard_of(s)->undoes = undoes(e);
-    begin_context(&r);
-    if (dsdn_v3(&r.context)) r.fees = e->catalogue->fees;
-    migrate(e, &r.context, version_before);
+    begin_context(r);
+    if (dsdn_v3(&r->context)) r->fees = e->catalogue->fees;
+    migrate(e, &r->context, version_before);
     dsdn_engine_tell(e, DSDN_STEP_SCHEDULE, 0, NULL);
     uint32_t i = 0;
     for (uint32_t k = 0; k < AHEAD_ROWS && k < p->op_cnt; k++) prefetch_rows(s, &p->ops[k]);
     for (; i < p->bundle_cnt && p->bundles[i].bundle.kind == DSDN_BUNDLE_DIRECT; i++)
-        run_bundle(&r, &p->bundles[i]);
-    r.context.author = nobody; /* whatever bundle came before: none of it is seen by deadlines */
-    r.context.bundle_kind = DSDN_BUNDLE_AUTHORITY;
-    r.context.nonce = 0;
-    r.context.op = NULL;
+        run_bundle(r, &p->bundles[i]);
+    r->context.author = nobody; /* whatever bundle came before: none of it is seen by deadlines */
+    r->context.bundle_kind = DSDN_BUNDLE_AUTHORITY;
+    r->context.nonce = 0;
+    r->context.op = NULL;
     dsdn_state_settle(s);
-    dsdn_deadlines_drain(e, &r.context, &tick, budget);
-    if (e->chooser)
-        for (const struct dsdn_prepared_bundle *b; (b = e->chooser->next(e->chooser->self, s, p));) run_bundle(&r, b);
-    else
-        for (; i < p->bundle_cnt; i++) run_bundle(&r, &p->bundles[i]);
-    skip_removed_events(&r, p->bundle_cnt);
+    dsdn_deadlines_drain(e, &r->context, &tick, budget);
+    *next = i;
+    return DSDN_OK;
+}
+
+/* The bundle after those up to *next, or the chooser's.  NULL: there is no more. */
+static const struct dsdn_prepared_bundle *next_bundle(const struct run *r, uint32_t *next)
+{
+    const struct dsdn_chooser *chooser = r->e->chooser;
+    if (chooser) return chooser->next(chooser->self, &r->e->state, r->p);
+    return *next < r->p->bundle_cnt ? &r->p->bundles[(*next)++] : NULL;
+}
+
+static int end_batch(struct run *r, struct dsdn_error *error)
+{
+    struct dsdn_engine *e = r->e;
+    struct dsdn_state *s = &e->state;
+    skip_removed_events(r, r->p->bundle_cnt);
     e->places = NULL;
     DSDN_RULE_BEGINS(.step = DSDN_STEP_HEAD);
-    if (s->undo && (rc = dsdn_guard_status(s, error))) return dsdn_error_in(error, h->sequence), rc;
-    count_outcomes(&r, e->transcript + 64);
-    write_head(&r);
+    const int rc = s->undo ? dsdn_guard_status(s, error) : DSDN_OK;
+    if (rc) return dsdn_error_in(error, r->p->batch.header.sequence), rc;
+    count_outcomes(r, e->transcript + 64);
+    write_head(r);
     dsdn_state_settle(s);
     dsdn_engine_tell(e, DSDN_STEP_HEAD, 0, NULL);
-    e->applied += r.ok;
+    e->applied += r->ok;
     if (e->options.fingerprint) e->fingerprint_known = dsdn_fingerprint_batch(s, e->fingerprint);
     return DSDN_OK;
+}
+
+int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsdn_error *error)
+{
+    struct run r = {.e = e, .p = p};
+    uint32_t next;
+    assert(!e->paused);
+    const int rc = begin_batch(&r, &next, error);
+    if (rc) return rc;
+    for (const struct dsdn_prepared_bundle *b; (b = next_bundle(&r, &next));) run_bundle(&r, b);
+    return end_batch(&r, error);
+}
+
+/* ---- a batch in parts ---- */
+
+static void add_to_load(const struct run *r, const struct dsdn_prepared_bundle *b)
+{
+    struct dsdn_batch_load *load = &r->e->load;
+    load->bytes += DSDN_BUNDLE_LEN + (size_t)b->bundle.events_len;
+    load->bundles++;
+    if (b->bundle.kind != DSDN_BUNDLE_POOL) return;
+    load->pool_bundles++;
+    load->pool_events += b->op_cnt;
+    load->pool_gas += dsdn_weigh(r->p->catalogue->reducers, &b->bundle, r->p->ops + b->first_op).gas;
+}
+
+/* Reads need the indexes, and must not see the rows of a rule that was abandoned. */
+static int pause_batch(struct run *r, struct dsdn_error *error)
+{
+    DSDN_RULE_BEGINS(.step = DSDN_STEP_HEAD);
+    r->p = NULL;
+    const int rc = dsdn_guard_status(&r->e->state, error);
+    if (!rc) dsdn_state_settle(&r->e->state);
+    return rc;
+}
+
+int dsdn_engine_open(struct dsdn_engine *e, struct dsdn_prepared *forced, struct dsdn_error *error)
+{
+    uint32_t next;
+    assert(!e->paused && !e->places);
+    struct run *r = e->paused = calloc(1, sizeof *r);
+    if (!r) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an open batch");
+    r->e = e;
+    r->p = forced;
+    const int rc = begin_batch(r, &next, error);
+    if (rc) return rc;
+    assert(next == forced->bundle_cnt);
+    e->load = (struct dsdn_batch_load){0};
+    for (uint32_t i = 0; i < next; i++) add_to_load(r, &forced->bundles[i]);
+    return pause_batch(r, error);
+}
+
+int dsdn_engine_continue(struct dsdn_engine *e, struct dsdn_prepared *part, struct dsdn_error *error)
+{
+    struct run *r = e->paused;
+    assert(r && part->catalogue->reducers == e->catalogue->reducers && part->batch.header.time_ms == r->context.time_ms);
+    const struct dsdn_tick tick = dsdn_tick_of(&e->state, &part->batch.header);
+    const size_t transcript_len = (size_t)(r->transcript - e->transcript);
+    const uint32_t refused_cnt = (uint32_t)((transcript_len - 64) / TRANSCRIPT_ENTRY);
+    int rc = reserve(e, part, &tick, 0, refused_cnt + (r->ok != 0), error);
+    if (!rc && e->state.undo) rc = dsdn_meter_reset(&e->state, part, error);
+    if (rc) return rc;
+    e->nonce_uses.len = 0;
+    r->p = part;
+    r->transcript = e->transcript + transcript_len;
+    r->stepwise = runs_stepwise(e);
+    r->ahead = 0;
+    point_context(r);
+    memset(r->context.carried, 0, sizeof r->context.carried); /* both may describe the events of the last part */
+    memset(r->context.looked, 0, sizeof r->context.looked);
+    uint32_t next = 0;
+    for (const struct dsdn_prepared_bundle *b; (b = next_bundle(r, &next));) {
+        run_bundle(r, b);
+        add_to_load(r, b);
+    }
+    return pause_batch(r, error);
+}
+
+int dsdn_engine_close(struct dsdn_engine *e, struct dsdn_prepared *whole, struct dsdn_error *error)
+{
+    struct run *r = e->paused;
+    const struct dsdn_header *h = &whole->batch.header;
+    assert(r && h->time_ms == r->context.time_ms && h->origin.height == r->context.origin.height);
+    assert(h->bundle_count == e->load.bundles && h->body_len == e->load.bytes);
+    r->p = whole;
+    const int rc = end_batch(r, error);
+    e->paused = NULL;
+    free(r);
+    return rc;
+}
+
+const struct dsdn_batch_load *dsdn_engine_load(const struct dsdn_engine *e)
+{
+    return e->paused ? &e->load : NULL;
 }
 
 int dsdn_engine_changes(const struct dsdn_engine *e, const struct dsdn_old_value **rows, uint32_t *cnt,

@@ -5,6 +5,7 @@
 #include "statemachine/engine.h"
 #include "statemachine/engine/excerpt.h"
 #include "statemachine/engine/nonces.h"
+#include "statemachine/engine/pause.h"
 #include "statemachine/engine/print.h"
 #include "statemachine/movements.h"
 #include "statemachine/partial.h"
@@ -47,6 +48,8 @@ struct dsdn_engine {
     dsdn_printer *print; /* NULL: nobody listens */
     void *print_self;
     const struct dsdn_chooser *chooser; /* choose.h; NULL: all bundles run */
+    struct run *paused;                 /* pause.h; NULL: no batch is open */
+    struct dsdn_batch_load load;        /* of that batch */
     dsdn_miss_observer *missed;
     void *missed_self;
     const struct dsdn_bundle_place *places; /* NULL unless the batch is abridged */

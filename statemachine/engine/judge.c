@@ -6,6 +6,7 @@
 #include "statemachine/quorum.h"
 #include "statemachine/rules.h"
 
+#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -250,10 +251,11 @@ static bool only_governs(const struct dsdn_engine *e, const struct dsdn_prepared
     return true;
 }
 
-static int judge_gas(const struct dsdn_engine *e, const struct dsdn_prepared *p, struct dsdn_error *error)
+/* `bundles` and `gas` are those of earlier parts of the batch. */
+static int judge_gas(const struct dsdn_engine *e, const struct dsdn_prepared *p, uint64_t bundles, uint64_t gas,
+                     struct dsdn_error *error)
 {
     const struct dsdn_state *s = &e->state;
-    uint64_t bundles = 0, gas = 0;
     if (!DSDN_SETTING(s, batch_bundles) && !DSDN_SETTING(s, batch_gas)) return DSDN_OK;
     for (uint32_t i = 0; i < p->bundle_cnt; i++) {
         const struct dsdn_prepared_bundle *b = &p->bundles[i];
@@ -298,22 +300,43 @@ static int judge_bundles(const struct dsdn_engine *e, const struct dsdn_prepared
     return DSDN_OK;
 }
 
+static int judge_size(const struct dsdn_state *s, uint64_t sequence, size_t len, struct dsdn_error *error)
+{
+    if (len <= (uint64_t)DSDN_SETTING(s, batch_max)) return DSDN_OK;
+    return refuse(error, sequence, DSDN_E_TOO_LARGE, "a batch of %zu bytes; batch_max is %lld", len,
+                  (long long)DSDN_SETTING(s, batch_max));
+}
+
 int dsdn_engine_judge(const struct dsdn_engine *e, const struct dsdn_prepared *p,
                       const struct dsdn_certificate *certificate, struct dsdn_error *error)
 {
     const struct dsdn_state *s = &e->state;
     const struct dsdn_header *h = &p->batch.header;
     int rc = judge_chain(dsdn_head(s), h, error);
+    if (!rc) rc = judge_size(s, h->sequence, p->batch.len, error);
     if (rc) return rc;
-    if (p->batch.len > (uint64_t)DSDN_SETTING(s, batch_max))
-        return refuse(error, h->sequence, DSDN_E_TOO_LARGE, "a batch of %zu bytes; batch_max is %lld",
-                      p->batch.len, (long long)DSDN_SETTING(s, batch_max));
     struct dsdn_tick tick = dsdn_tick_of(s, h);
     rc = judge_types(e, p, dsdn_version_at(s, &tick), error);
     if (!rc) rc = judge_authority(e, p, certificate, error);
     if (!rc) rc = judge_time(dsdn_head(s), h, error);
     if (!rc) rc = judge_bundles(e, p, &tick, error);
-    if (!rc) rc = judge_gas(e, p, error);
+    if (!rc) rc = judge_gas(e, p, 0, 0, error);
     if (!rc && e->is_ledger) rc = dsdn_rules_judge(e, p, dsdn_version_at(s, &tick), error);
     return rc;
+}
+
+/* The header was judged when the batch opened, and its schedules have run, so the head has the batch's version. */
+int dsdn_engine_judge_part(const struct dsdn_engine *e, struct dsdn_prepared *part, struct dsdn_error *error)
+{
+    const uint64_t sequence = part->batch.header.sequence, version = dsdn_head(&e->state)->version;
+    assert(e->paused);
+    int rc = judge_size(&e->state, sequence, e->load.bytes + part->batch.len, error);
+    if (!rc) rc = judge_types(e, part, version, error);
+    if (!rc && part->takeover_cnt)
+        rc = refuse(error, sequence, DSDN_E_AUTHORITY, "only a failover batch may contain AuthorityReplaced");
+    for (uint32_t i = 0; !rc && i < part->bundle_cnt; i++)
+        if (part->bundles[i].bundle.kind == DSDN_BUNDLE_DIRECT)
+            rc = refuse(error, sequence, DSDN_E_CURSOR, "direct bundles must come before all others");
+    if (!rc) rc = judge_gas(e, part, e->load.pool_bundles, e->load.pool_gas, error);
+    return !rc && e->is_ledger ? dsdn_rules_judge(e, part, version, error) : rc;
 }
