@@ -58,7 +58,8 @@ const struct dsdn_batch_record *dsdn_batch_journal_after(const struct dsdn_batch
 /* The number of the newest record; 0: there is none. */
 uint64_t dsdn_batch_journal_end(const struct dsdn_batch_journal *j);
 
-/* Adds the `bytes` of another journal's record.  One of a final batch is ignored.  The journal stays as it was
+/* Adds the `bytes` of another journal's record.  It is ignored if its batch is final, or if the journal has only
+ * later batches: a sequencer that has restarted sends what it had left out as final.  The journal stays as it was
  * after MALFORMED, CHAIN (the part before it is missing) and TOO_LARGE (DSDN_BATCH_JOURNAL_BYTES). */
 int dsdn_batch_journal_add(struct dsdn_batch_journal *j, struct dsdn_view record, struct dsdn_error *error);
 /* Makes all records durable.  After a failure, only a new process can use the file. */
@@ -71,7 +72,7 @@ int dsdn_batch_journal_final(struct dsdn_batch_journal *j, uint64_t next, struct
 
 /* ---- for the publisher ---- */
 
-/* Adds a record from its members, apart from `number` and `bytes`. */
+/* Adds a record from its members, apart from `number` and `bytes`.  It replaces later batches in any case. */
 int dsdn_batch_journal_write(struct dsdn_batch_journal *j, const struct dsdn_batch_record *record,
                              struct dsdn_error *error);
 
@@ -85,6 +86,8 @@ struct dsdn_journal_batch {
 
 /* False: the journal has nothing of that batch. */
 bool dsdn_batch_journal_find(const struct dsdn_batch_journal *j, uint64_t sequence, struct dsdn_journal_batch *out);
+/* The same for the first batch that is not below this one. */
+bool dsdn_batch_journal_find_from(const struct dsdn_batch_journal *j, uint64_t sequence, struct dsdn_journal_batch *out);
 /* Replaces the contents of `out` by a closed batch as it was signed.  Nothing of it has been verified. */
 int dsdn_journal_batch_join(const struct dsdn_journal_batch *batch, struct dsdn_buffer *out, struct dsdn_error *error);
 

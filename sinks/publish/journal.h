@@ -34,7 +34,8 @@ enum dsdn_journal_kind {
     DSDN_JOURNAL_MEMBERS = 4, /* what members of a committee said to each other */
     DSDN_JOURNAL_KEYRING = 5, /* a coordinator's secrets of key ceremonies */
     DSDN_JOURNAL_BUCKETS = 6, /* writes to buckets that are not settled */
-    DSDN_JOURNAL_MIRROR = 7   /* an encrypted copy of those */
+    DSDN_JOURNAL_MIRROR = 7,  /* an encrypted copy of those */
+    DSDN_JOURNAL_BATCHES = 8  /* batch_journal.h */
 };
 
 struct dsdn_journal;

@@ -4,6 +4,7 @@
 #include "roles/chain/queries.h"
 #include "sinks/publish/ledger_hooks.h"
 #include "statemachine/clock.h"
+#include "statemachine/engine/pause.h"
 #include "statemachine/prepare.h"
 
 #include <stdlib.h>
@@ -358,6 +359,11 @@ int dsdn_pool_check(const struct dsdn_pool *pool, struct dsdn_error *error)
 }
 
 /* ---- giving out ---- */
+
+uint64_t pool_next_of(const struct dsdn_engine *e)
+{
+    return dsdn_head(dsdn_engine_state(e))->sequence + (dsdn_engine_load(e) != NULL);
+}
 
 void pool_put_aside(struct dsdn_pool *pool, uint64_t time_ms, uint64_t next)
 {

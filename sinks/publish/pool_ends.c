@@ -215,11 +215,11 @@ void dsdn_pool_set_unsure(struct dsdn_pool *pool, bool unsure)
 void dsdn_pool_resumed(struct dsdn_pool *pool, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
     const struct dsdn_state *s = dsdn_engine_state(e);
-    if (!pool_priced(pool, s)) return;
+    if (!pool_priced(pool, s) && !pool->ledger) return;
     for (uint32_t i = 0; i < batch->bundle_cnt; i++) {
         const struct dsdn_bundle *b = &batch->bundles[i].bundle;
         struct pool_entry *entry = b->kind == DSDN_BUNDLE_AUTHORITY ? NULL : pool_entries_find(&pool->entries, b->author, b->nonce);
-        if (entry && !entry->taken && nonce_used(s, entry)) pool_entries_take(&pool->entries, entry, dsdn_head(s)->sequence);
+        if (entry && !entry->taken && nonce_used(s, entry)) pool_entries_take(&pool->entries, entry, pool_next_of(e));
     }
 }
 

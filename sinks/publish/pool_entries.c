@@ -205,6 +205,7 @@ static void set_lowest(struct pool_entries *p, struct pool_author *a, struct poo
     if (a->lowest) pool_tree_remove(&p->heads[a->lowest->rank.duty], &a->lowest->by_rank, pool_by_rank);
     if (entry) pool_tree_insert(&p->heads[entry->rank.duty], &entry->by_rank, pool_by_rank);
     a->lowest = entry;
+    if (!entry) a->share.is_active = false;
 }
 
 static void set_highest(struct pool_entries *p, struct pool_author *a, struct pool_entry *entry)

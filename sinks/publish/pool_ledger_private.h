@@ -38,7 +38,9 @@ struct pool_shares {
     uint64_t arrivals; /* transactions from this number on came in a pause, and are no candidates */
     uint64_t bytes_max, events_max, bundles_max, gas_max; /* 0: no limit */
     bool is_full;                                         /* by one of those */
+    bool is_group;                                        /* of an open batch */
     uint64_t fuel, priority_fuel;
+    uint64_t priority_work, other_work; /* of the transactions that have run since fuel or room ran short */
     struct pool_entry *running;
 };
 

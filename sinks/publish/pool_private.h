@@ -36,6 +36,8 @@ static inline bool pool_expired(uint64_t valid_until, uint64_t time_ms)
 
 /* ---- pool.c ---- */
 
+/* The number of batches in the first whole state that has all that this engine has run. */
+uint64_t pool_next_of(const struct dsdn_engine *e);
 /* Where a nonce stands after a state: ACCEPTED, NONCE_USED or NONCE_FAR. */
 enum dsdn_pool_answer pool_judge_nonce(const struct dsdn_state *s, const uint8_t author[32], uint64_t nonce);
 /* Must this bundle wait because its author is unknown, new, or over a rate limit? */

@@ -10,6 +10,8 @@
  * For the same reason, what was rolled back gets batches of its own, in its former order. */
 #include "sinks/publish/pool_ledger_private.h"
 
+#include "statemachine/engine/pause.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -71,7 +73,10 @@ static uint64_t work_of(const struct pool_ledger *l, const struct pool_entry *en
 
 static void begin_round(struct pool_shares *sh)
 {
-    sh->round = (struct pool_round){.restores = sh->round.restores, .known_lead = sh->known_lead};
+    sh->round = (struct pool_round){.restores = sh->round.restores,
+                                    .priority_work = sh->priority_work,
+                                    .other_work = sh->other_work,
+                                    .known_lead = sh->known_lead};
     for (int lane = 0; lane < POOL_LANE_CNT; lane++)
         sh->round.lanes[lane].claims = (void *)sh->heaps[lane].bytes;
 }
@@ -132,6 +137,7 @@ struct proposal {
     struct dsdn_batch_builder *builder;
     struct dsdn_pool_filled *filled;
     size_t hard_max;
+    struct dsdn_batch_load before; /* the earlier groups of an open batch */
     uint64_t gas, other_bytes;
     uint32_t misses[POOL_LANE_CNT];
 };
@@ -162,6 +168,15 @@ static void leave_author(struct pool_shares *sh, struct pool_author *a)
     a->share.is_active = false;
 }
 
+/* The tree has the lowest nonce of each author who waits.  The pool remembers many more authors than those. */
+static void enter_tree(struct dsdn_pool *pool, const struct dsdn_state *s, const struct pool_node *node)
+{
+    for (; node; node = node->child[1]) {
+        enter_tree(pool, s, node->child[0]);
+        enter_author(pool, s, POOL_ENTRY_OF(node, by_rank)->author);
+    }
+}
+
 static int enter_authors(struct dsdn_pool *pool, const struct dsdn_state *s, struct dsdn_error *error)
 {
     struct pool_shares *sh = &pool->ledger->shares;
@@ -172,13 +187,7 @@ static int enter_authors(struct dsdn_pool *pool, const struct dsdn_state *s, str
     if (rc) return rc;
     begin_round(sh);
     memset(sh->active, 0, sizeof sh->active);
-    for (uint32_t slot = 0; slot < entries->author_slot_cnt; slot++)
-        for (struct pool_author *a = entries->author_slots[slot]; a; a = a->hash_next) {
-            if (a->lowest)
-                enter_author(pool, s, a);
-            else
-                a->share.is_active = false;
-        }
+    for (size_t i = 0; i < sizeof entries->heads / sizeof *entries->heads; i++) enter_tree(pool, s, entries->heads[i]);
     return DSDN_OK;
 }
 
@@ -198,11 +207,12 @@ static bool must_wait(const struct proposal *p, const struct pool_entry *entry)
 static bool fits(const struct proposal *p, const struct pool_entry *entry)
 {
     const struct pool_shares *sh = &p->pool->ledger->shares;
-    const size_t size = dsdn_batch_builder_size(p->builder) + entry->len;
-    if (!p->filled->bundles) return size <= p->hard_max;
-    return size <= sh->bytes_max && (uint64_t)p->filled->events + entry->events <= sh->events_max &&
-           dsdn_batch_holds(dsdn_engine_state(p->e), p->filled->bundles + 1,
-                            p->gas + entry->terms.weight.gas);
+    const size_t size = p->before.bytes + dsdn_batch_builder_size(p->builder) + entry->len;
+    const uint64_t bundles = (uint64_t)p->before.pool_bundles + p->filled->bundles;
+    const uint64_t events = (uint64_t)p->before.pool_events + p->filled->events + entry->events;
+    if (!bundles) return size <= p->hard_max;
+    return size <= sh->bytes_max && events <= sh->events_max &&
+           dsdn_batch_holds(dsdn_engine_state(p->e), bundles + 1, p->before.pool_gas + p->gas + entry->terms.weight.gas);
 }
 
 static int add_candidate(struct proposal *p, struct pool_claim claim, struct dsdn_error *error)
@@ -253,7 +263,7 @@ static int propose(struct proposal *p, bool restores, struct dsdn_error *error)
     int rc = enter_authors(p->pool, s, error);
     for (struct pool_heap *lane; !rc && (lane = next_lane(p->pool->ledger));)
         rc = propose_next(p, lane, error);
-    pool_put_aside(p->pool, p->time_ms, dsdn_head(s)->sequence);
+    pool_put_aside(p->pool, p->time_ms, pool_next_of(p->e));
     return rc;
 }
 
@@ -276,12 +286,15 @@ int pool_fill_by_shares(struct dsdn_pool *pool, const struct dsdn_engine *e,
     struct pool_shares *sh = &pool->ledger->shares;
     struct proposal p = {
         .pool = pool, .e = e, .time_ms = batch->time_ms, .builder = builder, .filled = filled};
+    sh->is_group = dsdn_engine_load(e) != NULL;
+    if (sh->is_group) p.before = *dsdn_engine_load(e);
+    if (!p.before.pool_bundles) sh->fuel = sh->priority_fuel = sh->priority_work = sh->other_work = 0;
     p.hard_max = (size_t)DSDN_SETTING(s, batch_max) - DSDN_BATCH_FIXED_LEN;
     sh->bytes_max = batch->bytes_max < p.hard_max ? batch->bytes_max : p.hard_max;
     sh->events_max = batch->events_max;
     sh->bundles_max = (uint64_t)DSDN_SETTING(s, batch_bundles);
     sh->gas_max = (uint64_t)DSDN_SETTING(s, batch_gas);
-    sh->fuel = sh->priority_fuel = sh->candidate_cnt = 0;
+    sh->candidate_cnt = 0;
     sh->arrivals = pool->entries.arrivals;
     sh->is_full = false;
     sh->running = NULL;
@@ -309,6 +322,8 @@ static void charge_author(struct pool_shares *sh, struct pool_author *a, uint64_
     a->share.served += work;
     charge_lane(&sh->round, lane, work);
     sh->known_lead = sh->round.known_lead;
+    sh->priority_work = sh->round.priority_work;
+    sh->other_work = sh->round.other_work;
     push(&sh->round, a->turn, a->share.served);
 }
 
@@ -316,6 +331,8 @@ static void count_run(struct pool_ledger *l, const struct pool_entry *entry, uin
 {
     struct pool_shares *sh = &l->shares;
     sh->fuel += fuel;
+    /* The owner counts the cost of a batch only when it is signed. */
+    if (sh->is_group && counts_as_cost(entry) && l->other_bytes != UINT64_MAX) l->other_bytes -= entry->len;
     if (entry->author->share.lane == POOL_LANE_PRIORITY)
         sh->priority_fuel += fuel;
     else
@@ -340,7 +357,7 @@ bool dsdn_pool_choose(struct dsdn_pool *pool, uint64_t fuel, uint32_t *candidate
 {
     struct pool_shares *sh = &pool->ledger->shares;
     if (sh->running) count_run(pool->ledger, sh->running, fuel);
-    dsdn_pool_pause(pool, sh->running ? sh->running->len : 0);
+    if (!sh->is_group) dsdn_pool_pause(pool, sh->running ? sh->running->len : 0);
     struct pool_entry *entry = sh->running = next_to_run(pool->ledger, pool->entries.picked_cnt);
     if (!entry) {
         const bool took_all = pool->entries.picked_cnt == sh->candidate_cnt;

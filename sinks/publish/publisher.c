@@ -1,10 +1,12 @@
 #include "sinks/publish/publisher_private.h"
 
 #include "roles/gas/queries.h"
+#include "sinks/publish/open_batch_private.h"
 #include "sinks/publish/pool_ledger.h"
 #include "sinks/publish/volume.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/clock.h"
+#include "statemachine/engine/pause.h"
 
 #include <stdlib.h>
 
@@ -60,6 +62,7 @@ void dsdn_publisher_free(struct dsdn_publisher *p)
 {
     if (!p) return;
     dsdn_engine_free(p->ahead);
+    open_batch_free(p->open);
     dsdn_batch_builder_free(p->builder);
     dsdn_batch_builder_free(p->spare);
     dsdn_prepared_free(&p->prepared);
@@ -75,10 +78,11 @@ void publisher_flight_add(struct dsdn_publisher *p, const struct dsdn_header *he
                           size_t len)
 {
     struct flight *flight = &p->flight[p->flight_cnt++];
-    *flight =
-        (struct flight){.sequence = header->sequence, .origin_height = header->origin.height, .len = len};
+    *flight = (struct flight){
+        .sequence = header->sequence, .origin_height = header->origin.height, .made_ms = header->time_ms, .len = len};
     memcpy(flight->hash, hash, 32);
     p->flight_bytes += len;
+    if (p->open) open_batch_note_keys(p, false);
 }
 
 static void tell(const struct dsdn_publisher *p, const struct dsdn_prepared *batch,
@@ -112,17 +116,23 @@ static int take_up(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
 {
     uint64_t lag = publisher_lag(p->ahead);
     p->has_more_signed = false;
-    while (p->flight_cnt < DSDN_PUBLISHER_FLIGHT) {
+    for (;;) {
+        int rc = p->open ? open_batch_inherit(p, view, error) : DSDN_OK;
+        if (rc) return rc;
         const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(p->ahead));
         const struct dsdn_signed *lock = dsdn_signer_find(p->options.signer, head->sequence);
         if (!lock || !lock->bytes || !dsdn_equal32(lock->header.prev, head->batch_hash) ||
             (!view->saves && view->newest.height > publisher_last_countable(lock->header.origin.height, lag)))
             return DSDN_OK;
-        int rc = publisher_judge(p, lock->bytes, lock->len, error);
+        if (p->open && open_batch_outdates(p, lock)) return DSDN_OK;
+        if (p->flight_cnt == DSDN_PUBLISHER_FLIGHT) break;
+        const uint64_t lag_before = publisher_lag(p->ahead);
+        rc = publisher_judge(p, lock->bytes, lock->len, error);
         /* What is not valid any more (data of the primary was read that it did not know) waits until it is
          * dead. */
         if (rc && rc != DSDN_E_NO_MEMORY) return DSDN_OK;
         if (!rc) rc = dsdn_engine_apply(p->ahead, &p->prepared, error);
+        if (!rc && p->open) rc = open_batch_resumed(p, lock, lag_before, error);
         if (rc) return rc;
         publisher_flight_add(p, &lock->header, lock->lock.hash, lock->len);
         dsdn_pool_resumed(p->options.pool, p->ahead, &p->prepared);
@@ -134,9 +144,10 @@ static int take_up(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
 }
 
 /* What unsettled batches used may be free again, and waits; what is used yet, the next fill finds out. */
-static void forget_ahead(struct dsdn_publisher *p)
+void publisher_forget_ahead(struct dsdn_publisher *p)
 {
     dsdn_pool_rolled_back(p->options.pool, dsdn_signer_floor(p->options.signer));
+    if (p->open) dsdn_preconfirmer_doubt(p->open->options.preconfirmer);
     dsdn_engine_free(p->ahead);
     p->ahead = NULL;
     p->abandoned += p->flight_cnt;
@@ -150,7 +161,8 @@ static int copy_state(struct dsdn_publisher *p, const struct dsdn_publisher_view
     const struct dsdn_publisher_options *o = &p->options;
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(view->engine));
     uint64_t resumed = p->resumed;
-    const struct dsdn_engine_options of_ledger = {.hash_seed = dsdn_engine_seed(view->engine), .fingerprint = true};
+    const struct dsdn_engine_options of_ledger = {
+        .hash_seed = dsdn_engine_seed(view->engine), .fingerprint = true, .changes = p->open != NULL};
     struct dsdn_checkpoint_options restore = {.engine = p->ledger ? &of_ledger : NULL};
     int rc = dsdn_checkpoint_write(view->engine, o->genesis, 1, o->io, o->scratch, NULL, error);
     if (!rc) rc = dsdn_checkpoint_restore(o->catalogue, &restore, o->io, o->scratch, &p->ahead, NULL, error);
@@ -159,8 +171,9 @@ static int copy_state(struct dsdn_publisher *p, const struct dsdn_publisher_view
     p->copies++;
     p->base_next = head->sequence;
     memcpy(p->base_hash, head->batch_hash, 32);
+    if (p->open) open_batch_note_keys(p, true);
     rc = take_up(p, view, error);
-    if (rc) forget_ahead(p);
+    if (rc) publisher_forget_ahead(p);
     else dsdn_pool_set_unsure(o->pool, false);
     uint64_t again = p->resumed - resumed;
     p->abandoned -= again < p->abandoned ? again : p->abandoned;
@@ -200,21 +213,20 @@ bool publisher_dead(const struct dsdn_publisher *p, const struct dsdn_publisher_
 
 /* ---- making ---- */
 
-static bool may_publish(const struct dsdn_engine *e, const struct dsdn_sign_key *key, uint64_t time_ms,
-                        uint64_t *epoch)
+bool publisher_may_publish(const struct dsdn_publisher *p, uint64_t time_ms, uint64_t *epoch)
 {
-    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(e));
+    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(p->ahead));
+    const struct dsdn_sign_key *key = p->options.key;
     *epoch = head->authority_epoch;
     if (dsdn_equal32(key->public_key, head->authority)) return true;
     *epoch = head->next_epoch;
     return dsdn_equal32(key->public_key, head->next_authority) && time_ms >= head->next_from;
 }
 
-/* Is every bundle of the selection at hand? */
-static bool all_kept(const struct dsdn_direct_selection *selection)
+bool publisher_has_selection(const struct dsdn_publisher *p)
 {
-    for (uint32_t i = 0; i < selection->cnt; i++)
-        if (!selection->blobs[i]->bundle) return false;
+    for (uint32_t i = 0; i < p->selection.cnt; i++)
+        if (!p->selection.blobs[i]->bundle) return false;
     return true;
 }
 
@@ -250,6 +262,16 @@ void dsdn_publisher_applied(struct dsdn_publisher *p, const struct dsdn_engine *
     }
 }
 
+void publisher_note_made(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, enum dsdn_batch_reason reason)
+{
+    const struct dsdn_batch *batch = &p->prepared.batch;
+    publisher_flight_add(p, &batch->header, batch->hash, batch->len);
+    p->made++;
+    p->made_ms = p->flight[p->flight_cnt - 1].made_ms = view->now_ms;
+    p->waiting_ms = UINT64_MAX;
+    tell(p, &p->prepared, reason, false);
+}
+
 static int sign_and_apply(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
                           struct dsdn_header *header, enum dsdn_batch_reason reason, bool *made,
                           struct dsdn_error *error)
@@ -265,7 +287,7 @@ static int sign_and_apply(struct dsdn_publisher *p, const struct dsdn_publisher_
     if (!rc)
         rc = dsdn_signer_sign(p->options.signer, p->builder, header, view->newest.height, publisher_lag(p->ahead),
                               &answer, &batch, error);
-    if (p->ledger && (rc || answer != DSDN_SIGN_LOCK)) forget_ahead(p);
+    if (p->ledger && (rc || answer != DSDN_SIGN_LOCK)) publisher_forget_ahead(p);
     if (rc) return rc;
     if (answer != DSDN_SIGN_LOCK) {
         p->state = DSDN_PUBLISHER_LOCKED;
@@ -273,17 +295,14 @@ static int sign_and_apply(struct dsdn_publisher *p, const struct dsdn_publisher_
     }
     dsdn_pool_took(p->options.pool, header->sequence + 1);
     rc = p->ledger ? p->ledger->made(p->options.self, p->ahead, error) : dsdn_engine_apply(p->ahead, &p->prepared, error);
+    if (!rc && p->open) rc = open_batch_write_close(p, batch, error);
     if (rc) { /* it is signed: the next copy takes it up */
-        forget_ahead(p);
+        publisher_forget_ahead(p);
         return rc;
     }
     dsdn_publisher_applied(p, p->ahead, &p->prepared);
-    publisher_flight_add(p, header, p->prepared.batch.hash, batch.len);
-    p->made++;
-    p->made_ms = view->now_ms;
-    p->waiting_ms = UINT64_MAX;
+    publisher_note_made(p, view, reason);
     *made = true;
-    tell(p, &p->prepared, reason, false);
     return DSDN_OK;
 }
 
@@ -301,21 +320,17 @@ static struct dsdn_origin origin_of(const struct dsdn_publisher *p, const struct
                : view->newest;
 }
 
-int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, bool *made,
-                   struct dsdn_error *error)
+int publisher_begin(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, struct dsdn_header *header,
+                    bool *may_begin, struct dsdn_error *error)
 {
-    const struct dsdn_state *s = dsdn_engine_state(p->ahead);
-    const struct dsdn_sys_row_head *head = dsdn_head(s);
+    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(p->ahead));
     const struct dsdn_publisher_options *o = &p->options;
     struct dsdn_origin origin = origin_of(p, view);
-    struct dsdn_header header;
-    struct dsdn_pool_stats pool;
-    struct dsdn_pool_filled filled;
     uint64_t epoch;
     struct dsdn_origin clock = {.time_ms = view->certified ? view->now_ms : origin.time_ms};
     uint64_t time_ms = view->once ? view->time_ms : dsdn_batcher_time(head, &clock, view->now_ms);
     if (time_ms < origin.time_ms) time_ms = origin.time_ms;
-    *made = false;
+    *may_begin = false;
     if (view->once && p->flight_cnt) return DSDN_OK;
     /* After a restart the head can be a batch of the signer's journal whose da_origin the follower has not
      * read again yet: da_origin never steps back (protocol.md, section 5). */
@@ -323,7 +338,7 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
         p->state = DSDN_PUBLISHER_CATCHING_UP;
         return DSDN_OK;
     }
-    if (!may_publish(p->ahead, o->key, time_ms, &epoch)) {
+    if (!publisher_may_publish(p, time_ms, &epoch)) {
         p->state = DSDN_PUBLISHER_NO_AUTHORITY;
         return DSDN_OK;
     }
@@ -334,13 +349,38 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
     }
     int rc = dsdn_direct_select(p->ahead, view->queue, &origin, time_ms, &p->selection, error);
     if (rc) return rc;
+    *header = (struct dsdn_header){
+        .sequence = head->sequence, .committee_epoch = epoch, .time_ms = time_ms, .origin = origin, .cursor = p->selection.cursor};
+    memcpy(header->genesis, head->genesis, 32);
+    memcpy(header->prev, head->batch_hash, 32);
+    memcpy(header->publisher, o->key->public_key, 32);
+    *may_begin = true;
+    return DSDN_OK;
+}
+
+int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, bool *made,
+                   struct dsdn_error *error)
+{
+    const struct dsdn_state *s = dsdn_engine_state(p->ahead);
+    const struct dsdn_sys_row_head *head = dsdn_head(s);
+    const struct dsdn_publisher_options *o = &p->options;
+    struct dsdn_header header;
+    struct dsdn_pool_stats pool;
+    struct dsdn_pool_filled filled;
+    bool may_begin;
+    *made = false;
+    int rc = publisher_begin(p, view, &header, &may_begin, error);
+    if (rc || !may_begin) return rc;
+    const struct dsdn_origin origin = header.origin;
+    const uint64_t time_ms = header.time_ms, epoch = header.committee_epoch;
     uint32_t own = 0; /* events of the authority itself */
     if (o->authority && !p->selection.backlog) rc = dsdn_authority_look(o->authority, s, time_ms, &own, error);
     if (rc) return rc;
     if (p->ledger) own = p->ledger->due(o->self, s, p->selection.backlog);
     dsdn_pool_stats(o->pool, &pool);
-    /* With its first batch the next key takes over: that alone is worth one. */
-    if (!dsdn_equal32(o->key->public_key, head->authority)) own++;
+    if (p->open && p->open->takes_pool) pool = (struct dsdn_pool_stats){0};
+    /* With its first batch the next key takes over, and preconfirmations begin after batch 0: that alone is worth one. */
+    if (!dsdn_equal32(o->key->public_key, head->authority) || (p->open && !head->sequence)) own++;
     if (!pool.waiting && !p->selection.cnt && !own)
         p->waiting_ms = UINT64_MAX;
     else if (p->waiting_ms == UINT64_MAX) /* members take turns: what follows from the log waits since its last batch */
@@ -360,7 +400,7 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
     if (reason == DSDN_BATCH_NOT_DUE) return DSDN_OK;
     bool takes_turns = o->group && o->authority && !view->once && !p->selection.backlog;
     if (takes_turns && dsdn_authority_awaits_probes(o->authority, head->sequence, view->now_ms)) return DSDN_OK;
-    if (!all_kept(&p->selection)) {
+    if (!publisher_has_selection(p)) {
         p->state = DSDN_PUBLISHER_NEEDS_DIRECT;
         return DSDN_OK;
     }
@@ -396,9 +436,9 @@ static int make_all(struct dsdn_publisher *p, const struct dsdn_publisher_view *
                     struct dsdn_error *error)
 {
     bool made = true;
-    int rc = DSDN_OK;
+    int rc = p->open ? open_batch_step(p, view, &made, error) : DSDN_OK;
     while (!rc && made) {
-        if (p->flight_cnt == DSDN_PUBLISHER_FLIGHT || p->flight_bytes >= DSDN_PUBLISHER_FLIGHT_BYTES) {
+        if (!publisher_has_room(p)) {
             p->state = DSDN_PUBLISHER_FULL;
             return DSDN_OK;
         }
@@ -407,7 +447,9 @@ static int make_all(struct dsdn_publisher *p, const struct dsdn_publisher_view *
             return DSDN_OK;
         }
         /* The first batch may lose to the old key's, and any behind it would keep their sequences locked. */
-        if (p->flight_cnt && takes_over_ledger(p, view)) return DSDN_OK;
+        if (p->flight_cnt && takes_over_ledger(p, view) &&
+            dsdn_equal32(p->options.key->public_key, dsdn_head(dsdn_engine_state(p->ahead))->authority))
+            return DSDN_OK;
         rc = publisher_make(p, view, &made, error);
         if (p->ledger) break; /* each batch may use its whole budget of fuel, so requests are served in between */
     }
@@ -430,13 +472,13 @@ static int look_at_lock(struct dsdn_publisher *p, const struct dsdn_publisher_vi
     return rc;
 }
 
-int dsdn_publisher_step(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
-                        struct dsdn_error *error)
+static int step(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, struct dsdn_error *error)
 {
     const struct dsdn_publisher_options *o = &p->options;
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(view->engine));
     /* First, because others may have settled in the place of ours. */
-    if (p->ahead && (!on_our_way(p, view) || publisher_dead(p, view))) forget_ahead(p);
+    if (p->ahead && (!on_our_way(p, view) || publisher_dead(p, view) || (p->open && open_batch_is_dead(p, view))))
+        publisher_forget_ahead(p);
     bool catches_up = !view->newest.height ||
                       (!view->certified && (view->once ? view->read : view->newest.height) + CAUGHT_UP < view->head_height);
     if (o->group) publisher_group_look(p, view);
@@ -464,10 +506,19 @@ int dsdn_publisher_step(struct dsdn_publisher *p, const struct dsdn_publisher_vi
     }
     set_clock(p, view->now_ms);
     if (!o->group && !p->ahead) rc = copy_state(p, view, error);
-    if (!rc && p->has_more_signed && (rc = take_up(p, view, error))) forget_ahead(p);
+    if (!rc && p->has_more_signed && (rc = take_up(p, view, error))) publisher_forget_ahead(p);
     p->late = publisher_late(p, view);
     if (rc) return rc;
     return o->group ? publisher_group_step(p, view, error) : make_all(p, view, error);
+}
+
+int dsdn_publisher_step(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
+                        struct dsdn_error *error)
+{
+    if (p->open) p->open->is_stepping = true;
+    const int rc = step(p, view, error);
+    if (p->open) p->open->is_stepping = false;
+    return rc;
 }
 
 /* ---- posting ---- */
@@ -497,6 +548,7 @@ uint32_t dsdn_publisher_post(struct dsdn_publisher *p, const struct dsdn_publish
     }
     p->posted_cnt = cnt;
     p->posting = cnt != 0;
+    if (cnt) p->has_closed_for_post = false;
     return cnt;
 }
 
@@ -526,6 +578,7 @@ void dsdn_publisher_status(const struct dsdn_publisher *p, struct dsdn_publisher
         .flight_bytes = p->flight_bytes,
         .posted = p->posted_cnt,
         .posting = p->posting,
+        .is_open = p->ahead && dsdn_engine_load(p->ahead),
         .late = p->late,
         .made = p->made,
         .resumed = p->resumed,

@@ -164,6 +164,7 @@ struct dsdn_publisher_status {
     size_t flight_bytes; /* ... and their bytes */
     uint32_t posted;     /* of those, in the open submission */
     bool posting;
+    bool is_open;        /* the next batch has begun (open_batch.h) */
     bool late;           /* the first of them cannot count on the primary any more, unless it is certified */
     uint64_t made, resumed, included, copies; /* since it was opened; copies of the state */
     uint64_t abandoned; /* batches that were signed and cannot count any more, or lost against a rival */

@@ -9,6 +9,7 @@
 /* A batch that was made and that the follower has not applied. */
 struct flight {
     uint64_t sequence, origin_height;
+    uint64_t made_ms; /* Unix time */
     size_t len;
     uint8_t hash[32];
 };
@@ -16,6 +17,7 @@ struct flight {
 struct dsdn_publisher {
     struct dsdn_publisher_options options;
     const struct dsdn_ledger_hooks *ledger; /* NULL: the catalogue is not a user's */
+    struct open_batch *open;                /* open_batch.h; NULL: there is no journal */
     struct dsdn_engine *ahead; /* the follower's state at base and the batches in flight; NULL: to be made */
     uint64_t base_next;        /* the follower's head as last seen ... */
     uint8_t base_hash[32];
@@ -30,6 +32,7 @@ struct dsdn_publisher {
     uint64_t made_ms, waiting_ms;
     uint64_t not_before; /* height: FRESH_LOCK */
     bool fresh_lock, posting, late;
+    bool has_closed_for_post; /* an open batch was closed to go along with the next submission */
     uint32_t posted_cnt;
     uint64_t posted_height; /* the follower reads up to there before anything is posted */
     enum dsdn_publisher_state state;
@@ -52,6 +55,11 @@ static inline uint64_t publisher_last_countable(uint64_t origin_height, uint64_t
     return origin_height > UINT64_MAX - lag ? UINT64_MAX : origin_height + lag;
 }
 
+static inline bool publisher_has_room(const struct dsdn_publisher *p)
+{
+    return p->flight_cnt < DSDN_PUBLISHER_FLIGHT && p->flight_bytes < DSDN_PUBLISHER_FLIGHT_BYTES;
+}
+
 /* ---- publisher.c ---- */
 
 void publisher_flight_add(struct dsdn_publisher *p, const struct dsdn_header *header, const uint8_t hash[32],
@@ -62,6 +70,17 @@ bool publisher_late(const struct dsdn_publisher *p, const struct dsdn_publisher_
 bool publisher_dead(const struct dsdn_publisher *p, const struct dsdn_publisher_view *view);
 /* Prepares a batch and judges it after the state of p->ahead. */
 int publisher_judge(struct dsdn_publisher *p, const uint8_t *bytes, size_t len, struct dsdn_error *error);
+/* Gives up p->ahead.  The next step makes it again, with whatever can still count. */
+void publisher_forget_ahead(struct dsdn_publisher *p);
+/* May this key sign a batch of this time after p->ahead, and in which epoch? */
+bool publisher_may_publish(const struct dsdn_publisher *p, uint64_t time_ms, uint64_t *epoch);
+/* Sets the header of the next batch, but for its counts and hash, and p->selection.  Without *may_begin, p->state says why. */
+int publisher_begin(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, struct dsdn_header *header,
+                    bool *may_begin, struct dsdn_error *error);
+/* Is every bundle of p->selection at hand? */
+bool publisher_has_selection(const struct dsdn_publisher *p);
+/* p->prepared has been signed and applied. */
+void publisher_note_made(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, enum dsdn_batch_reason reason);
 /* Makes a batch on the state of p->ahead if one is due. */
 int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, bool *made,
                    struct dsdn_error *error);
