@@ -30,6 +30,9 @@ uint64_t dsdn_follow_restart_point(const struct dsdn_follow *f, uint64_t limit);
  * an earlier point is saved. */
 int dsdn_follow_save_restart_point(struct dsdn_follow *f, uint64_t limit, struct dsdn_error *error);
 
+/* The lowest height of the primary at which this batch of the log was seen; 0: that is not known. */
+uint64_t dsdn_follow_included_height(struct dsdn_follow *f, uint64_t sequence);
+
 /* Whether the key is the sequencer's in the settled state or a later one. */
 bool dsdn_follow_had_sequencer(const struct dsdn_follow *f, const uint8_t key[32]);
 

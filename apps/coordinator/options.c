@@ -257,6 +257,8 @@ static const struct cli_option options[] = {
      "announce the key that may replace a ledger's sequencer, or withdraw it", read_standby},
     {"take-over", 0, CLI_NUMBER, "EPOCH", AT(run.take_over), 1, UINT32_MAX, RUN | SERVE, NULL, NULL,
      "as a ledger's standby, replace its sequencer; the log output names the epoch", NULL},
+    {"preconfirm-alone", 0, CLI_FLAG, NULL, AT(run.preconfirm_alone), 0, 0, RUN | SERVE, NULL, NULL,
+     "give preconfirmations although the ledger has no standby; they lapse if this host is lost", NULL},
     {"priority-key", 0, CLI_READ, "PUBLIC_KEY[,...]", 0, 0, 0, RUN | SERVE, "DSDN_PRIORITY_KEY", NULL,
      "a ledger's key that is free of --author-rate and --daily-cost; up to 64 of them share a reserved half of each batch", read_priority_key},
     {"batch-fuel", 0, CLI_NUMBER, "N", AT(run.batch_fuel), 4000000, 1000000000000, RUN | SERVE, NULL, NULL,

@@ -364,7 +364,9 @@ bool intake_judge(struct intake_queue *queue)
         else
             done[done_cnt++] = job;
     }
+    if (queue->coordinator->ledger) ledger_preconfirm_run(queue->coordinator);
     if (done_cnt) dsdn_pool_sync(queue->coordinator->pool, &why); /* once for all of them */
+    if (queue->coordinator->ledger) ledger_preconfirm_release(queue->coordinator);
     for (size_t i = 0; i < done_cnt; i++) {
         const struct intake_job job = *done[i];
         dsdn_buffer_free(&done[i]->stopped_keys);

@@ -79,6 +79,7 @@ void ledger_close(struct coordinator *c)
 {
     if (!c->ledger) return;
     ledger_forget_orders(c->ledger);
+    ledger_preconfirm_close(&c->ledger->preconfirm);
     ledger_alerts_close(&c->ledger->alerts);
     ledger_history_close(&c->ledger->history);
     free(c->ledger);
@@ -177,6 +178,7 @@ void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_p
     struct ledger *l = c->ledger;
     if (l->failure.code || ledger_history_note(&l->history, e, &l->failure)) return;
     if (outcomes_add(l->outcomes, e, batch, &l->failure)) return;
+    ledger_preconfirm_applied(c, batch);
     if (c->pool) dsdn_pool_set_catalogue(c->pool, dsdn_engine_rules(e));
     if (c->pool) ledger_pool_count(c, batch);
     ledger_changes_add(c, e, batch); /* requests may be served from here on */
@@ -206,6 +208,7 @@ int ledger_tick(void *self, struct dsdn_error *error)
     if (!rc) rc = outage_turn(c, error);
     if (!rc) rc = ledger_keys_turn(c, error);
     if (!rc) rc = ledger_pool_turn(c, error);
+    if (!rc) rc = ledger_preconfirm_tick(c, error);
     if (!rc) rc = save_progress(c, error);
     if (rc) return rc;
     ledger_waiting_turn(c);

@@ -11,6 +11,7 @@
 #include "services/coordinator/ledger_keys.h"
 #include "services/coordinator/ledger_meanwhile.h"
 #include "services/coordinator/ledger_pool.h"
+#include "services/coordinator/ledger_preconfirm.h"
 #include "services/coordinator/ledger_proofs.h"
 #include "services/coordinator/ledger_stamp.h"
 #include "services/coordinator/ledger_waiting.h"
@@ -26,10 +27,14 @@ struct ledger {
     struct ledger_alerts alerts;
     struct ledger_keys keys;
     struct ledger_pool pool;
+    struct ledger_preconfirm preconfirm;
     struct ledger_meanwhile meanwhile;
     struct ledger_changes changes;
     uint32_t *orders[DSDN_STATE_TABLES_MAX]; /* the rows of each table by key; NULL: not asked for ... */
     uint64_t orders_next, orders_rollbacks;  /* ... since the log got here */
+    struct ledger_inclusion {
+        uint64_t next, rollbacks, height; /* of the batch that was last asked for; next is 1 + its sequence */
+    } inclusion;
     struct page pages[OPENAPI_ROUTES_MAX];
     const struct dsdn_route *routes; /* one for each page */
     const char *unread;              /* why the log is not being read, as a code of /ready; NULL: it is */
@@ -61,7 +66,9 @@ int ledger_tick(void *self, struct dsdn_error *error);
 
 /* Writes the members from `sequence` on, of a transaction's outcome. */
 void ledger_write_outcome(const struct coordinator *c, struct dsdn_text *t, const struct outcome_row *row);
-/* Whether the transaction has an outcome in a batch that is not settled. */
+/* The same for one in the log, with `included_height`. */
+void ledger_write_included(const struct coordinator *c, struct dsdn_text *t, const struct outcome_row *row);
+/* Whether the transaction is preconfirmed, or has an outcome in a batch that is not settled. */
 bool ledger_has_recent_outcome(const struct coordinator *c, const uint8_t id[32]);
 void ledger_serve(void *self, struct dsdn_request *r);
 void ledger_serve_transaction(void *self, struct dsdn_request *r);
@@ -98,6 +105,8 @@ void ledger_write_row(struct dsdn_text *t, const struct dsdn_state *s, uint32_t 
 struct selection_query ledger_selection_query(const struct dsdn_request *r);
 int ledger_read_selection(const struct coordinator *c, const char *table, const struct selection_query *query, struct selection *s,
                           struct dsdn_error *error);
+/* Whether the request is one for rows that can be answered from the preconfirmed state, and asks for that. */
+bool ledger_reads_preconfirmed(const struct coordinator *c, const struct dsdn_request *r);
 void ledger_forget_orders(struct ledger *l);
 void ledger_serve_row(void *self, struct dsdn_request *r);
 void ledger_serve_rows(void *self, struct dsdn_request *r);

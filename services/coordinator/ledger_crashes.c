@@ -66,13 +66,18 @@ static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_st
     watch.op = next < watch.op_end ? &batch->ops[next] : NULL;
 }
 
-int ledger_crashes_apply(struct dsdn_engine *e, struct dsdn_prepared *batch, struct dsdn_error *error)
+void ledger_crashes_watch(struct dsdn_engine *e, struct dsdn_prepared *batch)
 {
     watch.batch = batch;
-    dsdn_engine_observe(e, on_step, batch);
+    watch.op = NULL;
+    dsdn_engine_observe(e, batch ? on_step : NULL, batch);
+}
+
+int ledger_crashes_apply(struct dsdn_engine *e, struct dsdn_prepared *batch, struct dsdn_error *error)
+{
+    ledger_crashes_watch(e, batch);
     int rc = dsdn_engine_apply(e, batch, error);
-    dsdn_engine_observe(e, NULL, NULL);
-    watch.batch = NULL;
+    ledger_crashes_watch(e, NULL);
     return rc;
 }
 

@@ -12,6 +12,8 @@ struct coordinator;
 /* Bars the recorded transactions from the pool, and catches fatal signals.  A process has one such coordinator. */
 int ledger_crashes_open(struct coordinator *c, struct dsdn_error *error);
 
+/* Reports and records a crash while the engine runs this batch, until it is called with NULL. */
+void ledger_crashes_watch(struct dsdn_engine *e, struct dsdn_prepared *batch);
 /* dsdn_engine_apply, which reports and records a crash. */
 int ledger_crashes_apply(struct dsdn_engine *e, struct dsdn_prepared *batch, struct dsdn_error *error);
 

@@ -24,7 +24,7 @@ static void serve(struct coordinator *c, bool waits)
     assert(!m->is_serving);
     m->is_serving = m->is_long = true;
     loop_turn(&c->host.loop, waits && !c->serve.queue.first);
-    if (c->serve.queue.first) {
+    if (c->serve.queue.first || ledger_journal(c)) {
         (void)intake_judge(&c->serve.queue);
         loop_turn(&c->host.loop, false); /* sends the responses */
     }

@@ -2,6 +2,7 @@
 #include "services/coordinator/ledger.h"
 
 #include "net/request_parts.h"
+#include "statemachine/final.h"
 #include "views/event.h"
 
 #include <assert.h>
@@ -136,11 +137,26 @@ void ledger_write_outcome(const struct coordinator *c, struct dsdn_text *t, cons
     dsdn_text_member_string(t, "message", event_meaning(catalogue, row->outcome));
 }
 
+/* The answers of one pass are mostly from one batch. */
+void ledger_write_included(const struct coordinator *c, struct dsdn_text *t, const struct outcome_row *row)
+{
+    struct ledger_inclusion *last = &c->ledger->inclusion;
+    if (last->next != row->sequence + 1 || last->rollbacks != c->host.log.rollbacks)
+        *last = (struct ledger_inclusion){row->sequence + 1, c->host.log.rollbacks,
+                                          dsdn_follow_included_height(c->follow, row->sequence)};
+    ledger_write_outcome(c, t, row);
+    dsdn_text_key(t, "included_height");
+    if (last->height)
+        dsdn_text_u64(t, last->height);
+    else
+        dsdn_text_null(t);
+}
+
 bool ledger_has_recent_outcome(const struct coordinator *c, const uint8_t id[32])
 {
     const struct outcomes_view v = outcomes_view(c->ledger->outcomes);
     struct outcome_row row;
-    return outcomes_find(&v, id, &row) && row.sequence >= dsdn_follow_settled(c->follow);
+    return ledger_preconfirm_holds(c, id) || (outcomes_find(&v, id, &row) && row.sequence >= dsdn_follow_settled(c->follow));
 }
 
 void ledger_serve_transaction(void *self, struct dsdn_request *r)
@@ -157,7 +173,7 @@ void ledger_serve_transaction(void *self, struct dsdn_request *r)
     ledger_begin_answer(&t);
     ledger_write_stamp(c, &t);
     dsdn_text_member_string(&t, "state", row.sequence < v.final ? "final" : "included");
-    ledger_write_outcome(c, &t, &row);
+    ledger_write_included(c, &t, &row);
     ledger_end_answer(r, &t);
 }
 

@@ -1,6 +1,6 @@
 /* ledger_rows.c: GET /row and /rows, from the newest state.  A page by an index walks that index.  Tables
  * have no order by key, so the first such page after a batch sorts the table, and later ones search that
- * list. */
+ * list.  The preconfirmed state changes with every turn, so there each page sorts, and only a small table. */
 #include "services/coordinator/ledger.h"
 
 #include "log/typed.h"
@@ -18,6 +18,7 @@ struct lookup {
     struct dsdn_engine *engine;
     const struct dsdn_table *table;
     bool proves;
+    bool is_preconfirmed; /* the engine is the publisher's */
 };
 
 /* ---- one row as JSON ---- */
@@ -66,13 +67,12 @@ static int write_entry(struct dsdn_text *t, const struct lookup *q, const uint8_
 
 /* ---- requests ---- */
 
-static const struct dsdn_table *find_table(const struct coordinator *c, const char *name,
-                                           struct dsdn_error *error)
+static const struct dsdn_table *find_table(const struct dsdn_engine *e, const char *name, struct dsdn_error *error)
 {
     uint32_t cnt;
-    const struct dsdn_table_desc *const *tables = dsdn_engine_tables(dsdn_follow_engine(c->follow), &cnt);
+    const struct dsdn_table_desc *const *tables = dsdn_engine_tables(e, &cnt);
     const int table = dsdn_table_named(tables, cnt, name);
-    if (table >= 0) return &host_state(&c->host)->tables[table];
+    if (table >= 0) return &dsdn_engine_state(e)->tables[table];
     (void)dsdn_fail(error, DSDN_E_NOT_FOUND, "the ledger has no such table; /schema lists them");
     return NULL;
 }
@@ -86,7 +86,7 @@ struct selection_query ledger_selection_query(const struct dsdn_request *r)
 int ledger_read_selection(const struct coordinator *c, const char *table, const struct selection_query *query,
                           struct selection *s, struct dsdn_error *error)
 {
-    const struct dsdn_table *found = find_table(c, table, error);
+    const struct dsdn_table *found = find_table(dsdn_follow_engine(c->follow), table, error);
     return found ? selection_parse(found, query, s, error) : DSDN_E_NOT_FOUND;
 }
 
@@ -99,19 +99,45 @@ static int write_root(struct dsdn_text *t, const struct lookup *q, struct dsdn_e
     return rc;
 }
 
+static bool asks_for(const struct dsdn_request *r, const char *state)
+{
+    const char *text = dsdn_request_query(r, "state");
+    return strcmp(text ? text : "included", state) == 0;
+}
+
+/* The table on Celestia stands for the preconfirmed one, whose size cannot be read while a batch runs. */
+bool ledger_reads_preconfirmed(const struct coordinator *c, const struct dsdn_request *r)
+{
+    const struct page *page = &c->ledger->pages[r->route - c->ledger->routes];
+    const bool is_page = page->route.answer == ledger_serve_rows;
+    if ((!is_page && page->route.answer != ledger_serve_row) || !asks_for(r, "preconfirmed")) return false;
+    if (!is_page || dsdn_request_query(r, "index")) return true;
+    const struct dsdn_table *table = find_table(dsdn_follow_engine(c->follow), r->values[TABLE_NAME].text, NULL);
+    return table && table->live_cnt <= LEDGER_SLICE_ROWS;
+}
+
+static int check_state(const struct lookup *q, struct dsdn_error *error)
+{
+    if (asks_for(q->request, "included")) return DSDN_OK;
+    if (!asks_for(q->request, "preconfirmed")) return dsdn_fail(error, DSDN_E_USAGE, "state must be included or preconfirmed");
+    return q->proves ? dsdn_fail(error, DSDN_E_USAGE, "a preconfirmed state has no proofs; leave out state or proof") : DSDN_OK;
+}
+
 static void serve(const struct coordinator *c, struct dsdn_request *r,
                   int (*write)(struct dsdn_text *t, const struct lookup *q, struct dsdn_error *error))
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
+    struct dsdn_engine *preconfirmed = ledger_reads_preconfirmed(c, r) ? ledger_preconfirmed_engine(c) : NULL;
     struct lookup q = {.coordinator = c,
                        .request = r,
-                       .engine = dsdn_follow_engine(c->follow),
-                       .table = find_table(c, r->values[TABLE_NAME].text, &why)};
+                       .engine = preconfirmed ? preconfirmed : dsdn_follow_engine(c->follow),
+                       .is_preconfirmed = preconfirmed != NULL};
     struct dsdn_text t;
+    q.table = find_table(q.engine, r->values[TABLE_NAME].text, &why);
     if (!ledger_read_flag(r, WITH_PROOF, &q.proves)) return;
     ledger_begin_answer(&t);
-    ledger_write_stamp(c, &t);
-    if (!q.table || write_root(&t, &q, &why) || write(&t, &q, &why)) {
+    ledger_write_stamp_of(c, preconfirmed, &t);
+    if (!q.table || check_state(&q, &why) || write_root(&t, &q, &why) || write(&t, &q, &why)) {
         dsdn_text_free(&t);
         ledger_answer_failure(c, r, &why);
     } else {
@@ -200,14 +226,19 @@ static int write_page(struct dsdn_text *t, const struct lookup *q, struct dsdn_e
     uint8_t position[POSITION_MAX], *after = values[KEY_TEXT].given ? position : NULL;
     struct selection s;
     struct selection_walk walk;
+    uint32_t *own_order = NULL;
     if (!limit || limit > PAGE_ROWS_MAX) return dsdn_fail(error, DSDN_E_USAGE, "limit must be 1 to 1000");
     int rc = selection_parse(q->table, &query, &s, error);
     if (!rc && after) rc = parse_after(&s, values[KEY_TEXT].text, after, error);
-    if (!rc && s.order == ORDER_BY_KEY) rc = sort_table(q->coordinator, q->table, error);
+    if (!rc && s.order == ORDER_BY_KEY)
+        rc = q->is_preconfirmed ? dsdn_table_sorted(q->table, &own_order, error) : sort_table(q->coordinator, q->table, error);
     if (rc) return rc;
-    if (!selection_walk_begin(&walk, &s, q->coordinator->ledger->orders[q->table->number], after))
-        return dsdn_fail(error, DSDN_E_USAGE, "after lies outside prefix, from and to");
-    return write_rows(t, q, &walk, limit, error);
+    if (selection_walk_begin(&walk, &s, q->is_preconfirmed ? own_order : q->coordinator->ledger->orders[q->table->number], after))
+        rc = write_rows(t, q, &walk, limit, error);
+    else
+        rc = dsdn_fail(error, DSDN_E_USAGE, "after lies outside prefix, from and to");
+    free(own_order);
+    return rc;
 }
 
 void ledger_serve_rows(void *self, struct dsdn_request *r)

@@ -1,6 +1,7 @@
 #include "services/coordinator/ledger_stamp.h"
 
 #include "services/coordinator/ledger.h"
+#include "statemachine/engine/pause.h"
 #include "statemachine/final.h"
 
 #define STAMP_HEADER "x-dsdn-state"
@@ -29,10 +30,32 @@ static uint64_t now_ms(const struct dsdn_follow_status *log)
     return clock_ms > log->newest.time_ms ? clock_ms : log->newest.time_ms;
 }
 
-void ledger_write_stamp(const struct coordinator *c, struct dsdn_text *t)
+static void write_reason(struct dsdn_text *t, const char *member, const char *reason)
+{
+    dsdn_text_key(t, member);
+    if (reason)
+        dsdn_text_string(t, reason);
+    else
+        dsdn_text_null(t);
+}
+
+static void write_position(struct dsdn_text *t, const struct dsdn_engine *preconfirmed)
+{
+    dsdn_text_key(t, "preconfirmed");
+    if (!preconfirmed) {
+        dsdn_text_null(t);
+        return;
+    }
+    const struct dsdn_batch_load *open = dsdn_engine_load(preconfirmed);
+    dsdn_text_open(t, '{');
+    dsdn_text_member_u64(t, "sequence", dsdn_head(dsdn_engine_state(preconfirmed))->sequence);
+    dsdn_text_member_u64(t, "bundles", open ? open->bundles : 0);
+    dsdn_text_close(t, '}');
+}
+
+void ledger_write_stamp_of(const struct coordinator *c, const struct dsdn_engine *preconfirmed, struct dsdn_text *t)
 {
     const struct change_cursor cursor = ledger_cursor(c);
-    const char *stale = ledger_staleness(c);
     char text[CURSOR_TEXT_CAP];
     struct dsdn_follow_status log;
     dsdn_follow_status(c->follow, &log);
@@ -43,11 +66,14 @@ void ledger_write_stamp(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_member_u64(t, "height", log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete);
     dsdn_text_member_u64(t, "now_ms", now_ms(&log));
     dsdn_text_member_u64(t, "api", API_VERSION);
-    dsdn_text_key(t, "stale");
-    if (stale)
-        dsdn_text_string(t, stale);
-    else
-        dsdn_text_null(t);
+    write_position(t, preconfirmed);
+    write_reason(t, "no_preconfirmations", ledger_no_preconfirmations(c));
+    write_reason(t, "stale", ledger_staleness(c));
+}
+
+void ledger_write_stamp(const struct coordinator *c, struct dsdn_text *t)
+{
+    ledger_write_stamp_of(c, NULL, t);
 }
 
 static bool asks_for_proof(const struct dsdn_request *r)
@@ -62,11 +88,12 @@ void ledger_serve_stamped(void *self, struct dsdn_request *r)
 {
     const struct coordinator *c = self;
     const struct page *page = &c->ledger->pages[r->route - c->ledger->routes];
+    const bool reads_preconfirmed = ledger_reads_preconfirmed(c, r);
     struct dsdn_text t;
-    if (asks_for_proof(r) && ledger_waits_for_root(self, r)) return;
+    if (reads_preconfirmed ? ledger_waits_for_release(self, r) : asks_for_proof(r) && ledger_waits_for_root(self, r)) return;
     dsdn_text_init(&t, LEDGER_STAMP_MAX, 0);
     dsdn_text_open(&t, '{');
-    ledger_write_stamp(c, &t);
+    ledger_write_stamp_of(c, reads_preconfirmed ? ledger_preconfirmed_engine(c) : NULL, &t);
     dsdn_text_close(&t, '}');
     if (t.failed) {
         dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");

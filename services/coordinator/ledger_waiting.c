@@ -8,14 +8,19 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { WAIT, TIMEOUT, JOIN }; /* parameters of the route */
+enum { WAIT, TIMEOUT, JOIN, PRECONFIRM }; /* parameters of the route */
 enum { TIMEOUT_S = 60, TIMEOUT_MAX_S = 3600, HEARTBEAT_MS = 5000, TOKEN_LEN = 16, LINES_MAX = 64 << 20 };
 enum { WAITERS_MAX = 1 << 19, STEP_MS = 2, STEP_BYTES = 32 << 10, CLOCK_EVERY = 64, WAITERS_A_MS = 256 };
+enum { EARLY_MS = 1000 };
+
+enum goal { GOAL_PRECONFIRMED, GOAL_INCLUDED, GOAL_FINAL };
 
 struct waiter {
     struct transaction_terms terms;
-    uint64_t end_ms; /* of its timeout */
-    bool wants_final;
+    uint64_t end_ms;       /* of its timeout */
+    uint64_t early_end_ms; /* it is in the short list until then */
+    enum goal goal;
+    bool wants_preconfirmation; /* and has not got it */
 };
 
 /* A request, and then its response. */
@@ -30,13 +35,17 @@ struct waiting_request {
     struct intake_job *job;
     size_t judged_len; /* of the body, on a server that takes no transactions */
     uint64_t judged_cnt, timeout_ms;
-    bool wants_final, has_accepted;
+    enum goal goal;
+    bool wants_preconfirmation, has_accepted;
+
+    struct dsdn_buffer early; /* the short list of waiters */
 
     /* A pass has looked at the waiters below `at`, and has moved those that stay below `kept`. */
     struct dsdn_buffer waiters;
     size_t at, kept;
     bool pass_is_due;
-    uint64_t wake_ms; /* for the next timeout or heartbeat */
+    uint64_t wake_ms;   /* for the next timeout or heartbeat */
+    uint64_t passed_ms; /* when the last pass began */
 
     struct dsdn_text lines; /* of which `sent` bytes are */
     size_t sent;
@@ -52,6 +61,11 @@ static struct ledger_waiting *waiting_of(const struct waiting_request *s)
 static size_t waiter_cnt(const struct waiting_request *s)
 {
     return s->waiters.len / sizeof(struct waiter);
+}
+
+static size_t early_cnt(const struct waiting_request *s)
+{
+    return s->early.len / sizeof(struct waiter);
 }
 
 /* ---- lines ---- */
@@ -99,9 +113,9 @@ static bool write_answer(struct waiting_request *s, const struct waiter *w, enum
 {
     struct dsdn_text *t = &s->lines;
     const uint8_t *id = w->terms.id;
-    if (fate == FATE_FINAL || (fate == FATE_INCLUDED && !w->wants_final)) {
+    if (fate == FATE_FINAL || (fate == FATE_INCLUDED && w->goal != GOAL_FINAL)) {
         begin_line(t, id, fate == FATE_FINAL ? "final" : "included");
-        ledger_write_outcome(s->coordinator, t, row);
+        ledger_write_included(s->coordinator, t, row);
         end_line(t);
     } else if (fate == FATE_NEVER_NONCE_USED) {
         write_verdict(t, id, "never", "NONCE_USED",
@@ -116,6 +130,25 @@ static bool write_answer(struct waiting_request *s, const struct waiter *w, enum
         return false;
     }
     return true;
+}
+
+/* True: that was the waiter's last line. */
+static bool write_preconfirmation(struct waiting_request *s, struct waiter *w)
+{
+    struct dsdn_text *t = &s->lines;
+    struct dsdn_preconfirmation p;
+    if (!w->wants_preconfirmation || !ledger_preconfirmation(s->coordinator, w->terms.id, &p)) return false;
+    struct outcome_row row = {.sequence = p.terms.sequence, .bundle = p.entry.bundle};
+    row.rejected_cnt = dsdn_ledger_rejections(p.entry.outcomes, p.entry.outcome_cnt, &row.event);
+    if (row.rejected_cnt) row.outcome = p.entry.outcomes[row.event];
+    begin_line(t, w->terms.id, "preconfirmed");
+    ledger_write_outcome(s->coordinator, t, &row);
+    write_flag(t, "waits", w->goal != GOAL_PRECONFIRMED);
+    dsdn_text_key(t, "preconfirmation");
+    dsdn_preconfirmation_write(t, &p);
+    end_line(t);
+    w->wants_preconfirmation = false;
+    return w->goal == GOAL_PRECONFIRMED;
 }
 
 static void write_no_answer(struct waiting_request *s, const struct waiter *w, enum fate fate)
@@ -198,19 +231,20 @@ static bool is_abandoned(const struct coordinator *c, const struct waiter *w)
     const uint64_t now_ms = clock_time();
     struct dsdn_view bytes;
     const uint64_t until_ms = w->terms.valid_until;
+    if (ledger_preconfirm_holds(c, w->terms.id)) return false;
     if (until_ms && (now_ms > until_ms || dsdn_head(host_state(&c->host))->time_ms > until_ms))
         return false; /* a final batch will bring "never" */
     return !dsdn_pool_find(c->pool, w->terms.author, w->terms.nonce, now_ms, &bytes);
 }
 
 /* True: it has its last line. */
-static bool look_at(struct waiting_request *s, const struct outcomes_view *v, const struct waiter *w,
+static bool look_at(struct waiting_request *s, const struct outcomes_view *v, struct waiter *w,
                     uint64_t now_ms, bool takes_bundles)
 {
     struct outcome_row row;
     const enum fate fate = outcomes_fate(v, &w->terms, &row);
-    if (write_answer(s, w, fate, &row)) return true;
-    if (fate == FATE_OPEN && !takes_bundles)
+    if (write_answer(s, w, fate, &row) || write_preconfirmation(s, w)) return true;
+    if (fate == FATE_OPEN && !takes_bundles && !ledger_preconfirm_holds(s->coordinator, w->terms.id))
         write_refusal(&s->lines, w->terms.id, NULL, refusal_of_server(s->coordinator));
     else if (now_ms >= w->end_ms || (fate == FATE_OPEN && is_abandoned(s->coordinator, w)))
         write_no_answer(s, w, fate);
@@ -226,7 +260,7 @@ static bool continue_pass(struct waiting_request *s, const struct outcomes_view 
     const bool takes_bundles = serve_takes_bundles(s->coordinator);
     const uint64_t now_ms = clock_ticks();
     while (s->at < waiter_cnt(s)) {
-        const struct waiter *w = &waiters[s->at++];
+        struct waiter *w = &waiters[s->at++];
         if (!look_at(s, v, w, now_ms, takes_bundles)) {
             if (w->end_ms < s->wake_ms) s->wake_ms = w->end_ms;
             waiters[s->kept++] = *w;
@@ -240,28 +274,68 @@ static bool continue_pass(struct waiting_request *s, const struct outcomes_view 
     return true;
 }
 
+/* Whether the waiter needs the short list no longer.  With a view, it also asks whether the log has answered. */
+static bool leaves_early(const struct waiting_request *s, const struct outcomes_view *v, const struct waiter *w, uint64_t now_ms)
+{
+    struct outcome_row row;
+    return now_ms >= w->early_end_ms || now_ms >= w->end_ms || ledger_preconfirmation(s->coordinator, w->terms.id, NULL) ||
+           (v && outcomes_fate(v, &w->terms, &row) != FATE_OPEN);
+}
+
+/* Those who leave the short list without a last line go behind the place of the pass, which looks at them next. */
+static void pass_early(struct waiting_request *s, const struct outcomes_view *v)
+{
+    struct waiter *early = (void *)s->early.bytes;
+    const uint64_t now_ms = clock_ticks();
+    size_t kept = 0;
+    for (size_t i = 0; i < early_cnt(s); i++) {
+        struct waiter *w = &early[i];
+        if (!leaves_early(s, v, w, now_ms)) {
+            early[kept++] = *w;
+        } else if (s->lines.len < STEP_BYTES && write_preconfirmation(s, w)) {
+            waiting_of(s)->waiter_cnt--;
+        } else if (dsdn_buffer_add(&s->waiters, (const uint8_t *)w, sizeof *w, NULL)) {
+            write_no_answer(s, w, FATE_OPEN);
+            waiting_of(s)->waiter_cnt--;
+        }
+    }
+    s->early.len = kept * sizeof *early;
+}
+
 /* Timeouts of many waiters are gathered, so that the passes take a small part of the time. */
+static uint64_t next_pass_ms(const struct waiting_request *s)
+{
+    const uint64_t least_ms = s->passed_ms + waiter_cnt(s) / WAITERS_A_MS;
+    return s->wake_ms > least_ms ? s->wake_ms : least_ms;
+}
+
 static void sleep_until_due(struct waiting_request *s)
 {
-    const uint64_t now_ms = clock_ticks(), least_ms = waiter_cnt(s) / WAITERS_A_MS;
-    dsdn_request_after(s->request, s->wake_ms > now_ms + least_ms ? s->wake_ms - now_ms : least_ms, wake);
+    const struct waiter *oldest = (const void *)s->early.bytes;
+    const uint64_t now_ms = clock_ticks();
+    uint64_t due_ms = next_pass_ms(s);
+    if (early_cnt(s) && oldest->early_end_ms < due_ms) due_ms = oldest->early_end_ms;
+    dsdn_request_after(s->request, due_ms > now_ms ? due_ms - now_ms : 0, dsdn_request_more);
 }
 
 static void make_lines(struct waiting_request *s)
 {
     const struct outcomes_view v = outcomes_view(s->coordinator->ledger->outcomes);
+    s->pass_is_due |= clock_ticks() >= next_pass_ms(s);
     const bool begins_pass = s->pass_is_due && s->at == waiter_cnt(s) && s->at == s->kept;
     if (begins_pass) {
         s->pass_is_due = false;
         s->at = s->kept = 0;
-        s->wake_ms = clock_ticks() + HEARTBEAT_MS;
+        s->passed_ms = clock_ticks();
+        s->wake_ms = s->passed_ms + HEARTBEAT_MS;
     }
     if (begins_pass || s->told_next != dsdn_head(v.state)->sequence || s->told_final != v.final) {
         begin_stamp(s, &s->lines, "state", &v);
         end_line(&s->lines);
     }
+    pass_early(s, begins_pass ? &v : NULL);
     const bool is_over = continue_pass(s, &v);
-    if (is_over && !waiter_cnt(s)) {
+    if (is_over && !waiter_cnt(s) && !early_cnt(s)) {
         dsdn_text_format(&s->lines, "{\"type\":\"end\"}\n");
         s->has_ended = true;
         close_response(s);
@@ -310,6 +384,12 @@ void ledger_waiting_turn(struct coordinator *c)
     for (const struct waiting_request *s = all->open; s; s = s->next) wake(s->request);
 }
 
+void ledger_waiting_preconfirmed(struct coordinator *c)
+{
+    for (const struct waiting_request *s = c->ledger->waiting.open; s; s = s->next)
+        if (early_cnt(s)) dsdn_request_more(s->request);
+}
+
 /* ---- judging the request ---- */
 
 /* Transactions that the pool has refused cost nothing to make, so they get only half of the room. */
@@ -317,32 +397,37 @@ static bool add_waiter(struct waiting_request *s, const struct waiter *w, bool i
 {
     struct ledger_waiting *all = waiting_of(s);
     if (!s->timeout_ms || all->waiter_cnt >= (is_in_pool ? WAITERS_MAX : WAITERS_MAX / 2)) return false;
-    if (dsdn_buffer_add(&s->waiters, (const uint8_t *)w, sizeof *w, NULL)) return false;
+    const bool is_early = w->wants_preconfirmation && is_in_pool && ledger_journal(s->coordinator);
+    if (dsdn_buffer_add(is_early ? &s->early : &s->waiters, (const uint8_t *)w, sizeof *w, NULL)) return false;
     all->waiter_cnt++;
     return true;
 }
 
-/* Whatever the pool says, an answer from the log comes first.  `refusal` is NULL if the pool has the
- * transaction. */
+/* Whatever the pool says, an answer from the log comes first, and then a preconfirmation.  `refusal` is NULL
+ * if the pool has the transaction. */
 static void judge(struct waiting_request *s, const struct dsdn_bundle *bundle, const uint8_t id[32],
                   struct refusal *refusal)
 {
     const struct outcomes_view v = outcomes_view(s->coordinator->ledger->outcomes);
     struct waiter w = {.terms = {.nonce = bundle->nonce, .valid_until = bundle->valid_until},
                        .end_ms = clock_ticks() + s->timeout_ms,
-                       .wants_final = s->wants_final};
+                       .early_end_ms = clock_ticks() + EARLY_MS,
+                       .goal = s->goal,
+                       .wants_preconfirmation = s->wants_preconfirmation};
     struct outcome_row row;
     memcpy(w.terms.id, id, 32);
     memcpy(w.terms.author, bundle->author, 32);
     const enum fate fate = outcomes_fate(&v, &w.terms, &row);
     if (write_answer(s, &w, fate, &row)) return;
+    if (ledger_preconfirm_holds(s->coordinator, id)) refusal = NULL;
     if (refusal && fate == FATE_DISPLACED)
         *refusal = (struct refusal){"NONCE_USED", dsdn_pool_answer_text(DSDN_POOL_NONCE_USED), true};
     if (refusal && (fate == FATE_OPEN || fate == FATE_DISPLACED)) {
         write_refusal(&s->lines, id, &s->judged_cnt, *refusal);
         if (!refusal->waits) return;
     }
-    if (!add_waiter(s, &w, !refusal)) write_no_answer(s, &w, fate);
+    if (add_waiter(s, &w, !refusal) || (s->lines.len < LINES_MAX / 2 && write_preconfirmation(s, &w))) return;
+    write_no_answer(s, &w, fate);
 }
 
 static void on_judged(void *self, struct dsdn_view bytes, const uint8_t id[32], enum dsdn_pool_answer answer,
@@ -368,7 +453,7 @@ static bool has_outcome(void *self, const uint8_t id[32])
     const struct waiting_request *s = self;
     const struct outcomes_view v = outcomes_view(s->coordinator->ledger->outcomes);
     struct outcome_row row;
-    return outcomes_find(&v, id, &row);
+    return ledger_preconfirm_holds(s->coordinator, id) || outcomes_find(&v, id, &row);
 }
 
 static struct waiting_request *find_open(const struct waiting_request *s)
@@ -382,9 +467,12 @@ static struct waiting_request *find_open(const struct waiting_request *s)
 /* They are behind the place of the pass, so the response looks at them next. */
 static bool hand_over(struct waiting_request *s, struct waiting_request *open)
 {
-    if (s->waiters.len && dsdn_buffer_add(&open->waiters, s->waiters.bytes, s->waiters.len, NULL))
+    if (dsdn_buffer_reserve(&open->early, open->early.len + s->early.len, NULL) ||
+        dsdn_buffer_add(&open->waiters, s->waiters.bytes, s->waiters.len, NULL))
         return false;
+    (void)dsdn_buffer_add(&open->early, s->early.bytes, s->early.len, NULL); /* there is room */
     dsdn_buffer_free(&s->waiters);
+    dsdn_buffer_free(&s->early);
     dsdn_request_more(open->request);
     return true;
 }
@@ -393,11 +481,13 @@ static bool hand_over(struct waiting_request *s, struct waiting_request *open)
 static void stay_open(struct waiting_request *s)
 {
     uint8_t random[TOKEN_LEN];
-    struct waiter *waiters = (void *)s->waiters.bytes;
+    struct waiter *waiters = (void *)s->waiters.bytes, *early = (void *)s->early.bytes;
     randombytes_buf(random, sizeof random);
     dsdn_hex_encode(random, sizeof random, s->token);
-    if (waiting_of(s)->open_cnt >= dsdn_server_stats(s->request->server).connections_max / 4)
+    if (waiting_of(s)->open_cnt >= dsdn_server_stats(s->request->server).connections_max / 4) {
         for (size_t i = 0; i < waiter_cnt(s); i++) waiters[i].end_ms = 0;
+        for (size_t i = 0; i < early_cnt(s); i++) early[i].end_ms = 0;
+    }
     s->wake_ms = clock_ticks() + HEARTBEAT_MS;
     open_response(s);
 }
@@ -413,6 +503,7 @@ static void respond(struct waiting_request *s)
 {
     const struct outcomes_view v = outcomes_view(s->coordinator->ledger->outcomes);
     struct waiting_request *open = find_open(s);
+    pass_early(s, NULL);
     struct dsdn_text first = s->lines;
     const bool joined = open && hand_over(s, open);
     if (!joined) stay_open(s);
@@ -479,9 +570,10 @@ static void on_gone(struct dsdn_request *r)
     struct waiting_request *s = r->state;
     if (s->job) intake_cancel(s->job);
     close_response(s);
-    assert(waiting_of(s)->waiter_cnt >= waiter_cnt(s));
-    waiting_of(s)->waiter_cnt -= waiter_cnt(s);
+    assert(waiting_of(s)->waiter_cnt >= waiter_cnt(s) + early_cnt(s));
+    waiting_of(s)->waiter_cnt -= waiter_cnt(s) + early_cnt(s);
     dsdn_buffer_free(&s->waiters);
+    dsdn_buffer_free(&s->early);
     dsdn_text_free(&s->lines);
     free(s);
 }
@@ -490,9 +582,10 @@ static const char *read_parameters(const struct dsdn_request *r, struct waiting_
 {
     const char *wait = r->values[WAIT].given ? r->values[WAIT].text : "included";
     const uint64_t timeout_s = r->values[TIMEOUT].given ? r->values[TIMEOUT].number : TIMEOUT_S;
-    s->wants_final = strcmp(wait, "final") == 0;
+    s->goal = strcmp(wait, "final") == 0 ? GOAL_FINAL : strcmp(wait, "preconfirmed") == 0 ? GOAL_PRECONFIRMED : GOAL_INCLUDED;
+    s->wants_preconfirmation |= s->goal == GOAL_PRECONFIRMED;
     s->timeout_ms = 1000 * timeout_s;
-    if (!s->wants_final && strcmp(wait, "included") != 0) return "wait must be included or final";
+    if (s->goal == GOAL_INCLUDED && strcmp(wait, "included") != 0) return "wait must be preconfirmed, included or final";
     return timeout_s > TIMEOUT_MAX_S ? "timeout must be 0 to 3600 seconds" : NULL;
 }
 
@@ -504,6 +597,7 @@ void ledger_serve_transactions(void *self, struct dsdn_request *r)
     if (!s) return;
     *s = (struct waiting_request){.coordinator = c, .request = r};
     dsdn_text_init(&s->lines, LINES_MAX, 0);
+    if (!ledger_read_flag(r, PRECONFIRM, &s->wants_preconfirmation)) return;
     const char *mistake = read_parameters(r, s);
     if (mistake) {
         dsdn_answer_error(r, 400, "PARAMETER", mistake);

@@ -8,7 +8,10 @@
  *
  * A response goes through its waiters whenever the log has moved, and makes the lines only as fast as the
  * client reads them.  So a slow client costs no more than its waiters, and one with many waiters does not
- * hold up the others. */
+ * hold up the others.
+ *
+ * Preconfirmations come a thousand times a second, which is too often for that.  So a waiter that wants one
+ * spends its first second in a short list of its own, and only that list is read after each release. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_WAITING_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_WAITING_H
 
@@ -31,5 +34,7 @@ struct ledger_waiting {
 
 void ledger_serve_transactions(void *self, struct dsdn_request *r);
 void ledger_waiting_turn(struct coordinator *c);
+/* More preconfirmations have been released. */
+void ledger_waiting_preconfirmed(struct coordinator *c);
 
 #endif

@@ -2,6 +2,7 @@
 #include "services/coordinator/absence.h"
 #include "services/coordinator/ledger_pool.h"
 #include "services/coordinator/ledger_alerts.h"
+#include "services/coordinator/ledger_preconfirm.h"
 #include "services/coordinator/node_health.h"
 #include "services/coordinator/outlook.h"
 
@@ -125,6 +126,7 @@ void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t)
     put_pool(c, t);
     if (c->ledger) ledger_pool_metrics(c, t);
     put_publisher(c, t);
+    if (c->ledger) ledger_preconfirm_metrics(c, t);
     if (!c->ledger) put_fallback(c, t);
     put_node(c, t);
     if (!c->ledger) node_health_metrics(c, t);

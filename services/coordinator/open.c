@@ -158,8 +158,9 @@ static int open_publisher(struct coordinator *c, struct dsdn_error *error)
         .self = c,
     };
     rc = dsdn_publisher_new(&publisher, &c->publisher, error);
-    if (!rc && c->ledger) dsdn_publisher_set_ledger(c->publisher, &ledger_hooks);
-    return rc;
+    if (rc || !c->ledger) return rc;
+    dsdn_publisher_set_ledger(c->publisher, &ledger_hooks);
+    return ledger_preconfirm_open(c, error);
 }
 
 /* What an earlier process was posting when it ended may have been included, or may yet be. */
@@ -248,6 +249,7 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_USAGE, "--standby and --take-over are for a ledger; a storage network has `dsdn-coordinator rotate-key`");
     if (!rc && !c->ledger && (o->priority_keys.len || o->batch_fuel || o->has_daily_cost))
         rc = dsdn_fail(error, DSDN_E_USAGE, "--priority-key, --batch-fuel and --daily-cost are for a ledger; a storage network has fees");
+    if (!rc && !c->ledger && o->preconfirm_alone) rc = dsdn_fail(error, DSDN_E_USAGE, "--preconfirm-alone is for a ledger");
     if (!rc && c->ledger) rc = ledger_changes_open(c, error);
     if (!rc) rc = validating_attach(c, error);
     if (!rc) rc = committee_add_peers(c, error);

@@ -193,5 +193,5 @@ bool publish_done(const struct coordinator *c)
     struct dsdn_pool_stats pool;
     dsdn_publisher_status(c->publisher, &status);
     dsdn_pool_stats(c->pool, &pool);
-    return c->host.has_state && !pool.waiting && !status.flight && !status.posting;
+    return c->host.has_state && !pool.waiting && !status.flight && !status.is_open && !status.posting;
 }

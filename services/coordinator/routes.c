@@ -43,6 +43,8 @@ static const struct page_input events_inputs[] = {{"Last-Event-ID", "header", NU
     "refused:integer trouble:string|null} " \
     "pool:{waiting:integer waiting_bytes:integer taken:integer settled:integer expired:integer tx_confirmed:integer " \
     "tx_failed:integer tx_dropped:integer answers:" SHAPE_FIGURES "} " \
+    "preconfirmations:{reason:string|null open:integer oldest_age_ms:integer oldest_by_height:integer given:integer kept:integer " \
+    "lapsed:integer}? " \
     "publisher:object fees:object? fallback:object? committee:object? validator:object? node:object"
 
 #define FALLBACK_STATUS \
@@ -215,11 +217,14 @@ const struct dsdn_route *serve_routes(struct openapi *openapi, bool api, bool mo
 
 /* ---- a user's catalogue ---- */
 
-#define STAMP     "genesis:hex cursor:string next:integer final:integer height:integer now_ms:integer api:integer stale:string|null"
+#define STAMP     "genesis:hex cursor:string next:integer final:integer height:integer now_ms:integer api:integer " \
+                  "preconfirmed:{sequence:integer bundles:integer}|null no_preconfirmations:string|null stale:string|null"
 #define ROW_ENTRY "table:string key:string row:object|null proof:string?"
 #define SELECTION {"index", "query", NULL}, {"prefix", "query", NULL}, {"from", "query", NULL}, {"to", "query", NULL}
 
-static const struct page_input rows_inputs[] = {SELECTION, {NULL, NULL, NULL}};
+static const struct page_input schema_inputs[] = {SELECTION, {NULL, NULL, NULL}};
+static const struct page_input row_inputs[] = {{"state", "query", NULL}, {NULL, NULL, NULL}};
+static const struct page_input rows_inputs[] = {SELECTION, {"state", "query", NULL}, {NULL, NULL, NULL}};
 static const struct page_input changes_inputs[] = {{"Last-Event-ID", "header", NULL}, SELECTION, {NULL, NULL, NULL}};
 
 static const struct page ledger_pages[] = {
@@ -229,9 +234,10 @@ static const struct page ledger_pages[] = {
      PAGE_JSON("{rules:integer webassembly:string}")},
     {{GET("/schema", ledger_serve_schema)}, "getLedgerSchema", "The events, tables and codes of the rules in force",
      PAGE_JSON("{" STAMP " catalogue:string rules:integer events:[object] atomic:object|null tables:[object] codes:[object]}"),
-     .inputs = rows_inputs}, /* clients send their selection along, to find a server that can answer it */
+     .inputs = schema_inputs}, /* clients send their selection along, to find a server that can answer it */
     {{GET("/row/{table}", ledger_serve_row), .params = {{"table", DSDN_PARAM_TEXT}, {"key", DSDN_PARAM_TEXT}, {"proof", DSDN_PARAM_TEXT}}},
-     "getLedgerRow", "The row with a key, or null; with proof=true also its proof", PAGE_JSON("{" STAMP " root:hex? " ROW_ENTRY "}")},
+     "getLedgerRow", "The row with a key, or null; with proof=true also its proof", PAGE_JSON("{" STAMP " root:hex? " ROW_ENTRY "}"),
+     .inputs = row_inputs},
     {{GET("/rows/{table}", ledger_serve_rows),
       .params = {{"table", DSDN_PARAM_TEXT}, {"after", DSDN_PARAM_TEXT}, {"proof", DSDN_PARAM_TEXT}, {"limit", DSDN_PARAM_U64}}},
      "getLedgerRows", "A page of a table, in the order of its keys or of an index",
@@ -246,12 +252,13 @@ static const struct page ledger_pages[] = {
      "getProofs", "The proofs of Celestia's heights from that one on, for audits", PAGE_OF(BINARY)},
     {{GET("/{file}", ledger_serve_days), NAME("file"), ALWAYS, .applies = ledger_asks_for_days}, .id = NULL},
     {{.method = "POST", .path = "/transactions", .answer = ledger_serve_transactions, .body_max = SERVE_BODY_MAX,
-      .params = {{"wait", DSDN_PARAM_TEXT}, {"timeout", DSDN_PARAM_U64}, {"join", DSDN_PARAM_TEXT}}},
+      .params = {{"wait", DSDN_PARAM_TEXT}, {"timeout", DSDN_PARAM_U64}, {"join", DSDN_PARAM_TEXT}, {"preconfirm", DSDN_PARAM_TEXT}}},
      "postLedgerTransactions", "Submits signed transactions, and waits for the outcome of each or for the proof that it has none; one JSON object a line",
      PAGE_OF("application/x-ndjson")},
     {{GET("/transaction/{id}", ledger_serve_transaction), KEY("id")},
      "getLedgerTransaction", "The position of a transaction, and its first rejected event",
-     PAGE_JSON("{" STAMP " state:string sequence:integer bundle:integer rejected_events:integer event:integer? code:string? message:string?}")}};
+     PAGE_JSON("{" STAMP " state:string sequence:integer bundle:integer rejected_events:integer event:integer? code:string? message:string? "
+               "included_height:integer|null}")}};
 
 static bool serves_any_catalogue(const struct page *page)
 {

@@ -6,7 +6,6 @@
 #include "services/coordinator/ledger.h"
 #include "services/coordinator/node_health.h"
 #include "services/coordinator/outlook.h"
-#include "sinks/publish/pool_ledger.h"
 #include "views/explorer/http.h"
 
 #include <stdlib.h>
@@ -126,7 +125,7 @@ void serve_nonce(void *self, struct dsdn_request *r)
     const struct dsdn_state *state = host_state(self);
     uint32_t row = dsdn_sys_nonce_find(state, r->values[0].id);
     const uint64_t nonce = row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(state, row)->highest;
-    const uint64_t pooled = c->ledger ? dsdn_pool_highest_nonce(c->pool, r->values[0].id) : 0;
+    const uint64_t pooled = c->ledger ? ledger_pending_nonce(c, r->values[0].id) : 0;
     struct dsdn_text t;
     dsdn_text_init(&t, 1 << 10, 0);
     dsdn_text_format(&t, "{\"nonce\":%llu", (unsigned long long)nonce);

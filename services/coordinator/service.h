@@ -34,6 +34,8 @@ struct coordinator_options {
     const uint8_t *standby; /* the public key to announce; zero: withdraw it; NULL: leave it as it is */
     uint64_t take_over;     /* the epoch that this standby may begin; 0: none */
 
+    bool preconfirm_alone; /* ledger_preconfirm.h: also while the log names no standby */
+
     /* A ledger's pool (ledger_pool.h) */
     struct dsdn_view priority_keys; /* 32 bytes each, all different */
     uint64_t batch_fuel;

@@ -4,6 +4,7 @@
 #include "log/text/paths.h"
 #include "roles/chain/queries.h"
 #include "roles/gas/queries.h"
+#include "services/coordinator/ledger_preconfirm.h"
 
 static void status_follow(const struct coordinator *c, struct dsdn_text *t)
 {
@@ -153,7 +154,9 @@ void coordinator_status(const struct coordinator *c, struct dsdn_text *t)
     status_follow(c, t);
     status_pool(c, t);
     status_publisher(c, t);
-    if (!c->ledger) {
+    if (c->ledger) {
+        ledger_preconfirm_status(c, t);
+    } else {
         status_fees(c, t);
         status_fallback(c, t);
     }

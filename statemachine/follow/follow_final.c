@@ -291,3 +291,21 @@ int dsdn_follow_resume_at(struct dsdn_follow *f, struct saved_point *p, struct d
     if (!rc) rc = dsdn_follow_begin_choosing(f, error);
     return rc ? rc : resume_batches(f, p, error);
 }
+
+/* A place goes to the index when its batch is settled. */
+uint64_t dsdn_follow_included_height(struct dsdn_follow *f, uint64_t sequence)
+{
+    struct dsdn_index *index = dsdn_store_index(f->store);
+    struct dsdn_da_reference place;
+    struct dsdn_position position;
+    size_t cnt = 0;
+    if (index && !dsdn_index_references(index, sequence, &place, 1, &cnt, NULL) && cnt)
+        return place.source == DSDN_SOURCE_PRIMARY ? place.height : 0;
+    if (dsdn_store_position(f->store, sequence, &position, NULL)) return 0;
+    uint64_t height = 0;
+    for (size_t i = f->seen_end; i > f->seen_first && f->seen[i - 1].sequence >= sequence; i--) {
+        const struct follow_seen *seen = &f->seen[i - 1];
+        if (dsdn_equal32(seen->hash, position.hash) && (!height || seen->place.height < height)) height = seen->place.height;
+    }
+    return height;
+}
