@@ -1,9 +1,10 @@
 // Uses the web client of the template ledger-rust in Chromium, and then checks its ledger in a capsule and in the verifier's page.
-// The current directory has index.html and the sequencer's `data`.
+// The current directory has index.html, the sequencer's `data`, and the tokens of its dsdn-devnet.
 //
-//     node ledger_page.js DIST
+//     node ledger_page.js DIST DEVNET_URL
 'use strict';
 const assert = require('node:assert/strict');
+const {readFileSync} = require('node:fs');
 const path = require('node:path');
 const {execFileSync} = require('node:child_process');
 const puppeteer = require('puppeteer-core');
@@ -17,13 +18,23 @@ async function shows(page, selector, text) {
     .catch(async () => assert.fail(`no "${text}" in: ${await page.$eval('body', (body) => body.innerText)}`));
 }
 
+async function devnet(method, parameter) {
+  const headers = {'Authorization': `Bearer ${readFileSync('token.admin', 'utf8').trim()}`, 'Content-Type': 'application/json'};
+  const body = JSON.stringify({jsonrpc: '2.0', id: 1, method: `devnet.${method}`, params: [parameter]});
+  assert.equal((await (await fetch(process.argv[3], {method: 'POST', headers, body})).json()).error, undefined);
+}
+
 async function client(page) {
   await open(page, 'index.html');
   await shows(page, 'output', 'Connected.');
   await page.type('[name=seat]', '12');
+  await devnet('Fault', {kind: 'status', method: 'blob.Submit', value: 503});
   await page.click('[value=TicketIssued]');
-  await shows(page, 'ul', 'Seat 12');
-  await shows(page, 'output', 'Done.');
+  await shows(page, 'ul', 'Seat 12 (preconfirmed)');
+  await shows(page, 'output', 'Seat 12: preconfirmed.');
+  await devnet('Clear', 0);
+  await shows(page, 'ul', 'Seat 12 (✓ on Celestia)');
+  await shows(page, 'output', 'Seat 12: on Celestia.');
 
   await open(page, 'index.html'); // the key stays
   await shows(page, 'ul', 'Seat 12');
@@ -31,7 +42,7 @@ async function client(page) {
   await page.type('[name=to]', 'ab'.repeat(32));
   await page.click('[value=TicketGiven]');
   await page.waitForSelector('ul:empty'); // nor does it list anybody else's
-  await shows(page, 'output', 'Done.');
+  await shows(page, 'output', 'Seat 12: on Celestia.');
   await page.click('[value=TicketGiven]');
   await shows(page, 'output', 'NOT_AUTHORISED');
 }

@@ -19,15 +19,13 @@ succeeds bash "$tests_folder/e2e/test_tutorials.sh" usr/bin "$work/usr/share/doc
 can_run "the web client" browser usr/share/dsdn/verifier/verifier.html || exit $failed
 ends 0 dsdn init --template ledger-rust tickets
 succeeds rust_module rules.wasm <tickets/src/lib.rs
-dsdn-devnet --listen 127.0.0.1:0 --blocks every=200 --token-file token >devnet 2>devnet.log &
-pids+=($!)
-wait_line devnet
-port=$(free_port) da="celestia:$(text url devnet)?namespace=$(printf %038d 0)7469636b657473303031"
-options=(--catalogue rules.wasm --key sequencer.key --da "$da" --token-file token.write)
-ends 0 dsdn-coordinator init "${options[@]}" --network tickets -o genesis.json
-dsdn-coordinator "${options[@]}" --genesis genesis.json --data data --listen "127.0.0.1:$port" --delay 50 --poll 100 &>sequencer.log &
-pids+=($!)
-until_says "ready at height" sequencer.log
-sed "s/:26659/:$port/" tickets/index.html >index.html
-node "$tests_folder/browser/ledger_page.js" usr/share/dsdn/verifier || fail "the pages in Chromium"
+# The last commands of the project's README, on other ports and with faster blocks
+devnet=$(free_port) port=$(free_port)
+adapt() { sed -e "s/:26658/:$devnet/; s/:26659/:$port/; s/every=3000/every=200/" "$@"; }
+eval "$(adapt -n -e '/^dsdn-devnet/,/^```/{/^```/!p}' tickets/README.md)" >out 2>&1
+mapfile -t pids < <(jobs -p)
+gives_preconfirmations() { fetch "http://127.0.0.1:$port/ledger" >page && file_has '"no_preconfirmations":null' page; }
+await gives_preconfirmations || fail "the README's sequencer gives no preconfirmations: $(cat out page sequencer.log)"
+adapt tickets/index.html >index.html
+node "$tests_folder/browser/ledger_page.js" usr/share/dsdn/verifier "http://127.0.0.1:$devnet" || fail "the pages in Chromium"
 exit $failed
