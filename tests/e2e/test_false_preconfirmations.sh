@@ -1,11 +1,11 @@
 #!/bin/bash
 # A sequencer reorders, drops, inserts and misreports transactions, openly and under every excuse.  dsdn-replay, the verifier in Node and its page
-# report each of these preconfirmations as broken or lapsed, accuse no other, and call none kept without proof.
+# report each of these preconfirmations as broken or lapsed, accuse no other, and call none kept without proof.  Then a real sequencer breaks one.
 # Usage: test_false_preconfirmations.sh BIN; DSDN_SEED chooses the transactions and the victims.
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
-needs wasi jq
+needs wasi jq python3
 # shellcheck source=tests/e2e/notes/rig.sh
 . "$(dirname "$0")/notes/rig.sh" "$1"
 dist=$(realpath -m "$bin/../verifier/dist") seed=${DSDN_SEED:-1}
@@ -127,4 +127,42 @@ fi
 if can_run "the page" browser "$dist/verifier.html"; then
     succeeds node "$tests_folder/browser/verifier_preconfirmations.js" "$dist"
 fi
+
+# ---- a real sequencer forgets an open batch, because it is restored from an old copy
+mkdir real && cd real || exit 1
+start_alone() { # DELAY
+    start a --preconfirm-alone --idle 3600000 --delay "$1"
+    until_answers a ledger '"no_preconfirmations":null'
+}
+preconfirmation() { # WHEN: prints that of a new transaction, at once or when it is on Celestia
+    timeout "$patience" python3 -c 'import json, sys, dsdn.ledger as l
+ledger = l.connect(sys.argv[1])
+sent = ledger.send(l.Key.generate(), {"type": "Written", "payload": {"topic": "a", "number": 0, "add": 1}}, wait="preconfirmed")
+if sys.argv[2] == "included":
+    ledger.confirm(sent.preconfirmation)
+print(json.dumps(sent.preconfirmation))' "${address[a]}" "$1" || fail "no preconfirmation"
+}
+has_results() { # RESULTS COMMAND...
+    "${@:2}" --genesis genesis.json --preconfirmation all.json --json >out 2>err
+    [ "$(jq -r '[.preconfirmations.items[].result] | join(" ")' out)" = "$1" ]
+}
+gives() { await has_results "$@" || fail "${*:2} does not give $1: $(jq -c .preconfirmations out)"; } # a server's proofs lag behind its log
+catalogue=../v1.wasm
+start_devnet --blocks submit --first-blocks 3
+found_ledger
+start_alone 20
+preconfirmation included >all.json
+stop a
+cp -r a old
+start_alone 3600000
+preconfirmation early >>all.json
+gives "kept pending" dsdn-replay --verify "${address[a]}"
+stop a -KILL
+rm -r a && mv old a
+start_alone 20
+preconfirmation included >>all.json
+gives "kept broken kept" dsdn-replay --verify "${address[a]}"
+gives "kept broken kept" dsdn-replay --verify a
+gives "kept broken kept" dsdn-replay --verify "$da" --token-file token.read
+if can_run "a ledger's URL in Node" node "$dist/verify.js"; then gives "kept broken kept" node "$dist/verify.js" "${address[a]}"; fi
 exit $failed
