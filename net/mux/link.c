@@ -310,6 +310,11 @@ struct mux_stream *mux_link_open(struct mux_link *l, uint8_t kind, const void *h
     return l->mux ? mux_open(l->mux, kind, head, head_len) : NULL;
 }
 
+void mux_link_flush(struct mux_link *l)
+{
+    if (l->mux && l->fd >= 0) flush(l);
+}
+
 const struct connection_remote *mux_link_remote(const struct mux_link *l)
 {
     return l->has_remote ? &l->remote : NULL;

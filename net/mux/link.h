@@ -44,6 +44,8 @@ void mux_link_close(struct mux_link *l);
 
 /* mux_link_open is mux_open, and works while the link is still connecting.  NULL also when the link has ended. */
 struct mux_stream *mux_link_open(struct mux_link *l, uint8_t kind, const void *head, size_t head_len);
+/* mux_link_flush sends what it can at once, for an owner that is about to block.  It may call `ended`.  Not from a callback of the link. */
+void mux_link_flush(struct mux_link *l);
 /* The other end, with the key that it proved.  NULL: there is no connection. */
 const struct connection_remote *mux_link_remote(const struct mux_link *l);
 /* NULL, or why it has ended. */

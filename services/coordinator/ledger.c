@@ -78,6 +78,8 @@ void ledger_detach(struct coordinator *c)
 void ledger_close(struct coordinator *c)
 {
     if (!c->ledger) return;
+    ledger_standby_close(&c->ledger->standby);
+    ledger_takeover_close(&c->ledger->takeover);
     ledger_forget_orders(c->ledger);
     ledger_preconfirm_close(&c->ledger->preconfirm);
     ledger_alerts_close(&c->ledger->alerts);
@@ -184,6 +186,7 @@ void ledger_applied(void *self, const struct dsdn_engine *e, const struct dsdn_p
     ledger_changes_add(c, e, batch); /* requests may be served from here on */
     if (c->pool) dsdn_pool_applied(c->pool, e, batch);
     ledger_keys_note(c, dsdn_engine_state(e));
+    ledger_takeover_applied(c, batch->batch.header.sequence);
     (void)ledger_alerts_batch(c, e, batch, &l->failure);
 }
 
@@ -207,6 +210,7 @@ int ledger_tick(void *self, struct dsdn_error *error)
     if (!rc) rc = ledger_alerts_turn(c, error);
     if (!rc) rc = outage_turn(c, error);
     if (!rc) rc = ledger_keys_turn(c, error);
+    if (!rc) rc = ledger_takeover_turn(c, error);
     if (!rc) rc = ledger_pool_turn(c, error);
     if (!rc) rc = ledger_preconfirm_tick(c, error);
     if (!rc) rc = save_progress(c, error);
@@ -218,6 +222,7 @@ int ledger_tick(void *self, struct dsdn_error *error)
     rival_turn(c);
     fitness_turn(c);
     rc = publish_turn(c, error);
+    if (!rc) ledger_standby_turn(c);
     if (!rc) ledger_meanwhile_turn(c);
     return rc;
 }

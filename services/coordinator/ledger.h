@@ -14,6 +14,8 @@
 #include "services/coordinator/ledger_preconfirm.h"
 #include "services/coordinator/ledger_proofs.h"
 #include "services/coordinator/ledger_stamp.h"
+#include "services/coordinator/ledger_standby.h"
+#include "services/coordinator/ledger_takeover.h"
 #include "services/coordinator/ledger_waiting.h"
 #include "services/coordinator/outcomes.h"
 #include "services/coordinator/selection.h"
@@ -26,6 +28,8 @@ struct ledger {
     struct ledger_waiting waiting;
     struct ledger_alerts alerts;
     struct ledger_keys keys;
+    struct ledger_standby standby;
+    struct ledger_takeover takeover;
     struct ledger_pool pool;
     struct ledger_preconfirm preconfirm;
     struct ledger_meanwhile meanwhile;

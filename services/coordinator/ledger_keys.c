@@ -24,13 +24,13 @@ static bool has_its_turn(const struct coordinator *c)
 {
     switch (role_in(c, head_of(c))) {
     case LEDGER_SEQUENCER: return clock_ticks() >= c->ledger->keys.pause_end_ms;
-    case LEDGER_STANDBY: return c->options->take_over == head_of(c)->next_epoch;
+    case LEDGER_STANDBY: return c->ledger->takeover.epoch == head_of(c)->next_epoch;
     default: return false;
     }
 }
 
 /* Whoever names an outdated module may think that it is in force. */
-static int check_module(const struct coordinator *c, struct dsdn_error *error)
+int ledger_keys_check_module(const struct coordinator *c, struct dsdn_error *error)
 {
     struct dsdn_rules_record newer = {.number = DSDN_RULES_NUMBER(c->catalogue->version)};
     const bool has_newer = dsdn_rules_next(host_state(&c->host), &newer);
@@ -44,7 +44,7 @@ static int check_module(const struct coordinator *c, struct dsdn_error *error)
 
 bool ledger_keys_may_sign(const void *coordinator)
 {
-    return has_its_turn(coordinator) && !check_module(coordinator, NULL);
+    return has_its_turn(coordinator) && !ledger_keys_check_module(coordinator, NULL);
 }
 
 /* ---- announcing ---- */
@@ -110,9 +110,7 @@ static void tell_sequencer(const struct coordinator *c, const struct dsdn_sys_ro
 static void tell_standby(const struct coordinator *c, const struct dsdn_sys_row_head *head)
 {
     const uint64_t asked = c->options->take_over;
-    if (asked == head->next_epoch)
-        dsdn_line(c->lines, DSDN_INFO, "sequencer", "taking over as the sequencer of epoch %" PRIu64, asked);
-    else
+    if (asked != head->next_epoch)
         dsdn_line(c->lines, asked ? DSDN_WARN : DSDN_INFO, "sequencer",
                   "this key is the standby, and signs nothing%s; to replace the sequencer, restart with "
                   "--take-over %" PRIu64,
@@ -148,7 +146,8 @@ static int check_role(const struct coordinator *c, enum ledger_role role, struct
     const struct dsdn_sys_row_head *head = head_of(c);
     if (role == LEDGER_FOLLOWER && k->was_sequencer) return fail_replaced(c, head, error);
     if (role != LEDGER_SEQUENCER) return DSDN_OK;
-    if (k->role != LEDGER_ROLE_UNKNOWN && k->role != role && c->options->take_over != head->authority_epoch)
+    if (k->role != LEDGER_ROLE_UNKNOWN && k->role != role && c->options->take_over != head->authority_epoch &&
+        ledger_takeover_stance(c, head->authority_epoch) != LEDGER_STANCE_REFUSING)
         return dsdn_fail(
             error, DSDN_E_AUTHORITY,
             "another process has taken over with this key, and two must never sign with one; if it "
@@ -171,7 +170,7 @@ int ledger_keys_turn(struct coordinator *c, struct dsdn_error *error)
     const struct dsdn_sys_row_head *head = head_of(c);
     const enum ledger_role role = role_in(c, head);
     if (!c->host.has_state) return DSDN_OK;
-    int rc = has_its_turn(c) ? check_module(c, error) : DSDN_OK;
+    int rc = has_its_turn(c) ? ledger_keys_check_module(c, error) : DSDN_OK;
     if (rc || (role == k->role && dsdn_equal32(k->standby, head->next_authority))) return rc;
     rc = check_role(c, role, error);
     if (rc) return rc;

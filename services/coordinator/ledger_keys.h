@@ -2,8 +2,8 @@
  *
  *     follower --(SequencerChanged names its key)--> standby --(its first batch)--> sequencer
  *
- * The log accepts a batch of the standby at any time, so this program signs one only with --take-over and the
- * number of that very epoch.  A busy sequencer would win every race for the next batch.  It therefore pauses
+ * The log accepts a batch of the standby at any time, so this program signs one only once it has decided to take over
+ * that very epoch (ledger_takeover.h).  A busy sequencer would win every race for the next batch.  It therefore pauses
  * when it sees that the standby has tried. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_KEYS_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_KEYS_H
@@ -29,6 +29,8 @@ void ledger_keys_saw(struct coordinator *c, const struct dsdn_da_height *height)
 /* Fails if this process must end: its key was replaced, or it cannot do what its options ask. */
 int ledger_keys_turn(struct coordinator *c, struct dsdn_error *error);
 
+/* Fails if this process lacks the module that signing needs. */
+int ledger_keys_check_module(const struct coordinator *c, struct dsdn_error *error);
 bool ledger_keys_may_sign(const void *coordinator);
 /* The key for a SequencerChanged in the batch after this state; NULL: none is due. */
 const uint8_t *ledger_keys_due(const struct coordinator *c, const struct dsdn_state *s);

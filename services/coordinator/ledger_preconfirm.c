@@ -22,13 +22,6 @@ struct dsdn_batch_journal *ledger_journal(const struct coordinator *c)
 
 /* ---- whether they are given ---- */
 
-/* The standby has synced the records up to *record.  False: it cannot be relied on now. */
-static bool ask_standby(const struct coordinator *c, uint64_t *record)
-{
-    (void)c, (void)record;
-    return false; /* STANDBY SEAM: return ledger_standby_synced(c, record); */
-}
-
 /* The emergency store is among these members too. */
 static bool has_certifiers(const struct dsdn_state *s)
 {
@@ -45,7 +38,7 @@ static const char *judge(const struct coordinator *c, uint64_t *copied)
     if (!ledger_keys_may_sign(c)) return "NOT_SEQUENCER";
     if (!dsdn_equal32(dsdn_head(s)->authority, c->key.public_key)) return "KEYS_CHANGING";
     if (!has_standby && !c->options->preconfirm_alone) return "NO_STANDBY";
-    if (has_standby && (!ledger_journal(c) || !ask_standby(c, copied))) return "STANDBY_SILENT";
+    if (has_standby && (!ledger_journal(c) || !ledger_standby_synced(c, copied))) return "STANDBY_SILENT";
     if (!c->host.has_state || c->ledger->failure.code) return "NOT_PUBLISHING";
     if (ledger_staleness(c)) return "STALE";
     if (ledger_upgrades(c)) return "UPGRADING";
@@ -203,7 +196,7 @@ void ledger_preconfirm_run(struct coordinator *c)
         return;
     if (p->sent == dsdn_batch_journal_end(p->journal)) return;
     p->sent = dsdn_batch_journal_end(p->journal);
-    /* STANDBY SEAM: ledger_standby_send(c); */
+    ledger_standby_send(c);
 }
 
 void ledger_preconfirm_release(struct coordinator *c)

@@ -3,6 +3,7 @@
 #include "services/coordinator/ledger_pool.h"
 #include "services/coordinator/ledger_alerts.h"
 #include "services/coordinator/ledger_preconfirm.h"
+#include "services/coordinator/ledger_standby.h"
 #include "services/coordinator/node_health.h"
 #include "services/coordinator/outlook.h"
 
@@ -131,6 +132,7 @@ void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t)
     put_node(c, t);
     if (!c->ledger) node_health_metrics(c, t);
     if (c->ledger) ledger_alerts_metrics(c, t);
+    if (c->ledger) ledger_standby_metrics(c, t);
     outlook_metrics(c, t);
     committee_metrics(c->committee, t);
     put(t, GAUGE, "http_connections", "open HTTP connections", http.connections);

@@ -247,6 +247,8 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     if (!rc && c->catalogue->loaded) rc = ledger_open(c, error);
     if (!rc && !c->ledger && (o->standby || o->take_over))
         rc = dsdn_fail(error, DSDN_E_USAGE, "--standby and --take-over are for a ledger; a storage network has `dsdn-coordinator rotate-key`");
+    if (!rc && !c->ledger && (o->standby_address || o->standby_listen || o->take_over_after_s))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--standby-address, --standby-listen and --take-over-after are for a ledger");
     if (!rc && !c->ledger && (o->priority_keys.len || o->batch_fuel || o->has_daily_cost))
         rc = dsdn_fail(error, DSDN_E_USAGE, "--priority-key, --batch-fuel and --daily-cost are for a ledger; a storage network has fees");
     if (!rc && !c->ledger && o->preconfirm_alone) rc = dsdn_fail(error, DSDN_E_USAGE, "--preconfirm-alone is for a ledger");
@@ -264,6 +266,8 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     if (!rc && !c->ledger) rc = recovery_open(c, error);
     if (!rc) drills_open(c);
     if (!rc) rc = resume_submission(c, error);
+    if (!rc && c->ledger) rc = ledger_standby_open(c, error);
+    if (!rc && c->ledger) rc = ledger_takeover_open(c, error);
     return rc;
 }
 

@@ -36,6 +36,11 @@ struct coordinator_options {
 
     bool preconfirm_alone; /* ledger_preconfirm.h: also while the log names no standby */
 
+    /* The link to a ledger's standby (ledger_standby.h, ledger_takeover.h) */
+    const char *standby_address; /* HOST:PORT that this process dials as the sequencer; may be NULL */
+    const char *standby_listen;  /* HOST:PORT where it listens as the standby; may be NULL */
+    uint64_t take_over_after_s;  /* of the sequencer's silence; 0: never */
+
     /* A ledger's pool (ledger_pool.h) */
     struct dsdn_view priority_keys; /* 32 bytes each, all different */
     uint64_t batch_fuel;

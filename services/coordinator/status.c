@@ -1,5 +1,5 @@
 /* status.c: where a coordinator stands, as JSON. */
-#include "services/coordinator/coordinator.h"
+#include "services/coordinator/ledger.h"
 
 #include "log/text/paths.h"
 #include "roles/chain/queries.h"
@@ -156,6 +156,7 @@ void coordinator_status(const struct coordinator *c, struct dsdn_text *t)
     status_publisher(c, t);
     if (c->ledger) {
         ledger_preconfirm_status(c, t);
+        ledger_standby_status(c, t);
     } else {
         status_fees(c, t);
         status_fallback(c, t);
