@@ -50,9 +50,10 @@ add_executable(node_liar node_liar.c ${node_sources})
 target_link_libraries(node_liar PRIVATE dsdn_service_node dsdn_dev dsdn_cli)
 target_link_options(node_liar PRIVATE LINKER:--wrap=wasm_run,--wrap=dsdn_answer_head,--wrap=dsdn_product_check,--wrap=dsdn_vm_commit)
 # For test_released_upgrade.sh: another date and other ports.  For test_serial_hashes.sh: a counter.
+# For test_ledger_exactly_once.sh: power cuts.
 # For test_service.sh: a disk that fails.  For tests/e2e/jitter: a busy machine.  Sanitizers take the same calls, so these go without them.
 if(NOT DSDN_SANITIZE)
-  foreach(preloaded days_ago fail_output fail_sync jitter serial_bytes stored_network wrong_leaf)
+  foreach(preloaded days_ago fail_output fail_sync jitter note_syncs serial_bytes stored_network wrong_leaf)
     add_library(${preloaded} MODULE ${preloaded}.c)
     target_link_libraries(${preloaded} PRIVATE dsdn_build ${CMAKE_DL_LIBS})
     set_target_properties(${preloaded} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

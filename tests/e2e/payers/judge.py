@@ -1,4 +1,4 @@
-"""Compares the back ends' journals with the audit's events, and asks both hosts again.  Usage: judge.py SHELL_PAYMENTS URL..."""
+"""Compares the back ends' journals with the audit's events, and asks both hosts again.  Usage: judge.py SHELL_PAYMENTS FORCED URL..."""
 
 import json
 import os
@@ -27,6 +27,16 @@ for event in events:
     numbers[event["payload"]["topic"]].append(event["payload"]["number"])
 
 assert numbers["shell"] == list(range(int(sys.argv[1]))), numbers["shell"]
+assert numbers["forced"] == list(range(int(sys.argv[2]))), numbers["forced"]
+
+answers_by_tag = defaultdict(list)
+for entry in lines_of("promised.journal"):
+    answers_by_tag[entry["tag"]].append(entry)
+assert len(numbers["promised"]) == len(answers_by_tag), "a preconfirmed payment was lost, or made twice"
+for tag, (first, *others) in answers_by_tag.items():
+    assert all(other == first for other in others), ("two answers for one transaction", first, others)
+    assert runs[tag] == [{"answer": "applied", "sequence": first["sequence"]}], (first, runs[tag])
+
 stored = []
 for language in LANGUAGES:
     assert numbers[f"order {language}"] == list(range(160)), numbers[f"order {language}"]
@@ -44,7 +54,7 @@ for language in LANGUAGES:
     assert answers.keys() == {"applied", "rejected", "never"}
     stored += own
 
-for url in sys.argv[2:]:
+for url in sys.argv[3:]:
     ledger = connect(url, timeout=int(os.environ.get("DSDN_PATIENCE", 120)))
     for entry, call in [(entry, ledger.submit_async(entry["bytes"])) for entry in stored]:
         failure = call.exception()
