@@ -241,6 +241,7 @@ dsdn_add_catalogue(catalogue_hall e2e/hall/hall.c)
 dsdn_add_catalogue(catalogue_bank e2e/bank/bank.c)
 set_target_properties(catalogue_bank catalogue_club catalogue_faulty_bank catalogue_hall catalogue_purses PROPERTIES EXCLUDE_FROM_ALL ON)
 target_link_libraries(test_undo PRIVATE dsdn_module)
+target_link_libraries(test_open_batch PRIVATE dsdn_module)
 dsdn_add_catalogue(catalogue_market e2e/market/market.c)
 set_target_properties(catalogue_tickets catalogue_library catalogue_market PROPERTIES EXCLUDE_FROM_ALL ON)
 

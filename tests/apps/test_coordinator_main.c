@@ -215,6 +215,7 @@ static const struct field fields[] = {
     RANGE("author-rate DSDN_AUTHOR_RATE", run.author_rate_kib, 1, 1048576),
     PLAIN("upgrade", run.upgrade),
     PARSED("standby"),
+    PLAIN("preconfirm-alone", run.preconfirm_alone),
     PARSED("priority-key DSDN_PRIORITY_KEY"),
     PARSED("daily-cost DSDN_DAILY_COST"),
     RANGE("batch-fuel", run.batch_fuel, 4000000, 1000000000000),
