@@ -58,6 +58,12 @@ tests:
       - {series: 'dsdn_disk_runway_seconds{instance="host"}', values: "2e6x120"}
       - {series: 'dsdn_ledger_breach{instance="ledger", of="books"}', values: "1x120"}
       - {series: 'dsdn_ledger_breach{instance="sound ledger", of="books"}', values: "0x120"}
+      - {series: 'dsdn_ledger_preconfirmations_paused{instance="ledger", reason="POSTING_BEHIND"}', values: "1x120"}
+      - {series: 'dsdn_ledger_preconfirmations_paused{instance="sound ledger", reason="NONE"}', values: "0x120"}
+      - {series: 'dsdn_ledger_preconfirmations_paused{instance="standby", reason="NOT_SEQUENCER"}', values: "1x120"}
+      - {series: 'dsdn_ledger_preconfirmations_oldest_seconds{instance="ledger"}', values: "0+60x120"}
+      - {series: 'dsdn_ledger_preconfirmations_oldest_seconds{instance="sound ledger"}', values: "12x120"}
+      - {series: 'dsdn_ledger_preconfirmations_lapsed_total{instance="ledger"}', values: "0+1x120"}
       - {series: 'dsdn_ledger_rule_failed{instance="ledger"}', values: "1x120"}
       - {series: 'dsdn_host_can{instance="host", ability="serve_history"}', values: "0x120"}
       - {series: 'dsdn_history_heights{instance="host"}', values: "90000+20x120"}
@@ -110,6 +116,9 @@ tests:
           - {labels: '{alertname="DsdnPoolFull", instance="full"}', value: 1}
           - {labels: '{alertname="DsdnHostDiskFillsUp", instance="host"}', value: 1}
           - {labels: '{alertname="DsdnLedgerBreach", instance="ledger"}', value: 1}
+          - {labels: '{alertname="DsdnPreconfirmationsPaused", instance="ledger"}', value: 1}
+          - {labels: '{alertname="DsdnPreconfirmationsOld", instance="ledger"}', value: 1}
+          - {labels: '{alertname="DsdnPreconfirmationsLapsed", instance="ledger"}', value: 1}
           - {labels: '{alertname="DsdnLedgerRuleFailed", instance="ledger"}', value: 1}
           - {labels: '{alertname="DsdnHistoryIncomplete", instance="host"}', value: 1}
           - {labels: '{alertname="DsdnDiskFillsUp", instance="fills"}', value: 1}

@@ -39,6 +39,7 @@ struct ledger {
     struct ledger_inclusion {
         uint64_t next, rollbacks, height; /* of the batch that was last asked for; next is 1 + its sequence */
     } inclusion;
+    struct dsdn_engine *reads_from; /* for the running handler: the preconfirmed state that its header names, or NULL */
     struct page pages[OPENAPI_ROUTES_MAX];
     const struct dsdn_route *routes; /* one for each page */
     const char *unread;              /* why the log is not being read, as a code of /ready; NULL: it is */

@@ -127,7 +127,7 @@ static void serve(const struct coordinator *c, struct dsdn_request *r,
                   int (*write)(struct dsdn_text *t, const struct lookup *q, struct dsdn_error *error))
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    struct dsdn_engine *preconfirmed = ledger_reads_preconfirmed(c, r) ? ledger_preconfirmed_engine(c) : NULL;
+    struct dsdn_engine *preconfirmed = c->ledger->reads_from;
     struct lookup q = {.coordinator = c,
                        .request = r,
                        .engine = preconfirmed ? preconfirmed : dsdn_follow_engine(c->follow),

@@ -91,9 +91,10 @@ void ledger_serve_stamped(void *self, struct dsdn_request *r)
     const bool reads_preconfirmed = ledger_reads_preconfirmed(c, r);
     struct dsdn_text t;
     if (reads_preconfirmed ? ledger_waits_for_release(self, r) : asks_for_proof(r) && ledger_waits_for_root(self, r)) return;
+    c->ledger->reads_from = reads_preconfirmed ? ledger_preconfirmed_engine(c) : NULL;
     dsdn_text_init(&t, LEDGER_STAMP_MAX, 0);
     dsdn_text_open(&t, '{');
-    ledger_write_stamp_of(c, reads_preconfirmed ? ledger_preconfirmed_engine(c) : NULL, &t);
+    ledger_write_stamp_of(c, c->ledger->reads_from, &t);
     dsdn_text_close(&t, '}');
     if (t.failed) {
         dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");

@@ -488,7 +488,6 @@ static void stay_open(struct waiting_request *s)
         for (size_t i = 0; i < waiter_cnt(s); i++) waiters[i].end_ms = 0;
         for (size_t i = 0; i < early_cnt(s); i++) early[i].end_ms = 0;
     }
-    s->wake_ms = clock_ticks() + HEARTBEAT_MS;
     open_response(s);
 }
 
@@ -507,6 +506,7 @@ static void respond(struct waiting_request *s)
     struct dsdn_text first = s->lines;
     const bool joined = open && hand_over(s, open);
     if (!joined) stay_open(s);
+    s->wake_ms = clock_ticks() + HEARTBEAT_MS;
     dsdn_text_init(&s->lines, LINES_MAX, 0);
     begin_stamp(s, &s->lines, "head", &v);
     dsdn_text_member_string(&s->lines, "join", joined ? open->token : s->token);
