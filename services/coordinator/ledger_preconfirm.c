@@ -28,7 +28,8 @@ static bool has_certifiers(const struct dsdn_state *s)
     return s->tables[dsdn_sys_TABLE_quorum_member].live_cnt != 0;
 }
 
-/* A standby could take over without the journal, so --preconfirm-alone counts only while the log names none. */
+/* A standby could take over without the journal, so --preconfirm-alone counts only while the log names none.
+ */
 static const char *judge(const struct coordinator *c, uint64_t *copied)
 {
     const struct dsdn_state *s = host_state(&c->host);
@@ -71,8 +72,8 @@ static bool on_origin(void *self, uint64_t height, struct dsdn_origin *origin)
 static void on_refused(void *self, uint64_t sequence, const struct dsdn_error *why)
 {
     dsdn_line(((const struct coordinator *)self)->lines, DSDN_WARN, "sequencer",
-              "batch %" PRIu64 " of the previous sequencer is not valid, so its preconfirmations lapse: %s", sequence,
-              why->message);
+              "batch %" PRIu64 " of the previous sequencer is not valid, so its preconfirmations lapse: %s",
+              sequence, why->message);
 }
 
 static void make_path(const struct coordinator *c, char path[PATH_MAX])
@@ -103,9 +104,10 @@ int ledger_preconfirm_open(struct coordinator *c, struct dsdn_error *error)
 {
     char path[PATH_MAX];
     if (c->options->preconfirm_alone && has_certifiers(host_state(&c->host)))
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "--preconfirm-alone is not for a ledger whose genesis names a quorum or an emergency store, "
-                         "because a certificate could displace any batch");
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "--preconfirm-alone is not for a ledger whose genesis names a quorum or an emergency store, "
+            "because a certificate could displace any batch");
     make_path(c, path);
     return c->options->preconfirm_alone || access(path, F_OK) == 0 ? ledger_journal_open(c, error) : DSDN_OK;
 }
@@ -144,7 +146,8 @@ static void on_reader_gone(struct dsdn_request *r)
 /* Without memory, it is answered from Celestia's state. */
 bool ledger_waits_for_release(struct coordinator *c, struct dsdn_request *r)
 {
-    if (!must_wait(c) || dsdn_buffer_add(&preconfirm_of(c)->readers, (const uint8_t *)&r, sizeof(struct dsdn_request *), NULL))
+    if (!must_wait(c) ||
+        dsdn_buffer_add(&preconfirm_of(c)->readers, (const uint8_t *)&r, sizeof(struct dsdn_request *), NULL))
         return false;
     r->state = c;
     r->gone = on_reader_gone;
@@ -170,7 +173,8 @@ bool ledger_preconfirm_holds(const struct coordinator *c, const uint8_t id[32])
     return ledger_journal(c) && dsdn_preconfirmer_holds(preconfirm_of(c)->preconfirmer, id);
 }
 
-bool ledger_preconfirmation(const struct coordinator *c, const uint8_t id[32], struct dsdn_preconfirmation *out)
+bool ledger_preconfirmation(const struct coordinator *c, const uint8_t id[32],
+                            struct dsdn_preconfirmation *out)
 {
     return ledger_journal(c) && dsdn_preconfirmer_find(preconfirm_of(c)->preconfirmer, id, out);
 }
@@ -192,7 +196,8 @@ void ledger_preconfirm_run(struct coordinator *c)
     struct dsdn_follow_status log;
     if (!p->journal || !c->host.has_state || c->ledger->failure.code) return;
     dsdn_follow_status(c->follow, &log);
-    if (dsdn_publisher_run(c->publisher, log.queue_full ? NULL : dsdn_follow_queue(c->follow), clock_time(), &c->ledger->failure))
+    if (dsdn_publisher_run(c->publisher, log.queue_full ? NULL : dsdn_follow_queue(c->follow), clock_time(),
+                           &c->ledger->failure))
         return;
     if (p->sent == dsdn_batch_journal_end(p->journal)) return;
     p->sent = dsdn_batch_journal_end(p->journal);
@@ -207,7 +212,8 @@ void ledger_preconfirm_release(struct coordinator *c)
     bool any = false;
     if (!p->journal) return;
     if (!failure->code && !dsdn_batch_journal_sync(p->journal, failure) && !judge(c, &copied)) {
-        const uint64_t synced = dsdn_batch_journal_synced(p->journal), durable = copied < synced ? copied : synced;
+        const uint64_t synced = dsdn_batch_journal_synced(p->journal),
+                       durable = copied < synced ? copied : synced;
         if (p->released < durable) p->released = durable;
         (void)dsdn_preconfirmer_release(p->preconfirmer, p->released, &any, failure);
     }
@@ -219,7 +225,8 @@ void ledger_preconfirm_applied(struct coordinator *c, const struct dsdn_prepared
 {
     if (!ledger_journal(c)) return;
     const struct dsdn_signed *own = dsdn_signer_find(c->signer, batch->batch.header.sequence);
-    dsdn_preconfirmer_applied(preconfirm_of(c)->preconfirmer, batch, own && dsdn_equal32(own->lock.hash, batch->batch.hash));
+    dsdn_preconfirmer_applied(preconfirm_of(c)->preconfirmer, batch,
+                              own && dsdn_equal32(own->lock.hash, batch->batch.hash));
 }
 
 /* ---- telling the operator ---- */
@@ -230,11 +237,14 @@ static void tell_changes(struct coordinator *c)
     const char *reason = ledger_no_preconfirmations(c);
     const struct dsdn_preconfirmer_stats stats = dsdn_preconfirmer_stats(p->preconfirmer);
     if (stats.lapsed != p->told_lapsed)
-        dsdn_line(c->lines, DSDN_WARN, "sequencer",
-                  "preconfirmations have lapsed, because their batches did not reach Celestia as promised: %" PRIu64,
-                  stats.lapsed - p->told_lapsed);
+        dsdn_line(
+            c->lines, DSDN_WARN, "sequencer",
+            "preconfirmations have lapsed, because their batches did not reach Celestia as promised: %" PRIu64,
+            stats.lapsed - p->told_lapsed);
     p->told_lapsed = stats.lapsed;
-    if (!c->host.has_state || !ledger_keys_may_sign(c) || (p->told_ms && clock_ticks() < p->told_ms + TELL_EVERY_MS)) return;
+    if (!c->host.has_state || !ledger_keys_may_sign(c) ||
+        (p->told_ms && clock_ticks() < p->told_ms + TELL_EVERY_MS))
+        return;
     if (p->told_ms && strcmp(reason ? reason : "", p->told_reason) == 0) return;
     if (reason)
         dsdn_line(c->lines, p->told_ms && !*p->told_reason ? DSDN_WARN : DSDN_INFO, "sequencer",
@@ -258,7 +268,8 @@ int ledger_preconfirm_tick(struct coordinator *c, struct dsdn_error *error)
 
 static struct dsdn_preconfirmer_stats stats_of(const struct coordinator *c)
 {
-    return ledger_journal(c) ? dsdn_preconfirmer_stats(preconfirm_of(c)->preconfirmer) : (struct dsdn_preconfirmer_stats){0};
+    return ledger_journal(c) ? dsdn_preconfirmer_stats(preconfirm_of(c)->preconfirmer)
+                             : (struct dsdn_preconfirmer_stats){0};
 }
 
 static uint64_t oldest_age_ms(const struct dsdn_preconfirmer_stats *stats)
@@ -289,14 +300,17 @@ void ledger_preconfirm_status(const struct coordinator *c, struct dsdn_text *t)
 
 static void put_family(struct dsdn_text *t, const char *name, const char *type, const char *help)
 {
-    dsdn_text_format(t, "# TYPE dsdn_ledger_preconfirmations_%s %s\n# HELP dsdn_ledger_preconfirmations_%s %s\n", name, type,
-                     name, help);
+    dsdn_text_format(t,
+                     "# TYPE dsdn_ledger_preconfirmations_%s %s\n# HELP dsdn_ledger_preconfirmations_%s %s\n",
+                     name, type, name, help);
 }
 
-static void put_figure(struct dsdn_text *t, const char *name, bool is_counter, const char *help, uint64_t value)
+static void put_figure(struct dsdn_text *t, const char *name, bool is_counter, const char *help,
+                       uint64_t value)
 {
     put_family(t, name, is_counter ? "counter" : "gauge", help);
-    dsdn_text_format(t, "dsdn_ledger_preconfirmations_%s%s %" PRIu64 "\n", name, is_counter ? "_total" : "", value);
+    dsdn_text_format(t, "dsdn_ledger_preconfirmations_%s%s %" PRIu64 "\n", name, is_counter ? "_total" : "",
+                     value);
 }
 
 void ledger_preconfirm_metrics(const struct coordinator *c, struct dsdn_text *t)
@@ -305,10 +319,12 @@ void ledger_preconfirm_metrics(const struct coordinator *c, struct dsdn_text *t)
     const struct dsdn_preconfirmer_stats stats = stats_of(c);
     const char *reason = ledger_no_preconfirmations(c);
     put_figure(t, "open", false, "preconfirmed transactions that are not on Celestia yet", stats.open);
-    put_figure(t, "oldest_seconds", false, "age of the oldest of those; 0 if there is none", oldest_age_ms(&stats) / 1000);
+    put_figure(t, "oldest_seconds", false, "age of the oldest of those; 0 if there is none",
+               oldest_age_ms(&stats) / 1000);
     put_figure(t, "given", true, "transactions that were preconfirmed", stats.given);
     put_figure(t, "kept", true, "preconfirmations that the log has kept", stats.kept);
     put_figure(t, "lapsed", true, "preconfirmations that the log has not kept", stats.lapsed);
     put_family(t, "paused", "gauge", "1 while none are given, with the reason");
-    dsdn_text_format(t, "dsdn_ledger_preconfirmations_paused{reason=\"%s\"} %d\n", reason ? reason : "NONE", reason != NULL);
+    dsdn_text_format(t, "dsdn_ledger_preconfirmations_paused{reason=\"%s\"} %d\n", reason ? reason : "NONE",
+                     reason != NULL);
 }

@@ -2,9 +2,9 @@
  *
  * Each turn of the loop has these steps, around the sync of the pool:
  *
- *     run      What has arrived runs in the open batch (sinks/publish/open_batch.h), and becomes one record of
- *              the journal.  That is sent to the standby at once, so that both hosts sync at the same time.
- *     release  The journal is synced.  The groups that the standby has too are signed, and their requests answered.
+ *     run      What has arrived runs in the open batch (sinks/publish/open_batch.h), and becomes one record
+ * of the journal.  That is sent to the standby at once, so that both hosts sync at the same time. release The
+ * journal is synced.  The groups that the standby has too are signed, and their requests answered.
  *
  * The loop never waits for the standby, so its acknowledgement releases a group in a later turn.
  *
@@ -56,7 +56,8 @@ int ledger_preconfirm_tick(struct coordinator *c, struct dsdn_error *error);
 /* Whether the transaction has a preconfirmation, or is about to get one. */
 bool ledger_preconfirm_holds(const struct coordinator *c, const uint8_t id[32]);
 /* False: it has none yet.  `out` may be NULL. */
-bool ledger_preconfirmation(const struct coordinator *c, const uint8_t id[32], struct dsdn_preconfirmation *out);
+bool ledger_preconfirmation(const struct coordinator *c, const uint8_t id[32],
+                            struct dsdn_preconfirmation *out);
 
 /* A nonce that none of the key's transactions on their way to Celestia exceeds. */
 uint64_t ledger_pending_nonce(const struct coordinator *c, const uint8_t author[32]);

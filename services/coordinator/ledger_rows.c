@@ -67,7 +67,8 @@ static int write_entry(struct dsdn_text *t, const struct lookup *q, const uint8_
 
 /* ---- requests ---- */
 
-static const struct dsdn_table *find_table(const struct dsdn_engine *e, const char *name, struct dsdn_error *error)
+static const struct dsdn_table *find_table(const struct dsdn_engine *e, const char *name,
+                                           struct dsdn_error *error)
 {
     uint32_t cnt;
     const struct dsdn_table_desc *const *tables = dsdn_engine_tables(e, &cnt);
@@ -112,15 +113,19 @@ bool ledger_reads_preconfirmed(const struct coordinator *c, const struct dsdn_re
     const bool is_page = page->route.answer == ledger_serve_rows;
     if ((!is_page && page->route.answer != ledger_serve_row) || !asks_for(r, "preconfirmed")) return false;
     if (!is_page || dsdn_request_query(r, "index")) return true;
-    const struct dsdn_table *table = find_table(dsdn_follow_engine(c->follow), r->values[TABLE_NAME].text, NULL);
+    const struct dsdn_table *table =
+        find_table(dsdn_follow_engine(c->follow), r->values[TABLE_NAME].text, NULL);
     return table && table->live_cnt <= LEDGER_SLICE_ROWS;
 }
 
 static int check_state(const struct lookup *q, struct dsdn_error *error)
 {
     if (asks_for(q->request, "included")) return DSDN_OK;
-    if (!asks_for(q->request, "preconfirmed")) return dsdn_fail(error, DSDN_E_USAGE, "state must be included or preconfirmed");
-    return q->proves ? dsdn_fail(error, DSDN_E_USAGE, "a preconfirmed state has no proofs; leave out state or proof") : DSDN_OK;
+    if (!asks_for(q->request, "preconfirmed"))
+        return dsdn_fail(error, DSDN_E_USAGE, "state must be included or preconfirmed");
+    return q->proves ? dsdn_fail(error, DSDN_E_USAGE,
+                                 "a preconfirmed state has no proofs; leave out state or proof")
+                     : DSDN_OK;
 }
 
 static void serve(const struct coordinator *c, struct dsdn_request *r,
@@ -231,9 +236,12 @@ static int write_page(struct dsdn_text *t, const struct lookup *q, struct dsdn_e
     int rc = selection_parse(q->table, &query, &s, error);
     if (!rc && after) rc = parse_after(&s, values[KEY_TEXT].text, after, error);
     if (!rc && s.order == ORDER_BY_KEY)
-        rc = q->is_preconfirmed ? dsdn_table_sorted(q->table, &own_order, error) : sort_table(q->coordinator, q->table, error);
+        rc = q->is_preconfirmed ? dsdn_table_sorted(q->table, &own_order, error)
+                                : sort_table(q->coordinator, q->table, error);
     if (rc) return rc;
-    if (selection_walk_begin(&walk, &s, q->is_preconfirmed ? own_order : q->coordinator->ledger->orders[q->table->number], after))
+    if (selection_walk_begin(
+            &walk, &s, q->is_preconfirmed ? own_order : q->coordinator->ledger->orders[q->table->number],
+            after))
         rc = write_rows(t, q, &walk, limit, error);
     else
         rc = dsdn_fail(error, DSDN_E_USAGE, "after lies outside prefix, from and to");

@@ -53,7 +53,8 @@ static void write_position(struct dsdn_text *t, const struct dsdn_engine *precon
     dsdn_text_close(t, '}');
 }
 
-void ledger_write_stamp_of(const struct coordinator *c, const struct dsdn_engine *preconfirmed, struct dsdn_text *t)
+void ledger_write_stamp_of(const struct coordinator *c, const struct dsdn_engine *preconfirmed,
+                           struct dsdn_text *t)
 {
     const struct change_cursor cursor = ledger_cursor(c);
     char text[CURSOR_TEXT_CAP];
@@ -90,7 +91,9 @@ void ledger_serve_stamped(void *self, struct dsdn_request *r)
     const struct page *page = &c->ledger->pages[r->route - c->ledger->routes];
     const bool reads_preconfirmed = ledger_reads_preconfirmed(c, r);
     struct dsdn_text t;
-    if (reads_preconfirmed ? ledger_waits_for_release(self, r) : asks_for_proof(r) && ledger_waits_for_root(self, r)) return;
+    if (reads_preconfirmed ? ledger_waits_for_release(self, r)
+                           : asks_for_proof(r) && ledger_waits_for_root(self, r))
+        return;
     c->ledger->reads_from = reads_preconfirmed ? ledger_preconfirmed_engine(c) : NULL;
     dsdn_text_init(&t, LEDGER_STAMP_MAX, 0);
     dsdn_text_open(&t, '{');

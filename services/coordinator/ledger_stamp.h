@@ -18,7 +18,8 @@ const char *ledger_staleness(const struct coordinator *c);
 /* Writes its members into an open object, for an answer from Celestia's state. */
 void ledger_write_stamp(const struct coordinator *c, struct dsdn_text *t);
 /* The same for one from this preconfirmed state, unless that is NULL. */
-void ledger_write_stamp_of(const struct coordinator *c, const struct dsdn_engine *preconfirmed, struct dsdn_text *t);
+void ledger_write_stamp_of(const struct coordinator *c, const struct dsdn_engine *preconfirmed,
+                           struct dsdn_text *t);
 
 /* The handler of all routes for clients.  It adds the header, and calls the handler of the route's page. */
 void ledger_serve_stamped(void *self, struct dsdn_request *r);

@@ -274,15 +274,19 @@ static bool continue_pass(struct waiting_request *s, const struct outcomes_view 
     return true;
 }
 
-/* Whether the waiter needs the short list no longer.  With a view, it also asks whether the log has answered. */
-static bool leaves_early(const struct waiting_request *s, const struct outcomes_view *v, const struct waiter *w, uint64_t now_ms)
+/* Whether the waiter needs the short list no longer.  With a view, it also asks whether the log has answered.
+ */
+static bool leaves_early(const struct waiting_request *s, const struct outcomes_view *v,
+                         const struct waiter *w, uint64_t now_ms)
 {
     struct outcome_row row;
-    return now_ms >= w->early_end_ms || now_ms >= w->end_ms || ledger_preconfirmation(s->coordinator, w->terms.id, NULL) ||
+    return now_ms >= w->early_end_ms || now_ms >= w->end_ms ||
+           ledger_preconfirmation(s->coordinator, w->terms.id, NULL) ||
            (v && outcomes_fate(v, &w->terms, &row) != FATE_OPEN);
 }
 
-/* Those who leave the short list without a last line go behind the place of the pass, which looks at them next. */
+/* Those who leave the short list without a last line go behind the place of the pass, which looks at them
+ * next. */
 static void pass_early(struct waiting_request *s, const struct outcomes_view *v)
 {
     struct waiter *early = (void *)s->early.bytes;
@@ -398,7 +402,8 @@ static bool add_waiter(struct waiting_request *s, const struct waiter *w, bool i
     struct ledger_waiting *all = waiting_of(s);
     if (!s->timeout_ms || all->waiter_cnt >= (is_in_pool ? WAITERS_MAX : WAITERS_MAX / 2)) return false;
     const bool is_early = w->wants_preconfirmation && is_in_pool && ledger_journal(s->coordinator);
-    if (dsdn_buffer_add(is_early ? &s->early : &s->waiters, (const uint8_t *)w, sizeof *w, NULL)) return false;
+    if (dsdn_buffer_add(is_early ? &s->early : &s->waiters, (const uint8_t *)w, sizeof *w, NULL))
+        return false;
     all->waiter_cnt++;
     return true;
 }
@@ -582,10 +587,13 @@ static const char *read_parameters(const struct dsdn_request *r, struct waiting_
 {
     const char *wait = r->values[WAIT].given ? r->values[WAIT].text : "included";
     const uint64_t timeout_s = r->values[TIMEOUT].given ? r->values[TIMEOUT].number : TIMEOUT_S;
-    s->goal = strcmp(wait, "final") == 0 ? GOAL_FINAL : strcmp(wait, "preconfirmed") == 0 ? GOAL_PRECONFIRMED : GOAL_INCLUDED;
+    s->goal = strcmp(wait, "final") == 0          ? GOAL_FINAL
+              : strcmp(wait, "preconfirmed") == 0 ? GOAL_PRECONFIRMED
+                                                  : GOAL_INCLUDED;
     s->wants_preconfirmation |= s->goal == GOAL_PRECONFIRMED;
     s->timeout_ms = 1000 * timeout_s;
-    if (s->goal == GOAL_INCLUDED && strcmp(wait, "included") != 0) return "wait must be preconfirmed, included or final";
+    if (s->goal == GOAL_INCLUDED && strcmp(wait, "included") != 0)
+        return "wait must be preconfirmed, included or final";
     return timeout_s > TIMEOUT_MAX_S ? "timeout must be 0 to 3600 seconds" : NULL;
 }
 

@@ -156,6 +156,8 @@ static int on_io(void *self, struct dsdn_error *error)
     int rc = committee_turn(c, error);
     if (!rc) rc = intake_read(&c->file, c, &more, error);
     c->host.busy = intake_judge(&c->serve.queue) || more;
+    /* A preconfirmation takes several turns of the loop, so those must wait for a block as briefly as they can. */
+    c->host.busy |= c->ledger && ledger_journal(c) && c->host.has_state && follower_behind(&c->host.follower);
     if (rc || !c->options->once || c->file.fd >= 0 || !publish_done(c) || ledger_upgrades(c)) return rc;
     coordinator_status(c, c->options->once);
     c->finished = true;

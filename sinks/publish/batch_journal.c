@@ -78,7 +78,8 @@ static bool is_well_formed(const struct dsdn_batch_journal *j, struct dsdn_view 
     if (bytes.bytes[0] != DSDN_BATCH_CLOSE && (bytes.bytes[0] != DSDN_BATCH_OPEN || part)) return false;
     return bytes.len >= DSDN_BATCH_RECORD_HEAD + DSDN_BATCH_FIXED_LEN &&
            !dsdn_header_decode(bytes.bytes + DSDN_BATCH_RECORD_HEAD, DSDN_HEADER_LEN, &header, NULL) &&
-           header.sequence == dsdn_load64(bytes.bytes + AT_SEQUENCE) && dsdn_equal32(header.genesis, j->genesis);
+           header.sequence == dsdn_load64(bytes.bytes + AT_SEQUENCE) &&
+           dsdn_equal32(header.genesis, j->genesis);
 }
 
 static bool has_at(const struct dsdn_batch_journal *j, size_t place, struct dsdn_view bytes)
@@ -88,7 +89,8 @@ static bool has_at(const struct dsdn_batch_journal *j, size_t place, struct dsdn
     return kept.len == bytes.len && memcmp(kept.bytes, bytes.bytes, bytes.len) == 0;
 }
 
-static bool follows_its_part(const struct dsdn_batch_journal *j, size_t place, const struct dsdn_batch_record *r)
+static bool follows_its_part(const struct dsdn_batch_journal *j, size_t place,
+                             const struct dsdn_batch_record *r)
 {
     const struct dsdn_batch_record *before = place ? &records_of(j)[place - 1] : NULL;
     return !r->part || (before && before->sequence == r->sequence && before->part == r->part - 1 &&
@@ -99,15 +101,18 @@ static bool follows_its_part(const struct dsdn_batch_journal *j, size_t place, c
 static int put(struct dsdn_batch_journal *j, struct dsdn_view bytes, struct dsdn_error *error)
 {
     if (!is_well_formed(j, bytes))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "%zu bytes are no record of this ledger's batches", bytes.len);
+        return dsdn_fail(error, DSDN_E_MALFORMED, "%zu bytes are no record of this ledger's batches",
+                         bytes.len);
     const struct dsdn_batch_record given = describe(bytes);
     const size_t place = place_of(j, given.sequence, given.part);
     if (given.sequence < j->final || has_at(j, place, bytes)) return DSDN_OK;
     if (!follows_its_part(j, place, &given))
-        return dsdn_fail(error, DSDN_E_CHAIN, "part %u of batch %" PRIu64 " does not follow an open part before it",
-                         given.part, given.sequence);
+        return dsdn_fail(error, DSDN_E_CHAIN,
+                         "part %u of batch %" PRIu64 " does not follow an open part before it", given.part,
+                         given.sequence);
     if (j->file && j->bytes + bytes.len > DSDN_BATCH_JOURNAL_BYTES)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the journal has %zu MiB of batches that are not final, which is its limit",
+        return dsdn_fail(error, DSDN_E_TOO_LARGE,
+                         "the journal has %zu MiB of batches that are not final, which is its limit",
                          j->bytes >> 20);
 
     uint8_t *copy = malloc(bytes.len);
@@ -118,7 +123,8 @@ static int put(struct dsdn_batch_journal *j, struct dsdn_view bytes, struct dsdn
         free(copy);
         return rc;
     }
-    struct dsdn_batch_record kept = describe((struct dsdn_view){memcpy(copy, bytes.bytes, bytes.len), bytes.len});
+    struct dsdn_batch_record kept =
+        describe((struct dsdn_view){memcpy(copy, bytes.bytes, bytes.len), bytes.len});
     kept.number = ++j->numbered;
     remove_records(j, place, count_of(j));
     records_of(j)[place] = kept;
@@ -132,7 +138,8 @@ int dsdn_batch_journal_add(struct dsdn_batch_journal *j, struct dsdn_view record
     struct dsdn_journal_batch next;
     if (is_well_formed(j, record)) {
         const uint64_t sequence = dsdn_load64(record.bytes + AT_SEQUENCE);
-        if (dsdn_batch_journal_find_from(j, sequence, &next) && next.header.sequence > sequence) return DSDN_OK;
+        if (dsdn_batch_journal_find_from(j, sequence, &next) && next.header.sequence > sequence)
+            return DSDN_OK;
     }
     return put(j, record, error);
 }
@@ -212,7 +219,8 @@ static int write_live(void *self, struct dsdn_journal *to, struct dsdn_error *er
     const struct dsdn_batch_journal *j = self;
     int rc = DSDN_OK;
     dsdn_journal_gather(to);
-    for (size_t i = 0; !rc && i < count_of(j); i++) rc = dsdn_journal_append(to, &records_of(j)[i].bytes, 1, error);
+    for (size_t i = 0; !rc && i < count_of(j); i++)
+        rc = dsdn_journal_append(to, &records_of(j)[i].bytes, 1, error);
     return rc;
 }
 
@@ -246,7 +254,8 @@ uint64_t dsdn_batch_journal_end(const struct dsdn_batch_journal *j)
     return count_of(j) ? records_of(j)[count_of(j) - 1].number : 0;
 }
 
-bool dsdn_batch_journal_find(const struct dsdn_batch_journal *j, uint64_t sequence, struct dsdn_journal_batch *out)
+bool dsdn_batch_journal_find(const struct dsdn_batch_journal *j, uint64_t sequence,
+                             struct dsdn_journal_batch *out)
 {
     const size_t first = place_of(j, sequence, 0), end = place_of(j, sequence, UINT32_MAX);
     if (first == end) return false;
@@ -259,13 +268,15 @@ bool dsdn_batch_journal_find(const struct dsdn_batch_journal *j, uint64_t sequen
     return !rc;
 }
 
-bool dsdn_batch_journal_find_from(const struct dsdn_batch_journal *j, uint64_t sequence, struct dsdn_journal_batch *out)
+bool dsdn_batch_journal_find_from(const struct dsdn_batch_journal *j, uint64_t sequence,
+                                  struct dsdn_journal_batch *out)
 {
     const size_t first = place_of(j, sequence, 0);
     return first < count_of(j) && dsdn_batch_journal_find(j, records_of(j)[first].sequence, out);
 }
 
-int dsdn_journal_batch_join(const struct dsdn_journal_batch *batch, struct dsdn_buffer *out, struct dsdn_error *error)
+int dsdn_journal_batch_join(const struct dsdn_journal_batch *batch, struct dsdn_buffer *out,
+                            struct dsdn_error *error)
 {
     const struct dsdn_view head = batch->records[batch->cnt - 1].head;
     assert(batch->is_closed);

@@ -1,23 +1,23 @@
 /* batch_journal.h: the journal of a ledger's open and closed batches, which makes preconfirmations durable.
  *
  * A batch is a run of *records*.  Either it was open for a while (OPEN, any number of GROUP, and CLOSE unless
- * it is still open), or it was signed in one piece (CLOSE alone).  The standby has a journal of the same kind,
- * and adds the sequencer's records to it as they are.  A publisher goes on from whatever its journal has,
- * whoever wrote that (open_batch.h), so a restart and a takeover are the same thing.
+ * it is still open), or it was signed in one piece (CLOSE alone).  The standby has a journal of the same
+ * kind, and adds the sequencer's records to it as they are.  A publisher goes on from whatever its journal
+ * has, whoever wrote that (open_batch.h), so a restart and a takeover are the same thing.
  *
  * A record, little-endian, in a file of journal.h:
  *      0 kind u8    1 sequence u64    9 part u32    13 check u32
  *     17 OPEN and CLOSE only: a batch's header and signature, 289 bytes
  *     .. bundles
- * `part` is its index among the records of its batch.  The header and bundles of an OPEN are an unsigned batch
- * of the forced transactions.  A CLOSE has the signed header, and those bundles that no earlier part has.
- * `check` is the CRC-32C of a GROUP's outcomes, and otherwise 0.
+ * `part` is its index among the records of its batch.  The header and bundles of an OPEN are an unsigned
+ * batch of the forced transactions.  A CLOSE has the signed header, and those bundles that no earlier part
+ * has. `check` is the CRC-32C of a GROUP's outcomes, and otherwise 0.
  *
  * Adding is idempotent.  A record that the journal has already changes nothing, and any other replaces all
  * from its sequence and part on.  So copying needs no agreement on where to begin: each new connection sends
- * all records again, and a crash at any point leaves a journal that is good.  A sequencer replaces only records
- * that it had not synced, or whose preconfirmations have lapsed.  The standby must therefore take records from
- * one connection at a time, and in their order.
+ * all records again, and a crash at any point leaves a journal that is good.  A sequencer replaces only
+ * records that it had not synced, or whose preconfirmations have lapsed.  The standby must therefore take
+ * records from one connection at a time, and in their order.
  *
  * The records of batches that are not final are also in memory.  Not thread safe. */
 #ifndef DSDN_SINKS_PUBLISH_BATCH_JOURNAL_H
@@ -58,9 +58,10 @@ const struct dsdn_batch_record *dsdn_batch_journal_after(const struct dsdn_batch
 /* The number of the newest record; 0: there is none. */
 uint64_t dsdn_batch_journal_end(const struct dsdn_batch_journal *j);
 
-/* Adds the `bytes` of another journal's record.  It is ignored if its batch is final, or if the journal has only
- * later batches: a sequencer that has restarted sends what it had left out as final.  The journal stays as it was
- * after MALFORMED, CHAIN (the part before it is missing) and TOO_LARGE (DSDN_BATCH_JOURNAL_BYTES). */
+/* Adds the `bytes` of another journal's record.  It is ignored if its batch is final, or if the journal has
+ * only later batches: a sequencer that has restarted sends what it had left out as final.  The journal stays
+ * as it was after MALFORMED, CHAIN (the part before it is missing) and TOO_LARGE (DSDN_BATCH_JOURNAL_BYTES).
+ */
 int dsdn_batch_journal_add(struct dsdn_batch_journal *j, struct dsdn_view record, struct dsdn_error *error);
 /* Makes all records durable.  After a failure, only a new process can use the file. */
 int dsdn_batch_journal_sync(struct dsdn_batch_journal *j, struct dsdn_error *error);
@@ -85,10 +86,13 @@ struct dsdn_journal_batch {
 };
 
 /* False: the journal has nothing of that batch. */
-bool dsdn_batch_journal_find(const struct dsdn_batch_journal *j, uint64_t sequence, struct dsdn_journal_batch *out);
+bool dsdn_batch_journal_find(const struct dsdn_batch_journal *j, uint64_t sequence,
+                             struct dsdn_journal_batch *out);
 /* The same for the first batch that is not below this one. */
-bool dsdn_batch_journal_find_from(const struct dsdn_batch_journal *j, uint64_t sequence, struct dsdn_journal_batch *out);
+bool dsdn_batch_journal_find_from(const struct dsdn_batch_journal *j, uint64_t sequence,
+                                  struct dsdn_journal_batch *out);
 /* Replaces the contents of `out` by a closed batch as it was signed.  Nothing of it has been verified. */
-int dsdn_journal_batch_join(const struct dsdn_journal_batch *batch, struct dsdn_buffer *out, struct dsdn_error *error);
+int dsdn_journal_batch_join(const struct dsdn_journal_batch *batch, struct dsdn_buffer *out,
+                            struct dsdn_error *error);
 
 #endif

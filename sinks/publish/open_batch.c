@@ -46,24 +46,27 @@ static bool is_open(const struct dsdn_publisher *p)
 
 bool open_batch_is_dead(const struct dsdn_publisher *p, const struct dsdn_publisher_view *view)
 {
-    return is_open(p) && view->newest.height > publisher_last_countable(p->open->header.origin.height, p->open->origin_lag_max);
+    return is_open(p) && view->newest.height >
+                             publisher_last_countable(p->open->header.origin.height, p->open->origin_lag_max);
 }
 
 static struct dsdn_view bytes_of(const struct dsdn_prepared_bundle *b)
 {
-    return (struct dsdn_view){b->bundle.events - DSDN_BUNDLE_LEN, DSDN_BUNDLE_LEN + (size_t)b->bundle.events_len};
+    return (struct dsdn_view){b->bundle.events - DSDN_BUNDLE_LEN,
+                              DSDN_BUNDLE_LEN + (size_t)b->bundle.events_len};
 }
 
 /* ---- running parts ---- */
 
-static int prepare_part(struct dsdn_publisher *p, struct dsdn_batch_builder *builder, struct dsdn_error *error)
+static int prepare_part(struct dsdn_publisher *p, struct dsdn_batch_builder *builder,
+                        struct dsdn_error *error)
 {
     struct dsdn_header header = p->open->header;
     struct dsdn_view part;
     const int rc = dsdn_batch_builder_finish(builder, &header, NULL, &part, error);
     return rc ? rc
-              : dsdn_prepare(&p->prepared, dsdn_engine_rules(p->ahead), dsdn_engine_seed(p->ahead), part.bytes, part.len,
-                             error);
+              : dsdn_prepare(&p->prepared, dsdn_engine_rules(p->ahead), dsdn_engine_seed(p->ahead),
+                             part.bytes, part.len, error);
 }
 
 static int add_to_whole(struct dsdn_publisher *p, struct dsdn_error *error)
@@ -77,7 +80,8 @@ static int add_to_whole(struct dsdn_publisher *p, struct dsdn_error *error)
 }
 
 static int run_watched(struct dsdn_publisher *p,
-                       int (*run)(struct dsdn_engine *e, struct dsdn_prepared *part, struct dsdn_error *error),
+                       int (*run)(struct dsdn_engine *e, struct dsdn_prepared *part,
+                                  struct dsdn_error *error),
                        struct dsdn_error *error)
 {
     p->open->options.watch(p->ahead, &p->prepared);
@@ -121,7 +125,8 @@ int open_batch_run_part(struct dsdn_publisher *p, struct dsdn_error *error)
 
 /* ---- groups ---- */
 
-/* A bundle is known by its first event, which stays the same when the chosen ones are put into their order. */
+/* A bundle is known by its first event, which stays the same when the chosen ones are put into their order.
+ */
 int open_batch_note_nonces(struct dsdn_publisher *p, struct dsdn_error *error)
 {
     struct dsdn_buffer *used = &p->open->used_nonces;
@@ -139,12 +144,14 @@ uint32_t open_batch_check_of(const struct dsdn_publisher *p, const struct open_b
     uint32_t crc = 0;
     for (uint32_t i = 0; i < group->cnt; i++) {
         const struct dsdn_prepared_bundle *b = &p->prepared.bundles[group->from + i];
-        crc = dsdn_crc32c(crc, (const uint8_t *)(p->prepared.outcomes + b->first_op), b->op_cnt * sizeof(dsdn_outcome));
+        crc = dsdn_crc32c(crc, (const uint8_t *)(p->prepared.outcomes + b->first_op),
+                          b->op_cnt * sizeof(dsdn_outcome));
     }
     return crc;
 }
 
-/* A transaction that has not used its nonce can come again with other outcomes, so it gets no preconfirmation. */
+/* A transaction that has not used its nonce can come again with other outcomes, so it gets no
+ * preconfirmation. */
 int open_batch_tell_preconfirmer(struct dsdn_publisher *p, const struct open_batch_group *group,
                                  struct dsdn_group_run run, struct dsdn_error *error)
 {
@@ -156,8 +163,9 @@ int open_batch_tell_preconfirmer(struct dsdn_publisher *p, const struct open_bat
         const struct dsdn_prepared_bundle *b = &p->prepared.bundles[group->from + i];
         if (!o->used_nonces.bytes[b->first_op]) continue;
         struct dsdn_preconfirmation_entry *entry = &entries[run.cnt++];
-        *entry = (struct dsdn_preconfirmation_entry){
-            .bundle = group->place + i, .outcome_cnt = b->op_cnt, .outcomes = p->prepared.outcomes + b->first_op};
+        *entry = (struct dsdn_preconfirmation_entry){.bundle = group->place + i,
+                                                     .outcome_cnt = b->op_cnt,
+                                                     .outcomes = p->prepared.outcomes + b->first_op};
         dsdn_bundle_message(group->header->genesis, &b->bundle, entry->transaction);
     }
     run.header = group->header;
@@ -172,7 +180,8 @@ struct choice {
     uint64_t fuel; /* of the part before the running bundle */
 };
 
-static const struct dsdn_prepared_bundle *on_next(void *self, const struct dsdn_state *s, struct dsdn_prepared *candidates)
+static const struct dsdn_prepared_bundle *on_next(void *self, const struct dsdn_state *s,
+                                                  struct dsdn_prepared *candidates)
 {
     struct choice *c = self;
     uint32_t candidate;
@@ -200,7 +209,8 @@ static int run_chosen(struct dsdn_publisher *p, uint32_t candidate_cnt, struct d
     return add_to_whole(p, error);
 }
 
-static int write_group(struct dsdn_publisher *p, const struct open_batch_group *group, struct dsdn_error *error)
+static int write_group(struct dsdn_publisher *p, const struct open_batch_group *group,
+                       struct dsdn_error *error)
 {
     struct open_batch *o = p->open;
     int rc = DSDN_OK;
@@ -221,22 +231,22 @@ static int write_group(struct dsdn_publisher *p, const struct open_batch_group *
 static struct dsdn_batcher_limits limits_of(const struct dsdn_publisher *p)
 {
     struct dsdn_batcher_limits limits = p->options.limits;
-    const size_t most =
-        (size_t)DSDN_SETTING(dsdn_engine_state(p->ahead), batch_max) - DSDN_BATCH_FIXED_LEN - DSDN_LEDGER_BUNDLE_MAX;
+    const size_t most = (size_t)DSDN_SETTING(dsdn_engine_state(p->ahead), batch_max) - DSDN_BATCH_FIXED_LEN -
+                        DSDN_LEDGER_BUNDLE_MAX;
     if (!limits.bytes_max || limits.bytes_max > most) limits.bytes_max = most;
     return limits;
 }
 
 /* Puts the pool's candidates into p->builder, for a batch with this time and origin. */
-static int propose(struct dsdn_publisher *p, const struct dsdn_origin *origin, uint64_t time_ms, uint32_t *cnt,
-                   struct dsdn_error *error)
+static int propose(struct dsdn_publisher *p, const struct dsdn_origin *origin, uint64_t time_ms,
+                   uint32_t *cnt, struct dsdn_error *error)
 {
     const struct dsdn_batcher_limits limits = limits_of(p);
     const struct dsdn_direct_selection nothing_forced = {.cnt = 0};
     struct dsdn_header unused;
     struct dsdn_pool_filled filled;
-    const int rc = dsdn_batcher_build(&limits, p->options.pool, NULL, p->ahead, &nothing_forced, origin, time_ms, p->builder,
-                                      &unused, &filled, error);
+    const int rc = dsdn_batcher_build(&limits, p->options.pool, NULL, p->ahead, &nothing_forced, origin,
+                                      time_ms, p->builder, &unused, &filled, error);
     *cnt = filled.bundles;
     return rc;
 }
@@ -246,7 +256,8 @@ static int add_group(struct dsdn_publisher *p, uint64_t now_ms, struct dsdn_erro
     struct open_batch *o = p->open;
     struct open_batch_group group = {.header = &o->header, .place = dsdn_engine_load(p->ahead)->bundles};
     uint32_t candidate_cnt = 0;
-    int rc = o->takes_groups ? propose(p, &o->header.origin, o->header.time_ms, &candidate_cnt, error) : DSDN_OK;
+    int rc =
+        o->takes_groups ? propose(p, &o->header.origin, o->header.time_ms, &candidate_cnt, error) : DSDN_OK;
     if (rc || !candidate_cnt) return rc;
     rc = run_chosen(p, candidate_cnt, error);
     group.cnt = p->prepared.bundle_cnt;
@@ -255,12 +266,14 @@ static int add_group(struct dsdn_publisher *p, uint64_t now_ms, struct dsdn_erro
     if (rc) return rc;
     dsdn_pool_took(p->options.pool, o->header.sequence + 1);
     dsdn_publisher_applied(p, p->ahead, &p->prepared);
-    const struct dsdn_group_run run = {
-        .record = dsdn_batch_journal_end(o->options.journal), .origin_lag_max = o->origin_lag_max, .ran_ms = now_ms};
+    const struct dsdn_group_run run = {.record = dsdn_batch_journal_end(o->options.journal),
+                                       .origin_lag_max = o->origin_lag_max,
+                                       .ran_ms = now_ms};
     return o->is_own ? open_batch_tell_preconfirmer(p, &group, run, error) : DSDN_OK;
 }
 
-/* Asking costs as much as the authors who wait, so those who are held back are not looked at in every turn. */
+/* Asking costs as much as the authors who wait, so those who are held back are not looked at in every turn.
+ */
 static bool should_ask_pool(struct open_batch *o, const struct dsdn_pool *pool, uint64_t now_ms)
 {
     struct dsdn_pool_stats stats;
@@ -284,9 +297,10 @@ static int write_open(struct dsdn_publisher *p, struct dsdn_error *error)
     return dsdn_batch_journal_write(p->open->options.journal, &record, error);
 }
 
-/* Opens a batch if the pool has something for it.  A backlog of deadlines, and forced transactions that must be read again, are
- * left to a batch in one piece. */
-static int open_if_useful(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, struct dsdn_error *error)
+/* Opens a batch if the pool has something for it.  A backlog of deadlines, and forced transactions that must
+ * be read again, are left to a batch in one piece. */
+static int open_if_useful(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
+                          struct dsdn_error *error)
 {
     struct open_batch *o = p->open;
     struct dsdn_header header;
@@ -316,11 +330,13 @@ static bool continues(const struct dsdn_journal_batch *open, const struct dsdn_b
 {
     const struct dsdn_header *a = &open->header, *b = &batch->header;
     *len = 0;
-    if (open->is_closed || !dsdn_equal32(a->prev, b->prev) || a->time_ms != b->time_ms || a->origin.height != b->origin.height)
+    if (open->is_closed || !dsdn_equal32(a->prev, b->prev) || a->time_ms != b->time_ms ||
+        a->origin.height != b->origin.height)
         return false;
     for (uint32_t i = 0; i < open->cnt; i++) {
         const struct dsdn_view part = open->records[i].bundles;
-        if (part.len > b->body_len - *len || memcmp(part.bytes, batch->body + *len, part.len) != 0) return false;
+        if (part.len > b->body_len - *len || memcmp(part.bytes, batch->body + *len, part.len) != 0)
+            return false;
         *len += part.len;
     }
     return true;
@@ -335,7 +351,8 @@ int open_batch_write_close(struct dsdn_publisher *p, struct dsdn_view bytes, str
     const int rc = dsdn_batch_decode(bytes.bytes, bytes.len, &batch, error);
     if (rc) return rc;
     const bool is_known = dsdn_batch_journal_find(journal, batch.header.sequence, &has);
-    if (is_known && has.is_closed && memcmp(has.records[has.cnt - 1].head.bytes, bytes.bytes, DSDN_HEADER_LEN) == 0)
+    if (is_known && has.is_closed &&
+        memcmp(has.records[has.cnt - 1].head.bytes, bytes.bytes, DSDN_HEADER_LEN) == 0)
         return DSDN_OK;
     const bool was_open = is_known && continues(&has, &batch, &len);
     if (!was_open) len = 0;
@@ -347,22 +364,23 @@ int open_batch_write_close(struct dsdn_publisher *p, struct dsdn_view bytes, str
     return dsdn_batch_journal_write(journal, &record, error);
 }
 
-/* An upgrade is tried before it is signed, which takes a batch in one piece.  None are given while one is due. */
+/* An upgrade is tried before it is signed, which takes a batch in one piece.  None are given while one is
+ * due. */
 static int add_own_bundle(struct dsdn_publisher *p, struct dsdn_error *error)
 {
     const struct dsdn_state *s = dsdn_engine_state(p->ahead);
     void *self = p->options.self;
     const size_t len = DSDN_BATCH_FIXED_LEN + dsdn_engine_load(p->ahead)->bytes + DSDN_LEDGER_BUNDLE_MAX;
-    if (!p->open->takes_groups || len > (uint64_t)DSDN_SETTING(s, batch_max) || !p->open->options.gives(self) ||
-        !p->ledger->due(self, s, false))
+    if (!p->open->takes_groups || len > (uint64_t)DSDN_SETTING(s, batch_max) ||
+        !p->open->options.gives(self) || !p->ledger->due(self, s, false))
         return DSDN_OK;
     dsdn_batch_builder_reset(p->builder);
     const int rc = p->ledger->add(self, s, p->builder, error);
     return rc ? rc : open_batch_run_part(p, error);
 }
 
-static int close_batch(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, enum dsdn_batch_reason reason,
-                       struct dsdn_error *error)
+static int close_batch(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
+                       enum dsdn_batch_reason reason, struct dsdn_error *error)
 {
     struct open_batch *o = p->open;
     enum dsdn_signer_answer answer;
@@ -371,8 +389,8 @@ static int close_batch(struct dsdn_publisher *p, const struct dsdn_publisher_vie
     if (!rc) rc = prepare_part(p, o->whole, error);
     if (!rc) rc = dsdn_engine_close(p->ahead, &p->prepared, error);
     if (!rc)
-        rc = dsdn_signer_sign(p->options.signer, o->whole, &o->header, view->newest.height, o->origin_lag_max, &answer, &batch,
-                              error);
+        rc = dsdn_signer_sign(p->options.signer, o->whole, &o->header, view->newest.height, o->origin_lag_max,
+                              &answer, &batch, error);
     if (rc) return rc;
     if (answer != DSDN_SIGN_LOCK) {
         publisher_forget_ahead(p);
@@ -387,9 +405,10 @@ static int close_batch(struct dsdn_publisher *p, const struct dsdn_publisher_vie
     return DSDN_OK;
 }
 
-/* The batcher's rule, as if all that has run were still waiting.  So a batch also closes before a group that it could hold only
- * in part, which would lose the order of arrival. */
-static enum dsdn_batch_reason reason_to_close(const struct dsdn_publisher *p, const struct dsdn_publisher_view *view)
+/* The batcher's rule, as if all that has run were still waiting.  So a batch also closes before a group that
+ * it could hold only in part, which would lose the order of arrival. */
+static enum dsdn_batch_reason reason_to_close(const struct dsdn_publisher *p,
+                                              const struct dsdn_publisher_view *view)
 {
     const struct dsdn_state *s = dsdn_engine_state(p->ahead);
     const struct dsdn_batch_load *load = dsdn_engine_load(p->ahead);
@@ -416,7 +435,8 @@ static bool closes_early(struct dsdn_publisher *p, const struct dsdn_publisher_v
     const uint64_t origin = p->open->header.origin.height;
     if (!publisher_has_room(p)) return false;
     if (view->head_height > origin + p->open->origin_lag_max / 3) return true;
-    if (p->has_closed_for_post || p->posting || !p->flight_cnt || view->newest.height < p->posted_height) return false;
+    if (p->has_closed_for_post || p->posting || !p->flight_cnt || view->newest.height < p->posted_height)
+        return false;
     p->has_closed_for_post = p->flight[0].origin_height == origin;
     return p->has_closed_for_post;
 }
@@ -430,7 +450,8 @@ static int go_on(struct dsdn_publisher *p, const struct dsdn_publisher_view *vie
     return reason_to_close(p, view) == DSDN_BATCH_FULL ? DSDN_OK : add_group(p, view->now_ms, error);
 }
 
-static int step(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, bool *may_make, struct dsdn_error *error)
+static int step(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, bool *may_make,
+                struct dsdn_error *error)
 {
     struct open_batch *o = p->open;
     if (o->options.holds_still(p->options.self)) return DSDN_OK;
@@ -464,7 +485,8 @@ int dsdn_publisher_run(struct dsdn_publisher *p, const struct dsdn_direct_queue 
                        struct dsdn_error *error)
 {
     struct open_batch *o = p->open;
-    if (o->is_stepping || o->options.holds_still(p->options.self) || !o->options.gives(p->options.self)) return DSDN_OK;
+    if (o->is_stepping || o->options.holds_still(p->options.self) || !o->options.gives(p->options.self))
+        return DSDN_OK;
     assert(p->ahead);
     o->view.queue = queue;
     o->view.now_ms = now_ms;
@@ -481,7 +503,8 @@ void open_batch_note_keys(struct dsdn_publisher *p, bool is_copy)
 {
     struct open_batch *o = p->open;
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(p->ahead));
-    if (is_copy || !dsdn_equal32(o->keys[0], head->authority) || !dsdn_equal32(o->keys[1], head->next_authority))
+    if (is_copy || !dsdn_equal32(o->keys[0], head->authority) ||
+        !dsdn_equal32(o->keys[1], head->next_authority))
         o->keys_next = head->sequence;
     memcpy(o->keys[0], head->authority, 32);
     memcpy(o->keys[1], head->next_authority, 32);
@@ -497,14 +520,18 @@ static bool is_behind(const struct dsdn_publisher *p)
            (p->flight_cnt && view->now_ms >= p->flight[0].made_ms + DSDN_POSTING_BEHIND_MS);
 }
 
-/* A sequencer that has lost its files does not wait in an empty log, so it could contradict itself in batch 0. */
-const char *dsdn_publisher_obstacle(const struct dsdn_publisher *p, const struct dsdn_state *log, uint64_t final)
+/* A sequencer that has lost its files does not wait in an empty log, so it could contradict itself in batch
+ * 0. */
+const char *dsdn_publisher_obstacle(const struct dsdn_publisher *p, const struct dsdn_state *log,
+                                    uint64_t final)
 {
     const bool publishes = p->state == DSDN_PUBLISHER_PUBLISHING || p->state == DSDN_PUBLISHER_FULL;
     if (!publishes || !p->ahead || !dsdn_head(dsdn_engine_state(p->ahead))->sequence) return "NOT_PUBLISHING";
     const struct dsdn_state *s = dsdn_engine_state(p->ahead);
-    if (final < p->open->keys_next || !dsdn_equal32(p->open->keys[0], p->options.key->public_key)) return "KEYS_CHANGING";
-    if (dsdn_head(s)->version != dsdn_head(log)->version || s->tables[dsdn_sys_TABLE_upgrade].live_cnt) return "UPGRADING";
+    if (final < p->open->keys_next || !dsdn_equal32(p->open->keys[0], p->options.key->public_key))
+        return "KEYS_CHANGING";
+    if (dsdn_head(s)->version != dsdn_head(log)->version || s->tables[dsdn_sys_TABLE_upgrade].live_cnt)
+        return "UPGRADING";
     return is_behind(p) ? "POSTING_BEHIND" : NULL;
 }
 

@@ -9,8 +9,8 @@
  * no preconfirmations, batches are made in one piece, as without a journal.  They are recorded too, because
  * a later open batch stands on them.
  *
- * The journal is a lock for the place of an open batch, as the signer's file is for a signed one.  Whatever it
- * has on the present parent is continued, until its origin is too old to count.  If another key wrote it,
+ * The journal is a lock for the place of an open batch, as the signer's file is for a signed one.  Whatever
+ * it has on the present parent is continued, until its origin is too old to count.  If another key wrote it,
  * that is a takeover: closed batches are verified and posted unchanged, and the open one gets only a new
  * publisher and epoch.  Nothing of another key's batch is preconfirmed by this one.
  *
@@ -41,19 +41,21 @@ struct dsdn_open_batch_options {
     void (*refused)(void *self, uint64_t sequence, const struct dsdn_error *why);
 };
 
-/* Call it after dsdn_publisher_set_ledger, and before the first step.  A step then fails with CATALOGUE if this key's own
- * groups no longer have the outcomes that they had. */
+/* Call it after dsdn_publisher_set_ledger, and before the first step.  A step then fails with CATALOGUE if
+ * this key's own groups no longer have the outcomes that they had. */
 int dsdn_publisher_use_journal(struct dsdn_publisher *p, const struct dsdn_open_batch_options *options,
                                struct dsdn_error *error);
 
-/* Between steps, runs what has arrived in the pool, and opens a batch for it if need be.  It never pauses, closes no batch,
- * and does not look at the follower's state.  `queue` is the follower's, or NULL if that has holes.  Errors of a step. */
+/* Between steps, runs what has arrived in the pool, and opens a batch for it if need be.  It never pauses,
+ * closes no batch, and does not look at the follower's state.  `queue` is the follower's, or NULL if that has
+ * holes.  Errors of a step. */
 int dsdn_publisher_run(struct dsdn_publisher *p, const struct dsdn_direct_queue *queue, uint64_t now_ms,
                        struct dsdn_error *error);
 
-/* The code of the reason why this publisher's batches must not be preconfirmed now, or NULL.  `log` is the follower's state,
- * and its batches below `final` are final. */
-const char *dsdn_publisher_obstacle(const struct dsdn_publisher *p, const struct dsdn_state *log, uint64_t final);
+/* The code of the reason why this publisher's batches must not be preconfirmed now, or NULL.  `log` is the
+ * follower's state, and its batches below `final` are final. */
+const char *dsdn_publisher_obstacle(const struct dsdn_publisher *p, const struct dsdn_state *log,
+                                    uint64_t final);
 
 /* The state after all that the journal has.  NULL within a step, and if there is none. */
 struct dsdn_engine *dsdn_publisher_ahead(const struct dsdn_publisher *p);

@@ -7,29 +7,31 @@
 
 struct open_batch {
     struct dsdn_open_batch_options options;
-    struct dsdn_publisher_view view; /* of the last step that got as far as making batches; `engine` is NULL */
+    struct dsdn_publisher_view
+        view; /* of the last step that got as far as making batches; `engine` is NULL */
     bool is_stepping;
     bool takes_pool; /* in this step, the pool's transactions go only into open batches */
 
     /* The rest of this group is valid while the publisher's engine has an open batch. */
-    struct dsdn_header header;         /* without counts and hash */
-    struct dsdn_batch_builder *whole;  /* all that has run */
-    uint32_t part_cnt;                 /* its records */
+    struct dsdn_header header;        /* without counts and hash */
+    struct dsdn_batch_builder *whole; /* all that has run */
+    uint32_t part_cnt;                /* its records */
     uint64_t origin_lag_max, opened_ms;
     bool is_own;       /* this key has opened it */
     bool takes_groups; /* its limits are those of the state before it */
 
     uint64_t tried_arrivals, tried_ms; /* when the pool was last asked */
-    uint8_t keys[2][32];               /* the sequencer's and the standby's, after the publisher's newest batch */
-    uint64_t keys_next;                /* they have not changed since this number of batches */
-    uint64_t refused;                  /* the last record of a batch that is passed over */
+    uint8_t keys[2][32]; /* the sequencer's and the standby's, after the publisher's newest batch */
+    uint64_t keys_next;  /* they have not changed since this number of batches */
+    uint64_t refused;    /* the last record of a batch that is passed over */
     struct dsdn_buffer chosen, used_nonces, entries, bytes; /* scratch */
 };
 
 /* ---- open_batch.c ---- */
 
 void open_batch_free(struct open_batch *o);
-/* The part of a step that comes before a batch in one piece.  *may_make: the publisher may go on with that. */
+/* The part of a step that comes before a batch in one piece.  *may_make: the publisher may go on with that.
+ */
 int open_batch_step(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, bool *may_make,
                     struct dsdn_error *error);
 /* Whether a batch is open whose origin is too old to count. */
@@ -59,7 +61,8 @@ int open_batch_tell_preconfirmer(struct dsdn_publisher *p, const struct open_bat
 /* ---- open_batch_resume.c ---- */
 
 /* If the journal has the next batch closed, and the signer's file lacks it, verifies it and puts it there. */
-int open_batch_inherit(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, struct dsdn_error *error);
+int open_batch_inherit(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
+                       struct dsdn_error *error);
 /* Whether the journal has a newer batch in the place of this signed one. */
 bool open_batch_outdates(const struct dsdn_publisher *p, const struct dsdn_signed *lock);
 /* The publisher has applied this signed batch again, as p->prepared. */

@@ -20,14 +20,16 @@ static bool is_opened_by_own_key(const struct dsdn_publisher *p, const struct ds
 {
     struct dsdn_header header;
     const struct dsdn_batch_record *first = batch->records;
-    return first->kind == DSDN_BATCH_OPEN && !dsdn_header_decode(first->head.bytes, first->head.len, &header, NULL) &&
+    return first->kind == DSDN_BATCH_OPEN &&
+           !dsdn_header_decode(first->head.bytes, first->head.len, &header, NULL) &&
            dsdn_equal32(header.publisher, p->options.key->public_key);
 }
 
 /* ---- what the journal claims ---- */
 
 /* Another key's origin far beyond the newest block would make this one wait for ever. */
-static bool can_count(const struct dsdn_publisher *p, const struct dsdn_publisher_view *view, const struct dsdn_header *h)
+static bool can_count(const struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
+                      const struct dsdn_header *h)
 {
     const uint64_t lag = publisher_lag(p->ahead);
     return view->newest.height <= publisher_last_countable(h->origin.height, lag) &&
@@ -81,30 +83,35 @@ static int check_origin(const struct dsdn_publisher *p, const struct dsdn_header
     struct dsdn_origin read;
     if (p->open->options.origin(p->options.self, h->origin.height, &read) &&
         (read.time_ms != h->origin.time_ms || !dsdn_equal32(read.hash, h->origin.hash)))
-        return dsdn_fail(error, DSDN_E_TIME, "its origin is not Celestia's header of height %" PRIu64, h->origin.height);
+        return dsdn_fail(error, DSDN_E_TIME, "its origin is not Celestia's header of height %" PRIu64,
+                         h->origin.height);
     if (h->time_ms > dsdn_batcher_time(head_of(p), &h->origin, UINT64_MAX))
         return dsdn_fail(error, DSDN_E_TIME, "its time is too far ahead of its origin");
     return DSDN_OK;
 }
 
-/* All that a follower checks.  This process's own skips the signatures of a batch that the signer's file has. */
-static int verify(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, struct dsdn_view bytes, bool is_signed,
-                  struct dsdn_error *error)
+/* All that a follower checks.  This process's own skips the signatures of a batch that the signer's file has.
+ */
+static int verify(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, struct dsdn_view bytes,
+                  bool is_signed, struct dsdn_error *error)
 {
     struct dsdn_prepared *batch = &p->prepared;
     const struct dsdn_header *h = &batch->batch.header;
     int rc = publisher_judge(p, bytes.bytes, bytes.len, error);
     if (!rc) rc = check_origin(p, h, error);
     if (!rc) rc = dsdn_prepare_hashes(&batch, 1, DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES, error);
-    if (!rc) rc = dsdn_prepare_verify(batch, batch->catalogue, !is_signed, dsdn_prepared_signatures(batch), NULL, error);
+    if (!rc)
+        rc = dsdn_prepare_verify(batch, batch->catalogue, !is_signed, dsdn_prepared_signatures(batch), NULL,
+                                 error);
     if (rc || view->once) return rc; /* with `once`, the queue serves only one other batch */
     rc = dsdn_direct_select(p->ahead, view->queue, &h->origin, h->time_ms, &p->selection, error);
     return rc ? rc : dsdn_direct_judge(view->queue, batch, &p->selection, error);
 }
 
-/* The log would refuse that batch too, so nothing in it can be kept.  What only this process lacks stops it instead. */
-static int pass_over(struct dsdn_publisher *p, const struct dsdn_journal_batch *batch, const struct dsdn_error *why,
-                     struct dsdn_error *error)
+/* The log would refuse that batch too, so nothing in it can be kept.  What only this process lacks stops it
+ * instead. */
+static int pass_over(struct dsdn_publisher *p, const struct dsdn_journal_batch *batch,
+                     const struct dsdn_error *why, struct dsdn_error *error)
 {
     if (why->code == DSDN_E_NO_MEMORY || why->code == DSDN_E_UPGRADE_REQUIRED) {
         if (error) *error = *why;
@@ -115,7 +122,8 @@ static int pass_over(struct dsdn_publisher *p, const struct dsdn_journal_batch *
     return DSDN_OK;
 }
 
-int open_batch_inherit(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, struct dsdn_error *error)
+int open_batch_inherit(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
+                       struct dsdn_error *error)
 {
     struct dsdn_buffer *bytes = &p->open->bytes;
     struct dsdn_error why = DSDN_ERROR_INIT;
@@ -123,11 +131,13 @@ int open_batch_inherit(struct dsdn_publisher *p, const struct dsdn_publisher_vie
     enum dsdn_signer_answer answer;
     const uint64_t lag = publisher_lag(p->ahead);
     if (claim_of(p, view, &batch) != CLAIM_BATCH || !batch.is_closed ||
-        !dsdn_signer_allows(p->options.signer, batch.header.sequence, batch.header.origin.height, view->newest.height, lag))
+        !dsdn_signer_allows(p->options.signer, batch.header.sequence, batch.header.origin.height,
+                            view->newest.height, lag))
         return DSDN_OK;
     const int rc = dsdn_journal_batch_join(&batch, bytes, error);
     if (rc) return rc;
-    if (verify(p, view, (struct dsdn_view){bytes->bytes, bytes->len}, true, &why)) return pass_over(p, &batch, &why, error);
+    if (verify(p, view, (struct dsdn_view){bytes->bytes, bytes->len}, true, &why))
+        return pass_over(p, &batch, &why, error);
     return dsdn_signer_hold(p->options.signer, &p->prepared.batch, view->newest.height, lag, &answer, error);
 }
 
@@ -145,18 +155,23 @@ static int split(const struct dsdn_batch_record *record, struct dsdn_batch_build
         rc = dsdn_bundle_next(record->bundles.bytes, &at, end, &bundle, error);
         if (!rc && record->kind != DSDN_BATCH_CLOSE &&
             bundle.kind != (record->kind == DSDN_BATCH_OPEN ? DSDN_BUNDLE_DIRECT : DSDN_BUNDLE_POOL))
-            rc = dsdn_fail(error, DSDN_E_MALFORMED, "part %u has a transaction of kind %u", record->part, bundle.kind);
+            rc = dsdn_fail(error, DSDN_E_MALFORMED, "part %u has a transaction of kind %u", record->part,
+                           bundle.kind);
         if (!rc && builder) rc = dsdn_batch_builder_bundle(builder, start, (size_t)(at - start), error);
     }
     return rc;
 }
 
-static int resume_group(struct dsdn_publisher *p, const struct dsdn_batch_record *record, const struct open_batch_group *group,
-                        uint64_t origin_lag_max, struct dsdn_error *error)
+static int resume_group(struct dsdn_publisher *p, const struct dsdn_batch_record *record,
+                        const struct open_batch_group *group, uint64_t origin_lag_max,
+                        struct dsdn_error *error)
 {
-    const struct dsdn_group_run run = {
-        .record = record->number, .origin_lag_max = origin_lag_max, .ran_ms = group->header->time_ms, .is_resumed = true};
-    if (open_batch_check_of(p, group) == record->check) return open_batch_tell_preconfirmer(p, group, run, error);
+    const struct dsdn_group_run run = {.record = record->number,
+                                       .origin_lag_max = origin_lag_max,
+                                       .ran_ms = group->header->time_ms,
+                                       .is_resumed = true};
+    if (open_batch_check_of(p, group) == record->check)
+        return open_batch_tell_preconfirmer(p, group, run, error);
     return dsdn_fail(error, DSDN_E_CATALOGUE,
                      "this module changes the outcomes that were preconfirmed in batch %" PRIu64
                      ", from transaction %u on; start the previous module, until that batch is on Celestia",
@@ -187,8 +202,8 @@ int open_batch_resumed(struct dsdn_publisher *p, const struct dsdn_signed *lock,
 
 /* ---- the open batch ---- */
 
-static int verify_open(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, const struct dsdn_journal_batch *batch,
-                       struct dsdn_error *error)
+static int verify_open(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
+                       const struct dsdn_journal_batch *batch, struct dsdn_error *error)
 {
     struct dsdn_header header = p->open->header;
     struct dsdn_view whole;
@@ -216,14 +231,15 @@ static int run_again(struct dsdn_publisher *p, const struct dsdn_batch_record *r
     return o->is_own ? resume_group(p, record, &group, o->origin_lag_max, error) : DSDN_OK;
 }
 
-static enum dsdn_publisher_state state_for(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, enum claim claim,
-                                           const struct dsdn_journal_batch *batch, uint64_t *epoch)
+static enum dsdn_publisher_state state_for(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
+                                           enum claim claim, const struct dsdn_journal_batch *batch,
+                                           uint64_t *epoch)
 {
     const struct dsdn_header *h = &batch->header;
     if (claim == CLAIM_UNREAD) return DSDN_PUBLISHER_CATCHING_UP;
     if (!publisher_may_publish(p, h->time_ms, epoch)) return DSDN_PUBLISHER_NO_AUTHORITY;
-    return batch->is_closed ||
-                   !dsdn_signer_allows(p->options.signer, h->sequence, h->origin.height, view->newest.height, publisher_lag(p->ahead))
+    return batch->is_closed || !dsdn_signer_allows(p->options.signer, h->sequence, h->origin.height,
+                                                   view->newest.height, publisher_lag(p->ahead))
                ? DSDN_PUBLISHER_LOCKED
                : DSDN_PUBLISHER_PUBLISHING;
 }

@@ -7,8 +7,8 @@
  * Fuel is known only after a transaction has run, so dsdn_pool_choose then hands them to the engine one by
  * one, until the budget is used.
  *
- * If the engine has an open batch (statemachine/engine/pause.h), both passes are repeated for each group of it.  The limits, the
- * fuel and the shares are still those of the whole batch. */
+ * If the engine has an open batch (statemachine/engine/pause.h), both passes are repeated for each group of
+ * it.  The limits, the fuel and the shares are still those of the whole batch. */
 #ifndef DSDN_SINKS_PUBLISH_POOL_LEDGER_H
 #define DSDN_SINKS_PUBLISH_POOL_LEDGER_H
 

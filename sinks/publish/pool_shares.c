@@ -168,7 +168,8 @@ static void leave_author(struct pool_shares *sh, struct pool_author *a)
     a->share.is_active = false;
 }
 
-/* The tree has the lowest nonce of each author who waits.  The pool remembers many more authors than those. */
+/* The tree has the lowest nonce of each author who waits.  The pool remembers many more authors than those.
+ */
 static void enter_tree(struct dsdn_pool *pool, const struct dsdn_state *s, const struct pool_node *node)
 {
     for (; node; node = node->child[1]) {
@@ -187,7 +188,8 @@ static int enter_authors(struct dsdn_pool *pool, const struct dsdn_state *s, str
     if (rc) return rc;
     begin_round(sh);
     memset(sh->active, 0, sizeof sh->active);
-    for (size_t i = 0; i < sizeof entries->heads / sizeof *entries->heads; i++) enter_tree(pool, s, entries->heads[i]);
+    for (size_t i = 0; i < sizeof entries->heads / sizeof *entries->heads; i++)
+        enter_tree(pool, s, entries->heads[i]);
     return DSDN_OK;
 }
 
@@ -212,7 +214,8 @@ static bool fits(const struct proposal *p, const struct pool_entry *entry)
     const uint64_t events = (uint64_t)p->before.pool_events + p->filled->events + entry->events;
     if (!bundles) return size <= p->hard_max;
     return size <= sh->bytes_max && events <= sh->events_max &&
-           dsdn_batch_holds(dsdn_engine_state(p->e), bundles + 1, p->before.pool_gas + p->gas + entry->terms.weight.gas);
+           dsdn_batch_holds(dsdn_engine_state(p->e), bundles + 1,
+                            p->before.pool_gas + p->gas + entry->terms.weight.gas);
 }
 
 static int add_candidate(struct proposal *p, struct pool_claim claim, struct dsdn_error *error)

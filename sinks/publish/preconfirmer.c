@@ -60,7 +60,8 @@ static uint64_t by_height_of(const struct group *g)
     return g->header.origin.height + g->origin_lag_max;
 }
 
-int dsdn_preconfirmer_new(const struct dsdn_sign_key *key, struct dsdn_preconfirmer **out, struct dsdn_error *error)
+int dsdn_preconfirmer_new(const struct dsdn_sign_key *key, struct dsdn_preconfirmer **out,
+                          struct dsdn_error *error)
 {
     uint64_t random;
     *out = NULL;
@@ -177,13 +178,15 @@ static struct group *new_group(const struct dsdn_group_run *run)
     for (uint32_t i = 0; i < run->cnt; i++) {
         const struct dsdn_preconfirmation_entry *entry = &run->entries[i];
         g->members[i] = (struct member){.group = g, .entry = *entry};
-        g->members[i].entry.outcomes = memcpy(outcomes, entry->outcomes, entry->outcome_cnt * sizeof *outcomes);
+        g->members[i].entry.outcomes =
+            memcpy(outcomes, entry->outcomes, entry->outcome_cnt * sizeof *outcomes);
         outcomes += entry->outcome_cnt;
     }
     return g;
 }
 
-int dsdn_preconfirmer_add(struct dsdn_preconfirmer *pc, const struct dsdn_group_run *run, struct dsdn_error *error)
+int dsdn_preconfirmer_add(struct dsdn_preconfirmer *pc, const struct dsdn_group_run *run,
+                          struct dsdn_error *error)
 {
     assert(run->cnt && (!pc->sure_cnt || groups_of(pc)[pc->sure_cnt - 1]->record < run->record));
     if (pc->sure_cnt < count_of(pc) && groups_of(pc)[pc->sure_cnt]->record == run->record) {
@@ -214,8 +217,10 @@ static int sign(struct dsdn_preconfirmer *pc, struct group *g, struct dsdn_error
     int rc = DSDN_OK;
     size_t depth = 0;
     dsdn_preconfirmation_group_clear(&pc->signing);
-    for (uint32_t i = 0; !rc && i < g->cnt; i++) rc = dsdn_preconfirmation_group_add(&pc->signing, &g->members[i].entry, error);
-    if (!rc) rc = dsdn_preconfirmation_group_sign(&pc->signing, &g->header, g->origin_lag_max, pc->key, error);
+    for (uint32_t i = 0; !rc && i < g->cnt; i++)
+        rc = dsdn_preconfirmation_group_add(&pc->signing, &g->members[i].entry, error);
+    if (!rc)
+        rc = dsdn_preconfirmation_group_sign(&pc->signing, &g->header, g->origin_lag_max, pc->key, error);
     if (rc) return rc;
 
     while ((size_t)1 << depth < g->cnt) depth++;
@@ -232,10 +237,12 @@ static int sign(struct dsdn_preconfirmer *pc, struct group *g, struct dsdn_error
     return DSDN_OK;
 }
 
-int dsdn_preconfirmer_release(struct dsdn_preconfirmer *pc, uint64_t record, bool *any, struct dsdn_error *error)
+int dsdn_preconfirmer_release(struct dsdn_preconfirmer *pc, uint64_t record, bool *any,
+                              struct dsdn_error *error)
 {
     *any = false;
-    for (; pc->released_cnt < pc->sure_cnt && groups_of(pc)[pc->released_cnt]->record <= record; pc->released_cnt++) {
+    for (; pc->released_cnt < pc->sure_cnt && groups_of(pc)[pc->released_cnt]->record <= record;
+         pc->released_cnt++) {
         struct group *g = groups_of(pc)[pc->released_cnt];
         const int rc = sign(pc, g, error);
         if (rc) return rc;
@@ -258,7 +265,8 @@ bool dsdn_preconfirmer_holds(const struct dsdn_preconfirmer *pc, const uint8_t i
     return find(pc, id) != NULL;
 }
 
-bool dsdn_preconfirmer_find(const struct dsdn_preconfirmer *pc, const uint8_t id[32], struct dsdn_preconfirmation *out)
+bool dsdn_preconfirmer_find(const struct dsdn_preconfirmer *pc, const uint8_t id[32],
+                            struct dsdn_preconfirmation *out)
 {
     const struct member *m = find(pc, id);
     if (!m || !m->group->paths) return false;

@@ -17,7 +17,8 @@
 struct dsdn_preconfirmer;
 
 /* The key outlives it. */
-int dsdn_preconfirmer_new(const struct dsdn_sign_key *key, struct dsdn_preconfirmer **out, struct dsdn_error *error);
+int dsdn_preconfirmer_new(const struct dsdn_sign_key *key, struct dsdn_preconfirmer **out,
+                          struct dsdn_error *error);
 void dsdn_preconfirmer_free(struct dsdn_preconfirmer *pc);
 
 /* ---- for the publisher ---- */
@@ -33,21 +34,25 @@ struct dsdn_group_run {
 };
 
 /* Groups come in the order of their records.  It copies all of this. */
-int dsdn_preconfirmer_add(struct dsdn_preconfirmer *pc, const struct dsdn_group_run *run, struct dsdn_error *error);
+int dsdn_preconfirmer_add(struct dsdn_preconfirmer *pc, const struct dsdn_group_run *run,
+                          struct dsdn_error *error);
 void dsdn_preconfirmer_doubt(struct dsdn_preconfirmer *pc);
 
 /* ---- for the owner ---- */
 
 /* Signs the groups up to this record, and sets *any if there was one. */
-int dsdn_preconfirmer_release(struct dsdn_preconfirmer *pc, uint64_t record, bool *any, struct dsdn_error *error);
+int dsdn_preconfirmer_release(struct dsdn_preconfirmer *pc, uint64_t record, bool *any,
+                              struct dsdn_error *error);
 
 /* Whether the transaction is in a group, released or not. */
 bool dsdn_preconfirmer_holds(const struct dsdn_preconfirmer *pc, const uint8_t id[32]);
 /* False: it is in no released group.  `out` may be NULL, and is valid until the next change. */
-bool dsdn_preconfirmer_find(const struct dsdn_preconfirmer *pc, const uint8_t id[32], struct dsdn_preconfirmation *out);
+bool dsdn_preconfirmer_find(const struct dsdn_preconfirmer *pc, const uint8_t id[32],
+                            struct dsdn_preconfirmation *out);
 
-/* The follower has applied this batch.  `is_own`: the publisher has signed it, so applying it as a whole must have given
- * every transaction the place and the outcomes that it had in the open batch.  That is asserted. */
+/* The follower has applied this batch.  `is_own`: the publisher has signed it, so applying it as a whole must
+ * have given every transaction the place and the outcomes that it had in the open batch.  That is asserted.
+ */
 void dsdn_preconfirmer_applied(struct dsdn_preconfirmer *pc, const struct dsdn_prepared *batch, bool is_own);
 /* The follower has read Celestia up to this height. */
 void dsdn_preconfirmer_expire(struct dsdn_preconfirmer *pc, uint64_t height);
@@ -55,8 +60,9 @@ void dsdn_preconfirmer_expire(struct dsdn_preconfirmer *pc, uint64_t height);
 /* These count transactions.  `open` includes those that an earlier process may have preconfirmed. */
 struct dsdn_preconfirmer_stats {
     uint64_t open;
-    uint64_t oldest_ms, oldest_by_height; /* when the oldest open one ran, and its deadline; 0: none is open */
-    uint64_t given, kept, lapsed;         /* since the start */
+    uint64_t oldest_ms,
+        oldest_by_height;         /* when the oldest open one ran, and its deadline; 0: none is open */
+    uint64_t given, kept, lapsed; /* since the start */
 };
 struct dsdn_preconfirmer_stats dsdn_preconfirmer_stats(const struct dsdn_preconfirmer *pc);
 

@@ -4,8 +4,8 @@
  * or a later bundle.  So after dsdn_engine_close, the state and the row-change hash are those that applying
  * the whole batch would have given.
  *
- * Each part is a prepared batch of its own, with the same sequence, parent, time, origin and publisher.  It is
- * not needed after its call.  Outcomes, fuel and dsdn_engine_nonce_uses describe the last part.
+ * Each part is a prepared batch of its own, with the same sequence, parent, time, origin and publisher.  It
+ * is not needed after its call.  Outcomes, fuel and dsdn_engine_nonce_uses describe the last part.
  *
  * While the batch is open, the rows can be read.  The head row is still that of the batch before, apart from
  * the version and the keys.  Nothing else may be done with the engine, and after any failure it can only be

@@ -305,7 +305,8 @@ uint64_t dsdn_follow_included_height(struct dsdn_follow *f, uint64_t sequence)
     uint64_t height = 0;
     for (size_t i = f->seen_end; i > f->seen_first && f->seen[i - 1].sequence >= sequence; i--) {
         const struct follow_seen *seen = &f->seen[i - 1];
-        if (dsdn_equal32(seen->hash, position.hash) && (!height || seen->place.height < height)) height = seen->place.height;
+        if (dsdn_equal32(seen->hash, position.hash) && (!height || seen->place.height < height))
+            height = seen->place.height;
     }
     return height;
 }

@@ -1,4 +1,5 @@
-/* The journal of a ledger's batches: what a copy takes, replaces and refuses, and what a loss of power leaves. */
+/* The journal of a ledger's batches: what a copy takes, replaces and refuses, and what a loss of power
+ * leaves. */
 #include "tests/support/io_fault.h"
 
 #include "sinks/publish/batch_journal.h"
@@ -47,7 +48,8 @@ static int tear_down(void **state)
 }
 
 /* Its bundles are `len` times this letter.  Valid until the next call. */
-static struct dsdn_view record(enum dsdn_batch_record_kind kind, uint64_t sequence, uint32_t part, char letter, size_t len)
+static struct dsdn_view record(enum dsdn_batch_record_kind kind, uint64_t sequence, uint32_t part,
+                               char letter, size_t len)
 {
     static uint8_t bytes[DSDN_BATCH_RECORD_MAX];
     struct dsdn_header header = {.sequence = sequence};
@@ -151,7 +153,8 @@ static void final_batches_leave_the_file(void **state)
     (void)state;
     struct stat file;
     for (uint64_t sequence = 0; sequence < 3; sequence++)
-        assert_int_equal(dsdn_batch_journal_add(t.journal, record(DSDN_BATCH_CLOSE, sequence, 0, 'x', 3 << 20), NULL), 0);
+        assert_int_equal(
+            dsdn_batch_journal_add(t.journal, record(DSDN_BATCH_CLOSE, sequence, 0, 'x', 3 << 20), NULL), 0);
     add_two_batches();
     assert_int_equal(dsdn_batch_journal_final(t.journal, 6, NULL), 0);
     assert_int_equal(try_add(DSDN_BATCH_CLOSE, 5, 0, 'x'), 0);

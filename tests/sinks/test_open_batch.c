@@ -33,7 +33,8 @@ static struct dsdn_preconfirmation given(const struct host *h, const struct sent
     return p;
 }
 
-static void expect(const struct host *h, const struct sent *sent, uint64_t sequence, uint32_t bundle, dsdn_outcome first)
+static void expect(const struct host *h, const struct sent *sent, uint64_t sequence, uint32_t bundle,
+                   dsdn_outcome first)
 {
     const struct dsdn_preconfirmation p = given(h, sent);
     assert_int_equal(p.terms.sequence, sequence);
@@ -210,7 +211,8 @@ static void posting_must_keep_up(void **state)
     assert_string_equal(obstacle(a), "");
     tick(a, 1);
     assert_string_equal(obstacle(a), "POSTING_BEHIND");
-    assert_int_equal(dsdn_preconfirmer_stats(a->preconfirmer).oldest_ms, w.now_ms - DELAY_MS - DSDN_POSTING_BEHIND_MS);
+    assert_int_equal(dsdn_preconfirmer_stats(a->preconfirmer).oldest_ms,
+                     w.now_ms - DELAY_MS - DSDN_POSTING_BEHIND_MS);
     publish(a);
     assert_string_equal(obstacle(a), "");
 
@@ -364,7 +366,8 @@ static void a_takeover_keeps_every_one(void **state)
     assert_string_equal(obstacle(b), "KEYS_CHANGING");
     assert_false(is_given(b, &closed) || is_given(b, &last) || is_given(b, &added));
     publish(b);
-    for (int sequence = 2; sequence < 4; sequence++) assert_memory_equal(w.batches[sequence].hash, a->made[sequence].hash, 32);
+    for (int sequence = 2; sequence < 4; sequence++)
+        assert_memory_equal(w.batches[sequence].hash, a->made[sequence].hash, 32);
     assert_string_equal(w.batches[4].authors, "CDG");
     assert_memory_equal(w.batches[4].header.publisher, b->key.public_key, 32);
     assert_int_equal(w.batches[4].header.time_ms, open.header.time_ms);

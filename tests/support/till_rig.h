@@ -1,5 +1,5 @@
-/* till_rig.h: sequencers of a small ledger, each with a real follower, pool, signer and journal, on a chain in
- * memory.  The test decides when each of them steps, syncs and posts. */
+/* till_rig.h: sequencers of a small ledger, each with a real follower, pool, signer and journal, on a chain
+ * in memory.  The test decides when each of them steps, syncs and posts. */
 #ifndef DSDN_TESTS_TILL_RIG_H
 #define DSDN_TESTS_TILL_RIG_H
 
@@ -66,14 +66,16 @@ static dsdn_outcome till_admits(const struct dsdn_state *s, const uint8_t author
 {
     const uint32_t row = till_drawer_find(s, (const uint8_t[4]){0});
     (void)author;
-    return row != DSDN_NO_ROW && till_drawer_at(s, row)->is_locked ? DSDN_OUTCOME_NOT_AUTHORISED : DSDN_OUTCOME_OK;
+    return row != DSDN_NO_ROW && till_drawer_at(s, row)->is_locked ? DSDN_OUTCOME_NOT_AUTHORISED
+                                                                   : DSDN_OUTCOME_OK;
 }
 
-static const struct dsdn_deadline_kind till_deadlines[] = {{.kind = REFILL, .name = "refill", .fire = till_refill}, {0}};
+static const struct dsdn_deadline_kind till_deadlines[] = {
+    {.kind = REFILL, .name = "refill", .fire = till_refill}, {0}};
 static const struct dsdn_rules till_rules = {.role = DSDN_RULES_GIVEN, .identity = {1}};
 
-DSDN_DEFINE_CATALOGUE(.version = DSDN_RULES(1), .deadlines = till_deadlines, .admits = till_admits, .rules = &till_rules,
-                      .loaded = true);
+DSDN_DEFINE_CATALOGUE(.version = DSDN_RULES(1), .deadlines = till_deadlines, .admits = till_admits,
+                      .rules = &till_rules, .loaded = true);
 
 /* ---- the world ---- */
 
@@ -140,15 +142,18 @@ static inline size_t on_room(void *self, const struct dsdn_state *s)
     return DSDN_LEDGER_BUNDLE_MAX;
 }
 
-static inline int on_add(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder, struct dsdn_error *error)
+static inline int on_add(void *self, const struct dsdn_state *s, struct dsdn_batch_builder *builder,
+                         struct dsdn_error *error)
 {
     if (!on_due(self, s, false)) return DSDN_OK;
     must(dsdn_batch_builder_begin(builder, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0, error));
-    must(dsdn_batch_builder_event(builder, DSDN_TYPE_SEQUENCER_CHANGED, 1, ((struct host *)self)->standby, 32, error));
+    must(dsdn_batch_builder_event(builder, DSDN_TYPE_SEQUENCER_CHANGED, 1, ((struct host *)self)->standby, 32,
+                                  error));
     return dsdn_batch_builder_end(builder, NULL, NULL, error);
 }
 
-static inline int on_apply(void *self, struct dsdn_engine *e, struct dsdn_prepared *batch, struct dsdn_error *error)
+static inline int on_apply(void *self, struct dsdn_engine *e, struct dsdn_prepared *batch,
+                           struct dsdn_error *error)
 {
     (void)self;
     return dsdn_engine_apply(e, batch, error);
@@ -201,7 +206,8 @@ static inline void on_refused(void *self, uint64_t sequence, const struct dsdn_e
 static inline char letter_of(const struct dsdn_bundle *b)
 {
     for (int user = 0; user < USERS; user++)
-        if (dsdn_equal32(b->author, w.users[user].public_key)) return (char)((b->kind == DSDN_BUNDLE_DIRECT ? 'a' : 'A') + user);
+        if (dsdn_equal32(b->author, w.users[user].public_key))
+            return (char)((b->kind == DSDN_BUNDLE_DIRECT ? 'a' : 'A') + user);
     return 'S';
 }
 
@@ -237,22 +243,26 @@ static inline void stop(struct host *h)
 
 static inline void open_publisher(struct host *h, bool fresh_lock)
 {
-    static const struct dsdn_ledger_hooks hooks = {on_due, on_room, on_add, on_apply, on_made, on_may_sign, on_spends};
-    const struct dsdn_publisher_options publisher = {.catalogue = &till_catalogue,
-                                                     .genesis = {w.log.genesis.bytes, w.log.genesis.len},
-                                                     .io = &dsdn_io_system,
-                                                     .scratch = h->scratch.text,
-                                                     .pool = h->pool,
-                                                     .signer = h->signer,
-                                                     .key = &h->key,
-                                                     .limits = {.events_max = w.events_max, .delay_ms = DELAY_MS, .idle_ms = UINT32_MAX},
-                                                     .fresh_lock = fresh_lock,
-                                                     .self = h};
-    must(dsdn_batch_journal_open(&dsdn_io_system, h->journal_path.text, w.log.genesis.hash, &h->journal, &w.log.error));
+    static const struct dsdn_ledger_hooks hooks = {on_due,  on_room,     on_add,   on_apply,
+                                                   on_made, on_may_sign, on_spends};
+    const struct dsdn_publisher_options publisher = {
+        .catalogue = &till_catalogue,
+        .genesis = {w.log.genesis.bytes, w.log.genesis.len},
+        .io = &dsdn_io_system,
+        .scratch = h->scratch.text,
+        .pool = h->pool,
+        .signer = h->signer,
+        .key = &h->key,
+        .limits = {.events_max = w.events_max, .delay_ms = DELAY_MS, .idle_ms = UINT32_MAX},
+        .fresh_lock = fresh_lock,
+        .self = h};
+    must(dsdn_batch_journal_open(&dsdn_io_system, h->journal_path.text, w.log.genesis.hash, &h->journal,
+                                 &w.log.error));
     must(dsdn_preconfirmer_new(&h->key, &h->preconfirmer, &w.log.error));
     must(dsdn_publisher_new(&publisher, &h->publisher, &w.log.error));
     dsdn_publisher_set_ledger(h->publisher, &hooks);
-    const struct dsdn_open_batch_options open = {h->journal, h->preconfirmer, on_gives, on_holds_still, on_watch, on_origin, on_refused};
+    const struct dsdn_open_batch_options open = {h->journal, h->preconfirmer, on_gives,  on_holds_still,
+                                                 on_watch,   on_origin,       on_refused};
     must(dsdn_publisher_use_journal(h->publisher, &open, &w.log.error));
 }
 
@@ -266,8 +276,10 @@ static inline void start(struct host *h)
                                                .fingerprint = true,
                                                .applied = on_applied,
                                                .self = h};
-    const struct dsdn_pool_options pool = {
-        .io = &dsdn_io_system, .path = h->pool_path.text, .catalogue = &till_catalogue, .genesis = w.log.genesis.hash};
+    const struct dsdn_pool_options pool = {.io = &dsdn_io_system,
+                                           .path = h->pool_path.text,
+                                           .catalogue = &till_catalogue,
+                                           .genesis = w.log.genesis.hash};
     const struct dsdn_pool_policy policy = {
         .priority_keys = {w.users[PRIORITY].public_key, 32}, .batch_fuel = FUEL, .spill_dir = h->spills.text};
     const struct dsdn_signer_options signer = {
@@ -289,12 +301,15 @@ static inline uint64_t time_of(uint64_t height)
 static inline void read_chain(struct host *h)
 {
     for (uint64_t at; (at = dsdn_follow_want(h->follow)) <= w.head;) {
-        struct dsdn_da_height height = {
-            .height = at, .time_ms = time_of(at), .blobs = w.heights[at - START].blobs, .blob_cnt = w.heights[at - START].cnt};
+        struct dsdn_da_height height = {.height = at,
+                                        .time_ms = time_of(at),
+                                        .blobs = w.heights[at - START].blobs,
+                                        .blob_cnt = w.heights[at - START].cnt};
         dsdn_store64(height.hash, at - START);
         must(dsdn_follow_height(h->follow, &height, &w.log.error));
         for (uint32_t i = 0; i < height.blob_cnt; i++)
-            dsdn_signer_saw(h->signer, h->follow, height.blobs[i].bytes, height.blobs[i].len, at, height.time_ms, LAG);
+            dsdn_signer_saw(h->signer, h->follow, height.blobs[i].bytes, height.blobs[i].len, at,
+                            height.time_ms, LAG);
     }
 }
 
@@ -304,8 +319,8 @@ static inline int try_tick(struct host *h)
     dsdn_preconfirmer_expire(h->preconfirmer, w.head);
     dsdn_pool_set_final(h->pool, dsdn_follow_final(h->follow));
     must(dsdn_batch_journal_final(h->journal, dsdn_follow_final(h->follow), &w.log.error));
-    return dsdn_publisher_follow(h->publisher, h->follow, &h->once, dsdn_publisher_look(h->follow, w.head, w.now_ms, false),
-                                 &w.log.error);
+    return dsdn_publisher_follow(h->publisher, h->follow, &h->once,
+                                 dsdn_publisher_look(h->follow, w.head, w.now_ms, false), &w.log.error);
 }
 
 static inline void tick(struct host *h, uint64_t after_ms)
@@ -330,7 +345,8 @@ static inline void release(struct host *h)
 {
     bool any;
     must(dsdn_batch_journal_sync(h->journal, &w.log.error));
-    must(dsdn_preconfirmer_release(h->preconfirmer, dsdn_batch_journal_synced(h->journal), &any, &w.log.error));
+    must(dsdn_preconfirmer_release(h->preconfirmer, dsdn_batch_journal_synced(h->journal), &any,
+                                   &w.log.error));
 }
 
 static inline struct dsdn_publisher_status status_of(const struct host *h)
@@ -347,8 +363,10 @@ static inline void make_block(const struct dsdn_view *blobs, uint32_t cnt)
     assert_true(++w.head - START < HEIGHTS && cnt <= BLOBS);
     w.heights[w.head - START].cnt = cnt;
     for (uint32_t i = 0; i < cnt; i++)
-        w.heights[w.head - START].blobs[i] = (struct dsdn_da_blob){
-            .index = i, .bytes = memcpy(malloc(blobs[i].len), blobs[i].bytes, blobs[i].len), .len = blobs[i].len};
+        w.heights[w.head - START].blobs[i] =
+            (struct dsdn_da_blob){.index = i,
+                                  .bytes = memcpy(malloc(blobs[i].len), blobs[i].bytes, blobs[i].len),
+                                  .len = blobs[i].len};
     if (w.now_ms < time_of(w.head)) w.now_ms = time_of(w.head);
 }
 
@@ -405,7 +423,8 @@ static inline struct sent seal(void)
 static inline enum dsdn_pool_answer try_offer(struct host *h, struct sent *sent)
 {
     size_t used;
-    return dsdn_pool_offer(h->pool, dsdn_follow_engine(h->follow), w.now_ms, sent->bytes, sent->len, &used, sent->id, NULL);
+    return dsdn_pool_offer(h->pool, dsdn_follow_engine(h->follow), w.now_ms, sent->bytes, sent->len, &used,
+                           sent->id, NULL);
 }
 
 static inline struct sent offer(struct host *h, struct sent sent)
@@ -449,8 +468,11 @@ static inline void make_host(struct host *h, const char *name, struct dsdn_sign_
 static inline void make_genesis(void)
 {
     struct dsdn_buffer profile = {0};
-    w.log = (struct log){.catalogue = &till_catalogue, .authority = key_of(200), .builder = dsdn_batch_builder_new()};
-    log_genesis(&w.log, &(struct log_options){.primary = true, .version = 5, .parameters = {{"direct_fee", 0}, {"origin_lag_max", LAG}}});
+    w.log = (struct log){
+        .catalogue = &till_catalogue, .authority = key_of(200), .builder = dsdn_batch_builder_new()};
+    log_genesis(&w.log, &(struct log_options){.primary = true,
+                                              .version = 5,
+                                              .parameters = {{"direct_fee", 0}, {"origin_lag_max", LAG}}});
     struct dsdn_genesis plain = w.log.genesis;
     must(dsdn_rules_found(&till_catalogue, &plain.event, &profile, &w.log.error));
     must(dsdn_genesis_encode(&w.log.genesis, &plain.event, &w.log.error));
@@ -479,7 +501,8 @@ static inline void world_close(void)
     stop(&w.a);
     stop(&w.b);
     for (int height = 0; height < HEIGHTS; height++)
-        for (uint32_t i = 0; i < w.heights[height].cnt; i++) free((void *)(uintptr_t)w.heights[height].blobs[i].bytes);
+        for (uint32_t i = 0; i < w.heights[height].cnt; i++)
+            free((void *)(uintptr_t)w.heights[height].blobs[i].bytes);
     log_close(&w.log);
     scratch_remove(&w.dir);
 }
