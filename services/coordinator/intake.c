@@ -364,9 +364,12 @@ bool intake_judge(struct intake_queue *queue)
         else
             done[done_cnt++] = job;
     }
-    if (queue->coordinator->ledger) ledger_preconfirm_run(queue->coordinator);
-    if (done_cnt) dsdn_pool_sync(queue->coordinator->pool, &why); /* once for all of them */
-    if (queue->coordinator->ledger) ledger_preconfirm_release(queue->coordinator);
+    struct coordinator *c = queue->coordinator;
+    if (c->ledger) {
+        ledger_preconfirm_run(c);
+        ledger_preconfirm_release(c);
+    }
+    if (done_cnt && !(c->ledger && ledger_preconfirm_covers_pool(c))) dsdn_pool_sync(c->pool, &why); /* once for all of them */
     for (size_t i = 0; i < done_cnt; i++) {
         const struct intake_job job = *done[i];
         dsdn_buffer_free(&done[i]->stopped_keys);

@@ -5,7 +5,7 @@
 
 #include <assert.h>
 
-enum { ROOT_AGAIN_MS = 2 };
+enum { ROOT_AGAIN_MS = 2, STANDBY_TURNS = 3 };
 
 /* ---- serving ---- */
 
@@ -36,7 +36,11 @@ void ledger_pause(void *coordinator, size_t bytes)
 {
     struct coordinator *c = coordinator;
     c->ledger->meanwhile.bytes += bytes;
-    if (c->ledger->meanwhile.bytes >= LEDGER_SLICE_BYTES && may_serve(c)) serve(c, false);
+    if (c->ledger->meanwhile.bytes < LEDGER_SLICE_BYTES || !may_serve(c)) return;
+    serve(c, false);
+    /* What has just run would otherwise wait for one more slice, although the standby answers sooner. */
+    const uint64_t record = ledger_journal(c) ? dsdn_batch_journal_end(ledger_journal(c)) : 0;
+    for (int turn = 0; turn < STANDBY_TURNS && ledger_preconfirm_awaits(c, record); turn++) serve(c, true);
 }
 
 void ledger_pause_again(struct coordinator *c)

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-enum { TELL_EVERY_MS = 2000 };
+enum { TELL_EVERY_MS = 2000, POOL_SYNC_MS = 1000 };
 
 static struct ledger_preconfirm *preconfirm_of(const struct coordinator *c)
 {
@@ -221,6 +221,20 @@ void ledger_preconfirm_release(struct coordinator *c)
     answer_readers(c);
 }
 
+bool ledger_preconfirm_covers_pool(const struct coordinator *c)
+{
+    struct dsdn_pool_stats pool;
+    if (!ledger_journal(c) || c->ledger->failure.code || !dsdn_publisher_ahead(c->publisher)) return false;
+    dsdn_pool_stats(c->pool, &pool);
+    return !pool.waiting && !dsdn_pool_check(c->pool, NULL) &&
+           dsdn_batch_journal_synced(ledger_journal(c)) >= dsdn_batch_journal_end(ledger_journal(c));
+}
+
+bool ledger_preconfirm_awaits(const struct coordinator *c, uint64_t record)
+{
+    return preconfirm_of(c)->released < record && !ledger_no_preconfirmations(c);
+}
+
 void ledger_preconfirm_applied(struct coordinator *c, const struct dsdn_prepared *batch)
 {
     if (!ledger_journal(c)) return;
@@ -263,6 +277,11 @@ int ledger_preconfirm_tick(struct coordinator *c, struct dsdn_error *error)
     dsdn_follow_status(c->follow, &log);
     if (log.complete != DSDN_HEIGHT_NONE) dsdn_preconfirmer_expire(p->preconfirmer, log.complete);
     tell_changes(c);
+    if (clock_ticks() >= p->pool_synced_ms + POOL_SYNC_MS) {
+        p->pool_synced_ms = clock_ticks();
+        const int rc = dsdn_pool_sync(c->pool, error);
+        if (rc) return rc;
+    }
     return dsdn_batch_journal_final(p->journal, dsdn_follow_final(c->follow), error);
 }
 

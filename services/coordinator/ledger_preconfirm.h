@@ -1,12 +1,15 @@
 /* ledger_preconfirm.h: when a ledger's sequencer gives preconfirmations (docs/reference/ledger-api.md).
  *
- * Each turn of the loop has these steps, around the sync of the pool:
+ * Each turn of the loop has two steps:
  *
- *     run      What has arrived runs in the open batch (sinks/publish/open_batch.h), and becomes one record
- * of the journal.  That is sent to the standby at once, so that both hosts sync at the same time. release The
- * journal is synced.  The groups that the standby has too are signed, and their requests answered.
+ * 1. What has arrived *runs* in the open batch (sinks/publish/open_batch.h), and becomes one record of the
+ *    journal.  That is sent to the standby at once, so that both hosts sync at the same time.
+ * 2. The journal is synced, and the groups that the standby has too are *released*: they are signed, and
+ *    their requests are answered.
  *
- * The loop never waits for the standby, so its acknowledgement releases a group in a later turn.
+ * The loop never waits for the standby, so its acknowledgement releases a group in a later turn.  A turn
+ * whose transactions are all in the journal does not sync the pool as well, which is then synced only once a
+ * second.  After a crash, the publisher puts them back into it.
  *
  * A read of the preconfirmed state must show nothing that could still be lost.  It therefore waits until all
  * that has run is released, and meanwhile nothing more runs.
@@ -28,6 +31,7 @@ struct ledger_preconfirm {
     uint64_t sent;              /* the journal's end when the standby was last told */
     uint64_t released;          /* the records up to this number are durable on both hosts */
     struct dsdn_buffer readers; /* the requests that wait for that */
+    uint64_t pool_synced_ms;    /* by clock_ticks */
     const char *told_reason;    /* in the log output; empty: they are given */
     uint64_t told_ms;           /* by clock_ticks; 0: nothing was told yet */
     uint64_t told_lapsed;
@@ -49,6 +53,10 @@ const char *ledger_no_preconfirmations(const struct coordinator *c);
 /* The two steps of a turn.  They may run within a pause or a hand-over.  A failure ends the next tick. */
 void ledger_preconfirm_run(struct coordinator *c);
 void ledger_preconfirm_release(struct coordinator *c);
+/* Whether all that the pool has accepted is durable in the journal. */
+bool ledger_preconfirm_covers_pool(const struct coordinator *c);
+/* Whether a record up to this number waits only for the standby. */
+bool ledger_preconfirm_awaits(const struct coordinator *c, uint64_t record);
 /* For each batch of the log, and at each tick. */
 void ledger_preconfirm_applied(struct coordinator *c, const struct dsdn_prepared *batch);
 int ledger_preconfirm_tick(struct coordinator *c, struct dsdn_error *error);

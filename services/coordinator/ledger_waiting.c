@@ -11,7 +11,7 @@
 enum { WAIT, TIMEOUT, JOIN, PRECONFIRM }; /* parameters of the route */
 enum { TIMEOUT_S = 60, TIMEOUT_MAX_S = 3600, HEARTBEAT_MS = 5000, TOKEN_LEN = 16, LINES_MAX = 64 << 20 };
 enum { WAITERS_MAX = 1 << 19, STEP_MS = 2, STEP_BYTES = 32 << 10, CLOCK_EVERY = 64, WAITERS_A_MS = 256 };
-enum { EARLY_MS = 1000 };
+enum { EARLY_MS = 1000, LATE_PASS_MS = 50 };
 
 enum goal { GOAL_PRECONFIRMED, GOAL_INCLUDED, GOAL_FINAL };
 
@@ -44,6 +44,7 @@ struct waiting_request {
     struct dsdn_buffer waiters;
     size_t at, kept;
     bool pass_is_due;
+    bool has_late;      /* one that stays still wants a preconfirmation */
     uint64_t wake_ms;   /* for the next timeout or heartbeat */
     uint64_t passed_ms; /* when the last pass began */
 
@@ -263,6 +264,7 @@ static bool continue_pass(struct waiting_request *s, const struct outcomes_view 
         struct waiter *w = &waiters[s->at++];
         if (!look_at(s, v, w, now_ms, takes_bundles)) {
             if (w->end_ms < s->wake_ms) s->wake_ms = w->end_ms;
+            s->has_late |= w->wants_preconfirmation;
             waiters[s->kept++] = *w;
         }
         if (s->lines.len >= STEP_BYTES || (s->at % CLOCK_EVERY == 0 && clock_ticks() >= now_ms + STEP_MS))
@@ -328,7 +330,7 @@ static void make_lines(struct waiting_request *s)
     s->pass_is_due |= clock_ticks() >= next_pass_ms(s);
     const bool begins_pass = s->pass_is_due && s->at == waiter_cnt(s) && s->at == s->kept;
     if (begins_pass) {
-        s->pass_is_due = false;
+        s->pass_is_due = s->has_late = false;
         s->at = s->kept = 0;
         s->passed_ms = clock_ticks();
         s->wake_ms = s->passed_ms + HEARTBEAT_MS;
@@ -390,8 +392,11 @@ void ledger_waiting_turn(struct coordinator *c)
 
 void ledger_waiting_preconfirmed(struct coordinator *c)
 {
-    for (const struct waiting_request *s = c->ledger->waiting.open; s; s = s->next)
-        if (early_cnt(s)) dsdn_request_more(s->request);
+    for (struct waiting_request *s = c->ledger->waiting.open; s; s = s->next) {
+        const bool is_sooner = s->has_late && s->passed_ms + LATE_PASS_MS < s->wake_ms;
+        if (is_sooner) s->wake_ms = s->passed_ms + LATE_PASS_MS;
+        if (is_sooner || early_cnt(s)) dsdn_request_more(s->request);
+    }
 }
 
 /* ---- judging the request ---- */

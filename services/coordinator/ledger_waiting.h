@@ -11,7 +11,8 @@
  * hold up the others.
  *
  * Preconfirmations come a thousand times a second, which is too often for that.  So a waiter that wants one
- * spends its first second in a short list of its own, and only that list is read after each release. */
+ * spends its first second in a short list of its own, and only that list is read after each release.
+ * Those who wait longer get a pass at most twenty times a second. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_WAITING_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_WAITING_H
 

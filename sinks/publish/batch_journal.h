@@ -60,8 +60,7 @@ uint64_t dsdn_batch_journal_end(const struct dsdn_batch_journal *j);
 
 /* Adds the `bytes` of another journal's record.  It is ignored if its batch is final, or if the journal has
  * only later batches: a sequencer that has restarted sends what it had left out as final.  The journal stays
- * as it was after MALFORMED, CHAIN (the part before it is missing) and TOO_LARGE (DSDN_BATCH_JOURNAL_BYTES).
- */
+ * as it was after MALFORMED, CHAIN (the part before it is missing) and TOO_LARGE (the limit above). */
 int dsdn_batch_journal_add(struct dsdn_batch_journal *j, struct dsdn_view record, struct dsdn_error *error);
 /* Makes all records durable.  After a failure, only a new process can use the file. */
 int dsdn_batch_journal_sync(struct dsdn_batch_journal *j, struct dsdn_error *error);

@@ -7,9 +7,9 @@
 
 struct open_batch {
     struct dsdn_open_batch_options options;
-    struct dsdn_publisher_view
-        view; /* of the last step that got as far as making batches; `engine` is NULL */
+    struct dsdn_publisher_view view; /* of the last step that could make batches, without `engine` */
     bool is_stepping;
+    bool has_refilled_pool;
     bool takes_pool; /* in this step, the pool's transactions go only into open batches */
 
     /* The rest of this group is valid while the publisher's engine has an open batch. */
@@ -30,8 +30,7 @@ struct open_batch {
 /* ---- open_batch.c ---- */
 
 void open_batch_free(struct open_batch *o);
-/* The part of a step that comes before a batch in one piece.  *may_make: the publisher may go on with that.
- */
+/* What a step does first.  *may_make: the publisher may go on to make a batch in one piece. */
 int open_batch_step(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, bool *may_make,
                     struct dsdn_error *error);
 /* Whether a batch is open whose origin is too old to count. */
@@ -60,6 +59,9 @@ int open_batch_tell_preconfirmer(struct dsdn_publisher *p, const struct open_bat
 
 /* ---- open_batch_resume.c ---- */
 
+/* Once after the start, gives the pool those of this key's transactions that only the journal has. */
+int open_batch_refill_pool(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
+                           struct dsdn_error *error);
 /* If the journal has the next batch closed, and the signer's file lacks it, verifies it and puts it there. */
 int open_batch_inherit(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
                        struct dsdn_error *error);

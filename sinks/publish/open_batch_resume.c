@@ -2,6 +2,7 @@
 #include "sinks/publish/open_batch_private.h"
 
 #include "sinks/publish/pool_ledger.h"
+#include "statemachine/engine/nonces.h"
 #include "statemachine/engine/pause.h"
 
 #include <inttypes.h>
@@ -74,6 +75,42 @@ bool open_batch_outdates(const struct dsdn_publisher *p, const struct dsdn_signe
     struct dsdn_journal_batch batch;
     return dsdn_batch_journal_find(p->open->options.journal, lock->header.sequence, &batch) &&
            is_opened_by_own_key(p, &batch) && batch.header.origin.height > lock->header.origin.height;
+}
+
+/* ---- the pool ---- */
+
+static void offer_missing(struct dsdn_pool *pool, const struct dsdn_publisher_view *view,
+                          struct dsdn_view bundles)
+{
+    const uint8_t *at = bundles.bytes, *end = at + bundles.len;
+    struct dsdn_bundle b;
+    struct dsdn_view kept;
+    for (const uint8_t *start = at; at < end && !dsdn_bundle_next(bundles.bytes, &at, end, &b, NULL);
+         start = at) {
+        uint8_t id[32];
+        size_t used;
+        if (b.kind == DSDN_BUNDLE_POOL && !dsdn_pool_find(pool, b.author, b.nonce, view->now_ms, &kept) &&
+            !dsdn_nonce_is_spent(dsdn_nonces_of(dsdn_engine_state(view->engine), b.author), b.nonce))
+            (void)dsdn_pool_offer(pool, view->engine, view->now_ms, start, (size_t)(at - start), &used, id,
+                                  NULL);
+    }
+}
+
+/* They are needed if their batch can no longer count, and its records are then about to be replaced. */
+int open_batch_refill_pool(struct dsdn_publisher *p, const struct dsdn_publisher_view *view,
+                           struct dsdn_error *error)
+{
+    const struct dsdn_batch_journal *journal = p->open->options.journal;
+    struct dsdn_journal_batch batch;
+    if (p->open->has_refilled_pool) return DSDN_OK;
+    for (const struct dsdn_batch_record *r = dsdn_batch_journal_after(journal, 0); r;
+         r = dsdn_batch_journal_after(journal, r->number))
+        if (dsdn_batch_journal_find(journal, r->sequence, &batch) &&
+            dsdn_equal32(batch.header.publisher, p->options.key->public_key))
+            offer_missing(p->options.pool, view, r->bundles);
+    const int rc = dsdn_pool_sync(p->options.pool, error);
+    p->open->has_refilled_pool = !rc;
+    return rc;
 }
 
 /* ---- another key's batches ---- */

@@ -51,8 +51,8 @@ bool dsdn_preconfirmer_find(const struct dsdn_preconfirmer *pc, const uint8_t id
                             struct dsdn_preconfirmation *out);
 
 /* The follower has applied this batch.  `is_own`: the publisher has signed it, so applying it as a whole must
- * have given every transaction the place and the outcomes that it had in the open batch.  That is asserted.
- */
+ * have given every transaction the place and the outcomes that it had in the open batch.  This
+ * asserts that. */
 void dsdn_preconfirmer_applied(struct dsdn_preconfirmer *pc, const struct dsdn_prepared *batch, bool is_own);
 /* The follower has read Celestia up to this height. */
 void dsdn_preconfirmer_expire(struct dsdn_preconfirmer *pc, uint64_t height);
@@ -60,8 +60,8 @@ void dsdn_preconfirmer_expire(struct dsdn_preconfirmer *pc, uint64_t height);
 /* These count transactions.  `open` includes those that an earlier process may have preconfirmed. */
 struct dsdn_preconfirmer_stats {
     uint64_t open;
-    uint64_t oldest_ms,
-        oldest_by_height;         /* when the oldest open one ran, and its deadline; 0: none is open */
+    uint64_t oldest_ms;           /* when the oldest open one ran; 0: none is open */
+    uint64_t oldest_by_height;    /* its deadline */
     uint64_t given, kept, lapsed; /* since the start */
 };
 struct dsdn_preconfirmer_stats dsdn_preconfirmer_stats(const struct dsdn_preconfirmer *pc);

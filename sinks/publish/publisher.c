@@ -172,7 +172,8 @@ static int copy_state(struct dsdn_publisher *p, const struct dsdn_publisher_view
     p->base_next = head->sequence;
     memcpy(p->base_hash, head->batch_hash, 32);
     if (p->open) open_batch_note_keys(p, true);
-    rc = take_up(p, view, error);
+    rc = p->open ? open_batch_refill_pool(p, view, error) : DSDN_OK;
+    if (!rc) rc = take_up(p, view, error);
     if (rc) publisher_forget_ahead(p);
     else dsdn_pool_set_unsure(o->pool, false);
     uint64_t again = p->resumed - resumed;

@@ -312,6 +312,20 @@ static void a_place_is_kept_until_its_height_has_passed(void **state)
     assert_true(w.batches[1].header.origin.height > by_height);
 }
 
+static void the_pool_gets_back_what_only_the_journal_has(void **state)
+{
+    (void)state;
+    take(a, 1, 1);
+    tick(a, DELAY_MS);
+    take(a, 2, 1);
+    stop(a);
+    assert_int_equal(unlink(a->pool_path.text), 0);
+    for (int i = 0; i <= LAG; i++) make_block(NULL, 0);
+    start(a);
+    publish(a);
+    assert_string_equal(w.batches[1].authors, "BC");
+}
+
 /* ---- takeovers ---- */
 
 static void name_standby(void)
@@ -502,6 +516,7 @@ int main(void)
         TEST(a_restart_gives_the_same_preconfirmations),
         TEST(a_module_that_changes_an_outcome_is_refused),
         TEST(a_place_is_kept_until_its_height_has_passed),
+        TEST(the_pool_gets_back_what_only_the_journal_has),
         TEST(a_takeover_keeps_every_one),
         TEST(a_standby_waits_for_the_origin_of_its_journal),
         TEST(a_forged_transaction_does_not_stop_a_takeover),
