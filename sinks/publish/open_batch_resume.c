@@ -44,11 +44,11 @@ enum claim {
     CLAIM_BATCH
 };
 
-/* A journal lacks a batch before its own only if that one was on Celestia already. */
+/* A journal lacks a batch before its own, or the end of one, only if that one was on Celestia already. */
 static bool has_later_batch(const struct dsdn_publisher *p, const struct dsdn_publisher_view *view)
 {
     struct dsdn_journal_batch later;
-    return dsdn_batch_journal_find_from(p->open->options.journal, head_of(p)->sequence, &later) &&
+    return dsdn_batch_journal_find_from(p->open->options.journal, head_of(p)->sequence + 1, &later) &&
            can_count(p, view, &later.header);
 }
 
@@ -57,6 +57,7 @@ static enum claim claim_of(const struct dsdn_publisher *p, const struct dsdn_pub
 {
     if (!dsdn_batch_journal_find(p->open->options.journal, head_of(p)->sequence, batch))
         return has_later_batch(p, view) ? CLAIM_UNREAD : CLAIM_NONE;
+    if (!batch->is_closed && has_later_batch(p, view)) return CLAIM_UNREAD;
     if (!dsdn_equal32(batch->header.prev, head_of(p)->batch_hash) || !can_count(p, view, &batch->header) ||
         last_record(batch) == p->open->refused)
         return CLAIM_NONE;

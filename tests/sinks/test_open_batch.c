@@ -413,6 +413,31 @@ static void a_standby_waits_for_the_origin_of_its_journal(void **state)
     assert_string_equal(w.batches[2].authors, "B");
 }
 
+/* The link was down from the middle of one batch until that was final, and the standby's node is behind. */
+static void a_standby_does_not_close_a_batch_that_has_a_successor(void **state)
+{
+    (void)state;
+    name_standby();
+    take(a, 1, 1);
+    copy_journal(0);
+    tick(b, 0);
+    const uint64_t read = w.head;
+    publish(a);
+    must(dsdn_batch_journal_final(a->journal, 3, &w.log.error));
+    take(a, 2, 1);
+    copy_journal(0);
+
+    const uint64_t head = w.head;
+    w.head = read;
+    b->may_sign = true;
+    tick(b, 0);
+    tick(b, DELAY_MS);
+    assert_int_equal(status_of(b).made, 0);
+    w.head = head;
+    publish(b);
+    assert_string_equal(w.batches[3].authors, "C");
+}
+
 static void a_forged_transaction_does_not_stop_a_takeover(void **state)
 {
     (void)state;
@@ -519,6 +544,7 @@ int main(void)
         TEST(the_pool_gets_back_what_only_the_journal_has),
         TEST(a_takeover_keeps_every_one),
         TEST(a_standby_waits_for_the_origin_of_its_journal),
+        TEST(a_standby_does_not_close_a_batch_that_has_a_successor),
         TEST(a_forged_transaction_does_not_stop_a_takeover),
         TEST(a_group_that_does_not_fit_goes_into_the_next_batch_in_its_order),
         TEST(the_fuel_is_that_of_the_whole_batch),
