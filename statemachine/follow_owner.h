@@ -15,6 +15,8 @@ struct dsdn_follow_owner {
     /* Runs step(argument), on any thread, and returns when it has ended.  The step reads the rows and updates
      * their trees.  Meanwhile the owner may do what it may in a pause, except ask for a root or a proof. */
     void (*hand_over)(void *self, void (*step)(void *argument), void *argument);
+    /* The same for a step that verifies the signatures of a large batch, and reads no rows. */
+    void (*hand_over_signatures)(void *self, void (*step)(void *argument), void *argument);
 };
 
 /* `owner` outlives the follower.  A switch to a checkpoint forgets it. */

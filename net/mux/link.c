@@ -193,6 +193,8 @@ static void on_ready(void *self, bool readable)
         end(l, why);
     else if (l->fd < 0)
         advance_dial(l);
+    else if (l->options.prompt && !l->closing)
+        flush(l);
     else if (l->watch.events != POLLIN)
         wake(l);
 }

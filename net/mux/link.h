@@ -21,6 +21,7 @@ struct mux_link_options {
     mux_accept_fn *accept; /* as in mux_options */
     /* It ends after so long without a byte or a connection, and pings after a third of it.  0: MUX_LINK_SILENCE_MS. */
     uint32_t silence_ms;
+    bool prompt; /* replies leave as soon as the input is handled, and not in the loop's next turn */
     /* Called at most once, from the loop.  The owner still has to call mux_link_close, here or later.  May be NULL. */
     void (*ended)(void *self, const char *why);
     void *self;

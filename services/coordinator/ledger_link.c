@@ -123,8 +123,13 @@ static void on_stream(void *self, struct mux_stream *stream)
 
 struct mux_link_options ledger_link_options(struct ledger_link *link, uv_loop_t *loop, mux_accept_fn *accept)
 {
-    return (struct mux_link_options){
-        .loop = loop, .streams_max = 1, .accept = accept, .silence_ms = LEDGER_LINK_SILENCE_MS, .ended = on_ended, .self = link};
+    return (struct mux_link_options){.loop = loop,
+                                     .streams_max = 1,
+                                     .accept = accept,
+                                     .silence_ms = LEDGER_LINK_SILENCE_MS,
+                                     .prompt = true, /* the next turn may come after a slice of a block */
+                                     .ended = on_ended,
+                                     .self = link};
 }
 
 void ledger_link_head(const uint8_t genesis[32], uint64_t epoch, uint8_t head[LEDGER_LINK_HEAD_LEN])

@@ -12,7 +12,7 @@
 
 #include <stdlib.h>
 
-enum { HEIGHTS_MAX = 8192, BYTES_MAX = 16 << 20, RECENT = 256 };
+enum { HEIGHTS_MAX = 8192, BYTES_MAX = 16 << 20, RECENT = 256, LARGE_BYTES = 16 << 10 };
 
 struct waiting {
     struct dsdn_da_height height;
@@ -122,10 +122,27 @@ static int take_slot(struct follow_ahead *a)
     return dsdn_batch_group_finish(g, &g->slots[a->taken++]);
 }
 
+struct taking {
+    struct follow_ahead *ahead;
+    int rc;
+};
+
+static void take_step(void *argument)
+{
+    struct taking *t = argument;
+    t->rc = take_slot(t->ahead);
+}
+
 struct dsdn_prepared *dsdn_follow_ahead_take(struct dsdn_follow *f, const struct dsdn_da_blob *blob)
 {
     struct dsdn_batch_slot *s = f->ahead ? next_slot(f) : NULL;
-    return s && s->record.batch == blob->bytes && s->record.len == blob->len && !take_slot(f->ahead) ? &s->prepared : NULL;
+    struct taking taking = {.ahead = f->ahead};
+    if (!s || s->record.batch != blob->bytes || s->record.len != blob->len) return NULL;
+    if (f->owner && blob->len >= LARGE_BYTES)
+        f->owner->hand_over_signatures(f->owner_self, take_step, &taking);
+    else
+        take_step(&taking);
+    return taking.rc ? NULL : &s->prepared;
 }
 
 /* ---- heights ---- */

@@ -168,7 +168,7 @@ static void run_here(void *self, void (*step)(void *argument), void *argument)
 /* A forged bundle shows which of two rivals is checked. */
 static void test_an_owner_answers_only_for_its_own_batch(void **state)
 {
-    static const struct dsdn_follow_owner owner = {is_own_batch, go_on, run_here};
+    static const struct dsdn_follow_owner owner = {is_own_batch, go_on, run_here, run_here};
     (void)state;
     begin(NULL);
     const int tip = chain_of(GENESIS, 101, 103);
