@@ -96,6 +96,8 @@ until_answers b ledger '"no_preconfirmations":"KEYS_CHANGING"'
 ! is_preconfirmed b || fail "the new key preconfirms before its first batch is final"
 stop b -KILL
 start b --standby-listen "$link"
+until_answers b ready STANDBY
+calling "begun to take over" a.key "$genesis" 1
 until_says "the standby has begun to take over" a.log
 gives_none a
 stop a -KILL
