@@ -13,10 +13,11 @@ export function toHex(bytes) {
   return hex;
 }
 
-/** @param {string} hex */
-function fromHex(hex) {
+/** The digits must have been checked.  @param {string} hex */
+export function fromHex(hex) {
+  const digit = (/** @type {number} */ at) => (hex.charCodeAt(at) & 15) + 9 * (hex.charCodeAt(at) >> 6);
   const bytes = new Uint8Array(hex.length / 2);
-  for (let i = 0; i < bytes.length; i++) bytes[i] = parseInt(hex.slice(2 * i, 2 * i + 2), 16);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = 16 * digit(2 * i) + digit(2 * i + 1);
   return bytes;
 }
 

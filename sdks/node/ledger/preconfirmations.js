@@ -6,7 +6,7 @@
 /** @import * as api from '../ledger.js' */
 /** @import {Line} from './links.js' */
 /** @import {Servers} from './servers.js' */
-import {binary, integer, toHex} from './encoding.js';
+import {fromHex, integer, toHex} from './encoding.js';
 import {LedgerError} from './errors.js';
 import {pauseMs, sleep} from './servers.js';
 import {eventCount, taggedHash, verifies} from './signing.js';
@@ -15,6 +15,7 @@ const PRECONFIRMATION_VERSION = 1;
 const SEQUENCER_TRUSTED_MS = 10000; // then the servers are asked again, so that a replaced key is not believed for long
 const OUTCOME_NAMES = ['OK', 'DUPLICATE', 'STALE', 'EXPIRED', 'CONFLICT', 'BAD_SIGNATURE', 'NOT_AUTHORISED', 'PRECONDITION', 'LIMIT', 'DISABLED', 'NO_EFFECT'];
 const OK = 0, NO_EFFECT = 10, UNDONE = 16712455;
+const [hashLeaf, hashNode, hashStatement] = ['dsdn/preconf/leaf/1', 'dsdn/preconf/node/1', 'dsdn/preconf/1'].map(taggedHash);
 
 /** @param {number} digits */
 const isHexOf = (digits) => (/** @type {unknown} */ value) => typeof value === 'string' && value.length === digits && !/[^0-9a-f]/i.test(value);
@@ -34,13 +35,18 @@ const MEMBERS = Object.entries({
 /** @param {string} problem */
 const badPreconfirmation = (problem) => new LedgerError('BAD_PRECONFIRMATION', `the preconfirmation ${problem}`);
 
+/** @param {Uint8Array} a @param {Uint8Array} b */
+function isLower(a, b) {
+  const at = a.findIndex((byte, i) => byte !== b[i]);
+  return a[at] < b[at];
+}
+
 /** What the sequencer signs.  @param {api.Preconfirmation} preconfirmation */
 async function statementOf({genesis, signer, epoch, sequence, parent, by_height: height, transaction, bundle, outcomes, path}) {
-  const hash = (/** @type {string} */ hex) => binary(hex, 'a hash');
   const number = (/** @type {number} */ value, width = 8) => integer(value, 'a number', {width});
-  let node = await taggedHash('dsdn/preconf/leaf/1', [hash(transaction), number(bundle, 4), outcomes.flatMap((outcome) => number(outcome, 4))]);
-  for (const other of path) node = await taggedHash('dsdn/preconf/node/1', [toHex(node), other.toLowerCase()].sort().map(hash));
-  return taggedHash('dsdn/preconf/1', [hash(genesis), hash(signer), number(epoch), number(sequence), hash(parent), number(height), node]);
+  let node = await hashLeaf(fromHex(transaction), number(bundle, 4), outcomes.flatMap((outcome) => number(outcome, 4)));
+  for (const other of path.map(fromHex)) node = await (isLower(node, other) ? hashNode(node, other) : hashNode(other, node));
+  return hashStatement(fromHex(genesis), fromHex(signer), number(epoch), number(sequence), fromHex(parent), number(height), node);
 }
 
 /** The number of rejected events, and the index of the first cause.  @param {number[]} outcomes */
@@ -127,7 +133,7 @@ export class Preconfirmations {
     if (value.genesis.toLowerCase() !== this.#servers.genesis) throw badPreconfirmation(`is for the ledger ${value.genesis}`);
     const digest = await statementOf(value), text = toHex(digest) + value.signature;
     if (this.#lastSignature?.text !== text) {
-      this.#lastSignature = {text, isValid: verifies(value.signer, digest, binary(value.signature, 'the signature'))};
+      this.#lastSignature = {text, isValid: verifies(value.signer, digest, fromHex(value.signature))};
     }
     if (!await this.#lastSignature.isValid) throw badPreconfirmation('has a wrong signature');
     return value;

@@ -56,11 +56,16 @@ export class Key {
   }
 }
 
-/** @param {string} tag @param {ArrayLike<number>[]} parts */
-export async function taggedHash(tag, parts) {
-  const message = join([[tag.length], Array.from(tag, (character) => character.charCodeAt(0)), ...parts]);
-  return new Uint8Array(nodeCrypto ? nodeCrypto.createHash('sha256').update(message).digest() : await webCrypto().subtle.digest('SHA-256', message));
+/** Gives the function that hashes under this tag.  @param {string} tag */
+export function taggedHash(tag) {
+  const prefix = join([[tag.length], new TextEncoder().encode(tag)]);
+  return async (/** @type {ArrayLike<number>[]} */ ...parts) => {
+    const message = join([prefix, ...parts]);
+    return new Uint8Array(nodeCrypto ? nodeCrypto.hash('sha256', message, 'buffer') : await webCrypto().subtle.digest('SHA-256', message));
+  };
 }
+
+const hashBundle = taggedHash('dsdn/bundle/1');
 
 /** @type {{publicKey: string, imported: Promise<CryptoKey | null>} | undefined} To import a key takes longer than to verify a signature. */
 let lastSigner;
@@ -80,7 +85,7 @@ export async function verifies(publicKey, digest, signature) {
 /** What the author signs, which is also the transaction's ID.  @param {string} genesis @param {Uint8Array} bytes */
 function digestOf(genesis, bytes) {
   const terms = bytes.subarray(OFFSETS.terms, OFFSETS.signature);
-  return taggedHash('dsdn/bundle/1', [binary(genesis, 'the genesis hash', 32), terms, bytes.subarray(OFFSETS.events)]);
+  return hashBundle(binary(genesis, 'the genesis hash', 32), terms, bytes.subarray(OFFSETS.events));
 }
 
 /** @param {string} genesis @param {api.Key} key @param {Uint8Array[]} frames @param {number} nonce @param {number} validUntil

@@ -176,7 +176,10 @@ def selections_share_a_stream(streams=1):
 
 def waits_for_celestia():
     """The server gives no preconfirmations."""
-    sent, reading = ledger.send(key, written("patient py"), wait="preconfirmed"), ledger.read("note", ["patient py", 0], state="preconfirmed")
+    sent, reading = (
+        ledger.send(key, written("patient py"), wait="preconfirmed"),
+        ledger.read("note", ["patient py", 0], state="preconfirmed"),
+    )
     assert (sent.state, sent.preconfirmation, reading.state, reading.row["count"]) == ("included", None, "included", "1")
 
 

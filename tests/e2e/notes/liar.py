@@ -77,7 +77,10 @@ class Handler(BaseHTTPRequestHandler):
             was_read[case].set()
         elif route == "row":  # only every third answer has the promised transaction
             reads += 1
-            answer |= {"row": {"has_it": reads % 3 == 0}, "preconfirmed": [{"sequence": 7, "bundles": 4}, None, {"sequence": 7, "bundles": 3}][reads % 3]}
+            answer |= {
+                "row": {"has_it": reads % 3 == 0},
+                "preconfirmed": [{"sequence": 7, "bundles": 4}, None, {"sequence": 7, "bundles": 3}][reads % 3],
+            }
         missing = case == "missing" and route == "transaction"
         self.answer(404 if missing else 200, [self.stamp() | {"code": "NOT_FOUND", "message": ""} if missing else answer])
 
