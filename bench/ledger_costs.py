@@ -1,9 +1,10 @@
-"""The cases of bench/ledger-sequencer --costs.  Each loads a new sequencer, or PostgreSQL, and prints a row of figures."""
+"""The cases of bench/ledger-sequencer --costs and --latency.  Each loads a new sequencer, or PostgreSQL, and prints a row of figures."""
 
 import argparse
 import hashlib
 import http.client
 import json
+import math
 import multiprocessing
 import os
 import re
@@ -22,16 +23,18 @@ from ledger_load import DRAIN_S, FLOODS, PURSES, Sequencer, pay
 ROOT = Path(__file__).resolve().parent.parent
 REQUEST_PAYMENTS = 1000
 STEADY_RATE = 3000
+WARM_UP_S = 3
+LATENCY_RATIO_MAX = 3
 PAYMENT = struct.Struct("<IIQ")
 BUSY = {"POOL_FULL", "AUTHOR_FULL", "NONCE_FAR"}
 POSTGRES_FIGURES = Path("postgres.json")
-POSTGRES_SCHEMA = f"""
+POSTGRES_SCHEMA = """
     CREATE TABLE purse (id integer PRIMARY KEY, coins bigint NOT NULL);
     CREATE TABLE audit (id bigserial PRIMARY KEY, at timestamptz DEFAULT now(), payer integer, payee integer, amount bigint);
-    INSERT INTO purse SELECT id, 1000000 FROM generate_series(0, {PURSES - 1}) id; ANALYZE"""
+    INSERT INTO purse SELECT id, 1000000 FROM generate_series(0, {purses} - 1) id; ANALYZE"""
 # One prepared statement is the cheapest form.  Payers and payees are different purses, so that nothing deadlocks.
-POSTGRES_PAYMENT = f"""\\set payer random(0, {PURSES // 2 - 1})
-\\set payee random({PURSES // 2}, {PURSES - 1})
+POSTGRES_PURSES = f"\\set payer random(0, {PURSES // 2 - 1})\n\\set payee random({PURSES // 2}, {PURSES - 1})"
+POSTGRES_PAYMENT = """
 WITH debit AS (UPDATE purse SET coins = coins - 1 WHERE id = :payer AND coins >= 1 RETURNING id),
      credit AS (UPDATE purse SET coins = coins + 1 WHERE id = :payee AND EXISTS (SELECT FROM debit) RETURNING id)
 INSERT INTO audit (payer, payee, amount) SELECT :payer, id, 1 FROM credit;
@@ -87,19 +90,23 @@ def seconds_of(processes: Iterable[Path]) -> float:
     return sum(map(int, fields)) / os.sysconf("SC_CLK_TCK")
 
 
+def sql(statements: str) -> str:
+    return subprocess.check_output(["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-c", statements], text=True)
+
+
 def measure_postgres(options: argparse.Namespace) -> None:
     def server_seconds() -> float:
         time.sleep(0.5)  # for the sessions to end
         children = Path(f"/proc/{options.pid}/task/{options.pid}/children").read_text().split()
         return seconds_of(Path("/proc", pid) for pid in [options.pid, *children])
 
-    subprocess.run(["psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-c", POSTGRES_SCHEMA], check=True)
-    Path("payment.sql").write_text(POSTGRES_PAYMENT)
+    sql(POSTGRES_SCHEMA.format(purses=PURSES))
+    Path("payment.sql").write_text(POSTGRES_PURSES + POSTGRES_PAYMENT)
     before, clients = server_seconds(), 8
     command = f"pgbench -n -M prepared -f payment.sql -c {clients} -t {options.count // clients}"
     report = subprocess.check_output(command.split(), text=True)
     rate, used = float(re.findall(r"tps = ([\d.]+)", report)[0]), server_seconds() - before
-    cost_us = 1e6 * used / int(subprocess.check_output(["psql", "-XAtc", "SELECT count(*) FROM audit"]))
+    cost_us = 1e6 * used / int(sql("SELECT count(*) FROM audit"))
     POSTGRES_FIGURES.write_text(json.dumps([cost_us, rate]))
     print(f"PostgreSQL, with an audit row | Rate = {rate:.0f} payments/s | CPU time of a payment = {cost_us:.1f} µs")
 
@@ -112,11 +119,15 @@ def report_cost(title: str, count: int, seconds: float, used: float) -> None:
     )
 
 
+def copy_client() -> str:
+    Path("ledger.mjs").write_bytes((ROOT / "sdks/node/ledger.js").read_bytes())
+    return "ledger.mjs"
+
+
 def measure_client(sequencer: Sequencer, options: argparse.Namespace) -> None:
     open_purses(sequencer, PURSES)
-    Path("ledger.mjs").write_bytes((ROOT / "sdks/node/ledger.js").read_bytes())
     before = sequencer.processor_seconds()
-    command = ["node", str(ROOT / "bench/ledger_client.mjs"), "ledger.mjs", sequencer.url, "app.key", str(options.count), str(PURSES)]
+    command = ["node", str(ROOT / "bench/ledger_client.mjs"), copy_client(), sequencer.url, "app.key", str(options.count), str(PURSES)]
     seconds = float(subprocess.check_output(command))
     if sequencer.applied() != PURSES + options.count:
         sys.exit(f"{options.count} calls have made {sequencer.applied() - PURSES} payments")
@@ -190,19 +201,66 @@ def measure_steady(sequencer: Sequencer, options: argparse.Namespace) -> None:
     )
 
 
+def time_payments(title: str, options: argparse.Namespace, *server: str) -> tuple[int, list[float], int]:
+    """Gives the number of payments, the median and the 99th percentile after the warm-up, and how many got no early answer."""
+    count = options.rate * (WARM_UP_S + options.seconds)
+    command = ["node", str(ROOT / "bench/ledger_latency.mjs"), str(count), str(options.rate), str(options.rows), *server]
+    result = json.loads(subprocess.check_output(command))
+    times = sorted(result["ms"][options.rate * WARM_UP_S :])
+    median, tail = (times[math.ceil(len(times) * part) - 1] for part in (0.5, 0.99))
+    print(f"{title} | Payments = {len(times)} | Median = {median:.2f} ms | 99th percentile = {tail:.2f} ms | Longest = {times[-1]:.1f} ms")
+    return count, [median, tail], result["late"]
+
+
+def measure_postgres_latency(options: argparse.Namespace) -> None:
+    sql(POSTGRES_SCHEMA.format(purses=options.rows))
+    sql("CHECKPOINT")
+    Path("payment.sql").write_text(POSTGRES_PAYMENT.replace(":payer", "$1").replace(":payee", "$2"))
+    count, figures, _ = time_payments("PostgreSQL, with a synchronous standby", options, "postgres")
+    if int(sql("SELECT count(*) FROM audit")) != count:
+        sys.exit("PostgreSQL has not made every payment")
+    POSTGRES_FIGURES.write_text(json.dumps(figures))
+
+
+def measure_latency(sequencer: Sequencer, options: argparse.Namespace) -> None:
+    """A payment without a preconfirmation counts with its wait for Celestia."""
+    open_purses(sequencer, options.rows)
+    deadline = time.monotonic() + DRAIN_S
+    while reason := sequencer.call("/ledger")["no_preconfirmations"]:
+        if time.monotonic() > deadline:
+            sys.exit(f"the sequencer gives no preconfirmations: {reason}")
+        time.sleep(0.1)
+    before = sequencer.applied()
+    count, figures, late = time_payments("Preconfirmed, with a standby", options, "ledger", copy_client(), sequencer.url, "app.key")
+    if sequencer.applied() != before + count:
+        sys.exit(f"{count} calls have made {sequencer.applied() - before} payments")
+    median, tail = (ours / theirs for ours, theirs in zip(figures, json.loads(POSTGRES_FIGURES.read_text())))
+    verdict = "met" if max(median, tail) <= LATENCY_RATIO_MAX else "MISSED"
+    print(f"Against PostgreSQL's | Median = {median:.2f} | 99th percentile = {tail:.2f} | Target of {LATENCY_RATIO_MAX} = {verdict}")
+    print(f"{late} of {count} payments got no preconfirmation")
+
+
 def main() -> None:
-    cases = {"client": measure_client, "full": measure_full_requests, "pause": measure_pause, "steady": measure_steady}
+    cases = {
+        "client": measure_client,
+        "full": measure_full_requests,
+        "pause": measure_pause,
+        "steady": measure_steady,
+        "latency": measure_latency,
+    }
     parser = argparse.ArgumentParser()
-    parser.add_argument("case", choices=["keys", "postgres", *cases])
+    parser.add_argument("case", choices=["keys", "postgres", "postgres-latency", *cases])
     parser.add_argument("--url")
     parser.add_argument("--pid")
-    for name in ("--count", "--keys", "--rows"):
-        parser.add_argument(name, type=int)
+    for name, default in {"--count": None, "--keys": None, "--rows": 300_000, "--rate": 1000, "--seconds": 30}.items():
+        parser.add_argument(name, type=int, default=default)
     options = parser.parse_args()
     if options.case == "keys":
         print(",".join(numbered_key(number).public_key for number in range(options.keys)))
     elif options.case == "postgres":
         measure_postgres(options)
+    elif options.case == "postgres-latency":
+        measure_postgres_latency(options)
     else:
         cases[options.case](Sequencer(options.url, options.pid), options)
 
