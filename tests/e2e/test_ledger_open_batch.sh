@@ -1,6 +1,6 @@
 #!/bin/bash
 # A sequencer without a standby preconfirms transactions, and is killed while their batch is open.  It gives the same preconfirmations
-# again, and keeps them although it is then restarted for an upgrade, and without the option.
+# again, and keeps them although it is then restarted for an upgrade, and without the option.  A read never shows what a standby lacks.
 # Usage: test_ledger_open_batch.sh BIN
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -42,7 +42,18 @@ ends 0 dsdn-replay --verify "${address[a]}" --catalogue v2.so --preconfirmation 
 stop a
 start_alone --delay 300
 asks both_lines
+asks large_table
 stop a
+start a --idle 3600000 --standby "$(new_key b)"
+until_answers a ledger '"standby":"'
+stop a
+
+link=127.0.0.1:$(free_port)
+start b --standby-listen "$link"
+start_alone --delay 3600000 --standby-address "$link"
+STANDBY_PID=${pid[b]} asks silent_standby
+stop a
+stop b
 
 rm -r a genesis.json
 found_ledger

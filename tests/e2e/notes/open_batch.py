@@ -2,7 +2,10 @@
 
 import json
 import os
+import signal
+import socket
 import sys
+import time
 import urllib.error
 import urllib.request
 from collections.abc import Iterator
@@ -105,4 +108,28 @@ def both_lines() -> None:
     assert states(lines) == ["preconfirmed", "final"] and lines[0]["waits"], lines
 
 
-{part.__name__: part for part in (without_the_option, first, again, kept, both_lines)}[sys.argv[1]]()
+def large_table() -> None:
+    events = [{"type": "Written", "payload": {"topic": "many", "number": number, "add": 1}} for number in range(8192)]
+    assert states(list(submit(ledger.sign(key, events, nonce=7).bytes, "wait=included"))) == ["final"]
+    assert get("/rows/note?state=preconfirmed&limit=1")["preconfirmed"] is None
+    assert get("/row/note?key=many/8191&state=preconfirmed")["preconfirmed"] is not None
+
+
+def silent_standby() -> None:
+    """The transaction runs in the open batch, but only this host has it, so no read may show it."""
+    standby = int(os.environ["STANDBY_PID"])
+    os.kill(standby, signal.SIGSTOP)
+    try:
+        assert states(list(submit(written(8, "alone"), "wait=preconfirmed&timeout=0"))) == ["pending"]
+        with socket.create_connection(("127.0.0.1", int(url.rpartition(":")[2]))) as impatient:
+            impatient.sendall(b"GET /row/note?key=alone/0&state=preconfirmed HTTP/1.1\r\nHost: ledger\r\n\r\n")
+        answer = get("/row/note?key=alone/0&state=preconfirmed")
+        assert (answer["row"], answer["preconfirmed"], answer["no_preconfirmations"]) == (None, None, "STANDBY_SILENT"), answer
+    finally:
+        os.kill(standby, signal.SIGCONT)
+    while (answer := get("/row/note?key=alone/0&state=preconfirmed"))["row"] is None:
+        time.sleep(0.05)
+    assert answer["preconfirmed"] is not None, answer
+
+
+{part.__name__: part for part in (without_the_option, first, again, kept, both_lines, large_table, silent_standby)}[sys.argv[1]]()
