@@ -160,7 +160,8 @@ static bool has_signed(void *coordinator, uint64_t sequence, const uint8_t hash[
     return own && dsdn_equal32(own->lock.hash, hash);
 }
 
-/* Every preconfirmation waits for the standby, which would otherwise not answer while it verifies the sequencer's batches. */
+/* Every preconfirmation waits for the standby, which would otherwise not answer while it verifies the
+ * sequencer's batches. */
 static void hand_over_signatures(void *coordinator, void (*step)(void *argument), void *argument)
 {
     struct coordinator *c = coordinator;
@@ -172,6 +173,7 @@ static void hand_over_signatures(void *coordinator, void (*step)(void *argument)
 
 void ledger_meanwhile_open(struct coordinator *c)
 {
-    static const struct dsdn_follow_owner owner = {has_signed, ledger_pause, ledger_hand_over_scan, hand_over_signatures};
+    static const struct dsdn_follow_owner owner = {has_signed, ledger_pause, ledger_hand_over_scan,
+                                                   hand_over_signatures};
     dsdn_follow_set_owner(c->follow, &owner, c);
 }
