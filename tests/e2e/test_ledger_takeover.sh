@@ -123,4 +123,24 @@ says '"state":"final"'
 audit 6
 says lapsed
 ends 0 dsdn-replay --verify "${address[c]}" --catalogue v1.so --require canonical
+
+# ---- two hosts that name each other change places while both run
+back=127.0.0.1:$(free_port)
+rm preconfirmations.ndjson
+stop c
+start c --standby "$b" --standby-address "$link" --standby-listen "$back" --take-over-after 2
+until_answers c ledger "\"standby\":\"$b\""
+start b --standby "$c" --standby-address "$back" --standby-listen "$link" --take-over-after 2
+replace() { # SEQUENCER STANDBY EPOCH
+    gives "$1"
+    refuse_batches
+    preconfirm "$1"
+    kill -STOP "${pid[$1]}"
+    accept_batches
+    until_answers "$2" ledger "\"epoch\":$3"
+    kill -CONT "${pid[$1]}"
+}
+replace c b 3
+replace b c 4
+all_are_kept c
 exit $failed
