@@ -55,7 +55,8 @@ void ledger_link_put(struct ledger_link *link, struct dsdn_view message)
     uint8_t prefix[PREFIX_LEN];
     if (!link->stream) return;
     dsdn_store32(prefix, (uint32_t)message.len);
-    if (dsdn_buffer_add(&link->out, prefix, sizeof prefix, NULL) || dsdn_buffer_add(&link->out, message.bytes, message.len, NULL))
+    if (dsdn_buffer_add(&link->out, prefix, sizeof prefix, NULL) ||
+        dsdn_buffer_add(&link->out, message.bytes, message.len, NULL))
         ledger_link_end(link, "out of memory");
 }
 

@@ -1,11 +1,13 @@
-/* ledger_link.h: one end of the link between a ledger's sequencer and its standby (docs/formats/standby-link.md).
+/* ledger_link.h: one end of the link between a ledger's sequencer and its standby
+ * (docs/formats/standby-link.md).
  *
- * The link is one stream of a multiplexer (net/mux/link.h), so it is TLS 1.3 in which both ends prove their keys.  Nobody else
- * can add to it, and nothing from one connection is valid on another.  It carries records of the journal (batch_journal.h), and
- * *marks*: the sequencer sends the number of its last record, and the standby returns it once everything before it is synced.
+ * The link is one stream of a multiplexer (net/mux/link.h), so it is TLS 1.3 in which both ends prove their
+ * keys.  Nobody else can add to it, and nothing from one connection is valid on another.  It carries records
+ * of the journal (batch_journal.h), and *marks*: the sequencer sends the number of its last record, and the
+ * standby returns it once everything before it is synced.
  *
- * The standby speaks first, with the mark 0, and has one link at a time.  So what a dead process has left on the network cannot
- * arrive after the records of its successor. */
+ * The standby speaks first, with the mark 0, and has one link at a time.  So what a dead process has left on
+ * the network cannot arrive after the records of its successor. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_LINK_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_LINK_H
 
@@ -42,7 +44,7 @@ struct mux_link_options ledger_link_options(struct ledger_link *link, uv_loop_t 
 void ledger_link_head(const uint8_t genesis[32], uint64_t epoch, uint8_t head[LEDGER_LINK_HEAD_LEN]);
 void ledger_link_attach(struct ledger_link *link, struct mux_stream *stream);
 
-/* These queue a message without waiting, and do nothing without a stream.  */
+/* These queue a message without waiting, and do nothing without a stream. */
 void ledger_link_put(struct ledger_link *link, struct dsdn_view message);
 void ledger_link_put_mark(struct ledger_link *link, uint64_t mark);
 /* So much is queued that further records should wait. */

@@ -7,9 +7,11 @@
 
 #include <inttypes.h>
 
-static bool find_closed(struct coordinator *c, uint64_t sequence, const uint8_t parent[32], struct dsdn_journal_batch *batch)
+static bool find_closed(struct coordinator *c, uint64_t sequence, const uint8_t parent[32],
+                        struct dsdn_journal_batch *batch)
 {
-    return dsdn_batch_journal_find(ledger_journal(c), sequence, batch) && batch->is_closed && dsdn_equal32(batch->header.prev, parent) &&
+    return dsdn_batch_journal_find(ledger_journal(c), sequence, batch) && batch->is_closed &&
+           dsdn_equal32(batch->header.prev, parent) &&
            dsdn_equal32(batch->header.publisher, dsdn_head(host_state(&c->host))->authority);
 }
 
@@ -27,13 +29,16 @@ static int post_from(struct coordinator *c, struct dsdn_journal_batch next, stru
         rc = dsdn_journal_batch_join(&next, &joined[cnt], error);
         bytes += joined[cnt].len;
         if (rc || bytes > DSDN_SUBMIT_BYTES_MAX) break;
-        if (dsdn_batch_decode(joined[cnt].bytes, joined[cnt].len, &batch, NULL) || dsdn_genuine_batch(&batch, NULL)) break;
+        if (dsdn_batch_decode(joined[cnt].bytes, joined[cnt].len, &batch, NULL) ||
+            dsdn_genuine_batch(&batch, NULL))
+            break;
         blobs[cnt++] = (struct dsdn_view){batch.bytes, batch.len};
     } while (cnt < DSDN_PUBLISHER_FLIGHT && find_closed(c, first.sequence + cnt, batch.hash, &next) &&
              next.header.origin.height == first.origin.height);
 
     if (!rc && cnt) {
-        dsdn_line(c->lines, DSDN_WARN, "standby", "the sequencer has not posted batch %" PRIu64 " in time, so the standby posts %s for it",
+        dsdn_line(c->lines, DSDN_WARN, "standby",
+                  "the sequencer has not posted batch %" PRIu64 " in time, so the standby posts %s for it",
                   first.sequence, COUNTED(cnt, "batch", "batches"));
         rc = dsdn_submitter_post(c->submitter, blobs, cnt, error);
     }
@@ -47,14 +52,17 @@ int ledger_rescue(struct coordinator *c, uint8_t last[32], struct dsdn_error *er
     const uint64_t height = dsdn_da_head(c->da).height;
     struct dsdn_journal_batch batch;
     uint8_t hash[32];
-    if (!ledger_journal(c) || c->host.phase != HOST_LIVE || !dsdn_submitter_free_to_post(c->submitter)) return DSDN_OK;
-    if (!find_closed(c, head->sequence, head->batch_hash, &batch) || height < batch.header.origin.height) return DSDN_OK;
+    if (!ledger_journal(c) || c->host.phase != HOST_LIVE || !dsdn_submitter_free_to_post(c->submitter))
+        return DSDN_OK;
+    if (!find_closed(c, head->sequence, head->batch_hash, &batch) || height < batch.header.origin.height)
+        return DSDN_OK;
     const uint64_t age = height - batch.header.origin.height;
     if (age <= c->origin_lag / 2 || age >= c->origin_lag) return DSDN_OK;
 
     /* A batch that has reached a block, and still is not in the log, is invalid. */
     dsdn_batch_hash(batch.records[batch.cnt - 1].head.bytes, hash);
-    if (dsdn_equal32(hash, last) && dsdn_submitter_state(c->submitter)->phase != DSDN_SUBMIT_FAILED) return DSDN_OK;
+    if (dsdn_equal32(hash, last) && dsdn_submitter_state(c->submitter)->phase != DSDN_SUBMIT_FAILED)
+        return DSDN_OK;
     memcpy(last, hash, 32);
     return post_from(c, batch, error);
 }

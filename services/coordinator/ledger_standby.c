@@ -21,12 +21,14 @@ static void send_round(struct coordinator *c)
     struct ledger_standby *s = &c->ledger->standby;
     struct ledger_standby_progress *p = &s->progress;
     const struct dsdn_batch_record *record;
-    while (s->link.stream && !ledger_link_is_full(&s->link) && (record = dsdn_batch_journal_after(ledger_journal(c), p->sent))) {
+    while (s->link.stream && !ledger_link_is_full(&s->link) &&
+           (record = dsdn_batch_journal_after(ledger_journal(c), p->sent))) {
         p->sent = record->number;
         ledger_link_put(&s->link, record->bytes);
     }
     if (!s->link.stream) return;
-    if (p->backlog == UINT64_MAX && !dsdn_batch_journal_after(ledger_journal(c), p->sent)) p->backlog = p->sent;
+    if (p->backlog == UINT64_MAX && !dsdn_batch_journal_after(ledger_journal(c), p->sent))
+        p->backlog = p->sent;
     p->round_ms = clock_ticks();
     if (!p->awaited_ms) {
         p->awaited = p->sent;
@@ -39,7 +41,8 @@ static void send_round(struct coordinator *c)
 void ledger_standby_send(struct coordinator *c)
 {
     const struct ledger_standby *s = &c->ledger->standby;
-    if (s->progress.is_welcome && !ledger_link_is_full(&s->link) && dsdn_batch_journal_after(ledger_journal(c), s->progress.sent))
+    if (s->progress.is_welcome && !ledger_link_is_full(&s->link) &&
+        dsdn_batch_journal_after(ledger_journal(c), s->progress.sent))
         send_round(c);
 }
 
@@ -87,30 +90,35 @@ static void on_ended(void *self, const char *why)
     s->progress = (struct ledger_standby_progress){0};
     s->backoff_ms = backoff_next(s->backoff_ms, REDIAL_FIRST_MS, REDIAL_MAX_MS);
     s->dial_ms = clock_ticks() + s->backoff_ms;
-    (void)snprintf(text, sizeof text, "no link to the standby at %.100s, so no preconfirmations are given: %.200s",
+    (void)snprintf(text, sizeof text,
+                   "no link to the standby at %.100s, so no preconfirmations are given: %.200s",
                    c->options->standby_address, why);
-    dsdn_trouble_on(c->lines, &s->trouble, "standby", text,
-                    "check that it runs with --standby-listen and the key that the log names, and read its log output");
+    dsdn_trouble_on(
+        c->lines, &s->trouble, "standby", text,
+        "check that it runs with --standby-listen and the key that the log names, and read its log output");
 }
 
 static void dial(struct coordinator *c)
 {
     struct ledger_standby *s = &c->ledger->standby;
     const struct mux_link_options options = ledger_link_options(&s->link, &c->host.loop.uv, NULL);
-    struct mux_target target = {.address = c->options->standby_address, .identity = s->identity, .dialer = s->dialer};
+    struct mux_target target = {
+        .address = c->options->standby_address, .identity = s->identity, .dialer = s->dialer};
     uint8_t head[LEDGER_LINK_HEAD_LEN];
     memcpy(s->key, head_of(c)->next_authority, 32);
     memcpy(target.key, s->key, 32);
     ledger_link_head(c->genesis.hash, head_of(c)->next_epoch, head);
     s->link.mux = mux_link_dial(&options, &target);
-    struct mux_stream *stream = s->link.mux ? mux_link_open(s->link.mux, LEDGER_LINK_KIND, head, sizeof head) : NULL;
+    struct mux_stream *stream =
+        s->link.mux ? mux_link_open(s->link.mux, LEDGER_LINK_KIND, head, sizeof head) : NULL;
     if (stream)
         ledger_link_attach(&s->link, stream);
     else
         ledger_link_end(&s->link, "out of memory");
 }
 
-/* A sequencer that has lost its data, or cannot read its own log, must not keep the standby from taking over. */
+/* A sequencer that has lost its data, or cannot read its own log, must not keep the standby from taking
+ * over. */
 static bool needs_link(const struct coordinator *c)
 {
     struct dsdn_publisher_status publisher;
@@ -132,7 +140,9 @@ void ledger_standby_turn(struct coordinator *c)
     if (!is_needed || ledger_standby_synced(c, &number)) dsdn_trouble_off(c->lines, &s->trouble, "standby");
     if (is_needed && !s->link.mux && clock_ticks() >= s->dial_ms) dial(c);
     ledger_standby_send(c);
-    if (s->progress.is_welcome && !ledger_link_is_full(&s->link) && clock_ticks() - s->progress.round_ms >= IDLE_ROUND_MS) send_round(c);
+    if (s->progress.is_welcome && !ledger_link_is_full(&s->link) &&
+        clock_ticks() - s->progress.round_ms >= IDLE_ROUND_MS)
+        send_round(c);
 }
 
 int ledger_standby_open(struct coordinator *c, struct dsdn_error *error)
@@ -143,11 +153,13 @@ int ledger_standby_open(struct coordinator *c, struct dsdn_error *error)
     char host[256], port[8];
     if (!address) return DSDN_OK;
     if (!dsdn_resolve_split(address, host, port))
-        return dsdn_fail(error, DSDN_E_USAGE, "--standby-address must be HOST:PORT, as in the standby's --standby-listen");
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--standby-address must be HOST:PORT, as in the standby's --standby-listen");
     s->link = (struct ledger_link){.use = &use, .self = c};
     s->trouble.passing_ms = PASSING_MS;
     s->dialer = dialer_new(1u << WAY_TCP);
-    const int rc = s->dialer ? ledger_journal_open(c, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    const int rc =
+        s->dialer ? ledger_journal_open(c, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     return rc ? rc : identity_new(&c->key, IDENTITY_NO_EXPIRY, &s->identity, error);
 }
 

@@ -1,8 +1,10 @@
-/* ledger_standby.h: the sequencer's end of the link to its standby (ledger_link.h), which --standby-address turns on.
+/* ledger_standby.h: the sequencer's end of the link to its standby (ledger_link.h), which --standby-address
+ * turns on.
  *
- * The sequencer dials the key that the log names, and accepts no other.  A *round* sends the records of the journal that this
- * link has not carried yet, and then a mark.  The first rounds of a link therefore catch the standby up, and each later one has
- * a group of transactions or a closed batch.  An idle sequencer sends empty rounds, which show that it is alive. */
+ * The sequencer dials the key that the log names, and accepts no other.  A *round* sends the records of the
+ * journal that this link has not carried yet, and then a mark.  The first rounds of a link therefore catch
+ * the standby up, and each later one has a group of transactions or a closed batch.  An idle sequencer sends
+ * empty rounds, which show that it is alive. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_STANDBY_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_STANDBY_H
 
@@ -18,8 +20,9 @@ struct ledger_standby_progress {
     bool has_caught_up; /* it has acknowledged `backlog` */
     uint64_t backlog;   /* of the first round that left nothing unsent; UINT64_MAX before that */
     uint64_t sent, acknowledged;
-    uint64_t round_ms;            /* of the last round */
-    uint64_t awaited, awaited_ms; /* a mark that is not acknowledged, and since when; the time 0: there is none */
+    uint64_t round_ms;   /* of the last round */
+    uint64_t awaited;    /* a mark that is not acknowledged ... */
+    uint64_t awaited_ms; /* ... since then; 0: there is none */
 };
 
 struct ledger_standby {
@@ -36,10 +39,11 @@ int ledger_standby_open(struct coordinator *c, struct dsdn_error *error);
 void ledger_standby_close(struct ledger_standby *s);
 void ledger_standby_turn(struct coordinator *c);
 
-/* Sends the journal's new records at once, without waiting.  Call it before syncing them here, so that the two syncs overlap. */
+/* Sends the journal's new records at once, without waiting.  Call it before syncing them here, so that the
+ * two syncs overlap. */
 void ledger_standby_send(struct coordinator *c);
-/* False unless the standby that the log names has caught up, and answers promptly.  It has then synced all records up to
- * *number.  Acknowledgements arrive whenever the loop turns. */
+/* False unless the standby that the log names has caught up, and answers promptly.  It has then synced all
+ * records up to *number.  Acknowledgements arrive whenever the loop turns. */
 bool ledger_standby_synced(const struct coordinator *c, uint64_t *number);
 
 /* These describe the link at either end, if the options ask for one. */

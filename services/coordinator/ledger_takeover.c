@@ -45,15 +45,18 @@ static int load_stance(struct coordinator *c, struct dsdn_error *error)
         t->stance.value = bytes[AT_STANCE];
     }
     free(bytes);
-    if (is_whole) return dsdn_io_sync_parent(&dsdn_io_system, path, error); /* its writer may have died before that */
-    return dsdn_fail_at(error, DSDN_E_CHECKSUM, path, DSDN_NO_OFFSET,
-                        "the standby's record of a takeover is damaged; remove it, and then take over or use a new key");
+    /* Its writer may have died before it synced the name. */
+    if (is_whole) return dsdn_io_sync_parent(&dsdn_io_system, path, error);
+    return dsdn_fail_at(
+        error, DSDN_E_CHECKSUM, path, DSDN_NO_OFFSET,
+        "the standby's record of a takeover is damaged; remove it, and then take over or use a new key");
 }
 
 enum ledger_stance ledger_takeover_stance(const struct coordinator *c, uint64_t epoch)
 {
     const struct ledger_takeover *t = &c->ledger->takeover;
-    return t->stance.epoch == epoch && dsdn_equal32(t->stance.key, c->key.public_key) ? t->stance.value : LEDGER_STANCE_NEW;
+    return t->stance.epoch == epoch && dsdn_equal32(t->stance.key, c->key.public_key) ? t->stance.value
+                                                                                      : LEDGER_STANCE_NEW;
 }
 
 static int raise_stance(struct coordinator *c, enum ledger_stance stance, struct dsdn_error *error)
@@ -89,11 +92,14 @@ static const char *refusal(const struct coordinator *c)
     if (c->ledger->failure.code) return "the standby is stopping";
     if (!c->host.has_state) return "the standby has not read the log yet";
     if (!is_sequencer(c, mux_link_remote(c->ledger->takeover.link.mux))) return "this key was replaced";
-    if (!dsdn_equal32(head->next_authority, c->key.public_key)) return "the standby has not read that it is named";
-    if (c->options->take_over == head->next_epoch || ledger_takeover_stance(c, head->next_epoch) == LEDGER_STANCE_REFUSING)
+    if (!dsdn_equal32(head->next_authority, c->key.public_key))
+        return "the standby has not read that it is named";
+    if (c->options->take_over == head->next_epoch ||
+        ledger_takeover_stance(c, head->next_epoch) == LEDGER_STANCE_REFUSING)
         return TAKES_OVER;
     /* As a former sequencer.  Its lock would keep it from posting the promised batches for those places. */
-    if (dsdn_signer_end(c->signer) > head->sequence) return "the standby has signed batches that the log has not passed yet";
+    if (dsdn_signer_end(c->signer) > head->sequence)
+        return "the standby has signed batches that the log has not passed yet";
     return NULL;
 }
 
@@ -108,9 +114,11 @@ static bool still_serves(struct coordinator *c)
 /* After a failure of the disk, only a new process knows what is on it. */
 static void give_up(struct coordinator *c, const struct dsdn_error *why)
 {
-    const bool is_refusal = why->code == DSDN_E_MALFORMED || why->code == DSDN_E_CHAIN || why->code == DSDN_E_TOO_LARGE;
+    const bool is_refusal =
+        why->code == DSDN_E_MALFORMED || why->code == DSDN_E_CHAIN || why->code == DSDN_E_TOO_LARGE;
     if (!is_refusal) c->ledger->failure = *why;
-    ledger_link_end(&c->ledger->takeover.link, is_refusal ? why->message : "the standby cannot write to its disk");
+    ledger_link_end(&c->ledger->takeover.link,
+                    is_refusal ? why->message : "the standby cannot write to its disk");
 }
 
 static void on_record(void *self, struct dsdn_view record)
@@ -140,7 +148,8 @@ static void on_ended(void *self, const char *why)
     dsdn_line(c->lines, DSDN_DEBUG, "standby", "the link to the sequencer has ended: %s", why);
 }
 
-static void on_stream(void *self, struct mux_stream *stream, uint8_t kind, const uint8_t *head, size_t head_len)
+static void on_stream(void *self, struct mux_stream *stream, uint8_t kind, const uint8_t *head,
+                      size_t head_len)
 {
     struct ledger_link *link = self;
     struct coordinator *c = link->self;
@@ -148,7 +157,8 @@ static void on_stream(void *self, struct mux_stream *stream, uint8_t kind, const
     ledger_link_head(c->genesis.hash, head_of(c)->next_epoch, expected);
     ledger_link_attach(link, stream);
     if (!still_serves(c)) return;
-    if (kind != LEDGER_LINK_KIND || head_len != sizeof expected || memcmp(head, expected, sizeof expected) != 0)
+    if (kind != LEDGER_LINK_KIND || head_len != sizeof expected ||
+        memcmp(head, expected, sizeof expected) != 0)
         ledger_link_end(link, "the standby is of another ledger or epoch");
     else
         ledger_link_put_mark(link, 0);
@@ -200,14 +210,16 @@ static bool is_fit(struct coordinator *c)
         return true;
     }
     (void)snprintf(text, sizeof text, "this standby cannot take over by itself: %.300s", why.message);
-    dsdn_trouble_on(c->lines, &t->unfit, "standby", text, "restart it with the newest module, or without --catalogue");
+    dsdn_trouble_on(c->lines, &t->unfit, "standby", text,
+                    "restart it with the newest module, or without --catalogue");
     return false;
 }
 
 static bool is_due(struct coordinator *c, enum ledger_stance stance)
 {
     if (c->options->take_over == head_of(c)->next_epoch) return true;
-    return c->options->take_over_after_s && is_fit(c) && (stance == LEDGER_STANCE_REFUSING || has_waited_enough(c, stance));
+    return c->options->take_over_after_s && is_fit(c) &&
+           (stance == LEDGER_STANCE_REFUSING || has_waited_enough(c, stance));
 }
 
 static int begin(struct coordinator *c, struct dsdn_error *error)
@@ -219,7 +231,8 @@ static int begin(struct coordinator *c, struct dsdn_error *error)
     ledger_link_end(&t->link, TAKES_OVER);
     t->epoch = head_of(c)->next_epoch;
     if (t->silence_ms && t->silence_ms >= 1000 * c->options->take_over_after_s)
-        dsdn_line(c->lines, DSDN_WARN, "sequencer", "the sequencer has been silent for %" PRIu64 " s", t->silence_ms / 1000);
+        dsdn_line(c->lines, DSDN_WARN, "sequencer", "the sequencer has been silent for %" PRIu64 " s",
+                  t->silence_ms / 1000);
     dsdn_line(c->lines, DSDN_INFO, "sequencer", "taking over as the sequencer of epoch %" PRIu64, t->epoch);
     return DSDN_OK;
 }
@@ -234,7 +247,8 @@ int ledger_takeover_turn(struct coordinator *c, struct dsdn_error *error)
     }
     if (is_due(c, stance)) return begin(c, error);
     if (stance == LEDGER_STANCE_REFUSING && !t->refusing.on)
-        dsdn_trouble_on(c->lines, &t->refusing, "standby", "this standby has begun a takeover, so the sequencer can give no preconfirmations",
+        dsdn_trouble_on(c->lines, &t->refusing, "standby",
+                        "this standby has begun a takeover, so the sequencer can give no preconfirmations",
                         "finish it with --take-over, or give the standby a new key");
     return ledger_rescue(c, t->rescued, error);
 }
@@ -248,12 +262,14 @@ int ledger_takeover_open(struct coordinator *c, struct dsdn_error *error)
     const struct coordinator_options *o = c->options;
     t->link = (struct ledger_link){.use = &use, .self = c};
     if (o->take_over_after_s && !o->standby_listen)
-        return dsdn_fail(error, DSDN_E_USAGE, "--take-over-after needs --standby-listen, where the standby hears the sequencer");
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--take-over-after needs --standby-listen, where the standby hears the sequencer");
     int rc = load_stance(c, error);
     if (rc || !o->standby_listen) return rc;
     rc = ledger_journal_open(c, error);
     if (!rc) rc = identity_new(&c->key, IDENTITY_NO_EXPIRY, &t->identity, error);
-    const struct listener_options options = {.loop = &c->host.loop.uv, .address = o->standby_listen, .identity = t->identity};
+    const struct listener_options options = {
+        .loop = &c->host.loop.uv, .address = o->standby_listen, .identity = t->identity};
     if (!rc) rc = listener_open(&options, &t->listener, error);
     if (!rc) listener_handle(t->listener, CONNECTION_SERVICE, on_connection, c);
     return rc;

@@ -2,16 +2,20 @@
  *
  *     NEW --(the sequencer connects)--> SERVING --(--take-over, or silence for --take-over-after)--> REFUSING
  *
- * This *stance* belongs to one key as the standby for one epoch.  It never goes back, and is durable in DATA/stance before it has
- * any effect.  A preconfirmation needs the standby's acknowledgement, and the standby signs only once it refuses those for good.
- * So its journal has every preconfirmation of the old key by then, and its publisher goes on from that journal as after a crash.
- * It is therefore safe to take over from a sequencer that is alive.  Whichever key wins the race for a batch keeps the promises.
+ * This *stance* belongs to one key as the standby for one epoch.  It never goes back, and is durable in
+ * DATA/stance before it has any effect.  A preconfirmation needs the standby's acknowledgement, and the
+ * standby signs only once it refuses those for good.  So its journal has every preconfirmation of the old key
+ * by then, and its publisher goes on from that journal as after a crash.  It is therefore safe to take over
+ * from a sequencer that is alive.  Whichever key wins the race for a batch keeps the promises.
  *
- * Silence is not an empty log, because the sequencer sends empty rounds, also while Celestia is down.  It counts only:
+ * A sequencer sends empty rounds while it is idle, and while Celestia is down.  Its silence on the link
+ * counts only:
  *
  * - while SERVING, since a sequencer without --standby-address is always silent;
- * - while this process runs and reads Celestia, since it could not have heard the sequencer or posted otherwise;
- * - since the last batch that the link had not carried, since that shows a sequencer that works behind a partition. */
+ * - while this process runs and reads Celestia, since it could not have heard the sequencer or posted
+ *   otherwise;
+ * - since the last batch that the link had not carried, since that shows a sequencer that works behind a
+ *   partition. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_TAKEOVER_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_TAKEOVER_H
 

@@ -65,7 +65,7 @@ until_answers a metrics 'dsdn_ledger_standby_linked 1'
 stays b 3.5 "on an idle ledger"
 call devnet.Fault '[{"kind":"status","value":503}]' >/dev/null
 until_answers b ledger '"stale":"'
-stop a
+stop a || fail "a sequencer with a link does not stop cleanly"
 stays b 3.5 "while Celestia is down"
 stop b
 accept_batches
@@ -90,7 +90,7 @@ gives a
 refuse_batches
 for _ in 1 2 3; do preconfirm a; done
 await has_flight a 1 || fail "no batch is closed before the open one"
-stop b
+stop b || fail "a standby with a link does not stop cleanly"
 start b --standby-listen "$link" --take-over 1 --preconfirm-alone
 until_answers b ledger '"no_preconfirmations":"KEYS_CHANGING"'
 ! is_preconfirmed b || fail "the new key preconfirms before its first batch is final"

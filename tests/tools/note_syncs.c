@@ -1,5 +1,6 @@
-/* note_syncs.c: what LD_PRELOAD puts before a program whose power a test cuts.  Each fsync of a journal takes two milliseconds, and
- * then writes the length that it has made durable to $SYNCED/INODE.  After killing the program, the test cuts the file to that. */
+/* note_syncs.c: what LD_PRELOAD puts before a program whose power a test cuts.  Each fsync of a journal takes
+ * two milliseconds, and then writes the length that it has made durable to $SYNCED/INODE.  After killing the
+ * program, the test cuts the file to that. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
