@@ -193,6 +193,8 @@ static void on_ready(void *self, bool readable)
         end(l, why);
     else if (l->fd < 0)
         advance_dial(l);
+    else if (l->options.prompt && !l->closing)
+        flush(l);
     else if (l->watch.events != POLLIN)
         wake(l);
 }
@@ -308,6 +310,11 @@ void mux_link_close(struct mux_link *l)
 struct mux_stream *mux_link_open(struct mux_link *l, uint8_t kind, const void *head, size_t head_len)
 {
     return l->mux ? mux_open(l->mux, kind, head, head_len) : NULL;
+}
+
+void mux_link_flush(struct mux_link *l)
+{
+    if (l->mux && l->fd >= 0) flush(l);
 }
 
 const struct connection_remote *mux_link_remote(const struct mux_link *l)

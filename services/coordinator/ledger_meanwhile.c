@@ -5,7 +5,7 @@
 
 #include <assert.h>
 
-enum { ROOT_AGAIN_MS = 2 };
+enum { ROOT_AGAIN_MS = 2, STANDBY_TURNS = 3 };
 
 /* ---- serving ---- */
 
@@ -24,7 +24,7 @@ static void serve(struct coordinator *c, bool waits)
     assert(!m->is_serving);
     m->is_serving = m->is_long = true;
     loop_turn(&c->host.loop, waits && !c->serve.queue.first);
-    if (c->serve.queue.first) {
+    if (c->serve.queue.first || ledger_journal(c)) {
         (void)intake_judge(&c->serve.queue);
         loop_turn(&c->host.loop, false); /* sends the responses */
     }
@@ -36,7 +36,11 @@ void ledger_pause(void *coordinator, size_t bytes)
 {
     struct coordinator *c = coordinator;
     c->ledger->meanwhile.bytes += bytes;
-    if (c->ledger->meanwhile.bytes >= LEDGER_SLICE_BYTES && may_serve(c)) serve(c, false);
+    if (c->ledger->meanwhile.bytes < LEDGER_SLICE_BYTES || !may_serve(c)) return;
+    serve(c, false);
+    /* What has just run would otherwise wait for one more slice, although the standby answers sooner. */
+    const uint64_t record = ledger_journal(c) ? dsdn_batch_journal_end(ledger_journal(c)) : 0;
+    for (int turn = 0; turn < STANDBY_TURNS && ledger_preconfirm_awaits(c, record); turn++) serve(c, true);
 }
 
 void ledger_pause_again(struct coordinator *c)
@@ -156,8 +160,20 @@ static bool has_signed(void *coordinator, uint64_t sequence, const uint8_t hash[
     return own && dsdn_equal32(own->lock.hash, hash);
 }
 
+/* Every preconfirmation waits for the standby, which would otherwise not answer while it verifies the
+ * sequencer's batches. */
+static void hand_over_signatures(void *coordinator, void (*step)(void *argument), void *argument)
+{
+    struct coordinator *c = coordinator;
+    if (c->ledger->takeover.link.stream)
+        ledger_hand_over(c, step, argument);
+    else
+        step(argument);
+}
+
 void ledger_meanwhile_open(struct coordinator *c)
 {
-    static const struct dsdn_follow_owner owner = {has_signed, ledger_pause, ledger_hand_over_scan};
+    static const struct dsdn_follow_owner owner = {has_signed, ledger_pause, ledger_hand_over_scan,
+                                                   hand_over_signatures};
     dsdn_follow_set_owner(c->follow, &owner, c);
 }
