@@ -2,7 +2,11 @@
  *
  * A year's proofs have 11 GB, and the batches of a quiet network a tenth of that.  So a peer's copy of the batches is verified
  * first, and the proofs of the last day show that the newest of them are on Celestia.  Meanwhile the other peers are idle, so
- * this is given up if it takes more than a moment and the verdict itself is near. */
+ * this is given up if it takes more than a moment and the verdict itself is near.
+ *
+ * The verdict uses nothing of this work: it reads the same batches again, inside their proofs.  Most of a busy network's bytes
+ * are batches, so the copy ends when it has a quarter of what the proofs would have without any.  The answer is then for the
+ * beginning of the log. */
 #include "adapters/p2p/heights.h"
 #include "adapters/p2p/log_exchange.h"
 #include "audit/heights/peers.h"
@@ -17,6 +21,7 @@ enum {
     MOMENT_BYTES = 2 << 20,
     NEAR_SECONDS = 60,
     PROOF_BYTES = 600, /* of a height without blobs, as it is sent */
+    BYTES_PER_HEIGHT = PROOF_BYTES / 4, /* of batches, on average; a quiet network has little more than half of that */
     PEERS_AT_ONCE = 4,
     DOWNLOAD_MS = 90000,
     STALL_MS = 15000,
@@ -31,7 +36,7 @@ struct first {
     char dir[INPUT_DIR_MAX];
     struct dsdn_store *store;
     struct progress progress;
-    uint64_t bytes;
+    uint64_t bytes, bytes_max;
     bool is_cut; /* the peer's log goes on */
     int stored;  /* the outcome of storing the last batch */
     struct dsdn_error failure;
@@ -58,19 +63,34 @@ static int note_recent(struct first *f, const struct dsdn_record *r, const uint8
     return dsdn_buffer_add(&f->hashes, hash, 32, &f->failure);
 }
 
+/* How many heights follow the log's first one, by the peers' word. */
+static uint64_t claimed_heights(const struct peers *p)
+{
+    const uint64_t start = p->genesis.event.da_start;
+    uint64_t newest = start;
+    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(p->p2p->swarm, peer));)
+        if (heights_claimed_by(peer) > newest) newest = heights_claimed_by(peer);
+    return newest - start;
+}
+
+static uint64_t choose_bytes_max(const struct peers *p)
+{
+    const uint64_t heights = claimed_heights(p);
+    if (heights < MOMENT_BYTES / BYTES_PER_HEIGHT) return MOMENT_BYTES;
+    return heights < BYTES_MAX / BYTES_PER_HEIGHT ? heights * BYTES_PER_HEIGHT : BYTES_MAX;
+}
+
 /* By the peers' default rate, if the log goes on as it has begun. */
 static bool is_verdict_near(const struct first *f, const struct dsdn_record *last)
 {
     const uint64_t start = f->peers->genesis.event.da_start;
     struct dsdn_header header;
-    uint64_t newest = start, serving = 0;
+    uint64_t serving = 0;
     if (dsdn_header_decode(last->batch, last->len, &header, NULL) || header.origin.height <= start) return false;
-    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(f->peers->p2p->swarm, peer));) {
+    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(f->peers->p2p->swarm, peer));)
         serving += heights_claimed_by(peer) && serving < PEERS_AT_ONCE;
-        if (heights_claimed_by(peer) > newest) newest = heights_claimed_by(peer);
-    }
     const uint64_t height_bytes = PROOF_BYTES + f->bytes / (header.origin.height - start);
-    return newest - start < NEAR_SECONDS * serving * SWARM_SERVE_MBIT * 125000 / height_bytes;
+    return claimed_heights(f->peers) < NEAR_SECONDS * serving * SWARM_SERVE_MBIT * 125000 / height_bytes;
 }
 
 static bool take_batch(void *self, const struct dsdn_record *r)
@@ -87,7 +107,7 @@ static bool take_batch(void *self, const struct dsdn_record *r)
         f->stored = dsdn_fail(&f->failure, DSDN_E_AGAIN, "the verdict is expected within a minute");
         return false;
     }
-    f->is_cut = f->bytes >= BYTES_MAX;
+    f->is_cut = f->bytes >= f->bytes_max;
     return !f->is_cut;
 }
 
@@ -208,6 +228,7 @@ int first_answer(struct peers *p, const struct dsdn_origin *anchor, struct dsdn_
     struct first *f = calloc(1, sizeof *f);
     if (!f) return DSDN_OK;
     f->peers = p;
+    f->bytes_max = choose_bytes_max(p);
     f->failure = (struct dsdn_error)DSDN_ERROR_INIT;
     f->recent_ms = newest_ms > RECENT_MS ? newest_ms - RECENT_MS : 0;
     find_answer(f, anchor);

@@ -22,3 +22,6 @@ audits() { # OPTION...: of a network with one key, which its coordinator continu
 audits --age 400d --time-step 21600000 --validators 4
 # Enough heights for compressed proofs, with events, and with a stop of the coordinator for ten minutes.
 peers=2 audits --heights 20000 --keep-for 1h --stopped 10m --validators 10 --rotate-every 1000
+# The first answer of a busy network ends early. 
+audits --shape busy --heights 36000 --events 20000 --time-step 16000 --publish --validators 4 --foreign-blobs 0
+says "The audit says: first answer (not the verdict): the log is long; its batches 0 to"
