@@ -114,6 +114,7 @@ struct feed {
     /* Gives the height that is wanted; it lives until the next call.  NOT_FOUND: there are no more. */
     int (*get)(void *self, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error);
     struct height_source *source; /* that `get` asks, so that blobs need not be copied; may be NULL */
+    struct day_copy *day_copy;    /* lets the follower store only headers (heights/day_copy.h); may be NULL */
     /* Optional: called after each height, once the follower's events have been taken. */
     int (*fed)(void *self, struct dsdn_error *error);
     bool torn; /* it failed within a height, so evidence may not have been taken */

@@ -1,5 +1,6 @@
 #include "audit/celestia.h"
 #include "audit/heights/closing.h"
+#include "audit/heights/day_copy.h"
 #include "audit/heights/source.h"
 #include "net/clock.h"
 #include "statemachine/follow/owned_height.h"
@@ -90,6 +91,14 @@ static int next_height(struct feed *f, struct reading *r, uint64_t want, struct 
     return r->rc;
 }
 
+static int feed_height(struct feed *f, const struct dsdn_da_height *h, struct dsdn_error *error)
+{
+    if (f->day_copy) day_copy_feeding(f->day_copy, h);
+    const int rc = dsdn_follow_height(f->follow, h, error);
+    if (f->day_copy) day_copy_feeding(f->day_copy, NULL);
+    return rc;
+}
+
 static int feed_heights(struct feed *f, struct dsdn_error *error)
 {
     struct reading r = {.why = DSDN_ERROR_INIT};
@@ -109,7 +118,7 @@ static int feed_heights(struct feed *f, struct dsdn_error *error)
         int rc = next_height(f, &r, want, &h, error);
         if (rc) return rc;
         if (f->height) rc = f->height(f->listener, &h, error);
-        if (!rc) rc = dsdn_follow_height(f->follow, &h, error);
+        if (!rc) rc = feed_height(f, &h, error);
         if (!rc) rc = signed_headers_read(&f->headers, f->follow, &h, f->conduct, error);
         if (!rc) certified_height(&f->facts->certified, f->follow, &h);
         int told = take_events(f, want, rc ? NULL : error);
@@ -152,6 +161,7 @@ int feed_run(struct feed *f, struct dsdn_error *error)
 {
     struct dsdn_error late = DSDN_ERROR_INIT;
     if (f->headers.watcher) dsdn_follow_use_copy(f->follow, f->headers.watcher->copy);
+    if (f->day_copy) dsdn_follow_use_copy(f->follow, day_copy_for_follower(f->day_copy));
     certified_begin(&f->facts->certified, f->follow, f->facts->da_start);
     int rc = feed_heights(f, error);
     dsdn_follow_forget_ahead(f->follow);

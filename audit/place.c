@@ -34,25 +34,26 @@ static uint64_t closed_end(const struct input *in)
 }
 
 /* Reads the time or the origin height of a batch. */
-static int read_mark(struct dsdn_source *source, uint64_t sequence, enum place_kind kind, uint64_t *mark,
+static int read_mark(const struct input *in, uint64_t sequence, enum place_kind kind, uint64_t *mark,
                      struct dsdn_error *error)
 {
+    struct dsdn_source *source = in->source;
     struct dsdn_buffer buffer = {NULL, 0, 0};
     struct dsdn_record record;
     struct dsdn_header header;
     int rc = dsdn_source_seek(source, sequence, error);
     if (!rc) rc = dsdn_source_next(source, &buffer, &record, error);
     if (!rc) rc = dsdn_record_check(&record, error);
+    if (!rc) rc = verified_check(&in->verified, sequence, &record, error);
     if (!rc) rc = dsdn_header_decode(record.batch, record.len, &header, error);
     if (!rc) *mark = kind == PLACE_TIME ? header.time_ms : header.origin.height;
     dsdn_buffer_free(&buffer);
     return rc;
 }
 
-int place_batch_time(struct dsdn_source *source, uint64_t sequence, uint64_t *time_ms,
-                     struct dsdn_error *error)
+int place_batch_time(const struct input *in, uint64_t sequence, uint64_t *time_ms, struct dsdn_error *error)
 {
-    return read_mark(source, sequence, PLACE_TIME, time_ms, error);
+    return read_mark(in, sequence, PLACE_TIME, time_ms, error);
 }
 
 /* ---- coverage ---- */
@@ -72,7 +73,7 @@ static bool covers_end(struct input *in, const struct place *to, uint64_t next)
     if (closed_end(in)) return next >= closed_end(in);
     if (proofs_reach(in, to, next)) return true;
     if (to->kind == PLACE_HEIGHT && was_followed(in)) return false;
-    return !read_mark(in->source, next, to->kind, &mark, NULL) && mark > to->number;
+    return !read_mark(in, next, to->kind, &mark, NULL) && mark > to->number;
 }
 
 static bool covers_start(struct input *in, const struct place *from, uint64_t first)
@@ -80,7 +81,7 @@ static bool covers_start(struct input *in, const struct place *from, uint64_t fi
     uint64_t mark;
     if (!first || from->kind == PLACE_NONE || from->kind == PLACE_CHECKPOINT) return true;
     if (!needs_search(from)) return first <= from->number;
-    return !read_mark(in->source, first - 1, from->kind, &mark, NULL) && mark < from->number;
+    return !read_mark(in, first - 1, from->kind, &mark, NULL) && mark < from->number;
 }
 
 static int check_border(struct input *in, const struct place *place, bool end, uint64_t border,
@@ -91,7 +92,7 @@ static int check_border(struct input *in, const struct place *place, bool end, u
     if (end ? covers_end(in, place, border) : covers_start(in, place, border)) return DSDN_OK;
     if (!border) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches");
     const uint64_t outermost = end ? border - 1 : border;
-    if (needs_search(place) && !read_mark(in->source, outermost, place->kind, &mark, NULL)) {
+    if (needs_search(place) && !read_mark(in, outermost, place->kind, &mark, NULL)) {
         event_batch_time(in->catalogue, mark, time, sizeof time);
         if (place->kind == PLACE_TIME)
             (void)snprintf(when, sizeof when, " (%s)", time);
@@ -127,14 +128,14 @@ void input_warn_unless_covered(struct input *in, uint64_t first, uint64_t next)
 
 /* A damaged batch counts as late, so that damage after a range does not concern it.  *damage describes the
  * batch at the border, if that is damaged. */
-static int search(struct dsdn_source *source, enum place_kind kind, uint64_t least, uint64_t high,
+static int search(const struct input *in, enum place_kind kind, uint64_t least, uint64_t high,
                   uint64_t *border, struct dsdn_error *damage, struct dsdn_error *error)
 {
-    uint64_t low = source->first;
+    uint64_t low = in->source->first;
     while (low < high) {
         struct dsdn_error why = DSDN_ERROR_INIT;
         uint64_t middle = low + (high - low) / 2, mark = UINT64_MAX;
-        int rc = read_mark(source, middle, kind, &mark, &why);
+        int rc = read_mark(in, middle, kind, &mark, &why);
         if (rc && dsdn_error_exit(rc) != 4) {
             if (error) *error = why;
             return rc;
@@ -154,7 +155,8 @@ int place_first_after(struct dsdn_source *source, const struct place *place, uin
                       struct dsdn_error *error)
 {
     struct dsdn_error damage = DSDN_ERROR_INIT;
-    int rc = search(source, place->kind, place->number + 1, end, border, &damage, error);
+    const struct input own_log = {.source = source};
+    int rc = search(&own_log, place->kind, place->number + 1, end, border, &damage, error);
     if (!rc && damage.code && error) *error = damage;
     return rc ? rc : damage.code;
 }
@@ -179,7 +181,7 @@ static void review_time(struct input *in, const struct place *place, bool end, u
     uint64_t mark;
     char last[48];
     if (place->kind != PLACE_TIME || !place->path || border == source_end(in)) return;
-    if (read_mark(in->source, border, PLACE_TIME, &mark, NULL)) return;
+    if (read_mark(in, border, PLACE_TIME, &mark, NULL)) return;
     if (!text_date_iso(place->path, &date)) {
         if (text_date_looks_like_seconds(place->number) && !text_date_looks_like_seconds(mark))
             input_warn(in,
@@ -214,7 +216,7 @@ static int resolve(struct input *in, struct place *place, bool end, bool must_co
                          place->kind == PLACE_HEIGHT ? "height:N" : "@TIME");
     const uint64_t first = in->source->first, next = source_end(in);
     const uint64_t high = closed_end(in) && closed_end(in) < next ? closed_end(in) : next;
-    int rc = search(in->source, place->kind, place->number + end, high, &border, &damage, error);
+    int rc = search(in, place->kind, place->number + end, high, &border, &damage, error);
     if (rc) return rc;
     review_time(in, place, end, border);
     if (end && damage.code) { /* it may belong to the range, so the command must meet it */

@@ -178,11 +178,13 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
                    const struct dsdn_record *record, struct dsdn_error *error)
 {
     struct run *run = self;
+    int rc = verified_check(&run->input.verified, record->sequence, record, error);
+    if (rc) return rc;
     run->replayed += !run->watch;
     run->events_seen += p->op_cnt;
     progress_at(&run->progress, record->sequence + 1 - run->session.begin, run->events_seen);
     audited_count(&run->done, p, run->checks & DSDN_CHECK_SIGNATURES || run->watch || run_proved(run));
-    int rc = run->picture && run->in_span ? picture_batch(run->picture, e, p, record->len, error) : DSDN_OK;
+    rc = run->picture && run->in_span ? picture_batch(run->picture, e, p, record->len, error) : DSDN_OK;
     if (!rc && run->hooks.batch && run->in_span) rc = run->hooks.batch(run->hooks.self, e, p, error);
     if (!rc && run->conditions.changes && run->in_span) rc = recovery_batch(&run->recovery, e, error);
     if (!rc && run->options->receipts && run->in_span)

@@ -34,6 +34,33 @@ static int begin(struct run *run, struct input *input, uint64_t first, struct se
     return session_begin(again, input, &run->conditions, fits ? &checkpoint : &run->from, 0, error);
 }
 
+/* The source may have changed since the run checked it.  The batches that led to `again` are those of the run
+ * if the later headers link the two states. */
+static int confirm_batches(const struct run *run, struct dsdn_source *log, const struct dsdn_engine *again,
+                           struct dsdn_error *error)
+{
+    const struct dsdn_sys_row_head *from = dsdn_head(dsdn_engine_state(again)),
+                                   *to = dsdn_head(dsdn_engine_state(run->session.engine));
+    struct dsdn_buffer buffer = {0};
+    struct dsdn_record record;
+    struct dsdn_batch batch;
+    uint8_t hash[32];
+    uint64_t next = from->sequence;
+    memcpy(hash, from->batch_hash, 32);
+    int rc = next < to->sequence ? dsdn_source_seek(log, next, error) : DSDN_OK;
+    for (; !rc && next < to->sequence; next++) {
+        rc = options_stopped(run->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted")
+                                           : dsdn_source_next(log, &buffer, &record, error);
+        if (!rc) rc = dsdn_batch_decode(record.batch, record.len, &batch, error);
+        if (rc || !dsdn_equal32(batch.header.prev, hash)) break;
+        memcpy(hash, batch.hash, 32);
+    }
+    dsdn_buffer_free(&buffer);
+    if (rc && rc != DSDN_E_AGAIN && rc != DSDN_E_NOT_FOUND) return rc;
+    if (next == to->sequence && dsdn_equal32(hash, to->batch_hash)) return DSDN_OK;
+    return verified_changed(run->input.name, next ? next - 1 : 0, error);
+}
+
 int replay_again(struct run *run, struct dsdn_source *log, uint64_t first, uint64_t end, state_visitor *visit,
                  void *self, struct dsdn_error *error)
 {
@@ -58,8 +85,10 @@ int replay_again(struct run *run, struct dsdn_source *log, uint64_t first, uint6
                        "cannot compare a signed root: the source no longer has batches %" PRIu64
                        " to %" PRIu64,
                        first, end - 1);
+    if (v.satisfied) rc = DSDN_OK;
+    const bool is_own_log = input.kind == INPUT_DA;
+    if (!rc && !is_own_log) rc = confirm_batches(run, log, v.session.engine, &why);
     session_end(&v.session);
-    if (v.satisfied) return DSDN_OK;
     if (rc && error) *error = why;
     return rc;
 }

@@ -3,6 +3,7 @@
 #include "audit/avail.h"
 #include "audit/celestia.h"
 #include "audit/heights/confirm.h"
+#include "audit/heights/day_copy.h"
 #include "audit/heights/days.h"
 #include "audit/heights/network.h"
 #include "audit/heights/review.h"
@@ -340,6 +341,8 @@ void input_close(struct input *in)
     input_drop_followed(in);
     dsdn_genesis_free(&in->genesis);
     dsdn_source_close(in->source);
+    day_copy_free(in->day_copy);
+    verified_free(&in->verified);
     if (in->store) dsdn_store_close(in->store);
     if (in->fd >= 0) close(in->fd);
     if (in->temporary) temporary_remove(in->dir);

@@ -6,6 +6,7 @@
 #include "audit/options.h"
 #include "audit/verdict/conduct.h"
 #include "audit/verdict/pins.h"
+#include "audit/verified.h"
 #include "audit/warnings.h"
 #include "log/genesis.h"
 #include "log/source.h"
@@ -15,6 +16,7 @@
 #include "views/output.h"
 
 struct da_facts;
+struct day_copy;
 struct detour;
 struct dsdn_engine;
 struct watcher;
@@ -33,6 +35,8 @@ struct input {
     bool temporary;           /* which goes when the input is closed */
     bool derived;             /* the log was made here by a derivation (input_add_derivation) */
     struct da_facts *da;      /* what a DA layer shows about the log (celestia.h); NULL: nothing */
+    struct verified verified; /* the batches of a file that equal those of its proofs */
+    struct day_copy *day_copy; /* has the bodies that the log of local days lacks (heights/day_copy.h); may be NULL */
     struct conduct conduct;   /* the evidence that following it has brought */
     struct pins pins;         /* those that have been compared so far */
     struct votes *votes;      /* that the peers of a ticket gave (votes.h); NULL: nobody was asked */
@@ -114,7 +118,7 @@ int input_batch_hash(struct input *in, uint64_t sequence, uint8_t hash[32], stru
 /* ---- place.c ---- */
 
 /* Reads the time of one batch.  The source stands anywhere afterwards. */
-int place_batch_time(struct dsdn_source *source, uint64_t sequence, uint64_t *time_ms, struct dsdn_error *error);
+int place_batch_time(const struct input *in, uint64_t sequence, uint64_t *time_ms, struct dsdn_error *error);
 
 /* Finds the first batch below `end` that is later than a time or an origin height; `end` if there is none. */
 int place_first_after(struct dsdn_source *source, const struct place *place, uint64_t end, uint64_t *border, struct dsdn_error *error);

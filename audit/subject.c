@@ -73,8 +73,7 @@ static struct period_bound bound_asked(const char *option, const char *value)
 static struct period_bound first_batch_day(const struct run *run)
 {
     uint64_t time_ms;
-    if (run->input.kind != INPUT_STREAM &&
-        !place_batch_time(run->input.source, run->done.first, &time_ms, NULL))
+    if (run->input.kind != INPUT_STREAM && !place_batch_time(&run->input, run->done.first, &time_ms, NULL))
         return bound_at(time_ms, false);
     return run->done.first_ms ? bound_at(run->done.first_ms, false) : (struct period_bound){0};
 }
@@ -118,9 +117,9 @@ struct subject subject_of_batches(const struct input *in, uint64_t first, uint64
     uint64_t time_ms;
     if (catalogue_time_unit(in->catalogue)) return subject;
     subject.last = bound_asked("to", in->options->to);
-    if (!*subject.last.day && !place_batch_time(in->source, last, &time_ms, NULL))
+    if (!*subject.last.day && !place_batch_time(in, last, &time_ms, NULL))
         subject.last = bound_at(time_ms, false);
-    if (!place_batch_time(in->source, first, &time_ms, NULL)) subject.first = bound_at(time_ms, false);
+    if (!place_batch_time(in, first, &time_ms, NULL)) subject.first = bound_at(time_ms, false);
     return subject;
 }
 

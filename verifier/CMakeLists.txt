@@ -42,8 +42,8 @@ list(FILTER sources EXCLUDE REGEX "^statemachine/(state/memory|engine/(excerpt|r
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c")
 # What dsdn-replay needs for an archive or a folder of days, on one thread and without saved progress.
 take(audit celestia celestia_follow conclusion conduct_text findings ignored ledger marks more opening options place progress prove recheck
-           replay report report_outages run scan second_pass session source start subject summary trust_json warnings watch)
-take(audit/heights ascent certified closing compare confirm days detour directory finality follow proof_link proof_source review saved
+           replay report report_outages run scan second_pass session source start subject summary trust_json verified warnings watch)
+take(audit/heights ascent certified closing compare confirm day_copy days detour directory finality follow proof_link proof_source review saved
                    signed_headers stored stream_archive stream_days trust_file windows)
 take(adapters/celestia audit chain commit commitment dah header keep light merkle namespace namespace_data nmt proof proof_check proof_read proof_steps
                        protobuf reader share step zip215)

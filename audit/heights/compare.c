@@ -7,6 +7,7 @@ static bool go_back(struct comparison *c, uint64_t next)
 {
     if (next > c->equal_end) return false;
     c->equal_end = next > c->source->first ? next : c->source->first;
+    verified_cut(&c->verified, next);
     c->fault = (struct dsdn_error)DSDN_ERROR_INIT;
     c->differs = false;
     return true;
@@ -30,7 +31,7 @@ static void compare(struct comparison *c, const struct dsdn_batch *batch)
     uint64_t sequence = batch->header.sequence;
     if (!go_back(c, sequence) || sequence < c->source->first || !read_next(c, &record)) return;
     if (record.len == batch->len && memcmp(record.batch, batch->bytes, record.len) == 0) {
-        c->equal_end++;
+        c->equal_end += !verified_add(&c->verified, sequence, batch->hash, &c->fault);
         return;
     }
     c->differs = true;
@@ -49,9 +50,14 @@ static void opening(struct watcher *w, const struct dsdn_genesis *genesis, struc
 static void opened(struct watcher *w, struct dsdn_engine *engine)
 {
     struct comparison *c = (struct comparison *)w;
+    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(engine));
     c->equal_end = UINT64_MAX;
     c->compared = false;
-    (void)go_back(c, dsdn_head(dsdn_engine_state(engine))->sequence);
+    verified_cut(&c->verified, 0);
+    (void)go_back(c, head->sequence);
+    /* The batches of an earlier run must lead to its state. */
+    if (head->sequence > c->source->first && verified_add(&c->verified, head->sequence - 1, head->batch_hash, &c->fault))
+        c->equal_end = c->source->first;
     if (c->inner) c->inner->opened(c->inner, engine);
 }
 
@@ -84,7 +90,8 @@ static bool header_of(struct watcher *w, uint64_t sequence, uint8_t out[DSDN_BAT
     struct comparison *c = (struct comparison *)w;
     struct dsdn_record record;
     struct dsdn_error ignored = DSDN_ERROR_INIT;
-    const bool found = sequence < c->equal_end && !read_again(c, sequence, &c->buffer, &record, &ignored) && record.len >= DSDN_BATCH_FIXED_LEN;
+    const bool found = verified_has(&c->verified, sequence) && !read_again(c, sequence, &c->buffer, &record, &ignored) &&
+                       !verified_check(&c->verified, sequence, &record, &ignored);
     if (found) memcpy(out, record.batch, DSDN_BATCH_FIXED_LEN);
     return found;
 }
@@ -112,4 +119,5 @@ int comparison_end(struct comparison *c, uint64_t next, struct dsdn_error *error
 void comparison_free(struct comparison *c)
 {
     dsdn_buffer_free(&c->buffer);
+    verified_free(&c->verified);
 }

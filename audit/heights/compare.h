@@ -3,6 +3,7 @@
 #define DSDN_AUDIT_HEIGHTS_COMPARE_H
 
 #include "audit/heights/watcher.h"
+#include "audit/verified.h"
 
 struct comparison {
     struct watcher base;
@@ -13,6 +14,7 @@ struct comparison {
     bool compared;           /* the batch that is being applied, when the follower asked for it */
     uint64_t at;             /* where the source stands; UINT64_MAX: anywhere */
     uint64_t equal_end;      /* the source's batches below it are the follower's */
+    struct verified verified; /* their hashes, as far as this follower has seen them */
     struct dsdn_error fault; /* why batch equal_end is not; code 0: the source or the follower ends there */
     bool differs, takeover;  /* it was read, and is another one; a failover */
 };

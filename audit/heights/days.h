@@ -19,6 +19,9 @@ struct mirror_patience days_patience(const struct audit_options *options);
 int days_stream_open(const char *name, const struct audit_options *options, struct dsdn_genesis *genesis, struct proof_stream **out,
                      struct dsdn_error *error);
 
+/* The same for a folder that has been read before.  It repeats no warning about the index. */
+int days_stream_open_again(const char *name, const struct audit_options *options, struct proof_stream **out, struct dsdn_error *error);
+
 /* days_stream_skip makes a new stream begin with a signed height at or below this one. */
 void days_stream_skip(struct proof_stream *stream, uint64_t height);
 

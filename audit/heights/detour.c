@@ -1,5 +1,6 @@
 #include "audit/heights/detour.h"
 
+#include "audit/heights/day_copy.h"
 #include "audit/heights/trust_file.h"
 #include "statemachine/checkpoint.h"
 
@@ -154,6 +155,8 @@ static void end_attempt(struct input *in)
     input_drop_followed(in);
     if (in->temporary) temporary_remove(in->dir);
     if (in->fd >= 0) (void)close(in->fd);
+    day_copy_free(in->day_copy);
+    in->day_copy = NULL;
     in->pins = (struct pins){0};
     in->temporary = false;
     in->fd = -1;
@@ -241,7 +244,8 @@ static int open_log(struct input *in, struct dsdn_error *error)
                              !in->options->trusted_state && in->da->start <= in->da->da_start;
     const struct dsdn_store_options options = {.no_index = has_watched || in->kept};
     int rc = dsdn_store_open(in->dir, &options, &in->store, NULL, error);
-    return rc ? rc : dsdn_store_source(in->store, &in->source, error);
+    if (!rc) rc = dsdn_store_source(in->store, &in->source, error);
+    return rc || !in->day_copy ? rc : day_copy_complete(in->day_copy, &in->source, error);
 }
 
 int detour_open(struct input *in, source_opener *open, struct dsdn_error *error)

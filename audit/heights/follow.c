@@ -313,6 +313,7 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
                           .closing = &p->closing, .conduct = &in->conduct};
     feed->headers.watcher = in->watcher;
     feed->source = p->source;
+    feed->day_copy = in->day_copy;
     feed->without_root = in->without_root;
     p->asked_end = 0;
     p->trusted_end = UINT64_MAX;

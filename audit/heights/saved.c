@@ -3,6 +3,7 @@
 
 #include "audit/cache/directory.h"
 #include "audit/heights/confirm.h"
+#include "audit/heights/day_copy.h"
 #include "audit/heights/detour.h"
 #include "audit/heights/shared.h"
 #include "audit/heights/trust_file.h"
@@ -20,6 +21,13 @@ static bool is_worth_saving(const struct audit_options *o, const struct dsdn_gen
 {
     bool trusts_node = o->trusted_header && strcmp(o->trusted_header, "node") == 0;
     return o->verify && !o->state && !o->to && !o->trusted_state && !o->given && !trusts_node && last >= genesis->event.da_start + WORTH_SAVING;
+}
+
+/* An audit that looks on while the follower applies the batches seldom needs them again. */
+static bool needs_no_copy(const struct input *in)
+{
+    const struct audit_options *o = in->options;
+    return o->verify && in->watcher && !in->in_ranges && !o->state && !o->given && day_copy_is_possible(in->name, o);
 }
 
 static bool make_cache_directory(char dir[INPUT_DIR_MAX], const struct dsdn_genesis *genesis, const char *kind)
@@ -97,8 +105,9 @@ int saved_follow(struct input *in, const struct dsdn_genesis *genesis, struct he
     const enum route route = in->detour->route;
     const bool is_long = !in->kept && source->last >= genesis->event.da_start + WORTH_SAVING;
     int rc = o->witness.cnt ? witnesses_probe(o, is_long, error) : DSDN_OK;
+    if (!rc && needs_no_copy(in)) rc = day_copy_new(in->name, o, genesis, &in->day_copy, error);
     if (rc) return rc;
-    bool cached = is_worth_saving(o, genesis, source->last) && open_cache(in, genesis, kind, anchor, source->last);
+    bool cached = !in->day_copy && is_worth_saving(o, genesis, source->last) && open_cache(in, genesis, kind, anchor, source->last);
     if (!cached) rc = detour_directory(in, error);
     if (in->detour->has_saved && (route == ROUTE_ASIDE || route == ROUTE_REBUILD)) ascent->replaced = &in->detour->saved;
     ascent->is_saved = in->detour->has_saved && !ascent->replaced;

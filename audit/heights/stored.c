@@ -201,6 +201,9 @@ static int follow(struct audit *a, struct dsdn_error *error)
     bool passed = in->da && !in->source->first && a->comparison.equal_end >= in->da->next;
     if (!in->watcher || !passed || (!recorded && a->to.kind)) input_drop_followed(in);
     close_directory(a, rc);
+    verified_free(&in->verified);
+    in->verified = a->comparison.verified;
+    a->comparison.verified = (struct verified){0};
     comparison_free(&a->comparison);
     if (rc) retract(a, rc);
     return rc;
@@ -245,6 +248,7 @@ static int audit_or_continue(struct audit *a, struct dsdn_error *error)
     }
     bookmark_free(&a->bookmark);
     input_drop_followed(in);
+    verified_free(&in->verified);
     free(in->da);
     in->da = NULL;
     return audit(a, error);

@@ -433,7 +433,7 @@ uint64_t days_stream_last_by(const struct proof_stream *stream, uint64_t time_ms
     return last;
 }
 
-int days_stream_open(const char *name, const struct audit_options *options, struct dsdn_genesis *genesis, struct proof_stream **out,
+static int open_days(const char *name, const struct audit_options *options, struct dsdn_genesis *genesis, struct proof_stream **out,
                      struct dsdn_error *error)
 {
     static const struct proof_stream_ops ops = {.next = next, .seek = seek, .replace = replace, .close = close_days};
@@ -446,10 +446,25 @@ int days_stream_open(const char *name, const struct audit_options *options, stru
     int rc = options->genesis ? dsdn_genesis_load(genesis, &dsdn_io_system, options->genesis, error) : DSDN_OK;
     if (!rc) rc = add_copies(s, name, genesis, error);
     if (rc) return close_days(&s->base), dsdn_genesis_free(genesis), rc;
-    warn_of_unlisted_days(s);
     add_recent(s, genesis->event.profile);
     memcpy(s->genesis, genesis->hash, 32);
     s->wanted = s->start = genesis->event.da_start;
     *out = &s->base;
     return DSDN_OK;
+}
+
+int days_stream_open(const char *name, const struct audit_options *options, struct dsdn_genesis *genesis, struct proof_stream **out,
+                     struct dsdn_error *error)
+{
+    const int rc = open_days(name, options, genesis, out, error);
+    if (!rc) warn_of_unlisted_days((const struct days *)*out);
+    return rc;
+}
+
+int days_stream_open_again(const char *name, const struct audit_options *options, struct proof_stream **out, struct dsdn_error *error)
+{
+    struct dsdn_genesis genesis;
+    const int rc = open_days(name, options, &genesis, out, error);
+    if (!rc) dsdn_genesis_free(&genesis);
+    return rc;
 }

@@ -6,6 +6,7 @@
  * Batches are divided at the checkpoint, and evidence at the joint. */
 #include "audit/heights/closing.h"
 #include "audit/heights/compare.h"
+#include "audit/heights/day_copy.h"
 #include "audit/heights/proof_source.h"
 #include "audit/ledger.h"
 #include "audit/marks.h"
@@ -265,6 +266,11 @@ static int open_follower(struct following *f, struct dsdn_error *error)
     f->run.done = range_nothing_done(start->next);
     run_enter_span(&f->run);
     if (f->division->log_dir) keep_everything(f);
+    const struct division *d = f->division;
+    if (d->days && !d->log_dir && day_copy_is_possible(in->name, &d->options)) {
+        rc = day_copy_new(in->name, &d->options, &in->genesis, &f->feed.day_copy, error);
+        if (rc) return rc;
+    }
     if (f->division->kind == DIVISION_STORED) {
         comparison_begin(&f->comparison, in->source, NULL);
         f->feed.headers.watcher = &f->comparison.base;
@@ -365,6 +371,8 @@ int worker_follow(struct range_worker *w, struct range *range, const char *state
     if (!rc) rc = pass_points(f, error);
     if (!rc) rc = finish(f, state, error);
     signed_headers_free(&f->feed.headers);
+    day_copy_free(f->feed.day_copy);
+    comparison_free(&f->comparison);
     batch_list_close(&f->batches);
     invariants_free(&f->run.invariants);
     free(f);

@@ -139,7 +139,7 @@ static int append(struct dsdn_follow *f, const struct dsdn_action *a, const stru
         rc = dsdn_follow_read(f, a->sequence, &record, &bad);
         *known =
             !rc && record.len == a->bytes.len && memcmp(record.batch, a->bytes.bytes, DSDN_HEADER_LEN) == 0;
-        if (*known) return DSDN_OK;
+        if (*known) return f->grown_bytes += a->bytes.len, DSDN_OK;
         if (rc &&
             dsdn_error_exit(rc) != 4) { /* damaged bytes give way to good ones; other failures are told */
             if (error) *error = bad;
@@ -151,6 +151,7 @@ static int append(struct dsdn_follow *f, const struct dsdn_action *a, const stru
     rc = dsdn_store_append_certified(f->store, a->certificate, a->bytes.bytes, len, a->sequence,
                                      a->hash, p->op_cnt, DSDN_RECORD_SIGNATURES_CHECKED, error);
     if (rc) return rc;
+    f->grown_bytes += len; /* a body that a second copy has is no reason for a checkpoint */
     f->unsynced_batches++;
     f->unsynced_bytes += a->bytes.len;
     return DSDN_OK;
@@ -235,7 +236,6 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
         return f->fatal.code;
     }
     struct dsdn_error failed = DSDN_ERROR_INIT;
-    f->grown_bytes += a->bytes.len;
     bool repeated = known && f->options.short_lived; /* an earlier command has been here */
     bool due = !repeated && checkpoint_due(f, a->sequence + 1);
     if (due && dsdn_follow_checkpoint(f, &failed)) {

@@ -228,7 +228,8 @@ static void test_followers_agree_however_far_they_read_ahead(void **unused)
                                                        .scratch = ways[i].scratch,
                                                        .checkpoint_small = 4096,
                                                        .direct_bytes = world % 2 ? 0 : sizeof(struct dsdn_direct)});
-            if (!ways[i].erratic || world % 2) dsdn_follow_use_copy(fol.f, &second_copy);
+            const bool is_read_afterwards = ways[i].scratch == DSDN_FOLLOW_SCRATCH_LOG;
+            if (!is_read_afterwards && (!ways[i].erratic || world % 2)) dsdn_follow_use_copy(fol.f, &second_copy);
             read_until(last, ways[i].window, ways[i].erratic);
             fol_root(&fol, got);
             dsdn_sha256_update(&heard.all, got, 32);
