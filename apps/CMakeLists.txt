@@ -32,6 +32,7 @@ program(dsdn-replay replay dsdn_audit dsdn_cli_core)
 program(dsdn-s3 s3 dsdn_service_s3 dsdn_cli)
 program(dsdn-validator validator dsdn_govern dsdn_service_validator dsdn_cli)
 dsdn_loads_catalogues(dsdn dsdn-coordinator dsdn-replay)
+include(replay/lazy/lazy.cmake)
 
 # The interpreter in the base `wasi`, which `dsdn` builds.
 add_executable(dsdn-wasi wasi/main.c)

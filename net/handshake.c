@@ -57,7 +57,7 @@ void handshakes_suspend(struct dsdn_server *s)
         if (!c->in_handshake || c->waiting) continue;
         char *agreed = gnutls_session_get_desc(session_of(c)); /* NULL until the handshake is complete */
         c->in_handshake = !agreed;
-        gnutls_free(agreed);
+        free(agreed); /* gnutls_free is a variable for this, which cannot be loaded lazily */
         if (c->in_handshake) suspend(c);
     }
 }

@@ -3,6 +3,7 @@
 #include "log/external_key.h"
 
 #include <gnutls/abstract.h>
+#include <stdlib.h>
 
 static const char priorities[] = "NONE:+VERS-TLS1.3:+AES-128-GCM:+CHACHA20-POLY1305:+AEAD:+GROUP-X25519:+SIGN-EDDSA-ED25519:+CTYPE-X509"
                                  ":%SERVER_PRECEDENCE:%DISABLE_TLS13_COMPAT_MODE";
@@ -15,7 +16,7 @@ static int key_sign(gnutls_privkey_t unused, gnutls_sign_algorithm_t algorithm, 
     uint8_t bytes[DSDN_SIGNATURE_LEN];
     (void)unused, (void)algorithm, (void)flags;
     if (dsdn_sign_message(key, message->data, message->size, bytes, NULL)) return GNUTLS_E_PK_SIGN_FAILED;
-    *signature = (gnutls_datum_t){gnutls_malloc(sizeof bytes), sizeof bytes};
+    *signature = (gnutls_datum_t){malloc(sizeof bytes), sizeof bytes}; /* gnutls_malloc is a variable for this */
     if (!signature->data) return GNUTLS_E_MEMORY_ERROR;
     memcpy(signature->data, bytes, sizeof bytes);
     return 0;

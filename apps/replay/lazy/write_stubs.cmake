@@ -1,0 +1,18 @@
+# Writes the C file TO, with a stub (stub.h) for every public function of the shared LIBRARIES.
+set(text "#include \"apps/replay/lazy/stub.h\"\n")
+foreach(library ${LIBRARIES})
+  execute_process(COMMAND ${OBJDUMP} -p ${library} OUTPUT_VARIABLE header COMMAND_ERROR_IS_FATAL ANY)
+  if(NOT header MATCHES "SONAME +([^ \n]+)")
+    message(FATAL_ERROR "${library} has no SONAME")
+  endif()
+  set(soname ${CMAKE_MATCH_1})
+  execute_process(COMMAND ${NM} -D --defined-only ${library} OUTPUT_VARIABLE listing COMMAND_ERROR_IS_FATAL ANY)
+  # NAME, or NAME@@VERSION for the version that a linker takes.
+  string(REGEX MATCHALL " T [A-Za-z]+[0-9]*_[A-Za-z0-9_]+(@@[^\n]+)?\n" symbols "${listing}")
+  list(SORT symbols)
+  foreach(symbol ${symbols})
+    string(REGEX MATCH " T ([A-Za-z0-9_]+)@*([^\n]*)" symbol "${symbol}")
+    string(APPEND text "LAZY_STUB(\"${soname}\", \"${CMAKE_MATCH_1}\", \"${CMAKE_MATCH_2}\");\n")
+  endforeach()
+endforeach()
+file(WRITE ${TO} "${text}")
