@@ -4,6 +4,7 @@
 #include "statemachine/engine/guard.h"
 #include "statemachine/state/fork_join.h"
 #include "statemachine/state/sparse.h"
+#include "statemachine/state/tree_fill.h"
 
 #include "log/hash.h"
 #include "statemachine/tree.h"
@@ -14,64 +15,89 @@
  * kernels. */
 enum { GROUP = 64, ROWS_AHEAD = 8 };
 
-/* Value hashes of rows[0..cnt) of a table into vh, and key hashes into kh (32 bytes each). */
+/* The changed rows of a table, or a piece of them.  Threads take stretches of it, and write their leaves. */
 struct hash_work {
     const struct dsdn_state *state;
     const struct dsdn_table *table;
-    const uint32_t *rows;
+    const uint32_t *rows; /* erased ones too */
+    uint8_t *parts;       /* for each (tree_fill.h) */
     uint32_t cnt;
-    uint8_t *vh, *kh;
+    uint32_t next; /* atomic */
+};
+
+struct hasher {
+    struct hash_work *work;
     uint8_t *buffer; /* GROUP encodings */
 };
 
-static void *hash_rows(void *argument)
+/* Rows that are placed together: few enough to stay in a cache.  Threads need larger pieces to be worth starting. */
+enum { PIECE_ALONE = 896, PIECE_SHARED = 1 << 18 };
+
+/* Rows that are worth a thread, and those that it takes at a time. */
+enum { PART_ROWS = 512, STRETCH = 4 * GROUP };
+
+static void hash_group(const struct hash_work *w, uint8_t *out, const uint32_t *rows, uint32_t n, uint32_t ahead, uint8_t *kh, uint8_t *vh)
 {
-    const struct hash_work *w = argument;
     const struct dsdn_table_desc *desc = w->table->desc;
     struct dsdn_sha256_job jobs[2 * GROUP];
-    for (uint32_t from = 0; from < w->cnt; from += GROUP) {
-        uint32_t n = w->cnt - from < GROUP ? w->cnt - from : GROUP;
-        uint8_t *out = w->buffer;
-        for (uint32_t i = 0; i < n; i++) {
-            const uint8_t *row = dsdn_row_at(w->table, w->rows[from + i], desc->row_size);
-            if (from + i + ROWS_AHEAD < w->cnt) {
-                const uint8_t *later = dsdn_row_at(w->table, w->rows[from + i + ROWS_AHEAD], desc->row_size);
-                for (uint32_t at = 0; at < desc->row_size && at < 256; at += 64) __builtin_prefetch(later + at);
-            }
-            jobs[i] = (struct dsdn_sha256_job){out, NULL, 0, 0, w->vh + 32 * (size_t)(from + i)};
-            *out = 3;
-            jobs[i].head_len = 1 + dsdn_row_encode(desc, w->state, row, out + 1, NULL);
-            out += jobs[i].head_len;
-            jobs[n + i] =
-                (struct dsdn_sha256_job){row, NULL, desc->key_len, 0, w->kh + 32 * (size_t)(from + i)};
+    for (uint32_t i = 0; i < n; i++) {
+        const uint8_t *row = dsdn_row_at(w->table, rows[i], desc->row_size);
+        if (i + ROWS_AHEAD < ahead) {
+            const uint8_t *later = dsdn_row_at(w->table, rows[i + ROWS_AHEAD], desc->row_size);
+            for (uint32_t at = 0; at < desc->row_size && at < 256; at += 64) __builtin_prefetch(later + at);
         }
-        dsdn_sha256_many(jobs, n);
-        dsdn_sha256_many(jobs + n, n);
+        jobs[i] = (struct dsdn_sha256_job){out, NULL, 0, 0, vh + 32 * (size_t)i};
+        *out = 3;
+        jobs[i].head_len = 1 + dsdn_row_encode(desc, w->state, row, out + 1, NULL);
+        out += jobs[i].head_len;
+        jobs[n + i] = (struct dsdn_sha256_job){row, NULL, desc->key_len, 0, kh + 32 * (size_t)i};
     }
+    dsdn_sha256_many(jobs, n);
+    dsdn_sha256_many(jobs + n, n);
+}
+
+static void hash_stretch(const struct hasher *h, uint32_t first, uint32_t end)
+{
+    const struct hash_work *w = h->work;
+    uint32_t rows[STRETCH], places[STRETCH], cnt = 0;
+    uint8_t kh[STRETCH * 32], vh[STRETCH * 32];
+    for (uint32_t i = first; i < end; i++) {
+        w->parts[i] = TREE_NO_PART;
+        rows[cnt] = w->rows[i];
+        places[cnt] = i;
+        cnt += dsdn_table_live(w->table, w->rows[i]);
+    }
+    if (!cnt) return;
+    for (uint32_t at = 0; at < cnt; at += GROUP)
+        hash_group(w, h->buffer, rows + at, cnt - at < GROUP ? cnt - at : GROUP, cnt - at, kh + 32 * (size_t)at, vh + 32 * (size_t)at);
+    dsdn_tree_write(w->table->tree, rows, kh, vh, cnt);
+    for (uint32_t i = 0; i < cnt; i++) w->parts[places[i]] = tree_part_of(kh + 32 * (size_t)i);
+}
+
+static void *hash_rows(void *hasher)
+{
+    struct hash_work *w = ((struct hasher *)hasher)->work;
+    for (uint32_t first; (first = __atomic_fetch_add(&w->next, STRETCH, __ATOMIC_RELAXED)) < w->cnt;)
+        hash_stretch(hasher, first, w->cnt - first < STRETCH ? w->cnt : first + STRETCH);
     return NULL;
 }
 
-/* Rows whose hashes are made before they go into the tree: few enough to stay in a cache, and in memory that the next
- * ones use again.  Threads need larger pieces to be worth starting. */
-enum { PIECE_ALONE = 896, PIECE_SHARED = 32768 };
-
-/* Rows that are worth a thread. */
-enum { PART_ROWS = 512 };
-
-static int hash_all(const struct hash_work *w, unsigned threads, struct dsdn_error *error)
+static int set_leaves(const struct dsdn_state *s, struct dsdn_table *t, unsigned threads, struct dsdn_error *error)
 {
-    struct hash_work parts[FORK_MAX];
-    unsigned cnt = fork_parts(threads, w->cnt, PART_ROWS);
-    size_t group = (size_t)GROUP * (1 + w->table->desc->value_max);
-    uint8_t *buffers = malloc(group * cnt);
-    if (!buffers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to hash rows of %s", w->table->desc->name);
-    for (unsigned i = 0; i < cnt; i++) {
-        size_t first = (size_t)w->cnt * i / cnt, end = (size_t)w->cnt * (i + 1) / cnt;
-        parts[i] = (struct hash_work){w->state,           w->table,           w->rows + first,    (uint32_t)(end - first),
-                                      w->vh + 32 * first, w->kh + 32 * first, buffers + group * i};
+    const uint32_t piece = threads > 1 ? PIECE_SHARED : PIECE_ALONE, most = t->dirty_cnt < piece ? t->dirty_cnt : piece;
+    const unsigned cnt = fork_parts(threads, most, PART_ROWS);
+    const size_t group = (size_t)GROUP * (1 + t->desc->value_max);
+    struct hasher hashers[FORK_MAX];
+    struct hash_work w;
+    uint8_t *room = malloc(group * cnt + most);
+    if (!room) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to hash rows of %s", t->desc->name);
+    for (unsigned i = 0; i < cnt; i++) hashers[i] = (struct hasher){&w, room + group * i};
+    for (uint32_t first = 0; first < t->dirty_cnt; first += w.cnt) {
+        w = (struct hash_work){s, t, t->dirty_rows + first, room + group * cnt, t->dirty_cnt - first < most ? t->dirty_cnt - first : most, 0};
+        fork_join(hash_rows, hashers, sizeof *hashers, fork_parts(cnt, w.cnt, PART_ROWS));
+        dsdn_tree_place(t->tree, w.rows, w.parts, w.cnt, threads);
     }
-    fork_join(hash_rows, parts, sizeof *parts, cnt);
-    free(buffers);
+    free(room);
     return DSDN_OK;
 }
 
@@ -87,22 +113,8 @@ static int flush_table(const struct dsdn_state *s, struct dsdn_table *t, unsigne
     int rc = dsdn_tree_reserve(t->tree, t->row_end, error);
     if (rc || !t->dirty_cnt) return rc;
     if (t->dirty_cnt > t->row_end / 2) dsdn_tree_populate(t->tree, threads);
-    uint32_t piece = threads > 1 ? PIECE_SHARED : PIECE_ALONE, most = t->dirty_cnt < piece ? t->dirty_cnt : piece;
-    struct dsdn_pages room = {0};
-    rc = dsdn_pages_grow_in_memory(&room, (size_t)most * 68, "hashes of rows", error);
-    if (rc) return rc;
-    uint8_t *hashes = room.start;
-    uint32_t *rows = (uint32_t *)(void *)(hashes + 64 * (size_t)most);
-    for (uint32_t i = 0; !rc && i < t->dirty_cnt;) {
-        uint32_t cnt = 0;
-        for (; i < t->dirty_cnt && cnt < most; i++)
-            if (dsdn_table_live(t, t->dirty_rows[i])) rows[cnt++] = t->dirty_rows[i];
-        struct hash_work w = {s, t, rows, cnt, hashes, hashes + 32 * (size_t)most, NULL};
-        rc = hash_all(&w, threads, error);
-        if (!rc) dsdn_tree_set(t->tree, rows, hashes + 32 * (size_t)most, hashes, cnt, threads);
-    }
+    rc = set_leaves(s, t, threads, error);
     if (!rc) dsdn_table_unmark(t);
-    dsdn_pages_free(&room);
     return rc;
 }
 

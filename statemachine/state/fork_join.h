@@ -27,4 +27,24 @@ static inline void fork_join(void *(*run)(void *), void *parts, size_t size, uns
     for (unsigned i = 1; i < started; i++) pthread_join(threads[i], NULL);
 }
 
+struct fork_queue {
+    void *(*run)(void *);
+    uint8_t *parts;
+    size_t size;
+    unsigned cnt, next; /* `next` is atomic */
+};
+
+static inline void *fork_take(void *queue)
+{
+    struct fork_queue *q = queue;
+    for (unsigned i; (i = __atomic_fetch_add(&q->next, 1, __ATOMIC_RELAXED)) < q->cnt;) q->run(q->parts + i * q->size);
+    return NULL;
+}
+
+/* The same on at most `threads` threads, each of which takes the next part.  So one that starts late does fewer. */
+static inline void fork_share(void *(*run)(void *), void *parts, size_t size, unsigned cnt, unsigned threads)
+{
+    fork_join(fork_take, &(struct fork_queue){run, parts, size, cnt, 0}, 0, fork_parts(threads, cnt, 1));
+}
+
 #endif

@@ -1,6 +1,7 @@
 #include "statemachine/state/tree_layout.h"
 #include "log/hash.h"
 #include "statemachine/state/fork_join.h"
+#include "statemachine/state/tree_fill.h"
 
 enum {
     BATCH = 64,          /* hashes handed over at once: enough to fill the lanes and to hide the prefetches */
@@ -8,6 +9,7 @@ enum {
     JOB_CAP = 256,       /* hashes inside buckets waiting to be done side by side */
     JOIN_DEPTH = 2,      /* levels below its top from which a thread's subtree shares no byte of `classes` */
     PART_DEPTH = 12,     /* a subtree of so many levels shares no word of `dirty` and `dirty_words` */
+    PARTS_A_THREAD = 8,  /* of an update, so that all threads end at about the same time */
     PART_DIRTY = 1000    /* fewer dirty buckets are done before a thread has started */
 };
 
@@ -38,32 +40,19 @@ void dsdn_tree_remove(struct dsdn_tree *t, uint32_t row)
     t->dirty_cnt += mark_bucket(t, bucket);
 }
 
-/* Leaves are set in two steps, each of which has 2^bits parts.  They are written by their place in the list, so that threads seldom
- * share a page.  Then they are put into buckets, by the first bits of their key hashes. */
-struct leaves {
-    struct dsdn_tree *tree;
-    const uint32_t *rows;
-    const uint8_t *kh, *vh; /* 32 bytes each */
-    uint32_t cnt;
-    unsigned bits, part;
-    uint32_t added, dirtied;
-};
-
-static void *write_leaves(void *argument)
+void dsdn_tree_write(struct dsdn_tree *t, const uint32_t *rows, const uint8_t *kh, const uint8_t *vh, uint32_t cnt)
 {
-    const struct leaves *l = argument;
-    struct dsdn_tree *t = l->tree;
-    const size_t end = (size_t)((uint64_t)l->cnt * (l->part + 1) >> l->bits);
     uint8_t pairs[BATCH][64];
     const uint8_t *in[BATCH];
     uint8_t *out[BATCH];
-    for (size_t at = (size_t)((uint64_t)l->cnt * l->part >> l->bits), n; at < end;) {
-        for (n = 0; n < BATCH && at < end; n++, at++) {
-            const size_t row = l->rows[at], later = l->rows[at + 16 < end ? at + 16 : at];
+    for (size_t at = 0, n; at < cnt;) {
+        for (n = 0; n < BATCH && at < cnt; n++, at++) {
+            const size_t row = rows[at], later = rows[at + 16 < cnt ? at + 16 : at];
+            if (row >= t->row_cap) __builtin_trap(); /* a caller's mistake */
             __builtin_prefetch(&t->leaves[later], 1);
             __builtin_prefetch(t->vh + 32 * later, 1);
-            memcpy(pairs[n], l->kh + 32 * at, 32);
-            memcpy(pairs[n] + 32, l->vh + 32 * at, 32);
+            memcpy(pairs[n], kh + 32 * at, 32);
+            memcpy(pairs[n] + 32, vh + 32 * at, 32);
             memcpy(t->leaves[row].kh, pairs[n], 32);
             memcpy(t->vh + 32 * row, pairs[n] + 32, 32);
             in[n] = pairs[n];
@@ -71,8 +60,17 @@ static void *write_leaves(void *argument)
         }
         dsdn_sha256_nodes(0x00, in, out, n);
     }
-    return NULL;
 }
+
+/* The leaves of one of 2^bits subtrees, which are to be put into its buckets. */
+struct leaves {
+    struct dsdn_tree *tree;
+    const uint32_t *rows;
+    const uint8_t *parts;
+    uint32_t cnt;
+    unsigned bits, part;
+    uint32_t added, dirtied;
+};
 
 /* Puts a row without a leaf into the chain of its bucket. */
 static void chain(struct dsdn_tree *t, uint32_t row, const uint8_t *kh)
@@ -87,30 +85,27 @@ static void chain(struct dsdn_tree *t, uint32_t row, const uint8_t *kh)
     *link = row + 1;
 }
 
-/* Places n <= BATCH leaves, numbers[i] of the list each.  What they touch is all over the tree, so it is asked for
- * first. */
-static void place_some(struct leaves *l, const uint32_t *numbers, uint32_t n)
+/* Places n <= BATCH leaves.  What they touch is all over the tree, so it is asked for first. */
+static void place_some(struct leaves *l, const uint32_t *rows, uint32_t n)
 {
     struct dsdn_tree *t = l->tree;
-    uint32_t added = 0, dirtied = 0; /* the parts share cache lines */
+    uint32_t buckets[BATCH], added = 0, dirtied = 0; /* the parts share cache lines */
     for (uint32_t i = 0; i < n; i++) {
-        uint32_t row = l->rows[numbers[i]];
-        __builtin_prefetch(&t->heads[bucket_of(t, l->kh + 32 * (size_t)numbers[i])], 1);
-        __builtin_prefetch(&t->next[row], 1);
+        buckets[i] = bucket_of(t, t->leaves[rows[i]].kh);
+        __builtin_prefetch(&t->heads[buckets[i]], 1);
+        __builtin_prefetch(&t->next[rows[i]], 1);
     }
     for (uint32_t i = 0; i < n; i++) {
-        uint32_t first = t->heads[bucket_of(t, l->kh + 32 * (size_t)numbers[i])];
+        uint32_t first = t->heads[buckets[i]];
         if (first) __builtin_prefetch(&t->leaves[first - 1].kh);
         if (first) __builtin_prefetch(&t->next[first - 1], 1);
     }
     for (uint32_t i = 0; i < n; i++) {
-        uint32_t row = l->rows[numbers[i]];
-        const uint8_t *kh = l->kh + 32 * (size_t)numbers[i];
-        if (!dsdn_tree_has(t, row)) {
-            chain(t, row, kh);
+        if (!dsdn_tree_has(t, rows[i])) {
+            chain(t, rows[i], t->leaves[rows[i]].kh);
             added++;
         }
-        dirtied += mark_bucket(t, bucket_of(t, kh));
+        dirtied += mark_bucket(t, buckets[i]);
     }
     l->added += added;
     l->dirtied += dirtied;
@@ -119,32 +114,41 @@ static void place_some(struct leaves *l, const uint32_t *numbers, uint32_t n)
 static void *place_leaves(void *argument)
 {
     struct leaves *l = argument;
-    uint32_t numbers[BATCH], n = 0;
+    uint32_t rows[BATCH], n = 0;
     for (uint32_t i = 0; i < l->cnt; i++) {
-        numbers[n] = i;
-        n += (unsigned)l->kh[32 * (size_t)i] >> (8 - l->bits) == l->part;
+        rows[n] = l->rows[i];
+        n += (unsigned)l->parts[i] >> (7 - l->bits) == l->part;
         if (n < BATCH) continue;
-        place_some(l, numbers, n);
+        place_some(l, rows, n);
         n = 0;
     }
-    place_some(l, numbers, n);
+    place_some(l, rows, n);
     return NULL;
+}
+
+/* Each part reads the whole list, so there are hardly more of them than threads. */
+void dsdn_tree_place(struct dsdn_tree *t, const uint32_t *rows, const uint8_t *parts, uint32_t cnt, unsigned threads)
+{
+    struct leaves subtrees[FORK_MAX];
+    const unsigned bits = fork_depth(t, threads > 1 ? 2 * threads - 1 : 1, cnt);
+    for (unsigned i = 0; i < 1u << bits; i++) subtrees[i] = (struct leaves){t, rows, parts, cnt, bits, i, 0, 0};
+    fork_share(place_leaves, subtrees, sizeof *subtrees, 1u << bits, threads);
+    for (uint32_t i = 0; i < cnt; i++)
+        if (parts[i] != TREE_NO_PART) t->live[rows[i] / 64] |= (uint64_t)1 << rows[i] % 64;
+    for (unsigned i = 0; i < 1u << bits; i++) {
+        t->leaf_cnt += subtrees[i].added;
+        t->dirty_cnt += subtrees[i].dirtied;
+    }
 }
 
 void dsdn_tree_set(struct dsdn_tree *t, const uint32_t *rows, const uint8_t *kh, const uint8_t *vh, uint32_t cnt,
                    unsigned threads)
 {
-    struct leaves parts[FORK_MAX];
-    unsigned bits = fork_depth(t, threads, cnt);
-    for (uint32_t i = 0; i < cnt; i++)
-        if (rows[i] >= t->row_cap) __builtin_trap(); /* a caller's mistake */
-    for (unsigned i = 0; i < 1u << bits; i++) parts[i] = (struct leaves){t, rows, kh, vh, cnt, bits, i, 0, 0};
-    fork_join(write_leaves, parts, sizeof *parts, 1u << bits);
-    fork_join(place_leaves, parts, sizeof *parts, 1u << bits);
-    for (uint32_t i = 0; i < cnt; i++) t->live[rows[i] / 64] |= (uint64_t)1 << rows[i] % 64;
-    for (unsigned i = 0; i < 1u << bits; i++) {
-        t->leaf_cnt += parts[i].added;
-        t->dirty_cnt += parts[i].dirtied;
+    uint8_t parts[16384];
+    dsdn_tree_write(t, rows, kh, vh, cnt);
+    for (size_t from = 0, n; from < cnt; from += n) {
+        for (n = 0; n < sizeof parts && from + n < cnt; n++) parts[n] = tree_part_of(kh + 32 * (from + n));
+        dsdn_tree_place(t, rows + from, parts, (uint32_t)n, threads);
     }
 }
 
@@ -382,12 +386,12 @@ static void *update(void *argument)
 void dsdn_tree_root(struct dsdn_tree *t, unsigned threads, uint8_t root[32])
 {
     uint32_t end = (uint32_t)1 << t->depth;
-    unsigned bits = fork_depth(t, threads, t->dirty_cnt), join = bits + JOIN_DEPTH;
+    unsigned bits = fork_depth(t, threads > 1 ? PARTS_A_THREAD * threads : 1, t->dirty_cnt), join = bits + JOIN_DEPTH;
     if (bits) {
         struct piece pieces[FORK_MAX];
         uint32_t list[FORK_MAX << JOIN_DEPTH];
         for (uint32_t i = 0; i < 1u << bits; i++) pieces[i] = (struct piece){t, i * (end >> bits), (i + 1) * (end >> bits), join};
-        fork_join(update, pieces, sizeof *pieces, 1u << bits);
+        fork_share(update, pieces, sizeof *pieces, 1u << bits, threads);
         for (uint32_t i = 0; i < 1u << join; i++) list[i] = (1u << join) + i;
         climb(t, list, 1u << join, join, 0);
     } else if (t->dirty_cnt || t->clean_depth < t->depth) {
