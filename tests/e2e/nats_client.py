@@ -1,9 +1,8 @@
-"""A NATS client for tests and bench/nats, which shares nothing with dsdn-mirror.  It talks only to 127.0.0.1.
+"""A NATS client for tests, which shares nothing with dsdn-mirror.  It talks only to 127.0.0.1.
 
 dump PORT STREAM [SUBJECT]     prints the subject, id and body of each message
 check PORT STREAM LOG [NEXT]   the stream, less what it rolls back, has the log's events once and in order, and leads to its state
 kills PORT LOG COUNT           runs dsdn-mirror and nats-server, kills one or both COUNT times, and lets them finish
-bare PORT STREAM               publishes the bytes of STREAM again, to a new stream, and prints messages and milliseconds
 """
 import json
 import random
@@ -160,35 +159,10 @@ def kills(port, log, count):
     print(f'{count} kills, {interrupted} of them while publishing')
 
 
-def bare(port, stream):
-    """Everything is encoded beforehand; acknowledgements are requested and awaited as dsdn-mirror does it."""
-    client, name, groups, group, total = Client(port), stream[::-1], [], [], 0
-    for subject, headers, body in client.messages(stream):
-        total += 1
-        confirm = len(group) == 255 or subject.count('.') == 1
-        group.append(b'HPUB %s %s%d %d\r\n%s%s\r\n' % ((name + subject[len(stream):]).encode(), b'reply ' * confirm, len(headers),
-                                                     len(headers) + len(body), headers, body))
-        if confirm:
-            groups.append(b''.join(group))
-            group = []
-    client.request(f'$JS.API.STREAM.DELETE.{stream}')
-    client.request(f'$JS.API.STREAM.CREATE.{name}', json.dumps({'name': name, 'subjects': [f'{name}.>'], 'duplicate_window': 10**9}))
-    begun = time.monotonic()
-    for i in range(len(groups) + 32):
-        if i >= 32:
-            client.receive()
-        if i < len(groups):
-            client.socket.sendall(groups[i])
-    ms = round(1000 * (time.monotonic() - begun))
-    assert client.last(name) == total
-    client.request(f'$JS.API.STREAM.DELETE.{name}')
-    print(total, ms, sum(map(len, groups)))
-
-
 def dump(port, stream, only=''):
     for subject, headers, body in Client(port).messages(stream, only):
         print(subject, id_of(headers), body.decode())
 
 
 if __name__ == '__main__':
-    {'dump': dump, 'check': check, 'kills': kills, 'bare': bare}[sys.argv[1]](*sys.argv[2:])
+    {'dump': dump, 'check': check, 'kills': kills}[sys.argv[1]](*sys.argv[2:])

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# sdks.sh: installs the SDKs outside the source tree, as a user does, for test_sdks.sh and bench/sdks.  Set $source_dir first.
+# sdks.sh: installs the SDKs outside the source tree, as a user does, for test_sdks.sh.  Set $source_dir first.
 #
 # install_LANGUAGE PROGRAM... works in the current folder, and leaves there an executable for each named program: `tour` or `transfer`
 # of the SDK's examples, or `operations`, its test.  The SDK comes from a package, or from the git repository $repository if that is set.
