@@ -2,6 +2,7 @@
 
 #include "adapters/days/proof_archive.h"
 #include "adapters/days/table.h"
+#include "log/archive_stored.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -11,6 +12,10 @@
 #include <unistd.h>
 
 enum { DIR_CAP = 4096, PAGE_ENTRIES = 256, LOOK_DAYS = 32 };
+
+/* A day packs each height by itself.  Packing neighbours together again would save a third of a quiet day's
+ * bytes, but only a seventh of a busy one's, whose heights have at least so many bytes on average. */
+enum { BUSY_HEIGHT_BYTES = 4096 };
 
 struct day_store {
     char dir[DIR_CAP];
@@ -268,6 +273,25 @@ uint32_t day_store_read(struct day_store *s, uint64_t height, uint32_t offset, u
     const bool is_in_table = total >= TABLE_LARGE_PROOF && offset + piece <= PROOF_STORE_PREFIX;
     const uint8_t *bytes = is_in_table ? read_prefix(s, height, entry, prefix) : read_proof(s, height, entry);
     return bytes && !dsdn_buffer_add(out, bytes + offset, piece, NULL) ? total : 0;
+}
+
+static bool is_busy(const struct day *day)
+{
+    return day->bytes / (day->last - day->first + 1) >= BUSY_HEIGHT_BYTES;
+}
+
+/* After a failure the caller tries day_store_read, which decides whether the day is suspect. */
+uint32_t day_store_read_packed(struct day_store *s, uint64_t height, uint32_t max, struct dsdn_view *frame)
+{
+    const struct kept_day *d = day_of(s, height);
+    const uint8_t *entry = d && is_busy(&d->day) ? find_entry(s, height) : NULL;
+    struct dsdn_archive_blob blob;
+    uint32_t total;
+    if (!entry || entry[ENTRY_HAS_STEP] || dsdn_load32(entry + ENTRY_PROOF_LEN) > max || !open_file(s) ||
+        dsdn_archive_blob_stored(s->file.source, dsdn_load64(entry + ENTRY_OFFSET), &blob, &total, NULL))
+        return 0;
+    *frame = (struct dsdn_view){blob.bytes, blob.len};
+    return blob.key == height && total == dsdn_load32(entry + ENTRY_PROOF_LEN) ? total : 0;
 }
 
 bool day_store_has_step(struct day_store *s, uint64_t height)

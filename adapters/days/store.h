@@ -52,6 +52,7 @@ void day_store_look(struct day_store *s);
 /* As in struct proof_store_ops. */
 uint32_t day_store_read(struct day_store *s, uint64_t height, uint32_t offset, uint32_t max,
                         struct dsdn_buffer *out);
+uint32_t day_store_read_packed(struct day_store *s, uint64_t height, uint32_t max, struct dsdn_view *frame);
 bool day_store_read_step(struct day_store *s, uint64_t height, struct dsdn_buffer *out);
 bool day_store_has_step(struct day_store *s, uint64_t height);
 

@@ -12,6 +12,8 @@ enum {
     PIECES_MAX = 192 << 20,  /* bytes of unfinished proofs, from all peers */
     COUNT_MAX = 512,         /* heights in one request */
     BEYOND_CLAIM = 16,       /* heights that a peer may have added since its announcement */
+    BUSY_BYTES = 4096,       /* if a typical height has more, ... */
+    BUSY_BEHIND = 1024,      /* ... a reader that is so far behind asks by KIND_PACKED */
     PATIENCE_MS = 200,       /* at least, without progress */
     QUEUED_MS = 1000,        /* the same for old heights, which wait behind those of other readers */
     PROGRESS_BYTES = 16 << 10,
@@ -204,6 +206,12 @@ static uint64_t window_end(const struct peer_reader *r)
     return r->end ? lower(r->end, r->next + WINDOW) : r->next + WINDOW;
 }
 
+/* Packing costs the peer time, so it is asked for only when many bytes are still to come. */
+static bool is_far_behind(const struct peer_reader *r, uint64_t heights)
+{
+    return heights >= PACKED_BEHIND || (heights >= BUSY_BEHIND && r->average > BUSY_BYTES);
+}
+
 static struct height_span ask_for_range(struct peer_reader *r, struct swarm_peer *peer, const struct coverage *c, uint64_t from)
 {
     const struct heights_peer *p = heights_peer_of(peer);
@@ -213,7 +221,7 @@ static struct height_span ask_for_range(struct peer_reader *r, struct swarm_peer
     while (to < limit && (recent || to - from + 1 < most) && is_missing(r, c, to + 1)) to++;
     /* Only its newest step is sure to be there. */
     uint32_t count = (uint32_t)(to - from + 1) + (to == last ? BEYOND_CLAIM : 0);
-    uint8_t kind = recent ? KIND_RECENT : last - from >= PACKED_BEHIND && !p->cannot_pack ? KIND_PACKED : KIND_PROOFS;
+    uint8_t kind = recent ? KIND_RECENT : is_far_behind(r, last - from) && !p->cannot_pack ? KIND_PACKED : KIND_PROOFS;
     begin(r, peer, (struct pull){.purpose = FOR_PROOFS, .kind = kind, .from = from, .to = to, .count = count});
     return (struct height_span){from, to};
 }

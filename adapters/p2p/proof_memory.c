@@ -112,7 +112,7 @@ static void close_memory(struct proof_store *s)
 
 struct proof_store *proof_memory_new(uint32_t heights_max, size_t bytes_max)
 {
-    static const struct proof_store_ops ops = {add, add_step, read_proof, read_step, find_step, spans, close_memory, NULL};
+    static const struct proof_store_ops ops = {add, add_step, read_proof, read_step, find_step, spans, close_memory, NULL, NULL};
     struct memory *m = malloc(sizeof *m);
     if (!m) return NULL;
     *m = (struct memory){.base.ops = &ops, .bytes_max = bytes_max, .cap = heights_max};

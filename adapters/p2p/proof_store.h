@@ -38,6 +38,9 @@ struct proof_store_ops {
     void (*close)(struct proof_store *s);
     /* Keeps the step of a height that it has until a newer one replaces it, for audits of the store.  May be NULL. */
     void (*note_step)(struct proof_store *s, uint64_t height, struct dsdn_view step);
+    /* Gives a whole proof as the Zstandard frame that it has on disk, until the next call on the store, and returns the length
+     * of the proof.  0: it has no frame worth sending, the height has a step, or the proof is longer than `max`.  May be NULL. */
+    uint32_t (*read_packed)(struct proof_store *s, uint64_t height, uint32_t max, struct dsdn_view *frame);
 };
 
 /* proof_memory_new keeps one span, of about so many heights and bytes.  NULL: no memory. */

@@ -1,5 +1,6 @@
 #include "log/archive/archive_format.h"
 #include "log/archive/in_place.h"
+#include "log/archive_stored.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -607,6 +608,21 @@ int dsdn_archive_blob_next(struct dsdn_source *source, uint64_t *cursor, unsigne
     if (rc) return rc;
     *blob = (struct dsdn_archive_blob){s.kind, s.key, buffer->bytes, buffer->len, at};
     *cursor = at + DSDN_ARCHIVE_SECTION_LEN + s.stored_len;
+    return DSDN_OK;
+}
+
+int dsdn_archive_blob_stored(struct dsdn_source *source, uint64_t offset, struct dsdn_archive_blob *blob,
+                             uint32_t *content_len, struct dsdn_error *error)
+{
+    if (source->ops != &archive_ops)
+        return dsdn_fail(error, DSDN_E_USAGE, "blobs can be read only from an archive file, not from a stream");
+    struct archive *a = (struct archive *)source;
+    struct dsdn_archive_section s;
+    int rc = blob_head(a, offset, &s, error);
+    if (!rc) rc = section_read(a, offset, s.stored_len, &s, error);
+    if (rc) return rc;
+    *blob = (struct dsdn_archive_blob){s.kind, s.key, a->stored.bytes + DSDN_ARCHIVE_SECTION_LEN, s.stored_len, offset};
+    *content_len = s.content_len;
     return DSDN_OK;
 }
 

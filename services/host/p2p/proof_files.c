@@ -316,6 +316,12 @@ static uint32_t read_any_proof(struct proof_store *store, uint64_t height, uint3
     return day_store_read(s->days, height, offset, max, out);
 }
 
+/* Its own files have the proofs unpacked. */
+static uint32_t read_packed(struct proof_store *store, uint64_t height, uint32_t max, struct dsdn_view *frame)
+{
+    return day_store_read_packed(((struct files *)store)->days, height, max, frame);
+}
+
 static bool file_has_step(struct files *s, uint64_t height)
 {
     struct open_file *o;
@@ -662,7 +668,8 @@ static void close_files(struct proof_store *store)
 
 static struct files *files_new(const struct proof_files_options *options)
 {
-    static const struct proof_store_ops ops = {add, add_step, read_any_proof, read_any_step, find_step, spans, close_files, note_step};
+    static const struct proof_store_ops ops = {add, add_step, read_any_proof, read_any_step, find_step, spans, close_files, note_step,
+                                               read_packed};
     struct files *s = calloc(1, sizeof *s);
     if (!s) return NULL;
     s->base.ops = &ops;

@@ -291,6 +291,16 @@ static void a_reader_far_behind_asks_for_packed_proofs(void **state)
     }
 }
 
+static void large_heights_are_asked_for_packed_sooner(void **state)
+{
+    for (uint64_t behind = 1023; behind <= 1024; behind++) {
+        start(0);
+        heights->reader->average = 8192;
+        assert_non_null(far_next(holder(NEXT + behind), behind == 1024 ? KIND_PACKED : KIND_PROOFS));
+        stop(state);
+    }
+}
+
 static void a_peer_that_cannot_pack_is_asked_plainly(void **state)
 {
     for (int old = 0; old < 2; old++) {
@@ -503,6 +513,7 @@ int main(void)
         TEST(a_request_moves_on_after_three_round_trips_or_two_seconds),
         TEST(failures_double_the_pause_and_the_fifth_is_reported),
         TEST(a_reader_far_behind_asks_for_packed_proofs),
+        TEST(large_heights_are_asked_for_packed_sooner),
         TEST(a_peer_that_cannot_pack_is_asked_plainly),
         TEST(malformed_entries_are_banned),
         TEST(a_proof_is_continued_after_a_full_response),

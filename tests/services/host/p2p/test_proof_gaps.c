@@ -12,6 +12,7 @@
 #include "adapters/celestia/primary.h"
 #include "adapters/days/copy.h"
 #include "adapters/days/store.h"
+#include "adapters/p2p/heights_private.h"
 #include "net/workers.h"
 #include "roles/dsdn.h"
 #include "services/host/follower.h"
@@ -21,6 +22,7 @@
 #include "services/host/p2p/proof_gaps.h"
 
 #include <fcntl.h>
+#include <zstd.h>
 
 /* A day has 240 heights, and a host joins at the checkpoint. */
 enum { START = 2, LARGE = 300, CHECKPOINT = 1100, TOP = 1400, STEP_MS = 360000, DAY_MS = 86400000 };
@@ -472,9 +474,113 @@ static void a_damaged_file_of_the_store_is_fetched_again(void **unused)
     becomes_whole();
 }
 
+/* ---- serving a busy day ---- */
+
+enum { BUSY_FIRST = 480, BUSY_LAST = 740, BUSY = 550, ASKED = 50 }; /* BUSY and the next ASKED are in one day */
+
+static struct dsdn_buffer response;
+static uint8_t unpacked[RESPONSE_MAX];
+
+static void keep_response(void *self, struct swarm_peer *peer, const struct swarm_response *r)
+{
+    (void)self, (void)peer;
+    assert_int_equal(r->status, SWARM_OK);
+    assert_int_equal(dsdn_buffer_add(&response, r->body.bytes, r->body.len, NULL), 0);
+}
+
+static struct swarm_peer *link_of_a_stranger(void)
+{
+    static struct swarm_protocol asker = {.response = keep_response};
+    struct peer_host *stranger = peer_net_add(net, "12.0.0.1", NULL);
+    asker.kinds = heights_protocol.kinds;
+    assert_int_equal(swarm_add(stranger->swarm, &asker, NULL, NULL), DSDN_OK);
+    return peer_net_link(stranger, host.peer->host);
+}
+
+static void ask(struct swarm_peer *link, uint8_t kind, uint64_t from, uint32_t count)
+{
+    uint8_t body[REQUEST_LEN] = {0};
+    dsdn_store64(body, from);
+    dsdn_store32(body + 12, count);
+    assert_true(swarm_request(link, kind, (struct dsdn_view){body, sizeof body}, 60000, 0));
+    for (response.len = 0; !response.len;) run(1);
+}
+
+/* Unpacks as release 0.4.0 does. */
+static size_t ask_packed(struct swarm_peer *link, uint64_t from, uint32_t count)
+{
+    ask(link, KIND_PACKED, from, count);
+    const size_t len = ZSTD_decompress(unpacked, sizeof unpacked, response.bytes, response.len);
+    assert_false(ZSTD_isError(len));
+    return len;
+}
+
+static size_t ask_both_ways(struct swarm_peer *link, uint64_t from, uint32_t count)
+{
+    static uint8_t plain[RESPONSE_MAX];
+    ask(link, KIND_PROOFS, from, count);
+    const size_t plain_len = response.len;
+    memcpy(plain, response.bytes, plain_len);
+    const size_t len = ask_packed(link, from, count);
+    if (plain_len < RESPONSE_FULL) assert_int_equal(len, plain_len);
+    assert_memory_equal(unpacked, plain, plain_len < RESPONSE_FULL ? len : RESPONSE_FULL / 2);
+    return len;
+}
+
+/* How many frames of the response are in the file. */
+static uint32_t frames_from(const char *path)
+{
+    size_t file_len, len;
+    uint32_t cnt = 0;
+    uint8_t *file = slurp(path, &file_len);
+    for (size_t at = 0; at < response.len; at += len) {
+        len = ZSTD_findFrameCompressedSize(response.bytes + at, response.len - at);
+        assert_false(ZSTD_isError(len));
+        cnt += memmem(file, file_len, response.bytes + at, len) != NULL;
+    }
+    free(file);
+    return cnt;
+}
+
+static void a_busy_day_is_sent_as_it_is_stored(void **unused)
+{
+    static uint8_t whole[RESPONSE_MAX];
+    (void)unused;
+    fill_from_node();
+    struct swarm_peer *link = link_of_a_stranger();
+    (void)ask_both_ways(link, BUSY, ASKED);
+    assert_int_equal(frames_from(file_of(BUSY)), ASKED - ASKED / 10); /* every tenth has a step */
+    assert_in_range(ask_both_ways(link, BUSY, PROOFS_MAX), RESPONSE_FULL, RESPONSE_MAX);
+    (void)ask_both_ways(link, START, ASKED);
+    assert_int_equal(ZSTD_findFrameCompressedSize(response.bytes, response.len), response.len);
+
+    /* The response ends before a damaged proof, for which the reader would ban its sender. */
+    const struct day day = day_store_find(proof_files_days(host.p2p.proofs), BUSY)->day;
+    const size_t whole_len = ask_both_ways(link, day.first, ASKED);
+    flip_byte(file_of(BUSY), 10);
+    memcpy(whole, unpacked, whole_len);
+    const size_t len = ask_packed(link, day.first, ASKED);
+    assert_true(len < whole_len);
+    assert_memory_equal(unpacked, whole, len);
+    assert_false(history_status(&host.p2p).whole);
+    dsdn_buffer_free(&response);
+}
+
 /* ---- the rig ---- */
 
-static void make_history(void)
+/* As signatures, these blobs cannot be compressed. */
+static void grow_busily(uint64_t last)
+{
+    static uint8_t blob[8000];
+    while (history->chain->head < last) {
+        for (size_t at = 0; at < sizeof blob; at += 32)
+            dsdn_tagged("blob", blob + (at ? at : sizeof blob) - 32, 32, blob + at);
+        proof_chain_submit(history, (struct dsdn_view){blob, sizeof blob});
+        proof_chain_produce(history);
+    }
+}
+
+static void make_history(bool is_busy)
 {
     struct dsdn_devnet_config config = proof_chain_config();
     struct log model;
@@ -482,6 +588,8 @@ static void make_history(void)
     config.validator_cnt = 1;
     history = proof_chain_new(NULL, &config, TOP + 100);
     proof_chain_grow(history, LARGE, LARGE, 40000);
+    proof_chain_grow(history, BUSY_FIRST, 100, 600);
+    if (is_busy) grow_busily(BUSY_LAST);
     proof_chain_grow(history, TOP, 100, 600);
     log_open(&model, &(struct log_options){.catalogue = &dsdn_catalogue});
     struct dsdn_ev_genesis_declared g = model.genesis.event;
@@ -496,7 +604,7 @@ static void make_history(void)
 static int set_up(void **unused)
 {
     (void)unused;
-    if (!history) make_history();
+    if (!history) make_history(false);
     work = scratch_make();
     assert_int_equal(chdir(work.text), 0);
     net = peer_net_new(1);
@@ -506,6 +614,15 @@ static int set_up(void **unused)
     forget_lines();
     start_host(NULL);
     return 0;
+}
+
+/* Only for the last test, because it replaces the history. */
+static int set_up_busy(void **unused)
+{
+    proof_chain_free(history);
+    dsdn_genesis_free(&follower.genesis);
+    make_history(true);
+    return set_up(unused);
 }
 
 static int tear_down(void **unused)
@@ -534,6 +651,7 @@ int main(void)
         WITH_HOST(a_repaired_day_still_ends_with_a_step),
         WITH_HOST(what_is_intact_in_a_damaged_day_is_used),
         WITH_HOST(a_damaged_file_of_the_store_is_fetched_again),
+        cmocka_unit_test_setup_teardown(a_busy_day_is_sent_as_it_is_stored, set_up_busy, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
