@@ -39,6 +39,8 @@ static int open_log(struct assembly *a, struct dsdn_error *error)
     int rc = dsdn_store_create(dir, &options, (struct dsdn_view){g->bytes, g->len}, g->hash, NULL, error);
     if (!rc || rc == DSDN_E_EXISTS) rc = dsdn_store_open(dir, &options, &a->log, NULL, error);
     if (rc) return rc;
+    /* A ticket's log serves only this audit, unless it is in --state, and nothing then reads these hashes. */
+    if (a->division->peers && !a->division->options.state) dsdn_store_skip_hashes(a->log);
     dsdn_store_info(a->log, &info);
     if (!info.next_sequence && assembly_is_possible(dir)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_EXISTS, "an earlier run has begun the log");
