@@ -16,12 +16,15 @@ audits() { # OPTION...: of a network with one key, which its coordinator continu
     ends 0 env TMPDIR="$work" "$year" --bin "$bin" --inputs network --peers "${peers:-1}"
     grep -q '^The verdict is canonical' out || fail "not canonical: $(cat out)"
     grep -Eq 'First answer = [0-9.]+ s' out || fail "no first answer: $(cat err)"
+}
+audits_pruned() {
+    audits "$@"
     grep -Eq '^The Celestia node keeps [0-9]{4,} to' out || fail "the node has not pruned the genesis: $(cat out)"
 }
 
-audits --age 400d --time-step 21600000 --validators 4
+audits_pruned --age 400d --time-step 21600000 --validators 4
 # Enough heights for compressed proofs, with events, and with a stop of the coordinator for ten minutes.
-peers=2 audits --heights 20000 --keep-for 1h --stopped 10m --validators 10 --rotate-every 1000
-# The first answer of a busy network ends early. 
+peers=2 audits_pruned --heights 20000 --keep-for 1h --stopped 10m --validators 10 --rotate-every 1000
+# The first answer of a busy network ends early.  This log stops after 20,000 events, so its coordinator needs all later heights. 
 audits --shape busy --heights 36000 --events 20000 --time-step 16000 --publish --validators 4 --foreign-blobs 0
 says "The audit says: first answer (not the verdict): the log is long; its batches 0 to"
