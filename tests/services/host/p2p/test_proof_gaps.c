@@ -476,7 +476,8 @@ static void a_damaged_file_of_the_store_is_fetched_again(void **unused)
 
 /* ---- serving a busy day ---- */
 
-enum { BUSY_FIRST = 480, BUSY_LAST = 740, BUSY = 550, ASKED = 50 }; /* BUSY and the next ASKED are in one day */
+/* So many heights from BUSY on are in one day. */
+enum { ASKED = 50, BUSY = 550, BUSY_FIRST = 480, BUSY_LAST = 740 };
 
 static struct dsdn_buffer response;
 static uint8_t unpacked[RESPONSE_MAX];
