@@ -334,9 +334,8 @@ static void put_figure(struct dsdn_text *t, const char *name, bool is_counter, c
 
 void ledger_preconfirm_metrics(const struct coordinator *c, struct dsdn_text *t)
 {
-    if (!ledger_journal(c)) return;
     const struct dsdn_preconfirmer_stats stats = stats_of(c);
-    const char *reason = ledger_no_preconfirmations(c);
+    const char *reason = ledger_journal(c) ? ledger_no_preconfirmations(c) : NULL; /* off is not paused */
     put_figure(t, "open", false, "preconfirmed transactions that are not on Celestia yet", stats.open);
     put_figure(t, "oldest_seconds", false, "age of the oldest of those; 0 if there is none",
                oldest_age_ms(&stats) / 1000);

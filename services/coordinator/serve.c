@@ -203,7 +203,6 @@ static int open_dashboard(struct coordinator *c, struct dsdn_error *error)
 int serve_open(struct coordinator *c, struct dsdn_error *error)
 {
     struct serve *s = &c->serve;
-    s->queue.coordinator = c;
     s->lines.behind_max = SERVE_EVENTS_BYTES;
     const struct dsdn_route *routes = c->ledger ? ledger_routes(c) : serve_routes(&s->openapi, c->api != NULL, c->api && c->options->api->mock);
     int rc = open_dashboard(c, error);

@@ -24,6 +24,7 @@ static int on_open(void *self, struct dsdn_error *error)
     if (!rc && o->api && !c->ledger) rc = api_open(c, error);
     if (!rc && !o->listen && (o->host.tls_cert || o->host.tls_key))
         rc = dsdn_fail(error, DSDN_E_USAGE, "--tls-cert and --tls-key need --listen");
+    c->serve.queue.coordinator = c; /* each turn judges the queue, also without a server */
     if (!rc && o->listen) rc = serve_open(c, error);
     if (!rc) rc = faucet_serve_peers(c, error);
     if (!rc) rc = receipts_serve_peers(c, error);
