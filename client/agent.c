@@ -321,7 +321,7 @@ static int switch_to_log(struct dsdn *a, const char *reason, struct dsdn_error *
 int agent_need_log(struct dsdn *a, struct dsdn_error *error)
 {
     int rc = light_check(&a->follower, error);
-    return rc || !a->follower.light ? rc : switch_to_log(a, TR(a, "this command cannot work with proven rows"), error);
+    return rc || !a->follower.light ? rc : switch_to_log(a, TR(a, "this command searches whole tables"), error);
 }
 
 static int switch_until_signed(struct dsdn *a, const char *reason, struct dsdn_error *error)
@@ -456,7 +456,7 @@ static int begin(struct dsdn *a, enum agent_use use, bool light, struct dsdn_err
     int rc = use == AGENT_WRITES ? agent_lock_home(a, false, error) : DSDN_OK;
     if (!rc && (light_check(&a->follower, NULL) || a->missed_writes || clock_ticks() - a->followed_ms > IDLE_MS || peek_counter(a) != a->writes_seen)) agent_disconnect(a);
     if (!rc && (light ? light_may_return(&a->follower) : a->follower.light != NULL)) agent_disconnect(a);
-    if (!rc && !light && !a->connected && client_light_is_usual(a)) tell_of_log(a, TR(a, "this command cannot work with proven rows"));
+    if (!rc && !light && !a->connected && client_light_is_usual(a)) tell_of_log(a, TR(a, "this command searches whole tables"));
     if (!rc && !a->connected) rc = connect_follower(a, light, error);
     if (!rc) rc = catch_up(a, error);
     return rc ? agent_end(a, rc) : DSDN_OK;
