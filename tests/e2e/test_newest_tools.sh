@@ -10,7 +10,7 @@ PATH=$newest/restic/bin:$newest/npm/node_modules/.bin:$PATH
 at_least() { printf '%s\n' "$2" "$3" | sort -VC || fail "$1 has the version '$3', and not $2 or later"; } # TOOL LEAST FOUND
 passes() { # COMMAND...
     env -u DSDN_VERDICT "$@"
-    case $? in 0 | 77) ;; *) fail "$* fails with the newest tools" ;; esac
+    case $? in 0) has_passed=1 ;; 77) ;; *) fail "$* fails with the newest tools" ;; esac
 }
 
 if can_run "the newest restic" "$newest/restic/bin/restic"; then
@@ -21,4 +21,5 @@ if can_run "the newest npm" "$newest/npm/node_modules/.bin/npm"; then
     at_least npm 12 "$(npm --version 2>/dev/null)"
     passes "$1/test_project_layers"
 fi
+[[ $failed != 0 || -n ${has_passed:-} ]] || skip "no test could run with the newest tools"
 exit "$failed"
