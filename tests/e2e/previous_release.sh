@@ -29,6 +29,9 @@ build_release() { # COMMIT PROGRAM...
     if [ ! -e "$tree/unpacked" ]; then
         rm -rf "$tree" && mkdir "$tree" && git -C "$root" archive "$1" | tar -x -C "$tree" || return
         [ -n "${DSDN_WERROR:-}" ] || sed -i 's/"DSDN_WERROR": "ON"/"DSDN_WERROR": "OFF"/' "$tree/CMakePresets.json"
+        # An older release has few files in common with today's, so the cache cannot help, and -O1 compiles them faster.
+        [ "$previous_release $1" = "$(released | head -1)" ] ||
+            sed -i 's/"-O2"/"-O1"/; s/"DSDN_WERROR": "ON"/"DSDN_WERROR": "OFF"/' "$tree/CMakePresets.json"
         touch "$tree/unpacked"
     fi
     CMAKE_BUILD_PARALLEL_LEVEL=${CMAKE_BUILD_PARALLEL_LEVEL:-$("$root/scripts/jobs" build)} "$tree/scripts/build" quick "${@:2}" || return

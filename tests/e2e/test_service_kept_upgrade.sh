@@ -9,7 +9,7 @@ new=$(realpath "$1")
 "$new/dsdn-node" --version || { fail "the new programs do not run"; exit 1; }
 # shellcheck source=tests/e2e/previous_release.sh
 . "$tests_folder/e2e/previous_release.sh"
-use_release 0.3.0
+use_release 0.3.0 dsdn dsdn-{coordinator,devnet,ingress,node,validator}
 start_image_network "$old" DSDN_OPERATORS=4 DSDN_S3=0
 
 mkdir notes
