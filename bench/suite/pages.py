@@ -1,6 +1,7 @@
 """Fills a template of this folder from the results.
 
 {{origin}}                  the release, the protocol and the machine
+{{later NAME}}              nothing, unless that benchmark was measured after the release; then a clause with its machine
 {{NAME | ROW | COLUMN}}     one figure of a benchmark
 {{table NAME...}}           the commands of these benchmarks, and one table of their figures
 {{first N NAME}}            the same with only so many rows
@@ -46,6 +47,9 @@ def expand(field: str, results: Results) -> str:
     word, *rest = field.split()
     if word == "origin":
         return results.origin
+    if word == "later":
+        machine = run_of(results, rest[0]).later_machine
+        return f", with a later build on {machine}" if machine else ""
     if word == "table":
         return table(results, rest)
     if word == "first":

@@ -6,6 +6,7 @@ It takes only results of every benchmark, at its full size, from an idle machine
 import argparse
 import re
 import sys
+from dataclasses import replace
 from pathlib import Path
 
 from chart import race_chart
@@ -30,6 +31,14 @@ def require_publishable(results: Results) -> None:
         raise Problem("bench/all must measure these first:" + "".join(f"\n  {name} {fault}" for name, fault in faults.items()))
 
 
+def add_to_kept(later: Results, name: str) -> Results:
+    if f"{{{{later {name}}}}}" not in Path(__file__).with_name("benchmarks.md.in").read_text("utf-8"):
+        raise Problem(f"the page would not name the machine of {name}; put {{{{later {name}}}}} into benchmarks.md.in")
+    kept = Results.load(ROOT / KEPT)
+    kept.runs[name] = replace(run_of(later, name), later_machine=later.machine)
+    return kept
+
+
 def readme(results: Results) -> str:
     text = (ROOT / "README.md").read_text("utf-8")
     if not (section := re.search(r"^## Performance\n\n(.*?)(\n^## |\Z)", text, re.MULTILINE | re.DOTALL)):
@@ -40,11 +49,14 @@ def readme(results: Results) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser("bench/publish", description=__doc__)
     parser.add_argument("results", nargs="?", type=Path, default=ROOT / KEPT, metavar="FILE", help=f"from bench/all ({KEPT})")
+    parser.add_argument("--add", metavar="NAME", help="take only this benchmark from FILE, and keep the others' figures")
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--check", action="store_true", help="write nothing, and fail if a file is out of date")
     mode.add_argument("--preview", type=Path, metavar="DIR", help="write below DIR, and take small and disturbed runs too")
     options = parser.parse_args()
     results = Results.load(options.results)
+    if options.add:
+        results = add_to_kept(results, options.add)
     if not options.preview:
         require_publishable(results)
     files = {

@@ -24,6 +24,7 @@ HEADLINE = {
     "race": Benchmark("bench/race/run", "", "--events 20000 --rounds 1", "bench-race bench-contestant dsdn-replay"),
     "verify": Benchmark("bench/verify --only generated,busy", "--rounds 3", "--events 5000 --heights 200 --rounds 1", AUDIT),
     "month": Benchmark("bench/year", "--heights 1000000", "--heights 5000", TICKET),
+    "busy": Benchmark("bench/year --shape busy", "--heights 70000", "--heights 1000", TICKET),
 }
 
 BENCHMARKS = HEADLINE | {

@@ -49,6 +49,7 @@ class Run:
     other_work: float  # cores that other programs used just before or after
     met_targets: bool
     figures: list[Figure]
+    later_machine: str = ""  # of a run that was added to the results of a release, with a later build
 
     @property
     def was_idle(self) -> bool:
@@ -68,7 +69,8 @@ class Results:
 
     def to_json(self) -> str:
         """Each figure has one line."""
-        text = json.dumps(asdict(self), indent=1, ensure_ascii=False)
+        saved = asdict(self, dict_factory=lambda members: {name: value for name, value in members if value != "" or name == "unit"})
+        text = json.dumps(saved, indent=1, ensure_ascii=False)
         return re.sub(r'\{\n +"row".*?\n +\}', lambda figure: re.sub(r"\n +", " ", figure[0]), text, flags=re.DOTALL) + "\n"
 
     def save(self, path: Path) -> None:

@@ -21,7 +21,7 @@ ends 0 bench/headline --small --results results --bin "$bin"
 says "every engine reached the digest ade8e5ddbd3664ad4129ecd727f83c1932bef0cb7aefe93bfdab12ffdeb6f922"
 says "The verdict is canonical"
 says "signature of 5,000 events in"
-holds '(.runs | keys) == ["month", "race", "verify"] and all(.runs[].figures[]; .value > 0)'
+holds '(.runs | keys) == ["busy", "month", "race", "verify"] and all(.runs[].figures[]; .value > 0)'
 holds '["C loop", "LMDB", "SQLite", "DSDN, verified", "dsdn-replay --verify"] - [.runs.race.figures[].row] == []'
 
 # Both kinds of log have the protocol that the result names, which is the newest.
@@ -105,6 +105,14 @@ while read -r name command; do grep -qxF "$command" $page || fail "the page lack
 ends 0 python3 -c 'from xml.etree import ElementTree
 *_, before, _, label, last, _ = ElementTree.parse("docs/pictures/race.svg").getroot()
 assert (label.text, 4 * int(last.get("width"))) == ("SQLite", int(before.get("width")))'
+ends 0 bench/publish --check
+edit '.machine = "a third machine" | .runs.upload.figures[0].value = 1'
+ends 2 bench/publish --add upload results
+says "would not name the machine of upload" err
+ends 0 bench/publish --add busy results
+says "on another machine:" README.md
+says "with a later build on a third machine" README.md
+says "| upload | 12,300 MB |" $page
 ends 0 bench/publish --check
 echo "A note." >>$page
 ends 2 bench/publish --check
