@@ -1,4 +1,6 @@
-/* result.c: DIR/TASK.result. */
+/* result.c: DIR/TASK.result.  The release that wrote a result does not decide whether it counts.  Its format does, and for
+ * a task that applied batches, the revision of its checks.  So a correction to a task's checks must raise SAVED_FORMAT,
+ * or SHARD_FORMAT if it concerns the tasks that check only heights or signatures. */
 #include "audit/shard/shard.h"
 
 #include "audit/range_json.h"
@@ -6,14 +8,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-
-static bool is_accepted(const char *program)
-{
-    static const char *const programs[] = {SHARD_PROGRAM, "dsdn-replay 0.3.0", "dsdn-replay 0.2.0", "dsdn-replay 0.1.0"};
-    for (size_t i = 0; i < sizeof programs / sizeof *programs; i++)
-        if (strcmp(program, programs[i]) == 0) return true;
-    return false;
-}
 
 #define TAG "dsdn/shard-result/1"
 
@@ -47,7 +41,6 @@ static int read_members(struct result *r, const json_t *object, struct dsdn_erro
                 member_hash(object, "state", r->state);
     if (!good || !range_read(range, object) || range->done.next > r->end)
         return dsdn_fail(error, DSDN_E_MALFORMED, "this is not a valid result");
-    snprintf(r->program, sizeof r->program, "%s", program);
     r->faulty = json_is_true(faulty);
     if (!member_number(object, "revision", &r->revision)) r->revision = 0;
     return DSDN_OK;
@@ -81,8 +74,6 @@ int result_read(const struct plan *plan, uint32_t task, struct result *r, struct
     if (!dsdn_equal32(r->plan, plan->id)) return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result is of another plan");
     if (r->task != task || r->range.done.first != plan->tasks[task].first || r->end != plan->tasks[task].end)
         return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result is of another task");
-    if (!is_accepted(r->program))
-        return dsdn_fail(error, DSDN_E_UNVERIFIED, "the result was not written by " SHARD_PROGRAM);
     return DSDN_OK;
 }
 

@@ -83,7 +83,6 @@ const char *task_path(const struct plan *plan, uint32_t task, const char *ending
 
 struct result {
     uint8_t plan[32];
-    char program[64];
     uint64_t task, end;
     /* For heights, the roots are header hashes, and `bytes` and `digest` are those of TASK.heights. */
     struct range range;
@@ -97,7 +96,7 @@ int result_write(const struct plan *plan, const struct result *result, const str
                  struct dsdn_error *error);
 /* Free result->range in any case. */
 int result_decode(struct result *result, struct dsdn_view file, struct dsdn_error *error);
-/* Reads TASK.result and checks that it is of this plan, task and program.  Free result->range in any case. */
+/* Reads TASK.result and checks that it is of this plan and task.  Free result->range in any case. */
 int result_read(const struct plan *plan, uint32_t task, struct result *result, struct dsdn_error *error);
 /* Whether its task applied batches with fewer checks than this program makes.  They must be applied again. */
 bool result_is_outdated(const struct plan *plan, const struct result *result);

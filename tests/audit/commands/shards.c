@@ -530,12 +530,14 @@ static void a_log_that_has_shrunk_is_not_valid(void **state)
     }
 }
 
-static void a_result_of_the_previous_release_counts(void **state)
+static void a_result_of_any_release_with_this_format_counts(void **state)
 {
     (void)state;
     plan_by_checkpoints("log");
     run_tasks(3);
+    edit("p/0.result", RESULT_TAG, "{'program':'dsdn-replay 0.4.0'}");
     edit("p/1.result", RESULT_TAG, "{'program':'dsdn-replay 0.1.0'}");
+    edit("p/2.result", RESULT_TAG, "{'program':'dsdn-replay 99.0.0'}");
     succeeds(audit_shard, MERGING(.quiet = true));
 }
 
@@ -546,7 +548,7 @@ static void a_result_that_does_not_fit_is_repeated(void **state)
         {"{'first':'6'}", "of another task"},
         {"{'end':'10'}", "of another task"},
         {"{'plan':'" ZEROS "'}", "of another plan"},
-        {"{'program':'dsdn-replay 0.0.1'}", "was not written by"},
+        {"{'format':'2'}", "the format version is not 1"},
         {"{'next':'8','roots':[]}", "it has not finished"},
         {"{'next':'10'}", "not a valid result"},
         {"{'next':'4','roots':[]}", "not a valid result"},
@@ -793,7 +795,7 @@ int test_shards(void)
         cmocka_unit_test(the_sequencer_is_not_blamed_for_a_batch_that_no_task_checked),
         cmocka_unit_test(a_log_that_has_grown_is_verified_as_planned),
         cmocka_unit_test(a_log_that_has_shrunk_is_not_valid),
-        cmocka_unit_test(a_result_of_the_previous_release_counts),
+        cmocka_unit_test(a_result_of_any_release_with_this_format_counts),
         cmocka_unit_test(a_result_that_does_not_fit_is_repeated),
         cmocka_unit_test(the_last_task_is_doubted_like_the_others),
         cmocka_unit_test(a_long_list_of_tasks_is_cut_short),
