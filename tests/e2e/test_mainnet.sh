@@ -61,9 +61,9 @@ refused "COORDINATOR_PORT is not a number from 1 to 65535" COORDINATOR_PORT=9999
 refused "DA_RPC_URL is not a URL" DA_RPC_URL=localhost:26658
 refused "DA_NETWROK: unknown variable" DA_NETWROK=mocha
 refused "which is not DA_NETWORK=mocha" DA_NETWORK=mocha
-# What the manuals of the programs name may stand there.
+# What the manuals of the programs name may stand there.  The script itself sets DSDN_DA and DSDN_TOKEN_FILE.
 for name in $(grep -oh 'Ev [A-Z][A-Z_]*' "$root"/docs/man/dsdn-{coordinator,node,ingress}.1 | sed 's/Ev //' | sort -u); do
-    case $name in DSDN_KEY | DSDN_ENV_FILE) ;; *) grep -qF "[$name]=" $run || fail "$run does not know $name" ;; esac
+    case $name in DSDN_KEY | DSDN_ENV_FILE | DSDN_DA | DSDN_TOKEN_FILE) ;; *) grep -qF "[$name]=" $run || fail "$run does not know $name" ;; esac
 done
 
 # ---- without arguments: the usage, unless the settings are those of a network on this machine ----
