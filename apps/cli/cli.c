@@ -164,8 +164,8 @@ static int option_set(struct parse *p, const struct cli_option *o, const char *b
     }
     return o->read(p->options, value)
                ? DSDN_OK
-               : dsdn_fail(p->error, DSDN_E_USAGE, "%s cannot be \"%.200s\": expected %s, %s", by, value,
-                           o->argument, o->doc);
+               : dsdn_fail(p->error, DSDN_E_USAGE, "%s cannot be \"%.200s\": expected %s, %.*s", by, value,
+                           o->argument, cli_summary_len(o), o->doc);
 }
 
 static bool is_help(const char *typed)
@@ -212,7 +212,8 @@ static int option_take(struct parse *p, int argc, char **argv, int *i)
         value = argv[++*i];
     }
     if (o->kind == CLI_TEXT && o->most == 1 && p->given[cli_row_index(&p->rows, o)])
-        return dsdn_fail(p->error, DSDN_E_USAGE, "%s can be given only once: --%s %s (%s)", by, o->name, o->argument, o->doc);
+        return dsdn_fail(p->error, DSDN_E_USAGE, "%s can be given only once: --%s %s (%.*s)", by, o->name, o->argument,
+                         cli_summary_len(o), o->doc);
     p->given[cli_row_index(&p->rows, o)] = true;
     return option_set(p, o, by, value);
 }
@@ -491,6 +492,7 @@ static int answer_help(const struct cli *cli, const char *about, struct dsdn_err
     if (about && !*cli->commands->name && strcmp(about, "options") == 0)
         return cli_help(cli, cli->commands, stdout), DSDN_OK;
     if (about && strcmp(about, "--man") == 0) return cli_man(cli, stdout), DSDN_OK;
+    if (about && strcmp(about, "--mdoc") == 0) return cli_mdoc(cli, stdout), DSDN_OK;
     if (about && !is_help(about)) return unknown_command(cli, about, error);
     cli_overview(cli, stdout);
     return DSDN_OK;
@@ -605,7 +607,7 @@ static void print_options(const struct cli *cli, const struct cli_command *comma
                             : snprintf(left, sizeof left, "    --%s", o->name);
         if (o->argument) snprintf(left + len, sizeof left - (size_t)len, " %s", o->argument);
         if (strlen(left) > 27) fprintf(out, "  %s\n", left), *left = 0; /* the text stands below it */
-        fprintf(out, "  %-27s %s", left, o->doc);
+        fprintf(out, "  %-27s %.*s", left, cli_summary_len(o), o->doc);
         if (alias_of(cli, o->name, 2)) fprintf(out, "; alias: --%s", alias_of(cli, o->name, 2));
         fprintf(out, o->variable ? " [%s]\n" : "\n", o->variable);
     }

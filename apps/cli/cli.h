@@ -1,6 +1,6 @@
 /* cli.h: the command line of every program of this project.  A program has a table of commands.  Either each
  * command points to its lists of options, or one table of options names the commands by bits.  Parsing, help,
- * completion for shells, suggestions for mistyped names and the check of the man pages all read these.
+ * completion for shells, suggestions for mistyped names and the options in the man pages all come from these.
  *
  * A value comes from the first of: the option, its variable of the environment, the same variable in the
  * environment file, in the program's settings, the default that the program put there.  The environment file
@@ -46,6 +46,8 @@ struct cli_option {
     const char *variable; /* of the environment; NULL: none */
     /* What a shell may complete: words separated by spaces, "FILE" or "DIR".  NULL: nothing. */
     const char *words;
+    /* The first line is a phrase for --help, without a full stop and with the default in parentheses.  Each
+     * further line is a paragraph of whole sentences for the man page.  After a change, run scripts/man. */
     const char *doc;
     bool (*read)(void *options, const char *value);
 };
@@ -57,17 +59,21 @@ struct cli_option {
 /* The option --ca-file, for the table of every program that makes HTTPS requests.  It sets SSL_CERT_FILE, which
  * each of the program's connections reads. */
 bool cli_read_ca_file(void *options, const char *path);
-#define CLI_CA_FILE(commands)                                                                                \
-    {                                                                                                        \
-        "ca-file", 0, CLI_READ, "FILE", 0, 0, 0, (commands), "DSDN_CA_FILE", "FILE",                         \
-            "a readable PEM file with certificate authorities to trust for https:// (SSL_CERT_FILE)",        \
-            cli_read_ca_file                                                                                 \
+#define CLI_CA_FILE(commands) \
+    { \
+        "ca-file", 0, CLI_READ, "FILE", 0, 0, 0, (commands), "DSDN_CA_FILE", "FILE", \
+            "a readable PEM file with certificate authorities to trust for https:// (SSL_CERT_FILE)\n" \
+            "It overrides SSL_CERT_FILE.", \
+            cli_read_ca_file \
     }
 /* cli_ca_file is the absolute path that the option named; NULL: it was not given. */
 const char *cli_ca_file(void);
 
 #define CLI_ENV_FILE(commands) \
-    {"env-file", 0, CLI_ENV, "FILE", 0, 0, 0, (commands), "DSDN_ENV_FILE", "FILE", "file with NAME=value lines for the variables in brackets", NULL}
+    {"env-file", 0, CLI_ENV, "FILE", 0, 0, 0, (commands), "DSDN_ENV_FILE", "FILE", \
+     "file with NAME=value lines for the variables of the options\n" \
+     "It may also set the variables of the Celestia client. An option overrides the environment, which " \
+     "overrides this file.", NULL}
 
 struct cli_arguments {
     const char *items[CLI_ARGUMENTS_MAX];
@@ -163,9 +169,10 @@ void cli_version(const struct cli *cli, FILE *out);
 /* cli_overview is --help, which must fit a screen (tests/e2e/test_man.sh). */
 void cli_overview(const struct cli *cli, FILE *out);
 void cli_help(const struct cli *cli, const struct cli_command *command, FILE *out);
-/* cli_man prints one line "command option" for each option of each command (`help --man`): what a man page
- * has to name. */
+/* cli_man prints one line "command option" for each option of each command (`help --man`). */
 void cli_man(const struct cli *cli, FILE *out);
+/* cli_mdoc prints the generated part of the man page (`help --mdoc`). */
+void cli_mdoc(const struct cli *cli, FILE *out);
 /* cli_complete prints what makes a shell complete this program; false when there is nothing for it. */
 bool cli_complete(const struct cli *cli, const char *shell, FILE *out);
 

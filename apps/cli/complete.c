@@ -114,7 +114,7 @@ static void fish(const struct cli *cli, FILE *out)
         if (o->argument) fputs(o->words && is_path(o->words) ? " -rF" : " -x", out);
         if (o->words && !is_path(o->words)) fprintf(out, " -a '%s'", o->words);
         fputs(" -d ", out);
-        put_quoted(out, o->doc, strlen(o->doc));
+        put_quoted(out, o->doc, (size_t)cli_summary_len(o));
         fputc('\n', out);
     }
 }

@@ -1,6 +1,7 @@
 #include "apps/cli/rows.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 size_t cli_row_index(const struct cli_rows *rows, const struct cli_option *option)
 {
@@ -51,4 +52,9 @@ bool cli_has_list(const struct cli_command *command, const struct cli_option *li
     for (size_t i = 0; i < CLI_LISTS_MAX; i++)
         if (command->options[i] == list) return true;
     return false;
+}
+
+int cli_summary_len(const struct cli_option *option)
+{
+    return (int)strcspn(option->doc, "\n");
 }

@@ -24,4 +24,7 @@ size_t cli_row_index(const struct cli_rows *rows, const struct cli_option *optio
 bool cli_takes(const struct cli *cli, const struct cli_command *command, const struct cli_option *option);
 bool cli_has_list(const struct cli_command *command, const struct cli_option *list);
 
+/* The length of the part of option->doc that --help and messages show, for "%.*s". */
+int cli_summary_len(const struct cli_option *option);
+
 #endif

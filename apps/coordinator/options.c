@@ -1,8 +1,8 @@
 /* options.c: the commands and options of dsdn-coordinator. */
 #include "apps/cli/catalogue.h"
 #include "apps/cli/daemon.h"
-#include "apps/coordinator/gas_price.h"
 #include "apps/coordinator/commands.h"
+#include "apps/coordinator/shared_options.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
 #include "services/host/p2p/peering.h"
@@ -41,6 +41,16 @@ static struct coordinator_options *run_of(void *self)
 static struct genesis_options *network_of(void *self)
 {
     return &((struct settings *)self)->network;
+}
+
+struct coordinator_options *coordinator_options_of(void *options)
+{
+    return run_of(options);
+}
+
+struct genesis_options *genesis_options_of(void *options)
+{
+    return network_of(options);
 }
 
 static bool read_da(void *self, const char *text)
@@ -112,17 +122,6 @@ static bool read_daily_cost(void *self, const char *text)
     return o->daily_cost_utia <= most_utia;
 }
 
-/* "0.004" utia per gas, at most nine digits behind the point. */
-static bool read_max_gas_price(void *self, const char *text)
-{
-    return gas_price_parse(text, &run_of(self)->max_gas_price_nano);
-}
-
-static bool read_gas_price(void *self, const char *text)
-{
-    return gas_price_parse(text, &run_of(self)->gas_price_nano);
-}
-
 static bool read_network(void *self, const char *t)
 {
     network_of(self)->network = t;
@@ -167,11 +166,6 @@ static bool read_faucet_limit(void *self, const char *t)
 static bool read_staked(void *self, const char *t)
 {
     return accounts_add_validator(&network_of(self)->accounts, t);
-}
-
-static bool read_parameter(void *self, const char *t)
-{
-    return parameters_add(&network_of(self)->parameters, t);
 }
 
 static bool read_token_usd(void *self, const char *t)
@@ -224,21 +218,28 @@ static const struct cli_option options[] = {
      "the sequencer's secret key: 64 hex digits, readable only by its owner (serve: key in --data, created if missing)",
      NULL},
     {"data", 0, CLI_TEXT, "DIR", AT(run.host.data), 0, 0, SERVE | RUN | ROTATE, "COORDINATOR_DATA", "DIR",
-     "directory for the log, the pool and the signing record (serve: ~/.dsdn/coordinator; with --mock-da, a temporary one)",
+     "directory for the log, the pool and the signing record (serve: ~/.dsdn/coordinator; with --mock-da, a temporary one)\n"
+     "Only one process at a time can use it.",
      NULL},
     {"da", 0, CLI_READ, "celestia:URL?namespace=HEX", 0, 0, 0, SERVE | RUN | INIT | SAMPLE, NULL, NULL,
-     "the Celestia node (or avail:URL, experimental), and the log's namespace as 58 hex digits; with a genesis, the URL alone is enough",
+     "the Celestia node (or avail:URL, experimental), and the log's namespace as 58 hex digits; with a genesis, the URL alone is enough\n"
+     "With `avail:URL`, the URL is that of an Avail light client. The namespace must be the one in the "
+     "genesis.",
      read_da},
     CLI_CATALOGUE(SERVE | RUN | INIT),
     CLI_CA_FILE(SERVE | RUN | INIT | MANAGE),
     {"token-file", 0, CLI_TEXT, "FILE", AT(run.host.token_file), 0, 0, SERVE | RUN | INIT | SAMPLE, "DA_TOKEN_FILE", "FILE",
      "file with the Celestia node's token, which needs write permission; reloaded when it changes (default: DA_AUTH_TOKEN)", NULL},
     {"chain-id", 0, CLI_TEXT, "ID", AT(network.chain_id), 0, 0, SERVE | INIT, "DA_CHAIN_ID", NULL,
-     "the chain that the node must be on (init: the node's; serve: that of --da-network)", NULL},
+     "the chain that the node must be on (init: the node's; serve: that of --da-network)\n"
+     "For the networks mainnet, mocha and local, `serve` expects celestia, any mocha-N and devnet-1. "
+     "Without this option, `init` prints the chain ID that it takes from the node.", NULL},
     {"listen", 0, CLI_READ, "HOST:PORT", 0, 0, 0, SERVE | RUN, NULL, NULL,
-     "address of the HTTP server: /bundles, /status, /ready, /metrics", read_listen},
+     "address of the HTTP server: /bundles, /status, /ready, /metrics\n"
+     "Port 0 selects a free one. For `serve`, this option overrides --host and --port.", read_listen},
     {"proxy", 0, CLI_FLAG, NULL, AT(run.proxy), 0, 0, SERVE | RUN, "COORDINATOR_PROXY", NULL,
-     "the server is behind a reverse proxy: take the client's address from the end of X-Forwarded-For", NULL},
+     "the server is behind a reverse proxy: take the client's address from the end of X-Forwarded-For\n"
+     "Do not use it without a proxy, because clients could then choose their address.", NULL},
     DAEMON_HTTPS_OPTIONS(SERVE | RUN),
     DAEMON_ADMIN_FROM(SERVE),
     {"bundles", 0, CLI_TEXT, "FILE|-", AT(run.bundles), 0, 0, SERVE | RUN, NULL, "FILE",
@@ -250,44 +251,48 @@ static const struct cli_option options[] = {
     {"batch-bytes", 0, CLI_NUMBER, "N", AT(run.batch_bytes), 1024, 4194304, SERVE | RUN, NULL, NULL,
      "maximum size of a batch's body in bytes (the parameter batch_max)", NULL},
     {"author-rate", 0, CLI_SMALL, "KIB", AT(run.author_rate_kib), 1, 1048576, RUN | SERVE, "DSDN_AUTHOR_RATE", NULL,
-     "KiB per second that one account may publish without paying gas, after its first 32 MiB (1)", NULL},
+     "KiB per second that one account may publish without paying gas, after its first 32 MiB (1)\n"
+     "Events that store or delete files count as one sixteenth, and a node's first proofs do "
+     "not count.", NULL},
     {"upgrade", 0, CLI_FLAG, NULL, AT(run.upgrade), 0, 0, RUN | SERVE, NULL, NULL,
      "move a network that has no founders, such as a devnet, to protocol 7.0.0, or a ledger to its newest rules; upgrade all programs first", NULL},
     {"standby", 0, CLI_READ, "PUBLIC_KEY|none", 0, 0, 0, RUN | SERVE, NULL, NULL,
-     "announce the key that may replace a ledger's sequencer, or withdraw it", read_standby},
+     "announce the key that may replace a ledger's sequencer, or withdraw it\n"
+     "Without this option, the announcement stays as it is.", read_standby},
     {"take-over", 0, CLI_NUMBER, "EPOCH", AT(run.take_over), 1, UINT32_MAX, RUN | SERVE, NULL, NULL,
-     "as a ledger's standby, replace its sequencer; the log output names the epoch", NULL},
+     "as a ledger's standby, replace its sequencer; the log output names the epoch\n"
+     "The first replacement begins epoch 1. If EPOCH is not the next epoch, the standby signs nothing.", NULL},
     {"preconfirm-alone", 0, CLI_FLAG, NULL, AT(run.preconfirm_alone), 0, 0, RUN | SERVE, NULL, NULL,
-     "give preconfirmations although the ledger has no standby; they lapse if this host is lost", NULL},
+     "give preconfirmations although the ledger has no standby; they lapse if this host is lost\n"
+     "They do survive a crash. The option has no effect while the log names a standby, and a ledger with a "
+     "quorum refuses it.", NULL},
     {"take-over-after", 0, CLI_NUMBER, "SECONDS", AT(run.take_over_after_s), 1, 86400, RUN | SERVE, NULL, NULL,
-     "as a ledger's standby, replace its sequencer when that has been silent for so long (never)", NULL},
+     "as a ledger's standby, replace its sequencer when that has been silent for so long (never)\n"
+     "It needs --standby-listen.", NULL},
     {"standby-listen", 0, CLI_TEXT, "HOST:PORT", AT(run.standby_listen), 0, 0, RUN | SERVE, NULL, NULL,
      "as a ledger's standby, take the sequencer's journal here", NULL},
     {"standby-address", 0, CLI_TEXT, "HOST:PORT", AT(run.standby_address), 0, 0, RUN | SERVE, NULL, NULL,
-     "as a ledger's sequencer, copy the journal to the standby there, and give preconfirmations", NULL},
+     "as a ledger's sequencer, copy the journal to the standby there, and give preconfirmations\n"
+     "See docs/how-to/run-a-ledger.md.", NULL},
     {"priority-key", 0, CLI_READ, "PUBLIC_KEY[,...]", 0, 0, 0, RUN | SERVE, "DSDN_PRIORITY_KEY", NULL,
-     "a ledger's key that is free of --author-rate and --daily-cost; up to 64 of them share a reserved half of each batch", read_priority_key},
+     "a ledger's key that is free of --author-rate and --daily-cost; up to 64 of them share a reserved half of each batch\n"
+     "See docs/reference/ledger-pool.md.", read_priority_key},
     {"batch-fuel", 0, CLI_NUMBER, "N", AT(run.batch_fuel), 4000000, 1000000000000, RUN | SERVE, NULL, NULL,
      "fuel after which a ledger's batch is closed (200000000)", NULL},
     {"daily-cost", 0, CLI_READ, "TIA|none", 0, 0, 0, RUN | SERVE, "DSDN_DAILY_COST", NULL,
-     "what a ledger's keys without priority may cost on Celestia in a day, up to 10000 (2; none if release 0.3.0 or older created it)", read_daily_cost},
-    {"delay", 0, CLI_SMALL, "MS", AT(run.delay_ms), 1, 3600000, SERVE | RUN, NULL, NULL,
-     "maximum time to wait for more transactions before publishing a batch (1000)", NULL},
-    {"idle", 0, CLI_SMALL, "MS", AT(run.idle_ms), 1, 86400000, SERVE | RUN, NULL, NULL,
-     "publish an empty batch after this long without a batch, at most half of clock_step_ms (7.0.0)", NULL},
+     "what a ledger's keys without priority may cost on Celestia in a day, up to 10000 (2; none if release 0.3.0 or older created it)\n"
+     "Each charge counts against the limit for 24 hours, or up to an hour longer.", read_daily_cost},
+    COORDINATOR_BATCH_OPTIONS(AT(run), SERVE | RUN, SERVE | RUN | ESTIMATE, "FALLBACK_TRIGGER_SECS"),
     {"poll", 0, CLI_NUMBER, "MS", AT(run.host.poll_ms), 10, 600000, SERVE | RUN, NULL, NULL,
      "interval between requests for a new block (1000)", NULL},
     {"subscribe", 0, CLI_FLAG, NULL, AT(run.subscribe), 0, 0, SERVE | RUN, NULL, NULL,
      "also listen for new blocks on a WebSocket, to see them sooner", NULL},
     DAEMON_HISTORY_FROM(SERVE | RUN),
-    {"no-days", 0, CLI_FLAG, NULL, AT(run.no_days), 0, 0, SERVE | RUN, NULL, NULL,
-     "in a peer network or for a ledger, do not write the daily files of proofs for web mirrors, DIR/days", NULL},
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, RUN | SERVE, "DSDN_FALLBACK", NULL,
-     "layers that certify batches while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL", NULL},
+     "layers that certify batches while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL\n"
+     "Separate the two layers with a space.", NULL},
     {"warning-latency-ms", 0, CLI_NUMBER, "MS", AT(run.warning_ms), 1, 86400000, RUN | SERVE, "WARNING_LATENCY_MS", NULL,
      "time without a new block after which Celestia's status is a warning (30000; devnet: 5000; Avail: 90000)", NULL},
-    {"fallback-trigger-secs", 0, CLI_NUMBER, "S", AT(run.fallback_s), 1, 86400, RUN | SERVE, "FALLBACK_TRIGGER_SECS", NULL,
-     "time without a new block after which the fallback layers take over (300; devnet: 30)", NULL},
     {"emergency-trigger-secs", 0, CLI_NUMBER, "S", AT(run.emergency_s), 1, 864000, RUN | SERVE, "EMERGENCY_TRIGGER_SECS",
      NULL, "time without a new block after which the emergency store replaces an unavailable quorum (1800; devnet: 180)", NULL},
     {"health-check-interval-ms", 0, CLI_NUMBER, "MS", AT(run.look_ms), 10, 600000, RUN | SERVE, "HEALTH_CHECK_INTERVAL_MS",
@@ -295,23 +300,26 @@ static const struct cli_option options[] = {
     {"drill", 0, CLI_NUMBER, "S", AT(run.drill_s), 1, 31536000, RUN | SERVE, "FALLBACK_DRILL_SECS", NULL,
      "interval between failover tests, which send one batch through the fallback layers when idle (off)", NULL},
     {"trusted-header", 0, CLI_READ, "HEIGHT:HASH", 0, 0, 0, RUN | SERVE, NULL, NULL,
-     "a Celestia header of the last seven days, from a source that you trust; needed after a longer downtime",
+     "a Celestia header of the last seven days, from a source that you trust; needed after a longer downtime\n"
+     "Do not take it from the node that it is to check. A new data directory on an older network needs it "
+     "too.",
      daemon_read_trusted_header},
     {"trusted-state", 0, CLI_READ, "ROOT:FILE", 0, 0, 0, RUN | SERVE, NULL, NULL,
-     "start from this checkpoint or archive, which must have this state root",
+     "start from this checkpoint or archive, which must have this state root\n"
+     "An archive must start at batch 0. The file is used only if it is ahead of the local log. Take the "
+     "root from a source that you trust.",
      read_trusted_state},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(run.host.coordinator), 0, 0, RUN | SERVE, "COORDINATOR_OTHERS", NULL,
      "other coordinators, separated by commas, to get a checkpoint from when Celestia has pruned", NULL},
     {"public-da", 0, CLI_TEXT, "URL", AT(run.public_da), 0, 0, RUN | SERVE, "COORDINATOR_PUBLIC_DA", NULL,
-     "a Celestia endpoint that needs no token, to publish for `dsdn init` (none)", NULL},
-    {"gas-price", 0, CLI_READ, "UTIA", 0, 0, 0, SERVE | RUN | ESTIMATE, NULL, NULL,
-     "price per unit of gas, such as 0.004 (default: the Celestia node's estimate)", read_gas_price},
-    {"max-gas-price", 0, CLI_READ, "UTIA", 0, 0, 0, SERVE | RUN, "DA_MAX_GAS_PRICE", NULL,
-     "hold batches back while the Celestia node's estimate is above this price (the node's own limit)", read_max_gas_price},
+     "a Celestia endpoint that needs no token, to publish for `dsdn init` (none)\n"
+     "The route /network reports it.", NULL},
     {"repost-fee", 0, CLI_NUMBER, "UTIA", AT(run.repost_fee), 0, 1000000000, RUN | SERVE, "DA_REPOST_FEE", NULL,
-     "fees that may be paid twice, to repost 4 blocks after an unknown outcome instead of 44 (10000)", NULL},
+     "fees that may be paid twice, to repost 4 blocks after an unknown outcome instead of 44 (10000)\n"
+     "With 0, nothing is paid twice.", NULL},
     {"faucet-key", 0, CLI_TEXT, "FILE", AT(run.faucet_key), 0, 0, RUN | SERVE, NULL, "FILE",
-     "run a faucet that gives away the tokens of this secret key (none)", NULL},
+     "run a faucet that gives away the tokens of this secret key (none)\n"
+     "Only one coordinator, and no other program, should use the key.", NULL},
     {"faucet-limit", 0, CLI_READ, "TOKENS", 0, 0, 0, RUN | SERVE, NULL, NULL, "the most that one request gets (1000)", read_faucet_limit},
     {"faucet-cooldown", 0, CLI_NUMBER, "S", AT(run.faucet_cooldown_s), 1, 31536000, RUN | SERVE, NULL, NULL,
      "time between two payments to one address (86400)", NULL},
@@ -325,53 +333,70 @@ static const struct cli_option options[] = {
     DAEMON_PEER_OPTIONS(RUN | SERVE, "COORDINATOR"),
     /* a committee */
     {"committee", 0, CLI_TEXT, "FILE", AT(run.committee), 0, 0, RUN | SERVE | INIT, "COORDINATOR_COMMITTEE", "FILE",
-     "the committee file that `ceremony` wrote, if the sequencer is a committee", NULL},
+     "the committee file that `ceremony` wrote, if the sequencer is a committee\n"
+     "It lists the members and their addresses.", NULL},
     {"share", 0, CLI_TEXT, "FILE", AT(run.share), 0, 0, MEMBER, "COORDINATOR_SHARE", "FILE",
      "this member's encrypted share of the group key; --key is then the member's own key", NULL},
     {"passphrase-file", 0, CLI_TEXT, "FILE", AT(run.passphrase), 0, 0, MEMBER, "COORDINATOR_PASSPHRASE_FILE", "FILE",
      "file with the passphrase that encrypts the share (default: it is encrypted with the member's key)", NULL},
     {"public-url", 0, CLI_TEXT, "URL", AT(run.public_url), 0, 0, RUN | SERVE, "COORDINATOR_PUBLIC_URL", NULL,
-     "the URL that GET /peers reports, so that clients can fail over to this member (the address it listens on)", NULL},
+     "the URL that GET /peers reports, so that clients can fail over to this member (the address it listens on)\n"
+     "If the server listens on all interfaces, the default has the host of --seat.", NULL},
     DAEMON_PLAIN(MEMBER),
     {"seat", 0, CLI_TEXT, "HOST:PORT", AT(run.seat), 0, 0, MEMBER, "COORDINATOR_SEAT", NULL,
-     "address for requests from other members (the one in the committee file); without --share, apply for membership", NULL},
+     "address for requests from other members (the one in the committee file); without --share, apply for membership\n"
+     "After applying, the coordinator waits to be selected.", NULL},
     {"member", 0, CLI_READ, "KEY@HOST:PORT", 0, 0, 0, CEREMONY, NULL, NULL,
-     "a member's public key and address; repeat for each member, including this one", read_member},
+     "a member's public key and address; repeat for each member, including this one\n"
+     "The port must be from 1 to 65535.", read_member},
     {"threshold", 0, CLI_NUMBER, "N", AT(threshold), 1, 255, CEREMONY, NULL, NULL,
      "number of members that must sign (more than two thirds; with three members, two is also allowed)", NULL},
     /* a network to try */
     {"network", 0, CLI_READ, "NAME", 0, 0, 0, INIT, NULL, NULL, "name of the network, at most 16 bytes",
      read_network},
     {"config", 0, CLI_TEXT, "FILE", AT(description), 0, 0, INIT, NULL, "FILE",
-     "a YAML file with the network's name, validators, parameters, bootstrap nodes and regions", NULL},
+     "a YAML file with the network's name, validators, parameters, bootstrap nodes and regions\n"
+     "See docs/reference/profiles.md.", NULL},
     {"protocol", 0, CLI_READ, "X.Y.Z", 0, 0, 0, INIT, NULL, NULL, "protocol version of the network (7.0.0)",
      read_protocol},
     {"feature-level", 0, CLI_NUMBER, "N", AT(network.level), 0, 2, INIT, NULL, NULL,
      "0: files only; 1: also accounts and stake; 2: also paid storage and computing (0; with --profile, 2)", NULL},
     {"profile", 0, CLI_TEXT, "NAME", AT(network.profile), 0, 0, INIT, NULL, PROFILE_NAMES,
-     "the network's economic parameters and token pools; `profile` lists the names (none)", NULL},
-    {"token-usd", 0, CLI_READ, "USD", 0, 0, 0, INIT, NULL, NULL, "the token price that a public profile's prices assume (0.05)", read_token_usd},
-    {"draft", 0, CLI_FLAG, NULL, AT(network.draft), 0, 0, INIT, NULL, NULL, "write the draft of a genesis ceremony instead", NULL},
+     "the network's economic parameters and token pools; `profile` lists the names (none)\n"
+     "The profiles are mainnet, pilot, computechain, testnet and devnet. Balances and stakes must add up to "
+     "the pools.", NULL},
+    {"token-usd", 0, CLI_READ, "USD", 0, 0, 0, INIT, NULL, NULL,
+     "the token price that a public profile's prices assume (0.05)\n"
+     "The profile's fixed prices start at the targets of the USD tariff for this token price.", read_token_usd},
+    {"draft", 0, CLI_FLAG, NULL, AT(network.draft), 0, 0, INIT, NULL, NULL,
+     "write the draft of a genesis ceremony instead\n"
+     "A draft need not use up its pools.", NULL},
     {"no-recovery", 0, CLI_FLAG, NULL, AT(network.no_recovery), 0, 0, INIT | GENESIS, NULL, NULL,
-     "accept that one lost key can end the network: add and require no quorum set, further founders or rotation", NULL},
+     "accept that one lost key can end the network: add and require no quorum set, further founders or rotation\n"
+     "It applies to `init` and `genesis assemble`. Without it, four or more validators of a public profile "
+     "become its quorum set, its founders and a rotating committee. The profiles mainnet and computechain "
+     "need a quorum set of four members and three founders; with fewer, testnet and pilot only warn.", NULL},
     {"account", 0, CLI_READ, "KEY=TOKENS", 0, 0, 0, INIT, NULL, NULL,
-     "an initial balance, or `rest` of a pool, optionally with ,pool=NAME ,vest=SECONDS ,cliff=SECONDS; may be repeated", read_account},
-    {"faucet", 0, CLI_READ, "KEY[=TOKENS]", 0, 0, 0, INIT, NULL, NULL, "the faucet's balance (all that is left)", read_faucet},
+     "an initial balance, or `rest` of a pool, optionally with ,pool=NAME ,vest=SECONDS ,cliff=SECONDS; may be repeated\n"
+     "The amount `rest` means all that is left of the pool.", read_account},
+    {"faucet", 0, CLI_READ, "KEY[=TOKENS]", 0, 0, 0, INIT, NULL, NULL,
+     "the faucet's balance (all that is left)\n"
+     "Only a testnet or a devnet has a faucet.", read_faucet},
     {"staked", 0, CLI_READ, "KEY[=TOKENS][,NAME]", 0, 0, 0, INIT, NULL, NULL,
      "a validator and its stake (that of the profile); may be repeated", read_staked},
-    {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, GENESIS, NULL, NULL, "become a validator with this name", NULL},
+    {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, GENESIS, NULL, NULL,
+     "become a validator with this name\n"
+     "This is for `genesis sign`, as are --stake and --balance.", NULL},
     {"stake", 0, CLI_READ, "TOKENS", 0, 0, 0, GENESIS, NULL, NULL, "the validator's stake (that of the profile)", read_stake},
     {"balance", 0, CLI_TEXT, "TOKENS", AT(balance), 0, 0, GENESIS, NULL, NULL, "a balance, as in `init --account` (none)", NULL},
     {"key", 0, CLI_TEXT, "FILE", AT(key), 0, 0, GENESIS, NULL, "FILE", "the secret key of the validator or account", NULL},
-    {"unsafe", 0, CLI_FLAG, NULL, AT(network.unsafe), 0, 0, INIT | GENESIS, "DSDN_UNSAFE", NULL,
-     "accept a parameter value that can break a public network", NULL},
-    {"parameter", 0, CLI_READ, "NAME=VALUE", 0, 0, 0, INIT, NULL, NULL,
-     "an initial parameter value (docs/reference/parameters.md); may be repeated",
-     read_parameter},
+    GENESIS_PARAMETER_OPTIONS(AT(network), INIT, INIT | GENESIS),
     {"stake", 0, CLI_READ, "TOKENS", 0, 0, 0, INIT, NULL, NULL,
      "with --committee: each member's initial stake as a validator, at level 1 or 2 (that of a public profile, or 0)", read_stake},
     {"founder", 0, CLI_READ, "KEY", 0, 0, 0, INIT, NULL, NULL,
-     "public key of a founder, 64 hex digits; repeat for each founder. A majority of them decides (a public profile's validators, or the sequencer; none on a devnet)",
+     "public key of a founder, 64 hex digits; repeat for each founder. A majority of them decides (a public profile's validators, or the sequencer; none on a devnet)\n"
+     "The founders decide on nodes, parameters and protocol versions. The founders of a ledger have only "
+     "the rights that its rules give them.",
      read_founder},
     {"validator", 0, CLI_READ, "KEY", 0, 0, 0, INIT, NULL, NULL,
      "public key of a member of the quorum, which certifies batches while Celestia is unavailable; repeat for each member",
@@ -382,7 +407,8 @@ static const struct cli_option options[] = {
      "random seed; the same seed gives the same transactions", NULL},
     {"events", 0, CLI_NUMBER, "N", AT(sample.events), 1, 100000000, SAMPLE, NULL, NULL, "total number of events", NULL},
     {"shape", 0, CLI_TEXT, "NAME", AT(sample.shape), 0, 0, SAMPLE, NULL, "quiet busy",
-     "publish the log of a generated storage network: quiet or busy", NULL},
+     "publish the log of a generated storage network: quiet or busy\n"
+     "The shapes are those of `dsdn-replay generate`.", NULL},
     {"per-bundle", 0, CLI_NUMBER, "N", AT(sample.per_bundle), 1, 2000, SAMPLE, NULL, NULL,
      "events per transaction (50)", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, INIT | SAMPLE | FALLBACK | CEREMONY | GENESIS, NULL, "FILE", "output file",
@@ -393,15 +419,20 @@ static const struct cli_option options[] = {
     {"da-rpc-url", 0, CLI_TEXT, "URL", AT(run.host.da), 0, 0, SERVE, "DA_RPC_URL", NULL, "URL of the Celestia node",
      NULL},
     {"da-namespace", 0, CLI_TEXT, "HEX", AT(da_namespace), 0, 0, SERVE, "DA_NAMESPACE", NULL,
-     "the namespace of the network: 58 hex digits", NULL},
+     "the namespace of the network: 58 hex digits\n"
+     "Write 38 zeros and 20 hex digits of your choice. The placeholders 0000...00 and 0102...29 stand for "
+     "the namespace in the genesis; a new network then gets a random one.", NULL},
     {"da-auth-token", 0, CLI_TEXT, "TOKEN", AT(da_token), 0, 0, SERVE, "DA_AUTH_TOKEN", NULL,
-     "the Celestia node's token; required on mainnet", NULL},
+     "the Celestia node's token; required on mainnet\n"
+     "It is erased from the process's command line.", NULL},
     {"da-network", 0, CLI_TEXT, "NAME", AT(da_network), 0, 0, SERVE, "DA_NETWORK", "mainnet mocha local",
      "mainnet, mocha or local (mainnet)", NULL},
     {"da-timeout-ms", 0, CLI_NUMBER, "MS", AT(da_timeout_ms), 1, 3600000, SERVE, "DA_TIMEOUT_MS", NULL,
      "timeout of a request to the Celestia node (30000)", NULL},
     {"mock-da", 0, CLI_FLAG, NULL, AT(api.mock), 0, 0, SERVE, "USE_MOCK_DA", NULL,
-     "run a mock network in this process, without a Celestia node", NULL},
+     "run a mock network in this process, without a Celestia node\n"
+     "The coordinator itself plays the nodes that are registered by command, and names need not be hex "
+     "digits.", NULL},
     /* HTTP */
     {"host", 0, CLI_TEXT, "ADDRESS", AT(host), 0, 0, SERVE, "COORDINATOR_HOST", NULL,
      "address to listen on (127.0.0.1)", NULL},
@@ -409,7 +440,9 @@ static const struct cli_option options[] = {
      "port to listen on; 0 selects a free one (45831)", NULL},
     /* fallback */
     {"enable-fallback", 0, CLI_FLAG, NULL, AT(api.fallback), 0, 0, SERVE, "ENABLE_FALLBACK", NULL,
-     "use a fallback layer to certify batches while Celestia is unavailable", NULL},
+     "use a fallback layer to certify batches while Celestia is unavailable\n"
+     "The variables of this option, --fallback-da-type, --quorum-validators and --emergency-da-url are "
+     "aliases of DSDN_FALLBACK for all programs.", NULL},
     {"fallback-da-type", 0, CLI_TEXT, "TYPE", AT(api.fallback_type), 0, 0, SERVE, "FALLBACK_DA_TYPE",
      "none quorum emergency", "none, quorum or emergency (none)", NULL},
     {"quorum-validators", 0, CLI_TEXT, "LIST", AT(api.quorum_validators), 0, 0, SERVE, "QUORUM_VALIDATORS", NULL,
@@ -419,7 +452,9 @@ static const struct cli_option options[] = {
     {"emergency-da-url", 0, CLI_TEXT, "URL", AT(api.emergency_url), 0, 0, SERVE, "EMERGENCY_DA_URL", NULL,
      "URL of the emergency store", NULL},
     {"reconcile-batch-size", 0, CLI_NUMBER, "N", AT(api.reconcile_batch), 1, 100, SERVE, "RECONCILE_BATCH_SIZE",
-     NULL, "batches per submission to Celestia after an outage (10)", NULL},
+     NULL,
+     "batches per submission to Celestia after an outage (10)\n"
+     "At most 64 take effect.", NULL},
     {"reconcile-max-retries", 0, CLI_NUMBER, "N", AT(api.reconcile_retries), 0, 1000, SERVE,
      "RECONCILE_MAX_RETRIES", NULL, "retries of such a submission (3)", NULL},
     {"reconcile-retry-delay-ms", 0, CLI_NUMBER, "MS", AT(api.reconcile_delay_ms), 1, 3600000, SERVE,

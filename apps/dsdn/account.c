@@ -119,9 +119,13 @@ static const struct cli_option balance_options[] = {
 static const struct cli_option send_options[] = {
     {"atomic", 0, CLI_FLAG, NULL, CLI_OWN(own, atomic), .doc = "on a ledger: apply all of the events, or none"},
     {"reference", 0, CLI_TEXT, "TEXT", CLI_OWN(own, reference),
-     .doc = "on a ledger, such as an invoice number: this home sends each reference only once"},
+     .doc = "on a ledger, such as an invoice number: this home sends each reference only once\n"
+            "The home stores the signed transaction under this reference, which is not published. A "
+            "repetition reports that transaction's outcome, and signs again only if it can never take "
+            "effect."},
     {"direct", 0, CLI_FLAG, NULL, CLI_OWN(own, direct),
-     .doc = "post it to Celestia through --da, so that the sequencer cannot leave it out"},
+     .doc = "post it to Celestia through --da, so that the sequencer cannot leave it out\n"
+            "With a ledger's --genesis, none of the ledger's servers is needed."},
     {"genesis", 0, CLI_TEXT, "FILE", AT(genesis), .words = "FILE",
      .doc = "a ledger's genesis: sign for no other ledger; with --direct, no server is needed"},
     {.name = NULL}};

@@ -96,13 +96,16 @@ const struct cli_option bucket_setting_options[] = {
          "how long earlier states of a bucket are kept, such as 0, 30m or 7d (30d; 24h on a development network)"},
     {"public", 0, CLI_FLAG, NULL, AT(is_public), .doc = "do not encrypt: anyone can read the bucket"},
     {"volume-size", 0, CLI_TEXT, "SIZE", AT(bucket.volume_size),
-     .doc = "64MiB to 4GiB; small volumes cost more fees, and make a purge cheaper (4GiB)"},
+     .doc = "size of a full volume, 64MiB to 4GiB; small volumes cost more fees, and make a purge cheaper (4GiB)\n"
+            "With an erasure code, a volume may be K times as large."},
     {"versioning", 0, CLI_TEXT, "STATE", AT(bucket.versioning), .words = "on suspended",
      .doc = "on: keep every replaced or deleted file as a version; or suspended"},
     {"object-lock", 0, CLI_FLAG, NULL, AT(bucket.object_lock),
      .doc = "let S3 clients lock versions; this turns versioning on for good"},
     {"lock", 0, CLI_TEXT, "DURATION", AT(lock),
-     .doc = "lock the snapshot, or each new version, for this long, such as 30d; set: 0 for none"},
+     .doc = "lock the snapshot, or each new version, for this long, such as 30d; set: 0 for none\n"
+            "For `create` and `set`, this is the default lock of new versions, in days or years."},
     {"lock-mode", 0, CLI_TEXT, "MODE", AT(bucket.lock_mode), .words = "compliance governance",
-     .doc = "compliance (the default): the log enforces it; governance: only the writer does"},
+     .doc = "compliance (the default): the log enforces it; governance: only the writer does\n"
+            "This applies to the bucket's default lock."},
     {.name = NULL}};

@@ -345,9 +345,12 @@ static const struct cli_option deploy_options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "replace another project or a database, or publish what looks broken or secret"},
     {"refresh", 0, CLI_FLAG, NULL, AT(image.refresh), .doc = "resolve packages and tags again instead of using the cache"},
-    {"verbose", 'v', CLI_FLAG, NULL, CLI_OWN(own, verbose), .doc = "print the output of build tools, and each contract, payment and step"},
+    {"verbose", 'v', CLI_FLAG, NULL, CLI_OWN(own, verbose),
+     .doc = "print the output of build tools, and each contract, payment and step\n"
+            "Otherwise the output of a build tool is printed only if it fails."},
     {"rollback", 0, CLI_FLAG, NULL, CLI_OWN(own, rollback),
-     .doc = "restore the deployment before the current one"},
+     .doc = "restore the deployment before the current one\n"
+            "With --at, restore the one that was current at that moment."},
     {"at", 0, CLI_TEXT, "WHEN", AT(at),
      .doc = "restore the deployment of a time, of the batch seq:N, or of a snapshot"},
     {.name = NULL}};

@@ -359,7 +359,8 @@ static int command_estimate(void *options, const struct cli_arguments *typed, st
 
 static const struct cli_option estimate_options[] = {
     {"measure", 0, CLI_FLAG, NULL, CLI_OWN(own, measure),
-     .doc = "run a Linux program here, several times, and propose its limits; run a script or image once"},
+     .doc = "run a Linux program here, several times, and propose its limits; run a script or image once\n"
+            "The program runs in the local sandbox. The limits are --seconds, --memory and --processes."},
     {"file", 0, CLI_TEXT, "FILE", AT(input), .words = "FILE", .doc = "the same as the argument FILE"},
     {"egress", 0, CLI_NUMBER, "GIB", CLI_OWN(own, egress_gib), 1, 1 << 30,
      .doc = "add the cost of what your programs send in a month"},

@@ -461,13 +461,14 @@ static const struct cli_option get_options[] = {
     {"bytes", 0, CLI_NUMBER, "N", AT(len), 1, UINT64_MAX - 1, .doc = "download only this many bytes"},
     {"force", 0, CLI_FLAG, NULL, AT(force), .doc = "overwrite existing files"},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), .words = "FILE",
-     .doc = "output file (default: the file's own name)"},
+     .doc = "output file (default: the file's own name)\n"
+            "The name - means standard output. In a directory, a download gets its stored name."},
     {.name = NULL}};
 
 static const struct cli_option delete_options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "delete even if an --exclude seems to have missed its files"},
-    {"all", 0, CLI_FLAG, NULL, AT(all), .doc = "every version of the name"},
+    {"all", 0, CLI_FLAG, NULL, AT(all), .doc = "delete every version of the name"},
     {.name = NULL}};
 
 static const struct cli_option allow_empty_option[] = {
@@ -476,16 +477,18 @@ static const struct cli_option allow_empty_option[] = {
     {.name = NULL}};
 
 static const struct cli_option encrypt_option[] = {
-    {"encrypt", 0, CLI_FLAG, NULL, AT(encrypt), .doc = "encrypt the data, which is the default"},
+    {"encrypt", 0, CLI_FLAG, NULL, AT(encrypt),
+     .doc = "encrypt the data, which is the default\n"
+            "It cannot be combined with --public."},
     {.name = NULL}};
 
 static const struct cli_option listing_options[] = {
     {"long", 'l', CLI_FLAG, NULL, AT(long_form), .doc = "also show dates, and states or modes"},
-    {"all", 0, CLI_FLAG, NULL, AT(all), .doc = "also objects without a name, and with --long expired files"},
+    {"all", 0, CLI_FLAG, NULL, AT(all), .doc = "also list objects without a name, and with --long expired files"},
     {.name = NULL}};
 
 static const struct cli_option recursive_option[] = {
-    {"recursive", 'r', CLI_FLAG, NULL, AT(recursive), .doc = "all files of a folder and its subfolders"},
+    {"recursive", 'r', CLI_FLAG, NULL, AT(recursive), .doc = "include all files of a folder and its subfolders"},
     {.name = NULL}};
 
 static const struct cli_scope upload_scopes[] = {{.options = "--reader", .not_with = "--public"},

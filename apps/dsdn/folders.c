@@ -240,9 +240,13 @@ static const struct cli_option mv_options[] = {
     {.name = NULL}};
 
 static const struct cli_option sync_options[] = {
-    {"delete", 0, CLI_FLAG, NULL, AT(deletes), .doc = "delete what the source does not have"},
+    {"delete", 0, CLI_FLAG, NULL, AT(deletes),
+     .doc = "delete what the source does not have\n"
+            "An empty source is refused, and nothing is deleted once a file has failed. The status is 6 if "
+            "another writer's changes stay in the bucket."},
     {"keep-others", 0, CLI_FLAG, NULL, AT(keep_others), .variable = "DSDN_KEEP_OTHERS",
-     .doc = "with --delete: succeed although another writer's changes stay in the bucket"},
+     .doc = "with --delete: succeed although another writer's changes stay in the bucket\n"
+            "Each such file gets a warning. --force takes precedence."},
     {"checksum", 0, CLI_FLAG, NULL, AT(checksum), .doc = "compare files by their MD5, not by their time"},
     {.name = NULL}};
 

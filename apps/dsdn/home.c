@@ -378,11 +378,15 @@ static int command_init(void *options, const struct cli_arguments *arguments, st
 
 static const struct cli_option init_options[] = {
     {"genesis", 0, CLI_TEXT, "FILE|URL", AT(genesis), .words = "FILE",
-     .doc = "the network's genesis (default: from the coordinator)"},
+     .doc = "the network's genesis (default: from the coordinator)\n"
+            "It may be a file or a URL."},
     {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", CLI_OWN(own, join), .variable = "DSDN_JOIN",
-     .doc = "join a peer network: a ticket, a network's name, a peer as HOST[:PORT], or lan"},
+     .doc = "join a peer network: a ticket, a network's name, a peer as HOST[:PORT], or lan\n"
+            "A name is that of a network file in DSDN_NETWORKS or /etc/dsdn/networks. The word `lan` joins "
+            "the one network that answers on the local network."},
     {"template", 0, CLI_TEXT, "NAME", CLI_OWN(own, template_name), .words = TEMPLATE_NAMES,
-     .doc = "create a project instead: web-app, service, ai-inference, classifier, data-pipeline, render, storage-only, ledger or ledger-rust"},
+     .doc = "create a project instead: web-app, service, ai-inference, classifier, data-pipeline, render, storage-only, ledger or ledger-rust\n"
+            "The command then joins no network. The project is ready for `deploy`, and no file is replaced."},
     {"genesis-hash", 0, CLI_TEXT, "HASH", CLI_OWN(own, genesis_hash),
      .doc = "refuse a genesis with a different hash"},
     {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(trusted_header),

@@ -112,11 +112,13 @@ static int command_market(void *options, const struct cli_arguments *arguments, 
 
 static const struct cli_option market_options[] = {
     {"hours", 0, CLI_NUMBER, "N", CLI_OWN(own, hours), 1, 720,
-     .doc = "length of the contracts; of an offer, the longest: 1, 24, 168 or 720 (24)"},
+     .doc = "length of the contracts; of an offer, the longest: 1, 24, 168 or 720 (24)\n"
+            "An order may ask for any length up to 720 hours."},
     {"price", 0, CLI_TEXT, "AMOUNT", CLI_OWN(own, price),
      .doc = "for one slot and one hour: an order's highest, or an offer's lowest"},
     {"tier", 0, CLI_TEXT, "TIER", CLI_OWN(own, tier), .words = "bronze silver gold",
-     .doc = "service level: bronze (the default), silver or gold"},
+     .doc = "service level: bronze (the default), silver or gold\n"
+            "An order matches an offer only if they agree in this, in --linux and in --images."},
     {"linux", 0, CLI_FLAG, NULL, CLI_OWN(own, programs), .doc = "slots that also run Linux programs"},
     {"images", 0, CLI_FLAG, NULL, CLI_OWN(own, images), .doc = "slots that also run scripts, images and services"},
     {"node", 0, CLI_TEXT, "ID", CLI_OWN(own, node), .doc = "buy only from this node"},

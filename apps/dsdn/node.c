@@ -264,17 +264,22 @@ static int command_accuse(void *options, const struct cli_arguments *arguments, 
 
 static const struct cli_option node_options[] = {
     {"zone", 0, CLI_TEXT, "NAME", CLI_OWN(own, zone),
-     .doc = "the node's failure domain, such as a room, a city or a provider"},
+     .doc = "the node's failure domain, such as a room, a city or a provider\n"
+            "For `adopt`, the zone, address and capacity default to the node's own, and --addr is also "
+            "where the node is tried first."},
     {"addr", 0, CLI_TEXT, "HOST:PORT", CLI_OWN(own, address), .doc = "the node's public address"},
     {"capacity-gb", 0, CLI_NUMBER, "GB", CLI_OWN(own, capacity_gb), 1, 1 << 24,
      .doc = "storage that the node offers (register: 100)"},
     {"datacenter", 0, CLI_FLAG, NULL, CLI_OWN(own, datacenter),
      .doc = "register as a DataCenter node, which needs more stake and gets heavy workloads first"},
     {"watch-bond", 0, CLI_FLAG, NULL, CLI_OWN(own, watch_bond),
-     .doc = "adopt: also send the node the bond that lets it challenge false results"},
+     .doc = "adopt: also send the node the bond that lets it challenge false results\n"
+            "This tops up the node's own account to the network's `challenge_bond` and some gas. A "
+            "computing node then checks one WebAssembly result in 20."},
     {"id", 0, CLI_TEXT, "NAME", CLI_OWN(own, id), .doc = "the node's display name (default: its zone)"},
     {"month", 0, CLI_TEXT, "YYYY-MM|NAME", CLI_OWN(own, month),
-     .doc = "the month for `stats`, in UTC (default: this month)"},
+     .doc = "the month for `stats`, in UTC (default: this month)\n"
+            "A name such as `december` means the latest such month."},
     {"server-cost", 0, CLI_TEXT, "USD", CLI_OWN(own, server_cost),
      .doc = "what your servers cost in that month, such as 100usd"},
     {"bandwidth-cost", 0, CLI_TEXT, "USD", CLI_OWN(own, bandwidth_cost),
@@ -283,7 +288,9 @@ static const struct cli_option node_options[] = {
      .doc = "the node's secret key, from `dsdn-node init` (default: your own key)"},
     {"no-wait", 0, CLI_FLAG, NULL, AT(no_wait), .doc = "retire: only start the retirement"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
-     .doc = "adopt: like --yes; retire: wait only for last copies and workloads"},
+     .doc = "adopt: like --yes; retire: wait only for last copies and workloads\n"
+            "After such a retirement, chunks may be left with fewer replicas, and unclaimed rewards are "
+            "forfeited."},
     {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run),
      .doc = "node adopt, node rebind: print the terms and the stake, and sign nothing"},
     {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "sign without asking"},

@@ -162,7 +162,7 @@ static int command_undelete(void *options, const struct cli_arguments *arguments
 
 static const struct cli_option undelete_options[] = {
     {"recursive", 'r', CLI_FLAG, NULL, AT(recursive),
-     .doc = "all deleted files of a folder, even if its slash is left out"},
+     .doc = "bring back all deleted files of a folder, even if its slash is left out"},
     {.name = NULL}};
 
 const struct cli_command undelete_command = {

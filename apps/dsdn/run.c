@@ -426,12 +426,17 @@ static const struct cli_option run_options[] = {
      .doc = "publish what looks secret; let the output replace the program, or the input of a failed run"},
     {"model", 0, CLI_TEXT, "ID", CLI_OWN(own, model),
      .doc = "run this published model instead of a PROGRAM, and pay its royalty"},
-    {"private", 0, CLI_FLAG, NULL, CLI_OWN(own, is_private), .doc = "encrypt program, data and result, so that only the nodes of --on can read them"},
+    {"private", 0, CLI_FLAG, NULL, CLI_OWN(own, is_private),
+     .doc = "encrypt program, data and result, so that only the nodes of --on can read them\n"
+            "The operators of those nodes can read them, and so can you. On a terminal you are asked once "
+            "to accept the nodes, unless you give --yes."},
     {"on", 0, CLI_LIST, "NODE|any", CLI_OWN(own, on),
-     .doc = "run privately on this node, in a rented slot; repeat it for alternatives.  any: on two of four drawn nodes"},
+     .doc = "run privately on this node, in a rented slot; repeat it for alternatives.  any: on two of four drawn nodes\n"
+            "The default is `any`."},
     {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "accept the nodes of a private run without being asked"},
     {"repeat", 0, CLI_TEXT, "WORKLOAD", CLI_OWN(own, repeat),
-     .doc = "repeat anybody's exact run on this machine; the status is 3 if the log has another result"},
+     .doc = "repeat anybody's exact run on this machine; the status is 3 if the log has another result\n"
+            "A different instruction count also gives status 3."},
     {.name = NULL}};
 
 static const struct cli_option store_after_option[] = {

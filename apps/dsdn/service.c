@@ -432,7 +432,8 @@ static const struct cli_option service_options[] = {
     {"data-only", 0, CLI_FLAG, NULL, CLI_OWN(own, data_only), .doc = "keep the deployed code, and run its release command on that state"},
     {"no-restart", 0, CLI_FLAG, NULL, CLI_OWN(own, no_restart), .doc = "discard the files only at the next deployment, start or move"},
     {"force", 0, CLI_FLAG, NULL, AT(force),
-     .doc = "go on although data is lost or cannot be saved; download over existing files"},
+     .doc = "go on although data is lost or cannot be saved; download over existing files\n"
+            "This starts a service whose data is lost, or stops one whose data cannot be saved."},
     {"yes", 'y', CLI_FLAG, NULL, AT(yes), .doc = "delete or discard without asking"},
     {.name = NULL}};
 

@@ -179,7 +179,8 @@ int remove_versions(const struct options *o, const char *address, struct dsdn_er
 
 const struct cli_option version_option[] = {
     {"version-id", 0, CLI_TEXT, "ID", AT(versions.id),
-     .doc = "one version of a bucket's file, as `ls --versions` shows it"},
+     .doc = "one version of a bucket's file, as `ls --versions` shows it\n"
+            "`get` reads this version, `delete` removes it, and `undelete` makes it current."},
     {.name = NULL}};
 
 const struct cli_option version_listing_options[] = {

@@ -240,14 +240,16 @@ static const struct cli_option stake_options[] = {
 
 static const struct cli_option validator_options[] = {
     {"name", 0, CLI_TEXT, "NAME", AT(name), .doc = "the validator's name, up to 64 bytes; - removes it"},
-    {"website", 0, CLI_TEXT, "URL", CLI_OWN(own, website), .doc = "its website, up to 128 bytes"},
+    {"website", 0, CLI_TEXT, "URL", CLI_OWN(own, website),
+     .doc = "the validator's website, up to 128 bytes\n"
+            "The value - removes it, here and for --description."},
     {"description", 0, CLI_TEXT, "TEXT", CLI_OWN(own, description),
-     .doc = "its description, up to 255 bytes"},
+     .doc = "the validator's description, up to 255 bytes"},
     {.name = NULL}};
 
 static const struct cli_option reference_option[] = {
     {"reference", 0, CLI_TEXT, "TEXT", CLI_OWN(own, reference),
-     .doc = "such as an invoice number: this home pays each reference only once; its SHA-256 is published"},
+     .doc = "pay only once from this home under this reference, such as an invoice number; its SHA-256 is published"},
     {.name = NULL}};
 
 static const struct cli_option csv_option[] = {
@@ -256,7 +258,7 @@ static const struct cli_option csv_option[] = {
 
 static const struct cli_option period_options[] = {
     {"from", 0, CLI_TEXT, "TIME", CLI_OWN(own, from), .doc = "in place of a month: the start of the period, in UTC"},
-    {"to", 0, CLI_TEXT, "TIME", CLI_OWN(own, to), .doc = "its end, which is not included (default: the newest batch)"},
+    {"to", 0, CLI_TEXT, "TIME", CLI_OWN(own, to), .doc = "the end of the period, which is not included (default: the newest batch)"},
     {.name = NULL}};
 
 static const struct cli_scope delegations_scopes[] = {

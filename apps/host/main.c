@@ -1,6 +1,6 @@
 /* main.c: dsdn-host: its commands and options. */
 #include "apps/cli/daemon.h"
-#include "apps/coordinator/gas_price.h"
+#include "apps/coordinator/shared_options.h"
 #include "apps/host/commands.h"
 #include "apps/validator/duty_options.h"
 #include "log/key_file.h"
@@ -57,25 +57,20 @@ static bool read_power(void *options, const char *text)
     return cli_tokens(text, &o->power) && o->power;
 }
 
-static bool read_gas_price(void *options, const char *text)
+struct coordinator_options *coordinator_options_of(void *options)
 {
-    return gas_price_parse(text, &((struct options *)options)->coordinator.gas_price_nano);
+    return &((struct options *)options)->coordinator;
 }
 
-static bool read_max_gas_price(void *options, const char *text)
+struct genesis_options *genesis_options_of(void *options)
 {
-    return gas_price_parse(text, &((struct options *)options)->coordinator.max_gas_price_nano);
+    return &((struct options *)options)->network;
 }
 
 static bool read_expires(void *options, const char *text)
 {
     struct options *o = options;
     return cli_duration(text, &o->expires_ms) && o->expires_ms;
-}
-
-static bool read_parameter(void *options, const char *text)
-{
-    return parameters_add(&((struct options *)options)->network.parameters, text);
 }
 
 /* One place stays free for the wallet, and one for the spare. */
@@ -117,20 +112,11 @@ static const struct cli_option rows[] = {
      "confirm that --data was moved here and its old location is no longer in use", NULL},
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(coordinator.listen), 0, 0, RUN, "DSDN_HOST_HTTP", NULL,
      "address for health, metrics, the dashboard and the API (the peer port on loopback)", NULL},
-    {"no-days", 0, CLI_FLAG, NULL, AT(coordinator.no_days), 0, 0, RUN, NULL, NULL,
-     "keep all proofs in DATA/proofs, and write no daily files for web mirrors", NULL},
     {"fallback", 0, CLI_TEXT, "LAYERS", HOST_AT(fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL,
-     "emergency:URL; quorum:HOST:PORT,... only if some members run dsdn-validator (from the log)", NULL},
-    {"fallback-trigger-secs", 0, CLI_NUMBER, "S", AT(coordinator.fallback_s), 1, 86400, RUN, NULL, NULL,
-     "time without a new block after which the quorum takes over (300)", NULL},
-    {"delay", 0, CLI_SMALL, "MS", AT(coordinator.delay_ms), 1, 3600000, RUN, NULL, NULL,
-     "maximum time to wait for more transactions before publishing a batch (1000)", NULL},
-    {"idle", 0, CLI_SMALL, "MS", AT(coordinator.idle_ms), 1, 86400000, RUN, NULL, NULL,
-     "publish an empty batch after this long without a batch (60000)", NULL},
-    {"gas-price", 0, CLI_READ, "UTIA", 0, 0, 0, RUN, NULL, NULL,
-     "price per unit of gas for batches, such as 0.004 (the Celestia node's estimate)", read_gas_price},
-    {"max-gas-price", 0, CLI_READ, "UTIA", 0, 0, 0, RUN, "DA_MAX_GAS_PRICE", NULL,
-     "hold batches back while that estimate is above this price (the node's own limit)", read_max_gas_price},
+     "emergency:URL; quorum:HOST:PORT,... only if some members run dsdn-validator (from the log)\n"
+     "If some members run dsdn-validator, list all members in `quorum:`.",
+     NULL},
+    COORDINATOR_BATCH_OPTIONS(AT(coordinator), RUN, RUN, NULL),
     VALIDATOR_DUTY_OPTIONS(RUN, RUN),
     DAEMON_STATE_DIR(RUN),
     DAEMON_LOG_OPTIONS(RUN),
@@ -139,14 +125,17 @@ static const struct cli_option rows[] = {
     {"expires", 0, CLI_READ, "DURATION", 0, 0, 0, INVITES, NULL, NULL, "lifetime of a new invitation (24h)",
      read_expires},
     {"power", 0, CLI_READ, "TOKENS", 0, 0, 0, CREATE | ADMIT, NULL, NULL,
-     "what the wallet delegates to each new validator (10000000; to a spare, four fifths of that)",
+     "what the wallet delegates to each new validator (10000000; to a spare, four fifths of that)\n"
+     "If the weakest member has less power, a spare gets four fifths of that member's. If you give this "
+     "option, an existing delegation is raised to it.",
      read_power},
     {"spare", 0, CLI_FLAG, NULL, AT(spare), 0, 0, ADMIT, NULL, NULL,
      "the new host ranks below every member, and takes a lost one's place by itself", NULL},
     {"spare", 0, CLI_TEXT, "HOST", AT(first_spare), 0, 1, CREATE, NULL, NULL,
      "a further host that joins as a spare; a pilot's genesis lists it, so it needs no founder", NULL},
     {"approver", 0, CLI_READ, "KEY", 0, 0, 0, ADMIT, NULL, NULL,
-     "in a pilot, a founder who will sign for the new host; repeat for each (the first three)",
+     "in a pilot, a founder who will sign for the new host; repeat for each (the first three)\n"
+     "The one named last signs last. By default these are the first founders of the genesis.",
      read_approver},
     {"request", 0, CLI_TEXT, "FILE", AT(request), 0, 0, ADMIT, NULL, "FILE",
      "in a pilot, the file that those founders sign (HOME/requests/admit-KEY.json)", NULL},
@@ -155,17 +144,20 @@ static const struct cli_option rows[] = {
     {"watch-bond", 0, CLI_FLAG, NULL, AT(watch_bond), 0, 0, ADOPT, NULL, NULL,
      "also send each new node the bond that lets it challenge false results", NULL},
     {"founders", 0, CLI_TEXT, "DIR", AT(founders), 0, 0, CREATE, NULL, "DIR",
-     "directory for the five founder keys (./founders)", NULL},
+     "directory for the five founder keys (./founders)\n"
+     "The keys are 1.key to 5.key, and are made if they are missing. The keys of a profile's further pools "
+     "go there too.",
+     NULL},
     {"founder", 0, CLI_READ, "KEY", 0, 0, 0, CREATE, NULL, NULL,
      "public key of a founder, instead of new keys; give at least three", read_founder},
     {"operator", 0, CLI_READ, "KEY", 0, 0, 0, CREATE, NULL, NULL,
      "public key that a pilot lists beside its hosts and the wallet; may be repeated", read_operator},
     {"profile", 0, CLI_TEXT, "NAME", AT(network.profile), 0, 0, CREATE, NULL,
-     "mainnet pilot testnet computechain", "the network's economic parameters (mainnet)", NULL},
-    {"parameter", 0, CLI_READ, "NAME=VALUE", 0, 0, 0, CREATE, NULL, NULL,
-     "a parameter that differs from the profile; may be repeated", read_parameter},
-    {"unsafe", 0, CLI_FLAG, NULL, AT(network.unsafe), 0, 0, CREATE, "DSDN_UNSAFE", NULL,
-     "accept a parameter value that can break a public network", NULL},
+     "mainnet pilot testnet computechain",
+     "the network's economic parameters (mainnet)\n"
+     "The profiles are mainnet, pilot, testnet and computechain.",
+     NULL},
+    GENESIS_PARAMETER_OPTIONS(AT(network), CREATE, CREATE),
     {.name = NULL}};
 
 static int command_rerun(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

@@ -18,33 +18,51 @@ static const struct cli_option rows[] = {
     CLI_CA_FILE(CLI_ALL),
     CLI_ENV_FILE(CLI_ALL),
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, CLI_ALL, "DSDN_FALLBACK", NULL,
-     "layers to read while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
+     "layers to read while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)\n"
+     "Separate the two layers with a space. What --coordinator reports is saved in the data directory.", NULL},
     {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL, "DSDN_INGRESS_DATA", "DIR",
      "directory for the local copy of the log (./ingress)", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, CLI_ALL, "DSDN_INGRESS_LISTEN", NULL,
      "address to serve HTTP on (127.0.0.1:45850)", NULL},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, CLI_ALL, "DSDN_COORDINATOR_URL", NULL,
-     "coordinators, separated by commas; without one, POST /claims is refused", NULL},
+     "coordinators, separated by commas; without one, POST /claims is refused\n"
+     "They are tried in turn. They also serve a checkpoint when Celestia has pruned.", NULL},
     {"zone", 'z', CLI_TEXT, "NAME", AT(zone), 0, 0, CLI_ALL, "DSDN_INGRESS_ZONE", NULL,
      "this gateway's zone; nodes whose zone has the same prefix are preferred", NULL},
     {"rate", 0, CLI_NUMBER, "N", AT(rate), 0, UINT32_MAX, CLI_ALL, "DSDN_INGRESS_RATE", NULL,
-     "limit of file, payment and POST requests per minute and client address; sites get 20 times as many; 0: no limit (100)", NULL},
+     "limit of file, payment and POST requests per minute and client address; sites get 20 times as many; 0: no limit (100)\n"
+     "The POST requests are claims and challenges. Requests to sites are counted separately.", NULL},
     {"proxy", 0, CLI_FLAG, NULL, AT(proxy), 0, 0, CLI_ALL, "DSDN_INGRESS_PROXY", NULL,
-     "behind a reverse proxy: take the client's address from the end of X-Forwarded-For", NULL},
+     "behind a reverse proxy: take the client's address from the end of X-Forwarded-For\n"
+     "Do not use it without a proxy, because clients could then choose their address.", NULL},
     {"memory", 0, CLI_NUMBER, "MIB", AT(memory_mib), 8, 1 << 20, CLI_ALL, NULL, NULL, "memory for downloads in progress; sites may use half as much again (512)", NULL},
     {"read-budget", 0, CLI_READ, "TOKENS", 0, 0, 0, CLI_ALL, "DSDN_INGRESS_READ_BUDGET", NULL,
-     "the most to pay nodes for reads in a month; beyond it they are slow (250)", read_budget},
+     "the most to pay nodes for reads in a month; beyond it they are slow (250)\n"
+     "The month is a calendar month. Beyond the budget, or with 0, reads continue at the nodes' free rate. "
+     "The payments come from the account of reads.key in the data directory.", read_budget},
     {"denied", 0, CLI_TEXT, "FILE", AT(denied), 0, 0, CLI_ALL, "DSDN_INGRESS_DENIED", "FILE",
-     "deny list: one file hash or site label per line, followed by the word law for status 451", NULL},
+     "deny list: one file hash or site label per line, followed by the word law for status 451\n"
+     "The word `law` is optional. The file is reloaded when it changes.", NULL},
     {"site-domain", 0, CLI_TEXT, "DOMAIN", AT(site_domain), 0, 0, CLI_ALL, "DSDN_INGRESS_SITE_DOMAIN", NULL,
-     "serve public buckets as sites at LABEL.DOMAIN (localhost)", NULL},
+     "serve public buckets as sites at LABEL.DOMAIN (localhost)\n"
+     "Sites can set cookies for the whole domain, so use one that serves nothing else, and add it to the "
+     "Public Suffix List.", NULL},
     {"sites", 0, CLI_TEXT, "FILE", AT(sites), 0, 0, CLI_ALL, "DSDN_INGRESS_SITES", "FILE",
-     "more host names of sites: a name and a label per line", NULL},
+     "more host names of sites: a name and a label per line\n"
+     "A site's hash may stand for its label. The file is reloaded when it changes.", NULL},
     {"apps", 0, CLI_FLAG, NULL, AT(apps), 0, 0, CLI_ALL, "DSDN_INGRESS_APPS", NULL,
-     "run the handlers of web apps on two threads, and pass requests to services; unpaid", NULL},
-    {"full", 0, CLI_FLAG, NULL, AT(host.full), 0, 0, CLI_ALL, "DSDN_FULL", NULL, "verify the log instead of trusting the validators", NULL},
+     "run the handlers of web apps on two threads, and pass requests to services; unpaid\n"
+     "Handlers answer the requests under /api/, and all requests for a public service go to its node. A run "
+     "of a handler may take 2 seconds, and each client address gets --rate runs a minute.", NULL},
+    {"full", 0, CLI_FLAG, NULL, AT(host.full), 0, 0, CLI_ALL, "DSDN_FULL", NULL,
+     "verify the log instead of trusting the validators\n"
+     "Without this option, a program that has joined a peer network and has no --da fetches only the rows "
+     "that it needs, and trusts the validators' signatures on their root. With it, the program keeps the "
+     "whole state.", NULL},
     {"explorer", 0, CLI_FLAG, NULL, AT(explorer), 0, 0, CLI_ALL, "DSDN_INGRESS_EXPLORER", NULL,
-     "serve search, transactions and histories under /explorer/, from a second copy of the state and an index", NULL},
+     "serve search, transactions and histories under /explorer/, from a second copy of the state and an index\n"
+     "The first such request starts a second replay of the log, with its own copy of the state and a "
+     "temporary index in the data directory.", NULL},
     DAEMON_HTTPS_OPTIONS(CLI_ALL),
     DAEMON_KEEP_LOG(CLI_ALL),
     DAEMON_STATE_DIR(CLI_ALL),

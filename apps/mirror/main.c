@@ -13,22 +13,35 @@
 
 static const struct cli_option rows[] = {
     {"to", 't', CLI_TEXT, "CONNECTION", AT(to), 0, 0, CLI_ALL, "DSDN_MIRROR_TO", NULL,
-     "the database: \"host=db dbname=dsdn\" or a URL, without a password (default: PGHOST, PGSERVICE, ...)", NULL},
-    {"schema", 's', CLI_TEXT, "NAME", AT(schema), 0, 0, CLI_ALL, "DSDN_MIRROR_SCHEMA", NULL, "schema for the tables (dsdn)", NULL},
+     "the database: \"host=db dbname=dsdn\" or a URL, without a password (default: PGHOST, PGSERVICE, ...)\n"
+     "The value is a libpq connection string. Omitted settings come from PGHOST, PGSERVICE, PGPASSFILE and "
+     "libpq's other variables. A password is refused here, because every user of the machine can read a "
+     "command line.", NULL},
+    {"schema", 's', CLI_TEXT, "NAME", AT(schema), 0, 0, CLI_ALL, "DSDN_MIRROR_SCHEMA", NULL,
+     "schema for the tables (dsdn)\n"
+     "It is created if necessary. The mirror never writes to a table that it did not create, and fails if "
+     "such a table has a name that it needs.", NULL},
     {"events", 'e', CLI_FLAG, NULL, AT(events), 0, 0, CLI_ALL, "DSDN_MIRROR_EVENTS", NULL,
-     "also write a row for each event, with its outcome", NULL},
+     "also write a row for each event, with its outcome\n"
+     "The row also names the event's author.", NULL},
     {"nats", 0, CLI_TEXT, "URLS", AT(nats.urls), 0, 1, CLI_ALL, "DSDN_MIRROR_NATS", NULL,
-     "publish events and row changes to NATS JetStream at nats://HOST:PORT or tls://HOST:PORT; a database then needs --to", NULL},
+     "publish events and row changes to NATS JetStream at nats://HOST:PORT or tls://HOST:PORT; a database then needs --to\n"
+     "Separate the servers of one cluster with commas. Either all URLs begin with nats://, or all with "
+     "tls://, which requires TLS. Credentials in a URL are refused. --ca-file also applies to these "
+     "servers.", NULL},
     {"stream", 0, CLI_TEXT, "NAME", AT(nats.name), 0, 0, CLI_ALL, "DSDN_MIRROR_STREAM", NULL,
-     "name of the stream, and first token of its subjects (dsdn)", NULL},
+     "name of the stream, and first token of its subjects (dsdn)\n"
+     "It is created if necessary, as is the stream NAME-bookmark.", NULL},
     {"nats-credentials", 0, CLI_TEXT, "FILE", AT(nats.credentials), 0, 0, CLI_ALL, "DSDN_MIRROR_NATS_CREDENTIALS", "FILE",
-     "a file with USER:PASSWORD, a token, NATS user credentials, or a client certificate and its key", NULL},
+     "a file with USER:PASSWORD, a token, NATS user credentials, or a client certificate and its key\n"
+     "User credentials are a .creds file, and a certificate and its key are in PEM format.", NULL},
     {"unsettled", 0, CLI_FLAG, NULL, AT(unsettled), 0, 0, CLI_ALL, "DSDN_MIRROR_UNSETTLED", NULL,
      "publish batches before they are settled; a rollback is then a message", NULL},
     {"log", 0, CLI_TEXT, "DIR", AT(log), 0, 0, CLI_ALL, "DSDN_MIRROR_LOG", "FILE",
      "read a log directory, which may grow, or an archive instead of Celestia", NULL},
     {"once", 0, CLI_FLAG, NULL, AT(once), 0, 0, CLI_ALL, NULL, NULL,
-     "exit when the tables contain the whole log, and the stream all that can be published", NULL},
+     "exit when the tables contain the whole log, and the stream all that can be published\n"
+     "An unavailable database or stream is then an error.", NULL},
     {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, CLI_ALL, "DSDN_GENESIS", "FILE", "the network's genesis file", NULL},
     DAEMON_DA_OPTIONS(CLI_ALL),
     DAEMON_PEER_OPTIONS(CLI_ALL, "DSDN_MIRROR"),
@@ -36,7 +49,8 @@ static const struct cli_option rows[] = {
     CLI_CA_FILE(CLI_ALL),
     CLI_ENV_FILE(CLI_ALL),
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, CLI_ALL, "DSDN_FALLBACK", NULL,
-     "layers to read while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
+     "layers to read while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)\n"
+     "Separate the two layers with a space. What --coordinator reports is saved in the data directory.", NULL},
     {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL, "DSDN_MIRROR_DATA", "DIR",
      "directory for the local copy of the log (./mirror)", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, CLI_ALL, "DSDN_MIRROR_LISTEN", NULL,

@@ -34,35 +34,51 @@ static const struct cli_option rows[] = {
     CLI_ENV_FILE(INIT | RUN | ERRORS | SCRUB | COLLECT | STATUS | REPLACE | SHED),
     DAEMON_PEER_OPTIONS(RUN, "DSDN_NODE"),
     {"mode", 0, CLI_TEXT, "ROLE", AT(mode), 0, 0, RUN, "DSDN_NODE_MODE", "storage-compute bootstrap",
-     "storage-compute, or bootstrap: only introduce peers to each other (storage-compute)", NULL},
+     "storage-compute, or bootstrap: only introduce peers to each other (storage-compute)\n"
+     "A bootstrap node listens on the port of --listen, and has no log.", NULL},
     {"network", 0, CLI_TEXT, "NAME", AT(host.peering.network), 0, 0, RUN, "DSDN_NODE_NETWORK", NULL,
      "with --mode bootstrap: the network to serve", NULL},
     DAEMON_DA_OPTIONS(RUN),
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL,
-     "validators, for outages of Celestia and against censorship: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
+     "validators, for outages of Celestia and against censorship: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)\n"
+     "The node reads from them while Celestia is unavailable, and has them relay transactions that the "
+     "sequencer censors. Separate the two layers with a space. What --coordinator reports is saved in the "
+     "data directory.", NULL},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, INIT | RUN, "DSDN_COORDINATOR_URL", NULL,
-     "coordinators to submit to, separated by commas; without one, transactions go through peers or to Celestia", NULL},
+     "coordinators to submit to, separated by commas; without one, transactions go through peers or to Celestia\n"
+     "They are tried in turn, followed by the committee members that they report. A joined node also "
+     "submits through its peers. If all routes have been unavailable for a minute, or there is none, "
+     "transactions are posted to Celestia for a fee.", NULL},
     {"free-mbit", 0, CLI_NUMBER, "MBIT", AT(free_mbit), 1, 1000000, RUN, "DSDN_NODE_FREE_MBIT", NULL,
      "megabits a second that unpaid downloads share, where reads have a price (10)", NULL},
     {"post-budget", 0, CLI_NUMBER, "UNITS", AT(post_budget), 0, 100000, RUN, "DSDN_NODE_POST_BUDGET", NULL,
-     "daily limit on what is posted to Celestia past the coordinators, in units of 16 KiB (400)", NULL},
+     "daily limit on what is posted to Celestia past the coordinators, in units of 16 KiB (400)\n"
+     "The limit applies to any 24 hours. A node posts when the coordinators are unavailable or leave its "
+     "transactions out. Each transaction is rounded up to whole units. Half of the limit is kept for "
+     "transactions that protect the stake, and what does not fit is sent to the validators. Challenges of "
+     "false results are not counted. Without --coordinator there is no limit.", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RUN, "DSDN_NODE_LISTEN", NULL,
      "address to serve chunks on (127.0.0.1:45840; once joined, the peer port)", NULL},
     DAEMON_PLAIN(RUN),
     {"unpin", 0, CLI_FLAG, NULL, AT(unpinned), 0, 0, RUN, "DSDN_NODE_UNPIN", NULL,
-     "tell clients that plain TCP is allowed again; needed before going back to a release without TLS", NULL},
+     "tell clients that plain TCP is allowed again; needed before going back to a release without TLS\n"
+     "This withdraws the pin of the node's certificate from the log. One run with this option is enough.", NULL},
     {"denied", 0, CLI_TEXT, "FILE", AT(denied), 0, 0, RUN, "DSDN_NODE_DENIED", "FILE",
-     "objects and owners to refuse; reloaded when it changes (docs/how-to/block-content.md)", NULL},
+     "objects and owners to refuse; reloaded when it changes (docs/how-to/block-content.md)\n"
+     "The node takes no more of their chunks, serves them only for repair and proofs, and erases them once "
+     "other nodes have taken over.", NULL},
     {"follow-blocklist", 0, CLI_FLAG, NULL, AT(follows_blocklist), 0, 0, RUN, "DSDN_NODE_FOLLOW_BLOCKLIST",
      NULL, "also refuse the objects that governance has blocked", NULL},
     {"erase-denied", 0, CLI_FLAG, NULL, AT(erases_denied), 0, 0, RUN, "DSDN_NODE_ERASE_DENIED", NULL,
-     "erase refused chunks at once, even a last copy, which can cost stake", NULL},
+     "erase refused chunks at once, even a last copy, which can cost stake\n"
+     "The node reports them as lost.", NULL},
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(http), 0, 0, RUN, "DSDN_NODE_HTTP", NULL,
      "address for /health, /ready, /status, /metrics and /errors (127.0.0.1:45841; once joined, the peer port on loopback)", NULL},
     DAEMON_HTTPS_OPTIONS(RUN),
     DAEMON_ADMIN_FROM(RUN),
     {"quota", 0, CLI_NUMBER, "GIB", AT(quota_gb), 1, 1 << 24, RUN, "DSDN_NODE_QUOTA", NULL,
-     "disk space limit for chunks; the registered capacity also applies", NULL},
+     "disk space limit for chunks; the registered capacity also applies\n"
+     "The node may exceed its registered capacity by up to a tenth, for spare copies.", NULL},
     {"threads", 0, CLI_NUMBER, "N", AT(threads), 2, 16, RUN, NULL, NULL, "threads for disk access and hashing (2)", NULL},
     {"collect", 0, CLI_NUMBER, "SECONDS", AT(collect_s), 0, 31536000, RUN, "DSDN_NODE_COLLECT", NULL,
      "minimum interval between rent collections; 0: only on `dsdn-node collect` (the network's collect_ms)", NULL},
@@ -75,26 +91,36 @@ static const struct cli_option rows[] = {
     {"compute-disk", 0, CLI_NUMBER, "MIB", AT(compute_disk_mb), 32, 1 << 20, RUN, "DSDN_NODE_COMPUTE_DISK", NULL,
      "largest /data of a service (4096, or --compute-memory if that is more)", NULL},
     {"compute-linux", 0, CLI_FLAG, NULL, AT(programs), 0, 0, RUN, "DSDN_NODE_COMPUTE_LINUX", NULL,
-     "also run untrusted Linux programs, in a sandbox (docs/how-to/host-images.md)", NULL},
+     "also run untrusted Linux programs, in a sandbox (docs/how-to/host-images.md)\n"
+     "They run only if a sandbox is available.", NULL},
     {"compute-cgroup", 0, CLI_TEXT, "DIR", AT(cgroup), 0, 0, RUN | COMPUTE, "DSDN_NODE_COMPUTE_CGROUP", "DIR",
-     "an empty cgroup (version 2), delegated to this node, to limit Linux programs and images; self: the node's own", NULL},
+     "an empty cgroup (version 2), delegated to this node, to limit Linux programs and images; self: the node's own\n"
+     "Each Linux program and each image gets a child cgroup, which limits and measures its resources. With "
+     "`self`, the node uses the cgroup that it was started in.", NULL},
     {"compute-images", 0, CLI_FLAG, NULL, AT(images), 0, 0, RUN, "DSDN_NODE_COMPUTE_IMAGES", NULL,
-     "also run images, such as Python scripts, containers and services, and Linux programs (docs/how-to/host-images.md)", NULL},
+     "also run images, such as Python scripts, containers and services, and Linux programs (docs/how-to/host-images.md)\n"
+     "This needs the packages qemu-system-x86 and erofs-utils.", NULL},
     {"compute-isolation", 0, CLI_TEXT, "NAME", AT(isolation), 0, 0, RUN, "DSDN_NODE_COMPUTE_ISOLATION", "auto kvm sandbox emulation",
-     "what fast runs and services run in: auto, kvm, sandbox or emulation (auto)", NULL},
+     "what fast runs and services run in: auto, kvm, sandbox or emulation (auto)\n"
+     "With `auto`, the node uses KVM if a trial succeeds.", NULL},
     {"image-publisher", 0, CLI_TEXT, "KEY", AT(image_publisher), 0, 0, RUN, "DSDN_IMAGE_PUBLISHER", NULL,
-     "the account whose virtual machines the node loads (the network's first founder)", NULL},
+     "the account whose virtual machines the node loads (the network's first founder)\n"
+     "That account's catalog names the machines. If the founders have named a publisher, that is the "
+     "default.", NULL},
     {"service-outbound", 0, CLI_TEXT, "HOSTS", AT(service_outbound), 0, 0, RUN, "DSDN_NODE_SERVICE_OUTBOUND", NULL,
      "hosts that services may call, such as api.example.com,*.example.org:443 or * (none)", NULL},
     {"layer-cache", 0, CLI_NUMBER, "GIB", AT(layer_cache_gb), 1, 1 << 20, RUN, "DSDN_NODE_LAYER_CACHE", NULL,
      "disk space limit for the layers of images (20)", NULL},
     {"bid", 0, CLI_NUMBER, "PERCENT", AT(bid_percent), 1, 1000000, RUN, "DSDN_NODE_BID", NULL,
-     "bid in auctions, at this share of the tariff (docs/how-to/sell-compute.md)", NULL},
+     "bid in auctions, at this share of the tariff (docs/how-to/sell-compute.md)\n"
+     "It needs --compute.", NULL},
     {"bid-bonds", 0, CLI_TEXT, "NUSA", AT(bid_bonds), 0, 0, RUN, "DSDN_NODE_BID_BONDS", NULL, "the most to have in bonds at a time (10)", NULL},
     {"bid-linux", 0, CLI_FLAG, NULL, AT(bid_programs), 0, 0, RUN, "DSDN_NODE_BID_LINUX", NULL,
-     "also bid for Linux programs, whose results validators can vote against", NULL},
+     "also bid for Linux programs, whose results validators can vote against\n"
+     "A vote against a result slashes the node.", NULL},
     {"offer-price", 0, CLI_TEXT, "NUSA", AT(offer_price), 0, 0, RUN, "DSDN_NODE_OFFER_PRICE", NULL,
-     "sell slots in the order book, at this price for a slot and an hour (docs/how-to/sell-compute.md)", NULL},
+     "sell slots in the order book, at this price for a slot and an hour (docs/how-to/sell-compute.md)\n"
+     "The node renews its offer and collects the payments by itself.", NULL},
     {"offer-slots", 0, CLI_NUMBER, "N", AT(offer_slots), 1, DSDN_NODE_COMPUTES_MAX, RUN, "DSDN_NODE_OFFER_SLOTS", NULL, "the most slots to sell (all)", NULL},
     {"offer-hours", 0, CLI_NUMBER, "N", AT(offer_hours), 1, 720, RUN, "DSDN_NODE_OFFER_HOURS", NULL, "longest contract: 1, 24, 168 or 720 (24; images: 720)", NULL},
     {"offer-tier", 0, CLI_TEXT, "TIER", AT(offer_tier), 0, 0, RUN, "DSDN_NODE_OFFER_TIER", "bronze silver gold",
@@ -103,19 +129,27 @@ static const struct cli_option rows[] = {
     {"offer-images", 0, CLI_FLAG, NULL, AT(offer_images), 0, 0, RUN, "DSDN_NODE_OFFER_IMAGES", NULL,
      "sell slots that also run images, services and private workloads", NULL},
     {"matrix-kernel", 0, CLI_TEXT, "NAME", AT(kernel), 0, 0, RUN, "DSDN_NODE_COMPUTE_KERNEL", "cpu portable opencl",
-     "how to multiply matrices: cpu, portable or opencl (cpu)", NULL},
+     "how to multiply matrices: cpu, portable or opencl (cpu)\n"
+     "If OpenCL fails, the node prints a warning and uses `cpu`.", NULL},
     {"attest", 0, CLI_FLAG, NULL, AT(attests), 0, 0, RUN, "DSDN_NODE_COMPUTE_ATTEST", NULL,
      "describe the GPU and take benchmarks even if the network does not ask for them", NULL},
     {"watch", 0, CLI_NUMBER, "N", AT(watches), 0, 1 << 20, RUN, "DSDN_NODE_WATCH", NULL,
-     "re-execute one in N results of other nodes, and challenge a wrong one; 0: none (20, with --compute and a bond)", NULL},
+     "re-execute one in N results of other nodes, and challenge a wrong one; 0: none (20, with --compute and a bond)\n"
+     "The node's own account must hold the network's `challenge_bond`. By default, a node with --compute "
+     "checks one WebAssembly result in 20 while it has that bond and an idle slot.", NULL},
     DAEMON_KEEP_LOG(RUN),
     DAEMON_STATE_DIR(RUN),
     DAEMON_LOG_OPTIONS(RUN),
     {"invitation", 0, CLI_TEXT, "WORD", AT(invitation), 0, 0, RUN, "DSDN_NODE_INVITATION", NULL,
-     "let the wallet that printed this with `dsdn-host adopt` register the node", NULL},
+     "let the wallet that printed this with `dsdn-host adopt` register the node\n"
+     "It needs --join. The address in the invitation is the default of --address.", NULL},
     {"zone", 'z', CLI_TEXT, "NAME", AT(zone), 0, 0, INIT | RUN, NULL, NULL,
-     "failure domain, such as a room, a city or a provider (with --join: named after the address)", NULL},
-    {"address", 'a', CLI_TEXT, "HOST:PORT", AT(address), 0, 0, INIT, NULL, NULL, "public address at which others reach --listen", NULL},
+     "failure domain, such as a room, a city or a provider (with --join: named after the address)\n"
+     "Replicas of a chunk are placed with different operators, and then in different zones.", NULL},
+    {"address", 'a', CLI_TEXT, "HOST:PORT", AT(address), 0, 0, INIT, NULL, NULL,
+     "public address at which others reach --listen\n"
+     "For a node that has joined, it is the public address of --peers, and the default is the one that "
+     "peers see.", NULL},
     {"capacity", 'c', CLI_NUMBER, "GIB", AT(capacity_gb), 1, 1 << 24, INIT | RUN, NULL, NULL,
      "storage offered (with --join: half of the free disk space)", NULL},
     {"datacenter", 0, CLI_FLAG, NULL, AT(datacenter), 0, 0, INIT | RUN, NULL, NULL,
@@ -127,14 +161,18 @@ static const struct cli_option rows[] = {
      "the operator's secret key, to sign the registration now", NULL},
     {"nonce", 0, CLI_NUMBER, "N", AT(nonce), 1, INT64_MAX, INIT, NULL, NULL,
      "nonce of the operator's transaction; `dsdn nonce` prints an unused one (1)", NULL},
-    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, INIT, NULL, "FILE", "file for the registration (DATA/registration)", NULL},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, INIT, NULL, "FILE",
+     "file for the registration (DATA/registration)\n"
+     "With `-`, the registration goes to standard output, and the summary to standard error.", NULL},
     {"post", 0, CLI_FLAG, NULL, AT(post), 0, 0, INIT, NULL, NULL,
      "submit the signed registration to --coordinator; without one, a joined node submits it when it runs", NULL},
     {"retry", 0, CLI_FLAG, NULL, offsetof(struct options, retry), 0, 0, ERRORS, NULL, NULL, "retry all of them now", NULL},
     {"now", 0, CLI_FLAG, NULL, offsetof(struct options, now), 0, 0, SCRUB, NULL, NULL,
-     "scrub all chunks now, as fast as the disk allows", NULL},
+     "scrub all chunks now, as fast as the disk allows\n"
+     "This also removes the chunks that are not assigned to this node.", NULL},
     {"release-locked", 0, CLI_FLAG, NULL, offsetof(struct options, releases), 0, 0, SCRUB, NULL, NULL,
-     "as --now, and unpin the locked data that the node lost while it was out of service", NULL},
+     "as --now, and unpin the locked data that the node lost while it was out of service\n"
+     "Out of service means retiring or not Active. Take care: the node may have the last copy.", NULL},
     {"to", 0, CLI_NUMBER, "PERCENT", offsetof(struct options, percent), 0, 100, SHED, NULL, NULL,
      "share of the registered capacity that may stay in use; 100 stops shedding", NULL},
     {"now", 0, CLI_FLAG, NULL, offsetof(struct options, now), 0, 0, SHED, NULL, NULL,

@@ -26,7 +26,7 @@ const struct cli_option start_options[] = {
     {"coordinator-data", 0, CLI_TEXT, "DIR", OWN(coordinator_data), .variable = "COORDINATOR_DATA",
      .words = "DIR", .doc = "data directory of the coordinator on this machine (~/.dsdn/coordinator)"},
     {"coordinator-port", 0, CLI_SMALL, "PORT", OWN(coordinator_port), 1, UINT16_MAX - 1,
-     .variable = "COORDINATOR_PORT", .doc = "its port (45831)"},
+     .variable = "COORDINATOR_PORT", .doc = "port of the coordinator on this machine (45831)"},
     {.name = NULL}};
 
 /* Holds the strings to which the options point. */

@@ -31,6 +31,8 @@ const struct cli_command replay_commands[] = {
     {"", COMMAND_REPLAY, 1, 1, "[--verify] SOURCE [options]",
      "Replays a log and prints the state root.  Checks checksums, encoding and the hash chain.\n"
      "--hashes also checks body hashes; --verify also checks signatures, declared roots and the container.\n"
+     "To audit a real network, give its ticket as SOURCE and name it with --genesis.  Check the Celestia chain with\n"
+     "--trusted-header or --witness, and give --state so that the next audit continues from this one.\n"
      "With --sample or --confidence, --verify checks only randomly chosen ranges and states a probability.\n"
      "SOURCE is one of:\n"
      "  a ticket, or the name of an installed network; the log and its Celestia proofs come from its peers\n"

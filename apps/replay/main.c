@@ -202,8 +202,11 @@ static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --from --ou
 
 static const struct cli_summary overview[] = {
     {"Essential options", NULL},
-    {"--verify", "Also check all hashes, signatures and declared roots"},
+    {"--verify", "Audit SOURCE, such as a ticket: check hashes, signatures and roots"},
     {"--genesis FILE", "The network that SOURCE must belong to"},
+    {"--trusted-header HEIGHT:HASH", "A recent Celestia header from a source that you trust"},
+    {"--witness URL", "An independent Celestia node that must confirm the headers"},
+    {"--state DIR", "Save the progress, so that the next audit continues from it"},
     {"--expect-root HEX", "Fail unless the replay ends with this state root"},
     {"--catalogue FILE.so", "The rules of a native ledger"},
     {"Verifying", NULL},
@@ -230,8 +233,7 @@ static const struct cli_summary overview[] = {
     {"record", "Archive a network's log with its Celestia proofs"},
     {"export", "Copy a log, or audit it into SQLite"},
     {"import", "Make a log from a bench file"},
-    {"checkpoint", "Create, import or list checkpoints of the state"},
-    {"snapshot", "List checkpoints, or check every row of one"},
+    {"checkpoint, snapshot", "Create, import, list or check checkpoints of the state"},
     {"generate", "Generate a log of random, realistic events"},
     {"fixture", "Check replay tests, fuzz rules, or extract a test from a log"},
     {NULL, NULL}};

@@ -37,32 +37,58 @@ static bool read_checkpoint(void *options, const char *text)
 
 const struct cli_option replay_options[] = {
     {"verify", 0, CLI_FLAG, NULL, AT(audit.verify), 0, 0, COMMAND_REPLAY, NULL, NULL,
-     "also check all hashes, signatures, declared roots and the container", NULL},
+     "audit: also check all hashes, signatures, declared roots, invariants and the container\n"
+     "The signatures are those of batches and transactions. The invariants include the token supply and the "
+     "limits on minting.\n"
+     "To audit a real network, give its ticket as SOURCE, or another source that has Celestia proofs. Name "
+     "the network with --genesis. Check the Celestia chain with a recent --trusted-header, or with an "
+     "independent node as --witness. Give --state, so that the next audit continues where this one ended.", NULL},
     {"hashes", 0, CLI_FLAG, NULL, AT(audit.hashes), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "also check body hashes and compute event ids, but skip signatures", NULL},
     {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0,
      COMMAND_REPORT | COMMAND_STATEMENT | COMMAND_REPLAY | COMMAND_INSPECT | COMMAND_AUDIT | COMMAND_EXPORT | COMMAND_FIXTURE,
-     NULL, NULL, "start at a date or time, genesis, seq:N, height:N or checkpoint:FILE", NULL},
+     NULL, NULL,
+     "start at a date or time, genesis, seq:N, height:N or checkpoint:FILE\n"
+     "`height:N` is the first batch whose origin is at that Celestia height or later. Earlier batches are "
+     "replayed and checked, but not counted.\n"
+     "If the source has the earlier batches and their proofs, a checkpoint only names a batch, and must "
+     "equal the state there. Otherwise the checkpoint is taken on trust. A command that does not verify "
+     "starts from the latest verified checkpoint of a log directory.", NULL},
     {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0, COMMAND_CAPSULE, NULL, NULL,
      "start the report at a date or time, seq:N or height:N; earlier batches are still included", NULL},
     {"from", 0, CLI_READ, "checkpoint:FILE", 0, 0, 0,
      COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_SERVE,
-     NULL, NULL, "start from this state, which is trusted unless SOURCE has Celestia proofs", read_checkpoint},
+     NULL, NULL,
+     "start from this state, which is trusted unless SOURCE has Celestia proofs\n"
+     "These commands take only a checkpoint. They compare it with the source if they can, and warn if they "
+     "take it on trust.", read_checkpoint},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0,
      COMMAND_REPORT | COMMAND_STATEMENT | COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_AUDIT | COMMAND_COSIGN |
          COMMAND_CAPSULE | COMMAND_FIXTURE,
-     NULL, NULL, "stop after a date (2026-03-01, UTC), an ISO 8601 time, seq:N or height:N", NULL},
+     NULL, NULL,
+     "stop after a date (2026-03-01, UTC), an ISO 8601 time, seq:N or height:N\n"
+     "The exit status is 6 if the range is empty, or if the height is above a node's head. With --verify, "
+     "it is also 6 if an archive has proofs that end below the height. Without proofs, there is a warning "
+     "if no batch's origin exceeds the height.\n"
+     "An audit to a date, a time or a batch checks the heights up to the one at which its last batch is "
+     "final. If the time is within --timeout of the present, a Celestia node or peers are asked again until "
+     "they have a later batch.", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF, NULL,
      NULL, "stop after a date (2026-03-01, UTC), an ISO 8601 time or seq:N", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_RECORD, NULL, NULL,
-     "stop after a date (2026-03-01, UTC), an ISO 8601 time or height:N", NULL},
+     "stop after a date (2026-03-01, UTC), an ISO 8601 time or height:N\n"
+     "With a date or time, the recording ends at the first signed height after a later batch.", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_SHARD, NULL, NULL,
-     "plan, for a Celestia node: stop after a date, an ISO 8601 time or height:N", NULL},
+     "plan, for a Celestia node: stop after a date, an ISO 8601 time or height:N\n"
+     "The plan ends at the first height after that time, and omits batches that reached Celestia later.", NULL},
     {"type", 0, CLI_TEXT, "TYPE,...", AT(audit.types), 0, 1, COMMAND_AUDIT, NULL,
      "slash stake self_dealing user_delete da_sync governance committee_rotation fallback compute_challenge",
-     "print only records of these types, such as slash,governance", NULL},
+     "print only records of these types, such as slash,governance\n"
+     "The types are slash, stake, self_dealing, user_delete, da_sync, governance, committee_rotation, "
+     "fallback and compute_challenge.", NULL},
     {"validator", 0, CLI_TEXT, "KEY", AT(audit.validator), 0, 1, COMMAND_AUDIT, NULL, NULL,
-     "also require that this validator mirrored the file, and posted no wrong entry", NULL},
+     "also require that this validator mirrored the file, and posted no wrong entry\n"
+     "The exit status is 6 if it did not mirror the file, and 3 if it posted a wrong entry.", NULL},
     {"at", 0, CLI_TEXT, "PLACE", AT(audit.at), 0, 0,
      COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY, NULL, NULL,
      "use the state after a date (2026-03-01, UTC), an ISO 8601 time, seq:N or tip (default)", NULL},
@@ -72,49 +98,84 @@ const struct cli_option replay_options[] = {
      "the genesis file of the network that SOURCE must belong to", NULL},
     {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(audit.trusted_header), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | LAYERED | COMMAND_OUTAGE, NULL,
      NULL,
-     "Celestia header to trust, or `node` for the node's head (default: the ticket's or the genesis')", NULL},
+     "Celestia header to trust, or `node` for the node's head (default: the ticket's or the genesis')\n"
+     "It is also compared with a saved log. The status is 3 if the chain has another header at that height, "
+     "and 6 if that cannot be found out. `node` trusts the node's head, limits the assurance to "
+     "`authorised`, and cannot be used with --state.", NULL},
     {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", AT(audit.trusted_state), 0, 0, COMMAND_SHARD | READING, NULL, NULL,
-     "start from this checkpoint or archive if the node has pruned earlier heights", NULL},
+     "start from this checkpoint or archive if the node has pruned earlier heights\n"
+     "An archive must start at batch 0. Get ROOT from a source that you trust.", NULL},
     {"trusted-validators", 0, CLI_TEXT, "KEY,...", AT(audit.trusted_validators), 0, 0, COMMAND_REPLAY, NULL, NULL,
-     "trust --trusted-state FILE if more than two thirds of these validators confirm it",
+     "trust --trusted-state FILE if more than two thirds of these validators confirm it\n"
+     "FILE then needs no root. This option requires --trusted-header.",
      NULL},
     {"trusted-validators", 0, CLI_TEXT, "KEY,...", AT(audit.trusted_validators), 0, 0, COMMAND_OUTAGE, NULL, NULL,
      "members of the certifying quorum set, if the file does not link it to the genesis", NULL},
     CLI_CATALOGUE(LAYERED | COMMAND_SHARD | COMMAND_FIXTURE | COMMAND_EXPLAIN | COMMAND_SNAPSHOT),
     CLI_CA_FILE(COMMAND_SHARD | LAYERED),
     {"token-file", 0, CLI_TEXT, "FILE", AT(audit.token_file), 0, 0, COMMAND_SHARD | LAYERED, NULL, "FILE",
-     "file with the Celestia node's auth token (default: $DA_AUTH_TOKEN)", NULL},
+     "file with the Celestia node's auth token (default: $DA_AUTH_TOKEN)\n"
+     "The file is read again if the node refuses the token.", NULL},
     {"witness", 0, CLI_LIST, "URL", AT(witness), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | LAYERED, NULL, NULL,
-     "check the headers of SOURCE with this independent Celestia node; may be repeated", NULL},
+     "check the headers of SOURCE with this independent Celestia node; may be repeated\n"
+     "A different header ends the run with status 3. The status is 6 unless one node confirms a header, "
+     "also for a source without proofs. A light node can confirm an old period, if the source reaches the "
+     "headers that it still has. With --state, a confirmation is saved, and so is a contradiction, until a "
+     "later confirmation clears it.", NULL},
     {"mirror", 0, CLI_LIST, "URL", AT(mirror), 0, 0, LAYERED & ~(uint64_t)COMMAND_DOCTOR, NULL, NULL,
-     "another copy of a folder of days, as a URL or a path; may be repeated", NULL},
+     "another copy of a folder of days, as a URL or a path; may be repeated\n"
+     "A day that is missing or wrong is taken from the next copy, and the longest copy is read to its end.", NULL},
     {"timeout", 0, CLI_NUMBER, "SECONDS", AT(audit.timeout), 1, 86400, COMMAND_SHARD | (LAYERED & ~COMMAND_FIXTURE), NULL, NULL,
-     "give up when nothing has arrived for this long (default 150)", NULL},
+     "give up when nothing has arrived for this long (default 150)\n"
+     "A file, a directory or a fallback layer ignores it with a warning.", NULL},
     {"expect-root", 0, CLI_TEXT, "HEX", AT(audit.expect_root), 0, 0,
      COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_COSIGN, NULL, NULL,
      "exit with status 3 unless this is the state root", NULL},
     {"known", 0, CLI_TEXT, "FILE", AT(audit.known), 0, 1, COMMAND_STATEMENT | COMMAND_CAPSULE | COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_COSIGN, NULL, "FILE",
-     "acknowledge the misconduct whose IDs are listed in FILE; it is still reported", NULL},
+     "acknowledge the misconduct whose IDs are listed in FILE; it is still reported\n"
+     "Acknowledged cases no longer affect the exit status. They may also be breaches of a ledger's books or "
+     "invariants. Each line starts with an ID from the report, or with a validator's key, which stands for "
+     "all its wrong roots. The rest of the line is a comment. A wrong root from the sequencer, or from over "
+     "a third of the voting power, cannot be acknowledged.", NULL},
     {"cosigners", 0, CLI_TEXT, "FILE", AT(audit.cosigners), 0, 1, COMMAND_REPLAY | COMMAND_CHECKPOINT, NULL, "FILE",
-     "require cosignatures from enough of the auditors listed in FILE", NULL},
+     "require cosignatures from enough of the auditors listed in FILE\n"
+     "FILE lists the auditors' keys, a threshold and an assurance. With --verify, the cosignatures must be "
+     "for the last state, or for the checkpoint that the run starts from. With `checkpoint import` and "
+     "`checkpoint info`, they must be for the checkpoint. Below the threshold, the exit status is 3 if a "
+     "listed auditor signed a different root, and 6 otherwise. Such a run cannot be resumed.", NULL},
     {"cosignatures", 0, CLI_TEXT, "FILE", AT(audit.cosignatures), 0, 1, COMMAND_REPLAY | COMMAND_CHECKPOINT, NULL, "FILE",
-     "for --cosigners: all the auditors' cosignatures, concatenated into one file", NULL},
+     "for --cosigners: all the auditors' cosignatures, concatenated into one file\n"
+     "The file has one on each line.", NULL},
     {"sample", 0, CLI_NUMBER, "N", AT(audit.sample), 1, UINT32_MAX, COMMAND_REPLAY, NULL, NULL,
-     "with --verify: verify only N randomly chosen ranges between declared roots", NULL},
+     "with --verify: verify only N randomly chosen ranges between declared roots\n"
+     "The ranges are drawn without replacement.", NULL},
     {"confidence", 0, CLI_TEXT, "P", AT(audit.confidence), 0, 0, COMMAND_REPLAY, NULL, NULL,
-     "with --verify: sample enough ranges to find a wrong one with probability P, such as 0.99", NULL},
+     "with --verify: sample enough ranges to find a wrong one with probability P, such as 0.99\n"
+     "The program draws the fewest ranges that are enough if the share given by --of is wrong.", NULL},
     {"of", 0, CLI_TEXT, "SHARE", AT(audit.of), 0, 0, COMMAND_REPLAY, NULL, NULL,
-     "for a sample: assume that this share of the ranges is wrong (default 0.01)", NULL},
+     "for a sample: assume that this share of the ranges is wrong (default 0.01)\n"
+     "This number and that of --confidence may have up to six decimal places.", NULL},
     {"checkpoints", 0, CLI_TEXT, "DIR", AT(audit.checkpoints), 0, 1, COMMAND_REPLAY, NULL, "DIR",
-     "verify in parallel between these untrusted checkpoints; for a sample, those of the declared roots", NULL},
+     "verify in parallel between these untrusted checkpoints; for a sample, those of the declared roots\n"
+     "DIR has the files that --keep-checkpoints wrote, under their original names. For a sample of a log "
+     "directory, the default is checkpoints inside it. A folder of days and a coordinator have their own "
+     "checkpoints, which are used without this option.\n"
+     "A wrong checkpoint costs only time, and the report is the same as that of one pass. A file or a log "
+     "directory is still verified in one pass if an option needs every batch in order, or only a part of "
+     "the log. So is a log that an earlier run has saved.", NULL},
     {"seed", 0, CLI_NUMBER, "N", AT(audit.seed), 0, SEED_NONE - 1, COMMAND_REPLAY, NULL, NULL,
      "repeat the sample that had this seed (default: system randomness)", NULL},
     {"seed-from", 0, CLI_TEXT, "celestia:URL", AT(audit.seed_from), 0, 0, COMMAND_REPLAY, NULL, NULL,
-     "take the seed of a sample from the next header of this Celestia node", NULL},
+     "take the seed of a sample from the next header of this Celestia node\n"
+     "The program waits for that header, and uses its hash instead of the system's randomness. This "
+     "requires --genesis. The node's head is trusted unless --trusted-header is given.", NULL},
     {"key", 0, CLI_TEXT, "FILE", AT(audit.key), 0, 1, COMMAND_COSIGN, NULL, "FILE",
      "the auditor's key file, which `dsdn key FILE` creates", NULL},
     {"keep-checkpoints", 0, CLI_TEXT, "DIR", AT(audit.keep_checkpoints), 0, 0, COMMAND_REPLAY | COMMAND_COSIGN, NULL, "DIR",
-     "while verifying, write a checkpoint to DIR at every batch whose root can be declared", NULL},
+     "while verifying, write a checkpoint to DIR at every batch whose root can be declared\n"
+     "These batches are the multiples of `attest_every`. The files are named DIR/SEQUENCE.checkpoint, with "
+     "SEQUENCE padded with zeros to twelve digits. If DIR is a folder of days, only those that a "
+     "coordinator would publish are written, and listed in checkpoints.txt.", NULL},
     {"root-every", 0, CLI_NUMBER, "N", AT(audit.root_every), 1, UINT64_MAX, COMMAND_REPLAY, NULL, NULL,
      "compute the root after every N batches", NULL},
     {"fingerprint", 0, CLI_FLAG, NULL, AT(audit.fingerprint), 0, 0, COMMAND_REPLAY, NULL, NULL,
@@ -124,54 +185,89 @@ const struct cli_option replay_options[] = {
     {"receipts", 0, CLI_FLAG, NULL, AT(audit.receipts), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "total the receipts in the range and check that the sums add up", NULL},
     {"reexecute", 0, CLI_FLAG, NULL, AT(audit.reexecute), 0, 0, COMMAND_REPLAY, NULL, NULL,
-     "with --verify: re-execute the workloads in the range and compare their results", NULL},
+     "with --verify: re-execute the workloads in the range and compare their results\n"
+     "Only WebAssembly workloads are run, up to 16 at a time. The exit status is 3 if a result is wrong, "
+     "and 6 if a workload could not be run.", NULL},
     {"objects", 0, CLI_TEXT, "DIR", AT(audit.objects), 0, 0, COMMAND_REPLAY, NULL, "DIR",
      "for --reexecute: directory with the modules, inputs and stores, under any names", NULL},
     {"preconfirmation", 0, CLI_TEXT, "FILE", AT(audit.preconfirmation), 0, 1, COMMAND_REPLAY, NULL, "FILE",
-     "with --verify: say whether each preconfirmation in FILE is kept, pending, lapsed or broken", NULL},
+     "with --verify: say whether each preconfirmation in FILE is kept, pending, lapsed or broken\n"
+     "FILE has up to 100,000 of them, as JSON objects one after another or in an array. The exit status is "
+     "0 only if all are kept. It is 3 if one is broken, 6 if one has lapsed or could not be checked, and "
+     "otherwise 2 if one is pending. Such a run cannot be resumed. See "
+     "docs/how-to/check-a-preconfirmation.md.", NULL},
     {"jobs", 'j', CLI_NUMBER, "N", AT(audit.jobs), 1, JOBS_MAX, COMMAND_SHARD | STATEFUL | COMMAND_COSIGN | COMMAND_CAPSULE | COMMAND_FIXTURE, NULL, NULL,
-     "number of threads (default: one per processor)", NULL},
+     "number of threads (default: one per processor)\n"
+     "With `fixture`, it is the number of stories that are played at once. Results do not depend on it.", NULL},
     {"max-errors", 0, CLI_NUMBER, "N", AT(audit.max_errors), 1, 1000000, COMMAND_SHARD | COMMAND_REPORT | COMMAND_REPLAY, NULL,
-     NULL, "stop after N errors (default 1)", NULL},
+     NULL,
+     "stop after N errors (default 1)\n"
+     "Batches after the first error are checked without state. A wrong declared root does not stop the "
+     "replay.", NULL},
     {"repeat", 0, CLI_NUMBER, "N", AT(audit.repeat), 1, 1000000, COMMAND_REPLAY, NULL, NULL,
      "replay the range N times; all roots must match", NULL},
     {"perturb", 0, CLI_FLAG, NULL, AT(audit.perturb), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "with --repeat: vary threads, table capacities, hash seeds and memory addresses", NULL},
     {"require", 0, CLI_TEXT, "LEVEL", AT(audit.require), 0, 0, COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_COSIGN, NULL,
      "consistent authorised included canonical",
-     "exit with status 6 below this assurance: consistent, authorised, included or canonical",
+     "exit with status 6 below this assurance: consistent, authorised, included or canonical\n"
+     "`consistent` means that the hashes agree, `authorised` that the signatures are valid, `included` that "
+     "the batches are on Celestia, and `canonical` that nothing is left out. With --verify, the default is "
+     "`canonical` for Celestia or an archive written by `record`, and `authorised` otherwise.",
      NULL},
     {"events-out", 0, CLI_TEXT, "FILE", AT(audit.events_out), 0, 0, COMMAND_REPLAY, NULL, "FILE",
-     "write findings, roots and fingerprints to FILE as NDJSON, as they are found", NULL},
+     "write findings, roots and fingerprints to FILE as NDJSON, as they are found\n"
+     "A resumed run appends to the file. So does --follow without --force, and it may then repeat lines. "
+     "The file may be rotated while the program runs.", NULL},
     {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, LAYERED & ~(uint64_t)(COMMAND_RECORD | LISTING), NULL, "DIR",
-     "directory for the progress of an interrupted run and the log read from Celestia", NULL},
+     "directory for the progress of an interrupted run and the log read from Celestia\n"
+     "For a ticket, a Celestia source or a folder of days, DIR stores the log, the evidence of misconduct "
+     "and the audited state. The next run continues from them, and gives the same verdict as a fresh run. "
+     "If they could change that verdict, as with --to below the saved progress, it reads the source from "
+     "its start. --verify of an archive or a data directory with proofs needs this option to resume among "
+     "the proofs.\n"
+     "Without this option, a log directory keeps the progress in progress inside it. --verify of a ticket, "
+     "a Celestia source or a folder of days keeps it in $XDG_CACHE_HOME/dsdn or ~/.cache/dsdn until there "
+     "is a verdict, so the same command continues after an interruption. A local folder of days is not "
+     "copied there for a whole audit, so it continues only if it is verified in parallel ranges.", NULL},
     {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, COMMAND_RECORD, NULL, "DIR",
      "directory for what makes extending the archive fast (default: beside it)", NULL},
     {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, LISTING, NULL, "DIR",
-     "keep an index here (default for large logs: ~/.cache/dsdn), and the log read from Celestia", NULL},
+     "keep an index here (default for large logs: ~/.cache/dsdn), and the log read from Celestia\n"
+     "The index is in DIR/questions, and lets later questions be answered without a replay.", NULL},
     {"no-cache", 0, CLI_FLAG, NULL, AT(audit.no_cache), 0, 0, LISTING, "DSDN_NO_CACHE", NULL,
      "replay the log; neither read nor write an index", NULL},
     {"state-dir", 0, CLI_TEXT, "DIR", AT(state_dir), 0, 0,
      READING | COMMAND_COSIGN | COMMAND_SHARD, NULL, "DIR",
-     "keep the state in scratch files in DIR, so that it can exceed the memory; saves no progress", NULL},
+     "keep the state in scratch files in DIR, so that it can exceed the memory; saves no progress\n"
+     "The files have no names, and vanish when the program ends; to save progress, use --state. If that "
+     "disk is full, the status is 2. Of the `shard` commands, `run` and `merge` take it.", NULL},
     {"data", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, COMMAND_DOCTOR, NULL, "DIR",
      "also test the next heights needed by the daemon with this data directory", NULL},
     {"resume", 0, CLI_FLAG, NULL, AT(audit.resume), 0, 0, COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_RECORD, NULL,
      NULL, "resume an interrupted run", NULL},
     {"archive-format", 0, CLI_NUMBER, "N", AT(audit.archive_format), 1, 2,
      COMMAND_EXPORT | COMMAND_RECORD | COMMAND_GENERATE | COMMAND_IMPORT, NULL, NULL,
-     "format of the archive: 2 (default), or 1, which older programs can read", NULL},
+     "format of the archive: 2 (default), or 1, which older programs can read\n"
+     "Format 1 is slower to verify, but releases 1 and 2 can read it. A resumed archive keeps its format.", NULL},
     {"follow", 0, CLI_FLAG, NULL, AT(audit.follow), 0, 0, COMMAND_REPLAY | COMMAND_INSPECT, NULL, NULL,
-     "keep reading new batches from a log directory, or from Celestia with --state", NULL},
+     "keep reading new batches from a log directory, or from Celestia with --state\n"
+     "The program ends when it is interrupted, finds a fault or reaches --to. A ticket also works with "
+     "--state. A replay goes on after misconduct, rollbacks and outages of the source, and reads --known "
+     "again when it changes.", NULL},
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(http), 0, 0, COMMAND_REPLAY, NULL, NULL,
-     "with --verify --follow: serve the verdict at /metrics, for Prometheus", NULL},
+     "with --verify --follow: serve the verdict at /metrics, for Prometheus\n"
+     "After a fault, the program keeps serving until it is interrupted.", NULL},
     {"shards", 0, CLI_NUMBER, "N", AT(audit.shards), 1, 1000, COMMAND_SHARD, NULL, NULL, "plan: number of tasks", NULL},
     {"checkpoints", 0, CLI_TEXT, "DIR", AT(audit.checkpoints), 0, 1, COMMAND_SHARD, NULL, "DIR",
-     "plan: start tasks from these checkpoints, which need not be trusted", NULL},
+     "plan: start tasks from these checkpoints, which need not be trusted\n"
+     "DIR has the files that --keep-checkpoints wrote, under their original names.", NULL},
     {"source", 0, CLI_TEXT, "SOURCE", AT(audit.source), 0, 0, COMMAND_SHARD, NULL, "FILE",
-     "run, merge: read this copy of the log, or this Celestia node, in place of the plan's", NULL},
+     "run, merge: read this copy of the log, or this Celestia node, in place of the plan's\n"
+     "It is required if the node's URL has a path, which a plan never contains.", NULL},
     {"expect-plan", 0, CLI_TEXT, "HEX", AT(audit.expect_plan), 0, 0, COMMAND_SHARD, NULL, NULL,
-     "run, merge: refuse a plan without this checksum, which `shard plan` prints", NULL},
+     "run, merge: refuse a plan without this checksum, which `shard plan` prints\n"
+     "--worker-key and --workers require it.", NULL},
     {"worker-key", 0, CLI_TEXT, "FILE", AT(audit.worker_key), 0, 0, COMMAND_SHARD, NULL, "FILE",
      "run: sign the result with this key file", NULL},
     {"workers", 0, CLI_TEXT, "KEY,...", AT(audit.workers), 0, 1, COMMAND_SHARD, NULL, NULL,
@@ -181,7 +277,8 @@ const struct cli_option replay_options[] = {
     {"steps", 0, CLI_NUMBER, "N", AT(audit.steps), 1, 1ull << 35, COMMAND_EXEC, NULL, NULL,
      "instruction limit (default 10000000000)", NULL},
     {"dir", 0, CLI_LIST, "DIR[::/PATH]", AT(folders), 0, 0, COMMAND_EXEC, NULL, "DIR",
-     "WASI: give the program the files of this folder, in /in or in PATH; repeatable", NULL},
+     "WASI: give the program the files of this folder, in /in or in PATH; repeatable\n"
+     "This option, --data, --env, --seed, --time and --reserve work as they do for `dsdn run`.", NULL},
     {"data", 0, CLI_TEXT, "DIR", AT(audit.wasi.data), 0, 0, COMMAND_EXEC, NULL, "DIR",
      "WASI: the initial content of /data; the folder is not changed", NULL},
     {"env", 0, CLI_READ, "NAME=VALUE", 0, 0, 0, COMMAND_EXEC, NULL, NULL,
@@ -191,7 +288,11 @@ const struct cli_option replay_options[] = {
      "WASI: where the clock starts, in seconds since 1970 (default: 2026-01-01)", NULL},
     {"reserve", 0, CLI_NUMBER, "MIB", AT(audit.wasi.reserve_mb), 1, 63, COMMAND_EXEC, NULL, NULL,
      "WASI: the part of the 64 MiB of memory that holds /tmp and the names of files (default 4)", NULL},
-    {"newest", 0, CLI_FLAG, NULL, AT(newest), 0, 0, COMMAND_FIXTURE, NULL, NULL, "check, coverage: play each story under the newest protocol too", NULL},
+    {"newest", 0, CLI_FLAG, NULL, AT(newest), 0, 0, COMMAND_FIXTURE, NULL, NULL,
+     "check, coverage: play each story under the newest protocol too\n"
+     "The story's assertions are checked then, but not its hashes. A story that says `superseded by` must "
+     "fail there, and its successor must pass. `fixture coverage` counts only what happens under the newest "
+     "protocol.", NULL},
     {"review", 0, CLI_FLAG, NULL, AT(review), 0, 0, COMMAND_FIXTURE, NULL, NULL, "bless: show each change, and ask whether to accept it", NULL},
     {"max-memory", 0, CLI_NUMBER, "MIB", AT(max_memory), 1, 1 << 24, COMMAND_FIXTURE, NULL, NULL,
      "stop a story whose rules take more memory (default 1024)", NULL},
@@ -202,7 +303,9 @@ const struct cli_option replay_options[] = {
     {"events", 0, CLI_NUMBER, "N", AT(audit.events), 1, UINT64_C(1) << 40, COMMAND_FIXTURE, NULL, NULL, "fuzz: stop after so many events", NULL},
     {"seed", 0, CLI_NUMBER, "N", AT(audit.seed), 0, SEED_NONE - 1, COMMAND_FIXTURE, NULL, NULL,
      "fuzz: repeat the search that had this seed (default: a random one)", NULL},
-    {"junit", 0, CLI_TEXT, "FILE", AT(junit), 0, 0, COMMAND_FIXTURE, NULL, "FILE", "check: also write the results as JUnit XML", NULL},
+    {"junit", 0, CLI_TEXT, "FILE", AT(junit), 0, 0, COMMAND_FIXTURE, NULL, "FILE",
+     "check: also write the results as JUnit XML\n"
+     "An existing FILE is replaced.", NULL},
     {"where", 0, CLI_TEXT, "EXPR", AT(audit.where), 0, 0, COMMAND_FIXTURE, NULL, NULL,
      "extract, minimize: the story is about the events that match EXPR, as in `inspect`", NULL},
     {"output", 'o', CLI_TEXT, "DIR", AT(audit.output), 0, 0, COMMAND_FIXTURE, NULL, "DIR", "extract, minimize, fuzz: folder for the new fixture", NULL},
@@ -210,9 +313,19 @@ const struct cli_option replay_options[] = {
     {"listen", 0, CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, COMMAND_SERVE, NULL, NULL,
      "address to listen on (default 127.0.0.1:45832); port 0 picks a free port", NULL},
     {"where", 0, CLI_TEXT, "EXPR", AT(audit.where), 0, 0, COMMAND_INSPECT, NULL, NULL,
-     "list only events that match EXPR", NULL},
+     "list only events that match EXPR\n"
+     "An expression compares the fields `seq index bundle event place time type family author outcome "
+     "code`, or `payload.FIELD`. The operators are `== != < <= > >=`, and `=~` for a glob. Combine "
+     "comparisons with `&& || !` and parentheses. Write ids as bare hex, and put strings and dates in "
+     "quotes. The value of an enumeration may be named, as in `payload.status == Active`.", NULL},
     {"format", 0, CLI_TEXT, "FORMAT", AT(audit.format), 0, 0, LISTING, NULL, "table json ndjson csv sqlite story",
-     "table (default), json, ndjson, csv or sqlite; why: story (default on a terminal), ndjson or json",
+     "table (default), json, ndjson, csv or sqlite; why: story (default on a terminal), ndjson or json\n"
+     "The extension of --output sets the default. Without a terminal, the default of `why` is `ndjson`.\n"
+     "In JSON, 64-bit integers are strings, and the member `names` names the values of enumerations.\n"
+     "CSV follows RFC 4180, in UTF-8, with a header line. An absent value is empty, and an empty string is "
+     "`\"\"`. Text that starts with one of `= + - @ '`, a tab or a newline is prefixed with an apostrophe, "
+     "so that spreadsheets do not run it.\n"
+     "SQLite output requires --output and has one table. Numbers above 2^63-1 are stored as text.",
      NULL},
     {"format", 0, CLI_TEXT, "FORMAT", AT(audit.format), 0, 0, COMMAND_STATEMENT, NULL, "text csv json",
      "text, csv or json (default: by the output's extension, otherwise text)", NULL},
@@ -226,11 +339,15 @@ const struct cli_option replay_options[] = {
      "placement zone short heal deletion node nodes gate parameters",
      "view name: placement, zone, short, heal, deletion, node, nodes, gate or parameters", NULL},
     {"key", 0, CLI_TEXT, "K", AT(audit.key), 0, 0, COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY, NULL, NULL,
-     "key of the row, or subject of the view", NULL},
+     "key of the row, or subject of the view\n"
+     "Write the key columns in their declared order, joined by `/`, with ids in hex and strings "
+     "percent-encoded.", NULL},
     {"event", 0, CLI_TEXT, "PLACE", AT(audit.event), 0, 0, COMMAND_WHY, NULL, NULL,
-     "explain why the event at BATCH.BUNDLE.EVENT was rejected", NULL},
+     "explain why the event at BATCH.BUNDLE.EVENT was rejected\n"
+     "`inspect` shows these positions.", NULL},
     {"set", 0, CLI_LIST, "NAME=VALUE", AT(set), 0, 0, COMMAND_WHATIF, NULL, NULL,
-     "replay as if the genesis had given a parameter this value; may be repeated", NULL},
+     "replay as if the genesis had given a parameter this value; may be repeated\n"
+     "The events stay those of the log, although their authors might have acted differently.", NULL},
     {"without", 0, CLI_LIST, "PLACE", AT(without), 0, 0, COMMAND_WHATIF, NULL, NULL,
      "omit the events at BATCH, BATCH.BUNDLE or BATCH.BUNDLE.EVENT; may be repeated", NULL},
     {"batches", 0, CLI_TEXT, "DIR", AT(audit.batches), 0, 0, COMMAND_WHY, NULL, "DIR",
@@ -238,24 +355,35 @@ const struct cli_option replay_options[] = {
     {"check", 0, CLI_TEXT, "FILE", AT(audit.check), 0, 0, COMMAND_PROVE, NULL, "FILE", "check the proof in FILE",
      NULL},
     {"root", 0, CLI_TEXT, "HEX", AT(audit.root), 0, 0, COMMAND_PROVE, NULL, NULL,
-     "the state root that the proof must have", NULL},
+     "the state root that the proof must have\n"
+     "Without --check, the proof is written only if the state has this root.", NULL},
     {"expect-root", 0, CLI_TEXT, "HEX", AT(audit.root), 0, 0, COMMAND_PROVE, NULL, NULL, "the same as --root", NULL},
     {"seed", 0, CLI_NUMBER, "N", AT(audit.seed), 0, SEED_NONE - 1, COMMAND_GENERATE, NULL, NULL,
      "random seed", NULL},
     {"events", 0, CLI_NUMBER, "N", AT(audit.events), 1, UINT64_C(1) << 40, COMMAND_GENERATE, NULL, NULL,
      "number of events", NULL},
     {"shape", 0, CLI_TEXT, "NAME", AT(audit.shape), 0, 0, COMMAND_GENERATE, NULL, "quiet busy",
-     "write what a storage network writes: quiet or busy", NULL},
+     "write what a storage network writes: quiet or busy\n"
+     "The network has protocol 5.0.0 and one sequencer key, and its log has uploads with their fees, rent "
+     "and possession proofs. `quiet` has 15 uploads an hour, two events per batch and an empty batch every "
+     "idle minute. `busy` has 30 events per batch. This option cannot be combined with --protocol, "
+     "--families, --signed or --events-per-batch.", NULL},
     {"signed", 0, CLI_NUMBER, "P", AT(audit.signatures), 0, 100, COMMAND_GENERATE, NULL, NULL,
      "author signatures per 100 events (default 10)", NULL},
     {"families", 0, CLI_TEXT, "A,B", AT(audit.families), 0, 0, COMMAND_GENERATE, NULL, NULL,
-     "generate only these event families", NULL},
+     "generate only these event families\n"
+     "The families are node, chunk, system, upgrade, chain, audit, fallback and committee, and `all` means "
+     "these. Two more need protocol 2.0.0 or later: paid (rent, receipts and workloads), and income (daily "
+     "rewards), which must be used alone.", NULL},
     {"protocol", 0, CLI_TEXT, "X.Y.Z", AT(audit.protocol), 0, 0, COMMAND_GENERATE, NULL, NULL,
      "protocol version of the network (default 1.0.0)", NULL},
     {"events-per-batch", 0, CLI_NUMBER, "N", AT(audit.per_batch), 1, 65535, COMMAND_GENERATE | COMMAND_IMPORT, NULL,
      NULL, "events per batch (default: generate 1000, import 256)", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(audit.output), 0, 0, WRITING | COMMAND_RECORD, NULL, "FILE",
-     "output file; a name that ends in / is a log directory", NULL},
+     "output file; a name that ends in / is a log directory\n"
+     "An empty directory also means a log directory, and `-` means standard output. The output is named "
+     "FILE.partial until it is complete. An archive or checkpoint for a pipe or device is first built in "
+     "TMPDIR.", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(audit.output), 0, 0, COMMAND_COSIGN, NULL, "FILE",
      "file for the cosignature, or - for standard output", NULL},
     {"output", 'o', CLI_TEXT, "DIR", AT(audit.output), 0, 0, COMMAND_SHARD, NULL, "DIR",
@@ -263,22 +391,28 @@ const struct cli_option replay_options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(audit.force), 0, 0, COMMAND_SHARD, NULL, NULL,
      "plan: replace an existing plan; run: ignore the task's earlier result", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(audit.force), 0, 0, WRITING | COMMAND_REPLAY | COMMAND_RECORD | COMMAND_COSIGN, NULL, NULL,
-     "overwrite an existing output file", NULL},
+     "overwrite an existing output file\n"
+     "A partial file is overwritten too, but a log directory never is.", NULL},
     {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0,
      COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF |
          COMMAND_DOCTOR | COMMAND_OUTAGE | COMMAND_COSIGN | COMMAND_AUDIT | COMMAND_SNAPSHOT,
-     NULL, NULL, "print one JSON object on standard output", NULL},
+     NULL, NULL,
+     "print one JSON object on standard output\n"
+     "The object is printed after a failure too. Its schema is docs/formats/dsdn-replay.schema.json.", NULL},
     {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0, LISTING | COMMAND_STATEMENT, NULL, NULL, "the same as --format json", NULL},
     {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0, COMMAND_PROVE, NULL, NULL, "print JSON, which is also the default", NULL},
     {"progress", 0, CLI_TEXT, "WHEN", AT(progress), 0, 0, COMMAND_SHARD | LONG | COMMAND_FIXTURE, NULL, "auto always never",
      "show progress: auto (default: a bar on a terminal, otherwise a line every 30 s), always or never", NULL},
     {"verbose", 'v', CLI_FLAG, NULL, AT(audit.verbose), 0, 0, COMMAND_SHARD | COMMAND_REPLAY, NULL, NULL,
-     "also print every rejection reason, the root of each role and the other hashes", NULL},
+     "also print every rejection reason, the root of each role and the other hashes\n"
+     "The other hashes are the outcome transcript and the sum of event ids. The hashes are always printed "
+     "when standard output is not a terminal.", NULL},
     {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), 0, 0, COMMAND_SHARD | LONG | COMMAND_FIXTURE | COMMAND_DOCTOR | COMMAND_OUTAGE,
      NULL, NULL,
      "suppress progress and notes, but not errors", NULL},
     {"no-color", 0, CLI_FLAG, NULL, AT(no_color), 0, 0, CLI_ALL, NULL, NULL,
-     "disable colour (also set by $NO_COLOR)", NULL},
+     "disable colour (also set by $NO_COLOR)\n"
+     "TERM=dumb has the same effect. An empty NO_COLOR has none.", NULL},
     {.name = NULL}};
 #undef AT
 

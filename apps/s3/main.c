@@ -83,54 +83,97 @@ static const struct cli_option rows[] = {
     {"domain", 0, CLI_TEXT, "NAMES", AT(domains), 0, 0, CLI_ALL, "DSDN_S3_DOMAIN", NULL,
      "also serve each bucket at BUCKET.NAME; several names are separated by commas", NULL},
     {"tolerate", 0, CLI_TEXT, "NAMES", AT(tolerated), 0, 0, CLI_ALL, "DSDN_S3_TOLERATE", NULL,
-     "ignore these headers and XML elements where they cannot be obeyed, instead of refusing the request; separated by commas", NULL},
+     "ignore these headers and XML elements where they cannot be obeyed, instead of refusing the request; separated by commas\n"
+     "A name that ends in * is a prefix.", NULL},
     {"registry", 0, CLI_TEXT, "HOST:PORT", AT(registry), 0, 0, CLI_ALL, "DSDN_S3_REGISTRY", NULL,
-     "also serve an OCI registry on this address; any but loopback needs TLS or --proxy", NULL},
+     "also serve an OCI registry on this address; any but loopback needs TLS or --proxy\n"
+     "The registry uses the same certificate. Clients log in with the ID and the secret of an access key, "
+     "whose scope applies to repository names. The first line of output has the URL as `registry`.", NULL},
     {"registry-bucket", 0, CLI_TEXT, "NAME", AT(registry_bucket), 0, 0, CLI_ALL, "DSDN_S3_REGISTRY_BUCKET", NULL,
-     "the bucket that holds the registry's images (registry)", NULL},
+     "the bucket that holds the registry's images (registry)\n"
+     "The first push creates it.", NULL},
     {"admin-from", 0, CLI_TEXT, "NETWORKS", AT(host.admin_from), 0, 0, CLI_ALL, "DSDN_ADMIN_FROM", NULL,
-     "who may read /metrics besides this host: ADDRESS[/BITS],... or any", NULL},
+     "who may read /metrics besides this host: ADDRESS[/BITS],... or any\n"
+     "The same hosts may read the reason in /ready.", NULL},
     {"ack", 0, CLI_READ, "auto|spool|mirror|log|sealed", 0, 0, 0, CLI_ALL, "DSDN_S3_ACK", "auto spool mirror log sealed",
      "answer a write once it is on this disk (spool), in the mirror, in the log, or there with its lock (sealed); auto: spool or mirror, "
-     "and log for conditional writes (auto)", read_ack},
+     "and log for conditional writes (auto)\n"
+     "With `spool`, a write is answered once it is synced to this machine's disk, and with `mirror` once it "
+     "is also synced to the mirror. With `log`, it must be in the log, and nodes must store all its copies. "
+     "With `sealed`, the log must also hold its lock in COMPLIANCE mode, which costs a deposit for each "
+     "commit.\n"
+     "The default, `auto`, means `log` for conditional writes. For other writes it means `mirror` if there "
+     "is one, and otherwise `spool`. The parts of an upload never wait for the log, but its completion "
+     "does.", read_ack},
     {"mirror", 0, CLI_TEXT, "DIR", AT(mirror), 0, 0, CLI_ALL, "DSDN_S3_MIRROR", "DIR",
-     "also sync each write to this directory, on another disk or a network file system, before it is answered", NULL},
+     "also sync each write to this directory, on another disk or a network file system, before it is answered\n"
+     "The directory holds a second copy of the spool. It must not be on the spool's device, and --ack "
+     "`spool` is refused with it. While the mirror fails or hangs, writes are answered as with --ack `log`.", NULL},
     {"spool", 0, CLI_NUMBER, "MIB", AT(spool_mib), 64, 1 << 30, CLI_ALL, "DSDN_S3_SPOOL", NULL,
-     "disk space for writes that are not settled in the log (up to 12288)", NULL},
-    {"cache", 0, CLI_NUMBER, "MIB", AT(cache_mib), 1, 1 << 30, CLI_ALL, "DSDN_S3_CACHE", NULL, "disk space for data read from nodes (1024)", NULL},
+     "disk space for writes that are not settled in the log (up to 12288)\n"
+     "The default is 12288, or three quarters of the free space if that is less. A volume takes at most a "
+     "third of the spool, and smaller volumes cost more fees.\n"
+     "After a rollback, the gateway publishes the writes in the spool again. When the spool is full, the "
+     "gateway drops the oldest data that nodes store, but only while Celestia is available and has every "
+     "batch. Otherwise writers wait and then get 503 SlowDown. Under the same condition, it drops data at "
+     "half of this size while packs are compacted, and when unsettled writes take 48 MiB of memory. So a "
+     "rollback loses a write only if the write was dropped and a batch on Celestia is undone.", NULL},
+    {"cache", 0, CLI_NUMBER, "MIB", AT(cache_mib), 1, 1 << 30, CLI_ALL, "DSDN_S3_CACHE", NULL,
+     "disk space for data read from nodes (1024)\n"
+     "An object of more than 2 MiB is cached only when the running gateway fetches it for the second time, "
+     "so that a restore does not evict what is in use.", NULL},
     {"commit-every", 0, CLI_NUMBER, "SECONDS", AT(commit_every_s), 1, 86400, CLI_ALL, "DSDN_S3_COMMIT_EVERY", NULL,
-     "usual time between two commits of a bucket; each costs fees (60; 600 with --mirror)", NULL},
+     "usual time between two commits of a bucket; each costs fees (60; 600 with --mirror)\n"
+     "While data arrives fast enough to fill a volume, a commit waits for that: up to ten times as long, "
+     "but not beyond ten minutes.", NULL},
     {"flush-timeout", 0, CLI_NUMBER, "SECONDS", AT(flush_timeout_s), 0, 86400, CLI_ALL, "DSDN_S3_FLUSH_TIMEOUT", NULL,
-     "how long to keep committing after SIGTERM (60)", NULL},
+     "how long to keep committing after SIGTERM (60)\n"
+     "SIGINT and SIGHUP have the same effect. A second signal stops the gateway at once.", NULL},
     {"copies", 0, CLI_SMALL, "N", AT(copies), 1, 16, CLI_ALL, "DSDN_S3_COPIES", NULL, "new buckets: number of nodes that store the data (3)", NULL},
     {"erasure", 0, CLI_READ, "K+M", 0, 0, 0, CLI_ALL, "DSDN_S3_ERASURE", NULL,
-     "new buckets: store volumes as K data and M parity pieces, such as 8+8, instead of as copies", read_erasure},
+     "new buckets: store volumes as K data and M parity pieces, such as 8+8, instead of as copies\n"
+     "The bucket's other data is stored in M + 1 copies. No bucket is created while the network has fewer "
+     "than K + M + 2 operators.", read_erasure},
     {"tier", 0, CLI_READ, "gold|silver|bronze", 0, 0, 0, CLI_ALL, "DSDN_S3_TIER", "gold silver bronze",
-     "new buckets: the service tier, which sets the copies and limits how long a write is only on this machine", read_tier},
+     "new buckets: the service tier, which sets the copies and limits how long a write is only on this machine\n"
+     "Gold, silver and bronze have 4, 3 and 2 copies. The recent writes that they may lose (RPO) are none, "
+     "10 minutes and an hour. A bucket's RPO applies wherever it is stricter than --ack and --commit-every.", read_tier},
     {"volume-size", 0, CLI_READ, "SIZE", 0, 0, 0, CLI_ALL, "DSDN_S3_VOLUME_SIZE", NULL,
-     "new buckets: size of a full volume, from 64MiB to 4GiB, or K times that with --erasure (4GiB)", read_volume_size},
+     "new buckets: size of a full volume, from 64MiB to 4GiB, or K times that with --erasure (4GiB)\n"
+     "Smaller volumes cost more fees, and make a purge cheaper.", read_volume_size},
     {"lock-max", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, "DSDN_S3_LOCK_MAX", NULL,
-     "the longest lock in COMPLIANCE mode that clients may set, such as 90d, up to 10y; its rent is paid at once (1y)", read_lock_max},
+     "the longest lock in COMPLIANCE mode that clients may set, such as 90d, up to 10y; its rent is paid at once (1y)\n"
+     "Nobody can shorten such a lock.", read_lock_max},
     {"cipher", 0, CLI_READ, "NAME", 0, 0, 0, CLI_ALL, "DSDN_S3_CIPHER", "aes-256-gcm xchacha20-poly1305",
-     "the cipher of new buckets: aes-256-gcm (the default) or xchacha20-poly1305", read_cipher},
+     "the cipher of new buckets: aes-256-gcm (the default) or xchacha20-poly1305\n"
+     "The second is faster on processors without AES instructions. The names `aes` and `xchacha` also work.", read_cipher},
     {"keep", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, "DSDN_S3_KEEP", NULL,
      "new buckets: how long earlier states are kept, such as 0, 30m or 7d (30d; 24h on a development network)", read_keep},
     {"lifecycle-day", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, "DSDN_S3_LIFECYCLE_DAY", NULL,
-     "to try lifecycle rules on a development network: the length of their day, such as 10s", read_day},
+     "to try lifecycle rules on a development network: the length of their day, such as 10s\n"
+     "It applies to all buckets, and is refused except on a development network.", read_day},
     {"take-over", 0, CLI_FLAG, NULL, AT(take_over), 0, 0, CLI_ALL, NULL, NULL,
-     "become the writer of the buckets that another gateway writes to, which then only reads; with --mirror, replay that first", NULL},
+     "become the writer of the buckets that another gateway writes to, which then only reads; with --mirror, replay that first\n"
+     "With --mirror, the gateway first replays the writes that only the mirror has. This is safe to repeat.", NULL},
     {"oidc", 0, CLI_TEXT, "ISSUER", AT(oidc), 0, 0, CLI_ALL, "DSDN_S3_OIDC", NULL,
-     "give temporary credentials for tokens of the OpenID Connect issuer at this URL", NULL},
+     "give temporary credentials for tokens of the OpenID Connect issuer at this URL\n"
+     "The gateway then answers AssumeRoleWithWebIdentity. The URL must be HTTPS, or HTTP on loopback.", NULL},
     {"oidc-roles", 0, CLI_TEXT, "FILE", AT(oidc_roles), 0, 0, CLI_ALL, "DSDN_S3_OIDC_ROLES", "FILE",
-     "which users of the issuer may do what (roles.json in --data)", NULL},
+     "which users of the issuer may do what (roles.json in --data)\n"
+     "The file is reloaded when it changes. It holds a JSON array of roles such as this one:\n"
+     "`{\"name\": \"staff\", \"audience\": \"CLIENT-ID\", \"claims\": {\"groups\": \"staff\"}, \"buckets\": "
+     "[\"home\"], \"prefix\": \"${sub}/\", \"write\": true}`", NULL},
     {"read-budget", 0, CLI_READ, "TOKENS", 0, 0, 0, CLI_ALL, "DSDN_S3_READ_BUDGET", NULL,
-     "the most to pay nodes for reads in a month; beyond it they are slow (250)", read_budget},
+     "the most to pay nodes for reads in a month; beyond it they are slow (250)\n"
+     "The month is a calendar month. Beyond the budget, or with 0, reads continue at the nodes' free rate.", read_budget},
     {"public-limit", 0, CLI_NUMBER, "GIB", AT(public_gib), 0, 1 << 30, CLI_ALL, "DSDN_S3_PUBLIC_LIMIT", NULL,
-     "the most that requests without a signature may read in a day; 0 refuses them all (100)", NULL},
+     "the most that requests without a signature may read in a day; 0 refuses them all (100)\n"
+     "Beyond the limit they get 503. The value 0 overrides all ACLs and policies.", NULL},
     {"gas-price", 0, CLI_NUMBER, "UNITS", AT(gas_price), 1, 1000000000, CLI_ALL, "DSDN_S3_GAS_PRICE", NULL,
      "base units to offer per gas (default: the network's minimum)", NULL},
     {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", AT(host.peering.join), 0, 0, CLI_ALL, "DSDN_JOIN", NULL,
-     "follow the log through a peer network, with outgoing connections only", NULL},
+     "follow the log through a peer network, with outgoing connections only\n"
+     "The word `lan` joins the one network that answers on the local network.", NULL},
     {"da", 0, CLI_TEXT, "URL", AT(host.da), 0, 0, CLI_ALL, "DSDN_DA", NULL, "URL of a Celestia node", NULL},
     {"public-da", 0, CLI_TEXT, "URL", AT(public_da), 0, 0, CLI_ALL, "DSDN_PUBLIC_DA", NULL,
      "a Celestia endpoint that is never sent a token; used when there is no --da", NULL},
@@ -143,7 +186,11 @@ static const struct cli_option rows[] = {
     {"poll", 0, CLI_NUMBER, "MS", AT(host.poll_ms), 10, 600000, CLI_ALL, NULL, NULL, "interval between requests for a new block (1000)", NULL},
     {"trusted-header", 0, CLI_READ, "HEIGHT:HASH", 0, 0, 0, CLI_ALL, "DSDN_TRUSTED_HEADER", NULL,
      "a Celestia header of the last seven days, from a source that you trust", daemon_read_trusted_header},
-    {"full", 0, CLI_FLAG, NULL, AT(host.full), 0, 0, CLI_ALL, "DSDN_FULL", NULL, "verify the log instead of trusting the validators", NULL},
+    {"full", 0, CLI_FLAG, NULL, AT(host.full), 0, 0, CLI_ALL, "DSDN_FULL", NULL,
+     "verify the log instead of trusting the validators\n"
+     "Without this option, a program that has joined a peer network and has no --da fetches only the rows "
+     "that it needs, and trusts the validators' signatures on their root. With it, the program keeps the "
+     "whole state.", NULL},
     {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", AT(host.trusted), 0, 0, CLI_ALL, NULL, NULL,
      "start from this checkpoint, which must have this state root", NULL},
     DAEMON_HISTORY_FROM(CLI_ALL),
@@ -224,7 +271,7 @@ int main(int argc, char **argv)
                                    .usage = "[--data DIR] [--listen HOST:PORT] [options]",
                                    .overview = overview,
                                    .about = "An S3 gateway to a DSDN network.  It encrypts objects before they leave this machine.",
-                                   .after = DAEMON_EXIT_CODES "\n6: it was stopped while some writes were only in the spool.",
+                                   .after = DAEMON_EXIT_CODES "\nIt is also 6 if the gateway was stopped while some writes were only in the spool.",
                                    .commands = commands,
                                    .options = rows,
                                    .settings = settings};

@@ -43,29 +43,41 @@ static const struct cli_option rows[] = {
     CLI_CA_FILE(FOLLOWS | GOVERNS | PRICE),
     CLI_ENV_FILE(FOLLOWS | GOVERNS | PRICE | AGREE),
     {"key", 'k', CLI_TEXT, "FILE", AT(key), 0, 0, RUN | GOVERNS, "DSDN_VALIDATOR_KEY", "FILE",
-     "secret key of the validator or founder, or of a member of the quorum set or the emergency set", NULL},
+     "secret key of the validator or founder, or of a member of the quorum set or the emergency set\n"
+     "The file has 64 hex digits, and only its owner may be able to read it.", NULL},
     {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL & ~(uint64_t)(PRICE | RERUN), "DSDN_VALIDATOR_DATA", "DIR",
-     "directory for the log and the signing record; never run from a copy or backup of it (./validator)", NULL},
+     "directory for the log and the signing record; never run from a copy or backup of it (./validator)\n"
+     "If you move it, move the key with it.", NULL},
     {"moved", 0, CLI_FLAG, NULL, AT(moved), 0, 0, RUN, NULL, NULL,
-     "confirm that --data was moved here and its old location is no longer in use", NULL},
+     "confirm that --data was moved here and its old location is no longer in use\n"
+     "Without this option a moved directory is treated as a copy.", NULL},
     {"others", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, FOLLOWS, "DSDN_FALLBACK", NULL,
-     "addresses of the other members: quorum:HOST:PORT,... emergency:URL (for a command, those that --coordinator uses)", NULL},
+     "addresses of the other members: quorum:HOST:PORT,... emergency:URL (for a command, those that --coordinator uses)\n"
+     "Separate the two layers with a space. Without this option, `takeover`, `dismiss` and `declare` ask "
+     "--coordinator for the addresses.", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RUN, "DSDN_VALIDATOR_LISTEN", NULL,
      "address for requests from coordinators and followers (127.0.0.1:45860; once joined, the peer port)", NULL},
     DAEMON_PLAIN(RUN),
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(http), 0, 0, RUN, "DSDN_VALIDATOR_HTTP", NULL,
-     "address for /health, /ready, /status, /metrics and /witness (127.0.0.1:45861; once joined, the peer port on loopback)", NULL},
+     "address for /health, /ready, /status, /metrics and /witness (127.0.0.1:45861; once joined, the peer port on loopback)\n"
+     "The route /witness takes the members' requests over HTTP.", NULL},
     DAEMON_HTTPS_OPTIONS(RUN),
     {"proxy", 0, CLI_FLAG, NULL, AT(proxy), 0, 0, RUN, "DSDN_VALIDATOR_PROXY", NULL,
-     "--http is behind a reverse proxy: take the client's address from the end of X-Forwarded-For", NULL},
+     "--http is behind a reverse proxy: take the client's address from the end of X-Forwarded-For\n"
+     "Do not use it without a proxy, because clients could then choose their address.", NULL},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, FOLLOWS | GOVERNS, "DSDN_COORDINATOR_URL", NULL,
-     "coordinators, separated by commas; without one, reports and state roots are posted to Celestia for a fee", NULL},
+     "coordinators, separated by commas; without one, reports and state roots are posted to Celestia for a fee\n"
+     "They accept this validator's reports and state roots, and serve a checkpoint when Celestia has "
+     "pruned.", NULL},
     VALIDATOR_DUTY_OPTIONS(RUN, RUN | PRICE),
     {"authority", 0, CLI_TEXT, "KEY", AT(authority), 0, 0, TAKEOVER | AGREE, NULL, NULL,
      "public key of the next sequencer, 64 hex digits", NULL},
     {"member", 0, CLI_READ, "KEY", 0, 0, 0, AGREE | DECLARE, NULL, NULL,
      "public key of a member of the next quorum set, 64 hex digits; repeat for each member", read_member},
-    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, DECLARE | FOUNDERS, NULL, "FILE", "file for the transaction or its draft", NULL},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, DECLARE | FOUNDERS, NULL, "FILE",
+     "file for the transaction or its draft\n"
+     "`declare` writes a signed transaction. The other commands write a draft, which the founders sign one "
+     "by one. The name `-` means standard output.", NULL},
     {"home", 0, CLI_TEXT, "DIR", GOV(home), 0, 0, GOVERNS, "DSDN_HOME", "DIR",
      "directory for the command's copy of the log (with --genesis DATA/client, otherwise ~/.dsdn from `dsdn init`)", NULL},
     {"json", 0, CLI_FLAG, NULL, GOV(json), 0, 0, GOVERNS, NULL, NULL, "print the result as one line of JSON", NULL},
@@ -77,7 +89,10 @@ static const struct cli_option rows[] = {
      "title of the proposal, purpose of a grant or reason for a pause; at most 128 bytes", NULL},
     {"description", 0, CLI_TEXT, "TEXT", GOV(description), 0, 0, PROPOSE, NULL, NULL, "reasons for the proposal; at most 8 KiB", NULL},
     {"description-file", 0, CLI_TEXT, "FILE", GOV(description_file), 0, 0, PROPOSE, NULL, "FILE", "read the description from this file", NULL},
-    {"height", 0, CLI_NUMBER, "N", GOV(height), 1, UINT64_MAX, PROPOSE | DECIDE, NULL, NULL, "DA height of a parameter change or an upgrade", NULL},
+    {"height", 0, CLI_NUMBER, "N", GOV(height), 1, UINT64_MAX, PROPOSE | DECIDE, NULL, NULL,
+     "DA height of a parameter change or an upgrade\n"
+     "For a proposal, this is the earliest height. The values of --epoch and --delay are converted to a "
+     "height at the measured block time.", NULL},
     {"epoch", 0, CLI_NUMBER, "N", GOV(epoch), 1, UINT64_MAX, PROPOSE | DECIDE, NULL, NULL, "use the height expected at the start of this validator epoch", NULL},
     {"delay", 0, CLI_READ, "DURATION", 0, 0, 0, PROPOSE | DECIDE, NULL, NULL, "use the height expected after this time, such as 3d", read_delay},
     {"migration", 0, CLI_TEXT, "HASH", GOV(migration), 0, 0, PROPOSE | DECIDE, NULL, NULL, "hash of the announcement of an upgrade", NULL},
@@ -85,9 +100,14 @@ static const struct cli_option rows[] = {
     {"cliff", 0, CLI_READ, "DURATION", 0, 0, 0, PROPOSE | DECIDE, NULL, NULL, "time in which nothing of a grant vests, such as 90d", read_cliff},
     {"community", 0, CLI_FLAG, NULL, GOV(community), 0, 0, VOTE, NULL, NULL, "cast the advisory vote of a delegator", NULL},
     {"with", 0, CLI_READ, "FILE", 0, 0, 0, FOUNDERS, NULL, "FILE", "secret key of a further founder; may be repeated", read_with},
-    {"approver", 0, CLI_READ, "KEY", 0, 0, 0, FOUNDERS, NULL, NULL, "public key of a founder who will sign the request or draft; may be repeated", read_approver},
+    {"approver", 0, CLI_READ, "KEY", 0, 0, 0, FOUNDERS, NULL, NULL,
+     "public key of a founder who will sign the request or draft; may be repeated\n"
+     "The founder signs with `dsdn approve`.", read_approver},
     {"request", 0, CLI_TEXT, "FILE", GOV(request), 0, 0, FOUNDERS, NULL, "FILE",
-     "write a request that each --approver signs offline with `dsdn approve`; this needs no founder's key", NULL},
+     "write a request that each --approver signs offline with `dsdn approve`; this needs no founder's key\n"
+     "The approver named last signs last. A request of `admit`, `remove` or `open` needs no height: it can "
+     "be sent for seven days, and takes effect soon after that. For these and for bans, the approvers are "
+     "by default the first founders of the genesis.", NULL},
     {"threshold", 0, CLI_NUMBER, "N", GOV(threshold), 1, GOVERN_FOUNDERS_MAX, DECIDE, NULL, NULL,
      "number of founders that must agree after `decide founder` (as before, and at least a majority)", NULL},
     DAEMON_KEEP_ALL_LOG(RUN),

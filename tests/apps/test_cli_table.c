@@ -39,7 +39,8 @@ static const struct cli_option options[] = {
     {"port", 0, CLI_NUMBER, "PORT", AT(port), 1, 65535, SERVE, "TEST_PORT", NULL, "which port", NULL},
     {"peer", 0, CLI_LIST, "URL", AT(peers), 0, 0, SERVE, NULL, NULL, "somebody's; more than once", NULL},
     {"quick", 'q', CLI_FLAG, NULL, AT(quick), 0, 0, CLI_ALL, "TEST_QUICK", NULL, "don't wait", NULL},
-    {"level", 0, CLI_READ, "LEVEL", AT(level), 0, 0, SERVE, "TEST_LEVEL", "low high", "how much", read_level},
+    {"level", 0, CLI_READ, "LEVEL", AT(level), 0, 0, SERVE, "TEST_LEVEL", "low high",
+     "low or high\nOnly the manual has this.  See --quick, `a-b` and a\\b. .env is a file.\nSo are a,... and b.", read_level},
     CLI_ENV_FILE(CLI_ALL),
     {.name = NULL}};
 #undef AT
@@ -115,7 +116,7 @@ static void options_are_read(void **state)
     refused("some-tool serve --port 0", "from 1 to 65535");
     refused("some-tool serve --port", "needs a value: PORT");
     refused("some-tool serve --quick=1", "takes no value");
-    refused("some-tool serve --level middle", "expected LEVEL, how much");
+    refused("some-tool serve --level middle", "expected LEVEL, low or high");
     refused("some-tool list", "too few");
     refused("some-tool list a b c", "too many");
 }
@@ -332,6 +333,13 @@ static void help_and_completion_know_the_default_command(void **state)
         {"list -h", "Alias: some-tool ls\n"},
         {"help --man", "tool url\ntool port\ntool number\ntool peer\n"},
         {"help --man", "list url\nlist quick\nlist fast\nlist env-file\n"},
+        {"help options", " low or high [TEST_LEVEL]\n"},
+        {"completion fish", "-d 'low or high'\n"},
+        {"help --mdoc", ".Ss Options of all commands\n.Bl -tag -width Ds\n.It Fl u , Fl -url Ar URL Pq Ev TEST_URL\nwhere.\n"},
+        {"help --mdoc", ".Ss Options without a command\n.Bl -tag -width Ds\n"
+                        ".It Fl -port , Fl -number Ar PORT Pq Ev TEST_PORT\nWhich port.\n.br\nRange: 1 to 65535.\n"},
+        {"help --mdoc", "\nlow or high.\nOnly the manual has this.\nSee \\fB\\-\\-quick\\fR, \\fBa\\-b\\fR and a\\eb.\n"
+                        "\\&.env is a file.\n.Pp\nSo are a,... and b.\n"},
         {"help a b", "too many arguments"},
         {"help all", "`some-tool list all`"},
         {"help zoo", "`some-tool list zoo`"},

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Man pages name the commands and options that the programs themselves name, and no others.
+# The generated options of the man pages are up to date, and the hand-written parts name the commands and options that exist.
 # --help fits a screen, and gives the purpose of every command.
 # usage: test_man.sh DIRECTORY with the programs
 # shellcheck source=tests/e2e/harness.sh
@@ -32,6 +32,18 @@ for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator ds
     # `--name value` shows how options are written.
     { grep -oE 'Fl -[a-z][a-z_-]*' "$man/$program.1" | sed 's/Fl /-/'; cat commands; } | grep -vx -- --name | sort -u >written
     diff said written >differ || { echo "FAIL: $program --help (<) and $program.1 (>) differ:"; grep '^[<>]' differ; failed=1; }
+done
+"$man/../../scripts/man" --check "$bin" || fail "the options in the man pages are not those of the programs"
+# The help of --verify names what an audit of a real network needs.
+for line in "--verify --help" "--verify SOURCE --help"; do
+    read -ra words <<<"$line"
+    "$bin/dsdn-replay" "${words[@]}" >help
+    for need in ticket --genesis --trusted-header --witness --state; do
+        grep -qw -- "$need" help || fail "dsdn-replay $line does not name $need"
+    done
+done
+for program in dsdn-host dsdn-node; do
+    "$bin/$program" --help | grep -A1 '^Exit status' | grep -qw 6 || fail "$program --help does not list the exit status 6"
 done
 # Each common command has a line of its own.
 own_lines() { # PROGRAM COMMAND...

@@ -19,19 +19,25 @@ struct keyring_options {
 #define KEYRING_AT(field) offsetof(struct keyring_options, field)
 
 /* Rows of the option table; the arguments are the commands that take them. */
-#define KEYRING_OPTIONS(unlocking, seeding, with_roles, signing, asking, with_index)                                \
-    {"passphrase-file", 0, CLI_TEXT, "FILE", KEYRING_AT(passphrase_file), 0, 0, unlocking, NULL, "FILE",            \
-     "file with the passphrase that encrypts the secret keys", NULL},                                               \
-    {"seed-file", 0, CLI_TEXT, "FILE", KEYRING_AT(seed_file), 0, 0, seeding, NULL, "FILE",                          \
-     "init: write the seed to this new file instead of printing it; restore: read it (standard input)", NULL},      \
-    {"role", 'r', CLI_READ, "ROLE", 0, 0, 0, with_roles, NULL, "wallet bond payout",                                \
-     "wallet, bond or payout; may be repeated (sign: wallet; otherwise all three)", keyring_read_role},             \
-    {"preimage-file", 0, CLI_TEXT, "FILE", KEYRING_AT(preimage_file), 0, 0, signing, NULL, "FILE",                  \
-     "add this secret of a preimage() policy to the draft: 64 hexadecimal digits", NULL},                           \
-    {"yes", 'y', CLI_FLAG, NULL, KEYRING_AT(yes), 0, 0, asking, NULL, NULL, "sign without asking", NULL},           \
-    {"index", 0, CLI_SMALL, "N", KEYRING_AT(index), 0, PHANTOM_SHARED_KEYS - 1, with_index, NULL, NULL,             \
-     "which of the 100 keys to print (0)", NULL},                                                                   \
-    {"json", 0, CLI_FLAG, NULL, KEYRING_AT(json), 0, 0, CLI_ALL, NULL, NULL, "print the result as JSON", NULL}
+#define KEYRING_OPTIONS(unlocking, seeding, with_roles, signing, asking, with_index) \
+    {"passphrase-file", 0, CLI_TEXT, "FILE", KEYRING_AT(passphrase_file), 0, 0, unlocking, NULL, "FILE", \
+     "file with the passphrase that encrypts the secret keys\n" \
+     "The passphrase is the first line. To decrypt the keys, it is also tried without surrounding white " \
+     "space, and in both Unicode forms.", NULL}, \
+    {"seed-file", 0, CLI_TEXT, "FILE", KEYRING_AT(seed_file), 0, 0, seeding, NULL, "FILE", \
+     "init: write the seed to this new file instead of printing it; restore: read it (standard input)\n" \
+     "`restore` ignores case, white space and hyphens.", NULL}, \
+    {"role", 'r', CLI_READ, "ROLE", 0, 0, 0, with_roles, NULL, "wallet bond payout", \
+     "wallet, bond or payout; may be repeated (sign: wallet; otherwise all three)\n" \
+     "Signing and serving use only the secrets of these roles, and `restore` stores only those.", keyring_read_role}, \
+    {"preimage-file", 0, CLI_TEXT, "FILE", KEYRING_AT(preimage_file), 0, 0, signing, NULL, "FILE", \
+     "add this secret of a preimage() policy to the draft: 64 hexadecimal digits", NULL}, \
+    {"yes", 'y', CLI_FLAG, NULL, KEYRING_AT(yes), 0, 0, asking, NULL, NULL, "sign without asking", NULL}, \
+    {"index", 0, CLI_SMALL, "N", KEYRING_AT(index), 0, PHANTOM_SHARED_KEYS - 1, with_index, NULL, NULL, \
+     "which of the 100 keys to print (0)", NULL}, \
+    {"json", 0, CLI_FLAG, NULL, KEYRING_AT(json), 0, 0, CLI_ALL, NULL, NULL, \
+     "print the result as JSON\n" \
+     "A signer's log is then JSON too. The wallet's amounts are decimal strings in units of 0.00000001 PC.", NULL}
 
 #define KEYRING_EXIT_CODES \
     "Exit status: 0 success, 1 usage error, 2 unavailable, not enough coins or I/O error,\n" \

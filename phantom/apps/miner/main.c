@@ -20,8 +20,10 @@ struct options {
 
 static const struct cli_option rows[] = {
     {"node", 'n', CLI_TEXT, "URL", AT(node), 0, 0, CLI_ALL, "DSDN_PHANTOM_NODE", NULL, "the node (http://127.0.0.1:45840)", NULL},
-    {"address", 'a', CLI_TEXT, "ADDRESS", AT(address), 0, 0, CLI_ALL, NULL, NULL, "address in shard 0 that receives the coins", NULL},
-    {"lock", 0, CLI_TEXT, "HEX", AT(lock), 0, 0, CLI_ALL, NULL, NULL, "the same as an x-only key", NULL},
+    {"address", 'a', CLI_TEXT, "ADDRESS", AT(address), 0, 0, CLI_ALL, NULL, NULL,
+     "address in shard 0 that receives the coins\n"
+     "A silent address cannot receive a mint.", NULL},
+    {"lock", 0, CLI_TEXT, "HEX", AT(lock), 0, 0, CLI_ALL, NULL, NULL, "the x-only key that receives the coins, instead of --address", NULL},
     {"count", 'c', CLI_NUMBER, "N", AT(count), 1, UINT64_MAX, CLI_ALL, NULL, NULL, "stop after this many mints", NULL},
     {"threads", 'j', CLI_SMALL, "N", AT(threads), 1, PHANTOM_MINER_THREADS_MAX, CLI_ALL, NULL, NULL, "threads that hash (1)", NULL},
     CLI_CA_FILE(CLI_ALL),

@@ -53,28 +53,44 @@ static bool read_log_format(void *options, const char *value)
 
 static const struct cli_option rows[] = {
     {"store-dir", 0, CLI_TEXT, "DIR", AT(node.dir), 0, 0, CLI_ALL, NULL, "DIR", "the node's directory, instead of the argument", NULL},
-    {"config", 0, CLI_TEXT, "FILE", AT(config), 0, 0, RUN | BENCH, NULL, "FILE", "configuration in TOML (DIR/node.toml, if it exists)", NULL},
+    {"config", 0, CLI_TEXT, "FILE", AT(config), 0, 0, RUN | BENCH, NULL, "FILE",
+     "configuration in TOML (DIR/node.toml, if it exists)\n"
+     "Its table `[node.cache]` sets the defaults of --header-cache and --payload-cache, as `header_cap` and "
+     "`payload_cap`.", NULL},
     {"signer", 0, CLI_TEXT, "SOCKET", AT(node.signer), 0, 0, INIT | RUN, NULL, "FILE",
-     "socket of the external signer that holds the seat's keys; it is remembered", NULL},
+     "socket of the external signer that holds the seat's keys; it is remembered\n"
+     "An example of a signer is `dsdn-signer serve-seat`. The socket is remembered in DIR/signer.json.", NULL},
     {"genesis", 'g', CLI_TEXT, "FILE", AT(init.genesis), 0, 0, INIT, NULL, "FILE", "genesis file of the network to join", NULL},
     {"note", 0, CLI_TEXT, "TEXT", AT(init.note), 0, 0, INIT, NULL, NULL, "genesis note of a new network; the genesis has its hash", NULL},
-    {"pay-to", 0, CLI_TEXT, "ADDRESS", AT(init.address), 0, 0, INIT, NULL, NULL, "receives the fees that the first seat earns", NULL},
+    {"pay-to", 0, CLI_TEXT, "ADDRESS", AT(init.address), 0, 0, INIT, NULL, NULL,
+     "receives the fees that the first seat earns\n"
+     "Without this address, the fees go to the attestors.", NULL},
     {"seats", 0, CLI_SMALL, "N", AT(shape.seats), 1, 64, DEVNET, NULL, NULL, "seats of each committee (1)", NULL},
     {"shards", 0, CLI_SMALL, "N", AT(shape.shards), 1, 64, DEVNET, NULL, NULL, "shards, including the hub (1)", NULL},
     {"pow", 0, CLI_TEXT, "blake3|randomx", AT(shape.pow), 0, 0, DEVNET, NULL, "blake3 randomx", "proof of work (blake3)", NULL},
-    {"unbonded", 0, CLI_FLAG, NULL, AT(shape.unbonded), 0, 0, DEVNET, NULL, NULL, "name all seats in the genesis instead of bonding them", NULL},
+    {"unbonded", 0, CLI_FLAG, NULL, AT(shape.unbonded), 0, 0, DEVNET, NULL, NULL,
+     "name all seats in the genesis instead of bonding them\n"
+     "The network then has one shard.", NULL},
     {"set", 0, CLI_TEXT, "NAME=NUMBER,...", AT(shape.constants), 0, 1, INIT | DEVNET, NULL, NULL, "constants of a new network", NULL},
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(node.http), 0, 0, DAEMONS, NULL, NULL, "address of the HTTP routes (127.0.0.1:45840)", NULL},
-    {"peers", 0, CLI_TEXT, "HOST:PORT", AT(node.listen), 0, 0, RUN, NULL, NULL, "address to listen on for other nodes (*:45841)", NULL},
-    {"address", 0, CLI_READ, "HOST[:PORT]", 0, 0, 0, RUN, NULL, NULL, "address at which other nodes reach --peers, for a bond", read_address},
+    {"peers", 0, CLI_TEXT, "HOST:PORT", AT(node.listen), 0, 0, RUN, NULL, NULL,
+     "address to listen on for other nodes (*:45841)\n"
+     "Port 0 is chosen at the first start and then kept.", NULL},
+    {"address", 0, CLI_READ, "HOST[:PORT]", 0, 0, 0, RUN, NULL, NULL,
+     "address at which other nodes reach --peers, for a bond\n"
+     "The wallet puts it into the bond. The default is that of --peers, unless that means all interfaces.", read_address},
     {"join", 0, CLI_READ, "HOST[:PORT],...", 0, 0, 0, RUN, NULL, NULL, "nodes to stay connected to", read_join},
     {"light", 0, CLI_FLAG, NULL, AT(node.light), 0, 0, RUN, NULL, NULL,
-     "follow only the hub and the shards of its duties, and fetch vertices only with a seat", NULL},
-    {"keep-vertices", 0, CLI_FLAG, NULL, AT(node.keep_vertices), 0, 0, RUN, NULL, NULL, "never prune vertices, so that dag:DIR keeps working", NULL},
+     "follow only the hub and the shards of its duties, and fetch vertices only with a seat\n"
+     "A shard other than the hub is started from a peer's checkpoint, which is verified against the hub.", NULL},
+    {"keep-vertices", 0, CLI_FLAG, NULL, AT(node.keep_vertices), 0, 0, RUN, NULL, NULL,
+     "never prune vertices, so that dag:DIR keeps working\n"
+     "The node then also waits a minute for missing vertices, before it catches up without them.", NULL},
     {"witness-ms", 0, CLI_SMALL, "MS", AT(node.witness_ms), 10, 60000, DAEMONS, NULL, NULL,
      "least time of a round (1000 in the hub, 250 in other shards; 100 in a devnet)", NULL},
     {"checkpoint-every", 0, CLI_NUMBER, "N", AT(node.checkpoint_every), 1, UINT32_MAX, DAEMONS, NULL, NULL,
-     "batches between two checkpoints (1000)", NULL},
+     "batches between two checkpoints (1000)\n"
+     "Outside the hub, a checkpoint waits for the next link.", NULL},
     {"shard", 0, CLI_SMALL, "N", AT(shard), 0, 63, BENCH, NULL, NULL, "the shard whose vertices are read (0)", NULL},
     {"mode", 0, CLI_READ, "headers|payloads|both", 0, 0, 0, BENCH, NULL, "headers payloads both", "what is read (both)", read_mode},
     {"sample", 0, CLI_SMALL, "N", AT(bench.sample), 1, 1000000, BENCH, NULL, NULL, "vertices to read (1000)", NULL},

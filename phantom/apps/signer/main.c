@@ -18,11 +18,15 @@ static bool read_daily_limit(void *options, const char *text)
 
 static const struct cli_option rows[] = {
     {"wallet", 'w', CLI_TEXT, "DIR", KEYRING_AT(dir), 0, 0, CLI_ALL, NULL, "DIR", "directory of the keys (./signer)", NULL},
-    {"max-fee", 0, CLI_READ, "AMOUNT", 0, 0, 0, SIGN | SERVE, NULL, NULL, "highest fee that is signed, in PC (1; serve: 0.01)", keyring_read_max_fee},
+    {"max-fee", 0, CLI_READ, "AMOUNT", 0, 0, 0, SIGN | SERVE, NULL, NULL,
+     "highest fee that is signed, in PC (1; serve: 0.01)\n"
+     "`sign` warns of a fee above 0.01.", keyring_read_max_fee},
     {"genesis", 'g', CLI_TEXT, "FILE", AT(genesis), 0, 0, SERVE | SERVE_SEAT, NULL, "FILE", "genesis file of the only network to sign for", NULL},
     {"max-amount", 0, CLI_READ, "AMOUNT", 0, 0, 0, SERVE, NULL, NULL, "most PC that one transaction may cost, with its fee (no limit)", read_max_amount},
     {"daily-limit", 0, CLI_READ, "AMOUNT", 0, 0, 0, SERVE, NULL, NULL, "most PC that are signed away in any 24 hours (no limit)", read_daily_limit},
-    {"verbose", 'v', CLI_FLAG, NULL, AT(verbose), 0, 0, SERVE_SEAT, NULL, NULL, "log every signature", NULL},
+    {"verbose", 'v', CLI_FLAG, NULL, AT(verbose), 0, 0, SERVE_SEAT, NULL, NULL,
+     "log every signature\n"
+     "Otherwise only a few are logged in each epoch.", NULL},
     KEYRING_OPTIONS(INIT | RESTORE | SIGN | SERVE, INIT | RESTORE, RESTORE | SIGN | SERVE, SIGN, SIGN | SERVE, KEY),
     {.name = NULL}};
 

@@ -30,31 +30,43 @@ static const struct cli_option rows[] = {
     {"node", 'n', CLI_TEXT, "URL", AT(node), 0, 0, ONLINE, "DSDN_PHANTOM_NODE", NULL, "the node (http://127.0.0.1:45840)", NULL},
     {"watch", 0, CLI_TEXT, "FILE", AT(watch), 0, 0, INIT, NULL, "FILE", "create a watch-only wallet from the output of `export`", NULL},
     {"signer", 0, CLI_TEXT, "SOCKET", AT(signer), 0, 0, INIT | PAY | DRAFT | BOND | UNBOND, NULL, "FILE",
-     "socket of the external signer that holds the keys (the one given to init)", NULL},
+     "socket of the external signer that holds the keys (the one given to init)\n"
+     "An example of a signer is `dsdn-signer serve`. With `init`, this creates a wallet that has no secrets "
+     "and remembers the socket. Such a wallet cannot pay a silent address or receive by PayJoin; see "
+     "docs/how-to/keep-phantom-keys-in-a-signer.md.", NULL},
     {"shard", 's', CLI_SMALL, "N", AT(shard), 0, PHANTOM_SHARDS_MAX - 1, ADDRESS | RECEIVE, NULL, NULL, "shard of the address (0)", NULL},
     {"silent", 0, CLI_FLAG, NULL, AT(silent), 0, 0, ADDRESS | RECEIVE, NULL, NULL,
-     "use the silent address, which can be published and reused", NULL},
+     "use the silent address, which can be published and reused\n"
+     "Reusing it does not link the payments.", NULL},
     {"policy", 0, CLI_TEXT, "POLICY", AT(policy), 0, 0, ADDRESS, NULL, NULL,
-     "watch the shared address of this policy, such as musig(KEY,KEY), or @FILE", NULL},
+     "watch the shared address of this policy, such as musig(KEY,KEY), or @FILE\n"
+     "Another example is `thresh(2,KEY,KEY,after(9000))`.", NULL},
     {"at-least", 0, CLI_READ, "AMOUNT", 0, 0, 0, BALANCE, NULL, NULL, "wait until this many PC are spendable", read_at_least},
-    {"rescan", 0, CLI_FLAG, NULL, AT(rescan), 0, 0, BALANCE, NULL, NULL, "scan all transactions again, on the node's network", NULL},
+    {"rescan", 0, CLI_FLAG, NULL, AT(rescan), 0, 0, BALANCE, NULL, NULL,
+     "scan all transactions again, on the node's network\n"
+     "This also moves the wallet to the node's network.", NULL},
     {"from", 0, CLI_TEXT, "SOURCE", AT(from), 0, 0, PAY | DRAFT, NULL, "wallet payout",
      "coins to spend: wallet, payout or, in a draft, a shared address (wallet)", NULL},
     {"no-payjoin", 0, CLI_FLAG, NULL, AT(no_payjoin), 0, 0, PAY, NULL, NULL, "ignore the request's PayJoin endpoint", NULL},
     {"max-fee", 0, CLI_READ, "AMOUNT", 0, 0, 0, PAY | RECEIVE | DRAFT | BOND, NULL, NULL,
      "highest fee of a transaction, in PC (0.01; draft sign: 1)", keyring_read_max_fee},
-    {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RECEIVE, NULL, NULL, "serve a PayJoin endpoint until the payment arrives", NULL},
+    {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RECEIVE, NULL, NULL,
+     "serve a PayJoin endpoint until the payment arrives\n"
+     "Its path is /payjoin.", NULL},
     {"public-url", 0, CLI_TEXT, "URL", AT(public_url), 0, 0, RECEIVE, NULL, NULL, "the URL at which senders reach the endpoint's path /payjoin", NULL},
     {"tls-cert", 0, CLI_TEXT, "FILE", AT(tls_cert), 0, 0, RECEIVE, NULL, "FILE", "serve HTTPS with this certificate chain (PEM)", NULL},
     {"tls-key", 0, CLI_TEXT, "FILE", AT(tls_key), 0, 0, RECEIVE, NULL, "FILE", "private key of --tls-cert (PEM)", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, DRAFT, NULL, "FILE", "finish: write the event's payload instead of submitting it", NULL},
-    {"address", 0, CLI_TEXT, "HOST:PORT", AT(address), 0, 0, BOND, NULL, NULL, "where other seats reach the node (its latest peer address)", NULL},
+    {"address", 0, CLI_TEXT, "HOST:PORT", AT(address), 0, 0, BOND, NULL, NULL,
+     "where other seats reach the node (its latest peer address)\n"
+     "It cannot be changed while the bond is locked.", NULL},
     {"operator", 0, CLI_SMALL, "N", AT(operator_index), 0, PHANTOM_INDEX_MAX, BOND, NULL, NULL,
      "number of the operator key; a committee has at most one seat of each (0)", NULL},
     {"to", 0, CLI_TEXT, "ADDRESS", AT(to), 0, 0, UNBOND, NULL, NULL, "address that receives the bond (one of this wallet)", NULL},
     {"draft", 0, CLI_TEXT, "FILE", AT(draft), 0, 0, PAY | BOND | UNBOND, NULL, "FILE", "write an unsigned draft instead of sending", NULL},
     {"timeout", 0, CLI_SMALL, "SECONDS", AT(timeout_s), 1, 86400, SIGNING | BALANCE, NULL, NULL,
-     "longest wait for an outcome, coins or the signer; receive: for the sender to finish (120)", NULL},
+     "longest wait for an outcome, coins or the signer; receive: for the sender to finish (120)\n"
+     "After this time, `receive` submits the sender's original transaction.", NULL},
     KEYRING_OPTIONS(INIT | RESTORE | SIGNING, INIT | RESTORE, RESTORE | DRAFT, DRAFT, DRAFT, KEY),
     CLI_CA_FILE(ONLINE),
     {.name = NULL}};
