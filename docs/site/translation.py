@@ -14,7 +14,7 @@ STAMP = re.compile(r"\A<!-- original: (\w*) -->\n")
 
 
 def original_prose(name: str) -> str:
-    return page.split_code((DOCS / name).read_text("utf-8"))[0]
+    return page.split_code(page.TEST_MARK.sub("", (DOCS / name).read_text("utf-8")))[0]
 
 
 def stamp(name: str) -> str:
