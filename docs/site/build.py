@@ -1,6 +1,6 @@
 """Builds the manual as a site: English in the output folder, and Indonesian in its subfolder id/.
 
-The site has docs/README.md and all that can be reached from it by links.  Files outside docs/ become pages under source/.
+The site has every page of docs/, and all that can be reached from them by links.  Files outside docs/ become pages under source/.
 """
 
 import json
@@ -12,17 +12,16 @@ import sys
 import tempfile
 from pathlib import Path
 
+import menu
 import page
 import translation
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-START = "docs/README.md"
+PICTURES = (".png", ".svg")
 NAMES = {"en": "The DSDN manual", "id": "Manual DSDN"}
 NOT_TRANSLATED = '!!! note ""\n\n    Halaman ini hanya tersedia dalam bahasa Inggris.\n\n'
 NOT_REVIEWED = "Terjemahan ini belum ditinjau oleh penutur asli. Jika ada perbedaan, teks bahasa Inggris yang berlaku."
-
-Navigation = list[dict[str, list[str | dict[str, str]]] | str]
 
 
 def resolve(origin: str, link: str) -> str:
@@ -36,7 +35,14 @@ def site_path(path: str) -> str:
     name = name.replace("/.", "/_")  # MkDocs leaves out hidden files
     if (ROOT / path).is_dir():
         return f"{name}/README.md"
-    return name if name.endswith((".md", ".png")) else f"{name}.md"
+    return name if name.endswith((".md", *PICTURES)) else f"{name}.md"
+
+
+def in_site(entries: list[menu.Entry]) -> list[menu.Entry]:
+    return [
+        site_path(f"docs/{entry}") if isinstance(entry, str) else {title: in_site(below) for title, below in entry.items()}
+        for entry in entries
+    ]
 
 
 def as_markdown(path: str) -> str:
@@ -58,7 +64,7 @@ class Site:
     def __init__(self, language: str, folder: Path) -> None:
         self.language = language
         self.folder = folder
-        self.paths = [START]
+        self.paths = [f"docs/{name}" for name in menu.all_pages()]
 
     def link(self, origin: str, link: str) -> str:
         if re.match(r"[a-z]+:|#", link):
@@ -82,28 +88,18 @@ class Site:
         heading = page.HEADING.search(translated or original)
         title = json.dumps(heading[1].replace("`", "") if heading else path)
         notice = NOT_TRANSLATED if self.language == "id" and not translated else ""
-        return f"---\ntitle: {title}\n---\n{notice}{page.indent_lists(page.join_code(prose, blocks))}"
+        moved = json.dumps(original.startswith(page.MOVED_MARK))
+        return f"---\ntitle: {title}\nmoved: {moved}\n---\n{notice}{page.indent_lists(page.join_code(prose, blocks))}"
 
     def write(self) -> None:
         for path in self.paths:  # rendering appends to it
             file = self.folder / site_path(path)
             file.parent.mkdir(parents=True, exist_ok=True)
-            file.write_bytes((ROOT / path).read_bytes() if file.suffix == ".png" else self.render(path).encode())
+            file.write_bytes((ROOT / path).read_bytes() if file.suffix in PICTURES else self.render(path).encode())
         shutil.copy(HERE / "site.css", self.folder)
 
-    def navigation(self) -> Navigation:
-        """Each section of the start page, with the pages that it is the first to link to."""
-        sections: Navigation = [site_path(START)]
-        listed = {site_path(START)}
-        for section in re.split(r"^## ", self.translated(START) or as_markdown(START), flags=re.MULTILINE)[1:]:
-            pages: list[str | dict[str, str]] = []
-            for text, link in re.findall(r"\[([^]]+)\]\(([^)#:]+)\)", section):
-                name = site_path(resolve(START, link))
-                if name not in listed:
-                    listed.add(name)
-                    pages.append({text.replace("`", ""): name})
-            sections.append({section.partition("\n")[0]: pages})
-        return sections
+    def navigation(self) -> list[menu.Entry]:
+        return in_site(menu.Menu(lambda name: self.translated(f"docs/{name}") or menu.original(name)).entries)
 
 
 def start_mkdocs(language: str, work: Path, output: Path) -> "subprocess.Popen[bytes]":
@@ -115,7 +111,7 @@ def start_mkdocs(language: str, work: Path, output: Path) -> "subprocess.Popen[b
         "docs_dir": str(site.folder),
         "site_dir": str(output),
         "nav": site.navigation(),
-        "hooks": [str(HERE / "language_menu.py")],
+        "hooks": [str(HERE / "language_menu.py"), str(HERE / "search_without_stubs.py")],
         "theme": {"language": language},
         "copyright": NOT_REVIEWED if language == "id" else None,
     }

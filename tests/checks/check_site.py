@@ -1,6 +1,7 @@
 """The translations are current, and the documentation site has every page in both languages, no dead link, and loads nothing from
-other hosts."""
+other hosts.  Every page is in its menu and its search, except the stubs of pages that have moved."""
 
+import json
 import posixpath
 import shutil
 import subprocess
@@ -16,7 +17,7 @@ ROOT = Path(__file__).resolve().parents[2]
 class Page(HTMLParser):
     def __init__(self, text):
         super().__init__()
-        self.ids, self.links, self.loads = {""}, set(), set()
+        self.ids, self.links, self.loads, self.menu, self.pictures = {""}, set(), set(), set(), set()
         self.feed(text)
 
     def handle_starttag(self, tag, attrs):
@@ -24,6 +25,25 @@ class Page(HTMLParser):
         self.ids.add(attrs.get("id"))
         if target := attrs.get("href") or attrs.get("src"):
             (self.links if tag == "a" else self.loads).add(target)
+            if "md-nav__link" in attrs.get("class", ""):
+                self.menu.add(target)
+            if tag == "img":
+                self.pictures.add(target)
+
+
+def menu_problems(site):
+    menu = Page((site / "index.html").read_text("utf-8")).menu
+    searched = {entry["location"] for entry in json.loads((site / "search/search_index.json").read_text("utf-8"))["docs"]}
+    for path in (ROOT / "docs").rglob("*.md"):
+        name = path.relative_to(ROOT / "docs").with_suffix(".html").as_posix().replace("README.html", "index.html")
+        if name.startswith("id/"):
+            continue
+        is_stub = path.read_text("utf-8").startswith("<!-- moved -->\n")
+        if not (site / name).exists():
+            yield f"{site.name}/{name} was not built"
+        for part, names in ("menu", menu), ("search", searched):
+            if (name in names) == is_stub:
+                yield f"{site.name}/{name} {'is a stub, but is' if is_stub else 'is not'} in the {part}"
 
 
 def problems(site):
@@ -35,7 +55,12 @@ def problems(site):
     for name in english:
         if "../" * (name.count("/") + 1) + name not in pages.get(f"id/{name}", pages[name]).links:
             yield f"id/{name} does not lead to its English original"
+    yield from menu_problems(site)
+    yield from menu_problems(site / "id")
     for name, page in pages.items():
+        for link in page.pictures:
+            if link.endswith(".html"):
+                yield f"{name}: the picture {link} has become a page"
         for link in page.links | page.loads:
             url = urlsplit(link)
             target = posixpath.normpath(posixpath.join(posixpath.dirname(name), unquote(url.path))) if url.path else name
@@ -50,6 +75,7 @@ def problems(site):
 
 
 subprocess.run([ROOT / "scripts/site", "check"], check=True)
+subprocess.run([ROOT / "scripts/site", "menu"], check=True, stdout=subprocess.DEVNULL)
 if not shutil.which("mkdocs"):
     print("[  SKIPPED ] site (mkdocs is not installed)")
     sys.exit(77)
