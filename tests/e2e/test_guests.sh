@@ -36,7 +36,7 @@ plain=127.0.0.1:$(free_port) secure=127.0.0.1:$(free_port)
 {
     echo "daemon off; master_process off; pid $work/nginx.pid; events {} http { access_log $work/access.log;"
     for kind in client_body proxy fastcgi uwsgi scgi; do echo "${kind}_temp_path $work/nginx.$kind;"; done
-    sed -n "/^\`\`\`nginx\$/,/^\`\`\`\$/p" "$root/docs/how-to/follow-from-a-browser.md" |
+    sed -n "/^\`\`\`nginx\$/,/^\`\`\`\$/p" "$root/docs/reference/browser-guests.md" |
         sed "/^\`/d; s/127.0.0.1:45831/$peer/; s/listen 80/listen $plain/; s/listen 443/listen $secure/; s|/etc/ssl/private|$work|"
     echo "}"
 } >nginx.conf

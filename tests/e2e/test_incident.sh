@@ -10,7 +10,8 @@ work=$(in_memory)
 trap clean_up EXIT
 cd "$work" || exit 1
 
-blocks() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`/!p}" "$root/docs/how-to/turn-an-incident-into-a-test.md"; }
+# The chapter from that section on; test_tutorials.sh runs all of it.
+blocks() { sed -n '/^## Turn an incident into a test$/,$p' "$root/docs/guide/replay-tests.md" | sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`/!p}"; }
 contents() { find "$1" -type f -exec cksum {} + -o -print | sort; }
 
 ends 0 bash -ec "$(blocks sh)"

@@ -40,7 +40,7 @@ says "the largest has 1234"
 
 # The manual's job in pieces reaches every row, where a single deadline runs out of fuel.
 # shellcheck disable=SC2016 # Markdown's fences
-sed -n '/^```rust/,/^```$/{/```/!p}' "$tests_folder/../docs/how-to/process-all-rows.md" >savings.rs
+sed -n '/^```rust/,/^```$/{/```/!p}' "$tests_folder/../docs/reference/ledger-jobs.md" >savings.rs
 mkdir savings
 {
     printf '%s\n' "title Interest" "why Every account earns it." "catalogue savings" "keys ann"

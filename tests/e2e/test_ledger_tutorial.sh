@@ -14,7 +14,7 @@ trap 'clean_up "${pids[@]}"' EXIT
 cd "$work" || exit 1
 succeeds cmake --install "$build" --prefix "$work/usr"
 export PATH=$work/usr/bin:$PATH HOME=$work
-succeeds bash "$tests_folder/e2e/test_tutorials.sh" usr/bin "$work/usr/share/doc/dsdn/docs/tutorial/build-a-ledger.md"
+succeeds bash "$tests_folder/e2e/test_tutorials.sh" usr/bin "$work/usr/share/doc/dsdn/docs/guide/ledger.md"
 
 can_run "the web client" browser usr/share/dsdn/verifier/verifier.html || exit $failed
 ends 0 dsdn init --template ledger-rust tickets
