@@ -7,41 +7,41 @@ groups:
         expr: min by (validator) (dsdn_validator_uptime) < 0.9 and max by (validator) (dsdn_validator_silence_seconds) > 0
         for: 30m
         labels: {severity: page}
-        annotations: {summary: "validator {{ $labels.validator }} is missing reports and will be jailed", runbook: "how-to/run-a-validator.md#missed-reports"}
+        annotations: {summary: "validator {{ $labels.validator }} is missing reports and will be jailed", runbook: "guide/govern.md#missed-reports"}
       - alert: DsdnValidatorFacesJail
         expr: min by (validator) (dsdn_validator_jail_in_seconds) <= 3.5 * 3600
         for: 1m
         labels: {severity: page}
-        annotations: {summary: "validator {{ $labels.validator }} will be jailed and slashed in {{ $value | humanizeDuration }}", runbook: "how-to/run-a-validator.md#missed-reports"}
+        annotations: {summary: "validator {{ $labels.validator }} will be jailed and slashed in {{ $value | humanizeDuration }}", runbook: "guide/govern.md#missed-reports"}
       - alert: DsdnValidatorOffline
         expr: max by (validator) (dsdn_validator_silence_seconds > on (instance) group_left dsdn_epoch_seconds)
         for: 1m
         labels: {severity: ticket}
-        annotations: {summary: "validator {{ $labels.validator }} has not reported for more than an epoch", runbook: "how-to/run-a-validator.md#missed-reports"}
+        annotations: {summary: "validator {{ $labels.validator }} has not reported for more than an epoch", runbook: "guide/govern.md#missed-reports"}
       - alert: DsdnValidatorJailed
         expr: max by (validator) (dsdn_validator_jailed) == 1
         labels: {severity: ticket}
-        annotations: {summary: "validator {{ $labels.validator }} is in jail", runbook: "how-to/run-a-validator.md#jail"}
+        annotations: {summary: "validator {{ $labels.validator }} is in jail", runbook: "guide/govern.md#jail"}
       - alert: DsdnFork
         expr: count by (instance) (dsdn_validator_root_differs == 1)
         labels: {severity: page}
-        annotations: {summary: "{{ $value }} validators report another state root than {{ $labels.instance }}", runbook: "how-to/run-a-validator.md#different-roots"}
+        annotations: {summary: "{{ $value }} validators report another state root than {{ $labels.instance }}", runbook: "reference/validators.md#different-roots"}
       - alert: DsdnPriceSourceFails
         expr: dsdn_price_source_failing == 1
         for: 40m
         labels: {severity: ticket}
-        annotations: {summary: "price source {{ $labels.source }} of {{ $labels.instance }} fails", runbook: "how-to/run-a-validator.md#report-a-price"}
+        annotations: {summary: "price source {{ $labels.source }} of {{ $labels.instance }} fails", runbook: "reference/validators.md#price-reports"}
       - alert: DsdnAuditLogFails
         expr: dsdn_audit_failing == 1
         for: 15m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} cannot write its audit log", runbook: "how-to/keep-an-audit-log.md#turn-it-on"}
+        annotations: {summary: "{{ $labels.instance }} cannot write its audit log", runbook: "reference/audit-log.md#turn-it-on"}
       # A new network has no price sources, and at most the price of its genesis.
       - alert: DsdnPriceStale
         expr: max(dsdn_token_price_stale) == 1 unless ((max(dsdn_token_price_nano_usd) == 0 or max(dsdn_token_price_reported) == 0) unless count(dsdn_price_source_failing))
         for: 5m
         labels: {severity: page}
-        annotations: {summary: "validators have not agreed on a recent token price", runbook: "how-to/run-a-validator.md#report-a-price"}
+        annotations: {summary: "validators have not agreed on a recent token price", runbook: "reference/validators.md#price-reports"}
       - alert: DsdnFallbackActive
         expr: dsdn_fallback_active == 1
         for: 5m

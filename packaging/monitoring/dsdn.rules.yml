@@ -112,7 +112,7 @@ groups:
         expr: dsdn_block_time_drift > 0
         for: 30m
         labels: {severity: ticket}
-        annotations: {summary: "periods in heights no longer fit Celestia's block time; `dsdn network status` prints the corrections", runbook: "how-to/watch-a-network.md#the-block-time-has-changed"}
+        annotations: {summary: "periods in heights no longer fit Celestia's block time; `dsdn network status` prints the corrections", runbook: "reference/network-status.md#the-block-time-has-changed"}
       - alert: DsdnLogStalled
         expr: dsdn_unready{reason="LOG_STALLED"} == 1
         for: 2m

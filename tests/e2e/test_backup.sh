@@ -18,10 +18,10 @@ unset DA_AUTH_TOKEN XDG_CACHE_HOME
 day=86400
 after_failure() { exit 1; }
 
-# runbook TEXT: runs the one command of the two sections that has the text.
+# runbook TEXT: runs the one command of the two pages that has the text.
 runbook() {
     local command
-    command=$(sed -n '/^```sh/,/^```$/p' "$here/../../docs/how-to/archive-the-log.md" | grep -F -- "$2")
+    command=$(sed -n '/^```sh/,/^```$/p' "$here"/../../docs/{MAINNET_OPERATIONS,reference/history}.md | grep -F -- "$2")
     [[ $command && $command != *$'\n'* ]] || fail "the runbook has not exactly one command with \"$2\""
     ends "$1" timeout "$patience" bash -uc "$command"
 }

@@ -2,7 +2,7 @@
 # Lost and stolen keys of founders, a wallet and a node.  The remedies are the manual's own commands.
 # usage: test_founder_keys.sh DIRECTORY with the programs
 set -u
-guides=$(realpath "$(dirname "$0")/../../docs/how-to")
+guides=$(realpath "$(dirname "$0")/../../docs")
 # shellcheck source=tests/e2e/economy.sh
 . "$(dirname "$0")/economy.sh" "$1"
 unset DSDN_UNSAFE
@@ -45,7 +45,7 @@ approve() { HOME=/nonexistent dsdn approve request.json --key "$1.key" "${@:2}";
 
 # ---- a request ----
 signers f1 f2 f3
-as_printed govern-a-network "Sign offline"
+as_printed guide/govern "Sign offline"
 says "keys, on celestia" told
 says "change jail_ms from 1 d to 12 h" told
 await row_is pending_param '.value == "43200000"' || fail "the decision is not in the log"
@@ -111,7 +111,7 @@ names() { # PUBLISHER FOUNDER...
     for name in "${@:2}"; do
         succeeds as owner transfer "${key[$name]}" 1
         signers "$name"
-        PUBLISHER=${key[$1]} as_printed govern-a-network "Name the publisher of images"
+        PUBLISHER=${key[$1]} as_printed reference/governance "The publisher of images"
     done
 }
 publisher_is() {
@@ -130,7 +130,7 @@ publisher_is first
 replace() { # OLD NEW SIGNER...
     signers "${@:3}"
     cp -f "$2.key" new.key
-    OLD=${key[$1]} NEW=${key[$2]} as_printed govern-a-network "Replace a founder"
+    OLD=${key[$1]} NEW=${key[$2]} as_printed guide/govern "Replace a founder"
 }
 rm f5.key
 refuses 1 "3 founders must agree" dsdn-validator decide founder "${key[f1]}" nobody.key --key f4.key --yes
@@ -179,10 +179,10 @@ await raise_price && await repriced || fail "the repricing is not shown: $(<log)
 # ---- the wallet is lost, and then stolen ----
 succeeds as owner keys share -o share --shares 5 --needed 3
 rm -r owner.key .dsdn
-as_printed rotate-keys "A lost wallet"
+as_printed reference/key-replacement "A lost wallet"
 join
 cp .dsdn/key thief.key
-AMOUNT=9000 as_printed rotate-keys "A stolen wallet"
+AMOUNT=9000 as_printed reference/key-replacement "A stolen wallet"
 add_key wallet
 ! as thief transfer "${key[nobody]}" 1000 2>err || fail "the thief has the tokens"
 ! as thief node retire "${key[node]}" --force 2>err || fail "the thief has the node"
@@ -192,7 +192,7 @@ stop node
 mv -f node/key thief.key
 cp -f wallet.key .dsdn/key
 add_node fresh wallet
-NODE=${key[node]} as_printed rotate-keys "A node's key"
+NODE=${key[node]} as_printed reference/key-replacement "A node's key"
 ! as second node rebind --node-key thief.key --yes 2>err || fail "the thief has taken a closed node"
 restored() { [ "$(rows replica | jq -s "map(select(.node == \"${key[fresh]}\" and .state == 1)) | length")" = "$(rows chunk | wc -l)" ]; }
 await restored || fail "the new node lacks replicas: $(rows replica)"

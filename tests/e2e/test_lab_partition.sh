@@ -1,5 +1,5 @@
 #!/bin/bash
-# Ten nodes are split, and joined again by the commands in docs/how-to/recover-from-a-partition.md.  Celestia is down during the same
+# Ten nodes are split, and joined again by the commands in docs/reference/partitions.md.  Celestia is down during the same
 # minute, which must not make the sequencer's side report a partition.
 # usage: test_lab_partition.sh DIRECTORY with the programs
 set -u
@@ -13,7 +13,7 @@ export DSDN_NETWORKS=$work/networks
 # follow NUMBER: runs the commands of that section on f1.
 follow() {
     awk -v title="## $1. " '/^## / { wanted = index($0, title) == 1 } /^```/ { code = /sh/; next } wanted && code' \
-        "$tests/../docs/how-to/recover-from-a-partition.md" >commands
+        "$tests/../docs/reference/partitions.md" >commands
     [ -s commands ] || fail "the guide has no commands in section $1"
     DATA=f1 PEER=${ip[n1]}:45831 on f1 timeout "$patience" bash commands >out 2>err </dev/null
 }

@@ -44,7 +44,7 @@ sign() { # FILE
 }
 decide() { # SECTION of the guide to governance
     local step steps
-    mapfile -t steps < <(steps_of govern-a-network "$1")
+    mapfile -t steps < <(steps_of guide/govern "$1")
     ((${#steps[@]})) || give_up "the guide has no commands under \"$1\""
     for step in "${steps[@]}"; do
         case $step in

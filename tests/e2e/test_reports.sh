@@ -5,7 +5,7 @@
 set -u
 monitoring=$(realpath "$(dirname "$0")/../../packaging/monitoring")
 estimate=$(realpath "$(dirname "$0")/../../scripts/estimate-rewards.py")
-manual=$(realpath "$(dirname "$0")/../../docs/how-to/run-a-validator.md")
+manual=$(realpath "$(dirname "$0")/../../docs")
 # shellcheck source=tests/e2e/reports.sh
 . "$(dirname "$0")/reports.sh" "$1"
 needs promtool
@@ -74,8 +74,10 @@ for name in block_height block_time_seconds tx_count tps validator_{count,uptime
     says "# TYPE dsdn_$name gauge" metrics
 done
 (cd "$monitoring" && promtool test rules chain.test.yml) >log 2>&1 || fail "alerts: $(cat log)"
-sed -n 's/^##* //p' "$manual" | tr 'A-Z ' 'a-z-' >sections
-grep -o 'run-a-validator.md#[a-z-]*' "$monitoring/chain.rules.yml" | sed 's/.*#//' | grep -vxFf sections && fail "an alert names no section"
+for page in guide/govern.md reference/validators.md; do
+    sed -n 's/^##* //p' "$manual/$page" | tr 'A-Z ' 'a-z-' >sections
+    grep -o "$page#[a-z-]*" "$monitoring/chain.rules.yml" | sed 's/.*#//' | grep -vxFf sections && fail "an alert names no section of $page"
+done
 
 # ---- a false root ----
 succeeds dsdn-replay --verify "$da" --genesis genesis.json --token-file token.read

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Two hosts of dsdn-host are lost at once, and restored from their key backups by the commands of docs/how-to/rotate-keys.md.
+# Two hosts of dsdn-host are lost at once, and restored from their key backups by the commands of docs/reference/key-replacement.md.
 # usage: test_restore_hosts.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/harness.sh
@@ -7,7 +7,7 @@ set -u
 create_options="--parameter=authority_timeout_ms=60000"
 # shellcheck source=tests/e2e/invited_network.sh
 . "$(dirname "$0")/invited_network.sh" "$@"
-mapfile -t remedy < <(sed -n '/^### Two validator hosts at once/,/^## /p' "$root/docs/how-to/rotate-keys.md" |
+mapfile -t remedy < <(sed -n '/^### Two validator hosts at once/,/^## /p' "$root/docs/reference/key-replacement.md" |
     sed -n '/^   dsdn/ { /\\$/ N; s/\\\n//; s/^ *//p }')
 ((${#remedy[@]} == 4)) || give_up "the remedy has other commands"
 
