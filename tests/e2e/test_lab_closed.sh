@@ -11,7 +11,7 @@ hosts node
 PATH=$PATH:/usr/sbin:/sbin
 files=$tests/../packaging/closed-network
 read -ra command < <(sed -n 's/^ *command: //p' "$files/compose.yaml")
-says "${command[*]}" "$tests/../docs/how-to/run-s3-in-a-closed-network.md"
+says "${command[*]}" "$tests/../docs/reference/s3-gateway.md"
 export DSDN_S3_COPIES=1
 
 start_gateway() { # with a new data directory and access key

@@ -1,5 +1,6 @@
 #!/bin/bash
-# Follows the pages of docs/how-to/use-an-s3-client.md for the clients that scripts/packages installs.  tests/s3/run-clients has the full checks.
+# Follows docs/guide/s3.md and docs/reference/s3-clients.md for the clients that scripts/packages installs.
+# tests/s3/run-clients has the full checks.
 # usage: test_s3_clients.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/cli.sh

@@ -1,4 +1,4 @@
-// Checks what the example of docs/how-to/use-an-s3-client.md has stored, and then more of the SDK.
+// Checks what the example of docs/reference/s3-clients.md has stored, and then more of the SDK.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { Readable } from "node:stream";
