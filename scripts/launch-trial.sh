@@ -40,7 +40,7 @@ test_node() {
     ! is_read_only || refuse "the token in $token cannot publish; use one that allows \`write\`"
     chain=$(ask_node header.NetworkHead '.header.chain_id | select(test("^[ -~]+$"))') ||
         refuse "the Celestia node does not answer, or refuses the token"
-    [ "$chain" != celestia ] || refuse "this node is on Celestia's mainnet; open a network there with docs/how-to/open-a-public-network.md"
+    [ "$chain" != celestia ] || refuse "this node is on Celestia's mainnet; open a network there with docs/guide/public-network.md"
     [[ ! -e $dir/chain || $(<"$dir/chain") = "$chain" ]] || refuse "$dir has a network on another chain; choose a new --dir"
     funds=$(balance) || refuse "the node does not tell its balance; start it with --core.ip"
     limit_utia=$(calculate 0 "$limit * 1e6")

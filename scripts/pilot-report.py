@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Verifies a log, and judges from it whether a network has met the targets of its pilot phase.
 
-The exit status is 0 if it has, 6 if not yet, and otherwise that of dsdn-replay. See docs/how-to/run-a-pilot.md.
+The exit status is 0 if it has, 6 if not yet, and otherwise that of dsdn-replay. See docs/reference/pilot-checklist.md.
 """
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
 ---
-# The machines and settings of a network (docs/how-to/open-a-pilot.md).  Copy this file into a folder of its own, and put DSDN's package and
+# The machines and settings of a network (docs/guide/pilot.md).  Copy this file into a folder of its own, and put DSDN's package and
 # celestia-node's archive beside it.  A machine's name is its public DNS name or IPv4 address.  Each machine has one role.
 all:
   vars:

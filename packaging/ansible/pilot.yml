@@ -1,5 +1,5 @@
 ---
-# Takes the machines of an inventory to a running network, and later upgrades them (docs/how-to/open-a-pilot.md).
+# Takes the machines of an inventory to a running network, and later upgrades them (docs/guide/pilot.md).
 #
 # The wallet stays on the machine that runs Ansible.  The playbook runs `dsdn-host create` and `adopt` there, and gives each machine only its
 # invitation.  Of the founders it knows only the public keys.

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs sections of docs/how-to/open-a-public-network.md as they are printed, on the harsh test network, with the laptop behind NAT.
+# Runs sections of docs/guide/public-network.md and docs/reference/hosts.md as they are printed, on the harsh test network, with the laptop behind NAT.
 # Source it after harness.sh, with the test's arguments.  $create_options and $host_options are added to `create` and `join`.
 hosts=(celestia v{1..8} node{1..4} stranger)
 # shellcheck source=tests/harsh/periods.sh
@@ -50,7 +50,7 @@ invitation() { # NUMBER
 
 follow_guide() { # SECTION [THE HOST "new"]
     local step steps prompt machines command i
-    mapfile -t steps < <(steps_of open-a-public-network "$1")
+    mapfile -t steps < <(steps_of guide/public-network "$1"; steps_of reference/hosts "$1")
     ((${#steps[@]})) || give_up "the guide has no commands under \"$1\""
     echo "$SECONDS s: $1"
     for step in "${steps[@]}"; do

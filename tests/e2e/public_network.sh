@@ -19,7 +19,7 @@ patience=300
 unset DA_AUTH_TOKEN
 export PATH=$work/bin:$1:$PATH LANG=C CELESTIA NS DA QUORUM KEY NEW HOST TICKET POWER=10000000
 for n in 1 2 3 4; do "$lab" name "h$n.lab" "v$n" && export "H$n=h$n.lab"; done
-eval "$(grep '^QUORUM=' "$root/docs/how-to/open-a-public-network-by-hand.md")"
+eval "$(grep '^QUORUM=' "$root/docs/reference/manual-setup.md")"
 CELESTIA=http://$("$lab" address celestia):26658 NS=$(printf '%038d' 0)6473646e2d64656d6f31
 DA="celestia:$CELESTIA?namespace=$NS"
 
@@ -83,8 +83,8 @@ run_step() { # COMMAND HOST...: on all of them at once
     done
 }
 
-steps_of() { # PAGE SECTION
-    sed -n "/^## $2\$/,/^## /p" "$root/docs/how-to/$1.md" | grep -E '^[a-z0-9,]+\$ '
+steps_of() { # PAGE SECTION; the page is a path below docs/, without .md
+    sed -n "/^## $2\$/,/^## /p" "$root/docs/$1.md" | grep -E '^[a-z0-9,]+\$ '
 }
 
 follow() { # PAGE SECTION [THE HOST "new"]
@@ -134,8 +134,8 @@ pay_and_upload() { # LABEL
 replace_v1() {
     "$lab" name h1.lab v5
     HOST=h1.lab
-    follow open-a-public-network-by-hand "Add a validator" v5
-    follow open-a-public-network-by-hand "Replace a lost member"
+    follow reference/manual-setup "Add a validator" v5
+    follow reference/manual-setup "Replace a lost member"
 }
 
 verify_log() {

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Grows the network of docs/how-to/open-a-network.md into one with a committee, and replaces a lost member, by the commands of
-# open-a-public-network-by-hand.md.  Epochs take seconds instead of hours.
+# Grows the network of docs/guide/network.md into one with a committee, and replaces a lost member, by the commands of
+# docs/reference/manual-setup.md.  Epochs take seconds instead of hours.
 # usage: test_grow_network.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/harness.sh
@@ -18,22 +18,22 @@ END
 chmod +x bin/dsdn-coordinator
 start_celestia 1000
 
-follow open-a-network "Create the network"
+follow guide/network "Create the network"
 says 'the network ends for good' coordinator.said
-follow open-a-network "Add the nodes"
+follow guide/network "Add the nodes"
 head -c 100000 /dev/urandom >laptop/notes.txt
-follow open-a-network "Store a file"
+follow guide/network "Store a file"
 until_shows coordinator 45831/metrics '^dsdn_quorum_set_members 0$'
 
 POWER=100000
 admits_validators() { sleep 2 && on laptop dsdn validator stake 55000 --dry-run >preview 2>&1; }
 ! admits_validators || fail "anybody can become the only validator"
 says 'admits no validators yet' preview
-follow open-a-public-network-by-hand "Admit validators to a small network"
+follow reference/manual-setup "Admit validators to a small network"
 await admits_validators || give_up "$(<preview)"
-for n in 1 2 3 4; do HOST=h$n.lab follow open-a-public-network-by-hand "Add a validator" v$n; done
+for n in 1 2 3 4; do HOST=h$n.lab follow reference/manual-setup "Add a validator" v$n; done
 until_shows v1 45861/metrics '^dsdn_validator_count 4$'
-follow open-a-public-network-by-hand "Grow a small network"
+follow reference/manual-setup "Grow a small network"
 until_shows v1 45831/metrics '^dsdn_members_spare 1$'
 until_shows v1 45861/metrics '^dsdn_quorum_set_members 4$'
 run_step "dsdn peers invite --data data" v1

@@ -49,7 +49,7 @@ quoted=$(sed -n 's/^cost *about \([0-9.]*\) TIA.*/\1/p' out)
 
 # The steps come from the page: a copy of the script, whose page has a mistake, fails there.
 mkdir copy && cp "$launch" "${launch%/*}/launch-trial.sh" copy
-sed 's/dsdn key /dsdn kye /' "$tests_folder/../docs/how-to/open-a-pilot.md" >copy/open-a-pilot.md
+sed 's/dsdn key /dsdn kye /' "$tests_folder/../docs/guide/pilot.md" >copy/pilot.md
 launch=copy/launch-check ends 1 check --yes --once --dir mistaken --force
 says 'FAILED    founder1$ dsdn kye' err
 

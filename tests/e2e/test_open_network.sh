@@ -1,5 +1,5 @@
 #!/bin/bash
-# Follows docs/how-to/open-a-network.md on five hosts of scripts/lab: each line "HOST$ COMMAND" of the page runs on that host.  Only
+# Follows docs/guide/network.md on five hosts of scripts/lab: each line "HOST$ COMMAND" of the page runs on that host.  Only
 # the coordinator reaches Celestia.  Then it tries the other ways in which an adoption can go.  Skipped without namespaces.
 # usage: test_open_network.sh DIRECTORY with the programs
 set -u
@@ -58,7 +58,7 @@ head -c 300000 /dev/urandom >laptop/notes.txt
 
 # ---- the page ----
 
-mapfile -t steps < <(grep -E '^[a-z0-9]+\$ ' "$root/docs/how-to/open-a-network.md")
+mapfile -t steps < <(grep -E '^[a-z0-9]+\$ ' "$root/docs/guide/network.md")
 ((${#steps[@]} >= 1 && ${#steps[@]} <= 10)) || fail "the page has ${#steps[@]} commands"
 for step in "${steps[@]}"; do
     host=${step%%\$*} command=${step#*\$ }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Follows docs/how-to/open-a-pilot.md on machines that have systemd, SSH and apt, and nothing of DSDN but its package.  The playbook opens a
+# Follows docs/guide/pilot.md on machines that have systemd, SSH and apt, and nothing of DSDN but its package.  The playbook opens a
 # pilot, changes nothing in a second run, stops at a bad change, and upgrades one machine at a time; then the network passes launch-check.
 # Celestia is dsdn-devnet, and a script stands in for each host's light node.  It needs root.
 # usage: test_playbook.sh DIRECTORY with the programs
@@ -21,7 +21,7 @@ fi
 . "$tests/drill/machines.sh"
 # shellcheck source=tests/drill/debian.sh
 . "$tests/drill/debian.sh"
-group=playbook page=$tests/../docs/how-to/open-a-pilot.md url=http://11.0.0.1:26658
+group=playbook page=$tests/../docs/guide/pilot.md url=http://11.0.0.1:26658
 validators=(v1 v2 v3 v4) nodes=(node1 node2 node3)
 servers=(gateway "${nodes[@]}" spare "${validators[@]}") # in the order of an upgrade
 after_failure() { show_journals; exit 1; }

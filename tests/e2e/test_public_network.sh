@@ -1,5 +1,5 @@
 #!/bin/bash
-# Follows docs/how-to/open-a-public-network-by-hand.md with mainnet's parameters and block time, and loses each validator's host in turn.
+# Follows docs/reference/manual-setup.md with mainnet's parameters and block time, and loses each validator's host in turn.
 # usage: test_public_network.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/harness.sh
@@ -10,21 +10,21 @@ start_celestia 2600
 
 # Both ways give the same network, apart from the validators' names and the first block.
 essence() { jq -c '.payload | del(.validators[].name, .da_start, .da_start_hash, .genesis_time)' v1/genesis.json; }
-follow open-a-public-network-by-hand "Create the genesis"
+follow reference/manual-setup "Create the genesis"
 ! grep -E 'warning: (the log|there|every|one)' v1.err || fail "init names a risk"
 by_init=$(essence)
 rm ./*/genesis.json
-follow open-a-public-network-by-hand "Hold a genesis ceremony"
+follow reference/manual-setup "Hold a genesis ceremony"
 [ "$(essence)" = "${by_init:-none}" ] || fail "the ceremony gives $(essence), and init $by_init"
 
-follow open-a-public-network-by-hand "Start the network"
-follow open-a-network "Add the nodes"
+follow reference/manual-setup "Start the network"
+follow guide/network "Add the nodes"
 pay_and_upload with-all
 await on laptop dsdn network status >view 2>&1 || give_up "the view has problems: $(<view)"
 says "validators    4 of 4 ready" view
 (($(grep -c "can lose 1 more" view) == 4)) || fail "the margins are wrong: $(<view)"
 says "dsdn delegate $K1 " view
-follow open-a-public-network-by-hand "Delegate to the validators"
+follow reference/manual-setup "Delegate to the validators"
 
 until_it_leads() { # HOST
     until_shows "$1" 45831/metrics '^dsdn_members_spare 1$'

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Follows docs/how-to/open-a-public-network.md, and then destroys and replaces all four first hosts beside an idle stake, while a
+# Follows docs/guide/public-network.md, and then destroys and replaces all four first hosts beside an idle stake, while a
 # user reads and an S3 gateway writes.
 # usage: test_replace_hosts.sh DIRECTORY with the programs
 set -u
@@ -12,7 +12,7 @@ follow_guide "Create the network"
 follow_guide "Back up the keys"
 follow_guide "Add storage nodes"
 ((commands <= 14)) || fail "the guide takes $commands commands"
-pasted=$(grep -E '^[a-z0-9,]+\$ ' "$root/docs/how-to/open-a-public-network.md" | grep -oE '\$[A-Z0-9]+' |
+pasted=$(grep -hE '^[a-z0-9,]+\$ ' "$root"/docs/{guide/public-network,reference/hosts}.md | grep -oE '\$[A-Z0-9]+' |
     grep -vE '^.([HN][1-4]|HOST|LOST|SPARE|CELESTIA|BACKUP)$' | sort -u | tr -d '$\n')
 [ "$pasted" = INVITATIONTICKET ] || fail "the guide pastes $pasted"
 [ "$(jq -c '.payload | [.founder_m, (.founder_keys | length)]' laptop/.dsdn/genesis.json)" = '[3,5]' ] || fail "the founders are not three of five"
