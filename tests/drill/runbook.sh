@@ -17,7 +17,7 @@ commands() { # PAGE ANCHOR NUMBER: that block of commands
 }
 
 install_as() { # ANCHOR MACHINE [NAME=VALUE...]: follows that section of the page on services
-    must "$2" "set -u; $(commands how-to/run-as-a-service.md "$1" 1)" "${@:3}"
+    must "$2" "set -u; $(commands reference/systemd.md "$1" 1)" "${@:3}"
 }
 
 # ---- Prometheus ----

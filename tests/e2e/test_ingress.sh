@@ -102,7 +102,7 @@ succeeds openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -s
     -keyout tls.key -out tls.crt
 cat tls.crt tls.key >dsdn.pem
 from_manual() { # PROXY PORT
-    sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/p" "$docs/how-to/run-a-gateway.md" |
+    sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/p" "$docs/reference/gateway.md" |
         sed "/^\`/d; s/:\?443/127.0.0.1:$2/; s/127.0.0.1:45850/${gate#http://}/; s|/etc/ssl/private|$work|"
 }
 behind() { # URL CLIENT-ADDRESS

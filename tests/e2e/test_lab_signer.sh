@@ -11,7 +11,7 @@ mode=${2:-memory} module=/usr/lib/softhsm/libsofthsm2.so socket=$work/agent
 export SSH_AUTH_SOCK=$socket SOFTHSM2_CONF=$work/softhsm.conf SSH_ASKPASS=$work/pin SSH_ASKPASS_REQUIRE=force PIN=1234 ADMIN_PIN=5678
 
 manual() { awk -v heading="## $1" '$0 == heading { seen = 1 } inside && /^```/ { exit } inside; seen && $0 == "```sh" { inside = 1 }' \
-    "$tests/../docs/how-to/keep-a-key-in-an-hsm.md"; }
+    "$tests/../docs/reference/hsm.md"; }
 start_agent() {
     rm -f "$socket" agent.out # or the last agent's line would count
     ssh-agent -D -a "$socket" >agent.out 2>&1 &

@@ -1,11 +1,11 @@
 #!/bin/bash
-# Follows docs/how-to/manage-disks.md and watch-a-network.md on hosts of scripts/lab.  Disks are tmpfs mounts.
+# Follows the sections on disks of docs/guide/node.md and docs/reference/node-disks.md on hosts of scripts/lab.  Disks are tmpfs mounts.
 # usage: test_manage_disks.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/lab.sh
 . "$(dirname "$0")/lab.sh"
 needs rsync jq
-page=$tests/../docs/how-to/manage-disks.md
+pages=("$tests"/../docs/{guide/node,reference/node-disks}.md)
 export LANG=C TICKET CODE ZONE PERCENT TARGET NODE ADDRESS
 trap 'umount -ql node1/node/chunks; clean_up "${pids[@]}"' EXIT
 
@@ -17,9 +17,14 @@ launch() { # NAME HOST COMMAND...
 }
 code_in() { await test -s "$1/adoption.code" && cat "$1/adoption.code"; }
 
+# These hosts have no systemd, so the service's paths and its start become those of a node that is run by hand.
+by_hand() {
+    sed 's|/var/lib/dsdn-node|node|; s|/etc/dsdn/||; s|systemctl start dsdn-node|dsdn-node run --data node --env-file node.env \&|'
+}
+
 follow() { # HEADING HOST [LINES]: runs that section's commands, with HOST in place of node1
     local step host command steps
-    mapfile -t steps < <(sed -n "/^#* $1\$/,/^#/p" "$page" | grep -E '^[a-z0-9]+\$ ' | sed -n "${3:-}p")
+    mapfile -t steps < <(sed -n "/^#* $1\$/,/^#/p" "${pages[@]}" | grep -E '^[a-z0-9]+\$ ' | by_hand | sed -n "${3:-}p")
     ((${#steps[@]})) || fail "no commands under \"$1\""
     for step in "${steps[@]}"; do
         host=${step%%\$*} command=${step#*\$ }
@@ -56,6 +61,8 @@ files_are_whole() {
 
 hosts node1 node2 node3 newhost laptop
 mkdir -p node1/node/chunks node2 node3 newhost attic laptop/folder
+: >node1/node.env
+echo DSDN_JOIN=outdated | tee node{2,3}/node.env >/dev/null
 mount -t tmpfs -o size=5g disk node1/node/chunks || skip "cannot mount a tmpfs"
 start_devnet --blocks every=300
 make_genesis --profile mainnet --no-recovery --unsafe --account "$(at laptop dsdn keys make 2>/dev/null)=rest" --parameter ring_wait_ms=0

@@ -59,7 +59,7 @@ sql "SELECT concat_ws(',', sequence, bundle, event, type, coalesce(encode(author
 cmp -s events found || fail "events differ: $(diff events found | head -4)"
 
 # The queries of the manual find something.
-awk '/^```sql$/ { n++; on = 1; next } /^```$/ { on = 0 } on { print > ("query." n) }' "$docs/how-to/run-a-mirror.md"
+awk '/^```sql$/ { n++; on = 1; next } /^```$/ { on = 0 } on { print > ("query." n) }' "$docs/reference/mirror.md"
 file=$(sql "SELECT encode(object, 'hex') FROM dsdn.chunk JOIN dsdn.replica USING (chunk) LIMIT 1")
 for query in query.*; do
     sed -i "s/98ea[0-9a-f]*/$file/" "$query"

@@ -17,7 +17,7 @@ cd "$work" || exit 1
 holds() { jq -e "$1" out >/dev/null || fail "not $1: $(head -c 1500 out)"; }
 block() { # PAGE HEADING LANGUAGE: the first such block after the heading
     awk -v heading="## $2" -v fence="\`\`\`$3" '$0 == heading { seen = 1 } inside && /^```/ { exit } inside; seen && $0 == fence { inside = 1 }' \
-        "$root/docs/how-to/$1.md"
+        "$root/docs/$1.md"
 }
 
 # The default prices, which the manual's example uses, and no challenges for receipts.
@@ -35,8 +35,8 @@ read -r worker cost steps < <(jq -r '.details.workloads[0] | "\(.nodes[0]) \(.co
 
 # ---- the reward estimate ----
 succeeds dsdn balance
-ends 0 bash -c "$(block claim-rewards "Estimate what a node earns" sh)"
-diff <(block claim-rewards "Estimate what a node earns" text) out || fail "the manual's estimate differs"
+ends 0 bash -c "$(block guide/node "Estimate what a node earns" sh)"
+diff <(block guide/node "Estimate what a node earns" text) out || fail "the manual's estimate differs"
 ends 0 estimate-rewards.py network/coordinator --gib 0 --workloads 1 --steps "$steps"
 says "$(printf 'compute %10d.%08d' 0 $((cost * 7 / 10)))"
 
@@ -71,7 +71,7 @@ says "reachable failed"
 
 # ---- the node guide, from `init` to a node that is ready, in under 30 minutes ----
 began=$SECONDS port=$(free_port) http=127.0.0.1:$(free_port)
-block run-a-node "Without a ticket" sh |
+block reference/node-registration "Without a ticket" sh |
     sed "s|https://coordinator.example.org|$DSDN_COORDINATOR_URL|; s/\(node1.example.org\|0.0.0.0\):45840/127.0.0.1:$port/
          s/ #.*//; s/KEY/$operator/; s|NODE|\$(dsdn key node/key)|; s/^dsdn-node run/exec & --http $http/
          s|--da URL --token-file token.read --coordinator URL|--da $DSDN_DA --coordinator $DSDN_COORDINATOR_URL|" >guide
