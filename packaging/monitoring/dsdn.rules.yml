@@ -85,24 +85,24 @@ groups:
       - alert: DsdnLedgerBreach
         expr: dsdn_ledger_breach == 1
         labels: {severity: page}
-        annotations: {summary: "the rules on {{ $labels.instance }} have broken the ledger's {{ $labels.of }}", runbook: "how-to/run-a-ledger.md#alerts-about-the-rules"}
+        annotations: {summary: "the rules on {{ $labels.instance }} have broken the ledger's {{ $labels.of }}", runbook: "guide/run-a-ledger.md#alerts-about-the-rules"}
       - alert: DsdnLedgerRuleFailed
         expr: dsdn_ledger_rule_failed == 1
         labels: {severity: ticket}
-        annotations: {summary: "a deadline or migration has failed on {{ $labels.instance }}", runbook: "how-to/run-a-ledger.md#alerts-about-the-rules"}
+        annotations: {summary: "a deadline or migration has failed on {{ $labels.instance }}", runbook: "guide/run-a-ledger.md#alerts-about-the-rules"}
       - alert: DsdnPreconfirmationsPaused
         expr: max by (instance) (dsdn_ledger_preconfirmations_paused{reason!="NOT_SEQUENCER"}) == 1
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} gives no preconfirmations, so calls wait for Celestia", runbook: "how-to/run-a-ledger.md#alerts-about-preconfirmations"}
+        annotations: {summary: "{{ $labels.instance }} gives no preconfirmations, so calls wait for Celestia", runbook: "guide/run-a-ledger.md#alerts-about-preconfirmations"}
       - alert: DsdnPreconfirmationsOld
         expr: dsdn_ledger_preconfirmations_oldest_seconds > 300
         labels: {severity: page}
-        annotations: {summary: "preconfirmations of {{ $labels.instance }} lapse unless their batches reach Celestia", runbook: "how-to/run-a-ledger.md#alerts-about-preconfirmations"}
+        annotations: {summary: "preconfirmations of {{ $labels.instance }} lapse unless their batches reach Celestia", runbook: "guide/run-a-ledger.md#alerts-about-preconfirmations"}
       - alert: DsdnPreconfirmationsLapsed
         expr: increase(dsdn_ledger_preconfirmations_lapsed_total[1h]) > 0
         labels: {severity: page}
-        annotations: {summary: "preconfirmations of {{ $labels.instance }} were not kept", runbook: "how-to/run-a-ledger.md#alerts-about-preconfirmations"}
+        annotations: {summary: "preconfirmations of {{ $labels.instance }} were not kept", runbook: "guide/run-a-ledger.md#alerts-about-preconfirmations"}
       - alert: DsdnStakeTooCheap
         expr: dsdn_least_stake_cheap == 1
         for: 30m

@@ -126,7 +126,7 @@ cp -r c/days days-copy
 rm -r c d.key
 sequencer() { start c "$@"; }
 HEADER=$(dsdn-replay doctor "$da" --genesis genesis.json --token-file token.read 2>&1 | grep -Eo -m1 '[0-9]+:[0-9a-f]{64}')
-recovery=$(sed -n '/^## Recover from day files/,/^## /p' "$root/docs/how-to/run-a-ledger.md" | sed -n '/^```sh/,/^```/{/^```/!p}')
+recovery=$(sed -n '/^## Recover from day files/,/^## /p' "$root/docs/guide/run-a-ledger.md" | sed -n '/^```sh/,/^```/{/^```/!p}')
 EPOCH=4 NEXT_PUBLIC_KEY=$b HEADER=$HEADER eval "$recovery" >recovery.log 2>&1
 write c
 until_answers c ledger '"epoch":4'
