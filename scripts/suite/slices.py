@@ -107,7 +107,7 @@ def runs_over_budget(slices: Sequence[Slice]) -> Iterator[str]:
 
 def promises_without_test() -> Iterator[str]:
     """Each row of the manual's table of promises must name tests that exist, and every run must have one of them."""
-    page = "docs/contributing/testing.md"
+    page = "docs/contributing/guarantees.md"
     table = Path(page).read_text().partition("| Promise | Tests |\n| --- | --- |\n")[2].partition("\n\n")[0]
     tests = {job.test: job for job in tests_of("quick")}
     if not table:

@@ -55,7 +55,7 @@ class Suite(unittest.TestCase):
         self.write("tests/tools/mutants", '#!/bin/sh\necho planted >>"$TRACE"; cp "$1" "$TRACE.planted"')
         self.write("tests/mutants", "= product: test_default\n\n-right\n+wrong\n")
         self.write("tests/folders.txt", "")
-        self.write("docs/contributing/testing.md", PROMISES.format("`test_default`"))
+        self.write("docs/contributing/guarantees.md", PROMISES.format("`test_default`"))
         self.add("test_default", "default 1 plain -", LEAVES_LOG)
         self.git("init", "-q")
         self.commit()
@@ -186,7 +186,7 @@ class Suite(unittest.TestCase):
     def test_every_run_must_have_a_test_of_each_promise(self):
         self.add("test_dear", "slow 30 plain -")
         for tests, fault in ("`test_dear`", "not every run has a test"), ("`test_default`, `test_gone`", "there is no test test_gone"):
-            self.write("docs/contributing/testing.md", PROMISES.format(tests))
+            self.write("docs/contributing/guarantees.md", PROMISES.format(tests))
             self.ran("scripts/test plan", 1)
             self.assertIn(fault, self.output)
 
