@@ -1,4 +1,4 @@
-/* sample.h: `--verify --sample`: verifies some of the ranges between declared roots (docs/how-to/audit-by-sample.md).
+/* sample.h: `--verify --sample`: verifies some of the ranges between declared roots (docs/reference/sampled-audits.md).
  *
  * The order matters.  The tail is verified first, which fixes the list of declared roots, and the seed is chosen only
  * then.  A range that is drawn is never replaced by another one. */

@@ -35,7 +35,7 @@
       "all its checksums are correct, the batch was written this way and is invalid.")                             \
     X(21, CHECKSUM, 4, "a checksum does not match the data",                                                       \
       "The file was damaged after it was written. Restore it from its source or from a backup (see "               \
-      "docs/how-to/maintain-a-log.md).")                                                                           \
+      "docs/reference/log-maintenance.md).")                                                                           \
     X(22, TRUNCATED, 4, "the file is truncated",                                                                   \
       "The end of the file is missing. To finish an incomplete archive, rerun the command that wrote it.")         \
     X(23, TOO_LARGE, 4, "a length exceeds its limit",                                                              \
@@ -45,7 +45,8 @@
     X(40, WRONG_GENESIS, 3, "the data belongs to a different network",                                             \
       "The genesis hashes differ. Use the genesis file of the network that this log belongs to.")                  \
     X(41, CHAIN, 3, "the hash chain is broken",                                                                    \
-      "A batch's sequence number or prev hash does not match its predecessor. The source is not one valid log.")   \
+      "A batch's sequence number or prev hash does not match its predecessor. The source is not one valid log. "   \
+      "Or a Celestia header differs from the one that you trust; then check that header's height and hash.")       \
     X(42, BODY_HASH, 3, "a batch body does not match the hash in its header",                                      \
       "The body was changed after the header was signed.")                                                         \
     X(43, SIGNATURE, 3, "a signature does not verify",                                                             \
@@ -82,7 +83,7 @@
       "without attestation.")                                                                                      \
     X(71, UPGRADE_REQUIRED, 6, "the rest of the log requires a newer release",                                     \
       "The log has switched to a protocol version that this program does not support. Install a newer release "    \
-      "and run the command again (see docs/how-to/upgrade.md).")                                                   \
+      "and run the command again (see docs/guide/upgrade.md).")                                                   \
     X(72, UNVERIFIED, 6, "a checkpoint or header could not be linked to a trusted root",                           \
       "For a checkpoint, pass --expect-root with a root that you trust. If the header is older than the "          \
       "trusting period, pass a newer one with --trusted-header HEIGHT:HASH, or use --state from a run within "     \
@@ -92,7 +93,7 @@
       "docs/reference/catalogues.md).")                                                                            \
     X(80, MISCONDUCT, 7, "the log is valid, but a validator signed a wrong state root",                            \
       "Tell the validator's operator: faulty memory or a modified program can cause this. To acknowledge it, put " \
-      "its ID in a file and pass --known FILE (see docs/how-to/audit-a-log.md).")
+      "its ID in a file and pass --known FILE (see docs/guide/audit.md).")
 
 enum dsdn_error_code {
     DSDN_OK = 0,

@@ -1,4 +1,4 @@
-/* External keys that an SSH agent holds (docs/how-to/keep-a-key-in-an-hsm.md).  The agent signs plain Ed25519 over a Unix socket. */
+/* External keys that an SSH agent holds (docs/reference/hsm.md).  The agent signs plain Ed25519 over a Unix socket. */
 #ifndef DSDN_LOG_SSH_AGENT_H
 #define DSDN_LOG_SSH_AGENT_H
 

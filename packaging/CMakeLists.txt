@@ -129,7 +129,7 @@ if(DSDN_PROGRAMS)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/dsdn-sdk.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
 endif()
 
-# Packages must not depend on the time or the umask (docs/how-to/reproduce-a-build.md).
+# Packages must not depend on the time or the umask (docs/reference/reproducible-builds.md).
 configure_file(reproducible.cmake.in reproducible.cmake @ONLY)
 configure_file(whole.cmake.in whole.cmake @ONLY)
 

@@ -14,7 +14,7 @@
 #   DSDN_DEV          data directory (build/dev); this and DSDN_BIN are relative to the source tree
 #   DSDN_BIN          directory with the programs; nothing is built then.  The default is build/release if that exists, else build/quick
 #   DSDN_CAPACITY     GB that each node offers (10)
-#   DSDN_MEMBERS      3 at the first start: a committee of three coordinators, two of which sign (docs/how-to/run-a-committee.md)
+#   DSDN_MEMBERS      3 at the first start: a committee of three coordinators, two of which sign (docs/reference/committee.md)
 #   DSDN_OPERATORS    4: one operator per node, as `dsdn run --nodes` requires (1).  More also add nodes: 14 allow `--erasure 8+4`
 #   DSDN_PARAMETERS   "NAME=VALUE ...": parameters for the genesis
 #   DSDN_PROTOCOL     protocol version for the genesis (as `dsdn-coordinator init`)

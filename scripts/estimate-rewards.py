@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Estimates what a storage node or a validator earns in 30 days, from the prices and parameters in a network's log.
 
-See docs/how-to/claim-rewards.md and run-a-validator.md.
+See docs/reference/node-rewards.md and run-a-validator.md.
 """
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
 /* state_dir.h: keeping the large arrays of memory.h in mapped scratch files, so that the kernel can evict their pages
- * (docs/how-to/follow-beyond-memory.md).  Their users see one difference: growing can also fail with NO_SPACE, which
+ * (docs/reference/state-in-files.md).  Their users see one difference: growing can also fail with NO_SPACE, which
  * stands for every failure of the directory. */
 #ifndef DSDN_STATEMACHINE_STATE_DIR_H
 #define DSDN_STATEMACHINE_STATE_DIR_H

@@ -1,4 +1,4 @@
-/* operators.h: the list of operators, as people name its entries (docs/how-to/govern-a-network.md).
+/* operators.h: the list of operators, as people name its entries (docs/reference/governance.md).
  *
  * An entry is a parameter, `op:` and a key in base64url.  While gate_pilot is 1 only listed keys register
  * nodes, and while market_listed is 1 only they trade. */

@@ -273,7 +273,7 @@ static const struct cli_option options[] = {
      "as a ledger's standby, take the sequencer's journal here", NULL},
     {"standby-address", 0, CLI_TEXT, "HOST:PORT", AT(run.standby_address), 0, 0, RUN | SERVE, NULL, NULL,
      "as a ledger's sequencer, copy the journal to the standby there, and give preconfirmations\n"
-     "See docs/how-to/run-a-ledger.md.", NULL},
+     "See docs/guide/run-a-ledger.md.", NULL},
     {"priority-key", 0, CLI_READ, "PUBLIC_KEY[,...]", 0, 0, 0, RUN | SERVE, "DSDN_PRIORITY_KEY", NULL,
      "a ledger's key that is free of --author-rate and --daily-cost; up to 64 of them share a reserved half of each batch\n"
      "See docs/reference/ledger-pool.md.", read_priority_key},

@@ -84,7 +84,7 @@ static const char *refusal(enum handoff_answer answer)
     case HANDOFF_UNCHANGED: return NULL;
     case HANDOFF_MEMBER:
         return "this is a member of a committee, whose key changes in every epoch if the parameter rotation is 1. "
-               "To replace a member's own key, see docs/how-to/rotate-keys.md";
+               "To replace a member's own key, see docs/reference/key-replacement.md";
     case HANDOFF_ROTATION:
         return "while the parameter rotation is 1, only a committee of validators can take over. Start its "
                "members, or set rotation to 0";

@@ -1,4 +1,4 @@
-/* say.c: writing events, having them signed, and making the bundle (docs/how-to/submit-events.md). */
+/* say.c: writing events, having them signed, and making the bundle (docs/reference/transactions.md). */
 #include "apps/dsdn/ledger.h"
 
 #include "apps/cli/confirm.h"

@@ -1,4 +1,4 @@
-/* commands.h: dsdn-host (docs/how-to/open-a-public-network.md).
+/* commands.h: dsdn-host (docs/guide/public-network.md).
  *
  * On a host, run.c runs a coordinator and a validator, after enrol.c has followed an invitation.  Beside the
  * wallet, create.c, replace.c and adopt.c say which machines (invitee.h) are wanted, and reconcile.h pays for

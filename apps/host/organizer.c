@@ -115,7 +115,7 @@ int organizer_ticket(const struct organizer *g, char text[TICKET_TEXT_CAP], stru
     if (!t.peer_cnt)
         return dsdn_fail(
             error, DSDN_E_USAGE,
-            "this network has no rotating committee; see docs/how-to/open-a-public-network-by-hand.md");
+            "this network has no rotating committee; see docs/reference/manual-setup.md");
     return ticket_issue(&(struct ticket_issuer){.follower = f, .p2p = f->options.p2p}, &t, text, error);
 }
 

@@ -64,7 +64,7 @@ static const struct cli_option rows[] = {
      "tell clients that plain TCP is allowed again; needed before going back to a release without TLS\n"
      "This withdraws the pin of the node's certificate from the log. One run with this option is enough.", NULL},
     {"denied", 0, CLI_TEXT, "FILE", AT(denied), 0, 0, RUN, "DSDN_NODE_DENIED", "FILE",
-     "objects and owners to refuse; reloaded when it changes (docs/how-to/block-content.md)\n"
+     "objects and owners to refuse; reloaded when it changes (docs/reference/blocked-content.md)\n"
      "The node takes no more of their chunks, serves them only for repair and proofs, and erases them once "
      "other nodes have taken over.", NULL},
     {"follow-blocklist", 0, CLI_FLAG, NULL, AT(follows_blocklist), 0, 0, RUN, "DSDN_NODE_FOLLOW_BLOCKLIST",
@@ -91,14 +91,14 @@ static const struct cli_option rows[] = {
     {"compute-disk", 0, CLI_NUMBER, "MIB", AT(compute_disk_mb), 32, 1 << 20, RUN, "DSDN_NODE_COMPUTE_DISK", NULL,
      "largest /data of a service (4096, or --compute-memory if that is more)", NULL},
     {"compute-linux", 0, CLI_FLAG, NULL, AT(programs), 0, 0, RUN, "DSDN_NODE_COMPUTE_LINUX", NULL,
-     "also run untrusted Linux programs, in a sandbox (docs/how-to/host-images.md)\n"
+     "also run untrusted Linux programs, in a sandbox (docs/reference/image-hosting.md)\n"
      "They run only if a sandbox is available.", NULL},
     {"compute-cgroup", 0, CLI_TEXT, "DIR", AT(cgroup), 0, 0, RUN | COMPUTE, "DSDN_NODE_COMPUTE_CGROUP", "DIR",
      "an empty cgroup (version 2), delegated to this node, to limit Linux programs and images; self: the node's own\n"
      "Each Linux program and each image gets a child cgroup, which limits and measures its resources. With "
      "`self`, the node uses the cgroup that it was started in.", NULL},
     {"compute-images", 0, CLI_FLAG, NULL, AT(images), 0, 0, RUN, "DSDN_NODE_COMPUTE_IMAGES", NULL,
-     "also run images, such as Python scripts, containers and services, and Linux programs (docs/how-to/host-images.md)\n"
+     "also run images, such as Python scripts, containers and services, and Linux programs (docs/reference/image-hosting.md)\n"
      "This needs the packages qemu-system-x86 and erofs-utils.", NULL},
     {"compute-isolation", 0, CLI_TEXT, "NAME", AT(isolation), 0, 0, RUN, "DSDN_NODE_COMPUTE_ISOLATION", "auto kvm sandbox emulation",
      "what fast runs and services run in: auto, kvm, sandbox or emulation (auto)\n"
@@ -112,14 +112,14 @@ static const struct cli_option rows[] = {
     {"layer-cache", 0, CLI_NUMBER, "GIB", AT(layer_cache_gb), 1, 1 << 20, RUN, "DSDN_NODE_LAYER_CACHE", NULL,
      "disk space limit for the layers of images (20)", NULL},
     {"bid", 0, CLI_NUMBER, "PERCENT", AT(bid_percent), 1, 1000000, RUN, "DSDN_NODE_BID", NULL,
-     "bid in auctions, at this share of the tariff (docs/how-to/sell-compute.md)\n"
+     "bid in auctions, at this share of the tariff (docs/guide/compute.md)\n"
      "It needs --compute.", NULL},
     {"bid-bonds", 0, CLI_TEXT, "NUSA", AT(bid_bonds), 0, 0, RUN, "DSDN_NODE_BID_BONDS", NULL, "the most to have in bonds at a time (10)", NULL},
     {"bid-linux", 0, CLI_FLAG, NULL, AT(bid_programs), 0, 0, RUN, "DSDN_NODE_BID_LINUX", NULL,
      "also bid for Linux programs, whose results validators can vote against\n"
      "A vote against a result slashes the node.", NULL},
     {"offer-price", 0, CLI_TEXT, "NUSA", AT(offer_price), 0, 0, RUN, "DSDN_NODE_OFFER_PRICE", NULL,
-     "sell slots in the order book, at this price for a slot and an hour (docs/how-to/sell-compute.md)\n"
+     "sell slots in the order book, at this price for a slot and an hour (docs/guide/compute.md)\n"
      "The node renews its offer and collects the payments by itself.", NULL},
     {"offer-slots", 0, CLI_NUMBER, "N", AT(offer_slots), 1, DSDN_NODE_COMPUTES_MAX, RUN, "DSDN_NODE_OFFER_SLOTS", NULL, "the most slots to sell (all)", NULL},
     {"offer-hours", 0, CLI_NUMBER, "N", AT(offer_hours), 1, 720, RUN, "DSDN_NODE_OFFER_HOURS", NULL, "longest contract: 1, 24, 168 or 720 (24; images: 720)", NULL},

@@ -1,5 +1,5 @@
 /* exporter.c: `--verify --follow --http`: the audit's standing as metrics
- * (docs/how-to/audit-continuously.md).
+ * (docs/reference/continuous-audits.md).
  *
  * The audit blocks the main thread, for hours at first, so the server's loop is a job on another.  They share
  * only `posted`. */

@@ -195,7 +195,7 @@ const struct cli_option replay_options[] = {
      "FILE has up to 100,000 of them, as JSON objects one after another or in an array. The exit status is "
      "0 only if all are kept. It is 3 if one is broken, 6 if one has lapsed or could not be checked, and "
      "otherwise 2 if one is pending. Such a run cannot be resumed. See "
-     "docs/how-to/check-a-preconfirmation.md.", NULL},
+     "docs/guide/investigate.md#check-a-preconfirmation.", NULL},
     {"jobs", 'j', CLI_NUMBER, "N", AT(audit.jobs), 1, JOBS_MAX, COMMAND_SHARD | STATEFUL | COMMAND_COSIGN | COMMAND_CAPSULE | COMMAND_FIXTURE, NULL, NULL,
      "number of threads (default: one per processor)\n"
      "With `fixture`, it is the number of stories that are played at once. Results do not depend on it.", NULL},

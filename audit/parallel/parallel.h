@@ -1,4 +1,4 @@
-/* parallel.h: --verify in ranges between checkpoints (docs/how-to/audit-in-parallel.md).
+/* parallel.h: --verify in ranges between checkpoints (docs/reference/parallel-audits.md).
  *
  * It is only a short cut.  If the ranges join from the start of the log to its end, the run gets what one
  * pass would have found.  After a fault it gets nothing, so every fault is found and reported by the one

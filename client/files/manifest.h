@@ -1,4 +1,4 @@
-/* manifest.h: manifests and targets of the blocklist, as users type them (docs/how-to/block-content.md). */
+/* manifest.h: manifests and targets of the blocklist, as users type them (docs/reference/blocked-content.md). */
 #ifndef DSDN_CLIENT_MANIFEST_H
 #define DSDN_CLIENT_MANIFEST_H
 

@@ -1,5 +1,5 @@
 /* old_ids.h: the setting that gives files and programs the IDs that release 0.1.0 gave them
- * (docs/how-to/upgrade.md#scripts-of-010).
+ * (docs/reference/earlier-releases.md#scripts-of-010).
  *
  * It is a variable of the environment, so that it reaches unchanged scripts and every SDK; `--ids` sets it.
  * Each function decides one difference between the releases, and tells the user if the setting matters. */

@@ -1,4 +1,4 @@
-/* rebind.h: makes the client's key the operator of a registered node (docs/how-to/rotate-keys.md).  The node
+/* rebind.h: makes the client's key the operator of a registered node (docs/reference/key-replacement.md).  The node
  * signs its consent; the former operator is not asked.  Call these between agent_begin and agent_end. */
 #ifndef DSDN_CLIENT_REBIND_H
 #define DSDN_CLIENT_REBIND_H

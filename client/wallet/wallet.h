@@ -1,4 +1,4 @@
-/* wallet.h: the wallet of `dsdn` (docs/how-to/use-the-wallet.md).  Call these between agent_begin and agent_end.
+/* wallet.h: the wallet of `dsdn` (docs/reference/wallet.md).  Call these between agent_begin and agent_end.
  *
  * A request is applied at most once, however often it is interrupted and repeated: a transaction is recorded (outbox.h) before it is
  * sent, and a repetition either finds it in the log or signs with the same nonce. */

@@ -1,4 +1,4 @@
-# The example as a project of its own, against an installed engine (docs/how-to/embed-the-engine.md).
+# The example as a project of its own, against an installed engine (docs/guide/embed.md).
 cmake_minimum_required(VERSION 3.22)
 project(embed LANGUAGES C)
 find_package(dsdn REQUIRED)

@@ -2,7 +2,7 @@
 # shellcheck source=examples/common.sh
 . "$(dirname "$0")/../common.sh"
 on_development_network
-needs "the Python SDK (docs/how-to/sdk/python.md)" python3 -c "import dsdn"
+needs "the Python SDK (docs/guide/sdks.md#python)" python3 -c "import dsdn"
 
 reader=$(dsdn key "$scratch/reader.key")
 link=$(python3 share.py "$reader")

@@ -71,7 +71,7 @@
         wallet_arguments: "{{ ['adopt'] + invited }}"
       when: is_invited
 
-# The order is that of docs/how-to/upgrade.md.  A machine that is not ready ends the run even if it is up to date, so that running the
+# The order is that of docs/guide/upgrade.md.  A machine that is not ready ends the run even if it is up to date, so that running the
 # playbook again does not take a bad release one machine further.
 - name: Upgrade one machine at a time
   hosts: gateways:nodes:spare:validators

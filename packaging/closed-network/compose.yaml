@@ -1,4 +1,4 @@
-# Runs dsdn-s3 with its OCI registry (docs/how-to/run-s3-in-a-closed-network.md).  Copy this directory, and add
+# Runs dsdn-s3 with its OCI registry (docs/reference/s3-gateway.md#closed-networks).  Copy this directory, and add
 # the data directory `data`, and tls/cert.pem and tls/key.pem.
 services:
   s3:

@@ -1,5 +1,5 @@
 # A development network without tokens: a devnet in place of Celestia, a coordinator, three storage nodes and a gateway
-# (docs/how-to/run-in-containers.md).  Addresses are fixed because the log records those of the nodes.
+# (docs/reference/containers.md).  Addresses are fixed because the log records those of the nodes.
 name: dsdn-network
 x-program: &program
   image: localhost/dsdn

@@ -1,4 +1,4 @@
-# A storage node that joins a network (docs/how-to/run-in-containers.md).
+# A storage node that joins a network (docs/reference/containers.md).
 name: dsdn-node
 services:
   node:

@@ -1,4 +1,4 @@
-# Alerts for dsdn-s3 (docs/how-to/run-an-s3-gateway.md).  dsdn.rules.yml covers a gateway that is down or cannot read the log.
+# Alerts for dsdn-s3 (docs/guide/s3.md).  dsdn.rules.yml covers a gateway that is down or cannot read the log.
 groups:
   - name: dsdn-s3
     rules:
@@ -34,7 +34,7 @@ groups:
       - alert: DsdnS3Conflicts
         expr: increase(dsdn_s3_conflicts_total[1h]) > 0
         labels: {severity: ticket}
-        annotations: {summary: "writes of {{ $labels.instance }} lost against another writer; they are under .dsdn/conflicts/", runbook: "how-to/run-an-s3-gateway.md"}
+        annotations: {summary: "writes of {{ $labels.instance }} lost against another writer; they are under .dsdn/conflicts/", runbook: "guide/s3.md"}
       - alert: DsdnS3LocksOutlived
         expr: dsdn_s3_outlived_objects > 0
         for: 1h
@@ -44,9 +44,9 @@ groups:
         expr: rate(dsdn_s3_responses_total{status="5xx"}[10m]) > 0.1
         for: 10m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} answers requests with server errors; see its log", runbook: "how-to/run-an-s3-gateway.md"}
+        annotations: {summary: "{{ $labels.instance }} answers requests with server errors; see its log", runbook: "guide/s3.md"}
       - alert: DsdnS3CredentialsUnreadable
         expr: dsdn_s3_access_keys_stale == 1 or dsdn_s3_oidc_failing == 1
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} cannot read its access keys, its roles or the issuer's keys; see its log", runbook: "how-to/run-an-s3-gateway.md"}
+        annotations: {summary: "{{ $labels.instance }} cannot read its access keys, its roles or the issuer's keys; see its log", runbook: "guide/s3.md"}

@@ -1,4 +1,4 @@
-/* margin.h: how much more a network can take (docs/how-to/watch-a-network.md, "Margins").
+/* margin.h: how much more a network can take (docs/reference/network-status.md, "Margins").
  *
  * Both results are pure functions of a whole state and of what its hosts can do.  No rule depends on them:
  * they are for `dsdn network status`, the metrics, the dashboard and the check of parameter changes. */

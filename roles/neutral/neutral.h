@@ -1,5 +1,5 @@
 /* neutral.h: the neutral bench format as a catalogue: six events, two tables, one digest; the worked example
- * of embedding the engine (docs/how-to/embed-the-engine.md walks through it). */
+ * of embedding the engine (docs/guide/embed.md walks through it). */
 #ifndef DSDN_ROLES_NEUTRAL_H
 #define DSDN_ROLES_NEUTRAL_H
 

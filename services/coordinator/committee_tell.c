@@ -4,7 +4,7 @@
 #include "views/committee.h"
 #include "views/operators.h"
 
-#define TAKEOVER_ADVICE "use `dsdn-validator takeover` (docs/how-to/rotate-keys.md)"
+#define TAKEOVER_ADVICE "use `dsdn-validator takeover` (docs/reference/key-replacement.md)"
 
 static const struct dsdn_state *state_of(const struct committee *m)
 {

@@ -1,4 +1,4 @@
-/* entries.h: the genesis ceremony (docs/how-to/open-a-public-network-by-hand.md).
+/* entries.h: the genesis ceremony (docs/reference/manual-setup.md).
  *
  * A *draft* is a genesis whose pools are not used up yet, with the name of its profile.  Each participant signs an *entry* for
  * the draft, which asks for a stake, a balance, or both.  The genesis is a function of the draft and the set of entries, so

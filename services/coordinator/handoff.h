@@ -1,4 +1,4 @@
-/* handoff.h: a single sequencer hands the log over to a new key of its own (docs/how-to/rotate-keys.md).
+/* handoff.h: a single sequencer hands the log over to a new key of its own (docs/reference/key-replacement.md).
  *
  * The log has only hand-offs to committees, so the new key becomes a committee of one seat.  The old key
  * stays the sequencer until the new one has signed a batch.  `rotate-key` and the running coordinator talk

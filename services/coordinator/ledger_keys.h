@@ -1,4 +1,4 @@
-/* ledger_keys.h: which key signs a ledger's batches (docs/how-to/run-a-ledger.md).
+/* ledger_keys.h: which key signs a ledger's batches (docs/guide/run-a-ledger.md).
  *
  *     follower --(SequencerChanged names its key)--> standby --(its first batch)--> sequencer
  *

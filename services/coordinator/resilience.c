@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-#define GUIDE "docs/how-to/open-a-public-network.md"
+#define GUIDE "docs/guide/public-network.md"
 
 enum {
     FOUNDERS_MIN = 3,

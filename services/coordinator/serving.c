@@ -86,7 +86,7 @@ static int create_network(const struct serving *s, struct genesis_options networ
     if (!rc) rc = genesis_create(&network, &created, error);
     if (!rc && (o->api->fallback || o->host.fallback))
         dsdn_line(&lines, DSDN_WARN, "fallback",
-                  "the new network's genesis has no keys of fallback layers, so they cannot certify batches; see docs/how-to/set-up-fallback.md");
+                  "the new network's genesis has no keys of fallback layers, so they cannot certify batches; see docs/reference/fallback.md");
     if (!rc && !s->temporary)
         dsdn_line(&lines, DSDN_INFO, "coordinator",
                   "created a new network. Its nodes and users need %s; keep %s secret and back it up", s->genesis, o->key);

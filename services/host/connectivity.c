@@ -8,7 +8,7 @@
 
 enum { ROWS_MAX = 4096 /* that are searched for active nodes */ };
 
-static const char advice[] = "run `dsdn peers check`, and see docs/how-to/recover-from-a-partition.md";
+static const char advice[] = "run `dsdn peers check`, and see docs/reference/partitions.md";
 
 /* The nodes and validators other than this process, and one coordinator. */
 static uint32_t count_registered(const struct host *h, uint32_t quorum_size)

@@ -1,4 +1,4 @@
-/* denied_list.h: the text of the file of --denied (docs/how-to/block-content.md). */
+/* denied_list.h: the text of the file of --denied (docs/reference/blocked-content.md). */
 #ifndef DSDN_SERVICES_NODE_DENIED_LIST_H
 #define DSDN_SERVICES_NODE_DENIED_LIST_H
 

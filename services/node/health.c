@@ -111,7 +111,7 @@ static void judge_row(struct health *h, const struct node_service *p)
     else if (compute_full(p))
         health_because(h, "DISK", "free some disk space; until then workloads go to other nodes", "%s", compute_full(p));
     else if (p->lacks.code)
-        health_because(h, "ISOLATION", "docs/how-to/host-images.md lists the requirements; or run the node without --compute-linux", "%s",
+        health_because(h, "ISOLATION", "docs/reference/image-hosting.md lists the requirements; or run the node without --compute-linux", "%s",
                        p->lacks.message);
     else
         images_health(p, h);

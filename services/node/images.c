@@ -334,7 +334,7 @@ void images_health(const struct node_service *p, struct health *h)
     if (p->images && p->images->verdict.code == DSDN_E_IO)
         health_because(
             h, "ISOLATION",
-            "docs/how-to/host-images.md lists the requirements; or run the node without --compute-images",
+            "docs/reference/image-hosting.md lists the requirements; or run the node without --compute-images",
             "%s", p->images->verdict.message);
 }
 

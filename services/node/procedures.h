@@ -1,4 +1,4 @@
-/* procedures.h: the operator's commands for disks (docs/how-to/manage-disks.md). */
+/* procedures.h: the operator's commands for disks (docs/reference/node-disks.md). */
 #ifndef DSDN_SERVICES_NODE_PROCEDURES_H
 #define DSDN_SERVICES_NODE_PROCEDURES_H
 

@@ -1,4 +1,4 @@
-/* shed.h: moves replicas to emptier nodes until this one is down to a given fill (docs/how-to/manage-disks.md).
+/* shed.h: moves replicas to emptier nodes until this one is down to a given fill (docs/reference/node-disks.md).
  *
  * A released replica stays until its successor is proved, but loses its protection, and the sequencer could steer the successor.  So
  * only a few are released at a time, and the first one that goes to an unexpected node ends the run. */

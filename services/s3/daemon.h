@@ -1,4 +1,4 @@
-/* daemon.h: the S3 gateway (dsdn-s3): the operations of api.h on the buckets of one space (docs/how-to/run-an-s3-gateway.md). */
+/* daemon.h: the S3 gateway (dsdn-s3): the operations of api.h on the buckets of one space (docs/reference/s3-gateway.md). */
 #ifndef DSDN_SERVICES_S3_DAEMON_H
 #define DSDN_SERVICES_S3_DAEMON_H
 

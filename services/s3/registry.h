@@ -1,4 +1,4 @@
-/* registry.h: an OCI registry on one bucket (docs/how-to/run-a-registry.md).  It shares the options, the waiting requests and the
+/* registry.h: an OCI registry on one bucket (docs/reference/registry.md).  It shares the options, the waiting requests and the
  * statistics of an S3 API.  Its route has the `take` and `answer` of s3_api_routes. */
 #ifndef DSDN_SERVICES_S3_REGISTRY_H
 #define DSDN_SERVICES_S3_REGISTRY_H

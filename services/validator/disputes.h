@@ -1,4 +1,4 @@
-/* disputes.h: the validator runs challenged Linux programs again, one at a time, and votes (docs/how-to/run-a-validator.md). */
+/* disputes.h: the validator runs challenged Linux programs again, one at a time, and votes (docs/reference/validators.md). */
 #ifndef DSDN_SERVICES_VALIDATOR_DISPUTES_H
 #define DSDN_SERVICES_VALIDATOR_DISPUTES_H
 

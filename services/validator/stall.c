@@ -97,7 +97,7 @@ void stall_health(const struct stall *s, const struct host *h, struct health *he
     if (!work_waits && !idle_batch_is_overdue(s, h)) return;
     health_because(health, "LOG_STALLED",
                    "run `dsdn-coordinator ready` beside each coordinator, and start those that are down. If too many are lost for good, "
-                   "use `dsdn-validator takeover` (docs/how-to/rotate-keys.md)",
+                   "use `dsdn-validator takeover` (docs/reference/key-replacement.md)",
                    "the log has stopped before batch %llu although the DA layer works, and %s", (unsigned long long)h->log.next,
                    work_waits ? s->work : "even an idle sequencer would have published");
 }

@@ -1,4 +1,4 @@
-/* bid.c: the node bids in auctions by its operator's policy (docs/how-to/sell-compute.md).
+/* bid.c: the node bids in auctions by its operator's policy (docs/reference/selling-compute.md).
  *
  * It bids its lowest price at once.  So it has nothing to add when it is outbid, and nothing is kept across a restart. */
 #include "sinks/node/private.h"

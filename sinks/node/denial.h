@@ -1,4 +1,4 @@
-/* denial.h: the content that a node's operator refuses (docs/how-to/block-content.md).  Chunks and nodes are
+/* denial.h: the content that a node's operator refuses (docs/reference/blocked-content.md).  Chunks and nodes are
  * row numbers. */
 #ifndef DSDN_SINKS_NODE_DENIAL_H
 #define DSDN_SINKS_NODE_DENIAL_H

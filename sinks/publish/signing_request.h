@@ -1,4 +1,4 @@
-/* signing_request.h: a draft for keys that never touch a network (docs/how-to/govern-a-network.md).
+/* signing_request.h: a draft for keys that never touch a network (docs/reference/governance.md).
  *
  *     {"signing_request": 1, "transaction": DRAFT, "bundle": HEX, "genesis": HEX}
  *

@@ -1,4 +1,4 @@
-/* roles.h: which users of an OpenID Connect issuer get which scope (docs/how-to/run-an-s3-gateway.md).  A token that no role
+/* roles.h: which users of an OpenID Connect issuer get which scope (docs/reference/s3-gateway.md).  A token that no role
  * matches gets nothing. */
 #ifndef DSDN_SINKS_S3_ROLES_H
 #define DSDN_SINKS_S3_ROLES_H

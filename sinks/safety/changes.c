@@ -48,7 +48,7 @@ void safety_configuration(const struct safety *check, struct configuration *c)
 
 /* ---- one change ---- */
 
-/* Networks that were upgraded move the three exceptions by more than a factor of two (docs/how-to/upgrade.md). */
+/* Networks that were upgraded move the three exceptions by more than a factor of two (docs/reference/earlier-protocols.md). */
 static bool moves_in_steps(uint32_t parameter, bool rises)
 {
     const char *unit = dsdn_parameters[parameter].unit;

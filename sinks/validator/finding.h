@@ -1,4 +1,4 @@
-/* finding.h: what a validator concludes from running a challenged Linux program again (docs/how-to/run-a-validator.md).
+/* finding.h: what a validator concludes from running a challenged Linux program again (docs/reference/validators.md).
  *
  * A vote against a result slashes the worker.  So whatever an honest worker could also have seen, such as a time limit that is
  * reached on one machine and not on another, leads to an abstention. */

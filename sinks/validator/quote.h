@@ -1,4 +1,4 @@
-/* quote.h: price sources, and the token price in their responses (docs/how-to/run-a-validator.md).  No I/O, no clock and no
+/* quote.h: price sources, and the token price in their responses (docs/reference/validators.md).  No I/O, no clock and no
  * floating point. */
 #ifndef DSDN_SINKS_VALIDATOR_QUOTE_H
 #define DSDN_SINKS_VALIDATOR_QUOTE_H

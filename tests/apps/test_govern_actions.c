@@ -4,7 +4,7 @@
  --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
  --wrap=isatty */
-/* How the words of a governance command become an action (docs/how-to/govern-a-network.md). */
+/* How the words of a governance command become an action (docs/guide/govern.md). */
 #include "tests/apps/govern_rig.h"
 
 /* Proposes, and decodes the action.  Time passes, so that ALICE can propose again. */

@@ -4,7 +4,7 @@
  --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
  --wrap=dsdn_grant_limit --wrap=isatty --wrap=usd_rate_of --wrap=dsdn_version_known */
-/* Proposing, voting and deciding with dsdn-validator, and its previews (docs/how-to/govern-a-network.md). */
+/* Proposing, voting and deciding with dsdn-validator, and its previews (docs/guide/govern.md). */
 #include "tests/apps/govern_rig.h"
 
 #include "apps/validator/govern/govern.h"

@@ -5,7 +5,7 @@
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
  --wrap=isatty */
 /* The list of operators, and requests that are signed for several heights
- * (docs/how-to/govern-a-network.md). */
+ * (docs/guide/govern.md). */
 #include "tests/apps/govern_rig.h"
 
 #include "client/events.h"

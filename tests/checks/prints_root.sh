@@ -1,5 +1,5 @@
 #!/bin/bash
-# A program that embeds the engine succeeds, and prints the root that docs/how-to/embed-the-engine.md shows.
+# A program that embeds the engine succeeds, and prints the root that docs/guide/embed.md shows.
 # usage: prints_root.sh PROGRAM
 set -u
 output=$("$1" 2>&1)

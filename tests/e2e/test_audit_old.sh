@@ -1,5 +1,5 @@
 #!/bin/bash
-# The commands of docs/how-to/audit-a-log.md on a network that is 400 days old: from an archival Celestia node and from a ticket.
+# The commands of docs/guide/audit.md on a network that is 400 days old: from an archival Celestia node and from a ticket.
 # usage: test_audit_old.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/cli.sh

@@ -11,7 +11,7 @@ source_dir=$(realpath "$(dirname "$0")/../..")
 work=$(in_memory)
 trap 'rm -rf "$work"' EXIT
 cd "$work" || exit 1
-root=dd515365bb48a3093278a54005dbdff76048946e7e4d10c79db50835740b1b16 # docs/how-to/embed-the-engine.md
+root=dd515365bb48a3093278a54005dbdff76048946e7e4d10c79db50835740b1b16 # docs/guide/embed.md
 embeds() { # PROGRAM
     "$1" 2>&1 | grep -qx "root: $root" || fail "$1 does not print the root"
 }

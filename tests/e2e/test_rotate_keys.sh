@@ -1,5 +1,5 @@
 #!/bin/bash
-# docs/how-to/rotate-keys.md: the sequencer's key, which is the only founder, is rotated across kills; then a node's operator.
+# docs/reference/key-replacement.md: the sequencer's key, which is the only founder, is rotated across kills; then a node's operator.
 # usage: test_rotate_keys.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/economy.sh

@@ -1,5 +1,5 @@
 #!/bin/bash
-# docs/how-to/rotate-keys.md, "A stolen sequencer key": its holder keeps publishing, and takes no transactions.
+# docs/reference/key-replacement.md, "A stolen sequencer key": its holder keeps publishing, and takes no transactions.
 # usage: test_stolen_key.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/economy.sh

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# twin.sh: gives the logs that a test leaves to the twin (docs/contributing/testing.md#real-logs).  clean_up calls it if DSDN_TWIN
+# twin.sh: gives the logs that a test leaves to the twin (docs/contributing/twin.md#real-logs).  clean_up calls it if DSDN_TWIN
 # names the program twin-replay.
 
 # logs_in FOLDER: prints "BYTES PATH" for each log directory, the longest first.

@@ -2,7 +2,7 @@
 # network.sh: the harsh test network with real processes (docs/contributing/harsh-network.md).
 #
 # It adds dsdn-host to economy.sh, which provides $work, ${pid[NAME]}, NAME.log, `stop` and the devnet.  The commands are those of
-# docs/how-to/open-a-public-network.md, and plain `dsdn` is the organizer's wallet.  The profile prescribes the peer port, so each
+# docs/guide/public-network.md, and plain `dsdn` is the organizer's wallet.  The profile prescribes the peer port, so each
 # machine has a loopback address of its own, which needs no namespace.  A step that fails ends the test.
 
 # shellcheck source=tests/harsh/periods.sh

@@ -1,4 +1,4 @@
-"""The verdict does not depend on the way to it (docs/contributing/testing.md#the-matrix-of-audits).
+"""The verdict does not depend on the way to it (docs/contributing/special-tests.md#the-matrix-of-audits).
 
 factors.py    what is crossed                       history.py   the logs, and what is planted in them
 oracle.py     what each case must report            sources.py   their copies, and damage to those

@@ -1,4 +1,4 @@
-"""Two properties of seeded sequences of commands that share one --state (docs/contributing/testing.md#pins):
+"""Two properties of seeded sequences of commands that share one --state (docs/contributing/special-tests.md#pins):
 
 - A wrong pin, or one that cannot be compared, never gives status 0.
 - A true pin that can be compared gives status 0 on an honest log, also after a wrong one.

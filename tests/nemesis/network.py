@@ -1,4 +1,4 @@
-"""Opens the network of docs/how-to/open-a-public-network.md, with the periods of the harsh test network."""
+"""Opens the network of docs/guide/public-network.md, with the periods of the harsh test network."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Opens the network of docs/how-to/open-a-public-network.md, or starts it again from its folders.
+"""Opens the network of docs/guide/public-network.md, or starts it again from its folders.
 
 Each step can be repeated, and is noted when it is done.  Two wallets adopt two storage nodes each, because a service takes its
 standby from another operator.

@@ -1,7 +1,7 @@
 #!/usr/bin/env -S python3 -B
 """Runs a public network on this machine under load, and checks that nothing acknowledged is lost.
 
-The network is that of docs/how-to/open-a-public-network.md, in namespaces without a route to the outside.  Everything is kept in
+The network is that of docs/guide/public-network.md, in namespaces without a route to the outside.  Everything is kept in
 DIR.  After an interruption the same command goes on, and a longer --for extends a finished run.  docs/contributing/soak.md explains
 the report.
 

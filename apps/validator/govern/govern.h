@@ -1,4 +1,4 @@
-/* govern.h: the governance commands of dsdn-validator (docs/how-to/govern-a-network.md).
+/* govern.h: the governance commands of dsdn-validator (docs/guide/govern.md).
  *
  * They are clients: they keep their own copy of the log, so they work beside a running validator or on another machine.  A command
  * that signs first prints what it will do and cost on standard error.  Results go to standard output. */

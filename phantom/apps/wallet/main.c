@@ -33,7 +33,7 @@ static const struct cli_option rows[] = {
      "socket of the external signer that holds the keys (the one given to init)\n"
      "An example of a signer is `dsdn-signer serve`. With `init`, this creates a wallet that has no secrets "
      "and remembers the socket. Such a wallet cannot pay a silent address or receive by PayJoin; see "
-     "docs/how-to/keep-phantom-keys-in-a-signer.md.", NULL},
+     "docs/reference/phantom-signer.md.", NULL},
     {"shard", 's', CLI_SMALL, "N", AT(shard), 0, PHANTOM_SHARDS_MAX - 1, ADDRESS | RECEIVE, NULL, NULL, "shard of the address (0)", NULL},
     {"silent", 0, CLI_FLAG, NULL, AT(silent), 0, 0, ADDRESS | RECEIVE, NULL, NULL,
      "use the silent address, which can be published and reused\n"

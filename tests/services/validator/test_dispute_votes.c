@@ -1,7 +1,7 @@
 /* link: --wrap=clock_ticks --wrap=follower_state --wrap=dsdn_task_vote_refusal --wrap=dsdn_outbox_put --wrap=dsdn_object_fetch_open
  * --wrap=dsdn_object_fetch_step --wrap=dsdn_object_fetch_close --wrap=uv_spawn --wrap=uv_close --wrap=uv_is_closing --wrap=uv_process_kill
  * --wrap=setpriority --wrap=prctl --wrap=dsdn_program_able --wrap=dsdn_program_load --wrap=dsdn_program_run */
-/* From a dispute in the log to a vote (docs/how-to/run-a-validator.md, "Vote in disputes").  The child process runs inside this one, and
+/* From a dispute in the log to a vote (docs/reference/validators.md, "Votes in disputes").  The child process runs inside this one, and
  * the test plays the nodes and the sandbox.  Workload n has the key {n}. */
 #include "tests/support/chain_util.h"
 

@@ -1,4 +1,4 @@
-/* hosts.h: the network of docs/how-to/open-a-public-network.md: hosts that run dsdn-host, and peers.
+/* hosts.h: the network of docs/guide/public-network.md: hosts that run dsdn-host, and peers.
  *
  * Host i is both network.members[i] and network.validators[i], and the spare follows the others there.  Only
  * hosts have a Celestia node.  The gateway and the storage nodes join with the ticket, and read the log from

@@ -1,4 +1,4 @@
-/* denied.c: nodes that refuse content (docs/how-to/block-content.md). */
+/* denied.c: nodes that refuse content (docs/reference/blocked-content.md). */
 #include "tests/simulator/scenario.h"
 
 #include "roles/storage/queries.h"

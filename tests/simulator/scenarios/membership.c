@@ -1,5 +1,5 @@
 /* membership.c: the hosts and keys of a public network are lost, stolen and replaced, and the remedies are
- * those of docs/how-to/rotate-keys.md.  The periods are mainnet's. */
+ * those of docs/reference/key-replacement.md.  The periods are mainnet's. */
 #include "tests/simulator/scenarios/desk.h"
 
 #include "client/agent.h"

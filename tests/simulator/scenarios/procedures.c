@@ -1,4 +1,4 @@
-/* procedures.c: the view of the network, and the procedures of docs/how-to/manage-disks.md, with the parameters of mainnet. */
+/* procedures.c: the view of the network, and the procedures of docs/reference/node-disks.md, with the parameters of mainnet. */
 #include "tests/simulator/scenario.h"
 
 #include "client/operator/operator.h"

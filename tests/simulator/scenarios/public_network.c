@@ -1,4 +1,4 @@
-/* public_network.c: the network of docs/how-to/open-a-public-network-by-hand.md loses hosts.  All parameters are mainnet's. */
+/* public_network.c: the network of docs/reference/manual-setup.md loses hosts.  All parameters are mainnet's. */
 #include "tests/simulator/scenarios/desk.h"
 
 #include "client/agent.h"
