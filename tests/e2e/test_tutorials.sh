@@ -48,8 +48,8 @@ marked() { masked "$1" || [ "$(head -n 1 "$1")" = "<!-- tested by test_tutorials
 
 # named_by_a_test PAGE: whether another test script names PAGE, a path below docs/, outside a comment.
 named_by_a_test() {
-    grep -rqE --include='*.sh' --include='*.py' --include='*.js' --exclude=test_tutorials.sh --exclude-dir={checks,released} \
-        "^[^#]*\\b${1%.md}(\\.md|[\"' ]|\$)" "$root/tests"
+    grep -rqIE --exclude={'*.md','*.txt','*.[ch]',mutants,test_tutorials.sh} --exclude-dir={checks,corpus,node_modules,released} \
+        "^ *[^ #].*\\b${1%.md}(\\.md|[\"',} ]|\$)" "$root/tests"
 }
 
 pages=("${@:2}")
