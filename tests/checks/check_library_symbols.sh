@@ -25,7 +25,7 @@ nm --print-file-name --undefined-only --quiet {client,views,sinks}/lib*.a |
         exit failed
     }'
 
-mapfile -t programs < <(find apps -name '*.o')
+mapfile -t programs < <(find apps -name '*.o' ! -name lazy_stubs.c.o) # those stand for the functions of system libraries
 mapfile -t libraries < <(find . -maxdepth 2 -name 'lib*.a' ! -path './apps/*' ! -path './tests/*' ! -path './bench/*')
 nm --print-file-name --extern-only --quiet "${programs[@]}" "${libraries[@]}" | awk '
     /^apps\//  { if ($2 != "U") of_program[$3] = 1; next }
