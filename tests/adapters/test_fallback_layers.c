@@ -445,7 +445,7 @@ static void the_router_passes_on_batches_and_errors(void **state)
     assert_int_equal(world.taken, 2);
     now_ms += 30000;
     assert_int_equal(dsdn_router_read(&router, DSDN_DA_QUORUM, WANTED + 1, take, NULL, NULL), 0);
-    assert_int_equal(members[0].asked.from, WANTED);
+    assert_int_equal(members[0].asked.from, WANTED + 1); /* it is known to have more, so it is not polled first */
     answer(0, DSDN_ANSWER_BATCHES, WANTED + 9);
     add_batch(0, WANTED + 1, CERTIFICATE_LEN);
     add_batch(0, WANTED + 5, CERTIFICATE_LEN);
