@@ -400,7 +400,7 @@ static int close_batch(struct dsdn_publisher *p, const struct dsdn_publisher_vie
     rc = p->ledger->made(p->options.self, p->ahead, error);
     if (!rc) rc = open_batch_write_close(p, batch, error);
     if (rc) return rc;
-    publisher_note_made(p, view, reason);
+    publisher_note_made(p, view, batch.len, reason);
     o->tried_ms = 0;
     return DSDN_OK;
 }

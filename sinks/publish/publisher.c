@@ -263,10 +263,10 @@ void dsdn_publisher_applied(struct dsdn_publisher *p, const struct dsdn_engine *
     }
 }
 
-void publisher_note_made(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, enum dsdn_batch_reason reason)
+void publisher_note_made(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, size_t len, enum dsdn_batch_reason reason)
 {
     const struct dsdn_batch *batch = &p->prepared.batch;
-    publisher_flight_add(p, &batch->header, batch->hash, batch->len);
+    publisher_flight_add(p, &batch->header, batch->hash, len);
     p->made++;
     p->made_ms = p->flight[p->flight_cnt - 1].made_ms = view->now_ms;
     p->waiting_ms = UINT64_MAX;
@@ -302,7 +302,7 @@ static int sign_and_apply(struct dsdn_publisher *p, const struct dsdn_publisher_
         return rc;
     }
     dsdn_publisher_applied(p, p->ahead, &p->prepared);
-    publisher_note_made(p, view, reason);
+    publisher_note_made(p, view, batch.len, reason);
     *made = true;
     return DSDN_OK;
 }

@@ -79,8 +79,8 @@ int publisher_begin(struct dsdn_publisher *p, const struct dsdn_publisher_view *
                     bool *may_begin, struct dsdn_error *error);
 /* Is every bundle of p->selection at hand? */
 bool publisher_has_selection(const struct dsdn_publisher *p);
-/* p->prepared has been signed and applied. */
-void publisher_note_made(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, enum dsdn_batch_reason reason);
+/* p->prepared has been signed and applied.  `len` is that of the signer's bytes. */
+void publisher_note_made(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, size_t len, enum dsdn_batch_reason reason);
 /* Makes a batch on the state of p->ahead if one is due. */
 int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *view, bool *made,
                    struct dsdn_error *error);

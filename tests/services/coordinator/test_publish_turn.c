@@ -4,7 +4,8 @@
    --wrap=dsdn_submitter_run --wrap=committee_word --wrap=outage_saves --wrap=outage_publishes
    --wrap=outage_offer --wrap=outage_post --wrap=backfill_busy --wrap=backfill_post
    --wrap=dsdn_follow_status --wrap=dsdn_publisher_status --wrap=dsdn_publisher_posted
-   --wrap=outage_posted --wrap=committee_said --wrap=drills_turn --wrap=clock_ticks --wrap=clock_time */
+   --wrap=outage_posted --wrap=committee_said --wrap=drills_turn --wrap=clock_ticks --wrap=clock_time
+   --wrap=host_awaits_stored_batches */
 /* What a turn of publishing posts, and who learns the result of a submission.  Its collaborators are mocks.
  */
 #include "tests/support/chain_util.h"
@@ -19,7 +20,7 @@ static struct coordinator c;
 static struct {
     struct dsdn_submit submit;
     struct dsdn_submitter_trouble trouble;
-    bool posting, backfilling, away;
+    bool posting, backfilling, away, awaits_stored;
     struct dsdn_publisher_view view;
     size_t bytes_max;
     uint32_t certified, batches, word_len;
@@ -54,6 +55,7 @@ STUB(bool, outage_saves, (const struct coordinator *self), mock.away)
 STUB(bool, outage_publishes, (const struct coordinator *self), !mock.away)
 STUB(int, outage_offer, (struct coordinator * self, ERROR), DSDN_OK)
 STUB(uint32_t, outage_post, (struct coordinator * self, struct dsdn_view *blobs, ERROR), mock.certified)
+STUB(bool, host_awaits_stored_batches, (const struct host *h, uint64_t since_ms), mock.awaits_stored)
 STUB(bool, backfill_busy, (const struct backfill *b), mock.backfilling)
 STUB(int, backfill_post, (struct coordinator * self, uint32_t taken, ERROR),
      (mock.backfilled = taken, DSDN_OK))
@@ -144,6 +146,10 @@ static void after_a_restart_nothing_is_published_before_the_first_head_is_read(v
                     mock.view.saves == mock.away);
     }
     assert_int_equal(mock.bytes_max, DSDN_SUBMIT_BYTES_MAX - 4096);
+    mock.awaits_stored = true;
+    turn();
+    assert_int_equal(mock.view.head_height, UINT64_MAX);
+    mock.awaits_stored = false;
     c.first_head = 0;
     turn();
     assert_int_equal(mock.view.head_height, UINT64_MAX);
