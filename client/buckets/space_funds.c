@@ -177,9 +177,10 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, const st
     if (all > balance) {
         dsdn_hex_encode(a->key.public_key, 32, key);
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "%s tokens are needed for %s, and the balance is %s: %s are missing.  Send tokens to the account %s, or lower --days",
+                         "%s tokens are needed for %s, and the balance is %s: %s are missing.  Send tokens to the account %s%s",
                          cli_tokens_text(all, tokens[0]), COUNTED(quote.days, "day", "days"), cli_tokens_text(balance, tokens[1]),
-                         cli_tokens_text(all - balance, tokens[2]), key);
+                         cli_tokens_text(all - balance, tokens[2]), key,
+                         all - balance < quote.rent ? ", or lower --days" : "; even without the rent, the balance would not be enough");
     }
     agent_info(a, TR(a, "moving %s tokens to space %u, for fees and the rent of %s"), cli_tokens_text(units, tokens[0]), s->options.number,
                TR_COUNTED(a, quote.days, "day", "days"));

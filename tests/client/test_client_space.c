@@ -468,12 +468,14 @@ static void a_short_account_pays_only_what_is_needed(void **unused)
     chain_set(&chain, "affinity_transfer_min", SPARE); /* a larger transfer pays for one more row */
     leave_bob(10 + FEES + FIRST_FEES);
     fails(INCOMPLETE, "0.00000001 are missing", FUND(0, .bytes = 11, .copies = 1));
+    assert_has(rig.error.message, ", or lower --days");
     succeeds(FUND(0, .bytes = 10, .copies = 1));
     assert_true(space_balance() == 10 + FEES && !chain_balance(&chain, BOB));
     t.status.packs.undeclared_bytes = 5;
     succeeds(FUND(0, .files = 1));
     t.afford_rc = DSDN_E_INCOMPLETE;
     fails(INCOMPLETE, "are missing", FUND(0, .files = 1));
+    assert_lacks(rig.error.message, "lower --days");
 }
 
 static void overtake(void)
