@@ -10,7 +10,7 @@ profile=""
 devnet_options=(--chain-id celestia)
 mkdir founders
 add_key f{1..5} n{1..6} coordinator quorum nobody
-init_options=(--parameter ring_wait_ms=0)
+init_options=(--parameter ring_wait_ms=0 --parameter jail_ms=3600000)
 for name in f{1..5}; do init_options+=(--founder "${key[$name]}"); done
 for name in owner first second; do add_account $name 10000; done
 start_devnet
@@ -47,8 +47,8 @@ approve() { HOME=/nonexistent dsdn approve request.json --key "$1.key" "${@:2}";
 signers f1 f2 f3
 as_printed guide/govern "Sign offline"
 says "keys, on celestia" told
-says "change jail_ms from 1 d to 12 h" told
-await row_is pending_param '.value == "43200000"' || fail "the decision is not in the log"
+says "change jail_ms from 1 h to 30 min" told
+await row_is pending_param '.value == "1800000"' || fail "the decision is not in the log"
 refuses 1 "founder       ${key[f5]}" dsdn-validator decide pause tariff 1h --request request.json
 
 request pause issuance 1h --title $'\033[2J\naction        nothing'

@@ -152,6 +152,14 @@ static void expect(uint32_t slots, struct dsdn_node_bid_policy policy, struct ta
     assert_int_equal(dsdn_node_bids(h.node).hold, hold);
     assert_int_equal(dsdn_node_bids(h.node).placed, bids);
     assert_int_equal(dsdn_node_bids(h.node).leading, bids);
+
+    /* After a restart without a price, it still reports the bids that bind it. */
+    dsdn_node_free(h.node);
+    h.options.bid = (struct dsdn_node_bid_policy){0};
+    h.node = dsdn_node_new(&h.options);
+    take_turns(&h, 1, 1);
+    assert_int_equal(dsdn_node_bids(h.node).hold, DSDN_BID_OFF);
+    assert_int_equal(dsdn_node_bids(h.node).leading, bids);
     host_close(&h);
     end();
 }
