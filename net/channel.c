@@ -24,13 +24,15 @@ enum {
     CLOSE_S = 1,
     SEND_MS = 1000,
     REDIAL_MS = 100,
+    STALLED_MS = 1000, /* a wait this long without a connection replaces the dialer */
 };
 
 struct channel {
     enum channel_kind kind;
     nng_socket socket;
     nng_listener listener;
-    bool listening;
+    nng_dialer dialer;
+    bool listening, dialing;
     atomic_int pipes;
     int probe; /* -1: none */
     uint32_t probe_checks, silent_checks;
@@ -87,7 +89,15 @@ static int start_listener(struct channel *c)
 
 static int start_dialer(struct channel *c)
 {
-    return nng_dial(c->socket, c->url, NULL, 0);
+    c->dialing = true;
+    return nng_dial(c->socket, c->url, &c->dialer, 0);
+}
+
+/* In nng 1.5 a dialer gives up for good if the server hangs up before the greeting, as one does that is killed at that moment. */
+static void replace_dialer(struct channel *c)
+{
+    (void)nng_dialer_close(c->dialer);
+    (void)nng_dial(c->socket, c->url, &c->dialer, NNG_FLAG_NONBLOCK); /* after a failure, the next wait tries again */
 }
 
 /* Returns nng's error code. */
@@ -247,7 +257,10 @@ bool channel_receive(struct channel *c, uint32_t wait_ms, struct dsdn_text *out)
 {
     nng_msg *message;
     if (wait_ms) (void)nng_socket_set_ms(c->socket, NNG_OPT_RECVTIMEO, (nng_duration)wait_ms);
-    if (nng_recvmsg(c->socket, &message, wait_ms ? 0 : NNG_FLAG_NONBLOCK) != 0) return false;
+    if (nng_recvmsg(c->socket, &message, wait_ms ? 0 : NNG_FLAG_NONBLOCK) != 0) {
+        if (c->dialing && wait_ms >= STALLED_MS && !channel_is_connected(c)) replace_dialer(c);
+        return false;
+    }
     dsdn_text_clear(out);
     dsdn_text_put(out, nng_msg_body(message), nng_msg_len(message));
     nng_msg_free(message);

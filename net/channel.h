@@ -25,7 +25,8 @@ void channel_url(const char *dir, int dir_fd, const char *name, char out[CHANNEL
 /* url: ipc://PATH, which gets mode 0600 and replaces a socket that nobody listens on; tcp://HOST:PORT; or ws://HOST:PORT/PATH.
  * USAGE, IO. */
 int channel_listen(enum channel_kind kind, const char *url, struct channel **channel, struct dsdn_error *error);
-/* channel_dial fails with AGAIN if nobody listens.  A connection that ends later is made again. */
+/* channel_dial fails with AGAIN if nobody listens.  A connection that ends later is made again, at the latest after
+ * channel_receive has waited in vain for a second. */
 int channel_dial(enum channel_kind kind, const char *url, struct channel **channel, struct dsdn_error *error);
 /* channel_close waits for a second at most.  NULL is fine. */
 void channel_close(struct channel *c);
