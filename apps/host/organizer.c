@@ -113,9 +113,8 @@ int organizer_ticket(const struct organizer *g, char text[TICKET_TEXT_CAP], stru
             error, DSDN_E_INCOMPLETE,
             "no member of the committee has registered its address; `dsdn network status` or a host's /ready says why");
     if (!t.peer_cnt)
-        return dsdn_fail(
-            error, DSDN_E_USAGE,
-            "this network has no rotating committee; see docs/reference/manual-setup.md");
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "this network has no rotating committee; see docs/reference/manual-setup.md");
     return ticket_issue(&(struct ticket_issuer){.follower = f, .p2p = f->options.p2p}, &t, text, error);
 }
 

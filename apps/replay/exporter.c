@@ -47,7 +47,8 @@ static void write_verdict(struct dsdn_text *t, const struct audit_standing *s)
         dsdn_text_format(t, "dsdn_auditor_assurance{level=\"%s\"} %d\n", assurance_name(level),
                          level == s->assurance);
     family(t, "misconduct", "gauge", "cases of misconduct");
-    for (enum misconduct_kind kind = 0; kind <= MISCONDUCT_BREACH; kind++) /* --follow gets no preconfirmations */
+    /* --follow gets no preconfirmations. */
+    for (enum misconduct_kind kind = 0; kind <= MISCONDUCT_BREACH; kind++)
         for (int known = 0; known < 2; known++)
             dsdn_text_format(t, "dsdn_auditor_misconduct{kind=\"%s\",known=\"%s\"} %" PRIu64 "\n",
                              misconduct_kind_name(kind), known ? "true" : "false", s->cases[kind][known]);

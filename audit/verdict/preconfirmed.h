@@ -1,4 +1,5 @@
-/* preconfirmed.h: what became of a ledger's preconfirmations (docs/guide/investigate.md#check-a-preconfirmation).
+/* preconfirmed.h: what became of a ledger's preconfirmations
+ * (docs/guide/investigate.md#check-a-preconfirmation).
  *
  * While the audit runs, each is compared with its batch.  That only records facts, which a later branch
  * overwrites.  The fates are decided at the end, from those facts and the verdict on the log.  Each begins as

@@ -2,9 +2,9 @@
  *
  *     follower --(SequencerChanged names its key)--> standby --(its first batch)--> sequencer
  *
- * The log accepts a batch of the standby at any time, so this program signs one only once it has decided to take over
- * that very epoch (ledger_takeover.h).  A busy sequencer would win every race for the next batch.  It therefore pauses
- * when it sees that the standby has tried. */
+ * The log accepts a batch of the standby at any time, so this program signs one only once it has decided to
+ * take over that very epoch (ledger_takeover.h).  A busy sequencer would win every race for the next batch.
+ * It therefore pauses when it sees that the standby has tried. */
 #ifndef DSDN_SERVICES_COORDINATOR_LEDGER_KEYS_H
 #define DSDN_SERVICES_COORDINATOR_LEDGER_KEYS_H
 

@@ -4,7 +4,8 @@
  *
  * - A pause serves the requests that wait.  Work that can be cut into slices pauses between them.
  * - A hand-over runs a step on another thread, and serves requests until it has ended.  It is for steps that
- * only read the rows: roots, checkpoints, invariants and the stream's messages; and for a standby's check of signatures.
+ * only read the rows: roots, checkpoints, invariants and the stream's messages; and for a standby's check of
+ * signatures.
  *
  * In both, the tick stands still, so the state is the one after a whole batch, and it does not change.  A
  * request may read it and add to the pool.  The order of a tick's own steps is the same as without them, and
