@@ -1,12 +1,13 @@
 """Which jobs a run of CI has, and what that costs.
 
 Every job is in exactly one place: among the tests of every run, or in one slice.  Its row in tests/tiers.txt alone decides which, so
-every machine makes the same slices.  A kind of job that fills several slices is sorted by name and cut into parts of equal cost.  A new
+every machine makes the same slices.  A kind of job that fills several slices is sorted by name and cut into parts of about equal cost.  A new
 test then moves only the tests next to a cut, and tests that need the same packages stay together.
 """
 
 from __future__ import annotations
 
+import itertools
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -59,14 +60,25 @@ def every_run() -> list[Job]:
     return [job for job in tests_of("quick") if is_in_every_run(job)]
 
 
-def cut(jobs: Sequence[Job], count: int, reserved_minutes: float = 0) -> list[list[Job]]:
-    """A job goes to the part in which the middle of its cost falls.  The last part is smaller by the minutes that are reserved."""
-    parts: list[list[Job]] = [[] for _ in range(count)]
-    total, before = sum(job.seconds for job in jobs) + reserved_minutes * 60 * CORES, 0.0
-    for job in sorted(jobs, key=lambda job: job.name):
-        parts[int((before + job.seconds / 2) * count / (total + 1))].append(job)
-        before += job.seconds
+def filled(jobs: Sequence[Job], most_seconds: float, reserved_seconds: float) -> list[list[Job]]:
+    """Fills parts in turn, from the last one, of which the reserved seconds are used already."""
+    parts: list[list[Job]] = [[]]
+    used = reserved_seconds
+    for job in sorted(jobs, key=lambda job: job.name, reverse=True):
+        if used and used + job.seconds > most_seconds:
+            parts.insert(0, [])
+            used = 0
+        parts[0].insert(0, job)
+        used += job.seconds
     return parts
+
+
+def cut(jobs: Sequence[Job], count: int, reserved_minutes: float = 0) -> list[list[Job]]:
+    """Makes the dearest part as cheap as the order of the names allows.  The last part also pays for the minutes that are reserved."""
+    reserved = reserved_minutes * 60 * CORES
+    mean = int((reserved + sum(job.seconds for job in jobs)) / count)
+    parts = next(parts for limit in itertools.count(mean) if len(parts := filled(jobs, limit, reserved)) <= count)
+    return [[] for _ in range(count - len(parts))] + parts
 
 
 def all_slices(round_number: int) -> list[Slice]:
