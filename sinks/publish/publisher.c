@@ -386,6 +386,8 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
         p->waiting_ms = UINT64_MAX;
     else if (p->waiting_ms == UINT64_MAX) /* members take turns: what follows from the log waits since its last batch */
         p->waiting_ms = o->group && !pool.waiting ? p->made_ms : view->now_ms;
+    /* A draw must follow its call within 8 heights, and the interval may be longer than that. */
+    bool draws = own && !p->ledger && dsdn_rotation_draws(s, time_ms);
     struct dsdn_batcher_facts facts = {.pool = &pool,
                                        .direct = p->selection.cnt,
                                        .authority = own,
@@ -396,7 +398,7 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
                                        .made_ms = p->made_ms,
                                        .waiting_ms = p->waiting_ms,
                                        .step_ms = dsdn_state_v3(s) ? (uint64_t)DSDN_SETTING(s, clock_step_ms) : 0,
-                                       .interval_ms = (uint64_t)DSDN_SETTING(s, batch_interval_ms)};
+                                       .interval_ms = draws ? 0 : (uint64_t)DSDN_SETTING(s, batch_interval_ms)};
     enum dsdn_batch_reason reason = dsdn_batcher_due(&o->limits, &facts);
     if (reason == DSDN_BATCH_NOT_DUE) return DSDN_OK;
     bool takes_turns = o->group && o->authority && !view->once && !p->selection.backlog;
