@@ -48,8 +48,8 @@ function(dsdn_test name)
     set(seconds "${seconds}e3") # ctest starts the costliest first, and scripts spend most of their time waiting
   endif()
   add_test(NAME ${name} COMMAND ${test_COMMAND} COMMAND_EXPAND_LISTS)
-  # The timeout ends a test that hangs; no test comes near it.
-  set_tests_properties(${name} PROPERTIES LABELS "${labels}" COST ${seconds} TIMEOUT 1800 SKIP_RETURN_CODE 77)
+  # The timeout ends a test that hangs.  The dearest tests can take half an hour while they share the cores with others.
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" COST ${seconds} TIMEOUT 3600 SKIP_RETURN_CODE 77)
 endfunction()
 
 function(dsdn_write_test_list)
