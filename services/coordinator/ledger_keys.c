@@ -121,11 +121,24 @@ static void tell_follower(const struct coordinator *c)
 {
     char key[65];
     dsdn_hex_encode(c->key.public_key, 32, key);
-    dsdn_line(
-        c->lines, DSDN_WARN, "sequencer",
-        "this key is neither the sequencer's nor the standby's, so it only reads the log. To make it the "
-        "standby, restart the sequencer with --standby %s",
-        key);
+    if (c->ledger->keys.was_sequencer)
+        dsdn_line(c->lines, DSDN_WARN, "sequencer",
+                  "another key has taken over, and has named no standby yet, so this process only reads the "
+                  "log. It becomes the standby if the new sequencer runs with --standby %s",
+                  key);
+    else
+        dsdn_line(
+            c->lines, DSDN_WARN, "sequencer",
+            "this key is neither the sequencer's nor the standby's, so it only reads the log. To make it the "
+            "standby, restart the sequencer with --standby %s",
+            key);
+}
+
+/* A takeover first posts the batches that were promised, and these have no room for a SequencerChanged.  So a
+ * process that is set up as a standby sees that it was replaced before it can see whether it is named. */
+static bool may_yet_be_named(const struct coordinator *c)
+{
+    return c->options->standby_listen && dsdn_zero32(head_of(c)->next_authority);
 }
 
 static int fail_replaced(const struct coordinator *c, const struct dsdn_sys_row_head *head,
@@ -144,7 +157,8 @@ static int check_role(const struct coordinator *c, enum ledger_role role, struct
 {
     const struct ledger_keys *k = &c->ledger->keys;
     const struct dsdn_sys_row_head *head = head_of(c);
-    if (role == LEDGER_FOLLOWER && k->was_sequencer) return fail_replaced(c, head, error);
+    if (role == LEDGER_FOLLOWER && k->was_sequencer && !may_yet_be_named(c))
+        return fail_replaced(c, head, error);
     if (role != LEDGER_SEQUENCER) return DSDN_OK;
     if (k->role != LEDGER_ROLE_UNKNOWN && k->role != role && c->options->take_over != head->authority_epoch &&
         ledger_takeover_stance(c, head->authority_epoch) != LEDGER_STANCE_REFUSING)

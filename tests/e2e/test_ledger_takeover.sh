@@ -97,10 +97,10 @@ until_answers b ledger '"no_preconfirmations":"KEYS_CHANGING"'
 stop b -KILL
 start b --standby-listen "$link"
 until_answers b ready STANDBY
-calling "begun to take over" a.key "$genesis" 1
 until_says "the standby has begun to take over" a.log
 gives_none a
-stop a -KILL
+stop a -KILL # or its next call would end this one
+calling "begun to take over" a.key "$genesis" 1
 stop b
 accept_batches
 start b --standby-listen 127.0.0.1:0 --take-over-after 3600 --standby "$c" --standby-address "$link"
@@ -143,4 +143,17 @@ replace() { # SEQUENCER STANDBY EPOCH
 replace c b 3
 replace b c 4
 all_are_kept c
+
+# ---- a replaced sequencer that could be the standby waits until the new one has named one
+gives c
+stop b
+start b --standby-listen "$link" --take-over 5
+until_says "has named no standby yet" c.log
+until_answers c ledger '"epoch":5'
+answers c ready '"ready":false' || fail "a replaced sequencer is ready: $(cat page)"
+stop b
+start b --standby "$(new_key d)"
+until_says "this key was replaced: the sequencer of epoch 5 is $b" c.log
+wait "${pid[c]}"
+[ $? = 3 ] || fail "a sequencer that was replaced and not named does not exit with 3"
 exit $failed
