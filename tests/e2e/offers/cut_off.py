@@ -40,6 +40,7 @@ def gain(ledger):
     return ledger.row("offer", [77, 0])["gain"]
 
 
+socketserver.ThreadingTCPServer.allow_reuse_address = True  # an earlier test may have used the port a moment ago
 link = socketserver.ThreadingTCPServer(("127.0.0.1", int(port)), Link)
 link.daemon_threads = True
 threading.Thread(target=link.serve_forever, daemon=True).start()
