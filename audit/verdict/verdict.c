@@ -93,7 +93,9 @@ static void compare_expected_root(const struct asked *asked, const struct found 
     pins_agree(pins, PIN_ROOT);
     if (dsdn_equal32(asked->expected_root, found->root)) return;
     dsdn_hex_encode(found->root, 32, computed);
-    (void)dsdn_fail(&how, DSDN_E_ROOT, "the state root is %s, not the expected one", computed);
+    const bool may_have_grown = asked->end == UINT64_MAX && found->audited->next > 1;
+    (void)dsdn_fail(&how, DSDN_E_ROOT, "the state root is %s, not the expected one%s", computed,
+                    may_have_grown ? "; if you expect the root of an earlier batch, name that with --to" : "");
     if (found->audited->next) dsdn_error_in(&how, found->audited->next - 1);
     pins_differ(pins, PIN_ROOT, &how);
 }
