@@ -6,6 +6,7 @@
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/light.h"
 #include "adapters/celestia/rpc.h"
+#include "adapters/celestia/token_claims.h"
 
 #include <stdlib.h>
 
@@ -294,6 +295,12 @@ void celestia_warn_of_witness(const struct audit_options *options, const char *u
     endpoint_options(&c, url, &c.endpoint);
     if (dsdn_endpoint_open(&witness, &c.endpoint, NULL)) return;
     warn_of_exposure(&c, &witness);
+    if (dsdn_token_can_write(options->token_file))
+        fprintf(options->err,
+                "dsdn-replay: warning: the token of %s can spend its node's funds, and every node of this audit "
+                "gets it, including the witness %s; use a read token. If one of these nodes is not yours, also "
+                "change your node's JWT secret\n",
+                options->token_file ? "--token-file" : "DA_AUTH_TOKEN", witness.name);
     dsdn_endpoint_close(&witness);
 }
 

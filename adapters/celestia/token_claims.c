@@ -31,21 +31,33 @@ bool dsdn_token_claims(const struct dsdn_token *token, char out[DSDN_TOKEN_CLAIM
     return decoded;
 }
 
-bool dsdn_token_is_read_only(const char *path)
+enum writing { WRITING_UNKNOWN, WRITING_DENIED, WRITING_ALLOWED };
+
+static enum writing writing_of(const char *path)
 {
     char claims[DSDN_TOKEN_CLAIMS_CAP];
     struct dsdn_json_document json;
     struct dsdn_token *token;
-    if (dsdn_token_new(path, &token, NULL, NULL)) return false;
+    if (dsdn_token_new(path, &token, NULL, NULL)) return WRITING_UNKNOWN;
     bool decoded = dsdn_token_claims(token, claims);
     dsdn_token_free(token);
-    if (!decoded || dsdn_json_load(&json, claims, strlen(claims), NULL)) return false;
+    if (!decoded || dsdn_json_load(&json, claims, strlen(claims), NULL)) return WRITING_UNKNOWN;
     const json_t *allowed = json_object_get(json.root, "Allow");
-    bool is_read_only = json_is_array(allowed);
+    enum writing writing = json_is_array(allowed) ? WRITING_DENIED : WRITING_UNKNOWN;
     for (size_t i = 0; i < json_array_size(allowed); i++) {
         const char *permission = json_string_value(json_array_get(allowed, i));
-        if (permission && strcmp(permission, "write") == 0) is_read_only = false;
+        if (permission && strcmp(permission, "write") == 0) writing = WRITING_ALLOWED;
     }
     dsdn_json_unload(&json);
-    return is_read_only;
+    return writing;
+}
+
+bool dsdn_token_is_read_only(const char *path)
+{
+    return writing_of(path) == WRITING_DENIED;
+}
+
+bool dsdn_token_can_write(const char *path)
+{
+    return writing_of(path) == WRITING_ALLOWED;
 }

@@ -171,6 +171,9 @@ says '"assurance":"canonical"' out
 # shellcheck disable=SC2086
 DA_RETRY_DELAY_MS=20 run 6 --verify $source --expect-root "$root" --witness http://127.0.0.1:1
 says "--witness was not compared" err
+! file_has "can spend" err || fail "a read token gets a warning: $(cat err)"
+run 0 --verify "$da" --genesis genesis.json --to seq:3 --token-file token.write --witness "$url"
+says "the token of --token-file can spend its node's funds" err
 # shellcheck disable=SC2086
 run 0 inspect $source --format ndjson
 [ "$(wc -l <out)" = 15000 ] || fail "inspect lists $(wc -l <out) events"
