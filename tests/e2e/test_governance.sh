@@ -3,11 +3,14 @@
 #
 # There is no real 7.1.0, and votes need 4.0.0.  So the founders decide the first upgrade, and the second uses the programs in next/,
 # which are the same except that they know 7.1.0 (tests/tools/next_release.c).  The programs of this release play the old ones.
+# It also runs the commands of "Activate a protocol version" in docs/guide/upgrade.md.
 # usage: test_governance.sh DIRECTORY with the programs
 set -u
 bin=$(realpath "$1")
 # shellcheck source=tests/e2e/economy.sh
 . "$(dirname "$0")/economy.sh" "$1"
+# shellcheck source=tests/e2e/manual.sh
+. "$tests_folder/e2e/manual.sh"
 
 V7=30064771072 V7_1=30064836608 TOKEN=100000000
 profile="" block_ms=250 stakes=(500000 50000 50000 50000 50000)
@@ -15,9 +18,9 @@ validator_options=(--audit file --poll 250)
 add_account ann 10
 add_account ben 10
 add_account owner 100000
-add_key grantee
-start_network 5 --protocol 2.0.0 --founder "${key[ann]}" --founder "${key[ben]}" --parameter unbonding_ms=2000 \
-    --parameter validator_epoch_ms=2000 --parameter attest_every=5 --parameter "$no_missed_challenges"
+add_key grantee cat
+start_network 5 --protocol 2.0.0 --founder "${key[ann]}" --founder "${key[ben]}" --founder "${key[cat]}" \
+    --parameter unbonding_ms=2000 --parameter validator_epoch_ms=2000 --parameter attest_every=5 --parameter "$no_missed_challenges"
 
 gov() { # NAME COMMAND ARGUMENT...
     local signs=(--yes)
@@ -39,6 +42,14 @@ reaches() { # NUMBER PATTERN
     await status_is "$1" "$2" || { fail "proposal $1 does not become $2: $(cat proposal err)" && exit 1; }
 }
 parameter_is() { row_is parameter ".key == \"$1\" and .value == \"$2\""; }
+
+# Runs a command of the chapter on a machine that has joined the network.  VERSION is 7.1.0, and v5 proposes.
+reader() { # COMMAND
+    local command=${1/ VERSION/ 7.1.0}
+    [[ $command != *" decide "* && $command != *" propose "* ]] || command+=" --yes"
+    DSDN_HOME=home DSDN_VALIDATOR_KEY=v5.key ends 0 typed "unset DSDN_UNSAFE; ${command:-false}"
+}
+overview() { reader "$(block guide/upgrade "Activate a protocol version" bash)"; }
 
 # The founders name a height in advance, which a slow machine can miss.
 decide() { # KIND ARGUMENT...
@@ -108,8 +119,20 @@ gov_refuses "needs -o FILE" ann decide upgrade 7.0.0 --delay 1h --approver "${ke
 gov_refuses "is not a founder's" ann decide upgrade 7.0.0 --delay 1h --approver "${key[owner]}" -o draft.json
 succeeds gov ann decide upgrade 7.0.0 --delay 1h --approver "${key[ben]}" -o draft.json
 says "${key[ben]}" draft.json
+mkdir founders && cp ann.key founders/1.key && cp ben.key founders/2.key && cp cat.key founders/3.key
+schedule=$(block guide/upgrade "Upgrade as the founders" bash)
+reader "$schedule"
+overview
+says 2.0.0 <(head -n 1 out)
+says "protocol becomes 7.0.0"
+reader "$(quoted guide/upgrade "Upgrade as the founders" ' decide ') --key ${schedule#* --key }"
+overview
+! grep "protocol becomes" out || fail "the upgrade is not withdrawn"
 decide upgrade 7.0.0
 await row_is head ".version == \"$V7\"" || fail "7.0.0 is not activated"
+reader "$(quoted guide/upgrade "Upgrade as the founders" '^dsdn-validator [a-z]+$')"
+names_7() { [[ $(head -n 1 out) = *7.0.0* ]] || { overview && false; }; }
+await names_7 || fail "the first line does not name 7.0.0: $(cat out)"
 batch=$(first_batch_of $V7 coordinator/log)
 for at in $((batch - 1)) "$batch"; do
     for table in account stake supply; do dsdn-replay query coordinator/log --at "seq:$at" --table $table --format ndjson --quiet; done >"money.$at"
@@ -128,6 +151,11 @@ vote_ms=$((8000 + 3000 * (SECONDS - began))) # long enough for this machine, eve
 decide parameter vote_ms $vote_ms
 decide parameter duty_ms 3s
 await parameter_is vote_ms $vote_ms && await parameter_is duty_ms 3000 || fail "the founders' changes do not take effect"
+
+succeeds gov ann decide upgrade 7.1.0 --delay 7d --with ben.key
+reader "$(quoted guide/upgrade "Upgrade by vote" ' propose ')"
+says "Action     cancel the upgrade to protocol 7.1.0"
+succeeds gov ann decide cancel-upgrade 7.1.0 --with ben.key
 
 carry v1 v1 parameter batch_gas 50000000
 advice=$number
@@ -182,6 +210,8 @@ says "time lock of 60 minutes" plan
 epoch=$(gov v1 proposals --json | jq -r '.epoch | tonumber + 1800')
 ends 0 gov v1 propose upgrade 7.1.0 --epoch "$epoch" --dry-run
 says "expected at $(date -ud "@$((2 * epoch))" '+%F %T')" err
+reader "$(block guide/upgrade "Upgrade by vote" bash)" # nobody votes on it
+says "Action     upgrade to protocol 7.1.0"
 carry v1 "v1 v2 v3 v4 v5" upgrade 7.1.0 --delay "$((vote_ms + 5000))ms"
 upgrade=$number
 reaches "$slash" locked

@@ -4,6 +4,8 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+# shellcheck source=tests/e2e/manual.sh
+. "$tests_folder/e2e/manual.sh"
 bin=$(realpath "$1")
 root=$(realpath "$(dirname "$0")/../..")
 run=$root/scripts/dev-run.sh
@@ -15,10 +17,6 @@ trap '"$run" stop; clean_up $guided' EXIT
 cd "$work" || exit 1
 
 holds() { jq -e "$1" out >/dev/null || fail "not $1: $(head -c 1500 out)"; }
-block() { # PAGE HEADING LANGUAGE: the first such block after the heading
-    awk -v heading="## $2" -v fence="\`\`\`$3" '$0 == heading { seen = 1 } inside && /^```/ { exit } inside; seen && $0 == fence { inside = 1 }' \
-        "$root/docs/$1.md"
-}
 
 # The default prices, which the manual's example uses, and no challenges for receipts.
 DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS="collect_ms=3600000 storage_price=5000000 work_min=1000000" "$run" start >/dev/null || exit 1

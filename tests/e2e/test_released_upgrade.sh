@@ -1,10 +1,13 @@
 #!/bin/bash
 # A network that the programs of protocol 2.0.0 wrote moves to 7.0.0: no balance or stake changes, every file can be read, and
 # new files can be stored.  tests/released/network-2.0.0.tar.gz has its devnet, coordinator, three nodes and a user, with test keys.
+# It also runs the commands of "Install a new release" in docs/guide/upgrade.md.
 # usage: test_released_upgrade.sh DIRECTORY with the programs and stored_network.so
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+# shellcheck source=tests/e2e/manual.sh
+. "$tests_folder/e2e/manual.sh"
 bin=$(realpath "$1")
 stored=$(realpath "$(dirname "$0")/../released/network-2.0.0.tar.gz")
 PATH=$bin:$PATH
@@ -31,6 +34,11 @@ upgraded() { table head 2>err | grep -q '"version": *"\?30064771072'; }
 { table account && table stake; } >before 2>err || fail "the stored log: $(cat err)"
 [ "$(grep -c '"balance"\|"amount"' before)" -ge 5 ] || fail "too few accounts and stakes: $(cat before)"
 
+cp -r coordinator/log copy
+commands=$(block guide/upgrade "Install a new release" bash)
+ends 0 typed "${commands/ DIR/ copy}"
+says "declared roots"
+
 # The nodes start afterwards, because their claims would change balances.
 launch devnet dsdn-devnet --listen 127.0.0.1:23100 --home devnet --blocks every=200 --skip-auth
 wait_line devnet.out
@@ -45,6 +53,24 @@ for n in 1 2 3; do
         --listen 127.0.0.1:2311$n --http 127.0.0.1:2312$n
 done
 for n in 1 2 3; do await ready http://127.0.0.1:2312$n || fail "node $n: $(tail -3 node-$n.err)"; done
+
+# The test has restarted the programs itself, so systemctl only notes what it is asked.
+systemctl() { echo "$*" >>asked; }
+export -f systemctl
+commands=$(block guide/upgrade "Install a new release" bash 2)
+service=$(quoted guide/upgrade "Install a new release" '^dsdn-')
+[ -e "$tests_folder/../packaging/systemd/$service.service" ] || fail "there is no service $service"
+release=$(dsdn --version | grep -oE '[0-9]+(\.[0-9]+){2}' | head -n 1)
+all_are_upgraded() {
+    : >asked
+    SERVICE=$service DSDN_HOME=user stored typed "$commands" >out 2>err
+    [ "$(grep -cE "^(coordinator|node) .* ready .* $release\b" out)" = 4 ] || { nap 1 && false; }
+}
+await all_are_upgraded || fail "the network's status: $(cat out err)"
+says "INCOMPLETE: 1 validator is not known to be ready" err # it is not started
+diff asked <(printf '%s\n' daemon-reload "restart $service") || fail "the chapter does not restart the service"
+not_run systemctl
+
 while read -r name _ sum; do
     ends 0 stored dsdn get --home user --patience "$patience" "$name" -o "$name"
     sha256sum --quiet -c <<<"$sum  $name" || fail "$name has other bytes"
