@@ -2,10 +2,19 @@
 # sdks.sh: installs the SDKs outside the source tree, as a user does, for test_sdks.sh.  Set $source_dir first.
 #
 # install_LANGUAGE PROGRAM... works in the current folder, and leaves there an executable for each named program: `tour` or `transfer`
-# of the SDK's examples, or `operations`, its test.  The SDK comes from a package, or from the git repository $repository if that is set.
+# of the SDK's examples, or `operations`, its test.  The commands of docs/guide/sdks.md install the SDK from a copy in ./source,
+# unless it is to come from the git repository $repository.
 # shellcheck source=scripts/toolchains
 . "${source_dir:?}/scripts/toolchains"
+# shellcheck source=tests/e2e/manual.sh
+. "$source_dir/tests/e2e/manual.sh"
 sdks=$source_dir/sdks
+
+from_chapter() { # HEADING: runs the commands of that section
+    local commands
+    commands=$(block guide/sdks "$1" bash) && typed "${commands//\/path\/to\/dsdn/$PWD/source}"
+}
+copy_sdk() { mkdir -p source/sdks && cp -r "$sdks/$1" source/sdks; } # LANGUAGE
 
 install_library() { # BUILD PREFIX
     cmake --install "$1" --prefix "$2" >/dev/null || return
@@ -34,33 +43,37 @@ install_c() {
     done
 }
 
+# pip takes setuptools from the tools' environment, and downloads nothing.  It reads PIP_NO_BUILD_ISOLATION=0 as --no-build-isolation.
 install_python() {
-    local program from='wheels/dsdn-*.whl' pip=("$python_tools/bin/pip" --isolated --no-cache-dir --disable-pip-version-check)
+    local program
+    export PIP_CONFIG_FILE=/dev/null PIP_NO_INDEX=1 PIP_NO_BUILD_ISOLATION=0 PIP_NO_CACHE_DIR=1 PIP_DISABLE_PIP_VERSION_CHECK=1
     if [ -n "${repository:-}" ]; then
-        from="git+file://$repository#subdirectory=sdks/python"
+        "$python_tools/bin/pip" install --target packages "git+file://$repository#subdirectory=sdks/python" || return
+        export PYTHONPATH=$PWD/packages PATH=$python_tools/bin:$PATH
     else
-        cp -r "$sdks/python" source && "${pip[@]}" wheel --no-deps --no-build-isolation --no-index -w wheels ./source || return
+        copy_sdk python || return
+        # The tools have Debian's setuptools, which works only with Debian's Python.
+        PATH=/usr/bin:$PATH PYTHONPATH=$(echo "$python_tools"/lib/*/site-packages) PIP_REQUIRE_VIRTUALENV=1 from_chapter Python || return
+        rm -r source
+        # shellcheck disable=SC1091
+        . venv/bin/activate || return
     fi
-    # shellcheck disable=SC2086
-    "${pip[@]}" install --no-build-isolation --no-index --target packages $from || return
     for program; do
-        cp "$sdks/python/examples/$program.py" . || return
-        launcher "$program" env "PYTHONPATH=$PWD/packages" "$python_tools/bin/python" "$PWD/$program.py"
+        cp "$sdks/python/examples/$program.py" . && launcher "$program" python3 "$PWD/$program.py" || return
     done
 }
 
 # npm takes only the root of a git repository as a package, so sdks/node gets a branch of its own.
 install_node() {
-    local program from
+    local program
     export npm_config_cache=$PWD/cache npm_config_offline=true npm_config_audit=false npm_config_update_notifier=false
     if [ -n "${repository:-}" ]; then
         git -C "$repository" branch node "$(git -C "$repository" -c user.name=test -c user.email= commit-tree -m node HEAD:sdks/node)" || return
-        from="git+file://$repository#node"
+        echo '{}' >package.json && npm install "git+file://$repository#node" || return
     else
-        cp -r "$sdks/node" source && from=./$(npm pack --silent ./source) && rm -r source || return
+        copy_sdk node && typed "$(quoted guide/sdks Node '^npm ')" && from_chapter Node && rm -r source || return
     fi
-    echo '{"type": "module"}' >package.json
-    npm install "$from" || return
+    jq '.type = "module"' package.json >module.json && mv module.json package.json || return
     for program; do
         cp "$sdks"/node/*/"$program.js" . && launcher "$program" node "$PWD/$program.js" || return
     done
@@ -69,44 +82,46 @@ install_node() {
 # A module path cannot be a file: URL, so git is told where example.com/dsdn is.  The suffix .git keeps Go from asking that host.
 install_go() {
     local program
-    export GOPROXY=off GOFLAGS=-mod=mod
-    printf 'module app\ngo 1.19\nrequire example.com/dsdn v0.0.0\n' >go.mod
+    export GOPROXY=off GOFLAGS=
     if [ -n "${repository:-}" ]; then
+        printf 'module app\ngo 1.19\nrequire example.com/dsdn v0.0.0\n' >go.mod
         export GOPRIVATE=example.com GOPROXY=direct GOMODCACHE=$PWD/modules GOFLAGS="-mod=mod -modcacherw" GIT_ALLOW_PROTOCOL=file:https
         export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=url.file://$repository.insteadOf GIT_CONFIG_VALUE_0=https://example.com/dsdn
         go mod edit -replace "example.com/dsdn=example.com/dsdn.git/sdks/go@$(git -C "$repository" rev-parse HEAD)" || return
     else
-        cp -r "$sdks/go" source && go mod edit -replace example.com/dsdn=./source || return
+        copy_sdk go && from_chapter Go && go mod edit -go=1.19 || return
     fi
     for program; do
         case $program in
         operations) go test -c -vet=off -ldflags=-w -o operations example.com/dsdn ;;
-        *) cp "$sdks/go/examples/$program/main.go" "$program.go" && go build -ldflags=-w "$program.go" ;;
+        *) cp "$sdks/go/examples/$program/main.go" "$program.go" && go build -ldflags=-w "$program.go" && rm "$program.go" ;;
         esac || return
     done
 }
 
 # The crate is unpacked with new times and at the same relative path each time, so the cache neither serves old code nor grows.
 install_rust() {
-    local program dependency='path = "dsdn"' offline=--offline built
-    mkdir -p src/bin tests dsdn .cargo
+    local program built
+    mkdir -p src/bin tests source/sdks/rust .cargo
+    printf '[package]\nname = "app"\nversion = "0.1.0"\nedition = "2021"\ndefault-run = "app"\n[dependencies]\n' >Cargo.toml
+    echo 'fn main() {}' >src/main.rs
+    cp "$sdks/rust/Cargo.lock" .
     if [ -n "${repository:-}" ]; then # Cargo fetches from no git URL when it is offline, so the other crates are copied
         cargo vendor --offline --manifest-path "$sdks/rust/Cargo.toml" "$PWD/vendor" >.cargo/config.toml || return
         export CARGO_HOME=$PWD/cargo CARGO_TARGET_DIR=$PWD/target
-        dependency="git = \"file://$repository\"" offline=
+        echo "dsdn = { git = \"file://$repository\" }" >>Cargo.toml
     else
-        cargo package --offline --no-verify --allow-dirty --manifest-path "$sdks/rust/Cargo.toml" --target-dir target &&
-            tar -xmf target/package/dsdn-*.crate -C dsdn --strip-components 1 || return
+        export CARGO_NET_OFFLINE=true
+        cargo package --no-verify --allow-dirty --manifest-path "$sdks/rust/Cargo.toml" --target-dir target &&
+            tar -xmf target/package/dsdn-*.crate -C source/sdks/rust --strip-components 1 && from_chapter Rust || return
     fi
-    printf '[package]\nname = "app"\nversion = "0.1.0"\nedition = "2021"\n[dependencies]\ndsdn = { %s }\n' "$dependency" >Cargo.toml
-    cp "$sdks/rust/Cargo.lock" .
     exec {lock}>"$tool_cache/cargo.lock" && flock "$lock" # until the programs have been copied out of the shared cache
     for program; do
         case $program in
         operations) cp "$sdks/rust/tests/operations.rs" tests && built=(--test operations) ;;
         *) cp "$sdks/rust/examples/$program.rs" src/bin && built=(--bin "$program") ;;
         esac
-        cargo build $offline --message-format json-render-diagnostics "${built[@]}" >built.json || return
+        cargo build --message-format json-render-diagnostics "${built[@]}" >built.json || return
         cp "$(jq -r --arg name "$program" 'select(.target.name == $name) | .executable' built.json)" "$program.bin" || return
         launcher "$program" "$PWD/$program.bin" "$([ "$program" != operations ] || echo --include-ignored)"
     done
