@@ -43,7 +43,16 @@ install_c() {
     done
 }
 
-# pip takes setuptools from the tools' environment, and downloads nothing.  It reads PIP_NO_BUILD_ISOLATION=0 as --no-build-isolation.
+# The new environment borrows pip and setuptools from the tools, because installing its own takes six seconds.  They need Debian's Python.
+install_with_tools() (
+    python3() { /usr/bin/python3 "$@" --without-pip; }
+    pip() { "${VIRTUAL_ENV:?}/bin/python" -m pip "$@"; }
+    export -f python3 pip
+    unset VIRTUAL_ENV
+    PYTHONPATH=$(echo "$python_tools"/lib/*/site-packages) from_chapter Python
+)
+
+# pip downloads nothing.  It reads PIP_NO_BUILD_ISOLATION=0 as --no-build-isolation.
 install_python() {
     local program
     export PIP_CONFIG_FILE=/dev/null PIP_NO_INDEX=1 PIP_NO_BUILD_ISOLATION=0 PIP_NO_CACHE_DIR=1 PIP_DISABLE_PIP_VERSION_CHECK=1
@@ -51,10 +60,7 @@ install_python() {
         "$python_tools/bin/pip" install --target packages "git+file://$repository#subdirectory=sdks/python" || return
         export PYTHONPATH=$PWD/packages PATH=$python_tools/bin:$PATH
     else
-        copy_sdk python || return
-        # The tools have Debian's setuptools, which works only with Debian's Python.
-        PATH=/usr/bin:$PATH PYTHONPATH=$(echo "$python_tools"/lib/*/site-packages) PIP_REQUIRE_VIRTUALENV=1 from_chapter Python || return
-        rm -r source
+        copy_sdk python && install_with_tools && rm -r source || return
         # shellcheck disable=SC1091
         . venv/bin/activate || return
     fi
