@@ -9,6 +9,8 @@
 #define DSDN_CATALOGUE_EVENTS "tests/sinks/till_events.def"
 #define DSDN_CATALOGUE_TABLES "tests/sinks/till_tables.def"
 #include "statemachine/declare_catalogue.h"
+#undef DSDN_TABLES_DEF /* roles/tables.h defines these two for its own tables */
+#undef DSDN_TABLES_PREFIX
 
 #include "sinks/publish/ledger_hooks.h"
 #include "sinks/publish/open_batch.h"
