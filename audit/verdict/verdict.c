@@ -95,7 +95,8 @@ static void compare_expected_root(const struct asked *asked, const struct found 
     dsdn_hex_encode(found->root, 32, computed);
     const bool may_have_grown = asked->end == UINT64_MAX && found->audited->next > 1;
     (void)dsdn_fail(&how, DSDN_E_ROOT, "the state root is %s, not the expected one%s", computed,
-                    may_have_grown ? "; if you expect the root of an earlier batch, name that with --to" : "");
+                    may_have_grown ? "; if you expect the root of an earlier batch, name that with --to"
+                                   : "");
     if (found->audited->next) dsdn_error_in(&how, found->audited->next - 1);
     pins_differ(pins, PIN_ROOT, &how);
 }

@@ -244,7 +244,8 @@ static void a_contradiction_makes_the_log_false(void **state)
     PASSES(CANONICAL, da.differs.code = DSDN_E_CHAIN);
     FAILS(ROOT, NONE, "while following Celestia (batch 9).", da.root[0] = 0, da.equal_end = 0);
     PASSES(CANONICAL, da.root[0] = 0, da.next++);
-    FAILS(ROOT, NONE, "not the expected one; if you expect the root of an earlier", asked.expected_root = other);
+    FAILS(ROOT, NONE, "not the expected one; if you expect the root of an earlier",
+          asked.expected_root = other);
     FAILS(ROOT, NONE, "not the expected one", asked.expected_root = other, asked.end = NEXT);
     FAILS(ROOT, NONE, "not the expected one.", asked.expected_root = other, audited.next = 0);
     FAILS(ROOT, NONE, "FAILED: false", cosigners_say(DSDN_E_ROOT));
