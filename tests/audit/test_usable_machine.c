@@ -2,10 +2,12 @@
 /* An audit keeps to the processors and the memory that it may use of a machine with many. */
 #include "audit/options.h"
 #include "audit/parallel/memory.h"
+#include "log/machine.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 
 #include <sched.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 
 static const struct machine {
@@ -87,9 +89,32 @@ static void ranges_keep_to_the_lowest_limit_on_memory(void **state)
         assert_int_equal(memory_for_ranges(), (machine->memory ? machine->memory : 1 << 20) / 4 * 3);
 }
 
+static bool lower_limit(int resource, rlim_t bytes)
+{
+    return setrlimit(resource, &(struct rlimit){bytes, bytes}) == 0;
+}
+
+/* A thread with a stack of 1 MiB counts as 113 MiB, so four of them fit into a quarter of 2 GiB. */
+static void further_threads_get_a_quarter_of_the_addresses(void **state)
+{
+    const int resources[] = {RLIMIT_AS, RLIMIT_DATA};
+    (void)state;
+    for (size_t i = 0; i < sizeof resources / sizeof *resources; i++) {
+        int status;
+        pid_t child = fork();
+        if (!child) {
+            const bool is_limited = lower_limit(RLIMIT_STACK, 1 << 20) && lower_limit(resources[i], 2u << 30);
+            _exit(is_limited ? (int)dsdn_machine_threads(64) : 0);
+        }
+        assert_int_equal(waitpid(child, &status, 0), child);
+        assert_int_equal(WEXITSTATUS(status), 1 + 4);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(threads_follow_the_affinity_and_the_quota),
-                                       cmocka_unit_test(ranges_keep_to_the_lowest_limit_on_memory)};
+                                       cmocka_unit_test(ranges_keep_to_the_lowest_limit_on_memory),
+                                       cmocka_unit_test(further_threads_get_a_quarter_of_the_addresses)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
