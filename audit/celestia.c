@@ -288,6 +288,16 @@ int celestia_witness_header(const struct audit_options *options, const char *url
     return dsdn_fail(error, DSDN_E_MALFORMED, "it was asked for height %llu, and sent another", (unsigned long long)height);
 }
 
+void celestia_warn_of_write_token(const struct audit_options *options, const char *witness)
+{
+    if (dsdn_token_can_write(options->token_file))
+        fprintf(options->err,
+                "dsdn-replay: warning: the token of %s can spend its node's funds, and every node of this audit "
+                "gets it, including the witness %s; use a read token. If one of these nodes is not yours, also "
+                "change your node's JWT secret\n",
+                options->token_file ? "--token-file" : "DA_AUTH_TOKEN", witness);
+}
+
 void celestia_warn_of_witness(const struct audit_options *options, const char *url)
 {
     struct celestia c = {.options = options, .timeout_ms = celestia_timeout_ms(options)};
@@ -295,12 +305,7 @@ void celestia_warn_of_witness(const struct audit_options *options, const char *u
     endpoint_options(&c, url, &c.endpoint);
     if (dsdn_endpoint_open(&witness, &c.endpoint, NULL)) return;
     warn_of_exposure(&c, &witness);
-    if (dsdn_token_can_write(options->token_file))
-        fprintf(options->err,
-                "dsdn-replay: warning: the token of %s can spend its node's funds, and every node of this audit "
-                "gets it, including the witness %s; use a read token. If one of these nodes is not yours, also "
-                "change your node's JWT secret\n",
-                options->token_file ? "--token-file" : "DA_AUTH_TOKEN", witness.name);
+    celestia_warn_of_write_token(options, witness.name);
     dsdn_endpoint_close(&witness);
 }
 

@@ -84,8 +84,10 @@ struct celestia_testimony {
 int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height,
                             struct celestia_testimony *said, struct dsdn_error *error);
 
-/* Warns if the token would go to that node in clear text. */
+/* Warns if the token would go to that node in clear text, or can write. */
 void celestia_warn_of_witness(const struct audit_options *options, const char *url);
+/* Call it before the token is sent to the witness of that name. */
+void celestia_warn_of_write_token(const struct audit_options *options, const char *witness);
 
 /* Lowers *high to the first height from `low` on whose header is later than time_ms, if there is one. Nothing
  * is verified. */

@@ -330,6 +330,8 @@ run 0 --verify torn.dsdn --genesis genesis.json --expect-root "$root"
 run 6 doctor "$da" --genesis genesis.json
 says "missing permission" out
 run 3 doctor "$da" --genesis genesis.json --token-file token.read --witness "$other_url"
+run 3 doctor "$da" --genesis genesis.json --token-file token.write --witness "$other_url"
+says "the token of --token-file can spend its node's funds" err
 run 2 doctor celestia:http://127.0.0.1:1 --genesis genesis.json --timeout 1
 says unreachable out
 call devnet.Fault '[{"kind":"sync_lag","value":20}]' >/dev/null
