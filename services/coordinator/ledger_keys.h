@@ -26,7 +26,8 @@ struct ledger_keys {
 /* Call it with every state of the log. */
 void ledger_keys_note(struct coordinator *c, const struct dsdn_state *s);
 void ledger_keys_saw(struct coordinator *c, const struct dsdn_da_height *height);
-/* Fails if this process must end: its key was replaced, or it cannot do what its options ask. */
+/* Fails if this process must end: its key was replaced and will not be the standby, or it cannot do what its
+ * options ask. */
 int ledger_keys_turn(struct coordinator *c, struct dsdn_error *error);
 
 /* Fails if this process lacks the module that signing needs. */
