@@ -120,13 +120,11 @@ static int gap_of(const struct range *range, struct dsdn_error *error)
 
 static int judge_tail(struct sample *s, struct dsdn_error *error)
 {
-    char computed[65];
     s->batches = s->end - s->tail.done.first;
     s->events = s->tail.done.events;
     if (!s->options->expect_root || dsdn_equal32(s->expected, s->tail.last_root)) return gap_of(&s->tail, error);
-    dsdn_hex_encode(s->tail.last_root, 32, computed);
-    dsdn_fail(error, DSDN_E_ROOT, "the state root is %s, not the expected one", computed);
-    return dsdn_error_in(error, s->end - 1), DSDN_E_ROOT;
+    verdict_wrong_root(s->tail.last_root, s->end, s->options->to != NULL, error);
+    return DSDN_E_ROOT;
 }
 
 static uint64_t first_of(const struct sample *s, size_t range)

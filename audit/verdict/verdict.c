@@ -85,19 +85,24 @@ static bool has_expected_root(const struct asked *asked, const struct found *fou
     return asked->expected_root && (!is_short || dsdn_equal32(asked->expected_root, found->root));
 }
 
+void verdict_wrong_root(const uint8_t root[32], uint64_t next, bool has_to, struct dsdn_error *error)
+{
+    char computed[65];
+    const bool may_have_grown = !has_to && next > 1;
+    dsdn_hex_encode(root, 32, computed);
+    (void)dsdn_fail(error, DSDN_E_ROOT, "the state root is %s, not the expected one%s", computed,
+                    may_have_grown ? "; if you expect the root of an earlier batch, name that with --to"
+                                   : "");
+    if (next) dsdn_error_in(error, next - 1);
+}
+
 static void compare_expected_root(const struct asked *asked, const struct found *found, struct pins *pins)
 {
     struct dsdn_error how = DSDN_ERROR_INIT;
-    char computed[65];
     if (found->failure.code || !has_expected_root(asked, found)) return;
     pins_agree(pins, PIN_ROOT);
     if (dsdn_equal32(asked->expected_root, found->root)) return;
-    dsdn_hex_encode(found->root, 32, computed);
-    const bool may_have_grown = asked->end == UINT64_MAX && found->audited->next > 1;
-    (void)dsdn_fail(&how, DSDN_E_ROOT, "the state root is %s, not the expected one%s", computed,
-                    may_have_grown ? "; if you expect the root of an earlier batch, name that with --to"
-                                   : "");
-    if (found->audited->next) dsdn_error_in(&how, found->audited->next - 1);
+    verdict_wrong_root(found->root, found->audited->next, asked->end != UINT64_MAX, &how);
     pins_differ(pins, PIN_ROOT, &how);
 }
 

@@ -71,4 +71,8 @@ void verdict_decide(const struct asked *asked, const struct proven *source, cons
 struct dsdn_error verdict_status(const struct dsdn_error *log, const struct conduct *conduct,
                                  const struct known *known);
 
+/* Describes a root that differs from --expect-root.  `next` is the batch after the last one that was applied,
+ * and `has_to` whether the user chose that end. */
+void verdict_wrong_root(const uint8_t root[32], uint64_t next, bool has_to, struct dsdn_error *error);
+
 #endif

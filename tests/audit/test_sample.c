@@ -397,6 +397,9 @@ static void test_options_of_a_sample(void **state)
     gives(audit_replay, o, DSDN_OK, "5 of the 5 ranges in batches 5 to 14");
     o.expect_root = "0000000000000000000000000000000000000000000000000000000000000000";
     gives(audit_replay, o, DSDN_E_ROOT, "not the expected one");
+    assert_null(strstr(printed, "--to"));
+    o.to = NULL;
+    gives(audit_replay, o, DSDN_E_ROOT, "name that with --to");
     o = sampling("honest", 0);
     gives(audit_replay, o, DSDN_E_USAGE, "--sample N or --confidence P");
     o.confidence = "0.9";
