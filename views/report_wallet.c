@@ -243,6 +243,7 @@ void report_monthly_costs(const struct report *r, struct usd_rate rate, uint64_t
     dsdn_text_member_decimal(r->json, "monthly_storage", storage);
     dsdn_text_member_decimal(r->json, "monthly_bandwidth", bandwidth);
     usd_rate_write(r->json, rate);
+    if (!r->out) return;
     if (!rate.nano_usd && egress_gib) report_line(r, TR(r, "bandwidth    %s tokens for 30 days"), decimal_text(bandwidth, TOKEN_PLACES, TOKEN_PLACES, text));
     if (!rate.nano_usd) return;
     report_line(r, "%s", TR(r, "Estimated costs (monthly):"));

@@ -12,8 +12,8 @@ int report_unbonding(const struct report *r, struct dsdn_error *error);
 int report_validators(const struct report *r, struct dsdn_error *error);
 void report_validator(const struct report *r, const uint8_t key[32]);
 
-/* report_monthly_costs is the part of `dsdn estimate` in USD.  It prints nothing if the network has no price.  `storage` is the rent of
- * 30 days in base units, and egress_gib what the user's programs send in that time. */
+/* report_monthly_costs is the part of `dsdn estimate` in USD.  It prints nothing if the network has no price, or r->out is NULL.
+ * `storage` is the rent of 30 days in base units, and egress_gib what the user's programs send in that time. */
 void report_monthly_costs(const struct report *r, struct usd_rate rate, uint64_t size, uint64_t storage, uint64_t egress_gib);
 
 /* ---- parts of these and of the wallet's other texts; they print nothing if r->out is NULL ---- */

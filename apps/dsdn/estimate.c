@@ -315,12 +315,14 @@ static int tell_run(const struct session *s, const struct cli_arguments *argumen
     return file ? DSDN_OK : rc;
 }
 
-static void tell_month(struct session *s, const struct quote *q, uint64_t copies)
+/* A monthly total would be mistaken for the price of a run, so a run has it only in JSON, or with --egress. */
+static void tell_month(struct session *s, const struct cli_arguments *arguments, const struct quote *q, uint64_t copies)
 {
-    const struct report *r = session_report(s);
+    struct report r = *session_report(s);
+    if (!own.egress_gib && is_program(arguments->items[0]) && (arguments->cnt > 1 || is_meant_to_run(s->options))) r.out = NULL;
     const struct dsdn_rent_view view = client_rent_view(s->client, s->owner);
     uint64_t rent = q->rented ? dsdn_rent_forecast(&view, q->paid * copies, UINT64_C(30) * 86400) : 0;
-    report_monthly_costs(r, usd_rate_of(r->state, r->now_ms), q->size, rent, own.egress_gib);
+    report_monthly_costs(&r, usd_rate_of(r.state, r.now_ms), q->size, rent, own.egress_gib);
 }
 
 static int command_estimate(void *options, const struct cli_arguments *typed, struct dsdn_error *error)
@@ -350,7 +352,7 @@ static int command_estimate(void *options, const struct cli_arguments *typed, st
         rc = v.space ? client_space_quote(v.space, bytes, files, &put, &q, error)
                      : client_quote_cut(v.session.client, &put, &q, error);
     if (!rc && !v.space) client_quote_money(v.session.client, &put, NULL, &q);
-    if (!rc) tell_month(&v.session, &q, put.copies);
+    if (!rc) tell_month(&v.session, arguments, &q, put.copies);
     if (!rc) rc = tell_upload(&v, &q, &put, error);
     return visit_close(&v, rc ? rc : tell_run(&v.session, arguments, error));
 }

@@ -321,7 +321,8 @@ static int print_rent(const struct session *s, struct dsdn_error *error)
     say_line(spoken("free         %s tokens available to spend"), cli_tokens_text(balance, one));
     say_line(spoken("price        %s tokens per GiB and copy for 30 days"), cli_tokens_text(rent.price, one));
     say_line(spoken("rent         %s tokens are paid, and %s of them are unused"), cli_tokens_text(rent.paid, one), cli_tokens_text(rent.unused, two));
-    say_line(spoken("paid for     %llu bytes: all copies, with each chunk counted as at least 256 KiB"), (unsigned long long)rent.bytes);
+    if (rent.bytes) /* buckets are not counted here, but in the lines of their spaces */
+        say_line(spoken("paid for     %llu bytes: all copies, with each chunk counted as at least 256 KiB"), (unsigned long long)rent.bytes);
     if (rent.used_up)
         say_line("%s", spoken("the rent ran out, and the files were deleted"));
     else if (rent.bytes)

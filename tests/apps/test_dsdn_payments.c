@@ -284,6 +284,7 @@ static void rent_covers_the_spaces_within_one_limit(void **unused)
         {"rent --min-days 100", 0,
          "786432 bytes|lasts until  1970-04-11|grace from   1970-04-04|space 1      5.00000000 tokens "
          "available|!warning"},
+        {"rent --owner CAROL", 0, "0.00000000 tokens are paid|!paid for"},
         {"rent --min-days 101", 6, "runs out on 1970-04-11"},
         {"DAYS_LATER=95 rent", 0, "tokens are owed|is in arrears|will be deleted on|!grace from"},
         {"rent pay 2 --owner CAROL", 0, "pay CAROL 200000000 writes=1|!space 1"},
