@@ -232,6 +232,8 @@ def read_arguments() -> argparse.Namespace:
         parser.error("--slice and --deadline need --ci")
     if arguments.deadline is not None and not arguments.deadline >= 0:
         parser.error("--deadline takes a number of minutes, 0 or more")
+    if arguments.list and arguments.command == "plan":
+        parser.error("plan runs no test, so it takes no --list; for the tests of a slice, use slice-N --list")
     if arguments.deadline == 0 and arguments.slice:
         parser.error("--deadline 0 leaves no time for a slice")
     if arguments.ci or arguments.command == "changed":

@@ -177,6 +177,7 @@ class Suite(unittest.TestCase):
 
     def test_a_run_that_would_take_too_long_fails_whichever_slice_it_is(self):
         self.ran("scripts/test plan")
+        self.ran("scripts/test plan --list", 2)
         self.add("test_dear", "slow 3600 plain -")
         self.commit()
         for command in "scripts/test plan", ".ci/run --slice 8 --since HEAD":
