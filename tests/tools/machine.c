@@ -102,8 +102,17 @@ static void print_result(struct dsdn_run *run)
     dsdn_run_end(run);
 }
 
-static void read_stream(struct mux *mux, int channel, struct mux_stream *stream, uint8_t *out, size_t len)
+static void report_end(struct dsdn_run *run)
 {
+    struct dsdn_run_result result;
+    must(dsdn_run_wait(run, &result, &error));
+    require(false, "the guest closed the channel");
+}
+
+static void read_stream(struct mux *mux, struct dsdn_run *run, struct mux_stream *stream, uint8_t *out,
+                        size_t len)
+{
+    int channel = dsdn_run_channel(run);
     while (mux_peek(stream, NULL) < len) {
         uint8_t received[4096];
         const uint8_t *waiting;
@@ -113,7 +122,8 @@ static void read_stream(struct mux *mux, int channel, struct mux_stream *stream,
                 "cannot write to the channel");
         mux_sent(mux, waiting_len);
         ssize_t got = read(channel, received, sizeof received);
-        require(got > 0 && mux_input(mux, received, (size_t)got), "the channel broke");
+        if (got <= 0) report_end(run);
+        require(mux_input(mux, received, (size_t)got), "the guest sent a bad frame");
     }
     mux_read(stream, out, len);
 }
@@ -139,29 +149,28 @@ static void accept_call(void *self, struct mux_stream *stream, uint8_t kind, con
     answer_call(self, stream);
 }
 
-static void resume_disk(struct mux *mux, int channel)
+static void resume_disk(struct mux *mux, struct dsdn_run *run)
 {
     uint8_t records[2][DSDN_GUEST_RECORD_HEAD] = {{DSDN_GUEST_RECORD_RESUME}, {DSDN_GUEST_RECORD_END}};
     struct mux_stream *stream = mux_open(mux, DSDN_GUEST_STREAM_RESTORE, "", 0);
     mux_write(stream, records, sizeof records);
-    read_stream(mux, channel, stream, records[0], sizeof records[0]);
+    read_stream(mux, run, stream, records[0], sizeof records[0]);
     mux_close(stream);
 }
 
 static void print_service_log(struct dsdn_run *run)
 {
-    int channel = dsdn_run_channel(run);
     struct mux *mux = mux_new(&(struct mux_options){.initiator = true, .accept = accept_call});
     uint8_t head[DSDN_GUEST_RECORD_HEAD] = {DSDN_GUEST_RECORD_START}, body[DSDN_GUEST_CHUNK];
-    require(fcntl(channel, F_SETFL, 0) == 0, "cannot make the channel block");
-    if (has_disk) resume_disk(mux, channel);
+    require(fcntl(dsdn_run_channel(run), F_SETFL, 0) == 0, "cannot make the channel block");
+    if (has_disk) resume_disk(mux, run);
     struct mux_stream *stream = mux_open(mux, DSDN_GUEST_STREAM_RUN, "", 0);
     mux_write(stream, head, sizeof head);
     while (head[0] != DSDN_GUEST_RECORD_EXITED) {
-        read_stream(mux, channel, stream, head, sizeof head);
+        read_stream(mux, run, stream, head, sizeof head);
         size_t len = dsdn_load32(head + 1);
         require(len <= sizeof body, "a record is too long");
-        read_stream(mux, channel, stream, body, len);
+        read_stream(mux, run, stream, body, len);
         if (head[0] == DSDN_GUEST_RECORD_OUTPUT) fwrite(body, 1, len, stdout);
     }
     mux_close(stream);
