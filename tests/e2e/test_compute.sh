@@ -122,7 +122,6 @@ says "this key operates no node" err
 
 dsdn estimate words.wasm --input text >out || fail "estimate"
 grep -q "^steps  *$steps, measured locally$" out && grep -q "^run  *at most 0.0000.* tokens, on 1 node$" out || fail "estimate: not $steps steps: $(cat out)"
-! grep -q "^Estimated costs" out && dsdn estimate words.wasm | grep "^Estimated costs" >/dev/null || fail "the monthly total is for storing, not for a run"
 dsdn run words.wasm --input text --store total --store-after total-2 -q >out 2>err || fail "run: $(cat err)"
 [ "$(cat out)" = "3 words, 6 in all" ] || fail "run: $(cat out)"
 dsdn run words.wasm --here --input text --store total-2 -q >out

@@ -147,6 +147,11 @@ ends 0 dsdn delegations history --csv
 says ",fresh,${key[v1]},'=First"
 ends 6 dsdn estimate --file genesis.json --egress 50 # there is no node
 head -1 out | grep -q "^Estimated costs" || fail "estimate: $(cat out)"
+printf '\0asm\1\0\0\0' >empty.wasm
+ends 6 dsdn estimate empty.wasm
+says "Estimated costs"
+ends 6 dsdn estimate empty.wasm --input genesis.json
+! grep "Estimated costs" out || fail "the estimate of a run has a monthly total"
 holds '.lines | length > 0 and all(.kind == "fee") and .[-1].price.usd == "0.050000000"' dsdn invoice --json
 diff <(dsdn invoice --csv) <(dsdn invoice --csv --owner "${key[alice]}" --key bob.key) || fail "the invoice depends on who asks"
 ends 0 dsdn invoice --from 2026-01-01 --to 2026-01-31
