@@ -55,7 +55,8 @@ succeeds mke2fs -q -t ext4 -O ^has_journal -d host disk 1G
 
 # The host's kernel is told that its counter runs at 20 GHz, so its time passes slowly, and no limit expires on a busy machine.
 # -icount would do that too, but QEMU 7.2 may then deliver an interrupt that KVM injects twice, the second time with interrupts
-# disabled.  A guest with two processors then waits for ever for a lock that it holds.  Turns of emulated processors can cause the same.
+# disabled.  A guest with two processors then waits for ever for a lock that it holds.  Turns of emulated processors can cause the same,
+# and so can any other request to stop the processor just after the injection.  That cannot be ruled out, so host.sh repeats such a run.
 timeout --foreground 3000 qemu-system-x86_64 -accel tcg,thread=multi -cpu EPYC,+svm,+npt -m 1536 -nodefaults -display none -no-reboot \
     -drive file=disk,format=raw,if=none,id=disk,cache=unsafe -device nvme,drive=disk,serial=1 -serial file:out \
     -kernel "$kernel"/boot/vmlinuz-* -append "root=/dev/nvme0n1 rw console=ttyS0 loglevel=3 panic=-1 mitigations=off cryptomgr.notests \
@@ -69,4 +70,5 @@ says "/dev/nvidia0: No such device or address"
 says "/dev/other: Operation not permitted"
 says "sandbox: api.test:80;kept;"
 says "kvm: api.test:80;kept;2 of 2;"
+[ "$(grep -c '^kvm: ' out)" -le 1 ] || grep '^kvm: ' out
 [ "$failed" = 0 ] || cat out

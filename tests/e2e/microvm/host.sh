@@ -25,9 +25,25 @@ boot() {
     exec /lib/systemd/systemd --unit=dsdn-node.service --log-target=console --show-status=no
 }
 
+# A run takes two seconds of this host's slow clock.
 serve() { # MODE
-    echo "$1: $(timeout --foreground 1500 ./machine serve small "$1" -l programs -c 2 -m 64 -e DSDN_VOLUMES=/db /command \
-        call api.test:80 open /db/row write 'kept;' cat /data/volumes/db/row processors - 2>&1)"
+    timeout --foreground 40 ./machine serve small "$1" -l programs -c 2 -m 64 -e DSDN_VOLUMES=/db /command \
+        call api.test:80 open /db/row write 'kept;' cat /data/volumes/db/row processors - 2>&1
+    [ $? != 124 ] || echo "the guest hung"
+}
+
+# The emulator sometimes makes the guest's kernel hang or crash (see test_kvm.sh).  A wrong answer, or a failure of dsdn-guest, is final.
+serve_in_kvm() {
+    local said
+    for _ in 1 2 3; do
+        said=$(serve kvm)
+        echo "kvm: $said"
+        case $said in
+        *"dsdn-guest: cannot"* | *"kill init"*) return ;;
+        *"the guest hung" | *"the virtual machine crashed"*) ;;
+        *) return ;;
+        esac
+    done
 }
 
 node() {
@@ -37,8 +53,8 @@ node() {
     DSDN_CGROUP=/sys/fs/cgroup/system.slice/dsdn-node.service
     export DSDN_CGROUP
     mkdir $DSDN_CGROUP/main && echo $$ >$DSDN_CGROUP/main/cgroup.procs
-    serve sandbox
-    serve kvm
+    echo "sandbox: $(serve sandbox)"
+    serve_in_kvm
 }
 
 "$1"
