@@ -52,6 +52,15 @@ INSTEAD(int, celestia_header, (const struct celestia *c, uint64_t height, uint8_
     return DSDN_OK;
 }
 
+INSTEAD(int, celestia_height_after,
+        (const struct celestia *c, uint64_t time_ms, uint64_t low, uint64_t *high, ERROR))
+{
+    (void)c, (void)why;
+    while (low < *high && proof_chain_at(chain, low)->time_ms <= time_ms) low++;
+    *high = low;
+    return DSDN_OK;
+}
+
 INSTEAD(void, celestia_sizes,
         (const struct celestia *c, const uint64_t *heights, size_t cnt, uint64_t *sizes))
 {

@@ -2,7 +2,7 @@
    --wrap=dsdn_reader_free --wrap=dsdn_reader_next --wrap=dsdn_reader_wanted --wrap=dsdn_reader_seek
    --wrap=dsdn_reader_progress --wrap=dsdn_reader_anchor --wrap=dsdn_reader_parent --wrap=dsdn_celestia_proof_make
    --wrap=dsdn_genesis_load --wrap=dsdn_avail_open --wrap=dsdn_follow_event --wrap=clock_sleep
-   --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_io_sync --wrap=heights_get */
+   --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_io_sync --wrap=heights_get --wrap=celestia_height_after */
 /* Verifying, following, recording and sharding a log on a DA layer. */
 #include "tests/audit/celestia_rig.h"
 
