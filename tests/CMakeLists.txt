@@ -85,6 +85,7 @@ foreach(source ${unit_tests})
   file(READ ${source} first LIMIT 2048)
   if(first MATCHES "^/\\* link: ([^/]*)\\*/")
     string(REGEX MATCHALL "[^ \n]+" words "${CMAKE_MATCH_1}")
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source}) # or an edit of that comment has no effect
     foreach(word ${words})
       if(word MATCHES "^--wrap=(open|openat|poll|recv)$")
         target_link_libraries(${name} PRIVATE test_fortified)
