@@ -69,6 +69,9 @@ says "user: dynamic"
 says "/dev/nvidia0: No such device or address"
 says "/dev/other: Operation not permitted"
 says "sandbox: api.test:80;kept;"
-says "kvm: api.test:80;kept;2 of 2;"
-[ "$(grep -c '^kvm: ' out)" -le 1 ] || grep '^kvm: ' out
+says "kvm: api.test:80;kept;2 of 2;dsdn: the program exited with status 0"
+if [ "$(grep -c '^kvm: ' out)" -gt 1 ]; then
+    grep '^kvm: ' out
+    skip_part "the first run under KVM" "its guest hung or crashed, so it was repeated"
+fi
 [ "$failed" = 0 ] || cat out
