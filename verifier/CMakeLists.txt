@@ -34,15 +34,16 @@ endmacro()
 
 # All of the engine but the index, the writing of archives, fixtures and generated logs.
 file(GLOB_RECURSE sources RELATIVE ${root} CONFIGURE_DEPENDS ${root}/log/*.c ${root}/statemachine/*.c ${root}/roles/*.c
-     ${root}/sinks/exec/ledger/*.c ${root}/audit/verdict/*.c *.c)
+     ${root}/sinks/exec/ledger/*.c ${root}/audit/plan/*.c ${root}/audit/decide/*.c ${root}/audit/tell/*.c *.c)
 list(FILTER sources EXCLUDE REGEX "^log/(cpu_start|hash/crc32c|machine|private_dir|text/env_file|fallback_message|archive/archive_(write|resume|grow|stream))")
 list(FILTER sources EXCLUDE REGEX "^log/store/(index|remove_tree|ssh_agent|suspend)")
 list(FILTER sources EXCLUDE REGEX "^log/codec/(lines|filter|random_event|key_file|key_guard|batch_builder)|/(avx|neon|shani|armv8)")
 list(FILTER sources EXCLUDE REGEX "^statemachine/(state/memory|engine/(excerpt|reducer_check|nearest))")
-list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c")
+list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c|plan/where.c")
 # What dsdn-replay needs for an archive or a folder of days, on one thread and without saved progress.
-take(audit celestia celestia_follow conclusion conduct_text findings ignored ledger marks more opening options place preconfirmed_text progress prove recheck
-           replay report report_outages run scan second_pass session source start subject summary trust_json verified warnings watch)
+take(audit replay questions/prove)
+take(audit/derive celestia celestia_follow more opening source verified)
+take(audit/check findings ledger marks progress run scan second_pass session start warnings watch)
 take(audit/heights ascent certified closing compare confirm day_copy days detour directory finality follow proof_link proof_source review saved
                    signed_headers stored stream_archive stream_days trust_file windows)
 take(adapters/celestia audit chain commit commitment dah header keep light merkle namespace namespace_data nmt proof proof_check proof_read proof_steps

@@ -1,9 +1,9 @@
 /* absent.c: what dsdn-replay calls in every run, for features that the module lacks.  absent.txt lists what it never calls here. */
-#include "audit/avail.h"
+#include "audit/derive/avail.h"
 #include "audit/cache/directory.h"
 #include "audit/heights/bookmark.h"
 #include "audit/heights/network.h"
-#include "audit/run.h"
+#include "audit/check/run.h"
 #include "views/saved_state.h"
 
 /* Every source is a file or a folder of days. */

@@ -9,7 +9,7 @@
 
 #include "audit/audit.h"
 #include "audit/heights/days.h"
-#include "audit/run.h"
+#include "audit/check/run.h"
 #include "log/archive.h"
 #include "log/text/number.h"
 

@@ -3,8 +3,8 @@
 #include "verifier/host.h"
 
 #include "audit/audit.h"
-#include "audit/run.h"
-#include "audit/verdict/words.h"
+#include "audit/check/run.h"
+#include "audit/decide/words.h"
 #include "log/typed.h"
 #include "sinks/exec/ledger_module.h"
 #include "statemachine/rules.h"

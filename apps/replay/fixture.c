@@ -5,7 +5,7 @@
 #include "apps/replay/progress.h"
 #include "audit/fixture/fixture.h"
 #include "audit/fuzz/fuzz.h"
-#include "audit/ignored.h"
+#include "audit/plan/ignored.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
 #include "roles/fixture/fixture_extracted.h"

@@ -11,7 +11,7 @@
 #include "log/typed.h"
 #include "statemachine/state_dir.h"
 #ifdef DSDN_PHANTOM
-#include "audit/source.h"
+#include "audit/derive/source.h"
 #include "phantom/node/derive.h"
 #include "phantom/views/register.h"
 #endif

@@ -2,7 +2,7 @@
 
 #include "apps/cli/catalogue.h"
 #include "apps/replay/commands.h"
-#include "audit/shell_line.h"
+#include "audit/tell/shell_line.h"
 #include "log/base.h"
 #include "sinks/exec/wasi/envelope.h"
 

@@ -1,7 +1,7 @@
 /* serve.c: `serve`: a log as a page, at every batch (views/dashboard/). */
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "apps/replay/commands.h"
-#include "audit/session.h"
+#include "audit/check/session.h"
 
 #include "net/envelope.h"
 #include "views/dashboard/dashboard.h"

@@ -5,8 +5,8 @@
 
 #include "audit/books/decimals.h"
 #include "audit/books/tables.h"
-#include "audit/recheck.h"
-#include "audit/run.h"
+#include "audit/tell/recheck.h"
+#include "audit/check/run.h"
 #include "roles/chain/books.h"
 #include "statemachine/engine/books.h"
 #include "views/events.h"

@@ -2,7 +2,7 @@
 #ifndef DSDN_AUDIT_BOOKS_DECIMALS_H
 #define DSDN_AUDIT_BOOKS_DECIMALS_H
 
-#include "audit/source.h"
+#include "audit/derive/source.h"
 #include "views/denomination.h"
 
 struct decimals {

@@ -5,7 +5,7 @@
  * the state's after every batch. Nothing is written before the account is known to exist. */
 #include "audit/audit.h"
 #include "audit/books/statement_sheet.h"
-#include "audit/run.h"
+#include "audit/check/run.h"
 #include "roles/chain/books.h"
 #include "roles/chain/queries.h"
 #include "roles/registry/queries.h"

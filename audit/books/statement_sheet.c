@@ -1,9 +1,9 @@
 #include "audit/books/statement_sheet.h"
 
-#include "audit/celestia.h"
-#include "audit/conclusion.h"
-#include "audit/recheck.h"
-#include "audit/run.h"
+#include "audit/derive/celestia.h"
+#include "audit/tell/conclusion.h"
+#include "audit/tell/recheck.h"
+#include "audit/check/run.h"
 #include "statemachine/bookkeeping.h"
 #include "views/cells.h"
 #include "views/events.h"

@@ -6,7 +6,7 @@
 #define DSDN_AUDIT_BOOKS_STATEMENT_SHEET_H
 
 #include "audit/books/decimals.h"
-#include "audit/source.h"
+#include "audit/derive/source.h"
 #include "views/movements.h"
 
 struct sheet {

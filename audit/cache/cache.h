@@ -5,7 +5,7 @@
 #ifndef DSDN_AUDIT_CACHE_CACHE_H
 #define DSDN_AUDIT_CACHE_CACHE_H
 
-#include "audit/session.h"
+#include "audit/check/session.h"
 
 /* What a command is going to read. */
 struct cache_need {

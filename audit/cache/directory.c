@@ -1,6 +1,6 @@
 #include "audit/cache/directory.h"
 
-#include "audit/session.h"
+#include "audit/check/session.h"
 #include "log/hash.h"
 #include "log/private_dir.h"
 #include "log/store/remove_tree.h"

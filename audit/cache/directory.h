@@ -2,7 +2,7 @@
 #ifndef DSDN_AUDIT_CACHE_DIRECTORY_H
 #define DSDN_AUDIT_CACHE_DIRECTORY_H
 
-#include "audit/source.h"
+#include "audit/derive/source.h"
 
 #define CACHE_PATH_MAX (INPUT_DIR_MAX + 64u)
 

@@ -1,6 +1,6 @@
 /* ascent.h: the way from the start of a log up to the trusted header, for sources on the network.
  *
- * Such a source may continue a saved log, so its record of trust (verdict/trust.h) outlives the run.  Every
+ * Such a source may continue a saved log, so its record of trust (decide/trust.h) outlives the run.  Every
  * height passes through here before it is followed, and must agree with the headers that the record has.
  *
  * If the run names a trusted header above the saved state, the heights below it are followed before it is
@@ -9,7 +9,7 @@
 #ifndef DSDN_AUDIT_HEIGHTS_ASCENT_H
 #define DSDN_AUDIT_HEIGHTS_ASCENT_H
 
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "audit/heights/source.h"
 
 struct ascent {

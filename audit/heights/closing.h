@@ -7,7 +7,7 @@
 #ifndef DSDN_AUDIT_HEIGHTS_CLOSING_H
 #define DSDN_AUDIT_HEIGHTS_CLOSING_H
 
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "audit/heights/finality.h"
 
 struct closing {

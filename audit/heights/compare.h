@@ -3,7 +3,7 @@
 #define DSDN_AUDIT_HEIGHTS_COMPARE_H
 
 #include "audit/heights/watcher.h"
-#include "audit/verified.h"
+#include "audit/derive/verified.h"
 
 struct comparison {
     struct watcher base;

@@ -1,7 +1,7 @@
 #include "audit/heights/confirm.h"
 
 #include "adapters/primary.h"
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "audit/heights/finality.h"
 #include "net/clock.h"
 

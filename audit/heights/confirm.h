@@ -6,13 +6,13 @@
  * delivers (linker.h).  The source is not trusted for that, and decides nothing.
  *
  * The results go into the pins and the record.  A pin that differs, or cannot be compared, is no failure of
- * these functions; verdict/pins.h says what follows from it. */
+ * these functions; decide/pins.h says what follows from it. */
 #ifndef DSDN_AUDIT_HEIGHTS_CONFIRM_H
 #define DSDN_AUDIT_HEIGHTS_CONFIRM_H
 
 #include "audit/heights/linker.h"
 #include "audit/options.h"
-#include "audit/verdict/pins.h"
+#include "audit/decide/pins.h"
 
 struct confirmation {
     const struct audit_options *options;

@@ -4,7 +4,7 @@
 
 #include "adapters/days/mirror.h"
 #include "audit/heights/stream.h"
-#include "audit/source.h"
+#include "audit/derive/source.h"
 
 #define DAYS_LAG_MS (2 * UINT64_C(86400000)) /* a day appears when it is over, and takes time to be copied */
 

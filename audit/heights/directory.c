@@ -1,5 +1,5 @@
 /* directory.c: the directories in which logs are derived. */
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 
 #include "log/store/remove_tree.h"
 

@@ -1,6 +1,6 @@
 #include "audit/heights/finality.h"
 
-#include "audit/source.h"
+#include "audit/derive/source.h"
 #include "log/hash.h"
 
 #include <sys/stat.h>

@@ -10,8 +10,8 @@
 #include "adapters/p2p/heights.h"
 #include "adapters/p2p/log_exchange.h"
 #include "audit/heights/peers.h"
-#include "audit/run.h"
-#include "audit/verdict/words.h"
+#include "audit/check/run.h"
+#include "audit/decide/words.h"
 #include "net/clock.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* follow.c: a source of heights through a follower. */
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "audit/heights/closing.h"
 #include "audit/heights/detour.h"
 #include "audit/heights/kept.h"

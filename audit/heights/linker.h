@@ -2,7 +2,7 @@
 #ifndef DSDN_AUDIT_HEIGHTS_LINKER_H
 #define DSDN_AUDIT_HEIGHTS_LINKER_H
 
-#include "audit/verdict/trust.h"
+#include "audit/decide/trust.h"
 
 struct linker {
     /* Finds the source's header at `height`, and shows that it is on one chain with `known`: by hashes if it

@@ -1,5 +1,5 @@
 /* node_reader.c: waiting for the heights of a Celestia node's reader. */
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "audit/heights/patience.h"
 
 static void say_needed(struct dsdn_error *error, const char *what)

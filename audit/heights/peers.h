@@ -2,7 +2,7 @@
 #ifndef DSDN_AUDIT_HEIGHTS_PEERS_H
 #define DSDN_AUDIT_HEIGHTS_PEERS_H
 
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "services/host/p2p/config.h"
 #include "services/host/p2p/p2p.h"
 

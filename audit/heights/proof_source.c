@@ -5,7 +5,7 @@
 #include "audit/heights/proof_source.h"
 
 #include "adapters/celestia/step.h"
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "audit/heights/windows.h"
 #include "log/hash.h"
 #include "log/text/plural.h"

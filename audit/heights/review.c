@@ -4,7 +4,7 @@
 #include "audit/heights/confirm.h"
 #include "audit/heights/days.h"
 #include "audit/heights/network.h"
-#include "audit/verdict/words.h"
+#include "audit/decide/words.h"
 #include "log/archive.h"
 #include "log/text/plural.h"
 #include "net/clock.h"

@@ -3,7 +3,7 @@
 #ifndef DSDN_AUDIT_HEIGHTS_REVIEW_H
 #define DSDN_AUDIT_HEIGHTS_REVIEW_H
 
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 
 /* Compares --genesis, and fails if a pin differs.  A pin that was not compared is left to the verdict, unless
  * `is_strict`.  The warnings go to stderr and into the facts. */

@@ -10,7 +10,7 @@
 #define DSDN_AUDIT_HEIGHTS_SIGNED_HEADERS_H
 
 #include "audit/heights/watcher.h"
-#include "audit/verdict/conduct.h"
+#include "audit/decide/conduct.h"
 
 #define SIGNED_HEADERS_MAX (1u << 20) /* 360 MB; with more, an audit ends as INCOMPLETE */
 

@@ -8,7 +8,7 @@
 #define DSDN_AUDIT_HEIGHTS_SOURCE_H
 
 #include "audit/heights/linker.h"
-#include "audit/source.h"
+#include "audit/derive/source.h"
 #include "statemachine/follow.h"
 
 struct height_source {

@@ -3,7 +3,7 @@
  * A recording claims to be canonical, so whatever its proofs fail to show is a gap in the verdict.  The proofs that
  * a daemon keeps, in its data directory or an export of it, claim nothing: they may be pruned, or lag behind its
  * log.  They raise the assurance as far as they go, and fail the run only if they are false or contradict the log. */
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "audit/heights/bookmark.h"
 #include "audit/heights/compare.h"
 #include "audit/heights/confirm.h"

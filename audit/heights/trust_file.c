@@ -1,6 +1,6 @@
 #include "audit/heights/trust_file.h"
 
-#include "audit/source.h"
+#include "audit/derive/source.h"
 #include "log/hash.h"
 
 #include <assert.h>

@@ -7,7 +7,7 @@
 #ifndef DSDN_AUDIT_HEIGHTS_TRUST_FILE_H
 #define DSDN_AUDIT_HEIGHTS_TRUST_FILE_H
 
-#include "audit/verdict/trust.h"
+#include "audit/decide/trust.h"
 
 enum trust_file_state { TRUST_FILE_MISSING, TRUST_FILE_DAMAGED, TRUST_FILE_READ };
 

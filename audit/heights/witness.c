@@ -4,7 +4,7 @@
  * behind is compared at its head, since a lower header would hide a fork between the two.  A light node keeps
  * only recent headers, so for a past period it is asked for its oldest.  In both cases, the source supplies
  * the hash links between that header and the own chain. */
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "audit/heights/confirm.h"
 #include "net/clock.h"
 

@@ -4,7 +4,7 @@
 #include "audit/heights/days.h"
 #include "audit/heights/network.h"
 #include "audit/heights/proof_source.h"
-#include "audit/ledger.h"
+#include "audit/check/ledger.h"
 #include "audit/parallel/schedule.h"
 #include "log/text/plural.h"
 #include "net/clock.h"

@@ -11,7 +11,7 @@
 #ifndef DSDN_AUDIT_PARALLEL_PARALLEL_H
 #define DSDN_AUDIT_PARALLEL_PARALLEL_H
 
-#include "audit/run.h"
+#include "audit/check/run.h"
 
 static inline bool parallel_considered(const struct run *run)
 {

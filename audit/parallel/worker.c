@@ -1,7 +1,7 @@
 #include "audit/parallel/worker.h"
 
 #include "audit/heights/shared.h"
-#include "audit/range_json.h"
+#include "audit/saved/range_json.h"
 #include "log/archive.h"
 #include "log/typed.h"
 #include "net/clock.h"

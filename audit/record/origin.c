@@ -1,11 +1,11 @@
 #include "audit/record/origin.h"
 
 #include "adapters/primary.h"
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "audit/heights/days.h"
 #include "audit/heights/network.h"
 #include "audit/heights/proof_source.h"
-#include "audit/ignored.h"
+#include "audit/plan/ignored.h"
 #include "log/archive.h"
 
 #include <inttypes.h>

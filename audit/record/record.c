@@ -6,11 +6,11 @@
  * Two things are known only late: that batches which were not final have been replaced, and that the source's last heights are not
  * signed.  Both are rare, and cause a second attempt. */
 #include "audit/audit.h"
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "audit/heights/confirm.h"
 #include "audit/heights/proof_source.h"
 #include "audit/heights/review.h"
-#include "audit/log_output.h"
+#include "audit/copies/log_output.h"
 #include "audit/record/earlier.h"
 #include "audit/record/origin.h"
 

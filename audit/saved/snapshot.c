@@ -1,6 +1,6 @@
 #include "audit/saved/snapshot.h"
 
-#include "audit/audited_json.h"
+#include "audit/saved/audited_json.h"
 #include "audit/saved/file.h"
 #include "net/clock.h"
 

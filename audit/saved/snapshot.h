@@ -3,7 +3,7 @@
 #ifndef DSDN_AUDIT_SAVED_SNAPSHOT_H
 #define DSDN_AUDIT_SAVED_SNAPSHOT_H
 
-#include "audit/run.h"
+#include "audit/check/run.h"
 
 /* What a state depends on, besides the batches. */
 struct rules {

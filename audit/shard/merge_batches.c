@@ -1,7 +1,7 @@
 /* merge_batches.c: continues the plain verifier from the results of tasks that checked batches. */
 #include "audit/shard/merge.h"
 
-#include "audit/scan.h"
+#include "audit/check/scan.h"
 
 #define OTHER_BYTES "it read other batches than the source has now"
 #define NO_FAULT    "its result does not fit, but the merge found no problem in its range"

@@ -5,7 +5,7 @@
 #include "audit/heights/confirm.h"
 #include "audit/heights/days.h"
 #include "audit/heights/proof_source.h"
-#include "audit/ignored.h"
+#include "audit/plan/ignored.h"
 #include "audit/parallel/division.h"
 #include "log/text/plural.h"
 #include "statemachine/rules.h"

@@ -3,7 +3,7 @@
  * or SHARD_FORMAT if it concerns the tasks that check only heights or signatures. */
 #include "audit/shard/shard.h"
 
-#include "audit/range_json.h"
+#include "audit/saved/range_json.h"
 #include "log/hash.h"
 
 #include <errno.h>

@@ -3,7 +3,7 @@
 #ifndef DSDN_AUDIT_SHARD_SHARD_H
 #define DSDN_AUDIT_SHARD_SHARD_H
 
-#include "audit/range.h"
+#include "audit/check/range.h"
 #include "audit/saved/file.h"
 #include "log/json_value.h"
 #include "log/sign.h"

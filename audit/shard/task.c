@@ -2,9 +2,9 @@
  * checksum and signature as a finished one. */
 #include "audit/shard/shard.h"
 
-#include "audit/ignored.h"
+#include "audit/plan/ignored.h"
 #include "audit/parallel/schedule.h"
-#include "audit/scan.h"
+#include "audit/check/scan.h"
 #include "log/key_file.h"
 #include "log/text/number.h"
 #include "net/clock.h"

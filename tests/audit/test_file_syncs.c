@@ -4,7 +4,7 @@
 #include "tests/support/sync_trace.h"
 
 #include "adapters/devnet/store.h"
-#include "audit/log_output.h"
+#include "audit/copies/log_output.h"
 #include "net/event_history.h"
 #include "sinks/committee/keyring.h"
 #include "sinks/publish/journal.h"

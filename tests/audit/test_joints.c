@@ -8,9 +8,9 @@
 #include "tests/audit/history_rig.h"
 
 #include "audit/heights/proof_source.h"
-#include "audit/marks.h"
+#include "audit/check/marks.h"
 #include "audit/parallel/schedule.h"
-#include "audit/verdict/invariants.h"
+#include "audit/decide/invariants.h"
 #include "statemachine/follow_digest.h"
 #include "tests/support/scale.h"
 

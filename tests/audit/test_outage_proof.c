@@ -3,7 +3,7 @@
 #include "tests/support/follow_util.h"
 
 #include "sinks/audit/quorum_set.h"
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "audit/audit.h"
 #include "audit/heights/proof_source.h"
 #include "log/archive.h"

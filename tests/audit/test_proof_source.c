@@ -1,5 +1,5 @@
 /* Stored proofs as a source of heights: damage, mirrors, going back, resuming, and the streams of archives and data directories. */
-#include "audit/celestia.h"
+#include "audit/derive/celestia.h"
 #include "audit/heights/proof_source.h"
 
 #include "adapters/celestia/keep.h"

@@ -6,7 +6,7 @@
 #include "tests/support/audit_util.h"
 #include "tests/support/fail_call.h"
 
-#include "audit/objects.h"
+#include "audit/check/objects.h"
 #include "log/hash.h"
 #include "log/sign.h"
 #include "roles/work/queries.h"

@@ -5,9 +5,9 @@
 #include "tests/support/scratch.h"
 
 #include "audit/audit.h"
-#include "audit/cosignature.h"
-#include "audit/draw.h"
-#include "audit/range.h"
+#include "audit/check/cosignature.h"
+#include "audit/sample/draw.h"
+#include "audit/check/range.h"
 #include "log/archive.h"
 #include "log/key_file.h"
 #include "roles/dsdn.h"

@@ -86,7 +86,7 @@ target_link_libraries(fuzz-config PRIVATE dsdn_service_coordinator)
 set_property(SOURCE ../../services/coordinator/description.c TARGET_DIRECTORY dsdn_service_coordinator APPEND PROPERTY COMPILE_OPTIONS ${feedback})
 set_property(SOURCE ../../services/host/p2p/config.c TARGET_DIRECTORY dsdn_service_host APPEND PROPERTY COMPILE_OPTIONS ${feedback})
 target_link_libraries(fuzz-cosignature PRIVATE dsdn_audit)
-set_property(SOURCE ../../audit/cosignature.c TARGET_DIRECTORY dsdn_audit APPEND PROPERTY COMPILE_OPTIONS ${feedback})
+set_property(SOURCE ../../audit/check/cosignature.c TARGET_DIRECTORY dsdn_audit APPEND PROPERTY COMPILE_OPTIONS ${feedback})
 target_link_libraries(fuzz-shard PRIVATE dsdn_audit)
 set_property(SOURCE ../../audit/shard/sealed.c ../../audit/shard/plan_file.c ../../audit/shard/result.c ../../audit/shard/heights_file.c
              TARGET_DIRECTORY dsdn_audit APPEND PROPERTY COMPILE_OPTIONS ${feedback})

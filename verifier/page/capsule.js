@@ -43,7 +43,7 @@ function differences(claim, own) {
 /** @param {...Report['run']} runs */
 const warningsOf = (...runs) => [...new Set(runs.flatMap((run) => run.warnings ?? []))];
 
-/** What audit/capsule.c says of the archive. @param {Report['run'] & {capsule?: {from?: string, to?: string, proofs_omitted?: string}}} claim */
+/** What audit/capsule/capsule.c says of the archive. @param {Report['run'] & {capsule?: {from?: string, to?: string, proofs_omitted?: string}}} claim */
 const packing = (claim) => claim.capsule ?? {};
 
 /** @param {Report['run']} claim @param {Report['run']} own */

@@ -13,7 +13,7 @@ set(patterns
     audit/*.c audit/*/*.c apps/cli/*.c apps/replay/*.c)
 list(TRANSFORM patterns PREPEND ${PROJECT_SOURCE_DIR}/)
 file(GLOB sources CONFIGURE_DEPENDS ${patterns})
-list(FILTER sources EXCLUDE REGEX "/(celestia/head_socket|views/sqlite|audit/witnesses|heights/(ticket|peers|peer_votes|first_answer)|replay/(exporter|serve|main))\\.c$")
+list(FILTER sources EXCLUDE REGEX "/(celestia/head_socket|views/sqlite|derive/witnesses|heights/(ticket|peers|peer_votes|first_answer)|replay/(exporter|serve|main))\\.c$")
 
 add_library(dsdn_audit STATIC ${sources})
 dsdn_embed(dsdn_audit ../../../views/report_page.html page_html)

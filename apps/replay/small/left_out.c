@@ -3,7 +3,7 @@
 #include "adapters/p2p/ticket.h"
 #include "apps/replay/commands.h"
 #include "audit/heights/network.h"
-#include "audit/witnesses.h"
+#include "audit/derive/witnesses.h"
 #include "sinks/files/unicode.h"
 #include "views/records.h"
 

@@ -3,9 +3,9 @@
 #include "tests/audit/commands/rig.h"
 #include "tests/support/skip.h"
 
-#include "audit/capsule_log.h"
-#include "audit/refusal.h"
-#include "audit/run.h"
+#include "audit/capsule/capsule_log.h"
+#include "audit/questions/refusal.h"
+#include "audit/check/run.h"
 #include "log/hash.h"
 #include "log/key_file.h"
 

@@ -3,7 +3,7 @@
 #include "sinks/exec/wasi/folder.h"
 #include "tests/support/wat.h"
 
-#include "audit/exec_load.h"
+#include "audit/tools/exec_load.h"
 #include "sinks/exec/wasi/folder.h"
 
 #define EXEC(verb, module, ...)         OPTIONS(.arguments = {{verb, module}, 2}, __VA_ARGS__)

@@ -2,9 +2,9 @@
 #include "tests/audit/commands/rig.h"
 #include "views/catalogues.h"
 
-#include "audit/progress.h"
-#include "audit/source.h"
-#include "audit/verdict/words.h"
+#include "audit/check/progress.h"
+#include "audit/derive/source.h"
+#include "audit/decide/words.h"
 
 /* ---- levels ---- */
 

@@ -1,0 +1,177 @@
+#include "audit/check/monitor.h"
+
+#include "audit/tell/conclusion.h"
+#include "audit/tell/conduct_text.h"
+#include "audit/heights/network.h"
+#include "audit/check/ledger.h"
+#include "audit/check/second_pass.h"
+#include "audit/check/standing.h"
+#include "audit/check/votes.h"
+#include "log/text/plural.h"
+#include "net/clock.h"
+
+#include <assert.h>
+#include <sys/stat.h>
+
+enum { RETRY_MS = 1000, PAUSE_PER_CHECK = 19 /* so invariants take at most a twentieth of the time */ };
+
+struct monitor {
+    struct stat known_file;         /* as it was last read */
+    uint64_t check_at;              /* clock_ticks from which the invariants may be checked again */
+    uint64_t checked_next;          /* they were last checked before this batch */
+    uint64_t rooted_next;           /* run->roots is the state before this batch */
+    uint64_t told_next, told_cases; /* in the last line of progress */
+    uint64_t answered_ms, rollbacks;
+};
+
+/* ---- when the run has caught up ---- */
+
+static bool is_unchanged(const struct stat *a, const struct stat *b)
+{
+    return a->st_ino == b->st_ino && a->st_size == b->st_size && a->st_ctim.tv_sec == b->st_ctim.tv_sec &&
+           a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
+}
+
+static void reload_known(struct run *run)
+{
+    const struct audit_options *o = run->options;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct stat now = {0};
+    if (!o->known || (stat(o->known, &now) == 0 && !S_ISREG(now.st_mode)))
+        return; /* a pipe can be read only once */
+    if (is_unchanged(&now, &run->monitor->known_file)) return;
+    run->monitor->known_file = now;
+    if (known_load(&run->known, o->known, &why))
+        (void)fprintf(o->err, "dsdn-replay: warning: %s; the earlier list stays in use\n", why.message);
+    conduct_review(&run->conduct, &run->known);
+}
+
+static int check_when_due(struct run *run, struct dsdn_error *error)
+{
+    const uint64_t begun = clock_ticks();
+    const uint64_t next = session_next(&run->session);
+    const bool is_checked =
+        run_is_of_ledger(run) ? run->monitor->checked_next == next : run->done.sound_next == next;
+    if (!run->genesis || is_checked || begun < run->monitor->check_at)
+        return run_ledger_report(run, false, error);
+    run->monitor->checked_next = next;
+    int rc = run_check_invariants(run, error);
+    const uint64_t ended = clock_ticks();
+    run->monitor->check_at = ended + PAUSE_PER_CHECK * (ended - begun);
+    return rc;
+}
+
+/* The verdict compares it with the follower's. */
+static int update_root(struct run *run, struct dsdn_error *error)
+{
+    if (!run_proved(run) || run->monitor->rooted_next == run->done.next) return DSDN_OK;
+    run->monitor->rooted_next = run->done.next;
+    return dsdn_engine_root(run->session.engine, run->conditions.jobs, &run->roots, error);
+}
+
+static void publish(struct run *run, int rc, const struct dsdn_error *failure)
+{
+    const struct da_facts *da = run->input.da;
+    const int status = run_decide(run, rc, failure);
+    struct audit_standing s = {.valid = !run->verdict.log.code,
+                               .exit_status = dsdn_error_exit(status),
+                               .assurance = run->verdict.assurance,
+                               .has_invariants = run->genesis != NULL,
+                               .next = run->done.next,
+                               .sound_next = run->done.sound_next,
+                               .answered_ms = run->monitor->answered_ms,
+                               .rollbacks = run->monitor->rollbacks};
+    if (run->session.engine) s.batch_ms = dsdn_head(dsdn_engine_state(run->session.engine))->time_ms;
+    if (da && da->complete != DSDN_HEIGHT_NONE) {
+        s.height = da->complete;
+        s.height_ms = da->time_ms;
+    }
+    for (size_t i = 0; i < run->conduct.cnt; i++) {
+        const struct misconduct *m = &run->conduct.list[i];
+        s.cases[m->kind][misconduct_is_known(m, &run->known)]++;
+    }
+    s.invariants_hold = rc != DSDN_E_INVARIANT && !*run->ledger.broken && !s.cases[MISCONDUCT_BREACH][false];
+    while (conclusion_warning(run, s.warnings)) s.warnings++;
+    run->options->observe(run->options->self, &s);
+}
+
+static void tell_progress(struct run *run)
+{
+    struct monitor *m = run->monitor;
+    if (run->options->quiet || !run->done.next ||
+        (run->done.next == m->told_next && run->conduct.cnt == m->told_cases))
+        return;
+    m->told_next = run->done.next;
+    m->told_cases = run->conduct.cnt;
+    progress_hide(&run->progress);
+    (void)fprintf(run->options->err, "batch %llu: %s so far, %s\n", (unsigned long long)run->done.next - 1,
+                  COUNTED(run->done.events, "event", "events"),
+                  run->conduct.cnt ? COUNTED(run->conduct.cnt, "case of misconduct", "cases of misconduct")
+                                   : "no problems");
+}
+
+int monitor_idle(void *self, struct dsdn_error *error)
+{
+    struct run *run = self;
+    const struct da_facts *da = run->input.da;
+    assert(run->monitor);
+    if (da && da->alarm.code) return *error = da->alarm, error->code; /* the next look would replace it */
+    if (!run->input.unanswered) run->monitor->answered_ms = clock_time();
+    reload_known(run);
+    int rc = second_pass(run, run->input.source, error);
+    if (!rc && run->input.votes) rc = votes_conclude(run, error);
+    if (!rc) rc = findings_gather(run, error);
+    if (!rc) rc = check_when_due(run, error);
+    if (!rc && run->options->observe) rc = update_root(run, error);
+    if (rc) return rc;
+    if (run->options->observe) publish(run, DSDN_OK, NULL);
+    tell_progress(run);
+    return DSDN_OK;
+}
+
+/* ---- starting again ---- */
+
+/* Waits if the source could not be opened.  *told is the last such error that was reported. */
+static bool goes_on(struct run *run, int rc, const struct dsdn_error *why, int *told)
+{
+    const struct audit_options *o = run->options;
+    progress_hide(&run->progress);
+    if (run->input.rolled_back) {
+        run->monitor->rollbacks++;
+        *told = DSDN_OK;
+        if (!o->quiet)
+            (void)fprintf(o->err,
+                          "dsdn-replay: the latest batches were rolled back; following the new ones\n");
+        return true;
+    }
+    /* Before the first answer, the other errors are more likely a mistake in the command. */
+    const bool is_away =
+        o->state && (rc == DSDN_E_AGAIN || (rc == DSDN_E_IO && peers_named(o->arguments.items[0])));
+    if (run->started || !(run->monitor->answered_ms ? input_may_recover(rc) : is_away)) return false;
+    if (rc != *told && o->problem) o->problem(o->self, why);
+    *told = rc;
+    clock_sleep(RETRY_MS);
+    return !options_stopped(o);
+}
+
+int monitor_run(struct run *run, int (*work)(struct run *run, struct dsdn_error *error),
+                struct dsdn_error *error)
+{
+    const struct place from = run->from, to = run->to; /* a time may come to mean another batch */
+    struct monitor monitor = {0};
+    int rc, told = DSDN_OK;
+    run->monitor = &monitor;
+    while ((rc = work(run, error)) && goes_on(run, rc, error, &told)) {
+        run_reset(run);
+        input_close(&run->input);
+        run->genesis = NULL;
+        run->from = from;
+        run->to = to;
+        run->end = UINT64_MAX;
+        monitor.checked_next = monitor.rooted_next = monitor.told_next = 0;
+        *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    }
+    if (run->options->observe) publish(run, rc, error);
+    run->monitor = NULL;
+    return rc;
+}

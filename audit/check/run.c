@@ -1,0 +1,380 @@
+/* run.c: replaying a span and checking it. */
+#include "audit/check/run.h"
+
+#include "audit/fixture/input.h"
+#include "audit/tell/conduct_text.h"
+#include "audit/check/ledger.h"
+#include "audit/check/monitor.h"
+#include "audit/parallel/parallel.h"
+#include "audit/check/stored_states.h"
+#include "audit/check/second_pass.h"
+#include "audit/decide/invariants.h"
+#include "audit/decide/modules.h"
+#include "audit/check/votes.h"
+#include "roles/neutral/neutral.h"
+#include "statemachine/clock.h"
+
+#include <stdlib.h>
+
+/* ---- small parts ----------------------------------------------------------------------------- */
+
+static struct proven proven_of(const struct run *run)
+{
+    const struct input *in = &run->input;
+    return (struct proven){.kind = in->kind == INPUT_DA ? PROVEN_NETWORK : in->kind == INPUT_LOG ? PROVEN_DIRECTORY : PROVEN_ARCHIVE,
+                           .da = in->da,
+                           .base = run_base(run),
+                           .first = in->source ? in->source->first : 0,
+                           .unverified = in->source ? in->source->unverified : NULL,
+                           .kept_proofs = in->kept_proofs,
+                           .derived = in->derived,
+                           .saved = run->options->state != NULL};
+}
+
+bool run_proved(const struct run *run)
+{
+    return proven_whole(run->input.da);
+}
+
+const char *run_unproved(const struct run *run)
+{
+    const struct proven source = proven_of(run);
+    return proven_gap(&source, run->done.next);
+}
+
+uint64_t run_canonical_end(const struct run *run)
+{
+    const struct proven source = proven_of(run);
+    return proven_canonical_end(&source);
+}
+
+int run_decide(struct run *run, int rc, const struct dsdn_error *failure)
+{
+    const struct proven source = proven_of(run);
+    const struct asked asked = {.verify = run->options->verify,
+                                .checks = run->checks,
+                                .required = run->required,
+                                .end = run->end,
+                                .expected_root = run->has_expected ? run->expected : NULL,
+                                .pins = run->pins,
+                                .validators = run->voucher_cnt,
+                                .known = &run->known};
+    struct found found = {.failure = DSDN_ERROR_INIT,
+                          .faulty = run->finding_cnt > 0,
+                          .audited = &run->done,
+                          .conduct = &run->conduct,
+                          .root = run->roots.state,
+                          .pins = &run->input.pins,
+                          .agreeing = run->agree_cnt,
+                          .cosigners_checked = run->cosigners_checked,
+                          .cosigned = run->cosigned,
+                          .uncovered = run->uncovered,
+                          .ends_early = run->ends_early,
+                          .reexecuted = run->reexecuted};
+    if (run->preconfirmed.cnt) found.unkept = preconfirmed_status(&run->preconfirmed);
+    if (rc) found.failure = *failure;
+    found.failure.code = rc;
+    verdict_decide(&asked, &source, &found, &run->verdict);
+    if (asked.verify) modules_review(run->session.engine, run->options->follow ? NULL : run->input.source, &run->verdict);
+    return run->verdict.status.code;
+}
+
+int run_decide_preconfirmed(struct run *run, struct dsdn_error *error)
+{
+    struct preconfirmed *set = &run->preconfirmed;
+    const struct proven source = proven_of(run);
+    preconfirmed_decide(set, &(struct audit_end){.verdict = &run->verdict,
+                                                 .source = &source,
+                                                 .audited = &run->done,
+                                                 .genesis = run->input.genesis.hash,
+                                                 .has_period_end = run->options->to != NULL});
+    int rc = DSDN_OK;
+    for (size_t i = 0; !rc && i < set->cnt; i++) {
+        struct misconduct m;
+        if (set->items[i].fate != PRECONFIRMED_BROKEN) continue;
+        preconfirmed_case(&set->items[i], &m);
+        rc = findings_add_case(run, &m, error);
+    }
+    return rc;
+}
+
+void tallies_read(struct tallies *tallies, const struct dsdn_state *state)
+{
+    const struct dsdn_table *t = &state->tables[dsdn_sys_TABLE_outcome_count];
+    tallies->cnt = 0;
+    for (uint32_t row = 0; row < t->row_end && tallies->cnt < TALLY_MAX; row++) {
+        if (!dsdn_table_live(t, row)) continue;
+        const struct dsdn_sys_row_outcome_count *r = dsdn_sys_outcome_count_at(state, row);
+        uint16_t code = (uint16_t)(r->code[0] << 8 | r->code[1]);
+        tallies->list[tallies->cnt++] = (struct tally){r->outcome[0], code, r->count};
+    }
+}
+
+/* ---- declared roots -------------------------------------------------------------------------- */
+
+static void vouch(struct run *run, const uint8_t signer[32])
+{
+    for (uint32_t i = 0; i < run->voucher_cnt; i++) {
+        if (run->vouchers[i].agrees || !dsdn_equal32(run->vouchers[i].key, signer)) continue;
+        run->vouchers[i].agrees = true;
+        run->agree_cnt++;
+    }
+}
+
+static int compare_claims(struct run *run, const struct dsdn_prepared *p, struct dsdn_error *error)
+{
+    struct claim claim;
+    int rc = DSDN_OK;
+    for (uint32_t cursor = 0; !rc && claim_next(run->session.engine, p, &cursor, &claim);) {
+        const uint8_t *truth = claim.reported || claim.rejected ? NULL : audited_root(&run->done, claim.sequence);
+        if (truth && dsdn_equal32(truth, claim.root)) vouch(run, claim.signer);
+        rc = audited_compare(&run->done, run->session.engine, claim, error);
+    }
+    if (rc || !run->done.wrong.cnt) return rc;
+    /* A follower may still take the batch back, so only a replay can write the line of --events-out in its place. */
+    if (run->watch) return run->events_fd < 0 ? DSDN_OK : DSDN_E_AGAIN;
+    return run->checked_below ? DSDN_OK : findings_gather(run, error); /* whose batch it is, hooks.ended knows */
+}
+
+int run_check_invariants(struct run *run, struct dsdn_error *error)
+{
+    if (run_is_of_ledger(run) && run->done.defers) /* the range ends the log, and its owner reports */
+        return ledger_checks_state(&run->done.ledger, run->session.engine, run->genesis, error);
+    if (run_is_of_ledger(run)) return run_ledger_report(run, true, error);
+    int rc = invariants_check(run->session.engine, run->genesis, run->done.sound_next, error);
+    if (!rc) run->done.sound_next = session_next(&run->session);
+    return rc;
+}
+
+int run_begin_checks(struct run *run, struct dsdn_error *error)
+{
+    int rc = run->attesting || run->options->root_every ? dsdn_engine_track(run->session.engine, error) : DSDN_OK;
+    if (rc || !run->genesis || run_is_of_ledger(run)) return rc;
+    return invariants_begin(&run->invariants, run->session.engine, run->genesis, error);
+}
+
+static int check_rules(struct run *run, const struct dsdn_engine *e, const struct dsdn_prepared *p, struct dsdn_error *error)
+{
+    if (run_is_of_ledger(run)) return ledger_checks_batch(&run->done.ledger, e, run->genesis, p, error);
+    if (!run->genesis) return DSDN_OK;
+    int rc = invariants_batch(&run->invariants, e, run->genesis, error);
+    if (!rc) run->done.sound_next = session_next(&run->session);
+    return rc;
+}
+
+static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
+{
+    const struct dsdn_state *state = dsdn_engine_state(run->session.engine);
+    int64_t every = DSDN_SETTING(state, attest_every);
+    if (every > 0 && sequence % (uint64_t)every == 0) {
+        struct dsdn_roots roots;
+        int rc = dsdn_engine_root(run->session.engine, run->conditions.jobs, &roots, error);
+        if (!rc) rc = audited_add_root(&run->done, sequence, roots.state, error);
+        if (!rc && run->options->keep_checkpoints) rc = checkpoint_keep(run, error);
+        if (rc) return rc;
+    }
+    return DSDN_OK;
+}
+
+/* ---- a span ---------------------------------------------------------------------------------- */
+
+/* The span begins here: what is counted from now on is its own. */
+void run_enter_span(struct run *run)
+{
+    if (run->options->receipts && !run->receipts) run->receipts = receipts_begin(run->session.engine);
+    if (run->options->reexecute && !run->results) run->results = reexecution_new();
+    const struct dsdn_state *state = dsdn_engine_state(run->session.engine);
+    run->done.events = run->done.bytes = run->done.signatures = 0;
+    memset(run->done.event_id_sum, 0, 32);
+    run->done.first = run->done.next = dsdn_head(state)->sequence;
+    tallies_read(&run->before, state);
+    run->in_span = true;
+    run_compare_checkpoint(run);
+    if (run->picture) picture_begin(run->picture, run->session.engine);
+    if (run->hooks.entered) run->hooks.entered(run->hooks.self, run->session.engine);
+}
+
+static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p,
+                   const struct dsdn_record *record, struct dsdn_error *error)
+{
+    struct run *run = self;
+    int rc = verified_check(&run->input.verified, record->sequence, record, error);
+    if (rc) return rc;
+    run->replayed += !run->watch;
+    run->events_seen += p->op_cnt;
+    progress_at(&run->progress, record->sequence + 1 - run->session.begin, run->events_seen);
+    audited_count(&run->done, p, run->checks & DSDN_CHECK_SIGNATURES || run->watch || run_proved(run));
+    rc = run->picture && run->in_span ? picture_batch(run->picture, e, p, record->len, error) : DSDN_OK;
+    if (!rc && run->hooks.batch && run->in_span) rc = run->hooks.batch(run->hooks.self, e, p, error);
+    if (!rc && run->conditions.changes && run->in_span) rc = recovery_batch(&run->recovery, e, error);
+    if (!rc && run->options->receipts && run->in_span)
+        rc = run->receipts ? receipts_batch(run->receipts, p, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for receipts");
+    if (!rc && run->options->reexecute && run->in_span)
+        rc = run->results ? reexecution_batch(run->results, dsdn_engine_state(e), p, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for results");
+    if (!rc && run->preconfirmed.cnt) rc = preconfirmed_batch(&run->preconfirmed, e, p, error);
+    if (!rc && run->conditions.fingerprint && run->in_span) {
+        rc = dsdn_engine_fingerprint(e, run->fingerprint, error);
+        if (!rc) rc = finding_fingerprint(run, record->sequence, run->fingerprint, error);
+    }
+    if (!rc && run->hooks.applied) rc = run->hooks.applied(run->hooks.self, record, error);
+    if (!rc && run->attesting) rc = attest(run, record->sequence, error);
+    if (!rc && run->attesting) rc = compare_claims(run, p, error);
+    if (!rc && run->options->verify && run->input.kind == INPUT_LOG) rc = stored_states_pass(run, record->sequence, error);
+    if (!rc && run->input.votes) rc = votes_compare(run->input.votes, run->session.engine, run->conditions.jobs, error);
+    if (!rc) rc = check_rules(run, e, p, error);
+    if (!run->in_span && record->sequence + 1 == run->from.number) run_enter_span(run);
+    return rc;
+}
+
+static int uncertified(void *self, uint64_t sequence, struct dsdn_error *error)
+{
+    struct run *run = self;
+    (void)error;
+    if (!run->input.derived) gaps_add(&run->done.gaps, sequence, sequence, "the source lacks the quorum certificate for this sequencer failover");
+    return DSDN_OK;
+}
+
+static int rooted(void *self, uint64_t sequence, const struct dsdn_roots *roots, struct dsdn_error *error)
+{
+    struct run *run = self;
+    int rc = run->in_span ? finding_root(run, sequence, roots->state, error) : DSDN_OK;
+    return rc ? rc : audited_add_root(&run->done, sequence, roots->state, error);
+}
+
+int run_count_batch(struct run *run, const struct dsdn_prepared *p, struct dsdn_error *error)
+{
+    const struct dsdn_record record = {.sequence = p->batch.header.sequence, .batch = p->batch.bytes, .len = p->batch.len};
+    uint64_t every = run->options->root_every;
+    struct dsdn_roots roots;
+    int rc = applied(run, run->session.engine, p, &record, error);
+    if (rc || !every || (record.sequence + 1) % every) return rc;
+    rc = dsdn_engine_root(run->session.engine, run->conditions.jobs, &roots, error);
+    return rc ? rc : rooted(run, record.sequence, &roots, error);
+}
+
+void run_choose_checks(struct run *run, const struct dsdn_catalogue *catalogue, const struct dsdn_genesis *genesis)
+{
+    const struct audit_options *o = run->options;
+    bool has_all_rows = !input_is_partial(&run->input);
+    run->conditions.changes = run->picture && catalogue_has(catalogue, CATALOGUE_STORAGE);
+    run->attesting = (o->verify || o->root_every || o->trusted_validators) && has_all_rows && claims_exist(catalogue);
+    run->genesis = o->verify && has_all_rows && (catalogue->invariants || catalogue->rules) ? genesis : NULL;
+}
+
+static int finish(struct run *run, struct dsdn_error *error)
+{
+    int rc = dsdn_engine_root(run->session.engine, run->conditions.jobs, &run->roots, error);
+    run->has_roots = !rc;
+    if (!rc && run->options->digest) {
+        rc = neutral_digest(dsdn_engine_state(run->session.engine), run->digest, error);
+        run->has_digest = !rc;
+    }
+    return rc;
+}
+
+/* A fault of the log becomes a finding, and the search goes on if that was asked for. */
+static int note(struct run *run, int rc, struct dsdn_error *error)
+{
+    int class = dsdn_error_exit(rc);
+    if (!rc || rc == DSDN_E_INTERRUPTED || class < 3 || class > 4) return rc;
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
+    int added = finding_add(run, error, &ignored);
+    uint64_t faulty = session_next(&run->session);
+    if (rc == DSDN_E_INVARIANT && faulty) faulty--; /* that batch was applied */
+    if (!added && run->finding_cnt < run->options->max_errors) added = findings_scan(run, faulty, &ignored);
+    if (added) *error = ignored;
+    return added ? added : rc;
+}
+
+int run_span(struct run *run, struct dsdn_error *error)
+{
+    struct dsdn_error late = DSDN_ERROR_INIT;
+    int rc = findings_gather(run, error);
+    if (!rc) rc = run_start(run, error);
+    if (rc) return rc;
+    run->started = true;
+    rc = run_begin_checks(run, error);
+    struct dsdn_replay_options options = {
+        .jobs = run->conditions.jobs,
+        .checks = run_proved(run) ? run->checks & ~(uint32_t)DSDN_CHECK_SIGNATURES : run->checks,
+        .checked_below = run->checked_below,
+        .end = run->end,
+        .end_time_ms = run->to.kind == PLACE_TIME ? run->to.number : 0,
+        .root_every = run->options->root_every,
+        .interrupted = run->options->stop,
+        /* Anybody can make up the rest of a certified log from the first batch without a certificate. */
+        .uncertified = run->input.catalogue->certified && !run->input.derived ? NULL : uncertified,
+        .applied = applied,
+        .rooted = rooted,
+        .self = run,
+    };
+    /* A running daemon's log grows beyond the batches that were proved, and whose signatures can be skipped. */
+    if (run->input.kept_proofs && run_proved(run) && run->input.da->equal_end < options.end)
+        options.end = run->input.da->equal_end;
+    if (!rc) rc = session_replay(&run->session, &options, run->options, monitor_idle, error);
+    progress_hide(&run->progress);
+    const bool checks_end = run->genesis && !run->done.defers; /* a range is not the end */
+    if (!rc && checks_end && !run_is_of_ledger(run)) rc = run_check_invariants(run, error);
+    if (run->hooks.ended) rc = run->hooks.ended(run->hooks.self, run, rc, error);
+    if (!rc) rc = second_pass(run, run->input.source, error);
+    if (!rc && run->input.votes) rc = votes_conclude(run, error);
+    int gathered = findings_gather(run, rc ? &late : error);
+    /* A run that is resumed reports them.  After a failure, a merge may not know who signed the last batches. */
+    const bool withholds_notes = rc == DSDN_E_INTERRUPTED || (rc && run->checked_below && dsdn_error_exit(rc) != 3);
+    if (!gathered && !withholds_notes) gathered = run_ledger_report(run, !rc, rc ? &late : error);
+    rc = note(run, rc ? rc : gathered, error);
+    if (!run->in_span) run_enter_span(run); /* an empty one, behind the end */
+    int last = finish(run, rc ? &late : error);
+    return rc ? rc : last;
+}
+
+void run_reset(struct run *run)
+{
+    receipts_free(run->receipts);
+    reexecution_free(run->results);
+    run->receipts = NULL;
+    run->results = NULL;
+    session_end(&run->session);
+    run->adopted = run->started = run->in_span = run->has_roots = run->has_digest = false;
+    audited_free(&run->done);
+    invariants_free(&run->invariants);
+    conduct_free(&run->conduct);
+    preconfirmed_forget(&run->preconfirmed);
+    run->events_seen = 0;
+    run->finding_cnt = run->evidence_gathered = 0;
+    run->wrong_gathered = (struct wrong_cursor){0};
+    run->ledger = (struct ledger_reported){0};
+    run->held.len = 0;
+}
+
+void run_forget(struct run *run)
+{
+    size_t findings = run->finding_cnt;
+    run_reset(run);
+    run->finding_cnt = findings;
+    if (run->picture) picture_clear(run->picture);
+    recovery_free(&run->recovery);
+    run->recovery = (struct recovery){0};
+}
+
+void run_free(struct run *run)
+{
+    receipts_free(run->receipts);
+    reexecution_free(run->results);
+    run->receipts = NULL;
+    run->results = NULL;
+    session_end(&run->session);
+    input_close(&run->input);
+    recovery_free(&run->recovery);
+    dsdn_buffer_free(&run->held);
+    audited_free(&run->done);
+    invariants_free(&run->invariants);
+    conduct_free(&run->conduct);
+    preconfirmed_free(&run->preconfirmed);
+    known_free(&run->known);
+    free(run->vouchers);
+    cosigners_free(run->cosigners);
+    dsdn_sign_wipe(&run->signer);
+    free(run->findings);
+    run->findings = NULL;
+}

@@ -1,0 +1,82 @@
+/* session.h: an engine at the right place of a source: after genesis, or after a checkpoint, with the source
+ * standing at the next batch. */
+#ifndef DSDN_AUDIT_SESSION_H
+#define DSDN_AUDIT_SESSION_H
+
+#include "audit/options.h"
+#include "audit/check/progress.h"
+#include "audit/derive/source.h"
+#include "statemachine/checkpoint.h"
+#include "statemachine/replay.h"
+
+/* What may differ from run to run without a difference in any result. */
+struct conditions {
+    unsigned jobs;
+    uint64_t hash_seed;
+    uint32_t initial_rows;
+    bool fingerprint, changes;
+};
+
+struct session {
+    struct input *input;
+    struct dsdn_engine *engine;
+    uint64_t begin;       /* batches that the state held at the start */
+    bool exhausted;       /* the source holds no batch behind the state */
+    bool unverified;      /* it began at a checkpoint that nothing vouches for */
+    char checkpoint[DSDN_CHECKPOINT_PATH]; /* the checkpoint's file, "" without one */
+    uint8_t root[32];     /* its root */
+};
+
+/* conditions_make: the threads asked for and a random hash seed. */
+struct conditions conditions_make(const struct audit_options *options);
+struct dsdn_engine_options conditions_engine(const struct conditions *conditions);
+
+/* session_begin makes an engine that stands at the start: after the checkpoint `from` names, or at the newest
+ * verified checkpoint of a log directory that is not behind `latest`, or at genesis.  latest 0: genesis,
+ * whatever there is; an audit passes nothing else.
+ * On failure there is nothing to end.  INCOMPLETE when the source begins later than that.
+ * If `from` is NULL, --from checkpoint:FILE applies. */
+int session_begin(struct session *s, struct input *input, const struct conditions *conditions,
+                  const struct place *from, uint64_t latest, struct dsdn_error *error);
+/* session_begin_cached starts at a checkpoint that this program wrote after the batch with this hash.  Only checksums are checked. */
+int session_begin_cached(struct session *s, struct input *input, const struct conditions *conditions, const char *path,
+                         const uint8_t batch_hash[32], struct dsdn_error *error);
+/* The FILE of --from checkpoint:FILE, or NULL. */
+const char *session_checkpoint_option(const struct audit_options *options);
+/* WRONG_GENESIS unless the checkpoint at `path`, which has this genesis hash, is of the input's network. */
+int session_check_network(const struct input *input, const uint8_t genesis[32], const char *path, struct dsdn_error *error);
+/* session_adopt takes the state that a follower of the input reached from the genesis. */
+int session_adopt(struct session *s, struct input *input, struct dsdn_error *error);
+void session_end(struct session *s);
+
+/* session_next is the sequence of the batch that comes next. */
+uint64_t session_next(const struct session *s);
+
+/* session_reaches fails with NOT_FOUND if the session began later than the state before batch `end`. */
+int session_reaches(const struct session *s, uint64_t end, struct dsdn_error *error);
+
+/* session_forward replays, checking `checks`, up to sequence `end` (not included), or to the end of the
+ * source when end is UINT64_MAX.  NOT_FOUND when the source ends before, or starts later. */
+int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t end,
+                    struct progress *progress, struct dsdn_error *error);
+
+/* session_replay replays the source, once, or with --follow until a signal: then `idle` is called with the
+ * options' self whenever all that is there was replayed. */
+int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct audit_options *options,
+                   int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error);
+
+/* session_row finds the table that --table names and reads --key, when there is one, into key.  It needs only s->input.  USAGE. */
+int session_row(const struct session *s, const struct audit_options *options, uint32_t *table,
+                uint8_t key[DSDN_KEY_MAX], struct dsdn_error *error);
+
+/* session_key_hint follows the message that no row has --key. */
+const char *session_key_hint(const struct audit_options *options);
+
+/* session_reach begins the session unless it has an engine, and replays up to `end`.  On failure there is nothing to end. */
+int session_reach(struct session *s, struct input *input, uint64_t end, const char *verb, struct dsdn_error *error);
+
+/* session_open is what commands do that need the state at --at: input, session and forward. */
+int session_open(struct session *s, struct input *input, const struct audit_options *options, const char *verb,
+                 struct dsdn_error *error);
+
+#endif

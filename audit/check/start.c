@@ -1,0 +1,149 @@
+/* start.c: the state from which a run starts.
+ *
+ * An audit rests on its base: the genesis, or a state that the verdict names as trusted.  That is the state
+ * before a log that lacks its beginning, or the file of --from checkpoint:FILE for a source without proofs.
+ * It starts later only at a state that it has computed from the base itself, together with all that it had
+ * found until then.  A period moves the span that is counted and shown, and never the base. */
+#include "audit/check/ledger.h"
+#include "audit/derive/opening.h"
+#include "audit/saved/series.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+/* The first batch that --from asks for; 0: the span begins with the run. */
+static uint64_t span_first(const struct run *run)
+{
+    return run->from.kind == PLACE_SEQUENCE ? run->from.number : 0;
+}
+
+struct base run_base(const struct run *run)
+{
+    const struct session *s = &run->session;
+    struct base base = {.kind = BASE_UNKNOWN};
+    struct dsdn_checkpoint_row row;
+    if (!run->started) return base;
+    if (s->unverified && s->begin && run->input.pins.results[PIN_CHECKPOINT] != PIN_AGREES) {
+        base = (struct base){.kind = BASE_CHECKPOINT, .next = s->begin};
+        memcpy(base.root, s->root, 32);
+        return base;
+    }
+    base.next = run->input.source->first;
+    base.kind = base.next ? BASE_TRUSTED_STATE : BASE_GENESIS;
+    struct dsdn_index *index = base.next && run->input.store ? dsdn_store_index(run->input.store) : NULL;
+    if (index && !dsdn_index_checkpoint_at_or_below(index, base.next - 1, &row, NULL) &&
+        row.sequence == base.next - 1)
+        memcpy(base.root, row.root, 32);
+    return base;
+}
+
+/* ---- a checkpoint as a place ---- */
+
+/* A plain replay of a file starts from the checkpoint, as a question does.  --follow has no end at which to
+ * report a difference. */
+static int check_before_replay(struct run *run, struct dsdn_error *error)
+{
+    const struct pins *pins = &run->input.pins;
+    const int rc = opening_check(&run->input, error);
+    if (pins->results[PIN_CHECKPOINT] != PIN_NOT_COMPARED) run->pins |= PIN_SET(PIN_CHECKPOINT);
+    return rc || !run->options->follow ? rc : pins_check_differences(pins, run->pins, NULL, error);
+}
+
+/* The file is restored although only its root is needed, so that rows which do not fit that root are refused.
+ */
+int run_place_checkpoint(struct run *run, struct dsdn_error *error)
+{
+    struct input *in = &run->input;
+    struct session restored;
+    if (run->from.kind != PLACE_CHECKPOINT || !opening_is_pin(in)) return DSDN_OK;
+    if (!run->options->verify && !in->da) return check_before_replay(run, error);
+    const int rc = session_begin(&restored, in, &run->conditions, &run->from, 0, error);
+    if (rc) return rc;
+    session_end(&restored);
+    run->opening.is_place = true;
+    run->opening.next = restored.begin;
+    memcpy(run->opening.root, restored.root, 32);
+    run->from = (struct place){PLACE_SEQUENCE, restored.begin, NULL};
+    run->pins |= PIN_SET(PIN_CHECKPOINT);
+    return DSDN_OK;
+}
+
+void run_compare_checkpoint(struct run *run)
+{
+    if (run->opening.is_place && session_next(&run->session) == run->opening.next)
+        (void)opening_compare(&run->session, run->opening.root, NULL); /* a failure leaves it not compared */
+}
+
+/* ---- the first state ---- */
+
+int run_start_at_base(struct run *run, struct dsdn_error *error)
+{
+    struct session *s = &run->session;
+    struct audited *done = &run->done;
+    /* Without --verify the run is only a question, and may use a checkpoint of the directory. */
+    const uint64_t latest = run->options->verify ? 0 : span_first(run);
+    int rc = session_begin(s, &run->input, &run->conditions, &run->from, latest, error);
+    if (rc) return rc;
+    assert(!run->options->verify || s->unverified || s->begin == run->input.source->first);
+    done->begin = done->first = done->next = done->sound_next = s->begin;
+    if (s->checkpoint[0]) memcpy(done->begin_root, s->root, 32);
+    if (s->begin >= span_first(run)) run_enter_span(run);
+    return run_ledger_begin(run, error);
+}
+
+uint64_t run_may_skip(const struct run *run)
+{
+    const struct audit_options *o = run->options;
+    const bool takes_nothing_on_trust = run->signature_out || run->cosigners;
+    const bool needs_every_state = o->keep_checkpoints || o->repeat > 1 || o->preconfirmation;
+    const bool shows_span =
+        run->picture || run->hooks.self || o->receipts || o->reexecute || o->events_out || o->fingerprint;
+    if (!o->verify || takes_nothing_on_trust || needs_every_state || run->from.kind == PLACE_CHECKPOINT)
+        return 0;
+    return shows_span || span_first(run) ? span_first(run) : run->end - 1;
+}
+
+/* Only for a log that this program has derived.  In a file, the earlier batches may have changed since. */
+static struct dsdn_engine *restore_snapshot(struct run *run, const struct input *in, uint64_t latest)
+{
+    const char *dir = run->options->state ? run->options->state : in->in_ranges ? in->dir : NULL;
+    struct series saved = {.run = run, .rules = {&in->genesis, in->catalogue}, .dir = dir};
+    const struct dsdn_engine_options options = conditions_engine(&run->conditions);
+    if (in->kind != INPUT_DA || !saved.dir || in->source->first) return NULL;
+    return series_restore(&saved, in->source, latest, &options);
+}
+
+struct dsdn_engine *run_earlier_state(const struct run *run, const struct input *in, uint64_t latest)
+{
+    struct run *earlier = run_may_skip(run) ? calloc(1, sizeof *earlier) : NULL;
+    if (!earlier) return NULL;
+    earlier->options = run->options;
+    earlier->conditions = run->conditions;
+    earlier->checks = run->checks;
+    struct dsdn_engine *state = restore_snapshot(earlier, in, latest);
+    audited_free(&earlier->done);
+    free(earlier);
+    return state;
+}
+
+static int start_at_snapshot(struct run *run, struct dsdn_engine *state, struct dsdn_error *error)
+{
+    assert(!run->done.begin && !run->input.followed);
+    run->input.followed = state;
+    const int rc = session_adopt(&run->session, &run->input, error);
+    if (rc) return rc;
+    run->in_span = !span_first(run);
+    if (run->done.next == span_first(run)) run_enter_span(run);
+    return findings_gather(run, error);
+}
+
+int run_start(struct run *run, struct dsdn_error *error)
+{
+    if (run->adopted) return findings_release(run, error);
+    if (run->hooks.begin) return run->hooks.begin(run->hooks.self, run, error);
+    const bool may_resume = !run->opening.is_place; /* saved progress has passed that state */
+    if (run->options->resume && may_resume && !run->resumed_ranges && resume_due(run))
+        return resume_load(run, error);
+    struct dsdn_engine *state = restore_snapshot(run, &run->input, run_may_skip(run));
+    return state ? start_at_snapshot(run, state, error) : run_start_at_base(run, error);
+}

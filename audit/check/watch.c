@@ -1,0 +1,237 @@
+/* watch.c: a run that looks on while a follower applies the batches, instead of applying them again.
+ *
+ * It is only a short cut.  After a fault, or anything else that it cannot follow, it looks away, and the run
+ * replays the log as if nobody had watched.  So every fault is found and reported by the replay.
+ *
+ * A run for a period cannot look on, because its batches are known only afterwards.  With --state, a plain audit
+ * looks on in its place, only to keep the snapshots at which the period and later ones start. */
+#include "audit/heights/watcher.h"
+#include "audit/check/marks.h"
+#include "audit/saved/series.h"
+#include "audit/check/second_pass.h"
+
+#include <stdlib.h>
+
+struct stand_in {
+    struct run run;
+    struct audit_options options;
+    const struct input *input; /* of the real run */
+};
+
+struct watch {
+    struct watcher base;
+    struct run *run;
+    struct stand_in *stand_in; /* which then has `run`; or NULL */
+    struct series saved;
+    bool looking;
+    bool takeover; /* one of the batches was a failover */
+    bool near_end; /* no later state will be final by the end of the run */
+    struct marks *marks;
+};
+
+/* Makes `next` the batch that the run waits for.  False: that cannot be done. */
+static bool go_back(struct watch *w, uint64_t next)
+{
+    struct run *run = w->run;
+    if (run->picture || run->receipts || run->results) return next == run->done.next; /* these cannot take a batch back */
+    return marks_go_back(w->marks, run, next);
+}
+
+static void opening(struct watcher *watcher, const struct dsdn_genesis *genesis, struct dsdn_follow_options *follow)
+{
+    struct watch *w = (struct watch *)watcher;
+    struct run *run = w->run;
+    const struct audit_options *o = run->options;
+    const struct dsdn_catalogue *catalogue = follow->catalogue;
+    run_forget(run);
+    if (!w->marks) w->marks = malloc(sizeof *w->marks);
+    w->takeover = w->near_end = false;
+    w->saved = (struct series){.run = run, .rules = {genesis, catalogue}, .dir = follow->dir};
+    w->looking = w->marks && !catalogue->certified && (!o->receipts || catalogue_has(catalogue, CATALOGUE_MONEY)) &&
+                 (!o->reexecute || catalogue_has(catalogue, CATALOGUE_COMPUTING));
+    if (w->stand_in && (w->stand_in->input->kind != INPUT_DA || w->stand_in->input->temporary)) w->looking = false;
+    if (!w->looking) return;
+    w->marks->cnt = 0;
+    run_choose_checks(run, catalogue, genesis);
+    follow->changes = run->conditions.changes;
+    follow->fingerprint = run->conditions.fingerprint;
+    follow->event_ids = (run->checks & DSDN_CHECK_EVENT_IDS) != 0;
+}
+
+static void opened(struct watcher *watcher, struct dsdn_engine *engine)
+{
+    struct watch *w = (struct watch *)watcher;
+    struct run *run = w->run;
+    const struct dsdn_state *state = dsdn_engine_state(engine);
+    w->looking = w->looking && dsdn_head(state)->sequence == run->done.next;
+    if (!w->looking) return;
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
+    run->session.engine = engine; /* lent for this call */
+    w->looking = !run_begin_checks(run, &ignored);
+    if (w->looking && !run->in_span) run_enter_span(run);
+    run->session.engine = NULL;
+}
+
+static void applied(struct watcher *watcher, struct dsdn_engine *engine, const struct dsdn_prepared *batch)
+{
+    struct watch *w = (struct watch *)watcher;
+    struct run *run = w->run;
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
+    w->looking = w->looking && go_back(w, batch->batch.header.sequence);
+    if (!w->looking) return;
+    w->takeover |= dsdn_zero32(batch->batch.header.publisher);
+    run->session.engine = engine; /* lent for this call */
+    w->looking = !marks_count_batch(w->marks, run, batch, &ignored);
+    run->session.engine = NULL;
+}
+
+/* ---- a log that earlier runs have begun ---- */
+
+struct catch_up {
+    struct watch *watch;
+    struct dsdn_engine *engine;
+    uint64_t settled;
+    struct progress progress;
+};
+
+static int caught_up(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch, const struct dsdn_record *record,
+                     struct dsdn_error *error)
+{
+    struct catch_up *c = self;
+    struct run *run = c->watch->run;
+    (void)engine;
+    run->replayed++;
+    applied(&c->watch->base, c->engine, batch);
+    if (c->watch->looking) series_offer(&c->watch->saved, c->engine, c->settled, false);
+    progress_at(&c->progress, record->sequence + 1, run->done.events);
+    return c->watch->looking ? DSDN_OK : dsdn_fail(error, DSDN_E_AGAIN, "the log must be replayed");
+}
+
+/* Audits the final batches that the follower will not show again.  It has checked their signatures. */
+static bool catch_up(struct watch *w, struct dsdn_engine *engine, struct dsdn_source *source, uint64_t settled)
+{
+    struct run *run = w->run;
+    struct catch_up c = {.watch = w, .engine = engine, .settled = settled};
+    const struct dsdn_replay_options options = {.jobs = run->conditions.jobs, .checks = run->checks & ~(uint32_t)DSDN_CHECK_SIGNATURES,
+                                                .end = settled, .interrupted = run->options->stop, .applied = caught_up, .self = &c};
+    struct dsdn_replay_result result;
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
+    opened(&w->base, engine);
+    if (!w->looking || run->done.next == settled) return w->looking;
+    progress_start(&c.progress, run->options, "verifying", settled);
+    bool good = !dsdn_source_seek(source, run->done.next, &ignored) && !dsdn_replay(engine, source, &options, &result, &ignored);
+    progress_hide(&c.progress);
+    return good && run->done.next == settled;
+}
+
+/* Otherwise later snapshots would inherit the open claims, and every audit would repeat their second pass.  The
+ * run's input is not open yet, so a copy of the run reads the log. */
+static void close_claims(const struct watch *w, struct dsdn_source *log)
+{
+    const struct rules *rules = &w->saved.rules;
+    struct dsdn_error ignored = DSDN_ERROR_INIT; /* the run tries again */
+    struct run *copy = audited_first_open(&w->run->done) ? malloc(sizeof *copy) : NULL;
+    if (!copy) return;
+    *copy = *w->run;
+    copy->input = (struct input){.options = copy->options, .kind = INPUT_DA, .name = w->saved.dir, .genesis = *rules->genesis, .catalogue = rules->catalogue};
+    (void)second_pass(copy, log, &ignored);
+    free(copy);
+}
+
+static struct dsdn_engine *restore(struct watcher *watcher, struct dsdn_store *log, uint64_t settled, const struct dsdn_engine_options *options)
+{
+    struct watch *w = (struct watch *)watcher;
+    struct run *run = w->run;
+    const struct rules *rules = &w->saved.rules;
+    struct dsdn_source *source = NULL;
+    if (!w->looking || !settled || run_may_skip(run) < settled || dsdn_store_source(log, &source, NULL)) return NULL;
+    run_forget(run);
+    w->marks->cnt = 0;
+    struct dsdn_engine *engine = series_restore(&w->saved, source, settled, options);
+    run->in_span = engine != NULL;
+    run->events_seen = run->done.events;
+    w->looking = engine || (!dsdn_engine_new(rules->catalogue, options, &engine, NULL) &&
+                            !dsdn_engine_genesis(engine, rules->genesis->bytes, rules->genesis->len, NULL));
+    w->looking = w->looking && catch_up(w, engine, source, settled);
+    if (w->looking) close_claims(w, source);
+    dsdn_source_close(source);
+    if (w->looking) return engine;
+    dsdn_engine_free(engine);
+    return NULL;
+}
+
+static void between(struct watcher *watcher, struct dsdn_follow *follow, uint64_t heights_left)
+{
+    struct watch *w = (struct watch *)watcher;
+    struct dsdn_engine *engine = dsdn_follow_engine(follow);
+    const struct dsdn_state *state = dsdn_engine_state(engine);
+    w->looking = w->looking && go_back(w, dsdn_head(state)->sequence);
+    if (!w->looking || !w->run->options->verify || w->near_end) return;
+    w->near_end = heights_left <= (uint64_t)DSDN_SETTING(state, fork_window);
+    series_offer(&w->saved, engine, dsdn_follow_settled(follow), w->near_end);
+}
+
+/* ---- the run ---- */
+
+static struct stand_in *stand_in_new(const struct run *run)
+{
+    const struct audit_options *o = run->options;
+    struct stand_in *s = o->verify && o->state && !o->follow && !o->given ? calloc(1, sizeof *s) : NULL;
+    if (!s) return NULL;
+    s->input = &run->input;
+    s->options = (struct audit_options){AUDIT_DEFAULTS, .out = o->out, .err = o->err, .stop = o->stop, .progress = o->progress, .self = o->self,
+                                        .quiet = o->quiet, .jobs = o->jobs, .verify = true, .state = o->state, .root_every = o->root_every};
+    s->run.options = &s->options;
+    s->run.conditions = conditions_make(&s->options);
+    s->run.checks = run->checks;
+    s->run.begun = run->begun;
+    s->run.end = UINT64_MAX;
+    s->run.events_fd = s->run.input.fd = -1;
+    return s;
+}
+
+struct watcher *watch_begin(struct run *run)
+{
+    const struct audit_options *o = run->options;
+    bool whole = run->from.kind <= PLACE_GENESIS && (run->to.kind == PLACE_NONE || run->to.kind == PLACE_HEIGHT);
+    const bool looks_itself = whole && !run->hooks.self && !o->resume && o->repeat <= 1 && !o->keep_checkpoints;
+    struct stand_in *stand_in = looks_itself ? NULL : stand_in_new(run);
+    run->watch = looks_itself || stand_in ? malloc(sizeof *run->watch) : NULL;
+    if (!run->watch) return free(stand_in), NULL;
+    const struct watcher base = {
+        .opening = opening, .opened = opened, .applied = applied, .restore = restore, .between = between};
+    *run->watch = (struct watch){.base = base, .run = run};
+    if (stand_in) {
+        run->watch->stand_in = stand_in;
+        run->watch->run = &stand_in->run;
+        stand_in->run.watch = run->watch;
+    }
+    return &run->watch->base;
+}
+
+int watch_end(struct run *run, bool wanted, struct dsdn_error *error)
+{
+    struct watch *w = run->watch;
+    struct input *in = &run->input;
+    if (!w) return DSDN_OK;
+    bool good = wanted && !w->stand_in && w->looking && in->followed && go_back(w, dsdn_head(dsdn_engine_state(in->followed))->sequence);
+    /* Where the proofs fall short, a replay wants the certificate of a failover from the source itself. */
+    if (good && !run_proved(run)) good = run->options->verify && !w->takeover;
+    in->watcher = NULL;
+    run->watch = NULL;
+    run->genesis = NULL; /* it was the follower's */
+    if (w->stand_in) {
+        run->replayed += w->run->replayed;
+        run_free(w->run);
+    }
+    free(w->stand_in);
+    free(w->marks);
+    free(w);
+    if (good) {
+        run->adopted = true;
+        return session_adopt(&run->session, in, error);
+    }
+    input_drop_followed(in);
+    run_forget(run);
+    return DSDN_OK;
+}

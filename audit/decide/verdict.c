@@ -1,0 +1,259 @@
+#include "audit/decide/verdict.h"
+
+#include "log/text/plural.h"
+
+#include <assert.h>
+#include <inttypes.h>
+
+/* ---- assurance ---- */
+
+static const char *const levels[] = {"none", "consistent", "authorised", "included", "canonical"};
+
+const char *assurance_name(enum assurance level)
+{
+    return levels[level];
+}
+
+int assurance_find(const char *name)
+{
+    for (int i = ASSURANCE_CONSISTENT; i <= ASSURANCE_CANONICAL; i++)
+        if (strcmp(levels[i], name) == 0) return i;
+    return -1;
+}
+
+static bool has_followed_root(const struct da_facts *da, const struct audited *a)
+{
+    return proven_whole(da) && a->next == da->next && !(da->closed_end && dsdn_zero32(da->root));
+}
+
+/* The heights start at the genesis, and the last state was computed from there: by the audit, or at least by
+ * the follower, whose root the audit has arrived at. */
+static bool reaches_genesis(const struct proven *source, const struct audited *a)
+{
+    const struct da_facts *da = source->da;
+    return da->start <= da->da_start && (source->base.kind == BASE_GENESIS || has_followed_root(da, a));
+}
+
+/* Of batches without a fault or a gap. */
+static enum assurance assurance_shown(const struct asked *asked, const struct proven *source,
+                                      const struct audited *a, const struct pins *pins)
+{
+    const struct da_facts *da = source->da;
+    if (source->base.kind == BASE_UNKNOWN) return ASSURANCE_NONE;
+    if (proven_whole(da) || (source->kept_proofs && da && !proven_gap(source, a->next))) {
+        const bool is_in_doubt = pins_check_compared(pins, asked->pins & PINS_OF_CHAIN, NULL) != DSDN_OK;
+        if (!proven_is_anchored(da) || is_in_doubt || a->next > da->included) return ASSURANCE_AUTHORISED;
+        return reaches_genesis(source, a) ? ASSURANCE_CANONICAL : ASSURANCE_INCLUDED;
+    }
+    if (!(asked->checks & DSDN_CHECK_BODY)) return ASSURANCE_NONE;
+    if (!(asked->checks & DSDN_CHECK_SIGNATURES)) return ASSURANCE_CONSISTENT;
+    return source->derived ? ASSURANCE_CANONICAL : ASSURANCE_AUTHORISED;
+}
+
+static enum assurance assurance_required(const struct asked *asked, const struct proven *source)
+{
+    if (asked->required || !asked->verify) return asked->required;
+    if (!source->da || source->kept_proofs) return ASSURANCE_AUTHORISED;
+    const bool starts_later =
+        source->base.kind == BASE_CHECKPOINT || (source->kind == PROVEN_NETWORK && source->first);
+    return starts_later ? ASSURANCE_INCLUDED : ASSURANCE_CANONICAL;
+}
+
+static const char *why_not_higher(const struct proven *source, enum assurance shown)
+{
+    const struct da_facts *da = source->da;
+    if (da && shown == ASSURANCE_INCLUDED) return "; the log starts from a trusted state, not from genesis";
+    if (!da || shown != ASSURANCE_AUTHORISED) return "";
+    if (proven_is_anchored(da) && source->kind == PROVEN_NETWORK && source->saved)
+        return "; --state has batches that this source does not reach, so use a newer source or an empty directory";
+    if (proven_is_anchored(da)) return "; the latest batches are not on Celestia";
+    if (source->kind == PROVEN_DIRECTORY) return "; no header is trusted (--trusted-header HEIGHT:HASH)";
+    if (source->kind == PROVEN_NETWORK)
+        return "; the trusted header was taken from the node itself (--trusted-header HEIGHT:HASH)";
+    if (da->trust.anchor.kind <= ANCHOR_SOURCE)
+        return "; only the archive itself names its Celestia chain (--trusted-header HEIGHT:HASH)";
+    return "; only the archive itself identifies its network (--genesis FILE)";
+}
+
+/* ---- pins ---- */
+
+/* The expected root is that of --to, so a copy that ends earlier cannot contradict it. */
+static bool has_expected_root(const struct asked *asked, const struct found *found)
+{
+    const bool is_short =
+        found->ends_early || (asked->end != UINT64_MAX && found->audited->next < asked->end);
+    return asked->expected_root && (!is_short || dsdn_equal32(asked->expected_root, found->root));
+}
+
+void verdict_wrong_root(const uint8_t root[32], uint64_t next, bool has_to, struct dsdn_error *error)
+{
+    char computed[65];
+    const bool may_have_grown = !has_to && next > 1;
+    dsdn_hex_encode(root, 32, computed);
+    (void)dsdn_fail(error, DSDN_E_ROOT, "the state root is %s, not the expected one%s", computed,
+                    may_have_grown ? "; if you expect the root of an earlier batch, name that with --to"
+                                   : "");
+    if (next) dsdn_error_in(error, next - 1);
+}
+
+static void compare_expected_root(const struct asked *asked, const struct found *found, struct pins *pins)
+{
+    struct dsdn_error how = DSDN_ERROR_INIT;
+    if (found->failure.code || !has_expected_root(asked, found)) return;
+    pins_agree(pins, PIN_ROOT);
+    if (dsdn_equal32(asked->expected_root, found->root)) return;
+    verdict_wrong_root(found->root, found->audited->next, asked->end != UINT64_MAX, &how);
+    pins_differ(pins, PIN_ROOT, &how);
+}
+
+/* Adds the pins that concern the last state to those that were compared on the way. */
+static void compare_pins(const struct asked *asked, const struct found *found, struct pins *pins)
+{
+    *pins = *found->pins;
+    compare_expected_root(asked, found, pins);
+    if (found->cosigners_checked && !found->cosigned.code) pins_agree(pins, PIN_COSIGNERS);
+    if (found->cosigned.code == DSDN_E_ROOT) pins_differ(pins, PIN_COSIGNERS, &found->cosigned);
+    if (found->agreeing * UINT64_C(3) > asked->validators * UINT64_C(2)) pins_agree(pins, PIN_VALIDATORS);
+}
+
+/* ---- gaps ---- */
+
+/* A checkpoint that is taken on trust needs someone's word for where it leads. */
+static void add_start_gap(const struct asked *asked, const struct proven *source, const struct audited *a,
+                          struct verdict *v)
+{
+    const uint64_t last = source->base.next - 1;
+    if (source->base.kind != BASE_CHECKPOINT || v->pins.results[PIN_ROOT] ||
+        v->pins.results[PIN_COSIGNERS] == PIN_AGREES)
+        return;
+    if (asked->pins & PIN_SET(PIN_COSIGNERS))
+        gaps_add(&v->gaps, 0, last, "too few cosigners confirmed the checkpoint's root");
+    else if (!has_followed_root(source->da, a))
+        gaps_add(&v->gaps, 0, last, "the checkpoint's root is not linked to a trusted root (--expect-root)");
+}
+
+static void find_gaps(const struct proven *source, const struct found *found, struct gaps *gaps)
+{
+    const struct audited *a = found->audited;
+    const struct da_facts *da = source->da;
+    for (const struct gap *gap = a->gaps.list; gap < a->gaps.list + a->gaps.cnt; gap++)
+        gaps_add(gaps, gap->from, gap->to, "%s", gap->why);
+    if (found->failure.code || !audited_batches(a)) return;
+    if (source->unverified) gaps_add(gaps, a->first, a->next - 1, "%s", source->unverified);
+    if (da && *da->gap && da->next < a->next && !source->kept_proofs)
+        gaps_add(gaps, da->next > a->first ? da->next : a->first, a->next - 1, "%s", da->gap);
+}
+
+/* ---- a replay that came to its end ---- */
+
+static int pass_on(const struct dsdn_error *cause, struct dsdn_error *error)
+{
+    *error = *cause;
+    return cause->code;
+}
+
+static int find_fault(const struct asked *asked, const struct da_facts *da, const struct found *found,
+                      const struct pins *pins, struct dsdn_error *error)
+{
+    const struct audited *a = found->audited;
+    if (da && da->alarm.code) return pass_on(&da->alarm, error);
+    if (da && da->differs.code && da->equal_end < a->next) return pass_on(&da->differs, error);
+    if (!has_followed_root(da, a) || !audited_batches(a) || dsdn_equal32(da->root, found->root))
+        return pins_check_differences(pins, asked->pins, da ? &da->trust : NULL, error);
+    dsdn_fail(error, DSDN_E_ROOT, "the state root differs from the one computed while following Celestia");
+    dsdn_error_in(error, a->next - 1);
+    return DSDN_E_ROOT;
+}
+
+static int check_extent(const struct asked *asked, const struct da_facts *da, const struct found *found,
+                        struct dsdn_error *error)
+{
+    const struct audited *a = found->audited;
+    if (!audited_batches(a) && found->uncovered.code) return pass_on(&found->uncovered, error);
+    if (!audited_batches(a))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing was checked: the range contains no batches");
+    if (asked->end != UINT64_MAX && a->next < asked->end)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends after batch %" PRIu64 ", before --to",
+                         a->next - 1);
+    if (asked->verify && audited_first_open(a))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "a signed root of batch %" PRIu64 " was not compared",
+                         audited_first_open(a)->sequence);
+    if (da && da->complete < da->to_height)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "the archive is proven up to height %" PRIu64 ", below --to height:%" PRIu64,
+                         da->complete, da->to_height);
+    return found->uncovered.code ? pass_on(&found->uncovered, error) : DSDN_OK;
+}
+
+static int check_trust(const struct asked *asked, const struct proven *source, const struct found *found,
+                       struct verdict *v)
+{
+    const enum assurance required = assurance_required(asked, source);
+    const char *unproven = proven_gap(source, found->audited->next);
+    if (found->cosigned.code) return pass_on(&found->cosigned, &v->log);
+    if (asked->validators && v->pins.results[PIN_VALIDATORS] != PIN_AGREES)
+        return dsdn_fail(
+            &v->log, DSDN_E_INCOMPLETE,
+            "only %u of %s confirmed the state after batch %" PRIu64 "; more than two thirds are required",
+            found->agreeing, COUNTED(asked->validators, "validator", "validators"), source->first - 1);
+    if (asked->verify && v->gaps.cnt)
+        return dsdn_fail(&v->log, DSDN_E_INCOMPLETE, "batches %" PRIu64 " to %" PRIu64 " are unverified: %s",
+                         v->gaps.list->from, v->gaps.list->to, v->gaps.list->why);
+    if (pins_check_compared(&v->pins, asked->pins, &v->log)) return v->log.code;
+    if (v->assurance >= required) return DSDN_OK;
+    if (unproven)
+        return dsdn_fail(
+            &v->log, DSDN_E_INCOMPLETE,
+            "assurance is %s, below the required %s: batches from %" PRIu64 " on are not proven: %s",
+            assurance_name(v->assurance), assurance_name(required), proven_canonical_end(source), unproven);
+    return dsdn_fail(&v->log, DSDN_E_INCOMPLETE, "assurance is %s, below the required %s%s",
+                     assurance_name(v->assurance), assurance_name(required),
+                     why_not_higher(source, v->assurance));
+}
+
+/* ---- the decision ---- */
+
+static bool is_incomplete(const struct dsdn_error *error)
+{
+    return dsdn_error_exit(error->code) == 6;
+}
+
+struct dsdn_error verdict_status(const struct dsdn_error *log, const struct conduct *conduct,
+                                 const struct known *known)
+{
+    const struct misconduct *worst = conduct_worst(conduct, known);
+    bool comes_first = worst && (!log->code || (is_incomplete(log) && worst->code != DSDN_E_MISCONDUCT));
+    return comes_first ? misconduct_error(worst) : *log;
+}
+
+void verdict_decide(const struct asked *asked, const struct proven *source, const struct found *found,
+                    struct verdict *v)
+{
+    const struct misconduct *worst = conduct_worst(found->conduct, asked->known);
+    const bool decisive = worst && worst->decisive;
+    *v = (struct verdict){.log = found->failure};
+    /* It was found before whatever ended the run.  An interrupted run keeps its status, so that it is
+     * resumed. */
+    if (decisive && found->failure.code != DSDN_E_INTERRUPTED) v->log = misconduct_error(worst);
+    const bool whole = !v->log.code;
+
+    compare_pins(asked, found, &v->pins);
+    add_start_gap(asked, source, found->audited, v);
+    find_gaps(source, found, &v->gaps);
+    v->new_fault = whole && find_fault(asked, source->da, found, &v->pins, &v->log);
+    const bool is_unchecked = v->gaps.cnt || (asked->verify && audited_first_open(found->audited));
+    if (!found->faulty && !decisive && !v->new_fault && !is_unchecked && audited_batches(found->audited))
+        v->assurance = assurance_shown(asked, source, found->audited, &v->pins);
+    if (!v->log.code && !check_extent(asked, source->da, found, &v->log))
+        (void)check_trust(asked, source, found, v);
+    if (found->reexecuted.code &&
+        (!v->log.code || (is_incomplete(&v->log) && !is_incomplete(&found->reexecuted))))
+        v->log = found->reexecuted;
+    v->status = verdict_status(&v->log, found->conduct, asked->known);
+    v->is_only_unkept = !v->status.code && found->unkept.code;
+    if (v->is_only_unkept) v->status = found->unkept;
+
+    assert(v->log.code || (!found->faulty && v->assurance >= assurance_required(asked, source)));
+    assert(v->log.code || !pins_check_compared(&v->pins, asked->pins, NULL));
+    assert(v->status.code || (!v->log.code && !worst && !found->unkept.code));
+}

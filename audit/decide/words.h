@@ -1,0 +1,27 @@
+/* words.h: how a report ends: in one sentence, which can be handed on without the exit status. */
+#ifndef DSDN_AUDIT_VERDICT_WORDS_H
+#define DSDN_AUDIT_VERDICT_WORDS_H
+
+#include "audit/decide/conduct.h"
+#include "log/json.h"
+
+#define VERDICT_MAX      2048u
+#define VERDICT_DATE_CAP 40u
+
+/* verdict_date writes a time as "2026-12-30 18:04 UTC", and returns `out`. */
+const char *verdict_date(uint64_t time_ms, char out[VERDICT_DATE_CAP]);
+
+/* verdict_write says how a command ends: `good` when rc is 0, otherwise what `failure` means for whoever
+ * reads the report: FAILED, INCOMPLETE, INTERRUPTED or NOT CHECKED, and why. */
+void verdict_write(char out[VERDICT_MAX], int rc, const struct dsdn_error *failure, const char *good);
+
+/* verdict_sentence is verdict_write for an audit, whose result for the log is `log`.  It also tells of misconduct. */
+void verdict_sentence(char out[VERDICT_MAX], const struct dsdn_error *log, const char *good, const struct conduct *conduct,
+                      const struct known *known);
+
+/* verdict_line adds it as the last line of a report, verdict_member as a member of the object that is open.
+ */
+void verdict_line(struct dsdn_text *t, int rc, const struct dsdn_error *failure, const char *good);
+void verdict_member(struct dsdn_text *t, int rc, const struct dsdn_error *failure, const char *good);
+
+#endif

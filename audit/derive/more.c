@@ -1,0 +1,98 @@
+/* more.c: --follow: a source that grows. */
+#include "audit/heights/kept.h"
+#include "audit/check/session.h"
+#include "audit/decide/proven.h"
+#include "log/rollback.h"
+
+int input_grows(const struct input *in, const struct audit_options *options, struct dsdn_error *error)
+{
+    if (in->derived || (in->kind == INPUT_LOG && in->temporary) || (in->kind != INPUT_LOG && in->kind != INPUT_DA))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--follow requires a log directory or celestia:URL; this source does not grow");
+    if (in->kind == INPUT_DA && !options->state)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--follow with a Celestia source requires --state DIR to store the log");
+    return DSDN_OK;
+}
+
+/* A session that stood at the end of its source goes on when there is more. */
+static int replay_once(struct session *s, const struct dsdn_replay_options *replay, struct dsdn_error *error)
+{
+    struct dsdn_replay_result result;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = s->exhausted ? dsdn_source_seek(s->input->source, session_next(s), &why) : DSDN_OK;
+    if (rc == DSDN_E_CHAIN && s->input->options->follow) return *error = why, rc;
+    s->exhausted = rc != DSDN_OK;
+    if (s->exhausted || session_next(s) >= replay->end) return DSDN_OK;
+    return dsdn_replay(s->engine, s->input->source, replay, &result, error);
+}
+
+/* Sets *past if the source has a next batch whose time is after end_ms. */
+static int look_ahead(struct session *s, uint64_t end_ms, bool *past, struct dsdn_error *error)
+{
+    struct dsdn_source *source = s->input->source;
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_record record;
+    struct dsdn_header header;
+    int rc = dsdn_source_seek(source, session_next(s), error);
+    if (!rc) rc = dsdn_source_next(source, &buffer, &record, error);
+    if (!rc) rc = dsdn_header_decode(record.batch, record.len, &header, error);
+    dsdn_buffer_free(&buffer);
+    if (rc) return rc == DSDN_E_AGAIN || rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+    *past = header.time_ms > end_ms;
+    return dsdn_source_seek(source, session_next(s), error);
+}
+
+/* Reads a log that was cut from a new source.  True if it still has the session's last batch, as when a follower is opened again
+ * and repeats a fork that is not settled yet. */
+static bool rejoin(struct session *s)
+{
+    struct input *in = s->input;
+    struct dsdn_source *source;
+    uint8_t hash[32];
+    if (!session_next(s) || dsdn_store_source(in->store, &source, NULL)) return false;
+    dsdn_source_close(in->source);
+    in->source = source;
+    s->exhausted = true; /* so that it seeks */
+    return !input_batch_hash(in, session_next(s) - 1, hash, NULL) && dsdn_equal32(hash, dsdn_head(dsdn_engine_state(s->engine))->batch_hash);
+}
+
+static int keep_replaying(struct session *s, const struct dsdn_replay_options *replay, const struct audit_options *options,
+                          int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error)
+{
+    struct input *in = s->input;
+    struct dsdn_replay_options pass = *replay;
+    for (bool first = true;;) {
+        /* A look that failed may have stored batches that in->da does not cover. */
+        int rc = in->unanswered ? DSDN_OK : replay_once(s, &pass, error);
+        bool past = session_next(s) >= replay->end;
+        if (!rc && !past && replay->end_time_ms) rc = look_ahead(s, replay->end_time_ms, &past, error);
+        /* A signal is the normal end, but not for an audit that has yet to catch up. */
+        if (rc == DSDN_E_INTERRUPTED && !(first && options->verify)) return DSDN_OK;
+        /* Nothing is wrong with a log whose unsettled end gave way to another. */
+        if (rc && dsdn_error_is_rollback(error)) {
+            in->rolled_back = !rejoin(s);
+            if (!in->rolled_back) continue;
+            return dsdn_fail(error, DSDN_E_AGAIN, "the latest batches were rolled back; run the command again");
+        }
+        in->rolled_back = !rc && !first && !past && !in->unanswered && in->da && session_next(s) < in->da->next;
+        if (in->rolled_back) return dsdn_fail(error, DSDN_E_AGAIN, "the log in --state was replaced; run the command again");
+        first = false;
+        if (!rc) rc = idle(replay->self, error);
+        if (rc || options_stopped(options) || past) return rc;
+        if ((rc = input_more(in, options, error))) return rc;
+        if (in->da && options->verify) pass.interrupted = NULL; /* the report names the height of the last look */
+    }
+}
+
+int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct audit_options *options,
+                   int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error)
+{
+    struct kept_follower kept = {.follow = NULL};
+    if (!options->follow) return replay_once(s, replay, error);
+    s->input->kept = &kept;
+    int rc = keep_replaying(s, replay, options, idle, error);
+    s->input->kept = NULL;
+    kept_close(&kept);
+    return rc;
+}

@@ -1,0 +1,145 @@
+/* source.h: a SOURCE argument of the command line, opened: its batches, its genesis, and the catalogue that
+ * knows its events. */
+#ifndef DSDN_AUDIT_SOURCE_H
+#define DSDN_AUDIT_SOURCE_H
+
+#include "audit/options.h"
+#include "audit/decide/conduct.h"
+#include "audit/decide/pins.h"
+#include "audit/derive/verified.h"
+#include "audit/check/warnings.h"
+#include "log/genesis.h"
+#include "log/source.h"
+#include "log/store.h"
+#include "statemachine/catalogue.h"
+#include "views/catalogues.h"
+#include "views/output.h"
+
+struct da_facts;
+struct day_copy;
+struct detour;
+struct dsdn_engine;
+struct watcher;
+
+#define INPUT_DIR_MAX 4096u
+
+enum input_kind { INPUT_ARCHIVE, INPUT_STREAM, INPUT_LOG, INPUT_FIXTURE, INPUT_DA };
+
+struct input {
+    const struct audit_options *options;
+    enum input_kind kind;
+    const char *name; /* as typed; belongs to argv */
+    struct dsdn_source *source;
+    struct dsdn_store *store; /* of a LOG, or the one that a DA layer led to, */
+    char dir[INPUT_DIR_MAX];  /* and its directory; "": neither */
+    bool temporary;           /* which goes when the input is closed */
+    bool derived;             /* the log was made here by a derivation (input_add_derivation) */
+    struct da_facts *da;      /* what a DA layer shows about the log (celestia.h); NULL: nothing */
+    struct verified verified; /* the batches of a file that equal those of its proofs */
+    struct day_copy *day_copy; /* has the bodies that the log of local days lacks (heights/day_copy.h); may be NULL */
+    struct conduct conduct;   /* the evidence that following it has brought */
+    struct pins pins;         /* those that have been compared so far */
+    struct votes *votes;      /* that the peers of a ticket gave (votes.h); NULL: nobody was asked */
+    int fd;                   /* of a pipe that was opened here; -1 otherwise */
+    struct warnings warnings;
+    struct dsdn_io spooled;   /* reads the copy of a pipe (spool.h) */
+    struct dsdn_genesis genesis;
+    const struct dsdn_catalogue *catalogue;
+    int unanswered;        /* --follow: the code with which the last look failed, or 0; */
+    uint64_t look_cost_ms; /* its CPU time; */
+    bool rolled_back;      /* the source no longer has a batch that was applied */
+    bool untouched; /* input_open failed for the file of --genesis: that says nothing about the log */
+    struct watcher *watcher;      /* of the follower that derives the log (heights/watcher.h); may be NULL */
+    struct detour *detour;        /* while a source on the network is opened (heights/detour.h) */
+    struct kept_follower *kept;   /* --follow: for the follower between two looks (heights/kept.h); may be NULL */
+    struct dsdn_engine *followed; /* the last state that it saw, for it to take; may be NULL */
+    uint64_t applied;             /* batches that followers have applied for it, also those taken back */
+    bool without_root;            /* da->root stays zero; only input_open_watched computes it */
+    bool in_ranges;               /* ranges may derive most of the log (parallel/head_start.h) */
+    bool kept_proofs;             /* `da` is from a daemon's proofs, which need not cover the log */
+    bool made_state;              /* stored_audit has created the directory of --state, */
+    bool continued, bookmarked;   /* has found an interrupted run's follower there, has left its own */
+};
+
+/* A derivation computes a log again from whatever ordered it, and verifies that.  It creates the log in `directory`, which is
+ * empty; the batches need no certificates.  input_add_derivation makes PREFIX + argument a source, whose assurance is canonical. */
+typedef int input_derivation(const char *argument, const char *directory, struct dsdn_error *error);
+void input_add_derivation(const char *prefix, input_derivation *derive);
+
+/* input_open opens what `argument` names: - (an archive on standard input), a log or fixture directory, an
+ * archive file or a pipe with one, or celestia:URL, which is followed to its end here.  --genesis is a
+ * genesis file that the source must agree with, or that stands in for the one it does not carry; the options
+ * of DA layers are read for those only.  NOT_FOUND, USAGE, WRONG_GENESIS, and the errors of what it opens.
+ * Remarks about what was found go to stderr unless --quiet.  input_close may follow in any case, once *in was
+ * zeroed. */
+int input_open(struct input *in, const char *argument, const struct audit_options *options,
+               struct dsdn_error *error);
+/* input_open also fails unless --trusted-header, --witness and the checkpoint of --from (opening.h) agree with
+ * the source.  The next three leave that to their caller. */
+int input_open_unpinned(struct input *in, const char *argument, const struct audit_options *options,
+                        struct dsdn_error *error);
+int input_open_watched(struct input *in, const char *argument, const struct audit_options *options,
+                       struct watcher *watcher, struct dsdn_error *error);
+int input_open_in_ranges(struct input *in, const char *argument, const struct audit_options *options,
+                         struct watcher *watcher, struct dsdn_error *error);
+void input_drop_followed(struct input *in);
+void input_close(struct input *in);
+
+/* An audit learns a ledger's upgrades as it goes.  This gives in->catalogue their tables from the start, for an observer that names one. */
+int input_learn_upgrades(struct input *in, struct dsdn_error *error);
+
+/* input_log_dir finds the log directory in a daemon's data directory, a client's home or the directory of `dsdn dev`.
+ * Any other name is returned as it is. */
+void input_log_dir(const char *name, char dir[INPUT_DIR_MAX]);
+
+/* input_proofs_dir finds the Celestia proofs beside such a log.  False: there are none, or the log directory itself was named. */
+bool input_proofs_dir(const struct input *in, char dir[INPUT_DIR_MAX]);
+
+/* input_open_again opens the source of `first` once more, for a look that may use and leave a follower in first->kept. */
+int input_open_again(struct input *in, const struct input *first, const struct audit_options *options, struct dsdn_error *error);
+
+/* input_grows: USAGE for a source that --follow cannot wait for.  input_more waits a moment and looks for
+ * what is new: a primary is read on.  Then, or on a signal, it returns; the source goes on with what is
+ * there.  An error that may pass (input_may_recover) only sets in->unanswered. */
+bool input_may_recover(int code);
+int input_grows(const struct input *in, const struct audit_options *options, struct dsdn_error *error);
+int input_more(struct input *in, const struct audit_options *options, struct dsdn_error *error);
+
+/* input_await opens a live source, which was opened age_ms ago, again until it covers a time `to` that is close to the present. */
+int input_await(struct input *in, const struct place *to, uint64_t age_ms, struct dsdn_error *error);
+
+/* input_check reads the whole container and checks every byte of it, batches' contents aside (log/archive.h,
+ * dsdn_archive_check; log/store.h, dsdn_store_verify).  A stream checks itself while it is read. */
+int input_check(struct input *in, struct dsdn_error *error);
+
+/* input_batch_hash reads one batch for its hash.  The source stands anywhere afterwards. */
+int input_batch_hash(struct input *in, uint64_t sequence, uint8_t hash[32], struct dsdn_error *error);
+
+/* ---- place.c ---- */
+
+/* Reads the time of one batch.  The source stands anywhere afterwards. */
+int place_batch_time(const struct input *in, uint64_t sequence, uint64_t *time_ms, struct dsdn_error *error);
+
+/* Finds the first batch below `end` that is later than a time or an origin height; `end` if there is none. */
+int place_first_after(struct dsdn_source *source, const struct place *place, uint64_t end, uint64_t *border, struct dsdn_error *error);
+
+/* input_place turns a time or a height into a sequence: the first batch at or after it, or with `end` the
+ * last one at or before it (DA layers: that the height leads to).  Other places stay as they are, and so does
+ * a time that --follow has yet to reach.  It fails if there is no such batch, and with INCOMPLETE if the
+ * source does not cover the place.  Call it before any batch is read. */
+int input_place(struct input *in, struct place *place, bool end, struct dsdn_error *error);
+
+/* input_range does that for both ends, and checks their order.  It takes as much of the range as the source
+ * has, so the caller must ask input_covers afterwards. */
+int input_range(struct input *in, struct place *from, struct place *to, struct dsdn_error *error);
+/* input_period also accepts two times with no batch between them.  `from` is then the batch after `to`. */
+int input_period(struct input *in, struct place *from, struct place *to, struct dsdn_error *error);
+
+/* input_covers fails with INCOMPLETE unless the batches [first, next) are all that --from and --to ask for.
+ * A time or a height is covered if the neighbouring batch lies beyond it, and a height also if the proofs
+ * reach it.  The source stands anywhere afterwards.  A command that only copies or lists batches warns
+ * instead, even with --quiet. */
+int input_covers(struct input *in, uint64_t first, uint64_t next, struct dsdn_error *error);
+void input_warn_unless_covered(struct input *in, uint64_t first, uint64_t next);
+
+#endif

@@ -1,0 +1,47 @@
+#include "audit/plan/ignored.h"
+
+#include "audit/heights/confirm.h"
+#include "log/genesis.h"
+
+int refuse_source_options(const struct audit_options *o, uint32_t compared, struct dsdn_error *error)
+{
+    const bool trusts_node = o->trusted_header && !(pins_given(o) & PIN_SET(PIN_HEADER));
+    if (o->from) warn_ignored(o, "--from", "this command");
+    if (o->at) warn_ignored(o, "--at", "this command");
+    if (trusts_node) warn_ignored(o, "--trusted-header", "this command");
+    if (o->trusted_state) warn_ignored(o, "--trusted-state", "this command");
+    if (o->mirror.cnt) warn_ignored(o, "--mirror", "this command");
+    if (o->timeout) warn_ignored(o, "--timeout", "this command");
+    return refuse_other_pins(o, compared, error);
+}
+
+int refuse_other_pins(const struct audit_options *o, uint32_t compared, struct dsdn_error *error)
+{
+    const uint32_t others = pins_given(o) & ~compared;
+    if (!others) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "%s was not compared: this command reads nothing to compare it with; leave it out",
+                     pin_option((enum pin)__builtin_ctz(others)));
+}
+
+int require_genesis(const struct audit_options *o, const uint8_t hash[32], const char *name,
+                    struct dsdn_error *error)
+{
+    struct dsdn_genesis given;
+    if (!o->genesis) return DSDN_OK;
+    const int rc = dsdn_genesis_load(&given, &dsdn_io_system, o->genesis, error);
+    if (rc) return rc;
+    const bool agrees = dsdn_equal32(given.hash, hash);
+    dsdn_genesis_free(&given);
+    return agrees ? DSDN_OK
+                  : dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, name, DSDN_NO_OFFSET,
+                                 "it belongs to another network than --genesis");
+}
+
+int require_root(const uint8_t expected[32], const uint8_t root[32], struct dsdn_error *error)
+{
+    char hex[65];
+    if (dsdn_equal32(expected, root)) return DSDN_OK;
+    dsdn_hex_encode(root, 32, hex);
+    return dsdn_fail(error, DSDN_E_ROOT, "the state root is %s, not the expected one", hex);
+}

@@ -1,0 +1,27 @@
+/* ignored.h: no option is ignored in silence, because it would look like a check that passed.  A command without
+ * a verdict compares its pins here, and fails for those that it cannot compare.  Any other option without an
+ * effect gets a warning, which --quiet does not suppress. */
+#ifndef DSDN_AUDIT_IGNORED_H
+#define DSDN_AUDIT_IGNORED_H
+
+#include "audit/options.h"
+
+static inline void warn_ignored(const struct audit_options *o, const char *option, const char *subject)
+{
+    (void)fprintf(o->err, "dsdn-replay: warning: %s has no effect on %s\n", option, subject);
+}
+
+/* For a command that takes no SOURCE.  It warns of the options for a source, and then refuses the pins. */
+int refuse_source_options(const struct audit_options *o, uint32_t compared, struct dsdn_error *error);
+
+/* INCOMPLETE if a pin is given that is not in the set `compared` (decide/pins.h). */
+int refuse_other_pins(const struct audit_options *o, uint32_t compared, struct dsdn_error *error);
+
+/* Compares --genesis, if it is given, with the genesis hash in the file or directory `name`. */
+int require_genesis(const struct audit_options *o, const uint8_t hash[32], const char *name,
+                    struct dsdn_error *error);
+
+/* Compares a state root with that of --expect-root. */
+int require_root(const uint8_t expected[32], const uint8_t root[32], struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,394 @@
+/* refusal_tell.c: says why an event was refused: which columns of which rows are in its way, since when, in
+ * words.
+ *
+ * Nothing is guessed from a column's name.  A value is in the way only if the rule blamed it, or if the event
+ * that was found changed no other row.  Otherwise the rows are listed, and the verdict names none of them. */
+#include "views/names.h"
+#include "views/reasons.h"
+#include "audit/fixture/labels.h"
+#include "audit/questions/refusal.h"
+#include "views/story.h"
+#include "views/tokens.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+enum {
+    NARROW_COLUMNS = 10, /* a list leaves out the empty columns of a wider table */
+    KEY_DIGITS = 16
+};
+
+static void put_key(struct dsdn_text *t, const struct refusal *r, uint32_t table, const uint8_t *key)
+{
+    struct dsdn_text inner;
+    dsdn_text_init(&inner, 4 * DSDN_KEY_MAX, 0);
+    dsdn_key_text(&inner, r->descs[table], key);
+    dsdn_text_key(t, "table");
+    dsdn_text_string(t, r->descs[table]->name);
+    dsdn_text_key(t, "key");
+    dsdn_text_string(t, inner.bytes ? inner.bytes : "");
+    dsdn_text_free(&inner);
+}
+
+/* ---- which values ---- */
+
+enum choice { IN_THE_WAY, ALL_ROWS };
+
+static bool is_empty(const struct member *m)
+{
+    return strspn(m->value, "\"0[]") >= m->value_len || strncmp(m->value, "null", 4) == 0;
+}
+
+static bool is_listed(const struct refusal *r, const struct fact *f, const struct member *m)
+{
+    uint32_t cnt = 0;
+    for (const struct dsdn_column *c = dsdn_table_columns(r->descs[f->table]); c->name; c++) cnt++;
+    return cnt <= NARROW_COLUMNS || !is_empty(m);
+}
+
+static bool is_made_by(const struct maker *maker, const struct event_place *found)
+{
+    return found && maker->event && newest_first(&maker->place, found) == 0;
+}
+
+static bool is_changed_by(const struct fact *f, const struct event_place *found)
+{
+    for (uint32_t i = 0; i < DSDN_CELLS_MAX; i++)
+        if (is_made_by(&f->makers[i], found)) return true;
+    return false;
+}
+
+/* In a blamed row, what the found event has set is shown too, such as the end of a ban beside the status. */
+static bool is_chosen(const struct refusal *r, const struct fact *f, const struct member *m,
+                      const struct event_place *found, enum choice choice)
+{
+    if (!m->column || m->column->key) return false;
+    if (choice == ALL_ROWS) return f->table != dsdn_sys_TABLE_nonce && is_listed(r, f, m);
+    const struct maker *maker = &f->makers[m->column - dsdn_table_columns(r->descs[f->table])];
+    const bool by_found = is_made_by(maker, found) && m->column->kind != DSDN_COLUMN_hash &&
+                          !strstr(m->column->doc, "information");
+    if (!r->blame.outcome) return by_found && !maker->changed_others;
+    if (f != r->blamed) return false;
+    if (r->blame.what == DSDN_BLAMED_ROW) return is_changed_by(f, found) ? by_found : is_listed(r, f, m);
+    return m->column->offset == r->blame.offset || (by_found && !r->blame.amounts.first_words);
+}
+
+/* A rule can also name a table by its code, as TABLE_UNKNOWN.  A ledger's rules have no other way. */
+static bool code_names(const struct refusal *r, uint32_t table)
+{
+    const uint16_t code = DSDN_OUTCOME_CODE(r->outcome);
+    const char *name = code ? dsdn_code_name(r->catalogue, code) : "";
+    const size_t len = strlen(r->descs[table]->name);
+    return strncasecmp(name, r->descs[table]->name, len) == 0 && strcmp(name + len, "_UNKNOWN") == 0;
+}
+
+/* Writes the rows whose absence the rule refused on, and returns their number. */
+static uint32_t list_missed(const struct refusal *r, struct missing out[DSDN_EVENT_KEYS_MAX])
+{
+    uint32_t cnt = 0;
+    if (r->blame.what == DSDN_BLAMED_ABSENT_ROW) {
+        out->table = r->blame.table;
+        memcpy(out->key, r->blame.key, sizeof out->key);
+        return 1;
+    }
+    for (uint32_t i = 0; !r->blame.outcome && i < r->missing_cnt; i++)
+        if (code_names(r, r->missing[i].table)) out[cnt++] = r->missing[i];
+    return cnt;
+}
+
+/* One column, and since which event it is so. */
+struct told {
+    const struct fact *fact;
+    struct member column;
+    struct event_place since;
+    bool event;
+};
+
+static void told_json(const struct refusal *r, struct dsdn_text *t, const struct told *is)
+{
+    struct dsdn_text value;
+    dsdn_text_init(&value, TEXT_BYTES, 0);
+    story_value(&value, &is->column);
+    dsdn_text_open(t, '{');
+    put_key(t, r, is->fact->table, is->fact->key);
+    dsdn_text_key(t, "column");
+    dsdn_text_string(t, is->column.column->name);
+    dsdn_text_key(t, "value");
+    dsdn_text_string(t, value.bytes ? value.bytes : "");
+    dsdn_text_key(t, "since");
+    if (is->event) {
+        char place[64];
+        snprintf(place, sizeof place, "%llu.%u.%u", (unsigned long long)is->since.sequence, is->since.bundle,
+                 is->since.event);
+        dsdn_text_string(t, place);
+    } else
+        dsdn_text_null(t);
+    dsdn_text_close(t, '}');
+    dsdn_text_free(&value);
+}
+
+static void told_line(const struct refusal *r, struct dsdn_text *t, const struct told *is, bool first)
+{
+    if (first) {
+        dsdn_text_format(t, "  %s ", r->descs[is->fact->table]->name);
+        dsdn_key_text(t, r->descs[is->fact->table], is->fact->key);
+        dsdn_text_put(t, "\n", 1);
+    }
+    dsdn_text_format(t, "    %-18s ", is->column.column->name);
+    story_value(t, &is->column);
+    if (is->event)
+        dsdn_text_format(t, "  (since %llu.%u.%u)", (unsigned long long)is->since.sequence, is->since.bundle,
+                         is->since.event);
+    dsdn_text_put(t, "\n", 1);
+}
+
+/* Writes the chosen values, and returns the first, for the verdict.  Its `fact` is NULL if there is none. */
+static struct told tell(const struct refusal *r, struct dsdn_text *t, const struct event_place *found,
+                        enum choice choice, bool json)
+{
+    struct told one = {.fact = NULL};
+    for (uint32_t i = 0; i < r->fact_cnt; i++) {
+        const struct fact *f = &r->facts[i];
+        struct described d = {.columns = dsdn_table_columns(r->descs[f->table])};
+        struct told is = {.fact = f};
+        bool first = true;
+        const char *at = f->present ? member_first(f->row.bytes) : NULL;
+        while (at && member_next(&at, f->row.bytes + f->row.len, &d, &is.column)) {
+            if (!is_chosen(r, f, &is.column, found, choice)) continue;
+            const struct maker *maker = &f->makers[is.column.column - d.columns];
+            is.event = maker->event;
+            is.since = maker->place;
+            if (!one.fact) one = is;
+            if (json)
+                told_json(r, t, &is);
+            else
+                told_line(r, t, &is, first);
+            first = false;
+        }
+    }
+    return one;
+}
+
+/* ---- the verdict ---- */
+
+static void put_outcome(const struct refusal *r, char *out, size_t cap)
+{
+    uint16_t code = DSDN_OUTCOME_CODE(r->outcome);
+    snprintf(out, cap, "%s%s%s", dsdn_outcome_name(DSDN_OUTCOME_NUMBER(r->outcome)), code ? ":" : "",
+             code ? dsdn_code_name(r->catalogue, code) : "");
+}
+
+/* What the nonce of its bundle has to do with it; false: nothing. */
+static bool nonce_verdict(const struct refusal *r, char *out, size_t cap)
+{
+    char time[48];
+    uint8_t number = DSDN_OUTCOME_NUMBER(r->outcome);
+    if (number == DSDN_OUTCOME_EXPIRED) {
+        event_time(r->valid_until, time, sizeof time);
+        snprintf(out, cap, "its transaction expired at %s", time);
+    } else if (number == DSDN_OUTCOME_DUPLICATE && r->repeated)
+        snprintf(out, cap, "transaction %llu.%u of the same author already used nonce %llu",
+                 (unsigned long long)r->same_nonce.sequence, r->same_nonce.bundle,
+                 (unsigned long long)r->nonce);
+    else if (number == DSDN_OUTCOME_STALE || number == DSDN_OUTCOME_DUPLICATE)
+        snprintf(out, cap, "its author has already used nonce %llu", (unsigned long long)r->nonce);
+    else if (r->too_far)
+        snprintf(out, cap, "nonce %llu is too far above %llu, the author's highest nonce",
+                 (unsigned long long)r->nonce, (unsigned long long)r->highest);
+    else
+        return false;
+    return true;
+}
+
+/* The start of each part of its key.  The lines above the verdict have the whole key. */
+static void put_blamed_row(const struct refusal *r, struct dsdn_text *t)
+{
+    struct dsdn_text key;
+    dsdn_text_init(&key, 4 * DSDN_KEY_MAX, 0);
+    dsdn_key_text(&key, r->descs[r->blame.table], r->blame.key);
+    dsdn_text_format(t, "%s ", r->descs[r->blame.table]->name);
+    for (const char *part = key.bytes; part && *part;) {
+        const size_t len = strcspn(part, "/");
+        dsdn_text_format(t, "%.*s%.1s", len < KEY_DIGITS ? (int)len : KEY_DIGITS, part, part + len);
+        part += len + (part[len] != 0);
+    }
+    dsdn_text_free(&key);
+}
+
+static void put_tokens(struct dsdn_text *t, uint64_t units)
+{
+    char text[CLI_TOKENS_LEN];
+    size_t len = strlen(cli_tokens_text(units, text));
+    while (text[len - 1] == '0') len--;
+    dsdn_text_put(t, text, len - (text[len - 1] == '.'));
+}
+
+static void put_amounts(const struct refusal *r, struct dsdn_text *t)
+{
+    const struct dsdn_amounts *a = &r->blame.amounts;
+    if (r->blamed) put_blamed_row(r, t);
+    dsdn_text_format(t, "%s%s ", r->blamed ? " " : "", a->first_words);
+    put_tokens(t, a->first);
+    dsdn_text_format(t, " tokens, %s ", a->second_words);
+    put_tokens(t, a->second);
+}
+
+static void put_cell(const struct refusal *r, struct dsdn_text *t, const struct told *one)
+{
+    const struct dsdn_column *column = one->column.column;
+    struct dsdn_view name;
+    bool plain = one->column.value_len && *one->column.value != '"' && !member_name(&one->column, &name);
+    dsdn_text_format(t, "%s of the %s is ", column->name, r->descs[one->fact->table]->name);
+    story_value(t, &one->column);
+    if (plain || column->kind == DSDN_COLUMN_u64 || column->kind == DSDN_COLUMN_i64)
+        dsdn_text_format(t, " (%s)", column->doc);
+    if (one->event)
+        dsdn_text_format(t, " since event %llu.%u.%u", (unsigned long long)one->since.sequence,
+                         one->since.bundle, one->since.event);
+}
+
+static void put_cause(const struct refusal *r, struct dsdn_text *t, const struct event_place *found,
+                      const struct told *one)
+{
+    struct missing missed[DSDN_EVENT_KEYS_MAX];
+    if (r->blame.amounts.first_words) {
+        put_amounts(r, t);
+        if (found) dsdn_text_format(t, "; ");
+    }
+    if (found)
+        dsdn_text_format(t, "it would have been applied without event %llu.%u.%u",
+                         (unsigned long long)found->sequence, found->bundle, found->event);
+    if (found || r->blame.amounts.first_words) return;
+
+    if (r->blame.what == DSDN_BLAMED_ABSENT_ROW) {
+        put_blamed_row(r, t);
+        dsdn_text_format(t, " does not exist");
+    } else if (list_missed(r, missed))
+        dsdn_text_format(t, "there is no such %s", r->descs[missed->table]->name);
+    else if (r->blame.what == DSDN_BLAMED_CELL && one->fact)
+        put_cell(r, t, one);
+    else if (r->blamed) {
+        put_blamed_row(r, t);
+        dsdn_text_format(t, " is in its way: %s", r->meaning);
+    } else if (DSDN_OUTCOME_CODE(r->outcome))
+        dsdn_text_format(t, "%s", r->meaning);
+    else
+        dsdn_text_format(t, "no single value in the state was identified as the cause");
+}
+
+static void put_verdict(const struct refusal *r, struct dsdn_text *t, const struct event_place *found,
+                        const struct told *one)
+{
+    char outcome[96], nonce[256];
+    if (r->outcome == DSDN_OUTCOME_OK) {
+        dsdn_text_format(t, "applied: this event was not rejected");
+        return;
+    }
+    put_outcome(r, outcome, sizeof outcome);
+    dsdn_text_format(t, "rejected with %s: ", outcome);
+    if (r->cause[0])
+        dsdn_text_format(t, "%s", r->cause);
+    else if (nonce_verdict(r, nonce, sizeof nonce))
+        dsdn_text_format(t, "%s", nonce);
+    else
+        put_cause(r, t, found, one);
+}
+
+/* ---- the answer ---- */
+
+/* Whether nothing explains the refusal, so that the reader needs the rows. */
+static bool needs_rows(const struct refusal *r, const struct told *one)
+{
+    struct missing missed[DSDN_EVENT_KEYS_MAX];
+    char nonce[256];
+    return !one->fact && !r->blame.amounts.first_words && !list_missed(r, missed) &&
+           !nonce_verdict(r, nonce, sizeof nonce);
+}
+
+static void answer_people(const struct refusal *r, struct dsdn_text *t, const struct event_place *found)
+{
+    struct missing missed[DSDN_EVENT_KEYS_MAX];
+    struct dsdn_text rows;
+    dsdn_text_init(&rows, TEXT_BYTES, 0);
+    dsdn_text_format(t, "%s\n  %s\n", r->event_line.bytes, r->meaning);
+    if (r->catalogue == catalogue_default() && reason_of(r->outcome).advice)
+        dsdn_text_format(t, "  what to do: %s\n", reason_of(r->outcome).advice);
+    if (DSDN_OUTCOME_NUMBER(r->outcome) == DSDN_OUTCOME_NOT_AUTHORISED)
+        dsdn_text_format(t, "  allowed authors: %s\n", r->may);
+    for (uint32_t i = 0, cnt = list_missed(r, missed); i < cnt; i++) {
+        dsdn_text_format(t, "missing: %s ", r->descs[missed[i].table]->name);
+        dsdn_key_text(t, r->descs[missed[i].table], missed[i].key);
+        dsdn_text_put(t, "\n", 1);
+    }
+    if (found)
+        dsdn_text_format(t, "blocked by\n%s:\n", r->maker_line.bytes);
+    else if (r->blamed)
+        dsdn_text_format(t, "blocked by:\n");
+    const struct told one = tell(r, t, found, IN_THE_WAY, false);
+    if (needs_rows(r, &one) && tell(r, &rows, found, ALL_ROWS, false).fact) {
+        dsdn_text_format(t, "the rule names no row as the cause; the event is about these:\n");
+        dsdn_text_put(t, rows.bytes, rows.len);
+    }
+    dsdn_text_free(&rows);
+    if (r->outcome != DSDN_OUTCOME_OK) labels_outage(&r->side.input, r->place.sequence, t);
+    labels_insert(&r->side.input, t, 0);
+    dsdn_text_format(t, "verdict: ");
+    put_verdict(r, t, found, &one);
+    dsdn_text_put(t, "\n", 1);
+}
+
+static void put_object(struct dsdn_text *t, const char *key, const struct dsdn_text *object)
+{
+    dsdn_text_key(t, key);
+    dsdn_text_put(t, object->bytes, object->len);
+    t->comma = true;
+    t->after_key = false;
+}
+
+static void answer_json(const struct refusal *r, struct dsdn_text *t, const struct event_place *found)
+{
+    struct missing missed[DSDN_EVENT_KEYS_MAX];
+    struct dsdn_text verdict;
+    dsdn_text_open(t, '{');
+    put_object(t, "event", &r->event_object);
+    dsdn_text_key(t, "meaning");
+    dsdn_text_string(t, r->meaning);
+    dsdn_text_key(t, "author_may_be");
+    dsdn_text_string(t, r->may);
+    dsdn_text_key(t, "missing");
+    dsdn_text_open(t, '[');
+    for (uint32_t i = 0, cnt = list_missed(r, missed); i < cnt; i++) {
+        dsdn_text_open(t, '{');
+        put_key(t, r, missed[i].table, missed[i].key);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+    dsdn_text_key(t, "in_the_way");
+    dsdn_text_open(t, '[');
+    const struct told one = tell(r, t, found, IN_THE_WAY, true);
+    dsdn_text_close(t, ']');
+    dsdn_text_key(t, "about");
+    dsdn_text_open(t, '[');
+    if (needs_rows(r, &one)) (void)tell(r, t, found, ALL_ROWS, true);
+    dsdn_text_close(t, ']');
+    if (found)
+        put_object(t, "made_by", &r->maker_object);
+    else {
+        dsdn_text_key(t, "made_by");
+        dsdn_text_null(t);
+    }
+    dsdn_text_init(&verdict, TEXT_BYTES, 0);
+    put_verdict(r, &verdict, found, &one);
+    if (verdict.failed) t->failed = verdict.failed;
+    if (r->fault.code) dsdn_text_member_string(t, "function", r->fault.function);
+    dsdn_text_key(t, "verdict");
+    dsdn_text_string(t, verdict.bytes ? verdict.bytes : "");
+    dsdn_text_free(&verdict);
+    dsdn_text_close(t, '}');
+    dsdn_text_line(t);
+}
+
+void refusal_tell(const struct refusal *r, struct dsdn_text *t, const struct event_place *found, bool people)
+{
+    (people ? answer_people : answer_json)(r, t, found);
+}

@@ -1,0 +1,289 @@
+#include "audit/tell/conclusion.h"
+
+#include "audit/tell/recheck.h"
+#include "audit/check/run.h"
+#include "audit/decide/modules.h"
+#include "log/text/plural.h"
+#include "log/typed.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+
+/* A sentence that is too long is cut. */
+static __attribute__((format(printf, 2, 3))) void add(char out[VERDICT_MAX], const char *format, ...)
+{
+    const size_t len = strlen(out);
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(out + len, VERDICT_MAX - len, format, args);
+    va_end(args);
+}
+
+uint64_t conclusion_holds_from(const struct run *run, uint8_t root[32])
+{
+    const struct base base = run_base(run);
+    memcpy(root, base.root, 32);
+    return base.next;
+}
+
+uint64_t conclusion_missing(const struct run *run)
+{
+    const struct input *in = &run->input;
+    if (!in->da || in->da->closed_end ||
+        (in->kind != INPUT_ARCHIVE && (in->kind != INPUT_LOG || in->da->gap[0])))
+        return 0;
+    uint64_t end = in->kind == INPUT_LOG ? in->da->equal_end : in->source->first + in->source->count;
+    return in->da->next > end ? in->da->next - end : 0;
+}
+
+const char *conclusion_container(const struct run *run)
+{
+    return run->input.kind == INPUT_LOG ? "directory" : "archive";
+}
+
+/* How far the proofs of a data directory go, and what they rest on if only the directory names its network.
+ */
+static void add_directory(const struct run *run, char out[VERDICT_MAX])
+{
+    const struct da_facts *da = run->input.da;
+    char genesis[65], header[65];
+    if (!da || (run->input.kind != INPUT_DA && (!run->input.kept_proofs || !run_canonical_end(run)))) return;
+    if (run->input.kept_proofs && run_unproved(run))
+        add(out, "; they are proven canonical up to batch %llu",
+            (unsigned long long)run_canonical_end(run) - 1);
+    if (da->trust.network != NAMED_BY_DIRECTORY) return;
+    dsdn_hex_encode(run->input.genesis.hash, 32, genesis);
+    dsdn_hex_encode(da->trust.anchor.header.hash, 32, header);
+    add(out, "; this rests on the %s own genesis %s and on Celestia header %llu:%s",
+        run->input.kind == INPUT_DA ? "folder's" : "directory's", genesis,
+        (unsigned long long)da->trust.anchor.header.height, header);
+}
+
+const char *conclusion_not_proven(const struct run *run)
+{
+    static const char *const missing[] = {
+        [ASSURANCE_NONE] =
+            "that all batches are intact and signed by authorised keys, or that the log is complete",
+        [ASSURANCE_CONSISTENT] =
+            "that the batches are signed by authorised keys, or that the log is complete",
+        [ASSURANCE_AUTHORISED] =
+            "that the batches are on Celestia, or that no batch or transaction there was left out",
+        [ASSURANCE_INCLUDED] =
+            "that the state before the first batch is correct, or that nothing was left out",
+        [ASSURANCE_CANONICAL] = NULL,
+    };
+    if (run->verdict.assurance == ASSURANCE_AUTHORISED && run->input.catalogue->certified)
+        return "that the certifiers kept to the agreed order, or that the log is complete";
+    return missing[run->verdict.assurance];
+}
+
+uint64_t conclusion_time(const struct run *run)
+{
+    const struct da_facts *da = run->input.da;
+    if (!run->started || !audited_batches(&run->done)) return 0;
+    if (run_proved(run) && da->time_ms && run->done.next == da->next) return da->time_ms;
+    return dsdn_head(dsdn_engine_state(run->session.engine))->time_ms;
+}
+
+/* The ticket comes from the party that is audited, so the sentence that is handed on says how far its header
+ * was checked. */
+static void add_ticket_header(const struct run *run, char out[VERDICT_MAX])
+{
+    const struct da_facts *da = run->input.da;
+    char hex[65];
+    if (!da || !trust_rests_on_ticket(&da->trust, da->complete)) return;
+    const struct dsdn_origin *header = da->trust.anchor.kind == ANCHOR_TICKET
+                                           ? &da->trust.anchor.header
+                                           : &da->trust.vouches[VOUCHER_TICKET].header;
+    dsdn_hex_encode(header->hash, 32, hex);
+    add(out, "; it rests on the ticket's Celestia header %llu:%s, which %s",
+        (unsigned long long)header->height, hex,
+        trust_witnessed(&da->trust) >= header->height ? "a witness confirmed"
+                                                      : "was not checked independently (--witness URL)");
+}
+
+const char *conclusion_warning(const struct run *run, uint32_t number)
+{
+    const struct input *in = &run->input;
+    const uint32_t of_proofs = in->da ? in->da->warning_cnt : 0;
+    if (number < of_proofs) return in->da->warnings[number];
+    return number - of_proofs < in->warnings.cnt ? in->warnings.list[number - of_proofs] : NULL;
+}
+
+/* A warning states its fact before the first comma or semicolon. */
+static void add_warnings(const struct run *run, char out[VERDICT_MAX])
+{
+    enum { NAMED_MAX = 3 };
+    const char *warning;
+    for (uint32_t i = 0; i < NAMED_MAX && (warning = conclusion_warning(run, i)); i++)
+        add(out, "; warning: %.*s", (int)strcspn(warning, ",;"), warning);
+    if (conclusion_warning(run, NAMED_MAX)) add(out, "; there are further warnings");
+}
+
+/* It has balances, although there is no batch to give a verdict on. */
+static bool is_quiet_period(const struct run *run)
+{
+    const bool is_empty = !audited_batches(&run->done) && run->verdict.log.code == DSDN_E_INCOMPLETE;
+    return run->hooks.answer && run->whole && is_empty && !run->uncovered.code;
+}
+
+static void add_assurance(const struct run *run, char out[VERDICT_MAX])
+{
+    static const char *const means[] = {
+        [ASSURANCE_NONE] = "replayed: the chain of %s is unbroken; signatures were not checked (--verify)",
+        [ASSURANCE_CONSISTENT] =
+            "consistent: the hashes and the chain of %s are correct; signatures were not checked (--verify)",
+        [ASSURANCE_AUTHORISED] = "valid: %s are intact and signed by authorised keys",
+        [ASSURANCE_INCLUDED] =
+            "valid: %s are intact, signed by authorised keys and included in Celestia blocks",
+        [ASSURANCE_CANONICAL] = "valid: %s are the network's canonical log, complete and in order",
+    };
+    char span[80];
+    const uint64_t first = run->done.first, last = run->done.next ? run->done.next - 1 : 0;
+    const uint64_t missing = conclusion_missing(run);
+    if (first == last)
+        (void)snprintf(span, sizeof span, "the contents of batch %" PRIu64, first);
+    else
+        (void)snprintf(span, sizeof span, "batches %" PRIu64 " to %" PRIu64, first, last);
+    if (is_quiet_period(run))
+        add(out, "the period contains no batches, and no fault was found in those before it");
+    else if (missing && run->verdict.assurance == ASSURANCE_CANONICAL)
+        add(out, "valid: %s are part of the network's canonical log, in order", span);
+    else
+        add(out, means[run->verdict.assurance], span);
+    if (missing)
+        add(out, "; the proofs show %s that the %s lacks",
+            COUNTED(missing, "further batch", "further batches"), conclusion_container(run));
+}
+
+static void add_confirmations(const struct run *run, char out[VERDICT_MAX])
+{
+    uint8_t root[32];
+    const uint64_t from = conclusion_holds_from(run, root);
+    if (run->results)
+        add(out, "; re-execution reproduced %s",
+            COUNTED(reexecution_good(run->results), "workload result", "workload results"));
+    if (run->preconfirmed.cnt)
+        add(out, "; %zu of %s kept", preconfirmed_count(&run->preconfirmed, PRECONFIRMED_KEPT),
+            COUNTED(run->preconfirmed.cnt, "preconfirmation", "preconfirmations"));
+    if (run->cosigners_checked)
+        add(out, "; %u of %s confirmed the state after batch %" PRIu64, run->cosigners->agree,
+            COUNTED(run->cosigners->key_cnt, "cosigner", "cosigners"), run->cosigners->sequence);
+    if (run->voucher_cnt)
+        add(out, "; %u of %s confirmed the state after batch %" PRIu64, run->agree_cnt,
+            COUNTED(run->voucher_cnt, "validator", "validators"), from - 1);
+    else if (from && !run->cosigners_checked)
+        add(out, "; the state after batch %" PRIu64 " is trusted, not verified", from - 1);
+    if (run->pins & PIN_SET(PIN_CHECKPOINT)) add(out, "; the checkpoint of --from is the log's own state");
+    if (run->has_expected) add(out, "; the state root is as expected");
+}
+
+bool conclusion_awaits_finality(const struct run *run)
+{
+    return run_proved(run) && !run->input.da->closed_end && run->done.next > run->input.da->settled;
+}
+
+static void add_period_end(const struct run *run, char out[VERDICT_MAX])
+{
+    const struct da_facts *da = run->input.da;
+    if (!run->options->to || !run_proved(run)) return;
+    add(out, "; checked up to Celestia height %" PRIu64 ", at which batch %" PRIu64 " is %s", da->complete,
+        run->done.next - 1, conclusion_awaits_finality(run) ? "not final yet" : "final");
+}
+
+/* What a run without a failure has shown. */
+static void describe_success(const struct run *run, char out[VERDICT_MAX])
+{
+    *out = 0;
+    add_assurance(run, out);
+    subject_add_clause(&run->subject, out, VERDICT_MAX);
+    add_confirmations(run, out);
+    add_period_end(run, out);
+    modules_clause(run->session.engine, &run->done.ledger, out, VERDICT_MAX);
+    if (*run->ledger.broken)
+        add(out,
+            "; the last state breaks the invariant \"%s\", which may not show further breaches until it holds again",
+            run->ledger.broken);
+    add_directory(run, out);
+    add_ticket_header(run, out);
+    if (run->hooks.caveat) add(out, "; %s", run->hooks.caveat);
+    add_warnings(run, out);
+    if (conclusion_time(run))
+        add(out, "; as of %s", verdict_date(conclusion_time(run), (char[VERDICT_DATE_CAP]){0}));
+}
+
+/* The sentence must not begin with "valid" then. */
+static void describe_unkept(const struct run *run, char out[VERDICT_MAX])
+{
+    static const char *const titles[] = {[PRECONFIRMED_BROKEN] = "BROKEN",
+                                         [PRECONFIRMED_LAPSED] = "LAPSED",
+                                         [PRECONFIRMED_NOT_CHECKED] = "INCOMPLETE",
+                                         [PRECONFIRMED_PENDING] = "PENDING"};
+    char about_log[VERDICT_MAX];
+    memcpy(about_log, out, strlen(out) + 1);
+    *out = 0;
+    add(out, "%s: %s; apart from that, %s", titles[preconfirmed_worst(&run->preconfirmed)->fate],
+        run->verdict.status.message, about_log);
+}
+
+const char *conclusion_sentence(const struct run *run, char out[VERDICT_MAX])
+{
+    const struct dsdn_error none = DSDN_ERROR_INIT;
+    char good[VERDICT_MAX];
+    describe_success(run, good);
+    if (run->input.untouched)
+        verdict_write(out, DSDN_E_IO, &run->verdict.log, good);
+    else
+        verdict_sentence(out, is_quiet_period(run) ? &none : &run->verdict.log, good, &run->conduct,
+                         &run->known);
+    if (run->verdict.log.code && !is_quiet_period(run)) subject_add_clause(&run->subject, out, VERDICT_MAX);
+    if (run->verdict.is_only_unkept) describe_unkept(run, out);
+    return out;
+}
+
+/* ---- for the outputs ---- */
+
+bool conclusion_is_qualified(const struct run *run)
+{
+    const struct da_facts *da = run->input.da;
+    const bool has_own_anchor =
+        da && (trust_rests_on_ticket(&da->trust, da->complete) || da->trust.network == NAMED_BY_DIRECTORY);
+    return has_own_anchor || run->conduct.cnt || conclusion_warning(run, 0);
+}
+
+void conclusion_members(const struct run *run, struct dsdn_text *t)
+{
+    const char *not_proven = conclusion_not_proven(run), *warning;
+    subject_members(&run->subject, t);
+    dsdn_text_member_string(t, "assurance", assurance_name(run->verdict.assurance));
+    dsdn_text_key(t, "not_proven");
+    if (not_proven)
+        dsdn_text_string(t, not_proven);
+    else
+        dsdn_text_null(t);
+    dsdn_text_key(t, "warnings");
+    dsdn_text_open(t, '[');
+    for (uint32_t i = 0; (warning = conclusion_warning(run, i)); i++) dsdn_text_string(t, warning);
+    dsdn_text_close(t, ']');
+}
+
+static void put_note(struct dsdn_text *t, const char *separator, const char *label, const char *text)
+{
+    if (!text) return;
+    dsdn_text_format(t, "%s%s: %s", separator, label, text);
+    if (t->failed) return;
+    const size_t begin = t->len - strlen(text);
+    t->len = begin + dsdn_shown(t->bytes + begin, t->len - begin);
+    t->bytes[t->len] = 0;
+}
+
+void conclusion_notes(const struct run *run, const char *separator, struct dsdn_text *t)
+{
+    char sentence[VERDICT_MAX], command[RECHECK_MAX];
+    const char *warning;
+    put_note(t, "", "verdict", conclusion_sentence(run, sentence));
+    put_note(t, separator, "not proven", conclusion_not_proven(run));
+    for (uint32_t i = 0; (warning = conclusion_warning(run, i)); i++)
+        put_note(t, separator, "warning", warning);
+    put_note(t, separator, "check again", recheck_command(run, command));
+}
