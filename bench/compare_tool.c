@@ -53,7 +53,7 @@ static int timed_replay(const char *dir, uint32_t checks, struct dsdn_replay_res
 {
     struct dsdn_engine *e = NULL;
     struct dsdn_source *source = NULL;
-    struct dsdn_replay_options options = {.jobs = 2, .end = UINT64_MAX, .checks = checks};
+    struct dsdn_replay_options options = {.jobs = 2, .skip = ~checks};
     double t0 = workload_now();
     int rc = start(dir, &e, &source, error);
     if (!rc) rc = dsdn_replay(e, source, &options, result, error);
@@ -207,7 +207,7 @@ static int proof(uint64_t keys, struct dsdn_error *error)
     int rc = dir ? workload_create(&w, dir, error) : dsdn_fail(error, DSDN_E_IO, "no scratch directory");
     if (!rc) rc = start(dir, &e, &source, error);
     uint64_t sequence = rc ? 0 : source->count > BATCHES_AFTER ? source->count - BATCHES_AFTER : 0;
-    struct dsdn_replay_options options = {.jobs = 2, .end = sequence};
+    struct dsdn_replay_options options = {.jobs = 2, .skip = DSDN_CHECK_ALL, .has_end = true, .end = sequence};
     if (!rc) rc = dsdn_replay(e, source, &options, &result, error);
     if (!rc) rc = dsdn_engine_root(e, 2, &roots, error);
     for (uint64_t i = 0; !rc && i < PROOFS; i++) {
@@ -265,7 +265,7 @@ static int make(const char *from, const char *dir, struct dsdn_error *error)
                     : workload_create(&w, dir, error);
     if (!rc) rc = start(dir, &e, &source, error);
     struct dsdn_replay_options options = {.jobs = 2,
-                                          .end = rc ? 0 : source->count - (source->count + 99) / 100};
+                                          .skip = DSDN_CHECK_ALL, .has_end = true, .end = rc ? 0 : source->count - (source->count + 99) / 100};
     if (!rc) rc = dsdn_replay(e, source, &options, &result, error);
     if (!rc) rc = dsdn_checkpoint_write(e, source->genesis, 2, &dsdn_io_system, path, NULL, error);
     dsdn_source_close(source);
@@ -280,8 +280,8 @@ static int timed_restart(const char *dir, const char *path, uint32_t checks, uin
     struct dsdn_engine *e = NULL;
     struct dsdn_source *source = NULL;
     struct dsdn_engine_options engine = {.hash_seed = (uint64_t)getpid()};
-    struct dsdn_checkpoint_options options = {.engine = &engine, .threads = 2};
-    struct dsdn_replay_options replay = {.jobs = 2, .end = UINT64_MAX, .checks = checks};
+    struct dsdn_checkpoint_options options = {.engine = &engine, .threads = 2, .skip_verify = true};
+    struct dsdn_replay_options replay = {.jobs = 2, .skip = ~checks};
     struct dsdn_replay_result result;
     struct dsdn_checkpoint_info info;
     double t0 = workload_now();

@@ -134,9 +134,9 @@ static int replay(const char *mode, const char *path, uint64_t root_events, unsi
     struct dsdn_replay_result result;
     struct dsdn_roots roots;
     bool verify = strcmp(mode, "verify") == 0;
-    struct dsdn_replay_options options = {.jobs = jobs, .end = UINT64_MAX, .root_every = root_events / EVENTS_PER_BATCH};
-    if (strcmp(mode, "hashed") == 0) options.checks = DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS;
-    if (verify) options.checks = DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES;
+    struct dsdn_replay_options options = {.jobs = jobs, .skip = DSDN_CHECK_ALL, .root_every = root_events / EVENTS_PER_BATCH};
+    if (strcmp(mode, "hashed") == 0) options.skip = DSDN_CHECK_SIGNATURES;
+    if (verify) options.skip = 0;
     uint64_t bytes = 0;
     double t0 = now();
     int rc = start(path, verify, &e, &source, error);
@@ -163,7 +163,7 @@ static int write_checkpoint(const char *dir, struct dsdn_error *error)
     struct dsdn_engine *e = NULL;
     struct dsdn_source *source = NULL;
     struct dsdn_replay_result result;
-    struct dsdn_replay_options options = {.jobs = 2, .end = UINT64_MAX};
+    struct dsdn_replay_options options = {.jobs = 2, .skip = DSDN_CHECK_ALL};
     char *path = checkpoint_path(dir);
     int rc = path ? start(dir, false, &e, &source, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a path");
     if (!rc) rc = dsdn_replay(e, source, &options, &result, error);
@@ -178,7 +178,7 @@ static int restore(const char *mode, const char *dir, bool verify, struct dsdn_e
 {
     struct dsdn_engine *e = NULL;
     struct dsdn_engine_options engine = {.hash_seed = (uint64_t)getpid() * 0x9E3779B97F4A7C15u};
-    struct dsdn_checkpoint_options options = {.engine = &engine, .verify = verify, .threads = 2};
+    struct dsdn_checkpoint_options options = {.engine = &engine, .skip_verify = !verify, .threads = 2};
     struct dsdn_checkpoint_info info;
     uint8_t *genesis = NULL;
     uint64_t bytes = 0;

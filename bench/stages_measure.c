@@ -214,7 +214,7 @@ int stages_types(struct bench *b, struct dsdn_error *error)
     struct dsdn_reducer *reducers = calloc(cnt, sizeof *reducers);
     struct dsdn_engine *e = NULL;
     struct dsdn_source *source = NULL;
-    struct dsdn_replay_options options = {.jobs = 1, .end = UINT64_MAX};
+    struct dsdn_replay_options options = {.jobs = 1, .skip = DSDN_CHECK_ALL};
     struct dsdn_replay_result result;
     if (!reducers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %u reducers", cnt);
     memcpy(reducers, b->catalogue->reducers, cnt * sizeof *reducers);
@@ -268,7 +268,7 @@ static int measure_roots(struct bench *b, struct dsdn_error *error)
     struct dsdn_engine *e = NULL;
     struct dsdn_source *source = NULL;
     struct rooting r = {.next_event = ROOT_EVENTS};
-    struct dsdn_replay_options options = {.jobs = 1, .end = UINT64_MAX, .applied = root_after, .self = &r};
+    struct dsdn_replay_options options = {.jobs = 1, .skip = DSDN_CHECK_ALL, .applied = root_after, .self = &r};
     struct dsdn_replay_result result;
     int rc = start(b, b->catalogue, &e, &source, error);
     if (!rc) rc = dsdn_engine_track(e, error);
@@ -327,7 +327,7 @@ static int measure_restore(struct bench *b, enum stage stage, unsigned threads, 
 {
     struct dsdn_engine *e = NULL;
     struct dsdn_engine_options engine = {.hash_seed = (uint64_t)getpid()};
-    struct dsdn_checkpoint_options options = {.engine = &engine, .threads = threads, .verify = verify};
+    struct dsdn_checkpoint_options options = {.engine = &engine, .threads = threads, .skip_verify = !verify};
     double t0 = workload_now();
     int rc = dsdn_checkpoint_restore(b->catalogue, &options, &dsdn_io_system, b->checkpoint, &e, NULL, error);
     if (!rc) took(b, stage, workload_now() - t0, b->rows, b->checkpoint_bytes);
@@ -341,7 +341,7 @@ static int measure_checkpoint(struct bench *b, struct dsdn_error *error)
     struct dsdn_source *source = NULL;
     struct dsdn_roots roots;
     struct dsdn_checkpoint_info info = {.bytes = 0};
-    struct dsdn_replay_options options = {.jobs = 2, .end = UINT64_MAX};
+    struct dsdn_replay_options options = {.jobs = 2, .skip = DSDN_CHECK_ALL};
     struct dsdn_replay_result result;
     int rc = start(b, b->catalogue, &e, &source, error);
     if (!rc) rc = dsdn_replay(e, source, &options, &result, error);
@@ -389,7 +389,7 @@ static int measure_replay(struct bench *b, enum stage stage, unsigned jobs, uint
 {
     struct dsdn_engine *e = NULL;
     struct dsdn_source *source = NULL;
-    struct dsdn_replay_options options = {.jobs = jobs, .end = UINT64_MAX, .checks = checks};
+    struct dsdn_replay_options options = {.jobs = jobs, .skip = ~checks};
     struct dsdn_replay_result result;
     double t0 = workload_now();
     int rc = start(b, b->catalogue, &e, &source, error);

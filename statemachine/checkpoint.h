@@ -82,12 +82,14 @@ uint64_t dsdn_checkpoint_claimed_sequence(const struct dsdn_io *io, const char *
 int dsdn_checkpoint_genesis(const struct dsdn_io *io, const char *path, struct dsdn_checkpoint_info *info,
                             uint8_t **genesis, struct dsdn_error *error);
 
+/* Zeroed options verify everything. */
 struct dsdn_checkpoint_options {
     const struct dsdn_engine_options *engine; /* of the new engine; NULL: defaults */
-    const uint8_t *expect_root; /* NULL, or 32 bytes from outside that the state root must be (else ROOT).  It
-                                 * binds the rows only together with `verify` */
-    bool verify;                /* SHA-256 of the file, and the state root recomputed from the rows */
+    const uint8_t *expect_root; /* NULL, or 32 bytes from outside that the state root must be (else ROOT).  With
+                                 * `skip_verify` it does not bind the rows */
+    bool verify;                /* verify in spite of `skip_verify` */
     unsigned threads;           /* 1..16; 0 = 1.  The result does not depend on it */
+    bool skip_verify;           /* for a file of the caller's own: compute neither its SHA-256 nor the root of its rows */
 };
 
 /* dsdn_checkpoint_restore makes an engine of a catalogue that stands where the checkpoint stands.  The caller
@@ -95,7 +97,7 @@ struct dsdn_checkpoint_options {
  * length of every block, canonical rows, ascending keys, references inside their tables, head facts against
  * the head row.  UPGRADE_REQUIRED when the catalogue does not know the protocol version; FORMAT when it does
  * not have exactly these tables in this order (format 1); in format 2 a table that it does not have, or has
- * otherwise, is MALFORMED.  With `verify` also the SHA-256 (CHECKSUM) and the roots (ROOT, naming the table);
+ * otherwise, is MALFORMED.  Without `skip_verify` also the SHA-256 (CHECKSUM) and the roots (ROOT, naming the table);
  * the engine then has its trees and marks changes. *info (may be NULL) is filled as soon as the header is
  * good. */
 int dsdn_checkpoint_restore(const struct dsdn_catalogue *catalogue,

@@ -14,12 +14,15 @@
 
 #include <signal.h>
 
+#define DSDN_CHECK_ALL (DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES)
+
+/* Zeroed options replay the whole source with all checks.  A caller that wants less says so, by `skip` or by an end. */
 struct dsdn_replay_options {
     unsigned jobs;        /* threads, 1..64; 0 = 1 */
-    uint32_t checks;      /* DSDN_CHECK_* */
+    uint32_t checks;      /* DSDN_CHECK_* to make even if `skip` names them */
     bool trust_checked;   /* skip signatures of records this installation verified before (its own log
                              directory) */
-    uint64_t end;         /* stop before this sequence; UINT64_MAX = at the end of the source */
+    uint64_t end;         /* stop before this sequence; 0 without `has_end`, or UINT64_MAX = at the end of the source */
     uint64_t end_time_ms; /* stop before the first batch with a later time; 0 = no such end */
     uint64_t root_every; /* compute the root whenever the number of batches applied since genesis is divisible
                           * by this; 0 = never */
@@ -37,12 +40,14 @@ struct dsdn_replay_options {
     /* The caller has checked hashes and signatures of the batches below this sequence, and sums their event ids itself.
      * Certificates and signatures inside payloads are still verified. */
     uint64_t checked_below;
+    uint32_t skip; /* DSDN_CHECK_* to leave out; other bits mean nothing, so ~X leaves only X */
+    bool has_end;  /* `end` counts even if it is 0.  Set it with every computed end, so that an empty range stays empty */
 };
 
 struct dsdn_replay_result {
     uint64_t first, next; /* applied [first, next) */
     uint64_t batches, events, bytes, signatures;
-    uint8_t event_id_sum[32]; /* XOR of all event ids, with DSDN_CHECK_EVENT_IDS */
+    uint8_t event_id_sum[32]; /* XOR of all event ids, unless DSDN_CHECK_EVENT_IDS is skipped */
 };
 
 /* dsdn_replay applies the records of source from its current position on.  *result holds what was done also

@@ -185,8 +185,8 @@ static int replay(struct update *u, struct dsdn_error *error)
     const struct cache *c = u->cache;
     struct dsdn_replay_result result;
     struct dsdn_replay_options options = {.jobs = u->conditions.jobs,
-                                          .checks = DSDN_CHECK_BODY,
-                                          .end = c->need.end,
+                                          .skip = DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES,
+                                          .has_end = true, .end = c->need.end,
                                           .interrupted = c->input->options->stop,
                                           .applied = applied,
                                           .self = u};

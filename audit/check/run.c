@@ -296,7 +296,7 @@ int run_span(struct run *run, struct dsdn_error *error)
     rc = run_begin_checks(run, error);
     struct dsdn_replay_options options = {
         .jobs = run->conditions.jobs,
-        .checks = run_proved(run) ? run->checks & ~(uint32_t)DSDN_CHECK_SIGNATURES : run->checks,
+        .skip = run_proved(run) ? ~run->checks | DSDN_CHECK_SIGNATURES : ~run->checks,
         .checked_below = run->checked_below,
         .end = run->end,
         .end_time_ms = run->to.kind == PLACE_TIME ? run->to.number : 0,

@@ -66,7 +66,8 @@ int replay_again(struct run *run, struct dsdn_source *log, uint64_t first, uint6
 {
     struct visit v = {.visitor = visit, .self = self};
     const struct dsdn_replay_options options = {.jobs = run->conditions.jobs,
-                                                .checks = DSDN_CHECK_BODY,
+                                                .skip = DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES,
+                                                .has_end = true,
                                                 .end = end,
                                                 .interrupted = run->options->stop,
                                                 .applied = applied,

@@ -37,7 +37,7 @@ static int begin_checkpoint(struct session *s, const struct dsdn_engine_options 
 {
     struct dsdn_checkpoint_info info;
     struct dsdn_checkpoint_options restore = {
-        .engine = options, .verify = true, .threads = jobs > 16 ? 16 : jobs};
+        .engine = options, .threads = jobs > 16 ? 16 : jobs};
     const char *file = path;
     int rc = dsdn_typed_keep(&file, UINT64_MAX - 1, error);
     if (!rc)
@@ -57,7 +57,7 @@ static int begin_nearest(struct session *s, const struct dsdn_engine_options *op
                          uint64_t latest)
 {
     struct dsdn_checkpoint_options restore = {
-        .engine = options, .verify = true, .threads = jobs > 16 ? 16 : jobs};
+        .engine = options, .threads = jobs > 16 ? 16 : jobs};
     struct dsdn_checkpoint_info info;
     int rc = saved_state_nearest(s->input->catalogue, &restore, s->input->store, s->input->dir, latest,
                                      &s->engine, &info, s->checkpoint);
@@ -152,7 +152,7 @@ int session_begin_cached(struct session *s, struct input *input, const struct co
                          const uint8_t batch_hash[32], struct dsdn_error *error)
 {
     struct dsdn_engine_options options = conditions_engine(conditions);
-    struct dsdn_checkpoint_options restore = {.engine = &options, .threads = conditions->jobs > 16 ? 16 : conditions->jobs};
+    struct dsdn_checkpoint_options restore = {.engine = &options, .threads = conditions->jobs > 16 ? 16 : conditions->jobs, .skip_verify = true};
     struct dsdn_checkpoint_info info;
     *s = (struct session){.input = input};
     int rc = dsdn_checkpoint_restore(input->catalogue, &restore, &dsdn_io_system, path, &s->engine, &info, error);
@@ -216,8 +216,8 @@ int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t 
     struct dsdn_replay_result result;
     struct forward f = {.progress = progress, .begin = s->begin};
     struct dsdn_replay_options options = {.jobs = jobs,
-                                          .checks = checks,
-                                          .end = end,
+                                          .skip = ~checks,
+                                          .has_end = true, .end = end,
                                           .interrupted = s->input->options->stop,
                                           .applied = forward_applied,
                                           .self = &f};

@@ -61,7 +61,7 @@ int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t 
                     struct progress *progress, struct dsdn_error *error);
 
 /* session_replay replays the source, once, or with --follow until a signal: then `idle` is called with the
- * options' self whenever all that is there was replayed. */
+ * options' self whenever all that is there was replayed.  Their `end` always counts, as with `has_end`. */
 int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct audit_options *options,
                    int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error);
 

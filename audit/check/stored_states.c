@@ -29,7 +29,7 @@ static int compare(const struct run *run, const struct dsdn_checkpoint_row *row,
 {
     const struct input *in = &run->input;
     const struct dsdn_engine_options options = {.hash_seed = run->conditions.hash_seed};
-    const struct dsdn_checkpoint_options restore = {.engine = &options, .verify = true, .threads = 1};
+    const struct dsdn_checkpoint_options restore = {.engine = &options, .threads = 1};
     struct dsdn_checkpoint_info info;
     struct dsdn_engine *engine = NULL;
     char path[DSDN_CHECKPOINT_PATH];

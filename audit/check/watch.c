@@ -112,8 +112,8 @@ static bool catch_up(struct watch *w, struct dsdn_engine *engine, struct dsdn_so
 {
     struct run *run = w->run;
     struct catch_up c = {.watch = w, .engine = engine, .settled = settled};
-    const struct dsdn_replay_options options = {.jobs = run->conditions.jobs, .checks = run->checks & ~(uint32_t)DSDN_CHECK_SIGNATURES,
-                                                .end = settled, .interrupted = run->options->stop, .applied = caught_up, .self = &c};
+    const struct dsdn_replay_options options = {.jobs = run->conditions.jobs, .skip = ~run->checks | DSDN_CHECK_SIGNATURES,
+                                                .has_end = true, .end = settled, .interrupted = run->options->stop, .applied = caught_up, .self = &c};
     struct dsdn_replay_result result;
     struct dsdn_error ignored = DSDN_ERROR_INIT;
     opened(&w->base, engine);

@@ -18,6 +18,7 @@ struct da_facts {
     uint64_t start, complete;         /* namespace data is proved complete in [start, complete]; complete is
                                          DSDN_HEIGHT_NONE when nothing is */
     uint64_t time_ms;                 /* header time of `complete` */
+    uint64_t witness_time_ms;         /* of the newest header that any witness has; 0: unknown */
     uint64_t heights;                 /* proved in this run: less than that with --state */
     uint64_t next, included, settled; /* batches below: canonical, on the primary, settled */
     uint8_t root[32];    /* state root behind batch next - 1, as the follower has it; zero: unknown */

@@ -97,8 +97,7 @@ static int take(struct reading *r, struct dsdn_view batches, struct dsdn_error *
 {
     static const struct dsdn_source_ops ops = {.next = item_next};
     struct items items = {.source = {.ops = &ops, .kind = "stream", .count = UINT64_MAX}, .left = batches, .next = r->next};
-    struct dsdn_replay_options options = {.checks = DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES,
-                                          .end = UINT64_MAX,
+    struct dsdn_replay_options options = {.skip = DSDN_CHECK_EVENT_IDS,
                                           .interrupted = r->options->stop,
                                           .applied = append,
                                           .self = r};

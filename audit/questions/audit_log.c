@@ -64,7 +64,7 @@ int derivation_run(struct derivation *d, const struct dsdn_audit_tip *tip, uint6
 {
     if (d->to.kind == PLACE_SEQUENCE && d->to.number < end) end = d->to.number + 1;
     struct dsdn_replay_options replay = {
-        .jobs = options_jobs(d->options), .checks = DSDN_CHECK_BODY, .end = end, .interrupted = d->options->stop, .applied = applied, .self = d};
+        .jobs = options_jobs(d->options), .skip = DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES, .end = end, .interrupted = d->options->stop, .applied = applied, .self = d};
     d->start = tip;
     d->take = take;
     int rc = start_if_due(d, error);

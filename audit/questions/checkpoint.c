@@ -120,7 +120,7 @@ static int check_rows(const struct audit_options *o, struct dsdn_checkpoint_info
 {
     const char *path = o->arguments.items[1];
     struct dsdn_engine_options seeded = {.hash_seed = conditions_make(o).hash_seed};
-    struct dsdn_checkpoint_options restore = {.engine = &seeded, .verify = true, .threads = options_jobs(o) > 16 ? 16 : options_jobs(o)};
+    struct dsdn_checkpoint_options restore = {.engine = &seeded, .threads = options_jobs(o) > 16 ? 16 : options_jobs(o)};
     struct dsdn_genesis genesis = {0};
     struct dsdn_engine *engine = NULL;
     uint8_t *bytes = NULL;
@@ -241,7 +241,6 @@ static int import(const struct audit_options *o, struct dsdn_error *error)
     if (!rc) rc = require_genesis(o, genesis.hash, dir, error);
     if (!rc) rc = catalogue_check(&genesis, error);
     struct dsdn_checkpoint_options restore = {.expect_root = o->expect_root ? expected : NULL,
-                                              .verify = true,
                                               .threads = options_jobs(o) > 16 ? 16 : options_jobs(o)};
     if (!rc)
         rc = dsdn_checkpoint_restore(catalogue_of_genesis(&genesis), &restore, &dsdn_io_system, o->arguments.items[1],

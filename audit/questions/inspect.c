@@ -96,7 +96,7 @@ static int list_replayed(struct listing *l, uint64_t end, struct dsdn_error *err
     int rc = session_begin(&l->session, &l->input, &conditions, &l->from, l->first, error);
     if (rc) return rc;
     struct dsdn_replay_options options = {.jobs = conditions.jobs,
-                                          .end = end,
+                                          .skip = DSDN_CHECK_ALL, .end = end,
                                           .end_time_ms = l->to.kind == PLACE_TIME ? l->to.number : 0,
                                           .interrupted = l->options->stop,
                                           .applied = applied,

@@ -480,7 +480,7 @@ static int show_replayed(struct why *w, struct dsdn_error *error)
     struct conditions conditions = conditions_make(w->options);
     struct dsdn_replay_result result;
     struct dsdn_replay_options options = {
-        .jobs = conditions.jobs, .end = w->end, .interrupted = w->options->stop, .applied = applied, .self = w};
+        .jobs = conditions.jobs, .skip = DSDN_CHECK_ALL, .has_end = true, .end = w->end, .interrupted = w->options->stop, .applied = applied, .self = w};
     int rc = session_begin(&w->session, &w->input, &conditions, NULL, 0, error);
     if (!rc) rc = session_reaches(&w->session, w->end, error);
     if (rc) return rc;

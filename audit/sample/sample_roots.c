@@ -112,7 +112,7 @@ static int read_roots(struct sample *s, const char *path, bool declared, struct 
     struct dsdn_engine_options seeded = {.hash_seed = conditions_make(s->options).hash_seed};
     unsigned jobs = options_jobs(s->options);
     struct dsdn_checkpoint_options restore = {
-        .engine = &seeded, .expect_root = s->tail.first_root, .verify = true, .threads = jobs > 16 ? 16 : jobs};
+        .engine = &seeded, .expect_root = s->tail.first_root, .threads = jobs > 16 ? 16 : jobs};
     int rc = dsdn_checkpoint_restore(s->input.catalogue, &restore, &dsdn_io_system, path, &engine, &info, error);
     if (rc) return rc;
     rc = list_roots(s, dsdn_engine_state(engine), error);

@@ -193,7 +193,6 @@ int snapshot_restore(struct run *run, const struct rules *rules, const struct sn
     const struct dsdn_checkpoint_options restore = {
         .engine = options,
         .expect_root = root,
-        .verify = true,
         .threads = jobs < RESTORE_THREADS_MAX ? jobs : RESTORE_THREADS_MAX};
     bool intact = false;
     int rc = saved_parse(files->json, &document, &intact, error);

@@ -125,7 +125,7 @@ static int restore(const struct wallet_log *log, uint64_t latest, struct dsdn_en
     if (getrandom(&options.hash_seed, sizeof options.hash_seed, 0) < 0) return dsdn_fail_errno(error, errno, "reading random bytes");
     int rc = client_path(log->dir, "log", dir, error);
     if (rc) return rc;
-    if (!dsdn_checkpoint_nearest(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.engine = &options}, log->store, dir, latest, engine, &info, path))
+    if (!dsdn_checkpoint_nearest(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.engine = &options, .skip_verify = true}, log->store, dir, latest, engine, &info, path))
         return info.sequence < log->first ? wallet_fail_pruned(log, error) : DSDN_OK;
     if (log->first) return wallet_fail_pruned(log, error);
     struct dsdn_view genesis = dsdn_store_genesis(log->store);

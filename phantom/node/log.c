@@ -49,7 +49,7 @@ bool phantom_log_exists(const char *dir)
 int phantom_log_verify_checkpoint(const char *path, const uint8_t root[32], struct dsdn_checkpoint_info *info, struct dsdn_error *error)
 {
     struct dsdn_engine_options engine_options = {0};
-    const struct dsdn_checkpoint_options options = {.engine = &engine_options, .expect_root = root, .verify = true};
+    const struct dsdn_checkpoint_options options = {.engine = &engine_options, .expect_root = root};
     struct dsdn_engine *engine = NULL;
     randombytes_buf(&engine_options.hash_seed, sizeof engine_options.hash_seed);
     int rc = dsdn_checkpoint_restore(&phantom_catalogue, &options, &dsdn_io_system, path, &engine, info, error);
@@ -118,7 +118,7 @@ static int restore_first(struct phantom_log *log, const struct dsdn_catalogue *c
 int phantom_log_restore(struct phantom_log *log, const struct dsdn_catalogue *catalogue, struct dsdn_error *error)
 {
     struct dsdn_engine_options engine = {0};
-    const struct dsdn_checkpoint_options options = {.engine = &engine};
+    const struct dsdn_checkpoint_options options = {.engine = &engine, .skip_verify = true};
     struct dsdn_checkpoint_info info;
     char path[DSDN_CHECKPOINT_PATH];
     randombytes_buf(&engine.hash_seed, sizeof engine.hash_seed);

@@ -237,7 +237,7 @@ static int open_files(struct phantom_replica *r, const struct dsdn_genesis *gene
     const struct phantom_node_options *o = r->node->options;
     const struct phantom_vertices_options store = {
         .write = true, .header_cache = o->header_cache, .payload_cache = o->payload_cache, .stats = &r->node->reads};
-    const struct dsdn_replay_options replay = {.trust_checked = true, .end = UINT64_MAX, .applied = on_replayed, .self = r};
+    const struct dsdn_replay_options replay = {.trust_checked = true, .skip = DSDN_CHECK_ALL, .applied = on_replayed, .self = r};
     char dir[PATH_MAX];
     int rc = phantom_log_open(&r->log, phantom_home_shard(o->dir, r->shard, dir), genesis, error);
     if (!rc && r->log.next > r->log.first && !phantom_home_has(dir, "vertices/data.mdb"))

@@ -116,7 +116,7 @@ static int skip_to(const struct coordinator *c, struct dsdn_store *store, uint64
 {
     const struct dsdn_engine_options engine = {.hash_seed = dsdn_engine_seed(*e), .fingerprint = true};
     const struct dsdn_checkpoint_options restore = {
-        .engine = &engine, .verify = true, .threads = REPLAY_JOBS};
+        .engine = &engine, .threads = REPLAY_JOBS};
     struct dsdn_checkpoint_info info;
     char path[DSDN_CHECKPOINT_PATH];
     dsdn_engine_free(*e);
@@ -133,7 +133,7 @@ static int replay_log(struct ledger_history *h, const struct coordinator *c, str
                       struct dsdn_error *error)
 {
     const struct dsdn_replay_options options = {
-        .jobs = REPLAY_JOBS, .end = UINT64_MAX, .applied = on_replayed, .self = h};
+        .jobs = REPLAY_JOBS, .skip = DSDN_CHECK_ALL, .applied = on_replayed, .self = h};
     struct dsdn_replay_result result;
     struct dsdn_source *source = NULL;
     struct dsdn_store *store;

@@ -123,7 +123,7 @@ static int copy_engine(const struct coordinator *c, struct dsdn_engine *e, struc
                        struct dsdn_error *error)
 {
     const struct dsdn_engine_options engine = {.hash_seed = dsdn_engine_seed(e)};
-    const struct dsdn_checkpoint_options restore = {.engine = &engine};
+    const struct dsdn_checkpoint_options restore = {.engine = &engine, .skip_verify = true};
     const struct dsdn_view genesis = {c->genesis.bytes, c->genesis.len};
     int rc = dsdn_checkpoint_write(e, genesis, 1, &dsdn_io_system, c->scratch_path, NULL, error);
     if (!rc)

@@ -68,7 +68,7 @@ int outcome_replay_begin(struct outcome_replay *r, struct dsdn_follow *follow,
 {
     const struct dsdn_engine_options engine = {.hash_seed = dsdn_follow_engine_options(follow).hash_seed,
                                                .changes = true};
-    const struct dsdn_checkpoint_options restore = {.engine = &engine, .verify = true};
+    const struct dsdn_checkpoint_options restore = {.engine = &engine};
     struct dsdn_store *store = dsdn_follow_store(follow);
     const struct dsdn_view genesis = dsdn_store_genesis(store);
     struct dsdn_checkpoint_info info;

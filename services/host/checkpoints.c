@@ -104,7 +104,7 @@ static int restore_step(const struct checkpoints *k, uint32_t at, struct dsdn_en
         return rc ? rc : dsdn_engine_genesis(*engine, k->genesis->bytes, k->genesis->len, NULL);
     }
     checkpoints_path(k, k->kept[at - 1].offered.declared.sequence, "checkpoint", path);
-    return dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.threads = 1}, &dsdn_io_system, path,
+    return dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.threads = 1, .skip_verify = true}, &dsdn_io_system, path,
                                    engine, NULL, NULL);
 }
 

@@ -108,7 +108,7 @@ static void keep_state(const struct join_need *need, struct dsdn_engine *engine)
 /* Downloads a checkpoint whose root is trusted, and trusts its signers from then on. */
 static int step_to(struct climb *c, const struct offered_checkpoint *offered, struct dsdn_error *error)
 {
-    struct dsdn_checkpoint_options options = {.engine = &c->need->engine, .expect_root = offered->declared.root, .verify = true, .threads = 2};
+    struct dsdn_checkpoint_options options = {.engine = &c->need->engine, .expect_root = offered->declared.root, .threads = 2};
     struct dsdn_engine *engine = NULL;
     int rc = c->source->requests->download(c->source, offered, c->path, error);
     /* The file of the previous step is overwritten by now, so this one cannot just be skipped. */

@@ -103,7 +103,7 @@ static int replay(struct feed *f, const struct dsdn_replay_options *options, str
 int feed_seek(struct feed *f, uint64_t next, struct dsdn_error *error)
 {
     struct dsdn_engine_options engine = {.changes = true};
-    struct dsdn_checkpoint_options restore = {.engine = &engine, .verify = true, .threads = JOBS};
+    struct dsdn_checkpoint_options restore = {.engine = &engine, .threads = JOBS};
     struct dsdn_checkpoint_info info;
     char path[DSDN_CHECKPOINT_PATH];
     if (getrandom(&engine.hash_seed, sizeof engine.hash_seed, 0) != (ssize_t)sizeof engine.hash_seed)
@@ -124,7 +124,7 @@ int feed_seek(struct feed *f, uint64_t next, struct dsdn_error *error)
         rc = dsdn_engine_new(catalogue, &engine, &f->engine, error);
         if (!rc) rc = dsdn_engine_genesis(f->engine, f->genesis.bytes, f->genesis.len, error);
     }
-    struct dsdn_replay_options options = {.jobs = JOBS, .end = next, .interrupted = f->stopped};
+    struct dsdn_replay_options options = {.jobs = JOBS, .skip = DSDN_CHECK_ALL, .has_end = true, .end = next, .interrupted = f->stopped};
     return rc || dsdn_head(dsdn_engine_state(f->engine))->sequence == next ? rc : replay(f, &options, error);
 }
 
@@ -144,6 +144,6 @@ int feed_apply(struct feed *f, uint64_t end,
              void *self, struct dsdn_error *error)
 {
     struct dsdn_replay_options options = {
-        .jobs = JOBS, .end = end, .interrupted = f->stopped, .applied = applied, .self = self};
+        .jobs = JOBS, .skip = DSDN_CHECK_ALL, .has_end = true, .end = end, .interrupted = f->stopped, .applied = applied, .self = self};
     return replay(f, &options, error);
 }

@@ -217,7 +217,7 @@ static int applied(void *self, const struct dsdn_engine *engine, const struct ds
 static int apply_until(struct dsdn_audit_writer *w, struct dsdn_store *store, uint64_t end, struct dsdn_error *error)
 {
     uint64_t next = engine_next(w);
-    struct dsdn_replay_options options = {.end = end - next > STEP_BATCHES ? next + STEP_BATCHES : end, .applied = applied, .self = w};
+    struct dsdn_replay_options options = {.skip = DSDN_CHECK_ALL, .has_end = true, .end = end - next > STEP_BATCHES ? next + STEP_BATCHES : end, .applied = applied, .self = w};
     struct dsdn_replay_result result;
     struct dsdn_source *source = NULL;
     if (next >= end) return DSDN_OK;
@@ -231,7 +231,7 @@ static int apply_until(struct dsdn_audit_writer *w, struct dsdn_store *store, ui
 static int open_engine(struct dsdn_audit_writer *w, struct dsdn_store *store, const struct dsdn_store_info *log, struct dsdn_error *error)
 {
     struct dsdn_engine_options engine = {.hash_seed = w->options.hash_seed};
-    struct dsdn_checkpoint_options restore = {.engine = &engine};
+    struct dsdn_checkpoint_options restore = {.engine = &engine, .skip_verify = true};
     struct dsdn_view genesis = dsdn_store_genesis(store);
     char path[DSDN_CHECKPOINT_PATH];
     struct dsdn_checkpoint_info *info = malloc(sizeof *info);

@@ -163,7 +163,7 @@ static int copy_state(struct dsdn_publisher *p, const struct dsdn_publisher_view
     uint64_t resumed = p->resumed;
     const struct dsdn_engine_options of_ledger = {
         .hash_seed = dsdn_engine_seed(view->engine), .fingerprint = true, .changes = p->open != NULL};
-    struct dsdn_checkpoint_options restore = {.engine = p->ledger ? &of_ledger : NULL};
+    struct dsdn_checkpoint_options restore = {.engine = p->ledger ? &of_ledger : NULL, .skip_verify = true};
     int rc = dsdn_checkpoint_write(view->engine, o->genesis, 1, o->io, o->scratch, NULL, error);
     if (!rc) rc = dsdn_checkpoint_restore(o->catalogue, &restore, o->io, o->scratch, &p->ahead, NULL, error);
     o->io->unlink(o->io->self, o->scratch);

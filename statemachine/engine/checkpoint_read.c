@@ -436,7 +436,7 @@ int dsdn_checkpoint_restore(const struct dsdn_catalogue *catalogue,
                             const char *path, struct dsdn_engine **engine, struct dsdn_checkpoint_info *info,
                             struct dsdn_error *error)
 {
-    struct restore r = {.io = io, .whole = &r.header, .path = path, .verify = options->verify};
+    struct restore r = {.io = io, .whole = &r.header, .path = path, .verify = options->verify || !options->skip_verify};
     unsigned threads = options->threads ? options->threads : 1;
     if (threads > THREADS_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "%u threads; at most %u", threads, THREADS_MAX);

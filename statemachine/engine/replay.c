@@ -28,6 +28,8 @@ struct ring {
     struct dsdn_source *source;
     const struct dsdn_replay_options *options;
     struct dsdn_workers *workers;
+    uint32_t checks; /* DSDN_CHECK_* that are made */
+    uint64_t end;    /* UINT64_MAX: none */
     bool ended; /* belongs to the reading task */
     uint64_t head;             /* the stage that is being applied; stage i is at i % stage_cnt */
     uint64_t tried_stage;      /* certificates were tried ahead of their turn up to this stage ... */
@@ -51,10 +53,10 @@ static void read_stage(struct dsdn_task *task, struct dsdn_key_cache *cache)
     for (bool full = false; !full && !r->ended;) {
         struct dsdn_batch_slot *s = dsdn_batch_group_slot(g);
         s->rc = dsdn_source_next_in_place(r->source, stage->needed_from, &s->buffer, &s->record, &s->error);
-        r->ended = s->rc || s->record.sequence >= o->end;
+        r->ended = s->rc || s->record.sequence >= r->end;
         if (r->ended && (!s->rc || s->rc == DSDN_E_AGAIN)) break;
         s->hashes = s->record.sequence >= o->checked_below;
-        s->signatures = o->checks & DSDN_CHECK_SIGNATURES && !(o->trust_checked && s->record.flags & DSDN_RECORD_SIGNATURES_CHECKED);
+        s->signatures = r->checks & DSDN_CHECK_SIGNATURES && !(o->trust_checked && s->record.flags & DSDN_RECORD_SIGNATURES_CHECKED);
         s->held = g->catalogue->certified && s->signatures && (s->record.certificate.len || !o->uncertified);
         stage->ahead[g->cnt].certified = false;
         full = dsdn_batch_group_add(g);
@@ -165,7 +167,7 @@ static int apply_slot(struct ring *r, uint32_t at, struct dsdn_replay_result *re
     if (stage->group.catalogue->certified) release_held(r, at);
     int rc = dsdn_batch_group_finish(&stage->group, s);
     /* One record past the end is read.  Damage there does not concern this replay. */
-    if (rc && result->next >= o->end && dsdn_error_exit(rc) == 4) {
+    if (rc && result->next >= r->end && dsdn_error_exit(rc) == 4) {
         *done = true;
         return DSDN_OK;
     }
@@ -244,10 +246,12 @@ int dsdn_replay(struct dsdn_engine *e, struct dsdn_source *source, const struct 
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start a replay");
     }
     *r = (struct ring){.engine = e, .source = source, .options = options, .workers = workers, .stage_cnt = stage_cnt};
+    r->checks = (options->checks | ~options->skip) & DSDN_CHECK_ALL;
+    r->end = options->end || options->has_end ? options->end : UINT64_MAX;
     for (struct stage *stage = r->stages; stage < r->stages + stage_cnt; stage++) {
         stage->read = (struct dsdn_task){.run = read_stage, .serial = true};
         stage->ring = r;
-        dsdn_batch_group_init(&stage->group, workers, dsdn_engine_catalogue(e), dsdn_engine_seed(e), options->checks);
+        dsdn_batch_group_init(&stage->group, workers, dsdn_engine_catalogue(e), dsdn_engine_seed(e), r->checks);
     }
     int rc = options->root_every ? dsdn_engine_track(e, error) : DSDN_OK;
     if (!rc) rc = apply_all(r, result, error);

@@ -79,7 +79,7 @@ static int from_archive(struct dsdn_follow *f, const struct dsdn_engine_options 
                         struct dsdn_engine **engine, struct dsdn_error *error)
 {
     struct dsdn_replay_options replay = {
-        .jobs = f->options.jobs, .checks = DSDN_CHECK_BODY, .end = UINT64_MAX};
+        .jobs = f->options.jobs, .skip = DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES};
     struct dsdn_replay_result result;
     struct dsdn_source *source;
     struct dsdn_roots roots;
@@ -103,7 +103,6 @@ static int trusted_state(struct dsdn_follow *f, struct dsdn_engine **engine, str
     struct dsdn_engine_options options = dsdn_follow_engine_options(f);
     struct dsdn_checkpoint_options restore = {.engine = &options,
                                               .expect_root = f->options.trusted_root,
-                                              .verify = true,
                                               .threads = f->options.jobs > 16 ? 16 : f->options.jobs};
     uint64_t next;
     bool archive;

@@ -304,7 +304,7 @@ int dsdn_follow_restore(struct dsdn_follow *f, const struct follow_checkpoint *c
     /* The checkpoint that a log starts from came from elsewhere, and dsdn_follow_vouch_first relies on its full check. */
     bool by_checksum = f->options.short_lived && c->next != f->first && !dsdn_zero32(c->root);
     struct dsdn_checkpoint_options restore = {
-        .engine = &options, .expect_root = by_checksum ? c->root : NULL, .verify = !by_checksum, .threads = f->options.jobs};
+        .engine = &options, .expect_root = by_checksum ? c->root : NULL, .skip_verify = by_checksum, .threads = f->options.jobs};
     struct dsdn_checkpoint_info info;
     char path[FOLLOW_PATH + 64];
     dsdn_follow_checkpoint_path(f, path, c->next);
@@ -339,9 +339,9 @@ static int replay_to(struct dsdn_follow *f, struct dsdn_engine *e, uint64_t next
 {
     bool recheck = opening && f->options.recheck;
     struct dsdn_replay_options options = {.jobs = f->options.jobs,
-                                          .checks = recheck ? DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES : 0,
+                                          .skip = recheck ? DSDN_CHECK_EVENT_IDS : DSDN_CHECK_ALL,
                                           .trust_checked = !recheck,
-                                          .end = next};
+                                          .has_end = true, .end = next};
     struct dsdn_replay_result result;
     if (dsdn_head(dsdn_engine_state(e))->sequence == next) return DSDN_OK;
     int rc = dsdn_follow_replay(f, e, options, &result, error);

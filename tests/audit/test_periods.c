@@ -188,7 +188,8 @@ static void import_state(const char *dir, const char *at, bool forged)
     struct dsdn_checkpoint_info info;
     succeeds(audit_checkpoint,
              OPTIONS(.arguments = {{"create", dir}, 2}, .at = at, .output = "true", .force = true));
-    assert_false(dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){0},
+    assert_false(dsdn_checkpoint_restore(&dsdn_catalogue,
+                                         &(struct dsdn_checkpoint_options){.skip_verify = true},
                                          &dsdn_io_system, "true", &e, NULL, NULL));
     *(uint8_t *)(uintptr_t)dsdn_head(dsdn_engine_state(e))->transcript ^= forged;
     assert_false(dsdn_checkpoint_write(e, (struct dsdn_view){net.genesis.bytes, net.genesis.len}, 1,

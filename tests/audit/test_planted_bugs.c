@@ -371,7 +371,8 @@ static void one_wrong_column_breaks_its_invariant(void **state)
     (void)state;
     bug = NO_BUG;
     for (struct slip *slip = slips; slip < slips + COUNT(slips); slip++) {
-        const struct dsdn_replay_options options = {.end = UINT64_MAX, .applied = try_each_row, .self = slip};
+        const struct dsdn_replay_options options = {
+            .skip = DSDN_CHECK_ALL, .applied = try_each_row, .self = slip};
         struct dsdn_error error = DSDN_ERROR_INIT;
         struct dsdn_replay_result result;
         struct dsdn_source *source;

@@ -50,7 +50,7 @@ static void forge_and_declare(struct log *l, const char *path)
     struct dsdn_engine *forged;
     struct dsdn_checkpoint_info info;
     outsider = key_of(99);
-    log_must(l, dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){0}, &dsdn_io_system, path, &forged, NULL, &l->error));
+    log_must(l, dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.skip_verify = true}, &dsdn_io_system, path, &forged, NULL, &l->error));
     struct dsdn_state *state = dsdn_engine_state_for_restore(forged);
     log_must(l, dsdn_table_reserve(&state->tables[dsdn_sys_TABLE_validator], 1, &l->error));
     dsdn_sys_validator_edit(state, dsdn_sys_validator_insert(state, outsider.public_key))->status = DSDN_VALIDATOR_ACTIVE;

@@ -57,7 +57,7 @@ static uint64_t start_of(const char *dir, char warning[512])
     need(dsdn_store_open(dir, NULL, &store, NULL, &error));
     FILE *warnings = fmemopen(warning, 512, "w+");
     saved_state_warn_on(warnings);
-    int rc = saved_state_nearest(catalogue_default(), &(struct dsdn_checkpoint_options){0}, store, dir, UINT64_MAX, &engine, &info, path);
+    int rc = saved_state_nearest(catalogue_default(), &(struct dsdn_checkpoint_options){.skip_verify = true}, store, dir, UINT64_MAX, &engine, &info, path);
     saved_state_warn_on(NULL);
     fclose(warnings);
     assert_int_equal(rc, DSDN_OK);

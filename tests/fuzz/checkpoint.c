@@ -42,7 +42,7 @@ static void fix(uint8_t *p, size_t len)
 static int restore(struct disk *d, const struct dsdn_catalogue *catalogue, bool verify, unsigned threads,
                    struct dsdn_engine **e, struct dsdn_checkpoint_info *info)
 {
-    struct dsdn_checkpoint_options options = {.verify = verify, .threads = threads};
+    struct dsdn_checkpoint_options options = {.skip_verify = !verify, .threads = threads};
     struct dsdn_error error = DSDN_ERROR_INIT;
     int rc = dsdn_checkpoint_restore(catalogue, &options, &d->io, "c.ckp", e, info, &error);
     if (rc) CHECK(error.code == rc && error.message[0]);

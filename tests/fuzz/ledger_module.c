@@ -44,8 +44,8 @@ static void restart(struct log *l)
                                    &disk.io, "state", NULL, &l->error),
              &l->error);
     dsdn_engine_free(l->engine);
-    CHECK_OK(dsdn_checkpoint_restore(l->catalogue, &(struct dsdn_checkpoint_options){.verify = true},
-                                     &disk.io, "state", &l->engine, NULL, &l->error),
+    CHECK_OK(dsdn_checkpoint_restore(l->catalogue, &(struct dsdn_checkpoint_options){0}, &disk.io, "state",
+                                     &l->engine, NULL, &l->error),
              &l->error);
     disk_free(&disk);
 }

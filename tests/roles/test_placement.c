@@ -509,7 +509,7 @@ static void test_same(void **state)
     snprintf(file, sizeof file, "%s/checkpoint", dir.text);
     free(fixture_export(e, file, &len));
     struct dsdn_engine_options options = {.hash_seed = 99};
-    struct dsdn_checkpoint_options how = {.engine = &options, .verify = true, .threads = 2};
+    struct dsdn_checkpoint_options how = {.engine = &options, .threads = 2};
     done(dsdn_checkpoint_restore(&dsdn_catalogue, &how, &dsdn_io_system, file, &restored, NULL, &error),
          &error);
     plans_of(dsdn_engine_state(restored), got);

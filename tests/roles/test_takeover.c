@@ -111,8 +111,7 @@ static int replay(struct dsdn_source *source, uint32_t checks, unsigned *missing
     struct dsdn_engine *engine;
     struct dsdn_replay_result result;
     struct dsdn_replay_options options = {.jobs = 2,
-                                          .checks = checks,
-                                          .end = UINT64_MAX,
+                                          .skip = ~checks,
                                           .uncertified = missing ? count_uncertified : NULL,
                                           .self = missing};
     must(dsdn_engine_new(&dsdn_catalogue, NULL, &engine, test_error()));

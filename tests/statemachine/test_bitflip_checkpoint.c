@@ -80,7 +80,7 @@ static int restore(const uint8_t *from, size_t from_len, bool verify, struct dsd
     struct memory m = {from, from_len};
     struct dsdn_io io = {
         .open = memory_open, .close = memory_close, .size = memory_size, .pread = memory_pread, .self = &m};
-    struct dsdn_checkpoint_options options = {.verify = verify};
+    struct dsdn_checkpoint_options options = {.skip_verify = !verify};
     struct dsdn_engine *e = NULL;
     int rc = dsdn_checkpoint_restore(catalogue, &options, &io, "memory", &e, NULL, error);
     if (!rc) dsdn_engine_free(e);

@@ -189,7 +189,7 @@ static int replay(struct world *w, enum container container, struct dsdn_engine 
     }
     checks_run = 0;
     l->error = (struct dsdn_error)DSDN_ERROR_INIT;
-    int rc = dsdn_replay(e, source, &(struct dsdn_replay_options){.jobs = jobs, .checks = checks, .end = UINT64_MAX}, &result, &l->error);
+    int rc = dsdn_replay(e, source, &(struct dsdn_replay_options){.jobs = jobs, .skip = ~checks}, &result, &l->error);
     log_must(l, dsdn_engine_root(e, 1, &roots, NULL));
     log_must(l, dsdn_engine_root(l->engine, 1, &wanted, NULL));
     assert_int_equal(dsdn_equal32(roots.state, wanted.state), rc == DSDN_OK);
@@ -293,7 +293,7 @@ static void test_every_container_verifies_from_genesis_and_from_a_checkpoint(voi
         struct dsdn_engine *e;
         log_must(l, replay(&w, container, NULL, 1 + container, VERIFY));
         assert_int_equal(checks_run, BATCHES * EVENTS + 4);
-        log_must(l, dsdn_checkpoint_restore(&variant, &(struct dsdn_checkpoint_options){.threads = 1}, &dsdn_io_system, checkpoint.text,
+        log_must(l, dsdn_checkpoint_restore(&variant, &(struct dsdn_checkpoint_options){.threads = 1, .skip_verify = true}, &dsdn_io_system, checkpoint.text,
                                             &e, NULL, &l->error));
         log_must(l, replay(&w, container, e, 2, VERIFY));
     }
@@ -430,8 +430,6 @@ static int verify_with(struct world *w, struct dsdn_replay_options options, stru
     log_must(l, dsdn_store_source(w->store, &source, &l->error));
     log_must(l, dsdn_engine_new(&variant, NULL, &e, &l->error));
     log_must(l, dsdn_engine_genesis(e, l->genesis.bytes, l->genesis.len, &l->error));
-    options.checks = VERIFY;
-    options.end = UINT64_MAX;
     checks_run = 0;
     int rc = dsdn_replay(e, source, &options, result, &l->error);
     dsdn_source_close(source);

@@ -14,7 +14,7 @@ static struct dsdn_engine *restore_with(const struct dsdn_catalogue *catalogue, 
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
     struct dsdn_engine_options engine = {.hash_seed = seed};
-    struct dsdn_checkpoint_options options = {.engine = &engine, .verify = verify, .threads = threads};
+    struct dsdn_checkpoint_options options = {.engine = &engine, .skip_verify = !verify, .threads = threads};
     struct dsdn_engine *e = NULL;
     done(dsdn_checkpoint_restore(catalogue, &options, &dsdn_io_system, file.text, &e, info, &error), &error);
     return e;
@@ -325,7 +325,7 @@ static void test_states_that_no_log_makes(void **state)
         }
         dsdn_state_settle(s);
         free(fixture_export(e, file.text, &len));
-        struct dsdn_checkpoint_options options = {.verify = true};
+        struct dsdn_checkpoint_options options = {0};
         int rc = dsdn_checkpoint_restore(&neutral_catalogue, &options, &dsdn_io_system, file.text, &back,
                                          NULL, &error);
         if (rc != cases[i].code) fail_msg("case %zu: %s, %s", i, dsdn_error_name(rc), error.message);
@@ -339,7 +339,7 @@ static void test_refusals(void **state)
     (void)state;
     struct dsdn_error error = DSDN_ERROR_INIT;
     struct dsdn_engine *e = fixture_engine(&neutral_catalogue, 10, 0), *back = NULL;
-    struct dsdn_checkpoint_options options = {.verify = true};
+    struct dsdn_checkpoint_options options = {0};
     struct dsdn_checkpoint_info info;
     size_t len;
     uint8_t *bytes = fixture_export(e, file.text, &len), root[32];
@@ -406,7 +406,7 @@ static int race_batch(void *self, const struct dsdn_view *batch, uint64_t sequen
         struct dsdn_genesis genesis = fixture_genesis();
         struct dsdn_engine_options options = {.hash_seed = sequence, .fingerprint = sequence % 8 == 0};
         struct dsdn_checkpoint_options restore = {
-            .engine = &options, .verify = sequence % 3 == 0, .threads = 2};
+            .engine = &options, .skip_verify = sequence % 3 != 0, .threads = 2};
         done(dsdn_checkpoint_write(r->resumed, (struct dsdn_view){genesis.bytes, genesis.len}, 1,
                                    &dsdn_io_system, path.text, NULL, error),
              error);
@@ -572,7 +572,7 @@ static void test_read_faults(void **state)
 {
     (void)state;
     struct dsdn_engine *e = fixture_engine(&neutral_catalogue, 9, 0);
-    struct dsdn_checkpoint_options options = {.verify = true};
+    struct dsdn_checkpoint_options options = {0};
     struct dsdn_error error = DSDN_ERROR_INIT;
     size_t len;
     free(fixture_export(e, file.text, &len));
@@ -621,7 +621,7 @@ static void test_no_memory(void **state)
     failed = 0;
     for (unsigned n = 1;; n += (unsigned)test_stride()) {
         struct dsdn_engine *back = NULL;
-        struct dsdn_checkpoint_options options = {.verify = n % 2, .threads = 1};
+        struct dsdn_checkpoint_options options = {.skip_verify = n % 2 == 0, .threads = 1};
         fail_nth(n);
         int rc = dsdn_checkpoint_restore(&dsdn_catalogue, &options, &dsdn_io_system, file.text, &back, NULL,
                                          &error);
@@ -631,7 +631,7 @@ static void test_no_memory(void **state)
         else
             dsdn_engine_free(back);
         failed += rc != 0;
-        if (pending && options.verify) break;
+        if (pending && !options.skip_verify) break;
     }
     assert_true(failed > 30 / test_stride());
     dsdn_genesis_free(&genesis);
@@ -667,7 +667,7 @@ static void test_thread_limit_and_first_fault(void **state)
     memset(bytes + rows, 0xff, len - rows);
     spew(file.text, bytes, len);
     for (unsigned threads = 0; threads <= 17; threads++) {
-        const struct dsdn_checkpoint_options options = {.verify = true, .threads = threads};
+        const struct dsdn_checkpoint_options options = {.threads = threads};
         struct dsdn_error error = DSDN_ERROR_INIT;
         struct dsdn_checkpoint_info info = {.bytes = 0};
         int rc = dsdn_checkpoint_restore(&neutral_catalogue, &options, &dsdn_io_system, file.text, &back,

@@ -46,7 +46,7 @@ static struct dsdn_checkpoint_row add_checkpoint(unsigned batches)
 /* The number of batches in the chosen state; 0 if there is none. */
 static uint64_t nearest(uint64_t latest)
 {
-    struct dsdn_checkpoint_options options = {.verify = true};
+    struct dsdn_checkpoint_options options = {0};
     struct dsdn_checkpoint_info info;
     struct dsdn_engine *e = NULL;
     char path[DSDN_CHECKPOINT_PATH];
@@ -118,7 +118,7 @@ static void test_a_lack_of_space_is_no_fault_of_the_checkpoint(void **unused)
     add_checkpoint(3);
     must(dsdn_pages_use_files(sub(&parent, "state").text, 1, test_error()));
     scratch_remove(&parent);
-    int rc = dsdn_checkpoint_nearest(&neutral_catalogue, &(struct dsdn_checkpoint_options){.verify = true},
+    int rc = dsdn_checkpoint_nearest(&neutral_catalogue, &(struct dsdn_checkpoint_options){0},
                                      store, dir.text, 3, &e, &info, path);
     must(dsdn_pages_use_files(NULL, 0, test_error()));
     assert_int_equal(rc, DSDN_E_NO_SPACE);

@@ -236,7 +236,7 @@ static int resume_engine(const struct whole *w, struct dsdn_store *store, const 
     struct dsdn_source *source = NULL;
     struct dsdn_replay_result result;
     struct dsdn_replay_options replay = {
-        .jobs = 2, .end = UINT64_MAX, .checks = DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS};
+        .jobs = 2, .skip = DSDN_CHECK_SIGNATURES};
     *checkpoint = 0;
     int rc = dsdn_store_index(store)
                  ? dsdn_index_checkpoint_at_or_below(dsdn_store_index(store), UINT64_MAX, &row, error)
@@ -248,7 +248,7 @@ static int resume_engine(const struct whole *w, struct dsdn_store *store, const 
     } else {
         char path[PATH_MAX + DSDN_CHECKPOINT_FILE_MAX + 16];
         struct dsdn_checkpoint_options options = {
-            .engine = &engine, .expect_root = row.root, .verify = verify};
+            .engine = &engine, .expect_root = row.root, .skip_verify = !verify};
         snprintf(path, sizeof path, "%s/checkpoints/%s", dir, row.name);
         rc = dsdn_checkpoint_restore(&neutral_catalogue, &options, &dsdn_io_system, path, e, &info, error);
         if (rc) return rc;

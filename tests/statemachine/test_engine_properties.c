@@ -110,8 +110,7 @@ static int replay(struct log *l, struct batches *b, unsigned jobs, uint64_t root
     uint32_t signatures =
         dsdn_equal32(dsdn_head(log_state(l))->authority, l->authority.public_key) ? DSDN_CHECK_SIGNATURES : 0;
     struct dsdn_replay_options options = {.jobs = jobs,
-                                          .checks = DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | signatures,
-                                          .end = UINT64_MAX,
+                                          .skip = signatures ^ DSDN_CHECK_SIGNATURES,
                                           .root_every = root_every};
     struct dsdn_replay_result result;
     b->at = 0;

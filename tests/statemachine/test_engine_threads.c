@@ -87,7 +87,7 @@ static void test_the_caller_does_the_work_of_a_thread_that_cannot_start(void **u
         dsdn_engine_free(e);
     }
     assert_memory_equal(info[0].file_hash, info[1].file_hash, 32);
-    const struct dsdn_checkpoint_options options = {.threads = 3, .verify = true};
+    const struct dsdn_checkpoint_options options = {.threads = 3};
     must(dsdn_checkpoint_restore(&neutral_catalogue, &options, &dsdn_io_system, file.text, &e, NULL,
                                  test_error()));
     dsdn_engine_free(e);
@@ -156,7 +156,7 @@ static void test_a_restore_reports_the_first_bad_block(void **unused)
     struct path dir = scratch_make(), file = sub(&dir, "checkpoint");
     struct dsdn_engine *e = engine_of(2, 0);
     struct dsdn_io io = dsdn_io_system;
-    const struct dsdn_checkpoint_options options = {.threads = 3};
+    const struct dsdn_checkpoint_options options = {.threads = 3, .skip_verify = true};
     (void)unused;
     must(write_checkpoint(e, 1, file.text, NULL));
     dsdn_engine_free(e);

@@ -111,7 +111,7 @@ static int switch_restored(struct scene *s, const struct path *restored, const u
 {
     struct dsdn_engine_options options = dsdn_follow_engine_options(s->f.f);
     struct dsdn_engine *engine;
-    need(dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.engine = &options, .verify = true}, &dsdn_io_system,
+    need(dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.engine = &options}, &dsdn_io_system,
                                  restored->text, &engine, NULL, &error));
     return dsdn_follow_switch_restored(s->f.f, s->late.text, root, engine, &error);
 }
@@ -432,7 +432,7 @@ int __wrap_dsdn_checkpoint_restore(const struct dsdn_catalogue *c, const struct 
     struct dsdn_checkpoint_options alone = *o;
     alone.threads = 1;
     restore_threads = o->threads;
-    unverified_cnt += !o->verify;
+    unverified_cnt += o->skip_verify;
     return __real_dsdn_checkpoint_restore(c, &alone, io, path, e, info, why);
 }
 

@@ -156,7 +156,7 @@ static int apply(void *self, const struct dsdn_generated_batch *batch, struct ds
 static void assert_exchangeable(struct pair *p)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
-    struct dsdn_checkpoint_options options = {.verify = true};
+    struct dsdn_checkpoint_options options = {0};
     uint8_t *bytes[2], key[DSDN_KEY_MAX] = {0};
     size_t len[2];
     for (int i = 0; i < 2; i++) {

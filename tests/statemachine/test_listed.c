@@ -261,7 +261,7 @@ static void test_a_replay_tells_its_workers_of_a_new_quorum(void **unused)
     ok(dsdn_story_begin(&s, NULL, &e, &error));
     ok(dsdn_story_source(&s, &source, &error));
     dsdn_engine_observe(e, forbid_verifying, NULL);
-    ok(dsdn_replay(e, source, &(struct dsdn_replay_options){.end = UINT64_MAX}, &result, &error));
+    ok(dsdn_replay(e, source, &(struct dsdn_replay_options){.skip = DSDN_CHECK_ALL}, &result, &error));
     assert_int_equal(dsdn_head(dsdn_engine_state(e))->quorum_set, 2);
     dsdn_source_close(source);
     dsdn_engine_free(e);

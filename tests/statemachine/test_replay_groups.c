@@ -136,7 +136,7 @@ static struct outcome replayed(unsigned jobs)
     struct outcome out = {.error = DSDN_ERROR_INIT};
     struct dsdn_engine *e = fresh_engine();
     struct dsdn_replay_result result;
-    int rc = dsdn_replay(e, &(struct dsdn_source){.ops = &ops}, &(struct dsdn_replay_options){.jobs = jobs, .checks = ALL, .end = UINT64_MAX},
+    int rc = dsdn_replay(e, &(struct dsdn_source){.ops = &ops}, &(struct dsdn_replay_options){.jobs = jobs, .skip = ~(uint32_t)ALL},
                          &result, &out.error);
     assert_int_equal(rc, out.error.code);
     memcpy(out.event_id_sum, result.event_id_sum, 32);

@@ -8,7 +8,7 @@
 #include <errno.h>
 #include <pthread.h>
 
-enum { BATCHES = 6, FAULTY = 3, BODY = DSDN_CHECK_BODY, ALL = DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES };
+enum { BATCHES = 6, FAULTY = 3, BODY = DSDN_CHECK_BODY, SIGNATURES = DSDN_CHECK_SIGNATURES };
 
 /* What is wrong with batch FAULTY. */
 enum fault {
@@ -76,14 +76,12 @@ static int source_next(struct dsdn_source *base, struct dsdn_buffer *buffer, str
     return DSDN_OK;
 }
 
-/* An `end` of 0 stands for none. */
 static int replay(enum fault fault, struct dsdn_replay_options options, struct dsdn_replay_result *result)
 {
     static const struct dsdn_source_ops ops = {.next = source_next};
     struct faulty_source source = {.base = {.ops = &ops}, .fault = fault};
     struct log l;
     log_open(&l, &plain);
-    if (!options.end) options.end = UINT64_MAX;
     int rc = dsdn_replay(l.engine, &source.base, &options, result, &l.error);
     assert_int_equal(l.error.code, rc);
     assert_int_equal(result->next, dsdn_head(log_state(&l))->sequence);
@@ -117,6 +115,15 @@ static void test_where_a_replay_stops(void **state)
         int code;
         uint64_t next;
     } cases[] = {
+        {{0}, NONE, DSDN_OK, BATCHES},
+        {{0}, BAD_SIGNATURE, DSDN_E_SIGNATURE, FAULTY},
+        {{0}, BAD_BUNDLE, DSDN_E_BODY_HASH, FAULTY},
+        {{.end = UINT64_MAX}, NONE, DSDN_OK, BATCHES},
+        {{.has_end = true, .end = 0}, NONE, DSDN_OK, 0},
+        {{.has_end = true, .end = 2}, NONE, DSDN_OK, 2},
+        {{.checks = BODY}, BAD_SIGNATURE, DSDN_E_SIGNATURE, FAULTY},
+        {{.skip = DSDN_CHECK_ALL}, BAD_BUNDLE, DSDN_OK, BATCHES},
+        {{.skip = DSDN_CHECK_ALL, .checks = BODY}, BAD_BUNDLE, DSDN_E_BODY_HASH, FAULTY},
         {{.end = 2}, NONE, DSDN_OK, 2},
         {{.end_time_ms = 2002}, NONE, DSDN_OK, 3},
         {{.end_time_ms = 1999}, NONE, DSDN_OK, 0},
@@ -127,18 +134,18 @@ static void test_where_a_replay_stops(void **state)
         {{.end = FAULTY}, UNREADABLE, DSDN_OK, FAULTY},
         {{.end = FAULTY + 1}, UNREADABLE, DSDN_E_MALFORMED, FAULTY},
         {{.end = FAULTY}, ROLLED_BACK, DSDN_E_CHAIN, FAULTY},
-        {{.checks = 0}, BAD_CRC, DSDN_E_CHECKSUM, FAULTY},
-        {{.checks = 0}, MISNUMBERED, DSDN_E_CHAIN, FAULTY},
-        {{.checks = 0}, NUMBER_REPEATED, DSDN_E_CHAIN, FAULTY},
-        {{.checks = BODY}, BAD_SIGNATURE, DSDN_OK, BATCHES},
-        {{.checks = ALL, .trust_checked = true}, BAD_SIGNATURE, DSDN_E_SIGNATURE, FAULTY},
-        {{.checks = ALL, .trust_checked = true}, MARKED_CHECKED, DSDN_OK, BATCHES},
-        {{.checks = ALL}, MARKED_CHECKED, DSDN_E_SIGNATURE, FAULTY},
-        {{.checks = ALL, .checked_below = FAULTY}, BAD_SIGNATURE, DSDN_E_SIGNATURE, FAULTY},
-        {{.checks = ALL, .checked_below = FAULTY + 1}, BAD_SIGNATURE, DSDN_OK, BATCHES},
-        {{.checks = BODY, .checked_below = FAULTY}, BAD_BUNDLE, DSDN_E_BODY_HASH, FAULTY},
-        {{.checks = ALL, .checked_below = FAULTY + 1}, BAD_BUNDLE, DSDN_OK, BATCHES},
-        {{.checks = DSDN_CHECK_SIGNATURES}, BAD_BUNDLE, DSDN_E_SIGNATURE, FAULTY},
+        {{.skip = DSDN_CHECK_ALL}, BAD_CRC, DSDN_E_CHECKSUM, FAULTY},
+        {{.skip = DSDN_CHECK_ALL}, MISNUMBERED, DSDN_E_CHAIN, FAULTY},
+        {{.skip = DSDN_CHECK_ALL}, NUMBER_REPEATED, DSDN_E_CHAIN, FAULTY},
+        {{.skip = SIGNATURES}, BAD_SIGNATURE, DSDN_OK, BATCHES},
+        {{.trust_checked = true}, BAD_SIGNATURE, DSDN_E_SIGNATURE, FAULTY},
+        {{.trust_checked = true}, MARKED_CHECKED, DSDN_OK, BATCHES},
+        {{0}, MARKED_CHECKED, DSDN_E_SIGNATURE, FAULTY},
+        {{.checked_below = FAULTY}, BAD_SIGNATURE, DSDN_E_SIGNATURE, FAULTY},
+        {{.checked_below = FAULTY + 1}, BAD_SIGNATURE, DSDN_OK, BATCHES},
+        {{.skip = SIGNATURES, .checked_below = FAULTY}, BAD_BUNDLE, DSDN_E_BODY_HASH, FAULTY},
+        {{.checked_below = FAULTY + 1}, BAD_BUNDLE, DSDN_OK, BATCHES},
+        {{.skip = BODY}, BAD_BUNDLE, DSDN_E_SIGNATURE, FAULTY},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -152,12 +159,12 @@ static void test_where_a_replay_stops(void **state)
 /* A bad body makes the replay hash the other batches of its group a second time. */
 static void test_the_sums_of_a_failed_replay(void **state)
 {
-    struct dsdn_replay_options options = {.checks = ALL | DSDN_CHECK_EVENT_IDS};
+    struct dsdn_replay_options options = {0};
     struct dsdn_replay_result failed, prefix;
     (void)state;
     assert_int_equal(replay(BAD_BUNDLE, options, &failed), DSDN_E_BODY_HASH);
     assert_int_equal(failed.signatures, 2 * FAULTY);
-    options = (struct dsdn_replay_options){.checks = DSDN_CHECK_EVENT_IDS, .end = FAULTY};
+    options = (struct dsdn_replay_options){.skip = BODY | SIGNATURES, .end = FAULTY};
     assert_int_equal(replay(NONE, options, &prefix), DSDN_OK);
     assert_int_equal(prefix.signatures, 0);
     assert_false(dsdn_zero32(prefix.event_id_sum));
@@ -196,7 +203,7 @@ static void test_how_many_threads_start(void **state)
         threads_allowed = cases[i].allowed;
         threads_requested = 0;
         assert_int_equal(
-            replay(NONE, (struct dsdn_replay_options){.jobs = cases[i].jobs, .checks = ALL}, &result),
+            replay(NONE, (struct dsdn_replay_options){.jobs = cases[i].jobs}, &result),
             DSDN_OK);
         assert_int_equal(result.next, BATCHES);
         assert_int_equal(threads_requested, cases[i].requested);

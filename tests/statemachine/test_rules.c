@@ -173,8 +173,8 @@ static void restart(struct log *l)
     log_must(l, dsdn_checkpoint_write(l->engine, (struct dsdn_view){l->genesis.bytes, l->genesis.len}, 1,
                                       &dsdn_io_system, file.text, NULL, &l->error));
     dsdn_engine_free(l->engine);
-    log_must(l, dsdn_checkpoint_restore(l->catalogue, &(struct dsdn_checkpoint_options){.verify = true},
-                                        &dsdn_io_system, file.text, &l->engine, NULL, &l->error));
+    log_must(l, dsdn_checkpoint_restore(l->catalogue, &(struct dsdn_checkpoint_options){0}, &dsdn_io_system,
+                                        file.text, &l->engine, NULL, &l->error));
     scratch_remove(&dir);
 }
 

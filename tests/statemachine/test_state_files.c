@@ -282,7 +282,7 @@ static void test_a_checkpoint_takes_no_heap_of_its_size(void **state)
         need(dsdn_checkpoint_write(e, (struct dsdn_view){n.genesis.bytes, n.genesis.len}, 2, &dsdn_io_system, files[in_files].text,
                                    NULL, &error));
         dsdn_engine_free(e);
-        need(dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.verify = true}, &dsdn_io_system,
+        need(dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){0}, &dsdn_io_system,
                                      files[in_files].text, &e, NULL, &error));
         assert_true(largest_malloc < 300 << 10); /* one block; sorting these rows takes twice that */
         dsdn_engine_free(e);

@@ -133,8 +133,7 @@ int main(int argc, char **argv)
     } else {
         const struct dsdn_replay_options whole = {
             .jobs = verify ? (unsigned)strtoul(argv[3], NULL, 10) : 1,
-            .checks = verify ? DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES : 0,
-            .end = UINT64_MAX,
+            .skip = verify ? 0 : DSDN_CHECK_ALL,
             .applied = verify ? NULL : checkpoint,
             .self = &l};
         struct dsdn_replay_result result;

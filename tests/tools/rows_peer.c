@@ -112,7 +112,7 @@ int main(int argc, char **argv)
     if (argc < 8) return 2;
     manner = argv[3];
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
-    must(dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.threads = 1},
+    must(dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.threads = 1, .skip_verify = true},
                                  &dsdn_io_system, argv[1], &engine, NULL, &error));
     struct dsdn_state *s = dsdn_engine_state_for_restore(engine);
     dsdn_sys_head_edit(s, 0)->time_ms -= 1000 * strtoull(argv[4], NULL, 10);

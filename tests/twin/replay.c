@@ -159,7 +159,7 @@ int main(int argc, char **argv)
     struct dsdn_error error = DSDN_ERROR_INIT;
     struct dsdn_replay_result unused;
     const struct dsdn_replay_options options = {
-        .checks = DSDN_CHECK_BODY, .end = UINT64_MAX, .applied = compare_batch, .self = &r};
+        .skip = DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES, .applied = compare_batch, .self = &r};
     int rc = dsdn_cpu_start(argv, &error);
     if (argc < 2 || argc > 3 || argv[1][0] == '-' || (argc == 3 && !limit_time(argv[2]))) {
         fputs("usage: twin-replay ARCHIVE|LOG_DIRECTORY [SECONDS]\n", stderr);

@@ -28,7 +28,7 @@ static int begin(struct directory *d, struct dsdn_error *error)
     if (d->source->first) {
         snprintf(path, sizeof path, "%s/checkpoints/%012llu.checkpoint", d->path,
                  (unsigned long long)d->source->first - 1);
-        return dsdn_checkpoint_restore(catalogue, &(struct dsdn_checkpoint_options){0}, &dsdn_io_system,
+        return dsdn_checkpoint_restore(catalogue, &(struct dsdn_checkpoint_options){.skip_verify = true}, &dsdn_io_system,
                                        path, &d->engine, NULL, error);
     }
     rc = dsdn_engine_new(catalogue, NULL, &d->engine, error);

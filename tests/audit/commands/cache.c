@@ -240,7 +240,7 @@ static void a_row_of_every_table_has_the_same_history(void **state)
              OPTIONS(.seed = 5, .events = 1200, .per_batch = 4, .protocol = "5.0.0", .output = "generated"));
     succeeds(audit_checkpoint,
              OPTIONS(.arguments = {{"create", "generated"}, 2}, .at = "seq:150", .output = "middle"));
-    assert_int_equal(dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){0},
+    assert_int_equal(dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.skip_verify = true},
                                              &dsdn_io_system, "middle", &engine, NULL, NULL),
                      DSDN_OK);
     agrees(audit_inspect, ON("generated", .to = "seq:20", .state = "rows"));

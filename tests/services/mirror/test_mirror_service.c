@@ -162,7 +162,7 @@ INSTEAD(int, dsdn_checkpoint_nearest,
          char found[DSDN_CHECKPOINT_PATH]))
 {
     (void)c, (void)s, (void)path, (void)latest, (void)info;
-    assert_true(o->verify && o->engine->changes);
+    assert_true(!o->skip_verify && o->engine->changes);
     *found = 0;
     *engine = checkpoint;
     checkpoint = NULL;
