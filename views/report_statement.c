@@ -53,11 +53,12 @@ int statement_month(struct statement *m, const char *text, uint64_t now_ms, stru
 int statement_period(struct statement *m, const char *from, const char *to, uint64_t now_ms, struct dsdn_error *error)
 {
     char day[REPORT_DATE_LEN];
-    struct text_date end;
+    struct text_date start, end;
     m->is_period = true;
     m->end_ms = now_ms;
-    if (!text_date_ms(from, &m->start_ms) || (to && !text_date_iso(to, &end)))
+    if (!text_date_iso(from, &start) || (to && !text_date_iso(to, &end)))
         return dsdn_fail(error, DSDN_E_USAGE, "--from and --to take a time in UTC, such as 2026-12-15 or 2026-12-15T08:30:00");
+    m->start_ms = (uint64_t)start.ms;
     if (to) m->end_ms = end.is_offset_day ? text_date_last(&end) + 1 : (uint64_t)end.ms;
     (void)snprintf(m->month, sizeof m->month, "%.7s", report_date(NULL, m->start_ms, day));
     return m->start_ms < m->end_ms ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--from must be before %s", to ? "--to" : "the newest batch");

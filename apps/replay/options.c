@@ -66,7 +66,7 @@ const struct cli_option replay_options[] = {
      COMMAND_REPORT | COMMAND_STATEMENT | COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_AUDIT | COMMAND_COSIGN |
          COMMAND_CAPSULE | COMMAND_FIXTURE,
      NULL, NULL,
-     "stop after a date (2026-03-01, UTC), an ISO 8601 time, seq:N or height:N\n"
+     "stop after a month or date (2026-03-01, UTC), an ISO 8601 time, seq:N or height:N\n"
      "The exit status is 6 if the range is empty, or if the height is above a node's head. With --verify, "
      "it is also 6 if an archive has proofs that end below the height. Without proofs, there is a warning "
      "if no batch's origin exceeds the height.\n"
@@ -74,9 +74,9 @@ const struct cli_option replay_options[] = {
      "final. If the time is within --timeout of the present, a Celestia node or peers are asked again until "
      "they have a later batch.", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF, NULL,
-     NULL, "stop after a date (2026-03-01, UTC), an ISO 8601 time or seq:N", NULL},
+     NULL, "stop after a month or date (2026-03-01, UTC), an ISO 8601 time or seq:N", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_RECORD, NULL, NULL,
-     "stop after a date (2026-03-01, UTC), an ISO 8601 time or height:N\n"
+     "stop after a month or date (2026-03-01, UTC), an ISO 8601 time or height:N\n"
      "With a date or time, the recording ends at the first signed height after a later batch.", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_SHARD, NULL, NULL,
      "plan, for a Celestia node: stop after a date, an ISO 8601 time or height:N\n"
@@ -91,7 +91,7 @@ const struct cli_option replay_options[] = {
      "The exit status is 6 if it did not mirror the file, and 3 if it posted a wrong entry.", NULL},
     {"at", 0, CLI_TEXT, "PLACE", AT(audit.at), 0, 0,
      COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY, NULL, NULL,
-     "use the state after a date (2026-03-01, UTC), an ISO 8601 time, seq:N or tip (default)", NULL},
+     "use the state after a month or date (2026-03-01, UTC), an ISO 8601 time, seq:N or tip (default)", NULL},
     {"roles", 0, CLI_TEXT, "A,B", AT(audit.roles), 0, 0, COMMAND_SHARD | COMMAND_REPLAY, NULL, NULL,
      "print the roots of these roles (groups of tables)", NULL},
     {"genesis", 0, CLI_TEXT, "FILE", AT(audit.genesis), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | LAYERED | COMMAND_OUTAGE, NULL, "FILE",

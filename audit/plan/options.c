@@ -50,7 +50,7 @@ int options_place(const char *name, const char *text, unsigned allowed, struct p
                  {PLACE_TIP, "tip", "tip"},
                  {PLACE_SEQUENCE, "seq:", "seq:N"},
                  {PLACE_HEIGHT, "height:", "height:N"},
-                 {PLACE_TIME, "", "a date (2026-03-01) or a time (2026-03-01T14:30+07:00)"},
+                 {PLACE_TIME, "", "a month (2026-03) or a date (2026-03-01) or a time (2026-03-01T14:30+07:00)"},
                  {PLACE_TIME, "time:", "time:MILLISECONDS"},
                  {PLACE_CHECKPOINT, "checkpoint:", "checkpoint:FILE"}};
     char forms[192] = "";

@@ -5,16 +5,17 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-/* The span that was written: a day, a minute, a second or a fraction of one. */
+/* The span that was written: a month, a day, a minute, a second or a fraction of one. */
 struct text_date {
     int64_t ms;        /* its start since 1970, negative before; without a zone, as if it were UTC */
     int64_t span_ms;   /* its length */
     int64_t offset_ms; /* by which its zone is ahead of UTC */
     bool has_time, has_zone;
-    bool is_offset_day; /* 2026-03-01+07:00 */
+    bool is_offset_day; /* 2026-03-01+07:00, or a month: every reader takes all of its span */
     bool loose;         /* not ISO 8601: it lacks a digit */
 };
 
@@ -119,10 +120,28 @@ static inline bool text_date_with_leap_seconds(const char *text, struct text_dat
     return text_date_read(text, 61, date);
 }
 
-/* text_date for an ISO 8601 time from 1970 on, which is UTC unless it names a zone. */
+/* Reads 2026-03, and optionally a zone as a day has it. */
+static inline bool text_date_month(const char *text, struct text_date *date)
+{
+    const size_t month_len = strlen("2026-03");
+    char day[sizeof "2026-03-01 +07:00"];
+    struct text_date last;
+    if (strlen(text) < month_len) return false;
+    for (int number = 31; number >= 28; number--) {
+        const int len = snprintf(day, sizeof day, "%.7s-%d%s", text, number, text + month_len);
+        if (len >= (int)sizeof day || !text_date(day, &last) || last.has_time) continue;
+        *date = last;
+        date->span_ms = number * last.span_ms;
+        date->ms = last.ms + last.span_ms - date->span_ms;
+        return date->is_offset_day = true;
+    }
+    return false;
+}
+
+/* An ISO 8601 month, day or time from 1970 on, which is UTC unless it names a zone. */
 static inline bool text_date_iso(const char *text, struct text_date *date)
 {
-    return text_date(text, date) && !date->loose && date->ms >= 0;
+    return (text_date(text, date) || text_date_month(text, date)) && !date->loose && date->ms >= 0;
 }
 
 /* The last millisecond of the span. */
@@ -137,11 +156,11 @@ static inline bool text_date_looks_like_seconds(uint64_t ms)
     return ms >= 1000000000 && ms < 10000000000;
 }
 
-/* The start of an ISO 8601 span. */
+/* The start of an ISO 8601 day or time. */
 static inline bool text_date_ms(const char *text, uint64_t *ms)
 {
     struct text_date date;
-    if (!text_date_iso(text, &date)) return false;
+    if (!text_date(text, &date) || !text_date_iso(text, &date)) return false;
     *ms = (uint64_t)date.ms;
     return true;
 }

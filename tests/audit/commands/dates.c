@@ -32,7 +32,15 @@ static void times_are_read_as_people_type_them(void **state)
                                       "2026-3-1",
                                       "20260301",
                                       "01/03/2026",
-                                      "2026-03",
+                                      "2026",
+                                      "2026-3",
+                                      "2026-13",
+                                      "2026-03-",
+                                      "2026-031",
+                                      "2026-03-32",
+                                      "2026-03+07",
+                                      "2026-03T12:00",
+                                      "2026-03 12:00",
                                       "2026-03-01T",
                                       "2026-03-01T12",
                                       "2026-03-01T12:00.5",
@@ -63,6 +71,12 @@ static void times_are_read_as_people_type_them(void **state)
     assert_int_equal(time_of("to", "2026-03-01"), midnight + 86399999);
     assert_int_equal(time_of("at", "2026-03-01"), midnight + 86399999);
     assert_int_equal(time_of("to", "time:2026-03-01"), midnight);
+    assert_int_equal(time_of("from", "2026-03"), midnight);
+    assert_int_equal(time_of("from", "2026-03+07:00"), time_of("from", "2026-03-01+07:00"));
+    assert_int_equal(time_of("to", "2026-02"), midnight - 1);
+    assert_int_equal(time_of("to", "2028-02"), time_of("to", "2028-02-29"));
+    assert_int_equal(time_of("to", "2026-04-05:00"), time_of("to", "2026-04-30-05:00"));
+    assert_int_equal(time_of("at", "2026-12"), time_of("from", "2027-01-01") - 1);
 }
 
 struct use {
