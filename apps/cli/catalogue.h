@@ -9,7 +9,7 @@
 bool cli_read_catalogue(void *options, const char *path);
 #define CLI_CATALOGUE(commands) \
     { \
-        "catalogue", 0, CLI_READ, "FILE", 0, 0, 0, (commands), NULL, "FILE", \
+        "catalogue", 0, CLI_READS, "FILE", 0, 0, 0, (commands), NULL, "FILE", \
             "the rules of your own ledger: FILE.wasm, or FILE.so with native code\n" \
             "WebAssembly rules are recorded in the log, so a program that reads the log needs no module " \
             "for them. The code of a native module is run on this machine; see " \

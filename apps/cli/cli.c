@@ -186,6 +186,11 @@ static bool flags_take(struct parse *p, const char *letters)
     return true;
 }
 
+static bool may_repeat(const struct cli_option *o)
+{
+    return o->kind == CLI_FLAG || o->kind == CLI_LIST || o->kind == CLI_READS;
+}
+
 static int option_take(struct parse *p, int argc, char **argv, int *i)
 {
     const char *typed = argv[*i], *value = NULL;
@@ -211,7 +216,7 @@ static int option_take(struct parse *p, int argc, char **argv, int *i)
                              o->argument);
         value = argv[++*i];
     }
-    if (o->kind == CLI_TEXT && o->most == 1 && p->given[cli_row_index(&p->rows, o)])
+    if (!may_repeat(o) && p->given[cli_row_index(&p->rows, o)])
         return dsdn_fail(p->error, DSDN_E_USAGE, "%s can be given only once: --%s %s (%.*s)", by, o->name, o->argument,
                          cli_summary_len(o), o->doc);
     p->given[cli_row_index(&p->rows, o)] = true;

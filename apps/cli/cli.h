@@ -4,7 +4,9 @@
  *
  * A value comes from the first of: the option, its variable of the environment, the same variable in the
  * environment file, in the program's settings, the default that the program put there.  The environment file
- * is --env-file FILE or DSDN_ENV_FILE, for commands that have CLI_ENV_FILE. */
+ * is --env-file FILE or DSDN_ENV_FILE, for commands that have CLI_ENV_FILE.
+ *
+ * No value is dropped in silence: an option that takes one is a list (CLI_LIST, CLI_READS), or is refused the second time. */
 #ifndef DSDN_APPS_CLI_H
 #define DSDN_APPS_CLI_H
 
@@ -22,11 +24,12 @@
 
 enum cli_kind {
     CLI_FLAG,   /* bool; of a variable: 1 or true, 0 or false */
-    CLI_TEXT,   /* const char *, not empty; the last one counts, but with `most` 1 a second is an error */
+    CLI_TEXT,   /* const char *, not empty */
     CLI_LIST,   /* struct cli_list */
     CLI_NUMBER, /* uint64_t, from `least` to `most` */
     CLI_SMALL,  /* uint32_t, likewise */
     CLI_READ,   /* whatever `read` makes of it */
+    CLI_READS,  /* likewise, but it may be repeated, and `read` must keep every value */
     CLI_ENV     /* the environment file; it has no field */
 };
 

@@ -274,7 +274,7 @@ static const struct cli_option options[] = {
     {"standby-address", 0, CLI_TEXT, "HOST:PORT", AT(run.standby_address), 0, 0, RUN | SERVE, NULL, NULL,
      "as a ledger's sequencer, copy the journal to the standby there, and give preconfirmations\n"
      "See docs/guide/run-a-ledger.md.", NULL},
-    {"priority-key", 0, CLI_READ, "PUBLIC_KEY[,...]", 0, 0, 0, RUN | SERVE, "DSDN_PRIORITY_KEY", NULL,
+    {"priority-key", 0, CLI_READS, "PUBLIC_KEY[,...]", 0, 0, 0, RUN | SERVE, "DSDN_PRIORITY_KEY", NULL,
      "a ledger's key that is free of --author-rate and --daily-cost; up to 64 of them share a reserved half of each batch\n"
      "See docs/reference/ledger-pool.md.", read_priority_key},
     {"batch-fuel", 0, CLI_NUMBER, "N", AT(run.batch_fuel), 4000000, 1000000000000, RUN | SERVE, NULL, NULL,
@@ -346,7 +346,7 @@ static const struct cli_option options[] = {
     {"seat", 0, CLI_TEXT, "HOST:PORT", AT(run.seat), 0, 0, MEMBER, "COORDINATOR_SEAT", NULL,
      "address for requests from other members (the one in the committee file); without --share, apply for membership\n"
      "After applying, the coordinator waits to be selected.", NULL},
-    {"member", 0, CLI_READ, "KEY@HOST:PORT", 0, 0, 0, CEREMONY, NULL, NULL,
+    {"member", 0, CLI_READS, "KEY@HOST:PORT", 0, 0, 0, CEREMONY, NULL, NULL,
      "a member's public key and address; repeat for each member, including this one\n"
      "The port must be from 1 to 65535.", read_member},
     {"threshold", 0, CLI_NUMBER, "N", AT(threshold), 1, 255, CEREMONY, NULL, NULL,
@@ -376,13 +376,13 @@ static const struct cli_option options[] = {
      "It applies to `init` and `genesis assemble`. Without it, four or more validators of a public profile "
      "become its quorum set, its founders and a rotating committee. The profiles mainnet and computechain "
      "need a quorum set of four members and three founders; with fewer, testnet and pilot only warn.", NULL},
-    {"account", 0, CLI_READ, "KEY=TOKENS", 0, 0, 0, INIT, NULL, NULL,
+    {"account", 0, CLI_READS, "KEY=TOKENS", 0, 0, 0, INIT, NULL, NULL,
      "an initial balance, or `rest` of a pool, optionally with ,pool=NAME ,vest=SECONDS ,cliff=SECONDS; may be repeated\n"
      "The amount `rest` means all that is left of the pool.", read_account},
     {"faucet", 0, CLI_READ, "KEY[=TOKENS]", 0, 0, 0, INIT, NULL, NULL,
      "the faucet's balance (all that is left)\n"
      "Only a testnet or a devnet has a faucet.", read_faucet},
-    {"staked", 0, CLI_READ, "KEY[=TOKENS][,NAME]", 0, 0, 0, INIT, NULL, NULL,
+    {"staked", 0, CLI_READS, "KEY[=TOKENS][,NAME]", 0, 0, 0, INIT, NULL, NULL,
      "a validator and its stake (that of the profile); may be repeated", read_staked},
     {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, GENESIS, NULL, NULL,
      "become a validator with this name\n"
@@ -393,12 +393,12 @@ static const struct cli_option options[] = {
     GENESIS_PARAMETER_OPTIONS(AT(network), INIT, INIT | GENESIS),
     {"stake", 0, CLI_READ, "TOKENS", 0, 0, 0, INIT, NULL, NULL,
      "with --committee: each member's initial stake as a validator, at level 1 or 2 (that of a public profile, or 0)", read_stake},
-    {"founder", 0, CLI_READ, "KEY", 0, 0, 0, INIT, NULL, NULL,
+    {"founder", 0, CLI_READS, "KEY", 0, 0, 0, INIT, NULL, NULL,
      "public key of a founder, 64 hex digits; repeat for each founder. A majority of them decides (a public profile's validators, or the sequencer; none on a devnet)\n"
      "The founders decide on nodes, parameters and protocol versions. The founders of a ledger have only "
      "the rights that its rules give them.",
      read_founder},
-    {"validator", 0, CLI_READ, "KEY", 0, 0, 0, INIT, NULL, NULL,
+    {"validator", 0, CLI_READS, "KEY", 0, 0, 0, INIT, NULL, NULL,
      "public key of a member of the quorum, which certifies batches while Celestia is unavailable; repeat for each member",
      read_validator},
     {"emergency", 0, CLI_READ, "KEY", 0, 0, 0, INIT, NULL, NULL,

@@ -58,7 +58,7 @@ static inline bool read_parameter(void *options, const char *text)
 #define GENESIS_PARAMETER_OPTIONS(at, setting, accepting) \
     {"unsafe", 0, CLI_FLAG, NULL, (at) + offsetof(struct genesis_options, unsafe), 0, 0, accepting, \
      "DSDN_UNSAFE", NULL, "accept a parameter value that can break a public network", NULL}, \
-    {"parameter", 0, CLI_READ, "NAME=VALUE", 0, 0, 0, setting, NULL, NULL, \
+    {"parameter", 0, CLI_READS, "NAME=VALUE", 0, 0, 0, setting, NULL, NULL, \
      "an initial parameter value (docs/reference/parameters.md); may be repeated\n" \
      "It overrides the value of the profile.", read_parameter}
 /* clang-format on */

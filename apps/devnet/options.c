@@ -111,7 +111,7 @@ const struct cli_option devnet_options[] = {
      "act as a bridge node: serve namespace data and blobs of squares 256 or more wide, which a light node cannot\n"
      "By default the devnet acts as a light node: a request for the namespace data or the blobs of a square "
      "that is 256 or more shares wide fails after two minutes.", NULL},
-    {"fault", 0, CLI_READ, "SPEC", 0, 0, 0, CLI_ALL, NULL, NULL,
+    {"fault", 0, CLI_READS, "SPEC", 0, 0, 0, CLI_ALL, NULL, NULL,
      "inject a fault: kind=NAME[,method=M][,heights=A-B][,times=N][,every=N]"
      "[,value=N][,text=T]; may be repeated",
      read_fault},

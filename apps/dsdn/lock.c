@@ -182,6 +182,6 @@ static bool read_node(void *options, const char *text)
 }
 
 const struct cli_option node_option[] = {
-    {"node", 0, CLI_READ, "ID@HOST:PORT", .read = read_node,
+    {"node", 0, CLI_READS, "ID@HOST:PORT", .read = read_node,
      .doc = "also read from this node, whatever the log says about it; up to 64 times"},
     {.name = NULL}};

@@ -169,11 +169,11 @@ const struct cli_option tier_option[] = {
     {.name = NULL}};
 
 const struct cli_option exclude_options[] = {
-    {"exclude", 0, CLI_READ, "PATTERN", .read = read_exclude,
+    {"exclude", 0, CLI_READS, "PATTERN", .read = read_exclude,
      .doc = "leave out a folder's files that match, such as '*.tmp' or .git/; up to 256 times\n"
             "Such files are neither copied nor deleted. A pattern such as /build matches only at the top; "
             "see docs/reference/patterns.md."},
-    {"exclude-from", 0, CLI_TEXT, "FILE", AT(exclude_from), 0, 1, .words = "FILE",
+    {"exclude-from", 0, CLI_TEXT, "FILE", AT(exclude_from), .words = "FILE",
      .doc = "leave out what this file lists, in the form of .gitignore"},
     {.name = NULL}};
 
@@ -306,7 +306,7 @@ const struct cli_option program_options[] = {
      .doc = "state that the program may read and change (default: empty)"},
     {"dir", 0, CLI_LIST, "DIR[::/PATH]", AT(wasi.folders), .words = "DIR",
      .doc = "give the program the files of this folder, read-only in /in, or as a temporary copy in another PATH; repeatable"},
-    {"env", 0, CLI_READ, "NAME=VALUE", .read = read_variable,
+    {"env", 0, CLI_READS, "NAME=VALUE", .read = read_variable,
      .doc = "an environment variable for the program; repeatable up to 256 times"},
     {"seed", 0, CLI_TEXT, "TEXT", AT(wasi.seed),
      .doc = "WASI, exact run: the seed of the random bytes, which anyone can predict"},

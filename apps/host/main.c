@@ -131,9 +131,9 @@ static const struct cli_option rows[] = {
      read_power},
     {"spare", 0, CLI_FLAG, NULL, AT(spare), 0, 0, ADMIT, NULL, NULL,
      "the new host ranks below every member, and takes a lost one's place by itself", NULL},
-    {"spare", 0, CLI_TEXT, "HOST", AT(first_spare), 0, 1, CREATE, NULL, NULL,
+    {"spare", 0, CLI_TEXT, "HOST", AT(first_spare), 0, 0, CREATE, NULL, NULL,
      "a further host that joins as a spare; a pilot's genesis lists it, so it needs no founder", NULL},
-    {"approver", 0, CLI_READ, "KEY", 0, 0, 0, ADMIT, NULL, NULL,
+    {"approver", 0, CLI_READS, "KEY", 0, 0, 0, ADMIT, NULL, NULL,
      "in a pilot, a founder who will sign for the new host; repeat for each (the first three)\n"
      "The one named last signs last. By default these are the first founders of the genesis.",
      read_approver},
@@ -148,9 +148,9 @@ static const struct cli_option rows[] = {
      "The keys are 1.key to 5.key, and are made if they are missing. The keys of a profile's further pools "
      "go there too.",
      NULL},
-    {"founder", 0, CLI_READ, "KEY", 0, 0, 0, CREATE, NULL, NULL,
+    {"founder", 0, CLI_READS, "KEY", 0, 0, 0, CREATE, NULL, NULL,
      "public key of a founder, instead of new keys; give at least three", read_founder},
-    {"operator", 0, CLI_READ, "KEY", 0, 0, 0, CREATE, NULL, NULL,
+    {"operator", 0, CLI_READS, "KEY", 0, 0, 0, CREATE, NULL, NULL,
      "public key that a pilot lists beside its hosts and the wallet; may be repeated", read_operator},
     {"profile", 0, CLI_TEXT, "NAME", AT(network.profile), 0, 0, CREATE, NULL,
      "mainnet pilot testnet computechain",

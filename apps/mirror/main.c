@@ -24,7 +24,7 @@ static const struct cli_option rows[] = {
     {"events", 'e', CLI_FLAG, NULL, AT(events), 0, 0, CLI_ALL, "DSDN_MIRROR_EVENTS", NULL,
      "also write a row for each event, with its outcome\n"
      "The row also names the event's author.", NULL},
-    {"nats", 0, CLI_TEXT, "URLS", AT(nats.urls), 0, 1, CLI_ALL, "DSDN_MIRROR_NATS", NULL,
+    {"nats", 0, CLI_TEXT, "URLS", AT(nats.urls), 0, 0, CLI_ALL, "DSDN_MIRROR_NATS", NULL,
      "publish events and row changes to NATS JetStream at nats://HOST:PORT or tls://HOST:PORT; a database then needs --to\n"
      "Separate the servers of one cluster with commas. Either all URLs begin with nats://, or all with "
      "tls://, which requires TLS. Credentials in a URL are refused. --ca-file also applies to these "

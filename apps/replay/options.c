@@ -81,12 +81,12 @@ const struct cli_option replay_options[] = {
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_SHARD, NULL, NULL,
      "plan, for a Celestia node: stop after a date, an ISO 8601 time or height:N\n"
      "The plan ends at the first height after that time, and omits batches that reached Celestia later.", NULL},
-    {"type", 0, CLI_TEXT, "TYPE,...", AT(audit.types), 0, 1, COMMAND_AUDIT, NULL,
+    {"type", 0, CLI_TEXT, "TYPE,...", AT(audit.types), 0, 0, COMMAND_AUDIT, NULL,
      "slash stake self_dealing user_delete da_sync governance committee_rotation fallback compute_challenge",
      "print only records of these types, such as slash,governance\n"
      "The types are slash, stake, self_dealing, user_delete, da_sync, governance, committee_rotation, "
      "fallback and compute_challenge.", NULL},
-    {"validator", 0, CLI_TEXT, "KEY", AT(audit.validator), 0, 1, COMMAND_AUDIT, NULL, NULL,
+    {"validator", 0, CLI_TEXT, "KEY", AT(audit.validator), 0, 0, COMMAND_AUDIT, NULL, NULL,
      "also require that this validator mirrored the file, and posted no wrong entry\n"
      "The exit status is 6 if it did not mirror the file, and 3 if it posted a wrong entry.", NULL},
     {"at", 0, CLI_TEXT, "PLACE", AT(audit.at), 0, 0,
@@ -131,19 +131,19 @@ const struct cli_option replay_options[] = {
     {"expect-root", 0, CLI_TEXT, "HEX", AT(audit.expect_root), 0, 0,
      COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_COSIGN, NULL, NULL,
      "exit with status 3 unless this is the state root", NULL},
-    {"known", 0, CLI_TEXT, "FILE", AT(audit.known), 0, 1, COMMAND_STATEMENT | COMMAND_CAPSULE | COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_COSIGN, NULL, "FILE",
+    {"known", 0, CLI_TEXT, "FILE", AT(audit.known), 0, 0, COMMAND_STATEMENT | COMMAND_CAPSULE | COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_COSIGN, NULL, "FILE",
      "acknowledge the misconduct whose IDs are listed in FILE; it is still reported\n"
      "Acknowledged cases no longer affect the exit status. They may also be breaches of a ledger's books or "
      "invariants. Each line starts with an ID from the report, or with a validator's key, which stands for "
      "all its wrong roots. The rest of the line is a comment. A wrong root from the sequencer, or from over "
      "a third of the voting power, cannot be acknowledged.", NULL},
-    {"cosigners", 0, CLI_TEXT, "FILE", AT(audit.cosigners), 0, 1, COMMAND_REPLAY | COMMAND_CHECKPOINT, NULL, "FILE",
+    {"cosigners", 0, CLI_TEXT, "FILE", AT(audit.cosigners), 0, 0, COMMAND_REPLAY | COMMAND_CHECKPOINT, NULL, "FILE",
      "require cosignatures from enough of the auditors listed in FILE\n"
      "FILE lists the auditors' keys, a threshold and an assurance. With --verify, the cosignatures must be "
      "for the last state, or for the checkpoint that the run starts from. With `checkpoint import` and "
      "`checkpoint info`, they must be for the checkpoint. Below the threshold, the exit status is 3 if a "
      "listed auditor signed a different root, and 6 otherwise. Such a run cannot be resumed.", NULL},
-    {"cosignatures", 0, CLI_TEXT, "FILE", AT(audit.cosignatures), 0, 1, COMMAND_REPLAY | COMMAND_CHECKPOINT, NULL, "FILE",
+    {"cosignatures", 0, CLI_TEXT, "FILE", AT(audit.cosignatures), 0, 0, COMMAND_REPLAY | COMMAND_CHECKPOINT, NULL, "FILE",
      "for --cosigners: all the auditors' cosignatures, concatenated into one file\n"
      "The file has one on each line.", NULL},
     {"sample", 0, CLI_NUMBER, "N", AT(audit.sample), 1, UINT32_MAX, COMMAND_REPLAY, NULL, NULL,
@@ -155,7 +155,7 @@ const struct cli_option replay_options[] = {
     {"of", 0, CLI_TEXT, "SHARE", AT(audit.of), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "for a sample: assume that this share of the ranges is wrong (default 0.01)\n"
      "This number and that of --confidence may have up to six decimal places.", NULL},
-    {"checkpoints", 0, CLI_TEXT, "DIR", AT(audit.checkpoints), 0, 1, COMMAND_REPLAY, NULL, "DIR",
+    {"checkpoints", 0, CLI_TEXT, "DIR", AT(audit.checkpoints), 0, 0, COMMAND_REPLAY, NULL, "DIR",
      "verify in parallel between these untrusted checkpoints; for a sample, those of the declared roots\n"
      "DIR has the files that --keep-checkpoints wrote, under their original names. For a sample of a log "
      "directory, the default is checkpoints inside it. A folder of days and a coordinator have their own "
@@ -169,7 +169,7 @@ const struct cli_option replay_options[] = {
      "take the seed of a sample from the next header of this Celestia node\n"
      "The program waits for that header, and uses its hash instead of the system's randomness. This "
      "requires --genesis. The node's head is trusted unless --trusted-header is given.", NULL},
-    {"key", 0, CLI_TEXT, "FILE", AT(audit.key), 0, 1, COMMAND_COSIGN, NULL, "FILE",
+    {"key", 0, CLI_TEXT, "FILE", AT(audit.key), 0, 0, COMMAND_COSIGN, NULL, "FILE",
      "the auditor's key file, which `dsdn key FILE` creates", NULL},
     {"keep-checkpoints", 0, CLI_TEXT, "DIR", AT(audit.keep_checkpoints), 0, 0, COMMAND_REPLAY | COMMAND_COSIGN, NULL, "DIR",
      "while verifying, write a checkpoint to DIR at every batch whose root can be declared\n"
@@ -190,7 +190,7 @@ const struct cli_option replay_options[] = {
      "and 6 if a workload could not be run.", NULL},
     {"objects", 0, CLI_TEXT, "DIR", AT(audit.objects), 0, 0, COMMAND_REPLAY, NULL, "DIR",
      "for --reexecute: directory with the modules, inputs and stores, under any names", NULL},
-    {"preconfirmation", 0, CLI_TEXT, "FILE", AT(audit.preconfirmation), 0, 1, COMMAND_REPLAY, NULL, "FILE",
+    {"preconfirmation", 0, CLI_TEXT, "FILE", AT(audit.preconfirmation), 0, 0, COMMAND_REPLAY, NULL, "FILE",
      "with --verify: say whether each preconfirmation in FILE is kept, pending, lapsed or broken\n"
      "FILE has up to 100,000 of them, as JSON objects one after another or in an array. The exit status is "
      "0 only if all are kept. It is 3 if one is broken, 6 if one has lapsed or could not be checked, and "
@@ -259,7 +259,7 @@ const struct cli_option replay_options[] = {
      "with --verify --follow: serve the verdict at /metrics, for Prometheus\n"
      "After a fault, the program keeps serving until it is interrupted.", NULL},
     {"shards", 0, CLI_NUMBER, "N", AT(audit.shards), 1, 1000, COMMAND_SHARD, NULL, NULL, "plan: number of tasks", NULL},
-    {"checkpoints", 0, CLI_TEXT, "DIR", AT(audit.checkpoints), 0, 1, COMMAND_SHARD, NULL, "DIR",
+    {"checkpoints", 0, CLI_TEXT, "DIR", AT(audit.checkpoints), 0, 0, COMMAND_SHARD, NULL, "DIR",
      "plan: start tasks from these checkpoints, which need not be trusted\n"
      "DIR has the files that --keep-checkpoints wrote, under their original names.", NULL},
     {"source", 0, CLI_TEXT, "SOURCE", AT(audit.source), 0, 0, COMMAND_SHARD, NULL, "FILE",
@@ -270,7 +270,7 @@ const struct cli_option replay_options[] = {
      "--worker-key and --workers require it.", NULL},
     {"worker-key", 0, CLI_TEXT, "FILE", AT(audit.worker_key), 0, 0, COMMAND_SHARD, NULL, "FILE",
      "run: sign the result with this key file", NULL},
-    {"workers", 0, CLI_TEXT, "KEY,...", AT(audit.workers), 0, 1, COMMAND_SHARD, NULL, NULL,
+    {"workers", 0, CLI_TEXT, "KEY,...", AT(audit.workers), 0, 0, COMMAND_SHARD, NULL, NULL,
      "merge: accept only results signed by these public keys", NULL},
     {"input", 0, CLI_LIST, "FILE", AT(inputs), 0, 0, COMMAND_EXEC, NULL, "FILE", "the program's input; for diff, give one per run", NULL},
     {"store", 0, CLI_TEXT, "FILE", AT(audit.store), 0, 0, COMMAND_EXEC, NULL, "FILE", "the program's initial store", NULL},
@@ -281,7 +281,7 @@ const struct cli_option replay_options[] = {
      "This option, --data, --env, --seed, --time and --reserve work as they do for `dsdn run`.", NULL},
     {"data", 0, CLI_TEXT, "DIR", AT(audit.wasi.data), 0, 0, COMMAND_EXEC, NULL, "DIR",
      "WASI: the initial content of /data; the folder is not changed", NULL},
-    {"env", 0, CLI_READ, "NAME=VALUE", 0, 0, 0, COMMAND_EXEC, NULL, NULL,
+    {"env", 0, CLI_READS, "NAME=VALUE", 0, 0, 0, COMMAND_EXEC, NULL, NULL,
      "an environment variable for a WASI program; repeatable up to 256 times", read_variable},
     {"seed", 0, CLI_TEXT, "TEXT", AT(audit.wasi.seed), 0, 0, COMMAND_EXEC, NULL, NULL, "WASI: the seed of the random bytes", NULL},
     {"time", 0, CLI_NUMBER, "SECONDS", AT(audit.wasi.start_s), 1, DSDN_WASI_START_S_MAX, COMMAND_EXEC, NULL, NULL,
@@ -331,7 +331,7 @@ const struct cli_option replay_options[] = {
      "text, csv or json (default: by the output's extension, otherwise text)", NULL},
     {"format", 0, CLI_TEXT, "FORMAT", AT(audit.format), 0, 0, COMMAND_EXPORT, NULL, "archive sqlite",
      "archive (default) or sqlite", NULL},
-    {"account", 0, CLI_TEXT, "KEY", AT(audit.key), 0, 1, COMMAND_STATEMENT, NULL, NULL,
+    {"account", 0, CLI_TEXT, "KEY", AT(audit.key), 0, 0, COMMAND_STATEMENT, NULL, NULL,
      "an address, a public key in hex, or `treasury`; on a ledger, [TABLE.COLUMN:]KEY", NULL},
     {"table", 0, CLI_TEXT, "T", AT(audit.table), 0, 0, COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY, NULL, NULL,
      "table name", NULL},

@@ -25,7 +25,7 @@ static inline bool read_price_source(void *options, const char *text)
      "memory limit for running a challenged Linux program again; 0: run none, and abstain (512)\n" \
      "The validator runs the program in order to vote on its result, and abstains if the program asks for " \
      "more memory.", NULL}, \
-    {"price-source", 0, CLI_READ, "SOURCE", 0, 0, 0, pricing, "DSDN_VALIDATOR_PRICE_SOURCES", NULL, \
+    {"price-source", 0, CLI_READS, "SOURCE", 0, 0, 0, pricing, "DSDN_VALIDATOR_PRICE_SOURCES", NULL, \
      "JSON with the token's price in USD: URL#price=PATH[,time=PATH][,exponent=PATH]; up to 8\n" \
      "The URL returns JSON, and a path is a list of member names and array indexes, separated by dots. A " \
      "quote whose time is more than 15 minutes ago is ignored. For a test network, `fixed:0.05` always " \

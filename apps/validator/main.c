@@ -72,7 +72,7 @@ static const struct cli_option rows[] = {
     VALIDATOR_DUTY_OPTIONS(RUN, RUN | PRICE),
     {"authority", 0, CLI_TEXT, "KEY", AT(authority), 0, 0, TAKEOVER | AGREE, NULL, NULL,
      "public key of the next sequencer, 64 hex digits", NULL},
-    {"member", 0, CLI_READ, "KEY", 0, 0, 0, AGREE | DECLARE, NULL, NULL,
+    {"member", 0, CLI_READS, "KEY", 0, 0, 0, AGREE | DECLARE, NULL, NULL,
      "public key of a member of the next quorum set, 64 hex digits; repeat for each member", read_member},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, DECLARE | FOUNDERS, NULL, "FILE",
      "file for the transaction or its draft\n"
@@ -99,8 +99,8 @@ static const struct cli_option rows[] = {
     {"vest", 0, CLI_READ, "DURATION", 0, 0, 0, PROPOSE | DECIDE, NULL, NULL, "vesting period of a grant, such as 365d", read_vest},
     {"cliff", 0, CLI_READ, "DURATION", 0, 0, 0, PROPOSE | DECIDE, NULL, NULL, "time in which nothing of a grant vests, such as 90d", read_cliff},
     {"community", 0, CLI_FLAG, NULL, GOV(community), 0, 0, VOTE, NULL, NULL, "cast the advisory vote of a delegator", NULL},
-    {"with", 0, CLI_READ, "FILE", 0, 0, 0, FOUNDERS, NULL, "FILE", "secret key of a further founder; may be repeated", read_with},
-    {"approver", 0, CLI_READ, "KEY", 0, 0, 0, FOUNDERS, NULL, NULL,
+    {"with", 0, CLI_READS, "FILE", 0, 0, 0, FOUNDERS, NULL, "FILE", "secret key of a further founder; may be repeated", read_with},
+    {"approver", 0, CLI_READS, "KEY", 0, 0, 0, FOUNDERS, NULL, NULL,
      "public key of a founder who will sign the request or draft; may be repeated\n"
      "The founder signs with `dsdn approve`.", read_approver},
     {"request", 0, CLI_TEXT, "FILE", GOV(request), 0, 0, FOUNDERS, NULL, "FILE",

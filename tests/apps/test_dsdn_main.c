@@ -226,7 +226,7 @@ static const struct field fields[] = {
     PLAIN("checksum", checksum),
     PLAIN("no-ignore", no_ignore),
     PARSED("exclude"),
-    ONCE("exclude-from", exclude_from),
+    PLAIN("exclude-from", exclude_from),
     PLAIN("dry-run -n", dry_run),
     OWN("withdraw", CLI_FLAG, 0, 0),
     OWN("measure", CLI_FLAG, 0, 0),

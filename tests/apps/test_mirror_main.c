@@ -12,7 +12,7 @@ static const struct field fields[] = {
     PLAIN("to -t DSDN_MIRROR_TO", to),
     PLAIN("schema -s DSDN_MIRROR_SCHEMA", schema),
     PLAIN("events -e DSDN_MIRROR_EVENTS", events),
-    ONCE("nats DSDN_MIRROR_NATS", nats.urls),
+    PLAIN("nats DSDN_MIRROR_NATS", nats.urls),
     PLAIN("stream DSDN_MIRROR_STREAM", nats.name),
     PLAIN("nats-credentials DSDN_MIRROR_NATS_CREDENTIALS", nats.credentials),
     PLAIN("unsettled DSDN_MIRROR_UNSETTLED", unsettled),

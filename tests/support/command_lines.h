@@ -74,7 +74,6 @@ struct field {
 #define PARSED(text) {.option = (text), .kind = CLI_READ}
 /* clang-format on */
 #define PLAIN(option, f) RANGE(option, f, 0, 0)
-#define ONCE(option, f)  RANGE(option, f, 0, 1)
 #define DERIVED(f)       PLAIN(NULL, f)
 
 static struct {
@@ -90,7 +89,7 @@ static inline bool describes(const struct field *f, const struct cli_option *o)
     const char letter[] = {' ', '-', o->letter, 0};
     (void)snprintf(text, sizeof text, "%s%s%s%s", o->name, o->letter ? letter : "", o->variable ? " " : "",
                    o->variable ? o->variable : "");
-    return f->option && !strcmp(f->option, text) && f->kind == (o->kind == CLI_ENV ? CLI_READ : o->kind) &&
+    return f->option && !strcmp(f->option, text) && f->kind == (o->kind == CLI_ENV || o->kind == CLI_READS ? CLI_READ : o->kind) &&
            f->offset == (o->offset < CLI_OWN_BASE ? o->offset : CLI_OWN_BASE) && f->least == o->least &&
            f->most == o->most;
 }

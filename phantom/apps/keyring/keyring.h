@@ -27,7 +27,7 @@ struct keyring_options {
     {"seed-file", 0, CLI_TEXT, "FILE", KEYRING_AT(seed_file), 0, 0, seeding, NULL, "FILE", \
      "init: write the seed to this new file instead of printing it; restore: read it (standard input)\n" \
      "`restore` ignores case, white space and hyphens.", NULL}, \
-    {"role", 'r', CLI_READ, "ROLE", 0, 0, 0, with_roles, NULL, "wallet bond payout", \
+    {"role", 'r', CLI_READS, "ROLE", 0, 0, 0, with_roles, NULL, "wallet bond payout", \
      "wallet, bond or payout; may be repeated (sign: wallet; otherwise all three)\n" \
      "Signing and serving use only the secrets of these roles, and `restore` stores only those.", keyring_read_role}, \
     {"preimage-file", 0, CLI_TEXT, "FILE", KEYRING_AT(preimage_file), 0, 0, signing, NULL, "FILE", \

@@ -71,7 +71,7 @@ static const struct cli_option rows[] = {
     {"unbonded", 0, CLI_FLAG, NULL, AT(shape.unbonded), 0, 0, DEVNET, NULL, NULL,
      "name all seats in the genesis instead of bonding them\n"
      "The network then has one shard.", NULL},
-    {"set", 0, CLI_TEXT, "NAME=NUMBER,...", AT(shape.constants), 0, 1, INIT | DEVNET, NULL, NULL, "constants of a new network", NULL},
+    {"set", 0, CLI_TEXT, "NAME=NUMBER,...", AT(shape.constants), 0, 0, INIT | DEVNET, NULL, NULL, "constants of a new network", NULL},
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(node.http), 0, 0, DAEMONS, NULL, NULL, "address of the HTTP routes (127.0.0.1:45840)", NULL},
     {"peers", 0, CLI_TEXT, "HOST:PORT", AT(node.listen), 0, 0, RUN, NULL, NULL,
      "address to listen on for other nodes (*:45841)\n"
