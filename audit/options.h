@@ -36,6 +36,11 @@ struct audit_step {
 };
 #define AUDIT_NO_EVENTS UINT64_MAX
 
+/* A Celestia node and the file of its token.  NULL: the token is in DA_AUTH_TOKEN. */
+struct audit_token {
+    const char *url, *file;
+};
+
 struct audit_standing;
 
 /* All strings are borrowed.  Fields without a comment are the options of dsdn-replay with the same name. */
@@ -58,6 +63,7 @@ struct audit_options {
     bool verify, receipts, reexecute, hashes, fingerprint, digest, perturb, json, quiet, verbose, resume, force, follow;
     const char *from, *to, *at, *roles, *genesis, *expect_root, *events_out, *state, *require, *output;
     const char *token_file, *trusted_header, *trusted_state, *trusted_validators;
+    const struct audit_token *tokens; /* all nodes that get one, up to a NULL url.  NULL: only the source does, from token_file */
     struct audit_list witness, mirror, without, inputs, set;
     const char *store, *objects;
     const char *cosigners, *cosignatures, *keep_checkpoints, *known, *preconfirmation;

@@ -4,6 +4,7 @@
 #include "adapters/primary.h"
 #include "log/key_file.h"
 #include "log/text/env_file.h"
+#include "log/text/node_url.h"
 #include "services/host/keep_log.h"
 
 #include <stdlib.h>
@@ -97,6 +98,16 @@ int client_setting(const char *home, const char *name, char **value, struct dsdn
     return rc;
 }
 
+/* The token in the settings is for the node that they name. */
+static bool is_other_node(const char *settings, const char *url)
+{
+    char own[PATH_MAX];
+    struct dsdn_line found;
+    if (!url || !settings || !env_text_find(settings, "DSDN_DA", &found)) return false;
+    (void)snprintf(own, sizeof own, "%.*s", (int)found.len, found.at);
+    return !node_url_same(own, url);
+}
+
 static int copy_strings(struct dsdn *a, const char *settings, struct dsdn_error *error)
 {
     struct dsdn_options *o = &a->options;
@@ -109,7 +120,7 @@ static int copy_strings(struct dsdn *a, const char *settings, struct dsdn_error 
                                 {&o->join, NULL},
                                 {&o->coordinator, "DSDN_COORDINATOR_URL"},
                                 {&o->da, "DSDN_DA"},
-                                {&o->token_file, "DSDN_TOKEN_FILE"},
+                                {&o->token_file, is_other_node(settings, o->da) ? NULL : "DSDN_TOKEN_FILE"},
                                 {&o->public_da, "DSDN_PUBLIC_DA"},
                                 {&o->fallback, "DSDN_FALLBACK"},
                                 {&o->trusted_header, "DSDN_TRUSTED_HEADER"}};

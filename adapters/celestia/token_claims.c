@@ -56,8 +56,3 @@ bool dsdn_token_is_read_only(const char *path)
 {
     return writing_of(path) == WRITING_DENIED;
 }
-
-bool dsdn_token_can_write(const char *path)
-{
-    return writing_of(path) == WRITING_ALLOWED;
-}

@@ -9,7 +9,4 @@
 /* The claims as JSON text.  False if there is no token, or it is no JWT. */
 bool dsdn_token_claims(const struct dsdn_token *token, char out[DSDN_TOKEN_CLAIMS_CAP]);
 
-/* Whether the token that dsdn_token_new reads from `path` lists `write` among its permissions. */
-bool dsdn_token_can_write(const char *path);
-
 #endif

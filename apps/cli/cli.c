@@ -9,6 +9,7 @@
 #include "log/suggest.h"
 #include "log/text/duration.h"
 #include "log/text/env_file.h"
+#include "log/text/node_url.h"
 #include "log/text/number.h"
 #include "statemachine/catalogue.h"
 #include "log/text/truth.h"
@@ -25,6 +26,7 @@ struct parse {
     void *options;
     struct cli_arguments *arguments;
     const char *env_file;
+    const char *node; /* URL of the DA node, once something has named it */
     bool helped;
     struct cli_rows rows;     /* the options that are accepted; all of them until there is a command */
     bool given[CLI_ROWS_MAX]; /* for each of these */
@@ -136,6 +138,7 @@ static int option_set(struct parse *p, const struct cli_option *o, const char *b
     uint64_t number;
     if (o->kind != CLI_FLAG && !*value)
         return dsdn_fail(p->error, DSDN_E_USAGE, "%s expects %s, not an empty value", by, o->argument);
+    if (strcmp(o->name, "da") == 0 || strcmp(o->name, "da-rpc-url") == 0) p->node = value;
     switch (o->kind) {
     case CLI_FLAG:
         if (!value)
@@ -234,6 +237,16 @@ static const char *fallback_value(const struct parse *p, const struct env_file *
     return (value && *value) || (env_file_found(file) && p->cli->trusts_found) ? value : fallback_of_aliases(file);
 }
 
+/* A file that names a DA node has its token for that node alone.  So the token is left out if the user has chosen another. */
+static const char *file_value(const struct parse *p, const struct env_file *file, const char *variable)
+{
+    const char *own = env_file_value(file, "DSDN_DA"), *alias = env_file_value(file, "DA_RPC_URL");
+    const bool is_token = strcmp(variable, "DSDN_TOKEN_FILE") == 0 || strcmp(variable, "DA_TOKEN_FILE") == 0 || strcmp(variable, "DA_AUTH_TOKEN") == 0;
+    const bool names_node = (own && *own) || (alias && *alias);
+    const bool fits = !p->node || !names_node || (own && node_url_same(own, p->node)) || (alias && node_url_same(alias, p->node));
+    return is_token && !fits ? NULL : env_file_value(file, variable);
+}
+
 /* Takes what `value` says of each option that nobody has said yet. */
 static int take_values(struct parse *p, const struct env_file *file, bool environment)
 {
@@ -241,7 +254,7 @@ static int take_values(struct parse *p, const struct env_file *file, bool enviro
     CLI_EACH(o, p->rows) {
         bool *given = &p->given[cli_row_index(&p->rows, o)];
         if (rc || !o->variable || *given || !cli_takes(p->cli, p->command, o)) continue;
-        const char *value = environment ? getenv(o->variable) : env_file_value(file, o->variable);
+        const char *value = environment ? getenv(o->variable) : file_value(p, file, o->variable);
         const char *found = env_file_found(file);
         if ((environment || file) && strcmp(o->variable, FALLBACK_VARIABLE) == 0) value = fallback_value(p, file, value);
         if (!value || !*value) continue;
@@ -260,12 +273,12 @@ static int take_values(struct parse *p, const struct env_file *file, bool enviro
 static const char *const client_variables[] = {"DA_AUTH_TOKEN", "DA_TIMEOUT_MS", "DA_RETRY_COUNT",
                                                "DA_RETRY_DELAY_MS", "DA_AVAIL_RPC_URL", "RUST_LOG", NULL};
 
-static int export_client_variables(const struct env_file *file, struct dsdn_error *error)
+static int export_client_variables(const struct parse *p, const struct env_file *file)
 {
     for (const char *const *name = client_variables; *name; name++) {
-        const char *value = env_file_value(file, *name), *present = getenv(*name);
+        const char *value = file_value(p, file, *name), *present = getenv(*name);
         if (value && !(present && *present) && setenv(*name, value, 1) != 0)
-            return dsdn_fail_errno(error, errno, "setting %s", *name);
+            return dsdn_fail_errno(p->error, errno, "setting %s", *name);
     }
     return DSDN_OK;
 }
@@ -287,7 +300,7 @@ static int take_environment(struct parse *p)
     if (!rc && (p->env_file || (p->cli->finds_env_file && option_find(p, "env-file", 8))))
         rc = env_file_load_own(p->env_file, &(struct env_names){reads_variable, &all}, &file, p->error);
     if (!rc) rc = take_values(p, file, false);
-    if (!rc) rc = export_client_variables(file, p->error);
+    if (!rc) rc = export_client_variables(p, file);
     /* Only now it is known where the settings are. */
     const char *path = !rc && p->cli->settings ? p->cli->settings(p->options) : NULL;
     if (path && access(path, F_OK) == 0) rc = env_file_load(path, &file, p->error);

@@ -6,6 +6,7 @@
 #include "views/output.h"
 
 #include "apps/replay/progress.h"
+#include "apps/replay/tokens.h"
 #include "log/cpu.h"
 #include "log/genesis.h"
 #include "log/typed.h"
@@ -182,6 +183,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     else if (!rc && o->output && command->bit != COMMAND_FIXTURE) /* that creates missing folders */
         rc = output_check(o->output, error);
     o->arguments = list_of(arguments->items, arguments->cnt);
+    if (!rc) rc = tokens_assign(o, error);
     return rc || !o->state ? rc : output_check_state(o->state, error);
 }
 

@@ -115,7 +115,8 @@ const struct cli_option replay_options[] = {
     CLI_CA_FILE(COMMAND_SHARD | LAYERED),
     {"token-file", 0, CLI_TEXT, "FILE", AT(audit.token_file), 0, 0, COMMAND_SHARD | LAYERED, NULL, "FILE",
      "file with the Celestia node's auth token (default: $DA_AUTH_TOKEN)\n"
-     "The file is read again if the node refuses the token.", NULL},
+     "The token goes to one node: to SOURCE, or if that is no node, to the witness on this machine. To give any other node a "
+     "token, end its URL with #token-file=FILE. A file is read again if the node refuses its token.", NULL},
     {"witness", 0, CLI_LIST, "URL", AT(witness), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | LAYERED, NULL, NULL,
      "check the headers of SOURCE with this independent Celestia node; may be repeated\n"
      "A different header ends the run with status 3. The status is 6 unless one node confirms a header, "

@@ -124,7 +124,7 @@ static int engine_root(struct half *h, uint64_t sequence, uint8_t out[32], struc
     const struct catalogue_module *module = catalogue_module(h->input.catalogue);
     const char *const passed[PASSED][2] = {{"--genesis", o->genesis},
                                            {"--catalogue", module ? module->path : NULL},
-                                           {"--token-file", o->token_file},
+                                           {"--token-file", celestia ? celestia_token_file(o, h->name, false) : NULL},
                                            {"--from", o->from},
                                            {"--trusted-header", celestia ? o->trusted_header : NULL},
                                            {"--trusted-state", celestia ? o->trusted_state : NULL}};

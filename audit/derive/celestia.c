@@ -6,7 +6,7 @@
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/light.h"
 #include "adapters/celestia/rpc.h"
-#include "adapters/celestia/token_claims.h"
+#include "log/text/node_url.h"
 
 #include <stdlib.h>
 
@@ -80,13 +80,22 @@ static int bind_namespace(struct celestia *c, const char *text, struct dsdn_erro
                      "the genesis specifies namespace %s, but the source specifies a different one", hex);
 }
 
+const char *celestia_token_file(const struct audit_options *o, const char *url, bool is_witness)
+{
+    for (const struct audit_token *t = o->tokens; t && t->url; t++)
+        if (node_url_same(t->url, url)) return t->file;
+    return o->tokens || is_witness ? CELESTIA_NO_TOKEN : o->token_file;
+}
+
 static void endpoint_options(const struct celestia *c, const char *url, struct dsdn_endpoint_options *out)
 {
+    const char *token_file = celestia_token_file(c->options, url, url != c->url);
     /* Four attempts fit into the patience, pauses included. */
     uint32_t each = c->timeout_ms / 8;
     *out = (struct dsdn_endpoint_options){
         .url = url,
-        .token_file = c->options->token_file,
+        .token_file = token_file,
+        .without_token = token_file && strcmp(token_file, CELESTIA_NO_TOKEN) == 0,
         .timeout_ms = dsdn_endpoint_env_or("DA_TIMEOUT_MS", each < 1000 ? 1000 : each > 30000 ? 30000 : each),
         .data_ms = c->timeout_ms > DSDN_ENDPOINT_DATA_MS ? c->timeout_ms : DSDN_ENDPOINT_DATA_MS,
         .retry_delay_ms = dsdn_endpoint_env_or("DA_RETRY_DELAY_MS", c->timeout_ms / 60 < 1000 ? c->timeout_ms / 60 : 1000),
@@ -136,13 +145,11 @@ void celestia_release(struct celestia *c)
 
 /* ---- the node -------------------------------------------------------------------------------- */
 
-static int ask_head(const struct celestia *c, struct dsdn_endpoint *endpoint, uint64_t *head,
-                    struct dsdn_error *error)
+static int ask_head(struct dsdn_endpoint *endpoint, uint64_t *head, struct dsdn_error *error)
 {
     struct dsdn_rpc_options options = {.connections = 1};
     struct dsdn_rpc *rpc = NULL;
     struct dsdn_rpc_call *call = NULL;
-    (void)c;
     int rc = dsdn_rpc_new(&options, &rpc, error);
     if (rc) return rc;
     rc = dsdn_rpc_ask(rpc, endpoint, DSDN_CELESTIA_HEAD, (struct dsdn_view){(const uint8_t *)"[]", 2}, &call,
@@ -172,10 +179,10 @@ int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *e
     int rc = dsdn_endpoint_open(&endpoint, &c->endpoint, error);
     if (rc) return rc;
     if (endpoint.token_open && !c->options->quiet)
-        fprintf(c->options->err, "dsdn-replay: %s is readable by other users\n", c->options->token_file);
+        fprintf(c->options->err, "dsdn-replay: %s is readable by other users\n", c->endpoint.token_file);
     warn_of_exposure(c, &endpoint);
     for (uint32_t i = 0; i < c->options->witness.cnt; i++) celestia_warn_of_witness(c->options, c->witnesses[i].url);
-    rc = ask_head(c, &endpoint, head, error);
+    rc = ask_head(&endpoint, head, error);
     dsdn_endpoint_close(&endpoint);
     return rc;
 }
@@ -288,16 +295,6 @@ int celestia_witness_header(const struct audit_options *options, const char *url
     return dsdn_fail(error, DSDN_E_MALFORMED, "it was asked for height %llu, and sent another", (unsigned long long)height);
 }
 
-void celestia_warn_of_write_token(const struct audit_options *options, const char *witness)
-{
-    if (dsdn_token_can_write(options->token_file))
-        fprintf(options->err,
-                "dsdn-replay: warning: the token of %s can spend its node's funds, and every node of this audit "
-                "gets it, including the witness %s; use a read token. If one of these nodes is not yours, also "
-                "change your node's JWT secret\n",
-                options->token_file ? "--token-file" : "DA_AUTH_TOKEN", witness);
-}
-
 void celestia_warn_of_witness(const struct audit_options *options, const char *url)
 {
     struct celestia c = {.options = options, .timeout_ms = celestia_timeout_ms(options)};
@@ -305,7 +302,6 @@ void celestia_warn_of_witness(const struct audit_options *options, const char *u
     endpoint_options(&c, url, &c.endpoint);
     if (dsdn_endpoint_open(&witness, &c.endpoint, NULL)) return;
     warn_of_exposure(&c, &witness);
-    celestia_warn_of_write_token(options, witness.name);
     dsdn_endpoint_close(&witness);
 }
 

@@ -49,6 +49,10 @@ bool celestia_named(const char *source);
 /* The URL in a value of --witness, which may be written like a source. */
 const char *celestia_witness_url(const char *text);
 
+/* The file with the token of a node; NULL: it is in DA_AUTH_TOKEN. */
+#define CELESTIA_NO_TOKEN "/dev/null"
+const char *celestia_token_file(const struct audit_options *options, const char *url, bool is_witness);
+
 /* celestia_bind reads the source, the genesis file and the options that belong to it, and asks nobody.
  * USAGE, WRONG_GENESIS; the errors of the genesis file.  celestia_release may follow in any case once *c was
  * zeroed. */
@@ -84,10 +88,8 @@ struct celestia_testimony {
 int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height,
                             struct celestia_testimony *said, struct dsdn_error *error);
 
-/* Warns if the token would go to that node in clear text, or can write. */
+/* Warns if the token would go to that node in clear text. */
 void celestia_warn_of_witness(const struct audit_options *options, const char *url);
-/* Call it before the token is sent to the witness of that name. */
-void celestia_warn_of_write_token(const struct audit_options *options, const char *witness);
 
 /* Lowers *high to the first height from `low` on whose header is later than time_ms, if there is one. Nothing
  * is verified. */

@@ -433,7 +433,6 @@ static void check_witness(struct doctor *d, const struct dsdn_endpoint_options *
         doctor_say(d, "witness", DOCTOR_WARNING, "%s", error.message);
         return;
     }
-    celestia_warn_of_write_token(d->node.options, endpoint.name);
     check_transport(d, &endpoint);
     snprintf(params, sizeof params, "[%llu]", (unsigned long long)d->head);
     const struct dsdn_rpc_end *a = ask(d, &d->endpoint, DSDN_CELESTIA_HEADER, params, &calls[0]);

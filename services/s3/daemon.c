@@ -2,6 +2,8 @@
 #include "log/cpu.h"
 #include "services/s3/daemon_private.h"
 
+#include "log/text/env_file.h"
+#include "log/text/node_url.h"
 #include "log/text/plural.h"
 #include "net/service.h"
 #include "services/host/bucket_writer.h"
@@ -340,6 +342,18 @@ static void default_to_file(const char **option, const char *dir, const char *na
     if (!*option && !config_path(dir, name, path, NULL) && access(path, F_OK) == 0) *option = path;
 }
 
+/* The token in the data directory is for the node that its settings name. */
+static bool uses_other_node(const struct s3_daemon_options *o)
+{
+    char path[CONFIG_PATH_CAP];
+    struct env_file *settings = NULL;
+    if (!o->host.da || config_path(o->host.data, S3_FILE_SETTINGS, path, NULL) || env_file_load(path, &settings, NULL)) return false;
+    const char *own = env_file_value(settings, "DSDN_DA");
+    const bool is_other = own && !node_url_same(own, o->host.da);
+    env_file_free(settings);
+    return is_other;
+}
+
 int s3_daemon_run(const struct s3_daemon_options *options, struct dsdn_error *error)
 {
     static const struct service service = {.name = "s3",
@@ -362,7 +376,7 @@ int s3_daemon_run(const struct s3_daemon_options *options, struct dsdn_error *er
     char genesis[CONFIG_PATH_CAP], token[CONFIG_PATH_CAP];
     struct s3_daemon_options o = *options;
     default_to_file(&o.host.genesis, o.host.data, S3_FILE_GENESIS, genesis);
-    default_to_file(&o.host.token_file, o.host.data, S3_FILE_TOKEN, token);
+    if (!uses_other_node(&o)) default_to_file(&o.host.token_file, o.host.data, S3_FILE_TOKEN, token);
     if (!o.host.da && o.public_da) {
         o.host.da = o.public_da;
         o.host.token_file = NULL;

@@ -550,7 +550,8 @@ static void an_exposed_token_gets_a_warning_for_each_node(void **state)
     assert_int_equal(chmod("exposed", 0644), 0);
     node.exposed = true;
     for (int quiet = 0; quiet < 2; quiet++) {
-        succeeds(find_end, ASKING(.token_file = "exposed", .witness = {{WITNESS}, 1}, .quiet = quiet));
+        const struct audit_token tokens[] = {{SOURCE, "exposed"}, {WITNESS, "exposed"}, {0}};
+        succeeds(find_end, ASKING(.tokens = tokens, .witness = {{WITNESS}, 1}, .quiet = quiet));
         assert_int_equal(count_of(last.err, "warning: "), 2);
         assert_int_equal(count_of(last.err, "readable by other users"), !quiet);
     }
@@ -573,8 +574,9 @@ static void a_reader_gets_the_settings_of_its_source(void **state)
     assert_true(got->endpoint_cnt == 1 && got->witness_cnt == 1 && got->pin_height == START);
     assert_memory_equal(got->pin_hash, genesis.event.da_start_hash, 32);
     assert_string_equal(formatted("celestia:%s %s %s %s %s", got->endpoints->url, got->witnesses->url,
-                                  got->witnesses->token_file, got->chain_id, got->state_dir),
+                                  got->endpoints->token_file, got->chain_id, got->state_dir),
                         SOURCE " " WITNESS " token devnet-1 home");
+    assert_true(got->witnesses->without_token && !got->endpoints->without_token);
     celestia_sizes(&bound, (const uint64_t[]){10, 25}, 2, sizes);
     assert_int_equal(sizes[1] - sizes[0], 15);
     node.lacking = 30;

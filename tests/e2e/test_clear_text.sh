@@ -53,10 +53,10 @@ command_warns dsdn-coordinator init --network test --key key --chain-id devnet-1
     --da "celestia:$remote?namespace=$(printf '%038d' 0)6473646e2d7465737432"
 network=(--genesis genesis.json --token-file token.read)
 command_warns dsdn-replay --verify "celestia:$remote" "${network[@]}"
-command_warns dsdn-replay --verify "celestia:$near" "${network[@]}" --witness "$remote"
+command_warns dsdn-replay --verify "celestia:$near" "${network[@]}" --witness "$remote#token-file=token.read"
 ends 6 dsdn-replay doctor "celestia:$remote" "${network[@]}"
 says "$warning"
-ends 6 dsdn-replay doctor "celestia:$near" "${network[@]}" --witness "$remote"
+ends 6 dsdn-replay doctor "celestia:$near" "${network[@]}" --witness "$remote#token-file=token.read"
 says "$warning"
 command_warns dsdn-replay record "celestia:$remote" "${network[@]}" -o log.dsdn
 ends 0 dsdn init --home home "${network[@]}" --da "$remote" --coordinator http://127.0.0.1:1
