@@ -91,7 +91,7 @@ static int read_options(struct run *run, const struct audit_options *o, struct d
     if (o->keep_checkpoints && !o->verify) return dsdn_fail(error, DSDN_E_USAGE, "--keep-checkpoints requires --verify");
     if (o->keep_checkpoints && !is_directory(o->keep_checkpoints) && mkdir(o->keep_checkpoints, 0777) != 0)
         return dsdn_fail_errno(error, errno, "cannot create --keep-checkpoints %.200s", o->keep_checkpoints);
-    rc = o->witness.cnt ? witnesses_probe(o, false, error) : DSDN_OK;
+    rc = o->witness.cnt ? witnesses_probe(o, NULL, error) : DSDN_OK;
     if (rc) return rc;
     rc = o->known ? known_load(&run->known, o->known, error) : DSDN_OK;
     return rc ? rc : cosign_prepare(run, error);

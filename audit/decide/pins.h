@@ -35,6 +35,9 @@ struct pins {
     enum pin_result results[PINS];
     struct dsdn_error difference;       /* of the first pin that differs */
     char obstacles[PINS][OBSTACLE_CAP]; /* why a pin could not be compared; may be "" */
+    uint64_t witness_time_ms;           /* of the newest header that any witness has */
+    struct dsdn_origin witness_end; /* where the best witness that agrees has stopped; height 0: not below the
+                                       own chain's top */
 };
 
 const char *pin_option(enum pin pin); /* with its dashes */

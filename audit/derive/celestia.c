@@ -7,6 +7,7 @@
 #include "adapters/celestia/light.h"
 #include "adapters/celestia/rpc.h"
 #include "log/text/node_url.h"
+#include "log/typed.h"
 
 #include <stdlib.h>
 
@@ -87,6 +88,7 @@ const char *celestia_token_file(const struct audit_options *o, const char *url, 
     return o->tokens || is_witness ? CELESTIA_NO_TOKEN : o->token_file;
 }
 
+/* `url` is c->url for the source, and anything else for a witness. */
 static void endpoint_options(const struct celestia *c, const char *url, struct dsdn_endpoint_options *out)
 {
     const char *token_file = celestia_token_file(c->options, url, url != c->url);
@@ -214,6 +216,8 @@ static int read_header(const struct dsdn_celestia_block *block, bool checks_comm
     enum dsdn_celestia_check check;
     int rc = dsdn_celestia_header_shape(&block->header, error);
     if (rc) return rc;
+    memcpy(said->chain_id, block->header.chain_id.bytes, block->header.chain_id.len);
+    said->chain_id[dsdn_shown(said->chain_id, block->header.chain_id.len)] = 0;
     said->header.height = (uint64_t)block->header.height;
     said->header.time_ms = dsdn_celestia_time_ms(block->header.time);
     dsdn_celestia_header_hash(&block->header, said->header.hash);

@@ -83,6 +83,7 @@ int celestia_check_genesis(const struct celestia *c, struct dsdn_error *error);
 struct celestia_testimony {
     enum dsdn_da_answer answer; /* also after a failure */
     struct dsdn_origin header;
+    char chain_id[DSDN_CELESTIA_CHAIN_ID_MAX + 1];
     bool is_signed; /* by the validators that the header names */
 };
 int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height,

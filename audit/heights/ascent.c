@@ -84,6 +84,7 @@ int ascent_begin(struct ascent *a, const struct dsdn_genesis *genesis, struct ds
     const struct dsdn_origin *named = &a->named.header;
     struct dsdn_follow_status log;
     dsdn_follow_status(follow, &log);
+    a->genesis = genesis;
     find_start(a, genesis, follow);
     if (!log.first) a->base = header_make(genesis->event.da_start, 0, genesis->event.da_start_hash);
     /* A recording that is extended names the last header that it has verified. */
@@ -228,6 +229,7 @@ int ascent_conclude(struct ascent *a, struct input *in, struct height_source *so
                                    .trust = own,
                                    .pins = &in->pins,
                                    .linker = source->linker,
+                                   .genesis = a->genesis,
                                    .base = a->base,
                                    .start = a->start,
                                    .finality = finality,

@@ -21,6 +21,7 @@ struct ascent {
     bool lacks_evidence;          /* the saved record of misconduct is not exact */
 
     struct trust trust;
+    const struct dsdn_genesis *genesis;
     struct dsdn_origin base;  /* the header of the genesis; height 0: the log starts from a trusted state */
     struct dsdn_origin start; /* the newest header that the follower's state rests on */
     struct dsdn_origin last;  /* the highest one of this run; at first `start` */

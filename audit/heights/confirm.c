@@ -243,6 +243,7 @@ void confirm_bypassed(const struct confirmation *c, struct trust *saved)
                                           .trust = &record,
                                           .pins = &pins,
                                           .linker = c->linker,
+                                          .genesis = c->genesis,
                                           .base = c->base,
                                           .is_saved = true};
     (void)confirm_pins(&of_saved, NULL);

@@ -19,6 +19,7 @@ struct confirmation {
     struct trust *trust;
     struct pins *pins;
     struct linker linker;
+    const struct dsdn_genesis *genesis; /* names the chain that a witness must follow */
 
     /* These may be zero. */
     struct dsdn_origin base, start; /* further headers of the own chain, as in struct ascent */
@@ -89,12 +90,18 @@ void confirm_contradict(const struct confirmation *c, enum pin pin, struct relat
 /* Asks each --witness.  Returns the highest own header that one has confirmed; 0: none has. */
 uint64_t witnesses_ask(const struct confirmation *c);
 
+/* Takes back the agreement of witnesses that stopped before --from. */
+struct input;
+void witnesses_check_range(struct input *in);
+
 /* For a command that reads one header of a node, and no log.  Fails unless the witnesses agree with it. */
 struct celestia;
 struct dsdn_da_height;
 int witnesses_require(struct celestia *node, const struct dsdn_da_height *top, struct dsdn_error *error);
 
-/* Checks the URLs.  If `asks`, it also fails when none answers, which spares a long run. */
-int witnesses_probe(const struct audit_options *options, bool asks, struct dsdn_error *error);
+/* Checks the URLs.  With a genesis, it also fails when none answers or one follows another chain, which
+ * spares a long run. */
+int witnesses_probe(const struct audit_options *options, const struct dsdn_genesis *genesis,
+                    struct dsdn_error *error);
 
 #endif

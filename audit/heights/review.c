@@ -123,8 +123,10 @@ static enum network_namer network_namer(const struct input *in)
     return in->kind == INPUT_DA || in->kind == INPUT_LOG ? NAMED_BY_DIRECTORY : NAMED_BY_NOBODY;
 }
 
-static int check_pins(const struct input *in, uint32_t given, bool is_strict, struct dsdn_error *error)
+static int check_pins(struct input *in, uint32_t given, bool is_strict, struct dsdn_error *error)
 {
+    if (in->pins.witness_end.height) witnesses_check_range(in);
+    if (in->da) in->da->witness_time_ms = in->pins.witness_time_ms;
     const bool awaits_root =
         pins_given(in->options) & PINS_OF_ROOT; /* which may answer an earlier contradiction */
     const int rc =

@@ -264,6 +264,7 @@ static struct confirmation confirmation_of(struct input *in, struct proofs_place
                                  .trust = trust,
                                  .pins = &in->pins,
                                  .linker = {proof_source_link, place},
+                                 .genesis = &in->genesis,
                                  .base = header_make(g->da_start, g->genesis_time, g->da_start_hash)};
 }
 

@@ -281,6 +281,7 @@ static int compare_pins(struct recording *r, struct dsdn_error *error)
                                    .trust = &r->facts.trust,
                                    .pins = &r->pins,
                                    .linker = r->origin.heights->linker,
+                                   .genesis = r->genesis,
                                    .base = header_make(g->da_start, g->genesis_time, g->da_start_hash)};
     const uint32_t given = pins_given(r->options) & PINS_OF_CHAIN;
     const struct anchor reached = c.trust->anchor; /* by the source, which keeps a record of its own */
@@ -507,7 +508,7 @@ int audit_record(const struct audit_options *given, struct dsdn_error *error)
     if (log_output_is_directory(o->output))
         return dsdn_fail(error, DSDN_E_USAGE, "record writes an archive; use `export` to convert it to a log directory");
     rc = options_place("to", o->to, PLACE_HEIGHT | PLACE_TIME, &to, error);
-    if (!rc) rc = witnesses_probe(o, false, error);
+    if (!rc) rc = witnesses_probe(o, NULL, error);
     if (!rc && o->state) rc = output_check_state(o->state, error);
     if (rc) return rc;
     options.resume = o->resume || has_unfinished(o);

@@ -19,6 +19,7 @@ static int next_header(struct sample *s, struct celestia *c, struct dsdn_error *
     c->with_witnesses = true;
     if (!s->options->trusted_header) c->pin_height = 0; /* the one in the genesis has usually expired */
     int rc = celestia_head(c, &head, error);
+    if (!rc) rc = witnesses_probe(s->options, &c->genesis, error);
     if (!rc) rc = celestia_reader(c, head, head + 1, false, NULL, &node.reader, error);
     if (!rc) rc = feed_from_reader(&node, head, &next, error);
     if (!rc) rc = feed_from_reader(&node, head + 1, &next, error);

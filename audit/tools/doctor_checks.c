@@ -439,6 +439,9 @@ static void check_witness(struct doctor *d, const struct dsdn_endpoint_options *
     const struct dsdn_rpc_end *b = ask(d, &endpoint, DSDN_CELESTIA_HEADER, params, &calls[1]);
     if (!present(a) || !read_heading(a->result, &ours) || !present(b) || !read_heading(b->result, &theirs))
         doctor_say(d, "witness", DOCTOR_WARNING, "%s", why(present(a) ? b : a));
+    else if (strcmp(theirs.chain_id, d->node.chain_id) != 0)
+        doctor_say(d, "witness", DOCTOR_WARNING, "%s follows the chain \"%s\", but the genesis names \"%s\"", endpoint.name,
+            theirs.chain_id, d->node.chain_id);
     else if (!dsdn_equal32(ours.hash, theirs.hash))
         doctor_say(d, "witness", DOCTOR_FALSE, "%s has a different header at height %llu", endpoint.name,
             (unsigned long long)d->head);

@@ -93,7 +93,7 @@ url=${node#celestia:}
 header=$(header_hash "$(number seed_height out)")
 [ "$(text seed_header out)" = "${header,,}" ] || fail "the seed is not from the node's header $header: $(cat out)"
 [ "$(text seed out)" = $((0x${header:0:16} >> 1 & 0x7fffffffffffffff)) ] || fail "the seed does not follow from $header: $(cat out)"
-refuses 6 'witness was not compared' dsdn-replay --verify data --checkpoints kept --sample 2 --genesis genesis.json --seed-from "$node" \
+refuses 6 'no node of --witness can be asked' dsdn-replay --verify data --checkpoints kept --sample 2 --genesis genesis.json --seed-from "$node" \
     --witness "http://127.0.0.1:$(free_port)" --timeout 5
 
 ends 0 dsdn-replay cosign "$node" --genesis genesis.json --to seq:3 --key auditor.key -o signed --force
