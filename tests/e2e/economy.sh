@@ -67,8 +67,9 @@ stop() { # NAME [SIGNAL]
 # shellcheck disable=SC2120
 start_devnet() { # OPTION...
     : "${port[devnet]:=$(free_port)}"
-    launch devnet dsdn-devnet --listen "127.0.0.1:${port[devnet]}" --home devnet --blocks "every=$block_ms" --first-blocks 3 \
+    override --blocks --blocks "every=$block_ms" --first-blocks 3 \
         --token-file token "$@" "${devnet_options[@]}"
+    launch devnet dsdn-devnet --listen "127.0.0.1:${port[devnet]}" --home devnet "${merged[@]}"
     url=http://127.0.0.1:${port[devnet]}
     da="celestia:$url?namespace=$(printf '%038d' 0)6473646e2d65636f6e6f"
 }
@@ -102,8 +103,9 @@ write_genesis() { # VALIDATORS INIT_OPTION...
 start_coordinator() { # OPTION...
     : "${port[coordinator]:=$(free_port)}"
     http=http://127.0.0.1:${port[coordinator]}
+    override "--poll --delay --idle" --poll 50 --listen "127.0.0.1:${port[coordinator]}" "${coordinator_options[@]}" "$@"
     launch coordinator dsdn-coordinator --genesis genesis.json --key coordinator.key --data coordinator --da "$da" \
-        --token-file token.write --poll 50 --listen "127.0.0.1:${port[coordinator]}" "${coordinator_options[@]}" "$@"
+        --token-file token.write "${merged[@]}"
     await fetch -f "$http/ready" >ready && return
     fail "the coordinator does not become ready: $(tail -3 coordinator.log)"
     exit 1
@@ -112,8 +114,9 @@ start_coordinator() { # OPTION...
 # Its HTTP server is at 127.0.0.1:${port[NAME]}.
 start_validator() { # NAME OPTION...
     : "${port[$1]:=$(free_port)}"
-    launch "$1" dsdn-validator --genesis genesis.json --key "$1.key" --data "$1" --da "$url" --token-file token.write --poll 100 \
+    override "--poll --coordinator --listen" --poll 100 \
         --coordinator "$http" --listen 127.0.0.1:0 --http "127.0.0.1:${port[$1]}" "${validator_options[@]}" "${@:2}"
+    launch "$1" dsdn-validator --genesis genesis.json --key "$1.key" --data "$1" --da "$url" --token-file token.write "${merged[@]}"
 }
 
 # Scripts that need something between these steps call them one by one.

@@ -5,6 +5,7 @@
 #     fail MESSAGE                  the test fails, however the script ends, and also if a subshell calls this
 #     after_failure() { exit 1; }   what `fail` does next; by default the script goes on
 #     nowhere MESSAGE GREP_ARGUMENT... -- PATH...   fails with the message if grep finds something there; each path must exist
+#     override "OPTION..." WORD...  sets the array `merged` to the words, with only the last value of each of those options
 #     needs WHAT...                 skips the test unless all of these are there
 #     if can_run PART WHAT...       the same for a part of the test
 #     skip REASON                   skips the test
@@ -46,6 +47,15 @@ nowhere() {
     shift
     for path; do [ -e "$path" ] || fail "there is no $path to search"; done
     ! path=$(grep -rlsa -D skip "${search[@]}" -- "$@" | grep .) || fail "$message: $path"
+}
+
+# The programs refuse a repeated option.  With this, a function can have defaults that its caller replaces.
+override() {
+    local names=" $1 "
+    merged=()
+    while shift && [ $# -gt 0 ]; do
+        if [[ $1 = --* && $names = *" $1 "* && " ${*:3} " = *" $1 "* ]]; then shift; else merged+=("$1"); fi
+    done
 }
 
 # A misspelled check would otherwise pass.

@@ -62,8 +62,9 @@ make_genesis() { # OPTION...: writes genesis.json and co.key, and sets $genesis 
 }
 
 start_coordinator() { # OPTION...
-    start co dsdn-coordinator --genesis genesis.json --key co.key --data co --da "celestia:$url" --poll 50 --delay 20 \
+    override "--poll --delay" --poll 50 --delay 20 \
         --listen "${ip[co]}:$http_port" --peers "*:45831" "$@"
+    start co dsdn-coordinator --genesis genesis.json --key co.key --data co --da "celestia:$url" "${merged[@]}"
     wait_line co.out
 }
 

@@ -34,7 +34,8 @@ give_up() { # REASON
 }
 
 start_celestia() { # BLOCK_MS OPTION...
-    on celestia dsdn-devnet --chain-id celestia --listen "${CELESTIA#http://}" --blocks "every=$1" --first-blocks 3 --token-file token "${@:2}" >devnet.log 2>&1 &
+    override --blocks --blocks "every=$1" --first-blocks 3 --token-file token "${@:2}"
+    on celestia dsdn-devnet --chain-id celestia --listen "${CELESTIA#http://}" "${merged[@]}" >devnet.log 2>&1 &
     until_says '"url"' devnet.log
     publish celestia/token.write
 }

@@ -347,8 +347,9 @@ lies() {
     local want=$1 words=$2 fault=$3
     shift 3
     call devnet.Fault "[$fault]" >/dev/null
+    override --timeout --timeout "$patience" "$@"
     # shellcheck disable=SC2086
-    run "$want" --verify $source --timeout "$patience" "$@"
+    run "$want" --verify $source "${merged[@]}"
     [ -z "$words" ] || says "$words" err
     call devnet.Clear '[0]' >/dev/null
 }

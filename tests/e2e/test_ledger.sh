@@ -111,12 +111,12 @@ for route in status metrics health network dashboard/health dashboard/tables?tab
 done
 check_openapi sequencer "$coordinator"
 
-mirror=(dsdn-mirror --genesis genesis.json --da "$url" --data mirror --listen 127.0.0.1:0 --events --once --poll 50)
+mirror=(dsdn-mirror --genesis genesis.json --da "$url" --listen 127.0.0.1:0 --events --once --poll 50)
 if can_run "the mirror" postgres; then
     postgres_init -c fsync=off
-    refuses 6 "pass its module with --catalogue" "${mirror[@]}"
+    refuses 6 "pass its module with --catalogue" "${mirror[@]}" --data mirror
     refuses 6 "does not reach the root" "${mirror[@]}" --catalogue outcome.so --data wrong --schema wrong
-    ends 0 "${mirror[@]}" --catalogue v1.so
+    ends 0 "${mirror[@]}" --data mirror --catalogue v1.so
     [ "$(sql "SELECT string_agg(title, ' ' ORDER BY title) FROM dsdn.loan")" = "A B C D E F Ulysses" ] || fail "the mirror's loans"
 
     # Neither checkpoints nor rows of a wrong module outlive it.
@@ -153,8 +153,8 @@ refuses 6 "pass its module" dsdn-replay --verify "$da" --genesis genesis.json
 ends 0 dsdn-replay fixture extract data --from "seq:$rejected" --to "seq:$rejected" -o incident --catalogue v2.so
 ends 0 dsdn-replay fixture check incident --catalogue v2.so
 if [ -n "${pid[postgres]:-}" ]; then
-    refuses 6 "ends at rules 1" "${mirror[@]}" --catalogue v1.so
-    ends 0 "${mirror[@]}" --catalogue v2.so
+    refuses 6 "ends at rules 1" "${mirror[@]}" --data mirror --catalogue v1.so
+    ends 0 "${mirror[@]}" --data mirror --catalogue v2.so
     [ "$(sql "SELECT title FROM dsdn.loan, dsdn.renewer WHERE renewals = 1")" = A ] || fail "the mirror lacks the new column or table"
 fi
 exit $failed

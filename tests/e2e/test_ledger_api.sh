@@ -21,8 +21,9 @@ succeeds "${client[@]}" sending "${address[a]}"
 
 # `dsdn send` pays once, although it times out and is repeated.
 send() { # ADD OPTION...
+    override --timeout --timeout "$patience" "${@:2}"
     echo "{\"type\": \"Written\", \"payload\": {\"topic\": \"shell\", \"number\": 0, \"add\": $1}}" |
-        dsdn send - --catalogue v1.so --key user.key --coordinator "${address[a]}" --timeout "$patience" "${@:2}"
+        dsdn send - --catalogue v1.so --key user.key --coordinator "${address[a]}" "${merged[@]}"
 }
 new_key user >/dev/null
 call devnet.Fault '[{"kind":"status","method":"blob.Submit","value":503}]' >/dev/null

@@ -13,7 +13,8 @@ purses=$root/tests/e2e/purses catalogue=purses.wasm
 succeeds clang "@$root/sdks/ledger/c/flags.txt" -I"$root/sdks/ledger/c" -I"$root" -I"$purses" -DWITH_INVARIANT "$purses/purses.c" -o $catalogue
 
 open_purse() { # KEY ID OPTION...
-    echo "{\"type\": \"Opened\", \"payload\": {\"id\": $2}}" | dsdn send - --key "$1.key" --timeout "$patience" "${@:3}"
+    override --timeout --timeout "$patience" "${@:3}"
+    echo "{\"type\": \"Opened\", \"payload\": {\"id\": $2}}" | dsdn send - --key "$1.key" "${merged[@]}"
 }
 force() { open_purse user "$@" --direct --da "$url" --token-file token.write; }
 fails() { ends "$1" "${@:3}"; says "$2" err; } # STATUS TEXT FUNCTION...

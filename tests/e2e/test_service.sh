@@ -26,8 +26,9 @@ network() {
 run() {
     : >line
     : >log
-    "$coordinator" --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 50 \
-        --listen 127.0.0.1:0 "$@" >line 2>"${said:-log}" </dev/null &
+    override "--key --data" --key key --data data "$@"
+    "$coordinator" --genesis genesis.json --da "$da" --token-file token.write --poll 50 --delay 50 \
+        --listen 127.0.0.1:0 "${merged[@]}" >line 2>"${said:-log}" </dev/null &
     pid=$!
     wait_line line
     http=$(text listening line)

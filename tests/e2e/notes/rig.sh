@@ -39,8 +39,9 @@ add_quorum() {
 }
 
 coordinate() { # HOST OPTION...: with the key, the data directory and the port of that name
-    exec dsdn-coordinator ${catalogue:+--catalogue "$catalogue"} --genesis genesis.json --key "$1.key" --data "$1" --da "$da" --token-file token.write \
-        --listen "${address[$1]#http://}" --poll 30 --delay 20 "${@:2}"
+    override "--key --poll --delay" --key "$1.key" --poll 30 --delay 20 "${@:2}"
+    exec dsdn-coordinator ${catalogue:+--catalogue "$catalogue"} --genesis genesis.json --data "$1" --da "$da" --token-file token.write \
+        --listen "${address[$1]#http://}" "${merged[@]}"
 }
 # A process that ended while it posted looks for its blobs in the next heights, which a devnet without a timer does not make by itself.
 has_looked() { # HOST
