@@ -121,6 +121,17 @@ static void options_are_read(void **state)
     refused("some-tool list a b c", "too many");
 }
 
+static void only_lists_and_flags_may_be_repeated(void **state)
+{
+    (void)state;
+    refused("some-tool serve --url a -u b", "--url can be given only once");
+    refused("some-tool --port 1 serve --number=2", "--port can be given only once");
+    refused("some-tool serve --level low --level high", "--level can be given only once");
+    refused("some-tool serve --env-file a --env-file b", "--env-file can be given only once");
+    assert_int_equal(read_line("some-tool serve -q -q --peer a --peer a"), 0);
+    assert_int_equal(read_as.peers.cnt, 2);
+}
+
 /* Option before variable before file before default. */
 static void first_source_counts(void **state)
 {
@@ -371,6 +382,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(options_are_read),
+        cmocka_unit_test(only_lists_and_flags_may_be_repeated),
         cmocka_unit_test(aliases_are_read),
         cmocka_unit_test(lists_and_arguments_have_limits),
         cmocka_unit_test(a_file_passes_on_the_variables_of_the_celestia_client),

@@ -401,7 +401,7 @@ static const struct command_line lines[] = {
      "no"},
     {INIT " --founder 1{64} --founder 2{64} --validator 3{64} --faucet 586{62}", 0,
      ".network.founders.cnt=2|.network.validators.cnt=1|.network.emergency.cnt=0|.network.faucet=1"},
-    {INIT " --emergency 1{64} --emergency 2{64}", 1, "--emergency cannot be \"2{64}\""},
+    {INIT " --emergency 1{64} --emergency 2{64}", 1, "--emergency can be given only once"},
     {INIT " --network n{17}", 1, "--network"},
     {INIT " --da http://d", 1, "a namespace in --da"},
     {"FAILS=IO " INIT, 2, "!da_start"},

@@ -626,6 +626,9 @@ static void joining_pins_the_genesis_and_makes_a_key(void **unused)
         {"init --home j --join t --force --ca-file none", 1, "--ca-file cannot"},
         {"init --home j --join t --force --ca-file a --token-file /t --da http://d.invalid", 0, ""},
         {"SHOW=1 FAILS=IO nonce --home j", 2, "da=http://d.invalid token=/t|ca=/"},
+        {"SHOW=1 FAILS=IO nonce --home j --da ws://d.invalid/", 2, "token=/t"},
+        {"SHOW=1 FAILS=IO nonce --home j --da http://other.invalid", 2, "token=-"},
+        {"SHOW=1 FAILS=IO DSDN_DA=http://other.invalid nonce --home j", 2, "token=-"},
     };
     (void)unused;
     assert_int_equal(mkdir(sub(&rig.home, "j").text, 0700), 0);

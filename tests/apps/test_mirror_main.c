@@ -40,7 +40,7 @@ static const struct command_line lines[] = {
     {"--to nats://a", 1, "--nats URL|!mirror_run"},
     {"--to tls://a", 1, "--nats URL"},
     {"--nats a --nats b", 1, "only once"},
-    {"--to a --to b -e", 0, ".to=b|!warning"},
+    {"--to a --to b -e", 1, "only once"},
     {"--nats a --stream s --unsettled", 0, "!warning"},
     {"--nats a -e", 0, "have no effect without `--to`"},
     {"--nats a -s other", 0, "have no effect without `--to`"},

@@ -79,6 +79,7 @@ static void the_home_names_the_network_unless_a_coordinator_is_given(void **unus
     rig.options.coordinator = NULL;
     succeeds(reopen());
     assert_string_equal(rig.client->options.da, "http://da.invalid");
+    assert_null(rig.client->options.token_file); /* the saved one is for the saved node */
     rig.options.da = NULL;
     succeeds(reopen());
     const struct dsdn_options *o = &rig.client->options;

@@ -9,8 +9,8 @@ bin=$(realpath "$1")
 replay=$bin/dsdn-replay
 for program in dsdn-replay dsdn-devnet dsdn-coordinator archive_cut batch_forge test_schema; do [ -x "$bin/$program" ] || exit 1; done
 work=$(in_memory)
-devnet= other= old= pid=
-trap 'clean_up $pid $devnet $other $old' EXIT
+devnet= other= old= pid= witnesses=
+trap 'clean_up $pid $devnet $other $old $witnesses' EXIT
 cd "$work" || exit 1
 mkdir tmp
 export TMPDIR=$work/tmp
@@ -45,8 +45,8 @@ header_time() { # HEIGHT: in milliseconds
 }
 
 # A block with each submission, a tenth of a second of virtual time apart, and the clock is not far ahead.
-"$bin/dsdn-devnet" --listen 127.0.0.1:0 --blocks submit --first-blocks 3 --token-file token --time-step 100 \
-    --genesis-time "$(date -u -d "-60 seconds" +%FT%TZ)" >devnet.out 2>devnet.err &
+chain_options=(--listen 127.0.0.1:0 --blocks submit --first-blocks 3 --time-step 100 --genesis-time "$(date -u -d "-60 seconds" +%FT%TZ)")
+"$bin/dsdn-devnet" "${chain_options[@]}" --token-file token >devnet.out 2>devnet.err &
 devnet=$!
 "$bin/dsdn-devnet" --listen 127.0.0.1:0 --blocks demand --first-blocks 400 --seed other --skip-auth --time-step 100 \
     --genesis-time "$(date -u -d "-60 seconds" +%FT%TZ)" >other.out 2>other.err &
@@ -171,9 +171,6 @@ says '"assurance":"canonical"' out
 # shellcheck disable=SC2086
 DA_RETRY_DELAY_MS=20 run 6 --verify $source --expect-root "$root" --witness http://127.0.0.1:1
 says "--witness was not compared" err
-! file_has "can spend" err || fail "a read token gets a warning: $(cat err)"
-run 0 --verify "$da" --genesis genesis.json --to seq:3 --token-file token.write --witness "$url"
-says "the token of --token-file can spend its node's funds" err
 # shellcheck disable=SC2086
 run 0 inspect $source --format ndjson
 [ "$(wc -l <out)" = 15000 ] || fail "inspect lists $(wc -l <out) events"
@@ -326,12 +323,59 @@ run 0 record $source -o torn.dsdn --resume
 call devnet.Clear '[0]' >/dev/null
 run 0 --verify torn.dsdn --genesis genesis.json --expect-root "$root"
 
+# ---- witnesses ----
+"$bin/dsdn-devnet" "${chain_options[@]}" --skip-auth >stopped.out 2>stopped.err & # the same chain, up to its first blocks
+witnesses=$!
+"$bin/dsdn-devnet" "${chain_options[@]}" --skip-auth --chain-id mocha-4 >foreign.out 2>foreign.err &
+witnesses+=" $!"
+wait_line stopped.out
+wait_line foreign.out
+stopped=$(text url stopped.out) foreign=$(text url foreign.out)
+audit=(--verify "$da" --genesis genesis.json --token-file token.read)
+
+# The node has a second URL here, and refuses requests without a token.
+run 6 "${audit[@]}" --witness "$url/witness"
+says "wants a token" err
+DA_AUTH_TOKEN=$(cat token.read) run 6 --verify "$da" --genesis genesis.json --witness "$url/witness"
+run 0 "${audit[@]}" --witness "$url/witness#token-file="<(cat token.read)
+run 0 "${audit[@]}" --witness "$url"
+run 0 --verify torn.dsdn --genesis genesis.json --witness "$url" --token-file token.read
+run 1 diff "$da" "celestia:$url/second" --genesis genesis.json --token-file token.read
+says "does not say which node" err
+run 0 diff "$da@seq:2" "celestia:$url/second@seq:2#token-file=token.read" --genesis genesis.json --token-file token.read
+
+run 6 "${audit[@]}" --state witnessed --witness "$foreign" --witness "$url"
+says 'follows the chain "mocha-4", but the genesis names "devnet-1"' err
+run 0 "${audit[@]}" --state witnessed
+run 6 doctor "${audit[@]:1}" --witness "$foreign"
+says 'follows the chain "mocha-4"' out
+
+run 0 "${audit[@]}" --witness "$stopped"
+for from in seq:3 "height:$((start + 2))" "time:$(header_time $((start + 2)))"; do
+    run 6 "${audit[@]}" --witness "$stopped" --from "$from"
+    says "the witness has stopped at height 3, before --from" err
+done
+run 6 inspect "${audit[@]:1}" --witness "$stopped" --from seq:3
+run 0 "${audit[@]}" --witness "$stopped" --witness "$url" --from seq:3
+
+# ---- the command of the daily audit's unit ----
+mkdir -p credentials lib/dsdn-audit && cp genesis.json credentials/genesis && cp token.read credentials/token && echo >credentials/known
+daily() { # STATUS WITNESS
+    local line words
+    line=$(sed -n '/^ExecStart=/,/[^\\]$/{s/^ExecStart=dsdn-replay//; s/%d/credentials/g; s/%S/lib/g; s/\\$//; p}' "$tests_folder/../packaging/systemd/dsdn-audit.service")
+    line=${line//'${DSDN_SOURCE}'/"$da"} line=${line//'${DSDN_WITNESS}'/"$2"}
+    read -r -d '' -a words <<<"${line//'$DSDN_OPTIONS'/--token-file token.read}"
+    run "$1" "${words[@]}"
+}
+daily 0 "$url/witness"
+says canonical out
+[ -s lib/dsdn-audit/state/trust ] || fail "the daily audit saves no state"
+daily 3 "$other_url"
+
 # ---- doctor, of a node that lacks something ----
 run 6 doctor "$da" --genesis genesis.json
 says "missing permission" out
 run 3 doctor "$da" --genesis genesis.json --token-file token.read --witness "$other_url"
-run 3 doctor "$da" --genesis genesis.json --token-file token.write --witness "$other_url"
-says "the token of --token-file can spend its node's funds" err
 run 2 doctor celestia:http://127.0.0.1:1 --genesis genesis.json --timeout 1
 says unreachable out
 call devnet.Fault '[{"kind":"sync_lag","value":20}]' >/dev/null

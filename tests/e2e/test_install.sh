@@ -41,6 +41,7 @@ for unit in moved/lib/systemd/system/*.service; do
     program=$(sed -n 's/^ExecStart=\([^ ]*\).*/\1/p' "$unit")
     [ -x "moved/bin/$program" ] || fail "$unit starts $program, which is not there"
 done
+[ -f moved/lib/systemd/system/dsdn-audit.timer ] || fail "the timer of the daily audit is not installed"
 
 # ---- the engine in another project
 cp -r moved/share/doc/dsdn-dev/examples project

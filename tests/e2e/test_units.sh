@@ -23,6 +23,13 @@ for unit in "$units"/*.service; do
         { "$bin/$program" help options 2>/dev/null; "$bin/$program" "$command" --help 2>/dev/null; } | grep -q -- "^  .*$option " || { echo "FAIL: $name has no $option"; failed=1; }
     done
 done
+for timer in "$units"/*.timer; do
+    name=$(basename "$timer" .timer)
+    name=${name/%@/@someone}
+    cp "$timer" "$work/$name.timer"
+    said=$(systemd-analyze verify --man=no "$work/$name.timer" 2>&1) && [ -z "$said" ] || fail "$name.timer: $said"
+    nowhere "a failure of $name would not show" -E '^(SuccessExitStatus=|ExecStart=-)' -- "${timer%.timer}.service"
+done
 # Without /etc/dsdn/genesis.json a unit passes a placeholder.  The program then looks for the genesis among its peers.
 export CREDENTIALS_DIRECTORY=$work/credentials
 mkdir "$work/credentials" && "$bin/dsdn" key "$work/credentials/key" >/dev/null

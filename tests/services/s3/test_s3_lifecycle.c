@@ -276,6 +276,11 @@ static void check_token(void)
     assert_true(o->without_token == !options.host.da && !o->token_file == !options.host.da && !o->genesis);
 }
 
+static void check_no_token_file(void)
+{
+    assert_null(d->host.options->token_file);
+}
+
 static void a_public_endpoint_gets_no_token(void **state)
 {
     (void)state;
@@ -284,6 +289,10 @@ static void a_public_endpoint_gets_no_token(void **state)
     assert_int_equal(run(check_token), DSDN_OK);
     options.host.da = "own";
     assert_int_equal(run(check_token), DSDN_OK);
+    spew_private(sub(&rig.dir, S3_FILE_SETTINGS).text, "DSDN_DA=own\n");
+    assert_int_equal(run(check_token), DSDN_OK);
+    options.host.da = "another";
+    assert_int_equal(run(check_no_token_file), DSDN_OK);
 }
 
 static void wait_for_the_log(void)
