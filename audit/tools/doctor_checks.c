@@ -2,6 +2,7 @@
  * say: the node's word is enough to tell why a replay would not come far. */
 #include "audit/tools/doctor.h"
 
+#include "audit/heights/confirm.h"
 #include "adapters/account.h"
 #include "adapters/celestia/chain.h"
 #include "adapters/celestia/cost.h"
@@ -439,9 +440,6 @@ static void check_witness(struct doctor *d, const struct dsdn_endpoint_options *
     const struct dsdn_rpc_end *b = ask(d, &endpoint, DSDN_CELESTIA_HEADER, params, &calls[1]);
     if (!present(a) || !read_heading(a->result, &ours) || !present(b) || !read_heading(b->result, &theirs))
         doctor_say(d, "witness", DOCTOR_WARNING, "%s", why(present(a) ? b : a));
-    else if (strcmp(theirs.chain_id, d->node.chain_id) != 0)
-        doctor_say(d, "witness", DOCTOR_WARNING, "%s follows the chain \"%s\", but the genesis names \"%s\"", endpoint.name,
-            theirs.chain_id, d->node.chain_id);
     else if (!dsdn_equal32(ours.hash, theirs.hash))
         doctor_say(d, "witness", DOCTOR_FALSE, "%s has a different header at height %llu", endpoint.name,
             (unsigned long long)d->head);
@@ -451,6 +449,13 @@ static void check_witness(struct doctor *d, const struct dsdn_endpoint_options *
     dsdn_rpc_end_call(d->rpc, calls[0]);
     dsdn_rpc_end_call(d->rpc, calls[1]);
     dsdn_endpoint_close(&endpoint);
+}
+
+static void check_witnesses(struct doctor *d)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    if (witnesses_probe(d->node.options, &d->node.genesis, &error)) doctor_say(d, "witness", DOCTOR_WARNING, "%s", error.message);
+    for (uint32_t i = 0; !error.code && i < d->node.options->witness.cnt; i++) check_witness(d, &d->node.witnesses[i]);
 }
 
 /* Room where `dir` is, or where a run will make it. */
@@ -498,7 +503,7 @@ void doctor_examine(struct doctor *d)
         check_trust(d);
         readable = check_data(d);
         check_next(d);
-        for (uint32_t i = 0; i < d->node.options->witness.cnt; i++) check_witness(d, &d->node.witnesses[i]);
+        check_witnesses(d);
     } else {
         check_token(d);
     }

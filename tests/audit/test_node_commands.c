@@ -262,6 +262,8 @@ static void visit(const struct visit *rows, size_t cnt, struct audit_options o)
         node = v->node;
         if (node.claims) write_token(node.claims);
         o.token_file = node.claims ? "token" : NULL;
+        const struct audit_token tokens[] = {{SOURCE, o.token_file}, {WITNESS, o.token_file}, {0}};
+        o.tokens = tokens;
         int rc = run(audit_doctor, o);
         check_text(last.out, v->line + (*v->line == '!'), *v->line != '!', __FILE__, __LINE__);
         if (rc != v->code) fail_msg("%s: ended with %s %s", v->line, dsdn_error_name(rc), last.error.message);
@@ -361,7 +363,7 @@ static void doctor_follows_its_options(void **state)
         {{.witness_differs = false},
          FINE,
          "agrees at height 100\ndisk        ok          1024 MiB free in home\n"},
-        {{.witness_fails = true}, WARNS, "witness     warning     refused"},
+        {{.witness_fails = true}, WARNS, "witness     warning     no node of --witness can be asked: refused"},
         {{.claims = "{\"Allow\":[\"r\"]}", .exposed = true}, WARNS, " ms\ntransport   warning "},
         {{.malformed = 21, .last_read = 20}, WARNS, "height 21: the response is not a header"},
         {{.failing = CALL(TAIL)}, FINE, "heights 10 to 25, "},

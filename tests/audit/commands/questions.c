@@ -204,7 +204,7 @@ static void an_engine_gets_the_genesis(void **state)
     succeeds(audit_bisect, BOTH("log", "log@engine=./engine", .genesis = "log.json", .token_file = "token",
                                 .trusted_state = "x"));
     assert_string_equal(file_text("given"),
-                        "log --to seq:11 --json --quiet --genesis log.json --token-file token\n");
+                        "log --to seq:11 --json --quiet --genesis log.json\n");
     int fd = open("log.json", O_RDONLY | O_CLOEXEC);
     (void)snprintf(kept, sizeof kept, "/proc/self/fd/%d", fd);
     succeeds(audit_bisect, BOTH("log", "log@engine=./engine", .genesis = kept));
