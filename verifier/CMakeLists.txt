@@ -43,7 +43,8 @@ list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|
 # What dsdn-replay needs for an archive or a folder of days, on one thread and without saved progress.
 take(audit replay questions/prove)
 take(audit/derive celestia celestia_follow more opening source verified)
-take(audit/check findings ledger marks progress run scan second_pass session start warnings watch)
+take(audit/check findings ledger onlooker progress run scan second_pass session start warnings watch)
+take(audit/saved range)
 take(audit/heights ascent certified closing compare confirm day_copy days detour directory finality follow proof_link proof_source review saved
                    signed_headers stored stream_archive stream_days trust_file windows)
 take(adapters/celestia audit chain commit commitment dah header keep light merkle namespace namespace_data nmt proof proof_check proof_read proof_steps

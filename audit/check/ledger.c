@@ -91,7 +91,7 @@ static void narrow(struct run *run, struct searches *all)
             if (n->first < first) first = n->first;
             if (n->last > end) end = n->last;
         }
-    } while (end && !replay_again(run, run->input.source, first, end, probe, all, &ignored));
+    } while (end && !replay_again(run, &run->input, first, end, probe, all, &ignored));
 }
 
 bool run_ledger_needs_batches(struct run *run)

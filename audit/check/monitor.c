@@ -118,7 +118,7 @@ int monitor_idle(void *self, struct dsdn_error *error)
     if (da && da->alarm.code) return *error = da->alarm, error->code; /* the next look would replace it */
     if (!run->input.unanswered) run->monitor->answered_ms = clock_time();
     reload_known(run);
-    int rc = second_pass(run, run->input.source, error);
+    int rc = second_pass(run, &run->input, error);
     if (!rc && run->input.votes) rc = votes_conclude(run, error);
     if (!rc) rc = findings_gather(run, error);
     if (!rc) rc = check_when_due(run, error);

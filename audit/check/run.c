@@ -316,7 +316,7 @@ int run_span(struct run *run, struct dsdn_error *error)
     const bool checks_end = run->genesis && !run->done.defers; /* a range is not the end */
     if (!rc && checks_end && !run_is_of_ledger(run)) rc = run_check_invariants(run, error);
     if (run->hooks.ended) rc = run->hooks.ended(run->hooks.self, run, rc, error);
-    if (!rc) rc = second_pass(run, run->input.source, error);
+    if (!rc) rc = second_pass(run, &run->input, error);
     if (!rc && run->input.votes) rc = votes_conclude(run, error);
     int gathered = findings_gather(run, rc ? &late : error);
     /* A run that is resumed reports them.  After a failure, a merge may not know who signed the last batches. */
@@ -335,6 +335,7 @@ void run_reset(struct run *run)
     run->receipts = NULL;
     run->results = NULL;
     session_end(&run->session);
+    run->session = (struct session){0};
     run->adopted = run->started = run->in_span = run->has_roots = run->has_digest = false;
     audited_free(&run->done);
     invariants_free(&run->invariants);

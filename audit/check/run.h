@@ -10,6 +10,7 @@
 #include "audit/check/receipts.h"
 #include "audit/check/reexecute.h"
 #include "audit/check/session.h"
+#include "audit/saved/range.h"
 #include "audit/tell/subject.h"
 #include "audit/decide/invariants.h"
 #include "audit/decide/preconfirmed.h"
@@ -17,13 +18,6 @@
 
 #include "log/json.h"
 
-/* How often one outcome occurred. */
-struct tally {
-    uint8_t outcome;
-    uint16_t code;
-    uint64_t count;
-};
-#define TALLY_MAX 4096u
 struct tallies {
     struct tally list[TALLY_MAX];
     uint32_t cnt;
@@ -31,7 +25,6 @@ struct tallies {
 
 /* For runs that are one part of a larger verification.  Each function may be NULL. */
 struct run;
-struct range;
 struct run_hooks {
     void *self;
     int (*before)(void *self, struct dsdn_error *error);                  /* before the source is opened */
@@ -144,6 +137,12 @@ struct run {
     char resume[8192]; /* the command that goes on, "" when nothing was saved or it is too long */
 };
 
+/* What the run's ranges and snapshots depend on. */
+static inline struct rules run_rules(const struct run *run, const struct dsdn_genesis *genesis, const struct dsdn_catalogue *catalogue)
+{
+    return (struct rules){genesis, catalogue, run->checks, run->options->root_every, run->conditions.jobs, conditions_engine(&run->conditions)};
+}
+
 /* ---- start.c ---- */
 
 /* run_start gives the run its first state, and what is known about the batches before it. */
@@ -156,10 +155,14 @@ void run_compare_checkpoint(struct run *run);
 struct base run_base(const struct run *run);
 /* run_may_skip is the number of batches, from the genesis on, for which its own snapshot may stand in. */
 uint64_t run_may_skip(const struct run *run);
-/* run_earlier_state restores only the state of its newest snapshot with at most `latest` batches.  NULL: there is none. */
-struct dsdn_engine *run_earlier_state(const struct run *run, const struct input *in, uint64_t latest);
-/* run_start_at_base does so without any saved progress, for a caller that joins ranges to it. */
-int run_start_at_base(struct run *run, struct dsdn_error *error);
+/* run_snapshot fills a zeroed range with the run's newest snapshot of at most `latest` batches.  False: there is none. */
+bool run_snapshot(const struct run *run, const struct input *in, uint64_t latest, struct range *past);
+/* run_begin_range starts the run at its base, and moves what it knows into a zeroed range, which others can be joined to. */
+int run_begin_range(struct run *run, struct range *past, struct dsdn_error *error);
+/* run_continue is the only way in which earlier work enters a run.  It takes the findings and the state of a range from the
+ * run's base.  run_take takes only the findings, where a follower goes on from the state. */
+int run_continue(struct run *run, struct range *past, struct dsdn_error *error);
+void run_take(struct run *run, struct range *past);
 
 /* ---- run.c ---- */
 
@@ -263,7 +266,7 @@ int cosign_from_genesis(const struct run *run, struct dsdn_error *error);
 /* Signs the last state of a run that succeeded. */
 int cosign_write(struct run *run, struct dsdn_error *error);
 
-/* ---- saved/resume.c ---- */
+/* ---- resume.c ---- */
 
 /* resume_save keeps the state and the counters of an interrupted run, and composes run->resume.  Without a
  * place to keep them nothing happens. */

@@ -22,16 +22,20 @@ static int applied(void *self, const struct dsdn_engine *engine, const struct ds
     return rc;
 }
 
-/* A range or a resumed run began at a checkpoint of its own, which may be too late. */
+/* A range began at a checkpoint of its own, which may be too late. */
 static int begin(struct run *run, struct input *input, uint64_t first, struct session *again,
                  struct dsdn_error *error)
 {
     const struct session *own = &run->session;
     const struct place checkpoint = {PLACE_CHECKPOINT, 0, own->checkpoint};
     const bool fits = own->checkpoint[0] && own->begin <= first;
-    input->followed = run_earlier_state(run, input, first);
-    if (input->followed) return session_adopt(again, input, error);
-    return session_begin(again, input, &run->conditions, fits ? &checkpoint : &run->from, 0, error);
+    struct range past = {0};
+    const int rc =
+        run_snapshot(run, input, first, &past)
+            ? session_adopt(again, input, &past.state, error)
+            : session_begin(again, input, &run->conditions, fits ? &checkpoint : &run->from, 0, error);
+    range_free(&past);
+    return rc;
 }
 
 /* The source may have changed since the run checked it.  The batches that led to `again` are those of the run
@@ -61,7 +65,7 @@ static int confirm_batches(const struct run *run, struct dsdn_source *log, const
     return verified_changed(run->input.name, next ? next - 1 : 0, error);
 }
 
-int replay_again(struct run *run, struct dsdn_source *log, uint64_t first, uint64_t end, state_visitor *visit,
+int replay_again(struct run *run, struct input *input, uint64_t first, uint64_t end, state_visitor *visit,
                  void *self, struct dsdn_error *error)
 {
     struct visit v = {.visitor = visit, .self = self};
@@ -74,10 +78,9 @@ int replay_again(struct run *run, struct dsdn_source *log, uint64_t first, uint6
                                                 .self = &v};
     struct dsdn_replay_result unused;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    struct input input = run->input;
-    input.source = log;
-    if (log == run->input.source) run->session.exhausted = true; /* so that it seeks */
-    int rc = begin(run, &input, first, &v.session, error);
+    struct dsdn_source *log = input->source;
+    if (input == &run->input) run->session.exhausted = true; /* so that it seeks */
+    int rc = begin(run, input, first, &v.session, error);
     if (rc) return session_end(&v.session), rc;
     const bool starts_in_time = v.session.begin <= first && !v.session.exhausted;
     if (starts_in_time) rc = dsdn_replay(v.session.engine, log, &options, &unused, &why);
@@ -87,7 +90,7 @@ int replay_again(struct run *run, struct dsdn_source *log, uint64_t first, uint6
                        " to %" PRIu64,
                        first, end - 1);
     if (v.satisfied) rc = DSDN_OK;
-    const bool is_own_log = input.kind == INPUT_DA;
+    const bool is_own_log = input->kind == INPUT_DA;
     if (!rc && !is_own_log) rc = confirm_batches(run, log, v.session.engine, &why);
     session_end(&v.session);
     if (rc && error) *error = why;
@@ -140,23 +143,23 @@ static int close_claims(void *self, struct dsdn_engine *engine, struct dsdn_erro
     return c->rooted == c->open_cnt && sequence >= c->last_wrong ? DSDN_E_AGAIN : DSDN_OK;
 }
 
-static int close_all(struct closing *c, struct run *run, struct dsdn_source *log, struct dsdn_error *error)
+static int close_all(struct closing *c, struct run *run, struct input *input, struct dsdn_error *error)
 {
     struct claims *all = &run->done.unexpected;
     memcpy(c->claims.list, all->list, all->cnt * sizeof *all->list);
     for (size_t i = 0; i < all->cnt; i++)
         if (dsdn_zero32(all->list[i].computed)) c->open[c->open_cnt++] = &c->claims.list[i];
     qsort((void *)c->open, c->open_cnt, sizeof(struct claim *), by_sequence);
-    int rc = replay_again(run, log, c->first, all->list[all->cnt - 1].batch + 1, close_claims, c, error);
+    int rc = replay_again(run, input, c->first, all->list[all->cnt - 1].batch + 1, close_claims, c, error);
     if (!rc) memcpy(all->list, c->claims.list, all->cnt * sizeof *all->list);
     return rc;
 }
 
-int second_pass(struct run *run, struct dsdn_source *log, struct dsdn_error *error)
+int second_pass(struct run *run, struct input *input, struct dsdn_error *error)
 {
     const struct claim *first = audited_first_open(&run->done);
     const size_t cnt = run->done.unexpected.cnt;
-    if (!first || run->input.kind == INPUT_STREAM) return DSDN_OK; /* a verdict refuses what stays open */
+    if (!first || input->kind == INPUT_STREAM) return DSDN_OK; /* a verdict refuses what stays open */
     if (run->done.defers && first->sequence < run->session.begin)
         return DSDN_OK; /* for whoever joins the range */
     struct closing c = {.claims = {.list = calloc(cnt, sizeof *first), .cnt = cnt},
@@ -164,7 +167,7 @@ int second_pass(struct run *run, struct dsdn_source *log, struct dsdn_error *err
                         .first = first->sequence,
                         .jobs = run->conditions.jobs};
     int rc = c.claims.list && c.open
-                 ? close_all(&c, run, log, error)
+                 ? close_all(&c, run, input, error)
                  : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu signed roots", cnt);
     free(c.claims.list);
     free((void *)c.open);

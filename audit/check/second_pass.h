@@ -9,14 +9,14 @@
 #include "audit/check/run.h"
 
 /* Closes the open claims of run->done in place, so marks stay valid.  It costs nothing if there are none.
- * `log` has the batches that the run has checked, and stands anywhere afterwards. */
-int second_pass(struct run *run, struct dsdn_source *log, struct dsdn_error *error);
+ * `input` has the batches that the run has checked, and stands anywhere afterwards. */
+int second_pass(struct run *run, struct input *input, struct dsdn_error *error);
 
 /* Replays checked batches below `end` on another engine, from batch `first` or an earlier one, and visits the
  * state after each.  AGAIN from the visitor ends the replay early, and is no failure.  What it has seen
  * counts only after a success, because the source may have changed. */
 typedef int state_visitor(void *self, struct dsdn_engine *engine, struct dsdn_error *error);
-int replay_again(struct run *run, struct dsdn_source *log, uint64_t first, uint64_t end, state_visitor *visit,
+int replay_again(struct run *run, struct input *input, uint64_t first, uint64_t end, state_visitor *visit,
                  void *self, struct dsdn_error *error);
 
 #endif

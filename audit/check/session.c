@@ -91,17 +91,18 @@ static int check_genesis_state(struct session *s, const struct dsdn_engine_optio
 static int seek(struct session *s, struct dsdn_error *error)
 {
     struct dsdn_source *source = s->input->source;
-    if (source->first > s->begin)
+    const uint64_t next = session_next(s);
+    if (source->first > next)
         return dsdn_fail_at(
             error, DSDN_E_INCOMPLETE, s->input->name, DSDN_NO_OFFSET,
             "the source starts at batch %llu; pass a checkpoint of the preceding state with --from checkpoint:FILE",
             (unsigned long long)source->first);
-    bool behind = source->count != UINT64_MAX && s->begin >= source->first + source->count;
-    if (behind || (s->begin == source->first && s->input->kind == INPUT_STREAM)) {
+    bool behind = source->count != UINT64_MAX && next >= source->first + source->count;
+    if (behind || (next == source->first && s->input->kind == INPUT_STREAM)) {
         s->exhausted = behind;
         return DSDN_OK;
     }
-    int rc = dsdn_source_seek(source, s->begin, error);
+    int rc = dsdn_source_seek(source, next, error);
     s->exhausted = rc == DSDN_E_NOT_FOUND;
     return s->exhausted ? DSDN_OK : rc;
 }
@@ -165,14 +166,15 @@ int session_begin_cached(struct session *s, struct input *input, const struct co
     return rc;
 }
 
-int session_adopt(struct session *s, struct input *input, struct dsdn_error *error)
+int session_adopt(struct session *s, struct input *input, struct dsdn_engine **state, struct dsdn_error *error)
 {
-    *s = (struct session){.input = input, .engine = input->followed};
-    input->followed = NULL;
-    s->begin = session_next(s);
-    int rc = seek(s, error);
-    s->begin = 0;
-    return rc;
+    s->input = input;
+    if (*state) {
+        session_end(s);
+        s->engine = *state;
+        *state = NULL;
+    }
+    return seek(s, error);
 }
 
 void session_end(struct session *s)

@@ -45,8 +45,8 @@ int session_begin_cached(struct session *s, struct input *input, const struct co
 const char *session_checkpoint_option(const struct audit_options *options);
 /* WRONG_GENESIS unless the checkpoint at `path`, which has this genesis hash, is of the input's network. */
 int session_check_network(const struct input *input, const uint8_t genesis[32], const char *path, struct dsdn_error *error);
-/* session_adopt takes the state that a follower of the input reached from the genesis. */
-int session_adopt(struct session *s, struct input *input, struct dsdn_error *error);
+/* session_adopt takes *state, if there is one, and goes on from it.  The session, which may be zeroed, keeps its beginning. */
+int session_adopt(struct session *s, struct input *input, struct dsdn_engine **state, struct dsdn_error *error);
 void session_end(struct session *s);
 
 /* session_next is the sequence of the batch that comes next. */

@@ -9,7 +9,6 @@
 #include "audit/saved/series.h"
 
 #include <assert.h>
-#include <stdlib.h>
 
 /* The first batch that --from asks for; 0: the span begins with the run. */
 static uint64_t span_first(const struct run *run)
@@ -76,7 +75,7 @@ void run_compare_checkpoint(struct run *run)
 
 /* ---- the first state ---- */
 
-int run_start_at_base(struct run *run, struct dsdn_error *error)
+static int start_at_base(struct run *run, struct dsdn_error *error)
 {
     struct session *s = &run->session;
     struct audited *done = &run->done;
@@ -104,37 +103,51 @@ uint64_t run_may_skip(const struct run *run)
 }
 
 /* Only for a log that this program has derived.  In a file, the earlier batches may have changed since. */
-static struct dsdn_engine *restore_snapshot(struct run *run, const struct input *in, uint64_t latest)
+bool run_snapshot(const struct run *run, const struct input *in, uint64_t latest, struct range *past)
 {
     const char *dir = run->options->state ? run->options->state : in->in_ranges ? in->dir : NULL;
-    struct series saved = {.run = run, .rules = {&in->genesis, in->catalogue}, .dir = dir};
-    const struct dsdn_engine_options options = conditions_engine(&run->conditions);
-    if (in->kind != INPUT_DA || !saved.dir || in->source->first) return NULL;
-    return series_restore(&saved, in->source, latest, &options);
+    struct series saved = {.rules = run_rules(run, &in->genesis, in->catalogue), .dir = dir};
+    if (in->kind != INPUT_DA || !dir || in->source->first || !run_may_skip(run)) return false;
+    return series_restore(&saved, in->source, latest, past);
 }
 
-struct dsdn_engine *run_earlier_state(const struct run *run, const struct input *in, uint64_t latest)
-{
-    struct run *earlier = run_may_skip(run) ? calloc(1, sizeof *earlier) : NULL;
-    if (!earlier) return NULL;
-    earlier->options = run->options;
-    earlier->conditions = run->conditions;
-    earlier->checks = run->checks;
-    struct dsdn_engine *state = restore_snapshot(earlier, in, latest);
-    audited_free(&earlier->done);
-    free(earlier);
-    return state;
-}
+/* ---- earlier work ---- */
 
-static int start_at_snapshot(struct run *run, struct dsdn_engine *state, struct dsdn_error *error)
+int run_begin_range(struct run *run, struct range *past, struct dsdn_error *error)
 {
-    assert(!run->done.begin && !run->input.followed);
-    run->input.followed = state;
-    const int rc = session_adopt(&run->session, &run->input, error);
+    struct dsdn_roots roots;
+    int rc = start_at_base(run, error);
+    if (!rc) rc = dsdn_engine_root(run->session.engine, run->conditions.jobs, &roots, error);
     if (rc) return rc;
-    run->in_span = !span_first(run);
+    *past = (struct range){.done = run->done, .started = true, .unverified = run->session.unverified};
+    memcpy(past->last_root, roots.state, 32);
+    run->done = (struct audited){0};
+    return DSDN_OK;
+}
+
+void run_take(struct run *run, struct range *past)
+{
+    struct session *s = &run->session;
+    assert(!audited_batches(&run->done));
+    run->done = past->done;
+    past->done = (struct audited){0};
+    if (past->before) memcpy(run->before.list, past->before, past->before_cnt * sizeof *past->before);
+    if (past->before) run->before.cnt = (uint32_t)past->before_cnt;
+    /* The session describes the whole run, and not only the rest. */
+    s->begin = run->done.begin;
+    s->unverified = past->unverified;
+    memcpy(s->root, run->done.begin_root, 32);
+    run->in_span = run->done.next > span_first(run);
     if (run->done.next == span_first(run)) run_enter_span(run);
-    return findings_gather(run, error);
+}
+
+int run_continue(struct run *run, struct range *past, struct dsdn_error *error)
+{
+    const int rc = session_adopt(&run->session, &run->input, &past->state, error);
+    if (rc) return rc;
+    assert(session_next(&run->session) == past->done.next);
+    run_take(run, past);
+    return DSDN_OK;
 }
 
 int run_start(struct run *run, struct dsdn_error *error)
@@ -144,6 +157,9 @@ int run_start(struct run *run, struct dsdn_error *error)
     const bool may_resume = !run->opening.is_place; /* saved progress has passed that state */
     if (run->options->resume && may_resume && !run->resumed_ranges && resume_due(run))
         return resume_load(run, error);
-    struct dsdn_engine *state = restore_snapshot(run, &run->input, run_may_skip(run));
-    return state ? start_at_snapshot(run, state, error) : run_start_at_base(run, error);
+    struct range past = {0};
+    if (!run_snapshot(run, &run->input, run_may_skip(run), &past)) return start_at_base(run, error);
+    const int rc = run_continue(run, &past, error);
+    range_free(&past);
+    return rc ? rc : findings_gather(run, error);
 }

@@ -76,7 +76,6 @@ int stored_states_check(struct run *run, struct dsdn_error *error)
             if (!unknown_end) unknown_end = row.sequence + 1;
         }
     }
-    return rc || !unknown_end
-               ? rc
-               : replay_again(run, run->input.source, unknown_first, unknown_end, visit, run, error);
+    return rc || !unknown_end ? rc
+                              : replay_again(run, &run->input, unknown_first, unknown_end, visit, run, error);
 }

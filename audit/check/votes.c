@@ -103,7 +103,7 @@ static int compare_skipped(struct run *run, struct dsdn_error *error)
         highest = votes->list[i].statement.sequence;
         if (!lowest) lowest = highest;
     }
-    return lowest ? replay_again(run, run->input.source, lowest - 1, highest, visit, run, error) : DSDN_OK;
+    return lowest ? replay_again(run, &run->input, lowest - 1, highest, visit, run, error) : DSDN_OK;
 }
 
 int votes_conclude(struct run *run, struct dsdn_error *error)

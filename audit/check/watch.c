@@ -6,8 +6,7 @@
  * A run for a period cannot look on, because its batches are known only afterwards.  With --state, a plain audit
  * looks on in its place, only to keep the snapshots at which the period and later ones start. */
 #include "audit/heights/watcher.h"
-#include "audit/check/marks.h"
-#include "audit/saved/series.h"
+#include "audit/check/onlooker.h"
 #include "audit/check/second_pass.h"
 
 #include <stdlib.h>
@@ -22,20 +21,9 @@ struct watch {
     struct watcher base;
     struct run *run;
     struct stand_in *stand_in; /* which then has `run`; or NULL */
-    struct series saved;
     bool looking;
-    bool takeover; /* one of the batches was a failover */
-    bool near_end; /* no later state will be final by the end of the run */
-    struct marks *marks;
+    struct onlooker *onlooker;
 };
-
-/* Makes `next` the batch that the run waits for.  False: that cannot be done. */
-static bool go_back(struct watch *w, uint64_t next)
-{
-    struct run *run = w->run;
-    if (run->picture || run->receipts || run->results) return next == run->done.next; /* these cannot take a batch back */
-    return marks_go_back(w->marks, run, next);
-}
 
 static void opening(struct watcher *watcher, const struct dsdn_genesis *genesis, struct dsdn_follow_options *follow)
 {
@@ -44,15 +32,13 @@ static void opening(struct watcher *watcher, const struct dsdn_genesis *genesis,
     const struct audit_options *o = run->options;
     const struct dsdn_catalogue *catalogue = follow->catalogue;
     run_forget(run);
-    if (!w->marks) w->marks = malloc(sizeof *w->marks);
-    w->takeover = w->near_end = false;
-    w->saved = (struct series){.run = run, .rules = {genesis, catalogue}, .dir = follow->dir};
-    w->looking = w->marks && !catalogue->certified && (!o->receipts || catalogue_has(catalogue, CATALOGUE_MONEY)) &&
+    if (!w->onlooker) w->onlooker = malloc(sizeof *w->onlooker);
+    w->looking = w->onlooker && !catalogue->certified && (!o->receipts || catalogue_has(catalogue, CATALOGUE_MONEY)) &&
                  (!o->reexecute || catalogue_has(catalogue, CATALOGUE_COMPUTING));
     if (w->stand_in && (w->stand_in->input->kind != INPUT_DA || w->stand_in->input->temporary)) w->looking = false;
     if (!w->looking) return;
-    w->marks->cnt = 0;
     run_choose_checks(run, catalogue, genesis);
+    onlooker_begin(w->onlooker, run, genesis, catalogue, follow->dir);
     follow->changes = run->conditions.changes;
     follow->fingerprint = run->conditions.fingerprint;
     follow->event_ids = (run->checks & DSDN_CHECK_EVENT_IDS) != 0;
@@ -75,14 +61,8 @@ static void opened(struct watcher *watcher, struct dsdn_engine *engine)
 static void applied(struct watcher *watcher, struct dsdn_engine *engine, const struct dsdn_prepared *batch)
 {
     struct watch *w = (struct watch *)watcher;
-    struct run *run = w->run;
     struct dsdn_error ignored = DSDN_ERROR_INIT;
-    w->looking = w->looking && go_back(w, batch->batch.header.sequence);
-    if (!w->looking) return;
-    w->takeover |= dsdn_zero32(batch->batch.header.publisher);
-    run->session.engine = engine; /* lent for this call */
-    w->looking = !marks_count_batch(w->marks, run, batch, &ignored);
-    run->session.engine = NULL;
+    w->looking = w->looking && !onlooker_count(w->onlooker, engine, batch, &ignored);
 }
 
 /* ---- a log that earlier runs have begun ---- */
@@ -102,7 +82,7 @@ static int caught_up(void *self, const struct dsdn_engine *engine, const struct 
     (void)engine;
     run->replayed++;
     applied(&c->watch->base, c->engine, batch);
-    if (c->watch->looking) series_offer(&c->watch->saved, c->engine, c->settled, false);
+    if (c->watch->looking) series_offer(&c->watch->onlooker->snapshots, &run->done, c->engine, c->settled, false);
     progress_at(&c->progress, record->sequence + 1, run->done.events);
     return c->watch->looking ? DSDN_OK : dsdn_fail(error, DSDN_E_AGAIN, "the log must be replayed");
 }
@@ -125,50 +105,46 @@ static bool catch_up(struct watch *w, struct dsdn_engine *engine, struct dsdn_so
 }
 
 /* Otherwise later snapshots would inherit the open claims, and every audit would repeat their second pass.  The
- * run's input is not open yet, so a copy of the run reads the log. */
-static void close_claims(const struct watch *w, struct dsdn_source *log)
+ * run's input is not open yet. */
+static void close_claims(struct run *run, const struct series *saved, struct dsdn_source *log)
 {
-    const struct rules *rules = &w->saved.rules;
     struct dsdn_error ignored = DSDN_ERROR_INIT; /* the run tries again */
-    struct run *copy = audited_first_open(&w->run->done) ? malloc(sizeof *copy) : NULL;
-    if (!copy) return;
-    *copy = *w->run;
-    copy->input = (struct input){.options = copy->options, .kind = INPUT_DA, .name = w->saved.dir, .genesis = *rules->genesis, .catalogue = rules->catalogue};
-    (void)second_pass(copy, log, &ignored);
-    free(copy);
+    struct input input = {.options = run->options, .kind = INPUT_DA, .name = saved->dir, .source = log, .genesis = *saved->rules.genesis,
+                          .catalogue = saved->rules.catalogue};
+    (void)second_pass(run, &input, &ignored);
 }
 
 static struct dsdn_engine *restore(struct watcher *watcher, struct dsdn_store *log, uint64_t settled, const struct dsdn_engine_options *options)
 {
     struct watch *w = (struct watch *)watcher;
     struct run *run = w->run;
-    const struct rules *rules = &w->saved.rules;
     struct dsdn_source *source = NULL;
+    struct range past = {0};
     if (!w->looking || !settled || run_may_skip(run) < settled || dsdn_store_source(log, &source, NULL)) return NULL;
+    struct series *saved = &w->onlooker->snapshots;
+    const struct rules *rules = &saved->rules;
     run_forget(run);
-    w->marks->cnt = 0;
-    struct dsdn_engine *engine = series_restore(&w->saved, source, settled, options);
-    run->in_span = engine != NULL;
+    w->onlooker->mark_cnt = 0;
+    saved->rules.engine = *options;
+    if (series_restore(saved, source, settled, &past))
+        run_take(run, &past);
+    else
+        w->looking = !dsdn_engine_new(rules->catalogue, options, &past.state, NULL) &&
+                     !dsdn_engine_genesis(past.state, rules->genesis->bytes, rules->genesis->len, NULL);
     run->events_seen = run->done.events;
-    w->looking = engine || (!dsdn_engine_new(rules->catalogue, options, &engine, NULL) &&
-                            !dsdn_engine_genesis(engine, rules->genesis->bytes, rules->genesis->len, NULL));
-    w->looking = w->looking && catch_up(w, engine, source, settled);
-    if (w->looking) close_claims(w, source);
+    w->looking = w->looking && catch_up(w, past.state, source, settled);
+    if (w->looking) close_claims(run, saved, source);
     dsdn_source_close(source);
-    if (w->looking) return engine;
-    dsdn_engine_free(engine);
-    return NULL;
+    struct dsdn_engine *engine = w->looking ? past.state : NULL;
+    if (engine) past.state = NULL;
+    range_free(&past);
+    return engine;
 }
 
 static void between(struct watcher *watcher, struct dsdn_follow *follow, uint64_t heights_left)
 {
     struct watch *w = (struct watch *)watcher;
-    struct dsdn_engine *engine = dsdn_follow_engine(follow);
-    const struct dsdn_state *state = dsdn_engine_state(engine);
-    w->looking = w->looking && go_back(w, dsdn_head(state)->sequence);
-    if (!w->looking || !w->run->options->verify || w->near_end) return;
-    w->near_end = heights_left <= (uint64_t)DSDN_SETTING(state, fork_window);
-    series_offer(&w->saved, engine, dsdn_follow_settled(follow), w->near_end);
+    w->looking = w->looking && !onlooker_between(w->onlooker, follow, heights_left, NULL);
 }
 
 /* ---- the run ---- */
@@ -214,9 +190,9 @@ int watch_end(struct run *run, bool wanted, struct dsdn_error *error)
     struct watch *w = run->watch;
     struct input *in = &run->input;
     if (!w) return DSDN_OK;
-    bool good = wanted && !w->stand_in && w->looking && in->followed && go_back(w, dsdn_head(dsdn_engine_state(in->followed))->sequence);
+    bool good = wanted && !w->stand_in && w->looking && in->followed && !onlooker_go_back(w->onlooker, in->followed, NULL);
     /* Where the proofs fall short, a replay wants the certificate of a failover from the source itself. */
-    if (good && !run_proved(run)) good = run->options->verify && !w->takeover;
+    if (good && !run_proved(run)) good = run->options->verify && !w->onlooker->has_failover;
     in->watcher = NULL;
     run->watch = NULL;
     run->genesis = NULL; /* it was the follower's */
@@ -225,11 +201,11 @@ int watch_end(struct run *run, bool wanted, struct dsdn_error *error)
         run_free(w->run);
     }
     free(w->stand_in);
-    free(w->marks);
+    free(w->onlooker);
     free(w);
     if (good) {
         run->adopted = true;
-        return session_adopt(&run->session, in, error);
+        return session_adopt(&run->session, in, &in->followed, error);
     }
     input_drop_followed(in);
     run_forget(run);

@@ -46,7 +46,7 @@ int bookmark_leave(const char *dir, uint64_t followed, const struct height_sourc
         dsdn_text_member_decimal(&text, "followed", followed);
         dsdn_text_member_decimal(&text, "scanned_end", read.end);
         dsdn_text_member_hex(&text, "scan", scan.bytes, scan.len);
-        rc = saved_write(&text, path, error);
+        rc = saved_write(&dsdn_io_system, &text, path, error);
     }
     dsdn_buffer_free(&scan);
     return rc;

@@ -138,7 +138,7 @@ int range_headers_add_signer(struct range_headers *r, const uint8_t key[32], str
 
 bool range_headers_has_signer(const struct range_headers *r, const uint8_t key[32])
 {
-    return dsdn_zero32(key) || lists_key(&r->signers, key) || lists_key(&r->signers, (uint8_t[32]){0});
+    return dsdn_zero32(key) || lists_key(&r->signers, key);
 }
 
 /* ---- one header ---- */

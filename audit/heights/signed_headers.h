@@ -28,7 +28,7 @@ struct signed_header {
 enum { LATE_HASH_AT = 8, LATE_KEY_AT = 40, LATE_HEADER_LEN = 72 };
 struct range_headers {
     struct dsdn_buffer late;
-    struct dsdn_buffer signers; /* the keys of all headers that were kept; a zero key stands for any */
+    struct dsdn_buffer signers; /* the keys of all headers that were kept */
 };
 int range_headers_add_signer(struct range_headers *r, const uint8_t key[32], struct dsdn_error *error);
 bool range_headers_has_signer(const struct range_headers *r, const uint8_t key[32]);

@@ -57,15 +57,11 @@ int assembly_open(struct assembly *a, const struct division *d, enum anchor_kind
     a->evidence = (struct evidence_file){.dir = d->log_dir, .conduct = &a->cases, .headers = &a->headers};
     memcpy(a->evidence.genesis, in->genesis.hash, 32);
     if (module) memcpy(a->evidence.module, module->hash, 32);
-    a->snapshots = (struct series){.run = &a->run, .rules = {&in->genesis, in->catalogue}, .dir = d->log_dir};
-    a->options = (struct audit_options){AUDIT_DEFAULTS, .verify = true, .jobs = 1};
-    a->run.begun = clock_ticks();
-    range_prepare_run(&a->run, in, &a->options);
+    a->snapshots = (struct series){.rules = {&in->genesis, in->catalogue, DSDN_CHECK_ALL}, .dir = d->log_dir};
     int rc = open_log(a, error);
     if (!rc && module) rc = dsdn_follow_module_set(&dsdn_io_system, d->log_dir, module->hash, error);
-    if (rc) return rc;
-    a->finality = finality_open(d->log_dir, 0);
-    return run_start_at_base(&a->run, error);
+    if (!rc) a->finality = finality_open(d->log_dir, 0);
+    return rc;
 }
 
 static void sync_index(struct assembly *a)
@@ -116,8 +112,6 @@ void assembly_close(struct assembly *a)
     finality_close(a->finality);
     signed_headers_free(&a->headers);
     conduct_free(&a->cases);
-    a->run.input = (struct input){.fd = -1}; /* it stays the division's */
-    run_free(&a->run);
 }
 
 /* ---- batches ---- */
@@ -228,14 +222,4 @@ int assembly_extend(struct assembly *a, const struct worker_process *p, const st
     rc = dsdn_settled_write(&dsdn_io_system, d->log_dir, g->hash, g->event.da_start, &stop->settled, error);
     if (!rc) a->stop = *stop;
     return rc;
-}
-
-void assembly_take_snapshots(struct assembly *a, const struct worker_process *p, const struct audited *before)
-{
-    char dir[DSDN_CHECKPOINT_PATH];
-    const struct audited_mark genesis = audited_mark(&a->run.done);
-    bool joined = true;
-    const int rc = before->next ? audited_join(&a->run.done, before, &joined, NULL) : DSDN_OK;
-    if (!rc && joined) series_adopt(&a->snapshots, derived_log(p, dir), a->stop.settled.next);
-    audited_rewind(&a->run.done, &genesis);
 }

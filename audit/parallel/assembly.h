@@ -18,8 +18,6 @@ struct assembly {
     struct evidence_file evidence;
     struct trust trust;
     enum anchor_kind pin_kind; /* who has named the division's trusted header */
-    struct audit_options options;
-    struct run run; /* at the genesis; it names the checks of the snapshots */
     struct series snapshots;
     struct stop stop; /* how far it is; zero at first */
 };
@@ -35,9 +33,5 @@ void assembly_close(struct assembly *a);
 /* Extends the log to a later stop of a worker of the chain.  `range` ends there. */
 int assembly_extend(struct assembly *a, const struct worker_process *p, const struct stop *stop,
                     const struct range *range, struct dsdn_error *error);
-
-/* Takes over its snapshots.  `before` is what the earlier ranges have found.  A failure costs only time. */
-void assembly_take_snapshots(struct assembly *a, const struct worker_process *p,
-                             const struct audited *before);
 
 #endif

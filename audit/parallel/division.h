@@ -6,7 +6,7 @@
 #include "adapters/days/checkpoints.h"
 #include "audit/heights/source.h"
 #include "audit/heights/stream.h"
-#include "audit/check/range.h"
+#include "audit/check/verify_range.h"
 
 enum division_kind {
     DIVISION_BATCHES, /* an archive or a log directory without proofs */

@@ -2,8 +2,8 @@
 
 #include "audit/heights/shared.h"
 #include "audit/parallel/assembly.h"
+#include "audit/parallel/derived.h"
 #include "audit/parallel/schedule.h"
-#include "log/text/plural.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -28,10 +28,12 @@ static void take_snapshots(struct head_start *h, size_t point)
 {
     const struct schedule *s = &h->schedule;
     struct range before = {0};
+    char dir[DSDN_CHECKPOINT_PATH];
     int rc = DSDN_OK;
     for (size_t at = s->first; !rc && at < point; at = s->slots[at].end)
         rc = range_join(&before, &s->slots[at].range, NULL);
-    if (!rc) assembly_take_snapshots(&h->assembly, &s->slots[point].worker, &before.done);
+    (void)derived_log(&s->slots[point].worker, dir);
+    if (!rc) series_adopt(&h->assembly.snapshots, &before, dir, h->assembly.stop.settled.next);
     range_free(&before);
 }
 
@@ -65,7 +67,7 @@ static int take_chain(void *self, struct dsdn_error *error)
 
 /* ---- the attempt ---- */
 
-static int run_ranges(struct head_start *h, const struct audit_options *o, struct dsdn_error *error)
+static int run_ranges(struct head_start *h, struct dsdn_error *error)
 {
     struct height_source *peers = h->division.peers;
     struct dsdn_error why = DSDN_ERROR_INIT;
@@ -73,16 +75,10 @@ static int run_ranges(struct head_start *h, const struct audit_options *o, struc
     h->schedule.self = h;
     int rc = peers ? peers->shared->introduce(peers, &why) : DSDN_OK;
     if (!rc) rc = schedule_run(&h->schedule, &why);
-    const size_t cnt = schedule_gather_warnings(&h->schedule);
+    schedule_gather_warnings(&h->schedule);
     const uint64_t height = h->assembly.stop.header.height;
     if (rc == DSDN_E_INTERRUPTED) return dsdn_fail(error, rc, "interrupted at height %" PRIu64, height + 1);
-    if (!rc) division_tell(&h->division, o->err);
-    if (o->quiet) return DSDN_OK;
-    if (rc)
-        (void)fprintf(o->err, "dsdn-replay: continuing in one pass, because a range stopped early: %s\n",
-                      why.message);
-    else
-        (void)fprintf(o->err, "dsdn-replay: joined %s\n", COUNTED(cnt, "range", "ranges"));
+    schedule_tell(&h->schedule, "continuing", rc ? &why : NULL);
     return DSDN_OK;
 }
 
@@ -101,7 +97,7 @@ int head_start(struct input *in, const struct dsdn_genesis *genesis, struct heig
     if (!unfit) unfit = schedule_begin(&h->schedule, &h->division, o, 0, h->division.points.cnt, &why);
     if (unfit && o->checkpoints)
         (void)fprintf(o->err, "dsdn-replay: warning: no checkpoint is used: %s\n", why.message);
-    const int rc = unfit ? DSDN_OK : run_ranges(h, o, error);
+    const int rc = unfit ? DSDN_OK : run_ranges(h, error);
     *given = !unfit;
     in->applied += h->assembly.stop.settled.next;
     schedule_end(&h->schedule);

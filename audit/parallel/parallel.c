@@ -6,7 +6,6 @@
 #include "audit/heights/proof_source.h"
 #include "audit/check/ledger.h"
 #include "audit/parallel/schedule.h"
-#include "log/text/plural.h"
 #include "net/clock.h"
 
 #include <assert.h>
@@ -14,13 +13,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+enum { SAVE_MS = 30000 };
+
 struct attempt {
     struct run *run;
     struct division division;
     struct schedule schedule;
     struct range whole;
-    size_t range_cnt;
-    char saved[INPUT_DIR_MAX + 64];
+    char saved[INPUT_DIR_MAX + 64]; /* the file for the progress; "": none */
+    uint64_t saved_ms;
     bool made_state;
 };
 
@@ -73,6 +74,16 @@ static bool gains_from_head_start(const struct run *run)
 
 /* ---- saved progress ---- */
 
+static int save_now_and_then(void *self, struct dsdn_error *error)
+{
+    struct attempt *a = self;
+    (void)error;
+    if (clock_ticks() - a->saved_ms < SAVE_MS) return DSDN_OK;
+    a->saved_ms = clock_ticks();
+    (void)schedule_save(&a->schedule, a->saved);
+    return DSDN_OK;
+}
+
 static void choose_saved(struct attempt *a)
 {
     const struct run *run = a->run;
@@ -84,7 +95,9 @@ static void choose_saved(struct attempt *a)
     dsdn_hex_encode(a->division.input.genesis.hash, 8, network);
     (void)snprintf(a->saved, sizeof a->saved, "%.4095s/%s-%s.ranges", state ? state : dir, network,
                    a->division.days ? "days" : "log");
-    a->schedule.saved = a->saved;
+    a->saved_ms = clock_ticks();
+    a->schedule.after_news = save_now_and_then;
+    a->schedule.self = a;
 }
 
 /* As for one pass, an audit of days continues by itself, and any other with --resume. */
@@ -96,7 +109,7 @@ static int load_earlier(struct attempt *a, struct dsdn_error *error)
     for (size_t i = 0; run->hooks.ranges && (range = run->hooks.ranges(run->hooks.self, i)); i++)
         schedule_add_range(&a->schedule, range);
     choose_saved(a);
-    run->resumed_ranges = (o->resume || a->division.days) && schedule_load(&a->schedule);
+    run->resumed_ranges = (o->resume || a->division.days) && schedule_load(&a->schedule, a->saved);
     return o->resume && !run->resumed_ranges
                ? dsdn_fail(error, DSDN_E_NOT_FOUND, "--resume finds no ranges of this audit")
                : DSDN_OK;
@@ -108,8 +121,8 @@ static bool save_or_forget(struct attempt *a, int rc)
     const struct audit_options *o = a->run->options;
     const int class = dsdn_error_exit(rc);
     if (rc == DSDN_E_INTERRUPTED || (a->division.days && (class == 2 || class == 6)))
-        return schedule_save(&a->schedule);
-    if (a->schedule.saved) (void)unlink(a->saved);
+        return *a->saved && schedule_save(&a->schedule, a->saved);
+    if (*a->saved) (void)unlink(a->saved);
     if (o->state && (a->made_state || o->resume)) (void)rmdir(o->state); /* if nothing else is in it */
     return false;
 }
@@ -151,19 +164,17 @@ static int take_facts(struct attempt *a, const struct da_facts *last, struct dsd
 static int take_batches(struct attempt *a, const char *state, struct dsdn_error *error)
 {
     struct run *run = a->run;
-    struct dsdn_roots start;
-    bool joined = false;
-    run_choose_checks(run, run->input.catalogue, &run->input.genesis);
-    int rc = run_start_at_base(run, error);
-    if (!rc) rc = dsdn_engine_root(run->session.engine, run->conditions.jobs, &start, error);
-    if (rc) return rc;
-    if (run->done.next == a->whole.done.first && dsdn_equal32(start.state, a->whole.first_root))
-        rc = audited_join(&run->done, &a->whole.done, &joined, error);
-    if (!rc && !joined) rc = dsdn_fail(error, DSDN_E_ROOT, "the ranges do not fit the first state");
+    const struct rules rules = run_rules(run, &run->input.genesis, run->input.catalogue);
+    struct range past = {0};
+    run_choose_checks(run, rules.catalogue, rules.genesis);
+    int rc = run_begin_range(run, &past, error);
+    if (!rc) rc = range_join(&past, &a->whole, error);
+    if (!rc) rc = range_restore(&past, &rules, state, NULL, error);
+    if (!rc) rc = run_continue(run, &past, error);
+    range_free(&past);
     if (!rc && a->division.days && audited_first_open(&run->done))
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "a root was signed for an unexpected batch, and ranges keep no batches");
-    if (!rc) rc = range_move_session(run, state, a->whole.last_root, error);
     if (!rc && a->division.days && run_ledger_needs_batches(run))
         rc = dsdn_fail(error, DSDN_E_USAGE, "an invariant was broken, and ranges keep no batches");
     return rc;
@@ -214,18 +225,14 @@ static int verify(struct attempt *a, struct dsdn_error *error)
     const bool ends_run = rc == DSDN_E_INTERRUPTED ||
                           (outcome && outcome->kind == NEWS_UNREACHABLE && dsdn_error_exit(rc) == 2);
     const bool saved = save_or_forget(a, rc);
-    const int unjoined = schedule_join(&a->schedule, &a->whole, &a->range_cnt, rc ? NULL : &why);
+    const int unjoined = schedule_join(&a->schedule, &a->whole, rc ? NULL : &why);
     if (!rc) rc = unjoined ? unjoined : adopt(a, &why);
-    if (!rc || ends_run) division_tell(&a->division, o->err);
+    if (ends_run) division_tell(&a->division, o->err);
     if (ends_run && saved) say_how_to_continue(a);
     if (rc == DSDN_E_INTERRUPTED)
         dsdn_fail(&why, rc, "interrupted; %s", saved ? "progress is saved" : "run the command again");
     if (ends_run) return *error = why, rc;
-    if (rc && !o->quiet)
-        (void)fprintf(o->err, "dsdn-replay: verifying again in one pass, because a range stopped early: %s\n",
-                      why.message);
-    if (!rc && !o->quiet)
-        (void)fprintf(o->err, "dsdn-replay: joined %s\n", COUNTED(a->range_cnt, "range", "ranges"));
+    schedule_tell(&a->schedule, "verifying again", rc ? &why : NULL);
     return DSDN_OK;
 }
 

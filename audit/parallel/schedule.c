@@ -1,6 +1,7 @@
 #include "audit/parallel/schedule.h"
 
 #include "audit/parallel/memory.h"
+#include "log/text/plural.h"
 #include "net/clock.h"
 
 #include <assert.h>
@@ -9,7 +10,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-enum { TURN_MS = 100, PATIENCE_MS = 10000, SAVE_MS = 30000, WARNINGS_MAX = 1 << 20 };
+enum { TURN_MS = 100, PATIENCE_MS = 10000, WARNINGS_MAX = 1 << 20 };
 
 /* ---- slots ---- */
 
@@ -250,7 +251,7 @@ static int take_turn(struct schedule *s, struct dsdn_error *error)
 int schedule_run(struct schedule *s, struct dsdn_error *error)
 {
     struct progress progress;
-    uint64_t saved_ms = clock_ticks(), looked_ms = saved_ms;
+    uint64_t looked_ms = clock_ticks();
     progress_start(&progress, s->options, "verifying", 10000);
     int rc = start_all(s, error);
     find_front(s);
@@ -260,9 +261,6 @@ int schedule_run(struct schedule *s, struct dsdn_error *error)
         looked_ms = clock_ticks();
         limit_memory(s);
         show_progress(s, &progress);
-        if (looked_ms - saved_ms < SAVE_MS) continue;
-        saved_ms = looked_ms;
-        (void)schedule_save(s);
     }
     progress_hide(&progress);
     while (s->running_cnt) stop(s, s->running[0]);
@@ -289,22 +287,32 @@ static void pass_on_warnings(struct schedule *s, const struct slot *slot)
     free(text);
 }
 
-size_t schedule_gather_warnings(struct schedule *s)
+void schedule_gather_warnings(struct schedule *s)
 {
-    size_t cnt = 0;
     for (size_t point = s->first; s->slots[point].entered; point = s->slots[point].end) {
         pass_on_warnings(s, &s->slots[point]);
-        cnt++;
+        s->chain_cnt++;
         if (point == s->front) break;
     }
-    return cnt;
 }
 
-int schedule_join(struct schedule *s, struct range *whole, size_t *cnt, struct dsdn_error *error)
+void schedule_tell(struct schedule *s, const char *doing, const struct dsdn_error *failure)
+{
+    FILE *err = s->options->err;
+    if (!failure) division_tell(s->division, err);
+    if (s->options->quiet) return;
+    if (failure)
+        (void)fprintf(err, "dsdn-replay: %s in one pass, because a range stopped early: %s\n", doing,
+                      failure->message);
+    else
+        (void)fprintf(err, "dsdn-replay: joined %s\n", COUNTED(s->chain_cnt, "range", "ranges"));
+}
+
+int schedule_join(struct schedule *s, struct range *whole, struct dsdn_error *error)
 {
     struct range rest = {0};
     int rc = DSDN_OK;
-    *cnt = schedule_gather_warnings(s);
+    schedule_gather_warnings(s);
     for (size_t point = s->first; !rc && s->slots[point].entered; point = s->slots[point].end) {
         const struct slot *slot = &s->slots[point];
         const bool ends_log = slot_has_finished(slot) && s->last == s->division->points.cnt;

@@ -37,13 +37,12 @@ struct schedule {
     struct division *division;
     const struct audit_options *options;
     size_t first, last; /* points; division->points.cnt is the end of the log */
-    const char *saved;  /* NULL, or a file for the progress */
     /* May be NULL.  It is called ten times a second or more, while the workers go on. */
     int (*after_news)(void *self, struct dsdn_error *error);
     void *self;
 
     struct slot *slots;
-    size_t front;
+    size_t front, chain_cnt; /* chain_cnt: its ranges, after schedule_gather_warnings */
     size_t running[JOBS_MAX + 1];
     unsigned running_cnt, at_once, wasted; /* wasted: workers that led to nothing */
     uint64_t memory;
@@ -64,12 +63,15 @@ void schedule_add_range(struct schedule *s, const struct range *range);
  * afterwards. */
 int schedule_run(struct schedule *s, struct dsdn_error *error);
 
-/* Joins the chain into a zeroed range, as far as it goes, and counts its parts.  The workers' warnings go to
- * the division. */
-int schedule_join(struct schedule *s, struct range *whole, size_t *cnt, struct dsdn_error *error);
+/* Joins the chain into a zeroed range, as far as it goes.  The workers' warnings go to the division. */
+int schedule_join(struct schedule *s, struct range *whole, struct dsdn_error *error);
 
-/* Only passes the warnings on, and counts the parts. */
-size_t schedule_gather_warnings(struct schedule *s);
+/* Only passes the warnings on. */
+void schedule_gather_warnings(struct schedule *s);
+
+/* Says how many ranges were joined, or why the audit is `doing` its work in one pass.  `failure` may be NULL.
+ */
+void schedule_tell(struct schedule *s, const char *doing, const struct dsdn_error *failure);
 
 /* reposts.c: fails unless each repost of a range is the batch that the chain has there. */
 int schedule_confirm_reposts(const struct schedule *s, const struct range *range, struct dsdn_error *error);
@@ -88,10 +90,10 @@ bool choose_another(struct schedule *s, struct choice *choice);
 /* Warns, and never tries the point again. */
 void choose_never(struct schedule *s, size_t point, const char *why);
 
-/* ---- saved/ranges.c: s->saved ---- */
+/* ---- unfinished.c: the ranges in a file ---- */
 
-bool schedule_save(const struct schedule *s);
+bool schedule_save(const struct schedule *s, const char *path);
 /* False: there is no file, or it belongs to another audit. */
-bool schedule_load(struct schedule *s);
+bool schedule_load(struct schedule *s, const char *path);
 
 #endif

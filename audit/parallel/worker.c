@@ -1,7 +1,8 @@
 #include "audit/parallel/worker.h"
 
 #include "audit/heights/shared.h"
-#include "audit/saved/range_json.h"
+#include "audit/saved/file.h"
+#include "audit/saved/snapshot.h"
 #include "log/archive.h"
 #include "log/typed.h"
 #include "net/clock.h"
@@ -48,19 +49,10 @@ static int write_range(const struct range_worker *w, const struct range *range, 
     char path[DSDN_CHECKPOINT_PATH];
     struct dsdn_text text;
     (void)unlink(
-        worker_file(&w->process, "range", path)); /* truncating it would make some file systems flush it */
-    FILE *file = fopen(path, "wbe");
-    if (!file) return dsdn_fail_errno(error, errno, "cannot create %.200s", path);
-    dsdn_text_init(&text, RANGE_JSON_MAX, 0);
-    dsdn_text_open(&text, '{');
+        worker_file(&w->process, "range", path)); /* replacing it would make some file systems flush it */
+    saved_begin(&text);
     range_write(&text, range);
-    dsdn_text_close(&text, '}');
-    int rc = dsdn_text_status(&text, error);
-    const bool written = !rc && fwrite(text.bytes, 1, text.len, file) == text.len;
-    if ((fclose(file) != 0 || !written) && !rc)
-        rc = dsdn_fail_errno(error, errno, "cannot write %.200s", path);
-    dsdn_text_free(&text);
-    return rc;
+    return saved_write(saved_without_syncs(), &text, path, error);
 }
 
 int worker_arrive(struct range_worker *w, size_t point, const struct range *range, struct dsdn_error *error)
@@ -243,17 +235,8 @@ void worker_remove_scratch(const struct worker_process *p)
 int worker_read_range(const struct worker_process *p, struct range *range, struct dsdn_error *error)
 {
     char path[DSDN_CHECKPOINT_PATH];
-    struct dsdn_json_document document = {NULL, NULL};
     struct range read = {0};
-    uint8_t *bytes = NULL;
-    size_t len = 0;
-    int rc = dsdn_io_read_file(&dsdn_io_system, worker_file(p, "range", path), RANGE_JSON_MAX, &bytes, &len,
-                               error);
-    if (!rc) rc = dsdn_json_load(&document, bytes, len, error);
-    if (!rc && !range_read(&read, document.root))
-        rc = dsdn_fail(error, DSDN_E_MALFORMED, "a worker's result is not valid");
-    dsdn_json_unload(&document);
-    free(bytes);
+    const int rc = range_load(&read, worker_file(p, "range", path), error);
     range_free(rc ? &read : range);
     if (!rc) *range = read;
     return rc;

@@ -9,15 +9,13 @@
 #include "audit/heights/day_copy.h"
 #include "audit/heights/proof_source.h"
 #include "audit/check/ledger.h"
-#include "audit/check/marks.h"
+#include "audit/check/onlooker.h"
 #include "audit/parallel/derived.h"
-#include "audit/saved/series.h"
 #include "audit/decide/invariants.h"
 #include "log/hash.h"
 #include "log/trim.h"
 #include "statemachine/follow_digest.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 enum { TRIES_PER_WINDOW = 16 }; /* heights at which a joint may lie */
@@ -40,13 +38,8 @@ struct following {
     struct dsdn_error fault;      /* of a batch that the follower has applied */
     struct batch_list batches;
     char dir[DSDN_CHECKPOINT_PATH]; /* of the follower */
-
-    /* For a head start. */
-    struct closing closing;
-    struct series snapshots;
-    bool near_end;
-
-    struct marks marks;
+    struct closing closing;         /* for a head start */
+    struct onlooker onlooker;
     struct passed passed[]; /* by point */
 };
 
@@ -57,41 +50,27 @@ static int left_to_one_pass(const char *why, struct dsdn_error *error)
 
 /* ---- batches ---- */
 
-static int go_back(struct following *f, uint64_t next, struct dsdn_error *error)
-{
-    assert(next >= f->run.done.first && next <= f->run.done.next);
-    if (marks_go_back(&f->marks, &f->run, next)) return DSDN_OK;
-    return left_to_one_pass("a rollback is too deep for a range", error);
-}
-
-static int note_state(struct following *f, struct dsdn_error *error)
+static int note_state(struct following *f, struct dsdn_engine *engine, struct dsdn_error *error)
 {
     const size_t point = division_find(f->division, f->run.done.next);
     struct dsdn_roots roots;
     if (point == f->division->points.cnt) return DSDN_OK;
-    int rc = dsdn_engine_root(f->run.session.engine, f->run.conditions.jobs, &roots, error);
+    int rc = dsdn_engine_root(engine, f->run.conditions.jobs, &roots, error);
     f->passed[point].mark = audited_mark(&f->run.done);
     if (!rc) memcpy(f->passed[point].root, roots.state, 32);
     return rc;
 }
 
-static int count_batch(struct following *f, const struct dsdn_prepared *batch, struct dsdn_error *error)
-{
-    const uint64_t sequence = batch->batch.header.sequence;
-    int rc = go_back(f, sequence, error);
-    if (rc) return rc;
-    f->range->has_failover |= dsdn_zero32(batch->batch.header.publisher);
-    rc = marks_count_batch(&f->marks, &f->run, batch, error);
-    if (!rc) rc = batch_list_put(&f->batches, batch, error);
-    return rc ? rc : note_state(f, error);
-}
-
 static void applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch)
 {
     struct following *f = self;
-    f->run.session.engine = dsdn_follow_engine(f->feed.follow); /* a rollback replaces it */
-    if (f->comparison.source) f->comparison.base.applied(&f->comparison.base, f->run.session.engine, batch);
-    if (!f->fault.code) f->fault.code = count_batch(f, batch, &f->fault);
+    struct dsdn_engine *writable = dsdn_follow_engine(f->feed.follow);
+    struct dsdn_error *fault = &f->fault;
+    if (f->comparison.source) f->comparison.base.applied(&f->comparison.base, writable, batch);
+    if (!fault->code) fault->code = onlooker_count(&f->onlooker, writable, batch, fault);
+    if (!fault->code) fault->code = batch_list_put(&f->batches, batch, fault);
+    if (!fault->code) fault->code = note_state(f, writable, fault);
+    f->range->has_failover = f->onlooker.has_failover;
     worker_progress(f->worker, engine);
 }
 
@@ -136,24 +115,16 @@ static struct proofs_read light_client(const struct following *f)
 static int offer_snapshot(void *self, struct dsdn_error *error)
 {
     struct following *f = self;
-    struct dsdn_follow *follow = f->feed.follow;
-    const struct dsdn_state *state = dsdn_engine_state(dsdn_follow_engine(follow));
-    if (f->fault.code || f->near_end) return DSDN_OK;
-    const int rc = go_back(f, dsdn_head(state)->sequence, error);
-    f->near_end =
-        dsdn_follow_want(follow) + (uint64_t)DSDN_SETTING(state, fork_window) > f->division->last_height;
-    if (!rc)
-        series_offer(&f->snapshots, dsdn_follow_engine(follow), dsdn_follow_settled(follow), f->near_end);
-    return rc;
+    const uint64_t want = dsdn_follow_want(f->feed.follow), end = f->division->last_height + 1;
+    if (f->fault.code) return DSDN_OK;
+    return onlooker_between(&f->onlooker, f->feed.follow, want < end ? end - want : 0, error);
 }
 
 static void keep_everything(struct following *f)
 {
-    const struct input *in = &f->worker->input;
     const uint64_t first = f->run.done.first;
     f->closing = (struct closing){
         .end = UINT64_MAX, .first = first, .settled = first, .saved = finality_open(f->dir, 0)};
-    f->snapshots = (struct series){.run = &f->run, .rules = {&in->genesis, in->catalogue}, .dir = f->dir};
     f->feed.closing = &f->closing;
     f->feed.fed = offer_snapshot;
     dsdn_store_skip_hashes(dsdn_follow_store(f->feed.follow));
@@ -265,6 +236,7 @@ static int open_follower(struct following *f, struct dsdn_error *error)
     f->run.session.engine = dsdn_follow_engine(f->feed.follow);
     f->run.done = range_nothing_done(start->next);
     run_enter_span(&f->run);
+    onlooker_begin(&f->onlooker, &f->run, &in->genesis, in->catalogue, f->dir);
     if (f->division->log_dir) keep_everything(f);
     const struct division *d = f->division;
     if (d->days && !d->log_dir && day_copy_is_possible(in->name, &d->options)) {
@@ -278,7 +250,7 @@ static int open_follower(struct following *f, struct dsdn_error *error)
     }
     rc = run_begin_checks(&f->run, error);
     if (!rc) rc = run_ledger_begin(&f->run, error);
-    return rc ? rc : note_state(f, error);
+    return rc ? rc : note_state(f, f->run.session.engine, error);
 }
 
 static int open_peers(struct following *f, struct dsdn_error *error)
@@ -322,7 +294,7 @@ static int check_end(struct following *f, struct dsdn_error *error)
         return left_to_one_pass("some heights are not linked to the trusted header", error);
     if (f->comparison.source && f->comparison.equal_end != facts->next)
         return left_to_one_pass("the source ends before its proofs do", error);
-    rc = go_back(f, facts->next, error);
+    rc = onlooker_go_back(&f->onlooker, dsdn_follow_engine(f->feed.follow), error);
     if (rc || !f->run.genesis || f->run.input.catalogue->loaded)
         return rc; /* the joined run checks a ledger's end */
     return invariants_check(dsdn_follow_engine(f->feed.follow), f->run.genesis, f->run.done.sound_next,

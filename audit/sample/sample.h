@@ -6,7 +6,7 @@
 #define DSDN_AUDIT_SAMPLE_H
 
 #include "audit/sample/draw.h"
-#include "audit/check/range.h"
+#include "audit/check/verify_range.h"
 
 enum sample_result { SAMPLE_NOT_REACHED, SAMPLE_PASSED, SAMPLE_FAILED, SAMPLE_NO_CHECKPOINT, SAMPLE_INCOMPLETE };
 enum seed_source { SEED_FROM_SYSTEM, SEED_FROM_OPTION, SEED_FROM_CELESTIA };

@@ -7,16 +7,6 @@
 #define FILE_MAX ((size_t)256 << 20)
 #define SEAL_LEN (sizeof ",\"sha256\":\"\"}\n" - 1 + 64)
 
-bool member_number(const json_t *object, const char *key, uint64_t *number)
-{
-    return dsdn_json_decimal(json_object_get(object, key), false, number);
-}
-
-bool member_hash(const json_t *object, const char *key, uint8_t hash[32])
-{
-    return dsdn_json_hex(json_object_get(object, key), hash, 32);
-}
-
 void saved_begin(struct dsdn_text *text)
 {
     dsdn_text_init(text, FILE_MAX, 0);
@@ -25,13 +15,7 @@ void saved_begin(struct dsdn_text *text)
     dsdn_text_member_string(text, "release", DSDN_VERSION);
 }
 
-int saved_write(struct dsdn_text *text, const char *path, struct dsdn_error *error)
-{
-    return saved_write_by(&dsdn_io_system, text, path, error);
-}
-
-int saved_write_by(const struct dsdn_io *io, struct dsdn_text *text, const char *path,
-                   struct dsdn_error *error)
+int saved_write(const struct dsdn_io *io, struct dsdn_text *text, const char *path, struct dsdn_error *error)
 {
     uint8_t seal[32];
     dsdn_sha256(text->bytes, text->len, seal);
@@ -42,6 +26,27 @@ int saved_write_by(const struct dsdn_io *io, struct dsdn_text *text, const char 
     if (!rc) rc = dsdn_io_write_file(io, path, text->bytes, text->len, error);
     dsdn_text_free(text);
     return rc;
+}
+
+static int skip_sync(void *self, int fd)
+{
+    (void)self, (void)fd;
+    return 0;
+}
+
+static int skip_sync_dir(void *self, const char *path)
+{
+    (void)self, (void)path;
+    return 0;
+}
+
+const struct dsdn_io *saved_without_syncs(void)
+{
+    static _Thread_local struct dsdn_io io;
+    io = dsdn_io_system;
+    io.fsync = skip_sync;
+    io.sync_dir = skip_sync_dir;
+    return &io;
 }
 
 int saved_damaged(const char *path, struct dsdn_error *error)
@@ -63,15 +68,13 @@ static int check_writer(const char *path, const json_t *object, bool intact, str
     const char *release = json_string_value(json_object_get(object, "release"));
     uint64_t format;
     if (!member_number(object, "format", &format)) return saved_damaged(path, error);
-    if (format == SAVED_FORMAT) {
-        if (release && strcmp(release, DSDN_VERSION) == 0) return DSDN_OK;
-        if (!release || !intact) return saved_damaged(path, error);
-    }
+    if (format == SAVED_FORMAT && (!release || !intact)) return saved_damaged(path, error);
+    if (format == SAVED_FORMAT && strcmp(release, DSDN_VERSION) == 0) return DSDN_OK;
     return dsdn_fail_at(error, DSDN_E_FORMAT, path, DSDN_NO_OFFSET,
                         "the progress was saved by another release");
 }
 
-int saved_parse(const char *path, struct dsdn_json_document *document, bool *intact, struct dsdn_error *error)
+int saved_read(const char *path, struct dsdn_json_document *document, struct dsdn_error *error)
 {
     uint8_t *bytes = NULL;
     size_t len = 0;
@@ -80,18 +83,8 @@ int saved_parse(const char *path, struct dsdn_json_document *document, bool *int
     if (rc) return rc;
     rc = dsdn_json_load(document, bytes, len, error);
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
-    *intact = !rc && is_sealed(bytes, len, document->root);
-    if (!rc) rc = check_writer(path, document->root, *intact, error);
+    if (!rc) rc = check_writer(path, document->root, is_sealed(bytes, len, document->root), error);
     if (rc) dsdn_json_unload(document);
     free(bytes);
     return rc;
-}
-
-int saved_read(const char *path, struct dsdn_json_document *document, struct dsdn_error *error)
-{
-    bool intact = false;
-    const int rc = saved_parse(path, document, &intact, error);
-    if (rc || intact) return rc;
-    dsdn_json_unload(document);
-    return saved_damaged(path, error);
 }

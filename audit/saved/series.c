@@ -1,5 +1,6 @@
 #include "audit/saved/series.h"
 
+#include "audit/saved/file.h"
 #include "audit/saved/thinning.h"
 #include "net/clock.h"
 
@@ -119,8 +120,7 @@ static void thin(struct listing *l, uint64_t settled)
 
 /* ---- restoring ---- */
 
-struct dsdn_engine *series_restore(struct series *s, struct dsdn_source *log, uint64_t latest,
-                                   const struct dsdn_engine_options *options)
+bool series_restore(struct series *s, struct dsdn_source *log, uint64_t latest, struct range *past)
 {
     struct listing l;
     locate(s, &l);
@@ -129,19 +129,18 @@ struct dsdn_engine *series_restore(struct series *s, struct dsdn_source *log, ui
         const struct series_entry *e = &l.list[i];
         struct dsdn_error ignored = DSDN_ERROR_INIT;
         struct snapshot_files files;
-        struct restored restored;
         const bool is_in_log = log->count != UINT64_MAX && e->batches > log->first;
-        if (!is_in_log || e->batches > latest || e->root_every != s->run->options->root_every) continue;
+        if (!is_in_log || e->batches > latest || e->root_every != s->rules.root_every) continue;
         if (dsdn_checkpoint_claimed_sequence(&dsdn_io_system, files_of(&l, e, &files)->checkpoint) !=
             e->batches)
             continue;
-        const int rc = snapshot_restore(s->run, &s->rules, &files, log, options, &restored, &ignored);
+        const int rc = snapshot_restore(past, &s->rules, &files, log, &ignored);
         if (rc == DSDN_E_FORMAT) remove_entry(&l, i);
         if (rc) continue;
-        s->saved_bytes = s->run->done.bytes;
-        return restored.engine;
+        s->saved_bytes = past->done.bytes;
+        return true;
     }
-    return NULL;
+    return false;
 }
 
 bool series_newest(const struct series *s, uint64_t latest, struct snapshot_files *files)
@@ -161,41 +160,41 @@ static uint64_t log_bytes(const struct audited *done)
     return done->bytes + done->bytes / audited_batches(done) * done->first;
 }
 
-static bool is_due(struct series *s, const struct dsdn_engine *engine, bool is_last)
+static bool is_due(struct series *s, const struct audited *done, const struct dsdn_engine *engine,
+                   bool is_last)
 {
-    const struct audit_options *o = s->run->options;
-    const uint64_t bytes = s->run->done.bytes;
+    const uint64_t bytes = done->bytes;
     if (bytes < s->saved_bytes) s->saved_bytes = 0; /* a rollback has made the last one useless */
     const uint64_t since = bytes - s->saved_bytes;
     if (!since) return false;
-    if (is_last && s->run->done.defers) return true; /* the pass that follows the ranges starts here */
-    bool wanted = is_last || (since >= INTERVAL_BYTES && since >= log_bytes(&s->run->done) / LOG_PARTS);
-    if (!o->state) { /* the directory outlives only a run that is cut short */
+    if (is_last && done->defers) return true; /* the pass that follows the ranges starts here */
+    bool wanted = is_last || (since >= INTERVAL_BYTES && since >= log_bytes(done) / LOG_PARTS);
+    if (!s->lasts) { /* the directory outlives only a run that is cut short */
         if (!s->due_ms) s->due_ms = clock_ticks() + PAUSE_MS;
         wanted = wanted && !is_last && clock_ticks() >= s->due_ms;
     }
     return wanted && since > dsdn_checkpoint_least_bytes(engine) / (is_last ? LAST_STATE_PARTS : STATE_PARTS);
 }
 
-void series_offer(struct series *s, struct dsdn_engine *engine, uint64_t settled, bool is_last)
+void series_offer(struct series *s, const struct audited *done, struct dsdn_engine *engine, uint64_t settled,
+                  bool is_last)
 {
-    const struct run *run = s->run;
-    const struct series_entry entry = {.batches = run->done.next, .root_every = run->options->root_every};
+    const struct series_entry entry = {.batches = done->next, .root_every = s->rules.root_every};
     struct snapshot_files files;
     struct listing l;
-    assert(!run->done.first || run->done.defers);
-    if (!is_due(s, engine, is_last)) return;
+    assert(!done->first || done->defers);
+    if (!is_due(s, done, engine, is_last)) return;
     locate(s, &l);
     (void)mkdir(l.dir, 0777);
     (void)files_of(&l, &entry, &files);
-    if (run->done.defers) snapshot_skip_syncs(&files); /* a range's core would be idle meanwhile */
-    (void)snapshot_write(run, &s->rules, engine, &files, NULL);
+    if (done->defers) files.io = saved_without_syncs(); /* a range's core would be idle meanwhile */
+    (void)snapshot_write(&(struct range){.done = *done}, &s->rules, engine, &files, NULL);
     thin(&l, settled);
-    s->saved_bytes = run->done.bytes;
+    s->saved_bytes = done->bytes;
     s->due_ms = 0;
 }
 
-void series_adopt(struct series *s, const char *dir, uint64_t settled)
+void series_adopt(struct series *s, const struct range *chain, const char *dir, uint64_t settled)
 {
     struct snapshot_files from, to;
     struct listing its, ours;
@@ -206,8 +205,8 @@ void series_adopt(struct series *s, const char *dir, uint64_t settled)
     for (const struct series_entry *e = its.list; e < its.list + its.cnt; e++) {
         if (!is_regular(files_of(&its, e, &from)->json)) continue; /* it is still being written */
         (void)files_of(&ours, e, &to);
-        snapshot_skip_syncs(&to);
-        (void)snapshot_adopt(s->run, &s->rules, &from, &to, NULL);
+        to.io = saved_without_syncs();
+        (void)snapshot_adopt(chain, &s->rules, &from, &to, NULL);
         snapshot_remove(&from);
     }
     thin(&ours, settled);

@@ -15,12 +15,6 @@ static void name_task(struct merge *m, uint32_t task, const char *why, bool forc
     fprintf(m->options.err, "repeat task %u%s: %s\n", task, force ? " with --force" : "", why);
 }
 
-int merge_repeat(struct merge *m, uint32_t task, const char *why, struct dsdn_error *error)
-{
-    m->repeat[task] = true;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "repeat task %u with --force: %s", task, why);
-}
-
 static int read_workers(struct merge *m, const char *list, struct dsdn_error *error)
 {
     m->workers = calloc(strlen(list) / 64 + 1, sizeof *m->workers);

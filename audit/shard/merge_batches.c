@@ -6,18 +6,24 @@
 #define OTHER_BYTES "it read other batches than the source has now"
 #define NO_FAULT    "its result does not fit, but the merge found no problem in its range"
 
+int merge_repeat(struct merge *m, uint32_t task, const char *why, struct dsdn_error *error)
+{
+    m->repeat[task] = true;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "repeat task %u with --force: %s", task, why);
+}
+
 static void add_sum(struct run *run, const uint8_t sum[32])
 {
     for (int i = 0; i < 32; i++) run->done.event_id_sum[i] ^= sum[i];
 }
 
 /* Starts where a plain --verify does.  A log that has grown is verified as far as it was planned. */
-static int begin_plain(struct merge *m, struct run *run, struct dsdn_error *error)
+static int begin_plain(struct merge *m, struct run *run, struct range *past, struct dsdn_error *error)
 {
     const struct dsdn_source *source = run->input.source;
     uint64_t end = m->plan->tasks[m->plan->task_cnt - 1].end;
     if (source->first + source->count != end) run->end = end;
-    int rc = run_start_at_base(run, error);
+    int rc = run_begin_range(run, past, error);
     if (rc) return rc;
     if (run->session.begin != m->plan->tasks[0].first)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log now starts at batch %llu; make a new plan",
@@ -56,80 +62,75 @@ static bool has_same_bytes(struct run *run, const struct range *range, struct ds
             dsdn_record_check(&record, NULL))
             return false;
         range_digest(digest, &record);
-        progress_at(&run->progress, sequence + 1 - run->done.first, run->done.events);
+        progress_at(&run->progress, sequence + 1 - run->session.begin, range->done.events);
     }
     return dsdn_equal32(digest, range->digest);
 }
 
 /* That needs no weighing, so a replay must confirm it. */
-static bool accuses_sequencer(const struct run *run, const struct claims *earlier)
+static bool accuses_sequencer(const struct audited *done, const struct claims *earlier)
 {
     for (size_t i = 0; i < earlier->cnt; i++) {
-        const uint8_t *truth = audited_root(&run->done, earlier->list[i].sequence);
+        const uint8_t *truth = audited_root(done, earlier->list[i].sequence);
         if (truth && dsdn_zero32(earlier->list[i].signer) && !dsdn_equal32(truth, earlier->list[i].root)) return true;
     }
     return false;
 }
 
 /* A second pass would compute the root, but would take the claim itself on the worker's word. */
-static bool has_unexpected_claim(const struct run *run, const struct claims *earlier)
+static bool has_unexpected_claim(const struct audited *done, const struct claims *earlier)
 {
     for (size_t i = 0; i < earlier->cnt; i++)
-        if (earlier->list[i].sequence >= run->done.begin && !audited_root(&run->done, earlier->list[i].sequence)) return true;
+        if (earlier->list[i].sequence >= done->begin && !audited_root(done, earlier->list[i].sequence)) return true;
     return false;
 }
 
-/* Adds a range to the run, as if the run had verified it. */
-static int adopt(struct merge *m, struct run *run, const struct range *range, bool *adopted, struct dsdn_error *error)
+/* Joins the result of task m->doubted to `past`.  AGAIN: the plain verifier takes over there. */
+static int join_task(struct merge *m, struct range *past, struct dsdn_buffer *buffer, struct dsdn_error *error)
 {
-    *adopted = !range->done.gaps.cnt || !run_proved(run); /* an archive's proofs may close the gaps */
-    if (has_unexpected_claim(run, &range->done.earlier)) *adopted = false;
-    int rc = *adopted ? audited_join(&run->done, &range->done, adopted, error) : DSDN_OK;
-    m->only_gaps = !*adopted && !accuses_sequencer(run, &range->done.earlier);
-    return rc;
+    const struct result *r = &m->results[m->doubted];
+    const struct range *range = &r->range;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    m->only_gaps = r->outdated;
+    if (r->outdated || r->faulty || !range_meets(past, range) || !has_same_bytes(m->run, range, buffer)) return DSDN_E_AGAIN;
+    const bool proofs_may_close_gaps = range->done.gaps.cnt && run_proved(m->run);
+    const int rc = proofs_may_close_gaps || has_unexpected_claim(&past->done, &range->done.earlier) ? DSDN_E_AGAIN : range_join(past, range, &why);
+    if (rc == DSDN_E_NO_MEMORY) return *error = why, rc;
+    m->only_gaps = rc && !accuses_sequencer(&past->done, &range->done.earlier);
+    return rc ? DSDN_E_AGAIN : DSDN_OK;
 }
 
-/* Moves the session to the state before the doubted task, or after the last one, whose root must be `root`. */
-static int jump(struct merge *m, struct run *run, const uint8_t root[32], struct dsdn_error *error)
+/* The state before the doubted task, or after the last one. */
+static int restore(struct merge *m, struct range *past, struct dsdn_error *error)
 {
+    const struct rules rules = run_rules(m->run, &m->run->input.genesis, m->run->input.catalogue);
     char state[SHARD_PATH];
     uint32_t last = m->plan->task_cnt - 1;
     struct dsdn_error why = DSDN_ERROR_INIT;
     const char *path = m->doubted > last ? task_path(m->plan, last, "state", state) : m->plan->tasks[m->doubted].checkpoint;
-    int rc = range_move_session(run, path, root, &why);
+    int rc = range_restore(past, &rules, path, NULL, &why);
+    if (!rc) return DSDN_OK;
     if (rc == DSDN_E_NO_MEMORY || rc == DSDN_E_NO_SPACE) return *error = why, rc;
-    if (rc && m->doubted > last) return merge_repeat(m, last, why.message, error);
-    if (rc) {
-        m->repeat[m->doubted] = true;
-        return dsdn_fail_at(error, DSDN_E_UNVERIFIED, path, DSDN_NO_OFFSET,
-                            "the checkpoint after batch %llu is wrong, not the log: %.200s; replace it and repeat task %u",
-                            (unsigned long long)run->done.next - 1, why.message, m->doubted);
-    }
-    return DSDN_OK;
+    if (m->doubted > last) return merge_repeat(m, last, why.message, error);
+    m->repeat[m->doubted] = true;
+    return dsdn_fail_at(error, DSDN_E_UNVERIFIED, path, DSDN_NO_OFFSET,
+                        "the checkpoint after batch %llu is wrong, not the log: %.200s; replace it and repeat task %u",
+                        (unsigned long long)past->done.next - 1, why.message, m->doubted);
 }
 
 static int begin_checkpoints(void *self, struct run *run, struct dsdn_error *error)
 {
     struct merge *m = self;
     struct dsdn_buffer buffer = {NULL, 0, 0};
-    struct dsdn_roots start;
-    const uint8_t *root = start.state;
-    int rc = begin_plain(m, run, error);
-    if (!rc) rc = dsdn_engine_root(run->session.engine, 1, &start, error);
-    for (m->doubted = 0; !rc && m->doubted < m->plan->task_cnt; m->doubted++) {
-        const struct result *r = &m->results[m->doubted];
-        m->only_gaps = result_is_outdated(m->plan, r);
-        if (m->only_gaps) break;
-        bool fits = !r->faulty && dsdn_equal32(r->range.first_root, root) && has_same_bytes(run, &r->range, &buffer);
-        if (fits) rc = adopt(m, run, &r->range, &fits, error);
-        if (!fits) break;
-        root = r->range.last_root;
-    }
+    struct range past = {0};
+    int rc = begin_plain(m, run, &past, error);
+    for (m->doubted = 0; !rc && m->doubted < m->plan->task_cnt; m->doubted += !rc) rc = join_task(m, &past, &buffer, error);
     dsdn_buffer_free(&buffer);
-    if (rc) return rc;
-    if (options_stopped(run->options)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
-    if (m->doubted) return jump(m, run, root, error);
-    return run->session.exhausted ? DSDN_OK : dsdn_source_seek(run->input.source, run->done.next, error);
+    if (!rc || rc == DSDN_E_AGAIN) rc = options_stopped(run->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted") : DSDN_OK;
+    if (!rc && m->doubted) rc = restore(m, &past, error);
+    if (!rc) rc = run_continue(run, &past, error);
+    range_free(&past);
+    return rc;
 }
 
 /* ---- without checkpoints ---- */
@@ -138,7 +139,11 @@ static int begin_signatures(void *self, struct run *run, struct dsdn_error *erro
 {
     struct merge *m = self;
     run->checked_below = m->doubted ? m->plan->tasks[m->doubted - 1].end : 0;
-    return begin_plain(m, run, error);
+    struct range past = {0};
+    int rc = begin_plain(m, run, &past, error);
+    if (!rc) rc = run_continue(run, &past, error);
+    range_free(&past);
+    return rc;
 }
 
 /* The batches that are applied must be those whose signatures the task checked. */

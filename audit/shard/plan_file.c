@@ -9,6 +9,29 @@
 
 static const char *const modes[] = {"heights", "checkpoints", "signatures", "days"};
 
+static const struct member plan_members[] = {
+    MEMBER_OPTIONAL(struct plan, source, STRING, "source"),
+    MEMBER(struct plan, genesis, HASH, "genesis"),
+    MEMBER(struct plan, pinned, FLAG, "pinned"),
+    MEMBER_OPTIONAL(struct plan, trusted_state, STRING, "trusted_state"),
+    MEMBERS_END(struct plan),
+};
+
+static const struct member anchor_members[] = {
+    MEMBER_OPTIONAL(struct plan, header_pinned, FLAG, "header_pinned"),
+    MEMBER(struct plan, anchor.height, NUMBER, "anchor_height"),
+    MEMBER(struct plan, anchor.hash, HASH, "anchor_hash"),
+    MEMBER(struct plan, top, HASH, "top"),
+    MEMBERS_END(struct plan),
+};
+
+static const struct member task_members[] = {
+    MEMBER(struct task, first, NUMBER, "first"),
+    MEMBER(struct task, end, NUMBER, "end"),
+    MEMBER_OPTIONAL(struct task, checkpoint, STRING, "checkpoint"),
+    MEMBERS_END(struct task),
+};
+
 const char *shard_mode_name(enum shard_mode mode)
 {
     return modes[mode];
@@ -28,30 +51,13 @@ int plan_write(struct plan *plan, struct dsdn_error *error)
     dsdn_text_open(t, '{');
     dsdn_text_member_decimal(t, "format", SHARD_FORMAT);
     dsdn_text_member_string(t, "mode", modes[plan->mode]);
-    if (plan->source) dsdn_text_member_string(t, "source", plan->source);
-    dsdn_text_member_hex(t, "genesis", plan->genesis, 32);
-    dsdn_text_key(t, "pinned");
-    dsdn_text_bool(t, plan->pinned);
-    if (plan->trusted_state) dsdn_text_member_string(t, "trusted_state", plan->trusted_state);
+    members_write(t, plan_members, plan);
     if (plan_has_anchor(plan)) {
         dsdn_text_key(t, "anchored");
         dsdn_text_bool(t, plan->anchor.source != DSDN_ANCHOR_NODE);
-        dsdn_text_key(t, "header_pinned");
-        dsdn_text_bool(t, plan->header_pinned);
-        dsdn_text_member_decimal(t, "anchor_height", plan->anchor.height);
-        dsdn_text_member_hex(t, "anchor_hash", plan->anchor.hash, 32);
-        dsdn_text_member_hex(t, "top", plan->top, 32);
+        members_write(t, anchor_members, plan);
     }
-    dsdn_text_key(t, "tasks");
-    dsdn_text_open(t, '[');
-    for (uint32_t i = 0; i < plan->task_cnt; i++) {
-        dsdn_text_open(t, '{');
-        dsdn_text_member_decimal(t, "first", plan->tasks[i].first);
-        dsdn_text_member_decimal(t, "end", plan->tasks[i].end);
-        if (plan->tasks[i].checkpoint) dsdn_text_member_string(t, "checkpoint", plan->tasks[i].checkpoint);
-        dsdn_text_close(t, '}');
-    }
-    dsdn_text_close(t, ']');
+    members_write_list(t, "tasks", task_members, plan->tasks, plan->task_cnt);
     snprintf(path, sizeof path, "%.4000s/plan", plan->dir);
     return sealed_write(path, TAG, t, NULL, plan->id, error);
 }
@@ -61,11 +67,8 @@ static bool read_tasks(struct plan *plan, const json_t *list)
     size_t cnt = json_array_size(list);
     if (!cnt || cnt > SHARD_TASKS_MAX) return false;
     for (size_t i = 0; i < cnt; i++) {
-        const json_t *object = json_array_get(list, i);
         struct task *task = &plan->tasks[i];
-        task->checkpoint = json_string_value(json_object_get(object, "checkpoint"));
-        if (!member_number(object, "first", &task->first) || !member_number(object, "end", &task->end) ||
-            task->first >= task->end || task->end > INT64_MAX || (i && task->first != task[-1].end) ||
+        if (!members_read(json_array_get(list, i), task_members, task) || task->first >= task->end || task->end > INT64_MAX || (i && task->first != task[-1].end) ||
             (task->checkpoint != NULL) != (i && plan->mode == SHARD_CHECKPOINTS))
             return false;
     }
@@ -78,15 +81,10 @@ static bool read_members(struct plan *plan, const json_t *object)
     const char *mode = json_string_value(json_object_get(object, "mode"));
     for (plan->mode = SHARD_HEIGHTS; !mode || strcmp(mode, modes[plan->mode]) != 0; plan->mode++)
         if (plan->mode == SHARD_DAYS) return false;
-    plan->source = json_string_value(json_object_get(object, "source"));
-    plan->trusted_state = json_string_value(json_object_get(object, "trusted_state"));
-    plan->pinned = json_is_true(json_object_get(object, "pinned"));
-    plan->header_pinned = json_is_true(json_object_get(object, "header_pinned"));
-    if (!member_hash(object, "genesis", plan->genesis) || !read_tasks(plan, json_object_get(object, "tasks"))) return false;
+    if (!members_read(object, plan_members, plan) || !read_tasks(plan, json_object_get(object, "tasks"))) return false;
     if (!plan_has_anchor(plan)) return true;
     plan->anchor.source = json_is_true(json_object_get(object, "anchored")) ? DSDN_ANCHOR_PINNED : DSDN_ANCHOR_NODE;
-    return (plan->tasks[0].first || plan->mode == SHARD_DAYS) && member_number(object, "anchor_height", &plan->anchor.height) &&
-           member_hash(object, "anchor_hash", plan->anchor.hash) && member_hash(object, "top", plan->top);
+    return (plan->tasks[0].first || plan->mode == SHARD_DAYS) && members_read(object, anchor_members, plan);
 }
 
 int plan_decode(struct plan *plan, struct dsdn_view file, struct dsdn_error *error)

@@ -1,15 +1,22 @@
 /* result.c: DIR/TASK.result.  The release that wrote a result does not decide whether it counts.  Its format does, and for
- * a task that applied batches, the revision of its checks.  So a correction to a task's checks must raise SAVED_FORMAT,
+ * a task that applied batches, the revision of its checks.  So a correction to a task's checks must raise SHARD_REVISION,
  * or SHARD_FORMAT if it concerns the tasks that check only heights or signatures. */
 #include "audit/shard/shard.h"
 
-#include "audit/saved/range_json.h"
 #include "log/hash.h"
 
 #include <errno.h>
 #include <stdlib.h>
 
 #define TAG "dsdn/shard-result/1"
+
+static const struct member result_members[] = {
+    MEMBER(struct result, task, NUMBER, "task"),
+    MEMBER(struct result, end, NUMBER, "end"),
+    MEMBER(struct result, state, HASH, "state"),
+    MEMBER(struct result, faulty, FLAG, "faulty"),
+    MEMBERS_END(struct result),
+};
 
 int result_write(const struct plan *plan, const struct result *r, const struct dsdn_sign_key *key, struct dsdn_error *error)
 {
@@ -21,29 +28,19 @@ int result_write(const struct plan *plan, const struct result *r, const struct d
     dsdn_text_member_decimal(t, "format", SHARD_FORMAT);
     dsdn_text_member_hex(t, "plan", plan->id, 32);
     dsdn_text_member_string(t, "program", SHARD_PROGRAM);
-    dsdn_text_member_decimal(t, "revision", SAVED_FORMAT);
-    dsdn_text_member_decimal(t, "task", r->task);
-    dsdn_text_member_decimal(t, "end", r->end);
-    dsdn_text_member_hex(t, "state", r->state, 32);
-    dsdn_text_key(t, "faulty");
-    dsdn_text_bool(t, r->faulty);
+    dsdn_text_member_decimal(t, "revision", SHARD_REVISION);
+    members_write(t, result_members, r);
     range_write(t, &r->range);
     return sealed_write(task_path(plan, (uint32_t)r->task, "result", path), TAG, t, key, checksum, error);
 }
 
-static int read_members(struct result *r, const json_t *object, struct dsdn_error *error)
+/* Release 0.4.0 had the same revision, but did not note the signers. */
+static bool read_members(struct result *r, const json_t *object)
 {
-    struct range *range = &r->range;
-    const json_t *faulty = json_object_get(object, "faulty");
-    const char *program = json_string_value(json_object_get(object, "program"));
-    bool good = program && json_is_boolean(faulty) && member_hash(object, "plan", r->plan) &&
-                member_number(object, "task", &r->task) && member_number(object, "end", &r->end) &&
-                member_hash(object, "state", r->state);
-    if (!good || !range_read(range, object) || range->done.next > r->end)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "this is not a valid result");
-    r->faulty = json_is_true(faulty);
-    if (!member_number(object, "revision", &r->revision)) r->revision = 0;
-    return DSDN_OK;
+    uint64_t revision;
+    r->outdated = !member_number(object, "revision", &revision) || revision != SHARD_REVISION || !json_object_get(object, "signers");
+    return json_is_string(json_object_get(object, "program")) && member_hash(object, "plan", r->plan) && members_read(object, result_members, r) &&
+           (r->outdated ? range_read_extent : range_read)(&r->range, object) && r->range.done.next <= r->end;
 }
 
 int result_decode(struct result *result, struct dsdn_view file, struct dsdn_error *error)
@@ -54,7 +51,7 @@ int result_decode(struct result *result, struct dsdn_view file, struct dsdn_erro
     int rc = sealed_decode(file, TAG, &document, &seal, error);
     if (rc) return rc;
     memcpy(result->worker, seal.signer, 32);
-    rc = read_members(result, document.root, error);
+    if (!read_members(result, document.root)) rc = dsdn_fail(error, DSDN_E_MALFORMED, "this is not a valid result");
     dsdn_json_unload(&document);
     return rc;
 }
@@ -79,7 +76,7 @@ int result_read(const struct plan *plan, uint32_t task, struct result *r, struct
 
 bool result_is_outdated(const struct plan *plan, const struct result *r)
 {
-    return (plan->mode == SHARD_CHECKPOINTS || plan->mode == SHARD_DAYS) && r->revision != SAVED_FORMAT;
+    return (plan->mode == SHARD_CHECKPOINTS || plan->mode == SHARD_DAYS) && r->outdated;
 }
 
 int file_sha256(const char *path, uint8_t out[32], struct dsdn_error *error)

@@ -3,12 +3,11 @@
 #ifndef DSDN_AUDIT_SHARD_SHARD_H
 #define DSDN_AUDIT_SHARD_SHARD_H
 
-#include "audit/check/range.h"
-#include "audit/saved/file.h"
-#include "log/json_value.h"
+#include "audit/check/verify_range.h"
 #include "log/sign.h"
 
 #define SHARD_FORMAT    1u
+#define SHARD_REVISION  4u    /* raise it whenever a task that applies batches finds something new */
 #define SHARD_TASKS_MAX 1000u /* Slurm's default limit for an array */
 #define SHARD_PATH      4096u
 #define SHARD_DIR_MAX   4000u
@@ -87,7 +86,7 @@ struct result {
     /* For heights, the roots are header hashes, and `bytes` and `digest` are those of TASK.heights. */
     struct range range;
     bool faulty;       /* the task stopped at something that the merge has to look at */
-    uint64_t revision; /* the SAVED_FORMAT of its program; 0: not stated */
+    bool outdated;     /* its program made fewer checks of a state, so the range has only its extent, and no findings */
     uint8_t state[32]; /* SHA-256 of TASK.state, which the last task writes for SHARD_CHECKPOINTS */
     uint8_t worker[32];
 };

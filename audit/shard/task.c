@@ -135,7 +135,7 @@ static int run_signatures(struct worker *w, struct input *input, struct dsdn_err
 {
     struct range *range = &w->result.range;
     struct scan scan;
-    int rc = scan_open(&scan, input, DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES, &w->options, error);
+    int rc = scan_open(&scan, input, DSDN_CHECK_ALL, &w->options, error);
     if (!rc) rc = dsdn_source_seek(input->source, range->done.next, error);
     progress_start(&w->progress, &w->options, "verifying", w->task->end - w->task->first);
     while (!rc && range->done.next < w->task->end) {
@@ -193,11 +193,10 @@ static int run_batches(struct worker *w, struct dsdn_error *error)
 static int run_schedule(struct worker *w, struct schedule *s, struct dsdn_error *error)
 {
     struct range *range = &w->result.range;
-    size_t cnt;
     schedule_add_range(s, range);
     int rc = schedule_run(s, error);
     start_over(w);
-    int unjoined = schedule_join(s, range, &cnt, rc ? NULL : error);
+    int unjoined = schedule_join(s, range, rc ? NULL : error);
     if (unjoined) start_over(w);
     if (!rc) rc = unjoined;
     if (!rc && range->done.next < w->task->end)

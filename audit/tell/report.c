@@ -281,7 +281,7 @@ static void put_anchor(struct dsdn_text *t, const struct run *run)
     } else {
         dsdn_text_null(t);
     }
-    put_hex(t, "checkpoint", run->session.root, run->session.checkpoint[0]);
+    put_hex(t, "checkpoint", run->session.root, !dsdn_zero32(run->session.root));
     dsdn_text_key(t, "source");
     if (source)
         dsdn_text_string(t, source);

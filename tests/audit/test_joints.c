@@ -1,14 +1,14 @@
 /* link: --wrap=clock_time --wrap=clock_ticks --wrap=peers_connect --wrap=peers_newest --wrap=peers_read_from
    --wrap=peers_get --wrap=dsdn_follow_digest --wrap=feed_run --wrap=proof_source_result
-   --wrap=invariants_batch --wrap=schedule_join --wrap=proof_source_open --wrap=marks_go_back
-   --wrap=marks_count_batch --wrap=peers_list_checkpoints --wrap=peers_redial --wrap=peers_await_news
+   --wrap=invariants_batch --wrap=schedule_join --wrap=proof_source_open --wrap=onlooker_go_back
+   --wrap=onlooker_count --wrap=peers_list_checkpoints --wrap=peers_redial --wrap=peers_await_news
    --wrap=p2p_turn --wrap=first_answer */
 /* Each reason for which ranges are not joined, on its own.  A real fault usually gives several at once, so
  * some are planted in what a worker is told. */
 #include "tests/audit/history_rig.h"
 
 #include "audit/heights/proof_source.h"
-#include "audit/check/marks.h"
+#include "audit/check/onlooker.h"
 #include "audit/parallel/schedule.h"
 #include "audit/decide/invariants.h"
 #include "statemachine/follow_digest.h"
@@ -108,23 +108,24 @@ INSTEAD(int, proof_source_open,
     return DSDN_OK;
 }
 
-INSTEAD(int, marks_count_batch,
-        (struct marks * marks, struct run *audit, const struct dsdn_prepared *batch, ERROR))
+INSTEAD(int, onlooker_count,
+        (struct onlooker * o, struct dsdn_engine *engine, const struct dsdn_prepared *batch, ERROR))
 {
-    const int rc = __real_marks_count_batch(marks, audit, batch, why);
-    return worker_has(LAST_BATCH_FAILS) && audit->done.next == HEAD - START
+    const int rc = __real_onlooker_count(o, engine, batch, why);
+    return worker_has(LAST_BATCH_FAILS) && o->run->done.next == HEAD - START
                ? dsdn_fail(why, DSDN_E_INVARIANT, "planted")
                : rc;
 }
 
-INSTEAD(bool, marks_go_back, (struct marks * marks, struct run *audit, uint64_t next))
+INSTEAD(int, onlooker_go_back, (struct onlooker * o, const struct dsdn_engine *engine, ERROR))
 {
-    return __real_marks_go_back(marks, audit, next) && !worker_has(ROLLBACK_IS_TOO_DEEP);
+    return worker_has(ROLLBACK_IS_TOO_DEEP) ? dsdn_fail(why, DSDN_E_AGAIN, "planted")
+                                            : __real_onlooker_go_back(o, engine, why);
 }
 
-INSTEAD(int, schedule_join, (struct schedule * s, struct range *whole, size_t *cnt, ERROR))
+INSTEAD(int, schedule_join, (struct schedule * s, struct range *whole, ERROR))
 {
-    const int rc = __real_schedule_join(s, whole, cnt, why);
+    const int rc = __real_schedule_join(s, whole, why);
     whole->done.first += trouble == OTHER_FIRST_BATCH;
     whole->first_root[0] ^= trouble == OTHER_FIRST_ROOT;
     whole->done.next += trouble == OTHER_LAST_BATCH;

@@ -7,7 +7,7 @@
 #include "audit/audit.h"
 #include "audit/check/cosignature.h"
 #include "audit/sample/draw.h"
-#include "audit/check/range.h"
+#include "audit/check/verify_range.h"
 #include "log/archive.h"
 #include "log/key_file.h"
 #include "roles/dsdn.h"
@@ -354,7 +354,7 @@ static void test_a_range_resumes_only_from_its_own_state(void **state)
     assert_int_equal(input_open(&input, "honest", &o, &error), DSDN_OK);
     assert_int_equal(range_verify(&input, &o, &(struct range_request){.end = 3}, &range, &error), DSDN_OK);
     struct range_request rest = {.checkpoint = "twin.d/000000000002.checkpoint", .first = 3, .end = 5};
-    assert_int_equal(range_verify(&input, &o, &rest, &range, &error), DSDN_E_UNVERIFIED);
+    assert_int_equal(range_verify(&input, &o, &rest, &range, &error), DSDN_E_ROOT);
     assert_int_equal(range.done.next, 3);
     rest.checkpoint = "honest.d/000000000002.checkpoint";
     assert_int_equal(range_verify(&input, &o, &rest, &range, &error), DSDN_OK);

@@ -449,10 +449,13 @@ says "resume with: dsdn-replay --verify many.dsdn" err
 [ -s saved/progress.json ] || fail "no progress was saved"
 run 1 many.dsdn --root-every 1 --state saved --resume # one condition at a time: with other checks,
 run 1 --verify many.dsdn --state saved --resume       # with other roots
-sed -i.kept "s/\"root\":\"[0-9a-f]*\"/\"root\":\"$whole\"/" saved/progress.json
+cp saved/progress.json saved/progress.json.kept
+mv saved/progress.checkpoint progress.kept
+run 0 checkpoint create many.dsdn --at seq:0 -o saved/progress.checkpoint
 run 3 --verify many.dsdn --root-every 1 --state saved --resume
 says "belongs to another checkpoint" err
-sed 's/"begin_unverified":"0"/"begin_unverified":"1"/' saved/progress.json.kept >saved/progress.json
+mv progress.kept saved/progress.checkpoint
+sed 's/"begin_unverified":false/"begin_unverified":true/' saved/progress.json.kept >saved/progress.json
 run 4 --verify many.dsdn --root-every 1 --state saved --resume
 says "incomplete or damaged" err
 mv saved/progress.json.kept saved/progress.json

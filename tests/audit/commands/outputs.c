@@ -466,9 +466,9 @@ static void every_member_of_saved_progress_is_checked(void **state)
 {
     static const char *const malformed[][2] = {
         {"before", "[\"1\"]"},
-        {"before", "[null,\"1\"]"},
-        {"before", "[\"1\",null]"},
-        {"before", "[\"16777216\",\"1\"]"},
+        {"before", "[{\"code\":\"1\",\"count\":\"1\"}]"},
+        {"before", "[{\"outcome\":\"1\",\"code\":\"1\"}]"},
+        {"before", "[{\"outcome\":\"256\",\"code\":\"1\",\"count\":\"1\"}]"},
         {"roots", "[{\"root\":\"" ZEROS "\"}]"},
         {"roots", "[{\"seq\":\"1\",\"root\":\"00\"}]"},
         {"unverified", "[{\"to\":\"1\",\"why\":\"why\"}]"},
@@ -491,7 +491,7 @@ static void every_member_of_saved_progress_is_checked(void **state)
         resume_with(saved, malformed[i][0], malformed[i][1], DSDN_E_MALFORMED);
     resume_with(saved, "checks", "\"0\"", DSDN_E_USAGE);
     resume_with(saved, "root_every", "\"1\"", DSDN_E_USAGE);
-    resume_with(saved, "root", "\"" ZEROS "\"", DSDN_E_ROOT);
+    resume_with(saved, "last_root", "\"" ZEROS "\"", DSDN_E_ROOT);
     resume_with(saved, "unverified", "[{\"from\":\"1\",\"to\":\"2\",\"why\":\"why\"}]", DSDN_OK);
     says("unverified:   1..2: why\n");
     assert_int_equal(mkdir("progress", 0777), 0);

@@ -541,6 +541,8 @@ static void a_result_of_any_release_with_this_format_counts(void **state)
     succeeds(audit_shard, MERGING(.quiet = true));
 }
 
+#define WEIGHED "'batch':'6','reported':false,'minor':false,'prevailing':'" ZEROS "',"
+
 static void a_result_that_does_not_fit_is_repeated(void **state)
 {
     static const char *const rows[][2] = {
@@ -576,9 +578,9 @@ static void a_result_that_does_not_fit_is_repeated(void **state)
         {"{'earlier':{}}", "not a valid result"},
         {"{'unverified':{}}", "not a valid result"},
         {"{'roots':[{'seq':'8'}]}", "not a valid result"},
-        {"{'earlier':[{'signer':'" ZEROS "','root':'" ZEROS "'}]}", "not a valid result"},
-        {"{'earlier':[{'seq':'4','root':'" ZEROS "'}]}", "not a valid result"},
-        {"{'earlier':[{'seq':'4','signer':'" ZEROS "'}]}", "not a valid result"},
+        {"{'earlier':[{" WEIGHED "'signer':'" ZEROS "','root':'" ZEROS "'}]}", "not a valid result"},
+        {"{'earlier':[{" WEIGHED "'seq':'4','root':'" ZEROS "'}]}", "not a valid result"},
+        {"{'earlier':[{" WEIGHED "'seq':'4','signer':'" ZEROS "'}]}", "not a valid result"},
         {"{'unverified':[{'to':'5','why':''}]}", "not a valid result"},
         {"{'unverified':[{'from':'5','why':''}]}", "not a valid result"},
         {"{'unverified':[{'from':'5','to':'5'}]}", "not a valid result"},
@@ -587,7 +589,7 @@ static void a_result_that_does_not_fit_is_repeated(void **state)
         {"{'faulty':true}", "the merge found no problem in its range"},
         {"{'first_root':'" ZEROS "'}", "the merge found no problem in its range"},
         {"{'digest':'" ZEROS "'}", "the merge found no problem in its range"},
-        {"{'earlier':[{'seq':'4','signer':'" ZEROS "','root':'" ZEROS "'}]}",
+        {"{'earlier':[{" WEIGHED "'seq':'4','signer':'" ZEROS "','root':'" ZEROS "'}]}",
          "the merge found no problem in its range"},
     };
     (void)state;
@@ -710,7 +712,7 @@ static void the_merge_notices_what_changed_after_the_tasks(void **state)
     run_tasks(3);
     stop_after = 2;
     fails(audit_shard, MERGING(.quiet = false), DSDN_E_INTERRUPTED, "");
-    edit("p/1.result", RESULT_TAG, "{'earlier':[{'seq':'3','signer':'" ZEROS "','root':'" ZEROS "'}]}");
+    edit("p/1.result", RESULT_TAG, "{'earlier':[{" WEIGHED "'seq':'3','signer':'" ZEROS "','root':'" ZEROS "'}]}");
     succeeds(audit_shard, MERGING(.expect_root = honest.roots[11])); /* by a replay from that task on */
     copy_file(AFTER_8, "two/a");
     fails(audit_shard, MERGING(.quiet = true), DSDN_E_UNVERIFIED,

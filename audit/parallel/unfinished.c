@@ -1,7 +1,6 @@
-/* ranges.c: the ranges of an audit that has not finished.  They contain no state: a later run goes on from
- * the checkpoints. */
+/* unfinished.c: the ranges of an audit that has not finished.  They contain no state: a later run goes on
+ * from the checkpoints. */
 #include "audit/parallel/schedule.h"
-#include "audit/saved/range_json.h"
 #include "audit/saved/file.h"
 #include "log/hash.h"
 
@@ -25,11 +24,10 @@ static void identify(const struct division *d, uint8_t out[32])
     dsdn_sha256_final(&hash, out);
 }
 
-bool schedule_save(const struct schedule *s)
+bool schedule_save(const struct schedule *s, const char *path)
 {
     struct dsdn_text text, *t = &text;
     uint8_t hash[32];
-    if (!s->saved) return false;
     identify(s->division, hash);
     saved_begin(t);
     dsdn_text_member_hex(t, "audit", hash, 32);
@@ -42,18 +40,17 @@ bool schedule_save(const struct schedule *s)
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
-    return !saved_write(t, s->saved, NULL);
+    return !saved_write(&dsdn_io_system, t, path, NULL);
 }
 
-bool schedule_load(struct schedule *s)
+bool schedule_load(struct schedule *s, const char *path)
 {
     struct dsdn_json_document document;
     uint8_t ours[32], its[32];
-    if (!s->saved || !is_regular(s->saved)) return false;
-    if (saved_read(s->saved, &document, NULL)) {
+    if (!is_regular(path)) return false;
+    if (saved_read(path, &document, NULL)) {
         (void)fprintf(s->options->err,
-                      "dsdn-replay: warning: %s is damaged or from another release; starting again\n",
-                      s->saved);
+                      "dsdn-replay: warning: %s is damaged or from another release; starting again\n", path);
         return true;
     }
     identify(s->division, ours);

@@ -1,9 +1,7 @@
-#include "audit/check/range.h"
+#include "audit/check/verify_range.h"
 
 #include "audit/check/ledger.h"
-#include "log/hash.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 struct ranging {
@@ -11,51 +9,33 @@ struct ranging {
     struct range *range;
 };
 
-void range_digest(uint8_t digest[32], const struct dsdn_record *record)
+static int begin_new(struct run *run, const struct range_request *request, struct range *range, struct dsdn_error *error)
 {
-    struct dsdn_sha256 hash;
-    uint8_t len[8];
-    dsdn_store64_be(len, record->len);
-    dsdn_tag_init(&hash, "dsdn/range/1");
-    dsdn_sha256_update(&hash, digest, 32);
-    dsdn_sha256_update(&hash, len, sizeof len);
-    dsdn_sha256_update(&hash, record->batch, record->len);
-    if (record->certificate.len) dsdn_sha256_update(&hash, record->certificate.bytes, record->certificate.len);
-    dsdn_sha256_final(&hash, digest);
-}
-
-struct audited range_nothing_done(uint64_t first)
-{
-    return (struct audited){.begin = first, .defers = true, .first = first, .next = first, .sound_next = first};
-}
-
-static int begin(void *self, struct run *run, struct dsdn_error *error)
-{
-    struct ranging *r = self;
-    const struct range_request *request = r->request;
     struct place from = {request->checkpoint ? PLACE_CHECKPOINT : PLACE_NONE, 0, request->checkpoint};
-    struct dsdn_roots roots;
-    if (run->started) return dsdn_source_seek(run->input.source, run->done.next, error); /* the guide has raised the end */
     int rc = session_begin(&run->session, &run->input, &run->conditions, &from, 0, error);
     if (rc) return rc;
     if (run->session.begin != request->first)
         return dsdn_fail_at(error, DSDN_E_UNVERIFIED, request->checkpoint, DSDN_NO_OFFSET,
                             "the state is the one before batch %llu, not before batch %llu",
                             (unsigned long long)run->session.begin, (unsigned long long)request->first);
-    rc = dsdn_engine_root(run->session.engine, 1, &roots, error);
+    rc = dsdn_engine_root(run->session.engine, 1, &run->roots, error);
     if (rc) return rc;
-    const bool is_new = !r->range->started;
-    if (is_new) {
-        r->range->done = range_nothing_done(request->first);
-        memcpy(r->range->first_root, roots.state, 32);
-    } else if (!dsdn_equal32(roots.state, r->range->last_root)) {
-        return dsdn_fail_at(error, DSDN_E_UNVERIFIED, request->checkpoint, DSDN_NO_OFFSET,
-                            "the state is not the one that the batches before it led to");
-    }
-    r->range->started = true;
+    memcpy(range->first_root, run->roots.state, 32);
+    range->started = true;
+    range->done = run->done = range_nothing_done(request->first);
     run_enter_span(run);
-    run->done = r->range->done; /* until verify hands it back */
-    return is_new ? run_ledger_begin(run, error) : DSDN_OK;
+    return run_ledger_begin(run, error);
+}
+
+/* The run has range->done until verify hands it back. */
+static int begin(void *self, struct run *run, struct dsdn_error *error)
+{
+    const struct ranging *r = self;
+    const struct rules rules = run_rules(run, &run->input.genesis, run->input.catalogue);
+    if (run->started) return dsdn_source_seek(run->input.source, run->done.next, error); /* the guide has raised the end */
+    if (!r->range->started) return begin_new(run, r->request, r->range, error);
+    const int rc = range_restore(r->range, &rules, r->request->checkpoint, NULL, error);
+    return rc ? rc : run_continue(run, r->range, error);
 }
 
 static int applied(void *self, const struct dsdn_record *record, struct dsdn_error *error)
@@ -123,7 +103,7 @@ void range_prepare_run(struct run *run, const struct input *input, const struct 
     run->input.conduct = (struct conduct){0};
     run->input.votes = NULL;
     run->events_fd = -1;
-    run->checks = DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES;
+    run->checks = DSDN_CHECK_ALL;
     run_choose_checks(run, input->catalogue, &input->genesis);
 }
 
@@ -145,60 +125,4 @@ int range_verify(struct input *input, const struct audit_options *o, const struc
     run_free(run);
     free(run);
     return rc;
-}
-
-void range_free(struct range *range)
-{
-    audited_free(&range->done);
-    conduct_free(&range->evidence);
-    dsdn_buffer_free(&range->headers.late);
-    dsdn_buffer_free(&range->headers.signers);
-    *range = (struct range){0};
-}
-
-/* ---- joining ---- */
-
-bool range_meets(const struct range *range, const struct range *next)
-{
-    return range->done.next == next->done.first && dsdn_equal32(range->last_root, next->first_root) &&
-           dsdn_equal32(range->last_joint, next->first_joint);
-}
-
-int range_join(struct range *range, const struct range *next, struct dsdn_error *error)
-{
-    bool joined;
-    assert(!range->started || range_meets(range, next));
-    if (!range->started) {
-        *range = (struct range){.done = range_nothing_done(next->done.first), .started = true};
-        memcpy(range->first_root, next->first_root, 32);
-        memcpy(range->first_joint, next->first_joint, 32);
-    }
-    if (!ledger_checks_meet(&range->done.ledger, &next->done.ledger, next->done.first))
-        return dsdn_fail(error, DSDN_E_INVARIANT, "an invariant was broken or mended near the start of a range");
-    int rc = audited_join(&range->done, &next->done, &joined, error);
-    if (!rc && !joined) return dsdn_fail(error, DSDN_E_ROOT, "a wrong root was signed for a batch of an earlier range");
-    for (size_t i = 0; !rc && i < next->evidence.cnt; i++) rc = conduct_add(&range->evidence, &next->evidence.list[i], NULL, error);
-    const struct range_headers *headers = &next->headers;
-    if (!rc && headers->late.len) rc = dsdn_buffer_add(&range->headers.late, headers->late.bytes, headers->late.len, error);
-    for (size_t at = 0; !rc && at < headers->signers.len; at += 32) rc = range_headers_add_signer(&range->headers, headers->signers.bytes + at, error);
-    memcpy(range->last_root, next->last_root, 32);
-    memcpy(range->last_joint, next->last_joint, 32);
-    if (next->anchor_time_ms) range->anchor_time_ms = next->anchor_time_ms;
-    range->has_failover |= next->has_failover;
-    return rc;
-}
-
-int range_move_session(struct run *run, const char *checkpoint, const uint8_t root[32], struct dsdn_error *error)
-{
-    struct session there;
-    int rc = session_begin(&there, &run->input, &run->conditions, &(struct place){PLACE_CHECKPOINT, 0, checkpoint}, 0, error);
-    if (rc) return rc;
-    if (there.begin != run->done.next || !dsdn_equal32(there.root, root)) {
-        session_end(&there);
-        return dsdn_fail(error, DSDN_E_ROOT, "it is not the state that the log leads to");
-    }
-    session_end(&run->session);
-    run->session.engine = there.engine;
-    run->session.exhausted = there.exhausted;
-    return DSDN_OK;
 }

@@ -1,6 +1,8 @@
 /* resume.c: the snapshot that an interrupted run leaves for --resume. */
+#include "audit/check/run.h"
 #include "audit/saved/file.h"
 #include "audit/saved/snapshot.h"
+#include "net/clock.h"
 
 #include <errno.h>
 #include <sys/stat.h>
@@ -27,7 +29,12 @@ static bool locate(const struct run *run, struct location *at)
 
 int resume_save(struct run *run, struct dsdn_error *error)
 {
-    const struct rules rules = {&run->input.genesis, run->input.catalogue};
+    const struct rules rules = run_rules(run, &run->input.genesis, run->input.catalogue);
+    struct range past = {.done = run->done,
+                         .unverified = run->session.unverified,
+                         .milliseconds = clock_ticks() - run->begun + run->seconds_before_ms,
+                         .before = run->before.list,
+                         .before_cnt = run->before.cnt};
     struct location at;
     if (!run->started || !run->in_span || !audited_batches(&run->done) || run->options->repeat > 1 ||
         !locate(run, &at))
@@ -36,7 +43,7 @@ int resume_save(struct run *run, struct dsdn_error *error)
         int rc = dsdn_fail_errno(error, errno, "cannot create the directory for saved progress");
         return dsdn_error_at(error, at.dir, DSDN_NO_OFFSET), rc;
     }
-    int rc = snapshot_write(run, &rules, run->session.engine, &at.files, error);
+    int rc = snapshot_write(&past, &rules, run->session.engine, &at.files, error);
     run->saved = !rc;
     if (!rc) options_resume(run->options, run->resume, sizeof run->resume);
     return rc;
@@ -63,32 +70,20 @@ bool resume_due(const struct run *run)
 int resume_load(struct run *run, struct dsdn_error *error)
 {
     struct input *in = &run->input;
-    struct session *session = &run->session;
-    const struct rules rules = {&in->genesis, in->catalogue};
-    const struct dsdn_engine_options options = conditions_engine(&run->conditions);
-    struct restored restored;
+    const struct rules rules = run_rules(run, &in->genesis, in->catalogue);
+    struct range past = {0};
     struct location at;
     if (!locate(run, &at))
         return dsdn_fail(error, DSDN_E_USAGE, "--resume requires the --state DIR of the interrupted run");
-    int rc = snapshot_restore(run, &rules, &at.files, in->source, &options, &restored, error);
-    if (rc) return rc;
     input_drop_followed(in);
-    in->followed = restored.engine;
-    rc = session_adopt(session, in, error);
-    if (!rc && run->done.next > run->end)
+    int rc = snapshot_restore(&past, &rules, &at.files, in->source, error);
+    if (!rc && past.done.next > run->end)
         rc = dsdn_fail_at(error, DSDN_E_USAGE, at.files.json, DSDN_NO_OFFSET,
                           "the interrupted run had passed --to; start again without --resume");
-    if (rc) return audited_free(&run->done), rc;
-    run->in_span = true;
-    run->seconds_before_ms = restored.milliseconds;
-    /* The session describes the whole run, not its second half. */
-    session->begin = run->done.begin;
-    session->unverified = restored.unverified;
-    memcpy(session->root, run->done.begin_root, 32);
-    const char *base = run->from.kind == PLACE_CHECKPOINT ? run->from.path : at.files.checkpoint;
-    if (!dsdn_zero32(session->root))
-        (void)snprintf(session->checkpoint, sizeof session->checkpoint, "%.4095s", base);
-    return DSDN_OK;
+    if (!rc) rc = run_continue(run, &past, error);
+    run->seconds_before_ms = past.milliseconds;
+    range_free(&past);
+    return rc;
 }
 
 void resume_forget(const struct run *run)
