@@ -3,6 +3,7 @@
 #include "audit/check/events_file.h"
 #include "audit/check/run.h"
 #include "audit/check/scan.h"
+#include "audit/list.h"
 
 #include <stdlib.h>
 
@@ -120,13 +121,7 @@ static void announce(struct run *run, const struct dsdn_error *found)
 
 static int keep(struct run *run, const struct dsdn_error *found, struct dsdn_error *error)
 {
-    if (run->finding_cnt == run->finding_cap) {
-        size_t cap = run->finding_cap ? run->finding_cap * 2 : 4;
-        struct dsdn_error *grown = realloc(run->findings, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu findings", cap);
-        run->findings = grown;
-        run->finding_cap = cap;
-    }
+    if (LIST_MAKE_ROOM(run->findings, run->finding_cnt, run->finding_cap, "findings", error)) return DSDN_E_NO_MEMORY;
     run->findings[run->finding_cnt++] = *found;
     announce(run, found);
     return DSDN_OK;

@@ -1,5 +1,6 @@
 #include "audit/check/objects.h"
 
+#include "audit/list.h"
 #include "log/io.h"
 #include "sinks/exec/workload.h"
 
@@ -20,13 +21,7 @@ struct objects {
 
 static int add(struct objects *o, const uint8_t hash[32], const char *path, struct dsdn_error *error)
 {
-    if (o->cnt == o->cap) {
-        size_t cap = o->cap ? 2 * o->cap : 64;
-        struct object *grown = realloc(o->list, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu objects", cap);
-        o->list = grown;
-        o->cap = cap;
-    }
+    if (LIST_MAKE_ROOM(o->list, o->cnt, o->cap, "objects", error)) return DSDN_E_NO_MEMORY;
     struct object *x = &o->list[o->cnt];
     memcpy(x->hash, hash, 32);
     x->path = strdup(path);

@@ -1,5 +1,6 @@
 #include "audit/check/receipts.h"
 
+#include "audit/list.h"
 #include "views/tokens.h"
 #include "log/hash.h"
 #include "log/source.h"
@@ -103,16 +104,8 @@ static void add_row(struct receipts *r, enum part part, const struct dsdn_row_re
 {
     add(r, part, row->receipt, row->reward);
     if (!dsdn_receipt_pooled(row) || row->state >= DSDN_RECEIPT_READY) return;
-    if (r->pending_cnt == r->pending_cap) {
-        size_t cap = r->pending_cap ? 2 * r->pending_cap : 64;
-        struct pending *grown = realloc(r->pending, cap * sizeof *grown);
-        if (!grown) {
-            r->no_memory = true;
-            return;
-        }
-        r->pending = grown;
-        r->pending_cap = cap;
-    }
+    r->no_memory |= LIST_MAKE_ROOM(r->pending, r->pending_cnt, r->pending_cap, "receipts", NULL) != DSDN_OK;
+    if (r->no_memory) return;
     memcpy(r->pending[r->pending_cnt].key, row->receipt, 32);
     memcpy(r->pending[r->pending_cnt++].node, row->node, 32);
 }
@@ -144,16 +137,8 @@ static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_st
     uint32_t row = dsdn_receipt_find(s, step->key + SUBJECT_AT);
     bool paid = row != DSDN_NO_ROW && dsdn_receipt_at(s, row)->state == DSDN_RECEIPT_PAID;
     if (row != DSDN_NO_ROW && !paid) return;
-    if (r->ended_cnt == r->ended_cap) {
-        size_t cap = r->ended_cap ? 2 * r->ended_cap : 64;
-        struct ended *grown = realloc(r->ended, cap * sizeof *grown);
-        if (!grown) {
-            r->no_memory = true;
-            return;
-        }
-        r->ended = grown;
-        r->ended_cap = cap;
-    }
+    r->no_memory |= LIST_MAKE_ROOM(r->ended, r->ended_cnt, r->ended_cap, "receipts", NULL) != DSDN_OK;
+    if (r->no_memory) return;
     r->ended[r->ended_cnt].paid = paid;
     memcpy(r->ended[r->ended_cnt++].key, step->key + SUBJECT_AT, 32);
 }

@@ -1,6 +1,7 @@
 #include "audit/check/reexecute.h"
 
 #include "audit/check/objects.h"
+#include "audit/list.h"
 #include "log/io.h"
 #include "log/machine.h"
 #include "log/source.h"
@@ -89,13 +90,7 @@ void reexecution_free(struct reexecution *r)
 
 static int add(struct reexecution *r, const struct result *x, struct dsdn_error *error)
 {
-    if (r->cnt == r->cap) {
-        size_t cap = r->cap ? 2 * r->cap : 64;
-        struct result *grown = realloc(r->results, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu results", cap);
-        r->results = grown;
-        r->cap = cap;
-    }
+    if (LIST_MAKE_ROOM(r->results, r->cnt, r->cap, "results", error)) return DSDN_E_NO_MEMORY;
     r->results[r->cnt++] = *x;
     return DSDN_OK;
 }

@@ -1,6 +1,5 @@
 /* resume.c: the snapshot that an interrupted run leaves for --resume. */
 #include "audit/check/run.h"
-#include "audit/saved/file.h"
 #include "audit/saved/snapshot.h"
 #include "net/clock.h"
 
@@ -49,41 +48,36 @@ int resume_save(struct run *run, struct dsdn_error *error)
     return rc;
 }
 
-bool resume_due(const struct run *run)
+/* The run starts anew if the interrupted one has saved only its follower, or was of another release. */
+static bool starts_anew(const struct run *run, int rc)
 {
     const struct audit_options *o = run->options;
-    struct dsdn_json_document document;
-    struct location at;
-    if (!locate(run, &at)) return true; /* resume_load explains it */
-    const int rc = saved_read(at.files.json, &document, NULL);
-    if (!rc) dsdn_json_unload(&document);
+    if (rc == DSDN_E_FORMAT)
+        (void)fprintf(
+            o->err,
+            "dsdn-replay: warning: another release saved the progress, and may have checked less; starting again%s\n",
+            o->events_out ? ", so --events-out repeats its lines" : "");
     /* A run that was interrupted while it copied a pipe had nothing to save. */
-    if (rc == DSDN_E_NOT_FOUND) return !run->input.continued && !run->input.spooled.self;
-    if (rc != DSDN_E_FORMAT) return true;
-    (void)fprintf(
-        o->err,
-        "dsdn-replay: warning: another release saved the progress, and may have checked less; starting again%s\n",
-        o->events_out ? ", so --events-out repeats its lines" : "");
-    return false;
+    return rc == DSDN_E_FORMAT ||
+           (rc == DSDN_E_NOT_FOUND && (run->input.continued || run->input.spooled.self));
 }
 
-int resume_load(struct run *run, struct dsdn_error *error)
+int resume_load(struct run *run, struct range *past, struct dsdn_error *error)
 {
     struct input *in = &run->input;
     const struct rules rules = run_rules(run, &in->genesis, in->catalogue);
-    struct range past = {0};
+    struct dsdn_error why = DSDN_ERROR_INIT;
     struct location at;
     if (!locate(run, &at))
         return dsdn_fail(error, DSDN_E_USAGE, "--resume requires the --state DIR of the interrupted run");
     input_drop_followed(in);
-    int rc = snapshot_restore(&past, &rules, &at.files, in->source, error);
-    if (!rc && past.done.next > run->end)
-        rc = dsdn_fail_at(error, DSDN_E_USAGE, at.files.json, DSDN_NO_OFFSET,
-                          "the interrupted run had passed --to; start again without --resume");
-    if (!rc) rc = run_continue(run, &past, error);
-    run->seconds_before_ms = past.milliseconds;
-    range_free(&past);
-    return rc;
+    const int rc = snapshot_restore(past, &rules, &at.files, in->source, &why);
+    if (rc) return starts_anew(run, rc) ? DSDN_OK : (*error = why, rc);
+    if (past->done.next > run->end)
+        return dsdn_fail_at(error, DSDN_E_USAGE, at.files.json, DSDN_NO_OFFSET,
+                            "the interrupted run had passed --to; start again without --resume");
+    run->seconds_before_ms = past->milliseconds;
+    return DSDN_OK;
 }
 
 void resume_forget(const struct run *run)

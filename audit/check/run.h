@@ -271,10 +271,8 @@ int cosign_write(struct run *run, struct dsdn_error *error);
 /* resume_save keeps the state and the counters of an interrupted run, and composes run->resume.  Without a
  * place to keep them nothing happens. */
 int resume_save(struct run *run, struct dsdn_error *error);
-/* resume_due is false if the interrupted run has saved only its follower, or was of another release, which it warns of. */
-bool resume_due(const struct run *run);
-/* resume_load goes on with them: the session, the counters.  NOT_FOUND when there is nothing to resume. */
-int resume_load(struct run *run, struct dsdn_error *error);
+/* resume_load fills a zeroed range with them, or leaves it so if the run has to start anew.  NOT_FOUND when there is nothing to resume. */
+int resume_load(struct run *run, struct range *past, struct dsdn_error *error);
 /* resume_forget removes them, after a run that ended. */
 void resume_forget(const struct run *run);
 

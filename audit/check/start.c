@@ -154,12 +154,12 @@ int run_start(struct run *run, struct dsdn_error *error)
 {
     if (run->adopted) return findings_release(run, error);
     if (run->hooks.begin) return run->hooks.begin(run->hooks.self, run, error);
-    const bool may_resume = !run->opening.is_place; /* saved progress has passed that state */
-    if (run->options->resume && may_resume && !run->resumed_ranges && resume_due(run))
-        return resume_load(run, error);
+    const bool resumes = run->options->resume && !run->resumed_ranges &&
+                         !run->opening.is_place; /* saved progress has passed that place */
     struct range past = {0};
-    if (!run_snapshot(run, &run->input, run_may_skip(run), &past)) return start_at_base(run, error);
-    const int rc = run_continue(run, &past, error);
+    int rc = resumes ? resume_load(run, &past, error) : DSDN_OK;
+    const bool has_snapshot = !rc && !past.state && run_snapshot(run, &run->input, run_may_skip(run), &past);
+    if (!rc) rc = past.state ? run_continue(run, &past, error) : start_at_base(run, error);
     range_free(&past);
-    return rc ? rc : findings_gather(run, error);
+    return rc || !has_snapshot ? rc : findings_gather(run, error);
 }

@@ -1,5 +1,7 @@
 #include "audit/decide/audited.h"
 
+#include "audit/list.h"
+
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -18,13 +20,8 @@ void gaps_add(struct gaps *gaps, uint64_t from, uint64_t to, const char *format,
 
 int claims_add(struct claims *claims, const struct claim *claim, struct dsdn_error *error)
 {
-    if (claims->cnt == claims->cap) {
-        size_t cap = 2 * claims->cap + 16;
-        struct claim *grown = realloc(claims->list, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu declared roots", cap);
-        claims->list = grown;
-        claims->cap = cap;
-    }
+    if (LIST_MAKE_ROOM(claims->list, claims->cnt, claims->cap, "declared roots", error))
+        return DSDN_E_NO_MEMORY;
     claims->list[claims->cnt++] = *claim;
     return DSDN_OK;
 }
@@ -61,13 +58,7 @@ int audited_add_root(struct audited *a, uint64_t sequence, const uint8_t root[32
 {
     assert(!a->rooted_cnt || a->rooted[a->rooted_cnt - 1].sequence <= sequence);
     if (a->rooted_cnt && a->rooted[a->rooted_cnt - 1].sequence == sequence) return DSDN_OK;
-    if (a->rooted_cnt == a->rooted_cap) {
-        size_t cap = 2 * a->rooted_cap + 64;
-        struct rooted *grown = realloc(a->rooted, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu roots", cap);
-        a->rooted = grown;
-        a->rooted_cap = cap;
-    }
+    if (LIST_MAKE_ROOM(a->rooted, a->rooted_cnt, a->rooted_cap, "roots", error)) return DSDN_E_NO_MEMORY;
     a->rooted[a->rooted_cnt].sequence = sequence;
     memcpy(a->rooted[a->rooted_cnt++].root, root, 32);
     return DSDN_OK;

@@ -1,5 +1,6 @@
 #include "audit/decide/conduct.h"
 
+#include "audit/list.h"
 #include "log/hash.h"
 
 #include <assert.h>
@@ -156,14 +157,8 @@ int conduct_add(struct conduct *conduct, const struct misconduct *m, bool *is_ne
         if (m->decisive == same->decisive ? m->seen_at < same->seen_at : m->decisive) *same = *m;
         return DSDN_OK;
     }
-    if (conduct->cnt == conduct->cap) {
-        size_t cap = 2 * conduct->cap + 4;
-        struct misconduct *grown = realloc(conduct->list, cap * sizeof *grown);
-        if (!grown)
-            return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu cases of misconduct", cap);
-        conduct->list = grown;
-        conduct->cap = cap;
-    }
+    if (LIST_MAKE_ROOM(conduct->list, conduct->cnt, conduct->cap, "cases of misconduct", error))
+        return DSDN_E_NO_MEMORY;
     memmove(&conduct->list[at + 1], &conduct->list[at], (conduct->cnt++ - at) * sizeof *m);
     conduct->list[at] = *m;
     return DSDN_OK;

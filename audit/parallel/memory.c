@@ -9,24 +9,16 @@
 
 enum { LINE_CAP = 1024 };
 
-/* What follows `label` in the first line that has it, or NULL. */
-static char *text_after(const char *path, const char *label, char line[LINE_CAP])
-{
-    FILE *file = fopen(path, "re");
-    char *found = NULL;
-    if (!file) return NULL;
-    while (!found && fgets(line, LINE_CAP, file)) found = strstr(line, label);
-    (void)fclose(file);
-    if (!found) return NULL;
-    found[strcspn(found, "\n")] = 0;
-    return found + strlen(label);
-}
-
+/* The number after `label` in the first line that has it, or 0. */
 static uint64_t number_after(const char *path, const char *label)
 {
     char line[LINE_CAP];
-    const char *text = text_after(path, label, line);
-    return text ? strtoull(text, NULL, 10) : 0;
+    const char *found = NULL;
+    FILE *file = fopen(path, "re");
+    if (!file) return 0;
+    while (!found && fgets(line, sizeof line, file)) found = strstr(line, label);
+    (void)fclose(file);
+    return found ? strtoull(found + strlen(label), NULL, 10) : 0;
 }
 
 uint64_t memory_for_ranges(void)

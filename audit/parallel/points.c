@@ -2,6 +2,7 @@
 #include "audit/heights/days.h"
 #include "audit/heights/shared.h"
 #include "audit/parallel/division.h"
+#include "audit/list.h"
 #include "services/host/published.h"
 
 #include <dirent.h>
@@ -14,12 +15,7 @@ enum { ATTEMPTS = 3, PIECE = 64 << 10 };
 int points_add(struct points *points, const struct days_checkpoint *claimed, const char *path,
                struct dsdn_error *error)
 {
-    if (points->cnt == points->cap) {
-        struct point *grown = realloc(points->list, (2 * points->cap + 16) * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of checkpoints");
-        points->list = grown;
-        points->cap = 2 * points->cap + 16;
-    }
+    if (LIST_MAKE_ROOM(points->list, points->cnt, points->cap, "checkpoints", error)) return DSDN_E_NO_MEMORY;
     char *copy = path ? strdup(path) : NULL;
     if (path && !copy) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of checkpoints");
     points->list[points->cnt++] = (struct point){*claimed, copy};

@@ -2,6 +2,7 @@
  * block is hashed again when it is loaded: a file that changes during the merge is not believed. */
 #include "audit/shard/shard.h"
 
+#include "audit/list.h"
 #include "adapters/celestia/keep.h"
 #include "log/hash.h"
 
@@ -79,13 +80,7 @@ int height_decode(struct dsdn_view *rest, struct dsdn_buffer *blobs, struct dsdn
 
 static int add_block(struct heights *all, struct heights_block block, struct dsdn_error *error)
 {
-    if (all->block_cnt == all->block_cap) {
-        size_t cap = 2 * all->block_cap + 64;
-        struct heights_block *grown = realloc(all->blocks, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the index of heights");
-        all->blocks = grown;
-        all->block_cap = cap;
-    }
+    if (LIST_MAKE_ROOM(all->blocks, all->block_cnt, all->block_cap, "blocks of heights", error)) return DSDN_E_NO_MEMORY;
     dsdn_sha256(all->loaded.bytes, all->loaded.len, block.hash);
     all->blocks[all->block_cnt++] = block;
     return DSDN_OK;

@@ -7,6 +7,7 @@
 #include "audit/heights/proof_source.h"
 #include "audit/plan/ignored.h"
 #include "audit/parallel/division.h"
+#include "audit/list.h"
 #include "log/text/plural.h"
 #include "statemachine/rules.h"
 #include "views/catalogue_load.h"
@@ -22,7 +23,7 @@ enum { SAMPLES_PER_STRETCH = 8, STRETCHES_MAX = 128 };
 /* A place at which a task may begin. */
 struct border {
     uint64_t at, bytes; /* a height or batch, and the bytes before it */
-    char *checkpoint;   /* owned; may be NULL */
+    const char *checkpoint; /* of the planner's points; may be NULL */
 };
 
 struct planner {
@@ -30,22 +31,15 @@ struct planner {
     struct plan plan;
     struct border *borders; /* ascending; the first is the start and the last is the end */
     size_t border_cnt, border_cap;
+    struct points points; /* in --checkpoints */
     char dir[PATH_MAX], source[PATH_MAX], checkpoints[PATH_MAX], trusted_state[PATH_MAX + 65];
     char module[PATH_MAX];
 };
 
 static int add_border(struct planner *p, uint64_t at, uint64_t bytes, const char *checkpoint, struct dsdn_error *error)
 {
-    if (p->border_cnt == p->border_cap) {
-        size_t cap = 2 * p->border_cap + 256;
-        struct border *grown = realloc(p->borders, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the plan");
-        p->borders = grown;
-        p->border_cap = cap;
-    }
-    char *copy = checkpoint ? strdup(checkpoint) : NULL;
-    if (checkpoint && !copy) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the plan");
-    p->borders[p->border_cnt++] = (struct border){at, bytes, copy};
+    if (LIST_MAKE_ROOM(p->borders, p->border_cnt, p->border_cap, "borders of tasks", error)) return DSDN_E_NO_MEMORY;
+    p->borders[p->border_cnt++] = (struct border){at, bytes, checkpoint};
     return DSDN_OK;
 }
 
@@ -73,15 +67,13 @@ static int absolute(const char *path, char out[PATH_MAX], struct dsdn_error *err
 /* Adds a border for each checkpoint of this network that lies strictly inside the log. */
 static int add_checkpoints(struct planner *p, uint64_t first, uint64_t end, struct dsdn_error *error)
 {
-    struct points all = {0};
     const size_t start = p->border_cnt;
     int rc = absolute(p->options->checkpoints, p->checkpoints, error);
-    if (!rc) rc = points_scan(&all, p->checkpoints, p->plan.genesis, p->options->err, error);
-    for (size_t i = 0; !rc && i < all.cnt; i++) {
-        const uint64_t at = all.list[i].claimed.next;
-        if (at > first && at < end) rc = add_border(p, at, 0, all.list[i].path, error);
+    if (!rc) rc = points_scan(&p->points, p->checkpoints, p->plan.genesis, p->options->err, error);
+    for (size_t i = 0; !rc && i < p->points.cnt; i++) {
+        const uint64_t at = p->points.list[i].claimed.next;
+        if (at > first && at < end) rc = add_border(p, at, 0, p->points.list[i].path, error);
     }
-    points_free(&all);
     if (rc || p->border_cnt > start || p->options->shards == 1) return rc;
     return dsdn_fail_at(error, DSDN_E_NOT_FOUND, p->checkpoints, DSDN_NO_OFFSET,
                         "the directory has no checkpoint of this network between the log's first and last batch; "
@@ -381,7 +373,7 @@ int shard_plan(const struct audit_options *o, struct dsdn_error *error)
     struct celestia *node = calloc(1, sizeof *node);
     if (p) p->options = o;
     rc = p && node ? plan(p, &input, node, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    for (size_t i = 0; p && i < p->border_cnt; i++) free(p->borders[i].checkpoint);
+    if (p) points_free(&p->points);
     if (p) free(p->borders);
     if (node) celestia_release(node);
     input_close(&input);
