@@ -2,7 +2,6 @@
 #include "audit/audit.h"
 #include "audit/tell/conduct_text.h"
 #include "audit/heights/confirm.h"
-#include "audit/heights/network.h"
 #include "audit/heights/review.h"
 #include "views/output.h"
 #include "audit/check/monitor.h"
@@ -44,56 +43,36 @@ static int read_vouchers(struct run *run, const char *list, struct dsdn_error *e
     }
 }
 
-static int read_options(struct run *run, const struct audit_options *o, struct dsdn_error *error)
+static struct errand errand_of(const struct run *run)
+{
+    return (struct errand){.kind = ERRAND_RUN,
+                           .sees_batches = run->picture || run->hooks.self,
+                           .needs_replay = run->hooks.self,
+                           .brings_ranges = run->hooks.ranges,
+                           .signs = run->signature_out};
+}
+
+/* Makes the plan, and reads the files that the options name, so that a mistake shows before the long part. */
+static int prepare(struct run *run, const struct audit_options *o, struct dsdn_error *error)
 {
     run->options = o;
-    run->pins = pins_given(o);
     run->events_fd = -1;
     run->end = UINT64_MAX;
     run->begun = clock_ticks();
     run->conditions = conditions_make(o);
-    run->checks = o->verify   ? DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES
-                  : o->hashes ? DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS
-                              : 0;
-    int rc = options_place("from", o->from, PLACES_FROM, &run->from, error);
-    if (!rc) rc = options_place("to", o->to, PLACES_TO, &run->to, error);
-    if (!rc && o->expect_root) rc = options_hex32("expect-root", o->expect_root, run->expected, error);
-    if (rc) return rc;
-    run->has_expected = o->expect_root != NULL;
-    int level = o->require ? assurance_find(o->require) : ASSURANCE_NONE;
-    if (level < 0)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "--require expects consistent, authorised, included or canonical, not \"%.40s\"",
-                         o->require);
-    run->required = (enum assurance)level;
-    if (o->trusted_state && !celestia_named(o->arguments.items[0]))
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "--trusted-state requires a Celestia source; for other sources, use --from checkpoint:FILE");
-    if (o->trusted_validators && !o->trusted_state)
-        return dsdn_fail(error, DSDN_E_USAGE, "--trusted-validators requires --trusted-state FILE");
-    rc = o->trusted_validators ? read_vouchers(run, o->trusted_validators, error) : DSDN_OK;
-    if (rc) return rc;
-    if (o->resume && o->repeat > 1)
-        return dsdn_fail(error, DSDN_E_USAGE, "--resume cannot be used with --repeat");
-    if (o->follow && o->repeat > 1)
-        return dsdn_fail(error, DSDN_E_USAGE, "--follow cannot be used with --repeat");
-    if (o->perturb && o->repeat < 2)
-        return dsdn_fail(error, DSDN_E_USAGE, "--perturb requires --repeat 2 or more");
-    if (o->reexecute && (!o->verify || !o->objects))
-        return dsdn_fail(error, DSDN_E_USAGE, "--reexecute requires --verify and --objects DIR");
-    if (o->objects && !o->reexecute) return dsdn_fail(error, DSDN_E_USAGE, "--objects requires --reexecute");
-    if (o->objects && !is_directory(o->objects)) /* a long replay comes before it is read */
-        return dsdn_fail_at(error, DSDN_E_NOT_FOUND, o->objects, DSDN_NO_OFFSET, "--objects must be a directory");
-    if (o->preconfirmation && (!o->verify || o->follow || o->resume))
-        return dsdn_fail(error, DSDN_E_USAGE, "--preconfirmation requires --verify, and cannot be used with --follow or --resume");
-    rc = o->preconfirmation ? preconfirmed_load(&run->preconfirmed, o->preconfirmation, error) : DSDN_OK;
-    if (rc) return rc;
-    if (o->keep_checkpoints && !o->verify) return dsdn_fail(error, DSDN_E_USAGE, "--keep-checkpoints requires --verify");
-    if (o->keep_checkpoints && !is_directory(o->keep_checkpoints) && mkdir(o->keep_checkpoints, 0777) != 0)
-        return dsdn_fail_errno(error, errno, "cannot create --keep-checkpoints %.200s", o->keep_checkpoints);
-    rc = o->witness.cnt ? witnesses_probe(o, NULL, error) : DSDN_OK;
-    if (rc) return rc;
-    rc = o->known ? known_load(&run->known, o->known, error) : DSDN_OK;
+    int rc = plan_make(o, errand_of(run), source_kind_of(o->arguments.items[0]), run->conditions.jobs, &run->plan, error);
+    run->pins = run->plan.pins;
+    run->checks = run->plan.checks;
+    run->from = run->plan.from;
+    run->to = run->plan.to;
+    if (!rc && o->trusted_validators) rc = read_vouchers(run, o->trusted_validators, error);
+    if (!rc && o->objects && !is_directory(o->objects))
+        rc = dsdn_fail_at(error, DSDN_E_NOT_FOUND, o->objects, DSDN_NO_OFFSET, "--objects must be a directory");
+    if (!rc && o->preconfirmation) rc = preconfirmed_load(&run->preconfirmed, o->preconfirmation, error);
+    if (!rc && o->keep_checkpoints && !is_directory(o->keep_checkpoints) && mkdir(o->keep_checkpoints, 0777) != 0)
+        rc = dsdn_fail_errno(error, errno, "cannot create --keep-checkpoints %.200s", o->keep_checkpoints);
+    if (!rc && o->witness.cnt) rc = witnesses_probe(o, NULL, error);
+    if (!rc && o->known) rc = known_load(&run->known, o->known, error);
     return rc ? rc : cosign_prepare(run, error);
 }
 
@@ -213,29 +192,23 @@ static int note_fault(struct run *run, int rc, struct dsdn_error *error)
     return added ? added : rc;
 }
 
-static int audit_stored_proofs(struct run *run, struct dsdn_error *error)
-{
-    struct input *in = &run->input;
-    /* To a question, a height in a file is always an origin, as it is under a daemon's proofs. */
-    in->kept_proofs = run->hooks.answer && in->kind == INPUT_ARCHIVE && run->to.kind == PLACE_HEIGHT;
-    return stored_audit(in, !run->options->follow, error);
-}
-
 static int open_source(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
-    int rc = parallel_considered(run) ? parallel_open(run, error) : DSDN_OK;
+    const struct audit_plan *plan = &run->plan;
+    if (plan->one_pass) (void)fprintf(o->err, "dsdn-replay: warning: --checkpoints has no effect with %s\n", plan->one_pass);
+    int rc = plan->division == DIVIDE_IN_RANGES ? parallel_open(run, error) : DSDN_OK;
     if (rc) return rc;
-    if (!run->adopted) rc = (run->wants_head_start ? input_open_in_ranges : input_open_watched)(&run->input, o->arguments.items[0], o, watch_begin(run), error);
-    if (!rc && !run->adopted && run->input.kind == INPUT_DA) rc = input_await(&run->input, &run->to, clock_ticks() - run->begun, error);
-    if (!rc && o->verify && !run->adopted) rc = audit_stored_proofs(run, error);
+    if (!run->adopted) {
+        rc = input_open_planned(&run->input, o->arguments.items[0], o, plan, watch_begin(run), error);
+        if (!rc) rc = input_await(&run->input, &run->to, clock_ticks() - run->begun, error);
+        if (!rc) rc = stored_derive(&run->input, error);
+    }
     int ended = watch_end(run, !rc || (rc == DSDN_E_INTERRUPTED && run->input.bookmarked), error);
     if (!rc) rc = ended;
     if (run->input.untouched) return rc;
-    const bool has_skipped_proofs = !o->verify || (o->follow && run->input.kind == INPUT_LOG);
-    if (!rc && has_skipped_proofs) rc = review_unaudited(&run->input, error);
     if (!rc) rc = review_input(&run->input, o->follow, error); /* --follow has no end at which to say so */
-    if (rc == DSDN_E_INTERRUPTED && o->state && (celestia_named(o->arguments.items[0]) || peers_named(o->arguments.items[0])))
+    if (rc == DSDN_E_INTERRUPTED && o->state && (plan->source == SOURCE_NODE || plan->source == SOURCE_TICKET))
         options_again(o, run->resume, sizeof run->resume); /* the log in the directory goes on by itself */
     if (dsdn_error_exit(rc) == 6) (void)findings_gather(run, NULL); /* withholding a later part hides no evidence */
     return note_fault(run, rc, error);
@@ -251,26 +224,15 @@ static int check_container(struct run *run, struct dsdn_error *error)
     return note_fault(run, input_check(&run->input, error), error);
 }
 
-/* The batch after a time or a height is the evidence that none is missing, so it must be genuine too. */
+/* A batch that closes the period on its signature alone must be genuine. */
 static int check_coverage(struct run *run, struct dsdn_error *error)
 {
     struct input *in = &run->input;
-    struct place to;
-    const uint64_t first = run->done.first, next = run->done.next;
-    const bool proven = in->kind == INPUT_DA || in->derived || (in->da && (in->da->closed_end || next < in->da->equal_end));
-    int rc = options_place("to", run->options->to, PLACES_TO, &to, error);
-    const bool by_origin = to.kind == PLACE_HEIGHT && (!in->da || in->kept_proofs);
-    if (!rc && run->options->verify && !proven && (to.kind == PLACE_TIME || by_origin))
-        rc = note_fault(run, scan_successor(in, run->session.engine, error), error);
-    if (rc == DSDN_E_INCOMPLETE && run->hooks.answer) rc = DSDN_OK; /* a question does without certificates */
-    if (rc) return rc;
-    run->ends_early = input_covers(in, 0, next, NULL) != DSDN_OK;
-    const bool lacks_expected = run->has_expected && !dsdn_equal32(run->expected, run->roots.state);
-    if (by_origin && !lacks_expected && !run->hooks.answer) /* origins lag behind the chain, also in a log that is complete */
-        input_warn_unless_covered(in, first, next);
-    else
-        run->uncovered.code = input_covers(in, first, next, &run->uncovered);
-    return DSDN_OK;
+    run_cover(run);
+    if (!run->options->verify || run->coverage.end != CLOSURE_SIGNED || in->derived || proven_below(in->da, run->done.next + 1)) return DSDN_OK;
+    const int rc = note_fault(run, scan_successor(in, run->session.engine, error), error);
+    if (rc) run->coverage.end = CLOSURE_NONE;
+    return rc;
 }
 
 /* Saves what can be saved, and says so. */
@@ -320,8 +282,8 @@ static int work(struct run *run, struct dsdn_error *error)
     if (run->whole && o->verify && !run->container_checked) rc = check_container(run, error);
     if (!rc && run->whole && o->verify && run->input.kind == INPUT_LOG && !run->hooks.answer)
         rc = note_fault(run, stored_states_check(run, error), error);
-    if (!rc && run->whole && (audited_batches(&run->done) || run->hooks.answer || empty.code)) rc = check_coverage(run, error);
-    if (empty.code) run->uncovered = empty;
+    if (!rc && run->whole) rc = check_coverage(run, error);
+    if (empty.code) run->coverage.lack = empty;
     if (!rc && run->whole && run->cosigners && audited_batches(&run->done)) cosign_require(run);
     return rc == DSDN_E_INTERRUPTED ? interrupted(run, error) : rc;
 }
@@ -370,7 +332,7 @@ static int replay_and_tell(const struct audit_options *options, struct picture *
     run->picture = picture;
     if (hooks) run->hooks = *hooks;
     run->signature_out = signature_out;
-    int rc = read_options(run, options, error);
+    int rc = prepare(run, options, error);
     if (!rc) rc = findings_open(run, error);
     if (!rc) rc = options->follow ? monitor_run(run, work, error) : work(run, error);
     rc = conclude(run, rc, error);

@@ -42,7 +42,7 @@ list(FILTER sources EXCLUDE REGEX "^statemachine/(state/memory|engine/(excerpt|r
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c|plan/where.c")
 # What dsdn-replay needs for an archive or a folder of days, on one thread and without saved progress.
 take(audit replay questions/prove)
-take(audit/derive celestia celestia_follow more opening source verified)
+take(audit/derive celestia celestia_follow more open opening place proven_log source verified)
 take(audit/check findings ledger onlooker progress run scan second_pass session start warnings watch)
 take(audit/saved range)
 take(audit/heights ascent certified closing compare confirm day_copy days detour directory finality follow proof_link proof_source review saved

@@ -95,7 +95,7 @@ const struct cli_option replay_options[] = {
     {"roles", 0, CLI_TEXT, "A,B", AT(audit.roles), 0, 0, COMMAND_SHARD | COMMAND_REPLAY, NULL, NULL,
      "print the roots of these roles (groups of tables)", NULL},
     {"genesis", 0, CLI_TEXT, "FILE", AT(audit.genesis), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | LAYERED | COMMAND_OUTAGE, NULL, "FILE",
-     "the genesis file of the network that SOURCE must belong to", NULL},
+     "the network that SOURCE must belong to: its genesis file, or the hash of that", NULL},
     {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(audit.trusted_header), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | LAYERED | COMMAND_OUTAGE, NULL,
      NULL,
      "Celestia header to trust, or `node` for the node's head (default: the ticket's or the genesis')\n"
@@ -209,12 +209,13 @@ const struct cli_option replay_options[] = {
      "replay the range N times; all roots must match", NULL},
     {"perturb", 0, CLI_FLAG, NULL, AT(audit.perturb), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "with --repeat: vary threads, table capacities, hash seeds and memory addresses", NULL},
-    {"require", 0, CLI_TEXT, "LEVEL", AT(audit.require), 0, 0, COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_COSIGN, NULL,
+    {"require", 0, CLI_TEXT, "LEVEL", AT(audit.require), 0, 0, COMMAND_SHARD | COMMAND_CAPSULE | COMMAND_COSIGN | (READING & ~(COMMAND_DIFF | COMMAND_BISECT)), NULL,
      "consistent authorised included canonical",
-     "exit with status 6 below this assurance: consistent, authorised, included or canonical\n"
+     "accept this assurance, and no less: consistent, authorised, included or canonical\n"
      "`consistent` means that the hashes agree, `authorised` that the signatures are valid, `included` that "
-     "the batches are on Celestia, and `canonical` that nothing is left out. With --verify, the default is "
-     "`canonical` for Celestia or an archive written by `record`, and `authorised` otherwise.",
+     "the batches are on Celestia, and `canonical` that nothing is left out. The first two also read batches "
+     "that no proof shows, and need no --genesis. With --verify, the default is `canonical` for a network on "
+     "Celestia, and `authorised` otherwise.",
      NULL},
     {"events-out", 0, CLI_TEXT, "FILE", AT(audit.events_out), 0, 0, COMMAND_REPLAY, NULL, "FILE",
      "write findings, roots and fingerprints to FILE as NDJSON, as they are found\n"

@@ -198,7 +198,7 @@ static int answer(void *self, struct run *run, struct dsdn_error *error)
     int rc = log_has_failed(run) ? pass_on(&run->verdict.log, error) : finish_sheet(st, error);
     if (st->sheet_is_open) rc = sheet_close(&st->sheet, rc, error);
     if (!rc) rc = check_no_breach(run, error);
-    return rc || !run->uncovered.code ? rc : pass_on(&run->uncovered, error);
+    return rc || !run->coverage.lack.code ? rc : pass_on(&run->coverage.lack, error);
 }
 
 /* Returns what follows "NAME:", or NULL. */

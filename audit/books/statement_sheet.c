@@ -296,7 +296,7 @@ static int finish_csv(struct sheet *s, const struct sheet_balance *closing, cons
 {
     struct dsdn_cell cells[FIELDS];
     begin_row(s, closing, "closing_balance", cells);
-    cells[COMPLETE] = cell_of_text(&s->cells, run->uncovered.code ? "false" : "true");
+    cells[COMPLETE] = cell_of_text(&s->cells, run->coverage.lack.code ? "false" : "true");
     cells[NOTES] = cell_of_text(&s->cells, "");
     conclusion_notes(run, " | ", &s->cells);
     cells[NOTES].len = s->cells.len - cells[NOTES].at;
@@ -306,7 +306,7 @@ static int finish_csv(struct sheet *s, const struct sheet_balance *closing, cons
 static void finish_json(struct dsdn_text *t, const struct run *run)
 {
     dsdn_text_key(t, "complete");
-    dsdn_text_bool(t, !run->uncovered.code);
+    dsdn_text_bool(t, !run->coverage.lack.code);
     dsdn_text_member_string(t, "verdict", conclusion_sentence(run, (char[VERDICT_MAX]){0}));
     conclusion_members(run, t);
     dsdn_text_member_string(t, "check_again", recheck_command(run, (char[RECHECK_MAX]){0}));
@@ -318,7 +318,7 @@ static void finish_json(struct dsdn_text *t, const struct run *run)
 static int finish_text(struct sheet *s, const struct run *run, struct dsdn_error *error)
 {
     conclusion_notes(run, "\n", records_begin(&s->records));
-    if (run->uncovered.code) dsdn_text_format(&s->table, "\nINCOMPLETE: %s\n", run->uncovered.message);
+    if (run->coverage.lack.code) dsdn_text_format(&s->table, "\nINCOMPLETE: %s\n", run->coverage.lack.message);
     int rc = records_end(&s->records, error);
     if (!rc) rc = dsdn_text_status(&s->table, error);
     return rc ? rc : release_table(s, error);

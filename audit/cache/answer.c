@@ -18,7 +18,7 @@ static void hash_question(const struct input *input, bool people, uint8_t out[32
         dsdn_sha256_update(&hash, part, strlen(part) + 1);
     }
     /* The replay that found the answer did not compare bodies with their hashes. */
-    if (input->kind == INPUT_ARCHIVE) dsdn_sha256_update(&hash, dsdn_archive_info(input->source)->hash, 32);
+    if (input->kind == INPUT_ARCHIVE) dsdn_sha256_update(&hash, dsdn_archive_info(input_stored(input))->hash, 32);
     dsdn_sha256_final(&hash, out);
 }
 

@@ -26,12 +26,8 @@ int capsule_log_load(struct capsule_log *log, const char *path, struct dsdn_erro
 /* *stream stays NULL for a source that stores none. */
 static int open_proofs(const struct input *in, struct proof_stream **stream, struct dsdn_error *error)
 {
-    char dir[INPUT_DIR_MAX];
     struct dsdn_genesis genesis;
-    if (in->kind == INPUT_ARCHIVE) return archive_stream_open(in->source, stream, error);
-    if (input_proofs_dir(in, dir))
-        return store_stream_open(dir, in->genesis.event.da_start, 0, stream, error);
-    if (in->kind != INPUT_DA) return DSDN_OK;
+    if (in->kind != INPUT_DA) return stored_proofs_open(in, in->genesis.event.da_start, 0, stream, error);
     if (!days_named(in->name))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "this source must be saved with `record` first");
     int rc = days_stream_open(in->name, in->options, &genesis, stream, error);
@@ -56,7 +52,8 @@ static int append_proof(const struct copy *c, const struct log_output *out, cons
     if (p->height % SIZE_CHECK_HEIGHTS == 0 && stat(out->part, &written) == 0 &&
         (uint64_t)written.st_size > c->log->max)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "the proofs do not fit");
-    if (in->kept_proofs) return archive_keep_proof(out->archive, p, error);
+    if (in->kind == INPUT_LOG || (in->kind == INPUT_ARCHIVE && archive_has_kept_proofs(input_stored(in))))
+        return archive_keep_proof(out->archive, p, error);
     return dsdn_height_keep(out->archive, in->genesis.hash,
                             &(struct dsdn_da_height){.height = p->height, .proof = p->proof}, NULL, error);
 }
@@ -87,7 +84,7 @@ static const char *end_for_copy(const struct run *run, const char *last_batch)
 {
     struct place to;
     const bool is_height =
-        !options_place("to", run->options->to, PLACE_HEIGHT, &to, NULL) && !run->input.kept_proofs;
+        !options_place("to", run->options->to, PLACE_HEIGHT, &to, NULL);
     return is_height || run->end == UINT64_MAX ? run->options->to : last_batch;
 }
 

@@ -124,7 +124,10 @@ int monitor_idle(void *self, struct dsdn_error *error)
     if (!rc) rc = check_when_due(run, error);
     if (!rc && run->options->observe) rc = update_root(run, error);
     if (rc) return rc;
-    if (run->options->observe) publish(run, DSDN_OK, NULL);
+    if (run->options->observe) {
+        run_cover(run);
+        publish(run, DSDN_OK, NULL);
+    }
     tell_progress(run);
     return DSDN_OK;
 }

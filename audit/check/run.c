@@ -20,32 +20,32 @@
 
 static struct proven proven_of(const struct run *run)
 {
-    const struct input *in = &run->input;
-    return (struct proven){.kind = in->kind == INPUT_DA ? PROVEN_NETWORK : in->kind == INPUT_LOG ? PROVEN_DIRECTORY : PROVEN_ARCHIVE,
-                           .da = in->da,
-                           .base = run_base(run),
-                           .first = in->source ? in->source->first : 0,
-                           .unverified = in->source ? in->source->unverified : NULL,
-                           .kept_proofs = in->kept_proofs,
-                           .derived = in->derived,
-                           .saved = run->options->state != NULL};
+    struct proven source = input_proven(&run->input);
+    source.base = run_base(run);
+    return source;
 }
 
-bool run_proved(const struct run *run)
+/* The source is asked first, because a shard's result is only its worker's word.  But a pipe cannot be read
+ * again, and parallel ranges of days keep no batches. */
+static uint64_t first_batch_ms(const struct run *run)
 {
-    return proven_whole(run->input.da);
+    uint64_t time_ms;
+    const bool is_read = run->input.kind != INPUT_STREAM && !place_batch_time(&run->input, run->done.first, &time_ms, NULL);
+    return is_read ? time_ms : run->done.first_ms;
 }
 
-const char *run_unproved(const struct run *run)
+void run_cover(struct run *run)
 {
-    const struct proven source = proven_of(run);
-    return proven_gap(&source, run->done.next);
-}
-
-uint64_t run_canonical_end(const struct run *run)
-{
-    const struct proven source = proven_of(run);
-    return proven_canonical_end(&source);
+    struct coverage *c = &run->coverage;
+    const struct audit_plan *plan = &run->plan;
+    *c = input_coverage(&run->input, run->done.first, run->done.next);
+    if (audited_batches(&run->done)) {
+        c->from_ms = first_batch_ms(run);
+        c->until_ms = dsdn_head(dsdn_engine_state(run->session.engine))->time_ms;
+    }
+    if (c->has_start && plan->from.kind == PLACE_TIME) c->from_ms = plan->from.number;
+    if (c->end && plan->to.kind == PLACE_TIME) c->until_ms = plan->to.number;
+    if (run->input.kind != INPUT_STREAM) run->session.exhausted = true; /* the source has moved, so it must seek */
 }
 
 int run_decide(struct run *run, int rc, const struct dsdn_error *failure)
@@ -53,9 +53,9 @@ int run_decide(struct run *run, int rc, const struct dsdn_error *failure)
     const struct proven source = proven_of(run);
     const struct asked asked = {.verify = run->options->verify,
                                 .checks = run->checks,
-                                .required = run->required,
+                                .required = run->plan.required,
                                 .end = run->end,
-                                .expected_root = run->has_expected ? run->expected : NULL,
+                                .expected_root = run->pins & PIN_SET(PIN_ROOT) ? run->plan.root : NULL,
                                 .pins = run->pins,
                                 .validators = run->voucher_cnt,
                                 .known = &run->known};
@@ -68,8 +68,7 @@ int run_decide(struct run *run, int rc, const struct dsdn_error *failure)
                           .agreeing = run->agree_cnt,
                           .cosigners_checked = run->cosigners_checked,
                           .cosigned = run->cosigned,
-                          .uncovered = run->uncovered,
-                          .ends_early = run->ends_early,
+                          .coverage = run->coverage,
                           .reexecuted = run->reexecuted};
     if (run->preconfirmed.cnt) found.unkept = preconfirmed_status(&run->preconfirmed);
     if (rc) found.failure = *failure;
@@ -308,9 +307,6 @@ int run_span(struct run *run, struct dsdn_error *error)
         .rooted = rooted,
         .self = run,
     };
-    /* A running daemon's log grows beyond the batches that were proved, and whose signatures can be skipped. */
-    if (run->input.kept_proofs && run_proved(run) && run->input.da->equal_end < options.end)
-        options.end = run->input.da->equal_end;
     if (!rc) rc = session_replay(&run->session, &options, run->options, monitor_idle, error);
     progress_hide(&run->progress);
     const bool checks_end = run->genesis && !run->done.defers; /* a range is not the end */
@@ -342,6 +338,7 @@ void run_reset(struct run *run)
     conduct_free(&run->conduct);
     preconfirmed_forget(&run->preconfirmed);
     run->events_seen = 0;
+    run->coverage = (struct coverage){0};
     run->finding_cnt = run->evidence_gathered = 0;
     run->wrong_gathered = (struct wrong_cursor){0};
     run->ledger = (struct ledger_reported){0};

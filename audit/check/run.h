@@ -60,13 +60,14 @@ struct watch;
 struct run {
     struct run_hooks hooks;
     const struct audit_options *options;
+    struct audit_plan plan;
     struct conditions conditions;
     struct input input;
     struct session session;
     struct progress progress;
     struct watch *watch; /* watch.c; NULL: the batches are applied by the replay */
     bool adopted;        /* the session goes on from the state of a follower, or of ranges */
-    bool resumed_ranges, container_checked, wants_head_start; /* by parallel_open */
+    bool resumed_ranges, container_checked; /* by parallel_open */
 
     struct picture *picture; /* what `report` shows; NULL: nobody asked */
     struct recovery recovery; /* for `report`, if conditions.changes */
@@ -79,7 +80,6 @@ struct run {
     uint64_t end;    /* stop before this sequence; UINT64_MAX = none */
     uint32_t checks; /* DSDN_CHECK_* */
     uint64_t checked_below; /* as in struct dsdn_replay_options */
-    enum assurance required; /* by --require */
     struct known known;
     uint32_t pins; /* the set of those that were given */
     struct {       /* --from checkpoint:FILE, where it is only a place */
@@ -87,8 +87,6 @@ struct run {
         uint64_t next;
         uint8_t root[32];
     } opening;
-    uint8_t expected[32];
-    bool has_expected;
     bool attesting; /* compare declared roots */
     const struct dsdn_genesis *genesis; /* for checking the catalogue's invariants; NULL: they are not checked */
     struct {        /* --trusted-validators */
@@ -127,8 +125,8 @@ struct run {
     size_t evidence_gathered;                  /* and of input.conduct, when it had so many entries */
     struct ledger_reported ledger;
     size_t announced;                          /* cases that were passed to options->problem */
-    struct dsdn_error cosigned, uncovered, reexecuted; /* as in struct found */
-    bool ends_early;                           /* likewise */
+    struct dsdn_error cosigned, reexecuted;    /* as in struct found */
+    struct coverage coverage;                  /* by run_cover */
     struct verdict verdict;                    /* by run_decide */
     struct subject subject;                    /* of that verdict, once the run has ended */
     int events_fd;     /* --events-out; -1: none */
@@ -138,9 +136,9 @@ struct run {
 };
 
 /* What the run's ranges and snapshots depend on. */
-static inline struct rules run_rules(const struct run *run, const struct dsdn_genesis *genesis, const struct dsdn_catalogue *catalogue)
+static inline struct rules run_rules(const struct run *run, const struct dsdn_genesis *g, const struct dsdn_catalogue *catalogue)
 {
-    return (struct rules){genesis, catalogue, run->checks, run->options->root_every, run->conditions.jobs, conditions_engine(&run->conditions)};
+    return (struct rules){g, catalogue, run->checks, run->options->root_every, run->conditions.jobs, conditions_engine(&run->conditions)};
 }
 
 /* ---- start.c ---- */
@@ -199,10 +197,14 @@ void run_reset(struct run *run);
 void run_forget(struct run *run);
 void run_free(struct run *run);
 
-/* The functions of decide/proven.h, for the run's source. */
-bool run_proved(const struct run *run);
-const char *run_unproved(const struct run *run);
-uint64_t run_canonical_end(const struct run *run);
+/* run_cover finds the evidence that the run has had all batches that were asked for. */
+void run_cover(struct run *run);
+
+/* Whether all batches that the run reads are those of a follower. */
+static inline bool run_proved(const struct run *run)
+{
+    return proven_below(run->input.da, run->end);
+}
 
 /* tallies_read copies the outcome counters of a state. */
 void tallies_read(struct tallies *tallies, const struct dsdn_state *state);

@@ -92,14 +92,8 @@ static int start_at_base(struct run *run, struct dsdn_error *error)
 
 uint64_t run_may_skip(const struct run *run)
 {
-    const struct audit_options *o = run->options;
-    const bool takes_nothing_on_trust = run->signature_out || run->cosigners;
-    const bool needs_every_state = o->keep_checkpoints || o->repeat > 1 || o->preconfirmation;
-    const bool shows_span =
-        run->picture || run->hooks.self || o->receipts || o->reexecute || o->events_out || o->fingerprint;
-    if (!o->verify || takes_nothing_on_trust || needs_every_state || run->from.kind == PLACE_CHECKPOINT)
-        return 0;
-    return shows_span || span_first(run) ? span_first(run) : run->end - 1;
+    if (!run->plan.skip) return 0;
+    return run->plan.skip == SKIP_TO_PERIOD || span_first(run) ? span_first(run) : run->end - 1;
 }
 
 /* Only for a log that this program has derived.  In a file, the earlier batches may have changed since. */

@@ -152,12 +152,13 @@ static void between(struct watcher *watcher, struct dsdn_follow *follow, uint64_
 static struct stand_in *stand_in_new(const struct run *run)
 {
     const struct audit_options *o = run->options;
-    struct stand_in *s = o->verify && o->state && !o->follow && !o->given ? calloc(1, sizeof *s) : NULL;
+    struct stand_in *s = calloc(1, sizeof *s);
     if (!s) return NULL;
     s->input = &run->input;
     s->options = (struct audit_options){AUDIT_DEFAULTS, .out = o->out, .err = o->err, .stop = o->stop, .progress = o->progress, .self = o->self,
                                         .quiet = o->quiet, .jobs = o->jobs, .verify = true, .state = o->state, .root_every = o->root_every};
     s->run.options = &s->options;
+    s->run.plan.skip = SKIP_ALL;
     s->run.conditions = conditions_make(&s->options);
     s->run.checks = run->checks;
     s->run.begun = run->begun;
@@ -168,10 +169,8 @@ static struct stand_in *stand_in_new(const struct run *run)
 
 struct watcher *watch_begin(struct run *run)
 {
-    const struct audit_options *o = run->options;
-    bool whole = run->from.kind <= PLACE_GENESIS && (run->to.kind == PLACE_NONE || run->to.kind == PLACE_HEIGHT);
-    const bool looks_itself = whole && !run->hooks.self && !o->resume && o->repeat <= 1 && !o->keep_checkpoints;
-    struct stand_in *stand_in = looks_itself ? NULL : stand_in_new(run);
+    const bool looks_itself = run->plan.watch == WATCH_ITSELF;
+    struct stand_in *stand_in = run->plan.watch == WATCH_STAND_IN ? stand_in_new(run) : NULL;
     run->watch = looks_itself || stand_in ? malloc(sizeof *run->watch) : NULL;
     if (!run->watch) return free(stand_in), NULL;
     const struct watcher base = {

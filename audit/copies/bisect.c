@@ -248,7 +248,7 @@ static int half_open(struct half *h, const char *argument, const struct audit_op
         return dsdn_fail(error, DSDN_E_USAGE, "@engine= requires the path of a dsdn-replay program");
     memcpy(h->name, argument, len);
     h->engine = at ? at + strlen(mark) : NULL;
-    int rc = input_open(&h->input, h->name, o, error);
+    int rc = input_open_copy(&h->input, h->name, o, error);
     if (!rc && h->input.source->count == UINT64_MAX)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "bisect requires seekable sources, not a stream");

@@ -312,7 +312,7 @@ static int work(struct comparison *c, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_CATALOGUE, "the modules have different catalogues, %s and %s",
                          c->a.catalogue->name, c->b.catalogue->name);
     int rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME, &to, error);
-    if (!rc) rc = input_open(&c->input, o->arguments.items[0], o, error);
+    if (!rc) rc = input_open_copy(&c->input, o->arguments.items[0], o, error);
     if (!rc) rc = input_place(&c->input, &to, true, error);
     if (!rc) rc = begin(c, &c->a, &roots[0], error);
     if (!rc) rc = begin(c, &c->b, &roots[1], error);

@@ -197,6 +197,7 @@ static int compare(struct comparison *c, struct dsdn_error *error)
 {
     const struct audit_options *o = c->options;
     struct dsdn_roots roots[2];
+    c->a.is_copy = c->b.is_copy = true;
     int rc = side_open(&c->a, o, error);
     if (!rc) rc = side_open(&c->b, o, error);
     if (rc) return rc;

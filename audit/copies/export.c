@@ -349,7 +349,7 @@ int export_with(const struct audit_options *o, const struct export_proofs *proof
         fputs("dsdn-replay: warning: this writes a copy of the log; for a database, add --format sqlite\n", o->err);
     int rc = options_place("from", o->from, PLACES_FROM, &c.from, error);
     if (!rc) rc = options_place("to", o->to, PLACES_TO, &c.to, error);
-    if (!rc) rc = input_open(&c.input, o->arguments.items[0], o, error);
+    if (!rc) rc = input_open_copy(&c.input, o->arguments.items[0], o, error);
     if (rc) return rc;
     rc = checkpoint_place(&c.input, &c.from, error);
     if (!rc) rc = input_range(&c.input, &c.from, &c.to, error);

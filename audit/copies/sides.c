@@ -95,7 +95,7 @@ int side_open_input(struct side *s, const struct audit_options *o, uint64_t end,
     if (rc) return rc;
     memcpy(s->name, s->argument, len);
     s->name[len] = 0;
-    rc = input_open(&s->input, s->name, o, error);
+    rc = (s->is_copy ? input_open_copy : input_open)(&s->input, s->name, o, error);
     for (size_t i = 0; !rc && i < 2; i++) {
         rc = input_place(&s->input, &ends[i], true, error);
         if (rc)

@@ -30,6 +30,7 @@ struct side {
     struct dsdn_prepared prepared;
     uint64_t end, events;
     bool ended;
+    bool is_copy; /* it has all stored batches, whatever the proofs show */
 
     /* Events that are not reduced on this side: they come to NOT_AUTHORISED, as what nobody may say does. */
     const struct event_place *without;

@@ -2,6 +2,8 @@
 #ifndef DSDN_AUDIT_ASSURANCE_H
 #define DSDN_AUDIT_ASSURANCE_H
 
+#include <stdbool.h>
+
 enum assurance {
     ASSURANCE_NONE,
     ASSURANCE_CONSISTENT,
@@ -9,6 +11,12 @@ enum assurance {
     ASSURANCE_INCLUDED,
     ASSURANCE_CANONICAL
 };
+
+/* Whether a user who requires this level has asked for less than Celestia's proofs. */
+static inline bool assurance_takes_signed(enum assurance required)
+{
+    return required == ASSURANCE_CONSISTENT || required == ASSURANCE_AUTHORISED;
+}
 
 const char *assurance_name(enum assurance level);
 int assurance_find(const char *name); /* -1: no such level */

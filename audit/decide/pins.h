@@ -47,6 +47,12 @@ const char *pin_result_name(enum pin_result result);
 void pins_agree(struct pins *pins, enum pin pin);
 void pins_differ(struct pins *pins, enum pin pin, const struct dsdn_error *how);
 
+/* Anybody can make up a genesis, so only the user can say which network is meant.  A state root covers it. */
+static inline bool pins_name_network(const struct pins *pins)
+{
+    return pins->results[PIN_GENESIS] == PIN_AGREES || pins->results[PIN_ROOT] == PIN_AGREES;
+}
+
 /* Fails if one of the given pins differs, or if an earlier pin has contradicted the chain and no root
  * agrees with it now.  `trust` may be NULL. */
 int pins_check_differences(const struct pins *pins, uint32_t given, const struct trust *trust,

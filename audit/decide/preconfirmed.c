@@ -213,7 +213,8 @@ static const char *excuse(const struct dsdn_preconfirmation_terms *promised, con
 static uint64_t proven_end(const struct audit_end *end)
 {
     if (end->source->da && end->verdict->assurance >= ASSURANCE_INCLUDED) return end->audited->next;
-    return end->source->kept_proofs ? proven_canonical_end(end->source) : 0;
+    const bool is_mixed = end->verdict->assurance && !proven_whole(end->source->da);
+    return is_mixed && pins_name_network(&end->verdict->pins) ? proven_canonical_end(end->source) : 0;
 }
 
 /* The batch is on Celestia, and has not broken the promise. */

@@ -18,22 +18,23 @@ struct da_facts {
     uint64_t start, complete;         /* namespace data is proved complete in [start, complete]; complete is
                                          DSDN_HEIGHT_NONE when nothing is */
     uint64_t time_ms;                 /* header time of `complete` */
-    uint64_t witness_time_ms;         /* of the newest header that any witness has; 0: unknown */
     uint64_t heights;                 /* proved in this run: less than that with --state */
     uint64_t next, included, settled; /* batches below: canonical, on the primary, settled */
     uint8_t root[32];    /* state root behind batch next - 1, as the follower has it; zero: unknown */
     uint64_t closed_end; /* the batch before it is the last of --to, and became final at `complete`; 0: the
                             period is open */
     uint64_t rollbacks, refused;
-    uint64_t equal_end; /* of an archive or a data directory: its batches below are the canonical ones */
-    struct dsdn_error differs; /* of a data directory: batch equal_end is not; code 0: that is not known */
-    uint64_t to_height;        /* of an archive: N of --to height:N, or 0 */
+    /* The batches of an archive or a directory that the proofs do not show.  `gap` says why. */
+    struct unproven {
+        uint64_t from, cnt;
+        bool is_read; /* they count all the same, in place of the follower's from there on */
+    } unproven;
     struct trust trust;
     uint8_t hash[32]; /* of the header of `complete` */
     uint64_t lag_ms; /* by which the source is normally behind the chain, for the warning about an old head */
     char warnings[DA_WARNINGS_MAX][DA_WARNING_CAP];
     uint32_t warning_cnt;
-    char gap[160];           /* "": none; else why the heights behind `complete` are not proved */
+    char gap[160];           /* why no more is proven; may be "" */
     struct dsdn_error alarm; /* the first one of the follower that is about the log; code 0: none */
     struct certified certified;
 };
@@ -56,23 +57,27 @@ struct proven {
     struct base base;
     uint64_t first;         /* the first batch of the source */
     const char *unverified; /* why the source cannot vouch for its batches, or NULL */
-    bool kept_proofs;       /* they are a daemon's, and need not cover its log */
+    bool on_celestia;       /* the genesis names such a chain */
     bool derived;           /* the log was computed again from whatever ordered it */
     bool saved;             /* earlier runs may have added batches */
 };
 
-/* Whether the proofs make every batch of the source canonical.  Then its signatures were checked on the way
- * in. */
+/* Whether the batches below `next` are all the follower's.  Then their signatures were checked on the way in. */
+static inline bool proven_below(const struct da_facts *da, uint64_t next)
+{
+    return da && da->complete != DSDN_HEIGHT_NONE && (!da->unproven.is_read || next <= da->unproven.from);
+}
+
 static inline bool proven_whole(const struct da_facts *da)
 {
-    return da && !da->gap[0] && da->complete != DSDN_HEIGHT_NONE;
+    return proven_below(da, UINT64_MAX);
 }
 
 /* Whether the proven heights are Celestia's, and were searched for misconduct, if only by an earlier release.
  */
 static inline bool proven_is_anchored(const struct da_facts *da)
 {
-    return trust_is_anchored(&da->trust) && da->trust.exact_from;
+    return da->trust.anchor.kind > ANCHOR_SOURCE && da->trust.exact_from;
 }
 
 /* Whether a vouch reaches the last height.  Otherwise former validators may have signed its header. */
@@ -81,19 +86,13 @@ static inline bool proven_is_vouched(const struct da_facts *da)
     return trust_best_vouch(&da->trust, da->complete)->reach >= da->complete;
 }
 
-/* Why a daemon's proofs do not cover the batches below `next`; NULL if they do. */
-static inline const char *proven_gap(const struct proven *source, uint64_t next)
-{
-    const struct da_facts *da = source->da;
-    return source->kept_proofs && da && da->gap[0] && next > da->equal_end ? da->gap : NULL;
-}
-
-/* A daemon's proofs show that the batches below are canonical. */
+/* The source's batches below are on Celestia; 0: none is known to be. */
 static inline uint64_t proven_canonical_end(const struct proven *source)
 {
     const struct da_facts *da = source->da;
-    if (!da || !proven_is_anchored(da) || da->equal_end <= source->first) return 0;
-    return da->equal_end < da->included ? da->equal_end : da->included;
+    if (!da || !proven_is_anchored(da)) return 0;
+    const uint64_t end = proven_below(da, da->included) ? da->included : da->unproven.from;
+    return end > source->first ? end : 0;
 }
 
 #endif

@@ -132,11 +132,6 @@ const struct dsdn_origin *trust_expects(const struct trust *t, uint64_t height)
     return NULL;
 }
 
-bool trust_is_anchored(const struct trust *t)
-{
-    return t->anchor.kind > ANCHOR_SOURCE && t->network != NAMED_BY_NOBODY;
-}
-
 static const struct vouch *best_without_ticket(const struct trust *t)
 {
     const struct vouch *best = &t->vouches[VOUCHER_BASE];
@@ -148,8 +143,8 @@ static const struct vouch *best_without_ticket(const struct trust *t)
 bool trust_rests_on_ticket(const struct trust *t, uint64_t height)
 {
     const uint64_t others = best_without_ticket(t)->reach;
-    if (t->anchor.kind == ANCHOR_TICKET) return true;
-    return t->anchor.kind == ANCHOR_PRIOR && others < height && others < t->vouches[VOUCHER_TICKET].reach;
+    const bool may_be_its_own = t->anchor.kind == ANCHOR_TICKET || t->anchor.kind == ANCHOR_PRIOR;
+    return may_be_its_own && others < height && others < t->vouches[VOUCHER_TICKET].reach;
 }
 
 const struct vouch *trust_best_vouch(const struct trust *t, uint64_t height)

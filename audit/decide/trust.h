@@ -51,9 +51,6 @@ struct conflict {
     enum voucher by;
 };
 
-/* Who has said which network is meant.  Anybody can make up a genesis for an archive of their own. */
-enum network_namer { NAMED_BY_NOBODY, NAMED_BY_DIRECTORY, NAMED_BY_USER };
-
 enum { TRAIL_LEN = 24 };
 
 struct trust {
@@ -67,7 +64,6 @@ struct trust {
     struct anchor anchor;
     struct vouch vouches[VOUCHERS];
     struct conflict conflict;
-    enum network_namer network; /* of this run only */
 };
 
 #define TRUST_ALL_HEIGHTS 1u /* for exact_from */
@@ -106,9 +102,6 @@ struct dsdn_origin trust_above(const struct trust *t, uint64_t height);
 
 /* The header that the own chain has at a height, or must have when it gets there.  NULL: it is not known. */
 const struct dsdn_origin *trust_expects(const struct trust *t, uint64_t height);
-
-/* Whether the own chain is Celestia's, as far as the anchor can show. */
-bool trust_is_anchored(const struct trust *t);
 
 /* Whether the heights up to this one are Celestia's only on the word of whoever made a ticket. */
 bool trust_rests_on_ticket(const struct trust *t, uint64_t height);

@@ -23,7 +23,7 @@ int assurance_find(const char *name)
 
 static bool has_followed_root(const struct da_facts *da, const struct audited *a)
 {
-    return proven_whole(da) && a->next == da->next && !(da->closed_end && dsdn_zero32(da->root));
+    return proven_whole(da) && a->next == da->next && !dsdn_zero32(da->root);
 }
 
 /* The heights start at the genesis, and the last state was computed from there: by the audit, or at least by
@@ -40,48 +40,78 @@ static enum assurance assurance_shown(const struct asked *asked, const struct pr
 {
     const struct da_facts *da = source->da;
     if (source->base.kind == BASE_UNKNOWN) return ASSURANCE_NONE;
-    if (proven_whole(da) || (source->kept_proofs && da && !proven_gap(source, a->next))) {
+    if (proven_below(da, a->next)) {
         const bool is_in_doubt = pins_check_compared(pins, asked->pins & PINS_OF_CHAIN, NULL) != DSDN_OK;
-        if (!proven_is_anchored(da) || is_in_doubt || a->next > da->included) return ASSURANCE_AUTHORISED;
+        if (!pins_name_network(pins) || !proven_is_anchored(da) || is_in_doubt || a->next > da->included)
+            return ASSURANCE_AUTHORISED;
         return reaches_genesis(source, a) ? ASSURANCE_CANONICAL : ASSURANCE_INCLUDED;
     }
     if (!(asked->checks & DSDN_CHECK_BODY)) return ASSURANCE_NONE;
     if (!(asked->checks & DSDN_CHECK_SIGNATURES)) return ASSURANCE_CONSISTENT;
-    return source->derived ? ASSURANCE_CANONICAL : ASSURANCE_AUTHORISED;
+    return source->derived && pins_name_network(pins) ? ASSURANCE_CANONICAL : ASSURANCE_AUTHORISED;
 }
+
+/* ---- the bar ----
+ *
+ * It follows from the options and the genesis.  Nothing else in the source can lower it. */
 
 static enum assurance assurance_required(const struct asked *asked, const struct proven *source)
 {
     if (asked->required || !asked->verify) return asked->required;
-    if (!source->da || source->kept_proofs) return ASSURANCE_AUTHORISED;
-    const bool starts_later =
+    if (!source->on_celestia) return ASSURANCE_AUTHORISED;
+    const bool user_trusts_state =
         source->base.kind == BASE_CHECKPOINT || (source->kind == PROVEN_NETWORK && source->first);
-    return starts_later ? ASSURANCE_INCLUDED : ASSURANCE_CANONICAL;
+    return user_trusts_state ? ASSURANCE_INCLUDED : ASSURANCE_CANONICAL;
 }
 
-static const char *why_not_higher(const struct proven *source, enum assurance shown)
+static const char *why_not_higher(const struct proven *source, enum assurance shown, uint64_t next)
 {
     const struct da_facts *da = source->da;
-    if (da && shown == ASSURANCE_INCLUDED) return "; the log starts from a trusted state, not from genesis";
-    if (!da || shown != ASSURANCE_AUTHORISED) return "";
-    if (proven_is_anchored(da) && source->kind == PROVEN_NETWORK && source->saved)
-        return "; --state has batches that this source does not reach, so use a newer source or an empty directory";
-    if (proven_is_anchored(da)) return "; the latest batches are not on Celestia";
-    if (source->kind == PROVEN_DIRECTORY) return "; no header is trusted (--trusted-header HEIGHT:HASH)";
-    if (source->kind == PROVEN_NETWORK)
-        return "; the trusted header was taken from the node itself (--trusted-header HEIGHT:HASH)";
-    if (da->trust.anchor.kind <= ANCHOR_SOURCE)
-        return "; only the archive itself names its Celestia chain (--trusted-header HEIGHT:HASH)";
-    return "; only the archive itself identifies its network (--genesis FILE)";
+    if (shown == ASSURANCE_INCLUDED && source->kind == PROVEN_DIRECTORY && source->base.kind != BASE_CHECKPOINT)
+        return "the directory is pruned, and was read from its own checkpoint; to trust that, pass --require included";
+    if (shown == ASSURANCE_INCLUDED) return "the log starts from a trusted state, not from genesis";
+    if (shown != ASSURANCE_AUTHORISED) return "not all batches were checked";
+    if (!source->on_celestia) return "the network is not on Celestia";
+    if (!proven_below(da, next))
+        return "no Celestia proofs show these batches; use a source with proofs, or pass --require authorised";
+    if (!proven_is_anchored(da))
+        return "only the source names its Celestia chain; pass --trusted-header HEIGHT:HASH";
+    if (source->kind == PROVEN_NETWORK && source->saved)
+        return "--state has batches that this source does not reach, so use a newer source or an empty directory";
+    return "the latest batches are not on Celestia; to accept them, pass --require authorised";
+}
+
+static int check_bar(const struct asked *asked, const struct proven *source, const struct pins *pins,
+                     enum assurance shown, uint64_t next, struct dsdn_error *error)
+{
+    const enum assurance required = assurance_required(asked, source);
+    const struct da_facts *da = source->da;
+    if (required && !assurance_takes_signed(asked->required) && !pins_name_network(pins))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "only the source itself says which network this is; pass its --genesis (the file or the "
+                         "hash) or --expect-root, or ask for less with --require authorised");
+    if (shown >= required) return DSDN_OK;
+    const char *gap = da && !proven_below(da, next) ? da->gap : "";
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "assurance is %s, below the required %s: %s%s%s%s",
+                     assurance_name(shown), assurance_name(required), why_not_higher(source, shown, next),
+                     *gap ? " (" : "", gap, *gap ? ")" : "");
+}
+
+int verdict_check_bar(const struct asked *asked, const struct proven *source, const struct pins *pins,
+                      uint64_t next, struct dsdn_error *error)
+{
+    const enum assurance shown = assurance_shown(asked, source, &(struct audited){.next = next}, pins);
+    return check_bar(asked, source, pins, shown, next, error);
 }
 
 /* ---- pins ---- */
 
-/* The expected root is that of --to, so a copy that ends earlier cannot contradict it. */
-static bool has_expected_root(const struct asked *asked, const struct found *found)
+/* The expected root is that of --to, so a copy that ends earlier cannot contradict it.  Without --to, it may be
+ * that of a batch which the proofs do not show yet. */
+static bool has_expected_root(const struct asked *asked, const struct da_facts *da, const struct found *found)
 {
-    const bool is_short =
-        found->ends_early || (asked->end != UINT64_MAX && found->audited->next < asked->end);
+    const bool has_left_out = da && da->unproven.cnt && !da->unproven.is_read && asked->end == UINT64_MAX;
+    const bool is_short = !found->coverage.end || has_left_out;
     return asked->expected_root && (!is_short || dsdn_equal32(asked->expected_root, found->root));
 }
 
@@ -96,10 +126,14 @@ void verdict_wrong_root(const uint8_t root[32], uint64_t next, bool has_to, stru
     if (next) dsdn_error_in(error, next - 1);
 }
 
-static void compare_expected_root(const struct asked *asked, const struct found *found, struct pins *pins)
+static void compare_expected_root(const struct asked *asked, const struct da_facts *da, const struct found *found, struct pins *pins)
 {
     struct dsdn_error how = DSDN_ERROR_INIT;
-    if (found->failure.code || !has_expected_root(asked, found)) return;
+    if (found->failure.code) return;
+    (void)snprintf(pins->obstacles[PIN_ROOT], OBSTACLE_CAP,
+                   "the last proven batch has another root, and later ones were left out; name the batch with "
+                   "--to seq:N, or pass --require authorised");
+    if (!has_expected_root(asked, da, found)) return;
     pins_agree(pins, PIN_ROOT);
     if (dsdn_equal32(asked->expected_root, found->root)) return;
     verdict_wrong_root(found->root, found->audited->next, asked->end != UINT64_MAX, &how);
@@ -107,10 +141,10 @@ static void compare_expected_root(const struct asked *asked, const struct found 
 }
 
 /* Adds the pins that concern the last state to those that were compared on the way. */
-static void compare_pins(const struct asked *asked, const struct found *found, struct pins *pins)
+static void compare_pins(const struct asked *asked, const struct da_facts *da, const struct found *found, struct pins *pins)
 {
     *pins = *found->pins;
-    compare_expected_root(asked, found, pins);
+    compare_expected_root(asked, da, found, pins);
     if (found->cosigners_checked && !found->cosigned.code) pins_agree(pins, PIN_COSIGNERS);
     if (found->cosigned.code == DSDN_E_ROOT) pins_differ(pins, PIN_COSIGNERS, &found->cosigned);
     if (found->agreeing * UINT64_C(3) > asked->validators * UINT64_C(2)) pins_agree(pins, PIN_VALIDATORS);
@@ -135,13 +169,10 @@ static void add_start_gap(const struct asked *asked, const struct proven *source
 static void find_gaps(const struct proven *source, const struct found *found, struct gaps *gaps)
 {
     const struct audited *a = found->audited;
-    const struct da_facts *da = source->da;
     for (const struct gap *gap = a->gaps.list; gap < a->gaps.list + a->gaps.cnt; gap++)
         gaps_add(gaps, gap->from, gap->to, "%s", gap->why);
     if (found->failure.code || !audited_batches(a)) return;
     if (source->unverified) gaps_add(gaps, a->first, a->next - 1, "%s", source->unverified);
-    if (da && *da->gap && da->next < a->next && !source->kept_proofs)
-        gaps_add(gaps, da->next > a->first ? da->next : a->first, a->next - 1, "%s", da->gap);
 }
 
 /* ---- a replay that came to its end ---- */
@@ -157,7 +188,6 @@ static int find_fault(const struct asked *asked, const struct da_facts *da, cons
 {
     const struct audited *a = found->audited;
     if (da && da->alarm.code) return pass_on(&da->alarm, error);
-    if (da && da->differs.code && da->equal_end < a->next) return pass_on(&da->differs, error);
     if (!has_followed_root(da, a) || !audited_batches(a) || dsdn_equal32(da->root, found->root))
         return pins_check_differences(pins, asked->pins, da ? &da->trust : NULL, error);
     dsdn_fail(error, DSDN_E_ROOT, "the state root differs from the one computed while following Celestia");
@@ -165,31 +195,22 @@ static int find_fault(const struct asked *asked, const struct da_facts *da, cons
     return DSDN_E_ROOT;
 }
 
-static int check_extent(const struct asked *asked, const struct da_facts *da, const struct found *found,
-                        struct dsdn_error *error)
+static int check_extent(const struct asked *asked, const struct found *found, struct dsdn_error *error)
 {
     const struct audited *a = found->audited;
-    if (!audited_batches(a) && found->uncovered.code) return pass_on(&found->uncovered, error);
+    if (found->coverage.lack.code) return pass_on(&found->coverage.lack, error);
     if (!audited_batches(a))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing was checked: the range contains no batches");
-    if (asked->end != UINT64_MAX && a->next < asked->end)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends after batch %" PRIu64 ", before --to",
-                         a->next - 1);
     if (asked->verify && audited_first_open(a))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "a signed root of batch %" PRIu64 " was not compared",
                          audited_first_open(a)->sequence);
-    if (da && da->complete < da->to_height)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "the archive is proven up to height %" PRIu64 ", below --to height:%" PRIu64,
-                         da->complete, da->to_height);
-    return found->uncovered.code ? pass_on(&found->uncovered, error) : DSDN_OK;
+    if (coverage_is_whole(&found->coverage)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing shows that these are all batches of the range");
 }
 
 static int check_trust(const struct asked *asked, const struct proven *source, const struct found *found,
                        struct verdict *v)
 {
-    const enum assurance required = assurance_required(asked, source);
-    const char *unproven = proven_gap(source, found->audited->next);
     if (found->cosigned.code) return pass_on(&found->cosigned, &v->log);
     if (asked->validators && v->pins.results[PIN_VALIDATORS] != PIN_AGREES)
         return dsdn_fail(
@@ -200,15 +221,7 @@ static int check_trust(const struct asked *asked, const struct proven *source, c
         return dsdn_fail(&v->log, DSDN_E_INCOMPLETE, "batches %" PRIu64 " to %" PRIu64 " are unverified: %s",
                          v->gaps.list->from, v->gaps.list->to, v->gaps.list->why);
     if (pins_check_compared(&v->pins, asked->pins, &v->log)) return v->log.code;
-    if (v->assurance >= required) return DSDN_OK;
-    if (unproven)
-        return dsdn_fail(
-            &v->log, DSDN_E_INCOMPLETE,
-            "assurance is %s, below the required %s: batches from %" PRIu64 " on are not proven: %s",
-            assurance_name(v->assurance), assurance_name(required), proven_canonical_end(source), unproven);
-    return dsdn_fail(&v->log, DSDN_E_INCOMPLETE, "assurance is %s, below the required %s%s",
-                     assurance_name(v->assurance), assurance_name(required),
-                     why_not_higher(source, v->assurance));
+    return check_bar(asked, source, &v->pins, v->assurance, found->audited->next, &v->log);
 }
 
 /* ---- the decision ---- */
@@ -237,14 +250,14 @@ void verdict_decide(const struct asked *asked, const struct proven *source, cons
     if (decisive && found->failure.code != DSDN_E_INTERRUPTED) v->log = misconduct_error(worst);
     const bool whole = !v->log.code;
 
-    compare_pins(asked, found, &v->pins);
+    compare_pins(asked, source->da, found, &v->pins);
     add_start_gap(asked, source, found->audited, v);
     find_gaps(source, found, &v->gaps);
     v->new_fault = whole && find_fault(asked, source->da, found, &v->pins, &v->log);
     const bool is_unchecked = v->gaps.cnt || (asked->verify && audited_first_open(found->audited));
     if (!found->faulty && !decisive && !v->new_fault && !is_unchecked && audited_batches(found->audited))
         v->assurance = assurance_shown(asked, source, found->audited, &v->pins);
-    if (!v->log.code && !check_extent(asked, source->da, found, &v->log))
+    if (!v->log.code && !check_extent(asked, found, &v->log))
         (void)check_trust(asked, source, found, v);
     if (found->reexecuted.code &&
         (!v->log.code || (is_incomplete(&v->log) && !is_incomplete(&found->reexecuted))))
@@ -254,6 +267,7 @@ void verdict_decide(const struct asked *asked, const struct proven *source, cons
     if (v->is_only_unkept) v->status = found->unkept;
 
     assert(v->log.code || (!found->faulty && v->assurance >= assurance_required(asked, source)));
+    assert(v->log.code || coverage_is_whole(&found->coverage));
     assert(v->log.code || !pins_check_compared(&v->pins, asked->pins, NULL));
     assert(v->status.code || (!v->log.code && !worst && !found->unkept.code));
 }

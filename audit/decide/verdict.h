@@ -8,6 +8,7 @@
  *   audited.h      what the batches have shown
  *   proven.h       the record of evidence, from which the assurance is computed
  *   trust.h        its part about Celestia's headers, and who has vouched for them
+ *   coverage.h     the evidence that no batch of the period is missing
  *   pins.h         what the user insists on
  *   conduct.h      what participants did wrong
  *   preconfirmed.h what became of a ledger's preconfirmations
@@ -23,13 +24,14 @@
 #include "audit/decide/assurance.h"
 #include "audit/decide/audited.h"
 #include "audit/decide/conduct.h"
+#include "audit/decide/coverage.h"
 #include "audit/decide/proven.h"
 
 /* What the auditor asked for, and trusts. */
 struct asked {
     bool verify;
     uint32_t checks;              /* DSDN_CHECK_* */
-    enum assurance required;      /* NONE: with `verify`, what such a source should show */
+    enum assurance required;      /* NONE: with `verify`, all that the network can show */
     uint64_t end;                 /* the batches below must be there; UINT64_MAX: as many as there are */
     uint32_t pins;                /* the set of those that were given */
     const uint8_t *expected_root; /* or NULL */
@@ -48,8 +50,7 @@ struct found {
     uint32_t agreeing;       /* of the validators that were asked for */
     bool cosigners_checked;
     struct dsdn_error cosigned;   /* the result of that */
-    struct dsdn_error uncovered;  /* the source lacks a part of --from and --to */
-    bool ends_early;              /* that part is at the end */
+    struct coverage coverage;
     struct dsdn_error reexecuted; /* the result of --reexecute */
     struct dsdn_error unkept;     /* that of --preconfirmation, which says nothing about the log */
 };
@@ -67,7 +68,12 @@ struct verdict {
 void verdict_decide(const struct asked *asked, const struct proven *source, const struct found *found,
                     struct verdict *verdict);
 
-/* The last step of that, for a sample: how a command ends whose result for the log is `log`. */
+/* For a command that only answers from the batches below `next`, or samples them, and has checked their
+ * signatures.  INCOMPLETE unless that is as much as was asked for. */
+int verdict_check_bar(const struct asked *asked, const struct proven *source, const struct pins *pins,
+                      uint64_t next, struct dsdn_error *error);
+
+/* The last step of verdict_decide, for a sample: how a command ends whose result for the log is `log`. */
 struct dsdn_error verdict_status(const struct dsdn_error *log, const struct conduct *conduct,
                                  const struct known *known);
 

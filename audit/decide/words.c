@@ -17,6 +17,14 @@ const char *verdict_date(uint64_t time_ms, char out[VERDICT_DATE_CAP])
     return out;
 }
 
+const char *unproven_words(const struct da_facts *da, char out[UNPROVEN_WORDS_CAP])
+{
+    const struct unproven *u = &da->unproven;
+    (void)snprintf(out, UNPROVEN_WORDS_CAP, "%s from batch %llu on %s: %s", COUNTED(u->cnt, "batch", "batches"), (unsigned long long)u->from,
+                   u->is_read ? "checked by signature only" : "left out (--require authorised reads them)", da->gap);
+    return out;
+}
+
 void verdict_write(char out[VERDICT_MAX], int rc, const struct dsdn_error *failure, const char *good)
 {
     static const char *const means[] = {

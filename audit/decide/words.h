@@ -24,4 +24,9 @@ void verdict_sentence(char out[VERDICT_MAX], const struct dsdn_error *log, const
 void verdict_line(struct dsdn_text *t, int rc, const struct dsdn_error *failure, const char *good);
 void verdict_member(struct dsdn_text *t, int rc, const struct dsdn_error *failure, const char *good);
 
+/* The one line that counts the stored batches which the proofs do not show. */
+enum { UNPROVEN_WORDS_CAP = 288 };
+struct da_facts;
+const char *unproven_words(const struct da_facts *da, char out[UNPROVEN_WORDS_CAP]);
+
 #endif

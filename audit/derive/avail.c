@@ -64,7 +64,7 @@ int avail_open(struct input *in, const struct audit_options *options, struct dsd
     struct reading r = {.options = options};
     r.feed = (struct feed){.options = options, .to = UINT64_MAX, .get = get_height, .self = &r, .facts = &facts, .conduct = &in->conduct};
     if (!options->genesis) return dsdn_fail(error, DSDN_E_USAGE, "an Avail source requires --genesis FILE to identify the log");
-    int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, options->genesis, error);
+    int rc = genesis_given_file(options->genesis, &genesis, error);
     if (rc) return rc;
     in->kind = INPUT_LOG;
     rc = open_layer(&r, in->name + strlen(PREFIX), &genesis, error);

@@ -114,7 +114,7 @@ int celestia_bind(struct celestia *c, const char *source, const struct audit_opt
     if (!rc && !options->genesis)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "a Celestia source requires --genesis FILE to identify the log");
-    if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, options->genesis, error);
+    if (!rc) rc = genesis_given_file(options->genesis, &c->genesis, error);
     if (rc) return rc;
     struct dsdn_view id = c->genesis.event.da_chain_id;
     if (!id.len)

@@ -8,7 +8,7 @@
 
 #include "audit/heights/linker.h"
 #include "audit/heights/signed_headers.h"
-#include "audit/options.h"
+#include "audit/plan/genesis.h"
 #include "audit/check/progress.h"
 #include "audit/derive/source.h"
 #include "audit/decide/proven.h"
@@ -168,10 +168,13 @@ struct linker celestia_linker(struct celestia *c);
 /* celestia_open follows the primary and makes in->source and in->store the log that came out. */
 int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 
-/* stored_audit follows the proofs that the archive or data directory in *in has, compares its batches with the log that comes
- * out, and fills in->da; without proofs it does nothing.  With --state it leaves what --resume needs, until
- * stored_forget.  A daemon's proofs, also in an export, are followed only if kept_too. */
-int stored_audit(struct input *in, bool kept_too, struct dsdn_error *error);
+/* stored_derive follows the proofs of the archive or data directory in *in, fills in->da, and makes in->source the log that
+ * comes out.  Without proofs it does nothing.  With --state it leaves what --resume needs, until stored_forget. */
+int stored_derive(struct input *in, struct dsdn_error *error);
+/* Its last step, once in->da is filled.  The follower has begun at batch `first`, and the stored batches below `equal_end` are
+ * its own.  It takes the spill over, which has the others and may be NULL. */
+struct spill;
+int stored_choose_batches(struct input *in, uint64_t first, uint64_t equal_end, struct spill *spill, struct dsdn_error *error);
 void stored_forget(const struct input *in);
 
 /* Compares the pins with in->da, which is from the proofs of a file or a folder of days. */

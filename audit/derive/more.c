@@ -27,22 +27,6 @@ static int replay_once(struct session *s, const struct dsdn_replay_options *repl
     return dsdn_replay(s->engine, s->input->source, replay, &result, error);
 }
 
-/* Sets *past if the source has a next batch whose time is after end_ms. */
-static int look_ahead(struct session *s, uint64_t end_ms, bool *past, struct dsdn_error *error)
-{
-    struct dsdn_source *source = s->input->source;
-    struct dsdn_buffer buffer = {NULL, 0, 0};
-    struct dsdn_record record;
-    struct dsdn_header header;
-    int rc = dsdn_source_seek(source, session_next(s), error);
-    if (!rc) rc = dsdn_source_next(source, &buffer, &record, error);
-    if (!rc) rc = dsdn_header_decode(record.batch, record.len, &header, error);
-    dsdn_buffer_free(&buffer);
-    if (rc) return rc == DSDN_E_AGAIN || rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
-    *past = header.time_ms > end_ms;
-    return dsdn_source_seek(source, session_next(s), error);
-}
-
 /* Reads a log that was cut from a new source.  True if it still has the session's last batch, as when a follower is opened again
  * and repeats a fork that is not settled yet. */
 static bool rejoin(struct session *s)
@@ -66,7 +50,10 @@ static int keep_replaying(struct session *s, const struct dsdn_replay_options *r
         /* A look that failed may have stored batches that in->da does not cover. */
         int rc = in->unanswered ? DSDN_OK : replay_once(s, &pass, error);
         bool past = session_next(s) >= replay->end;
-        if (!rc && !past && replay->end_time_ms) rc = look_ahead(s, replay->end_time_ms, &past, error);
+        if (!rc && !past && replay->end_time_ms) {
+            past = input_closure(in, &in->plan.to, session_next(s)) != CLOSURE_NONE;
+            s->exhausted = true; /* so that it seeks */
+        }
         /* A signal is the normal end, but not for an audit that has yet to catch up. */
         if (rc == DSDN_E_INTERRUPTED && !(first && options->verify)) return DSDN_OK;
         /* Nothing is wrong with a log whose unsettled end gave way to another. */

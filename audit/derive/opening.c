@@ -14,8 +14,8 @@ static bool keeps_proofs(const struct input *in)
     char dir[INPUT_DIR_MAX];
     uint64_t cursor = 0;
     if (!in->genesis.event.da_chain_id.len) return false;
-    if (in->kind != INPUT_ARCHIVE && !in->spooled.self) return input_proofs_dir(in, dir);
-    const int rc = dsdn_archive_blob_next(in->source, &cursor, kinds, &buffer, &first, NULL);
+    if (in->kind != INPUT_ARCHIVE) return input_proofs_dir(in, dir);
+    const int rc = dsdn_archive_blob_next(input_stored(in), &cursor, kinds, &buffer, &first, NULL);
     dsdn_buffer_free(&buffer);
     return !rc;
 }

@@ -3,9 +3,10 @@
 #ifndef DSDN_AUDIT_SOURCE_H
 #define DSDN_AUDIT_SOURCE_H
 
-#include "audit/options.h"
+#include "audit/plan/plan.h"
+#include "audit/decide/coverage.h"
 #include "audit/decide/conduct.h"
-#include "audit/decide/pins.h"
+#include "audit/decide/proven.h"
 #include "audit/derive/verified.h"
 #include "audit/check/warnings.h"
 #include "log/genesis.h"
@@ -15,7 +16,6 @@
 #include "views/catalogues.h"
 #include "views/output.h"
 
-struct da_facts;
 struct day_copy;
 struct detour;
 struct dsdn_engine;
@@ -27,9 +27,11 @@ enum input_kind { INPUT_ARCHIVE, INPUT_STREAM, INPUT_LOG, INPUT_FIXTURE, INPUT_D
 
 struct input {
     const struct audit_options *options;
+    struct audit_plan plan;
     enum input_kind kind;
     const char *name; /* as typed; belongs to argv */
-    struct dsdn_source *source;
+    struct dsdn_source *source; /* the batches that count */
+    struct dsdn_source *stored; /* those of the archive or directory, if they are others; use input_stored */
     struct dsdn_store *store; /* of a LOG, or the one that a DA layer led to, */
     char dir[INPUT_DIR_MAX];  /* and its directory; "": neither */
     bool temporary;           /* which goes when the input is closed */
@@ -54,9 +56,8 @@ struct input {
     struct kept_follower *kept;   /* --follow: for the follower between two looks (heights/kept.h); may be NULL */
     struct dsdn_engine *followed; /* the last state that it saw, for it to take; may be NULL */
     uint64_t applied;             /* batches that followers have applied for it, also those taken back */
-    bool without_root;            /* da->root stays zero; only input_open_watched computes it */
+    bool without_root;            /* da->root stays zero; only a run needs it */
     bool in_ranges;               /* ranges may derive most of the log (parallel/head_start.h) */
-    bool kept_proofs;             /* `da` is from a daemon's proofs, which need not cover the log */
     bool made_state;              /* stored_audit has created the directory of --state, */
     bool continued, bookmarked;   /* has found an interrupted run's follower there, has left its own */
 };
@@ -66,37 +67,56 @@ struct input {
 typedef int input_derivation(const char *argument, const char *directory, struct dsdn_error *error);
 void input_add_derivation(const char *prefix, input_derivation *derive);
 
-/* input_open opens what `argument` names: - (an archive on standard input), a log or fixture directory, an
- * archive file or a pipe with one, or celestia:URL, which is followed to its end here.  --genesis is a
- * genesis file that the source must agree with, or that stands in for the one it does not carry; the options
- * of DA layers are read for those only.  NOT_FOUND, USAGE, WRONG_GENESIS, and the errors of what it opens.
+/* ---- open.c ---- */
+
+enum source_kind source_kind_of(const char *name);
+
+/* input_open opens what `argument` names, for a question.  If the network is on Celestia, in->source is the log
+ * that a follower derives from the proofs, and other batches count only with --require authorised.  It fails
+ * unless every pin agrees.  NOT_FOUND, USAGE, WRONG_GENESIS, INCOMPLETE, and the errors of what it opens.
  * Remarks about what was found go to stderr unless --quiet.  input_close may follow in any case, once *in was
  * zeroed. */
 int input_open(struct input *in, const char *argument, const struct audit_options *options,
                struct dsdn_error *error);
-/* input_open also fails unless --trusted-header, --witness and the checkpoint of --from (opening.h) agree with
- * the source.  The next three leave that to their caller. */
+/* The same for a command that copies or compares all stored batches, and claims nothing about them. */
+int input_open_copy(struct input *in, const char *argument, const struct audit_options *options,
+                    struct dsdn_error *error);
+/* And for one that compares the pins itself, or takes none. */
 int input_open_unpinned(struct input *in, const char *argument, const struct audit_options *options,
                         struct dsdn_error *error);
-int input_open_watched(struct input *in, const char *argument, const struct audit_options *options,
-                       struct watcher *watcher, struct dsdn_error *error);
-int input_open_in_ranges(struct input *in, const char *argument, const struct audit_options *options,
-                         struct watcher *watcher, struct dsdn_error *error);
-void input_drop_followed(struct input *in);
-void input_close(struct input *in);
+
+/* The first step of these.  A source on the network is followed here; for any other, stored_derive comes next. */
+int input_open_planned(struct input *in, const char *argument, const struct audit_options *options,
+                       const struct audit_plan *plan, struct watcher *watcher, struct dsdn_error *error);
+
+/* input_open_again opens the source of `first` once more, for a look that may use and leave a follower in first->kept. */
+int input_open_again(struct input *in, const struct input *first, const struct audit_options *options, struct dsdn_error *error);
 
 /* An audit learns a ledger's upgrades as it goes.  This gives in->catalogue their tables from the start, for an observer that names one. */
 int input_learn_upgrades(struct input *in, struct dsdn_error *error);
+
+/* ---- source.c ---- */
+
+static inline struct dsdn_source *input_stored(const struct input *in)
+{
+    return in->stored ? in->stored : in->source;
+}
+
+/* Whether the genesis names a Celestia chain. */
+bool genesis_on_celestia(const struct dsdn_genesis *genesis);
+
+/* What the source has shown, but for the state that a run has started from. */
+struct proven input_proven(const struct input *in);
+
+void input_drop_followed(struct input *in);
+void input_close(struct input *in);
 
 /* input_log_dir finds the log directory in a daemon's data directory, a client's home or the directory of `dsdn dev`.
  * Any other name is returned as it is. */
 void input_log_dir(const char *name, char dir[INPUT_DIR_MAX]);
 
-/* input_proofs_dir finds the Celestia proofs beside such a log.  False: there are none, or the log directory itself was named. */
+/* input_proofs_dir finds the Celestia proofs beside such a log.  False: there are none. */
 bool input_proofs_dir(const struct input *in, char dir[INPUT_DIR_MAX]);
-
-/* input_open_again opens the source of `first` once more, for a look that may use and leave a follower in first->kept. */
-int input_open_again(struct input *in, const struct input *first, const struct audit_options *options, struct dsdn_error *error);
 
 /* input_grows: USAGE for a source that --follow cannot wait for.  input_more waits a moment and looks for
  * what is new: a primary is read on.  Then, or on a signal, it returns; the source goes on with what is
@@ -135,11 +155,16 @@ int input_range(struct input *in, struct place *from, struct place *to, struct d
 /* input_period also accepts two times with no batch between them.  `from` is then the batch after `to`. */
 int input_period(struct input *in, struct place *from, struct place *to, struct dsdn_error *error);
 
-/* input_covers fails with INCOMPLETE unless the batches [first, next) are all that --from and --to ask for.
- * A time or a height is covered if the neighbouring batch lies beyond it, and a height also if the proofs
- * reach it.  The source stands anywhere afterwards.  A command that only copies or lists batches warns
- * instead, even with --quiet. */
+/* What shows that a range up to `to` has no batch from `next` on.  The source stands anywhere afterwards, as
+ * after the next four. */
+enum closure input_closure(const struct input *in, const struct place *to, uint64_t next);
+/* What shows that the batches [first, next) are all that the plan asks for.  It leaves the times unknown. */
+struct coverage input_coverage(const struct input *in, uint64_t first, uint64_t next);
+/* input_covers fails with INCOMPLETE unless that is whole.  A command that only copies batches warns instead,
+ * even with --quiet. */
 int input_covers(struct input *in, uint64_t first, uint64_t next, struct dsdn_error *error);
 void input_warn_unless_covered(struct input *in, uint64_t first, uint64_t next);
+/* INCOMPLETE if the plan asks for the newest batches, and the proofs end long ago. */
+int input_check_age(const struct input *in, struct dsdn_error *error);
 
 #endif

@@ -1,9 +1,8 @@
 /* wait.c: --to names a moment that has just passed (input_await in source.h).
  *
- * Only a later batch covers a time.  A live source is given --timeout to produce one, counted from that time,
+ * Only a later batch closes a period.  A live source is given --timeout to make one final, counted from that time,
  * and is opened again after ever longer pauses. */
 #include "audit/derive/celestia.h"
-#include "audit/heights/network.h"
 #include "net/clock.h"
 
 enum { PAUSE_MS = 1000 };
@@ -15,7 +14,7 @@ static bool may_get_later_batch(struct input *in, const struct place *to, uint64
     const uint64_t end = in->source->first + in->source->count;
     uint64_t later;
     return distance_ms <= celestia_timeout_ms(in->options) &&
-           !place_first_after(in->source, to, end, &later, NULL) && later == end;
+           !place_first_after(in->source, to, end, &later, NULL) && !input_closure(in, to, later);
 }
 
 int input_await(struct input *in, const struct place *to, uint64_t age_ms, struct dsdn_error *error)
@@ -23,19 +22,22 @@ int input_await(struct input *in, const struct place *to, uint64_t age_ms, struc
     const struct audit_options *o = in->options;
     const char *name = in->name;
     struct watcher *watcher = in->watcher;
+    struct audit_plan plan = in->plan;
     const uint64_t begun_ms = clock_time(), begun = clock_ticks();
     uint64_t opened_ms = begun_ms - age_ms;
     int rc = DSDN_OK;
-    if (to->kind != PLACE_TIME || o->follow || (!celestia_named(name) && !peers_named(name))) return DSDN_OK;
+    if (to->kind != PLACE_TIME || o->follow || (plan.source != SOURCE_NODE && plan.source != SOURCE_TICKET))
+        return DSDN_OK;
+    plan.division = DIVIDE_NOT;
     for (unsigned pauses = 1; !rc && may_get_later_batch(in, to, opened_ms); pauses++) {
         if (pauses == 1 && !o->quiet)
-            (void)fprintf(o->err, "dsdn-replay: waiting for the first batch after --to\n");
+            (void)fprintf(o->err, "dsdn-replay: waiting for the first batch after --to, which closes the period\n");
         for (unsigned i = 0; i < pauses && !options_stopped(o); i++) clock_sleep(PAUSE_MS);
         if (options_stopped(o))
             return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted while waiting for a batch");
         input_close(in);
         opened_ms = begun_ms + (clock_ticks() - begun);
-        rc = input_open_watched(in, name, o, watcher, error);
+        rc = input_open_planned(in, name, o, &plan, watcher, error);
     }
     return rc;
 }

@@ -166,7 +166,7 @@ int witnesses_open(struct input *in, const struct audit_options *options, struct
     if (!options->genesis)
         return dsdn_fail(error, DSDN_E_USAGE, "the source %s requires --genesis FILE to identify the log", in->name);
     if (options->timeout) warn_ignored(options, "--timeout", "a fallback layer");
-    int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, options->genesis, error);
+    int rc = genesis_given_file(options->genesis, &genesis, error);
     if (rc) return rc;
     struct reading r = {.options = options, .genesis = &genesis};
     in->kind = INPUT_LOG;

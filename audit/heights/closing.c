@@ -4,7 +4,7 @@
 
 static bool must_find_end(const struct closing *c)
 {
-    return c->to.kind == PLACE_TIME || c->to.kind == PLACE_HEIGHT;
+    return c->to.kind == PLACE_TIME;
 }
 
 static int search_saved_log(struct closing *c, struct dsdn_follow *follow, uint64_t next,
@@ -26,9 +26,7 @@ int closing_begin(struct closing *c, const struct input *in, struct dsdn_follow 
     dsdn_follow_status(follow, &log);
     *c = (struct closing){.end = UINT64_MAX, .first = log.first, .settled = log.settled};
     if (!in->temporary) c->saved = finality_open(in->dir, log.settled);
-    (void)options_place("to", in->options->to, PLACES_TO, &c->to, NULL);
-    const bool height_is_origin = in->kept_proofs || in->kind == INPUT_LOG;
-    if (c->to.kind == PLACE_HEIGHT && !height_is_origin) c->to.kind = PLACE_NONE; /* the source ends there */
+    if (in->plan.to.kind != PLACE_HEIGHT) c->to = in->plan.to; /* the source ends at a height by itself */
     if (c->to.kind == PLACE_SEQUENCE && c->to.number < UINT64_MAX) c->end = c->to.number + 1;
     return must_find_end(c) && log.next > log.first ? search_saved_log(c, follow, log.next, error) : DSDN_OK;
 }
@@ -42,8 +40,7 @@ void closing_end(struct closing *c)
 void closing_event(struct closing *c, const struct dsdn_follow_event *e)
 {
     if (!must_find_end(c) || e->sequence > c->end) return;
-    const uint64_t mark = c->to.kind == PLACE_TIME ? e->time_ms : e->origin.height;
-    if (e->kind == DSDN_FOLLOW_APPLIED && mark > c->to.number) c->end = e->sequence;
+    if (e->kind == DSDN_FOLLOW_APPLIED && e->time_ms > c->to.number) c->end = e->sequence;
     if (e->kind == DSDN_FOLLOW_ROLLED_BACK) c->end = UINT64_MAX;
 }
 
@@ -80,7 +77,7 @@ static void drop_cases_after(struct conduct *conduct, uint64_t height)
 bool closing_apply(struct closing *c, struct da_facts *da, struct conduct *conduct)
 {
     const struct finality *f = &c->last;
-    if (c->end > c->settled || c->end <= c->first) return true;
+    if (!closing_is_done(c) || c->end <= c->first) return true;
     if (!f->settled && !finality_find(c->saved, c->end - 1, &c->last)) return false;
     assert(f->first < c->end && c->end <= f->settled);
     if (da->next != c->end) memset(da->root, 0, 32);

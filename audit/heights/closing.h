@@ -2,7 +2,7 @@
  *
  * A period is closed at the height at which its last batch becomes final.  Whatever is published later
  * belongs to a later period, so the verdict stays the same when the log grows.  A time does not name the last
- * batch: the follower goes on until the first later batch is final too, and what it met on that way is
+ * batch: the period stays open until the first later batch is final too, and what was met on that way is
  * dropped.  So is what earlier runs have read beyond the period. */
 #ifndef DSDN_AUDIT_HEIGHTS_CLOSING_H
 #define DSDN_AUDIT_HEIGHTS_CLOSING_H
@@ -11,7 +11,7 @@
 #include "audit/heights/finality.h"
 
 struct closing {
-    struct place to;      /* a sequence, a time or an origin height; NONE: the period stays open */
+    struct place to;      /* a sequence or a time; NONE: the period stays open */
     uint64_t end;         /* the first batch after the period; UINT64_MAX: none has been seen */
     uint64_t first;       /* of the follower's log */
     uint64_t settled;     /* as of the last height */

@@ -66,6 +66,8 @@ static void applied(struct watcher *w, struct dsdn_engine *engine, const struct 
     struct comparison *c = (struct comparison *)w;
     if (!c->compared) compare(c, &batch->batch);
     c->compared = false;
+    if (c->spills && batch->batch.header.sequence >= c->equal_end && !c->lost.code)
+        (void)spill_put(&c->spill, batch->batch.header.sequence, (struct dsdn_view){batch->batch.bytes, batch->batch.len}, &c->lost);
     if (c->inner) c->inner->applied(c->inner, engine, batch);
 }
 
@@ -120,4 +122,5 @@ void comparison_free(struct comparison *c)
 {
     dsdn_buffer_free(&c->buffer);
     verified_free(&c->verified);
+    spill_free(c->spill);
 }

@@ -3,6 +3,7 @@
 #define DSDN_AUDIT_HEIGHTS_COMPARE_H
 
 #include "audit/heights/watcher.h"
+#include "audit/derive/proven_log.h"
 #include "audit/derive/verified.h"
 
 struct comparison {
@@ -17,6 +18,9 @@ struct comparison {
     struct verified verified; /* their hashes, as far as this follower has seen them */
     struct dsdn_error fault; /* why batch equal_end is not; code 0: the source or the follower ends there */
     bool differs, takeover;  /* it was read, and is another one; a failover */
+    bool spills;             /* the follower's batches from equal_end on are kept, */
+    struct spill *spill;     /* here, */
+    struct dsdn_error lost;  /* unless this has failed */
 };
 
 /* A follower that goes on from an earlier run is believed about the batches before its state. */

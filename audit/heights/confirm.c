@@ -7,19 +7,6 @@
 
 #include <inttypes.h>
 
-uint32_t pins_given(const struct audit_options *o)
-{
-    const bool given[PINS] = {[PIN_GENESIS] = o->genesis,
-                              [PIN_HEADER] = o->trusted_header && strcmp(o->trusted_header, "node") != 0,
-                              [PIN_WITNESS] = o->witness.cnt,
-                              [PIN_ROOT] = o->expect_root,
-                              [PIN_COSIGNERS] = o->cosigners,
-                              [PIN_VALIDATORS] = o->trusted_validators};
-    uint32_t set = 0;
-    for (enum pin pin = 0; pin < PINS; pin++) set |= given[pin] ? PIN_SET(pin) : 0;
-    return set;
-}
-
 static bool read_trusted_header(const struct audit_options *o, struct dsdn_origin *header)
 {
     *header = (struct dsdn_origin){0};

@@ -11,7 +11,7 @@
 #define DSDN_AUDIT_HEIGHTS_CONFIRM_H
 
 #include "audit/heights/linker.h"
-#include "audit/options.h"
+#include "audit/plan/plan.h"
 #include "audit/decide/pins.h"
 
 struct confirmation {
@@ -27,9 +27,6 @@ struct confirmation {
     bool is_saved;                  /* earlier runs have read a part of the chain */
     uint64_t source_end;            /* the last height that this run could read */
 };
-
-/* The pins that the options name.  Whether a checkpoint is one depends on the source, so it is left out. */
-uint32_t pins_given(const struct audit_options *options);
 
 /* Compares --trusted-header and every --witness.  It fails only if it is interrupted. */
 int confirm_pins(const struct confirmation *c, struct dsdn_error *error);

@@ -236,7 +236,7 @@ static int conclude(struct pass *p, int rc, struct dsdn_error *error)
     p->source->closed_below = needed;
     if (needed && p->asked_end > needed) p->asked_end = needed;
     rc = p->source->ops->conclude(p->source, rc, in->da, &p->trusted_end, error);
-    if (rc || !in->options->verify) return rc;
+    if (rc || (!in->options->verify && in->detour)) return rc;
     struct da_facts unused = *in->da; /* with --follow, the facts tell the next look where this one ended */
     const bool looks_again = in->options->follow && !(needed && in->kind == INPUT_DA);
     if (closing_apply(&p->closing, looks_again ? &unused : in->da, &in->conduct)) return DSDN_OK;

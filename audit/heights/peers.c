@@ -34,17 +34,6 @@ static int open_links(struct peers *p, struct dsdn_error *error)
     return rc;
 }
 
-static int check_genesis_file(const struct peers *p, struct dsdn_error *error)
-{
-    struct dsdn_genesis given;
-    int rc = dsdn_genesis_load(&given, &dsdn_io_system, p->options->genesis, error);
-    if (rc) return rc;
-    if (!dsdn_equal32(given.hash, p->ticket.genesis))
-        rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, p->options->genesis, DSDN_NO_OFFSET, "the ticket belongs to another network");
-    dsdn_genesis_free(&given);
-    return rc;
-}
-
 static int check_layer(struct peers *p, struct dsdn_error *error)
 {
     struct dsdn_view id = p->genesis.event.da_chain_id;
@@ -58,7 +47,7 @@ int peers_connect(struct peers *p, const char *ticket, const struct audit_option
 {
     p->options = o;
     int rc = networks_read_join(ticket, &p->ticket, error);
-    if (!rc && o->genesis) rc = check_genesis_file(p, error);
+    if (!rc) rc = require_genesis(o, p->ticket.genesis, "the ticket", error);
     if (!rc) rc = open_links(p, error);
     if (!rc) rc = p2p_fetch_genesis(p->p2p, o->timeout ? celestia_timeout_ms(o) : CONNECT_MS, o->stop, &p->genesis, error);
     return rc ? rc : check_layer(p, error);

@@ -73,6 +73,9 @@ int proof_source_save(const struct height_source *source, struct dsdn_buffer *ou
  * the stream is closed. */
 int archive_stream_open(struct dsdn_source *archive, struct proof_stream **out, struct dsdn_error *error);
 
+/* The proofs of an archive or a data directory, from height `start` on.  *stream is NULL for any other input. */
+int stored_proofs_open(const struct input *in, uint64_t start, uint64_t pin_height, struct proof_stream **stream, struct dsdn_error *error);
+
 /* An archive may have a daemon's proofs instead of recorded ones (docs/formats/archive.md, "Kept proofs"). */
 struct dsdn_archive_writer;
 bool archive_has_kept_proofs(struct dsdn_source *archive);

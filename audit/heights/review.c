@@ -4,8 +4,8 @@
 #include "audit/heights/confirm.h"
 #include "audit/heights/days.h"
 #include "audit/heights/network.h"
+#include "audit/decide/verdict.h"
 #include "audit/decide/words.h"
-#include "log/archive.h"
 #include "log/text/plural.h"
 #include "net/clock.h"
 
@@ -101,73 +101,61 @@ static void warn_of_limits(struct input *in)
 /* A source of another network has usually been refused before anything was read from it. */
 static int compare_genesis(struct input *in, struct dsdn_error *error)
 {
-    struct dsdn_genesis given;
-    struct dsdn_error how = DSDN_ERROR_INIT;
-    const int rc = dsdn_genesis_load(&given, &dsdn_io_system, in->options->genesis, error);
-    if (rc) return rc;
-    (void)dsdn_fail_at(&how, DSDN_E_WRONG_GENESIS, in->name, DSDN_NO_OFFSET,
-                       "the source belongs to another network");
-    if (dsdn_equal32(given.hash, in->genesis.hash))
-        pins_agree(&in->pins, PIN_GENESIS);
-    else
-        pins_differ(&in->pins, PIN_GENESIS, &how);
-    dsdn_genesis_free(&given);
-    return DSDN_OK;
+    const int rc = require_genesis(in->options, in->genesis.hash, in->name, error);
+    if (!rc && in->options->genesis) pins_agree(&in->pins, PIN_GENESIS);
+    if (rc == DSDN_E_WRONG_GENESIS) pins_differ(&in->pins, PIN_GENESIS, error);
+    return rc;
 }
 
-/* An archive is passed around, but a directory has the genesis that its owner has joined. */
-static enum network_namer network_namer(const struct input *in)
+static int check_pins(struct input *in, bool is_strict, struct dsdn_error *error)
 {
-    if (in->pins.results[PIN_GENESIS] == PIN_AGREES) return NAMED_BY_USER;
-    if (in->kind == INPUT_DA && !is_directory(in->name) && peers_named(in->name)) return NAMED_BY_USER;
-    return in->kind == INPUT_DA || in->kind == INPUT_LOG ? NAMED_BY_DIRECTORY : NAMED_BY_NOBODY;
-}
-
-static int check_pins(struct input *in, uint32_t given, bool is_strict, struct dsdn_error *error)
-{
+    const uint32_t given = in->plan.pins & (PINS_OF_CHAIN | PIN_SET(PIN_GENESIS));
+    const bool awaits_root = in->plan.pins & PINS_OF_ROOT; /* which may answer an earlier contradiction */
     if (in->pins.witness_end.height) witnesses_check_range(in);
-    if (in->da) in->da->witness_time_ms = in->pins.witness_time_ms;
-    const bool awaits_root =
-        pins_given(in->options) & PINS_OF_ROOT; /* which may answer an earlier contradiction */
-    const int rc =
-        pins_check_differences(&in->pins, given, in->da && !awaits_root ? &in->da->trust : NULL, error);
+    int rc = compare_genesis(in, error);
+    if (!rc) rc = pins_check_differences(&in->pins, given, in->da && !awaits_root ? &in->da->trust : NULL, error);
     return rc || !is_strict ? rc : pins_check_compared(&in->pins, given, error);
 }
 
 int review_input(struct input *in, bool is_strict, struct dsdn_error *error)
 {
-    const uint32_t given = pins_given(in->options) & (PINS_OF_CHAIN | PIN_SET(PIN_GENESIS));
-    int rc = in->options->genesis ? compare_genesis(in, error) : DSDN_OK;
-    if (!rc) rc = check_pins(in, given, is_strict, error);
-    if (rc || !in->da || in->da->complete == DSDN_HEIGHT_NONE) return rc;
-    in->da->trust.network = network_namer(in);
-    warn_of_limits(in);
+    const int rc = check_pins(in, is_strict, error);
+    if (!rc && in->da && in->da->complete != DSDN_HEIGHT_NONE) warn_of_limits(in);
+    return rc;
+}
+
+/* ---- commands without a verdict ---- */
+
+/* No header or witness vouches for the state in a pruned directory. */
+static int review_start(struct input *in, struct dsdn_error *error)
+{
+    const uint64_t first = in->source->first;
+    if (in->kind != INPUT_LOG || !first || in->plan.from.kind == PLACE_CHECKPOINT) return DSDN_OK;
+    if (in->plan.pins & PINS_OF_CHAIN && !in->plan.required)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "the directory is pruned, and no pin shows that its state after batch %" PRIu64
+                         " is true; to trust it, pass --require included", first - 1);
+    if (!in->options->quiet)
+        (void)fprintf(in->options->err,
+                      "dsdn-replay: the directory is pruned, and is read from its own checkpoint after batch %" PRIu64 "\n", first - 1);
     return DSDN_OK;
 }
 
-/* A pipe can be read only once, so its copy stands in for it. */
-static int open_once_more(struct input *again, const struct input *in, const struct audit_options *options,
-                          struct dsdn_error *error)
+int review_question(struct input *in, struct dsdn_error *error)
 {
-    if (!in->spooled.self) return input_open_watched(again, in->name, options, NULL, error);
-    *again = (struct input){
-        .options = options, .kind = INPUT_ARCHIVE, .name = in->name, .fd = -1, .catalogue = in->catalogue};
-    const int rc = dsdn_genesis_decode(&again->genesis, in->genesis.bytes, in->genesis.len, error);
-    return rc ? rc : dsdn_archive_open(&in->spooled, in->name, 0, &again->source, error);
-}
-
-/* The file is opened once more, because its proofs would change what a height means to the command. */
-static int compare_with_proofs(struct input *in, struct dsdn_error *error)
-{
-    struct audit_options options = *in->options;
-    struct input proven;
-    options.state = options.from = options.to = NULL;
-    options.resume = options.follow = false;
-    int rc = open_once_more(&proven, in, &options, error);
-    if (!rc) rc = stored_audit(&proven, true, error);
-    if (!rc && proven.da && proven.da->differs.code) rc = (*error = proven.da->differs).code;
-    in->pins = proven.pins;
-    input_close(&proven);
+    const struct da_facts *da = in->da;
+    const struct proven source = input_proven(in);
+    const struct asked asked = {.checks = in->plan.checks, .required = in->plan.required, .pins = in->plan.pins};
+    int rc = check_pins(in, true, error);
+    if (!rc && source.on_celestia && in->kind != INPUT_FIXTURE && !proven_whole(da) && !in->plan.takes_signed)
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE,
+                       "no Celestia proofs show these batches%s%s; use a source with proofs, or pass --require authorised",
+                       da ? ": " : "", da ? da->gap : "");
+    if (!rc) rc = verdict_check_bar(&asked, &source, &in->pins, source.first + in->source->count, error);
+    if (!rc) rc = input_check_age(in, error);
+    if (!rc) rc = review_start(in, error);
+    if (!rc && da && da->unproven.cnt && !da->unproven.is_read && !in->options->quiet)
+        (void)fprintf(in->options->err, "dsdn-replay: %s\n", unproven_words(da, (char[UNPROVEN_WORDS_CAP]){0}));
     return rc;
 }
 
@@ -185,16 +173,9 @@ static bool names_network_source(const struct audit_options *o)
     return false;
 }
 
-int review_unaudited(struct input *in, struct dsdn_error *error)
+int review_copy(struct input *in, struct dsdn_error *error)
 {
-    const uint32_t given = pins_given(in->options) & PINS_OF_CHAIN;
-    const bool is_file =
-        in->kind == INPUT_ARCHIVE || in->spooled.self || (in->kind == INPUT_LOG && !in->temporary);
-    if (!given || !is_file) return check_pins(in, given, true, error);
     /* If another source will compare the pins, this one must only not contradict them. */
-    const bool is_strict = !names_network_source(in->options);
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    const int rc = compare_with_proofs(in, &why);
-    if (rc && (is_strict || dsdn_error_exit(rc) != 6)) return *error = why, rc;
-    return check_pins(in, given, is_strict, error);
+    const bool is_strict = in->kind == INPUT_DA || !(in->plan.pins & PINS_OF_CHAIN) || !names_network_source(in->options);
+    return check_pins(in, is_strict, error);
 }

@@ -9,9 +9,9 @@
  * `is_strict`.  The warnings go to stderr and into the facts. */
 int review_input(struct input *in, bool is_strict, struct dsdn_error *error);
 
-/* For a command that does not audit its source.  A header or a witness makes it read the proofs of a file
- * too.  It fails unless they agree. */
-int review_unaudited(struct input *in, struct dsdn_error *error);
+/* These fail unless all pins agree.  A question also needs proofs, or --require authorised. */
+int review_question(struct input *in, struct dsdn_error *error);
+int review_copy(struct input *in, struct dsdn_error *error);
 
 /* Warns if no vouch reaches the last height. */
 void review_vouches(const struct audit_options *options, struct da_facts *facts);

@@ -1,14 +1,16 @@
-/* stored.c: an archive or a data directory against the Celestia proofs that it keeps.
+/* stored.c: the Celestia proofs of an archive or a data directory, as the source of its log.
  *
- * A recording claims to be canonical, so whatever its proofs fail to show is a gap in the verdict.  The proofs that
- * a daemon keeps, in its data directory or an export of it, claim nothing: they may be pruned, or lag behind its
- * log.  They raise the assurance as far as they go, and fail the run only if they are false or contradict the log. */
+ * However the proofs were stored, they only deliver heights, and the log is what a follower derives from them.  The
+ * batches beside them are its cache (derive/proven_log.h).  One that differs is a fault.  Those that the proofs do
+ * not reach are counted, and are read only if the plan takes signed batches. */
 #include "audit/derive/celestia.h"
 #include "audit/heights/bookmark.h"
 #include "audit/heights/compare.h"
 #include "audit/heights/confirm.h"
 #include "audit/heights/proof_source.h"
+#include "views/saved_state.h"
 
+#include <inttypes.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -22,8 +24,19 @@ struct audit {
     struct bookmark bookmark;     /* of the run that is continued */
     bool confirmed;               /* the trusted heights vouch for all that its follower has had */
     struct comparison comparison;
-    struct place to;
+    struct audit_options options; /* of the follower */
+
+    /* Where the proofs are pruned, it starts at a checkpoint. */
+    char state[DSDN_CHECKPOINT_PATH + 66]; /* ROOT:FILE */
+    struct dsdn_origin origin;             /* of that state */
+    uint64_t first;                        /* the batch after it */
 };
+
+/* A copy, and --follow, read the stored batches.  They follow the proofs only to compare the pins. */
+static bool only_compares(const struct input *in)
+{
+    return in->plan.errand.kind == ERRAND_COPY || in->options->follow;
+}
 
 /* ---- the follower's directory ---- */
 
@@ -32,17 +45,12 @@ static bool kept_directory(const struct audit_options *o, char dir[INPUT_DIR_MAX
     return o->state && snprintf(dir, INPUT_DIR_MAX, "%s/progress.log", o->state) < (int)INPUT_DIR_MAX;
 }
 
-static bool can_resume(const struct audit_options *o)
-{
-    return !o->receipts && !o->reexecute && !o->preconfirmation && !o->cosigners && !o->key && o->repeat <= 1;
-}
-
 /* A --state that cannot be written matters only after an interruption, which then says so. */
 static int open_directory(struct audit *a, struct dsdn_error *error)
 {
     const struct audit_options *o = a->in->options;
     char *dir = a->derived.dir;
-    if (!can_resume(o) || !kept_directory(o, dir)) return log_directory(&a->derived, NULL, error);
+    if (!a->in->plan.can_resume || a->first || !kept_directory(o, dir)) return log_directory(&a->derived, NULL, error);
     a->in->made_state |= mkdir(o->state, 0777) == 0;
     if (!a->bookmark.file) temporary_remove(dir);
     return mkdir(dir, 0777) == 0 || errno == EEXIST ? DSDN_OK : log_directory(&a->derived, NULL, error);
@@ -71,78 +79,57 @@ static void close_directory(struct audit *a, int rc)
     if (!in->bookmarked) stored_forget(in);
 }
 
-/* ---- what the proofs show ---- */
+/* ---- the batches that count ---- */
 
-static uint64_t source_end(const struct input *in)
+int stored_choose_batches(struct input *in, uint64_t first, uint64_t equal_end, struct spill *spill, struct dsdn_error *error)
 {
-    return in->source->first + in->source->count;
+    struct da_facts *da = in->da;
+    struct dsdn_source *stored = in->source;
+    const struct place *to = &in->plan.to;
+    const uint64_t stored_end = stored->first + stored->count;
+    const bool has_proofs = da->complete != DSDN_HEIGHT_NONE;
+    const bool has_period = da->closed_end || (has_proofs && to->kind == PLACE_HEIGHT && da->complete >= to->number);
+    struct proven_extent proven = {first > stored->first ? first : stored->first, equal_end, da->next};
+    if (da->closed_end) proven.end = da->closed_end + (to->kind == PLACE_TIME); /* with the batch that has closed it */
+    if (proven.end < proven.first) proven.end = proven.cached_end = proven.first;
+
+    if (!has_proofs || (in->plan.takes_signed && proven.first > stored->first))
+        da->unproven = (struct unproven){stored->first, stored->count, .is_read = true};
+    else if (!has_period && equal_end < stored_end)
+        da->unproven = (struct unproven){equal_end, stored_end - equal_end, in->plan.takes_signed};
+    if (proven.first || (da->unproven.is_read && equal_end < da->next)) input_drop_followed(in);
+    const bool is_the_archive = in->kind == INPUT_ARCHIVE && proven.first == stored->first && proven.end == stored_end && equal_end >= stored_end;
+    if (da->unproven.is_read || is_the_archive) return spill_free(spill), DSDN_OK;
+    in->stored = stored;
+    in->source = NULL;
+    return proven_log_open(stored, spill, proven, &in->source, error);
 }
 
-static void explain_gap(const struct audit *a)
+/* Damage after a closed period does not concern it.  A failover may displace batches that are not final, at a height
+ * whose proof is still to come. */
+static int check_cache(struct audit *a, struct dsdn_error *error)
 {
-    struct da_facts *da = a->in->da;
-    proof_source_explain(a->proofs, da->equal_end - a->in->source->first, da);
+    const struct da_facts *da = a->in->da;
+    struct comparison *c = &a->comparison;
+    if (!da->closed_end) (void)comparison_end(c, da->next, NULL);
+    const bool is_harmless = c->differs ? c->takeover && c->equal_end >= da->settled : da->closed_end && c->equal_end >= da->closed_end;
+    const struct dsdn_error *fault = c->fault.code && !is_harmless ? &c->fault : &c->lost;
+    if (fault->code) *error = *fault;
+    return fault->code;
 }
 
-/* Whether the source has the canonical batches of a closed period.  The later ones do not matter then. */
-static bool has_period(const struct audit *a)
+/* Nothing is proven, for a reason that is no fault of the log. */
+static int prove_nothing(struct input *in, const char *why, struct dsdn_error *error)
 {
-    return a->in->da->closed_end && a->comparison.equal_end >= a->in->da->closed_end;
-}
-
-static int judge_recording(struct audit *a, struct dsdn_error *error)
-{
-    struct da_facts *da = a->in->da;
-    int rc = comparison_end(&a->comparison, da->next, error);
-    da->equal_end = a->comparison.equal_end;
-    if (rc) return rc;
-    if (a->to.kind != PLACE_HEIGHT) {
-        if (da->equal_end < source_end(a->in)) explain_gap(a);
-        return DSDN_OK;
-    }
-    da->gap[0] = 0;
-    da->to_height = a->to.number;
-    /* The replay skips signatures and ends at the last proven batch.  Without one, it would have no end. */
-    return da->next ? DSDN_OK
-                    : dsdn_fail(error, DSDN_E_INCOMPLETE,
-                                "nothing was checked: the archive proves no batch at height %llu or below",
-                                (unsigned long long)a->to.number);
-}
-
-/* A batch that cannot be read or is not canonical is left to the replay first, which names its fault better. */
-static void judge_kept(struct audit *a)
-{
-    struct da_facts *da = a->in->da;
-    const struct comparison *c = &a->comparison;
-    bool faulty = comparison_end(&a->comparison, da->next, NULL) != DSDN_OK;
-    da->equal_end = c->equal_end;
-    da->gap[0] = 0;
-    if (faulty || da->equal_end < source_end(a->in)) explain_gap(a);
-    /* A failover may displace batches that are not final, at a height whose proof is still to come. */
-    if (c->differs && (!c->takeover || c->equal_end < da->settled)) da->differs = c->fault;
-}
-
-static int judge(struct audit *a, struct dsdn_error *error)
-{
-    struct input *in = a->in;
-    in->da->trust.exact_from = TRUST_ALL_HEIGHTS; /* a bookmark is continued only by the release that left it */
-    if (has_period(a)) {
-        in->da->equal_end = in->da->closed_end;
-        in->da->gap[0] = 0;
-        return DSDN_OK;
-    }
-    if (!in->kept_proofs) return judge_recording(a, error);
-    judge_kept(a);
-    return DSDN_OK;
-}
-
-/* A daemon's proofs show nothing, for a reason that is no fault of the log. */
-static int do_without(struct input *in, const char *why, struct dsdn_error *error)
-{
+    const struct conduct evidence = in->conduct;
+    in->conduct = (struct conduct){0};
+    const int rc = input_facts(in, &in->genesis, error);
+    in->conduct = evidence;
     input_drop_followed(in);
-    int rc = input_facts(in, &in->genesis, error);
-    if (!rc) (void)snprintf(in->da->gap, sizeof in->da->gap, "%.159s", why);
-    return rc;
+    if (rc) return rc;
+    (void)snprintf(in->da->gap, sizeof in->da->gap, "%.159s", why);
+    for (enum pin pin = PIN_HEADER; pin <= PIN_WITNESS; pin++) (void)snprintf(in->pins.obstacles[pin], OBSTACLE_CAP, "%s", why);
+    return DSDN_OK;
 }
 
 /* A failed audit rests on no header, and false headers prove no height. */
@@ -161,50 +148,104 @@ static void retract(struct audit *a, int rc)
     da->gap[0] = 0;
 }
 
-/* ---- the audit ---- */
+/* ---- following ---- */
+
+int stored_proofs_open(const struct input *in, uint64_t start, uint64_t pin_height, struct proof_stream **stream, struct dsdn_error *error)
+{
+    char dir[INPUT_DIR_MAX];
+    *stream = NULL;
+    if (in->kind == INPUT_ARCHIVE) return archive_stream_open(input_stored(in), stream, error);
+    return input_proofs_dir(in, dir) ? store_stream_open(dir, start, pin_height, stream, error) : DSDN_OK;
+}
 
 static int open_proofs(struct audit *a, struct dsdn_error *error)
 {
-    const struct input *in = a->in;
     struct proof_stream *stream = NULL;
-    char dir[INPUT_DIR_MAX];
-    int rc = DSDN_OK;
-    if (in->kind == INPUT_ARCHIVE)
-        rc = archive_stream_open(in->source, &stream, error);
-    else if (input_proofs_dir(in, dir))
-        rc = store_stream_open(dir, in->genesis.event.da_start, a->trust.pin.header.height, &stream, error);
+    const uint64_t start = a->first ? a->origin.height : a->in->genesis.event.da_start;
+    const int rc = stored_proofs_open(a->in, start, a->trust.pin.header.height, &stream, error);
     a->trust.saved = a->bookmark.scan;
     return rc || !stream ? rc : proof_source_open(&a->trust, stream, &a->proofs, error);
+}
+
+static void take_state(struct audit *a, struct dsdn_engine *engine, const struct dsdn_checkpoint_info *info, const char *path)
+{
+    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(engine));
+    char root[65];
+    dsdn_hex_encode(info->roots.state, 32, root);
+    (void)snprintf(a->state, sizeof a->state, "%s:%s", root, path);
+    a->origin = header_make(head->origin_height, 0, head->origin_hash);
+    a->first = info->sequence;
+}
+
+/* The checkpoint of --from, or else the directory's oldest one, from which the proofs go on. */
+static void find_state(struct audit *a, uint64_t first_height)
+{
+    const struct input *in = a->in;
+    const struct dsdn_checkpoint_options restore = {.engine = &(struct dsdn_engine_options){0}, .threads = 1};
+    struct dsdn_checkpoint_info info;
+    struct dsdn_engine *engine = NULL;
+    char path[DSDN_CHECKPOINT_PATH];
+    if (in->plan.from.kind == PLACE_CHECKPOINT) {
+        if (!dsdn_checkpoint_restore(in->catalogue, &restore, &dsdn_io_system, in->plan.from.path, &engine, &info, NULL))
+            take_state(a, engine, &info, in->plan.from.path);
+        dsdn_engine_free(engine);
+        return;
+    }
+    for (uint64_t latest = in->source->first + in->source->count; in->store && latest; latest = info.sequence - 1) {
+        if (saved_state_nearest(in->catalogue, &restore, in->store, in->dir, latest, &engine, &info, path)) return;
+        const bool fits = info.origin_height >= first_height && info.sequence >= in->source->first && info.sequence;
+        if (fits) take_state(a, engine, &info, path);
+        dsdn_engine_free(engine);
+        if (!fits) return;
+    }
+}
+
+/* Afterwards a->proofs is NULL if they cannot be followed from any state. */
+static int start_at_state(struct audit *a, uint64_t first_height, struct dsdn_error *error)
+{
+    height_source_close(a->proofs);
+    a->proofs = NULL;
+    bookmark_free(&a->bookmark);
+    find_state(a, first_height);
+    if (!a->first || a->origin.height < first_height) return DSDN_OK;
+    a->options.trusted_state = a->state;
+    a->trust.start = &a->origin;
+    if (a->trust.pin.kind == ANCHOR_BASE)
+        a->trust.pin = (struct anchor){a->origin, a->in->plan.from.kind == PLACE_CHECKPOINT ? ANCHOR_BASE : ANCHOR_SOURCE};
+    return open_proofs(a, error);
 }
 
 static int follow(struct audit *a, struct dsdn_error *error)
 {
     struct input *in = a->in, *derived = &a->derived;
-    bool recorded = !in->kept_proofs;
-    *derived = (struct input){.options = in->options,
+    *derived = (struct input){.options = &a->options,
                               .kind = in->kind,
-                              .source = in->source,
+                              .source = a->first ? NULL : in->source,
                               .watcher = &a->comparison.base,
-                              .kept_proofs = in->kept_proofs};
-    if (recorded && a->to.kind == PLACE_HEIGHT && a->to.number < a->proofs->last) a->proofs->last = a->to.number;
+                              .without_root = in->without_root};
+    if (!only_compares(in)) derived->plan = in->plan;
+    const struct place *to = &derived->plan.to;
+    if (to->kind == PLACE_HEIGHT && to->number < a->proofs->last) a->proofs->last = to->number;
     int rc = open_directory(a, error);
     if (rc) return rc;
     comparison_begin(&a->comparison, in->source, in->watcher);
+    a->comparison.spills = !only_compares(in);
     rc = heights_follow(derived, &in->genesis, a->proofs, error);
     in->da = derived->da;
     conduct_free(&in->conduct);
     in->conduct = derived->conduct;
     in->followed = derived->followed;
     in->applied += derived->applied;
-    if (!rc) rc = judge(a, error);
-    /* The follower's state is of use if the replay would pass through it. */
-    bool passed = in->da && !in->source->first && a->comparison.equal_end >= in->da->next;
-    if (!in->watcher || !passed || (!recorded && a->to.kind)) input_drop_followed(in);
+    if (!rc) rc = check_cache(a, error);
+    if (!rc) {
+        in->da->trust.exact_from = TRUST_ALL_HEIGHTS; /* a bookmark is continued only by the release that left it */
+        proof_source_explain(a->proofs, in->da->next, in->da);
+    }
+    if (!in->watcher || only_compares(in) || (rc && a->comparison.equal_end < (in->da ? in->da->next : UINT64_MAX))) input_drop_followed(in);
     close_directory(a, rc);
     verified_free(&in->verified);
     in->verified = a->comparison.verified;
     a->comparison.verified = (struct verified){0};
-    comparison_free(&a->comparison);
     if (rc) retract(a, rc);
     return rc;
 }
@@ -213,19 +254,19 @@ static int audit(struct audit *a, struct dsdn_error *error)
 {
     struct proofs_read read;
     char why[160];
+    const uint64_t start = a->in->genesis.event.da_start;
+    comparison_free(&a->comparison);
+    a->comparison = (struct comparison){0};
     int rc = open_proofs(a, error);
     if (rc || !a->proofs) return rc;
     proof_source_result(a->proofs, &read);
-    uint64_t start = a->in->genesis.event.da_start;
     /* A source that rejects what was saved has read only its first header. */
     if (read.end != a->bookmark.scanned_end || read.end <= read.first + 1) bookmark_free(&a->bookmark);
-    if (!a->in->kept_proofs || read.first <= start) {
-        rc = follow(a, error);
-    } else {
-        (void)snprintf(why, sizeof why, "the proofs start at height %llu, but the log starts at height %llu",
-                       (unsigned long long)read.first, (unsigned long long)start);
-        rc = do_without(a->in, why, error);
-    }
+    (void)snprintf(why, sizeof why, "the proofs start at height %" PRIu64 ", but the log starts at height %" PRIu64, read.first, start);
+    if (read.first > start && (rc = start_at_state(a, read.first, error))) return rc;
+    if (!a->proofs) return prove_nothing(a->in, why, error);
+    rc = follow(a, error);
+    if (!rc && a->in->plan.takes_signed && a->first > a->in->source->first) memcpy(a->in->da->gap, why, sizeof why);
     proof_source_result(a->proofs, &read);
     a->confirmed = a->bookmark.followed < read.trusted_end && a->bookmark.followed <= a->proofs->last;
     height_source_close(a->proofs);
@@ -239,7 +280,7 @@ static int audit_or_continue(struct audit *a, struct dsdn_error *error)
     struct input *in = a->in;
     struct dsdn_error failure = DSDN_ERROR_INIT;
     char dir[INPUT_DIR_MAX];
-    in->continued = in->options->resume && kept_directory(in->options, dir) && bookmark_take(&a->bookmark, dir);
+    in->continued = in->options->resume && in->plan.can_resume && kept_directory(in->options, dir) && bookmark_take(&a->bookmark, dir);
     if (!in->continued) return audit(a, error);
     int rc = audit(a, &failure);
     if (rc == DSDN_E_INTERRUPTED || !a->bookmark.file || (!rc && a->confirmed)) {
@@ -259,7 +300,7 @@ static struct confirmation confirmation_of(struct input *in, struct proofs_place
     const struct dsdn_ev_genesis_declared *g = &in->genesis.event;
     *place = (struct proofs_place){.options = in->options, .genesis = &in->genesis, .dir = input_proofs_dir(in, dir) ? dir : NULL};
     if (in->kind == INPUT_DA) place->days = in->name;
-    if (in->kind == INPUT_ARCHIVE) place->archive = in->source;
+    if (in->kind == INPUT_ARCHIVE) place->archive = input_stored(in);
     return (struct confirmation){.options = in->options,
                                  .trust = trust,
                                  .pins = &in->pins,
@@ -286,25 +327,51 @@ static int explain_failure(struct input *in, int rc, struct dsdn_error *error)
     return confirm_after_failure(&c, rc, error);
 }
 
-int stored_audit(struct input *in, bool kept_too, struct dsdn_error *error)
+static int follow_and_confirm(struct audit *a, struct dsdn_error *error)
+{
+    struct input *in = a->in;
+    struct dsdn_error failure = DSDN_ERROR_INIT;
+    int rc = celestia_anchor(in->options, &in->genesis, &a->trust.pin, &failure);
+    if (!rc) rc = audit_or_continue(a, &failure);
+    rc = rc ? explain_failure(in, rc, &failure) : stored_confirm(in, &failure);
+    const bool could_not_read = dsdn_error_exit(rc) == 2 || dsdn_error_exit(rc) == 6;
+    if (could_not_read && in->plan.takes_signed) return prove_nothing(in, failure.message, error);
+    if (rc) return *error = failure, rc;
+    /* The directory's own checkpoint has named the first header, so it takes a witness to make that Celestia's. */
+    struct trust *trust = a->first && in->da ? &in->da->trust : NULL;
+    if (trust && trust->anchor.kind == ANCHOR_SOURCE && trust_witnessed(trust) >= a->origin.height) trust->anchor.kind = ANCHOR_BASE;
+    return DSDN_OK;
+}
+
+int stored_derive(struct input *in, struct dsdn_error *error)
 {
     const struct audit_options *o = in->options;
-    struct dsdn_error failure = DSDN_ERROR_INIT;
-    char dir[INPUT_DIR_MAX];
-    in->kept_proofs |= in->kind == INPUT_ARCHIVE ? archive_has_kept_proofs(in->source) : input_proofs_dir(in, dir);
-    if (in->kept_proofs ? !kept_too : in->kind != INPUT_ARCHIVE) return DSDN_OK;
+    const struct audit_plan *plan = &in->plan;
+    if ((in->kind != INPUT_ARCHIVE && in->kind != INPUT_LOG) || !genesis_on_celestia(&in->genesis)) return DSDN_OK;
+    const bool only_replays = plan->errand.kind == ERRAND_RUN && !o->verify && !plan->required && !plan->reads_proofs;
+    if (o->follow && !plan->takes_signed && !only_replays)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "--follow reads no proofs from a directory; follow a ticket or celestia:URL, or pass --require authorised");
+    if (!plan->reads_proofs) return DSDN_OK;
     struct audit *a = calloc(1, sizeof *a);
     if (!a) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     a->in = in;
-    a->trust = (struct proof_source_options){.options = o, .genesis = &in->genesis, .stops_early = o->to != NULL};
-    int rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &a->to, &failure);
-    if (!rc) rc = celestia_anchor(o, &in->genesis, &a->trust.pin, &failure);
-    if (!rc) rc = audit_or_continue(a, &failure);
+    a->options = *o;
+    a->options.trusted_state = NULL;
+    a->options.follow = false;
+    a->trust = (struct proof_source_options){.options = o, .genesis = &in->genesis, .stops_early = o->to && !only_compares(in)};
+    int rc = follow_and_confirm(a, error);
+    if (only_compares(in)) {
+        free(in->da);
+        in->da = NULL;
+        verified_free(&in->verified);
+    } else if (!rc && in->da) {
+        rc = stored_choose_batches(in, a->first, a->comparison.equal_end, a->comparison.spill, error);
+        a->comparison.spill = NULL;
+    }
+    if (!rc && a->comparison.source && in->source->count) rc = dsdn_source_seek(in->source, in->source->first, error);
+    comparison_free(&a->comparison);
     bookmark_free(&a->bookmark);
     free(a);
-    rc = rc ? explain_failure(in, rc, &failure) : stored_confirm(in, &failure);
-    bool unchecked = dsdn_error_exit(rc) == 2 || dsdn_error_exit(rc) == 6;
-    if (unchecked && in->kept_proofs) return do_without(in, failure.message, error);
-    if (rc && error) *error = failure;
     return rc;
 }

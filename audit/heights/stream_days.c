@@ -341,6 +341,7 @@ static int open_mirror(struct mirror *m, const char *name, const struct audit_op
     if (rc) return rc;
     if (alone) m->server.attempts = 0; /* requests for days are repeated until the timeout */
     rc = mirror_check_network(m, genesis->hash, error);
+    if (!rc && takes_genesis) rc = require_genesis(options, genesis->hash, m->name, error);
     if (rc && takes_genesis) dsdn_genesis_free(genesis);
     return rc;
 }
@@ -443,7 +444,7 @@ static int open_days(const char *name, const struct audit_options *options, stru
     if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     s->base.ops = &ops;
     s->options = options;
-    int rc = options->genesis ? dsdn_genesis_load(genesis, &dsdn_io_system, options->genesis, error) : DSDN_OK;
+    int rc = options->genesis && !genesis_is_hash(options->genesis) ? genesis_given_file(options->genesis, genesis, error) : DSDN_OK;
     if (!rc) rc = add_copies(s, name, genesis, error);
     if (rc) return close_days(&s->base), dsdn_genesis_free(genesis), rc;
     add_recent(s, genesis->event.profile);

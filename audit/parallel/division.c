@@ -78,12 +78,7 @@ static int open_peers(struct division *d, const char *name, const struct dsdn_ge
 int division_stored_proofs(const struct division *d, const struct input *in, struct proof_stream **stream,
                            struct dsdn_error *error)
 {
-    char dir[INPUT_DIR_MAX];
-    *stream = NULL;
-    if (in->kind == INPUT_ARCHIVE) return archive_stream_open(in->source, stream, error);
-    return input_proofs_dir(in, dir)
-               ? store_stream_open(dir, in->genesis.event.da_start, d->pin.height, stream, error)
-               : DSDN_OK;
+    return stored_proofs_open(in, in->genesis.event.da_start, d->pin.height, stream, error);
 }
 
 static int open_stored(struct division *d, const char *name, struct dsdn_error *error)
@@ -101,12 +96,9 @@ static int open_stored(struct division *d, const char *name, struct dsdn_error *
     d->first_height = first.height;
     d->last_height = stream ? stream->last : 0;
     proof_stream_close(stream);
-    in->kept_proofs = in->kind == INPUT_LOG || archive_has_kept_proofs(in->source);
-    const bool pruned = !rc && first.height > in->genesis.event.da_start;
-    if (rc == DSDN_E_NOT_FOUND || (pruned && in->kept_proofs))
-        return stored_audit(in, true, error); /* it notes why nothing is proven */
+    if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
     d->kind = DIVISION_STORED;
-    return !rc && (pruned || in->source->first) ? indivisible(error) : rc;
+    return !rc && (first.height > in->genesis.event.da_start || in->source->first) ? indivisible(error) : rc;
 }
 
 /* ---- checkpoints ---- */

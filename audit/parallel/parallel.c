@@ -2,7 +2,6 @@
 
 #include "audit/cache/directory.h"
 #include "audit/heights/days.h"
-#include "audit/heights/network.h"
 #include "audit/heights/proof_source.h"
 #include "audit/check/ledger.h"
 #include "audit/parallel/schedule.h"
@@ -24,53 +23,6 @@ struct attempt {
     uint64_t saved_ms;
     bool made_state;
 };
-
-static bool is_ticket(const char *source)
-{
-    return access(source, F_OK) != 0 && peers_named(source);
-}
-
-/* What needs the batches themselves, or only a part of the log; NULL: nothing does. */
-static const char *needs_one_pass(const struct run *run)
-{
-    const struct audit_options *o = run->options;
-    const bool days = days_named(o->arguments.items[0]);
-    const struct {
-        const char *name;
-        bool given;
-    } reasons[] = {
-        {"this command", run->picture || (run->hooks.self && !run->hooks.ranges)},
-        {"one thread", options_jobs(o) == 1 && !o->resume && !run->hooks.ranges},
-        {"--from", run->from.kind > PLACE_GENESIS},
-        {"--to", o->to},
-        {"--follow", o->follow},
-        {"--repeat", o->repeat > 1},
-        {"--receipts", o->receipts},
-        {"--reexecute", o->reexecute},
-        {"--preconfirmation", o->preconfirmation},
-        {"--fingerprint", o->fingerprint},
-        {"--root-every", o->root_every},
-        {"--keep-checkpoints", o->keep_checkpoints},
-        {"--state", days && o->state},
-        {"a ticket", is_ticket(o->arguments.items[0])},
-        {"--resume", days && o->resume},
-    };
-    for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
-        if (reasons[i].given) return reasons[i].name;
-    return NULL;
-}
-
-/* A run that must see every batch could watch one pass, but has to replay what ranges derive.  That pays only
- * with more processors than one pass can use. */
-static bool gains_from_head_start(const struct run *run)
-{
-    const struct audit_options *o = run->options;
-    const char *source = o->arguments.items[0];
-    const bool has_period = run->from.kind > PLACE_GENESIS || o->to;
-    const bool adds_replay = !has_period && !run->hooks.self && (!run_may_skip(run) || o->root_every);
-    if (o->follow || o->resume || o->given || run->hooks.ranges) return false;
-    return options_jobs(o) > (adds_replay ? 2 : 1) && (days_named(source) || is_ticket(source));
-}
 
 /* ---- saved progress ---- */
 
@@ -152,13 +104,11 @@ static int take_facts(struct attempt *a, const struct da_facts *last, struct dsd
         in->source->count = da->next;
         return DSDN_OK;
     }
-    da->equal_end = da->next;
-    if (da->next == in->source->count) return DSDN_OK;
     proofs_fall_short(d->first_height, d->last_height, da->next, da);
     /* Without proofs for all, a replay wants the certificate of a failover from the source itself. */
-    return da->next < in->source->count && !a->whole.has_failover
-               ? DSDN_OK
-               : dsdn_fail(error, DSDN_E_INCOMPLETE, "the log and its proofs end at different batches");
+    if (da->next > in->source->count || (da->next < in->source->count && in->plan.takes_signed && a->whole.has_failover))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log and its proofs end at different batches");
+    return stored_choose_batches(in, 0, da->next, NULL, error);
 }
 
 static int take_batches(struct attempt *a, const char *state, struct dsdn_error *error)
@@ -188,6 +138,7 @@ static int adopt(struct attempt *a, struct dsdn_error *error)
     assert(last->outcome && last->outcome->kind == NEWS_FINISHED);
     run->input = a->division.input;
     run->input.options = run->options;
+    run->input.plan = run->plan;
     run->input.applied = audited_batches(&a->whole.done);
     a->division.input = (struct input){0};
     int rc = a->division.kind == DIVISION_BATCHES ? DSDN_OK : take_facts(a, &last->outcome->facts, error);
@@ -239,12 +190,8 @@ static int verify(struct attempt *a, struct dsdn_error *error)
 int parallel_open(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
-    const char *reason = needs_one_pass(run);
     struct dsdn_error why = DSDN_ERROR_INIT;
-    run->wants_head_start = reason && gains_from_head_start(run);
-    if (reason && o->checkpoints && !run->wants_head_start)
-        (void)fprintf(o->err, "dsdn-replay: warning: --checkpoints has no effect with %s\n", reason);
-    struct attempt *a = reason ? NULL : calloc(1, sizeof *a);
+    struct attempt *a = calloc(1, sizeof *a);
     if (!a) return DSDN_OK;
     a->run = run;
     int unfit = division_open(&a->division, o->arguments.items[0], o, &why);

@@ -13,15 +13,8 @@
 
 #include "audit/check/run.h"
 
-static inline bool parallel_considered(const struct run *run)
-{
-    return run->options->verify &&
-           (options_jobs(run->options) > 1 || run->options->checkpoints || run->hooks.ranges);
-}
-
 /* If it sets run->adopted, the input is open and the session stands after the ranges.  Otherwise the input is
- * closed, and run->wants_head_start says how to open it.  It fails only after an interruption, or if no
- * mirror answers. */
+ * closed.  It fails only after an interruption, or if no mirror answers. */
 int parallel_open(struct run *run, struct dsdn_error *error);
 
 /* keep.c: --keep-checkpoints, for the session's state. */

@@ -1,7 +1,7 @@
 #include "audit/plan/ignored.h"
 
-#include "audit/heights/confirm.h"
-#include "log/genesis.h"
+#include "audit/decide/pins.h"
+#include "audit/plan/plan.h"
 
 int refuse_source_options(const struct audit_options *o, uint32_t compared, struct dsdn_error *error)
 {
@@ -22,20 +22,6 @@ int refuse_other_pins(const struct audit_options *o, uint32_t compared, struct d
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "%s was not compared: this command reads nothing to compare it with; leave it out",
                      pin_option((enum pin)__builtin_ctz(others)));
-}
-
-int require_genesis(const struct audit_options *o, const uint8_t hash[32], const char *name,
-                    struct dsdn_error *error)
-{
-    struct dsdn_genesis given;
-    if (!o->genesis) return DSDN_OK;
-    const int rc = dsdn_genesis_load(&given, &dsdn_io_system, o->genesis, error);
-    if (rc) return rc;
-    const bool agrees = dsdn_equal32(given.hash, hash);
-    dsdn_genesis_free(&given);
-    return agrees ? DSDN_OK
-                  : dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, name, DSDN_NO_OFFSET,
-                                 "it belongs to another network than --genesis");
 }
 
 int require_root(const uint8_t expected[32], const uint8_t root[32], struct dsdn_error *error)

@@ -4,7 +4,7 @@
 #ifndef DSDN_AUDIT_IGNORED_H
 #define DSDN_AUDIT_IGNORED_H
 
-#include "audit/options.h"
+#include "audit/plan/genesis.h"
 
 static inline void warn_ignored(const struct audit_options *o, const char *option, const char *subject)
 {
@@ -16,10 +16,6 @@ int refuse_source_options(const struct audit_options *o, uint32_t compared, stru
 
 /* INCOMPLETE if a pin is given that is not in the set `compared` (decide/pins.h). */
 int refuse_other_pins(const struct audit_options *o, uint32_t compared, struct dsdn_error *error);
-
-/* Compares --genesis, if it is given, with the genesis hash in the file or directory `name`. */
-int require_genesis(const struct audit_options *o, const uint8_t hash[32], const char *name,
-                    struct dsdn_error *error);
 
 /* Compares a state root with that of --expect-root. */
 int require_root(const uint8_t expected[32], const uint8_t root[32], struct dsdn_error *error);

@@ -21,13 +21,8 @@ int origin_check(const char *name, struct dsdn_error *error)
 
 static int take_genesis(struct origin *o, const char *name, struct dsdn_view bytes, struct dsdn_error *error)
 {
-    struct dsdn_genesis given = {0};
-    int rc = dsdn_genesis_decode(&o->own_genesis, bytes.bytes, bytes.len, error);
-    if (!rc && o->options.genesis) rc = dsdn_genesis_load(&given, &dsdn_io_system, o->options.genesis, error);
-    if (!rc && given.bytes && !dsdn_equal32(given.hash, o->own_genesis.hash))
-        rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, name, DSDN_NO_OFFSET, "the source belongs to another network");
-    dsdn_genesis_free(&given);
-    return rc;
+    const int rc = dsdn_genesis_decode(&o->own_genesis, bytes.bytes, bytes.len, error);
+    return rc ? rc : require_genesis(&o->options, o->own_genesis.hash, name, error);
 }
 
 static int open_archive(struct origin *o, const char *name, struct proof_stream **stream, struct dsdn_error *error)

@@ -316,20 +316,19 @@ static int refuse_output(const struct recording *r, const char *why, struct dsdn
                         "the output exists and cannot be extended (%.250s); --force replaces it", why);
 }
 
-static int check_network(const struct recording *r, const struct dsdn_genesis *genesis, struct dsdn_error *error)
+static int check_network(const struct recording *r, const uint8_t genesis[32], struct dsdn_error *error)
 {
-    if (dsdn_equal32(genesis->hash, r->earlier.genesis.hash)) return DSDN_OK;
+    if (dsdn_equal32(genesis, r->earlier.genesis.hash)) return DSDN_OK;
     if (r->mode == EXTEND) return refuse_output(r, "it belongs to another network", error);
     return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, r->out.part, DSDN_NO_OFFSET, "the unfinished archive belongs to another network");
 }
 
 static int check_genesis_file(const struct recording *r, struct dsdn_error *error)
 {
-    struct dsdn_genesis given = {0};
-    int rc = r->options->genesis ? dsdn_genesis_load(&given, &dsdn_io_system, r->options->genesis, error) : DSDN_OK;
-    if (given.bytes) rc = check_network(r, &given, error);
-    dsdn_genesis_free(&given);
-    return rc;
+    uint8_t given[32];
+    if (!r->options->genesis) return DSDN_OK;
+    const int rc = genesis_given_hash(r->options->genesis, given, error);
+    return rc ? rc : check_network(r, given, error);
 }
 
 static int check_extensible(struct recording *r, struct dsdn_error *error)
@@ -391,7 +390,7 @@ static int open_all(struct recording *r, struct dsdn_error *error)
     rc = follow_earlier(r, error);
     if (!rc && r->mode == RESUME) rc = compare_batches(r, r->facts.next, error); /* while the file is still as it was read */
     if (!rc) rc = origin_open(&r->origin, r->options, &r->headers->proven, r->mode == EXTEND, error);
-    return rc ? rc : check_network(r, r->origin.genesis, error);
+    return rc ? rc : check_network(r, r->origin.genesis->hash, error);
 }
 
 /* ---- closing it ---- */

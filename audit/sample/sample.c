@@ -22,7 +22,7 @@ static const char *unsuitable(const struct audit_options *o)
         const char *name;
         bool given;
     } options[] = {
-        {"require", o->require},           {"cosigners", o->cosigners},
+        {"cosigners", o->cosigners},
         {"cosignatures", o->cosignatures}, {"keep-checkpoints", o->keep_checkpoints},
         {"receipts", o->receipts},         {"reexecute", o->reexecute},
         {"objects", o->objects},           {"follow", o->follow},
@@ -201,6 +201,16 @@ static int verify_ranges(struct sample *s, struct dsdn_error *error)
     return result;
 }
 
+/* A sample reads no proofs.  It has compared the pins that name the network. */
+static int check_bar(const struct sample *s, struct dsdn_error *error)
+{
+    const struct audit_plan *plan = &s->input.plan;
+    const struct proven source = input_proven(&s->input);
+    struct pins pins = {0};
+    if (s->options->genesis || s->options->expect_root) pins_agree(&pins, s->options->genesis ? PIN_GENESIS : PIN_ROOT);
+    return verdict_check_bar(&(struct asked){.verify = true, .checks = plan->checks, .required = plan->required}, &source, &pins, s->end, error);
+}
+
 int sample_audit(const struct audit_options *options, struct dsdn_error *error)
 {
     struct audit_options reading;
@@ -217,6 +227,7 @@ int sample_audit(const struct audit_options *options, struct dsdn_error *error)
     if (!rc) rc = draw(s, &chosen, error);
     if (!rc) {
         rc = verify_ranges(s, error);
+        if (!rc) rc = check_bar(s, error);
         s->subject = subject_of_batches(&s->input, s->from, s->end - 1); /* the last block may be at hand */
     }
     if (rc == DSDN_E_INTERRUPTED) dsdn_fail(error, rc, "interrupted; nothing was saved, so run the command again");

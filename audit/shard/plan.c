@@ -299,7 +299,7 @@ static int write_files(struct planner *p, struct dsdn_error *error)
         if (text && !dsdn_utf8_valid((const uint8_t *)text, strlen(text)))
             rc = dsdn_fail_at(error, DSDN_E_USAGE, text, DSDN_NO_OFFSET, "the paths in a plan must be UTF-8");
     }
-    if (!rc && p->plan.pinned) rc = copy_genesis(p, error);
+    if (!rc && p->plan.pinned && !genesis_is_hash(p->options->genesis)) rc = copy_genesis(p, error);
     if (!rc) rc = write_scripts(p, error);
     return rc ? rc : plan_write(&p->plan, error);
 }

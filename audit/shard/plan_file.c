@@ -132,6 +132,7 @@ static int bind_options(struct plan *plan, const struct audit_options *o, struct
     dsdn_hex_encode(plan->anchor.hash, 32, hash);
     snprintf(plan->trusted_header, sizeof plan->trusted_header, "%llu:%s", (unsigned long long)plan->anchor.height, hash);
     bound->arguments = (struct audit_list){{source}, 1};
+    if (!is_regular(plan->genesis_path)) dsdn_hex_encode(plan->genesis, 32, plan->genesis_path); /* it was given as a hash */
     if (!o->genesis && plan->pinned) bound->genesis = plan->genesis_path;
     bound->trusted_state = plan->trusted_state;
     bound->trusted_header = plan_has_anchor(plan) ? plan->trusted_header : NULL;

@@ -180,7 +180,7 @@ static int run_checkpoints(struct worker *w, struct input *input, struct dsdn_er
 static int run_batches(struct worker *w, struct dsdn_error *error)
 {
     struct input input;
-    int rc = input_open(&input, w->options.arguments.items[0], &w->options, error);
+    int rc = input_open_copy(&input, w->options.arguments.items[0], &w->options, error);
     if (rc) return rc;
     rc = plan_check_genesis(w->plan, &input.genesis, error);
     if (!rc) rc = w->plan->mode == SHARD_CHECKPOINTS ? run_checkpoints(w, &input, error) : run_signatures(w, &input, error);

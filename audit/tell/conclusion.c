@@ -26,37 +26,11 @@ uint64_t conclusion_holds_from(const struct run *run, uint8_t root[32])
     return base.next;
 }
 
-uint64_t conclusion_missing(const struct run *run)
-{
-    const struct input *in = &run->input;
-    if (!in->da || in->da->closed_end ||
-        (in->kind != INPUT_ARCHIVE && (in->kind != INPUT_LOG || in->da->gap[0])))
-        return 0;
-    uint64_t end = in->kind == INPUT_LOG ? in->da->equal_end : in->source->first + in->source->count;
-    return in->da->next > end ? in->da->next - end : 0;
-}
-
-const char *conclusion_container(const struct run *run)
-{
-    return run->input.kind == INPUT_LOG ? "directory" : "archive";
-}
-
-/* How far the proofs of a data directory go, and what they rest on if only the directory names its network.
- */
-static void add_directory(const struct run *run, char out[VERDICT_MAX])
+static void add_unproven(const struct run *run, char out[VERDICT_MAX])
 {
     const struct da_facts *da = run->input.da;
-    char genesis[65], header[65];
-    if (!da || (run->input.kind != INPUT_DA && (!run->input.kept_proofs || !run_canonical_end(run)))) return;
-    if (run->input.kept_proofs && run_unproved(run))
-        add(out, "; they are proven canonical up to batch %llu",
-            (unsigned long long)run_canonical_end(run) - 1);
-    if (da->trust.network != NAMED_BY_DIRECTORY) return;
-    dsdn_hex_encode(run->input.genesis.hash, 32, genesis);
-    dsdn_hex_encode(da->trust.anchor.header.hash, 32, header);
-    add(out, "; this rests on the %s own genesis %s and on Celestia header %llu:%s",
-        run->input.kind == INPUT_DA ? "folder's" : "directory's", genesis,
-        (unsigned long long)da->trust.anchor.header.height, header);
+    if (da && da->unproven.cnt && !da->unproven.is_read)
+        add(out, "; left out for lack of proofs: %s", COUNTED(da->unproven.cnt, "later batch", "later batches"));
 }
 
 const char *conclusion_not_proven(const struct run *run)
@@ -124,7 +98,7 @@ static void add_warnings(const struct run *run, char out[VERDICT_MAX])
 static bool is_quiet_period(const struct run *run)
 {
     const bool is_empty = !audited_batches(&run->done) && run->verdict.log.code == DSDN_E_INCOMPLETE;
-    return run->hooks.answer && run->whole && is_empty && !run->uncovered.code;
+    return run->hooks.answer && run->whole && is_empty && !run->coverage.lack.code;
 }
 
 static void add_assurance(const struct run *run, char out[VERDICT_MAX])
@@ -140,20 +114,14 @@ static void add_assurance(const struct run *run, char out[VERDICT_MAX])
     };
     char span[80];
     const uint64_t first = run->done.first, last = run->done.next ? run->done.next - 1 : 0;
-    const uint64_t missing = conclusion_missing(run);
     if (first == last)
         (void)snprintf(span, sizeof span, "the contents of batch %" PRIu64, first);
     else
         (void)snprintf(span, sizeof span, "batches %" PRIu64 " to %" PRIu64, first, last);
     if (is_quiet_period(run))
         add(out, "the period contains no batches, and no fault was found in those before it");
-    else if (missing && run->verdict.assurance == ASSURANCE_CANONICAL)
-        add(out, "valid: %s are part of the network's canonical log, in order", span);
     else
         add(out, means[run->verdict.assurance], span);
-    if (missing)
-        add(out, "; the proofs show %s that the %s lacks",
-            COUNTED(missing, "further batch", "further batches"), conclusion_container(run));
 }
 
 static void add_confirmations(const struct run *run, char out[VERDICT_MAX])
@@ -175,7 +143,7 @@ static void add_confirmations(const struct run *run, char out[VERDICT_MAX])
     else if (from && !run->cosigners_checked)
         add(out, "; the state after batch %" PRIu64 " is trusted, not verified", from - 1);
     if (run->pins & PIN_SET(PIN_CHECKPOINT)) add(out, "; the checkpoint of --from is the log's own state");
-    if (run->has_expected) add(out, "; the state root is as expected");
+    if (run->pins & PIN_SET(PIN_ROOT)) add(out, "; the state root is as expected");
 }
 
 bool conclusion_awaits_finality(const struct run *run)
@@ -204,7 +172,7 @@ static void describe_success(const struct run *run, char out[VERDICT_MAX])
         add(out,
             "; the last state breaks the invariant \"%s\", which may not show further breaches until it holds again",
             run->ledger.broken);
-    add_directory(run, out);
+    add_unproven(run, out);
     add_ticket_header(run, out);
     if (run->hooks.caveat) add(out, "; %s", run->hooks.caveat);
     add_warnings(run, out);
@@ -247,7 +215,7 @@ bool conclusion_is_qualified(const struct run *run)
 {
     const struct da_facts *da = run->input.da;
     const bool has_own_anchor =
-        da && (trust_rests_on_ticket(&da->trust, da->complete) || da->trust.network == NAMED_BY_DIRECTORY);
+        !pins_name_network(&run->verdict.pins) || (da && trust_rests_on_ticket(&da->trust, da->complete));
     return has_own_anchor || run->conduct.cnt || conclusion_warning(run, 0);
 }
 

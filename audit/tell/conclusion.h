@@ -21,11 +21,6 @@ uint64_t conclusion_holds_from(const struct run *run, uint8_t root[32]);
 /* The time up to which it holds: that of the last proven block if the run came so far, or else of its last
  * batch.  0: none. */
 uint64_t conclusion_time(const struct run *run);
-/* Batches after the end of an archive or a data directory that its own proofs contain, and which of the two
- * it is. */
-uint64_t conclusion_missing(const struct run *run);
-const char *conclusion_container(const struct run *run);
-
 /* Whether the proofs show that the last batch can still be replaced. */
 bool conclusion_awaits_finality(const struct run *run);
 /* Whether the level of assurance alone would overstate a valid result. */

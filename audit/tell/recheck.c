@@ -93,7 +93,7 @@ static bool must_end_at_height(const struct run *run)
 {
     const struct input *in = &run->input;
     struct place to;
-    if (!run_proved(run) || in->kept_proofs || in->da->closed_end || run->done.next != in->da->next)
+    if (!run_proved(run) || in->da->closed_end || run->done.next != in->da->next)
         return false;
     if (!options_place("to", run->options->to, PLACES_TO, &to, NULL) && to.kind == PLACE_HEIGHT) return true;
     return in->conduct.cnt && run->done.next == in->da->settled;

@@ -248,7 +248,6 @@ static void put_as_of(struct dsdn_text *t, const struct run *run)
         dsdn_text_null(t);
     dsdn_text_member_u64(t, "included", da->included);
     dsdn_text_member_u64(t, "settled", da->settled);
-    if (conclusion_missing(run)) dsdn_text_member_u64(t, "missing", conclusion_missing(run));
     dsdn_text_close(t, '}');
 }
 
@@ -256,11 +255,12 @@ static const char *anchor_source(const struct run *run)
 {
     const struct da_facts *da = run->input.da;
     if (run->input.kind == INPUT_LOG && da && !proven_is_anchored(da)) da = NULL;
-    if (run->input.kept_proofs && da && da->complete == DSDN_HEIGHT_NONE) da = NULL;
-    if (!da) return run->options->genesis || run->has_expected ? "pinned" : NULL;
+    if (da && da->complete == DSDN_HEIGHT_NONE) da = NULL;
+    if (!da) return pins_name_network(&run->verdict.pins) ? "pinned" : NULL;
     if (!proven_is_anchored(da)) return run->input.kind == INPUT_DA ? "node" : "archive";
     const enum anchor_kind kind = da->trust.anchor.kind;
-    if (kind == ANCHOR_BASE && da->trust.network == NAMED_BY_DIRECTORY) return "directory";
+    if (kind == ANCHOR_BASE && !pins_name_network(&run->verdict.pins))
+        return run->input.kind == INPUT_ARCHIVE ? "archive" : "directory";
     return kind == ANCHOR_TICKET ? "ticket" : kind == ANCHOR_PRIOR ? "prior" : "pinned";
 }
 
@@ -292,11 +292,15 @@ static void put_anchor(struct dsdn_text *t, const struct run *run)
 
 static void put_unproven(struct dsdn_text *t, const struct run *run)
 {
-    if (!run_unproved(run)) return;
+    const struct da_facts *da = run->input.da;
+    if (!da || !da->unproven.cnt) return;
     dsdn_text_key(t, "unproven");
     dsdn_text_open(t, '{');
-    dsdn_text_member_u64(t, "from", run_canonical_end(run));
-    dsdn_text_member_string(t, "why", run_unproved(run));
+    dsdn_text_member_u64(t, "from", da->unproven.from);
+    dsdn_text_member_u64(t, "batches", da->unproven.cnt);
+    dsdn_text_key(t, "left_out");
+    dsdn_text_bool(t, !da->unproven.is_read);
+    dsdn_text_member_string(t, "why", da->gap);
     dsdn_text_close(t, '}');
 }
 
@@ -435,7 +439,7 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
     dsdn_text_key(t, "valid");
     dsdn_text_bool(t, run->options->verify && !run->verdict.log.code);
     dsdn_text_key(t, "complete");
-    dsdn_text_bool(t, !run->verdict.log.code && !run->verdict.gaps.cnt && !conclusion_missing(run));
+    dsdn_text_bool(t, !run->verdict.log.code && !run->verdict.gaps.cnt);
     put_network(t, run);
     put_span(t, run);
     put_rejected(t, run);
@@ -576,17 +580,12 @@ static void lines_roots(struct dsdn_text *t, const struct run *run, bool whole)
 static void lines_primary(struct dsdn_text *t, const struct run *run)
 {
     const struct da_facts *da = run->input.da;
-    uint64_t missing = conclusion_missing(run);
     char hex[65];
     if (!da || da->complete == DSDN_HEIGHT_NONE) return;
-    dsdn_text_format(t, "%-13s heights %llu..%llu %s, %s included, %llu final\n",
+    dsdn_text_format(t, "%-13s heights %llu..%llu complete, %s included, %llu final\n",
                      "primary:", (unsigned long long)da->start, (unsigned long long)da->complete,
-                     missing ? "proven" : "complete", COUNTED(da->included, "batch", "batches"),
+                     COUNTED(da->included, "batch", "batches"),
                      (unsigned long long)da->settled);
-    if (missing)
-        dsdn_text_format(t, "%-13s %s (%llu..%llu) in the proofs, but not in the %s\n",
-                         "missing:", COUNTED(missing, "batch", "batches"),
-                         (unsigned long long)(da->next - missing), (unsigned long long)da->next - 1, conclusion_container(run));
     if (!da->trust.anchor.header.height) return;
     dsdn_hex_encode(da->trust.anchor.header.hash, 32, hex);
     dsdn_text_format(t, "%-13s height %llu, %s (%s)\n", "anchor:", (unsigned long long)da->trust.anchor.header.height, hex,
@@ -671,8 +670,8 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
     if (run->preconfirmed.cnt) preconfirmed_lines(t, &run->preconfirmed, run->options->verbose);
     conduct_lines(t, &run->conduct, &run->known, run->options->verbose);
     lines_primary(t, run);
-    if (run_unproved(run))
-        dsdn_text_format(t, "%-13s from batch %llu on: %s\n", "unproven:", (unsigned long long)run_canonical_end(run), run_unproved(run));
+    if (run->input.da && run->input.da->unproven.cnt)
+        dsdn_text_format(t, "%-13s %s\n", "unproven:", unproven_words(run->input.da, (char[UNPROVEN_WORDS_CAP]){0}));
     for (uint32_t i = 0; i < run->verdict.gaps.cnt; i++)
         dsdn_text_format(t, "%-13s %llu..%llu: %s\n", "unverified:", (unsigned long long)run->verdict.gaps.list[i].from,
                          (unsigned long long)run->verdict.gaps.list[i].to, run->verdict.gaps.list[i].why);

@@ -75,7 +75,7 @@ void report_outages(const struct run *run, struct dsdn_text *t)
         return;
     const struct certified *c = in->da && in->da->certified.watching ? &in->da->certified : NULL;
     uint64_t end = c ? clamp(in->da->included, first, next) : first;
-    if (c && in->kind != INPUT_DA) end = clamp(in->da->equal_end, first, end);
+    if (c && in->da->unproven.is_read) end = clamp(in->da->unproven.from, first, end);
     const uint64_t from = c ? clamp(c->known_from, first, end) : first;
 
     dsdn_text_key(t, "outages");

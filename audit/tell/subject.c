@@ -87,7 +87,7 @@ static void find_period(const struct run *run, struct subject *subject)
     if (!run->whole) return;
     const bool may_start_late = run->done.first && run->done.first <= run->input.source->first;
     if (!*subject->first.day || may_start_late) subject->first = has_batches ? first_batch_day(run) : unknown;
-    if (!*subject->last.day || run->ends_early)
+    if (!*subject->last.day || !run->coverage.end)
         subject->last = has_batches
                             ? bound_at(dsdn_head(dsdn_engine_state(run->session.engine))->time_ms, false)
                             : unknown;

@@ -42,9 +42,6 @@ static const char *success(const struct run *run)
     if (run->verdict.assurance == ASSURANCE_INCLUDED)
         return "The records carry the right signatures, and the network has published them. The check does not "
                "show that they are complete.";
-    if (conclusion_missing(run))
-        return "The records are the ones that the network published, unchanged and in order. It has also "
-               "published later records, which this copy lacks.";
     return "The records are the ones that the network published: none was changed, reordered or left out.";
 }
 

@@ -5,7 +5,10 @@
  * covers a place only if something beyond its border shows that no batch is missing. */
 #include "audit/derive/celestia.h"
 #include "audit/derive/source.h"
+#include "audit/decide/words.h"
 #include "log/text/date.h"
+#include "log/text/plural.h"
+#include "net/clock.h"
 #include "views/events.h"
 
 #include <inttypes.h>
@@ -20,10 +23,17 @@ static uint64_t source_end(const struct input *in)
     return in->source->first + in->source->count;
 }
 
-/* As the end of a range, a height then means what had been posted by it, and not an origin. */
-static bool was_followed(const struct input *in)
+/* As the end of a range, a proven height means what had been posted by it.  Without proofs, only a batch's origin
+ * is known. */
+static bool is_proven_height(const struct input *in, const struct place *to)
 {
-    return in->da && !in->kept_proofs;
+    return to->kind == PLACE_HEIGHT && proven_whole(in->da) && in->da->complete >= to->number;
+}
+
+/* The bar, which the caller checks, keeps a source without proofs from passing by this. */
+static bool takes_signed(const struct input *in)
+{
+    return in->plan.takes_signed || !proven_whole(in->da);
 }
 
 /* The first batch after --to, if the follower has found it; otherwise 0.  Nothing has checked the batches
@@ -59,24 +69,31 @@ int place_batch_time(const struct input *in, uint64_t sequence, uint64_t *time_m
 /* ---- coverage ---- */
 
 /* Proofs cover no time: a batch reaches the chain after its own time, and after an outage much later. */
-static bool proofs_reach(const struct input *in, const struct place *to, uint64_t next)
-{
-    const struct da_facts *da = in->da;
-    if (!da || da->complete == DSDN_HEIGHT_NONE || next < da->next) return false;
-    return to->kind == PLACE_HEIGHT && da->complete >= to->number;
-}
-
-static bool covers_end(struct input *in, const struct place *to, uint64_t next)
+enum closure input_closure(const struct input *in, const struct place *to, uint64_t next)
 {
     uint64_t mark;
-    if (!needs_search(to)) return to->kind != PLACE_SEQUENCE || next > to->number;
-    if (closed_end(in)) return next >= closed_end(in);
-    if (proofs_reach(in, to, next)) return true;
-    if (to->kind == PLACE_HEIGHT && was_followed(in)) return false;
-    return !read_mark(in, next, to->kind, &mark, NULL) && mark > to->number;
+    if (to->kind == PLACE_SEQUENCE) return next > to->number ? CLOSURE_SEQUENCE : CLOSURE_NONE;
+    if (!needs_search(to)) return input_check_age(in, NULL) ? CLOSURE_NONE : CLOSURE_NEWEST;
+    if (is_proven_height(in, to)) return next >= in->da->next ? CLOSURE_HEIGHT : CLOSURE_NONE;
+    if (closed_end(in)) return next >= closed_end(in) ? CLOSURE_FINAL : CLOSURE_NONE;
+    if (read_mark(in, next, to->kind, &mark, NULL) || mark <= to->number) return CLOSURE_NONE;
+    if (proven_below(in->da, next + 1) && next < in->da->settled) return CLOSURE_FINAL;
+    return takes_signed(in) ? CLOSURE_SIGNED : CLOSURE_NONE;
 }
 
-static bool covers_start(struct input *in, const struct place *from, uint64_t first)
+int input_check_age(const struct input *in, struct dsdn_error *error)
+{
+    enum { AGE_MAX_MS = 3 * 24 * 3600 * 1000 };
+    const struct da_facts *da = in->da;
+    if (!in->plan.asks_for_newest || !da || da->complete == DSDN_HEIGHT_NONE) return DSDN_OK;
+    const bool is_behind = da->time_ms + AGE_MAX_MS < in->pins.witness_time_ms;
+    if (!is_behind && !(in->plan.must_be_recent && da->time_ms + AGE_MAX_MS < clock_time())) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "the proofs end at %s, more than three days %s; use a newer source, or name an end with --to or --at",
+                     verdict_date(da->time_ms, (char[VERDICT_DATE_CAP]){0}), is_behind ? "before the witness' newest block" : "ago");
+}
+
+static bool covers_start(const struct input *in, const struct place *from, uint64_t first)
 {
     uint64_t mark;
     if (!first || from->kind == PLACE_NONE || from->kind == PLACE_CHECKPOINT) return true;
@@ -84,38 +101,65 @@ static bool covers_start(struct input *in, const struct place *from, uint64_t fi
     return !read_mark(in, first - 1, from->kind, &mark, NULL) && mark < from->number;
 }
 
-static int check_border(struct input *in, const struct place *place, bool end, uint64_t border,
-                        struct dsdn_error *error)
+enum { BATCH_WORDS_CAP = 112 };
+
+/* "batch 7", with its time or origin if the place is one. */
+static const char *batch_words(const struct input *in, const struct place *place, uint64_t sequence, char out[BATCH_WORDS_CAP])
 {
-    char time[48], when[80] = "";
+    char time[48];
     uint64_t mark;
-    if (end ? covers_end(in, place, border) : covers_start(in, place, border)) return DSDN_OK;
-    if (!border) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches");
-    const uint64_t outermost = end ? border - 1 : border;
-    if (needs_search(place) && !read_mark(in, outermost, place->kind, &mark, NULL)) {
-        event_batch_time(in->catalogue, mark, time, sizeof time);
-        if (place->kind == PLACE_TIME)
-            (void)snprintf(when, sizeof when, " (%s)", time);
-        else
-            (void)snprintf(when, sizeof when, " (origin height %" PRIu64 ")", mark);
-    }
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source %s batch %" PRIu64 "%s, %s %s",
-                     end ? "ends after" : "starts at", outermost, when,
-                     needs_search(place) ? end ? "and may lack batches up to" : "and may lack batches since"
-                     : end               ? "before"
-                                         : "after",
-                     !end              ? "--from"
-                     : in->options->at ? "--at; omit --at for its newest state"
-                                       : "--to");
+    const size_t len = (size_t)snprintf(out, BATCH_WORDS_CAP, "batch %" PRIu64, sequence);
+    if (!needs_search(place) || read_mark(in, sequence, place->kind, &mark, NULL)) return out;
+    event_batch_time(in->catalogue, mark, time, sizeof time);
+    if (place->kind == PLACE_TIME)
+        (void)snprintf(out + len, BATCH_WORDS_CAP - len, " (%s)", time);
+    else
+        (void)snprintf(out + len, BATCH_WORDS_CAP - len, " (origin height %" PRIu64 ")", mark);
+    return out;
+}
+
+static int starts_late(const struct input *in, const struct place *from, uint64_t first, struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source starts at %s, %s --from", batch_words(in, from, first, (char[BATCH_WORDS_CAP]){0}),
+                     needs_search(from) ? "and may lack batches since" : "after");
+}
+
+static int ends_early(const struct input *in, const struct place *to, uint64_t next, struct dsdn_error *error)
+{
+    char words[BATCH_WORDS_CAP], left_out[120] = "";
+    const char *option = in->options->at ? "--at" : "--to";
+    const struct da_facts *da = in->da;
+    uint64_t mark;
+    if (!to->kind) return input_check_age(in, error);
+    if (!next) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches");
+    if (to->kind == PLACE_TIME && !read_mark(in, next, to->kind, &mark, NULL) && mark > to->number)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "%s, the first after %s, is not final yet, so the period can still change; try again later or with a "
+                         "longer source, or pass --require authorised", batch_words(in, to, next, words), option);
+    if (da && da->unproven.cnt && !da->unproven.is_read)
+        (void)snprintf(left_out, sizeof left_out, "; --require authorised also reads %s that no proof shows",
+                       COUNTED(da->unproven.cnt, "batch", "batches"));
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends after %s, %s %s%s%s", batch_words(in, to, next - 1, words),
+                     needs_search(to) ? "and may lack batches up to" : "before", option,
+                     in->options->at ? "; omit --at for its newest state" : "", left_out);
+}
+
+struct coverage input_coverage(const struct input *in, uint64_t first, uint64_t next)
+{
+    const struct audit_plan *plan = &in->plan;
+    struct coverage c = {.has_start = covers_start(in, &plan->from, first), .end = input_closure(in, &plan->to, next), .lack = DSDN_ERROR_INIT};
+    if (!c.has_start)
+        (void)starts_late(in, &plan->from, first, &c.lack);
+    else if (!c.end)
+        (void)ends_early(in, &plan->to, next, &c.lack);
+    return c;
 }
 
 int input_covers(struct input *in, uint64_t first, uint64_t next, struct dsdn_error *error)
 {
-    struct place from, to;
-    int rc = options_place("from", in->options->from, PLACES_FROM, &from, error);
-    if (!rc) rc = options_place("to", in->options->to, PLACES_TO, &to, error);
-    if (!rc) rc = check_border(in, &from, false, first, error);
-    return rc ? rc : check_border(in, &to, true, next, error);
+    const struct coverage c = input_coverage(in, first, next);
+    if (c.lack.code && error) *error = c.lack;
+    return c.lack.code;
 }
 
 void input_warn_unless_covered(struct input *in, uint64_t first, uint64_t next)
@@ -200,13 +244,15 @@ static int resolve(struct input *in, struct place *place, bool end, bool must_co
 {
     struct dsdn_error damage = DSDN_ERROR_INIT;
     uint64_t border = 0;
+    const bool is_unproven = place->kind == PLACE_SEQUENCE && in->da && in->da->unproven.cnt && place->number >= source_end(in);
+    if (is_unproven && must_cover) return ends_early(in, place, source_end(in), error);
     if (!needs_search(place)) return DSDN_OK;
     if (end && closed_end(in)) {
         review_time(in, place, end, closed_end(in));
         *place = (struct place){PLACE_SEQUENCE, closed_end(in) - 1, NULL};
         return in->source->count ? dsdn_source_seek(in->source, in->source->first, error) : DSDN_OK;
     }
-    if (end && place->kind == PLACE_HEIGHT && was_followed(in)) {
+    if (end && is_proven_height(in, place)) {
         *place = (struct place){in->da->next ? PLACE_SEQUENCE : PLACE_NONE, in->da->next - 1, NULL};
         return DSDN_OK;
     }
@@ -221,11 +267,12 @@ static int resolve(struct input *in, struct place *place, bool end, bool must_co
     review_time(in, place, end, border);
     if (end && damage.code) { /* it may belong to the range, so the command must meet it */
         *place = (struct place){PLACE_SEQUENCE, border, NULL};
-    } else if (end && border == next && in->options->follow && !covers_end(in, place, border)) {
+    } else if (end && in->options->follow && !input_closure(in, place, border)) {
         if (place->kind == PLACE_HEIGHT) place->kind = PLACE_NONE;
     } else {
         if (border == (end ? first : next)) return no_batches(in, place, end, error);
-        if (must_cover) rc = check_border(in, place, end, border, error);
+        if (must_cover && end && !input_closure(in, place, border)) rc = ends_early(in, place, border, error);
+        if (must_cover && !end && !covers_start(in, place, border)) rc = starts_late(in, place, border, error);
         *place = (struct place){PLACE_SEQUENCE, border - end, NULL};
     }
     return rc || first == next ? rc : dsdn_source_seek(in->source, first, error);
