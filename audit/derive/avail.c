@@ -45,7 +45,7 @@ static int open_layer(struct reading *r, const char *url, const struct dsdn_gene
     const struct audit_options *o = r->options;
     const struct dsdn_ev_genesis_declared *g = &genesis->event;
     char chain_id[64] = "";
-    struct dsdn_primary_options layer = {.url = url, .chain_id = chain_id, .from = g->da_start};
+    struct dsdn_primary_options layer = {.url = url, .token_file = o->token_file, .chain_id = chain_id, .from = g->da_start};
     if (!dsdn_avail_genesis(genesis))
         return dsdn_fail_at(error, DSDN_E_USAGE, o->genesis, DSDN_NO_OFFSET, "this network is not on Avail");
     if (o->state || o->witness.cnt || strchr(url, '?'))

@@ -147,46 +147,14 @@ void celestia_release(struct celestia *c)
 
 /* ---- the node -------------------------------------------------------------------------------- */
 
-static int ask_head(struct dsdn_endpoint *endpoint, uint64_t *head, struct dsdn_error *error)
-{
-    struct dsdn_rpc_options options = {.connections = 1};
-    struct dsdn_rpc *rpc = NULL;
-    struct dsdn_rpc_call *call = NULL;
-    int rc = dsdn_rpc_new(&options, &rpc, error);
-    if (rc) return rc;
-    rc = dsdn_rpc_ask(rpc, endpoint, DSDN_CELESTIA_HEAD, (struct dsdn_view){(const uint8_t *)"[]", 2}, &call,
-                      error);
-    const struct dsdn_rpc_end *end = rc ? NULL : dsdn_rpc_done(call);
-    if (end && end->meaning.answer == DSDN_DA_PRESENT) {
-        *head = dsdn_json_read_block_height(end->result);
-        if (!*head) rc = dsdn_fail(error, DSDN_E_MALFORMED, "%s: the head has no height", endpoint->name);
-    } else if (end) {
-        if (error) *error = end->error;
-        rc = end->error.code;
-    }
-    dsdn_rpc_end_call(rpc, call);
-    dsdn_rpc_free(rpc);
-    return rc;
-}
-
-static void warn_of_exposure(const struct celestia *c, const struct dsdn_endpoint *endpoint)
-{
-    if (dsdn_endpoint_exposes_token(endpoint))
-        fprintf(c->options->err, "dsdn-replay: warning: " DSDN_DA_TOKEN_EXPOSED "\n", endpoint->name);
-}
-
-int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *error)
+static void warn_of_token(const struct celestia *c, bool also_of_its_file)
 {
     struct dsdn_endpoint endpoint;
-    int rc = dsdn_endpoint_open(&endpoint, &c->endpoint, error);
-    if (rc) return rc;
-    if (endpoint.token_open && !c->options->quiet)
+    if (dsdn_endpoint_open(&endpoint, &c->endpoint, NULL)) return;
+    if (endpoint.token_open && also_of_its_file)
         fprintf(c->options->err, "dsdn-replay: %s is readable by other users\n", c->endpoint.token_file);
-    warn_of_exposure(c, &endpoint);
-    for (uint32_t i = 0; i < c->options->witness.cnt; i++) celestia_warn_of_witness(c->options, c->witnesses[i].url);
-    rc = ask_head(&endpoint, head, error);
+    if (dsdn_endpoint_exposes_token(&endpoint)) fprintf(c->options->err, "dsdn-replay: warning: " DSDN_DA_TOKEN_EXPOSED "\n", endpoint.name);
     dsdn_endpoint_close(&endpoint);
-    return rc;
 }
 
 /* *call has a result if this succeeds, and must be ended in any case. */
@@ -226,9 +194,7 @@ static int read_header(const struct dsdn_celestia_block *block, bool checks_comm
     return DSDN_OK;
 }
 
-enum purpose { FOR_SEARCH, FOR_HASH, FOR_TESTIMONY };
-
-static int ask_header(const struct celestia *c, uint64_t height, enum purpose purpose, struct celestia_testimony *said,
+static int ask_header(const struct celestia *c, uint64_t height, bool checks_commit, struct celestia_testimony *said,
                       struct dsdn_error *error)
 {
     struct dsdn_endpoint endpoint;
@@ -239,12 +205,11 @@ static int ask_header(const struct celestia *c, uint64_t height, enum purpose pu
     int rc = dsdn_endpoint_open(&endpoint, &c->endpoint, error);
     if (rc) return rc;
     rc = dsdn_rpc_new(&(struct dsdn_rpc_options){.connections = 1}, &rpc, error);
-    if (!rc && purpose == FOR_HASH) warn_of_exposure(c, &endpoint);
     if (!rc) rc = ask_height(rpc, &endpoint, height, NULL, &call, error);
     if (call && dsdn_rpc_done(call)) said->answer = dsdn_rpc_done(call)->meaning.answer;
     if (!rc) rc = dsdn_json_read_block(dsdn_rpc_done(call)->result, &answer, error);
     if (!rc) {
-        rc = read_header(&answer.block, purpose == FOR_TESTIMONY, said, error);
+        rc = read_header(&answer.block, checks_commit, said, error);
         dsdn_block_answer_free(&answer);
     }
     if (rpc) {
@@ -258,7 +223,8 @@ static int ask_header(const struct celestia *c, uint64_t height, enum purpose pu
 int celestia_header(const struct celestia *c, uint64_t height, uint8_t hash[32], struct dsdn_error *error)
 {
     struct celestia_testimony said;
-    const int rc = ask_header(c, height, FOR_HASH, &said, error);
+    warn_of_token(c, false);
+    const int rc = ask_header(c, height, false, &said, error);
     if (!rc) memcpy(hash, said.header.hash, 32);
     return rc;
 }
@@ -278,7 +244,7 @@ int celestia_height_after(const struct celestia *c, uint64_t time_ms, uint64_t l
         struct celestia_testimony said;
         uint64_t middle = low + (*high - low) / 2;
         if (options_stopped(c->options)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
-        int rc = ask_header(c, middle, FOR_SEARCH, &said, error);
+        int rc = ask_header(c, middle, false, &said, error);
         if (rc) return rc;
         if (said.header.time_ms > time_ms)
             *high = middle;
@@ -294,19 +260,26 @@ int celestia_witness_header(const struct audit_options *options, const char *url
     struct celestia c = {.options = options, .timeout_ms = celestia_timeout_ms(options)};
     endpoint_options(&c, url, &c.endpoint);
     c.endpoint.retry_cnt = 1;
-    const int rc = ask_header(&c, height, FOR_TESTIMONY, said, error);
+    const int rc = ask_header(&c, height, true, said, error);
     if (rc || !height || said->header.height == height) return rc;
     return dsdn_fail(error, DSDN_E_MALFORMED, "it was asked for height %llu, and sent another", (unsigned long long)height);
 }
 
 void celestia_warn_of_witness(const struct audit_options *options, const char *url)
 {
-    struct celestia c = {.options = options, .timeout_ms = celestia_timeout_ms(options)};
-    struct dsdn_endpoint witness;
+    struct celestia c = {.options = options};
     endpoint_options(&c, url, &c.endpoint);
-    if (dsdn_endpoint_open(&witness, &c.endpoint, NULL)) return;
-    warn_of_exposure(&c, &witness);
-    dsdn_endpoint_close(&witness);
+    warn_of_token(&c, false);
+}
+
+int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *error)
+{
+    struct celestia_testimony said;
+    warn_of_token(c, !c->options->quiet);
+    for (uint32_t i = 0; i < c->options->witness.cnt; i++) celestia_warn_of_witness(c->options, c->witnesses[i].url);
+    const int rc = ask_header(c, 0, false, &said, error);
+    if (!rc) *head = said.header.height;
+    return rc;
 }
 
 static int add_size(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint, uint64_t height, const uint8_t *ns, uint64_t *size)

@@ -1,5 +1,5 @@
 /* link: --wrap=dsdn_rpc_ask --wrap=dsdn_rpc_done --wrap=dsdn_rpc_end_call --wrap=dsdn_json_read_block
-   --wrap=dsdn_json_read_block_height --wrap=dsdn_celestia_header_hash --wrap=dsdn_chain_last_read
+   --wrap=dsdn_celestia_header_hash --wrap=dsdn_chain_last_read
    --wrap=dsdn_reader_new --wrap=dsdn_reader_free --wrap=dsdn_reader_next --wrap=dsdn_reader_wanted
    --wrap=dsdn_reader_seek --wrap=dsdn_reader_endpoint --wrap=clock_time --wrap=clock_ticks
    --wrap=statvfs --wrap=statvfs64
@@ -136,13 +136,6 @@ INSTEAD(int, dsdn_json_read_block, (struct dsdn_view value, struct dsdn_block_an
     *answer = (struct dsdn_block_answer){.memory = NULL};
     memcpy(&answer->block.header, value.bytes, value.len);
     return DSDN_OK;
-}
-
-INSTEAD(uint64_t, dsdn_json_read_block_height, (struct dsdn_view value))
-{
-    struct dsdn_celestia_header header;
-    memcpy(&header, value.bytes, sizeof header);
-    return (uint64_t)header.height;
 }
 
 INSTEAD(void, dsdn_celestia_header_hash, (const struct dsdn_celestia_header *header, uint8_t hash[32]))
