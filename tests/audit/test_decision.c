@@ -1,5 +1,6 @@
 /* Each condition of verdict_decide on its own.  A line changes a few facts of a flawless audit, which has
- * read the batches 0 to 9 from Celestia, and names the status, the assurance and a part of the sentence. */
+ * read the batches 0 to 9 from Celestia with --genesis.  It names the status, the assurance and a part of the
+ * sentence. */
 #include "audit/decide/verdict.h"
 #include "audit/decide/words.h"
 
@@ -27,16 +28,19 @@ static void begin(void)
     asked = (struct asked){.verify = true,
                            .checks = DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES,
                            .end = UINT64_MAX,
+                           .pins = PIN_SET(PIN_GENESIS),
                            .known = &known};
     da = (struct da_facts){.da_start = 1, .start = 1, .complete = HEIGHT, .root = {1}};
-    da.trust = (struct trust){.anchor.kind = ANCHOR_BASE, .network = NAMED_BY_USER, .exact_from = 1};
-    pins = (struct pins){0};
-    da.next = da.included = da.equal_end = NEXT;
-    source = (struct proven){.kind = PROVEN_NETWORK, .da = &da, .base.kind = BASE_GENESIS};
+    da.trust = (struct trust){.anchor.kind = ANCHOR_BASE, .exact_from = 1};
+    da.next = da.included = NEXT;
+    pins = (struct pins){.results[PIN_GENESIS] = PIN_AGREES};
+    source =
+        (struct proven){.kind = PROVEN_NETWORK, .da = &da, .base.kind = BASE_GENESIS, .on_celestia = true};
     audited = (struct audited){.next = NEXT};
     conduct = (struct conduct){.list = cases};
     known = (struct known){0};
     found = (struct found){.audited = &audited, .conduct = &conduct, .root = root, .pins = &pins};
+    found.coverage = (struct coverage){.has_start = true, .end = CLOSURE_NEWEST};
 }
 
 /* The sentence ends with a full stop here, so that `part` can name its end. */
@@ -61,19 +65,44 @@ static void expect(int code, enum assurance assurance, const char *part, int lin
 
 static void without_proofs(void)
 {
-    source = (struct proven){.kind = PROVEN_ARCHIVE, .base = source.base};
+    source.kind = PROVEN_ARCHIVE;
+    source.da = NULL;
 }
 
-static void proofs_end_before(uint64_t next)
+static void without_celestia(void)
 {
-    da.next = da.included = da.equal_end = next;
+    without_proofs();
+    source.on_celestia = false;
+}
+
+static void without_genesis(void)
+{
+    asked.pins &= ~PIN_SET(PIN_GENESIS);
+    pins.results[PIN_GENESIS] = PIN_NOT_COMPARED;
+}
+
+static void requiring(const char *level)
+{
+    asked.required = (enum assurance)assurance_find(level);
+}
+
+static void unproven_are_read_from(uint64_t first)
+{
+    da.next = da.included = first;
+    da.unproven = (struct unproven){.from = first, .cnt = NEXT - first, .is_read = true};
     memcpy(da.gap, "pruned", sizeof "pruned");
 }
 
-static void of_a_daemon(void)
+static void two_are_left_out(void)
 {
-    source.kind = PROVEN_DIRECTORY;
-    source.kept_proofs = true;
+    da.unproven = (struct unproven){.from = NEXT, .cnt = 2};
+}
+
+static void ends_before_to(void)
+{
+    asked.end = NEXT + 2;
+    found.coverage.end = CLOSURE_NONE;
+    (void)dsdn_fail(&found.coverage.lack, DSDN_E_INCOMPLETE, "the source ends before --to");
 }
 
 static void from_a_checkpoint(void)
@@ -92,6 +121,7 @@ static void cosigners_say(int code)
 static void pinned(enum pin pin, enum pin_result result)
 {
     asked.pins |= PIN_SET(pin);
+    pins.results[pin] = PIN_NOT_COMPARED;
     if (result == PIN_AGREES) pins_agree(&pins, pin);
     if (result == PIN_DIFFERS) pins_differ(&pins, pin, &(struct dsdn_error){.code = DSDN_E_CHAIN});
 }
@@ -124,9 +154,9 @@ static void acknowledged(const uint8_t value[32])
 static void the_assurance_is_what_was_shown(void **state)
 {
     (void)state;
-    PASSES(CANONICAL, asked.required = ASSURANCE_CANONICAL);
+    PASSES(CANONICAL, requiring("canonical"));
     PASSES(INCLUDED, da.start = 2, source.first = 4);
-    PASSES(INCLUDED, da.start = 2, asked.required = (enum assurance)assurance_find("included"));
+    PASSES(INCLUDED, da.start = 2, requiring("included"));
     assert_int_equal(assurance_find("none"), -1);
     FAILS(INCOMPLETE, INCLUDED, "starts from a trusted state", da.start = 2);
     FAILS(INCOMPLETE, INCLUDED, "required canonical", da.start = 2, source.first = 4,
@@ -135,47 +165,69 @@ static void the_assurance_is_what_was_shown(void **state)
     FAILS(INCOMPLETE, AUTHORISED, "--state has batches", da.included--, source.saved = true);
     FAILS(INCOMPLETE, AUTHORISED, "not on Celestia", da.included--, source.saved = true,
           source.kind = PROVEN_ARCHIVE);
-    FAILS(INCOMPLETE, AUTHORISED, "from the node itself", da.trust.anchor.kind = ANCHOR_SOURCE,
-          source.saved = true);
-    FAILS(INCOMPLETE, AUTHORISED, "--genesis", da.trust.network = NAMED_BY_NOBODY,
-          source.kind = PROVEN_ARCHIVE);
     FAILS(INCOMPLETE, AUTHORISED, "--trusted-header", da.trust.anchor.kind = ANCHOR_SOURCE,
-          source.kind = PROVEN_ARCHIVE);
-    FAILS(INCOMPLETE, AUTHORISED, "no header is trusted", da.trust.anchor.kind = ANCHOR_SOURCE,
-          source.kind = PROVEN_DIRECTORY);
-    FAILS(INCOMPLETE, AUTHORISED, "required canonical", da.complete = DSDN_HEIGHT_NONE);
-    FAILS(INCOMPLETE, AUTHORISED, "required canonical;", proofs_end_before(NEXT), da.equal_end = 0);
-    FAILS(INCOMPLETE, NONE, "required canonical.", proofs_end_before(NEXT), asked.checks = 0);
+          source.saved = true);
+    FAILS(INCOMPLETE, AUTHORISED, "no Celestia proofs", da.complete = DSDN_HEIGHT_NONE);
 
-    PASSES(AUTHORISED, without_proofs());
-    PASSES(CANONICAL, without_proofs(), source.derived = true);
+    PASSES(AUTHORISED, without_celestia());
+    PASSES(CANONICAL, without_celestia(), source.derived = true);
     PASSES(NONE, without_proofs(), asked.checks = 0, asked.verify = false);
-    FAILS(INCOMPLETE, CONSISTENT, "required authorised.", without_proofs(), asked.checks = DSDN_CHECK_BODY);
-    FAILS(INCOMPLETE, AUTHORISED, "required included.", without_proofs(),
-          asked.required = ASSURANCE_INCLUDED);
+    FAILS(INCOMPLETE, CONSISTENT, "required authorised: not all batches were checked", without_celestia(),
+          asked.checks = DSDN_CHECK_BODY);
+    FAILS(INCOMPLETE, AUTHORISED, "required included: the network is not on Celestia", without_celestia(),
+          requiring("included"));
 }
 
-static void the_proofs_of_a_daemon_need_not_cover_its_log(void **state)
+static void only_the_user_names_the_network(void **state)
 {
-#define IS_UNPROVEN(part, ...)                                                                               \
-    FAILS(INCOMPLETE, AUTHORISED, part, of_a_daemon(), asked.required = ASSURANCE_CANONICAL,                 \
-          proofs_end_before(7), __VA_ARGS__)
     (void)state;
-    PASSES(CANONICAL, of_a_daemon(), proofs_end_before(NEXT));
-    PASSES(AUTHORISED, of_a_daemon(), proofs_end_before(NEXT - 1));
-    PASSES(AUTHORISED, of_a_daemon(), source.da = NULL);
-    IS_UNPROVEN("from 7 on are not proven: pruned", da.included = NEXT);
-    IS_UNPROVEN("from 5 on", da.included = 5);
-    IS_UNPROVEN("from 0 on", da.trust.anchor.kind = ANCHOR_SOURCE);
-    IS_UNPROVEN("from 0 on", source.first = 7);
-    IS_UNPROVEN("not on Celestia", da.gap[0] = 0);
+    for (int kind = PROVEN_ARCHIVE; kind <= PROVEN_NETWORK; kind++)
+        FAILS(INCOMPLETE, AUTHORISED, "--genesis", without_genesis(), source.kind = kind);
+    FAILS(INCOMPLETE, AUTHORISED, "--genesis", without_genesis(), da.trust.anchor.kind = ANCHOR_TICKET);
+    FAILS(INCOMPLETE, AUTHORISED, "--genesis", without_genesis(), pinned(PIN_HEADER, PIN_AGREES));
+    FAILS(INCOMPLETE, AUTHORISED, "--genesis", without_genesis(), pinned(PIN_WITNESS, PIN_AGREES));
+    FAILS(INCOMPLETE, AUTHORISED, "--genesis", without_genesis(), requiring("included"));
+    FAILS(INCOMPLETE, AUTHORISED, "--genesis", without_genesis(), without_celestia());
+    FAILS(INCOMPLETE, AUTHORISED, "--genesis", without_genesis(), without_celestia(), source.derived = true);
+    PASSES(CANONICAL, without_genesis(), asked.expected_root = root);
+    PASSES(AUTHORISED, without_genesis(), requiring("authorised"));
+    PASSES(AUTHORISED, without_genesis(), requiring("consistent"));
+    PASSES(AUTHORISED, without_genesis(), asked.verify = false);
+}
+
+static void the_source_cannot_lower_the_bar(void **state)
+{
+    (void)state;
+    FAILS(INCOMPLETE, AUTHORISED, "required canonical: no Celestia proofs", without_proofs());
+    FAILS(INCOMPLETE, AUTHORISED, "required canonical", without_proofs(), source.kind = PROVEN_DIRECTORY);
+    FAILS(INCOMPLETE, AUTHORISED, "required canonical", without_proofs(), asked.expected_root = root);
+    PASSES(AUTHORISED, without_proofs(), requiring("authorised"));
+
+    FAILS(INCOMPLETE, INCLUDED, "pass --require included", da.start = 2, source.first = 4,
+          source.kind = PROVEN_DIRECTORY);
+    PASSES(INCLUDED, da.start = 2, source.first = 4, source.kind = PROVEN_DIRECTORY, requiring("included"));
+}
+
+static void batches_beyond_the_proofs_are_only_authorised(void **state)
+{
+    (void)state;
+    PASSES(CANONICAL, two_are_left_out());
+    PASSES(AUTHORISED, unproven_are_read_from(7), requiring("authorised"));
+    FAILS(INCOMPLETE, AUTHORISED, "--require authorised (pruned)", unproven_are_read_from(7));
+    FAILS(INCOMPLETE, AUTHORISED, "no Celestia proofs", unproven_are_read_from(7), da.included = NEXT);
+    PASSES(CANONICAL, unproven_are_read_from(7), audited.next = asked.end = 7, requiring("authorised"));
+
+    PASSES(CANONICAL, two_are_left_out(), asked.expected_root = root);
+    FAILS(INCOMPLETE, CANONICAL, "--expect-root was not compared", two_are_left_out(),
+          asked.expected_root = other);
+    FAILS(ROOT, NONE, "not the expected one", two_are_left_out(), asked.expected_root = other,
+          asked.end = NEXT);
 }
 
 static void a_gap_leaves_no_assurance(void **state)
 {
     (void)state;
-    FAILS(INCOMPLETE, NONE, "9 to 9 are unverified: pruned", proofs_end_before(NEXT - 1));
-    FAILS(INCOMPLETE, NONE, "5 to 9 are unverified", proofs_end_before(3), audited.first = 5);
+    FAILS(INCOMPLETE, NONE, "5 to 9 are unverified: cut", source.unverified = "cut", audited.first = 5);
     FAILS(INCOMPLETE, NONE, "0 to 9 are unverified: cut", source.unverified = "cut");
     FAILS(INCOMPLETE, NONE, "2 to 3 are unverified: odd", gaps_add(&audited.gaps, 2, 3, "odd"));
     FAILS(INCOMPLETE, AUTHORISED, "not on Celestia", da.next = da.included = 7);
@@ -191,21 +243,23 @@ static void a_checkpoint_must_be_confirmed(void **state)
     (void)state;
     PASSES(CANONICAL, from_a_checkpoint());
     PASSES(CANONICAL, from_a_checkpoint(), da.closed_end = NEXT);
-    PASSES(AUTHORISED, from_a_checkpoint(), without_proofs(), asked.expected_root = root);
-    PASSES(AUTHORISED, from_a_checkpoint(), without_proofs(), cosigners_say(DSDN_OK));
+    PASSES(AUTHORISED, from_a_checkpoint(), without_celestia(), asked.expected_root = root);
+    PASSES(AUTHORISED, from_a_checkpoint(), without_celestia(), cosigners_say(DSDN_OK));
     PASSES(INCLUDED, from_a_checkpoint(), da.next++, asked.expected_root = root);
-    PASSES(AUTHORISED, from_a_checkpoint(), without_proofs(), source.base.kind = BASE_TRUSTED_STATE);
-    FAILS(INCOMPLETE, NONE, "root (--expect-root)", from_a_checkpoint(), without_proofs());
-    FAILS(INCOMPLETE, NONE, "root (--expect-root)", from_a_checkpoint(), proofs_end_before(NEXT));
+    FAILS(INCOMPLETE, AUTHORISED, "required included", from_a_checkpoint(), without_proofs(),
+          asked.expected_root = root);
+    PASSES(AUTHORISED, from_a_checkpoint(), without_celestia(), source.base.kind = BASE_TRUSTED_STATE);
+    FAILS(INCOMPLETE, NONE, "root (--expect-root)", from_a_checkpoint(), without_celestia());
+    FAILS(INCOMPLETE, NONE, "root (--expect-root)", from_a_checkpoint(), unproven_are_read_from(NEXT - 1));
     FAILS(INCOMPLETE, NONE, "root (--expect-root)", from_a_checkpoint(), da.closed_end = NEXT,
           da.root[0] = 0);
     FAILS(INCOMPLETE, NONE, "root (--expect-root)", from_a_checkpoint(), da.next++);
     FAILS(UNVERIFIED, NONE, "INCOMPLETE", from_a_checkpoint(), cosigners_say(DSDN_E_UNVERIFIED));
     FAILS(IO, NONE, "NOT CHECKED", from_a_checkpoint(), asked.pins = PIN_SET(PIN_COSIGNERS),
           found.failure.code = DSDN_E_IO);
-    FAILS(INCOMPLETE, NONE, "before --to", from_a_checkpoint(), da.next = asked.end = 12,
+    FAILS(INCOMPLETE, NONE, "before --to", from_a_checkpoint(), da.next++, ends_before_to(),
           asked.expected_root = other);
-    FAILS(INCOMPLETE, INCLUDED, "before --to", from_a_checkpoint(), da.next = asked.end = 12,
+    FAILS(INCOMPLETE, INCLUDED, "before --to", from_a_checkpoint(), da.next++, ends_before_to(),
           asked.expected_root = root);
 }
 
@@ -214,7 +268,6 @@ static void each_missing_piece_of_evidence_lowers_the_assurance(void **state)
     (void)state;
     FAILS(INCOMPLETE, AUTHORISED, "required canonical", da.trust = (struct trust){0});
     FAILS(INCOMPLETE, AUTHORISED, "required canonical", da.trust.anchor.kind = ANCHOR_NONE);
-    FAILS(INCOMPLETE, AUTHORISED, "required canonical", da.trust.network = NAMED_BY_NOBODY);
     FAILS(INCOMPLETE, AUTHORISED, "required canonical", da.trust.exact_from = 0);
     FAILS(INCOMPLETE, NONE, "required canonical", source.base.kind = BASE_UNKNOWN);
     PASSES(CANONICAL, da.trust.exact_from = HEIGHT, da.trust.anchor.kind = ANCHOR_PRIOR);
@@ -227,8 +280,9 @@ static void every_pin_must_agree(void **state)
         PASSES(CANONICAL, pinned(pin, PIN_AGREES));
         FAILS(CHAIN, NONE, "FAILED: false", pinned(pin, PIN_DIFFERS), pins_agree(&pins, pin));
         begin(), pinned(pin, PIN_NOT_COMPARED), asked.required = ASSURANCE_CONSISTENT;
-        expect(DSDN_E_INCOMPLETE, PIN_SET(pin) & PINS_OF_CHAIN ? ASSURANCE_AUTHORISED : ASSURANCE_CANONICAL,
-               pin_option(pin), __LINE__);
+        const bool lowers = pin == PIN_GENESIS || PIN_SET(pin) & PINS_OF_CHAIN;
+        expect(DSDN_E_INCOMPLETE, lowers ? ASSURANCE_AUTHORISED : ASSURANCE_CANONICAL, pin_option(pin),
+               __LINE__);
     }
     FAILS(EQUIVOCATION, NONE, "contradicted the saved log", da.trust.conflict.height = 7);
     FAILS(EQUIVOCATION, NONE, "contradicted", da.trust.conflict.height = 7, pinned(PIN_GENESIS, PIN_AGREES));
@@ -240,10 +294,8 @@ static void a_contradiction_makes_the_log_false(void **state)
 {
     (void)state;
     FAILS(CHAIN, NONE, "FAILED: false", da.alarm.code = DSDN_E_CHAIN);
-    FAILS(CHAIN, NONE, "FAILED: false", da.differs.code = DSDN_E_CHAIN, da.equal_end--);
-    PASSES(CANONICAL, da.differs.code = DSDN_E_CHAIN);
-    FAILS(ROOT, NONE, "while following Celestia (batch 9).", da.root[0] = 0, da.equal_end = 0);
-    PASSES(CANONICAL, da.root[0] = 0, da.next++);
+    FAILS(ROOT, NONE, "while following Celestia (batch 9).", da.root[0] = 2);
+    PASSES(CANONICAL, da.root[0] = 2, da.next++);
     FAILS(ROOT, NONE, "not the expected one; if you expect the root of an earlier",
           asked.expected_root = other);
     FAILS(ROOT, NONE, "not the expected one", asked.expected_root = other, asked.end = NEXT);
@@ -255,12 +307,12 @@ static void a_contradiction_makes_the_log_false(void **state)
 static void less_than_was_asked_is_incomplete(void **state)
 {
     (void)state;
-    PASSES(CANONICAL, asked.end = NEXT, da.to_height = HEIGHT);
+    PASSES(CANONICAL, asked.end = NEXT, found.coverage.end = CLOSURE_SEQUENCE);
     FAILS(INCOMPLETE, NONE, "nothing was checked", audited.first = NEXT, da.root[0] = 0);
-    FAILS(INCOMPLETE, CANONICAL, "before --to", asked.end = NEXT + 1, asked.expected_root = other);
-    FAILS(INCOMPLETE, CANONICAL, "below --to height:51", da.to_height = HEIGHT + 1);
-    FAILS(INCOMPLETE, CANONICAL, "INCOMPLETE", found.uncovered.code = DSDN_E_INCOMPLETE,
-          found.ends_early = true, asked.expected_root = other);
+    FAILS(INCOMPLETE, CANONICAL, "before --to", ends_before_to(), asked.expected_root = other);
+    FAILS(INCOMPLETE, CANONICAL, "nothing shows", found.coverage = (struct coverage){0});
+    FAILS(INCOMPLETE, CANONICAL, "nothing shows", found.coverage.has_start = false);
+    FAILS(INCOMPLETE, CANONICAL, "nothing shows", found.coverage.end = CLOSURE_NONE, requiring("consistent"));
     FAILS(UNVERIFIED, CANONICAL, "INCOMPLETE", cosigners_say(DSDN_E_UNVERIFIED));
     FAILS(INCOMPLETE, CANONICAL, "only 2 of 3", asked.validators = 3, found.agreeing = 2);
     PASSES(CANONICAL, asked.validators = 4, found.agreeing = 3);
@@ -279,10 +331,10 @@ static void the_gravest_finding_gives_the_status(void **state)
 {
     (void)state;
     FAILS(MISCONDUCT, CANONICAL, "valid; MISCONDUCT", misconduct(DSDN_E_MISCONDUCT));
-    FAILS(INCOMPLETE, CANONICAL, "before --to.", misconduct(DSDN_E_MISCONDUCT), asked.end = 12);
+    FAILS(INCOMPLETE, CANONICAL, "before --to.", misconduct(DSDN_E_MISCONDUCT), ends_before_to());
     FAILS(EQUIVOCATION, CANONICAL, "apart from that, valid", misconduct(DSDN_E_MISCONDUCT),
           misconduct(DSDN_E_EQUIVOCATION));
-    FAILS(EQUIVOCATION, CANONICAL, "before --to", misconduct(DSDN_E_EQUIVOCATION), asked.end = 12);
+    FAILS(EQUIVOCATION, CANONICAL, "before --to", misconduct(DSDN_E_EQUIVOCATION), ends_before_to());
     FAILS(CHAIN, NONE, "FAILED: false", misconduct(DSDN_E_EQUIVOCATION), fault(DSDN_E_CHAIN));
     FAILS(ROOT, NONE, "FAILED: false", misconduct(DSDN_E_EQUIVOCATION), misconduct(DSDN_E_ROOT));
     FAILS(ROOT, NONE, "FAILED: false", misconduct(DSDN_E_ROOT), fault(DSDN_E_CHAIN));
@@ -298,8 +350,8 @@ static void the_gravest_finding_gives_the_status(void **state)
     FAILS(ROOT, NONE, "FAILED: false", misconduct(DSDN_E_ROOT), acknowledged(cases->id));
 
     FAILS(INCOMPLETE, CANONICAL, "INCOMPLETE", found.reexecuted.code = DSDN_E_INCOMPLETE);
-    FAILS(INCOMPLETE, CANONICAL, "before --to", found.reexecuted.code = DSDN_E_INCOMPLETE, asked.end = 12);
-    FAILS(PROOF, CANONICAL, "FAILED: false", found.reexecuted.code = DSDN_E_PROOF, asked.end = 12);
+    FAILS(INCOMPLETE, CANONICAL, "before --to", found.reexecuted.code = DSDN_E_INCOMPLETE, ends_before_to());
+    FAILS(PROOF, CANONICAL, "FAILED: false", found.reexecuted.code = DSDN_E_PROOF, ends_before_to());
     FAILS(CHAIN, NONE, "FAILED: false", found.reexecuted.code = DSDN_E_PROOF, fault(DSDN_E_CHAIN));
 }
 
@@ -307,7 +359,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_assurance_is_what_was_shown),
-        cmocka_unit_test(the_proofs_of_a_daemon_need_not_cover_its_log),
+        cmocka_unit_test(only_the_user_names_the_network),
+        cmocka_unit_test(the_source_cannot_lower_the_bar),
+        cmocka_unit_test(batches_beyond_the_proofs_are_only_authorised),
         cmocka_unit_test(a_gap_leaves_no_assurance),
         cmocka_unit_test(a_checkpoint_must_be_confirmed),
         cmocka_unit_test(each_missing_piece_of_evidence_lowers_the_assurance),
