@@ -145,7 +145,7 @@ send() { # NAME JSON
 
 # Prints the rows of a table in the coordinator's log, one JSON object per line.  This replays the log, so do not poll it quickly.
 rows() { # TABLE
-    dsdn-replay query coordinator/log --table "$1" --format ndjson --quiet
+    dsdn-replay query coordinator/log --require authorised --table "$1" --format ndjson --quiet
 }
 row_is() { # TABLE JQ_CONDITION: some row meets it
     rows "$1" 2>/dev/null | jq -es "any(.[]; $2)" >/dev/null || { nap 0.3 && false; }

@@ -82,7 +82,7 @@ is_pruned() { sleep 2 && (($(celestia_info tail) > $1)); } # HEIGHT
 outlive_window() { await is_pruned "$(celestia_info head)" || give_up "Celestia does not prune"; }
 
 audit() {
-    run_step "dsdn-replay --verify $TICKET --require canonical --json" laptop
+    run_step "dsdn-replay --verify $TICKET --genesis .dsdn/genesis.json --require canonical --json" laptop
     says '"first_seq":0,' laptop.out
 }
 
@@ -99,7 +99,7 @@ crash() { # HOST
 is_silent() { [ -z "$(on "$1" ss -Hltn)" ]; }
 
 # These read the log of v4, which has every batch.
-count() { dsdn-replay inspect v4/data/log --where "type == $1" | grep -c " OK "; } # EVENT
+count() { dsdn-replay inspect v4/data/log --require authorised --where "type == $1" | grep -c " OK "; } # EVENT
 payments() { echo "$(count Transfer) $(count Delegated) $(count Undelegated)"; }
 
 # A command of the wallet that has finished before succeeds again, without an invitation or a cost.

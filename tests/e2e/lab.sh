@@ -110,7 +110,7 @@ same_root() {
         [ "$(text root out)" = "$root" ] || fail "$data has another root than $1 after batch $last"
     done
 }
-replays() { dsdn-replay "$1/log" --json "${@:2}" >out 2>err; }
+replays() { dsdn-replay "$1/log" --require authorised --json "${@:2}" >out 2>err; }
 
 no_bans() { ! grep banned ./*.log || fail "an honest peer was banned"; }
 

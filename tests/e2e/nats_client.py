@@ -62,7 +62,7 @@ def id_of(headers):
 
 
 def replay(*arguments):
-    return subprocess.run(['dsdn-replay', *arguments, '--format', 'ndjson', '--quiet'], check=True, stdout=subprocess.PIPE).stdout.splitlines()
+    return subprocess.run(['dsdn-replay', *arguments, '--require', 'authorised', '--format', 'ndjson', '--quiet'], check=True, stdout=subprocess.PIPE).stdout.splitlines()
 
 
 def check(port, stream, log, batches=None):

@@ -75,7 +75,7 @@ same_tables() {
     [ "$(wc -l <"$work/tables")" -gt 25 ] || { echo "only some tables: $(cut -d'|' -f1 "$work/tables")"; return 1; }
     echo "BEGIN;" >"$work/compare.sql"
     while IFS='|' read -r table columns; do
-        dsdn-replay query "$1" --at "seq:$at" --table "$table" --format csv --quiet >"$work/rows.$table" </dev/null || return 1
+        dsdn-replay query "$1" --require authorised --at "seq:$at" --table "$table" --format csv --quiet >"$work/rows.$table" </dev/null || return 1
         names=$(head -1 "$work/rows.$table" | tr -d '\r' | sed 's/[^,]*/"&"/g')
         cat >>"$work/compare.sql" <<END
 CREATE TEMP TABLE want (${names//,/ text,} text) ON COMMIT DROP;

@@ -83,7 +83,7 @@ says "no new misbehavior" err
 ends 0 dsdn-coordinator faults --genesis genesis.json data.[123]/members.journal second.journal
 [ "$(grep -c "$(dsdn key 4.key)" out)" -eq 2 ] && [ "$(wc -l <out)" -eq 2 ] || fail "not the faults of one member: $(cat out)"
 judged() { # the accuser saw the verdicts on the primary, which the member reads by itself
-    [ "$(dsdn-replay query data.1/log --table dispute --format ndjson --quiet 2>err | wc -l)" -ge 2 ]
+    [ "$(dsdn-replay query data.1/log --require authorised --table dispute --format ndjson --quiet 2>err | wc -l)" -ge 2 ]
 }
 await judged || fail "the verdicts do not come into the log of a member: $(cat err)"
 for i in 1 2 3; do
@@ -91,6 +91,6 @@ for i in 1 2 3; do
     wait "${pid[$i]}" 2>/dev/null
     unset "pid[$i]"
 done
-ends 0 dsdn-replay query data.1/log --table dispute --format ndjson --quiet
+ends 0 dsdn-replay query data.1/log --require authorised --table dispute --format ndjson --quiet
 [ "$(grep -c "\"member\":\"$(dsdn key 4.key)\"" out)" -eq 2 ] && [ "$(wc -l <out)" -eq 2 ] || fail "other verdicts: $(cat out)"
 exit $failed

@@ -13,7 +13,7 @@ honest=2 tasks=8 slots=8 rounds=10
 die() { tail -n 4 ./*.log; fail "$@"; exit 1; }
 count() { rows "$1" | jq -s "map(select($2)) | length"; } # TABLE JQ_CONDITION
 none() { [ "$(count "$@" 2>/dev/null)" = 0 ] || { nap 1 && false; }; }
-accepted() { dsdn-replay inspect coordinator/log --where "type == $1 && outcome == OK" --format ndjson --quiet; } # EVENT_TYPE
+accepted() { dsdn-replay inspect coordinator/log --require authorised --where "type == $1 && outcome == OK" --format ndjson --quiet; } # EVENT_TYPE
 
 # ---- the network ----
 ways=(wrong right tie silence)

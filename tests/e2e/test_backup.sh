@@ -28,7 +28,7 @@ runbook() {
 run() { ends "$1" timeout "$patience" dsdn-replay "${@:2}"; }
 head_height() { call header.LocalHead '[]' | sed 's/.*"header":{[^}]*},"chain_id":"[^"]*","height":"\([0-9]*\)".*/\1/'; }
 holds_up_to() { # HEIGHT SOURCE OPTION...
-    run 0 --verify "${@:2}" --json
+    run 0 --verify "${@:2}" --genesis genesis.json --json
     says '"assurance":"canonical"'
     says "\"as_of\":{\"height\":$1,"
 }
@@ -60,7 +60,7 @@ for ago in 6 5 4 3 2 1; do
     runbook 0 'record "celestia:'
     [ $ago != 6 ] || cp log.dsdn stale.dsdn
 done
-holds_up_to "$(head_height)" log.dsdn --genesis genesis.json
+holds_up_to "$(head_height)" log.dsdn
 old_end=$(head_height)
 cp log.dsdn yesterday.dsdn
 pass_time 0
@@ -84,7 +84,7 @@ dsdn-replay record "${node[@]}" -o killed.dsdn --to "height:$((old_end + 60))" 2
 pid=$!
 dsdn-replay record "${node[@]}" -o killed.dsdn --to "height:$((old_end + 60))" 2>second.err || says LOCKED second.err
 wait $pid || says LOCKED first.err
-holds_up_to $((old_end + 60)) killed.dsdn --genesis genesis.json
+holds_up_to $((old_end + 60)) killed.dsdn
 
 # ---- a backup that was forgotten ----
 coordinate >coordinator.out 2>coordinator.err &
@@ -130,11 +130,11 @@ if can_run "the mirror" wget; then
 fi
 
 # ---- its checkpoints ----
-run 0 --verify data --keep-checkpoints kept
+run 0 --verify data --genesis genesis.json --keep-checkpoints kept
 for file in data/days/*.checkpoint; do cmp "$file" "kept/${file##*/}" || fail "the coordinator has published another state"; done
 rm www/history/*checkpoint*
 cp -r www/history www/divided
-run 0 --verify www/divided --keep-checkpoints www/divided
+run 0 --verify www/divided --genesis genesis.json --keep-checkpoints www/divided
 holds_up_to "$end" "${HISTORY_URL%/*}/divided" --jobs 2
 grep -q 'joined [0-9]* ranges' err || fail "the days were not divided: $(cat err)"
 for source in data exported.dsdn log.dsdn; do
@@ -149,7 +149,7 @@ done
 # ---- its days ----
 holds_up_to "$end" "$HISTORY_URL"
 run 0 record "$HISTORY_URL" -o from-days.dsdn
-holds_up_to "$end" from-days.dsdn --genesis genesis.json
+holds_up_to "$end" from-days.dsdn
 
 # ---- wrong mirrors ----
 for harm in withheld truncated altered short; do cp -r www/history www/$harm; done
@@ -159,11 +159,11 @@ flip "www/altered/$date.dsdn" 9000
 sed -i '4,$d' www/short/index.txt
 base=${HISTORY_URL%/*}
 for case in withheld:6 truncated:4 altered:4; do
-    run "${case#*:}" --verify "$base/${case%:*}"
+    run "${case#*:}" --verify "$base/${case%:*}" --genesis genesis.json
     for part in "day $date, height" "from $base/${case%:*}"; do says "$part" err; done
 done
-holds_up_to $((first - 1)) "$base/short"
-says "days old" err
+refuses 6 "more than three days ago" dsdn-replay --verify "$base/short" --genesis genesis.json
+holds_up_to $((first - 1)) "$base/short" --to "height:$((first - 1))"
 holds_up_to "$end" "$base/short" --mirror "$base/withheld" --mirror "$base/truncated" --mirror "$base/altered" --mirror "$base/none" --mirror "$HISTORY_URL"
 
 # ---- sick ones ----
@@ -188,6 +188,6 @@ for copy in "$base/drops" log.dsdn export.dsdn; do
     await test -e "data/proofs/day-$(date -u -d '-2 days' +%F)" || fail "no history from $copy: $(tail -3 coordinator.err)"
     kill $coordinator && wait $coordinator
     coordinator=''
-    run 0 --verify data --require canonical
-    run 0 --verify data/days --require canonical
+    run 0 --verify data --genesis genesis.json --require canonical
+    run 0 --verify data/days --genesis genesis.json --require canonical
 done

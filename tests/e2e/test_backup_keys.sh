@@ -74,7 +74,7 @@ cmp inbox mail.files/inbox || fail "another file is downloaded"
 refuses 2 "no bucket named post" dsdn ls dsdn://post --home laptop
 
 # ---- the standard is in the owner's account, and a new one replaces the rows of the old ----
-owners_rows() { dsdn-replay query "$dev/coordinator/log" --table object --format ndjson --quiet | grep -c "$(dsdn key laptop/key)"; }
+owners_rows() { dsdn-replay query "$dev/coordinator/log" --require authorised --table object --format ndjson --quiet | grep -c "$(dsdn key laptop/key)"; }
 has_rows() { (($(owners_rows) >= $1 && $(owners_rows) <= $2)); } # LEAST MOST
 private_scheduler "$work/cron"
 ends 0 dsdn backup --check mail --lock 2d --quiet

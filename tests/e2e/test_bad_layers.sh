@@ -97,7 +97,7 @@ unset "pid[devnet]"
 # The reader asks the members in turn, so the faulty one comes first.
 quorum=quorum:127.0.0.1:${line[c]},127.0.0.1:${port[a]},127.0.0.1:${port[b]}
 skips() { # HOW: dsdn-replay reads the log from the two other members
-    dsdn-replay --verify "$quorum" --genesis genesis.json --json >replay.out 2>replay.err </dev/null ||
+    dsdn-replay --verify "$quorum" --genesis genesis.json --require authorised --json >replay.out 2>replay.err </dev/null ||
         fail "exit $? from a quorum with a member that is $1: $(head -c 600 replay.err)"
     [ "$(number batches replay.out)" -gt 20 ] || fail "$(number batches replay.out) batches from a quorum with a member that is $1"
     says "skipping 127.0.0.1:${line[c]}: " replay.err

@@ -72,9 +72,9 @@ head=$(number head info)
 # shellcheck disable=SC2086
 run 0 --verify $source --state mirror --json
 root=$(text root out)
-run 0 checkpoint create mirror --at seq:1 -o 1.ckp --json
+run 0 checkpoint create mirror --require authorised --at seq:1 -o 1.ckp --json
 root1=$(text root out)
-run 0 checkpoint create mirror --at seq:7 -o 7.ckp --json
+run 0 checkpoint create mirror --require authorised --at seq:7 -o 7.ckp --json
 root7=$(text root out)
 says '"height":' out
 # shellcheck disable=SC2086
@@ -119,11 +119,11 @@ says "the log starts from a trusted state" err
 # shellcheck disable=SC2086
 run 0 --verify $source --state fresh --from seq:10 --json
 says "\"trusted_root\":\"$root7\"" out
-run 0 --verify fresh --json
+run 0 --verify fresh --require authorised --json
 says '"holds_from":{"seq":8,"height":null' out
-run 0 query fresh --table node --format ndjson
+run 0 query fresh --require authorised --table node --format ndjson
 cp out nodes
-run 0 query mirror --table node --format ndjson
+run 0 query mirror --require authorised --table node --format ndjson
 cmp -s out nodes || fail "another state"
 
 # The index is derived, but for the word that the first state is good.

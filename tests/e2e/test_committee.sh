@@ -124,13 +124,13 @@ await has $last || fail "the log does not go on: $(head -c 1500 status.$last)"
 next=
 for i in 1 2 3; do
     end "$i" TERM
-    ends 0 dsdn-replay --verify "data.$i/log" --json
+    ends 0 dsdn-replay --verify "data.$i/log" --require authorised --json
     batches=$(number batches out)
     [ -z "$next" ] || [ "$batches" -ge "$next" ] || next=$batches
     next=${next:-$batches}
 done
 for i in 1 2 3; do
-    ends 0 dsdn-replay "data.$i/log" --to "seq:$((next - 1))" --json
+    ends 0 dsdn-replay "data.$i/log" --require authorised --to "seq:$((next - 1))" --json
     root=$(text root out)
     [ "${first:=$root}" = "$root" ] || fail "member $i has another log"
 done

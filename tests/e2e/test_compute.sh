@@ -129,7 +129,7 @@ dsdn run words.wasm --here --input text --store total-2 -q >out
 dsdn estimate words.wasm --input text | grep -q "^in all .* including 0.00000000 for storing" || fail "what is stored is counted again"
 
 # ---- more commands than there are copies of the log wait their turn; none of them can end before the workload does
-rows() { dsdn-replay query network/coordinator/log --table "$1" --format ndjson --quiet; }
+rows() { dsdn-replay query network/coordinator/log --require authorised --table "$1" --format ndjson --quiet; }
 zero=$(printf '%064d' 0) hash=$(printf '%064d' 7)
 say WorkloadSubmitted '{"workload":"'"$hash"'","kind":2,"module":"'"$(rows workload | jq -r .module)"'","input":"'"$zero"'","store":"'"$zero"'",
     "program":"'"$zero"'","input_hash":"'"$hash"'","state_root_before":"'"$hash"'","steps_max":"1","cpu":1,"memory_mb":64,"disk_gb":0,"gpu":0,
@@ -225,7 +225,7 @@ done
 say ChallengeOpened '{"challenge":"'"$number"'","workload":"'"$number"'","kind":1,"bond":{"asset":0,"units":"10000000000"}}'
 listed() { rows game | grep -q "\"moves\":$1"; }
 await listed 1 || fail "the node does not answer: $(rows game)"
-say BisectionMove "$(dsdn-replay inspect network/coordinator/log --where 'type == BisectionMove' --format ndjson --quiet | jq -c '.payload | .pick = 1')"
+say BisectionMove "$(dsdn-replay inspect network/coordinator/log --require authorised --where 'type == BisectionMove' --format ndjson --quiet | jq -c '.payload | .pick = 1')"
 await listed 3 || fail "the node cannot run it again: $(rows game)" # its first list needed no run
 doubted=$number
 
@@ -292,12 +292,12 @@ registered() { rows node | grep "$big" | grep -q '"node_class":1'; }
 await registered || fail "no node of class DataCenter: $(rows node)"
 
 # ---- an auditor gets what the log names, runs all of it again, and finds the one lie
-dsdn-replay inspect network/coordinator/log --where 'type == ObjectDeclared' --format ndjson --quiet >declared || fail "inspect"
+dsdn-replay inspect network/coordinator/log --require authorised --where 'type == ObjectDeclared' --format ndjson --quiet >declared || fail "inspect"
 while read -r line; do
     object=$(sed 's/.*"object":"\([0-9a-f]*\)".*/\1/' <<<"$line")
     owner=$(sed 's/.*"owner":"\([0-9a-f]*\)".*/\1/' <<<"$line")
     dsdn get "$object" --owner "$owner" -o "objects/$object" -q 2>err </dev/null || grep -qi delete err || fail "get: $(cat err)"
 done <declared
-dsdn-replay --verify network/coordinator/log --reexecute --objects objects >out 2>err
+dsdn-replay --verify network/coordinator/log --require authorised --reexecute --objects objects >out 2>err
 [ $? = 3 ] || fail "an auditor: $(cat out err)"
 grep -q "^results: .* 1 false, 0 not run$" out && grep "^false result: workload $number, node $liar," out | grep -q output_hash || fail "an auditor: $(cat out err)"

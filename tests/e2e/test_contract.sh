@@ -223,7 +223,7 @@ all_live() { # both of its chunks
 await all_live || fail "not all replicas are proven: $(cat answer)"
 jq -S .details answer >before
 stop "$server"
-logged=$(dsdn-replay inspect kept/log --format ndjson --quiet | jq -s "map(select((.seq | tonumber) <= ${counted% *})) | length - 1")
+logged=$(dsdn-replay inspect kept/log --require authorised --format ndjson --quiet | jq -s "map(select((.seq | tonumber) <= ${counted% *})) | length - 1")
 [ "$logged" = "${counted#* }" ] || fail "/da/metrics gives the batch and ordinal $counted, but the log has the ordinal $logged there"
 start "dsdn-coordinator serve --mock-da --data kept"
 dsdn-coordinator object get abc123 2>err | jq -S .details >after

@@ -148,7 +148,7 @@ grep -hE "EVIDENCE|ALARM" log log2 && fail "the key was used twice"
 [ "$(number events status2)" = $((5 * (cycles + 1))) ] || fail "events of the reader: $(head -c 400 status2)"
 last=$(number next status)
 root() {
-    "$bin/dsdn-replay" "$1/log" --to "seq:$((last - 1))" --json --verify >json 2>err
+    "$bin/dsdn-replay" "$1/log" --require authorised --to "seq:$((last - 1))" --json --verify >json 2>err
     grep -o '"root":"[0-9a-f]*"' json | head -1
 }
 [ -n "$(root data)" ] && [ "$(root data)" = "$(root second)" ] || fail "roots: $(root data) and $(root second)"

@@ -64,7 +64,7 @@ if can_run "the page" browser; then
     ends 0 dsdn status "$(sed -n 's/^workload //p' seen)" --json
     holds '.details.state == "done"'
     if read -r _ root batches < <(grep ^root seen); then
-        ends 0 dsdn-replay --verify "$dev/coordinator/log" --to "seq:$((batches - 1))" --expect-root "$root"
+        ends 0 dsdn-replay --verify "$dev/coordinator/log" --require authorised --to "seq:$((batches - 1))" --expect-root "$root"
     else
         [ ! -e usr/share/dsdn/verifier ] || fail "the playground does not find the verifier"
         skip_part "the verifier" "the verifier for browsers was not built"

@@ -104,7 +104,7 @@ await caught_up store "$(number next status)" || fail "the emergency store stays
 
 # ---- who has nothing else reads the log from them
 for layer in $layers; do
-    ends 0 dsdn-replay --verify "$layer" --genesis genesis.json --json
+    ends 0 dsdn-replay --verify "$layer" --genesis genesis.json --require authorised --json
     [ "$(number events out)" -ge 160 ] || fail "$layer has $(number events out) events"
 done
 

@@ -73,7 +73,7 @@ await fetch -f "$http/faucet/${key[bob]}?amount=1" >/dev/null || fail "the coold
 ask POST bob "amount=1&$proof" 403 PROOF_EXPIRED
 
 stop coordinator
-dsdn-replay inspect coordinator/log --format ndjson --quiet --where "author == ${key[faucet]}" >events
+dsdn-replay inspect coordinator/log --require authorised --format ndjson --quiet --where "author == ${key[faucet]}" >events
 jq -es 'all(.outcome == "OK") and map(select(.type == "FaucetDispensed").payload.amount.units) == ["100000000000", "30000000000"]
     and (map(select(.type == "FaucetOpened")) | length) == 2' events >/dev/null || fail "the faucet's events are $(cat events)"
 finish

@@ -55,7 +55,7 @@ for _ in 1 2 3; do hand_in user.key $((++gifts)) gift.json; done
 ready() { status 0 && grep -q '"ready":true' status.0 && grep -q '"pool":{"waiting":0,' status.0; }
 await ready || fail "the first coordinator hands nothing on: $(head -c 2000 status.0)"
 all_there() {
-    dsdn-replay query data.0/log --table account --key "$(printf '%064d' 5)" --format ndjson --quiet >out 2>err
+    dsdn-replay query data.0/log --require authorised --table account --key "$(printf '%064d' 5)" --format ndjson --quiet >out 2>err
     grep -q "\"balance\":\"$gifts\"" out
 }
 await all_there || fail "$gifts gifts were accepted: $(cat out)"

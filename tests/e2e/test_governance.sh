@@ -81,10 +81,10 @@ carry() { # PROPOSER 'VOTER...' KIND ARGUMENT...
 # Prints the first batch of a log with this protocol version.
 first_batch_of() { # VERSION LOG
     local low=0 high middle
-    high=$(dsdn-replay query "$2" --table head --format ndjson --quiet | jq -r '.sequence | tonumber - 1')
+    high=$(dsdn-replay query "$2" --require authorised --table head --format ndjson --quiet | jq -r '.sequence | tonumber - 1')
     while ((low < high)); do
         middle=$(((low + high) / 2))
-        if dsdn-replay query "$2" --at "seq:$middle" --table head --format ndjson --quiet | grep -q "\"version\":\"$1\""; then
+        if dsdn-replay query "$2" --require authorised --at "seq:$middle" --table head --format ndjson --quiet | grep -q "\"version\":\"$1\""; then
             high=$middle
         else
             low=$((middle + 1))
@@ -135,7 +135,7 @@ names_7() { [[ $(head -n 1 out) = *7.0.0* ]] || { overview && false; }; }
 await names_7 || fail "the first line does not name 7.0.0: $(cat out)"
 batch=$(first_batch_of $V7 coordinator/log)
 for at in $((batch - 1)) "$batch"; do
-    for table in account stake supply; do dsdn-replay query coordinator/log --at "seq:$at" --table $table --format ndjson --quiet; done >"money.$at"
+    for table in account stake supply; do dsdn-replay query coordinator/log --require authorised --at "seq:$at" --table $table --format ndjson --quiet; done >"money.$at"
 done
 says '"held":' "money.$batch"
 diff "money.$((batch - 1))" "money.$batch" || fail "the upgrade moved tokens"
@@ -241,7 +241,7 @@ batch=$(first_batch_of $V7_1 coordinator/log)
 for name in "${validators[@]}"; do
     await row_is standing ".validator == \"${key[$name]}\" and (.sequence | tonumber) > $batch" || fail "$name reports no root of 7.1.0"
     stop "$name"
-    dsdn-replay query "$name/log" --at "seq:$batch" --table head --format ndjson --quiet >"head.$name"
+    dsdn-replay query "$name/log" --require authorised --at "seq:$batch" --table head --format ndjson --quiet >"head.$name"
     says "\"version\":\"$V7_1\"" "head.$name"
     cmp head.v1 "head.$name" || fail "$name has another batch $batch"
 done
@@ -250,12 +250,12 @@ done
 steps() { jq -r "select(.type == \"governance\" and .subject == \"$1\" and .action != \"voted\" and .action != \"refused\") | .action" v5/audit.jsonl | xargs; }
 [ "$(steps "$grant")" = "submitted passed unlocked executed" ] || fail "audit records of the grant: $(steps "$grant")"
 [ "$(steps "$slash")" = "submitted passed vetoed" ] || fail "audit records of the vetoed proposal: $(steps "$slash")"
-ends 0 dsdn-replay audit v5/audit.jsonl v5/log
+ends 0 dsdn-replay audit v5/audit.jsonl v5/log --require authorised
 head -n -3 v5/audit.jsonl >cut.jsonl
-ends 3 dsdn-replay audit cut.jsonl v5/log --json
+ends 3 dsdn-replay audit cut.jsonl v5/log --require authorised --json
 says '"finding":"cut_off"'
 
 # ---- the same log with a higher deposit ----
-ends 0 dsdn-replay whatif v5/log --set proposal_deposit=$((20000 * TOKEN))
+ends 0 dsdn-replay whatif v5/log --require authorised --set proposal_deposit=$((20000 * TOKEN))
 says "ProposalSubmitted: PRECONDITION:BALANCE_TOO_LOW, not OK"
 finish

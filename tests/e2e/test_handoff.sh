@@ -90,7 +90,7 @@ await sits || fail "somebody new gets no seat: $(head -c 2500 status.6)"
 members=6
 publish 6
 completed() { # a committee says so some batches after it took over, and the first member reads that by itself
-    dsdn-replay inspect data.1/log --where 'type == CommitteeHandoffCompleted && outcome == OK' --format ndjson --quiet >out 2>err &&
+    dsdn-replay inspect data.1/log --require authorised --where 'type == CommitteeHandoffCompleted && outcome == OK' --format ndjson --quiet >out 2>err &&
         [ "$(wc -l <out)" -ge "$last" ]
 }
 await completed || fail "$(wc -l <out) hand-offs of $last: $(cat out err)"
@@ -99,19 +99,19 @@ await completed || fail "$(wc -l <out) hand-offs of $last: $(cat out err)"
 next=
 for i in $(seq "$members"); do
     end "$i" TERM
-    ends 0 dsdn-replay --verify "data.$i/log" --json
+    ends 0 dsdn-replay --verify "data.$i/log" --require authorised --json
     batches=$(number batches out)
     [ -z "$next" ] || [ "$batches" -ge "$next" ] || next=$batches
     next=${next:-$batches}
 done
 first=
 for i in $(seq "$members"); do
-    ends 0 dsdn-replay "data.$i/log" --to "seq:$((next - 1))" --json
+    ends 0 dsdn-replay "data.$i/log" --require authorised --to "seq:$((next - 1))" --json
     root=$(text root out)
     [ "${first:=$root}" = "$root" ] || fail "member $i has another log"
 done
 # The last gift was seen in the log of the sixth; whoever ended before may lack it.
-ends 0 dsdn-replay query data.6/log --table account --key "$(printf '%064d' 5)" --format ndjson --quiet
+ends 0 dsdn-replay query data.6/log --require authorised --table account --key "$(printf '%064d' 5)" --format ndjson --quiet
 says "\"balance\":\"$gifts\""
 grep -h -E "EVIDENCE|ALARM" log.? && fail "somebody signed twice"
 exit $failed

@@ -57,7 +57,7 @@ for name in "${hosts[@]}"; do
     await has_read "$name" 1 || give_up "$name does not start"
     audit "$(<"$name.ticket")" --to "seq:$sequence" --expect-root "$root"
     stop "$name"
-    audit "$name/days"
+    audit "$name/days" --genesis "$genesis"
     must dsdn-replay record "$name" --genesis "$genesis" -o "$name.dsdn"
     audit "$name.dsdn" --genesis "$genesis" --to "seq:$sequence" --expect-root "$root"
 done

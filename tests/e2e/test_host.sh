@@ -66,7 +66,7 @@ twice=$(grep -v '^#' shown | sed 's/ [^ ]*$//' | sort | uniq -d)
 [ -z "$twice" ] || fail "these metrics appear twice: $twice"
 sees_all() { on laptop dsdn network status >view 2>&1; (($(grep -c " 4 of 4 ready" view) == 2)); }
 await sees_all || fail "the view lacks a role: $(<view)"
-! dsdn-replay inspect v1/data/log | grep -v 'Delegated\|FeeOffered' | grep DUPLICATE || fail "the two roles have used one nonce"
+! dsdn-replay inspect v1/data/log --require authorised | grep -v 'Delegated\|FeeOffered' | grep DUPLICATE || fail "the two roles have used one nonce"
 
 echo "$SECONDS s: an outage"
 NEW=$(dsdn key payee.key)

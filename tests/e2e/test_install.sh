@@ -36,7 +36,7 @@ readelf -d moved/bin/* moved/libexec/dsdn/* | grep -E 'R(UN)?PATH' && fail "inst
 [ -x moved/libexec/dsdn/dsdn-guest ] || fail "dsdn-guest is not installed"
 [ ! -x "$build/bin/dsdn-lan" ] || [ -x moved/libexec/dsdn/dsdn-lan ] || fail "dsdn-lan is not installed"
 succeeds moved/bin/dsdn-replay generate --seed 1 --events 2000 -o log.dsdn
-succeeds moved/bin/dsdn-replay --verify log.dsdn
+succeeds moved/bin/dsdn-replay --verify log.dsdn --require authorised
 for unit in moved/lib/systemd/system/*.service; do
     program=$(sed -n 's/^ExecStart=\([^ ]*\).*/\1/p' "$unit")
     [ -x "moved/bin/$program" ] || fail "$unit starts $program, which is not there"
@@ -107,8 +107,8 @@ if can_run "the Debian packages" dpkg-shlibdeps; then
     ar tv packages/dsdn_*.deb | grep -v '^rw-r--r--' && fail "the package's headers depend on the umask"
     [ "$(find debian/usr -type f -printf '%T@\n' | sort -u | wc -l)" = 1 ] || fail "the packages record when they were built"
     grep -rlF -e "$(LC_ALL=C date -r "$build/bin/dsdn" '+%b %e %Y')" debian/usr/bin && fail "these programs have the date of their build"
-    debian/usr/bin/dsdn-replay --verify log.dsdn >/dev/null || fail "the packaged dsdn-replay does not verify"
-    succeeds debian/usr/bin/dsdn-replay capsule log.dsdn -o capsule.html
+    debian/usr/bin/dsdn-replay --verify log.dsdn --require authorised >/dev/null || fail "the packaged dsdn-replay does not verify"
+    succeeds debian/usr/bin/dsdn-replay capsule log.dsdn --require authorised -o capsule.html
     [ -s debian/usr/share/dsdn/verifier/verifier.html ] || fail "the package lacks the browser verifier"
     succeeds env PATH="$work/debian/usr/bin:$PATH" debian/usr/share/doc/dsdn/examples/celestia-log/run.sh
     succeeds env PATH="$work/debian/usr/bin:$PATH" debian/usr/share/doc/dsdn/examples/celestia-network/run.sh

@@ -157,6 +157,6 @@ until_says "serving the declared checkpoint" second.log
 # ---- what is kept stays bounded, and every declared root is right ----
 [ "$(find co/checkpoints -name '*.checkpoint' | wc -l)" -le 6 ] || fail "too many are kept: $(ls co/checkpoints)"
 stop co
-ends 0 dsdn-replay --verify co/log --json
+ends 0 dsdn-replay --verify co/log --require authorised --json
 [ "$(number attestations out)" -ge 10 ] || fail "few declared roots: $(cat out)"
 exit $failed

@@ -9,7 +9,7 @@ set -u
 . "$(dirname "$0")/journey.sh"
 start_storage_journey "$1"
 
-rows() { dsdn-replay query "$dev/coordinator/log" --table "$1" --format ndjson --quiet; } # TABLE
+rows() { dsdn-replay query "$dev/coordinator/log" --require authorised --table "$1" --format ndjson --quiet; } # TABLE
 locked_chunks() {
     rows chunk | jq -c --slurpfile objects objects 'select(.object | IN($objects[] | select(.locked_ms).object)) | [.chunk, .deleted, .holders]'
 }
@@ -22,7 +22,7 @@ destroy() { # KEY: sends all three kinds of removal for all that it owns.  The e
         {type: "DeleteRequested", payload: {target: .root, kind: 0, reason: 0}}]' objects >events
     ends 3 dsdn send events --key "$1"
 }
-refusals() { dsdn-replay inspect "$dev/coordinator/log" --format ndjson --quiet | grep -c '"code":"OBJECT_LOCKED"'; }
+refusals() { dsdn-replay inspect "$dev/coordinator/log" --require authorised --format ndjson --quiet | grep -c '"code":"OBJECT_LOCKED"'; }
 all_refused() { [ "$(refusals)" = $((5 * $(wc -l <before))) ]; } # an object, its one chunk and three replicas
 
 mkdir photos server

@@ -54,7 +54,7 @@ start() {
 crash() { kill -9 "${pid[sequencer]}"; wait "${pid[sequencer]}"; } 2>/dev/null
 event() { echo "{\"type\":\"$1\",\"payload\":{\"title\":\"$2\"}}"; }
 send() { event "$1" "$2" | dsdn send - --catalogue v2.so --timeout "$patience" "${@:3}"; }
-has_rows() { [ "$(dsdn-replay query data --catalogue v2.so --table "$1" --format csv -q 2>/dev/null | wc -l)" -gt "$2" ]; }
+has_rows() { [ "$(dsdn-replay query data --require authorised --catalogue v2.so --table "$1" --format csv -q 2>/dev/null | wc -l)" -gt "$2" ]; }
 
 refuses 6 "pass its module with --catalogue" "${sequencer[@]}" --data data
 refuses 1 "cannot have a peer network" "${sequencer[@]}" --data data --catalogue v1.so --peers 127.0.0.1:0
@@ -150,7 +150,7 @@ refuses 6 "ends at rules 1" "${sequencer[@]}" --data data --catalogue v1.so
 ends 0 dsdn-replay --verify "$da" --genesis genesis.json --catalogue v2.so --require canonical
 refuses 6 "ends at rules 1" dsdn-replay --verify "$da" --genesis genesis.json --catalogue v1.so
 refuses 6 "pass its module" dsdn-replay --verify "$da" --genesis genesis.json
-ends 0 dsdn-replay fixture extract data --from "seq:$rejected" --to "seq:$rejected" -o incident --catalogue v2.so
+ends 0 dsdn-replay fixture extract data --require authorised --from "seq:$rejected" --to "seq:$rejected" -o incident --catalogue v2.so
 ends 0 dsdn-replay fixture check incident --catalogue v2.so
 if [ -n "${pid[postgres]:-}" ]; then
     refuses 6 "ends at rules 1" "${mirror[@]}" --data mirror --catalogue v1.so

@@ -27,7 +27,7 @@ lend() {
     echo "{\"type\":\"BookLent\",\"payload\":{\"title\":\"$1\"}}" >event.json
     ends 0 dsdn send event.json --catalogue v1.so --key reader.key --coordinator "http://127.0.0.1:$port" --timeout "$patience"
 }
-verify() { ends "$1" dsdn-replay --verify data --catalogue "${@:2}"; } # STATUS MODULE [OPTION...]
+verify() { ends "$1" dsdn-replay --verify data --require authorised --catalogue "${@:2}"; } # STATUS MODULE [OPTION...]
 
 module v1
 module debug -g

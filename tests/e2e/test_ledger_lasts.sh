@@ -25,7 +25,7 @@ pass_time() { # DAYS_AGO HOST...
     for host in "${@:2}"; do await curl -sfo /dev/null "${address[$host]}/proofs/$(head_height)" || fail "$host lacks a proof"; done
 }
 verifies() { # SOURCE OPTION...: up to the newest transaction
-    ends 0 dsdn-replay --verify "$@" --catalogue v1.so --require canonical
+    ends 0 dsdn-replay --verify "$@" --genesis genesis.json --catalogue v1.so --require canonical
     ends 0 dsdn-replay query "$@" --catalogue v1.so --table note --format csv
     says "t,0,$written"
 }
@@ -130,15 +130,15 @@ recovery=$(sed -n '/^## Recover from day files/,/^## /p' "$root/docs/guide/run-a
 EPOCH=4 NEXT_PUBLIC_KEY=$b HEADER=$HEADER eval "$recovery" >recovery.log 2>&1
 write c
 until_answers c ledger '"epoch":4'
-await dsdn-replay --verify "${address[c]}" --catalogue v1.so >recovered.log 2>&1 || fail "the recovered ledger does not verify"
+await dsdn-replay --verify "${address[c]}" --genesis genesis.json --catalogue v1.so >recovered.log 2>&1 || fail "the recovered ledger does not verify"
 await has_days c 4 || fail "the recovered ledger has not written its days again"
 
 stop devnet
 verifies "${address[c]}"
 verifies "${address[c]}" --state audit
-ends 0 dsdn-replay --verify c/days --catalogue v1.so --require canonical
+ends 0 dsdn-replay --verify c/days --genesis genesis.json --catalogue v1.so --require canonical
 ends 0 dsdn-replay record "${address[c]}" --catalogue v1.so -o all.dsdn
-verifies all.dsdn --genesis genesis.json
+verifies all.dsdn
 
 # ---- the files
 status() { curl -so page -w '%{http_code}' "${address[c]}/$1" "${@:2}"; }
@@ -155,13 +155,13 @@ cp -r c/days copy && mkdir copy/proofs
 sed -i '$d' copy/index.txt
 after=proofs/$(($(tail -1 copy/index.txt | cut -d' ' -f3) + 1))
 succeeds curl -sfo copy/newest.step "${address[c]}/newest.step"
-refuses 6 "the proof of height" dsdn-replay --verify copy --catalogue v1.so
+refuses 6 "the proof of height" dsdn-replay --verify copy --genesis genesis.json --catalogue v1.so
 succeeds curl -sfo "copy/$after" "${address[c]}/$after"
 verifies copy
 cp "copy/$after" genuine
 LC_ALL=C sed -i s/DSDB/DSDX/ "copy/$after"
-ends 3 dsdn-replay --verify copy --catalogue v1.so
+ends 3 dsdn-replay --verify copy --genesis genesis.json --catalogue v1.so
 mv genuine "copy/$after"
 truncate -s -1 "copy/$after"
-refuses 4 "is cut off" dsdn-replay --verify copy --catalogue v1.so
+refuses 4 "is cut off" dsdn-replay --verify copy --genesis genesis.json --catalogue v1.so
 exit $failed

@@ -131,18 +131,18 @@ check_undo() {
 }
 
 check_books() {
-    ends 0 replay statement "$data" --account 1 --format json
+    ends 0 replay statement "$data" --genesis "$data.json" --account 1 --format json
     holds '.account == "member.cash:1" and .closing_balance.balance == "7.96" and
            (.movements | map([.cause, .reason, .counterparty_kind, .counterparty, .paid])) ==
            [["Joined", "mint", "issuance", null, null], ["Paid", "transfer", "member.cash", "3", "0.05"],
             ["saving", "transfer", "member.saved", "1", "1.99"]]'
-    ends 0 replay statement "$data" --account member.saved:1 --format text
+    ends 0 replay statement "$data" --genesis "$data.json" --account member.saved:1 --format text
     grep -qE 'saving +\+1\.99 +1\.99 +member\.cash:1$' out || fail "the savings: $(cat out)"
-    refuses 2 "no such row" dsdn-replay statement "$data" --account member:9 --catalogue "$module"
-    ends 0 replay report "$data" --from "seq:$batch" --json
+    refuses 2 "no such row" dsdn-replay statement "$data" --genesis "$data.json" --account member:9 --catalogue "$module"
+    ends 0 replay report "$data" --genesis "$data.json" --from "seq:$batch" --json
     holds '(.books.balances | sort_by(.name) | map([.opening, .closing])) == [["3000", "3801"], ["0", "199"]] and
            (.books.flows | map(.units) | sort) == ["1000", "199"] and (.run.invariants | map([.name, .holds])) == [["movements", true], ["luck", true]]'
-    ends 0 replay export "$data" --from "seq:$batch" --format sqlite -o "$data.db"
+    ends 0 replay export "$data" --genesis "$data.json" --from "seq:$batch" --format sqlite -o "$data.db"
     ends 0 python3 -c 'import sqlite3, sys; print(*sqlite3.connect(sys.argv[1]).execute(sys.argv[2]))' "$data.db" \
         "SELECT reason, tokens FROM movements WHERE to_owner = '1' ORDER BY id"
     says "('opening', '9.95') ('transfer', '1.99')"
@@ -161,7 +161,7 @@ send 0 "$(paid 2 3 1001)"
 ends 3 replay --verify "$da" --genesis "$data.json"
 says "batch $batch breaks the invariant \"movements\": event Paid leaves"
 says "movements BROKEN"
-ends 3 replay statement "$data" --account 2 --format csv
+ends 3 replay statement "$data" --genesis "$data.json" --account 2 --format csv
 says ,unexplained,unknown,
 
 # ---- the operator is told of breaches, and an upgrade may keep an old one, but not add one
@@ -176,7 +176,7 @@ start
 send 0 "$(joined 13)"
 await has_alert invariants || fail "a broken invariant raises no alert"
 stop
-ends 3 replay --verify "$data" --json
+ends 3 replay --verify "$data" --genesis "$data.json" --json
 holds '.valid and (.misconduct.cases | map(.evidence.invariant)) == ["movements", "luck"]'
 jq -r '.misconduct.cases[].id' out >known
 native "$club/club.c" -DRULES=2 -DBONUS=1 -o bonus.so
@@ -187,10 +187,10 @@ start --upgrade
 await is_upgraded || fail "an old breach prevents an upgrade"
 send 0 "$(joined 10)"
 has_alert invariants && ! has_alert books || fail "the alerts after an upgrade"
-ends 0 replay --verify "$data" --known known
+ends 0 replay --verify "$data" --genesis "$data.json" --known known
 says 'the last state breaks the invariant "luck"'
 
-dsdn-replay --verify "$data" --catalogue "$module" --follow --known known --events-out followed --json >followed.json 2>follow.log &
+dsdn-replay --verify "$data" --catalogue "$module" --follow --require authorised --known known --events-out followed --json >followed.json 2>follow.log &
 pid[auditor]=$!
 until_says "2 cases of misconduct" follow.log
 send 0 "$(paid 1 3 5000)"
@@ -198,7 +198,7 @@ until_says "3 cases of misconduct" follow.log
 kill "${pid[auditor]}"
 wait "${pid[auditor]}"
 [ $? = 3 ] || fail "--follow does not end with status 3"
-ends 3 replay --verify "$data" --known known --json
+ends 3 replay --verify "$data" --genesis "$data.json" --known known --json
 [ "$(jq -c '.misconduct.cases[0]' out)" = "$(jq -c .misconduct followed)" ] || fail "--follow has other cases: $(cat followed)"
 stop
 : >sequencer.log
@@ -224,17 +224,17 @@ if can_run "WebAssembly rules" wasi; then
     holds -s 'map(.function) == [null, "save_a_part", null, null]'
     ends 0 dsdn-replay why "$data" --table member --key 2 --format story
     says "deadline saving failed, and was undone: function save_a_part trapped"
-    ends 0 dsdn-replay statement "$data" --account 2 --format json
+    ends 0 dsdn-replay statement "$data" --genesis "$data.json" --account 2 --format json
     holds '.movements | map(.balance) == ["10.00", "9.99", "9.98"]'
     holds '.warnings[0] | test("deadline saving failed")'
-    ends 0 dsdn-replay statement "$data" --account 2 --format json --from "seq:$(jq '.movements[-1].seq' out)"
+    ends 0 dsdn-replay statement "$data" --genesis "$data.json" --account 2 --format json --from "seq:$(jq '.movements[-1].seq' out)"
     holds '.warnings == []'
     ends 0 dsdn-replay report "$da" --genesis "$data.json" --json
     holds '.run | (.warnings | length) == 1 and (.verdict | test("deadline saving failed"))'
     ends 0 dsdn-replay --verify "$da" --genesis "$data.json" --require canonical
     says "deadline saving failed" err
     grep -q "^verdict: .*deadline saving failed" out || fail "the verdict lacks a failed deadline"
-    ends 0 dsdn-replay cosign "$data" --key author.key -o cosignature
+    ends 0 dsdn-replay cosign "$data" --genesis "$data.json" --key author.key -o cosignature
     says "deadline saving failed" cosignature
     ! is_upgraded || fail "the refused rules are adopted"
 
@@ -255,13 +255,13 @@ if can_run "WebAssembly rules" wasi; then
     # ---- the new rules have four decimals, and earlier amounts keep two
     closed=$batch
     send 0 "$(paid 5 6 1)"
-    ends 0 replay statement "$data" --account 5 --to "seq:$closed" --format json
+    ends 0 replay statement "$data" --genesis "$data.json" --account 5 --to "seq:$closed" --format json
     holds '.closing_balance.balance == "10.00" and (.warnings | map(select(test("decimals"))) == [])'
-    ends 0 replay report "$data" --to "seq:$closed" --json
+    ends 0 replay report "$data" --genesis "$data.json" --to "seq:$closed" --json
     holds '.books.decimals == 2'
-    ends 0 replay statement "$data" --account 5 --format json
+    ends 0 replay statement "$data" --genesis "$data.json" --account 5 --format json
     holds '[.movements[0, -1].amount] == ["10.00", "-0.0001"] and (.warnings | any(test("decimals")))'
-    ends 0 replay export "$data" --format sqlite -o upgraded.db
+    ends 0 replay export "$data" --genesis "$data.json" --format sqlite -o upgraded.db
     ends 0 python3 -c 'import sqlite3, sys; print(*sqlite3.connect(sys.argv[1]).execute(sys.argv[2]))' upgraded.db \
         "SELECT amount, decimals, warnings LIKE '%decimals%' FROM movements, verdict WHERE to_key = 6 ORDER BY id"
     says "(10.0, 2, 1) (0.0008, 4, 1) (0.0001, 4, 1)" # the second is the migration's
@@ -269,7 +269,7 @@ if can_run "WebAssembly rules" wasi; then
     send 0 "$(joined 13)"
     ends 0 replay query "$data" --table member --key 2 --format ndjson
     holds '[.cash, .saved] == ["992", "6"]'
-    ends 3 replay --verify "$data"
+    ends 3 replay --verify "$data" --genesis "$data.json"
     says "batch $batch breaks the invariant \"luck\""
 
     # ---- if a failing migration gets into a log all the same, it is undone

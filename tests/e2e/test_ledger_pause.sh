@@ -28,7 +28,7 @@ launch() { # HOST OPTION...: it may not get ready
     coordinate "$@" >"$1.out" 2>"$1.log" &
     pid[$1]=$!
 }
-verifies() { dsdn-replay --verify "${address[$1]}" --catalogue v1.so --require canonical >verified.log 2>&1; }
+verifies() { dsdn-replay --verify "${address[$1]}" --genesis genesis.json --catalogue v1.so --require canonical >verified.log 2>&1; }
 
 module 1
 start_devnet --age 13d --time-step 150000 --first-blocks 3 --blocks submit --keep-for 7d --validators 1 --rotate-every 2000

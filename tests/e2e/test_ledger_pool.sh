@@ -65,7 +65,7 @@ ends 0 open_purse app 7
 fails 6 "--daily-cost" open_purse user 8 --coordinator "${address[b]}"
 succeeds timeout "$patience" python3 "$purses/client.py" over-daily-cost "${address[b]}"
 ends 0 force 8
-ends 0 dsdn-replay --verify "${address[b]}" --require canonical
+ends 0 dsdn-replay --verify "${address[b]}" --genesis genesis.json --require canonical
 stop b
 
 # ---- a ledger of release 0.3.0 is rolled back while its sequencer is down

@@ -47,7 +47,7 @@ touch enough
 wait "${pid[client]}" || fail "the writers"
 succeeds python3 -c 'import sys, dsdn.ledger as l
 l.connect(sys.argv[1]).send(l.Key.generate(), {"type": "Visited", "payload": {"mood": 1}})' "${address[b]}"
-ends 0 dsdn-replay --verify "${address[b]}" --require canonical
+ends 0 dsdn-replay --verify "${address[b]}" --genesis genesis.json --require canonical
 ends 0 dsdn-replay inspect "${address[b]}" --format ndjson
 [ "$(grep -c DsdnStrictAnnounced out)" = 1 ] || fail "the strict rules were not announced once"
 exit $failed

@@ -122,7 +122,7 @@ curl -sS -m "$patience" --data-binary @signed.tx "${address[c]}/transactions?tim
 says '"state":"final"'
 audit 6
 says lapsed
-ends 0 dsdn-replay --verify "${address[c]}" --catalogue v1.so --require canonical
+ends 0 dsdn-replay --verify "${address[c]}" --genesis genesis.json --catalogue v1.so --require canonical
 
 # ---- two hosts that name each other change places while both run
 back=127.0.0.1:$(free_port)

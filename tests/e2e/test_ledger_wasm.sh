@@ -38,7 +38,7 @@ done
 succeeds cmp author/build/tickets.wasm "$folder/build/tickets.wasm"
 
 # A native catalogue keeps names that were built in after it was written.
-ends 0 dsdn-replay --verify author/stories/resale --catalogue author/build/tickets.wasm --json
+ends 0 dsdn-replay --verify author/stories/resale --catalogue author/build/tickets.wasm --require authorised --json
 root=$(jq -r .root out)
 sed -Ei 's/TicketGiven/Atomic/; s/TicketIssued/RulesPublished/; s/(TABLE\(0x1E01, |END_TABLE\(|INSERTS\(|expect |expiry for |tickets_(row_)?)ticket/\1dsdn_rules/g' \
     author/*.def author/*.c author/stories/resale/story.txt

@@ -12,7 +12,7 @@ cd "$work" || exit 1
 
 # ---- a coordinator dials the nodes of a generated network ----
 ends 0 bench-old-network net --heights 200 --validators 4
-ends 0 dsdn-replay query net/data --table node --json
+ends 0 dsdn-replay query net/data --require authorised --table node --json
 grep -o '"address": *"[^"]*"' out >addresses || fail "the network has no nodes"
 ! grep -v '"127\.' addresses || fail "these nodes are not on this machine"
 

@@ -171,7 +171,7 @@ check_fallback() {
 
 check_history() {
     must dsdn peers invite --data "$1"
-    HOME=$(mktemp -d -p "$work") must dsdn-replay --verify "$(grep -om1 'dsdn[a-z0-9]\{40,\}' out)" --json --require canonical \
+    HOME=$(mktemp -d -p "$work") must dsdn-replay --verify "$(grep -om1 'dsdn[a-z0-9]\{40,\}' out)" --json --require canonical --genesis "$genesis" \
         --to "seq:$(($(metric "$1" log_settled) - 1))"
     says '"first_seq":0,'
 }

@@ -101,7 +101,7 @@ outage() {
     await marked closed || fail "the log is not told that it is over: $(grep -o '"fallback":.*"node":' status)"
 }
 settled() { # EVENTS: the log directory has so many that say how an outage went
-    dsdn-replay inspect data/log --format ndjson --where 'type == FallbackActivated || type == ReconciliationStarted ||
+    dsdn-replay inspect data/log --require authorised --format ndjson --where 'type == FallbackActivated || type == ReconciliationStarted ||
         type == ReconciliationCompleted || type == FallbackDeactivated' >markers 2>err
     [ "$(grep -c '"outcome":"OK"' markers)" -ge "$1" ]
 }

@@ -18,7 +18,7 @@ after_failure() {
     for log in network/node-*.log; do tail -n 3 "$log"; done
     exit 1
 }
-rows() { dsdn-replay query network/coordinator/log --table "$1" --format ndjson --quiet; }
+rows() { dsdn-replay query network/coordinator/log --require authorised --table "$1" --format ndjson --quiet; }
 # count TABLE CONDITION N: at least N rows meet the condition
 count() { [ "$(rows "$1" | jq -s "map(select($2)) | length")" -ge "$3" ] || { nap 0.5 && false; }; }
 restart() { "$run" kill "$1" && "$run" again "$1" >out 2>err || fail "restarting node $1: $(cat err)"; }

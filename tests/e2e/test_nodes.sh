@@ -194,9 +194,9 @@ await untroubled || fail "errors: $(dsdn-node errors --data node0)"
 
 # ---- the wiped node came to the same state ----
 for n in 0 1 2 3; do stop $n TERM || fail "SIGTERM: exit $? ($(tail -3 "log$n"))"; done
-last=$(for n in 0 2; do dsdn-replay "node$n/log" --json | jq -r .last_seq; done | sort -n | head -1)
+last=$(for n in 0 2; do dsdn-replay "node$n/log" --require authorised --json | jq -r .last_seq; done | sort -n | head -1)
 root() {
-    dsdn-replay "node$1/log" --to "seq:$last" --json --verify 2>err | grep -o '"root":"[0-9a-f]*"' | head -1
+    dsdn-replay "node$1/log" --require authorised --to "seq:$last" --json --verify 2>err | grep -o '"root":"[0-9a-f]*"' | head -1
 }
 [ -n "$(root 0)" ] && [ "$(root 0)" = "$(root 2)" ] || fail "roots: $(root 0) and $(root 2) at ${last:-none} $(cat err)"
 exit $failed

@@ -57,7 +57,7 @@ node=$(dsdn rewards -q | awk '/^[^ ]/ { node = $1 } /last paid/ { print node; ex
 earner=$node # its first and its last payment are for storage
 
 # ---- and one computes
-rows() { dsdn-replay query "$log" --table "$1" --format ndjson --quiet; }
+rows() { dsdn-replay query "$log" --require authorised --table "$1" --format ndjson --quiet; }
 member() { sed "s/.*\"$1\":\"\{0,1\}\([0-9a-f]*\).*/\1/"; }
 log=network/coordinator-2/log
 zero=$(printf '%064d' 0) hash=$(printf '%064d' 7)
@@ -203,9 +203,9 @@ while read -r row; do
     [ -z "${seen[$chunk$node]-}" ] || continue # shown again, when asked
     seen[$chunk$node]=1
     byte_s[$node]=$((${byte_s[$node]-0} + size[$chunk] * (last[$node] / 1000 - since / 1000)))
-done < <(dsdn-replay inspect $log --where 'type == ReplicaAdded && outcome == OK' --format ndjson --quiet)
+done < <(dsdn-replay inspect $log --require authorised --where 'type == ReplicaAdded && outcome == OK' --format ndjson --quiet)
 # From a payment to its receipt, and from there to what the node keeps.
-dsdn-replay why $log --table earning --key "$earner" --format story --quiet >story || fail "why a node earned: $(cat story)"
+dsdn-replay why $log --require authorised --table earning --key "$earner" --format story --quiet >story || fail "why a node earned: $(cat story)"
 eval "$(sed -n 's/^ *for this receipt: *//p' story | head -1) --format story --quiet" >story || fail "why a receipt was paid: $(cat story)"
 grep -q ReceiptSigned story && grep -q ClaimSubmitted story || fail "why a receipt was paid: $(cat story)"
 eval "$(sed -n 's/^ *earned by these: *//p' story) --quiet" >kept || fail "what a node keeps: $(cat kept)"
@@ -219,7 +219,7 @@ for node in "${!earned[@]}"; do
         fail "$node earned ${earned[$node]} by ${byte_s[$node]} byte-seconds"
 done
 is() { [ "$2" = "$3" ] || fail "$1: $2 by hand, $3 in the log"; }
-balance() { dsdn-replay query $log --table account --key "$(dsdn key "network/$1/key")" --format ndjson --quiet | member balance; }
+balance() { dsdn-replay query $log --require authorised --table account --key "$(dsdn key "network/$1/key")" --format ndjson --quiet | member balance; }
 is "balance of the operator" $((100000000000000 - 4 * 50000000000 + operator)) "$(balance operator)"
 is "balance of the user" $((100000000000000 - rent - bill)) "$(balance user)"
 is "what the validators share" $shared "$(rows supply | member shared)"

@@ -64,7 +64,7 @@ node second first
 goes_on second
 next=$(figure first log_next)
 ends 0 timeout "$patience" dsdn list --all --home user
-ends 0 dsdn-replay query user/follow/log --table head --format ndjson
+ends 0 dsdn-replay query user/follow/log --require authorised --table head --format ndjson
 [ "$(jq -r '.. | .sequence? // empty' out | head -1)" -ge "$next" ] || fail "the client lacks batches below $next: $(cat out)"
 ! grep banned ./*.log || fail "an honest peer was banned"
 exit $failed

@@ -11,7 +11,7 @@ start_image_network "$1" DSDN_OPERATORS=5 DSDN_PARAMETERS="$no_storage_receipts 
 marker=marker$RANDOM$RANDOM$RANDOM
 control() { DSDN_BIN=$(dirname "$(command -v dsdn)") succeeds "$root/scripts/dev-run.sh" "$@"; }
 id_of() { text node "$dev/node-$1.out"; }
-row() { dsdn-replay query "$dev/coordinator/log" --table "$1" --format ndjson --quiet | jq -c "select(.$1 == \"$2\")"; }
+row() { dsdn-replay query "$dev/coordinator/log" --require authorised --table "$1" --format ndjson --quiet | jq -c "select(.$1 == \"$2\")"; }
 traces() { grep -rlF --exclude-dir=user "$marker" "$dev" 2>/dev/null; find "$dev" -name "*$marker*" 2>/dev/null; }
 has_traces() { [ -n "$(traces)" ]; }
 has_no_traces() { ! has_traces; }
@@ -142,6 +142,6 @@ await has_traces || fail "the search does not find the layer of a running progra
 control kill "$reader"
 DSDN_NODE_COMPUTE_IMAGES=0 DSDN_NODE_OFFER_IMAGES=0 control again "$reader"
 await has_no_traces || fail "after a crash, the marker is in $(traces)"
-ends 0 dsdn-replay inspect "$dev/coordinator/log" --format ndjson
+ends 0 dsdn-replay inspect "$dev/coordinator/log" --require authorised --format ndjson
 says "$workload"
 ! grep -e "$marker" -e "$(printf %s "$marker" | od -An -tx1 | tr -d ' \n')" out || fail "the log has the marker"

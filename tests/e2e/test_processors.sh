@@ -10,7 +10,7 @@ trap 'rm -rf "$work"' EXIT
 cd "$work" || exit 1
 unset DSDN_CPU OPENSSL_ia32cap
 
-roots() { "$replay" --verify log.dsdn --json --quiet | grep -oE '"(root|transcript)":"[0-9a-f]{64}"'; }
+roots() { "$replay" --verify log.dsdn --require authorised --json --quiet | grep -oE '"(root|transcript)":"[0-9a-f]{64}"'; }
 "$replay" generate --seed 3 --events 2000 --signed 10 -o log.dsdn --quiet || fail "generate"
 roots >expected || fail "--verify prints no root"
 for mask in -sha -sha,-avx512 -sha,-avx2,-crc,-neon; do

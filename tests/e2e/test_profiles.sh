@@ -101,6 +101,6 @@ fi
 says "protected again" wallet.log
 run_step "dsdn get file -o - | cmp - file" stranger
 audit
-! dsdn-replay inspect v4/data/log | grep OPERATOR_NOT_ALLOWED || fail "the log has refused a registration"
+! dsdn-replay inspect v4/data/log --require authorised | grep OPERATOR_NOT_ALLOWED || fail "the log has refused a registration"
 echo "$SECONDS s: done"
 exit $failed

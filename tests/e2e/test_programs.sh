@@ -120,7 +120,7 @@ ends_so fork "used up its time"
 await status_says loop "costs 0" || fail "nobody is paid: $(cat status)"
 grep -q "done by nodes [0-9a-f]*, [0-9a-f]*: [0-9]* ms of CPU time, 0 bytes of output" status || fail "status: $(cat status)"
 two_paid() { # the coordinator reads the log in its own time
-    paid=$(dsdn-replay query network/coordinator/log --table receipt --format ndjson --quiet | grep -c "\"workload\":\"$(cat loop.number)\"")
+    paid=$(dsdn-replay query network/coordinator/log --require authorised --table receipt --format ndjson --quiet | grep -c "\"workload\":\"$(cat loop.number)\"")
     [ "$paid" = 2 ]
 }
 await two_paid || fail "$paid nodes are paid"

@@ -57,7 +57,7 @@ until_shows v2 45861/ready '"ready":true'
 until_shows v2 45831/status '"missing_roles":\[\]'
 
 replace_v1
-is_in_quorum() { sleep 1 && dsdn-replay inspect v2/data/log --where 'type == QuorumValidatorSetDeclared' | grep -q ' OK '; }
+is_in_quorum() { sleep 1 && dsdn-replay inspect v2/data/log --require authorised --where 'type == QuorumValidatorSetDeclared' | grep -q ' OK '; }
 await is_in_quorum || give_up "the new quorum set is not in the log"
 verify_log
 exit $failed

@@ -77,7 +77,7 @@ await commits second || fail "the gateway still refuses: $(<answer)"
 # ---- the invoice has what the statements of the account and its space have ----
 agrees() {
     dsdn invoice --from 2020-01-01 --json >invoice 2>err || return
-    for key in $(jq -r '.details | .owner, .parts[].owner' invoice); do dsdn-replay statement dev --account "$key" --json; done >statements 2>err
+    for key in $(jq -r '.details | .owner, .parts[].owner' invoice); do dsdn-replay statement dev --require authorised --account "$key" --json; done >statements 2>err
     jq -se '.[0].details as $invoice | [.[1:][].movements[] | select(.units | startswith("-"))] as $paid |
         def sum($reasons): -([$paid[] | select(.reason | test($reasons)).units | tonumber] | add) | tostring;
         $invoice | .parts[0].label == "space 0" and .totals.fee != .grand_totals.fee and

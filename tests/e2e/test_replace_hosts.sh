@@ -67,7 +67,7 @@ wait $user
 awk 'NR > 1 && $1 - last > most { most = $1 - last } { last = $1 } END { print NR " rounds of reads and writes, at most " most " s apart" }' rounds
 
 run_step "dsdn-validator decide parameter vote_ms 90000001 --key founders/3.key --with founders/4.key --with founders/5.key --yes" laptop
-is_changed() { sleep 2 && dsdn-replay query v5/data/log --table parameter | grep -qw 90000001; }
+is_changed() { sleep 2 && dsdn-replay query v5/data/log --require authorised --table parameter | grep -qw 90000001; }
 await is_changed || fail "the parameter does not change"
 until_shows v8 45831/metrics '^dsdn_members_spare 1$'
 await on laptop dsdn network status >view 2>&1 || fail "the view has problems: $(tail -n 40 view)"

@@ -167,6 +167,6 @@ has_settled() { fetch "${at[$1]}/health?envelope=1" >answer && jq -e '.audit.set
 for name in coordinator node validator gateway; do
     await has_settled $name || fail "the $name names no DA reference: $(cat answer)"
     read -r sequence root < <(jq -r '.audit | "\(.batch.sequence) \(.state_root)"' answer)
-    await dsdn-replay --verify data/log --to "seq:$sequence" --expect-root "$root" >out 2>err || fail "the $name's root: $(cat answer err)"
+    await dsdn-replay --verify data/log --require authorised --to "seq:$sequence" --expect-root "$root" >out 2>err || fail "the $name's root: $(cat answer err)"
 done
 exit $failed

@@ -8,7 +8,7 @@ root=$(realpath "$(dirname "$0")/../..")
 library=$(realpath "$1")/../lib/libdsdn-sdk.so.1
 start_image_network "$1" DSDN_PARAMETERS="$no_storage_receipts $no_missed_challenges"
 
-row() { dsdn-replay query "$dev/coordinator/log" --table workload --format ndjson --quiet | jq -c "select($1)"; }
+row() { dsdn-replay query "$dev/coordinator/log" --require authorised --table workload --format ndjson --quiet | jq -c "select($1)"; }
 balance() { dsdn balance --json | jq -r .details.balance; }
 
 echo "== the SDK"

@@ -25,7 +25,7 @@ time.sleep(20)
 END
 head -c 300000 /dev/urandom >kept
 ends 0 dsdn upload kept --copies 4
-standing() { dsdn-replay query "$dev/coordinator/log" --table node --format ndjson --quiet | jq -sc 'map([.status, .cause, .cooldown_until])'; }
+standing() { dsdn-replay query "$dev/coordinator/log" --require authorised --table node --format ndjson --quiet | jq -sc 'map([.status, .cause, .cooldown_until])'; }
 before=$(standing)
 
 is_billed() { dsdn status "$1" --json >out && jq -e .details.cost out >/dev/null || { nap 1 && false; }; }

@@ -11,7 +11,7 @@ start_image_network "$1" DSDN_ECONOMY=1
 other() { dsdn "$@" --home "$dev/operator-2"; }
 balance() { dsdn balance --json --quiet | jq .details.balance; }
 stored_bytes() { # of all objects in the log
-    dsdn-replay query "$dev/coordinator/log" --table object --format ndjson --quiet | jq -s '[.. | .size? // empty | tonumber] | add'
+    dsdn-replay query "$dev/coordinator/log" --require authorised --table object --format ndjson --quiet | jq -s '[.. | .size? // empty | tonumber] | add'
 }
 
 # ---- an exact run: what differs on any real machine is the same on two nodes, here, and for anybody later

@@ -83,13 +83,13 @@ add_node() {
     run_node "$1"
     await health_is "$1" true || fail "node $1 is not reached: $(cat health)"
 }
-node_rows() { dsdn-replay query coordinator-1/log --table node --format ndjson --quiet >nodes; }
+node_rows() { dsdn-replay query coordinator-1/log --require authorised --table node --format ndjson --quiet >nodes; }
 all_placed() { call devnet.Produce '[4]' >produced && node_rows && ! grep -q '"unplaced":[12]' nodes; }
 metric() { fetch "$coordinator/metrics" | sed -n "s/^dsdn_$1 //p"; }
 metric_is() { [ "$(metric "$1")" = "$2" ]; }
 metric_above() { [ "$(metric "$1")" -gt "$2" ]; }
 events() { # events EXPRESSION: how many the log has
-    dsdn-replay inspect coordinator-1/log --where "$1" --format ndjson 2>inspect.err | grep -c '"type"'
+    dsdn-replay inspect coordinator-1/log --require authorised --where "$1" --format ndjson 2>inspect.err | grep -c '"type"'
 }
 head_height() { call devnet.Info '[]' >info && number head info; }
 # Moves the clock in steps of at most 90 seconds while a node is down, and has that node probed after each.
@@ -166,7 +166,7 @@ starts = (int(row.get('place', 0)) or int(row['chunk'][:16], 16) for row in map(
 sys.exit(not any(distance(sys.argv[1], s) < distance(holder, s) for s in starts for holder in sys.argv[2:]))
 END
 }
-dsdn-replay query coordinator-1/log --table chunk --format ndjson --quiet >chunks || fail "the chunks cannot be listed"
+dsdn-replay query coordinator-1/log --require authorised --table chunk --format ndjson --quiet >chunks || fail "the chunks cannot be listed"
 reported=$(events 'type == ReplicaMissingReported')
 for node in {g..z}; do
     add_node "$node"

@@ -13,7 +13,7 @@ deploy_notes 'memory: 256M' "disk: $((mib + 64))M" 'save_seconds: 20' 'start_sec
 patiently() { for _ in $(seq $((1 + mib / 100))); do await "$@" && return; done; return 1; }
 save() { patiently is_saved "$(date +%s%3N)" || fail "no save: $(<status)"; }
 declared() { # the bytes of all chunks in the log
-    dsdn-replay query "$dev/coordinator/log" --table chunk --format ndjson --quiet | jq -r '"\(.chunk) \(.size)"' | sort
+    dsdn-replay query "$dev/coordinator/log" --require authorised --table chunk --format ndjson --quiet | jq -r '"\(.chunk) \(.size)"' | sort
 }
 digest() { ends 0 dsdn exec notes -- cksum /data/large && cat out; }
 

@@ -19,7 +19,7 @@ status_holds() { # FILTER
     dsdn service status notes --json >out 2>err && jq -e ".details | $1" out >/dev/null
 }
 id_of() { dsdn key "$dev/node-$1/key"; } # N
-rows() { dsdn-replay query "$dev/coordinator/log" --table "$1" --format ndjson --quiet; } # TABLE
+rows() { dsdn-replay query "$dev/coordinator/log" --require authorised --table "$1" --format ndjson --quiet; } # TABLE
 runs_7() { rows head | jq -e '.version | tonumber >= 7 * 4294967296' >/dev/null || { sleep 1 && false; }; }
 kept_note() { # WHEN TEXT
     rm -rf saved

@@ -92,7 +92,7 @@ await visit && [[ $answer != *+$due*+$due ]] || fail "the command has run twice:
 
 echo "== successors must have the new memory"
 memory=96M deploy v6 'probe_seconds: 10'
-ends 0 dsdn-replay query "$dev/coordinator/log" --table renewal --format ndjson --quiet
+ends 0 dsdn-replay query "$dev/coordinator/log" --require authorised --table renewal --format ndjson --quiet
 jq -es 'length == 2 and all(.memory_mb == 96)' out >/dev/null || fail "the renewals: $(<out)"
 
 echo "== a restore just after a failure keeps what only the standby had"
@@ -100,7 +100,7 @@ settle
 set_note unsaved
 is_copied() { service_on "$active" && [ "$(number copied_ms status)" -gt "$1" ]; }
 await is_copied "$(date +%s%3N)" || fail "the standby lacks the note: $(<status)"
-contracts() { dsdn-replay query "$dev/coordinator/log" --table renewal --format ndjson --quiet | jq -r .contract | grep '[1-9a-f]'; }
+contracts() { dsdn-replay query "$dev/coordinator/log" --require authorised --table renewal --format ndjson --quiet | jq -r .contract | grep '[1-9a-f]'; }
 is_replaced() { contracts | grep -qvxFf rented; }
 contracts >rented
 end_node KILL "$active"

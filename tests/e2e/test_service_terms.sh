@@ -19,7 +19,7 @@ status_holds() { # FILTER
     holds ".details | $1"
 }
 balance() { dsdn balance --json 2>/dev/null | jq -er .details.balance; }
-bucket_heads() { dsdn-replay query "$dev/coordinator/log" --table object --format ndjson --quiet | jq -c "select(.owner == \"$1\" and .chunk_count == 0)"; }
+bucket_heads() { dsdn-replay query "$dev/coordinator/log" --require authorised --table object --format ndjson --quiet | jq -c "select(.owner == \"$1\" and .chunk_count == 0)"; }
 has_tier() { bucket_heads "$1" | jq -es "any(.rf == 1 + $2)" >/dev/null || { sleep 1 && false; }; } # OWNER NUMBER
 mkdir notes
 echo '{}' >notes/package.json

@@ -10,7 +10,7 @@ cd "$work" || exit 1
 
 # ---- many threads under `ulimit -v` and `ulimit -d`
 succeeds dsdn-replay generate --protocol 7.0.0 --seed 1 --events 30000 -o log.dsdn
-ends 0 dsdn-replay --verify log.dsdn -j1
+ends 0 dsdn-replay --verify log.dsdn -j1 --require authorised
 audit=(dsdn-replay --verify log.dsdn -j64 --expect-root "$(sed -n 's/^root: *//p' out)")
 for limit in --{as,data}={1,2,4}000000000; do
     ends 0 prlimit "$limit" "${audit[@]}"

@@ -24,7 +24,7 @@ is_free "dsdn-host add h4.lab"
 says "the validator is active" laptop.err
 nowhere "a host has the wallet's key" -Fe "$(<laptop/.dsdn/key)" -- v[1-5]
 first=$(dsdn key v1/data/key) spare=$(dsdn key v5/data/key)
-in_quorum() { sleep 2 && dsdn-replay query v4/data/log --table quorum_member --json | grep -q "$1"; } # KEY
+in_quorum() { sleep 2 && dsdn-replay query v4/data/log --require authorised --table quorum_member --json | grep -q "$1"; } # KEY
 ! in_quorum "$spare" || fail "the spare has displaced a member"
 run_step "dsdn init --join $TICKET >&2 && dsdn keys" stranger
 NEW=$(<stranger.out)

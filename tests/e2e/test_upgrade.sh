@@ -107,7 +107,7 @@ dsdn approve draft.json --key third -o draft.json || fail "approve"
 dsdn sign draft.json --key first -o bundle || fail "sign"
 post 202 bundle || fail "the schedule: $(cat answer)"
 until_true in_log 11 # some blocks later, but not a thousand
-dsdn-replay checkpoint create data/log --at tip -q -o before.ckp >out || fail "a checkpoint of before"
+dsdn-replay checkpoint create data/log --require authorised --at tip -q -o before.ckp >out || fail "a checkpoint of before"
 post 422 film || fail "the height was to come: $(cat answer)"
 produce 1000
 until_true post 202 film
@@ -124,7 +124,7 @@ replay() {
     member root json
 }
 last=$(($(member next status) - 1))
-root=$(replay data/log --verify)
+root=$(replay data/log --verify --require authorised)
 grep -q '"rejected":{}' json || fail "outcomes: $(grep -o '"rejected":{[^}]*}' json)"
 [ -n "$root" ] || fail "no root: $(cat json)"
 [ "$(replay data/log --from checkpoint:before.ckp)" = "$root" ] || fail "from a checkpoint of version 1: $(cat json)"
@@ -140,10 +140,10 @@ follow() {
 }
 until_true follow
 [ "$(member root json)" = "$root" ] || fail "a follower has another root: $(cat json)"
-dsdn-replay query data/log --table head --format json 2>err | grep -q '"version": *"\?8589934592' || fail "the version in state: $(dsdn-replay query data/log --table head --format json)"
+dsdn-replay query data/log --require authorised --table head --format json 2>err | grep -q '"version": *"\?8589934592' || fail "the version in state: $(dsdn-replay query data/log --require authorised --table head --format json)"
 
 # Roots that are declared after the move, for the last batch before it and the first behind it.
 story=$(realpath "$source_dir/replay-fixtures/upgrade-roots-declared")
-dsdn-replay --verify "$story" >out 2>err || fail "declared roots: $(cat err)"
+dsdn-replay --verify "$story" --require authorised >out 2>err || fail "declared roots: $(cat err)"
 grep -q ' 2 declared roots' out || fail "declared roots: $(cat out)"
 exit $failed

@@ -174,7 +174,7 @@ for round in 1 2; do
     same remote.out native.out
     says "$(<native.err)" err
     jq -r .details.workload.id out >id-$round
-    dsdn-replay query network/coordinator/log --table execution --format ndjson --quiet |
+    dsdn-replay query network/coordinator/log --require authorised --table execution --format ndjson --quiet |
         jq -c --arg id "$(<id-$round)" 'select(.workload == $id) | [.output_hash, .trace_root, .instructions]' >commitment-$round
 done
 [ -s commitment-1 ] && ! cmp -s id-1 id-2 || fail "two workloads were expected: $(cat id-1 id-2)"

@@ -41,7 +41,8 @@ def read_metrics(network: Network) -> None:
 
 def read_log(network: Network) -> None:
     user, history = network.machines["user"], network.history
-    status, verdict = user.run("dsdn-replay", "--verify", network.ticket, "--require", "canonical", "--json", seconds=1800)
+    genesis = network.machines["laptop"].home / ".dsdn/genesis.json"
+    status, verdict = user.run("dsdn-replay", "--verify", network.ticket, "--genesis", genesis, "--json", seconds=1800)
     (network.folder / "verdict.json").write_text(verdict)
     if status:
         history.note("wrong", what=f"the audit exits with {status}; see verdict.json and user.log")

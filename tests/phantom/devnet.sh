@@ -96,8 +96,7 @@ verify_log() {
     root_of "$1" --from genesis --require authorised
     expected=$root
     ends 0 dsdn-replay "$1" --from "checkpoint:${checkpoints[0]}" --expect-root "$expected"
-    root_of "dag:$1" --require canonical
-    [ "$root" = "$expected" ] || fail "the vertices of $1 give the root $root, but its log gives $expected"
+    root_of "dag:$1" --require canonical --expect-root "$expected"
 }
 
 # verify_network: stops the devnet and verifies every log of the first node.  Each other log must be valid, and agree with that one as

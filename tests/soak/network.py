@@ -92,7 +92,7 @@ class Network:
 
     def audit_options(self) -> list[str]:
         if self.periods.keep:
-            return ["--verify", self.records.note("ticket")]
+            return ["--verify", self.records.note("ticket"), "--genesis", self.genesis]
         return ["--verify", f"celestia:{CELESTIA}", "--genesis", self.genesis, *self.token]
 
     def await_ready(self) -> None:

@@ -113,7 +113,7 @@ class Network:
 
     def replay(self, command, *options):
         return subprocess.run(['dsdn-replay', command, self.dir / 'coordinator/log', '--genesis', self.dir / 'genesis.json', '--format', 'ndjson',
-                               *options], capture_output=True, check=True).stdout
+                               '--require', 'authorised', *options], capture_output=True, check=True).stdout
 
     def events(self):
         return self.replay('inspect')
