@@ -30,4 +30,8 @@ static inline bool coverage_is_whole(const struct coverage *c)
     return c->has_start && c->end;
 }
 
+/* INCOMPLETE if proofs that end at this time are too old to stand for the newest batches.  The other two
+ * times are 0 where they do not count. */
+int coverage_check_age(uint64_t proven_ms, uint64_t witness_ms, uint64_t now_ms, struct dsdn_error *error);
+
 #endif

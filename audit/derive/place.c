@@ -5,7 +5,6 @@
  * covers a place only if something beyond its border shows that no batch is missing. */
 #include "audit/derive/celestia.h"
 #include "audit/derive/source.h"
-#include "audit/decide/words.h"
 #include "log/text/date.h"
 #include "log/text/plural.h"
 #include "net/clock.h"
@@ -83,14 +82,9 @@ enum closure input_closure(const struct input *in, const struct place *to, uint6
 
 int input_check_age(const struct input *in, struct dsdn_error *error)
 {
-    enum { AGE_MAX_MS = 3 * 24 * 3600 * 1000 };
     const struct da_facts *da = in->da;
     if (!in->plan.asks_for_newest || !da || da->complete == DSDN_HEIGHT_NONE) return DSDN_OK;
-    const bool is_behind = da->time_ms + AGE_MAX_MS < in->pins.witness_time_ms;
-    if (!is_behind && !(in->plan.must_be_recent && da->time_ms + AGE_MAX_MS < clock_time())) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                     "the proofs end at %s, more than three days %s; use a newer source, or name an end with --to or --at",
-                     verdict_date(da->time_ms, (char[VERDICT_DATE_CAP]){0}), is_behind ? "before the witness' newest block" : "ago");
+    return coverage_check_age(da->time_ms, in->pins.witness_time_ms, in->plan.must_be_recent ? clock_time() : 0, error);
 }
 
 static bool covers_start(const struct input *in, const struct place *from, uint64_t first)

@@ -83,7 +83,7 @@ static void choose_evidence(const struct audit_options *o, struct audit_plan *p)
     p->takes_signed = is_copy || assurance_takes_signed(p->required);
     /* A copy reads them only to compare a pin, and --follow would have to read them at each look. */
     p->reads_proofs = (p->pins & PINS_OF_CHAIN) || (!is_copy && !o->follow);
-    p->asks_for_newest = !is_copy && !o->to && (!o->at || strcmp(o->at, "tip") == 0);
+    p->asks_for_newest = !is_copy && !o->to && !o->given && (!o->at || strcmp(o->at, "tip") == 0);
     p->must_be_recent = p->asks_for_newest && is_live && !only_replays;
 }
 

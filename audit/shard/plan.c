@@ -8,6 +8,7 @@
 #include "audit/plan/ignored.h"
 #include "audit/parallel/division.h"
 #include "audit/list.h"
+#include "net/clock.h"
 #include "log/text/plural.h"
 #include "statemachine/rules.h"
 #include "views/catalogue_load.h"
@@ -150,6 +151,7 @@ static int verify_top(struct planner *p, struct celestia *node, uint64_t last, c
     if (!rc) rc = feed_from_reader(&source, last, &top, error);
     if (!rc && to->kind == PLACE_TIME && top.time_ms <= to->number)
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the node ends at height %llu, before --to", (unsigned long long)last);
+    if (!rc && !to->kind) rc = coverage_check_age(top.time_ms, 0, clock_time(), error);
     if (!rc) {
         memcpy(p->plan.top, top.hash, 32);
         p->plan.anchor = dsdn_reader_anchor(source.reader);
