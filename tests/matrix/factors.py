@@ -61,7 +61,6 @@ CLEAR_OF_DAMAGE = set(PERIODS) - AT_THE_DEED  # how far beyond its last height a
 
 FAULTS = {
     "none": Fault(),
-    "takeover": Fault(deed="takeover"),
     "unexpected root": Fault(deed="unexpected_root"),
     "wrong root": Fault(deed="wrong_root"),
     "second root": Fault(deed="second_root"),
@@ -119,7 +118,7 @@ OPTIONS = {
     "none": Value(),
     "true root": Value("--expect-root {root}"),
     "false root": Value("--expect-root {false_hash}", {"fault": UNDAMAGED}),
-    "known": Value("--known known.txt", {"fault": UNDAMAGED - {"none", "takeover", "unexpected root"}}),
+    "known": Value("--known known.txt", {"fault": UNDAMAGED - {"none", "unexpected root"}}),
     "require": Value("--require canonical"),
     "true header": Value("--trusted-header 8:{header_8}", {"source": PROVEN}),
     "false header": Value("--trusted-header 8:{false_hash}", {"source": PROVEN, "fault": UNDAMAGED}),

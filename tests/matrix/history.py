@@ -184,18 +184,6 @@ class History:
     def none(self, height: int) -> None:
         pass
 
-    def takeover(self, height: int) -> None:
-        """Honest: the quorum replaces the sequencer, whose last batches are rolled back."""
-        if height == self.deed_height - 1:
-            self.fork = len(self.log)
-        if height == self.deed_height:
-            del self.log[self.fork :]
-            self.signer = Signer(None, 0)
-            self.append(
-                wire.certified(self.network, self.child(self.log[-1], self.signed(None, wire.authority_replaced("heir"))), VALIDATORS)
-            )
-            self.signer = Signer("heir", 1)
-
     def unexpected_root(self, height: int) -> None:
         """Honest: the true root of a batch that could not be declared under the first attest_every."""
         if height == self.deed_height:

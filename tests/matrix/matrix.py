@@ -30,10 +30,14 @@ DAY_MS = 86_400_000
 ROOT = Path(__file__).resolve().parents[2]
 
 
-def write_common_files(programs_folder: Path) -> None:
+def write_keys() -> None:
     for name in "sequencer", "auditor":
         Path(f"{name}.key").touch(0o600)
         Path(f"{name}.key").write_text(sha(name.encode()).hex() + "\n")
+
+
+def write_common_files(programs_folder: Path) -> None:
+    write_keys()
     cosigners = f"assurance canonical\nkey {key('auditor').hex()}\nkey {key('absent').hex()}\n"
     Path("one-cosigner.txt").write_text(f"threshold 1\n{cosigners}")
     Path("two-cosigners.txt").write_text(f"threshold 2\n{cosigners}")
