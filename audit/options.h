@@ -89,6 +89,13 @@ static inline bool options_stopped(const struct audit_options *options)
     return options->stop && *options->stop;
 }
 
+/* The options of a plain --verify within another command, with the same connection to the caller. */
+static inline struct audit_options options_plain(const struct audit_options *o)
+{
+    return (struct audit_options){AUDIT_DEFAULTS, .out = o->out, .err = o->err, .stop = o->stop, .progress = o->progress, .self = o->self,
+                                  .quiet = o->quiet, .jobs = o->jobs, .verify = true};
+}
+
 /* Writes the command that continues an interrupted run, with or without --resume; "" if there is none. */
 void options_resume(const struct audit_options *options, char *out, size_t cap);
 void options_again(const struct audit_options *options, char *out, size_t cap);

@@ -5,6 +5,7 @@
 #include "audit/heights/review.h"
 #include "views/output.h"
 #include "audit/check/monitor.h"
+#include "audit/parallel/head_start.h"
 #include "audit/parallel/parallel.h"
 #include "audit/tell/preconfirmed_text.h"
 #include "audit/sample/sample.h"
@@ -192,6 +193,19 @@ static int note_fault(struct run *run, int rc, struct dsdn_error *error)
     return added ? added : rc;
 }
 
+static int verify_copy(const char *dir, const struct audit_options *o, int (*applied)(void *, const struct dsdn_record *, struct dsdn_error *),
+                       void *self, struct dsdn_error *error)
+{
+    struct audit_options plain = options_plain(o);
+    plain.arguments = (struct audit_list){{dir}, 1};
+    plain.require = "authorised";
+    plain.out = plain.err = fopen("/dev/null", "we");
+    if (!plain.out) return dsdn_fail_errno(error, errno, "cannot open /dev/null");
+    const int rc = replay_hooked(&plain, &(struct run_hooks){.self = self, .applied = applied}, error);
+    (void)fclose(plain.out);
+    return rc;
+}
+
 static int open_source(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
@@ -200,7 +214,8 @@ static int open_source(struct run *run, struct dsdn_error *error)
     int rc = plan->division == DIVIDE_IN_RANGES ? parallel_open(run, error) : DSDN_OK;
     if (rc) return rc;
     if (!run->adopted) {
-        rc = input_open_planned(&run->input, o->arguments.items[0], o, plan, watch_begin(run), error);
+        const struct input_aids aids = {watch_begin(run), plan->division == DIVIDE_FOR_HEAD_START ? head_start : NULL, o->verify ? verify_copy : NULL};
+        rc = input_open_planned(&run->input, o->arguments.items[0], o, plan, &aids, error);
         if (!rc) rc = input_await(&run->input, &run->to, clock_ticks() - run->begun, error);
         if (!rc) rc = stored_derive(&run->input, error);
     }

@@ -2,7 +2,6 @@
 
 #include "audit/tell/conclusion.h"
 #include "audit/tell/conduct_text.h"
-#include "audit/heights/network.h"
 #include "audit/check/ledger.h"
 #include "audit/check/second_pass.h"
 #include "audit/check/standing.h"
@@ -110,7 +109,7 @@ static void tell_progress(struct run *run)
                                    : "no problems");
 }
 
-int monitor_idle(void *self, struct dsdn_error *error)
+static int idle(void *self, struct dsdn_error *error)
 {
     struct run *run = self;
     const struct da_facts *da = run->input.da;
@@ -149,7 +148,7 @@ static bool goes_on(struct run *run, int rc, const struct dsdn_error *why, int *
     }
     /* Before the first answer, the other errors are more likely a mistake in the command. */
     const bool is_away =
-        o->state && (rc == DSDN_E_AGAIN || (rc == DSDN_E_IO && peers_named(o->arguments.items[0])));
+        o->state && (rc == DSDN_E_AGAIN || (rc == DSDN_E_IO && run->plan.source == SOURCE_TICKET));
     if (run->started || !(run->monitor->answered_ms ? input_may_recover(rc) : is_away)) return false;
     if (rc != *told && o->problem) o->problem(o->self, why);
     *told = rc;
@@ -164,6 +163,7 @@ int monitor_run(struct run *run, int (*work)(struct run *run, struct dsdn_error 
     struct monitor monitor = {0};
     int rc, told = DSDN_OK;
     run->monitor = &monitor;
+    run->idle = idle;
     while ((rc = work(run, error)) && goes_on(run, rc, error, &told)) {
         run_reset(run);
         input_close(&run->input);

@@ -13,7 +13,4 @@
 int monitor_run(struct run *run, int (*work)(struct run *run, struct dsdn_error *error),
                 struct dsdn_error *error);
 
-/* The `idle` of session_replay, inside monitor_run.  `self` is the run. */
-int monitor_idle(void *self, struct dsdn_error *error);
-
 #endif

@@ -4,8 +4,6 @@
 #include "audit/fixture/input.h"
 #include "audit/tell/conduct_text.h"
 #include "audit/check/ledger.h"
-#include "audit/check/monitor.h"
-#include "audit/parallel/parallel.h"
 #include "audit/check/stored_states.h"
 #include "audit/check/second_pass.h"
 #include "audit/decide/invariants.h"
@@ -307,7 +305,7 @@ int run_span(struct run *run, struct dsdn_error *error)
         .rooted = rooted,
         .self = run,
     };
-    if (!rc) rc = session_replay(&run->session, &options, run->options, monitor_idle, error);
+    if (!rc) rc = session_replay(&run->session, &options, run->options, run->idle, error);
     progress_hide(&run->progress);
     const bool checks_end = run->genesis && !run->done.defers; /* a range is not the end */
     if (!rc && checks_end && !run_is_of_ledger(run)) rc = run_check_invariants(run, error);
@@ -322,6 +320,24 @@ int run_span(struct run *run, struct dsdn_error *error)
     if (!run->in_span) run_enter_span(run); /* an empty one, behind the end */
     int last = finish(run, rc ? &late : error);
     return rc ? rc : last;
+}
+
+void run_prepare_plain(struct plain_run *p, const struct audit_options *options, const struct input *input)
+{
+    struct run *run = &p->run;
+    p->options = options_plain(options);
+    p->options.state = options->state;
+    run->options = &p->options;
+    run->conditions = conditions_make(options);
+    run->checks = DSDN_CHECK_ALL;
+    run->end = UINT64_MAX;
+    run->events_fd = run->input.fd = -1;
+    if (!input) return;
+    run->input = *input;
+    run->input.da = NULL; /* signatures are checked here even if a DA layer proved the batches */
+    run->input.conduct = (struct conduct){0};
+    run->input.votes = NULL;
+    run_choose_checks(run, input->catalogue, &input->genesis);
 }
 
 void run_reset(struct run *run)
@@ -357,17 +373,10 @@ void run_forget(struct run *run)
 
 void run_free(struct run *run)
 {
-    receipts_free(run->receipts);
-    reexecution_free(run->results);
-    run->receipts = NULL;
-    run->results = NULL;
-    session_end(&run->session);
+    run_reset(run);
     input_close(&run->input);
     recovery_free(&run->recovery);
     dsdn_buffer_free(&run->held);
-    audited_free(&run->done);
-    invariants_free(&run->invariants);
-    conduct_free(&run->conduct);
     preconfirmed_free(&run->preconfirmed);
     known_free(&run->known);
     free(run->vouchers);

@@ -106,7 +106,8 @@ struct run {
     struct invariant_checks invariants;
     uint8_t fingerprint[32]; /* of the newest batch */
     struct tallies before;   /* outcomes before the span */
-    struct monitor *monitor;    /* of --follow */
+    struct monitor *monitor;    /* of --follow, */
+    int (*idle)(void *run, struct dsdn_error *error); /* and what it does whenever the run has caught up */
     bool in_span;               /* the batches that come now are of the span */
     uint64_t events_seen;       /* with those before the span: for the bar */
     uint64_t replayed;          /* batches that this process has applied without a follower */
@@ -191,6 +192,13 @@ int run_decide_preconfirmed(struct run *run, struct dsdn_error *error);
 /* run_check_invariants checks the session's state.  It needs run->genesis.  A ledger's breach is no failure. */
 int run_check_invariants(struct run *run, struct dsdn_error *error);
 
+/* A plain --verify as a part of another command.  It borrows the input, which may be NULL.  *p is zeroed, and must not move. */
+struct plain_run {
+    struct run run;
+    struct audit_options options;
+};
+void run_prepare_plain(struct plain_run *p, const struct audit_options *options, const struct input *input);
+
 /* run_reset forgets what was done and found, for the next repetition. */
 void run_reset(struct run *run);
 /* run_forget forgets what a follower showed, also for `report`.  Findings stay. */
@@ -267,6 +275,11 @@ void cosign_require(struct run *run);
 int cosign_from_genesis(const struct run *run, struct dsdn_error *error);
 /* Signs the last state of a run that succeeded. */
 int cosign_write(struct run *run, struct dsdn_error *error);
+
+/* ---- keep.c ---- */
+
+/* --keep-checkpoints, for the session's state. */
+int checkpoint_keep(struct run *run, struct dsdn_error *error);
 
 /* ---- resume.c ---- */
 

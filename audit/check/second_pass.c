@@ -1,5 +1,7 @@
 #include "audit/check/second_pass.h"
 
+#include "audit/check/votes.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -171,5 +173,47 @@ int second_pass(struct run *run, struct input *input, struct dsdn_error *error)
                  : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu signed roots", cnt);
     free(c.claims.list);
     free((void *)c.open);
+    return rc;
+}
+
+/* ---- root votes ---- */
+
+static int compare_votes(void *self, struct dsdn_engine *engine, struct dsdn_error *error)
+{
+    const struct run *run = self;
+    return votes_compare(run->input.votes, engine, run->conditions.jobs, error);
+}
+
+/* A run that started at a snapshot has not seen the states before it. */
+static int compare_skipped(struct run *run, struct dsdn_error *error)
+{
+    const struct votes *votes = run->input.votes;
+    uint64_t lowest = 0, highest = 0;
+    for (size_t i = votes_place(votes, run->done.begin + 1), end = votes_place(votes, run->done.next);
+         i < end; i++) {
+        if (votes->list[i].result != VOTE_OPEN) continue;
+        highest = votes->list[i].statement.sequence;
+        if (!lowest) lowest = highest;
+    }
+    return lowest ? replay_again(run, &run->input, lowest - 1, highest, compare_votes, run, error) : DSDN_OK;
+}
+
+int votes_conclude(struct run *run, struct dsdn_error *error)
+{
+    struct votes *votes = run->input.votes;
+    int rc = compare_votes(run, run->session.engine, error);
+    /* With --follow, a peer that lags would cost a replay at every look. */
+    if (!rc && !run->options->follow) rc = compare_skipped(run, error);
+    for (size_t i = 0; !rc && i < votes->cnt; i++) {
+        struct peer_vote *v = &votes->list[i];
+        char signer[65];
+        if (v->result != VOTE_WRONG || v->announced) continue;
+        v->announced = true;
+        dsdn_hex_encode(v->vote.key, 32, signer);
+        input_warn(&run->input,
+                   "validator %s signed a wrong state root for light clients, after batch %" PRIu64
+                   "; the vote is outside the log",
+                   signer, v->statement.sequence - 1);
+    }
     return rc;
 }

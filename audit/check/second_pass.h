@@ -12,6 +12,9 @@
  * `input` has the batches that the run has checked, and stands anywhere afterwards. */
 int second_pass(struct run *run, struct input *input, struct dsdn_error *error);
 
+/* Compares the peers' root votes whose states the run has not come by, and warns of the wrong ones. */
+int votes_conclude(struct run *run, struct dsdn_error *error);
+
 /* Replays checked batches below `end` on another engine, from batch `first` or an earlier one, and visits the
  * state after each.  AGAIN from the visitor ends the replay early, and is no failure.  What it has seen
  * counts only after a success, because the source may have changed. */

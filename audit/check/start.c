@@ -99,7 +99,7 @@ uint64_t run_may_skip(const struct run *run)
 /* Only for a log that this program has derived.  In a file, the earlier batches may have changed since. */
 bool run_snapshot(const struct run *run, const struct input *in, uint64_t latest, struct range *past)
 {
-    const char *dir = run->options->state ? run->options->state : in->in_ranges ? in->dir : NULL;
+    const char *dir = run->options->state ? run->options->state : in->aids.head_start ? in->dir : NULL;
     struct series saved = {.rules = run_rules(run, &in->genesis, in->catalogue), .dir = dir};
     if (in->kind != INPUT_DA || !dir || in->source->first || !run_may_skip(run)) return false;
     return series_restore(&saved, in->source, latest, past);

@@ -94,35 +94,21 @@ static int verify(struct run *run, const struct range_request *request, struct r
     return save(run, request->save, error);
 }
 
-void range_prepare_run(struct run *run, const struct input *input, const struct audit_options *options)
-{
-    run->options = options;
-    run->conditions = conditions_make(options);
-    run->input = *input;
-    run->input.da = NULL; /* signatures are checked here even if a DA layer proved the batches */
-    run->input.conduct = (struct conduct){0};
-    run->input.votes = NULL;
-    run->events_fd = -1;
-    run->checks = DSDN_CHECK_ALL;
-    run_choose_checks(run, input->catalogue, &input->genesis);
-}
-
 int range_verify(struct input *input, const struct audit_options *o, const struct range_request *request,
                  struct range *range, struct dsdn_error *error)
 {
-    struct audit_options options = {AUDIT_DEFAULTS, .out = o->out, .err = o->err, .stop = o->stop, .progress = o->progress,
-                                    .self = o->self, .quiet = o->quiet, .jobs = o->jobs, .verify = true};
     struct ranging ranging = {request, range};
-    struct run *run = calloc(1, sizeof *run);
-    if (!run) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    range_prepare_run(run, input, &options);
+    struct plain_run *plain = calloc(1, sizeof *plain);
+    if (!plain) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    struct run *run = &plain->run;
+    run_prepare_plain(plain, o, input);
     run->end = request->end;
     run->hooks = (struct run_hooks){.self = &ranging, .begin = begin, .applied = request->guide ? NULL : applied, .batch = request->guide ? show : NULL,
                                     .ended = ended};
-    progress_start(&run->progress, &options, "verifying", request->end - request->first);
+    progress_start(&run->progress, run->options, "verifying", request->end - request->first);
     int rc = verify(run, request, range, error);
     run->input = (struct input){.fd = -1}; /* it stays the caller's */
     run_free(run);
-    free(run);
+    free(plain);
     return rc;
 }

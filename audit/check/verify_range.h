@@ -36,7 +36,4 @@ struct range_request {
 int range_verify(struct input *input, const struct audit_options *options, const struct range_request *request,
                  struct range *range, struct dsdn_error *error);
 
-/* The parts of range_verify for another way of getting batches.  The run borrows the input and the options. */
-void range_prepare_run(struct run *run, const struct input *input, const struct audit_options *options);
-
 #endif

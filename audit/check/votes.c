@@ -1,16 +1,14 @@
 #include "audit/check/votes.h"
 
-#include "audit/check/second_pass.h"
 #include "log/text/plural.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 enum { WRONG_KEPT = 1024 }; /* from earlier looks */
 
 /* ---- the list ---- */
 
-static size_t place_of(const struct votes *votes, uint64_t sequence)
+size_t votes_place(const struct votes *votes, uint64_t sequence)
 {
     size_t low = 0, high = votes->cnt;
     while (low < high) {
@@ -31,7 +29,7 @@ static bool is_at(const struct votes *votes, size_t place, uint64_t sequence)
 bool votes_add(struct votes **votes, const struct peer_vote *vote)
 {
     struct votes *v = *votes;
-    size_t at = place_of(v, vote->statement.sequence);
+    size_t at = votes_place(v, vote->statement.sequence);
     for (; is_at(v, at, vote->statement.sequence); at++)
         if (dsdn_equal32(v->list[at].vote.key, vote->vote.key) &&
             memcmp(&v->list[at].statement, &vote->statement, sizeof vote->statement) == 0)
@@ -71,7 +69,7 @@ int votes_compare(struct votes *votes, struct dsdn_engine *engine, unsigned jobs
 {
     const struct dsdn_state *state = dsdn_engine_state(engine);
     const uint64_t sequence = dsdn_head(state)->sequence;
-    size_t at = place_of(votes, sequence);
+    size_t at = votes_place(votes, sequence);
     if (!is_at(votes, at, sequence)) return DSDN_OK;
     struct dsdn_signers signers = {.cnt = 0};
     struct dsdn_roots roots;
@@ -83,46 +81,6 @@ int votes_compare(struct votes *votes, struct dsdn_engine *engine, unsigned jobs
         v->result = judge(v, dsdn_head(state), &signers);
     }
     dsdn_signers_free(&signers);
-    return rc;
-}
-
-static int visit(void *self, struct dsdn_engine *engine, struct dsdn_error *error)
-{
-    const struct run *run = self;
-    return votes_compare(run->input.votes, engine, run->conditions.jobs, error);
-}
-
-/* A run that started at a snapshot has not seen the states before it. */
-static int compare_skipped(struct run *run, struct dsdn_error *error)
-{
-    const struct votes *votes = run->input.votes;
-    uint64_t lowest = 0, highest = 0;
-    for (size_t i = place_of(votes, run->done.begin + 1), end = place_of(votes, run->done.next); i < end;
-         i++) {
-        if (votes->list[i].result != VOTE_OPEN) continue;
-        highest = votes->list[i].statement.sequence;
-        if (!lowest) lowest = highest;
-    }
-    return lowest ? replay_again(run, &run->input, lowest - 1, highest, visit, run, error) : DSDN_OK;
-}
-
-int votes_conclude(struct run *run, struct dsdn_error *error)
-{
-    struct votes *votes = run->input.votes;
-    int rc = visit(run, run->session.engine, error);
-    /* With --follow, a peer that lags would cost a replay at every look. */
-    if (!rc && !run->options->follow) rc = compare_skipped(run, error);
-    for (size_t i = 0; !rc && i < votes->cnt; i++) {
-        struct peer_vote *v = &votes->list[i];
-        char signer[65];
-        if (v->result != VOTE_WRONG || v->announced) continue;
-        v->announced = true;
-        dsdn_hex_encode(v->vote.key, 32, signer);
-        input_warn(&run->input,
-                   "validator %s signed a wrong state root for light clients, after batch %" PRIu64
-                   "; the vote is outside the log",
-                   signer, v->statement.sequence - 1);
-    }
     return rc;
 }
 

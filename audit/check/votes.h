@@ -9,8 +9,6 @@
 #include "log/json.h"
 #include "sinks/rows/votes.h"
 
-struct run;
-
 enum vote_result { VOTE_OPEN, VOTE_ELSEWHERE, VOTE_OF_STRANGER, VOTE_RIGHT, VOTE_WRONG };
 
 /* Its signature has been verified. */
@@ -29,6 +27,9 @@ struct votes {
     struct peer_vote list[]; /* by sequence */
 };
 
+/* Where the votes for this sequence and later ones begin. */
+size_t votes_place(const struct votes *votes, uint64_t sequence);
+
 /* Adds a vote unless it is there.  False: no memory. */
 bool votes_add(struct votes **votes, const struct peer_vote *vote);
 
@@ -37,9 +38,6 @@ void votes_renew(struct votes **votes, const struct votes *newer);
 
 /* Compares the votes for the engine's state. */
 int votes_compare(struct votes *votes, struct dsdn_engine *engine, unsigned jobs, struct dsdn_error *error);
-
-/* Compares those whose states the run has not come by, and warns of the wrong ones. */
-int votes_conclude(struct run *run, struct dsdn_error *error);
 
 void votes_member(struct dsdn_text *text, const struct votes *votes);
 void votes_lines(struct dsdn_text *text, const struct votes *votes);

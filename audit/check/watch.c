@@ -11,16 +11,11 @@
 
 #include <stdlib.h>
 
-struct stand_in {
-    struct run run;
-    struct audit_options options;
-    const struct input *input; /* of the real run */
-};
-
 struct watch {
     struct watcher base;
     struct run *run;
-    struct stand_in *stand_in; /* which then has `run`; or NULL */
+    struct plain_run *stand_in; /* which then has `run`; or NULL */
+    const struct input *input;  /* of the real run */
     bool looking;
     struct onlooker *onlooker;
 };
@@ -35,7 +30,7 @@ static void opening(struct watcher *watcher, const struct dsdn_genesis *genesis,
     if (!w->onlooker) w->onlooker = malloc(sizeof *w->onlooker);
     w->looking = w->onlooker && !catalogue->certified && (!o->receipts || catalogue_has(catalogue, CATALOGUE_MONEY)) &&
                  (!o->reexecute || catalogue_has(catalogue, CATALOGUE_COMPUTING));
-    if (w->stand_in && (w->stand_in->input->kind != INPUT_DA || w->stand_in->input->temporary)) w->looking = false;
+    if (w->stand_in && (w->input->kind != INPUT_DA || w->input->temporary)) w->looking = false;
     if (!w->looking) return;
     run_choose_checks(run, catalogue, genesis);
     onlooker_begin(w->onlooker, run, genesis, catalogue, follow->dir);
@@ -149,36 +144,17 @@ static void between(struct watcher *watcher, struct dsdn_follow *follow, uint64_
 
 /* ---- the run ---- */
 
-static struct stand_in *stand_in_new(const struct run *run)
-{
-    const struct audit_options *o = run->options;
-    struct stand_in *s = calloc(1, sizeof *s);
-    if (!s) return NULL;
-    s->input = &run->input;
-    s->options = (struct audit_options){AUDIT_DEFAULTS, .out = o->out, .err = o->err, .stop = o->stop, .progress = o->progress, .self = o->self,
-                                        .quiet = o->quiet, .jobs = o->jobs, .verify = true, .state = o->state, .root_every = o->root_every};
-    s->run.options = &s->options;
-    s->run.plan.skip = SKIP_ALL;
-    s->run.conditions = conditions_make(&s->options);
-    s->run.checks = run->checks;
-    s->run.begun = run->begun;
-    s->run.end = UINT64_MAX;
-    s->run.events_fd = s->run.input.fd = -1;
-    return s;
-}
-
 struct watcher *watch_begin(struct run *run)
 {
-    const bool looks_itself = run->plan.watch == WATCH_ITSELF;
-    struct stand_in *stand_in = run->plan.watch == WATCH_STAND_IN ? stand_in_new(run) : NULL;
-    run->watch = looks_itself || stand_in ? malloc(sizeof *run->watch) : NULL;
+    const struct watcher base = {.opening = opening, .opened = opened, .applied = applied, .restore = restore, .between = between};
+    struct plain_run *stand_in = run->plan.watch == WATCH_STAND_IN ? calloc(1, sizeof *stand_in) : NULL;
+    run->watch = run->plan.watch == WATCH_ITSELF || stand_in ? malloc(sizeof *run->watch) : NULL;
     if (!run->watch) return free(stand_in), NULL;
-    const struct watcher base = {
-        .opening = opening, .opened = opened, .applied = applied, .restore = restore, .between = between};
-    *run->watch = (struct watch){.base = base, .run = run};
+    *run->watch = (struct watch){.base = base, .run = stand_in ? &stand_in->run : run, .stand_in = stand_in, .input = &run->input};
     if (stand_in) {
-        run->watch->stand_in = stand_in;
-        run->watch->run = &stand_in->run;
+        run_prepare_plain(stand_in, run->options, NULL);
+        stand_in->options.root_every = run->options->root_every;
+        stand_in->run.plan.skip = SKIP_ALL;
         stand_in->run.watch = run->watch;
     }
     return &run->watch->base;

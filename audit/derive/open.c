@@ -25,8 +25,10 @@ static void remark(const struct input *in, const struct dsdn_store_report *r)
 {
     const char *name = in->name;
     if (r->slot_damaged)
-        fprintf(in->options->err, "dsdn-replay: %s: one durable slot is damaged; using the other one\n", name);
-    if (r->index_reason[0]) fprintf(in->options->err, "dsdn-replay: %s: not using the index: %s\n", name, r->index_reason);
+        fprintf(in->options->err, "dsdn-replay: %s: one durable slot is damaged; using the other one\n",
+                name);
+    if (r->index_reason[0])
+        fprintf(in->options->err, "dsdn-replay: %s: not using the index: %s\n", name, r->index_reason);
 }
 
 static int open_log(struct input *in, bool quiet, struct dsdn_error *error)
@@ -82,7 +84,8 @@ static int open_file(struct input *in, bool verify, struct dsdn_error *error)
         const char *magic, *advice;
     } others[] = {
         {"DSDNBEV1", "this is a bench file; convert it to a log with `import`"},
-        {"DSDNCKP", "this is a checkpoint, not a log; use `checkpoint info FILE`, or --from checkpoint:FILE with a log"},
+        {"DSDNCKP",
+         "this is a checkpoint, not a log; use `checkpoint info FILE`, or --from checkpoint:FILE with a log"},
         {"DSDNPRF", "this is a proof, not a log; use `prove --check FILE --root HEX`"},
         {"dsdntick", "this file contains a ticket; pass the ticket itself, for example as \"$(cat FILE)\""},
         {"dsdn-day", "this is the index of a folder of days; pass the folder"},
@@ -99,10 +102,13 @@ static int open_file(struct input *in, bool verify, struct dsdn_error *error)
     ssize_t n = pread(fd, magic, sizeof magic, 0);
     close(fd);
     /* An archive with one damaged byte is not another kind of file. */
-    for (size_t i = 0; n == 8 && memcmp(magic + 1, &DSDN_ARCHIVE_MAGIC[1], 7) != 0 && i < sizeof others / sizeof *others; i++)
+    for (size_t i = 0;
+         n == 8 && memcmp(magic + 1, &DSDN_ARCHIVE_MAGIC[1], 7) != 0 && i < sizeof others / sizeof *others;
+         i++)
         if (memcmp(magic, others[i].magic, strlen(others[i].magic)) == 0)
             return dsdn_fail_at(error, DSDN_E_FORMAT, in->name, 0, "%s", others[i].advice);
-    return dsdn_archive_open(&dsdn_io_system, in->name, verify ? DSDN_ARCHIVE_CHECKED : 0, &in->source, error);
+    return dsdn_archive_open(&dsdn_io_system, in->name, verify ? DSDN_ARCHIVE_CHECKED : 0, &in->source,
+                             error);
 }
 
 static bool is_time(const char *text)
@@ -111,13 +117,16 @@ static bool is_time(const char *text)
     return text && !options_place("to", text, PLACE_TIME, &place, NULL);
 }
 
-/* Proofs are read beside the batches, and a signed root may need a second replay.  So does a checkpoint that is a pin. */
+/* Proofs are read beside the batches, and a signed root may need a second replay.  So does a checkpoint that
+ * is a pin. */
 static bool may_be_read_twice(const struct input *in)
 {
     struct dsdn_genesis genesis;
     const bool wants_proofs = in->plan.reads_proofs || in->plan.from.kind == PLACE_CHECKPOINT;
-    if (dsdn_genesis_decode(&genesis, in->source->genesis.bytes, in->source->genesis.len, NULL)) return wants_proofs;
-    const bool twice = (wants_proofs && genesis.event.da_chain_id.len) || (in->options->verify && claims_exist(catalogue_of_genesis(&genesis)));
+    if (dsdn_genesis_decode(&genesis, in->source->genesis.bytes, in->source->genesis.len, NULL))
+        return wants_proofs;
+    const bool twice = (wants_proofs && genesis.event.da_chain_id.len) ||
+                       (in->options->verify && claims_exist(catalogue_of_genesis(&genesis)));
     dsdn_genesis_free(&genesis);
     return twice;
 }
@@ -139,14 +148,16 @@ static int no_such_source(const char *name, struct dsdn_error *error)
     static const char *const networks[] = {"mainnet", "testnet", "mocha", "devnet", "celestia"};
     const int reason = access(name, F_OK) == 0 ? EAGAIN : errno;
     if (reason == ENOENT && strstr(name, "://"))
-        return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                         "a URL is not a source by itself unless it is the http or https URL of a folder of days; for a Celestia node, write "
-                         "celestia:URL and add --genesis FILE");
+        return dsdn_fail(
+            error, DSDN_E_NOT_FOUND,
+            "a URL is not a source by itself unless it is the http or https URL of a folder of days; for a Celestia node, write "
+            "celestia:URL and add --genesis FILE");
     for (size_t i = 0; reason == ENOENT && i < sizeof networks / sizeof *networks; i++)
         if (strcasecmp(name, networks[i]) == 0)
-            return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                             "there is no such file, and no network of that name is installed; use a ticket, or write "
-                             "celestia:URL --genesis FILE with the URL of a Celestia node");
+            return dsdn_fail(
+                error, DSDN_E_NOT_FOUND,
+                "there is no such file, and no network of that name is installed; use a ticket, or write "
+                "celestia:URL --genesis FILE with the URL of a Celestia node");
     return dsdn_fail_errno(error, reason, "cannot open the source");
 }
 
@@ -162,7 +173,8 @@ enum source_kind source_kind_of(const char *name)
     if (peers_named(name)) return SOURCE_TICKET;
     if (avail_named(name)) return SOURCE_AVAIL;
     if (witnesses_named(name)) return SOURCE_MEMBERS;
-    const bool derives = derivation.prefix && strncmp(name, derivation.prefix, strlen(derivation.prefix)) == 0;
+    const bool derives =
+        derivation.prefix && strncmp(name, derivation.prefix, strlen(derivation.prefix)) == 0;
     return derives ? SOURCE_DERIVATION : SOURCE_MISSING;
 }
 
@@ -177,7 +189,8 @@ static int open_container(struct input *in, const struct audit_options *o, struc
 {
     const enum source_kind kind = in->plan.source;
     const bool is_local = kind >= SOURCE_PIPE && kind <= SOURCE_STORY;
-    if (o->mirror.cnt && kind != SOURCE_DAYS && kind != SOURCE_DAYS_URL) warn_ignored(o, "--mirror", "a source other than a folder of days");
+    if (o->mirror.cnt && kind != SOURCE_DAYS && kind != SOURCE_DAYS_URL)
+        warn_ignored(o, "--mirror", "a source other than a folder of days");
     if (is_local && o->trusted_state) warn_ignored(o, "--trusted-state", in->name);
     if (is_local && o->timeout && !o->seed_from && !o->witness.cnt) warn_ignored(o, "--timeout", in->name);
     switch (kind) {
@@ -204,7 +217,8 @@ static int open_genesis(struct input *in, const char *given, struct dsdn_error *
     const struct dsdn_view own = in->source->genesis;
     int rc = own.len ? dsdn_genesis_decode(&in->genesis, own.bytes, own.len, error)
              : given ? genesis_given_file(given, &in->genesis, error)
-                     : dsdn_fail(error, DSDN_E_NOT_FOUND, "the source contains no genesis; pass it with --genesis");
+                     : dsdn_fail(error, DSDN_E_NOT_FOUND,
+                                 "the source contains no genesis; pass it with --genesis");
     const bool blames_source = rc && (own.len || !given);
     if (!rc) rc = require_genesis(in->options, in->genesis.hash, in->name, error);
     in->untouched = rc && !blames_source && rc != DSDN_E_WRONG_GENESIS;
@@ -217,7 +231,8 @@ static int check_known(const struct input *in, struct dsdn_error *error)
 {
     static const char phantom[] = "phantom1";
     struct dsdn_view profile = in->genesis.event.profile;
-    if (in->catalogue != catalogue_default() || profile.len < strlen(phantom) || memcmp(profile.bytes, phantom, strlen(phantom)) != 0)
+    if (in->catalogue != catalogue_default() || profile.len < strlen(phantom) ||
+        memcmp(profile.bytes, phantom, strlen(phantom)) != 0)
         return DSDN_OK;
     return dsdn_fail_at(error, DSDN_E_UPGRADE_REQUIRED, in->name, DSDN_NO_OFFSET,
                         "this is a Phantom log, and this program was built without Phantom");
@@ -227,12 +242,13 @@ static void search_rules(struct input *in, struct ledger_rules *found)
 {
     const struct audit_options *o = in->options;
     bool skips = !o->verify || in->source->first;
-    if (in->source->first && session_checkpoint_option(o)) (void)ledger_rules_of_checkpoint(found, session_checkpoint_option(o));
+    if (in->source->first && session_checkpoint_option(o))
+        (void)ledger_rules_of_checkpoint(found, session_checkpoint_option(o));
     ledger_rules_of_source(found, in->source, skips ? ledger_rules_of_store(found, in->store, in->dir) : 0);
 }
 
-/* A replay learns a ledger's upgrades as it goes.  The other commands need its newest schema from the start.  And a ledger that has
- * moved to WebAssembly has published a module for its native past. */
+/* A replay learns a ledger's upgrades as it goes.  The other commands need its newest schema from the start.
+ * And a ledger that has moved to WebAssembly has published a module for its native past. */
 static int choose_catalogue(struct input *in, bool newest, struct dsdn_error *error)
 {
     struct ledger_rules found = {.given = catalogue_given()};
@@ -242,7 +258,9 @@ static int choose_catalogue(struct input *in, bool newest, struct dsdn_error *er
     if (!rc && !(in->catalogue->rules && newest)) return DSDN_OK;
     if (!rc || !found.given) search_rules(in, &found);
     const struct dsdn_error *failure = rc && !found.newest ? &missing : &found.contradicted;
-    if (!failure->code) return ledger_rules_catalogue(&found, in->without_root && !in->options->follow, &in->catalogue, error);
+    if (!failure->code)
+        return ledger_rules_catalogue(&found, in->without_root && !in->options->follow, &in->catalogue,
+                                      error);
     if (error) *error = *failure;
     return failure->code;
 }
@@ -273,28 +291,41 @@ static int open_input(struct input *in, struct dsdn_error *error)
 }
 
 int input_open_planned(struct input *in, const char *argument, const struct audit_options *options,
-                       const struct audit_plan *plan, struct watcher *watcher, struct dsdn_error *error)
+                       const struct audit_plan *plan, const struct input_aids *aids, struct dsdn_error *error)
 {
-    *in = (struct input){.options = options, .plan = *plan, .name = argument, .fd = -1, .watcher = watcher,
-                         .without_root = plan->errand.kind != ERRAND_RUN, .in_ranges = plan->division == DIVIDE_FOR_HEAD_START};
+    *in = (struct input){.options = options,
+                         .plan = *plan,
+                         .name = argument,
+                         .fd = -1,
+                         .aids = *aids,
+                         .watcher = aids->watcher,
+                         .without_root = plan->errand.kind != ERRAND_RUN};
     return open_input(in, error);
 }
 
-int input_open_again(struct input *in, const struct input *first, const struct audit_options *options, struct dsdn_error *error)
+int input_open_again(struct input *in, const struct input *first, const struct audit_options *options,
+                     struct dsdn_error *error)
 {
-    *in = (struct input){.options = options, .plan = first->plan, .name = first->name, .fd = -1, .kept = first->kept, .without_root = first->without_root};
+    *in = (struct input){.options = options,
+                         .plan = first->plan,
+                         .name = first->name,
+                         .fd = -1,
+                         .kept = first->kept,
+                         .without_root = first->without_root};
     return open_input(in, error);
 }
 
-static int open_for(struct errand errand, struct input *in, const char *argument, const struct audit_options *o, struct dsdn_error *error)
+static int open_for(struct errand errand, struct input *in, const char *argument,
+                    const struct audit_options *o, struct dsdn_error *error)
 {
     struct audit_plan plan;
     *in = (struct input){.fd = -1};
     const int rc = plan_make(o, errand, source_kind_of(argument), options_jobs(o), &plan, error);
-    return rc ? rc : input_open_planned(in, argument, o, &plan, NULL, error);
+    return rc ? rc : input_open_planned(in, argument, o, &plan, &(struct input_aids){0}, error);
 }
 
-static int open_and_review(struct errand errand, struct input *in, const char *argument, const struct audit_options *o, struct dsdn_error *error)
+static int open_and_review(struct errand errand, struct input *in, const char *argument,
+                           const struct audit_options *o, struct dsdn_error *error)
 {
     int rc = open_for(errand, in, argument, o, error);
     if (rc) return rc;
@@ -306,17 +337,20 @@ static int open_and_review(struct errand errand, struct input *in, const char *a
     return rc;
 }
 
-int input_open(struct input *in, const char *argument, const struct audit_options *options, struct dsdn_error *error)
+int input_open(struct input *in, const char *argument, const struct audit_options *options,
+               struct dsdn_error *error)
 {
     return open_and_review((struct errand){.kind = ERRAND_QUESTION}, in, argument, options, error);
 }
 
-int input_open_copy(struct input *in, const char *argument, const struct audit_options *options, struct dsdn_error *error)
+int input_open_copy(struct input *in, const char *argument, const struct audit_options *options,
+                    struct dsdn_error *error)
 {
     return open_and_review((struct errand){.kind = ERRAND_COPY}, in, argument, options, error);
 }
 
-int input_open_unpinned(struct input *in, const char *argument, const struct audit_options *options, struct dsdn_error *error)
+int input_open_unpinned(struct input *in, const char *argument, const struct audit_options *options,
+                        struct dsdn_error *error)
 {
     return open_for((struct errand){.kind = ERRAND_COPY}, in, argument, options, error);
 }

@@ -16,18 +16,36 @@
 #include "views/catalogues.h"
 #include "views/output.h"
 
+struct anchor;
 struct day_copy;
 struct detour;
 struct dsdn_engine;
+struct height_source;
+struct input;
 struct watcher;
 
 #define INPUT_DIR_MAX 4096u
 
 enum input_kind { INPUT_ARCHIVE, INPUT_STREAM, INPUT_LOG, INPUT_FIXTURE, INPUT_DA };
 
+/* Audits the log in a directory without its proofs, prints nothing, and shows each batch to `applied`. */
+typedef int copy_verifier(const char *dir, const struct audit_options *options,
+                          int (*applied)(void *self, const struct dsdn_record *record, struct dsdn_error *error), void *self,
+                          struct dsdn_error *error);
+
+/* What the driver of a run lends to its source, which knows nothing of the later stages.  Each may be NULL. */
+struct input_aids {
+    struct watcher *watcher;
+    /* Lets ranges derive most of the log (parallel/head_start.h). */
+    int (*head_start)(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, const struct anchor *trusted,
+                      bool *given, struct dsdn_error *error);
+    copy_verifier *verify_copy; /* for a ticket's first answer */
+};
+
 struct input {
     const struct audit_options *options;
     struct audit_plan plan;
+    struct input_aids aids;
     enum input_kind kind;
     const char *name; /* as typed; belongs to argv */
     struct dsdn_source *source; /* the batches that count */
@@ -57,7 +75,6 @@ struct input {
     struct dsdn_engine *followed; /* the last state that it saw, for it to take; may be NULL */
     uint64_t applied;             /* batches that followers have applied for it, also those taken back */
     bool without_root;            /* da->root stays zero; only a run needs it */
-    bool in_ranges;               /* ranges may derive most of the log (parallel/head_start.h) */
     bool made_state;              /* stored_audit has created the directory of --state, */
     bool continued, bookmarked;   /* has found an interrupted run's follower there, has left its own */
 };
@@ -87,7 +104,7 @@ int input_open_unpinned(struct input *in, const char *argument, const struct aud
 
 /* The first step of these.  A source on the network is followed here; for any other, stored_derive comes next. */
 int input_open_planned(struct input *in, const char *argument, const struct audit_options *options,
-                       const struct audit_plan *plan, struct watcher *watcher, struct dsdn_error *error);
+                       const struct audit_plan *plan, const struct input_aids *aids, struct dsdn_error *error);
 
 /* input_open_again opens the source of `first` once more, for a look that may use and leave a follower in first->kept. */
 int input_open_again(struct input *in, const struct input *first, const struct audit_options *options, struct dsdn_error *error);

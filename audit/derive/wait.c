@@ -1,7 +1,7 @@
 /* wait.c: --to names a moment that has just passed (input_await in source.h).
  *
- * Only a later batch closes a period.  A live source is given --timeout to make one final, counted from that time,
- * and is opened again after ever longer pauses. */
+ * Only a later batch closes a period.  A live source is given --timeout to make one final, counted from that
+ * time, and is opened again after ever longer pauses. */
 #include "audit/derive/celestia.h"
 #include "net/clock.h"
 
@@ -21,23 +21,23 @@ int input_await(struct input *in, const struct place *to, uint64_t age_ms, struc
 {
     const struct audit_options *o = in->options;
     const char *name = in->name;
-    struct watcher *watcher = in->watcher;
-    struct audit_plan plan = in->plan;
+    const struct input_aids aids = {.watcher = in->watcher};
+    const struct audit_plan plan = in->plan;
     const uint64_t begun_ms = clock_time(), begun = clock_ticks();
     uint64_t opened_ms = begun_ms - age_ms;
     int rc = DSDN_OK;
     if (to->kind != PLACE_TIME || o->follow || (plan.source != SOURCE_NODE && plan.source != SOURCE_TICKET))
         return DSDN_OK;
-    plan.division = DIVIDE_NOT;
     for (unsigned pauses = 1; !rc && may_get_later_batch(in, to, opened_ms); pauses++) {
         if (pauses == 1 && !o->quiet)
-            (void)fprintf(o->err, "dsdn-replay: waiting for the first batch after --to, which closes the period\n");
+            (void)fprintf(o->err,
+                          "dsdn-replay: waiting for the first batch after --to, which closes the period\n");
         for (unsigned i = 0; i < pauses && !options_stopped(o); i++) clock_sleep(PAUSE_MS);
         if (options_stopped(o))
             return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted while waiting for a batch");
         input_close(in);
         opened_ms = begun_ms + (clock_ticks() - begun);
-        rc = input_open_planned(in, name, o, &plan, watcher, error);
+        rc = input_open_planned(in, name, o, &plan, &aids, error);
     }
     return rc;
 }

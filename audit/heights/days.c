@@ -19,12 +19,6 @@ struct days_source {
     uint64_t to; /* N of --to height:N, or 0 */
 };
 
-bool days_named(const char *name)
-{
-    char index[INPUT_DIR_MAX];
-    return mirror_is_url(name) || (snprintf(index, sizeof index, "%s/" DAYS_INDEX, name) < (int)sizeof index && is_regular(index));
-}
-
 static int ends_below(uint64_t last, const char *what, uint64_t height, struct dsdn_error *error)
 {
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the days end at height %" PRIu64 ", below %s %" PRIu64, last, what, height);

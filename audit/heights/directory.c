@@ -1,12 +1,19 @@
-/* directory.c: the directories in which logs are derived. */
+/* directory.c: the directories in which logs are derived, and from which. */
 #include "audit/derive/celestia.h"
 
+#include "audit/heights/days.h"
 #include "log/store/remove_tree.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+bool days_named(const char *name)
+{
+    char index[INPUT_DIR_MAX];
+    return mirror_is_url(name) || (snprintf(index, sizeof index, "%s/" DAYS_INDEX, name) < (int)sizeof index && is_regular(index));
+}
 
 int temporary_directory(char *path, size_t cap, struct dsdn_error *error)
 {

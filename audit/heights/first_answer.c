@@ -10,7 +10,7 @@
 #include "adapters/p2p/heights.h"
 #include "adapters/p2p/log_exchange.h"
 #include "audit/heights/peers.h"
-#include "audit/check/run.h"
+#include "audit/check/progress.h"
 #include "audit/decide/words.h"
 #include "net/clock.h"
 
@@ -144,23 +144,6 @@ static int keep_links(void *self, const struct dsdn_record *record, struct dsdn_
     return rc;
 }
 
-static int verify(struct first *f)
-{
-    const struct audit_options *o = f->peers->options;
-    const struct run_hooks hooks = {.self = f, .applied = keep_links};
-    struct audit_options *inner = malloc(sizeof *inner);
-    FILE *nowhere = fopen("/dev/null", "we");
-    int rc = inner && nowhere ? DSDN_OK : dsdn_fail(&f->failure, DSDN_E_NO_MEMORY, "out of memory");
-    if (!rc) {
-        *inner = (struct audit_options){AUDIT_DEFAULTS, .out = nowhere, .err = nowhere, .stop = o->stop, .progress = o->progress,
-                                        .self = o->self, .arguments = {{f->dir}, 1}, .verify = true, .jobs = o->jobs};
-        rc = replay_hooked(inner, &hooks, &f->failure);
-    }
-    if (nowhere) (void)fclose(nowhere);
-    free(inner);
-    return rc == DSDN_E_MISCONDUCT ? DSDN_OK : rc; /* the batches are valid, and the verdict names the validator */
-}
-
 /* ---- the proofs of the last day ---- */
 
 static bool is_batch(const struct dsdn_da_blob *blob, const uint8_t wanted[32])
@@ -209,7 +192,8 @@ static void find_answer(struct first *f, const struct dsdn_origin *anchor)
 {
     int rc = temporary_directory(f->dir, sizeof f->dir, &f->failure);
     if (!rc) rc = download(f);
-    if (!rc) rc = verify(f);
+    if (!rc) rc = f->peers->verify_copy(f->dir, f->peers->options, keep_links, f, &f->failure);
+    if (rc == DSDN_E_MISCONDUCT) rc = DSDN_OK; /* the batches are valid, and the verdict names the validator */
     temporary_remove(f->dir);
     int class = dsdn_error_exit(rc);
     if (!rc)

@@ -3,9 +3,8 @@
 #include "audit/heights/closing.h"
 #include "audit/heights/detour.h"
 #include "audit/heights/kept.h"
-#include "audit/heights/source.h"
+#include "audit/heights/shared.h"
 #include "audit/heights/watcher.h"
-#include "audit/parallel/head_start.h"
 
 #include "log/typed.h"
 #include "net/clock.h"
@@ -197,7 +196,9 @@ static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_
     if (!rc && in->detour && in->detour->has_saved && !p->was_kept) rc = check_saved_genesis(p, error);
     if (rc && rc != DSDN_E_WRONG_GENESIS && error && is_damage(in, rc, error)) return refuse_damaged(in, error);
     if (rc == DSDN_E_INCOMPLETE && in->options->verify && !in->options->trusted_state) detour_renew(in, "has lost the state that it starts from");
-    if (!rc) head_start_tidy(in->dir);
+    char ranges[INPUT_DIR_MAX + sizeof RANGES_HOME]; /* that a killed run has left */
+    (void)snprintf(ranges, sizeof ranges, "%s/" RANGES_HOME, in->dir);
+    if (!rc) temporary_remove(ranges);
     if (!rc) rc = evidence_load(&p->evidence, p->feed.follow, error);
     return rc ? rc : detour_check(in, p->feed.follow, &p->evidence, p->feed.to, error);
 }

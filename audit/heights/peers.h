@@ -9,6 +9,7 @@
 /* Zeroed before peers_connect. */
 struct peers {
     const struct audit_options *options;
+    copy_verifier *verify_copy; /* NULL: there is no first answer */
     struct config ticket;
     struct dsdn_lines lines;
     struct p2p *p2p;

@@ -7,7 +7,6 @@
 #include "audit/heights/detour.h"
 #include "audit/heights/shared.h"
 #include "audit/heights/trust_file.h"
-#include "audit/parallel/head_start.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -27,7 +26,7 @@ static bool is_worth_saving(const struct audit_options *o, const struct dsdn_gen
 static bool needs_no_copy(const struct input *in)
 {
     const struct audit_options *o = in->options;
-    return o->verify && in->watcher && !in->in_ranges && !o->state && !o->given && day_copy_is_possible(in->name, o);
+    return o->verify && in->watcher && !in->aids.head_start && !o->state && !o->given && day_copy_is_possible(in->name, o);
 }
 
 static bool make_cache_directory(char dir[INPUT_DIR_MAX], const struct dsdn_genesis *genesis, const char *kind)
@@ -86,9 +85,9 @@ static bool can_continue(const struct input *in, const struct dsdn_genesis *gene
 static int follow(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, const struct ascent *ascent,
                   struct dsdn_error *error)
 {
-    const bool temporary = in->temporary, tries_ranges = in->in_ranges && in->detour->route != ROUTE_ASIDE;
+    const bool temporary = in->temporary, tries_ranges = in->aids.head_start && in->detour->route != ROUTE_ASIDE;
     bool has_head_start = false;
-    int rc = tries_ranges ? head_start(in, genesis, source, &ascent->named, &has_head_start, error) : DSDN_OK;
+    int rc = tries_ranges ? in->aids.head_start(in, genesis, source, &ascent->named, &has_head_start, error) : DSDN_OK;
     if (!rc && source->shared) source->shared->catch_up(source);
     in->temporary = temporary && !has_head_start;
     if (!rc) rc = heights_follow(in, genesis, source, error);

@@ -6,6 +6,8 @@
 #include "adapters/days/checkpoints.h"
 #include "audit/heights/source.h"
 
+#define RANGES_HOME "ranges.tmp" /* their files, in the directory of the log that they derive */
+
 struct shared_source_ops {
     unsigned children_max;
 

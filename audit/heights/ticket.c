@@ -44,7 +44,7 @@ static int introduce(struct height_source *source, struct dsdn_error *error)
 {
     struct ticket_source *t = (struct ticket_source *)source;
     const struct audit_options *o = t->peers.options;
-    if (t->introduced || !o->verify || o->quiet || o->to) return DSDN_OK;
+    if (t->introduced || !t->peers.verify_copy || o->quiet || o->to) return DSDN_OK;
     t->introduced = true;
     return first_answer(&t->peers, &t->ascent.named.header, error);
 }
@@ -223,10 +223,11 @@ static int follow_source(struct input *in, const struct audit_options *options, 
     in->kind = INPUT_DA;
     if (options->follow && !options->state) return dsdn_fail(error, DSDN_E_USAGE, "--follow with a ticket requires --state DIR to store the log");
     /* Ranges need not wait for the newest height, unless --to depends on it. */
-    int rc = open_source(in->name, options, in->in_ranges && !options->to, &source, &genesis, error);
+    int rc = open_source(in->name, options, in->aids.head_start && !options->to, &source, &genesis, error);
     if (!rc) {
         struct ticket_source *t = (struct ticket_source *)source;
         t->dir = in->dir;
+        t->peers.verify_copy = in->aids.verify_copy;
         free(in->votes); /* of an earlier attempt */
         in->votes = t->peers.votes;
         t->peers.votes = NULL;

@@ -75,22 +75,16 @@ static int open_peers(struct division *d, const char *name, const struct dsdn_ge
 
 /* ---- archives and log directories ---- */
 
-int division_stored_proofs(const struct division *d, const struct input *in, struct proof_stream **stream,
-                           struct dsdn_error *error)
-{
-    return stored_proofs_open(in, in->genesis.event.da_start, d->pin.height, stream, error);
-}
-
 static int open_stored(struct division *d, const char *name, struct dsdn_error *error)
 {
     struct input *in = &d->input;
     struct proof_stream *stream = NULL;
     struct stored_proof first = {0};
-    if (strcmp(name, "-") == 0 || (!is_regular(name) && !is_directory(name))) return indivisible(error);
+    const enum source_kind kind = source_kind_of(name);
+    if (kind != SOURCE_ARCHIVE && kind != SOURCE_DIRECTORY) return indivisible(error);
     int rc = input_open_unpinned(in, name, &d->options, error);
-    if (!rc && in->kind != INPUT_ARCHIVE && in->kind != INPUT_LOG) rc = indivisible(error);
     if (!rc) rc = celestia_pin(&d->options, &in->genesis, &d->pin.height, d->pin.hash, error);
-    if (!rc) rc = division_stored_proofs(d, in, &stream, error);
+    if (!rc) rc = stored_proofs_open(in, in->genesis.event.da_start, d->pin.height, &stream, error);
     if (rc) return rc;
     rc = stream ? stream->ops->next(stream, &first, error) : DSDN_E_NOT_FOUND;
     d->first_height = first.height;
@@ -144,11 +138,9 @@ static int add_listed(struct division *d, const struct dsdn_buffer *text, FILE *
 }
 
 /* The heights up to the trusted header are read in any case.  A wrong guess costs only time. */
-static void end_with_period(struct division *d)
+static void end_with_period(struct division *d, struct place to)
 {
     struct points *points = &d->points;
-    struct place to = {PLACE_NONE, 0, NULL};
-    (void)options_place("to", d->options.to, PLACES_TO, &to, NULL);
     if (to.kind != PLACE_TIME && to.kind != PLACE_SEQUENCE) return;
     uint64_t last = to.kind == PLACE_TIME && d->days ? days_stream_last_by(d->days, to.number) : 0;
     for (size_t i = 0; to.kind == PLACE_SEQUENCE && i < points->cnt; i++)
@@ -159,7 +151,8 @@ static void end_with_period(struct division *d)
         free(points->list[--points->cnt].path);
 }
 
-static int add_points(struct division *d, const struct dsdn_buffer *list, FILE *err, struct dsdn_error *error)
+static int add_points(struct division *d, const struct dsdn_buffer *list, const struct place *to, FILE *err,
+                      struct dsdn_error *error)
 {
     const struct dsdn_ev_genesis_declared *g = &d->input.genesis.event;
     const struct days_checkpoint start = {.next = d->input.source->first, .height = g->da_start};
@@ -170,7 +163,7 @@ static int add_points(struct division *d, const struct dsdn_buffer *list, FILE *
         return indivisible(error);
     int rc = points_add(&d->points, &start, NULL, error);
     if (!rc) rc = d->options.checkpoints ? add_scanned(d, err, error) : add_listed(d, list, err, error);
-    if (!rc && d->log_dir) end_with_period(d);
+    if (!rc && to) end_with_period(d, *to);
     return rc || d->points.cnt > 1
                ? rc
                : dsdn_fail(error, DSDN_E_NOT_FOUND, "no checkpoint of this network lies inside the log");
@@ -201,7 +194,7 @@ int division_open(struct division *d, const char *source, const struct audit_opt
     int rc = begin(d, options, error);
     if (!rc) rc = load_list(d, source, options, &list, error);
     if (!rc) rc = days_named(source) ? open_days(d, source, error) : open_stored(d, source, error);
-    if (!rc) rc = add_points(d, &list, options->err, error);
+    if (!rc) rc = add_points(d, &list, NULL, options->err, error);
     dsdn_buffer_free(&list);
     return rc;
 }
@@ -220,7 +213,7 @@ int division_open_followed(struct division *d, const struct input *in, const str
     if (!rc) (void)fseek(d->options.err, 0, SEEK_SET); /* the source has given these warnings */
     d->pin = *trusted;
     d->last_height = source->last;
-    if (!rc) rc = add_points(d, &list, in->options->err, error);
+    if (!rc) rc = add_points(d, &list, &in->plan.to, in->options->err, error);
     dsdn_buffer_free(&list);
     return rc;
 }

@@ -59,10 +59,6 @@ int division_open_followed(struct division *d, const struct input *in, const str
                            struct dsdn_error *error);
 void division_close(struct division *d);
 
-/* The proofs of DIVISION_STORED in `input`.  *stream stays NULL without any. */
-int division_stored_proofs(const struct division *d, const struct input *input, struct proof_stream **stream,
-                           struct dsdn_error *error);
-
 /* Estimates the work before a state, in events, and that before a point; points.cnt is the end of the log. */
 double division_work(const struct division *d, const struct days_checkpoint *state);
 double division_work_before(const struct division *d, size_t point);

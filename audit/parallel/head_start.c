@@ -14,13 +14,6 @@ struct head_start {
     struct assembly assembly;
 };
 
-void head_start_tidy(const char *dir)
-{
-    char home[INPUT_DIR_MAX + sizeof SCHEDULE_HOME];
-    (void)snprintf(home, sizeof home, "%s/" SCHEDULE_HOME, dir);
-    temporary_remove(home);
-}
-
 /* ---- following the chain ---- */
 
 /* Findings that do not join leave the later batches without snapshots, so the pass replays them. */
@@ -93,7 +86,6 @@ int head_start(struct input *in, const struct dsdn_genesis *genesis, struct heig
                     ? division_open_followed(&h->division, in, genesis, source, &trusted->header, &why)
                     : dsdn_fail(&why, DSDN_E_EXISTS, "a saved log is continued in one pass");
     if (!unfit) unfit = assembly_open(&h->assembly, &h->division, trusted->kind, &why);
-    if (!unfit) head_start_tidy(in->dir);
     if (!unfit) unfit = schedule_begin(&h->schedule, &h->division, o, 0, h->division.points.cnt, &why);
     if (unfit && o->checkpoints)
         (void)fprintf(o->err, "dsdn-replay: warning: no checkpoint is used: %s\n", why.message);

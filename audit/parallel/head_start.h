@@ -13,7 +13,4 @@
 int head_start(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source,
                const struct anchor *trusted, bool *given, struct dsdn_error *error);
 
-/* Removes what the ranges of a killed run have left.  The caller has locked the directory. */
-void head_start_tidy(const char *dir);
-
 #endif

@@ -41,7 +41,7 @@ static void choose_saved(struct attempt *a)
     const struct run *run = a->run;
     const char *state = run->options->state;
     char dir[INPUT_DIR_MAX], network[17];
-    if (run->signature_out || run->cosigners || run->hooks.self) return; /* it would be taken on trust */
+    if (!run->plan.can_resume || run->plan.errand.needs_replay) return; /* it would be taken on trust */
     if (!state && !cache_home_make(dir, "ranges")) return;
     a->made_state = state && mkdir(state, 0777) == 0;
     dsdn_hex_encode(a->division.input.genesis.hash, 8, network);
@@ -106,7 +106,8 @@ static int take_facts(struct attempt *a, const struct da_facts *last, struct dsd
     }
     proofs_fall_short(d->first_height, d->last_height, da->next, da);
     /* Without proofs for all, a replay wants the certificate of a failover from the source itself. */
-    if (da->next > in->source->count || (da->next < in->source->count && in->plan.takes_signed && a->whole.has_failover))
+    if (da->next > in->source->count ||
+        (da->next < in->source->count && in->plan.takes_signed && a->whole.has_failover))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log and its proofs end at different batches");
     return stored_choose_batches(in, 0, da->next, NULL, error);
 }

@@ -17,7 +17,4 @@
  * closed.  It fails only after an interruption, or if no mirror answers. */
 int parallel_open(struct run *run, struct dsdn_error *error);
 
-/* keep.c: --keep-checkpoints, for the session's state. */
-int checkpoint_keep(struct run *run, struct dsdn_error *error);
-
 #endif

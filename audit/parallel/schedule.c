@@ -1,5 +1,6 @@
 #include "audit/parallel/schedule.h"
 
+#include "audit/heights/shared.h"
 #include "audit/parallel/memory.h"
 #include "log/text/plural.h"
 #include "net/clock.h"
@@ -333,9 +334,10 @@ static int make_home(struct schedule *s, struct dsdn_error *error)
 {
     const char *dir = s->division->log_dir;
     if (!dir) return temporary_directory(s->home, sizeof s->home, error);
-    if (strlen(dir) + sizeof SCHEDULE_HOME > WORKER_HOME_MAX)
+    if (strlen(dir) + sizeof RANGES_HOME > WORKER_HOME_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "the directory's name is too long");
-    (void)snprintf(s->home, sizeof s->home, "%s/" SCHEDULE_HOME, dir);
+    (void)snprintf(s->home, sizeof s->home, "%s/" RANGES_HOME, dir);
+    temporary_remove(s->home); /* of a killed run; the assembly has locked the directory */
     return mkdir(s->home, 0700) == 0 ? DSDN_OK
                                      : dsdn_fail_errno(error, errno, "cannot create %.200s", s->home);
 }

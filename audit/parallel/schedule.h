@@ -9,8 +9,6 @@
 
 #include "audit/parallel/worker.h"
 
-#define SCHEDULE_HOME "ranges.tmp" /* in the directory of a head start */
-
 /* What is known about the range from one point. */
 struct slot {
     struct worker_process worker;

@@ -29,7 +29,7 @@ struct following {
     struct range_worker *worker;
     const struct division *division;
     struct range *range;
-    struct run run;
+    struct plain_run plain;
     struct feed feed;
     struct height_source *proofs;
     bool assumes_trust;           /* the trusted header lies below its heights */
@@ -52,11 +52,11 @@ static int left_to_one_pass(const char *why, struct dsdn_error *error)
 
 static int note_state(struct following *f, struct dsdn_engine *engine, struct dsdn_error *error)
 {
-    const size_t point = division_find(f->division, f->run.done.next);
+    const size_t point = division_find(f->division, f->plain.run.done.next);
     struct dsdn_roots roots;
     if (point == f->division->points.cnt) return DSDN_OK;
-    int rc = dsdn_engine_root(engine, f->run.conditions.jobs, &roots, error);
-    f->passed[point].mark = audited_mark(&f->run.done);
+    int rc = dsdn_engine_root(engine, f->plain.run.conditions.jobs, &roots, error);
+    f->passed[point].mark = audited_mark(&f->plain.run.done);
     if (!rc) memcpy(f->passed[point].root, roots.state, 32);
     return rc;
 }
@@ -122,7 +122,7 @@ static int offer_snapshot(void *self, struct dsdn_error *error)
 
 static void keep_everything(struct following *f)
 {
-    const uint64_t first = f->run.done.first;
+    const uint64_t first = f->plain.run.done.first;
     f->closing = (struct closing){
         .end = UINT64_MAX, .first = first, .settled = first, .saved = finality_open(f->dir, 0)};
     f->feed.closing = &f->closing;
@@ -189,7 +189,7 @@ static int arrive(struct following *f, size_t point, struct dsdn_error *error)
     const int rc = point && f->division->log_dir ? note_stop(f, error) : DSDN_OK;
     if (rc) return rc;
     struct range so_far = *range;
-    so_far.done = f->run.done;
+    so_far.done = f->plain.run.done;
     audited_rewind(&so_far.done, &f->passed[point].mark);
     return worker_arrive(f->worker, point, &so_far, error);
 }
@@ -218,12 +218,12 @@ static int open_follower(struct following *f, struct dsdn_error *error)
     const struct days_checkpoint *start = &f->division->points.list[w->process.point].claimed;
     const enum dsdn_follow_scratch scratch =
         f->division->log_dir ? DSDN_FOLLOW_SCRATCH_LOG : DSDN_FOLLOW_SCRATCH_STATE;
-    range_prepare_run(&f->run, in, &f->division->options);
+    run_prepare_plain(&f->plain, &f->division->options, in);
     const struct dsdn_follow_options options = {.catalogue = in->catalogue,
                                                 .dir = derived_log(&w->process, f->dir),
                                                 .genesis = {in->genesis.bytes, in->genesis.len},
-                                                .jobs = f->run.conditions.jobs,
-                                                .hash_seed = f->run.conditions.hash_seed,
+                                                .jobs = f->plain.run.conditions.jobs,
+                                                .hash_seed = f->plain.run.conditions.hash_seed,
                                                 .trusted = w->checkpoint,
                                                 .trusted_root = start->root,
                                                 .applied = applied,
@@ -233,10 +233,10 @@ static int open_follower(struct following *f, struct dsdn_error *error)
     int rc = dsdn_follow_open(&options, &f->feed.follow, NULL, error);
     if (rc) return rc;
     w->failure = NEWS_FAILED;
-    f->run.session.engine = dsdn_follow_engine(f->feed.follow);
-    f->run.done = range_nothing_done(start->next);
-    run_enter_span(&f->run);
-    onlooker_begin(&f->onlooker, &f->run, &in->genesis, in->catalogue, f->dir);
+    f->plain.run.session.engine = dsdn_follow_engine(f->feed.follow);
+    f->plain.run.done = range_nothing_done(start->next);
+    run_enter_span(&f->plain.run);
+    onlooker_begin(&f->onlooker, &f->plain.run, &in->genesis, in->catalogue, f->dir);
     if (f->division->log_dir) keep_everything(f);
     const struct division *d = f->division;
     if (d->days && !d->log_dir && day_copy_is_possible(in->name, &d->options)) {
@@ -246,11 +246,11 @@ static int open_follower(struct following *f, struct dsdn_error *error)
     if (f->division->kind == DIVISION_STORED) {
         comparison_begin(&f->comparison, in->source, NULL);
         f->feed.headers.watcher = &f->comparison.base;
-        f->comparison.base.opened(&f->comparison.base, f->run.session.engine);
+        f->comparison.base.opened(&f->comparison.base, f->plain.run.session.engine);
     }
-    rc = run_begin_checks(&f->run, error);
-    if (!rc) rc = run_ledger_begin(&f->run, error);
-    return rc ? rc : note_state(f, f->run.session.engine, error);
+    rc = run_begin_checks(&f->plain.run, error);
+    if (!rc) rc = run_ledger_begin(&f->plain.run, error);
+    return rc ? rc : note_state(f, f->plain.run.session.engine, error);
 }
 
 static int open_peers(struct following *f, struct dsdn_error *error)
@@ -275,7 +275,9 @@ static int open_proofs(struct following *f, struct dsdn_error *error)
                                            .start = &start,
                                            .midway = midway,
                                            .stops_early = d->days != NULL};
-    int rc = stream ? DSDN_OK : division_stored_proofs(d, &f->worker->input, &stream, error);
+    int rc = stream ? DSDN_OK
+                    : stored_proofs_open(&f->worker->input, d->input.genesis.event.da_start, d->pin.height,
+                                         &stream, error);
     if (!rc && stream && midway) rc = stream->ops->seek(stream, lowest, error);
     if (!rc && stream) rc = proof_source_open(&options, stream, &f->proofs, error);
     return rc || f->proofs ? rc : left_to_one_pass("there are no proofs", error);
@@ -295,10 +297,10 @@ static int check_end(struct following *f, struct dsdn_error *error)
     if (f->comparison.source && f->comparison.equal_end != facts->next)
         return left_to_one_pass("the source ends before its proofs do", error);
     rc = onlooker_go_back(&f->onlooker, dsdn_follow_engine(f->feed.follow), error);
-    if (rc || !f->run.genesis || f->run.input.catalogue->loaded)
+    if (rc || !f->plain.run.genesis || f->plain.run.input.catalogue->loaded)
         return rc; /* the joined run checks a ledger's end */
-    return invariants_check(dsdn_follow_engine(f->feed.follow), f->run.genesis, f->run.done.sound_next,
-                            error);
+    return invariants_check(dsdn_follow_engine(f->feed.follow), f->plain.run.genesis,
+                            f->plain.run.done.sound_next, error);
 }
 
 static int finish(struct following *f, const char *state, struct dsdn_error *error)
@@ -307,16 +309,16 @@ static int finish(struct following *f, const char *state, struct dsdn_error *err
     struct dsdn_checkpoint_info info;
     int rc = follow_to(f, f->division->last_height, error);
     if (!rc && f->division->log_dir) {
-        f->range->done = f->run.done;
+        f->range->done = f->plain.run.done;
         return note_stop(f, error); /* the pass checks the end */
     }
     if (!rc) rc = check_end(f, error);
     if (!rc)
         rc = dsdn_checkpoint_write(dsdn_follow_engine(f->feed.follow),
-                                   (struct dsdn_view){genesis->bytes, genesis->len}, f->run.conditions.jobs,
-                                   &dsdn_io_system, state, &info, error);
+                                   (struct dsdn_view){genesis->bytes, genesis->len},
+                                   f->plain.run.conditions.jobs, &dsdn_io_system, state, &info, error);
     if (rc) return rc;
-    f->range->done = f->run.done;
+    f->range->done = f->plain.run.done;
     memcpy(f->range->last_root, info.roots.state, 32);
     return DSDN_OK;
 }
@@ -346,7 +348,7 @@ int worker_follow(struct range_worker *w, struct range *range, const char *state
     day_copy_free(f->feed.day_copy);
     comparison_free(&f->comparison);
     batch_list_close(&f->batches);
-    invariants_free(&f->run.invariants);
+    invariants_free(&f->plain.run.invariants);
     free(f);
     return rc;
 }

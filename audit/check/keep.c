@@ -1,7 +1,7 @@
 /* keep.c: --keep-checkpoints.  A folder of days gets those that a coordinator would publish, and any other
  * directory all. */
+#include "audit/check/run.h"
 #include "audit/heights/days.h"
-#include "audit/parallel/parallel.h"
 #include "services/host/published.h"
 
 #include <unistd.h>
