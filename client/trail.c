@@ -109,6 +109,7 @@ static bool write_command(struct dsdn_text *command, const struct trail *trail, 
         dsdn_text_format(command, " --to seq:%" PRIu64, trail->head.sequence);
         if (trail->has_root) dsdn_text_format(command, " --expect-root %s", hex);
     }
+    dsdn_text_format(command, " --require authorised"); /* the copy need not have Celestia's proofs */
     return !command->failed;
 }
 

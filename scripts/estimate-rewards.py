@@ -20,6 +20,7 @@ WORKLOAD_GIB = Fraction(1, 4)  # the memory that a WebAssembly workload pays for
 MONTH_MS = 30 * 86_400_000
 FIXED_ISSUE_PER_MS = 200_000  # issue_model 1
 ACTIVE = 1  # validator.status
+SIGNED = ("--require", "authorised")  # a client's copy of the log need not have Celestia's proofs
 
 
 def amount(text: str) -> Fraction:
@@ -64,7 +65,7 @@ def issuance(source: str, parameters: dict[str, int], now_ms: int, power: Fracti
     """What all validators are issued in 30 days at today's rate (docs/rules/economy.md)."""
     if not parameters.get("duty_ms") or not parameters["issue_model"]:
         return Fraction(0)
-    economy = next(iter(list(rows(source, "economy"))), {"windows": 0, "rewards_minted": 0})
+    economy = next(iter(list(rows(source, "economy", *SIGNED))), {"windows": 0, "rewards_minted": 0})
     year_ms = 365 * parameters["day_ms"]
     years = (now_ms - int(economy["start_ms"])) // year_ms if int(economy["windows"]) else 0
     if parameters["issue_model"] == 1:
@@ -81,7 +82,7 @@ def estimate_validator(arguments: argparse.Namespace, parameters: dict[str, int]
     own, delegated = arguments.stake * TOKEN, arguments.delegated * TOKEN
     if own < parameters["stake_min_validator"]:
         sys.exit(f"a validator needs a stake of at least {tokens(parameters['stake_min_validator']).strip()} tokens")
-    others = sorted(int(row["stake"]) for row in rows(arguments.source, "validator") if row["status"] == ACTIVE)
+    others = sorted(int(row["stake"]) for row in rows(arguments.source, "validator", *SIGNED) if row["status"] == ACTIVE)
     if len(others) >= parameters["max_validators"]:
         weakest = others.pop(0)
         if own + delegated <= weakest:
@@ -119,8 +120,8 @@ def main() -> int:
     if arguments.commission > 100:
         parser.error("--commission is at most 100")
 
-    (head,) = rows(arguments.source, "head")
-    view = objects("query", arguments.source, "--view", "parameters", "--format", "ndjson")
+    (head,) = rows(arguments.source, "head", *SIGNED)
+    view = objects("query", arguments.source, "--view", "parameters", "--format", "ndjson", *SIGNED)
     parameters = {row["name"]: int(row["value"]) for row in view}
     if head["feature_level"] < 2 or "storage_price" not in parameters:
         sys.exit("this network pays no rewards: that needs feature level 2 and protocol 2.0.0")

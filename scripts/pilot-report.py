@@ -59,6 +59,7 @@ def count_compute(accounts: dict[str, Usage], source: str, options: list[str]) -
 
 def judge(arguments: argparse.Namespace) -> dict[str, Any]:
     options = ["--genesis", arguments.genesis] if arguments.genesis else []
+    options += ["--require", arguments.require] if arguments.require else []
     (verified,) = objects("--verify", arguments.source, "--json", *options)
     last = f"seq:{verified['last_seq']}"  # the log may grow meanwhile
     accounts: dict[str, Usage] = defaultdict(Usage)
@@ -97,7 +98,8 @@ def pilot(text: str) -> tuple[str, list[str]]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("source", help="an archive, a log directory or a daemon's data directory")
-    parser.add_argument("--genesis", metavar="FILE", help="the genesis that the log must have")
+    parser.add_argument("--genesis", metavar="FILE", help="the genesis that the log must have, or its hash")
+    parser.add_argument("--require", metavar="LEVEL", help="as for dsdn-replay; `authorised` accepts a log without Celestia's proofs")
     parser.add_argument("--pilot", type=pilot, action="append", default=[], metavar="NAME=KEY,...",
                         help="a pilot and its accounts; may be repeated (default: each account is a pilot)")
     parser.add_argument("--pilots", type=int, default=3, metavar="N", help="pilots required (3)")

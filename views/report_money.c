@@ -117,7 +117,7 @@ bool report_money(const struct report *r, const uint8_t key[32])
     print_story(r, &m);
     dsdn_hex_encode(key, 32, hex);
     report_line(r, "%s", TR(r, "to see its events:"));
-    fprintf(r->out, "    dsdn-replay why '%s/log' --table %s --key %s\n", r->dir, table, hex);
+    fprintf(r->out, "    dsdn-replay why '%s/log' --table %s --key %s --require authorised\n", r->dir, table, hex);
     return true;
 }
 
@@ -170,7 +170,7 @@ static void print_each(const struct report *r, const uint8_t node[32])
     }
     if (!receipts) return;
     report_line(r, "%s", TR(r, "to see the events of a receipt:"));
-    fprintf(r->out, "    dsdn-replay why '%s/log' --table receipt --key RECEIPT\n", r->dir);
+    fprintf(r->out, "    dsdn-replay why '%s/log' --table receipt --key RECEIPT --require authorised\n", r->dir);
 }
 
 /* Why the first of them is not paid, once for all. */

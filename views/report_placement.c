@@ -46,7 +46,7 @@ static void print_proof(const struct report *r, const struct dsdn_duty *d)
     char chunk[65], node[65];
     dsdn_hex_encode(dsdn_chunk_at(s, d->chunk)->chunk, 32, chunk);
     dsdn_hex_encode(dsdn_node_at(s, d->node)->id, 32, node);
-    fprintf(r->out, "    dsdn-replay why '%s/log' --table replica --key %s/%s\n", r->dir, chunk, node);
+    fprintf(r->out, "    dsdn-replay why '%s/log' --table replica --key %s/%s --require authorised\n", r->dir, chunk, node);
 }
 
 struct copy {

@@ -123,7 +123,8 @@ int days_write_page(const struct dsdn_io *io, const char *dir, const struct days
     (void)load_list(io, dir, index->genesis, &all, NULL); /* days do not wait for it */
     int rc = put_line(
         out, error,
-        "<!DOCTYPE html>\n<title>DSDN history</title>\n<p>Audit this folder with <code>dsdn-replay --verify URL</code>.\n<ul>\n");
+        "<!DOCTYPE html>\n<title>DSDN history</title>\n<p>Audit this folder with <code>dsdn-replay --verify URL --genesis FILE</code>.\n"
+        "Get the genesis, or its hash, from somebody whom you trust: this folder could name any network.\n<ul>\n");
     if (!rc) rc = put_line(out, error, link, DAYS_GENESIS, "", DAYS_GENESIS, "");
     for (size_t i = 0; !rc && i < index->cnt; i++)
         rc = put_line(out, error, link, index->days[i].date, DAYS_SUFFIX, index->days[i].date, DAYS_SUFFIX);

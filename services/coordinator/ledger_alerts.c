@@ -37,7 +37,7 @@ int ledger_alerts_open(struct coordinator *c, struct dsdn_error *error)
     else
         dsdn_line(
             c->lines, DSDN_WARN, "catalogue",
-            "%.250s is damaged, so an alert may be lost. To do: run dsdn-replay --verify, and delete the file",
+            "%.250s is damaged, so an alert may be lost. To do: run dsdn-replay --verify DATA --genesis FILE, and delete the file",
             a->path);
     free(bytes);
     return DSDN_OK;

@@ -157,7 +157,7 @@ static void register_itself(struct node_service *p, uint64_t now)
     e->due_ms = now + AGAIN_MS;
     if (e->bundle.len && nonce != e->nonce && now - e->signed_ms < SIGNED_MS) {
         dsdn_trouble_on(&p->host.lines, &e->trouble, "node", "the network rejected this node's registration; it is repeated every ten minutes",
-                        "`dsdn-replay why` on the log in --data shows the reason");
+                        "`dsdn-replay why --require authorised` on the log in --data shows the reason");
         return;
     }
     if (!e->bundle.len || nonce != e->nonce) {

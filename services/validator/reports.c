@@ -86,7 +86,7 @@ static void compare_roots(struct validator *p, const struct dsdn_state *s)
     }
     (void)snprintf(text, sizeof text, "the state root after batch %llu differs from the one that %s reported (validators that differ: %u)",
                    (unsigned long long)own.sequence, id, cnt);
-    dsdn_trouble_on(&p->host->lines, &p->reports.other_roots, "report", text, "replay the log with `dsdn-replay --verify` to see which is right");
+    dsdn_trouble_on(&p->host->lines, &p->reports.other_roots, "report", text, "replay the log with `dsdn-replay --verify DATA --require authorised` to see which is right");
 }
 
 static void count_misses(struct validator *p, const struct dsdn_row_standing *standing)

@@ -122,7 +122,7 @@ static void a_path_stays_one_word_of_a_command(void **state)
     client_trail_describe(&trail, TRAIL_PROOFS, begin());
     json_t *audit = end();
     assert_string_equal(json_string_value(json_array_get(json_object_get(audit, "commands"), 0)),
-                        "dsdn-replay --verify '/it'\\''s $(here)/log' --to seq:4");
+                        "dsdn-replay --verify '/it'\\''s $(here)/log' --to seq:4 --require authorised");
     json_decref(audit);
 }
 
@@ -248,8 +248,8 @@ static void each_level_of_a_trail_adds_evidence(void **state)
                    "'transactions':[{'author':'07','nonce':'8','events':2,'rejected_events':1,"
                    "'batch':{'sequence':0,'hash':'09','time_ms':null,'finality':'settled','da_origin':0,"
                    "'da_source':1,'da_height':2,'da_commitment':'03'}}],"
-                   "'commands':['dsdn-replay --verify 'd/log' --to seq:2 --expect-root 06',"
-                   "'dsdn-replay why 'd/log' --table node --key 01']");
+                   "'commands':['dsdn-replay --verify 'd/log' --to seq:2 --expect-root 06 --require authorised',"
+                   "'dsdn-replay why 'd/log' --table node --key 01 --require authorised']");
 #define REFERENCES "node: 01\ngenesis: 01\nbatch: 2 03 (provisional)\nDA: after height 5\n"
     assert_printed(&trail, 1, "");
     assert_printed(&trail, TRAIL_REFERENCES, REFERENCES);
@@ -257,8 +257,8 @@ static void each_level_of_a_trail_adds_evidence(void **state)
     assert_printed(&trail, TRAIL_PROOFS,
                    REFERENCES "state root: 06\ntransaction: nonce 8 of 07, 2 events, 1 rejected\n"
                               "  batch: 0 09 (settled)\n  DA: height 2, commitment 03\n"
-                              "check: dsdn-replay --verify 'd/log' --to seq:2 --expect-root 06\n"
-                              "check: dsdn-replay why 'd/log' --table node --key 01\nnot shown: 1 more\n");
+                              "check: dsdn-replay --verify 'd/log' --to seq:2 --expect-root 06 --require authorised\n"
+                              "check: dsdn-replay why 'd/log' --table node --key 01 --require authorised\nnot shown: 1 more\n");
     for (int i = 0; i < TRAIL_SUBJECTS; i++)
         client_trail_add_subject(&trail, "object", (uint8_t[32]){(uint8_t)i});
     client_trail_describe(&trail, TRAIL_REFERENCES, begin());
@@ -332,7 +332,7 @@ static void a_trail_records_its_own_bundle_of_a_batch(void **unused)
                    "genesis: 09\nbatch: 0 09 (provisional)\nDA: after height 0\n"
                    "transaction: nonce 8 of 01, 2 events, 1 rejected\n"
                    "  batch: 3 06 (provisional)\n  DA: after height 5\n"
-                   "check: dsdn-replay --verify 'd/log' --to seq:0\n");
+                   "check: dsdn-replay --verify 'd/log' --to seq:0 --require authorised\n");
 }
 
 int main(void)

@@ -87,8 +87,8 @@ shown() { # STATUS COMMAND...: the expected standard error is on standard input;
 }
 dsdn status text >usual
 levels=("" $'status: succeeded, N s\n' $'object: HASH\ngenesis: HASH\nbatch: N HASH (FINALITY)\nDA: PLACE\n' "state root: HASH
-check: dsdn-replay --verify 'HOME/follow/log' --to seq:N --expect-root HASH
-check: dsdn-replay why 'HOME/follow/log' --table object --key HASH
+check: dsdn-replay --verify 'HOME/follow/log' --to seq:N --expect-root HASH --require authorised
+check: dsdn-replay why 'HOME/follow/log' --table object --key HASH --require authorised
 ")
 expected=
 for level in 0 1 2 3; do

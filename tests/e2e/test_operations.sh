@@ -39,10 +39,10 @@ ends 0 estimate-rewards.py network/coordinator --gib 0 --workloads 1 --steps "$s
 says "$(printf 'compute %10d.%08d' 0 $((cost * 7 / 10)))"
 
 # ---- the pilot report ----
-ends 6 pilot-report.py network/coordinator --pilot "us=$user,$operator" --pilots 1 --json
+ends 6 pilot-report.py network/coordinator --require authorised --pilot "us=$user,$operator" --pilots 1 --json
 holds ".users.us | .workloads == 1 and .cycles == $steps and .compute_ms > 0 and .stored_bytes > .encrypted_bytes and
     .encrypted_bytes >= 100000 and .encrypted_bytes < 101000"
-ends 0 pilot-report.py network/coordinator --pilots 1 --gb 0.0001
+ends 0 pilot-report.py network/coordinator --require authorised --pilots 1 --gb 0.0001
 says "the targets are met"
 
 # ---- certification ----

@@ -206,7 +206,7 @@ static void a_receipt_is_reported_with_its_story(void **unused)
     assert_true(report_money(report(), KEY_OF('R')));
     mentions("2027-01-15 07:59:40 UTC  the sequencer of epoch 3 signed it\n");
     mentions("now                      nothing: the receipt is deleted");
-    mentions("dsdn-replay why 'home/log' --table receipt --key #R\n");
+    mentions("dsdn-replay why 'home/log' --table receipt --key #R --require authorised\n");
     writes("{'type':'receipt','node':'#N','receipt':'#R','stage':'paid','kind':'computing','units':'1000000000','payer':'#P','refused':'ABSENT',"
            "'since_ms':'1799999950000','made_ms':'1799999960000','ends_ms':'1800000030000','paid_ms':'1799999990000','story':[{},{},"
            "{'step':'signed','time_ms':'1799999980000','message_en':'the sequencer of epoch 3 signed it',"

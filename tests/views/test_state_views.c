@@ -185,7 +185,7 @@ static void each_replica_is_explained_once_in_the_order_of_chunks(void **unused)
            "'missing':[{'chunk':0,'copies_needed':1,'has_source':true,'next_nodes':['#N']}]}");
 
     succeeds(why("4d"));
-    mentions("    dsdn-replay why 'home/log' --table replica --key #C/#M\n");
+    mentions("    dsdn-replay why 'home/log' --table replica --key #C/#M --require authorised\n");
     writes("{'replicas':[{'node':'#M'},{'node':'#M'}],'missing':[]}");
     succeeds(why("4D"));
     fails(DSDN_E_NOT_FOUND, why("4e"), "no node whose id begins with 4e");

@@ -252,7 +252,7 @@ async function verify() {
   say('verdict', 'Verifying…');
   try {
     const [verifier, log] = await Promise.all([import(address).then(({load}) => load()), request('log').then((response) => response.blob())]);
-    const report = await verifier.verifyLog(log);
+    const report = await verifier.verifyLog(log, {require: 'authorised'}); // the development network keeps no Celestia proofs
     say('verdict', report.verdict, report.ok ? 'good' : 'bad');
     if (!report.valid) return;
     showFacts('report', [
