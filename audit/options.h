@@ -65,7 +65,7 @@ struct audit_options {
     const char *token_file, *trusted_header, *trusted_state, *trusted_validators;
     const struct audit_token *tokens; /* all nodes that get one, up to a NULL url.  NULL: only the source does, from token_file */
     struct audit_list witness, mirror, without, inputs, set;
-    const char *store, *objects;
+    const char *store, *objects, *published;
     const char *cosigners, *cosignatures, *keep_checkpoints, *known, *preconfirmation;
     const char *confidence, *of, *checkpoints, *seed_from;
     uint64_t sample;
@@ -73,6 +73,7 @@ struct audit_options {
     uint64_t root_every, jobs, max_errors, repeat, seed, steps, events, timeout;
     const char *source, *worker_key, *workers, *expect_plan;
     uint64_t shards;
+    bool rereads; /* not an option: the caller reads the source again, so a pipe is copied */
     const struct given_heights *given; /* not an option: see celestia.h */
     uint64_t signatures; /* --signed */
     uint64_t per_batch;  /* --events-per-batch */

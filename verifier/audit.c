@@ -1,27 +1,26 @@
 /* audit.c: the module's counterpart of dsdn-replay's main function.  It fills in the options, and audit/ does
  * the rest.
  *
- * The one addition is a genesis that is given by its hash.  The source's own genesis then serves as
- * --genesis, if it has that hash. The hooks have no `self`, because a run with one replays the batches that
- * its follower has already applied. */
+ * The page may get a genesis both as a hash and as a file, and then both must agree with the source.
+ * The hooks have no `self`, because a run with one replays the batches that its follower has already
+ * applied. */
 #include "verifier/host.h"
 #include "verifier/verifier.h"
 
 #include "audit/audit.h"
-#include "audit/heights/days.h"
 #include "audit/check/run.h"
-#include "log/archive.h"
+#include "audit/tell/recheck.h"
 #include "log/text/number.h"
-
-#define PINNED_GENESIS VERIFIER_SCRATCH "/genesis.json"
 
 volatile sig_atomic_t verifier_stopped;
 
 static struct audit_options options = {AUDIT_DEFAULTS, .verify = true, .jobs = 1, .force_progress = true,
                                        .stop = &verifier_stopped};
+static bool offers_command;
+static char command_line[RECHECK_MAX];
 static const char *genesis_hex;
 static uint8_t genesis_hash[32];
-static struct dsdn_error failure = DSDN_ERROR_INIT, unpinned = DSDN_ERROR_INIT;
+static struct dsdn_error failure = DSDN_ERROR_INIT;
 
 bool verifier_option(const char *name, const char *value)
 {
@@ -32,6 +31,7 @@ bool verifier_option(const char *name, const char *value)
         struct audit_list *list;
     } rows[] = {
         {"all-hashes", .flag = &options.all_hashes},
+        {"check-again", .flag = &offers_command},
         {"expect-root", .text = &options.expect_root},
         {"from", .text = &options.from},
         {"genesis", .text = &options.genesis},
@@ -64,73 +64,13 @@ bool verifier_option(const char *name, const char *value)
     return false;
 }
 
-/* ---- a genesis hash ---- */
-
-static int compare_genesis(const struct dsdn_genesis *genesis, struct dsdn_error *error)
-{
-    if (!genesis_hex || dsdn_equal32(genesis_hash, genesis->hash)) return DSDN_OK;
-    return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, options.arguments.items[0], DSDN_NO_OFFSET,
-                        "the source belongs to another network");
-}
-
-static int pin(const struct dsdn_genesis *genesis, struct dsdn_error *error)
-{
-    struct dsdn_text text;
-    dsdn_text_init(&text, DSDN_GENESIS_MAX, 0);
-    int rc = dsdn_genesis_write(genesis, &text, error);
-    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, PINNED_GENESIS, text.bytes, text.len, error);
-    if (!rc) options.genesis = PINNED_GENESIS;
-    dsdn_text_free(&text);
-    return rc;
-}
-
-static int pin_days(const char *name, struct dsdn_error *error)
-{
-    struct dsdn_genesis genesis;
-    struct proof_stream *stream;
-    int rc = days_stream_open(name, &options, &genesis, &stream, error);
-    if (rc) return rc;
-    proof_stream_close(stream);
-    rc = compare_genesis(&genesis, error);
-    if (!rc) rc = pin(&genesis, error);
-    dsdn_genesis_free(&genesis);
-    return rc;
-}
-
-/* An archive that is damaged or of another network is left to the run, which reports more about it. */
-static int pin_archive(const char *name, struct dsdn_error *error)
-{
-    struct dsdn_genesis genesis = {0};
-    struct dsdn_source *archive;
-    if (dsdn_archive_open(&dsdn_io_system, name, 0, &archive, NULL)) return DSDN_OK;
-    const bool has_genesis =
-        !dsdn_genesis_decode(&genesis, archive->genesis.bytes, archive->genesis.len, NULL);
-    const int rc = has_genesis && !compare_genesis(&genesis, NULL) ? pin(&genesis, error) : DSDN_OK;
-    dsdn_genesis_free(&genesis);
-    dsdn_source_close(archive);
-    return rc;
-}
-
-static int pin_source(const char *name, struct dsdn_error *error)
-{
-    if (!genesis_hex || options.genesis) return DSDN_OK;
-    return is_regular(name) || !days_named(name) ? pin_archive(name, error) : pin_days(name, error);
-}
-
 /* ---- the run ---- */
-
-/* So a source that could not be pinned gets the usual report. */
-static int before(void *self, struct dsdn_error *error)
-{
-    (void)self;
-    if (unpinned.code) *error = unpinned;
-    return unpinned.code;
-}
 
 static int opened(void *self, struct run *run, struct dsdn_error *error)
 {
     (void)self;
-    return compare_genesis(&run->input.genesis, error);
+    if (!genesis_hex || dsdn_equal32(genesis_hash, run->input.genesis.hash)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the genesis file and the genesis hash are of different networks");
 }
 
 /* Any allocation may be the one that meets the limit. */
@@ -139,12 +79,19 @@ static int decided(void *self, struct run *run, int rc, const struct dsdn_error 
 {
     const struct dsdn_error met = *cause;
     (void)self, (void)error;
+    if (offers_command && rc != DSDN_E_USAGE) recheck_command(run, command_line);
     if (rc != DSDN_E_NO_MEMORY) return DSDN_OK;
     dsdn_fail(&failure, rc,
               "the state is too large for WebAssembly's memory (%.200s); use dsdn-replay --verify",
               met.message);
-    run->verdict.log = failure;
+    run->verdict.log = run->verdict.status = failure;
     return DSDN_OK;
+}
+
+static void put_command(void *self, struct dsdn_text *t)
+{
+    (void)self;
+    if (*command_line) dsdn_text_member_string(t, "check_again", command_line);
 }
 
 static void on_progress(void *self, const struct audit_step *step)
@@ -176,9 +123,9 @@ static ssize_t write_note(void *self, const char *text, size_t len)
 static void audit(const char *source,
                   int (*command)(const struct audit_options *, const struct run_hooks *, struct dsdn_error *))
 {
-    static const struct run_hooks hooks = {.before = before, .opened = opened, .decided = decided};
+    static const struct run_hooks hooks = {.opened = opened, .decided = decided, .json = put_command};
     struct answer answer = {.is_text = !options.json};
-    uint8_t root[32];
+    char named[65];
     int rc = failure.code ? failure.code : answer_open(&answer, &failure);
     options.arguments = (struct audit_list){{source}, 1};
     options.progress = on_progress;
@@ -188,12 +135,11 @@ static void audit(const char *source,
     if (!options.err || setvbuf(options.err, NULL, _IOLBF, 0))
         rc = dsdn_fail(&failure, DSDN_E_NO_MEMORY, "out of memory");
     if (!rc && genesis_hex) rc = verifier_read_hash("the genesis hash", genesis_hex, genesis_hash, &failure);
-    if (!rc && options.expect_root)
-        rc = verifier_read_hash("the state root", options.expect_root, root, &failure);
+    dsdn_hex_encode(genesis_hash, 32, named);
+    if (genesis_hex && !options.genesis) options.genesis = named;
     if (!rc)
         rc = options_place("from", options.from, PLACES_TO | PLACE_GENESIS, &(struct place){0},
                            &failure); /* no checkpoint */
-    if (!rc) unpinned.code = pin_source(source, &unpinned);
     if (!rc) rc = command(&options, &hooks, &failure);
     if (rc && options.err) on_problem(NULL, &failure);
     if (options.err) (void)fclose(options.err);

@@ -10,6 +10,8 @@
 
 #define AUTHORS_SHOWN 25u
 #define TABLES_SHOWN  8u
+#define EVENTS_SHOWN  100u
+#define PAYLOAD_SHOWN 2048u /* bytes; a longer payload is left out */
 
 /* Batches that follow one another. */
 struct span {
@@ -33,6 +35,8 @@ struct picture {
     size_t refusal_cnt, refusal_cap;
     const struct dsdn_table_desc *tables[DSDN_STATE_TABLES_MAX];
     uint32_t table_cnt;
+    struct dsdn_text rejected; /* the first of these events, in a JSON array that is still open */
+    uint32_t rejected_cnt;
     bool has_tokens;
     struct flows *flows;
     struct ledger_flows *ledger_flows;
@@ -50,6 +54,7 @@ void picture_clear(struct picture *p)
     flows_free(p->flows);
     free(p->ledger_flows);
     free(p->refusals);
+    dsdn_text_free(&p->rejected);
     memset(p, 0, sizeof *p);
     p->width = 1;
 }
@@ -57,9 +62,7 @@ void picture_clear(struct picture *p)
 void picture_free(struct picture *p)
 {
     if (!p) return;
-    flows_free(p->flows);
-    free(p->ledger_flows);
-    free(p->refusals);
+    picture_clear(p);
     free(p);
 }
 
@@ -126,6 +129,26 @@ static int refused(struct picture *p, const struct dsdn_prepared *batch, uint32_
     return DSDN_OK;
 }
 
+static int list_rejected(struct picture *p, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
+                         uint32_t op, struct dsdn_error *error)
+{
+    struct dsdn_text *t = &p->rejected;
+    struct shown event;
+    if (!p->rejected_cnt++) {
+        dsdn_text_init(t, (size_t)EVENTS_SHOWN << 16, 0);
+        dsdn_text_open(t, '[');
+    }
+    event_show(&event, dsdn_engine_catalogue(e), batch, op, dsdn_head(dsdn_engine_state(e))->event_count - batch->op_cnt);
+    dsdn_text_open(t, '{');
+    int rc = DSDN_OK;
+    if (event.seen.len > PAYLOAD_SHOWN)
+        event_place_json(t, &event);
+    else
+        rc = event_json(t, &event, error);
+    dsdn_text_close(t, '}');
+    return rc ? rc : dsdn_text_status(t, error);
+}
+
 void picture_begin(struct picture *p, struct dsdn_engine *e)
 {
     flows_free(p->flows);
@@ -155,6 +178,7 @@ int picture_batch(struct picture *p, const struct dsdn_engine *e, const struct d
         if (batch->outcomes[i] == DSDN_OUTCOME_OK) continue;
         now->refused++;
         rc = refused(p, batch, i, error);
+        if (!rc && p->rejected_cnt < EVENTS_SHOWN) rc = list_rejected(p, e, batch, i, error);
     }
     if (!p->table_cnt) p->table_cnt = s->table_cnt;
     for (uint32_t t = 0; t < s->table_cnt; t++) {
@@ -326,6 +350,7 @@ void picture_members(const struct picture *p, struct dsdn_text *t, const struct 
     if (catalogue_time_unit(catalogue)) dsdn_text_member_string(t, "time_unit", catalogue_time_unit(catalogue));
     put_spans(p, t);
     put_tables(p, t);
+    if (p->rejected_cnt) dsdn_text_format(t, ",\"rejected_events\":%.*s]", (int)p->rejected.len, p->rejected.bytes);
     if (p->flows) flows_member(p->flows, t);
     ledger_flows_member(p->ledger_flows, t);
     if (!list || !groups) t->failed = DSDN_E_NO_MEMORY;

@@ -31,9 +31,8 @@ static void content_hash(const char *open, const char *close, char out[45])
     base64(hash, out);
 }
 
-/* Writes the page up to a mark, and returns what follows the mark. */
-static const char *up_to(struct output *out, const char *from, const char *mark, int *rc,
-                         struct dsdn_error *error)
+const char *page_write_up_to(struct output *out, const char *from, const char *mark, int *rc,
+                             struct dsdn_error *error)
 {
     const char *at = strstr(from, mark);
     if (!at) at = from + strlen(from);
@@ -61,11 +60,11 @@ int page_write(struct output *out, const char *json, size_t len, struct dsdn_err
     int rc = DSDN_OK;
     content_hash("<script>", "</script>", script);
     content_hash("<style>", "</style>", style);
-    const char *at = up_to(out, page_html, "{style}", &rc, error);
+    const char *at = page_write_up_to(out, page_html, "{style}", &rc, error);
     if (!rc) rc = output_write(out, style, strlen(style), error);
-    at = up_to(out, at, "{script}", &rc, error);
+    at = page_write_up_to(out, at, "{script}", &rc, error);
     if (!rc) rc = output_write(out, script, strlen(script), error);
-    at = up_to(out, at, "{data}", &rc, error);
+    at = page_write_up_to(out, at, "{data}", &rc, error);
     if (!rc) rc = page_write_data(out, json, len, error);
     return rc ? rc : output_write(out, at, strlen(at), error);
 }

@@ -51,7 +51,7 @@ const struct cli_command replay_commands[] = {
      .run = command_audit},
     {"capsule", COMMAND_CAPSULE, 1, 1, "capsule SOURCE -o FILE.html [--to PLACE] [options]",
      "Writes one HTML file with the report, the log and a verifier.  Opened in a browser, it verifies the log\n"
-     "offline and compares the result with the report.  Exits like --verify.",
+     "and compares the result with the report.  --published keeps it small.  Exits like --verify.",
      .run = command_audit},
     {"cosign", COMMAND_COSIGN, 1, 1, "cosign SOURCE --key FILE -o FILE [--to PLACE] [options]",
      "Verifies a log from its genesis and, only if that succeeds, signs the genesis hash, the last sequence\n"

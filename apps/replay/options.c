@@ -43,6 +43,8 @@ const struct cli_option replay_options[] = {
      "To audit a real network, give its ticket as SOURCE, or another source that has Celestia proofs. Name "
      "the network with --genesis. Check the Celestia chain with a recent --trusted-header, or with an "
      "independent node as --witness. Give --state, so that the next audit continues where this one ended.", NULL},
+    {"verify", 0, CLI_FLAG, NULL, AT(audit.verify), 0, 0, COMMAND_SERVE, NULL, NULL,
+     "audit the log first, and show the verdict above every page", NULL},
     {"hashes", 0, CLI_FLAG, NULL, AT(audit.hashes), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "also check body hashes and compute event ids, but skip signatures", NULL},
     {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0,
@@ -56,6 +58,10 @@ const struct cli_option replay_options[] = {
      "starts from the latest verified checkpoint of a log directory.", NULL},
     {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0, COMMAND_CAPSULE, NULL, NULL,
      "start the report at a date or time, seq:N or height:N; earlier batches are still included", NULL},
+    {"published", 0, CLI_TEXT, "URL", AT(audit.published), 0, 0, COMMAND_CAPSULE, NULL, NULL,
+     "name the network's published days in the capsule, in place of its batches and proofs\n"
+     "The recipient's browser reads the days from URL, up to the last header of your audit. So the capsule "
+     "stays small for any period. The days must already reach that header.", NULL},
     {"from", 0, CLI_READ, "checkpoint:FILE", 0, 0, 0,
      COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_SERVE,
      NULL, NULL,
@@ -112,8 +118,8 @@ const struct cli_option replay_options[] = {
     {"trusted-validators", 0, CLI_TEXT, "KEY,...", AT(audit.trusted_validators), 0, 0, COMMAND_OUTAGE, NULL, NULL,
      "members of the certifying quorum set, if the file does not link it to the genesis", NULL},
     CLI_CATALOGUE(LAYERED | COMMAND_SHARD | COMMAND_FIXTURE | COMMAND_EXPLAIN | COMMAND_SNAPSHOT),
-    CLI_CA_FILE(COMMAND_SHARD | LAYERED),
-    {"token-file", 0, CLI_TEXT, "FILE", AT(audit.token_file), 0, 0, COMMAND_SHARD | LAYERED, NULL, "FILE",
+    CLI_CA_FILE(COMMAND_CAPSULE | COMMAND_SHARD | LAYERED),
+    {"token-file", 0, CLI_TEXT, "FILE", AT(audit.token_file), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | LAYERED, NULL, "FILE",
      "file with the Celestia node's auth token (default: $DA_AUTH_TOKEN)\n"
      "The token goes to one node: to SOURCE, or if that is no node, to the witness on this machine. To give any other node a "
      "token, end its URL with #token-file=FILE. A file is read again if the node refuses its token.", NULL},
@@ -126,7 +132,7 @@ const struct cli_option replay_options[] = {
     {"mirror", 0, CLI_LIST, "URL", AT(mirror), 0, 0, LAYERED & ~(uint64_t)COMMAND_DOCTOR, NULL, NULL,
      "another copy of a folder of days, as a URL or a path; may be repeated\n"
      "A day that is missing or wrong is taken from the next copy, and the longest copy is read to its end.", NULL},
-    {"timeout", 0, CLI_NUMBER, "SECONDS", AT(audit.timeout), 1, 86400, COMMAND_SHARD | (LAYERED & ~COMMAND_FIXTURE), NULL, NULL,
+    {"timeout", 0, CLI_NUMBER, "SECONDS", AT(audit.timeout), 1, 86400, COMMAND_CAPSULE | COMMAND_SHARD | (LAYERED & ~COMMAND_FIXTURE), NULL, NULL,
      "give up when nothing has arrived for this long (default 150)\n"
      "A file, a directory or a fallback layer ignores it with a warning.", NULL},
     {"expect-root", 0, CLI_TEXT, "HEX", AT(audit.expect_root), 0, 0,
@@ -221,7 +227,7 @@ const struct cli_option replay_options[] = {
      "write findings, roots and fingerprints to FILE as NDJSON, as they are found\n"
      "A resumed run appends to the file. So does --follow without --force, and it may then repeat lines. "
      "The file may be rotated while the program runs.", NULL},
-    {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, LAYERED & ~(uint64_t)(COMMAND_RECORD | LISTING), NULL, "DIR",
+    {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, COMMAND_CAPSULE | (LAYERED & ~(uint64_t)(COMMAND_RECORD | LISTING)), NULL, "DIR",
      "directory for the progress of an interrupted run and the log read from Celestia\n"
      "For a ticket, a Celestia source or a folder of days, DIR stores the log, the evidence of misconduct "
      "and the audited state. The next run continues from them, and gives the same verdict as a fresh run. "

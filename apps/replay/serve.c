@@ -1,7 +1,10 @@
 /* serve.c: `serve`: a log as a page, at every batch (views/dashboard/). */
 #include "audit/derive/celestia.h"
 #include "apps/replay/commands.h"
-#include "audit/check/session.h"
+#include "audit/check/run.h"
+#include "audit/tell/conclusion.h"
+#include "audit/tell/recheck.h"
+#include "audit/tell/report_outages.h"
 
 #include "net/envelope.h"
 #include "views/dashboard/dashboard.h"
@@ -21,6 +24,7 @@ struct serve {
     uint8_t genesis[32]; /* a copy, because the dashboard's thread reopens the input */
     struct openapi openapi;
     struct dashboard *dashboard;
+    struct dsdn_text audit, outages; /* for the page */
 };
 
 /* ---- the log ---- */
@@ -64,6 +68,33 @@ static uint64_t settled(void *self)
     return rc || !found ? UINT64_MAX : found;
 }
 
+/* ---- the audit ---- */
+
+enum { AUDIT_TEXT_MAX = 1 << 20 };
+
+static int keep_verdict(void *self, struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error)
+{
+    struct dsdn_text *t = &((struct serve *)self)->audit;
+    (void)rc, (void)failure;
+    dsdn_text_open(t, '{');
+    conclusion_summary(run, t);
+    dsdn_text_member_string(t, "check_again", recheck_command(run, (char[RECHECK_MAX]){0}));
+    dsdn_text_close(t, '}');
+    return dsdn_text_status(t, error);
+}
+
+/* A log that fails its audit is still shown, if it can be read.  Standard output is for the address. */
+static int audit_first(struct serve *s, struct dsdn_error *error)
+{
+    struct audit_options auditing = s->options->audit;
+    struct dsdn_error found = DSDN_ERROR_INIT;
+    auditing.out = auditing.err;
+    const int status = dsdn_error_exit(replay_hooked(&auditing, &(struct run_hooks){.self = s, .decided = keep_verdict}, &found));
+    if (status != 1 && status != 2 && status != 5) return DSDN_OK;
+    *error = found;
+    return found.code;
+}
+
 /* ---- the server ---- */
 
 static void on_dashboard(void *self, struct dsdn_request *r)
@@ -88,6 +119,8 @@ static int serve(struct serve *s, struct dsdn_error *error)
     struct dashboard_options dashboard = {
         .loop = &s->loop.uv,
         .network = s->input.genesis.event.network_id,
+        .audit = {(const uint8_t *)s->audit.bytes, s->audit.len},
+        .outages = {(const uint8_t *)s->outages.bytes, s->outages.len},
         .log = {.open = open_log, .close = close_log, .settled = settled, .self = s, .scratch = scratch && *scratch ? scratch : "/tmp"}};
     struct dsdn_server_options server = {
         .loop = &s->loop.uv, .routes = openapi_routes(&s->openapi, "dsdn-replay serve", pages, NULL), .self = s, .audit = write_provenance};
@@ -107,10 +140,13 @@ int command_serve(void *options, const struct cli_arguments *arguments, struct d
 {
     static struct serve s;
     s.options = options;
-    int rc = input_open(&s.input, arguments->items[0], &s.options->audit, error);
-    if (rc) return rc;
-    s.fresh = true;
-    rc = loop_open(&s.loop, error);
+    dsdn_text_init(&s.audit, AUDIT_TEXT_MAX, 0);
+    dsdn_text_init(&s.outages, AUDIT_TEXT_MAX, 0);
+    int rc = s.options->audit.verify ? audit_first(&s, error) : DSDN_OK;
+    if (!rc) rc = input_open(&s.input, arguments->items[0], &s.options->audit, error);
+    s.fresh = !rc;
+    if (!rc && s.input.da) outages_write(&s.input, s.input.source->first, s.input.source->first + s.input.source->count, NULL, &s.outages);
+    if (!rc) rc = loop_open(&s.loop, error);
     if (!rc) {
         rc = serve(&s, error);
         if (s.server) dsdn_server_free(s.server);
@@ -118,5 +154,7 @@ int command_serve(void *options, const struct cli_arguments *arguments, struct d
         loop_close(&s.loop);
     }
     if (s.fresh) input_close(&s.input);
+    dsdn_text_free(&s.audit);
+    dsdn_text_free(&s.outages);
     return rc;
 }

@@ -1,15 +1,19 @@
-/* capsule.c: `capsule`: one HTML file with a report, its archive and the browser verifier (verifier/page/capsule.html).
+/* capsule.c: `capsule`: one HTML file with a report, the browser verifier, and what that needs to repeat the
+ * audit (verifier/page/capsule.js).
  *
- * The report is that of the source itself, with all that its proofs show.  The archive is copied from the log that this audit has read. */
+ * The report and the status are those of `report`.  The capsule adds the audit's options, and either an
+ * archive with its proofs (capsule_log.h), or the URL of the published days.  It never carries less than
+ * the report rests on: if the proofs do not fit, there is no capsule. */
 #include "audit/audit.h"
 #include "audit/capsule/capsule_log.h"
+#include "audit/heights/days.h"
+#include "audit/tell/members.h"
+#include "audit/tell/recheck.h"
 #include "views/output.h"
 #include "views/picture.h"
 
-#include <errno.h>
 #include <sodium.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #define ARCHIVE_MAX ((size_t)256 << 20) /* a browser keeps the page and the decoded archive in memory */
 #define PART_BYTES  ((size_t)3 << 20)   /* of the archive, in one element */
@@ -37,99 +41,95 @@ static int write_archive(struct output *out, struct dsdn_view archive, struct ds
     return rc;
 }
 
-static int write_page(const struct audit_options *o, struct dsdn_view report, struct dsdn_view archive, struct dsdn_error *error)
-{
-    const char *data = strstr(capsule_html, "@data</script>"), *parts = strstr(data, "@archive\n"), *between = data + strlen("@data");
-    struct output out;
-    int rc = output_open(&out, o->out, o->output, o->force, error);
-    if (rc) return rc;
-    rc = output_write(&out, capsule_html, (size_t)(data - capsule_html), error);
-    if (!rc) rc = page_write_data(&out, (const char *)report.bytes, report.len, error);
-    if (!rc) rc = output_write(&out, between, (size_t)(parts - between), error);
-    if (!rc) rc = write_archive(&out, archive, error);
-    if (!rc) rc = write_text(&out, parts + strlen("@archive\n"), error);
-    return output_close(&out, rc, error);
-}
-
 struct capsule {
     const struct audit_options *options;
-    const char *source;
-    char dir[INPUT_DIR_MAX], piped[INPUT_DIR_MAX + 16]; /* temporary */
+    const struct run *run; /* once it is decided */
     struct capsule_log log;
-    bool is_oversized;         /* the source is a file that does not fit as it is */
     struct dsdn_error refusal; /* why there can be no capsule */
 };
 
-static bool is_pipe(const char *name)
+/* Only a capsule that names a URL may make requests. */
+static int write_page(const struct capsule *c, const char *report, size_t len, struct dsdn_error *error)
 {
-    struct stat status;
-    return strcmp(name, "-") == 0 || (stat(name, &status) == 0 && S_ISFIFO(status.st_mode));
+    const struct audit_options *o = c->options;
+    const char *rest = capsule_html;
+    struct output out;
+    int rc = output_open(&out, o->out, o->output, o->force, error);
+    if (rc) return rc;
+    rest = page_write_up_to(&out, rest, "{connect}", &rc, error);
+    if (!rc) rc = write_text(&out, o->published ? "http: https:" : "'none'", error);
+    rest = page_write_up_to(&out, rest, "{report}", &rc, error);
+    if (!rc) rc = page_write_data(&out, report, len, error);
+    rest = page_write_up_to(&out, rest, "@archive\n", &rc, error);
+    if (!rc) rc = write_archive(&out, (struct dsdn_view){c->log.bytes, c->log.len}, error);
+    if (!rc) rc = write_text(&out, rest, error);
+    return output_close(&out, rc, error);
 }
 
-/* The audit and the copy both read the source.  The name tells recheck_command that it does not last. */
-static int keep_pipe(struct capsule *c, struct dsdn_error *error)
+/* The sender can still mend a wrong URL, and the recipient cannot. */
+static int check_published(const struct run *run, struct dsdn_error *error)
 {
-    char piece[1 << 16];
-    struct output copy;
-    (void)snprintf(c->piped, sizeof c->piped, "%s/stdin", c->dir);
-    int rc = output_open(&copy, NULL, c->piped, false, error);
+    struct audit_options reading = *run->options;
+    struct dsdn_genesis genesis;
+    struct proof_stream *days;
+    if (!run_proved(run)) return dsdn_fail(error, DSDN_E_USAGE, "--published requires a source with Celestia proofs");
+    reading.genesis = NULL;
+    reading.mirror.cnt = 0;
+    int rc = days_stream_open(reading.published, &reading, &genesis, &days, error);
     if (rc) return rc;
-    FILE *pipe = strcmp(c->source, "-") == 0 ? stdin : fopen(c->source, "rbe");
-    while (!rc && pipe && !feof(pipe) && !ferror(pipe) && !options_stopped(c->options))
-        rc = output_write(&copy, piece, fread(piece, 1, sizeof piece, pipe), error);
-    if (!rc && options_stopped(c->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
-    if (!rc && (!pipe || ferror(pipe))) rc = dsdn_fail_errno(error, errno, "cannot read %.200s", c->source);
-    if (pipe && pipe != stdin) (void)fclose(pipe);
-    c->source = c->piped;
-    return output_close(&copy, rc, error);
+    if (!dsdn_equal32(genesis.hash, run->input.genesis.hash))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--published names the days of another network");
+    else if (days->last < run->input.da->complete)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "the days of --published end at height %llu, before the audit does; use an earlier --to",
+                       (unsigned long long)days->last);
+    dsdn_genesis_free(&genesis);
+    proof_stream_close(days);
+    return rc;
 }
 
 /* A log that is too broken to be copied leaves a capsule with only the report. */
 static int decided(void *self, struct run *run, int outcome, const struct dsdn_error *failure, struct dsdn_error *error)
 {
     struct capsule *c = self;
-    const int status = dsdn_error_exit(outcome);
-    (void)failure;
-    (void)error;
+    const int status = dsdn_error_exit(outcome), of_log = dsdn_error_exit(run->verdict.log.code);
+    (void)failure, (void)error;
+    c->run = run;
     if (outcome == DSDN_E_CATALOGUE || (run->input.catalogue && run->input.catalogue->certified))
         return dsdn_fail(&c->refusal, DSDN_E_USAGE, "the browser verifier in a capsule cannot check a Phantom log, or one that needs --catalogue");
-    if (c->log.bytes || status == 1 || status == 2 || outcome == DSDN_E_INTERRUPTED) return DSDN_OK;
-    int rc = c->is_oversized ? DSDN_E_TOO_LARGE : DSDN_OK;
-    if (run->input.source) rc = capsule_log_copy(&c->log, run, c->dir, &c->refusal);
-    if (rc == DSDN_E_TOO_LARGE)
-        return dsdn_fail(&c->refusal, DSDN_E_USAGE,
-                         "a capsule holds an archive of at most %zu MiB; use --to, or hand on the archive and verifier.html", c->log.max >> 20);
-    if (!rc && *c->log.omitted)
-        (void)fprintf(c->options->err, "dsdn-replay: warning: the capsule has no Celestia proofs, because %s; a browser will check only the batches\n",
-                      c->log.omitted);
-    const bool is_broken = run->verdict.log.code && dsdn_error_exit(rc) == dsdn_error_exit(run->verdict.log.code);
-    c->refusal.code = is_broken ? DSDN_OK : rc;
-    return c->refusal.code;
+    if (status == 1 || status == 2 || outcome == DSDN_E_INTERRUPTED || (c->options->published && !run->whole)) return DSDN_OK;
+    const int rc = c->options->published ? check_published(run, &c->refusal) : capsule_log_copy(&c->log, run, &c->refusal);
+    if (rc == DSDN_E_TOO_LARGE && !c->options->published)
+        return dsdn_fail(&c->refusal, DSDN_E_USAGE, "a capsule holds at most %zu MiB of batches and proofs; name the published days with --published URL",
+                         c->log.max >> 20);
+    return c->refusal.code = dsdn_error_exit(rc) == of_log ? DSDN_OK : rc;
 }
 
-/* For verifier/page/capsule.js. */
-static void describe_archive(void *self, struct dsdn_text *t)
+/* The options of the verifier's reportLog.  Published days grow, and an archive does not. */
+static void put_request(void *self, struct dsdn_text *t)
 {
     const struct capsule *c = self;
+    const struct audit_options *o = c->options;
+    char word[RECHECK_WORD_CAP];
     dsdn_text_key(t, "capsule");
     dsdn_text_open(t, '{');
-    if (c->options->from) dsdn_text_member_string(t, "from", c->options->from);
-    dsdn_text_member_string(t, "to", c->log.to);
-    dsdn_text_member_string(t, "proofs_omitted", c->log.omitted);
+    member_text(t, "url", o->published);
+    if (member_key(t, "genesis", o->genesis && c->run->input.genesis.bytes)) dsdn_text_hex(t, c->run->input.genesis.hash, 32);
+    member_text(t, "trustedHeader", recheck_header(c->run, word));
+    member_text(t, "require", o->require);
+    member_text(t, "from", o->from);
+    member_text(t, "to", o->published ? recheck_end(c->run, word) : o->to);
     dsdn_text_close(t, '}');
 }
 
 /* Like `report`, it writes a page for a log that fails, too. */
 static int pack(struct capsule *c, struct dsdn_error *error)
 {
-    const struct run_hooks hooks = {.self = c, .decided = decided, .json = describe_archive};
+    const struct run_hooks hooks = {.self = c, .decided = decided, .json = put_request};
     struct audit_options reporting = *c->options;
     char *report = NULL;
     size_t report_len = 0;
-    reporting.arguments.items[0] = c->source;
     reporting.output = NULL;
-    reporting.json = true;
-    reporting.require = "authorised"; /* a recording gives no more without --genesis */
+    reporting.json = reporting.rereads = true;
     reporting.out = open_memstream(&report, &report_len);
     int rc = reporting.out ? report_hooked(&reporting, &hooks, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     if (reporting.out) fclose(reporting.out);
@@ -137,34 +137,28 @@ static int pack(struct capsule *c, struct dsdn_error *error)
         *error = c->refusal;
         rc = error->code;
     } else if (report_len && rc != DSDN_E_INTERRUPTED) {
-        int written = write_page(c->options, (struct dsdn_view){(const uint8_t *)report, report_len}, (struct dsdn_view){c->log.bytes, c->log.len}, error);
+        int written = write_page(c, report, report_len, error);
         if (written) rc = written;
     }
     free(report);
+    free(c->log.bytes);
     return rc;
 }
 
 int capsule_within(const struct audit_options *o, size_t archive_max, struct dsdn_error *error)
 {
-    struct capsule c = {.options = o, .source = o->arguments.items[0], .log.max = archive_max, .refusal = DSDN_ERROR_INIT};
+    struct capsule c = {.options = o, .log.max = archive_max, .refusal = DSDN_ERROR_INIT};
+    const enum source_kind kind = source_kind_of(o->arguments.items[0]);
     if (!capsule_html[0])
         return dsdn_fail(error, DSDN_E_USAGE, "this dsdn-replay was built without the browser verifier, which a capsule contains; "
                                               "run `scripts/packages release`, and build it again");
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "capsule requires -o FILE.html");
-    if (celestia_named(c.source))
-        return dsdn_fail(error, DSDN_E_USAGE, "a capsule is made from a stored log; save this one with `record` first");
+    if (o->published && !mirror_is_url(o->published)) return dsdn_fail(error, DSDN_E_USAGE, "--published expects an http or https URL");
+    if (!o->published && (kind == SOURCE_NODE || kind == SOURCE_TICKET))
+        return dsdn_fail(error, DSDN_E_USAGE, "a capsule of a ticket or a node needs --published URL; or save the source with `record` first");
     int rc = options_place("from", o->from, PLACES_TO | PLACE_GENESIS, &(struct place){0}, error); /* a browser has no checkpoint */
     if (!rc) rc = output_taken(o->output, o->force, error);
-    if (!rc) rc = temporary_directory(c.dir, sizeof c.dir, error);
-    if (rc) return rc;
-    if (is_pipe(c.source)) rc = keep_pipe(&c, error);
-    if (!rc && !o->to && is_regular(c.source)) rc = capsule_log_load(&c.log, c.source, error);
-    c.is_oversized = rc == DSDN_E_TOO_LARGE;
-    if (c.is_oversized) *error = (struct dsdn_error)DSDN_ERROR_INIT;
-    if (!rc || c.is_oversized) rc = pack(&c, error);
-    free(c.log.bytes);
-    temporary_remove(c.dir);
-    return rc;
+    return rc ? rc : pack(&c, error);
 }
 
 int audit_capsule(const struct audit_options *o, struct dsdn_error *error)

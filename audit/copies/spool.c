@@ -56,7 +56,7 @@ static int open_copy(void *self, const char *name, int flags, mode_t mode)
 {
     char path[INPUT_DIR_MAX + 8];
     (void)name;
-    snprintf(path, sizeof path, "%s/input", (const char *)self);
+    snprintf(path, sizeof path, "%s/" SPOOL_INPUT, (const char *)self);
     return dsdn_io_system.open(dsdn_io_system.self, path, flags, mode);
 }
 

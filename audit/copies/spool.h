@@ -23,6 +23,7 @@ int spool_close(struct spool *spool, int rc, struct dsdn_error *error);
 
 /* The other direction: replaces in->source, a stream that has just been opened on `fd`, with a temporary copy of all that the pipe
  * gives.  Messages call the copy `name`. */
+#define SPOOL_INPUT "input" /* its name in in->dir */
 struct input;
 int spool_input(struct input *in, int fd, const char *name, struct dsdn_error *error);
 

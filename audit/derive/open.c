@@ -139,7 +139,7 @@ static int open_stream(struct input *in, int fd, struct dsdn_error *error)
     int rc = dsdn_archive_open_stream(fd, name, &in->source, error);
     if (rc) return rc;
     if (may_be_read_twice(in)) in->kind = INPUT_ARCHIVE;
-    const bool needs_file = in->kind == INPUT_ARCHIVE || is_time(o->from) || is_time(o->to) || is_time(o->at);
+    const bool needs_file = in->kind == INPUT_ARCHIVE || o->rereads || is_time(o->from) || is_time(o->to) || is_time(o->at);
     return needs_file ? spool_input(in, fd, name, error) : DSDN_OK;
 }
 

@@ -3,6 +3,7 @@
 
 #include "audit/tell/conduct_text.h"
 #include "audit/decide/words.h"
+#include "audit/tell/members.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
 #include "net/clock.h"
@@ -133,14 +134,6 @@ static void put_bound(struct dsdn_text *t, const struct sample *s)
     dsdn_text_close(t, '}');
 }
 
-/* Starts a member.  Returns true if the caller writes its value, and writes null otherwise. */
-static bool member(struct dsdn_text *t, const char *key, bool known)
-{
-    dsdn_text_key(t, key);
-    if (!known) dsdn_text_null(t);
-    return known;
-}
-
 static void put_json(struct dsdn_text *t, const struct sample *s, const struct dsdn_error *log, const char *verdict)
 {
     const struct dsdn_error status = verdict_status(log, &s->conduct, &s->known);
@@ -150,16 +143,16 @@ static void put_json(struct dsdn_text *t, const struct sample *s, const struct d
     dsdn_text_key(t, "complete");
     dsdn_text_bool(t, false);
     dsdn_text_member_string(t, "assurance", assurance_name(ASSURANCE_NONE));
-    if (member(t, "genesis", s->input.genesis.bytes)) dsdn_text_hex(t, s->input.genesis.hash, 32);
+    if (member_key(t, "genesis", s->input.genesis.bytes)) dsdn_text_hex(t, s->input.genesis.hash, 32);
     subject_members(&s->subject, t);
-    if (member(t, "sample", s->ranges)) put_sample(t, s);
-    if (member(t, "bound", !log->code)) put_bound(t, s);
+    if (member_key(t, "sample", s->ranges)) put_sample(t, s);
+    if (member_key(t, "bound", !log->code)) put_bound(t, s);
     conduct_member(t, &s->conduct, &s->known);
     dsdn_text_member_string(t, "not_proven", not_proven);
     dsdn_text_key(t, "seconds");
     dsdn_text_milli(t, clock_ticks() - s->begun_ms);
     dsdn_text_member_string(t, "verdict", verdict);
-    if (member(t, "error", status.code)) finding_write(t, &status);
+    if (member_key(t, "error", status.code)) finding_write(t, &status);
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
 }

@@ -1,5 +1,6 @@
 #include "audit/tell/conclusion.h"
 
+#include "audit/tell/members.h"
 #include "audit/tell/recheck.h"
 #include "audit/check/run.h"
 #include "audit/decide/modules.h"
@@ -17,13 +18,6 @@ static __attribute__((format(printf, 2, 3))) void add(char out[VERDICT_MAX], con
     va_start(args, format);
     (void)vsnprintf(out + len, VERDICT_MAX - len, format, args);
     va_end(args);
-}
-
-uint64_t conclusion_holds_from(const struct run *run, uint8_t root[32])
-{
-    const struct base base = run_base(run);
-    memcpy(root, base.root, 32);
-    return base.next;
 }
 
 static void add_unproven(const struct run *run, char out[VERDICT_MAX])
@@ -126,8 +120,7 @@ static void add_assurance(const struct run *run, char out[VERDICT_MAX])
 
 static void add_confirmations(const struct run *run, char out[VERDICT_MAX])
 {
-    uint8_t root[32];
-    const uint64_t from = conclusion_holds_from(run, root);
+    const uint64_t from = run_base(run).next;
     if (run->results)
         add(out, "; re-execution reproduced %s",
             COUNTED(reexecution_good(run->results), "workload result", "workload results"));
@@ -221,14 +214,10 @@ bool conclusion_is_qualified(const struct run *run)
 
 void conclusion_members(const struct run *run, struct dsdn_text *t)
 {
-    const char *not_proven = conclusion_not_proven(run), *warning;
+    const char *warning;
     subject_members(&run->subject, t);
     dsdn_text_member_string(t, "assurance", assurance_name(run->verdict.assurance));
-    dsdn_text_key(t, "not_proven");
-    if (not_proven)
-        dsdn_text_string(t, not_proven);
-    else
-        dsdn_text_null(t);
+    member_text(t, "not_proven", conclusion_not_proven(run));
     dsdn_text_key(t, "warnings");
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; (warning = conclusion_warning(run, i)); i++) dsdn_text_string(t, warning);

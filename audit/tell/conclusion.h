@@ -16,8 +16,6 @@ const char *conclusion_not_proven(const struct run *run);
 /* The warnings, numbered from 0; NULL after the last. */
 const char *conclusion_warning(const struct run *run, uint32_t number);
 
-/* The batch from which the verdict holds.  Above 0, the state before it is trusted, and has this root. */
-uint64_t conclusion_holds_from(const struct run *run, uint8_t root[32]);
 /* The time up to which it holds: that of the last proven block if the run came so far, or else of its last
  * batch.  0: none. */
 uint64_t conclusion_time(const struct run *run);
@@ -28,6 +26,8 @@ bool conclusion_is_qualified(const struct run *run);
 
 /* Writes "celestia_chain", "period", "assurance", "not_proven" and "warnings" into an open object. */
 void conclusion_members(const struct run *run, struct dsdn_text *t);
+/* Writes "status", "colour", "title" and "summary" likewise (summary.c). */
+void conclusion_summary(const struct run *run, struct dsdn_text *t);
 /* For an output without a report.  Writes the sentence, the limits, the warnings and the command that checks
  * it again, as labelled notes with `separator` between them.  No note has a control character. */
 void conclusion_notes(const struct run *run, const char *separator, struct dsdn_text *t);

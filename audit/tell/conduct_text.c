@@ -1,5 +1,6 @@
 #include "audit/tell/conduct_text.h"
 
+#include "audit/tell/members.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
 
@@ -128,11 +129,7 @@ void misconduct_write(struct dsdn_text *t, const struct misconduct *m, const str
     dsdn_text_member_hex(t, "id", m->id, 32);
     dsdn_text_member_string(t, "kind", misconduct_kind_name(m->kind));
     dsdn_text_member_u64(t, "seq", m->sequence);
-    dsdn_text_key(t, "signer");
-    if (dsdn_zero32(m->signer))
-        dsdn_text_null(t);
-    else
-        dsdn_text_hex(t, m->signer, 32);
+    if (member_key(t, "signer", !dsdn_zero32(m->signer))) dsdn_text_hex(t, m->signer, 32);
     dsdn_text_member_string(t, "code", dsdn_error_name(m->code));
     dsdn_text_member_string(t, "message", m->message);
     dsdn_text_key(t, "decisive");

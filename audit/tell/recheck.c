@@ -7,7 +7,7 @@
 
 #include <inttypes.h>
 
-enum { NAME_LEN_MAX = 512, WORD_CAP = NAME_LEN_MAX + 80 };
+enum { NAME_LEN_MAX = RECHECK_WORD_CAP - 80 };
 
 static bool is_lasting_name(const char *name)
 {
@@ -37,7 +37,7 @@ static bool is_remote(const struct input *in)
 
 static void add_source(struct shell_line *l, const struct run *run)
 {
-    char word[WORD_CAP] = "LOG";
+    char word[RECHECK_WORD_CAP] = "LOG";
     const char *name = run->options->arguments.items[0];
     if (is_lasting_name(name) && !is_remote(&run->input))
         (void)snprintf(word, sizeof word, "%s%s", *name == '-' ? "./" : "", name);
@@ -50,7 +50,7 @@ static void add_source(struct shell_line *l, const struct run *run)
 
 static void add_catalogue(struct shell_line *l)
 {
-    char word[WORD_CAP], identity[65] = "";
+    char word[RECHECK_WORD_CAP], identity[65] = "";
     const struct dsdn_catalogue *given = catalogue_given();
     if (!given) return;
     if (given->rules && !dsdn_zero32(given->rules->stands_for))
@@ -61,76 +61,54 @@ static void add_catalogue(struct shell_line *l)
 }
 
 /* A last header that rests on an expired one must not become a trusted one. */
-static void add_header(struct shell_line *l, const struct run *run)
+const char *recheck_header(const struct run *run, char out[RECHECK_WORD_CAP])
 {
-    char word[WORD_CAP], hash[65];
+    char hash[65];
     const struct da_facts *da = run->input.da;
-    const char *header = run->options->trusted_header;
-    if (is_remote(&run->input) && run_proved(run) && proven_is_anchored(da) && proven_is_vouched(da) &&
-        !dsdn_zero32(da->hash)) {
-        dsdn_hex_encode(da->hash, 32, hash);
-        (void)snprintf(word, sizeof word, "%" PRIu64 ":%s", da->complete, hash);
-        header = word;
-    }
-    add_option(l, "--trusted-header", header);
+    const char *given = run->options->trusted_header;
+    if (!run_proved(run) || !proven_is_anchored(da) || !proven_is_vouched(da) || dsdn_zero32(da->hash) ||
+        (given && run->verdict.pins.results[PIN_HEADER] != PIN_AGREES))
+        return given;
+    dsdn_hex_encode(da->hash, 32, hash);
+    (void)snprintf(out, RECHECK_WORD_CAP, "%" PRIu64 ":%s", da->complete, hash);
+    return out;
 }
 
-static void add_start(struct shell_line *l, const struct run *run)
-{
-    char word[WORD_CAP];
-    if (run->from.kind == PLACE_CHECKPOINT)
-        (void)snprintf(word, sizeof word, "checkpoint:%s", file_name(run->from.path));
-    else if (run->options->from && run->done.first && audited_batches(&run->done))
-        (void)snprintf(word, sizeof word, "seq:%" PRIu64, run->done.first);
-    else
-        return;
-    add_option(l, "--from", word);
-}
-
-/* An audit up to a batch ends when that is final.  It would read beyond a height that was asked for, and miss
- * evidence that was published later. */
-static bool must_end_at_height(const struct run *run)
+/* An audit up to a batch would end when that is final, and so miss evidence that was published later. */
+const char *recheck_end(const struct run *run, char out[RECHECK_WORD_CAP])
 {
     const struct input *in = &run->input;
-    struct place to;
-    if (!run_proved(run) || in->da->closed_end || run->done.next != in->da->next)
-        return false;
-    if (!options_place("to", run->options->to, PLACES_TO, &to, NULL) && to.kind == PLACE_HEIGHT) return true;
-    return in->conduct.cnt && run->done.next == in->da->settled;
-}
-
-/* After a fault it asks what the run was asked, to meet that fault again.  Nor may the run's own root vouch
- * for batches that it left unverified. */
-static void add_end(struct shell_line *l, const struct run *run)
-{
-    char last[32], root[65];
-    const int status = dsdn_error_exit(run->verdict.log.code);
-    const bool has_result = run->whole && run->has_roots && run->done.next && (status == 0 || status == 6);
-    if (must_end_at_height(run))
-        (void)snprintf(last, sizeof last, "height:%" PRIu64, run->input.da->complete);
+    if (run->options->to || run->verdict.log.code || !run->done.next) return run->options->to;
+    if (run_proved(run) && run->done.next == in->da->next)
+        (void)snprintf(out, RECHECK_WORD_CAP, "height:%" PRIu64, in->da->complete);
     else
-        (void)snprintf(last, sizeof last, "seq:%" PRIu64, run->done.next - 1);
-    dsdn_hex_encode(run->roots.state, 32, root);
-    add_option(l, "--to", has_result ? last : run->options->to);
-    add_option(l, "--expect-root", has_result && !run->verdict.gaps.cnt ? root : run->options->expect_root);
+        (void)snprintf(out, RECHECK_WORD_CAP, "seq:%" PRIu64, run->done.next - 1);
+    return out;
 }
 
 const char *recheck_command(const struct run *run, char out[RECHECK_MAX])
 {
     const struct audit_options *o = run->options;
+    const bool is_valid = !run->verdict.log.code && run->has_roots;
+    const bool keeps_header = !is_remote(&run->input) && !o->witness.cnt;
     struct shell_line line = {out, 0, RECHECK_MAX}, *l = &line;
+    char word[RECHECK_WORD_CAP], root[65];
     shell_line_add(l, "dsdn-replay");
     add_source(l, run);
     add_option(l, "--genesis", file_name(o->genesis));
     add_catalogue(l);
-    add_header(l, run);
+    add_option(l, "--trusted-header", keeps_header ? o->trusted_header : recheck_header(run, word));
+    if (o->witness.cnt && !is_valid) add_option(l, "--witness", "URL");
     add_option(l, "--trusted-state", file_name(o->trusted_state));
     add_option(l, "--trusted-validators", o->trusted_validators);
     add_option(l, "--cosigners", file_name(o->cosigners));
     add_option(l, "--cosignatures", file_name(o->cosignatures));
     add_option(l, "--known", file_name(o->known));
+    add_option(l, "--preconfirmation", file_name(o->preconfirmation));
     add_option(l, "--require", o->require);
-    add_start(l, run);
-    add_end(l, run);
+    add_option(l, "--from", o->from && !is_lasting_name(o->from) ? "checkpoint:FILE" : o->from);
+    add_option(l, "--to", recheck_end(run, word));
+    dsdn_hex_encode(run->roots.state, 32, root);
+    add_option(l, "--expect-root", is_valid ? root : o->expect_root);
     return shell_line_end(l);
 }

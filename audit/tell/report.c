@@ -5,13 +5,12 @@
 #include "statemachine/workers.h"
 #include "views/output.h"
 #include "audit/tell/conclusion.h"
-#include "audit/tell/trust_json.h"
+#include "audit/tell/members.h"
 #include "audit/tell/conduct_text.h"
 #include "audit/tell/preconfirmed_text.h"
 #include "audit/tell/recheck.h"
 #include "audit/tell/report_outages.h"
 #include "audit/check/run.h"
-#include "audit/tell/summary.h"
 #include "audit/check/votes.h"
 #include "audit/decide/invariants.h"
 #include "audit/decide/words.h"
@@ -123,12 +122,14 @@ static void tally_name(const struct run *run, const struct tally *t, char *out, 
         snprintf(out, cap, "%s", dsdn_outcome_name(t->outcome));
 }
 
-static int print(const struct run *run, const struct dsdn_text *text, struct dsdn_error *error)
+/* Frees the text. */
+static int print(const struct run *run, struct dsdn_text *text, struct dsdn_error *error)
 {
     int rc = dsdn_text_status(text, error);
-    if (rc) return rc;
-    if (fwrite(text->bytes, 1, text->len, run->options->out) == text->len && fflush(run->options->out) == 0) return DSDN_OK;
-    return dsdn_fail_errno(error, errno, "cannot write to standard output");
+    if (!rc && (fwrite(text->bytes, 1, text->len, run->options->out) != text->len || fflush(run->options->out) != 0))
+        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
+    dsdn_text_free(text);
+    return rc;
 }
 
 /* The invariants that the report shows for the last state, numbered from 0; NULL: there are no more. */
@@ -150,34 +151,35 @@ int report_verdict(const struct run *run, struct dsdn_error *error)
     struct dsdn_text text;
     dsdn_text_init(&text, REPORT_MAX, 0);
     dsdn_text_format(&text, "%-13s %s\n", "verdict:", conclusion_sentence(run, (char[VERDICT_MAX]){0}));
-    int failed = print(run, &text, error);
-    dsdn_text_free(&text);
-    return failed;
+    return print(run, &text, error);
 }
 
 /* ---- JSON ------------------------------------------------------------------------------------ */
 
 static void put_hex(struct dsdn_text *t, const char *key, const uint8_t hash[32], bool known)
 {
-    dsdn_text_key(t, key);
-    if (known)
-        dsdn_text_hex(t, hash, 32);
-    else
-        dsdn_text_null(t);
+    if (member_key(t, key, known)) dsdn_text_hex(t, hash, 32);
+}
+
+static void put_number(struct dsdn_text *t, const char *key, uint64_t number, bool known)
+{
+    if (member_key(t, key, known)) dsdn_text_u64(t, number);
+}
+
+/* Height 0 is none. */
+static void put_header(struct dsdn_text *t, const char *key, uint64_t height, const uint8_t hash[32])
+{
+    if (!member_key(t, key, height)) return;
+    dsdn_text_open(t, '{');
+    dsdn_text_member_u64(t, "height", height);
+    dsdn_text_member_hex(t, "hash", hash, 32);
+    dsdn_text_close(t, '}');
 }
 
 static void put_span(struct dsdn_text *t, const struct run *run)
 {
-    dsdn_text_key(t, "first_seq");
-    if (audited_batches(&run->done))
-        dsdn_text_u64(t, run->done.first);
-    else
-        dsdn_text_null(t);
-    dsdn_text_key(t, "last_seq");
-    if (audited_batches(&run->done))
-        dsdn_text_u64(t, run->done.next - 1);
-    else
-        dsdn_text_null(t);
+    put_number(t, "first_seq", run->done.first, audited_batches(&run->done));
+    put_number(t, "last_seq", run->done.next - 1, audited_batches(&run->done));
     dsdn_text_member_u64(t, "batches", audited_batches(&run->done));
     dsdn_text_member_u64(t, "events", run->done.events);
 }
@@ -234,18 +236,10 @@ static uint64_t proved_heights(const struct run *run)
 static void put_as_of(struct dsdn_text *t, const struct run *run)
 {
     const struct da_facts *da = run->input.da;
-    dsdn_text_key(t, "as_of");
-    if (!da || da->complete == DSDN_HEIGHT_NONE) {
-        dsdn_text_null(t);
-        return;
-    }
+    if (!member_key(t, "as_of", proved_heights(run))) return;
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "height", da->complete);
-    dsdn_text_key(t, "time");
-    if (da->time_ms)
-        dsdn_text_u64(t, da->time_ms);
-    else
-        dsdn_text_null(t);
+    put_number(t, "time", da->time_ms, da->time_ms);
     dsdn_text_member_u64(t, "included", da->included);
     dsdn_text_member_u64(t, "settled", da->settled);
     dsdn_text_close(t, '}');
@@ -268,25 +262,12 @@ static const char *anchor_source(const struct run *run)
 static void put_anchor(struct dsdn_text *t, const struct run *run)
 {
     const struct da_facts *da = run->input.da;
-    const char *source = anchor_source(run);
     dsdn_text_key(t, "anchor");
     dsdn_text_open(t, '{');
     put_hex(t, "genesis", run->input.genesis.hash, run->input.genesis.bytes != NULL);
-    dsdn_text_key(t, "header");
-    if (da && da->trust.anchor.header.height) {
-        dsdn_text_open(t, '{');
-        dsdn_text_member_u64(t, "height", da->trust.anchor.header.height);
-        put_hex(t, "hash", da->trust.anchor.header.hash, true);
-        dsdn_text_close(t, '}');
-    } else {
-        dsdn_text_null(t);
-    }
+    put_header(t, "header", da ? da->trust.anchor.header.height : 0, da ? da->trust.anchor.header.hash : NULL);
     put_hex(t, "checkpoint", run->session.root, !dsdn_zero32(run->session.root));
-    dsdn_text_key(t, "source");
-    if (source)
-        dsdn_text_string(t, source);
-    else
-        dsdn_text_null(t);
+    member_text(t, "source", anchor_source(run));
     dsdn_text_close(t, '}');
 }
 
@@ -308,36 +289,44 @@ static void put_unproven(struct dsdn_text *t, const struct run *run)
 static void put_last_header(struct dsdn_text *t, const struct run *run)
 {
     const struct da_facts *da = run->input.da;
-    dsdn_text_key(t, "last_header");
-    if (da && da->complete != DSDN_HEIGHT_NONE && !dsdn_zero32(da->hash)) {
-        dsdn_text_open(t, '{');
-        dsdn_text_member_u64(t, "height", da->complete);
-        put_hex(t, "hash", da->hash, true);
-        dsdn_text_close(t, '}');
-    } else {
-        dsdn_text_null(t);
-    }
+    put_header(t, "last_header", proved_heights(run) && !dsdn_zero32(da->hash) ? da->complete : 0, da ? da->hash : NULL);
+    if (proved_heights(run) && da->trust.exact_from > da->start) dsdn_text_member_u64(t, "exact_from_height", da->trust.exact_from);
     if (da && trust_witnessed(&da->trust)) dsdn_text_member_u64(t, "witnessed_height", trust_witnessed(&da->trust));
 }
 
-static void put_holds_from(struct dsdn_text *t, const struct run *run)
+static void put_pins(struct dsdn_text *t, const struct run *run)
 {
-    const struct da_facts *da = run->input.da;
-    uint8_t root[32];
-    uint64_t first = conclusion_holds_from(run, root);
-    dsdn_text_key(t, "holds_from");
-    if (!run->started) {
-        dsdn_text_null(t);
-        return;
+    dsdn_text_key(t, "pins");
+    dsdn_text_open(t, '[');
+    for (enum pin pin = 0; pin < PINS; pin++) {
+        const bool is_implied = run->hooks.implied_pins & PIN_SET(pin);
+        if (!(run->pins & PIN_SET(pin)) || (is_implied && run->verdict.pins.results[pin] != PIN_DIFFERS)) continue;
+        dsdn_text_open(t, '{');
+        dsdn_text_member_string(t, "option", pin_option(pin));
+        dsdn_text_member_string(t, "result", pin_result_name(run->verdict.pins.results[pin]));
+        dsdn_text_close(t, '}');
     }
+    dsdn_text_close(t, ']');
+}
+
+static void put_base(struct dsdn_text *t, const struct run *run)
+{
+    const struct base base = run_base(run);
+    dsdn_text_key(t, "taken_on_trust");
+    dsdn_text_open(t, '[');
+    if (base.next) {
+        dsdn_text_open(t, '{');
+        dsdn_text_member_string(t, "kind", base.kind == BASE_CHECKPOINT ? "checkpoint" : "trusted_state");
+        dsdn_text_member_u64(t, "seq", base.next - 1);
+        if (!dsdn_zero32(base.root)) dsdn_text_member_hex(t, "root", base.root, 32);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+    if (!member_key(t, "holds_from", run->started)) return;
     dsdn_text_open(t, '{');
-    dsdn_text_member_u64(t, "seq", first);
-    dsdn_text_key(t, "height");
-    if (da && da->complete != DSDN_HEIGHT_NONE)
-        dsdn_text_u64(t, da->start);
-    else
-        dsdn_text_null(t);
-    put_hex(t, "trusted_root", root, first && !dsdn_zero32(root));
+    dsdn_text_member_u64(t, "seq", base.next);
+    if (member_key(t, "height", proved_heights(run))) dsdn_text_u64(t, run->input.da->start);
+    put_hex(t, "trusted_root", base.root, base.next && !dsdn_zero32(base.root));
     if (run->voucher_cnt) {
         dsdn_text_member_u64(t, "validators", run->voucher_cnt);
         dsdn_text_member_u64(t, "agree", run->agree_cnt);
@@ -395,8 +384,7 @@ static void put_verified(struct dsdn_text *t, const struct run *run)
         dsdn_text_open(t, '{');
         dsdn_text_member_u64(t, "from", run->verdict.gaps.list[i].from);
         dsdn_text_member_u64(t, "to", run->verdict.gaps.list[i].to);
-        dsdn_text_key(t, "why");
-        dsdn_text_string(t, run->verdict.gaps.list[i].why);
+        dsdn_text_member_string(t, "why", run->verdict.gaps.list[i].why);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
@@ -407,26 +395,18 @@ static void put_verified(struct dsdn_text *t, const struct run *run)
     conduct_member(t, &run->conduct, &run->known);
     conclusion_members(run, t);
     put_unproven(t, run);
-    put_holds_from(t, run);
+    put_base(t, run);
     put_as_of(t, run);
     put_anchor(t, run);
-    trust_members(t, run);
+    put_pins(t, run);
     put_last_header(t, run);
-    dsdn_text_key(t, "verdict_time");
-    if (conclusion_time(run))
-        dsdn_text_u64(t, conclusion_time(run));
-    else
-        dsdn_text_null(t);
+    put_number(t, "verdict_time", conclusion_time(run), conclusion_time(run));
 }
 
 static void put_network(struct dsdn_text *t, const struct run *run)
 {
     const struct dsdn_genesis *g = &run->input.genesis;
-    dsdn_text_key(t, "network");
-    if (g->bytes)
-        dsdn_text_bytes(t, g->event.network_id.bytes, g->event.network_id.len);
-    else
-        dsdn_text_null(t);
+    if (member_key(t, "network", g->bytes)) dsdn_text_bytes(t, g->event.network_id.bytes, g->event.network_id.len);
     put_hex(t, "genesis", g->hash, g->bytes != NULL);
 }
 
@@ -458,17 +438,10 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
     dsdn_text_member_u64(t, "peak_rss_bytes", peak_rss());
     dsdn_text_key(t, "apply_cpu_seconds");
     dsdn_text_milli(t, dsdn_workers_serial_ns() / 1000000);
-    if (run->resume[0]) {
-        dsdn_text_key(t, "resume");
-        dsdn_text_string(t, run->resume);
-    }
-    summary_member(run, t);
+    if (run->resume[0]) dsdn_text_member_string(t, "resume", run->resume);
+    conclusion_summary(run, t);
     dsdn_text_member_string(t, "verdict", conclusion_sentence(run, (char[VERDICT_MAX]){0}));
-    dsdn_text_key(t, "error");
-    if (rc)
-        finding_write(t, failure);
-    else
-        dsdn_text_null(t);
+    if (member_key(t, "error", rc)) finding_write(t, failure);
     dsdn_text_close(t, '}');
 }
 
@@ -478,9 +451,7 @@ int report_json(struct run *run, int rc, const struct dsdn_error *failure, struc
     dsdn_text_init(&text, REPORT_MAX, 0);
     put_report(&text, run, rc, failure);
     dsdn_text_line(&text);
-    int failed = print(run, &text, error);
-    dsdn_text_free(&text);
-    return failed;
+    return print(run, &text, error);
 }
 
 int report_page(struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error)
@@ -490,15 +461,16 @@ int report_page(struct run *run, int rc, const struct dsdn_error *failure, struc
     struct output out;
     dsdn_text_init(t, REPORT_MAX, 0);
     dsdn_text_open(t, '{');
-    dsdn_text_key(t, "source");
-    dsdn_text_string(t, run->input.kind == INPUT_DA ? "Celestia" : o->arguments.items[0]);
-    dsdn_text_key(t, "program");
-    dsdn_text_string(t, "dsdn-replay " DSDN_VERSION);
+    dsdn_text_member_string(t, "source", run->input.kind == INPUT_DA ? "Celestia" : o->arguments.items[0]);
+    dsdn_text_member_string(t, "program", "dsdn-replay " DSDN_VERSION);
     dsdn_text_member_string(t, "check_again", recheck_command(run, (char[RECHECK_MAX]){0}));
     dsdn_text_key(t, "run");
     put_report(t, run, rc, failure);
     picture_members(run->picture, t, newest_catalogue(run));
-    report_outages(run, t);
+    if (audited_batches(&run->done) && run->input.genesis.event.da_chain_id.len && !run->input.catalogue->certified) {
+        dsdn_text_key(t, "outages");
+        outages_write(&run->input, run->done.first, run->done.next, run->session.engine ? dsdn_engine_state(run->session.engine) : NULL, t);
+    }
     recovery_member(&run->recovery, run->session.engine, t);
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
@@ -599,14 +571,14 @@ static void lines_primary(struct dsdn_text *t, const struct run *run)
 static void lines_trusted(struct dsdn_text *t, const struct run *run)
 {
     const struct da_facts *da = run->input.da;
-    uint8_t root[32];
-    uint64_t first = conclusion_holds_from(run, root);
+    const struct base base = run_base(run);
+    const uint64_t first = base.next;
     char hex[65];
     if (!first) return;
     dsdn_text_format(t, "%-13s batch %llu on", "holds from:", (unsigned long long)first);
     if (da && da->complete != DSDN_HEIGHT_NONE)
         dsdn_text_format(t, ", height %llu", (unsigned long long)da->start);
-    dsdn_hex_encode(root, 32, hex);
+    dsdn_hex_encode(base.root, 32, hex);
     if (run->voucher_cnt)
         dsdn_text_format(t, "\n%-13s %u of %s, for the state after batch %llu, root %s\n",
                          "vouching:", run->agree_cnt, COUNTED(run->voucher_cnt, "validator", "validators"), (unsigned long long)first - 1, hex);
@@ -619,8 +591,7 @@ static void lines_trusted(struct dsdn_text *t, const struct run *run)
 static void lines_subject(struct dsdn_text *t, const struct run *run)
 {
     const struct subject *subject = &run->subject;
-    char period[PERIOD_CAP];
-    if ((run->options->from || run->options->to) && subject_period(subject, period)) dsdn_text_format(t, "%-13s %s\n", "period:", period);
+    if ((run->options->from || run->options->to) && *subject->period) dsdn_text_format(t, "%-13s %s\n", "period:", subject->period);
     if (run->input.da && subject->chain_kind)
         dsdn_text_format(t, "%-13s %s (%s)\n", "celestia:", subject->chain, subject_chain_kind(subject));
 }
@@ -686,7 +657,5 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
                      (unsigned long long)per_second(run->done.events, ms), (unsigned long long)mib10 / 10,
                      (unsigned long long)mib10 % 10);
     lines_roots(t, run, whole);
-    int rc = print(run, t, error);
-    dsdn_text_free(t);
-    return rc;
+    return print(run, t, error);
 }

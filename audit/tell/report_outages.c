@@ -1,6 +1,7 @@
 #include "audit/tell/report_outages.h"
 
 #include "audit/decide/proven.h"
+#include "audit/tell/members.h"
 #include "roles/tables.h"
 
 static uint64_t clamp(uint64_t value, uint64_t low, uint64_t high)
@@ -44,21 +45,15 @@ static void put_activation(struct dsdn_text *t, const struct dsdn_row_fallback *
     (void)snprintf(reason, sizeof reason, "%.*s", (int)row->reason_len, (const char *)row->reason);
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "from_ms", row->activated_ms);
-    dsdn_text_key(t, "to_ms");
-    if (row->state)
-        dsdn_text_null(t);
-    else
-        dsdn_text_u64(t, row->deactivated_at);
+    if (member_key(t, "to_ms", !row->state)) dsdn_text_u64(t, row->deactivated_at);
     dsdn_text_member_u64(t, "last_height", row->last_height);
     dsdn_text_member_string(t, "reason", reason);
     dsdn_text_close(t, '}');
 }
 
 /* The state has all activations up to the run's last batch, also those before its first. */
-static void put_declared(struct dsdn_text *t, const struct run *run)
+static void put_declared(struct dsdn_text *t, const struct dsdn_state *s)
 {
-    const bool has_table = run->session.engine && run->input.catalogue == catalogue_default();
-    const struct dsdn_state *s = has_table ? dsdn_engine_state(run->session.engine) : NULL;
     dsdn_text_key(t, "declared");
     dsdn_text_open(t, '[');
     for (uint32_t row = 0; s && row < s->tables[dsdn_TABLE_fallback].row_end; row++)
@@ -67,18 +62,14 @@ static void put_declared(struct dsdn_text *t, const struct run *run)
     dsdn_text_close(t, ']');
 }
 
-void report_outages(const struct run *run, struct dsdn_text *t)
+void outages_write(const struct input *in, uint64_t first, uint64_t next, const struct dsdn_state *state,
+                   struct dsdn_text *t)
 {
-    const struct input *in = &run->input;
-    const uint64_t first = run->done.first, next = run->done.next;
-    if (!audited_batches(&run->done) || !in->genesis.event.da_chain_id.len || in->catalogue->certified)
-        return;
     const struct certified *c = in->da && in->da->certified.watching ? &in->da->certified : NULL;
     uint64_t end = c ? clamp(in->da->included, first, next) : first;
     if (c && in->da->unproven.is_read) end = clamp(in->da->unproven.from, first, end);
     const uint64_t from = c ? clamp(c->known_from, first, end) : first;
 
-    dsdn_text_key(t, "outages");
     dsdn_text_open(t, '{');
     put_certified(t, c, from, end);
     dsdn_text_key(t, "unknown");
@@ -91,6 +82,6 @@ void report_outages(const struct run *run, struct dsdn_text *t)
             c ? "the heights that were read do not have these batches"
               : "the source has no proofs of the DA layer; use a recording, a node or a ticket");
     dsdn_text_close(t, ']');
-    put_declared(t, run);
+    put_declared(t, in->catalogue == catalogue_default() ? state : NULL);
     dsdn_text_close(t, '}');
 }

@@ -3,6 +3,7 @@
 #include "adapters/celestia/namespace.h"
 #include "audit/check/run.h"
 #include "audit/decide/words.h"
+#include "audit/tell/members.h"
 #include "log/text/date.h"
 #include "log/typed.h"
 
@@ -36,61 +37,72 @@ const char *subject_chain_kind(const struct subject *subject)
 
 /* ---- the period ---- */
 
-static struct period_bound bound_at(uint64_t time_ms, bool with_time)
+/* One end of it. */
+struct bound {
+    uint64_t time_ms;
+    char text[32]; /* 2026-03-01, or 2026-03-01 14:30; "": it is not known */
+    char zone[16]; /* UTC, or UTC+07:00 if the user has given an offset */
+};
+
+static struct bound bound_at(uint64_t time_ms, int64_t offset_ms, bool with_time)
 {
-    struct period_bound bound = {.zone = "UTC"};
+    struct bound b = {.time_ms = time_ms};
     char date[VERDICT_DATE_CAP];
-    const int day_len = (int)strcspn(verdict_date(time_ms, date), " ");
-    if (day_len != sizeof "2026-03-01" - 1) return (struct period_bound){0}; /* after the year 9999 */
-    (void)snprintf(bound.day, sizeof bound.day, "%.*s", day_len, date);
-    if (!with_time) return bound;
-    const int len = snprintf(bound.time, sizeof bound.time, "%.5s", date + day_len + 1);
-    if (time_ms % 60000)
-        (void)snprintf(bound.time + len, sizeof bound.time - (size_t)len,
-                       time_ms % 1000 ? ":%02u.%03u" : ":%02u", (unsigned)(time_ms / 1000 % 60),
-                       (unsigned)(time_ms % 1000));
-    return bound;
+    const int minutes = abs((int)(offset_ms / 60000));
+    if (strcspn(verdict_date(time_ms + (uint64_t)offset_ms, date), " ") != DAY_CAP - 1) return b; /* after the year 9999 */
+    const int len = snprintf(b.text, sizeof b.text, with_time ? "%.16s" : "%.10s", date);
+    if (with_time && time_ms % 60000)
+        (void)snprintf(b.text + len, sizeof b.text - (size_t)len, time_ms % 1000 ? ":%02u.%03u" : ":%02u",
+                       (unsigned)(time_ms / 1000 % 60), (unsigned)(time_ms % 1000));
+    (void)snprintf(b.zone, sizeof b.zone, minutes ? "UTC%c%02d:%02d" : "UTC", offset_ms < 0 ? '-' : '+',
+                   minutes / 60 % 100, minutes % 60);
+    return b;
 }
 
 /* The value of --from or --to, in the zone in which it was written.  It is unknown unless it is a time. */
-static struct period_bound bound_asked(const char *option, const char *value)
+static struct bound bound_asked(const char *option, const char *value)
 {
     struct place place;
     struct text_date date;
-    if (options_place(option, value, PLACE_TIME, &place, NULL) || place.kind != PLACE_TIME)
-        return (struct period_bound){0};
-    if (!text_date_iso(value, &date)) return bound_at(place.number, true);
-    struct period_bound bound = bound_at(place.number + (uint64_t)date.offset_ms, date.has_time);
-    const int minutes = abs((int)(date.offset_ms / 60000));
-    if (minutes)
-        (void)snprintf(bound.zone, sizeof bound.zone, "UTC%c%02d:%02d", date.offset_ms < 0 ? '-' : '+',
-                       minutes / 60, minutes % 60);
-    return bound;
+    if (options_place(option, value, PLACE_TIME, &place, NULL) || place.kind != PLACE_TIME) return (struct bound){0};
+    return text_date_iso(value, &date) ? bound_at(place.number, date.offset_ms, date.has_time) : bound_at(place.number, 0, true);
 }
 
-/* The source is asked first, because a shard's result is only its worker's word.  But a pipe cannot be read
- * again, and parallel ranges of days keep no batches. */
-static struct period_bound first_batch_day(const struct run *run)
+static void write_period(const struct bound *from, const struct bound *to, char out[PERIOD_CAP])
+{
+    if (!*from->text && *to->text)
+        (void)snprintf(out, PERIOD_CAP, "up to %.23s (%.9s)", to->text, to->zone);
+    else if (*from->text && !*to->text)
+        (void)snprintf(out, PERIOD_CAP, "from %.23s (%.9s)", from->text, from->zone);
+    else if (strcmp(from->zone, to->zone) != 0)
+        (void)snprintf(out, PERIOD_CAP, "from %.23s (%.9s) to %.23s (%.9s)", from->text, from->zone, to->text, to->zone);
+    else if (*from->text)
+        (void)snprintf(out, PERIOD_CAP, "from %.23s to %.23s (%.9s)", from->text, to->text, to->zone);
+}
+
+static struct bound bound_covered(const struct bound *asked, uint64_t time_ms)
+{
+    if (*asked->text && asked->time_ms == time_ms) return *asked;
+    return time_ms ? bound_at(time_ms - time_ms % 1000, 0, true) : (struct bound){0};
+}
+
+/* The times are those that the evidence covers; 0: unknown. */
+static void set_period(struct subject *subject, const struct input *in, uint64_t from_ms, uint64_t until_ms)
+{
+    const struct bound from = bound_asked("from", in->options->from), to = bound_asked("to", in->options->to);
+    const struct bound first = bound_covered(&from, from_ms), last = bound_covered(&to, until_ms);
+    if (catalogue_time_unit(in->catalogue)) return; /* it counts no days */
+    (void)snprintf(subject->first_day, DAY_CAP, "%.10s", first.text);
+    (void)snprintf(subject->last_day, DAY_CAP, "%.10s", last.text);
+    write_period(&first, &last, subject->period);
+    if ((*from.text && from.time_ms != from_ms) || (*to.text && to.time_ms != until_ms))
+        write_period(*from.text || from_ms > to.time_ms ? &from : &first, &to, subject->asked);
+}
+
+static uint64_t batch_time(const struct input *in, uint64_t sequence)
 {
     uint64_t time_ms;
-    if (run->input.kind != INPUT_STREAM && !place_batch_time(&run->input, run->done.first, &time_ms, NULL))
-        return bound_at(time_ms, false);
-    return run->done.first_ms ? bound_at(run->done.first_ms, false) : (struct period_bound){0};
-}
-
-static void find_period(const struct run *run, struct subject *subject)
-{
-    const struct period_bound unknown = {0};
-    const bool has_batches = audited_batches(&run->done) != 0;
-    subject->first = bound_asked("from", run->options->from);
-    subject->last = bound_asked("to", run->options->to);
-    if (!run->whole) return;
-    const bool may_start_late = run->done.first && run->done.first <= run->input.source->first;
-    if (!*subject->first.day || may_start_late) subject->first = has_batches ? first_batch_day(run) : unknown;
-    if (!*subject->last.day || !run->coverage.end)
-        subject->last = has_batches
-                            ? bound_at(dsdn_head(dsdn_engine_state(run->session.engine))->time_ms, false)
-                            : unknown;
+    return in->kind == INPUT_STREAM || place_batch_time(in, sequence, &time_ms, NULL) ? 0 : time_ms;
 }
 
 static struct subject subject_of_network(const struct input *in)
@@ -103,87 +115,64 @@ static struct subject subject_of_network(const struct input *in)
     return subject;
 }
 
+/* A period outside the source has no evidence, so the source's own times tell the reader what is there. */
 struct subject subject_find(const struct run *run)
 {
-    if (!run->started) return (struct subject){0};
-    struct subject subject = subject_of_network(&run->input);
-    if (!catalogue_time_unit(run->input.catalogue)) find_period(run, &subject); /* others count no days */
+    const struct input *in = &run->input;
+    const struct coverage *c = &run->coverage;
+    const struct bound from = bound_asked("from", run->options->from), to = bound_asked("to", run->options->to);
+    const bool is_empty = in->source && in->catalogue && !audited_batches(&run->done) && (*from.text || *to.text);
+    const uint64_t oldest = is_empty ? batch_time(in, in->source->first) : 0;
+    const bool is_too_early = *to.text && to.time_ms < oldest;
+    if (!run->started && !is_too_early) return (struct subject){0};
+    struct subject subject = subject_of_network(in);
+    if (is_too_early)
+        set_period(&subject, in, oldest, 0);
+    else if (!run->whole)
+        set_period(&subject, in, from.time_ms, to.time_ms);
+    else if (is_empty && !c->until_ms)
+        set_period(&subject, in, oldest, dsdn_head(dsdn_engine_state(run->session.engine))->time_ms);
+    else
+        set_period(&subject, in, c->from_ms, c->until_ms);
     return subject;
 }
 
 struct subject subject_of_batches(const struct input *in, uint64_t first, uint64_t last)
 {
     struct subject subject = subject_of_network(in);
-    uint64_t time_ms;
-    if (catalogue_time_unit(in->catalogue)) return subject;
-    subject.last = bound_asked("to", in->options->to);
-    if (!*subject.last.day && !place_batch_time(in, last, &time_ms, NULL))
-        subject.last = bound_at(time_ms, false);
-    if (!place_batch_time(in, first, &time_ms, NULL)) subject.first = bound_at(time_ms, false);
+    const struct bound to = bound_asked("to", in->options->to);
+    const uint64_t until_ms = *to.text ? to.time_ms : batch_time(in, last);
+    set_period(&subject, in, batch_time(in, first), until_ms);
     return subject;
 }
 
-static const char *bound_words(const struct period_bound *bound, char out[BOUND_CAP])
+const char *subject_words(const struct subject *s, char out[SUBJECT_CAP])
 {
-    (void)snprintf(out, BOUND_CAP, "%.10s%s%.12s", bound->day, *bound->time ? " " : "", bound->time);
-    return out;
-}
-
-const char *subject_period(const struct subject *subject, char out[PERIOD_CAP])
-{
-    const struct period_bound *first = &subject->first, *last = &subject->last;
-    char from[BOUND_CAP], to[BOUND_CAP];
-    bound_words(first, from);
-    bound_words(last, to);
-    if (!*from && !*to) return NULL;
-    if (!*from)
-        (void)snprintf(out, PERIOD_CAP, "up to %.23s (%.9s)", to, last->zone);
-    else if (!*to)
-        (void)snprintf(out, PERIOD_CAP, "from %.23s (%.9s)", from, first->zone);
-    else if (strcmp(first->zone, last->zone) != 0)
-        (void)snprintf(out, PERIOD_CAP, "from %.23s (%.9s) to %.23s (%.9s)", from, first->zone, to,
-                       last->zone);
-    else
-        (void)snprintf(out, PERIOD_CAP, "from %.23s to %.23s (%.9s)", from, to, last->zone);
+    const bool is_partial = *s->asked && *s->period;
+    (void)snprintf(out, SUBJECT_CAP, "\"%s\"%s%s%s%s", s->network, *s->asked || *s->period ? " " : "", s->asked,
+                   is_partial ? ", but this copy covers only the time " : "", s->period);
     return out;
 }
 
 void subject_add_clause(const struct subject *subject, char *sentence, size_t cap)
 {
-    char words[PERIOD_CAP], chain[CHAIN_CAP + 64] = "";
-    const char *period = subject_period(subject, words);
+    char chain[CHAIN_CAP + 64] = "";
     const size_t len = strlen(sentence);
     if (!*subject->network) return;
     if (subject->chain_kind)
-        (void)snprintf(chain, sizeof chain, ", whose Celestia chain is \"%s\" (%s)", subject->chain,
-                       subject_chain_kind(subject));
-    (void)snprintf(sentence + len, cap - len, "; this concerns the network \"%s\"%s%s%s", subject->network,
-                   period ? " " : "", period ? period : "", chain);
-}
-
-/* ---- JSON ---- */
-
-static void put_known(struct dsdn_text *t, const char *key, const char *value)
-{
-    dsdn_text_key(t, key);
-    if (value && *value)
-        dsdn_text_string(t, value);
-    else
-        dsdn_text_null(t);
+        (void)snprintf(chain, sizeof chain, "%s Celestia chain is \"%s\" (%s)", *subject->asked ? "; its" : ", whose",
+                       subject->chain, subject_chain_kind(subject));
+    (void)snprintf(sentence + len, cap - len, "; this concerns the network %s%s", subject_words(subject, (char[SUBJECT_CAP]){0}), chain);
 }
 
 void subject_members(const struct subject *subject, struct dsdn_text *t)
 {
-    char words[PERIOD_CAP];
-    put_known(t, "celestia_chain", subject->chain);
-    dsdn_text_key(t, "period");
-    if (!subject_period(subject, words)) {
-        dsdn_text_null(t);
-        return;
-    }
+    member_text(t, "celestia_chain", subject->chain);
+    if (!member_key(t, "period", *subject->period)) return;
     dsdn_text_open(t, '{');
-    put_known(t, "first_day", subject->first.day);
-    put_known(t, "last_day", subject->last.day);
-    put_known(t, "text", words);
+    member_text(t, "first_day", subject->first_day);
+    member_text(t, "last_day", subject->last_day);
+    member_text(t, "text", subject->period);
+    if (*subject->asked) member_text(t, "asked", subject->asked);
     dsdn_text_close(t, '}');
 }

@@ -1,21 +1,13 @@
 /* subject.h: what a verdict is about: a network, its Celestia chain, and a period.
  *
- * The period runs from the day of the first counted batch to the day of the last.  A date or time that was
- * asked for takes the place of such a day, but only if the source covers it, so that a verdict never names a
- * day that it does not hold for.  A run that has stopped early has only the bounds that were asked for. */
+ * The period is the time that the evidence covers.  An end is worded as it was asked for if the source covers
+ * that, and is otherwise the time of a batch.  So a verdict never names a whole day for a part of it. */
 #ifndef DSDN_AUDIT_SUBJECT_H
 #define DSDN_AUDIT_SUBJECT_H
 
 #include "log/json.h"
 
-enum { BOUND_CAP = 40, PERIOD_CAP = 2 * BOUND_CAP + 16, NETWORK_CAP = 32, CHAIN_CAP = 64 };
-
-/* One end of the period. */
-struct period_bound {
-    char day[BOUND_CAP];  /* 2026-03-01; "" if this end is not known */
-    char time[BOUND_CAP]; /* 14:30, if the user has given a time of day */
-    char zone[BOUND_CAP]; /* UTC, or UTC+07:00 if the user has given an offset */
-};
+enum { DAY_CAP = sizeof "2026-03-01", PERIOD_CAP = 96, NETWORK_CAP = 32, CHAIN_CAP = 64 };
 
 enum chain_kind { CHAIN_NONE, CHAIN_MAIN, CHAIN_TEST, CHAIN_PRIVATE };
 
@@ -24,7 +16,9 @@ struct subject {
     char network[NETWORK_CAP]; /* "" if the run has not begun, and then nothing else is known */
     char chain[CHAIN_CAP];
     enum chain_kind chain_kind;
-    struct period_bound first, last;
+    char first_day[DAY_CAP], last_day[DAY_CAP]; /* "" if that end is not known */
+    char period[PERIOD_CAP];                    /* "from 2026-03-01 to 2026-03-31 (UTC)" or the like, or "" */
+    char asked[PERIOD_CAP];                     /* the same of --from and --to, if the source lacks a part of it */
 };
 
 struct run;
@@ -34,8 +28,9 @@ struct subject subject_find(const struct run *run);
 struct input;
 struct subject subject_of_batches(const struct input *in, uint64_t first, uint64_t last);
 
-/* Writes "from 2026-03-01 to 2026-03-31 (UTC)" or the like, and returns `out`; NULL if there is no period. */
-const char *subject_period(const struct subject *subject, char out[PERIOD_CAP]);
+/* Writes ` "acme" from ... to ...`, and what the source covers of that; returns `out`. */
+enum { SUBJECT_CAP = NETWORK_CAP + 2 * PERIOD_CAP + 64 };
+const char *subject_words(const struct subject *subject, char out[SUBJECT_CAP]);
 /* "Celestia's main chain" or the like; NULL if the network has no chain. */
 const char *subject_chain_kind(const struct subject *subject);
 

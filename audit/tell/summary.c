@@ -1,35 +1,66 @@
-#include "audit/tell/summary.h"
-
+/* summary.c: what every page opens with: a colour, a title, and a paragraph for a reader who knows neither DSDN
+ * nor Celestia.  Pages show these as they are, and have no rules of their own.
+ *
+ * The exit status chooses a row of `outcomes`.  A good result can then lose its green, but nothing gives it to
+ * another.  The paragraph may say less than the verdict's sentence, but never more. */
 #include "audit/tell/conclusion.h"
+
 #include "audit/check/run.h"
 
 enum { SUMMARY_MAX = 4096 };
+
+static const struct outcome {
+    const char *colour, *title, *means;
+} outcomes[] = {
+    [0] = {"green", "Valid", NULL},
+    [2] = {"amber", "Not checked", "The check could not be finished, so it says nothing about the records."},
+    [3] = {"red", "Failed",
+           "The check failed: these records are false, or are not the ones that were expected. Do not rely on them."},
+    [4] = {"red", "Failed",
+           "The check failed, because this copy of the records is damaged. Ask for another copy."},
+    [6] = {"amber", "Incomplete",
+           "The records are not confirmed: no fault was found, but a part of the check could not be done."},
+    [7] = {"amber", "Valid, with misconduct", NULL},
+};
+
+/* A file of --genesis that cannot be read says nothing about the log. */
+static int row_of(const struct run *run, int code)
+{
+    const int status = dsdn_error_exit(code);
+    return run->input.untouched || status > 7 || !outcomes[status].title ? 2 : status;
+}
+
+static struct outcome outcome_of(const struct run *run)
+{
+    const int row = row_of(run, run->verdict.status.code);
+    if (row == 2 && run->verdict.is_only_unkept) return (struct outcome){"amber", "Pending", NULL};
+    if (row) return outcomes[row];
+    if (run->verdict.assurance < ASSURANCE_AUTHORISED) return outcomes[2];
+    if (run->conduct.cnt) return outcomes[7];
+    return conclusion_warning(run, 0) ? (struct outcome){"amber", "Valid, with warnings", NULL} : outcomes[0];
+}
 
 static void say(struct dsdn_text *t, const char *sentence)
 {
     if (sentence) dsdn_text_format(t, "%s%s", t->len ? " " : "", sentence);
 }
 
-static void say_subject(struct dsdn_text *t, const struct subject *subject)
+/* The reader's own mistake is the likelier cause of some failures, so it is named before anybody is accused. */
+static void say_failure(struct dsdn_text *t, const struct run *run)
 {
-    char period[PERIOD_CAP];
-    if (!*subject->network) return;
-    dsdn_text_format(t, "This is a check of the records of the network \"%s\"", subject->network);
-    if (subject_period(subject, period)) dsdn_text_format(t, " %s", period);
-    dsdn_text_format(t, ".");
-}
-
-static const char *failure(const struct run *run)
-{
-    switch (run->input.untouched ? 2 : dsdn_error_exit(run->verdict.log.code)) {
-    case 3:
-        return "The check failed: these records are false, or are not the ones that were expected. "
-               "Do not rely on them.";
-    case 4: return "The check failed, because this copy of the records is damaged. Ask for another copy.";
-    case 6:
-        return "The records are not confirmed: no fault was found, but a part of the check could not be done.";
-    default: return "The check could not be finished, so it says nothing about the records.";
+    const struct dsdn_error *log = &run->verdict.log;
+    const int row = row_of(run, log->code);
+    enum pin pin = 0;
+    while (pin < PINS && (run->verdict.pins.results[pin] != PIN_DIFFERS || pin == PIN_WITNESS)) pin++;
+    if (row == 3 && pin < PINS) {
+        say(t, "The check failed, because these records do not agree with");
+        dsdn_text_format(t, " %s. Check what was given for it. If that is right, do not rely on them.", pin_option(pin));
+    } else if (row == 4 && log->code == DSDN_E_FORMAT && !log->offset) {
+        say(t, "The check failed, because this file is not a log. Choose the file with the network's records.");
+    } else {
+        say(t, outcomes[row].means);
     }
+    if (row == 2 || row == 6) dsdn_text_format(t, " The reason: %s.", log->message);
 }
 
 static const char *success(const struct run *run)
@@ -74,8 +105,11 @@ static const char *preconfirmations(const struct preconfirmed *set)
 
 static void say_limits(struct dsdn_text *t, const struct run *run)
 {
-    uint8_t root[32];
-    if (conclusion_holds_from(run, root))
+    if (!pins_name_network(&run->verdict.pins))
+        say(t, "Nobody said which network was expected, and anybody can make valid records under any name.");
+    if (run->input.da && run->input.da->unproven.cnt && !run->input.da->unproven.is_read)
+        say(t, "This copy also has later records, which were not checked because nothing proves them.");
+    if (run_base(run).next)
         say(t, "Earlier records were not checked, so the opening balances are taken on trust.");
     if (conclusion_awaits_finality(run))
         say(t, "The newest records are not final yet, and can still be replaced.");
@@ -94,20 +128,25 @@ static void say_chain(struct dsdn_text *t, const struct subject *subject)
                          means[subject->chain_kind]);
 }
 
-void summary_member(const struct run *run, struct dsdn_text *t)
+void conclusion_summary(const struct run *run, struct dsdn_text *t)
 {
     struct dsdn_text text;
     const bool is_valid = !run->verdict.log.code;
     dsdn_text_init(&text, SUMMARY_MAX, 0);
-    say_subject(&text, &run->subject);
+    if (*run->subject.network)
+        dsdn_text_format(&text, "This is a check of the records of the network %s.", subject_words(&run->subject, (char[SUBJECT_CAP]){0}));
     say(&text, preconfirmations(&run->preconfirmed));
     say(&text, misconduct(run));
-    say(&text, is_valid ? success(run) : failure(run));
+    if (is_valid)
+        say(&text, success(run));
+    else
+        say_failure(&text, run);
     say_chain(&text, &run->subject);
     if (is_valid) say_limits(&text, run);
-    if (text.failed)
-        t->failed = text.failed;
-    else
-        dsdn_text_member_string(t, "summary", text.bytes);
+    dsdn_text_member_u64(t, "status", (uint64_t)dsdn_error_exit(run->verdict.status.code));
+    dsdn_text_member_string(t, "colour", outcome_of(run).colour);
+    dsdn_text_member_string(t, "title", outcome_of(run).title);
+    dsdn_text_member_string(t, "summary", text.failed ? "" : text.bytes);
+    if (text.failed) t->failed = text.failed;
     dsdn_text_free(&text);
 }

@@ -1,6 +1,6 @@
 // Opens a dashboard as people do, and fails on the first thing that is wrong:
 //
-//     node dashboard.js URL overview|storage|nodes|computing|market|log|phantom|addresses|unindexed|empty|docs [URL PAGE]...
+//     node dashboard.js URL overview|storage|nodes|computing|market|log|phantom|addresses|example|unindexed|empty|docs [URL PAGE]...
 //
 // `tabs` in place of a page opens many at once; it registers a node, so URL is that of `dsdn-coordinator serve --mock-da`.
 // CHROMIUM names the browser (default: chromium on PATH), and PICTURES a folder for screenshots.  It says what it saw, one line a check.
@@ -243,6 +243,7 @@ const addresses = async (page, url) => {
   const batches = () => page.evaluate(() => [...document.querySelectorAll('#batches tbody th')].map((one) => one.textContent.trim()).join(''));
   await page.goto(url + 'dashboard#money', {waitUntil: 'domcontentloaded'});
   await titled(page, 'Economy');
+  assert.match(await text(page, 'audit'), /^Not audited/);
   for (const [hash, title, card] of released) {
     assert.equal(await go(page, hash), title, hash);
     if (card) assert.equal(await page.evaluate(() => document.activeElement.querySelector('h2').textContent), card, hash);
@@ -259,7 +260,23 @@ const addresses = async (page, url) => {
   console.log(`ok ${released.length} released addresses, and the page of each thing`);
 };
 
-/** The same fixture, on a server that could not create its index. */
+/** examples/celestia-network, served with --verify and true pins. */
+const example = async (page, url) => {
+  await page.goto(url + '#/economy', {waitUntil: 'domcontentloaded'});
+  await titled(page, 'Economy');
+  assert.match(await page.$eval('#audit.green', (node) => node.textContent), /^Valid\. This is a check .* none was changed.*dsdn-replay --verify .*--expect-root e028c674/);
+  assert.match(await text(page, 'supply'), /Prepaid rent0\.005\d* .*Deposits for rows0\.36 /);
+  await go(page, '#/log');
+  assert.match(await text(page, 'fallback'), /50 to 55Quorum182.*61Quorum223.*64 to 65Quorum274/);
+  await go(page, '#/transaction/16.0');
+  assert.match(await text(page, 'view'), /Proofdsdn-replay why LOG --event 16\.0\.1.*The account can spend 14\.99534080 NUSA, but needs 30\.0/);
+  await go(page, '#/search/0e8a6ed9f8c1'); // a chunk, as its file's page shortens it
+  await titled(page, 'File ');
+  assert.match(await text(page, 'view'), /0e8a6ed9f8c1/);
+  console.log('ok the verdict, the rent, the outages, a rejection and a chunk of the example');
+};
+
+/** The fixture v5-auction, on a server that could not create its index. */
 const unindexed = async (page, url) => {
   await page.goto(url, {waitUntil: 'domcontentloaded'});
   await titled(page, 'Overview');
@@ -342,7 +359,7 @@ const visit = async (browser, url, name) => {
   const page = await browser.newPage(), wrong = [];
   page.setDefaultTimeout(patience);
   page.on('pageerror', (error) => wrong.push(error.message));
-  const tour = {docs, addresses, unindexed, empty}[name], expected = (said) => (tour === unindexed || tour === empty) && said.text().includes('status of 503');
+  const tour = {docs, addresses, example, unindexed, empty}[name], expected = (said) => (tour === unindexed || tour === empty) && said.text().includes('status of 503');
   page.on('console', (said) => { if (said.type() === 'error' && !expected(said)) wrong.push(said.text()); });
   page.on('request', (request) => { if (!request.url().startsWith(new URL(url).origin) && !/^(data|file):/.test(request.url())) wrong.push('asks ' + request.url()); });
   if (name === 'tabs') {

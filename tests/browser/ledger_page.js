@@ -49,16 +49,17 @@ async function client(page) {
 
 async function verification(page, dist) {
   replay('export', 'data', '-o', 'log.dsdn');
-  replay('capsule', 'log.dsdn', '-o', 'capsule.html');
-  const {root} = JSON.parse(replay('--verify', 'log.dsdn', '--json'));
+  replay('capsule', 'log.dsdn', '--require', 'authorised', '-o', 'capsule.html');
+  const {root} = JSON.parse(replay('--verify', 'log.dsdn', '--require', 'authorised', '--json'));
   await page.setOfflineMode(true);
   await open(page, 'capsule.html');
-  await shows(page, '#state', 'Checked in this browserThis is a check of the records');
-  await shows(page, '#state', 'The report below is the one that this browser computed from the archive. It agrees with the sender');
+  await shows(page, '#state', 'ValidThis is a check of the records');
+  await shows(page, '#state', 'The report below is the one that this browser computed. It agrees with the sender');
   await shows(page, '#report', root);
   await open(page, dist, 'verifier.html');
+  await page.select('#require', 'authorised');
   await (await page.$('#file')).uploadFile(path.resolve('log.dsdn'));
-  await shows(page, '#result .good', 'Valid');
+  await shows(page, '#result .green', 'Valid');
   await shows(page, '#result', root);
 }
 

@@ -73,7 +73,7 @@ async function check(browser, site) {
     assert.match(await textOf('#result .outcome'), new RegExp(`^Valid.*${root}`));
   }
   await open('capsule.html');
-  assert.match(await textOf('#state .done'), /^Checked in this browser.*It agrees/);
+  assert.match(await textOf('#state .done'), /^Valid.*It agrees/);
 }
 
 const server = http.createServer(({url}, response) => {

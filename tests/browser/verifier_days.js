@@ -10,7 +10,7 @@ const {execFile} = require('node:child_process');
 const {once} = require('node:events');
 const {brotliCompressSync, constants, gzipSync} = require('node:zlib');
 
-const [dist, way] = process.argv.slice(2), example = path.join(__dirname, '../../examples/celestia-log');
+const [dist, way] = process.argv.slice(2);
 const report = (name) => JSON.parse(fs.readFileSync(`${name}.json`, 'utf8')), native = report('native'), other = '0'.repeat(64);
 const day = fs.readdirSync('net/days').filter((name) => name.endsWith('.dsdn')).sort()[3];
 const missing = new RegExp(`day ${day.replace('.dsdn', '')}.*the file is missing`);
@@ -60,13 +60,14 @@ function command(...args) {
 
 async function inNode() {
   const verifier = await (await import(path.resolve(dist, 'index.js'))).load();
+  const named = {genesis: native.genesis};
   const essentials = (log) => [log.error, log.assurance, log.root, log.genesis, log.last_header];
-  for (const kind of [...WORKING, ...ONLY_IN_NODE]) assert.deepEqual(essentials(await verifier.verifyLog(at(kind))), essentials(native), kind);
+  for (const kind of [...WORKING, ...ONLY_IN_NODE]) assert.deepEqual(essentials(await verifier.verifyLog(at(kind), named)), essentials(native), kind);
   const pinned = await verifier.verifyLog(`${at('gap')}/`, {genesis: native.genesis, mirrors: [at('plain')]});
   assert.deepEqual(essentials(pinned), essentials(native));
   assert.doesNotMatch(pinned.verdict, /own genesis/);
   assert.equal((await command(at('gap'), '--mirror', at('hidden-gap'), '--mirror', at('plain')).done).root, native.root);
-  assert.match((await verifier.verifyLog(at('plain'), {from: 'seq:2', to: 'seq:3'})).verdict, /^valid: batches 2 to 3 /);
+  assert.match((await verifier.verifyLog(at('plain'), {...named, from: 'seq:2', to: 'seq:3'})).verdict, /^valid: batches 2 to 3 /);
   assert.equal((await verifier.verifyLog(at('plain'), {genesis: other})).error.code, 'WRONG_GENESIS');
   assert.match((await verifier.verifyLog(at('gap'))).verdict, missing);
   assert.match((await verifier.verifyLog(at('damaged'))).verdict, /^FAILED: damaged/);
@@ -82,40 +83,57 @@ async function inNode() {
 }
 
 async function inChromium(page) {
-  const {audit, result, start} = require('./verifier_page.js');
-  function isCanonical(said, {genesis, root, last_header: {height, hash}}) {
-    assert.match(said, new RegExp(`^Valid.*Genesis hash${genesis}Last header${height}:${hash}State root${root}Assurancecanonical`));
-  }
-  for (const kind of WORKING) isCanonical(await audit(page, {url: at(kind)}), native);
-  const {period, summary, root} = report('period');
-  const said = await audit(page, {url: at('plain'), from: period.first_day, to: period.last_day});
-  for (const part of [summary, `Period${period.text}`, root]) assert.ok(said.includes(part), said);
-  assert.match(await audit(page, {from: '', to: '31 March'}), /^Not checked.*--to expects/);
+  const {audit, openCapsule, replay, result, showsStatus, start, verified} = require('./verifier_page.js');
+  const {genesis, root, last_header: {height, hash}} = native, named = ['--genesis', 'net/genesis.json'], BOX = '#result .outcome';
+  await audit(page, {url: at('plain')});
+  await showsStatus(page, BOX, await verified(6, at('plain')));
+  for (const kind of WORKING)
+    assert.match(await audit(page, {url: at(kind), genesis}), new RegExp(`^Valid.*Genesis hash${genesis}Last header${height}:${hash}.*State root${root}Assurancecanonical`));
+
+  const finished = day.replace('.dsdn', ''), oneDay = ['--from', finished, '--to', finished], ofDay = await verified(0, at('plain'), ...named, ...oneDay);
+  assert.ok((await audit(page, {url: at('plain'), from: finished, to: finished})).includes(`Periodfrom ${finished} to ${finished} (UTC)`));
+  assert.equal(await showsStatus(page, BOX, ofDay), ofDay.summary);
+  assert.ok((await result(page)).includes(ofDay.root));
+  assert.match(await audit(page, {from: '', to: '31 March'}), /^Not checked.*“Last day” expects/);
   await audit(page, {to: ''});
   for (const kind of ['gap', 'hidden-gap']) assert.match(await audit(page, {url: at(kind)}), missing);
-  assert.match(await audit(page, {url: at('damaged')}), /^Failed.*this copy of the records is damaged.*Full verdict: Damaged/);
+  await audit(page, {url: at('damaged')});
+  assert.match(await showsStatus(page, BOX, await verified(4, at('damaged'), ...named)), /this copy of the records is damaged/);
   assert.match(await audit(page, {url: at('closed')}), /^Not checked.*: the server does not allow requests from this page \(CORS\)/);
   assert.match(await audit(page, {url: at('plain'), genesis: other}), /^Failed.*another network/);
-  assert.match(await audit(page, {genesis: '', header: `${native.last_header.height}:${other}`}), /^Failed.*Full verdict: False/);
+  assert.match(await audit(page, {genesis, header: `${height}:${other}`}), /^Failed.*FAILED: false/);
   await Promise.all([once(server, 'silent'), start(page, {url: at('silent'), header: ''})]);
   await page.click('#stop');
   assert.match(await result(page), /was stopped/);
 
   await page.setOfflineMode(true);
-  await (await page.$('#file')).uploadFile(`${example}/log.dsdn`);
-  assert.match(await result(page), /^Valid.*Give its genesis above.*Assuranceauthorised/);
-  isCanonical(await audit(page, {genesis: report('example').genesis}), report('example'));
-  await (await page.$('#genesis-file')).uploadFile(`${example}/genesis.json`);
-  isCanonical(await audit(page, {genesis: ''}), report('example'));
+  await require('./verifier_example.js')(page);
 
-  for (const name of ['days', 'period', 'noon', 'height', 'unsigned', 'data']) {
-    await page.goto(`file://${path.resolve(name)}.html`);
-    await page.waitForSelector('#state .done');
-    assert.match(await page.$eval('#state', (node) => node.textContent), /^Checked in this browser.*It agrees.*proofs were checked/, name);
+  async function isCanonical(name, expected) {
+    assert.match(await openCapsule(page, name), /It agrees with the sender's/, name);
     assert.match(await page.$eval('#verdict', (node) => node.textContent), /the network's canonical log/, name);
-    assert.equal(/The sender's period is from .* 12:00/.test(await page.$eval('#state', (node) => node.textContent)), name === 'noon', name);
-    if (name === 'period') assert.ok((await page.$eval('#state .summary', (node) => node.textContent)).includes(period.text));
+    assert.ok(!expected || await showsStatus(page, '#state .outcome', expected) === expected.summary, name);
   }
+  for (const name of ['days', 'noon', 'height', 'unsigned', 'data']) await isCanonical(`${name}.html`);
+  await isCanonical('period.html', report('period'));
+
+  // These name the published days.  The second has the first's saved progress.
+  await page.setOfflineMode(false);
+  const capsule = (url, ...args) => replay('capsule', ...args, '--published', url, '-o', 'published.html', '--force');
+  for (const [args, expected] of [[['net/days', '--state', 'saved'], native], [['net/days', '--state', 'saved', ...oneDay], ofDay], [['net/data', ...oneDay], ofDay]]) {
+    const {status, err} = await capsule(at('plain'), ...args, ...named);
+    assert.equal(status, 0, err);
+    assert.ok(!fs.readFileSync('published.html', 'utf8').includes('class="archive">'));
+    await isCanonical('published.html', expected);
+  }
+  const requests = [];
+  page.on('request', (request) => requests.push(request.url()));
+  await page.reload();
+  await page.waitForSelector('#ask:not([hidden])');
+  assert.deepEqual(requests.filter((url) => url.startsWith('http')), []);
+  fs.writeFileSync('moved.html', fs.readFileSync('published.html', 'utf8').replace(at('plain'), at('closed')));
+  assert.match(await openCapsule(page, 'moved.html'), /^Not checked.*CORS/);
+  assert.match((await capsule(at('plain'), 'fast/days', '--genesis', 'fast/genesis.json')).err, /--published names the days of another network/);
 }
 
 server.listen(0, '127.0.0.1', async () => {

@@ -17,14 +17,15 @@ const inFolder = (folder) => fs.readdirSync(path.join(root, folder)).map((name) 
 const run = (program, ...args) => execFileSync(path.join(bin, program), args, {encoding: 'utf8', maxBuffer: 1 << 28});
 const nativeReports = (sources) => run('verdicts', ...sources).trimEnd().split('\n').map((line) => JSON.parse(line));
 const sample = (list, step) => list.filter((_, i) => process.env.DSDN_ALL || i % step === 0);
-const untimed = (report) => ({...report, seconds: 0, events_per_second: 0, peak_rss_bytes: 0, apply_cpu_seconds: 0});
+const SIGNED = {require: 'authorised'}; // these logs have no proofs
+const untimed = (report) => ({...report, check_again: '', seconds: 0, events_per_second: 0, peak_rss_bytes: 0, apply_cpu_seconds: 0});
 
 async function fixtures(verifier) {
   const all = inFolder('replay-fixtures').filter((folder) => fs.existsSync(path.join(folder, 'story.txt')));
   const folders = [...new Set([...sample(all, 8), path.join(root, 'replay-fixtures/rotation')])]; // it has a key ceremony
   assert.ok(all.length > 200);
   for (const [i, native] of nativeReports(folders).entries()) {
-    const name = `${path.basename(folders[i])}.dsdn`, own = await verifier.verifyLog(fs.readFileSync(name), {name});
+    const name = `${path.basename(folders[i])}.dsdn`, own = await verifier.verifyLog(fs.readFileSync(name), {...SIGNED, name});
     assert.match(native.root + native.transcript, /^[0-9a-f]{128}$/);
     assert.deepEqual(untimed(own), untimed(native));
   }
@@ -52,7 +53,7 @@ function writeArchives() {
 async function archives(verifier) {
   const names = writeArchives(), codes = new Set();
   for (const [i, native] of nativeReports(names).entries()) {
-    assert.deepEqual(untimed(await verifier.verifyLog(fs.readFileSync(names[i]), {name: names[i]})), untimed(native));
+    assert.deepEqual(untimed(await verifier.verifyLog(fs.readFileSync(names[i]), {...SIGNED, name: names[i]})), untimed(native));
     codes.add(native.error?.code ?? 'OK');
   }
   for (const code of ['OK', 'CHECKSUM', 'TRUNCATED', 'FORMAT', 'SIGNATURE', 'INCOMPLETE']) assert.ok(codes.has(code), `no ${code} in ${[...codes]}`);
@@ -61,7 +62,7 @@ async function archives(verifier) {
 
 async function misconduct(verifier) {
   const summary = async (name) => {
-    const log = await verifier.verifyLog(fs.readFileSync(name));
+    const log = await verifier.verifyLog(fs.readFileSync(name), SIGNED);
     assert.ok(log.invariants.find((invariant) => invariant.name === 'supply').holds);
     return [log.valid, log.error.code, log.assurance, log.batches, log.misconduct.total];
   };
@@ -72,18 +73,21 @@ async function misconduct(verifier) {
 
 async function expectations(verifier) {
   const log = fs.readFileSync('format-2.dsdn'), other = '0'.repeat(64), {genesis, root: expectRoot} = await verifier.verifyLog(new Blob([log]));
-  assert.match((await verifier.verifyLog(log, {genesis, expectRoot})).verdict, /^valid: .* the state root is as expected; as of 2023-11-14 22:13 UTC$/);
+  assert.match((await verifier.verifyLog(log, {...SIGNED, genesis, expectRoot})).verdict, /^valid: .* the state root is as expected; as of 2023-11-14 22:13 UTC$/);
   assert.equal((await verifier.verifyLog(log, {genesis: other})).error.code, 'WRONG_GENESIS');
   assert.equal((await verifier.verifyLog(log, {expectRoot: other})).error.code, 'ROOT');
   assert.equal((await verifier.reportLog(log, {genesis: other})).run.error?.code, 'WRONG_GENESIS');
   assert.equal((await verifier.reportLog(log, {expectRoot: other})).run.error?.code, 'ROOT');
-  assert.match((await verifier.verifyLog(log, {expectRoot: 'abc'})).verdict, /^NOT CHECKED: .*the state root/);
-  assert.ok((await verifier.verifyLog(log, {name: '-'})).ok);
+  assert.match((await verifier.verifyLog(log, {expectRoot: 'abc'})).verdict, /^NOT CHECKED: .*--expect-root/);
+  assert.ok((await verifier.verifyLog(log, {...SIGNED, name: '-'})).ok);
   await assert.rejects(verifier.verifyLog(log, {signal: AbortSignal.abort()}), {name: 'AbortError'});
 
   const recording = fs.readFileSync(path.join(root, 'tests/released/recorded.dsdn')), recorded = await verifier.verifyLog(recording);
-  assert.deepEqual([recorded.ok, recorded.assurance, recorded.verified.da], [true, 'authorised', 15]);
-  assert.equal((await verifier.verifyLog(recording, {require: 'canonical'})).error.code, 'INCOMPLETE');
+  assert.deepEqual([recorded.ok, recorded.assurance, recorded.verified.da], [false, 'authorised', 15]);
+  const genesisFile = fs.readFileSync(path.join(root, 'examples/celestia-log/genesis.json'));
+  const example = fs.readFileSync(path.join(root, 'examples/celestia-log/log.dsdn'));
+  assert.equal((await verifier.verifyLog(example, {genesisFile, genesis: other})).error.code, 'WRONG_GENESIS');
+  assert.equal((await verifier.verifyLog(recording, {require: 'authorised'})).status, 0);
   assert.equal((await verifier.verifyLog(recording, {genesis: recorded.genesis, signal: new AbortController().signal})).assurance, 'canonical');
 
   const proof = fs.readFileSync('row.proof'), native = JSON.parse(run('dsdn-replay', 'prove', '--check', 'row.proof', '--root', expectRoot));
@@ -104,7 +108,7 @@ async function options(verifier) {
   await assert.rejects(verifier.checkFile(log, other, {size: 1}), refusal);
   await assert.rejects(verifier.fetchFile('http://127.0.0.1:1', other, {name: 'a'}), refusal);
   for (const given of [{timeout: 0}, {timeout: NaN}, {require: 'all'}, {to: '2026-03-31-18:00'}]) assert.equal((await verifier.verifyLog(log, given)).error.code, 'USAGE');
-  const unset = await verifier.verifyLog(log, {expectRoot: undefined, to: undefined, signal: undefined, mirrors: []});
+  const unset = await verifier.verifyLog(log, {...SIGNED, expectRoot: undefined, to: undefined, signal: undefined, mirrors: []});
   assert.deepEqual([unset.ok, unset.warnings], [true, ['the option expectRoot is undefined, so it was not checked']]);
   console.log('ok options');
 }
@@ -122,7 +126,7 @@ async function endlessSources(verifier) {
     for (const source of [at('video.dsdn'), at('DSDNARC1.dsdn'), new URL('file:///dev/zero')]) assert.equal((await verifier.verifyLog(source)).error.code, 'FORMAT');
     assert.equal((await verifier.verifyLog(log, {genesisFile: at('genesis')})).error.code, 'TOO_LARGE');
     assert.equal((await verifier.checkProof(at('proof'), '0'.repeat(64))).error.code, 'TOO_LARGE');
-    for (const source of [at('slow.dsdn'), pathToFileURL('format-2.dsdn')]) assert.ok((await verifier.verifyLog(source)).ok);
+    for (const source of [at('slow.dsdn'), pathToFileURL('format-2.dsdn')]) assert.ok((await verifier.verifyLog(source, SIGNED)).ok);
   } finally {
     server.closeAllConnections();
     server.close();

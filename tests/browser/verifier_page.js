@@ -1,9 +1,11 @@
 // Opens the verifier's page in Chromium.  As a program, it audits a URL there and prints what the page says.
 //
-//     node verifier_page.js DIST URL
+//     node verifier_page.js DIST URL GENESIS_HASH
 'use strict';
+const assert = require('node:assert/strict');
+const fs = require('node:fs');
 const path = require('node:path');
-const {execFileSync} = require('node:child_process');
+const {execFile, execFileSync} = require('node:child_process');
 const puppeteer = require('puppeteer-core');
 
 const patience = 900000;
@@ -34,5 +36,50 @@ const start = (page, fields) => page.evaluate((entries) => {
 const result = async (page) => (await page.waitForSelector('#result .outcome'), page.$eval('#result', (node) => node.textContent));
 const audit = async (page, fields) => (await start(page, fields), result(page));
 
-module.exports = {withVerifierPage, start, result, audit};
-if (require.main === module) void withVerifierPage(process.argv[2], async (page) => console.log(await audit(page, {url: process.argv[3]})));
+/** Drops files on the page, all at once. */
+const drop = async (page, ...names) => (await page.evaluate((files) => {
+  const dataTransfer = new window.DataTransfer();
+  for (const [name, base64] of files) dataTransfer.items.add(new window.File([Uint8Array.from(atob(base64), (c) => c.charCodeAt(0))], name));
+  document.body.dispatchEvent(new window.DragEvent('drop', {dataTransfer, bubbles: true}));
+}, names.map((name) => [path.basename(name), fs.readFileSync(name, 'base64')])), result(page));
+
+/** Runs dsdn-replay without blocking the test's own servers. */
+const replay = (...args) => new Promise((resolve) => {
+  execFile('dsdn-replay', args, {maxBuffer: 1 << 26}, (error, out, err) => resolve({status: error?.code ?? 0, out, err}));
+});
+
+/** The JSON of `--verify`, which must end with this status. */
+async function verified(status, ...args) {
+  const done = await replay('--verify', '--json', ...args);
+  assert.equal(done.status, status, done.err);
+  return JSON.parse(done.out);
+}
+
+const LOOKS = {0: 'green Valid', 1: 'amber Not checked', 3: 'red Failed', 4: 'red Failed', 6: 'amber Incomplete', 7: 'amber Valid, with misconduct'};
+
+/** Fails unless a box has the colour and the title for the status of a command's result.  Returns its paragraph. */
+async function showsStatus(page, selector, {status, warnings = []}) {
+  const [looks, paragraph] = await page.$eval(selector, (box) =>
+    [`${box.className.replace('outcome ', '')} ${box.querySelector('strong').textContent}`, box.querySelector('p').textContent]);
+  assert.equal(looks, !status && warnings.length ? 'amber Valid, with warnings' : LOOKS[status], paragraph);
+  return paragraph;
+}
+
+/** Opens a capsule, lets it read the URL that it may name, and returns what it then says. */
+async function openCapsule(page, name) {
+  await page.goto(`file://${path.resolve(name)}`);
+  await page.waitForSelector('#state .done, #ask:not([hidden])');
+  if (await page.$('#ask:not([hidden])')) await page.click('#start');
+  await page.waitForSelector('#state .done');
+  return page.$eval('#state', (node) => node.textContent);
+}
+
+/** A capsule's text, after `change` has altered the sender's report. */
+const altered = (name, change) => fs.readFileSync(name, 'utf8').replace(/(?<=id="data">)[^<]*/, (json) => {
+  const report = JSON.parse(json);
+  change(report);
+  return JSON.stringify(report);
+});
+
+module.exports = {withVerifierPage, start, result, audit, drop, replay, verified, showsStatus, openCapsule, altered};
+if (require.main === module) void withVerifierPage(process.argv[2], async (page) => console.log(await audit(page, {url: process.argv[3], genesis: process.argv[4]})));

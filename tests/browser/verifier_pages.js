@@ -7,14 +7,12 @@ const assert = require('node:assert/strict');
 const fs = require('node:fs');
 const http = require('node:http');
 const path = require('node:path');
-const {execFileSync} = require('node:child_process');
 const axe = fs.readFileSync(require.resolve('axe-core'), 'utf8');
-const {withVerifierPage} = require('./verifier_page.js');
+const {altered, drop, openCapsule, showsStatus, verified, withVerifierPage} = require('./verifier_page.js');
 
 const pictures = process.env.PICTURES;
-const fileUrl = (name) => `file://${path.resolve(name)}`;
 const text = (page, selector) => page.$eval(selector, (node) => node.textContent);
-const nativeReport = (name) => JSON.parse(execFileSync('dsdn-replay', ['--verify', '--json', name]));
+const signed = (status, name) => verified(status, name, '--require', 'authorised'), BOX = '#result .outcome';
 
 /** Fails on what axe-core finds, and on anything wider than the window. */
 async function looks(page, name, ...views) {
@@ -37,20 +35,21 @@ async function verifierPage(page, server) {
   }, value);
   const submit = async () => (await page.click('#start'), result());
   const choose = async (name) => (await (await page.$('#file')).uploadFile(path.resolve(name)), result());
-  const drop = async (name) => (await page.evaluate((bytes, file) => {
-    const dataTransfer = new window.DataTransfer();
-    dataTransfer.items.add(new window.File([new Uint8Array(bytes)], file));
-    document.body.dispatchEvent(new window.DragEvent('drop', {dataTransfer, bubbles: true}));
-  }, [...fs.readFileSync(name)], name), result());
 
   assert.match(await submit(), /^Not checkedChoose a file/);
-  assert.match(await choose('wrong-1.dsdn'), /^Valid, with misconduct.*MisconductBatch 0.*State root.*InvariantssupplyHolds/);
-  const native = nativeReport('format-2.dsdn'), said = await choose('format-2.dsdn');
-  for (const part of [`Valid${native.summary}${native.verdict.replace('valid: b', 'Full verdict: B')}`, native.genesis, native.root, 'authorised']) assert.ok(said.includes(part), said);
+  await choose('format-2.dsdn');
+  await showsStatus(page, BOX, await verified(6, 'format-2.dsdn'));
+  await fill('require', 'authorised');
+  assert.match(await choose('wrong-1.dsdn'), /MisconductBatch 0.*State root.*InvariantssupplyHolds/);
+  await showsStatus(page, BOX, await signed(7, 'wrong-1.dsdn'));
+  const native = await signed(0, 'format-2.dsdn'), said = await choose('format-2.dsdn');
+  assert.equal(await showsStatus(page, BOX, native), native.summary);
+  for (const part of [native.verdict, native.genesis, native.root, 'authorised']) assert.ok(said.includes(part), said);
   await looks(page, 'page-valid', ['light', 360]);
-  assert.match(await drop('forged.dsdn'), /^Failed.*Do not rely on them.*False: SIGNATURE/);
+  assert.match(await drop(page, 'forged.dsdn'), /Do not rely on them.*false: SIGNATURE/);
+  await showsStatus(page, BOX, await signed(3, 'forged.dsdn'));
   await looks(page, 'page-failed', ['dark', 1280]);
-  assert.match(await drop('row.proof'), /^FailedThe check failed.*Damaged: FORMAT/);
+  assert.match(await drop(page, 'row.proof'), /^Failed.*this file is not a log/);
 
   for (const [name, expected] of [['format-2.dsdn', /^Valid/], ['huge', /^Not checked.*larger than 2 GiB/]]) {
     await fill('url', `${server}/${name}`);
@@ -83,34 +82,34 @@ async function verifierPage(page, server) {
 async function capsules(page) {
   const open = async (name, html) => {
     if (html) fs.writeFileSync(name, html);
-    await page.goto(fileUrl(name));
-    await page.waitForSelector('#state .done');
-    return text(page, '#state');
+    return openCapsule(page, name);
   };
   const claimed = () => page.$eval('body', (body) => body.classList.contains('claimed'));
   await page.setOfflineMode(true);
 
-  assert.match(await open('long.html'), /^Checked in this browserThis is a check.*Compare the genesis hash/);
-  assert.equal(await text(page, '#state .summary'), nativeReport('long.dsdn').summary);
-  assert.ok((await text(page, '#report')).includes(nativeReport('long.dsdn').root) && !await claimed());
+  const long = await signed(0, 'long.dsdn'), STATE = '#state .outcome';
+  assert.match(await open('long.html'), /Checked in this browser.*It agrees.*Compare the genesis hash/);
+  assert.equal(await showsStatus(page, STATE, long), long.summary);
+  assert.ok((await text(page, '#report')).includes(long.root) && !await claimed());
   await looks(page, 'capsule-valid', ['dark', 360]);
 
-  assert.match(await open('markup.html'), /^Checked in this browserThis is a check of the records of the network "<\/script><img>"/);
+  assert.match(await open('markup.html'), /^ValidThis is a check of the records of the network "<\/script><img>".*It agrees/);
   assert.equal(await text(page, 'h1'), '</script><img>');
   assert.equal(await page.$('img'), null);
 
-  assert.match(await open('forged.html'), /the log is not valid/);
-  assert.match(await open('proof.html'), /the log is not valid/);
+  for (const [name, status] of [['forged', 3], ['proof', 4], ['wrong-2', 3]]) {
+    assert.match(await open(`${name}.html`), /It agrees/);
+    await showsStatus(page, STATE, {status});
+  }
 
   for (const name of ['wrong-1.html', 'known.html']) {
-    assert.match(await open(name), /^Checked in this browser: valid, with misconduct/);
+    assert.match(await open(name), /^Valid, with misconduct.*It agrees/);
     assert.match(await text(page, '#verdict'), /^Valid, with misconduct/);
     assert.match(await text(page, '#report'), new RegExp(`Misconductwrong_root.*${fs.readFileSync('known.txt', 'utf8').trim()}Invariants.*supply`));
   }
   await looks(page, 'capsule-misconduct', ['light', 360]);
-  assert.match(await open('wrong-2.html'), /the log is not valid/);
   const hidden = fs.readFileSync('known.html', 'utf8').replace(/"misconduct":\{"total".*?\]\}/, '"misconduct":{"total":0,"known":0,"cases":[]}');
-  assert.match(await open('hidden.html', hidden), /^The claim does not hold.* in the wrong roots\./);
+  assert.match(await open('hidden.html', hidden), /^The claim does not hold.* in: .*misconduct/);
 
   // A valid report, with the archive of a forged log.
   const archive = /<script type="application\/octet-stream" class="archive">.*/, valid = fs.readFileSync('long.html', 'utf8');
@@ -118,25 +117,13 @@ async function capsules(page) {
   assert.match(await text(page, '#verdict'), /^Failed/);
   await looks(page, 'capsule-false');
 
-  // What only the sender's proofs can show is passed on, and never contradicted.
-  const claiming = (members) => valid.replace(/(?<=id="data">)[^<]*/, (json) => {
-    const report = JSON.parse(json);
-    return JSON.stringify({...report, run: {...report.run, ...members}});
-  });
-  const failure = {ok: false, valid: false, verdict: 'FAILED: false: not the canonical batch', error: {code: 'CHAIN'}};
-  assert.match(await open('unproven.html', claiming(failure)), /^The problem cannot be checked here/);
-  assert.match(await text(page, '#verdict'), /^Failed/);
+  // Bad news that only the sender could see is passed on, and never contradicted.
+  const claiming = (members) => altered('long.html', (report) => Object.assign(report.run, members));
+  const failure = {ok: false, valid: false, colour: 'red', title: 'Failed', root: null};
+  assert.match(await open('unproven.html', claiming(failure)), /^Failed.*can neither confirm nor refute/);
   assert.ok(await claimed());
-  const twice = {id: 'ab12', kind: 'double_signature', seq: 3, message: 'two headers', evidence: {}};
-  for (const total of [1, 20000]) {
-    assert.match(await open('twice.html', claiming({ok: false, misconduct: {total, cases: [twice]}})), /^Checked in this browser: valid, with misconduct/);
-    assert.match(await text(page, '#verdict'), /^Valid, with misconduct/);
-    assert.match(await text(page, '#report'), /two headers \(according to the sender\).*ab12/);
-  }
-  assert.match(await open('omitted.html', claiming({capsule: {proofs_omitted: 'they do not fit'}})), /no Celestia proofs.* because they do not fit/);
-  assert.match(await open('warned.html', claiming({warnings: ['the header is old']})), /^Checked in this browser: valid, with warnings/);
-  assert.match(await text(page, '#verdict'), /^Valid, with warnings/);
-  assert.match(await text(page, '#report'), /Warning: the header is old/);
+  const warned = {colour: 'amber', title: 'Valid, with warnings', verdict: 'valid; warning: the witness is behind'};
+  assert.match(await open('warned.html', claiming(warned)), /^Valid, with warnings.*This verdict is the sender's.*the witness is behind/);
   assert.match(await text(page, '#again'), /^dsdn-replay --verify log.dsdn --require authorised --to seq:\d+ --expect-root \w{64}$/);
   await looks(page, 'capsule-warned', ['light', 360]);
 

@@ -8,11 +8,11 @@ const {audit, result, withVerifierPage} = require('./verifier_page.js');
 
 const firstId = readFileSync('known.txt', 'utf8').slice(0, 64);
 const cases = [
-  ['kept.json', /^Kept/, 'Preconfirmations: '],
+  ['kept.json', /^Valid/, 'Every preconfirmation that was given to this check has been kept'],
   ['pending.json', /^Pending$/, 'its batch is due by height'],
-  ['lapsed.json', /^Lapsed$/, 'another key signed it'],
-  ['forged.json', /^Not checked$/, 'its signature does not verify'],
-  ['evidence.json', /^Broken$/, `(ID ${firstId})`],
+  ['lapsed.json', /^Incomplete$/, 'another key signed it'],
+  ['forged.json', /^Incomplete$/, 'its signature does not verify'],
+  ['evidence.json', /^Failed$/, `(ID ${firstId})`],
   ['cut.json', /^Not checked$/, 'cannot read preconfirmation'],
 ];
 

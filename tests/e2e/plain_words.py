@@ -44,16 +44,16 @@ class Period(unittest.TestCase):
         for words in (report["verdict"], report["summary"]):
             self.assertIn(f'the network "acme" {text}', words)
 
-    def test_without_dates_it_has_the_days_of_its_batches(self):
-        self.assert_period("log.dsdn", "from 2026-02-27 to 2026-04-02 (UTC)")
-        self.assert_period("-", "from 2026-02-27 to 2026-04-02 (UTC)", data=Path("log.dsdn").read_bytes())
-        self.assert_period("log.dsdn --from seq:1 --to seq:2", "from 2026-03-03 to 2026-03-29 (UTC)")
+    def test_without_dates_it_has_the_times_of_its_batches(self):
+        self.assert_period("log.dsdn", "from 2026-02-27 12:00 to 2026-04-02 12:00 (UTC)")
+        self.assert_period("-", "from 2026-02-27 12:00 to 2026-04-02 12:00 (UTC)", data=Path("log.dsdn").read_bytes())
+        self.assert_period("log.dsdn --from seq:1 --to seq:2", "from 2026-03-03 12:00 to 2026-03-29 12:00 (UTC)")
 
     def test_dates_and_times_stay_as_they_were_asked(self):
         for start, end, text in (
             ("2026-03-01", "2026-03-31", "from 2026-03-01 to 2026-03-31 (UTC)"),
             ("2026-03-01+07:00", "2026-03-31+07:00", "from 2026-03-01 to 2026-03-31 (UTC+07:00)"),
-            ("2026-03-01-03:30", "seq:2", "from 2026-03-01 (UTC-03:30) to 2026-03-29 (UTC)"),
+            ("2026-03-01-03:30", "seq:2", "from 2026-03-01 (UTC-03:30) to 2026-03-29 12:00 (UTC)"),
             ("2026-03-01T08:30", "2026-03-31T17:00:05", "from 2026-03-01 08:30 to 2026-03-31 17:00:05 (UTC)"),
             ("time:1772323200250", "2026-03-31", "from 2026-03-01 00:00:00.250 to 2026-03-31 (UTC)"),
         ):
@@ -61,10 +61,18 @@ class Period(unittest.TestCase):
         self.assert_period("log.dsdn --from 2026-03-10 --to 2026-03-11", "from 2026-03-10 to 2026-03-11 (UTC)", 6)
 
     def test_it_names_no_day_that_the_source_lacks(self):
-        self.assert_period("log.dsdn --from 2026-03-01 --to 2026-06-30", "from 2026-03-01 to 2026-04-02 (UTC)", 6)
+        for start, end, covered in (
+            ("2026-03-01", "2026-06-30", "from 2026-03-01 to 2026-04-02 12:00 (UTC)"),
+            ("2026-06-01", "2026-06-30", "from 2026-02-27 12:00 to 2026-04-02 12:00 (UTC)"),
+            ("2026-01-01", "2026-01-31", "from 2026-02-27 12:00 (UTC)"),
+        ):
+            report, asked = audit(f"log.dsdn --from {start} --to {end}", 6), f"from {start} to {end} (UTC)"
+            self.assertEqual((report["period"]["text"], report["period"]["asked"]), (covered, asked))
+            for words in (report["verdict"], report["summary"]):
+                self.assertIn(f"{asked}, but this copy covers only the time {covered}", words)
         replay("checkpoint create log.dsdn --at seq:1 -o opening")
         replay("export log.dsdn --from seq:2 -o late.dsdn")
-        self.assert_period("late.dsdn --from checkpoint:opening", "from 2026-03-29 to 2026-04-02 (UTC)", 6)
+        self.assert_period("late.dsdn --from checkpoint:opening", "from 2026-03-29 12:00 to 2026-04-02 12:00 (UTC)", 6)
 
     def test_the_report_has_lines_for_it_and_ends_with_the_verdict(self):
         lines = replay("--verify log.dsdn --from 2026-03-01 --to 2026-03-31").splitlines()
@@ -100,7 +108,7 @@ class Summary(unittest.TestCase):
         summary = audit(line, status)["summary"]
         self.assertRegex(summary, said)
         self.assertNotRegex(summary, unsaid)
-        self.assertNotRegex(summary, "(?i)[0-9a-f]{16}|batch|canonical|genesis|root|header|sequencer|assurance|height")
+        self.assertNotRegex(summary.partition("The reason: ")[0], "(?i)[0-9a-f]{16}|batch|canonical|genesis|(?<!-)root|header|sequencer|assurance|height")
 
     def test_only_proofs_show_that_nothing_was_left_out(self):
         recording = f"{EXAMPLE}/log.dsdn --genesis {EXAMPLE}/genesis.json"
@@ -108,7 +116,7 @@ class Summary(unittest.TestCase):
         self.assert_says(
             f"{recording} --trusted-header {last['height']}:{last['hash']}", 0, "none was changed, reordered or left out", "reservations"
         )
-        self.assert_says(f"{EXAMPLE}/log.dsdn", 6, "not confirmed", "left out")
+        self.assert_says(f"{EXAMPLE}/log.dsdn", 6, "not confirmed.*The reason: .*--genesis", "left out")
         self.assert_says(make_log("signed"), 0, "does not show that they are complete", "left out|on trust")
 
     def test_a_trusted_start_is_named(self):
@@ -117,7 +125,7 @@ class Summary(unittest.TestCase):
 
     def test_a_failure_has_no_word_of_approval(self):
         approval = "right signatures|left out"
-        self.assert_says(f"{make_log('other')} --expect-root {'00' * 32}", 3, "failed.*Do not rely", approval)
+        self.assert_says(f"{make_log('other')} --expect-root {'00' * 32}", 3, "failed.*Check what was given.*do not rely", approval)
         self.assert_says(with_wrong_roots("false", 2), 3, "failed.*Do not rely", approval)
         Path("cut.dsdn").write_bytes(Path("other.dsdn").read_bytes()[:-9])
         self.assert_says("cut.dsdn", 4, "damaged", approval)

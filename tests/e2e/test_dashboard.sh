@@ -187,9 +187,14 @@ if can_run "the page" browser; then
     unindexed=$url
     serve dsdn-coordinator serve --mock-da --port 0
     empty=$url
+    network=$tests/../examples/celestia-network
+    serve dsdn-replay serve "$network/log.dsdn" --verify --genesis "$network/genesis.json" --listen 127.0.0.1:0 \
+        --trusted-header 288:819d6c556662b775b8502d557f6d80450dd96e731716443332372b538aa9697e
+    example=$url
+    get 200 '/state?at=68'
     serve dsdn-replay serve "$tests/../replay-fixtures/v4-users-text" --listen 127.0.0.1:0
     succeeds node "$tests/browser/dashboard.js" "$url/" overview "$paid/" nodes "$paid/" computing "$neutral/" log "$coordinator/" storage \
-        "$market/" market "$market/" addresses "$unindexed/" unindexed "$empty/" empty "$coordinator/" docs "$coordinator/" tabs
+        "$market/" market "$market/" addresses "$example/" example "$unindexed/" unindexed "$empty/" empty "$coordinator/" docs "$coordinator/" tabs
 fi
 kill $feed 2>/dev/null
 for server in "${servers[@]}"; do kill "$server" && wait "$server" || fail "a server ended with $?: $(tail -3 servers.log)"; done

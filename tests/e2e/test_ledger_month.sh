@@ -126,8 +126,9 @@ is '[.rules[].identity] | join(" ")' "$(sha256sum v[123].wasm | cut -c-64 | xarg
 dist=$bin/../verifier/dist
 if can_run "the browser verifier" browser "$dist/verifier.html"; then # the log may grow meanwhile
     ends 0 node "$dist/verify.js" "$ledger" --json --require canonical
+    cp out verified.json
     ends 0 dsdn-replay --verify "$ledger" --to "seq:$(jq .last_seq out)" --expect-root "$(jq -r .root out)"
-    ends 0 node "$tests_folder/browser/verifier_page.js" "$dist" "$ledger"
+    ends 0 node "$tests_folder/browser/verifier_page.js" "$dist" "$ledger" "$(jq -r .genesis verified.json)"
     [[ $(<out) =~ ^Valid.*atches\ 0\ to\ ([0-9]+).*State\ root(.{64})Assurancecanonical ]] || fail "the page says: $(cat out)"
     ends 0 dsdn-replay --verify "$ledger" --to "seq:${BASH_REMATCH[1]:-}" --expect-root "${BASH_REMATCH[2]:-}"
 fi

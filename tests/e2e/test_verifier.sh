@@ -38,19 +38,20 @@ for liars in 1 2; do
 done
 
 # ---- capsules
-refuses 7 MISCONDUCT dsdn-replay capsule wrong-1.dsdn -o wrong-1.html
-refuses 3 ROOT dsdn-replay capsule wrong-2.dsdn -o wrong-2.html
-ends 7 dsdn-replay --verify wrong-1.dsdn --json
+capsule=(dsdn-replay capsule --require authorised)
+refuses 7 MISCONDUCT "${capsule[@]}" wrong-1.dsdn -o wrong-1.html
+refuses 3 ROOT "${capsule[@]}" wrong-2.dsdn -o wrong-2.html
+ends 7 dsdn-replay --verify wrong-1.dsdn --require authorised --json
 jq -r '.misconduct.cases[].id' out >known.txt
-succeeds dsdn-replay capsule wrong-1.dsdn --known known.txt -o known.html
-succeeds dsdn-replay capsule <(cat long.dsdn) -o long.html
-succeeds dsdn-replay capsule "$tests/released/recorded.dsdn" -o recorded.html
-refuses 3 SIGNATURE dsdn-replay capsule forged.dsdn -o forged.html
-refuses 4 FORMAT dsdn-replay capsule row.proof -o proof.html
-refuses 2 EXISTS dsdn-replay capsule long.dsdn -o long.html
-refuses 1 'requires -o' dsdn-replay capsule long.dsdn
+succeeds "${capsule[@]}" wrong-1.dsdn --known known.txt -o known.html
+succeeds "${capsule[@]}" <(cat long.dsdn) -o long.html
+succeeds "${capsule[@]}" "$tests/released/recorded.dsdn" -o recorded.html
+refuses 3 SIGNATURE "${capsule[@]}" forged.dsdn -o forged.html
+refuses 4 FORMAT "${capsule[@]}" row.proof -o proof.html
+refuses 2 EXISTS "${capsule[@]}" long.dsdn -o long.html
+refuses 1 'requires -o' "${capsule[@]}" long.dsdn
 truncate -s 257M large.dsdn
-refuses 1 'at most 256 MiB' dsdn-replay capsule large.dsdn -o large.html
+refuses 1 'at most 256 MiB' "${capsule[@]}" large.dsdn -o large.html
 [ ! -e large.html ] || fail "a refused capsule was written"
 
 # ---- public files, from a network whose name is markup
@@ -92,7 +93,7 @@ upload grüße.html ''
 upload large.bin application/x-test --erasure 2+1
 kill -STOP "${pids[0]}" # no more blocks: an idle network takes less processor time
 unset DSDN_GENESIS
-succeeds dsdn-replay capsule data --to seq:1 -o markup.html
+succeeds "${capsule[@]}" data --to seq:1 -o markup.html
 
 ends 3 node --wasm-max-mem-pages=200 "$tests/tools/verify_in_node.mjs" "$dist" format-2.dsdn
 says '"NOT CHECKED: NO_MEMORY'

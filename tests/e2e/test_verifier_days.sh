@@ -14,14 +14,13 @@ export HOME=$work TMPDIR=$work/tmp
 needs node npm jq bench-old-network "$dist/verify.js"
 
 ends 0 bench-old-network net --days 6 --time-step 3600000 --validators 4 --keep-for 0
+named=(--genesis net/genesis.json)
 ends 0 dsdn-replay record net/days -o log.dsdn
-ends 0 dsdn-replay --verify net/days --json
+ends 0 dsdn-replay --verify net/days "${named[@]}" --json
 mv out native.json
-ends 0 dsdn-replay --verify "$example/log.dsdn" --genesis "$example/genesis.json" --json
-mv out example.json
 day() { awk -v n="$1" 'NR == n + 1 { print $1 }' net/days/index.txt; }
 period=(--from "$(day 2)" --to "$(day 3)")
-ends 0 dsdn-replay --verify net/days "${period[@]}" --json
+ends 0 dsdn-replay --verify net/days "${named[@]}" "${period[@]}" --json
 mv out period.json
 
 # ---- the package, on a machine without DSDN
@@ -33,9 +32,9 @@ echo '{}' >package.json
 ends 0 npm install --offline --no-audit "./$(npm pack --silent ./tree/sdks/node)"
 PATH=$work/node_modules/.bin:$PATH
 
-ends 0 dsdn-replay --verify net/days --jobs 1
+ends 0 dsdn-replay --verify net/days "${named[@]}" --jobs 1
 grep -v '^time:' out >expected
-ends 0 dsdn-verify net/days
+ends 0 dsdn-verify net/days "${named[@]}"
 diff expected <(grep -v '^time:' out) || fail "the reports differ"
 ends 0 dsdn-verify <(cat log.dsdn) --genesis "$(jq -r .genesis native.json)"
 says "$(jq -r .root native.json)"
@@ -48,7 +47,7 @@ for option in --genesis --known; do
     dsdn-verify log.dsdn $option <(yes) >out 2>err && fail "$option takes an endless pipe"
     says "the limit is" err
 done
-refuses 6 "only the archive itself identifies its network" dsdn-verify log.dsdn
+refuses 6 "only the source itself says which network" dsdn-verify log.dsdn
 refuses 3 WRONG_GENESIS dsdn-verify log.dsdn --genesis "$example/genesis.json"
 refuses 2 NOT_FOUND dsdn-verify verify none.dsdn
 refuses 1 "needs dsdn-replay" dsdn-verify net/data
@@ -62,14 +61,14 @@ node "$tests_folder/browser/verifier_days.js" "$dist" node || fail "days in Node
 
 [ "$(gzip <"$dist/verifier.html" | wc -c)" -lt 1500000 ] || fail "the page is too large"
 if can_run "the page" browser; then
-    ends 0 dsdn-replay capsule net/days -o days.html
-    ends 0 dsdn-replay capsule net/data -o data.html
-    ends 0 dsdn-replay capsule net/days --to height:70 -o height.html
+    ends 0 dsdn-replay capsule net/days "${named[@]}" -o days.html
+    ends 0 dsdn-replay capsule net/data "${named[@]}" -o data.html
+    ends 0 dsdn-replay capsule net/days "${named[@]}" --to height:70 -o height.html
     # With these faster blocks, height 70 has no signatures of its own, so the capsule must reach on to one that has.
     ends 0 bench-old-network fast --days 2 --time-step 300000 --validators 4 --keep-for 0
-    ends 0 dsdn-replay capsule fast/days --to height:70 -o unsigned.html
+    ends 0 dsdn-replay capsule fast/days --genesis fast/genesis.json --to height:70 -o unsigned.html
     ends 0 dsdn-replay capsule log.dsdn --genesis net/genesis.json "${period[@]}" -o period.html
-    ends 0 dsdn-replay capsule net/days --to "$(day 2)T12:00Z" -o noon.html
+    ends 0 dsdn-replay capsule net/days "${named[@]}" --to "$(day 2)T12:00Z" -o noon.html
     refuses 1 "expects" dsdn-replay capsule log.dsdn --from checkpoint:file -o checkpoint.html
     node "$tests_folder/browser/verifier_days.js" "$dist" chromium || fail "days in Chromium"
 fi

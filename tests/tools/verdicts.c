@@ -1,4 +1,4 @@
-/* verdicts SOURCE...: prints what `dsdn-replay --verify --json` prints for each source, one line each.  A directory is exported
+/* verdicts SOURCE...: prints what `dsdn-replay --verify --require authorised --json` prints for each source, one line each.  A directory is exported
  * to NAME.dsdn in the current one, and that is verified.  For test_verifier.sh, which has too many logs to start a process for each. */
 #include "audit/audit.h"
 #include "views/output.h"
@@ -19,6 +19,7 @@ int main(int argc, char **argv)
             options.arguments.items[0] = archive;
         }
         options.verify = options.json = true;
+        options.require = "authorised";
         (void)audit_replay(&options, &error);
     }
     return 0;

@@ -1,4 +1,4 @@
-// Prints the report of the WebAssembly verifier, like `dsdn-replay --verify --json`.  For bench/browser and scripts/determinism.
+// Prints the report of the WebAssembly verifier, like `dsdn-replay --verify --require authorised --json`.  For bench/browser and scripts/determinism.
 //
 //     node verify_in_node.mjs DIST ARCHIVE
 import {readFileSync} from 'node:fs';
@@ -6,6 +6,6 @@ import {resolve} from 'node:path';
 
 const [dist, archive] = process.argv.slice(2);
 const {load} = await import(resolve(dist, 'index.js'));
-const report = await (await load()).verifyLog(readFileSync(archive), {name: archive});
-console.log(JSON.stringify(report));
+const report = await (await load()).verifyLog(readFileSync(archive), {name: archive, require: 'authorised'});
+console.log(JSON.stringify({...report, check_again: undefined}));
 process.exitCode = report.ok ? 0 : 3;

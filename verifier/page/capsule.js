@@ -1,121 +1,80 @@
-// The capsule: verifies the archive in this file, and replaces the claimed report with the one that it computed.  The script of
-// views/report_page.html runs before this one and has drawn the claim.  The sender's source may have shown more than its copy does, so
-// a browser can refute a claim that a log is valid, but not one that it is false.  It passes on the cases and warnings that it cannot check.
-import {element, embedded, embeddedVerifier, filledIn, find, messageOf, outcomeBox, showProgress, withSummary} from './parts.js';
+// The capsule: repeats the sender's audit, and replaces the claimed report with the one that it computed.  The script of
+// views/report_page.html runs before this one and has drawn the claim.
+//
+// Every member of the two reports is compared, apart from the exceptions below.  A witness or a damaged source can show the sender more
+// than the capsule carries.  So a browser can refute good news, but not bad news, and the page shows the worse of the two verdicts.
+import {element, embedded, embeddedVerifier, filledIn, find, messageOf, outcomeBox, showProgress} from './parts.js';
 
 /** @typedef {import('../../sdks/node/browser/index.js').Report} Report */
+/** @typedef {Record<string, any>} Members */
 
-/** Whether the batches alone show a case. @param {{kind: string}} found */
-const isInLog = ({kind}) => kind === 'wrong_root' || kind === 'breach';
+/** These depend on the machine, or on how the sender came to trust Celestia.  The page shows its own. */
+const OF_THE_RUN = ['capsule', 'source', 'program', 'check_again', 'seconds', 'events_per_second', 'peak_rss_bytes', 'apply_cpu_seconds', 'anchor', 'pins',
+  'votes', 'witnessed_height', 'exact_from_height', 'warnings', 'colour', 'title', 'summary', 'verdict'];
+const OF_THE_STATUS = ['ok', 'status', 'error', 'findings'], OF_THE_ASSURANCE = ['valid', 'complete', 'assurance', 'not_proven'];
+const COLOURS = ['green', 'amber', 'red'];
 
-/** The cases of `one` that only Celestia proofs show, and that `other` lacks. @param {Report['run']} one @param {Report['run']} other */
-function provenOnlyFor(one, other) {
-  const shared = new Set(other.misconduct?.cases.map(({id}) => id));
-  return one.misconduct?.cases.filter((c) => !isInLog(c) && !shared.has(c.id)) ?? [];
-}
+/** @param {Report} report @returns {Members} */
+const membersOf = ({run, ...rest}) => ({...rest, ...run, 'the layout': Object.keys(rest).filter((name) => name in run), // one would hide the other
+  misconduct: [run.misconduct?.total, run.misconduct?.cases.map((one) => JSON.stringify({...one, known: false})).sort()]});
 
-/** @param {Report['run']} run */
-const isCut = ({misconduct}) => (misconduct?.total ?? 0) > (misconduct?.cases.length ?? 0);
-
-/** @param {Report['run']} run @param {string} kind */
-const idsOf = (run, kind) => (run.misconduct?.cases ?? []).filter((c) => c.kind === kind).map(({id}) => id).sort().join();
-
-/** Of a list that was cut, only the total can be compared. @param {Report['run']} claim @param {Report['run']} own @param {string} kind */
-const sameCases = (claim, own, kind) =>
-  (isCut(claim) ? (claim.misconduct?.total ?? 0) >= (own.misconduct?.total ?? 0) : !isCut(own) && idsOf(claim, kind) === idsOf(own, kind));
-
-/** What must agree.  The other parts of a report depend on the machine, on Celestia proofs, or on --known. @param {Report} report */
-const essentials = ({run, spans, tables, refusals, authors}) => ({
-  'the verdict': run.valid || run.error?.code, 'the invariants': run.invariants,
-  'the network': [run.network, run.genesis], 'the state root': run.root,
-  'the outcomes': [run.transcript, run.rejected, refusals ?? [], authors ?? []], 'the number of batches or events': [run.batches, run.events],
-  'the timeline': [spans ?? [], tables ?? []]});
-
-/** @param {Report} claim @param {Report} own */
+/** The names of the members that differ. @param {Report} claim @param {Report} own */
 function differences(claim, own) {
-  const claimed = Object.values(essentials(claim));
-  const names = Object.entries(essentials(own)).filter(([, value], i) => JSON.stringify(value) !== JSON.stringify(claimed[i])).map(([name]) => name);
-  if (!isCut(claim.run) && provenOnlyFor(own.run, claim.run).length) names.push('the misconduct on Celestia');
-  if (!sameCases(claim.run, own.run, 'wrong_root')) return [...names, 'the wrong roots'];
-  return sameCases(claim.run, own.run, 'breach') ? names : [...names, 'the breaches'];
+  const claimed = membersOf(claim), found = membersOf(own), {valid, misconduct} = claim.run;
+  const skipped = [...OF_THE_RUN, ...valid ? [] : OF_THE_ASSURANCE, ...valid && !misconduct?.known ? [] : OF_THE_STATUS];
+  if (claimed.capsule.url) skipped.push('unproven'); // the sender's copy may have more than was published
+  if (claimed.outages?.unknown.length) for (const side of [claimed, found]) side.outages = side.outages?.declared; // --state has skipped heights
+  return Object.keys({...claimed, ...found}).filter((name) => !skipped.includes(name) && JSON.stringify(claimed[name]) !== JSON.stringify(found[name]));
 }
 
-/** @param {...Report['run']} runs */
-const warningsOf = (...runs) => [...new Set(runs.flatMap((run) => run.warnings ?? []))];
-
-/** What audit/capsule/capsule.c says of the archive. @param {Report['run'] & {capsule?: {from?: string, to?: string, proofs_omitted?: string}}} claim */
-const packing = (claim) => claim.capsule ?? {};
-
-/** @param {Report['run']} claim @param {Report['run']} own */
-function proofsNote(claim, own) {
-  const why = packing(claim).proofs_omitted;
-  if (own.last_header) return `Celestia's proofs were checked up to height ${own.last_header.height}. Compare the last header below with a block explorer.`;
-  return `This file has no Celestia proofs${why ? `, according to the sender because ${why}` : ''}. Only its batches were checked.`;
-}
-
-/** Only the batch after a period shows that none is missing at its end, and the file ends before that batch.
- * @param {Report['run']} claim @param {Report['run']} own */
-function periodNote({period: claimed}, {period: checked}) {
-  if (!claimed || claimed.text === checked?.text) return [];
-  return [`The sender's period is ${claimed.text}. This file ends with the last batch of that period, so only the sender's word says that no later one belongs to it.`];
-}
-
-/** The browser's result, with the cases and warnings that only the sender could find. @param {Report['run']} claim @param {Report['run']} own */
-function joined(claim, own) {
-  const passedOn = provenOnlyFor(claim, own).map((c) => ({...c, known: false, message: `${c.message} (according to the sender)`}));
-  const cases = [...own.misconduct?.cases ?? [], ...passedOn];
-  const total = Math.max(claim.misconduct?.total ?? 0, (own.misconduct?.total ?? 0) + passedOn.length);
-  return {...own, ok: own.ok && !passedOn.length, misconduct: {total, cases}, warnings: warningsOf(claim, own)};
-}
+/** @param {Report['run']} run @param {...string} details */
+const verdictBox = (run, ...details) => outcomeBox(run.colour ?? '', run.title ?? '', run.summary ?? '', ...details);
 
 /** @param {Report} claim @param {Report} own */
-function comparison(claim, own) {
-  const different = differences(claim, own), replaced = 'The report below is the one that this browser computed from the archive.';
+function judge(claim, own) {
+  const different = differences(claim, own), isWorse = COLOURS.indexOf(claim.run.colour ?? '') > COLOURS.indexOf(own.run.colour ?? '');
+  const computed = 'The report below is the one that this browser computed.', ours = `This browser's own verdict is: ${own.run.verdict}.`;
+  if (different.length && !claim.run.valid && (claim.run.colour === 'red' || !claim.run.batches))
+    return verdictBox(claim.run, "This is the sender's verdict, which this browser can neither confirm nor refute. The report below is only a claim.", ours);
+  document.dispatchEvent(new CustomEvent('report', {detail: {...own, program: 'this browser'}}));
+  document.body.classList.remove('claimed');
   if (different.length)
-    return outcomeBox('bad', 'The claim does not hold', `The sender's report differs from the check in ${different.join(', ')}.`,
-      ...withSummary(own.run, `The sender claimed: ${claim.run.verdict}.`, replaced));
-  const elsewhere = provenOnlyFor(claim.run, own.run).length;
-  const unchecked = elsewhere ? [`The sender also reports misconduct that this file does not show: ${elsewhere} of the cases below.`] : [];
-  if (!own.run.valid)
-    return outcomeBox('wait', 'Checked in this browser: the log is not valid',
-      ...withSummary(own.run, `${replaced} The sender reported the same problem.`, ...unchecked));
-  const known = claim.run.misconduct?.known, warned = warningsOf(claim.run, own.run).length ? ': valid, with warnings' : '';
-  const qualifier = own.run.ok && !elsewhere ? warned : ': valid, with misconduct';
-  const beyond = claim.run.assurance === own.run.assurance ? [] : [`Beyond this check, the sender claims: ${claim.run.verdict}.`];
-  return outcomeBox(qualifier ? 'wait' : 'good', `Checked in this browser${qualifier}`, ...withSummary(own.run,
-    `${replaced} It agrees with the sender's.${known ? ` The sender has acknowledged ${known} of the cases.` : ''}`, proofsNote(claim.run, own.run),
-    ...periodNote(claim.run, own.run), ...unchecked, ...beyond, 'Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.'));
+    return outcomeBox('red', 'The claim does not hold', `The sender's report differs from the check in: ${different.join(', ')}.`, computed, ours);
+  const agreed = `Checked in this browser. ${computed} It agrees with the sender's.`;
+  const chosen = 'The sender chose the network and the Celestia header. Compare the genesis hash and the last header below with sources that you trust.';
+  return isWorse ? verdictBox(claim.run, agreed, `This verdict is the sender's, who saw more than this file shows: ${claim.run.verdict}.`, chosen)
+    : verdictBox(own.run, agreed, chosen);
 }
 
-/** @param {...string} found what the browser can say */
-const beyondTheBrowser = (...found) => outcomeBox('wait', 'The problem cannot be checked here',
-  "The sender reports a problem that this browser can neither confirm nor refute, because this file may lack the part of the sender's source that shows it.",
-  ...found, "The report below is the sender's claim. Its last line has the command that checks it.");
+/** Opening the file must not tell anybody. @param {string} url */
+async function consent(url) {
+  find('url', HTMLElement).replaceChildren(element('code', '', url));
+  find('ask', HTMLElement).hidden = false;
+  await new Promise((resolve) => { find('start', HTMLElement).addEventListener('click', resolve); });
+  find('ask', HTMLElement).hidden = true;
+  return url;
+}
+
+function savedArchive() {
+  const archive = new Blob([...document.querySelectorAll('script.archive')].map(embedded));
+  Object.assign(find('save', HTMLAnchorElement), {href: URL.createObjectURL(archive), hidden: !archive.size});
+  return archive;
+}
 
 async function checkCapsule() {
   if (!document.getElementById('end')) throw new Error('this HTML file is cut short');
-  const claim = JSON.parse(find('data', HTMLElement).textContent ?? '');
-  const archive = new Blob([...document.querySelectorAll('script.archive')].map(embedded));
-  if (!claim.run.valid && !archive.size) return beyondTheBrowser('This file contains no batches.');
-  find('save', HTMLAnchorElement).href = URL.createObjectURL(archive);
-  find('own', HTMLElement).hidden = false;
-  const genesis = claim.run.assurance === 'canonical' ? claim.run.genesis : undefined; // the claim is about that network
-  const {from, to} = packing(claim.run);
-  const own = await (await embeddedVerifier()).reportLog(archive, {name: 'log.dsdn', ...filledIn({genesis, from, to}), onProgress: showProgress});
-  if (own.run.verdict.startsWith('NOT CHECKED: ')) throw new Error(own.run.verdict.replace('NOT CHECKED: ', ''));
-  if (!claim.run.valid && differences(claim, own).length && (own.run.valid || claim.run.verdict.startsWith('FAILED')))
-    return beyondTheBrowser(own.run.ok ? 'The batches in this file are signed by authorised keys.' : `Of the batches in this file it finds: ${own.run.verdict}.`,
-      ...own.run.valid ? [proofsNote(claim.run, own.run)] : []);
-  const empty = {program: 'this browser', source: 'log.dsdn', spans: [], tables: [], refusals: [], authors: []};
-  const again = provenOnlyFor(claim.run, own.run).length ? claim.check_again : own.check_again; // the archive may lack the proofs
-  document.dispatchEvent(new CustomEvent('report', {detail: {...empty, ...own, run: joined(claim.run, own.run), check_again: again, program: empty.program}}));
-  document.body.classList.remove('claimed');
-  return comparison(claim, own);
+  const claim = JSON.parse(find('data', HTMLElement).textContent ?? ''), {url, ...asked} = claim.run.capsule; // from audit/capsule/capsule.c
+  const source = url ? await consent(url) : savedArchive();
+  if (source instanceof Blob && !source.size && !claim.run.valid)
+    return verdictBox(claim.run, "This is the sender's verdict. This file contains no log, so the report below is only a claim.");
+  find('running', HTMLElement).hidden = false;
+  const own = await (await embeddedVerifier()).reportLog(source, {...filledIn(asked), name: 'log.dsdn', onProgress: showProgress});
+  if (!own.spans) throw new Error(own.run.error?.message); // there is no report
+  return judge(claim, own);
 }
 
 document.title = 'Audit capsule, not checked';
-find('running', HTMLElement).hidden = false;
 const state = await checkCapsule().catch((error) =>
-  outcomeBox('wait', 'Not checked', `The check could not run: ${messageOf(error)}.`, 'Any report below is only a claim.'));
+  outcomeBox('amber', 'Not checked', `The check could not run: ${messageOf(error)}.`, 'Any report below is only a claim.'));
 find('running', HTMLElement).hidden = true;
 find('state', HTMLElement).replaceChildren(element('div', 'done', state));

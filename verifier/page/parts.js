@@ -19,13 +19,9 @@ export function element(tag, className, ...children) {
   return node;
 }
 
-/** @param {'good' | 'bad' | 'wait'} kind @param {string} title @param {...(Node | string)} paragraphs */
-export const outcomeBox = (kind, title, ...paragraphs) =>
-  element('div', `outcome ${kind}`, element('strong', '', title), ...paragraphs.map((text) => (typeof text === 'string' ? element('p', '', text) : text)));
-
-/** Puts the summary of a log, if it has one, before the details, which are then in smaller type. @param {{summary?: string}} log @param {...string} details */
-export const withSummary = ({summary}, ...details) =>
-  (summary ? [element('p', 'summary', summary), ...details.map((text) => element('p', 'detail', text))] : details);
+/** @param {string} colour @param {string} title @param {string} paragraph @param {...(Node | string)} details */
+export const outcomeBox = (colour, title, paragraph, ...details) =>
+  element('div', `outcome ${colour}`, element('strong', '', title), element('p', 'summary', paragraph), ...details.map((text) => element('p', 'detail', text)));
 
 /** The verifier refuses an empty option, so those that were left blank are removed. @template {object} T @param {T} options @returns {Partial<T>} */
 export const filledIn = (options) => /** @type {Partial<T>} */ (Object.fromEntries(Object.entries(options).filter(([, value]) => value)));

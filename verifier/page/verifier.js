@@ -1,5 +1,5 @@
 // The verifier's page: one form for logs, proofs and public files.
-import {counted, element, embeddedVerifier, filledIn, find, messageOf, outcomeBox, showProgress, sized, visible, withSummary} from './parts.js';
+import {counted, element, embeddedVerifier, filledIn, find, messageOf, outcomeBox, showProgress, sized, visible} from './parts.js';
 
 /** @typedef {import('../../sdks/node/browser/index.js').Verifier} Verifier */
 /** @typedef {import('../../sdks/node/browser/index.js').Result} Result */
@@ -13,6 +13,7 @@ const chosenKind = () => String(new FormData(form).get('kind'));
 
 /** @type {Promise<Verifier> | undefined} */ let loaded;
 /** @type {AbortController | undefined} */ let running;
+/** @type {File | undefined} */ let chosen;
 let savedUrl = '';
 
 /* ---- results ---- */
@@ -20,17 +21,25 @@ let savedUrl = '';
 const capital = (/** @type {string} */ text) => text.charAt(0).toUpperCase() + text.slice(1);
 const fateText = (/** @type {string} */ fate) => fate.replace('_', ' ');
 
-/**
- * The verdict in the words of dsdn-replay.  The title is its first word, or what became of the preconfirmations in a valid log.
- * @param {Pick<LogResult, keyof Result | 'valid' | 'warnings' | 'summary' | 'preconfirmations'>} result @param {...string} notes
- */
-function verdictBox({ok, valid, verdict, summary, warnings = [], preconfirmations}, ...notes) {
-  const at = verdict.indexOf(': '), fate = valid && preconfirmations && fateText(preconfirmations.result);
-  const reservation = valid && (!fate || fate === 'kept') && (ok ? warnings.length > 0 && 'warnings' : 'misconduct');
-  const title = reservation ? `${fate || 'valid'}, with ${reservation}` : fate || verdict.slice(0, at).toLowerCase();
-  return outcomeBox(ok && !reservation ? 'good' : ['failed', 'broken'].includes(title) ? 'bad' : 'wait', capital(title),
-    ...withSummary({summary}, `${summary ? 'Full verdict: ' : ''}${capital(verdict.slice(at + 2))}.`,
-      ...warnings.map((warning) => `Warning: ${warning.replace('pass --witness URL or a recent --trusted-header, or ', '')}.`), ...notes));
+/** The verifier's messages name the options of dsdn-replay, and here those are fields.  Names in quotes are the log's. @param {string} text */
+const withFields = (text) => text.replace(/"[^"]*"|(?<![\w-])(--[a-z-]+)(?: [A-Z]{3}[A-Z:|]*\b)?/g, (all, option) => {
+  if (!option) return all;
+  const label = form.querySelector(`[data-option="${option}"]`)?.closest('label')?.firstChild?.textContent;
+  return label ? `\u201c${label.trim()}\u201d` : `dsdn-replay ${all}`;
+});
+
+/** For a proof, a file, and whatever kept an audit from starting.  The title is the verdict's first word. @param {Pick<Result, 'ok' | 'verdict'>} result */
+function resultBox({ok, verdict}) {
+  const [, title, rest] = /^(.*?): (.*)/s.exec(verdict) ?? [];
+  return outcomeBox(ok ? 'green' : title === 'FAILED' ? 'red' : 'amber', capital(title.toLowerCase()), `${capital(withFields(rest))}.`);
+}
+
+/** An audit's colour and words come from audit/tell/summary.c. @param {LogResult} log */
+function verdictBox(log) {
+  if (!log.colour || !log.title || !log.summary) return resultBox(log);
+  const notes = [`Full verdict: ${log.verdict}.`, ...(log.warnings ?? []).map((warning) => `Warning: ${warning}.`),
+    ...log.valid && log.not_proven ? [`Not proven: ${log.not_proven}.`] : []];
+  return outcomeBox(log.colour, log.title, withFields(log.summary), ...notes.map(withFields));
 }
 
 const hashText = (/** @type {string | null | undefined} */ hex) => hex && element('span', 'hash', hex);
@@ -71,33 +80,29 @@ function saveLink(file) {
 /** @type {Record<string, Check>} */
 const checks = {
   async log(verifier, source, options) {
-    const genesis = typed('genesis'), genesisFile = find('genesis-file', HTMLInputElement).files?.[0], isPinned = Boolean(genesis || genesisFile);
-    const asked = {genesis, genesisFile, expectRoot: typed('root'), trustedHeader: typed('header'), from: typed('from'), to: typed('to'),
-      preconfirmation: find('preconfirmations', HTMLInputElement).files?.[0]};
+    const asked = {genesis: typed('genesis'), genesisFile: find('genesis-file', HTMLInputElement).files?.[0], expectRoot: typed('root'),
+      trustedHeader: typed('header'), from: typed('from'), to: typed('to'), preconfirmation: find('preconfirmations', HTMLInputElement).files?.[0],
+      require: /** @type {'authorised'} */ (find('require', HTMLSelectElement).value)};
     const log = await verifier.verifyLog(source, {...options, ...filledIn(asked)});
-    const notes = log.valid && log.not_proven ? [`Not proven: ${log.not_proven}.`] : [];
-    if (log.valid && !isPinned && log.last_header && log.assurance === 'authorised')
-      notes.push("No fault was found in the archive's Celestia proofs, but they count only for a network that you name. Give its genesis above, and verify again.");
-    if (log.valid && !isPinned && !typed('root'))
-      notes.push('Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.');
-    if (log.valid && log.last_header) notes.push('Compare the last header below with a Celestia block explorer.');
     const rejected = Object.values(log.rejected ?? {}).reduce((sum, n) => sum + n, 0), whole = log.valid && log.verified;
-    return [verdictBox(log, ...notes), ...preconfirmationList(log), ...misconduct(log), ...details('The log', [
+    return [verdictBox(log), ...preconfirmationList(log), ...misconduct(log), ...details('The log', [
       ['Network', log.network && element('bdi', '', log.network)],
       ['Period', log.period?.text],
       ['Celestia chain', log.celestia_chain && element('bdi', '', log.celestia_chain)],
       ['Genesis hash', hashText(log.genesis)],
-      ['Last header', log.last_header && hashText(`${log.last_header.height}:${log.last_header.hash}`)],
+      ['Last header', log.last_header && element('span', '', element('span', 'hash', `${log.last_header.height}:${log.last_header.hash}`),
+        element('small', 'note', ' Compare it with a Celestia block explorer.'))],
       ['State root', log.valid && hashText(log.root)],
       ['Assurance', log.valid && log.assurance],
       ['Contents', whole && `${counted(log.batches ?? 0)} batches, ${counted(log.events ?? 0)} events, ${counted(rejected)} of them rejected`],
       ['Verified', whole && `${counted(whole.da ?? 0)} Celestia heights, ${counted(whole.signatures)} signatures and `
         + `${counted(whole.attestations)} declared roots, in ${log.seconds} s`],
+      ['Command', log.check_again && element('code', '', log.check_again)],
     ]), ...details('Invariants', (log.invariants ?? []).map(({name, holds, detail}) => [name, `${holds ? 'Holds' : 'Broken'}: ${detail}`]))];
   },
   async proof(verifier, source, options) {
     const proof = await verifier.checkProof(source, typed('root'), options);
-    return [verdictBox(proof), ...details('The proof', [
+    return [resultBox(proof), ...details('The proof', [
       ['Genesis hash', hashText(proof.genesis)],
       ['After batch', typeof proof.seq === 'number' && counted(proof.seq)],
       ['Table', proof.ok && String(proof.table)],
@@ -109,11 +114,11 @@ const checks = {
     if (typeof source === 'string') {
       const [, gateway, object] = /^(.*?)(?:\/object\/(\w*).*)?$/.exec(source) ?? [];
       const file = await verifier.fetchFile(gateway, typed('object') || (object ?? ''), options);
-      return [outcomeBox('good', 'Valid', 'The gateway sent the file of this object.'),
+      return [outcomeBox('green', 'Valid', 'The gateway sent the file of this object.'),
         ...details('The file', [['Name', file.name], ['Media type', file.type], ['Size', sized(file.size)], ['Download', saveLink(file)]])];
     }
     const file = await verifier.checkFile(source, typed('object'), {...options, type: typed('type') || source.type});
-    return [verdictBox(file), ...details('The file', [
+    return [resultBox(file), ...details('The file', [
       ['Name', file.name], ['Media type', file.type], ['Size', file.ok && sized(file.size ?? 0)], ['SHA-256', hashText(file.sha256)]])];
   },
 };
@@ -121,7 +126,7 @@ const checks = {
 /** @param {unknown} error */
 function failureBox(error) {
   const message = messageOf(error);
-  return verdictBox({ok: false, verdict: /^(FAILED|NOT CHECKED): /.test(message) ? message : `NOT CHECKED: ${message}`, error: null});
+  return resultBox({ok: false, verdict: /^(FAILED|NOT CHECKED): /.test(message) ? message : `NOT CHECKED: ${message}`});
 }
 
 /* ---- the form ---- */
@@ -143,7 +148,7 @@ function showRunning() {
 
 async function check() {
   reset();
-  const source = picker.files?.[0] ?? address.value.trim(), {signal} = running = new AbortController();
+  const source = chosen ?? address.value.trim(), {signal} = running = new AbortController();
   showRunning();
   let nodes;
   try {
@@ -160,17 +165,34 @@ async function check() {
 }
 
 function showForm() {
-  const file = picker.files?.[0];
-  find('chosen', HTMLElement).textContent = file ? `${visible(file.name)} (${sized(file.size)})` : prompt;
+  find('chosen', HTMLElement).textContent = chosen ? `${visible(chosen.name)} (${sized(chosen.size)})` : prompt;
   for (const node of form.querySelectorAll('[data-for]')) node.toggleAttribute('hidden', !node.getAttribute('data-for')?.includes(chosenKind()));
 }
 
-/** A file replaces the URL, and is checked at once if nothing else is required. */
-function fileChosen() {
-  address.value = '';
+/** The ID of the field that a file is for, by how it begins. @param {File} file */
+async function fieldFor(file) {
+  const start = chosenKind() === 'log' ? await file.slice(0, 4096).text().catch(() => '') : '';
+  if (!/^\s*[[{]/.test(start)) return 'file';
+  return start.includes('"by_height"') ? 'preconfirmations' : start.includes('"GenesisDeclared"') || start.includes('"network_id"') ? 'genesis-file' : 'file';
+}
+
+/** Each file goes to its field, and a log replaces the URL.  The check starts if nothing else is required. @param {File[]} files */
+async function take(files) {
   reset();
+  const fields = await Promise.all(files.map(fieldFor));
+  if (new Set(fields).size < files.length) return shown.replaceChildren(failureBox('several files are of the same kind; choose one of them'));
+  files.forEach((file, i) => {
+    if (fields[i] === 'file') {
+      chosen = file;
+      address.value = '';
+      return;
+    }
+    const list = new DataTransfer();
+    list.items.add(file);
+    find(fields[i], HTMLInputElement).files = list.files;
+  });
   showForm();
-  if (picker.files?.length && (chosenKind() === 'log' || typed(chosenKind() === 'proof' ? 'root' : 'object'))) void check();
+  if ((chosen || address.value) && (chosenKind() === 'log' || typed(chosenKind() === 'proof' ? 'root' : 'object'))) await check();
 }
 
 form.addEventListener('submit', (event) => {
@@ -179,14 +201,17 @@ form.addEventListener('submit', (event) => {
 });
 form.addEventListener('input', ({target}) => {
   if (target === picker) return;
-  if (target === address || (target instanceof HTMLInputElement && target.type === 'radio')) picker.value = '';
+  if (target === address || (target instanceof HTMLInputElement && target.type === 'radio')) chosen = undefined;
   reset();
   showForm();
 });
-picker.addEventListener('change', fileChosen);
+picker.addEventListener('change', () => {
+  void take([...picker.files ?? []]);
+  picker.value = '';
+});
 find('stop', HTMLElement).addEventListener('click', () => {
   reset();
-  shown.replaceChildren(outcomeBox('wait', 'Not checked', 'The check was stopped.'));
+  shown.replaceChildren(outcomeBox('amber', 'Not checked', 'The check was stopped.'));
   shown.focus();
 });
 for (const name of ['dragover', 'dragleave', 'drop'])
@@ -195,8 +220,6 @@ for (const name of ['dragover', 'dragleave', 'drop'])
     if (!transfer?.types.includes('Files') || ['genesis-file', 'preconfirmations'].some((id) => event.target === find(id, HTMLElement))) return;
     event.preventDefault();
     find('drop', HTMLElement).classList.toggle('over', name === 'dragover');
-    if (name !== 'drop') return;
-    picker.files = transfer.files;
-    fileChosen();
+    if (name === 'drop') void take([...transfer.files]);
   });
 showForm();

@@ -1,7 +1,7 @@
 // @ts-check
 // chain.js: batches and transactions: their lists, and the page of each.
 import {authorLink, described, fields} from './events.js';
-import {brief, count, exact, make, size, some} from './parts.js';
+import {brief, capital, count, exact, make, size, some} from './parts.js';
 import {accountLink, amountIfAny, badge, batchLink, both, card, facts, grid, heading, href, listCard, note, pager, signed, transactionLink, when, whole,
   worth} from './widgets.js';
 /**
@@ -54,16 +54,21 @@ export const batch = async (visit) => {
 /** @type {Record<string, string>} */
 const routes = {sequencer: 'Written by the sequencer', pool: 'Through the sequencer’s pool', direct: 'Posted directly to the DA layer'};
 
+/** @param {import('./events.js').Event} e */
+const rejection = (e) => facts([e.cause ? ['Why', capital(e.cause) + '.'] : null, e.advice ? ['What to do', capital(e.advice) + '.'] : null]);
+
 /** @type {Page} */
 export const transaction = async (visit) => {
   const t = await visit.get('transaction', {id: visit.id, cursor: visit.query.get('cursor')}), place = `${t.sequence}.${t.bundle}`, own = t.kind !== 'sequencer';
   const events = t.list.map((/** @type {import('./events.js').Event} */ e) => card(`Event ${place}.${e.event}: ${e.type}`, e.description,
-    make('p', {class: 'verdict'}, described(e)), fields(e)));
+    make('p', {class: 'verdict'}, described(e)), e.cause || e.advice ? rejection(e) : null, fields(e)));
+  const rejected = t.list.find((/** @type {import('./events.js').Event} */ e) => e.outcome !== 'OK');
+  const proof = rejected ? `dsdn-replay why LOG --event ${place}.${rejected.event}` : `dsdn-replay inspect LOG --where 'seq == ${t.sequence} && bundle == ${t.bundle}'`;
   return {title: 'Transaction ' + place, parts: [heading('Transaction ' + place, result(t), finality(t.sequence, visit.live)),
     card('Summary', null, facts([own ? ['ID', whole(t.id)] : null, ['Batch', batchLink(t.sequence)], ['Time', when(t.time_ms), ' UTC'],
       ['Author', accountLink(t.author)], ['Route', routes[t.kind]], own ? ['Nonce', t.nonce] : null,
       t.valid_until_ms ? ['Valid until', when(t.valid_until_ms), ' UTC'] : null, ['Size', `${size(t.bytes)}, ${some(t.event_count, 'event')}`],
       t.kind === 'pool' && !t.head.ledger ? ['Gas fee', exact(t.gas_fee), note([t.gas_fee === '0' ? '' : worth(t.gas_fee, t.head), count(t.gas) + ' gas'].filter(Boolean).join(' for '))] : null,
       own && !t.head.ledger ? ['Author’s balance', signed(t.balance_change), note('The change by the events, including their own fees but not the fee for publishing them')] : null,
-      ['Proof', make('code', {}, `dsdn-replay why LOG --event ${place}.0`)]])), ...events, pager(visit, t.next)]};
+      ['Proof', make('code', {}, proof)]])), ...events, pager(visit, t.next)]};
 };

@@ -110,10 +110,17 @@ static void open_live(struct dashboard *d, bool nodes, struct dsdn_text *t)
     dsdn_text_close(t, '}');
 }
 
+static void put_given(struct dsdn_text *t, const char *key, struct dsdn_view json)
+{
+    dsdn_text_format(t, ",\"%s\":%.*s", key, json.len ? (int)json.len : 4, json.len ? (const char *)json.bytes : "null");
+}
+
 static void answer_status(struct dashboard *d, struct dsdn_request *r, bool nodes)
 {
     struct dsdn_text t;
     open_live(d, nodes, &t);
+    put_given(&t, "audit", d->options.audit);
+    put_given(&t, "outages", d->options.outages);
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);
     dsdn_answer_header(r, "Cache-Control", "no-store");

@@ -40,6 +40,8 @@ struct dashboard_options {
     void *self;
     /* Writes the network's margins (views/margins.h) in the same way. */
     void (*margins)(void *self, struct dsdn_text *t);
+    /* JSON objects that outlive the dashboard: the verdict of an audit, and the outages that proofs show.  Empty: there is none. */
+    struct dsdn_view audit, outages;
 };
 
 struct dashboard;

@@ -22,7 +22,7 @@ const tariffCard = (tariff) => {
 
 const pots = /** @type {[keyof Money['supply'], string][]} */ ([['balances', 'In accounts'], ['staked', 'Staked'], ['unbonding', 'Unbonding'], ['leases', 'Prepaid rent'],
   ['workloads', 'Reserved for workloads'], ['receipts', 'Owed on receipts'], ['validators', 'Due to validators'], ['treasury', 'Treasury'],
-  ['delegated', 'Delegated'], ['deposits', 'Proposal deposits']]);
+  ['delegated', 'Delegated'], ['deposits', 'Proposal deposits'], ['row_deposits', 'Deposits for rows']]);
 
 /** @param {Money} m */
 const supplyCard = ({supply: s}) => {

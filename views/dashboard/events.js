@@ -7,7 +7,7 @@ import {accountLink, anchor, both, card, facts, foreign, grid, link, namedLink, 
  * @typedef {{text: string, kind?: string, id?: string, name?: string}} Phrase
  * @typedef {{seq: string, bundle: number, event: number, time_ms: string, type: string, author: string, outcome: string, code: string | null,
  *   meaning: string, summary: Phrase[], description?: string, transaction?: string | null, balance_change?: string, payload?: Record<string, any>,
- *   names?: Record<string, string>, node?: import('./parts.js').Node | null}} Event
+ *   cause?: string, advice?: string, names?: Record<string, string>, node?: import('./parts.js').Node | null}} Event
  */
 
 /** @param {Phrase} part @returns {Child} */

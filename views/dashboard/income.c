@@ -261,7 +261,7 @@ static void put_supply(struct dsdn_text *t, const struct money_supply *s)
     } pots[] = {{"balances", s->balances}, {"staked", s->staked},      {"unbonding", s->unbonding},
                 {"treasury", s->treasury}, {"validators", s->shared},  {"leases", s->leases},
                 {"receipts", s->receipts}, {"workloads", s->workloads}, {"delegated", s->delegated},
-                {"deposits", s->deposits}};
+                {"deposits", s->deposits}, {"row_deposits", s->row_deposits}};
     uint64_t sum = 0;
     dsdn_text_key(t, "supply");
     dsdn_text_open(t, '{');

@@ -65,6 +65,14 @@ const activationStates = [['Ended', 'good'], ['Active', 'bad'], ['Reconciling', 
 /** @param {any[]} list */
 const members = (list) => (list.length ? list.flatMap((m, i) => [i ? ', ' : '', namedLink('validator', m.validator)]) : ['None']);
 
+/** The log only declares outages, and may leave some out.  Certificates on Celestia prove them. @param {import('./parts.js').Live} live */
+const provenOutages = ({outages}) => (!outages
+  ? [make('p', {class: 'empty'}, 'This server knows only the outages that the log declares. dsdn-replay report lists all that Celestia proves.')]
+  : [grid(['Outage from (UTC)', 'To', 'Certified batches', 'By', '#On Celestia from height'], outages.certified.map((s) => [when(s.from_ms), when(s.to_ms),
+    s.first === s.last ? count(s.first) : `${count(s.first)} to ${count(s.last)}`, s.emergency ? 'Emergency store' : 'Quorum', count(s.height)]),
+  'No outage was found in the proofs.'),
+  ...outages.unknown.map((gap) => make('p', {class: 'empty'}, `Outages of batches ${count(gap.first)} to ${count(gap.last)} are unknown, because ${gap.why}.`))]);
+
 /** @param {Visit} visit @param {any} data */
 const layersCard = (visit, data) => {
   const rows = data.list.map((/** @type {any} */ a) => [when(a.activated_ms), a.layer === 1 ? 'Quorum' : 'Emergency store', badge(...activationStates[a.state]),
@@ -73,6 +81,7 @@ const layersCard = (visit, data) => {
     ['Time without batches', data.outage_ms ? span(data.outage_ms) : 'None'],
     ['Validator quorum', ...members(data.quorum), data.quorum.length ? note(`Its threshold is ${count(data.quorum_pct)} %.`) : null],
     ['Emergency store', ...members(data.emergency)]]),
+  ...data.origin_height === null ? [] : provenOutages(visit.live),
   grid(['Fallback from (UTC)', 'Layer', 'State', 'Reason', '#Last primary height', '#Batches reconciled'], rows, 'No fallback layer has been activated.'),
   pager(visit, data.next, 'fallback')));
 };

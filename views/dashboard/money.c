@@ -158,7 +158,7 @@ static int look_at_escrow(struct money *m, const struct dsdn_state *s, struct ds
     for (size_t k = 0; k < DSDN_ESCROW_CNT; k++) {
         const struct dsdn_escrow *e = &dsdn_escrows[k];
         const struct dsdn_table *t = &s->tables[e->table];
-        uint64_t *sum = sum_for(&m->now, e->purpose);
+        uint64_t *sum = k == DSDN_ESCROW_lease_deposits ? &m->now.row_deposits : sum_for(&m->now, e->purpose);
         for (uint32_t i = 0; !rc && i < t->dirty_cnt; i++)
             rc = change(&m->held[k], t->dirty_rows[i], e->held(s, t->dirty_rows[i]), sum, error);
     }

@@ -48,7 +48,7 @@ struct money_lease {
 /* The supply behind a batch, in base units. */
 struct money_supply {
     uint64_t issued, balances, staked, unbonding, treasury, shared, delegated, minted, burned;
-    uint64_t deposits; /* of proposals */
+    uint64_t deposits, row_deposits; /* of proposals; of the rows that leases pay for */
     uint64_t leases, receipts,
         workloads; /* what is promised: counted row by row, not taken from the supply's own row; bonds, orders and
                       contracts are with the workloads, and the nodes' pots with the receipts */

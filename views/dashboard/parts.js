@@ -8,7 +8,8 @@
  * @typedef {{now_ms: number, reachable: number, unreachable: number, unknown: number, replicas_unavailable: number, chunks_degraded: number,
  *   chunks_unavailable: number, list: Probed[]}} Health
  * @typedef {{settled: number | null, height: number | null, head: number | null, head_age_ms: number | null, trouble: string | null,
- *   soft: number | null, soft_transactions: number | null, nodes: Health | null, margins?: any, hosts?: any[] | null}} Live
+ *   soft: number | null, soft_transactions: number | null, nodes: Health | null, margins?: any, hosts?: any[] | null,
+ *   outages?: {certified: any[], unknown: {first: number, last: number, why: string}[]} | null}} Live
  * @typedef {string | number | Element | null | undefined} Child
  */
 

@@ -13,7 +13,8 @@ import {amount, amountIfAny, anchor, badge, both, card, grid, listCard, nodeLink
  * @typedef {Sums & {node: Node, uncollected: string | null, code: string | null, meaning: string | null}} Earner
  * @typedef {{owner: string, funds: string, left: string, bytes: number, until_ms: number | null, state: string}} Lease
  * @typedef {{issued: string, balances: string, staked: string, unbonding: string, treasury: string, validators: string, leases: string,
- *   receipts: string, workloads: string, delegated: string, deposits: string, genesis: string, minted: string, burned: string, adds_up: boolean}} Supply
+ *   receipts: string, workloads: string, delegated: string, deposits: string, row_deposits: string,
+ *   genesis: string, minted: string, burned: string, adds_up: boolean}} Supply
  * @typedef {import('./parts.js').Place & {paid_work: boolean, supply: Supply, all: Sums, causes: (Why & Part)[],
  *   nodes: Sums & {count: number, list: Earner[]},
  *   leases: {count: number, left: string, uncollected: string, behind: number, over: number, list: Lease[]}}} Money

@@ -135,6 +135,15 @@ const showVerdict = ([text, mood]) => {
   if (line.textContent !== plain(text)) line.textContent = plain(text);
 };
 
+/** The server words an audit's verdict. @param {{colour: string, title: string, summary: string, check_again: string} | null} audit */
+const showAudit = (audit) => {
+  const line = find('audit', HTMLElement), said = make('p', {}, ...audit
+    ? [make('strong', {}, audit.title + '. '), audit.summary, make('code', {}, audit.check_again)]
+    : [make('strong', {}, 'Not audited. '), 'This page shows the log as its server has it. For a verdict, run dsdn-replay serve with --verify.']);
+  line.className = audit?.colour ?? '';
+  if (line.textContent !== said.textContent) line.replaceChildren(...said.childNodes);
+};
+
 /** @param {Seen} seen @param {import('./parts.js').Live} live */
 const asOf = (seen, live) => {
   const batch = seen.place || seen.head;
@@ -146,7 +155,7 @@ const showPage = async () => {
   const tab = offered.find((one) => one.name === name) || (isNetwork || (hasExplorer && ledgerDetails.has(name)) ? undefined : offered[0]);
   const [page, section] = tab ? [tab.page, tab.name] : (isNetwork ? details : ledgerDetails).get(name) || [], at = tab?.timeline ? timeline.selected() : null;
   const status = await request(['', 'storage', 'nodes'].includes(section ?? 'none') ? 'dashboard/health' : 'dashboard/status');
-  const live = at ? {...status.live, nodes: null, margins: null, hosts: null, trouble: null, soft: null} : status.live; // those are about the present
+  const present = at ? {nodes: null, margins: null, hosts: null, trouble: null, soft: null} : {}, live = {...status.live, ...present, outages: status.outages};
   /** @type {Seen} */
   const seen = {};
   const [contents] = await Promise.all([contentsOf(page, {id, query, live, ...sources(at, seen)}), tab?.timeline && timeline.load()]);
@@ -154,6 +163,7 @@ const showPage = async () => {
   document.title = plain(`${contents.title}, ${status.network}, DSDN`);
   find('network', HTMLElement).textContent = plain(status.network);
   find('notice', HTMLElement).textContent = plain(seen.notice || '');
+  showAudit(status.audit);
   offered.forEach((one, i) => { navigation.children[i].ariaCurrent = one.name === section ? 'page' : 'false'; });
   timeline.show(tab?.timeline, seen.place);
   showVerdict(contents.verdict || [asOf(seen, live), '']);

@@ -2,6 +2,8 @@
 
 static const struct series rows_by_number = {.kind = SERIES_FILE};
 
+enum { CHUNK_SEEN_LEN = 8 };
+
 struct file_seen {
     uint64_t number; /* plus 1; 0: the row is free */
     uint8_t key[32];
@@ -26,6 +28,29 @@ static void record_row(struct explorer *e, uint32_t row)
     seen->number = ++e->file_cnt;
 }
 
+/* A chunk's row changes with each replica, but its key is indexed once. */
+static void record_chunk(struct explorer *e, uint32_t row)
+{
+    const uint8_t *key = dsdn_chunk_at(e->state, row)->chunk;
+    uint8_t *seen = e->chunks.bytes + (size_t)row * CHUNK_SEEN_LEN;
+    if (!dsdn_table_live(&e->state->tables[dsdn_TABLE_chunk], row) || memcmp(seen, key, CHUNK_SEEN_LEN) == 0) return;
+    index_add(e->index, INDEX_CHUNK, key, 0);
+    memcpy(seen, key, CHUNK_SEEN_LEN);
+}
+
+static int record_chunks(struct explorer *e, struct dsdn_error *error)
+{
+    static const uint8_t unseen[CHUNK_SEEN_LEN];
+    const struct dsdn_table *chunks = &e->state->tables[dsdn_TABLE_chunk];
+    for (uint32_t row = (uint32_t)(e->chunks.len / sizeof unseen); row < chunks->row_end; row++) {
+        int rc = dsdn_buffer_add(&e->chunks, unseen, sizeof unseen, error);
+        if (rc) return rc;
+        record_chunk(e, row);
+    }
+    for (uint32_t i = 0; i < chunks->dirty_cnt; i++) record_chunk(e, chunks->dirty_rows[i]);
+    return DSDN_OK;
+}
+
 int files_record(struct explorer *e, struct dsdn_error *error)
 {
     static const struct file_seen unseen;
@@ -38,7 +63,7 @@ int files_record(struct explorer *e, struct dsdn_error *error)
         if (rc) return rc;
         record_row(e, row);
     }
-    return DSDN_OK;
+    return record_chunks(e, error);
 }
 
 uint32_t files_row(const struct explorer *e, uint64_t number)

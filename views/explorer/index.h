@@ -24,10 +24,11 @@ enum index_set {
     INDEX_EVENTS,      /* address, node, file, workload or proposal: the ordinals of the events that name it */
     INDEX_ACCOUNT,     /* address: its row */
     INDEX_FILE,        /* ID of a file, and its key: its number (files.h) */
+    INDEX_CHUNK,       /* key of a chunk: 0 */
     INDEX_WORKLOAD,    /* key of a workload: the ordinal of its submission, or 0 if that precedes the log */
 };
 
-enum index_series { SERIES_BATCH, SERIES_COST, SERIES_POOL, SERIES_DELEGATION, SERIES_MOVEMENT, SERIES_FILE };
+enum index_series { SERIES_BATCH, SERIES_COST, SERIES_POOL, SERIES_DELEGATION, SERIES_MOVEMENT, SERIES_FILE, SERIES_CAUSE };
 
 struct index;
 

@@ -73,6 +73,7 @@ static int put_event_members(struct reply *r, const struct loaded *b, uint32_t o
         rc = event_json(r->t, &event, r->error);
     dsdn_text_member_string(r->t, "meaning", event_meaning(catalogue, b->p->outcomes[op]));
     if (!listed) dsdn_text_member_string(r->t, "description", event.desc->doc);
+    if (!listed) put_cause(r, event.ordinal, b->p->outcomes[op]);
     struct movement moved = movement_of(r->e, event.ordinal);
     summary_write(r->t, &event, &(struct summary_context){r->s, b->subject, moved.reward});
     if (b->subject) put_signed(r->t, "balance_change", dsdn_equal32(b->subject, event.seen.author) ? moved.author : moved.payee);

@@ -4,6 +4,7 @@
 
 #include "roles/events.h"
 #include "roles/tables.h"
+#include "statemachine/blame.h"
 #include "statemachine/clock.h"
 #include "views/explorer/explorer.h"
 #include "views/explorer/index.h"
@@ -45,6 +46,7 @@ struct explorer {
     uint32_t accounts;        /* rows that are indexed */
     uint64_t file_cnt;        /* with those that were erased */
     struct dsdn_buffer files; /* a struct file_seen for each row of table object */
+    struct dsdn_buffer chunks; /* the first eight bytes of the key in each row of table chunk */
     struct dsdn_buffer nodes; /* a struct node_seen for each row of table node */
     uint64_t epoch_ms;        /* start of the current validator epoch */
     struct market_figures figures;
@@ -58,6 +60,7 @@ struct explorer {
     uint64_t fees, balance; /* all gas fees at the previous step; the author's balance before the bundle's events */
     uint64_t gas_fee;       /* of the bundle */
     uint32_t chunk_object;  /* row of the object whose chunk the next event names, or DSDN_NO_ROW */
+    struct dsdn_blame_record blame, bundle_blame; /* of this step; of the check of the bundle's fee */
     struct leaver {         /* the delegation that the next event may remove */
         bool exists;
         uint8_t key[64];
@@ -102,6 +105,12 @@ void put_tier_levels(const struct reply *r);
 void movement_before(struct explorer *e, const struct dsdn_op *op, const uint8_t author[32]);
 void movement_after(struct explorer *e, const uint8_t author[32], uint64_t ordinal);
 struct movement movement_of(struct explorer *e, uint64_t ordinal);
+
+/* ---- causes.c ---- */
+
+/* cause_note follows each step of a transaction.  put_cause writes the members "cause" and "advice" of a rejected event, if it has them. */
+void cause_note(struct explorer *e, const struct dsdn_step *step);
+void put_cause(const struct reply *r, uint64_t ordinal, dsdn_outcome outcome);
 
 /* ---- answers ---- */
 

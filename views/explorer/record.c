@@ -50,6 +50,7 @@ void explorer_free(struct explorer *e)
     index_close(e->index);
     dsdn_buffer_free(&e->nodes);
     dsdn_buffer_free(&e->files);
+    dsdn_buffer_free(&e->chunks);
     tier_meter_free(e->tiers);
     free(e);
 }
@@ -161,6 +162,7 @@ static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_st
     struct explorer *e = self;
     uint64_t fees_before = e->fees;
     e->fees = dsdn_fee_totals(s).fees;
+    cause_note(e, step);
     if (step->kind != DSDN_STEP_NONCE && step->kind != DSDN_STEP_EVENT) return;
     if (step->kind == DSDN_STEP_NONCE) e->bundle = step->number;
     const struct dsdn_prepared_bundle *b = &e->batch->bundles[e->bundle];
@@ -267,9 +269,11 @@ int explorer_apply(struct explorer *e, struct dsdn_prepared *batch, struct dsdn_
     if (!e->log_only) {
         e->fees = dsdn_fee_totals(e->state).fees;
         dsdn_engine_observe(e->engine, on_step, e);
+        dsdn_engine_record_blame(e->engine, &e->blame);
     }
     int rc = dsdn_engine_apply(e->engine, batch, error);
     dsdn_engine_observe(e->engine, NULL, NULL);
+    if (!e->log_only) dsdn_engine_record_blame(e->engine, NULL);
     if (rc) {
         e->last = before;
         return rc;

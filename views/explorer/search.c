@@ -181,6 +181,13 @@ static void put_file(struct search *f, uint32_t row)
     put_key(f, "file", o->object, file_id(o), no_name);
 }
 
+/* A chunk leads to its file, unless it has been erased. */
+static void put_chunk(struct search *f, const uint8_t key[32])
+{
+    const uint32_t row = dsdn_chunk_find(f->r->s, key);
+    if (row != DSDN_NO_ROW) put_file(f, dsdn_chunk_at(f->r->s, row)->object);
+}
+
 static void find_indexed(struct search *f, enum index_set set, const char *kind)
 {
     struct index_hit hits[HITS_MAX];
@@ -190,19 +197,20 @@ static void find_indexed(struct search *f, enum index_set set, const char *kind)
             put_number(f, kind, hits[i].value, hits[i].id, no_name);
         else if (set == INDEX_FILE)
             put_file(f, files_row(f->r->e, hits[i].value));
-        else if (!i || !dsdn_equal32(hits[i].id, hits[i - 1].id))
+        else if (i && dsdn_equal32(hits[i].id, hits[i - 1].id))
+            continue;
+        else if (set == INDEX_CHUNK)
+            put_chunk(f, hits[i].id);
+        else
             put_key(f, kind, hits[i].id, NULL, no_name);
     }
 }
 
-/* A whole ID that nothing else has may be a chunk, which leads to its file, or a key that events name but that holds no tokens. */
+/* A whole ID that nothing else has may be a key that events name but that holds no tokens. */
 static void find_others(struct search *f)
 {
-    uint32_t chunk = f->r->e->log_only ? DSDN_NO_ROW : dsdn_chunk_find(f->r->s, f->prefix.bytes);
     uint64_t ordinal;
-    if (chunk != DSDN_NO_ROW)
-        put_file(f, dsdn_chunk_at(f->r->s, chunk)->object);
-    else if (f->is_address || index_values(f->r->e->index, INDEX_EVENTS, f->prefix.bytes, UINT64_MAX, &ordinal, 1))
+    if (f->is_address || index_values(f->r->e->index, INDEX_EVENTS, f->prefix.bytes, UINT64_MAX, &ordinal, 1))
         put_key(f, "account", f->prefix.bytes, NULL, no_name);
 }
 
@@ -232,6 +240,7 @@ int route_search(struct reply *r)
         find_indexed(&f, INDEX_FILE, "file");
         find_indexed(&f, INDEX_WORKLOAD, "workload");
         find_indexed(&f, INDEX_BATCH, "batch");
+        if (!f.found) find_indexed(&f, INDEX_CHUNK, "file");
     }
     if (f.is_id && f.prefix.digits == 64 && !f.found) find_others(&f);
     dsdn_text_close(r->t, ']');

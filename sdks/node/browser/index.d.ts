@@ -21,11 +21,11 @@ export interface Options {
 }
 
 export interface LogOptions extends Options {
-  /** The genesis hash of the network that the log must belong to, in hex. Without it or `genesisFile`, an archive is at most `authorised`. */
+  /** The genesis hash of the network that the log must belong to, in hex. Without it, `genesisFile`, `expectRoot` or `require`, `ok` is false. */
   genesis?: string;
   /** That network's genesis.json. */
   genesisFile?: Input;
-  /** Below this assurance `ok` is false. The default is `authorised` for an archive, and `canonical` for a folder of days. */
+  /** Below this assurance `ok` is false. The default is `canonical` for a network on Celestia. */
   require?: 'consistent' | 'authorised' | 'included' | 'canonical';
   /** A Celestia header to trust, as HEIGHT:HASH. The default is the one in the genesis. */
   trustedHeader?: string;
@@ -98,13 +98,19 @@ export interface LogResult extends Result {
   preconfirmations?: Preconfirmations;
   misconduct?: {total: number; known: number; cases: Misconduct[]};
   invariants?: {name: string; holds: boolean; detail: string}[];
+  /** The exit status of dsdn-replay, and how a page should show the result. */
+  status?: number;
+  colour?: 'green' | 'amber' | 'red';
+  title?: string;
+  /** From `verifyLog`: the command of dsdn-replay that gives the same result. */
+  check_again?: string;
   /** The result as a short paragraph, for a reader who does not know DSDN. */
   summary?: string;
   network?: string | null;
   /** The ID of the Celestia chain that the genesis names. */
   celestia_chain?: string | null;
   /** The days that the verdict is about, as 2026-03-01, and the same in words, with the time zone. */
-  period?: {first_day: string | null; last_day: string | null; text: string} | null;
+  period?: {first_day: string | null; last_day: string | null; text: string; asked?: string} | null;
   genesis?: string | null;
   /** The final root only if `valid`; after a failure, the root of the batches before it. */
   root?: string | null;

@@ -443,9 +443,9 @@ async function auditJob(call, source, options) {
   if (options.genesisFile) inputs.push({name: 'genesis.json', bytes: await bytesOf(options.genesisFile, enoughOf.genesis, {signal: options.signal})});
   if (options.preconfirmation) inputs.push({name: 'preconfirmation.json', bytes: await preconfirmationBytes(options.preconfirmation, options)});
   const given = {
-    json: true, genesis: options.genesisFile && 'genesis.json', 'genesis-hash': options.genesis, 'expect-root': options.expectRoot,
+    json: true, 'check-again': call === 'log', genesis: options.genesisFile && 'genesis.json', 'genesis-hash': options.genesis, 'expect-root': options.expectRoot,
     'trusted-header': options.trustedHeader, from: options.from, to: options.to, timeout: options.timeout, mirror: options.mirrors,
-    require: options.require ?? (folder ? undefined : 'authorised'), preconfirmation: options.preconfirmation && 'preconfirmation.json',
+    require: options.require, preconfirmation: options.preconfirmation && 'preconfirmation.json',
   };
   return {call, texts: [name], inputs, options: optionList(given), needsNetwork: Boolean(folder)};
 }

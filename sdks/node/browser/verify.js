@@ -13,7 +13,7 @@ const OPTIONS = {
   genesis: {value: 'FILE|HASH', doc: 'the network that SOURCE must belong to'},
   'trusted-header': {value: 'HEIGHT:HASH', doc: "Celestia header to trust (default: the genesis')"},
   'expect-root': {value: 'HEX', doc: 'exit with status 3 unless this is the state root'},
-  require: {value: 'LEVEL', doc: 'exit with status 6 below this assurance, such as authorised or canonical'},
+  require: {value: 'LEVEL', doc: 'accept this assurance, and no less; authorised needs no proofs and no --genesis'},
   from: {value: 'PLACE', doc: 'start the period at a date, an ISO 8601 time, seq:N or height:N'},
   to: {value: 'PLACE', doc: 'end it there'},
   known: {value: 'FILE', doc: 'acknowledge the misconduct whose IDs are listed in FILE'},
@@ -111,7 +111,7 @@ async function verify(args, signal) {
   if (sources.length !== 1 || !sources[0]) throw usage('expected one SOURCE; see --help');
   const source = sources[0] === '-' ? STANDARD_INPUT : sources[0], genesis = String(values.genesis ?? '');
   refuseOtherSources(source);
-  const byHash = /^(0x)?[0-9a-f]{64}$/i.test(genesis) && !statusOf(genesis) ? {genesis: undefined, 'genesis-hash': genesis} : {};
+  const byHash = /^(0x)?[0-9a-f]{64}$/i.test(genesis) ? {genesis: undefined, 'genesis-hash': genesis} : {};
   const options = optionList({...values, ...byHash, 'all-hashes': !process.stdout.isTTY});
   const copies = await copyPipes([[source, enoughOf.archive], [genesis, enoughOf.genesis], [String(values.known ?? ''), (_, size) => size > KNOWN_MAX],
     [String(values.preconfirmation ?? ''), enoughOf.preconfirmations]], signal);

@@ -15,7 +15,7 @@
 
 /* Keeps the real page from being linked, which not every build has. */
 extern const char capsule_html[];
-const char capsule_html[] = "<script>@data</script>\n@archive\n</html>";
+const char capsule_html[] = "{connect}<script>{report}</script>\n@archive\n</html>";
 
 static int set_up(void **state)
 {
@@ -126,7 +126,7 @@ static void capsule_holds(const char *archive, const char *reported)
     free(bytes);
     const char *found = strstr(last.out, text);
     assert_non_null(found);
-    assert_memory_equal(last.out, "<script>{", 9);
+    assert_memory_equal(last.out, "'none'<script>{", 15);
     says("</script>\n<script type=\"application/octet-stream\" class=\"archive\">");
     assert_int_equal(found[-1], '>');
     assert_string_equal(found + strlen(text), "</script>\n</html>");
@@ -139,7 +139,7 @@ static void a_capsule_has_the_archive_and_its_report(void **state)
         {ON("log", .quiet = true), DSDN_E_USAGE, "requires -o"},
         {ON("celestia:", .output = "-"), DSDN_E_USAGE, "with `record` first"},
         {ON("log", .output = "key"), DSDN_E_EXISTS, ""},
-        {ON(DSDN_SOURCE_DIR "/tests/released/recorded.dsdn", .output = "-"), DSDN_OK, ""},
+        {ON(DSDN_SOURCE_DIR "/tests/released/recorded.dsdn", .require = "authorised", .output = "-"), DSDN_OK, ""},
     };
     (void)state;
     all_fail(audit_capsule, rows);
@@ -205,18 +205,17 @@ static void certified_batches_join_in_any_order_and_the_oldest_make_room(void **
     assert_true(c.overflowed && c.known_from == 8 && s->first == 9);
 }
 
-static void a_capsule_says_so_if_the_proofs_do_not_fit(void **state)
+static void a_capsule_is_refused_if_its_proofs_do_not_fit(void **state)
 {
     static const char recording[] = DSDN_SOURCE_DIR "/examples/celestia-log/log.dsdn";
     (void)state;
-    succeeds(audit_capsule, ON(recording, .to = "seq:0", .output = "-"));
-    says("\"capsule\":{\"to\":\"seq:0\",\"proofs_omitted\":\"\"}");
-    const size_t with_proofs = last.out_len;
-    succeeds(small_capsule, ON(recording, .output = "-"));
-    says("\"proofs_omitted\":\"they do not fit");
-    says("class=\"archive\">");
-    assert_non_null(strstr(last.err, "warning: the capsule has no Celestia proofs"));
-    assert_true(last.out_len < with_proofs / 2);
+    succeeds(audit_capsule, ON(recording, .to = "seq:0", .require = "authorised", .output = "-"));
+    says("\"require\":\"authorised\",\"from\":null,\"to\":\"seq:0\"}");
+    fails(small_capsule, ON(recording, .output = "-"), DSDN_E_USAGE, "with --published URL");
+    fails(small_capsule, ON(recording, .to = "seq:0", .output = "-"), DSDN_E_USAGE, "with --published URL");
+    assert_int_equal(last.out_len, 0);
+    fails(audit_capsule, ON(recording, .published = "days", .output = "-"), DSDN_E_USAGE, "an http or https URL");
+    fails(audit_capsule, ON("log", .published = "http://127.0.0.1:1", .output = "-"), DSDN_E_USAGE, "a source with Celestia proofs");
 }
 
 static void the_report_has_the_hashes_that_were_asked_for(void **state)
@@ -824,7 +823,7 @@ int test_outputs(void)
         cmocka_unit_test(a_capsule_has_the_archive_and_its_report),
         cmocka_unit_test(a_report_lists_each_outage_or_says_that_it_cannot),
         cmocka_unit_test(certified_batches_join_in_any_order_and_the_oldest_make_room),
-        cmocka_unit_test(a_capsule_says_so_if_the_proofs_do_not_fit),
+        cmocka_unit_test(a_capsule_is_refused_if_its_proofs_do_not_fit),
         cmocka_unit_test(the_report_has_the_hashes_that_were_asked_for),
         cmocka_unit_test(checkpoints_are_listed_as_text),
         cmocka_unit_test(each_mistake_has_its_message),

@@ -233,7 +233,7 @@ static void a_sample_reports_what_it_covered(void **state)
     has("complete", "false");
     has_string("genesis", honest.genesis);
     says("every range was drawn; this concerns the network");
-    has_string("period.text", "from 1970-01-01 to 1970-01-01 (UTC)");
+    has_string("period.text", "from 1970-01-01 00:00:15 to 1970-01-01 00:00:21 (UTC)");
     succeeds(audit_replay, SAMPLE(.sample = 1, .of = "0.34", .json = true));
     has("bound", "{'wrong_ranges':2,'found_ppm':666666,'single_found_ppm':333333}");
     has_string("sample.seed_source", "system");

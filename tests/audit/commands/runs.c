@@ -18,8 +18,8 @@ static void each_level_finds_its_faults(void **state)
     } rows[] = {
         {"log", false, false, DSDN_OK, "none", "replayed: the chain of batches 0 to 11 is unbroken"},
         {"log", true, false, DSDN_OK, "consistent", "consistent: the hashes and the chain of batches 0 to 11"},
-        {"log", false, true, DSDN_OK, "authorised", "valid: batches 0 to 11 are intact and signed by authorised keys; this concerns the network \\\"test\\\" from 1970-01-01 to "
-         "1970-01-01 (UTC), whose Celestia chain is \\\"mock\\\" (a private chain); as of 1970-01-01 00:00 UTC\""},
+        {"log", false, true, DSDN_OK, "authorised", "valid: batches 0 to 11 are intact and signed by authorised keys; this concerns the network \\\"test\\\" from 1970-01-01 00:00:10 to "
+         "1970-01-01 00:00:21 (UTC), whose Celestia chain is \\\"mock\\\" (a private chain); as of 1970-01-01 00:00 UTC\""},
         {"body", false, false, DSDN_OK, "none", "replayed: "},
         {"body", true, false, DSDN_E_BODY_HASH, "none", "FAILED: false: BODY_HASH"},
         {"body", false, true, DSDN_E_BODY_HASH, "none", "FAILED: false: BODY_HASH"},
