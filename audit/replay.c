@@ -234,7 +234,7 @@ static int check_container(struct run *run, struct dsdn_error *error)
 {
     const struct input *in = &run->input;
     const bool is_own_copy = in->kind == INPUT_DA && !run->options->follow;
-    const bool concerns_a_part = run->hooks.answer ? run->options->to != NULL : in->da && in->da->closed_end;
+    const bool concerns_a_part = in->da && in->da->closed_end;
     if (is_own_copy || concerns_a_part) return DSDN_OK; /* what the run has read, it has checked */
     return note_fault(run, input_check(&run->input, error), error);
 }
@@ -295,7 +295,7 @@ static int work(struct run *run, struct dsdn_error *error)
     rc = repeat(run, error);
     run->whole = !rc && !run->finding_cnt;
     if (run->whole && o->verify && !run->container_checked) rc = check_container(run, error);
-    if (!rc && run->whole && o->verify && run->input.kind == INPUT_LOG && !run->hooks.answer)
+    if (!rc && run->whole && o->verify && run->input.kind == INPUT_LOG)
         rc = note_fault(run, stored_states_check(run, error), error);
     if (!rc && run->whole) rc = check_coverage(run, error);
     if (empty.code) run->coverage.lack = empty;
@@ -354,12 +354,10 @@ static int replay_and_tell(const struct audit_options *options, struct picture *
     if (rc != DSDN_E_INTERRUPTED && run->input.bookmarked) stored_forget(&run->input);
     progress_hide(&run->progress);
     int printed = run->hooks.decided ? run->hooks.decided(run->hooks.self, run, rc, error, &late) : DSDN_OK;
-    if (run->hooks.answer) {
-        rc = run->hooks.answer(run->hooks.self, run, error); /* it may do with less assurance, but not without a pin */
-        if (!rc) rc = pins_check_compared(&run->verdict.pins, run->pins, error);
-    } else if (!printed) {
+    if (run->hooks.answer)
+        rc = run->hooks.answer(run->hooks.self, run, error);
+    else if (!printed)
         printed = tell(run, rc, error, &late);
-    }
     if (run->resume[0]) fprintf(options->err, "resume with: %s\n", run->resume);
     if (run->events_fd >= 0 && close(run->events_fd) != 0 && !rc)
         rc = dsdn_fail(error, DSDN_E_IO, "cannot write findings");

@@ -12,6 +12,8 @@
  *     place            BATCH, BATCH.BUNDLE or BATCH.BUNDLE.EVENT.  == !=
  *     type family      names: NodeRegistered or node_registered; node.  == != =~
  *     author           64 hex digits, or `authority` for what the authority asserts itself.  == != =~
+ *     transaction_id   64 hex digits: the message that the author signed.  == != =~.  An event without a known one
+ *                      matches no such test
  *     outcome code     names or numbers of what became of the event; an event whose outcome is not known
  *                      matches neither test, whatever the operator
  *     payload.FIELD    every event type that has the field takes part, an event without it does not match.
@@ -53,6 +55,7 @@ struct dsdn_filter_event {
     int32_t outcome;       /* number, or -1 when it is not known */
     uint16_t code;
     uint32_t bundle, position; /* in the batch, in the bundle */
+    const uint8_t *transaction_id; /* 32 bytes, or NULL */
 };
 
 struct dsdn_filter;

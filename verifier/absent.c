@@ -1,6 +1,6 @@
 /* absent.c: what dsdn-replay calls in every run, for features that the module lacks.  absent.txt lists what it never calls here. */
 #include "audit/derive/avail.h"
-#include "audit/cache/directory.h"
+#include "audit/cache/derivation.h"
 #include "audit/heights/bookmark.h"
 #include "audit/heights/network.h"
 #include "audit/check/run.h"
@@ -32,6 +32,17 @@ bool cache_home_make(char dir[INPUT_DIR_MAX], const char *name)
 {
     (void)dir, (void)name;
     return false;
+}
+
+bool derivation_recall(struct answer *a, struct input *in, const struct anchor *anchor)
+{
+    (void)a, (void)in, (void)anchor;
+    return false;
+}
+
+void derivation_keep(struct answer *a, const struct input *in)
+{
+    (void)a, (void)in;
 }
 
 int dsdn_index_open(const char *dir, const uint8_t genesis[32], bool write, struct dsdn_index **out, struct dsdn_error *error)

@@ -3,6 +3,7 @@
 #include "log/text/bech32.h"
 #include "log/typed.h"
 
+#include <ctype.h>
 #include <strings.h>
 
 #define NAME   "dsdn"
@@ -67,4 +68,35 @@ int address_parse(const char *what, const char *text, uint8_t key[32], struct ds
     struct dsdn_error why = DSDN_ERROR_INIT;
     if (!dsdn_typed_hex("a public key", text, len, key, 32, &why)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "%s is neither an address (" PREFIX "...) nor a public key: %s", what, why.message);
+}
+
+/* The length of the quoted string, the word or the single character at the start of `text`. */
+static size_t token_len(const char *text)
+{
+    size_t len = 1;
+    if (*text != '"' && *text != '\'') {
+        while (isalnum((unsigned char)*text) && (isalnum((unsigned char)text[len]) || text[len] == '_' || text[len] == '.')) len++;
+        return len;
+    }
+    while (text[len] && text[len] != *text) len += *text == '"' && text[len] == '\\' && text[len + 1] ? 2 : 1;
+    return len + (text[len] != 0);
+}
+
+int address_expand(const char *what, const char *text, char *out, size_t cap, struct dsdn_error *error)
+{
+    size_t at = 0;
+    for (size_t len; *text; text += len) {
+        uint8_t key[32];
+        len = token_len(text);
+        const bool is_address = len > PREFIX_LEN + KEY_GROUPS / 2 && strncasecmp(text, PREFIX, PREFIX_LEN) == 0;
+        if (at + (is_address ? 2 * sizeof key : len) >= cap) return dsdn_fail(error, DSDN_E_USAGE, "%s is longer than %zu bytes", what, cap - 1);
+        if (is_address && parse_checksummed("the address", text, len, key, error)) return DSDN_E_USAGE;
+        if (is_address)
+            dsdn_hex_encode(key, sizeof key, out + at);
+        else
+            memcpy(out + at, text, len);
+        at += is_address ? 2 * sizeof key : len;
+    }
+    out[at] = 0;
+    return DSDN_OK;
 }

@@ -12,4 +12,7 @@ const char *address_text(const uint8_t key[32], char out[ADDRESS_TEXT_LEN]);
 /* address_parse reads either form.  USAGE begins with `what` ("the recipient") and never repeats the text, which may be a secret. */
 int address_parse(const char *what, const char *text, uint8_t key[32], struct dsdn_error *error);
 
+/* address_expand copies `text`, with each address that is not in quotes as hex digits.  USAGE. */
+int address_expand(const char *what, const char *text, char *out, size_t cap, struct dsdn_error *error);
+
 #endif

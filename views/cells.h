@@ -18,4 +18,12 @@ static inline struct dsdn_cell cell_of_text(struct dsdn_text *text, const char *
     return cell;
 }
 
+/* 32 bytes in hex.  NULL gives an absent value. */
+static inline struct dsdn_cell cell_of_id(struct dsdn_text *text, const uint8_t *id)
+{
+    char hex[65];
+    if (id) dsdn_hex_encode(id, 32, hex);
+    return cell_of_text(text, id ? hex : NULL);
+}
+
 #endif

@@ -16,7 +16,7 @@ static inline struct denomination denomination_of(const struct dsdn_engine *e)
 {
     const struct dsdn_bookkeeping *books = dsdn_engine_rules(e)->bookkeeping;
     if (!books) books = dsdn_engine_books(e)->bookkeeping;
-    return books ? (struct denomination){books->unit, books->decimals} : (struct denomination){"tokens", 8};
+    return books ? (struct denomination){books->unit, books->decimals} : (struct denomination){"NUSA", 8};
 }
 
 #endif

@@ -1,7 +1,10 @@
 #include "views/event.h"
 
+#include "views/address.h"
 #include "views/names.h"
 #include "statemachine/undo.h"
+
+#include <stdio.h>
 
 void event_show(struct shown *e, const struct dsdn_catalogue *catalogue, const struct dsdn_prepared *batch,
                 uint32_t op, uint64_t first)
@@ -26,6 +29,7 @@ void event_show(struct shown *e, const struct dsdn_catalogue *catalogue, const s
         .code = DSDN_OUTCOME_CODE(batch->outcomes[op]),
         .bundle = e->bundle,
         .position = e->index,
+        .transaction_id = bundle_id(batch, e->bundle),
     };
 }
 
@@ -63,6 +67,23 @@ int event_json(struct dsdn_text *t, const struct shown *e, struct dsdn_error *er
     return rc;
 }
 
+void event_transaction_json(struct dsdn_text *t, const struct shown *e)
+{
+    dsdn_text_key(t, "transaction_id");
+    if (e->seen.transaction_id)
+        dsdn_text_hex(t, e->seen.transaction_id, 32);
+    else
+        dsdn_text_null(t);
+}
+
+const char *event_outcome(const struct dsdn_catalogue *catalogue, dsdn_outcome outcome, char out[EVENT_OUTCOME_CAP])
+{
+    const uint16_t code = DSDN_OUTCOME_CODE(outcome);
+    (void)snprintf(out, EVENT_OUTCOME_CAP, "%s%s%s", dsdn_outcome_name(DSDN_OUTCOME_NUMBER(outcome)), code ? ":" : "",
+                   code ? dsdn_code_name(catalogue, code) : "");
+    return out;
+}
+
 const char *event_meaning(const struct dsdn_catalogue *catalogue, dsdn_outcome outcome)
 {
     uint16_t code = DSDN_OUTCOME_CODE(outcome);
@@ -80,7 +101,9 @@ int event_filter_open(struct event_filter *f, const struct dsdn_catalogue *catal
     for (const struct dsdn_code_name *c = NULL; names.code_cnt < EVENT_CODES_MAX && (c = dsdn_code_next(catalogue, c));)
         f->codes[names.code_cnt++] = (struct dsdn_filter_name){c->code, c->name};
     f->filter = NULL;
-    return dsdn_filter_compile(text, catalogue->events, &names, &f->filter, error);
+    char in_hex[DSDN_FILTER_TEXT_MAX + 1];
+    const int rc = address_expand("the expression", text, in_hex, sizeof in_hex, error);
+    return rc ? rc : dsdn_filter_compile(in_hex, catalogue->events, &names, &f->filter, error);
 }
 
 void event_filter_close(struct event_filter *f)

@@ -26,6 +26,20 @@ void event_show(struct shown *e, const struct dsdn_catalogue *catalogue, const s
 int event_json(struct dsdn_text *t, const struct shown *e, struct dsdn_error *error);
 void event_place_json(struct dsdn_text *t, const struct shown *e);
 
+/* bundle_id is the ID that `dsdn` prints for a bundle.  NULL for the authority's own bundles, and if the batch was prepared
+ * without DSDN_CHECK_EVENT_IDS. */
+static inline const uint8_t *bundle_id(const struct dsdn_prepared *batch, uint32_t bundle)
+{
+    const struct dsdn_prepared_bundle *b = &batch->bundles[bundle];
+    return batch->checked & DSDN_CHECK_EVENT_IDS && b->bundle.kind != DSDN_BUNDLE_AUTHORITY ? b->message : NULL;
+}
+/* event_transaction_json writes it as the member "transaction_id". */
+void event_transaction_json(struct dsdn_text *t, const struct shown *e);
+
+/* event_outcome writes "OK" or "PRECONDITION:NODE_UNKNOWN", and returns `out`. */
+#define EVENT_OUTCOME_CAP 128u
+const char *event_outcome(const struct dsdn_catalogue *catalogue, dsdn_outcome outcome, char out[EVENT_OUTCOME_CAP]);
+
 /* event_meaning says what an outcome means, in a sentence. */
 const char *event_meaning(const struct dsdn_catalogue *catalogue, dsdn_outcome outcome);
 
@@ -36,8 +50,8 @@ struct event_filter {
     struct dsdn_filter_name outcomes[DSDN_OUTCOME_CNT], codes[EVENT_CODES_MAX];
 };
 
-/* event_filter_open compiles text, as dsdn_filter_compile does.  The struct stays where it is until it is
- * closed. */
+/* event_filter_open compiles text, as dsdn_filter_compile does, and takes an address for a key.  The struct
+ * stays where it is until it is closed. */
 int event_filter_open(struct event_filter *f, const struct dsdn_catalogue *catalogue, const char *text,
                       struct dsdn_error *error);
 void event_filter_close(struct event_filter *f);

@@ -1,6 +1,7 @@
 #include "views/events.h"
 
 #include "views/catalogues.h"
+#include "views/cells.h"
 #include "views/names.h"
 
 #include <time.h>
@@ -15,7 +16,7 @@ const struct field event_fields[EVENT_FIELDS] = {
     {"index", FIELD_NUMBER, false, 0}, {"ordinal", FIELD_LONG, false, 0}, {"time_ms", FIELD_LONG, false, 0},
     {"type", FIELD_TEXT, false, 0},   {"family", FIELD_TEXT, false, 0},   {"version", FIELD_NUMBER, false, 0},
     {"author", FIELD_TEXT, false, 0}, {"outcome", FIELD_TEXT, false, 0},  {"code", FIELD_TEXT, false, 0},
-    {"payload", FIELD_TEXT, false, 0},
+    {"payload", FIELD_TEXT, false, 0}, {"transaction_id", FIELD_TEXT, false, 0},
 };
 
 void event_time(uint64_t ms, char *out, size_t cap)
@@ -114,5 +115,6 @@ int event_cells(struct dsdn_text *text, const struct shown *e, bool people, stru
     cells[9] = author(text, e);
     cells[10] = string(text, dsdn_outcome_name((uint8_t)e->seen.outcome));
     cells[11] = e->seen.code ? string(text, dsdn_code_name(e->catalogue, e->seen.code)) : (struct dsdn_cell){0};
+    cells[13] = cell_of_id(text, e->seen.transaction_id);
     return payload(text, e, &cells[12], error);
 }

@@ -12,7 +12,7 @@ void event_batch_time(const struct dsdn_catalogue *catalogue, uint64_t time_ms, 
 
 /* The fields of lists of events: for people, and for CSV and SQLite. */
 #define EVENT_TABLE_FIELDS 6u
-#define EVENT_FIELDS       13u
+#define EVENT_FIELDS       14u
 extern const struct field event_table_fields[EVENT_TABLE_FIELDS], event_fields[EVENT_FIELDS];
 
 /* event_cells makes the cells of an event for either (people: the first); text is replaced. */

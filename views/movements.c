@@ -2,24 +2,27 @@
 
 #include "statemachine/engine/books.h"
 #include "views/cells.h"
+#include "views/event.h"
 #include "views/tokens.h"
 
 struct movement_place movement_start(const struct dsdn_engine *e)
 {
-    return (struct movement_place){"start",
-                                   MOVEMENT_NONE,
-                                   MOVEMENT_NONE,
-                                   MOVEMENT_NONE,
-                                   dsdn_head(dsdn_engine_state(e))->time_ms,
-                                   denomination_of(e)};
+    return (struct movement_place){.cause = "start",
+                                   .sequence = MOVEMENT_NONE,
+                                   .bundle = MOVEMENT_NONE,
+                                   .event = MOVEMENT_NONE,
+                                   .time_ms = dsdn_head(dsdn_engine_state(e))->time_ms,
+                                   .denomination = denomination_of(e)};
 }
 
 struct movement_place movement_place(const struct dsdn_engine *e, const struct dsdn_prepared *batch,
                                      const struct dsdn_movement *m)
 {
     const struct dsdn_header *header = &batch->batch.header;
-    struct movement_place place = {"migration",   (int64_t)header->sequence, MOVEMENT_NONE,
-                                   MOVEMENT_NONE, header->time_ms,           denomination_of(e)};
+    struct movement_place place = movement_start(e);
+    place.cause = "migration";
+    place.sequence = (int64_t)header->sequence;
+    place.time_ms = header->time_ms;
     if (m->cause == DSDN_CAUSE_TRANSACTION) {
         place.cause = "transaction";
         place.bundle = m->number;
@@ -33,6 +36,7 @@ struct movement_place movement_place(const struct dsdn_engine *e, const struct d
         for (const struct dsdn_deadline_kind *kind = batch->catalogue->deadlines; kind->name; kind++)
             if (kind->kind == m->number) place.cause = kind->name;
     }
+    if (place.bundle != MOVEMENT_NONE) place.transaction_id = bundle_id(batch, (uint32_t)place.bundle);
     return place;
 }
 
@@ -56,6 +60,22 @@ const char *movement_amount(struct denomination denomination, uint64_t units, ch
     memmove(point + 1, point, decimals + 1u);
     *point = '.';
     return out;
+}
+
+const char *movement_sum(uint8_t decimals, dsdn_u128 units, char out[MOVEMENT_SUM_LEN])
+{
+    char *at = out + MOVEMENT_SUM_LEN;
+    *--at = 0;
+    for (unsigned digits = 0; units || digits <= decimals; digits++, units /= 10) {
+        if (digits && digits == decimals) *--at = '.';
+        *--at = (char)('0' + units % 10);
+    }
+    return memmove(out, at, strlen(at) + 1);
+}
+
+const char *holder_address(const struct dsdn_holder *holder, char out[ADDRESS_TEXT_LEN])
+{
+    return strcmp(holder->kind->name, "account") == 0 ? address_text(holder->owner, out) : NULL;
 }
 
 /* The table of a ledger's holder; NULL for any other holder. */
@@ -162,13 +182,15 @@ const struct field movement_fields[MOVEMENT_FIELDS] = {
     {"tokens", FIELD_TEXT, false, 0},     {"amount", FIELD_DECIMAL, false, 0},
     {"unit", FIELD_TEXT, false, 0},       {"decimals", FIELD_NUMBER, false, 0},
     {"from_key", FIELD_ANY, false, 0},    {"to_key", FIELD_ANY, false, 0},
+    {"transaction_id", FIELD_TEXT, false, 0}, {"from_address", FIELD_TEXT, false, 0},
+    {"to_address", FIELD_TEXT, false, 0},
 };
 
 void movement_cells(struct dsdn_text *text, const struct dsdn_catalogue *catalogue, uint64_t id,
                     const struct movement_place *place, const struct dsdn_movement *m,
                     struct dsdn_cell cells[MOVEMENT_FIELDS])
 {
-    char tokens[CLI_TOKENS_LEN];
+    char tokens[CLI_TOKENS_LEN], address[ADDRESS_TEXT_LEN];
     dsdn_text_clear(text);
     cells[0] = cell_of_number(id);
     place_cells(text, place, cells + 1);
@@ -182,4 +204,7 @@ void movement_cells(struct dsdn_text *text, const struct dsdn_catalogue *catalog
     cells[17] = cell_of_number(place->denomination.decimals);
     cells[18] = holder_key_cell(text, catalogue, &m->from);
     cells[19] = holder_key_cell(text, catalogue, &m->to);
+    cells[20] = cell_of_id(text, place->transaction_id);
+    cells[21] = cell_of_text(text, holder_address(&m->from, address));
+    cells[22] = cell_of_text(text, holder_address(&m->to, address));
 }

@@ -32,7 +32,7 @@ void why_money_moved(uint32_t table, const uint8_t *key, const struct dsdn_movem
     memcpy(account.owner, key, 32);
     bool paid = dsdn_holder_equal(&m->from, &account);
     if (!paid && !dsdn_holder_equal(&m->to, &account)) return;
-    dsdn_text_format(t, "    %s: %s tokens %s ", m->reason, cli_tokens_text(m->amount, tokens), paid ? "to" : "from");
+    dsdn_text_format(t, "    %s: %s NUSA %s ", m->reason, cli_tokens_text(m->amount, tokens), paid ? "to" : "from");
     holder_words(t, &dsdn_catalogue, paid ? &m->to : &m->from);
     dsdn_text_put(t, "\n", 1);
 }

@@ -122,8 +122,8 @@ const struct cli_command replay_commands[] = {
     {"inspect", COMMAND_INSPECT, 1, 1,
      "inspect SOURCE [--where EXPR] [--format table|json|ndjson|csv|sqlite] [-o FILE] [options]",
      "Replays a log and lists its events with position, time, type, author, outcome and payload.\n"
-     "EXPR compares seq, index, bundle, event, place, time, type, family, author, outcome, code or\n"
-     "payload.FIELD using == != < <= > >= =~, combined with && || ! and parentheses.",
+     "EXPR compares seq, index, bundle, event, place, time, type, family, author, transaction_id,\n"
+     "outcome, code or payload.FIELD using == != < <= > >= =~, combined with && || ! and parentheses.",
      .run = command_audit},
     {"query", COMMAND_QUERY, 1, 1,
      "query SOURCE --table T [--key K] [--at PLACE] [--format table|json|ndjson|csv|sqlite] [-o FILE]\n"
@@ -143,7 +143,7 @@ const struct cli_command replay_commands[] = {
      .run = command_audit},
     {"why", COMMAND_WHY, 1, 1,
      "why SOURCE --table T --key K [--at PLACE] [--format story|ndjson|json] [-o FILE] [--batches DIR]\n"
-     "why SOURCE --event BATCH.BUNDLE.EVENT [--format story|ndjson|json] [-o FILE]",
+     "why SOURCE --event BATCH.BUNDLE.EVENT|ID [--format story|ndjson|json] [-o FILE]",
      "Shows the history of a row: every event, nonce, deadline and scheduled change that modified it, with\n"
      "the new value and a proof of inclusion.  --batches also saves those batches.\n"
      "--event explains why an event was rejected: the value that blocked it, and the event that set it.",
@@ -151,8 +151,8 @@ const struct cli_command replay_commands[] = {
     {"statement", COMMAND_STATEMENT, 1, 1,
      "statement SOURCE --account KEY|treasury [--from PLACE] [--to PLACE] [--format text|csv|json] [-o FILE]",
      "Prints an account's opening balance, each movement with its reason and counterparty, and its closing\n"
-     "balance, in tokens.  It checks the log as --verify does.  Exits with status 3 if the log is false or\n"
-     "the movements do not add up, and with 6 if the source covers only part of the period.",
+     "balance, with totals.  It audits the period as --verify does, and exits with that audit's status, or\n"
+     "with 3 if the movements do not add up.",
      .run = command_audit},
     {"diff", COMMAND_DIFF, 2, 2, "diff A[@PLACE] B[@PLACE] [--to PLACE] [--json]",
      "Replays two sources and reports the first batch whose bytes, outcomes or row changes differ, with the\n"

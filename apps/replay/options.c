@@ -54,7 +54,7 @@ const struct cli_option replay_options[] = {
      "`height:N` is the first batch whose origin is at that Celestia height or later. Earlier batches are "
      "replayed and checked, but not counted.\n"
      "If the source has the earlier batches and their proofs, a checkpoint only names a batch, and must "
-     "equal the state there. Otherwise the checkpoint is taken on trust. A command that does not verify "
+     "equal the state there. Otherwise the checkpoint is taken on trust. A plain replay "
      "starts from the latest verified checkpoint of a log directory.", NULL},
     {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0, COMMAND_CAPSULE, NULL, NULL,
      "start the report at a date or time, seq:N or height:N; earlier batches are still included", NULL},
@@ -243,7 +243,7 @@ const struct cli_option replay_options[] = {
     {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, LISTING, NULL, "DIR",
      "keep an index here (default for large logs: ~/.cache/dsdn), and the log read from Celestia\n"
      "The index is in DIR/questions, and lets later questions be answered without a replay.", NULL},
-    {"no-cache", 0, CLI_FLAG, NULL, AT(audit.no_cache), 0, 0, LISTING, "DSDN_NO_CACHE", NULL,
+    {"no-cache", 0, CLI_FLAG, NULL, AT(audit.no_cache), 0, 0, LISTING | COMMAND_PROVE | COMMAND_CHECKPOINT, "DSDN_NO_CACHE", NULL,
      "replay the log; neither read nor write an index", NULL},
     {"state-dir", 0, CLI_TEXT, "DIR", AT(state_dir), 0, 0,
      READING | COMMAND_COSIGN | COMMAND_SHARD, NULL, "DIR",
@@ -322,9 +322,9 @@ const struct cli_option replay_options[] = {
      "address to listen on (default 127.0.0.1:45832); port 0 picks a free port", NULL},
     {"where", 0, CLI_TEXT, "EXPR", AT(audit.where), 0, 0, COMMAND_INSPECT, NULL, NULL,
      "list only events that match EXPR\n"
-     "An expression compares the fields `seq index bundle event place time type family author outcome "
-     "code`, or `payload.FIELD`. The operators are `== != < <= > >=`, and `=~` for a glob. Combine "
-     "comparisons with `&& || !` and parentheses. Write ids as bare hex, and put strings and dates in "
+     "An expression compares the fields `seq index bundle event place time type family author "
+     "transaction_id outcome code`, or `payload.FIELD`. The operators are `== != < <= > >=`, and `=~` for a glob. Combine "
+     "comparisons with `&& || !` and parentheses. Write ids as bare hex or as addresses, and put strings and dates in "
      "quotes. The value of an enumeration may be named, as in `payload.status == Active`.", NULL},
     {"format", 0, CLI_TEXT, "FORMAT", AT(audit.format), 0, 0, LISTING, NULL, "table json ndjson csv sqlite story",
      "table (default), json, ndjson, csv or sqlite; why: story (default on a terminal), ndjson or json\n"
@@ -352,7 +352,7 @@ const struct cli_option replay_options[] = {
      "percent-encoded.", NULL},
     {"event", 0, CLI_TEXT, "PLACE", AT(audit.event), 0, 0, COMMAND_WHY, NULL, NULL,
      "explain why the event at BATCH.BUNDLE.EVENT was rejected\n"
-     "`inspect` shows these positions.", NULL},
+     "`inspect` shows these positions. PLACE may also be a transaction's ID, which stands for its first rejected event, or else its last.", NULL},
     {"set", 0, CLI_LIST, "NAME=VALUE", AT(set), 0, 0, COMMAND_WHATIF, NULL, NULL,
      "replay as if the genesis had given a parameter this value; may be repeated\n"
      "The events stay those of the log, although their authors might have acted differently.", NULL},

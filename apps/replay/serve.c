@@ -1,6 +1,8 @@
 /* serve.c: `serve`: a log as a page, at every batch (views/dashboard/). */
 #include "audit/derive/celestia.h"
 #include "apps/replay/commands.h"
+#include "audit/check/scan.h"
+#include "audit/check/session.h"
 #include "audit/check/run.h"
 #include "audit/tell/conclusion.h"
 #include "audit/tell/recheck.h"
@@ -11,6 +13,7 @@
 #include "net/loop.h"
 #include "services/host/openapi.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -18,6 +21,10 @@ struct serve {
     const struct options *options;
     struct input input;     /* after the start the dashboard's jobs have it, */
     struct session session; /* and this */
+    struct scan checks;     /* and this */
+    struct dsdn_error fault; /* of a batch; the loop may read it once `has_fault` is set */
+    atomic_bool has_fault;
+    uint64_t broken_at;     /* 1 + the batch that broke the chain last; if it does so again, that was no rollback */
     bool fresh;             /* the input was opened and nobody has it yet */
     struct loop loop;
     struct dsdn_server *server;
@@ -33,11 +40,12 @@ static int open_log(void *self, struct dsdn_engine **engine, struct dsdn_source 
                     struct dsdn_error *error)
 {
     struct serve *s = self;
-    struct conditions conditions = conditions_make(&s->options->audit);
     int rc = s->fresh ? DSDN_OK : input_open(&s->input, s->options->audit.arguments.items[0], &s->options->audit, error);
     s->fresh = false;
-    if (!rc) rc = session_begin(&s->session, &s->input, &conditions, NULL, 0, error);
+    if (!rc) rc = session_begin_checked(&s->session, &s->input, NULL, 0, error);
+    if (!rc) rc = scan_open(&s->checks, &s->input, DSDN_CHECK_ALL, &s->options->audit, error);
     if (rc) {
+        session_end(&s->session);
         input_close(&s->input);
         return rc;
     }
@@ -46,9 +54,25 @@ static int open_log(void *self, struct dsdn_engine **engine, struct dsdn_source 
     return DSDN_OK;
 }
 
+/* A batch that is not genuine ends the server, with the status that an audit would give. */
+static int check_batch(void *self, const struct dsdn_record *record, struct dsdn_error *error)
+{
+    struct serve *s = self;
+    const int rc = scan_judge(&s->checks, s->session.engine, record, error);
+    const bool may_be_rollback = rc == DSDN_E_CHAIN && s->input.kind == INPUT_LOG && s->broken_at != record->sequence + 1;
+    if (rc == DSDN_E_CHAIN) s->broken_at = record->sequence + 1;
+    if (dsdn_error_exit(rc) < 3 || may_be_rollback || s->has_fault) return rc;
+    s->fault = *error;
+    s->has_fault = true;
+    (void)uv_async_send(&s->loop.wake);
+    return rc;
+}
+
 static void close_log(void *self)
 {
     struct serve *s = self;
+    scan_close(&s->checks);
+    s->checks = (struct scan){0};
     session_end(&s->session);
     input_close(&s->input);
 }
@@ -121,19 +145,19 @@ static int serve(struct serve *s, struct dsdn_error *error)
         .network = s->input.genesis.event.network_id,
         .audit = {(const uint8_t *)s->audit.bytes, s->audit.len},
         .outages = {(const uint8_t *)s->outages.bytes, s->outages.len},
-        .log = {.open = open_log, .close = close_log, .settled = settled, .self = s, .scratch = scratch && *scratch ? scratch : "/tmp"}};
+        .log = {.open = open_log, .close = close_log, .settled = settled, .check = check_batch, .self = s, .scratch = scratch && *scratch ? scratch : "/tmp"}};
     struct dsdn_server_options server = {
         .loop = &s->loop.uv, .routes = openapi_routes(&s->openapi, "dsdn-replay serve", pages, NULL), .self = s, .audit = write_provenance};
     memcpy(s->genesis, s->input.genesis.hash, 32);
-    int rc = dashboard_open(&dashboard, &s->dashboard, error);
-    if (!rc) rc = page_server("--listen", address, &server, &s->server, error);
+    int rc = page_server("--listen", address, &server, &s->server, error);
+    if (!rc) rc = dashboard_open(&dashboard, &s->dashboard, error);
     if (rc) return rc;
     loop_catch(&s->loop);
     printf("{\"listening\":\"http://%.*s:%u\",\"pid\":%d}\n", (int)(strrchr(address, ':') - address), address,
            dsdn_server_port(s->server), (int)getpid());
     if (fflush(stdout) != 0 || ferror(stdout)) clearerr(stdout); /* a daemon works without this line */
-    while (!s->loop.stopped) uv_run(&s->loop.uv, UV_RUN_ONCE);
-    return DSDN_OK;
+    while (!s->loop.stopped && !s->has_fault) uv_run(&s->loop.uv, UV_RUN_ONCE);
+    return s->has_fault ? (*error = s->fault).code : DSDN_OK;
 }
 
 int command_serve(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

@@ -37,18 +37,12 @@ static const char *const indexes[] = {
     "CREATE INDEX movements_by_reason ON movements (reason)",
     "CREATE INDEX movements_by_event ON movements (seq, bundle, event)",
     "CREATE INDEX movements_by_time ON movements (time_ms)",
+    "CREATE INDEX movements_by_transaction ON movements (transaction_id)",
 };
 
 bool export_is_database(const struct audit_options *o)
 {
     return o->format && strcmp(o->format, "sqlite") == 0;
-}
-
-static int check_stop(const struct audit_file *f, struct dsdn_error *error)
-{
-    return options_stopped(f->options)
-               ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again")
-               : DSDN_OK;
 }
 
 static int put_movement(void *self, const struct dsdn_movement *m, struct dsdn_error *error)
@@ -166,7 +160,7 @@ static int decided(void *self, struct run *run, int outcome, const struct dsdn_e
     if (!rc && run->started) rc = tables_export(f->events, run->session.engine, f->options, error);
     for (size_t i = 0; !rc && i < sizeof indexes / sizeof *indexes; i++) {
         rc = database_run(f->events, indexes[i], NULL, error);
-        if (!rc) rc = check_stop(f, error);
+        if (!rc) rc = check_stop(f->options, error);
     }
     rc = close_file(f, rc, error);
     if (rc && outcome)

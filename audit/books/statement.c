@@ -1,8 +1,9 @@
 /* statement.c: `statement`: the movements of an account, the treasury or a ledger's row, between two
  * balances.
  *
- * It observes an audit of the log.  The running balance comes from the movements alone, and is compared with
- * the state's after every batch. Nothing is written before the account is known to exist. */
+ * It observes an audit of the period, and ends with that audit's status.  The running balance comes from the
+ * movements alone, and is compared with the state's after every batch.  Nothing is written before the account
+ * is known to exist. */
 #include "audit/audit.h"
 #include "audit/books/statement_sheet.h"
 #include "audit/check/run.h"
@@ -15,15 +16,11 @@
 #include "views/tokens.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 struct account_statement {
     struct run *run;
-    const char *account; /* as typed */
     struct sheet sheet;
     struct dsdn_balance_column column; /* of a ledger; otherwise zero */
-    bool sheet_is_open;
-    struct sheet_balance opening;
     uint64_t since_ms; /* the time of --from, or 0 */
     uint64_t running;
     struct dsdn_error failure; /* of a hook that cannot return it */
@@ -44,13 +41,6 @@ static struct sheet_balance balance_now(const struct account_statement *st)
     return now;
 }
 
-static int open_sheet(struct account_statement *st, struct dsdn_error *error)
-{
-    int rc = st->sheet_is_open ? DSDN_OK : sheet_open(&st->sheet, &st->run->input, &st->opening, error);
-    st->sheet_is_open = !rc;
-    return rc;
-}
-
 /* `batch` is NULL for the genesis. */
 static int post(struct account_statement *st, const struct dsdn_prepared *batch,
                 const struct dsdn_movement *m, struct dsdn_error *error)
@@ -60,8 +50,7 @@ static int post(struct account_statement *st, const struct dsdn_prepared *batch,
     const struct movement_place place =
         batch ? movement_place(st->run->session.engine, batch, m) : movement_start(st->run->session.engine);
     st->running = paid ? st->running - m->amount : st->running + m->amount;
-    int rc = open_sheet(st, error);
-    return rc ? rc : sheet_movement(&st->sheet, &place, m, st->running, error);
+    return sheet_movement(&st->sheet, &place, m, st->running, error);
 }
 
 static int post_genesis(void *self, const struct dsdn_movement *m, struct dsdn_error *error)
@@ -79,12 +68,12 @@ static int take_opening(struct account_statement *st, struct dsdn_engine *e, str
     struct run *run = st->run;
     if (!st->column.kind && dsdn_supply_find(dsdn_engine_state(e), "\0") == DSDN_NO_ROW)
         return dsdn_fail(error, DSDN_E_USAGE, "this network has no tokens: its genesis has feature level 0");
-    st->opening = balance_now(st);
-    st->running = st->opening.units;
+    st->sheet.opening = balance_now(st);
+    st->running = st->sheet.opening.units;
     dsdn_engine_record_movements(e);
-    if (first_asked(run) || st->opening.next || st->since_ms > st->opening.time_ms)
+    if (first_asked(run) || st->sheet.opening.next || st->since_ms > st->sheet.opening.time_ms)
         return session_reaches(&run->session, run->end, error);
-    st->running = st->opening.units = 0;
+    st->running = st->sheet.opening.units = 0;
     return st->column.kind ? dsdn_ledger_books_open(e, post_genesis, st, error)
                            : dsdn_books_open(dsdn_engine_state(e), post_genesis, st, error);
 }
@@ -116,7 +105,7 @@ static int post_batch(void *self, const struct dsdn_engine *e, const struct dsdn
     int rc = dsdn_engine_movements(e, &list, &cnt, error);
     for (size_t i = 0; !rc && i < cnt; i++) rc = post(st, batch, &list[i], error);
     if (rc || st->running == balance_now(st).units) return rc;
-    rc = dsdn_fail(error, DSDN_E_INVARIANT, "the movements add up to %s tokens, but the balance is %s",
+    rc = dsdn_fail(error, DSDN_E_INVARIANT, "the movements add up to %s, but the balance is %s",
                    movement_amount(denomination_of(e), st->running, sum),
                    movement_amount(denomination_of(e), balance_now(st).units, balance));
     dsdn_error_in(error, batch->batch.header.sequence);
@@ -127,7 +116,7 @@ static int post_batch(void *self, const struct dsdn_engine *e, const struct dsdn
 static int check_row_known(const struct account_statement *st, struct dsdn_error *error)
 {
     const struct dsdn_state *s = dsdn_engine_state(st->run->session.engine);
-    if (st->sheet_is_open ||
+    if (st->sheet.is_open ||
         dsdn_state_row_of(s, st->column.table, dsdn_holder_key(&st->sheet.holder)) != DSDN_NO_ROW)
         return DSDN_OK;
     return dsdn_fail(
@@ -156,13 +145,6 @@ static int check_known(const struct account_statement *st, struct dsdn_error *er
                      hex, dsdn_head(s)->sequence);
 }
 
-/* Neither misconduct nor a lower assurance than --verify requires keeps a statement from being written. */
-static bool log_has_failed(const struct run *run)
-{
-    const int code = run->verdict.log.code;
-    return code && (!run->whole || dsdn_error_exit(code) != 6);
-}
-
 static int finish_sheet(struct account_statement *st, struct dsdn_error *error)
 {
     const struct run *run = st->run;
@@ -173,32 +155,19 @@ static int finish_sheet(struct account_statement *st, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "the range contains no batches: the source ends before --from");
     int rc = st->column.kind ? check_row_known(st, error) : check_known(st, error);
-    if (!rc) rc = open_sheet(st, error);
-    if (rc) return rc;
     const struct sheet_balance closing = balance_now(st);
-    return sheet_finish(&st->sheet, &closing, run, error);
+    return rc ? rc : sheet_finish(&st->sheet, &closing, run, error);
 }
 
-/* Unlike other misconduct, a breach concerns the balances. */
-static int check_no_breach(const struct run *run, struct dsdn_error *error)
-{
-    for (size_t i = 0; i < run->conduct.cnt; i++) {
-        if (misconduct_gravity(&run->conduct.list[i], &run->known) != GRAVITY_BREACH) continue;
-        *error = misconduct_error(&run->conduct.list[i]);
-        return error->code;
-    }
-    return DSDN_OK;
-}
-
-/* A statement is still written after a breach, or if it covers less than was asked for. */
+/* The sheet of a log without a fault is kept whatever the status, because it states its verdict. */
 static int answer(void *self, struct run *run, struct dsdn_error *error)
 {
     struct account_statement *st = self;
+    const struct dsdn_error *log = &run->verdict.log;
+    const bool has_failed = log->code && (!run->whole || dsdn_error_exit(log->code) != 6);
     *error = (struct dsdn_error)DSDN_ERROR_INIT;
-    int rc = log_has_failed(run) ? pass_on(&run->verdict.log, error) : finish_sheet(st, error);
-    if (st->sheet_is_open) rc = sheet_close(&st->sheet, rc, error);
-    if (!rc) rc = check_no_breach(run, error);
-    return rc || !run->coverage.lack.code ? rc : pass_on(&run->coverage.lack, error);
+    const int rc = sheet_close(&st->sheet, has_failed ? log->code : finish_sheet(st, error), error);
+    return rc && !has_failed ? rc : pass_on(&run->verdict.status, error);
 }
 
 /* Returns what follows "NAME:", or NULL. */
@@ -230,7 +199,6 @@ static int read_row(struct account_statement *st, const char *text, struct dsdn_
 static int read_account(struct account_statement *st, const char *text, struct dsdn_error *error)
 {
     struct dsdn_holder *holder = &st->sheet.holder;
-    st->sheet.catalogue = st->run->input.catalogue;
     if (st->run->input.catalogue->bookkeeping) return read_row(st, text, error);
     if (!catalogue_has(st->run->input.catalogue, CATALOGUE_MONEY))
         return dsdn_fail(
@@ -246,9 +214,10 @@ static int opened(void *self, struct run *run, struct dsdn_error *error)
 {
     struct account_statement *st = self;
     st->run = run;
+    st->sheet.input = &run->input;
     st->since_ms = run->from.kind == PLACE_TIME ? run->from.number : 0;
     int rc = input_learn_upgrades(&run->input, error);
-    return rc ? rc : read_account(st, st->account, error);
+    return rc ? rc : read_account(st, run->options->key, error);
 }
 
 int audit_statement(const struct audit_options *o, struct dsdn_error *error)
@@ -256,17 +225,10 @@ int audit_statement(const struct audit_options *o, struct dsdn_error *error)
     struct audit_options verifying = *o;
     if (!o->key)
         return dsdn_fail(error, DSDN_E_USAGE, "statement requires --account KEY or --account treasury");
-    struct account_statement *st = calloc(1, sizeof *st);
-    if (!st) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    struct account_statement st = {.failure = DSDN_ERROR_INIT};
     const struct run_hooks hooks = {
-        .self = st, .opened = opened, .entered = entered, .batch = post_batch, .answer = answer};
-    st->account = o->key;
-    st->failure = (struct dsdn_error)DSDN_ERROR_INIT;
+        .self = &st, .opened = opened, .entered = entered, .batch = post_batch, .answer = answer};
     verifying.verify = true;
-    verifying.problem = NULL;         /* misconduct is no error of a statement, whose verdict names it */
-    verifying.require = "authorised"; /* a statement names its assurance, and needs no more */
-    int rc = sheet_choose(&st->sheet, o, error);
-    if (!rc) rc = replay_hooked(&verifying, &hooks, error);
-    free(st);
-    return rc;
+    const int rc = sheet_choose(&st.sheet, o, error);
+    return rc ? rc : replay_hooked(&verifying, &hooks, error);
 }

@@ -1,9 +1,9 @@
 #include "audit/books/statement_sheet.h"
 
-#include "audit/derive/celestia.h"
 #include "audit/tell/conclusion.h"
 #include "audit/tell/recheck.h"
 #include "audit/check/run.h"
+#include "log/typed.h"
 #include "statemachine/bookkeeping.h"
 #include "views/cells.h"
 #include "views/events.h"
@@ -11,57 +11,45 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <sys/mman.h>
 
 /* The columns of CSV, which are also the members of a movement in JSON. */
-enum {
-    TIME,
-    SEQ,
-    BUNDLE,
-    EVENT,
-    CAUSE,
-    REASON,
-    KIND,
-    OWNER,
-    SUBJECT,
-    RECEIVED,
-    PAID,
-    BALANCE,
-    AMOUNT,
-    UNITS,
-    BALANCE_UNITS,
-    UNIT,
-    JOIN_KEY,
-    PLAIN_TIME,
-    ACCOUNT,
-    COMPLETE,
-    NOTES,
-    FIELDS
-};
-static const struct field fields[FIELDS] = {{.name = "time"},
-                                            {.name = "seq"},
-                                            {.name = "bundle"},
-                                            {.name = "event"},
-                                            {.name = "cause"},
-                                            {.name = "reason"},
-                                            {.name = "counterparty_kind"},
-                                            {.name = "counterparty"},
-                                            {.name = "counterparty_subject"},
-                                            {.name = "received"},
-                                            {.name = "paid"},
-                                            {.name = "balance"},
-                                            {.name = "amount", .type = FIELD_DECIMAL},
-                                            {.name = "units", .type = FIELD_DECIMAL},
-                                            {.name = "balance_units"},
-                                            {.name = "unit"},
-                                            {.name = "counterparty_key"},
-                                            {.name = "time_utc"},
-                                            {.name = "account"},
-                                            {.name = "complete"},
-                                            {.name = "notes"}};
+#define COLUMNS(X) \
+    X(TIME, "time", TEXT) \
+    X(SEQ, "seq", TEXT) \
+    X(BUNDLE, "bundle", TEXT) \
+    X(EVENT, "event", TEXT) \
+    X(CAUSE, "cause", TEXT) \
+    X(REASON, "reason", TEXT) \
+    X(KIND, "counterparty_kind", TEXT) \
+    X(OWNER, "counterparty", TEXT) \
+    X(SUBJECT, "counterparty_subject", TEXT) \
+    X(RECEIVED, "received", TEXT) \
+    X(PAID, "paid", TEXT) \
+    X(BALANCE, "balance", TEXT) \
+    X(AMOUNT, "amount", DECIMAL) \
+    X(UNITS, "units", DECIMAL) \
+    X(BALANCE_UNITS, "balance_units", TEXT) \
+    X(UNIT, "unit", TEXT) \
+    X(JOIN_KEY, "counterparty_key", TEXT) \
+    X(PLAIN_TIME, "time_utc", TEXT) \
+    X(ACCOUNT, "account", TEXT) \
+    X(COMPLETE, "complete", TEXT) \
+    X(NOTES, "notes", TEXT) \
+    X(TRANSACTION, "transaction_id", TEXT) \
+    X(ADDRESS, "counterparty_address", TEXT) \
+    X(TOTAL_RECEIVED, "total_received", TEXT) \
+    X(TOTAL_PAID, "total_paid", TEXT) \
+    X(STATUS, "status", TEXT) \
+    X(SUMMARY, "summary", TEXT)
+#define AS_NUMBER(number, title, kind) number,
+#define AS_FIELD(number, title, kind) {.name = (title), .type = FIELD_##kind},
+enum { COLUMNS(AS_NUMBER) FIELDS };
+static const struct field fields[FIELDS] = {COLUMNS(AS_FIELD)};
 
 #define TEXT_COLUMNS "%-24s  %-14s  %-16s  %20s  %20s"
 
-enum { TIME_CAP = 48, CELLS_MAX = 1 << 16, TABLE_IN_MEMORY = 1 << 18 };
+enum { TIME_CAP = 48, CELLS_MAX = 1 << 16 };
 
 int sheet_choose(struct sheet *s, const struct audit_options *o, struct dsdn_error *error)
 {
@@ -76,50 +64,33 @@ int sheet_choose(struct sheet *s, const struct audit_options *o, struct dsdn_err
 
 /* ---- the table of a text statement ---- */
 
-/* The file has no name, so nothing is left however the program ends.  NULL: there is no place for one. */
+/* The file has no name, so nothing is left however the program ends.  Without a place for one, it is in memory. */
 static FILE *temporary_file(void)
 {
     char dir[INPUT_DIR_MAX], path[INPUT_DIR_MAX + 8];
-    if (temporary_directory(dir, sizeof dir, &(struct dsdn_error)DSDN_ERROR_INIT)) return NULL;
+    if (temporary_directory(dir, sizeof dir, &(struct dsdn_error)DSDN_ERROR_INIT))
+        return fdopen(memfd_create("table", MFD_CLOEXEC), "w+b");
     (void)snprintf(path, sizeof path, "%s/table", dir);
     FILE *file = fopen(path, "w+bxe");
     temporary_remove(dir);
     return file;
 }
 
-static int end_table_line(struct sheet *s, struct dsdn_error *error)
+static int check_table(const struct sheet *s, struct dsdn_error *error)
 {
-    dsdn_text_put(&s->table, "\n", 1);
-    int rc = dsdn_text_status(&s->table, error);
-    if (rc || s->table.len < TABLE_IN_MEMORY || s->stays_in_memory) return rc;
-    if (!s->earlier) s->earlier = temporary_file();
-    s->stays_in_memory = !s->earlier;
-    if (s->stays_in_memory) return DSDN_OK;
-    if (fwrite(s->table.bytes, 1, s->table.len, s->earlier) != s->table.len || fflush(s->earlier) != 0)
-        rc = dsdn_fail_errno(error, errno, "cannot write the statement to a temporary file in TMPDIR");
-    dsdn_text_clear(&s->table);
-    return rc;
+    if (s->table && !ferror(s->table)) return DSDN_OK;
+    return dsdn_fail_errno(error, errno, "cannot keep the statement in a temporary file in TMPDIR");
 }
 
-/* Writes the lines that were held back, and forgets them. */
+/* Writes the lines that were held back. */
 static int release_table(struct sheet *s, struct dsdn_error *error)
 {
     char piece[1 << 16];
     int rc = records_flush(&s->records, error);
-    if (s->earlier) {
-        bool is_readable = fseek(s->earlier, 0, SEEK_SET) == 0;
-        while (!rc && is_readable && !feof(s->earlier)) {
-            rc = output_write(&s->records.out, piece, fread(piece, 1, sizeof piece, s->earlier), error);
-            is_readable = !ferror(s->earlier);
-        }
-        if (!rc && !is_readable)
-            rc = dsdn_fail_errno(error, errno, "cannot read the statement's temporary file");
-        (void)fclose(s->earlier);
-        s->earlier = NULL;
-    }
-    if (!rc && s->table.len) rc = output_write(&s->records.out, s->table.bytes, s->table.len, error);
-    dsdn_text_clear(&s->table);
-    return rc;
+    const bool is_whole = fseek(s->table, 0, SEEK_SET) == 0;
+    while (!rc && is_whole && !feof(s->table) && !ferror(s->table))
+        rc = output_write(&s->records.out, piece, fread(piece, 1, sizeof piece, s->table), error);
+    return rc ? rc : check_table(s, error);
 }
 
 /* ---- rows ---- */
@@ -175,8 +146,8 @@ static int put_balance(struct sheet *s, const char *name, const struct sheet_bal
     movement_amount(balance->denomination, balance->units, tokens);
     if (s->format == FORMAT_TABLE) {
         if (balance->next) (void)snprintf(place, sizeof place, "after %" PRIu64, balance->next - 1);
-        dsdn_text_format(&s->table, TEXT_COLUMNS, time, place, name, "", tokens);
-        return end_table_line(s, error);
+        (void)fprintf(s->table, TEXT_COLUMNS "\n", time, place, name, "", tokens);
+        return check_table(s, error);
     }
     (void)snprintf(place, sizeof place, "%" PRIu64, balance->next - 1);
     dsdn_text_format(records_begin(&s->records),
@@ -186,51 +157,48 @@ static int put_balance(struct sheet *s, const char *name, const struct sheet_bal
     return records_end(&s->records, error);
 }
 
-static int name_account(struct sheet *s, struct dsdn_error *error)
-{
-    char key[65];
-    dsdn_hex_encode(s->holder.owner, 32, key);
-    if (strcmp(s->holder.kind->name, "account") == 0)
-        dsdn_text_format(&s->account, "%s", key);
-    else
-        holder_words(&s->account, s->catalogue, &s->holder);
-    return dsdn_text_status(&s->account, error);
-}
-
-static int put_title(struct sheet *s, const char *unit, struct dsdn_error *error)
+static int put_title(struct sheet *s, struct dsdn_error *error)
 {
     struct dsdn_text *t = records_begin(&s->records);
-    const char *account = s->account.bytes;
+    const char *account = s->account.bytes, *address = holder_address(&s->holder, (char[ADDRESS_TEXT_LEN]){0});
     char genesis[65];
     dsdn_hex_encode(s->input->genesis.hash, 32, genesis);
     if (s->format == FORMAT_JSON) {
         dsdn_text_format(t, "{\"account\":\"%s\",\"genesis\":\"%s\",", account, genesis);
+        dsdn_text_format(t, address ? "\"address\":\"%s\"," : "\"address\":null,", address);
     } else {
-        dsdn_text_format(t, "account  %s\ngenesis  %s", account, genesis);
-        dsdn_text_format(&s->table, "\n" TEXT_COLUMNS "  counterparty\n", "time", "place", "reason", unit,
-                         "balance");
+        dsdn_text_format(t, "account  %s\n", account);
+        if (address) dsdn_text_format(t, "address  %s\n", address);
+        dsdn_text_format(t, "genesis  %s", genesis);
+        (void)fprintf(s->table, "\n" TEXT_COLUMNS "  counterparty\n", "time", "place", "reason",
+                         s->opening.denomination.unit, "balance");
     }
     return records_end(&s->records, error);
 }
 
-int sheet_open(struct sheet *s, struct input *input, const struct sheet_balance *opening,
-               struct dsdn_error *error)
+static int open_once(struct sheet *s, struct dsdn_error *error)
 {
-    const struct audit_options *o = input->options;
+    const struct audit_options *o = s->input->options;
     const bool csv = s->format == FORMAT_CSV; /* the others are written as plain lines */
+    if (s->is_open) return DSDN_OK;
     int rc = records_open(&s->records, o->out, o->output, o->force, csv ? FORMAT_CSV : FORMAT_NDJSON, NULL,
                           fields, FIELDS, error);
     if (rc) return rc;
+    s->is_open = true;
     dsdn_text_init(&s->cells, CELLS_MAX, 0);
     dsdn_text_init(&s->account, CELLS_MAX, 0);
-    dsdn_text_init(&s->table, SIZE_MAX / 2, 0);
-    s->input = input;
-    decimals_note(&s->decimals, opening->denomination, opening->units);
-    rc = name_account(s, error);
-    if (!rc && !csv) rc = put_title(s, opening->denomination.unit, error);
-    if (!rc) rc = put_balance(s, "opening_balance", opening, error);
+    if (s->format == FORMAT_TABLE) s->table = temporary_file();
+    decimals_note(&s->decimals, s->opening.denomination, s->opening.units);
+    if (strcmp(s->holder.kind->name, "account") == 0)
+        (void)cell_of_id(&s->account, s->holder.owner);
+    else
+        holder_words(&s->account, s->input->catalogue, &s->holder);
+    rc = s->format == FORMAT_TABLE ? check_table(s, error) : DSDN_OK;
+    if (!rc) rc = dsdn_text_status(&s->account, error);
+    if (!rc && !csv) rc = put_title(s, error);
+    if (!rc) rc = put_balance(s, "opening_balance", &s->opening, error);
     if (!rc && s->format == FORMAT_JSON) dsdn_text_format(records_begin(&s->records), "\"movements\":[\n");
-    return rc ? sheet_close(s, rc, error) : DSDN_OK;
+    return rc;
 }
 
 static int put_object(struct sheet *s, const struct dsdn_cell cells[FIELDS], struct dsdn_error *error)
@@ -261,6 +229,10 @@ int sheet_movement(struct sheet *s, const struct movement_place *place, const st
     const bool paid = sheet_is_about(s, &m->from);
     const struct dsdn_holder *counterparty = paid ? &m->to : &m->from;
     char time[TIME_CAP], amount[1 + CLI_TOKENS_LEN] = {paid ? '-' : '+'}, left[CLI_TOKENS_LEN];
+    const char *address = holder_address(counterparty, (char[ADDRESS_TEXT_LEN]){0});
+    const int rc = open_once(s, error);
+    if (rc) return rc;
+    *(paid ? &s->paid : &s->received) += m->amount;
     event_time(place->time_ms, time, sizeof time);
     decimals_note(&s->decimals, place->denomination, m->amount);
     movement_amount(place->denomination, m->amount, amount + 1);
@@ -268,21 +240,30 @@ int sheet_movement(struct sheet *s, const struct movement_place *place, const st
     if (s->format == FORMAT_TABLE) {
         const int64_t parts[] = {place->sequence, place->bundle, place->event};
         const char *reason =
-            strcmp(m->reason, "transfer") == 0 && s->catalogue->bookkeeping ? place->cause : m->reason;
+            strcmp(m->reason, "transfer") == 0 && s->input->catalogue->bookkeeping ? place->cause : m->reason;
         char where[64] = "genesis";
         for (size_t i = 0, len = 0; i < 3 && parts[i] != MOVEMENT_NONE; i++)
             len += (size_t)snprintf(where + len, sizeof where - len, "%s%" PRId64, i ? "." : "", parts[i]);
-        dsdn_text_format(&s->table, TEXT_COLUMNS "  ", time, where, reason, amount, left);
-        holder_words(&s->table, s->catalogue, counterparty);
-        return end_table_line(s, error);
+        dsdn_text_clear(&s->cells);
+        if (address)
+            dsdn_text_format(&s->cells, "account %s", address);
+        else
+            holder_words(&s->cells, s->input->catalogue, counterparty);
+        if (place->transaction_id) dsdn_text_format(&s->cells, ", transaction ");
+        (void)cell_of_id(&s->cells, place->transaction_id);
+        if (s->cells.failed) return dsdn_text_status(&s->cells, error);
+        (void)fprintf(s->table, TEXT_COLUMNS "  %.*s\n", time, where, reason, amount, left, (int)s->cells.len, s->cells.bytes);
+        return check_table(s, error);
     }
     struct dsdn_cell cells[FIELDS];
     const struct sheet_balance after = {
         .units = balance, .time_ms = place->time_ms, .denomination = place->denomination};
     begin_row(s, &after, m->reason, cells);
     place_cells(&s->cells, place, &cells[SEQ]);
-    holder_cells(&s->cells, s->catalogue, counterparty, &cells[KIND]);
-    cells[JOIN_KEY] = holder_key_cell(&s->cells, s->catalogue, counterparty);
+    holder_cells(&s->cells, s->input->catalogue, counterparty, &cells[KIND]);
+    cells[JOIN_KEY] = holder_key_cell(&s->cells, s->input->catalogue, counterparty);
+    cells[ADDRESS] = cell_of_text(&s->cells, address);
+    cells[TRANSACTION] = cell_of_id(&s->cells, place->transaction_id);
     cells[paid ? PAID : RECEIVED] = cell_of_text(&s->cells, amount + 1);
     cells[AMOUNT] = cell_of_text(&s->cells, paid ? amount : amount + 1);
     cells[UNITS] = units_cell(&s->cells, paid, m->amount);
@@ -290,58 +271,104 @@ int sheet_movement(struct sheet *s, const struct movement_place *place, const st
                                    : put_object(s, cells, error);
 }
 
+/* ---- the end ---- */
+
+struct totals {
+    char received[MOVEMENT_SUM_LEN], paid[MOVEMENT_SUM_LEN];
+    struct dsdn_text summary;
+};
+
+/* Totals add base units, and have the decimals of the closing balance. */
+static void add_up(const struct sheet *s, const struct sheet_balance *closing, const struct run *run,
+                   struct totals *sum)
+{
+    const struct denomination d = closing->denomination;
+    dsdn_text_init(&sum->summary, CELLS_MAX, 0);
+    dsdn_text_format(&sum->summary, "%s began with %s %s, received %s, paid %s, and ended with %s. ",
+                     run->verdict.status.code ? "These figures are not confirmed: the account" : "The account",
+                     movement_amount(d, s->opening.units, (char[CLI_TOKENS_LEN]){0}), d.unit,
+                     movement_sum(d.decimals, s->received, sum->received), movement_sum(d.decimals, s->paid, sum->paid),
+                     movement_amount(d, closing->units, (char[CLI_TOKENS_LEN]){0}));
+    conclusion_paragraph(run, &sum->summary);
+}
+
 /* A row of its own would break those who take the last row for the closing balance. */
 static int finish_csv(struct sheet *s, const struct sheet_balance *closing, const struct run *run,
-                      struct dsdn_error *error)
+                      const struct totals *sum, struct dsdn_error *error)
 {
     struct dsdn_cell cells[FIELDS];
     begin_row(s, closing, "closing_balance", cells);
     cells[COMPLETE] = cell_of_text(&s->cells, run->coverage.lack.code ? "false" : "true");
+    cells[TOTAL_RECEIVED] = cell_of_text(&s->cells, sum->received);
+    cells[TOTAL_PAID] = cell_of_text(&s->cells, sum->paid);
+    cells[STATUS] = cell_of_number((uint64_t)dsdn_error_exit(run->verdict.status.code));
+    cells[SUMMARY] = cell_of_text(&s->cells, sum->summary.bytes);
     cells[NOTES] = cell_of_text(&s->cells, "");
     conclusion_notes(run, " | ", &s->cells);
     cells[NOTES].len = s->cells.len - cells[NOTES].at;
     return records_row(&s->records, &s->cells, cells, error);
 }
 
-static void finish_json(struct dsdn_text *t, const struct run *run)
+static int finish_json(struct sheet *s, const struct sheet_balance *closing, const struct run *run,
+                       const struct totals *sum, struct dsdn_error *error)
 {
+    dsdn_text_put(records_begin(&s->records), "],", 2);
+    const int rc = put_balance(s, "closing_balance", closing, error);
+    if (rc) return rc;
+    struct dsdn_text *t = records_begin(&s->records);
+    dsdn_text_member_string(t, "total_received", sum->received);
+    dsdn_text_member_string(t, "total_paid", sum->paid);
+    dsdn_text_member_string(t, "unit", closing->denomination.unit);
+    dsdn_text_member_u64(t, "status", (uint64_t)dsdn_error_exit(run->verdict.status.code));
+    dsdn_text_member_string(t, "summary", sum->summary.bytes);
     dsdn_text_key(t, "complete");
     dsdn_text_bool(t, !run->coverage.lack.code);
     dsdn_text_member_string(t, "verdict", conclusion_sentence(run, (char[VERDICT_MAX]){0}));
     conclusion_members(run, t);
     dsdn_text_member_string(t, "check_again", recheck_command(run, (char[RECHECK_MAX]){0}));
     dsdn_text_put(t, "}", 1);
+    return records_end(&s->records, error);
 }
 
-/* A statement that lacks a part of its period does not end with a balance, which would pass for the closing
- * one. */
-static int finish_text(struct sheet *s, const struct run *run, struct dsdn_error *error)
+/* A statement that is not confirmed does not end with a balance, which would pass for the closing one. */
+static int finish_text(struct sheet *s, const struct sheet_balance *closing, const struct run *run,
+                       const struct totals *sum, struct dsdn_error *error)
 {
-    conclusion_notes(run, "\n", records_begin(&s->records));
-    if (run->coverage.lack.code) dsdn_text_format(&s->table, "\nINCOMPLETE: %s\n", run->coverage.lack.message);
-    int rc = records_end(&s->records, error);
-    if (!rc) rc = dsdn_text_status(&s->table, error);
-    return rc ? rc : release_table(s, error);
+    const struct dsdn_error *status = &run->verdict.status;
+    const char *unit = closing->denomination.unit;
+    int rc = put_balance(s, "closing_balance", closing, error);
+    if (rc) return rc;
+    struct dsdn_text *t = records_begin(&s->records);
+    dsdn_text_format(t, "received %s %s\npaid     %s %s\nsummary: %.*s\n", sum->received, unit, sum->paid, unit,
+                     (int)dsdn_shown(sum->summary.bytes, sum->summary.len), sum->summary.bytes);
+    conclusion_notes(run, "\n", t);
+    if (status->code)
+        (void)fprintf(s->table, "\n%s: %s\n", dsdn_error_exit(status->code) == 6 ? "INCOMPLETE" : "NOT CONFIRMED", status->message);
+    return records_end(&s->records, error);
 }
 
 int sheet_finish(struct sheet *s, const struct sheet_balance *closing, const struct run *run,
                  struct dsdn_error *error)
 {
+    struct totals sum;
+    int rc = open_once(s, error);
     decimals_note(&s->decimals, closing->denomination, closing->units);
     decimals_warn(&s->decimals, s->input);
-    if (s->format == FORMAT_CSV) return finish_csv(s, closing, run, error);
-    if (s->format == FORMAT_JSON) dsdn_text_put(records_begin(&s->records), "],", 2);
-    int rc = put_balance(s, "closing_balance", closing, error);
-    if (rc) return rc;
-    if (s->format == FORMAT_TABLE) return finish_text(s, run, error);
-    finish_json(records_begin(&s->records), run);
-    return records_end(&s->records, error);
+    add_up(s, closing, run, &sum);
+    if (!rc) rc = dsdn_text_status(&sum.summary, error);
+    if (!rc) rc = (s->format == FORMAT_CSV ? finish_csv : s->format == FORMAT_JSON ? finish_json : finish_text)(s, closing, run, &sum, error);
+    dsdn_text_free(&sum.summary);
+    return rc;
 }
 
 int sheet_close(struct sheet *s, int rc, struct dsdn_error *error)
 {
-    if (rc) (void)release_table(s, NULL); /* on standard output, it shows how far the statement came */
-    dsdn_text_free(&s->table);
+    if (!s->is_open) return rc;
+    if (s->table) { /* after a failure, standard output shows how far the statement came */
+        const int released = release_table(s, rc ? NULL : error);
+        rc = rc ? rc : released;
+        (void)fclose(s->table);
+    }
     dsdn_text_free(&s->account);
     dsdn_text_free(&s->cells);
     return records_close(&s->records, rc, error);

@@ -61,8 +61,7 @@ static int put_table(struct writer *w, const struct dsdn_state *s, uint32_t numb
             cells[cnt].len = w->text.len - cells[cnt].at;
         }
         rc = database_row(table, &w->text, cells, error);
-        if (!rc && options_stopped(w->options))
-            rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
+        if (!rc) rc = check_stop(w->options, error);
     }
     free(rows);
     return database_close(table, rc, error);

@@ -6,6 +6,11 @@
 #include "statemachine/engine.h"
 #include "views/records.h"
 
+static inline int check_stop(const struct audit_options *o, struct dsdn_error *error)
+{
+    return options_stopped(o) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again") : DSDN_OK;
+}
+
 /* Adds each table of the engine's state to the file of the table `events`, and a view of each type of event.
  */
 int tables_export(struct database *events, const struct dsdn_engine *engine,

@@ -1,6 +1,7 @@
 #include "audit/cache/directory.h"
 
 #include "audit/check/session.h"
+#include "log/archive.h"
 #include "log/hash.h"
 #include "log/private_dir.h"
 #include "log/store/remove_tree.h"
@@ -18,7 +19,7 @@
 #define BYTES_MAX (UINT64_C(4) << 30)
 
 /* Without --state.  A smaller log replays at once, and the index of a larger one could exceed BYTES_MAX. */
-enum { EVENTS_MIN = 50000, EVENTS_MAX = 10000000 };
+enum { EVENTS_MIN = 50000, EVENTS_MAX = 10000000, RECORDING_MIN = 4 << 20 /* bytes, mostly of proofs */ };
 enum { NAME_BYTES = 16, NAME_LEN = 2 * NAME_BYTES };
 
 static const char parent_name[] = "questions";
@@ -66,6 +67,8 @@ static void add_catalogue(struct dsdn_sha256 *name, const struct dsdn_catalogue 
 static bool add_start(struct dsdn_sha256 *name, const struct input *in, uint64_t *begin)
 {
     struct dsdn_checkpoint_info info;
+    struct dsdn_checkpoint_row row;
+    struct dsdn_index *index = in->store ? dsdn_store_index(in->store) : NULL;
     const char *checkpoint = session_checkpoint_option(in->options);
     *begin = in->source->first;
     if (checkpoint) {
@@ -74,6 +77,8 @@ static bool add_start(struct dsdn_sha256 *name, const struct input *in, uint64_t
             return false;
         dsdn_sha256_update(name, info.file_hash, 32);
         *begin = info.sequence;
+    } else if (*begin && index && !dsdn_index_checkpoint_at_or_below(index, *begin - 1, &row, NULL)) {
+        dsdn_sha256_update(name, row.root, 32);
     }
     dsdn_sha256_update(name, in->genesis.hash, 32);
     dsdn_sha256_update(name, begin, sizeof *begin);
@@ -104,8 +109,9 @@ static bool make_parent(char dir[INPUT_DIR_MAX], const struct input *in)
     if (o->state)
         return snprintf(dir, INPUT_DIR_MAX, "%s", o->state) < (int)INPUT_DIR_MAX &&
                !dsdn_private_dir_make(dir, NULL) && descend_into(dir, parent_name);
-    return in->source->events >= EVENTS_MIN && in->source->events <= EVENTS_MAX &&
-           cache_home_make(dir, parent_name) && has_room(dir);
+    const bool is_large = in->source->events >= EVENTS_MIN ||
+                          (in->kind == INPUT_ARCHIVE && dsdn_archive_info(input_stored(in))->len >= RECORDING_MIN);
+    return is_large && in->source->events <= EVENTS_MAX && cache_home_make(dir, parent_name) && has_room(dir);
 }
 
 bool cache_directory_make(struct cache_directory *d, const struct input *in)
@@ -119,6 +125,7 @@ bool cache_directory_make(struct cache_directory *d, const struct input *in)
     dsdn_sha256_init(&name);
     if (!add_program(&name) || !add_start(&name, in, &d->begin)) return false;
     add_catalogue(&name, in->catalogue);
+    if (session_checked(in, 0).uncertified) dsdn_sha256_update(&name, "uncertified", strlen("uncertified"));
     if (!in->options->state) add_location(&name, in);
     dsdn_sha256_final(&name, hash);
     dsdn_hex_encode(hash, NAME_BYTES, hex);

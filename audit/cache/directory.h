@@ -6,7 +6,7 @@
 
 #define CACHE_PATH_MAX (INPUT_DIR_MAX + 64u)
 
-/* The files in one directory come from one program, catalogue, genesis and starting state. */
+/* The files in one directory come from one program, catalogue, genesis and starting state, and had the same checks. */
 struct cache_directory {
     char path[INPUT_DIR_MAX];
     uint64_t begin; /* the first batch after the starting state */

@@ -8,15 +8,11 @@
 
 int cache_add_segment(struct cache *c, const struct blocks_label *segment, struct dsdn_error *error)
 {
-    if (c->segment_cnt == c->segment_cap) {
-        size_t cap = 2 * c->segment_cap + 16;
-        struct blocks_label *grown = realloc(c->segments, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu segments", cap);
-        c->segments = grown;
-        c->segment_cap = cap;
-    }
-    c->segments[c->segment_cnt++] = *segment;
-    return DSDN_OK;
+    c->labels.len = c->segment_cnt * sizeof *segment;
+    const int rc = dsdn_buffer_add(&c->labels, (const uint8_t *)segment, sizeof *segment, error);
+    c->segments = (void *)c->labels.bytes;
+    c->segment_cnt += !rc;
+    return rc;
 }
 
 /* Lists the segments as far as they are needed, connected and intact.  Returns where they end. */
@@ -60,9 +56,13 @@ static bool is_ready(struct cache *c)
 {
     const struct dsdn_source *source = c->input->source;
     struct stored_batch last;
-    uint64_t end = c->need.end;
+    const uint64_t first = c->need.first, end = c->need.end;
     if (list_segments(c) < end || cache_find_batch(c, end - 1, &last, NULL) ||
         !source_has(c, end - 1, last.hash))
+        return false;
+    /* The time of the batch before the first shows where the range begins. */
+    if (c->need.batches && first > c->directory.begin && first < end &&
+        (cache_find_batch(c, first - 1, &last, NULL) || !source_has(c, first - 1, last.hash)))
         return false;
     if (!c->need.session) return true;
     struct conditions conditions = conditions_make(c->input->options);
@@ -87,8 +87,13 @@ static bool make_ready(struct cache *c)
     return !rc && flock(c->lock, LOCK_SH | LOCK_NB) == 0 && is_ready(c);
 }
 
-struct cache *cache_open(struct input *input, const struct cache_need *need)
+struct cache *cache_open(struct input *input, struct cache_need *need)
 {
+    if (need->successor) {
+        struct cache *longer = cache_open(input, &(struct cache_need){.end = need->end + 1, .streams = need->streams});
+        if (!longer) return NULL;
+        cache_close(longer);
+    }
     struct cache *c = calloc(1, sizeof *c);
     if (!c) return NULL;
     uint64_t source_end = input->source->first + input->source->count;
@@ -98,7 +103,11 @@ struct cache *cache_open(struct input *input, const struct cache_need *need)
     if (cache_directory_make(&c->directory, input) && c->directory.begin < c->need.end &&
         c->need.end <= source_end)
         c->lock = open(c->directory.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (c->lock >= 0 && make_ready(c)) return c;
+    if (c->lock >= 0 && make_ready(c)) {
+        if (c->need.first < c->directory.begin) c->need.first = c->directory.begin;
+        *need = c->need;
+        return c;
+    }
     cache_close(c);
     if (!need->streams) cache_directory_suggest(input);
     return NULL;
@@ -112,31 +121,6 @@ void cache_close(struct cache *c)
     dsdn_buffer_free(&c->batches);
     dsdn_buffer_free(&c->record);
     dsdn_prepared_free(&c->prepared);
-    free(c->segments);
+    dsdn_buffer_free(&c->labels);
     free(c);
-}
-
-static int stop_at_first(void *self, const struct row_version *version, struct dsdn_error *error)
-{
-    (void)self, (void)version, (void)error;
-    return DSDN_E_EXISTS;
-}
-
-bool cache_is_faultless(struct input *input, uint64_t end)
-{
-    const struct cache_need need = {.end = end, .table = dsdn_sys_TABLE_deadline, .key = FAULT_KEY};
-    struct cache *c = cache_open(input, &need);
-    const bool faultless = c && cache_history(c, stop_at_first, NULL, NULL) == DSDN_OK;
-    cache_close(c);
-    return faultless;
-}
-
-uint64_t cache_begin(const struct cache *c)
-{
-    return c->directory.begin;
-}
-
-uint64_t cache_end(const struct cache *c)
-{
-    return c->need.end;
 }

@@ -26,15 +26,10 @@ struct stored_version {
     uint8_t kind; /* enum dsdn_step_kind, or STEP_INITIAL */
 };
 
-/* No deadline has this key, because its clock does not exist.  It gets a version for each rule that fails
- * without an outcome. */
-#define FAULT_KEY ((const uint8_t[dsdn_sys_KEY_LEN_deadline]){UINT8_MAX})
-
 /* Followed by the outcomes. */
 struct stored_batch {
-    uint8_t hash[32];
-    uint64_t ordinal;
-    uint32_t body_crc, event_cnt;
+    uint8_t hash[32], signature[64]; /* the hash covers all but the signature */
+    uint64_t ordinal, event_cnt;
 };
 
 struct cache {
@@ -44,8 +39,9 @@ struct cache {
     int lock;
     const struct dsdn_table_desc *tables[DSDN_STATE_TABLES_MAX];
     uint32_t table_cnt;
-    struct blocks_label *segments;
-    size_t segment_cnt, segment_cap;
+    struct dsdn_buffer labels;
+    struct blocks_label *segments; /* the bytes of `labels` */
+    size_t segment_cnt;
 
     struct dsdn_buffer rows, batches; /* the blocks that were read last */
     uint64_t batch_next;              /* the batch at `batch_at` in `batches`, */

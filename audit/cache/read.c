@@ -34,7 +34,7 @@ static int malformed(const struct cache *c, struct dsdn_error *error)
 /* ---- rows ---- */
 
 static int visit_segment(struct cache *c, const struct blocks_label *segment, row_visitor *visit, void *self,
-                         struct dsdn_error *error)
+                         bool *found, struct dsdn_error *error)
 {
     struct stored_version v;
     int rc = read_block(c, segment, needed_row_block(c), &c->rows, error);
@@ -52,8 +52,8 @@ static int visit_segment(struct cache *c, const struct blocks_label *segment, ro
             .initial = v.kind == STEP_INITIAL,
             .sequence = v.sequence,
             .step = {(enum dsdn_step_kind)v.kind, v.number, deadline_len ? key + key_len : NULL, 0},
-            .value = v.len == ROW_DELETED ? NULL : key + key_len + deadline_len,
-            .len = len};
+            .value = {v.len == ROW_DELETED ? NULL : key + key_len + deadline_len, len}};
+        *found = true;
         rc = visit(self, &version, error);
     }
     return rc;
@@ -61,31 +61,11 @@ static int visit_segment(struct cache *c, const struct blocks_label *segment, ro
 
 int cache_history(struct cache *c, row_visitor *visit, void *self, struct dsdn_error *error)
 {
+    const bool latest = c->need.latest;
+    bool found = false;
     int rc = DSDN_OK;
-    for (size_t i = 0; !rc && i < c->segment_cnt; i++)
-        rc = visit_segment(c, &c->segments[i], visit, self, error);
-    return rc;
-}
-
-struct last_version {
-    bool found;
-    struct dsdn_view value;
-};
-
-static int keep_last(void *self, const struct row_version *version, struct dsdn_error *error)
-{
-    (void)error;
-    *(struct last_version *)self = (struct last_version){true, {version->value, version->len}};
-    return DSDN_OK;
-}
-
-int cache_value(struct cache *c, struct dsdn_view *value, struct dsdn_error *error)
-{
-    struct last_version last = {0};
-    int rc = DSDN_OK;
-    for (size_t i = c->segment_cnt; !rc && !last.found && i-- > 0;)
-        rc = visit_segment(c, &c->segments[i], keep_last, &last, error);
-    *value = last.value;
+    for (size_t i = 0; !rc && i < c->segment_cnt && !(latest && found); i++)
+        rc = visit_segment(c, &c->segments[latest ? c->segment_cnt - 1 - i : i], visit, self, &found, error);
     return rc;
 }
 
@@ -131,8 +111,9 @@ static int read_from_source(struct cache *c, uint64_t sequence, const struct sto
     if (rc) return rc;
     c->source_next = sequence + 1;
     rc = dsdn_prepare(&c->prepared, c->input->catalogue, 0, record.batch, record.len, error);
+    if (!rc) rc = dsdn_prepare_hashes(&(struct dsdn_prepared *){&c->prepared}, 1, DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS, error);
     if (!rc && (!dsdn_equal32(batch->hash, expected->hash) || c->prepared.op_cnt != expected->event_cnt ||
-                dsdn_crc32c(0, batch->body, batch->header.body_len) != expected->body_crc))
+                memcmp(batch->signature, expected->signature, sizeof expected->signature) != 0))
         rc = dsdn_fail(
             error, DSDN_E_CHAIN,
             "batch %llu has changed since it was indexed; check the log with --verify, or use --no-cache",

@@ -1,5 +1,6 @@
 /* update.c: writes an index while it replays the batches that the index lacks. */
 #include "audit/cache/private.h"
+#include "statemachine/engine/reducer_check.h"
 #include "statemachine/undo.h"
 
 #include <dirent.h>
@@ -25,7 +26,6 @@ struct update {
     struct dsdn_buffer blocks[ROW_BLOCKS + BATCH_BLOCKS];
     uint64_t pending; /* bytes in the blocks */
     uint64_t grown;   /* bytes of batches since the last checkpoint */
-    uint64_t events;
     struct dsdn_error failure; /* of the observer */
 };
 
@@ -77,15 +77,12 @@ static int write_checkpoint(struct update *u, struct dsdn_error *error)
 
 /* ---- recording ---- */
 
-/* Returns room for up to `len` more bytes, or NULL after a failure. */
-static uint8_t *room_in(struct update *u, struct dsdn_buffer *block, size_t len)
+/* A failure stays in u->failure. */
+static void add(struct update *u, uint32_t block, const void *bytes, size_t len)
 {
-    if (u->pending > PENDING_MAX)
-        dsdn_fail(&u->failure, DSDN_E_NO_MEMORY, "the starting state is too large to index");
-    if (u->failure.code ||
-        (block->len + len > block->cap && dsdn_buffer_reserve(block, 2 * (block->len + len), &u->failure)))
-        return NULL;
-    return block->bytes + block->len;
+    u->pending += len;
+    if (u->pending > PENDING_MAX) dsdn_fail(&u->failure, DSDN_E_NO_MEMORY, "the starting state is too large to index");
+    if (!u->failure.code) (void)dsdn_buffer_add(&u->blocks[block], bytes, len, &u->failure);
 }
 
 /* `step` is NULL for the starting state, and `row` is DSDN_NO_ROW for a deleted row. */
@@ -95,22 +92,13 @@ static void add_version(struct update *u, const struct dsdn_table *t, const uint
     const struct dsdn_table_desc *desc = t->desc;
     struct stored_version v = {u->segment.end, step ? step->number : 0, ROW_DELETED, (uint8_t)t->number,
                                step ? (uint8_t)step->kind : STEP_INITIAL};
-    struct dsdn_buffer *block = &u->blocks[row_block(t->number, key, desc->key_len)];
-    size_t len = sizeof v + desc->key_len;
-    uint8_t *out = room_in(u, block, len + dsdn_sys_KEY_LEN_deadline + DSDN_VALUE_MAX);
-    if (!out) return;
-    memcpy(out + sizeof v, key, desc->key_len);
-    if (step && step->kind == DSDN_STEP_DEADLINE) {
-        memcpy(out + len, step->key, dsdn_sys_KEY_LEN_deadline);
-        len += dsdn_sys_KEY_LEN_deadline;
-    }
-    if (row != DSDN_NO_ROW) {
-        v.len = (uint16_t)dsdn_row_encode(desc, t->state, dsdn_row_at(t, row, desc->row_size), out + len, NULL);
-        len += v.len;
-    }
-    memcpy(out, &v, sizeof v);
-    block->len += len;
-    u->pending += len;
+    const uint32_t block = row_block(t->number, key, desc->key_len);
+    uint8_t value[DSDN_VALUE_MAX];
+    if (row != DSDN_NO_ROW) v.len = (uint16_t)dsdn_row_encode(desc, t->state, dsdn_row_at(t, row, desc->row_size), value, NULL);
+    add(u, block, &v, sizeof v);
+    add(u, block, key, desc->key_len);
+    if (v.kind == DSDN_STEP_DEADLINE) add(u, block, step->key, dsdn_sys_KEY_LEN_deadline);
+    if (row != DSDN_NO_ROW) add(u, block, value, v.len);
 }
 
 static void add_starting_state(struct update *u)
@@ -132,7 +120,7 @@ static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_st
         const uint8_t *key = changes[i].key;
         uint32_t row = changes[i].row, key_len = t->desc->key_len;
         if (!dsdn_table_live(t, row) || memcmp(dsdn_row_at(t, row, t->row_size), key, key_len) != 0)
-            row = dsdn_table_find(t, key, key_len, t->row_size, dsdn_key_hash(&s->hash_key, key, key_len));
+            row = dsdn_state_row_of(s, changes[i].table, key);
         add_version(u, t, key, row, step);
     }
     if (s->undo && step->kind != DSDN_STEP_EVENT && dsdn_rule_failure(s, step))
@@ -144,17 +132,12 @@ static void add_batch(struct update *u, const struct dsdn_prepared *p)
 {
     struct stored_batch b = {.ordinal =
                                  dsdn_head(dsdn_engine_state(u->session.engine))->event_count - p->op_cnt,
-                             .body_crc = dsdn_crc32c(0, p->batch.body, p->batch.header.body_len),
                              .event_cnt = p->op_cnt};
-    struct dsdn_buffer *block = &u->blocks[batch_block(&u->segment, u->segment.end)];
-    size_t len = sizeof b + p->op_cnt * sizeof *p->outcomes;
-    uint8_t *out = room_in(u, block, len);
-    if (!out) return;
+    const uint32_t block = batch_block(&u->segment, u->segment.end);
     memcpy(b.hash, p->batch.hash, 32);
-    memcpy(out, &b, sizeof b);
-    if (p->op_cnt) memcpy(out + sizeof b, p->outcomes, len - sizeof b);
-    block->len += len;
-    u->pending += len;
+    memcpy(b.signature, p->batch.signature, sizeof b.signature);
+    add(u, block, &b, sizeof b);
+    add(u, block, p->outcomes, p->op_cnt * sizeof *p->outcomes);
     if (u->segment.end++ == u->segment.first) memcpy(u->segment.prev, p->batch.header.prev, 32);
     memcpy(u->segment.hash, p->batch.hash, 32);
 }
@@ -164,10 +147,10 @@ static int applied(void *self, const struct dsdn_engine *engine, const struct ds
 {
     struct update *u = self;
     add_batch(u, p);
+    if (!u->failure.code) (void)verified_check(&u->cache->input->verified, record->sequence, record, &u->failure);
     if (u->failure.code) return dsdn_fail(error, u->failure.code, "%s", u->failure.message);
     u->grown += record->len;
-    u->events += p->op_cnt;
-    progress_at(&u->progress, u->segment.end - u->session.begin, u->events);
+    progress_at(&u->progress, u->segment.end - u->session.begin, dsdn_head(dsdn_engine_state(engine))->event_count);
     if (u->pending < SEGMENT_BYTES && batch_block(&u->segment, u->segment.end) < ROW_BLOCKS + BATCH_BLOCKS)
         return DSDN_OK;
     int rc = write_segment(u, error);
@@ -178,18 +161,14 @@ static int applied(void *self, const struct dsdn_engine *engine, const struct ds
 
 /* ---- the replay ---- */
 
-/* Bodies are checked because the index is recognised by batch hashes, which a copy with an altered body has
- * too. */
 static int replay(struct update *u, struct dsdn_error *error)
 {
     const struct cache *c = u->cache;
     struct dsdn_replay_result result;
-    struct dsdn_replay_options options = {.jobs = u->conditions.jobs,
-                                          .skip = DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES,
-                                          .has_end = true, .end = c->need.end,
-                                          .interrupted = c->input->options->stop,
-                                          .applied = applied,
-                                          .self = u};
+    struct dsdn_replay_options options = session_checked(c->input, c->need.end);
+    options.skip |= DSDN_CHECK_EVENT_IDS;
+    options.applied = applied;
+    options.self = u;
     if (u->session.exhausted) return DSDN_OK;
     dsdn_engine_observe(u->session.engine, stepped, u);
     progress_start(&u->progress, c->input->options, "indexing", c->need.end - u->session.begin);

@@ -1,6 +1,7 @@
 #include "audit/check/scan.h"
 
 #include "audit/check/session.h"
+#include "audit/decide/proven.h"
 
 int scan_open(struct scan *s, struct input *input, uint32_t checks, const struct audit_options *options,
               struct dsdn_error *error)
@@ -44,16 +45,33 @@ int scan_next(struct scan *s, struct dsdn_record *record, struct dsdn_error *err
 }
 
 /* Anybody may have posted certificates, so one that verifies is enough. */
-static int judge(const struct dsdn_engine *engine, const struct dsdn_prepared *p, struct dsdn_view rest, struct dsdn_error *error)
+static int judge(const struct scan *s, const struct dsdn_engine *engine, struct dsdn_view rest, struct dsdn_error *error)
 {
+    struct dsdn_error why = DSDN_ERROR_INIT;
     struct dsdn_certificate certificate;
-    if (!dsdn_zero32(p->batch.header.publisher)) return dsdn_engine_judge(engine, p, NULL, error);
-    while (rest.len && !dsdn_certificate_decode(rest.bytes, rest.len, &certificate, NULL)) {
-        if (!dsdn_engine_judge(engine, p, &certificate, NULL)) return DSDN_OK;
+    int rc = dsdn_engine_judge(engine, &s->prepared, &dsdn_certificate_verified, error);
+    if (rc || !dsdn_zero32(s->prepared.batch.header.publisher) || !(s->checks & DSDN_CHECK_SIGNATURES)) return rc;
+    if (!rest.len && session_checked(s->input, 0).uncertified) return DSDN_OK;
+    if (!rest.len) dsdn_fail(&why, DSDN_E_INCOMPLETE, "the source does not have the quorum certificate of this batch");
+    while (rest.len && !dsdn_certificate_decode(rest.bytes, rest.len, &certificate, &why)) {
+        if (!dsdn_engine_judge(engine, &s->prepared, &certificate, &why)) return DSDN_OK;
         rest = (struct dsdn_view){rest.bytes + certificate.len, rest.len - certificate.len};
     }
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "batch %llu, the first after --to, has no valid quorum certificate",
-                     (unsigned long long)p->batch.header.sequence);
+    if (error) *error = why;
+    return why.code;
+}
+
+int scan_judge(struct scan *s, const struct dsdn_engine *engine, const struct dsdn_record *record, struct dsdn_error *error)
+{
+    s->hash_seed = dsdn_engine_seed(engine);
+    s->has_prev = false; /* the engine knows it */
+    if (proven_whole(s->input->da)) s->checks &= ~DSDN_CHECK_SIGNATURES;
+    int rc = verified_check(&s->input->verified, record->sequence, record, error);
+    if (!rc) rc = scan_check(s, record, error);
+    if (rc || !(rc = judge(s, engine, record->certificate, error))) return rc;
+    dsdn_error_in(error, record->sequence);
+    dsdn_error_at(error, record->file, record->offset);
+    return rc;
 }
 
 int scan_successor(struct input *input, const struct dsdn_engine *engine, struct dsdn_error *error)
@@ -61,12 +79,9 @@ int scan_successor(struct input *input, const struct dsdn_engine *engine, struct
     struct scan s;
     struct dsdn_record record;
     int rc = scan_open(&s, input, DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES, input->options, error);
-    s.hash_seed = dsdn_engine_seed(engine);
     if (!rc && !dsdn_source_seek(input->source, dsdn_head(dsdn_engine_state(engine))->sequence, NULL) &&
-        !dsdn_source_next(input->source, &s.buffer, &record, NULL)) {
-        rc = scan_check(&s, &record, error);
-        if (!rc) rc = judge(engine, &s.prepared, record.certificate, error);
-    }
+        !dsdn_source_next(input->source, &s.buffer, &record, NULL))
+        rc = scan_judge(&s, engine, &record, error);
     scan_close(&s);
     return rc;
 }

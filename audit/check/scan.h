@@ -25,6 +25,9 @@ int scan_check(struct scan *s, const struct dsdn_record *record, struct dsdn_err
 /* Reads the source's next record and checks it.  INCOMPLETE at the end of the source. */
 int scan_next(struct scan *s, struct dsdn_record *record, struct dsdn_error *error);
 
+/* Also judges it as the batch that follows the engine's state, by the rules of session_checked.  It is not applied. */
+int scan_judge(struct scan *s, const struct dsdn_engine *engine, const struct dsdn_record *record, struct dsdn_error *error);
+
 /* Checks the signatures and the publisher's right of the batch that follows the engine's state, if the source has one.  It is not
  * applied. */
 int scan_successor(struct input *input, const struct dsdn_engine *engine, struct dsdn_error *error);

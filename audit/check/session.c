@@ -1,10 +1,12 @@
 #include "audit/check/session.h"
 
+#include "audit/decide/proven.h"
 #include "audit/fixture/input.h"
 #include "log/suggest.h"
 #include "log/typed.h"
 #include "statemachine/row_json.h"
 #include "net/clock.h"
+#include "views/address.h"
 #include "views/saved_state.h"
 
 #include <assert.h>
@@ -212,6 +214,14 @@ int session_reaches(const struct session *s, uint64_t end, struct dsdn_error *er
                         (unsigned long long)(end - 1), (unsigned long long)s->begin);
 }
 
+int session_arrived(const struct session *s, uint64_t end, struct dsdn_error *error)
+{
+    if (end == UINT64_MAX || session_next(s) >= end) return DSDN_OK;
+    return dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->input->name, DSDN_NO_OFFSET,
+                        "batch %llu is not in the source, which ends before batch %llu",
+                        (unsigned long long)(end - 1), (unsigned long long)session_next(s));
+}
+
 int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t end,
                     struct progress *progress, struct dsdn_error *error)
 {
@@ -225,11 +235,7 @@ int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t 
                                           .self = &f};
     if (session_next(s) >= end) return session_reaches(s, end, error);
     int rc = s->exhausted ? DSDN_OK : dsdn_replay(s->engine, s->input->source, &options, &result, error);
-    if (!rc && end != UINT64_MAX && session_next(s) < end)
-        rc = dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->input->name, DSDN_NO_OFFSET,
-                          "batch %llu is not in the source, which ends before batch %llu",
-                          (unsigned long long)(end - 1), (unsigned long long)session_next(s));
-    return rc;
+    return rc ? rc : session_arrived(s, end, error);
 }
 
 /* Says which is meant, or which there are. */
@@ -270,7 +276,10 @@ int session_row(const struct session *s, const struct audit_options *options, ui
     int number = dsdn_table_named(tables, cnt, options->table);
     if (number < 0) return no_table(tables, cnt, options->table, error);
     *table = (uint32_t)number;
-    return options->key ? dsdn_key_parse(tables[number], options->key, key, error) : DSDN_OK;
+    if (!options->key || !dsdn_key_parse(tables[number], options->key, key, NULL)) return DSDN_OK;
+    char in_hex[4 * DSDN_KEY_MAX];
+    const int rc = address_expand("--key", options->key, in_hex, sizeof in_hex, error);
+    return rc ? rc : dsdn_key_parse(tables[number], in_hex, key, error);
 }
 
 const char *session_key_hint(const struct audit_options *options)
@@ -279,30 +288,26 @@ const char *session_key_hint(const struct audit_options *options)
     return "; `dsdn` prints the column root, not the key: `query --table object --format ndjson` shows both";
 }
 
-int session_reach(struct session *s, struct input *input, uint64_t end, const char *verb, struct dsdn_error *error)
+int session_begin_checked(struct session *s, struct input *input, const struct place *from, uint64_t latest, struct dsdn_error *error)
 {
-    struct progress progress;
-    struct conditions conditions = conditions_make(input->options);
-    uint64_t count = input->source->count;
-    progress_start(&progress, input->options, verb, end != UINT64_MAX ? end : count == UINT64_MAX ? 0 : input->source->first + count);
-    int rc = s->engine ? DSDN_OK : session_begin(s, input, &conditions, NULL, end, error);
-    if (!rc) rc = session_forward(s, conditions.jobs, 0, end, &progress, error);
-    if (rc) session_end(s);
-    progress_hide(&progress);
-    return rc;
+    const struct conditions conditions = conditions_make(input->options);
+    return session_begin(s, input, &conditions, from, input->kind == INPUT_DA ? latest : 0, error);
 }
 
-int session_open(struct session *s, struct input *input, const struct audit_options *options, const char *verb,
-                 struct dsdn_error *error)
+static int take_uncertified(void *self, uint64_t sequence, struct dsdn_error *error)
 {
-    struct place at;
-    *input = (struct input){0};
-    *s = (struct session){0};
-    int rc = options_place("at", options->at, PLACES_AT, &at, error);
-    if (!rc) rc = input_open(input, options->arguments.items[options->arguments.cnt - 1], options, error);
-    if (!rc) rc = input_place(input, &at, true, error);
-    if (!rc)
-        rc = session_reach(s, input, at.kind == PLACE_SEQUENCE ? at.number + 1 : UINT64_MAX, verb, error);
-    if (rc) input_close(input);
-    return rc;
+    (void)self, (void)sequence, (void)error;
+    return DSDN_OK;
+}
+
+struct dsdn_replay_options session_checked(const struct input *input, uint64_t end)
+{
+    const struct audit_options *o = input->options;
+    const bool asks_less = o->require && strcmp(o->require, "consistent") == 0 && !input->catalogue->certified;
+    return (struct dsdn_replay_options){.jobs = options_jobs(o),
+                                        .skip = proven_whole(input->da) ? DSDN_CHECK_SIGNATURES : 0,
+                                        .has_end = true,
+                                        .end = end,
+                                        .interrupted = o->stop,
+                                        .uncertified = asks_less || input->derived ? take_uncertified : NULL};
 }

@@ -55,6 +55,9 @@ uint64_t session_next(const struct session *s);
 /* session_reaches fails with NOT_FOUND if the session began later than the state before batch `end`. */
 int session_reaches(const struct session *s, uint64_t end, struct dsdn_error *error);
 
+/* session_arrived fails with NOT_FOUND if the source has ended before `end`, which may be UINT64_MAX. */
+int session_arrived(const struct session *s, uint64_t end, struct dsdn_error *error);
+
 /* session_forward replays, checking `checks`, up to sequence `end` (not included), or to the end of the
  * source when end is UINT64_MAX.  NOT_FOUND when the source ends before, or starts later. */
 int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t end,
@@ -72,11 +75,15 @@ int session_row(const struct session *s, const struct audit_options *options, ui
 /* session_key_hint follows the message that no row has --key. */
 const char *session_key_hint(const struct audit_options *options);
 
-/* session_reach begins the session unless it has an engine, and replays up to `end`.  On failure there is nothing to end. */
-int session_reach(struct session *s, struct input *input, uint64_t end, const char *verb, struct dsdn_error *error);
+/* ---- for commands that answer from a log without auditing it ---- */
 
-/* session_open is what commands do that need the state at --at: input, session and forward. */
-int session_open(struct session *s, struct input *input, const struct audit_options *options, const char *verb,
-                 struct dsdn_error *error);
+/* session_begin_checked passes over a directory's checkpoints, because whoever wrote its batches wrote those too.  The exceptions
+ * are the one from which a pruned log starts, and those of a log that this program has derived from a DA layer. */
+int session_begin_checked(struct session *s, struct input *input, const struct place *from, uint64_t latest, struct dsdn_error *error);
+
+/* session_checked gives the options of a replay up to `end` that checks every hash and signature.  A failover batch needs its
+ * quorum certificate, unless --require asks only for `consistent`.  A follower has checked the signatures of a proven log already,
+ * so the caller must pass each batch to verified_check. */
+struct dsdn_replay_options session_checked(const struct input *input, uint64_t end);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "views/names.h"
 
+#include "statemachine/engine/reducer_check.h"
 #include "statemachine/row_json.h"
 #include "log/text/plural.h"
 
@@ -44,7 +45,7 @@ static bool named_earlier(const struct side *s, uint32_t place, uint32_t bundle,
 }
 
 /* Where the catalogue has an event that nobody may send, a left-out one is charged as that. */
-static void mark_left_out(const struct dsdn_event_table *events, struct dsdn_op *op)
+void event_leave_out(const struct dsdn_event_table *events, struct dsdn_op *op)
 {
     uint16_t nobodys = 0;
     while (nobodys < events->event_cnt && events->events[nobodys].author != DSDN_AUTHOR_NONE) nobodys++;
@@ -64,7 +65,7 @@ static void leave_out(struct side *s)
                 if (!event_place_has(w, w->sequence, b, e)) continue;
                 s->left_out += !named_earlier(s, i, b, e);
                 s->places_found |= 1u << i;
-                mark_left_out(s->input.catalogue->events, &p->ops[p->bundles[b].first_op + e]);
+                event_leave_out(s->input.catalogue->events, &p->ops[p->bundles[b].first_op + e]);
             }
     }
 }
@@ -80,13 +81,13 @@ static bool is_place(const char *argument, const char *suffix)
            !is_directory(argument);
 }
 
-int side_open_input(struct side *s, const struct audit_options *o, uint64_t end, struct dsdn_error *error)
+static int open_input(struct side *s, const struct audit_options *o, struct dsdn_error *error)
 {
     struct place ends[2] = {0};
     size_t len = strlen(s->argument);
     const char *at = strrchr(s->argument, '@');
     int rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME, &ends[0], error);
-    s->end = end;
+    s->end = UINT64_MAX;
     if (!rc && at && is_place(s->argument, at + 1)) {
         rc = options_place("at", at + 1, PLACE_SEQUENCE | PLACE_TIME, &ends[1], error);
         len = (size_t)(at - s->argument);
@@ -95,6 +96,7 @@ int side_open_input(struct side *s, const struct audit_options *o, uint64_t end,
     if (rc) return rc;
     memcpy(s->name, s->argument, len);
     s->name[len] = 0;
+    s->ends_by_time = ends[0].kind == PLACE_TIME || ends[1].kind == PLACE_TIME;
     rc = (s->is_copy ? input_open_copy : input_open)(&s->input, s->name, o, error);
     for (size_t i = 0; !rc && i < 2; i++) {
         rc = input_place(&s->input, &ends[i], true, error);
@@ -110,7 +112,7 @@ int side_open(struct side *s, const struct audit_options *o, struct dsdn_error *
 {
     struct conditions conditions = conditions_make(o);
     conditions.fingerprint = true;
-    int rc = side_open_input(s, o, UINT64_MAX, error);
+    int rc = open_input(s, o, error);
     if (!rc) rc = session_begin(&s->session, &s->input, &conditions, NULL, 0, error);
     return rc ? rc : session_reaches(&s->session, s->end, error);
 }
@@ -119,6 +121,7 @@ void side_close(struct side *s)
 {
     session_end(&s->session);
     input_close(&s->input);
+    scan_close(&s->checks);
     dsdn_prepared_free(&s->prepared);
     dsdn_buffer_free(&s->buffer);
 }
@@ -129,12 +132,8 @@ int side_next(struct side *s, struct dsdn_error *error)
     int rc = s->ended || s->session.exhausted || next >= s->end ? DSDN_E_AGAIN : DSDN_OK;
     if (!rc) rc = dsdn_source_next(s->input.source, &s->buffer, &s->record, error);
     s->ended = rc == DSDN_E_AGAIN;
-    if (s->ended && s->end != UINT64_MAX && next < s->end)
-        return dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->name, DSDN_NO_OFFSET,
-                            "batch %llu is not in the source, which ends before batch %llu",
-                            (unsigned long long)(s->end - 1), (unsigned long long)next);
-    if (rc) return s->ended ? DSDN_OK : rc;
-    rc = dsdn_record_check(&s->record, error);
+    if (rc) return s->ended ? session_arrived(&s->session, s->end, error) : rc;
+    rc = s->checks.input ? scan_judge(&s->checks, s->session.engine, &s->record, error) : dsdn_record_check(&s->record, error);
     if (!rc)
         rc = dsdn_prepare(&s->prepared, s->input.catalogue, dsdn_engine_seed(s->session.engine),
                           s->record.batch, s->record.len, error);
@@ -226,8 +225,7 @@ static void put_row(struct dsdn_text *t, const char *name, const struct side *s,
 {
     const struct dsdn_state *state = dsdn_engine_state(s->session.engine);
     const struct dsdn_table_desc *desc = state->tables[table].desc;
-    uint32_t row = dsdn_table_find(&state->tables[table], key, desc->key_len, desc->row_size,
-                                   dsdn_key_hash(&state->hash_key, key, desc->key_len));
+    uint32_t row = dsdn_state_row_of(state, table, key);
     dsdn_text_key(t, name);
     if (row == DSDN_NO_ROW)
         dsdn_text_null(t);
@@ -238,7 +236,7 @@ static void put_row(struct dsdn_text *t, const char *name, const struct side *s,
     }
 }
 
-static void put_key(struct dsdn_text *t, const struct dsdn_table_desc *desc, const uint8_t *key)
+void row_key_json(struct dsdn_text *t, const struct dsdn_table_desc *desc, const uint8_t *key)
 {
     struct dsdn_text inner;
     dsdn_text_init(&inner, 4 * DSDN_KEY_MAX, 0);
@@ -261,7 +259,7 @@ static void put_table(const struct differences *c, struct dsdn_text *t, uint32_t
     dsdn_text_member_u64(t, "only_a", d->only_a);
     dsdn_text_member_u64(t, "only_b", d->only_b);
     dsdn_text_member_u64(t, "changed", d->changed);
-    put_key(t, desc, d->key);
+    row_key_json(t, desc, d->key);
     put_row(t, "a", c->a, table, d->key);
     put_row(t, "b", c->b, table, d->key);
     dsdn_text_close(t, '}');

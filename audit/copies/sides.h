@@ -4,6 +4,7 @@
 #define DSDN_AUDIT_SIDES_H
 
 #include "views/output.h"
+#include "audit/check/scan.h"
 #include "audit/check/session.h"
 
 #include "log/json.h"
@@ -20,6 +21,12 @@ int event_place_read(const char *option, const char *text, struct event_place *p
 
 bool event_place_has(const struct event_place *place, uint64_t sequence, uint32_t bundle, uint32_t event);
 
+/* row_key_json writes the member "key". */
+void row_key_json(struct dsdn_text *t, const struct dsdn_table_desc *desc, const uint8_t *key);
+
+/* event_leave_out makes an event of a prepared batch come to NOT_AUTHORISED. */
+void event_leave_out(const struct dsdn_event_table *events, struct dsdn_op *op);
+
 struct side {
     const char *argument;
     char name[OUTPUT_PATH_MAX]; /* the argument without @seq:N */
@@ -31,6 +38,8 @@ struct side {
     uint64_t end, events;
     bool ended;
     bool is_copy; /* it has all stored batches, whatever the proofs show */
+    bool ends_by_time;
+    struct scan checks; /* if it is open, it judges each batch first */
 
     /* Events that are not reduced on this side: they come to NOT_AUTHORISED, as what nobody may say does. */
     const struct event_place *without;
@@ -41,8 +50,6 @@ struct side {
 
 /* side_open opens SOURCE, SOURCE@seq:N or SOURCE@TIME, and stands before its first batch.  It ends there or at --to. */
 int side_open(struct side *s, const struct audit_options *o, struct dsdn_error *error);
-/* side_open_input leaves it to the caller to begin the session; `end`: also stop before this sequence. */
-int side_open_input(struct side *s, const struct audit_options *o, uint64_t end, struct dsdn_error *error);
 void side_close(struct side *s);
 
 /* side_step applies the next batch; s->ended: there was none.  side_next and side_apply are its halves: read

@@ -3,6 +3,8 @@
 #include "audit/copies/sides.h"
 #include "log/text/plural.h"
 #include "statemachine/system.h"
+#include "views/event.h"
+#include "views/print.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -49,16 +51,6 @@ static void compare_outcomes(struct whatif *w)
     }
 }
 
-/* A batch that is invalid in the original log too is not a result of the changes. */
-static int judge_original(struct side *s, struct dsdn_error *error)
-{
-    int rc = side_next(s, error);
-    if (rc || s->ended) return rc;
-    rc = dsdn_engine_judge(s->session.engine, &s->prepared, &dsdn_certificate_verified, error);
-    if (rc) dsdn_error_at(error, s->record.file, s->record.offset);
-    return rc;
-}
-
 /* The altered side goes first: where its log is not valid any more, both stand before that batch. */
 static int replay(struct whatif *w, struct dsdn_error *error)
 {
@@ -70,7 +62,7 @@ static int replay(struct whatif *w, struct dsdn_error *error)
         rc = side_apply(&w->without, &found);
         if (rc && (w->without.left_out || w->options->set.cnt) && dsdn_error_exit(rc) == 3) {
             w->stop = found;
-            return judge_original(&w->as_is, error);
+            return side_next(&w->as_is, error); /* a batch that is invalid there too is no result of the changes */
         }
         if (rc) *error = found;
         if (!rc) rc = side_step(&w->as_is, error);
@@ -79,13 +71,6 @@ static int replay(struct whatif *w, struct dsdn_error *error)
         if (!rc && options_stopped(w->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
     }
     return rc;
-}
-
-static void outcome_text(const struct whatif *w, dsdn_outcome outcome, char *out, size_t cap)
-{
-    uint16_t code = DSDN_OUTCOME_CODE(outcome);
-    snprintf(out, cap, "%s%s%s", dsdn_outcome_name(DSDN_OUTCOME_NUMBER(outcome)), code ? ":" : "",
-             code ? dsdn_code_name(w->as_is.input.catalogue, code) : "");
 }
 
 static void put_verdict(const struct whatif *w, char *out, size_t cap)
@@ -105,11 +90,11 @@ static void put_verdict(const struct whatif *w, char *out, size_t cap)
 
 static void report_text(const struct whatif *w, struct dsdn_text *t, const char *verdict)
 {
-    char is[96], was[96];
+    char is[EVENT_OUTCOME_CAP], was[EVENT_OUTCOME_CAP];
     for (uint64_t i = 0; i < w->change_cnt && i < CHANGES_MAX; i++) {
         const struct change *c = &w->changes[i];
-        outcome_text(w, c->is, is, sizeof is);
-        outcome_text(w, c->was, was, sizeof was);
+        event_outcome(w->as_is.input.catalogue, c->is, is);
+        event_outcome(w->as_is.input.catalogue, c->was, was);
         dsdn_text_format(t, "%llu.%u.%u %s: %s, not %s\n", (unsigned long long)c->sequence, c->bundle,
                          c->event, c->type, is, was);
     }
@@ -122,7 +107,7 @@ static void report_text(const struct whatif *w, struct dsdn_text *t, const char 
 
 static void report_json(const struct whatif *w, struct dsdn_text *t, const char *verdict)
 {
-    char is[96], was[96];
+    char is[EVENT_OUTCOME_CAP], was[EVENT_OUTCOME_CAP];
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "left_out", w->without.left_out);
     dsdn_text_member_u64(t, "changed", w->change_cnt);
@@ -130,8 +115,8 @@ static void report_json(const struct whatif *w, struct dsdn_text *t, const char 
     dsdn_text_open(t, '[');
     for (uint64_t i = 0; i < w->change_cnt && i < CHANGES_MAX; i++) {
         const struct change *c = &w->changes[i];
-        outcome_text(w, c->is, is, sizeof is);
-        outcome_text(w, c->was, was, sizeof was);
+        event_outcome(w->as_is.input.catalogue, c->is, is);
+        event_outcome(w->as_is.input.catalogue, c->was, was);
         dsdn_text_open(t, '{');
         dsdn_text_member_u64(t, "seq", c->sequence);
         dsdn_text_member_u64(t, "bundle", c->bundle);
@@ -161,11 +146,7 @@ static int report(const struct whatif *w, struct dsdn_error *error)
     put_verdict(w, verdict, sizeof verdict);
     dsdn_text_init(&text, REPORT_MAX, 0);
     (w->options->json ? report_json : report_text)(w, &text, verdict);
-    int rc = dsdn_text_status(&text, error);
-    if (!rc && fwrite(text.bytes, 1, text.len, w->options->out) != text.len)
-        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
-    dsdn_text_free(&text);
-    return rc;
+    return print_text(w->options->out, &text, error);
 }
 
 /* Writes one --set into the state of the altered side, which stands at the genesis. */
@@ -207,6 +188,7 @@ static int work(struct whatif *w, struct dsdn_error *error)
     if (!rc && w->as_is.input.kind == INPUT_STREAM)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "whatif reads the log twice, so it cannot use a pipe; save the log to a file");
+    if (!rc) rc = scan_open(&w->as_is.checks, &w->as_is.input, DSDN_CHECK_ALL, o, error);
     if (!rc) rc = side_open(&w->without, o, error);
     for (uint32_t i = 0; !rc && i < o->set.cnt; i++) rc = set_parameter(&w->without, o->set.items[i], error);
     if (rc) return rc;
@@ -214,6 +196,7 @@ static int work(struct whatif *w, struct dsdn_error *error)
     progress_start(&w->progress, o, "replaying", count == UINT64_MAX ? 0 : count);
     if (!rc) rc = replay(w, error);
     progress_hide(&w->progress);
+    if (!rc && w->as_is.ends_by_time && !w->stop.code) rc = scan_successor(&w->as_is.input, w->as_is.session.engine, error);
     for (uint32_t i = 0; !rc && i < o->without.cnt; i++) {
         bool reached = !w->stop.code || w->places[i].sequence <= session_next(&w->as_is.session);
         if (reached && !(w->without.places_found >> i & 1))

@@ -49,11 +49,13 @@ int opening_compare(const struct session *s, const uint8_t root[32], struct dsdn
 static int replay_and_compare(struct input *in, const struct dsdn_checkpoint_info *given,
                               struct dsdn_error *error)
 {
-    const struct conditions conditions = conditions_make(in->options);
+    struct progress progress;
     const struct place own_start = {PLACE_NONE, 0, NULL};
     struct session own;
-    int rc = session_begin(&own, in, &conditions, &own_start, given->sequence, error);
-    if (!rc) rc = session_reach(&own, in, given->sequence, "checking the checkpoint", error);
+    int rc = session_begin_checked(&own, in, &own_start, given->sequence, error);
+    progress_start(&progress, in->options, "checking the checkpoint", given->sequence);
+    if (!rc) rc = session_forward(&own, options_jobs(in->options), DSDN_CHECK_BODY, given->sequence, &progress, error);
+    progress_hide(&progress);
     if (!rc) rc = opening_compare(&own, given->roots.state, error);
     session_end(&own);
     return rc;

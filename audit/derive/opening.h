@@ -17,8 +17,8 @@ bool opening_is_pin(const struct input *in);
 /* Compares the session's state with the checkpoint's root, and notes the result in the input's pins. */
 int opening_compare(const struct session *s, const uint8_t root[32], struct dsdn_error *error);
 
-/* Does so after a replay of its own, which checks no signatures, and may start at a verified checkpoint of a
- * log directory.  The pin stays "not compared" if the file is taken on trust.  A difference is no failure. */
+/* Does so after a replay of its own, which checks no signatures.
+ * The pin stays "not compared" if the file is taken on trust.  A difference is no failure. */
 int opening_check(struct input *in, struct dsdn_error *error);
 
 /* For a command without a verdict.  It fails if the pin differs, and warns if the file is taken on trust. */

@@ -105,6 +105,7 @@ int input_batch_hash(struct input *in, uint64_t sequence, uint8_t hash[32], stru
     int rc = dsdn_source_seek(in->source, sequence, error);
     if (!rc) rc = dsdn_source_next(in->source, &buffer, &record, error);
     if (!rc) rc = dsdn_record_check(&record, error);
+    if (!rc) rc = verified_check(&in->verified, sequence, &record, error);
     if (!rc) rc = dsdn_batch_decode(record.batch, record.len, &batch, error);
     if (!rc) memcpy(hash, batch.hash, 32);
     dsdn_buffer_free(&buffer);

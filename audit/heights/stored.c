@@ -3,6 +3,7 @@
  * However the proofs were stored, they only deliver heights, and the log is what a follower derives from them.  The
  * batches beside them are its cache (derive/proven_log.h).  One that differs is a fault.  Those that the proofs do
  * not reach are counted, and are read only if the plan takes signed batches. */
+#include "audit/cache/derivation.h"
 #include "audit/derive/celestia.h"
 #include "audit/heights/bookmark.h"
 #include "audit/heights/compare.h"
@@ -295,6 +296,20 @@ static int audit_or_continue(struct audit *a, struct dsdn_error *error)
     return audit(a, error);
 }
 
+static int recall_or_audit(struct audit *a, struct dsdn_error *error)
+{
+    struct input *in = a->in;
+    struct answer kept = {0};
+    const bool is_known = derivation_recall(&kept, in, &a->trust.pin);
+    const int rc = is_known ? DSDN_OK : audit_or_continue(a, error);
+    if (is_known)
+        a->comparison = (struct comparison){.source = in->source, .equal_end = in->verified.hashes.len / 32};
+    else if (!rc && proven_whole(in->da) && !a->first && !a->comparison.spill && a->comparison.equal_end == in->verified.hashes.len / 32)
+        derivation_keep(&kept, in);
+    dsdn_buffer_free(&kept.text);
+    return rc;
+}
+
 static struct confirmation confirmation_of(struct input *in, struct proofs_place *place, char dir[INPUT_DIR_MAX], struct trust *trust)
 {
     const struct dsdn_ev_genesis_declared *g = &in->genesis.event;
@@ -332,7 +347,7 @@ static int follow_and_confirm(struct audit *a, struct dsdn_error *error)
     struct input *in = a->in;
     struct dsdn_error failure = DSDN_ERROR_INIT;
     int rc = celestia_anchor(in->options, &in->genesis, &a->trust.pin, &failure);
-    if (!rc) rc = audit_or_continue(a, &failure);
+    if (!rc) rc = recall_or_audit(a, &failure);
     rc = rc ? explain_failure(in, rc, &failure) : stored_confirm(in, &failure);
     const bool could_not_read = dsdn_error_exit(rc) == 2 || dsdn_error_exit(rc) == 6;
     if (could_not_read && in->plan.takes_signed) return prove_nothing(in, failure.message, error);

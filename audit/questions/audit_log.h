@@ -2,19 +2,13 @@
 #ifndef DSDN_AUDIT_AUDIT_LOG_H
 #define DSDN_AUDIT_AUDIT_LOG_H
 
-#include "audit/check/session.h"
+#include "audit/questions/question.h"
 #include "sinks/audit/records.h"
 
 struct derivation {
-    const struct audit_options *options;
-    struct input input;
-    struct session session;
-    struct progress progress;
+    struct question q; /* records are derived from q.first on */
     struct dsdn_audit_records records;
-    struct place from, to;
     uint64_t settled; /* batches from here on may still be rolled back; UINT64_MAX unless the source records that */
-    uint64_t first;   /* records are derived from this batch on */
-    uint64_t events;
     const struct dsdn_audit_tip *start;
     dsdn_audit_take *take;
     /* Called after the records of each batch; may be NULL. */
@@ -25,10 +19,8 @@ struct derivation {
 int derivation_open(struct derivation *d, const struct audit_options *options, unsigned from_kinds, struct dsdn_error *error);
 void derivation_close(struct derivation *d);
 
-/* derivation_begin finds a state to start from, and sets d->first: `first`, unless that state is later. */
-int derivation_begin(struct derivation *d, uint64_t first, struct dsdn_error *error);
-
-/* derivation_run passes the records of the batches below `end` and within --to to take(d, ...). */
+/* derivation_run passes the records of the batches below `end` and within --to to take(d, ...).
+ * Call question_begin first. */
 int derivation_run(struct derivation *d, const struct dsdn_audit_tip *tip, uint64_t end, dsdn_audit_take *take, struct dsdn_error *error);
 
 /* audit_log_check.c: `audit FILE LOG`. */

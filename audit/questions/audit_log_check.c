@@ -4,8 +4,8 @@
 #include "log/text/plural.h"
 #include "sinks/audit/mirror.h"
 #include "views/address.h"
+#include "views/print.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 enum finding { NONE, MISSING, ALTERED, ADDED, CUT_OFF, MIRROR };
@@ -106,7 +106,7 @@ static int check_rest(struct check *c, struct dsdn_error *error)
     int rc = dsdn_audit_reader_next(&c->reader, &text, error);
     if (rc && rc != DSDN_E_AGAIN) return rc;
     if (rc && !text.len) return DSDN_OK;
-    c->beyond = dsdn_audit_line_parse(text, &line) && line.batch >= session_next(&c->derivation.session);
+    c->beyond = dsdn_audit_line_parse(text, &line) && line.batch >= c->derivation.q.next;
     if (c->beyond) return DSDN_OK;
     c->finding = ADDED;
     return keep(&c->found, text, error);
@@ -133,7 +133,7 @@ static void read_entries(struct derivation *d, const struct dsdn_prepared *batch
     for (uint32_t i = 0; i < batch->op_cnt; i++) {
         const struct dsdn_op *op = &batch->ops[i];
         if (op->event != dsdn_EVENT_audit_record_posted || batch->outcomes[i] != DSDN_OUTCOME_OK) continue;
-        if ((d->options->validator && !dsdn_equal32(op->author, c->validator)) || !dsdn_audit_entry_read(op, &entry)) continue;
+        if ((d->q.options->validator && !dsdn_equal32(op->author, c->validator)) || !dsdn_audit_entry_read(op, &entry)) continue;
         if (entry.first_batch != c->header.first_batch) {
             c->other_entries++;
         } else if (is_right(c, &entry)) {
@@ -172,16 +172,16 @@ static int fail_finding(const struct check *c, struct dsdn_error *error)
 /* Any node can post entries, so wrong ones count against the file only if they are from the validator that was named. */
 static int verdict(struct check *c, struct dsdn_error *error)
 {
-    const struct derivation *d = &c->derivation;
-    uint64_t next = session_next(&d->session);
-    if (!c->finding && d->options->validator && c->wrong_entries) c->finding = MIRROR;
+    struct question *q = &c->derivation.q;
+    uint64_t next = q->next;
+    if (!c->finding && q->options->validator && c->wrong_entries) c->finding = MIRROR;
     if (c->finding) return fail_finding(c, error);
-    if (c->beyond && !(d->to.kind == PLACE_SEQUENCE && next > d->to.number))
+    if (c->beyond && !(q->to.kind == PLACE_SEQUENCE && next > q->to.number))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log ends before batch %llu, so the file could not be checked from line %llu on",
                          (unsigned long long)next, (unsigned long long)c->matched + 2);
-    if (d->options->validator && !c->entries)
+    if (q->options->validator && !c->entries)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the records match, but the log has no entry by which this validator commits to them");
-    return input_covers(&c->derivation.input, d->first, next, error);
+    return input_covers(&q->input, q->first, next, error);
 }
 
 static void json_line(struct dsdn_text *t, const char *key, const struct kept *k)
@@ -201,7 +201,7 @@ static void write_json(const struct check *c, int rc, const struct dsdn_error *w
     dsdn_text_member_string(t, "finding", finding_names[c->finding]);
     dsdn_text_member_string(t, "message", rc ? why->message : "");
     dsdn_text_member_u64(t, "first_batch", c->header.first_batch);
-    dsdn_text_member_u64(t, "next_batch", session_next(&c->derivation.session));
+    dsdn_text_member_u64(t, "next_batch", c->derivation.q.next);
     dsdn_text_member_u64(t, "matched", c->matched);
     dsdn_text_member_u64(t, "derived", c->derivation.records.tip.records);
     json_line(t, "expected", &c->expected);
@@ -226,7 +226,7 @@ static void text_line(struct dsdn_text *t, const char *label, const struct kept 
 
 static void write_text(const struct check *c, int rc, struct dsdn_text *t)
 {
-    unsigned long long first = c->header.first_batch, next = session_next(&c->derivation.session);
+    unsigned long long first = c->header.first_batch, next = c->derivation.q.next;
     if (next > first)
         dsdn_text_format(t, "%-10s%llu to %llu\n", "batches:", first, next - 1);
     else
@@ -244,7 +244,7 @@ static void write_text(const struct check *c, int rc, struct dsdn_text *t)
 
 static int report(struct check *c, struct dsdn_error *error)
 {
-    const struct audit_options *o = c->derivation.options;
+    const struct audit_options *o = c->derivation.q.options;
     struct dsdn_text text;
     int rc = verdict(c, error);
     dsdn_text_init(&text, 16 * DSDN_AUDIT_LINE_MAX, 0);
@@ -252,12 +252,8 @@ static int report(struct check *c, struct dsdn_error *error)
         write_json(c, rc, error, &text);
     else
         write_text(c, rc, &text);
-    if (text.failed)
-        rc = dsdn_text_status(&text, error);
-    else if (fwrite(text.bytes, 1, text.len, o->out) != text.len || fflush(o->out))
-        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
-    dsdn_text_free(&text);
-    return rc;
+    const int printed = print_text(o->out, &text, rc ? NULL : error);
+    return rc ? rc : printed;
 }
 
 static int run(struct check *c, const struct audit_options *o, struct dsdn_error *error)
@@ -271,13 +267,14 @@ static int run(struct check *c, const struct audit_options *o, struct dsdn_error
     if (!rc) rc = derivation_open(d, o, PLACE_CHECKPOINT, error);
     if (rc) return rc;
     unsigned long long first = c->header.first_batch;
-    if (!dsdn_equal32(c->header.genesis, d->input.genesis.hash))
+    if (!dsdn_equal32(c->header.genesis, d->q.input.genesis.hash))
         return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, DSDN_NO_OFFSET, "the audit log belongs to another network");
-    progress_start(&d->progress, o, "checking", d->input.source->count == UINT64_MAX ? 0 : d->input.source->count);
-    rc = derivation_begin(d, first, error);
-    if (!rc && d->first > first)
+    d->q.first = first;
+    d->q.verb = "checking";
+    rc = question_begin(&d->q, error);
+    if (!rc && d->q.first > first)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the file starts at batch %llu, but the replay can only start at %llu; use a log that starts earlier",
-                         first, (unsigned long long)d->first);
+                         first, (unsigned long long)d->q.first);
     d->after = read_entries;
     if (!rc) rc = derivation_run(d, &tip, UINT64_MAX, take, error);
     if (!rc) rc = check_rest(c, error);
@@ -289,7 +286,6 @@ int audit_log_check(const struct audit_options *o, struct dsdn_error *error)
     struct check *c = calloc(1, sizeof *c);
     if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     int rc = run(c, o, error);
-    progress_hide(&c->derivation.progress);
     dsdn_buffer_free(&c->expected.bytes);
     dsdn_buffer_free(&c->found.bytes);
     dsdn_buffer_free(&c->ends);

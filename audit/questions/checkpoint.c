@@ -5,8 +5,8 @@
 #include "audit/check/cosignature.h"
 #include "audit/plan/ignored.h"
 #include "audit/derive/index_copy.h"
-#include "views/output.h"
-#include "audit/check/session.h"
+#include "audit/questions/question.h"
+#include "views/print.h"
 
 #include "log/json.h"
 #include "roles/dsdn.h"
@@ -15,23 +15,18 @@
 #include "log/text/plural.h"
 #include "views/saved_state.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #define DOCUMENT_MAX ((size_t)1 << 20)
 
 /* ---- showing --------------------------------------------------------------------------------- */
 
-static void write_json(struct dsdn_text *t, const char *path, const struct dsdn_checkpoint_info *info)
+static void write_json(struct dsdn_text *t, const char *path, const struct dsdn_checkpoint_info *info, uint64_t rows)
 {
-    uint64_t rows = 0;
-    for (uint32_t i = 0; i < info->table_cnt; i++) rows += info->tables[i].rows;
     dsdn_text_open(t, '{');
-    dsdn_text_key(t, "file");
-    dsdn_text_string(t, path);
+    dsdn_text_member_string(t, "file", path);
     dsdn_text_key(t, "seq");
     if (info->sequence)
         dsdn_text_u64(t, info->sequence - 1);
@@ -51,18 +46,10 @@ static void write_json(struct dsdn_text *t, const char *path, const struct dsdn_
     dsdn_text_line(t);
 }
 
-static void write_lines(struct dsdn_text *t, const char *path, const struct dsdn_checkpoint_info *info)
+static void write_lines(struct dsdn_text *t, const char *path, const struct dsdn_checkpoint_info *info, uint64_t rows)
 {
-    static const struct {
-        const char *name;
-        size_t offset;
-    } hashes[] = {{"root:", offsetof(struct dsdn_checkpoint_info, roots.state)},
-                  {"genesis:", offsetof(struct dsdn_checkpoint_info, genesis)},
-                  {"batch hash:", offsetof(struct dsdn_checkpoint_info, batch_hash)},
-                  {"transcript:", offsetof(struct dsdn_checkpoint_info, transcript)},
-                  {"sha256:", offsetof(struct dsdn_checkpoint_info, file_hash)}};
-    uint64_t rows = 0;
-    for (uint32_t i = 0; i < info->table_cnt; i++) rows += info->tables[i].rows;
+    const char *const names[] = {"root:", "genesis:", "batch hash:", "transcript:", "sha256:"};
+    const uint8_t *const hashes[] = {info->roots.state, info->genesis, info->batch_hash, info->transcript, info->file_hash};
     dsdn_text_format(t, "%-12s %s\n", "file:", path);
     if (info->sequence)
         dsdn_text_format(t, "%-12s %llu\n", "after batch:", (unsigned long long)info->sequence - 1);
@@ -75,8 +62,8 @@ static void write_lines(struct dsdn_text *t, const char *path, const struct dsdn
     dsdn_text_format(t, "%-12s %llu\n", "bytes:", (unsigned long long)info->bytes);
     for (size_t i = 0; i < sizeof hashes / sizeof hashes[0]; i++) {
         char hex[65];
-        dsdn_hex_encode((const uint8_t *)info + hashes[i].offset, 32, hex);
-        dsdn_text_format(t, "%-12s %s\n", hashes[i].name, hex);
+        dsdn_hex_encode(hashes[i], 32, hex);
+        dsdn_text_format(t, "%-12s %s\n", names[i], hex);
     }
 }
 
@@ -84,16 +71,11 @@ static int show(const struct audit_options *o, const char *path, const struct ds
                 struct dsdn_error *error)
 {
     struct dsdn_text text;
+    uint64_t rows = 0;
+    for (uint32_t i = 0; i < info->table_cnt; i++) rows += info->tables[i].rows;
     dsdn_text_init(&text, DOCUMENT_MAX, 0);
-    if (o->json)
-        write_json(&text, path, info);
-    else
-        write_lines(&text, path, info);
-    int rc = dsdn_text_status(&text, error);
-    if (!rc && fwrite(text.bytes, 1, text.len, to) != text.len)
-        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
-    dsdn_text_free(&text);
-    return rc;
+    (o->json ? write_json : write_lines)(&text, path, info, rows);
+    return print_text(to, &text, error);
 }
 
 /* Checks --cosigners, if given, against the root in a checkpoint's header. */
@@ -108,43 +90,44 @@ static int cosigned(const struct audit_options *o, const struct dsdn_checkpoint_
         struct dsdn_text text;
         dsdn_text_init(&text, DOCUMENT_MAX, 0);
         cosigners_line(cosigners, 12, &text);
-        if (text.len) fwrite(text.bytes, 1, text.len, o->err);
-        dsdn_text_free(&text);
+        (void)print_text(o->err, &text, NULL);
     }
     cosigners_free(cosigners);
     return rc;
 }
 
-/* Restores the file, which recomputes the root in its header from the rows. */
+/* Restores the file, which recomputes the root in its header from the rows.  The caller frees *engine. */
+static int restore(const struct audit_options *o, const struct dsdn_genesis *genesis, const uint8_t *expected,
+                   struct dsdn_engine **engine, struct dsdn_checkpoint_info *found, struct dsdn_error *error)
+{
+    struct dsdn_engine_options seeded = {.hash_seed = conditions_make(o).hash_seed};
+    struct dsdn_checkpoint_options how = {.engine = &seeded, .expect_root = expected, .threads = options_jobs(o) > 16 ? 16 : options_jobs(o)};
+    int rc = catalogue_check(genesis, error);
+    return rc ? rc : dsdn_checkpoint_restore(catalogue_of_genesis(genesis), &how, &dsdn_io_system, o->arguments.items[1], engine, found, error);
+}
+
 static int check_rows(const struct audit_options *o, struct dsdn_checkpoint_info *found, struct dsdn_error *error)
 {
-    const char *path = o->arguments.items[1];
-    struct dsdn_engine_options seeded = {.hash_seed = conditions_make(o).hash_seed};
-    struct dsdn_checkpoint_options restore = {.engine = &seeded, .threads = options_jobs(o) > 16 ? 16 : options_jobs(o)};
     struct dsdn_genesis genesis = {0};
     struct dsdn_engine *engine = NULL;
     uint8_t *bytes = NULL;
-    int rc = dsdn_checkpoint_genesis(&dsdn_io_system, path, found, &bytes, error);
-    if (rc) return rc;
-    rc = dsdn_genesis_decode(&genesis, bytes, found->genesis_len, error);
-    if (!rc) rc = catalogue_check(&genesis, error);
-    if (!rc) rc = dsdn_checkpoint_restore(catalogue_of_genesis(&genesis), &restore, &dsdn_io_system, path, &engine, found, error);
+    int rc = dsdn_checkpoint_genesis(&dsdn_io_system, o->arguments.items[1], found, &bytes, error);
+    if (!rc) rc = dsdn_genesis_decode(&genesis, bytes, found->genesis_len, error);
+    if (!rc) rc = restore(o, &genesis, NULL, &engine, found, error);
     dsdn_engine_free(engine);
     dsdn_genesis_free(&genesis);
     free(bytes);
     return rc;
 }
 
-static int info(const struct audit_options *o, struct dsdn_error *error)
+/* `expected` is the root of --expect-root or NULL, here and in the other verbs. */
+static int info(const struct audit_options *o, const uint8_t *expected, struct dsdn_error *error)
 {
     struct dsdn_checkpoint_info found;
-    uint8_t expected[32];
-    int rc = o->expect_root ? options_hex32("expect-root", o->expect_root, expected, error) : DSDN_OK;
-    if (rc) return rc;
-    rc = o->cosigners || o->expect_root
+    int rc = o->cosigners || expected
              ? check_rows(o, &found, error)
              : dsdn_checkpoint_info(&dsdn_io_system, o->arguments.items[1], &found, error);
-    if (!rc && o->expect_root) rc = require_root(expected, found.roots.state, error);
+    if (!rc && expected) rc = require_root(expected, found.roots.state, error);
     if (!rc) rc = require_genesis(o, found.genesis, o->arguments.items[1], error);
     if (!rc) rc = cosigned(o, &found, error);
     return rc ? rc : show(o, o->arguments.items[1], &found, o->out, error);
@@ -152,39 +135,50 @@ static int info(const struct audit_options *o, struct dsdn_error *error)
 
 /* ---- create ---------------------------------------------------------------------------------- */
 
-static int create(const struct audit_options *o, struct dsdn_error *error)
+static int create(const struct audit_options *o, const uint8_t *expected, struct dsdn_error *error)
 {
-    struct input input;
-    struct session session = {0};
+    struct question q = {0};
+    struct spool spool = {.target = NULL};
     struct dsdn_checkpoint_info made;
+    struct dsdn_roots roots;
     char file[OUTPUT_PATH_MAX];
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "checkpoint create requires -o FILE");
-    struct spool spool = {.target = NULL};
-    uint8_t expected[32];
-    int rc = o->expect_root ? options_hex32("expect-root", o->expect_root, expected, error) : DSDN_OK;
-    if (rc) return rc;
-    rc = output_is_stream(o->output) ? spool_open(&spool, o->out, o->output, error)
-                                     : output_file(o->output, o->force, file, error);
-    if (!rc) rc = session_open(&session, &input, o, "replaying", error);
-    if (rc) return spool_close(&spool, rc, error);
-    struct dsdn_view genesis = {input.genesis.bytes, input.genesis.len};
-    unsigned threads = options_jobs(o);
-    if (o->expect_root) {
-        struct dsdn_roots roots;
-        rc = dsdn_engine_root(session.engine, threads, &roots, error);
-        if (!rc) rc = require_root(expected, roots.state, error);
-    }
+    int rc = output_is_stream(o->output) ? spool_open(&spool, o->out, o->output, error)
+                                         : output_file(o->output, o->force, file, error);
+    if (!rc) rc = question_open(&q, o, o->arguments.items[1], PLACE_CHECKPOINT, error);
+    if (!rc) rc = question_state(&q, error);
+    if (!rc && expected) rc = dsdn_engine_root(q.session.engine, options_jobs(o), &roots, error);
+    if (!rc && expected) rc = require_root(expected, roots.state, error);
     if (!rc)
-        rc = dsdn_checkpoint_write(session.engine, genesis, threads, &dsdn_io_system,
-                                   spool.target ? spool.file : file, &made, error);
+        rc = dsdn_checkpoint_write(q.session.engine, (struct dsdn_view){q.input.genesis.bytes, q.input.genesis.len}, options_jobs(o),
+                                   &dsdn_io_system, spool.target ? spool.file : file, &made, error);
     rc = spool_close(&spool, rc, error);
-    if (!rc) rc = show(o, o->output, &made, output_is_standard(o->output) ? o->err : o->out, error);
-    session_end(&session);
-    input_close(&input);
-    return rc;
+    question_close(&q);
+    return rc ? rc : show(o, o->output, &made, output_is_standard(o->output) ? o->err : o->out, error);
 }
 
 /* ---- in a log directory ---------------------------------------------------------------------- */
+
+struct log_directory {
+    char path[INPUT_DIR_MAX];
+    struct dsdn_store *store;
+    struct dsdn_genesis genesis;
+};
+
+/* Compares its genesis with --genesis.  Call close_directory in any case. */
+static int open_directory(struct log_directory *d, const struct audit_options *o, const char *name, bool write, struct dsdn_error *error)
+{
+    input_log_dir(name, d->path);
+    int rc = dsdn_store_open(d->path, &(struct dsdn_store_options){.write = write}, &d->store, NULL, error);
+    if (!rc) rc = dsdn_genesis_decode(&d->genesis, dsdn_store_genesis(d->store).bytes, dsdn_store_genesis(d->store).len, error);
+    return rc ? rc : require_genesis(o, d->genesis.hash, d->path, error);
+}
+
+static void close_directory(struct log_directory *d)
+{
+    dsdn_genesis_free(&d->genesis);
+    if (d->store) dsdn_store_close(d->store);
+}
 
 /* Does the chain of the log go through the checkpoint's batch?  NOT_FOUND when the log does not hold that
  * batch. */
@@ -192,7 +186,6 @@ static int compare_chain(struct dsdn_store *store, const struct dsdn_checkpoint_
                          struct dsdn_error *error)
 {
     struct dsdn_position position;
-    if (!c->sequence) return DSDN_OK; /* the state of genesis: the hash of genesis was compared */
     int rc = dsdn_store_position(store, c->sequence - 1, &position, error);
     if (rc) return rc;
     if (dsdn_equal32(position.hash, c->batch_hash)) return DSDN_OK;
@@ -222,83 +215,48 @@ static int adopt(const struct audit_options *o, const char *dir, struct dsdn_sto
     return rc ? rc : dsdn_index_sync(index, error);
 }
 
-static int import(const struct audit_options *o, struct dsdn_error *error)
+static int import(const struct audit_options *o, const uint8_t *expected, struct dsdn_error *error)
 {
-    struct dsdn_store_options writing = {.write = true};
-    struct dsdn_store *store = NULL;
+    struct log_directory d = {0};
     struct dsdn_engine *engine = NULL;
-    struct dsdn_genesis genesis = {0};
     struct dsdn_checkpoint_info found;
-    uint8_t expected[32];
-    char dir[INPUT_DIR_MAX];
-    if (o->arguments.cnt < 3) return dsdn_fail(error, DSDN_E_USAGE, "checkpoint import requires FILE and DIR");
-    int rc = o->expect_root ? options_hex32("expect-root", o->expect_root, expected, error) : DSDN_OK;
-    input_log_dir(o->arguments.items[2], dir);
-    if (!rc) rc = dsdn_store_open(dir, &writing, &store, NULL, error);
-    if (rc) return rc;
-    struct dsdn_view bytes = dsdn_store_genesis(store);
-    rc = dsdn_genesis_decode(&genesis, bytes.bytes, bytes.len, error);
-    if (!rc) rc = require_genesis(o, genesis.hash, dir, error);
-    if (!rc) rc = catalogue_check(&genesis, error);
-    struct dsdn_checkpoint_options restore = {.expect_root = o->expect_root ? expected : NULL,
-                                              .threads = options_jobs(o) > 16 ? 16 : options_jobs(o)};
-    if (!rc)
-        rc = dsdn_checkpoint_restore(catalogue_of_genesis(&genesis), &restore, &dsdn_io_system, o->arguments.items[1],
-                                     &engine, &found, error);
-    if (!rc) saved_state_accept(catalogue_of_genesis(&genesis), engine, o->arguments.items[1]);
+    int rc = open_directory(&d, o, o->arguments.items[2], true, error);
+    if (!rc) rc = restore(o, &d.genesis, expected, &engine, &found, error);
+    if (!rc) saved_state_accept(catalogue_of_genesis(&d.genesis), engine, o->arguments.items[1]);
     dsdn_engine_free(engine);
-    if (!rc && !dsdn_equal32(found.genesis, genesis.hash))
+    if (!rc && !dsdn_equal32(found.genesis, d.genesis.hash))
         rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, o->arguments.items[1], DSDN_NO_OFFSET,
                           "the checkpoint belongs to another network");
     if (!rc && !found.sequence)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "the checkpoint contains only the genesis state, so there is nothing to import");
-    if (!rc) rc = compare_chain(store, &found, error);
+    if (!rc) rc = compare_chain(d.store, &found, error);
     if (!rc) rc = cosigned(o, &found, error);
-    if (!rc && dsdn_store_index(store)) rc = saved_state_import(catalogue_of_genesis(&genesis), dir, dsdn_store_index(store), error);
-    if (!rc) rc = adopt(o, dir, store, &found, o->expect_root || o->cosigners, error);
+    if (!rc && dsdn_store_index(d.store)) rc = saved_state_import(catalogue_of_genesis(&d.genesis), d.path, dsdn_store_index(d.store), error);
+    if (!rc) rc = adopt(o, d.path, d.store, &found, expected || o->cosigners, error);
     if (!rc) rc = show(o, o->arguments.items[1], &found, o->out, error);
-    if (!rc && !o->expect_root && !o->cosigners)
+    if (!rc && !expected && !o->cosigners)
         rc = dsdn_fail(error, DSDN_E_UNVERIFIED,
                        "imported as unverified, so it will not be used; import it with --expect-root");
-    dsdn_genesis_free(&genesis);
-    dsdn_store_close(store);
+    close_directory(&d);
     return rc;
 }
 
-static int require_genesis_of_store(const struct audit_options *o, struct dsdn_store *store, const char *dir, struct dsdn_error *error)
+static int list(const struct audit_options *o, const uint8_t *expected, struct dsdn_error *error)
 {
-    struct dsdn_genesis genesis = {0};
-    if (!o->genesis) return DSDN_OK;
-    const struct dsdn_view bytes = dsdn_store_genesis(store);
-    int rc = dsdn_genesis_decode(&genesis, bytes.bytes, bytes.len, error);
-    if (!rc) rc = require_genesis(o, genesis.hash, dir, error);
-    dsdn_genesis_free(&genesis);
-    return rc;
-}
-
-static int list(const struct audit_options *o, struct dsdn_error *error)
-{
-    struct dsdn_store *store;
-    char dir[INPUT_DIR_MAX];
-    input_log_dir(o->arguments.items[1], dir);
-    int rc = dsdn_store_open(dir, NULL, &store, NULL, error);
-    if (rc) return rc;
-    struct dsdn_index *index = dsdn_store_index(store), *copy = NULL;
+    struct log_directory d = {0};
+    struct dsdn_index *copy = NULL;
     struct dsdn_checkpoint_row row;
     struct dsdn_text text;
+    (void)expected;
     dsdn_text_init(&text, DOCUMENT_MAX * 64, 0);
-    rc = require_genesis_of_store(o, store, dir, error);
-    if (!rc && !index) {
-        rc = index_copy_open(dir, store, &copy, error);
-        index = copy;
-    }
+    int rc = open_directory(&d, o, o->arguments.items[1], false, error);
+    if (!rc && !dsdn_store_index(d.store)) rc = index_copy_open(d.path, d.store, &copy, error);
     if (!rc && o->json) dsdn_text_open(&text, '[');
     for (uint64_t at = UINT64_MAX; !rc; at = row.sequence - 1) {
-        int found = dsdn_index_checkpoint_at_or_below(index, at, &row, error);
-        if (found == DSDN_E_NOT_FOUND) break;
-        rc = found;
-        if (rc) break;
+        int found = dsdn_index_checkpoint_at_or_below(copy ? copy : dsdn_store_index(d.store), at, &row, error);
+        rc = found == DSDN_E_NOT_FOUND ? DSDN_OK : found;
+        if (found) break;
         char hex[65];
         dsdn_hex_encode(row.root, 32, hex);
         if (o->json) {
@@ -308,8 +266,7 @@ static int list(const struct audit_options *o, struct dsdn_error *error)
             dsdn_text_member_u64(&text, "bytes", row.bytes);
             dsdn_text_key(&text, "verified");
             dsdn_text_bool(&text, row.verified);
-            dsdn_text_key(&text, "file");
-            dsdn_text_string(&text, row.name);
+            dsdn_text_member_string(&text, "file", row.name);
             dsdn_text_close(&text, '}');
         } else {
             dsdn_text_format(&text, "%-12llu %s %-10s %s\n", (unsigned long long)row.sequence, hex,
@@ -321,12 +278,10 @@ static int list(const struct audit_options *o, struct dsdn_error *error)
         dsdn_text_close(&text, ']');
         dsdn_text_line(&text);
     }
-    if (!rc) rc = dsdn_text_status(&text, error);
-    if (!rc && text.len && fwrite(text.bytes, 1, text.len, o->out) != text.len)
-        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
+    if (!rc) rc = print_text(o->out, &text, error);
     dsdn_text_free(&text);
     dsdn_index_close(copy);
-    dsdn_store_close(store);
+    close_directory(&d);
     return rc;
 }
 
@@ -335,16 +290,18 @@ int audit_checkpoint(const struct audit_options *o, struct dsdn_error *error)
     static const struct {
         const char *name;
         unsigned arguments;
-        int (*run)(const struct audit_options *, struct dsdn_error *);
+        int (*run)(const struct audit_options *, const uint8_t *, struct dsdn_error *);
     } verbs[] = {{"create", 2, create}, {"import", 3, import}, {"list", 2, list}, {"info", 2, info}};
+    uint8_t expected[32];
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(o->arguments.items[0], verbs[i].name) != 0) continue;
         if ((o->cosigners || o->cosignatures) && verbs[i].run != import && verbs[i].run != info)
             return dsdn_fail(error, DSDN_E_USAGE, "--cosigners applies only to checkpoint import and checkpoint info");
         const uint32_t compared = PIN_SET(PIN_GENESIS) | (verbs[i].run == list ? 0 : PIN_SET(PIN_ROOT) | PIN_SET(PIN_COSIGNERS));
-        const int rc = verbs[i].run == create ? DSDN_OK : refuse_source_options(o, compared, error);
+        int rc = verbs[i].run == create ? DSDN_OK : refuse_source_options(o, compared, error);
+        if (!rc && o->expect_root) rc = options_hex32("expect-root", o->expect_root, expected, error);
         if (rc) return rc;
-        if (o->arguments.cnt == verbs[i].arguments) return verbs[i].run(o, error);
+        if (o->arguments.cnt == verbs[i].arguments) return verbs[i].run(o, o->expect_root ? expected : NULL, error);
         return dsdn_fail(error, DSDN_E_USAGE,
                          "checkpoint %s takes %s; see `dsdn-replay help checkpoint`", verbs[i].name,
                          COUNTED(verbs[i].arguments - 1, "argument", "arguments"));
@@ -368,7 +325,7 @@ static int snapshot_info(const struct audit_options *o, struct dsdn_error *error
 
 int audit_snapshot(const struct audit_options *o, struct dsdn_error *error)
 {
-    if (strcmp(o->arguments.items[0], "list") == 0) return list(o, error);
+    if (strcmp(o->arguments.items[0], "list") == 0) return list(o, NULL, error);
     if (strcmp(o->arguments.items[0], "info") == 0) return snapshot_info(o, error);
     return dsdn_fail(error, DSDN_E_USAGE, "snapshot expects list or info, not \"%.40s\"", o->arguments.items[0]);
 }

@@ -1,7 +1,7 @@
 #include "audit/questions/named_rows.h"
 
 #include "log/kind.h"
-#include "statemachine/system.h"
+#include "statemachine/engine/reducer_check.h"
 
 enum { LOOKUPS_MAX = 4096 }; /* in one table */
 
@@ -52,8 +52,7 @@ static uint32_t find_row(const struct search *f, const struct dsdn_table *t, uin
          c++, combination /= f->field_cnt + 1)
         if (!put_column(f, combination % (f->field_cnt + 1), c, key + c->offset)) return DSDN_NO_ROW;
     if (combination) return DSDN_NO_ROW; /* it repeats a smaller one */
-    return dsdn_table_find(t, key, t->desc->key_len, t->row_size,
-                           dsdn_key_hash(&t->state->hash_key, key, t->desc->key_len));
+    return dsdn_state_row_of(t->state, t->number, key);
 }
 
 void named_rows(const struct dsdn_catalogue *catalogue, const struct dsdn_state *s, const struct dsdn_op *op,

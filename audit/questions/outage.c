@@ -9,9 +9,10 @@
  *   - each has its place, byte for byte: with a certificate of the quorum or the emergency store, or, before
  * and behind the outage, without one.  So nothing of the outage is pending. */
 #include "audit/audit.h"
+#include "audit/check/scan.h"
 #include "audit/derive/celestia.h"
 #include "audit/heights/proof_source.h"
-#include "views/output.h"
+#include "views/print.h"
 #include "audit/decide/words.h"
 
 #include "sinks/audit/quorum_set.h"
@@ -20,7 +21,6 @@
 #include "log/archive.h"
 #include "log/text/plural.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 enum { SETS_MAX = 4096 };
@@ -115,55 +115,34 @@ static bool counts(struct outage *o, const struct dsdn_certificate *c, const str
 
 /* ---- the batches ----------------------------------------------------------------------------- */
 
-static int check_batch(const struct outage *o, const struct dsdn_batch *b, uint64_t sequence,
-                       const uint8_t prev[32], struct dsdn_error *error)
-{
-    const struct dsdn_header *h = &b->header;
-    uint8_t digest[32];
-    if (!dsdn_equal32(h->genesis, o->input.genesis.hash))
-        return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the batch belongs to another network");
-    if (h->sequence != sequence || !dsdn_equal32(h->prev, prev))
-        return dsdn_fail(error, DSDN_E_CHAIN, "the batch does not follow the one before it");
-    dsdn_body_hash(b->body, h->body_len, digest);
-    if (!dsdn_equal32(digest, h->body_hash))
-        return dsdn_fail(error, DSDN_E_BODY_HASH, "the body does not match the hash in its header");
-    dsdn_batch_message(b->bytes, digest);
-    if (!dsdn_zero32(h->publisher) && !dsdn_verify(NULL, h->publisher, digest, b->signature))
-        return dsdn_fail(error, DSDN_E_SIGNATURE, "the batch signature does not verify");
-    return DSDN_OK;
-}
-
 static int read_batches(struct outage *o, struct dsdn_error *error)
 {
     struct dsdn_source *s = o->input.source;
-    struct dsdn_buffer buffer = {NULL, 0, 0};
     struct dsdn_record record;
-    struct dsdn_batch b;
-    uint8_t prev[32];
+    struct scan scan;
+    const struct dsdn_batch *b = &scan.prepared.batch;
     o->first = s->first;
     if (!s->count) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the archive contains no batches");
     o->batches = calloc(s->count, sizeof *o->batches);
     if (!o->batches)
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %llu batches", (unsigned long long)s->count);
-    memcpy(prev, dsdn_archive_info(s)->prev, 32);
-    int rc = dsdn_source_seek(s, o->first, error);
-    for (; !rc && o->cnt < s->count; o->cnt++) {
+    int rc = scan_open(&scan, &o->input, DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES, o->options, error);
+    memcpy(scan.prev, dsdn_archive_info(s)->prev, 32);
+    scan.has_prev = true;
+    if (!rc) rc = dsdn_source_seek(s, o->first, error);
+    while (!rc && o->cnt < s->count && !(rc = scan_next(&scan, &record, error))) {
         struct placed *p = &o->batches[o->cnt];
-        rc = dsdn_source_next(s, &buffer, &record, error);
-        if (!rc) rc = dsdn_record_check(&record, error);
-        if (!rc) rc = dsdn_batch_decode(record.batch, record.len, &b, error);
-        if (!rc) rc = check_batch(o, &b, o->first + o->cnt, prev, error);
-        if (rc) {
-            dsdn_error_in(error, o->first + o->cnt);
-            break;
-        }
+        if (!dsdn_equal32(b->header.genesis, o->input.genesis.hash))
+            rc = dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the batch belongs to another network");
+        else if (b->header.sequence != o->first + o->cnt++)
+            rc = dsdn_fail(error, DSDN_E_CHAIN, "the batch does not follow the one before it");
+        if (rc) dsdn_error_in(error, record.sequence);
         *p = (struct placed){.height = DSDN_HEIGHT_NONE};
-        memcpy(p->hash, b.hash, 32);
-        memcpy(p->publisher, b.header.publisher, 32);
-        memcpy(prev, b.hash, 32);
-        dsdn_sha256(b.bytes, b.len, p->whole);
+        memcpy(p->hash, b->hash, 32);
+        memcpy(p->publisher, b->header.publisher, 32);
+        dsdn_sha256(b->bytes, b->len, p->whole);
     }
-    dsdn_buffer_free(&buffer);
+    scan_close(&scan);
     return rc;
 }
 
@@ -355,11 +334,7 @@ static int report(const struct outage *o, int rc, const struct dsdn_error *failu
         dsdn_text_format(t, "%-13s %llu\n", "pending:", (unsigned long long)o->pending);
         verdict_line(t, rc, failure, good);
     }
-    int failed = dsdn_text_status(t, error);
-    if (!failed && fwrite(t->bytes, 1, t->len, o->options->out) != t->len)
-        failed = dsdn_fail_errno(error, errno, "cannot write to standard output");
-    dsdn_text_free(t);
-    return failed;
+    return print_text(o->options->out, t, error);
 }
 
 static int work(struct outage *o, struct dsdn_error *error)
@@ -387,9 +362,7 @@ static int work(struct outage *o, struct dsdn_error *error)
     if (!rc) rc = place_all(o, error);
     if (rc) return rc;
     rc = judge(o, error);
-    struct dsdn_error late = DSDN_ERROR_INIT;
-    int printed = report(o, rc, error, &late);
-    if (!rc && printed) *error = late;
+    const int printed = report(o, rc, error, rc ? NULL : error);
     return rc ? rc : printed;
 }
 

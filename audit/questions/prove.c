@@ -1,15 +1,12 @@
 /* prove.c: `prove`: a proof of one row, or of its absence, and its check. */
 #include "audit/audit.h"
 #include "audit/plan/ignored.h"
-#include "views/names.h"
-#include "views/output.h"
-#include "audit/check/session.h"
+#include "audit/questions/question.h"
+#include "views/print.h"
 
 #include "statemachine/ledger.h"
 #include "statemachine/proof.h"
-#include "statemachine/row_json.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 #define DOCUMENT_MAX ((size_t)1 << 20)
@@ -36,7 +33,6 @@ static int show(const struct audit_options *o, const struct dsdn_catalogue *cata
     struct dsdn_text text, *t = &text;
     uint32_t number;
     const struct dsdn_table_desc *table = table_of(catalogue, p, tables, &number);
-    int rc = DSDN_OK;
     dsdn_text_init(t, DOCUMENT_MAX, 0);
     dsdn_text_open(t, '{');
     dsdn_text_member_hex(t, "root", p->root, 32);
@@ -46,8 +42,7 @@ static int show(const struct audit_options *o, const struct dsdn_catalogue *cata
         dsdn_text_u64(t, p->head.sequence - 1);
     else
         dsdn_text_null(t);
-    dsdn_text_key(t, "time_ms");
-    dsdn_text_u64(t, p->head.time_ms);
+    dsdn_text_member_u64(t, "time_ms", p->head.time_ms);
     dsdn_text_key(t, "table");
     if (table)
         dsdn_text_string(t, table->name);
@@ -57,22 +52,13 @@ static int show(const struct audit_options *o, const struct dsdn_catalogue *cata
     dsdn_text_bool(t, p->present);
     dsdn_text_member_hex(t, "key", p->key, p->key_len);
     dsdn_text_key(t, "row");
-    size_t begin = t->len;
-    if (p->present && table) {
-        rc = dsdn_value_json(t, tables, number, p->key, p->value, p->value_len, error);
-        if (!rc) names_row(t, begin, dsdn_table_columns(table));
-    } else
-        dsdn_text_null(t);
-    dsdn_text_key(t, "verdict");
-    dsdn_text_string(t, p->present ? "proven: the state with this root contains this row"
+    const int rc = row_json(t, tables, number, p->key, (struct dsdn_view){p->present && table ? p->value : NULL, p->value_len}, error);
+    dsdn_text_member_string(t, "verdict", p->present ? "proven: the state with this root contains this row"
                                    : "proven: the state with this root has no row with this key");
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
-    if (!rc) rc = dsdn_text_status(t, error);
-    if (!rc && fwrite(t->bytes, 1, t->len, o->out) != t->len)
-        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
-    dsdn_text_free(t);
-    return rc;
+    if (rc) dsdn_text_free(t);
+    return rc ? rc : print_text(o->out, t, error);
 }
 
 /* ---- check ----------------------------------------------------------------------------------- */
@@ -105,33 +91,26 @@ static int check(const struct audit_options *o, struct dsdn_error *error)
 
 static int make(const struct audit_options *o, struct dsdn_error *error)
 {
-    struct input input;
-    struct session session = {0};
+    struct question q = {0};
     struct dsdn_buffer bytes = {0};
     struct dsdn_proof proof;
     struct output out;
-    uint8_t key[DSDN_KEY_MAX], root[32];
-    uint32_t table = 0;
+    uint8_t root[32];
     if (!o->arguments.cnt || !o->table || !o->key || !o->output)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "prove requires SOURCE, --table, --key and -o FILE (or --check FILE --root HEX)");
     int rc = output_taken(o->output, o->force, error);
     if (!rc && o->root) rc = options_hex32("root", o->root, root, error);
-    if (!rc) rc = session_open(&session, &input, o, "replaying", error);
-    if (rc) return rc;
-    rc = session_row(&session, o, &table, key, error);
-    if (!rc) rc = dsdn_proof_make(session.engine, table, key, options_jobs(o), &bytes, error);
-    if (!rc) rc = dsdn_proof_check_of(input.catalogue, bytes.bytes, bytes.len, NULL, &proof, error);
+    if (!rc) rc = question_open(&q, o, o->arguments.items[0], PLACE_CHECKPOINT, error);
+    if (!rc) rc = question_state(&q, error);
+    if (!rc) rc = dsdn_proof_make(q.session.engine, q.row.table, q.row.key, options_jobs(o), &bytes, error);
+    if (!rc) rc = dsdn_proof_check_of(q.input.catalogue, bytes.bytes, bytes.len, NULL, &proof, error);
     if (!rc && o->root) rc = require_root(root, proof.root, error);
     if (!rc) rc = output_open(&out, o->out, o->output, o->force, error);
-    if (!rc) {
-        rc = output_write(&out, bytes.bytes, bytes.len, error);
-        rc = output_close(&out, rc, error);
-    }
-    if (!rc && !output_is_standard(o->output)) rc = show(o, input.catalogue, &proof, error);
+    if (!rc) rc = output_close(&out, output_write(&out, bytes.bytes, bytes.len, error), error);
+    if (!rc && !output_is_standard(o->output)) rc = show(o, q.input.catalogue, &proof, error);
     dsdn_buffer_free(&bytes);
-    session_end(&session);
-    input_close(&input);
+    question_close(&q);
     return rc;
 }
 

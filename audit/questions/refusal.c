@@ -4,10 +4,9 @@
  * trying: the rows that the refused event is about are watched from genesis on, and the log is replayed without
  * each of the events that made them what they are, the newest first.  The first without which the refused event
  * is applied is in its way. */
-#include "audit/cache/answer.h"
-#include "views/names.h"
 #include "audit/questions/named_rows.h"
 #include "audit/questions/refusal.h"
+#include "views/names.h"
 #include "views/story.h"
 
 #include <assert.h>
@@ -18,7 +17,7 @@
 static bool here(const struct refusal *r, const struct event_place *place, const struct dsdn_step *step)
 {
     return step->kind == DSDN_STEP_EVENT && step->number == r->op &&
-           r->side.prepared.batch.header.sequence == place->sequence;
+           r->scan.prepared.batch.header.sequence == place->sequence;
 }
 
 static void add_id(struct refusal *r, const uint8_t id[32])
@@ -52,11 +51,11 @@ static void add_fact(struct refusal *r, const struct dsdn_state *s, uint32_t tab
     const struct dsdn_table_desc *desc = s->tables[table].desc;
     const uint8_t *key = dsdn_row_at(&s->tables[table], row, desc->row_size);
     for (uint32_t i = 0; i < r->fact_cnt; i++)
-        if (r->facts[i].table == table && memcmp(r->facts[i].key, key, desc->key_len) == 0) return;
+        if (r->facts[i].row.table == table && memcmp(r->facts[i].row.key, key, desc->key_len) == 0) return;
     if (r->fact_cnt == FACTS_MAX) return;
     struct fact *f = &r->facts[r->fact_cnt++];
-    f->table = table;
-    memcpy(f->key, key, desc->key_len);
+    f->row.table = table;
+    memcpy(f->row.key, key, desc->key_len);
 }
 
 /* The key with this hash, of those that the event names; false: it is made of something else. */
@@ -99,18 +98,15 @@ static void add_named(void *self, const struct dsdn_state *s, uint32_t table, ui
 static void add_related(struct refusal *r, const struct dsdn_state *s)
 {
     for (uint32_t t = 0; t < s->table_cnt; t++) {
-        const struct dsdn_table_desc *desc = s->tables[t].desc;
-        for (uint32_t i = 0; desc->key_len == 32 && i < r->id_cnt; i++) {
-            uint32_t row = dsdn_table_find(&s->tables[t], r->ids[i], 32, desc->row_size,
-                                           dsdn_key_hash(&s->hash_key, r->ids[i], 32));
+        for (uint32_t i = 0; s->tables[t].desc->key_len == 32 && i < r->id_cnt; i++) {
+            uint32_t row = dsdn_state_row_of(s, t, r->ids[i]);
             if (row != DSDN_NO_ROW) add_fact(r, s, t, row);
         }
     }
     for (uint32_t i = 0, cnt = r->fact_cnt; i < cnt; i++) {
         const struct fact *f = &r->facts[i];
-        const struct dsdn_table *t = &s->tables[f->table];
-        uint32_t row = dsdn_table_find(t, f->key, t->desc->key_len, t->desc->row_size,
-                                       dsdn_key_hash(&s->hash_key, f->key, t->desc->key_len));
+        const struct dsdn_table *t = &s->tables[f->row.table];
+        uint32_t row = dsdn_state_row_of(s, f->row.table, f->row.key);
         for (const struct dsdn_column *c = dsdn_table_columns(t->desc); c->name; c++) {
             uint32_t target;
             if (c->kind != DSDN_COLUMN_ref) continue;
@@ -124,9 +120,10 @@ static void write_event(struct refusal *r, const struct dsdn_state *s, uint32_t 
                         struct dsdn_text *object)
 {
     struct shown e;
-    event_show(&e, r->side.input.catalogue, &r->side.prepared, op, dsdn_head(s)->event_count);
+    event_show(&e, r->q->input.catalogue, &r->scan.prepared, op, dsdn_head(s)->event_count);
     story_event(line, &e);
     dsdn_text_open(object, '{');
+    event_transaction_json(object, &e);
     (void)event_json(object, &e, NULL);
     dsdn_text_close(object, '}');
 }
@@ -145,8 +142,7 @@ static void add_blamed(struct refusal *r, const struct dsdn_state *s, dsdn_outco
     struct dsdn_blame_record *b = &r->blame;
     if (!outcome || b->outcome != outcome) *b = (struct dsdn_blame_record){.outcome = DSDN_OUTCOME_OK};
     if (b->what != DSDN_BLAMED_CELL && b->what != DSDN_BLAMED_ROW) return;
-    const struct dsdn_table *t = &s->tables[b->table];
-    uint32_t len = t->desc->key_len, row = dsdn_table_find(t, b->key, len, t->row_size, dsdn_key_hash(&s->hash_key, b->key, len));
+    uint32_t row = dsdn_state_row_of(s, b->table, b->key);
     assert(row != DSDN_NO_ROW && !r->fact_cnt);
     add_fact(r, s, b->table, row);
     r->blamed = r->facts;
@@ -158,8 +154,8 @@ static void look(void *self, const struct dsdn_state *s, const struct dsdn_step 
     struct refusal *r = self;
     take_blame(r, step);
     if (!here(r, &r->place, step)) return;
-    const struct dsdn_op *op = &r->side.prepared.ops[r->op];
-    const struct dsdn_bundle *bundle = &r->side.prepared.bundles[r->place.bundle].bundle;
+    const struct dsdn_op *op = &r->scan.prepared.ops[r->op];
+    const struct dsdn_bundle *bundle = &r->scan.prepared.bundles[r->place.bundle].bundle;
     if (dsdn_rule_failure(s, step)) r->fault = *dsdn_rule_failure(s, step);
     write_event(r, s, r->op, &r->event_line, &r->event_object);
     if (r->event_object.failed) r->failed = r->event_object.failed;
@@ -182,48 +178,34 @@ static void look(void *self, const struct dsdn_state *s, const struct dsdn_step 
         read_ids(r, payload + 10, r->event_object.len - (size_t)(payload + 10 - r->event_object.bytes));
     add_blamed(r, s, step->outcome);
     add_touched(r, s, op);
-    if (r->side.input.catalogue->loaded) named_rows(r->side.input.catalogue, s, op, add_named, r);
+    if (r->q->input.catalogue->loaded) named_rows(r->q->input.catalogue, s, op, add_named, r);
     add_related(r, s);
 }
 
 /* ---- what made it so ------------------------------------------------------------------------- */
 
-static void made(struct refusal *r, struct fact *f, const struct maker *maker)
+/* Returns whether the row has changed. */
+static bool watch_fact(struct refusal *r, const struct dsdn_state *s, struct fact *f, const struct maker *maker)
 {
-    const struct dsdn_column *columns = dsdn_table_columns(r->descs[f->table]);
+    if (!row_look(&f->row, s)) return false;
+    const struct dsdn_column *columns = dsdn_table_columns(r->q->tables[f->row.table]);
     struct described d = {.columns = columns};
     struct dsdn_text now;
     struct member m, was;
     dsdn_text_init(&now, TEXT_BYTES, 0);
-    if (f->present) (void)dsdn_value_json(&now, r->descs, f->table, f->key, f->value, f->len, NULL);
+    if (f->row.present) (void)dsdn_value_json(&now, r->q->tables, f->row.table, f->row.key, f->row.value, f->row.len, NULL);
     if (now.failed) r->failed = now.failed;
-    const char *old = f->row.len ? member_first(f->row.bytes) : NULL;
+    const char *old = f->json.len ? member_first(f->json.bytes) : NULL;
     const char *at = now.len ? member_first(now.bytes) : NULL;
     while (at && member_next(&at, now.bytes + now.len, &d, &m)) {
-        bool same = old && member_next(&old, f->row.bytes + f->row.len, &d, &was) &&
+        bool same = old && member_next(&old, f->json.bytes + f->json.len, &d, &was) &&
                     was.value_len == m.value_len && memcmp(was.value, m.value, m.value_len) == 0;
         if (same || !m.column) continue;
         f->makers[m.column - columns] = *maker;
         if (maker->event) f->events[m.column - columns] = *maker;
     }
-    dsdn_text_free(&f->row);
-    f->row = now;
-}
-
-/* Returns whether the row has changed. */
-static bool watch_fact(struct refusal *r, const struct dsdn_state *s, struct fact *f,
-                       const struct maker *maker)
-{
-    uint8_t value[DSDN_VALUE_MAX];
-    const struct dsdn_table *t = &s->tables[f->table];
-    uint32_t row = dsdn_table_find(t, f->key, t->desc->key_len, t->desc->row_size, f->hash);
-    bool present = row != DSDN_NO_ROW;
-    uint32_t len = present ? dsdn_row_encode(t->desc, s, dsdn_row_at(t, row, t->desc->row_size), value, NULL) : 0;
-    if (present == f->present && len == f->len && memcmp(value, f->value, len) == 0) return false;
-    memcpy(f->value, value, len);
-    f->len = len;
-    f->present = present;
-    made(r, f, maker);
+    dsdn_text_free(&f->json);
+    f->json = now;
     return true;
 }
 
@@ -237,73 +219,64 @@ static void mark_shared(struct refusal *r, const struct event_place *place)
 static void watch(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
 {
     struct refusal *r = self;
-    struct maker maker = {.place = {r->side.prepared.batch.header.sequence, UINT32_MAX, UINT32_MAX},
+    struct maker maker = {.place = {r->scan.prepared.batch.header.sequence, UINT32_MAX, UINT32_MAX},
                           .event = step->kind == DSDN_STEP_EVENT,
                           .op = step->number};
     uint32_t changed = 0;
     r->reached = r->reached || here(r, &r->place, step);
     if (r->reached) return;
     if (maker.event)
-        dsdn_prepared_position(&r->side.prepared, step->number, &maker.place.bundle, &maker.place.event);
+        dsdn_prepared_position(&r->scan.prepared, step->number, &maker.place.bundle, &maker.place.event);
     for (uint32_t i = 0; i < r->fact_cnt; i++) changed += watch_fact(r, s, &r->facts[i], &maker);
     if (maker.event && changed > 1) mark_shared(r, &maker.place);
     /* A transaction that is not admitted changes no row and keeps its nonce. */
     if (step->kind == DSDN_STEP_NONCE && changed && !r->repeated) {
-        const struct dsdn_bundle *b = &r->side.prepared.bundles[step->number].bundle;
+        const struct dsdn_bundle *b = &r->scan.prepared.bundles[step->number].bundle;
         r->repeated =
             b->kind != DSDN_BUNDLE_AUTHORITY && b->nonce == r->nonce && dsdn_equal32(b->author, r->author);
         r->same_nonce = (struct event_place){maker.place.sequence, step->number, 0};
     }
 }
 
-/* What is there at the beginning no event made. */
-static void watch_genesis(struct refusal *r, const struct dsdn_state *s)
-{
-    static const struct maker nobody;
-    for (uint32_t i = 0; i < r->fact_cnt; i++) {
-        struct fact *f = &r->facts[i];
-        f->hash = dsdn_key_hash(&s->hash_key, f->key, r->descs[f->table]->key_len);
-        watch_fact(r, s, f, &nobody);
-    }
-}
-
 /* ---- replaying up to an event ---------------------------------------------------------------- */
+
+static struct dsdn_op *op_at(const struct dsdn_prepared *p, const struct event_place *place)
+{
+    const bool exists = place->bundle < p->bundle_cnt && place->event < p->bundles[place->bundle].op_cnt;
+    return exists ? &p->ops[p->bundles[place->bundle].first_op + place->event] : NULL;
+}
 
 /* Replays to the end of the batch of `place`; `step` sees every step, or only those of that batch. */
 static int replay(struct refusal *r, const struct event_place *place, const struct event_place *without,
                   dsdn_observer *step, bool all, struct dsdn_error *error)
 {
-    struct side *s = &r->side;
-    struct conditions conditions = conditions_make(r->options);
-    s->without = without;
-    s->without_cnt = without != NULL;
-    s->ended = false;
-    session_end(&s->session);
-    int rc = session_begin(&s->session, &s->input, &conditions, NULL, 0, error);
-    if (!rc && place->sequence < s->session.begin)
+    static const struct maker nobody; /* made what is there at the beginning */
+    struct question *q = r->q;
+    struct dsdn_prepared *p = &r->scan.prepared;
+    struct dsdn_record record;
+    int rc = question_begin(q, error);
+    struct dsdn_engine *e = q->session.engine;
+    if (!rc && place->sequence < q->first)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "batch %llu is not in the source, which starts at batch %llu",
-                         (unsigned long long)place->sequence, (unsigned long long)s->session.begin);
-    if (!rc && place->sequence >= s->end)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "batch %llu is after @seq:%llu",
-                         (unsigned long long)place->sequence, (unsigned long long)s->end - 1);
-    if (!rc && all) watch_genesis(r, dsdn_engine_state(s->session.engine));
-    while (!rc) {
-        rc = side_next(s, error);
-        if (rc || s->ended) break;
-        bool last = s->prepared.batch.header.sequence == place->sequence;
-        if (last && (place->bundle >= s->prepared.bundle_cnt ||
-                     place->event >= s->prepared.bundles[place->bundle].op_cnt))
+                         (unsigned long long)place->sequence, (unsigned long long)q->first);
+    for (uint32_t i = 0; !rc && all && i < r->fact_cnt; i++) watch_fact(r, dsdn_engine_state(e), &r->facts[i], &nobody);
+    for (bool last = false; !rc && !last;) {
+        rc = q->session.exhausted ? DSDN_E_AGAIN : dsdn_source_next(q->input.source, &r->scan.buffer, &record, error);
+        if (rc == DSDN_E_AGAIN) return session_arrived(&q->session, place->sequence + 1, error);
+        if (rc || (rc = scan_judge(&r->scan, e, &record, error))) return rc;
+        last = record.sequence == place->sequence;
+        if (last && !op_at(p, place))
             return dsdn_fail(error, DSDN_E_NOT_FOUND, "batch %llu has no event %u.%u",
                              (unsigned long long)place->sequence, place->bundle, place->event);
-        if (last) r->op = s->prepared.bundles[place->bundle].first_op + place->event;
-        if (step && (all || last)) dsdn_engine_observe(s->session.engine, step, r);
-        if (last && step == look) dsdn_engine_record_blame(s->session.engine, &r->latest);
-        rc = side_apply(s, error);
+        if (last) r->op = (uint32_t)(op_at(p, place) - p->ops);
+        if (without && without->sequence == record.sequence && op_at(p, without))
+            event_leave_out(q->input.catalogue->events, op_at(p, without));
+        if (step && (all || last)) dsdn_engine_observe(e, step, r);
+        if (last && step == look) dsdn_engine_record_blame(e, &r->latest);
+        rc = dsdn_engine_apply(e, p, error);
         if (!rc && r->failed) rc = dsdn_fail(error, r->failed, "out of memory for the rows of an event");
-        if (!rc && options_stopped(r->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
-        if (last) break;
+        if (!rc && options_stopped(q->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
     }
-    if (!rc) r->outcome = s->prepared.outcomes[r->op];
     return rc;
 }
 
@@ -322,7 +295,7 @@ static uint32_t candidates(const struct refusal *r, struct event_place *out)
     uint32_t cnt = 0, kept = 0;
     for (uint32_t i = 0; i < r->fact_cnt; i++)
         for (uint32_t c = 0; c < DSDN_CELLS_MAX; c++)
-            if (r->facts[i].present && r->facts[i].events[c].event) out[cnt++] = r->facts[i].events[c].place;
+            if (r->facts[i].row.present && r->facts[i].events[c].event) out[cnt++] = r->facts[i].events[c].place;
     qsort(out, cnt, sizeof *out, newest_first);
     for (uint32_t i = 0; i < cnt; i++)
         if (!kept || newest_first(&out[kept - 1], &out[i]) != 0) out[kept++] = out[i];
@@ -333,23 +306,16 @@ static uint32_t candidates(const struct refusal *r, struct event_place *out)
  */
 static int try_without(struct refusal *r, struct event_place *found, bool *any, struct dsdn_error *error)
 {
-    struct event_place *places = calloc(FACTS_MAX * DSDN_CELLS_MAX, sizeof *places);
-    dsdn_outcome refused = r->outcome;
-    int rc = places ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for places");
-    uint32_t cnt = rc ? 0 : candidates(r, places);
-    for (uint32_t i = 0; !rc && !*any && i < cnt && i < TRIES_MAX; i++) {
-        struct dsdn_error ignored = DSDN_ERROR_INIT;
-        int tried = replay(r, &r->place, &places[i], NULL, false, &ignored);
-        *any = !tried && r->outcome == DSDN_OUTCOME_OK;
-        if (*any) *found = places[i];
-        if (tried && dsdn_error_exit(tried) != 3) {
-            *error = ignored;
-            rc = tried;
-        }
+    struct event_place places[FACTS_MAX * DSDN_CELLS_MAX];
+    const uint32_t cnt = candidates(r, places);
+    for (uint32_t i = 0; !*any && i < cnt && i < TRIES_MAX; i++) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        const int tried = replay(r, &r->place, &places[i], NULL, false, &why);
+        if (tried && dsdn_error_exit(tried) != 3) return *error = why, tried;
+        *any = !tried && r->scan.prepared.outcomes[r->op] == DSDN_OUTCOME_OK;
+        *found = places[i];
     }
-    r->outcome = refused;
-    free(places);
-    return rc;
+    return DSDN_OK;
 }
 
 static void describe_maker(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
@@ -361,18 +327,10 @@ static void describe_maker(void *self, const struct dsdn_state *s, const struct 
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-static void explain_outcome(struct refusal *r)
-{
-    const struct dsdn_catalogue *catalogue = r->catalogue = r->side.input.catalogue;
-    snprintf(r->meaning, sizeof r->meaning, "%s", event_meaning(catalogue, r->outcome));
-    snprintf(r->may, sizeof r->may, "%s",
-             catalogue->events->events[r->side.prepared.ops[r->op].event].author_doc);
-}
-
 /* False: the reducer itself rejected the event, so the cause is in the state. */
 static bool explain_undo(struct refusal *r)
 {
-    const struct dsdn_prepared *p = &r->side.prepared;
+    const struct dsdn_prepared *p = &r->scan.prepared;
     const struct dsdn_prepared_bundle *b = &p->bundles[r->place.bundle];
     const uint32_t rejected = dsdn_first_rejected(p->outcomes + b->first_op, b->op_cnt);
     if (r->fault.code)
@@ -387,74 +345,36 @@ static bool explain_undo(struct refusal *r)
 
 static int find_reason(struct refusal *r, struct event_place *found, bool *any, struct dsdn_error *error)
 {
+    const struct input *in = &r->q->input;
     int rc = replay(r, &r->place, NULL, look, false, error);
-    if (!rc) {
-        explain_outcome(r);
-        dsdn_catalogue_tables(r->side.input.catalogue, r->descs);
-    }
-    bool stream = r->side.input.kind == INPUT_STREAM;
-    if (rc || r->outcome == DSDN_OUTCOME_OK || explain_undo(r)) return rc;
-    if (stream)
-        return dsdn_fail(
-            error, DSDN_E_USAGE,
-            "why --event reads the log several times, so it cannot use a pipe; save the log to a file");
+    if (rc) return rc;
+    r->outcome = r->scan.prepared.outcomes[r->op];
+    r->meaning = event_meaning(in->catalogue, r->outcome);
+    r->may = in->catalogue->events->events[r->scan.prepared.ops[r->op].event].author_doc;
+    if (r->outcome == DSDN_OUTCOME_OK || explain_undo(r)) return DSDN_OK;
+    if (in->kind == INPUT_STREAM) return dsdn_fail(error, DSDN_E_USAGE, WHY_NEEDS_FILE);
+    r->scan.checks &= ~DSDN_CHECK_SIGNATURES; /* once is enough */
     rc = replay(r, &r->place, NULL, watch, true, error);
     if (!rc) rc = try_without(r, found, any, error);
-    if (rc || !*any) return rc;
-    dsdn_outcome refused = r->outcome;
-    rc = replay(r, found, NULL, describe_maker, false, error);
-    r->outcome = refused;
-    return rc;
+    return rc || !*any ? rc : replay(r, found, NULL, describe_maker, false, error);
 }
 
-static int write_reason(struct refusal *r, bool people, struct dsdn_text *text, struct dsdn_error *error)
+int why_refused(struct question *q, struct event_place place, bool people, struct dsdn_text *text, struct dsdn_error *error)
 {
-    struct answer answer;
     struct event_place found;
     bool any = false;
-    r->side.argument = r->options->arguments.items[0];
-    int rc = side_open_input(&r->side, r->options, r->place.sequence + 1, error);
-    if (rc) return rc;
-    if (answer_find(&answer, &r->side.input, r->place.sequence + 1, people))
-        dsdn_text_put(text, answer.text.bytes, answer.text.len);
-    else if (!(rc = find_reason(r, &found, &any, error)))
-        refusal_tell(r, text, any ? &found : NULL, people);
-    if (!rc) rc = dsdn_text_status(text, error);
-    if (!rc) {
-        answer_add(&answer, text->bytes, text->len);
-        answer_save(&answer);
-    }
-    answer_free(&answer);
-    side_close(&r->side);
-    return rc;
-}
-
-int why_refused(const struct audit_options *options, struct dsdn_error *error)
-{
-    enum format format;
-    bool people;
-    struct output out;
-    struct dsdn_text text;
     struct refusal *r = calloc(1, sizeof *r);
-    if (r) r->facts = calloc(FACTS_MAX, sizeof *r->facts);
-    if (!r || !r->facts) return free(r), dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    r->options = options;
-    struct dsdn_text *const texts[] = {&r->event_line, &r->event_object, &r->maker_line, &r->maker_object,
-                                       &text};
+    if (!r) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    r->q = q;
+    r->place = place;
+    struct dsdn_text *const texts[] = {&r->event_line, &r->event_object, &r->maker_line, &r->maker_object};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) dsdn_text_init(texts[i], 4 * TEXT_BYTES, 0);
-    int rc = why_format(options, &format, &people, error);
-    if (!rc && (options->table || options->key))
-        rc = dsdn_fail(error, DSDN_E_USAGE,
-                       "why takes either --table and --key, or --event");
-    if (!rc) rc = event_place_read("event", options->event, &r->place, error);
-    if (!rc && r->place.event == UINT32_MAX)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "--event requires the position of one event: BATCH.BUNDLE.EVENT");
-    if (!rc) rc = write_reason(r, people, &text, error);
-    if (!rc) rc = output_open(&out, options->out, options->output, options->force, error);
-    if (!rc) rc = output_close(&out, output_write(&out, text.bytes, text.len, error), error);
+    int rc = scan_open(&r->scan, &q->input, DSDN_CHECK_ALL, q->options, error);
+    if (!rc) rc = find_reason(r, &found, &any, error);
+    if (!rc) refusal_tell(r, text, any ? &found : NULL, people);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) dsdn_text_free(texts[i]);
-    for (uint32_t i = 0; i < r->fact_cnt; i++) dsdn_text_free(&r->facts[i].row);
-    free(r->facts);
+    for (uint32_t i = 0; i < r->fact_cnt; i++) dsdn_text_free(&r->facts[i].json);
+    scan_close(&r->scan);
     free(r);
     return rc;
 }

@@ -4,16 +4,17 @@
 #define DSDN_AUDIT_REFUSAL_H
 
 #include "audit/copies/sides.h"
+#include "audit/questions/question.h"
 
 #include "statemachine/blame.h"
-#include "statemachine/row_json.h"
-#include "views/records.h"
 #include "statemachine/undo.h"
 
 #define FACTS_MAX  24u
 #define IDS_MAX    24u
 #define TRIES_MAX  12u
 #define TEXT_BYTES ((size_t)8 << 20)
+
+#define WHY_NEEDS_FILE "why --event reads the log several times, so it cannot use a pipe; save the log to a file"
 
 /* What made a column what it is: an event, or whatever else the engine does between events. */
 struct maker {
@@ -25,13 +26,8 @@ struct maker {
 
 /* A row that the refused event is about. */
 struct fact {
-    uint32_t table;
-    uint8_t key[DSDN_KEY_MAX];
-    uint64_t hash;
-    uint8_t value[DSDN_VALUE_MAX];
-    uint32_t len;
-    bool present;
-    struct dsdn_text row;                /* the value as JSON */
+    struct row row;
+    struct dsdn_text json;               /* its value */
     struct maker makers[DSDN_CELLS_MAX]; /* by column */
     struct maker events[DSDN_CELLS_MAX]; /* the last event among them, which a fee or a deadline may have followed */
 };
@@ -43,19 +39,19 @@ struct missing {
 };
 
 struct refusal {
-    const struct audit_options *options;
+    struct question *q;
     struct event_place place;
-    struct side side; /* of the replay that goes on now */
+    struct scan scan; /* has the batch that is being applied */
     uint32_t op;      /* the event's number in its batch */
     dsdn_outcome outcome;
     uint8_t ids[IDS_MAX][32]; /* that the event names, its author first */
     uint32_t id_cnt;
-    struct fact *facts;
+    struct fact facts[FACTS_MAX];
     uint32_t fact_cnt;
     struct missing missing[DSDN_EVENT_KEYS_MAX];
     uint32_t missing_cnt;
     struct dsdn_text event_line, event_object, maker_line, maker_object;
-    char meaning[256], may[160]; /* of the outcome; who may say such an event */
+    const char *meaning, *may; /* of the outcome; who may say such an event */
     struct dsdn_blame_record latest;    /* of the step that runs now */
     struct dsdn_blame_record blame;     /* of the rule that refused the event; its outcome is OK if there is none */
     const struct fact *blamed;   /* the row of that blame, or NULL */
@@ -68,8 +64,6 @@ struct refusal {
     bool reached;     /* the rows are as the event met them; later steps are ignored */
     struct dsdn_rule_fault fault; /* its code is 0 unless the reducer failed */
     char cause[DSDN_RULE_FAULT_TEXT]; /* that failure, or the event that undid this one; otherwise empty */
-    const struct dsdn_catalogue *catalogue;
-    const struct dsdn_table_desc *descs[DSDN_STATE_TABLES_MAX];
     int failed; /* inside the observer */
 };
 
@@ -84,7 +78,7 @@ void refusal_tell(const struct refusal *r, struct dsdn_text *t, const struct eve
  * else NDJSON.  USAGE, EXISTS. */
 int why_format(const struct audit_options *options, enum format *format, bool *people, struct dsdn_error *error);
 
-/* why_refused is `why --event` (refusal.c). */
-int why_refused(const struct audit_options *options, struct dsdn_error *error);
+/* why_refused writes the answer of `why --event` about one event, without a final newline (refusal.c). */
+int why_refused(struct question *q, struct event_place place, bool people, struct dsdn_text *text, struct dsdn_error *error);
 
 #endif

@@ -3,10 +3,10 @@
  *
  * Nothing is guessed from a column's name.  A value is in the way only if the rule blamed it, or if the event
  * that was found changed no other row.  Otherwise the rows are listed, and the verdict names none of them. */
-#include "views/names.h"
 #include "views/reasons.h"
 #include "audit/fixture/labels.h"
 #include "audit/questions/refusal.h"
+#include "views/names.h"
 #include "views/story.h"
 #include "views/tokens.h"
 
@@ -20,14 +20,8 @@ enum {
 
 static void put_key(struct dsdn_text *t, const struct refusal *r, uint32_t table, const uint8_t *key)
 {
-    struct dsdn_text inner;
-    dsdn_text_init(&inner, 4 * DSDN_KEY_MAX, 0);
-    dsdn_key_text(&inner, r->descs[table], key);
-    dsdn_text_key(t, "table");
-    dsdn_text_string(t, r->descs[table]->name);
-    dsdn_text_key(t, "key");
-    dsdn_text_string(t, inner.bytes ? inner.bytes : "");
-    dsdn_text_free(&inner);
+    dsdn_text_member_string(t, "table", r->q->tables[table]->name);
+    row_key_json(t, r->q->tables[table], key);
 }
 
 /* ---- which values ---- */
@@ -42,7 +36,7 @@ static bool is_empty(const struct member *m)
 static bool is_listed(const struct refusal *r, const struct fact *f, const struct member *m)
 {
     uint32_t cnt = 0;
-    for (const struct dsdn_column *c = dsdn_table_columns(r->descs[f->table]); c->name; c++) cnt++;
+    for (const struct dsdn_column *c = dsdn_table_columns(r->q->tables[f->row.table]); c->name; c++) cnt++;
     return cnt <= NARROW_COLUMNS || !is_empty(m);
 }
 
@@ -63,8 +57,8 @@ static bool is_chosen(const struct refusal *r, const struct fact *f, const struc
                       const struct event_place *found, enum choice choice)
 {
     if (!m->column || m->column->key) return false;
-    if (choice == ALL_ROWS) return f->table != dsdn_sys_TABLE_nonce && is_listed(r, f, m);
-    const struct maker *maker = &f->makers[m->column - dsdn_table_columns(r->descs[f->table])];
+    if (choice == ALL_ROWS) return f->row.table != dsdn_sys_TABLE_nonce && is_listed(r, f, m);
+    const struct maker *maker = &f->makers[m->column - dsdn_table_columns(r->q->tables[f->row.table])];
     const bool by_found = is_made_by(maker, found) && m->column->kind != DSDN_COLUMN_hash &&
                           !strstr(m->column->doc, "information");
     if (!r->blame.outcome) return by_found && !maker->changed_others;
@@ -77,9 +71,9 @@ static bool is_chosen(const struct refusal *r, const struct fact *f, const struc
 static bool code_names(const struct refusal *r, uint32_t table)
 {
     const uint16_t code = DSDN_OUTCOME_CODE(r->outcome);
-    const char *name = code ? dsdn_code_name(r->catalogue, code) : "";
-    const size_t len = strlen(r->descs[table]->name);
-    return strncasecmp(name, r->descs[table]->name, len) == 0 && strcmp(name + len, "_UNKNOWN") == 0;
+    const char *name = code ? dsdn_code_name(r->q->input.catalogue, code) : "";
+    const size_t len = strlen(r->q->tables[table]->name);
+    return strncasecmp(name, r->q->tables[table]->name, len) == 0 && strcmp(name + len, "_UNKNOWN") == 0;
 }
 
 /* Writes the rows whose absence the rule refused on, and returns their number. */
@@ -110,11 +104,9 @@ static void told_json(const struct refusal *r, struct dsdn_text *t, const struct
     dsdn_text_init(&value, TEXT_BYTES, 0);
     story_value(&value, &is->column);
     dsdn_text_open(t, '{');
-    put_key(t, r, is->fact->table, is->fact->key);
-    dsdn_text_key(t, "column");
-    dsdn_text_string(t, is->column.column->name);
-    dsdn_text_key(t, "value");
-    dsdn_text_string(t, value.bytes ? value.bytes : "");
+    put_key(t, r, is->fact->row.table, is->fact->row.key);
+    dsdn_text_member_string(t, "column", is->column.column->name);
+    dsdn_text_member_string(t, "value", value.bytes ? value.bytes : "");
     dsdn_text_key(t, "since");
     if (is->event) {
         char place[64];
@@ -130,8 +122,8 @@ static void told_json(const struct refusal *r, struct dsdn_text *t, const struct
 static void told_line(const struct refusal *r, struct dsdn_text *t, const struct told *is, bool first)
 {
     if (first) {
-        dsdn_text_format(t, "  %s ", r->descs[is->fact->table]->name);
-        dsdn_key_text(t, r->descs[is->fact->table], is->fact->key);
+        dsdn_text_format(t, "  %s ", r->q->tables[is->fact->row.table]->name);
+        dsdn_key_text(t, r->q->tables[is->fact->row.table], is->fact->row.key);
         dsdn_text_put(t, "\n", 1);
     }
     dsdn_text_format(t, "    %-18s ", is->column.column->name);
@@ -149,11 +141,11 @@ static struct told tell(const struct refusal *r, struct dsdn_text *t, const stru
     struct told one = {.fact = NULL};
     for (uint32_t i = 0; i < r->fact_cnt; i++) {
         const struct fact *f = &r->facts[i];
-        struct described d = {.columns = dsdn_table_columns(r->descs[f->table])};
+        struct described d = {.columns = dsdn_table_columns(r->q->tables[f->row.table])};
         struct told is = {.fact = f};
         bool first = true;
-        const char *at = f->present ? member_first(f->row.bytes) : NULL;
-        while (at && member_next(&at, f->row.bytes + f->row.len, &d, &is.column)) {
+        const char *at = f->row.present ? member_first(f->json.bytes) : NULL;
+        while (at && member_next(&at, f->json.bytes + f->json.len, &d, &is.column)) {
             if (!is_chosen(r, f, &is.column, found, choice)) continue;
             const struct maker *maker = &f->makers[is.column.column - d.columns];
             is.event = maker->event;
@@ -170,13 +162,6 @@ static struct told tell(const struct refusal *r, struct dsdn_text *t, const stru
 }
 
 /* ---- the verdict ---- */
-
-static void put_outcome(const struct refusal *r, char *out, size_t cap)
-{
-    uint16_t code = DSDN_OUTCOME_CODE(r->outcome);
-    snprintf(out, cap, "%s%s%s", dsdn_outcome_name(DSDN_OUTCOME_NUMBER(r->outcome)), code ? ":" : "",
-             code ? dsdn_code_name(r->catalogue, code) : "");
-}
 
 /* What the nonce of its bundle has to do with it; false: nothing. */
 static bool nonce_verdict(const struct refusal *r, char *out, size_t cap)
@@ -205,8 +190,8 @@ static void put_blamed_row(const struct refusal *r, struct dsdn_text *t)
 {
     struct dsdn_text key;
     dsdn_text_init(&key, 4 * DSDN_KEY_MAX, 0);
-    dsdn_key_text(&key, r->descs[r->blame.table], r->blame.key);
-    dsdn_text_format(t, "%s ", r->descs[r->blame.table]->name);
+    dsdn_key_text(&key, r->q->tables[r->blame.table], r->blame.key);
+    dsdn_text_format(t, "%s ", r->q->tables[r->blame.table]->name);
     for (const char *part = key.bytes; part && *part;) {
         const size_t len = strcspn(part, "/");
         dsdn_text_format(t, "%.*s%.1s", len < KEY_DIGITS ? (int)len : KEY_DIGITS, part, part + len);
@@ -229,7 +214,7 @@ static void put_amounts(const struct refusal *r, struct dsdn_text *t)
     if (r->blamed) put_blamed_row(r, t);
     dsdn_text_format(t, "%s%s ", r->blamed ? " " : "", a->first_words);
     put_tokens(t, a->first);
-    dsdn_text_format(t, " tokens, %s ", a->second_words);
+    dsdn_text_format(t, " NUSA, %s ", a->second_words);
     put_tokens(t, a->second);
 }
 
@@ -238,7 +223,7 @@ static void put_cell(const struct refusal *r, struct dsdn_text *t, const struct 
     const struct dsdn_column *column = one->column.column;
     struct dsdn_view name;
     bool plain = one->column.value_len && *one->column.value != '"' && !member_name(&one->column, &name);
-    dsdn_text_format(t, "%s of the %s is ", column->name, r->descs[one->fact->table]->name);
+    dsdn_text_format(t, "%s of the %s is ", column->name, r->q->tables[one->fact->row.table]->name);
     story_value(t, &one->column);
     if (plain || column->kind == DSDN_COLUMN_u64 || column->kind == DSDN_COLUMN_i64)
         dsdn_text_format(t, " (%s)", column->doc);
@@ -264,7 +249,7 @@ static void put_cause(const struct refusal *r, struct dsdn_text *t, const struct
         put_blamed_row(r, t);
         dsdn_text_format(t, " does not exist");
     } else if (list_missed(r, missed))
-        dsdn_text_format(t, "there is no such %s", r->descs[missed->table]->name);
+        dsdn_text_format(t, "there is no such %s", r->q->tables[missed->table]->name);
     else if (r->blame.what == DSDN_BLAMED_CELL && one->fact)
         put_cell(r, t, one);
     else if (r->blamed) {
@@ -279,13 +264,12 @@ static void put_cause(const struct refusal *r, struct dsdn_text *t, const struct
 static void put_verdict(const struct refusal *r, struct dsdn_text *t, const struct event_place *found,
                         const struct told *one)
 {
-    char outcome[96], nonce[256];
+    char outcome[EVENT_OUTCOME_CAP], nonce[256];
     if (r->outcome == DSDN_OUTCOME_OK) {
         dsdn_text_format(t, "applied: this event was not rejected");
         return;
     }
-    put_outcome(r, outcome, sizeof outcome);
-    dsdn_text_format(t, "rejected with %s: ", outcome);
+    dsdn_text_format(t, "rejected with %s: ", event_outcome(r->q->input.catalogue, r->outcome, outcome));
     if (r->cause[0])
         dsdn_text_format(t, "%s", r->cause);
     else if (nonce_verdict(r, nonce, sizeof nonce))
@@ -311,13 +295,13 @@ static void answer_people(const struct refusal *r, struct dsdn_text *t, const st
     struct dsdn_text rows;
     dsdn_text_init(&rows, TEXT_BYTES, 0);
     dsdn_text_format(t, "%s\n  %s\n", r->event_line.bytes, r->meaning);
-    if (r->catalogue == catalogue_default() && reason_of(r->outcome).advice)
+    if (r->q->input.catalogue == catalogue_default() && reason_of(r->outcome).advice)
         dsdn_text_format(t, "  what to do: %s\n", reason_of(r->outcome).advice);
     if (DSDN_OUTCOME_NUMBER(r->outcome) == DSDN_OUTCOME_NOT_AUTHORISED)
         dsdn_text_format(t, "  allowed authors: %s\n", r->may);
     for (uint32_t i = 0, cnt = list_missed(r, missed); i < cnt; i++) {
-        dsdn_text_format(t, "missing: %s ", r->descs[missed[i].table]->name);
-        dsdn_key_text(t, r->descs[missed[i].table], missed[i].key);
+        dsdn_text_format(t, "missing: %s ", r->q->tables[missed[i].table]->name);
+        dsdn_key_text(t, r->q->tables[missed[i].table], missed[i].key);
         dsdn_text_put(t, "\n", 1);
     }
     if (found)
@@ -330,11 +314,9 @@ static void answer_people(const struct refusal *r, struct dsdn_text *t, const st
         dsdn_text_put(t, rows.bytes, rows.len);
     }
     dsdn_text_free(&rows);
-    if (r->outcome != DSDN_OUTCOME_OK) labels_outage(&r->side.input, r->place.sequence, t);
-    labels_insert(&r->side.input, t, 0);
+    if (r->outcome != DSDN_OUTCOME_OK) labels_outage(&r->q->input, r->place.sequence, t);
     dsdn_text_format(t, "verdict: ");
     put_verdict(r, t, found, &one);
-    dsdn_text_put(t, "\n", 1);
 }
 
 static void put_object(struct dsdn_text *t, const char *key, const struct dsdn_text *object)
@@ -351,10 +333,8 @@ static void answer_json(const struct refusal *r, struct dsdn_text *t, const stru
     struct dsdn_text verdict;
     dsdn_text_open(t, '{');
     put_object(t, "event", &r->event_object);
-    dsdn_text_key(t, "meaning");
-    dsdn_text_string(t, r->meaning);
-    dsdn_text_key(t, "author_may_be");
-    dsdn_text_string(t, r->may);
+    dsdn_text_member_string(t, "meaning", r->meaning);
+    dsdn_text_member_string(t, "author_may_be", r->may);
     dsdn_text_key(t, "missing");
     dsdn_text_open(t, '[');
     for (uint32_t i = 0, cnt = list_missed(r, missed); i < cnt; i++) {
@@ -381,11 +361,9 @@ static void answer_json(const struct refusal *r, struct dsdn_text *t, const stru
     put_verdict(r, &verdict, found, &one);
     if (verdict.failed) t->failed = verdict.failed;
     if (r->fault.code) dsdn_text_member_string(t, "function", r->fault.function);
-    dsdn_text_key(t, "verdict");
-    dsdn_text_string(t, verdict.bytes ? verdict.bytes : "");
+    dsdn_text_member_string(t, "verdict", verdict.bytes ? verdict.bytes : "");
     dsdn_text_free(&verdict);
     dsdn_text_close(t, '}');
-    dsdn_text_line(t);
 }
 
 void refusal_tell(const struct refusal *r, struct dsdn_text *t, const struct event_place *found, bool people)

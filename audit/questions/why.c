@@ -4,10 +4,7 @@
 #include "audit/fixture/labels.h"
 #include "audit/plan/ignored.h"
 #include "audit/cache/answer.h"
-#include "audit/cache/cache.h"
 #include "views/events.h"
-#include "views/names.h"
-#include "audit/check/session.h"
 #include "views/story.h"
 #include "views/why_money.h"
 #include "roles/dsdn.h"
@@ -34,27 +31,12 @@ struct change {
 };
 
 struct why {
-    const struct audit_options *options;
-    struct input input;
-    struct session session;
-    struct progress progress;
-    struct records records;
-    size_t record_at; /* where the open record starts in their text */
+    struct question q; /* its row is as it is now */
+    size_t record_at; /* where the open record starts in the text of the records */
     struct answer answer; /* the records, each followed by a zero byte */
-    struct cache *cache;
-    uint64_t begin, end; /* the batches in question; `end` may be UINT64_MAX */
-    const struct dsdn_table_desc *tables[DSDN_STATE_TABLES_MAX];
-    uint32_t table;
-    uint8_t key[DSDN_KEY_MAX];
-    uint64_t hash; /* of the key */
 
-    uint8_t value[DSDN_VALUE_MAX]; /* of the row as it is now */
-    uint32_t value_len;
-    bool present;
-
-    struct change *changes; /* of the batch that is being applied */
-    uint64_t sequence;      /* of that batch, when they come from the index */
-    size_t change_cnt, change_cap;
+    struct dsdn_buffer changes; /* each a struct change of the batch that is being applied */
+    uint64_t sequence;          /* of that batch, when they come from the index */
     struct dsdn_buffer values;
     bool no_memory; /* a change was lost */
     bool people;    /* a story for people, in place of JSON */
@@ -63,91 +45,60 @@ struct why {
     struct why_money money;
     size_t moved; /* movements of the batch in earlier steps */
     struct dsdn_text words;
-    uint64_t seen;  /* events */
+
+    uint8_t transaction[32];  /* of --event ID */
+    struct event_place place; /* of --event; its `event` is UINT32_MAX while there is none */
 };
 
 /* ---- watching the row ------------------------------------------------------------------------ */
 
-static void look(struct why *w, const struct dsdn_state *s, uint8_t *value, uint32_t *len, bool *present)
+/* Returns NULL if there is no memory. */
+static struct change *remember(struct why *w, const struct dsdn_step *step)
 {
-    const struct dsdn_table *t = &s->tables[w->table];
-    uint32_t row = dsdn_table_find(t, w->key, t->desc->key_len, t->desc->row_size, w->hash);
-    *present = row != DSDN_NO_ROW;
-    *len = *present ? dsdn_row_encode(t->desc, s, dsdn_row_at(t, row, t->desc->row_size), value, NULL) : 0;
-}
-
-static bool remember(struct why *w, const struct dsdn_step *step)
-{
-    if (w->change_cnt == w->change_cap) {
-        size_t cap = w->change_cap ? 2 * w->change_cap : 16;
-        struct change *grown = realloc(w->changes, cap * sizeof *grown);
-        if (!grown) return false;
-        w->changes = grown;
-        w->change_cap = cap;
-    }
-    if (w->values.len + w->value_len > w->values.cap &&
-        dsdn_buffer_reserve(&w->values, 2 * (w->values.len + w->value_len), NULL))
-        return false;
-    struct change *c = &w->changes[w->change_cnt++];
-    *c = (struct change){
-        .kind = step->kind, .number = step->number, .present = w->present, .at = w->values.len, .len = w->value_len, .words = w->words.len};
-    if (step->key) memcpy(c->key, step->key, sizeof c->key);
-    if (w->value_len) memcpy(w->values.bytes + w->values.len, w->value, w->value_len);
-    w->values.len += w->value_len;
-    return true;
-}
-
-/* Returns whether the row differs from what it was. */
-static bool take_value(struct why *w, bool present, const uint8_t *value, uint32_t len)
-{
-    if (present == w->present && len == w->value_len && (!present || memcmp(value, w->value, len) == 0)) return false;
-    if (present) memcpy(w->value, value, len);
-    w->value_len = len;
-    w->present = present;
-    return true;
+    const struct row *row = &w->q.row;
+    struct change c = {.kind = step->kind, .number = step->number, .present = row->present, .at = w->values.len, .len = row->len, .words = w->words.len};
+    if (step->key) memcpy(c.key, step->key, sizeof c.key);
+    w->no_memory |= dsdn_buffer_add(&w->values, row->value, row->len, NULL) ||
+                    dsdn_buffer_add(&w->changes, (const uint8_t *)&c, sizeof c, NULL);
+    return w->no_memory ? NULL : (struct change *)(void *)(w->changes.bytes + w->changes.len) - 1;
 }
 
 /* A failed deadline or migration has no outcome to ask about, so it is shown with the rows that it was about. */
 static bool concerns_row(const struct why *w, const struct dsdn_state *s, const struct dsdn_step *step)
 {
     const struct dsdn_sys_row_deadline *due = (const void *)step->key;
-    const uint32_t len = w->tables[w->table]->key_len;
-    if (w->table < DSDN_SYSTEM_TABLES || w->table >= s->table_cnt) return false;
-    if (dsdn_rule_wrote(s, w->table, w->key)) return true;
-    return w->present && (!due || (len <= sizeof due->subject && memcmp(due->subject, w->key, len) == 0));
+    const uint32_t len = w->q.tables[w->q.row.table]->key_len;
+    if (w->q.row.table < DSDN_SYSTEM_TABLES || w->q.row.table >= s->table_cnt) return false;
+    if (dsdn_rule_wrote(s, w->q.row.table, w->q.row.key)) return true;
+    return w->q.row.present && (!due || (len <= sizeof due->subject && memcmp(due->subject, w->q.row.key, len) == 0));
 }
 
 static const struct dsdn_rule_fault *fault_of(const struct why *w, const struct change *c)
 {
     uint32_t cnt;
-    return c && c->fault ? &dsdn_rule_faults(dsdn_engine_state(w->session.engine), &cnt)[c->fault - 1] : NULL;
+    return c && c->fault ? &dsdn_rule_faults(dsdn_engine_state(w->q.session.engine), &cnt)[c->fault - 1] : NULL;
 }
 
 static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
 {
     struct why *w = self;
-    uint8_t value[DSDN_VALUE_MAX];
-    uint32_t len;
-    bool present;
     const struct dsdn_movement *movements = NULL;
     size_t first = step->kind == DSDN_STEP_SCHEDULE ? 0 : w->moved;
-    if (w->about_money && dsdn_engine_movements(w->session.engine, &movements, &w->moved, NULL)) w->no_memory = true;
-    look(w, s, value, &len, &present);
+    if (w->about_money && dsdn_engine_movements(w->q.session.engine, &movements, &w->moved, NULL)) w->no_memory = true;
     const bool failed = step->kind != DSDN_STEP_EVENT && dsdn_rule_failure(s, step);
-    const bool same = !take_value(w, present, value, len);
+    const bool same = !row_look(&w->q.row, s);
     if (same && !(failed && concerns_row(w, s, step))) return;
-    if (!remember(w, step)) {
-        w->no_memory = true;
-    } else if (failed) {
-        dsdn_rule_faults(s, &w->changes[w->change_cnt - 1].fault); /* it is the last so far */
-        w->changes[w->change_cnt - 1].same = same;
-    } else if (w->about_money) {
+    struct change *c = remember(w, step);
+    if (c && failed) {
+        dsdn_rule_faults(s, &c->fault); /* it is the last so far */
+        c->same = same;
+    } else if (c && w->about_money) {
         for (size_t i = first; i < w->moved; i++) {
-            w->changes[w->change_cnt - 1].fee |= movements[i].cause == DSDN_CAUSE_TRANSACTION;
-            why_money_moved(w->table, w->key, &movements[i], &w->words);
+            c->fee |= movements[i].cause == DSDN_CAUSE_TRANSACTION;
+            why_money_moved(w->q.row.table, w->q.row.key, &movements[i], &w->words);
         }
-        why_money_step(&w->money, s, w->table, w->key, step, &w->words);
-        w->changes[w->change_cnt - 1].words_len = w->words.len - w->changes[w->change_cnt - 1].words;
+        why_money_step(&w->money, s, w->q.row.table, w->q.row.key, step, &w->words);
+        c->words_len = w->words.len - c->words;
     }
 }
 
@@ -155,18 +106,20 @@ static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_st
 
 static struct dsdn_text *begin_record(struct why *w)
 {
-    struct dsdn_text *t = records_begin(&w->records);
+    struct dsdn_text *t = records_begin(&w->q.records);
     w->record_at = t->len;
     return t;
 }
 
-static int end_record(struct why *w, struct dsdn_error *error)
+/* Returns rc, or what fails here. */
+static int end_record(struct why *w, int rc, struct dsdn_error *error)
 {
-    struct dsdn_text *t = &w->records.text;
-    if (w->people) labels_insert(&w->input, t, w->record_at);
+    struct dsdn_text *t = &w->q.records.text;
+    if (w->people) labels_insert(&w->q.input, t, w->record_at);
     if (!t->failed) answer_add(&w->answer, t->bytes + w->record_at, t->len - w->record_at);
     answer_add(&w->answer, "", 1);
-    return records_end(&w->records, error);
+    const int ended = records_end(&w->q.records, rc ? NULL : error);
+    return rc ? rc : ended;
 }
 
 static const char *const kind_names[] = {[DSDN_STEP_SCHEDULE] = "schedule", [DSDN_STEP_NONCE] = "nonce",
@@ -175,7 +128,7 @@ static const char *const kind_names[] = {[DSDN_STEP_SCHEDULE] = "schedule", [DSD
 
 static const char *deadline_name(const struct why *w, uint32_t kind)
 {
-    const struct dsdn_deadline_kind *k = w->input.catalogue->deadlines;
+    const struct dsdn_deadline_kind *k = w->q.input.catalogue->deadlines;
     while (k && k->name && k->kind != kind) k++;
     return k && k->name ? k->name : "?";
 }
@@ -185,9 +138,9 @@ static int what_json(const struct why *w, struct dsdn_text *t, const struct dsdn
                      const struct change *c, uint64_t first, struct dsdn_error *error)
 {
     struct shown e;
-    dsdn_text_member_string(t, "change", kind_names[c->kind]);
     if (c->kind == DSDN_STEP_EVENT) {
-        event_show(&e, w->input.catalogue, p, c->number, first);
+        event_show(&e, w->q.input.catalogue, p, c->number, first);
+        event_transaction_json(t, &e);
         return event_json(t, &e, error);
     }
     dsdn_text_member_decimal(t, "seq", p->batch.header.sequence);
@@ -215,8 +168,6 @@ static void proof_json(struct dsdn_text *t, const struct dsdn_prepared *p, const
 {
     uint32_t bundle, index;
     uint8_t id[32];
-    dsdn_text_key(t, "proof");
-    dsdn_text_open(t, '{');
     dsdn_text_member_hex(t, "batch_hash", p->batch.hash, 32);
     dsdn_text_member_hex(t, "header", p->batch.bytes, DSDN_HEADER_LEN);
     dsdn_text_member_hex(t, "signature", p->batch.signature, 64);
@@ -231,21 +182,13 @@ static void proof_json(struct dsdn_text *t, const struct dsdn_prepared *p, const
         dsdn_text_member_u64(t, "event_offset", (uint64_t)(op->payload - p->batch.body) - before);
         dsdn_text_member_u64(t, "event_len", before + op->len);
     }
-    dsdn_text_close(t, '}');
 }
 
-static int row_json(const struct why *w, struct dsdn_text *t, bool present, const uint8_t *value, size_t len,
-                    struct dsdn_error *error)
+/* After the change, or without one as it is now. */
+static struct dsdn_view value_of(const struct why *w, const struct change *c)
 {
-    dsdn_text_key(t, "row");
-    size_t begin = t->len;
-    if (present) {
-        int rc = dsdn_value_json(t, w->tables, w->table, w->key, value, len, error);
-        if (!rc) names_row(t, begin, dsdn_table_columns(w->tables[w->table]));
-        return rc;
-    }
-    dsdn_text_null(t);
-    return DSDN_OK;
+    if (!c) return row_value(&w->q.row);
+    return (struct dsdn_view){!c->present ? NULL : c->len ? w->values.bytes + c->at : w->q.row.value, c->len};
 }
 
 /* ---- the story ------------------------------------------------------------------------------- */
@@ -255,19 +198,19 @@ static void tell_what(const struct why *w, struct dsdn_text *t, const struct dsd
 {
     struct shown e;
     if (c->kind == DSDN_STEP_EVENT) {
-        event_show(&e, w->input.catalogue, p, c->number, first);
+        event_show(&e, w->q.input.catalogue, p, c->number, first);
         story_event(t, &e);
         return;
     }
-    story_time(t, w->input.catalogue, p->batch.header.time_ms);
+    story_time(t, w->q.input.catalogue, p->batch.header.time_ms);
     dsdn_text_format(t, "  %llu", (unsigned long long)p->batch.header.sequence);
     char rule[DSDN_RULE_NAME_TEXT], failure[DSDN_RULE_FAULT_TEXT];
     if (c->fault)
         dsdn_text_format(t, "  %s failed, and was undone: %s", dsdn_rule_name(p, c->kind, c->number, rule),
                          dsdn_rule_fault_text(fault_of(w, c), failure));
-    else if (c->kind == DSDN_STEP_SCHEDULE && c->fee && (w->table == dsdn_TABLE_account || w->table == dsdn_TABLE_supply))
+    else if (c->kind == DSDN_STEP_SCHEDULE && c->fee && (w->q.row.table == dsdn_TABLE_account || w->q.row.table == dsdn_TABLE_supply))
         dsdn_text_format(t, "  forced-inclusion fees were charged");
-    else if (c->kind == DSDN_STEP_NONCE && w->table != dsdn_sys_TABLE_nonce)
+    else if (c->kind == DSDN_STEP_NONCE && w->q.row.table != dsdn_sys_TABLE_nonce)
         dsdn_text_format(t, ".%u  %s", c->number, c->fee ? "the transaction's gas fee was charged" : "gas was accounted for");
     else if (c->kind == DSDN_STEP_NONCE)
         dsdn_text_format(t, ".%u  the transaction's nonce %llu was recorded", c->number,
@@ -280,17 +223,16 @@ static void tell_what(const struct why *w, struct dsdn_text *t, const struct dsd
 }
 
 /* What became of the row, behind the line that says by what. */
-static int tell_row(struct why *w, struct dsdn_text *t, bool present, const uint8_t *value, size_t len,
-                    struct dsdn_error *error)
+static int tell_row(struct why *w, struct dsdn_text *t, struct dsdn_view value, struct dsdn_error *error)
 {
     struct dsdn_text now;
     dsdn_text_init(&now, (size_t)8 << 20, 0);
-    int rc = present ? dsdn_value_json(&now, w->tables, w->table, w->key, value, len, error) : DSDN_OK;
+    int rc = value.bytes ? dsdn_value_json(&now, w->q.tables, w->q.row.table, w->q.row.key, value.bytes, value.len, error) : DSDN_OK;
     if (!rc) rc = dsdn_text_status(&now, error);
     dsdn_text_put(t, "\n", 1);
-    if (!rc && present)
+    if (!rc && value.bytes)
         story_row(t, w->before.len ? w->before.bytes : NULL, w->before.len, now.bytes, now.len,
-                  dsdn_table_columns(w->tables[w->table]));
+                  dsdn_table_columns(w->q.tables[w->q.row.table]));
     else if (!rc)
         dsdn_text_format(t, "    the row was deleted\n");
     dsdn_text_free(&w->before);
@@ -302,22 +244,26 @@ static int tell_row(struct why *w, struct dsdn_text *t, bool present, const uint
 static void tell_source(const struct why *w, struct dsdn_text *t, const struct dsdn_prepared *p, const struct change *c)
 {
     enum { SUBJECT_AT = 11 }; /* in the key of a deadline */
-    const struct audit_options *o = w->options;
+    const struct audit_options *o = w->q.options;
     char hex[65];
-    uint32_t bundle, index;
+    uint32_t bundle = 0, index;
     bool event = c && c->kind == DSDN_STEP_EVENT, deadline = c && c->kind == DSDN_STEP_DEADLINE;
-    if (!p || !w->about_money || (!event && !deadline && w->table != dsdn_TABLE_account)) return;
+    if (!p || !w->about_money || (!event && !deadline && w->q.row.table != dsdn_TABLE_account)) return;
     if (c->words_len) dsdn_text_put(t, w->words.bytes + c->words, c->words_len);
-    if (w->table == dsdn_TABLE_account) return;
+    if (event) dsdn_prepared_position(p, c->number, &bundle, &index);
+    if (w->q.row.table == dsdn_TABLE_account && event && bundle_id(p, bundle)) {
+        dsdn_hex_encode(bundle_id(p, bundle), 32, hex);
+        dsdn_text_format(t, "    transaction %s\n", hex);
+    }
     const struct dsdn_op *op = event ? &p->ops[c->number] : NULL;
-    if ((deadline || op->event == dsdn_EVENT_claim_submitted) && w->table == dsdn_TABLE_earning) {
+    if (!event && !deadline) return;
+    if ((deadline || op->event == dsdn_EVENT_claim_submitted) && w->q.row.table == dsdn_TABLE_earning) {
         const uint8_t *receipt = event ? op->payload : c->key + SUBJECT_AT;
-        why_money_receipt(dsdn_engine_state(w->session.engine), receipt, t);
+        why_money_receipt(dsdn_engine_state(w->q.session.engine), receipt, t);
         dsdn_hex_encode(receipt, 32, hex);
         dsdn_text_format(t, "    for this receipt:  dsdn-replay why '%s' --table receipt --key %s\n", o->arguments.items[0], hex);
     } else if (event && (op->event == dsdn_EVENT_rent_collected || op->event == dsdn_EVENT_reward_collected) &&
-               w->table == dsdn_TABLE_receipt) {
-        dsdn_prepared_position(p, c->number, &bundle, &index);
+               w->q.row.table == dsdn_TABLE_receipt) {
         dsdn_hex_encode(p->bundles[bundle].bundle.author, 32, hex);
         dsdn_text_format(t, "    earned by these:   dsdn-replay inspect '%s' --where 'type == ReplicaAdded && author == %s'\n",
                          o->arguments.items[0], hex);
@@ -330,53 +276,40 @@ static int tell(struct why *w, const struct dsdn_prepared *p, const struct chang
     struct dsdn_text *t = begin_record(w);
     if (p)
         tell_what(w, t, p, c, first);
-    else if (w->begin)
-        dsdn_text_format(t, "The log starts at batch %llu, and the row already existed:", (unsigned long long)w->begin);
+    else if (w->q.first)
+        dsdn_text_format(t, "The log starts at batch %llu, and the row already existed:", (unsigned long long)w->q.first);
     else
         dsdn_text_format(t, "The genesis created the row:");
     if (p && c->same) {
         dsdn_text_format(t, "\n    nothing changed\n");
-        return end_record(w, error);
+        return end_record(w, DSDN_OK, error);
     }
-    int rc = tell_row(w, t, p ? c->present : true, p ? w->values.bytes + c->at : w->value,
-                      p ? c->len : w->value_len, error);
+    int rc = tell_row(w, t, value_of(w, c), error);
     if (!rc) tell_source(w, t, p, c);
-    int ended = end_record(w, rc ? NULL : error);
-    return rc ? rc : ended;
+    return end_record(w, rc, error);
 }
 
 /* ---- JSON ------------------------------------------------------------------------------------ */
 
+/* Without a batch and a change, it shows the row as it is where the log starts. */
 static int show(struct why *w, const struct dsdn_prepared *p, const struct change *c, uint64_t first,
                 struct dsdn_error *error)
 {
     if (w->people) return tell(w, p, c, first, error);
     struct dsdn_text *t = begin_record(w);
     dsdn_text_open(t, '{');
-    int rc = what_json(w, t, p, c, first, error);
-    if (!rc) rc = row_json(w, t, c->present, w->values.bytes + c->at, c->len, error);
-    if (!rc) proof_json(t, p, c);
-    dsdn_text_close(t, '}');
-    int ended = end_record(w, rc ? NULL : error);
-    return rc ? rc : ended;
-}
-
-/* The row as it is where the log starts. */
-static int show_genesis(struct why *w, struct dsdn_error *error)
-{
-    if (w->people) return tell(w, NULL, NULL, 0, error);
-    struct dsdn_text *t = begin_record(w);
-    dsdn_text_open(t, '{');
-    dsdn_text_member_string(t, "change", "genesis");
-    int rc = row_json(w, t, true, w->value, w->value_len, error);
+    dsdn_text_member_string(t, "change", p ? kind_names[c->kind] : "genesis");
+    int rc = p ? what_json(w, t, p, c, first, error) : DSDN_OK;
+    dsdn_text_key(t, "row");
+    if (!rc) rc = row_json(t, w->q.tables, w->q.row.table, w->q.row.key, value_of(w, c), error);
     dsdn_text_key(t, "proof");
     dsdn_text_open(t, '{');
-    dsdn_text_member_hex(t, "genesis", w->input.genesis.hash, 32);
-    if (w->begin) dsdn_text_member_decimal(t, "first_seq", w->begin);
+    if (p) proof_json(t, p, c);
+    if (!p) dsdn_text_member_hex(t, "genesis", w->q.input.genesis.hash, 32);
+    if (!p && w->q.first) dsdn_text_member_decimal(t, "first_seq", w->q.first);
     dsdn_text_close(t, '}');
     dsdn_text_close(t, '}');
-    int ended = end_record(w, rc ? NULL : error);
-    return rc ? rc : ended;
+    return end_record(w, rc, error);
 }
 
 /* The batch, byte for byte, as a file of --batches. */
@@ -384,38 +317,31 @@ static int keep_batch(const struct why *w, const struct dsdn_prepared *p, struct
 {
     char path[OUTPUT_PATH_MAX];
     struct output out;
-    const char *dir = w->options->batches;
+    const char *dir = w->q.options->batches;
     int len = snprintf(path, sizeof path, "%s/%llu.batch", dir, (unsigned long long)p->batch.header.sequence);
     if ((size_t)len >= sizeof path) return dsdn_fail(error, DSDN_E_USAGE, "the --batches path is too long");
     if (mkdir(dir, 0777) != 0 && errno != EEXIST) {
         int rc = dsdn_fail_errno(error, errno, "cannot create the directory");
         return dsdn_error_at(error, dir, DSDN_NO_OFFSET), rc;
     }
-    int rc = output_open(&out, w->options->out, path, w->options->force, error);
-    if (rc) return rc;
-    rc = output_write(&out, p->batch.bytes, p->batch.len, error);
-    return output_close(&out, rc, error);
+    int rc = output_open(&out, w->q.options->out, path, w->q.options->force, error);
+    return rc ? rc : output_close(&out, output_write(&out, p->batch.bytes, p->batch.len, error), error);
 }
 
 /* Refused events about money, and what to do. */
 static int tell_refused(struct why *w, const struct dsdn_prepared *p, uint64_t first, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    if (!w->about_money) return rc;
-    for (uint32_t op = 0; !rc && op < p->op_cnt; op++) {
-        struct dsdn_text words;
+    for (uint32_t op = 0; !rc && w->about_money && op < p->op_cnt; op++) {
         struct shown e;
-        if (!p->outcomes[op]) continue;
-        dsdn_text_init(&words, 4096, 0);
-        if (why_money_refused(w->table, w->key, p, op, &words)) {
-            struct dsdn_text *t = begin_record(w);
-            event_show(&e, w->input.catalogue, p, op, first);
-            story_event(t, &e);
-            dsdn_text_put(t, "\n", 1);
-            dsdn_text_put(t, words.bytes, words.len);
-            rc = end_record(w, error);
-        }
-        dsdn_text_free(&words);
+        dsdn_text_clear(&w->words);
+        if (!p->outcomes[op] || !why_money_refused(w->q.row.table, w->q.row.key, p, op, &w->words)) continue;
+        struct dsdn_text *t = begin_record(w);
+        event_show(&e, w->q.input.catalogue, p, op, first);
+        story_event(t, &e);
+        dsdn_text_put(t, "\n", 1);
+        dsdn_text_put(t, w->words.bytes, w->words.len);
+        rc = end_record(w, DSDN_OK, error);
     }
     return rc;
 }
@@ -423,77 +349,43 @@ static int tell_refused(struct why *w, const struct dsdn_prepared *p, uint64_t f
 /* How it stands now, and what comes next. */
 static int tell_now(struct why *w, struct dsdn_error *error)
 {
-    struct dsdn_text words;
-    int rc = DSDN_OK;
-    if (!w->about_money) return rc;
-    dsdn_text_init(&words, 16384, 0);
-    why_money_now(dsdn_engine_state(w->session.engine), w->table, w->key, &words);
-    if (words.len) {
-        struct dsdn_text *t = begin_record(w);
-        dsdn_text_format(t, "Now:\n");
-        dsdn_text_put(t, words.bytes, words.len);
-        rc = end_record(w, error);
-    }
-    dsdn_text_free(&words);
-    return rc;
+    if (w->about_money) why_money_now(dsdn_engine_state(w->q.session.engine), w->q.row.table, w->q.row.key, &w->words);
+    if (!w->words.len) return DSDN_OK;
+    dsdn_text_format(begin_record(w), "Now:\n%.*s", (int)w->words.len, w->words.bytes);
+    return end_record(w, DSDN_OK, error);
 }
 
-static int show_batch(struct why *w, const struct dsdn_prepared *p, uint64_t first, struct dsdn_error *error)
+static int show_batch(void *self, const struct dsdn_prepared *p, uint64_t first, struct dsdn_error *error)
 {
+    struct why *w = self;
+    const struct change *changes = (const void *)w->changes.bytes;
     int rc = w->no_memory ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the changes of one batch") : 0;
-    w->seen += p->op_cnt;
-    progress_at(&w->progress, p->batch.header.sequence + 1, w->seen);
-    for (size_t i = 0; !rc && i < w->change_cnt; i++) rc = show(w, p, &w->changes[i], first, error);
-    if (!rc && w->change_cnt && w->options->batches) rc = keep_batch(w, p, error);
+    for (size_t i = 0; !rc && i < w->changes.len / sizeof *changes; i++) rc = show(w, p, &changes[i], first, error);
+    if (!rc && w->changes.len && w->q.options->batches) rc = keep_batch(w, p, error);
     if (!rc) rc = tell_refused(w, p, first, error);
-    w->change_cnt = w->values.len = 0;
+    w->changes.len = w->values.len = 0;
     dsdn_text_clear(&w->words);
     return rc;
 }
 
 /* ---- from a replay --------------------------------------------------------------------------- */
 
-static int applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *p,
-                   const struct dsdn_record *record, struct dsdn_error *error)
-{
-    (void)record;
-    return show_batch(self, p, dsdn_head(dsdn_engine_state(engine))->event_count - p->op_cnt, error);
-}
-
-static void watch(struct why *w)
-{
-    const struct dsdn_state *s = dsdn_engine_state(w->session.engine);
-    w->hash = dsdn_key_hash(&s->hash_key, w->key, s->tables[w->table].desc->key_len);
-    look(w, s, w->value, &w->value_len, &w->present);
-    if (w->about_money) {
-        dsdn_engine_record_movements(w->session.engine);
-        /* A trimmed log can start with the row, and the first change is told relative to that. */
-        why_money_step(&w->money, s, w->table, w->key, &(struct dsdn_step){.kind = DSDN_STEP_HEAD}, &w->words);
-        dsdn_text_clear(&w->words);
-    }
-    dsdn_engine_observe(w->session.engine, stepped, w);
-}
-
-/* It ignores the log's own checkpoints, because the first event may have made the row. */
 static int show_replayed(struct why *w, struct dsdn_error *error)
 {
-    struct conditions conditions = conditions_make(w->options);
-    struct dsdn_replay_result result;
-    struct dsdn_replay_options options = {
-        .jobs = conditions.jobs, .skip = DSDN_CHECK_ALL, .has_end = true, .end = w->end, .interrupted = w->options->stop, .applied = applied, .self = w};
-    int rc = session_begin(&w->session, &w->input, &conditions, NULL, 0, error);
-    if (!rc) rc = session_reaches(&w->session, w->end, error);
+    int rc = question_begin(&w->q, error);
     if (rc) return rc;
-    w->begin = w->session.begin;
-    watch(w);
-    if (w->present) rc = show_genesis(w, error);
-    if (!rc && !w->session.exhausted) rc = dsdn_replay(w->session.engine, w->input.source, &options, &result, error);
-    w->answer.wanted &= session_next(&w->session) == w->answer.label.end; /* a log directory may have grown meanwhile */
-    if (!rc && w->end != UINT64_MAX && session_next(&w->session) < w->end)
-        rc = dsdn_fail_at(error, DSDN_E_NOT_FOUND, w->input.name, DSDN_NO_OFFSET,
-                          "batch %llu is not in the source, which ends before batch %llu",
-                          (unsigned long long)(w->end - 1), (unsigned long long)session_next(&w->session));
-    return rc || !w->records.cnt ? rc : tell_now(w, error);
+    const struct dsdn_state *s = dsdn_engine_state(w->q.session.engine);
+    if (w->about_money) {
+        dsdn_engine_record_movements(w->q.session.engine);
+        /* A trimmed log can start with the row, and the first change is told relative to that. */
+        why_money_step(&w->money, s, w->q.row.table, w->q.row.key, &(struct dsdn_step){.kind = DSDN_STEP_HEAD}, &w->words);
+        dsdn_text_clear(&w->words);
+    }
+    dsdn_engine_observe(w->q.session.engine, stepped, w);
+    if (row_look(&w->q.row, s)) rc = show(w, NULL, NULL, 0, error);
+    if (!rc) rc = question_replay(&w->q, show_batch, error);
+    w->answer.wanted &= w->q.next + w->q.has_successor == w->answer.label.end; /* a log directory may have grown meanwhile */
+    return rc || !w->q.records.cnt ? rc : tell_now(w, error);
 }
 
 /* ---- from the cache -------------------------------------------------------------------------- */
@@ -502,27 +394,37 @@ static int show_collected(struct why *w, struct dsdn_error *error)
 {
     const struct dsdn_prepared *p;
     uint64_t first;
-    if (!w->change_cnt && !w->no_memory) return DSDN_OK;
-    int rc = cache_batch(w->cache, w->sequence, &p, &first, error);
+    if (!w->changes.len && !w->no_memory) return DSDN_OK;
+    int rc = cache_batch(w->q.cache, w->sequence, &p, &first, error);
     return rc ? rc : show_batch(w, p, first, error);
 }
 
 static int collect(void *self, const struct row_version *version, struct dsdn_error *error)
 {
     struct why *w = self;
-    if (!take_value(w, version->value != NULL, version->value, version->len)) return DSDN_OK;
-    if (version->initial) return show_genesis(w, error);
+    if (!row_take(&w->q.row, version->value)) return DSDN_OK;
+    if (version->initial) return show(w, NULL, NULL, 0, error);
     int rc = version->sequence == w->sequence ? DSDN_OK : show_collected(w, error);
     w->sequence = version->sequence;
-    w->no_memory |= !remember(w, &version->step);
+    (void)remember(w, &version->step);
     return rc;
 }
 
-static int show_indexed(struct why *w, struct dsdn_error *error)
+static int stop_at_first(void *self, const struct row_version *version, struct dsdn_error *error)
 {
-    w->begin = cache_begin(w->cache);
-    int rc = cache_history(w->cache, collect, w, error);
-    return rc ? rc : show_collected(w, error);
+    (void)self, (void)version, (void)error;
+    return DSDN_E_EXISTS;
+}
+
+/* The index has neither the rest of the state, nor how a ledger's rule has failed. */
+static bool open_index(struct why *w)
+{
+    struct question *q = &w->q;
+    if (w->about_money) return false;
+    if (q->input.catalogue->rules && (!question_index(q, (struct cache_need){.table = dsdn_sys_TABLE_deadline, .key = FAULT_KEY}) ||
+                                      cache_history(q->cache, stop_at_first, NULL, NULL)))
+        return false;
+    return question_index(q, (struct cache_need){.table = w->q.row.table, .key = w->q.row.key, .batches = true});
 }
 
 static int show_saved(struct why *w, struct dsdn_error *error)
@@ -531,8 +433,8 @@ static int show_saved(struct why *w, struct dsdn_error *error)
     int rc = DSDN_OK;
     for (size_t at = 0, len; !rc && at < text->len; at += len + 1) {
         len = strnlen((const char *)text->bytes + at, text->len - at);
-        dsdn_text_put(records_begin(&w->records), text->bytes + at, len);
-        rc = records_end(&w->records, error);
+        dsdn_text_put(records_begin(&w->q.records), text->bytes + at, len);
+        rc = records_end(&w->q.records, error);
     }
     return rc;
 }
@@ -554,66 +456,86 @@ int why_format(const struct audit_options *o, enum format *format, bool *people,
 
 static int show_history(struct why *w, struct dsdn_error *error)
 {
-    struct cache_need need = {.end = w->end, .table = w->table, .key = w->key, .batches = true};
-    if (!w->options->batches && answer_find(&w->answer, &w->input, w->end, w->people)) return show_saved(w, error);
-    const bool needs_replay = w->about_money || (w->input.catalogue->rules && !cache_is_faultless(&w->input, w->end));
-    w->cache = needs_replay ? NULL : cache_open(&w->input, &need);
-    int rc = w->cache ? show_indexed(w, error) : show_replayed(w, error);
-    if (!rc && !w->records.cnt && w->begin)
-        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s has had no row with the key %.200s since batch %llu, where the log starts%s",
-                       w->options->table, w->options->key, (unsigned long long)w->begin, session_key_hint(w->options));
-    if (!rc && !w->records.cnt)
-        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s never had a row with the key %.200s%s",
-                       w->options->table, w->options->key, session_key_hint(w->options));
-    if (!rc) answer_save(&w->answer);
-    return rc;
+    const struct audit_options *o = w->q.options;
+    w->about_money = w->people && catalogue_has(w->q.input.catalogue, CATALOGUE_MONEY) && why_money_covers(w->q.row.table);
+    int rc = open_index(w) ? cache_history(w->q.cache, collect, w, error) : show_replayed(w, error);
+    if (!rc) rc = show_collected(w, error);
+    if (rc || w->q.records.cnt) return rc;
+    if (w->q.first)
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s has had no row with the key %.200s since batch %llu, where the log starts%s",
+                         o->table, o->key, (unsigned long long)w->q.first, session_key_hint(o));
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s never had a row with the key %.200s%s", o->table, o->key, session_key_hint(o));
 }
 
-static int explain(struct why *w, struct dsdn_error *error)
+/* A transaction can be posted several times.  The copy that counts is the one that was applied, or else the first.  Of its
+ * events, the one to explain is the first that was rejected, or else the last. */
+static int find_transaction(void *self, const struct dsdn_prepared *p, uint64_t first, struct dsdn_error *error)
 {
-    const struct audit_options *o = w->options;
+    struct why *w = self;
+    (void)first, (void)error;
+    for (uint32_t i = 0; i < p->bundle_cnt; i++) {
+        const uint32_t cnt = p->bundles[i].op_cnt;
+        if (!cnt || !bundle_id(p, i) || !dsdn_equal32(bundle_id(p, i), w->transaction)) continue;
+        const uint32_t rejected = dsdn_first_rejected(p->outcomes + p->bundles[i].first_op, cnt);
+        if (w->place.event == UINT32_MAX || p->outcomes[p->bundles[i].first_op] == DSDN_OUTCOME_OK)
+            w->place = (struct event_place){p->batch.header.sequence, i, rejected < cnt ? rejected : cnt - 1};
+    }
+    return DSDN_OK;
+}
+
+static int show_event(struct why *w, struct dsdn_error *error)
+{
+    const bool is_id = w->place.event == UINT32_MAX;
+    if (is_id && w->q.input.kind == INPUT_STREAM) return dsdn_fail(error, DSDN_E_USAGE, WHY_NEEDS_FILE);
+    int rc = is_id ? question_batches(&w->q, find_transaction, error) : DSDN_OK;
+    if (!rc && w->place.event == UINT32_MAX) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no transaction %s", w->q.options->event);
+    if (!rc) rc = why_refused(&w->q, w->place, w->people, begin_record(w), error);
+    return rc ? rc : end_record(w, DSDN_OK, error);
+}
+
+static int read_event(struct why *w, const struct audit_options *o, struct dsdn_error *error)
+{
+    w->place.event = UINT32_MAX;
+    if (o->table || o->key) return dsdn_fail(error, DSDN_E_USAGE, "why takes either --table and --key, or --event");
+    if (strlen(o->event) == 64 && dsdn_hex_decode(o->event, 32, w->transaction)) return DSDN_OK;
+    const int rc = event_place_read("event", o->event, &w->place, error);
+    if (rc || w->place.event != UINT32_MAX) return rc;
+    return dsdn_fail(error, DSDN_E_USAGE, "--event requires a transaction's ID, or the position of one event: BATCH.BUNDLE.EVENT");
+}
+
+static int explain(struct why *w, const struct audit_options *o, struct dsdn_error *error)
+{
     enum format format;
-    struct place at;
     int rc = why_format(o, &format, &w->people, error);
-    if (!rc) rc = options_place("at", o->at, PLACES_AT, &at, error);
-    if (!rc) rc = input_open(&w->input, o->arguments.items[0], o, error);
-    if (!rc) rc = input_place(&w->input, &at, true, error);
-    if (!rc) rc = session_row(&w->session, o, &w->table, w->key, error);
+    if (!rc && o->event) rc = read_event(w, o, error);
+    if (!rc) rc = question_open(&w->q, o, o->arguments.items[0], PLACE_CHECKPOINT, error);
+    if (!rc) rc = records_open(&w->q.records, o->out, o->output, o->force, o->event ? FORMAT_NDJSON : format, NULL, NULL, 0, error);
     if (rc) return rc;
-    dsdn_catalogue_tables(w->input.catalogue, w->tables);
-    w->about_money = w->people && catalogue_has(w->input.catalogue, CATALOGUE_MONEY) && why_money_covers(w->table);
-    w->end = at.kind == PLACE_SEQUENCE ? at.number + 1 : UINT64_MAX;
-    uint64_t count = w->input.source->count;
-    progress_start(&w->progress, o, "replaying", w->end != UINT64_MAX ? w->end : count == UINT64_MAX ? 0 : count);
-    if (output_is_standard(o->output))
-        w->progress.options = o->force_progress ? w->progress.options : NULL; /* lines would mix */
-    if (!rc) rc = records_open(&w->records, o->out, o->output, o->force, format, NULL, NULL, 0, error);
-    if (rc) return rc;
-    rc = show_history(w, error);
-    progress_hide(&w->progress);
-    return records_close(&w->records, rc, error);
+    const uint64_t end = o->event && w->place.event != UINT32_MAX ? w->place.sequence + 1 : w->q.end + w->q.has_successor;
+    /* The command line covers every option.  A caller of the library may have none. */
+    const char *const parts[] = {o->command_line, o->arguments.items[0], o->table, o->key, o->event, o->at, w->people ? "story" : "json"};
+    const bool is_saved = !o->batches && answer_find(&w->answer, &w->q.input, end, "answer", parts, sizeof parts / sizeof *parts);
+    rc = (is_saved ? show_saved : o->event ? show_event : show_history)(w, error);
+    if (!rc) answer_save(&w->answer);
+    return records_close(&w->q.records, rc, error);
 }
 
 int audit_why(const struct audit_options *options, struct dsdn_error *error)
 {
-    if (options->event && options->at) warn_ignored(options, "--at", "--event");
-    if (options->event) return why_refused(options, error);
-    if (!options->table || !options->key)
-        return dsdn_fail(error, DSDN_E_USAGE, "why requires --table and --key, or --event");
+    struct audit_options o = *options;
+    if (o.event && o.at) warn_ignored(options, "--at", "--event");
+    if (o.event) o.at = NULL;
+    if (!o.event && (!o.table || !o.key)) return dsdn_fail(error, DSDN_E_USAGE, "why requires --table and --key, or --event");
     struct why *w = calloc(1, sizeof *w);
     if (!w) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    w->options = options;
-    w->session.input = &w->input;
     dsdn_text_init(&w->words, (size_t)8 << 20, 0);
-    int rc = explain(w, error);
-    cache_close(w->cache);
-    answer_free(&w->answer);
-    session_end(&w->session);
-    input_close(&w->input);
+    int rc = explain(w, &o, error);
+    question_close(&w->q);
+    dsdn_buffer_free(&w->answer.text);
+    dsdn_buffer_free(&w->changes);
     dsdn_buffer_free(&w->values);
     dsdn_text_free(&w->before);
     dsdn_text_free(&w->words);
-    free(w->changes);
     free(w);
     return rc;
 }

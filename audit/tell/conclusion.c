@@ -88,13 +88,6 @@ static void add_warnings(const struct run *run, char out[VERDICT_MAX])
     if (conclusion_warning(run, NAMED_MAX)) add(out, "; there are further warnings");
 }
 
-/* It has balances, although there is no batch to give a verdict on. */
-static bool is_quiet_period(const struct run *run)
-{
-    const bool is_empty = !audited_batches(&run->done) && run->verdict.log.code == DSDN_E_INCOMPLETE;
-    return run->hooks.answer && run->whole && is_empty && !run->coverage.lack.code;
-}
-
 static void add_assurance(const struct run *run, char out[VERDICT_MAX])
 {
     static const char *const means[] = {
@@ -112,10 +105,7 @@ static void add_assurance(const struct run *run, char out[VERDICT_MAX])
         (void)snprintf(span, sizeof span, "the contents of batch %" PRIu64, first);
     else
         (void)snprintf(span, sizeof span, "batches %" PRIu64 " to %" PRIu64, first, last);
-    if (is_quiet_period(run))
-        add(out, "the period contains no batches, and no fault was found in those before it");
-    else
-        add(out, means[run->verdict.assurance], span);
+    add(out, means[run->verdict.assurance], span);
 }
 
 static void add_confirmations(const struct run *run, char out[VERDICT_MAX])
@@ -189,15 +179,14 @@ static void describe_unkept(const struct run *run, char out[VERDICT_MAX])
 
 const char *conclusion_sentence(const struct run *run, char out[VERDICT_MAX])
 {
-    const struct dsdn_error none = DSDN_ERROR_INIT;
     char good[VERDICT_MAX];
     describe_success(run, good);
     if (run->input.untouched)
         verdict_write(out, DSDN_E_IO, &run->verdict.log, good);
     else
-        verdict_sentence(out, is_quiet_period(run) ? &none : &run->verdict.log, good, &run->conduct,
+        verdict_sentence(out, &run->verdict.log, good, &run->conduct,
                          &run->known);
-    if (run->verdict.log.code && !is_quiet_period(run)) subject_add_clause(&run->subject, out, VERDICT_MAX);
+    if (run->verdict.log.code) subject_add_clause(&run->subject, out, VERDICT_MAX);
     if (run->verdict.is_only_unkept) describe_unkept(run, out);
     return out;
 }

@@ -31,5 +31,7 @@ void conclusion_summary(const struct run *run, struct dsdn_text *t);
 /* For an output without a report.  Writes the sentence, the limits, the warnings and the command that checks
  * it again, as labelled notes with `separator` between them.  No note has a control character. */
 void conclusion_notes(const struct run *run, const char *separator, struct dsdn_text *t);
+/* Appends the paragraph for a reader who knows neither DSDN nor Celestia (summary.c). */
+void conclusion_paragraph(const struct run *run, struct dsdn_text *text);
 
 #endif

@@ -128,21 +128,26 @@ static void say_chain(struct dsdn_text *t, const struct subject *subject)
                          means[subject->chain_kind]);
 }
 
+void conclusion_paragraph(const struct run *run, struct dsdn_text *text)
+{
+    const bool is_valid = !run->verdict.log.code;
+    if (*run->subject.network)
+        dsdn_text_format(text, "This is a check of the records of the network %s.", subject_words(&run->subject, (char[SUBJECT_CAP]){0}));
+    say(text, preconfirmations(&run->preconfirmed));
+    say(text, misconduct(run));
+    if (is_valid)
+        say(text, success(run));
+    else
+        say_failure(text, run);
+    say_chain(text, &run->subject);
+    if (is_valid) say_limits(text, run);
+}
+
 void conclusion_summary(const struct run *run, struct dsdn_text *t)
 {
     struct dsdn_text text;
-    const bool is_valid = !run->verdict.log.code;
     dsdn_text_init(&text, SUMMARY_MAX, 0);
-    if (*run->subject.network)
-        dsdn_text_format(&text, "This is a check of the records of the network %s.", subject_words(&run->subject, (char[SUBJECT_CAP]){0}));
-    say(&text, preconfirmations(&run->preconfirmed));
-    say(&text, misconduct(run));
-    if (is_valid)
-        say(&text, success(run));
-    else
-        say_failure(&text, run);
-    say_chain(&text, &run->subject);
-    if (is_valid) say_limits(&text, run);
+    conclusion_paragraph(run, &text);
     dsdn_text_member_u64(t, "status", (uint64_t)dsdn_error_exit(run->verdict.status.code));
     dsdn_text_member_string(t, "colour", outcome_of(run).colour);
     dsdn_text_member_string(t, "title", outcome_of(run).title);

@@ -256,16 +256,16 @@ static bool compile_named(struct parser *s, struct test *t, const struct dsdn_fi
     return true;
 }
 
-static bool compile_author(struct parser *s, struct test *t, const char *value_at)
+static bool compile_id(struct parser *s, struct test *t, const char *name, const char *value_at)
 {
     static const char zeros[] = "0000000000000000000000000000000000000000000000000000000000000000";
     static const struct dsdn_field author = {"author", DSDN_K_id, 0, 1, 0, NULL, ""};
-    if (!t->value.quoted && strcasecmp(t->value.text, "authority") == 0) {
+    if (t->subject == ON_AUTHOR && !t->value.quoted && strcasecmp(t->value.text, "authority") == 0) {
         t->value.text = zeros;
         t->value.len = 64;
     }
     const char *why = mismatch(&author, t->op, &t->value);
-    if (why) return fail(s, value_at, "author %s", why);
+    if (why) return fail(s, value_at, "%s %s", name, why);
     if (t->value.text != zeros) lower(s, &t->value);
     return true;
 }
@@ -316,7 +316,8 @@ static const struct {
     enum subject subject;
 } subjects[] = {{"seq", ON_SEQ},       {"index", ON_INDEX},    {"time", ON_TIME},       {"type", ON_EVENT},
                 {"family", ON_EVENT},  {"author", ON_AUTHOR},  {"outcome", ON_OUTCOME}, {"code", ON_CODE},
-                {"bundle", ON_BUNDLE}, {"event", ON_POSITION}, {"place", ON_PLACE}};
+                {"bundle", ON_BUNDLE}, {"event", ON_POSITION}, {"place", ON_PLACE},
+                {"transaction_id", ON_TRANSACTION}};
 
 static bool compile_test(struct parser *s, const char *name, const char *name_at, struct test *t,
                          const char *value_at)
@@ -333,7 +334,8 @@ static bool compile_test(struct parser *s, const char *name, const char *name_at
         t->subject = subjects[i].subject;
         switch (t->subject) {
         case ON_EVENT: return compile_event(s, t, *name == 'f', value_at);
-        case ON_AUTHOR: return compile_author(s, t, value_at);
+        case ON_AUTHOR:
+        case ON_TRANSACTION: return compile_id(s, t, name, value_at);
         case ON_PLACE: return compile_place(s, t, value_at);
         case ON_OUTCOME:
             return compile_named(s, t, names->outcomes, names->outcome_cnt, "no outcome is called", value_at);

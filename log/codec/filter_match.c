@@ -185,6 +185,7 @@ bool dsdn_filter_match(const struct dsdn_filter *filter, const struct dsdn_filte
         case ON_INDEX: holds = number(t, false, e->index); break;
         case ON_TIME: holds = moment(t, e->time_ms); break;
         case ON_AUTHOR: holds = letters(t, hex_of(e->author, 32)); break;
+        case ON_TRANSACTION: holds = e->transaction_id && letters(t, hex_of(e->transaction_id, 32)); break;
         case ON_OUTCOME:
             holds = e->outcome >= 0 &&
                     name(t, filter->names.outcomes, filter->names.outcome_cnt, (uint32_t)e->outcome);

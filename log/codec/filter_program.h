@@ -19,7 +19,8 @@ enum subject {
     ON_PAYLOAD,
     ON_BUNDLE,
     ON_POSITION,
-    ON_PLACE
+    ON_PLACE,
+    ON_TRANSACTION
 };
 enum operator{ OP_EQ, OP_NE, OP_LT, OP_LE, OP_GT, OP_GE, OP_GLOB };
 enum { ACCEPT = -1, REJECT = -2 };

@@ -16,6 +16,7 @@ int main(void)
     failed += test_copies();
     failed += test_questions();
     failed += test_cache();
+    failed += test_forgeries();
     failed += test_ranges();
     failed += test_dates();
     failed += test_programs();

@@ -85,13 +85,19 @@ class Books(unittest.TestCase):
         self.assertEqual(rows[1:-1], [{k: "" if v is None else str(v) for k, v in m.items()} for m in lines])
         (supply,) = json.loads(run("query log.dsdn --table supply --json"))
         self.assertEqual(units(rows[-1]["balance"]), int(supply["treasury"]))
+        paid = statement(self.bert)["movements"][1]
+        self.assertEqual(paid["counterparty_address"], statement(self.ada)["address"])
         self.assertRegex(
-            run(f"statement story --account {self.bert}"), rf"1\.0\.0 +transfer +\+1\.50000000 +3\.00000000  account {self.ada}\n"
+            run(f"statement story --account {self.bert}"),
+            rf"1\.0\.0 +transfer +\+1\.50000000 +3\.00000000  account {paid['counterparty_address']}, transaction {paid['transaction_id']}\n",
         )
 
     def test_text_ends_with_the_closing_balance(self):
         heading, table = run(f"statement log.dsdn --account {self.bert}").split("\n\n")
-        self.assertEqual([line.split()[0] for line in heading.splitlines()], ["account", "genesis", "verdict:", "not", "check"])
+        self.assertEqual(
+            [line.split()[0] for line in heading.splitlines()],
+            ["account", "address", "genesis", "received", "paid", "summary:", "verdict:", "not", "check"],
+        )
         self.assertRegex(table, r"^time .*\n.* opening_balance .*\n(.* transfer .*\n){3}.* closing_balance +4\.50000000\n$")
         self.assertRegex(run(f"statement log.dsdn --account {self.bert} --to seq:3", 6), r" 4\.50000000\n\nINCOMPLETE: .*\n$")
 
@@ -108,12 +114,60 @@ class Books(unittest.TestCase):
             self.assertEqual([row.split()[4] for row in rows[2:-1]] + rows[-1].split()[-1:], [*balances, balances[-1]])
         self.assertEqual(os.listdir("scratch"), [])
 
+    def test_totals_and_the_paragraph_are_in_every_format(self):
+        sheet = statement(self.ada, "--from seq:1")
+        self.assertEqual((sheet["total_received"], sheet["total_paid"], sheet["unit"]), ("0.00000000", "3.00576014", "NUSA"))
+        balances = sheet["opening_balance"]["balance"], sheet["closing_balance"]["balance"]
+        figures = "The account began with %s NUSA, received 0.00000000, paid 3.00576014, and ended with %s." % balances
+        self.assertRegex(sheet["summary"], f"^{figures} This is a check of .* right signatures")
+        *_, last = csv.DictReader(run(f"statement log.dsdn --account {self.ada} --from seq:1 --format csv").splitlines())
+        for column in ("total_received", "total_paid", "status", "summary"):
+            self.assertEqual(last[column], str(sheet[column]))
+        text = run(f"statement log.dsdn --account {self.ada} --from seq:1")
+        self.assertIn(f"received 0.00000000 NUSA\npaid     3.00576014 NUSA\nsummary: {sheet['summary']}\n", text)
+
+    def test_totals_exceed_64_bits(self):
+        os.mkdir("large")
+        moves = [("ada", "bert", 4), ("bert", "ada", 1), ("ada", "bert", 5)]
+        story = STORY + "".join(
+            f'batch\n  bundle author={payer} nonce={nonce}\n    event Transfer {{"to": "${payee}", "amount": "{10**19}u"}}\n'
+            for payer, payee, nonce in moves
+        )
+        Path("large/story.txt").write_text(story.replace("transfer_min 9000000000000000000", "transfer_min 9200000000000000000"))
+        self.assertEqual(units(statement(self.bert, source="large")["total_received"]), 2 * 10**19 + 450000000)
+
+    def test_the_status_is_that_of_the_audit(self):
+        run("--verify log.dsdn --require canonical", 6)
+        sheet = statement(self.bert, "--require canonical", 6)
+        self.assertEqual(sheet["status"], 6)
+        self.assertIn("These figures are not confirmed", sheet["summary"])
+        text = run(f"statement log.dsdn --account {self.bert} --require canonical", 6)
+        self.assertRegex(text, r" 4\.50000000\n\nINCOMPLETE: .*canonical.*\n$")
+        run("export log.dsdn --format sqlite -o low.db --require canonical", 6)
+        self.assertEqual(sql("low.db", "SELECT status FROM verdict"), [(6,)])
+
+    def test_a_transaction_id_stands_for_the_event_that_was_rejected(self):
+        events = json.loads(run("inspect fixtures/transfer-refused --json"))
+        rejected = next(e for e in events if e["outcome"] != "OK")
+        answer = json.loads(run(f"why fixtures/transfer-refused --event {rejected['transaction_id']}"))
+        self.assertEqual(answer["event"], rejected)
+        run(f"why log.dsdn --event {'ab' * 32}", 2, error="no transaction")
+
+    def test_an_address_is_checked_wherever_it_stands_for_a_key(self):
+        address = statement(self.bert)["address"]
+        self.assertEqual(json.loads(run(f"query log.dsdn --table account --key {address} --json"))[0]["account"], self.bert)
+        self.assertEqual(len(json.loads(run(f"inspect log.dsdn --where payload.to=={address} --json"))), 3)
+        mistyped = address[:-1] + ("p" if address[-1] == "q" else "q")
+        run(f"query log.dsdn --table account --key {mistyped}", 1, error="checksum is wrong")
+        run(f"inspect log.dsdn --where payload.to=={mistyped}", 1, error="checksum is wrong")
+
     def test_a_period(self):
         second = statement(self.bert)["movements"][1]
         day = second["time"][:10]
         run("checkpoint create log.dsdn --at seq:0 -o first")
-        for period in (f"--from {day} --to {day}", "--from seq:1 --to seq:1", "--from checkpoint:first --to seq:1"):
-            sheet = statement(self.bert, period)
+        # Nothing vouches for the checkpoint, so the audit from there is incomplete.
+        for period, status in ((f"--from {day} --to {day}", 0), ("--from seq:1 --to seq:1", 0), ("--from checkpoint:first --to seq:1", 6)):
+            sheet = statement(self.bert, period, status)
             self.assertEqual((sheet["opening_balance"]["balance"], sheet["movements"], sheet["complete"]), ("1.50000000", [second], True))
         for end in ("seq:3", "2200-01-01"):
             sheet = statement(self.bert, f"--to {end}", 6)
@@ -121,10 +175,10 @@ class Books(unittest.TestCase):
 
     def test_a_period_without_batches_has_its_balances(self):
         day = statement(self.bert)["movements"][1]["time"][:10]
-        sheet = statement(self.bert, f"--from {day}T06:00 --to {day}T18:00")
+        sheet = statement(self.bert, f"--from {day}T06:00 --to {day}T18:00", 6)
         self.assertEqual(sheet["opening_balance"], sheet["closing_balance"])
         self.assertEqual((sheet["closing_balance"]["balance"], sheet["movements"], sheet["complete"]), ("3.00000000", [], True))
-        self.assertIn("the period contains no batches", sheet["verdict"])
+        self.assertIn("contains no batches", sheet["verdict"])
 
     def test_a_genesis_before_the_period_is_in_the_opening_balance(self):
         genesis, *later = statement(self.ada)["movements"]
@@ -202,11 +256,11 @@ class Books(unittest.TestCase):
         story = run(f"why log.dsdn --table account --key {self.ada} --format story")
         self.assertNotIn("nonce", story)
         self.assertEqual(story.count("gas fee was charged"), 3)
-        self.assertEqual(story.count(f"transfer: 1.50000000 tokens to account {self.bert}"), 3)
+        self.assertEqual(story.count(f"transfer: 1.50000000 NUSA to account {self.bert}"), 3)
         payer = json.loads(run("inspect fixtures/v3-gas-forced --json"))[0]["author"]
         story = run(f"why fixtures/v3-gas-forced --table account --key {payer} --format story")
         self.assertIn("forced-inclusion fees were charged", story)
-        self.assertEqual(story.count("inclusion_fee: 0.00001000 tokens to treasury"), 2)
+        self.assertEqual(story.count("inclusion_fee: 0.00001000 NUSA to treasury"), 2)
 
 
 with tempfile.TemporaryDirectory() as work:

@@ -44,10 +44,15 @@ for log in old.dsdn old; do
     grep -q '^assurance: *none' out || fail "$log: $(grep assurance out)"
     grep -q "$root" out || fail "$log has another root"
     run 0 $log
-    run 0 query $log --table zone
+    run 6 query $log --table zone
+    run 0 query $log --table zone --require consistent
+    run 6 serve $log --listen 127.0.0.1:0
 done
 "$bin/archive_cut" log.dsdn false.dsdn miscertified || fail "archive_cut"
 run 3 --verify false.dsdn
+run 3 query false.dsdn --table zone
+run 3 whatif false.dsdn --without 0
+run 3 serve false.dsdn --listen 127.0.0.1:0
 
 [ $failed = 0 ] && echo "all right"
 exit $failed

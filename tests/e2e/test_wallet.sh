@@ -62,6 +62,7 @@ curl -sN "$http/events" >stream &
 pid[listener]=$!
 until_says ":" stream
 on_terminal y dsdn pay "$bob" 1 || fail "confirming: $(cat out)"
+cp out receipt
 holds '.balance == .balance_after and .transaction.status == "applied"' dsdn pay "$bob" 2 --reference bill-1 --yes --json
 id=$(jq -r .details.transaction.id out) fee=$(jq -r .details.fee out)
 holds ".repeated and .transaction.id == \"$id\"" dsdn pay "$bob" 2 --reference bill-1 --yes --json
@@ -69,6 +70,33 @@ refuses 1 "another recipient or amount" dsdn pay "$bob" 3 --reference bill-1 --y
 until_says "\"id\":\"$id\"" stream
 stop listener
 holds ".transaction | .status == \"applied\" and .fee == \"$fee\" and .author == \"${key[alice]}\"" dsdn tx "${id:0:8}" --key bob.key --json
+
+# ---- an auditor finds the first payment by what `dsdn pay` printed ----
+printed_id=$(grep -oE 'transaction +[0-9a-f]{64}' receipt | tail -n 1 | grep -oE '[0-9a-f]{64}')
+printed_address=$(grep -oE 'dsdn1[a-z0-9]{58}' receipt | head -n 1)
+unit=$(grep -oE '\b1 [A-Za-z]+' receipt | head -n 1 | cut -d' ' -f2)
+[ "$printed_address" = "$bob" ] && [ -n "$printed_id" ] && [ -n "$unit" ] || fail "the receipt: $(cat receipt)"
+succeeds dsdn-replay export coordinator -o books.dsdn
+auditing=(books.dsdn --genesis genesis.json --require authorised)
+succeeds dsdn-replay statement "${auditing[@]}" --account "$printed_address"
+says "transfer  *+1.00000000 .*account $(dsdn address -q), transaction $printed_id"
+says "received 3.00000000 $unit"
+succeeds dsdn-replay statement "${auditing[@]}" --account "${key[alice]}" --json
+jq -e --arg id "$printed_id" '[.movements[] | select(.transaction_id == $id and .reason == "transfer") | .paid, .unit, .counterparty_address] | join(" ")' out |
+    grep -qxF "\"1.00000000 $unit $printed_address\"" || fail "the payer's statement: $(head -c 1500 out)"
+succeeds dsdn-replay inspect "${auditing[@]}" --where "transaction_id == $printed_id && payload.to == $printed_address" --json
+jq -e --arg id "$printed_id" 'map(.transaction_id) == [$id]' out >/dev/null || fail "inspect: $(cat out)"
+succeeds dsdn-replay why "${auditing[@]}" --event "$printed_id" --format story
+says "Transfer by ${key[alice]}"
+says "verdict: applied"
+succeeds dsdn-replay why "${auditing[@]}" --table account --key "$printed_address" --format story
+says "transfer: 1.00000000 $unit from"
+says "transaction $printed_id"
+succeeds dsdn-replay export "${auditing[@]}" --format sqlite -o books.db
+found=$(python3 -c 'import sqlite3, sys; print(*sqlite3.connect("books.db").execute(sys.argv[1], sys.argv[2:]).fetchone())' \
+    'SELECT tokens, unit, type FROM movements JOIN events USING (seq, bundle, event, transaction_id) WHERE transaction_id = ? AND to_address = ?' \
+    "$printed_id" "$printed_address")
+[ "$found" = "1.00000000 $unit Transfer" ] || fail "the database has: $found"
 
 # ---- interruptions ----
 hold_batches

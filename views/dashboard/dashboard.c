@@ -345,7 +345,7 @@ int dashboard_open(const struct dashboard_options *options, struct dashboard **d
     uv_timer_init(options->loop, &d->follow);
     uv_async_init(options->loop, &d->wake, on_wake);
     reader_init(&d->reader, &options->log, on_job_ended, d);
-    return DSDN_OK;
+    return options->log.check ? reader_start(&d->reader, error) : DSDN_OK;
 }
 
 static void on_closed(uv_handle_t *handle)

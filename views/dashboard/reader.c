@@ -51,6 +51,7 @@ static int read_batch(struct reader *r, struct dsdn_error *error)
     r->moved = false;
     rc = dsdn_source_next(r->source, &r->buffer, &record, error);
     if (!rc) rc = dsdn_record_check(&record, error);
+    if (!rc && r->log.check) rc = r->log.check(r->log.self, &record, error);
     if (!rc)
         rc = dsdn_prepare(&r->batch, dsdn_engine_catalogue(r->engine), dsdn_engine_seed(r->engine), record.batch,
                           record.len, error);
@@ -104,6 +105,7 @@ int reader_look(struct reader *r, uint64_t sequence, struct dsdn_error *error)
         if (rc || at == sequence) break;
         r->looked_first += r->looked.op_cnt;
     }
+    if (!rc) rc = dsdn_prepare_hashes(&(struct dsdn_prepared *){&r->looked}, 1, DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS, error);
     if (rc) return rc;
     for (uint32_t i = 0; i < r->looked.op_cnt; i++)
         r->looked.outcomes[i] = history_outcome(r->history, sequence, i);
@@ -259,9 +261,16 @@ void reader_close(struct reader *r, struct question **left)
     dsdn_buffer_free(&r->looked_buffer);
 }
 
-int reader_ask(struct reader *r, struct question *q, struct dsdn_error *error)
+int reader_start(struct reader *r, struct dsdn_error *error)
 {
     int rc = r->workers ? DSDN_OK : workers_new(THREADS, r->wake, r->self, &r->workers, error);
+    if (!rc) start_job(r);
+    return rc;
+}
+
+int reader_ask(struct reader *r, struct question *q, struct dsdn_error *error)
+{
+    int rc = r->workers ? DSDN_OK : reader_start(r, error);
     if (rc) return rc;
     q->next = NULL;
     append(&r->asked, q);

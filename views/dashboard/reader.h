@@ -21,6 +21,8 @@ struct dashboard_log {
     uint64_t (*settled)(void *self);
     void *self;
     const char *scratch; /* directory for the explorer's index */
+    /* Judges a batch before the engine gets it; the log is then read without waiting for a request.  NULL: it is verified already. */
+    int (*check)(void *self, const struct dsdn_record *record, struct dsdn_error *error);
 };
 
 enum question_kind {
@@ -97,7 +99,8 @@ void reader_init(struct reader *r, const struct dashboard_log *log, void (*wake)
 /* reader_close waits for the job.  Questions without an answer are in *left. */
 void reader_close(struct reader *r, struct question **left);
 
-/* reader_ask queues a request.  The first one starts the pool, which can fail. */
+/* reader_start begins to read the log, if nothing has done so yet.  reader_ask does that, and queues a request. */
+int reader_start(struct reader *r, struct dsdn_error *error);
 int reader_ask(struct reader *r, struct question *q, struct dsdn_error *error);
 /* reader_poll collects the job that has ended, starts the next if there is work, and returns the answers. */
 struct question *reader_poll(struct reader *r);

@@ -134,7 +134,7 @@ static void an_altered_copy_does_not_spoil_the_index(void **state)
     make_log("altered", (struct flaws){.body = 1u << 9});
     all_agree("altered", "shared");
     assert_int_equal(all_agree("log", "shared"), BATCHES);
-    fails(audit_inspect, ON("altered", .state = "shared"), DSDN_E_CHAIN, "batch 9 has changed");
+    fails(audit_inspect, ON("altered", .state = "shared"), DSDN_E_BODY_HASH, "");
     fails(audit_replay, ON("altered", .verify = true, .state = "shared"), DSDN_E_BODY_HASH, "");
 }
 

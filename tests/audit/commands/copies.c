@@ -569,7 +569,7 @@ static void an_audit_log_is_printed_from_a_batch_on(void **state)
     make_trimmed("cut");
     make_log("altered", (struct flaws){.body = 1 << 3});
     const struct refused rows[] = {
-        {ON("cut", .from = "seq:4"), DSDN_E_INCOMPLETE, "the log starts at batch 5, after --from"},
+        {ON("cut", .from = "seq:4"), DSDN_E_INCOMPLETE, "the source starts at batch 5, after --from"},
         {ON("cut", .from = "seq:5"), DSDN_OK, ""},
         {ON("log", .from = "seq:13"), DSDN_E_INCOMPLETE, "the log ends before that"},
         {ON("log", .from = "seq:5", .to = "seq:4"), DSDN_E_USAGE, "--from is after --to"},

@@ -88,8 +88,8 @@ struct use {
 static const struct use uses[] = {
 #define USE(function, warns, ...) {function, {AUDIT_DEFAULTS, .quiet = true, __VA_ARGS__}, warns}
     USE(audit_export, true, .arguments = {{NULL}, 1}, .from = "", .to = "", .output = "-"),
-    USE(audit_inspect, true, .arguments = {{NULL}, 1}, .from = "", .to = ""),
-    USE(audit_audit, true, .arguments = {{NULL}, 1}, .from = "", .to = ""),
+    USE(audit_inspect, false, .arguments = {{NULL}, 1}, .from = "", .to = ""),
+    USE(audit_audit, false, .arguments = {{NULL}, 1}, .from = "", .to = ""),
     USE(audit_query, false, .arguments = {{NULL}, 1}, .at = "", .table = "head"),
     USE(audit_why, false, .arguments = {{NULL}, 1}, .at = "", .table = "head", .key = "0"),
     USE(audit_prove, false, .arguments = {{NULL}, 1}, .at = "", .table = "head", .key = "0", .output = "-"),

@@ -13,6 +13,7 @@ int test_runs(void);
 int test_copies(void);
 int test_questions(void);
 int test_cache(void);
+int test_forgeries(void);
 int test_ranges(void);
 int test_dates(void);
 int test_programs(void);

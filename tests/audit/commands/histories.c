@@ -173,12 +173,12 @@ static void a_shortfall_names_the_row_that_is_short_and_both_amounts(void **stat
     static const struct {
         const char *fixture, *event, *table, *verdict;
     } rows[] = {
-        {"transfer-refused", "0.0.6", "account", "account 36989748a729e4ac can spend 100 tokens, but needs 100.01\""},
-        {"row-fee", "1.0.0", "account", "account 0b4ddb06c5bdf3b2 can spend 1001 tokens, but needs 1001.0001\""},
-        {"workload-refused", "1.0.4", "account", "account 2af64b723a6d8809 can spend 1 tokens, but needs 2\""},
-        {"v4-treasury-grant", "2.0.0", "account", "2031 tokens, because the rest still vests, but needs 2031.00000001\""},
+        {"transfer-refused", "0.0.6", "account", "account 36989748a729e4ac can spend 100 NUSA, but needs 100.01\""},
+        {"row-fee", "1.0.0", "account", "account 0b4ddb06c5bdf3b2 can spend 1001 NUSA, but needs 1001.0001\""},
+        {"workload-refused", "1.0.4", "account", "account 2af64b723a6d8809 can spend 1 NUSA, but needs 2\""},
+        {"v4-treasury-grant", "2.0.0", "account", "2031 NUSA, because the rest still vests, but needs 2031.00000001\""},
         /* The fee is refused before any event of the transaction runs. */
-        {"v3-free-events", "1.0.2", "account", "account 2303d25d91204afd can spend 0.00169599 tokens, but needs 0.00317824\""},
+        {"v3-free-events", "1.0.2", "account", "account 2303d25d91204afd can spend 0.00169599 NUSA, but needs 0.00317824\""},
         /* Somebody else has a stake on the same node. */
         {"stake-stranger", "3.0.0", "stake", "stake bbd1bc46de6aad5f/2303d25d91204afd has 501 tokens, but the event withdraws"},
         {"stake-stranger", "2.2.0", "stake", "stake bbd1bc46de6aad5f/0b4ddb06c5bdf3b2 has 499.99999999 tokens, but the minimum is 500"},

@@ -372,6 +372,10 @@ static void certificates_survive_every_kind_of_copy(void **state)
     assert_true(same_files("again", "certified.dsdn"));
     copy_batches("again", "uncertified", UINT64_MAX);
     fails(audit_replay, ON("uncertified", .verify = true), DSDN_E_INCOMPLETE, "lacks the quorum certificate");
+    for (int i = 0; i < 4; i++) { /* an index that was built without the certificate is of no use to a question that needs it */
+        const struct audit_options o = ON("uncertified", .table = "head", .key = "0", .state = "lenient", .require = i % 2 ? "consistent" : NULL);
+        assert_int_equal(run(audit_query, o), i % 2 ? DSDN_OK : DSDN_E_INCOMPLETE);
+    }
     assert_int_equal(mkdir("none", 0777), 0);
     succeeds(audit_shard, TWO("plan", "uncertified", .shards = 1, .checkpoints = "none", .output = "gap"));
     succeeds(audit_shard, OPTIONS(.arguments = {{"run", "gap", "0"}, 3}));

@@ -312,8 +312,7 @@ static void why_names_the_event_in_the_way(void **state)
     has_string("verdict", "applied: this event was not rejected");
     fails(audit_why, ON("films", .event = "2.2.0"), DSDN_E_NOT_FOUND, "batch 2 has no event 2.0");
     fails(audit_why, ON("films", .event = "2.1.1"), DSDN_E_NOT_FOUND, "batch 2 has no event 1.1");
-    succeeds(audit_why, ON("films@seq:2", .event = "2.0.0"));
-    fails(audit_why, ON("films@seq:1", .event = "2.0.0"), DSDN_E_NOT_FOUND, "batch 2 is after @seq:1");
+    fails(audit_why, ON("films", .event = "30.0.0"), DSDN_E_NOT_FOUND, "batch 30 is not in the source");
 }
 
 static void why_sees_an_earlier_event_of_the_same_transaction(void **state)
