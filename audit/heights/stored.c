@@ -364,7 +364,7 @@ int stored_derive(struct input *in, struct dsdn_error *error)
     const struct audit_plan *plan = &in->plan;
     if ((in->kind != INPUT_ARCHIVE && in->kind != INPUT_LOG) || !genesis_on_celestia(&in->genesis)) return DSDN_OK;
     const bool only_replays = plan->errand.kind == ERRAND_RUN && !o->verify && !plan->required && !plan->reads_proofs;
-    if (o->follow && !plan->takes_signed && !only_replays)
+    if (o->follow && in->kind == INPUT_LOG && !plan->takes_signed && !only_replays)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "--follow reads no proofs from a directory; follow a ticket or celestia:URL, or pass --require authorised");
     if (!plan->reads_proofs) return DSDN_OK;

@@ -7,6 +7,7 @@
  * signed.  Both are rare, and cause a second attempt. */
 #include "audit/audit.h"
 #include "audit/derive/celestia.h"
+#include "audit/heights/closing.h"
 #include "audit/heights/confirm.h"
 #include "audit/heights/proof_source.h"
 #include "audit/heights/review.h"
@@ -29,7 +30,7 @@ enum mode { CREATE, RESUME, EXTEND };
 /* What one attempt tells the next. */
 struct plan {
     uint64_t to;   /* the last height at most */
-    uint64_t past_ms; /* of --to TIME: `to` becomes the first signed height after a later batch; 0: none */
+    uint64_t past_ms; /* of --to TIME: `to` becomes the first signed height after a later batch is final; 0: none */
     uint64_t keep; /* batches of the existing archive at most */
     bool from_genesis;
     bool again;
@@ -47,6 +48,7 @@ struct recording {
     struct dsdn_recorder *recorder;
     const struct dsdn_recorder_status *headers;
     struct feed feed;
+    struct closing closing; /* of --to TIME */
     struct da_facts facts;
     struct pins pins;
     struct conduct conduct;
@@ -140,17 +142,29 @@ static int check_trusted_header(struct recording *r, struct dsdn_error *error)
                         "height %" PRIu64 ": the archive's header is not the trusted one", height);
 }
 
+static int on_event(void *self, const struct dsdn_follow_event *e, struct dsdn_error *error)
+{
+    struct recording *r = self;
+    closing_event(&r->closing, e);
+    if (e->kind != DSDN_FOLLOW_EVIDENCE || e->evidence != DSDN_EVIDENCE_INVALID || !r->fresh || !e->bytes.len) return DSDN_OK;
+    return dsdn_archive_append_blob(r->out.archive, DSDN_ARCHIVE_LOSER, e->sequence, e->bytes.bytes, e->bytes.len, error);
+}
+
 static int open_follower(struct recording *r, const char *trusted, struct dsdn_error *error)
 {
     r->feed = (struct feed){.options = r->options, .self = r, .listener = r, .progress = &r->progress, .facts = &r->facts,
-                            .conduct = &r->conduct};
+                            .conduct = &r->conduct, .event = on_event};
     const struct dsdn_ev_genesis_declared *g = &r->genesis->event;
     const struct dsdn_origin base = header_make(g->da_start, g->genesis_time, g->da_start_hash);
     trust_vouch(&r->facts.trust, VOUCHER_BASE, &base, &base, clock_time());
     int rc = dsdn_recorder_new(r->genesis->hash, &r->recorder, error);
     if (!rc) r->headers = dsdn_recorder_status(r->recorder);
     if (!rc) rc = temporary_directory(r->dir, sizeof r->dir, error);
-    return rc ? rc : feed_follow(r->dir, r->genesis, r->options, trusted, &r->feed.follow, error);
+    if (!rc) rc = feed_follow(r->dir, r->genesis, r->options, trusted, &r->feed.follow, error);
+    if (rc) return rc;
+    const bool starts_later = trusted && dsdn_head(dsdn_engine_state(dsdn_follow_engine(r->feed.follow)))->time_ms > r->plan->past_ms;
+    r->closing = (struct closing){.to = {PLACE_TIME, r->plan->past_ms, NULL}, .end = starts_later ? 0 : UINT64_MAX};
+    return DSDN_OK;
 }
 
 static int follow_earlier(struct recording *r, struct dsdn_error *error)
@@ -183,10 +197,10 @@ static int get_new(void *self, uint64_t height, struct dsdn_da_height *out, stru
     return r->origin.heights->ops->get(r->origin.heights, height, out, error);
 }
 
-/* Only that shows that no batch up to the time of --to is still on its way. */
+/* Only a final one shows that no batch up to the time of --to is still on its way. */
 static bool has_later_batch(const struct recording *r)
 {
-    return dsdn_head(dsdn_engine_state(dsdn_follow_engine(r->feed.follow)))->time_ms > r->plan->past_ms;
+    return dsdn_follow_settled(r->feed.follow) > r->closing.end;
 }
 
 /* Ends the recording at its newest height, if that is signed and the time of --to is covered. */
@@ -219,19 +233,11 @@ static int on_new(void *self, const struct dsdn_da_height *h, struct dsdn_error 
     return rc;
 }
 
-static int on_event(void *self, const struct dsdn_follow_event *e, struct dsdn_error *error)
-{
-    struct recording *r = self;
-    if (e->kind != DSDN_FOLLOW_EVIDENCE || e->evidence != DSDN_EVIDENCE_INVALID || !r->fresh || !e->bytes.len) return DSDN_OK;
-    return dsdn_archive_append_blob(r->out.archive, DSDN_ARCHIVE_LOSER, e->sequence, e->bytes.bytes, e->bytes.len, error);
-}
-
 static int follow_source(struct recording *r, uint64_t *trusted_end, struct dsdn_error *error)
 {
     struct height_source *source = r->origin.heights;
     r->feed.get = get_new;
     r->feed.height = on_new;
-    r->feed.event = on_event;
     r->feed.first = dsdn_follow_want(r->feed.follow);
     r->feed.to = source->last < r->plan->to ? source->last : r->plan->to;
     *trusted_end = UINT64_MAX;
@@ -302,7 +308,7 @@ static int record_heights(struct recording *r, struct dsdn_error *error)
     if (!rc && r->plan->past_ms && r->headers->proven.time_ms <= r->plan->past_ms)
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends at height %" PRIu64 ", before --to", r->headers->proven.height);
     if (!rc && r->plan->past_ms && !has_later_batch(r))
-        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the source has no batch after --to, so it may lack earlier ones; omit --to to record all that it has");
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the source has no final batch after --to, so it may lack earlier ones; omit --to to record all that it has");
     if (!rc) rc = compare_pins(r, error);
     if (!rc && r->recorded) review_vouches(r->options, &r->facts);
     return rc ? rc : put_batches(r, r->facts.next, error); /* what is canonical now, final or not */

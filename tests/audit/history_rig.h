@@ -40,13 +40,14 @@ static struct {
     char trusted_state[80]; /* after batch 4 */
 
     uint64_t head, ticket_height, pruned; /* of what is on offer */
+    uint64_t earlier_ms;                  /* the clock is so far before the time of TOP */
     pid_t node;
 } net;
 
 /* The chain has fixed dates. */
 INSTEAD(uint64_t, clock_time, (void))
 {
-    return PEER_NET_EPOCH_MS + STEP_MS;
+    return PEER_NET_EPOCH_MS + STEP_MS - net.earlier_ms;
 }
 
 static void remove_all(const char *name)

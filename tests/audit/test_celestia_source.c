@@ -47,7 +47,7 @@ static void the_assurance_depends_on_the_trusted_header(void **state)
          "included, 12 final\n");
     says(formatted("final\nanchor:       height 16, %s (pinned)\n", hash_at(HEAD)));
     fails(audit_replay, VERIFYING(NODE, .trusted_header = "node"), DSDN_E_INCOMPLETE,
-          "authorised, below the required canonical; the trusted header was taken from the node");
+          "authorised, below the required canonical: only the source names its Celestia chain");
     has_string("anchor.source", "node");
     succeeds(audit_report, VERIFYING(NODE, .to = "seq:3"));
     has_string("source", "Celestia"); /* the URL may contain a secret */
@@ -365,7 +365,7 @@ static void a_recording_verifies_like_the_node(void **state)
     is_canonical();
     const struct refused rows[] = {
         {VERIFYING("whole", .to = "height:2"), DSDN_E_INCOMPLETE, "proves no batch at height 2"},
-        {VERIFYING("whole", .genesis = NULL), DSDN_E_INCOMPLETE, "only the archive itself identifies"},
+        {VERIFYING("whole", .genesis = NULL), DSDN_E_INCOMPLETE, "pass its --genesis"},
         {VERIFYING("whole", .trusted_header = "node", .json = false), DSDN_E_INCOMPLETE,
          "assurance is authorised"},
     };
@@ -642,7 +642,7 @@ static void a_plan_keeps_its_trust_but_no_secret(void **state)
     (void)state;
     succeeds(audit_shard, PLANNING(.trusted_header = "node"));
     run_tasks();
-    fails(audit_shard, MERGING(.quiet = true), DSDN_E_INCOMPLETE, "taken from the node itself");
+    fails(audit_shard, MERGING(.quiet = true), DSDN_E_INCOMPLETE, "only the source names its Celestia chain");
     fails(audit_shard, PLANNING(.trusted_state = trusted_state, .to = "height:6"), DSDN_E_INCOMPLETE,
           "no heights to read");
     succeeds(audit_shard, PLANNING(.trusted_state = trusted_state, .to = "height:7"));

@@ -1,4 +1,4 @@
-/* link: --wrap=clock_ticks --wrap=clock_sleep */
+/* link: --wrap=clock_ticks --wrap=clock_sleep --wrap=clock_time */
 /* Folders of days and recordings that grow, on a chain with real headers and proofs: writing, copies that are wrong, and `record`. */
 #define log_open store_log_open /* the rig has another one */
 #include "tests/support/io_fault.h"
@@ -18,7 +18,7 @@
  * one height later. */
 enum { START = 2, STEP_MS = 1200000, RIVALS = 300, TOP = 420 };
 
-#define VERIFYING(source, ...) ON(source, .verify = true, .json = true, __VA_ARGS__)
+#define VERIFYING(source, ...) ON(source, .verify = true, .json = true, .genesis = "genesis", __VA_ARGS__)
 
 static struct proof_chain *chain;
 static struct dsdn_genesis genesis;
@@ -223,11 +223,12 @@ static void a_folder_is_verified_by_one_command(void **state)
     (void)state;
     succeeds(audit_replay, VERIFYING("honest", .quiet = true));
     is_canonical_up_to(end);
-    succeeds(audit_replay, VERIFYING("honest", .genesis = "genesis", .trusted_header = formatted("%d:%s", 123, hex(proof_chain_at(chain, 123)->hash))));
+    succeeds(audit_replay, VERIFYING("honest", .trusted_header = formatted("%d:%s", 123, hex(proof_chain_at(chain, 123)->hash))));
     is_canonical_up_to(end);
     succeeds(audit_replay, VERIFYING("honest", .to = formatted("height:%llu", (unsigned long long)middle)));
     is_canonical_up_to(middle);
     const struct refused rows[] = {
+        {VERIFYING("honest", .genesis = NULL), DSDN_E_INCOMPLETE, "pass its --genesis"},
         {VERIFYING("honest", .genesis = "other-genesis"), DSDN_E_WRONG_GENESIS, "another network"},
         {VERIFYING("honest", .trusted_header = "123:" ZEROS), DSDN_E_CHAIN, "not the trusted one"},
         {VERIFYING("honest", .trusted_header = "1000:" ZEROS), DSDN_E_INCOMPLETE, "the days end below the trusted header"},
@@ -327,6 +328,13 @@ static void a_copy_that_ends_early_gives_an_earlier_verdict(void **state)
 static _Atomic uint64_t ticks_us = 1000;
 __typeof__(clock_ticks) __wrap_clock_ticks;
 __typeof__(clock_sleep) __wrap_clock_sleep;
+__typeof__(clock_time) __wrap_clock_time;
+
+/* The chain has fixed dates, and a server's days must be recent. */
+uint64_t __wrap_clock_time(void)
+{
+    return proof_chain_at(chain, RIVALS)->time_ms;
+}
 
 uint64_t __wrap_clock_ticks(void)
 {
@@ -416,9 +424,9 @@ static void a_recording_up_to_a_date_covers_that_date(void **state)
         const struct day *d = &days.days[i / 2];
         succeeds(audit_record, ON("honest", .output = "dated", .to = d->date));
         if (i % 2) notes(", 0 recorded in this run");
-        succeeds(audit_replay, VERIFYING("dated", .genesis = "genesis", .to = d->date));
+        succeeds(audit_replay, VERIFYING("dated", .to = d->date));
         assert_in_range(json_integer_value(member("last_header.height")), d->last, d[1].last - 1);
-        fails(audit_replay, VERIFYING("dated", .genesis = "genesis", .to = d[1].date), DSDN_E_INCOMPLETE, "may lack batches up to --to");
+        fails(audit_replay, VERIFYING("dated", .to = d[1].date), DSDN_E_INCOMPLETE, "may lack batches up to --to");
     }
     fails(audit_record, ON("honest", .output = "dated", .to = "9999-01-01"), DSDN_E_INCOMPLETE, "before --to");
     fails(audit_record, ON("honest", .output = "too-early", .to = "1999-01-01"), DSDN_E_INCOMPLETE, "starts after --to");

@@ -338,7 +338,7 @@ static void heights_that_come_during_the_ranges_are_read(void **state)
     begin_history(NO_FAILOVER);
     later_head = HEAD + 1;
     succeeds(audit_replay,
-             ON(offer(PEERS, HEAD), .verify = true, .json = true, .jobs = 2, .checkpoints = "points"));
+             ON(offer(PEERS, HEAD), .verify = true, .json = true, .genesis = "genesis", .jobs = 2, .checkpoints = "points"));
     later_head = 0;
     assert_int_equal(joined(), 2);
     has_number("as_of.height", HEAD + 1);

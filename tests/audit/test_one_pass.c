@@ -232,7 +232,7 @@ static void write_directory(struct kept k)
 
 #define VERIFYING(source, ...) ON(source, .verify = true, .json = true, .verbose = true, .force = true, __VA_ARGS__)
 #define ARCHIVE(...)           VERIFYING("archive", .genesis = "genesis", .trusted_header = net.pin, __VA_ARGS__)
-#define DIRECTORY(...)         VERIFYING("data", __VA_ARGS__)
+#define DIRECTORY(...)         VERIFYING("data", .genesis = "genesis", __VA_ARGS__)
 
 static uint64_t applications(void)
 {
@@ -357,34 +357,37 @@ static void faults_are_those_of_a_replay(void **state)
         int code;
         const char *why;
         uint64_t applications; /* 0: any number */
+        const char *require;
     } rows[] = {
-        {{.false_root = 10}, {0}, 0, DSDN_E_ROOT, "after batch 8 differs", 0},
-        {{.false_root = 10}, {.resigned = 15}, 0, DSDN_E_CHAIN, "differs from the canonical batch", 0},
-        {{.failover = 7, .lost = 2}, {.resigned = 8}, 0, DSDN_E_CHAIN, "differs from the canonical batch", 0},
-        {{0}, {.false_proof = 9}, 0, DSDN_E_PROOF, "height 9", 0},
-        {{0}, {.lacking = 3}, 0, DSDN_OK, "", 0},
-        {{0}, {.last = 12}, 12, DSDN_E_INCOMPLETE, "10 to 21 are unverified: the proofs cover heights 2 to 12", LENGTH},
-        {{0}, {.last = 12, .resigned = 15}, 12, DSDN_E_SIGNATURE, "", 15},
-        {{.false_root = 14}, {.last = 12}, 12, DSDN_E_ROOT, "after batch 12 differs", LENGTH},
-        {{0}, {0}, 12, DSDN_E_INCOMPLETE, "10 to 21 are unverified: heights 13 to", 0},
-        {{0}, {.false_proof = 15}, 12, DSDN_E_INCOMPLETE, "10 to 21 are unverified: heights 13 to", 0},
-        {{0}, {.without = 12}, 0, DSDN_E_INCOMPLETE, "0 to 21 are unverified: height 12 has no proof", 0},
-        {{.failover = 3, .lost = 1}, {.last = 12, .without_certificate = true}, 12, DSDN_E_INCOMPLETE, "lacks the quorum certificate", 0},
+        {{.false_root = 10}, {0}, 0, DSDN_E_ROOT, "after batch 8 differs", 0, NULL},
+        {{.false_root = 10}, {.resigned = 15}, 0, DSDN_E_CHAIN, "differs from the canonical batch", 0, NULL},
+        {{.failover = 7, .lost = 2}, {.resigned = 8}, 0, DSDN_E_CHAIN, "differs from the canonical batch", 0, NULL},
+        {{0}, {.false_proof = 9}, 0, DSDN_E_PROOF, "height 9", 0, NULL},
+        {{0}, {.lacking = 3}, 0, DSDN_OK, "batches 0 to 21 are the network's canonical log", LENGTH, NULL},
+        {{0}, {.last = 12}, 12, DSDN_OK, "batches 0 to 9 are the network's canonical log", 10, NULL},
+        {{0}, {.last = 12}, 12, DSDN_OK, "batches 0 to 21 are intact and signed", LENGTH, "authorised"},
+        {{0}, {.last = 12, .resigned = 15}, 12, DSDN_OK, "batches 0 to 9 are", 10, NULL},
+        {{0}, {.last = 12, .resigned = 15}, 12, DSDN_E_SIGNATURE, "", 15, "authorised"},
+        {{.false_root = 14}, {.last = 12}, 12, DSDN_E_ROOT, "after batch 12 differs", LENGTH, "authorised"},
+        {{0}, {0}, 12, DSDN_OK, "\"from\":10,\"batches\":12,\"left_out\":true,\"why\":\"heights 13 to", 0, NULL},
+        {{0}, {.false_proof = 15}, 12, DSDN_OK, "\"from\":10,\"batches\":12,\"left_out\":true,\"why\":\"heights 13 to", 0, NULL},
+        {{0}, {.without = 12}, 0, DSDN_E_INCOMPLETE, "height 12 has no proof", 0, NULL},
+        {{.failover = 3, .lost = 1}, {.last = 12, .without_certificate = true}, 12, DSDN_E_INCOMPLETE, "lacks the quorum certificate", 0, "authorised"},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         open_network(rows[i].history);
         write_archive("archive", rows[i].kept);
         if (rows[i].pin) (void)snprintf(net.pin, sizeof net.pin, "%s", header_at(rows[i].pin));
-        assert_int_equal(both_ways(audit_replay, ARCHIVE(.max_errors = 3, .root_every = 2, .events_out = "lines")), rows[i].code);
-        check_text(last.error.message, rows[i].why, true, __FILE__, __LINE__);
+        assert_int_equal(both_ways(audit_replay, ARCHIVE(.max_errors = 3, .root_every = 2, .events_out = "lines", .require = rows[i].require)), rows[i].code);
+        check_text(rows[i].code ? last.error.message : last.out, rows[i].why, true, __FILE__, __LINE__);
         if (rows[i].applications) assert_int_equal(applications(), rows[i].applications);
     }
 }
 
 /* ---- data directories ---- */
 
-static void a_directory_is_canonical_and_names_what_that_rests_on(void **state)
+static void a_directory_of_the_named_network_is_canonical(void **state)
 {
     (void)state;
     open_network((struct history){.failover = 7, .lost = 2});
@@ -394,18 +397,14 @@ static void a_directory_is_canonical_and_names_what_that_rests_on(void **state)
     succeeds(audit_replay, DIRECTORY(.quiet = true));
     is_canonical();
     assert_int_equal(applications(), LENGTH + 2);
-    has_string("anchor.source", "directory");
-    assert_null(member("unproven"));
-    says(formatted("rests on the directory's own genesis %s and on Celestia header %s", hex(net.genesis.hash), header_at(START)));
-    succeeds(audit_replay, DIRECTORY(.genesis = "genesis"));
-    is_canonical();
     has_string("anchor.source", "pinned");
-    omits("own genesis");
-    fails(audit_replay, DIRECTORY(.trusted_header = "9:" ZEROS), DSDN_E_CHAIN, "not the trusted one");
-    fails(audit_replay, DIRECTORY(.trusted_header = "node", .require = "included"), DSDN_E_INCOMPLETE, "no header is trusted");
-    succeeds(audit_replay, VERIFYING("data/log", .quiet = true));
+    assert_null(member("unproven"));
+    fails(audit_replay, DIRECTORY(.genesis = NULL), DSDN_E_INCOMPLETE, "pass its --genesis");
     has_string("assurance", "authorised");
-    has("as_of", "null");
+    fails(audit_replay, DIRECTORY(.trusted_header = "9:" ZEROS), DSDN_E_CHAIN, "not the trusted one");
+    fails(audit_replay, DIRECTORY(.trusted_header = "node", .require = "included"), DSDN_E_INCOMPLETE, "pass --trusted-header");
+    succeeds(audit_replay, VERIFYING("data/log", .genesis = "genesis"));
+    is_canonical();
     succeeds(audit_replay, DIRECTORY(.from = "seq:5"));
     has_string("assurance", "canonical");
     succeeds(audit_replay, DIRECTORY(.to = "seq:5"));
@@ -413,7 +412,7 @@ static void a_directory_is_canonical_and_names_what_that_rests_on(void **state)
     has_string("root", hex(net.roots[5]));
 }
 
-static void proofs_that_fall_short_fail_only_what_is_required(void **state)
+static void batches_beyond_the_proofs_count_only_if_signatures_are_enough(void **state)
 {
     static const struct {
         struct kept kept;
@@ -428,24 +427,27 @@ static void proofs_that_fall_short_fail_only_what_is_required(void **state)
     open_network((struct history){0});
     for (size_t i = 0; i < COUNT(rows); i++) {
         write_directory(rows[i].kept);
-        succeeds(audit_replay, DIRECTORY(.expect_root = hex(net.roots[LENGTH - 1])));
+        succeeds(audit_replay, DIRECTORY(.require = "authorised", .expect_root = hex(net.roots[LENGTH - 1])));
         has_string("assurance", "authorised");
         has("complete", "true");
         has_number("unproven.from", rows[i].canonical);
+        has("unproven.left_out", "false");
         says(rows[i].why);
         assert_int_equal(applications(), LENGTH);
-        succeeds(audit_replay, DIRECTORY(.json = false));
-        says(formatted("unproven:     from batch %u on: %s", rows[i].canonical, rows[i].why));
-        check_text(last.out, formatted("proven canonical up to batch %u;", rows[i].canonical - 1), rows[i].canonical != 0, __FILE__, __LINE__);
-        assert_int_equal(both_ways(audit_replay, DIRECTORY(.require = "canonical")), DSDN_E_INCOMPLETE);
-        check_text(last.error.message, rows[i].why, true, __FILE__, __LINE__);
-        assert_int_equal(run(audit_replay, DIRECTORY(.require = "canonical", .to = "seq:8")), rows[i].canonical ? DSDN_OK : DSDN_E_INCOMPLETE);
+        assert_int_equal(both_ways(audit_replay, DIRECTORY(.quiet = true)), rows[i].canonical ? DSDN_OK : DSDN_E_INCOMPLETE);
+        check_text(rows[i].canonical ? last.out : last.error.message, rows[i].why, true, __FILE__, __LINE__);
+        assert_int_equal(run(audit_replay, DIRECTORY(.to = "seq:8")), rows[i].canonical ? DSDN_OK : DSDN_E_INCOMPLETE);
+        if (!rows[i].canonical) continue;
+        succeeds(audit_replay, DIRECTORY(.json = false, .expect_root = hex(net.roots[rows[i].canonical - 1])));
+        says("assurance:    canonical");
+        says(formatted("unproven:     %u batches from batch %u on left out", LENGTH - rows[i].canonical, rows[i].canonical));
     }
     write_directory((struct kept){.lacking = 2});
     succeeds(audit_replay, DIRECTORY(.quiet = true));
-    says("the proofs show 2 further batches that the directory lacks");
+    is_canonical();
     assert_int_equal(setenv("TMPDIR", "nowhere", 1), 0);
-    succeeds(audit_replay, DIRECTORY(.quiet = true));
+    fails(audit_replay, DIRECTORY(.quiet = true), DSDN_E_NOT_FOUND, "cannot create a temporary directory");
+    succeeds(audit_replay, DIRECTORY(.require = "authorised"));
     says("cannot create a temporary directory");
     assert_int_equal(setenv("TMPDIR", sub(&work, "tmp").text, 1), 0);
 
@@ -463,15 +465,17 @@ static void a_directory_fails_if_it_contradicts_its_proofs(void **state)
     write_directory((struct kept){.false_proof = 9});
     fails(audit_replay, DIRECTORY(.quiet = true), DSDN_E_PROOF, "height 9");
     write_directory((struct kept){.resigned = 15});
-    fails(audit_replay, DIRECTORY(.quiet = true), DSDN_E_SIGNATURE, "");
+    fails(audit_replay, DIRECTORY(.quiet = true), DSDN_E_CHAIN, "differs from the canonical batch");
     write_directory((struct kept){.last = 12, .resigned = 15});
-    fails(audit_replay, DIRECTORY(.quiet = true), DSDN_E_SIGNATURE, "");
+    fails(audit_replay, DIRECTORY(.require = "authorised"), DSDN_E_SIGNATURE, "");
 
     /* The sequencer has kept a well-signed log that Celestia has replaced. */
     write_directory((struct kept){.lacking = LENGTH - 9});
+    write_archive("signed", (struct kept){.first = UINT64_MAX, .lacking = LENGTH - 9});
     open_network((struct history){.failover = 7, .lost = 1});
     write_proofs((struct kept){0});
-    succeeds(audit_replay, VERIFYING("data/log", .quiet = true));
+    succeeds(audit_replay, VERIFYING("signed", .require = "authorised"));
+    fails(audit_replay, VERIFYING("data/log", .require = "authorised"), DSDN_E_CHAIN, "differs from the canonical batch");
     fails(audit_replay, DIRECTORY(.quiet = true), DSDN_E_CHAIN, "differs from the canonical batch");
     has_number("findings.0.position.seq", 7);
     has_string("assurance", "none");
@@ -480,6 +484,7 @@ static void a_directory_fails_if_it_contradicts_its_proofs(void **state)
 static void an_export_has_the_proofs_of_the_directory(void **state)
 {
     const struct audit_options export = ON("data", .output = "exported", .force = true);
+    const struct path proofs = sub(&work, "data/proofs");
     (void)state;
     open_network((struct history){.failover = 7, .lost = 2});
     write_directory((struct kept){0});
@@ -489,22 +494,22 @@ static void an_export_has_the_proofs_of_the_directory(void **state)
     succeeds(audit_replay, VERIFYING("copied", .genesis = "genesis"));
     is_canonical();
     assert_int_equal(applications(), LENGTH + 2);
-    succeeds(audit_replay, VERIFYING("exported", .quiet = true));
+    fails(audit_replay, VERIFYING("exported", .quiet = true), DSDN_E_INCOMPLETE, "pass its --genesis");
     has_string("assurance", "authorised");
-    fails(audit_replay, VERIFYING("exported", .require = "canonical"), DSDN_E_INCOMPLETE, "only the archive itself identifies");
 
     write_proofs((struct kept){.last = net.heights[12]});
     succeeds(audit_export, export);
     succeeds(audit_replay, VERIFYING("exported", .genesis = "genesis"));
-    has_number("batches", LENGTH);
-    has_number("unproven.from", 13);
+    has_number("batches", 13);
+    has_number("unproven.batches", LENGTH - 13);
     write_proofs((struct kept){.false_proof = 9});
     succeeds(audit_export, export);
     fails(audit_replay, VERIFYING("exported", .genesis = "genesis"), DSDN_E_PROOF, "height 9");
 
     write_proofs((struct kept){.first = START + 1});
     succeeds(audit_export, export);
-    succeeds(audit_export, ON("data/log", .output = "plain"));
+    scratch_remove(&proofs);
+    succeeds(audit_export, ON("data", .output = "plain"));
     assert_true(same_files("exported", "plain"));
 }
 
@@ -520,8 +525,8 @@ int main(void)
         cmocka_unit_test(each_batch_is_applied_once),
         cmocka_unit_test(what_was_rolled_back_is_not_reported),
         cmocka_unit_test(faults_are_those_of_a_replay),
-        cmocka_unit_test(a_directory_is_canonical_and_names_what_that_rests_on),
-        cmocka_unit_test(proofs_that_fall_short_fail_only_what_is_required),
+        cmocka_unit_test(a_directory_of_the_named_network_is_canonical),
+        cmocka_unit_test(batches_beyond_the_proofs_count_only_if_signatures_are_enough),
         cmocka_unit_test(a_directory_fails_if_it_contradicts_its_proofs),
         cmocka_unit_test(an_export_has_the_proofs_of_the_directory),
         cmocka_unit_test(no_temporary_file_is_left),

@@ -187,7 +187,7 @@ static void import_state(const char *dir, const char *at, bool forged)
     struct dsdn_engine *e;
     struct dsdn_checkpoint_info info;
     succeeds(audit_checkpoint,
-             OPTIONS(.arguments = {{"create", dir}, 2}, .at = at, .output = "true", .force = true));
+             OPTIONS(.arguments = {{"create", dir}, 2}, .require = "authorised", .at = at, .output = "true", .force = true));
     assert_false(dsdn_checkpoint_restore(&dsdn_catalogue,
                                          &(struct dsdn_checkpoint_options){.skip_verify = true},
                                          &dsdn_io_system, "true", &e, NULL, NULL));
@@ -224,8 +224,9 @@ static void a_false_checkpoint_is_named_and_not_used(void **state)
     }
     fails(audit_replay, VERIFYING(data, .from = "checkpoint:after4"), DSDN_E_ROOT,
           "not the state after batch 6");
-    fails(audit_replay, VERIFYING("data/log", .from = "checkpoint:after4"), DSDN_E_ROOT,
-          "one of the two is false");
+    assert_int_equal(rename("data/proofs", "proofs"), 0);
+    fails(audit_replay, VERIFYING(data, .from = "checkpoint:after4"), DSDN_E_ROOT, "one of the two is false");
+    assert_int_equal(rename("proofs", "data/proofs"), 0);
     copy_file("imported", "forged");
     remove_all(stored);
     succeeds(audit_replay, audits[0]);
@@ -274,7 +275,7 @@ static void a_follower_that_starts_again_appends_its_events(void **state)
     (void)state;
     open_history((struct history){HONEST, 0, 19});
     struct audit_options o =
-        VERIFYING(offer(LOG, 10), .follow = true, .to = "seq:5", .root_every = 6, .events_out = "events");
+        VERIFYING(offer(LOG, 10), .require = "authorised", .follow = true, .to = "seq:5", .root_every = 6, .events_out = "events");
     succeeds(audit_replay, o);
     const size_t len = strlen(file_text("events"));
     succeeds(audit_replay, o);

@@ -141,7 +141,7 @@ INSTEAD(dsdn_outcome, dsdn_reduce_transfer, (struct dsdn_context * c, const stru
 
 /* ---- the audits ---- */
 
-#define VERIFYING(source, ...) ON(source, .verify = true, .json = true, .quiet = true, __VA_ARGS__)
+#define VERIFYING(source, ...) SIGNED(source, .verify = true, .json = true, .quiet = true, __VA_ARGS__)
 
 static void names(uint64_t batch, const char *invariant, const char *why)
 {

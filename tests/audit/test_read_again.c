@@ -55,7 +55,7 @@ static void a_state_keeps_its_own_log(void **state)
     open_history((struct history){.failover = NO_FAILOVER});
     succeeds(audit_replay, VERIFYING(offer(DAYS, TOP), .state = "state"));
     remove_all("honest");
-    succeeds(audit_replay, VERIFYING("state"));
+    succeeds(audit_replay, VERIFYING("state", .require = "authorised"));
     has_string("root", hex(net.roots[net.sequences[net.head]]));
 }
 
@@ -156,9 +156,9 @@ static void an_archive_changes_before_a_second_pass(void **state)
 {
     (void)state;
     const char *archive = two_logs(ARCHIVE, NO_FAILOVER);
-    fails(audit_replay, VERIFYING(archive), DSDN_E_MISCONDUCT, "");
+    fails(audit_replay, VERIFYING(archive, .require = "authorised"), DSDN_E_MISCONDUCT, "");
     change.archive = "other";
-    notices(VERIFYING(archive), 2);
+    notices(VERIFYING(archive, .require = "authorised"), 2);
 }
 
 static int open_all(void **state)

@@ -435,7 +435,7 @@ static void reports(const char *story, const char *from, int code, const char *c
     struct audit_options o = {AUDIT_DEFAULTS,    .arguments = {{*story == '/' ? story : source.text}, 1},
                               .from = from,      .verify = true,
                               .reexecute = true, .objects = folder.text,
-                              .stop = &stopped};
+                              .stop = &stopped,  .require = "authorised"};
     char *text = output_of(audit_replay, o, code);
     if (!strstr(text, counts) || !strstr(text, line))
         fail_msg("expected \"%s\" and \"%s\" in:\n%s", counts, line, text);

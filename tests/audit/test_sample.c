@@ -152,7 +152,7 @@ static void gives(int (*command)(const struct audit_options *, struct dsdn_error
 
 static struct audit_options verifying(const char *name)
 {
-    return (struct audit_options){AUDIT_DEFAULTS, .arguments = {{name}, 1}, .verify = true};
+    return (struct audit_options){AUDIT_DEFAULTS, .arguments = {{name}, 1}, .verify = true, .require = "authorised"};
 }
 
 static struct audit_options sampling(const char *name, uint64_t ranges)
@@ -164,6 +164,17 @@ static struct audit_options sampling(const char *name, uint64_t ranges)
     o.sample = ranges;
     o.seed = 1;
     return o;
+}
+
+static const char *genesis_hex(const char *name)
+{
+    static char hex[65];
+    char path[64];
+    struct dsdn_checkpoint_info info;
+    snprintf(path, sizeof path, "%s.start", name);
+    assert_int_equal(dsdn_checkpoint_info(&dsdn_io_system, path, &info, NULL), 0);
+    dsdn_hex_encode(info.genesis, 32, hex);
+    return hex;
 }
 
 /* ---- sampling ---- */
@@ -406,14 +417,24 @@ static void test_options_of_a_sample(void **state)
     o.of = "0.25";
     gives(audit_replay, o, DSDN_OK, "no fault in 5 of the 10 ranges");
     assert_non_null(strstr(printed, "at least 3 of the ranges (a share of 0.25) were wrong, this would have found one with probability 0.916666"));
-    o.require = "authorised";
-    gives(audit_replay, o, DSDN_E_USAGE, "--require cannot be used with a sample");
-    o.require = NULL;
     o.force = true;
     gives(audit_replay, o, DSDN_E_USAGE, "--force cannot be used with a sample");
     o.force = false;
     o.timeout = 5;
     gives(audit_replay, o, DSDN_E_USAGE, "--timeout only for --seed-from");
+}
+
+static void test_a_sample_has_the_bar_of_an_audit(void **state)
+{
+    struct audit_options o = sampling("honest", 2);
+    (void)state;
+    o.require = NULL;
+    gives(audit_replay, o, DSDN_E_INCOMPLETE, "pass its --genesis");
+    assert_null(strstr(printed, "sampled: no fault"));
+    o.genesis = genesis_hex("honest");
+    gives(audit_replay, o, DSDN_OK, "sampled: no fault");
+    o.require = "included";
+    gives(audit_replay, o, DSDN_E_INCOMPLETE, "below the required included");
 }
 
 /* ---- cosignatures ---- */
@@ -466,6 +487,7 @@ static void test_cosign(void **state)
     assert_int_equal(dsdn_key_file_write("key", &key, NULL), 0);
     o.key = "key";
     o.output = "signed";
+    o.genesis = genesis_hex("honest");
     o.require = "canonical";
     gives(audit_cosign, o, DSDN_E_INCOMPLETE, "below the required canonical");
     o.require = NULL;
@@ -590,6 +612,7 @@ int main(void)
         cmocka_unit_test(test_a_checkpoint_cannot_confirm_itself),
         cmocka_unit_test(test_a_false_genesis_state),
         cmocka_unit_test(test_options_of_a_sample),
+        cmocka_unit_test(test_a_sample_has_the_bar_of_an_audit),
         cmocka_unit_test(test_cosign),
         cmocka_unit_test(test_cosigners),
         cmocka_unit_test(test_rows_of_a_cosigned_checkpoint),

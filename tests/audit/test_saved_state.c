@@ -9,7 +9,8 @@
 
 #include <glob.h>
 
-enum { SEEDS = (int)KINDS * FLAWS, STEPS = 9, FIRST_HEAD = 21 };
+/* A live source that ends below FIRST_HEAD is stale, unless the clock is set back. */
+enum { SEEDS = (int)KINDS * FLAWS, STEPS = 9, FIRST_HEAD = 21, SET_BACK_MS = 10 * STEP_MS };
 
 #define VERIFYING(source, ...)                                                                               \
     ON(source, .genesis = "genesis", .verify = true, .json = true, .quiet = true, .verbose = true,           \
@@ -84,7 +85,7 @@ static void tell(const char *what, const struct audit_options *o)
                    o->to ? o->to : "-", o->trusted_state ? o->trusted_state : "-", (unsigned)o->root_every);
 }
 
-/* A saved log may still rest on the ticket of an earlier run, and its verdict says so. */
+/* Whether a saved log rests on a ticket depends on who has vouched for it in earlier runs. */
 static void forget_ticket(json_t *report)
 {
     const char *verdict = json_string_value(json_object_get(report, "verdict"));
@@ -106,8 +107,8 @@ static json_t *outcome(int rc, const struct audit_options *o)
     if (!o->trusted_header && !net.ticket_height) { /* the anchor may then be an earlier run's */
         json_object_del(report, "anchor");
         json_object_del(report, "warnings");
-        forget_ticket(report);
     }
+    forget_ticket(report);
     json_object_set_new(report, "status", json_integer(dsdn_error_exit(rc)));
     return report;
 }
@@ -164,6 +165,7 @@ static struct audit_options roll_options(enum kind kind, const char *source)
 {
     static char header[96], to[32];
     struct audit_options o = VERIFYING(source, .jobs = 1 + roll(2), .root_every = roll(6) ? 0 : 7);
+    if (kind >= ARCHIVE) o.require = "authorised";
     const unsigned height = START + roll(net.head + 1 - START), end = 9 + roll(net.head - 8);
     (void)snprintf(header, sizeof header, "%u:%.64s", height,
                    roll(3) ? hex(proof_chain_at(net.chain, height)->hash) : ZEROS);
@@ -302,6 +304,7 @@ static void other_rules_judge_an_invalid_batch_again(void **state)
     struct catalogue_entry entry = catalogues[0];
     (void)state;
     begin_story((struct history){INVALID_BATCH, 6, 39});
+    net.earlier_ms = SET_BACK_MS;
     struct audit_options o = VERIFYING(offer(NODE, 20), .jobs = 1);
     o.quiet = false;
     json_t *first = outcome(run(audit_replay, o), &o);
@@ -331,7 +334,7 @@ static void an_earlier_trusted_state_does_not_replace_the_given_one(void **state
     (void)state;
     begin_story((struct history){HONEST, 2, 39});
     succeeds(audit_checkpoint,
-             OPTIONS(.arguments = {{"create", offer(ARCHIVE, 9)}, 2}, .at = "seq:4", .output = "other4"));
+             OPTIONS(.arguments = {{"create", offer(ARCHIVE, 9)}, 2}, .require = "authorised", .at = "seq:4", .output = "other4"));
     (void)snprintf(other, sizeof other, "%.64s:other4", hex(net.roots[4]));
     begin_story((struct history){VALIDATOR_ROOT, 2, 39});
     succeeds(audit_replay, VERIFYING(offer(NODE, 24), .trusted_state = net.trusted_state));
@@ -343,7 +346,7 @@ static void an_earlier_trusted_state_does_not_replace_the_given_one(void **state
     succeeds(audit_replay, VERIFYING(node, .trusted_state = net.trusted_state));
 }
 
-/* The last batch of the period reaches the chain at height 15. */
+/* The last batch of the period reaches the chain at height 15, and its successor at height 16. */
 static void a_period_that_was_complete_never_grows(void **state)
 {
     char to[32];
@@ -352,8 +355,8 @@ static void a_period_that_was_complete_never_grows(void **state)
     begin_story((struct history){HONEST, 2, 39});
     posting_delay = 0;
     (void)snprintf(to, sizeof to, "time:%llu", (unsigned long long)proof_chain_at(net.chain, 12)->time_ms);
-    for (unsigned head = 13; head <= 16; head++) {
-        fails(audit_replay, VERIFYING(offer(PEERS, head), .to = to), head < 16 ? DSDN_E_INCOMPLETE : DSDN_OK,
+    for (unsigned head = 13; head <= 16 + WINDOW; head++) {
+        fails(audit_replay, VERIFYING(offer(PEERS, head), .to = to), head < 16 + WINDOW ? DSDN_E_INCOMPLETE : DSDN_OK,
               "");
         has_number("batches", head < 15 ? head - START : 15 - START);
     }
@@ -408,6 +411,7 @@ static void an_unexpected_root_is_computed_from_a_snapshot_and_then_saved(void *
     (void)state;
     off_interval = true;
     begin_story((struct history){VALIDATOR_ROOT, 22, 47});
+    net.earlier_ms = SET_BACK_MS;
     off_interval = false;
     assert_int_equal(is_like_fresh(VERIFYING(offer(PEERS, 20), .jobs = 1)), DSDN_OK);
     for (unsigned head = 34; head <= 46; head += 6) {
@@ -423,6 +427,7 @@ static void a_snapshot_of_a_displaced_batch_is_passed_over(void **state)
 {
     (void)state;
     begin_story((struct history){HONEST, 2, 19});
+    net.earlier_ms = SET_BACK_MS;
     is_like_fresh(VERIFYING(offer(PEERS, 20), .jobs = 1));
     is_like_fresh(VERIFYING(offer(PEERS, 23 + WINDOW), .jobs = 1));
     assert_string_equal(newest("state/audited/*.json"), "state/audited/000000000021-0.json");
@@ -462,6 +467,7 @@ static void evidence_survives_a_kill_at_any_moment(void **state)
 {
     (void)state;
     begin_story((struct history){DOUBLE_SIGNATURE, 6, 39});
+    net.earlier_ms = SET_BACK_MS;
     const struct audit_options o = VERIFYING(offer(PEERS, 20), .jobs = 1);
     json_t *fresh = fresh_outcome(o);
     for (uint64_t calls = 1; run_and_kill(audit_replay, o, calls); calls += test_stride()) {
@@ -482,6 +488,7 @@ static void missing_evidence_is_not_taken_for_none(void **state)
     (void)state;
     for (enum flaw flaw = HONEST; flaw <= DOUBLE_SIGNATURE; flaw++) {
         begin_story((struct history){flaw, 18, 39});
+        net.earlier_ms = SET_BACK_MS;
         is_like_fresh(VERIFYING(offer(NODE, 16), .jobs = 1));
         copy_file("state/evidence", "outdated");
         const int rc = is_like_fresh(VERIFYING(offer(NODE, 36), .jobs = 1));
@@ -510,6 +517,7 @@ static void a_rebuild_survives_a_kill_at_any_moment(void **state)
 {
     (void)state;
     begin_story((struct history){DOUBLE_SIGNATURE, 2, 39});
+    net.earlier_ms = SET_BACK_MS;
     const struct audit_options o = VERIFYING(offer(PEERS, 13), .progress = NULL);
     json_t *fresh = fresh_outcome(o);
     bool killed = true;
@@ -548,6 +556,7 @@ static void a_run_gets_neither_more_nor_less_than_it_asks_for(void **state)
 {
     (void)state;
     begin_story((struct history){DOUBLE_SIGNATURE, 18, 39});
+    net.earlier_ms = SET_BACK_MS;
     const char *node = offer(NODE, 24);
     is_like_fresh(VERIFYING(node, .trusted_state = net.trusted_state));
     has_string("assurance", "included");

@@ -27,7 +27,7 @@ static void test_verify_and_why(void **state)
     need(turn(&f, LAST));
     assert_int_equal(first_of(&f), 84);
     fol_stop(&f);
-    struct audit_options o = {AUDIT_DEFAULTS, .arguments = {{f.dir.text}, 1}}, verify = o;
+    struct audit_options o = {AUDIT_DEFAULTS, .arguments = {{f.dir.text}, 1}, .require = "authorised"}, verify = o;
     verify.verify = true;
     prints(audit_replay, verify, DSDN_OK, "valid: batches 84 to 109");
     o.event = "90.0.0";

@@ -41,6 +41,8 @@ from files import write_archive
 from history import date_of
 from programs import output_of
 
+SIGNED = "--require", "authorised"  # for an archive without proofs
+
 Report = dict[str, Any]
 Cases = dict[tuple[int, str], str]  # IDs, by batch and invariant
 
@@ -93,12 +95,13 @@ def check_other_ways(bank: Bank, whole: Report, checkpoints: Iterable[int]) -> N
         shutil.rmtree(folder, ignore_errors=True)
     Path("checkpoints").mkdir()
     for sequence in checkpoints:
-        output_of("dsdn-replay", "checkpoint", "create", log, "--at", f"seq:{sequence}", "-o", f"checkpoints/{sequence:012}.checkpoint")
-    same(findings_of(audit("--verify", log, "--jobs", 3, "--checkpoints", "checkpoints")), findings_of(whole))
-    output_of("dsdn-replay", "shard", "plan", log, "--shards", 2, "--checkpoints", "checkpoints", "-o", "plan")
+        options = f"--at seq:{sequence} -o checkpoints/{sequence:012}.checkpoint"
+        output_of("dsdn-replay", "checkpoint", "create", log, *SIGNED, *options.split())
+    same(findings_of(audit("--verify", log, *SIGNED, "--jobs", 3, "--checkpoints", "checkpoints")), findings_of(whole))
+    output_of("dsdn-replay", "shard", "plan", log, *SIGNED, "--shards", 2, "--checkpoints", "checkpoints", "-o", "plan")
     for task in range(2):
         output_of("dsdn-replay", "shard", "run", "plan", task)
-    same(findings_of(audit("shard", "merge", "plan")), findings_of(whole))
+    same(findings_of(audit("shard", "merge", "plan", *SIGNED)), findings_of(whole))
     if verifier := os.environ.get("VERIFIER"):
         printed = programs.run("node", ROOT / "tests/tools/verify_in_node.mjs", verifier, log).stdout
         same(findings_of(json.loads(printed)), findings_of(whole))
@@ -137,11 +140,12 @@ def play(bank: Bank, dice: random.Random, strict_since: int) -> None:
 def unexplained_batches(bank: Bank, cases: Cases) -> set[int]:
     """Every statement must lead to the balance in the state."""
     log, batches = archive_of(bank), set()
-    rows = [json.loads(line) for line in output_of("dsdn-replay", "query", log, "--table", "purse", "--format", "ndjson").splitlines()]
+    listing = output_of("dsdn-replay", "query", log, *SIGNED, "--table", "purse", "--format", "ndjson")
+    rows = [json.loads(line) for line in listing.splitlines()]
     for purse in PURSES:
         for column in "cash", "held":
             options = "--account", f"purse.{column}:{purse}", "--format", "json", *known(cases.values())
-            movements = json.loads(output_of("dsdn-replay", "statement", log, *options))["movements"]
+            movements = json.loads(output_of("dsdn-replay", "statement", log, *SIGNED, *options))["movements"]
             same(sum(int(movement["amount"]) for movement in movements), int(rows[purse][column]))
             batches |= {movement["seq"] for movement in movements if movement["reason"] == "unexplained"}
     return batches
@@ -222,11 +226,11 @@ def large_state() -> None:
             idle_until(bank, sequence)
             bank.add((MARKED, purse, mark))
             idle_until(bank, sequence + 20)
-            news = cases_of(audit("--verify", archive_of(bank), *known(acknowledged)))
+            news = cases_of(audit("--verify", archive_of(bank), *SIGNED, *known(acknowledged)))
             same(list(news), [(sequence, "quiet" if mark == LOUD else "answers")])
             acknowledged += news.values()
         idle_until(bank, 420)
-        report = audit("--verify", archive_of(bank), *known(acknowledged))
+        report = audit("--verify", archive_of(bank), *SIGNED, *known(acknowledged))
         assert report["ok"] and 'the last state breaks the invariant "quiet"' in report["verdict"]
 
         worse = bank.add((MARKED, 3, LOUD))
@@ -234,8 +238,8 @@ def large_state() -> None:
         bank.add(*[(MARKED, purse, PLAIN) for purse in PURSES])
         idle_until(bank, 610)
         again = bank.add((MARKED, 0, LOUD))
-        same(list(cases_of(audit("--verify", archive_of(bank), *known(acknowledged)))), [(worse, "quiet"), (again, "quiet")])
-        whole = audit("--verify", "log.dsdn", "--jobs", 1)
+        same(list(cases_of(audit("--verify", archive_of(bank), *SIGNED, *known(acknowledged)))), [(worse, "quiet"), (again, "quiet")])
+        whole = audit("--verify", "log.dsdn", *SIGNED, "--jobs", 1)
         for checkpoint in 200, 300, 350, 500:
             check_other_ways(bank, whole, [checkpoint])
 
@@ -245,7 +249,7 @@ def endless_invariant() -> None:
     with new_bank("endless-invariant", Rules(1, 0, ALL_FAULTS), 10000) as bank:
         bank.add((MARKED, 0, ENDLESS))
         payments = [bank.add((PAID, 1, 1, 1)) for _ in range(3000)]
-        report = audit("--verify", archive_of(bank))
+        report = audit("--verify", archive_of(bank), *SIGNED)
         same(list(cases_of(report)), [(1, "answers"), *[(sequence, "movements") for sequence in payments]])
         assert "ran out of fuel" in report["verdict"]
 

@@ -21,6 +21,9 @@ from pathlib import Path
 import programs
 from world import ATTEST_EVERY, World
 
+FOLLOWING = "--verify data --follow --require authorised"
+ARCHIVE = "archive.dsdn --require authorised"
+
 
 def audits(world: World) -> list[str]:
     node, header = world.chain.source, f"--trusted-header {world.header(world.chain, world.head - 3)}"
@@ -78,7 +81,7 @@ def checkpoint_statuses(world: World) -> dict[str, int]:
     taking = {name for name in commands if name not in ("help", "completion") and "--from" in programs.options_of(name)}
     untried = taking - {line.split()[0] for line in STARTING_AT_A_CHECKPOINT} - {"serve", "capsule"}
     assert not untried, f"these commands take --from, and are not in STARTING_AT_A_CHECKPOINT: {untried}"
-    statuses = {f"serve recording.dsdn {forged}": 3, f"data --follow {forged}": 3, f"--verify data --follow --to seq:8 {forged}": 3}
+    statuses = {f"serve recording.dsdn {forged}": 3, f"data --follow {forged}": 3, f"{FOLLOWING} --to seq:8 {forged}": 3}
     lines = [line.format("recording.dsdn") for line in STARTING_AT_A_CHECKPOINT]
     for line in *lines, "-", "data", *(f"query {source} --table head" for source in ("-", "data", "days")):
         statuses |= {f"{line} {true}": 0, f"{line} {forged}": 3}
@@ -87,18 +90,18 @@ def checkpoint_statuses(world: World) -> dict[str, int]:
 
 def sourceless_statuses(world: World) -> dict[str, int]:
     header, root = world.header(world.chain, world.head - 3), world.roots[len(world.log.log) - 1]
-    proving = "prove archive.dsdn --table head --key 0 -o last.proof --force --expect-root"
+    proving = f"prove {ARCHIVE} --table head --key 0 -o last.proof --force --expect-root"
     statuses = {f"{proving} {world.roots[0]}": 3, f"{proving} {root}": 0}
     for command in f"prove --check last.proof --root {root}", "checkpoint info early.checkpoint", "checkpoint list data":
         statuses |= {command: 0, f"{command} --genesis other.json": 3}
         statuses[f"{command} --trusted-header {header}"] = statuses[f"{command} --witness {world.chain.source}"] = 6
-    for command in "checkpoint list data", "shard plan archive.dsdn --shards 1 -o unmade", "shard run plan 0":
+    for command in "checkpoint list data", f"shard plan {ARCHIVE} --shards 1 -o unmade", "shard run plan 0":
         statuses[f"{command} --expect-root {root}"] = 6
     return statuses | {"shard run plan 0 --genesis other.json": 3, "fixture check extracted": 6}
 
 
 def other_faults(world: World) -> dict[str, str | None]:
-    trusting = programs.run("dsdn-replay", *"query archive.dsdn --table head --quiet --from checkpoint:early.checkpoint".split())
+    trusting = programs.run("dsdn-replay", *f"query {ARCHIVE} --table head --quiet --from checkpoint:early.checkpoint".split())
     faults = {"query archive.dsdn": None if b"taken on trust" in trusting.stderr else "it does not name the checkpoint"}
     programs.output_of("dsdn-replay", *f"shard plan {world.chain.source} --genesis genesis.json --shards 1 -o unpinned".split())
     programs.output_of("dsdn-replay", "shard", "run", "unpinned", 0)
@@ -112,7 +115,7 @@ def expected_statuses(world: World) -> dict[str, int]:
     node, header = world.chain.source, world.header(world.chain, world.head - 3)
     newest = world.checkpoint(len(world.log.log) - 1, Path("newest.checkpoint"))
     statuses = {f"statement days --account {world.log.account} --from checkpoint:{newest}": 0}
-    for command in "-", "query - --table head", "inspect -", "--verify data --follow --to seq:3":
+    for command in "-", "query - --table head", "inspect -", f"{FOLLOWING} --to seq:3":
         statuses[f"{command} --trusted-header {header}"] = statuses[f"{command} --witness {node}"] = 0
         statuses[f"{command} --witness {world.other.source}"] = 3
     forked = f"record {world.fork.source} --genesis genesis.json -o forked.dsdn"

@@ -249,12 +249,13 @@ def npm_plan(seed: int) -> list[Case]:
 
 
 def arguments_of(case: Case) -> list[str]:
-    """Without the start of the period and the genesis, for a command that cannot take them."""
+    """Without the start of the period, for a command that cannot take it."""
     period = PERIODS[case.period].split()
     words = COMMANDS[case.command].arguments.split() + (period if takes(case.command, "--from") else period[-2:])
     words += f"{SAVED[case.saved].arguments} {THREADS[case.threads]} {OPTIONS[case.option].arguments}".split()
-    if takes(case.command, "--genesis"):
-        words += ["--genesis", "genesis.json"]
+    words += ["--genesis", "genesis.json"]
+    if case.source in UNPROVEN and "--require" not in words:
+        words += ["--require", "authorised"]
     if case.fault not in NETWORKS:
         words += Ledger.rules
     return [SOURCES[case.source] if word == "{source}" else word for word in words]

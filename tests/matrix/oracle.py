@@ -135,6 +135,6 @@ class Oracle:
 def assurance_of(case: Case) -> str:
     if case.command == "sample":
         return "none"
-    if case.source not in PROVEN or (case.source in ("recording", "pipe") and not takes(case.command, "--genesis")):
+    if case.source not in PROVEN:
         return "authorised"
     return "included" if case.option.startswith("trusted") else "canonical"

@@ -223,6 +223,7 @@ class Player:
         line = f"{command.replace('{source}', SOURCES[source])} {PINS[row['pin']].arguments}"
         line += f" --from {row['start']}" * bool(row["start"]) + f" --to {row['end']}" * bool(row["end"])
         line += " --genesis genesis.json" * (option != "--genesis")
+        line += " --require authorised" * (source == "archive" and row["command"] not in ("replay", "copy"))
         if option == "--trusted-validators" or (self.world.is_old and "node" in source and option != "--trusted-header"):
             line += " --trusted-header {recent_header}"
         if "--state" in options_for(row["command"]) and option != "--trusted-validators" and row["command"] != "shard":
@@ -387,7 +388,7 @@ class Player:
         for status in 0, FALSE:
             for saving in "", "--state state":
                 self.start_anew()
-                done = self.run(f"--verify days --jobs 3 {saving}")
+                done = self.run(f"--verify days --genesis genesis.json --jobs 3 {saving}")
                 self.expect(
                     (done.returncode, "ranges" in self.messages and "one pass" not in self.messages) == (status, not status), "ranges"
                 )

@@ -50,7 +50,7 @@ class Publisher:
         Path("checkpoints").mkdir()
         files.write_archive(Path("so-far.dsdn"), history.genesis, history.log, {})
         for sequence in history.declared:
-            options = f"--at seq:{sequence} --jobs 1 -o checkpoints/{checkpoint_name(sequence)}"
+            options = f"--at seq:{sequence} --require authorised --jobs 1 -o checkpoints/{checkpoint_name(sequence)}"
             output_of("dsdn-replay", "checkpoint", "create", "so-far.dsdn", *options.split(), *history.rules)
 
     def publish(self, copy: str) -> None:

@@ -130,7 +130,7 @@ class World:
 
     def checkpoint(self, sequence: int, path: Path) -> Path:
         if not path.exists():
-            output_of("dsdn-replay", "checkpoint", "create", "archive.dsdn", "--at", f"seq:{sequence}", "-o", path)
+            output_of("dsdn-replay", *f"checkpoint create archive.dsdn --require authorised --at seq:{sequence} -o {path}".split())
         return path
 
     def forged_checkpoint(self, sequence: int) -> Path:

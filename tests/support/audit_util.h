@@ -1,4 +1,4 @@
-/* audit_util.h: runs `dsdn-replay audit` and `generate` within a test.  Include cmocka first. */
+/* audit_util.h: runs `dsdn-replay audit` and `generate` within a test.  Its logs have no proofs.  Include cmocka first. */
 #ifndef DSDN_TESTS_AUDIT_UTIL_H
 #define DSDN_TESTS_AUDIT_UTIL_H
 
@@ -25,7 +25,7 @@ static inline char *output_of(int (*command)(const struct audit_options *, struc
 
 static inline char *records_of(const char *source, const char *types)
 {
-    return output_of(audit_audit, (struct audit_options){AUDIT_DEFAULTS, .arguments = {{source}, 1}, .types = types}, DSDN_OK);
+    return output_of(audit_audit, (struct audit_options){AUDIT_DEFAULTS, .arguments = {{source}, 1}, .types = types, .require = "authorised"}, DSDN_OK);
 }
 
 static inline void check_says(struct audit_options o, int code, const char *part)
@@ -37,7 +37,7 @@ static inline void check_says(struct audit_options o, int code, const char *part
 
 static inline struct audit_options checking(const char *file, const char *source)
 {
-    return (struct audit_options){AUDIT_DEFAULTS, .arguments = {{file, source}, 2}};
+    return (struct audit_options){AUDIT_DEFAULTS, .arguments = {{file, source}, 2}, .require = "authorised"};
 }
 
 static inline void generate_log(const char *output, const char *families, uint64_t events, uint64_t per_batch)

@@ -48,10 +48,10 @@ static uint64_t agrees(command *function, struct audit_options o)
 
 static uint64_t all_agree(const char *source, const char *state)
 {
-    uint64_t cnt = agrees(audit_query, ON(source, HEAD, .state = state));
-    cnt += agrees(audit_why, ON(source, HEAD, .state = state));
-    cnt += agrees(audit_inspect, ON(source, .from = "seq:6", .format = "ndjson", .state = state));
-    return cnt + agrees(audit_query, ON(source, .table = "nonce", .state = state));
+    uint64_t cnt = agrees(audit_query, SIGNED(source, HEAD, .state = state));
+    cnt += agrees(audit_why, SIGNED(source, HEAD, .state = state));
+    cnt += agrees(audit_inspect, SIGNED(source, .from = "seq:6", .format = "ndjson", .state = state));
+    return cnt + agrees(audit_query, SIGNED(source, .table = "nonce", .state = state));
 }
 
 static glob_t files_of(const char *state, const char *pattern)
@@ -68,23 +68,23 @@ static void only_the_first_question_replays(void **state)
     assert_int_equal(reports, 0);
     for (unsigned s = 0; s <= BATCHES; s++) {
         const char *at = formatted("seq:%u", s);
-        assert_int_equal(agrees(audit_query, ON("log", HEAD, .at = at, .state = "once")), 0);
+        assert_int_equal(agrees(audit_query, SIGNED("log", HEAD, .at = at, .state = "once")), 0);
         assert_true(s == BATCHES || !reports);
-        assert_int_equal(agrees(audit_why, ON("log", HEAD, .at = at, .format = "json", .state = "once")), 0);
-        assert_int_equal(agrees(audit_inspect, ON("log", .from = at, .to = "time:19000", .state = "once")),
+        assert_int_equal(agrees(audit_why, SIGNED("log", HEAD, .at = at, .format = "json", .state = "once")), 0);
+        assert_int_equal(agrees(audit_inspect, SIGNED("log", .from = at, .to = "time:19000", .state = "once")),
                          0);
     }
     for (int i = 0; i < 4; i++) {
         const char *format = i % 2 ? "story" : "json";
-        agrees(audit_why, ON("log", .event = "7.1.0", .format = format, .state = "once"));
+        agrees(audit_why, SIGNED("log", .event = "7.1.0", .format = format, .state = "once"));
         says("DUPLICATE");
-        agrees(audit_why, ON("log", HEAD, .format = format, .state = "once"));
-        agrees(audit_why, ON("log", HEAD, .format = format, .state = "once"));
+        agrees(audit_why, SIGNED("log", HEAD, .format = format, .state = "once"));
+        agrees(audit_why, SIGNED("log", HEAD, .format = format, .state = "once"));
         assert_int_equal(reports, 0);
     }
-    agrees(audit_why, ON("log", .table = "node", .key = ZEROS, .state = "once"));
+    agrees(audit_why, SIGNED("log", .table = "node", .key = ZEROS, .state = "once"));
     assert_int_equal(last.error.code, DSDN_E_NOT_FOUND);
-    succeeds(audit_why, ON("log", HEAD, .batches = "kept", .state = "once"));
+    succeeds(audit_why, SIGNED("log", HEAD, .batches = "kept", .state = "once"));
     assert_int_equal(scratch_count("kept"), BATCHES);
 }
 
@@ -134,14 +134,14 @@ static void an_altered_copy_does_not_spoil_the_index(void **state)
     make_log("altered", (struct flaws){.body = 1u << 9});
     all_agree("altered", "shared");
     assert_int_equal(all_agree("log", "shared"), BATCHES);
-    fails(audit_inspect, ON("altered", .state = "shared"), DSDN_E_BODY_HASH, "");
-    fails(audit_replay, ON("altered", .verify = true, .state = "shared"), DSDN_E_BODY_HASH, "");
+    fails(audit_inspect, SIGNED("altered", .state = "shared"), DSDN_E_BODY_HASH, "");
+    fails(audit_replay, SIGNED("altered", .verify = true, .state = "shared"), DSDN_E_BODY_HASH, "");
 }
 
 static void a_question_neither_waits_for_another_nor_disturbs_it(void **state)
 {
     (void)state;
-    agrees(audit_query, ON("log", HEAD, .at = "seq:4", .state = "busy"));
+    agrees(audit_query, SIGNED("log", HEAD, .at = "seq:4", .state = "busy"));
     glob_t directory = files_of("busy", "");
     int fd = open(directory.gl_pathv[0], O_RDONLY);
     globfree(&directory);
@@ -151,7 +151,7 @@ static void a_question_neither_waits_for_another_nor_disturbs_it(void **state)
     }
     close(fd);
     stop_after = 2;
-    assert_int_equal(ask(audit_query, ON("log", HEAD, .state = "busy")), DSDN_E_INTERRUPTED);
+    assert_int_equal(ask(audit_query, SIGNED("log", HEAD, .state = "busy")), DSDN_E_INTERRUPTED);
     assert_int_equal(all_agree("log", "busy"), BATCHES - 5);
 }
 
@@ -165,7 +165,7 @@ static void another_build_of_the_catalogue_has_its_own_index(void **state)
     assert_true(catalogue_add(&loaded));
     for (uint8_t i = 0; i < 3; i++) {
         module.hash[0] = i % 2;
-        assert_int_equal(agrees(audit_query, ON("log", HEAD, .state = "builds")), i < 2 ? BATCHES : 0);
+        assert_int_equal(agrees(audit_query, SIGNED("log", HEAD, .state = "builds")), i < 2 ? BATCHES : 0);
     }
     assert_true(catalogue_add(&linked));
 }
@@ -184,7 +184,7 @@ static void the_least_recently_used_index_is_evicted(void **state)
         copy_file("log", file);
         assert_false(truncate(file, (off_t)3 << 30) || utimensat(AT_FDCWD, others[i], used, 0));
     }
-    agrees(audit_query, ON("log", HEAD, .state = "full"));
+    agrees(audit_query, SIGNED("log", HEAD, .state = "full"));
     for (size_t i = 0; i < COUNT(others); i++) assert_int_equal(exists(others[i]), i != 1);
 }
 
@@ -197,8 +197,8 @@ static void only_a_large_log_is_indexed_without_being_asked(void **state)
     assert_false(exists("home"));
     if ((uint64_t)disk.f_bavail * disk.f_frsize > UINT64_C(8) << 30) {
         succeeds(audit_generate, OPTIONS(.seed = 1, .events = 50000, .signatures = 0, .output = "large"));
-        assert_true(agrees(audit_query, ON("large", HEAD, .at = "seq:2")) > 0);
-        assert_int_equal(agrees(audit_query, ON("large", HEAD, .at = "seq:1")) + reports, 0);
+        assert_true(agrees(audit_query, SIGNED("large", HEAD, .at = "seq:2")) > 0);
+        assert_int_equal(agrees(audit_query, SIGNED("large", HEAD, .at = "seq:1")) + reports, 0);
         assert_int_equal(scratch_count("home/dsdn/questions"), 1);
     }
     assert_int_equal(unsetenv("XDG_CACHE_HOME"), 0);
@@ -210,23 +210,23 @@ static void a_range_is_read_from_its_checkpoint(void **state)
     (void)state;
     succeeds(audit_export, ON("log", .from = from, .output = "range"));
     assert_int_equal(
-        agrees(audit_query, ON("range", HEAD, .from = from, .format = "json", .state = "ranges")),
+        agrees(audit_query, SIGNED("range", HEAD, .from = from, .format = "json", .state = "ranges")),
         BATCHES - 5);
     has_string("0.batch_hash", honest.hashes[BATCHES - 1]);
-    fails(audit_query, ON("range", HEAD, .state = "ranges"), DSDN_E_INCOMPLETE, "--from checkpoint:FILE");
-    fails(audit_query, ON("log", HEAD, .from = from, .at = "seq:2", .state = "ranges"), DSDN_E_NOT_FOUND,
+    fails(audit_query, SIGNED("range", HEAD, .state = "ranges"), DSDN_E_INCOMPLETE, "--from checkpoint:FILE");
+    fails(audit_query, SIGNED("log", HEAD, .from = from, .at = "seq:2", .state = "ranges"), DSDN_E_NOT_FOUND,
           "before the checkpoint");
-    agrees(audit_why, ON("range", HEAD, .from = from, .format = "story", .state = "ranges"));
+    agrees(audit_why, SIGNED("range", HEAD, .from = from, .format = "story", .state = "ranges"));
     says("starts at batch 5");
-    succeeds(audit_why, ON("range", .event = "7.1.0", .from = from));
-    succeeds(audit_prove, ON("range", HEAD, .from = from, .output = "proof"));
+    succeeds(audit_why, SIGNED("range", .event = "7.1.0", .from = from));
+    succeeds(audit_prove, SIGNED("range", HEAD, .from = from, .output = "proof"));
     succeeds(audit_prove, OPTIONS(.check = "proof", .root = honest.roots[BATCHES - 1]));
     succeeds(audit_checkpoint,
-             OPTIONS(.arguments = {{"create", "range"}, 2}, .from = from, .at = "seq:8", .output = "eight"));
+             OPTIONS(.arguments = {{"create", "range"}, 2}, .from = from, .at = "seq:8", .output = "eight", .require = "authorised"));
     assert_true(same_files("eight", AFTER_8));
     succeeds(audit_diff, OPTIONS(.arguments = {{"log", "range"}, 2}, .from = from));
     succeeds(audit_bisect, OPTIONS(.arguments = {{"log", "range"}, 2}, .from = from));
-    succeeds(audit_whatif, ON("range", .without = {{"6"}, 1}, .from = from));
+    succeeds(audit_whatif, SIGNED("range", .without = {{"6"}, 1}, .from = from));
     make_trimmed("trimmed");
     assert_int_equal(all_agree("trimmed", "ranges"), BATCHES - 5);
 }
@@ -243,8 +243,8 @@ static void a_row_of_every_table_has_the_same_history(void **state)
     assert_int_equal(dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.skip_verify = true},
                                              &dsdn_io_system, "middle", &engine, NULL, NULL),
                      DSDN_OK);
-    agrees(audit_inspect, ON("generated", .to = "seq:20", .state = "rows"));
-    agrees(audit_inspect, ON("generated", .format = "csv", .state = "rows"));
+    agrees(audit_inspect, SIGNED("generated", .to = "seq:20", .state = "rows"));
+    agrees(audit_inspect, SIGNED("generated", .format = "csv", .state = "rows"));
     const struct dsdn_state *s = dsdn_engine_state(engine);
     for (size_t i = 0; i < s->table_cnt; i += test_stride()) {
         const struct dsdn_table *t = &s->tables[i];

@@ -10,6 +10,8 @@
 #include "log/key_file.h"
 
 #define VERB(verb, argument, ...)  OPTIONS(.arguments = {{verb, argument}, 2}, __VA_ARGS__)
+#define CREATING(source, ...)      VERB("create", source, .require = "authorised", __VA_ARGS__)
+#define CHECKING(file, source, ...) VERB(file, source, .require = "authorised", __VA_ARGS__)
 #define IMPORTING(file, dir, ...) OPTIONS(.arguments = {{"import", file, dir}, 3}, __VA_ARGS__)
 
 /* ---- export ---- */
@@ -18,7 +20,7 @@ static void holds(const char *name, uint64_t first, uint64_t count)
 {
     struct input input;
     struct audit_options o = OPTIONS(.quiet = true);
-    assert_int_equal(input_open(&input, name, &o, &last.error), DSDN_OK);
+    assert_int_equal(input_open_copy(&input, name, &o, &last.error), DSDN_OK);
     assert_int_equal(input.source->first, first);
     assert_int_equal(input.source->count, count);
     assert_int_equal(input_check(&input, &last.error), DSDN_OK);
@@ -94,7 +96,7 @@ static void scan_gives(const char *name, const int codes[BATCHES])
     struct input input;
     struct scan scan;
     struct dsdn_record record;
-    assert_int_equal(input_open(&input, name, &o, &last.error), DSDN_OK);
+    assert_int_equal(input_open_copy(&input, name, &o, &last.error), DSDN_OK);
     assert_int_equal(scan_open(&scan, &input, DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES, &o, NULL), DSDN_OK);
     for (unsigned s = 0; s < BATCHES; s++) {
         struct dsdn_error error = DSDN_ERROR_INIT;
@@ -251,7 +253,7 @@ static void a_checkpoint_describes_its_state(void **state)
 {
     size_t len;
     (void)state;
-    succeeds(audit_checkpoint, VERB("create", "log", .at = "seq:8", .output = "eight", .json = true));
+    succeeds(audit_checkpoint, CREATING("log", .at = "seq:8", .output = "eight", .json = true));
     assert_true(same_files("eight", AFTER_8));
     free(slurp("eight", &len));
     succeeds(audit_checkpoint, VERB("info", "eight", .json = true));
@@ -268,11 +270,11 @@ static void a_checkpoint_describes_its_state(void **state)
     says(formatted("root:        %s\ngenesis:     %s\nbatch hash:  %s\n", honest.roots[8], honest.genesis, honest.hashes[8]));
     says("valid: the checksums and the root match the rows\n");
 
-    succeeds(audit_checkpoint, VERB("create", "log", .at = "seq:8", .output = "-"));
+    succeeds(audit_checkpoint, CREATING("log", .at = "seq:8", .output = "-"));
     assert_int_equal(last.out_len, len);
     notes("after batch: 8\n");
-    fails(audit_checkpoint, VERB("create", "log", .output = "eight"), DSDN_E_EXISTS, "");
-    fails(audit_checkpoint, VERB("create", "log", .at = "seq:12", .output = "-"), DSDN_E_NOT_FOUND, "batch 12 is not in the source");
+    fails(audit_checkpoint, CREATING("log", .output = "eight"), DSDN_E_EXISTS, "");
+    fails(audit_checkpoint, CREATING("log", .at = "seq:12", .output = "-"), DSDN_E_NOT_FOUND, "batch 12 is not in the source");
 }
 
 static void a_checkpoint_must_have_the_expected_root(void **state)
@@ -280,13 +282,13 @@ static void a_checkpoint_must_have_the_expected_root(void **state)
     const struct refused rows[] = {
         {VERB("info", AFTER_8, .expect_root = honest.roots[4]), DSDN_E_ROOT, honest.roots[8]},
         {VERB("info", AFTER_8, .expect_root = "1"), DSDN_E_USAGE, "--expect-root"},
-        {VERB("create", "log", .output = "expected", .expect_root = honest.roots[8]), DSDN_E_ROOT,
+        {CREATING("log", .output = "expected", .expect_root = honest.roots[8]), DSDN_E_ROOT,
          honest.roots[11]},
-        {VERB("create", "log", .output = "expected", .expect_root = "1"), DSDN_E_USAGE, "--expect-root"},
+        {CREATING("log", .output = "expected", .expect_root = "1"), DSDN_E_USAGE, "--expect-root"},
     };
     (void)state;
     all_fail(audit_checkpoint, rows);
-    succeeds(audit_checkpoint, VERB("create", "log", .output = "expected", .expect_root = honest.roots[11]));
+    succeeds(audit_checkpoint, CREATING("log", .output = "expected", .expect_root = honest.roots[11]));
     succeeds(audit_checkpoint, VERB("info", "expected", .expect_root = honest.roots[11]));
     flip("expected", -33);
     assert_int_equal(
@@ -301,14 +303,14 @@ static void an_option_that_has_no_effect_gets_a_warning(void **state)
         const char *ignored;
     } rows[] = {
         {audit_export, ON("log", .output = "warned/", .trusted_state = "x"), "--trusted-state"},
-        {audit_prove, ON("warned", .table = "head", .key = "0", .output = "row", .timeout = 5), "--timeout"},
+        {audit_prove, SIGNED("warned", .table = "head", .key = "0", .output = "row", .timeout = 5), "--timeout"},
         {audit_prove, OPTIONS(.check = "row", .root = honest.roots[11], .genesis = "log.json"), NULL},
         {audit_checkpoint, VERB("list", "warned", .trusted_header = "node", .quiet = true), "--trusted-header"},
         {audit_checkpoint, VERB("info", AFTER_4, .trusted_state = "x"), "--trusted-state"},
         {audit_checkpoint, IMPORTING(AFTER_4, "warned", .expect_root = honest.roots[4], .genesis = "log.json"), NULL},
         {audit_replay, ON("log", .timeout = 5), "--timeout"},
         {audit_checkpoint, VERB("info", AFTER_4, .timeout = 5), "--timeout"},
-        {audit_checkpoint, VERB("create", "log", .output = "unwarned", .genesis = "log.json"), NULL},
+        {audit_checkpoint, CREATING("log", .output = "unwarned", .genesis = "log.json"), NULL},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
@@ -348,7 +350,7 @@ static void an_import_must_fit_the_log(void **state)
         {IMPORTING("torn", "into", .expect_root = honest.roots[4]), DSDN_E_CHECKSUM, ""},
         {VERB("import", AFTER_4, .json = true), DSDN_E_USAGE, "takes 2 arguments"},
         {VERB("list", "into", .cosigners = "x"), DSDN_E_USAGE, "--cosigners applies only"},
-        {VERB("create", "into", .cosignatures = "x"), DSDN_E_USAGE, "--cosigners applies only"},
+        {CREATING("into", .cosignatures = "x"), DSDN_E_USAGE, "--cosigners applies only"},
         {VERB("remove", "into", .json = true), DSDN_E_USAGE, "expects create, import, list or info"},
         {VERB("list", "into", .json = true), DSDN_OK, ""},
     };
@@ -379,10 +381,10 @@ static void only_a_verified_checkpoint_shortens_a_replay(void **state)
     for (size_t i = 0; i < COUNT(rows); i++) {
         succeeds(audit_replay, ON("listed", .from = rows[i].from, .hashes = true, .json = true));
         has_string("anchor.checkpoint", honest.roots[rows[i].start]);
-        succeeds(audit_replay, ON("listed", .from = rows[i].from, .verify = true, .json = true));
+        succeeds(audit_replay, SIGNED("listed", .from = rows[i].from, .verify = true, .json = true));
         has("anchor.checkpoint", "null");
     }
-    succeeds(audit_replay, ON("listed", .verify = true, .json = true));
+    succeeds(audit_replay, SIGNED("listed", .verify = true, .json = true));
     has("anchor.checkpoint", "null");
 }
 
@@ -470,7 +472,7 @@ static void offer(FILE *file, uint8_t signer, uint64_t sequence, const char *roo
 
 static void cosigners_stand_in_for_an_expected_root(void **state)
 {
-    struct audit_options o = ON("log", .verify = true, .json = true, .from = "checkpoint:" AFTER_4, .cosigners = "policy", .cosignatures = "offered");
+    struct audit_options o = SIGNED("log", .verify = true, .json = true, .from = "checkpoint:" AFTER_4, .cosigners = "policy", .cosignatures = "offered");
     struct audit_options import = IMPORTING(AFTER_4, "cosigned", .cosigners = "policy", .cosignatures = "offered");
     FILE *file = fopen("offered", "w");
     (void)state;
@@ -513,35 +515,35 @@ static void cosign_signs_only_a_whole_run(void **state)
     assert_int_equal(dsdn_key_file_write("key", &key, NULL), DSDN_OK);
     make_trimmed("trimmed");
     const struct refused rows[] = {
-        {ON("trimmed", .key = "key", .output = "never"), DSDN_E_INCOMPLETE, "starts at the genesis"},
-        {ON("log", .key = "key", .output = "never", .from = "seq:1"), DSDN_E_INCOMPLETE, "starts at the genesis"},
-        {ON("log", .key = "key", .output = "never", .resume = true, .state = "x"), DSDN_E_INCOMPLETE, "starts at the genesis"},
-        {ON("log", .key = "key", .output = "never", .expect_root = ZEROS), DSDN_E_ROOT, ""},
-        {ON("log", .key = "key", .output = "./key", .force = true), DSDN_E_USAGE, "-o would replace key"},
-        {ON("log", .key = "key", .output = "log", .force = true), DSDN_E_USAGE, "-o would replace log"},
-        {ON("log", .key = "key", .output = "log.json", .genesis = "log.json", .force = true), DSDN_E_USAGE, "-o would replace log.json"},
-        {ON("log", .output = "never"), DSDN_E_USAGE, "requires --key FILE and -o FILE"},
-        {ON("log", .key = "key"), DSDN_E_USAGE, "requires --key FILE and -o FILE"},
+        {SIGNED("trimmed", .key = "key", .output = "never"), DSDN_E_INCOMPLETE, "starts at the genesis"},
+        {SIGNED("log", .key = "key", .output = "never", .from = "seq:1"), DSDN_E_INCOMPLETE, "starts at the genesis"},
+        {SIGNED("log", .key = "key", .output = "never", .resume = true, .state = "x"), DSDN_E_INCOMPLETE, "starts at the genesis"},
+        {SIGNED("log", .key = "key", .output = "never", .expect_root = ZEROS), DSDN_E_ROOT, ""},
+        {SIGNED("log", .key = "key", .output = "./key", .force = true), DSDN_E_USAGE, "-o would replace key"},
+        {SIGNED("log", .key = "key", .output = "log", .force = true), DSDN_E_USAGE, "-o would replace log"},
+        {SIGNED("log", .key = "key", .output = "log.json", .genesis = "log.json", .force = true), DSDN_E_USAGE, "-o would replace log.json"},
+        {SIGNED("log", .output = "never"), DSDN_E_USAGE, "requires --key FILE and -o FILE"},
+        {SIGNED("log", .key = "key"), DSDN_E_USAGE, "requires --key FILE and -o FILE"},
     };
     all_fail(audit_cosign, rows);
     stop_after = 2;
-    fails(audit_cosign, ON("log", .key = "key", .output = "never", .state = "signing"), DSDN_E_INTERRUPTED, "run the command again");
+    fails(audit_cosign, SIGNED("log", .key = "key", .output = "never", .state = "signing"), DSDN_E_INTERRUPTED, "run the command again");
     assert_false(exists("never") || exists("signing"));
 
-    succeeds(audit_cosign, ON("log", .key = "key", .output = "-"));
+    succeeds(audit_cosign, SIGNED("log", .key = "key", .output = "-"));
     says(formatted("dsdn-cosignature-1 %s 11 %s authorised %s ", honest.genesis, honest.roots[11], public_hex(1)));
     assert_int_equal(count_of(last.out, "\n"), 1);
     notes("verdict:      valid: ");
     for (int quiet = 0; quiet < 2; quiet++) {
-        succeeds(audit_cosign, ON("log", .key = "key", .output = "signed", .force = true, .quiet = quiet));
+        succeeds(audit_cosign, SIGNED("log", .key = "key", .output = "signed", .force = true, .quiet = quiet));
         assert_string_equal(
             last.err,
             quiet ? ""
                   : formatted("signed: signed the state after batch 11 with the key %s\n", public_hex(1)));
     }
-    fails(audit_cosign, ON("log", .key = "key", .output = "signed", .token_file = "signed", .force = true),
+    fails(audit_cosign, SIGNED("log", .key = "key", .output = "signed", .token_file = "signed", .force = true),
           DSDN_E_USAGE, "-o would replace signed");
-    succeeds(audit_cosign, ON(DSDN_SOURCE_DIR "/tests/released/recorded.dsdn", .key = "key", .output = "-",
+    succeeds(audit_cosign, SIGNED(DSDN_SOURCE_DIR "/tests/released/recorded.dsdn", .key = "key", .output = "-",
                               .genesis = DSDN_SOURCE_DIR "/tests/released/genesis.json"));
     says(formatted(" canonical %s ", public_hex(1)));
 }
@@ -551,30 +553,30 @@ static void cosign_signs_only_a_whole_run(void **state)
 static void an_audit_log_is_printed_from_a_batch_on(void **state)
 {
     (void)state;
-    succeeds(audit_audit, ON("log", .from = "seq:4", .to = "seq:8"));
+    succeeds(audit_audit, SIGNED("log", .from = "seq:4", .to = "seq:8"));
     says(formatted("{\"format\":\"dsdn-audit/1\",\"genesis\":\"%s\",\"first_batch\":4}\n{\"record\":0,\"batch\":4,\"time\":\"1970-01-01T00:00:14.000Z\"", honest.genesis));
     says(formatted("\"subject\":\"%s\",\"cause\":\"batch\",\"events\":\"12\",\"height\":\"140\"", honest.hashes[8]));
     assert_int_equal(count_of(last.out, "\n"), 3);
-    succeeds(audit_audit, ON("log", .from = "height:121", .to = "seq:7"));
+    succeeds(audit_audit, SIGNED("log", .from = "height:121", .to = "seq:7"));
     assert_int_equal(count_of(last.out, "\n"), 1);
-    succeeds(audit_audit, ON("log", .from = "checkpoint:" AFTER_4));
+    succeeds(audit_audit, SIGNED("log", .from = "checkpoint:" AFTER_4));
     says("\"first_batch\":5}");
-    succeeds(audit_audit, ON("log", .types = "slash,da_sync"));
+    succeeds(audit_audit, SIGNED("log", .types = "slash,da_sync"));
     assert_int_equal(count_of(last.out, "\n"), 3);
     omits("dsdn-audit/1");
-    succeeds(audit_audit, ON("log", .types = "manifest"));
+    succeeds(audit_audit, SIGNED("log", .types = "manifest"));
     assert_string_equal(last.out, "");
     assert_string_equal(last.err, "");
 
     make_trimmed("cut");
     make_log("altered", (struct flaws){.body = 1 << 3});
     const struct refused rows[] = {
-        {ON("cut", .from = "seq:4"), DSDN_E_INCOMPLETE, "the source starts at batch 5, after --from"},
-        {ON("cut", .from = "seq:5"), DSDN_OK, ""},
-        {ON("log", .from = "seq:13"), DSDN_E_INCOMPLETE, "the log ends before that"},
-        {ON("log", .from = "seq:5", .to = "seq:4"), DSDN_E_USAGE, "--from is after --to"},
-        {ON("log", .validator = ZEROS), DSDN_E_USAGE, "--validator applies only"},
-        {ON("altered", .quiet = true), DSDN_E_BODY_HASH, ""},
+        {SIGNED("cut", .from = "seq:4"), DSDN_E_INCOMPLETE, "the source starts at batch 5, after --from"},
+        {SIGNED("cut", .from = "seq:5"), DSDN_OK, ""},
+        {SIGNED("log", .from = "seq:13"), DSDN_E_INCOMPLETE, "the log ends before that"},
+        {SIGNED("log", .from = "seq:5", .to = "seq:4"), DSDN_E_USAGE, "--from is after --to"},
+        {SIGNED("log", .validator = ZEROS), DSDN_E_USAGE, "--validator applies only"},
+        {SIGNED("altered", .quiet = true), DSDN_E_BODY_HASH, ""},
     };
     all_fail(audit_audit, rows);
 }
@@ -604,9 +606,9 @@ static void an_entry_of_the_mirror_must_match_in_every_field(void **state)
     char name[16], vera[65];
     (void)state;
     make_story("unmirrored", start, "");
-    succeeds(audit_query, ON("unmirrored", .table = "validator", .format = "json"));
+    succeeds(audit_query, SIGNED("unmirrored", .table = "validator", .format = "json"));
     snprintf(vera, sizeof vera, "%s", json_string_value(member("0.id")));
-    succeeds(audit_audit, ON("unmirrored", .quiet = true));
+    succeeds(audit_audit, SIGNED("unmirrored", .quiet = true));
     spew_private("mirrored", last.out);
     assert_int_equal(count_of(last.out, "\n"), 2);
     const char *record = strchr(last.out, '\n') + 1;
@@ -619,35 +621,35 @@ static void an_entry_of_the_mirror_must_match_in_every_field(void **state)
                              "\"prev\": \"" ZEROS "\", \"body_hash\": \"%s\"}\n",
                              rows[i].position, DSDN_AUDIT_DA_SYNC + rows[i].other_type, rows[i].first_batch,
                              rows[i].records, rows[i].batch, rows[i].other_hash ? ZEROS : hex(hash)));
-        fails(audit_audit, VERB("mirrored", name, .validator = vera), rows[i].code,
+        fails(audit_audit, CHECKING("mirrored", name, .validator = vera), rows[i].code,
               rows[i].code == DSDN_E_CHAIN ? "in batch 1 the validator committed" : "");
         says(rows[i].line);
-        succeeds(audit_audit, VERB("mirrored", name, .quiet = true));
+        succeeds(audit_audit, CHECKING("mirrored", name, .quiet = true));
     }
 }
 
 static void the_check_of_an_audit_log_counts_its_records(void **state)
 {
     (void)state;
-    succeeds(audit_audit, ON("log", .quiet = true));
+    succeeds(audit_audit, SIGNED("log", .quiet = true));
     char *whole = strdup(last.out), *third = strstr(whole, "{\"record\":2");
     spew_private("records", whole);
-    succeeds(audit_audit, VERB("records", "log", .json = true));
+    succeeds(audit_audit, CHECKING("records", "log", .json = true));
     has("", "{'ok':true,'finding':'none','message':'','first_batch':0,'next_batch':12,'matched':3,'derived':3,'expected':null,'found':null,"
             "'mirrored':0,'entries':0,'wrong_entries':0,'other_entries':0}");
-    fails(audit_audit, VERB("records", "log", .validator = ZEROS), DSDN_E_INCOMPLETE, "no entry by which this validator commits");
-    fails(audit_audit, VERB("records", "log", .types = "slash"), DSDN_E_USAGE, "checked whole");
-    fails(audit_audit, VERB("records", "log", .from = "checkpoint:" AFTER_4), DSDN_E_INCOMPLETE, "can only start at 5");
+    fails(audit_audit, CHECKING("records", "log", .validator = ZEROS), DSDN_E_INCOMPLETE, "no entry by which this validator commits");
+    fails(audit_audit, CHECKING("records", "log", .types = "slash"), DSDN_E_USAGE, "checked whole");
+    fails(audit_audit, CHECKING("records", "log", .from = "checkpoint:" AFTER_4), DSDN_E_INCOMPLETE, "can only start at 5");
 
     spew("records", (const uint8_t *)whole, (size_t)(third - whole) + 5);
-    fails(audit_audit, VERB("records", "log", .json = true), DSDN_E_CHAIN, "cut off before record 2 (da_sync, batch 8); the log yields 3 records");
+    fails(audit_audit, CHECKING("records", "log", .json = true), DSDN_E_CHAIN, "cut off before record 2 (da_sync, batch 8); the log yields 3 records");
     has_string("finding", "cut_off");
     has_number("matched", 2);
     has_string("found", "{\\'rec");
     FILE *file = fopen("records", "w");
     fprintf(file, "%storn", whole);
     fclose(file);
-    fails(audit_audit, VERB("records", "log", .quiet = true), DSDN_E_CHAIN, "line 5 was added");
+    fails(audit_audit, CHECKING("records", "log", .quiet = true), DSDN_E_CHAIN, "line 5 was added");
     says("records:  3 of 3 match\n");
     says("found:    torn\n");
     omits("the file matches");
@@ -699,7 +701,7 @@ static void the_mirror_covers_what_its_longest_entry_does(void **state)
     uint8_t hashes[3][32];
     (void)state;
     make_story("three", start, "");
-    succeeds(audit_audit, ON("three", .quiet = true));
+    succeeds(audit_audit, SIGNED("three", .quiet = true));
     const char *line = last.out;
     for (int i = 0; i < 3; i++) {
         line = strchr(line, '\n') + 1;
@@ -714,25 +716,25 @@ static void the_mirror_covers_what_its_longest_entry_does(void **state)
             "5, \"ref\": \"6473646e61756431%032x%016x\", \"prev\": \"audit:vera\", \"body_hash\": \"%s\"}\n",
             i + 1, i, entries[i].records, entries[i].batch, hex(hashes[entries[i].batch]));
     make_story("posted", start, posts);
-    fails(audit_audit, VERB("two records", "posted", .json = true), DSDN_E_CHAIN,
+    fails(audit_audit, CHECKING("two records", "posted", .json = true), DSDN_E_CHAIN,
           "8 records, and the mirror covers 3");
     says("\"matched\":2,\"derived\":8,");
     says("\"found\":null,\"mirrored\":3,\"entries\":3,\"wrong_entries\":2,\"other_entries\":0}");
     has_string("message", last.error.message);
-    fails(audit_audit, VERB("three records", "posted", .json = true), DSDN_E_CHAIN, "cut off");
+    fails(audit_audit, CHECKING("three records", "posted", .json = true), DSDN_E_CHAIN, "cut off");
     omits("mirror covers");
 
-    succeeds(audit_query, ON("three", .table = "validator", .format = "json"));
+    succeeds(audit_query, SIGNED("three", .table = "validator", .format = "json"));
     snprintf(vera, sizeof vera, "%s", json_string_value(member("0.id")));
-    succeeds(audit_audit, ON("posted", .quiet = true));
+    succeeds(audit_audit, SIGNED("posted", .quiet = true));
     spew_private("all records", last.out);
-    fails(audit_audit, VERB("all records", "posted", .validator = vera), DSDN_E_CHAIN,
+    fails(audit_audit, CHECKING("all records", "posted", .validator = vera), DSDN_E_CHAIN,
           "in batch 6 the validator committed to 7 records");
-    fails(audit_audit, VERB("all records", "posted", .validator = public_hex(1)), DSDN_E_INCOMPLETE,
+    fails(audit_audit, CHECKING("all records", "posted", .validator = public_hex(1)), DSDN_E_INCOMPLETE,
           "no entry by which");
-    succeeds(audit_audit, ON("posted", .from = "seq:1"));
+    succeeds(audit_audit, SIGNED("posted", .from = "seq:1"));
     spew_private("later records", last.out);
-    succeeds(audit_audit, VERB("later records", "posted", .quiet = true));
+    succeeds(audit_audit, CHECKING("later records", "posted", .quiet = true));
     says("batches:  1 to 7\n");
     says("by 0 entries; entries of files that start at another batch: 5\n");
 }
@@ -755,12 +757,12 @@ static void whatif_does_not_blame_its_changes_for_an_invalid_log(void **state)
     (void)state;
     make_log("side", (struct flaws){.extra = 1});
     join_logs("invalid", "side", 5);
-    const struct refused rows[] = {{ON("invalid", .without = {{"1"}, 1}), DSDN_E_CHAIN, ""},
-                                   {ON("invalid", .without = {{"9"}, 1}), DSDN_E_CHAIN, ""},
-                                   {ON("invalid", .set = {{"attest_every=8"}, 1}), DSDN_E_CHAIN, ""}};
+    const struct refused rows[] = {{SIGNED("invalid", .without = {{"1"}, 1}), DSDN_E_CHAIN, ""},
+                                   {SIGNED("invalid", .without = {{"9"}, 1}), DSDN_E_CHAIN, ""},
+                                   {SIGNED("invalid", .set = {{"attest_every=8"}, 1}), DSDN_E_CHAIN, ""}};
     all_fail(audit_whatif, rows);
     assert_string_equal(last.error.file, "invalid");
-    fails(audit_whatif, ON(FIXTURE("takeover"), .without = {{"6", "7.99"}, 2}), DSDN_E_NOT_FOUND,
+    fails(audit_whatif, SIGNED(FIXTURE("takeover"), .without = {{"6", "7.99"}, 2}), DSDN_E_NOT_FOUND,
           "no event at 7.99");
 }
 

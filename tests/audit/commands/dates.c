@@ -86,7 +86,7 @@ struct use {
 };
 
 static const struct use uses[] = {
-#define USE(function, warns, ...) {function, {AUDIT_DEFAULTS, .quiet = true, __VA_ARGS__}, warns}
+#define USE(function, warns, ...) {function, {AUDIT_DEFAULTS, .quiet = true, .require = "authorised", __VA_ARGS__}, warns}
     USE(audit_export, true, .arguments = {{NULL}, 1}, .from = "", .to = "", .output = "-"),
     USE(audit_inspect, false, .arguments = {{NULL}, 1}, .from = "", .to = ""),
     USE(audit_audit, false, .arguments = {{NULL}, 1}, .from = "", .to = ""),
@@ -156,41 +156,41 @@ static void a_place_beyond_the_source_is_no_bare_success(void **state)
         assert_int_equal(run_on(use, "log", "1970-01-01", SECOND(20.999)), DSDN_OK);
         assert_null(strstr(last.err, "warning"));
     }
-    fails(audit_inspect, ON("log", .from = SECOND(12.1), .to = SECOND(12.9)), DSDN_E_INCOMPLETE,
+    fails(audit_inspect, SIGNED("log", .from = SECOND(12.1), .to = SECOND(12.9)), DSDN_E_INCOMPLETE,
           "no batches");
-    fails(audit_inspect, ON("log", .from = LATER, .to = SECOND(12)), DSDN_E_USAGE, "--from is after --to");
+    fails(audit_inspect, SIGNED("log", .from = LATER, .to = SECOND(12)), DSDN_E_USAGE, "--from is after --to");
 }
 
 static void a_verdict_needs_the_whole_period(void **state)
 {
     (void)state;
     succeeds(audit_replay,
-             ON(piped("log"), .verify = true, .json = true, .from = SECOND(13), .to = SECOND(17)));
+             SIGNED(piped("log"), .verify = true, .json = true, .from = SECOND(13), .to = SECOND(17)));
     has_number("first_seq", 3);
     has_string("root", honest.roots[7]);
-    fails(audit_replay, ON("log", .verify = true, .json = true, .to = LATER), DSDN_E_INCOMPLETE,
+    fails(audit_replay, SIGNED("log", .verify = true, .json = true, .to = LATER), DSDN_E_INCOMPLETE,
           "ends after batch 11");
     has_number("batches", BATCHES);
-    succeeds(audit_replay, ON("log", .verify = true, .quiet = true, .to = "height:999"));
+    succeeds(audit_replay, SIGNED("log", .verify = true, .quiet = true, .to = "height:999"));
     notes("warning: the source ends after batch 11 (origin height 150)");
-    succeeds(audit_replay, ON("log", .verify = true, .json = true, .sample = 9, .checkpoints = "log.d",
+    succeeds(audit_replay, SIGNED("log", .verify = true, .json = true, .sample = 9, .checkpoints = "log.d",
                               .from = SECOND(11), .to = SECOND(20)));
     says("\"last_seq\":10");
     make_trimmed("late");
     make_log("forged", (struct flaws){.signature = 1 << 8});
     const struct refused rows[] = {
-        {ON("late", .verify = true, .from = "genesis"), DSDN_E_INCOMPLETE, "starts at batch 5"},
-        {ON("late", .verify = true, .from = "seq:4"), DSDN_E_INCOMPLETE, "starts at batch 5"},
-        {ON("late", .verify = true, .from = "height:110"), DSDN_E_INCOMPLETE, "starts at batch 5"},
-        {ON("late", .verify = true, .from = "1970-01-01"), DSDN_E_INCOMPLETE, "starts at batch 5"},
-        {ON("late", .verify = true, .from = SECOND(16)), DSDN_OK, ""},
-        {ON("log", .verify = true, .from = LATER), DSDN_E_INCOMPLETE, "no batches"},
-        {ON("log", .verify = true, .sample = 9, .checkpoints = "log.d", .to = LATER), DSDN_E_INCOMPLETE,
+        {SIGNED("late", .verify = true, .from = "genesis"), DSDN_E_INCOMPLETE, "starts at batch 5"},
+        {SIGNED("late", .verify = true, .from = "seq:4"), DSDN_E_INCOMPLETE, "starts at batch 5"},
+        {SIGNED("late", .verify = true, .from = "height:110"), DSDN_E_INCOMPLETE, "starts at batch 5"},
+        {SIGNED("late", .verify = true, .from = "1970-01-01"), DSDN_E_INCOMPLETE, "starts at batch 5"},
+        {SIGNED("late", .verify = true, .from = SECOND(16)), DSDN_OK, ""},
+        {SIGNED("log", .verify = true, .from = LATER), DSDN_E_INCOMPLETE, "no batches"},
+        {SIGNED("log", .verify = true, .sample = 9, .checkpoints = "log.d", .to = LATER), DSDN_E_INCOMPLETE,
          "ends after batch 11"},
-        {ON("forged", .verify = true, .to = LATER), DSDN_E_SIGNATURE, ""},
-        {ON("forged", .verify = true, .to = SECOND(17)), DSDN_E_SIGNATURE,
+        {SIGNED("forged", .verify = true, .to = LATER), DSDN_E_SIGNATURE, ""},
+        {SIGNED("forged", .verify = true, .to = SECOND(17)), DSDN_E_SIGNATURE,
          ""}, /* only batch 8 says that the period is over */
-        {ON("forged", .verify = true, .to = SECOND(16)), DSDN_OK, ""},
+        {SIGNED("forged", .verify = true, .to = SECOND(16)), DSDN_OK, ""},
     };
     all_fail(audit_replay, rows);
 }

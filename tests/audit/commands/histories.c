@@ -121,10 +121,10 @@ static void earnings_name_a_receipt_that_was_paid_by_a_deadline(void **state)
     char key[65], receipt[65];
     (void)state;
     succeeds(audit_export, ON(FIXTURE("paid-work"), .output = "work"));
-    succeeds(audit_inspect, ON("work", .where = "type == ClaimSubmitted", .format = "json"));
+    succeeds(audit_inspect, SIGNED("work", .where = "type == ClaimSubmitted", .format = "json"));
     (void)snprintf(receipt, sizeof receipt, "%s", json_string_value(member("4.payload.receipt")));
     first_key("work", "earning", key);
-    succeeds(audit_why, ON("work", .table = "earning", .key = key, .format = "story"));
+    succeeds(audit_why, SIGNED("work", .table = "earning", .key = key, .format = "story"));
     says(formatted("--table receipt --key %s\n", receipt));
 }
 
@@ -310,20 +310,20 @@ static void a_history_names_steps_that_are_not_events(void **state)
     char key[65];
     (void)state;
     make_trimmed("trimmed");
-    succeeds(audit_why, ON("trimmed", .table = "head", .key = "0", .format = "json"));
+    succeeds(audit_why, SIGNED("trimmed", .table = "head", .key = "0", .format = "json"));
     has_string("0.change", "genesis");
     has("0.proof", "{'genesis':'%s','first_seq':'5'}", honest.genesis);
-    succeeds(audit_why, ON("trimmed", .table = "head", .key = "0", .format = "story"));
+    succeeds(audit_why, SIGNED("trimmed", .table = "head", .key = "0", .format = "story"));
     says("The log starts at batch 5, and the row already existed:");
     says("  11  the batch ended\n");
-    fails(audit_why, ON("trimmed", .table = "node", .key = ZEROS), DSDN_E_NOT_FOUND,
+    fails(audit_why, SIGNED("trimmed", .table = "node", .key = ZEROS), DSDN_E_NOT_FOUND,
           "since batch 5, where the log starts");
     succeeds(audit_export, ON(FIXTURE("v3-receipt-period"), .output = "expiring"));
     first_key("expiring", "receipt", key);
-    succeeds(audit_why, ON("expiring", .table = "receipt", .key = key));
+    succeeds(audit_why, SIGNED("expiring", .table = "receipt", .key = key));
     says("\"kind\":\"receipt_end\",\"deadline\":\"");
     assert_memory_equal(strstr(last.out, "\"deadline\":\"") + strlen("\"deadline\":\"") + 2 * 11, key, 64);
-    succeeds(audit_why, ON("expiring", .table = "receipt", .key = key, .format = "story"));
+    succeeds(audit_why, SIGNED("expiring", .table = "receipt", .key = key, .format = "story"));
     says("a deadline passed: receipt_end\n");
 }
 

@@ -12,6 +12,7 @@
 #include <sodium.h>
 
 #define TWO(a, b, ...) OPTIONS(.arguments = {{a, b}, 2}, __VA_ARGS__)
+#define SIGNED_TWO(a, b, ...) TWO(a, b, .require = "authorised", __VA_ARGS__)
 
 /* Keeps the real page from being linked, which not every build has. */
 extern const char capsule_html[];
@@ -53,17 +54,17 @@ static void only_force_replaces_a_file(void **state)
         struct audit_options options;
         const char *written;
     } rows[] = {
-        {audit_report, ON("log", .quiet = true), "<html"},
-        {audit_capsule, ON("log", .quiet = true), "<script>"},
+        {audit_report, SIGNED("log", .quiet = true), "<html"},
+        {audit_capsule, SIGNED("log", .quiet = true), "<script>"},
         {audit_generate, OPTIONS(.seed = 1, .events = 1), "DSDN"},
-        {audit_cosign, ON("log", .key = "key"), "dsdn-cosignature-1"},
+        {audit_cosign, SIGNED("log", .key = "key"), "dsdn-cosignature-1"},
         {audit_checkpoint, TWO("create", "log", .quiet = true), "DSDNCKP"},
-        {audit_inspect, ON("log", .format = "csv"), "NodeDeregistered"},
-        {audit_query, ON("log", .table = "head", .key = "0", .format = "csv"), honest.hashes[11]},
-        {audit_query, ON("log", .view = "parameters", .format = "csv"), "attest_every,"},
-        {audit_why, ON("log", .event = "0.0.0"), "{\"event\":"},
-        {audit_why, ON("log", .event = "0.0.0", .format = "table"), "\nmissing: node 07"},
-        {audit_why, ON("log", .table = "head", .key = "0", .format = "json", .batches = "kept"),
+        {audit_inspect, SIGNED("log", .format = "csv"), "NodeDeregistered"},
+        {audit_query, SIGNED("log", .table = "head", .key = "0", .format = "csv"), honest.hashes[11]},
+        {audit_query, SIGNED("log", .view = "parameters", .format = "csv"), "attest_every,"},
+        {audit_why, SIGNED("log", .event = "0.0.0"), "{\"event\":"},
+        {audit_why, SIGNED("log", .event = "0.0.0", .format = "table"), "\nmissing: node 07"},
+        {audit_why, SIGNED("log", .table = "head", .key = "0", .format = "json", .batches = "kept"),
          "\"change\":\"head\""},
     };
     (void)state;
@@ -81,8 +82,8 @@ static void only_force_replaces_a_file(void **state)
         free(bytes);
     }
     assert_int_equal(scratch_count("kept"), BATCHES);
-    fails(audit_why, ON("log", .table = "head", .key = "0", .batches = "kept"), DSDN_E_EXISTS, "");
-    succeeds(audit_why, ON("log", .table = "head", .key = "0", .batches = "kept", .force = true));
+    fails(audit_why, SIGNED("log", .table = "head", .key = "0", .batches = "kept"), DSDN_E_EXISTS, "");
+    succeeds(audit_why, SIGNED("log", .table = "head", .key = "0", .batches = "kept", .force = true));
 }
 
 static void a_report_that_cannot_be_written_is_a_failure(void **state)
@@ -93,18 +94,18 @@ static void a_report_that_cannot_be_written_is_a_failure(void **state)
     } rows[] = {
         {audit_replay, ON("log", .json = false)},
         {audit_replay, ON("log", .json = true)},
-        {audit_replay, ON("log", .verify = true, .sample = 1, .checkpoints = "log.d")},
+        {audit_replay, SIGNED("log", .verify = true, .sample = 1, .checkpoints = "log.d")},
         {audit_bisect, TWO("log", "log", .quiet = true)},
         {audit_diff, TWO("log", "log", .quiet = true)},
-        {audit_whatif, ON("log", .without = {{"11.0.0"}, 1})},
+        {audit_whatif, SIGNED("log", .without = {{"11.0.0"}, 1})},
         {audit_checkpoint, TWO("info", AFTER_4, .quiet = true)},
         {audit_checkpoint, TWO("list", "trimmed", .quiet = true)},
-        {audit_prove, ON("log", .table = "head", .key = "0", .output = "proof")},
-        {audit_audit, ON("log", .quiet = true)},
-        {audit_audit, TWO("records", "log", .quiet = true)},
+        {audit_prove, SIGNED("log", .table = "head", .key = "0", .output = "proof")},
+        {audit_audit, SIGNED("log", .quiet = true)},
+        {audit_audit, SIGNED_TWO("records", "log", .quiet = true)},
     };
     (void)state;
-    succeeds(audit_audit, ON("log", .quiet = true));
+    succeeds(audit_audit, SIGNED("log", .quiet = true));
     spew_private("records", last.out);
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct audit_options o = rows[i].options;
@@ -144,16 +145,16 @@ static void a_capsule_has_the_archive_and_its_report(void **state)
     (void)state;
     all_fail(audit_capsule, rows);
     succeeds(audit_export, ON("log", .to = "seq:3", .output = "part"));
-    succeeds(audit_capsule, ON("log", .to = "seq:3", .output = "-"));
+    succeeds(audit_capsule, SIGNED("log", .to = "seq:3", .output = "-"));
     capsule_holds("part", honest.roots[3]);
     assert_string_equal(last.err, "");
-    succeeds(audit_capsule, ON(piped("part"), .output = "-"));
+    succeeds(audit_capsule, SIGNED(piped("part"), .output = "-"));
     capsule_holds("part", honest.roots[3]);
     make_log("forged", (struct flaws){.signature = 1 << 2});
-    fails(audit_capsule, ON("forged", .output = "-"), DSDN_E_SIGNATURE, "");
+    fails(audit_capsule, SIGNED("forged", .output = "-"), DSDN_E_SIGNATURE, "");
     capsule_holds("forged", "\"code\":\"SIGNATURE\"");
     stop_after = 1;
-    fails(audit_capsule, ON("log", .output = "-"), DSDN_E_INTERRUPTED, "");
+    fails(audit_capsule, SIGNED("log", .output = "-"), DSDN_E_INTERRUPTED, "");
     assert_int_equal(last.out_len, 0);
 }
 
@@ -170,7 +171,7 @@ static void a_report_lists_each_outage_or_says_that_it_cannot(void **state)
     .trusted_header = "288:819d6c556662b775b8502d557f6d80450dd96e731716443332372b538aa9697e"
     static const uint64_t stretches[][3] = {{50, 55, 182}, {61, 61, 223}, {64, 65, 274}};
     (void)state;
-    succeeds(audit_report, ON(recording, TRUSTED));
+    succeeds(audit_report, SIGNED(recording, TRUSTED));
     assert_int_equal(json_array_size(member("outages.certified")), COUNT(stretches));
     for (size_t i = 0; i < COUNT(stretches); i++) {
         has_number(formatted("outages.certified.%zu.first", i), stretches[i][0]);
@@ -180,11 +181,11 @@ static void a_report_lists_each_outage_or_says_that_it_cannot(void **state)
     has("outages.unknown", "[]");
     has_number("outages.declared.0.last_height", 163);
 
-    succeeds(audit_report, ON(recording, TRUSTED, .from = "seq:56", .to = "seq:63"));
+    succeeds(audit_report, SIGNED(recording, TRUSTED, .from = "seq:56", .to = "seq:63"));
     assert_int_equal(json_array_size(member("outages.certified")), 1);
     has_number("outages.certified.0.first", 61);
 
-    succeeds(audit_report, ON(FIXTURE("primary-direct"), .json = true, .output = "-"));
+    succeeds(audit_report, SIGNED(FIXTURE("primary-direct"), .json = true, .output = "-"));
     has("outages.certified", "[]");
     has_number("outages.unknown.0.first", 0);
     assert_true(json_equal(member("outages.unknown.0.last"), member("run.last_seq")));
@@ -273,7 +274,7 @@ static void each_mistake_has_its_message(void **state)
         {audit_query, {ON("log", .quiet = true), DSDN_E_USAGE, "either --table or --view"}},
         {audit_query,
          {ON("log", .table = "head", .view = "parameters"), DSDN_E_USAGE, "either --table or --view"}},
-        {audit_query, {ON("log", .table = "hexx"), DSDN_E_USAGE, "did you mean head?"}},
+        {audit_query, {SIGNED("log", .table = "hexx"), DSDN_E_USAGE, "did you mean head?"}},
         {audit_whatif, {ON("log", .quiet = true), DSDN_E_USAGE, "requires --without"}},
         {audit_why,
          {ON("log", .table = "head", .key = "0", .batches = "no/such"), DSDN_E_NOT_FOUND,
@@ -283,15 +284,15 @@ static void each_mistake_has_its_message(void **state)
         {audit_replay, {ON("log", .events_out = "no/such"), DSDN_E_NOT_FOUND, "cannot write findings"}},
         {audit_replay, {ON("log", .events_out = "tmp"), DSDN_E_EXISTS, "the output exists"}},
         {audit_replay,
-         {ON("log", .verify = true, .keep_checkpoints = "no/such"), DSDN_E_NOT_FOUND,
+         {SIGNED("log", .verify = true, .keep_checkpoints = "no/such"), DSDN_E_NOT_FOUND,
           "cannot create --keep"}},
-        {audit_replay, {ON("log", .verify = true, .keep_checkpoints = "log.d"), DSDN_OK, ""}},
+        {audit_replay, {SIGNED("log", .verify = true, .keep_checkpoints = "log.d"), DSDN_OK, ""}},
         {audit_replay, {ON("emergency:", .quiet = true), DSDN_E_USAGE, "--genesis"}},
         {audit_outage, {ON("log", .quiet = true), DSDN_E_USAGE, "--genesis"}},
         {audit_outage, {ON("trimmed", .genesis = "log.json"), DSDN_E_USAGE, "requires the file"}},
         {audit_outage, {ON("log", .genesis = "log.json"), DSDN_E_INCOMPLETE, "no proofs of heights"}},
         {audit_diff, {TWO("log", "a@b", .quiet = true), DSDN_OK, ""}},
-        {audit_inspect, {ON("log", .from = "seq:3", .to = "seq:3"), DSDN_OK, ""}},
+        {audit_inspect, {SIGNED("log", .from = "seq:3", .to = "seq:3"), DSDN_OK, ""}},
     };
     (void)state;
     copy_file("log", "a@b");
@@ -307,15 +308,15 @@ static void a_log_without_batches_has_the_state_of_the_genesis(void **state)
     (void)state;
     copy_batches("log", "empty", 0);
     fails(audit_bisect, TWO("log", "empty", .quiet = true), DSDN_E_INCOMPLETE, "contains no batches");
-    fails(audit_shard, TWO("plan", "empty", .shards = 1, .output = "p"), DSDN_E_INCOMPLETE,
+    fails(audit_shard, SIGNED_TWO("plan", "empty", .shards = 1, .output = "p"), DSDN_E_INCOMPLETE,
           "contains no batches");
     fails(audit_export, ON("empty", .output = "never"), DSDN_E_NOT_FOUND, "batch 0 is not in the source");
     fails(audit_replay, ON("empty", .from = "height:1"), DSDN_E_NOT_FOUND, "no batch has an origin");
     fails(audit_diff, TWO("empty", "log", .quiet = true), DSDN_E_ROOT, "one source ends");
-    succeeds(audit_inspect, ON("empty", .quiet = true));
-    succeeds(audit_why, ON("empty", .table = "head", .key = "0", .format = "story"));
+    succeeds(audit_inspect, SIGNED("empty", .quiet = true));
+    succeeds(audit_why, SIGNED("empty", .table = "head", .key = "0", .format = "story"));
     says("The genesis created the row:\n");
-    succeeds(audit_prove, ON("empty", .table = "head", .key = "0", .output = "first.proof"));
+    succeeds(audit_prove, SIGNED("empty", .table = "head", .key = "0", .output = "first.proof"));
     has("seq", "null");
     succeeds(audit_checkpoint, TWO("create", "empty", .output = "first", .json = true));
     has("seq", "null");
@@ -323,9 +324,9 @@ static void a_log_without_batches_has_the_state_of_the_genesis(void **state)
     says("after batch: none (genesis)\n");
     fails(audit_checkpoint, OPTIONS(.arguments = {{"import", "first", "trimmed"}, 3}), DSDN_E_USAGE,
           "nothing to import");
-    succeeds(audit_audit, ON("empty", .quiet = true));
+    succeeds(audit_audit, SIGNED("empty", .quiet = true));
     spew_private("no-records", last.out);
-    succeeds(audit_audit, TWO("no-records", "empty", .quiet = true));
+    succeeds(audit_audit, SIGNED_TWO("no-records", "empty", .quiet = true));
     says("batches:  none\n");
 }
 
@@ -354,7 +355,7 @@ static void a_derived_log_is_canonical_and_temporary(void **state)
              ON("derived:log", .verify = true, .require = "canonical", .expect_root = honest.roots[11]));
     succeeds(audit_export, ON(FIXTURE("takeover"), .output = "takeover"));
     copy_batches("takeover", "bare", UINT64_MAX);
-    succeeds(audit_replay, ON("derived:bare", .verify = true)); /* it needs no certificates */
+    succeeds(audit_replay, SIGNED("derived:bare", .verify = true)); /* it needs no certificates */
     fails(audit_replay, ON("derived:log", .follow = true), DSDN_E_USAGE, "does not grow");
     fails(audit_replay, ON("derived:absent", .quiet = true), DSDN_E_NOT_FOUND, "cannot open the source");
     input_add_derivation(NULL, NULL);
@@ -365,21 +366,21 @@ static void certificates_survive_every_kind_of_copy(void **state)
     (void)state;
     succeeds(audit_export, ON(FIXTURE("takeover"), .output = "certified/"));
     succeeds(audit_export, ON("certified", .output = "certified.dsdn", .archive_format = 1));
-    succeeds(audit_replay, ON("certified.dsdn", .verify = true));
+    succeeds(audit_replay, SIGNED("certified.dsdn", .verify = true));
     stop_after = 2;
     fails(audit_export, ON("certified.dsdn", .output = "again", .archive_format = 1), DSDN_E_INTERRUPTED, "");
     succeeds(audit_export, ON("certified.dsdn", .output = "again", .archive_format = 1, .resume = true));
     assert_true(same_files("again", "certified.dsdn"));
     copy_batches("again", "uncertified", UINT64_MAX);
-    fails(audit_replay, ON("uncertified", .verify = true), DSDN_E_INCOMPLETE, "lacks the quorum certificate");
+    fails(audit_replay, SIGNED("uncertified", .verify = true), DSDN_E_INCOMPLETE, "lacks the quorum certificate");
     for (int i = 0; i < 4; i++) { /* an index that was built without the certificate is of no use to a question that needs it */
         const struct audit_options o = ON("uncertified", .table = "head", .key = "0", .state = "lenient", .require = i % 2 ? "consistent" : NULL);
         assert_int_equal(run(audit_query, o), i % 2 ? DSDN_OK : DSDN_E_INCOMPLETE);
     }
     assert_int_equal(mkdir("none", 0777), 0);
-    succeeds(audit_shard, TWO("plan", "uncertified", .shards = 1, .checkpoints = "none", .output = "gap"));
+    succeeds(audit_shard, SIGNED_TWO("plan", "uncertified", .shards = 1, .checkpoints = "none", .output = "gap"));
     succeeds(audit_shard, OPTIONS(.arguments = {{"run", "gap", "0"}, 3}));
-    fails(audit_shard, TWO("merge", "gap", .quiet = true), DSDN_E_INCOMPLETE, "lacks the quorum certificate");
+    fails(audit_shard, SIGNED_TWO("merge", "gap", .quiet = true), DSDN_E_INCOMPLETE, "lacks the quorum certificate");
 }
 
 /* The format is described in roles/neutral/bench_file.h.  Each record registers a node. */
@@ -430,7 +431,7 @@ static void a_bench_file_comes_back_byte_for_byte(void **state)
     fails(audit_export, ON("neutral", .output = "x.bin"), DSDN_E_INTERRUPTED, "nothing was saved");
     assert_false(exists("x.bin"));
 
-    succeeds(audit_replay, ON("neutral", .verify = true, .digest = true, .json = true));
+    succeeds(audit_replay, SIGNED("neutral", .verify = true, .digest = true, .json = true));
     const char *line = formatted("digest:       %s\n", json_string_value(member("digest")));
     succeeds(audit_replay, ON("neutral", .digest = true));
     says(line);
@@ -439,12 +440,12 @@ static void a_bench_file_comes_back_byte_for_byte(void **state)
     fails(audit_replay, ON("neutral", .receipts = true), DSDN_E_USAGE, "requires a DSDN log");
     fails(audit_replay, ON("neutral", .verify = true, .reexecute = true, .objects = "tmp"), DSDN_E_USAGE,
           "requires a DSDN log");
-    fails(audit_query, ON("neutral", .view = "parameters"), DSDN_E_USAGE, "has catalogue neutral");
-    succeeds(audit_whatif, ON("neutral", .without = {{"0"}, 1}));
+    fails(audit_query, SIGNED("neutral", .view = "parameters"), DSDN_E_USAGE, "has catalogue neutral");
+    succeeds(audit_whatif, SIGNED("neutral", .without = {{"0"}, 1}));
     says("only in a");
-    succeeds(audit_why, ON("neutral", .table = "node", .key = hex((uint8_t[32]){3}), .format = "story"));
+    succeeds(audit_why, SIGNED("neutral", .table = "node", .key = hex((uint8_t[32]){3}), .format = "story"));
     says("1.0.0");
-    succeeds(audit_report, ON("neutral", .json = true));
+    succeeds(audit_report, SIGNED("neutral", .json = true));
     has_number("run.events", 3);
 }
 
@@ -508,16 +509,16 @@ static void every_member_of_saved_progress_is_checked(void **state)
 static void an_audit_log_may_have_a_single_batch(void **state)
 {
     (void)state;
-    succeeds(audit_audit, ON("log", .from = "seq:4", .to = "seq:4"));
+    succeeds(audit_audit, SIGNED("log", .from = "seq:4", .to = "seq:4"));
     says("\"first_batch\":4}\n{\"record\":0,\"batch\":4,");
     assert_int_equal(count_of(last.out, "\n"), 2);
     spew_private("single", last.out);
-    succeeds(audit_audit, TWO("single", "log", .to = "seq:4"));
-    succeeds(audit_audit, TWO("single", "log", .to = "seq:3"));
+    succeeds(audit_audit, SIGNED_TWO("single", "log", .to = "seq:4"));
+    succeeds(audit_audit, SIGNED_TWO("single", "log", .to = "seq:3"));
     says("batches:  none\n");
-    fails(audit_audit, TWO("single", "log", .to = "seq:2"), DSDN_E_INCOMPLETE, "the range ends before that");
+    fails(audit_audit, SIGNED_TWO("single", "log", .to = "seq:2"), DSDN_E_INCOMPLETE, "the range ends before that");
     copy_batches("log", "four", 4);
-    fails(audit_audit, TWO("single", "four", .to = "seq:4"), DSDN_E_INCOMPLETE,
+    fails(audit_audit, SIGNED_TWO("single", "four", .to = "seq:4"), DSDN_E_INCOMPLETE,
           "ends before batch 4, so the file could not be checked from line 2");
 }
 
@@ -525,15 +526,15 @@ static void a_foreign_line_is_shown_escaped_and_shortened(void **state)
 {
     char text[4096];
     (void)state;
-    succeeds(audit_audit, ON("log", .to = "seq:0"));
+    succeeds(audit_audit, SIGNED("log", .to = "seq:0"));
     const char *record = strchr(last.out, '\n') + 1;
     const char *header = formatted("%.*s", (int)(record - last.out), last.out);
     spew("prefix", (const uint8_t *)formatted("%s%.20s\n", header, record), strlen(header) + 21);
-    fails(audit_audit, TWO("prefix", "log", .quiet = true), DSDN_E_CHAIN, "altered in line 2");
+    fails(audit_audit, SIGNED_TWO("prefix", "log", .quiet = true), DSDN_E_CHAIN, "altered in line 2");
     for (int longer = 0; longer < 2; longer++) {
         (void)snprintf(text, sizeof text, "%s\x1f ~\x7f%01996d%s\n", header, 7, longer ? "8" : "");
         spew_private("foreign", text);
-        fails(audit_audit, TWO("foreign", "log", .quiet = true), DSDN_E_CHAIN, "altered in line 2");
+        fails(audit_audit, SIGNED_TWO("foreign", "log", .quiet = true), DSDN_E_CHAIN, "altered in line 2");
         says("found:    \\x1f ~\\x7f00");
         says(longer ? "007...\n" : "007\n");
     }
@@ -556,10 +557,10 @@ static void a_dash_is_standard_input_or_output(void **state)
 static void a_report_that_cannot_be_flushed_is_a_failure(void **state)
 {
     const struct audit_options rows[] = {ON("log", .json = true),
-                                         ON("log", .verify = true, .sample = 1, .checkpoints = "log.d"),
+                                         SIGNED("log", .verify = true, .sample = 1, .checkpoints = "log.d"),
                                          TWO("flushed", "log", .json = true)};
     (void)state;
-    succeeds(audit_audit, ON("log", .quiet = true));
+    succeeds(audit_audit, SIGNED("log", .quiet = true));
     spew_private("flushed", last.out);
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct audit_options o = rows[i];
@@ -569,8 +570,8 @@ static void a_report_that_cannot_be_flushed_is_a_failure(void **state)
         assert_int_equal((o.arguments.cnt == 2 ? audit_audit : audit_replay)(&o, &error), DSDN_E_NO_SPACE);
         (void)fclose(o.out);
     }
-    fails(audit_capsule, ON("log", .output = "no/such"), DSDN_E_NOT_FOUND, "");
-    fails(audit_report, ON("log", .output = "no/such"), DSDN_E_NOT_FOUND, "");
+    fails(audit_capsule, SIGNED("log", .output = "no/such"), DSDN_E_NOT_FOUND, "");
+    fails(audit_report, SIGNED("log", .output = "no/such"), DSDN_E_NOT_FOUND, "");
 }
 
 static void keep_step(void *self, const struct audit_step *step)
@@ -586,24 +587,24 @@ static void each_command_reports_how_far_it_is(void **state)
         const char *last_step; /* verb, done, total and events */
     } rows[] = {
         {audit_replay, ON("log", .to = "seq:5"), "replaying 6 6 7"},
-        {audit_replay, ON("log", .verify = true), "verifying 12 12 16"},
+        {audit_replay, SIGNED("log", .verify = true), "verifying 12 12 16"},
         {audit_diff, TWO("log", "log", .json = true), "comparing 12 12 16"},
-        {audit_whatif, ON("log", .without = {{"11.0.0"}, 1}), "replaying 12 12 16"},
-        {audit_query, ON("log", .table = "head"), "replaying 12 12 16"},
-        {audit_query, ON("log", .table = "head", .at = "seq:5"), "replaying 6 6 7"},
+        {audit_whatif, SIGNED("log", .without = {{"11.0.0"}, 1}), "replaying 12 12 16"},
+        {audit_query, SIGNED("log", .table = "head"), "replaying 12 12 16"},
+        {audit_query, SIGNED("log", .table = "head", .at = "seq:5"), "replaying 6 6 7"},
         {audit_export, ON("log", .output = "-"), "exporting 12 12 16"},
-        {audit_audit, TWO("checked", "log", .json = true), "checking 12 12 16"},
+        {audit_audit, SIGNED_TWO("checked", "log", .json = true), "checking 12 12 16"},
         {audit_generate, OPTIONS(.seed = 1, .events = 5, .output = "-"), "generating 5 5 5"},
-        {audit_inspect, ON("log", .output = "listed.csv"), "reading 12 12 16"},
-        {audit_inspect, ON("log", .force_progress = true), "reading 12 12 16"},
-        {audit_inspect, ON("log", .output = "-"), "none 0 0 0"},
-        {audit_why, ON("log", .table = "head", .key = "0", .force_progress = true), "replaying 12 12 16"},
-        {audit_why, ON("log", .table = "head", .key = "0", .at = "seq:5", .output = "told"),
+        {audit_inspect, SIGNED("log", .output = "listed.csv"), "reading 12 12 16"},
+        {audit_inspect, SIGNED("log", .force_progress = true), "reading 12 12 16"},
+        {audit_inspect, SIGNED("log", .output = "-"), "none 0 0 0"},
+        {audit_why, SIGNED("log", .table = "head", .key = "0", .force_progress = true), "replaying 12 12 16"},
+        {audit_why, SIGNED("log", .table = "head", .key = "0", .at = "seq:5", .output = "told"),
          "replaying 6 6 7"},
-        {audit_why, ON("log", .table = "head", .key = "0"), "none 0 0 0"},
+        {audit_why, SIGNED("log", .table = "head", .key = "0"), "none 0 0 0"},
     };
     (void)state;
-    succeeds(audit_audit, ON("log", .quiet = true));
+    succeeds(audit_audit, SIGNED("log", .quiet = true));
     spew_private("checked", last.out);
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct audit_step step = {.verb = "none"};
@@ -631,14 +632,14 @@ static void an_interruption_is_noticed_in_every_phase(void **state)
     stop_after = 1;
     fails(audit_diff, TWO("trimmed", "two", .json = true), DSDN_E_INTERRUPTED, "");
     stop_after = BATCHES;
-    fails(audit_query, ON("log", .table = "head", .at = "seq:11"), DSDN_E_INTERRUPTED, "");
+    fails(audit_query, SIGNED("log", .table = "head", .at = "seq:11"), DSDN_E_INTERRUPTED, "");
     stop_after = 1;
     fails(audit_export, ON("log", .output = "-"), DSDN_E_INTERRUPTED, "");
     assert_true(!last.out_len && !*last.err);
     stop_after = 7;
-    succeeds(audit_inspect, ON("trimmed", .follow = true, .force_progress = true));
+    succeeds(audit_inspect, SIGNED("trimmed", .follow = true, .force_progress = true));
     stop_after = 1;
-    succeeds(audit_inspect, ON("trimmed", .follow = true, .force_progress = true));
+    succeeds(audit_inspect, SIGNED("trimmed", .follow = true, .force_progress = true));
 }
 
 static void temporary_files_need_a_usable_tmpdir(void **state)
@@ -649,7 +650,7 @@ static void temporary_files_need_a_usable_tmpdir(void **state)
     fails(audit_bisect, TWO("log", long_name, .json = true), DSDN_E_USAGE, "too long");
     fails(audit_diff, TWO("log", long_name, .json = true), DSDN_E_USAGE, "too long");
     fails(audit_export, ON("log", .output = long_name), DSDN_E_USAGE, "too long");
-    fails(audit_why, ON("log", .table = "head", .key = "0", .batches = long_name), DSDN_E_USAGE, "too long");
+    fails(audit_why, SIGNED("log", .table = "head", .key = "0", .batches = long_name), DSDN_E_USAGE, "too long");
     fails(audit_replay, ON("log", .verify = true, .sample = 1, .checkpoints = long_name), DSDN_E_USAGE,
           "too long");
     for (int i = 0; i < 2; i++) {
@@ -711,7 +712,7 @@ static void commands_agree_on_the_hashes_of_a_state(void **state)
     succeeds(audit_replay, ON("log", .to = "seq:4", .verbose = true));
     says(formatted("transcript:   %s\n", hex(info.transcript)));
     succeeds(audit_prove,
-             ON("log", .at = "seq:4", .table = "node", .key = honest.hashes[1], .output = "absence"));
+             SIGNED("log", .at = "seq:4", .table = "node", .key = honest.hashes[1], .output = "absence"));
     has_string("root", honest.roots[4]);
     has_string("key", honest.hashes[1]);
 }
@@ -773,18 +774,18 @@ static void a_capsule_splits_its_archive_every_three_mebibytes(void **state)
     assert_int_equal(truncate("large", 3 << 20), 0);
     FILE *file = fopen("large", "ae");
     assert_true(file && fputs("end", file) >= 0 && fclose(file) == 0);
-    assert_int_equal(dsdn_error_exit(run(audit_capsule, ON("large", .output = "-"))), 4);
+    assert_int_equal(dsdn_error_exit(run(audit_capsule, SIGNED("large", .output = "-"))), 4);
     says("AAAA</script>\n<script type=\"application/octet-stream\" class=\"archive\">ZW5k</script>\n</html>");
     assert_int_equal(truncate("large", (256 << 20) + 1), 0);
-    fails(audit_capsule, ON("large", .output = "-"), DSDN_E_USAGE, "at most 256 MiB");
+    fails(audit_capsule, SIGNED("large", .output = "-"), DSDN_E_USAGE, "at most 256 MiB");
 }
 
 static void commands_that_read_a_log_again_refuse_a_pipe(void **state)
 {
     (void)state;
-    fails(audit_whatif, ON(piped("log"), .without = {{"1"}, 1}), DSDN_E_USAGE, "cannot use a pipe");
-    fails(audit_why, ON(piped("log"), .event = "1.0.0"), DSDN_E_USAGE, "cannot use a pipe");
-    succeeds(audit_why, ON(piped("log"), .event = "2.1.0")); /* it was applied */
+    fails(audit_whatif, SIGNED(piped("log"), .without = {{"1"}, 1}), DSDN_E_USAGE, "cannot use a pipe");
+    fails(audit_why, SIGNED(piped("log"), .event = "1.0.0"), DSDN_E_USAGE, "cannot use a pipe");
+    succeeds(audit_why, SIGNED(piped("log"), .event = "2.1.0")); /* it was applied */
 }
 
 static void damage_is_not_the_end_of_a_log(void **state)

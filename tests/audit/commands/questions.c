@@ -272,14 +272,14 @@ static void whatif_sets_parameters_within_their_bounds(void **state)
 {
     static const char *const bad[] = {"attest_every=", "attest_every=0", "attest_every=4x", "attest_every=99999999999999999999", "heartbeat_min_interval_ms=86400001"};
     (void)state;
-    succeeds(audit_whatif, ON("log", .set = {{"attest_every=8"}, 1}, .json = true));
+    succeeds(audit_whatif, SIGNED("log", .set = {{"attest_every=8"}, 1}, .json = true));
     has("events", "[{'seq':6,'bundle':1,'event':0,'type':'CheckpointDeclared','was':'OK','is':'PRECONDITION:SEQUENCE_STEP'}]");
     says("with this parameter, 1 event has a different outcome and 0 tables have different rows");
-    succeeds(audit_whatif, ON("log", .set = {{"heartbeat_min_interval_ms=86400000", "attest_every=1"}, 2}, .json = true));
+    succeeds(audit_whatif, SIGNED("log", .set = {{"heartbeat_min_interval_ms=86400000", "attest_every=1"}, 2}, .json = true));
     has_number("changed", 0);
-    for (size_t i = 0; i < COUNT(bad); i++) fails(audit_whatif, ON("log", .set = {{bad[i]}, 1}), DSDN_E_USAGE, "must be a whole number from");
-    fails(audit_whatif, ON("log", .set = {{"attest_every"}, 1}), DSDN_E_USAGE, "NAME=VALUE");
-    fails(audit_whatif, ON("log", .set = {{"attest=1"}, 1}), DSDN_E_USAGE, "NAME=VALUE");
+    for (size_t i = 0; i < COUNT(bad); i++) fails(audit_whatif, SIGNED("log", .set = {{bad[i]}, 1}), DSDN_E_USAGE, "must be a whole number from");
+    fails(audit_whatif, SIGNED("log", .set = {{"attest_every"}, 1}), DSDN_E_USAGE, "NAME=VALUE");
+    fails(audit_whatif, SIGNED("log", .set = {{"attest=1"}, 1}), DSDN_E_USAGE, "NAME=VALUE");
 }
 
 /* ---- why ---- */
@@ -339,7 +339,7 @@ static void why_explains_refused_nonces(void **state)
     make_story("far", films, "batch\n  bundle author=oscar nonce=70000 gives=LIMIT\n    event DeleteRequested {\"target\": \"%film\"}\n");
     make_log("twice", (struct flaws){.extra = 1 << 7});
     for (size_t i = 0; i < COUNT(rows); i++) {
-        succeeds(audit_why, ON(rows[i].source, .event = rows[i].event));
+        succeeds(audit_why, SIGNED(rows[i].source, .event = rows[i].event));
         says(rows[i].verdict);
     }
 }
@@ -350,7 +350,7 @@ static void the_proof_of_a_change_points_at_its_event(void **state)
     uint8_t root[32];
     size_t len;
     (void)state;
-    succeeds(audit_why, ON("log", .table = "attestation", .key = "4/" ZEROS, .format = "json", .batches = "changed"));
+    succeeds(audit_why, SIGNED("log", .table = "attestation", .key = "4/" ZEROS, .format = "json", .batches = "changed"));
     assert_int_equal(json_array_size(last.json), 1);
     has_string("0.change", "event");
     has_string("0.seq", "6");
@@ -378,9 +378,9 @@ static void a_lease_from_before_a_trimmed_log_is_not_paid_in_again(void **state)
     succeeds(audit_export, ON(FIXTURE("paid-work"), .to = "seq:4", .output = "rented"));
     succeeds(audit_checkpoint, BOTH("create", "rented", .at = "seq:3", .output = "rented.3"));
     trim_log("rented", "rented.3", "rented.d");
-    succeeds(audit_query, ON("rented", .table = "lease", .format = "json"));
+    succeeds(audit_query, SIGNED("rented", .table = "lease", .format = "json"));
     const char *owner = formatted("%s", json_string_value(member("0.owner")));
-    succeeds(audit_why, ON("rented.d", .table = "lease", .key = owner, .format = "story"));
+    succeeds(audit_why, SIGNED("rented.d", .table = "lease", .key = owner, .format = "story"));
     says("0.02441406 tokens were taken from the lease, which now has 9.97558594\n");
     omits("paid into");
     says("Now:\n");
@@ -389,7 +389,7 @@ static void a_lease_from_before_a_trimmed_log_is_not_paid_in_again(void **state)
 static void a_history_has_each_change_once(void **state)
 {
     (void)state;
-    succeeds(audit_why, ON("log", .table = "nonce", .key = hex(key_of(1).public_key), .format = "json", .at = "seq:7"));
+    succeeds(audit_why, SIGNED("log", .table = "nonce", .key = hex(key_of(1).public_key), .format = "json", .at = "seq:7"));
     assert_int_equal(json_array_size(last.json), 8); /* the repeated nonce changes nothing */
     for (int s = 0; s < 8; s++) {
         has_string(formatted("%d.change", s), "nonce");
@@ -397,10 +397,10 @@ static void a_history_has_each_change_once(void **state)
         has(formatted("%d.time_ms", s), "'%d'", 10000 + 1000 * s);
         has(formatted("%d.row.highest", s), "'%d'", s + 1);
     }
-    succeeds(audit_why, ON("log", .table = "nonce", .key = hex(key_of(1).public_key), .format = "story", .at = "seq:1"));
+    succeeds(audit_why, SIGNED("log", .table = "nonce", .key = hex(key_of(1).public_key), .format = "story", .at = "seq:1"));
     says("  1.0  the transaction's nonce 2 was recorded\n");
-    fails(audit_why, ON("log", .table = "attestation", .key = "4/" ZEROS, .at = "seq:5"), DSDN_E_NOT_FOUND, "never had a row");
-    succeeds(audit_why, ON("log", .table = "parameter", .key = "attest_every", .format = "story"));
+    fails(audit_why, SIGNED("log", .table = "attestation", .key = "4/" ZEROS, .at = "seq:5"), DSDN_E_NOT_FOUND, "never had a row");
+    succeeds(audit_why, SIGNED("log", .table = "parameter", .key = "attest_every", .format = "story"));
     says("The genesis created the row:");
 }
 
@@ -409,21 +409,21 @@ static void a_history_has_each_change_once(void **state)
 static void inspect_lists_the_events_of_a_range(void **state)
 {
     (void)state;
-    succeeds(audit_inspect, ON("log", .from = "seq:6", .to = "seq:7", .format = "json"));
+    succeeds(audit_inspect, SIGNED("log", .from = "seq:6", .to = "seq:7", .format = "json"));
     assert_int_equal(json_array_size(last.json), 4);
     has_string("0.ordinal", "7");
     has_string("1.type", "CheckpointDeclared");
     has_string("3.outcome", "DUPLICATE");
-    succeeds(audit_inspect, ON("log", .from = "checkpoint:" AFTER_8, .to = "time:19000", .format = "json"));
+    succeeds(audit_inspect, SIGNED("log", .from = "checkpoint:" AFTER_8, .to = "time:19000", .format = "json"));
     assert_int_equal(json_array_size(last.json), 1);
     has_string("0.ordinal", "12");
-    succeeds(audit_inspect, ON("log", .from = "height:140", .to = "height:140", .where = "outcome != OK", .format = "ndjson"));
+    succeeds(audit_inspect, SIGNED("log", .from = "height:140", .to = "height:140", .where = "outcome != OK", .format = "ndjson"));
     assert_int_equal(count_of(last.out, "\n"), 2);
-    fails(audit_inspect, ON("log", .from = "seq:12"), DSDN_E_INCOMPLETE, "no batches");
-    fails(audit_inspect, ON("log", .to = "time:9999"), DSDN_E_INCOMPLETE, "no batches");
-    fails(audit_inspect, ON("log", .from = "seq:7", .to = "seq:6"), DSDN_E_USAGE, "--from is after --to");
-    fails(audit_inspect, ON("log", .follow = true), DSDN_E_USAGE, "does not grow");
-    fails(audit_inspect, ON("log", .where = "seq =="), DSDN_E_USAGE, "");
+    fails(audit_inspect, SIGNED("log", .from = "seq:12"), DSDN_E_INCOMPLETE, "no batches");
+    fails(audit_inspect, SIGNED("log", .to = "time:9999"), DSDN_E_INCOMPLETE, "no batches");
+    fails(audit_inspect, SIGNED("log", .from = "seq:7", .to = "seq:6"), DSDN_E_USAGE, "--from is after --to");
+    fails(audit_inspect, SIGNED("log", .follow = true), DSDN_E_USAGE, "does not grow");
+    fails(audit_inspect, SIGNED("log", .where = "seq =="), DSDN_E_USAGE, "");
     notes("^");
 }
 
@@ -435,24 +435,24 @@ static void query_shows_the_state_after_a_batch(void **state)
     } rows[] = {{"log", "seq:1", 0}, {"log", "seq:2", 1}, {"log", "seq:9", 2}, {"log", "tip", 3}, {"trimmed", "seq:4", 1}, {"trimmed", "seq:6", 2}};
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        succeeds(audit_query, ON(rows[i].source, .table = "attestation", .at = rows[i].at, .format = "json"));
+        succeeds(audit_query, SIGNED(rows[i].source, .table = "attestation", .at = rows[i].at, .format = "json"));
         assert_true(json_is_array(last.json));
         assert_int_equal(json_array_size(last.json), rows[i].rows);
     }
-    succeeds(audit_query, ON("log", .table = "nonce"));
+    succeeds(audit_query, SIGNED("log", .table = "nonce"));
     says(hex(key_of(1).public_key)); /* in full, as --key wants it */
-    fails(audit_query, ON("log", .table = "object", .key = ZEROS), DSDN_E_NOT_FOUND, "prints the column root, not the key");
-    fails(audit_query, ON("log", .table = "xyzzyplugh"), DSDN_E_USAGE, "the tables are ");
-    fails(audit_query, ON("log", .table = ZEROS ZEROS), DSDN_E_USAGE, " more, which the manual lists");
+    fails(audit_query, SIGNED("log", .table = "object", .key = ZEROS), DSDN_E_NOT_FOUND, "prints the column root, not the key");
+    fails(audit_query, SIGNED("log", .table = "xyzzyplugh"), DSDN_E_USAGE, "the tables are ");
+    fails(audit_query, SIGNED("log", .table = ZEROS ZEROS), DSDN_E_USAGE, " more, which the manual lists");
 }
 
 static void no_command_answers_with_a_later_state_than_it_was_asked_for(void **state)
 {
     (void)state;
-    fails(audit_query, ON("trimmed", .table = "attestation", .at = "seq:3"), DSDN_E_NOT_FOUND, "batch 3 is not in the source, which starts at batch 5");
-    fails(audit_prove, ON("trimmed", .table = "head", .key = "0", .at = "seq:3", .output = "never"), DSDN_E_NOT_FOUND, "starts at batch 5");
+    fails(audit_query, SIGNED("trimmed", .table = "attestation", .at = "seq:3"), DSDN_E_NOT_FOUND, "batch 3 is not in the source, which starts at batch 5");
+    fails(audit_prove, SIGNED("trimmed", .table = "head", .key = "0", .at = "seq:3", .output = "never"), DSDN_E_NOT_FOUND, "starts at batch 5");
     fails(audit_checkpoint, BOTH("create", "trimmed", .at = "seq:3", .output = "never"), DSDN_E_NOT_FOUND, "starts at batch 5");
-    fails(audit_why, ON("trimmed", .table = "head", .key = "0", .at = "seq:3"), DSDN_E_NOT_FOUND, "starts at batch 5");
+    fails(audit_why, SIGNED("trimmed", .table = "head", .key = "0", .at = "seq:3"), DSDN_E_NOT_FOUND, "starts at batch 5");
     assert_false(exists("never"));
 }
 
@@ -465,27 +465,27 @@ static void questions_need_exactly_their_arguments(void **state)
         {OPTIONS(.check = "p", .root = ZEROS, .table = "head"), DSDN_E_USAGE, "no other arguments"},
         {OPTIONS(.check = "p", .root = ZEROS, .key = "0"), DSDN_E_USAGE, "no other arguments"},
         {OPTIONS(.check = "p", .root = ZEROS, .at = "tip"), DSDN_E_USAGE, "no other arguments"},
-        {OPTIONS(.table = "head", .key = "0", .output = "o"), DSDN_E_USAGE, "prove requires"},
-        {ON("log", .key = "0", .output = "o"), DSDN_E_USAGE, "prove requires"},
-        {ON("log", .table = "head", .output = "o"), DSDN_E_USAGE, "prove requires"},
-        {ON("log", .table = "head", .key = "0"), DSDN_E_USAGE, "prove requires"},
+        {OPTIONS(.table = "head", .key = "0", .output = "o", .require = "authorised"), DSDN_E_USAGE, "prove requires"},
+        {SIGNED("log", .key = "0", .output = "o"), DSDN_E_USAGE, "prove requires"},
+        {SIGNED("log", .table = "head", .output = "o"), DSDN_E_USAGE, "prove requires"},
+        {SIGNED("log", .table = "head", .key = "0"), DSDN_E_USAGE, "prove requires"},
     };
     const struct refused whys[] = {
-        {ON("log", .table = "head"), DSDN_E_USAGE, "why requires"},
-        {ON("log", .key = "0"), DSDN_E_USAGE, "why requires"},
-        {ON("log", .event = "1.0.0", .table = "head"), DSDN_E_USAGE, "why takes either"},
-        {ON("log", .event = "1.0.0", .key = "0"), DSDN_E_USAGE, "why takes either"},
-        {ON("log", .event = "1.0"), DSDN_E_USAGE, "the position of one event"},
-        {ON("log", .event = "1.0.0", .format = "csv"), DSDN_E_USAGE, "why supports"},
-        {ON("trimmed", .event = "4.0.0"), DSDN_E_NOT_FOUND, "starts at batch 5"},
-        {ON("trimmed", .event = "5.0.0"), DSDN_OK, ""},
-        {ON("log", .table = "head", .key = "0", .at = "seq:11"), DSDN_OK, ""},
-        {ON("log", .table = "head", .key = "0", .at = "seq:12"), DSDN_E_NOT_FOUND, "ends before batch 12"},
+        {SIGNED("log", .table = "head"), DSDN_E_USAGE, "why requires"},
+        {SIGNED("log", .key = "0"), DSDN_E_USAGE, "why requires"},
+        {SIGNED("log", .event = "1.0.0", .table = "head"), DSDN_E_USAGE, "why takes either"},
+        {SIGNED("log", .event = "1.0.0", .key = "0"), DSDN_E_USAGE, "why takes either"},
+        {SIGNED("log", .event = "1.0"), DSDN_E_USAGE, "the position of one event"},
+        {SIGNED("log", .event = "1.0.0", .format = "csv"), DSDN_E_USAGE, "why supports"},
+        {SIGNED("trimmed", .event = "4.0.0"), DSDN_E_NOT_FOUND, "starts at batch 5"},
+        {SIGNED("trimmed", .event = "5.0.0"), DSDN_OK, ""},
+        {SIGNED("log", .table = "head", .key = "0", .at = "seq:11"), DSDN_OK, ""},
+        {SIGNED("log", .table = "head", .key = "0", .at = "seq:12"), DSDN_E_NOT_FOUND, "ends before batch 12"},
     };
     (void)state;
     all_fail(audit_prove, proofs);
     all_fail(audit_why, whys);
-    succeeds(audit_prove, ON("log", .table = "head", .key = "0", .output = "-"));
+    succeeds(audit_prove, SIGNED("log", .table = "head", .key = "0", .output = "-"));
     spew("printed", (const uint8_t *)last.out, last.out_len);
     succeeds(audit_prove, OPTIONS(.check = "printed", .root = honest.roots[11]));
 }
@@ -494,7 +494,7 @@ static void a_proof_holds_for_its_root_only(void **state)
 {
     (void)state;
     for (int present = 0; present < 2; present++) {
-        succeeds(audit_prove, ON("log", .table = "attestation", .key = "4/" ZEROS, .at = present ? "seq:6" : "seq:5", .output = "proof", .force = true));
+        succeeds(audit_prove, SIGNED("log", .table = "attestation", .key = "4/" ZEROS, .at = present ? "seq:6" : "seq:5", .output = "proof", .force = true));
         succeeds(audit_prove, OPTIONS(.check = "proof", .root = honest.roots[5 + present]));
         has("present", present ? "true" : "false");
         has_number("seq", 5 + present);
@@ -516,12 +516,12 @@ static void every_long_command_can_be_interrupted(void **state)
     } rows[] = {
         {audit_diff, BOTH("log", "log", .quiet = false)},
         {audit_bisect, BOTH("log", "log", .quiet = false)},
-        {audit_whatif, ON("log", .without = {{"1"}, 1})},
-        {audit_why, ON("log", .event = "7.1.0")},
-        {audit_why, ON("log", .table = "head", .key = "0")},
-        {audit_inspect, ON("log", .quiet = false)},
-        {audit_query, ON("log", .table = "head")},
-        {audit_audit, ON("log", .quiet = false)},
+        {audit_whatif, SIGNED("log", .without = {{"1"}, 1})},
+        {audit_why, SIGNED("log", .event = "7.1.0")},
+        {audit_why, SIGNED("log", .table = "head", .key = "0")},
+        {audit_inspect, SIGNED("log", .quiet = false)},
+        {audit_query, SIGNED("log", .table = "head")},
+        {audit_audit, SIGNED("log", .quiet = false)},
         {audit_export, ON("log", .output = "stopped/")},
         {audit_generate, OPTIONS(.seed = 1, .events = 100, .per_batch = 10, .output = "stopped")},
     };
@@ -592,9 +592,9 @@ static void an_upheld_dispute_stands_in_for_a_signature(void **state)
     has_sum("signed", 1, 2441406);
     has_sum("paid", 1, 2441406);
     has("receipts.signatures", "{'good':0,'wrong':0}");
-    succeeds(audit_inspect, ON("disputed", .where = "type == ClaimSubmitted", .format = "json"));
+    succeeds(audit_inspect, SIGNED("disputed", .where = "type == ClaimSubmitted", .format = "json"));
     const char *receipt = formatted("%s", json_string_value(member("0.payload.receipt")));
-    succeeds(audit_why, ON("disputed", .table = "receipt", .key = receipt, .format = "story"));
+    succeeds(audit_why, SIGNED("disputed", .table = "receipt", .key = receipt, .format = "story"));
     says("nobody signed it, but governance upheld a dispute");
 }
 

@@ -70,14 +70,14 @@ static void batches_that_only_the_proofs_have_are_counted(void **state)
     says("complete and in order");
     assert_null(member("as_of.missing"));
     copy_proofs("proofs");
-    fails(audit_replay, ON("proofs", .genesis = RECORDED_GENESIS, .verify = true, .json = true),
+    fails(audit_replay, SIGNED("proofs", .genesis = RECORDED_GENESIS, .verify = true, .json = true),
           DSDN_E_INCOMPLETE, "no batches");
     has_number("as_of.missing", 1);
     succeeds(replay_with_longer_proofs, recorded_to(0));
     has_string("assurance", "canonical");
     has("complete", "false");
     has_number("as_of.missing", 2);
-    succeeds(replay_with_longer_proofs, ON(RECORDED, .genesis = RECORDED_GENESIS, .verify = true));
+    succeeds(replay_with_longer_proofs, SIGNED(RECORDED, .genesis = RECORDED_GENESIS, .verify = true));
     says("missing:      2 batches (1..2) in the proofs");
     says("canonical log, in order; the proofs show 2 further batches that the archive lacks; this concerns the network \"released\"");
     says("(a private chain); warning: the trusted header");
@@ -123,7 +123,7 @@ static void evidence_that_appears_while_following_is_a_finding(void **state)
 {
     (void)state;
     succeeds(audit_export, ON("log", .output = "followed/"));
-    fails(replay_with_evidence, ON("followed", .verify = true, .follow = true, .to = "seq:11", .json = true),
+    fails(replay_with_evidence, SIGNED("followed", .verify = true, .follow = true, .to = "seq:11", .json = true),
           DSDN_E_EQUIVOCATION, "two headers");
     assert_null(strstr(last.err, "no problems"));
     has_string("findings.0.code", "EQUIVOCATION");
@@ -169,7 +169,7 @@ static void make_reported(const struct reporting *r)
 }
 
 /* The ranges of "log" are batch 0, batches 1 to 4 and batches 5 to 8. */
-#define SAMPLE(...) ON("log", .verify = true, .sample = 3, .checkpoints = "log.d", __VA_ARGS__)
+#define SAMPLE(...) SIGNED("log", .verify = true, .sample = 3, .checkpoints = "log.d", __VA_ARGS__)
 
 static void a_sample_refuses_what_it_would_ignore(void **state)
 {
@@ -245,7 +245,7 @@ static void a_sample_reports_what_it_covered(void **state)
     says("can be missed (probability 0.5); this holds only if");
     says("not proven:");
     make_log("forged", (struct flaws){.signature = 1 << 1});
-    fails(audit_replay, ON("forged", .verify = true, .sample = 3, .checkpoints = "log.d", .verbose = true),
+    fails(audit_replay, SIGNED("forged", .verify = true, .sample = 3, .checkpoints = "log.d", .verbose = true),
           DSDN_E_SIGNATURE, "");
     says("0..0 passed\nrange:        1..4 failed\nrange:        5..8 not_reached\ncovered:      4 of 12");
     omits("not proven:");
@@ -263,7 +263,7 @@ static void a_sample_of_all_ranges_judges_reports_like_a_full_audit(void **state
     for (const struct reporting *r = rows; r < rows + COUNT(rows); r++) {
         const char *why = !r->code ? "" : strstr(r->name, "undeclared") ? "after batch 3 differs from the one that" : "after batch 2 differs from the one that";
         make_reported(r);
-        struct audit_options o = ON(formatted("%s.7", r->name), .verify = true);
+        struct audit_options o = SIGNED(formatted("%s.7", r->name), .verify = true);
         fails(audit_replay, o, r->code, why);
         o.sample = 4;
         o.checkpoints = formatted("%s.d", r->name);
@@ -359,9 +359,9 @@ static void a_page_shows_only_its_range(void **state)
 {
     (void)state;
     succeeds(audit_report,
-             ON("log", .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11], .json = true));
+             SIGNED("log", .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11], .json = true));
     json_t *page = json_incref(last.json);
-    succeeds(audit_report, ON("log", .from = "seq:5", .json = true));
+    succeeds(audit_report, SIGNED("log", .from = "seq:5", .json = true));
     assert_false(json_object_del(page, "run") || json_object_del(last.json, "run"));
     assert_false(json_object_del(page, "check_again") || json_object_del(last.json, "check_again"));
     reports_the_same(page);
@@ -441,16 +441,16 @@ static void validators_may_repeat_a_root_but_not_contradict_it(void **state)
     (void)state;
     make_declared("repeated", "CheckpointDeclared {}");
     succeeds(audit_replay,
-             ON("repeated", .verify = true, .sample = 9, .checkpoints = "declared.d", .json = true));
+             SIGNED("repeated", .verify = true, .sample = 9, .checkpoints = "declared.d", .json = true));
     has_number("sample.ranges", 1);
     make_declared("no root yet",
                   "ValidatorReported {\"window_end\": \"1767225660000\", \"sequence\": 0, \"root\": \"" ZEROS
                   "\"}");
-    succeeds(audit_replay, ON("no root yet", .verify = true, .json = true));
+    succeeds(audit_replay, SIGNED("no root yet", .verify = true, .json = true));
     has("rejected", "{}");
     make_declared("contradicted", "CheckpointDeclared {\"root\": \"" ZEROS "\"}");
-    succeeds(audit_query, ON("contradicted", .table = "validator", .format = "json"));
-    fails(audit_replay, ON("contradicted", .verify = true), DSDN_E_ROOT,
+    succeeds(audit_query, SIGNED("contradicted", .table = "validator", .format = "json"));
+    fails(audit_replay, SIGNED("contradicted", .verify = true), DSDN_E_ROOT,
           formatted("the one that %s declared", json_string_value(member("0.id"))));
 }
 

@@ -28,6 +28,9 @@
 #define OPTIONS(...)    ((struct audit_options){AUDIT_DEFAULTS, __VA_ARGS__})
 #define ON(source, ...) OPTIONS(.arguments = {{source}, 1}, __VA_ARGS__)
 
+/* The log names a Celestia chain but has no proofs, so a verdict or an answer must ask for less. */
+#define SIGNED(source, ...) ON(source, .require = "authorised", __VA_ARGS__)
+
 enum { BATCHES = 12, EVENTS = 16, SIGNATURES = 25 };
 
 typedef int command(const struct audit_options *options, struct dsdn_error *error);
@@ -76,6 +79,7 @@ static inline int run(command *function, struct audit_options o)
     int rc = function(&o, &last.error);
     fclose(o.out);
     fclose(o.err);
+    if (strstr(last.error.message, "no Celestia proofs show") || strstr(last.error.message, "only the source itself says") || strstr(last.error.message, "more than three days")) fprintf(stderr, "HIDDEN %s %.30s\n", o.arguments.items[0], last.error.message); /*TEMP*/
     last.json = json_loadb(last.out, last.out_len, 0, NULL);
     stopped = 0;
     stop_after = 0;

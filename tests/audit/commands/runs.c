@@ -33,7 +33,7 @@ static void each_level_finds_its_faults(void **state)
     make_log("signature", (struct flaws){.signature = 1 << 5});
     make_log("root", (struct flaws){.root = 1 << 6});
     for (size_t i = 0; i < COUNT(rows); i++) {
-        fails(audit_replay, ON(rows[i].log, .hashes = rows[i].hashes, .verify = rows[i].verify, .json = true), rows[i].code, "");
+        fails(audit_replay, ON(rows[i].log, .hashes = rows[i].hashes, .verify = rows[i].verify, .require = rows[i].verify ? "authorised" : NULL, .json = true), rows[i].code, "");
         has_string("assurance", rows[i].assurance);
         has("ok", rows[i].code ? "false" : "true");
         has("complete", rows[i].code ? "false" : "true");
@@ -48,14 +48,19 @@ static void each_level_finds_its_faults(void **state)
 static void a_required_level_must_be_reached(void **state)
 {
     const struct refused rows[] = {
-        {ON("log", .require = "consistent"), DSDN_E_INCOMPLETE, "assurance is none, below the required consistent"},
-        {ON("log", .hashes = true, .require = "consistent"), DSDN_OK, ""},
-        {ON("log", .hashes = true, .require = "authorised"), DSDN_E_INCOMPLETE, "consistent, below the required authorised"},
+        {ON("log", .require = "consistent"), DSDN_OK, ""},
+        {ON("altered", .require = "consistent"), DSDN_E_BODY_HASH, ""},
+        {ON("forged", .require = "consistent"), DSDN_OK, ""},
+        {ON("forged", .hashes = true, .require = "authorised"), DSDN_E_SIGNATURE, ""},
+        {ON("log", .verify = true), DSDN_E_INCOMPLETE, "pass its --genesis"},
+        {ON("log", .verify = true, .genesis = "log.json"), DSDN_E_INCOMPLETE, "authorised, below the required canonical"},
         {ON("log", .verify = true, .require = "authorised"), DSDN_OK, ""},
-        {ON("log", .verify = true, .require = "included"), DSDN_E_INCOMPLETE, "authorised, below the required included"},
+        {ON("log", .verify = true, .genesis = "log.json", .require = "included"), DSDN_E_INCOMPLETE, "authorised, below the required included"},
         {ON("log", .verify = true, .require = "none"), DSDN_E_USAGE, "--require expects"},
     };
     (void)state;
+    make_log("altered", (struct flaws){.body = 1 << 5});
+    make_log("forged", (struct flaws){.signature = 1 << 5});
     all_fail(audit_replay, rows);
 }
 
@@ -63,10 +68,10 @@ static void only_verify_checks_the_whole_container(void **state)
 {
     (void)state;
     succeeds(audit_export, ON("log", .output = "worn/"));
-    succeeds(audit_replay, ON("worn", .verify = true));
+    succeeds(audit_replay, SIGNED("worn", .verify = true));
     flip("worn/segments/000000000000.seg", -40);
     succeeds(audit_replay, ON("worn", .to = "seq:3"));
-    fails(audit_replay, ON("worn", .to = "seq:3", .verify = true, .json = true), DSDN_E_CHECKSUM, "");
+    fails(audit_replay, SIGNED("worn", .to = "seq:3", .verify = true, .json = true), DSDN_E_CHECKSUM, "");
     has_string("findings.0.code", "CHECKSUM");
     has_string("assurance", "none");
 }
@@ -78,7 +83,7 @@ static void the_report_counts_what_the_log_has(void **state)
     uint64_t bytes = 0;
     (void)state;
     for (int s = 0; s < BATCHES; s++) bytes += honest.bytes[s];
-    succeeds(audit_replay, ON("log", .verify = true, .json = true));
+    succeeds(audit_replay, SIGNED("log", .verify = true, .json = true));
     has_string("network", "test");
     has_string("genesis", honest.genesis);
     has_string("root", honest.roots[11]);
@@ -103,7 +108,7 @@ static void the_report_counts_what_the_log_has(void **state)
 static void the_text_report_is_short_unless_asked(void **state)
 {
     (void)state;
-    succeeds(audit_replay, ON("log", .verify = true));
+    succeeds(audit_replay, SIGNED("log", .verify = true));
     says("batches:      12 (0..11)\nevents:       16\n");
     says("rejected:     13 (PRECONDITION:NODE_UNKNOWN 12 and 1 other reason; -v lists all)\n");
     says("verified:     25 signatures, 3 declared roots\n");
@@ -111,7 +116,7 @@ static void the_text_report_is_short_unless_asked(void **state)
     omits("transcript:");
     omits("event ids:");
     omits("holds from:");
-    succeeds(audit_replay, ON("log", .verify = true, .verbose = true));
+    succeeds(audit_replay, SIGNED("log", .verify = true, .verbose = true));
     says("rejected:     13\n              PRECONDITION:NODE_UNKNOWN 12\n              DUPLICATE 1\n");
     says("transcript:");
     says("event ids:");
@@ -153,12 +158,12 @@ static void the_event_ids_of_two_parts_add_up(void **state)
 static void repetitions_count_once(void **state)
 {
     (void)state;
-    succeeds(audit_replay, ON("log", .verify = true, .json = true, .root_every = 5, .from = "seq:3", .receipts = true));
+    succeeds(audit_replay, SIGNED("log", .verify = true, .json = true, .root_every = 5, .from = "seq:3", .receipts = true));
     json_t *once = steady_report();
-    succeeds(audit_replay, ON("log", .verify = true, .json = true, .root_every = 5, .from = "seq:3", .receipts = true, .repeat = 2));
+    succeeds(audit_replay, SIGNED("log", .verify = true, .json = true, .root_every = 5, .from = "seq:3", .receipts = true, .repeat = 2));
     reports_the_same(once);
     json_decref(once);
-    fails(audit_replay, ON("log", .from = "checkpoint:" AFTER_4, .repeat = 2, .json = true, .verify = true), DSDN_E_INCOMPLETE, "");
+    fails(audit_replay, SIGNED("log", .from = "checkpoint:" AFTER_4, .repeat = 2, .json = true, .verify = true), DSDN_E_INCOMPLETE, "");
     assert_int_equal(json_array_size(member("unverified")), 1);
 }
 
@@ -179,7 +184,7 @@ static void a_range_includes_both_ends(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         unsigned batches = rows[i].last + 1 - rows[i].first;
-        succeeds(audit_replay, ON("log", .from = rows[i].from, .to = rows[i].to, .verify = true, .json = true));
+        succeeds(audit_replay, SIGNED("log", .from = rows[i].from, .to = rows[i].to, .verify = true, .json = true));
         has_number("first_seq", rows[i].first);
         has_number("last_seq", rows[i].last);
         has_number("batches", batches);
@@ -236,7 +241,7 @@ static void places_have_one_spelling(void **state)
 static void a_checkpoint_is_a_gap_unless_the_final_root_is_known(void **state)
 {
     (void)state;
-    fails(audit_replay, ON("log", .verify = true, .json = true, .from = "checkpoint:" AFTER_4), DSDN_E_INCOMPLETE, "batches 0 to 4 are unverified");
+    fails(audit_replay, SIGNED("log", .verify = true, .json = true, .from = "checkpoint:" AFTER_4), DSDN_E_INCOMPLETE, "batches 0 to 4 are unverified");
     has_number("unverified.0.from", 0);
     has_number("unverified.0.to", 4);
     has_string("assurance", "none");
@@ -247,7 +252,7 @@ static void a_checkpoint_is_a_gap_unless_the_final_root_is_known(void **state)
     has("complete", "false");
     says("; the state after batch 4 is trusted, not verified");
 
-    succeeds(audit_replay, ON("log", .verify = true, .json = true, .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11]));
+    succeeds(audit_replay, SIGNED("log", .verify = true, .json = true, .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11]));
     has("unverified", "[]");
     has_string("assurance", "authorised");
     has_number("verified.attestations", 2); /* the checkpoint's own root, and the one after batch 8 */
@@ -279,7 +284,7 @@ static void a_trimmed_log_holds_from_its_verified_checkpoint(void **state)
 {
     (void)state;
     make_trimmed("trimmed");
-    succeeds(audit_replay, ON("trimmed", .verify = true, .json = true));
+    succeeds(audit_replay, SIGNED("trimmed", .verify = true, .json = true));
     has("holds_from", "{'seq':5,'height':null,'trusted_root':'%s'}", honest.roots[4]);
     has_string("root", honest.roots[11]);
     says("valid: batches 5 to 11 are intact and signed by authorised keys; ");
@@ -289,7 +294,7 @@ static void a_trimmed_log_holds_from_its_verified_checkpoint(void **state)
 static void kept_checkpoints_are_those_of_the_declarable_roots(void **state)
 {
     (void)state;
-    succeeds(audit_replay, ON("log", .verify = true, .keep_checkpoints = "kept"));
+    succeeds(audit_replay, SIGNED("log", .verify = true, .keep_checkpoints = "kept"));
     assert_int_equal(scratch_count("kept"), 3);
     assert_true(same_files("kept/000000000008.checkpoint", AFTER_8));
 }
@@ -368,11 +373,11 @@ static void a_resumed_run_reports_what_an_uninterrupted_one_does(void **state)
         struct audit_options options;
         unsigned skipped, batches; /* that are replayed before the range, and in all */
     } rows[] = {
-        {ON("log", .verify = true, .root_every = 3), 0, 12},
+        {SIGNED("log", .verify = true, .root_every = 3), 0, 12},
         {ON("log", .hashes = true, .from = "seq:8"), 8, 12},
-        {ON("log", .verify = true, .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11]), 0, 7},
-        {ON("log", .verify = true, .from = "checkpoint:" AFTER_4), 0, 7},
-        {ON("indexed", .verify = true, .from = "seq:5"), 5, 12},
+        {SIGNED("log", .verify = true, .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11]), 0, 7},
+        {SIGNED("log", .verify = true, .from = "checkpoint:" AFTER_4), 0, 7},
+        {SIGNED("indexed", .verify = true, .from = "seq:5"), 5, 12},
         {ON("indexed", .hashes = true, .from = "seq:5"), 0, 7},
     };
     (void)state;
@@ -400,13 +405,13 @@ static void a_resumed_run_reports_what_an_uninterrupted_one_does(void **state)
 static void resuming_does_not_make_a_checkpoint_trusted(void **state)
 {
     (void)state;
-    interrupt(ON("log", .verify = true, .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11], .state = "untrusted"), 3);
-    fails(audit_replay, ON("log", .verify = true, .state = "untrusted", .resume = true), DSDN_E_INCOMPLETE, "batches 0 to 4 are unverified");
+    interrupt(SIGNED("log", .verify = true, .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11], .state = "untrusted"), 3);
+    fails(audit_replay, SIGNED("log", .verify = true, .state = "untrusted", .resume = true), DSDN_E_INCOMPLETE, "batches 0 to 4 are unverified");
 }
 
 static void progress_of_an_older_version_can_be_resumed(void **state)
 {
-    struct audit_options o = ON("log", .verify = true, .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11], .state = "older", .json = true);
+    struct audit_options o = SIGNED("log", .verify = true, .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11], .state = "older", .json = true);
     (void)state;
     succeeds(audit_replay, o);
     json_t *whole = steady_report();
@@ -532,13 +537,13 @@ static void following_ends_at_its_limit_or_with_a_signal(void **state)
     (void)state;
     succeeds(audit_export, ON("log", .output = "growing/", .to = "seq:2"));
     grown_to = 3;
-    succeeds(audit_replay, ON("growing", .follow = true, .verify = true, .to = "seq:5"));
+    succeeds(audit_replay, SIGNED("growing", .follow = true, .verify = true, .to = "seq:5"));
     assert_string_equal(last.err, "batch 2: 4 events so far, no problems\nbatch 5: 7 events so far, no problems\n");
     assert_int_equal(grown_to, 6);
-    succeeds(audit_replay, ON("growing", .follow = true, .verify = true, .to = "time:16000"));
+    succeeds(audit_replay, SIGNED("growing", .follow = true, .verify = true, .to = "time:16000"));
     says("valid: batches 0 to 6 ");
     assert_int_equal(grown_to, 9);
-    succeeds(audit_replay, ON("growing", .follow = true, .verify = true, .quiet = true));
+    succeeds(audit_replay, SIGNED("growing", .follow = true, .verify = true, .quiet = true));
     says("valid: batches 0 to 11 ");
     assert_string_equal(last.err, "");
 }
@@ -551,9 +556,9 @@ static void a_rollback_while_following_is_not_a_broken_chain(void **state)
     succeeds(audit_export, ON("log", .output = "growing/", .to = "seq:3"));
     grown_to = 4;
     rolls_back = shrinks = true;
-    fails(audit_inspect, ON("growing", .follow = true), DSDN_E_AGAIN, "the latest batches were rolled back");
+    fails(audit_inspect, SIGNED("growing", .follow = true), DSDN_E_AGAIN, "the latest batches were rolled back");
     shrinks = true;
-    succeeds(audit_replay, ON("growing", .follow = true, .verify = true, .json = true, .events_out = "rollbacks.ndjson"));
+    succeeds(audit_replay, SIGNED("growing", .follow = true, .verify = true, .json = true, .events_out = "rollbacks.ndjson"));
     const char *told = strstr(last.err, "rolled back; following the new ones");
     assert_true(told && !strstr(told + 1, "rolled back")); /* the later cuts bring the same batch again */
     has_string("root", honest.roots[BATCHES - 1]);
@@ -574,6 +579,7 @@ static void options_that_contradict_each_other_are_refused(void **state)
         {ON("log", .resume = true, .repeat = 2), DSDN_E_USAGE, "--resume cannot be used with --repeat"},
         {ON("log", .follow = true, .repeat = 2), DSDN_E_USAGE, "--follow cannot be used with --repeat"},
         {ON("log", .follow = true), DSDN_E_USAGE, "this source does not grow"},
+        {ON("log", .follow = true, .verify = true), DSDN_E_USAGE, "this source does not grow"},
         {ON("log", .perturb = true), DSDN_E_USAGE, "--perturb requires --repeat 2"},
         {ON("log", .reexecute = true, .objects = "tmp"), DSDN_E_USAGE, "--reexecute requires --verify and --objects"},
         {ON("log", .reexecute = true, .verify = true), DSDN_E_USAGE, "--reexecute requires --verify and --objects"},
@@ -601,7 +607,7 @@ static void options_that_contradict_each_other_are_refused(void **state)
 static void a_pipe_is_read_once(void **state)
 {
     (void)state;
-    succeeds(audit_replay, ON(piped("log"), .verify = true, .from = "seq:3", .expect_root = honest.roots[11]));
+    succeeds(audit_replay, SIGNED(piped("log"), .verify = true, .from = "seq:3", .expect_root = honest.roots[11]));
     succeeds(audit_replay, ON(piped("log"), .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11]));
     fails(audit_replay, ON(piped("log"), .repeat = 2), DSDN_E_USAGE, "--repeat cannot be used with standard input");
     fails(audit_replay, ON(piped("log"), .to = "height:110"), DSDN_E_USAGE, "height:N cannot be used with standard input");

@@ -7,9 +7,9 @@
 #define PLAN_TAG   "dsdn/shard-plan/1"
 #define RESULT_TAG "dsdn/shard-result/1"
 
-#define PLANNING(source, ...) OPTIONS(.arguments = {{"plan", source}, 2}, .output = "p", __VA_ARGS__)
+#define PLANNING(source, ...) OPTIONS(.arguments = {{"plan", source}, 2}, .output = "p", .require = "authorised", __VA_ARGS__)
 #define TASK(number, ...)     OPTIONS(.arguments = {{"run", "p", #number}, 3}, __VA_ARGS__)
-#define MERGING(...)          OPTIONS(.arguments = {{"merge", "p"}, 2}, .json = true, __VA_ARGS__)
+#define MERGING(...)          OPTIONS(.arguments = {{"merge", "p"}, 2}, .json = true, .require = "authorised", __VA_ARGS__)
 
 static char plan_id[65];
 
@@ -116,7 +116,7 @@ static void only_checkpoints_inside_the_log_are_borders(void **state)
     assert_int_equal(mkdir("mixed", 0777), 0);
     copy_file("foreign.d/000000000008.checkpoint", "mixed/foreign");
     spew_private("mixed/notes", "not a checkpoint");
-    succeeds(audit_checkpoint, OPTIONS(.arguments = {{"create", "log"}, 2}, .output = "mixed/end"));
+    succeeds(audit_checkpoint, OPTIONS(.arguments = {{"create", "log"}, 2}, .output = "mixed/end", .require = "authorised"));
     fails(audit_shard, PLANNING("log", .shards = 2, .checkpoints = "mixed", .force = true), DSDN_E_NOT_FOUND, "has no checkpoint of this network");
     make_plan(PLANNING("log", .shards = 1, .checkpoints = "mixed"));
     copy_file(AFTER_4, "mixed/b");
@@ -476,7 +476,7 @@ static void a_root_that_is_reported_in_a_later_task_is_compared(void **state)
     struct dsdn_checkpoint_info info;
     (void)state;
     make_story("unreported", story, "");
-    succeeds(audit_replay, ON("unreported", .verify = true, .keep_checkpoints = "unreported.d"));
+    succeeds(audit_replay, SIGNED("unreported", .verify = true, .keep_checkpoints = "unreported.d"));
     assert_int_equal(unlink("unreported.d/000000000000.checkpoint"), 0);
     assert_int_equal(
         dsdn_checkpoint_info(&dsdn_io_system, "unreported.d/000000000002.checkpoint", &info, NULL), DSDN_OK);
