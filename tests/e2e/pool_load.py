@@ -180,8 +180,8 @@ class Network:
     def read_log(self):
         """Returns the time and the transactions of each batch that has some of ours, by sequence number."""
         batches = {}
-        listing = subprocess.Popen(['dsdn-replay', 'inspect', 'coordinator/log', '--format', 'ndjson', '--quiet', '--where',
-                                    'type == Transfer || type == ValidatorReported'], stdout=subprocess.PIPE)
+        listing = subprocess.Popen(['dsdn-replay', 'inspect', 'coordinator/log', '--require', 'authorised', '--format', 'ndjson', '--quiet',
+                                    '--where', 'type == Transfer || type == ValidatorReported'], stdout=subprocess.PIPE)
         for event in map(json.loads, listing.stdout):
             payload = event['payload']
             t = self.sent[int(payload['amount']['units'] if event['type'] == 'Transfer' else payload['price']) - 1]

@@ -12,7 +12,7 @@ trap 'rm -rf "$work"' EXIT
 cd "$work" || exit 1
 
 "$bin/dsdn-replay" generate --seed 1 --shape busy --events 2000 -o log.dsdn >out || { fail "no log"; exit 1; }
-ends 0 "$bin/dsdn-replay" --verify log.dsdn
+ends 0 "$bin/dsdn-replay" --verify log.dsdn --require authorised
 root=$(sed -n 's/^root: *//p' out)
 "$source_dir/scripts/build" replay dsdn-replay || { fail "the preset does not build"; exit 1; }
 

@@ -232,7 +232,7 @@ for name in a b c; do start_node $name --join co.lab; done
 operational v3 a b c
 ends 0 on user dsdn init --join co.lab
 stores file
-ends 0 dsdn-replay query co/log --table zone --format ndjson
+ends 0 dsdn-replay query co/log --require authorised --table zone --format ndjson
 [ "$(wc -l <out)" = 3 ] || fail "not three zones: $(cat out)"
 same_root co v3 a b c
 stop co v3 a b c

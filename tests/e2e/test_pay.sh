@@ -210,7 +210,7 @@ eval "$(sed -n 's/^ *for this receipt: *//p' story | head -1) --format story --q
 grep -q ReceiptSigned story && grep -q ClaimSubmitted story || fail "why a receipt was paid: $(cat story)"
 eval "$(sed -n 's/^ *earned by these: *//p' story) --quiet" >kept || fail "what a node keeps: $(cat kept)"
 grep -q ReplicaAdded kept || fail "what a node keeps: $(cat kept)"
-dsdn-replay $log --receipts --quiet >out || fail "replay: $(cat out)"
+dsdn-replay $log --require authorised --receipts --quiet >out || fail "replay: $(cat out)"
 grep -q "^paid: .* ${#paid[@]} receipts$" out && grep -q "the sums add up" out || fail "receipts of the log: $(cat out)"
 grep -q '^proofs: *[1-9][0-9]* valid, 0 invalid' out || fail "proofs of the log: $(cat out)"
 [ ${#earned[@]} -ge 3 ] || fail "${#earned[@]} nodes earned"

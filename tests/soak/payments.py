@@ -113,6 +113,7 @@ class Payments:
         edges, under_load = [edge for session in sessions for edge in session], 0
         where = f"type == Transfer && outcome == OK && payload.to == {self.recipient}"
         command = ["dsdn-replay", "inspect", log, "--to", f"seq:{last_batch}", "--where", where, "--format", "ndjson", "--no-cache", "-q"]
+        command += ["--require", "authorised"]  # a host may have pruned its oldest proofs
         with self.network.hosts["checker"].spawn(command, subprocess.PIPE, sys.stderr.fileno()) as listing:
             assert listing.stdout
             for event in map(json.loads, listing.stdout):

@@ -187,7 +187,7 @@ class Soak:
         self.last_batch = int(audit["batches"]) - 1
         for host in self.network.validators:
             same_root = "dsdn-replay", str(host.folder / "data/log"), "--to", f"seq:{self.last_batch}", "--expect-root", audit["root"]
-            persist(partial(checker.run, *same_root, timeout=None))
+            persist(partial(checker.run, *same_root, "--require", "authorised", timeout=None))
         return f"canonical through batch {self.last_batch}, and all four hosts have the root {audit['root'][:16]}"
 
     def check_auditor(self) -> str:
