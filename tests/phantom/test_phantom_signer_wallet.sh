@@ -12,7 +12,10 @@ has() { # NAME PC: exactly
     online "$1" balance --at-least "$2"
     says "spendable  $2 PC"
 }
-serve() { start_signer serve w.sock --wallet keys --genesis net/genesis.json --yes "$@"; }
+serve() {
+    override --genesis --genesis net/genesis.json "$@"
+    start_signer serve w.sock --wallet keys --yes "${merged[@]}"
+}
 bonds_and_unbonds() { # NAME
     succeeds dsdn-dag-node init "$1-node" --genesis net/genesis.json
     seat=$(sed -n 's/^seat key *//p' log)
