@@ -4,6 +4,7 @@
 #include "audit/check/run.h"
 #include "audit/check/scan.h"
 #include "audit/list.h"
+#include "audit/tell/members.h"
 
 #include <stdlib.h>
 
@@ -65,15 +66,6 @@ int finding_fingerprint(struct run *run, uint64_t sequence, const uint8_t hash[3
     return put_hash(run, "fingerprint", sequence, "changes", hash, error);
 }
 
-static void put_number(struct dsdn_text *t, const char *key, uint64_t value, bool known)
-{
-    dsdn_text_key(t, key);
-    if (known)
-        dsdn_text_u64(t, value);
-    else
-        dsdn_text_null(t);
-}
-
 void finding_write(struct dsdn_text *t, const struct dsdn_error *found)
 {
     dsdn_text_open(t, '{');
@@ -83,15 +75,11 @@ void finding_write(struct dsdn_text *t, const struct dsdn_error *found)
     dsdn_text_string(t, found->message);
     dsdn_text_key(t, "position");
     dsdn_text_open(t, '{');
-    put_number(t, "seq", found->sequence, found->sequence != DSDN_NO_SEQUENCE);
-    put_number(t, "bundle", found->bundle, found->bundle != UINT32_MAX);
-    put_number(t, "event", found->event, found->event != UINT32_MAX);
-    dsdn_text_key(t, "file");
-    if (found->file[0])
-        dsdn_text_string(t, found->file);
-    else
-        dsdn_text_null(t);
-    put_number(t, "offset", found->offset, found->offset != DSDN_NO_OFFSET);
+    member_u64(t, "seq", found->sequence, found->sequence != DSDN_NO_SEQUENCE);
+    member_u64(t, "bundle", found->bundle, found->bundle != UINT32_MAX);
+    member_u64(t, "event", found->event, found->event != UINT32_MAX);
+    member_text(t, "file", found->file);
+    member_u64(t, "offset", found->offset, found->offset != DSDN_NO_OFFSET);
     dsdn_text_close(t, '}');
     dsdn_text_close(t, '}');
 }

@@ -2,6 +2,7 @@
 
 #include "audit/check/objects.h"
 #include "audit/list.h"
+#include "audit/tell/members.h"
 #include "log/io.h"
 #include "log/machine.h"
 #include "log/source.h"
@@ -487,11 +488,7 @@ static void put_result(struct dsdn_text *t, const struct result *x)
         for (uint32_t i = 0; i <= SEALED; i++)
             if (x->differs >> i & 1) dsdn_text_string(t, field_name(i));
         dsdn_text_close(t, ']');
-        dsdn_text_key(t, "first_step");
-        if (x->first_step == UNKNOWN)
-            dsdn_text_null(t);
-        else
-            dsdn_text_u64(t, x->first_step);
+        member_u64(t, "first_step", x->first_step, x->first_step != UNKNOWN);
     }
     dsdn_text_close(t, '}');
 }

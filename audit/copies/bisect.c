@@ -10,6 +10,7 @@
 #include "views/catalogue_load.h"
 #include "views/output.h"
 #include "audit/check/session.h"
+#include "audit/tell/members.h"
 
 #include "log/json.h"
 #include "log/text/number.h"
@@ -286,15 +287,10 @@ static void report_json(const struct bisection *b, struct dsdn_text *t, const ch
 {
     static const char *const sides[] = {"a", "b"};
     dsdn_text_open(t, '{');
-    dsdn_text_key(t, "equal");
-    dsdn_text_bool(t, !b->parts && !b->longer);
+    member_bool(t, "equal", !b->parts && !b->longer);
     dsdn_text_key(t, "what");
     dsdn_text_string(t, b->parts ? b->roots ? "root" : "batch" : b->longer ? "length" : "nothing");
-    dsdn_text_key(t, "seq");
-    if (b->parts || b->longer)
-        dsdn_text_u64(t, b->parts ? b->found : b->last + 1);
-    else
-        dsdn_text_null(t);
+    member_u64(t, "seq", b->parts ? b->found : b->last + 1, b->parts || b->longer);
     for (int i = 0; i < 2; i++) {
         dsdn_text_key(t, sides[i]);
         dsdn_text_hex(t, b->marks[i], 32);
@@ -327,11 +323,7 @@ static int report(const struct bisection *b, struct dsdn_error *error)
                              (unsigned long long)b->found, b->halves[1].name, (unsigned long long)b->found);
         dsdn_text_format(t, "verdict: %s\n", verdict);
     }
-    int rc = dsdn_text_status(t, error);
-    if (!rc && fwrite(t->bytes, 1, t->len, b->options->out) != t->len)
-        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
-    dsdn_text_free(t);
-    return rc;
+    return report_print(t, b->options->out, error);
 }
 
 static int work(struct bisection *b, struct dsdn_error *error)

@@ -2,9 +2,9 @@
  * rows that differ there. */
 #include "audit/audit.h"
 #include "audit/copies/sides.h"
+#include "audit/tell/members.h"
 #include "log/text/plural.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 #define REPORT_MAX ((size_t)4 << 20)
@@ -133,15 +133,10 @@ static void report_json(const struct comparison *c, struct dsdn_text *t)
     char verdict[160];
     put_verdict(c, verdict, sizeof verdict);
     dsdn_text_open(t, '{');
-    dsdn_text_key(t, "equal");
-    dsdn_text_bool(t, !c->difference);
+    member_bool(t, "equal", !c->difference);
     dsdn_text_key(t, "what");
     dsdn_text_string(t, difference_names[c->difference]);
-    dsdn_text_key(t, "seq");
-    if (c->difference)
-        dsdn_text_u64(t, c->sequence);
-    else
-        dsdn_text_null(t);
+    member_u64(t, "seq", c->sequence, c->difference);
     put_side(t, "a", &c->a, c->roots[0]);
     put_side(t, "b", &c->b, c->roots[1]);
     dsdn_text_key(t, "tables");
@@ -184,11 +179,7 @@ static int report(const struct comparison *c, struct dsdn_error *error)
         report_json(c, &text);
     else
         report_text(c, &text);
-    int rc = dsdn_text_status(&text, error);
-    if (!rc && fwrite(text.bytes, 1, text.len, c->options->out) != text.len)
-        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
-    dsdn_text_free(&text);
-    return rc;
+    return report_print(&text, c->options->out, error);
 }
 
 /* ---- the command ----------------------------------------------------------------------------- */

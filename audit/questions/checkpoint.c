@@ -12,6 +12,7 @@
 #include "roles/dsdn.h"
 #include "statemachine/checkpoint.h"
 #include "audit/copies/spool.h"
+#include "audit/tell/members.h"
 #include "log/text/plural.h"
 #include "views/saved_state.h"
 
@@ -27,11 +28,7 @@ static void write_json(struct dsdn_text *t, const char *path, const struct dsdn_
 {
     dsdn_text_open(t, '{');
     dsdn_text_member_string(t, "file", path);
-    dsdn_text_key(t, "seq");
-    if (info->sequence)
-        dsdn_text_u64(t, info->sequence - 1);
-    else
-        dsdn_text_null(t);
+    member_u64(t, "seq", info->sequence - 1, info->sequence);
     dsdn_text_member_hex(t, "root", info->roots.state, 32);
     dsdn_text_member_hex(t, "genesis", info->genesis, 32);
     dsdn_text_member_hex(t, "batch_hash", info->batch_hash, 32);
@@ -264,8 +261,7 @@ static int list(const struct audit_options *o, const uint8_t *expected, struct d
             dsdn_text_member_u64(&text, "seq", row.sequence);
             dsdn_text_member_hex(&text, "root", row.root, 32);
             dsdn_text_member_u64(&text, "bytes", row.bytes);
-            dsdn_text_key(&text, "verified");
-            dsdn_text_bool(&text, row.verified);
+            member_bool(&text, "verified", row.verified);
             dsdn_text_member_string(&text, "file", row.name);
             dsdn_text_close(&text, '}');
         } else {

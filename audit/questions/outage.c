@@ -14,6 +14,7 @@
 #include "audit/heights/proof_source.h"
 #include "views/print.h"
 #include "audit/decide/words.h"
+#include "audit/tell/members.h"
 
 #include "sinks/audit/quorum_set.h"
 #include "log/hash.h"
@@ -275,11 +276,7 @@ static void put_places(const struct outage *o, struct dsdn_text *t)
                                 !p->certified  ? "primary"
                                 : p->emergency ? "emergency"
                                                : "quorum");
-        dsdn_text_key(t, "height");
-        if (p->height == DSDN_HEIGHT_NONE)
-            dsdn_text_null(t);
-        else
-            dsdn_text_u64(t, p->height);
+        member_u64(t, "height", p->height, p->height != DSDN_HEIGHT_NONE);
         dsdn_text_member_u64(t, "index", p->index);
         dsdn_text_close(t, '}');
     }
@@ -301,8 +298,7 @@ static void put_json(const struct outage *o, struct dsdn_text *t, int rc, const 
                    {"from_height", o->from},
                    {"to_height", o->to}};
     dsdn_text_open(t, '{');
-    dsdn_text_key(t, "ok");
-    dsdn_text_bool(t, !rc);
+    member_bool(t, "ok", !rc);
     dsdn_text_member_hex(t, "genesis", o->input.genesis.hash, 32);
     for (size_t i = 0; i < sizeof members / sizeof *members; i++)
         dsdn_text_member_u64(t, members[i].name, members[i].value);

@@ -2,6 +2,7 @@
 #include "audit/audit.h"
 #include "audit/plan/ignored.h"
 #include "audit/questions/question.h"
+#include "audit/tell/members.h"
 #include "views/print.h"
 
 #include "statemachine/ledger.h"
@@ -37,19 +38,14 @@ static int show(const struct audit_options *o, const struct dsdn_catalogue *cata
     dsdn_text_open(t, '{');
     dsdn_text_member_hex(t, "root", p->root, 32);
     dsdn_text_member_hex(t, "genesis", p->head.genesis, 32);
-    dsdn_text_key(t, "seq");
-    if (p->head.sequence)
-        dsdn_text_u64(t, p->head.sequence - 1);
-    else
-        dsdn_text_null(t);
+    member_u64(t, "seq", p->head.sequence - 1, p->head.sequence);
     dsdn_text_member_u64(t, "time_ms", p->head.time_ms);
     dsdn_text_key(t, "table");
     if (table)
         dsdn_text_string(t, table->name);
     else
         dsdn_text_u64(t, p->table);
-    dsdn_text_key(t, "present");
-    dsdn_text_bool(t, p->present);
+    member_bool(t, "present", p->present);
     dsdn_text_member_hex(t, "key", p->key, p->key_len);
     dsdn_text_key(t, "row");
     const int rc = row_json(t, tables, number, p->key, (struct dsdn_view){p->present && table ? p->value : NULL, p->value_len}, error);

@@ -8,8 +8,6 @@
 #include "log/typed.h"
 #include "net/clock.h"
 
-#include <errno.h>
-
 #define REPORT_MAX ((size_t)256 << 20)
 
 static const char not_proven[] =
@@ -138,10 +136,8 @@ static void put_json(struct dsdn_text *t, const struct sample *s, const struct d
 {
     const struct dsdn_error status = verdict_status(log, &s->conduct, &s->known);
     dsdn_text_open(t, '{');
-    dsdn_text_key(t, "ok");
-    dsdn_text_bool(t, !status.code);
-    dsdn_text_key(t, "complete");
-    dsdn_text_bool(t, false);
+    member_bool(t, "ok", !status.code);
+    member_bool(t, "complete", false);
     dsdn_text_member_string(t, "assurance", assurance_name(ASSURANCE_NONE));
     if (member_key(t, "genesis", s->input.genesis.bytes)) dsdn_text_hex(t, s->input.genesis.hash, 32);
     subject_members(&s->subject, t);
@@ -179,9 +175,5 @@ int sample_report(const struct sample *s, const struct dsdn_error *log, struct d
         conduct_lines(&text, &s->conduct, &s->known, o->verbose);
         dsdn_text_format(&text, "%-13s %s\n", "verdict:", verdict);
     }
-    int failed = dsdn_text_status(&text, error);
-    if (!failed && (fwrite(text.bytes, 1, text.len, o->out) != text.len || fflush(o->out) != 0))
-        failed = dsdn_fail_errno(error, errno, "cannot write to standard output");
-    dsdn_text_free(&text);
-    return failed;
+    return report_print(&text, o->out, error);
 }

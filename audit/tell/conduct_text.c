@@ -132,10 +132,8 @@ void misconduct_write(struct dsdn_text *t, const struct misconduct *m, const str
     if (member_key(t, "signer", !dsdn_zero32(m->signer))) dsdn_text_hex(t, m->signer, 32);
     dsdn_text_member_string(t, "code", dsdn_error_name(m->code));
     dsdn_text_member_string(t, "message", m->message);
-    dsdn_text_key(t, "decisive");
-    dsdn_text_bool(t, m->decisive);
-    dsdn_text_key(t, "known");
-    dsdn_text_bool(t, misconduct_is_known(m, known));
+    member_bool(t, "decisive", m->decisive);
+    member_bool(t, "known", misconduct_is_known(m, known));
     if (misconduct_is_pair(m)) dsdn_text_member_hex(t, "incident", m->incident, 32);
     write_evidence(t, m);
     dsdn_text_close(t, '}');

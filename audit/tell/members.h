@@ -1,8 +1,11 @@
-/* members.h: members of a JSON object that are null if their value is not known. */
+/* members.h: what all reports write alike.  A member of a JSON object is null if its value is not known. */
 #ifndef DSDN_AUDIT_TELL_MEMBERS_H
 #define DSDN_AUDIT_TELL_MEMBERS_H
 
 #include "log/json.h"
+
+#include <errno.h>
+#include <stdio.h>
 
 /* Writes the key, and returns whether the caller must write the value. */
 static inline bool member_key(struct dsdn_text *t, const char *key, bool known)
@@ -15,6 +18,27 @@ static inline bool member_key(struct dsdn_text *t, const char *key, bool known)
 static inline void member_text(struct dsdn_text *t, const char *key, const char *text)
 {
     if (member_key(t, key, text && *text)) dsdn_text_string(t, text);
+}
+
+static inline void member_u64(struct dsdn_text *t, const char *key, uint64_t number, bool known)
+{
+    if (member_key(t, key, known)) dsdn_text_u64(t, number);
+}
+
+static inline void member_bool(struct dsdn_text *t, const char *key, bool value)
+{
+    dsdn_text_key(t, key);
+    dsdn_text_bool(t, value);
+}
+
+/* Writes a finished report to standard output, and frees it. */
+static inline int report_print(struct dsdn_text *t, FILE *out, struct dsdn_error *error)
+{
+    int rc = dsdn_text_status(t, error);
+    if (!rc && (fwrite(t->bytes, 1, t->len, out) != t->len || fflush(out) != 0))
+        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
+    dsdn_text_free(t);
+    return rc;
 }
 
 #endif

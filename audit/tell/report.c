@@ -20,7 +20,6 @@
 #include "net/clock.h"
 #include "log/text/plural.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 
@@ -122,16 +121,6 @@ static void tally_name(const struct run *run, const struct tally *t, char *out, 
         snprintf(out, cap, "%s", dsdn_outcome_name(t->outcome));
 }
 
-/* Frees the text. */
-static int print(const struct run *run, struct dsdn_text *text, struct dsdn_error *error)
-{
-    int rc = dsdn_text_status(text, error);
-    if (!rc && (fwrite(text->bytes, 1, text->len, run->options->out) != text->len || fflush(run->options->out) != 0))
-        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
-    dsdn_text_free(text);
-    return rc;
-}
-
 /* The invariants that the report shows for the last state, numbered from 0; NULL: there are no more. */
 static const struct dsdn_invariant *invariant_shown(const struct run *run, size_t number, bool *holds, char detail[INVARIANT_DETAIL_CAP])
 {
@@ -151,7 +140,7 @@ int report_verdict(const struct run *run, struct dsdn_error *error)
     struct dsdn_text text;
     dsdn_text_init(&text, REPORT_MAX, 0);
     dsdn_text_format(&text, "%-13s %s\n", "verdict:", conclusion_sentence(run, (char[VERDICT_MAX]){0}));
-    return print(run, &text, error);
+    return report_print(&text, run->options->out, error);
 }
 
 /* ---- JSON ------------------------------------------------------------------------------------ */
@@ -159,11 +148,6 @@ int report_verdict(const struct run *run, struct dsdn_error *error)
 static void put_hex(struct dsdn_text *t, const char *key, const uint8_t hash[32], bool known)
 {
     if (member_key(t, key, known)) dsdn_text_hex(t, hash, 32);
-}
-
-static void put_number(struct dsdn_text *t, const char *key, uint64_t number, bool known)
-{
-    if (member_key(t, key, known)) dsdn_text_u64(t, number);
 }
 
 /* Height 0 is none. */
@@ -178,8 +162,8 @@ static void put_header(struct dsdn_text *t, const char *key, uint64_t height, co
 
 static void put_span(struct dsdn_text *t, const struct run *run)
 {
-    put_number(t, "first_seq", run->done.first, audited_batches(&run->done));
-    put_number(t, "last_seq", run->done.next - 1, audited_batches(&run->done));
+    member_u64(t, "first_seq", run->done.first, audited_batches(&run->done));
+    member_u64(t, "last_seq", run->done.next - 1, audited_batches(&run->done));
     dsdn_text_member_u64(t, "batches", audited_batches(&run->done));
     dsdn_text_member_u64(t, "events", run->done.events);
 }
@@ -239,7 +223,7 @@ static void put_as_of(struct dsdn_text *t, const struct run *run)
     if (!member_key(t, "as_of", proved_heights(run))) return;
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "height", da->complete);
-    put_number(t, "time", da->time_ms, da->time_ms);
+    member_u64(t, "time", da->time_ms, da->time_ms);
     dsdn_text_member_u64(t, "included", da->included);
     dsdn_text_member_u64(t, "settled", da->settled);
     dsdn_text_close(t, '}');
@@ -279,8 +263,7 @@ static void put_unproven(struct dsdn_text *t, const struct run *run)
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "from", da->unproven.from);
     dsdn_text_member_u64(t, "batches", da->unproven.cnt);
-    dsdn_text_key(t, "left_out");
-    dsdn_text_bool(t, !da->unproven.is_read);
+    member_bool(t, "left_out", !da->unproven.is_read);
     dsdn_text_member_string(t, "why", da->gap);
     dsdn_text_close(t, '}');
 }
@@ -344,8 +327,7 @@ static void put_invariants(struct dsdn_text *t, const struct run *run)
     for (size_t n = 0; (i = invariant_shown(run, n, &holds, detail)); n++) {
         dsdn_text_open(t, '{');
         dsdn_text_member_string(t, "name", i->name);
-        dsdn_text_key(t, "holds");
-        dsdn_text_bool(t, holds);
+        member_bool(t, "holds", holds);
         dsdn_text_member_string(t, "detail", *detail ? detail : i->doc);
         dsdn_text_close(t, '}');
     }
@@ -400,7 +382,7 @@ static void put_verified(struct dsdn_text *t, const struct run *run)
     put_anchor(t, run);
     put_pins(t, run);
     put_last_header(t, run);
-    put_number(t, "verdict_time", conclusion_time(run), conclusion_time(run));
+    member_u64(t, "verdict_time", conclusion_time(run), conclusion_time(run));
 }
 
 static void put_network(struct dsdn_text *t, const struct run *run)
@@ -414,12 +396,9 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
 {
     uint64_t ms = elapsed_ms(run);
     dsdn_text_open(t, '{');
-    dsdn_text_key(t, "ok");
-    dsdn_text_bool(t, !rc);
-    dsdn_text_key(t, "valid");
-    dsdn_text_bool(t, run->options->verify && !run->verdict.log.code);
-    dsdn_text_key(t, "complete");
-    dsdn_text_bool(t, !run->verdict.log.code && !run->verdict.gaps.cnt);
+    member_bool(t, "ok", !rc);
+    member_bool(t, "valid", run->options->verify && !run->verdict.log.code);
+    member_bool(t, "complete", !run->verdict.log.code && !run->verdict.gaps.cnt);
     put_network(t, run);
     put_span(t, run);
     put_rejected(t, run);
@@ -451,7 +430,7 @@ int report_json(struct run *run, int rc, const struct dsdn_error *failure, struc
     dsdn_text_init(&text, REPORT_MAX, 0);
     put_report(&text, run, rc, failure);
     dsdn_text_line(&text);
-    return print(run, &text, error);
+    return report_print(&text, run->options->out, error);
 }
 
 int report_page(struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error)
@@ -657,5 +636,5 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
                      (unsigned long long)per_second(run->done.events, ms), (unsigned long long)mib10 / 10,
                      (unsigned long long)mib10 % 10);
     lines_roots(t, run, whole);
-    return print(run, t, error);
+    return report_print(t, run->options->out, error);
 }

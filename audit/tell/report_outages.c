@@ -22,8 +22,7 @@ static void put_certified(struct dsdn_text *t, const struct certified *c, uint64
         dsdn_text_member_u64(t, "from_ms", s->from_ms);
         dsdn_text_member_u64(t, "to_ms", s->to_ms);
         dsdn_text_member_u64(t, "height", s->height);
-        dsdn_text_key(t, "emergency");
-        dsdn_text_bool(t, s->emergency);
+        member_bool(t, "emergency", s->emergency);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');

@@ -3,8 +3,8 @@
 #include "audit/tools/doctor.h"
 
 #include "audit/decide/words.h"
+#include "audit/tell/members.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 #define REPORT_MAX ((size_t)1 << 20)
@@ -32,8 +32,7 @@ static int print_rows(const struct doctor *d, struct dsdn_error *error)
         if (d->rows[i].status > worst) worst = d->rows[i].status;
     if (json) {
         dsdn_text_open(t, '{');
-        dsdn_text_key(t, "ok");
-        dsdn_text_bool(t, worst < DOCTOR_WARNING);
+        member_bool(t, "ok", worst < DOCTOR_WARNING);
         dsdn_text_key(t, "checks");
         dsdn_text_open(t, '[');
     }
@@ -64,11 +63,7 @@ static int print_rows(const struct doctor *d, struct dsdn_error *error)
         dsdn_text_close(t, '}');
         dsdn_text_line(t);
     }
-    int rc = dsdn_text_status(t, error);
-    if (!rc && (fwrite(t->bytes, 1, t->len, d->node.options->out) != t->len || fflush(d->node.options->out) != 0))
-        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
-    dsdn_text_free(t);
-    return rc;
+    return report_print(t, d->node.options->out, error);
 }
 
 int audit_doctor(const struct audit_options *options, struct dsdn_error *error)
