@@ -136,7 +136,7 @@ const struct cli_option replay_options[] = {
      "give up when nothing has arrived for this long (default 150)\n"
      "A file, a directory or a fallback layer ignores it with a warning.", NULL},
     {"expect-root", 0, CLI_TEXT, "HEX", AT(audit.expect_root), 0, 0,
-     COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_COSIGN, NULL, NULL,
+     COMMAND_SHARD | COMMAND_CAPSULE | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_COSIGN, NULL, NULL,
      "exit with status 3 unless this is the state root", NULL},
     {"known", 0, CLI_TEXT, "FILE", AT(audit.known), 0, 0, COMMAND_STATEMENT | COMMAND_CAPSULE | COMMAND_SHARD | COMMAND_REPORT | COMMAND_EXPORT | COMMAND_REPLAY | COMMAND_COSIGN, NULL, "FILE",
      "acknowledge the misconduct whose IDs are listed in FILE; it is still reported\n"

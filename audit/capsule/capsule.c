@@ -74,7 +74,6 @@ static int check_published(const struct run *run, struct dsdn_error *error)
     struct proof_stream *days;
     if (!run_proved(run)) return dsdn_fail(error, DSDN_E_USAGE, "--published requires a source with Celestia proofs");
     reading.genesis = NULL;
-    reading.mirror.cnt = 0;
     int rc = days_stream_open(reading.published, &reading, &genesis, &days, error);
     if (rc) return rc;
     if (!dsdn_equal32(genesis.hash, run->input.genesis.hash))
@@ -115,6 +114,7 @@ static void put_request(void *self, struct dsdn_text *t)
     member_text(t, "url", o->published);
     if (member_key(t, "genesis", o->genesis && c->run->input.genesis.bytes)) dsdn_text_hex(t, c->run->input.genesis.hash, 32);
     member_text(t, "trustedHeader", recheck_header(c->run, word));
+    member_text(t, "expectRoot", o->expect_root);
     member_text(t, "require", o->require);
     member_text(t, "from", o->from);
     member_text(t, "to", o->published ? recheck_end(c->run, word) : o->to);

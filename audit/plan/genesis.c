@@ -2,7 +2,8 @@
 
 bool genesis_is_hash(const char *given)
 {
-    return given && strlen(given) == 64 && strspn(given, "0123456789abcdefABCDEF") == 64;
+    const char *digits = given && strncmp(given, "0x", 2) == 0 ? given + 2 : given;
+    return digits && strlen(digits) == 64 && strspn(digits, "0123456789abcdefABCDEF") == 64;
 }
 
 int genesis_given_file(const char *given, struct dsdn_genesis *genesis, struct dsdn_error *error)

@@ -59,7 +59,8 @@ async function repeats(page, expected) {
 }
 
 async function reportsAndCapsules(page) {
-  const cases = [[[], 6, /The reason: /], ...periods.map(([from, to, ...rest]) => [[...trust, '--from', from, '--to', to], ...rest]), [trust, 0, /left out/]];
+  const cases = [[[], 6, /The reason: /], [['--expect-root', root], 0, /left out/],
+    ...periods.map(([from, to, ...rest]) => [[...trust, '--from', from, '--to', to], ...rest]), [trust, 0, /left out/]];
   for (const [options, status, says] of cases) {
     const native = await verified(status, log, ...options);
     for (const command of ['report', 'capsule']) assert.equal((await replay(command, log, ...options, '-o', `${command}.html`, '--force')).status, status);

@@ -88,7 +88,7 @@ async function capsules(page) {
   await page.setOfflineMode(true);
 
   const long = await signed(0, 'long.dsdn'), STATE = '#state .outcome';
-  assert.match(await open('long.html'), /Checked in this browser.*It agrees.*Compare the genesis hash/);
+  assert.match(await open('long.html'), /Checked in this browser.*It agrees with the sender's\.The sender chose.*Compare the genesis hash/);
   assert.equal(await showsStatus(page, STATE, long), long.summary);
   assert.ok((await text(page, '#report')).includes(long.root) && !await claimed());
   await looks(page, 'capsule-valid', ['dark', 360]);
@@ -122,6 +122,11 @@ async function capsules(page) {
   const failure = {ok: false, valid: false, colour: 'red', title: 'Failed', root: null};
   assert.match(await open('unproven.html', claiming(failure)), /^Failed.*can neither confirm nor refute/);
   assert.ok(await claimed());
+  for (const members of [{valid: false, batches: 0}, {valid: false}]) // good news is not
+    assert.match(await open('disguised.html', claiming(members)), /^The claim does not hold/);
+  const greenwashed = altered('wrong-1.html', (report) => Object.assign(report.run, {colour: 'green', title: 'Valid'}));
+  assert.match(await open('green.html', greenwashed), /^The claim does not hold.* in: colour\./);
+  assert.match(await open('reworded.html', claiming({summary: 'All is complete.'})), /^ValidThis is a check.*its verdict has other words/);
   const warned = {colour: 'amber', title: 'Valid, with warnings', verdict: 'valid; warning: the witness is behind'};
   assert.match(await open('warned.html', claiming(warned)), /^Valid, with warnings.*This verdict is the sender's.*the witness is behind/);
   assert.match(await text(page, '#again'), /^dsdn-replay --verify log.dsdn --require authorised --to seq:\d+ --expect-root \w{64}$/);

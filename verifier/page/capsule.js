@@ -10,9 +10,13 @@ import {element, embedded, embeddedVerifier, filledIn, find, messageOf, outcomeB
 
 /** These depend on the machine, or on how the sender came to trust Celestia.  The page shows its own. */
 const OF_THE_RUN = ['capsule', 'source', 'program', 'check_again', 'seconds', 'events_per_second', 'peak_rss_bytes', 'apply_cpu_seconds', 'anchor', 'pins',
-  'votes', 'witnessed_height', 'exact_from_height', 'warnings', 'colour', 'title', 'summary', 'verdict'];
+  'votes', 'witnessed_height', 'exact_from_height'];
+/** So do these, and on the day.  The page says if it has replaced them. */
+const WORDS = /** @type {const} */ (['warnings', 'colour', 'title', 'summary', 'verdict']);
 const OF_THE_STATUS = ['ok', 'status', 'error', 'findings'], OF_THE_ASSURANCE = ['valid', 'complete', 'assurance', 'not_proven'];
 const COLOURS = ['green', 'amber', 'red'];
+const rank = (/** @type {Report} */ {run}) => COLOURS.indexOf(run.colour ?? '');
+const isBadNews = (/** @type {Report} */ report) => !report.run.valid && rank(report) > 0;
 
 /** @param {Report} report @returns {Members} */
 const membersOf = ({run, ...rest}) => ({...rest, ...run, 'the layout': Object.keys(rest).filter((name) => name in run), // one would hide the other
@@ -20,8 +24,9 @@ const membersOf = ({run, ...rest}) => ({...rest, ...run, 'the layout': Object.ke
 
 /** The names of the members that differ. @param {Report} claim @param {Report} own */
 function differences(claim, own) {
-  const claimed = membersOf(claim), found = membersOf(own), {valid, misconduct} = claim.run;
-  const skipped = [...OF_THE_RUN, ...valid ? [] : OF_THE_ASSURANCE, ...valid && !misconduct?.known ? [] : OF_THE_STATUS];
+  const claimed = membersOf(claim), found = membersOf(own), {misconduct} = claim.run;
+  const skipped = [...OF_THE_RUN, ...isBadNews(claim) ? OF_THE_ASSURANCE : [], ...isBadNews(claim) || misconduct?.known ? OF_THE_STATUS : [],
+    ...WORDS.filter((name) => name !== 'colour' || !own.run.status || rank(claim) >= rank(own))];
   if (claimed.capsule.url) skipped.push('unproven'); // the sender's copy may have more than was published
   if (claimed.outages?.unknown.length) for (const side of [claimed, found]) side.outages = side.outages?.declared; // --state has skipped heights
   return Object.keys({...claimed, ...found}).filter((name) => !skipped.includes(name) && JSON.stringify(claimed[name]) !== JSON.stringify(found[name]));
@@ -32,9 +37,9 @@ const verdictBox = (run, ...details) => outcomeBox(run.colour ?? '', run.title ?
 
 /** @param {Report} claim @param {Report} own */
 function judge(claim, own) {
-  const different = differences(claim, own), isWorse = COLOURS.indexOf(claim.run.colour ?? '') > COLOURS.indexOf(own.run.colour ?? '');
+  const different = differences(claim, own);
   const computed = 'The report below is the one that this browser computed.', ours = `This browser's own verdict is: ${own.run.verdict}.`;
-  if (different.length && !claim.run.valid && (claim.run.colour === 'red' || !claim.run.batches))
+  if (different.length && isBadNews(claim) && (claim.run.colour === 'red' || !claim.run.batches))
     return verdictBox(claim.run, "This is the sender's verdict, which this browser can neither confirm nor refute. The report below is only a claim.", ours);
   document.dispatchEvent(new CustomEvent('report', {detail: {...own, program: 'this browser'}}));
   document.body.classList.remove('claimed');
@@ -42,8 +47,9 @@ function judge(claim, own) {
     return outcomeBox('red', 'The claim does not hold', `The sender's report differs from the check in: ${different.join(', ')}.`, computed, ours);
   const agreed = `Checked in this browser. ${computed} It agrees with the sender's.`;
   const chosen = 'The sender chose the network and the Celestia header. Compare the genesis hash and the last header below with sources that you trust.';
-  return isWorse ? verdictBox(claim.run, agreed, `This verdict is the sender's, who saw more than this file shows: ${claim.run.verdict}.`, chosen)
-    : verdictBox(own.run, agreed, chosen);
+  if (rank(claim) > rank(own)) return verdictBox(claim.run, agreed, `This verdict is the sender's, who saw more than this file shows: ${claim.run.verdict}.`, chosen);
+  const isReworded = WORDS.some((name) => JSON.stringify(claim.run[name]) !== JSON.stringify(own.run[name]));
+  return verdictBox(own.run, agreed + (isReworded ? " Only its verdict has other words, and this page shows the browser's." : ''), chosen);
 }
 
 /** Opening the file must not tell anybody. @param {string} url */
@@ -65,7 +71,7 @@ async function checkCapsule() {
   if (!document.getElementById('end')) throw new Error('this HTML file is cut short');
   const claim = JSON.parse(find('data', HTMLElement).textContent ?? ''), {url, ...asked} = claim.run.capsule; // from audit/capsule/capsule.c
   const source = url ? await consent(url) : savedArchive();
-  if (source instanceof Blob && !source.size && !claim.run.valid)
+  if (source instanceof Blob && !source.size && isBadNews(claim))
     return verdictBox(claim.run, "This is the sender's verdict. This file contains no log, so the report below is only a claim.");
   find('running', HTMLElement).hidden = false;
   const own = await (await embeddedVerifier()).reportLog(source, {...filledIn(asked), name: 'log.dsdn', onProgress: showProgress});

@@ -111,8 +111,7 @@ async function verify(args, signal) {
   if (sources.length !== 1 || !sources[0]) throw usage('expected one SOURCE; see --help');
   const source = sources[0] === '-' ? STANDARD_INPUT : sources[0], genesis = String(values.genesis ?? '');
   refuseOtherSources(source);
-  const byHash = /^(0x)?[0-9a-f]{64}$/i.test(genesis) ? {genesis: undefined, 'genesis-hash': genesis} : {};
-  const options = optionList({...values, ...byHash, 'all-hashes': !process.stdout.isTTY});
+  const options = optionList({...values, 'all-hashes': !process.stdout.isTTY});
   const copies = await copyPipes([[source, enoughOf.archive], [genesis, enoughOf.genesis], [String(values.known ?? ''), (_, size) => size > KNOWN_MAX],
     [String(values.preconfirmation ?? ''), enoughOf.preconfirmations]], signal);
   const {note, progress} = standardError();
