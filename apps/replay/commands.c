@@ -43,7 +43,8 @@ const struct cli_command replay_commands[] = {
      "  avail:URL                              an Avail light client, which is trusted (experimental)\n"
      "  quorum:HOST:PORT,... or emergency:URL  the network's validators or emergency store\n"
      "  dag:DIR                                a Phantom shard's log directory; its batches are derived again from the vertices\n"
-     "Network sources other than a ticket or a URL of days require --genesis.  If an archive has Celestia proofs, --verify checks them offline.",
+     "Network sources other than a ticket or a URL of days require the genesis file.\n"
+     "On a Celestia network, only batches that its proofs show are read; --require authorised reads the others too.",
      .run = command_audit},
     {"report", COMMAND_REPORT, 1, 1, "report SOURCE -o FILE.html [options]",
      "Verifies a log and writes a self-contained HTML report: verdict, findings, timeline, finality,\n"
@@ -62,7 +63,7 @@ const struct cli_command replay_commands[] = {
      "audit SOURCE [--type TYPE,...] [--from PLACE] [--to PLACE]",
      "Checks a validator's audit log against the records that a log yields, and against their mirror in the log.\n"
      "Names the first record that is missing, altered, added or cut off, and then exits with status 3.\n"
-     "Without FILE, prints the records as JSON lines.  It checks no signatures; use --verify for that.",
+     "Without FILE, prints the records as JSON lines.",
      .run = command_audit},
     {"serve", COMMAND_SERVE, 1, 1, "serve SOURCE [--listen HOST:PORT] [options]",
      "Serves the dashboard, which shows a log as of any batch, until interrupted.\n"

@@ -41,8 +41,9 @@ const struct cli_option replay_options[] = {
      "The signatures are those of batches and transactions. The invariants include the token supply and the "
      "limits on minting.\n"
      "To audit a real network, give its ticket as SOURCE, or another source that has Celestia proofs. Name "
-     "the network with --genesis. Check the Celestia chain with a recent --trusted-header, or with an "
-     "independent node as --witness. Give --state, so that the next audit continues where this one ended.", NULL},
+     "the network with --genesis or --expect-root, or the status is 6. Check the Celestia chain with a "
+     "recent --trusted-header, or with an independent node as --witness. Give --state, so that the next "
+     "audit continues where this one ended.", NULL},
     {"verify", 0, CLI_FLAG, NULL, AT(audit.verify), 0, 0, COMMAND_SERVE, NULL, NULL,
      "audit the log first, and show the verdict above every page", NULL},
     {"hashes", 0, CLI_FLAG, NULL, AT(audit.hashes), 0, 0, COMMAND_REPLAY, NULL, NULL,
@@ -73,12 +74,11 @@ const struct cli_option replay_options[] = {
          COMMAND_CAPSULE | COMMAND_FIXTURE,
      NULL, NULL,
      "stop after a month or date (2026-03-01, UTC), an ISO 8601 time, seq:N or height:N\n"
-     "The exit status is 6 if the range is empty, or if the height is above a node's head. With --verify, "
-     "it is also 6 if an archive has proofs that end below the height. Without proofs, there is a warning "
-     "if no batch's origin exceeds the height.\n"
-     "An audit to a date, a time or a batch checks the heights up to the one at which its last batch is "
-     "final. If the time is within --timeout of the present, a Celestia node or peers are asked again until "
-     "they have a later batch.", NULL},
+     "The exit status is 6 if the range is empty, or if nothing shows that the source has all of it. A date "
+     "or time needs a later batch that is final on Celestia, and a height needs proofs up to it. With "
+     "--require authorised, a signed later batch is enough.\n"
+     "If the time is within --timeout of the present, a Celestia node or peers are asked again until they "
+     "have a later batch.", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF, NULL,
      NULL, "stop after a month or date (2026-03-01, UTC), an ISO 8601 time or seq:N", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_RECORD, NULL, NULL,
@@ -100,8 +100,9 @@ const struct cli_option replay_options[] = {
      "use the state after a month or date (2026-03-01, UTC), an ISO 8601 time, seq:N or tip (default)", NULL},
     {"roles", 0, CLI_TEXT, "A,B", AT(audit.roles), 0, 0, COMMAND_SHARD | COMMAND_REPLAY, NULL, NULL,
      "print the roots of these roles (groups of tables)", NULL},
-    {"genesis", 0, CLI_TEXT, "FILE", AT(audit.genesis), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | LAYERED | COMMAND_OUTAGE, NULL, "FILE",
-     "the network that SOURCE must belong to: its genesis file, or the hash of that", NULL},
+    {"genesis", 0, CLI_TEXT, "FILE|HASH", AT(audit.genesis), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | LAYERED | COMMAND_OUTAGE, NULL, "FILE",
+     "the network that SOURCE must belong to: its genesis file, or its genesis hash\n"
+     "A Celestia node, and any other source that has no genesis of its own, needs the file.", NULL},
     {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(audit.trusted_header), 0, 0, COMMAND_CAPSULE | COMMAND_SHARD | LAYERED | COMMAND_OUTAGE, NULL,
      NULL,
      "Celestia header to trust, or `node` for the node's head (default: the ticket's or the genesis')\n"
@@ -262,7 +263,8 @@ const struct cli_option replay_options[] = {
      "keep reading new batches from a log directory, or from Celestia with --state\n"
      "The program ends when it is interrupted, finds a fault or reaches --to. A ticket also works with "
      "--state. A replay goes on after misconduct, rollbacks and outages of the source, and reads --known "
-     "again when it changes.", NULL},
+     "again when it changes. It reads no proofs from a directory, so an audit or a question of one needs "
+     "--require authorised.", NULL},
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(http), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "with --verify --follow: serve the verdict at /metrics, for Prometheus\n"
      "After a fault, the program keeps serving until it is interrupted.", NULL},
