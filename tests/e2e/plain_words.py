@@ -16,7 +16,9 @@ def replay(line, status=0, data=b""):
 
 
 def audit(line, status=0, data=b""):
-    return json.loads(replay(f"--verify {line} --json", status, data))
+    """The logs that are made here have no proofs."""
+    bar = "" if str(EXAMPLE) in line else "--require authorised"
+    return json.loads(replay(f"--verify {line} {bar} --json", status, data))
 
 
 def make_log(name, head="", tail="", batches=None):
@@ -75,7 +77,7 @@ class Period(unittest.TestCase):
         self.assert_period("late.dsdn --from checkpoint:opening", "from 2026-03-29 12:00 to 2026-04-02 12:00 (UTC)", 6)
 
     def test_the_report_has_lines_for_it_and_ends_with_the_verdict(self):
-        lines = replay("--verify log.dsdn --from 2026-03-01 --to 2026-03-31").splitlines()
+        lines = replay("--verify log.dsdn --require authorised --from 2026-03-01 --to 2026-03-31").splitlines()
         self.assertIn("period:       from 2026-03-01 to 2026-03-31 (UTC)", lines)
         self.assertRegex(lines[-1], r"^verdict: +valid: batches 1 to 2 .*; as of 2026-03-29 12:00 UTC$")
         period = audit("log.dsdn --to 2026-03-31")["period"]
