@@ -34,16 +34,15 @@ bool cache_home_make(char dir[INPUT_DIR_MAX], const char *name)
     return false;
 }
 
-bool derivation_recall(struct answer *a, struct input *in, const struct anchor *anchor,
-                       struct proofs_start *start)
+bool derivation_recall(struct answer *a, struct input *in, const struct anchor *anchor)
 {
-    (void)a, (void)in, (void)anchor, (void)start;
+    (void)a, (void)in, (void)anchor;
     return false;
 }
 
-void derivation_keep(struct answer *a, const struct input *in, const struct proofs_start *start)
+void derivation_keep(struct answer *a, const struct input *in)
 {
-    (void)a, (void)in, (void)start;
+    (void)a, (void)in;
 }
 
 int dsdn_index_open(const char *dir, const uint8_t genesis[32], bool write, struct dsdn_index **out, struct dsdn_error *error)

@@ -4,7 +4,7 @@
  * hashes are enough to find where they part.  A copy can be damaged behind them, so two logs are called equal only when
  * every body has its hash.  What two programs make of them is compared by state roots, which each program is asked for. */
 #include "audit/audit.h"
-#include "audit/derive/opening.h"
+#include "audit/questions/checkpoint.h"
 #include "audit/copies/bisect_builds.h"
 #include "audit/derive/celestia.h"
 #include "views/catalogue_load.h"
@@ -337,7 +337,7 @@ static int work(struct bisection *b, struct dsdn_error *error)
     if (!dsdn_equal32(h[0].input.genesis.hash, h[1].input.genesis.hash))
         return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the two sources belong to different networks");
     struct place from;
-    if ((rc = options_place("from", o->from, PLACE_CHECKPOINT, &from, error)) || (rc = opening_place(&h[0].input, &from, error))) return rc;
+    if ((rc = options_place("from", o->from, PLACE_CHECKPOINT, &from, error)) || (rc = checkpoint_place(&h[0].input, &from, error))) return rc;
     b->first = from.kind ? from.number : 0;
     uint64_t ends[2];
     for (int i = 0; i < 2; i++) {

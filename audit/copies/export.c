@@ -3,7 +3,7 @@
 
 #include "audit/audit.h"
 #include "audit/books/database.h"
-#include "audit/derive/opening.h"
+#include "audit/questions/checkpoint.h"
 #include "audit/heights/proof_source.h"
 #include "audit/check/progress.h"
 #include "audit/derive/source.h"
@@ -351,7 +351,7 @@ int export_with(const struct audit_options *o, const struct export_proofs *proof
     if (!rc) rc = options_place("to", o->to, PLACES_TO, &c.to, error);
     if (!rc) rc = input_open_copy(&c.input, o->arguments.items[0], o, error);
     if (rc) return rc;
-    rc = opening_place(&c.input, &c.from, error);
+    rc = checkpoint_place(&c.input, &c.from, error);
     if (!rc) rc = input_range(&c.input, &c.from, &c.to, error);
     if (rc == DSDN_E_INCOMPLETE)
         rc = dsdn_fail(error, rc, "there is nothing to export: the range contains no batches");

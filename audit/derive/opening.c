@@ -62,28 +62,14 @@ static int replay_and_compare(struct input *in, const struct dsdn_checkpoint_inf
 }
 
 /* Only the file's header is read here.  Whoever restores its rows checks them against the root in it. */
-static int read_header(const struct input *in, const char *path, struct dsdn_checkpoint_info *info, struct dsdn_error *error)
-{
-    const int rc = dsdn_checkpoint_info(&dsdn_io_system, path, info, error);
-    return rc ? rc : session_check_network(in, info->genesis, path, error);
-}
-
-int opening_place(const struct input *in, struct place *place, struct dsdn_error *error)
-{
-    struct dsdn_checkpoint_info info;
-    if (place->kind != PLACE_CHECKPOINT) return DSDN_OK;
-    const int rc = read_header(in, place->path, &info, error);
-    if (!rc) *place = (struct place){PLACE_SEQUENCE, info.sequence, NULL};
-    return rc;
-}
-
 int opening_check(struct input *in, struct dsdn_error *error)
 {
     const char *path = session_checkpoint_option(in->options);
     struct dsdn_source *source = in->source;
     struct dsdn_checkpoint_info given;
     if (!path || !opening_is_pin(in)) return DSDN_OK;
-    int rc = read_header(in, path, &given, error);
+    int rc = dsdn_checkpoint_info(&dsdn_io_system, path, &given, error);
+    if (!rc) rc = session_check_network(in, given.genesis, path, error);
     if (rc || given.sequence < source->first || given.sequence > source->first + source->count) return rc;
     rc = replay_and_compare(in, &given, error);
     return rc || !source->count ? rc : dsdn_source_seek(source, source->first, error);

@@ -14,9 +14,6 @@
 /* Whether the source has proofs, and batches from the start of its log. */
 bool opening_is_pin(const struct input *in);
 
-/* Turns a checkpoint of the input's network into the sequence of the batch after it.  Other places stay. */
-int opening_place(const struct input *in, struct place *place, struct dsdn_error *error);
-
 /* Compares the session's state with the checkpoint's root, and notes the result in the input's pins. */
 int opening_compare(const struct session *s, const uint8_t root[32], struct dsdn_error *error);
 
