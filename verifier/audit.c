@@ -1,7 +1,6 @@
 /* audit.c: the module's counterpart of dsdn-replay's main function.  It fills in the options, and audit/ does
  * the rest.
  *
- * The page may get a genesis both as a hash and as a file, and then both must agree with the source.
  * The hooks have no `self`, because a run with one replays the batches that its follower has already
  * applied. */
 #include "verifier/host.h"
@@ -9,6 +8,7 @@
 
 #include "audit/audit.h"
 #include "audit/check/run.h"
+#include "audit/plan/genesis.h"
 #include "audit/tell/recheck.h"
 #include "log/text/number.h"
 
@@ -19,7 +19,6 @@ static struct audit_options options = {AUDIT_DEFAULTS, .verify = true, .jobs = 1
 static bool offers_command;
 static char command_line[RECHECK_MAX];
 static const char *genesis_hex;
-static uint8_t genesis_hash[32];
 static struct dsdn_error failure = DSDN_ERROR_INIT;
 
 bool verifier_option(const char *name, const char *value)
@@ -66,11 +65,17 @@ bool verifier_option(const char *name, const char *value)
 
 /* ---- the run ---- */
 
-static int opened(void *self, struct run *run, struct dsdn_error *error)
+/* The command has only one --genesis, and so could not repeat a check with two that differ. */
+static int name_network(struct dsdn_error *error)
 {
-    (void)self;
-    if (!genesis_hex || dsdn_equal32(genesis_hash, run->input.genesis.hash)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the genesis file and the genesis hash are of different networks");
+    static char named[65];
+    uint8_t typed[32], of_file[32];
+    if (verifier_read_hash("the genesis hash", genesis_hex, typed, error)) return error->code;
+    dsdn_hex_encode(typed, 32, named);
+    if (!options.genesis) options.genesis = named;
+    if (genesis_given_hash(options.genesis, of_file, NULL) || dsdn_equal32(typed, of_file))
+        return DSDN_OK; /* the run names a file that it cannot read */
+    return dsdn_fail(error, DSDN_E_USAGE, "the genesis file and the genesis hash are of different networks");
 }
 
 /* Any allocation may be the one that meets the limit. */
@@ -123,9 +128,8 @@ static ssize_t write_note(void *self, const char *text, size_t len)
 static void audit(const char *source,
                   int (*command)(const struct audit_options *, const struct run_hooks *, struct dsdn_error *))
 {
-    static const struct run_hooks hooks = {.opened = opened, .decided = decided, .json = put_command};
+    static const struct run_hooks hooks = {.decided = decided, .json = put_command};
     struct answer answer = {.is_text = !options.json};
-    char named[65];
     int rc = failure.code ? failure.code : answer_open(&answer, &failure);
     options.arguments = (struct audit_list){{source}, 1};
     options.progress = on_progress;
@@ -134,9 +138,7 @@ static void audit(const char *source,
     options.err = fopencookie(NULL, "w", (cookie_io_functions_t){.write = write_note});
     if (!options.err || setvbuf(options.err, NULL, _IOLBF, 0))
         rc = dsdn_fail(&failure, DSDN_E_NO_MEMORY, "out of memory");
-    if (!rc && genesis_hex) rc = verifier_read_hash("the genesis hash", genesis_hex, genesis_hash, &failure);
-    dsdn_hex_encode(genesis_hash, 32, named);
-    if (genesis_hex && !options.genesis) options.genesis = named;
+    if (!rc && genesis_hex) rc = name_network(&failure);
     if (!rc)
         rc = options_place("from", options.from, PLACES_TO | PLACE_GENESIS, &(struct place){0},
                            &failure); /* no checkpoint */

@@ -112,6 +112,7 @@ static int check_pins(struct input *in, bool is_strict, struct dsdn_error *error
     const uint32_t given = in->plan.pins & (PINS_OF_CHAIN | PIN_SET(PIN_GENESIS));
     const bool awaits_root = in->plan.pins & PINS_OF_ROOT; /* which may answer an earlier contradiction */
     if (in->pins.witness_end.height) witnesses_check_range(in);
+    if (in->da && !*in->pins.obstacles[PIN_HEADER]) memcpy(in->pins.obstacles[PIN_HEADER], in->da->gap, sizeof in->da->gap);
     int rc = compare_genesis(in, error);
     if (!rc) rc = pins_check_differences(&in->pins, given, in->da && !awaits_root ? &in->da->trust : NULL, error);
     return rc || !is_strict ? rc : pins_check_compared(&in->pins, given, error);

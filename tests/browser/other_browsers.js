@@ -60,15 +60,16 @@ const engines = {
 async function check(browser, site) {
   const open = (name) => browser.open(`file://${path.resolve(name)}`);
   const textOf = (selector) => until(() => browser.evaluate(`document.querySelector('${selector}')?.parentNode.textContent`));
-  const rootOf = (...source) => JSON.parse(execFileSync('dsdn-replay', ['--verify', '--json', ...source])).root;
-  const recorded = rootOf('log.dsdn', '--genesis', 'genesis.json');
+  const verified = (source, genesis) => JSON.parse(execFileSync('dsdn-replay', ['--verify', '--json', source, '--genesis', genesis]));
+  const recorded = verified('log.dsdn', 'genesis.json');
 
   await open('verifier.html');
   await browser.choose('#genesis-file', path.resolve('genesis.json'));
   await browser.choose('#file', path.resolve('log.dsdn'));
-  assert.match(await textOf('#result .outcome'), new RegExp(`^Valid.*${recorded}Assurancecanonical`));
-  for (const [name, root] of [['log.dsdn', recorded], ['net/days', rootOf('net/days')]]) {
+  assert.match(await textOf('#result .outcome'), new RegExp(`^Valid.*${recorded.root}Assurancecanonical`));
+  for (const [name, {genesis, root}] of [['log.dsdn', recorded], ['net/days', verified('net/days', 'net/genesis.json')]]) {
     await open('verifier.html');
+    await browser.evaluate(`document.getElementById('genesis').value = '${genesis}'`);
     await browser.evaluate(`(document.getElementById('url').value = '${site}/${name}', document.getElementById('start').click())`);
     assert.match(await textOf('#result .outcome'), new RegExp(`^Valid.*${root}`));
   }

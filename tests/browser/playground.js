@@ -99,7 +99,7 @@ const checkVerifier = async (page) => {
   await page.focus('#verify');
   await page.keyboard.press('Enter');
   await settled(page, 'verdict');
-  assert.match(await text(page, 'verdict'), /^Valid/);
+  assert.match(await text(page, 'verdict'), /^Valid\. This is a check of the records/);
   const report = await facts(page, 'report');
   console.log(`root ${report['State root']} ${report.Batches.replaceAll(',', '')}`);
 };

@@ -38,8 +38,10 @@ async function verifierPage(page) {
     assert.doesNotMatch(await text(page, BOX), /--(from|to)\b/);
     assert.ok((await text(page, '#result')).includes(`--from ${from} --to ${to}`));
   }
-  for (const [fields, status, says] of [[{from: '4 January', to: ''}, 1, /“First day” expects/], [{from: '', header: '288'}, 1, /“Trusted Celestia header”/],
-    [{header: header.replace(/e$/, 'f')}, 3, /do not agree with “Trusted Celestia header”\. Check what was given/]]) {
+  for (const [fields, status, says] of [[{from: '4 January', to: ''}, 1, /^“First day” expects/], [{from: '', header: '288'}, 1, /“Trusted Celestia header”/],
+    [{header: header.replace('288', '298')}, 6, /“Trusted Celestia header” was not compared: heights 5 to 288 are not linked/],
+    [{header, genesis: '1'.repeat(64)}, 1, /^The genesis file and the genesis hash are of different networks/],
+    [{header: header.replace(/e$/, 'f'), genesis: ''}, 3, /do not agree with “Trusted Celestia header”\. Check what was given/]]) {
     await audit(page, fields);
     assert.match(await showsStatus(page, BOX, {status}), says);
   }

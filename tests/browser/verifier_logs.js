@@ -86,7 +86,7 @@ async function expectations(verifier) {
   assert.deepEqual([recorded.ok, recorded.assurance, recorded.verified.da], [false, 'authorised', 15]);
   const genesisFile = fs.readFileSync(path.join(root, 'examples/celestia-log/genesis.json'));
   const example = fs.readFileSync(path.join(root, 'examples/celestia-log/log.dsdn'));
-  assert.equal((await verifier.verifyLog(example, {genesisFile, genesis: other})).error.code, 'WRONG_GENESIS');
+  assert.equal((await verifier.verifyLog(example, {genesisFile, genesis: other})).error.code, 'USAGE');
   assert.equal((await verifier.verifyLog(recording, {require: 'authorised'})).status, 0);
   assert.equal((await verifier.verifyLog(recording, {genesis: recorded.genesis, signal: new AbortController().signal})).assurance, 'canonical');
 

@@ -62,9 +62,9 @@ found_ledger --parameter attest_every=2 --parameter fork_window=2
 start a
 send a BookLent A
 first=$sequence
-dsdn-replay inspect a --follow --where 'outcome == OK' >inspected 2>inspect.log &
+dsdn-replay inspect a --require authorised --follow --where 'outcome == OK' >inspected 2>inspect.log &
 pid[inspect]=$!
-dsdn-replay --verify a --follow --to seq:7 &>follow.log &
+dsdn-replay --verify a --require authorised --follow --to seq:7 &>follow.log &
 pid[follow]=$!
 if can_run "the mirror" postgres; then
     LD_PRELOAD='' postgres_init -c fsync=off
@@ -120,12 +120,12 @@ await has_month || fail "days are missing"
 unset LD_PRELOAD
 rm days_ago
 ledger=${address[a]} loans="A:5:2 C:6:0 D:7:4"
-ends 0 dsdn-replay --verify "$ledger" --json
+ends 0 dsdn-replay --verify "$ledger" --genesis genesis.json --json
 is .assurance canonical
 is '[.rules[].identity] | join(" ")' "$(sha256sum v[123].wasm | cut -c-64 | xargs)"
 dist=$bin/../verifier/dist
 if can_run "the browser verifier" browser "$dist/verifier.html"; then # the log may grow meanwhile
-    ends 0 node "$dist/verify.js" "$ledger" --json --require canonical
+    ends 0 node "$dist/verify.js" "$ledger" --genesis genesis.json --json
     cp out verified.json
     ends 0 dsdn-replay --verify "$ledger" --to "seq:$(jq .last_seq out)" --expect-root "$(jq -r .root out)"
     ends 0 node "$tests_folder/browser/verifier_page.js" "$dist" "$ledger" "$(jq -r .genesis verified.json)"
@@ -134,7 +134,7 @@ if can_run "the browser verifier" browser "$dist/verifier.html"; then # the log 
 fi
 ends 0 dsdn-replay query "$ledger" --table head --format ndjson
 is .authority_epoch 1
-for _ in new saved; do ends 0 dsdn-replay --verify "$ledger" --state audit --require canonical; done
+for _ in new saved; do ends 0 dsdn-replay --verify "$ledger" --genesis genesis.json --state audit; done
 ends 0 dsdn-replay record "$ledger" -o all.dsdn
 for source in "$ledger" a all.dsdn; do has_loans "$loans" "$source"; done
 has_loans A:0:0 a --at "seq:$first"
@@ -145,7 +145,7 @@ stop a
 ends 0 dsdn-replay --verify all.dsdn --genesis genesis.json --json
 state=$(jq -r .root out)
 succeeds dsdn-replay - --expect-root "$state" < <(cat all.dsdn)
-refuses 6 "not on a pipe" dsdn-replay query <(cat all.dsdn) --table loan
+has_loans "$loans" <(cat all.dsdn)
 refuses 6 "Readers need no --catalogue" dsdn-replay --verify all.dsdn --catalogue moved.wasm
 mkdir checkpoints
 for at in $first $renewal; do
@@ -155,7 +155,7 @@ for at in $first $renewal; do
     has_loans "$loans" "rest$at.dsdn" --from "checkpoint:checkpoints/$at.checkpoint"
 done
 ends 0 dsdn-replay --verify all.dsdn --genesis genesis.json --checkpoints checkpoints -j 2 --expect-root "$state"
-ends 0 dsdn-replay --verify a/days -j 2 --require canonical
+ends 0 dsdn-replay --verify a/days -j 2 --genesis genesis.json
 ends 0 dsdn-replay export all.dsdn --genesis genesis.json --format sqlite -o all.sqlite
 says renewer all.sqlite
 ends 0 dsdn-replay fixture extract all.dsdn --from "seq:$first" --to "seq:$renewal" -o incident
@@ -177,9 +177,9 @@ catalogue=v2.wasm cannot_start "rows of batch" a --upgrade
 catalogue=moved.wasm
 start a --upgrade
 send a LoanRenewed A
-for past in v1.so moved.wasm; do ends 0 dsdn-replay --verify "$ledger" --catalogue $past --require canonical; done
+for past in v1.so moved.wasm; do ends 0 dsdn-replay --verify "$ledger" --genesis genesis.json --catalogue $past; done
 stop a
-ends 0 dsdn-replay --verify a --json
+ends 0 dsdn-replay --verify a --genesis genesis.json --json
 is '[.rules[].kind] | join(" ")' "native webassembly"
 has_loans "A:5:1 B:5:0 C:5:0 D:5:0" a
 
@@ -193,7 +193,7 @@ send a BookLent Late
 stop a
 catalogue='' start a
 send a BookLent A
-ends 0 dsdn-replay --verify "$ledger" --require canonical
+ends 0 dsdn-replay --verify "$ledger" --genesis genesis.json
 has_loans A:0:0 "$ledger" --at "seq:$sequence"
 stop a
 

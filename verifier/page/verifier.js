@@ -30,7 +30,7 @@ const withFields = (text) => text.replace(/"[^"]*"|(?<![\w-])(--[a-z-]+)(?: [A-Z
 
 /** For a proof, a file, and whatever kept an audit from starting.  The title is the verdict's first word. @param {Pick<Result, 'ok' | 'verdict'>} result */
 function resultBox({ok, verdict}) {
-  const [, title, rest] = /^(.*?): (.*)/s.exec(verdict) ?? [];
+  const [, title, rest] = /^(.*?): (?:USAGE: )?(.*)/s.exec(verdict) ?? [];
   return outcomeBox(ok ? 'green' : title === 'FAILED' ? 'red' : 'amber', capital(title.toLowerCase()), `${capital(withFields(rest))}.`);
 }
 

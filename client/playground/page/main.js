@@ -253,7 +253,8 @@ async function verify() {
   try {
     const [verifier, log] = await Promise.all([import(address).then(({load}) => load()), request('log').then((response) => response.blob())]);
     const report = await verifier.verifyLog(log, {require: 'authorised'}); // the development network keeps no Celestia proofs
-    say('verdict', report.verdict, report.ok ? 'good' : 'bad');
+    const tone = report.colour === 'green' ? 'good' : report.colour === 'amber' ? '' : 'bad';
+    say('verdict', report.title ? `${report.title}. ${report.summary}` : report.verdict, tone);
     if (!report.valid) return;
     showFacts('report', [
       ['Batches', count(report.batches)],

@@ -23,13 +23,13 @@ export interface Options {
 export interface LogOptions extends Options {
   /** The genesis hash of the network that the log must belong to, in hex. Without it, `genesisFile`, `expectRoot` or `require`, `ok` is false. */
   genesis?: string;
-  /** That network's genesis.json. */
+  /** That network's genesis.json. If `genesis` is given too, the two must agree. */
   genesisFile?: Input;
   /** Below this assurance `ok` is false. The default is `canonical` for a network on Celestia. */
   require?: 'consistent' | 'authorised' | 'included' | 'canonical';
   /** A Celestia header to trust, as HEIGHT:HASH. The default is the one in the genesis. */
   trustedHeader?: string;
-  /** The start and end of a period: a date, an ISO 8601 time, seq:N or height:N. */
+  /** The start and end of a period: a month, a date, an ISO 8601 time, seq:N or height:N. */
   from?: string;
   to?: string;
   /** The absolute URLs of up to eight other copies of a folder of days. */
@@ -109,7 +109,7 @@ export interface LogResult extends Result {
   network?: string | null;
   /** The ID of the Celestia chain that the genesis names. */
   celestia_chain?: string | null;
-  /** The days that the verdict is about, as 2026-03-01, and the same in words, with the time zone. */
+  /** The days that the evidence covers, as 2026-03-01, and the same in words, with times for a part of a day. `asked` is there if that is less than `from` and `to`. */
   period?: {first_day: string | null; last_day: string | null; text: string; asked?: string} | null;
   genesis?: string | null;
   /** The final root only if `valid`; after a failure, the root of the batches before it. */
@@ -122,6 +122,8 @@ export interface LogResult extends Result {
   verified?: {da?: number; chain: number; signatures: number; attestations: number};
   assurance?: 'none' | 'authorised' | 'included' | 'canonical';
   not_proven?: string | null;
+  /** Batches of the source that its proofs do not show. They are left out unless `require` asks for less. */
+  unproven?: {from: number; batches: number; left_out: boolean; why: string};
   /** The last Celestia header that the proofs reach, to compare with a block explorer. */
   last_header?: {height: number; hash: string} | null;
   /** What the caller insisted on, by the option of dsdn-replay.  `ok` is true only if all agree. */

@@ -14,7 +14,7 @@ const OPTIONS = {
   'trusted-header': {value: 'HEIGHT:HASH', doc: "Celestia header to trust (default: the genesis')"},
   'expect-root': {value: 'HEX', doc: 'exit with status 3 unless this is the state root'},
   require: {value: 'LEVEL', doc: 'accept this assurance, and no less; authorised needs no proofs and no --genesis'},
-  from: {value: 'PLACE', doc: 'start the period at a date, an ISO 8601 time, seq:N or height:N'},
+  from: {value: 'PLACE', doc: 'start the period at a month, a date, an ISO 8601 time, seq:N or height:N'},
   to: {value: 'PLACE', doc: 'end it there'},
   known: {value: 'FILE', doc: 'acknowledge the misconduct whose IDs are listed in FILE'},
   preconfirmation: {value: 'FILE', doc: 'say whether each preconfirmation in FILE is kept, pending, lapsed or broken'},
