@@ -133,6 +133,11 @@ header_hash() {
     call header.GetByHeight "[$1]" | sed 's/.*"commit":{[^}]*"block_id":{"hash":"\([0-9A-F]*\)".*/\1/'
 }
 
+# genesis_of LOG [OPTION...]: the hash that names the network of a log which the test has made, for --genesis.
+genesis_of() {
+    "${replay:-dsdn-replay}" "$@" --to seq:0 --json --quiet | sed -n 's/.*"genesis":"\([0-9a-f]*\)".*/\1/p'
+}
+
 # ends STATUS PROGRAM ARGUMENTS...: runs it, output in ./out and ./err, and compares the exit status.
 ends() {
     local want=$1

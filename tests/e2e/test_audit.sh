@@ -22,18 +22,21 @@ verdict() {
 }
 
 run 0 generate --seed 11 --events 6000 --events-per-batch 50 -o log.dsdn
+genesis=$(genesis_of log.dsdn)
 
 # ---- a report in a file says by itself what it comes to
-run 0 --verify log.dsdn
+run 6 --verify log.dsdn
+verdict 'INCOMPLETE: .*pass its --genesis'
+run 0 --verify log.dsdn --genesis "$genesis"
 verdict 'valid: batches 0 to 119 are intact and signed'
 # The report is short, names what was not proven, and leaves the details to -v.
 says 'not proven:   that the batches are on Celestia'
 for label in system: transcript: 'event ids:' root:; do says "$label"; done # scripts read them
 rejected=$(awk '$1 == "rejected:" { print $2 }' out)
-script -qec "$(printf %q "$bin/dsdn-replay") --verify log.dsdn --progress never" /dev/null >out </dev/null
+script -qec "$(printf %q "$bin/dsdn-replay") --verify log.dsdn --genesis $genesis --progress never" /dev/null >out </dev/null
 [ "$(grep -cE '[0-9a-f]{64}' out)" = 2 ] && [ "$(sed '$d' out | wc -L)" -le 120 ] && [ "$(wc -L <out)" -le 200 ] || # the verdict is last
     fail "the report on a terminal is not short: $(cat out)"
-run 0 --verify log.dsdn -v
+run 0 --verify log.dsdn --genesis "$genesis" -v
 [ "$(awk '/^ +[A-Z_:]+ [0-9]+$/ { sum += $2 } END { print sum }' out)" = "$rejected" ] || fail "-v does not list $rejected rejected events: $(cat out)"
 run 0 log.dsdn
 verdict 'replayed: .*signatures were not checked'
@@ -41,8 +44,8 @@ run 0 log.dsdn --hashes
 verdict consistent:
 run 3 --verify log.dsdn --expect-root "$(printf '%064d' 7)"
 verdict 'FAILED: false: ROOT'
-run 6 --verify log.dsdn --to seq:500
-verdict 'INCOMPLETE: '
+run 6 --verify log.dsdn --genesis "$genesis" --to seq:500
+verdict 'INCOMPLETE: .*ends after batch 119'
 cp log.dsdn bad.dsdn
 printf xx | dd of=bad.dsdn bs=1 seek=100000 conv=notrunc 2>/dev/null
 run 4 --verify bad.dsdn
@@ -91,8 +94,8 @@ for wrong in four.checkpoint:'is a checkpoint' absent.proof:'is a proof' packed:
     run 4 --verify "${wrong%%:*}"
     says "${wrong#*:}" err
 done
-run 2 --verify log.dsdn --genesis "$state_root"
-says 'not its hash' err
+run 3 --verify log.dsdn --genesis "$state_root"
+says WRONG_GENESIS err
 mkdir -p stories/one
 cp "$source_dir/replay-fixtures/wire-chain/story.txt" stories/one
 run 2 fixture record stories
@@ -232,7 +235,7 @@ run 2 bisect log.dsdn log.dsdn@engine=./nothing
 run 0 export log.dsdn -o growing/ --to seq:59
 "$replay" inspect growing --follow --format ndjson >events 2>err </dev/null &
 listing=$!
-"$replay" --verify growing --follow >report 2>told </dev/null &
+"$replay" --verify growing --genesis "$genesis" --follow >report 2>told </dev/null &
 verifying=$!
 until_says '"seq":"59",' events
 until_says 'batch 59: 3000 events so far, no problems' told
@@ -251,13 +254,13 @@ says "does not grow" err
 # ---- the report as a page: one file, whose data is JSON, in which nobody's text is markup
 mkdir 'a<'
 cp log.dsdn 'a</script><img src=x>.dsdn'
-run 0 report 'a</script><img src=x>.dsdn' -o page.html
+run 0 report 'a</script><img src=x>.dsdn' --genesis "$genesis" -o page.html
 says '"source":"a\u003c/script>\u003cimg src=x>.dsdn"' page.html
 says "default-src 'none'; style-src 'sha256-" page.html
 grep -qE "(src|href)=[\"']?(https?:)?//|https?://" page.html && fail "the page names another host"
 sed -n 's/.*id="data">//p' page.html | head -c 10 | grep -q '^{"source":' || fail "the page has no data"
 run 2 report log.dsdn -o page.html
-run 0 report log.dsdn --json
+run 0 report log.dsdn --genesis "$genesis" --json
 says '"spans":[{"first":0,"last":0,'
 says '"reason":"CHUNK_UNKNOWN","meaning":"the chunk has not been declared",'
 [ "$(grep -o '"refused":[0-9]*' out | cut -d : -f 2 | paste -sd +)" ] || fail "no refused events"
@@ -267,17 +270,17 @@ refused=$(($(grep -o '"refused":[0-9]*' out | cut -d : -f 2 | paste -sd +)))
 mkdir slow
 sed '/ReplicaHealed {"chunk": "%video", "node": "$east1"}/i batch time=+30s\nbatch time=+60s\n  authority' \
     "$source_dir/replay-fixtures/heal-zone-lost/story.txt" >slow/story.txt
-run 0 report slow --json
+run 0 report slow --require authorised --json
 says '"recovery":{"healed":{"count":1,"longest_ms":90000,"chunk":"'
 says '"open":{"count":0}}'
-run 0 report slow --json --to seq:4
+run 0 report slow --require authorised --json --to seq:4
 says '"recovery":{"healed":{"count":0},"open":{"count":1,"longest_ms":30000,"chunk":"'
 # What is wrong is what a report is for.
 run 4 report bad.dsdn -o bad.html
 says '"verdict":"FAILED: damaged: ' bad.html
 # Many batches share a bar; none is lost.
 run 0 generate --seed 5 --events 3000 --events-per-batch 2 -o many.dsdn
-run 0 report many.dsdn --json
+run 0 report many.dsdn --require authorised --json
 [ "$(($(sed 's/"tables".*//' out | grep -o '"events":[0-9]*' | tail -n +2 | cut -d : -f 2 | paste -sd +)))" = 3000 ] ||
     fail "the bars do not add up to 3000 events"
 # DSDN_BROWSER=chromium also runs the page.

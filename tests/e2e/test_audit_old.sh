@@ -113,8 +113,9 @@ start co dsdn-coordinator serve --genesis net/genesis.json --key net/key --data 
 invited() { dsdn peers invite --data net/data >invitation 2>&1; }
 await invited || fail "no ticket: $(cat invitation)"
 ticket=$(grep -om1 'dsdnticket[a-z0-9]*' invitation)
-audit() { timeout "$patience" dsdn-replay --verify "$ticket" --json "$@"; }
+audit() { timeout "$patience" dsdn-replay --verify "$ticket" --genesis net/genesis.json --json "$@"; }
 
+refuses 6 "pass its --genesis" dsdn-replay --verify "$ticket"
 ends 0 audit
 is .assurance canonical
 is .anchor.source ticket
@@ -125,7 +126,7 @@ nothing_is_saved
 ends 0 audit --to "seq:$((batches - 1))" --expect-root "$root"
 omits "first answer" err
 
-ends 0 audit --witness "$url/witness" --genesis net/genesis.json --quiet
+ends 0 audit --witness "$url/witness" --quiet
 says "which a witness confirmed"
 is .witnessed_height "$(jq .last_header.height out)"
 [ "$(counted witness requests)" -le 2 ] || fail "the witness got $(counted witness requests) requests"
@@ -151,7 +152,8 @@ nothing_is_saved
 ends 0 bench-old-network stopped --heights 40 --stopped 5d --time-step 60000 --validators 4
 url=http://127.0.0.1:$(free_port)
 start stopped dsdn-devnet --listen "${url#http://}" --home stopped/devnet --skip-auth --blocks submit --first-blocks 1
-ends 0 dsdn-replay --verify "celestia:$url" --genesis stopped/genesis.json
+ends 6 dsdn-replay --verify "celestia:$url" --genesis stopped/genesis.json
 says "the newest block of the source is 5 days old" err
+says "--to" err
 ends 0 dsdn-replay --verify "celestia:$url" --genesis stopped/genesis.json --to height:30
 omits warning err

@@ -22,11 +22,12 @@ module fields -DOTHER_FIELDS
 module layout -fshort-enums
 
 ends 0 dsdn-replay export "$library/story" --catalogue v1.so -o log.dsdn
-ends 0 dsdn-replay --verify log.dsdn --catalogue v1.so
+genesis=$(genesis_of log.dsdn --catalogue v1.so)
+ends 0 dsdn-replay --verify log.dsdn --genesis "$genesis" --catalogue v1.so
 
 # ---- a valid log is never called false
 unchecked() { # TEXT [OPTION...]
-    refuses 6 "$1" dsdn-replay --verify log.dsdn "${@:2}"
+    refuses 6 "$1" dsdn-replay --verify log.dsdn --genesis "$genesis" "${@:2}"
     ! file_has FAILED out || fail "${*:2}: $(grep FAILED out)"
 }
 { read -r _ _ release && read -r _ _ headers; } < <(tr -d '"' <"$bin/../include/statemachine/release.h")
@@ -71,7 +72,7 @@ commits '!' "crashed, probably in a reducer"
 cp v1.so "it's \$1.so"
 ends 0 dsdn-replay shard plan log.dsdn --shards 1 -o plan --catalogue "it's \$1.so"
 ends 0 env -C / SLURM_ARRAY_TASK_ID=0 sh "$work/plan/slurm.sh"
-ends 0 dsdn-replay shard merge plan --catalogue v1.so
+ends 0 dsdn-replay shard merge plan --genesis "$genesis" --catalogue v1.so
 says "/it's \$\$1.so" plan/kubernetes.json
 
 # ---- questions

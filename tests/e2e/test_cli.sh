@@ -48,7 +48,7 @@ run 0 generate --seed 1 --events 60 -o y.dsdn --force
 [ -e x.dsdn ] && fail "a failed command leaves an output"
 
 # ---- replaying: one root, whatever the way
-whole=$(root log.dsdn)
+whole=$(root log.dsdn) genesis=$(genesis_of log.dsdn)
 [ ${#whole} = 64 ] || fail "no root: $whole"
 same_root "log directory" logdir
 mkdir data && ln -s ../logdir data/log
@@ -56,8 +56,8 @@ same_root "data directory" data
 same_root "one thread" log.dsdn --jobs 1
 same_root "seven threads" log.dsdn --jobs 7
 same_root "hashes" log.dsdn --hashes
-same_root "verify" --verify log.dsdn
-same_root "verify directory" --verify logdir --root-every 7
+same_root "verify" --verify log.dsdn --genesis "$genesis"
+same_root "verify directory" --verify logdir --genesis "$genesis" --root-every 7
 same_root "repeat" log.dsdn --repeat 5 --perturb
 same_root "from seq" log.dsdn --from seq:60
 [ "$("$replay" - <log.dsdn | sed -n 's/^root: *//p')" = "$whole" ] || fail "standard input: another root"
@@ -95,7 +95,7 @@ same_root "checkpoint and tail directory" tail --from checkpoint:c59
 run 0 checkpoint info c59
 says "$middle" out
 run 6 tail.dsdn
-run 6 --verify tail.dsdn --from checkpoint:c59
+run 6 --verify tail.dsdn --genesis "$genesis" --from checkpoint:c59
 says "unverified" err
 run 0 --verify tail.dsdn --from checkpoint:c59 --expect-root "$whole"
 run 6 checkpoint import c59 dir2
@@ -374,7 +374,7 @@ run 6 log.dsdn --to seq:120 # and one more
 run 1 log.dsdn --to seq:18446744073709551615
 run 1 log.dsdn --from seq:60 --to seq:59
 run 6 log.dsdn --to time:1
-run 6 --verify log.dsdn --require canonical
+run 6 --verify log.dsdn --genesis "$genesis" --require canonical
 run 6 log.dsdn --require consistent
 run 0 log.dsdn --hashes --require consistent
 size=$(stat -c %s log.dsdn)
@@ -409,7 +409,7 @@ run 0 fixture check "$story"
 says "ok   wire-chain" out
 run 0 fixture check "$story/story.txt"
 says "ok   wire-chain" out
-run 0 --verify "$story"
+run 0 --verify "$story" --require authorised
 run 0 export "$story" -o story.dsdn
 [ "$(root "$story")" = "$(root story.dsdn)" ] || fail "a fixture and its archive differ"
 mkdir story
@@ -434,8 +434,9 @@ says "verdict: 2 stories passed" out
 # ---- interrupted and resumed.  The pipe for findings holds the program up until it is read.
 mkfifo pipe
 run 0 generate --seed 5 --events 6000 --events-per-batch 2 -o many.dsdn
-"$replay" --verify many.dsdn --root-every 1 --json >expected 2>err
-"$replay" --verify many.dsdn --root-every 1 --state saved --events-out pipe >out 2>err &
+genesis=$(genesis_of many.dsdn)
+"$replay" --verify many.dsdn --genesis "$genesis" --root-every 1 --json >expected 2>err
+"$replay" --verify many.dsdn --genesis "$genesis" --root-every 1 --state saved --events-out pipe >out 2>err &
 process=$!
 exec 3<>pipe # for reading; open for both, so that nothing here waits for a program that is gone
 read -r -t 60 _ <&3 || fail "no line of findings came"
@@ -447,19 +448,19 @@ wait $process
 exec 4<&-
 says "resume with: dsdn-replay --verify many.dsdn" err
 [ -s saved/progress.json ] || fail "no progress was saved"
-run 1 many.dsdn --root-every 1 --state saved --resume # one condition at a time: with other checks,
-run 1 --verify many.dsdn --state saved --resume       # with other roots
+run 1 many.dsdn --genesis "$genesis" --root-every 1 --state saved --resume # one condition at a time: with other checks,
+run 1 --verify many.dsdn --genesis "$genesis" --state saved --resume       # with other roots
 cp saved/progress.json saved/progress.json.kept
 mv saved/progress.checkpoint progress.kept
 run 0 checkpoint create many.dsdn --at seq:0 -o saved/progress.checkpoint
-run 3 --verify many.dsdn --root-every 1 --state saved --resume
+run 3 --verify many.dsdn --genesis "$genesis" --root-every 1 --state saved --resume
 says "belongs to another checkpoint" err
 mv progress.kept saved/progress.checkpoint
 sed 's/"begin_unverified":false/"begin_unverified":true/' saved/progress.json.kept >saved/progress.json
-run 4 --verify many.dsdn --root-every 1 --state saved --resume
+run 4 --verify many.dsdn --genesis "$genesis" --root-every 1 --state saved --resume
 says "incomplete or damaged" err
 mv saved/progress.json.kept saved/progress.json
-run 0 --verify many.dsdn --root-every 1 --state saved --resume --json
+run 0 --verify many.dsdn --genesis "$genesis" --root-every 1 --state saved --resume --json
 steady() { sed 's/"seconds":[^,]*,"events_per_second":[^,]*,//; s/"peak_rss_bytes":[^,]*,"apply_cpu_seconds":[^,]*,//' "$1"; }
 [ "$(steady out)" = "$(steady expected)" ] ||
     fail "a resumed run reports something else than an uninterrupted one: $(diff <(steady expected) <(steady out))"
@@ -468,13 +469,13 @@ steady() { sed 's/"seconds":[^,]*,"events_per_second":[^,]*,//; s/"peak_rss_byte
 # Until it is the program the process is a copy of this shell, which a signal would make remove $work.
 is_program() { [ "/proc/$process/exe" -ef "$replay" ] || [ ! -e "/proc/$process/exe" ]; }
 for pause in 05 08 11 14; do
-    "$replay" --verify many.dsdn --root-every 1 --state saved --json >out 2>err &
+    "$replay" --verify many.dsdn --genesis "$genesis" --root-every 1 --state saved --json >out 2>err &
     process=$!
     sleep 0.$pause
     await is_program || fail "the program does not start"
     kill -INT $process 2>/dev/null
     wait $process
-    [ $? = 5 ] && run 0 --verify many.dsdn --root-every 1 --state saved --resume --json
+    [ $? = 5 ] && run 0 --verify many.dsdn --genesis "$genesis" --root-every 1 --state saved --resume --json
     [ "$(steady out)" = "$(steady expected)" ] ||
         fail "a run interrupted after 0.$pause s reports something else: $(diff <(steady expected) <(steady out))"
     rm -rf saved
@@ -492,7 +493,7 @@ done
 run 0 import bench.bin -o bench.dsdn
 run 0 export bench.dsdn -o back.bin
 cmp -s bench.bin back.bin || fail "the bench file does not come back byte for byte"
-run 0 --verify bench.dsdn --digest
+run 0 --verify bench.dsdn --require authorised --digest
 says digest: out
 run 4 bench.bin
 says import err

@@ -219,8 +219,10 @@ says '"assurance":"canonical"' out
 run 0 report $source --state state --json
 says '"outages":{"certified":[],"unknown":[{"first":0,' out
 says "did not read their heights" out
-run 0 --verify state --expect-root "$root"
-run 0 checkpoint create state --at seq:5 -o five.ckp
+run 6 --verify state --expect-root "$root"
+says "no Celestia proofs show these batches" err
+run 0 --verify state --expect-root "$root" --require authorised
+run 0 checkpoint create state --require authorised --at seq:5 -o five.ckp
 # shellcheck disable=SC2086
 run 0 --verify $source --from checkpoint:five.ckp --json
 says "\"root\":\"$root\"" out
@@ -542,7 +544,7 @@ says "\"as_of\":{\"height\":$head," out
 run 0 --verify part.dsdn --genesis genesis.json --json
 says "\"as_of\":{\"height\":$((head - 30))," out
 run 6 --verify log.dsdn
-says "--genesis FILE" err
+says "pass its --genesis" err
 run 3 --verify censored.dsdn --genesis genesis.json
 says "DIRECT: the forced-inclusion transaction of author" err
 run 3 --verify twice.dsdn --genesis genesis.json
@@ -582,13 +584,15 @@ run 3 --verify altered.dsdn --genesis genesis.json
 says "CHAIN: the batch differs from the canonical batch on Celestia" err
 says "batch 4" err
 "$bin/archive_cut" log.dsdn none.dsdn 0 999999 || fail "archive_cut"
-run 0 --verify none.dsdn --genesis genesis.json --json
+run 6 --verify none.dsdn --genesis genesis.json
+says "pass --require authorised" err
+run 0 --verify none.dsdn --genesis genesis.json --require authorised --json
 says '"assurance":"authorised"' out
 run 6 --verify none.dsdn --genesis genesis.json --require included
 run 0 export log.dsdn -o bare/
 run 0 --verify bare --require authorised --expect-root "$root"
 run 6 --verify bare --require canonical
-run 0 --verify plain.dsdn
+run 0 --verify plain.dsdn --genesis "$(genesis_of plain.dsdn)"
 cp log.dsdn flipped.dsdn
 at=$(($(stat -c %s log.dsdn) / 2))
 printf '\377\000\377' | dd of=flipped.dsdn bs=1 seek=$at conv=notrunc 2>/dev/null

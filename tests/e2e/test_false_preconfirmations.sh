@@ -60,7 +60,7 @@ audit 2 pending days
 holds '.valid and (.verdict | startswith("PENDING: "))'
 jq -s . kept.json pending.json lapsed.json >array.json
 audit 6 array days
-ends 3 dsdn-replay --verify days --preconfirmation all.json --events-out events
+ends 3 dsdn-replay --verify days --genesis genesis.json --preconfirmation all.json --events-out events
 says "preconfirmed: $(grep -c broken expected) broken, $(grep -c lapsed expected) lapsed"
 says "ID $(head -1 known.txt)"
 [ "$(grep -c broken_preconfirmation events)" = 8 ] || fail "the events lack cases"
@@ -75,7 +75,7 @@ all_are not_checked "the audit ends before"
 
 # ---- no source and no short cut changes a result
 ends 0 dsdn-replay record days -o recording.dsdn
-ends 0 dsdn-replay --verify days --state state
+ends 0 dsdn-replay --verify days --genesis genesis.json --state state
 for way in recording.dsdn "recording.dsdn --jobs 4" "days --jobs 4" "days --state state" "days --repeat 2" "days --from seq:1"; do
     read -ra words <<<"$way"
     audit 3 all "${words[@]}"

@@ -64,7 +64,7 @@ show pass
 stop a
 run_node
 until_says "is pinned in the log" a.log
-is_rotated() { dsdn-replay inspect co/log --where 'type == NodeTlsRotated' --format ndjson >out 2>err && [ "$(wc -l <out)" = 2 ]; }
+is_rotated() { dsdn-replay inspect co/log --require authorised --where 'type == NodeTlsRotated' --format ndjson >out 2>err && [ "$(wc -l <out)" = 2 ]; }
 await is_rotated || fail "no NodeTlsRotated: $(cat out err)"
 accepts pass
 rejects plain "does not speak TLS"

@@ -68,7 +68,7 @@ survives dsdn-replay generate --seed 1 --events 100 -o o/file
 survives dsdn-replay export log.dsdn -o o/file
 survives dsdn-replay checkpoint create log.dsdn --at tip -o o/file
 survives dsdn-replay prove log.dsdn --table node --key "$node" -o o/file
-survives dsdn-replay report log.dsdn -o o/file
+survives dsdn-replay report log.dsdn --require authorised -o o/file
 survives dsdn-replay why log.dsdn --table node --key "$node" -o o/file
 survives dsdn-replay query log.dsdn --table head --format json -o o/file
 for format in csv ndjson; do survives dsdn-replay inspect log.dsdn --where 'index < 2' --format $format -o o/file; done
@@ -119,7 +119,7 @@ says 'unknown key "memo"' err
 
 # ---- the report on an archive does not claim that nothing was left out ----
 if can_run "the report in a browser" chromium; then
-    succeeds dsdn-replay report log.dsdn -o report.html
+    succeeds dsdn-replay report log.dsdn --require authorised -o report.html
     mkdir browser
     TMPDIR=$work/browser timeout "$patience" chromium --headless --no-sandbox --disable-gpu --disable-background-networking \
         --host-resolver-rules='MAP * ~NOTFOUND' --no-proxy-server \
@@ -146,7 +146,7 @@ call devnet.Produce '[40]' >produced
 succeeds dsdn-coordinator sample --genesis genesis.json --events 5 -o bundles
 succeeds dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --poll 20 --delay 20 --bundles bundles --once
 succeeds dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --poll 20 --delay 20 --bundles registration --once
-[ "$(dsdn-replay inspect data/log --where 'type == NodeRegistered' --format ndjson | grep -c '"type"')" = 1 ] ||
+[ "$(dsdn-replay inspect data/log --require authorised --where 'type == NodeRegistered' --format ndjson | grep -c '"type"')" = 1 ] ||
     fail "standard output of dsdn-node init is not a registration"
 call devnet.Produce '[40]' >produced
 survives dsdn-replay record "$da" --genesis genesis.json -o o/file

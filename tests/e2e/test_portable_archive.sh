@@ -75,15 +75,15 @@ fi
 cp "$source_dir"/examples/celestia-log/{log.dsdn,genesis.json} home
 ends 0 inside dsdn-replay --verify log.dsdn --genesis genesis.json --expect-root 01d989be0726def2ef7a7be26f45e068a81feb4c0568d4fde32ef2c5eb87725e
 says canonical
-ends 0 inside dsdn-replay capsule log.dsdn -o capsule.html
+ends 0 inside dsdn-replay capsule log.dsdn --genesis genesis.json -o capsule.html
 says WebAssembly home/capsule.html
 
 # ---- a catalogue
 library=$tests_folder/e2e/library
 succeeds cc -shared -fPIC -I"$library" -I"$source_dir" -I"$bin/../include" "$library/library.c" -o home/library.so
 ends 0 "$bin/dsdn-replay" export "$library/story" --catalogue home/library.so -o home/library.dsdn
-ends 6 inside dsdn-replay --verify library.dsdn
-ends 0 inside dsdn-replay --verify library.dsdn --catalogue library.so
+ends 6 inside dsdn-replay --verify library.dsdn --require authorised
+ends 0 inside dsdn-replay --verify library.dsdn --require authorised --catalogue library.so
 
 # ---- a ticket with an HTTPS witness, wherever the system keeps its authorities
 DSDN_ECONOMY=1 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts" "$source_dir/scripts/dev-run.sh" start >out 2>err || { cat err; exit 1; }
@@ -94,7 +94,8 @@ done
 python3 "$tests_folder/e2e/tls_front.py" witness.crt witness.key "$(<dev/devnet.port)" >front.out &
 front=$!
 wait_line front.out
-audit=(dsdn-replay --verify "$ticket" --witness "https://127.0.0.1:$(number port front.out)")
+cp dev/user/genesis.json home/dev.json
+audit=(dsdn-replay --verify "$ticket" --genesis dev.json --witness "https://127.0.0.1:$(number port front.out)")
 confirmed() { # [VARIABLE=VALUE]
     ends 0 inside "$@" "${audit[@]}"
     says canonical

@@ -28,7 +28,7 @@ launch() { # NAME COMMAND...
     pids+=($!)
 }
 ready() { stored curl -sf -m "$patience" -o answer "$1/ready"; }
-table() { dsdn-replay query coordinator/log --genesis genesis.json --table "$1" --format json --quiet; }
+table() { dsdn-replay query coordinator/log --genesis genesis.json --require authorised --table "$1" --format json --quiet; }
 upgraded() { table head 2>err | grep -q '"version": *"\?30064771072'; }
 
 { table account && table stake; } >before 2>err || fail "the stored log: $(cat err)"
@@ -78,5 +78,5 @@ done <files.tsv
 ends 0 stored dsdn upload --home user files.tsv
 ends 0 stored dsdn get --home user --patience "$patience" files.tsv -o again
 cmp files.tsv again || fail "a file that was stored after the upgrade"
-ends 0 dsdn-replay --verify coordinator/log --genesis genesis.json
+ends 0 dsdn-replay --verify coordinator/log --genesis genesis.json --require authorised
 exit $failed

@@ -13,12 +13,13 @@ trap clean_up EXIT
 cd "$work" || exit 1
 
 ends 0 dsdn-replay generate --seed 1 --events 10 -o log.dsdn
-LD_DEBUG=files LD_DEBUG_OUTPUT=loaded ends 0 dsdn-replay --verify log.dsdn
+genesis=$(genesis_of log.dsdn)
+LD_DEBUG=files LD_DEBUG_OUTPUT=loaded ends 0 dsdn-replay --verify log.dsdn --genesis "$genesis"
 cat loaded.* >at-start
 says "file=libsodium" at-start
 ! grep -E 'file=lib(curl|gnutls|ssl|microhttpd|ngtcp2|cares|sqlite3)' at-start || fail "the audit of a file has loaded these"
 
-ends 0 dsdn-replay export log.dsdn --format sqlite -o log.db
+ends 0 dsdn-replay export log.dsdn --genesis "$genesis" --format sqlite -o log.db
 says "SQLite format 3" log.db
 
 # ---- packages take the list of libraries from the programs' headers ----
@@ -31,7 +32,7 @@ done <lazy
 
 # ---- a damaged library fails only the command that needs it ----
 mkdir broken && : >"broken/$(grep libsqlite3 lazy)"
-LD_LIBRARY_PATH=broken ends 0 dsdn-replay --verify log.dsdn
-LD_LIBRARY_PATH=broken ends 2 dsdn-replay export log.dsdn --format sqlite -o other.db
+LD_LIBRARY_PATH=broken ends 0 dsdn-replay --verify log.dsdn --genesis "$genesis"
+LD_LIBRARY_PATH=broken ends 2 dsdn-replay export log.dsdn --genesis "$genesis" --format sqlite -o other.db
 says "this command needs the library libsqlite3" err
 exit $failed

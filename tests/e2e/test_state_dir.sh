@@ -22,6 +22,7 @@ used() { [ "$(stat -f -c %f disk)" != "$(stat -f -c %b disk)" ]; }
 
 # ---- dsdn-replay ----
 succeeds dsdn-replay generate --seed 1 --events 60000 --signed 0 --families chunk,node -o log.dsdn
+genesis=$(genesis_of log.dsdn)
 refuses 2 "cannot create the state directory" dsdn-replay --verify log.dsdn --state-dir no/parent
 refuses 2 "in the state directory $work/disk" dsdn-replay --verify log.dsdn --state-dir disk
 says NO_SPACE err
@@ -38,11 +39,11 @@ succeeds dsdn-replay shard plan log.dsdn --shards 2 --checkpoints points -o plan
 for task in 0 1; do succeeds dsdn-replay shard run plan $task --state-dir disk; done
 succeeds dsdn key auditor.key
 resize 64k
-refuses 2 "in the state directory" dsdn-replay cosign log.dsdn --key auditor.key -o signed --state-dir disk
+refuses 2 "in the state directory" dsdn-replay cosign log.dsdn --genesis "$genesis" --key auditor.key -o signed --state-dir disk
 [ ! -e signed ] || fail "a run that failed was signed"
 refuses 2 "in the state directory" dsdn-replay shard run plan 1 --force --state-dir disk
 refuses 2 "in the state directory" dsdn-replay shard merge plan --state-dir disk
-succeeds dsdn-replay shard merge plan
+succeeds dsdn-replay shard merge plan --genesis "$genesis"
 
 # ---- a daemon waits for room ----
 dsdn-devnet --listen 127.0.0.1:0 --blocks every=100 --first-blocks 3 --token-file token >devnet.out 2>devnet.err &
@@ -85,7 +86,7 @@ is_full && ! file_has "disk: resolved" log.gate || fail "the gateway did not wai
 
 resize 256m
 await fetch -f "$gate/ready" >answer || fail "the gateway does not go on: $(tail -3 log.gate)"
-ends 0 dsdn-replay --verify data/log --json
+ends 0 dsdn-replay --verify data/log --require authorised --json
 [ "$(number events out)" -ge 3000 ] || fail "acknowledged events are lost: $(cat out)"
 used || fail "the gateway has no state in files"
 [ -z "$(ls -A disk)" ] || fail "scratch files have names: $(ls -A disk)"

@@ -48,7 +48,7 @@ watch() { # BYTES SOURCE OPTION...: the command BYTES prints what the source has
     later=$(($($1) - before - first))
     echo "the first pass and poll took $first bytes, and three more polls $later"
     [ $((2 * later)) -lt "$first" ] || fail "the polls read the window again"
-    ends 0 dsdn-replay --verify state --expect-root "$root"
+    ends 0 dsdn-replay --verify state --require authorised --expect-root "$root"
     await overtake "${@:2}" || fail "--state stays locked"
     poll
     kill "$auditor"
@@ -79,4 +79,4 @@ coordinator=$!
 has_ticket() { dsdn peers invite --data data >ticket 2>err; }
 await has_ticket || fail "no ticket: $(cat err)"
 sent_by_peer() { fetch -f "http://$http/metrics" | sed -n 's/^dsdn_peers_sent_bytes_total //p'; }
-watch sent_by_peer "$(<ticket)"
+watch sent_by_peer "$(<ticket)" --genesis genesis.json
