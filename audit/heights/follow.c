@@ -44,17 +44,16 @@ static int trusted_root(const struct audit_options *options, const char *trusted
     return rc;
 }
 
-/* *o has the directory, and whatever else only the caller knows.  `guide` may be NULL. */
+/* *o has the catalogue, the directory, and whatever else only the caller knows.  `guide` may be NULL. */
 static int open_follower(struct dsdn_follow_options o, const struct dsdn_follow_guide *guide, const struct dsdn_genesis *genesis,
                          const struct audit_options *options, const char *trusted, struct dsdn_follow **follow,
                          struct dsdn_error *error)
 {
     uint8_t root[32];
     struct dsdn_follow_report report = {0};
-    o.catalogue = catalogue_of_genesis(genesis);
     o.genesis = (struct dsdn_view){genesis->bytes, genesis->len};
     o.jobs = options_jobs(options);
-    int rc = catalogue_check(genesis, error);
+    int rc = o.catalogue == catalogue_of_genesis(genesis) ? catalogue_check(genesis, error) : DSDN_OK;
     if (!rc) rc = trusted_root(options, trusted, &o, root, error);
     if (rc) return rc;
     if (getrandom(&o.hash_seed, sizeof o.hash_seed, GRND_NONBLOCK) != sizeof o.hash_seed)
@@ -74,7 +73,7 @@ static int open_follower(struct dsdn_follow_options o, const struct dsdn_follow_
 int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struct audit_options *options,
                 const char *trusted, struct dsdn_follow **follow, struct dsdn_error *error)
 {
-    return open_follower((struct dsdn_follow_options){.dir = dir}, NULL, genesis, options, trusted, follow, error);
+    return open_follower((struct dsdn_follow_options){.catalogue = catalogue_of_genesis(genesis), .dir = dir}, NULL, genesis, options, trusted, follow, error);
 }
 
 /* ---- one pass ---- */
@@ -279,6 +278,7 @@ static int open_pass(struct pass *p, struct dsdn_error *error)
     struct input *in = p->in;
     struct watcher *watcher = in->watcher;
     struct dsdn_follow_options o = {.catalogue = catalogue_of_genesis(p->genesis), .dir = in->dir, .scratch = scratch(in), .applied = applied, .self = p};
+    if (in->catalogue && catalogue_check(p->genesis, NULL)) o.catalogue = in->catalogue; /* stored.c confirms it */
     o.short_lived = is_short_lived(in);
     if (watcher) watcher->opening(watcher, p->genesis, &o);
     int rc = in->temporary ? open_follower(o, NULL, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error) : open_saved(p, o, error);

@@ -9,6 +9,7 @@
 #include "audit/heights/compare.h"
 #include "audit/heights/confirm.h"
 #include "audit/heights/proof_source.h"
+#include "views/ledger_rules.h"
 #include "views/saved_state.h"
 
 #include <inttypes.h>
@@ -221,6 +222,7 @@ static int follow(struct audit *a, struct dsdn_error *error)
     struct input *in = a->in, *derived = &a->derived;
     *derived = (struct input){.options = &a->options,
                               .kind = in->kind,
+                              .catalogue = in->catalogue,
                               .source = a->first ? NULL : in->source,
                               .watcher = &a->comparison.base,
                               .without_root = in->without_root};
@@ -358,6 +360,18 @@ static int follow_and_confirm(struct audit *a, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* A ledger's native past was replayed with a module from the stored batches, so those that count must have it too. */
+static int confirm_module(const struct audit *a, struct dsdn_error *error)
+{
+    const struct input *in = a->in;
+    struct ledger_rules found = {0};
+    if (!catalogue_check(&in->genesis, NULL)) return DSDN_OK;
+    const struct dsdn_rules *used = (in->catalogue->rules->past ? in->catalogue->rules->past : in->catalogue)->rules;
+    if (*a->state) (void)ledger_rules_of_checkpoint(&found, strchr(a->state, ':') + 1);
+    ledger_rules_of_source(&found, in->source, 0);
+    return found.first && dsdn_equal32(found.first->rules->identity, used->identity) ? DSDN_OK : catalogue_check(&in->genesis, error);
+}
+
 int stored_derive(struct input *in, struct dsdn_error *error)
 {
     const struct audit_options *o = in->options;
@@ -383,6 +397,7 @@ int stored_derive(struct input *in, struct dsdn_error *error)
     } else if (!rc && in->da) {
         rc = stored_choose_batches(in, a->first, a->comparison.equal_end, a->comparison.spill, error);
         a->comparison.spill = NULL;
+        if (!rc) rc = confirm_module(a, error);
     }
     if (!rc && a->comparison.source && in->source->count) rc = dsdn_source_seek(in->source, in->source->first, error);
     comparison_free(&a->comparison);
