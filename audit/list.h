@@ -1,4 +1,4 @@
-/* list.h: room for one more item in an array that grows. */
+/* list.h: arrays that grow, and that are sorted by a number. */
 #ifndef DSDN_AUDIT_LIST_H
 #define DSDN_AUDIT_LIST_H
 
@@ -23,6 +23,28 @@ static inline int list_grow(void *variable, size_t *cap, size_t size, const char
     memcpy(variable, (void *)&list, sizeof list);
     *cap = wanted;
     return DSDN_OK;
+}
+
+/* The place of the first item whose uint64_t `field` is at least `key`; `cnt` if there is none. */
+#define LIST_PLACE(list, cnt, field, key) ((cnt) ? list_place(&(list)->field, cnt, sizeof *(list), key) : 0)
+
+static inline size_t list_place(const uint64_t *first, size_t cnt, size_t size, uint64_t key)
+{
+    size_t low = 0;
+    while (low < cnt) {
+        const size_t middle = low + ((cnt - low) / 2);
+        if (first[middle * (size / sizeof *first)] < key)
+            low = middle + 1;
+        else
+            cnt = middle;
+    }
+    return low;
+}
+
+/* For qsort, if the items begin with that field. */
+static inline int list_order(const void *a, const void *b)
+{
+    return (*(const uint64_t *)a > *(const uint64_t *)b) - (*(const uint64_t *)a < *(const uint64_t *)b);
 }
 
 #endif

@@ -90,6 +90,23 @@ static inline bool options_stopped(const struct audit_options *options)
     return options->stop && *options->stop;
 }
 
+static inline int options_check_stop(const struct audit_options *options, struct dsdn_error *failure)
+{
+    return options_stopped(options) ? dsdn_fail(failure, DSDN_E_INTERRUPTED, "interrupted") : DSDN_OK;
+}
+
+/* Returns rc.  Unless that is 0, *failure becomes its cause; it may be NULL. */
+static inline int fail_as(int rc, const struct dsdn_error *cause, struct dsdn_error *failure)
+{
+    if (rc && failure) *failure = *cause;
+    return rc;
+}
+
+static inline bool is_false_or_damaged(int rc)
+{
+    return dsdn_error_exit(rc) == 3 || dsdn_error_exit(rc) == 4;
+}
+
 /* The options of a plain --verify within another command, with the same connection to the caller. */
 static inline struct audit_options options_plain(const struct audit_options *o)
 {

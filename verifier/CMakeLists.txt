@@ -41,9 +41,9 @@ list(FILTER sources EXCLUDE REGEX "^log/codec/(lines|filter|random_event|key_fil
 list(FILTER sources EXCLUDE REGEX "^statemachine/(state/memory|engine/(excerpt|reducer_check|nearest))")
 list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c|plan/where.c")
 # What dsdn-replay needs for an archive or a folder of days, on one thread and without saved progress.
-take(audit replay questions/prove questions/row)
-take(audit/derive celestia celestia_follow more open opening place proven_log source verified)
-take(audit/check findings ledger onlooker progress run scan second_pass session start warnings watch)
+take(audit progress driver/replay questions/prove questions/row)
+take(audit/derive celestia celestia_follow more open opening place proven_log session source verified warnings)
+take(audit/check conduct_text findings ledger onlooker run scan second_pass start watch)
 take(audit/saved range)
 take(audit/heights ascent certified closing compare confirm day_copy days detour directory finality follow proof_link proof_source review saved
                    signed_headers stored stream_archive stream_days trust_file windows)

@@ -5,7 +5,7 @@
  * only `posted`. */
 #include "apps/replay/commands.h"
 #include "audit/audit.h"
-#include "audit/check/standing.h"
+#include "audit/driver/standing.h"
 #include "net/clock.h"
 #include "net/workers.h"
 #include "services/host/pages.h"

@@ -2,7 +2,7 @@
 #include "audit/derive/celestia.h"
 #include "apps/replay/commands.h"
 #include "audit/check/scan.h"
-#include "audit/check/session.h"
+#include "audit/derive/session.h"
 #include "audit/check/run.h"
 #include "audit/tell/conclusion.h"
 #include "audit/tell/recheck.h"

@@ -9,7 +9,7 @@
 #ifndef DSDN_AUDIT_CACHE_CACHE_H
 #define DSDN_AUDIT_CACHE_CACHE_H
 
-#include "audit/check/session.h"
+#include "audit/derive/session.h"
 
 /* What a command is going to read. */
 struct cache_need {

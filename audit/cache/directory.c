@@ -1,6 +1,6 @@
 #include "audit/cache/directory.h"
 
-#include "audit/check/session.h"
+#include "audit/derive/session.h"
 #include "log/archive.h"
 #include "log/hash.h"
 #include "log/private_dir.h"
@@ -69,7 +69,7 @@ static bool add_start(struct dsdn_sha256 *name, const struct input *in, uint64_t
     struct dsdn_checkpoint_info info;
     struct dsdn_checkpoint_row row;
     struct dsdn_index *index = in->store ? dsdn_store_index(in->store) : NULL;
-    const char *checkpoint = session_checkpoint_option(in->options);
+    const char *checkpoint = plan_checkpoint(&in->plan);
     *begin = in->source->first;
     if (checkpoint) {
         if (!is_regular(checkpoint) || dsdn_checkpoint_info(&dsdn_io_system, checkpoint, &info, NULL) ||

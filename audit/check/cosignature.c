@@ -1,5 +1,6 @@
 #include "audit/check/cosignature.h"
 
+#include "audit/decide/words.h"
 #include "log/hash.h"
 #include "log/lines.h"
 #include "log/text/number.h"
@@ -33,13 +34,10 @@ void cosignature_sign(struct cosignature *c, const struct dsdn_sign_key *key)
 
 size_t cosignature_format(const struct cosignature *c, char line[COSIGNATURE_LINE_MAX])
 {
-    char genesis[65], root[65], key[65], signature[129];
-    dsdn_hex_encode(c->genesis, 32, genesis);
-    dsdn_hex_encode(c->root, 32, root);
-    dsdn_hex_encode(c->key, 32, key);
+    char signature[129];
     dsdn_hex_encode(c->signature, 64, signature);
-    return (size_t)snprintf(line, COSIGNATURE_LINE_MAX, MAGIC " %s %llu %s %s %s %s\n", genesis,
-                            (unsigned long long)c->sequence, root, assurance_name(c->assurance), key, signature);
+    return (size_t)snprintf(line, COSIGNATURE_LINE_MAX, MAGIC " %s %llu %s %s %s %s\n", HEX(c->genesis),
+                            (unsigned long long)c->sequence, HEX(c->root), assurance_name(c->assurance), HEX(c->key), signature);
 }
 
 /* ---- reading ---- */

@@ -1,20 +1,12 @@
 /* findings.c: what is wrong with a log: kept for the report, written as it is found. */
-#include "audit/tell/conduct_text.h"
+#include "audit/check/conduct_text.h"
 #include "audit/check/events_file.h"
 #include "audit/check/run.h"
 #include "audit/check/scan.h"
 #include "audit/list.h"
 #include "audit/tell/members.h"
 
-#include <stdlib.h>
-
 #define LINE_BYTES (1u << 20) /* evidence may have 65,535 outcomes */
-
-int findings_open(struct run *run, struct dsdn_error *error)
-{
-    run->events_fd = -1;
-    return run->options->events_out ? events_file_open(run->options, &run->events_fd, error) : DSDN_OK;
-}
 
 static int put(struct run *run, const uint8_t *bytes, size_t len, struct dsdn_error *error)
 {
@@ -39,40 +31,24 @@ int findings_release(struct run *run, struct dsdn_error *error)
     return rc;
 }
 
-static int put_hash(struct run *run, const char *kind, uint64_t sequence, const char *name,
-                    const uint8_t hash[32], struct dsdn_error *error)
+int findings_put_hash(struct run *run, const char *kind, uint64_t sequence, const char *name, const uint8_t hash[32], struct dsdn_error *error)
 {
     struct dsdn_text text;
     if (run->events_fd < 0) return DSDN_OK;
     dsdn_text_init(&text, LINE_BYTES, 0);
     dsdn_text_open(&text, '{');
-    dsdn_text_key(&text, "kind");
-    dsdn_text_string(&text, kind);
-    dsdn_text_key(&text, "seq");
-    dsdn_text_u64(&text, sequence);
-    dsdn_text_key(&text, name);
-    dsdn_text_hex(&text, hash, 32);
+    dsdn_text_member_string(&text, "kind", kind);
+    dsdn_text_member_u64(&text, "seq", sequence);
+    dsdn_text_member_hex(&text, name, hash, 32);
     dsdn_text_close(&text, '}');
     return put_line(run, &text, error);
-}
-
-int finding_root(struct run *run, uint64_t sequence, const uint8_t root[32], struct dsdn_error *error)
-{
-    return put_hash(run, "root", sequence, "root", root, error);
-}
-
-int finding_fingerprint(struct run *run, uint64_t sequence, const uint8_t hash[32], struct dsdn_error *error)
-{
-    return put_hash(run, "fingerprint", sequence, "changes", hash, error);
 }
 
 void finding_write(struct dsdn_text *t, const struct dsdn_error *found)
 {
     dsdn_text_open(t, '{');
-    dsdn_text_key(t, "code");
-    dsdn_text_string(t, dsdn_error_name(found->code));
-    dsdn_text_key(t, "message");
-    dsdn_text_string(t, found->message);
+    dsdn_text_member_string(t, "code", dsdn_error_name(found->code));
+    dsdn_text_member_string(t, "message", found->message);
     dsdn_text_key(t, "position");
     dsdn_text_open(t, '{');
     member_u64(t, "seq", found->sequence, found->sequence != DSDN_NO_SEQUENCE);
@@ -91,8 +67,7 @@ static int put_finding(struct run *run, const struct dsdn_error *found, const st
     if (run->events_fd < 0) return DSDN_OK;
     dsdn_text_init(&text, LINE_BYTES, 0);
     dsdn_text_open(&text, '{');
-    dsdn_text_key(&text, "kind");
-    dsdn_text_string(&text, "finding");
+    dsdn_text_member_string(&text, "kind", "finding");
     dsdn_text_key(&text, "finding");
     finding_write(&text, found);
     if (m) dsdn_text_key(&text, "misconduct");
@@ -119,6 +94,14 @@ int finding_add(struct run *run, const struct dsdn_error *found, struct dsdn_err
 {
     int rc = keep(run, found, error);
     return rc ? rc : put_finding(run, found, NULL, error);
+}
+
+int finding_note(struct run *run, int rc, struct dsdn_error *error)
+{
+    if (!is_false_or_damaged(rc)) return rc;
+    const struct dsdn_error found = *error;
+    const int added = finding_add(run, &found, error);
+    return added ? added : rc;
 }
 
 /* ---- misconduct ------------------------------------------------------------------------------ */
@@ -179,7 +162,7 @@ int findings_scan(struct run *run, uint64_t sequence, struct dsdn_error *error)
     uint64_t end = source->count == UINT64_MAX ? UINT64_MAX : source->first + source->count;
     if (end > run->end) end = run->end;
     /* The committee is unknown after a fault, and events that no committee has certified can cost a second each. */
-    uint32_t checks = run->input.catalogue->certified ? run->checks & ~(uint32_t)DSDN_CHECK_SIGNATURES : run->checks;
+    uint32_t checks = run->input.catalogue->certified ? run->plan.checks & ~(uint32_t)DSDN_CHECK_SIGNATURES : run->plan.checks;
     int rc = scan_open(&s, &run->input, checks, run->options, error);
     bool there = false; /* the source stands at `sequence` */
     /* A source that cannot step over its damage (a stream) ends the search. */
@@ -194,8 +177,7 @@ int findings_scan(struct run *run, uint64_t sequence, struct dsdn_error *error)
         s.has_prev = s.has_prev && there;
         if (!fault) fault = scan_check(&s, &record, &found);
         if (fault == DSDN_E_NO_MEMORY || fault == DSDN_E_IO) {
-            if (error) *error = found;
-            rc = fault;
+            rc = fail_as(fault, &found, error);
         } else if (fault && (there || !told(run, &found))) {
             dsdn_error_in(&found, sequence);
             rc = finding_add(run, &found, error);

@@ -1,6 +1,7 @@
 #include "audit/check/receipts.h"
 
 #include "audit/list.h"
+#include "audit/tell/members.h"
 #include "views/tokens.h"
 #include "log/hash.h"
 #include "log/source.h"
@@ -346,8 +347,7 @@ void receipts_json(const struct receipts *r, struct dsdn_text *t)
     dsdn_text_open(t, '{');
     for (int i = 0; i < parts(r); i++) put(t, names[i], &r->sums[i]);
     put(t, "owed_after", &after);
-    dsdn_text_key(t, "adds_up");
-    dsdn_text_bool(t, adds_up);
+    member_bool(t, "adds_up", adds_up);
     for (int i = 0; i < CHECKS; i++) {
         dsdn_text_key(t, check_names[i]);
         dsdn_text_open(t, '{');

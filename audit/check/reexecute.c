@@ -1,6 +1,7 @@
 #include "audit/check/reexecute.h"
 
 #include "audit/check/objects.h"
+#include "audit/decide/words.h"
 #include "audit/list.h"
 #include "audit/tell/members.h"
 #include "log/io.h"
@@ -15,7 +16,6 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 enum { LISTED_MAX = 10000 /* that a report names of each kind */ };
 #define RUN_BYTES (UINT64_C(512) << 20) /* what one run takes at most, with its files and hashes */
@@ -429,19 +429,16 @@ static int judge(const struct reexecution *r, struct dsdn_error *error)
 {
     uint64_t wrong = count(r, WRONG), missing = count(r, NOT_RUN);
     const struct result *x = r->results;
-    char workload[65], node[65];
     if (!wrong && !missing) return DSDN_OK;
     while (x->verdict != (wrong ? WRONG : NOT_RUN)) x++;
-    dsdn_hex_encode(x->workload, 32, workload);
-    dsdn_hex_encode(x->node, 32, node);
     if (wrong)
         dsdn_fail(error, DSDN_E_PROOF,
                   "%" PRIu64 " of %s failed re-execution; the first is from node %s for workload %s", wrong,
-                  COUNTED(r->cnt, "result", "results"), node, workload);
+                  COUNTED(r->cnt, "result", "results"), HEX(x->node), HEX(x->workload));
     else
         dsdn_fail(error, DSDN_E_INCOMPLETE,
                   "%" PRIu64 " of %s could not be re-executed; the first is for workload %s: %s", missing,
-                  COUNTED(r->cnt, "result", "results"), workload, x->why);
+                  COUNTED(r->cnt, "result", "results"), HEX(x->workload), x->why);
     dsdn_error_in(error, x->sequence);
     return wrong ? DSDN_E_PROOF : DSDN_E_INCOMPLETE;
 }
@@ -473,15 +470,11 @@ static void put_result(struct dsdn_text *t, const struct result *x)
 {
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "seq", x->sequence);
-    dsdn_text_key(t, "workload");
-    dsdn_text_hex(t, x->workload, 32);
-    dsdn_text_key(t, "node");
-    dsdn_text_hex(t, x->node, 32);
-    dsdn_text_key(t, "operator");
-    dsdn_text_hex(t, x->operator, 32);
+    dsdn_text_member_hex(t, "workload", x->workload, 32);
+    dsdn_text_member_hex(t, "node", x->node, 32);
+    dsdn_text_member_hex(t, "operator", x->operator, 32);
     if (x->verdict == NOT_RUN) {
-        dsdn_text_key(t, "why");
-        dsdn_text_string(t, x->why);
+        dsdn_text_member_string(t, "why", x->why);
     } else {
         dsdn_text_key(t, "differs");
         dsdn_text_open(t, '[');
@@ -495,11 +488,8 @@ static void put_result(struct dsdn_text *t, const struct result *x)
 
 static void line_result(struct dsdn_text *t, const struct result *x)
 {
-    char hex[3][65];
-    const uint8_t *const ids[] = {x->workload, x->node, x->operator};
-    for (int i = 0; i < 3; i++) dsdn_hex_encode(ids[i], 32, hex[i]);
     dsdn_text_format(t, "%-13s workload %s, node %s, operator %s: ",
-                     x->verdict == WRONG ? "false result:" : "not run:", hex[0], hex[1], hex[2]);
+                     x->verdict == WRONG ? "false result:" : "not run:", HEX(x->workload), HEX(x->node), HEX(x->operator));
     if (x->verdict == NOT_RUN) {
         dsdn_text_format(t, "%s\n", x->why);
         return;

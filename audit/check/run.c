@@ -2,15 +2,14 @@
 #include "audit/check/run.h"
 
 #include "audit/fixture/input.h"
-#include "audit/tell/conduct_text.h"
+#include "audit/check/conduct_text.h"
 #include "audit/check/ledger.h"
 #include "audit/check/stored_states.h"
 #include "audit/check/second_pass.h"
 #include "audit/decide/invariants.h"
 #include "audit/decide/modules.h"
-#include "audit/check/votes.h"
+#include "audit/derive/votes.h"
 #include "roles/neutral/neutral.h"
-#include "statemachine/clock.h"
 
 #include <stdlib.h>
 
@@ -50,11 +49,11 @@ int run_decide(struct run *run, int rc, const struct dsdn_error *failure)
 {
     const struct proven source = proven_of(run);
     const struct asked asked = {.verify = run->options->verify,
-                                .checks = run->checks,
+                                .checks = run->plan.checks,
                                 .required = run->plan.required,
                                 .end = run->end,
-                                .expected_root = run->pins & PIN_SET(PIN_ROOT) ? run->plan.root : NULL,
-                                .pins = run->pins,
+                                .expected_root = run->plan.pins & PIN_SET(PIN_ROOT) ? run->plan.root : NULL,
+                                .pins = run->plan.pins,
                                 .validators = run->voucher_cnt,
                                 .known = &run->known};
     struct found found = {.failure = DSDN_ERROR_INIT,
@@ -84,7 +83,7 @@ int run_decide_preconfirmed(struct run *run, struct dsdn_error *error)
                                                  .source = &source,
                                                  .audited = &run->done,
                                                  .genesis = run->input.genesis.hash,
-                                                 .has_period_end = run->options->to != NULL});
+                                                 .has_period_end = run->plan.to.kind});
     int rc = DSDN_OK;
     for (size_t i = 0; !rc && i < set->cnt; i++) {
         struct misconduct m;
@@ -200,7 +199,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     run->replayed += !run->watch;
     run->events_seen += p->op_cnt;
     progress_at(&run->progress, record->sequence + 1 - run->session.begin, run->events_seen);
-    audited_count(&run->done, p, run->checks & DSDN_CHECK_SIGNATURES || run->watch || run_proved(run));
+    audited_count(&run->done, p, run->plan.checks & DSDN_CHECK_SIGNATURES || run->watch || run_proved(run));
     rc = run->picture && run->in_span ? picture_batch(run->picture, e, p, record->len, error) : DSDN_OK;
     if (!rc && run->hooks.batch && run->in_span) rc = run->hooks.batch(run->hooks.self, e, p, error);
     if (!rc && run->conditions.changes && run->in_span) rc = recovery_batch(&run->recovery, e, error);
@@ -211,7 +210,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     if (!rc && run->preconfirmed.cnt) rc = preconfirmed_batch(&run->preconfirmed, e, p, error);
     if (!rc && run->conditions.fingerprint && run->in_span) {
         rc = dsdn_engine_fingerprint(e, run->fingerprint, error);
-        if (!rc) rc = finding_fingerprint(run, record->sequence, run->fingerprint, error);
+        if (!rc) rc = findings_put_hash(run, "fingerprint", record->sequence, "changes", run->fingerprint, error);
     }
     if (!rc && run->hooks.applied) rc = run->hooks.applied(run->hooks.self, record, error);
     if (!rc && run->attesting) rc = attest(run, record->sequence, error);
@@ -234,7 +233,7 @@ static int uncertified(void *self, uint64_t sequence, struct dsdn_error *error)
 static int rooted(void *self, uint64_t sequence, const struct dsdn_roots *roots, struct dsdn_error *error)
 {
     struct run *run = self;
-    int rc = run->in_span ? finding_root(run, sequence, roots->state, error) : DSDN_OK;
+    int rc = run->in_span ? findings_put_hash(run, "root", sequence, "root", roots->state, error) : DSDN_OK;
     return rc ? rc : audited_add_root(&run->done, sequence, roots->state, error);
 }
 
@@ -272,8 +271,7 @@ static int finish(struct run *run, struct dsdn_error *error)
 /* A fault of the log becomes a finding, and the search goes on if that was asked for. */
 static int note(struct run *run, int rc, struct dsdn_error *error)
 {
-    int class = dsdn_error_exit(rc);
-    if (!rc || rc == DSDN_E_INTERRUPTED || class < 3 || class > 4) return rc;
+    if (!is_false_or_damaged(rc)) return rc;
     struct dsdn_error ignored = DSDN_ERROR_INIT;
     int added = finding_add(run, error, &ignored);
     uint64_t faulty = session_next(&run->session);
@@ -293,7 +291,7 @@ int run_span(struct run *run, struct dsdn_error *error)
     rc = run_begin_checks(run, error);
     struct dsdn_replay_options options = {
         .jobs = run->conditions.jobs,
-        .skip = run_proved(run) ? ~run->checks | DSDN_CHECK_SIGNATURES : ~run->checks,
+        .skip = run_proved(run) ? ~run->plan.checks | DSDN_CHECK_SIGNATURES : ~run->plan.checks,
         .checked_below = run->checked_below,
         .end = run->end,
         .end_time_ms = run->to.kind == PLACE_TIME ? run->to.number : 0,
@@ -329,7 +327,7 @@ void run_prepare_plain(struct plain_run *p, const struct audit_options *options,
     p->options.state = options->state;
     run->options = &p->options;
     run->conditions = conditions_make(options);
-    run->checks = DSDN_CHECK_ALL;
+    run->plan.checks = DSDN_CHECK_ALL;
     run->end = UINT64_MAX;
     run->events_fd = run->input.fd = -1;
     if (!input) return;

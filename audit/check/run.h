@@ -9,7 +9,7 @@
 #include "views/recovery.h"
 #include "audit/check/receipts.h"
 #include "audit/check/reexecute.h"
-#include "audit/check/session.h"
+#include "audit/derive/session.h"
 #include "audit/saved/range.h"
 #include "audit/tell/subject.h"
 #include "audit/decide/invariants.h"
@@ -78,10 +78,8 @@ struct run {
     /* asked for */
     struct place from, to;
     uint64_t end;    /* stop before this sequence; UINT64_MAX = none */
-    uint32_t checks; /* DSDN_CHECK_* */
     uint64_t checked_below; /* as in struct dsdn_replay_options */
     struct known known;
-    uint32_t pins; /* the set of those that were given */
     struct {       /* --from checkpoint:FILE, where it is only a place */
         bool is_place;
         uint64_t next;
@@ -139,7 +137,7 @@ struct run {
 /* What the run's ranges and snapshots depend on. */
 static inline struct rules run_rules(const struct run *run, const struct dsdn_genesis *g, const struct dsdn_catalogue *catalogue)
 {
-    return (struct rules){g, catalogue, run->checks, run->options->root_every, run->conditions.jobs, conditions_engine(&run->conditions)};
+    return (struct rules){g, catalogue, run->plan.checks, run->options->root_every, run->conditions.jobs, conditions_engine(&run->conditions)};
 }
 
 /* ---- start.c ---- */
@@ -225,7 +223,7 @@ struct watcher *watch_begin(struct run *run);
  * the run keeps what was counted, and its session begins at the follower's state.  Otherwise the run is as new. */
 int watch_end(struct run *run, bool wanted, struct dsdn_error *error);
 
-/* ---- replay.c ---- */
+/* ---- driver/replay.c ---- */
 
 /* audit_replay and audit_report with hooks.  An interrupted run saves no progress. */
 int replay_hooked(const struct audit_options *options, const struct run_hooks *hooks, struct dsdn_error *error);
@@ -233,17 +231,16 @@ int report_hooked(const struct audit_options *options, const struct run_hooks *h
 
 /* ---- findings.c ---- */
 
-/* findings_open opens --events-out. */
-int findings_open(struct run *run, struct dsdn_error *error);
 /* finding_add takes a failure: keeps it and writes it to --events-out and to stderr.  NO_MEMORY. */
 int finding_add(struct run *run, const struct dsdn_error *found, struct dsdn_error *error);
+/* finding_note does so with *error if rc means that the log is false or damaged.  Returns rc, or its own failure. */
+int finding_note(struct run *run, int rc, struct dsdn_error *error);
 /* findings_gather brings run->conduct up to date, and announces new cases.  Decisive ones are findings too, up to --max-errors. */
 int findings_gather(struct run *run, struct dsdn_error *error);
 /* findings_add_case does so for one case. */
 int findings_add_case(struct run *run, const struct misconduct *m, struct dsdn_error *error);
-/* finding_root and finding_fingerprint write a line to --events-out. */
-int finding_root(struct run *run, uint64_t sequence, const uint8_t root[32], struct dsdn_error *error);
-int finding_fingerprint(struct run *run, uint64_t sequence, const uint8_t hash[32], struct dsdn_error *error);
+/* findings_put_hash writes a line of some kind to --events-out, with the member `name`. */
+int findings_put_hash(struct run *run, const char *kind, uint64_t sequence, const char *name, const uint8_t hash[32], struct dsdn_error *error);
 /* findings_release writes the lines that were held back. */
 int findings_release(struct run *run, struct dsdn_error *error);
 /* findings_scan looks for further faults behind the one that stopped the replay, up to --max-errors, without
@@ -252,7 +249,7 @@ int findings_scan(struct run *run, uint64_t sequence, struct dsdn_error *error);
 /* finding_write writes a failure as a JSON object: code, message, position. */
 void finding_write(struct dsdn_text *text, const struct dsdn_error *found);
 
-/* ---- report.c ---- */
+/* ---- tell/report.c ---- */
 
 /* report_json prints the one object of --json; rc and failure are how the command ends. */
 int report_json(struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error);
@@ -265,7 +262,7 @@ int report_verdict(const struct run *run, struct dsdn_error *error);
 /* report_roles checks the names of --roles. */
 int report_roles(const struct run *run, struct dsdn_error *error);
 
-/* ---- cosign.c ---- */
+/* ---- driver/cosign.c ---- */
 
 /* Reads the cosigners, the cosignatures and the signer's key, so that a mistake shows before the long part. */
 int cosign_prepare(struct run *run, struct dsdn_error *error);

@@ -1,6 +1,6 @@
 #include "audit/check/scan.h"
 
-#include "audit/check/session.h"
+#include "audit/derive/session.h"
 #include "audit/decide/proven.h"
 
 int scan_open(struct scan *s, struct input *input, uint32_t checks, const struct audit_options *options,
@@ -57,8 +57,7 @@ static int judge(const struct scan *s, const struct dsdn_engine *engine, struct 
         if (!dsdn_engine_judge(engine, &s->prepared, &certificate, &why)) return DSDN_OK;
         rest = (struct dsdn_view){rest.bytes + certificate.len, rest.len - certificate.len};
     }
-    if (error) *error = why;
-    return why.code;
+    return fail_as(why.code, &why, error);
 }
 
 int scan_judge(struct scan *s, const struct dsdn_engine *engine, const struct dsdn_record *record, struct dsdn_error *error)

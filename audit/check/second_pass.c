@@ -1,6 +1,7 @@
 #include "audit/check/second_pass.h"
 
-#include "audit/check/votes.h"
+#include "audit/decide/words.h"
+#include "audit/derive/votes.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -95,8 +96,7 @@ int replay_again(struct run *run, struct input *input, uint64_t first, uint64_t 
     const bool is_own_log = input->kind == INPUT_DA;
     if (!rc && !is_own_log) rc = confirm_batches(run, log, v.session.engine, &why);
     session_end(&v.session);
-    if (rc && error) *error = why;
-    return rc;
+    return fail_as(rc, &why, error);
 }
 
 /* ---- open claims ---- */
@@ -206,14 +206,12 @@ int votes_conclude(struct run *run, struct dsdn_error *error)
     if (!rc && !run->options->follow) rc = compare_skipped(run, error);
     for (size_t i = 0; !rc && i < votes->cnt; i++) {
         struct peer_vote *v = &votes->list[i];
-        char signer[65];
         if (v->result != VOTE_WRONG || v->announced) continue;
         v->announced = true;
-        dsdn_hex_encode(v->vote.key, 32, signer);
         input_warn(&run->input,
                    "validator %s signed a wrong state root for light clients, after batch %" PRIu64
                    "; the vote is outside the log",
-                   signer, v->statement.sequence - 1);
+                   HEX(v->vote.key), v->statement.sequence - 1);
     }
     return rc;
 }

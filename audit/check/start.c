@@ -44,8 +44,8 @@ static int check_before_replay(struct run *run, struct dsdn_error *error)
 {
     const struct pins *pins = &run->input.pins;
     const int rc = opening_check(&run->input, error);
-    if (pins->results[PIN_CHECKPOINT] != PIN_NOT_COMPARED) run->pins |= PIN_SET(PIN_CHECKPOINT);
-    return rc || !run->options->follow ? rc : pins_check_differences(pins, run->pins, NULL, error);
+    if (pins->results[PIN_CHECKPOINT] != PIN_NOT_COMPARED) run->plan.pins |= PIN_SET(PIN_CHECKPOINT);
+    return rc || !run->options->follow ? rc : pins_check_differences(pins, run->plan.pins, NULL, error);
 }
 
 /* The file is restored although only its root is needed, so that rows which do not fit that root are refused.
@@ -63,7 +63,7 @@ int run_place_checkpoint(struct run *run, struct dsdn_error *error)
     run->opening.next = restored.begin;
     memcpy(run->opening.root, restored.root, 32);
     run->from = (struct place){PLACE_SEQUENCE, restored.begin, NULL};
-    run->pins |= PIN_SET(PIN_CHECKPOINT);
+    run->plan.pins |= PIN_SET(PIN_CHECKPOINT);
     return DSDN_OK;
 }
 

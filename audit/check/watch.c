@@ -36,7 +36,7 @@ static void opening(struct watcher *watcher, const struct dsdn_genesis *genesis,
     onlooker_begin(w->onlooker, run, genesis, catalogue, follow->dir);
     follow->changes = run->conditions.changes;
     follow->fingerprint = run->conditions.fingerprint;
-    follow->event_ids = (run->checks & DSDN_CHECK_EVENT_IDS) != 0;
+    follow->event_ids = (run->plan.checks & DSDN_CHECK_EVENT_IDS) != 0;
 }
 
 static void opened(struct watcher *watcher, struct dsdn_engine *engine)
@@ -87,7 +87,7 @@ static bool catch_up(struct watch *w, struct dsdn_engine *engine, struct dsdn_so
 {
     struct run *run = w->run;
     struct catch_up c = {.watch = w, .engine = engine, .settled = settled};
-    const struct dsdn_replay_options options = {.jobs = run->conditions.jobs, .skip = ~run->checks | DSDN_CHECK_SIGNATURES,
+    const struct dsdn_replay_options options = {.jobs = run->conditions.jobs, .skip = ~run->plan.checks | DSDN_CHECK_SIGNATURES,
                                                 .has_end = true, .end = settled, .interrupted = run->options->stop, .applied = caught_up, .self = &c};
     struct dsdn_replay_result result;
     struct dsdn_error ignored = DSDN_ERROR_INIT;

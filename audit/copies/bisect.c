@@ -4,12 +4,12 @@
  * hashes are enough to find where they part.  A copy can be damaged behind them, so two logs are called equal only when
  * every body has its hash.  What two programs make of them is compared by state roots, which each program is asked for. */
 #include "audit/audit.h"
-#include "audit/questions/checkpoint.h"
 #include "audit/copies/bisect_builds.h"
+#include "audit/decide/words.h"
 #include "audit/derive/celestia.h"
 #include "views/catalogue_load.h"
 #include "views/output.h"
-#include "audit/check/session.h"
+#include "audit/derive/session.h"
 #include "audit/tell/members.h"
 
 #include "log/json.h"
@@ -47,18 +47,6 @@ struct bisection {
 };
 
 /* ---- one mark -------------------------------------------------------------------------------- */
-
-static int batch_hash(struct half *h, uint64_t sequence, uint8_t out[32], struct dsdn_error *error)
-{
-    struct dsdn_record record;
-    int rc = dsdn_source_seek(h->input.source, sequence, error);
-    if (!rc) rc = dsdn_source_next(h->input.source, &h->buffer, &record, error);
-    if (!rc) rc = dsdn_record_check(&record, error);
-    if (!rc && record.len < DSDN_HEADER_LEN)
-        rc = dsdn_fail(error, DSDN_E_TRUNCATED, "the batch has no header");
-    if (!rc) dsdn_batch_hash(record.batch, out);
-    return rc;
-}
 
 static int own_root(const struct audit_options *o, struct half *h, uint64_t sequence, uint8_t out[32],
                     struct dsdn_error *error)
@@ -158,7 +146,7 @@ static int same(struct bisection *b, uint64_t sequence, bool *equal, struct dsdn
     int rc = DSDN_OK;
     for (int i = 0; !rc && i < 2; i++) {
         struct half *h = &b->halves[i];
-        rc = !b->roots   ? batch_hash(h, sequence, b->marks[i], error)
+        rc = !b->roots   ? input_batch_hash(&h->input, sequence, b->marks[i], error)
              : h->engine ? engine_root(h, sequence, b->marks[i], error)
                          : own_root(b->options, h, sequence, b->marks[i], error);
     }
@@ -228,11 +216,7 @@ static int look_before_first(struct bisection *b, struct dsdn_error *error)
 {
     struct dsdn_header headers[2];
     for (int i = 0; i < 2; i++) {
-        struct half *h = &b->halves[i];
-        struct dsdn_record record;
-        int rc = dsdn_source_seek(h->input.source, b->first, error);
-        if (!rc) rc = dsdn_source_next(h->input.source, &h->buffer, &record, error);
-        if (!rc) rc = dsdn_header_decode(record.batch, record.len, &headers[i], error);
+        const int rc = input_batch_header(&b->halves[i].input, b->first, &headers[i], (uint8_t[32]){0}, error);
         if (rc) return rc;
     }
     b->earlier = b->roots || !dsdn_equal32(headers[0].prev, headers[1].prev);
@@ -288,17 +272,13 @@ static void report_json(const struct bisection *b, struct dsdn_text *t, const ch
     static const char *const sides[] = {"a", "b"};
     dsdn_text_open(t, '{');
     member_bool(t, "equal", !b->parts && !b->longer);
-    dsdn_text_key(t, "what");
-    dsdn_text_string(t, b->parts ? b->roots ? "root" : "batch" : b->longer ? "length" : "nothing");
+    dsdn_text_member_string(t, "what", b->parts ? b->roots ? "root" : "batch" : b->longer ? "length" : "nothing");
     member_u64(t, "seq", b->parts ? b->found : b->last + 1, b->parts || b->longer);
     for (int i = 0; i < 2; i++) {
-        dsdn_text_key(t, sides[i]);
-        dsdn_text_hex(t, b->marks[i], 32);
+        dsdn_text_member_hex(t, sides[i], b->marks[i], 32);
     }
-    dsdn_text_key(t, "comparisons");
-    dsdn_text_u64(t, b->steps);
-    dsdn_text_key(t, "verdict");
-    dsdn_text_string(t, verdict);
+    dsdn_text_member_u64(t, "comparisons", b->steps);
+    dsdn_text_member_string(t, "verdict", verdict);
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
 }
@@ -312,18 +292,15 @@ static int report(const struct bisection *b, struct dsdn_error *error)
     if (b->options->json)
         report_json(b, t, verdict);
     else {
-        for (int i = 0; i < 2; i++) {
-            char hex[65];
-            dsdn_hex_encode(b->marks[i], 32, hex);
-            dsdn_text_format(t, "%c: %s %s\n", 'a' + i, b->roots ? "state root" : "batch hash", hex);
-        }
+        for (int i = 0; i < 2; i++)
+            dsdn_text_format(t, "%c: %s %s\n", 'a' + i, b->roots ? "state root" : "batch hash", HEX(b->marks[i]));
         dsdn_text_format(t, "comparisons: %u\n", b->steps);
         if (b->parts && !b->roots)
             dsdn_text_format(t, "what differs: dsdn-replay diff %s@seq:%llu %s@seq:%llu\n", b->halves[0].name,
                              (unsigned long long)b->found, b->halves[1].name, (unsigned long long)b->found);
         dsdn_text_format(t, "verdict: %s\n", verdict);
     }
-    return report_print(t, b->options->out, error);
+    return print_text(b->options->out, t, error);
 }
 
 static int work(struct bisection *b, struct dsdn_error *error)

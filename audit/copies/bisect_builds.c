@@ -2,13 +2,13 @@
  * batch, step by step. */
 #include "audit/copies/bisect_builds.h"
 
-#include "audit/check/session.h"
+#include "audit/derive/session.h"
 #include "log/text/plural.h"
 #include "statemachine/row_json.h"
 #include "statemachine/step_fingerprint.h"
+#include "views/print.h"
 
 #include <errno.h>
-#include <stdlib.h>
 
 enum { ROWS_SHOWN = 8, REPORT_MAX = 1 << 20, PHRASE_CAP = 160 };
 
@@ -294,11 +294,8 @@ static int report(const struct comparison *c, struct dsdn_error *error)
     else
         dsdn_text_format(&t, "verdict: %s", verdict);
     dsdn_text_line(&t);
-    if (!rc) rc = dsdn_text_status(&t, error);
-    if (!rc && fwrite(t.bytes, 1, t.len, c->options->out) != t.len)
-        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
-    dsdn_text_free(&t);
-    return rc;
+    if (rc) dsdn_text_free(&t);
+    return rc ? rc : print_text(c->options->out, &t, error);
 }
 
 static int work(struct comparison *c, struct dsdn_error *error)

@@ -2,6 +2,7 @@
  * rows that differ there. */
 #include "audit/audit.h"
 #include "audit/copies/sides.h"
+#include "audit/decide/words.h"
 #include "audit/tell/members.h"
 #include "log/text/plural.h"
 
@@ -50,6 +51,13 @@ static int compare_batch(struct comparison *c, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static int step(struct comparison *c, struct side *s, struct dsdn_error *error)
+{
+    const int rc = side_step(s, error);
+    progress_at(&c->progress, session_next(&s->session), s->events);
+    return rc ? rc : options_check_stop(c->options, error);
+}
+
 /* A trimmed log starts at a checkpoint, so the side that starts earlier is replayed up to there. */
 static int align(struct comparison *c, struct dsdn_error *error)
 {
@@ -57,11 +65,7 @@ static int align(struct comparison *c, struct dsdn_error *error)
     struct side *earlier = a_earlier ? &c->a : &c->b;
     int rc = DSDN_OK;
     c->first = a_earlier ? c->b.session.begin : c->a.session.begin;
-    while (!rc && !earlier->ended && session_next(&earlier->session) < c->first) {
-        rc = side_step(earlier, error);
-        progress_at(&c->progress, session_next(&earlier->session), earlier->events);
-        if (!rc && options_stopped(c->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
-    }
+    while (!rc && !earlier->ended && session_next(&earlier->session) < c->first) rc = step(c, earlier, error);
     return rc;
 }
 
@@ -76,7 +80,7 @@ static int compare_logs(struct comparison *c, struct dsdn_error *error)
     int rc = align(c, error);
     while (!rc && !c->difference) {
         c->sequence = session_next(&c->a.session);
-        rc = side_step(&c->a, error);
+        rc = step(c, &c->a, error);
         if (!rc) rc = side_step(&c->b, error);
         if (!rc && !same_start && c->sequence <= c->first && (c->a.ended || c->b.ended))
             return dsdn_fail(error, DSDN_E_INCOMPLETE, "the two sources have no batch in common");
@@ -85,16 +89,10 @@ static int compare_logs(struct comparison *c, struct dsdn_error *error)
             c->difference = LENGTH;
         else
             rc = compare_batch(c, error);
-        progress_at(&c->progress, c->sequence + 1, c->a.events);
-        if (!rc && options_stopped(c->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
     }
     /* One log goes on where the other ends: the two ends are compared. */
     struct side *longer = c->a.ended ? &c->b : &c->a;
-    while (!rc && c->difference == LENGTH && !longer->ended) {
-        rc = side_step(longer, error);
-        progress_at(&c->progress, session_next(&longer->session), longer->events);
-        if (!rc && options_stopped(c->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
-    }
+    while (!rc && c->difference == LENGTH && !longer->ended) rc = step(c, longer, error);
     return rc;
 }
 
@@ -104,8 +102,7 @@ static void put_side(struct dsdn_text *t, const char *name, const struct side *s
 {
     dsdn_text_key(t, name);
     dsdn_text_open(t, '{');
-    dsdn_text_key(t, "source");
-    dsdn_text_string(t, s->argument);
+    dsdn_text_member_string(t, "source", s->argument);
     dsdn_text_member_u64(t, "batches", session_next(&s->session));
     dsdn_text_member_hex(t, "batch_hash", head_of(s)->batch_hash, 32);
     dsdn_text_member_hex(t, "transcript", head_of(s)->transcript, 32);
@@ -134,15 +131,13 @@ static void report_json(const struct comparison *c, struct dsdn_text *t)
     put_verdict(c, verdict, sizeof verdict);
     dsdn_text_open(t, '{');
     member_bool(t, "equal", !c->difference);
-    dsdn_text_key(t, "what");
-    dsdn_text_string(t, difference_names[c->difference]);
+    dsdn_text_member_string(t, "what", difference_names[c->difference]);
     member_u64(t, "seq", c->sequence, c->difference);
     put_side(t, "a", &c->a, c->roots[0]);
     put_side(t, "b", &c->b, c->roots[1]);
     dsdn_text_key(t, "tables");
     differences_json(&c->rows, t);
-    dsdn_text_key(t, "verdict");
-    dsdn_text_string(t, verdict);
+    dsdn_text_member_string(t, "verdict", verdict);
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
 }
@@ -154,19 +149,14 @@ static void report_text(const struct comparison *c, struct dsdn_text *t)
     char verdict[160];
     put_verdict(c, verdict, sizeof verdict);
     if (!c->difference) {
-        dsdn_text_format(t, "equal: %s\nroot: ", COUNTED(compared_cnt(c), "batch", "batches"));
-        for (int i = 0; i < 32; i++) dsdn_text_format(t, "%02x", c->roots[0][i]);
-        dsdn_text_format(t, "\nverdict: %s\n", verdict);
+        dsdn_text_format(t, "equal: %s\nroot: %s\nverdict: %s\n", COUNTED(compared_cnt(c), "batch", "batches"), HEX(c->roots[0]), verdict);
         return;
     }
     dsdn_text_format(t, "first different batch: %llu (%s)\n", (unsigned long long)c->sequence,
                      difference_names[c->difference]);
-    for (int k = 0; k < 2; k++) {
-        dsdn_text_format(t, "%c: %s: %s, root ", 'a' + k, sides[k]->argument,
-                         COUNTED(session_next(&sides[k]->session), "batch", "batches"));
-        for (int i = 0; i < 32; i++) dsdn_text_format(t, "%02x", c->roots[k][i]);
-        dsdn_text_format(t, "\n");
-    }
+    for (int k = 0; k < 2; k++)
+        dsdn_text_format(t, "%c: %s: %s, root %s\n", 'a' + k, sides[k]->argument,
+                         COUNTED(session_next(&sides[k]->session), "batch", "batches"), HEX(c->roots[k]));
     if (c->rows.table_cnt) differences_text(&c->rows, t);
     dsdn_text_format(t, "verdict: %s\n", verdict);
 }
@@ -179,7 +169,7 @@ static int report(const struct comparison *c, struct dsdn_error *error)
         report_json(c, &text);
     else
         report_text(c, &text);
-    return report_print(&text, c->options->out, error);
+    return print_text(c->options->out, &text, error);
 }
 
 /* ---- the command ----------------------------------------------------------------------------- */

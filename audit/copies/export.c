@@ -3,9 +3,9 @@
 
 #include "audit/audit.h"
 #include "audit/books/database.h"
-#include "audit/questions/checkpoint.h"
+#include "audit/derive/session.h"
 #include "audit/heights/proof_source.h"
-#include "audit/check/progress.h"
+#include "audit/progress.h"
 #include "audit/derive/source.h"
 
 #include "roles/neutral/bench_file.h"
@@ -112,11 +112,6 @@ static int not_there(struct copy *c, uint64_t sequence, struct dsdn_error *error
                         "batch %llu is not in the source", (unsigned long long)sequence);
 }
 
-static int stopped(const struct copy *c, struct dsdn_error *error)
-{
-    return options_stopped(c->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted") : DSDN_OK;
-}
-
 /* The ordinal of the first event of batch c->first, which log directories keep: counted, since nothing else
  * knows it. */
 static int count_before(struct copy *c, uint64_t *events, struct dsdn_error *error)
@@ -131,7 +126,7 @@ static int count_before(struct copy *c, uint64_t *events, struct dsdn_error *err
         uint32_t cnt = 0;
         rc = next_batch(c, &record, &batch, &cnt, error);
         *events += cnt;
-        if (!rc) rc = stopped(c, error);
+        if (!rc) rc = options_check_stop(c->options, error);
     }
     return rc;
 }
@@ -214,13 +209,13 @@ static int copy_log(struct copy *c, struct dsdn_error *error)
         if (!rc) rc = copy_blobs_of(c, &record, error);
         if (takes_blobs(c)) record.certificate.len = 0; /* is among them */
         if (!rc)
-            rc = log_output_certified(&c->out, record.certificate, record.batch, record.len, record.sequence,
+            rc = log_output_batch(&c->out, record.certificate, record.batch, record.len, record.sequence,
                                       events, error);
         if (rc) return rc;
         memcpy(c->prev, batch.hash, 32);
         c->chained = true;
         progress_at(&c->progress, record.sequence + 1 - c->first, c->out.events);
-        rc = stopped(c, error);
+        rc = options_check_stop(c->options, error);
     }
     return rc;
 }
@@ -232,14 +227,14 @@ static int copy_kept_proofs(struct copy *c, struct dsdn_error *error)
     struct proof_stream *stream = NULL;
     struct stored_proof p;
     char dir[INPUT_DIR_MAX];
-    if (!c->out.archive || c->from.kind > PLACE_GENESIS || c->options->to || !input_proofs_dir(&c->input, dir)) return DSDN_OK;
+    if (!c->out.archive || c->from.kind > PLACE_GENESIS || c->input.plan.to.kind || !input_proofs_dir(&c->input, dir)) return DSDN_OK;
     int rc = store_stream_open(dir, start, 0, &stream, error);
     if (rc) return rc;
     progress_start(&c->progress, c->options, "copying proofs", stream->last >= start ? stream->last + 1 - start : 0);
     while (!rc && !(rc = stream->ops->next(stream, &p, error)) && (c->proofs || p.height <= start)) {
         rc = archive_keep_proof(c->out.archive, &p, error);
         progress_at(&c->progress, ++c->proofs, c->out.events);
-        if (!rc) rc = stopped(c, error);
+        if (!rc) rc = options_check_stop(c->options, error);
     }
     proof_stream_close(stream);
     if (rc == DSDN_E_NOT_FOUND && error) *error = (struct dsdn_error)DSDN_ERROR_INIT;
@@ -256,7 +251,8 @@ static int export_log(struct copy *c, struct dsdn_error *error)
     if (!rc && c->end != UINT64_MAX && c->out.next < c->end) rc = not_there(c, c->end - 1, error);
     bool keep = rc == DSDN_E_INTERRUPTED && c->out.archive && !c->out.spool.target && !c->other_proofs;
     rc = log_output_close(&c->out, rc, keep, error);
-    if (!rc) input_warn_unless_covered(&c->input, c->first, c->out.next);
+    struct dsdn_error lack = DSDN_ERROR_INIT; /* a copy claims nothing, so this is no failure */
+    if (!rc && input_covers(&c->input, c->first, c->out.next, &lack)) input_warn(&c->input, "%s", lack.message);
     if (keep) {
         char command[8192];
         options_resume(c->options, command, sizeof command);
@@ -326,12 +322,6 @@ static int export_bench(struct copy *c, struct dsdn_error *error)
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-static bool ends_in(const char *text, const char *end)
-{
-    size_t len = strlen(text), tail = strlen(end);
-    return len > tail && memcmp(text + len - tail, end, tail) == 0;
-}
-
 int audit_export(const struct audit_options *o, struct dsdn_error *error)
 {
     return export_with(o, NULL, error);
@@ -347,23 +337,19 @@ int export_with(const struct audit_options *o, const struct export_proofs *proof
         return dsdn_fail(error, DSDN_E_USAGE, "export supports the formats archive and sqlite, not \"%.40s\"", o->format);
     if (!o->format && records_format_of_file(o->output) == FORMAT_SQLITE)
         fputs("dsdn-replay: warning: this writes a copy of the log; for a database, add --format sqlite\n", o->err);
-    int rc = options_place("from", o->from, PLACES_FROM, &c.from, error);
-    if (!rc) rc = options_place("to", o->to, PLACES_TO, &c.to, error);
-    if (!rc) rc = input_open_copy(&c.input, o->arguments.items[0], o, error);
+    int rc = input_open_copy(&c.input, o->arguments.items[0], o, error);
     if (rc) return rc;
+    c.from = c.input.plan.from;
+    c.to = c.input.plan.to;
     rc = checkpoint_place(&c.input, &c.from, error);
     if (!rc) rc = input_range(&c.input, &c.from, &c.to, error);
     if (rc == DSDN_E_INCOMPLETE)
         rc = dsdn_fail(error, rc, "there is nothing to export: the range contains no batches");
     if (!rc && c.to.kind == PLACE_SEQUENCE) c.end = c.to.number + 1;
-    if (rc) {
-        input_close(&c.input);
-        return rc;
-    }
     uint64_t count = c.input.source->count;
     progress_start(&c.progress, o, "exporting", count == UINT64_MAX ? 0 : count);
-    bool bench = !o->format && ends_in(o->output, ".bin") && c.input.catalogue != NULL &&
-                 strcmp(c.input.catalogue->name, "neutral") == 0;
+    const char *ending = strrchr(o->output, '.');
+    bool bench = !o->format && ending && strcmp(ending, ".bin") == 0 && strcmp(c.input.catalogue->name, "neutral") == 0;
     if (!rc) rc = bench ? export_bench(&c, error) : export_log(&c, error);
     progress_hide(&c.progress);
     dsdn_buffer_free(&c.buffer);

@@ -2,7 +2,7 @@
  * their roots. */
 #include "audit/audit.h"
 #include "audit/copies/log_output.h"
-#include "audit/check/progress.h"
+#include "audit/progress.h"
 
 #include "log/typed.h"
 #include "views/catalogues.h"
@@ -11,7 +11,6 @@
 
 struct generating {
     struct log_output out;
-    struct progress progress;
     struct dsdn_engine *engine; /* NULL: no roots are declared */
     struct dsdn_prepared prepared;
 };
@@ -19,15 +18,12 @@ struct generating {
 static int emit(void *self, const struct dsdn_generated_batch *batch, struct dsdn_error *error)
 {
     struct generating *g = self;
-    int rc = log_output_batch(&g->out, batch->bytes, batch->len, batch->sequence, batch->events, error);
+    int rc = log_output_make(&g->out, (struct dsdn_view){batch->bytes, batch->len}, batch->sequence, batch->events, error);
     if (!rc && g->engine)
         rc = dsdn_prepare(&g->prepared, catalogue_default(), dsdn_engine_seed(g->engine), batch->bytes,
                           batch->len, error);
     if (!rc && g->engine) rc = dsdn_engine_judge(g->engine, &g->prepared, NULL, error);
     if (!rc && g->engine) rc = dsdn_engine_apply(g->engine, &g->prepared, error);
-    progress_at(&g->progress, g->out.events, g->out.events);
-    if (!rc && options_stopped(g->out.options))
-        return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; nothing was saved, so run the command again");
     return rc;
 }
 
@@ -48,14 +44,6 @@ static int start_engine(struct generating *g, const struct dsdn_genesis *genesis
     return rc ? rc : dsdn_engine_track(g->engine, error);
 }
 
-static int finish(struct generating *g, int rc, struct dsdn_error *error)
-{
-    progress_hide(&g->progress);
-    rc = log_output_close(&g->out, rc, false, error);
-    if (!rc && !g->out.options->quiet) log_output_remark(&g->out);
-    return rc;
-}
-
 static int generate_shape(const struct audit_options *o, struct dsdn_error *error)
 {
     struct generating g = {0};
@@ -65,9 +53,9 @@ static int generate_shape(const struct audit_options *o, struct dsdn_error *erro
         return dsdn_fail(error, DSDN_E_USAGE, "--shape cannot be combined with --protocol, --families, --signed or --events-per-batch");
     int rc = dsdn_shape_genesis(&make, &genesis, error);
     if (rc) return rc;
-    progress_start(&g.progress, o, "generating", o->events);
     rc = log_output_open(&g.out, o, &genesis, NULL, o->force, false, error);
-    if (!rc) rc = finish(&g, dsdn_shape_generate(&make, error), error);
+    progress_start(&g.out.progress, o, "generating", o->events);
+    if (!rc) rc = log_output_made(&g.out, dsdn_shape_generate(&make, error), error);
     dsdn_genesis_free(&genesis);
     return rc;
 }
@@ -93,14 +81,14 @@ int audit_generate(const struct audit_options *o, struct dsdn_error *error)
                          o->protocol);
     int rc = dsdn_catalogue_version(catalogue_default(), make.protocol, error);
     if (!rc && o->families) rc = dsdn_generator_families(o->families, &make.families, error);
-    if (!rc) progress_start(&g.progress, o, "generating", o->events);
     if (!rc) rc = dsdn_generator_genesis_of(&make, &genesis, error);
     if (!rc && (!make.families || make.families & DSDN_GENERATE_SYSTEM)) {
         make.root = root_after;
         rc = start_engine(&g, &genesis, error);
     }
     if (!rc) rc = log_output_open(&g.out, o, &genesis, NULL, o->force, false, error);
-    if (!rc) rc = finish(&g, dsdn_generate(&make, error), error);
+    progress_start(&g.out.progress, o, "generating", o->events);
+    if (!rc) rc = log_output_made(&g.out, dsdn_generate(&make, error), error);
     dsdn_prepared_free(&g.prepared);
     dsdn_engine_free(g.engine);
     dsdn_genesis_free(&genesis);

@@ -1,6 +1,7 @@
 #include "audit/copies/log_output.h"
 #include "log/batch.h"
 #include "log/text/plural.h"
+#include "roles/fixture/fixture_files.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -91,13 +92,6 @@ int log_output_open(struct log_output *out, const struct audit_options *options,
     return rc ? log_output_close(out, rc, false, error) : rc;
 }
 
-void log_output_remark(const struct log_output *out)
-{
-    fprintf(out->options->err, "%s: %s in %s, %llu bytes\n", out->path,
-            COUNTED(out->events, "event", "events"), COUNTED(out->batches, "batch", "batches"),
-            (unsigned long long)out->bytes);
-}
-
 /* In an archive each certificate is a section. */
 static int put_certificates(struct log_output *out, struct dsdn_view rest, uint64_t sequence,
                             struct dsdn_error *error)
@@ -114,14 +108,8 @@ static int put_certificates(struct log_output *out, struct dsdn_view rest, uint6
     return rc;
 }
 
-int log_output_batch(struct log_output *out, const uint8_t *batch, size_t len, uint64_t sequence,
-                     uint32_t events, struct dsdn_error *error)
-{
-    return log_output_certified(out, (struct dsdn_view){NULL, 0}, batch, len, sequence, events, error);
-}
-
-int log_output_certified(struct log_output *out, struct dsdn_view certificate, const uint8_t *batch,
-                         size_t len, uint64_t sequence, uint32_t events, struct dsdn_error *error)
+int log_output_batch(struct log_output *out, struct dsdn_view certificate, const uint8_t *batch, size_t len,
+                     uint64_t sequence, uint32_t events, struct dsdn_error *error)
 {
     int rc;
     if (out->archive) {
@@ -152,24 +140,14 @@ static void remove_log(const char *dir)
 {
     static const char *const files[] = {"index/data.mdb", "index/lock.mdb", "durable", "lock", "genesis.bin"};
     static const char *const folders[] = {"segments", "index", "checkpoints", ""};
-    char path[OUTPUT_PATH_MAX + 300];
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        snprintf(path, sizeof path, "%s/%s", dir, files[i]);
-        unlink(path);
-    }
-    snprintf(path, sizeof path, "%s/segments", dir);
-    DIR *segments = opendir(path);
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) unlink(DSDN_FILE_IN(dir, files[i]));
+    DIR *segments = opendir(DSDN_FILE_IN(dir, "segments"));
     for (struct dirent *e; segments && (e = readdir(segments)) != NULL;) {
         size_t len = strlen(e->d_name);
-        if (len < 4 || strcmp(e->d_name + len - 4, ".seg") != 0) continue;
-        snprintf(path, sizeof path, "%s/segments/%s", dir, e->d_name);
-        unlink(path);
+        if (len >= 4 && strcmp(e->d_name + len - 4, ".seg") == 0) unlinkat(dirfd(segments), e->d_name, 0);
     }
     if (segments) closedir(segments);
-    for (size_t i = 0; i < sizeof folders / sizeof folders[0]; i++) {
-        snprintf(path, sizeof path, "%s/%s", dir, folders[i]);
-        rmdir(path);
-    }
+    for (size_t i = 0; i < sizeof folders / sizeof folders[0]; i++) rmdir(DSDN_FILE_IN(dir, folders[i]));
 }
 
 static int give_name(struct log_output *out, int rc, struct dsdn_error *error)
@@ -202,4 +180,24 @@ int log_output_close(struct log_output *out, int rc, bool keep_partial, struct d
         snprintf(out->path, sizeof out->path, "%s",
                  output_is_standard(out->spool.target) ? "standard output" : out->spool.target);
     return spool_close(&out->spool, rc, error);
+}
+
+/* ---- a log that a command makes up ---- */
+
+int log_output_make(struct log_output *out, struct dsdn_view batch, uint64_t sequence, uint32_t events, struct dsdn_error *error)
+{
+    const int rc = log_output_batch(out, (struct dsdn_view){0}, batch.bytes, batch.len, sequence, events, error);
+    progress_at(&out->progress, out->events, out->events);
+    if (rc || !options_stopped(out->options)) return rc;
+    return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; nothing was saved, so run the command again");
+}
+
+int log_output_made(struct log_output *out, int rc, struct dsdn_error *error)
+{
+    progress_hide(&out->progress);
+    rc = log_output_close(out, rc, false, error);
+    if (!rc && !out->options->quiet)
+        fprintf(out->options->err, "%s: %s in %s, %llu bytes\n", out->path, COUNTED(out->events, "event", "events"),
+                COUNTED(out->batches, "batch", "batches"), (unsigned long long)out->bytes);
+    return rc;
 }

@@ -4,6 +4,7 @@
 
 #include "audit/options.h"
 #include "audit/copies/spool.h"
+#include "audit/progress.h"
 #include "log/archive.h"
 #include "log/genesis.h"
 #include "log/store.h"
@@ -26,6 +27,7 @@ struct log_output {
     uint64_t batches, events, bytes;
     struct dsdn_archive_memo memo; /* of an archive, once it is closed whole */
     uint64_t next; /* sequence of the next batch */
+    struct progress progress; /* of log_output_make, in events */
 };
 
 /* log_output_is_directory says whether a name means a log directory: it ends in / or is a directory. */
@@ -36,16 +38,15 @@ bool log_output_is_directory(const char *path);
  * which batch. */
 int log_output_open(struct log_output *out, const struct audit_options *options, const struct dsdn_genesis *genesis,
                     const struct log_start *start, bool force, bool resume, struct dsdn_error *error);
-/* log_output_remark tells people what was written. */
-void log_output_remark(const struct log_output *out);
-/* log_output_batch adds the next batch.  _certified does so with what certifies a takeover (struct
- * dsdn_record). */
-int log_output_batch(struct log_output *out, const uint8_t *batch, size_t len, uint64_t sequence,
-                     uint32_t events, struct dsdn_error *error);
-int log_output_certified(struct log_output *out, struct dsdn_view certificate, const uint8_t *batch,
-                         size_t len, uint64_t sequence, uint32_t events, struct dsdn_error *error);
+/* log_output_batch adds the next batch, with what certifies a takeover (struct dsdn_record). */
+int log_output_batch(struct log_output *out, struct dsdn_view certificate, const uint8_t *batch, size_t len,
+                     uint64_t sequence, uint32_t events, struct dsdn_error *error);
 /* log_output_close ends it: whole when rc is 0; otherwise it is removed, unless keep_partial (an archive that
  * can be resumed). */
 int log_output_close(struct log_output *out, int rc, bool keep_partial, struct dsdn_error *error);
+
+/* In place of these two, for `generate` and `import`: they also show the progress, and say what was written. */
+int log_output_make(struct log_output *out, struct dsdn_view batch, uint64_t sequence, uint32_t events, struct dsdn_error *error);
+int log_output_made(struct log_output *out, int rc, struct dsdn_error *error);
 
 #endif

@@ -1,5 +1,6 @@
 #include "audit/copies/sides.h"
 
+#include "audit/tell/members.h"
 #include "views/names.h"
 
 #include "statemachine/engine/reducer_check.h"
@@ -37,10 +38,10 @@ bool event_place_has(const struct event_place *place, uint64_t sequence, uint32_
            (place->event == UINT32_MAX || place->event == event);
 }
 
-static bool named_earlier(const struct side *s, uint32_t place, uint32_t bundle, uint32_t event)
+bool event_places_have(const struct event_place *places, uint32_t cnt, uint64_t sequence, uint32_t bundle, uint32_t event)
 {
-    for (uint32_t i = 0; i < place; i++)
-        if (event_place_has(&s->without[i], s->without[place].sequence, bundle, event)) return true;
+    for (uint32_t i = 0; i < cnt; i++)
+        if (event_place_has(&places[i], sequence, bundle, event)) return true;
     return false;
 }
 
@@ -63,7 +64,7 @@ static void leave_out(struct side *s)
         for (uint32_t b = 0; b < p->bundle_cnt; b++)
             for (uint32_t e = 0; e < p->bundles[b].op_cnt; e++) {
                 if (!event_place_has(w, w->sequence, b, e)) continue;
-                s->left_out += !named_earlier(s, i, b, e);
+                s->left_out += !event_places_have(s->without, i, w->sequence, b, e);
                 s->places_found |= 1u << i;
                 event_leave_out(s->input.catalogue->events, &p->ops[p->bundles[b].first_op + e]);
             }
@@ -226,14 +227,10 @@ static void put_row(struct dsdn_text *t, const char *name, const struct side *s,
     const struct dsdn_state *state = dsdn_engine_state(s->session.engine);
     const struct dsdn_table_desc *desc = state->tables[table].desc;
     uint32_t row = dsdn_state_row_of(state, table, key);
-    dsdn_text_key(t, name);
-    if (row == DSDN_NO_ROW)
-        dsdn_text_null(t);
-    else {
-        size_t begin = t->len;
-        dsdn_row_json(t, state, table, row);
-        names_row(t, begin, dsdn_table_columns(desc));
-    }
+    if (!member_key(t, name, row != DSDN_NO_ROW)) return;
+    const size_t begin = t->len;
+    dsdn_row_json(t, state, table, row);
+    names_row(t, begin, dsdn_table_columns(desc));
 }
 
 void row_key_json(struct dsdn_text *t, const struct dsdn_table_desc *desc, const uint8_t *key)
@@ -254,8 +251,7 @@ static void put_table(const struct differences *c, struct dsdn_text *t, uint32_t
     const struct dsdn_table_desc *desc = dsdn_engine_state(c->a->session.engine)->tables[table].desc;
     const struct table_difference *d = &c->tables[table];
     dsdn_text_open(t, '{');
-    dsdn_text_key(t, "table");
-    dsdn_text_string(t, desc->name);
+    dsdn_text_member_string(t, "table", desc->name);
     dsdn_text_member_u64(t, "only_a", d->only_a);
     dsdn_text_member_u64(t, "only_b", d->only_b);
     dsdn_text_member_u64(t, "changed", d->changed);

@@ -5,7 +5,7 @@
 
 #include "views/output.h"
 #include "audit/check/scan.h"
-#include "audit/check/session.h"
+#include "audit/derive/session.h"
 
 #include "log/json.h"
 
@@ -20,6 +20,8 @@ int event_place_read(const char *option, const char *text, struct event_place *p
                      struct dsdn_error *error);
 
 bool event_place_has(const struct event_place *place, uint64_t sequence, uint32_t bundle, uint32_t event);
+
+bool event_places_have(const struct event_place *places, uint32_t cnt, uint64_t sequence, uint32_t bundle, uint32_t event);
 
 /* row_key_json writes the member "key". */
 void row_key_json(struct dsdn_text *t, const struct dsdn_table_desc *desc, const uint8_t *key);

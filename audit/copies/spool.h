@@ -21,10 +21,4 @@ int spool_open(struct spool *spool, FILE *standard, const char *target, struct d
 /* Copies the file to the target if rc is 0, and removes it.  Returns rc or the failure. */
 int spool_close(struct spool *spool, int rc, struct dsdn_error *error);
 
-/* The other direction: replaces in->source, a stream that has just been opened on `fd`, with a temporary copy of all that the pipe
- * gives.  Messages call the copy `name`. */
-#define SPOOL_INPUT "input" /* its name in in->dir */
-struct input;
-int spool_input(struct input *in, int fd, const char *name, struct dsdn_error *error);
-
 #endif

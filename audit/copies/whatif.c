@@ -31,13 +31,6 @@ struct whatif {
     struct differences rows;
 };
 
-static bool left_out(const struct whatif *w, uint64_t sequence, uint32_t bundle, uint32_t event)
-{
-    for (uint32_t i = 0; i < w->options->without.cnt; i++)
-        if (event_place_has(&w->places[i], sequence, bundle, event)) return true;
-    return false;
-}
-
 static void compare_outcomes(struct whatif *w)
 {
     const struct dsdn_prepared *a = &w->as_is.prepared, *b = &w->without.prepared;
@@ -45,7 +38,7 @@ static void compare_outcomes(struct whatif *w)
         if (a->outcomes[i] == b->outcomes[i]) continue;
         struct change c = {a->batch.header.sequence, 0, 0, NULL, b->outcomes[i], a->outcomes[i]};
         dsdn_prepared_position(a, i, &c.bundle, &c.event);
-        if (left_out(w, c.sequence, c.bundle, c.event)) continue;
+        if (event_places_have(w->places, w->options->without.cnt, c.sequence, c.bundle, c.event)) continue;
         c.type = w->as_is.input.catalogue->events->events[a->ops[i].event].name;
         if (w->change_cnt++ < CHANGES_MAX) w->changes[w->change_cnt - 1] = c;
     }

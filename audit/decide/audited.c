@@ -36,7 +36,7 @@ void audited_free(struct audited *a)
     *a = (struct audited){0};
 }
 
-static void add_event_ids(struct audited *a, const uint8_t sum[32])
+void audited_add_ids(struct audited *a, const uint8_t sum[32])
 {
     for (int i = 0; i < 32; i++) a->event_id_sum[i] ^= sum[i];
 }
@@ -49,7 +49,7 @@ void audited_count(struct audited *a, const struct dsdn_prepared *batch, bool si
     a->events += batch->op_cnt;
     a->bytes += batch->batch.len;
     if (signed_too) a->signatures += 1u + batch->signed_cnt;
-    add_event_ids(a, batch->event_id_sum);
+    audited_add_ids(a, batch->event_id_sum);
 }
 
 /* ---- roots ---- */
@@ -64,17 +64,10 @@ int audited_add_root(struct audited *a, uint64_t sequence, const uint8_t root[32
     return DSDN_OK;
 }
 
-static int by_sequence(const void *key, const void *item)
-{
-    uint64_t wanted = *(const uint64_t *)key, found = ((const struct rooted *)item)->sequence;
-    return (wanted > found) - (wanted < found);
-}
-
 const uint8_t *audited_root(const struct audited *a, uint64_t sequence)
 {
-    const struct rooted *found =
-        a->rooted_cnt ? bsearch(&sequence, a->rooted, a->rooted_cnt, sizeof *found, by_sequence) : NULL;
-    if (found) return found->root;
+    const size_t at = LIST_PLACE(a->rooted, a->rooted_cnt, sequence, sequence);
+    if (at < a->rooted_cnt && a->rooted[at].sequence == sequence) return a->rooted[at].root;
     return a->begin && sequence == a->begin - 1 && !dsdn_zero32(a->begin_root) ? a->begin_root : NULL;
 }
 
@@ -261,6 +254,6 @@ int audited_join(struct audited *a, const struct audited *range, bool *joined, s
     a->signatures += range->signatures;
     a->attestations += range->attestations;
     if (range->sound_next > range->first) a->sound_next = range->sound_next;
-    add_event_ids(a, range->event_id_sum);
+    audited_add_ids(a, range->event_id_sum);
     return DSDN_OK;
 }

@@ -61,6 +61,8 @@ static inline uint64_t audited_batches(const struct audited *a)
 /* Counts the next batch.  `signed_too`: its signatures were checked. */
 void audited_count(struct audited *a, const struct dsdn_prepared *batch, bool signed_too);
 
+void audited_add_ids(struct audited *a, const uint8_t sum[32]); /* of events that are counted elsewhere */
+
 /* Keeps the root after a batch.  Sequences must not fall. */
 int audited_add_root(struct audited *a, uint64_t sequence, const uint8_t root[32], struct dsdn_error *error);
 /* NULL if the root after that batch is not known. */

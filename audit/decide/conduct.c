@@ -1,5 +1,6 @@
 #include "audit/decide/conduct.h"
 
+#include "audit/decide/words.h"
 #include "audit/list.h"
 #include "log/hash.h"
 
@@ -71,7 +72,6 @@ void misconduct_of_preconfirmation(struct misconduct *m, const struct dsdn_preco
                                    const uint8_t header[DSDN_BATCH_FIXED_LEN], const char *difference)
 {
     uint8_t hash[32];
-    char transaction[65];
     *m = (struct misconduct){.kind = MISCONDUCT_BROKEN_PRECONFIRMATION,
                              .sequence = promise->terms.sequence,
                              .seen_at = promise->terms.sequence,
@@ -81,10 +81,9 @@ void misconduct_of_preconfirmation(struct misconduct *m, const struct dsdn_preco
     memcpy(m->evidence.broken.header, header, DSDN_BATCH_FIXED_LEN);
     dsdn_batch_hash(header, hash);
     set_id(m, hash, 1);
-    dsdn_hex_encode(promise->entry.transaction, 32, transaction);
     (void)snprintf(m->message, sizeof m->message,
                    "the sequencer has broken its preconfirmation of transaction %.16s: the batch %.128s",
-                   transaction, difference);
+                   HEX(promise->entry.transaction), difference);
 }
 
 int misconduct_of_event(struct misconduct *m, const struct dsdn_follow_event *event, uint64_t height,

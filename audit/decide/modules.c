@@ -6,14 +6,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define HEX(hash) hex((hash), (char[65]){0})
-
-static const char *hex(const uint8_t hash[32], char out[65])
-{
-    dsdn_hex_encode(hash, 32, out);
-    return out;
-}
-
 static bool has_modules(const struct dsdn_engine *engine)
 {
     return engine && dsdn_engine_catalogue(engine)->loaded;

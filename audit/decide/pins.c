@@ -1,5 +1,7 @@
 #include "audit/decide/pins.h"
 
+#include "audit/decide/words.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -33,14 +35,11 @@ void pins_differ(struct pins *pins, enum pin pin, const struct dsdn_error *how)
 
 const char *conflict_text(const struct conflict *conflict, char out[CONFLICT_TEXT_CAP])
 {
-    char ours[65], theirs[65];
-    dsdn_hex_encode(conflict->ours, 32, ours);
-    dsdn_hex_encode(conflict->theirs, 32, theirs);
     (void)snprintf(out, CONFLICT_TEXT_CAP,
                    "an earlier %s contradicted the saved log, which has header %s at height %" PRIu64
                    " in place of %s",
-                   pin_option(conflict->by == VOUCHER_WITNESS ? PIN_WITNESS : PIN_HEADER), ours,
-                   conflict->height, theirs);
+                   pin_option(conflict->by == VOUCHER_WITNESS ? PIN_WITNESS : PIN_HEADER),
+                   HEX(conflict->ours), conflict->height, HEX(conflict->theirs));
     return out;
 }
 

@@ -1,5 +1,7 @@
 #include "audit/decide/preconfirmed.h"
 
+#include "audit/decide/words.h"
+#include "audit/list.h"
 #include "statemachine/rules.h"
 
 #include <assert.h>
@@ -31,13 +33,7 @@ int preconfirmed_add(struct preconfirmed *set, const struct dsdn_preconfirmation
                      struct dsdn_key_cache *cache, struct dsdn_error *error)
 {
     assert(!set->by_sequence);
-    if (set->cnt == set->cap) {
-        const size_t cap = set->cap + set->cap / 2 + 4;
-        struct preconfirmed_item *grown = realloc(set->items, cap * sizeof *grown);
-        if (!grown) return no_memory(error);
-        set->items = grown;
-        set->cap = cap;
-    }
+    if (LIST_MAKE_ROOM(set->items, set->cnt, set->cap, "preconfirmations", error)) return DSDN_E_NO_MEMORY;
     const size_t size = promise->entry.outcome_cnt * sizeof *promise->entry.outcomes;
     uint32_t *outcomes = malloc(size);
     if (!outcomes) return no_memory(error);
@@ -54,7 +50,7 @@ void preconfirmed_free(struct preconfirmed *set)
 {
     for (size_t i = 0; i < set->cnt; i++) free((void *)set->items[i].promise.entry.outcomes);
     free(set->items);
-    free((void *)set->by_sequence);
+    free(set->by_sequence);
     free(set->terms);
     *set = (struct preconfirmed){0};
 }
@@ -67,33 +63,14 @@ void preconfirmed_forget(struct preconfirmed *set)
 
 /* ---- comparing with batches ---- */
 
-static int sequence_order(const void *a, const void *b)
-{
-    const uint64_t x = (*(struct preconfirmed_item *const *)a)->promise.terms.sequence;
-    const uint64_t y = (*(struct preconfirmed_item *const *)b)->promise.terms.sequence;
-    return (x > y) - (x < y);
-}
-
 static int sort_by_sequence(struct preconfirmed *set, struct dsdn_error *error)
 {
-    set->by_sequence = (struct preconfirmed_item **)calloc(set->cnt, sizeof *set->by_sequence);
+    set->by_sequence = calloc(set->cnt, sizeof *set->by_sequence);
     if (!set->by_sequence) return no_memory(error);
-    for (size_t i = 0; i < set->cnt; i++) set->by_sequence[i] = &set->items[i];
-    qsort((void *)set->by_sequence, set->cnt, sizeof *set->by_sequence, sequence_order);
+    for (size_t i = 0; i < set->cnt; i++)
+        set->by_sequence[i] = (struct promised){set->items[i].promise.terms.sequence, &set->items[i]};
+    qsort(set->by_sequence, set->cnt, sizeof *set->by_sequence, list_order);
     return DSDN_OK;
-}
-
-static size_t first_at_or_after(const struct preconfirmed *set, uint64_t sequence)
-{
-    size_t low = 0, high = set->cnt;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (set->by_sequence[middle]->promise.terms.sequence < sequence)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
 }
 
 static int note_sequencer(struct preconfirmed *set, const struct dsdn_sys_row_head *head,
@@ -171,9 +148,9 @@ int preconfirmed_batch(struct preconfirmed *set, const struct dsdn_engine *engin
     const uint64_t sequence = batch->batch.header.sequence;
     const int rc = set->by_sequence ? DSDN_OK : sort_by_sequence(set, error);
     if (rc) return rc;
-    for (size_t i = first_at_or_after(set, sequence);
-         i < set->cnt && set->by_sequence[i]->promise.terms.sequence == sequence; i++)
-        compare(set->by_sequence[i], engine, batch);
+    for (size_t i = LIST_PLACE(set->by_sequence, set->cnt, sequence, sequence);
+         i < set->cnt && set->by_sequence[i].sequence == sequence; i++)
+        compare(set->by_sequence[i].item, engine, batch);
     return note_sequencer(set, dsdn_head(dsdn_engine_state(engine)), error);
 }
 
@@ -329,12 +306,10 @@ struct dsdn_error preconfirmed_status(const struct preconfirmed *set)
 {
     const struct preconfirmed_item *worst = preconfirmed_worst(set);
     struct dsdn_error status = DSDN_ERROR_INIT;
-    char id[65];
     if (worst->fate == PRECONFIRMED_KEPT) return status;
-    dsdn_hex_encode(worst->promise.entry.transaction, 32, id);
     (void)dsdn_fail(&status, worst->fate == PRECONFIRMED_PENDING ? DSDN_E_AGAIN : DSDN_E_INCOMPLETE,
-                    "the preconfirmation of transaction %.16s %s %s: %s", id,
-                    worst->fate == PRECONFIRMED_LAPSED ? "has" : "is", preconfirmed_words(worst->fate),
-                    worst->reason);
+                    "the preconfirmation of transaction %.16s %s %s: %s",
+                    HEX(worst->promise.entry.transaction), worst->fate == PRECONFIRMED_LAPSED ? "has" : "is",
+                    preconfirmed_words(worst->fate), worst->reason);
     return status;
 }

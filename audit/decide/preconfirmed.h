@@ -58,7 +58,10 @@ struct sequencer_term {
 struct preconfirmed {
     struct preconfirmed_item *items; /* in the order of adding */
     size_t cnt, cap;
-    struct preconfirmed_item **by_sequence;
+    struct promised {
+        uint64_t sequence;
+        struct preconfirmed_item *item;
+    } *by_sequence;
     struct sequencer_term *terms;
     size_t term_cnt;
 };

@@ -52,7 +52,7 @@ struct base {
 };
 
 struct proven {
-    enum { PROVEN_ARCHIVE, PROVEN_DIRECTORY, PROVEN_NETWORK } kind;
+    enum { PROVEN_ARCHIVE, PROVEN_STORY, PROVEN_DIRECTORY, PROVEN_NETWORK } kind;
     const struct da_facts *da; /* NULL: no proofs were read */
     struct base base;
     uint64_t first;         /* the first batch of the source */
@@ -62,7 +62,8 @@ struct proven {
     bool saved;             /* earlier runs may have added batches */
 };
 
-/* Whether the batches below `next` are all the follower's.  Then their signatures were checked on the way in. */
+/* Whether the batches below `next` are all the follower's.  Then their signatures were checked on the way in.
+ */
 static inline bool proven_below(const struct da_facts *da, uint64_t next)
 {
     return da && da->complete != DSDN_HEIGHT_NONE && (!da->unproven.is_read || next <= da->unproven.from);
@@ -71,6 +72,12 @@ static inline bool proven_below(const struct da_facts *da, uint64_t next)
 static inline bool proven_whole(const struct da_facts *da)
 {
     return proven_below(da, UINT64_MAX);
+}
+
+/* Whether it is a directory that is read from its own checkpoint. */
+static inline bool proven_is_pruned(const struct proven *source)
+{
+    return source->kind == PROVEN_DIRECTORY && source->first && source->base.kind != BASE_CHECKPOINT;
 }
 
 /* Whether the proven heights are Celestia's, and were searched for misconduct, if only by an earlier release.

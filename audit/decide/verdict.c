@@ -1,5 +1,6 @@
 #include "audit/decide/verdict.h"
 
+#include "audit/decide/words.h"
 #include "log/text/plural.h"
 
 #include <assert.h>
@@ -67,7 +68,8 @@ static enum assurance assurance_required(const struct asked *asked, const struct
 static const char *why_not_higher(const struct proven *source, enum assurance shown, uint64_t next)
 {
     const struct da_facts *da = source->da;
-    if (shown == ASSURANCE_INCLUDED && source->kind == PROVEN_DIRECTORY && source->base.kind != BASE_CHECKPOINT)
+    if (shown == ASSURANCE_INCLUDED && source->kind == PROVEN_DIRECTORY &&
+        source->base.kind != BASE_CHECKPOINT)
         return "the directory is pruned, and was read from its own checkpoint; to trust that, pass --require included";
     if (shown == ASSURANCE_INCLUDED) return "the log starts from a trusted state, not from genesis";
     if (shown != ASSURANCE_AUTHORISED) return "not all batches were checked";
@@ -87,9 +89,10 @@ static int check_bar(const struct asked *asked, const struct proven *source, con
     const enum assurance required = assurance_required(asked, source);
     const struct da_facts *da = source->da;
     if (required && !assurance_takes_signed(asked->required) && !pins_name_network(pins))
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "only the source itself says which network this is; pass its --genesis (the file or the "
-                         "hash) or --expect-root, or ask for less with --require authorised");
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "only the source itself says which network this is; pass its --genesis (the file or the "
+            "hash) or --expect-root, or ask for less with --require authorised");
     if (shown >= required) return DSDN_OK;
     const char *gap = da && !proven_below(da, next) ? da->gap : "";
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "assurance is %s, below the required %s: %s%s%s%s",
@@ -104,10 +107,29 @@ int verdict_check_bar(const struct asked *asked, const struct proven *source, co
     return check_bar(asked, source, pins, shown, next, error);
 }
 
+int verdict_check_question(const struct asked *asked, const struct proven *source, const struct pins *pins,
+                           uint64_t next, struct dsdn_error *error)
+{
+    const struct da_facts *da = source->da;
+    const bool may_have_proofs = source->on_celestia && source->kind != PROVEN_STORY;
+    if (may_have_proofs && !proven_whole(da) && !assurance_takes_signed(asked->required))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "no Celestia proofs show these batches%s%s; use a source with proofs, or pass "
+                         "--require authorised",
+                         da ? ": " : "", da ? da->gap : "");
+    /* No header or witness vouches for the state in a pruned directory. */
+    if (proven_is_pruned(source) && asked->pins & PINS_OF_CHAIN && !asked->required)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "the directory is pruned, and no pin shows that its state after batch %" PRIu64
+                         " is true; to trust it, pass --require included",
+                         source->first - 1);
+    return verdict_check_bar(asked, source, pins, next, error);
+}
+
 /* ---- pins ---- */
 
-/* The expected root is that of --to, so a copy that ends earlier cannot contradict it.  Without --to, it may be
- * that of a batch which the proofs do not show yet. */
+/* The expected root is that of --to, so a copy that ends earlier cannot contradict it.  Without --to, it may
+ * be that of a batch which the proofs do not show yet. */
 static bool has_expected_root(const struct asked *asked, const struct da_facts *da, const struct found *found)
 {
     const bool has_left_out = da && da->unproven.cnt && !da->unproven.is_read && asked->end == UINT64_MAX;
@@ -117,22 +139,22 @@ static bool has_expected_root(const struct asked *asked, const struct da_facts *
 
 void verdict_wrong_root(const uint8_t root[32], uint64_t next, bool has_to, struct dsdn_error *error)
 {
-    char computed[65];
     const bool may_have_grown = !has_to && next > 1;
-    dsdn_hex_encode(root, 32, computed);
-    (void)dsdn_fail(error, DSDN_E_ROOT, "the state root is %s, not the expected one%s", computed,
+    (void)dsdn_fail(error, DSDN_E_ROOT, "the state root is %s, not the expected one%s", HEX(root),
                     may_have_grown ? "; if you expect the root of an earlier batch, name that with --to"
                                    : "");
     if (next) dsdn_error_in(error, next - 1);
 }
 
-static void compare_expected_root(const struct asked *asked, const struct da_facts *da, const struct found *found, struct pins *pins)
+static void compare_expected_root(const struct asked *asked, const struct da_facts *da,
+                                  const struct found *found, struct pins *pins)
 {
     struct dsdn_error how = DSDN_ERROR_INIT;
     if (found->failure.code) return;
-    (void)snprintf(pins->obstacles[PIN_ROOT], OBSTACLE_CAP,
-                   "the last proven batch has another root, and later ones were left out; name the batch with "
-                   "--to seq:N, or pass --require authorised");
+    (void)snprintf(
+        pins->obstacles[PIN_ROOT], OBSTACLE_CAP,
+        "the last proven batch has another root, and later ones were left out; name the batch with "
+        "--to seq:N, or pass --require authorised");
     if (!has_expected_root(asked, da, found)) return;
     pins_agree(pins, PIN_ROOT);
     if (dsdn_equal32(asked->expected_root, found->root)) return;
@@ -141,7 +163,8 @@ static void compare_expected_root(const struct asked *asked, const struct da_fac
 }
 
 /* Adds the pins that concern the last state to those that were compared on the way. */
-static void compare_pins(const struct asked *asked, const struct da_facts *da, const struct found *found, struct pins *pins)
+static void compare_pins(const struct asked *asked, const struct da_facts *da, const struct found *found,
+                         struct pins *pins)
 {
     *pins = *found->pins;
     compare_expected_root(asked, da, found, pins);
@@ -257,8 +280,7 @@ void verdict_decide(const struct asked *asked, const struct proven *source, cons
     const bool is_unchecked = v->gaps.cnt || (asked->verify && audited_first_open(found->audited));
     if (!found->faulty && !decisive && !v->new_fault && !is_unchecked && audited_batches(found->audited))
         v->assurance = assurance_shown(asked, source, found->audited, &v->pins);
-    if (!v->log.code && !check_extent(asked, found, &v->log))
-        (void)check_trust(asked, source, found, v);
+    if (!v->log.code && !check_extent(asked, found, &v->log)) (void)check_trust(asked, source, found, v);
     if (found->reexecuted.code &&
         (!v->log.code || (is_incomplete(&v->log) && !is_incomplete(&found->reexecuted))))
         v->log = found->reexecuted;

@@ -49,7 +49,7 @@ struct found {
     const struct pins *pins; /* those that were compared on the way */
     uint32_t agreeing;       /* of the validators that were asked for */
     bool cosigners_checked;
-    struct dsdn_error cosigned;   /* the result of that */
+    struct dsdn_error cosigned; /* the result of that */
     struct coverage coverage;
     struct dsdn_error reexecuted; /* the result of --reexecute */
     struct dsdn_error unkept;     /* that of --preconfirmation, which says nothing about the log */
@@ -68,10 +68,12 @@ struct verdict {
 void verdict_decide(const struct asked *asked, const struct proven *source, const struct found *found,
                     struct verdict *verdict);
 
-/* For a command that only answers from the batches below `next`, or samples them, and has checked their
- * signatures.  INCOMPLETE unless that is as much as was asked for. */
+/* For a command that samples the batches below `next`, or answers from them, and has checked their
+ * signatures.  INCOMPLETE unless that is as much as was asked for.  A question needs proofs, but no pin. */
 int verdict_check_bar(const struct asked *asked, const struct proven *source, const struct pins *pins,
                       uint64_t next, struct dsdn_error *error);
+int verdict_check_question(const struct asked *asked, const struct proven *source, const struct pins *pins,
+                           uint64_t next, struct dsdn_error *error);
 
 /* The last step of verdict_decide, for a sample: how a command ends whose result for the log is `log`. */
 struct dsdn_error verdict_status(const struct dsdn_error *log, const struct conduct *conduct,

@@ -7,6 +7,12 @@
 #include <stdio.h>
 #include <time.h>
 
+const char *hex_words(const uint8_t hash[32], char out[65])
+{
+    dsdn_hex_encode(hash, 32, out);
+    return out;
+}
+
 const char *verdict_date(uint64_t time_ms, char out[VERDICT_DATE_CAP])
 {
     time_t seconds = (time_t)(time_ms / 1000);
@@ -77,6 +83,5 @@ void verdict_member(struct dsdn_text *t, int rc, const struct dsdn_error *failur
 {
     char text[VERDICT_MAX];
     verdict_write(text, rc, failure, good);
-    dsdn_text_key(t, "verdict");
-    dsdn_text_string(t, text);
+    dsdn_text_member_string(t, "verdict", text);
 }

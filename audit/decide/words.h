@@ -8,6 +8,10 @@
 #define VERDICT_MAX      2048u
 #define VERDICT_DATE_CAP 40u
 
+/* 32 bytes in hex.  The string lives until the end of the enclosing block. */
+#define HEX(hash) hex_words((hash), (char[65]){0})
+const char *hex_words(const uint8_t hash[32], char out[65]);
+
 /* verdict_date writes a time as "2026-12-30 18:04 UTC", and returns `out`. */
 const char *verdict_date(uint64_t time_ms, char out[VERDICT_DATE_CAP]);
 

@@ -68,8 +68,7 @@ int avail_open(struct input *in, const struct audit_options *options, struct dsd
     if (rc) return rc;
     in->kind = INPUT_LOG;
     rc = open_layer(&r, in->name + strlen(PREFIX), &genesis, error);
-    if (!rc) rc = temporary_directory(in->dir, sizeof in->dir, error);
-    in->temporary = !rc;
+    if (!rc) rc = log_directory(in, NULL, error);
     if (!rc) rc = feed_follow(in->dir, &genesis, options, NULL, &r.feed.follow, error);
     if (!rc) rc = closing_begin(&closing, in, r.feed.follow, error);
     r.feed.closing = &closing;
@@ -81,10 +80,7 @@ int avail_open(struct input *in, const struct audit_options *options, struct dsd
     signed_headers_free(&r.feed.headers);
     dsdn_da_close(r.da);
     dsdn_genesis_free(&genesis);
-    if (!rc && facts.alarm.code) {
-        if (error) *error = facts.alarm;
-        return facts.alarm.code;
-    }
+    if (!rc) rc = fail_as(facts.alarm.code, &facts.alarm, error);
     if (!rc) rc = dsdn_store_open(in->dir, NULL, &in->store, NULL, error);
     return rc ? rc : dsdn_store_source(in->store, &in->source, error);
 }

@@ -9,8 +9,6 @@
 #include "log/text/node_url.h"
 #include "log/typed.h"
 
-#include <stdlib.h>
-
 bool celestia_named(const char *source)
 {
     return strncmp(source, CELESTIA_PREFIX, sizeof CELESTIA_PREFIX - 1) == 0;
@@ -194,24 +192,30 @@ static int read_header(const struct dsdn_celestia_block *block, bool checks_comm
     return DSDN_OK;
 }
 
+int celestia_testimony_read(struct dsdn_view result, bool checks_commit, struct celestia_testimony *said,
+                            struct dsdn_error *error)
+{
+    struct dsdn_block_answer answer;
+    int rc = dsdn_json_read_block(result, &answer, error);
+    if (rc) return rc;
+    rc = read_header(&answer.block, checks_commit, said, error);
+    dsdn_block_answer_free(&answer);
+    return rc;
+}
+
 static int ask_header(const struct celestia *c, uint64_t height, bool checks_commit, struct celestia_testimony *said,
                       struct dsdn_error *error)
 {
     struct dsdn_endpoint endpoint;
     struct dsdn_rpc *rpc = NULL;
     struct dsdn_rpc_call *call = NULL;
-    struct dsdn_block_answer answer;
     *said = (struct celestia_testimony){.answer = DSDN_DA_UNAVAILABLE};
     int rc = dsdn_endpoint_open(&endpoint, &c->endpoint, error);
     if (rc) return rc;
     rc = dsdn_rpc_new(&(struct dsdn_rpc_options){.connections = 1}, &rpc, error);
     if (!rc) rc = ask_height(rpc, &endpoint, height, NULL, &call, error);
     if (call && dsdn_rpc_done(call)) said->answer = dsdn_rpc_done(call)->meaning.answer;
-    if (!rc) rc = dsdn_json_read_block(dsdn_rpc_done(call)->result, &answer, error);
-    if (!rc) {
-        rc = read_header(&answer.block, checks_commit, said, error);
-        dsdn_block_answer_free(&answer);
-    }
+    if (!rc) rc = celestia_testimony_read(dsdn_rpc_done(call)->result, checks_commit, said, error);
     if (rpc) {
         dsdn_rpc_end_call(rpc, call);
         dsdn_rpc_free(rpc);
@@ -315,8 +319,7 @@ int celestia_end(const struct celestia *c, uint64_t *to, struct dsdn_error *erro
     struct place place = {PLACE_NONE, 0, NULL};
     uint64_t head;
     int rc = celestia_head(c, &head, error);
-    if (!rc && c->options->to)
-        rc = options_place("to", c->options->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &place, error);
+    if (!rc) rc = options_place("to", c->options->to, PLACES_TO, &place, error);
     if (rc) return rc;
     *to = place.kind == PLACE_HEIGHT ? place.number : head;
     if (*to < c->genesis.event.da_start)

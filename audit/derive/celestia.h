@@ -9,7 +9,7 @@
 #include "audit/heights/linker.h"
 #include "audit/heights/signed_headers.h"
 #include "audit/plan/genesis.h"
-#include "audit/check/progress.h"
+#include "audit/progress.h"
 #include "audit/derive/source.h"
 #include "audit/decide/proven.h"
 
@@ -89,6 +89,8 @@ struct celestia_testimony {
 int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height,
                             struct celestia_testimony *said, struct dsdn_error *error);
 
+/* Reads the result of a call for a header.  It leaves said->answer as it is. */
+int celestia_testimony_read(struct dsdn_view result, bool checks_commit, struct celestia_testimony *said, struct dsdn_error *error);
 /* Warns if the token would go to that node in clear text. */
 void celestia_warn_of_witness(const struct audit_options *options, const char *url);
 
@@ -160,12 +162,14 @@ struct given_heights {
     void *self;
 };
 
+/* Verifies one header from the node's trusted one.  `whole` is as in struct feed_reader. */
+int celestia_verify_header(const struct celestia *c, uint64_t height, bool whole, struct dsdn_origin *out, struct dsdn_error *error);
 /* The linker of a node, which must outlive it. */
 struct linker celestia_linker(struct celestia *c);
 
 /* ---- heights/: both as sources ---- */
 
-/* celestia_open follows the primary and makes in->source and in->store the log that came out. */
+/* Follows the node that in->name names, as one attempt of detour_open. */
 int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 
 /* stored_derive follows the proofs of the archive or data directory in *in, fills in->da, and makes in->source the log that

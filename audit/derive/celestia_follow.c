@@ -22,8 +22,7 @@ static int note(struct feed *f, const struct dsdn_follow_event *e, uint64_t heig
 /* A failed checkpoint and a full tree are news about this machine, not about the log. */
 static bool about_the_log(int code)
 {
-    int class = dsdn_error_exit(code);
-    return class == 3 || (class == 4 && code != DSDN_E_TOO_LARGE);
+    return is_false_or_damaged(code) && code != DSDN_E_TOO_LARGE;
 }
 
 static int take_events(struct feed *f, uint64_t height, struct dsdn_error *error)
@@ -37,10 +36,8 @@ static int take_events(struct feed *f, uint64_t height, struct dsdn_error *error
         certified_event(&f->facts->certified, f->follow, &e);
         if (f->closing) closing_event(f->closing, &e);
         if (!rc && f->event) rc = f->event(f->listener, &e, error);
-        if (!rc && e.kind == DSDN_FOLLOW_HALTED) {
-            if (error) *error = e.error;
-            rc = e.error.code ? e.error.code : DSDN_E_UPGRADE_REQUIRED;
-        }
+        if (!rc && e.kind == DSDN_FOLLOW_HALTED)
+            rc = fail_as(e.error.code ? e.error.code : DSDN_E_UPGRADE_REQUIRED, &e.error, error);
     }
     return rc;
 }
@@ -87,8 +84,7 @@ static int next_height(struct feed *f, struct reading *r, uint64_t want, struct 
     const struct dsdn_da_height *waiting = dsdn_follow_next_ahead(f->follow);
     if (waiting) return *h = *waiting, DSDN_OK;
     if (!r->rc || want != r->failed_at) return f->get(f->self, want, h, error);
-    if (error) *error = r->why;
-    return r->rc;
+    return fail_as(r->rc, &r->why, error);
 }
 
 static int feed_height(struct feed *f, const struct dsdn_da_height *h, struct dsdn_error *error)

@@ -26,15 +26,13 @@ static int copy_unchanged(const char *from, const char *to, struct dsdn_error *e
 int index_copy_open(const char *dir, struct dsdn_store *store, struct dsdn_index **index,
                     struct dsdn_error *error)
 {
-    char temporary[PATH_MAX - 16], from[PATH_MAX], to[PATH_MAX];
+    char temporary[PATH_MAX - 16];
     struct dsdn_view bytes = dsdn_store_genesis(store);
     struct dsdn_genesis genesis;
     int rc = dsdn_genesis_decode(&genesis, bytes.bytes, bytes.len, error);
     if (rc) return rc;
     rc = temporary_directory(temporary, sizeof temporary, error);
-    snprintf(from, sizeof from, "%.4000s/index/data.mdb", dir);
-    snprintf(to, sizeof to, "%s/data.mdb", temporary);
-    if (!rc) rc = copy_unchanged(from, to, error);
+    if (!rc) rc = copy_unchanged(DSDN_FILE_IN(dir, "index/data.mdb"), DSDN_FILE_IN(temporary, "data.mdb"), error);
     if (!rc) rc = dsdn_index_open(temporary, genesis.hash, false, index, error);
     temporary_remove(temporary); /* the open index keeps its files */
     dsdn_genesis_free(&genesis);

@@ -6,7 +6,7 @@
 #include "audit/derive/celestia.h"
 #include "audit/heights/kept.h"
 #include "audit/heights/review.h"
-#include "audit/check/votes.h"
+#include "audit/derive/votes.h"
 #include "net/clock.h"
 
 #include <errno.h>
@@ -41,7 +41,8 @@ static int ask_for_news(const struct input *in, const struct audit_options *opti
 static int read_on(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     struct input again;
-    int rc = input_open_again(&again, in, options, error);
+    int rc = input_open_planned(&again, in->name, options, &in->plan, &(struct input_aids){.kept = in->kept},
+                                error);
     if (!rc) rc = review_input(&again, true, error);
     if (!rc && in->da->complete != DSDN_HEIGHT_NONE && again.da->complete < in->da->complete)
         rc = dsdn_fail(error, DSDN_E_AGAIN, "the source has fallen behind height %llu",

@@ -1,7 +1,6 @@
 /* more.c: --follow: a source that grows. */
 #include "audit/heights/kept.h"
-#include "audit/check/session.h"
-#include "audit/decide/proven.h"
+#include "audit/derive/session.h"
 #include "log/rollback.h"
 
 int input_grows(const struct input *in, const struct audit_options *options, struct dsdn_error *error)

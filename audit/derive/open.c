@@ -4,11 +4,11 @@
 #include "audit/derive/avail.h"
 #include "audit/derive/celestia.h"
 #include "audit/heights/days.h"
+#include "audit/heights/detour.h"
 #include "audit/heights/network.h"
 #include "audit/heights/review.h"
 #include "audit/plan/ignored.h"
 #include "audit/derive/opening.h"
-#include "audit/copies/spool.h"
 #include "audit/derive/witnesses.h"
 #include "log/archive.h"
 #include "roles/fixture/fixture.h"
@@ -17,7 +17,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -56,18 +55,11 @@ void input_add_derivation(const char *prefix, input_derivation *derive)
 static int open_derived(struct input *in, struct dsdn_error *error)
 {
     in->kind = INPUT_LOG;
-    int rc = temporary_directory(in->dir, sizeof in->dir, error);
-    in->temporary = in->derived = !rc;
+    in->derived = true;
+    int rc = log_directory(in, NULL, error);
     if (!rc) rc = derivation.derive(in->name + strlen(derivation.prefix), in->dir, error);
     if (!rc) rc = dsdn_store_open(in->dir, NULL, &in->store, NULL, error);
     return rc ? rc : dsdn_store_source(in->store, &in->source, error);
-}
-
-static bool is_fixture(const char *directory)
-{
-    char path[4096];
-    int len = snprintf(path, sizeof path, "%s/" DSDN_FIXTURE_STORY, directory);
-    return (size_t)len < sizeof path && is_regular(path);
 }
 
 static int open_fixture(struct input *in, struct dsdn_error *error)
@@ -139,7 +131,8 @@ static int open_stream(struct input *in, int fd, struct dsdn_error *error)
     int rc = dsdn_archive_open_stream(fd, name, &in->source, error);
     if (rc) return rc;
     if (may_be_read_twice(in)) in->kind = INPUT_ARCHIVE;
-    const bool needs_file = in->kind == INPUT_ARCHIVE || o->rereads || is_time(o->from) || is_time(o->to) || is_time(o->at);
+    const bool needs_file = in->kind == INPUT_ARCHIVE || o->rereads || in->plan.from.kind == PLACE_TIME ||
+                            in->plan.to.kind == PLACE_TIME || is_time(o->at);
     return needs_file ? spool_input(in, fd, name, error) : DSDN_OK;
 }
 
@@ -168,7 +161,7 @@ enum source_kind source_kind_of(const char *name)
     const bool exists = stat(name, &st) == 0;
     if (exists && !S_ISDIR(st.st_mode)) return S_ISREG(st.st_mode) ? SOURCE_ARCHIVE : SOURCE_PIPE;
     if (days_named(name)) return mirror_is_url(name) ? SOURCE_DAYS_URL : SOURCE_DAYS;
-    if (exists) return is_fixture(name) ? SOURCE_STORY : SOURCE_DIRECTORY;
+    if (exists) return is_regular(DSDN_FILE_IN(name, DSDN_FIXTURE_STORY)) ? SOURCE_STORY : SOURCE_DIRECTORY;
     if (celestia_named(name)) return SOURCE_NODE;
     if (peers_named(name)) return SOURCE_TICKET;
     if (avail_named(name)) return SOURCE_AVAIL;
@@ -199,9 +192,9 @@ static int open_container(struct input *in, const struct audit_options *o, struc
     case SOURCE_DIRECTORY: return open_log(in, o->quiet, error);
     case SOURCE_STORY: return open_fixture(in, error);
     case SOURCE_DAYS:
-    case SOURCE_DAYS_URL: return days_open(in, o, error);
-    case SOURCE_NODE: return celestia_open(in, o, error);
-    case SOURCE_TICKET: return peers_open(in, o, error);
+    case SOURCE_DAYS_URL: return detour_open(in, days_open, error);
+    case SOURCE_NODE: return detour_open(in, celestia_open, error);
+    case SOURCE_TICKET: return detour_open(in, peers_open, error);
     case SOURCE_AVAIL: return avail_open(in, o, error);
     case SOURCE_MEMBERS: return witnesses_open(in, o, error);
     case SOURCE_DERIVATION: return open_derived(in, error);
@@ -242,8 +235,8 @@ static void search_rules(struct input *in, struct ledger_rules *found)
 {
     const struct audit_options *o = in->options;
     bool skips = !o->verify || in->source->first;
-    if (in->source->first && session_checkpoint_option(o))
-        (void)ledger_rules_of_checkpoint(found, session_checkpoint_option(o));
+    if (in->source->first && plan_checkpoint(&in->plan))
+        (void)ledger_rules_of_checkpoint(found, plan_checkpoint(&in->plan));
     ledger_rules_of_source(found, in->source, skips ? ledger_rules_of_store(found, in->store, in->dir) : 0);
 }
 
@@ -259,10 +252,9 @@ static int choose_catalogue(struct input *in, bool newest, struct dsdn_error *er
     if (!rc || !found.given) search_rules(in, &found);
     const struct dsdn_error *failure = rc && !found.newest ? &missing : &found.contradicted;
     if (!failure->code)
-        return ledger_rules_catalogue(&found, in->without_root && !in->options->follow, &in->catalogue,
+        return ledger_rules_catalogue(&found, !input_is_of_run(in) && !in->options->follow, &in->catalogue,
                                       error);
-    if (error) *error = *failure;
-    return failure->code;
+    return fail_as(failure->code, failure, error);
 }
 
 int input_learn_upgrades(struct input *in, struct dsdn_error *error)
@@ -275,13 +267,13 @@ static int open_input(struct input *in, struct dsdn_error *error)
     const struct audit_options *options = in->options;
     int rc = open_container(in, options, error);
     if (!rc) rc = open_genesis(in, options->genesis, error);
-    if (!rc && !in->catalogue) rc = choose_catalogue(in, in->without_root || options->roles, error);
+    if (!rc && !in->catalogue) rc = choose_catalogue(in, !input_is_of_run(in) || options->roles, error);
     if (!rc) rc = check_known(in, error);
     bool untouched = in->untouched || rc == DSDN_E_CATALOGUE;
     struct conduct evidence = in->conduct;
     struct pins pins = in->pins;
     if (rc == DSDN_E_WRONG_GENESIS && !untouched) pins_differ(&pins, PIN_GENESIS, error);
-    bool keeps_evidence = !in->without_root; /* an audit reports it, whatever has failed */
+    bool keeps_evidence = input_is_of_run(in); /* an audit reports it, whatever has failed */
     if (keeps_evidence) in->conduct = (struct conduct){0};
     if (rc) input_close(in);
     if (keeps_evidence) in->conduct = evidence;
@@ -299,19 +291,7 @@ int input_open_planned(struct input *in, const char *argument, const struct audi
                          .fd = -1,
                          .aids = *aids,
                          .watcher = aids->watcher,
-                         .without_root = plan->errand.kind != ERRAND_RUN};
-    return open_input(in, error);
-}
-
-int input_open_again(struct input *in, const struct input *first, const struct audit_options *options,
-                     struct dsdn_error *error)
-{
-    *in = (struct input){.options = options,
-                         .plan = first->plan,
-                         .name = first->name,
-                         .fd = -1,
-                         .kept = first->kept,
-                         .without_root = first->without_root};
+                         .kept = aids->kept};
     return open_input(in, error);
 }
 

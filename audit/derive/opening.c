@@ -1,6 +1,6 @@
 #include "audit/derive/opening.h"
 
-#include "audit/decide/proven.h"
+#include "audit/decide/words.h"
 #include "log/archive.h"
 
 #include <assert.h>
@@ -31,17 +31,15 @@ int opening_compare(const struct session *s, const uint8_t root[32], struct dsdn
     struct input *in = s->input;
     struct dsdn_roots roots;
     struct dsdn_error how = DSDN_ERROR_INIT;
-    char computed[65];
     assert(!s->unverified);
     const int rc = dsdn_engine_root(s->engine, options_jobs(in->options), &roots, error);
     if (rc) return rc;
     pins_agree(&in->pins, PIN_CHECKPOINT);
     if (dsdn_equal32(roots.state, root)) return DSDN_OK;
-    dsdn_hex_encode(roots.state, 32, computed);
-    (void)dsdn_fail_at(&how, DSDN_E_ROOT, session_checkpoint_option(in->options), DSDN_NO_OFFSET,
+    (void)dsdn_fail_at(&how, DSDN_E_ROOT, plan_checkpoint(&in->plan), DSDN_NO_OFFSET,
                        "the checkpoint of --from is false: the log's state before batch %" PRIu64
                        " has the root %s",
-                       session_next(s), computed);
+                       session_next(s), HEX(roots.state));
     pins_differ(&in->pins, PIN_CHECKPOINT, &how);
     return DSDN_OK;
 }
@@ -54,7 +52,9 @@ static int replay_and_compare(struct input *in, const struct dsdn_checkpoint_inf
     struct session own;
     int rc = session_begin_checked(&own, in, &own_start, given->sequence, error);
     progress_start(&progress, in->options, "checking the checkpoint", given->sequence);
-    if (!rc) rc = session_forward(&own, options_jobs(in->options), DSDN_CHECK_BODY, given->sequence, &progress, error);
+    if (!rc)
+        rc = session_forward(&own, options_jobs(in->options), DSDN_CHECK_BODY, given->sequence, &progress,
+                             error);
     progress_hide(&progress);
     if (!rc) rc = opening_compare(&own, given->roots.state, error);
     session_end(&own);
@@ -64,7 +64,7 @@ static int replay_and_compare(struct input *in, const struct dsdn_checkpoint_inf
 /* Only the file's header is read here.  Whoever restores its rows checks them against the root in it. */
 int opening_check(struct input *in, struct dsdn_error *error)
 {
-    const char *path = session_checkpoint_option(in->options);
+    const char *path = plan_checkpoint(&in->plan);
     struct dsdn_source *source = in->source;
     struct dsdn_checkpoint_info given;
     if (!path || !opening_is_pin(in)) return DSDN_OK;
@@ -77,7 +77,7 @@ int opening_check(struct input *in, struct dsdn_error *error)
 
 int opening_require(struct input *in, struct dsdn_error *error)
 {
-    if (!session_checkpoint_option(in->options)) return DSDN_OK;
+    if (!plan_checkpoint(&in->plan)) return DSDN_OK;
     const int rc = opening_check(in, error);
     if (!rc && in->pins.results[PIN_CHECKPOINT] == PIN_NOT_COMPARED)
         input_warn(in, "the checkpoint of --from is taken on trust, because the source lacks the batches "

@@ -9,7 +9,7 @@
 #ifndef DSDN_AUDIT_OPENING_H
 #define DSDN_AUDIT_OPENING_H
 
-#include "audit/check/session.h"
+#include "audit/derive/session.h"
 
 /* Whether the source has proofs, and batches from the start of its log. */
 bool opening_is_pin(const struct input *in);

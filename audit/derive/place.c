@@ -22,8 +22,8 @@ static uint64_t source_end(const struct input *in)
     return in->source->first + in->source->count;
 }
 
-/* As the end of a range, a proven height means what had been posted by it.  Without proofs, only a batch's origin
- * is known. */
+/* As the end of a range, a proven height means what had been posted by it.  Without proofs, only a batch's
+ * origin is known. */
 static bool is_proven_height(const struct input *in, const struct place *to)
 {
     return to->kind == PLACE_HEIGHT && proven_whole(in->da) && in->da->complete >= to->number;
@@ -46,17 +46,9 @@ static uint64_t closed_end(const struct input *in)
 static int read_mark(const struct input *in, uint64_t sequence, enum place_kind kind, uint64_t *mark,
                      struct dsdn_error *error)
 {
-    struct dsdn_source *source = in->source;
-    struct dsdn_buffer buffer = {NULL, 0, 0};
-    struct dsdn_record record;
     struct dsdn_header header;
-    int rc = dsdn_source_seek(source, sequence, error);
-    if (!rc) rc = dsdn_source_next(source, &buffer, &record, error);
-    if (!rc) rc = dsdn_record_check(&record, error);
-    if (!rc) rc = verified_check(&in->verified, sequence, &record, error);
-    if (!rc) rc = dsdn_header_decode(record.batch, record.len, &header, error);
+    const int rc = input_batch_header(in, sequence, &header, (uint8_t[32]){0}, error);
     if (!rc) *mark = kind == PLACE_TIME ? header.time_ms : header.origin.height;
-    dsdn_buffer_free(&buffer);
     return rc;
 }
 
@@ -84,7 +76,8 @@ int input_check_age(const struct input *in, struct dsdn_error *error)
 {
     const struct da_facts *da = in->da;
     if (!in->plan.asks_for_newest || !da || da->complete == DSDN_HEIGHT_NONE) return DSDN_OK;
-    return coverage_check_age(da->time_ms, in->pins.witness_time_ms, in->plan.must_be_recent ? clock_time() : 0, error);
+    return coverage_check_age(da->time_ms, in->pins.witness_time_ms,
+                              in->plan.must_be_recent ? clock_time() : 0, error);
 }
 
 static bool covers_start(const struct input *in, const struct place *from, uint64_t first)
@@ -98,7 +91,8 @@ static bool covers_start(const struct input *in, const struct place *from, uint6
 enum { BATCH_WORDS_CAP = 112 };
 
 /* "batch 7", with its time or origin if the place is one. */
-static const char *batch_words(const struct input *in, const struct place *place, uint64_t sequence, char out[BATCH_WORDS_CAP])
+static const char *batch_words(const struct input *in, const struct place *place, uint64_t sequence,
+                               char out[BATCH_WORDS_CAP])
 {
     char time[48];
     uint64_t mark;
@@ -112,9 +106,11 @@ static const char *batch_words(const struct input *in, const struct place *place
     return out;
 }
 
-static int starts_late(const struct input *in, const struct place *from, uint64_t first, struct dsdn_error *error)
+static int starts_late(const struct input *in, const struct place *from, uint64_t first,
+                       struct dsdn_error *error)
 {
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source starts at %s, %s --from", batch_words(in, from, first, (char[BATCH_WORDS_CAP]){0}),
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source starts at %s, %s --from",
+                     batch_words(in, from, first, (char[BATCH_WORDS_CAP]){0}),
                      needs_search(from) ? "and may lack batches since" : "after");
 }
 
@@ -127,13 +123,16 @@ static int ends_early(const struct input *in, const struct place *to, uint64_t n
     if (!to->kind) return input_check_age(in, error);
     if (!next) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches");
     if (to->kind == PLACE_TIME && !read_mark(in, next, to->kind, &mark, NULL) && mark > to->number)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "%s, the first after %s, is not final yet, so the period can still change; try again later or with a "
-                         "longer source, or pass --require authorised", batch_words(in, to, next, words), option);
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "%s, the first after %s, is not final yet, so the period can still change; try again later or with a "
+            "longer source, or pass --require authorised",
+            batch_words(in, to, next, words), option);
     if (da && da->unproven.cnt && !da->unproven.is_read)
         (void)snprintf(left_out, sizeof left_out, "; --require authorised also reads %s that no proof shows",
                        COUNTED(da->unproven.cnt, "batch", "batches"));
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends after %s, %s %s%s%s", batch_words(in, to, next - 1, words),
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends after %s, %s %s%s%s",
+                     batch_words(in, to, next - 1, words),
                      needs_search(to) ? "and may lack batches up to" : "before", option,
                      in->options->at ? "; omit --at for its newest state" : "", left_out);
 }
@@ -141,7 +140,9 @@ static int ends_early(const struct input *in, const struct place *to, uint64_t n
 struct coverage input_coverage(const struct input *in, uint64_t first, uint64_t next)
 {
     const struct audit_plan *plan = &in->plan;
-    struct coverage c = {.has_start = covers_start(in, &plan->from, first), .end = input_closure(in, &plan->to, next), .lack = DSDN_ERROR_INIT};
+    struct coverage c = {.has_start = covers_start(in, &plan->from, first),
+                         .end = input_closure(in, &plan->to, next),
+                         .lack = DSDN_ERROR_INIT};
     if (!c.has_start)
         (void)starts_late(in, &plan->from, first, &c.lack);
     else if (!c.end)
@@ -152,14 +153,7 @@ struct coverage input_coverage(const struct input *in, uint64_t first, uint64_t 
 int input_covers(struct input *in, uint64_t first, uint64_t next, struct dsdn_error *error)
 {
     const struct coverage c = input_coverage(in, first, next);
-    if (c.lack.code && error) *error = c.lack;
-    return c.lack.code;
-}
-
-void input_warn_unless_covered(struct input *in, uint64_t first, uint64_t next)
-{
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    if (input_covers(in, first, next, &why)) input_warn(in, "%s", why.message);
+    return fail_as(c.lack.code, &c.lack, error);
 }
 
 /* ---- finding a place ---- */
@@ -174,10 +168,7 @@ static int search(const struct input *in, enum place_kind kind, uint64_t least, 
         struct dsdn_error why = DSDN_ERROR_INIT;
         uint64_t middle = low + (high - low) / 2, mark = UINT64_MAX;
         int rc = read_mark(in, middle, kind, &mark, &why);
-        if (rc && dsdn_error_exit(rc) != 4) {
-            if (error) *error = why;
-            return rc;
-        }
+        if (rc && dsdn_error_exit(rc) != 4) return fail_as(rc, &why, error);
         if (mark < least) {
             low = middle + 1;
         } else {
@@ -195,8 +186,7 @@ int place_first_after(struct dsdn_source *source, const struct place *place, uin
     struct dsdn_error damage = DSDN_ERROR_INIT;
     const struct input own_log = {.source = source};
     int rc = search(&own_log, place->kind, place->number + 1, end, border, &damage, error);
-    if (!rc && damage.code && error) *error = damage;
-    return rc ? rc : damage.code;
+    return rc ? rc : fail_as(damage.code, &damage, error);
 }
 
 static int no_batches(const struct input *in, const struct place *place, bool end, struct dsdn_error *error)
@@ -238,7 +228,8 @@ static int resolve(struct input *in, struct place *place, bool end, bool must_co
 {
     struct dsdn_error damage = DSDN_ERROR_INIT;
     uint64_t border = 0;
-    const bool is_unproven = place->kind == PLACE_SEQUENCE && in->da && in->da->unproven.cnt && place->number >= source_end(in);
+    const bool is_unproven =
+        place->kind == PLACE_SEQUENCE && in->da && in->da->unproven.cnt && place->number >= source_end(in);
     if (is_unproven && must_cover) return ends_early(in, place, source_end(in), error);
     if (!needs_search(place)) return DSDN_OK;
     if (end && closed_end(in)) {
@@ -266,7 +257,8 @@ static int resolve(struct input *in, struct place *place, bool end, bool must_co
     } else {
         if (border == (end ? first : next)) return no_batches(in, place, end, error);
         if (must_cover && end && !input_closure(in, place, border)) rc = ends_early(in, place, border, error);
-        if (must_cover && !end && !covers_start(in, place, border)) rc = starts_late(in, place, border, error);
+        if (must_cover && !end && !covers_start(in, place, border))
+            rc = starts_late(in, place, border, error);
         *place = (struct place){PLACE_SEQUENCE, border - end, NULL};
     }
     return rc || first == next ? rc : dsdn_source_seek(in->source, first, error);

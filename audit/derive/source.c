@@ -18,7 +18,8 @@ bool genesis_on_celestia(const struct dsdn_genesis *genesis)
 struct proven input_proven(const struct input *in)
 {
     const uint64_t first = in->source ? in->source->first : 0;
-    return (struct proven){.kind = in->kind == INPUT_DA ? PROVEN_NETWORK : in->kind == INPUT_LOG ? PROVEN_DIRECTORY : PROVEN_ARCHIVE,
+    return (struct proven){.kind = in->kind == INPUT_DA ? PROVEN_NETWORK : in->kind == INPUT_LOG ? PROVEN_DIRECTORY
+                                 : in->kind == INPUT_FIXTURE ? PROVEN_STORY : PROVEN_ARCHIVE,
                            .da = in->da,
                            .base = {.kind = first ? BASE_TRUSTED_STATE : BASE_GENESIS, .next = first},
                            .first = first,
@@ -31,11 +32,9 @@ struct proven input_proven(const struct input *in)
 void input_log_dir(const char *name, char dir[INPUT_DIR_MAX])
 {
     static const char *const inside[] = {"log", "follow/log", "coordinator/log"}; /* a daemon, a home, `dsdn dev` */
-    char genesis[INPUT_DIR_MAX + 16];
     for (size_t i = 0; i < sizeof inside / sizeof *inside; i++) {
         snprintf(dir, INPUT_DIR_MAX, "%.4000s/%s", name, inside[i]);
-        snprintf(genesis, sizeof genesis, "%s/genesis.bin", dir);
-        if (is_regular(genesis)) return;
+        if (is_regular(DSDN_FILE_IN(dir, "genesis.bin"))) return;
     }
     snprintf(dir, INPUT_DIR_MAX, "%s", name);
 }
@@ -97,17 +96,21 @@ int input_check(struct input *in, struct dsdn_error *error)
                : DSDN_OK;
 }
 
-int input_batch_hash(struct input *in, uint64_t sequence, uint8_t hash[32], struct dsdn_error *error)
+int input_batch_header(const struct input *in, uint64_t sequence, struct dsdn_header *header, uint8_t hash[32], struct dsdn_error *error)
 {
     struct dsdn_buffer buffer = {NULL, 0, 0};
     struct dsdn_record record;
-    struct dsdn_batch batch;
     int rc = dsdn_source_seek(in->source, sequence, error);
     if (!rc) rc = dsdn_source_next(in->source, &buffer, &record, error);
     if (!rc) rc = dsdn_record_check(&record, error);
     if (!rc) rc = verified_check(&in->verified, sequence, &record, error);
-    if (!rc) rc = dsdn_batch_decode(record.batch, record.len, &batch, error);
-    if (!rc) memcpy(hash, batch.hash, 32);
+    if (!rc) rc = dsdn_header_decode(record.batch, record.len, header, error);
+    if (!rc) dsdn_batch_hash(record.batch, hash);
     dsdn_buffer_free(&buffer);
     return rc;
+}
+
+int input_batch_hash(const struct input *in, uint64_t sequence, uint8_t hash[32], struct dsdn_error *error)
+{
+    return input_batch_header(in, sequence, &(struct dsdn_header){0}, hash, error);
 }

@@ -8,10 +8,11 @@
 #include "audit/decide/conduct.h"
 #include "audit/decide/proven.h"
 #include "audit/derive/verified.h"
-#include "audit/check/warnings.h"
+#include "audit/derive/warnings.h"
 #include "log/genesis.h"
 #include "log/source.h"
 #include "log/store.h"
+#include "roles/fixture/fixture_files.h"
 #include "statemachine/catalogue.h"
 #include "views/catalogues.h"
 #include "views/output.h"
@@ -40,6 +41,7 @@ struct input_aids {
     int (*head_start)(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, const struct anchor *trusted,
                       bool *given, struct dsdn_error *error);
     copy_verifier *verify_copy; /* for a ticket's first answer */
+    struct kept_follower *kept; /* which a look may use, and leave */
 };
 
 struct input {
@@ -62,7 +64,7 @@ struct input {
     struct votes *votes;      /* that the peers of a ticket gave (votes.h); NULL: nobody was asked */
     int fd;                   /* of a pipe that was opened here; -1 otherwise */
     struct warnings warnings;
-    struct dsdn_io spooled;   /* reads the copy of a pipe (spool.h) */
+    struct dsdn_io spooled;   /* reads the copy of a pipe (pipe.c) */
     struct dsdn_genesis genesis;
     const struct dsdn_catalogue *catalogue;
     int unanswered;        /* --follow: the code with which the last look failed, or 0; */
@@ -74,7 +76,6 @@ struct input {
     struct kept_follower *kept;   /* --follow: for the follower between two looks (heights/kept.h); may be NULL */
     struct dsdn_engine *followed; /* the last state that it saw, for it to take; may be NULL */
     uint64_t applied;             /* batches that followers have applied for it, also those taken back */
-    bool without_root;            /* da->root stays zero; only a run needs it */
     bool made_state;              /* stored_audit has created the directory of --state, */
     bool continued, bookmarked;   /* has found an interrupted run's follower there, has left its own */
 };
@@ -106,9 +107,6 @@ int input_open_unpinned(struct input *in, const char *argument, const struct aud
 int input_open_planned(struct input *in, const char *argument, const struct audit_options *options,
                        const struct audit_plan *plan, const struct input_aids *aids, struct dsdn_error *error);
 
-/* input_open_again opens the source of `first` once more, for a look that may use and leave a follower in first->kept. */
-int input_open_again(struct input *in, const struct input *first, const struct audit_options *options, struct dsdn_error *error);
-
 /* An audit learns a ledger's upgrades as it goes.  This gives in->catalogue their tables from the start, for an observer that names one. */
 int input_learn_upgrades(struct input *in, struct dsdn_error *error);
 
@@ -117,6 +115,11 @@ int input_learn_upgrades(struct input *in, struct dsdn_error *error);
 static inline struct dsdn_source *input_stored(const struct input *in)
 {
     return in->stored ? in->stored : in->source;
+}
+
+static inline bool input_is_of_run(const struct input *in)
+{
+    return in->plan.errand.kind == ERRAND_RUN;
 }
 
 /* Whether the genesis names a Celestia chain. */
@@ -149,8 +152,16 @@ int input_await(struct input *in, const struct place *to, uint64_t age_ms, struc
  * dsdn_archive_check; log/store.h, dsdn_store_verify).  A stream checks itself while it is read. */
 int input_check(struct input *in, struct dsdn_error *error);
 
-/* input_batch_hash reads one batch for its hash.  The source stands anywhere afterwards. */
-int input_batch_hash(struct input *in, uint64_t sequence, uint8_t hash[32], struct dsdn_error *error);
+/* Each reads one batch.  The source stands anywhere afterwards. */
+int input_batch_header(const struct input *in, uint64_t sequence, struct dsdn_header *header, uint8_t hash[32], struct dsdn_error *error);
+int input_batch_hash(const struct input *in, uint64_t sequence, uint8_t hash[32], struct dsdn_error *error);
+
+/* ---- pipe.c ---- */
+
+/* Replaces in->source, a stream that has just been opened on `fd`, with a temporary copy of all that the pipe
+ * gives.  Messages call the copy `name`. */
+#define SPOOL_INPUT "input" /* its name in in->dir */
+int spool_input(struct input *in, int fd, const char *name, struct dsdn_error *error);
 
 /* ---- place.c ---- */
 
@@ -177,10 +188,8 @@ int input_period(struct input *in, struct place *from, struct place *to, struct 
 enum closure input_closure(const struct input *in, const struct place *to, uint64_t next);
 /* What shows that the batches [first, next) are all that the plan asks for.  It leaves the times unknown. */
 struct coverage input_coverage(const struct input *in, uint64_t first, uint64_t next);
-/* input_covers fails with INCOMPLETE unless that is whole.  A command that only copies batches warns instead,
- * even with --quiet. */
+/* input_covers fails with INCOMPLETE unless that is whole. */
 int input_covers(struct input *in, uint64_t first, uint64_t next, struct dsdn_error *error);
-void input_warn_unless_covered(struct input *in, uint64_t first, uint64_t next);
 /* INCOMPLETE if the plan asks for the newest batches, and the proofs end long ago. */
 int input_check_age(const struct input *in, struct dsdn_error *error);
 

@@ -171,8 +171,7 @@ int witnesses_open(struct input *in, const struct audit_options *options, struct
     struct reading r = {.options = options, .genesis = &genesis};
     in->kind = INPUT_LOG;
     rc = layer_open(in->name, &r.layer, error);
-    if (!rc) rc = temporary_directory(in->dir, sizeof in->dir, error);
-    in->temporary = !rc;
+    if (!rc) rc = log_directory(in, NULL, error);
     if (!rc)
         rc = dsdn_store_create(in->dir, &write, (struct dsdn_view){genesis.bytes, genesis.len}, genesis.hash, NULL, error);
     if (!rc) rc = dsdn_store_open(in->dir, &write, &r.store, NULL, error);

@@ -5,8 +5,6 @@
 
 #include <stdlib.h>
 
-enum { PATH_CAP = INPUT_DIR_MAX + 16 };
-
 static bool read_members(struct bookmark *b, const json_t *object)
 {
     const json_t *scan = json_object_get(object, "scan");
@@ -21,8 +19,7 @@ bool bookmark_take(struct bookmark *b, const char *dir)
 {
     const struct dsdn_io *io = &dsdn_io_system;
     struct dsdn_json_document document;
-    char path[PATH_CAP];
-    (void)snprintf(path, sizeof path, "%s/bookmark", dir);
+    const char *path = DSDN_FILE_IN(dir, "bookmark");
     const int rc = saved_read(path, &document, NULL);
     const bool removed = io->unlink(io->self, path) == 0 && !dsdn_io_sync_dir(io, dir, NULL);
     if (rc) return removed;
@@ -34,19 +31,17 @@ bool bookmark_take(struct bookmark *b, const char *dir)
 int bookmark_leave(const char *dir, uint64_t followed, const struct height_source *proofs,
                    struct dsdn_error *error)
 {
-    char path[PATH_CAP];
     struct dsdn_buffer scan = {0};
     struct dsdn_text text;
     struct proofs_read read;
     proof_source_result(proofs, &read);
-    (void)snprintf(path, sizeof path, "%s/bookmark", dir);
     int rc = proof_source_save(proofs, &scan, error);
     if (!rc) {
         saved_begin(&text);
         dsdn_text_member_decimal(&text, "followed", followed);
         dsdn_text_member_decimal(&text, "scanned_end", read.end);
         dsdn_text_member_hex(&text, "scan", scan.bytes, scan.len);
-        rc = saved_write(&dsdn_io_system, &text, path, error);
+        rc = saved_write(&dsdn_io_system, &text, DSDN_FILE_IN(dir, "bookmark"), error);
     }
     dsdn_buffer_free(&scan);
     return rc;

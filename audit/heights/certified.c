@@ -97,18 +97,23 @@ void certified_event(struct certified *c, struct dsdn_follow *follow, const stru
     if (e->kind == DSDN_FOLLOW_APPLIED && c->any_blob) note(c, follow, e->sequence);
 }
 
+struct dsdn_view certified_unwrap(const struct dsdn_da_blob *blob)
+{
+    struct dsdn_certificate certificate;
+    if (!blob->bytes || blob->len < 4) return (struct dsdn_view){0};
+    if (memcmp(blob->bytes, "DSDC", 4) != 0) return (struct dsdn_view){blob->bytes, blob->len};
+    if (dsdn_certificate_decode(blob->bytes + 4, blob->len - 4, &certificate, NULL))
+        return (struct dsdn_view){0};
+    return (struct dsdn_view){blob->bytes + 4 + certificate.len, blob->len - 4 - certificate.len};
+}
+
 void certified_height(struct certified *c, struct dsdn_follow *follow, const struct dsdn_da_height *h)
 {
     for (uint32_t i = 0; i < h->blob_cnt; i++) {
-        const struct dsdn_da_blob *blob = &h->blobs[i];
-        struct dsdn_certificate certificate;
+        const struct dsdn_view batch = certified_unwrap(&h->blobs[i]);
         struct dsdn_header header;
-        if (!blob->bytes || blob->len < 4 || memcmp(blob->bytes, "DSDC", 4) != 0 ||
-            dsdn_certificate_decode(blob->bytes + 4, blob->len - 4, &certificate, NULL))
-            continue;
-        const size_t at = 4 + certificate.len;
+        if (!batch.bytes || batch.bytes == h->blobs[i].bytes) continue;
         c->any_blob = true;
-        if (!dsdn_header_decode(blob->bytes + at, blob->len - at, &header, NULL))
-            note(c, follow, header.sequence);
+        if (!dsdn_header_decode(batch.bytes, batch.len, &header, NULL)) note(c, follow, header.sequence);
     }
 }

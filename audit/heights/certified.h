@@ -12,6 +12,7 @@
 
 #define CERTIFIED_STRETCHES_MAX 256u
 
+struct dsdn_da_blob;
 struct dsdn_da_height;
 struct dsdn_follow;
 struct dsdn_follow_event;
@@ -41,5 +42,8 @@ void certified_height(struct certified *c, struct dsdn_follow *follow, const str
 
 /* Adds one batch, whose `first` and `last` are equal.  It may come in any order, and more than once. */
 void certified_add(struct certified *c, const struct certified_stretch *batch);
+
+/* What a blob has after its certificate, if it has one.  Empty if that is malformed. */
+struct dsdn_view certified_unwrap(const struct dsdn_da_blob *blob);
 
 #endif

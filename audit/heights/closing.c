@@ -66,11 +66,12 @@ bool closing_is_done(const struct closing *c)
     return must_find_end(c) ? c->settled > c->end : c->settled >= c->end;
 }
 
-static void drop_cases_after(struct conduct *conduct, uint64_t height)
+void closing_drop_cases(struct conduct *conduct, uint64_t height, uint64_t kept_below)
 {
     size_t kept = 0;
     for (size_t i = 0; i < conduct->cnt; i++)
-        if (conduct->list[i].seen_at <= height) conduct->list[kept++] = conduct->list[i];
+        if (conduct->list[i].seen_at <= height || conduct->list[i].sequence < kept_below)
+            conduct->list[kept++] = conduct->list[i];
     conduct->cnt = kept;
 }
 
@@ -89,6 +90,6 @@ bool closing_apply(struct closing *c, struct da_facts *da, struct conduct *condu
     da->next = f->next;
     da->included = f->included;
     da->settled = f->settled;
-    drop_cases_after(conduct, da->complete);
+    closing_drop_cases(conduct, da->complete, 0);
     return true;
 }

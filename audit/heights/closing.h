@@ -36,4 +36,7 @@ bool closing_is_done(const struct closing *c);
  * run has passed the height and left no record of it. */
 bool closing_apply(struct closing *c, struct da_facts *da, struct conduct *conduct);
 
+/* Drops the cases that were published above a height, except those about batches below `kept_below`. */
+void closing_drop_cases(struct conduct *conduct, uint64_t height, uint64_t kept_below);
+
 #endif

@@ -1,5 +1,6 @@
 #include "audit/heights/compare.h"
 
+#include "audit/options.h"
 #include "log/archive/in_place.h"
 
 /* The follower has the batches below `next`, and no others.  False: an earlier one is not the source's. */
@@ -41,7 +42,8 @@ static void compare(struct comparison *c, const struct dsdn_batch *batch)
     dsdn_error_in(&c->fault, sequence);
 }
 
-static void opening(struct watcher *w, const struct dsdn_genesis *genesis, struct dsdn_follow_options *options)
+static void opening(struct watcher *w, const struct dsdn_genesis *genesis,
+                    struct dsdn_follow_options *options)
 {
     struct comparison *c = (struct comparison *)w;
     if (c->inner) c->inner->opening(c->inner, genesis, options);
@@ -56,7 +58,8 @@ static void opened(struct watcher *w, struct dsdn_engine *engine)
     verified_cut(&c->verified, 0);
     (void)go_back(c, head->sequence);
     /* The batches of an earlier run must lead to its state. */
-    if (head->sequence > c->source->first && verified_add(&c->verified, head->sequence - 1, head->batch_hash, &c->fault))
+    if (head->sequence > c->source->first &&
+        verified_add(&c->verified, head->sequence - 1, head->batch_hash, &c->fault))
         c->equal_end = c->source->first;
     if (c->inner) c->inner->opened(c->inner, engine);
 }
@@ -67,7 +70,8 @@ static void applied(struct watcher *w, struct dsdn_engine *engine, const struct 
     if (!c->compared) compare(c, &batch->batch);
     c->compared = false;
     if (c->spills && batch->batch.header.sequence >= c->equal_end && !c->lost.code)
-        (void)spill_put(&c->spill, batch->batch.header.sequence, (struct dsdn_view){batch->batch.bytes, batch->batch.len}, &c->lost);
+        (void)spill_put(&c->spill, batch->batch.header.sequence,
+                        (struct dsdn_view){batch->batch.bytes, batch->batch.len}, &c->lost);
     if (c->inner) c->inner->applied(c->inner, engine, batch);
 }
 
@@ -79,7 +83,8 @@ static bool has_batch(void *self, const struct dsdn_batch *batch)
     return batch->header.sequence >= c->source->first && batch->header.sequence < c->equal_end;
 }
 
-static int read_again(void *self, uint64_t sequence, struct dsdn_buffer *buffer, struct dsdn_record *record, struct dsdn_error *error)
+static int read_again(void *self, uint64_t sequence, struct dsdn_buffer *buffer, struct dsdn_record *record,
+                      struct dsdn_error *error)
 {
     struct comparison *c = self;
     c->at = UINT64_MAX;
@@ -92,7 +97,8 @@ static bool header_of(struct watcher *w, uint64_t sequence, uint8_t out[DSDN_BAT
     struct comparison *c = (struct comparison *)w;
     struct dsdn_record record;
     struct dsdn_error ignored = DSDN_ERROR_INIT;
-    const bool found = verified_has(&c->verified, sequence) && !read_again(c, sequence, &c->buffer, &record, &ignored) &&
+    const bool found = verified_has(&c->verified, sequence) &&
+                       !read_again(c, sequence, &c->buffer, &record, &ignored) &&
                        !verified_check(&c->verified, sequence, &record, &ignored);
     if (found) memcpy(out, record.batch, DSDN_BATCH_FIXED_LEN);
     return found;
@@ -100,22 +106,23 @@ static bool header_of(struct watcher *w, uint64_t sequence, uint8_t out[DSDN_BAT
 
 void comparison_begin(struct comparison *c, struct dsdn_source *source, struct watcher *inner)
 {
-    *c = (struct comparison){.base = {.opening = opening, .opened = opened, .applied = applied, .header_of = header_of},
-                             .inner = inner,
-                             .source = source,
-                             .copy = {has_batch, read_again, c},
-                             .at = UINT64_MAX,
-                             .equal_end = source->first,
-                             .fault = DSDN_ERROR_INIT};
-    if (strcmp(source->kind, "archive") == 0) c->base.copy = &c->copy; /* a daemon may cut or prune its log meanwhile */
+    *c = (struct comparison){
+        .base = {.opening = opening, .opened = opened, .applied = applied, .header_of = header_of},
+        .inner = inner,
+        .source = source,
+        .copy = {has_batch, read_again, c},
+        .at = UINT64_MAX,
+        .equal_end = source->first,
+        .fault = DSDN_ERROR_INIT};
+    if (strcmp(source->kind, "archive") == 0)
+        c->base.copy = &c->copy; /* a daemon may cut or prune its log meanwhile */
 }
 
 int comparison_end(struct comparison *c, uint64_t next, struct dsdn_error *error)
 {
     struct dsdn_record record;
     if (go_back(c, next) && next > c->source->first) (void)read_next(c, &record); /* damage is not an end */
-    if (c->fault.code && error) *error = c->fault;
-    return c->fault.code;
+    return fail_as(c->fault.code, &c->fault, error);
 }
 
 void comparison_free(struct comparison *c)

@@ -1,6 +1,7 @@
 #include "audit/heights/confirm.h"
 
 #include "adapters/primary.h"
+#include "audit/decide/words.h"
 #include "audit/derive/celestia.h"
 #include "audit/heights/finality.h"
 #include "net/clock.h"
@@ -23,21 +24,13 @@ int linker_link(const struct linker *linker, const struct dsdn_origin *known, ui
     return linker->link(linker->self, known, height, out, error);
 }
 
-static bool is_contradiction(int rc)
-{
-    return dsdn_error_exit(rc) == 3 || dsdn_error_exit(rc) == 4;
-}
-
 /* ---- messages ---- */
 
 int headers_differ(struct dsdn_error *error, int code, const char *one, const struct dsdn_origin *first,
                    const char *other, const struct dsdn_origin *second)
 {
-    char first_hash[65], second_hash[65];
-    dsdn_hex_encode(first->hash, 32, first_hash);
-    dsdn_hex_encode(second->hash, 32, second_hash);
     return dsdn_fail(error, code, "height %" PRIu64 ": %s has header %s, but %s has %s", first->height, one,
-                     first_hash, other, second_hash);
+                     HEX(first->hash), other, HEX(second->hash));
 }
 
 int header_is_not_trusted(const struct dsdn_origin *found, const struct dsdn_origin *trusted,
@@ -92,7 +85,7 @@ struct relation confirm_relate(const struct confirmation *c, const struct dsdn_o
         r.ours = is_inside ? found : own;
         if (!is_inside) r.theirs = found;
         r.result = header_is(&r.ours, &r.theirs) ? PIN_AGREES : PIN_DIFFERS;
-    } else if ((is_contradiction(rc) || rc == DSDN_E_AGAIN) &&
+    } else if ((is_false_or_damaged(rc) || rc == DSDN_E_AGAIN) &&
                !linker_link(&c->linker, lower, upper->height, &found, NULL) && !header_is(&found, upper)) {
         r.ours = is_inside ? own : found;
         if (is_inside) r.theirs = found;
@@ -166,7 +159,7 @@ static int anchor_at(const struct confirmation *c, enum anchor_kind kind, const 
     const int rc = header->height < present.header.height
                        ? linker_link(&c->linker, header, present.header.height, &found, &why)
                        : DSDN_OK;
-    if (is_contradiction(rc)) return *error = why, rc;
+    if (is_false_or_damaged(rc)) return *error = why, rc;
     if (!rc && !header_is(&found, &present.header))
         return headers_differ(error, DSDN_E_CHAIN, own_name(c), &present.header, "the trusted chain", &found);
     if (!rc) trust_anchor(c->trust, &wanted, clock_time());

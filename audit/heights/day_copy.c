@@ -3,6 +3,7 @@
 #include "adapters/celestia/proof.h"
 #include "adapters/celestia/step.h"
 #include "audit/heights/days.h"
+#include "audit/list.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -70,13 +71,8 @@ static bool has_batch(void *self, const struct dsdn_batch *batch)
 
 static const struct mark *mark_of(const struct day_copy *c, uint64_t sequence)
 {
-    size_t low = 0, high = mark_cnt(c);
-    assert(high && mark_at(c, 0)->sequence <= sequence);
-    while (high - low > 1) {
-        const size_t middle = low + (high - low) / 2;
-        *(mark_at(c, middle)->sequence <= sequence ? &low : &high) = middle;
-    }
-    return mark_at(c, low);
+    assert(mark_cnt(c) && mark_at(c, 0)->sequence <= sequence);
+    return mark_at(c, LIST_PLACE(mark_at(c, 0), mark_cnt(c), sequence, sequence + 1) - 1);
 }
 
 /* Afterwards the stream has not passed the height of this batch. */
@@ -86,7 +82,7 @@ static int go_before(struct day_copy *c, const struct mark *mark, uint64_t seque
     dsdn_height_blobs_free(&c->blobs);
     c->blobs = (struct dsdn_height_blobs){0};
     c->next_height = mark->height;
-    const int rc = c->stream ? DSDN_OK : days_stream_open_again(c->name, c->options, &c->stream, error);
+    const int rc = c->stream ? DSDN_OK : days_stream_open(c->name, c->options, NULL, &c->stream, error);
     return rc ? rc : c->stream->ops->seek(c->stream, mark->height, error);
 }
 
@@ -132,10 +128,7 @@ static int read_batch(void *self, uint64_t sequence, struct dsdn_buffer *buffer,
            c->next_height < mark->height + MARK_HEIGHTS)
         rc = read_height(c, &why);
     c->found = blob ? sequence : UINT64_MAX;
-    if (is_fault_of_machine(rc)) {
-        if (error) *error = why;
-        return rc;
-    }
+    if (is_fault_of_machine(rc)) return fail_as(rc, &why, error);
     if (!blob) return verified_changed(c->name, sequence, error);
     buffer->len = 0;
     rc = dsdn_buffer_add(buffer, blob->bytes, blob->len, error);

@@ -2,7 +2,6 @@
 #include "audit/heights/days.h"
 
 #include "audit/heights/ascent.h"
-#include "audit/heights/detour.h"
 #include "audit/heights/proof_source.h"
 
 #include <inttypes.h>
@@ -10,7 +9,6 @@
 struct days_source {
     struct height_source base;
     const struct audit_options *options;
-    const char *name;
     struct dsdn_genesis genesis;
     struct proof_stream *stream;  /* until `proofs` takes it over */
     struct height_source *proofs;
@@ -69,20 +67,11 @@ static int conclude(struct height_source *source, int rc, struct da_facts *facts
     return rc;
 }
 
-static int link_headers(void *self, const struct dsdn_origin *known, uint64_t height, struct dsdn_origin *out,
-                        struct dsdn_error *error)
-{
-    const struct days_source *d = self;
-    return proof_source_link(&(struct proofs_place){.options = d->options, .genesis = &d->genesis, .days = d->name}, known, height, out, error);
-}
-
-static int choose_ends(struct days_source *d, struct dsdn_error *error)
+static int choose_ends(struct days_source *d, struct place to, struct dsdn_error *error)
 {
     const struct dsdn_origin *anchor = &d->ascent.named.header;
     const uint64_t last = d->base.last = d->stream->last;
-    struct place to;
-    int rc = options_place("to", d->options->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &to, error);
-    if (!rc) rc = celestia_anchor(d->options, &d->genesis, &d->ascent.named, error);
+    const int rc = celestia_anchor(d->options, &d->genesis, &d->ascent.named, error);
     if (rc) return rc;
     if (!anchor->height) return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header node requires a Celestia source");
     if (!last) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the folder has no day yet");
@@ -95,25 +84,20 @@ static int choose_ends(struct days_source *d, struct dsdn_error *error)
     return d->to > last ? ends_below(last, "--to height", d->to, error) : DSDN_OK;
 }
 
-static int follow_source(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+int days_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     static const struct height_source_ops ops = {.begin = begin, .get = get, .conclude = conclude};
-    struct days_source d = {.base.ops = &ops, .options = options, .name = in->name, .dir = in->dir};
-    d.base.linker = (struct linker){link_headers, &d};
+    struct days_source d = {.base.ops = &ops, .options = options,  .dir = in->dir};
+    struct proofs_place place = {.options = options, .genesis = &d.genesis, .days = in->name};
+    d.base.linker = (struct linker){proof_source_link, &place};
     if (options->follow) return dsdn_fail(error, DSDN_E_USAGE, "a folder of days cannot be followed; run the command once a day with --state DIR");
     in->kind = INPUT_DA;
     int rc = days_stream_open(in->name, options, &d.genesis, &d.stream, error);
-    if (!rc) rc = choose_ends(&d, error);
+    if (!rc) rc = choose_ends(&d, in->plan.to, error);
     if (!rc) rc = saved_follow(in, &d.genesis, &d.base, "days", &d.ascent, error);
     ascent_close(&d.ascent);
     height_source_close(d.proofs);
     proof_stream_close(d.stream);
     dsdn_genesis_free(&d.genesis);
     return rc;
-}
-
-int days_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
-{
-    in->options = options;
-    return detour_open(in, follow_source, error);
 }

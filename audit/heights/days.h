@@ -15,12 +15,10 @@ bool days_named(const char *name);
 struct mirror_patience days_patience(const struct audit_options *options);
 
 /* days_stream_open reads the indexes of the folder and of options->mirror, and fills *genesis, which the caller frees: from --genesis, or
- * else from the first copy that answers.  options must outlive the stream. */
+ * else from the first copy that answers.  options must outlive the stream.  `genesis` is NULL for a folder that has
+ * been read before, and no warning about its index is then repeated. */
 int days_stream_open(const char *name, const struct audit_options *options, struct dsdn_genesis *genesis, struct proof_stream **out,
                      struct dsdn_error *error);
-
-/* The same for a folder that has been read before.  It repeats no warning about the index. */
-int days_stream_open_again(const char *name, const struct audit_options *options, struct proof_stream **out, struct dsdn_error *error);
 
 /* days_stream_skip makes a new stream begin with a signed height at or below this one. */
 void days_stream_skip(struct proof_stream *stream, uint64_t height);
@@ -28,7 +26,7 @@ void days_stream_skip(struct proof_stream *stream, uint64_t height);
 /* The last height of the last day that is over by the end of this millisecond; 0: none is. */
 uint64_t days_stream_last_by(const struct proof_stream *stream, uint64_t time_ms);
 
-/* days_open follows the folder that in->name names, and makes in->source and in->store the log that came out. */
+/* Follows the folder that in->name names, as one attempt of detour_open. */
 int days_open(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 
 #endif

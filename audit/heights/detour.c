@@ -8,14 +8,6 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-enum { PATH_CAP = INPUT_DIR_MAX + 16 };
-
-static const char *path_in(const char *dir, const char *name, char out[PATH_CAP])
-{
-    (void)snprintf(out, PATH_CAP, "%s/%s", dir, name);
-    return out;
-}
-
 /* ---- does the saved progress fit? ---- */
 
 static bool starts_from(struct dsdn_follow *follow, uint64_t first, const char *trusted_state)
@@ -54,7 +46,7 @@ static void turn(struct detour *d, enum route next, const char *why)
 static bool is_source_behind(const struct input *in, const struct dsdn_follow *follow, uint64_t last)
 {
     struct trust saved;
-    return !in->options->to && !in->options->follow && last + 1 < dsdn_follow_want(follow) &&
+    return !in->plan.to.kind && !in->options->follow && last + 1 < dsdn_follow_want(follow) &&
            trust_file_load(in->dir, &saved) == TRUST_FILE_READ && saved.anchor.kind;
 }
 
@@ -66,10 +58,9 @@ static void choose_route(const struct input *in, struct dsdn_follow *follow,
     struct trust saved;
     struct dsdn_origin start;
     struct dsdn_follow_status log;
-    struct place to = {PLACE_NONE, 0, NULL};
+    const struct place to = in->plan.to;
     dsdn_follow_status(follow, &log);
     dsdn_follow_anchor(follow, &start.height, start.hash);
-    (void)options_place("to", o->to, PLACES_TO, &to, NULL);
     const enum trust_file_state record = trust_file_load(in->dir, &saved);
     const bool recalled = record == TRUST_FILE_READ,
                had_record = evidence->followed || record == TRUST_FILE_DAMAGED;
@@ -77,7 +68,7 @@ static void choose_route(const struct input *in, struct dsdn_follow *follow,
     const bool audits_once = o->verify && !o->follow;
     const uint64_t followed = evidence->followed ? evidence->followed : top.height;
     const uint64_t anchor = d->ascent->named.header.height;
-    const enum route anew = o->to ? ROUTE_ASIDE : ROUTE_REBUILD;
+    const enum route anew = to.kind ? ROUTE_ASIDE : ROUTE_REBUILD;
 
     d->has_last_resort = to.kind != PLACE_HEIGHT || last + 1 >= log.want;
     if (!o->follow && to.kind == PLACE_HEIGHT && (last < followed || !d->has_last_resort))
@@ -87,7 +78,7 @@ static void choose_route(const struct input *in, struct dsdn_follow *follow,
     else if (!recalled && had_record)
         turn(d, anew, "has lost its record of the trusted header");
     else if (recalled && !saved.anchor.kind &&
-             (anchor <= start.height || anchor < log.want || (!o->to && last < top.height)))
+             (anchor <= start.height || anchor < log.want || (!to.kind && last < top.height)))
         turn(d, anew, "has not reached its trusted header");
     else if (audits_once && to.kind != PLACE_HEIGHT && (last < top.height || last < followed))
         turn(d, ROUTE_ASIDE, "goes beyond the end of this source");
@@ -128,7 +119,7 @@ int detour_check(struct input *in, struct dsdn_follow *follow, struct evidence_f
 void detour_renew(struct input *in, const char *why)
 {
     if (!in->detour || in->detour->route != ROUTE_SAVED || in->options->given) return;
-    turn(in->detour, in->options->to ? ROUTE_ASIDE : ROUTE_REBUILD, why);
+    turn(in->detour, in->plan.to.kind ? ROUTE_ASIDE : ROUTE_REBUILD, why);
 }
 
 void detour_leave_empty(struct input *in)
@@ -144,10 +135,9 @@ void detour_leave_empty(struct input *in)
 
 int detour_directory(struct input *in, struct dsdn_error *error)
 {
-    char path[PATH_CAP];
     const char *state = in->detour->route == ROUTE_ASIDE ? NULL : in->options->state;
-    if (state && in->detour->route == ROUTE_REBUILD) state = path_in(state, "rebuild", path);
-    return log_directory(in, state, error);
+    const bool rebuilds = state && in->detour->route == ROUTE_REBUILD;
+    return log_directory(in, rebuilds ? DSDN_FILE_IN(state, "rebuild") : state, error);
 }
 
 static void end_attempt(struct input *in)
@@ -165,17 +155,17 @@ static void end_attempt(struct input *in)
 /* Keeps other runs out of --state, as its follower would. */
 static int lock_state(const char *state, int *fd, struct dsdn_error *error)
 {
-    char path[PATH_CAP];
-    int rc = dsdn_io_open(&dsdn_io_system, path_in(state, "lock", path), O_RDWR | O_CREAT, 0666, fd, error);
+    const char *path = DSDN_FILE_IN(state, "lock");
+    int rc = dsdn_io_open(&dsdn_io_system, path, O_RDWR | O_CREAT, 0666, fd, error);
     return rc ? rc : dsdn_io_lock(&dsdn_io_system, *fd, path, error);
 }
 
 /* DIR/rebuilt is a complete log that is being moved into DIR.  After a crash, the next run finishes that. */
 static int finish_rebuild(const char *state, struct dsdn_error *error)
 {
-    char rebuilt[PATH_CAP];
+    const char *rebuilt = DSDN_FILE_IN(state, "rebuilt");
     int lock = -1;
-    if (!is_directory(path_in(state, "rebuilt", rebuilt))) return DSDN_OK;
+    if (!is_directory(rebuilt)) return DSDN_OK;
     int rc = lock_state(state, &lock, error);
     if (!rc) rc = log_directory_move(rebuilt, state, error);
     if (lock >= 0) (void)close(lock);
@@ -185,12 +175,12 @@ static int finish_rebuild(const char *state, struct dsdn_error *error)
 static int rebuild(struct input *in, source_opener *open, struct dsdn_error *error)
 {
     const char *state = in->options->state;
-    char partial[PATH_CAP], rebuilt[PATH_CAP];
+    const char *partial = DSDN_FILE_IN(state, "rebuild"), *rebuilt = DSDN_FILE_IN(state, "rebuilt");
     int lock = -1, rc = lock_state(state, &lock, error);
     if (!rc) {
-        temporary_remove(path_in(state, "rebuild", partial));
+        temporary_remove(partial);
         rc = open(in, in->options, error);
-        if (!rc && rename(partial, path_in(state, "rebuilt", rebuilt)) != 0)
+        if (!rc && rename(partial, rebuilt) != 0)
             rc = dsdn_fail_errno(error, errno, "cannot rename %.200s", partial);
         if (!rc) rc = dsdn_io_sync_dir(&dsdn_io_system, state, error);
         if (!rc) rc = log_directory_move(rebuilt, state, error);
@@ -240,7 +230,7 @@ static int take_detour(struct input *in, source_opener *open, struct dsdn_error 
  * look, whose follower may still have it open. */
 static int open_log(struct input *in, struct dsdn_error *error)
 {
-    const bool has_watched = in->followed && !in->options->follow && !in->options->to &&
+    const bool has_watched = in->followed && !in->options->follow && !in->plan.to.kind &&
                              !in->options->trusted_state && in->da->start <= in->da->da_start;
     const struct dsdn_store_options options = {.no_index = has_watched || in->kept};
     int rc = dsdn_store_open(in->dir, &options, &in->store, NULL, error);

@@ -11,8 +11,7 @@
 
 bool days_named(const char *name)
 {
-    char index[INPUT_DIR_MAX];
-    return mirror_is_url(name) || (snprintf(index, sizeof index, "%s/" DAYS_INDEX, name) < (int)sizeof index && is_regular(index));
+    return mirror_is_url(name) || is_regular(DSDN_FILE_IN(name, DAYS_INDEX));
 }
 
 int temporary_directory(char *path, size_t cap, struct dsdn_error *error)
@@ -55,27 +54,21 @@ static const char *const parts[] = {"follow",   "durable", "genesis.bin", "segme
 
 void log_directory_clear(const char *dir)
 {
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
-        char path[INPUT_DIR_MAX + 32];
-        (void)snprintf(path, sizeof path, "%s/%s", dir, parts[i]);
-        temporary_remove(path);
-    }
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) temporary_remove(DSDN_FILE_IN(dir, parts[i]));
 }
 
 /* As long as `from` has its lock file, nothing has been moved. */
 int log_directory_move(const char *from, const char *to, struct dsdn_error *error)
 {
     const struct dsdn_io *io = &dsdn_io_system;
-    char source[INPUT_DIR_MAX + 32], target[INPUT_DIR_MAX + 32];
-    (void)snprintf(source, sizeof source, "%s/lock", from);
+    const char *source = DSDN_FILE_IN(from, "lock");
     if (access(source, F_OK) == 0) log_directory_clear(to);
     int rc = dsdn_io_sync_dir(io, to, error);
     if (!rc && unlink(source) != 0 && errno != ENOENT) rc = dsdn_fail_errno(error, errno, "cannot remove %.200s", source);
     if (!rc) rc = dsdn_io_sync_dir(io, from, error);
     for (size_t i = sizeof parts / sizeof *parts; !rc && i-- > 0;) {
-        (void)snprintf(source, sizeof source, "%s/%s", from, parts[i]);
-        (void)snprintf(target, sizeof target, "%s/%s", to, parts[i]);
-        if (rename(source, target) != 0 && errno != ENOENT) rc = dsdn_fail_errno(error, errno, "cannot move %.200s", source);
+        const char *part = DSDN_FILE_IN(from, parts[i]);
+        if (rename(part, DSDN_FILE_IN(to, parts[i])) != 0 && errno != ENOENT) rc = dsdn_fail_errno(error, errno, "cannot move %.200s", part);
     }
     if (!rc) rc = dsdn_io_sync_dir(io, to, error);
     if (!rc) temporary_remove(from);

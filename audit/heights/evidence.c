@@ -11,15 +11,9 @@ enum { READ_AT = 88, LAG_AT = 96, KEPT_CNT_AT = 104, HEAD_LEN = 112, KEPT_LEN = 
 enum { CODE_AT = 1, SEQUENCE_AT = 5, SEEN_AT = 13, MESSAGE_AT = 21, MESSAGE_LEN = 256 };
 enum { HEADERS_AT = MESSAGE_AT + MESSAGE_LEN, CASE_LEN = HEADERS_AT + 2 * DSDN_BATCH_FIXED_LEN };
 _Static_assert(CASE_LEN == EVIDENCE_CASE_LEN, "the fields fill a case");
-enum { FILE_MAX = 1 << 30, PATH_CAP = INPUT_DIR_MAX + 16 };
+enum { FILE_MAX = 1 << 30 };
 
 static const char magic[8] = {'D', 'S', 'D', 'N', 'E', 'V', 'D', '2'};
-
-static const char *path_of(const struct evidence_file *e, char out[PATH_CAP])
-{
-    (void)snprintf(out, PATH_CAP, "%s/evidence", e->dir);
-    return out;
-}
 
 /* `kind` is an enum dsdn_evidence. */
 static bool make_case(struct misconduct *m, uint8_t kind, uint64_t sequence, struct dsdn_view headers)
@@ -85,16 +79,8 @@ static int decode_headers(struct signed_headers *headers, const uint8_t *file, s
     return rc;
 }
 
-int evidence_save(struct evidence_file *e, const struct dsdn_follow *follow, struct dsdn_error *error)
+int evidence_save(struct evidence_file *e, uint64_t height, uint64_t final_cnt, struct dsdn_error *error)
 {
-    struct dsdn_follow_status now;
-    dsdn_follow_status(follow, &now);
-    return evidence_save_at(e, now.complete, now.settled, error);
-}
-
-int evidence_save_at(struct evidence_file *e, uint64_t height, uint64_t final_cnt, struct dsdn_error *error)
-{
-    char path[PATH_CAP];
     const bool further = height != DSDN_HEIGHT_NONE && height > e->followed;
     const size_t cnt = e->conduct->cnt, cases_at = HEAD_LEN + e->headers->cnt * KEPT_LEN,
                  len = cases_at + cnt * CASE_LEN;
@@ -112,7 +98,8 @@ int evidence_save_at(struct evidence_file *e, uint64_t height, uint64_t final_cn
     encode_headers(e->headers, bytes);
     for (size_t i = 0; i < cnt; i++) evidence_encode(&e->conduct->list[i], bytes + cases_at + i * CASE_LEN);
     dsdn_store32(bytes + len, dsdn_crc32c(0, bytes, len));
-    int rc = dsdn_io_write_file(&dsdn_io_system, path_of(e, path), bytes, len + CRC_LEN, error);
+    int rc =
+        dsdn_io_write_file(&dsdn_io_system, DSDN_FILE_IN(e->dir, "evidence"), bytes, len + CRC_LEN, error);
     free(bytes);
     if (rc) return rc;
     e->settled = settled;
@@ -199,12 +186,12 @@ static int import_sequence(struct evidence_file *e, struct dsdn_index *index, ui
 
 int evidence_load(struct evidence_file *e, struct dsdn_follow *follow, struct dsdn_error *error)
 {
-    char path[PATH_CAP];
     struct dsdn_follow_status log;
     struct dsdn_buffer row = {0};
     uint8_t *bytes = NULL;
     size_t len = 0;
-    const bool readable = !dsdn_io_read_file(&dsdn_io_system, path_of(e, path), FILE_MAX, &bytes, &len, NULL);
+    const bool readable =
+        !dsdn_io_read_file(&dsdn_io_system, DSDN_FILE_IN(e->dir, "evidence"), FILE_MAX, &bytes, &len, NULL);
     int rc = readable ? decode_file(e, bytes, len, error) : DSDN_OK;
     free(bytes);
     dsdn_follow_status(follow, &log);

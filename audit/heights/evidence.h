@@ -38,9 +38,8 @@ struct evidence_file {
 /* Adds what earlier runs have found to e->conduct.  It fails only for lack of memory. */
 int evidence_load(struct evidence_file *e, struct dsdn_follow *follow, struct dsdn_error *error);
 
-/* All of the follower's events must have been taken. */
-int evidence_save(struct evidence_file *e, const struct dsdn_follow *follow, struct dsdn_error *error);
-/* The same without a follower: it has followed up to this height, where so many batches were final. */
-int evidence_save_at(struct evidence_file *e, uint64_t height, uint64_t final_cnt, struct dsdn_error *error);
+/* A follower has come to this height, where so many batches were final.  All of its events must have been
+ * taken. */
+int evidence_save(struct evidence_file *e, uint64_t height, uint64_t final_cnt, struct dsdn_error *error);
 
 #endif

@@ -35,17 +35,10 @@ static bool read_record(FILE *file, uint64_t number, struct finality *f)
            decode(bytes, f);
 }
 
-static FILE *open_file(const char *dir, const char *mode)
-{
-    char path[INPUT_DIR_MAX + 16];
-    (void)snprintf(path, sizeof path, "%s/finality", dir);
-    return fopen(path, mode);
-}
-
 FILE *finality_open(const char *dir, uint64_t settled)
 {
     struct finality last;
-    FILE *file = open_file(dir, "a+e");
+    FILE *file = fopen(DSDN_FILE_IN(dir, "finality"), "a+e");
     if (!file) return NULL;
     uint64_t cnt = record_cnt(file);
     while (cnt && (!read_record(file, cnt - 1, &last) || last.settled > settled)) cnt--;
@@ -110,7 +103,7 @@ struct dsdn_origin finality_header_near(FILE *file, uint64_t height, bool above)
 
 void finality_copy(FILE *file, const char *dir, uint64_t first, uint64_t end)
 {
-    FILE *from = open_file(dir, "re");
+    FILE *from = fopen(DSDN_FILE_IN(dir, "finality"), "re");
     struct finality f = {0};
     uint64_t number = 0;
     uint8_t bytes[RECORD_LEN];

@@ -7,10 +7,9 @@
  * The verdict uses nothing of this work: it reads the same batches again, inside their proofs.  Most of a busy network's bytes
  * are batches, so the copy ends when it has a quarter of what the proofs would have without any.  The answer is then for the
  * beginning of the log. */
-#include "adapters/p2p/heights.h"
 #include "adapters/p2p/log_exchange.h"
 #include "audit/heights/peers.h"
-#include "audit/check/progress.h"
+#include "audit/progress.h"
 #include "audit/decide/words.h"
 #include "net/clock.h"
 
@@ -66,11 +65,8 @@ static int note_recent(struct first *f, const struct dsdn_record *r, const uint8
 /* How many heights follow the log's first one, by the peers' word. */
 static uint64_t claimed_heights(const struct peers *p)
 {
-    const uint64_t start = p->genesis.event.da_start;
-    uint64_t newest = start;
-    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(p->p2p->swarm, peer));)
-        if (heights_claimed_by(peer) > newest) newest = heights_claimed_by(peer);
-    return newest - start;
+    const uint64_t start = p->genesis.event.da_start, newest = peers_highest_claim(p, NULL);
+    return newest > start ? newest - start : 0;
 }
 
 static uint64_t choose_bytes_max(const struct peers *p)
@@ -85,12 +81,12 @@ static bool is_verdict_near(const struct first *f, const struct dsdn_record *las
 {
     const uint64_t start = f->peers->genesis.event.da_start;
     struct dsdn_header header;
-    uint64_t serving = 0;
+    uint32_t serving = 0;
     if (dsdn_header_decode(last->batch, last->len, &header, NULL) || header.origin.height <= start) return false;
-    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(f->peers->p2p->swarm, peer));)
-        serving += heights_claimed_by(peer) && serving < PEERS_AT_ONCE;
+    (void)peers_highest_claim(f->peers, &serving);
+    if (serving > PEERS_AT_ONCE) serving = PEERS_AT_ONCE;
     const uint64_t height_bytes = PROOF_BYTES + f->bytes / (header.origin.height - start);
-    return claimed_heights(f->peers) < NEAR_SECONDS * serving * SWARM_SERVE_MBIT * 125000 / height_bytes;
+    return claimed_heights(f->peers) < NEAR_SECONDS * (uint64_t)serving * SWARM_SERVE_MBIT * 125000 / height_bytes;
 }
 
 static bool take_batch(void *self, const struct dsdn_record *r)
@@ -148,13 +144,10 @@ static int keep_links(void *self, const struct dsdn_record *record, struct dsdn_
 
 static bool is_batch(const struct dsdn_da_blob *blob, const uint8_t wanted[32])
 {
-    struct dsdn_certificate certificate = {.len = 0};
+    const struct dsdn_view batch = certified_unwrap(blob);
     uint8_t hash[32];
-    bool certified = blob->bytes && blob->len > 4 && memcmp(blob->bytes, "DSDC", 4) == 0;
-    if (!blob->bytes || (certified && dsdn_certificate_decode(blob->bytes + 4, blob->len - 4, &certificate, NULL))) return false;
-    size_t at = certified ? 4 + certificate.len : 0;
-    if (blob->len - at < DSDN_BATCH_FIXED_LEN) return false;
-    dsdn_batch_hash(blob->bytes + at, hash);
+    if (batch.len < DSDN_BATCH_FIXED_LEN) return false;
+    dsdn_batch_hash(batch.bytes, hash);
     return dsdn_equal32(hash, wanted);
 }
 
@@ -195,10 +188,9 @@ static void find_answer(struct first *f, const struct dsdn_origin *anchor)
     if (!rc) rc = f->peers->verify_copy(f->dir, f->peers->options, keep_links, f, &f->failure);
     if (rc == DSDN_E_MISCONDUCT) rc = DSDN_OK; /* the batches are valid, and the verdict names the validator */
     temporary_remove(f->dir);
-    int class = dsdn_error_exit(rc);
     if (!rc)
         describe_good(f, anchor);
-    else if (class == 3 || class == 4)
+    else if (is_false_or_damaged(rc))
         (void)snprintf(f->answer, sizeof f->answer, "a peer's copy of the log is not valid at batch %llu: %s",
                        (unsigned long long)(f->failure.sequence < f->next ? f->failure.sequence : f->next), f->failure.message);
     else

@@ -1,5 +1,6 @@
 /* follow.c: a source of heights through a follower. */
 #include "audit/derive/celestia.h"
+#include "audit/derive/session.h"
 #include "audit/heights/closing.h"
 #include "audit/heights/detour.h"
 #include "audit/heights/kept.h"
@@ -15,7 +16,6 @@
 #include "views/saved_state.h"
 
 #include <stdlib.h>
-#include <sys/random.h>
 
 /* ---- opening a follower ---- */
 
@@ -56,8 +56,7 @@ static int open_follower(struct dsdn_follow_options o, const struct dsdn_follow_
     int rc = o.catalogue == catalogue_of_genesis(genesis) ? catalogue_check(genesis, error) : DSDN_OK;
     if (!rc) rc = trusted_root(options, trusted, &o, root, error);
     if (rc) return rc;
-    if (getrandom(&o.hash_seed, sizeof o.hash_seed, GRND_NONBLOCK) != sizeof o.hash_seed)
-        o.hash_seed = clock_ticks();
+    o.hash_seed = conditions_make(options).hash_seed;
     const struct catalogue_module *module = catalogue_module(o.catalogue);
     rc = guide    ? dsdn_follow_open_guided(&o, guide, follow, &report, error)
          : module ? dsdn_follow_open_module(&o, module->hash, follow, &report, error)
@@ -125,8 +124,10 @@ static int commit(struct pass *p, struct dsdn_error *error)
     if (p->feed.torn || p->in->da->alarm.code) {
         rc = dsdn_follow_sync(p->feed.follow, error);
     } else {
+        struct dsdn_follow_status now;
+        dsdn_follow_status(p->feed.follow, &now);
         finality_sync(p->closing.saved);
-        rc = evidence_save(&p->evidence, p->feed.follow, error);
+        rc = evidence_save(&p->evidence, now.complete, now.settled, error);
         if (!rc && p->in->detour) rc = ascent_sync(p->in->detour->ascent, error);
         if (!rc) rc = dsdn_follow_commit(p->feed.follow, error);
     }
@@ -164,7 +165,7 @@ static bool is_damage(const struct input *in, int rc, const struct dsdn_error *e
 {
     const bool concerns_trusted_state = in->options->trusted_state && strncmp(error->file, in->dir, strlen(in->dir)) != 0;
     if (!in->detour || concerns_trusted_state) return false;
-    return dsdn_error_exit(rc) == 3 || dsdn_error_exit(rc) == 4 || (rc == DSDN_E_NOT_FOUND && in->detour->has_saved);
+    return is_false_or_damaged(rc) || (rc == DSDN_E_NOT_FOUND && in->detour->has_saved);
 }
 
 /* A follower has the genesis from its caller, so it does not notice if the directory's copy is damaged. */
@@ -195,22 +196,9 @@ static int open_saved(struct pass *p, struct dsdn_follow_options o, struct dsdn_
     if (!rc && in->detour && in->detour->has_saved && !p->was_kept) rc = check_saved_genesis(p, error);
     if (rc && rc != DSDN_E_WRONG_GENESIS && error && is_damage(in, rc, error)) return refuse_damaged(in, error);
     if (rc == DSDN_E_INCOMPLETE && in->options->verify && !in->options->trusted_state) detour_renew(in, "has lost the state that it starts from");
-    char ranges[INPUT_DIR_MAX + sizeof RANGES_HOME]; /* that a killed run has left */
-    (void)snprintf(ranges, sizeof ranges, "%s/" RANGES_HOME, in->dir);
-    if (!rc) temporary_remove(ranges);
+    if (!rc) temporary_remove(DSDN_FILE_IN(in->dir, RANGES_HOME)); /* that a killed run has left */
     if (!rc) rc = evidence_load(&p->evidence, p->feed.follow, error);
     return rc ? rc : detour_check(in, p->feed.follow, &p->evidence, p->feed.to, error);
-}
-
-/* An earlier run may have read on beyond --to height:N. */
-static void drop_later_evidence(struct input *in)
-{
-    size_t kept = 0;
-    for (size_t i = 0; i < in->conduct.cnt; i++) {
-        const struct misconduct *m = &in->conduct.list[i];
-        if (m->seen_at <= in->da->complete || m->sequence < in->da->settled) in->conduct.list[kept++] = *m;
-    }
-    in->conduct.cnt = kept;
 }
 
 static int feed_saved(struct pass *p, struct dsdn_error *error)
@@ -223,7 +211,8 @@ static int feed_saved(struct pass *p, struct dsdn_error *error)
     if (!rc) rc = between_heights(p, error);
     if (!rc) rc = feed_run(&p->feed, error);
     int committed = commit(p, rc ? NULL : error);
-    if (p->in->options->to && !p->closing.to.kind) drop_later_evidence(p->in);
+    if (p->in->plan.to.kind == PLACE_HEIGHT) /* an earlier run may have read on */
+        closing_drop_cases(&p->in->conduct, p->in->da->complete, p->in->da->settled);
     return rc ? rc : committed;
 }
 
@@ -262,7 +251,7 @@ static enum dsdn_follow_scratch scratch(const struct input *in)
     if (!in->temporary) return DSDN_FOLLOW_DURABLE;
     if (in->source) return DSDN_FOLLOW_SCRATCH_STATE;
     /* Whoever does not replay from the genesis needs the checkpoints and their index. */
-    const bool is_audit = in->options->verify && !in->without_root && !in->options->given;
+    const bool is_audit = in->options->verify && input_is_of_run(in) && !in->options->given;
     return (in->watcher || is_audit) && !in->options->trusted_state ? DSDN_FOLLOW_SCRATCH_LOG : DSDN_FOLLOW_DURABLE;
 }
 
@@ -315,7 +304,7 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
     feed->headers.watcher = in->watcher;
     feed->source = p->source;
     feed->day_copy = in->day_copy;
-    feed->without_root = in->without_root;
+    feed->without_root = !input_is_of_run(in);
     p->asked_end = 0;
     p->trusted_end = UINT64_MAX;
     if (!rc) rc = open_pass(p, error);
@@ -341,12 +330,8 @@ int heights_follow(struct input *in, const struct dsdn_genesis *genesis, struct 
     struct pass p = {.in = in, .genesis = genesis, .source = source};
     struct dsdn_error first = DSDN_ERROR_INIT;
     int rc = follow_to(&p, source->last, &first);
-    if (rc != DSDN_E_INTERRUPTED && p.asked_end > p.trusted_end) {
-        input_drop_followed(in);
-        log_directory_clear(in->dir);
-        rc = follow_to(&p, p.trusted_end ? p.trusted_end - 1 : 0, error);
-    } else if (rc && error) {
-        *error = first;
-    }
-    return rc;
+    if (rc == DSDN_E_INTERRUPTED || p.asked_end <= p.trusted_end) return fail_as(rc, &first, error);
+    input_drop_followed(in);
+    log_directory_clear(in->dir);
+    return follow_to(&p, p.trusted_end ? p.trusted_end - 1 : 0, error);
 }

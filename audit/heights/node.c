@@ -4,7 +4,6 @@
  * trusted header.  Above it, a second reader follows the signatures of Celestia's validators, within the trusting period. */
 #include "adapters/expired.h"
 #include "audit/heights/ascent.h"
-#include "audit/heights/detour.h"
 #include "audit/heights/network.h"
 #include "net/clock.h"
 
@@ -32,17 +31,11 @@ static void pin(struct celestia *c, const struct dsdn_origin *header)
 }
 
 /* A trusted header that is wrong or has expired shows at once, and not after the climb. */
-static int try_anchor(struct node_source *n, struct dsdn_error *error)
+static int try_anchor(const struct node_source *n, struct dsdn_error *error)
 {
     struct celestia probe = n->celestia;
-    struct feed_reader reading = n->reading;
-    struct dsdn_da_height unused;
-    uint64_t height = probe.pin_height + (n->base.last > probe.pin_height);
     probe.ahead = 1;
-    int rc = celestia_reader(&probe, height, height, false, NULL, &reading.reader, error);
-    if (!rc) rc = feed_from_reader(&reading, height, &unused, error);
-    dsdn_reader_free(reading.reader);
-    return rc;
+    return celestia_verify_header(&probe, probe.pin_height + (n->base.last > probe.pin_height), probe.own_steps, &(struct dsdn_origin){0}, error);
 }
 
 static int open_climb(struct node_source *n, struct dsdn_error *error)
@@ -172,14 +165,12 @@ int node_source_open(const char *name, const struct audit_options *options, stru
 }
 
 /* An expired header still vouches for the heights up to its own, and those may hold all of --to. */
-static bool ends_at_expired_header(const struct node_source *n)
+static bool ends_at_expired_header(const struct node_source *n, struct place to)
 {
     const struct celestia *c = &n->celestia;
     const struct audit_options *o = c->options;
-    struct place to;
-    if (!o->verify || !o->trusted_header || !o->to || o->state || o->given) return false;
-    if (options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME, &to, NULL) || !c->pin_height || c->pin_height >= n->base.last) return false;
-    return has_expired(c, c->pin_height);
+    if (!o->verify || !o->trusted_header || !to.kind || to.kind == PLACE_HEIGHT || o->state || o->given) return false;
+    return c->pin_height && c->pin_height < n->base.last && has_expired(c, c->pin_height);
 }
 
 static int check_not_behind(const struct node_source *n, struct dsdn_error *error)
@@ -191,7 +182,7 @@ static int check_not_behind(const struct node_source *n, struct dsdn_error *erro
                      (unsigned long long)n->base.last, (unsigned long long)n->first - 1);
 }
 
-static int follow_source(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     struct height_source *source;
     const struct dsdn_genesis *genesis;
@@ -201,7 +192,7 @@ static int follow_source(struct input *in, const struct audit_options *options, 
         struct node_source *n = (struct node_source *)source;
         n->celestia.own_steps = false; /* nor proofs */
         n->dir = in->dir;
-        const bool is_cut = ends_at_expired_header(n);
+        const bool is_cut = ends_at_expired_header(n, in->plan.to);
         if (is_cut) source->last = n->celestia.pin_height;
         rc = saved_follow(in, genesis, source, "node", &n->ascent, error);
         if (!rc && !in->pins.difference.code) rc = check_not_behind(n, error);
@@ -214,10 +205,4 @@ static int follow_source(struct input *in, const struct audit_options *options, 
     }
     height_source_close(source);
     return rc;
-}
-
-int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
-{
-    in->options = options;
-    return detour_open(in, follow_source, error);
 }

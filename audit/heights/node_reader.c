@@ -29,12 +29,8 @@ int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, st
         struct dsdn_error why = DSDN_ERROR_INIT;
         rc = dsdn_reader_next(r->reader, PATIENCE_WAIT_MS, out, &answer, &why);
         if (!rc) break;
-        if (rc == DSDN_E_AGAIN) {
-            rc = patience_check(&patience, height, dsdn_reader_progress(r->reader), answer, &why, error);
-        } else {
-            advise(r, answer, &why);
-            if (error) *error = why;
-        }
+        if (rc != DSDN_E_AGAIN) return advise(r, answer, &why), fail_as(rc, &why, error);
+        rc = patience_check(&patience, height, dsdn_reader_progress(r->reader), answer, &why, error);
     }
     return rc;
 }
@@ -42,16 +38,12 @@ int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, st
 /* ---- as a linker ---- */
 
 /* A reader goes down from its trusted header by hashes, and up by signatures. */
-static int read_from(const struct celestia *c, const struct dsdn_origin *known, uint64_t height,
-                     struct dsdn_origin *out, struct dsdn_error *error)
+int celestia_verify_header(const struct celestia *c, uint64_t height, bool whole, struct dsdn_origin *out,
+                           struct dsdn_error *error)
 {
-    struct celestia node = *c;
-    struct feed_reader reading = {.options = c->options, .timeout_ms = c->timeout_ms, .whole = true};
+    struct feed_reader reading = {.options = c->options, .timeout_ms = c->timeout_ms, .whole = whole};
     struct dsdn_da_height found;
-    node.pin_height = known->height;
-    memcpy(node.pin_hash, known->hash, 32);
-    node.any_age = true;
-    int rc = celestia_reader(&node, height, height, false, NULL, &reading.reader, error);
+    int rc = celestia_reader(c, height, height, false, NULL, &reading.reader, error);
     if (!rc) rc = feed_from_reader(&reading, height, &found, error);
     if (!rc) *out = header_make(height, found.time_ms, found.hash);
     dsdn_reader_free(reading.reader);
@@ -62,10 +54,14 @@ static int read_from(const struct celestia *c, const struct dsdn_origin *known, 
 static int link_headers(void *self, const struct dsdn_origin *known, uint64_t height, struct dsdn_origin *out,
                         struct dsdn_error *error)
 {
-    const struct celestia *c = self;
+    struct celestia node = *(const struct celestia *)self;
     *out = (struct dsdn_origin){.height = known && known->height > height ? known->height : height};
-    const int rc = celestia_header(c, out->height, out->hash, error);
-    return rc || !known ? rc : read_from(c, known, height, out, error);
+    const int rc = celestia_header(&node, out->height, out->hash, error);
+    if (rc || !known) return rc;
+    node.pin_height = known->height;
+    memcpy(node.pin_hash, known->hash, 32);
+    node.any_age = true;
+    return celestia_verify_header(&node, height, true, out, error);
 }
 
 struct linker celestia_linker(struct celestia *c)

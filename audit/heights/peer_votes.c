@@ -1,6 +1,6 @@
 /* peer_votes.c: asks each peer for its newest signed root, as a light client does (docs/formats/rows.md). */
 #include "audit/heights/peers.h"
-#include "audit/check/votes.h"
+#include "audit/derive/votes.h"
 #include "net/clock.h"
 #include "services/host/p2p/rows.h"
 #include "sinks/rows/facts.h"

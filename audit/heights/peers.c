@@ -70,13 +70,12 @@ void peers_close(struct peers *p)
     free(p->votes);
 }
 
-static uint64_t highest_claim(const struct swarm *s, uint32_t *claims)
+uint64_t peers_highest_claim(const struct peers *p, uint32_t *claims)
 {
     uint64_t highest = 0;
-    *claims = 0;
-    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(s, peer));) {
+    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(p->p2p->swarm, peer));) {
         uint64_t claim = heights_claimed_by(peer);
-        *claims += claim != 0;
+        if (claims) *claims += claim != 0;
         if (claim > highest) highest = claim;
     }
     return highest;
@@ -87,8 +86,8 @@ static uint64_t await_claims(struct peers *p)
     const uint64_t end_ms = clock_ticks() + CLAIMS_MS;
     if (p->ticket.header.time_ms + NEW_TICKET_MS > clock_time()) p->news_ms = end_ms;
     for (;; (void)p2p_turn(p->p2p, TURN_MS)) {
-        uint32_t claims;
-        uint64_t newest = highest_claim(p->p2p->swarm, &claims);
+        uint32_t claims = 0;
+        uint64_t newest = peers_highest_claim(p, &claims);
         if (!p->first_claim) p->first_claim = newest;
         bool settled = claims && claims >= p->ticket.static_peers.cnt;
         if (settled || clock_ticks() >= end_ms || options_stopped(p->options)) return newest;
@@ -99,19 +98,17 @@ uint64_t peers_await_news(struct peers *p)
 {
     if (!p->news_ms) return 0;
     for (;; (void)p2p_turn(p->p2p, TURN_MS)) {
-        uint32_t claims;
-        uint64_t newest = highest_claim(p->p2p->swarm, &claims);
+        uint64_t newest = peers_highest_claim(p, NULL);
         if (newest > p->first_claim || clock_ticks() >= p->news_ms || options_stopped(p->options)) return newest;
     }
 }
 
 uint64_t peers_newest(struct peers *p)
 {
-    uint32_t claims;
     const uint64_t before = await_claims(p);
     if (!p->defers_news) (void)peers_await_news(p);
     if (p->options->verify) peers_ask_votes(p);
-    const uint64_t after = highest_claim(p->p2p->swarm, &claims);
+    const uint64_t after = peers_highest_claim(p, NULL);
     return after > before ? after : before;
 }
 

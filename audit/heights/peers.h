@@ -31,6 +31,8 @@ void peers_close(struct peers *p);
 /* In a child process: dials them again with another key, and never touches the parent's links. */
 int peers_redial(struct peers *p, const struct audit_options *options, struct dsdn_error *error);
 
+/* The newest height that a peer claims to have by now.  It adds the peers that claim any to *claims, which may be NULL. */
+uint64_t peers_highest_claim(const struct peers *p, uint32_t *claims);
 /* The newest height that a peer claims to have, once they have had time to say so; 0: none has any.  An audit asks for
  * their votes first, so that it reads the batches that these are for. */
 uint64_t peers_newest(struct peers *p);

@@ -14,11 +14,9 @@ static int lacks(uint64_t height, struct dsdn_error *error)
 static int open_stream(const struct proofs_place *p, uint64_t low, uint64_t high,
                        struct proof_stream **stream, struct dsdn_error *error)
 {
-    struct dsdn_genesis unused = {0};
-    int rc = p->days      ? days_stream_open(p->days, p->options, &unused, stream, error)
+    int rc = p->days      ? days_stream_open(p->days, p->options, NULL, stream, error)
              : p->archive ? archive_stream_open(p->archive, stream, error)
                           : store_stream_open(p->dir, low, high, stream, error);
-    dsdn_genesis_free(&unused);
     if (rc) return rc;
     if (!*stream || ((*stream)->last && high > (*stream)->last)) return lacks(high, error);
     if (p->days && low < p->genesis->event.da_start) return lacks(low, error);

@@ -38,7 +38,7 @@ static void warn_of_old_head(const struct input *in)
     struct da_facts *facts = in->da;
     const uint64_t now = clock_time(), age = now - facts->time_ms;
     char date[VERDICT_DATE_CAP];
-    if (in->kind != INPUT_DA || in->options->to || !facts->time_ms) return;
+    if (in->kind != INPUT_DA || in->plan.to.kind || !facts->time_ms) return;
     if (facts->time_ms + facts->lag_ms + HEAD_OLD_MS > now) return;
     warn(
         in->options, facts,
@@ -52,9 +52,8 @@ static void warn_of_old_head(const struct input *in)
 void review_vouches(const struct audit_options *options, struct da_facts *facts)
 {
     const struct vouch *best = trust_best_vouch(&facts->trust, facts->complete);
-    char hex[65], fact[200];
+    char fact[200];
     if (facts->trust.anchor.kind <= ANCHOR_SOURCE || proven_is_vouched(facts)) return;
-    dsdn_hex_encode(facts->hash, 32, hex);
     if (best->reach && trust_has_expired(best->reach_ms, clock_time()))
         (void)snprintf(
             fact, sizeof fact,
@@ -69,7 +68,7 @@ void review_vouches(const struct audit_options *options, struct da_facts *facts)
         options, facts,
         "%s; to rule that out, pass --witness URL or a recent --trusted-header, or compare the last header, %" PRIu64
         ":%s, with a block explorer",
-        fact, facts->complete, hex);
+        fact, facts->complete, HEX(facts->hash));
 }
 
 static void warn_of_limits(struct input *in)
@@ -114,7 +113,8 @@ static int check_pins(struct input *in, bool is_strict, struct dsdn_error *error
     if (in->pins.witness_end.height) witnesses_check_range(in);
     if (in->da && !*in->pins.obstacles[PIN_HEADER]) memcpy(in->pins.obstacles[PIN_HEADER], in->da->gap, sizeof in->da->gap);
     int rc = compare_genesis(in, error);
-    if (!rc) rc = pins_check_differences(&in->pins, given, in->da && !awaits_root ? &in->da->trust : NULL, error);
+    if (!rc)
+        rc = pins_check_differences(&in->pins, given, in->da && !awaits_root ? &in->da->trust : NULL, error);
     return rc || !is_strict ? rc : pins_check_compared(&in->pins, given, error);
 }
 
@@ -127,36 +127,26 @@ int review_input(struct input *in, bool is_strict, struct dsdn_error *error)
 
 /* ---- commands without a verdict ---- */
 
-/* No header or witness vouches for the state in a pruned directory. */
-static int review_start(struct input *in, struct dsdn_error *error)
-{
-    const uint64_t first = in->source->first;
-    if (in->kind != INPUT_LOG || !first || in->plan.from.kind == PLACE_CHECKPOINT) return DSDN_OK;
-    if (in->plan.pins & PINS_OF_CHAIN && !in->plan.required)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "the directory is pruned, and no pin shows that its state after batch %" PRIu64
-                         " is true; to trust it, pass --require included", first - 1);
-    if (!in->options->quiet)
-        (void)fprintf(in->options->err,
-                      "dsdn-replay: the directory is pruned, and is read from its own checkpoint after batch %" PRIu64 "\n", first - 1);
-    return DSDN_OK;
-}
-
 int review_question(struct input *in, struct dsdn_error *error)
 {
     const struct da_facts *da = in->da;
-    const struct proven source = input_proven(in);
-    const struct asked asked = {.checks = in->plan.checks, .required = in->plan.required, .pins = in->plan.pins};
+    struct proven source = input_proven(in);
+    if (source.first && plan_checkpoint(&in->plan)) source.base.kind = BASE_CHECKPOINT;
+    const struct asked asked = {
+        .checks = in->plan.checks, .required = in->plan.required, .pins = in->plan.pins};
     int rc = check_pins(in, true, error);
-    if (!rc && source.on_celestia && in->kind != INPUT_FIXTURE && !proven_whole(da) && !in->plan.takes_signed)
-        rc = dsdn_fail(error, DSDN_E_INCOMPLETE,
-                       "no Celestia proofs show these batches%s%s; use a source with proofs, or pass --require authorised",
-                       da ? ": " : "", da ? da->gap : "");
-    if (!rc) rc = verdict_check_bar(&asked, &source, &in->pins, source.first + in->source->count, error);
+    if (!rc) rc = verdict_check_question(&asked, &source, &in->pins, source.first + in->source->count, error);
     if (!rc) rc = input_check_age(in, error);
-    if (!rc) rc = review_start(in, error);
-    if (!rc && da && da->unproven.cnt && !da->unproven.is_read && !in->options->quiet)
-        (void)fprintf(in->options->err, "dsdn-replay: %s\n", unproven_words(da, (char[UNPROVEN_WORDS_CAP]){0}));
+    if (rc || in->options->quiet) return rc;
+    if (proven_is_pruned(&source))
+        (void)fprintf(
+            in->options->err,
+            "dsdn-replay: the directory is pruned, and is read from its own checkpoint after batch %" PRIu64
+            "\n",
+            source.first - 1);
+    if (da && da->unproven.cnt && !da->unproven.is_read)
+        (void)fprintf(in->options->err, "dsdn-replay: %s\n",
+                      unproven_words(da, (char[UNPROVEN_WORDS_CAP]){0}));
     return rc;
 }
 
@@ -177,6 +167,7 @@ static bool names_network_source(const struct audit_options *o)
 int review_copy(struct input *in, struct dsdn_error *error)
 {
     /* If another source will compare the pins, this one must only not contradict them. */
-    const bool is_strict = in->kind == INPUT_DA || !(in->plan.pins & PINS_OF_CHAIN) || !names_network_source(in->options);
+    const bool is_strict =
+        in->kind == INPUT_DA || !(in->plan.pins & PINS_OF_CHAIN) || !names_network_source(in->options);
     return check_pins(in, is_strict, error);
 }

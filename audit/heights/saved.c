@@ -2,6 +2,7 @@
 #include "audit/heights/ascent.h"
 
 #include "audit/cache/directory.h"
+#include "audit/decide/words.h"
 #include "audit/heights/confirm.h"
 #include "audit/heights/day_copy.h"
 #include "audit/heights/detour.h"
@@ -9,17 +10,17 @@
 #include "audit/heights/trust_file.h"
 
 #include <fcntl.h>
-#include <stdlib.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 enum { WORTH_SAVING = 2000 /* heights */ };
 
 /* Other runs do not end at the head, or do not start at the genesis. */
-static bool is_worth_saving(const struct audit_options *o, const struct dsdn_genesis *genesis, uint64_t last)
+static bool is_worth_saving(const struct input *in, const struct dsdn_genesis *genesis, uint64_t last)
 {
-    bool trusts_node = o->trusted_header && strcmp(o->trusted_header, "node") == 0;
-    return o->verify && !o->state && !o->to && !o->trusted_state && !o->given && !trusts_node && last >= genesis->event.da_start + WORTH_SAVING;
+    const struct audit_options *o = in->options;
+    const bool trusts_node = o->trusted_header && !(in->plan.pins & PIN_SET(PIN_HEADER));
+    return o->verify && !o->state && !in->plan.to.kind && !o->trusted_state && !o->given && !trusts_node && last >= genesis->event.da_start + WORTH_SAVING;
 }
 
 /* An audit that looks on while the follower applies the batches seldom needs them again. */
@@ -29,18 +30,12 @@ static bool needs_no_copy(const struct input *in)
     return o->verify && in->watcher && !in->aids.head_start && !o->state && !o->given && day_copy_is_possible(in->name, o);
 }
 
-static bool make_cache_directory(char dir[INPUT_DIR_MAX], const struct dsdn_genesis *genesis, const char *kind)
-{
-    char hex[17], name[48];
-    dsdn_hex_encode(genesis->hash, 8, hex);
-    (void)snprintf(name, sizeof name, "audit-%s-%s", hex, kind);
-    return cache_home_make(dir, name);
-}
-
 /* The lock keeps a second audit of the same network out until the input is closed. */
 static bool lock_cache_directory(struct input *in, const struct dsdn_genesis *genesis, const char *kind)
 {
-    int fd = make_cache_directory(in->dir, genesis, kind) ? open(in->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    char name[48];
+    (void)snprintf(name, sizeof name, "audit-%.16s-%s", HEX(genesis->hash), kind);
+    int fd = cache_home_make(in->dir, name) ? open(in->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     if (fd >= 0 && access(in->dir, W_OK) == 0 && flock(fd, LOCK_EX | LOCK_NB) == 0) {
         in->fd = fd;
         return true;
@@ -75,7 +70,7 @@ static bool open_cache(struct input *in, const struct dsdn_genesis *genesis, con
 static bool can_continue(const struct input *in, const struct dsdn_genesis *genesis, int rc)
 {
     struct trust saved;
-    const bool lacks_answer = !in->pins.difference.code && pins_check_compared(&in->pins, pins_given(in->options) & PINS_OF_CHAIN, NULL);
+    const bool lacks_answer = !in->pins.difference.code && pins_check_compared(&in->pins, in->plan.pins & PINS_OF_CHAIN, NULL);
     const int class = !rc && lacks_answer ? 6 : dsdn_error_exit(rc);
     return (class == 2 || class == 5 || class == 6) && rc != DSDN_E_NO_SPACE && trust_file_load(in->dir, &saved) == TRUST_FILE_READ &&
            saved.top.height > genesis->event.da_start;
@@ -106,7 +101,7 @@ int saved_follow(struct input *in, const struct dsdn_genesis *genesis, struct he
     int rc = o->witness.cnt ? witnesses_probe(o, is_long ? genesis : NULL, error) : DSDN_OK;
     if (!rc && needs_no_copy(in)) rc = day_copy_new(in->name, o, genesis, &in->day_copy, error);
     if (rc) return rc;
-    bool cached = !in->day_copy && is_worth_saving(o, genesis, source->last) && open_cache(in, genesis, kind, anchor, source->last);
+    bool cached = !in->day_copy && is_worth_saving(in, genesis, source->last) && open_cache(in, genesis, kind, anchor, source->last);
     if (!cached) rc = detour_directory(in, error);
     if (in->detour->has_saved && (route == ROUTE_ASIDE || route == ROUTE_REBUILD)) ascent->replaced = &in->detour->saved;
     ascent->is_saved = in->detour->has_saved && !ascent->replaced;

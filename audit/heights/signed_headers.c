@@ -1,5 +1,8 @@
 #include "audit/heights/signed_headers.h"
 
+#include "audit/heights/certified.h"
+#include "audit/list.h"
+#include "audit/options.h"
 #include "log/fork_choice/candidate_header.h"
 #include "log/hash.h"
 #include "log/signer_lock.h"
@@ -39,17 +42,6 @@ static bool has_header(const struct signed_headers *s, uint64_t sequence, const 
     return false;
 }
 
-static bool make_room(struct signed_headers *s)
-{
-    if (s->cnt < s->cap) return true;
-    const size_t cap = 2 * s->cap + 64;
-    void *grown = realloc((void *)s->list, cap * ENTRY_SIZE);
-    if (!grown) return false;
-    s->list = (struct signed_header **)grown;
-    s->cap = cap;
-    return true;
-}
-
 static int keep(struct signed_headers *s, uint64_t sequence, const uint8_t *bytes, const uint8_t hash[32],
                 bool applied, struct dsdn_error *error)
 {
@@ -59,7 +51,9 @@ static int keep(struct signed_headers *s, uint64_t sequence, const uint8_t *byte
             "at height %" PRIu64
             ", sequencers have signed over %u batches that are not final, which is too many to compare",
             s->height, SIGNED_HEADERS_MAX);
-    struct signed_header *kept = make_room(s) ? malloc(sizeof *kept) : NULL;
+    if (s->cnt == s->cap && list_grow((void *)&s->list, &s->cap, ENTRY_SIZE, "signed headers", error))
+        return DSDN_E_NO_MEMORY;
+    struct signed_header *kept = malloc(sizeof *kept);
     if (!kept) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu signed headers", s->cnt);
     *kept = (struct signed_header){.sequence = sequence, .applied = applied};
     memcpy(kept->bytes, bytes, sizeof kept->bytes);
@@ -156,15 +150,6 @@ static bool decode(const uint8_t *bytes, size_t len, struct published *p)
            !dsdn_zero32(p->header.publisher);
 }
 
-static bool unwrap(const struct dsdn_da_blob *blob, struct published *p)
-{
-    struct dsdn_certificate certificate;
-    if (!blob->bytes || blob->len < 4) return false;
-    if (memcmp(blob->bytes, "DSDC", 4) != 0) return decode(blob->bytes, blob->len, p);
-    return !dsdn_certificate_decode(blob->bytes + 4, blob->len - 4, &certificate, NULL) &&
-           decode(blob->bytes + 4 + certificate.len, blob->len - 4 - certificate.len, p);
-}
-
 static const struct dsdn_state *state_of(struct dsdn_follow *follow)
 {
     return dsdn_engine_state(dsdn_follow_engine(follow));
@@ -236,9 +221,7 @@ static int read_final(const struct signed_headers *s, struct dsdn_follow *follow
         rc = dsdn_store_read(log, sequence, &buffer, &record, &why);
     if (!rc) memcpy(out, record.batch, DSDN_BATCH_FIXED_LEN);
     dsdn_buffer_free(&buffer);
-    if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
-    if (rc && error) *error = why;
-    return rc;
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : fail_as(rc, &why, error);
 }
 
 static int assume_no_case(struct signed_headers *s, const struct published *p, bool is_of_sequencer,
@@ -299,7 +282,8 @@ int signed_headers_read(struct signed_headers *s, struct dsdn_follow *follow,
     int rc = DSDN_OK;
     for (uint32_t i = 0; !rc && i < height->blob_cnt; i++) {
         struct published p;
-        if (!unwrap(&height->blobs[i], &p) || has_header(s, p.header.sequence, p.bytes)) continue;
+        const struct dsdn_view batch = certified_unwrap(&height->blobs[i]);
+        if (!decode(batch.bytes, batch.len, &p) || has_header(s, p.header.sequence, p.bytes)) continue;
         rc = p.header.sequence < s->settled ? admit_late(s, follow, &p, cases, error)
                                             : admit(s, follow, &p, cases, error);
     }

@@ -4,6 +4,7 @@
  * batches beside them are its cache (derive/proven_log.h).  One that differs is a fault.  Those that the proofs do
  * not reach are counted, and are read only if the plan takes signed batches. */
 #include "audit/cache/derivation.h"
+#include "audit/decide/words.h"
 #include "audit/derive/celestia.h"
 #include "audit/heights/bookmark.h"
 #include "audit/heights/compare.h"
@@ -33,12 +34,6 @@ struct audit {
     struct dsdn_origin origin;             /* of that state */
     uint64_t first;                        /* the batch after it */
 };
-
-/* A copy, and --follow, read the stored batches.  They follow the proofs only to compare the pins. */
-static bool only_compares(const struct input *in)
-{
-    return in->plan.errand.kind == ERRAND_COPY || in->options->follow;
-}
 
 /* ---- the follower's directory ---- */
 
@@ -116,8 +111,7 @@ static int check_cache(struct audit *a, struct dsdn_error *error)
     if (!da->closed_end) (void)comparison_end(c, da->next, NULL);
     const bool is_harmless = c->differs ? c->takeover && c->equal_end >= da->settled : da->closed_end && c->equal_end >= da->closed_end;
     const struct dsdn_error *fault = c->fault.code && !is_harmless ? &c->fault : &c->lost;
-    if (fault->code) *error = *fault;
-    return fault->code;
+    return fail_as(fault->code, fault, error);
 }
 
 /* Nothing is proven, for a reason that is no fault of the log. */
@@ -140,8 +134,7 @@ static void retract(struct audit *a, int rc)
     struct da_facts *da = a->in->da;
     uint64_t trusted_end;
     if (!da) return;
-    int class = dsdn_error_exit(rc);
-    if ((class == 3 || class == 4) && a->proofs->ops->conclude(a->proofs, DSDN_OK, da, &trusted_end, NULL)) {
+    if (is_false_or_damaged(rc) && a->proofs->ops->conclude(a->proofs, DSDN_OK, da, &trusted_end, NULL)) {
         free(da);
         a->in->da = NULL;
         return;
@@ -172,9 +165,7 @@ static int open_proofs(struct audit *a, struct dsdn_error *error)
 static void take_state(struct audit *a, struct dsdn_engine *engine, const struct dsdn_checkpoint_info *info, const char *path)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(engine));
-    char root[65];
-    dsdn_hex_encode(info->roots.state, 32, root);
-    (void)snprintf(a->state, sizeof a->state, "%s:%s", root, path);
+    (void)snprintf(a->state, sizeof a->state, "%s:%s", HEX(info->roots.state), path);
     a->origin = header_make(head->origin_height, 0, head->origin_hash);
     a->first = info->sequence;
 }
@@ -224,15 +215,14 @@ static int follow(struct audit *a, struct dsdn_error *error)
                               .kind = in->kind,
                               .catalogue = in->catalogue,
                               .source = a->first ? NULL : in->source,
-                              .watcher = &a->comparison.base,
-                              .without_root = in->without_root};
-    if (!only_compares(in)) derived->plan = in->plan;
+                              .watcher = &a->comparison.base};
+    if (!in->plan.reads_stored) derived->plan = in->plan;
     const struct place *to = &derived->plan.to;
     if (to->kind == PLACE_HEIGHT && to->number < a->proofs->last) a->proofs->last = to->number;
     int rc = open_directory(a, error);
     if (rc) return rc;
     comparison_begin(&a->comparison, in->source, in->watcher);
-    a->comparison.spills = !only_compares(in);
+    a->comparison.spills = !in->plan.reads_stored;
     rc = heights_follow(derived, &in->genesis, a->proofs, error);
     in->da = derived->da;
     conduct_free(&in->conduct);
@@ -244,7 +234,7 @@ static int follow(struct audit *a, struct dsdn_error *error)
         in->da->trust.exact_from = TRUST_ALL_HEIGHTS; /* a bookmark is continued only by the release that left it */
         proof_source_explain(a->proofs, in->da->next, in->da);
     }
-    if (!in->watcher || only_compares(in) || (rc && a->comparison.equal_end < (in->da ? in->da->next : UINT64_MAX))) input_drop_followed(in);
+    if (!in->watcher || in->plan.reads_stored || (rc && a->comparison.equal_end < (in->da ? in->da->next : UINT64_MAX))) input_drop_followed(in);
     close_directory(a, rc);
     verified_free(&in->verified);
     in->verified = a->comparison.verified;
@@ -286,10 +276,7 @@ static int audit_or_continue(struct audit *a, struct dsdn_error *error)
     in->continued = in->options->resume && in->plan.can_resume && kept_directory(in->options, dir) && bookmark_take(&a->bookmark, dir);
     if (!in->continued) return audit(a, error);
     int rc = audit(a, &failure);
-    if (rc == DSDN_E_INTERRUPTED || !a->bookmark.file || (!rc && a->confirmed)) {
-        if (rc) *error = failure;
-        return rc;
-    }
+    if (rc == DSDN_E_INTERRUPTED || !a->bookmark.file || (!rc && a->confirmed)) return fail_as(rc, &failure, error);
     bookmark_free(&a->bookmark);
     input_drop_followed(in);
     verified_free(&in->verified);
@@ -377,8 +364,7 @@ int stored_derive(struct input *in, struct dsdn_error *error)
     const struct audit_options *o = in->options;
     const struct audit_plan *plan = &in->plan;
     if ((in->kind != INPUT_ARCHIVE && in->kind != INPUT_LOG) || !genesis_on_celestia(&in->genesis)) return DSDN_OK;
-    const bool only_replays = plan->errand.kind == ERRAND_RUN && !o->verify && !plan->required && !plan->reads_proofs;
-    if (o->follow && in->kind == INPUT_LOG && !plan->takes_signed && !only_replays)
+    if (plan->reads_stored && plan->needs_proofs && in->kind == INPUT_LOG)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "--follow reads no proofs from a directory; follow a ticket or celestia:URL, or pass --require authorised");
     if (!plan->reads_proofs) return DSDN_OK;
@@ -388,9 +374,9 @@ int stored_derive(struct input *in, struct dsdn_error *error)
     a->options = *o;
     a->options.trusted_state = NULL;
     a->options.follow = false;
-    a->trust = (struct proof_source_options){.options = o, .genesis = &in->genesis, .stops_early = o->to && !only_compares(in)};
+    a->trust = (struct proof_source_options){.options = o, .genesis = &in->genesis, .stops_early = plan->to.kind && !plan->reads_stored};
     int rc = follow_and_confirm(a, error);
-    if (only_compares(in)) {
+    if (in->plan.reads_stored) {
         free(in->da);
         in->da = NULL;
         verified_free(&in->verified);

@@ -2,6 +2,7 @@
 #include "audit/heights/proof_source.h"
 
 #include "adapters/days/proof_sections.h"
+#include "audit/list.h"
 
 #include <stdlib.h>
 
@@ -47,14 +48,7 @@ static int archive_seek(struct proof_stream *stream, uint64_t height, struct dsd
 {
     struct archive_stream *s = (struct archive_stream *)stream;
     const struct place_in_file *places = (const void *)s->places.bytes;
-    size_t low = 0;
-    for (size_t high = s->places.len / sizeof *places; low < high;) {
-        size_t middle = low + (high - low) / 2;
-        if (places[middle].height <= height)
-            low = middle + 1;
-        else
-            high = middle;
-    }
+    const size_t low = LIST_PLACE(places, s->places.len / sizeof *places, height, height + 1);
     proof_sections_go_to(&s->sections, low ? places[low - 1].cursor : 0);
     s->from = height;
     return s->places.len ? DSDN_OK : proof_sections_seek(&s->sections, height, error);

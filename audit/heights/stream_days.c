@@ -266,8 +266,7 @@ static int next(struct proof_stream *stream, struct stored_proof *out, struct ds
         if (is_ours) break;
     }
     if (!rc) rc = explain_end(s, &why);
-    if (error) *error = why;
-    return rc;
+    return fail_as(rc, &why, error);
 }
 
 static int seek(struct proof_stream *stream, uint64_t height, struct dsdn_error *error)
@@ -364,10 +363,7 @@ static int add_copies(struct days *s, const char *name, struct dsdn_genesis *gen
     for (uint32_t i = 0; i <= mirrors->cnt; i++) {
         struct dsdn_error why = DSDN_ERROR_INIT;
         int rc = add_copy(s, i ? mirrors->items[i - 1] : name, genesis, &why);
-        if (rc == DSDN_E_USAGE || rc == DSDN_E_INTERRUPTED || (rc && i == mirrors->cnt && !s->copy_cnt)) {
-            if (error) *error = why;
-            return rc;
-        }
+        if (rc == DSDN_E_USAGE || rc == DSDN_E_INTERRUPTED || (rc && i == mirrors->cnt && !s->copy_cnt)) return fail_as(rc, &why, error);
         if (rc) warn(s, &why, "this mirror is not used");
     }
     return DSDN_OK;
@@ -457,15 +453,9 @@ static int open_days(const char *name, const struct audit_options *options, stru
 int days_stream_open(const char *name, const struct audit_options *options, struct dsdn_genesis *genesis, struct proof_stream **out,
                      struct dsdn_error *error)
 {
-    const int rc = open_days(name, options, genesis, out, error);
-    if (!rc) warn_of_unlisted_days((const struct days *)*out);
-    return rc;
-}
-
-int days_stream_open_again(const char *name, const struct audit_options *options, struct proof_stream **out, struct dsdn_error *error)
-{
-    struct dsdn_genesis genesis;
-    const int rc = open_days(name, options, &genesis, out, error);
-    if (!rc) dsdn_genesis_free(&genesis);
+    struct dsdn_genesis unused;
+    const int rc = open_days(name, options, genesis ? genesis : &unused, out, error);
+    if (!rc && genesis) warn_of_unlisted_days((const struct days *)*out);
+    if (!rc && !genesis) dsdn_genesis_free(&unused);
     return rc;
 }

@@ -2,7 +2,6 @@
  * trusted header.  Its checkpoint is not used: the log is derived from the genesis. */
 #include "adapters/p2p/ticket.h"
 #include "audit/heights/ascent.h"
-#include "audit/heights/detour.h"
 #include "audit/heights/network.h"
 #include "audit/heights/peers.h"
 #include "audit/heights/shared.h"
@@ -216,7 +215,7 @@ int peers_source_open(const char *name, const struct audit_options *options, str
     return open_source(name, options, false, source, genesis, error);
 }
 
-static int follow_source(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+int peers_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     struct height_source *source;
     const struct dsdn_genesis *genesis;
@@ -235,10 +234,4 @@ static int follow_source(struct input *in, const struct audit_options *options, 
     }
     height_source_close(source);
     return rc;
-}
-
-int peers_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
-{
-    in->options = options;
-    return detour_open(in, follow_source, error);
 }

@@ -7,17 +7,11 @@
 #include <fcntl.h>
 #include <stdlib.h>
 
-enum { HEADER_LEN = 48, CRC_LEN = 4, PATH_CAP = INPUT_DIR_MAX + 16 };
+enum { HEADER_LEN = 48, CRC_LEN = 4 };
 enum { WRITER_AT = 2 * HEADER_LEN, TOP_LEN = WRITER_AT + 4 + CRC_LEN, WRITER_WITH_TRUST = 2 };
 enum { REST_LEN = 24 + (TRAIL_LEN * HEADER_LEN) + (VOUCHERS * (HEADER_LEN + 32)) + 80 + CRC_LEN };
 
 static const char magic[8] = {'D', 'S', 'D', 'N', 'T', 'R', 'S', '1'};
-
-static const char *path_of(const char *dir, const char *name, char out[PATH_CAP])
-{
-    (void)snprintf(out, PATH_CAP, "%s/%s", dir, name);
-    return out;
-}
 
 /* ---- one description of the fields, for both directions ---- */
 
@@ -72,10 +66,9 @@ static void move_rest(uint8_t bytes[REST_LEN], bool writes, struct trust *t)
 
 static enum trust_file_state read_sealed(const char *dir, const char *name, uint8_t *out, size_t wanted)
 {
-    char path[PATH_CAP];
     uint8_t *bytes = NULL;
     size_t len = 0;
-    const int rc = dsdn_io_read_file(&dsdn_io_system, path_of(dir, name, path), wanted, &bytes, &len, NULL);
+    const int rc = dsdn_io_read_file(&dsdn_io_system, DSDN_FILE_IN(dir, name), wanted, &bytes, &len, NULL);
     const bool intact =
         !rc && len == wanted && dsdn_load32(bytes + len - CRC_LEN) == dsdn_crc32c(0, bytes, len - CRC_LEN);
     if (intact) memcpy(out, bytes, len);
@@ -123,30 +116,27 @@ static void encode_top(const struct trust *t, uint8_t out[TOP_LEN])
 
 int trust_file_save_rest(const char *dir, const struct trust *t, struct dsdn_error *error)
 {
-    char path[PATH_CAP];
     uint8_t bytes[REST_LEN];
     struct trust copy = *t;
     memcpy(bytes, magic, sizeof magic);
     move_rest(bytes, true, &copy);
     seal(bytes, sizeof bytes);
-    return dsdn_io_write_file(&dsdn_io_system, path_of(dir, "trust", path), bytes, sizeof bytes, error);
+    return dsdn_io_write_file(&dsdn_io_system, DSDN_FILE_IN(dir, "trust"), bytes, sizeof bytes, error);
 }
 
 /* `trust` comes first, because the new `ascent` makes it count. */
 int trust_file_save(const char *dir, const struct trust *t, struct dsdn_error *error)
 {
-    char path[PATH_CAP];
     uint8_t bytes[TOP_LEN];
     encode_top(t, bytes);
     const int rc = trust_file_save_rest(dir, t, error);
     return rc ? rc
-              : dsdn_io_write_file(&dsdn_io_system, path_of(dir, "ascent", path), bytes, sizeof bytes, error);
+              : dsdn_io_write_file(&dsdn_io_system, DSDN_FILE_IN(dir, "ascent"), bytes, sizeof bytes, error);
 }
 
 int trust_file_open_top(const char *dir, int *fd, struct dsdn_error *error)
 {
-    char path[PATH_CAP];
-    return dsdn_io_open(&dsdn_io_system, path_of(dir, "ascent", path), O_WRONLY, 0, fd, error);
+    return dsdn_io_open(&dsdn_io_system, DSDN_FILE_IN(dir, "ascent"), O_WRONLY, 0, fd, error);
 }
 
 int trust_file_write_top(const char *dir, int fd, const struct trust *t, struct dsdn_error *error)

@@ -179,10 +179,7 @@ void witnesses_check_range(struct input *in)
 {
     const struct dsdn_origin *end = &in->pins.witness_end;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    struct place from;
-    if (options_place("from", in->options->from, PLACES_FROM, &from, NULL) ||
-        !starts_after(in->source, from, end))
-        return;
+    if (!starts_after(in->source, in->plan.from, end)) return;
     (void)dsdn_fail(&why, DSDN_E_INCOMPLETE, "the witness has stopped at height %" PRIu64 ", before --from",
                     end->height);
     withhold_agreement(&in->pins, &why);

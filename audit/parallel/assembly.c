@@ -14,18 +14,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { PATH_CAP = INPUT_DIR_MAX + 64, COPY_ATTEMPTS = 8, FIRST_SEGMENT_BYTES = 1 << 20 };
-
-static bool has_file(const char *dir, const char *name)
-{
-    char path[PATH_CAP];
-    (void)snprintf(path, sizeof path, "%s/%s", dir, name);
-    return access(path, F_OK) == 0;
-}
+enum { COPY_ATTEMPTS = 8, FIRST_SEGMENT_BYTES = 1 << 20 };
 
 bool assembly_is_possible(const char *dir)
 {
-    return !has_file(dir, "follow") && !has_file(dir, "ascent") && !has_file(dir, "evidence");
+    return access(DSDN_FILE_IN(dir, "follow"), F_OK) != 0 && access(DSDN_FILE_IN(dir, "ascent"), F_OK) != 0 &&
+           access(DSDN_FILE_IN(dir, "evidence"), F_OK) != 0;
 }
 
 /* ---- opening and closing ---- */
@@ -85,7 +79,6 @@ static void link_checkpoint(struct assembly *a)
     struct snapshot_files files;
     struct dsdn_checkpoint_info info;
     struct dsdn_position last;
-    char path[PATH_CAP];
     if (!series_newest(&a->snapshots, a->stop.settled.next, &files) ||
         dsdn_checkpoint_info(&dsdn_io_system, files.checkpoint, &info, NULL) ||
         dsdn_store_position(a->log, info.sequence - 1, &last, NULL) ||
@@ -96,10 +89,10 @@ static void link_checkpoint(struct assembly *a)
     memcpy(row.root, info.roots.state, 32);
     memcpy(row.sha256, info.file_hash, 32);
     (void)snprintf(row.name, sizeof row.name, "%012" PRIu64 ".checkpoint", row.sequence);
-    (void)snprintf(path, sizeof path, "%s/checkpoints", a->division->log_dir);
-    (void)mkdir(path, 0777);
-    (void)snprintf(path, sizeof path, "%s/checkpoints/%.40s", a->division->log_dir, row.name);
-    if (index && link(files.checkpoint, path) == 0) (void)dsdn_index_put_checkpoint(index, &row, NULL);
+    const char *dir = DSDN_FILE_IN(a->division->log_dir, "checkpoints");
+    (void)mkdir(dir, 0777);
+    if (index && link(files.checkpoint, DSDN_FILE_IN(dir, row.name)) == 0)
+        (void)dsdn_index_put_checkpoint(index, &row, NULL);
 }
 
 void assembly_close(struct assembly *a)
@@ -197,7 +190,7 @@ static int save_evidence(struct assembly *a, const struct worker_process *p, con
 {
     int rc = derived_take_headers(p, stop, &a->headers, error);
     for (size_t i = 0; !rc && i < range->evidence.cnt; i++) rc = add_case(a, &range->evidence.list[i], error);
-    return rc ? rc : evidence_save_at(&a->evidence, stop->header.height, stop->settled.next, error);
+    return rc ? rc : evidence_save(&a->evidence, stop->header.height, stop->settled.next, error);
 }
 
 int assembly_extend(struct assembly *a, const struct worker_process *p, const struct stop *stop,

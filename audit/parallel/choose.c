@@ -3,6 +3,7 @@
 #include "audit/parallel/schedule.h"
 
 #include <inttypes.h>
+#include <math.h>
 
 enum {
     WASTED_MAX = 16, /* after so many, no more checkpoints are tried */
@@ -56,18 +57,13 @@ static uint64_t leave_out_huge(struct schedule *s)
     return s->memory < largest ? 1 : s->memory / largest;
 }
 
-static double distance(double a, double b)
-{
-    return a < b ? b - a : a - b;
-}
-
 /* s->last: there is none. */
 static size_t nearest_after(const struct schedule *s, size_t after, double work)
 {
     size_t best = s->last;
     for (size_t point = after + 1; point < s->last; point++)
         if (is_free(s, point) &&
-            (best == s->last || distance(work_before(s, point), work) < distance(work_before(s, best), work)))
+            (best == s->last || fabs(work_before(s, point) - work) < fabs(work_before(s, best) - work)))
             best = point;
     return best;
 }

@@ -3,6 +3,7 @@
 #include "audit/heights/days.h"
 #include "audit/heights/proof_source.h"
 #include "audit/heights/shared.h"
+#include "audit/list.h"
 
 #include <stdlib.h>
 
@@ -264,13 +265,6 @@ double division_work_before(const struct division *d, size_t point)
 
 size_t division_find(const struct division *d, uint64_t next)
 {
-    size_t low = 0;
-    for (size_t high = d->points.cnt; low < high;) {
-        const size_t middle = low + (high - low) / 2;
-        if (d->points.list[middle].claimed.next < next)
-            low = middle + 1;
-        else
-            high = middle;
-    }
+    const size_t low = LIST_PLACE(d->points.list, d->points.cnt, claimed.next, next);
     return low < d->points.cnt && d->points.list[low].claimed.next == next ? low : d->points.cnt;
 }

@@ -1,6 +1,7 @@
 #include "audit/parallel/parallel.h"
 
 #include "audit/cache/directory.h"
+#include "audit/decide/words.h"
 #include "audit/heights/days.h"
 #include "audit/heights/proof_source.h"
 #include "audit/check/ledger.h"
@@ -40,13 +41,12 @@ static void choose_saved(struct attempt *a)
 {
     const struct run *run = a->run;
     const char *state = run->options->state;
-    char dir[INPUT_DIR_MAX], network[17];
+    char dir[INPUT_DIR_MAX];
     if (!run->plan.can_resume || run->plan.errand.needs_replay) return; /* it would be taken on trust */
     if (!state && !cache_home_make(dir, "ranges")) return;
     a->made_state = state && mkdir(state, 0777) == 0;
-    dsdn_hex_encode(a->division.input.genesis.hash, 8, network);
-    (void)snprintf(a->saved, sizeof a->saved, "%.4095s/%s-%s.ranges", state ? state : dir, network,
-                   a->division.days ? "days" : "log");
+    (void)snprintf(a->saved, sizeof a->saved, "%.4095s/%.16s-%s.ranges", state ? state : dir,
+                   HEX(a->division.input.genesis.hash), a->division.days ? "days" : "log");
     a->saved_ms = clock_ticks();
     a->schedule.after_news = save_now_and_then;
     a->schedule.self = a;

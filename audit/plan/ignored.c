@@ -1,6 +1,7 @@
 #include "audit/plan/ignored.h"
 
 #include "audit/decide/pins.h"
+#include "audit/decide/verdict.h"
 #include "audit/plan/plan.h"
 
 int refuse_source_options(const struct audit_options *o, uint32_t compared, struct dsdn_error *error)
@@ -26,8 +27,7 @@ int refuse_other_pins(const struct audit_options *o, uint32_t compared, struct d
 
 int require_root(const uint8_t expected[32], const uint8_t root[32], struct dsdn_error *error)
 {
-    char hex[65];
     if (dsdn_equal32(expected, root)) return DSDN_OK;
-    dsdn_hex_encode(root, 32, hex);
-    return dsdn_fail(error, DSDN_E_ROOT, "the state root is %s, not the expected one", hex);
+    verdict_wrong_root(root, 0, true, error);
+    return DSDN_E_ROOT;
 }

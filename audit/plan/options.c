@@ -1,12 +1,9 @@
 #include "audit/options.h"
 
-#include "log/base.h"
 #include "log/cpu.h"
 #include "log/text/date.h"
 #include "log/text/number.h"
 #include "log/typed.h"
-
-#include <unistd.h>
 
 static void write_command(const struct audit_options *options, const char *suffix, char *out, size_t cap)
 {

@@ -82,7 +82,9 @@ static void choose_evidence(const struct audit_options *o, struct audit_plan *p)
     const bool only_replays = p->errand.kind == ERRAND_RUN && !o->verify;
     p->takes_signed = is_copy || assurance_takes_signed(p->required);
     /* A copy reads them only to compare a pin, and --follow would have to read them at each look. */
-    p->reads_proofs = (p->pins & PINS_OF_CHAIN) || (!is_copy && !o->follow);
+    p->reads_stored = is_copy || o->follow;
+    p->reads_proofs = (p->pins & PINS_OF_CHAIN) || !p->reads_stored;
+    p->needs_proofs = !p->takes_signed && (!only_replays || p->required || p->reads_proofs);
     p->asks_for_newest = !is_copy && !o->to && !o->given && (!o->at || strcmp(o->at, "tip") == 0);
     p->must_be_recent = p->asks_for_newest && is_live && !only_replays;
 }

@@ -44,15 +44,17 @@ struct audit_plan {
     /* what is asked */
     struct place from, to;
     uint32_t checks;         /* DSDN_CHECK_* */
-    uint32_t pins;           /* the set of those that were given (decide/pins.h) */
+    uint32_t pins;           /* those that were given (decide/pins.h); a run adds a checkpoint that is one */
     uint8_t root[32];        /* of --expect-root */
     enum assurance required; /* by --require; NONE: decide/verdict.c sets the bar */
     bool takes_signed;       /* batches that no proof covers count too */
+    bool needs_proofs;       /* on Celestia, the command would mislead without them */
     bool asks_for_newest;    /* no option names an end, so a source that has stopped is incomplete */
     bool must_be_recent;     /* and this source is live, so the clock can tell */
 
     /* how it is done */
     bool reads_proofs; /* of an archive or a directory */
+    bool reads_stored; /* and its own batches, so that the proofs serve only to compare the pins */
     enum {
         DIVIDE_NOT,
         DIVIDE_IN_RANGES,     /* parallel/parallel.h */
@@ -74,6 +76,12 @@ int plan_make(const struct audit_options *options, struct errand errand, enum so
 
 /* The pins that the options name.  Whether a checkpoint is one depends on the source, so it is left out. */
 uint32_t pins_given(const struct audit_options *options);
+
+/* The FILE of --from checkpoint:FILE, or NULL. */
+static inline const char *plan_checkpoint(const struct audit_plan *plan)
+{
+    return plan->from.kind == PLACE_CHECKPOINT ? plan->from.path : NULL;
+}
 
 /* Whether a follower derives the log of such a source from heights that are not stored beside it. */
 static inline bool source_is_network(enum source_kind kind)

@@ -1,5 +1,4 @@
 /* checkpoint.c: `checkpoint create | import | list | info`. */
-#include "audit/questions/checkpoint.h"
 
 #include "audit/audit.h"
 #include "audit/check/cosignature.h"
@@ -324,15 +323,4 @@ int audit_snapshot(const struct audit_options *o, struct dsdn_error *error)
     if (strcmp(o->arguments.items[0], "list") == 0) return list(o, NULL, error);
     if (strcmp(o->arguments.items[0], "info") == 0) return snapshot_info(o, error);
     return dsdn_fail(error, DSDN_E_USAGE, "snapshot expects list or info, not \"%.40s\"", o->arguments.items[0]);
-}
-
-int checkpoint_place(const struct input *input, struct place *place, struct dsdn_error *error)
-{
-    struct dsdn_checkpoint_info info;
-    if (place->kind != PLACE_CHECKPOINT) return DSDN_OK;
-    int rc = dsdn_checkpoint_info(&dsdn_io_system, place->path, &info, error);
-    if (!rc) rc = session_check_network(input, info.genesis, place->path, error);
-    if (rc) return rc;
-    *place = (struct place){PLACE_SEQUENCE, info.sequence, NULL};
-    return DSDN_OK;
 }

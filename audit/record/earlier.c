@@ -26,7 +26,6 @@ void earlier_close(struct earlier *e)
     dsdn_source_close(e->archive);
     dsdn_genesis_free(&e->genesis);
     dsdn_height_blobs_free(&e->blobs);
-    dsdn_buffer_free(&e->batch);
     *e = (struct earlier){.path = NULL};
 }
 
@@ -53,12 +52,8 @@ int earlier_height(struct earlier *e, uint64_t height, struct dsdn_da_height *ou
 int earlier_batch_hash(struct earlier *e, uint64_t sequence, uint8_t hash[32], struct dsdn_error *error)
 {
     const struct dsdn_archive_info *info = dsdn_archive_info(e->archive);
-    struct dsdn_record record;
     if (sequence + 1 == info->batches) return memcpy(hash, info->last, 32), DSDN_OK;
-    int rc = dsdn_source_seek(e->archive, sequence, error);
-    if (!rc) rc = dsdn_source_next(e->archive, &e->batch, &record, error);
-    if (!rc) dsdn_batch_hash(record.batch, hash);
-    return rc;
+    return input_batch_hash(&(struct input){.source = e->archive}, sequence, hash, error);
 }
 
 /* ---- the state ---- */

@@ -21,7 +21,6 @@ struct earlier {
     struct proof_stream *proofs;
     uint64_t next; /* the height that `proofs` gives; 0: not known */
     struct dsdn_height_blobs blobs;
-    struct dsdn_buffer batch;
 };
 
 /* earlier_open fills a zeroed struct, which must be closed after a failure too.  flags: of dsdn_archive_open. */

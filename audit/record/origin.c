@@ -1,6 +1,7 @@
 #include "audit/record/origin.h"
 
 #include "adapters/primary.h"
+#include "audit/decide/words.h"
 #include "audit/derive/celestia.h"
 #include "audit/heights/days.h"
 #include "audit/heights/network.h"
@@ -77,11 +78,9 @@ static void trust(struct origin *o, const char *name, const struct dsdn_origin *
     const char *given = o->options.trusted_header;
     uint64_t height;
     uint8_t hash[32];
-    char hex[65];
     if (given && (!dsdn_primary_read_pin(given, &height, hash) || height > known->height)) return;
     if (!given && peers_named(name) && peers_header_height(name) > known->height) return;
-    dsdn_hex_encode(known->hash, 32, hex);
-    (void)snprintf(o->trusted_header, sizeof o->trusted_header, "%" PRIu64 ":%s", known->height, hex);
+    (void)snprintf(o->trusted_header, sizeof o->trusted_header, "%" PRIu64 ":%s", known->height, HEX(known->hash));
     o->options.trusted_header = o->trusted_header;
 }
 

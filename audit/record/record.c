@@ -100,7 +100,7 @@ static int put_batches(struct recording *r, uint64_t end, struct dsdn_error *err
     int rc = r->compared ? DSDN_OK : compare_batches(r, end, error);
     while (!rc && r->out.next < end) {
         rc = read_batch(r, r->out.next, &record, error);
-        if (!rc) rc = log_output_batch(&r->out, record.batch, record.len, record.sequence, 0, error);
+        if (!rc) rc = log_output_batch(&r->out, (struct dsdn_view){0}, record.batch, record.len, record.sequence, 0, error);
     }
     return rc;
 }
@@ -463,7 +463,7 @@ static void remark(const struct recording *r)
         dsdn_error_format(&problem, text, sizeof text);
         fprintf(o->err, "dsdn-replay: recorded despite this problem: %s\n", text);
     }
-    if (r->recorded && o->trusted_header && strcmp(o->trusted_header, "node") == 0)
+    if (r->recorded && o->trusted_header && !(pins_given(o) & PIN_SET(PIN_HEADER)))
         fprintf(o->err, "dsdn-replay: the trusted header was taken from the node itself\n");
 }
 

@@ -1,6 +1,6 @@
 #include "audit/sample/sample.h"
 
-#include "audit/tell/conduct_text.h"
+#include "audit/check/conduct_text.h"
 #include "audit/derive/witnesses.h"
 #include "net/clock.h"
 
@@ -64,8 +64,7 @@ static int read_options(struct sample *s, struct dsdn_error *error)
     s->of = OF_DEFAULT;
     int rc = read_fraction("of", o->of, &s->of, error);
     if (!rc) rc = read_fraction("confidence", o->confidence, &s->confidence, error);
-    if (!rc && o->known) rc = known_load(&s->known, o->known, error);
-    return rc || !o->expect_root ? rc : options_hex32("expect-root", o->expect_root, s->expected, error);
+    return rc || !o->known ? rc : known_load(&s->known, o->known, error);
 }
 
 static int find_range(struct sample *s, struct dsdn_error *error)
@@ -122,7 +121,7 @@ static int judge_tail(struct sample *s, struct dsdn_error *error)
 {
     s->batches = s->end - s->tail.done.first;
     s->events = s->tail.done.events;
-    if (!s->options->expect_root || dsdn_equal32(s->expected, s->tail.last_root)) return gap_of(&s->tail, error);
+    if (!s->options->expect_root || dsdn_equal32(s->input.plan.root, s->tail.last_root)) return gap_of(&s->tail, error);
     verdict_wrong_root(s->tail.last_root, s->end, s->options->to != NULL, error);
     return DSDN_E_ROOT;
 }
@@ -178,8 +177,7 @@ int sample_verify(struct sample *s, struct sampled *span, bool is_drawn, struct 
     } else {
         rc = sample_collect(s, &range, rc ? rc : sample_compare(s, &range, error), error);
         if (!rc) rc = gap_of(&range, error);
-        int class = dsdn_error_exit(rc);
-        span->result = !rc ? SAMPLE_PASSED : class == 3 || class == 4 ? SAMPLE_FAILED : SAMPLE_INCOMPLETE;
+        span->result = !rc ? SAMPLE_PASSED : is_false_or_damaged(rc) ? SAMPLE_FAILED : SAMPLE_INCOMPLETE;
     }
     if (!rc && is_drawn) s->batches += range.done.next - range.done.first, s->events += range.done.events;
     range_free(&range);

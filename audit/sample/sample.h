@@ -22,7 +22,6 @@ struct sample {
     char dir[INPUT_DIR_MAX + 16]; /* of the checkpoints */
     uint64_t from, end;           /* batches [from, end) are in scope */
     uint32_t of, confidence;      /* in millionths; confidence is 0 with --sample */
-    uint8_t expected[32];
     uint64_t begun_ms;
 
     /* Range i ends with the batch of roots[i] and starts after that of roots[i - 1].  The tail follows the last. */

@@ -8,6 +8,7 @@
  * A root for an earlier batch, for which the sequencer has declared none, can be compared only by replaying
  * from that batch's range.  This is done once, so that a chain of such roots cannot prolong a sample. */
 #include "audit/sample/sample.h"
+#include "audit/decide/words.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -141,12 +142,10 @@ static int replay_round(struct sample *s, const struct conduct *open, size_t rea
 
 static int undecided(const struct misconduct *m, struct dsdn_error *error)
 {
-    char signer[65];
-    dsdn_hex_encode(m->signer, 32, signer);
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "validator %s disputes the root after batch %" PRIu64
                      ", and only earlier batches can show who is wrong; use a full --verify",
-                     signer, m->sequence);
+                     HEX(m->signer), m->sequence);
 }
 
 int sample_settle(struct sample *s, struct dsdn_error *error)

@@ -1,11 +1,10 @@
 /* sample_report.c: the result of a sample, as lines or as JSON.  The bound is stated only if every drawn range passed. */
 #include "audit/sample/sample.h"
 
-#include "audit/tell/conduct_text.h"
+#include "audit/check/conduct_text.h"
 #include "audit/decide/words.h"
 #include "audit/tell/members.h"
 #include "log/text/plural.h"
-#include "log/typed.h"
 #include "net/clock.h"
 
 #define REPORT_MAX ((size_t)256 << 20)
@@ -36,19 +35,15 @@ static void good_verdict(const struct sample *s, char *out, size_t cap)
 /* The options that draw the same ranges of the same log, even after it has grown. */
 static void put_repeat(struct dsdn_text *t, const struct sample *s)
 {
-    char root[65];
-    dsdn_hex_encode(s->tail.last_root, 32, root);
     dsdn_text_format(t, "%-13s --seed %llu --to seq:%llu --expect-root %s\n", "repeat with:", (unsigned long long)s->seed,
-                     (unsigned long long)s->end - 1, root);
+                     (unsigned long long)s->end - 1, HEX(s->tail.last_root));
 }
 
 static void put_seed_line(struct dsdn_text *t, const struct sample *s)
 {
-    char hex[65];
-    dsdn_hex_encode(s->seed_header, 32, hex);
     dsdn_text_format(t, "%-13s %llu ", "seed:", (unsigned long long)s->seed);
     if (s->seed_source == SEED_FROM_CELESTIA)
-        dsdn_text_format(t, "(Celestia header %llu, %s)\n", (unsigned long long)s->seed_height, hex);
+        dsdn_text_format(t, "(Celestia header %llu, %s)\n", (unsigned long long)s->seed_height, HEX(s->seed_header));
     else
         dsdn_text_format(t, "(%s)\n", s->seed_source == SEED_FROM_OPTION ? "--seed" : "system randomness");
 }
@@ -65,10 +60,8 @@ static void put_span_lines(struct dsdn_text *t, const struct sample *s, const st
 
 static void put_lines(struct dsdn_text *t, const struct sample *s, int rc)
 {
-    char hex[65];
     uint64_t ms = clock_ticks() - s->begun_ms;
-    dsdn_hex_encode(s->input.genesis.hash, 32, hex);
-    dsdn_text_format(t, "%-13s %s\n", "genesis:", hex);
+    dsdn_text_format(t, "%-13s %s\n", "genesis:", HEX(s->input.genesis.hash));
     dsdn_text_format(t, "%-13s %llu of %llu, in batches %llu..%llu\n", "ranges:", (unsigned long long)s->drawn,
                      (unsigned long long)s->total, (unsigned long long)s->from, (unsigned long long)s->tail.done.first - 1);
     dsdn_text_format(t, "%-13s %llu..%llu, verified in full\n", "tail:", (unsigned long long)s->tail.done.first, (unsigned long long)s->end - 1);
@@ -175,5 +168,5 @@ int sample_report(const struct sample *s, const struct dsdn_error *log, struct d
         conduct_lines(&text, &s->conduct, &s->known, o->verbose);
         dsdn_text_format(&text, "%-13s %s\n", "verdict:", verdict);
     }
-    return report_print(&text, o->out, error);
+    return print_text(o->out, &text, error);
 }

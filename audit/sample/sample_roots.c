@@ -2,6 +2,7 @@
  * checkpoint has the list, and the batches after it declare that checkpoint's own root. */
 #include "audit/sample/sample.h"
 
+#include "audit/list.h"
 #include "log/text/number.h"
 
 #include <dirent.h>
@@ -36,23 +37,9 @@ static int newest_file(const struct sample *s, uint64_t *newest, struct dsdn_err
                         "there is no checkpoint before the last batch with a name like 000000001000.checkpoint; " KEEP_ADVICE);
 }
 
-static int by_sequence(const void *a, const void *b)
-{
-    const struct claim *x = a, *y = b;
-    return (x->sequence > y->sequence) - (x->sequence < y->sequence);
-}
-
 size_t sample_range_of(const struct sample *s, uint64_t sequence)
 {
-    size_t low = 0, high = s->root_cnt;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (s->roots[middle].sequence < sequence)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return LIST_PLACE(s->roots, s->root_cnt, sequence, sequence);
 }
 
 const struct claim *sample_listed(const struct sample *s, uint64_t sequence)
@@ -85,7 +72,7 @@ static int list_roots(struct sample *s, const struct dsdn_state *state, struct d
         if (read_row(s, state, row, &claim) && dsdn_zero32(claim.signer)) s->roots[s->root_cnt++] = claim;
     for (size_t i = 0; i < in_tail->cnt; i++)
         if (dsdn_zero32(in_tail->list[i].signer) && !in_tail->list[i].rejected) s->roots[s->root_cnt++] = in_tail->list[i];
-    qsort(s->roots, s->root_cnt, sizeof *s->roots, by_sequence);
+    qsort(s->roots, s->root_cnt, sizeof *s->roots, list_order);
     return DSDN_OK;
 }
 

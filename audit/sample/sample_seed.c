@@ -5,7 +5,6 @@
 #include "net/clock.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <sys/random.h>
 
 #define LAG_MAX_MS 60000u /* a header's time is that of the votes for the block before it, and clocks differ */
@@ -36,24 +35,19 @@ static int next_header(struct sample *s, struct celestia *c, struct dsdn_error *
     return rc;
 }
 
-static int from_celestia(struct sample *s, struct dsdn_error *error)
-{
-    struct celestia *c = calloc(1, sizeof *c);
-    if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    int rc = celestia_bind(c, s->options->seed_from, s->options, error);
-    if (!rc) rc = next_header(s, c, error);
-    celestia_release(c);
-    free(c);
-    return rc;
-}
-
 int sample_seed(struct sample *s, struct dsdn_error *error)
 {
     const struct audit_options *o = s->options;
     s->seed_source = o->seed_from ? SEED_FROM_CELESTIA : o->seed != SEED_NONE ? SEED_FROM_OPTION : SEED_FROM_SYSTEM;
     s->seed = o->seed;
     if (s->seed_source == SEED_FROM_OPTION) return DSDN_OK;
-    if (s->seed_source == SEED_FROM_CELESTIA) return from_celestia(s, error);
+    if (s->seed_source == SEED_FROM_CELESTIA) {
+        struct celestia node;
+        int rc = celestia_bind(&node, o->seed_from, o, error);
+        if (!rc) rc = next_header(s, &node, error);
+        celestia_release(&node);
+        return rc;
+    }
     if (getrandom(&s->seed, sizeof s->seed, 0) != sizeof s->seed)
         return dsdn_fail_errno(error, errno, "cannot get random bytes for the seed");
     s->seed >>= 1; /* never SEED_NONE */

@@ -1,5 +1,6 @@
 #include "audit/saved/series.h"
 
+#include "audit/list.h"
 #include "audit/saved/file.h"
 #include "audit/saved/thinning.h"
 #include "net/clock.h"
@@ -54,12 +55,6 @@ static const char *parse_name(const char *name, struct series_entry *e)
     return strncmp(name, stem, len) == 0 ? name + len : "";
 }
 
-static int by_batches(const void *a, const void *b)
-{
-    const struct series_entry *x = a, *y = b;
-    return (x->batches > y->batches) - (x->batches < y->batches);
-}
-
 static void locate(const struct series *s, struct listing *l)
 {
     (void)snprintf(l->dir, sizeof l->dir, "%s/audited", s->dir);
@@ -86,7 +81,7 @@ static void list(struct listing *l, bool tidy)
             (void)unlinkat(dirfd(dir), name, 0);
     }
     (void)closedir(dir);
-    qsort(l->list, l->cnt, sizeof *l->list, by_batches);
+    qsort(l->list, l->cnt, sizeof *l->list, list_order);
 }
 
 static void remove_entry(struct listing *l, size_t i)

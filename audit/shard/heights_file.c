@@ -132,13 +132,9 @@ static int load(struct heights *all, const struct plan *plan, uint64_t height, s
 {
     char path[SHARD_PATH];
     uint8_t hash[32];
-    size_t low = 0, high = all->block_cnt;
     int fd;
-    while (high - low > 1) {
-        size_t middle = low + (high - low) / 2;
-        *(all->blocks[middle].first <= height ? &low : &high) = middle;
-    }
-    const struct heights_block *block = &all->blocks[low];
+    const size_t after = LIST_PLACE(all->blocks, all->block_cnt, first, height + 1);
+    const struct heights_block *block = &all->blocks[after ? after - 1 : 0];
     all->rest.len = 0;
     int rc = dsdn_buffer_reserve(&all->loaded, block->len, error);
     if (!rc) rc = dsdn_io_open(&dsdn_io_system, task_path(plan, block->task, "heights", path), O_RDONLY, 0, &fd, error);

@@ -1,6 +1,8 @@
 /* merge.c: `shard merge DIR`: collects the results, joins header chains, and runs the verifier. */
 #include "audit/shard/merge.h"
 
+#include "audit/list.h"
+#include "audit/tell/members.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
 
@@ -53,19 +55,12 @@ static void join_headers(struct merge *m, uint32_t end, const uint8_t *above)
     }
 }
 
-static int verify_header(const struct merge *m, uint64_t height, uint8_t hash[32], struct dsdn_error *error)
+static int verify_header(const struct merge *m, uint64_t height, struct dsdn_origin *header, struct dsdn_error *error)
 {
-    struct dsdn_da_height verified;
-    struct celestia *node = calloc(1, sizeof *node);
-    if (!node) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    int rc = celestia_bind(node, m->options.arguments.items[0], &m->options, error);
-    struct feed_reader source = {.options = &m->options, .timeout_ms = node->timeout_ms};
-    if (!rc) rc = celestia_reader(node, height, height, false, NULL, &source.reader, error);
-    if (!rc) rc = feed_from_reader(&source, height, &verified, error);
-    if (!rc) memcpy(hash, verified.hash, 32);
-    dsdn_reader_free(source.reader);
-    celestia_release(node);
-    free(node);
+    struct celestia node;
+    int rc = celestia_bind(&node, m->options.arguments.items[0], &m->options, error);
+    if (!rc) rc = celestia_verify_header(&node, height, false, header, error);
+    celestia_release(&node);
     return rc;
 }
 
@@ -74,14 +69,14 @@ static int verify_header(const struct merge *m, uint64_t height, uint8_t hash[32
 static int join_below_doubted(struct merge *m, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
-    uint8_t hash[32];
+    struct dsdn_origin header;
     if (!m->doubted || m->doubted == m->plan->task_cnt) return DSDN_OK;
     for (uint32_t task = 0; task < m->plan->task_cnt; task++)
         if (m->repeat[task]) return DSDN_OK; /* nothing will be replayed */
-    int rc = verify_header(m, m->plan->tasks[m->doubted].first - 1, hash, &why);
-    m->unlinked = dsdn_error_exit(rc) == 3 || dsdn_error_exit(rc) == 4;
+    int rc = verify_header(m, m->plan->tasks[m->doubted].first - 1, &header, &why);
+    m->unlinked = is_false_or_damaged(rc);
     if (rc && !m->unlinked) return *error = why, rc;
-    if (!rc) join_headers(m, m->doubted, hash);
+    if (!rc) join_headers(m, m->doubted, header.hash);
     return DSDN_OK;
 }
 
@@ -118,13 +113,6 @@ static int collect(void *self, struct dsdn_error *error)
 
 /* ---- by heights ---- */
 
-static uint32_t task_of(const struct plan *plan, uint64_t height)
-{
-    uint32_t task = 0;
-    while (task + 1 < plan->task_cnt && height >= plan->tasks[task].end) task++;
-    return task;
-}
-
 static int give_height(void *self, struct feed_reader *node, uint64_t height, struct dsdn_da_height *out,
                        struct dsdn_error *error)
 {
@@ -139,7 +127,8 @@ static int give_height(void *self, struct feed_reader *node, uint64_t height, st
     }
     int rc = heights_get(&m->heights, plan, height, out, &why);
     if (rc == DSDN_E_NO_MEMORY) return *error = why, rc;
-    if (rc) return merge_repeat(m, task_of(plan, height), why.message, error);
+    const uint32_t task = (uint32_t)LIST_PLACE(plan->tasks, plan->task_cnt - 1, end, height + 1);
+    if (rc) return merge_repeat(m, task, why.message, error);
     if (height == plan->anchor.height && !dsdn_equal32(out->hash, plan->anchor.hash))
         return dsdn_fail(error, DSDN_E_CHAIN, "height %llu: the header is not the trusted one", (unsigned long long)height);
     return DSDN_OK;
@@ -168,8 +157,7 @@ static void put_shards(void *self, struct dsdn_text *t)
     dsdn_text_member_hex(t, "plan", m->plan->id, 32);
     dsdn_text_member_string(t, "mode", shard_mode_name(m->plan->mode));
     dsdn_text_member_u64(t, "tasks", m->plan->task_cnt);
-    dsdn_text_key(t, "signed");
-    dsdn_text_bool(t, m->worker_cnt > 0);
+    member_bool(t, "signed", m->worker_cnt > 0);
     dsdn_text_key(t, "repeat");
     dsdn_text_open(t, '[');
     for (uint32_t task = 0; task < m->plan->task_cnt; task++)

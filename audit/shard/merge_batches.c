@@ -12,11 +12,6 @@ int merge_repeat(struct merge *m, uint32_t task, const char *why, struct dsdn_er
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "repeat task %u with --force: %s", task, why);
 }
 
-static void add_sum(struct run *run, const uint8_t sum[32])
-{
-    for (int i = 0; i < 32; i++) run->done.event_id_sum[i] ^= sum[i];
-}
-
 /* Starts where a plain --verify does.  A log that has grown is verified as far as it was planned. */
 static int begin_plain(struct merge *m, struct run *run, struct range *past, struct dsdn_error *error)
 {
@@ -126,7 +121,7 @@ static int begin_checkpoints(void *self, struct run *run, struct dsdn_error *err
     int rc = begin_plain(m, run, &past, error);
     for (m->doubted = 0; !rc && m->doubted < m->plan->task_cnt; m->doubted += !rc) rc = join_task(m, &past, &buffer, error);
     dsdn_buffer_free(&buffer);
-    if (!rc || rc == DSDN_E_AGAIN) rc = options_stopped(run->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted") : DSDN_OK;
+    if (!rc || rc == DSDN_E_AGAIN) rc = options_check_stop(run->options, error);
     if (!rc && m->doubted) rc = restore(m, &past, error);
     if (!rc) rc = run_continue(run, &past, error);
     range_free(&past);
@@ -155,7 +150,7 @@ static int applied_signatures(void *self, const struct dsdn_record *record, stru
     range_digest(m->digest, record);
     if (record->sequence + 1 < range->done.next) return DSDN_OK;
     if (!dsdn_equal32(m->digest, range->digest)) return merge_repeat(m, m->current, OTHER_BYTES, error);
-    add_sum(m->run, range->done.event_id_sum);
+    audited_add_ids(&m->run->done, range->done.event_id_sum);
     memset(m->digest, 0, 32);
     m->current++;
     return DSDN_OK;
@@ -188,7 +183,7 @@ static int end_signatures(void *self, struct run *run, int rc, struct dsdn_error
     int failed = scan_open(&scan, &run->input, DSDN_CHECK_EVENT_IDS, run->options, NULL);
     if (!failed) failed = dsdn_source_seek(run->input.source, sequence, NULL);
     for (; !failed && sequence < run->done.next && !scan_next(&scan, &record, NULL); sequence++)
-        add_sum(run, scan.prepared.event_id_sum);
+        audited_add_ids(&run->done, scan.prepared.event_id_sum);
     scan_close(&scan);
     return dsdn_error_exit(rc) == 3 ? confirm_failure(m, run, rc, error) : rc;
 }

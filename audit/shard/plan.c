@@ -1,5 +1,6 @@
 /* plan.c: `shard plan SOURCE --shards N -o DIR`, and the choice among the three commands. */
 #include "audit/audit.h"
+#include "audit/decide/words.h"
 #include "audit/shard/shard.h"
 
 #include "audit/heights/confirm.h"
@@ -98,7 +99,7 @@ static int weigh_batches(struct planner *p, struct dsdn_source *source, struct d
         b->bytes += (b->at - at) * len;
     }
     dsdn_buffer_free(&buffer);
-    return options_stopped(p->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted") : DSDN_OK;
+    return options_check_stop(p->options, error);
 }
 
 static int plan_batches(struct planner *p, struct input *input, struct dsdn_error *error)
@@ -256,12 +257,10 @@ static bool has_published_checkpoints(const char *source, const struct audit_opt
 
 static int copy_genesis(const struct planner *p, struct dsdn_error *error)
 {
-    char path[PATH_MAX + 16];
     uint8_t *bytes = NULL;
     size_t len;
-    snprintf(path, sizeof path, "%s/genesis.json", p->dir);
     int rc = dsdn_io_read_file(&dsdn_io_system, p->options->genesis, SHARD_FILE_MAX, &bytes, &len, error);
-    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, bytes, len, error);
+    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, DSDN_FILE_IN(p->dir, "genesis.json"), bytes, len, error);
     free(bytes);
     return rc;
 }
@@ -288,10 +287,8 @@ static int write_files(struct planner *p, struct dsdn_error *error)
         rc = absolute(catalogue_module(catalogue_loaded(0))->path, p->module, error);
         p->plan.module = p->module;
         const struct dsdn_rules *rules = catalogue_loaded(0)->rules;
-        char identity[65];
         if (!rc && rules && !dsdn_zero32(rules->stands_for)) {
-            dsdn_hex_encode(rules->stands_for, 32, identity);
-            (void)snprintf(p->module + strlen(p->module), sizeof p->module - strlen(p->module), "@%s", identity);
+            (void)snprintf(p->module + strlen(p->module), sizeof p->module - strlen(p->module), "@%s", HEX(rules->stands_for));
         }
     }
     const char *paths[] = {p->dir, p->source, p->trusted_state, p->module};
@@ -313,9 +310,7 @@ static void show(const struct planner *p)
     fprintf(o->out, "%-13s %s\n%-13s %u\n%-13s %llu..%llu\n", "mode:", shard_mode_name(plan->mode), "tasks:", plan->task_cnt,
             plan->mode == SHARD_HEIGHTS ? "heights:" : "batches:", (unsigned long long)plan->tasks[0].first,
             (unsigned long long)plan->tasks[plan->task_cnt - 1].end - 1);
-    char id[65];
-    dsdn_hex_encode(plan->id, 32, id);
-    fprintf(o->out, "%-13s %s\n", "plan:", id);
+    fprintf(o->out, "%-13s %s\n", "plan:", HEX(plan->id));
     if (o->quiet) return;
     if (plan->task_cnt < o->shards)
         fprintf(o->err, "dsdn-replay: the log can be divided into only %s\n", COUNTED(plan->task_cnt, "task", "tasks"));
@@ -360,26 +355,24 @@ static int plan(struct planner *p, struct input *input, struct celestia *node, s
 
 int shard_plan(const struct audit_options *o, struct dsdn_error *error)
 {
-    char path[SHARD_PATH];
     struct input input = {0};
+    struct celestia node = {0};
     if (!o->output || !o->shards || o->shards > SHARD_TASKS_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "shard plan requires --shards N (1 to %u) and -o DIR", SHARD_TASKS_MAX);
     if (output_is_standard(o->output))
         return dsdn_fail(error, DSDN_E_USAGE, "a plan is a directory and cannot go to standard output; use -o DIR");
     if (o->expect_plan) return dsdn_fail(error, DSDN_E_USAGE, "--expect-plan belongs to `shard run` and `shard merge`");
-    snprintf(path, sizeof path, "%.4000s/plan", o->output);
     int rc = refuse_other_pins(o, PIN_SET(PIN_GENESIS) | PINS_OF_CHAIN, error);
-    if (!rc) rc = output_taken(path, o->force, error);
+    if (!rc) rc = output_taken(DSDN_FILE_IN(o->output, "plan"), o->force, error);
     if (rc) return rc;
     struct planner *p = calloc(1, sizeof *p);
-    struct celestia *node = calloc(1, sizeof *node);
-    if (p) p->options = o;
-    rc = p && node ? plan(p, &input, node, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    if (p) points_free(&p->points);
-    if (p) free(p->borders);
-    if (node) celestia_release(node);
+    if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    p->options = o;
+    rc = plan(p, &input, &node, error);
+    points_free(&p->points);
+    free(p->borders);
+    celestia_release(&node);
     input_close(&input);
-    free(node);
     free(p);
     return rc;
 }

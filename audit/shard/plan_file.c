@@ -1,7 +1,9 @@
 /* plan_file.c: DIR/plan. */
 #include "audit/shard/shard.h"
 
+#include "audit/decide/words.h"
 #include "audit/heights/days.h"
+#include "audit/tell/members.h"
 
 #include <stdlib.h>
 
@@ -45,7 +47,6 @@ const char *task_path(const struct plan *plan, uint32_t task, const char *ending
 
 int plan_write(struct plan *plan, struct dsdn_error *error)
 {
-    char path[SHARD_PATH];
     struct dsdn_text text, *t = &text;
     dsdn_text_init(t, SHARD_FILE_MAX, 0);
     dsdn_text_open(t, '{');
@@ -53,13 +54,11 @@ int plan_write(struct plan *plan, struct dsdn_error *error)
     dsdn_text_member_string(t, "mode", modes[plan->mode]);
     members_write(t, plan_members, plan);
     if (plan_has_anchor(plan)) {
-        dsdn_text_key(t, "anchored");
-        dsdn_text_bool(t, plan->anchor.source != DSDN_ANCHOR_NODE);
+        member_bool(t, "anchored", plan->anchor.source != DSDN_ANCHOR_NODE);
         members_write(t, anchor_members, plan);
     }
     members_write_list(t, "tasks", task_members, plan->tasks, plan->task_cnt);
-    snprintf(path, sizeof path, "%.4000s/plan", plan->dir);
-    return sealed_write(path, TAG, t, NULL, plan->id, error);
+    return sealed_write(DSDN_FILE_IN(plan->dir, "plan"), TAG, t, NULL, plan->id, error);
 }
 
 static bool read_tasks(struct plan *plan, const json_t *list)
@@ -114,7 +113,6 @@ static int check_expected(const struct plan *plan, const struct audit_options *o
 static int bind_options(struct plan *plan, const struct audit_options *o, struct audit_options *bound,
                         struct dsdn_error *error)
 {
-    char hash[65];
     const char *source = o->source ? o->source : plan->source;
     if (o->trusted_header || o->trusted_state || o->witness.cnt || o->to)
         return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header, --trusted-state, --witness and --to belong to `shard plan`");
@@ -129,8 +127,7 @@ static int bind_options(struct plan *plan, const struct audit_options *o, struct
                                      plan->mode == SHARD_HEIGHTS ? "celestia:URL" : "an existing archive or log directory")
                          : dsdn_fail(error, DSDN_E_NOT_FOUND, "the plan's log is not at %.200s; use --source to say where it is", source);
     snprintf(plan->genesis_path, sizeof plan->genesis_path, "%.4000s/genesis.json", plan->dir);
-    dsdn_hex_encode(plan->anchor.hash, 32, hash);
-    snprintf(plan->trusted_header, sizeof plan->trusted_header, "%llu:%s", (unsigned long long)plan->anchor.height, hash);
+    snprintf(plan->trusted_header, sizeof plan->trusted_header, "%llu:%s", (unsigned long long)plan->anchor.height, HEX(plan->anchor.hash));
     bound->arguments = (struct audit_list){{source}, 1};
     if (!is_regular(plan->genesis_path)) dsdn_hex_encode(plan->genesis, 32, plan->genesis_path); /* it was given as a hash */
     if (!o->genesis && plan->pinned) bound->genesis = plan->genesis_path;
@@ -141,7 +138,6 @@ static int bind_options(struct plan *plan, const struct audit_options *o, struct
 
 int plan_open(const struct audit_options *o, struct plan **out, struct audit_options *bound, struct dsdn_error *error)
 {
-    char path[SHARD_PATH];
     uint8_t *bytes;
     size_t len;
     struct plan *plan = *out = calloc(1, sizeof *plan);
@@ -149,7 +145,7 @@ int plan_open(const struct audit_options *o, struct plan **out, struct audit_opt
     if (!plan) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     plan->dir = o->arguments.items[1];
     if (strlen(plan->dir) > SHARD_DIR_MAX) return dsdn_fail(error, DSDN_E_USAGE, "the directory name is too long");
-    snprintf(path, sizeof path, "%.4000s/plan", plan->dir);
+    const char *path = DSDN_FILE_IN(plan->dir, "plan");
     int rc = dsdn_io_read_file(&dsdn_io_system, path, SHARD_FILE_MAX, &bytes, &len, error);
     if (rc) return rc;
     rc = plan_decode(plan, (struct dsdn_view){bytes, len}, error);

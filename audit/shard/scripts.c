@@ -1,5 +1,6 @@
 /* scripts.c: the job descriptions in a plan's directory.  Paths are quoted for each engine, and no secret is written. */
 #include "audit/shard/shard.h"
+#include "audit/tell/members.h"
 
 #include <unistd.h>
 
@@ -7,10 +8,8 @@
 
 static int write_file(const struct plan *plan, const char *name, struct dsdn_text *t, struct dsdn_error *error)
 {
-    char path[SHARD_PATH];
-    snprintf(path, sizeof path, "%.4000s/%s", plan->dir, name);
     int rc = dsdn_text_status(t, error);
-    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, t->bytes, t->len, error);
+    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, DSDN_FILE_IN(plan->dir, name), t->bytes, t->len, error);
     dsdn_text_free(t);
     return rc;
 }
@@ -48,12 +47,6 @@ static void open_member(struct dsdn_text *t, const char *key, char bracket)
     dsdn_text_open(t, bracket);
 }
 
-static void put_true(struct dsdn_text *t, const char *key)
-{
-    dsdn_text_key(t, key);
-    dsdn_text_bool(t, true);
-}
-
 static void put_secret(struct dsdn_text *t, const char *variable, const char *key, bool optional)
 {
     dsdn_text_open(t, '{');
@@ -62,7 +55,7 @@ static void put_secret(struct dsdn_text *t, const char *variable, const char *ke
     open_member(t, "secretKeyRef", '{');
     dsdn_text_member_string(t, "name", SECRET_NAME);
     dsdn_text_member_string(t, "key", key);
-    if (optional) put_true(t, "optional");
+    if (optional) member_bool(t, "optional", true);
     for (int i = 0; i < 3; i++) dsdn_text_close(t, '}');
 }
 
@@ -105,7 +98,7 @@ static void put_volume(struct dsdn_text *t, const char *name, const char *path, 
     dsdn_text_member_string(t, "name", name);
     if (mount) {
         dsdn_text_member_string(t, "mountPath", path);
-        if (!writable) put_true(t, "readOnly");
+        if (!writable) member_bool(t, "readOnly", true);
     } else {
         open_member(t, "hostPath", '{');
         dsdn_text_member_string(t, "path", path);

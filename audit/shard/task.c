@@ -11,7 +11,6 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #define FLUSH_BYTES (1u << 20)
@@ -40,11 +39,6 @@ static void start_over(struct worker *w)
 {
     range_free(&w->result.range);
     w->result = (struct result){.task = w->number, .end = w->task->end, .range.done = {.first = w->task->first, .next = w->task->first}};
-}
-
-static bool is_false_or_damaged(int rc)
-{
-    return dsdn_error_exit(rc) == 3 || dsdn_error_exit(rc) == 4;
 }
 
 /* ---- by heights ---- */
@@ -108,15 +102,14 @@ static int read_heights(struct worker *w, struct celestia *node, struct heights_
 static int run_heights(struct worker *w, struct dsdn_error *error)
 {
     struct heights_out out = {.fd = -1};
-    struct celestia *node = calloc(1, sizeof *node);
-    if (!node) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    int rc = celestia_bind(node, w->options.arguments.items[0], &w->options, error);
-    if (!rc) rc = plan_check_genesis(w->plan, &node->genesis, error);
+    struct celestia node;
+    int rc = celestia_bind(&node, w->options.arguments.items[0], &w->options, error);
+    if (!rc) rc = plan_check_genesis(w->plan, &node.genesis, error);
     if (!rc) rc = dsdn_io_open(&dsdn_io_system, task_path(w->plan, w->number, "heights", out.path), O_RDWR | O_CREAT, 0666, &out.fd, error);
     if (!rc) rc = dsdn_io_truncate(&dsdn_io_system, out.fd, w->result.range.done.bytes, out.path, error);
     if (!rc) {
         progress_start(&w->progress, &w->options, "reading", w->task->end - w->task->first);
-        rc = read_heights(w, node, &out, error);
+        rc = read_heights(w, &node, &out, error);
         w->result.faulty = is_false_or_damaged(rc);
         int unwritten = flush(w, &out, true, rc ? NULL : error);
         if (unwritten) start_over(w);
@@ -124,8 +117,7 @@ static int run_heights(struct worker *w, struct dsdn_error *error)
     }
     if (out.fd >= 0) close(out.fd);
     dsdn_buffer_free(&out.pending);
-    celestia_release(node);
-    free(node);
+    celestia_release(&node);
     return rc;
 }
 
@@ -143,7 +135,7 @@ static int run_signatures(struct worker *w, struct input *input, struct dsdn_err
         rc = scan_next(&scan, &record, error);
         if (rc) break;
         range_digest(range->digest, &record);
-        for (int i = 0; i < 32; i++) range->done.event_id_sum[i] ^= scan.prepared.event_id_sum[i];
+        audited_add_ids(&range->done, scan.prepared.event_id_sum);
         range->done.events += scan.prepared.op_cnt;
         range->done.bytes += record.len;
         range->done.next++;
@@ -276,7 +268,7 @@ static int lock(struct worker *w, int *fd, struct dsdn_error *error)
     for (bool told = false; !rc && (rc = dsdn_io_lock(&dsdn_io_system, *fd, path, error)) == DSDN_E_LOCKED; told = true) {
         if (!told) note(w, "waiting for another worker that has", w->task->first);
         poll(NULL, 0, 100);
-        rc = options_stopped(&w->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted") : DSDN_OK;
+        rc = options_check_stop(&w->options, error);
     }
     return rc;
 }

@@ -24,7 +24,8 @@ static void add_unproven(const struct run *run, char out[VERDICT_MAX])
 {
     const struct da_facts *da = run->input.da;
     if (da && da->unproven.cnt && !da->unproven.is_read)
-        add(out, "; left out for lack of proofs: %s", COUNTED(da->unproven.cnt, "later batch", "later batches"));
+        add(out, "; left out for lack of proofs: %s",
+            COUNTED(da->unproven.cnt, "later batch", "later batches"));
 }
 
 const char *conclusion_not_proven(const struct run *run)
@@ -125,8 +126,9 @@ static void add_confirmations(const struct run *run, char out[VERDICT_MAX])
             COUNTED(run->voucher_cnt, "validator", "validators"), from - 1);
     else if (from && !run->cosigners_checked)
         add(out, "; the state after batch %" PRIu64 " is trusted, not verified", from - 1);
-    if (run->pins & PIN_SET(PIN_CHECKPOINT)) add(out, "; the checkpoint of --from is the log's own state");
-    if (run->pins & PIN_SET(PIN_ROOT)) add(out, "; the state root is as expected");
+    if (run->plan.pins & PIN_SET(PIN_CHECKPOINT))
+        add(out, "; the checkpoint of --from is the log's own state");
+    if (run->plan.pins & PIN_SET(PIN_ROOT)) add(out, "; the state root is as expected");
 }
 
 bool conclusion_awaits_finality(const struct run *run)
@@ -184,8 +186,7 @@ const char *conclusion_sentence(const struct run *run, char out[VERDICT_MAX])
     if (run->input.untouched)
         verdict_write(out, DSDN_E_IO, &run->verdict.log, good);
     else
-        verdict_sentence(out, &run->verdict.log, good, &run->conduct,
-                         &run->known);
+        verdict_sentence(out, &run->verdict.log, good, &run->conduct, &run->known);
     if (run->verdict.log.code) subject_add_clause(&run->subject, out, VERDICT_MAX);
     if (run->verdict.is_only_unkept) describe_unkept(run, out);
     return out;

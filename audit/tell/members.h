@@ -3,9 +3,7 @@
 #define DSDN_AUDIT_TELL_MEMBERS_H
 
 #include "log/json.h"
-
-#include <errno.h>
-#include <stdio.h>
+#include "views/print.h"
 
 /* Writes the key, and returns whether the caller must write the value. */
 static inline bool member_key(struct dsdn_text *t, const char *key, bool known)
@@ -29,16 +27,6 @@ static inline void member_bool(struct dsdn_text *t, const char *key, bool value)
 {
     dsdn_text_key(t, key);
     dsdn_text_bool(t, value);
-}
-
-/* Writes a finished report to standard output, and frees it. */
-static inline int report_print(struct dsdn_text *t, FILE *out, struct dsdn_error *error)
-{
-    int rc = dsdn_text_status(t, error);
-    if (!rc && (fwrite(t->bytes, 1, t->len, out) != t->len || fflush(out) != 0))
-        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
-    dsdn_text_free(t);
-    return rc;
 }
 
 #endif

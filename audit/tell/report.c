@@ -6,12 +6,12 @@
 #include "views/output.h"
 #include "audit/tell/conclusion.h"
 #include "audit/tell/members.h"
-#include "audit/tell/conduct_text.h"
+#include "audit/check/conduct_text.h"
 #include "audit/tell/preconfirmed_text.h"
 #include "audit/tell/recheck.h"
 #include "audit/tell/report_outages.h"
 #include "audit/check/run.h"
-#include "audit/check/votes.h"
+#include "audit/derive/votes.h"
 #include "audit/decide/invariants.h"
 #include "audit/decide/words.h"
 
@@ -140,7 +140,7 @@ int report_verdict(const struct run *run, struct dsdn_error *error)
     struct dsdn_text text;
     dsdn_text_init(&text, REPORT_MAX, 0);
     dsdn_text_format(&text, "%-13s %s\n", "verdict:", conclusion_sentence(run, (char[VERDICT_MAX]){0}));
-    return report_print(&text, run->options->out, error);
+    return print_text(run->options->out, &text, error);
 }
 
 /* ---- JSON ------------------------------------------------------------------------------------ */
@@ -207,7 +207,7 @@ static void put_roots(struct dsdn_text *t, const struct run *run)
     }
     if (run->has_digest) put_hex(t, "digest", run->digest, true);
     if (run->options->fingerprint) put_hex(t, "fingerprint", run->fingerprint, audited_batches(&run->done) > 0);
-    if (run->checks & DSDN_CHECK_EVENT_IDS) put_hex(t, "event_id_sum", run->done.event_id_sum, true);
+    if (run->plan.checks & DSDN_CHECK_EVENT_IDS) put_hex(t, "event_id_sum", run->done.event_id_sum, true);
 }
 
 /* Heights whose namespace data is proved complete, those of earlier runs with the same --state among them. */
@@ -283,7 +283,7 @@ static void put_pins(struct dsdn_text *t, const struct run *run)
     dsdn_text_open(t, '[');
     for (enum pin pin = 0; pin < PINS; pin++) {
         const bool is_implied = run->hooks.implied_pins & PIN_SET(pin);
-        if (!(run->pins & PIN_SET(pin)) || (is_implied && run->verdict.pins.results[pin] != PIN_DIFFERS)) continue;
+        if (!(run->plan.pins & PIN_SET(pin)) || (is_implied && run->verdict.pins.results[pin] != PIN_DIFFERS)) continue;
         dsdn_text_open(t, '{');
         dsdn_text_member_string(t, "option", pin_option(pin));
         dsdn_text_member_string(t, "result", pin_result_name(run->verdict.pins.results[pin]));
@@ -430,7 +430,7 @@ int report_json(struct run *run, int rc, const struct dsdn_error *failure, struc
     dsdn_text_init(&text, REPORT_MAX, 0);
     put_report(&text, run, rc, failure);
     dsdn_text_line(&text);
-    return report_print(&text, run->options->out, error);
+    return print_text(run->options->out, &text, error);
 }
 
 int report_page(struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error)
@@ -522,7 +522,7 @@ static void lines_roots(struct dsdn_text *t, const struct run *run, bool whole)
     if (all_hashes) line_hex(t, "transcript:", dsdn_head(dsdn_engine_state(run->session.engine))->transcript);
     if (run->has_digest) line_hex(t, "digest:", run->digest);
     if (run->options->fingerprint && audited_batches(&run->done)) line_hex(t, "fingerprint:", run->fingerprint);
-    if (run->checks & DSDN_CHECK_EVENT_IDS && (all_hashes || o->hashes))
+    if (run->plan.checks & DSDN_CHECK_EVENT_IDS && (all_hashes || o->hashes))
         line_hex(t, "event ids:", run->done.event_id_sum);
     /* Of a run that stopped early nobody may take the root for the result. */
     if (whole) line_hex(t, "root:", run->roots.state);
@@ -606,11 +606,11 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
     lines_rejected(t, run);
     if (run->receipts) receipts_lines(run->receipts, &text);
     if (run->results) reexecution_lines(run->results, &text);
-    if (run->checks & DSDN_CHECK_SIGNATURES && run->input.catalogue->certified && !run->verdict.gaps.cnt)
+    if (run->plan.checks & DSDN_CHECK_SIGNATURES && run->input.catalogue->certified && !run->verdict.gaps.cnt)
         dsdn_text_format(t, "%-13s the %s of %s, and the stateless checks of %s\n", "verified:",
                          run->input.derived ? "order" : "certificates", COUNTED(audited_batches(&run->done), "batch", "batches"),
                          COUNTED(run->done.events, "event", "events"));
-    else if (run->checks & DSDN_CHECK_SIGNATURES || run_proved(run))
+    else if (run->plan.checks & DSDN_CHECK_SIGNATURES || run_proved(run))
         dsdn_text_format(t, "%-13s %s, %s\n",
                          "verified:", COUNTED(run->done.signatures, "signature", "signatures"),
                          COUNTED(run->done.attestations, "declared root", "declared roots"));
@@ -636,5 +636,5 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
                      (unsigned long long)per_second(run->done.events, ms), (unsigned long long)mib10 / 10,
                      (unsigned long long)mib10 % 10);
     lines_roots(t, run, whole);
-    return report_print(t, run->options->out, error);
+    return print_text(run->options->out, t, error);
 }

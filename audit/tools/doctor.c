@@ -26,13 +26,12 @@ static int print_rows(const struct doctor *d, struct dsdn_error *error)
 {
     struct dsdn_text text, *t = &text;
     bool json = d->node.options->json;
-    enum doctor_status worst = DOCTOR_FINE;
+    struct dsdn_error found = DSDN_ERROR_INIT;
+    const int ends = verdict(d, &found);
     dsdn_text_init(t, REPORT_MAX, 0);
-    for (uint32_t i = 0; i < d->row_cnt; i++)
-        if (d->rows[i].status > worst) worst = d->rows[i].status;
     if (json) {
         dsdn_text_open(t, '{');
-        member_bool(t, "ok", worst < DOCTOR_WARNING);
+        member_bool(t, "ok", !ends);
         dsdn_text_key(t, "checks");
         dsdn_text_open(t, '[');
     }
@@ -43,16 +42,11 @@ static int print_rows(const struct doctor *d, struct dsdn_error *error)
             continue;
         }
         dsdn_text_open(t, '{');
-        dsdn_text_key(t, "name");
-        dsdn_text_string(t, row->name);
-        dsdn_text_key(t, "status");
-        dsdn_text_string(t, status_names[row->status]);
-        dsdn_text_key(t, "text");
-        dsdn_text_string(t, row->text);
+        dsdn_text_member_string(t, "name", row->name);
+        dsdn_text_member_string(t, "status", status_names[row->status]);
+        dsdn_text_member_string(t, "text", row->text);
         dsdn_text_close(t, '}');
     }
-    struct dsdn_error found = DSDN_ERROR_INIT;
-    int ends = verdict(d, &found);
     static const char good[] = "ready: the node can serve this log";
     if (!json) verdict_line(t, ends, &found, good);
     if (json) {
@@ -63,7 +57,7 @@ static int print_rows(const struct doctor *d, struct dsdn_error *error)
         dsdn_text_close(t, '}');
         dsdn_text_line(t);
     }
-    return report_print(t, d->node.options->out, error);
+    return print_text(d->node.options->out, t, error);
 }
 
 int audit_doctor(const struct audit_options *options, struct dsdn_error *error)

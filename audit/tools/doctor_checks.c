@@ -9,7 +9,6 @@
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/token_claims.h"
 #include "adapters/outdated.h"
-#include "audit/check/progress.h"
 #include "log/json_value.h"
 #include "log/typed.h"
 #include "net/clock.h"
@@ -160,27 +159,22 @@ static void check_scope(struct doctor *d)
 
 /* ---- the chain ------------------------------------------------------------------------------- */
 
-/* Reads a header: its place, time, hash and chain. */
 struct heading {
-    uint64_t height;
-    int64_t seconds;
-    uint8_t hash[32];
-    char chain_id[DSDN_CELESTIA_CHAIN_ID_MAX + 1];
+    struct celestia_testimony said;
+    struct dsdn_error why; /* ask_heading has failed */
 };
 
-static bool read_heading(struct dsdn_view result, struct heading *h)
+/* Height 0 asks for the oldest. */
+static bool ask_heading(struct doctor *d, struct dsdn_endpoint *endpoint, uint64_t height, struct heading *h)
 {
-    struct dsdn_block_answer answer;
-    if (dsdn_json_read_block(result, &answer, NULL)) return false;
-    const struct dsdn_celestia_header *header = &answer.block.header;
-    bool good = dsdn_celestia_header_shape(header, NULL) == 0;
-    if (good) {
-        *h = (struct heading){.height = (uint64_t)header->height, .seconds = header->time.seconds};
-        dsdn_celestia_header_hash(header, h->hash);
-        memcpy(h->chain_id, header->chain_id.bytes, header->chain_id.len);
-    }
-    dsdn_block_answer_free(&answer);
-    return good;
+    struct dsdn_rpc_call *call;
+    char params[32] = "[]";
+    if (height) snprintf(params, sizeof params, "[%llu]", (unsigned long long)height);
+    const struct dsdn_rpc_end *end = ask(d, endpoint, height ? DSDN_CELESTIA_HEADER : DSDN_CELESTIA_TAIL, params, &call);
+    const bool there = present(end) && !celestia_testimony_read(end->result, false, &h->said, NULL);
+    if (!there) dsdn_fail(&h->why, DSDN_E_AGAIN, "%s", present(end) ? "the response is not a header" : why(end));
+    dsdn_rpc_end_call(d->rpc, call);
+    return there;
 }
 
 static void check_clock(struct doctor *d, int64_t seconds)
@@ -200,9 +194,9 @@ static void check_clock(struct doctor *d, int64_t seconds)
 static bool check_head(struct doctor *d)
 {
     struct dsdn_rpc_call *call;
-    struct heading head;
+    struct celestia_testimony head;
     const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_HEAD, "[]", &call);
-    bool up = present(end) && read_heading(end->result, &head);
+    bool up = present(end) && !celestia_testimony_read(end->result, false, &head, NULL);
     if (!present(end))
         doctor_say(d, "node",
             end && end->meaning.answer == DSDN_DA_UNAUTHORISED ? DOCTOR_WARNING : DOCTOR_UNREACHABLE, "%s",
@@ -217,11 +211,11 @@ static bool check_head(struct doctor *d)
     bool ours = strcmp(head.chain_id, d->node.chain_id) == 0;
     doctor_say(d, "chain", ours ? DOCTOR_FINE : DOCTOR_FALSE, ours ? "%s" : "%s, but the genesis specifies %s",
         head.chain_id, d->node.chain_id);
-    d->head = head.height;
-    d->head_seconds = head.seconds;
-    dsdn_hex_encode(head.hash, 32, d->head_hash);
-    doctor_say(d, "head", DOCTOR_FINE, "height %llu", (unsigned long long)head.height);
-    check_clock(d, head.seconds);
+    d->head = head.header.height;
+    d->head_seconds = (int64_t)(head.header.time_ms / 1000);
+    dsdn_hex_encode(head.header.hash, 32, d->head_hash);
+    doctor_say(d, "head", DOCTOR_FINE, "height %llu", (unsigned long long)head.header.height);
+    check_clock(d, d->head_seconds);
     return true;
 }
 
@@ -244,50 +238,42 @@ static void check_sync(struct doctor *d)
 
 static void check_tail(struct doctor *d)
 {
-    struct dsdn_rpc_call *call;
     struct heading tail;
     uint64_t start = d->node.genesis.event.da_start;
-    const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_TAIL, "[]", &call);
-    if (!present(end) || !read_heading(end->result, &tail)) {
-        doctor_say(d, "retention", DOCTOR_NOTE, "not reported (nodes before v0.26): %s", why(end));
+    if (!ask_heading(d, &d->endpoint, 0, &tail)) {
+        doctor_say(d, "retention", DOCTOR_NOTE, "not reported (nodes before v0.26): %s", tail.why.message);
     } else {
-        d->tail = tail.height;
+        d->tail = tail.said.header.height;
         d->has_tail = true;
-        long long days = (long long)(d->head_seconds - tail.seconds) / DAY_S;
-        bool all = tail.height <= start;
+        long long days = (long long)(d->head_seconds - (int64_t)(tail.said.header.time_ms / 1000)) / DAY_S;
+        bool all = tail.said.header.height <= start;
         doctor_say(d, "retention", all ? DOCTOR_FINE : DOCTOR_WARNING,
             all ? "from height %llu (%s); the log starts at %llu"
                 : "from height %llu (%s), but the log starts at %llu: use a ticket, an archive, an archival node or a state "
                   "directory, or skip the earlier heights with --trusted-state",
-            (unsigned long long)tail.height, COUNTED(days < 0 ? 0 : (uint64_t)days, "day", "days"), (unsigned long long)start);
+            (unsigned long long)tail.said.header.height, COUNTED(days < 0 ? 0 : (uint64_t)days, "day", "days"), (unsigned long long)start);
     }
-    dsdn_rpc_end_call(d->rpc, call);
 }
 
 /* The header that the genesis binds. */
 static void check_start(struct doctor *d)
 {
     const struct dsdn_ev_genesis_declared *g = &d->node.genesis.event;
-    struct dsdn_rpc_call *call;
     struct heading h;
-    char params[32];
     if (d->has_tail && d->tail > g->da_start) return;
     if (g->da_start > d->head) {
         doctor_say(d, "start", DOCTOR_WARNING, "the log starts at height %llu, which the node has not reached yet",
             (unsigned long long)g->da_start);
         return;
     }
-    snprintf(params, sizeof params, "[%llu]", (unsigned long long)g->da_start);
-    const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_HEADER, params, &call);
-    if (!present(end) || !read_heading(end->result, &h))
-        doctor_say(d, "start", DOCTOR_WARNING, "height %llu: %s", (unsigned long long)g->da_start, why(end));
-    else if (!dsdn_equal32(h.hash, g->da_start_hash))
+    if (!ask_heading(d, &d->endpoint, g->da_start, &h))
+        doctor_say(d, "start", DOCTOR_WARNING, "height %llu: %s", (unsigned long long)g->da_start, h.why.message);
+    else if (!dsdn_equal32(h.said.header.hash, g->da_start_hash))
         doctor_say(d, "start", DOCTOR_FALSE, "the header at height %llu does not match the genesis",
             (unsigned long long)g->da_start);
     else
         doctor_say(d, "start", DOCTOR_FINE, "the header at height %llu matches the genesis",
             (unsigned long long)g->da_start);
-    dsdn_rpc_end_call(d->rpc, call);
 }
 
 #define OWN_HEAD ". If you trust this node, its newest header is %llu:%s"
@@ -295,9 +281,7 @@ static void check_start(struct doctor *d)
 /* Is the trusted header young enough to go upwards from it? */
 static void check_trust(struct doctor *d)
 {
-    struct dsdn_rpc_call *call;
     struct heading h;
-    char params[32];
     if (!d->node.pin_height) {
         doctor_say(d, "trust", DOCTOR_WARNING, "trusting the node's own head, as requested: assurance is at most authorised");
         return;
@@ -308,13 +292,11 @@ static void check_trust(struct doctor *d)
             (unsigned long long)d->node.pin_height, (unsigned long long)d->head, d->head_hash);
         return;
     }
-    snprintf(params, sizeof params, "[%llu]", (unsigned long long)d->node.pin_height);
-    const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_HEADER, params, &call);
-    bool there = present(end) && read_heading(end->result, &h);
-    int64_t age = there ? (int64_t)(clock_time() / 1000) - h.seconds : 0;
+    bool there = ask_heading(d, &d->endpoint, d->node.pin_height, &h);
+    int64_t age = there ? (int64_t)(clock_time() / 1000) - (int64_t)(h.said.header.time_ms / 1000) : 0;
     if (!there)
-        doctor_say(d, "trust", DOCTOR_WARNING, "height %llu: %s", (unsigned long long)d->node.pin_height, why(end));
-    else if (!dsdn_equal32(h.hash, d->node.pin_hash))
+        doctor_say(d, "trust", DOCTOR_WARNING, "height %llu: %s", (unsigned long long)d->node.pin_height, h.why.message);
+    else if (!dsdn_equal32(h.said.header.hash, d->node.pin_hash))
         doctor_say(d, "trust", DOCTOR_FALSE, "the header at height %llu does not match the trusted header",
             (unsigned long long)d->node.pin_height);
     else if (age > DSDN_LIGHT_PERIOD)
@@ -325,19 +307,13 @@ static void check_trust(struct doctor *d)
     else
         doctor_say(d, "trust", DOCTOR_FINE, "the trusted header (height %llu) is valid for %s",
             (unsigned long long)d->node.pin_height, COUNTED((uint64_t)(DSDN_LIGHT_PERIOD - age) / 3600, "more hour", "more hours"));
-    dsdn_rpc_end_call(d->rpc, call);
 }
 
 bool doctor_header_time(struct doctor *d, uint64_t height, int64_t *seconds)
 {
-    struct dsdn_rpc_call *call;
     struct heading h;
-    char params[32];
-    snprintf(params, sizeof params, "[%llu]", (unsigned long long)height);
-    const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_HEADER, params, &call);
-    bool there = present(end) && read_heading(end->result, &h);
-    if (there) *seconds = h.seconds;
-    dsdn_rpc_end_call(d->rpc, call);
+    bool there = ask_heading(d, &d->endpoint, height, &h);
+    if (there) *seconds = (int64_t)(h.said.header.time_ms / 1000);
     return there;
 }
 
@@ -347,21 +323,13 @@ int doctor_read(struct doctor *d, struct doctor_reading *reading, struct dsdn_er
     struct dsdn_reader_options options = {.endpoints = &d->node.endpoint, .endpoint_cnt = 1, .from = height,
                                           .to = last, .pin_height = height, .period = UINT32_MAX};
     struct dsdn_reader *reader = NULL;
-    struct dsdn_rpc_call *call;
     struct dsdn_da_height data;
     struct heading h;
     enum dsdn_da_answer answer;
-    char params[32];
-    snprintf(params, sizeof params, "[%llu]", (unsigned long long)height);
-    const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_HEADER, params, &call);
-    bool there = present(end) && read_heading(end->result, &h);
-    if (!there)
-        dsdn_fail(error, DSDN_E_AGAIN, "height %llu: %s", (unsigned long long)height,
-                  present(end) ? "the response is not a header" : why(end));
-    dsdn_rpc_end_call(d->rpc, call);
-    if (!there) return DSDN_E_AGAIN;
+    if (!ask_heading(d, &d->endpoint, height, &h))
+        return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: %s", (unsigned long long)height, h.why.message);
     memcpy(options.ns, d->node.ns, DSDN_NAMESPACE_LEN);
-    memcpy(options.pin_hash, h.hash, 32);
+    memcpy(options.pin_hash, h.said.header.hash, 32);
     int rc = dsdn_reader_new(&options, &reader, error);
     if (rc) return rc;
     uint64_t limit_ms = d->node.timeout_ms < READ_MS ? d->node.timeout_ms : READ_MS, start_ms = clock_ticks();
@@ -427,27 +395,21 @@ static void check_witness(struct doctor *d, const struct dsdn_endpoint_options *
 {
     struct dsdn_endpoint endpoint;
     struct dsdn_error error = DSDN_ERROR_INIT;
-    struct dsdn_rpc_call *calls[2] = {NULL, NULL};
     struct heading ours, theirs;
-    char params[32];
     if (dsdn_endpoint_open(&endpoint, options, &error)) {
         doctor_say(d, "witness", DOCTOR_WARNING, "%s", error.message);
         return;
     }
     check_transport(d, &endpoint);
-    snprintf(params, sizeof params, "[%llu]", (unsigned long long)d->head);
-    const struct dsdn_rpc_end *a = ask(d, &d->endpoint, DSDN_CELESTIA_HEADER, params, &calls[0]);
-    const struct dsdn_rpc_end *b = ask(d, &endpoint, DSDN_CELESTIA_HEADER, params, &calls[1]);
-    if (!present(a) || !read_heading(a->result, &ours) || !present(b) || !read_heading(b->result, &theirs))
-        doctor_say(d, "witness", DOCTOR_WARNING, "%s", why(present(a) ? b : a));
-    else if (!dsdn_equal32(ours.hash, theirs.hash))
+    const bool has_ours = ask_heading(d, &d->endpoint, d->head, &ours);
+    if (!has_ours || !ask_heading(d, &endpoint, d->head, &theirs))
+        doctor_say(d, "witness", DOCTOR_WARNING, "%s", (has_ours ? &theirs : &ours)->why.message);
+    else if (!dsdn_equal32(ours.said.header.hash, theirs.said.header.hash))
         doctor_say(d, "witness", DOCTOR_FALSE, "%s has a different header at height %llu", endpoint.name,
             (unsigned long long)d->head);
     else
         doctor_say(d, "witness", DOCTOR_FINE, "%s agrees at height %llu", endpoint.name,
             (unsigned long long)d->head);
-    dsdn_rpc_end_call(d->rpc, calls[0]);
-    dsdn_rpc_end_call(d->rpc, calls[1]);
     dsdn_endpoint_close(&endpoint);
 }
 

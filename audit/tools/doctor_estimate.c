@@ -3,7 +3,6 @@
 #include "audit/tools/doctor.h"
 
 #include "log/timing/block_time.h"
-#include "net/clock.h"
 
 enum {
     PACE_HEIGHTS = 10000, /* over which the block time is averaged if it cannot be measured */

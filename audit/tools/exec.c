@@ -2,6 +2,7 @@
  * (docs/formats/wasm.md).  For who writes modules, and for who wants to know why two results differ. */
 
 #include "audit/audit.h"
+#include "audit/decide/words.h"
 #include "audit/tools/exec_load.h"
 #include "log/text/number.h"
 
@@ -11,9 +12,7 @@
 
 static void print_hash(const struct audit_options *o, const char *name, const uint8_t hash[32])
 {
-    char hex[65];
-    dsdn_hex_encode(hash, 32, hex);
-    fprintf(o->out, "%-18s %s\n", name, hex);
+    fprintf(o->out, "%-18s %s\n", name, HEX(hash));
 }
 
 /* first_argument: the index of the program's arguments among the command's.  which: the first or the second --input, for
@@ -53,16 +52,16 @@ static const char *cell_name(const struct dsdn_wasm_image *at)
 
 /* ---- run, trace ---- */
 
-static int print_run(const struct audit_options *o, const char *const *arguments, bool roots_too,
-                     struct dsdn_error *error)
+static int exec_run(const struct audit_options *o, const char *const *arguments, struct dsdn_error *error)
 {
+    const bool roots_too = strcmp(o->arguments.items[0], "trace") == 0;
     struct running r;
     struct dsdn_answer answer;
     struct dsdn_view store;
     struct dsdn_wasm_commitment c;
     const uint8_t *roots;
     uint32_t cnt;
-    char word[DSDN_ANSWER_WORD], hex[65];
+    char word[DSDN_ANSWER_WORD];
     int rc = load(&r, o, arguments[0], 2, 0, error);
     if (!rc) rc = dsdn_workload_begin(&r.w, true, error);
     if (!rc) rc = dsdn_workload_run(&r.w, &answer, &store, error);
@@ -70,8 +69,7 @@ static int print_run(const struct audit_options *o, const char *const *arguments
     if (!rc && roots_too) {
         for (uint32_t i = 0; i < cnt; i++) {
             uint64_t step = i + 1 == cnt ? c.steps : i * DSDN_WASM_INTERVAL;
-            dsdn_hex_encode(roots + 32 * (size_t)i, 32, hex);
-            fprintf(o->out, "%12" PRIu64 " %s\n", step, hex);
+            fprintf(o->out, "%12" PRIu64 " %s\n", step, HEX(roots + 32 * (size_t)i));
         }
     } else if (!rc) {
         fprintf(o->out, "%s after %" PRIu64 " steps, with %" PRIu64 " bytes of output\n",
@@ -86,16 +84,6 @@ static int print_run(const struct audit_options *o, const char *const *arguments
     }
     exec_unload(&r);
     return rc;
-}
-
-static int exec_run(const struct audit_options *o, const char *const *arguments, struct dsdn_error *error)
-{
-    return print_run(o, arguments, false, error);
-}
-
-static int exec_trace(const struct audit_options *o, const char *const *arguments, struct dsdn_error *error)
-{
-    return print_run(o, arguments, true, error);
 }
 
 /* ---- step ---- */
@@ -263,7 +251,7 @@ int audit_exec(const struct audit_options *options, struct dsdn_error *error)
         const char *name;
         uint32_t least; /* arguments; further ones go to a WASI program */
         int (*run)(const struct audit_options *o, const char *const *arguments, struct dsdn_error *error);
-    } words[] = {{"run", 1, exec_run}, {"trace", 1, exec_trace}, {"step", 2, exec_step}, {"diff", 1, exec_diff}};
+    } words[] = {{"run", 1, exec_run}, {"trace", 1, exec_run}, {"step", 2, exec_step}, {"diff", 1, exec_diff}};
     const char *const *rest = options->arguments.items + 1;
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
         if (strcmp(words[i].name, options->arguments.items[0]) != 0) continue;

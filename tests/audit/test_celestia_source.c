@@ -6,7 +6,7 @@
 /* Verifying, following, recording and sharding a log on a DA layer. */
 #include "tests/audit/celestia_rig.h"
 
-#include "audit/check/standing.h"
+#include "audit/driver/standing.h"
 #include "audit/heights/proof_source.h"
 #include "audit/shard/shard.h"
 #include "log/key_file.h"

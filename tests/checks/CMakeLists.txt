@@ -45,6 +45,7 @@ if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
     endforeach()
   endif()
   dsdn_test(check_unique_symbols TARGETS programs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_unique_symbols.sh ${PROJECT_BINARY_DIR})
+  dsdn_test(check_audit_calls TARGETS programs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_audit_calls.sh $<TARGET_OBJECTS:dsdn_audit>)
   dsdn_test(check_library_symbols TARGETS programs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_library_symbols.sh ${PROJECT_BINARY_DIR})
   dsdn_test(check_client_symbols TARGETS programs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_client_symbols.sh ${PROJECT_SOURCE_DIR}
                                              $<TARGET_FILE:dsdn_client_shared> $<TARGET_FILE:dsdn_client>)

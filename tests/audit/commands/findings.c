@@ -90,7 +90,7 @@ static void one_damaged_place_is_one_finding(void **state)
         r = (struct run){.options = &o,
                          .input = input,
                          .end = UINT64_MAX,
-                         .checks = DSDN_CHECK_SIGNATURES,
+                         .plan.checks = DSDN_CHECK_SIGNATURES,
                          .events_fd = -1};
         r.input.source = &s.source;
         if (rows[i].stream) r.input.kind = INPUT_STREAM;

@@ -2,7 +2,7 @@
 #include "tests/audit/commands/rig.h"
 #include "views/catalogues.h"
 
-#include "audit/check/progress.h"
+#include "audit/progress.h"
 #include "audit/derive/source.h"
 #include "audit/decide/words.h"
 

@@ -1,10 +1,10 @@
 /* cosign.c: what a run has to do with cosignatures: it may require some, and `cosign` adds one. */
 #include "audit/check/run.h"
 
+#include "audit/decide/words.h"
 #include "audit/tell/conclusion.h"
 #include "log/key_file.h"
 
-#include <stdlib.h>
 #include <sys/stat.h>
 
 /* Not even --force may replace what is read: a key cannot be made again. */
@@ -81,13 +81,11 @@ int cosign_write(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
     struct cosignature c = {.sequence = run->done.next - 1, .assurance = run->verdict.assurance};
-    char key[65];
     memcpy(c.genesis, run->input.genesis.hash, 32);
     memcpy(c.root, run->roots.state, 32);
     cosignature_sign(&c, &run->signer);
     int rc = write_file(run, &c, error);
     if (rc || o->quiet || output_is_standard(o->output)) return rc;
-    dsdn_hex_encode(c.key, 32, key);
-    fprintf(o->err, "%s: signed the state after batch %llu with the key %s\n", o->output, (unsigned long long)c.sequence, key);
+    fprintf(o->err, "%s: signed the state after batch %llu with the key %s\n", o->output, (unsigned long long)c.sequence, HEX(c.key));
     return DSDN_OK;
 }

@@ -1,10 +1,11 @@
 /* replay.c: `dsdn-replay [--verify] SOURCE`, and `report`. */
 #include "audit/audit.h"
-#include "audit/tell/conduct_text.h"
+#include "audit/check/conduct_text.h"
+#include "audit/check/events_file.h"
 #include "audit/heights/confirm.h"
 #include "audit/heights/review.h"
 #include "views/output.h"
-#include "audit/check/monitor.h"
+#include "audit/driver/monitor.h"
 #include "audit/parallel/head_start.h"
 #include "audit/parallel/parallel.h"
 #include "audit/tell/preconfirmed_text.h"
@@ -15,7 +16,6 @@
 #include "log/typed.h"
 #include "roles/neutral/neutral.h"
 #include "net/clock.h"
-#include "log/text/plural.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -62,8 +62,6 @@ static int prepare(struct run *run, const struct audit_options *o, struct dsdn_e
     run->begun = clock_ticks();
     run->conditions = conditions_make(o);
     int rc = plan_make(o, errand_of(run), source_kind_of(o->arguments.items[0]), run->conditions.jobs, &run->plan, error);
-    run->pins = run->plan.pins;
-    run->checks = run->plan.checks;
     run->from = run->plan.from;
     run->to = run->plan.to;
     if (!rc && o->trusted_validators) rc = read_vouchers(run, o->trusted_validators, error);
@@ -172,26 +170,12 @@ static int repeat(struct run *run, struct dsdn_error *error)
         if (!rc && !dsdn_equal32(transcript, dsdn_head(dsdn_engine_state(run->session.engine))->transcript))
             rc = dsdn_fail(error, DSDN_E_TRANSCRIPT, "repetition %llu produced a different outcome transcript",
                            (unsigned long long)i);
-        if (rc) {
-            struct dsdn_error found = *error;
-            int added = finding_add(run, &found, error);
-            rc = added ? added : rc;
-        }
+        rc = finding_note(run, rc, error);
     }
     return rc;
 }
 
 /* ---- the run --------------------------------------------------------------------------------- */
-
-/* What is false or damaged becomes a finding. */
-static int note_fault(struct run *run, int rc, struct dsdn_error *error)
-{
-    int class = dsdn_error_exit(rc);
-    if (class < 3 || class > 4) return rc;
-    struct dsdn_error found = *error;
-    int added = finding_add(run, &found, error);
-    return added ? added : rc;
-}
 
 static int verify_copy(const char *dir, const struct audit_options *o, int (*applied)(void *, const struct dsdn_record *, struct dsdn_error *),
                        void *self, struct dsdn_error *error)
@@ -214,7 +198,9 @@ static int open_source(struct run *run, struct dsdn_error *error)
     int rc = plan->division == DIVIDE_IN_RANGES ? parallel_open(run, error) : DSDN_OK;
     if (rc) return rc;
     if (!run->adopted) {
-        const struct input_aids aids = {watch_begin(run), plan->division == DIVIDE_FOR_HEAD_START ? head_start : NULL, o->verify ? verify_copy : NULL};
+        const struct input_aids aids = {.watcher = watch_begin(run),
+                                        .head_start = plan->division == DIVIDE_FOR_HEAD_START ? head_start : NULL,
+                                        .verify_copy = o->verify ? verify_copy : NULL};
         rc = input_open_planned(&run->input, o->arguments.items[0], o, plan, &aids, error);
         if (!rc) rc = input_await(&run->input, &run->to, clock_ticks() - run->begun, error);
         if (!rc) rc = stored_derive(&run->input, error);
@@ -226,7 +212,7 @@ static int open_source(struct run *run, struct dsdn_error *error)
     if (rc == DSDN_E_INTERRUPTED && o->state && (plan->source == SOURCE_NODE || plan->source == SOURCE_TICKET))
         options_again(o, run->resume, sizeof run->resume); /* the log in the directory goes on by itself */
     if (dsdn_error_exit(rc) == 6) (void)findings_gather(run, NULL); /* withholding a later part hides no evidence */
-    return note_fault(run, rc, error);
+    return finding_note(run, rc, error);
 }
 
 /* Behind the batches, which name their damage better. */
@@ -236,7 +222,7 @@ static int check_container(struct run *run, struct dsdn_error *error)
     const bool is_own_copy = in->kind == INPUT_DA && !run->options->follow;
     const bool concerns_a_part = in->da && in->da->closed_end;
     if (is_own_copy || concerns_a_part) return DSDN_OK; /* what the run has read, it has checked */
-    return note_fault(run, input_check(&run->input, error), error);
+    return finding_note(run, input_check(&run->input, error), error);
 }
 
 /* A batch that closes the period on its signature alone must be genuine. */
@@ -245,7 +231,7 @@ static int check_coverage(struct run *run, struct dsdn_error *error)
     struct input *in = &run->input;
     run_cover(run);
     if (!run->options->verify || run->coverage.end != CLOSURE_SIGNED || in->derived || proven_below(in->da, run->done.next + 1)) return DSDN_OK;
-    const int rc = note_fault(run, scan_successor(in, run->session.engine, error), error);
+    const int rc = finding_note(run, scan_successor(in, run->session.engine, error), error);
     if (rc) run->coverage.end = CLOSURE_NONE;
     return rc;
 }
@@ -296,7 +282,7 @@ static int work(struct run *run, struct dsdn_error *error)
     run->whole = !rc && !run->finding_cnt;
     if (run->whole && o->verify && !run->container_checked) rc = check_container(run, error);
     if (!rc && run->whole && o->verify && run->input.kind == INPUT_LOG)
-        rc = note_fault(run, stored_states_check(run, error), error);
+        rc = finding_note(run, stored_states_check(run, error), error);
     if (!rc && run->whole) rc = check_coverage(run, error);
     if (empty.code) run->coverage.lack = empty;
     if (!rc && run->whole && run->cosigners && audited_batches(&run->done)) cosign_require(run);
@@ -348,7 +334,7 @@ static int replay_and_tell(const struct audit_options *options, struct picture *
     if (hooks) run->hooks = *hooks;
     run->signature_out = signature_out;
     int rc = prepare(run, options, error);
-    if (!rc) rc = findings_open(run, error);
+    if (!rc && options->events_out) rc = events_file_open(options, &run->events_fd, error);
     if (!rc) rc = options->follow ? monitor_run(run, work, error) : work(run, error);
     rc = conclude(run, rc, error);
     if (rc != DSDN_E_INTERRUPTED && run->input.bookmarked) stored_forget(&run->input);

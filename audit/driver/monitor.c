@@ -1,11 +1,11 @@
-#include "audit/check/monitor.h"
+#include "audit/driver/monitor.h"
 
 #include "audit/tell/conclusion.h"
-#include "audit/tell/conduct_text.h"
+#include "audit/check/conduct_text.h"
 #include "audit/check/ledger.h"
 #include "audit/check/second_pass.h"
-#include "audit/check/standing.h"
-#include "audit/check/votes.h"
+#include "audit/driver/standing.h"
+#include "audit/derive/votes.h"
 #include "log/text/plural.h"
 #include "net/clock.h"
 

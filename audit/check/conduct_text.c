@@ -1,5 +1,6 @@
-#include "audit/tell/conduct_text.h"
+#include "audit/check/conduct_text.h"
 
+#include "audit/decide/words.h"
 #include "audit/tell/members.h"
 #include "log/text/plural.h"
 #include "log/typed.h"
@@ -154,7 +155,6 @@ void conduct_member(struct dsdn_text *t, const struct conduct *conduct, const st
 
 static void write_lines(struct dsdn_text *t, const struct misconduct *m, const struct known *known)
 {
-    char hex[65];
     dsdn_text_format(t, "%-13s ", "misconduct:");
     if (m->kind == MISCONDUCT_WRONG_ROOT) {
         if (m->seen_at) /* a sample may know the claim only from a checkpoint */
@@ -163,17 +163,15 @@ static void write_lines(struct dsdn_text *t, const struct misconduct *m, const s
     } else if (m->kind == MISCONDUCT_BREACH) {
         dsdn_text_format(t, "%s\n", m->message);
     } else {
-        dsdn_hex_encode(m->signer, 32, hex);
         dsdn_text_format(t, "%s at batch %llu, by %s: %s\n", dsdn_error_name(m->code),
-                         (unsigned long long)m->sequence, dsdn_zero32(m->signer) ? "the quorum" : hex,
-                         m->message);
+                         (unsigned long long)m->sequence,
+                         dsdn_zero32(m->signer) ? "the quorum" : HEX(m->signer), m->message);
     }
     if (m->decisive) return;
     if (m->incident_cnt > 1 && leads_incident(m))
         dsdn_text_format(t, "%14sthe newest of %zu cases in one incident; its ID stands for all of them\n",
                          "", m->incident_cnt);
-    dsdn_hex_encode(m->id, 32, hex);
-    dsdn_text_format(t, "%14sID %s (%s)\n", "", hex,
+    dsdn_text_format(t, "%14sID %s (%s)\n", "", HEX(m->id),
                      misconduct_is_known(m, known) ? "acknowledged"
                                                    : "to acknowledge it, list it in --known FILE");
 }

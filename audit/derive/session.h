@@ -4,7 +4,7 @@
 #define DSDN_AUDIT_SESSION_H
 
 #include "audit/options.h"
-#include "audit/check/progress.h"
+#include "audit/progress.h"
 #include "audit/derive/source.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/replay.h"
@@ -41,8 +41,8 @@ int session_begin(struct session *s, struct input *input, const struct condition
 /* session_begin_cached starts at a checkpoint that this program wrote after the batch with this hash.  Only checksums are checked. */
 int session_begin_cached(struct session *s, struct input *input, const struct conditions *conditions, const char *path,
                          const uint8_t batch_hash[32], struct dsdn_error *error);
-/* The FILE of --from checkpoint:FILE, or NULL. */
-const char *session_checkpoint_option(const struct audit_options *options);
+/* Turns a checkpoint of the input's network into the sequence of the batch after it.  Other places stay as they are. */
+int checkpoint_place(const struct input *input, struct place *place, struct dsdn_error *error);
 /* WRONG_GENESIS unless the checkpoint at `path`, which has this genesis hash, is of the input's network. */
 int session_check_network(const struct input *input, const uint8_t genesis[32], const char *path, struct dsdn_error *error);
 /* session_adopt takes *state, if there is one, and goes on from it.  The session, which may be zeroed, keeps its beginning. */

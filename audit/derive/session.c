@@ -1,4 +1,4 @@
-#include "audit/check/session.h"
+#include "audit/derive/session.h"
 
 #include "audit/decide/proven.h"
 #include "audit/fixture/input.h"
@@ -34,34 +34,39 @@ int session_check_network(const struct input *input, const uint8_t genesis[32], 
     return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, DSDN_NO_OFFSET, "the checkpoint belongs to another network");
 }
 
-static int begin_checkpoint(struct session *s, const struct dsdn_engine_options *options, unsigned jobs,
-                            const char *path, struct dsdn_error *error)
+int checkpoint_place(const struct input *input, struct place *place, struct dsdn_error *error)
 {
     struct dsdn_checkpoint_info info;
-    struct dsdn_checkpoint_options restore = {
-        .engine = options, .threads = jobs > 16 ? 16 : jobs};
+    if (place->kind != PLACE_CHECKPOINT) return DSDN_OK;
+    int rc = dsdn_checkpoint_info(&dsdn_io_system, place->path, &info, error);
+    if (!rc) rc = session_check_network(input, info.genesis, place->path, error);
+    if (rc) return rc;
+    *place = (struct place){PLACE_SEQUENCE, info.sequence, NULL};
+    return DSDN_OK;
+}
+
+static int begin_checkpoint(struct session *s, const struct dsdn_checkpoint_options *restore, const char *path, struct dsdn_error *error)
+{
+    struct dsdn_checkpoint_info info;
     const char *file = path;
     int rc = dsdn_typed_keep(&file, UINT64_MAX - 1, error);
     if (!rc)
-        rc = dsdn_checkpoint_restore(s->input->catalogue, &restore, &dsdn_io_system, file, &s->engine, &info,
+        rc = dsdn_checkpoint_restore(s->input->catalogue, restore, &dsdn_io_system, file, &s->engine, &info,
                                      error);
     if (!rc) rc = session_check_network(s->input, info.genesis, path, error);
     if (rc) return rc;
     snprintf(s->checkpoint, sizeof s->checkpoint, "%s", path);
     memcpy(s->root, info.roots.state, 32);
     s->unverified = true;
-    const char *given = session_checkpoint_option(s->input->options);
+    const char *given = plan_checkpoint(&s->input->plan);
     if (given && strcmp(given, path) == 0 && info.sequence) saved_state_accept(s->input->catalogue, s->engine, path);
     return DSDN_OK;
 }
 
-static int begin_nearest(struct session *s, const struct dsdn_engine_options *options, unsigned jobs,
-                         uint64_t latest)
+static int begin_nearest(struct session *s, const struct dsdn_checkpoint_options *restore, uint64_t latest)
 {
-    struct dsdn_checkpoint_options restore = {
-        .engine = options, .threads = jobs > 16 ? 16 : jobs};
     struct dsdn_checkpoint_info info;
-    int rc = saved_state_nearest(s->input->catalogue, &restore, s->input->store, s->input->dir, latest,
+    int rc = saved_state_nearest(s->input->catalogue, restore, s->input->store, s->input->dir, latest,
                                      &s->engine, &info, s->checkpoint);
     if (rc)
         s->checkpoint[0] = 0;
@@ -117,17 +122,13 @@ struct dsdn_engine_options conditions_engine(const struct conditions *conditions
                                         .changes = conditions->changes};
 }
 
-const char *session_checkpoint_option(const struct audit_options *options)
-{
-    struct place from;
-    return options->from && !options_place("from", options->from, PLACE_CHECKPOINT, &from, NULL) ? from.path : NULL;
-}
-
 int session_begin(struct session *s, struct input *input, const struct conditions *conditions,
                   const struct place *from, uint64_t latest, struct dsdn_error *error)
 {
     struct dsdn_engine_options options = conditions_engine(conditions);
-    const char *checkpoint = !from ? session_checkpoint_option(input->options) : from->kind == PLACE_CHECKPOINT ? from->path : NULL;
+    const struct dsdn_checkpoint_options restore = {.engine = &options, .threads = conditions->jobs > 16 ? 16 : conditions->jobs};
+    if (!from) from = &input->plan.from;
+    const char *checkpoint = from->kind == PLACE_CHECKPOINT ? from->path : NULL;
     *s = (struct session){.input = input};
     int rc;
     assert(!latest || !input->options->verify); /* start.c */
@@ -135,10 +136,10 @@ int session_begin(struct session *s, struct input *input, const struct condition
     if (input->store && latest > input->source->first + input->source->count) latest = input->source->first + input->source->count;
     if (latest < input->source->first) latest = input->source->first; /* genesis does not lead there */
     if (checkpoint)
-        rc = begin_checkpoint(s, &options, conditions->jobs, checkpoint, error);
+        rc = begin_checkpoint(s, &restore, checkpoint, error);
     else if (input_has_state(input))
-        rc = begin_checkpoint(s, &options, conditions->jobs, DSDN_FILE_IN(input->name, DSDN_EXTRACTED_STATE), error);
-    else if ((rc = begin_nearest(s, &options, conditions->jobs, latest)) == DSDN_E_NO_SPACE)
+        rc = begin_checkpoint(s, &restore, DSDN_FILE_IN(input->name, DSDN_EXTRACTED_STATE), error);
+    else if ((rc = begin_nearest(s, &restore, latest)) == DSDN_E_NO_SPACE)
         dsdn_fail(error, rc, "no room for a checkpoint's state in the state directory");
     else if (rc)
         rc = begin_genesis(s, &options, error);
@@ -245,22 +246,16 @@ static int no_table(const struct dsdn_table_desc *const *tables, uint32_t cnt, c
     char list[200] = ""; /* the message must fit an error */
     size_t len = 0;
     uint32_t unlisted = 0;
-    const char *best = NULL;
-    uint32_t distance = UINT32_MAX;
+    struct dsdn_guess best = dsdn_guess_for(typed);
     for (uint32_t i = 0; i < cnt; i++) {
         const char *name = tables[i]->name;
-        uint32_t d = dsdn_name_distance(typed, name);
-        if (d < distance && d <= (strlen(name) + 2) / 3) {
-            best = name;
-            distance = d;
-        }
+        dsdn_guess_offer(&best, name);
         if (len + strlen(name) + 3 < sizeof list)
             len += (size_t)snprintf(list + len, sizeof list - len, "%s%s", len ? ", " : "", name);
         else
             unlisted++;
     }
-    if (best)
-        return dsdn_fail(error, DSDN_E_USAGE, "unknown table \"%.80s\"; did you mean %s?", typed, best);
+    if (best.name) return dsdn_fail(error, DSDN_E_USAGE, "unknown table \"%.80s\"; did you mean %s?", typed, best.name);
     if (unlisted)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "unknown table \"%.80s\"; the tables are %s and %u more, which the manual lists",
@@ -303,7 +298,7 @@ static int take_uncertified(void *self, uint64_t sequence, struct dsdn_error *er
 struct dsdn_replay_options session_checked(const struct input *input, uint64_t end)
 {
     const struct audit_options *o = input->options;
-    const bool asks_less = o->require && strcmp(o->require, "consistent") == 0 && !input->catalogue->certified;
+    const bool asks_less = input->plan.required == ASSURANCE_CONSISTENT && !input->catalogue->certified;
     return (struct dsdn_replay_options){.jobs = options_jobs(o),
                                         .skip = proven_whole(input->da) ? DSDN_CHECK_SIGNATURES : 0,
                                         .has_end = true,

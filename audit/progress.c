@@ -1,4 +1,4 @@
-#include "audit/check/progress.h"
+#include "audit/progress.h"
 
 #include "log/text/plural.h"
 #include "net/clock.h"

@@ -1,4 +1,4 @@
-#include "audit/check/warnings.h"
+#include "audit/derive/warnings.h"
 
 #include "audit/derive/source.h"
 #include "log/typed.h"

@@ -1,5 +1,6 @@
-#include "audit/check/votes.h"
+#include "audit/derive/votes.h"
 
+#include "audit/list.h"
 #include "log/text/plural.h"
 
 #include <stdlib.h>
@@ -10,15 +11,7 @@ enum { WRONG_KEPT = 1024 }; /* from earlier looks */
 
 size_t votes_place(const struct votes *votes, uint64_t sequence)
 {
-    size_t low = 0, high = votes->cnt;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (votes->list[middle].statement.sequence < sequence)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return LIST_PLACE(votes->list, votes->cnt, statement.sequence, sequence);
 }
 
 static bool is_at(const struct votes *votes, size_t place, uint64_t sequence)
