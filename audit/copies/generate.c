@@ -44,22 +44,6 @@ static int start_engine(struct generating *g, const struct dsdn_genesis *genesis
     return rc ? rc : dsdn_engine_track(g->engine, error);
 }
 
-static int generate_shape(const struct audit_options *o, struct dsdn_error *error)
-{
-    struct generating g = {0};
-    struct dsdn_genesis genesis;
-    const struct dsdn_shape_options make = {.shape = o->shape, .seed = o->seed, .events = o->events, .emit = emit, .self = &g};
-    if (o->protocol || o->families || o->per_batch || o->signatures != SIGNED_NONE)
-        return dsdn_fail(error, DSDN_E_USAGE, "--shape cannot be combined with --protocol, --families, --signed or --events-per-batch");
-    int rc = dsdn_shape_genesis(&make, &genesis, error);
-    if (rc) return rc;
-    rc = log_output_open(&g.out, o, &genesis, NULL, o->force, false, error);
-    progress_start(&g.out.progress, o, "generating", o->events);
-    if (!rc) rc = log_output_made(&g.out, dsdn_shape_generate(&make, error), error);
-    dsdn_genesis_free(&genesis);
-    return rc;
-}
-
 int audit_generate(const struct audit_options *o, struct dsdn_error *error)
 {
     struct generating g = {0};
@@ -75,20 +59,22 @@ int audit_generate(const struct audit_options *o, struct dsdn_error *error)
     if (!o->output || !o->events || o->seed == SEED_NONE)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "generate requires --seed N, --events N and -o ARCHIVE or -o DIR/");
-    if (o->shape) return generate_shape(o, error);
+    const struct dsdn_shape_options shape = {.shape = o->shape, .seed = o->seed, .events = o->events, .emit = emit, .self = &g};
+    if (o->shape && (o->protocol || o->families || o->per_batch || o->signatures != SIGNED_NONE))
+        return dsdn_fail(error, DSDN_E_USAGE, "--shape cannot be combined with --protocol, --families, --signed or --events-per-batch");
     if (o->protocol && !dsdn_typed_protocol(o->protocol, &make.protocol))
         return dsdn_fail(error, DSDN_E_USAGE, "--protocol expects a version such as 2.0.0, not \"%.40s\"",
                          o->protocol);
     int rc = dsdn_catalogue_version(catalogue_default(), make.protocol, error);
     if (!rc && o->families) rc = dsdn_generator_families(o->families, &make.families, error);
-    if (!rc) rc = dsdn_generator_genesis_of(&make, &genesis, error);
-    if (!rc && (!make.families || make.families & DSDN_GENERATE_SYSTEM)) {
+    if (!rc) rc = o->shape ? dsdn_shape_genesis(&shape, &genesis, error) : dsdn_generator_genesis_of(&make, &genesis, error);
+    if (!rc && !o->shape && (!make.families || make.families & DSDN_GENERATE_SYSTEM)) {
         make.root = root_after;
         rc = start_engine(&g, &genesis, error);
     }
     if (!rc) rc = log_output_open(&g.out, o, &genesis, NULL, o->force, false, error);
     progress_start(&g.out.progress, o, "generating", o->events);
-    if (!rc) rc = log_output_made(&g.out, dsdn_generate(&make, error), error);
+    if (!rc) rc = log_output_made(&g.out, o->shape ? dsdn_shape_generate(&shape, error) : dsdn_generate(&make, error), error);
     dsdn_prepared_free(&g.prepared);
     dsdn_engine_free(g.engine);
     dsdn_genesis_free(&genesis);

@@ -56,20 +56,15 @@ static int open_layer(struct reading *r, const char *url, const struct dsdn_gene
     return rc ? rc : dsdn_avail_open(&layer, &r->da, error);
 }
 
-int avail_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+int avail_open(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
-    struct dsdn_genesis genesis;
+    const struct audit_options *options = in->options;
     struct da_facts facts = {.da_start = 0};
     struct closing closing = {0};
     struct reading r = {.options = options};
     r.feed = (struct feed){.options = options, .to = UINT64_MAX, .get = get_height, .self = &r, .facts = &facts, .conduct = &in->conduct};
-    if (!options->genesis) return dsdn_fail(error, DSDN_E_USAGE, "an Avail source requires --genesis FILE to identify the log");
-    int rc = genesis_given_file(options->genesis, &genesis, error);
-    if (rc) return rc;
-    in->kind = INPUT_LOG;
-    rc = open_layer(&r, in->name + strlen(PREFIX), &genesis, error);
-    if (!rc) rc = log_directory(in, NULL, error);
-    if (!rc) rc = feed_follow(in->dir, &genesis, options, NULL, &r.feed.follow, error);
+    int rc = open_layer(&r, in->name + strlen(PREFIX), genesis, error);
+    if (!rc) rc = feed_follow(in->dir, genesis, options, NULL, &r.feed.follow, error);
     if (!rc) rc = closing_begin(&closing, in, r.feed.follow, error);
     r.feed.closing = &closing;
     if (!rc) rc = feed_run(&r.feed, error);
@@ -79,8 +74,5 @@ int avail_open(struct input *in, const struct audit_options *options, struct dsd
     dsdn_follow_close(r.feed.follow);
     signed_headers_free(&r.feed.headers);
     dsdn_da_close(r.da);
-    dsdn_genesis_free(&genesis);
-    if (!rc) rc = fail_as(facts.alarm.code, &facts.alarm, error);
-    if (!rc) rc = dsdn_store_open(in->dir, NULL, &in->store, NULL, error);
-    return rc ? rc : dsdn_store_source(in->store, &in->source, error);
+    return rc ? rc : fail_as(facts.alarm.code, &facts.alarm, error);
 }

@@ -8,7 +8,7 @@
 /* Whether a SOURCE has the form avail:URL. */
 bool avail_named(const char *name);
 
-/* Follows Avail up to its newest finalized block into a temporary log directory, which becomes the source.  Needs --genesis. */
-int avail_open(struct input *in, const struct audit_options *options, struct dsdn_error *error);
+/* Follows Avail up to its newest finalized block into in->dir. */
+int avail_open(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error);
 
 #endif

@@ -181,8 +181,9 @@ struct spill;
 int stored_choose_batches(struct input *in, uint64_t first, uint64_t equal_end, struct spill *spill, struct dsdn_error *error);
 void stored_forget(const struct input *in);
 
-/* Compares the pins with in->da, which is from the proofs of a file or a folder of days. */
-int stored_confirm(struct input *in, struct dsdn_error *error);
+/* Compares the pins with in->da, which is from the proofs of a file or a folder of days.  If reading them has
+ * failed with `rc`, a pin may explain that. */
+int stored_confirm(struct input *in, int rc, struct dsdn_error *error);
 
 /* Makes in->da the facts before any height. */
 int input_facts(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error);

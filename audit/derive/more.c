@@ -3,17 +3,6 @@
 #include "audit/derive/session.h"
 #include "log/rollback.h"
 
-int input_grows(const struct input *in, const struct audit_options *options, struct dsdn_error *error)
-{
-    if (in->derived || (in->kind == INPUT_LOG && in->temporary) || (in->kind != INPUT_LOG && in->kind != INPUT_DA))
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "--follow requires a log directory or celestia:URL; this source does not grow");
-    if (in->kind == INPUT_DA && !options->state)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "--follow with a Celestia source requires --state DIR to store the log");
-    return DSDN_OK;
-}
-
 /* A session that stood at the end of its source goes on when there is more. */
 static int replay_once(struct session *s, const struct dsdn_replay_options *replay, struct dsdn_error *error)
 {

@@ -52,12 +52,22 @@ void input_add_derivation(const char *prefix, input_derivation *derive)
     derivation.derive = derive;
 }
 
-static int open_derived(struct input *in, struct dsdn_error *error)
+/* Avail, a fallback layer and a derivation fill a temporary log directory.  The first two need --genesis. */
+static int open_made_log(struct input *in, enum source_kind kind, struct dsdn_error *error)
 {
+    const char *given = in->options->genesis;
+    struct dsdn_genesis genesis = {0};
     in->kind = INPUT_LOG;
-    in->derived = true;
-    int rc = log_directory(in, NULL, error);
-    if (!rc) rc = derivation.derive(in->name + strlen(derivation.prefix), in->dir, error);
+    in->derived = kind == SOURCE_DERIVATION;
+    if (!in->derived && !given)
+        return dsdn_fail(error, DSDN_E_USAGE, "%s%s requires --genesis FILE to identify the log",
+                         kind == SOURCE_AVAIL ? "an Avail source" : "the source ",
+                         kind == SOURCE_AVAIL ? "" : in->name);
+    int rc = in->derived ? DSDN_OK : genesis_given_file(given, &genesis, error);
+    if (!rc) rc = log_directory(in, NULL, error);
+    if (!rc && in->derived) rc = derivation.derive(in->name + strlen(derivation.prefix), in->dir, error);
+    if (!rc && !in->derived) rc = (kind == SOURCE_AVAIL ? avail_open : witnesses_open)(in, &genesis, error);
+    dsdn_genesis_free(&genesis);
     if (!rc) rc = dsdn_store_open(in->dir, NULL, &in->store, NULL, error);
     return rc ? rc : dsdn_store_source(in->store, &in->source, error);
 }
@@ -195,9 +205,9 @@ static int open_container(struct input *in, const struct audit_options *o, struc
     case SOURCE_DAYS_URL: return detour_open(in, days_open, error);
     case SOURCE_NODE: return detour_open(in, celestia_open, error);
     case SOURCE_TICKET: return detour_open(in, peers_open, error);
-    case SOURCE_AVAIL: return avail_open(in, o, error);
-    case SOURCE_MEMBERS: return witnesses_open(in, o, error);
-    case SOURCE_DERIVATION: return open_derived(in, error);
+    case SOURCE_AVAIL:
+    case SOURCE_MEMBERS:
+    case SOURCE_DERIVATION: return open_made_log(in, kind, error);
     case SOURCE_MISSING: break;
     }
     const int rc = no_such_source(in->name, error);
@@ -262,9 +272,16 @@ int input_learn_upgrades(struct input *in, struct dsdn_error *error)
     return in->catalogue->rules && in->kind != INPUT_FIXTURE ? choose_catalogue(in, true, error) : DSDN_OK;
 }
 
-static int open_input(struct input *in, struct dsdn_error *error)
+int input_open_planned(struct input *in, const char *argument, const struct audit_options *options,
+                       const struct audit_plan *plan, const struct input_aids *aids, struct dsdn_error *error)
 {
-    const struct audit_options *options = in->options;
+    *in = (struct input){.options = options,
+                         .plan = *plan,
+                         .name = argument,
+                         .fd = -1,
+                         .aids = *aids,
+                         .watcher = aids->watcher,
+                         .kept = aids->kept};
     int rc = open_container(in, options, error);
     if (!rc) rc = open_genesis(in, options->genesis, error);
     if (!rc && !in->catalogue) rc = choose_catalogue(in, !input_is_of_run(in) || options->roles, error);
@@ -280,19 +297,6 @@ static int open_input(struct input *in, struct dsdn_error *error)
     in->untouched = untouched;
     in->pins = pins;
     return rc;
-}
-
-int input_open_planned(struct input *in, const char *argument, const struct audit_options *options,
-                       const struct audit_plan *plan, const struct input_aids *aids, struct dsdn_error *error)
-{
-    *in = (struct input){.options = options,
-                         .plan = *plan,
-                         .name = argument,
-                         .fd = -1,
-                         .aids = *aids,
-                         .watcher = aids->watcher,
-                         .kept = aids->kept};
-    return open_input(in, error);
 }
 
 static int open_for(struct errand errand, struct input *in, const char *argument,

@@ -138,11 +138,10 @@ void input_log_dir(const char *name, char dir[INPUT_DIR_MAX]);
 /* input_proofs_dir finds the Celestia proofs beside such a log.  False: there are none. */
 bool input_proofs_dir(const struct input *in, char dir[INPUT_DIR_MAX]);
 
-/* input_grows: USAGE for a source that --follow cannot wait for.  input_more waits a moment and looks for
+/* input_more waits a moment and looks for
  * what is new: a primary is read on.  Then, or on a signal, it returns; the source goes on with what is
  * there.  An error that may pass (input_may_recover) only sets in->unanswered. */
 bool input_may_recover(int code);
-int input_grows(const struct input *in, const struct audit_options *options, struct dsdn_error *error);
 int input_more(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 
 /* input_await opens a live source, which was opened age_ms ago, again until it covers a time `to` that is close to the present. */

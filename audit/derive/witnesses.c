@@ -159,31 +159,23 @@ static int read_all(struct reading *r, bool quiet, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-int witnesses_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+int witnesses_open(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
+    const struct audit_options *options = in->options;
     struct dsdn_store_options write = {.write = true};
-    struct dsdn_genesis genesis;
-    if (!options->genesis)
-        return dsdn_fail(error, DSDN_E_USAGE, "the source %s requires --genesis FILE to identify the log", in->name);
     if (options->timeout) warn_ignored(options, "--timeout", "a fallback layer");
-    int rc = genesis_given_file(options->genesis, &genesis, error);
-    if (rc) return rc;
-    struct reading r = {.options = options, .genesis = &genesis};
-    in->kind = INPUT_LOG;
-    rc = layer_open(in->name, &r.layer, error);
-    if (!rc) rc = log_directory(in, NULL, error);
+    struct reading r = {.options = options, .genesis = genesis};
+    int rc = layer_open(in->name, &r.layer, error);
     if (!rc)
-        rc = dsdn_store_create(in->dir, &write, (struct dsdn_view){genesis.bytes, genesis.len}, genesis.hash, NULL, error);
+        rc = dsdn_store_create(in->dir, &write, (struct dsdn_view){genesis->bytes, genesis->len}, genesis->hash, NULL, error);
     if (!rc) rc = dsdn_store_open(in->dir, &write, &r.store, NULL, error);
-    if (!rc) rc = catalogue_check(&genesis, error);
-    if (!rc) rc = dsdn_engine_new(catalogue_of_genesis(&genesis), NULL, &r.engine, error);
-    if (!rc) rc = dsdn_engine_genesis(r.engine, genesis.bytes, genesis.len, error);
+    if (!rc) rc = catalogue_check(genesis, error);
+    if (!rc) rc = dsdn_engine_new(catalogue_of_genesis(genesis), NULL, &r.engine, error);
+    if (!rc) rc = dsdn_engine_genesis(r.engine, genesis->bytes, genesis->len, error);
     if (!rc) rc = read_all(&r, options->quiet, error);
     if (!rc) rc = dsdn_store_sync(r.store, error);
     if (r.store) dsdn_store_close(r.store);
     dsdn_engine_free(r.engine);
     layer_close(r.layer);
-    dsdn_genesis_free(&genesis);
-    if (!rc) rc = dsdn_store_open(in->dir, NULL, &in->store, NULL, error);
-    return rc ? rc : dsdn_store_source(in->store, &in->source, error);
+    return rc;
 }

@@ -11,8 +11,8 @@ static inline bool witnesses_named(const char *name)
     return strncmp(name, "quorum:", 7) == 0 || strncmp(name, "emergency:", 10) == 0;
 }
 
-/* witnesses_open reads all batches that a member has into a temporary log directory, which becomes the source.  One member
- * after the other is asked; the next goes on where one ends.  Needs --genesis. */
-int witnesses_open(struct input *in, const struct audit_options *options, struct dsdn_error *error);
+/* witnesses_open reads all batches that a member has into a new log in in->dir.  One member
+ * after the other is asked; the next goes on where one ends. */
+int witnesses_open(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error);
 
 #endif

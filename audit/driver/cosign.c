@@ -23,8 +23,6 @@ static int check_output(const struct audit_options *o, struct dsdn_error *error)
 int cosign_prepare(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
-    if (o->cosigners && (!o->verify || o->resume || o->follow))
-        return dsdn_fail(error, DSDN_E_USAGE, "--cosigners requires --verify and cannot be used with --resume or --follow");
     int rc = cosigners_load(o, &run->cosigners, error);
     if (rc || !run->signature_out) return rc;
     if (!o->key || !o->output) return dsdn_fail(error, DSDN_E_USAGE, "cosign requires --key FILE and -o FILE");

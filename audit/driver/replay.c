@@ -269,7 +269,6 @@ static int work(struct run *run, struct dsdn_error *error)
     if (rc == DSDN_E_INTERRUPTED && run->input.bookmarked) return interrupted_following(run, error);
     if (!rc && run->hooks.opened) rc = run->hooks.opened(run->hooks.self, run, error);
     if (!rc) rc = check_options(run, error);
-    if (!rc && o->follow) rc = input_grows(&run->input, o, error);
     if (!rc) rc = read_places(run, &empty, error);
     if (!rc) rc = run_place_checkpoint(run, error);
     if (!rc && run->signature_out) rc = cosign_from_genesis(run, error);
@@ -379,16 +378,12 @@ int report_hooked(const struct audit_options *options, const struct run_hooks *h
 {
     int rc = output_taken(options->output, options->force, error);
     if (rc) return rc;
-    struct audit_options *verifying = malloc(sizeof *verifying);
+    struct audit_options verifying = *options;
     struct picture *picture = picture_new();
-    if (verifying && picture) {
-        *verifying = *options;
-        verifying->verify = true;
-        rc = replay_and_tell(verifying, picture, NULL, hooks, error);
-    } else
-        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    if (!picture) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    verifying.verify = true;
+    rc = replay_and_tell(&verifying, picture, NULL, hooks, error);
     picture_free(picture);
-    free(verifying);
     return rc;
 }
 

@@ -90,7 +90,6 @@ int days_open(struct input *in, const struct audit_options *options, struct dsdn
     struct days_source d = {.base.ops = &ops, .options = options,  .dir = in->dir};
     struct proofs_place place = {.options = options, .genesis = &d.genesis, .days = in->name};
     d.base.linker = (struct linker){proof_source_link, &place};
-    if (options->follow) return dsdn_fail(error, DSDN_E_USAGE, "a folder of days cannot be followed; run the command once a day with --state DIR");
     in->kind = INPUT_DA;
     int rc = days_stream_open(in->name, options, &d.genesis, &d.stream, error);
     if (!rc) rc = choose_ends(&d, in->plan.to, error);

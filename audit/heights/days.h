@@ -14,10 +14,10 @@ bool days_named(const char *name);
 /* --timeout, the signal to stop, and --quiet.  options must outlive the result. */
 struct mirror_patience days_patience(const struct audit_options *options);
 
-/* days_stream_open reads the indexes of the folder and of options->mirror, and fills *genesis, which the caller frees: from --genesis, or
- * else from the first copy that answers.  options must outlive the stream.  `genesis` is NULL for a folder that has
+/* days_stream_open reads the indexes of the folder and of options->mirror, and fills *wanted with the genesis, which the caller frees: from --genesis, or
+ * else from the first copy that answers.  options must outlive the stream.  `wanted` is NULL for a folder that has
  * been read before, and no warning about its index is then repeated. */
-int days_stream_open(const char *name, const struct audit_options *options, struct dsdn_genesis *genesis, struct proof_stream **out,
+int days_stream_open(const char *name, const struct audit_options *options, struct dsdn_genesis *wanted, struct proof_stream **out,
                      struct dsdn_error *error);
 
 /* days_stream_skip makes a new stream begin with a signed height at or below this one. */

@@ -62,7 +62,7 @@ void finality_add(FILE *file, const struct finality *f)
     (void)fwrite(bytes, sizeof bytes, 1, file);
 }
 
-static bool search(FILE *file, uint64_t sequence, struct finality *out, uint64_t *number)
+bool finality_find(FILE *file, uint64_t sequence, struct finality *out)
 {
     for (uint64_t low = 0, high = file ? record_cnt(file) : 0; low < high;) {
         const uint64_t middle = low + (high - low) / 2;
@@ -73,15 +73,9 @@ static bool search(FILE *file, uint64_t sequence, struct finality *out, uint64_t
         else if (sequence >= out->settled)
             low = intact + 1;
         else
-            return *number = intact, true;
+            return out->number = intact, true;
     }
     return false;
-}
-
-bool finality_find(FILE *file, uint64_t sequence, struct finality *out)
-{
-    uint64_t number;
-    return search(file, sequence, out, &number);
 }
 
 struct dsdn_origin finality_header_near(FILE *file, uint64_t height, bool above)
@@ -105,10 +99,9 @@ void finality_copy(FILE *file, const char *dir, uint64_t first, uint64_t end)
 {
     FILE *from = fopen(DSDN_FILE_IN(dir, "finality"), "re");
     struct finality f = {0};
-    uint64_t number = 0;
     uint8_t bytes[RECORD_LEN];
     const bool found =
-        search(from, first, &f, &number) && fseeko(from, (off_t)(number * RECORD_LEN), SEEK_SET) == 0;
+        finality_find(from, first, &f) && fseeko(from, (off_t)(f.number * RECORD_LEN), SEEK_SET) == 0;
     while (found && fread(bytes, sizeof bytes, 1, from) == 1 && decode(bytes, &f) && f.settled <= end)
         finality_add(file, &f);
     finality_close(from);

@@ -14,6 +14,7 @@ struct finality {
     uint64_t first, settled;
     uint64_t included, next;
     struct dsdn_origin header;
+    uint64_t number; /* its place in the file, by finality_find */
 };
 
 /* Opens DIR/finality, and drops what it says about batches from `settled` on.  NULL if that fails; the other

@@ -2,8 +2,6 @@
 
 #include "adapters/celestia/light.h"
 #include "audit/heights/confirm.h"
-#include "audit/heights/days.h"
-#include "audit/heights/network.h"
 #include "audit/decide/verdict.h"
 #include "audit/decide/words.h"
 #include "log/text/plural.h"
@@ -111,7 +109,8 @@ static int check_pins(struct input *in, bool is_strict, struct dsdn_error *error
     const uint32_t given = in->plan.pins & (PINS_OF_CHAIN | PIN_SET(PIN_GENESIS));
     const bool awaits_root = in->plan.pins & PINS_OF_ROOT; /* which may answer an earlier contradiction */
     if (in->pins.witness_end.height) witnesses_check_range(in);
-    if (in->da && !*in->pins.obstacles[PIN_HEADER]) memcpy(in->pins.obstacles[PIN_HEADER], in->da->gap, sizeof in->da->gap);
+    if (in->da && !*in->pins.obstacles[PIN_HEADER])
+        memcpy(in->pins.obstacles[PIN_HEADER], in->da->gap, sizeof in->da->gap);
     int rc = compare_genesis(in, error);
     if (!rc)
         rc = pins_check_differences(&in->pins, given, in->da && !awaits_root ? &in->da->trust : NULL, error);
@@ -158,8 +157,7 @@ static bool names_network_source(const struct audit_options *o)
         (void)snprintf(name, sizeof name, "%s", o->arguments.items[i]);
         char *place = strrchr(name, '@');
         if (place && access(name, F_OK) != 0) *place = 0;
-        if (days_named(name) || (access(name, F_OK) != 0 && (celestia_named(name) || peers_named(name))))
-            return true;
+        if (source_is_network(source_kind_of(name))) return true;
     }
     return false;
 }

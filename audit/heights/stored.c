@@ -299,36 +299,22 @@ static int recall_or_audit(struct audit *a, struct dsdn_error *error)
     return rc;
 }
 
-static struct confirmation confirmation_of(struct input *in, struct proofs_place *place, char dir[INPUT_DIR_MAX], struct trust *trust)
+int stored_confirm(struct input *in, int rc, struct dsdn_error *error)
 {
     const struct dsdn_ev_genesis_declared *g = &in->genesis.event;
-    *place = (struct proofs_place){.options = in->options, .genesis = &in->genesis, .dir = input_proofs_dir(in, dir) ? dir : NULL};
-    if (in->kind == INPUT_DA) place->days = in->name;
-    if (in->kind == INPUT_ARCHIVE) place->archive = input_stored(in);
-    return (struct confirmation){.options = in->options,
-                                 .trust = trust,
-                                 .pins = &in->pins,
-                                 .linker = {proof_source_link, place},
-                                 .genesis = &in->genesis,
-                                 .base = header_make(g->da_start, g->genesis_time, g->da_start_hash)};
-}
-
-int stored_confirm(struct input *in, struct dsdn_error *error)
-{
-    struct proofs_place place;
-    char dir[INPUT_DIR_MAX];
-    if (!in->da) return DSDN_OK;
-    const struct confirmation c = confirmation_of(in, &place, dir, &in->da->trust);
-    return confirm_pins(&c, error);
-}
-
-static int explain_failure(struct input *in, int rc, struct dsdn_error *error)
-{
-    struct proofs_place place;
     struct trust none = {0};
     char dir[INPUT_DIR_MAX];
-    const struct confirmation c = confirmation_of(in, &place, dir, &none);
-    return confirm_after_failure(&c, rc, error);
+    if (!rc && !in->da) return DSDN_OK;
+    struct proofs_place place = {.options = in->options, .genesis = &in->genesis, .dir = input_proofs_dir(in, dir) ? dir : NULL};
+    if (in->kind == INPUT_DA) place.days = in->name;
+    if (in->kind == INPUT_ARCHIVE) place.archive = input_stored(in);
+    const struct confirmation c = {.options = in->options,
+                                   .trust = rc ? &none : &in->da->trust,
+                                   .pins = &in->pins,
+                                   .linker = {proof_source_link, &place},
+                                   .genesis = &in->genesis,
+                                   .base = header_make(g->da_start, g->genesis_time, g->da_start_hash)};
+    return rc ? confirm_after_failure(&c, rc, error) : confirm_pins(&c, error);
 }
 
 static int follow_and_confirm(struct audit *a, struct dsdn_error *error)
@@ -337,7 +323,7 @@ static int follow_and_confirm(struct audit *a, struct dsdn_error *error)
     struct dsdn_error failure = DSDN_ERROR_INIT;
     int rc = celestia_anchor(in->options, &in->genesis, &a->trust.pin, &failure);
     if (!rc) rc = recall_or_audit(a, &failure);
-    rc = rc ? explain_failure(in, rc, &failure) : stored_confirm(in, &failure);
+    rc = stored_confirm(in, rc, &failure);
     const bool could_not_read = dsdn_error_exit(rc) == 2 || dsdn_error_exit(rc) == 6;
     if (could_not_read && in->plan.takes_signed) return prove_nothing(in, failure.message, error);
     if (rc) return *error = failure, rc;

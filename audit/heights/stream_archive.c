@@ -26,20 +26,16 @@ static int remember_place(struct archive_stream *s, struct place_in_file place, 
     return dsdn_buffer_add(&s->places, (const uint8_t *)&place, sizeof place, error);
 }
 
-static int next_proof(struct archive_stream *s, struct stored_proof *out, struct dsdn_error *error)
-{
-    struct proof_entry e;
-    int rc = proof_sections_next(&s->sections, &e, error);
-    if (rc) return rc;
-    *out = (struct stored_proof){.height = e.height, .proof = e.proof, .step = e.step};
-    return remember_place(s, (struct place_in_file){e.height, e.offset}, error);
-}
-
 static int archive_next(struct proof_stream *stream, struct stored_proof *out, struct dsdn_error *error)
 {
     struct archive_stream *s = (struct archive_stream *)stream;
-    int rc = next_proof(s, out, error);
-    while (!rc && out->height < s->from) rc = next_proof(s, out, error);
+    struct proof_entry e;
+    int rc;
+    do {
+        rc = proof_sections_next(&s->sections, &e, error);
+        if (!rc) rc = remember_place(s, (struct place_in_file){e.height, e.offset}, error);
+    } while (!rc && e.height < s->from);
+    if (!rc) *out = (struct stored_proof){.height = e.height, .proof = e.proof, .step = e.step};
     s->from = 0;
     return rc;
 }

@@ -430,9 +430,10 @@ uint64_t days_stream_last_by(const struct proof_stream *stream, uint64_t time_ms
     return last;
 }
 
-static int open_days(const char *name, const struct audit_options *options, struct dsdn_genesis *genesis, struct proof_stream **out,
+int days_stream_open(const char *name, const struct audit_options *options, struct dsdn_genesis *wanted, struct proof_stream **out,
                      struct dsdn_error *error)
 {
+    struct dsdn_genesis unwanted, *genesis = wanted ? wanted : &unwanted;
     static const struct proof_stream_ops ops = {.next = next, .seek = seek, .replace = replace, .close = close_days};
     struct days *s = calloc(1, sizeof *s);
     *out = NULL;
@@ -446,16 +447,8 @@ static int open_days(const char *name, const struct audit_options *options, stru
     add_recent(s, genesis->event.profile);
     memcpy(s->genesis, genesis->hash, 32);
     s->wanted = s->start = genesis->event.da_start;
+    if (wanted) warn_of_unlisted_days(s);
+    if (!wanted) dsdn_genesis_free(genesis);
     *out = &s->base;
     return DSDN_OK;
-}
-
-int days_stream_open(const char *name, const struct audit_options *options, struct dsdn_genesis *genesis, struct proof_stream **out,
-                     struct dsdn_error *error)
-{
-    struct dsdn_genesis unused;
-    const int rc = open_days(name, options, genesis ? genesis : &unused, out, error);
-    if (!rc && genesis) warn_of_unlisted_days((const struct days *)*out);
-    if (!rc && !genesis) dsdn_genesis_free(&unused);
-    return rc;
 }

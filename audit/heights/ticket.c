@@ -220,7 +220,6 @@ int peers_open(struct input *in, const struct audit_options *options, struct dsd
     struct height_source *source;
     const struct dsdn_genesis *genesis;
     in->kind = INPUT_DA;
-    if (options->follow && !options->state) return dsdn_fail(error, DSDN_E_USAGE, "--follow with a ticket requires --state DIR to store the log");
     /* Ranges need not wait for the newest height, unless --to depends on it. */
     int rc = open_source(in->name, options, in->aids.head_start && !options->to, &source, &genesis, error);
     if (!rc) {

@@ -143,7 +143,7 @@ static int adopt(struct attempt *a, struct dsdn_error *error)
     run->input.applied = audited_batches(&a->whole.done);
     a->division.input = (struct input){0};
     int rc = a->division.kind == DIVISION_BATCHES ? DSDN_OK : take_facts(a, &last->outcome->facts, error);
-    if (!rc && a->division.kind != DIVISION_BATCHES) rc = stored_confirm(&run->input, error);
+    if (!rc && a->division.kind != DIVISION_BATCHES) rc = stored_confirm(&run->input, DSDN_OK, error);
     if (!rc) rc = take_batches(a, worker_file(&last->worker, "state", state), error);
     if (rc) {
         run_forget(run);

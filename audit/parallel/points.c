@@ -143,12 +143,9 @@ int point_fetch(const struct division *d, const struct point *point, const char 
 {
     char name[DAYS_CHECKPOINT_NAME_CAP], place[DSDN_CHECKPOINT_PATH];
     int rc = DSDN_E_NOT_FOUND;
-    if (point->path) {
-        (void)snprintf(path, DSDN_CHECKPOINT_PATH, "%s", point->path);
-        return check_header(d, &point->claimed, path, error);
-    }
-    if (d->peers) {
-        rc = download_to(d, NULL, &point->claimed, dir, path, error);
+    if (point->path) (void)snprintf(path, DSDN_CHECKPOINT_PATH, "%s", point->path);
+    if (point->path || d->peers) {
+        rc = point->path ? DSDN_OK : download_to(d, NULL, &point->claimed, dir, path, error);
         return rc ? rc : check_header(d, &point->claimed, path, error);
     }
     for (uint32_t i = 0; rc && i <= d->options.mirror.cnt; i++) {

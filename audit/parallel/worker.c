@@ -33,8 +33,9 @@ static void tell(struct range_worker *w, enum news_kind kind)
     if (TEMP_FAILURE_RETRY(send(w->process.socket, &w->news, sizeof w->news, MSG_NOSIGNAL)) < 0) _exit(1);
 }
 
-void worker_progress(struct range_worker *w, const struct dsdn_engine *engine)
+void worker_progress(void *worker, const struct dsdn_engine *engine)
 {
+    struct range_worker *w = worker;
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(engine));
     const uint64_t now = clock_ticks();
     w->news.at = (struct days_checkpoint){
@@ -86,15 +87,10 @@ static int reached(void *self, const struct range *range, uint64_t *end, struct 
     return worker_arrive(w, point, range, error);
 }
 
-static void applied(void *self, const struct dsdn_engine *engine)
-{
-    worker_progress(self, engine);
-}
-
 static int replay(struct range_worker *w, struct range *range, const char *state, struct dsdn_error *error)
 {
     const uint64_t first = w->division->points.list[w->process.point].claimed.next;
-    const struct range_guide guide = {w, reached, applied};
+    const struct range_guide guide = {w, reached, worker_progress};
     const struct range_request request = {
         .checkpoint = w->checkpoint, .first = first, .end = first, .save = state, .guide = &guide};
     return range_verify(&w->input, &w->division->options, &request, range, error);

@@ -78,7 +78,7 @@ struct range_worker {
     uint64_t told_ms;
 };
 
-void worker_progress(struct range_worker *w, const struct dsdn_engine *engine);
+void worker_progress(void *worker, const struct dsdn_engine *engine);
 /* Reports a range that ends at a point. */
 int worker_arrive(struct range_worker *w, size_t point, const struct range *range, struct dsdn_error *error);
 

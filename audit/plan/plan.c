@@ -46,8 +46,22 @@ static const char *misuse_of_run(const struct audit_options *o, enum source_kind
         {"--preconfirmation requires --verify, and cannot be used with --follow or --resume",
          o->preconfirmation && (!o->verify || o->follow || o->resume)},
         {"--keep-checkpoints requires --verify", o->keep_checkpoints && !o->verify},
+        {"--cosigners requires --verify and cannot be used with --resume or --follow",
+         o->cosigners && (!o->verify || o->resume || o->follow)},
     };
     return first_that_holds(misuses, sizeof misuses / sizeof *misuses);
+}
+
+static const char *misuse_of_follow(const struct audit_options *o, enum source_kind source)
+{
+    if (source == SOURCE_DAYS || source == SOURCE_DAYS_URL)
+        return "a folder of days cannot be followed; run the command once a day with --state DIR";
+    if (source == SOURCE_DIRECTORY || source == SOURCE_MISSING) return NULL;
+    if (!source_is_network(source))
+        return "--follow requires a log directory or celestia:URL; this source does not grow";
+    if (o->state) return NULL;
+    return source == SOURCE_NODE ? "--follow with a Celestia source requires --state DIR to store the log"
+                                 : "--follow with a ticket requires --state DIR to store the log";
 }
 
 static int read_values(const struct audit_options *o, struct audit_plan *p, struct dsdn_error *error)
@@ -63,6 +77,7 @@ static int read_values(const struct audit_options *o, struct audit_plan *p, stru
                          o->require);
     p->required = (enum assurance)level;
     const char *misuse = p->errand.kind == ERRAND_RUN ? misuse_of_run(o, p->source) : NULL;
+    if (!misuse && o->follow) misuse = misuse_of_follow(o, p->source);
     return misuse ? dsdn_fail(error, DSDN_E_USAGE, "%s", misuse) : DSDN_OK;
 }
 

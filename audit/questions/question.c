@@ -10,15 +10,17 @@ int question_open(struct question *q, const struct audit_options *o, const char 
     q->options = o;
     q->verb = "replaying";
     int rc = options_place("from", o->from, from_kinds, &q->from, error);
-    if (!rc) rc = o->at ? options_place("at", o->at, PLACES_AT, &q->to, error) : options_place("to", o->to, PLACES_TO, &q->to, error);
+    if (!rc)
+        rc = o->at ? options_place("at", o->at, PLACES_AT, &q->to, error)
+                   : options_place("to", o->to, PLACES_TO, &q->to, error);
     const bool is_searched = q->to.kind == PLACE_TIME || q->to.kind == PLACE_HEIGHT;
     if (!rc) rc = input_open(in, source, o, error);
-    if (!rc && o->follow) rc = input_grows(in, o, error);
     if (!rc) rc = o->at ? input_place(in, &q->to, true, error) : input_range(in, &q->from, &q->to, error);
     if (rc) return rc;
     q->first = q->from.kind == PLACE_SEQUENCE ? q->from.number : 0;
     q->end = q->to.kind == PLACE_SEQUENCE ? q->to.number + 1 : UINT64_MAX;
-    q->has_successor = is_searched && q->end < in->source->first + in->source->count && !proven_below(in->da, q->end + 1);
+    q->has_successor =
+        is_searched && q->end < in->source->first + in->source->count && !proven_below(in->da, q->end + 1);
     dsdn_catalogue_tables(in->catalogue, q->tables);
     return o->table ? session_row(&q->session, o, &q->row.table, q->row.key, error) : DSDN_OK;
 }

@@ -92,7 +92,7 @@ int origin_open(struct origin *o, const struct audit_options *options, const str
     if (known->height) trust(o, name, known);
     if (options->mirror.cnt && !days_named(name)) warn_ignored(options, "--mirror", "a source other than a folder of days");
     if (celestia_named(name)) return node_source_open(name, &o->options, &o->heights, &o->genesis, error);
-    if (!is_directory(name) && !is_regular(name) && peers_named(name)) return peers_source_open(name, &o->options, &o->heights, &o->genesis, error);
+    if (source_kind_of(name) == SOURCE_TICKET) return peers_source_open(name, &o->options, &o->heights, &o->genesis, error);
     return open_stored(o, name, skips && known->height ? known : NULL, error);
 }
 

@@ -287,9 +287,8 @@ static int write_files(struct planner *p, struct dsdn_error *error)
         rc = absolute(catalogue_module(catalogue_loaded(0))->path, p->module, error);
         p->plan.module = p->module;
         const struct dsdn_rules *rules = catalogue_loaded(0)->rules;
-        if (!rc && rules && !dsdn_zero32(rules->stands_for)) {
+        if (!rc && rules && !dsdn_zero32(rules->stands_for))
             (void)snprintf(p->module + strlen(p->module), sizeof p->module - strlen(p->module), "@%s", HEX(rules->stands_for));
-        }
     }
     const char *paths[] = {p->dir, p->source, p->trusted_state, p->module};
     const uint32_t path_cnt = sizeof paths / sizeof *paths;
@@ -353,7 +352,7 @@ static int plan(struct planner *p, struct input *input, struct celestia *node, s
     return rc;
 }
 
-int shard_plan(const struct audit_options *o, struct dsdn_error *error)
+static int shard_plan(const struct audit_options *o, struct dsdn_error *error)
 {
     struct input input = {0};
     struct celestia node = {0};

@@ -127,7 +127,6 @@ void heights_release(struct heights *heights);
 
 /* ---- the commands ---- */
 
-int shard_plan(const struct audit_options *options, struct dsdn_error *error);
 int shard_run(const struct audit_options *options, struct dsdn_error *error);
 int shard_merge(const struct audit_options *options, struct dsdn_error *error);
 

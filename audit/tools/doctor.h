@@ -38,8 +38,8 @@ void doctor_examine(struct doctor *d);
 void doctor_say(struct doctor *d, const char *name, enum doctor_status status, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* False if the node does not give the header. */
-bool doctor_header_time(struct doctor *d, uint64_t height, int64_t *seconds);
+/* In whole seconds.  False if the node does not give the header. */
+bool doctor_header_time(void *doctor, uint64_t height, uint64_t *time_ms);
 
 struct doctor_reading {
     uint64_t first, last;

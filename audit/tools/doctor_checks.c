@@ -309,12 +309,13 @@ static void check_trust(struct doctor *d)
             (unsigned long long)d->node.pin_height, COUNTED((uint64_t)(DSDN_LIGHT_PERIOD - age) / 3600, "more hour", "more hours"));
 }
 
-bool doctor_header_time(struct doctor *d, uint64_t height, int64_t *seconds)
+bool doctor_header_time(void *doctor, uint64_t height, uint64_t *time_ms)
 {
-    struct heading h;
-    bool there = ask_heading(d, &d->endpoint, height, &h);
-    if (there) *seconds = (int64_t)(h.said.header.time_ms / 1000);
-    return there;
+    struct doctor *d = doctor;
+    struct heading h = {.said.header.time_ms = (uint64_t)d->head_seconds * 1000};
+    if (height != d->head && ((d->has_tail && height < d->tail) || !ask_heading(d, &d->endpoint, height, &h))) return false;
+    *time_ms = h.said.header.time_ms / 1000 * 1000;
+    return true;
 }
 
 int doctor_read(struct doctor *d, struct doctor_reading *reading, struct dsdn_error *error)

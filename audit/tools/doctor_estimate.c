@@ -48,22 +48,15 @@ static struct words lasts(const struct doctor *d, uint32_t parameter, double blo
     return duration(block_s * (double)dsdn_genesis_parameter(&d->node.genesis.event, parameter));
 }
 
-static bool header_time(void *self, uint64_t height, uint64_t *time_ms)
-{
-    struct doctor *d = self;
-    int64_t seconds = d->head_seconds;
-    if (height != d->head && ((d->has_tail && height < d->tail) || !doctor_header_time(d, height, &seconds))) return false;
-    *time_ms = (uint64_t)seconds * 1000;
-    return true;
-}
-
 void doctor_estimate_pace(struct doctor *d)
 {
     uint64_t first = d->head > PACE_HEIGHTS ? d->head - PACE_HEIGHTS : 1;
-    int64_t seconds;
+    uint64_t first_ms;
     if (d->has_tail && first < d->tail) first = d->tail;
-    if (first >= d->head || !doctor_header_time(d, first, &seconds) || seconds >= d->head_seconds) return;
-    uint64_t block_ms = block_time_measure(d->head, header_time, d);
+    if (first >= d->head || !doctor_header_time(d, first, &first_ms)) return;
+    const int64_t seconds = (int64_t)(first_ms / 1000);
+    if (seconds >= d->head_seconds) return;
+    uint64_t block_ms = block_time_measure(d->head, doctor_header_time, d);
     double block_s = block_ms ? (double)block_ms / 1000 : (double)(d->head_seconds - seconds) / (double)(d->head - first);
     bool has_notice = dsdn_genesis_version(&d->node.genesis.event) >= dsdn_parameters[DSDN_PARAMETER_price_notice].since;
     doctor_say(d, "blocks", DOCTOR_NOTE, "one every %s, so the genesis's fork_window lasts %s, origin_lag_max %s%s%s", duration(block_s).text,

@@ -49,7 +49,7 @@ int peers_source_open(const char *name, const struct audit_options *options, str
     return peers_open(NULL, options, error);
 }
 
-int witnesses_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+int witnesses_open(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
     return left_out("reading from a quorum or an emergency store", error);
 }
