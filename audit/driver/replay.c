@@ -83,11 +83,10 @@ static int check_options(const struct run *run, struct dsdn_error *error)
     if (o->digest && run->input.catalogue != &neutral_catalogue)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--digest requires a log that was imported from a neutral bench file");
-    if (o->receipts && (!catalogue_has(run->input.catalogue, CATALOGUE_MONEY) || o->resume))
-        return dsdn_fail(error, DSDN_E_USAGE, "--receipts requires a DSDN log and cannot be used with --resume");
-    if (o->reexecute && (!catalogue_has(run->input.catalogue, CATALOGUE_COMPUTING) || o->resume || o->follow))
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "--reexecute requires a DSDN log and cannot be used with --resume or --follow");
+    if (o->receipts && !catalogue_has(run->input.catalogue, CATALOGUE_MONEY))
+        return dsdn_fail(error, DSDN_E_USAGE, "--receipts requires a DSDN log");
+    if (o->reexecute && !catalogue_has(run->input.catalogue, CATALOGUE_COMPUTING))
+        return dsdn_fail(error, DSDN_E_USAGE, "--reexecute requires a DSDN log");
     return report_roles(run, error);
 }
 

@@ -42,6 +42,8 @@ static const char *misuse_of_run(const struct audit_options *o, enum source_kind
         {"--follow cannot be used with --repeat", o->follow && o->repeat > 1},
         {"--perturb requires --repeat 2 or more", o->perturb && o->repeat < 2},
         {"--reexecute requires --verify and --objects DIR", o->reexecute && (!o->verify || !o->objects)},
+        {"--reexecute cannot be used with --resume or --follow", o->reexecute && (o->resume || o->follow)},
+        {"--receipts cannot be used with --resume", o->receipts && o->resume},
         {"--objects requires --reexecute", o->objects && !o->reexecute},
         {"--preconfirmation requires --verify, and cannot be used with --follow or --resume",
          o->preconfirmation && (!o->verify || o->follow || o->resume)},

@@ -589,7 +589,7 @@ static void options_that_contradict_each_other_are_refused(void **state)
         {ON("log", .objects = "tmp"), DSDN_E_USAGE, "--objects requires --reexecute"},
         {ON("log", .keep_checkpoints = "never"), DSDN_E_USAGE, "--keep-checkpoints requires --verify"},
         {ON("log", .digest = true), DSDN_E_USAGE, "neutral bench file"},
-        {ON("log", .receipts = true, .resume = true), DSDN_E_USAGE, "--receipts requires"},
+        {ON("log", .receipts = true, .resume = true), DSDN_E_USAGE, "--receipts cannot be used with --resume"},
         {ON("log", .roles = "system,coord"), DSDN_E_USAGE, "unknown role \"coord\""},
         {ON("log", .roles = "systems"), DSDN_E_USAGE, "unknown role \"systems\""},
         {ON("log", .cosigners = "a", .cosignatures = "b"), DSDN_E_USAGE, "--cosigners requires --verify"},
