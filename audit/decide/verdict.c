@@ -68,14 +68,16 @@ static enum assurance assurance_required(const struct asked *asked, const struct
 static const char *why_not_higher(const struct proven *source, enum assurance shown, uint64_t next)
 {
     const struct da_facts *da = source->da;
-    if (shown == ASSURANCE_INCLUDED && source->kind == PROVEN_DIRECTORY &&
-        source->base.kind != BASE_CHECKPOINT)
+    if (shown == ASSURANCE_INCLUDED && proven_is_pruned(source))
         return "the directory is pruned, and was read from its own checkpoint; to trust that, pass --require included";
     if (shown == ASSURANCE_INCLUDED) return "the log starts from a trusted state, not from genesis";
     if (shown != ASSURANCE_AUTHORISED) return "not all batches were checked";
     if (!source->on_celestia) return "the network is not on Celestia";
     if (!proven_below(da, next))
         return "no Celestia proofs show these batches; use a source with proofs, or pass --require authorised";
+    if (!proven_is_anchored(da) && proven_is_pruned(source))
+        return "the directory is pruned, so only it names its Celestia chain; pass --require included with --witness URL "
+               "or --trusted-header HEIGHT:HASH, or pass --require authorised";
     if (!proven_is_anchored(da))
         return "only the source names its Celestia chain; pass --trusted-header HEIGHT:HASH";
     if (source->kind == PROVEN_NETWORK && source->saved)
@@ -218,12 +220,15 @@ static int find_fault(const struct asked *asked, const struct da_facts *da, cons
     return DSDN_E_ROOT;
 }
 
-static int check_extent(const struct asked *asked, const struct found *found, struct dsdn_error *error)
+static int check_extent(const struct asked *asked, const struct da_facts *da, const struct found *found,
+                        struct dsdn_error *error)
 {
     const struct audited *a = found->audited;
     if (found->coverage.lack.code) return pass_on(&found->coverage.lack, error);
     if (!audited_batches(a))
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing was checked: the range contains no batches");
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing was checked: the range contains no batches%s",
+                         da && da->unproven.cnt ? " that a proof shows; --require authorised reads the others"
+                                                : "");
     if (asked->verify && audited_first_open(a))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "a signed root of batch %" PRIu64 " was not compared",
                          audited_first_open(a)->sequence);
@@ -280,7 +285,8 @@ void verdict_decide(const struct asked *asked, const struct proven *source, cons
     const bool is_unchecked = v->gaps.cnt || (asked->verify && audited_first_open(found->audited));
     if (!found->faulty && !decisive && !v->new_fault && !is_unchecked && audited_batches(found->audited))
         v->assurance = assurance_shown(asked, source, found->audited, &v->pins);
-    if (!v->log.code && !check_extent(asked, found, &v->log)) (void)check_trust(asked, source, found, v);
+    if (!v->log.code && !check_extent(asked, source->da, found, &v->log))
+        (void)check_trust(asked, source, found, v);
     if (found->reexecuted.code &&
         (!v->log.code || (is_incomplete(&v->log) && !is_incomplete(&found->reexecuted))))
         v->log = found->reexecuted;

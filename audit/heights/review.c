@@ -117,11 +117,25 @@ static int check_pins(struct input *in, bool is_strict, struct dsdn_error *error
     return rc || !is_strict ? rc : pins_check_compared(&in->pins, given, error);
 }
 
+static void tell_of_pruning(const struct input *in)
+{
+    const struct proven source = input_proven(in);
+    if (!proven_is_pruned(&source) || plan_checkpoint(&in->plan) || in->options->quiet) return;
+    (void)fprintf(
+        in->options->err,
+        "dsdn-replay: the directory is pruned, and is read from its own checkpoint after batch %" PRIu64
+        "%s\n",
+        source.first - 1,
+        input_stored(in)->first < source.first ? "; --require authorised reads earlier batches" : "");
+}
+
 int review_input(struct input *in, bool is_strict, struct dsdn_error *error)
 {
     const int rc = check_pins(in, is_strict, error);
-    if (!rc && in->da && in->da->complete != DSDN_HEIGHT_NONE) warn_of_limits(in);
-    return rc;
+    if (rc || !in->da || in->da->complete == DSDN_HEIGHT_NONE) return rc;
+    tell_of_pruning(in);
+    warn_of_limits(in);
+    return DSDN_OK;
 }
 
 /* ---- commands without a verdict ---- */
@@ -137,12 +151,7 @@ int review_question(struct input *in, struct dsdn_error *error)
     if (!rc) rc = verdict_check_question(&asked, &source, &in->pins, source.first + in->source->count, error);
     if (!rc) rc = input_check_age(in, error);
     if (rc || in->options->quiet) return rc;
-    if (proven_is_pruned(&source))
-        (void)fprintf(
-            in->options->err,
-            "dsdn-replay: the directory is pruned, and is read from its own checkpoint after batch %" PRIu64
-            "\n",
-            source.first - 1);
+    tell_of_pruning(in);
     if (da && da->unproven.cnt && !da->unproven.is_read)
         (void)fprintf(in->options->err, "dsdn-replay: %s\n",
                       unproven_words(da, (char[UNPROVEN_WORDS_CAP]){0}));

@@ -232,13 +232,11 @@ static void put_as_of(struct dsdn_text *t, const struct run *run)
 static const char *anchor_source(const struct run *run)
 {
     const struct da_facts *da = run->input.da;
-    if (run->input.kind == INPUT_LOG && da && !proven_is_anchored(da)) da = NULL;
-    if (da && da->complete == DSDN_HEIGHT_NONE) da = NULL;
-    if (!da) return pins_name_network(&run->verdict.pins) ? "pinned" : NULL;
-    if (!proven_is_anchored(da)) return run->input.kind == INPUT_DA ? "node" : "archive";
+    const char *own = run->input.kind == INPUT_ARCHIVE ? "archive" : "directory";
+    if (!da || da->complete == DSDN_HEIGHT_NONE) return pins_name_network(&run->verdict.pins) ? "pinned" : NULL;
+    if (!proven_is_anchored(da)) return run->input.kind == INPUT_DA ? "node" : own;
     const enum anchor_kind kind = da->trust.anchor.kind;
-    if (kind == ANCHOR_BASE && !pins_name_network(&run->verdict.pins))
-        return run->input.kind == INPUT_ARCHIVE ? "archive" : "directory";
+    if (kind == ANCHOR_BASE && !pins_name_network(&run->verdict.pins)) return own;
     return kind == ANCHOR_TICKET ? "ticket" : kind == ANCHOR_PRIOR ? "prior" : "pinned";
 }
 
@@ -537,7 +535,7 @@ static void lines_primary(struct dsdn_text *t, const struct run *run)
                      "primary:", (unsigned long long)da->start, (unsigned long long)da->complete,
                      COUNTED(da->included, "batch", "batches"),
                      (unsigned long long)da->settled);
-    if (!da->trust.anchor.header.height) return;
+    if (!da->trust.anchor.header.height || !anchor_source(run)) return;
     dsdn_hex_encode(da->trust.anchor.header.hash, 32, hex);
     dsdn_text_format(t, "%-13s height %llu, %s (%s)\n", "anchor:", (unsigned long long)da->trust.anchor.header.height, hex,
                      anchor_source(run));

@@ -153,7 +153,7 @@ verdict 'rejected with CONFLICT: it would have been applied without event [0-9.]
 maker=$(sed -n 's/^verdict: .*without event \([0-9.]*\)$/\1/p' out)
 run 0 why log.dsdn --event "$place"
 says "\"since\":\"$maker\""
-says '"made_by":{"seq":'
+[ "$(jq -r '.. | .made_by? // empty | "\(.seq).\(.bundle).\(.event)"' out)" = "$maker" ] || fail "made_by is not event $maker: $(cat out)"
 run 0 whatif log.dsdn --without "$maker"
 says "$place ObjectDeclared: OK, not CONFLICT"
 place=$("$replay" inspect log.dsdn --where 'code == STATUS_TRANSITION' | sed -n '2s/ .*//p')

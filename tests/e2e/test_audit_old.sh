@@ -147,6 +147,49 @@ ends 3 audit --trusted-header "$((head - 8)):$(header_hash "$head")"
 says "height $((head - 8)): the header is not the trusted one" err
 nothing_is_saved
 
+# ---- a node keeps 30 days of proofs and of its log, so its directory is read from a checkpoint ----
+
+http=127.0.0.1:$(free_port)
+start node dsdn-node run --data node --genesis net/genesis.json --da "$url" --poll 50 --trusted-header "$trusted" --listen 127.0.0.1:0 \
+    --http "$http" --peers 127.0.0.1:0 --mdns off --port-mapping off
+call devnet.Produce '[1000]' >/dev/null # batch 2000 becomes final
+is_pruned() { [ -e node/log/checkpoints/000000003000.checkpoint ] && [ ! -e node/log/segments/000000000000.seg ]; }
+await is_pruned || fail "the node keeps its whole log: $(ls node/log/segments; tail -3 node.log)"
+! compgen -G "node/proofs/000000000001-*" || fail "the node keeps all proofs"
+notice="the directory is pruned, and is read from its own checkpoint after batch 3000"
+pruned() { dsdn-replay --verify node --genesis net/genesis.json --json --to "seq:$((batches - 1))" "$@"; }
+
+ends 6 pruned
+says "$notice" err
+says "pass --require included with --witness URL or --trusted-header" err
+is .anchor.source directory
+ends 6 pruned --require included
+ends 6 pruned --trusted-header "$trusted"
+says "pass --require included" err
+for vouch in --trusted-header="$trusted" --witness="$url"; do
+    ends 0 pruned --require included "$vouch"
+    is '[.assurance, .first_seq, .root] | join(" ")' "included 3001 $root"
+    says "$notice" err
+    says "the state after batch 3000 is trusted, not verified"
+done
+ends 0 dsdn-replay --verify node --genesis net/genesis.json --require included --witness "$url"
+ends 3 pruned --require included --trusted-header "$((head - 8)):$(header_hash "$head")"
+ends 0 pruned --require authorised
+is '[.assurance, .first_seq, .root] | join(" ")' "authorised 1001 $root"
+
+head_row() { dsdn-replay query --table head --format json --at "seq:$2" "$1" "${@:3}"; } # SOURCE BATCH OPTION...
+is_true_at() { cmp -s out <(head_row net/data "$1" --require authorised) || fail "the node's directory has another head after batch $1"; }
+ends 0 head_row node 3100
+is_true_at 3100
+says "$notice; --require authorised reads earlier batches" err
+ends 6 head_row node 3100 --trusted-header "$trusted"
+says "pass --require included" err
+ends 0 head_row node 3100 --trusted-header "$trusted" --require included
+ends 2 head_row node 1500
+ends 0 head_row node 1500 --require authorised
+is_true_at 1500
+ends 2 head_row node 500 --require authorised
+
 # ---- a chain that stopped five days ago ----
 
 ends 0 bench-old-network stopped --heights 40 --stopped 5d --time-step 60000 --validators 4

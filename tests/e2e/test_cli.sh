@@ -145,7 +145,7 @@ case $? in 3 | 4) ;; *) fail "a changed proof is accepted" ;; esac
 head -c $(($(stat -c %s log.dsdn) / 2)) log.dsdn >cut-off.dsdn
 run 0 inspect log.dsdn --format csv
 [ "$(wc -l <out)" = 6001 ] || fail "CSV of 6000 events has $(wc -l <out) lines"
-[ "$(head -1 out)" = "seq,bundle,event,index,ordinal,time_ms,type,family,version,author,outcome,code,payload"$'\r' ] ||
+[ "$(head -1 out)" = "seq,bundle,event,index,ordinal,time_ms,type,family,version,author,outcome,code,payload,transaction_id"$'\r' ] ||
     fail "CSV begins with $(head -1 out)"
 [ "$(grep -c ',"{""' out)" = 6000 ] || fail "a payload is not quoted as RFC 4180 says"
 grep -qv $'\r$' out && fail "a line of CSV does not end in CRLF"
@@ -375,7 +375,8 @@ run 1 log.dsdn --to seq:18446744073709551615
 run 1 log.dsdn --from seq:60 --to seq:59
 run 6 log.dsdn --to time:1
 run 6 --verify log.dsdn --genesis "$genesis" --require canonical
-run 6 log.dsdn --require consistent
+run 0 log.dsdn --require consistent # which makes the checks that it needs
+says "assurance:    consistent" out
 run 0 log.dsdn --hashes --require consistent
 size=$(stat -c %s log.dsdn)
 for part in 1 2 3 4 5 6 7; do
@@ -452,7 +453,7 @@ run 1 many.dsdn --genesis "$genesis" --root-every 1 --state saved --resume # one
 run 1 --verify many.dsdn --genesis "$genesis" --state saved --resume       # with other roots
 cp saved/progress.json saved/progress.json.kept
 mv saved/progress.checkpoint progress.kept
-run 0 checkpoint create many.dsdn --at seq:0 -o saved/progress.checkpoint
+run 0 checkpoint create many.dsdn --at tip -o saved/progress.checkpoint
 run 3 --verify many.dsdn --genesis "$genesis" --root-every 1 --state saved --resume
 says "belongs to another checkpoint" err
 mv progress.kept saved/progress.checkpoint

@@ -158,7 +158,7 @@ says '"metrics":{"url"' out
 # ---- what is trusted ----
 # shellcheck disable=SC2086
 run 6 --verify $source --trusted-header node
-says "the trusted header was taken from the node itself" err
+says "only the source names its Celestia chain; pass --trusted-header HEIGHT:HASH" err
 # shellcheck disable=SC2086
 run 0 --verify $source --trusted-header node --require authorised
 # shellcheck disable=SC2086
@@ -556,7 +556,7 @@ run 0 --verify log.dsdn --genesis genesis.json --to height:$((start + 8)) --json
 says "\"batches\":$part," out
 "$bin/archive_cut" log.dsdn unsigned.dsdn 0 0 3 || fail "archive_cut"
 run 6 --verify unsigned.dsdn --genesis genesis.json --to "height:$start" --require authorised
-says "the archive proves no batch" err
+says "the range contains no batches" err
 run 0 --verify log.dsdn --genesis genesis.json --trusted-header "$head:$hash"
 run 3 --verify log.dsdn --genesis genesis.json --trusted-header "$head:$(printf '%064d' 7)"
 run 6 --verify log.dsdn --genesis genesis.json --trusted-header "$((head + 9)):$hash"
@@ -566,13 +566,15 @@ run 0 --verify whole.dsdn --genesis genesis.json --expect-root "$root"
 run 0 export log.dsdn --from seq:6 -o tail.dsdn
 run 0 --verify tail.dsdn --genesis genesis.json --from checkpoint:five.ckp --require canonical
 "$bin/archive_cut" log.dsdn hole.dsdn $((start + 4)) $((start + 4)) || fail "archive_cut"
-run 6 --verify hole.dsdn --genesis genesis.json --json
-says '"unverified":[{"from":' out
+run 6 --verify hole.dsdn --genesis genesis.json --expect-root "$root" --json
+says '"left_out":true' out
 says "height $((start + 4)) has no proof" out
+run 0 --verify hole.dsdn --genesis genesis.json --require authorised --json
+says '"assurance":"authorised"' out
 says "\"root\":\"$root\"" out
 "$bin/archive_cut" log.dsdn headless.dsdn "$start" "$start" || fail "archive_cut"
 run 6 --verify headless.dsdn --genesis genesis.json
-says "height $start has no proof" err
+says "the proofs start at height $((start + 1)), but the log starts at height $start" err
 for byte in 100 300 999999; do # header, and the middle of what follows
     rm -f false.dsdn
     "$bin/archive_cut" log.dsdn false.dsdn 0 0 999999 $((start + 1)) $byte || fail "archive_cut"

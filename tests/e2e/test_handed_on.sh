@@ -67,8 +67,9 @@ ends 3 dsdn-replay report "$log" "${genesis[@]}" --to seq:1 --expect-root "$(pri
 expected=$(result)
 repeats 3 "$(jq -r .check_again out)"
 ends 0 dsdn-replay export net/data --to seq:2 -o plain.dsdn
-ends 0 dsdn-replay checkpoint create plain.dsdn --at seq:0 -o first
-ends 6 dsdn-replay report plain.dsdn --from checkpoint:first --json
+ends 0 dsdn-replay checkpoint create plain.dsdn --require authorised --at seq:0 -o first
+ends 6 dsdn-replay report plain.dsdn "${genesis[@]}" --require authorised --from checkpoint:first --json
+says "is not linked to a trusted root"
 expected=$(result)
 repeats 6 "$(jq -r .check_again out)"
 

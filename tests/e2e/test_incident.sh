@@ -34,7 +34,7 @@ says '80.16.0 '
 # A failure changes nothing.
 before=$(contents whole)
 refuses 2 --force dsdn-replay fixture extract network.dsdn -o whole
-refuses 6 'ends with batch 99' dsdn-replay fixture extract network.dsdn --from seq:99 --to seq:100 -o whole --force
+refuses 6 'ends after batch 99' dsdn-replay fixture extract network.dsdn --from seq:99 --to seq:100 -o whole --force
 limited 2000 dsdn-replay fixture minimize whole && fail "minimize ignores a full disk"
 ends 0 dsdn-replay fixture minimize whole -o chosen
 says 'batches 80 to 80'
@@ -76,5 +76,5 @@ for name in takeover-committee v3-rent-upgrade upgrade-roots-declared; do
 done
 ends 0 dsdn-replay fixture minimize others/*
 ends 0 dsdn-replay fixture check others
-ends 6 dsdn-replay --verify others/upgrade-roots-declared
+ends 6 dsdn-replay --verify others/upgrade-roots-declared --require authorised
 exit $failed

@@ -59,6 +59,16 @@ stop da
 until_says "batches go to the quorum" co.log
 goes_on first
 goes_on second
+
+# No proof shows the batches of the outage.  The running coordinator's directory passes without them, and its operator can ask about them.
+outage=$(($(figure co log_next) - 2))
+ends 0 dsdn-replay --verify co --genesis genesis.json --json
+jq -e ".assurance == \"canonical\" and .last_seq < $outage and .unproven.left_out and .unproven.from == .last_seq + 1" out >/dev/null ||
+    fail "the outage's batches are not left out: $(jq -c '[.assurance, .last_seq, .unproven]' out)"
+refuses 6 "--require authorised also reads" dsdn-replay query co --table head --at "seq:$outage"
+ends 0 dsdn-replay query co --table head --at "seq:$outage" --require authorised --format json
+[ "$(text sequence out)" = $((outage + 1)) ] || fail "not the state after batch $outage: $(cat out)"
+
 stop second
 node second first
 goes_on second

@@ -22,9 +22,9 @@ same() { # WHAT WANTED GOT
 }
 root() { "$bin/dsdn-replay" "$@" --quiet 2>>messages | sed -n 's/^root: *//p'; }
 
-same "an archive" $generated "$(root --verify log.dsdn)"
-same "an archive of format 2" $generated "$(root --verify log-2.dsdn)"
-same "the same as a stream" $generated "$(root --verify - <log-2.dsdn)"
+same "an archive" $generated "$(root --verify --expect-root $generated log.dsdn)"
+same "an archive of format 2" $generated "$(root --verify --expect-root $generated log-2.dsdn)"
+same "the same as a stream" $generated "$(root --verify --expect-root $generated - <log-2.dsdn)"
 # The content hash covers the format number and, unlike the file, does not depend on the version of libzstd.
 content_hash() { tail -c 100 "$1" | od -An -tx1 -N32; }
 "$bin/dsdn-replay" export log-2.dsdn --archive-format 1 -o one.dsdn 2>>messages
@@ -35,7 +35,7 @@ head -c -200 one.dsdn >cut.dsdn.partial
 "$bin/dsdn-replay" export log.dsdn --resume --archive-format 2 -o cut.dsdn 2>>messages && same "resuming in another format" refused resumed
 "$bin/dsdn-replay" export log.dsdn --resume -o cut.dsdn 2>>messages
 cmp one.dsdn cut.dsdn || bad=1
-same "a log directory" $generated "$(root --verify directory)"
+same "a log directory" $generated "$(root --verify --expect-root $generated directory)"
 same "a checkpoint and the rest" $generated "$(root --from checkpoint:batch-2.ckp log.dsdn)"
 "$bin/dsdn-replay" checkpoint create log.dsdn --at seq:2 -o again.ckp >/dev/null
 cmp batch-2.ckp again.ckp || bad=1
@@ -53,12 +53,25 @@ verdict() {
 }
 fresh=$(verdict audit/days)
 same "a second root" "status 7" "$(head -n1 <<<"$fresh")"
-same "an interrupted audit" "$fresh" "$(verdict audit/log.dsdn --root-every 1 --state audit/interrupted --resume)"
+same "an interrupted audit" "$fresh" "$(verdict audit/log.dsdn --require authorised --root-every 1 --state audit/interrupted --resume)"
 same "one of a recording" "$fresh" "$(verdict audit/recording.dsdn --root-every 1 --from seq:1 --state audit/bookmarked --resume)"
 rm "audit/days/$(sed -n '2s/ .*//p' audit/days/index.txt).dsdn" # now only the saved log has that batch
 for time in first second; do same "a daily audit, the $time time" "$fresh" "$(verdict audit/days --state audit/daily)"; done
 same "the limit of its saved heights" 1 "$(grep -c '^warning: .* were not checked again' report)"
 same "its old snapshots" "" "$(find audit/daily/audited -name '0.*')"
+
+# Release 0.5.0 audited the same days with --genesis.  Its progress counts, but names no network and closes no period that is still open.
+mkdir later && tar -C later -xzf audit-0.5.0.tar.gz
+same "a daily audit of 0.5.0" "$fresh" "$(verdict audit/days --state later/daily)"
+same "the limit of its saved heights" 0 "$(grep -c 'were not checked again' report)"
+lacks() { # WHAT OPTION...
+    local status=0
+    "$bin/dsdn-replay" --verify audit/days --state later/daily "${@:2}" >report 2>>messages || status=$?
+    same "its progress with '${*:2}'" "6 1" "$status $(grep -c "^verdict: *INCOMPLETE: .*$1" report)"
+}
+lacks "pass its --genesis"
+lacks "the first after --to, is not final yet" --genesis audit/days/genesis.json --to 2026-12-30
+lacks "may lack batches up to --to" --genesis audit/days/genesis.json --to 2026-12-31
 
 "$bin/dsdn-devnet" --listen 127.0.0.1:0 --home devnet --blocks demand --skip-auth >devnet.out 2>>messages &
 for _ in $(seq 1200); do [ -s devnet.out ] && break; sleep 0.1; done

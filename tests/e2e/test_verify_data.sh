@@ -19,7 +19,7 @@ verified() {
 }
 
 has_all_events() {
-    dsdn-replay --verify data --require canonical --json >out 2>err && file_has '"events":40,' out
+    dsdn-replay --verify data --genesis genesis.json --json >out 2>err && file_has '"events":40,' out
 }
 
 dsdn-devnet --listen 127.0.0.1:0 --blocks every=100 --first-blocks 3 --skip-auth >devnet.out 2>devnet.err &
@@ -35,20 +35,26 @@ coordinator=$!
 wait_line line
 
 await has_all_events || fail "a running coordinator's log is not canonical: $(cat out err; tail -3 log.coordinator)"
+says '"assurance":"canonical"' out
+says '"source":"pinned"' out
+refuses 6 'pass its --genesis' dsdn-replay --verify data --require canonical --json
 says '"source":"directory"' out
-says "rests on the directory's own genesis $(text genesis out)" out
+ends 0 dsdn-replay inspect data --format ndjson
+[ "$(wc -l <out)" = 40 ] || fail "a question about a running coordinator's log gets $(wc -l <out) events"
 
 kill "$coordinator"
 wait "$coordinator" || fail "the coordinator ends with $?: $(tail -3 log.coordinator)"
 coordinator=
-verified canonical data --verbose
+verified canonical data --genesis genesis.json --verbose
 root=$(text root out)
 [ "$(number batches_applied out)" = "$(number batches out)" ] || fail "batches were applied twice: $(cat out)"
-verified authorised data/log --expect-root "$root"
+verified canonical data/log --expect-root "$root"
 ends 0 dsdn-replay export data -o log.dsdn
 verified canonical log.dsdn --genesis genesis.json --expect-root "$root"
-verified authorised log.dsdn
+verified authorised log.dsdn --require authorised
 
 for file in data/proofs/*; do truncate -s $(($(stat -c %s "$file") / 2)) "$file"; done
-verified authorised data --expect-root "$root"
-refuses 6 'below the required canonical' dsdn-replay --verify data --require canonical
+verified authorised data --expect-root "$root" --require authorised
+says '"left_out":false' out
+refuses 6 '--require authorised' dsdn-replay --verify data --expect-root "$root"
+says 'left out'
