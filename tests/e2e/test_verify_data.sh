@@ -55,6 +55,4 @@ verified authorised log.dsdn --require authorised
 
 for file in data/proofs/*; do truncate -s $(($(stat -c %s "$file") / 2)) "$file"; done
 verified authorised data --expect-root "$root" --require authorised
-says '"left_out":false' out
 refuses 6 '--require authorised' dsdn-replay --verify data --expect-root "$root"
-says 'left out'

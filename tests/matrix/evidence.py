@@ -114,7 +114,8 @@ def other_faults(world: World) -> dict[str, str | None]:
 def expected_statuses(world: World) -> dict[str, int]:
     node, header = world.chain.source, world.header(world.chain, world.head - 3)
     newest = world.checkpoint(len(world.log.log) - 1, Path("newest.checkpoint"))
-    statuses = {f"statement days --account {world.log.account} --from checkpoint:{newest}": 0}
+    empty_period = f"statement days --account {world.log.account} --from checkpoint:"
+    statuses = {f"{empty_period}{newest}": 6, f"{empty_period}{world.forged_checkpoint(len(world.log.log) - 1)}": 3}
     for command in "-", "query - --table head", "inspect -", f"{FOLLOWING} --to seq:3":
         statuses[f"{command} --trusted-header {header}"] = statuses[f"{command} --witness {node}"] = 0
         statuses[f"{command} --witness {world.other.source}"] = 3
