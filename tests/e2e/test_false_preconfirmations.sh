@@ -42,7 +42,7 @@ jq -r '.misconduct.cases[].id' out >known.txt
 # The evidence alone gives the same cases, also without Celestia's proofs.
 jq '.misconduct.cases[].evidence.preconfirmation' out >evidence.json
 ends 0 dsdn-replay export days -o bare.dsdn
-audit 3 evidence bare.dsdn
+audit 3 evidence bare.dsdn --require authorised
 diff known.txt <(jq -r '.misconduct.cases[].id' out) || fail "other IDs"
 audit 6 evidence days --known known.txt
 holds '.misconduct.known == 8 and (.verdict | startswith("BROKEN: "))'
@@ -88,8 +88,8 @@ jq -c '.outcomes[0] += 1' kept.json >forged.json
 not_checked "signature does not verify" forged days
 not_checked "begins after" kept days --from seq:2
 not_checked "ends before" kept days --to seq:0
-not_checked "does not prove" kept bare.dsdn
-not_checked "does not prove" missing bare.dsdn
+not_checked "does not prove" kept bare.dsdn --require authorised
+not_checked "does not prove" missing bare.dsdn --require authorised
 audit 3 kept days --expect-root "$(printf %064d 1)"
 all_are not_checked "has not shown that the log is valid"
 ends 6 dsdn-replay --verify recording.dsdn --require authorised --preconfirmation kept.json --json

@@ -20,7 +20,7 @@ await has_batches || fail "the coordinator publishes nothing"
 mkdir networks
 audit() { # PEER...
     printf '[bootstrap]\nstatic_peers = [%s]\n[network]\ngenesis = "%s"\n' "$(printf '"%s.lab",' "$@")" "$genesis" >networks/lab.toml
-    DSDN_NETWORKS=networks on auditor dsdn-replay --verify lab --json --timeout "$limit"
+    DSDN_NETWORKS=networks on auditor dsdn-replay --verify lab --genesis "$genesis" --json --timeout "$limit"
 }
 
 is_stopped_by() { # LIAR TEXT: on a busy machine, a run may time out before it meets the lie

@@ -119,7 +119,7 @@ says 'unknown key "memo"' err
 
 # ---- the report on an archive does not claim that nothing was left out ----
 if can_run "the report in a browser" chromium; then
-    succeeds dsdn-replay report log.dsdn --require authorised -o report.html
+    succeeds dsdn-replay report log.dsdn --genesis "$(genesis_of log.dsdn)" -o report.html
     mkdir browser
     TMPDIR=$work/browser timeout "$patience" chromium --headless --no-sandbox --disable-gpu --disable-background-networking \
         --host-resolver-rules='MAP * ~NOTFOUND' --no-proxy-server \

@@ -35,7 +35,7 @@ genesis=$(jq -r .genesis out)
 
 shows() { # CONDITION OPTION...: on the votes of an audit whose verdict is good
     printf '[bootstrap]\nstatic_peers = [%s]\n[network]\ngenesis = "%s"\n' "$(printf '"%s",' "${peers[@]}")" "$genesis" >lab.toml
-    ends 0 dsdn-replay --verify lab --json --quiet "${@:2}"
+    ends 0 dsdn-replay --verify lab --genesis "$genesis" --json --quiet "${@:2}"
     jq -e ".assurance == \"canonical\" and .misconduct.total == 0 and (.votes | $1)" out >/dev/null
 }
 await shows '.compared > 0 and .wrong == []' --state audit || fail "a true vote is not compared: $(jq -c .votes out)"
@@ -54,7 +54,7 @@ says "validator $validator signed a wrong state root for light clients" err
 await shows "$one_wrong" --state audit || fail "a vote before the snapshot is not compared: $(jq -c .votes out)"
 await shows '.answered >= 5 and .wrong == []' --to seq:1 || fail "a vote after --to is compared: $(jq -c .votes out)"
 
-dsdn-replay --verify lab --follow --state watching >follow.out 2>follow.err &
+dsdn-replay --verify lab --genesis "$genesis" --follow --state watching >follow.out 2>follow.err &
 pid[follow]=$!
 until_says "signed a wrong state root for light clients" follow.err
 has_looked_again() { [ "$(grep -c 'so far' follow.err)" -ge 2 ]; }

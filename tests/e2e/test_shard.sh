@@ -31,11 +31,13 @@ comparable() { # FILE: a report without its measurements and without what only a
             s/"pins":\[[^]]*\],//' "$1" # a plan always pins a header
 }
 plain() { # STATUS ARGUMENTS...: the report that `merges` expects
-    ends "$1" dsdn-replay --verify --json "${@:2}"
+    network=()
+    [[ $2 = celestia:* ]] || network=(--genesis "$(genesis_of "$2")") # a plan by heights has the genesis that it was given
+    ends "$1" dsdn-replay --verify --json "${@:2}" "${network[@]}"
     status=$1 expected=$(comparable out)
 }
 merges() { # DIR OPTION...
-    shard "$status" merge --json "$@"
+    shard "$status" merge --json "$@" "${network[@]}"
     [ "$(comparable out)" = "$expected" ] || fail "line ${BASH_LINENO[*]}: merge $*: $(cat out), not $expected"
 }
 sharded() { plan p "$@" && run_all p && merges p; } # ARGUMENTS of plan
@@ -75,6 +77,8 @@ sharded "$log" --shards 2 --checkpoints points
 says '"mode":"checkpoints","tasks":2'
 says "the workers are trusted to have run this program"
 test_schema replay <out || fail "not as the schema says"
+shard 6 merge p
+says "pass its --genesis" err
 shard 3 merge p --expect-root "$(printf %064d 1)"
 
 # ---- bad results ----
@@ -184,7 +188,7 @@ plain 3 "$work/earlier.dsdn"
 sharded earlier.dsdn --shards 3 --checkpoints declared-points
 ! file_has '"faulty":true' p/2.result || fail "the task found a fault by itself"
 succeeds dsdn-replay export "$tests/../../replay-fixtures/upgrade-roots-declared" -o upgraded.dsdn
-succeeds dsdn-replay --verify upgraded.dsdn --keep-checkpoints upgraded-points
+succeeds dsdn-replay --verify upgraded.dsdn --require authorised --keep-checkpoints upgraded-points
 plain 0 "$work/upgraded.dsdn"
 [ "$(number attestations out)" -gt 0 ] || fail "no root is declared"
 sharded upgraded.dsdn --shards 9 --checkpoints upgraded-points
