@@ -127,7 +127,7 @@ ends 0 audit --to "seq:$((batches - 1))" --expect-root "$root"
 omits "first answer" err
 
 ends 0 audit --witness "$url/witness" --quiet
-says "which a witness confirmed"
+omits "rests on the ticket" out
 is .witnessed_height "$(jq .last_header.height out)"
 [ "$(counted witness requests)" -le 2 ] || fail "the witness got $(counted witness requests) requests"
 fault '{"kind":"fork","from":100,"value":7}'

@@ -125,7 +125,7 @@ if can_run "the report in a browser" chromium; then
         --host-resolver-rules='MAP * ~NOTFOUND' --no-proxy-server \
         --user-data-dir=browser --dump-dom "file://$work/report.html" >shown 2>err
     grep -q '<span>[^<]*Not proven at assurance level [^<]*authorised[^<]*left out' shown || fail "the report does not state its limits: $(tail -3 err)"
-    says '>No problems were found in what was checked.<' shown
+    says '>No fault was found in what was checked.<' shown
 fi
 
 # ---- a user who may only read a log directory ----

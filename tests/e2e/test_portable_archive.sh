@@ -99,7 +99,7 @@ audit=(dsdn-replay --verify "$ticket" --genesis dev.json --witness "https://127.
 confirmed() { # [VARIABLE=VALUE]
     ends 0 inside "$@" "${audit[@]}"
     says canonical
-    says "which a witness confirmed"
+    says ", witnessed)"
 }
 ends 6 inside "${audit[@]}"
 says "install ca-certificates" err
