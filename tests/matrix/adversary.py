@@ -118,7 +118,6 @@ class Period:
 class Trial:
     def __init__(self, truth: Truth, case: Case, folder: Path, dice: random.Random) -> None:
         self.truth, self.case, self.folder, self.dice = truth, case, folder, dice
-        self.auditor = Auditor(truth)
         self.period = Period(truth, case, dice)
         self.complaints: list[str] = []
         self.has_passed = False
@@ -129,6 +128,7 @@ class Trial:
         else:
             self.copy = Adversary(truth, dice, self.cut, self.period.end).tamper(case.batches, case.proofs)
         self.pruned_at = dice.choice(truth.books.declared[: 1 if case.is_honest else 2]) + 1
+        self.auditor = Auditor(truth, self.pruned_at if case.source == "pruned" else 1)
         self.prunes_proofs = case.source == "pruned" and dice.random() < 0.5
         self.copy = self.as_stored(self.copy)
         self.pipes_an_export = dice.random() < 0.5
@@ -225,8 +225,10 @@ class Trial:
         else:
             logs = period.true_logs(max(proven, self.oldest_fresh_height(options)))
             logs = [log for log in logs if log == self.truth.books.log_at.get(stated_height or 0, log)]
-        if self.case.command == "audit" and period.form in ("none", "height"):  # it may list only what is final
+        if self.case.command == "audit" and period.form == "none":  # it lists only what is final
             logs += [log[:-cnt] for log in logs for cnt in range(1, min(FORK_WINDOW + 2, len(log)))]
+        if self.case.command == "serve":  # it answers while it reads
+            return [{"tip": tip.hex()} for tip in {batch.hash for log in logs for batch in log}]
         answers = [true_facts(self.truth, log, period.first_in(log)) for log in logs]
         if "--from" not in options and (first := self.first_stored(copy)):
             answers += [true_facts(self.truth, log, first) for log in logs]
@@ -286,7 +288,7 @@ class Trial:
         self.has_passed = not answer.status
         if answer.status and self.case.is_honest:
             self.complain("passing", f"status {answer.status}: {answer.complaint}")
-        if not self.case.is_honest:
+        if not self.case.is_honest and self.case.command != "serve":  # it may be stopped before it meets a fault
             self.check_monotony(answer)
 
 
@@ -309,7 +311,7 @@ def try_seed(seed: int, factors: dict[str, list[str]], only: str, again: str) ->
     planned = enumerate([*honest_cases(factors, dice), *hostile_cases(factors, dice)])
     cases = {number: case for number, case in planned if re.search(only, f"#{number} {case}")}
     passed: Counter[tuple[str, str]] = Counter()
-    failures = hostile_passes = 0
+    failures = hostile_passes = runs = 0
     for log in sorted({case.log for case in cases.values()}):
         Path(f"{log}-{seed}").mkdir()
         os.chdir(f"{log}-{seed}")
@@ -319,6 +321,7 @@ def try_seed(seed: int, factors: dict[str, list[str]], only: str, again: str) ->
                 trial = Trial(truth, case, Path(f"case-{number}"), random.Random(f"{seed} {number}"))
                 trial.play()
                 passed.update(case._asdict().items() if trial.has_passed and case.is_honest else [])
+                runs += sum(line.startswith("$") for line in trial.auditor.story)
                 hostile_passes += trial.has_passed and not case.is_honest
                 if trial.complaints:
                     failures += 1
@@ -330,7 +333,7 @@ def try_seed(seed: int, factors: dict[str, list[str]], only: str, again: str) ->
     if not cases or (not only and (rare := too_rare(passed, factors))):
         failures += 1
         complain(f"seed {seed}: too few honest cases have passed", rare if cases else ["--only matches none"])
-    print(f"seed {seed}: {len(cases)} cases, {failures} failures; {hostile_passes} tampered copies had status 0", flush=True)
+    print(f"seed {seed}: {len(cases)} cases, {runs} runs, {failures} failures; {hostile_passes} tampered copies had status 0", flush=True)
     return failures
 
 

@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
+import http.client
 import json
 import operator
 import re
 import subprocess
+import tempfile
+import time
+import urllib.request
 from pathlib import Path
 from typing import NamedTuple
 
 import files
 import outputs
 from oracle import Facts
-from programs import npm_command, options_of, run
+from programs import PATIENCE_S, npm_command, options_of, run
 from truth import ATTEST_EVERY, Truth
 from wire import Batch
 
@@ -27,6 +32,7 @@ VERDICTS = {
     "capsule": "capsule {source} -o {out}",
     "cosign": "cosign {source} --key ../auditor.key -o {out} --json",
     "shard": "shard plan {source} --shards 2 -o {out}",
+    "sample": "--verify {source} --checkpoints checkpoints --sample 99 --seed 1 --json",
 }
 QUESTIONS = {
     "replay": "{source} --json",
@@ -36,6 +42,8 @@ QUESTIONS = {
     "checkpoint": "checkpoint create {source} -o {out}",
     "inspect": "inspect {source} --format ndjson",
     "audit": "audit {source} --type da_sync",
+    "whatif": "whatif {source} --without {batch} --json",
+    "serve": "serve {source} --listen 127.0.0.1:0",
 }
 COMMANDS = VERDICTS | QUESTIONS
 
@@ -43,7 +51,7 @@ COMMANDS = VERDICTS | QUESTIONS
 def takes(command: str, option: str) -> bool:
     if command == "npm":
         return option not in ("--witness", "--state", "--jobs", "--at")
-    return option in options_of("" if command in ("verify", "replay") else command)
+    return option in options_of("" if command in ("verify", "sample", "replay") else command)
 
 
 class Answer(NamedTuple):
@@ -60,6 +68,7 @@ def true_facts(truth: Truth, log: list[Batch], first: int) -> Facts:
         "first": first,
         "last": len(log) - 1,
         "root": truth.roots[log[-1].hash],
+        "tip": log[-1].hash.hex(),
         "events": sum(batch.events for batch in period),
         "opening": books.balance_after(log[:first]) if first else 0,
         "closing": books.balance_after(log),
@@ -84,6 +93,10 @@ def read_facts(truth: Truth, command: str, printed: bytes, out: Path) -> Facts:
     if command == "inspect":
         payments = [line for line in lines if line["type"] in ("Transfer", "Paid")]
         return {"payments": [(int(p["seq"]), int(functools.reduce(operator.getitem, books.amount_path, p["payload"]))) for p in payments]}
+    if command == "whatif":
+        return next({"tip": table["a"]["batch_hash"], "last": int(table["a"]["sequence"]) - 1} for table in lines[0]["tables"] if table["table"] == "head")
+    if command == "serve":
+        return {"tip": lines[0]["batch_hash"]}
     if command == "audit":
         return {"hashes": [line["subject"] for line in lines if "record" in line]}
     last = lines[-1]
@@ -91,15 +104,46 @@ def read_facts(truth: Truth, command: str, printed: bytes, out: Path) -> Facts:
     return {**facts, "root": last["root"], "last": last["seq"]} if command == "prove" else facts
 
 
+def head_shown(url: str) -> bytes:
+    """The row of the newest batch that a dashboard has read; nothing if it has none, or has ended."""
+    with contextlib.suppress(OSError, http.client.HTTPException):
+        with urllib.request.urlopen(f"{url}/dashboard/tables?table=system.head", timeout=PATIENCE_S) as response:
+            return json.dumps(json.load(response)["state"]["table"]["list"][0]["row"]).encode()
+    return b""
+
+
+def browse(*command: object, input: bytes) -> subprocess.CompletedProcess[bytes]:
+    """Stops `serve` once its newest batch stays the same, and returns that batch's row as the output."""
+    words, deadline = [str(word) for word in command], time.monotonic() + PATIENCE_S
+    with tempfile.TemporaryFile() as piped:
+        piped.write(input)
+        piped.seek(0)
+        process = subprocess.Popen(words, stdin=piped, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+    assert process.stdout
+    url, shown = json.loads(process.stdout.readline() or "{}").get("listening"), b""
+    while url and process.poll() is None and time.monotonic() < deadline:
+        before, shown = shown, head_shown(url)
+        if shown and shown == before:
+            process.terminate()
+            break
+        time.sleep(0.02)
+    else:
+        if url:
+            process.kill()
+    said = process.communicate(timeout=PATIENCE_S)[1]
+    return subprocess.CompletedProcess(words, process.returncode, shown, said)
+
+
 class Auditor:
     """Runs commands, and keeps their lines for a failure's message."""
 
-    def __init__(self, truth: Truth) -> None:
-        self.truth = truth
+    def __init__(self, truth: Truth, batch: int) -> None:
+        """`batch` has events, and is near the start of the source."""
+        self.truth, self.batch = truth, batch
         self.story: list[str] = []
 
     def run(self, *words: object, piped: Path | None = None) -> subprocess.CompletedProcess[bytes]:
-        done = run(*words, input=piped.read_bytes() if piped else b"")
+        done = (browse if words[1] == "serve" else run)(*words, input=piped.read_bytes() if piped else b"")
         self.story.append(f"$ {' '.join(done.args)}{f' <{piped}' if piped else ''}  # {done.returncode}")
         return done
 
@@ -111,7 +155,7 @@ class Auditor:
 
     def ask(self, command: str, source: str, options: dict[str, str], out: Path, piped: Path | None = None) -> Answer:
         books = self.truth.books
-        words = COMMANDS[command].format(source=source, out=out, table=books.table, account=books.account).split()
+        words = COMMANDS[command].format(source=source, out=out, table=books.table, account=books.account, batch=self.batch).split()
         words += [word for pair in options.items() for word in pair]
         done = self.run(*(["node", npm_command()] if command == "npm" else ["dsdn-replay"]), *words, piped=piped)
         if command == "shard" and not done.returncode:

@@ -108,6 +108,9 @@ def is_possible(row: Row) -> bool:
         "audit": row.get("log") == "ledger",
         "replay": "require" in given,  # it does not check enough for any level
         "shard": not is_shard_possible(row),
+        "sample": source in FOLDERS | SERVERS | {"pipe"} or pins not in ("", "genesis") or bool(given & {"start", "state"}),
+        "whatif": "start" in given,
+        "serve": "start" in given or row.get("end", "none") != "none",
     }
     needed = {"--witness": "witness" in pins, "--from": "start" in given, "--state": "state" in given, "--require": "require" in given}
     return not unfit.get(command) and all(takes(command, option) for option, is_needed in needed.items() if is_needed)
@@ -117,10 +120,13 @@ def can_pass(row: Row) -> bool:
     """Whether an honest source must get status 0.  Without proofs from the genesis on, the auditor has to ask for less."""
     source = row.get("source")
     lacks_proofs = source in ("archive", "pruned") or (row.get("conversion") == "export" and source not in ("data", None))
+    lacks_proofs |= row.get("command") == "sample"  # it reads none
     asks_for_less = row.get("pins", "genesis") == "genesis" and row.get("require", "authorised") == "authorised"
     can_ask_for_less = is_possible({**row, "require": "authorised"})
     if (source, row.get("command")) == ("pruned", "cosign"):
         return False  # it signs only what it has verified from the genesis
+    if (row.get("command"), row.get("end")) == ("audit", "height") and source in FOLDERS | SERVERS:
+        return False  # it lists only final batches, and those of the last height are not
     return is_possible(row) and (not lacks_proofs or (asks_for_less and can_ask_for_less))
 
 

@@ -6,6 +6,8 @@ Those are first compared with what the history has planted.  The rest follows fr
 - A period selects what is printed.  Everything before it still counts.
 - A wrong root or a breach counts from the batch that publishes it.
 - What is on Celestia counts up to the height at which the period's last batch is final, in a source that has proofs.
+- The proofs up to that height decide which batches there are.  A stored batch that differs from them is a fault, even after the period.
+- A source without proofs is audited with `--require authorised`.  Every command has the status of `--verify`.
 """
 
 from __future__ import annotations
@@ -83,7 +85,9 @@ class Oracle:
     def status_of_damage(self, case: Case, copy: str, span: Span) -> int:
         if copy in ("altered_proof", "missing_day") and span.height >= self.history.deed_height and case.option != "second copy":
             return FALSE if copy == "altered_proof" else INCOMPLETE
-        if copy in ("forged_signature", "other_batches") and span.last >= damaged_sequence(self.history):
+        if copy == "other_batches" and span.height >= self.history.deed_height:
+            return FALSE
+        if copy == "forged_signature" and span.last >= damaged_sequence(self.history):
             return FALSE
         return OK
 
@@ -96,8 +100,6 @@ class Oracle:
             return {**facts, **refusal(FALSE), "assurance": "none"}
 
         unacknowledged = set() if case.option == "known" else {m.kind for m in misconduct}
-        if case.command == "statement":
-            unacknowledged &= {"breach"}
         falls_short = case.option == "too few cosigners" or (case.option == "require" and case.source not in PROVEN)
         status = FALSE if unacknowledged - {"wrong_root"} else INCOMPLETE if falls_short else WRONG_ROOT if unacknowledged else OK
         return {
@@ -120,6 +122,8 @@ class Oracle:
         span = self.span(case, copy)
         if case.option == "false header":
             return [refusal(FALSE)]
+        if case.command == "shard" and case.option == "require" and case.source not in PROVEN:
+            return [refusal(INCOMPLETE)]  # by the plan, before any work
         if status := self.status_of_damage(case, copy, span):
             return [refusal(status)]
         truth = self.of_intact_source(case, span)
