@@ -178,7 +178,7 @@ static int work(struct whatif *w, struct dsdn_error *error)
     w->without.without = w->places;
     w->without.without_cnt = o->without.cnt;
     if (!rc) rc = side_open(&w->as_is, o, error);
-    if (!rc && w->as_is.input.kind == INPUT_STREAM)
+    if (!rc && w->as_is.input.plan.source == SOURCE_PIPE)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "whatif reads the log twice, so it cannot use a pipe; save the log to a file");
     if (!rc) rc = scan_open(&w->as_is.checks, &w->as_is.input, DSDN_CHECK_ALL, o, error);

@@ -119,11 +119,10 @@ int verdict_check_question(const struct asked *asked, const struct proven *sourc
                          "no Celestia proofs show these batches%s%s; use a source with proofs, or pass "
                          "--require authorised",
                          da ? ": " : "", da ? da->gap : "");
-    /* No header or witness vouches for the state in a pruned directory. */
-    if (proven_is_pruned(source) && asked->pins & PINS_OF_CHAIN && !asked->required)
+    if (may_have_proofs && proven_is_pruned(source) && !asked->required)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "the directory is pruned, and no pin shows that its state after batch %" PRIu64
-                         " is true; to trust it, pass --require included",
+                         " is true; to trust it, pass --require authorised, or --require included with pins",
                          source->first - 1);
     return verdict_check_bar(asked, source, pins, next, error);
 }

@@ -147,8 +147,9 @@ int review_question(struct input *in, struct dsdn_error *error)
     if (source.first && plan_checkpoint(&in->plan)) source.base.kind = BASE_CHECKPOINT;
     const struct asked asked = {
         .checks = in->plan.checks, .required = in->plan.required, .pins = in->plan.pins};
+    const uint64_t next = da && da->closed_end ? da->closed_end : source.first + in->source->count;
     int rc = check_pins(in, true, error);
-    if (!rc) rc = verdict_check_question(&asked, &source, &in->pins, source.first + in->source->count, error);
+    if (!rc) rc = verdict_check_question(&asked, &source, &in->pins, next, error);
     if (!rc) rc = input_check_age(in, error);
     if (rc || in->options->quiet) return rc;
     tell_of_pruning(in);

@@ -205,6 +205,8 @@ static int check_bar(const struct sample *s, struct dsdn_error *error)
     const struct audit_plan *plan = &s->input.plan;
     const struct proven source = input_proven(&s->input);
     struct pins pins = {0};
+    if (source.on_celestia && !assurance_takes_signed(plan->required))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "a sample checks no Celestia proofs; to accept that, pass --require authorised");
     if (s->options->genesis || s->options->expect_root) pins_agree(&pins, s->options->genesis ? PIN_GENESIS : PIN_ROOT);
     return verdict_check_bar(&(struct asked){.verify = true, .checks = plan->checks, .required = plan->required}, &source, &pins, s->end, error);
 }

@@ -169,11 +169,11 @@ static void pruned_proofs_are_followed_from_a_checkpoint(void **state)
     has("taken_on_trust", "[{'kind':'trusted_state','seq':4,'root':'%s'}]", hex(net.roots[4]));
     succeeds(audit_replay, VERIFYING("data", .witness = {{offer(NODE, HEAD)}, 1}, .require = "included"));
 
-    succeeds(audit_query, ASKING("data", .jobs = 1));
-    notes("is read from its own checkpoint after batch 4");
+    fails(audit_query, ASKING("data", .jobs = 1), DSDN_E_INCOMPLETE, "--require authorised");
     fails(audit_query, ASKING("data", .trusted_header = header), DSDN_E_INCOMPLETE, "--require included");
     succeeds(audit_query,
              ASKING("data", .genesis = "genesis", .trusted_header = header, .require = "included"));
+    notes("is read from its own checkpoint after batch 4");
 }
 
 /* ---- coverage ---- */

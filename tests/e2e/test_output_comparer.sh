@@ -66,9 +66,10 @@ change() { # NAME PLACE STATUS FORMAT TEXT ARGUMENT...: PLACE is where the diffe
     echo "${1%/*} ${*:3} ${1%/*}" >>lines.txt
     [ "$2" = - ] || echo "$1 | $2" >>expected
 }
-json=(0 json authorised --verify log.dsdn --json) text=(0 text authorised --verify log.dsdn)
-csv=(0 csv closing_balance statement log.dsdn --account treasury --format csv)
-sql=(0 text authorised export log.dsdn --format sqlite -o)
+log=(log.dsdn --require authorised)
+json=(0 json authorised --verify "${log[@]}" --json) text=(0 text authorised --verify "${log[@]}")
+csv=(0 csv closing_balance statement "${log[@]}" --account treasury --format csv)
+sql=(0 text authorised export "${log[@]}" --format sqlite -o)
 change status status "${text[@]}"
 change silence format "${json[@]}"
 change error-name errors 2 text NOT_FOUND query missing.dsdn --table node
@@ -85,7 +86,7 @@ change row-removed rows 0 ndjson transfer_fee query log.dsdn --view parameters -
 change column-added columns "${csv[@]}"
 change column-moved columns "${csv[@]}"
 change cell-value 'column reason' "${csv[@]}"
-change line-after 'last line' 0 text closing_balance statement log.dsdn --account treasury
+change line-after 'last line' 0 text closing_balance statement "${log[@]}" --account treasury
 change line-before 'first line' "${text[@]}"
 change line-changed line "${text[@]}"
 change line-removed line "${text[@]}"
@@ -98,7 +99,8 @@ change file-missing file 0 text lost.dsdn export log.dsdn -o lost.dsdn
 change harmless-member - "${json[@]}"
 change harmless-line - "${text[@]}"
 change harmless-table - "${sql[@]}" harmless-table.db
-echo 'dsdn-replay | command' >>expected
+echo "upgrade ${text[*]} --quiet upgraded: status" >>lines.txt
+printf '%s\n' 'upgrade | status' 'dsdn-replay | command' >>expected
 printf '%s\n' 'excused "snapshot list" because' 'excused "snapshot info" because' >>lines.txt
 
 compare() { # STATUS
@@ -133,7 +135,7 @@ says 'reasons.txt:4: nothing differs'
 cat >lines.txt <<'END'
 fails-alike 0 text NOT_FOUND query missing.dsdn --table node same
 says-nothing 0 text closing_balance query log.dsdn --table founder same
-other-format 0 json verdict --verify log.dsdn same
+other-format 0 json verdict --verify log.dsdn --require authorised same
 excused query because
 END
 echo 'release 1.2.3' >reasons.txt

@@ -100,7 +100,9 @@ def is_possible(row: Row) -> bool:
         return False  # the audit would wait for that height
     if not command:
         return True
-    if takes(command, "--at") and (row.get("end") == "height" or "start" in given):
+    if row.get("end") == "height" and (takes(command, "--at") or command in ("sample", "whatif")):
+        return False
+    if takes(command, "--at") and "start" in given:
         return False
     unfit = {
         "npm": source in DIRECTORIES | SERVERS or not programs.npm_command(),
@@ -109,7 +111,7 @@ def is_possible(row: Row) -> bool:
         "replay": "require" in given,  # it does not check enough for any level
         "shard": not is_shard_possible(row),
         "sample": source in FOLDERS | SERVERS | {"pipe"} or pins not in ("", "genesis") or bool(given & {"start", "state"}),
-        "whatif": "start" in given,
+        "whatif": "start" in given or source == "pipe",
         "serve": "start" in given or row.get("end", "none") != "none",
     }
     needed = {"--witness": "witness" in pins, "--from": "start" in given, "--state": "state" in given, "--require": "require" in given}
@@ -123,8 +125,8 @@ def can_pass(row: Row) -> bool:
     lacks_proofs |= row.get("command") == "sample"  # it reads none
     asks_for_less = row.get("pins", "genesis") == "genesis" and row.get("require", "authorised") == "authorised"
     can_ask_for_less = is_possible({**row, "require": "authorised"})
-    if (source, row.get("command")) == ("pruned", "cosign"):
-        return False  # it signs only what it has verified from the genesis
+    if source == "pruned" and row.get("command") in ("cosign", "sample"):
+        return False  # these vouch only for a log from its genesis
     if (row.get("command"), row.get("end")) == ("audit", "height") and source in FOLDERS | SERVERS:
         return False  # it lists only final batches, and those of the last height are not
     return is_possible(row) and (not lacks_proofs or (asks_for_less and can_ask_for_less))

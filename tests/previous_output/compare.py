@@ -36,6 +36,7 @@ class Line(NamedTuple):
     text: str
     arguments: list[str]
     is_released: bool  # the old program runs it in both folders
+    upgrade: list[str]  # more arguments for the new program
 
 
 class Result(NamedTuple):
@@ -58,7 +59,8 @@ def read_lines(path: Path) -> tuple[list[Line], list[str]]:
             excused.append(words[1])
         elif len(words) > 4 and words[1].isdigit() and words[2] in FORMATS and words[3] and all(words[0] != line.name for line in lines):
             is_released = words[4] == "released:"
-            lines.append(Line(words[0], int(words[1]), words[2], words[3], words[4 + is_released :], is_released))
+            end = [*words, "upgraded:"].index("upgraded:")
+            lines.append(Line(words[0], int(words[1]), words[2], words[3], words[4 + is_released : end], is_released, words[end + 1 :]))
         elif words:
             sys.exit(f"{path}:{number}: expected a new name, a status, a format, a text and arguments")
     return lines, excused
@@ -133,7 +135,7 @@ def main() -> int:
     lines = [line for line in lines if line.name not in options.skip]
     for line in lines:
         old = run(options.old, line.arguments, old_folder)
-        new = run(options.old if line.is_released else options.new, line.arguments, new_folder)
+        new = run(options.old if line.is_released else options.new, line.arguments + line.upgrade, new_folder)
         if old.status != line.status or not any(line.text.encode() in part for part in (old.output, old.messages, *old.files.values())):
             said = (old.output[-300:] + old.messages[-300:]).decode(errors="replace")
             problems.append(
