@@ -284,6 +284,11 @@ void verdict_decide(const struct asked *asked, const struct proven *source, cons
     const bool is_unchecked = v->gaps.cnt || (asked->verify && audited_first_open(found->audited));
     if (!found->faulty && !decisive && !v->new_fault && !is_unchecked && audited_batches(found->audited))
         v->assurance = assurance_shown(asked, source, found->audited, &v->pins);
+    /* Only the sequencer then says that the period has no further batches. */
+    const bool ends_unproven =
+        found->coverage.end == CLOSURE_SIGNED && !proven_below(source->da, found->audited->next + 1);
+    if (ends_unproven && source->on_celestia && v->assurance > ASSURANCE_AUTHORISED)
+        v->assurance = ASSURANCE_AUTHORISED;
     if (!v->log.code && !check_extent(asked, source->da, found, &v->log))
         (void)check_trust(asked, source, found, v);
     if (found->reexecuted.code &&

@@ -308,6 +308,8 @@ static void less_than_was_asked_is_incomplete(void **state)
 {
     (void)state;
     PASSES(CANONICAL, asked.end = NEXT, found.coverage.end = CLOSURE_SEQUENCE);
+    PASSES(AUTHORISED, requiring("authorised"), found.coverage.end = CLOSURE_SIGNED,
+           da.unproven = (struct unproven){.from = NEXT, .cnt = 1, .is_read = true});
     FAILS(INCOMPLETE, NONE, "nothing was checked", audited.first = NEXT, da.root[0] = 0);
     FAILS(INCOMPLETE, CANONICAL, "before --to", ends_before_to(), asked.expected_root = other);
     FAILS(INCOMPLETE, CANONICAL, "nothing shows", found.coverage = (struct coverage){0});
