@@ -175,7 +175,7 @@ static int count_omitted(const struct backup *b, const char *word)
 {
     static const char *const flags[] = {"--nightly", "--force", "--json", "--no-lock", "--no-exclude", "--check", "--daily", "--accept", "--"};
     static const char *const valued[] = {"--lock", "--keep", "--exclude", "--exclude-from", "--days", "--drop", "--with",
-                                         "--copies", "--erasure", "--tier"};
+                                         "--copies", "--erasure", "--tier", "--home"}; /* the script names that in full */
     size_t len = strcspn(word, "=");
     if (own.check && len == strlen("--lock") && strncmp(word, "--lock", len) == 0) return 0; /* a demand, which no plan has */
     for (uint32_t i = 0; i < b->arguments->cnt; i++)

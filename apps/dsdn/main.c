@@ -101,6 +101,24 @@ static bool mentions_json(int argc, char **argv)
     return false;
 }
 
+/* The scripts of the backup timers that releases up to 0.5.0 have installed repeat the user's --home, and then
+ * end with its full path.  They must keep running, so only that one counts.  Returns the new argc. */
+static int drop_timers_first_home(int argc, char **argv)
+{
+    const int tail = argc - 5; /* --quiet --plan|--check BUCKET --home DIR */
+    if (tail < 1 || strcmp(argv[tail], "--quiet") != 0 || strcmp(argv[tail + 3], "--home") != 0) return argc;
+    if (strcmp(argv[tail + 1], "--plan") != 0 && strcmp(argv[tail + 1], "--check") != 0) return argc;
+    int kept = 1;
+    for (int i = 1; i < argc; i++) {
+        if (i + 1 < tail && strcmp(argv[i], "--home") == 0)
+            i++;
+        else if (i >= tail || strncmp(argv[i], "--home=", strlen("--home=")) != 0)
+            argv[kept++] = argv[i];
+    }
+    argv[kept] = NULL;
+    return kept;
+}
+
 static void end_unsigned(const struct dsdn_error *failure)
 {
     struct dsdn_error error = *failure;
@@ -178,6 +196,7 @@ int main(int argc, char **argv)
     dsdn_sign_on_failure(end_unsigned);
     (void)language_choose(NULL);
     if (dev_take_prefix(argc, argv)) argc--, argv++;
+    argc = drop_timers_first_home(argc, argv);
     o.argc = argc;
     o.argv = argv;
     int rc = help_or_run(&cli, argc, argv, &o, &error);

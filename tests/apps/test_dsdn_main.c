@@ -290,6 +290,9 @@ static void the_client_gets_its_settings_and_signals(void **unused)
         {"rent --wait applied", 0, "lasts until"},
         {"nonce --owner x", 1, "--owner"},
         {"nonce --home h{4096}", 1, "too long"},
+        {"backup --home a --home b", 1, "only once"},
+        {"backup --home a --quiet --plan dsdn://b --home h{4096}", 1, "too long"}, /* an older timer */
+        {"backup --home=a --quiet --check dsdn://b --home h{4096}", 1, "too long"},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);
