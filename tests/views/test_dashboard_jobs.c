@@ -93,8 +93,8 @@ static int begin(void **state)
     (void)state;
     world = (struct world){.now_ms = 5000};
     scratch = scratch_make();
-    reader_init(&reader, &(struct dashboard_log){open_log, close_log, settled, NULL, scratch.text}, wake,
-                NULL);
+    reader_init(&reader, &(struct dashboard_log){open_log, close_log, settled, NULL, scratch.text, NULL},
+                wake, NULL);
     return 0;
 }
 
