@@ -245,7 +245,7 @@ call devnet.Produce '[170]' >/dev/null
 young=$(header 173)
 sample 8 all
 (coordinator young --bundles all --once --quiet --trusted-header "$young") >status 2>err || fail "publish: $(head -c 400 err)"
-run 0 checkpoint create young/log --at seq:0 -o 0.ckp --json
+run 0 checkpoint create young/log --require authorised --at seq:0 -o 0.ckp --json
 root0=$(text root out)
 # Two of three validators say what the state behind batch 0 was.
 for i in 1 2; do

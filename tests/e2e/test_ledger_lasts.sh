@@ -46,8 +46,14 @@ for wrong in "${b:2}" "$(printf %064d 0)"; do refuses 1 "--standby" dsdn-coordin
 start a --idle 3600000
 until_says "without a standby" a.log
 write a
-verifies "${address[a]}" --state audit
 verifies a
+# Its proofs are six days old, so an audit of its URL must name an end.
+refuses 6 "more than three days ago" dsdn-replay --verify "${address[a]}" --genesis genesis.json --catalogue v1.so
+ends 0 dsdn-replay --verify a --genesis genesis.json --catalogue v1.so --json
+end=seq:$(number last_seq out)
+ends 0 dsdn-replay --verify "${address[a]}" --state audit --genesis genesis.json --catalogue v1.so --require canonical --to "$end"
+ends 0 dsdn-replay query "${address[a]}" --state audit --catalogue v1.so --table note --format csv --at "$end"
+says "t,0,$written"
 
 # ---- a standby signs nothing unasked
 start b --take-over 2

@@ -51,7 +51,7 @@ first_root=$(replay checkpoint info saved0 --json | jq -r .root)
 module=mean.so
 ends 0 replay checkpoint import saved0 adopted --expect-root "$first_root"
 says "another module than mean.so" err
-has_cash adopted 1 1000 --no-cache
+has_cash adopted 1 7 --no-cache # a question uses no checkpoint that the user has not named
 has_cash kept 1 7 --no-cache
 has_cash kept 1 1000 --from checkpoint:saved0
 says "saved0 may have been computed by another module than mean.so" err
@@ -281,7 +281,7 @@ if can_run "WebAssembly rules" wasi; then
     holds -s 'map(.function) == [null, "round_down"]'
     ends 0 replay why migrated.dsdn --table member --key 1
     holds -s 'map(.function) == [null, "round_down"]'
-    ends 0 replay --verify migrated.dsdn
+    ends 0 replay --verify migrated.dsdn --require authorised
     says "a migration failed" err
 fi
 exit $failed
