@@ -78,9 +78,17 @@ static int write_copy(struct copy *c, const char *source, const char *path, stru
     char last[32];
     const uint64_t held = input_stored(&run->input)->first + input_stored(&run->input)->count;
     const bool is_cut = run->end < held && (!run->input.da || run->input.da->closed_end);
-    (void)snprintf(last, sizeof last, "seq:%" PRIu64, is_cut ? run->end - (run->coverage.end != CLOSURE_SIGNED) : held - 1);
-    const struct audit_options exporting = {AUDIT_DEFAULTS, .arguments = {{source}, 1}, .to = last, .output = path,
-                                            .genesis = o->genesis, .out = o->out, .err = o->err, .stop = o->stop, .quiet = true};
+    (void)snprintf(last, sizeof last, "seq:%" PRIu64,
+                   is_cut ? run->end - (run->coverage.end != CLOSURE_SIGNED) : held - 1);
+    const struct audit_options exporting = {AUDIT_DEFAULTS,
+                                            .arguments = {{source}, 1},
+                                            .to = last,
+                                            .output = path,
+                                            .genesis = o->genesis,
+                                            .out = o->out,
+                                            .err = o->err,
+                                            .stop = o->stop,
+                                            .quiet = true};
     return export_with(&exporting, &(struct export_proofs){append_proofs, c}, error);
 }
 
@@ -89,7 +97,9 @@ int capsule_log_copy(struct capsule_log *log, const struct run *run, struct dsdn
     const struct input *in = &run->input;
     char dir[INPUT_DIR_MAX], path[INPUT_DIR_MAX + 16], spooled[INPUT_DIR_MAX + 16];
     (void)snprintf(spooled, sizeof spooled, "%s/" SPOOL_INPUT, in->dir);
-    const char *source = in->spooled.open ? spooled : in->kind == INPUT_DA ? in->dir : run->options->arguments.items[0];
+    const char *source = in->spooled.open       ? spooled
+                         : in->kind == INPUT_DA ? in->dir
+                                                : run->options->arguments.items[0];
     if (is_regular(source) && (!run->options->to || !in->source))
         return dsdn_io_read_file(&dsdn_io_system, source, log->max, &log->bytes, &log->len, error);
     if (!in->source || !input_stored(in)->count) return DSDN_OK;

@@ -49,7 +49,8 @@ static struct bound bound_at(uint64_t time_ms, int64_t offset_ms, bool with_time
     struct bound b = {.time_ms = time_ms};
     char date[VERDICT_DATE_CAP];
     const int minutes = abs((int)(offset_ms / 60000));
-    if (strcspn(verdict_date(time_ms + (uint64_t)offset_ms, date), " ") != DAY_CAP - 1) return b; /* after the year 9999 */
+    if (strcspn(verdict_date(time_ms + (uint64_t)offset_ms, date), " ") != DAY_CAP - 1)
+        return b; /* after the year 9999 */
     const int len = snprintf(b.text, sizeof b.text, with_time ? "%.16s" : "%.10s", date);
     if (with_time && time_ms % 60000)
         (void)snprintf(b.text + len, sizeof b.text - (size_t)len, time_ms % 1000 ? ":%02u.%03u" : ":%02u",
@@ -64,8 +65,10 @@ static struct bound bound_asked(const char *option, const char *value)
 {
     struct place place;
     struct text_date date;
-    if (options_place(option, value, PLACE_TIME, &place, NULL) || place.kind != PLACE_TIME) return (struct bound){0};
-    return text_date_iso(value, &date) ? bound_at(place.number, date.offset_ms, date.has_time) : bound_at(place.number, 0, true);
+    if (options_place(option, value, PLACE_TIME, &place, NULL) || place.kind != PLACE_TIME)
+        return (struct bound){0};
+    return text_date_iso(value, &date) ? bound_at(place.number, date.offset_ms, date.has_time)
+                                       : bound_at(place.number, 0, true);
 }
 
 static void write_period(const struct bound *from, const struct bound *to, char out[PERIOD_CAP])
@@ -75,7 +78,8 @@ static void write_period(const struct bound *from, const struct bound *to, char 
     else if (*from->text && !*to->text)
         (void)snprintf(out, PERIOD_CAP, "from %.23s (%.9s)", from->text, from->zone);
     else if (strcmp(from->zone, to->zone) != 0)
-        (void)snprintf(out, PERIOD_CAP, "from %.23s (%.9s) to %.23s (%.9s)", from->text, from->zone, to->text, to->zone);
+        (void)snprintf(out, PERIOD_CAP, "from %.23s (%.9s) to %.23s (%.9s)", from->text, from->zone, to->text,
+                       to->zone);
     else if (*from->text)
         (void)snprintf(out, PERIOD_CAP, "from %.23s to %.23s (%.9s)", from->text, to->text, to->zone);
 }
@@ -120,8 +124,10 @@ struct subject subject_find(const struct run *run)
 {
     const struct input *in = &run->input;
     const struct coverage *c = &run->coverage;
-    const struct bound from = bound_asked("from", run->options->from), to = bound_asked("to", run->options->to);
-    const bool is_empty = in->source && in->catalogue && !audited_batches(&run->done) && (*from.text || *to.text);
+    const struct bound from = bound_asked("from", run->options->from),
+                       to = bound_asked("to", run->options->to);
+    const bool is_empty =
+        in->source && in->catalogue && !audited_batches(&run->done) && (*from.text || *to.text);
     const uint64_t oldest = is_empty ? batch_time(in, in->source->first) : 0;
     const bool is_too_early = *to.text && to.time_ms < oldest;
     if (!run->started && !is_too_early) return (struct subject){0};
@@ -149,8 +155,8 @@ struct subject subject_of_batches(const struct input *in, uint64_t first, uint64
 const char *subject_words(const struct subject *s, char out[SUBJECT_CAP])
 {
     const bool is_partial = *s->asked && *s->period;
-    (void)snprintf(out, SUBJECT_CAP, "\"%s\"%s%s%s%s", s->network, *s->asked || *s->period ? " " : "", s->asked,
-                   is_partial ? ", but this copy covers only the time " : "", s->period);
+    (void)snprintf(out, SUBJECT_CAP, "\"%s\"%s%s%s%s", s->network, *s->asked || *s->period ? " " : "",
+                   s->asked, is_partial ? ", but this copy covers only the time " : "", s->period);
     return out;
 }
 
@@ -160,9 +166,10 @@ void subject_add_clause(const struct subject *subject, char *sentence, size_t ca
     const size_t len = strlen(sentence);
     if (!*subject->network) return;
     if (subject->chain_kind)
-        (void)snprintf(chain, sizeof chain, "%s Celestia chain is \"%s\" (%s)", *subject->asked ? "; its" : ", whose",
-                       subject->chain, subject_chain_kind(subject));
-    (void)snprintf(sentence + len, cap - len, "; this concerns the network %s%s", subject_words(subject, (char[SUBJECT_CAP]){0}), chain);
+        (void)snprintf(chain, sizeof chain, "%s Celestia chain is \"%s\" (%s)",
+                       *subject->asked ? "; its" : ", whose", subject->chain, subject_chain_kind(subject));
+    (void)snprintf(sentence + len, cap - len, "; this concerns the network %s%s",
+                   subject_words(subject, (char[SUBJECT_CAP]){0}), chain);
 }
 
 void subject_members(const struct subject *subject, struct dsdn_text *t)

@@ -18,7 +18,7 @@ struct subject {
     enum chain_kind chain_kind;
     char first_day[DAY_CAP], last_day[DAY_CAP]; /* "" if that end is not known */
     char period[PERIOD_CAP];                    /* "from 2026-03-01 to 2026-03-31 (UTC)" or the like, or "" */
-    char asked[PERIOD_CAP];                     /* the same of --from and --to, if the source lacks a part of it */
+    char asked[PERIOD_CAP]; /* the same of --from and --to, if the source lacks a part of it */
 };
 
 struct run;

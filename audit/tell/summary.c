@@ -1,8 +1,8 @@
-/* summary.c: what every page opens with: a colour, a title, and a paragraph for a reader who knows neither DSDN
- * nor Celestia.  Pages show these as they are, and have no rules of their own.
+/* summary.c: what every page opens with: a colour, a title, and a paragraph for a reader who knows neither
+ * DSDN nor Celestia.  Pages show these as they are, and have no rules of their own.
  *
- * The exit status chooses a row of `outcomes`.  A good result can then lose its green, but nothing gives it to
- * another.  The paragraph may say less than the verdict's sentence, but never more. */
+ * The exit status chooses a row of `outcomes`.  A good result can then lose its green, but nothing gives it
+ * to another.  The paragraph may say less than the verdict's sentence, but never more. */
 #include "audit/tell/conclusion.h"
 
 #include "audit/check/run.h"
@@ -14,8 +14,9 @@ static const struct outcome {
 } outcomes[] = {
     [0] = {"green", "Valid", NULL},
     [2] = {"amber", "Not checked", "The check could not be finished, so it says nothing about the records."},
-    [3] = {"red", "Failed",
-           "The check failed: these records are false, or are not the ones that were expected. Do not rely on them."},
+    [3] =
+        {"red", "Failed",
+         "The check failed: these records are false, or are not the ones that were expected. Do not rely on them."},
     [4] = {"red", "Failed",
            "The check failed, because this copy of the records is damaged. Ask for another copy."},
     [6] = {"amber", "Incomplete",
@@ -45,7 +46,8 @@ static void say(struct dsdn_text *t, const char *sentence)
     if (sentence) dsdn_text_format(t, "%s%s", t->len ? " " : "", sentence);
 }
 
-/* The reader's own mistake is the likelier cause of some failures, so it is named before anybody is accused. */
+/* The reader's own mistake is the likelier cause of some failures, so it is named before anybody is accused.
+ */
 static void say_failure(struct dsdn_text *t, const struct run *run)
 {
     const struct dsdn_error *log = &run->verdict.log;
@@ -54,9 +56,11 @@ static void say_failure(struct dsdn_text *t, const struct run *run)
     while (pin < PINS && (run->verdict.pins.results[pin] != PIN_DIFFERS || pin == PIN_WITNESS)) pin++;
     if (row == 3 && pin < PINS) {
         say(t, "The check failed, because these records do not agree with");
-        dsdn_text_format(t, " %s. Check what was given for it. If that is right, do not rely on them.", pin_option(pin));
+        dsdn_text_format(t, " %s. Check what was given for it. If that is right, do not rely on them.",
+                         pin_option(pin));
     } else if (row == 4 && log->code == DSDN_E_FORMAT && !log->offset) {
-        say(t, "The check failed, because this file is not a log. Choose the file with the network's records.");
+        say(t,
+            "The check failed, because this file is not a log. Choose the file with the network's records.");
     } else {
         say(t, outcomes[row].means);
     }
@@ -132,7 +136,8 @@ void conclusion_paragraph(const struct run *run, struct dsdn_text *text)
 {
     const bool is_valid = !run->verdict.log.code;
     if (*run->subject.network)
-        dsdn_text_format(text, "This is a check of the records of the network %s.", subject_words(&run->subject, (char[SUBJECT_CAP]){0}));
+        dsdn_text_format(text, "This is a check of the records of the network %s.",
+                         subject_words(&run->subject, (char[SUBJECT_CAP]){0}));
     say(text, preconfirmations(&run->preconfirmed));
     say(text, misconduct(run));
     if (is_valid)

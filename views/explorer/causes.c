@@ -20,7 +20,8 @@ void cause_note(struct explorer *e, const struct dsdn_step *step)
 {
     const struct dsdn_blame_record *b = e->blame.outcome ? &e->blame : &e->bundle_blame;
     if (step->kind == DSDN_STEP_NONCE) e->bundle_blame = e->blame;
-    if (step->kind == DSDN_STEP_EVENT && step->outcome && b->outcome == step->outcome && b->amounts.first_words) {
+    if (step->kind == DSDN_STEP_EVENT && step->outcome && b->outcome == step->outcome &&
+        b->amounts.first_words) {
         const bool has_row = b->what != DSDN_BLAMED_NO_ROW;
         const struct cause cause = {has_row ? e->state->tables[b->table].desc->name : NULL, b->amounts};
         series_put(e->index, &causes, e->last.first_event + step->number, &cause, sizeof cause);
@@ -36,8 +37,9 @@ void put_cause(const struct reply *r, uint64_t ordinal, dsdn_outcome outcome)
     if (!outcome || r->e->log_only) return;
     if (reason_of(outcome).advice) dsdn_text_member_string(r->t, "advice", reason_of(outcome).advice);
     if (!series_floor(r->e->index, &causes, &at, &c, sizeof c) || at != ordinal) return;
-    (void)snprintf(text, sizeof text, "%s%s%s%s %s NUSA, %s %s", c.table ? "the " : "", c.table ? c.table : "",
-                   c.table ? " " : "", c.amounts.first_words, cli_tokens_text(c.amounts.first, first),
-                   c.amounts.second_words, cli_tokens_text(c.amounts.second, second));
+    (void)snprintf(text, sizeof text, "%s%s%s%s %s NUSA, %s %s", c.table ? "the " : "",
+                   c.table ? c.table : "", c.table ? " " : "", c.amounts.first_words,
+                   cli_tokens_text(c.amounts.first, first), c.amounts.second_words,
+                   cli_tokens_text(c.amounts.second, second));
     dsdn_text_member_string(r->t, "cause", text);
 }
