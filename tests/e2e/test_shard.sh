@@ -189,9 +189,9 @@ sharded earlier.dsdn --shards 3 --checkpoints declared-points
 ! file_has '"faulty":true' p/2.result || fail "the task found a fault by itself"
 succeeds dsdn-replay export "$tests/../../replay-fixtures/upgrade-roots-declared" -o upgraded.dsdn
 succeeds dsdn-replay --verify upgraded.dsdn --require authorised --keep-checkpoints upgraded-points
-plain 0 "$work/upgraded.dsdn"
+plain 0 "$work/upgraded.dsdn" --require authorised
 [ "$(number attestations out)" -gt 0 ] || fail "no root is declared"
-sharded upgraded.dsdn --shards 9 --checkpoints upgraded-points
+plan p upgraded.dsdn --require authorised --shards 9 --checkpoints upgraded-points && run_all p && merges p --require authorised
 succeeds dsdn-replay export "$tests/../../replay-fixtures/takeover" -o takeover.dsdn
 checkpoints takeover.dsdn takeover-points 0
 for case in 6:uncertified 3:miscertified; do
@@ -223,10 +223,12 @@ plain 0 "$da" --genesis genesis.json
 says '"assurance":"canonical"'
 first_ms=$(($(date -d "$began" +%s) * 1000 + 2000)) # within the chain, and before the time of any batch
 ends 0 dsdn-replay record "$da" --genesis genesis.json --to "time:$first_ms" -o dated.dsdn
-recorded=$(sed -n 's/.*heights \([0-9]*\) to \([0-9]*\) proven.*/\1..\2/p' err)
+ends 0 dsdn-replay --verify dated.dsdn --genesis genesis.json --to seq:0 # the first later batch
+header_ms() { date -d "$(call header.GetByHeight "[$1]" | jq -r .result.header.time)" +%s%3N; }
 plan p "$da" --genesis genesis.json --shards 1 --to "time:$first_ms"
 says "may not be final" err
-grep -qx "heights: *$recorded" out || fail "the plan does not have the recording's heights $recorded: $(cat out)"
+last=$(sed -n 's/^heights:.*\.\.//p' out)
+(($(header_ms $((last - 1))) <= first_ms && first_ms < $(header_ms "$last"))) || fail "the plan does not end with the first height after --to: $(cat out)"
 refuses 6 "before --to" dsdn-replay shard plan "$da" --genesis genesis.json --shards 2 --to 9999-01-01 -o never
 refuses 1 "is for an archive or a log directory" dsdn-replay shard plan "$url/days" --checkpoints . --shards 2 -o never
 refuses 6 "starts after --to" dsdn-replay shard plan "$da" --genesis genesis.json --shards 2 --to 1999-01-01 -o never
