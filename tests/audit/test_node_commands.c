@@ -292,7 +292,7 @@ static void doctor_judges_the_node_and_its_chain(void **state)
         {{.tail = START + 1}, WARNS, "retention   warning     from height 11 (0 days), but"},
         {{.tail = START + 1}, WARNS, "--trusted-state\ntrust       warning     the node does not have"},
         {{.malformed = 1}, FINE, "retention   note "},
-        {{.malformed = START}, WARNS, "start       warning     height 10: \ntrust       warning "},
+        {{.malformed = START}, WARNS, "start       warning     height 10: the response is not a header\ntrust       warning "},
         {{.forged = START}, WRONG, "start       false "},
         {{.lacking = START}, WARNS, "start       warning     height 10: refused\ntrust       warning "},
         {{.age_s = DAY_S}, FINE, "(height 10) is valid for 144 more hours"},
