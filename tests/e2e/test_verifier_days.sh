@@ -13,7 +13,8 @@ cd "$work" && mkdir tmp || exit 1
 export HOME=$work TMPDIR=$work/tmp
 needs node npm jq bench-old-network "$dist/verify.js"
 
-ends 0 bench-old-network net --days 6 --time-step 3600000 --validators 4 --keep-for 0
+# With --committee, a batch is final after a few of these slow blocks, so days can be finished.
+ends 0 bench-old-network net --days 6 --time-step 3600000 --validators 4 --keep-for 0 --committee
 named=(--genesis net/genesis.json)
 ends 0 dsdn-replay record net/days -o log.dsdn
 ends 0 dsdn-replay --verify net/days "${named[@]}" --json
