@@ -78,7 +78,7 @@ static int check_published(const struct run *run, struct dsdn_error *error)
     if (rc) return rc;
     if (!dsdn_equal32(genesis.hash, run->input.genesis.hash))
         rc = dsdn_fail(error, DSDN_E_USAGE, "--published names the days of another network");
-    else if (days->last < run->input.da->complete)
+    else if (days->last < capsule_last_height(run->input.da))
         rc = dsdn_fail(error, DSDN_E_USAGE, "the days of --published end at height %llu, before the audit does; use an earlier --to",
                        (unsigned long long)days->last);
     dsdn_genesis_free(&genesis);

@@ -32,7 +32,7 @@ static int open_proofs(const struct input *in, struct proof_stream **stream, str
 static bool is_last_needed(const struct run *run, const struct stored_proof *p)
 {
     const bool is_signed = p->step.len || dsdn_celestia_proof_has_own_step(p->proof);
-    return is_signed && run->whole && run->input.da && p->height >= run->input.da->complete;
+    return is_signed && run->whole && run->input.da && p->height >= capsule_last_height(run->input.da);
 }
 
 static int append_proof(const struct copy *c, const struct log_output *out, const struct stored_proof *p,

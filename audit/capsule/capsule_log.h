@@ -10,6 +10,12 @@ struct capsule_log {
     size_t len;
 };
 
+/* The last height that the verdict rests on. */
+static inline uint64_t capsule_last_height(const struct da_facts *da)
+{
+    return da->closed_height ? da->closed_height : da->complete;
+}
+
 /* Fails with TOO_LARGE.  A whole archive is taken as it is, even if it is damaged. */
 int capsule_log_copy(struct capsule_log *log, const struct run *run, struct dsdn_error *error);
 

@@ -83,6 +83,10 @@ bool closing_apply(struct closing *c, struct da_facts *da, struct conduct *condu
     assert(f->first < c->end && c->end <= f->settled);
     if (da->next != c->end) memset(da->root, 0, 32);
     if (!c->alarmed) da->alarm = (struct dsdn_error)DSDN_ERROR_INIT;
+    struct finality successor;
+    if (must_find_end(c))
+        da->closed_height =
+            finality_find(c->saved, c->end, &successor) ? successor.header.height : da->complete;
     da->closed_end = c->end;
     da->complete = f->header.height;
     da->time_ms = f->header.time_ms;

@@ -31,6 +31,7 @@ const server = http.createServer(({url, method, headers}, response) => {
   let bytes = fs.readFileSync(file);
   const size = bytes.length, wanted = Number(/\d+/.exec(headers.range)?.[0] ?? 0);
   const from = kind === 'early' ? Math.max(0, wanted - 100) : wanted; // as a cache of blocks may
+  if (kind === 'behind' && name === 'index.txt') bytes = bytes.subarray(0, bytes.indexOf('\n', bytes.indexOf(day.slice(0, 10))) + 1);
   if (kind === 'damaged' && isChosen) bytes[size >> 1] ^= 1;
   if (kind.startsWith('packed')) bytes = gzipSync(bytes);
   if (/packed|aws-chunked|UTF-8|none|gzip/.test(kind)) response.setHeader('Content-Encoding', kind.replace('packed', 'gzip'));
@@ -133,6 +134,8 @@ async function inChromium(page) {
   assert.deepEqual(requests.filter((url) => url.startsWith('http')), []);
   fs.writeFileSync('moved.html', fs.readFileSync('published.html', 'utf8').replace(at('plain'), at('closed')));
   assert.match(await openCapsule(page, 'moved.html'), /^Not checked.*CORS/);
+  const unfinished = await capsule(at('behind'), 'net/days', ...named, ...oneDay); // the batch that closes the day is in the next one
+  assert.match(unfinished.err, /the days of --published end at height/);
   assert.match((await capsule(at('plain'), 'fast/days', '--genesis', 'fast/genesis.json')).err, /--published names the days of another network/);
 }
 
