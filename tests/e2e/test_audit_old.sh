@@ -179,15 +179,18 @@ is '[.assurance, .first_seq, .root] | join(" ")' "authorised 1001 $root"
 
 head_row() { dsdn-replay query --table head --format json --at "seq:$2" "$1" "${@:3}"; } # SOURCE BATCH OPTION...
 is_true_at() { cmp -s out <(head_row net/data "$1" --require authorised) || fail "the node's directory has another head after batch $1"; }
-ends 0 head_row node 3100
+included=(--require included --genesis net/genesis.json --trusted-header "$trusted")
+for pins in --quiet --trusted-header="$trusted"; do
+    ends 6 head_row node 3100 "$pins"
+    says "to trust it, pass --require authorised, or --require included with pins" err
+done
+ends 0 head_row node 3100 "${included[@]}"
 is_true_at 3100
 says "$notice; --require authorised reads earlier batches" err
-ends 6 head_row node 3100 --trusted-header "$trusted"
-says "pass --require included" err
-ends 0 head_row node 3100 --trusted-header "$trusted" --require included
-ends 2 head_row node 1500
+ends 2 head_row node 1500 "${included[@]}"
 ends 0 head_row node 1500 --require authorised
 is_true_at 1500
+says "${notice/3000/1000}" err
 ends 2 head_row node 500 --require authorised
 
 # ---- a chain that stopped five days ago ----

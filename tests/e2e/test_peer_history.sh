@@ -51,6 +51,13 @@ until_says "serving the declared checkpoint" first.log
 node second first
 until_says "continuing from the checkpoint after batch" second.log
 goes_on second
+
+# A joined node's log begins at that checkpoint.  Its proofs go back to the genesis, and lead to the same state.
+is_canonical() { dsdn-replay --verify first --genesis genesis.json --json >out 2>err && file_has '"assurance":"canonical"' out; }
+await is_canonical || fail "a joined node's directory does not pass: $(cat err)"
+says "is read from its own checkpoint" err
+[ "$(number first_seq out)" -gt 0 ] || fail "the node has the whole log"
+
 ends 0 dsdn init --join "127.0.0.1:${peers[first]}" --home user
 ends 0 timeout "$patience" dsdn list --all --home user
 says "continuing from the checkpoint after batch" err
