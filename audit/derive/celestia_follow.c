@@ -142,6 +142,8 @@ static int fill_facts(struct feed *f, struct dsdn_error *error)
     facts->start = status.start;
     facts->complete = status.complete;
     facts->time_ms = status.newest.time_ms;
+    if (!facts->time_ms) /* a follower that was restored and has read nothing since */
+        facts->time_ms = dsdn_head(dsdn_engine_state(dsdn_follow_engine(f->follow)))->origin_time;
     memcpy(facts->hash, status.newest.hash, 32);
     if (status.complete != DSDN_HEIGHT_NONE && !dsdn_zero32(status.newest.hash)) trust_grow(&facts->trust, &status.newest);
     facts->next = status.next;

@@ -58,6 +58,7 @@ static const struct field fields[] = {
     PLAIN("hashes", audit.hashes),
     PLAIN("from", audit.from),
     PARSED("from"),
+    PLAIN("published", audit.published),
     PLAIN("to", audit.to),
     PLAIN("type", audit.types),
     PLAIN("validator", audit.validator),

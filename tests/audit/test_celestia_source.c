@@ -307,7 +307,9 @@ static void avail_is_read_up_to_its_head(void **state)
         {READING(AVAIL, .witness = {{"http://x"}, 1}), DSDN_E_USAGE, "takes no --state"},
         {READING(AVAIL "?namespace=1", .quiet = true), DSDN_E_USAGE, "takes no --state"},
         {READING(AVAIL, .follow = true), DSDN_E_USAGE, "does not grow"},
-        {VERIFYING(AVAIL, .token_file = "token", .trusted_header = trusted_header), DSDN_OK, ""},
+        /* The log's own genesis still names a Celestia chain. */
+        {VERIFYING(AVAIL, .token_file = "token", .trusted_header = trusted_header, .require = "authorised"),
+         DSDN_OK, ""},
     };
     (void)state;
     node = (struct script){.head = 8, .avail = true};
@@ -364,7 +366,7 @@ static void a_recording_verifies_like_the_node(void **state)
     succeeds(audit_replay, VERIFYING("whole", .quiet = true));
     is_canonical();
     const struct refused rows[] = {
-        {VERIFYING("whole", .to = "height:2"), DSDN_E_INCOMPLETE, "proves no batch at height 2"},
+        {VERIFYING("whole", .to = "height:2"), DSDN_E_INCOMPLETE, "the range contains no batches"},
         {VERIFYING("whole", .genesis = NULL), DSDN_E_INCOMPLETE, "pass its --genesis"},
         {VERIFYING("whole", .trusted_header = "node", .json = false), DSDN_E_INCOMPLETE,
          "assurance is authorised"},
@@ -521,16 +523,14 @@ static void an_archive_holds_only_as_far_as_its_proofs(void **state)
         uint64_t last, without, shift;
         bool rival;
         int code;
-        const char *why;
+        const char *why, *gap; /* gap: why the batches from 6 on are left out */
     } rows[] = {
         {HEAD, .why = ""},
-        {8, .code = DSDN_E_INCOMPLETE,
-         .why = "6 to 11 are unverified: the proofs cover heights 2 to 8, which contain only 6 batches"},
-        {15, .code = DSDN_E_INCOMPLETE, .why = "6 to 11 are unverified: heights 9 to 15 are not linked"},
-        {HEAD, .without = 11, .code = DSDN_E_INCOMPLETE,
-         .why = "height 11 has no proof, so height 9 and later"},
+        {8, .why = "", .gap = "the proofs cover heights 2 to 8, which contain only 6 batches"},
+        {15, .why = "", .gap = "heights 9 to 15 are not linked"},
+        {HEAD, .without = 11, .why = "", .gap = "height 11 has no proof, so height 9 and later"},
         {7, .without = START, .code = DSDN_E_INCOMPLETE,
-         .why = "0 to 11 are unverified: height 2 has no proof, so height 3 and later"},
+         .why = "the proofs start at height 3, but the log starts at height 2"},
         {HEAD, .shift = 1, .code = DSDN_E_MALFORMED,
          .why = "height 3 contains the proof of a different height"},
         {HEAD, .shift = UINT64_MAX, .code = DSDN_E_MALFORMED,
@@ -560,12 +560,16 @@ static void an_archive_holds_only_as_far_as_its_proofs(void **state)
         assert_int_equal(dsdn_archive_finish(w, NULL, NULL), DSDN_OK);
         dsdn_archive_writer_close(w);
         fails(audit_replay, VERIFYING("made", .quiet = true), rows[i].code, rows[i].why);
-        if (rows[i].last == 8)
-            fails(audit_replay, VERIFYING("made", .to = "seq:5"), DSDN_E_INCOMPLETE,
-                  "assurance is authorised");
-        if (rows[i].last == 8)
-            fails(audit_replay, VERIFYING("made", .from = "seq:9"), DSDN_E_INCOMPLETE,
-                  "batches 9 to 11 are unverified");
+        if (rows[i].gap) {
+            has_string("assurance", "canonical");
+            has_string("root", roots[5]);
+            says(formatted("\"from\":6,\"batches\":6,\"left_out\":true,\"why\":\"%s", rows[i].gap));
+            fails(audit_replay, VERIFYING("made", .to = "seq:6"), DSDN_E_INCOMPLETE, "--require authorised");
+            fails(audit_replay, VERIFYING("made", .from = "seq:9"), DSDN_E_INCOMPLETE, "");
+            succeeds(audit_replay, VERIFYING("made", .require = "authorised"));
+            has_string("assurance", "authorised");
+            has_string("root", roots[11]);
+        }
         assert_int_equal(unlink("made"), 0);
     }
 }

@@ -246,6 +246,9 @@ static json_t *steady(void)
     json_t *parts[] = {report, json_object_get(report, "run")};
     static const char *const measured[] = {"seconds", "events_per_second", "peak_rss_bytes", "batches_applied", "apply_cpu_seconds"};
     for (size_t i = 0; i < 2 * COUNT(measured); i++) json_object_del(parts[i % 2], measured[i / 2]);
+    const char *again = json_string_value(json_object_get(report, "check_again"));
+    const char *from = again ? strstr(again, " --from seq:0") : NULL;
+    if (from) json_object_set_new(report, "check_again", json_sprintf("%.*s%s", (int)(from - again), again, from + strlen(" --from seq:0")));
     return report;
 }
 

@@ -79,7 +79,6 @@ static inline int run(command *function, struct audit_options o)
     int rc = function(&o, &last.error);
     fclose(o.out);
     fclose(o.err);
-    if (strstr(last.error.message, "no Celestia proofs show") || strstr(last.error.message, "only the source itself says") || strstr(last.error.message, "more than three days")) fprintf(stderr, "HIDDEN %s %.30s\n", o.arguments.items[0], last.error.message); /*TEMP*/
     last.json = json_loadb(last.out, last.out_len, 0, NULL);
     stopped = 0;
     stop_after = 0;
