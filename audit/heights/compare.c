@@ -29,6 +29,7 @@ static bool read_next(struct comparison *c, struct dsdn_record *record)
 static void compare(struct comparison *c, const struct dsdn_batch *batch)
 {
     struct dsdn_record record;
+    struct dsdn_header stored;
     uint64_t sequence = batch->header.sequence;
     if (!go_back(c, sequence) || sequence < c->source->first || !read_next(c, &record)) return;
     if (record.len == batch->len && memcmp(record.batch, batch->bytes, record.len) == 0) {
@@ -36,7 +37,8 @@ static void compare(struct comparison *c, const struct dsdn_batch *batch)
         return;
     }
     c->differs = true;
-    c->takeover = record.len >= DSDN_BATCH_FIXED_LEN && dsdn_batch_takeover(record.batch);
+    c->takeover = !dsdn_header_decode(record.batch, record.len, &stored, NULL) &&
+                  (dsdn_batch_takeover(record.batch) || stored.committee_epoch > batch->header.committee_epoch);
     (void)dsdn_fail_at(&c->fault, DSDN_E_CHAIN, record.file, record.offset,
                        "the batch differs from the canonical batch on Celestia");
     dsdn_error_in(&c->fault, sequence);

@@ -24,6 +24,7 @@ int input_open_unpinned(struct input *in, const char *argument, const struct aud
     (void)o;
     in->kind = INPUT_ARCHIVE;
     in->genesis = net.genesis;
+    in->catalogue = &dsdn_catalogue;
     return dsdn_archive_open(&dsdn_io_system, argument, 0, &in->source, why);
 }
 

@@ -1,5 +1,5 @@
 /* link: --wrap=clock_time --wrap=peers_connect --wrap=peers_newest --wrap=peers_read_from --wrap=peers_get
-   --wrap=peers_list_checkpoints */
+   --wrap=peers_list_checkpoints --wrap=first_answer */
 /* Verdicts and answers come from the log that the proofs show, and the user sets their bar. */
 #include "tests/audit/history_rig.h"
 
@@ -8,6 +8,12 @@ enum { FAILOVER = 19, HEAD = 36, LAST = 30 };
 
 #define VERIFYING(source, ...) ON(source, .verify = true, .json = true, .genesis = "genesis", __VA_ARGS__)
 #define ASKING(source, ...)    ON(source, .table = "head", .key = "0", .json = true, __VA_ARGS__)
+
+/* These peers have only heights. */
+INSTEAD(int, first_answer, (struct peers * p, const struct dsdn_origin *anchor, ERROR))
+{
+    return (void)p, (void)anchor, (void)why, DSDN_OK;
+}
 
 /* ---- copies ---- */
 
