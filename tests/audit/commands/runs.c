@@ -179,7 +179,7 @@ static void a_range_includes_both_ends(void **state)
         {"seq:8", NULL, 8, 11, 5, 0},         {"seq:11", NULL, 11, 11, 1, 0},          {NULL, "time:13000", 0, 3, 5, 0},
         {NULL, "time:12999", 0, 2, 4, 0},     {NULL, "time:1970-01-01T00:00:11Z", 0, 1, 2, 0},
         {"height:110", NULL, 2, 11, 14, 1},   {"height:111", "height:130", 4, 7, 6, 1}, {NULL, "height:129", 0, 5, 7, 0},
-        {NULL, "height:100", 0, 1, 2, 0},     {"height:1", "height:999", 0, 11, 16, 1},
+        {NULL, "height:100", 0, 1, 2, 0},     {"height:1", "height:149", 0, 9, 13, 1},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
@@ -198,6 +198,7 @@ static void a_range_that_the_log_lacks_is_no_success(void **state)
 {
     const struct refused rows[] = {
         {ON("log", .to = "seq:12"), DSDN_E_INCOMPLETE, "the source ends after batch 11, before --to"},
+        {SIGNED("log", .to = "height:999", .verify = true), DSDN_E_INCOMPLETE, "may lack batches up to --to"},
         {ON("log", .from = "seq:12"), DSDN_E_INCOMPLETE, "the range contains no batches"},
         {ON("log", .from = "seq:13"), DSDN_E_INCOMPLETE, "the range contains no batches"},
         {ON("log", .to = "time:0"), DSDN_E_INCOMPLETE, "the range contains no batches"},
@@ -609,8 +610,12 @@ static void a_pipe_is_read_once(void **state)
     (void)state;
     succeeds(audit_replay, SIGNED(piped("log"), .verify = true, .from = "seq:3", .expect_root = honest.roots[11]));
     succeeds(audit_replay, ON(piped("log"), .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11]));
-    fails(audit_replay, ON(piped("log"), .repeat = 2), DSDN_E_USAGE, "--repeat cannot be used with standard input");
-    fails(audit_replay, ON(piped("log"), .to = "height:110"), DSDN_E_USAGE, "height:N cannot be used with standard input");
+    /* It may have proofs, so it is copied to a file.  A log without Celestia is not. */
+    succeeds(audit_replay, ON(piped("log"), .repeat = 2, .expect_root = honest.roots[11]));
+    succeeds(audit_replay, ON(piped("log"), .to = "height:110", .expect_root = honest.roots[3]));
+    succeeds(audit_generate, OPTIONS(.seed = 1, .events = 5, .output = "generated", .force = true));
+    fails(audit_replay, ON(piped("generated"), .repeat = 2), DSDN_E_USAGE, "--repeat cannot be used with standard input");
+    fails(audit_replay, ON(piped("generated"), .to = "height:110"), DSDN_E_USAGE, "height:N cannot be used with standard input");
 }
 
 static void a_wrong_source_is_explained(void **state)
