@@ -36,7 +36,11 @@ static bool past_doubted(const struct merge *m, uint64_t sequence)
 static int ended(void *self, struct run *run, int rc, struct dsdn_error *error)
 {
     struct merge *m = self;
-    return !rc && past_doubted(m, run->done.next) ? merge_repeat(m, m->doubted, NO_FAULT, error) : rc;
+    if (rc) return rc;
+    if (past_doubted(m, run->done.next)) return merge_repeat(m, m->doubted, NO_FAULT, error);
+    if (run->done.next >= m->plan->tasks[m->plan->task_cnt - 1].end) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends before batch %llu, which the plan includes",
+                     (unsigned long long)run->done.next);
 }
 
 static int stop_past_doubted(void *self, const struct dsdn_record *record, struct dsdn_error *error)
