@@ -193,9 +193,9 @@ static unsigned long joined(void)
 }
 
 /* Requires the report of one pass.  Returns the number of ranges that were joined. */
-static unsigned long ranges_of(const char *source)
+static unsigned long ranges_requiring(const char *source, const char *level)
 {
-    struct audit_options o = ON(source, .verify = true, .json = true, .genesis = "genesis");
+    struct audit_options o = ON(source, .verify = true, .json = true, .genesis = "genesis", .require = level);
     const int code = run(audit_replay, o);
     json_t *expected = steady_report();
     o.jobs = 2;
@@ -204,6 +204,11 @@ static unsigned long ranges_of(const char *source)
     reports_the_same(expected);
     json_decref(expected);
     return joined();
+}
+
+static unsigned long ranges_of(const char *source)
+{
+    return ranges_requiring(source, NULL);
 }
 
 static void any_doubt_keeps_ranges_apart(void **state)
@@ -248,13 +253,14 @@ static void a_log_and_its_proofs_may_end_at_different_batches(void **state)
 {
     static const struct {
         unsigned failover, log_head;
-        const char *note;
+        const char *note, *require;
     } rows[] = {
-        {NO_FAILOVER, HEAD - 1, "ends before its proofs do"},
-        {NO_FAILOVER, HEAD - 2 * WINDOW, "lacks a final batch"},
-        {NO_FAILOVER, HEAD + 1, "joined 2 ranges"},
-        {FAILOVER, HEAD, "joined 2 ranges"},
-        {FAILOVER, HEAD + 1, "end at different batches"},
+        {NO_FAILOVER, HEAD - 1, "ends before its proofs do", NULL},
+        {NO_FAILOVER, HEAD - 2 * WINDOW, "lacks a final batch", NULL},
+        {NO_FAILOVER, HEAD + 1, "joined 2 ranges", NULL},
+        {FAILOVER, HEAD, "joined 2 ranges", NULL},
+        {FAILOVER, HEAD + 1, "joined 2 ranges", NULL},
+        {FAILOVER, HEAD + 1, "end at different batches", "authorised"},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i += test_stride()) {
@@ -262,7 +268,7 @@ static void a_log_and_its_proofs_may_end_at_different_batches(void **state)
         (void)offer(DATA, HEAD);
         remove_all("data/log");
         succeeds(audit_export, ON(offer(ARCHIVE, rows[i].log_head), .output = "data/log/"));
-        (void)ranges_of("data");
+        (void)ranges_requiring("data", rows[i].require);
         notes(rows[i].note);
     }
 }
@@ -337,8 +343,8 @@ static void heights_that_come_during_the_ranges_are_read(void **state)
     (void)state;
     begin_history(NO_FAILOVER);
     later_head = HEAD + 1;
-    succeeds(audit_replay,
-             ON(offer(PEERS, HEAD), .verify = true, .json = true, .genesis = "genesis", .jobs = 2, .checkpoints = "points"));
+    succeeds(audit_replay, ON(offer(PEERS, HEAD), .verify = true, .json = true, .genesis = "genesis",
+                              .jobs = 2, .checkpoints = "points"));
     later_head = 0;
     assert_int_equal(joined(), 2);
     has_number("as_of.height", HEAD + 1);
