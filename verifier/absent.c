@@ -34,15 +34,16 @@ bool cache_home_make(char dir[INPUT_DIR_MAX], const char *name)
     return false;
 }
 
-bool derivation_recall(struct answer *a, struct input *in, const struct anchor *anchor)
+bool derivation_recall(struct answer *a, struct input *in, const struct anchor *anchor,
+                       struct proofs_start *start)
 {
-    (void)a, (void)in, (void)anchor;
+    (void)a, (void)in, (void)anchor, (void)start;
     return false;
 }
 
-void derivation_keep(struct answer *a, const struct input *in)
+void derivation_keep(struct answer *a, const struct input *in, const struct proofs_start *start)
 {
-    (void)a, (void)in;
+    (void)a, (void)in, (void)start;
 }
 
 int dsdn_index_open(const char *dir, const uint8_t genesis[32], bool write, struct dsdn_index **out, struct dsdn_error *error)

@@ -1,30 +1,43 @@
 #include "audit/cache/derivation.h"
 
-#include "log/archive.h"
+#include "audit/derive/session.h"
 
 #include <stdlib.h>
-#include <sys/stat.h>
 
-bool derivation_recall(struct answer *a, struct input *in, const struct anchor *anchor)
+/* Followed by the hashes. */
+struct derived {
+    struct da_facts da;
+    struct proofs_start start;
+    uint64_t first_hashed;
+};
+
+bool derivation_recall(struct answer *a, struct input *in, const struct anchor *anchor,
+                       struct proofs_start *start)
 {
-    struct stat st;
-    char key[320], header[65], archive[65];
-    if (in->plan.errand.kind != ERRAND_QUESTION || in->plan.source != SOURCE_ARCHIVE || stat(in->name, &st) != 0) return false;
+    const struct audit_options *o = in->options;
+    char key[160], header[65];
+    if (in->plan.errand.kind != ERRAND_QUESTION || o->follow || in->plan.source == SOURCE_PIPE) return false;
+    const struct cache_files files = cache_files_of(in);
     dsdn_hex_encode(anchor->header.hash, 32, header);
-    dsdn_hex_encode(dsdn_archive_info(in->source)->hash, 32, archive);
-    (void)snprintf(key, sizeof key, "%s %llu %lld.%ld %d %llu %s", archive, (unsigned long long)st.st_ino, (long long)st.st_ctim.tv_sec,
-                   st.st_ctim.tv_nsec, (int)anchor->kind, (unsigned long long)anchor->header.height, header);
-    if (!answer_find(a, in, UINT64_MAX, "proofs", (const char *[]){key, in->options->to}, 2) || a->text.len < sizeof *in->da) return false;
-    struct da_facts *da = malloc(sizeof *da);
-    if (!da || dsdn_buffer_add(&in->verified.hashes, a->text.bytes + sizeof *da, a->text.len - sizeof *da, NULL)) return free(da), false;
-    in->da = memcpy(da, a->text.bytes, sizeof *da);
+    (void)snprintf(key, sizeof key, "%llu %llu %d %llu %s", (unsigned long long)files.bytes,
+                   (unsigned long long)files.changes, (int)anchor->kind,
+                   (unsigned long long)anchor->header.height, header);
+    const char *const parts[] = {key, o->to, o->require, session_checkpoint_option(o)};
+    if (!answer_find(a, in, UINT64_MAX, "proofs", parts, sizeof parts / sizeof *parts)) return false;
+    const struct derived *found = (const void *)a->text.bytes;
+    struct da_facts *da = a->text.len < sizeof *found ? NULL : malloc(sizeof *da);
+    if (!da || dsdn_buffer_add(&in->verified.hashes, (const uint8_t *)(found + 1), a->text.len - sizeof *found, NULL))
+        return free(da), false;
+    in->da = memcpy(da, &found->da, sizeof *da);
+    in->verified.first = found->first_hashed;
+    *start = found->start;
     return true;
 }
 
-void derivation_keep(struct answer *a, const struct input *in)
+void derivation_keep(struct answer *a, const struct input *in, const struct proofs_start *start)
 {
-    a->wanted &= !in->verified.first;
-    answer_add(a, in->da, sizeof *in->da);
+    a->wanted &= !start->first || in->plan.from.kind != PLACE_CHECKPOINT; /* that file is not watched */
+    answer_add(a, &(struct derived){*in->da, *start, in->verified.first}, sizeof(struct derived));
     answer_add(a, in->verified.hashes.bytes, in->verified.hashes.len);
     answer_save(a);
 }

@@ -1,7 +1,6 @@
 #include "audit/cache/directory.h"
 
 #include "audit/derive/session.h"
-#include "log/archive.h"
 #include "log/hash.h"
 #include "log/private_dir.h"
 #include "log/store/remove_tree.h"
@@ -40,6 +39,35 @@ bool cache_home_make(char dir[INPUT_DIR_MAX], const char *name)
         (int)INPUT_DIR_MAX)
         return false;
     return !dsdn_private_dir_make(dir, NULL) && descend_into(dir, "dsdn") && descend_into(dir, name);
+}
+
+static void add_file(struct cache_files *sum, int dir, const char *name)
+{
+    struct stat st;
+    if (strcmp(name, "..") == 0 || fstatat(dir, name, &st, 0) != 0) return;
+    sum->bytes += (uint64_t)st.st_size;
+    sum->changes += st.st_ino + (uint64_t)st.st_ctim.tv_sec * 1000000000 + (uint64_t)st.st_ctim.tv_nsec;
+}
+
+static void add_folder(struct cache_files *sum, const char *parent, const char *name)
+{
+    char path[CACHE_PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s/%s", parent, name);
+    DIR *dir = opendir(path);
+    for (const struct dirent *entry; dir && (entry = readdir(dir));) add_file(sum, dirfd(dir), entry->d_name);
+    if (dir) closedir(dir);
+}
+
+struct cache_files cache_files_of(const struct input *in)
+{
+    struct cache_files sum = {0};
+    char proofs[INPUT_DIR_MAX];
+    if (in->plan.source == SOURCE_ARCHIVE) add_file(&sum, AT_FDCWD, in->name);
+    if (!input_proofs_dir(in, proofs)) return sum;
+    add_folder(&sum, proofs, ".");
+    add_folder(&sum, proofs, "../days");
+    add_folder(&sum, in->dir, "segments");
+    return sum;
 }
 
 /* ---- the name ---- */
@@ -109,8 +137,7 @@ static bool make_parent(char dir[INPUT_DIR_MAX], const struct input *in)
     if (o->state)
         return snprintf(dir, INPUT_DIR_MAX, "%s", o->state) < (int)INPUT_DIR_MAX &&
                !dsdn_private_dir_make(dir, NULL) && descend_into(dir, parent_name);
-    const bool is_large = in->source->events >= EVENTS_MIN ||
-                          (in->kind == INPUT_ARCHIVE && dsdn_archive_info(input_stored(in))->len >= RECORDING_MIN);
+    const bool is_large = in->source->events >= EVENTS_MIN || cache_files_of(in).bytes >= RECORDING_MIN;
     return is_large && in->source->events <= EVENTS_MAX && cache_home_make(dir, parent_name) && has_room(dir);
 }
 
@@ -150,23 +177,11 @@ void cache_directory_file(const struct cache_directory *d, uint64_t number, cons
 
 /* ---- eviction ---- */
 
-static uint64_t bytes_in(const char *path)
-{
-    uint64_t bytes = 0;
-    struct stat st;
-    DIR *dir = opendir(path);
-    if (!dir) return 0;
-    for (const struct dirent *entry; (entry = readdir(dir));)
-        if (fstatat(dirfd(dir), entry->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0) bytes += (uint64_t)st.st_size;
-    closedir(dir);
-    return bytes;
-}
-
 /* False: the directories fit, or there is no other one. */
 static bool find_victim(const struct cache_directory *d, char victim[INPUT_DIR_MAX])
 {
     char path[INPUT_DIR_MAX];
-    uint64_t total = 0;
+    struct cache_files total = {0};
     int64_t oldest = INT64_MAX;
     memcpy(path, d->path, sizeof path);
     char *name = strrchr(path, '/') + 1;
@@ -177,13 +192,13 @@ static bool find_victim(const struct cache_directory *d, char victim[INPUT_DIR_M
         struct stat st;
         if (strspn(entry->d_name, "0123456789abcdef") != NAME_LEN || entry->d_name[NAME_LEN]) continue;
         memcpy(name, entry->d_name, NAME_LEN + 1);
-        total += bytes_in(path);
+        add_folder(&total, path, ".");
         if (strcmp(path, d->path) == 0 || stat(path, &st) != 0 || st.st_mtime >= oldest) continue;
         oldest = st.st_mtime;
         memcpy(victim, path, sizeof path);
     }
     closedir(parent);
-    return total > BYTES_MAX && oldest != INT64_MAX;
+    return total.bytes > BYTES_MAX && oldest != INT64_MAX;
 }
 
 void cache_directory_evict_others(const struct cache_directory *d)

@@ -12,6 +12,12 @@ struct cache_directory {
     uint64_t begin; /* the first batch after the starting state */
 };
 
+/* An archive, or the proofs and batches of a data directory.  Any write to them alters `changes`. */
+struct cache_files {
+    uint64_t bytes, changes;
+};
+struct cache_files cache_files_of(const struct input *in);
+
 /* Creates $XDG_CACHE_HOME/dsdn/NAME, as in the XDG Base Directory Specification. */
 bool cache_home_make(char dir[INPUT_DIR_MAX], const char *name);
 

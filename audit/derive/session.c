@@ -2,11 +2,8 @@
 
 #include "audit/decide/proven.h"
 #include "audit/fixture/input.h"
-#include "log/suggest.h"
 #include "log/typed.h"
-#include "statemachine/row_json.h"
 #include "net/clock.h"
-#include "views/address.h"
 #include "views/saved_state.h"
 
 #include <assert.h>
@@ -237,50 +234,6 @@ int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t 
     if (session_next(s) >= end) return session_reaches(s, end, error);
     int rc = s->exhausted ? DSDN_OK : dsdn_replay(s->engine, s->input->source, &options, &result, error);
     return rc ? rc : session_arrived(s, end, error);
-}
-
-/* Says which is meant, or which there are. */
-static int no_table(const struct dsdn_table_desc *const *tables, uint32_t cnt, const char *typed,
-                    struct dsdn_error *error)
-{
-    char list[200] = ""; /* the message must fit an error */
-    size_t len = 0;
-    uint32_t unlisted = 0;
-    struct dsdn_guess best = dsdn_guess_for(typed);
-    for (uint32_t i = 0; i < cnt; i++) {
-        const char *name = tables[i]->name;
-        dsdn_guess_offer(&best, name);
-        if (len + strlen(name) + 3 < sizeof list)
-            len += (size_t)snprintf(list + len, sizeof list - len, "%s%s", len ? ", " : "", name);
-        else
-            unlisted++;
-    }
-    if (best.name) return dsdn_fail(error, DSDN_E_USAGE, "unknown table \"%.80s\"; did you mean %s?", typed, best.name);
-    if (unlisted)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "unknown table \"%.80s\"; the tables are %s and %u more, which the manual lists",
-                         typed, list, unlisted);
-    return dsdn_fail(error, DSDN_E_USAGE, "unknown table \"%.80s\"; the tables are %s", typed, list);
-}
-
-int session_row(const struct session *s, const struct audit_options *options, uint32_t *table,
-                uint8_t key[DSDN_KEY_MAX], struct dsdn_error *error)
-{
-    const struct dsdn_table_desc *tables[DSDN_STATE_TABLES_MAX];
-    uint32_t cnt = dsdn_catalogue_tables(s->input->catalogue, tables);
-    int number = dsdn_table_named(tables, cnt, options->table);
-    if (number < 0) return no_table(tables, cnt, options->table, error);
-    *table = (uint32_t)number;
-    if (!options->key || !dsdn_key_parse(tables[number], options->key, key, NULL)) return DSDN_OK;
-    char in_hex[4 * DSDN_KEY_MAX];
-    const int rc = address_expand("--key", options->key, in_hex, sizeof in_hex, error);
-    return rc ? rc : dsdn_key_parse(tables[number], in_hex, key, error);
-}
-
-const char *session_key_hint(const struct audit_options *options)
-{
-    if (strcmp(options->table, "object")) return "";
-    return "; `dsdn` prints the column root, not the key: `query --table object --format ndjson` shows both";
 }
 
 int session_begin_checked(struct session *s, struct input *input, const struct place *from, uint64_t latest, struct dsdn_error *error)

@@ -68,13 +68,6 @@ int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t 
 int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct audit_options *options,
                    int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error);
 
-/* session_row finds the table that --table names and reads --key, when there is one, into key.  It needs only s->input.  USAGE. */
-int session_row(const struct session *s, const struct audit_options *options, uint32_t *table,
-                uint8_t key[DSDN_KEY_MAX], struct dsdn_error *error);
-
-/* session_key_hint follows the message that no row has --key. */
-const char *session_key_hint(const struct audit_options *options);
-
 /* ---- for commands that answer from a log without auditing it ---- */
 
 /* session_begin_checked passes over a directory's checkpoints, because whoever wrote its batches wrote those too.  The exceptions

@@ -31,8 +31,7 @@ struct audit {
 
     /* Where the proofs are pruned, it starts at a checkpoint. */
     char state[DSDN_CHECKPOINT_PATH + 66]; /* ROOT:FILE */
-    struct dsdn_origin origin;             /* of that state */
-    uint64_t first;                        /* the batch after it */
+    struct proofs_start start;
 };
 
 /* ---- the follower's directory ---- */
@@ -47,7 +46,7 @@ static int open_directory(struct audit *a, struct dsdn_error *error)
 {
     const struct audit_options *o = a->in->options;
     char *dir = a->derived.dir;
-    if (!a->in->plan.can_resume || a->first || !kept_directory(o, dir)) return log_directory(&a->derived, NULL, error);
+    if (!a->in->plan.can_resume || a->start.first || !kept_directory(o, dir)) return log_directory(&a->derived, NULL, error);
     a->in->made_state |= mkdir(o->state, 0777) == 0;
     if (!a->bookmark.file) temporary_remove(dir);
     return mkdir(dir, 0777) == 0 || errno == EEXIST ? DSDN_OK : log_directory(&a->derived, NULL, error);
@@ -156,7 +155,7 @@ int stored_proofs_open(const struct input *in, uint64_t start, uint64_t pin_heig
 static int open_proofs(struct audit *a, struct dsdn_error *error)
 {
     struct proof_stream *stream = NULL;
-    const uint64_t start = a->first ? a->origin.height : a->in->genesis.event.da_start;
+    const uint64_t start = a->start.first ? a->start.origin.height : a->in->genesis.event.da_start;
     const int rc = stored_proofs_open(a->in, start, a->trust.pin.header.height, &stream, error);
     a->trust.saved = a->bookmark.scan;
     return rc || !stream ? rc : proof_source_open(&a->trust, stream, &a->proofs, error);
@@ -166,8 +165,8 @@ static void take_state(struct audit *a, struct dsdn_engine *engine, const struct
 {
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(engine));
     (void)snprintf(a->state, sizeof a->state, "%s:%s", HEX(info->roots.state), path);
-    a->origin = header_make(head->origin_height, 0, head->origin_hash);
-    a->first = info->sequence;
+    a->start.origin = header_make(head->origin_height, 0, head->origin_hash);
+    a->start.first = info->sequence;
 }
 
 /* The checkpoint of --from, or else the directory's oldest one, from which the proofs go on. */
@@ -200,11 +199,11 @@ static int start_at_state(struct audit *a, uint64_t first_height, struct dsdn_er
     a->proofs = NULL;
     bookmark_free(&a->bookmark);
     find_state(a, first_height);
-    if (!a->first || a->origin.height < first_height) return DSDN_OK;
+    if (!a->start.first || a->start.origin.height < first_height) return DSDN_OK;
     a->options.trusted_state = a->state;
-    a->trust.start = &a->origin;
+    a->trust.start = &a->start.origin;
     if (a->trust.pin.kind == ANCHOR_BASE)
-        a->trust.pin = (struct anchor){a->origin, a->in->plan.from.kind == PLACE_CHECKPOINT ? ANCHOR_BASE : ANCHOR_SOURCE};
+        a->trust.pin = (struct anchor){a->start.origin, a->in->plan.from.kind == PLACE_CHECKPOINT ? ANCHOR_BASE : ANCHOR_SOURCE};
     return open_proofs(a, error);
 }
 
@@ -214,7 +213,7 @@ static int follow(struct audit *a, struct dsdn_error *error)
     *derived = (struct input){.options = &a->options,
                               .kind = in->kind,
                               .catalogue = in->catalogue,
-                              .source = a->first ? NULL : in->source,
+                              .source = a->start.first ? NULL : in->source,
                               .watcher = &a->comparison.base};
     if (!in->plan.reads_stored) derived->plan = in->plan;
     const struct place *to = &derived->plan.to;
@@ -259,7 +258,7 @@ static int audit(struct audit *a, struct dsdn_error *error)
     if (read.first > start && (rc = start_at_state(a, read.first, error))) return rc;
     if (!a->proofs) return prove_nothing(a->in, why, error);
     rc = follow(a, error);
-    if (!rc && a->in->plan.takes_signed && a->first > a->in->source->first) memcpy(a->in->da->gap, why, sizeof why);
+    if (!rc && a->in->plan.takes_signed && a->start.first > a->in->source->first) memcpy(a->in->da->gap, why, sizeof why);
     proof_source_result(a->proofs, &read);
     a->confirmed = a->bookmark.followed < read.trusted_end && a->bookmark.followed <= a->proofs->last;
     height_source_close(a->proofs);
@@ -289,12 +288,13 @@ static int recall_or_audit(struct audit *a, struct dsdn_error *error)
 {
     struct input *in = a->in;
     struct answer kept = {0};
-    const bool is_known = derivation_recall(&kept, in, &a->trust.pin);
+    const bool is_known = derivation_recall(&kept, in, &a->trust.pin, &a->start);
     const int rc = is_known ? DSDN_OK : audit_or_continue(a, error);
+    const uint64_t hashed_end = in->verified.first + in->verified.hashes.len / 32;
     if (is_known)
-        a->comparison = (struct comparison){.source = in->source, .equal_end = in->verified.hashes.len / 32};
-    else if (!rc && proven_whole(in->da) && !a->first && !a->comparison.spill && a->comparison.equal_end == in->verified.hashes.len / 32)
-        derivation_keep(&kept, in);
+        a->comparison = (struct comparison){.source = in->source, .equal_end = hashed_end};
+    else if (!rc && proven_whole(in->da) && !a->comparison.spill && a->comparison.equal_end == hashed_end)
+        derivation_keep(&kept, in, &a->start);
     dsdn_buffer_free(&kept.text);
     return rc;
 }
@@ -328,8 +328,8 @@ static int follow_and_confirm(struct audit *a, struct dsdn_error *error)
     if (could_not_read && in->plan.takes_signed) return prove_nothing(in, failure.message, error);
     if (rc) return *error = failure, rc;
     /* The directory's own checkpoint has named the first header, so it takes a witness to make that Celestia's. */
-    struct trust *trust = a->first && in->da ? &in->da->trust : NULL;
-    if (trust && trust->anchor.kind == ANCHOR_SOURCE && trust_witnessed(trust) >= a->origin.height) trust->anchor.kind = ANCHOR_BASE;
+    struct trust *trust = a->start.first && in->da ? &in->da->trust : NULL;
+    if (trust && trust->anchor.kind == ANCHOR_SOURCE && trust_witnessed(trust) >= a->start.origin.height) trust->anchor.kind = ANCHOR_BASE;
     return DSDN_OK;
 }
 
@@ -367,7 +367,7 @@ int stored_derive(struct input *in, struct dsdn_error *error)
         in->da = NULL;
         verified_free(&in->verified);
     } else if (!rc && in->da) {
-        rc = stored_choose_batches(in, a->first, a->comparison.equal_end, a->comparison.spill, error);
+        rc = stored_choose_batches(in, a->start.first, a->comparison.equal_end, a->comparison.spill, error);
         a->comparison.spill = NULL;
         if (!rc) rc = confirm_module(a, error);
     }

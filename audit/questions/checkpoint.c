@@ -1,5 +1,4 @@
 /* checkpoint.c: `checkpoint create | import | list | info`. */
-
 #include "audit/audit.h"
 #include "audit/check/cosignature.h"
 #include "audit/plan/ignored.h"

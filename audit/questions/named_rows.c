@@ -1,4 +1,5 @@
-#include "audit/questions/named_rows.h"
+/* named_rows.c: the rows that an event of a user's catalogue may be about.  TOUCH lines cannot name keys of numbers or text. */
+#include "audit/questions/refusal.h"
 
 #include "log/kind.h"
 #include "statemachine/engine/reducer_check.h"
@@ -55,16 +56,15 @@ static uint32_t find_row(const struct search *f, const struct dsdn_table *t, uin
     return dsdn_state_row_of(t->state, t->number, key);
 }
 
-void named_rows(const struct dsdn_catalogue *catalogue, const struct dsdn_state *s, const struct dsdn_op *op,
-                named_row_fn *found, void *self)
+void refusal_add_named(struct refusal *r, const struct dsdn_state *s, const struct dsdn_op *op)
 {
-    const struct dsdn_event_desc *desc = &catalogue->events->events[op->event];
+    const struct dsdn_event_desc *desc = &r->q->input.catalogue->events->events[op->event];
     struct search f = {.op = op, .fields = dsdn_event_fields(desc)};
     if (dsdn_event_decode(desc, op->version, op->payload, op->len, &f.event, NULL)) return;
     while (f.fields[f.field_cnt].name) f.field_cnt++;
     for (uint32_t table = DSDN_SYSTEM_TABLES; table < s->table_cnt; table++)
         for (uint32_t combination = 0; combination < LOOKUPS_MAX; combination++) {
             uint32_t row = find_row(&f, &s->tables[table], combination);
-            if (row != DSDN_NO_ROW) found(self, s, table, row);
+            if (row != DSDN_NO_ROW) refusal_add_fact(r, s, table, row);
         }
 }

@@ -77,8 +77,7 @@ static int answer(struct query *y, struct dsdn_error *error)
     const struct dsdn_table_desc *desc = q->tables[q->row.table];
     struct field fields[DSDN_CELLS_MAX];
     int rc = o->key ? find(q, error) : question_state(q, error);
-    if (!rc && o->key && !q->row.present)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s has no row with the key %.200s%s", desc->name, o->key, session_key_hint(o));
+    if (!rc && o->key && !q->row.present) return question_no_row(q, "has no row", "", error);
     if (!rc) rc = records_open(&q->records, o->out, o->output, o->force, y->format, desc->name, fields, records_fields(desc, fields), error);
     if (rc) return rc;
     rc = o->key ? show(y, q->row.key, row_value(&q->row), error) : list(y, error);

@@ -55,5 +55,7 @@ int question_state(struct question *q, struct dsdn_error *error);
 
 /* INCOMPLETE unless the batches that were read are all that --from and --to ask for. */
 int question_covered(struct question *q, struct dsdn_error *error);
+/* NOT_FOUND: "table T LACKS with the key K", followed by `when`. */
+int question_no_row(const struct question *q, const char *lacks, const char *when, struct dsdn_error *error);
 
 #endif

@@ -4,7 +4,6 @@
  * trying: the rows that the refused event is about are watched from genesis on, and the log is replayed without
  * each of the events that made them what they are, the newest first.  The first without which the refused event
  * is applied is in its way. */
-#include "audit/questions/named_rows.h"
 #include "audit/questions/refusal.h"
 #include "views/names.h"
 #include "views/story.h"
@@ -46,7 +45,7 @@ static void read_ids(struct refusal *r, const char *json, size_t len)
     }
 }
 
-static void add_fact(struct refusal *r, const struct dsdn_state *s, uint32_t table, uint32_t row)
+void refusal_add_fact(struct refusal *r, const struct dsdn_state *s, uint32_t table, uint32_t row)
 {
     const struct dsdn_table_desc *desc = s->tables[table].desc;
     const uint8_t *key = dsdn_row_at(&s->tables[table], row, desc->row_size);
@@ -83,15 +82,10 @@ static void add_touched(struct refusal *r, const struct dsdn_state *s, const str
                  dsdn_key_hash(&s->hash_key, dsdn_row_at(t, row, size), t->desc->key_len) == op->hash[i]))
             row++;
         if (row < t->row_end)
-            add_fact(r, s, op->table[i], row);
+            refusal_add_fact(r, s, op->table[i], row);
         else if (named_key(r, s, op->table[i], op->hash[i], r->missing[r->missing_cnt].key))
             r->missing[r->missing_cnt++].table = op->table[i];
     }
-}
-
-static void add_named(void *self, const struct dsdn_state *s, uint32_t table, uint32_t row)
-{
-    add_fact(self, s, table, row);
 }
 
 /* Rows that go by one id which the event names, and those that rows found so far refer to. */
@@ -100,7 +94,7 @@ static void add_related(struct refusal *r, const struct dsdn_state *s)
     for (uint32_t t = 0; t < s->table_cnt; t++) {
         for (uint32_t i = 0; s->tables[t].desc->key_len == 32 && i < r->id_cnt; i++) {
             uint32_t row = dsdn_state_row_of(s, t, r->ids[i]);
-            if (row != DSDN_NO_ROW) add_fact(r, s, t, row);
+            if (row != DSDN_NO_ROW) refusal_add_fact(r, s, t, row);
         }
     }
     for (uint32_t i = 0, cnt = r->fact_cnt; i < cnt; i++) {
@@ -111,7 +105,7 @@ static void add_related(struct refusal *r, const struct dsdn_state *s)
             uint32_t target;
             if (c->kind != DSDN_COLUMN_ref) continue;
             memcpy(&target, dsdn_row_at(t, row, t->desc->row_size) + c->offset, sizeof target);
-            add_fact(r, s, c->target, target);
+            refusal_add_fact(r, s, c->target, target);
         }
     }
 }
@@ -144,7 +138,7 @@ static void add_blamed(struct refusal *r, const struct dsdn_state *s, dsdn_outco
     if (b->what != DSDN_BLAMED_CELL && b->what != DSDN_BLAMED_ROW) return;
     uint32_t row = dsdn_state_row_of(s, b->table, b->key);
     assert(row != DSDN_NO_ROW && !r->fact_cnt);
-    add_fact(r, s, b->table, row);
+    refusal_add_fact(r, s, b->table, row);
     r->blamed = r->facts;
 }
 
@@ -178,7 +172,7 @@ static void look(void *self, const struct dsdn_state *s, const struct dsdn_step 
         read_ids(r, payload + 10, r->event_object.len - (size_t)(payload + 10 - r->event_object.bytes));
     add_blamed(r, s, step->outcome);
     add_touched(r, s, op);
-    if (r->q->input.catalogue->loaded) named_rows(r->q->input.catalogue, s, op, add_named, r);
+    if (r->q->input.catalogue->loaded) refusal_add_named(r, s, op);
     add_related(r, s);
 }
 
@@ -369,7 +363,9 @@ int why_refused(struct question *q, struct event_place place, bool people, struc
     r->place = place;
     struct dsdn_text *const texts[] = {&r->event_line, &r->event_object, &r->maker_line, &r->maker_object};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) dsdn_text_init(texts[i], 4 * TEXT_BYTES, 0);
-    int rc = scan_open(&r->scan, &q->input, DSDN_CHECK_ALL, q->options, error);
+    q->end = place.sequence + 1;
+    const bool is_signed = q->end <= q->input.source->first + q->input.source->count && question_index(q, (struct cache_need){0});
+    int rc = scan_open(&r->scan, &q->input, is_signed ? DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS : DSDN_CHECK_ALL, q->options, error);
     if (!rc) rc = find_reason(r, &found, &any, error);
     if (!rc) refusal_tell(r, text, any ? &found : NULL, people);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) dsdn_text_free(texts[i]);

@@ -67,6 +67,10 @@ struct refusal {
     int failed; /* inside the observer */
 };
 
+void refusal_add_fact(struct refusal *r, const struct dsdn_state *s, uint32_t table, uint32_t row);
+/* Adds the rows of the catalogue's own tables whose keys consist of the event's fields and its author (named_rows.c). */
+void refusal_add_named(struct refusal *r, const struct dsdn_state *s, const struct dsdn_op *op);
+
 /* Places in their order, the newest first: for qsort. */
 int newest_first(const void *a, const void *b);
 

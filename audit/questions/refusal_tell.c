@@ -18,6 +18,14 @@ enum {
     KEY_DIGITS = 16
 };
 
+#define PLACE_TEXT(place) place_text(place, (char[48]){0})
+
+static const char *place_text(const struct event_place *place, char out[48])
+{
+    (void)snprintf(out, 48, "%llu.%u.%u", (unsigned long long)place->sequence, place->bundle, place->event);
+    return out;
+}
+
 static void put_key(struct dsdn_text *t, const struct refusal *r, uint32_t table, const uint8_t *key)
 {
     dsdn_text_member_string(t, "table", r->q->tables[table]->name);
@@ -94,8 +102,7 @@ static uint32_t list_missed(const struct refusal *r, struct missing out[DSDN_EVE
 struct told {
     const struct fact *fact;
     struct member column;
-    struct event_place since;
-    bool event;
+    const struct maker *since;
 };
 
 static void told_json(const struct refusal *r, struct dsdn_text *t, const struct told *is)
@@ -108,12 +115,9 @@ static void told_json(const struct refusal *r, struct dsdn_text *t, const struct
     dsdn_text_member_string(t, "column", is->column.column->name);
     dsdn_text_member_string(t, "value", value.bytes ? value.bytes : "");
     dsdn_text_key(t, "since");
-    if (is->event) {
-        char place[64];
-        snprintf(place, sizeof place, "%llu.%u.%u", (unsigned long long)is->since.sequence, is->since.bundle,
-                 is->since.event);
-        dsdn_text_string(t, place);
-    } else
+    if (is->since->event)
+        dsdn_text_string(t, PLACE_TEXT(&is->since->place));
+    else
         dsdn_text_null(t);
     dsdn_text_close(t, '}');
     dsdn_text_free(&value);
@@ -128,9 +132,7 @@ static void told_line(const struct refusal *r, struct dsdn_text *t, const struct
     }
     dsdn_text_format(t, "    %-18s ", is->column.column->name);
     story_value(t, &is->column);
-    if (is->event)
-        dsdn_text_format(t, "  (since %llu.%u.%u)", (unsigned long long)is->since.sequence, is->since.bundle,
-                         is->since.event);
+    if (is->since->event) dsdn_text_format(t, "  (since %s)", PLACE_TEXT(&is->since->place));
     dsdn_text_put(t, "\n", 1);
 }
 
@@ -147,9 +149,7 @@ static struct told tell(const struct refusal *r, struct dsdn_text *t, const stru
         const char *at = f->row.present ? member_first(f->json.bytes) : NULL;
         while (at && member_next(&at, f->json.bytes + f->json.len, &d, &is.column)) {
             if (!is_chosen(r, f, &is.column, found, choice)) continue;
-            const struct maker *maker = &f->makers[is.column.column - d.columns];
-            is.event = maker->event;
-            is.since = maker->place;
+            is.since = &f->makers[is.column.column - d.columns];
             if (!one.fact) one = is;
             if (json)
                 told_json(r, t, &is);
@@ -227,9 +227,7 @@ static void put_cell(const struct refusal *r, struct dsdn_text *t, const struct 
     story_value(t, &one->column);
     if (plain || column->kind == DSDN_COLUMN_u64 || column->kind == DSDN_COLUMN_i64)
         dsdn_text_format(t, " (%s)", column->doc);
-    if (one->event)
-        dsdn_text_format(t, " since event %llu.%u.%u", (unsigned long long)one->since.sequence,
-                         one->since.bundle, one->since.event);
+    if (one->since->event) dsdn_text_format(t, " since event %s", PLACE_TEXT(&one->since->place));
 }
 
 static void put_cause(const struct refusal *r, struct dsdn_text *t, const struct event_place *found,
@@ -240,9 +238,7 @@ static void put_cause(const struct refusal *r, struct dsdn_text *t, const struct
         put_amounts(r, t);
         if (found) dsdn_text_format(t, "; ");
     }
-    if (found)
-        dsdn_text_format(t, "it would have been applied without event %llu.%u.%u",
-                         (unsigned long long)found->sequence, found->bundle, found->event);
+    if (found) dsdn_text_format(t, "it would have been applied without event %s", PLACE_TEXT(found));
     if (found || r->blame.amounts.first_words) return;
 
     if (r->blame.what == DSDN_BLAMED_ABSENT_ROW) {

@@ -457,15 +457,13 @@ int why_format(const struct audit_options *o, enum format *format, bool *people,
 
 static int show_history(struct why *w, struct dsdn_error *error)
 {
-    const struct audit_options *o = w->q.options;
+    char since[64];
     w->about_money = w->people && catalogue_has(w->q.input.catalogue, CATALOGUE_MONEY) && why_money_covers(w->q.row.table);
     int rc = open_index(w) ? cache_history(w->q.cache, collect, w, error) : show_replayed(w, error);
     if (!rc) rc = show_collected(w, error);
     if (rc || w->q.records.cnt) return rc;
-    if (w->q.first)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s has had no row with the key %.200s since batch %llu, where the log starts%s",
-                         o->table, o->key, (unsigned long long)w->q.first, session_key_hint(o));
-    return dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s never had a row with the key %.200s%s", o->table, o->key, session_key_hint(o));
+    (void)snprintf(since, sizeof since, " since batch %llu, where the log starts", (unsigned long long)w->q.first);
+    return question_no_row(&w->q, w->q.first ? "has had no row" : "never had a row", w->q.first ? since : "", error);
 }
 
 /* A transaction can be posted several times.  The copy that counts is the one that was applied, or else the first.  Of its
