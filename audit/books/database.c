@@ -4,17 +4,19 @@
 #include "audit/books/database.h"
 
 #include "audit/books/decimals.h"
-#include "audit/books/tables.h"
 #include "audit/tell/recheck.h"
 #include "audit/check/run.h"
+#include "log/kind.h"
 #include "roles/chain/books.h"
 #include "statemachine/engine/books.h"
+#include "views/cells.h"
 #include "views/events.h"
 #include "views/movements.h"
 
 #include <stdlib.h>
+#include <strings.h>
 
-#define TEXT_MAX ((size_t)8 << 20) /* the cells of one event */
+#define TEXT_MAX ((size_t)8 << 20) /* the cells of one event or row, or a statement */
 
 struct audit_file {
     const struct audit_options *options;
@@ -43,6 +45,87 @@ static const char *const indexes[] = {
 bool export_is_database(const struct audit_options *o)
 {
     return o->format && strcmp(o->format, "sqlite") == 0;
+}
+
+static int check_stop(const struct audit_file *f, struct dsdn_error *error)
+{
+    return options_stopped(f->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again") : DSDN_OK;
+}
+
+/* ---- the state ---- */
+
+/* A user's catalogue can have any names. */
+static bool name_is_taken(const struct dsdn_state *s, uint32_t table)
+{
+    static const char *const prefixes[] = {"events", "movements", "verdict", "sqlite_"};
+    const char *name = s->tables[table].desc->name;
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+        if (strncasecmp(name, prefixes[i], strlen(prefixes[i])) == 0) return true;
+    for (uint32_t i = 0; i < table; i++)
+        if (strcasecmp(name, s->tables[i].desc->name) == 0) return true;
+    return false;
+}
+
+/* References and movements name a row by its key text.  That equals no column if the key is a number or has
+ * several parts. */
+static bool needs_key_text(const struct field *fields, uint32_t cnt)
+{
+    for (uint32_t i = 0; i < cnt; i++)
+        if (strcasecmp(fields[i].name, "_key") == 0) return false;
+    return fields[0].type != FIELD_TEXT || (cnt > 1 && fields[1].key);
+}
+
+static int put_table(struct audit_file *f, const struct dsdn_state *s, uint32_t number, struct dsdn_error *error)
+{
+    const struct dsdn_table *t = &s->tables[number];
+    struct field fields[DSDN_CELLS_MAX + 1];
+    struct dsdn_cell cells[DSDN_CELLS_MAX + 1];
+    struct database *table;
+    uint32_t *rows = NULL;
+    char qualified[256];
+    const uint32_t cnt = records_fields(t->desc, fields);
+    const bool has_key_text = needs_key_text(fields, cnt);
+    fields[cnt] = (struct field){.name = "_key", .type = FIELD_TEXT};
+    (void)snprintf(qualified, sizeof qualified, "%s.%s", t->desc->role_name, t->desc->name);
+    int rc = database_add(f->events, &table, name_is_taken(s, number) ? qualified : t->desc->name, fields,
+                          cnt + has_key_text, error);
+    if (rc) return rc;
+    rc = dsdn_table_sorted(t, &rows, error);
+    for (uint32_t i = 0; !rc && i < t->live_cnt; i++) {
+        dsdn_row_cells(&f->text, s, number, rows[i], cells);
+        if (has_key_text) {
+            cells[cnt] = cell_of_text(&f->text, "");
+            dsdn_key_text(&f->text, t->desc, dsdn_row_at(t, rows[i], t->row_size));
+            cells[cnt].len = f->text.len - cells[cnt].at;
+        }
+        rc = database_row(table, &f->text, cells, error);
+        if (!rc) rc = check_stop(f, error);
+    }
+    free(rows);
+    return database_close(table, rc, error);
+}
+
+/* ---- events and movements ---- */
+
+/* A payload's JSON has 64-bit numbers as strings.  In the view they are integers, and REAL from 2^63 on.  A
+ * catalogue's names are identifiers, so they need no escapes. */
+static int put_event_view(struct audit_file *f, const struct dsdn_event_desc *event, struct dsdn_error *error)
+{
+    struct dsdn_text *t = &f->text;
+    dsdn_text_clear(t);
+    dsdn_text_format(
+        t,
+        "CREATE VIEW IF NOT EXISTS \"events_of_%s\" AS SELECT seq, bundle, event, time_ms, author, outcome",
+        event->name);
+    for (const struct dsdn_field *field = dsdn_event_fields(event); field->name; field++) {
+        const bool is_amount = dsdn_kinds[field->kind].form == DSDN_FORM_AMOUNT;
+        const bool is_quoted = is_amount || dsdn_kinds[field->kind].form == DSDN_FORM_DECIMAL;
+        dsdn_text_format(t, ", json_extract(payload, '$.%s%s')%s AS \"%s\"", field->name,
+                         is_amount ? ".units" : "", is_quoted ? " + 0" : "", field->name);
+    }
+    dsdn_text_format(t, " FROM events WHERE events.type = '%s'", event->name);
+    int rc = dsdn_text_status(t, error);
+    return rc ? rc : database_run(f->events, t->bytes, NULL, error);
 }
 
 static int put_movement(void *self, const struct dsdn_movement *m, struct dsdn_error *error)
@@ -96,22 +179,7 @@ static int put_batch(void *self, const struct dsdn_engine *e, const struct dsdn_
     return rc;
 }
 
-/* The object of --json, which the caller frees. */
-static int capture_report(struct run *run, int outcome, const struct dsdn_error *failure, char **report,
-                          struct dsdn_error *error)
-{
-    const struct audit_options *given = run->options;
-    struct audit_options redirected = *given;
-    size_t len;
-    redirected.out = open_memstream(report, &len);
-    if (!redirected.out) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the verdict");
-    run->options = &redirected;
-    int rc = report_json(run, outcome, failure, error);
-    run->options = given;
-    if (fclose(redirected.out) != 0 && !rc)
-        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the verdict");
-    return rc;
-}
+/* ---- the end ---- */
 
 static int put_verdict(struct audit_file *f, struct run *run, int outcome, const struct dsdn_error *failure,
                        struct dsdn_error *error)
@@ -119,7 +187,10 @@ static int put_verdict(struct audit_file *f, struct run *run, int outcome, const
     static const char *const members[] = {"ok",       "complete", "verdict", "assurance",
                                           "network",  "genesis",  "root",    "first_seq",
                                           "last_seq", "batches",  "events",  "verdict_time"};
-    char *report = NULL;
+    struct dsdn_text report;
+    dsdn_text_init(&report, SIZE_MAX / 2, 0);
+    report_write(&report, run, outcome, failure);
+    dsdn_text_line(&report);
     dsdn_text_clear(&f->text);
     dsdn_text_format(&f->text, "CREATE TABLE verdict AS SELECT %d AS status", dsdn_error_exit(outcome));
     for (size_t i = 0; i < sizeof members / sizeof *members; i++)
@@ -129,12 +200,12 @@ static int put_verdict(struct audit_file *f, struct run *run, int outcome, const
         &f->text,
         ", json_extract(?1, '$.not_proven') AS not_proven, json_extract(?1, '$.warnings') AS warnings, '' AS check_again");
     int rc = dsdn_text_status(&f->text, error);
-    if (!rc) rc = capture_report(run, outcome, failure, &report, error);
-    if (!rc) rc = database_run(f->events, f->text.bytes, report, error);
+    if (!rc) rc = dsdn_text_status(&report, error);
+    if (!rc) rc = database_run(f->events, f->text.bytes, report.bytes, error);
     if (!rc)
         rc = database_run(f->events, "UPDATE verdict SET check_again = ?1",
                           recheck_command(run, (char[RECHECK_MAX]){0}), error);
-    free(report);
+    dsdn_text_free(&report);
     return rc;
 }
 
@@ -157,10 +228,15 @@ static int decided(void *self, struct run *run, int outcome, const struct dsdn_e
     decimals_warn(&f->decimals, &run->input);
     int rc = check_entered(f, error);
     if (!rc) rc = put_verdict(f, run, outcome, failure, error);
-    if (!rc && run->started) rc = tables_export(f->events, run->session.engine, f->options, error);
+    if (run->started) {
+        const struct dsdn_state *s = dsdn_engine_state(run->session.engine);
+        const struct dsdn_event_table *types = dsdn_engine_catalogue(run->session.engine)->events;
+        for (uint32_t i = 0; !rc && i < s->table_cnt; i++) rc = put_table(f, s, i, error);
+        for (uint32_t i = 0; !rc && i < types->event_cnt; i++) rc = put_event_view(f, &types->events[i], error);
+    }
     for (size_t i = 0; !rc && i < sizeof indexes / sizeof *indexes; i++) {
         rc = database_run(f->events, indexes[i], NULL, error);
-        if (!rc) rc = check_stop(f->options, error);
+        if (!rc) rc = check_stop(f, error);
     }
     rc = close_file(f, rc, error);
     if (rc && outcome)

@@ -1,6 +1,7 @@
 #include "audit/books/statement_sheet.h"
 
 #include "audit/tell/conclusion.h"
+#include "audit/tell/members.h"
 #include "audit/tell/recheck.h"
 #include "audit/check/run.h"
 #include "log/typed.h"
@@ -209,10 +210,8 @@ static int put_object(struct sheet *s, const struct dsdn_cell cells[FIELDS], str
     if (s->movements++) dsdn_text_put(t, ",", 1);
     dsdn_text_open(t, '{');
     for (int i = 0; i < FIELDS; i++) {
-        dsdn_text_key(t, fields[i].name);
-        if (cells[i].kind == DSDN_CELL_NULL)
-            dsdn_text_null(t);
-        else if (cells[i].kind == DSDN_CELL_NUMBER && i == JOIN_KEY)
+        if (!member_key(t, fields[i].name, cells[i].kind != DSDN_CELL_NULL)) continue;
+        if (cells[i].kind == DSDN_CELL_NUMBER && i == JOIN_KEY)
             dsdn_text_decimal(t, cells[i].number, false);
         else if (cells[i].kind == DSDN_CELL_NUMBER)
             dsdn_text_u64(t, cells[i].number);
@@ -321,8 +320,7 @@ static int finish_json(struct sheet *s, const struct sheet_balance *closing, con
     dsdn_text_member_string(t, "unit", closing->denomination.unit);
     dsdn_text_member_u64(t, "status", (uint64_t)dsdn_error_exit(run->verdict.status.code));
     dsdn_text_member_string(t, "summary", sum->summary.bytes);
-    dsdn_text_key(t, "complete");
-    dsdn_text_bool(t, !run->coverage.lack.code);
+    member_bool(t, "complete", !run->coverage.lack.code);
     dsdn_text_member_string(t, "verdict", conclusion_sentence(run, (char[VERDICT_MAX]){0}));
     conclusion_members(run, t);
     dsdn_text_member_string(t, "check_again", recheck_command(run, (char[RECHECK_MAX]){0}));

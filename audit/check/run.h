@@ -253,6 +253,7 @@ void finding_write(struct dsdn_text *text, const struct dsdn_error *found);
 
 /* report_json prints the one object of --json; rc and failure are how the command ends. */
 int report_json(struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error);
+void report_write(struct dsdn_text *t, const struct run *run, int rc, const struct dsdn_error *failure);
 /* report_page writes the page of `report` to the output, or with --json its data to standard output. */
 int report_page(struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error);
 /* report_text prints the same for people; `whole`: the replay came to its end. */

@@ -6,7 +6,6 @@
 #include "views/print.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 /* Only a follower records what is settled.  An exported log directory is taken whole, like an archive. */
@@ -57,11 +56,6 @@ int derivation_run(struct derivation *d, const struct dsdn_audit_tip *tip, uint6
 
 /* ---- printing ---- */
 
-struct printing {
-    struct derivation derivation; /* first member */
-    uint32_t types;               /* a bit for each that is printed */
-};
-
 static int read_types(const struct audit_options *o, uint32_t *types, struct dsdn_error *error)
 {
     char known[256] = "";
@@ -80,18 +74,17 @@ static int read_types(const struct audit_options *o, uint32_t *types, struct dsd
 
 static int print_line(void *self, const struct dsdn_audit_line *line, struct dsdn_error *error)
 {
-    const struct printing *p = self;
-    if (!(p->types >> line->type & 1) || fwrite(line->text.bytes, line->text.len + 1, 1, p->derivation.q.options->out)) return DSDN_OK;
+    const struct derivation *d = self;
+    if (!(d->types >> line->type & 1) || fwrite(line->text.bytes, line->text.len + 1, 1, d->q.options->out)) return DSDN_OK;
     return dsdn_fail_errno(error, errno, "cannot write to standard output");
 }
 
-static int print(struct printing *p, const struct audit_options *o, struct dsdn_error *error)
+static int print(struct derivation *d, const struct audit_options *o, struct dsdn_error *error)
 {
-    struct derivation *d = &p->derivation;
     struct question *q = &d->q;
     struct dsdn_audit_tip tip;
     struct dsdn_text text;
-    int rc = read_types(o, &p->types, error);
+    int rc = read_types(o, &d->types, error);
     if (!rc) rc = derivation_open(d, o, PLACES_FROM, error);
     if (!rc) rc = question_begin(q, error);
     if (rc) return rc;
@@ -112,10 +105,8 @@ int audit_audit(const struct audit_options *o, struct dsdn_error *error)
 {
     if (o->arguments.cnt == 2) return audit_log_check(o, error);
     if (o->validator) return dsdn_fail(error, DSDN_E_USAGE, "--validator applies only to checking a file: audit FILE LOG");
-    struct printing *p = calloc(1, sizeof *p);
-    if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    int rc = print(p, o, error);
-    derivation_close(&p->derivation);
-    free(p);
+    struct derivation d = {0};
+    const int rc = print(&d, o, error);
+    derivation_close(&d);
     return rc;
 }

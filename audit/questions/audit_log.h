@@ -11,6 +11,7 @@ struct derivation {
     uint64_t settled; /* batches from here on may still be rolled back; UINT64_MAX unless the source records that */
     const struct dsdn_audit_tip *start;
     dsdn_audit_take *take;
+    uint32_t types; /* a bit for each that is printed */
     /* Called after the records of each batch; may be NULL. */
     void (*after)(struct derivation *d, const struct dsdn_prepared *batch);
 };

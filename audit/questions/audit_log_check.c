@@ -1,10 +1,10 @@
 /* audit_log_check.c: `audit FILE LOG` compares an audit log with the records that the log yields, and with their mirror. */
 #include "audit/questions/audit_log.h"
 
+#include "audit/tell/members.h"
 #include "log/text/plural.h"
 #include "sinks/audit/mirror.h"
 #include "views/address.h"
-#include "views/print.h"
 
 #include <stdlib.h>
 
@@ -186,18 +186,13 @@ static int verdict(struct check *c, struct dsdn_error *error)
 
 static void json_line(struct dsdn_text *t, const char *key, const struct kept *k)
 {
-    dsdn_text_key(t, key);
-    if (k->there)
-        dsdn_text_bytes(t, k->bytes.len ? k->bytes.bytes : (const uint8_t *)"", k->bytes.len);
-    else
-        dsdn_text_null(t);
+    if (member_key(t, key, k->there)) dsdn_text_bytes(t, k->bytes.len ? k->bytes.bytes : (const uint8_t *)"", k->bytes.len);
 }
 
 static void write_json(const struct check *c, int rc, const struct dsdn_error *why, struct dsdn_text *t)
 {
     dsdn_text_open(t, '{');
-    dsdn_text_key(t, "ok");
-    dsdn_text_bool(t, !rc);
+    member_bool(t, "ok", !rc);
     dsdn_text_member_string(t, "finding", finding_names[c->finding]);
     dsdn_text_member_string(t, "message", rc ? why->message : "");
     dsdn_text_member_u64(t, "first_batch", c->header.first_batch);
@@ -283,14 +278,12 @@ static int run(struct check *c, const struct audit_options *o, struct dsdn_error
 
 int audit_log_check(const struct audit_options *o, struct dsdn_error *error)
 {
-    struct check *c = calloc(1, sizeof *c);
-    if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    int rc = run(c, o, error);
-    dsdn_buffer_free(&c->expected.bytes);
-    dsdn_buffer_free(&c->found.bytes);
-    dsdn_buffer_free(&c->ends);
-    dsdn_audit_reader_close(&c->reader);
-    derivation_close(&c->derivation);
-    free(c);
+    struct check c = {0};
+    const int rc = run(&c, o, error);
+    dsdn_buffer_free(&c.expected.bytes);
+    dsdn_buffer_free(&c.found.bytes);
+    dsdn_buffer_free(&c.ends);
+    dsdn_audit_reader_close(&c.reader);
+    derivation_close(&c.derivation);
     return rc;
 }

@@ -4,7 +4,6 @@
 #include "audit/plan/ignored.h"
 #include "audit/derive/index_copy.h"
 #include "audit/questions/question.h"
-#include "views/print.h"
 
 #include "log/json.h"
 #include "roles/dsdn.h"

@@ -12,7 +12,6 @@
 #include "audit/check/scan.h"
 #include "audit/derive/celestia.h"
 #include "audit/heights/proof_source.h"
-#include "views/print.h"
 #include "audit/decide/words.h"
 #include "audit/tell/members.h"
 

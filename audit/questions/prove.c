@@ -3,7 +3,6 @@
 #include "audit/plan/ignored.h"
 #include "audit/questions/question.h"
 #include "audit/tell/members.h"
-#include "views/print.h"
 
 #include "statemachine/ledger.h"
 #include "statemachine/proof.h"

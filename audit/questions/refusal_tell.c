@@ -6,6 +6,7 @@
 #include "views/reasons.h"
 #include "audit/fixture/labels.h"
 #include "audit/questions/refusal.h"
+#include "audit/tell/members.h"
 #include "views/names.h"
 #include "views/story.h"
 #include "views/tokens.h"
@@ -114,11 +115,7 @@ static void told_json(const struct refusal *r, struct dsdn_text *t, const struct
     put_key(t, r, is->fact->row.table, is->fact->row.key);
     dsdn_text_member_string(t, "column", is->column.column->name);
     dsdn_text_member_string(t, "value", value.bytes ? value.bytes : "");
-    dsdn_text_key(t, "since");
-    if (is->since->event)
-        dsdn_text_string(t, PLACE_TEXT(&is->since->place));
-    else
-        dsdn_text_null(t);
+    member_text(t, "since", is->since->event ? PLACE_TEXT(&is->since->place) : NULL);
     dsdn_text_close(t, '}');
     dsdn_text_free(&value);
 }
@@ -317,7 +314,7 @@ static void answer_people(const struct refusal *r, struct dsdn_text *t, const st
 
 static void put_object(struct dsdn_text *t, const char *key, const struct dsdn_text *object)
 {
-    dsdn_text_key(t, key);
+    if (!member_key(t, key, object)) return;
     dsdn_text_put(t, object->bytes, object->len);
     t->comma = true;
     t->after_key = false;
@@ -347,12 +344,7 @@ static void answer_json(const struct refusal *r, struct dsdn_text *t, const stru
     dsdn_text_open(t, '[');
     if (needs_rows(r, &one)) (void)tell(r, t, found, ALL_ROWS, true);
     dsdn_text_close(t, ']');
-    if (found)
-        put_object(t, "made_by", &r->maker_object);
-    else {
-        dsdn_text_key(t, "made_by");
-        dsdn_text_null(t);
-    }
+    put_object(t, "made_by", found ? &r->maker_object : NULL);
     dsdn_text_init(&verdict, TEXT_BYTES, 0);
     put_verdict(r, &verdict, found, &one);
     if (verdict.failed) t->failed = verdict.failed;

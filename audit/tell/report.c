@@ -390,7 +390,7 @@ static void put_network(struct dsdn_text *t, const struct run *run)
     put_hex(t, "genesis", g->hash, g->bytes != NULL);
 }
 
-static void put_report(struct dsdn_text *t, const struct run *run, int rc, const struct dsdn_error *failure)
+void report_write(struct dsdn_text *t, const struct run *run, int rc, const struct dsdn_error *failure)
 {
     uint64_t ms = elapsed_ms(run);
     dsdn_text_open(t, '{');
@@ -426,7 +426,7 @@ int report_json(struct run *run, int rc, const struct dsdn_error *failure, struc
 {
     struct dsdn_text text;
     dsdn_text_init(&text, REPORT_MAX, 0);
-    put_report(&text, run, rc, failure);
+    report_write(&text, run, rc, failure);
     dsdn_text_line(&text);
     return print_text(run->options->out, &text, error);
 }
@@ -442,7 +442,7 @@ int report_page(struct run *run, int rc, const struct dsdn_error *failure, struc
     dsdn_text_member_string(t, "program", "dsdn-replay " DSDN_VERSION);
     dsdn_text_member_string(t, "check_again", recheck_command(run, (char[RECHECK_MAX]){0}));
     dsdn_text_key(t, "run");
-    put_report(t, run, rc, failure);
+    report_write(t, run, rc, failure);
     picture_members(run->picture, t, newest_catalogue(run));
     if (audited_batches(&run->done) && run->input.genesis.event.da_chain_id.len && !run->input.catalogue->certified) {
         dsdn_text_key(t, "outages");
