@@ -81,6 +81,17 @@ dsdn-replay audit v1/log >whole
 check whole v3 3 '.finding == "mirror"'
 check whole v1 0 '.ok'
 
+# Following the proofs needs TMPDIR.  Only the first question about unchanged files does it, and only for its own bar.
+question=(dsdn-replay query v1 --table head --state index --json)
+succeeds "${question[@]}"
+cp out first
+succeeds env TMPDIR=/nonexistent "${question[@]}"
+cmp first out || fail "the second answer differs"
+TMPDIR=/nonexistent "${question[@]}" --require included >out 2>&1 && fail "another bar reuses what the proofs have shown"
+mv v1/proofs proofs && mkdir v1/proofs
+refuses 6 "no Celestia proofs" "${question[@]}"
+rmdir v1/proofs && mv proofs v1/proofs
+
 dsdn-replay checkpoint create v1/log --at tip -o tip.checkpoint >/dev/null 2>&1 || fail "no checkpoint"
 dsdn-replay snapshot list v1/log --json | jq -e '.[0].root | length == 64' >/dev/null || fail "snapshot list shows no root"
 succeeds dsdn-replay snapshot info tip.checkpoint
