@@ -22,7 +22,7 @@ bool derivation_recall(struct answer *a, struct input *in, const struct anchor *
     (void)snprintf(key, sizeof key, "%llu %llu %d %llu %s", (unsigned long long)files.bytes,
                    (unsigned long long)files.changes, (int)anchor->kind,
                    (unsigned long long)anchor->header.height, header);
-    const char *const parts[] = {key, o->to, o->require, session_checkpoint_option(o)};
+    const char *const parts[] = {key, in->name, o->to, o->require, session_checkpoint_option(o)};
     if (!answer_find(a, in, UINT64_MAX, "proofs", parts, sizeof parts / sizeof *parts)) return false;
     const struct derived *found = (const void *)a->text.bytes;
     struct da_facts *da = a->text.len < sizeof *found ? NULL : malloc(sizeof *da);

@@ -8,9 +8,11 @@
 #define DSDN_AUDIT_CACHE_DERIVATION_H
 
 #include "audit/cache/answer.h"
+#include "statemachine/checkpoint.h"
 
 /* The checkpoint from which pruned proofs are followed.  Zero: the genesis. */
 struct proofs_start {
+    char state[DSDN_CHECKPOINT_PATH + 66]; /* ROOT:FILE */
     struct dsdn_origin origin;
     uint64_t first; /* the batch after it */
 };

@@ -28,9 +28,6 @@ struct audit {
     bool confirmed;               /* the trusted heights vouch for all that its follower has had */
     struct comparison comparison;
     struct audit_options options; /* of the follower */
-
-    /* Where the proofs are pruned, it starts at a checkpoint. */
-    char state[DSDN_CHECKPOINT_PATH + 66]; /* ROOT:FILE */
     struct proofs_start start;
 };
 
@@ -164,7 +161,7 @@ static int open_proofs(struct audit *a, struct dsdn_error *error)
 static void take_state(struct audit *a, struct dsdn_engine *engine, const struct dsdn_checkpoint_info *info, const char *path)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(engine));
-    (void)snprintf(a->state, sizeof a->state, "%s:%s", HEX(info->roots.state), path);
+    (void)snprintf(a->start.state, sizeof a->start.state, "%s:%s", HEX(info->roots.state), path);
     a->start.origin = header_make(head->origin_height, 0, head->origin_hash);
     a->start.first = info->sequence;
 }
@@ -200,7 +197,7 @@ static int start_at_state(struct audit *a, uint64_t first_height, struct dsdn_er
     bookmark_free(&a->bookmark);
     find_state(a, first_height);
     if (!a->start.first || a->start.origin.height < first_height) return DSDN_OK;
-    a->options.trusted_state = a->state;
+    a->options.trusted_state = a->start.state;
     a->trust.start = &a->start.origin;
     if (a->trust.pin.kind == ANCHOR_BASE)
         a->trust.pin = (struct anchor){a->start.origin, a->in->plan.from.kind == PLACE_CHECKPOINT ? ANCHOR_BASE : ANCHOR_SOURCE};
@@ -340,7 +337,7 @@ static int confirm_module(const struct audit *a, struct dsdn_error *error)
     struct ledger_rules found = {0};
     if (!catalogue_check(&in->genesis, NULL)) return DSDN_OK;
     const struct dsdn_rules *used = (in->catalogue->rules->past ? in->catalogue->rules->past : in->catalogue)->rules;
-    if (*a->state) (void)ledger_rules_of_checkpoint(&found, strchr(a->state, ':') + 1);
+    if (*a->start.state) (void)ledger_rules_of_checkpoint(&found, strchr(a->start.state, ':') + 1);
     ledger_rules_of_source(&found, in->source, 0);
     return found.first && dsdn_equal32(found.first->rules->identity, used->identity) ? DSDN_OK : catalogue_check(&in->genesis, error);
 }
