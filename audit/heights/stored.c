@@ -290,7 +290,8 @@ static int recall_or_audit(struct audit *a, struct dsdn_error *error)
     const uint64_t hashed_end = in->verified.first + in->verified.hashes.len / 32;
     if (is_known)
         a->comparison = (struct comparison){.source = in->source, .equal_end = hashed_end};
-    else if (!rc && proven_whole(in->da) && !a->comparison.spill && a->comparison.equal_end == hashed_end)
+    else if (!rc && proven_whole(in->da) && a->comparison.equal_end == hashed_end &&
+             (!a->comparison.spill || (!in->da->closed_end && hashed_end >= in->da->next))) /* what it has spilled was rolled back */
         derivation_keep(&kept, in, &a->start);
     dsdn_buffer_free(&kept.text);
     return rc;

@@ -51,7 +51,7 @@ def sql(query: str, path: str = "audit.db") -> list[Any]:
 
 
 def sheet(account: str, *options: str, status: int = 0) -> list[dict[str, str]]:
-    done = replay("statement", "log.dsdn", "--account", account, "--format", "csv", *options, status=status)
+    done = replay("statement", "log.dsdn", "--require", "authorised", "--account", account, "--format", "csv", *options, status=status)
     return list(csv.DictReader(done.stdout.splitlines()))
 
 
@@ -63,7 +63,7 @@ def write_log() -> None:
     Path("story").mkdir()
     Path("story/story.txt").write_text("\n".join(lines) + "\n")
     replay("export", "story", "-o", "log.dsdn")
-    replay("export", "log.dsdn", "--format", "sqlite", "-o", "audit.db")
+    replay("export", "log.dsdn", "--require", "authorised", "--format", "sqlite", "-o", "audit.db")
 
 
 class Database(unittest.TestCase):

@@ -1,6 +1,7 @@
 """The cases of test_statement.sh.  usage: statement.py DSDN-REPLAY"""
 
 import csv
+import functools
 import json
 import os
 import sqlite3
@@ -35,8 +36,14 @@ def run(line, status=0, data=b"", error=""):
     return done.stdout.decode()
 
 
+@functools.cache
+def named(source="log.dsdn"):
+    """The source with the pin that a verdict needs."""
+    return f"{source} --genesis {json.loads(run(f'{source} --json'))['genesis']}"
+
+
 def statement(account, options="", status=0, source="log.dsdn"):
-    return json.loads(run(f"statement {source} --account {account} --json {options}", status))
+    return json.loads(run(f"statement {named(source)} --account {account} --json {options}", status))
 
 
 def sql(path, query):
@@ -80,7 +87,7 @@ class Books(unittest.TestCase):
 
     def test_formats_and_sources_agree(self):
         lines = statement("treasury")["movements"]
-        run("statement - --account treasury -o treasury.csv", data=Path("log.dsdn").read_bytes())
+        run("statement - --require authorised --account treasury -o treasury.csv", data=Path("log.dsdn").read_bytes())
         rows = list(csv.DictReader(Path("treasury.csv").read_text().splitlines()))
         self.assertEqual(rows[1:-1], [{k: "" if v is None else str(v) for k, v in m.items()} for m in lines])
         (supply,) = json.loads(run("query log.dsdn --table supply --json"))
@@ -88,18 +95,18 @@ class Books(unittest.TestCase):
         paid = statement(self.bert)["movements"][1]
         self.assertEqual(paid["counterparty_address"], statement(self.ada)["address"])
         self.assertRegex(
-            run(f"statement story --account {self.bert}"),
+            run(f"statement {named('story')} --account {self.bert}"),
             rf"1\.0\.0 +transfer +\+1\.50000000 +3\.00000000  account {paid['counterparty_address']}, transaction {paid['transaction_id']}\n",
         )
 
     def test_text_ends_with_the_closing_balance(self):
-        heading, table = run(f"statement log.dsdn --account {self.bert}").split("\n\n")
+        heading, table = run(f"statement {named()} --account {self.bert}").split("\n\n")
         self.assertEqual(
             [line.split()[0] for line in heading.splitlines()],
             ["account", "address", "genesis", "received", "paid", "summary:", "verdict:", "not", "check"],
         )
         self.assertRegex(table, r"^time .*\n.* opening_balance .*\n(.* transfer .*\n){3}.* closing_balance +4\.50000000\n$")
-        self.assertRegex(run(f"statement log.dsdn --account {self.bert} --to seq:3", 6), r" 4\.50000000\n\nINCOMPLETE: .*\n$")
+        self.assertRegex(run(f"statement {named()} --account {self.bert} --to seq:3", 6), r" 4\.50000000\n\nINCOMPLETE: .*\n$")
 
     def test_a_long_text_is_whole_with_or_without_a_temporary_file(self):
         os.mkdir("long")
@@ -110,7 +117,7 @@ class Books(unittest.TestCase):
         self.assertEqual(len(balances), 4003)
         for folder in ("scratch", "missing"):
             with mock.patch.dict(os.environ, TMPDIR=folder):
-                rows = run(f"statement long.dsdn --account {self.bert}").split("\n\n")[1].splitlines()
+                rows = run(f"statement {named('long.dsdn')} --account {self.bert}").split("\n\n")[1].splitlines()
             self.assertEqual([row.split()[4] for row in rows[2:-1]] + rows[-1].split()[-1:], [*balances, balances[-1]])
         self.assertEqual(os.listdir("scratch"), [])
 
@@ -120,10 +127,10 @@ class Books(unittest.TestCase):
         balances = sheet["opening_balance"]["balance"], sheet["closing_balance"]["balance"]
         figures = "The account began with %s NUSA, received 0.00000000, paid 3.00576014, and ended with %s." % balances
         self.assertRegex(sheet["summary"], f"^{figures} This is a check of .* right signatures")
-        *_, last = csv.DictReader(run(f"statement log.dsdn --account {self.ada} --from seq:1 --format csv").splitlines())
+        *_, last = csv.DictReader(run(f"statement {named()} --account {self.ada} --from seq:1 --format csv").splitlines())
         for column in ("total_received", "total_paid", "status", "summary"):
             self.assertEqual(last[column], str(sheet[column]))
-        text = run(f"statement log.dsdn --account {self.ada} --from seq:1")
+        text = run(f"statement {named()} --account {self.ada} --from seq:1")
         self.assertIn(f"received 0.00000000 NUSA\npaid     3.00576014 NUSA\nsummary: {sheet['summary']}\n", text)
 
     def test_totals_exceed_64_bits(self):
@@ -137,13 +144,15 @@ class Books(unittest.TestCase):
         self.assertEqual(units(statement(self.bert, source="large")["total_received"]), 2 * 10**19 + 450000000)
 
     def test_the_status_is_that_of_the_audit(self):
-        run("--verify log.dsdn --require canonical", 6)
+        run("--verify log.dsdn", 6, error="--genesis")
+        run(f"statement log.dsdn --account {self.bert}", 6, error="--genesis")
+        run(f"--verify {named()} --require canonical", 6)
         sheet = statement(self.bert, "--require canonical", 6)
         self.assertEqual(sheet["status"], 6)
         self.assertIn("These figures are not confirmed", sheet["summary"])
-        text = run(f"statement log.dsdn --account {self.bert} --require canonical", 6)
+        text = run(f"statement {named()} --account {self.bert} --require canonical", 6)
         self.assertRegex(text, r" 4\.50000000\n\nINCOMPLETE: .*canonical.*\n$")
-        run("export log.dsdn --format sqlite -o low.db --require canonical", 6)
+        run(f"export {named()} --format sqlite -o low.db --require canonical", 6)
         self.assertEqual(sql("low.db", "SELECT status FROM verdict"), [(6,)])
 
     def test_a_transaction_id_stands_for_the_event_that_was_rejected(self):
@@ -187,7 +196,7 @@ class Books(unittest.TestCase):
 
     def test_mistakes_are_explained(self):
         self.assertEqual(run(f"statement log.dsdn --account {'ab' * 32}", 2, error="never held tokens"), "")
-        run("statement log.dsdn --account treasury --from seq:3", 6, error="before --from")
+        run(f"statement {named()} --account treasury --from seq:3", 6, error="before --from")
         run("statement log.dsdn", 1, error="--account")
         run("statement log.dsdn --account treasury -o a.db", 1, error="text, csv and json")
         os.mkdir("free")
@@ -205,7 +214,7 @@ class Books(unittest.TestCase):
         self.assertEqual(sql(path, "SELECT count(*) FROM events"), sql(path, "SELECT events FROM verdict"))
 
     def test_the_database_has_the_whole_audit(self):
-        for i, source in enumerate(("log.dsdn", "log.dsdn --from seq:1 --to seq:1", "fixtures/v6-lock")):
+        for i, source in enumerate((named(), f"{named()} --from seq:1 --to seq:1", named("fixtures/v6-lock"))):
             report = json.loads(run(f"--verify {source} --json"))
             run(f"export {source} --format sqlite -o {i}.db")
             self.assert_balanced(f"{i}.db")
@@ -245,7 +254,7 @@ class Books(unittest.TestCase):
             self.assertEqual(Path("own.dsdn").read_bytes(), log)
 
     def test_the_report_shows_the_flows(self):
-        tokens = json.loads(run("report log.dsdn --json --from seq:1"))["tokens"]
+        tokens = json.loads(run(f"report {named()} --json --from seq:1"))["tokens"]
         self.assertEqual(tokens["reasons"][0], {"reason": "transfer", "movements": 2, "units": "300000000"})
         self.assertEqual(tokens["receivers"][0], {"account": self.bert, "units": "300000000"})
         self.assertEqual(tokens["senders"], [{"account": self.ada, "units": str(2 * (150000000 + 288000 + 7))}])

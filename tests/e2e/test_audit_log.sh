@@ -53,12 +53,16 @@ lines=$(wc -l v1/audit.jsonl v2/audit.jsonl | sort -n | awk 'NR == 1 { print $1 
 cmp <(head -n "$lines" v1/audit.jsonl) <(head -n "$lines" v2/audit.jsonl) || fail "the validators' files differ"
 [ "$(sed -n 2p v1/audit.jsonl | tr -d '\n' | sha256sum | cut -c1-64)" = "$(sed -n 3p v1/audit.jsonl | jq -r .prev)" ] || fail "prev is not the SHA-256"
 
+# A validator without peers keeps no proofs, so only signatures vouch for its log.
+refuses 6 "pass --require authorised" dsdn-replay audit v1/log
+log=(v1/log --require authorised)
+
 # A validator can stop between recording a batch as settled and writing its records.
 last=$(tail -1 v1/audit.jsonl | jq .batch)
-dsdn-replay audit v1/log --to "seq:$last" | cmp - v1/audit.jsonl || fail "the printed records differ from the file"
-dsdn-replay audit v1/log >whole
+dsdn-replay audit "${log[@]}" --to "seq:$last" | cmp - v1/audit.jsonl || fail "the printed records differ from the file"
+dsdn-replay audit "${log[@]}" >whole
 check() { # FILE VALIDATOR STATUS JQ_CONDITION
-    dsdn-replay audit "$1" v1/log --validator "$(dsdn address "${key[$2]}" | head -n 1)" --json >report 2>said
+    dsdn-replay audit "$1" "${log[@]}" --validator "$(dsdn address "${key[$2]}" | head -n 1)" --json >report 2>said
     if [ $? != "$3" ] || ! jq -e "$4" report >/dev/null; then fail "audit $1 for $2: $(cat report said)"; fi
 }
 check whole v1 0 '.ok and .entries >= 2 and .wrong_entries == 0'
@@ -72,27 +76,16 @@ zeros=$(printf '%064d' 0)
 await send v3 "{\"type\":\"AuditRecordPosted\",\"version\":1,\"payload\":{\"log_type\":1,\"seq\":\"0\",\"prev\":\"$zeros\",\"body_hash\":\"$zeros\",
     \"ref\":\"6473646e61756431$(printf '%016x' 0 1 0)\"}}" >sent 2>&1 || fail "the entry is refused: $(cat sent)"
 start_validator v1 --audit off
-has_wrong_entry() { dsdn-replay audit whole v1/log --json 2>/dev/null | jq -e '.wrong_entries == 1' >/dev/null || { nap 0.3 && false; }; }
+has_wrong_entry() { dsdn-replay audit whole "${log[@]}" --json 2>/dev/null | jq -e '.wrong_entries == 1' >/dev/null || { nap 0.3 && false; }; }
 await has_wrong_entry || fail "the wrong entry is not counted"
 has_checkpoint() { compgen -G 'v1/log/checkpoints/*.checkpoint' >/dev/null || { deposit && false; }; } # it takes eleven batches
 await has_checkpoint || fail "v1 writes no checkpoint"
 stop v1
-dsdn-replay audit v1/log >whole
+dsdn-replay audit "${log[@]}" >whole
 check whole v3 3 '.finding == "mirror"'
 check whole v1 0 '.ok'
 
-# Following the proofs needs TMPDIR.  Only the first question about unchanged files does it, and only for its own bar.
-question=(dsdn-replay query v1 --table head --state index --json)
-succeeds "${question[@]}"
-cp out first
-succeeds env TMPDIR=/nonexistent "${question[@]}"
-cmp first out || fail "the second answer differs"
-TMPDIR=/nonexistent "${question[@]}" --require included >out 2>&1 && fail "another bar reuses what the proofs have shown"
-mv v1/proofs proofs && mkdir v1/proofs
-refuses 6 "no Celestia proofs" "${question[@]}"
-rmdir v1/proofs && mv proofs v1/proofs
-
-dsdn-replay checkpoint create v1/log --at tip -o tip.checkpoint >/dev/null 2>&1 || fail "no checkpoint"
+dsdn-replay checkpoint create "${log[@]}" --at tip -o tip.checkpoint >/dev/null 2>&1 || fail "no checkpoint"
 dsdn-replay snapshot list v1/log --json | jq -e '.[0].root | length == 64' >/dev/null || fail "snapshot list shows no root"
 succeeds dsdn-replay snapshot info tip.checkpoint
 flip tip.checkpoint $(($(stat -c %s tip.checkpoint) - 60))

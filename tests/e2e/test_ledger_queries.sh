@@ -43,4 +43,16 @@ until_says "a deadline has failed" c.log
 ends 0 fetch "${address[a]}/metrics"
 used=$(grep -oh 'dsdn_ledger_[a-z_0-9]*' "$root"/packaging/monitoring/{*.rules.yml,grafana.json}) || fail "the rules use no metric of a ledger"
 for name in $used; do grep -q "^${name}[ {]" out || fail "the sequencer has no metric $name"; done
+
+# Following the proofs needs TMPDIR.  Only the first question about unchanged files does it, and only for its own bar.
+stop a
+question=(dsdn-replay query a --table head --state index --json)
+ends 0 "${question[@]}"
+mv out first
+ends 0 env TMPDIR=/nonexistent "${question[@]}"
+cmp first out || fail "the second answer differs"
+TMPDIR=/nonexistent "${question[@]}" --require included >out 2>&1 && fail "another bar reuses what the proofs have shown"
+rm a/proofs/*
+rm -rf a/days
+refuses 6 "no Celestia proofs" "${question[@]}"
 exit $failed

@@ -78,18 +78,18 @@ unit=$(grep -oE '\b1 [A-Za-z]+' receipt | head -n 1 | cut -d' ' -f2)
 [ "$printed_address" = "$bob" ] && [ -n "$printed_id" ] && [ -n "$unit" ] || fail "the receipt: $(cat receipt)"
 succeeds dsdn-replay export coordinator -o books.dsdn
 auditing=(books.dsdn --genesis genesis.json --require authorised)
-succeeds dsdn-replay statement "${auditing[@]}" --account "$printed_address"
-says "transfer  *+1.00000000 .*account $(dsdn address -q), transaction $printed_id"
+dsdn-replay statement "${auditing[@]}" --account "$printed_address" >out || fail "statement"
+says "+1.00000000            1.00000000  account $(dsdn address "${key[alice]}" | head -n 1), transaction $printed_id"
 says "received 3.00000000 $unit"
-succeeds dsdn-replay statement "${auditing[@]}" --account "${key[alice]}" --json
+dsdn-replay statement "${auditing[@]}" --account "${key[alice]}" --json >out || fail "statement"
 jq -e --arg id "$printed_id" '[.movements[] | select(.transaction_id == $id and .reason == "transfer") | .paid, .unit, .counterparty_address] | join(" ")' out |
     grep -qxF "\"1.00000000 $unit $printed_address\"" || fail "the payer's statement: $(head -c 1500 out)"
-succeeds dsdn-replay inspect "${auditing[@]}" --where "transaction_id == $printed_id && payload.to == $printed_address" --json
+dsdn-replay inspect "${auditing[@]}" --where "transaction_id == $printed_id && payload.to == $printed_address" --json >out || fail "inspect"
 jq -e --arg id "$printed_id" 'map(.transaction_id) == [$id]' out >/dev/null || fail "inspect: $(cat out)"
-succeeds dsdn-replay why "${auditing[@]}" --event "$printed_id" --format story
+dsdn-replay why "${auditing[@]}" --event "$printed_id" --format story >out || fail "why"
 says "Transfer by ${key[alice]}"
 says "verdict: applied"
-succeeds dsdn-replay why "${auditing[@]}" --table account --key "$printed_address" --format story
+dsdn-replay why "${auditing[@]}" --table account --key "$printed_address" --format story >out || fail "why"
 says "transfer: 1.00000000 $unit from"
 says "transaction $printed_id"
 succeeds dsdn-replay export "${auditing[@]}" --format sqlite -o books.db
