@@ -49,7 +49,9 @@ bool export_is_database(const struct audit_options *o)
 
 static int check_stop(const struct audit_file *f, struct dsdn_error *error)
 {
-    return options_stopped(f->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again") : DSDN_OK;
+    return options_stopped(f->options)
+               ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again")
+               : DSDN_OK;
 }
 
 /* ---- the state ---- */
@@ -75,7 +77,8 @@ static bool needs_key_text(const struct field *fields, uint32_t cnt)
     return fields[0].type != FIELD_TEXT || (cnt > 1 && fields[1].key);
 }
 
-static int put_table(struct audit_file *f, const struct dsdn_state *s, uint32_t number, struct dsdn_error *error)
+static int put_table(struct audit_file *f, const struct dsdn_state *s, uint32_t number,
+                     struct dsdn_error *error)
 {
     const struct dsdn_table *t = &s->tables[number];
     struct field fields[DSDN_CELLS_MAX + 1];
@@ -232,7 +235,8 @@ static int decided(void *self, struct run *run, int outcome, const struct dsdn_e
         const struct dsdn_state *s = dsdn_engine_state(run->session.engine);
         const struct dsdn_event_table *types = dsdn_engine_catalogue(run->session.engine)->events;
         for (uint32_t i = 0; !rc && i < s->table_cnt; i++) rc = put_table(f, s, i, error);
-        for (uint32_t i = 0; !rc && i < types->event_cnt; i++) rc = put_event_view(f, &types->events[i], error);
+        for (uint32_t i = 0; !rc && i < types->event_cnt; i++)
+            rc = put_event_view(f, &types->events[i], error);
     }
     for (size_t i = 0; !rc && i < sizeof indexes / sizeof *indexes; i++) {
         rc = database_run(f->events, indexes[i], NULL, error);

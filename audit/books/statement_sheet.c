@@ -15,36 +15,36 @@
 #include <sys/mman.h>
 
 /* The columns of CSV, which are also the members of a movement in JSON. */
-#define COLUMNS(X) \
-    X(TIME, "time", TEXT) \
-    X(SEQ, "seq", TEXT) \
-    X(BUNDLE, "bundle", TEXT) \
-    X(EVENT, "event", TEXT) \
-    X(CAUSE, "cause", TEXT) \
-    X(REASON, "reason", TEXT) \
-    X(KIND, "counterparty_kind", TEXT) \
-    X(OWNER, "counterparty", TEXT) \
-    X(SUBJECT, "counterparty_subject", TEXT) \
-    X(RECEIVED, "received", TEXT) \
-    X(PAID, "paid", TEXT) \
-    X(BALANCE, "balance", TEXT) \
-    X(AMOUNT, "amount", DECIMAL) \
-    X(UNITS, "units", DECIMAL) \
-    X(BALANCE_UNITS, "balance_units", TEXT) \
-    X(UNIT, "unit", TEXT) \
-    X(JOIN_KEY, "counterparty_key", TEXT) \
-    X(PLAIN_TIME, "time_utc", TEXT) \
-    X(ACCOUNT, "account", TEXT) \
-    X(COMPLETE, "complete", TEXT) \
-    X(NOTES, "notes", TEXT) \
-    X(TRANSACTION, "transaction_id", TEXT) \
-    X(ADDRESS, "counterparty_address", TEXT) \
-    X(TOTAL_RECEIVED, "total_received", TEXT) \
-    X(TOTAL_PAID, "total_paid", TEXT) \
-    X(STATUS, "status", TEXT) \
+#define COLUMNS(X)                                                                                           \
+    X(TIME, "time", TEXT)                                                                                    \
+    X(SEQ, "seq", TEXT)                                                                                      \
+    X(BUNDLE, "bundle", TEXT)                                                                                \
+    X(EVENT, "event", TEXT)                                                                                  \
+    X(CAUSE, "cause", TEXT)                                                                                  \
+    X(REASON, "reason", TEXT)                                                                                \
+    X(KIND, "counterparty_kind", TEXT)                                                                       \
+    X(OWNER, "counterparty", TEXT)                                                                           \
+    X(SUBJECT, "counterparty_subject", TEXT)                                                                 \
+    X(RECEIVED, "received", TEXT)                                                                            \
+    X(PAID, "paid", TEXT)                                                                                    \
+    X(BALANCE, "balance", TEXT)                                                                              \
+    X(AMOUNT, "amount", DECIMAL)                                                                             \
+    X(UNITS, "units", DECIMAL)                                                                               \
+    X(BALANCE_UNITS, "balance_units", TEXT)                                                                  \
+    X(UNIT, "unit", TEXT)                                                                                    \
+    X(JOIN_KEY, "counterparty_key", TEXT)                                                                    \
+    X(PLAIN_TIME, "time_utc", TEXT)                                                                          \
+    X(ACCOUNT, "account", TEXT)                                                                              \
+    X(COMPLETE, "complete", TEXT)                                                                            \
+    X(NOTES, "notes", TEXT)                                                                                  \
+    X(TRANSACTION, "transaction_id", TEXT)                                                                   \
+    X(ADDRESS, "counterparty_address", TEXT)                                                                 \
+    X(TOTAL_RECEIVED, "total_received", TEXT)                                                                \
+    X(TOTAL_PAID, "total_paid", TEXT)                                                                        \
+    X(STATUS, "status", TEXT)                                                                                \
     X(SUMMARY, "summary", TEXT)
 #define AS_NUMBER(number, title, kind) number,
-#define AS_FIELD(number, title, kind) {.name = (title), .type = FIELD_##kind},
+#define AS_FIELD(number, title, kind)  {.name = (title), .type = FIELD_##kind},
 enum { COLUMNS(AS_NUMBER) FIELDS };
 static const struct field fields[FIELDS] = {COLUMNS(AS_FIELD)};
 
@@ -65,7 +65,8 @@ int sheet_choose(struct sheet *s, const struct audit_options *o, struct dsdn_err
 
 /* ---- the table of a text statement ---- */
 
-/* The file has no name, so nothing is left however the program ends.  Without a place for one, it is in memory. */
+/* The file has no name, so nothing is left however the program ends.  Without a place for one, it is in
+ * memory. */
 static FILE *temporary_file(void)
 {
     char dir[INPUT_DIR_MAX], path[INPUT_DIR_MAX + 8];
@@ -161,7 +162,8 @@ static int put_balance(struct sheet *s, const char *name, const struct sheet_bal
 static int put_title(struct sheet *s, struct dsdn_error *error)
 {
     struct dsdn_text *t = records_begin(&s->records);
-    const char *account = s->account.bytes, *address = holder_address(&s->holder, (char[ADDRESS_TEXT_LEN]){0});
+    const char *account = s->account.bytes,
+               *address = holder_address(&s->holder, (char[ADDRESS_TEXT_LEN]){0});
     char genesis[65];
     dsdn_hex_encode(s->input->genesis.hash, 32, genesis);
     if (s->format == FORMAT_JSON) {
@@ -172,7 +174,7 @@ static int put_title(struct sheet *s, struct dsdn_error *error)
         if (address) dsdn_text_format(t, "address  %s\n", address);
         dsdn_text_format(t, "genesis  %s", genesis);
         (void)fprintf(s->table, "\n" TEXT_COLUMNS "  counterparty\n", "time", "place", "reason",
-                         s->opening.denomination.unit, "balance");
+                      s->opening.denomination.unit, "balance");
     }
     return records_end(&s->records, error);
 }
@@ -251,7 +253,8 @@ int sheet_movement(struct sheet *s, const struct movement_place *place, const st
         if (place->transaction_id) dsdn_text_format(&s->cells, ", transaction ");
         (void)cell_of_id(&s->cells, place->transaction_id);
         if (s->cells.failed) return dsdn_text_status(&s->cells, error);
-        (void)fprintf(s->table, TEXT_COLUMNS "  %.*s\n", time, where, reason, amount, left, (int)s->cells.len, s->cells.bytes);
+        (void)fprintf(s->table, TEXT_COLUMNS "  %.*s\n", time, where, reason, amount, left, (int)s->cells.len,
+                      s->cells.bytes);
         return check_table(s, error);
     }
     struct dsdn_cell cells[FIELDS];
@@ -283,11 +286,12 @@ static void add_up(const struct sheet *s, const struct sheet_balance *closing, c
 {
     const struct denomination d = closing->denomination;
     dsdn_text_init(&sum->summary, CELLS_MAX, 0);
-    dsdn_text_format(&sum->summary, "%s began with %s %s, received %s, paid %s, and ended with %s. ",
-                     run->verdict.status.code ? "These figures are not confirmed: the account" : "The account",
-                     movement_amount(d, s->opening.units, (char[CLI_TOKENS_LEN]){0}), d.unit,
-                     movement_sum(d.decimals, s->received, sum->received), movement_sum(d.decimals, s->paid, sum->paid),
-                     movement_amount(d, closing->units, (char[CLI_TOKENS_LEN]){0}));
+    dsdn_text_format(
+        &sum->summary, "%s began with %s %s, received %s, paid %s, and ended with %s. ",
+        run->verdict.status.code ? "These figures are not confirmed: the account" : "The account",
+        movement_amount(d, s->opening.units, (char[CLI_TOKENS_LEN]){0}), d.unit,
+        movement_sum(d.decimals, s->received, sum->received), movement_sum(d.decimals, s->paid, sum->paid),
+        movement_amount(d, closing->units, (char[CLI_TOKENS_LEN]){0}));
     conclusion_paragraph(run, &sum->summary);
 }
 
@@ -337,11 +341,12 @@ static int finish_text(struct sheet *s, const struct sheet_balance *closing, con
     int rc = put_balance(s, "closing_balance", closing, error);
     if (rc) return rc;
     struct dsdn_text *t = records_begin(&s->records);
-    dsdn_text_format(t, "received %s %s\npaid     %s %s\nsummary: %.*s\n", sum->received, unit, sum->paid, unit,
-                     (int)dsdn_shown(sum->summary.bytes, sum->summary.len), sum->summary.bytes);
+    dsdn_text_format(t, "received %s %s\npaid     %s %s\nsummary: %.*s\n", sum->received, unit, sum->paid,
+                     unit, (int)dsdn_shown(sum->summary.bytes, sum->summary.len), sum->summary.bytes);
     conclusion_notes(run, "\n", t);
     if (status->code)
-        (void)fprintf(s->table, "\n%s: %s\n", dsdn_error_exit(status->code) == 6 ? "INCOMPLETE" : "NOT CONFIRMED", status->message);
+        (void)fprintf(s->table, "\n%s: %s\n",
+                      dsdn_error_exit(status->code) == 6 ? "INCOMPLETE" : "NOT CONFIRMED", status->message);
     return records_end(&s->records, error);
 }
 
@@ -354,7 +359,10 @@ int sheet_finish(struct sheet *s, const struct sheet_balance *closing, const str
     decimals_warn(&s->decimals, s->input);
     add_up(s, closing, run, &sum);
     if (!rc) rc = dsdn_text_status(&sum.summary, error);
-    if (!rc) rc = (s->format == FORMAT_CSV ? finish_csv : s->format == FORMAT_JSON ? finish_json : finish_text)(s, closing, run, &sum, error);
+    if (!rc)
+        rc = (s->format == FORMAT_CSV    ? finish_csv
+              : s->format == FORMAT_JSON ? finish_json
+                                         : finish_text)(s, closing, run, &sum, error);
     dsdn_text_free(&sum.summary);
     return rc;
 }

@@ -26,7 +26,8 @@ bool derivation_recall(struct answer *a, struct input *in, const struct anchor *
     if (!answer_find(a, in, UINT64_MAX, "proofs", parts, sizeof parts / sizeof *parts)) return false;
     const struct derived *found = (const void *)a->text.bytes;
     struct da_facts *da = a->text.len < sizeof *found ? NULL : malloc(sizeof *da);
-    if (!da || dsdn_buffer_add(&in->verified.hashes, (const uint8_t *)(found + 1), a->text.len - sizeof *found, NULL))
+    if (!da || dsdn_buffer_add(&in->verified.hashes, (const uint8_t *)(found + 1),
+                               a->text.len - sizeof *found, NULL))
         return free(da), false;
     in->da = memcpy(da, &found->da, sizeof *da);
     in->verified.first = found->first_hashed;

@@ -11,10 +11,15 @@ static int no_table(const struct question *q, uint32_t cnt, struct dsdn_error *e
     struct dsdn_guess guess = dsdn_guess_for(q->options->table);
     uint32_t listed = 0;
     for (uint32_t i = 0; i < cnt; i++) dsdn_guess_offer(&guess, q->tables[i]->name);
-    if (guess.name) return dsdn_fail(error, DSDN_E_USAGE, "unknown table \"%.80s\"; did you mean %s?", guess.wanted, guess.name);
+    if (guess.name)
+        return dsdn_fail(error, DSDN_E_USAGE, "unknown table \"%.80s\"; did you mean %s?", guess.wanted,
+                         guess.name);
     for (; listed < cnt && strlen(list) + strlen(q->tables[listed]->name) < 197; listed++)
-        (void)snprintf(list + strlen(list), sizeof list - strlen(list), "%s%s", listed ? ", " : "", q->tables[listed]->name);
-    if (listed < cnt) (void)snprintf(list + strlen(list), sizeof list - strlen(list), " and %u more, which the manual lists", cnt - listed);
+        (void)snprintf(list + strlen(list), sizeof list - strlen(list), "%s%s", listed ? ", " : "",
+                       q->tables[listed]->name);
+    if (listed < cnt)
+        (void)snprintf(list + strlen(list), sizeof list - strlen(list),
+                       " and %u more, which the manual lists", cnt - listed);
     return dsdn_fail(error, DSDN_E_USAGE, "unknown table \"%.80s\"; the tables are %s", guess.wanted, list);
 }
 
@@ -46,7 +51,8 @@ int question_open(struct question *q, const struct audit_options *o, const char 
     if (rc) return rc;
     q->first = q->from.kind == PLACE_SEQUENCE ? q->from.number : 0;
     q->end = q->to.kind == PLACE_SEQUENCE ? q->to.number + 1 : UINT64_MAX;
-    q->has_successor = is_searched && q->end < in->source->first + in->source->count && !proven_below(in->da, q->end + 1);
+    q->has_successor =
+        is_searched && q->end < in->source->first + in->source->count && !proven_below(in->da, q->end + 1);
     const uint32_t table_cnt = dsdn_catalogue_tables(in->catalogue, q->tables);
     return o->table ? find_row(q, table_cnt, error) : DSDN_OK;
 }
@@ -104,7 +110,9 @@ int question_replay(struct question *q, batch_visitor *visit, struct dsdn_error 
     const struct dsdn_source *source = q->input.source;
     const uint64_t known = source->count == UINT64_MAX ? 0 : source->first + source->count;
     const uint64_t last = q->end == UINT64_MAX ? known : q->end;
-    const bool is_indexed = q->cache && !visit; /* the chain leads to the index's last batch, but a directory may grow beyond it */
+    const bool is_indexed =
+        q->cache &&
+        !visit; /* the chain leads to the index's last batch, but a directory may grow beyond it */
     struct dsdn_replay_options replay = session_checked(&q->input, is_indexed ? q->next : q->end);
     if (is_indexed) replay.skip = ~DSDN_CHECK_BODY;
     replay.end_time_ms = q->to.kind == PLACE_TIME ? q->to.number : 0;
@@ -118,8 +126,11 @@ int question_replay(struct question *q, batch_visitor *visit, struct dsdn_error 
     progress_hide(&q->progress);
     q->next = session_next(&q->session);
     if (!rc && o->at) rc = session_arrived(&q->session, q->end, error);
-    const bool has_followed = q->to.kind == PLACE_TIME && !proven_below(q->input.da, q->next + 1); /* up to a time that was yet to come */
-    return !rc && (has_followed || (q->has_successor && q->next == q->end)) ? scan_successor(&q->input, q->session.engine, error) : rc;
+    const bool has_followed = q->to.kind == PLACE_TIME &&
+                              !proven_below(q->input.da, q->next + 1); /* up to a time that was yet to come */
+    return !rc && (has_followed || (q->has_successor && q->next == q->end))
+               ? scan_successor(&q->input, q->session.engine, error)
+               : rc;
 }
 
 int question_batches(struct question *q, batch_visitor *visit, struct dsdn_error *error)
@@ -155,6 +166,8 @@ int question_covered(struct question *q, struct dsdn_error *error)
 int question_no_row(const struct question *q, const char *lacks, const char *when, struct dsdn_error *error)
 {
     const struct audit_options *o = q->options;
-    const char *hint = "; `dsdn` prints the column root, not the key: `query --table object --format ndjson` shows both";
-    return dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s %s with the key %.200s%s%s", o->table, lacks, o->key, when, strcmp(o->table, "object") == 0 ? hint : "");
+    const char *hint =
+        "; `dsdn` prints the column root, not the key: `query --table object --format ndjson` shows both";
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s %s with the key %.200s%s%s", o->table, lacks, o->key,
+                     when, strcmp(o->table, "object") == 0 ? hint : "");
 }

@@ -43,7 +43,8 @@ void question_close(struct question *q);
 /* Opens q->cache, with the question's own range in `need`.  False: the caller must replay. */
 bool question_index(struct question *q, struct cache_need need);
 
-/* Begins the session at or before q->first, and raises q->first to its start if the log has nothing earlier. */
+/* Begins the session at or before q->first, and raises q->first to its start if the log has nothing earlier.
+ */
 int question_begin(struct question *q, struct dsdn_error *error);
 /* Replays from the session's place up to q->end.  `visit` may be NULL, and also gets the batches before
  * q->first. */

@@ -14,7 +14,13 @@ static const struct question {
     command *function;
     struct audit_options options; /* the last argument is the source */
 } questions[] = {
-#define ASK(function, ...) {function, {AUDIT_DEFAULTS, .arguments.cnt = 1, .force = true, __VA_ARGS__}}
+#define ASK(function, ...)                                                                                   \
+    {                                                                                                        \
+        function,                                                                                            \
+        {                                                                                                    \
+            AUDIT_DEFAULTS, .arguments.cnt = 1, .force = true, __VA_ARGS__                                   \
+        }                                                                                                    \
+    }
     ASK(audit_query, HEAD, .at = ""),
     ASK(audit_query, .table = "nonce", .at = ""),
     ASK(audit_why, HEAD, .at = "", .output = "answer"),
@@ -35,6 +41,7 @@ static int ask(const struct question *q, const char *source, const char *end, co
     if (o.at) o.at = end;
     if (o.to) o.to = end;
     o.state = index;
+    o.require = "authorised";
     (void)unlink("answer");
     return run(q->function, o);
 }
@@ -67,7 +74,7 @@ static void a_forged_batch_ends_a_question_as_it_ends_an_audit(void **state)
         char name[16];
         (void)snprintf(name, sizeof name, "forged%zu", i);
         make_log(name, flaws[i]);
-        const int code = run(audit_replay, ON(name, .verify = true));
+        const int code = run(audit_replay, SIGNED(name, .verify = true));
         assert_int_equal(dsdn_error_exit(code), 3);
         all_refuse(name, "seq:9", code);
     }
@@ -100,7 +107,7 @@ static void an_index_does_not_answer_beyond_its_source(void **state)
         assert_int_equal(ask(q, "log", "seq:9", "shared"), DSDN_OK);
         assert_int_not_equal(ask(q, "short", "seq:9", "shared"), DSDN_OK);
     }
-    succeeds(audit_query, ON("short", HEAD, .format = "json", .state = "shared"));
+    succeeds(audit_query, SIGNED("short", HEAD, .format = "json", .state = "shared"));
     has_string("0.batch_hash", honest.hashes[8]);
 }
 
@@ -108,17 +115,62 @@ static void an_index_does_not_lend_its_checks_to_another_signature(void **state)
 {
     (void)state;
     make_log("resigned", (struct flaws){.signature = 1 << 9});
-    succeeds(audit_query, ON("log", HEAD, .state = "lent"));
-    fails(audit_why, ON("resigned", HEAD, .state = "lent"), DSDN_E_CHAIN, "batch 9 has changed");
+    succeeds(audit_query, SIGNED("log", HEAD, .state = "lent"));
+    fails(audit_why, SIGNED("resigned", HEAD, .state = "lent"), DSDN_E_CHAIN, "batch 9 has changed");
 }
 
 static void a_listing_that_ends_early_is_incomplete(void **state)
 {
     (void)state;
-    fails(audit_inspect, ON("log", .to = "seq:12", .output = "early.csv"), DSDN_E_INCOMPLETE, "before --to");
+    fails(audit_inspect, SIGNED("log", .to = "seq:12", .output = "early.csv"), DSDN_E_INCOMPLETE,
+          "before --to");
     assert_false(exists("early.csv"));
-    fails(extract, ON("log", .to = "time:99000", .output = "early"), DSDN_E_INCOMPLETE, "may lack batches");
+    fails(extract, SIGNED("log", .to = "time:99000", .output = "early"), DSDN_E_INCOMPLETE,
+          "may lack batches");
     assert_false(exists("early"));
+}
+
+/* At the first sign of progress, the directory `self` gets batches 9 to 11 of the archive "tail". */
+static void grow(void *self, const struct audit_step *step)
+{
+    struct dsdn_store *store;
+    struct dsdn_source *source;
+    struct dsdn_buffer buffer = {0};
+    struct dsdn_record record;
+    uint8_t hash[32];
+    if (!step || !exists("tail")) return;
+    assert_int_equal(dsdn_store_open(self, &(struct dsdn_store_options){.write = true}, &store, NULL, NULL),
+                     DSDN_OK);
+    assert_int_equal(dsdn_archive_open(&dsdn_io_system, "tail", 0, &source, NULL), DSDN_OK);
+    assert_int_equal(dsdn_source_seek(source, 9, NULL), DSDN_OK);
+    while (!dsdn_source_next(source, &buffer, &record, NULL)) {
+        dsdn_batch_hash(record.batch, hash);
+        assert_int_equal(dsdn_store_append_certified(store, record.certificate, record.batch, record.len,
+                                                     record.sequence, hash, record.sequence == 10 ? 2 : 1, 0,
+                                                     NULL),
+                         DSDN_OK);
+    }
+    assert_int_equal(dsdn_store_sync(store, NULL), DSDN_OK);
+    dsdn_store_close(store);
+    dsdn_source_close(source);
+    dsdn_buffer_free(&buffer);
+    assert_int_equal(unlink("tail"), 0);
+}
+
+#define GROWING(name, ...)                                                                                   \
+    SIGNED(name, .progress = grow, .self = (char[]){name}, .force_progress = true, __VA_ARGS__)
+
+static void what_a_directory_gains_meanwhile_is_not_taken_unchecked(void **state)
+{
+    (void)state;
+    make_log("tail", (struct flaws){.signature = 1 << 10});
+    succeeds(audit_export, ON("tail", .to = "seq:8", .output = "asked/"));
+    succeeds(audit_export, ON("tail", .to = "seq:8", .output = "watched/"));
+    succeeds(audit_query, GROWING("asked", .table = "head", .format = "json", .state = "asked.index"));
+    assert_false(exists("tail"));
+    has_string("0.batch_hash", honest.hashes[8]);
+    make_log("tail", (struct flaws){.signature = 1 << 10});
+    fails(audit_inspect, GROWING("watched", .follow = true, .to = "time:19500"), DSDN_E_SIGNATURE, "");
 }
 
 int test_forgeries(void)
@@ -131,6 +183,7 @@ int test_forgeries(void)
         cmocka_unit_test(an_index_does_not_answer_beyond_its_source),
         cmocka_unit_test(an_index_does_not_lend_its_checks_to_another_signature),
         cmocka_unit_test(a_listing_that_ends_early_is_incomplete),
+        cmocka_unit_test(what_a_directory_gains_meanwhile_is_not_taken_unchecked),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("forgeries", tests, rig_open, rig_close);
