@@ -129,7 +129,6 @@ target_link_libraries(test_wasm_run PRIVATE m)
 target_link_libraries(test_wasm_witness PRIVATE dsdn_exec)
 target_compile_definitions(test_wasm_witness PRIVATE DSDN_WASM_FILES="${CMAKE_CURRENT_BINARY_DIR}/wasm")
 add_dependencies(test_wasm_witness wasm_modules)
-target_link_libraries(test_carrier_nng PRIVATE ${NNG_LIBRARY}) # what the carrier speaks with
 target_link_libraries(test_link PRIVATE OpenSSL::SSL)
 target_link_libraries(test_server_tls PRIVATE OpenSSL::SSL)
 target_link_libraries(test_head_socket PRIVATE OpenSSL::SSL)

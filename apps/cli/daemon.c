@@ -28,13 +28,6 @@ bool daemon_read_relay(void *options, const char *text)
     return true;
 }
 
-bool daemon_read_plain(void *options, const char *text)
-{
-    struct host_options *o = options;
-    o->tls_only = strcmp(text, "off") == 0;
-    return o->tls_only || strcmp(text, "on") == 0;
-}
-
 void daemon_announce(const char *line)
 {
     puts(line);

@@ -11,7 +11,6 @@
 bool daemon_read_trusted_header(void *options, const char *text);
 bool daemon_read_history(void *options, const char *text);
 bool daemon_read_relay(void *options, const char *text);
-bool daemon_read_plain(void *options, const char *text);
 /* daemon_announce prints the line that scripts wait for. */
 void daemon_announce(const char *line);
 
@@ -101,10 +100,6 @@ void daemon_announce(const char *line);
      "who may use the administrative routes besides this host: ADDRESS[/BITS],... or any\n" \
      "These routes change something without needing a signature; a node's are /scrub, /collect and " \
      "/errors/retry. An example of a list is 10.0.0.0/8,192.0.2.7.", NULL}
-#define DAEMON_PLAIN(commands) \
-    {"plain", 0, CLI_READ, "on|off", 0, 0, 0, commands, "DSDN_PLAIN", "on off", \
-     "off: refuse RPC connections without TLS, which older programs make (on)\n" \
-     "These are the connections between members, and a node's transfers.", daemon_read_plain}
 #define DAEMON_FEED(commands) \
     {"feed", 0, CLI_TEXT, "URL", HOST_AT(feed), 0, 0, commands, NULL, NULL, \
      "also publish the event feed at tcp://HOST:PORT or ws://HOST:PORT, without authentication\n" \

@@ -189,7 +189,6 @@ int command_ceremony(void *options, const struct cli_arguments *arguments, struc
                                        .output = s->output,
                                        .seat = s->run.seat,
                                        .threshold = (uint16_t)s->threshold,
-                                       .tls_only = s->run.host.tls_only,
                                        .quiet = s->run.host.quiet};
     uint32_t share_index;
     char key[65];

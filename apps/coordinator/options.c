@@ -342,7 +342,6 @@ static const struct cli_option options[] = {
     {"public-url", 0, CLI_TEXT, "URL", AT(run.public_url), 0, 0, RUN | SERVE, "COORDINATOR_PUBLIC_URL", NULL,
      "the URL that GET /peers reports, so that clients can fail over to this member (the address it listens on)\n"
      "If the server listens on all interfaces, the default has the host of --seat.", NULL},
-    DAEMON_PLAIN(MEMBER),
     {"seat", 0, CLI_TEXT, "HOST:PORT", AT(run.seat), 0, 0, MEMBER, "COORDINATOR_SEAT", NULL,
      "address for requests from other members (the one in the committee file); without --share, apply for membership\n"
      "After applying, the coordinator waits to be selected.", NULL},

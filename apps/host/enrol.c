@@ -136,7 +136,7 @@ static int answer(struct enrolment *e, struct dsdn_carry *carrier, struct dsdn_c
 
 static int serve_wallet(struct enrolment *e, struct dsdn_error *error)
 {
-    struct dsdn_carry_options options = {.refuse_plain = true};
+    struct dsdn_carry_options options = {0};
     struct dsdn_carry *carrier = NULL;
     struct dsdn_carry_in in;
     int rc = identity_new(&e->key, IDENTITY_NO_EXPIRY, &options.identity, error);

@@ -139,7 +139,7 @@ static int await_answer(struct invitee *v, struct dsdn_carry *carrier)
 /* On a new connection, because the name may have moved to another machine. */
 bool invitee_call(struct invitee *v, struct dsdn_view request)
 {
-    struct dsdn_carry_expect expect = {.plain = false};
+    struct dsdn_carry_expect expect = {0};
     struct dsdn_carry *carrier = NULL;
     memcpy(expect.key, v->key, 32);
     v->answer.len = 0;

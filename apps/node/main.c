@@ -59,10 +59,6 @@ static const struct cli_option rows[] = {
      "false results are not counted. Without --coordinator there is no limit.", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RUN, "DSDN_NODE_LISTEN", NULL,
      "address to serve chunks on (127.0.0.1:45840; once joined, the peer port)", NULL},
-    DAEMON_PLAIN(RUN),
-    {"unpin", 0, CLI_FLAG, NULL, AT(unpinned), 0, 0, RUN, "DSDN_NODE_UNPIN", NULL,
-     "tell clients that plain TCP is allowed again; needed before going back to a release without TLS\n"
-     "This withdraws the pin of the node's certificate from the log. One run with this option is enough.", NULL},
     {"denied", 0, CLI_TEXT, "FILE", AT(denied), 0, 0, RUN, "DSDN_NODE_DENIED", "FILE",
      "objects and owners to refuse; reloaded when it changes (docs/reference/blocked-content.md)\n"
      "The node takes no more of their chunks, serves them only for repair and proofs, and erases them once "

@@ -57,7 +57,6 @@ static const struct cli_option rows[] = {
      "--coordinator for the addresses.", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RUN, "DSDN_VALIDATOR_LISTEN", NULL,
      "address for requests from coordinators and followers (127.0.0.1:45860; once joined, the peer port)", NULL},
-    DAEMON_PLAIN(RUN),
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(http), 0, 0, RUN, "DSDN_VALIDATOR_HTTP", NULL,
      "address for /health, /ready, /status, /metrics and /witness (127.0.0.1:45861; once joined, the peer port on loopback)\n"
      "The route /witness takes the members' requests over HTTP.", NULL},

@@ -3,6 +3,7 @@
 #include "net/link/private.h"
 #include "net/link/quic/endpoint.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
@@ -33,8 +34,6 @@ struct connection {
     struct quic *quic; /* whose thread encrypts instead */
     struct buffer in, out;
     bool may_receive; /* one system call for each call of ours, whatever the other end sends */
-    bool heard;       /* any byte */
-    bool met_plain;
     bool holds_byte; /* see write_tls */
     uint64_t received, late_cnt;
     const char *failure;
@@ -130,13 +129,7 @@ static void refill(struct connection *c)
         return;
     }
     ssize_t len = receive(c, c->in.bytes, BUFFER_LEN);
-    if (len <= 0) return;
-    c->in.end = (size_t)len;
-    if (!c->heard && c->in.bytes[0] == 0) {
-        c->met_plain = c->remote.way == WAY_TCP;
-        fail(c, "it does not speak TLS");
-    }
-    c->heard = true;
+    if (len > 0) c->in.end = (size_t)len;
 }
 
 /* ---- OpenSSL's side of the buffers ---- */
@@ -233,7 +226,7 @@ static int on_alpn(SSL *tls, const uint8_t **name, uint8_t *name_len, const uint
     struct connection *c = SSL_get_app_data(tls);
     (void)unused;
     for (unsigned at = 0; at < len && names[at] < len - at; at += 1u + names[at])
-        for (c->protocol = CONNECTION_PEER; c->protocol < CONNECTION_PLAIN_RPC; c->protocol++) {
+        for (c->protocol = CONNECTION_PEER; c->protocol < CONNECTION_PROTOCOLS; c->protocol++) {
             if (c->protocol == CONNECTION_PUNCH) continue; /* QUIC only */
             *name = names + at + 1;
             *name_len = names[at];
@@ -313,7 +306,7 @@ static void advance_connect(struct connection *c)
     int failed = 0;
     socklen_t len = sizeof failed;
     if (getpeername(c->fd, (struct sockaddr *)&address, &address_len) == 0)
-        c->stage = c->tls ? STAGE_HANDSHAKE : STAGE_OPEN;
+        c->stage = STAGE_HANDSHAKE;
     else if (getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &failed, &len) != 0 || failed)
         fail(c, strerrordesc_np(failed ? failed : errno));
 }
@@ -354,7 +347,7 @@ static struct connection *create(const struct connection_stream *stream, struct 
         return NULL;
     }
     *c = (struct connection){
-        .fd = stream->fd, .filter = stream->filter, .filter_self = stream->self, .protocol = CONNECTION_PLAIN_RPC, .remote = stream->remote};
+        .fd = stream->fd, .filter = stream->filter, .filter_self = stream->self, .protocol = CONNECTION_PROTOCOLS, .remote = stream->remote};
     (void)setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
     if (!identity || add_tls(c, identity)) return c;
     connection_close(c);
@@ -383,11 +376,12 @@ static bool start_client(struct connection *c)
 
 struct connection *connection_over(const struct connection_stream *stream, enum connection_protocol protocol, struct identity *identity)
 {
-    struct connection *c = create(stream, protocol == CONNECTION_PLAIN_RPC ? NULL : identity);
+    assert(identity && protocol < CONNECTION_PROTOCOLS);
+    struct connection *c = create(stream, identity);
     if (!c) return NULL;
     c->protocol = protocol;
-    c->stage = c->tls ? STAGE_HANDSHAKE : STAGE_OPEN;
-    if (!c->tls || start_client(c)) return c;
+    c->stage = STAGE_HANDSHAKE;
+    if (start_client(c)) return c;
     connection_close(c);
     return NULL;
 }
@@ -407,7 +401,7 @@ int connection_dial_socket(const struct sockaddr *to, socklen_t to_len, enum con
     const struct ip_port address = ip_from_socket(to);
     char text[IP_TEXT_CAP];
     *connection = NULL;
-    if (protocol != CONNECTION_PLAIN_RPC && !identity) return dsdn_fail(error, DSDN_E_USAGE, "a TLS connection needs an identity");
+    if (!identity) return dsdn_fail(error, DSDN_E_USAGE, "a TLS connection needs an identity");
     int fd = socket(to->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0 || (connect(fd, to, to_len) != 0 && errno != EINPROGRESS)) {
         int failed = errno;
@@ -474,11 +468,6 @@ const struct connection_remote *connection_remote(const struct connection *c)
 const char *connection_failure(const struct connection *c)
 {
     return c->failure ? c->failure : "no failure";
-}
-
-bool connection_met_plain(const struct connection *c)
-{
-    return c->met_plain;
 }
 
 /* ---- reading and writing ---- */

@@ -1,4 +1,4 @@
-/* connection.h: a byte stream that never blocks: plain TCP, or TLS 1.3 between two identities.
+/* connection.h: a byte stream that never blocks: TLS 1.3 between two identities, or the WebSocket of a guest, who has none.
  *
  * A connection belongs to no event loop, so a listener can hand it to any.  Its owner watches connection_fd.  When the connection
  * has opened, and after a read that filled its buffer, the owner reads without waiting for the descriptor, because TLS may hold
@@ -17,7 +17,7 @@ enum connection_protocol {
     CONNECTION_RPC,      /* TLS, ALPN dsdn-sp/1: the messages of net/rpc/wire.h */
     CONNECTION_PUNCH,    /* QUIC only, ALPN dsdn-punch/1: punch.h */
     CONNECTION_SERVICE,  /* TLS, ALPN dsdn-svc/1: the streams of net/mux/link.h */
-    CONNECTION_PLAIN_RPC /* the messages of net/rpc/wire.h without TLS */
+    CONNECTION_PROTOCOLS
 };
 
 enum connection_way { WAY_TCP, WAY_QUIC, WAY_WEBSOCKET, WAY_RELAY, WAY_CNT };
@@ -25,7 +25,7 @@ enum connection_way { WAY_TCP, WAY_QUIC, WAY_WEBSOCKET, WAY_RELAY, WAY_CNT };
 /* tcp, quic, websocket, relay */
 const char *connection_way_name(enum connection_way way);
 
-/* The other end.  Without TLS only the first three are set. */
+/* The other end.  Of a guest only the first three are set. */
 struct connection_remote {
     struct ip_port address; /* WAY_RELAY: of the relay if we dialled; otherwise of the caller, as the relay says */
     enum connection_way way;
@@ -70,7 +70,7 @@ void connection_stream_close(const struct connection_stream *stream);
 /* connection_over starts TLS as the client; connection_open completes it.  NULL: no memory. */
 struct connection *connection_over(const struct connection_stream *stream, enum connection_protocol protocol, struct identity *identity);
 
-/* connection_dial starts to connect; connection_open completes it.  identity may be NULL for CONNECTION_PLAIN_RPC.  IO, NO_MEMORY. */
+/* connection_dial starts to connect; connection_open completes it.  IO, NO_MEMORY. */
 int connection_dial(const struct ip_port *address, enum connection_protocol protocol, struct identity *identity,
                     struct connection **connection, struct dsdn_error *error);
 /* The same for a result of getaddrinfo, which may name an interface.  After a failure errno is set. */
@@ -87,8 +87,6 @@ enum connection_protocol connection_protocol(const struct connection *c);
 const struct connection_remote *connection_remote(const struct connection *c);
 /* connection_failure says why it failed or ended; static text. */
 const char *connection_failure(const struct connection *c);
-/* connection_met_plain says whether the handshake failed because the other end greeted in plain RPC.  Nothing proves who did. */
-bool connection_met_plain(const struct connection *c);
 
 /* These return the number of bytes; 0 if the call would block; or -1 if the connection has ended.  Bytes that a write did not
  * take are offered again by the next one, at any address. */

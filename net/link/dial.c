@@ -122,7 +122,6 @@ static void remember(const struct dial *d, const struct route *winner)
 
 static bool allows(const struct dial *d, enum connection_way way)
 {
-    if (d->options.protocol == CONNECTION_PLAIN_RPC && way != WAY_TCP) return false;
     return (d->dialer->ways & d->options.ways) >> way & 1 && way_find(way);
 }
 
@@ -235,8 +234,6 @@ static enum connection_state step_route(struct route *r, struct way_step *step)
     }
     enum connection_state state = connection_open(r->connection);
     r->result.reached |= (state == CONNECTION_WANTS_READ && r->result.way != WAY_RELAY) || state == CONNECTION_OPEN;
-    r->result.met_plain = r->result.way == WAY_TCP && connection_met_plain(r->connection);
-    r->result.reached |= r->result.met_plain;
     *step = (struct way_step){.fd = connection_fd(r->connection), .why = connection_failure(r->connection)};
     return state;
 }
@@ -250,7 +247,7 @@ static bool advance_route(struct dial *d, struct route *r)
     if (state == CONNECTION_OPEN && !(step.why = check(d, r->connection))) return true;
     if (state == CONNECTION_OPEN || state == CONNECTION_FAILED) {
         fail_route(d, r, step.why);
-        conclude(d, r, state == CONNECTION_OPEN || r->result.met_plain);
+        conclude(d, r, state == CONNECTION_OPEN);
         return false;
     }
     struct epoll_event event = {.events = state == CONNECTION_WANTS_READ ? EPOLLIN : EPOLLOUT, .data.ptr = r};

@@ -42,7 +42,7 @@ typedef bool dial_finder(void *self, const uint8_t key[32], bool search, struct 
 void dialer_set_finder(struct dialer *dialer, dial_finder *find, void *self);
 
 struct dial_options {
-    enum connection_protocol protocol; /* peer links prefer QUIC, the others TCP; plain RPC has TCP only */
+    enum connection_protocol protocol; /* peer links prefer QUIC, the others TCP */
     struct identity *identity;
     uint8_t key[32]; /* that must answer; zero: any, and relays cannot be used */
     unsigned ways;   /* limits the dialer's further; 0: does not */
@@ -72,7 +72,6 @@ struct dial_result {
     const char *failure; /* static text; NULL: it has not failed */
     bool found;          /* by the finder */
     bool reached;        /* the other end accepted the connection */
-    bool met_plain;      /* see connection_met_plain */
 };
 
 /* The routes that were started.  NULL after the last. */

@@ -65,7 +65,7 @@ struct listener {
     struct {
         void (*take)(void *self, struct connection *c);
         void *self;
-    } handlers[CONNECTION_PLAIN_RPC + 1], guests;
+    } handlers[CONNECTION_PROTOCOLS], guests;
     struct {
         void (*take)(void *self, int fd, const struct ip_port *from);
         void *self;
@@ -124,7 +124,7 @@ static void drop(struct pending *p)
 
 static void hand_over(struct listener *l, struct connection *c)
 {
-    if (c && l->handlers[connection_protocol(c)].take)
+    if (l->handlers[connection_protocol(c)].take)
         l->handlers[connection_protocol(c)].take(l->handlers[connection_protocol(c)].self, c);
     else
         connection_close(c);
@@ -182,7 +182,7 @@ static void serve_http(struct pending *p)
 static unsigned tls_protocols(const struct listener *l)
 {
     unsigned protocols = 0;
-    for (unsigned i = CONNECTION_PEER; i < CONNECTION_PLAIN_RPC; i++) protocols |= l->handlers[i].take ? 1u << i : 0;
+    for (unsigned i = CONNECTION_PEER; i < CONNECTION_PROTOCOLS; i++) protocols |= l->handlers[i].take ? 1u << i : 0;
     return l->options.identity ? protocols : 0;
 }
 
@@ -309,9 +309,6 @@ static void read_first_byte(struct pending *p)
     } else if (len == 1 && byte == CIRCUIT_MARK && l->circuits.take) {
         forget(p);
         l->circuits.take(l->circuits.self, p->stream.fd, &p->stream.remote.address);
-    } else if (len == 1 && byte == 0) {
-        forget(p);
-        hand_over(l, connection_accept(&p->stream, NULL, 0));
     } else if (len == 1 && byte >= 'A' && byte <= 'Z') {
         read_request_line(p);
     } else {

@@ -1,5 +1,5 @@
-/* listener.h: one TCP port for several protocols.  The first byte decides: 0x16 is TLS, where ALPN names the protocol; 0x00 is
- * plain RPC; a capital letter is HTTP.  A connection without a handler is closed.  GET /p2p opens a WebSocket for anybody,
+/* listener.h: one TCP port for several protocols.  The first byte decides: 0x16 is TLS, where ALPN names the protocol; a capital
+ * letter is HTTP.  A connection without a handler is closed.  GET /p2p opens a WebSocket for anybody,
  * which carries TLS or a guest (docs/formats/transports.md).
  *
  * Until a connection is handed over, it has LISTENER_HANDSHAKE_MS, and counts against the limits on pending connections and on
@@ -52,7 +52,7 @@ void listener_handle_circuits(struct listener *l, void (*take)(void *self, int f
 void listener_handle_guests(struct listener *l, void (*take)(void *self, struct connection *c), void *self);
 
 /* listener_adopt takes a stream that came by another way, such as a WebSocket or a relay's circuit.  The listener is its TLS server;
- * plain RPC and HTTP are not served on it.  It counts against the limits of stream->remote.address. */
+ * HTTP is not served on it.  It counts against the limits of stream->remote.address. */
 void listener_adopt(struct listener *l, const struct connection_stream *stream);
 
 /* listener_add_quic also serves QUIC, on the UDP port with the same address and number, under the same limits and with the same

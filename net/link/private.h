@@ -25,7 +25,6 @@ void identity_certificate(const struct identity *identity, uint8_t der[CERTIFICA
 /* Where the identity keeps its QUIC thread (quic/endpoint.h), if it has one. */
 _Atomic(struct quic *) *identity_quic(struct identity *identity);
 
-/* The ALPN name of any protocol but plain RPC. */
 const char *connection_alpn(enum connection_protocol protocol);
 /* connection_over_quic takes the owner's end of a socket pair of q.  connection_open waits for the handshake.  NULL: no memory. */
 struct connection *connection_over_quic(int fd, const struct ip_port *address, struct quic *q);
@@ -36,7 +35,7 @@ void connection_start_up(void);
 void connection_configure(SSL_CTX *context);
 
 /* connection_accept returns NULL without memory.  protocols: a bit for each one that ALPN may choose.
- * Without an identity the connection is plain RPC. */
+ * Without an identity the connection is a guest's, and has no TLS. */
 struct connection *connection_accept(const struct connection_stream *stream, struct identity *identity, unsigned protocols);
 
 #endif

@@ -1,4 +1,4 @@
-/* carrier.h: frames over TLS or plain TCP: requests to others, and answers to theirs.
+/* carrier.h: frames over TLS: requests to others, and answers to theirs.
  *
  *     out   dsdn_carry_ask ------> one connection for each address ------> REQUEST
  *     in    ANSWER or LOST   <----------------------------------------------  dsdn_carry_reply
@@ -20,7 +20,7 @@
  * waits in its line.  An answer that nobody takes is given up after ten seconds, and the sooner the fewer
  * requests more can be heard.
  *
- * On the line it is what nng's sockets for requests and answers say to each other (wire.h). */
+ * Inside TLS it is what nng's sockets for requests and answers say to each other (wire.h). */
 #ifndef DSDN_NET_RPC_CARRIER_H
 #define DSDN_NET_RPC_CARRIER_H
 
@@ -53,7 +53,6 @@ struct dsdn_carry_options {
     size_t halves_max;  /* bytes of messages that are not whole yet, of all connections; 0: message_max of each */
 
     struct identity *identity; /* must outlive the carrier; NULL: a random one, made when it is first needed */
-    bool refuse_plain;         /* it takes requests only over TLS */
     /* With a dialer that has a finder, it reaches an expected key also where the address does not lead to it.  NULL: its own. */
     struct dialer *dialer;
 };
@@ -62,7 +61,6 @@ struct dsdn_carry_options {
 struct dsdn_carry_expect {
     uint8_t key[32];         /* zero: any */
     uint8_t fingerprint[32]; /* SHA-256 of the certificate; zero: any */
-    bool plain;              /* a listener without TLS will do, although it proves no key; ignored with a fingerprint */
 };
 
 /* 0, or NO_MEMORY, IO. */
@@ -79,7 +77,7 @@ int dsdn_carry_fd(const struct dsdn_carry *carrier);
 void dsdn_carry_wait(struct dsdn_carry *carrier, uint32_t wait_ms);
 
 /* dsdn_carry_listen: address is HOST:PORT, an IP address or a name; port 0: any free one.  *port (may be
- * NULL) becomes the one in use.  Once for each carrier.  The port takes TLS and plain connections. */
+ * NULL) becomes the one in use.  Once for each carrier. */
 int dsdn_carry_listen(struct dsdn_carry *carrier, const char *address, uint16_t *port,
                       struct dsdn_error *error);
 /* dsdn_carry_serve takes the RPC connections of another listener, with that listener's identity, instead of or besides its own.
@@ -92,7 +90,7 @@ int dsdn_carry_serve(struct dsdn_carry *carrier, struct listener *listener, stru
 int dsdn_carry_ask(struct dsdn_carry *carrier, const char *address, uint64_t tag, struct dsdn_view head,
                    struct dsdn_view bytes, struct dsdn_error *error);
 /* dsdn_carry_ask_expecting sends nothing to a listener that does not meet the expectation: the request is LOST at once, and `why`
- * names the difference.  Different expectations do not share a connection.  NULL is dsdn_carry_ask: anybody, with TLS if it can. */
+ * names the difference.  Different expectations do not share a connection.  NULL is dsdn_carry_ask: any key will do. */
 int dsdn_carry_ask_expecting(struct dsdn_carry *carrier, const char *address, const struct dsdn_carry_expect *expect, uint64_t tag,
                              struct dsdn_view head, struct dsdn_view bytes, struct dsdn_error *error);
 /* dsdn_carry_cancel: nothing more is heard of this request.  An unknown tag is fine. */

@@ -190,7 +190,6 @@ static int serve(struct dsdn_carry *c, struct listener *listener, struct dsdn_er
         for (uint32_t i = c->options.requests; i--; c->free_slots = &c->slots[i]) c->slots[i].next_free = c->free_slots;
     }
     listener_handle(listener, CONNECTION_RPC, on_connection, c);
-    if (!c->options.refuse_plain) listener_handle(listener, CONNECTION_PLAIN_RPC, on_connection, c);
     carrier_schedule(c);
     return DSDN_OK;
 }
@@ -221,10 +220,7 @@ void dsdn_carry_handle_services(struct dsdn_carry *c, void (*take)(void *self, s
 void inbound_close_all(struct dsdn_carry *c)
 {
     dsdn_carry_handle_services(c, NULL, NULL);
-    if (c->shared_listener) {
-        listener_handle(c->shared_listener, CONNECTION_RPC, NULL, NULL);
-        listener_handle(c->shared_listener, CONNECTION_PLAIN_RPC, NULL, NULL);
-    }
+    if (c->shared_listener) listener_handle(c->shared_listener, CONNECTION_RPC, NULL, NULL);
     listener_close(c->own_listener);
     while (c->inbounds) disconnect(c->inbounds);
     for (uint32_t i = 0; c->slots && i < c->options.requests; i++) free(c->slots[i].room);

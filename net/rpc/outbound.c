@@ -16,7 +16,6 @@ enum {
     RECONNECT_MS = 50,
     RECONNECT_MAX_MS = 2000,
     SILENT_MS = 4000, /* see is_dead */
-    PLAIN_MS = 60000, /* until a listener without TLS is offered it again */
 };
 
 struct call {
@@ -42,7 +41,7 @@ struct outbound {
     const char *unresolved; /* why there are none */
     struct dial *dial;      /* the wire gets a connection only when it meets the expectation */
     char why[160];
-    uint64_t since_ms, retry_ms, used_ms, heard_ms, plain_until_ms;
+    uint64_t since_ms, retry_ms, used_ms, heard_ms;
     uint32_t pause_ms, call_cnt, numbers;
     struct call calls[DSDN_CARRY_CONTEXTS];
     struct dsdn_wire wire;
@@ -99,14 +98,12 @@ static void lose_calls(struct outbound *o, const char *why)
 
 static void broke(struct outbound *o)
 {
-    if (!o->wire.greeted) o->plain_until_ms = 0; /* it may take only TLS by now */
     lose_calls(o, "the connection broke");
 }
 
 /* rejected: a listener was reached, and was of no use. */
 static void attempt_failed(struct outbound *o, const char *why, bool rejected)
 {
-    o->plain_until_ms = 0;
     if (rejected) {
         lose_calls(o, why);
         o->retry_ms = clock_ticks() + RECONNECT_MS; /* a caller that asks again at once must not spin on handshakes */
@@ -158,7 +155,6 @@ static bool is_zero(const uint8_t bytes[32])
 static const char *mismatch(const struct dsdn_carry_expect *expect, const struct connection *c)
 {
     const struct connection_remote *remote = connection_remote(c);
-    if (connection_protocol(c) == CONNECTION_PLAIN_RPC) return expect->plain ? NULL : "the connection is not encrypted";
     if (!is_zero(expect->key) && !dsdn_equal32(expect->key, remote->key)) return "its TLS certificate is for another key";
     if (!is_zero(expect->fingerprint) && !dsdn_equal32(expect->fingerprint, remote->fingerprint))
         return "its TLS certificate is not the registered one";
@@ -182,20 +178,17 @@ static void opened(struct outbound *o, struct connection *c)
 
 /* What the routes of a dial have met with so far. */
 struct findings {
-    bool met_plain;        /* at the address that was given */
     bool shaking_hands;    /* a listener has accepted a connection */
     const char *rejection; /* why a listener was of no use */
 };
 
 static struct findings findings_of(const struct dial *d)
 {
-    struct findings f = {.met_plain = false};
+    struct findings f = {0};
     const struct dial_result *r;
     for (uint32_t i = 0; (r = dial_result(d, i)); i++) {
-        f.met_plain |= r->met_plain && !r->found;
         f.shaking_hands |= r->reached && !r->failure;
-        if (r->reached && r->failure && (!f.rejection || !r->found))
-            f.rejection = r->met_plain ? "it does not speak TLS, which is required of it" : r->failure;
+        if (r->reached && r->failure && (!f.rejection || !r->found)) f.rejection = r->failure;
     }
     return f;
 }
@@ -210,9 +203,8 @@ static void dial_failed(struct outbound *o, const char *why)
 
 static bool start_dial(struct outbound *o)
 {
-    bool plain = clock_ticks() < o->plain_until_ms;
     struct dial_options options = {
-        .protocol = plain ? CONNECTION_PLAIN_RPC : CONNECTION_RPC, .identity = o->carrier->options.identity, .finds = !plain, .check = check, .self = o};
+        .protocol = CONNECTION_RPC, .identity = o->carrier->options.identity, .finds = true, .check = check, .self = o};
     memcpy(options.key, o->expect.key, 32);
     close_dial(o);
     if (!(o->dial = dial_new(o->carrier->options.dialer, &options)) || !carrier_watch(&o->watch, dial_fd(o->dial), UV_READABLE)) {
@@ -234,9 +226,6 @@ static void advance(struct outbound *o)
     const struct findings f = findings_of(o->dial);
     if (state == CONNECTION_OPEN) {
         opened(o, c);
-    } else if (f.met_plain && o->expect.plain) {
-        o->plain_until_ms = clock_ticks() + PLAIN_MS;
-        if (start_dial(o)) advance(o);
     } else if (state == CONNECTION_FAILED) {
         dial_failed(o, dial_failure(o->dial));
     } else if (f.shaking_hands != (o->state == OUTBOUND_HANDSHAKE)) {
@@ -281,7 +270,7 @@ static void on_ready(void *self, int events)
 
 static bool is_same(const struct dsdn_carry_expect *a, const struct dsdn_carry_expect *b)
 {
-    return a->plain == b->plain && dsdn_equal32(a->key, b->key) && dsdn_equal32(a->fingerprint, b->fingerprint);
+    return dsdn_equal32(a->key, b->key) && dsdn_equal32(a->fingerprint, b->fingerprint);
 }
 
 static int find_or_add(struct dsdn_carry *c, const char *address, const struct dsdn_carry_expect *expect, struct outbound **found,
@@ -330,9 +319,8 @@ static int add_call(struct outbound *o, uint64_t tag, struct dsdn_view head, str
 int dsdn_carry_ask_expecting(struct dsdn_carry *c, const char *address, const struct dsdn_carry_expect *expect, uint64_t tag,
                              struct dsdn_view head, struct dsdn_view bytes, struct dsdn_error *error)
 {
-    struct dsdn_carry_expect wanted = expect ? *expect : (struct dsdn_carry_expect){.plain = true};
+    struct dsdn_carry_expect wanted = expect ? *expect : (struct dsdn_carry_expect){0};
     struct outbound *o;
-    wanted.plain &= is_zero(wanted.fingerprint);
     int rc = find_or_add(c, address, &wanted, &o, error);
     if (!rc) rc = add_call(o, tag, head, bytes, error);
     carrier_schedule(c);

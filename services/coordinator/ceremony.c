@@ -149,7 +149,7 @@ static int open_all(struct making *m, const struct dsdn_sign_key *key, uint8_t (
     int rc = dsdn_ceremony_new(&options, &m->ceremony, error);
     while (!rc && !dsdn_equal32(keys[m->self], key->public_key)) m->self++;
     struct dsdn_carry_options carrier = {
-        .message_max = DSDN_MEMBER_MESSAGE_MAX, .requests = COMMITTEE_REQUESTS, .refusals = true, .refuse_plain = m->o->tls_only};
+        .message_max = DSDN_MEMBER_MESSAGE_MAX, .requests = COMMITTEE_REQUESTS, .refusals = true};
     if (!rc) rc = identity_new(key, IDENTITY_NO_EXPIRY, &m->identity, error);
     carrier.identity = m->identity;
     if (!rc) rc = dsdn_carry_new(&carrier, &m->carrier, error);

@@ -10,7 +10,6 @@ struct ceremony_options {
     const char *share, *output;   /* files to create: this member's key share, and the committee */
     const char *seat;             /* HOST:PORT to listen on; NULL: this member's address in the roster */
     uint16_t threshold;           /* 0: more than two thirds */
-    bool tls_only;                /* refuse plain TCP */
     bool quiet;
     uint32_t timeout_ms; /* after which it fails with AGAIN; 0: it waits for ever */
 };

@@ -175,8 +175,6 @@ int committee_add_peers(struct coordinator *c, struct dsdn_error *error)
 int committee_listen(struct coordinator *c, struct dsdn_error *error)
 {
     struct committee *m = c->committee;
-    if (!m && c->options->host.tls_only)
-        dsdn_line(c->lines, DSDN_WARN, "committee", "--plain has no effect without --share or --seat");
     if (!m) return DSDN_OK;
     struct dsdn_carry_options carrier = {.message_max = DSDN_MEMBER_MESSAGE_MAX,
                                          .requests = COMMITTEE_REQUESTS,

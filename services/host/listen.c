@@ -155,7 +155,6 @@ int host_listen_rpc(struct host *h, const struct dsdn_sign_key *key, const char 
 {
     struct ip_port at;
     options.dialer = p2p_dialer(h->p2p);
-    options.refuse_plain = h->options->tls_only;
     int rc = own_identity(h, key, &options.identity, error);
     if (!rc) rc = dsdn_carry_new(&options, carrier, error);
     if (!rc) rc = loop_watch(&h->loop, dsdn_carry_fd(*carrier), error);

@@ -38,7 +38,6 @@ struct host_options {
     struct peering_options peering;
     const char *tls_cert, *tls_key; /* PEM files for HTTPS; NULL: plain HTTP */
     const char *admin_from;         /* dsdn_server_options.admin_from */
-    bool tls_only;                  /* the RPC listener refuses plain TCP */
     bool full;                      /* follow the log, even if rows could be read by proof (light.h) */
     const char *log_format; /* "text" or "json" */
     bool verbose, quiet;

@@ -57,16 +57,6 @@ static void tell_worker(struct node_service *p)
     p->told = w;
 }
 
-static void tell_pin(struct node_service *p)
-{
-    bool pinned = pin_of(host_state(&p->host), p->key.public_key).set;
-    if (dsdn_node_find(host_state(&p->host), p->key.public_key) == DSDN_NO_ROW) return;
-    if (pinned == p->told_unpinned)
-        dsdn_line(&p->host.lines, DSDN_INFO, "transfer", "the certificate is %s",
-                  pinned ? "pinned in the log: current clients require TLS" : "not pinned in the log: clients accept plain TCP");
-    p->told_unpinned = !pinned;
-}
-
 static void tell_unrecoverable(struct node_service *p)
 {
     struct dsdn_node_counts counts;
@@ -125,7 +115,6 @@ static int on_duties(void *self, struct dsdn_error *error)
     offer_tell(p);
     bid_tell(p);
     bar_tell(p);
-    tell_pin(p);
     tell_unrecoverable(p);
     p->looked.ms = clock_ticks();
     p->looked.took_ms = p->looked.ms - view.now_ms;
@@ -345,7 +334,7 @@ static int on_open(void *self, struct dsdn_error *error)
         .failed = disk_note_failure,
         .self = p,
         .direct = !has_route,
-        .pin = p->options->unpinned ? DSDN_NODE_PIN_OFF : DSDN_NODE_PIN_ON,
+        .pins = true,
     };
     if (!rc && !(p->node = dsdn_node_new(&node)))
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a node");

@@ -18,7 +18,6 @@ struct node_options {
     uint64_t threads;
     uint64_t post_budget;          /* units of forced inclusion a day (services/host/budget.h), if there is a coordinator */
     uint64_t free_mbit;            /* for unpaid reads; 0: NODE_FREE_MBIT */
-    bool unpinned; /* withdraw the pin of the certificate from the log */
     const char *denied; /* file of objects and owners to refuse; may be NULL */
     bool follows_blocklist, erases_denied;
     bool by_hand;                  /* the operator claims receipts */

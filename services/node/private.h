@@ -108,7 +108,6 @@ struct node_service {
         uint64_t ms, took_ms;
     } looked; /* the last time that duties were derived from the state */
 
-    bool told_unpinned;
     struct dsdn_server *local; /* with HTTPS: plain HTTP on loopback, for the commands; otherwise NULL */
     struct dsdn_carry *carrier;
     struct dsdn_carry_in *taken; /* the answer that leaves are read from now */

@@ -11,7 +11,6 @@ enum { PAUSE_MS = 600000 /* after an event without effect; doubled each time */,
 static bool is_right(const struct dsdn_node *n, const struct dsdn_state *s, const struct dsdn_row_node *row)
 {
     struct pin pin = pin_of(s, row->id);
-    if (n->options.pin == DSDN_NODE_PIN_OFF) return !pin.set;
     return pin.set && dsdn_equal32(pin.fingerprint, n->certificate.fingerprint) &&
            row->tls_not_after > dsdn_head(s)->time_ms + PIN_LIFETIME_MS / 10;
 }
@@ -22,7 +21,7 @@ void node_certificate_look(struct dsdn_node *n, const struct dsdn_node_view *v)
     struct node_certificate *c = &n->certificate;
     uint32_t me = dsdn_node_find(s, n->options.key->public_key);
     c->due = false;
-    if (n->options.pin == DSDN_NODE_PIN_LEAVE || me == DSDN_NO_ROW || n->bundle) return;
+    if (!n->options.pins || me == DSDN_NO_ROW || n->bundle) return;
     if (dsdn_zero32(c->fingerprint)) (void)pin_make(n->options.key, 0, c->fingerprint);
     const struct dsdn_row_node *row = dsdn_node_at(s, me);
     if (is_right(n, s, row)) {
@@ -38,7 +37,7 @@ void node_certificate_look(struct dsdn_node *n, const struct dsdn_node_view *v)
 /* A node that pays for its bundles pins with the next one that it sends anyway. */
 bool node_certificate_presses(const struct dsdn_node *n)
 {
-    return n->certificate.due && (!n->options.direct || n->options.pin == DSDN_NODE_PIN_OFF);
+    return n->certificate.due && !n->options.direct;
 }
 
 uint32_t node_certificate_put(struct dsdn_node *n, const struct dsdn_node_view *v, struct saying *s)
@@ -48,7 +47,6 @@ uint32_t node_certificate_put(struct dsdn_node *n, const struct dsdn_node_view *
     uint8_t fingerprint[32];
     if (!c->due) return 0;
     uint64_t not_after = pin_make(n->options.key, dsdn_head(v->state)->time_ms + PIN_LIFETIME_MS, fingerprint);
-    if (n->options.pin == DSDN_NODE_PIN_OFF) pin_none(id, fingerprint);
     node_put(s, dsdn_EVENT_node_tls_rotated, &(struct dsdn_ev_node_tls_rotated){id, fingerprint, not_after});
     c->due = false;
     c->next_ms = v->now_ms + ((uint64_t)PAUSE_MS << c->tries);

@@ -55,9 +55,6 @@
 #define DSDN_NODE_COMPUTES_MAX 16u
 #define DSDN_NODE_PROCESSES_MAX 64u /* that a Linux program may ask for */
 
-/* What the node does about its pin in the log (sinks/transfer/pin.h). */
-enum dsdn_node_pin { DSDN_NODE_PIN_LEAVE, DSDN_NODE_PIN_ON, DSDN_NODE_PIN_OFF };
-
 /* What the node offers in the order book (offer.c). */
 struct dsdn_node_offer {
     uint64_t price; /* base units for a slot and an hour; 0: nothing is offered */
@@ -97,7 +94,7 @@ struct dsdn_node_options {
     void (*failed)(void *self, const struct dsdn_error *why);
     void *self;
     bool direct;         /* bundles are posted to the primary, for direct_fee: nothing is collected for less */
-    enum dsdn_node_pin pin;
+    bool pins; /* it keeps its certificate pinned in the log (sinks/transfer/pin.h) */
     struct dsdn_node_offer offer;
     struct dsdn_node_bid_policy bid;
 };

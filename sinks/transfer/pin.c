@@ -43,10 +43,10 @@ struct pin pin_of(const struct dsdn_state *s, const uint8_t node[32])
 int pin_ask(struct dsdn_carry *carrier, const char *address, const uint8_t key[32], const struct pin *pin, uint64_t tag,
             struct dsdn_view head, struct dsdn_view bytes, struct dsdn_error *error)
 {
-    struct dsdn_carry_expect expect = {.plain = !pin || !pin->set};
+    struct dsdn_carry_expect expect = {0};
     if (pin && pin->expired) return dsdn_fail(error, DSDN_E_AUTHORITY, "its certificate in the log has expired");
     memcpy(expect.key, key, 32);
-    if (!expect.plain) memcpy(expect.fingerprint, pin->fingerprint, 32);
+    if (pin && pin->set) memcpy(expect.fingerprint, pin->fingerprint, 32);
     return dsdn_carry_ask_expecting(carrier, address, &expect, tag, head, bytes, error);
 }
 

@@ -12,7 +12,7 @@
 
 struct dsdn_state;
 
-/* Zeroed: any certificate of the node's key will do, and so will plain TCP. */
+/* Zeroed: any certificate of the node's key will do. */
 struct pin {
     bool set, expired;
     uint8_t fingerprint[32];

@@ -106,8 +106,8 @@ INSTEAD(int, genesis_create, (const struct genesis_options *g, struct genesis_cr
 INSTEAD(int, ceremony_run, (const struct ceremony_options *o, struct roster *roster, uint32_t *index, ERROR))
 {
     (void)roster;
-    TRACE("key=%s passphrase=%s share=%s output=%s seat=%s threshold=%d tls=%d quiet=%d", o->key,
-          or_dash(o->passphrase), o->share, o->output, or_dash(o->seat), o->threshold, o->tls_only, o->quiet);
+    TRACE("key=%s passphrase=%s share=%s output=%s seat=%s threshold=%d quiet=%d", o->key,
+          or_dash(o->passphrase), o->share, o->output, or_dash(o->seat), o->threshold, o->quiet);
     *index = 9;
     return scripted_result(why);
 }
@@ -255,7 +255,6 @@ static const struct field fields[] = {
     PLAIN("share COORDINATOR_SHARE", run.share),
     PLAIN("passphrase-file COORDINATOR_PASSPHRASE_FILE", run.passphrase),
     PLAIN("public-url COORDINATOR_PUBLIC_URL", run.public_url),
-    PARSED("plain DSDN_PLAIN"),
     PLAIN("seat COORDINATOR_SEAT", run.seat),
     PARSED("member"),
     RANGE("threshold", threshold, 1, 255),
@@ -418,8 +417,8 @@ static const struct command_line lines[] = {
     {CEREMONY " --share s -o s", 1, "the same file"},
     {CEREMONY " --share . -o o", 2, "already exists"},
     {CEREMONY " --share s -o .", 2, "already exists"},
-    {CEREMONY " --share s -o o --seat a --passphrase-file p --threshold 3 --plain off", 0,
-     "key=k passphrase=p share=s output=o seat=a threshold=3 tls=1 quiet=0|\"members\":1,\"share_index\":9"},
+    {CEREMONY " --share s -o o --seat a --passphrase-file p --threshold 3", 0,
+     "key=k passphrase=p share=s output=o seat=a threshold=3 quiet=0|\"members\":1,\"share_index\":9"},
     {"genesis sign d --key k -o o --name n --balance b --stake 2", 0, "sign d k o n b 200000000"},
     {"genesis sign d --key k", 1, "usage"},
     {"genesis sign d -o o", 1, "usage"},

@@ -61,8 +61,6 @@ static const struct field fields[] = {
     RANGE("free-mbit DSDN_NODE_FREE_MBIT", node.free_mbit, 1, 1000000),
     RANGE("post-budget DSDN_NODE_POST_BUDGET", node.post_budget, 0, 100000),
     PLAIN("listen -l DSDN_NODE_LISTEN", node.listen),
-    PARSED("plain DSDN_PLAIN"),
-    PLAIN("unpin DSDN_NODE_UNPIN", node.unpinned),
     PLAIN("denied DSDN_NODE_DENIED", node.denied),
     PLAIN("follow-blocklist DSDN_NODE_FOLLOW_BLOCKLIST", node.follows_blocklist),
     PLAIN("erase-denied DSDN_NODE_ERASE_DENIED", node.erases_denied),
@@ -113,17 +111,13 @@ static const struct field fields[] = {
     PLAIN("now", now),
     PLAIN("release-locked", releases),
     RANGE("to", percent, 0, 100),
-    DERIVED(node.host.tls_only),
 };
 
 static const struct command_line lines[] = {
     {"", 1, "usage|!node_run"},
     {"run", 0,
      "node_run|.node.host.data=node|.node.threads=2|.node.post_budget=400|.node.compute_mb=512|.node.nonce=1|"
-     ".node.collect_s=18446744073709551615|.node.host.tls_only=0"},
-    {"FAILS=IO run --plain off", 2, ".node.host.tls_only=1"},
-    {"run --plain on", 0, ".node.host.tls_only=0"},
-    {"run --plain no", 1, "--plain"},
+     ".node.collect_s=18446744073709551615"},
     {"--data d", 1, "a command is missing"},
     {"JOINED=1 --data .", 0, "node_run"},
     {"n http://da a/b 81 --join t", 0, "node_run|.node.label=n|.node.host.da=http://da|.node.host.data=a/b|:81"},

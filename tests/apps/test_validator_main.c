@@ -71,7 +71,6 @@ static const struct field fields[] = {
     PLAIN("moved", v.moved),
     PLAIN("others DSDN_FALLBACK", v.host.fallback),
     PLAIN("listen -l DSDN_VALIDATOR_LISTEN", v.listen),
-    PARSED("plain DSDN_PLAIN"),
     PLAIN("http DSDN_VALIDATOR_HTTP", v.http),
     HTTPS_FIELDS(v.host),
     PLAIN("proxy DSDN_VALIDATOR_PROXY", v.proxy),

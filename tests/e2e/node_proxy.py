@@ -1,10 +1,10 @@
 """Stands at a node's registered address and forwards to the node.  What the user sees is chosen by the file `mode`:
 
     pass        the node itself
-    plain       a release without TLS
+    plain       a listener without TLS
     FILE.pem    a listener with this certificate and key
 
-Except with `pass`, the node sees a client without TLS.  Each connection that gets as far as the node adds a line to `forwarded`, and each
+Each connection on which the user sends anything but a handshake with the proxy adds a line to `forwarded`, and each
 one that ends before that a line to `refused`.  Other clients, such as the coordinator, always get the node itself.
 
 usage: node_proxy.py HOST PORT NODE_PORT USER_ADDRESS

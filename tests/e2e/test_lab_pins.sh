@@ -1,13 +1,12 @@
 #!/bin/bash
-# What a user accepts from a node's address before and after NodeTlsRotated, and what port 45831 refuses from another host.
-# node_proxy.py stands in for releases without TLS, towards the user and towards the node.
+# What a user accepts from a node's address, and what port 45831 refuses from another host.
+# node_proxy.py stands on the path between the user and the node.
 # usage: test_lab_pins.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/lab.sh
 . "$(dirname "$0")/lab.sh"
 hosts a user mock
 
-run_node() { start_node a --join co.lab --listen 127.0.0.1:45841 "$@"; }
 certify() { # FILE KEY DAYS
     openssl req -new -key "$2" -subj /CN=dsdn 2>err | openssl x509 -req -signkey "$2" -days "$3" -out "$1" 2>>err && cat "$2" >>"$1" ||
         fail "openssl: $(cat err)"
@@ -38,8 +37,7 @@ echo pass >mode
 pids[proxy]=$!
 wait_line proxy.out
 ends 0 dsdn-node init --data a --genesis genesis.json --zone a --address "${ip[a]}:45840" --capacity 1 --post --coordinator "http://${ip[co]}:8080"
-run_node --unpin
-until_says "not pinned in the log" a.log
+start_node a --join co.lab --listen 127.0.0.1:45841
 becomes_ready a
 ends 0 on user dsdn init --join co.lab
 
@@ -49,25 +47,11 @@ certify own.pem own.key 30
 certify expired.pem own.key -1
 certify other.pem other.key 30
 
-# ---- without a pin ----
-show plain
+# ---- the pin of its registration ----
 head -c 300000 /dev/urandom >file
 ends 0 on user dsdn upload file --copies 1 --timeout "$patience"
-accepts plain
-accepts own.pem
-rejects expired.pem expired
-rejects other.pem "another key"
-passed "without a pin"
-
-# ---- with one ----
-show pass
-stop a
-run_node
-until_says "is pinned in the log" a.log
-is_rotated() { dsdn-replay inspect co/log --require authorised --where 'type == NodeTlsRotated' --format ndjson >out 2>err && [ "$(wc -l <out)" = 2 ]; }
-await is_rotated || fail "no NodeTlsRotated: $(cat out err)"
 accepts pass
-rejects plain "does not speak TLS"
+rejects plain "wrong version number"
 rejects own.pem "not the registered one"
 rejects expired.pem "not the registered one"
 rejects other.pem "another key"

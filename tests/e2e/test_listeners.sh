@@ -1,5 +1,5 @@
 #!/bin/bash
-# HTTPS, administrative routes, the shared port and --plain, with real processes.  The other hosts are further addresses of the loopback
+# HTTPS, administrative routes, the shared port and RPC, with real processes.  The other hosts are further addresses of the loopback
 # interface in a network namespace; the test is skipped where it cannot create one.
 # usage: test_listeners.sh DIRECTORY with dsdn, dsdn-coordinator and dsdn-node
 set -u
@@ -92,20 +92,21 @@ await is_answered 202 -d "${offer//\"a\"/\"b\"}" http://127.0.0.1:45831/register
 answers 403 --interface 192.0.2.2 -d "$offer" http://192.0.2.1:45831/register
 answers 403 --interface 192.0.2.2 http://192.0.2.1:45831/health
 
-greets_plainly() { # PORT: the listener answers the greeting of plain RPC
-    [ "$(exec 3<>"/dev/tcp/192.0.2.1/$1" && printf '\0SP\0\0\x30\0\0' >&3 && timeout "$patience" head -c 3 <&3 2>/dev/null | tail -c 2)" = SP ]
+openssl req -x509 -newkey ed25519 -nodes -subj /CN=dsdn -keyout caller.pem -out caller.pem 2>/dev/null
+serves_rpc_only_in_tls() { # PORT
+    [ -z "$(exec 3<>"/dev/tcp/192.0.2.1/$1" && printf '\0SP\0\0\x30\0\0' >&3 && timeout "$patience" head -c 3 <&3 2>/dev/null | tail -c 2)" ] &&
+        openssl s_client -connect "192.0.2.1:$1" -alpn dsdn-sp/1 -cert caller.pem </dev/null 2>&1 | grep -a 'ALPN protocol: dsdn-sp/1' >/dev/null
 }
 node=(dsdn-node run --data node --genesis coordinator/genesis.json --da http://127.0.0.1:1 --join 192.0.2.1:45831 --peers '*:45832')
 start node "${node[@]}" --http 192.0.2.1:45832
 says '"port":45832,"http":45832' node.line
-greets_plainly 45832 || fail "no RPC on the peer port"
+serves_rpc_only_in_tls 45832 || fail "the peer port has no RPC, or has it without TLS"
 answers 200 --interface 192.0.2.2 http://192.0.2.1:45832/status
 for path in scrub collect errors/retry; do answers 403 --interface 192.0.2.2 -d '' "http://192.0.2.1:45832/$path"; done
 succeeds dsdn-node errors --retry --data node
 stop node
 
-start node "${node[@]}" --plain off --http 0.0.0.0:8443 --tls-cert new.crt --tls-key new.key --admin-from any
-! greets_plainly 45832 || fail "--plain off accepts plain RPC"
+start node "${node[@]}" --http 0.0.0.0:8443 --tls-cert new.crt --tls-key new.key --admin-from any
 answers 200 "${stranger[@]}" -d '' https://192.0.2.1:8443/scrub
 succeeds dsdn-node errors --retry --data node
 stop node
@@ -122,12 +123,10 @@ stop holder
 members=()
 for m in 1 2 3; do members+=(--member "$(dsdn key "$m.key")@192.0.2.$m:4600$m"); done
 is_listening() { (: <"/dev/tcp/192.0.2.1/$1") 2>/dev/null; }
-for plain in on off; do
-    dsdn-coordinator ceremony --key 1.key "${members[@]}" --threshold 2 --share 1.share -o 1.json --plain $plain >out 2>err </dev/null &
-    pid[ceremony]=$!
-    await is_listening 46001 || fail "the ceremony does not listen: $(cat err)"
-    [ "$(greets_plainly 46001 && echo on || echo off)" = $plain ] || fail "a ceremony ignores --plain $plain"
-    kill "${pid[ceremony]}"
-    wait "${pid[ceremony]}"
-done
+dsdn-coordinator ceremony --key 1.key "${members[@]}" --threshold 2 --share 1.share -o 1.json >out 2>err </dev/null &
+pid[ceremony]=$!
+await is_listening 46001 || fail "the ceremony does not listen: $(cat err)"
+serves_rpc_only_in_tls 46001 || fail "a ceremony has no RPC, or has it without TLS"
+kill "${pid[ceremony]}"
+wait "${pid[ceremony]}"
 exit $failed

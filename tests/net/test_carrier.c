@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "net/link/identity.h"
+#include "net/link/connection.h"
 #include "roles/storage/chunk.h"
 #include "sinks/transfer/exchange.h"
 #include "tests/support/running_clock.h"
@@ -14,7 +14,6 @@
 
 #include <arpa/inet.h>
 #include <linux/sockios.h>
-#include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -219,28 +218,6 @@ static void wait_for(uv_loop_t *loop, struct user *users, int cnt)
         while (!users[i].done) uv_run(loop, UV_RUN_DEFAULT);
 }
 
-static int dial(const struct node *n)
-{
-    struct sockaddr_in to = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    to.sin_port = htons((uint16_t)atoi(strchr(n->address, ':') + 1));
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    assert_true(fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof to) == 0);
-    return fd;
-}
-
-/* What whoever asks says first (wire.h). */
-static const uint8_t greeting[8] = {0, 'S', 'P', 0, 0, 0x30, 0, 0};
-
-static void say(int fd, const void *text, size_t len)
-{
-    while (len) {
-        ssize_t sent = send(fd, text, len, MSG_NOSIGNAL);
-        if (sent <= 0) return; /* it hung up on us: fine */
-        text = (const uint8_t *)text + sent;
-        len -= (size_t)sent;
-    }
-}
-
 /* One iteration of the loop, for callers that poll a condition. */
 static void turn(uv_loop_t *loop)
 {
@@ -248,28 +225,52 @@ static void turn(uv_loop_t *loop)
     usleep(1000);
 }
 
-/* Returns when the node has accepted a new connection and read what was sent on it, all in one piece. */
-static void wait_until_read(uv_loop_t *loop, int fd)
+/* A stranger who has shaken hands, and is left to say whatever the test likes. */
+static struct connection *dial(uv_loop_t *loop, const struct node *n)
+{
+    struct ip_port to;
+    struct connection *c;
+    assert_true(ip_parse(n->address, 0, &to));
+    assert_int_equal(connection_dial(&to, CONNECTION_RPC, n->identity, &c, NULL), 0);
+    for (enum connection_state state; (state = connection_open(c)) != CONNECTION_OPEN; turn(loop))
+        assert_int_not_equal(state, CONNECTION_FAILED);
+    return c;
+}
+
+/* What whoever asks says first (wire.h). */
+static const uint8_t greeting[8] = {0, 'S', 'P', 0, 0, 0x30, 0, 0};
+
+static void say(struct connection *c, const void *text, size_t len)
+{
+    while (len) {
+        ssize_t sent = connection_write(c, text, len);
+        if (sent < 0) return; /* it hung up on us: fine */
+        text = (const uint8_t *)text + sent;
+        len -= (size_t)sent;
+    }
+}
+
+/* Returns when the node has accepted a new connection and read what was sent on it. */
+static void wait_until_read(uv_loop_t *loop, struct connection *c)
 {
     int unacknowledged;
+    uint8_t theirs[sizeof greeting];
     uint64_t end = running_ms() + PATIENCE_MS;
     do {
         usleep(1000);
-        assert_int_equal(ioctl(fd, SIOCOUTQ, &unacknowledged), 0);
+        assert_int_equal(ioctl(connection_fd(c), SIOCOUTQ, &unacknowledged), 0);
         assert_true(running_ms() < end);
     } while (unacknowledged);
-    for (struct pollfd greeted = {fd, POLLIN, 0}; poll(&greeted, 1, 0) != 1; turn(loop)) assert_true(running_ms() < end);
+    for (; connection_read(c, theirs, sizeof theirs) != sizeof theirs; turn(loop)) assert_true(running_ms() < end);
     turn(loop); /* the node greets in one iteration and reads in the next */
 }
 
 /* Waits until the other side hangs up; false when it never does. */
-static bool hung_up(uv_loop_t *loop, int fd)
+static bool hung_up(uv_loop_t *loop, struct connection *c)
 {
     uint8_t some[4096];
-    for (uint64_t end = running_ms() + PATIENCE_MS; running_ms() < end; turn(loop)) {
-        struct pollfd at = {fd, POLLIN, 0};
-        if (poll(&at, 1, 0) == 1 && read(fd, some, sizeof some) <= 0) return true;
-    }
+    for (uint64_t end = running_ms() + PATIENCE_MS; running_ms() < end; turn(loop))
+        if (connection_read(c, some, sizeof some) < 0) return true;
     return false;
 }
 
@@ -280,34 +281,34 @@ static void many_users_and_strangers(void **state)
     static struct node n;
     static struct user users[USERS];
     uint8_t head[8];
-    int strangers[40];
+    struct connection *strangers[40];
     uv_loop_init(&loop);
     node_open(&n, &loop, 3600000); /* nobody is cut off for his silence */
     for (uint32_t i = 0; i < 40; i++) {
-        int fd = strangers[i] = dial(&n);
+        struct connection *c = strangers[i] = dial(&loop, &n);
         switch (i % 5) {
         case 0: /* hangs up at once */
-            close(fd);
-            strangers[i] = -1;
+            connection_close(c);
+            strangers[i] = NULL;
             break;
-        case 1: /* another protocol */ say(fd, "GET / HTTP/1.1\r\nHost: x\r\n\r\n", 27); break;
+        case 1: /* another protocol */ say(c, "GET / HTTP/1.1\r\nHost: x\r\n\r\n", 27); break;
         case 2: /* half a message */
-            say(fd, greeting, 8);
+            say(c, greeting, 8);
             dsdn_store64_be(head, 1000);
-            say(fd, head, 8);
-            say(fd, chunk.key, 20);
+            say(c, head, 8);
+            say(c, chunk.key, 20);
             break;
         case 3: /* announces a byte more than a message may have, or a terabyte */
-            say(fd, greeting, 8);
+            say(c, greeting, 8);
             dsdn_store64_be(head, i == 3 ? 4 + (uint64_t)DSDN_FRAME_MAX + 1 : (uint64_t)1 << 40);
-            say(fd, head, 8);
+            say(c, head, 8);
             break;
         default: /* a whole message of noise */
-            say(fd, greeting, 8);
+            say(c, greeting, 8);
             dsdn_store64_be(head, 4 + 500);
-            say(fd, head, 8);
-            say(fd, "\x80\0\0\1", 4);
-            say(fd, bytes, 500);
+            say(c, head, 8);
+            say(c, "\x80\0\0\1", 4);
+            say(c, bytes, 500);
         }
     }
     for (uint8_t i = 0; i < USERS; i++) {
@@ -329,8 +330,7 @@ static void many_users_and_strangers(void **state)
     assert_true(counts.refused >= 8);
     assert_true(hung_up(&loop, strangers[3]));
     assert_true(hung_up(&loop, strangers[8]));
-    for (int i = 0; i < 40; i++)
-        if (strangers[i] >= 0) close(strangers[i]);
+    for (int i = 0; i < 40; i++) connection_close(strangers[i]);
     for (int i = 0; i < USERS; i++) user_close(&users[i]);
     node_close(&n);
     uv_run(&loop, UV_RUN_DEFAULT);
@@ -345,7 +345,7 @@ static void who_never_reads(void **state)
     static struct node n;
     static struct user u;
     static uint8_t request[12 + 4 + 500];
-    int strangers[3];
+    struct connection *strangers[3];
     uv_loop_init(&loop);
     node_open(&n, &loop, 0);
     n.answer_len = DSDN_FRAME_MAX;
@@ -353,8 +353,8 @@ static void who_never_reads(void **state)
     request[8] = 0x80;
     for (int i = 0; i < 3; i++) {
         int small = 4096;
-        strangers[i] = dial(&n);
-        setsockopt(strangers[i], SOL_SOCKET, SO_RCVBUF, &small, sizeof small);
+        strangers[i] = dial(&loop, &n);
+        setsockopt(connection_fd(strangers[i]), SOL_SOCKET, SO_RCVBUF, &small, sizeof small);
         say(strangers[i], greeting, 8);
         for (uint32_t k = 0; k < 200; k++) say(strangers[i], request, 12 + 500);
         turn(&loop);
@@ -367,7 +367,7 @@ static void who_never_reads(void **state)
     user_fetch(&u);
     wait_for(&loop, &u, 1);
     if (u.code) fail_msg("%s", u.error.message);
-    for (int i = 0; i < 3; i++) close(strangers[i]);
+    for (int i = 0; i < 3; i++) connection_close(strangers[i]);
     user_close(&u);
     node_close(&n);
     uv_run(&loop, UV_RUN_DEFAULT);
@@ -383,12 +383,12 @@ static void silence_ends(void **state)
     uint8_t head[8];
     uv_loop_init(&loop);
     node_open(&n, &loop, 200);
-    int fd = dial(&n);
-    say(fd, greeting, 8);
+    struct connection *c = dial(&loop, &n);
+    say(c, greeting, 8);
     dsdn_store64_be(head, 1000);
-    say(fd, head, 8);
-    assert_true(hung_up(&loop, fd));
-    close(fd);
+    say(c, head, 8);
+    assert_true(hung_up(&loop, c));
+    connection_close(c);
     node_close(&n);
     uv_run(&loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(&loop), 0);
@@ -403,25 +403,25 @@ static void halves_have_an_end(void **state)
     uv_loop_t loop;
     static struct node n;
     uint8_t head[12] = {0};
-    int fd[3];
+    struct connection *c[3];
     uv_loop_init(&loop);
     node_open_for(&n, &loop, &(struct dsdn_carry_options){.idle_ms = 3600000, .halves_max = 5 * LEN / 2});
     dsdn_store64_be(head, 4 + LEN);
     head[8] = 0x80;
     for (int i = 0; i < 3; i++) {
-        fd[i] = dial(&n);
-        say(fd[i], greeting, sizeof greeting);
-        say(fd[i], head, sizeof head);
-        say(fd[i], bytes, LEN - 1);
-        wait_until_read(&loop, fd[i]); /* it has begun before the next one dials */
+        c[i] = dial(&loop, &n);
+        say(c[i], greeting, sizeof greeting);
+        say(c[i], head, sizeof head);
+        say(c[i], bytes, LEN - 1);
+        wait_until_read(&loop, c[i]); /* it has begun before the next one dials */
     }
-    assert_true(hung_up(&loop, fd[0]));
+    assert_true(hung_up(&loop, c[0]));
     assert_int_equal(n.asked, 0);
-    say(fd[1], bytes, 1);
-    say(fd[2], bytes, 1);
+    say(c[1], bytes, 1);
+    say(c[2], bytes, 1);
     for (uint64_t end = running_ms() + PATIENCE_MS; n.asked < 2 && running_ms() < end;) turn(&loop);
     assert_int_equal(n.asked, 2);
-    for (int i = 0; i < 3; i++) close(fd[i]);
+    for (int i = 0; i < 3; i++) connection_close(c[i]);
     node_close(&n);
     uv_run(&loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(&loop), 0);
@@ -434,23 +434,21 @@ static void silence_makes_room(void **state)
     uv_loop_t loop;
     static struct node n;
     static struct user u;
-    int fd[2];
+    struct connection *c[2];
     uv_loop_init(&loop);
     node_open_for(&n, &loop, &(struct dsdn_carry_options){.idle_ms = 3600000, .pipes = 2});
     for (int i = 0; i < 2; i++) {
-        fd[i] = dial(&n);
-        say(fd[i], greeting, sizeof greeting);
-        wait_until_read(&loop, fd[i]); /* it is taken before the next one dials */
+        c[i] = dial(&loop, &n);
+        say(c[i], greeting, sizeof greeting);
+        wait_until_read(&loop, c[i]); /* it is taken before the next one dials */
     }
     user_open(&u, &loop, &n, 1, 0);
     user_fetch(&u);
     wait_for(&loop, &u, 1);
     if (u.code) fail_msg("%s", u.error.message);
-    assert_true(hung_up(&loop, fd[0]));
-    char byte;
-    while (recv(fd[1], &byte, 1, MSG_DONTWAIT) == 1) continue; /* its greeting */
-    assert_int_equal(errno, EAGAIN);
-    for (int i = 0; i < 2; i++) close(fd[i]);
+    assert_true(hung_up(&loop, c[0]));
+    assert_int_equal(connection_read(c[1], &(uint8_t){0}, 1), 0);
+    for (int i = 0; i < 2; i++) connection_close(c[i]);
     user_close(&u);
     node_close(&n);
     uv_run(&loop, UV_RUN_DEFAULT);

@@ -1,6 +1,6 @@
 /* link: --wrap=clock_ticks --wrap=uv_timer_start --wrap=listener_handle --wrap=connection_read
  * --wrap=connection_write_parts --wrap=connection_fd --wrap=connection_close --wrap=connection_remote
- * --wrap=connection_protocol --wrap=dial_advance --wrap=dial_add_address --wrap=dial_result
+ * --wrap=dial_advance --wrap=dial_add_address --wrap=dial_result
  * --wrap=dial_failure --wrap=dial_explain --wrap=getaddrinfo --wrap=pthread_create
  * --wrap=pthread_detach */
 /* The carrier's shares, deadlines and retries under an exact clock.  Connections are socket pairs, their
@@ -42,7 +42,6 @@ __typeof__(connection_write_parts) __wrap_connection_write_parts;
 __typeof__(connection_fd) __wrap_connection_fd;
 __typeof__(connection_close) __wrap_connection_close;
 __typeof__(connection_remote) __wrap_connection_remote;
-__typeof__(connection_protocol) __wrap_connection_protocol;
 __typeof__(dial_advance) __wrap_dial_advance;
 __typeof__(dial_add_address) __wrap_dial_add_address;
 __typeof__(dial_result) __wrap_dial_result;
@@ -93,12 +92,6 @@ void __wrap_connection_close(struct connection *c)
 const struct connection_remote *__wrap_connection_remote(const struct connection *c)
 {
     return &c->remote;
-}
-
-enum connection_protocol __wrap_connection_protocol(const struct connection *c)
-{
-    (void)c;
-    return CONNECTION_RPC;
 }
 
 enum connection_state __wrap_dial_advance(struct dial *d, struct connection **c)
@@ -364,9 +357,6 @@ static void a_useless_listener_loses_the_request_and_is_not_dialled_again_at_onc
     assert_true(events() == 1 && is_lost("another key"));
     ask(2);
     assert_true(dials_in(50) && last.tag == 2);
-    route.met_plain = route.found = true; /* only the given address can lead to plain TCP */
-    ask(3);
-    assert_true(dials_in(50) && is_lost("does not speak TLS"));
 }
 
 static void connecting_has_five_seconds_and_a_handshake_is_repeated_after_ten(void **state)
@@ -464,8 +454,7 @@ static void a_connection_carries_128_requests_and_closes_when_it_is_idle(void **
 
 static void each_expectation_has_its_own_connection(void **state)
 {
-    static const struct dsdn_carry_expect cases[] = {
-        {.plain = false}, {.plain = true}, {.key = {1}}, {.fingerprint = {1}}};
+    static const struct dsdn_carry_expect cases[] = {{.key = {0}}, {.key = {1}}, {.fingerprint = {1}}};
     (void)state;
     START(.refusals = false);
     for (size_t i = 0; i < 2 * COUNT(cases); i++)

@@ -1,4 +1,4 @@
-/* Whom the carrier talks to: expectations, the fallback to plain TCP, and a shared port.  The carriers run only when their
+/* Whom the carrier talks to: expectations, no way around TLS, and a shared port.  The carriers run only when their
  * descriptors are readable, so a missing wake-up fails the test. */
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,7 +25,7 @@ static uint8_t text[LEN];
 static unsigned served_cnt;
 static uv_loop_t loop; /* of a shared listener */
 
-/* A listener of the releases without TLS: it greets at once, hangs up on any other greeting, and echoes. */
+/* What somebody on the path can pretend, a listener without TLS: it greets at once, hangs up on any other greeting, and echoes. */
 static struct {
     int fd, connection;
     bool greeted;
@@ -75,10 +75,10 @@ static void old_listen(void)
     snprintf(address, sizeof address, "127.0.0.1:%u", ntohs(at.sin_port));
 }
 
-static void start_server(bool refuse_plain)
+static void start_server(void)
 {
     uint16_t port;
-    assert_int_equal(dsdn_carry_new(&(struct dsdn_carry_options){.identity = identity, .refuse_plain = refuse_plain}, &server, NULL), 0);
+    assert_int_equal(dsdn_carry_new(&(struct dsdn_carry_options){.identity = identity}, &server, NULL), 0);
     assert_int_equal(dsdn_carry_listen(server, "127.0.0.1:0", &port, NULL), 0);
     snprintf(address, sizeof address, "127.0.0.1:%u", port);
 }
@@ -131,7 +131,7 @@ static const char *ask(const struct dsdn_carry_expect *expect)
 
 static struct dsdn_carry_expect pinned(void)
 {
-    struct dsdn_carry_expect expect = {.plain = false};
+    struct dsdn_carry_expect expect = {0};
     memcpy(expect.key, key.public_key, 32);
     identity_fingerprint(&key, expiry_ms, expect.fingerprint);
     return expect;
@@ -141,7 +141,7 @@ static void long_messages_in_both_directions(void **state)
 {
     (void)state;
     struct dsdn_carry_expect expect = pinned();
-    start_server(true);
+    start_server();
     assert_string_equal(ask_many(&expect, LEN, 32), "answered");
     assert_string_equal(ask_many(&expect, LEN, 32), "answered"); /* on an open connection */
     assert_string_equal(ask_many(NULL, 16384 + 60, DSDN_CARRY_CONTEXTS), "answered");
@@ -150,9 +150,9 @@ static void long_messages_in_both_directions(void **state)
 static void nothing_is_sent_to_the_wrong_listener(void **state)
 {
     (void)state;
-    struct dsdn_carry_expect right = pinned(), other_key = {.key = {1}, .plain = true}, other_certificate = right;
+    struct dsdn_carry_expect right = pinned(), other_key = {.key = {1}}, other_certificate = right;
     identity_fingerprint(&key, expiry_ms + 1000, other_certificate.fingerprint);
-    start_server(false);
+    start_server();
     time_ms = expiry_ms;
     assert_string_equal(ask(NULL), "answered");
     assert_string_equal(ask(&right), "answered");
@@ -169,43 +169,17 @@ static void nothing_is_sent_to_the_wrong_listener(void **state)
     assert_int_equal(served_cnt, 0);
 }
 
-static void no_downgrade_unless_allowed(void **state)
+static void nothing_is_sent_without_tls(void **state)
 {
     (void)state;
-    struct dsdn_carry_expect by_key = {.key = {1}}, by_certificate = pinned();
-    by_certificate.plain = true; /* the fingerprint overrules it */
+    const struct dsdn_carry_expect by_key = {.key = {1}}, by_certificate = pinned();
+    const struct dsdn_carry_expect *const expectations[] = {NULL, NULL, &by_key, &by_certificate};
     old_listen();
-    assert_string_equal(ask(&by_key), "it does not speak TLS, which is required of it");
-    assert_string_equal(ask(&by_certificate), "it does not speak TLS, which is required of it");
-    assert_int_equal(old.plain_cnt, 0);
-    by_key.plain = true;
-    assert_string_equal(ask(&by_key), "answered");
-    assert_int_equal(old.plain_cnt, 1);
+    for (size_t i = 0; i < sizeof expectations / sizeof *expectations; i++) assert_string_not_equal(ask(expectations[i]), "answered");
+    assert_true(old.tls_cnt && !old.plain_cnt);
 }
 
-static void hang_up_on_client(void)
-{
-    old_hang_up();
-    assert_string_equal(ask(NULL), "the connection broke");
-}
-
-static void a_plain_listener_is_remembered_for_a_minute(void **state)
-{
-    (void)state;
-    old_listen();
-    assert_string_equal(ask(NULL), "answered");
-    assert_true(old.tls_cnt == 1 && old.plain_cnt == 1);
-    hang_up_on_client();
-    assert_string_equal(ask(NULL), "answered");
-    assert_true(old.tls_cnt == 1 && old.plain_cnt == 2);
-    hang_up_on_client();
-    skipped_ms += 60000;
-    assert_string_equal(ask(NULL), "answered");
-    assert_true(old.tls_cnt == 2 && old.plain_cnt == 3);
-}
-
-/* Returns -1 if the server does not greet. */
-static int connect_plain_client(void)
+static bool greets_plain_client(void)
 {
     struct ip_port to;
     struct sockaddr_storage storage;
@@ -216,25 +190,39 @@ static int connect_plain_client(void)
     assert_int_equal(connect(fd, (struct sockaddr *)&storage, len), 0);
     assert_int_equal(write(fd, "\0SP\0\0\x30\0\0", 8), 8);
     serve_until(fd, POLLIN);
-    if (read(fd, greeting, 8) == 8) return fd;
+    const bool greets = read(fd, greeting, 8) > 0;
     close(fd);
-    return -1;
+    return greets;
 }
 
-static bool greets_plain_client(void)
+static ssize_t receive(struct connection *c, uint8_t *bytes, size_t cap)
 {
-    int fd = connect_plain_client();
-    if (fd >= 0) close(fd);
-    return fd >= 0;
+    ssize_t len;
+    while (!(len = connection_read(c, bytes, cap))) serve_until(connection_fd(c), POLLIN);
+    return len;
 }
 
-static void assert_echoes(int fd)
+static struct connection *connect_and_greet(void)
+{
+    struct ip_port to;
+    struct connection *c;
+    uint8_t greeting[8] = {0, 'S', 'P', 0, 0, 0x30};
+    assert_true(ip_parse(address, 0, &to));
+    assert_int_equal(connection_dial(&to, CONNECTION_RPC, identity, &c, NULL), 0);
+    for (enum connection_state state; (state = connection_open(c)) != CONNECTION_OPEN;) {
+        assert_int_not_equal(state, CONNECTION_FAILED);
+        serve_until(connection_fd(c), state == CONNECTION_WANTS_READ ? POLLIN : POLLOUT);
+    }
+    assert_true(connection_write(c, greeting, 8) == 8 && receive(c, greeting, 8) == 8);
+    return c;
+}
+
+static void assert_echoes(struct connection *c)
 {
     static const uint8_t request[13] = {[7] = 5, 0x80, 0, 0, 1, 'x'};
     uint8_t reply[sizeof request];
-    assert_int_equal(send(fd, request, sizeof request, MSG_NOSIGNAL), sizeof request);
-    serve_until(fd, POLLIN);
-    assert_int_equal(read(fd, reply, sizeof reply), sizeof reply);
+    assert_int_equal(connection_write(c, request, sizeof request), sizeof request);
+    assert_int_equal(receive(c, reply, sizeof reply), sizeof reply);
     assert_memory_equal(reply, request, sizeof request);
 }
 
@@ -242,26 +230,21 @@ static void a_request_restarts_the_idle_timeout(void **state)
 {
     (void)state;
     uint8_t byte;
-    start_server(false);
-    int busy = connect_plain_client(), silent = connect_plain_client();
-    assert_true(busy >= 0 && silent >= 0);
+    start_server();
+    struct connection *busy = connect_and_greet(), *silent = connect_and_greet();
     skipped_ms += DSDN_CARRY_IDLE_MS / 2;
     assert_echoes(busy);
     skipped_ms += DSDN_CARRY_IDLE_MS / 2;
-    serve_until(silent, POLLIN);
-    assert_int_equal(read(silent, &byte, 1), 0);
+    assert_int_equal(receive(silent, &byte, 1), -1);
     assert_echoes(busy);
-    close(busy);
-    close(silent);
+    connection_close(busy);
+    connection_close(silent);
 }
 
-static void plain_can_be_refused(void **state)
+static void nothing_is_served_without_tls(void **state)
 {
     (void)state;
-    start_server(false);
-    assert_true(greets_plain_client());
-    dsdn_carry_free(server);
-    start_server(true);
+    start_server();
     assert_false(greets_plain_client());
 }
 
@@ -275,10 +258,10 @@ static void a_shared_port(void **state)
     assert_int_equal(dsdn_carry_new(&(struct dsdn_carry_options){.idle_ms = 0}, &server, NULL), 0);
     assert_int_equal(dsdn_carry_serve(server, listener, NULL), 0);
     assert_string_equal(ask(&expect), "answered");
-    assert_true(greets_plain_client());
+    assert_false(greets_plain_client());
     dsdn_carry_free(server);
     server = NULL;
-    assert_false(greets_plain_client());
+    assert_string_not_equal(ask(NULL), "answered");
     listener_close(listener);
 }
 
@@ -323,10 +306,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(long_messages_in_both_directions, setup, teardown),
         cmocka_unit_test_setup_teardown(nothing_is_sent_to_the_wrong_listener, setup, teardown),
-        cmocka_unit_test_setup_teardown(no_downgrade_unless_allowed, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_plain_listener_is_remembered_for_a_minute, setup, teardown),
+        cmocka_unit_test_setup_teardown(nothing_is_sent_without_tls, setup, teardown),
         cmocka_unit_test_setup_teardown(a_request_restarts_the_idle_timeout, setup, teardown),
-        cmocka_unit_test_setup_teardown(plain_can_be_refused, setup, teardown),
+        cmocka_unit_test_setup_teardown(nothing_is_served_without_tls, setup, teardown),
         cmocka_unit_test_setup_teardown(a_shared_port, setup, teardown),
         cmocka_unit_test_setup_teardown(without_standard_input, setup, teardown),
     };

@@ -46,7 +46,6 @@ static int set_up(void **state)
     assert_int_equal(identity_new(NULL, IDENTITY_NO_EXPIRY, &theirs, NULL), 0);
     assert_int_equal(listener_open(&(struct listener_options){.loop = &loop, .address = "127.0.0.1:0", .identity = theirs}, &listener, NULL), 0);
     listener_handle(listener, CONNECTION_RPC, take, NULL);
-    listener_handle(listener, CONNECTION_PLAIN_RPC, take, NULL);
     good = listener_address(listener);
     closed_fd = bind_any(&closed);
     silent_fd = bind_any(&silent);
@@ -177,7 +176,7 @@ static void the_finder_is_asked_when_the_address_fails_or_is_silent(void **state
 static void a_carrier_reaches_a_key_that_has_moved(void **state)
 {
     struct dsdn_carry *client, *server;
-    struct dsdn_carry_expect expect = {.plain = true};
+    struct dsdn_carry_expect expect = {0};
     struct dsdn_carry_in in;
     struct ip_port moved = good;
     char address[IP_TEXT_CAP];

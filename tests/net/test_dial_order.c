@@ -3,6 +3,7 @@
  * clock stands still. */
 #include "net/clock.h"
 #include "net/link/dial.h"
+#include "net/link/private.h"
 #include "net/link/way.h"
 
 #include <errno.h>
@@ -56,7 +57,7 @@ static enum connection_state advance(void *attempt, struct way_step *step)
     step->fd = *(int *)attempt;
     if (!answers[asked]) return wants_write ? CONNECTION_WANTS_WRITE : CONNECTION_WANTS_READ;
     const struct connection_stream stream = {.fd = -1, .remote.key = {answers[asked]}};
-    step->connection = connection_over(&stream, CONNECTION_PLAIN_RPC, NULL);
+    step->connection = connection_accept(&stream, NULL, 0);
     return CONNECTION_OPEN;
 }
 
@@ -126,15 +127,20 @@ static void a_failed_punch_does_not_hide_the_reason_of_the_relay(void **state)
 
 /* ---- order, delays and memory ---- */
 
-static void redial(enum connection_protocol protocol, uint8_t key, bool has_relay)
+static void redial_by(unsigned ways, enum connection_protocol protocol, uint8_t key, bool has_relay)
 {
     const struct ip_port relay = {.ip = {[10] = 0xff, 0xff, 192, 0, 2, 2}, .port = 1};
     dial_free(dial);
-    dial = dial_new(dialer, &(struct dial_options){.protocol = protocol, .key = {key}, .finds = true});
+    dial = dial_new(dialer, &(struct dial_options){.protocol = protocol, .key = {key}, .ways = ways, .finds = true});
     for (int i = 0; i < 2; i++) dial_add_address(dial, &address, 0);
     if (has_relay) dial_add_relay(dial, (const uint8_t[32]){2}, &relay);
     *starts = 0;
     begun_ms = now_ms;
+}
+
+static void redial(enum connection_protocol protocol, uint8_t key, bool has_relay)
+{
+    redial_by(WAYS_ALL, protocol, key, has_relay);
 }
 
 /* Runs the dial until it ends, for `ms` at most. */
@@ -154,8 +160,7 @@ static void routes_start_in_the_documented_order(void **state)
     } cases[] = {{CONNECTION_PEER, 1, true, "quic 0, tcp 250, websocket 500, punch 750, relay 1250, "},
                  {CONNECTION_PEER, 0, true, "quic 0, tcp 250, websocket 500, "},
                  {CONNECTION_RPC, 1, false, "tcp 0, quic 500, websocket 750, "},
-                 {CONNECTION_RPC, 1, true, "tcp 0, punch 250, relay 750, quic 1000, websocket 1250, "},
-                 {CONNECTION_PLAIN_RPC, 1, true, "tcp 0, "}};
+                 {CONNECTION_RPC, 1, true, "tcp 0, punch 250, relay 750, quic 1000, websocket 1250, "}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         redial(cases[i].protocol, cases[i].key, cases[i].has_relay);
@@ -202,11 +207,11 @@ static void a_search_begins_after_500_ms_and_outlasts_the_routes_by_three_second
 {
     (void)state;
     dialer_set_finder(dialer, search_in_vain, NULL);
-    redial(CONNECTION_PLAIN_RPC, 1, false);
+    redial_by(1u << WAY_TCP, CONNECTION_RPC, 1, false);
     assert_string_equal(starts_within(600), "tcp 0, search 500, search 550, ");
     failures[WAY_TCP] = "filtered";
     for (uint8_t key = 0; key < 2; key++) {
-        redial(CONNECTION_PLAIN_RPC, key, false);
+        redial_by(1u << WAY_TCP, CONNECTION_RPC, key, false);
         (void)starts_within(4000);
         assert_int_equal(now_ms - begun_ms, key ? 3000 : 0);
     }
@@ -256,7 +261,7 @@ static void a_search_continues_while_a_route_runs(void **state)
 {
     (void)state;
     dialer_set_finder(dialer, search_in_vain, NULL);
-    redial(CONNECTION_PLAIN_RPC, 1, false);
+    redial_by(1u << WAY_TCP, CONNECTION_RPC, 1, false);
     (void)starts_within(500);
     (void)after(DIAL_SEARCH_MS);
     *starts = 0;
@@ -287,7 +292,7 @@ static void the_timer_is_set_for_the_next_route_deadline_or_search(void **state)
     redial(CONNECTION_RPC, 1, false);
     assert_true(after(0) == CONNECTION_WANTS_READ && alarm_ms == DIAL_REFUSED_MS);
     dialer_set_finder(dialer, search_in_vain, NULL);
-    redial(CONNECTION_PLAIN_RPC, 1, false);
+    redial_by(1u << WAY_TCP, CONNECTION_RPC, 1, false);
     assert_true(after(0) == CONNECTION_WANTS_READ && alarm_ms == 50);
     dialer_set_finder(dialer, NULL, NULL);
     assert_int_equal(after(50), CONNECTION_FAILED);

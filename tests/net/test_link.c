@@ -81,7 +81,7 @@ static void listen_on(const char *at, bool limited)
         .loop = &loop, .address = at, .identity = server, .is_known = is_known, .limit_loopback = limited};
     assert_int_equal(listener_open(&options, &listener, NULL), 0);
     assert_true(ip_parse("127.0.0.1", listener_address(listener).port, &address));
-    for (int i = CONNECTION_PEER; i <= CONNECTION_PLAIN_RPC; i++) listener_handle(listener, i, take, NULL);
+    for (int i = CONNECTION_PEER; i < CONNECTION_PROTOCOLS; i++) listener_handle(listener, i, take, NULL);
     taken_cnt = http_cnt = seen_cnt = 0;
 }
 
@@ -198,7 +198,6 @@ static void both_ends_learn_the_other(void **state)
     listener_handle(listener, CONNECTION_RPC, NULL, NULL);
     struct connection *c = dial(CONNECTION_RPC, CONNECTION_FAILED);
     assert_non_null(strstr(connection_failure(c), "no application protocol"));
-    assert_false(connection_met_plain(c));
     connection_close(c);
 }
 
@@ -349,9 +348,8 @@ static void the_first_byte_decides(void **state)
     struct ip_port other;
     listen_on("*:0", false);
     int fds[5] = {say_from(1, "\0SP", 3), say_from(1, "?", 1), say_from(1, "GET / ", 6)};
-    UNTIL(taken && is_closed(fds[1]) && is_closed(fds[2]));
-    assert_int_equal(connection_protocol(taken), CONNECTION_PLAIN_RPC);
-    assert_int_equal(connection_read(taken, (uint8_t *)text, sizeof text), 3);
+    UNTIL(is_closed(fds[0]) && is_closed(fds[1]) && is_closed(fds[2]));
+    assert_null(taken);
 
     listener_handle_http(listener, &address, take_http, NULL);
     fds[3] = say_from(1, "GET / ", 6);
@@ -629,28 +627,20 @@ static void http_is_served_to_others_unless_bound_to_loopback(void **state)
     }
 }
 
-static void only_a_first_zero_byte_over_tcp_means_a_plain_server(void **state)
+static void a_server_without_tls_is_of_no_use(void **state)
 {
-    static const uint8_t cases[][3] = {
-        /* way, first byte, plain */ {WAY_TCP, 0, true}, {WAY_RELAY, 0, false}, {WAY_TCP, 0x16, false}};
+    int pair[2];
+    uint8_t byte = 0;
     (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        int pair[2];
-        uint8_t byte = 0;
-        assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
-        struct connection *c = connection_over(
-            &(struct connection_stream){.fd = pair[1], .remote.way = cases[i][0]}, CONNECTION_RPC, client);
-        assert_true(connection_read(c, &byte, 1) == 0 && connection_write(c, &byte, 1) == 0);
-        assert_int_equal(write(pair[0], &cases[i][1], 1), 1);
-        assert_int_equal(connection_open(c), cases[i][1] ? CONNECTION_WANTS_READ : CONNECTION_FAILED);
-        assert_int_equal(write(pair[0], "\0\0\0", 4), 4);
-        assert_int_equal(shutdown(pair[0], SHUT_WR), 0);
-        UNTIL(connection_open(c) == CONNECTION_FAILED);
-        assert_int_equal(connection_met_plain(c), cases[i][2]);
-        assert_true(connection_read(c, &byte, 1) == -1 && connection_write(c, &byte, 1) == -1);
-        connection_close(c);
-        close(pair[0]);
-    }
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
+    struct connection *c = connection_over(&(struct connection_stream){.fd = pair[1]}, CONNECTION_RPC, client);
+    assert_true(connection_read(c, &byte, 1) == 0 && connection_write(c, &byte, 1) == 0);
+    assert_int_equal(connection_open(c), CONNECTION_WANTS_READ);
+    assert_int_equal(write(pair[0], "\0SP\0\0\x31\0\0", 8), 8);
+    assert_int_equal(connection_open(c), CONNECTION_FAILED);
+    assert_true(connection_read(c, &byte, 1) == -1 && connection_write(c, &byte, 1) == -1);
+    connection_close(c);
+    close(pair[0]);
 }
 
 static int signer_result;
@@ -774,7 +764,7 @@ int main(void)
         cmocka_unit_test_teardown(another_address_does_not_restore_a_spent_burst, close_listener),
         cmocka_unit_test_teardown(loopback_and_ended_connections_take_no_place, close_listener),
         cmocka_unit_test_teardown(http_is_served_to_others_unless_bound_to_loopback, close_listener),
-        cmocka_unit_test(only_a_first_zero_byte_over_tcp_means_a_plain_server),
+        cmocka_unit_test(a_server_without_tls_is_of_no_use),
         cmocka_unit_test_teardown(an_external_key_signs_handshakes, close_listener),
         cmocka_unit_test_teardown(a_socket_knows_the_address_at_which_it_was_reached, close_listener),
         cmocka_unit_test_teardown(a_listener_refuses_what_it_cannot_serve, close_listener),

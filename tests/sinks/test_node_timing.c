@@ -322,7 +322,7 @@ static bool pins(void)
 static void a_pin_is_repeated_after_growing_pauses(void **state)
 {
     (void)state;
-    n->options.pin = DSDN_NODE_PIN_ON;
+    n->options.pins = true;
     me->status = DSDN_NODE_QUARANTINED;
     SETTING(duty_gas) = 400;
     n->ready = 1, n->jobs = 2;
@@ -332,7 +332,7 @@ static void a_pin_is_repeated_after_growing_pauses(void **state)
     UNLESS(pins(), me->status, DSDN_NODE_BANNED);
     UNLESS(pins(), ME[0], ME[0] ^ 1);
     UNLESS(pins(), n->bundle, task.chunk);
-    UNLESS(pins(), n->options.pin, DSDN_NODE_PIN_OFF);
+    UNLESS(pins(), n->options.pins, false);
     t.retiring = true;
     UNLESS(pins(), head->version, DSDN_PROTOCOL(2, 0, 0));
     for (int i = 0; i < 9; i++) {

@@ -92,11 +92,11 @@ static void a_pin_expires_with_the_log(void **unused)
 
 /* ---- the node ---- */
 
-static void start(enum dsdn_node_pin wanted, bool direct)
+static void start(bool direct)
 {
     dsdn_node_free(node);
     node = dsdn_node_new(
-        &(struct dsdn_node_options){.genesis = chain.log.genesis.hash, .key = &chain.keys[NODE_0], .pin = wanted, .direct = direct});
+        &(struct dsdn_node_options){.genesis = chain.log.genesis.hash, .key = &chain.keys[NODE_0], .pins = true, .direct = direct});
     assert_non_null(node);
 }
 
@@ -116,23 +116,18 @@ static uint32_t turn(void)
     return chain.log.prepared.op_cnt;
 }
 
-static void a_node_pins_once_and_can_unpin(void **unused)
+static void a_node_pins_once(void **unused)
 {
     (void)unused;
     assert_false(pin().set);
-    start(DSDN_NODE_PIN_ON, false);
+    start(false);
     turn();
     assert_true(pin().set && !pin().expired);
     uint64_t not_after = row()->tls_not_after;
     chain_at(&chain, chain.time_ms + DAY_MS);
-    start(DSDN_NODE_PIN_ON, false);
+    start(false);
     turn();
     assert_int_equal(row()->tls_not_after, not_after);
-
-    start(DSDN_NODE_PIN_OFF, true);
-    turn();
-    assert_false(pin().set);
-    assert_true(row()->tls_not_after >= not_after);
 }
 
 static void a_node_renews_its_pin_and_replaces_a_wrong_one(void **unused)
@@ -141,7 +136,7 @@ static void a_node_renews_its_pin_and_replaces_a_wrong_one(void **unused)
     uint8_t own[32];
     row()->tls_not_after = pin_make(&chain.keys[NODE_0], chain.time_ms + 364 * DAY_MS, row()->tls_fingerprint);
     memcpy(own, row()->tls_fingerprint, 32);
-    start(DSDN_NODE_PIN_ON, false);
+    start(false);
     turn();
     turn();
     assert_true(pin().set && row()->tls_not_after > chain.time_ms + 3600 * DAY_MS);
@@ -153,7 +148,7 @@ static void a_node_renews_its_pin_and_replaces_a_wrong_one(void **unused)
 static void a_pin_without_effect_is_repeated_after_a_pause(void **unused)
 {
     (void)unused;
-    start(DSDN_NODE_PIN_ON, false);
+    start(false);
     turn();
     row()->tls_not_after++;
     chain_at(&chain, chain.time_ms + 9 * MINUTE_MS);
@@ -167,7 +162,7 @@ static void a_pin_without_effect_is_repeated_after_a_pause(void **unused)
 static void a_node_that_pays_waits_for_its_next_bundle(void **unused)
 {
     (void)unused;
-    start(DSDN_NODE_PIN_ON, true);
+    start(true);
     chain_at(&chain, chain.time_ms + 10 * MINUTE_MS);
     assert_int_equal(turn(), 0);
     root = id();
@@ -219,7 +214,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(only_a_marked_fingerprint_is_binding),
                                        TEST(a_pin_expires_with_the_log),
-                                       TEST(a_node_pins_once_and_can_unpin),
+                                       TEST(a_node_pins_once),
                                        TEST(a_node_renews_its_pin_and_replaces_a_wrong_one),
                                        TEST(a_pin_without_effect_is_repeated_after_a_pause),
                                        TEST(a_node_that_pays_waits_for_its_next_bundle),

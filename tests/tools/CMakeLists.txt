@@ -36,7 +36,7 @@ add_executable(service_calls service_calls.c)
 target_link_libraries(service_calls PRIVATE dsdn_sinks PkgConfig::CMOCKA)
 # For test_bad_layers.sh: a line to a program that spoils what it answers.
 add_executable(bad_line bad_line.c)
-target_link_libraries(bad_line PRIVATE dsdn_build Threads::Threads)
+target_link_libraries(bad_line PRIVATE dsdn_net)
 # For test_destinations.sh: file systems that lack a feature.
 add_executable(refusing refusing.c)
 target_link_libraries(refusing PRIVATE dsdn_build)

@@ -12,8 +12,11 @@
  *     refuses      HTTP: status 500
  *     endless      HTTP: a body without end
  *
- * It answers a TLS handshake as a listener without TLS does, so that it can read and change what follows. */
+ * It ends TLS with a key of its own and starts it again, so that it can read and change what follows. */
+#include "net/link/private.h"
+
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -29,6 +32,7 @@ enum { PIECE = 1 << 16, LOOK_MS = 50, GREETING = 8 /* of a connection to a valid
 
 static uint16_t target;
 static const char *file;
+static struct identity *identity;
 
 /* The word in FILE, and the number behind it. */
 static void how(char word[16], unsigned *number)
@@ -46,11 +50,17 @@ static bool is(const char *word, const char *wanted)
     return strcmp(word, wanted) == 0;
 }
 
-static bool pass(int to, const char *bytes, size_t len)
+static void await(const struct connection *c, short events)
+{
+    poll(&(struct pollfd){connection_fd(c), events, 0}, 1, -1);
+}
+
+static bool pass(struct connection *to, const char *bytes, size_t len)
 {
     for (size_t done = 0; done < len;) {
-        ssize_t n = send(to, bytes + done, len - done, MSG_NOSIGNAL);
-        if (n <= 0) return false;
+        await(to, POLLOUT);
+        ssize_t n = connection_write(to, (const uint8_t *)bytes + done, len - done);
+        if (n < 0) return false;
         done += (size_t)n;
     }
     return true;
@@ -62,7 +72,7 @@ static struct sockaddr_in here(uint16_t port)
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
 }
 
-static bool answer_http(int client, const char *word)
+static bool answer_http(struct connection *client, const char *word)
 {
     static const char refusal[] =
         "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
@@ -70,8 +80,9 @@ static bool answer_http(int client, const char *word)
     static char chunk[8 + 4096 + 2] = "001000\r\n";
     if (is(word, "refuses")) {
         /* The client closes first: a socket that is closed before the whole request has arrived resets the connection. */
-        char rest[256];
-        for (bool open = pass(client, refusal, sizeof refusal - 1); open;) open = recv(client, rest, sizeof rest, 0) > 0;
+        uint8_t rest[256];
+        for (bool open = pass(client, refusal, sizeof refusal - 1); open; open = connection_read(client, rest, sizeof rest) >= 0)
+            await(client, POLLIN);
         return false;
     }
     memcpy(chunk + sizeof chunk - 2, "\r\n", 2);
@@ -90,7 +101,7 @@ static void refuse(char *bytes, size_t len)
 }
 
 /* False: the connection is over. */
-static bool pass_answer(int client, char *bytes, size_t len, size_t *passed, bool *gap)
+static bool pass_answer(struct connection *client, char *bytes, size_t len, size_t *passed, bool *gap)
 {
     char word[16];
     unsigned number;
@@ -105,49 +116,59 @@ static bool pass_answer(int client, char *bytes, size_t len, size_t *passed, boo
     return pass(client, bytes, len);
 }
 
-static bool declines_tls(int client)
+static bool shakes_hands(struct connection *c)
 {
-    static const char greeting[GREETING] = {0, 'S', 'P', 0, 0, 0x31, 0, 0};
-    char bytes[512];
-    if (recv(client, bytes, 1, MSG_PEEK) != 1 || bytes[0] != 0x16) return false;
-    for (bool open = pass(client, greeting, sizeof greeting); open;) open = recv(client, bytes, sizeof bytes, 0) > 0;
-    return true;
+    enum connection_state state;
+    while ((state = connection_open(c)) != CONNECTION_OPEN && state != CONNECTION_FAILED)
+        await(c, state == CONNECTION_WANTS_READ ? POLLIN : POLLOUT);
+    return state == CONNECTION_OPEN;
+}
+
+/* False: one of them is of no use. */
+static bool open_ends(int from, struct connection **client, struct connection **server)
+{
+    const int to = socket(AF_INET, SOCK_STREAM, 0);
+    struct sockaddr_in at = here(target);
+    uint8_t first = 0;
+    const bool is_tls = recv(from, &first, 1, MSG_PEEK) == 1 && first == 0x16;
+    const bool is_there = connect(to, (struct sockaddr *)&at, sizeof at) == 0;
+    fcntl(from, F_SETFL, O_NONBLOCK);
+    fcntl(to, F_SETFL, O_NONBLOCK);
+    *client = connection_accept(&(struct connection_stream){.fd = from}, is_tls ? identity : NULL, 1u << CONNECTION_RPC);
+    *server = is_tls ? connection_over(&(struct connection_stream){.fd = to}, CONNECTION_RPC, identity)
+                     : connection_accept(&(struct connection_stream){.fd = to}, NULL, 0);
+    return is_there && shakes_hands(*client) && shakes_hands(*server);
 }
 
 static void *serve(void *socket_of_client)
 {
-    int client = (int)(intptr_t)socket_of_client, server = socket(AF_INET, SOCK_STREAM, 0);
-    struct sockaddr_in at = here(target);
-    bool open = !declines_tls(client) && connect(server, (struct sockaddr *)&at, sizeof at) == 0;
+    struct connection *client, *server;
+    bool open = open_ends((int)(intptr_t)socket_of_client, &client, &server);
     char *bytes = malloc(PIECE), word[16];
     unsigned number;
     size_t passed = 0;
     bool gap = false; /* bytes were withheld: as in TCP, no later ones can arrive */
     while (open && bytes) {
-        struct pollfd both[2] = {{client, POLLIN, 0}, {server, POLLIN, 0}};
+        struct pollfd both[2] = {{connection_fd(client), POLLIN, 0}, {connection_fd(server), POLLIN, 0}};
         poll(both, 2, LOOK_MS);
         how(word, &number);
         open = !is(word, "away") && (!gap || is(word, "silent") || is(word, "cut"));
-        if (open && both[0].revents) {
-            ssize_t len = recv(client, bytes, PIECE, 0);
-            open = len > 0 && (is(word, "refuses") || is(word, "endless") ? answer_http(client, word)
-                                                                          : pass(server, bytes, (size_t)len));
-        }
-        if (open && both[1].revents) {
-            ssize_t len = recv(server, bytes, PIECE, 0);
-            open = len > 0 && pass_answer(client, bytes, (size_t)len, &passed, &gap);
-        }
+        ssize_t len = open ? connection_read(client, (uint8_t *)bytes, PIECE) : -1;
+        open = !len || (len > 0 && (is(word, "refuses") || is(word, "endless") ? answer_http(client, word)
+                                                                               : pass(server, bytes, (size_t)len)));
+        len = open ? connection_read(server, (uint8_t *)bytes, PIECE) : -1;
+        open = !len || (len > 0 && pass_answer(client, bytes, (size_t)len, &passed, &gap));
     }
     free(bytes);
-    close(client);
-    close(server);
+    connection_close(client);
+    connection_close(server);
     return NULL;
 }
 
 int main(int argc, char **argv)
 {
     int listener = socket(AF_INET, SOCK_STREAM, 0), yes = 1;
-    if (argc != 4) return 1;
+    if (argc != 4 || dsdn_sign_self_test(NULL) || identity_new(NULL, IDENTITY_NO_EXPIRY, &identity, NULL)) return 1;
     struct sockaddr_in at = here((uint16_t)atoi(argv[1]));
     target = (uint16_t)atoi(argv[2]);
     file = argv[3];

@@ -223,7 +223,7 @@ int quic_dial(const struct ip_port *address, enum connection_protocol protocol, 
 {
     int pair[2];
     *connection = NULL;
-    if (!identity || protocol == CONNECTION_PLAIN_RPC) return dsdn_fail(error, DSDN_E_USAGE, "a QUIC connection needs an identity");
+    if (!identity) return dsdn_fail(error, DSDN_E_USAGE, "a QUIC connection needs an identity");
     struct quic *q = endpoint_of(identity);
     if (!q) return dsdn_fail(error, DSDN_E_IO, "cannot start the thread for QUIC");
     if (!sessions_pair(pair)) return dsdn_fail(error, DSDN_E_IO, "cannot open a QUIC connection: %s", strerrordesc_np(errno));

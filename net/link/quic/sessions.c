@@ -47,7 +47,7 @@ struct sessions {
     uint8_t secret[32]; /* follows from the identity */
     uint64_t now;
     struct session *first, *buckets[BUCKETS];
-    struct stream_budget budgets[CONNECTION_PLAIN_RPC];
+    struct stream_budget budgets[CONNECTION_PROTOCOLS];
     struct rate unproven, unproven_hosts[BUCKETS], resets;
     struct ip_port punches[PUNCHES];
     size_t punch_cnt;

@@ -84,9 +84,9 @@ static gnutls_datum_t alpn_of(unsigned protocol)
 gnutls_session_t quic_tls_new(const struct quic_credentials *c, bool is_server, unsigned protocols)
 {
     gnutls_session_t tls;
-    gnutls_datum_t names[CONNECTION_PLAIN_RPC];
+    gnutls_datum_t names[CONNECTION_PROTOCOLS];
     unsigned name_cnt = 0, flags = GNUTLS_NO_TICKETS | GNUTLS_NO_END_OF_EARLY_DATA;
-    for (unsigned i = 0; i < CONNECTION_PLAIN_RPC; i++)
+    for (unsigned i = 0; i < CONNECTION_PROTOCOLS; i++)
         if (protocols >> i & 1) names[name_cnt++] = alpn_of(i);
     if (gnutls_init(&tls, flags | (is_server ? GNUTLS_SERVER : GNUTLS_CLIENT | GNUTLS_FORCE_CLIENT_CERT)) != 0) return NULL;
     if (is_server) gnutls_certificate_server_set_request(tls, GNUTLS_CERT_REQUIRE);
@@ -102,7 +102,7 @@ static bool find_protocol(gnutls_session_t tls, unsigned protocols, enum connect
 {
     gnutls_datum_t chosen;
     if (gnutls_alpn_get_selected_protocol(tls, &chosen) != 0) return false;
-    for (unsigned i = 0; i < CONNECTION_PLAIN_RPC; i++) {
+    for (unsigned i = 0; i < CONNECTION_PROTOCOLS; i++) {
         const gnutls_datum_t name = alpn_of(i);
         *protocol = (enum connection_protocol)i;
         if (protocols >> i & 1 && name.size == chosen.size && memcmp(name.data, chosen.data, name.size) == 0) return true;

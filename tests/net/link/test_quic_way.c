@@ -1,6 +1,7 @@
 /* link: --wrap=quic_dial */
 /* The caller's side of hole punching.  Socket pairs stand in for QUIC connections. */
 #include "net/clock.h"
+#include "net/link/private.h"
 #include "net/link/punch.h"
 #include "net/link/quic.h"
 #include "tests/support/fail_call.h"
@@ -37,8 +38,8 @@ INSTEAD(int, quic_dial,
     (void)ip_format(address, dialled.address);
     dialled.protocol = protocol;
     dialled.fd = pair[1];
-    *c = connection_over(&(struct connection_stream){.fd = pair[0], .remote.key = {1}}, CONNECTION_PLAIN_RPC,
-                         identity);
+    (void)identity;
+    *c = connection_accept(&(struct connection_stream){.fd = pair[0], .remote.key = {1}}, NULL, 0);
     return 0;
 }
 

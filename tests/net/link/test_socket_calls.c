@@ -1,4 +1,5 @@
-/* link: --wrap=socket --wrap=setsockopt --wrap=bind --wrap=listen --wrap=connect --wrap=sendmsg
+/* link: --wrap=connection_over
+ * --wrap=socket --wrap=setsockopt --wrap=bind --wrap=listen --wrap=connect --wrap=sendmsg
  * --wrap=recvmsg */
 /* The system calls with which ways, listeners and UDP ports use their sockets, and what follows when one
  * fails. Every socket is one end of a pair.  A build without QUIC lacks udp.c, so its source is included. */
@@ -141,11 +142,22 @@ ssize_t __wrap_sendmsg(int fd, const struct msghdr *message, int flags)
 
 /* ---- ways ---- */
 
+static struct identity *const unused_identity = (struct identity *)&own_fd;
+
+/* Without TLS, the test sees the bytes that a way passes on. */
+__typeof__(connection_over) __wrap_connection_over;
+struct connection *__wrap_connection_over(const struct connection_stream *stream,
+                                          enum connection_protocol protocol, struct identity *identity)
+{
+    assert_true(protocol == CONNECTION_RPC && identity == unused_identity);
+    return connection_accept(stream, NULL, 0);
+}
+
 static void a_way_that_cannot_connect_says_why_and_closes_its_socket(void **state)
 {
     static const enum connection_way ways[] = {WAY_TCP, WAY_WEBSOCKET, WAY_RELAY};
     const struct way_request request = {
-        .address = address_of("fe80::1"), .interface = 3, .protocol = CONNECTION_PLAIN_RPC};
+        .address = address_of("fe80::1"), .interface = 3, .protocol = CONNECTION_RPC, .identity = unused_identity};
     (void)state;
     for (size_t i = 0; i < COUNT(ways); i++) {
         const char *why = "";
@@ -186,7 +198,7 @@ static void only_the_first_bytes_of_a_circuit_can_be_a_refusal(void **state)
     static const char *const reasons[] = {"Broken pipe", "the relay refused the circuit",
                                           "the relay has no free circuit"};
     const struct way_request request = {
-        .address = address_of("127.0.0.1"), .relay = {[31] = 5}, .protocol = CONNECTION_PLAIN_RPC};
+        .address = address_of("127.0.0.1"), .relay = {[31] = 5}, .protocol = CONNECTION_RPC, .identity = unused_identity};
     const struct way *way = way_find(WAY_RELAY);
     (void)state;
     for (size_t len = 0; len < COUNT(reasons); len++) {
@@ -346,7 +358,6 @@ static void quic_needs_an_identity_and_reports_a_taken_port(void **state)
     if (!quic_is_built()) return;
     assert_false(uv_loop_init(&loop) || identity_new(NULL, IDENTITY_NO_EXPIRY, &options.identity, NULL));
     assert_int_equal(quic_dial(&to, CONNECTION_RPC, NULL, &c, NULL), DSDN_E_USAGE);
-    assert_int_equal(quic_dial(&to, CONNECTION_PLAIN_RPC, options.identity, &c, NULL), DSDN_E_USAGE);
     begin(NULL, 0);
     assert_int_equal(listener_open(&options, &l, NULL), 0);
     begin("bind", EADDRINUSE);

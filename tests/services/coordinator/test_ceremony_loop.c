@@ -32,7 +32,7 @@ STUB_VOID(dsdn_lines_init, (struct dsdn_lines * l, bool json, enum dsdn_level mo
 STUB(int, loop_watch, (struct loop * loop, int fd, ERROR), DSDN_OK)
 STUB_VOID(loop_turn, (struct loop * loop, bool wait), ticks_ms += 100, loop->stopped = ticks_ms > t.stop_ms)
 STUB(int, dsdn_carry_new, (const struct dsdn_carry_options *o, struct dsdn_carry **c, ERROR),
-     assert_true(o->identity && o->refuse_plain == t.options.tls_only), DSDN_OK)
+     assert_true(o->identity), DSDN_OK)
 STUB(int, dsdn_carry_fd, (const struct dsdn_carry *c), -1)
 STUB(int, dsdn_carry_listen, (struct dsdn_carry * c, const char *address, uint16_t *port, ERROR),
      called("%s", address), DSDN_OK)
@@ -123,7 +123,7 @@ static void a_member_is_asked_again_after_an_answer_or_five_seconds(void **unuse
         assert_int_equal(run_until(5000), DSDN_E_INTERRUPTED);
         assert_calls(cases[i].calls);
     }
-    t.options.seat = "seat", t.options.tls_only = t.options.quiet = t.differs = true;
+    t.options.seat = "seat", t.options.quiet = t.differs = true;
     fail_named("ask", DSDN_E_IO);
     run_until(500);
     assert_calls("seat 0 cancel 100");

@@ -165,13 +165,13 @@ static void the_options_of_a_seat_are_checked(void **unused)
         assert_int_equal(reopen(address), 0);
         assert_calls(len == 64 ? "share 0 share 1 applies" : "share 0 share 1 hides");
     }
-    t.options.seat = "*:1", t.options.host.tls_only = true;
+    t.options.seat = "*:1";
     assert_false(committee_listen(&c, NULL) || *said);
     assert_calls("*:1");
     t.options.share = t.options.committee = "file", t.credential = true;
     assert_int_equal(reopen(NULL), DSDN_E_USAGE); /* the file does not list its key */
-    assert_int_equal(committee_listen(&c, NULL), 0);
-    assert_has(said, "--plain has no effect");
+    assert_false(committee_listen(&c, NULL));
+    assert_calls("");
 }
 
 static void a_secret_that_cannot_be_saved_stops_the_member(void **unused)

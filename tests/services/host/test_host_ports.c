@@ -212,12 +212,10 @@ static void rpc_has_the_identity_of_the_peer_port(void **unused)
     const struct dsdn_sign_key other = {.public_key = {1}};
     struct dsdn_carry *carrier = NULL;
     uint16_t port = 0;
-    t.options.tls_only = true;
     assert_int_equal(host_listen_rpc(&h, &other, "own", none, &carrier, &port, NULL), DSDN_E_USAGE);
     assert_false(host_listen_rpc(&h, &t.key, "shared", none, &carrier, &port, NULL));
     assert_calls("loop_watch dsdn_carry_serve");
-    assert_true(port == 7 && t.carrier.refuse_plain && t.carrier.identity == p2p.identity &&
-                t.carrier.dialer == p2p.dialer);
+    assert_true(port == 7 && t.carrier.identity == p2p.identity && t.carrier.dialer == p2p.dialer);
     assert_false(host_listen_rpc(&h, &t.key, "shared", none, &carrier, NULL, NULL));
     h.p2p = NULL, h.identity = (void *)&h, *calls = 0;
     assert_false(host_listen_rpc(&h, &t.key, "shared", none, &carrier, NULL, NULL));

@@ -66,7 +66,7 @@ static void the_defaults_sell_nothing_and_post_directly(void **state)
     t.options.collect_s = UINT64_MAX;
     t.options.programs = true;
     start();
-    assert_true(t.made.direct && !t.post_limit && !t.made.collect_ms && t.made.pin == DSDN_NODE_PIN_ON &&
+    assert_true(t.made.direct && !t.post_limit && !t.made.collect_ms && t.made.pins &&
                 t.made.recall == node_recall);
     assert_true(!t.made.programs && !t.made.gpu.memory_mb && !t.made.offer.price && !t.made.bid.percent);
     assert_true(t.made.bid.bonds == 10 * TOKEN && t.made.offer.hours == 24);
@@ -94,7 +94,6 @@ static void options_reach_the_decisions(void **state)
                                                .da = "celestia:http://b.invalid:1?namespace=00"},
                                       .quota_gb = 3,
                                       .post_budget = 50,
-                                      .unpinned = true,
                                       .by_hand = true,
                                       .collect_s = 7,
                                       .computes = 2,
@@ -117,7 +116,7 @@ static void options_reach_the_decisions(void **state)
     assert_string_equal(node.options->host.da, "http://b.invalid:1");
     assert_true(node.options->host.peering.datacenter && node.kernel == DSDN_KERNEL_PORTABLE &&
                 t.store.quota_bytes == 3 * GIB);
-    assert_true(!o->direct && t.post_limit == 50 && o->pin == DSDN_NODE_PIN_OFF && o->by_hand &&
+    assert_true(!o->direct && t.post_limit == 50 && o->by_hand &&
                 o->collect_ms == 7000);
     assert_true(o->computes == 2 && o->compute_mb == 256 && o->programs && o->attests && o->watches == 11 &&
                 !o->watch_unasked && o->gpu.memory_mb == 4096);

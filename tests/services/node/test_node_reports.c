@@ -73,12 +73,10 @@ static void changes_are_logged_once(void **state)
     t.options = (struct node_options){.host.data = t.dir.text, SELLER};
     start();
     look();
-    assert_true(logged_has("no order book before protocol 5.0.0") && logged_has("not pinned in the log") &&
-                !logged("registered to run"));
+    assert_true(logged_has("no order book before protocol 5.0.0") && !logged("registered to run"));
     gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_worker_declared, &worker));
     look();
-    assert_true(!logged_has("order book") && !logged_has("pinned") &&
-                logged("WebAssembly and Linux programs: 16 at a time"));
+    assert_true(!logged_has("order book") && logged("WebAssembly and Linux programs: 16 at a time"));
     look();
     assert_string_equal(logged_text, "");
     worker.memory_mb = 300;

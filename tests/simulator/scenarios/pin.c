@@ -16,15 +16,13 @@ static uint64_t not_after(const struct daemon *node)
 }
 
 /* A bundle that was under way would take the nonce of the next one, whose event is then repeated only after ten minutes. */
-static void restart(struct daemon *node, bool unpinned)
+static void restart(struct daemon *node)
 {
     sim_run(MINUTE);
     daemon_stop(node);
-    node->options.node.unpinned = unpinned;
     daemon_start(node);
 }
 
-/* An unpinned row is that of a node of an older release. */
 static void rotate(uint64_t seed, uint32_t version)
 {
     struct test_file file = {.name = "file", .seed = seed, .size = 100000};
@@ -35,13 +33,8 @@ static void rotate(uint64_t seed, uint32_t version)
     SIM_CHECK(is_pinned(node) && is_pinned(other), "a new node is not pinned");
     USER_DOES(network.users[0], action_put, &file);
 
-    restart(node, true);
-    SIM_AWAIT(!is_pinned(node), 5 * MINUTE);
-    USER_DOES(network.users[0], action_get, &file);
-    restart(node, false);
-    SIM_AWAIT(is_pinned(node), 5 * MINUTE);
     uint64_t pinned = not_after(node);
-    restart(node, false);
+    restart(node);
     sim_run(15 * MINUTE);
     SIM_CHECK(not_after(node) == pinned && not_after(other) == registered, "a node that is pinned rotated its certificate");
 
