@@ -190,41 +190,9 @@ static int read_seals(struct backup_choice *c, uint64_t from_ms, struct dsdn_err
     return rc;
 }
 
-static bool names_runs(const struct backup_record *record)
-{
-    for (size_t i = 0; i < record->result_cnt; i++)
-        if (record->results[i].run) return true;
-    return false;
-}
-
-/* A clone may still have release 0.4.0 when its server has been upgraded.  The search is bounded, since a
- * bucket that only that release writes has no such record at all. */
-static int recover_disputes(struct backup_choice *c, struct dsdn_error *error)
-{
-    enum { SNAPSHOTS_MAX = 32, DAYS_MAX = 7 };
-    const struct bucket_snapshot *s = backup_newest_before(&c->history, UINT64_MAX, false);
-    struct backup_night night = {.name = NULL};
-    int rc = DSDN_OK;
-    if (!c->published.result_cnt || names_runs(&c->published)) return DSDN_OK;
-    for (unsigned i = 0; s && !rc && i < SNAPSHOTS_MAX && !names_runs(&night.record); i++) {
-        if (s->commit.time_ms < dsdn_capped_sub(c->now_ms, DAYS_MAX * BACKUP_DAY_MS)) break;
-        rc = backup_night_open(c, s, NULL, &night, error);
-        if (rc && !c->f->stopped && rc != DSDN_E_NO_MEMORY) {
-            folder_warn(c->f, s->name, "it is not known which machine has made it: %s", error->message);
-            rc = DSDN_OK;
-        }
-        s = backup_newest_before(&c->history, s->commit.generation, false);
-    }
-    if (!rc && night.record.snapshot && names_runs(&night.record))
-        rc = backup_dispute_recover(&c->published, &night.record, error);
-    backup_night_close(&night);
-    return rc;
-}
-
 static int read_plan(struct backup_choice *c, struct dsdn_error *error)
 {
     int rc = backup_record_read(c->f, c->top->bucket, &c->published, error);
-    if (!rc) rc = recover_disputes(c, error);
     return rc ? rc : backup_plan_join(&c->home->plan, &c->published.plan, &c->home->ended, &c->plan, error);
 }
 

@@ -51,25 +51,6 @@ int backup_dispute_add(struct folders *f, const struct folder_place *top, struct
     return list->failed ? backup_no_memory(error) : DSDN_OK;
 }
 
-int backup_dispute_recover(struct backup_record *record, const struct backup_record *earlier,
-                           struct dsdn_error *error)
-{
-    static const char why[] =
-        "a machine with release 0.4.0 or older seems to have replaced the files of "
-        "another, because it has stored a different directory; upgrade it if it is the right one";
-    struct word_list *list = &record->disputes;
-    for (size_t i = 0; i < count_words(earlier); i++) word_list_add(list, "%s", earlier->disputes.items[i]);
-    for (size_t i = 0; i < record->result_cnt; i++) {
-        const struct backup_result *now = &record->results[i],
-                                   *before = backup_record_find(earlier, now->path);
-        if (before && before->run && now->identity && now->identity != before->identity &&
-            strcmp(before->path, now->path) == 0)
-            word_list_extend(list, (const char *[]){now->path, "", earlier->snapshot, why, NULL});
-    }
-    backup_dispute_prune(record);
-    return list->failed ? backup_no_memory(error) : DSDN_OK;
-}
-
 bool backup_dispute_remove(struct backup_record *record, const char *path)
 {
     const size_t before = record->disputes.cnt;

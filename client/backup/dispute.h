@@ -11,10 +11,6 @@
 /* Begins a dispute, or notes that the path has changed hands again. */
 int backup_dispute_add(struct folders *f, const struct folder_place *top, struct backup_record *record,
                        const char *path, const char *why, struct dsdn_error *error);
-/* Release 0.4.0 removes disputes and the numbers of runs from a record, and notices no other machine.  This
- * gives its record the disputes that follow from the last one of a later release. */
-int backup_dispute_recover(struct backup_record *record, const struct backup_record *earlier,
-                           struct dsdn_error *error);
 /* Ends the disputes about a path and all that is in it.  False: there was none. */
 bool backup_dispute_remove(struct backup_record *record, const char *path);
 /* Ends those about paths that the record no longer has. */

@@ -234,17 +234,6 @@ static void a_clone_from_before_the_upgrade_is_noticed(void **state)
     assert_disputed("did not make the last backup");
 }
 
-static void the_check_notices_a_clone_that_is_not_upgraded(void **state)
-{
-    (void)state;
-    pretend_old_release(true);
-    assert_disputed("release 0.4.0");
-    t.options.force = true;
-    night();
-    (void)accept_backup();
-    RIG_OK(check());
-}
-
 /* Its set-up has made files of the same names, which are newer and not much smaller. */
 static void a_rebuilt_server_is_noticed_by_its_new_files(void **state)
 {
@@ -451,7 +440,6 @@ int main(void)
         TEST(a_clone_forks_the_chain),
         TEST(a_clone_that_runs_first_is_noticed),
         TEST(a_clone_from_before_the_upgrade_is_noticed),
-        TEST(the_check_notices_a_clone_that_is_not_upgraded),
         TEST(a_rebuilt_server_is_noticed_by_its_new_files),
         TEST(a_copy_of_the_whole_disk_forks_it_too),
         TEST(a_new_home_is_judged_by_its_files),
