@@ -88,8 +88,7 @@ class Site:
         heading = page.HEADING.search(translated or original)
         title = json.dumps(heading[1].replace("`", "") if heading else path)
         notice = NOT_TRANSLATED if self.language == "id" and not translated else ""
-        moved = json.dumps(original.startswith(page.MOVED_MARK))
-        return f"---\ntitle: {title}\nmoved: {moved}\n---\n{notice}{page.indent_lists(page.join_code(prose, blocks))}"
+        return f"---\ntitle: {title}\n---\n{notice}{page.indent_lists(page.join_code(prose, blocks))}"
 
     def write(self) -> None:
         for path in self.paths:  # rendering appends to it
@@ -111,7 +110,7 @@ def start_mkdocs(language: str, work: Path, output: Path) -> "subprocess.Popen[b
         "docs_dir": str(site.folder),
         "site_dir": str(output),
         "nav": site.navigation(),
-        "hooks": [str(HERE / "language_menu.py"), str(HERE / "search_without_stubs.py")],
+        "hooks": [str(HERE / "language_menu.py")],
         "theme": {"language": language},
         "copyright": NOT_REVIEWED if language == "id" else None,
     }

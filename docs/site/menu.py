@@ -19,12 +19,6 @@ ENTRY = re.compile(r"^\|[^|\n]*|^[-*] +\[[^]]+\]\([^)]+\)", re.MULTILINE)
 Entry = str | dict[str, list["Entry"]]
 
 
-def is_stub(name: str) -> bool:
-    """A stub keeps a released address alive after its text has moved."""
-    path = DOCS / name
-    return path.suffix == ".md" and path.is_file() and path.read_text("utf-8").startswith(page.MOVED_MARK)
-
-
 def all_pages() -> list[str]:
     names = (str(path.relative_to(DOCS)) for path in DOCS.rglob("*.md"))
     return sorted(name for name in names if not name.startswith("id/"))
@@ -60,7 +54,7 @@ class Menu:
         """Yields the label and path of each page that `text` links to, unless the menu has that page already."""
         for label, link in LINK.findall(text):
             name = posixpath.normpath(posixpath.join(posixpath.dirname(index), link))
-            if name not in self.listed and not name.startswith("../") and (DOCS / name).is_file() and not is_stub(name):
+            if name not in self.listed and not name.startswith("../") and (DOCS / name).is_file():
                 self.listed.add(name)
                 yield label, name
 
@@ -92,7 +86,7 @@ def lines(entries: list[Entry], depth: int = 0) -> Iterator[str]:
 def main() -> str | None:
     menu = Menu()
     print("\n".join(lines(menu.entries)))
-    missing = [name for name in all_pages() if name not in menu.listed and not is_stub(name)]
+    missing = [name for name in all_pages() if name not in menu.listed]
     return "\n".join(f"docs/{name} is not in the menu; list it in docs/README.md or in an index" for name in missing) or None
 
 

@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterator
 CODE_BLOCK = re.compile(r"^( *)(`{3,})[^\n`]*\n.*?^ *\2$", re.MULTILINE | re.DOTALL)
 CODE_MARK = "<!-- code -->"
 TEST_MARK = re.compile(r"\A<!-- tested by [^\n]* -->\n+")  # see tests/e2e/test_tutorials.sh
-MOVED_MARK = "<!-- moved -->\n"
 HEADING = re.compile(r"^#+ +(.+)$", re.MULTILINE)
 # A code span is matched too, so that what looks like a link inside it is passed over.
 LINK = re.compile(r'`[^`\n]*`|(?:(?<=\]\()|(?<= src=")|(?<= srcset="))(?P<target>[^)" \n]+)(?=[)"])')

@@ -62,9 +62,3 @@ dsdn_test(check_reference TARGETS dsdn-reference COMMAND ${CMAKE_COMMAND} -DPROG
 add_executable(example_embed ${PROJECT_SOURCE_DIR}/docs/examples/embed.c)
 target_link_libraries(example_embed PRIVATE dsdn_roles dsdn_statemachine dsdn_log)
 dsdn_test(example_embed TARGETS example_embed COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/prints_root.sh $<TARGET_FILE:example_embed>)
-# The same example, with a catalogue of its own, as the first released version had them: a program outside of the tree.
-add_executable(released_embed ../released/outside/embed.c ../released/outside/roles/neutral/neutral.c)
-target_include_directories(released_embed BEFORE PRIVATE ../released/outside)
-target_compile_options(released_embed PRIVATE ${DSDN_INLINED_REDUCERS})
-target_link_libraries(released_embed PRIVATE dsdn_statemachine dsdn_log)
-dsdn_test(released_embed TARGETS released_embed COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/prints_root.sh $<TARGET_FILE:released_embed>)

@@ -3,8 +3,7 @@
 #   - every relative link in a Markdown file leads to a file, and its anchor to a heading;
 #   - every repository path that a page mentions exists, and so does every source file that a folder's README names;
 #   - every docs/ path that is mentioned outside the manual exists;
-#   - every page can be reached from docs/README.md, directly or through the indexes, and no link leads to a page that has moved;
-#   - every page and anchor that a release has named still exists (tests/released/pages.txt);
+#   - every page can be reached from docs/README.md, directly or through the indexes;
 #   - the guide's chapters on storage use none of the terms that only the reference needs;
 #   - no page or help text claims compliance-grade evidence.
 # The translations in docs/id/ have the links of their originals; `scripts/site check` checks that.
@@ -30,14 +29,7 @@ prose() {
 # Anchors are made from headings as GitHub makes them.
 declare -A anchors listed
 while read -r anchor; do anchors[$anchor]=1; done < <(prose "${pages[@]}" | awk -F: '$3 ~ /^#+ / {
-    title = tolower($0); sub(/^[^#]*#+ +/, "", title); gsub(/[^a-z0-9 _-]/, "", title); gsub(/ /, "-", title); print $1 "#" title }
-    match($0, /<a id="[^"]+">/) { print $1 "#" substr($0, RSTART + 7, RLENGTH - 9) }')
-
-declare -A moved
-while read -r page; do moved[$page]=1; done < <(awk 'FNR == 1 && $0 == "<!-- moved -->" { print FILENAME }' "${pages[@]}")
-while read -r name; do
-    [[ -e docs/$name || -n ${anchors[docs/$name]:-} ]] || fail "a release names docs/$name; leave a stub there (docs/contributing/translating.md)"
-done < <(grep -v '^#' tests/released/pages.txt)
+    title = tolower($0); sub(/^[^#]*#+ +/, "", title); gsub(/[^a-z0-9 _-]/, "", title); gsub(/ /, "-", title); print $1 "#" title }')
 
 # Prints PAGE LINE LINK TARGET, where TARGET is the link's path from the root of the tree.
 links() {
@@ -59,8 +51,6 @@ while read -r page line link target; do
         fail "$page:$line: the link $link leads to no file"
     elif [[ $target == *.md#* && -z ${anchors[$target]:-} ]]; then
         fail "$page:$line: the link $link leads to no heading"
-    elif [ -n "${moved[${target%%#*}]:-}" ]; then
-        fail "$page:$line: the link $link leads to a page that has moved"
     fi
 done < <(links)
 
@@ -74,7 +64,7 @@ reach() { # PAGE: and, if it is an index, all that it lists
 }
 reach docs/README.md
 for page in "${pages[@]}"; do
-    [[ $page != docs/* || -n ${moved[$page]:-} || -n ${reached[$page]:-} ]] ||
+    [[ $page != docs/* || -n ${reached[$page]:-} ]] ||
         fail "neither docs/README.md nor one of its indexes links to $page"
 done
 

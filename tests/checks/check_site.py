@@ -1,5 +1,5 @@
 """The translations are current, and the documentation site has every page in both languages, no dead link, and loads nothing from
-other hosts.  Every page is in its menu and its search, except the stubs of pages that have moved."""
+other hosts.  Every page is in its menu and its search."""
 
 import json
 import posixpath
@@ -38,12 +38,11 @@ def menu_problems(site):
         name = path.relative_to(ROOT / "docs").with_suffix(".html").as_posix().replace("README.html", "index.html")
         if name.startswith("id/"):
             continue
-        is_stub = path.read_text("utf-8").startswith("<!-- moved -->\n")
         if not (site / name).exists():
             yield f"{site.name}/{name} was not built"
         for part, names in ("menu", menu), ("search", searched):
-            if (name in names) == is_stub:
-                yield f"{site.name}/{name} {'is a stub, but is' if is_stub else 'is not'} in the {part}"
+            if name not in names:
+                yield f"{site.name}/{name} is not in the {part}"
 
 
 def problems(site):

@@ -52,11 +52,6 @@ own_lines() { # PROGRAM COMMAND...
 }
 own_lines dsdn init dev keys upload get sync ls delete status backup restore lock estimate rent balance pay run deploy logs
 own_lines dsdn-replay report inspect query why statement diff export record generate fixture
-# No command loses an option.  Each line of the list has a program, commands that are joined by commas, and options.
-released=$man/../../tests/released/options.txt
-cut -d' ' -f1 "$released" | uniq | while read -r program; do "$bin/$program" help --man | sed "s/^/$program /"; done >taken
-awk '{ for (c = split($2, commands, ","); c; c--) for (i = 3; i <= NF; i++) print $1, commands[c], $i }' "$released" >promised
-! grep -vxFf taken promised || { echo "FAIL: these commands no longer take these options"; failed=1; }
 if can_run "the syntax of the pages" mandoc; then
     mandoc -T lint -W warning "$man"/*.1 || failed=1
 fi

@@ -5,7 +5,7 @@ set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
 needs ip nft tc dnsmasq lab faketime python3
-bin=$(realpath "$1") nemesis=$(realpath "$(dirname "$0")/../../scripts/nemesis")
+bin=$(realpath "$1") nemesis=$(realpath "$(dirname "$0")/../nemesis/nemesis.py")
 work=$(mktemp -d)
 trap clean_up EXIT
 cd "$work" || exit 1

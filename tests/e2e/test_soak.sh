@@ -1,12 +1,12 @@
 #!/bin/bash
-# scripts/soak survives kill -9, passes on a healthy network, and fails if an acknowledged write of any kind is lost.
+# tests/soak/soak.py survives kill -9, passes on a healthy network, and fails if an acknowledged write of any kind is lost.
 # usage: test_soak.sh DIRECTORY with the programs [service]
 # With `service` it includes that, which takes minutes of CPU time without KVM.
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
 needs ip nft tc dnsmasq lab gnuplot python3
-bin=$(realpath "$1") soak=$(realpath "$(dirname "$0")/../../scripts/soak")
+bin=$(realpath "$1") soak=$(realpath "$(dirname "$0")/../soak/soak.py")
 work=$(mktemp -d) running='' patience=900
 trap 'clean_up $running' EXIT
 cd "$work" || exit 1

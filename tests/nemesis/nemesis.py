@@ -46,7 +46,7 @@ def resolved(text: str) -> Path:
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="scripts/nemesis", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(prog="tests/nemesis/nemesis.py", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("folder", metavar="DIR", type=resolved, help="a new folder")
     add("--minutes", metavar="N", type=positive, help="begin new rounds for this long (10)")
@@ -127,7 +127,7 @@ def run(o: argparse.Namespace, history: History) -> int:
         if not within(o.patience, lambda: history.find("read", status=0)):
             raise Failure("a light client cannot read; see user.log")
     except TROUBLE as failure:
-        print(f"scripts/nemesis: the network could not be set up: {failure}", file=sys.stderr)
+        print(f"tests/nemesis/nemesis.py: the network could not be set up: {failure}", file=sys.stderr)
         return 2
     play(o, workload)
     if o.never_restart:

@@ -45,7 +45,7 @@ def duration(text: str) -> int:
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="scripts/soak", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(prog="tests/soak/soak.py", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("folder", metavar="DIR", type=lambda text: Path(text).resolve(), help="a new folder, or that of an earlier run")
     add("--for", dest="seconds", metavar="TIME", type=duration, default="4h", help="the time under load, in all (%(default)s)")
@@ -275,11 +275,11 @@ def main() -> int:
             return 0
         return run_inside(options, records) if INSIDE in os.environ else enter_lab(options, records)
     except TROUBLE as failure:
-        print(f"scripts/soak: {failure}", file=sys.stderr)
+        print(f"tests/soak/soak.py: {failure}", file=sys.stderr)
         return 2
     except KeyboardInterrupt:
         if INSIDE not in os.environ:
-            print("\nscripts/soak: interrupted; the same command goes on from here", file=sys.stderr)
+            print("\ntests/soak/soak.py: interrupted; the same command goes on from here", file=sys.stderr)
         return 130
 
 
