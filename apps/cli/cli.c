@@ -258,7 +258,7 @@ static int take_values(struct parse *p, const struct env_file *file, bool enviro
         const char *found = env_file_found(file);
         if ((environment || file) && strcmp(o->variable, FALLBACK_VARIABLE) == 0) value = fallback_value(p, file, value);
         if (!value || !*value) continue;
-        if (found && p->cli->trusts_found && !p->cli->trusts_found(p->command, o->variable, value))
+        if (found && p->cli->trusts_found && !p->cli->trusts_found(o->variable))
             return dsdn_fail(p->error, DSDN_E_USAGE,
                              "%s in the working directory sets %s, and may have come with somebody else's files; "
                              "add `--env-file %s` to use it, or `--env-file /dev/null` to ignore it",

@@ -141,7 +141,7 @@ struct cli {
     /* Without --env-file, read .env.mainnet or else .env of the working directory. */
     bool finds_env_file;
     /* Whether a file that was found in the working directory, and may be somebody else's, may set a variable.  NULL: it may set all. */
-    bool (*trusts_found)(const struct cli_command *command, const char *variable, const char *value);
+    bool (*trusts_found)(const char *variable);
 };
 
 /* cli_main is main(): finds the command, reads its options into `options` (the program's struct, which holds

@@ -382,7 +382,7 @@ const struct cli_command deploy_command = {
     .doc = "Builds a project and deploys it: a site, a Python or Node.js server, or a program, which then runs once.  The type is detected, or\n"
            "read from dsdn.yaml.  It is private unless --public, dsdn.yaml or your answer says otherwise.  A server rents two nodes for --days.\n"
            "Nodes see what they compute, so a private program runs on this machine unless --on names nodes.",
-    .options = {deploy_options, node_options, ids_option, gateway_option, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .options = {deploy_options, node_options, gateway_option, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = deploy_scopes,
     .own = &own,
     .run = command_deploy,
@@ -407,7 +407,7 @@ const struct cli_command exec_command = {
              "exec DEPLOYMENT [--input FILE] [-- ARGUMENT...]",
     .doc = "Runs a command in a service, or a deployed program again with these arguments, and exits with its exit code.  A public batch or ai\n"
            "program runs on nodes, which makes the arguments and the input public.  Any other runs on this machine, unless --on names nodes.",
-    .options = {exec_options, node_options, ids_option, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .options = {exec_options, node_options, days_option, space_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .own = &own,
     .run = command_exec,
 };

@@ -382,7 +382,7 @@ const struct cli_command estimate_command = {
     .doc = "Shows the size and cost of an upload, and whether the nodes have enough free space, without uploading.  For a program it\n"
            "also shows the maximum cost of `dsdn run`; a WebAssembly module is run locally to measure its steps, memory and I/O.",
     .options = {estimate_options, program_options, image_options, publisher_option, single_file_options, data_folder_option, reserve_option,
-                public_option, cipher_option, copies_option, tier_option, days_option, space_option, ids_option, gas_price_option,
+                public_option, cipher_option, copies_option, tier_option, days_option, space_option, gas_price_option,
                 NETWORK_OPTIONS},
     .scopes = estimate_scopes,
     .own = &own,

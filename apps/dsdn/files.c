@@ -516,7 +516,7 @@ const struct cli_command upload_command = {
            "commit.  - is standard input.",
     .options = {encrypt_option, overwrite_option, single_file_options, public_option, no_ignore_option,
                 cipher_option, exclude_options, copies_option, tier_option, days_option, dry_run_option, space_option,
-                gateway_option, yes_option, allow_empty_option, ids_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+                gateway_option, yes_option, allow_empty_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = upload_scopes,
     .run = command_upload,
 };
@@ -528,7 +528,7 @@ const struct cli_command put_command = {
     .usage = "put FILE [--copies N | --erasure K+M] [--public]",
     .doc = "Like `upload`, but prints the SHA-256 of each stored chunk.",
     .options = {encrypt_option, single_file_options, public_option, cipher_option, copies_option, tier_option, days_option,
-                yes_option, ids_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+                yes_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = upload_scopes,
     .run = command_put,
 };

@@ -340,8 +340,6 @@ static int create_project(const char *name, const char *dir, struct dsdn_error *
     client_describe_name(answer_details(), "folder", dir);
     snprintf(shown, sizeof shown, "%s", dir);
     int len = (int)dsdn_shown(shown, strlen(shown));
-    if (strcmp(name, "ai-inference") == 0)
-        fprintf(stderr, "%s\n", spoken("this template serves a language model; for the ai-inference of 0.1.0, use `--template classifier FOLDER`"));
     if (strcmp(name, "ledger") == 0 || strcmp(name, "ledger-rust") == 0)
         say_line(spoken("Created the project in %.*s.  Its README.md says how to build it."), len, shown);
     else

@@ -1,9 +1,8 @@
 /* link.c: the command `link`. */
 #include "apps/dsdn/answer.h"
 #include "apps/dsdn/language.h"
-#include "apps/dsdn/session.h"
+#include "apps/dsdn/options.h"
 
-#include "client/files/old_ids.h"
 #include "log/io.h"
 #include "sinks/exec/wasi/initialize.h"
 #include "sinks/exec/wasi/link.h"
@@ -17,8 +16,7 @@ static struct {
     bool check, large;
 } own;
 
-static int link_file(const struct dsdn_options *client, const char *path, uint32_t reserve_bytes, struct dsdn_wasi_linked *linked,
-                     struct dsdn_error *error)
+static int link_file(const char *path, uint32_t reserve_bytes, struct dsdn_wasi_linked *linked, struct dsdn_error *error)
 {
     uint8_t *bytes;
     size_t len;
@@ -29,10 +27,9 @@ static int link_file(const struct dsdn_options *client, const char *path, uint32
     if (own.large && (!dsdn_wasi_wanted(program) || dsdn_wasi_is_linked(program))) {
         rc = dsdn_fail(error, DSDN_E_USAGE, "--large is for a WASI program that is not linked yet; a bare module calls dsdn_large_memory");
     } else if (dsdn_wasi_wanted(program)) {
-        const struct dsdn_wasi_link_options how = {
-            .reserve_bytes = reserve_bytes, .large = own.large, .skips_initializers = client_ids_skip_initializers(client, program)};
+        const struct dsdn_wasi_link_options how = {.reserve_bytes = reserve_bytes, .large = own.large};
         rc = dsdn_wasi_link_as(program, &how, linked, error);
-    } else if (dsdn_wasm_uncalled_initializer(program) && !client_ids_are_old(client)) {
+    } else if (dsdn_wasm_uncalled_initializer(program)) {
         rc = reserve_bytes ? dsdn_fail(error, DSDN_E_USAGE, "--reserve is for WASI programs, and this is not one")
                            : dsdn_wasm_initialize(program, &linked->module, &linked->len, error);
     } else if (!(rc = dsdn_wasm_load(bytes, len, &bare, error))) { /* otherwise the loader says what is wrong with it */
@@ -66,11 +63,8 @@ static int command_link(void *options, const struct cli_arguments *arguments, st
     const char *path = arguments->items[0];
     struct dsdn_wasi_linked linked = {0};
     struct dsdn_wasm_program *program = NULL;
-    struct dsdn_options client;
-    struct session s;
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "name the file to write with -o FILE");
-    int rc = session_options(&s, o, &client, error);
-    if (!rc) rc = link_file(&client, path, (uint32_t)o->reserve_mb << 20, &linked, error);
+    int rc = link_file(path, (uint32_t)o->reserve_mb << 20, &linked, error);
     if (!rc && own.check) rc = dsdn_wasm_load(linked.module, linked.len, &program, error);
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
     if (!rc) rc = answer_output("module", o->output, linked.module, linked.len, error);
@@ -97,7 +91,7 @@ const struct cli_command link_command = {
     .usage = "link PROGRAM -o FILE [--reserve MIB] [--large] [--check]",
     .doc = "Links a WASI preview 1 program into the module that nodes run.  `run` does this itself; use `link` to check a program, or\n"
            "to keep the exact module.  It needs no network.",
-    .options = {link_options, reserve_option, ids_option},
+    .options = {link_options, reserve_option},
     .own = &own,
     .run = command_link,
 };

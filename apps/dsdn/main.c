@@ -46,17 +46,10 @@ static bool is_command(const struct cli_command *copy, const struct cli_command 
     return strcmp(copy->name, command->name) == 0;
 }
 
-/* A cloned project must not choose the key or the network that it is deployed with.  The released commands obey it, except that it
- * cannot have a secret key sent to a server as a token. */
-static bool trusts_found(const struct cli_command *command, const char *variable, const char *value)
+/* A cloned project must not choose the key or the network. */
+static bool trusts_found(const char *variable)
 {
-    struct dsdn_sign_key key;
-    if (is_command(command, &deploy_command) || is_command(command, &open_command) ||
-        is_command(command, &exec_command) || is_command(command, &service_command) || is_command(command, &secret_command))
-        return strcmp(variable, "DSDN_LANGUAGE") == 0;
-    if (strcmp(variable, "DSDN_TOKEN_FILE") != 0 || dsdn_io_special(value) || dsdn_key_file_load(value, &key, NULL)) return true;
-    dsdn_sign_wipe(&key);
-    return false;
+    return strcmp(variable, "DSDN_LANGUAGE") == 0;
 }
 
 /* Not every command that writes a file reads the key. */

@@ -157,7 +157,7 @@ const struct cli_command market_command = {
            "node whose key is --key.  `cancel` withdraws either, or ends a contract with its current hour.  `challenge` has validators vote on\n"
            "the result of an auctioned Linux program.  `publish` lists a program that you uploaded with --public as a model, or stores and\n"
            "lists a script or container image.  These five show the consequences and ask; without a terminal they need --yes.",
-    .options = {market_options, image_options, ids_option, yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+    .options = {market_options, image_options, yes_option, dry_run_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = market_scopes,
     .own = &own,
     .run = command_market,

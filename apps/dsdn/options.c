@@ -2,7 +2,6 @@
 #include "apps/dsdn/options.h"
 
 #include "apps/dsdn/language.h"
-#include "client/files/old_ids.h"
 #include "services/host/read_payer.h"
 #include "sinks/exec/wasi/envelope.h"
 #include "sinks/node/node.h"
@@ -266,19 +265,6 @@ const struct cli_option follow_option[] = {
 const struct cli_option overwrite_option[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force),
      .doc = "keep no conflict copies; replace and delete newer versions too, and accept an empty stream or an unmounted source"},
-    {.name = NULL}};
-
-static bool read_ids(void *options, const char *text)
-{
-    (void)options;
-    return (strcmp(text, IDS_OLD) == 0 || strcmp(text, IDS_NEW) == 0) && setenv(IDS_VARIABLE, text, 1) == 0;
-}
-
-const struct cli_option ids_option[] = {
-    {"ids", 0, CLI_READ, IDS_OLD "|" IDS_NEW, .variable = IDS_VARIABLE, .words = IDS_OLD " " IDS_NEW, .read = read_ids,
-     .doc = "give public files and WebAssembly programs the IDs that the named release gave them (" IDS_NEW ")\n"
-            "With 0.1.0, files have small chunks, a module's initializers are not called, and --memory does "
-            "not apply to WebAssembly."},
     {.name = NULL}};
 
 const struct cli_option refute_option[] = {

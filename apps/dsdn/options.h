@@ -79,7 +79,7 @@ extern const struct cli_option common_options[], key_option[], endpoint_options[
     days_option[], output_option[], copies_option[], exclude_options[], at_option[], cipher_option[],
     unsafe_option[], no_ignore_option[], public_option[], reserve_option[], data_folder_option[],
     gateway_option[], min_days_option[], single_file_options[], daemon_data_option[], follow_option[],
-    erasure_option[], tier_option[], overwrite_option[], refute_option[], workload_options[], program_options[], ids_option[];
+    erasure_option[], tier_option[], overwrite_option[], refute_option[], workload_options[], program_options[];
 
 /* For a command that reads the log, and for one that also submits transactions. */
 #define NETWORK_OPTIONS key_option, online_options, endpoint_options

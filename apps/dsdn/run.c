@@ -470,7 +470,7 @@ const struct cli_command run_command = {
            "machine that you do not name.  Without --private, the program and all that it gets are public: they are uploaded\n"
            "unencrypted, so that others can check the result.  The workload ID is printed to standard error.",
     .options = {run_options, program_options, image_options, publisher_option, store_after_option, workload_options, data_folder_option,
-                reserve_option, ids_option, copies_option, output_option, days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
+                reserve_option, copies_option, output_option, days_option, PAYMENT_OPTIONS, NETWORK_OPTIONS},
     .scopes = run_scopes,
     .own = &own,
     .run = command_run,

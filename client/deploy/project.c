@@ -1,6 +1,5 @@
 #include "client/deploy/project.h"
 
-#include "client/files/old_ids.h"
 #include "client/deploy/layout.h"
 #include "client/deploy/outgoing.h"
 #include "client/deploy/tool.h"
@@ -284,9 +283,8 @@ static int add_program(struct project *p, struct dsdn_error *error)
     struct dsdn_wasi_linked linked = {.module = NULL};
     struct dsdn_wasm_program *loaded = NULL;
     bool is_handler = p->intent.type == INTENT_WEB_APP, is_wasi = dsdn_wasi_wanted(built);
-    const struct dsdn_wasi_link_options how = {.skips_initializers = client_ids_skip_initializers(&p->client->options, built)};
-    int rc = is_wasi ? dsdn_wasi_link_as(built, &how, &linked, error) : DSDN_OK;
-    if (!is_wasi && !how.skips_initializers) rc = dsdn_wasm_initialize(built, &linked.module, &linked.len, error);
+    int rc = is_wasi ? dsdn_wasi_link_as(built, &(struct dsdn_wasi_link_options){0}, &linked, error)
+                     : dsdn_wasm_initialize(built, &linked.module, &linked.len, error);
     if (!rc) rc = (is_handler ? dsdn_wasm_load_small : dsdn_wasm_load)(linked.module ? linked.module : built.bytes, linked.module ? linked.len : built.len, &loaded, error);
     if (rc && p->module_file) dsdn_error_at(error, p->module_file, DSDN_NO_OFFSET);
     if (!rc && is_handler && !is_wasi) rc = dsdn_fail(error, DSDN_E_FORMAT, "a handler must be a WASI program");

@@ -5,7 +5,6 @@
 #include "client/files/holders.h"
 #include "client/files/lock.h"
 #include "client/files/names.h"
-#include "client/files/old_ids.h"
 #include "client/files/spare.h"
 #include "client/files/tier.h"
 #include "client/files/upload_checks.h"
@@ -544,7 +543,6 @@ static int journal_path(const struct sending *s, bool by_options, char path[AGEN
         dsdn_sha256_update(&all, s->agent->key.public_key, 32);
         dsdn_sha256_update(&all, options, sizeof options);
         hash_coding(&all, o);
-        if (client_ids_fix_layout(s->agent, o)) dsdn_sha256_update(&all, "\0ids", 4); /* a journal keeps its layout */
         if (o->reader_cnt) dsdn_sha256_update(&all, o->readers, 32 * (size_t)o->reader_cnt);
         dsdn_sha256_update(&all, o->name, strlen(o->name));
         if (o->type) dsdn_sha256_update(&all, "/", 1);
@@ -718,7 +716,6 @@ static int conclude(struct sending *s, struct dsdn_error *error)
     if (!rc && !s->for_workload) rc = client_audit_holders(a, s->noted, error);
     if (!rc && !s->known) show(s, true);
     if (!rc && !s->known && s->last_tier) client_tier_warn_if_lost(a, s->put.name, s->noted, s->last_tier);
-    if (!rc && !s->for_workload) client_ids_tell_of_file(a, &s->put, s->quote.layout);
     if (!rc) rc = remember(s, s->journal, error);
     if (!rc && s->known && !s->paid && !a->as_work_account)
         rc = client_rent_keep_alive(a, a->key.public_key, 0, error);

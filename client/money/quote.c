@@ -1,7 +1,6 @@
 /* quote.c: what a file becomes when it is cut, and what that costs. */
 #include "client/money/rent.h"
 
-#include "client/files/old_ids.h"
 #include "client/money/fee.h"
 #include "client/money/renewal.h"
 #include "client/work/work_account.h"
@@ -125,7 +124,7 @@ int client_quote_cut(const struct dsdn *a, const struct dsdn_put_options *put, s
     file.erasure = client_quote_erasure(put);
     snprintf(file.name, sizeof file.name, "%s", put->name);
     snprintf(file.type, sizeof file.type, "%s", put->type ? put->type : "");
-    uint32_t layout = client_ids_fix_layout(a, put) ? 0 : dsdn_layout_of_file(follower_state(&a->follower), owner, &file, put->copies);
+    uint32_t layout = dsdn_layout_of_file(follower_state(&a->follower), owner, &file, put->copies);
     int rc = dsdn_file_cut_as(&file, layout, error);
     if (!rc) rc = manifest_len(put, &file, owner, &len, error);
     if (rc) return rc;

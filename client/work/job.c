@@ -3,7 +3,6 @@
 #include "client/work/layer_reads.h"
 #include "client/money/fee.h"
 #include "client/local.h"
-#include "client/files/old_ids.h"
 #include "client/files/upload.h"
 
 #include "roles/attestation/queries.h"
@@ -46,9 +45,7 @@ static void request_memory(struct job *j)
     bool large = dsdn_wasm_is_large(j->workload.program);
     uint32_t asked_mb = j->options.memory_mb, limit_mb = (uint32_t)((large ? DSDN_WASM_MEMORY_MAX : DSDN_WASM_SMALL_MAX) >> 20);
     if (large) j->asks.memory_mb = DSDN_WASM_LARGE_MB;
-    if (!large && asked_mb > limit_mb && client_ids_are_old(j->client))
-        client_notice(j->client, DSDN_NOTICE_WARNING, "%s", TR(j, "--memory has no effect on WebAssembly with --ids 0.1.0"));
-    else if (!large && asked_mb > limit_mb)
+    if (!large && asked_mb > limit_mb)
         client_notice(j->client, DSDN_NOTICE_WARNING, "%s",
                       TR(j, "--memory has no effect: run the WASI program as it was before linking, or call dsdn_large_memory in a bare module"));
     else if (asked_mb && asked_mb != limit_mb)

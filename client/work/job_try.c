@@ -1,7 +1,6 @@
 /* job_try.c: runs a module on this machine for a limited time. */
 #include "client/work/job.h"
 
-#include "client/files/old_ids.h"
 
 enum { SLICE = 1u << 22 }; /* steps between two looks at the clock */
 
@@ -53,8 +52,7 @@ int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error
 int client_job_count_file_calls(const struct job *j, uint64_t *calls, struct dsdn_error *error)
 {
     const struct dsdn_wasi_link_options options = {
-        .reserve_bytes = (uint32_t)j->options.reserve_mb << 20, .large = dsdn_wasm_is_large(j->workload.program), .counts_file_calls = true,
-        .skips_initializers = client_ids_are_old(j->client)};
+        .reserve_bytes = (uint32_t)j->options.reserve_mb << 20, .large = dsdn_wasm_is_large(j->workload.program), .counts_file_calls = true};
     struct job counting = {.client = j->client,
                            .workload = {.input = j->workload.input, .store = j->workload.store, .steps_max = DSDN_WASM_STEPS_MAX}};
     struct dsdn_wasm_image end;

@@ -1,7 +1,6 @@
 /* job_wasi.c: makes an ordinary workload of a WASI program and the files that the user named. */
 #include "client/work/job.h"
 
-#include "client/files/old_ids.h"
 #include "sinks/exec/wasi/folder.h"
 #include "sinks/exec/wasi/initialize.h"
 
@@ -17,7 +16,6 @@ int client_job_initialize(struct job *j, struct dsdn_error *error)
 {
     uint8_t *module;
     size_t len;
-    if (client_ids_skip_initializers(j->client, j->parts[JOB_PROGRAM].bytes)) return DSDN_OK;
     int rc = dsdn_wasm_initialize(j->parts[JOB_PROGRAM].bytes, &module, &len, error);
     if (rc) dsdn_error_at(error, j->options.program, DSDN_NO_OFFSET);
     if (module) replace_part(&j->parts[JOB_PROGRAM], module, len);
@@ -31,8 +29,7 @@ static int link_program(struct job *j, struct dsdn_error *error)
     const struct dsdn_view program = j->parts[JOB_PROGRAM].bytes;
     const struct dsdn_wasi_link_options options = {
         .reserve_bytes = (uint32_t)o->reserve_mb << 20,
-        .large = o->memory_mb > DSDN_WASM_SMALL_MAX >> 20 && !dsdn_wasi_is_linked(program) && client_ids_allow_large(j->client),
-        .skips_initializers = client_ids_skip_initializers(j->client, program)};
+        .large = o->memory_mb > DSDN_WASM_SMALL_MAX >> 20 && !dsdn_wasi_is_linked(program)};
     int rc = dsdn_wasi_link_as(program, &options, &j->linked, error);
     if (rc) return dsdn_error_at(error, o->program, DSDN_NO_OFFSET), rc;
     j->unlinked = j->parts[JOB_PROGRAM];

@@ -1,6 +1,5 @@
 #include "client/work/terms.h"
 
-#include "client/files/old_ids.h"
 #include "roles/amount.h"
 #include "roles/attestation/queries.h"
 #include "roles/book/queries.h"
@@ -134,9 +133,8 @@ int client_terms_load_model(struct dsdn *a, const uint8_t module[32], struct dsd
     o->program_bytes = bytes.bytes;
     o->program_len = bytes.len;
     const char *uncalled = dsdn_wasm_uncalled_initializer(bytes);
-    if (uncalled && !client_ids_are_old(&a->options))
-        return dsdn_fail(error, DSDN_E_FORMAT, "nodes run a model's file as it is, so a module that exports %s must go through `dsdn link` before it is uploaded; "
-                                               "--ids 0.1.0 accepts it without that call", uncalled);
+    if (uncalled)
+        return dsdn_fail(error, DSDN_E_FORMAT, "nodes run a model's file as it is, so a module that exports %s must go through `dsdn link` before it is uploaded", uncalled);
     if (!dsdn_wasi_wanted(bytes) || dsdn_wasi_is_linked(bytes)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_FORMAT, "nodes run a model's file as it is, so a WASI program must go through `dsdn link` before it is uploaded");
 }

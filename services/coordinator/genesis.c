@@ -223,12 +223,11 @@ static int check_key(const char *option, const uint8_t key[32], struct dsdn_erro
     return dsdn_fail(error, DSDN_E_USAGE, "%s: %.8s... is not a public key; it may have a typing error, or be a secret key or a hash", option, hex);
 }
 
-/* Without a profile, --account takes any 32 bytes, as it did in earlier releases. */
-static int check_keys(const struct accounts *a, bool has_profile, struct dsdn_error *error)
+static int check_keys(const struct accounts *a, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
     for (uint32_t i = 0; !rc && i < a->validator_cnt; i++) rc = check_key(a->validators[i].source, a->validators[i].key, error);
-    for (uint32_t i = 0; !rc && has_profile && i < a->balance_cnt; i++) rc = check_key(a->balances[i].source, a->balances[i].key, error);
+    for (uint32_t i = 0; !rc && i < a->balance_cnt; i++) rc = check_key(a->balances[i].source, a->balances[i].key, error);
     return rc;
 }
 
@@ -316,7 +315,7 @@ static int encode(const struct genesis_options *o, const struct profile *profile
         put_committee(&d->roster, o->stake, &g, d->seats, d->validators);
     else
         put_validators(&g, d->validators);
-    int rc = check_keys(&o->accounts, profile != NULL, error);
+    int rc = check_keys(&o->accounts, error);
     if (!rc) rc = genesis_check_safety(o, &g, error);
     return rc ? rc : accounts_declare(&o->accounts, profile, !o->draft, &g, genesis, error);
 }

@@ -418,7 +418,6 @@ static void folders_get_their_options(void **unused)
          "writes=0|prefix=1 new=0|deletes=0 checksum=1 replaces=1|rewinds=1|receive (e)"},
         {"FAILED=1 sync d dsdn://abc", 6, "finish"},
         {"CONFLICTS=1 sync d dsdn://abc", 0, "another writer changed 1 file"},
-        {"upload a --ids 0.1", 1, "--ids"},
         {"sync d e", 1, "between a local folder and"},
         {"sync a dsdn://abc", 1, "not a folder"},
         {"sync e dsdn://abc", 2, "opening e"},

@@ -155,7 +155,6 @@ static const struct field fields[] = {
     PLAIN("wait", wait),
     PLAIN("allow-empty DSDN_ALLOW_EMPTY", allow_empty),
     PLAIN("keep-others DSDN_KEEP_OTHERS", keep_others),
-    PARSED("ids DSDN_IDS"),
     PARSED("read-budget DSDN_READ_BUDGET"),
     RANGE("gas-price", gas_price, 1, 1000000000),
     OWN("zone", CLI_TEXT, 0, 0),
@@ -564,12 +563,12 @@ static void keys_are_made_and_linked(void **unused)
     RUN_LINES(lines, rig.home.text);
 }
 
-static void a_found_environment_file_is_not_trusted_with_secrets(void **unused)
+static void a_found_environment_file_chooses_neither_key_nor_network(void **unused)
 {
     static const struct command_line lines[] = {
-        {"nonce", 1, "sets DSDN_TOKEN_FILE"},
+        {"nonce --da d", 1, "sets DSDN_TOKEN_FILE"},
         {"SHOW=1 FAILS=IO nonce --env-file .env", 2, "token=../key"},
-        {"SHOW=1 FAILS=IO nonce --token-file t", 2, "da=found"},
+        {"nonce --token-file t", 1, "sets DSDN_DA"},
         {"deploy --token-file t", 1, "sets DSDN_DA"},
         {"open n --token-file t", 1, "sets DSDN_DA"},
         {"exec n --token-file t", 1, "sets DSDN_DA"},
@@ -577,12 +576,11 @@ static void a_found_environment_file_is_not_trusted_with_secrets(void **unused)
         {"upload -qx", 1, "write the file as ./-qx"},
     };
     (void)unused;
-    spew_private(sub(&rig.home, "d/.env").text, "DSDN_TOKEN_FILE=../key\nDSDN_DA=found\nDSDN_LANGUAGE=en\n");
+    spew_private(sub(&rig.home, "d/.env").text, "DSDN_TOKEN_FILE=../key\nDSDN_DA=d\nDSDN_LANGUAGE=en\n");
     spew_private(sub(&rig.home, "d/-qx").text, "");
     RUN_LINES(lines, sub(&rig.home, "d").text);
-    spew_private(sub(&rig.home, "d/.env").text, "DSDN_TOKEN_FILE=../a\n");
-    assert_true(line_holds(&(struct command_line){"SHOW=1 FAILS=IO nonce", 2, "token=../a"},
-                           sub(&rig.home, "d").text));
+    spew_private(sub(&rig.home, "d/.env").text, "DSDN_SPACE=theirs\n");
+    assert_true(line_holds(&(struct command_line){"ls", 1, "sets DSDN_SPACE"}, sub(&rig.home, "d").text));
 }
 
 static bool joins;
@@ -755,7 +753,7 @@ int __wrap_main(void)
         cmocka_unit_test(replies_of_a_daemon_are_printed),
         cmocka_unit_test(a_running_daemon_is_preferred_to_files_and_to_the_log),
         cmocka_unit_test(keys_are_made_and_linked),
-        cmocka_unit_test(a_found_environment_file_is_not_trusted_with_secrets),
+        cmocka_unit_test(a_found_environment_file_chooses_neither_key_nor_network),
         cmocka_unit_test(joining_pins_the_genesis_and_makes_a_key),
         cmocka_unit_test(settings_and_keys_reach_their_place),
         cmocka_unit_test(a_home_with_a_log_keeps_its_network),

@@ -146,7 +146,7 @@ await no_compiler || fail "the compiler outlives the playground"
 
 # ---- a user who has joined a network keeps it
 mkdir "$HOME/.dsdn"
-echo DSDN_COORDINATOR_URL=http://127.0.0.1:1 | tee .env >"$HOME/.dsdn/network"
+echo DSDN_COORDINATOR_URL=http://127.0.0.1:1 >"$HOME/.dsdn/network"
 ! dsdn balance >out 2>&1 && ! grep development out || fail "a home that has joined a network was passed over"
 ends 0 env DSDN_DA=http://127.0.0.1:1 dsdn dev shell -- dsdn balance
 # shellcheck disable=SC2016
@@ -155,7 +155,7 @@ ends 0 dsdn dev shell -- sh -c 'curl -sf --noproxy "*" --aws-sigv4 "aws:amz:$AWS
 says ListAllMyBucketsResult
 ends 9 dsdn dev shell -- sh -c 'exit 9'
 [ "$(ls -A "$HOME/.dsdn")" = network ] || fail "the user's home has changed: $(ls -A "$HOME/.dsdn")"
-rm -r "$HOME/.dsdn" .env
+rm -r "$HOME/.dsdn"
 
 ends 0 dsdn dev logs --json
 holds '.details.lines | any(.process == "node-1")'

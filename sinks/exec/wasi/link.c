@@ -197,7 +197,7 @@ static int link_both(struct dsdn_view program, struct dsdn_view adapter, const s
     uint8_t *initialized = NULL;
     size_t len = 0;
     int rc = check_size(program, error);
-    if (!rc && !options->skips_initializers) rc = dsdn_wasm_initialize(program, &initialized, &len, error);
+    if (!rc) rc = dsdn_wasm_initialize(program, &initialized, &len, error);
     if (initialized) program = (struct dsdn_view){initialized, len};
     if (!rc) rc = decode(&plan->program, program, error);
     if (!rc) rc = decode(&plan->adapter, adapter, error);

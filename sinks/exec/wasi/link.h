@@ -37,7 +37,6 @@ int dsdn_wasi_link(struct dsdn_view program, uint32_t reserve_bytes, struct dsdn
 struct dsdn_wasi_link_options {
     uint32_t reserve_bytes;
     bool large;             /* the module may have 256 MiB of memory */
-    bool skips_initializers; /* see initialize.h */
     bool counts_file_calls; /* for a measurement: each direct call of an fd_ or path_ function takes 4 more steps, and is counted */
 };
 int dsdn_wasi_link_as(struct dsdn_view program, const struct dsdn_wasi_link_options *options, struct dsdn_wasi_linked *out,

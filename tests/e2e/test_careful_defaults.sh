@@ -1,6 +1,6 @@
 #!/bin/bash
-# Command lines of 0.1.0 on a network of protocol 6.0.0: each has its old result, or names the option that gives it.
-# usage: test_old_scripts.sh DIRECTORY with the programs
+# What a command does not do unless it is asked: discard the changes of others, store an empty stream, or keep the files of a workload.
+# usage: test_careful_defaults.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
@@ -45,20 +45,7 @@ ends 0 dsdn upload --home other page dsdn://site/
 ends 0 dsdn upload site dsdn://site --allow-empty
 says "not uploaded" err
 
-# ---- the ID of a public file: the SHA-256 of its manifest of version 1 (docs/formats/file.md) ----
-old_id=38770fcc7005b2eff0126a25651273101badfaa52eda785273dcb58123161307
-truncate -s 17M zeros
-ends 0 dsdn upload zeros --public --copies 1
-says "--ids 0.1.0" err
-! file_has $old_id out || fail "the default is the old ID"
-ends 0 dsdn upload zeros --public --copies 1 --ids 0.1.0
-says "$old_id zeros"
-ends 0 dsdn get $old_id -o -
-succeeds cmp out zeros
-
-# ---- modules; the hashes are those of the linked bytes without a call of an initializer, and with 64 MiB ----
-constructed=7ae8637b396cd5bc99edf64864500d3df738c90a1350d190cba3728781ef82a3
-echo=48769dc585ee44fdcf8ff70861e6ba80ba807ce3b779f976774821bdafe8fde7
+# ---- the initializers of modules ----
 cat >bare.wat <<'END'
 (module (global (mut i32) (i32.const 0))
   (func (export "_initialize") (global.set 0 (i32.const 17)))
@@ -70,33 +57,22 @@ cat >constructed.wat <<'END'
   (func (export "__wasm_call_ctors") (global.set 0 (i32.const 17)))
   (func (export "_start") (call 0 (global.get 0))))
 END
-cp "$tests/wasm/wasi_echo.wat" echo.wat
-for module in bare constructed echo; do succeeds wat2wasm $module.wat -o $module.wasm; done
 for module in bare constructed; do
+    succeeds wat2wasm $module.wat -o $module.wasm
     refuses 6 "returned 17" dsdn run --local $module.wasm
-    says "--ids 0.1.0" err
-    DSDN_IDS=0.1.0 ends 0 dsdn run --local $module.wasm
-    says "is not called" err
-    mkdir $module && cp $module.wasm $module/
-    ends 0 dsdn deploy $module --ids 0.1.0
 done
-ends 0 dsdn link constructed.wasm -o linked.wasm --ids 0.1.0
-succeeds sha256sum -c <<<"$constructed  linked.wasm"
-ends 0 dsdn run --local echo.wasm --memory 256
-says "--ids 0.1.0" err
-ends 0 dsdn run echo.wasm --memory 256 --ids 0.1.0
-ends 0 dsdn get "program-${echo:0:16}" -o stored.wasm
-succeeds sha256sum -c <<<"$echo  stored.wasm"
+echo '(module (func (export "dsdn_run") (result i32) (i32.const 0)))' >bare.wat
+succeeds wat2wasm bare.wat -o bare.wasm
 
 # ---- the files of a workload; test_client_workloads lets the days pass ----
-ends 0 dsdn run bare.wasm --input stray --ids 0.1.0
+ends 0 dsdn run bare.wasm --input stray
 says "stay for 7 days after the result; with --days N" err
 ends 0 dsdn rent renew
 mkdir again
 ends 0 dsdn get bare.wasm -o again/
 ends 0 dsdn get stray -o again/ --home other
 for file in bare.wasm stray; do succeeds cmp $file again/$file; done
-ends 0 dsdn run --local again/bare.wasm --input again/stray --ids 0.1.0
+ends 0 dsdn run --local again/bare.wasm --input again/stray
 ends 0 dsdn status stray
 says copies
 ends 0 dsdn verify stray
@@ -106,7 +82,7 @@ ends 0 dsdn get "$(<out)" -o -
 says stray
 ends 0 dsdn list
 ! file_has stray out || fail "the list has a file of a workload"
-ends 0 dsdn run bare.wasm --input page --ids 0.1.0 --days 30
+ends 0 dsdn run bare.wasm --input page --days 30
 ends 0 dsdn list
 says page
 ends 0 dsdn delete stray
@@ -114,7 +90,6 @@ refuses 2 "neither an object nor the name" dsdn get stray -o -
 
 # ---- the template ----
 ends 0 dsdn init --template ai-inference chat
-says "--template classifier" err
 says "model:" chat/dsdn.yaml
 ends 0 dsdn init --template classifier ai-inference
 succeeds ls ai-inference/{main.c,model.h,input,train/samples.txt}
