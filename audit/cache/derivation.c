@@ -1,7 +1,5 @@
 #include "audit/cache/derivation.h"
 
-#include "audit/derive/session.h"
-
 #include <stdlib.h>
 
 /* Followed by the hashes. */
@@ -22,7 +20,8 @@ bool derivation_recall(struct answer *a, struct input *in, const struct anchor *
     (void)snprintf(key, sizeof key, "%llu %llu %d %llu %s", (unsigned long long)files.bytes,
                    (unsigned long long)files.changes, (int)anchor->kind,
                    (unsigned long long)anchor->header.height, header);
-    const char *const parts[] = {key, in->name, o->to, o->require, session_checkpoint_option(o)};
+    const char *checkpoint = in->plan.from.kind == PLACE_CHECKPOINT ? in->plan.from.path : NULL;
+    const char *const parts[] = {key, in->name, o->to, o->require, checkpoint};
     if (!answer_find(a, in, UINT64_MAX, "proofs", parts, sizeof parts / sizeof *parts)) return false;
     const struct derived *found = (const void *)a->text.bytes;
     struct da_facts *da = a->text.len < sizeof *found ? NULL : malloc(sizeof *da);

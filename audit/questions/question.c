@@ -110,9 +110,8 @@ int question_replay(struct question *q, batch_visitor *visit, struct dsdn_error 
     const struct dsdn_source *source = q->input.source;
     const uint64_t known = source->count == UINT64_MAX ? 0 : source->first + source->count;
     const uint64_t last = q->end == UINT64_MAX ? known : q->end;
-    const bool is_indexed =
-        q->cache &&
-        !visit; /* the chain leads to the index's last batch, but a directory may grow beyond it */
+    /* The chain leads to the index's last batch, but a directory may grow beyond it. */
+    const bool is_indexed = q->cache && !visit;
     struct dsdn_replay_options replay = session_checked(&q->input, is_indexed ? q->next : q->end);
     if (is_indexed) replay.skip = ~DSDN_CHECK_BODY;
     replay.end_time_ms = q->to.kind == PLACE_TIME ? q->to.number : 0;
@@ -126,8 +125,8 @@ int question_replay(struct question *q, batch_visitor *visit, struct dsdn_error 
     progress_hide(&q->progress);
     q->next = session_next(&q->session);
     if (!rc && o->at) rc = session_arrived(&q->session, q->end, error);
-    const bool has_followed = q->to.kind == PLACE_TIME &&
-                              !proven_below(q->input.da, q->next + 1); /* up to a time that was yet to come */
+    /* It has followed the source up to a time that was yet to come. */
+    const bool has_followed = q->to.kind == PLACE_TIME && !proven_below(q->input.da, q->next + 1);
     return !rc && (has_followed || (q->has_successor && q->next == q->end))
                ? scan_successor(&q->input, q->session.engine, error)
                : rc;
