@@ -1,6 +1,6 @@
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(dsdn VERSION 0.5.0 LANGUAGES C)
-set(CMAKE_C_STANDARD 11)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON) # fixed vectors, __int128 and target attributes of the hash kernels
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -55,14 +55,9 @@ if(CMAKE_C_COMPILER_ID MATCHES "Clang") # gcc looks for changes of sign, and doe
   add_compile_options(-Wno-gnu-zero-variadic-macro-arguments -Wno-sign-conversion -Wno-enum-float-conversion)
 endif()
 # The magic numbers of formats are strings without a terminator.
-if((CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 15) OR
-   (CMAKE_C_COMPILER_ID MATCHES "Clang" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 21))
-  add_compile_options($<$<COMPILE_LANGUAGE:C>:-Wno-unterminated-string-initialization>)
-endif()
-# gcc 14 does not see that a decoder which succeeds has filled its event (statemachine/declare_reducers.h).
-if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
-  set(DSDN_INLINED_REDUCERS -Wno-maybe-uninitialized)
-endif()
+add_compile_options($<$<COMPILE_LANGUAGE:C>:-Wno-unterminated-string-initialization>)
+# gcc does not see that a decoder which succeeds has filled its event (statemachine/declare_reducers.h).
+set(DSDN_INLINED_REDUCERS $<$<C_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 # Link options for what is never installed: tests, and sanitized programs.  lld takes a third of the time of ld; its own threads only
 # compete with the other jobs of the build.  With -O0 it does not merge the strings of the debugging information.
 find_program(LLD ld.lld)
@@ -94,7 +89,8 @@ endif()
 
 if(DSDN_PROGRAMS OR DSDN_REPLAY_ONLY) # for wabt's type checker and toml++, and nothing else
   enable_language(CXX)
-  set(CMAKE_CXX_STANDARD 17)
+  set(CMAKE_CXX_STANDARD 23)
+  set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
   set(CMAKE_CXX_STANDARD_REQUIRED ON)
 endif()
 

@@ -7,13 +7,14 @@ permissions:
 jobs:
   deploy:
     runs-on: ubuntu-latest
-    container: debian:12
+    container: gcc:16
     env:
       DSDN_GIT_URL: ${{ vars.DSDN_GIT_URL }}
     steps:
       - name: Install DSDN
         run: |
-          apt-get update && apt-get install -y git ca-certificates jq clang lld wasi-libc libclang-rt-dev-wasm32
+          apt-get update && apt-get install -y git ca-certificates jq clang lld wasi-libc libclang-rt-dev-wasm32 pipx
+          PIPX_BIN_DIR=/usr/local/bin pipx install 'cmake>=4.4'
           git clone --depth 1 "$DSDN_GIT_URL" /tmp/dsdn
           cd /tmp/dsdn
           scripts/packages build

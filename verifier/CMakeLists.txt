@@ -14,8 +14,9 @@ if(NOT DSDN_VERIFIER)
   return()
 endif()
 
-find_program(DSDN_WASI_CLANG clang)
-set(clang ${DSDN_WASI_CLANG} --target=wasm32-wasi --sysroot=${DSDN_WASI_SYSROOT})
+find_program(DSDN_VERIFIER_CLANG clang-22)
+# Debian's wasi-libc has the target's old name.
+set(clang ${DSDN_VERIFIER_CLANG} --target=wasm32-wasi -Wno-deprecated --sysroot=${DSDN_WASI_SYSROOT})
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/probe.c "#include <stdio.h>\nint main(void) { return puts(\"\"); }\n")
 execute_process(COMMAND ${clang} probe.c -o probe.wasm WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR} RESULT_VARIABLE failed
                 OUTPUT_QUIET ERROR_QUIET)
@@ -57,7 +58,7 @@ take(sinks/files format)
 take(sinks/exec/wasm advice body exact link long machine module reader sections)
 
 # include/ comes first, and replaces the libraries and the parts of POSIX that WASI lacks.
-set(flags -std=gnu11 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${CMAKE_CURRENT_SOURCE_DIR}/include/missing.h -D_GNU_SOURCE
+set(flags -std=gnu23 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${CMAKE_CURRENT_SOURCE_DIR}/include/missing.h -D_GNU_SOURCE
           -D_WASI_EMULATED_SIGNAL "-DDSDN_VERSION=\"${PROJECT_VERSION}\"" -fno-strict-aliasing -ftls-model=local-exec -ffile-prefix-map=${root}=.
           -Werror=implicit-function-declaration -Werror=incompatible-pointer-types)
 # Functions that absent.c or absent.txt replaces, in files that the module needs.  Under another name, the linker drops them.
@@ -67,12 +68,14 @@ list(APPEND replaced_in_roles/receipts/ahead.c dsdn_receipts_events_ahead dsdn_r
 
 # A precompiled header halves the time for most files that read the state.  It contains paths of this clone, so ccache does not store it, and
 # reads the .sum in its place (CCACHE_PCH_EXTSUM).  The probe changes with the compiler, whose own date may not.
-set(header ${flags} -Os -x c-header ${root}/cmake/precompiled/roles.h)
 file(SHA256 ${CMAKE_CURRENT_BINARY_DIR}/probe.wasm toolchain)
 file(CONFIGURE OUTPUT toolchain CONTENT ${toolchain})
-add_custom_command(OUTPUT roles.pch DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/toolchain DEPFILE roles.pch.d VERBATIM
-                   COMMAND ${clang} ${header} -E -P -dD -o roles.pch.sum
-                   COMMAND ${clang} ${header} -Xclang -fno-pch-timestamp -MD -MF roles.pch.d -o roles.pch)
+foreach(level -Os -Oz)
+  set(header ${flags} ${level} -x c-header ${root}/cmake/precompiled/roles.h)
+  add_custom_command(OUTPUT roles${level}.pch DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/toolchain DEPFILE roles${level}.pch.d VERBATIM
+                     COMMAND ${clang} ${header} -E -P -dD -o roles${level}.pch.sum
+                     COMMAND ${clang} ${header} -Xclang -fno-pch-timestamp -MD -MF roles${level}.pch.d -o roles${level}.pch)
+endforeach()
 
 foreach(source ${sources})
   string(REGEX REPLACE "/" "-" object ${source}.o)
@@ -98,8 +101,8 @@ foreach(source ${sources})
   set(precompiled "")
   file(READ ${root}/${source} text)
   if(source MATCHES "^(audit|roles|views)/" AND NOT replaced_in_${source} AND NOT text MATCHES "#define.*#include [^\n]*\\.h")
-    set(precompiled ${CMAKE_CURRENT_BINARY_DIR}/roles.pch)
-    list(APPEND own -include-pch roles.pch)
+    set(precompiled ${CMAKE_CURRENT_BINARY_DIR}/roles${own}.pch)
+    list(APPEND own -include-pch roles${own}.pch)
   endif()
   add_custom_command(OUTPUT ${object} DEPENDS ${root}/${source} ${precompiled} DEPFILE ${object}.d VERBATIM
                      COMMAND ${CMAKE_C_COMPILER_LAUNCHER} ${clang} ${flags} ${own} -MD -MF ${object}.d -c ${root}/${source} -o ${object}

@@ -20,7 +20,7 @@ jobs:
       matrix:
         slice: ${{ fromJSON(github.event_name == 'schedule' && '["1", "2", "3", "4", "5", "6", "7", "8"]' || '[""]') }}
     container:
-      image: debian:12
+      image: gcc:16
       # The tests make namespaces and mounts of their own, and keep scratch files in memory.
       options: --privileged --init --tmpfs /dev/shm:exec,size=4g
     steps:
@@ -33,6 +33,16 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: sdks/go/go.mod
+      - run: pip install 'cmake>=4.4'
       - name: Keep the compiler cache and the record of earlier runs
         uses: actions/cache@v4
         with:

@@ -35,7 +35,7 @@ void word_format(const struct word_kind *kind, struct dsdn_view content, char ou
 /* The length of a space or a quotation mark, also of a typographic one; 0: none is here. */
 static size_t filler_len(const char *at)
 {
-    static const char *const fillers[] = {" ", "\t", "\r", "\n", "\"", "'", "`", u8"\u2018", u8"\u2019", u8"\u201c", u8"\u201d"};
+    static const char *const fillers[] = {" ", "\t", "\r", "\n", "\"", "'", "`", "\u2018", "\u2019", "\u201c", "\u201d"};
     for (size_t i = 0; i < sizeof fillers / sizeof *fillers; i++)
         if (strncmp(at, fillers[i], strlen(fillers[i])) == 0) return strlen(fillers[i]);
     return 0;

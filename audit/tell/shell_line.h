@@ -11,7 +11,7 @@ struct shell_line {
 
 static inline void shell_line_put(struct shell_line *l, const char *text, size_t len)
 {
-    if (l->len + len < l->cap) memcpy(l->out + l->len, text, len);
+    if (l->len < l->cap && len < l->cap - l->len) memcpy(l->out + l->len, text, len);
     l->len += len;
 }
 

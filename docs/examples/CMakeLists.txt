@@ -1,5 +1,5 @@
 # The example as a project of its own, against an installed engine (docs/guide/embed.md).
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(embed LANGUAGES C)
 find_package(dsdn REQUIRED)
 add_executable(embed embed.c)

@@ -2,7 +2,7 @@
 # shellcheck source=examples/common.sh
 . "$(dirname "$0")/../common.sh"
 on_development_network
-needs "Node 20 and the library of the SDK (docs/guide/sdks.md#node)" npm install --offline "$(npm pack --silent "${DSDN_NODE_SDK:-$example/../../sdks/node}")"
+needs "Node 26 and the library of the SDK (docs/guide/sdks.md#node)" npm install --offline "$(npm pack --silent "${DSDN_NODE_SDK:-$example/../../sdks/node}")"
 
 # A bucket that takes uploads from the page.
 s3() { curl -fsS -X PUT --aws-sigv4 aws:amz:us-east-1:s3 --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -H x-amz-content-sha256:UNSIGNED-PAYLOAD "$@"; }

@@ -10,7 +10,7 @@
 
 #define GET json_object_get
 
-static int unreachable(struct phantom_signer_client *c, int failure, struct dsdn_error *error)
+static int cannot_reach(struct phantom_signer_client *c, int failure, struct dsdn_error *error)
 {
     phantom_wire_close(&c->wire);
     if (failure == ETIMEDOUT)
@@ -56,7 +56,7 @@ static int reconnect_and_send(struct phantom_signer_client *c, const struct dsdn
     if (rc) return rc;
     int failure = phantom_wire_connect(&c->wire, &address);
     if (!failure) failure = phantom_wire_send(&c->wire, request, c->deadline_ms);
-    return failure ? unreachable(c, failure, error) : 0;
+    return failure ? cannot_reach(c, failure, error) : 0;
 }
 
 /* Frees the request.  A signer that was restarted since the last one costs only a new connection. */
@@ -79,7 +79,7 @@ static int receive(struct phantom_signer_client *c, bool wait, struct dsdn_json_
     int failure = phantom_wire_receive(&c->wire, wait ? c->deadline_ms : 0, &line);
     if (failure == ETIMEDOUT && clock_ticks() < c->deadline_ms) return DSDN_E_INCOMPLETE;
     if (failure == EMSGSIZE) return invalid(c, "it is too long", error);
-    if (failure) return unreachable(c, failure, error);
+    if (failure) return cannot_reach(c, failure, error);
     if (dsdn_json_load(response, line.bytes, line.len, NULL))
         return invalid(c, "it is not a line of JSON", error);
     if (!GET(response->root, "error")) return 0;

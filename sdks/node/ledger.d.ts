@@ -1,4 +1,4 @@
-// A client of a ledger's sequencer, for Node 20 and for browsers.  See docs/reference/ledger-clients.md.
+// A client of a ledger's sequencer, for Node 26 and for browsers.  See docs/reference/ledger-clients.md.
 
 /** Integers of 64 bits are decimal strings, and keys and bytes are hex digits. */
 export type Row = Record<string, string | number | string[] | null>;

@@ -26,7 +26,7 @@ static void lacks_stake(struct health *h, const struct dsdn_state *s, const stru
 }
 
 /* The log tells it too, though later, once the node is quarantined for that reason. */
-static bool unreachable(const struct node_service *p, const struct dsdn_row_node *n)
+static bool cannot_reach(const struct node_service *p, const struct dsdn_row_node *n)
 {
     if (dsdn_repair_quarantined(n)) return p->probed.verdict != PROBED_YES;
     return n->status == DSDN_NODE_ACTIVE && p->probed.verdict == PROBED_NO;
@@ -95,7 +95,7 @@ static void judge_row(struct health *h, const struct node_service *p)
         report_no_route(h, p);
     else if (awaits_release(p, dsdn_node_at(s, row)))
         health_because(h, "NOT_ACTIVE", "wait", "this node is Quarantined until the coordinator sees that it takes chunks again");
-    else if (unreachable(p, dsdn_node_at(s, row)))
+    else if (cannot_reach(p, dsdn_node_at(s, row)))
         report_unreachable(h, p, dsdn_node_at(s, row));
     else if (dsdn_repair_quarantined(dsdn_node_at(s, row)))
         health_because(h, "NOT_ACTIVE", "keep it running; it is readmitted within minutes, or after leave_ms if it was out for 72 hours in 30 days",

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 # Checks the architecture (docs/explanation/architecture.md): the direction of includes, who may use threads, and who may name
 # Celestia's client.  A folder may include itself and what is listed for it.  Headers in a subfolder
 # of log/ or statemachine/ are private to that subfolder.

@@ -20,11 +20,11 @@ offer() { printf '%s:\n  Installed: (none)\n  Candidate: %s\n' "$@" >policy; } #
 offer libcurl4-openssl-dev 7.81.0-1ubuntu1.20 libssl-dev 3.0.2-0ubuntu1 gcc 4:11.2.0-1ubuntu1
 refuses 1 "too old" env CC=false scripts/packages default
 says "libcurl4-openssl-dev is 7.81.0; DSDN needs 7.87" err
-says "is 11.2.0; DSDN needs 12" err
-says "docker run" err
+says "is 11.2.0; DSDN needs 16" err
+says "docs/dependencies.md" err
 ! grep libssl err || fail "a version that will do is refused"
 ! grep install asked || fail "packages are installed on a system that is too old"
-offer libcurl4-openssl-dev 7.100.0-1 gcc 4:12.2.0-3
+offer libcurl4-openssl-dev 7.100.0-1 gcc 4:16.2.0-3
 ends 0 env CC=false scripts/packages default
 says install asked
 

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 # The generated pages of docs/reference/ are what dsdn-reference prints.  The other pages there are written by hand.
 execute_process(COMMAND ${PROGRAM} OUTPUT_VARIABLE names RESULT_VARIABLE rc)
 if(NOT rc EQUAL 0 OR names STREQUAL "")

@@ -43,9 +43,9 @@ install_c() {
     done
 }
 
-# The new environment borrows pip and setuptools from the tools, because installing its own takes six seconds.  They need Debian's Python.
+# The new environment borrows pip and setuptools from the tools, because installing its own takes six seconds.
 install_with_tools() (
-    python3() { /usr/bin/python3 "$@" --without-pip; }
+    python3() { command python3 "$@" --without-pip; }
     pip() { "${VIRTUAL_ENV:?}/bin/python" -m pip "$@"; }
     export -f python3 pip
     unset VIRTUAL_ENV
@@ -90,12 +90,12 @@ install_go() {
     local program
     export GOPROXY=off GOFLAGS=
     if [ -n "${repository:-}" ]; then
-        printf 'module app\ngo 1.19\nrequire example.com/dsdn v0.0.0\n' >go.mod
+        printf 'module app\ngo 1.27\nrequire example.com/dsdn v0.0.0\n' >go.mod
         export GOPRIVATE=example.com GOPROXY=direct GOMODCACHE=$PWD/modules GOFLAGS="-mod=mod -modcacherw" GIT_ALLOW_PROTOCOL=file:https
         export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=url.file://$repository.insteadOf GIT_CONFIG_VALUE_0=https://example.com/dsdn
         go mod edit -replace "example.com/dsdn=example.com/dsdn.git/sdks/go@$(git -C "$repository" rev-parse HEAD)" || return
     else
-        copy_sdk go && from_chapter Go && go mod edit -go=1.19 || return
+        copy_sdk go && from_chapter Go || return
     fi
     for program; do
         case $program in
@@ -109,7 +109,7 @@ install_go() {
 install_rust() {
     local program built
     mkdir -p src/bin tests source/sdks/rust .cargo
-    printf '[package]\nname = "app"\nversion = "0.1.0"\nedition = "2021"\ndefault-run = "app"\n[dependencies]\n' >Cargo.toml
+    printf '[package]\nname = "app"\nversion = "0.1.0"\nedition = "2024"\ndefault-run = "app"\n[dependencies]\n' >Cargo.toml
     echo 'fn main() {}' >src/main.rs
     cp "$sdks/rust/Cargo.lock" .
     if [ -n "${repository:-}" ]; then # Cargo fetches from no git URL when it is offline, so the other crates are copied

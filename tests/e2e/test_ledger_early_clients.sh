@@ -10,7 +10,7 @@ needs cc python3 node
 
 start_clients() { # PART URL
     rm -f javascript.log python.log
-    timeout $((3 * patience)) node --experimental-global-webcrypto "$notes/preconfirmed.mjs" "$@" >javascript.log 2>&1 & # Node 18 needs the option
+    timeout $((3 * patience)) node "$notes/preconfirmed.mjs" "$@" >javascript.log 2>&1 &
     pid[javascript]=$!
     timeout $((3 * patience)) python3 "$notes/preconfirmed.py" "$@" >python.log 2>&1 &
     pid[python]=$!

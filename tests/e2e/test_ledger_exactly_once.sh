@@ -73,7 +73,7 @@ urls=("${address[a]}" "${address[h1]}")
 
 run_payer() { # LANGUAGE PART
     local program=(python3 "$payers/payer.py")
-    [ "$1" = python ] || program=(node --experimental-global-webcrypto "$payers/payer.mjs") # Node 18 needs the option
+    [ "$1" = python ] || program=(node "$payers/payer.mjs")
     "${program[@]}" "$2" "${urls[@]}" >>"$1.log" 2>&1 &
     pid[$1]=$!
 }

@@ -7,7 +7,7 @@ set -u
 needs cc python3 node
 # shellcheck source=tests/e2e/notes/rig.sh
 . "$(dirname "$0")/notes/rig.sh" "$1"
-client=(timeout $((3 * patience)) node --experimental-global-webcrypto "$notes/client.mjs") # Node 18 needs the option
+client=(timeout $((3 * patience)) node "$notes/client.mjs")
 
 succeeds python3 "$root/scripts/join-ledger-js" --check
 follows_script "${client[@]}"

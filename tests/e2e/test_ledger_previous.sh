@@ -12,7 +12,7 @@ use_release 0.4.0 dsdn dsdn-coordinator
 . "$(dirname "$0")/notes/rig.sh" "$1"
 mkdir released
 git -C "$root" archive "$(released | awk '$1 == "0.4.0" { print $2 }')" sdks/{node/{ledger.js,package.json},python} tests/e2e/notes | tar -x -C released
-in_node() { succeeds timeout $((3 * patience)) node --experimental-global-webcrypto "$@" "${address[a]}"; } # Node 18 needs the option
+in_node() { succeeds timeout $((3 * patience)) node "$@" "${address[a]}"; }
 in_python() { succeeds timeout $((3 * patience)) python3 "$@" "${address[a]}"; }
 send() { # PROGRAM OPTION...
     "$1" send event.json --key user.key --coordinator "${address[a]}" --timeout "$patience" "${@:2}"

@@ -22,7 +22,7 @@ stop a -KILL
 catalogue=v2.wasm start a --idle 3600000 --upgrade
 wait "${pid[client]}" || fail "the model"
 if can_run "the JavaScript client" node; then
-    succeeds timeout $((3 * patience)) node --experimental-global-webcrypto "$offers/queries.mjs" "${address[a]}"
+    succeeds timeout $((3 * patience)) node "$offers/queries.mjs" "${address[a]}"
 fi
 
 link=$(free_port) address[b]=http://127.0.0.1:$(free_port)

@@ -121,8 +121,6 @@ function browserRequests(job, readsBlobs) {
  * @returns {Promise<(job: Job, onProgress: (progress: Progress) => void) => Outcome>}
  */
 export async function instantiate(module, platform) {
-  const builtin = 'node:crypto'; // Node 18 has no global `crypto`
-  /** @type {Crypto} */ const crypto = globalThis.crypto ?? (await import(/* webpackIgnore: true */ /* @vite-ignore */ builtin)).webcrypto;
   /** @type {Record<string, number>} */ const ERRNO = {EACCES: 2, EDQUOT: 19, EIO: 29, EISDIR: 31, ENOENT: 44, ENOSPC: 51, ENOTDIR: 54, EPERM: 63};
   const ENDS = {complete: -1, broken: -2, timeout: -3, tls: -4, hidden: -5};
   /** @type {Map<number, HostFile>} */ const files = new Map();
@@ -579,8 +577,6 @@ export async function load(source = new URL('verifier.wasm', import.meta.url)) {
       if (!name) throw new VerifierError('PROOF', 'the response names no file; is this a DSDN gateway?');
       const result = await verifier.checkFile(blob, object, {...options, name: unescaped(name), type: headers.get('content-type') ?? ''});
       if (result.error) throw new VerifierError(result.error.code, result.verdict);
-      const builtin = 'node:buffer'; // Node 18 has no global `File`
-      const File = globalThis.File ?? (await import(/* webpackIgnore: true */ /* @vite-ignore */ builtin)).File;
       return new File([blob], result.name ?? '', {type: result.type});
     },
   };

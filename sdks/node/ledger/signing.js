@@ -14,7 +14,7 @@ const OFFSETS = {terms: 1, author: 2, nonce: 34, eventCount: 50, eventsSize: 52,
 const nodeCrypto = globalThis.process?.getBuiltinModule?.('node:crypto');
 
 function webCrypto() {
-  if (!globalThis.crypto?.subtle) throw new LedgerError('UNSUPPORTED', 'signing needs Node 20, or a page from https or localhost');
+  if (!globalThis.crypto?.subtle) throw new LedgerError('UNSUPPORTED', 'signing needs Node 26, or a page from https or localhost');
   return globalThis.crypto;
 }
 

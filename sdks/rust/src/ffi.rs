@@ -1,11 +1,11 @@
 //! Safe owners of the handles and calls of dsdn_sdk.h. All unsafe code of the crate is here.
 
-use std::ffi::{c_char, c_int, c_void, CStr, CString};
+use std::ffi::{CStr, CString, c_char, c_int, c_void};
 use std::{ptr, slice};
 
 const RUNNING: c_int = -1;
 
-extern "C" {
+unsafe extern "C" {
     fn dsdn_sdk_new() -> *mut c_void;
     fn dsdn_sdk_close(sdk: *mut c_void);
     fn dsdn_sdk_start(sdk: *mut c_void, operation: *const c_char, options: *const c_char, bytes: *const u8, len: usize) -> *mut c_void;
@@ -92,8 +92,10 @@ fn c_string(text: &str) -> CString {
 
 /// `text` must be null or a C string.
 unsafe fn copy_text(text: *const c_char) -> String {
-    if text.is_null() {
-        return String::new();
+    unsafe {
+        if text.is_null() {
+            return String::new();
+        }
+        CStr::from_ptr(text).to_string_lossy().into_owned()
     }
-    CStr::from_ptr(text).to_string_lossy().into_owned()
 }

@@ -19,7 +19,7 @@ mod request;
 mod task;
 mod types;
 
-pub use request::{op, Request};
+pub use request::{Request, op};
 pub use types::*;
 
 use request::parse;

@@ -1,6 +1,6 @@
 use crate::ffi::Call;
 use crate::{Client, Error, Progress, Result};
-use serde::{de::DeserializeOwned, Serialize};
+use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::marker::PhantomData;

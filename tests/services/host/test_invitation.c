@@ -35,7 +35,7 @@ static void a_word_may_be_copied_with_its_label_and_quotes(void **unused)
                                             {"\"", "\""},
                                             {" '[::1]:1 ", "'"},
                                             {"a.example:1 `", "`"},
-                                            {u8"\u201c", u8"\u201d"}};
+                                            {"\u201c", "\u201d"}};
     char word[WORD_TEXT_CAP], line[2 * WORD_TEXT_CAP + 32];
     struct invitation read;
     (void)unused;
