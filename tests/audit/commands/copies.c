@@ -79,11 +79,12 @@ static void join_logs(const char *name, const char *other, uint64_t cut)
     for (uint64_t s = 0; s < BATCHES; s++) {
         assert_int_equal(dsdn_source_seek(sources[s >= cut], s, NULL), DSDN_OK);
         assert_int_equal(dsdn_source_next(sources[s >= cut], &buffer, &record, NULL), DSDN_OK);
-        assert_int_equal(dsdn_archive_append_blob(w, DSDN_ARCHIVE_PROOF, 100 + s, (const uint8_t *)"proof", 5, NULL), DSDN_OK);
+        if (cut == BATCHES) /* only a copy passes over proofs that are none */
+            assert_int_equal(dsdn_archive_append_blob(w, DSDN_ARCHIVE_PROOF, 100 + s, (const uint8_t *)"proof", 5, NULL), DSDN_OK);
         assert_int_equal(dsdn_archive_append_blob(w, DSDN_ARCHIVE_LOSER, s, (const uint8_t *)"loser", 5, NULL), DSDN_OK);
         assert_int_equal(dsdn_archive_append(w, record.batch, record.len, NULL), DSDN_OK);
     }
-    assert_int_equal(dsdn_archive_append_blob(w, DSDN_ARCHIVE_PROOF, 200, (const uint8_t *)"last", 4, NULL), DSDN_OK);
+    if (cut == BATCHES) assert_int_equal(dsdn_archive_append_blob(w, DSDN_ARCHIVE_PROOF, 200, (const uint8_t *)"last", 4, NULL), DSDN_OK);
     assert_int_equal(dsdn_archive_finish(w, NULL, NULL), DSDN_OK);
     dsdn_archive_writer_close(w);
     for (int i = 0; i < 2; i++) dsdn_source_close(sources[i]);
@@ -532,7 +533,8 @@ static void cosign_signs_only_a_whole_run(void **state)
 
     succeeds(audit_cosign, SIGNED("log", .key = "key", .output = "-"));
     says(formatted("dsdn-cosignature-1 %s 11 %s authorised %s ", honest.genesis, honest.roots[11], public_hex(1)));
-    assert_int_equal(count_of(last.out, "\n"), 1);
+    assert_int_equal(count_of(last.out, "\n"), 1 + count_of(last.out, "\n# "));
+    says("\n# The result has reservations");
     notes("verdict:      valid: ");
     for (int quiet = 0; quiet < 2; quiet++) {
         succeeds(audit_cosign, SIGNED("log", .key = "key", .output = "signed", .force = true, .quiet = quiet));

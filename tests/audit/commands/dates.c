@@ -171,8 +171,8 @@ static void a_verdict_needs_the_whole_period(void **state)
     fails(audit_replay, SIGNED("log", .verify = true, .json = true, .to = LATER), DSDN_E_INCOMPLETE,
           "ends after batch 11");
     has_number("batches", BATCHES);
-    succeeds(audit_replay, SIGNED("log", .verify = true, .quiet = true, .to = "height:999"));
-    notes("warning: the source ends after batch 11 (origin height 150)");
+    fails(audit_replay, SIGNED("log", .verify = true, .to = "height:999"), DSDN_E_INCOMPLETE,
+          "the source ends after batch 11 (origin height 150)");
     succeeds(audit_replay, SIGNED("log", .verify = true, .json = true, .sample = 9, .checkpoints = "log.d",
                               .from = SECOND(11), .to = SECOND(20)));
     says("\"last_seq\":10");
@@ -213,7 +213,7 @@ static void the_search_is_binary_and_stops_at_damage(void **state)
     const struct audit_options o = OPTIONS(.quiet = true);
     struct input in;
     (void)state;
-    assert_int_equal(input_open(&in, "log", &o, NULL), DSDN_OK);
+    assert_int_equal(input_open_copy(&in, "log", &o, NULL), DSDN_OK);
     archive_ops = in.source->ops;
     const struct dsdn_source_ops counting = {read_counted, archive_ops->seek, archive_ops->close};
     in.source->ops = &counting;

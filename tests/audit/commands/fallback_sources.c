@@ -67,7 +67,7 @@ INSTEAD(bool, layer_next, (struct layer *layer, uint32_t *member, struct dsdn_vi
         *frame = (struct dsdn_view){response, DSDN_WITNESS_ANSWER_LEN + 6};
         return true;
     }
-    assert_int_equal(input_open(&input, w->log, &OPTIONS(.quiet = true), &error), DSDN_OK);
+    assert_int_equal(input_open_copy(&input, w->log, &OPTIONS(.quiet = true), &error), DSDN_OK);
     dsdn_answered_encode(&(struct dsdn_answered){.answer = w->busy ? DSDN_ANSWER_WAITS : DSDN_ANSWER_BATCHES,
                                                  .next = input.source->count + (does == BOASTS)},
                          response);

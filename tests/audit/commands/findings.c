@@ -84,7 +84,7 @@ static void one_damaged_place_is_one_finding(void **state)
         struct dsdn_error error = DSDN_ERROR_INIT;
         struct input input;
         char found[10] = "";
-        assert_int_equal(input_open(&input, "forged", &o, &error), DSDN_OK);
+        assert_int_equal(input_open_copy(&input, "forged", &o, &error), DSDN_OK);
         struct faulty s = {
             {.ops = &ops, .first = 1, .count = rows[i].stream ? UINT64_MAX : 8}, input.source, faults, 0};
         r = (struct run){.options = &o,

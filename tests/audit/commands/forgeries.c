@@ -169,7 +169,8 @@ static void what_a_directory_gains_meanwhile_is_not_taken_unchecked(void **state
     succeeds(audit_query, GROWING("asked", .table = "head", .format = "json", .state = "asked.index"));
     assert_false(exists("tail"));
     has_string("0.batch_hash", honest.hashes[8]);
-    make_log("tail", (struct flaws){.signature = 1 << 10});
+    make_log("again", (struct flaws){.signature = 1 << 10});
+    assert_int_equal(rename("again", "tail"), 0);
     fails(audit_inspect, GROWING("watched", .follow = true, .to = "time:19500"), DSDN_E_SIGNATURE, "");
 }
 

@@ -19,7 +19,7 @@ static void first_key(const char *source, const char *table, char key[65])
     unsigned batch = 0;
     do
         succeeds(audit_query,
-                 ON(source, .table = table, .at = formatted("seq:%u", batch++), .format = "json"));
+                 SIGNED(source, .table = table, .at = formatted("seq:%u", batch++), .format = "json"));
     while (!member("0"));
     (void)snprintf(key, 65, "%s", json_string_value(json_object_iter_value(json_object_iter(member("0")))));
 }
@@ -180,11 +180,11 @@ static void a_shortfall_names_the_row_that_is_short_and_both_amounts(void **stat
         /* The fee is refused before any event of the transaction runs. */
         {"v3-free-events", "1.0.2", "account", "account 2303d25d91204afd can spend 0.00169599 NUSA, but needs 0.00317824\""},
         /* Somebody else has a stake on the same node. */
-        {"stake-stranger", "3.0.0", "stake", "stake bbd1bc46de6aad5f/2303d25d91204afd has 501 tokens, but the event withdraws"},
-        {"stake-stranger", "2.2.0", "stake", "stake bbd1bc46de6aad5f/0b4ddb06c5bdf3b2 has 499.99999999 tokens, but the minimum is 500"},
-        {"v3-rent-free", "1.0.2", "lease", "can spare 0.99995442 tokens, but the event withdraws 1; it would have been"},
+        {"stake-stranger", "3.0.0", "stake", "stake bbd1bc46de6aad5f/2303d25d91204afd has 501 NUSA, but the event withdraws"},
+        {"stake-stranger", "2.2.0", "stake", "stake bbd1bc46de6aad5f/0b4ddb06c5bdf3b2 has 499.99999999 NUSA, but the minimum is 500"},
+        {"v3-rent-free", "1.0.2", "lease", "can spare 0.99995442 NUSA, but the event withdraws 1; it would have been"},
         {"v4-faucet", "0.0.7", "faucet", "faucet 651c0bf72ea6e45a pays at most 1000 tokens"},
-        {"transfer-refused", "0.0.4", NULL, "FEE_ABOVE_MAX: the fee is 0.01 tokens, but max_fee is 0\""},
+        {"transfer-refused", "0.0.4", NULL, "FEE_ABOVE_MAX: the fee is 0.01 NUSA, but max_fee is 0\""},
         {"paid-work", "1.0.0", NULL, "RENT_MISSING: lease 37144878a119542a does not exist\""},
     };
     (void)state;

@@ -58,7 +58,7 @@ static void only_force_replaces_a_file(void **state)
         {audit_capsule, SIGNED("log", .quiet = true), "<script>"},
         {audit_generate, OPTIONS(.seed = 1, .events = 1), "DSDN"},
         {audit_cosign, SIGNED("log", .key = "key"), "dsdn-cosignature-1"},
-        {audit_checkpoint, TWO("create", "log", .quiet = true), "DSDNCKP"},
+        {audit_checkpoint, SIGNED_TWO("create", "log", .quiet = true), "DSDNCKP"},
         {audit_inspect, SIGNED("log", .format = "csv"), "NodeDeregistered"},
         {audit_query, SIGNED("log", .table = "head", .key = "0", .format = "csv"), honest.hashes[11]},
         {audit_query, SIGNED("log", .view = "parameters", .format = "csv"), "attest_every,"},
@@ -277,9 +277,9 @@ static void each_mistake_has_its_message(void **state)
         {audit_query, {SIGNED("log", .table = "hexx"), DSDN_E_USAGE, "did you mean head?"}},
         {audit_whatif, {ON("log", .quiet = true), DSDN_E_USAGE, "requires --without"}},
         {audit_why,
-         {ON("log", .table = "head", .key = "0", .batches = "no/such"), DSDN_E_NOT_FOUND,
+         {SIGNED("log", .table = "head", .key = "0", .batches = "no/such"), DSDN_E_NOT_FOUND,
           "cannot create the directory"}},
-        {audit_replay, {ON("log", .genesis = ZEROS), DSDN_E_NOT_FOUND, "not its hash"}},
+        {audit_replay, {ON("log", .genesis = ZEROS), DSDN_E_WRONG_GENESIS, ""}},
         {audit_replay, {ON("log", .genesis = ZEROS "x"), DSDN_E_NOT_FOUND, "No such file"}},
         {audit_replay, {ON("log", .events_out = "no/such"), DSDN_E_NOT_FOUND, "cannot write findings"}},
         {audit_replay, {ON("log", .events_out = "tmp"), DSDN_E_EXISTS, "the output exists"}},
@@ -318,7 +318,7 @@ static void a_log_without_batches_has_the_state_of_the_genesis(void **state)
     says("The genesis created the row:\n");
     succeeds(audit_prove, SIGNED("empty", .table = "head", .key = "0", .output = "first.proof"));
     has("seq", "null");
-    succeeds(audit_checkpoint, TWO("create", "empty", .output = "first", .json = true));
+    succeeds(audit_checkpoint, SIGNED_TWO("create", "empty", .output = "first", .json = true));
     has("seq", "null");
     succeeds(audit_checkpoint, TWO("info", "first", .quiet = true));
     says("after batch: none (genesis)\n");
@@ -558,7 +558,7 @@ static void a_report_that_cannot_be_flushed_is_a_failure(void **state)
 {
     const struct audit_options rows[] = {ON("log", .json = true),
                                          SIGNED("log", .verify = true, .sample = 1, .checkpoints = "log.d"),
-                                         TWO("flushed", "log", .json = true)};
+                                         SIGNED_TWO("flushed", "log", .json = true)};
     (void)state;
     succeeds(audit_audit, SIGNED("log", .quiet = true));
     spew_private("flushed", last.out);
@@ -619,7 +619,8 @@ static void each_command_reports_how_far_it_is(void **state)
         if (step.total != BATCHES || rows[i].function == audit_whatif) continue;
         o.arguments.items[rows[i].function == audit_audit] = piped("log");
         succeeds(rows[i].function, o);
-        assert_int_equal(step.total, o.verify ? BATCHES : 0); /* an audit copies the pipe first */
+        const bool is_copy = rows[i].function == audit_export || rows[i].function == audit_diff;
+        assert_int_equal(step.total, is_copy ? 0 : BATCHES); /* the others copy the pipe, to look for proofs */
     }
 }
 
@@ -784,8 +785,10 @@ static void commands_that_read_a_log_again_refuse_a_pipe(void **state)
 {
     (void)state;
     fails(audit_whatif, SIGNED(piped("log"), .without = {{"1"}, 1}), DSDN_E_USAGE, "cannot use a pipe");
-    fails(audit_why, SIGNED(piped("log"), .event = "1.0.0"), DSDN_E_USAGE, "cannot use a pipe");
-    succeeds(audit_why, SIGNED(piped("log"), .event = "2.1.0")); /* it was applied */
+    succeeds(audit_why, SIGNED(piped("log"), .event = "1.0.0")); /* it is copied, to look for proofs */
+    succeeds(audit_export, ON(FIXTURE("transfer-refused"), .output = "alone")); /* not on Celestia */
+    fails(audit_why, ON(piped("alone"), .event = "0.0.6"), DSDN_E_USAGE, "cannot use a pipe");
+    succeeds(audit_why, ON(piped("alone"), .event = "0.0.0")); /* it was applied */
 }
 
 static void damage_is_not_the_end_of_a_log(void **state)

@@ -376,7 +376,7 @@ static void a_lease_from_before_a_trimmed_log_is_not_paid_in_again(void **state)
 {
     (void)state;
     succeeds(audit_export, ON(FIXTURE("paid-work"), .to = "seq:4", .output = "rented"));
-    succeeds(audit_checkpoint, BOTH("create", "rented", .at = "seq:3", .output = "rented.3"));
+    succeeds(audit_checkpoint, BOTH("create", "rented", .require = "authorised", .at = "seq:3", .output = "rented.3"));
     trim_log("rented", "rented.3", "rented.d");
     succeeds(audit_query, SIGNED("rented", .table = "lease", .format = "json"));
     const char *owner = formatted("%s", json_string_value(member("0.owner")));
@@ -451,7 +451,7 @@ static void no_command_answers_with_a_later_state_than_it_was_asked_for(void **s
     (void)state;
     fails(audit_query, SIGNED("trimmed", .table = "attestation", .at = "seq:3"), DSDN_E_NOT_FOUND, "batch 3 is not in the source, which starts at batch 5");
     fails(audit_prove, SIGNED("trimmed", .table = "head", .key = "0", .at = "seq:3", .output = "never"), DSDN_E_NOT_FOUND, "starts at batch 5");
-    fails(audit_checkpoint, BOTH("create", "trimmed", .at = "seq:3", .output = "never"), DSDN_E_NOT_FOUND, "starts at batch 5");
+    fails(audit_checkpoint, BOTH("create", "trimmed", .require = "authorised", .at = "seq:3", .output = "never"), DSDN_E_NOT_FOUND, "starts at batch 5");
     fails(audit_why, SIGNED("trimmed", .table = "head", .key = "0", .at = "seq:3"), DSDN_E_NOT_FOUND, "starts at batch 5");
     assert_false(exists("never"));
 }

@@ -25,7 +25,7 @@ static void an_archive_must_prove_the_height_that_is_asked_for(void **state)
         has_string("assurance", "canonical");
     }
     fails(audit_replay, recorded_to(end + 1), DSDN_E_INCOMPLETE,
-          formatted("proven up to height %lld, below --to height:%lld", end, end + 1));
+          formatted("the proofs end at height %lld, before --to", end));
     has("complete", "false");
 }
 
@@ -49,39 +49,17 @@ static void copy_proofs(const char *name)
     dsdn_buffer_free(&buffer);
 }
 
-static int prove_two_more(void *self, struct run *opened, struct dsdn_error *error)
-{
-    (void)self, (void)error;
-    opened->input.da->next += 2;
-    opened->input.da->included += 2;
-    return DSDN_OK;
-}
-
-static int replay_with_longer_proofs(const struct audit_options *o, struct dsdn_error *error)
-{
-    return replay_hooked(o, &(struct run_hooks){.opened = prove_two_more}, error);
-}
-
-static void batches_that_only_the_proofs_have_are_counted(void **state)
+static void batches_that_only_the_proofs_have_are_audited(void **state)
 {
     (void)state;
     succeeds(audit_replay, recorded_to(0));
-    has("complete", "true");
-    says("complete and in order");
-    assert_null(member("as_of.missing"));
+    const char *root = formatted("%s", json_string_value(member("root")));
     copy_proofs("proofs");
-    fails(audit_replay, SIGNED("proofs", .genesis = RECORDED_GENESIS, .verify = true, .json = true),
-          DSDN_E_INCOMPLETE, "no batches");
-    has_number("as_of.missing", 1);
-    succeeds(replay_with_longer_proofs, recorded_to(0));
+    succeeds(audit_replay, ON("proofs", .genesis = RECORDED_GENESIS, .verify = true, .json = true));
+    has_string("root", root);
     has_string("assurance", "canonical");
-    has("complete", "false");
-    has_number("as_of.missing", 2);
-    succeeds(replay_with_longer_proofs, SIGNED(RECORDED, .genesis = RECORDED_GENESIS, .verify = true));
-    says("missing:      2 batches (1..2) in the proofs");
-    says("canonical log, in order; the proofs show 2 further batches that the archive lacks; this concerns the network \"released\"");
-    says("(a private chain); warning: the trusted header");
-    omits("complete");
+    has("complete", "true");
+    has_number("batches", 1);
 }
 
 static void record_checks_its_arguments_before_it_asks_a_node(void **state)
@@ -428,7 +406,7 @@ static void make_declared(const char *name, const char *more)
                                 "vera\nvalidators vera\nparameter duty_ms 60000\nparameter attest_every 2\n";
     make_story(formatted("%s.0", name), start, "batch\n");
     succeeds(audit_replay,
-             ON(formatted("%s.0", name), .verify = true, .json = true, .keep_checkpoints = "declared.d"));
+             SIGNED(formatted("%s.0", name), .verify = true, .json = true, .keep_checkpoints = "declared.d"));
     make_story(
         name, start,
         formatted("defaults CheckpointDeclared {\"sequence\": 0, \"root\": \"%s\"}\nbatch\nbatch\n  "
@@ -458,7 +436,7 @@ int test_ranges(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_archive_must_prove_the_height_that_is_asked_for),
-        cmocka_unit_test(batches_that_only_the_proofs_have_are_counted),
+        cmocka_unit_test(batches_that_only_the_proofs_have_are_audited),
         cmocka_unit_test(record_checks_its_arguments_before_it_asks_a_node),
         cmocka_unit_test(evidence_that_appears_while_following_is_a_finding),
         cmocka_unit_test(a_sample_refuses_what_it_would_ignore),

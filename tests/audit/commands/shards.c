@@ -342,7 +342,7 @@ static void the_digest_is_that_of_the_format(void **state)
 /* The merge adds the member `shards`, and a caveat to the verdict and the summary. */
 static void merge_equals_verify(const char *source, int code)
 {
-    fails(audit_replay, ON(formatted("%s/%s", work.text, source), .verify = true, .json = true), code, "");
+    fails(audit_replay, SIGNED(formatted("%s/%s", work.text, source), .verify = true, .json = true), code, "");
     json_t *plain = steady_report();
     json_object_del(plain, "verdict");
     json_object_del(plain, "summary");
