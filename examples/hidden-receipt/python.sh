@@ -6,7 +6,7 @@ venv=${XDG_CACHE_HOME:-$HOME/.cache}/dsdn/proofs
 
 if ! cmp -s "$requirements" "$venv/.from" || ! "$venv/bin/python" -c 'import _wallycore' 2>/dev/null; then
     echo "installing $(cat "$requirements") into $venv"
-    python3 -m venv --clear "$venv"
+    "python$(cat "$(dirname "$0")/.python-version")" -m venv --clear "$venv"
     "$venv/bin/pip" install --quiet --disable-pip-version-check --only-binary :all: -r "$requirements"
     cp "$requirements" "$venv/.from"
 fi >&2

@@ -534,7 +534,7 @@ static void cosign_signs_only_a_whole_run(void **state)
     succeeds(audit_cosign, SIGNED("log", .key = "key", .output = "-"));
     says(formatted("dsdn-cosignature-1 %s 11 %s authorised %s ", honest.genesis, honest.roots[11], public_hex(1)));
     assert_int_equal(count_of(last.out, "\n"), 1 + count_of(last.out, "\n# "));
-    says("\n# The result has reservations");
+    says("\n# not proven: that the batches are on Celestia");
     notes("verdict:      valid: ");
     for (int quiet = 0; quiet < 2; quiet++) {
         succeeds(audit_cosign, SIGNED("log", .key = "key", .output = "signed", .force = true, .quiet = quiet));

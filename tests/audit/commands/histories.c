@@ -125,7 +125,7 @@ static void earnings_name_a_receipt_that_was_paid_by_a_deadline(void **state)
     (void)snprintf(receipt, sizeof receipt, "%s", json_string_value(member("4.payload.receipt")));
     first_key("work", "earning", key);
     succeeds(audit_why, SIGNED("work", .table = "earning", .key = key, .format = "story"));
-    says(formatted("--table receipt --key %s\n", receipt));
+    says(formatted("--table receipt --key %s --require authorised\n", receipt));
 }
 
 static void a_rejection_is_explained_by_the_state_that_the_event_met(void **state)
@@ -183,7 +183,7 @@ static void a_shortfall_names_the_row_that_is_short_and_both_amounts(void **stat
         {"stake-stranger", "3.0.0", "stake", "stake bbd1bc46de6aad5f/2303d25d91204afd has 501 NUSA, but the event withdraws"},
         {"stake-stranger", "2.2.0", "stake", "stake bbd1bc46de6aad5f/0b4ddb06c5bdf3b2 has 499.99999999 NUSA, but the minimum is 500"},
         {"v3-rent-free", "1.0.2", "lease", "can spare 0.99995442 NUSA, but the event withdraws 1; it would have been"},
-        {"v4-faucet", "0.0.7", "faucet", "faucet 651c0bf72ea6e45a pays at most 1000 tokens"},
+        {"v4-faucet", "0.0.7", "faucet", "faucet 651c0bf72ea6e45a pays at most 1000 NUSA"},
         {"transfer-refused", "0.0.4", NULL, "FEE_ABOVE_MAX: the fee is 0.01 NUSA, but max_fee is 0\""},
         {"paid-work", "1.0.0", NULL, "RENT_MISSING: lease 37144878a119542a does not exist\""},
     };

@@ -788,7 +788,7 @@ static void commands_that_read_a_log_again_refuse_a_pipe(void **state)
     succeeds(audit_why, SIGNED(piped("log"), .event = "1.0.0")); /* it is copied, to look for proofs */
     succeeds(audit_export, ON(FIXTURE("transfer-refused"), .output = "alone")); /* not on Celestia */
     fails(audit_why, ON(piped("alone"), .event = "0.0.6"), DSDN_E_USAGE, "cannot use a pipe");
-    succeeds(audit_why, ON(piped("alone"), .event = "0.0.0")); /* it was applied */
+    succeeds(audit_why, ON(piped("alone"), .event = "1.0.0")); /* it was applied */
 }
 
 static void damage_is_not_the_end_of_a_log(void **state)
