@@ -23,29 +23,27 @@ enum {
 
 enum {
     RESTARTS = 1, /* a change makes it another program */
-    OPTIONAL = 2, /* it may be left out for a node that does not know it */
 };
 
-#define NUMBER(tag, member, name, flags) {name, offsetof(struct service_body, member), tag, flags, true}
-#define BYTES(tag, member, name, flags)  {name, offsetof(struct service_body, member), tag, flags, false}
+#define NUMBER(tag, member, flags) {offsetof(struct service_body, member), tag, flags, true}
+#define BYTES(tag, member, flags)  {offsetof(struct service_body, member), tag, flags, false}
 
 /* In the order of their tags. */
 static const struct extension {
-    const char *name; /* for messages */
     size_t offset;
     uint8_t tag, flags;
     bool is_number;
 } EXTENSIONS[] = {
-    NUMBER(1, speaks_http, "restarts of a hung server", OPTIONAL),
-    BYTES(2, health, "checks of `health`", RESTARTS | OPTIONAL),
-    NUMBER(3, has_no_port, "`port: none`", RESTARTS),
-    BYTES(4, release, "`release`", RESTARTS),
-    BYTES(5, workers, "`workers`", RESTARTS),
-    BYTES(6, schedule, "`schedule`", RESTARTS),
-    NUMBER(10, disk_mb, "`disk`", RESTARTS),
-    NUMBER(15, has_volumes, "volumes", RESTARTS),
-    NUMBER(16, tier, "`tier`", OPTIONAL),
-    NUMBER(17, keeps, "keeping written files", RESTARTS),
+    NUMBER(1, speaks_http, 0),
+    BYTES(2, health, RESTARTS),
+    NUMBER(3, has_no_port, RESTARTS),
+    BYTES(4, release, RESTARTS),
+    BYTES(5, workers, RESTARTS),
+    BYTES(6, schedule, RESTARTS),
+    NUMBER(10, disk_mb, RESTARTS),
+    NUMBER(15, has_volumes, RESTARTS),
+    NUMBER(16, tier, 0),
+    NUMBER(17, keeps, RESTARTS),
 };
 
 #define EXTENSIONS_END (EXTENSIONS + sizeof EXTENSIONS / sizeof *EXTENSIONS)
@@ -66,23 +64,6 @@ static void extension_set(const struct extension *x, struct service_body *b, str
         dsdn_store64(member, value.len ? dsdn_load64(value.bytes) : 0);
     else
         memcpy(member, &value, sizeof value);
-}
-
-const char *service_body_simplify(struct service_body *body, char cleared[SERVICE_NAMES_CAP])
-{
-    const char *left = NULL;
-    *cleared = 0;
-    for (const struct extension *x = EXTENSIONS; x < EXTENSIONS_END; x++) {
-        size_t len = strlen(cleared);
-        if (!extension_get(x, body).len) continue;
-        if (x->flags & OPTIONAL) {
-            extension_set(x, body, (struct dsdn_view){NULL, 0});
-            (void)snprintf(cleared + len, SERVICE_NAMES_CAP - len, "%s%s", len ? ", " : "", x->name);
-        } else {
-            left = x->name;
-        }
-    }
-    return left;
 }
 
 struct dsdn_view service_next_line(struct dsdn_view *lines)

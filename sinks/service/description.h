@@ -152,11 +152,5 @@ struct dsdn_view service_next_line(struct dsdn_view *lines);
 
 /* Why a version has failed, if more memory may help. */
 #define SERVICE_OUT_OF_MEMORY "the program ran out of memory"
-/* What a node of release 0.2.0 says to a body with extensions. */
-#define SERVICE_OLD_REFUSAL "the description of the service is malformed"
-/* service_body_simplify clears the extensions that a service can do without, and lists their names.  It
- * returns the name of one that is left, or NULL. */
-enum { SERVICE_NAMES_CAP = 200 };
-const char *service_body_simplify(struct service_body *body, char cleared[SERVICE_NAMES_CAP]);
 
 #endif

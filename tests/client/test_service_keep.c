@@ -96,8 +96,6 @@ static void an_old_service_waits_for_its_owner(void **state)
 
     assert_string_equal(deploy(&next, "", NULL), "auto");
     assert_false(links_databases(&next));
-    assert_int_equal(keep_turn_off(&next, &error), 0);
-    assert_true(!keep_of(&next) && links_databases(&next));
 }
 
 /* Its program goes on looking for databases where it has put them. */
@@ -254,21 +252,23 @@ static void malformed_lists_are_refused(void **state)
 {
     static const char *const records[] = {"", "kept", "kept /a", "kept 1", "kept 1 a", "1 /a//\n"};
     (void)state;
-    for (size_t i = 0; i < 2 * (sizeof records / sizeof *records); i++) {
+    for (size_t i = 0; i < sizeof records / sizeof *records; i++) {
         struct written w = {0};
-        add_record(&w, records[i / 2]);
-        assert_int_equal(i % 2 ? written_parse(&w, &error) : written_parse_search(&w, "/", &error),
-                         DSDN_E_MALFORMED);
+        add_record(&w, records[i]);
+        assert_int_equal(written_parse(&w, &error), DSDN_E_MALFORMED);
         written_free(&w);
     }
 }
 
-static void an_old_guest_gets_the_same_rule(void **state)
+static void a_setting_includes_data_and_the_folders_that_it_names(void **state)
 {
     struct written w = {0};
     (void)state;
-    add_record(&w, "9 /tmp/store//\n9 /tmp/scratch//\n3 /app/two\nlines//\n2 /app/a.pid//\n\n/tmp/store\n");
-    assert_int_equal(written_parse_search(&w, "/app", &error), 0);
+    add_record(&w, "lost 9 /tmp/store");
+    add_record(&w, "temporary 9 /tmp/scratch");
+    add_record(&w, "lost 3 /app/two\nlines");
+    add_record(&w, "lock 2 /app/a.pid");
+    assert_int_equal(written_parse(&w, &error), 0);
     expect_names(&w, WRITTEN_LOST, "/app/two?lines, /tmp/store");
     expect_names(&w, WRITTEN_DISPENSABLE, "/app/a.pid, /tmp/scratch");
     const struct written_file *scratch = &w.files[2], *store = &w.files[3];
@@ -279,15 +279,16 @@ static void an_old_guest_gets_the_same_rule(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(settings_become_absolute_paths),
-                                       cmocka_unit_test(an_old_service_waits_for_its_owner),
-                                       cmocka_unit_test(an_old_version_that_begins_to_keep_files_still_links),
-                                       cmocka_unit_test(size_place_and_origin_decide_too),
-                                       cmocka_unit_test(a_folder_stands_for_many_files),
-                                       cmocka_unit_test(a_deployed_path_with_a_space_stays_valid),
-                                       cmocka_unit_test(a_large_cache_hides_no_file_that_may_be_data),
-                                       cmocka_unit_test(an_outline_covers_each_file_once),
-                                       cmocka_unit_test(malformed_lists_are_refused),
-                                       cmocka_unit_test(an_old_guest_gets_the_same_rule)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(settings_become_absolute_paths),
+        cmocka_unit_test(an_old_service_waits_for_its_owner),
+        cmocka_unit_test(an_old_version_that_begins_to_keep_files_still_links),
+        cmocka_unit_test(size_place_and_origin_decide_too),
+        cmocka_unit_test(a_folder_stands_for_many_files),
+        cmocka_unit_test(a_deployed_path_with_a_space_stays_valid),
+        cmocka_unit_test(a_large_cache_hides_no_file_that_may_be_data),
+        cmocka_unit_test(an_outline_covers_each_file_once),
+        cmocka_unit_test(malformed_lists_are_refused),
+        cmocka_unit_test(a_setting_includes_data_and_the_folders_that_it_names)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -215,7 +215,7 @@ static void a_refund_leaves_the_data_and_its_rent_unless_it_is_to_delete_them(vo
 
 static struct service_description *received;
 static struct service_status reported;
-static bool is_old; /* it knows no extensions */
+static bool is_old; /* it does not answer SERVICE_CALLS */
 
 /* The link to the node is a pair of sockets. */
 __typeof__(follower_address) __wrap_follower_address;
@@ -236,12 +236,6 @@ static void on_request(void *self, struct mux_stream *s)
         succeeds(service_description_open(body, chain.log.genesis.hash, &chain.keys[NODE_0], &received,
                                           no_error()));
     mux_consume(s, body.len);
-    if (body.len && is_old && received->body.speaks_http) {
-        service_description_free(received);
-        mux_reset(s, MUX_REFUSED, "the description of the service is malformed");
-        rig.ticks += HOUR_MS;
-        return;
-    }
     (void)mux_write(s, response, service_status_encode(&reported, response));
     mux_close(s);
     rig.ticks += HOUR_MS;
@@ -294,22 +288,6 @@ static void the_node_gets_a_newer_description_and_is_awaited_at_the_end(void **u
     fails(INCOMPLETE, "has not finished saving", with_node(contact_await_end));
     reported.probe.role = SERVICE_ENDED;
     succeeds(with_node(contact_await_end));
-}
-
-static void a_node_of_0_2_0_gets_a_plain_description_unless_a_setting_would_be_lost(void **unused)
-{
-    (void)unused;
-    is_old = true;
-    shop.deployment.intent.priority = INTENT_LOW;
-    place(&shop);
-    strcpy(shop.version.health, "/up");
-    succeeds(with_node(contact_announce));
-    assert_true(received->has_body && !received->body.health.len);
-    service_description_free(received);
-    shop.has_old_node = false;
-    strcpy(shop.version.release, "migrate");
-    fails(AGAIN, "too old for `release`", with_node(contact_announce));
-    is_old = false;
 }
 
 static enum slot_calls verdict;
@@ -368,7 +346,6 @@ int main(void)
         TEST(the_default_limit_pays_for_a_save_a_minute_only_without_a_standby),
         TEST(a_refund_leaves_the_data_and_its_rent_unless_it_is_to_delete_them),
         TEST(the_node_gets_a_newer_description_and_is_awaited_at_the_end),
-        TEST(a_node_of_0_2_0_gets_a_plain_description_unless_a_setting_would_be_lost),
         TEST(only_a_node_that_says_so_allows_calls),
         TEST(the_nodes_of_a_record_with_an_earlier_key_count_as_holders),
     };

@@ -62,7 +62,6 @@ static const struct {
     {"a dead node", "b0 c24 =24", .candidates = {NODE('a', LISTED(24, 24), .health = SLOT_SILENT), NODE('b', LISTED(24, 24)), NODE('c', OFFERS(1, 24))}},
     {"a faulty one", "b0 c24 =24", .candidates = {NODE('a', LISTED(24, 24), .health = SLOT_FAULTY), NODE('b', LISTED(24, 24)), NODE('c', OFFERS(1, 24))}},
     {"it may come back", "b0 a0 =0", .candidates = {NODE('a', LISTED(9, 24), OFFERS(1, 24), .health = SLOT_SILENT), NODE('b', LISTED(24, 24))}},
-    {"too old to come back", "b0 =0", .candidates = {NODE('a', LISTED(24, 24), .health = SLOT_TOO_OLD), NODE('b', LISTED(24, 24))}},
     {"it has files", "b0 c24 =24", .candidates = {NODE('a', LISTED(3, 24)), NODE('b', LISTED(3, 24), .is_pinned = true), NODE('c', OFFERS(1, 24)), NODE('d', OFFERS(1, 24))}},
     {"but no time", "b24 =24", {NODE('a', LISTED(2, 24), .is_pinned = true), NODE('b', OFFERS(1, 24))}, {.nodes = 1}},
     {"calls are worth more", "c720 b720 =3600", .candidates = {NODE('a', OFFERS(1, 720), .calls = SLOT_CALLS_REFUSED), NODE('b', OFFERS(2, 720), .calls = SLOT_CALLS_UNCHECKED), NODE('c', OFFERS(3, 720), .calls = SLOT_CALLS_ALLOWED)}},

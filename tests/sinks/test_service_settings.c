@@ -26,7 +26,6 @@ static void extensions_come_back_and_take_no_room_unless_they_are_set(void **unu
     const struct service_body plain = {.memory_mb = 64};
     struct service_body body = plain;
     struct service_description *d;
-    char cleared[SERVICE_NAMES_CAP];
     (void)unused;
     body.speaks_http = 1;
     assert_true(service_same_program(&plain, &body));
@@ -40,11 +39,7 @@ static void extensions_come_back_and_take_no_room_unless_they_are_set(void **unu
     assert_false(service_same_program(&d->body, &body));
     service_description_free(d);
 
-    body.release.len = 0;
-    assert_string_equal(service_body_simplify(&body, cleared), "`schedule`");
-    assert_non_null(strstr(cleared, "`health`"));
-    body.schedule.len = 0;
-    assert_null(service_body_simplify(&body, cleared));
+    body = plain;
     assert_int_equal(seal(&body), 0);
     assert_int_equal(len, LEN_IN_0_2_0);
 }

@@ -161,7 +161,7 @@ int contact_ask(struct contact *c, enum service_request kind, struct dsdn_view b
 static void on_calls(void *self, const struct mux_response *r)
 {
     struct contact_calls *calls = self;
-    *calls = (struct contact_calls){.verdict = SLOT_CALLS_UNCHECKED, .is_old = r->code == MUX_REFUSED};
+    *calls = (struct contact_calls){.verdict = SLOT_CALLS_UNCHECKED};
     if (r->code) return;
     if (r->len == 1 && *r->bytes == 1) calls->verdict = SLOT_CALLS_ALLOWED;
     if (r->len > 1 && *r->bytes == 0) {
@@ -195,23 +195,18 @@ int contact_check_node(struct contact *c, const uint8_t node[32], enum slot_call
 {
     const struct owned *s = c->service;
     const struct dsdn *a = s->client;
-    const bool is_hasty = s->version.probe_s && s->version.probe_s < SERVICE_PROBE_S &&
-                          intent_compile(s->deployment.intent).nodes > 1;
     struct contact_calls calls;
     *verdict = SLOT_CALLS_UNASKED;
-    if (!*s->version.outbound && !is_hasty) return DSDN_OK;
+    if (!*s->version.outbound) return DSDN_OK;
     int rc = contact_ask_calls(c, node, &calls, error);
     if (rc) return rc;
-    if (*s->version.outbound) *verdict = calls.verdict;
+    *verdict = calls.verdict;
     if (*verdict == SLOT_CALLS_REFUSED)
         agent_warn(a, TR(a, "warning: node %s does not allow calls to %s (`outbound`), so they fail while it runs %s; its operator can allow them with --service-outbound, and `dsdn service renew %s` looks for another node"),
                    OWNED_NODE(node), calls.missing, s->name, s->name);
     if (*verdict == SLOT_CALLS_UNCHECKED)
         agent_warn(a, TR(a, "warning: `outbound` is not checked for node %s, which does not say whether it allows those calls"),
                    OWNED_NODE(node));
-    if (is_hasty && calls.is_old)
-        agent_warn(a, TR(a, "warning: node %s runs an older release, and may go on serving after its standby has taken over; set `probe_seconds` to at least %d"),
-                   OWNED_NODE(node), SERVICE_PROBE_S);
     return DSDN_OK;
 }
 

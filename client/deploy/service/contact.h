@@ -49,7 +49,6 @@ int contact_ask(struct contact *c, enum service_request kind, struct dsdn_view b
 
 struct contact_calls {
     enum slot_calls verdict; /* never SLOT_CALLS_UNASKED */
-    bool is_old;             /* the node is of release 0.4.0 or earlier */
     char missing[DESTINATION_HOST_CAP]; /* the first host that it refuses */
     struct mux_call *call;
 };

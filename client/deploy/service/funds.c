@@ -94,7 +94,7 @@ static uint64_t busy_month_fees(const struct owned *s)
 {
     const uint32_t nodes = s->planned_cnt ? s->planned_cnt : s->listed.place_cnt;
     const uint64_t copied_day = s->commit_fee * (DAY_S / SERVICE_COPIED_SAVE_S + UPKEEP_COMMITS);
-    if (nodes < SERVICE_NODES_MAX || !s->version.default_saves || s->has_old_node)
+    if (nodes < SERVICE_NODES_MAX || !s->version.default_saves)
         return LIMIT_DAYS * owned_busy_day_fees(s);
     return ALONE_DAYS * owned_busy_day_fees(s) + (LIMIT_DAYS - ALONE_DAYS) * copied_day;
 }

@@ -51,7 +51,7 @@ const char *keep_of(const struct service_version *v)
     return get_variable(v, DSDN_KEEP);
 }
 
-const char *keep_directory(const struct service_version *v)
+static const char *keep_directory(const struct service_version *v)
 {
     struct dsdn_image_manifest m;
     return read_manifest(v, &m, NULL) ? "/" : m.folder;
@@ -105,12 +105,6 @@ int keep_turn_on(struct service_version *v, const char *keep, struct dsdn_error 
 {
     int rc = keep_of(v) ? DSDN_OK : set_variable(v, LINKS_DATABASES, "1", error);
     return rc ? rc : set_variable(v, DSDN_KEEP, keep, error);
-}
-
-int keep_turn_off(struct service_version *v, struct dsdn_error *error)
-{
-    int rc = set_variable(v, DSDN_KEEP, NULL, error);
-    return rc ? rc : set_variable(v, LINKS_DATABASES, "1", error);
 }
 
 int keep_prefer_written(struct service_version *v, struct dsdn_error *error)

@@ -16,9 +16,8 @@
 
 /* ---- keep.c: the setting.  Pure functions. ---- */
 
-/* Both point into the version.  keep_of is NULL without the variable. */
+/* It points into the version, and is NULL without the variable. */
 const char *keep_of(const struct service_version *v);
-const char *keep_directory(const struct service_version *v);
 bool keep_is_on(const struct service_version *v);
 bool keep_is_automatic(const struct service_version *v);
 /* keep_includes says whether that value of the variable keeps a file which is not kept now. */
@@ -32,8 +31,6 @@ int keep_configure(struct service_version *v, const struct word_list *setting,
                    const struct service_version *deployed, bool is_python, struct dsdn_error *error);
 /* keep_turn_on gives that value to a version which was deployed earlier. */
 int keep_turn_on(struct service_version *v, const char *keep, struct dsdn_error *error);
-/* keep_turn_off makes the version one that release 0.3.0 could have deployed. */
-int keep_turn_off(struct service_version *v, struct dsdn_error *error);
 /* keep_prefer_written makes kept files win over those that the version changes. */
 int keep_prefer_written(struct service_version *v, struct dsdn_error *error);
 /* keep_add_path adds the absolute form of a path that the user has named.  USAGE. */

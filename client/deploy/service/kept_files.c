@@ -50,8 +50,9 @@ int owned_ask_guest(struct owned *s, const char *const *words, struct dsdn_view 
     close(command.input);
     if (rc || !status) return rc;
     if (status == NO_SUCH_COMMAND)
-        return dsdn_fail(error, DSDN_E_FORMAT,
-                         "the node runs an older release, and the image lacks a shell or its usual tools");
+        return dsdn_fail(
+            error, DSDN_E_FORMAT,
+            "its virtual machine is too old to list them; copy what you need to /data with `dsdn exec`");
     reply.complaint[dsdn_shown(reply.complaint, strcspn(reply.complaint, "\n"))] = 0;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s",
                      *reply.complaint ? reply.complaint : "a command has failed in the service");
@@ -68,12 +69,7 @@ static int ask_for_files(struct owned *s, const char *const *words, struct dsdn_
 
 int owned_list_written(struct owned *s, struct written *w, struct dsdn_error *error)
 {
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    int rc = ask_for_files(s, (const char *[]){DSDN_KEPT_COMMAND, "list", NULL}, NO_INPUT, w, &why);
-    if (rc != DSDN_E_FORMAT) return rc ? client_fail(error, &why) : DSDN_OK;
-    rc = owned_ask_guest(s, (const char *[]){"/bin/sh", "-c", written_search, NULL}, NO_INPUT, &w->text,
-                         error);
-    return rc ? rc : written_parse_search(w, keep_directory(&s->version), error);
+    return ask_for_files(s, (const char *[]){DSDN_KEPT_COMMAND, "list", NULL}, NO_INPUT, w, error);
 }
 
 int owned_list_late(struct owned *s, struct written *w, struct dsdn_error *error)

@@ -86,7 +86,6 @@ static int set_manifest(struct launch *l, struct dsdn_error *error)
     const int rc = service_version_set_manifest(v, &l->manifest, error);
     if (!p) return rc;
     const struct word_list *keep = &p->settings.words[SETTING_KEEP];
-    l->service.may_keep_nothing = !keep->cnt && !l->deployed && l->service.creates_data;
     return rc ? rc : keep_configure(v, keep, l->deployed, recipe_is(&p->recipe, "python"), error);
 }
 

@@ -54,7 +54,6 @@ struct owned {
      * The second: the memory may be chosen, and is at least this; 0: the project sets it. */
     uint64_t file_bytes, least_memory_mb;
     struct layer_reads layer_reads; /* of a deployment, until they are paid; the plan sets the readers */
-    bool may_keep_nothing;  /* a new service without `keep`, which may also run on nodes of release 0.3.0 */
     const char *taken_over; /* a value of DSDN_KEEP whose files the next guest gets in any case, or NULL */
     uint8_t pinned[32];     /* a node that plans keep for as long as its contract allows; zero: none */
     bool was_refused;       /* by the last owned_check_stop */
@@ -76,7 +75,6 @@ struct owned {
     uint64_t generation; /* the highest */
     bool has_come_up, lacked_memory; /* what became of the last one that it has signed */
     char conflicts[OWNED_CONFLICTS_CAP]; /* files that both it and the program have changed */
-    bool has_old_node;   /* of release 0.2.0, so descriptions have no optional extensions */
 };
 
 /* ---- owned.c ---- */

@@ -41,7 +41,7 @@ static uint32_t hours_to_buy(const struct slot_candidate *c, const struct slot_w
 static enum merit merit_of(const struct slot_candidate *c, const struct slot_wish *wish)
 {
     bool lasts = slot_lasts(c), buys = hours_to_buy(c, wish) > 0;
-    if ((!buys && !c->hours_left) || c->health == SLOT_TOO_OLD) return UNUSABLE;
+    if (!buys && !c->hours_left) return UNUSABLE;
     if (c->is_pinned && (buys || c->hours_left > LAST_HOURS)) return PINNED;
     if (c->health >= SLOT_FAULTY) return !c->listed ? UNUSABLE : c->health == SLOT_FAULTY ? FAULTY : SILENT;
     if (!lasts && !buys) return ENDING;

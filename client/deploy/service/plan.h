@@ -13,7 +13,7 @@ struct slot_offer {
     uint8_t tier;
 };
 
-enum slot_health { SLOT_UNASKED, SLOT_ANSWERS, SLOT_FAULTY, SLOT_SILENT, SLOT_TOO_OLD /* for this version */ };
+enum slot_health { SLOT_UNASKED, SLOT_ANSWERS, SLOT_FAULTY, SLOT_SILENT };
 
 /* Whether a node allows calls to the hosts of `outbound`.  A node that has yet to be asked may. */
 enum slot_calls { SLOT_CALLS_UNASKED, SLOT_CALLS_ALLOWED, SLOT_CALLS_UNCHECKED /* it does not say */, SLOT_CALLS_REFUSED };

@@ -266,7 +266,6 @@ static int finish(struct owned *s, void *unused, struct dsdn_error *error)
     (void)unused;
     s->creates_data = false;
     int rc = owned_cancel_unlisted(s, error);
-    if (!rc && s->has_old_node) rc = owned_fund_data(s, 1, error); /* it needs a save every minute */
     if (!rc && created) rc = announce(s, NULL, error);
     if (!rc) owned_remember_generation(s, s->generation);
     return rc;

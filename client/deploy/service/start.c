@@ -22,9 +22,6 @@ enum {
     STATUS_LINE_LEN = sizeof "HTTP/1.1 200" - 1
 };
 
-/* From what a node of release 0.3.0 says to a body with `keeps`. */
-#define KEEP_REFUSAL "a setting (number 17)"
-
 static const struct dsdn_view NO_BODY = {NULL, 0};
 
 /* ---- announcing ---- */
@@ -74,7 +71,6 @@ static int sign(struct owned *s, uint8_t sealed[SERVICE_DESCRIPTION_MAX], size_t
     s->has_come_up = s->lacked_memory = false;
     *s->conflicts = 0;
     struct service_header header = {.generation = s->generation, .place_cnt = d->service.place_cnt};
-    if (s->has_old_node) (void)service_body_simplify(&body, (char[SERVICE_NAMES_CAP]){0});
     memcpy(header.name, s->label, sizeof header.name);
     memcpy(header.places, d->service.places, sizeof header.places);
     memcpy(body.data_seed, s->data_key.secret, sizeof body.data_seed);
@@ -98,7 +94,7 @@ static uint32_t list_contracted(const struct owned *s, struct contact_answer ans
 
 static int blame(struct owned *s, const uint8_t node[32], const char *reason, struct dsdn_error *error)
 {
-    if (owned_health(s, node) != SLOT_TOO_OLD) owned_set_health(s, node, SLOT_SILENT);
+    owned_set_health(s, node, SLOT_SILENT);
     return dsdn_fail(error, DSDN_E_AGAIN, "node %s does not run the service: %.300s", OWNED_NODE(node),
                      reason);
 }
@@ -112,62 +108,7 @@ static uint32_t keep_unconvinced(const struct owned *s, struct contact_answer *a
     return kept;
 }
 
-/* Returns whether a simpler description would suit a node of release 0.2.0 that has refused.  If none would,
- * it makes the node's reason say why. */
-static bool adapt_to_old_node(struct owned *s, struct contact_answer *answers, uint32_t cnt)
-{
-    const struct dsdn *a = s->client;
-    for (struct contact_answer *answer = answers; answer < answers + cnt && !s->has_old_node; answer++) {
-        if (answer->code != MUX_REFUSED || strcmp(answer->reason, SERVICE_OLD_REFUSAL) != 0) continue;
-        char cleared[SERVICE_NAMES_CAP];
-        struct service_body body = body_of(s);
-        const char *needed = service_body_simplify(&body, cleared);
-        if (needed) {
-            (void)snprintf(answer->reason, sizeof answer->reason, "its release is too old for %s", needed);
-            continue;
-        }
-        agent_warn(a, TR(a, "warning: node %s runs an older release, so %s will lack: %s"),
-                   OWNED_NODE(answer->node), s->name, cleared);
-        return s->has_old_node = true;
-    }
-    return false;
-}
-
-static bool cannot_keep(const struct contact_answer *answer)
-{
-    return answer->code == MUX_REFUSED && (strstr(answer->reason, KEEP_REFUSAL) || strcmp(answer->reason, SERVICE_OLD_REFUSAL) == 0);
-}
-
-/* Returns whether the version now does without kept files, for the sake of a node that has refused them. */
-static bool adapt_keeping(struct owned *s, struct contact_answer *answers, uint32_t cnt)
-{
-    const struct dsdn *a = s->client;
-    for (struct contact_answer *answer = answers; answer < answers + cnt; answer++) {
-        if (!cannot_keep(answer) || !keep_is_on(&s->version)) continue;
-        if (s->may_keep_nothing && !keep_turn_off(&s->version, NULL)) {
-            agent_warn(a, TR(a, "warning: node %s runs an older release, so %s keeps only /data; `keep: auto` in dsdn.yaml insists on nodes that keep other files too"),
-                       OWNED_NODE(answer->node), s->name);
-            return true;
-        }
-        owned_set_health(s, answer->node, SLOT_TOO_OLD);
-        (void)snprintf(answer->reason, sizeof answer->reason, "its release is too old for `keep`");
-    }
-    return false;
-}
-
-/* Such a node may still run the previous version, and is told to stop only when others have taken its place. */
-static int dismiss_old_nodes(struct contact *c, struct dsdn_view sealed, struct dsdn_error *error)
-{
-    const struct owned *s = c->service;
-    struct contact_answer answers[OWNED_NODES_MAX];
-    uint32_t cnt = 0;
-    for (uint32_t i = 0; i < s->node_cnt; i++)
-        if (s->nodes[i].health == SLOT_TOO_OLD) memcpy(answers[cnt++].node, s->nodes[i].id, 32);
-    return cnt && s->deployment.service.place_cnt ? contact_ask(c, SERVICE_START, sealed, answers, cnt, error) : DSDN_OK;
-}
-
-/* FORMAT: it has to be repeated with a simpler description. */
-static int announce(struct contact *c, struct dsdn_error *error)
+int contact_announce(struct contact *c, struct dsdn_error *error)
 {
     struct owned *s = c->service;
     struct contact_answer answers[OWNED_NODES_MAX];
@@ -180,20 +121,11 @@ static int announce(struct contact *c, struct dsdn_error *error)
         rc = contact_ask(c, s->deployment.service.place_cnt ? SERVICE_START : SERVICE_STOP,
                          (struct dsdn_view){sealed, len}, answers, cnt, error);
         if (rc || !(cnt = keep_unconvinced(s, answers, cnt))) break;
-        if (adapt_keeping(s, answers, cnt) || adapt_to_old_node(s, answers, cnt)) return DSDN_E_FORMAT;
         bool refused = answers[0].code == MUX_REFUSED && answers[cnt - 1].code == MUX_REFUSED;
         if (clock_ticks() - begun_ms < (refused ? REFUSAL_MS : PATIENCE_MS)) continue;
         while (cnt--) rc = blame(s, answers[cnt].node, answers[cnt].reason, error);
         break;
     }
-    return rc ? rc : dismiss_old_nodes(c, (struct dsdn_view){sealed, len}, error);
-}
-
-int contact_announce(struct contact *c, struct dsdn_error *error)
-{
-    enum { ADAPTATIONS = 2 };
-    int rc = announce(c, error);
-    for (int i = 0; i < ADAPTATIONS && rc == DSDN_E_FORMAT; i++) rc = announce(c, error);
     return rc;
 }
 
@@ -405,7 +337,7 @@ static int restart(struct contact *c, struct dsdn_error *error)
     if (!rc && active.code)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "node %s has not restarted %s: %.200s",
                          OWNED_NODE(active.node), s->name,
-                         active.code == MUX_REFUSED ? "its release is too old for that" : active.reason);
+                         active.reason);
     const struct service_status *status = &active.status;
     for (uint64_t end = clock_ticks() + PATIENCE_MS + 1000 * s->version.start_s; !rc;) {
         if (status->started_ms && status->probe.role == SERVICE_SERVING) break;

@@ -63,7 +63,7 @@ static void name_doubtful(struct owned *s, struct written *all)
     const struct dsdn *a = s->client;
     struct written late = {.cnt = 0};
     if (keeps_none(s) || !select_doubtful(s, all)) return;
-    struct written *w = all->has_old_guest || owned_list_late(s, &late, &why) ? all : &late;
+    struct written *w = owned_list_late(s, &late, &why) ? all : &late;
     const uint64_t hash = select_doubtful(s, w);
     if (hash && hash != s->named_hash) {
         agent_warn(
@@ -120,10 +120,9 @@ static int check(struct owned *s, struct written *w, struct dsdn_error *error)
     const struct dsdn *a = s->client;
     const bool is_accepted = s->options.force || keeps_none(s);
     const int rc = s->listed.place_cnt ? owned_list_written(s, w, &why) : DSDN_E_NOT_FOUND;
-    const bool can_never_list = rc == DSDN_E_FORMAT;
     if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
     if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
-    if (rc && !is_accepted && !can_never_list)
+    if (rc && !is_accepted)
         return dsdn_fail(
             error, DSDN_E_USAGE,
             "%s keeps running, because it is unknown which files a restart would discard: %.200s; try again, or add --force",
@@ -141,7 +140,7 @@ static int check(struct owned *s, struct written *w, struct dsdn_error *error)
             s->name, loss.files.names);
     if (loss.files.cnt)
         agent_warn(a, TR(a, "warning: these files are not kept, and are discarded: %s"), loss.files.names);
-    if (!keeps_none(s) && !w->has_old_guest) ask_for_report(s);
+    if (!keeps_none(s)) ask_for_report(s);
     name_doubtful(s, w);
     return DSDN_OK;
 }

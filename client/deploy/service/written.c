@@ -11,23 +11,6 @@
 
 enum { DEPTH_LEAST = 2, DEPTH_MOST = 8, NAME_BYTES = 100, REST_BYTES = sizeof " (+4294967295)" };
 
-#define LOST        "lost"
-#define END_OF_PATH "//\n" /* which no path contains */
-
-/* The guest writes /etc/hostname when it starts, so every newer file is the program's.  So is one whose time
- * was set back, but not one that was only opened for writing and has the project's time, t; BusyBox cannot
- * find those.  The output has "SIZE PATH" for each, and then a line for each database of SQLite. */
-const char written_search[] =
-    "for tool in find stat grep; do command -v $tool >/dev/null || exit 127; done\n"
-    "older=\n"
-    "if t=$(find . -maxdepth 1 -type f ! -cnewer /etc/hostname -printf %Ts -quit 2>/dev/null); then\n"
-    "    older=\"-o -cnewer /etc/hostname ( -newermt @${t:=1} -o ! -newermt @$((t - 1)) )\"\n"
-    "fi\n"
-    "each() {\n"
-    "    find / -xdev -path /data -prune -o -type f '(' -newer /etc/hostname $older ')' -exec \"$@\" {} +\n"
-    "}\n"
-    "each stat -c '%s %n//'; echo; each grep -l '^SQLite format 3'; exit 0";
-
 /* ---- reading ---- */
 
 static int compare_paths(const void *a, const void *b)
@@ -40,14 +23,14 @@ static int malformed(struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_MALFORMED, "the node's list of written files is malformed");
 }
 
-/* Terminates the text, and makes room for a file for each separator in it. */
-static int prepare(struct written *w, char separator, struct dsdn_error *error)
+/* Makes room for a file for each record. */
+static int prepare(struct written *w, struct dsdn_error *error)
 {
     size_t most = 1;
-    for (size_t i = 0; i < w->text.len; i++) most += w->text.bytes[i] == (uint8_t)separator;
+    for (size_t i = 0; i < w->text.len; i++) most += !w->text.bytes[i];
     w->files = calloc(most, sizeof *w->files);
-    if (!w->files) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of written files");
-    return dsdn_buffer_add(&w->text, (const uint8_t *)"", 1, error);
+    return w->files ? DSDN_OK
+                    : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of written files");
 }
 
 static bool read_size_and_path(const char *text, struct written_file *file)
@@ -64,13 +47,13 @@ static enum written_fate fate_of(const char *kind)
     for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
         if (strcmp(kind, kept[i]) == 0) return WRITTEN_KEPT;
     if (strcmp(kind, "deleted") == 0) return WRITTEN_DELETED;
-    return strcmp(kind, LOST) == 0 ? WRITTEN_LOST : WRITTEN_DISPENSABLE;
+    return strcmp(kind, "lost") == 0 ? WRITTEN_LOST : WRITTEN_DISPENSABLE;
 }
 
 int written_parse(struct written *w, struct dsdn_error *error)
 {
     const size_t len = w->text.len;
-    int rc = len && w->text.bytes[len - 1] ? malformed(error) : prepare(w, 0, error);
+    int rc = len && w->text.bytes[len - 1] ? malformed(error) : prepare(w, error);
     if (rc) return rc;
     for (size_t at = 0; at < len; w->cnt++) {
         struct written_file *file = &w->files[w->cnt];
@@ -83,49 +66,6 @@ int written_parse(struct written *w, struct dsdn_error *error)
         file->fate = fate_of(record);
     }
     qsort(w->files, w->cnt, sizeof *w->files, compare_paths);
-    return DSDN_OK;
-}
-
-static struct written_file *find_file(const struct written *w, const char *path)
-{
-    return bsearch(&(struct written_file){.path = path}, w->files, w->cnt, sizeof *w->files, compare_paths);
-}
-
-/* The databases of SQLite are selected.  What the image has is unknown, so those answers are the ones that
- * make a file count as data. */
-static bool answer(void *self, enum kept_question question, const char *path)
-{
-    const struct written_file *file = find_file(self, path);
-    switch (question) {
-    case KEPT_IS_WRITTEN: return file != NULL;
-    case KEPT_IS_SQLITE: return file && file->is_selected;
-    case KEPT_IS_SHIPPED: return !file && !strstr(strrchr(path, '/'), "cache");
-    default: return false;
-    }
-}
-
-int written_parse_search(struct written *w, const char *directory, struct dsdn_error *error)
-{
-    int rc = prepare(w, '\n', error);
-    if (rc) return rc;
-    char *rest = (char *)w->text.bytes;
-    for (char *end; *rest != '\n'; rest = end + strlen(END_OF_PATH), w->cnt++) {
-        if (!(end = strstr(rest, END_OF_PATH))) return malformed(error);
-        *end = 0;
-        if (!read_size_and_path(rest, &w->files[w->cnt])) return malformed(error);
-    }
-    qsort(w->files, w->cnt, sizeof *w->files, compare_paths);
-    while (rest) {
-        struct written_file *database = find_file(w, strsep(&rest, "\n"));
-        if (database) database->is_selected = true;
-    }
-    for (struct written_file *f = w->files; f < w->files + w->cnt; f++) {
-        const enum kept_kind kind = kept_kind_of(&(struct kept_file){
-            .path = f->path, .directory = directory, .size = f->size, .ask = answer, .self = w});
-        f->kind = kind == KEPT_DATA ? LOST : kept_kind_name(kind);
-        f->fate = fate_of(f->kind);
-    }
-    w->has_old_guest = true;
     return DSDN_OK;
 }
 

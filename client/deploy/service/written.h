@@ -31,7 +31,6 @@ struct written {
     struct written_file *files; /* in the order of their paths */
     size_t cnt;
     struct dsdn_buffer text; /* the guest's output, into which the files point */
-    bool has_old_guest;      /* of release 0.3.0 or earlier */
 };
 
 struct written_summary {
@@ -44,9 +43,6 @@ struct written_summary {
 
 /* written_parse reads `text` as the records of DSDN_KEPT_COMMAND.  MALFORMED. */
 int written_parse(struct written *w, struct dsdn_error *error);
-/* An old guest lacks that command, so its image's shell runs written_search. */
-extern const char written_search[];
-int written_parse_search(struct written *w, const char *directory, struct dsdn_error *error);
 void written_free(struct written *w);
 
 void written_select(struct written *w, enum written_fate fate);
