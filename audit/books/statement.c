@@ -21,7 +21,7 @@ struct account_statement {
     struct run *run;
     struct sheet sheet;
     struct dsdn_balance_column column; /* of a ledger; otherwise zero */
-    uint64_t since_ms; /* the time of --from, or 0 */
+    uint64_t since_ms;                 /* the time of --from, or 0 */
     uint64_t running;
     struct dsdn_error failure; /* of a hook that cannot return it */
 };

@@ -1,7 +1,8 @@
 /* statement_sheet.h: writes a statement as text, CSV or JSON.
  *
- * Scripts take the last row for the closing balance, so neither the verdict nor the totals can follow it.  CSV has them in
- * that row.  Text has them above the table, which is therefore held back until the audit has ended. */
+ * Scripts take the last row for the closing balance, so neither the verdict nor the totals can follow it. CSV
+ * has them in that row.  Text has them above the table, which is therefore held back until the audit has
+ * ended. */
 #ifndef DSDN_AUDIT_BOOKS_STATEMENT_SHEET_H
 #define DSDN_AUDIT_BOOKS_STATEMENT_SHEET_H
 

@@ -20,9 +20,9 @@ struct da_facts {
     uint64_t time_ms;                 /* header time of `complete` */
     uint64_t heights;                 /* proved in this run: less than that with --state */
     uint64_t next, included, settled; /* batches below: canonical, on the primary, settled */
-    uint8_t root[32];    /* state root behind batch next - 1, as the follower has it; zero: unknown */
-    uint64_t closed_end; /* the batch before it is the last of --to, and became final at `complete`; 0: the
-                            period is open */
+    uint8_t root[32];       /* state root behind batch next - 1, as the follower has it; zero: unknown */
+    uint64_t closed_end;    /* the batch before it is the last of --to, and became final at `complete`; 0: the
+                               period is open */
     uint64_t closed_height; /* by which the batch after a period by time was final too; 0: there is none */
     uint64_t rollbacks, refused;
     /* The batches of an archive or a directory that the proofs do not show.  `gap` says why. */

@@ -123,8 +123,8 @@ static int ends_early(const struct input *in, const struct place *to, uint64_t n
     if (!to->kind) return input_check_age(in, error);
     if (!next) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches");
     if (to->kind == PLACE_HEIGHT && proven_whole(da) && da->complete < to->number)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the proofs end at height %" PRIu64 ", before %s", da->complete,
-                         option);
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the proofs end at height %" PRIu64 ", before %s",
+                         da->complete, option);
     if (to->kind == PLACE_TIME && !read_mark(in, next, to->kind, &mark, NULL) && mark > to->number)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,

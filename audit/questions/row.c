@@ -25,7 +25,7 @@ bool row_look(struct row *row, const struct dsdn_state *s)
 }
 
 int row_json(struct dsdn_text *t, const struct dsdn_table_desc *const *tables, uint32_t table,
-                           const uint8_t *key, struct dsdn_view value, struct dsdn_error *error)
+             const uint8_t *key, struct dsdn_view value, struct dsdn_error *error)
 {
     const size_t begin = t->len;
     if (!value.bytes) return dsdn_text_null(t), DSDN_OK;

@@ -33,7 +33,7 @@ class History:
             self.owed = set(map(str, record["owed"]))
             self.durations = {name: float(seconds) for name, seconds in record["durations"].items()}
             self.turn = int(record["turn"])
-        except (OSError, ValueError, LookupError, TypeError, AttributeError):
+        except OSError, ValueError, LookupError, TypeError, AttributeError:
             pass
 
     def save(self) -> None:

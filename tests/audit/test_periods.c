@@ -186,8 +186,8 @@ static void import_state(const char *dir, const char *at, bool forged)
 {
     struct dsdn_engine *e;
     struct dsdn_checkpoint_info info;
-    succeeds(audit_checkpoint,
-             OPTIONS(.arguments = {{"create", dir}, 2}, .require = "authorised", .at = at, .output = "true", .force = true));
+    succeeds(audit_checkpoint, OPTIONS(.arguments = {{"create", dir}, 2}, .require = "authorised", .at = at,
+                                       .output = "true", .force = true));
     assert_false(dsdn_checkpoint_restore(&dsdn_catalogue,
                                          &(struct dsdn_checkpoint_options){.skip_verify = true},
                                          &dsdn_io_system, "true", &e, NULL, NULL));
@@ -274,8 +274,8 @@ static void a_follower_that_starts_again_appends_its_events(void **state)
 {
     (void)state;
     open_history((struct history){HONEST, 0, 19});
-    struct audit_options o =
-        VERIFYING(offer(LOG, 10), .require = "authorised", .follow = true, .to = "seq:5", .root_every = 6, .events_out = "events");
+    struct audit_options o = VERIFYING(offer(LOG, 10), .require = "authorised", .follow = true, .to = "seq:5",
+                                       .root_every = 6, .events_out = "events");
     succeeds(audit_replay, o);
     const size_t len = strlen(file_text("events"));
     succeeds(audit_replay, o);

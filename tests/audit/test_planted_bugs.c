@@ -219,7 +219,8 @@ static int audit_in_shards(void)
                                   .checkpoints = "kept", .output = "plan", .force = true));
     for (unsigned task = 0; task < TASKS; task++)
         run(audit_shard, OPTIONS(.arguments = {{"run", "plan", formatted("%u", task)}, 3}, .force = true));
-    return run(audit_shard, OPTIONS(.arguments = {{"merge", "plan"}, 2}, .json = true, .require = "authorised"));
+    return run(audit_shard,
+               OPTIONS(.arguments = {{"merge", "plan"}, 2}, .json = true, .require = "authorised"));
 }
 
 /* Some modes begin before batch `next`, which is odd. */

@@ -333,8 +333,8 @@ static void an_earlier_trusted_state_does_not_replace_the_given_one(void **state
     char other[80];
     (void)state;
     begin_story((struct history){HONEST, 2, 39});
-    succeeds(audit_checkpoint,
-             OPTIONS(.arguments = {{"create", offer(ARCHIVE, 9)}, 2}, .require = "authorised", .at = "seq:4", .output = "other4"));
+    succeeds(audit_checkpoint, OPTIONS(.arguments = {{"create", offer(ARCHIVE, 9)}, 2},
+                                       .require = "authorised", .at = "seq:4", .output = "other4"));
     (void)snprintf(other, sizeof other, "%.64s:other4", hex(net.roots[4]));
     begin_story((struct history){VALIDATOR_ROOT, 2, 39});
     succeeds(audit_replay, VERIFYING(offer(NODE, 24), .trusted_state = net.trusted_state));
@@ -356,8 +356,8 @@ static void a_period_that_was_complete_never_grows(void **state)
     posting_delay = 0;
     (void)snprintf(to, sizeof to, "time:%llu", (unsigned long long)proof_chain_at(net.chain, 12)->time_ms);
     for (unsigned head = 13; head <= 16 + WINDOW; head++) {
-        fails(audit_replay, VERIFYING(offer(PEERS, head), .to = to), head < 16 + WINDOW ? DSDN_E_INCOMPLETE : DSDN_OK,
-              "");
+        fails(audit_replay, VERIFYING(offer(PEERS, head), .to = to),
+              head < 16 + WINDOW ? DSDN_E_INCOMPLETE : DSDN_OK, "");
         has_number("batches", head < 15 ? head - START : 15 - START);
     }
 }

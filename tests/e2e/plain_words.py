@@ -110,7 +110,9 @@ class Summary(unittest.TestCase):
         summary = audit(line, status)["summary"]
         self.assertRegex(summary, said)
         self.assertNotRegex(summary, unsaid)
-        self.assertNotRegex(summary.partition("The reason: ")[0], "(?i)[0-9a-f]{16}|batch|canonical|genesis|(?<!-)root|header|sequencer|assurance|height")
+        self.assertNotRegex(
+            summary.partition("The reason: ")[0], "(?i)[0-9a-f]{16}|batch|canonical|genesis|(?<!-)root|header|sequencer|assurance|height"
+        )
 
     def test_only_proofs_show_that_nothing_was_left_out(self):
         recording = f"{EXAMPLE}/log.dsdn --genesis {EXAMPLE}/genesis.json"

@@ -94,7 +94,11 @@ def read_facts(truth: Truth, command: str, printed: bytes, out: Path) -> Facts:
         payments = [line for line in lines if line["type"] in ("Transfer", "Paid")]
         return {"payments": [(int(p["seq"]), int(functools.reduce(operator.getitem, books.amount_path, p["payload"]))) for p in payments]}
     if command == "whatif":
-        return next({"tip": table["a"]["batch_hash"], "last": int(table["a"]["sequence"]) - 1} for table in lines[0]["tables"] if table["table"] == "head")
+        return next(
+            {"tip": table["a"]["batch_hash"], "last": int(table["a"]["sequence"]) - 1}
+            for table in lines[0]["tables"]
+            if table["table"] == "head"
+        )
     if command == "serve":
         return {"tip": lines[0]["batch_hash"]}
     if command == "audit":
@@ -161,4 +165,6 @@ class Auditor:
         if command == "shard" and not done.returncode:
             done = self.finish_shards(out, done.stdout, options)
         facts = {} if done.returncode else read_facts(self.truth, command, done.stdout, out)
-        return Answer(done.returncode, facts, "".join(re.findall(r'"verdict":"(.*?)",', done.stdout.decode())) or done.stderr.decode()[-500:])
+        return Answer(
+            done.returncode, facts, "".join(re.findall(r'"verdict":"(.*?)",', done.stdout.decode())) or done.stderr.decode()[-500:]
+        )

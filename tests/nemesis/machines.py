@@ -115,7 +115,7 @@ class Machine:
                 return response.status, response.read()
         except urllib.error.HTTPError as refusal:
             return refusal.code, b""
-        except (OSError, http.client.HTTPException):
+        except OSError, http.client.HTTPException:
             return 0, b""
 
     def json(self, path: str, body: bytes | None = None, port: int = HTTP_PORT) -> Any:

@@ -46,7 +46,9 @@ def resolved(text: str) -> Path:
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="tests/nemesis/nemesis.py", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(
+        prog="tests/nemesis/nemesis.py", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     add = parser.add_argument
     add("folder", metavar="DIR", type=resolved, help="a new folder")
     add("--minutes", metavar="N", type=positive, help="begin new rounds for this long (10)")

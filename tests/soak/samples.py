@@ -42,7 +42,7 @@ def sample(host: Host, records: Records) -> None:
         memory = 1024 * int((proc / "status").read_text().split("RssAnon:")[1].split()[0])
         files = len(os.listdir(proc / "fd"))
         cpu = sum(map(int, (proc / "stat").read_text().rpartition(")")[2].split()[11:13])) / os.sysconf("SC_CLK_TCK")
-    except (OSError, IndexError):
+    except OSError, IndexError:
         return  # it has just been killed
     use = disk_use(host.folder)
     row = host.name, life, now, memory, files, cpu, sum(use.values()), latency_of(host) if host.port else None

@@ -515,7 +515,7 @@ async function compile(source) {
   }
 }
 
-/** @type {import('./index.js').load} */
+/** @type {typeof import('./index.js').load} */
 export async function load(source = new URL('verifier.wasm', import.meta.url)) {
   const module = await compile(source);
   /** @type {Awaited<ReturnType<typeof instantiate>> | undefined} */ let idle; // without Workers, an instance serves many jobs

@@ -86,7 +86,8 @@ struct use {
 };
 
 static const struct use uses[] = {
-#define USE(function, warns, ...) {function, {AUDIT_DEFAULTS, .quiet = true, .require = "authorised", __VA_ARGS__}, warns}
+#define USE(function, warns, ...)                                                                            \
+    {function, {AUDIT_DEFAULTS, .quiet = true, .require = "authorised", __VA_ARGS__}, warns}
     USE(audit_export, true, .arguments = {{NULL}, 1}, .from = "", .to = "", .output = "-"),
     USE(audit_inspect, false, .arguments = {{NULL}, 1}, .from = "", .to = ""),
     USE(audit_audit, false, .arguments = {{NULL}, 1}, .from = "", .to = ""),
@@ -158,7 +159,8 @@ static void a_place_beyond_the_source_is_no_bare_success(void **state)
     }
     fails(audit_inspect, SIGNED("log", .from = SECOND(12.1), .to = SECOND(12.9)), DSDN_E_INCOMPLETE,
           "no batches");
-    fails(audit_inspect, SIGNED("log", .from = LATER, .to = SECOND(12)), DSDN_E_USAGE, "--from is after --to");
+    fails(audit_inspect, SIGNED("log", .from = LATER, .to = SECOND(12)), DSDN_E_USAGE,
+          "--from is after --to");
 }
 
 static void a_verdict_needs_the_whole_period(void **state)
@@ -174,7 +176,7 @@ static void a_verdict_needs_the_whole_period(void **state)
     fails(audit_replay, SIGNED("log", .verify = true, .to = "height:999"), DSDN_E_INCOMPLETE,
           "the source ends after batch 11 (origin height 150)");
     succeeds(audit_replay, SIGNED("log", .verify = true, .json = true, .sample = 9, .checkpoints = "log.d",
-                              .from = SECOND(11), .to = SECOND(20)));
+                                  .from = SECOND(11), .to = SECOND(20)));
     says("\"last_seq\":10");
     make_trimmed("late");
     make_log("forged", (struct flaws){.signature = 1 << 8});

@@ -116,8 +116,7 @@ static void options_reach_the_decisions(void **state)
     assert_string_equal(node.options->host.da, "http://b.invalid:1");
     assert_true(node.options->host.peering.datacenter && node.kernel == DSDN_KERNEL_PORTABLE &&
                 t.store.quota_bytes == 3 * GIB);
-    assert_true(!o->direct && t.post_limit == 50 && o->by_hand &&
-                o->collect_ms == 7000);
+    assert_true(!o->direct && t.post_limit == 50 && o->by_hand && o->collect_ms == 7000);
     assert_true(o->computes == 2 && o->compute_mb == 256 && o->programs && o->attests && o->watches == 11 &&
                 !o->watch_unasked && o->gpu.memory_mb == 4096);
     assert_true(o->offer.price == 2814749 * TOKEN && o->offer.hours == 720 && o->offer.slots == 2 &&
