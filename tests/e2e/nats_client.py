@@ -97,6 +97,7 @@ def check(port, stream, log, batches=None):
     assert chained > len(ids) / 2, 'messages do not name their predecessors'
     found = [event for group in groups for event in group[0]]
     wanted = replay('inspect', log, *(['--to', f'seq:{int(batches) - 1}'] if batches else []))
+    wanted = [line[:line.rindex(b',"transaction_id":')] + b'}' for line in wanted]
     assert len(found) == len(wanted), f'{len(found)} events, not {len(wanted)}'
     omitted = 0
     for have, want in zip(found, wanted):

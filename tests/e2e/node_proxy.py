@@ -16,7 +16,7 @@ import ssl
 import sys
 from pathlib import Path
 
-TLS_RECORD, GREETING = b'\x16', b'\0SP\0\0\x31\0\0'
+TLS_RECORD, WEBSOCKET, GREETING = b'\x16', b'GET ', b'\0SP\0\0\x31\0\0'
 
 
 def note(name, mode):
@@ -44,7 +44,7 @@ def accept(client, mode):
         context.num_tickets = 0
         client = context.wrap_socket(client, server_side=True)
     first = client.recv(1 << 16)
-    if mode == 'plain' and first.startswith(TLS_RECORD):
+    if mode == 'plain' and first.startswith((TLS_RECORD, WEBSOCKET)):  # a WebSocket would carry TLS too
         client.sendall(GREETING)
         return client, b''
     return client, first

@@ -19,7 +19,7 @@ ends 0 replay fixture record mistakes
 ends 0 replay query mistakes --table cell --format ndjson
 [ "$(jq -sc 'map([.type, .value])' out)" = '[[1,1],[1,3]]' ] || fail "the rows: $(cat out)"
 says 0123456789abcdefabcdef00
-ends 0 replay --verify mistakes --roles sheet
+ends 0 replay --verify mistakes --require authorised --roles sheet
 says "the largest has 3"
 
 explains() { # EVENT TEXT...

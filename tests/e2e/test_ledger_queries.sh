@@ -46,7 +46,7 @@ for name in $used; do grep -q "^${name}[ {]" out || fail "the sequencer has no m
 
 # Following the proofs needs TMPDIR.  Only the first question about unchanged files does it, and only for its own bar.
 stop a
-question=(dsdn-replay query a --table head --state index --json)
+question=(env -u DSDN_NO_CACHE dsdn-replay query a --table head --state index --json)
 ends 0 "${question[@]}"
 mv out first
 ends 0 env TMPDIR=/nonexistent "${question[@]}"

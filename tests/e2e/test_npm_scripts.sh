@@ -17,6 +17,7 @@ install /dev/stdin node_modules/.bin/show <<'END'
 #!/bin/sh
 echo "${PWD##*/} $npm_lifecycle_event $npm_package_name $npm_package_version $npm_package_config_port $npm_config_colour $A $# $*"
 END
+printf '#!/bin/sh\necho "$@"\n' | install /dev/stdin node_modules/.bin/say
 jq -n '{name: "top", version: "1.2.3", config: {port: "8\u00270"}, workspaces: ["parts/*"],
     scripts: {prestart: "show", start: "A=1 show", poststart: "show", bad: "exit 3", postbad: "show"}}' >package.json
 for part in a b; do jq -n --arg name "@our/$part" '{$name, scripts: {start: "show"}}' >"parts/$part/package.json"; done
@@ -41,7 +42,7 @@ like "npm --workspace=parts start"
 like "npm start -w absent"
 like "npm run absent --if-present"
 like "npm run bad"
-like "npx --no-install echo -w a"
+like "npx --no-install say -w a"
 like "pnpm -r start | sort" "npm start --workspaces"
 like "pnpm --filter @our/a start --port 1" "npm start -w parts/a -- --port 1"
 like "yarn workspace @our/b run start" "npm start -w parts/b"

@@ -6,6 +6,7 @@ foreach(tool batch_forge log_grow log_fork)
   add_executable(${tool} ${tool}.c)
   target_link_libraries(${tool} PRIVATE dsdn_build dsdn_log)
 endforeach()
+target_link_libraries(log_fork PRIVATE dsdn_roles)
 # For test_committee.sh and test_accuse.sh: a member that signs wrongly, and one that signs twice.
 foreach(tool committee_liar sign_again)
   add_executable(${tool} ${tool}.c)

@@ -1,8 +1,9 @@
 /* log_fork DIR SEQUENCE: rolls a log directory back to before a batch and goes on there on another branch: an
- * empty batch in its place, then all that followed but the last one, chained anew.  Nobody signed them: for
- * readers that do not verify.  For test_mirror.sh. */
+ * empty batch in its place, then all that followed but the last one, chained anew.  The log must come from
+ * `generate --seed 1`, whose sequencer signs them.  For test_mirror.sh. */
 #include "log/batch.h"
 #include "log/store.h"
+#include "roles/generator/model.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,6 +44,7 @@ static int append(struct dsdn_store *store, struct kept *k, bool empty, struct d
 {
     struct dsdn_store_info info;
     struct dsdn_header header;
+    struct dsdn_sign_key sequencer;
     uint8_t hash[32];
     dsdn_store_info(store, &info);
     int rc = dsdn_header_decode(k->bytes, k->len, &header, error);
@@ -55,6 +57,9 @@ static int append(struct dsdn_store *store, struct kept *k, bool empty, struct d
         k->events = 0;
     }
     dsdn_header_encode(&header, k->bytes);
+    generator_key(1, KEY_COORDINATOR, 0, &sequencer);
+    dsdn_batch_message(k->bytes, hash);
+    dsdn_sign(&sequencer, hash, k->bytes + DSDN_HEADER_LEN);
     dsdn_batch_hash(k->bytes, hash);
     return dsdn_store_append(store, k->bytes, k->len, header.sequence, hash, k->events, 0, error);
 }
