@@ -443,6 +443,7 @@ int days_stream_open(const char *name, const struct audit_options *options, stru
     s->options = options;
     int rc = options->genesis && !genesis_is_hash(options->genesis) ? genesis_given_file(options->genesis, genesis, error) : DSDN_OK;
     if (!rc) rc = add_copies(s, name, genesis, error);
+    if (!rc && genesis_is_hash(options->genesis)) rc = require_genesis(options, genesis->hash, name, error);
     if (rc) return close_days(&s->base), dsdn_genesis_free(genesis), rc;
     add_recent(s, genesis->event.profile);
     memcpy(s->genesis, genesis->hash, 32);

@@ -130,8 +130,10 @@ static int read_batches(struct outage *o, struct dsdn_error *error)
     memcpy(scan.prev, dsdn_archive_info(s)->prev, 32);
     scan.has_prev = true;
     if (!rc) rc = dsdn_source_seek(s, o->first, error);
-    while (!rc && o->cnt < s->count && !(rc = scan_next(&scan, &record, error))) {
+    while (!rc && o->cnt < s->count) {
         struct placed *p = &o->batches[o->cnt];
+        rc = scan_next(&scan, &record, error);
+        if (rc && rc != DSDN_E_SIGNATURE) break; /* a wrong header is the better explanation of that */
         if (!dsdn_equal32(b->header.genesis, o->input.genesis.hash))
             rc = dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the batch belongs to another network");
         else if (b->header.sequence != o->first + o->cnt++)

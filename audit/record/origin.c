@@ -20,16 +20,10 @@ int origin_check(const char *name, struct dsdn_error *error)
 
 /* ---- stored proofs ---- */
 
-static int take_genesis(struct origin *o, const char *name, struct dsdn_view bytes, struct dsdn_error *error)
-{
-    const int rc = dsdn_genesis_decode(&o->own_genesis, bytes.bytes, bytes.len, error);
-    return rc ? rc : require_genesis(&o->options, o->own_genesis.hash, name, error);
-}
-
 static int open_archive(struct origin *o, const char *name, struct proof_stream **stream, struct dsdn_error *error)
 {
     int rc = dsdn_archive_open(&dsdn_io_system, name, 0, &o->archive, error);
-    if (!rc) rc = take_genesis(o, name, o->archive->genesis, error);
+    if (!rc) rc = dsdn_genesis_decode(&o->own_genesis, o->archive->genesis.bytes, o->archive->genesis.len, error);
     return rc ? rc : archive_stream_open(o->archive, stream, error);
 }
 
@@ -43,7 +37,7 @@ static int open_directory(struct origin *o, const char *name, uint64_t from, str
     (void)snprintf(o->proofs_dir, sizeof o->proofs_dir, "%s/../proofs", log);
     int rc = dsdn_store_open(log, NULL, &store, NULL, error);
     if (!rc) rc = dsdn_store_source(store, &batches, error);
-    if (!rc) rc = take_genesis(o, name, batches->genesis, error);
+    if (!rc) rc = dsdn_genesis_decode(&o->own_genesis, batches->genesis.bytes, batches->genesis.len, error);
     dsdn_source_close(batches);
     if (store) dsdn_store_close(store);
     return rc ? rc : store_stream_open(o->proofs_dir, from ? from : o->own_genesis.event.da_start, 0, stream, error);
@@ -91,9 +85,10 @@ int origin_open(struct origin *o, const struct audit_options *options, const str
     o->options.state = NULL;
     if (known->height) trust(o, name, known);
     if (options->mirror.cnt && !days_named(name)) warn_ignored(options, "--mirror", "a source other than a folder of days");
-    if (celestia_named(name)) return node_source_open(name, &o->options, &o->heights, &o->genesis, error);
-    if (source_kind_of(name) == SOURCE_TICKET) return peers_source_open(name, &o->options, &o->heights, &o->genesis, error);
-    return open_stored(o, name, skips && known->height ? known : NULL, error);
+    const int rc = celestia_named(name)                    ? node_source_open(name, &o->options, &o->heights, &o->genesis, error)
+                   : source_kind_of(name) == SOURCE_TICKET ? peers_source_open(name, &o->options, &o->heights, &o->genesis, error)
+                                                           : open_stored(o, name, skips && known->height ? known : NULL, error);
+    return rc ? rc : require_genesis(options, o->genesis->hash, name, error);
 }
 
 void origin_close(struct origin *o)

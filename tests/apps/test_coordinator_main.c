@@ -521,7 +521,7 @@ static const struct command_line lines[] = {
     {"MEMBERS=2 faults j k --genesis released", 0, "up to k|\"key\":\"ab0{62}\",\"fault\":\""},
     {"UNSIGNED=1 FAILS=SIGNATURE --version", 3, "scripted failure"},
     {"faults j --genesis missing", 2, "missing"},
-    {CEREMONY " --share s -o o -q", 0, "tls=0 quiet=1"},
+    {CEREMONY " --share s -o o -q", 0, "threshold=0 quiet=1"},
     {"estimate", 0, "at 0.004 utia per gas|\nat"},
     {"FULL=1 estimate", 2, "cannot write"},
     {"--gas-price 18446744073709551617", 1, "--gas-price cannot"},

@@ -213,7 +213,8 @@ static void only_a_final_successor_closes_a_period(void **state)
     write_copies(HEAD, START, LAST_POSTED);
     for (size_t k = 0; k < COUNT(copies); k++) {
         fails(audit_replay, VERIFYING(copies[k], .to = time), DSDN_E_INCOMPLETE, "may lack batches");
-        fails(audit_replay, VERIFYING(copies[k], .to = "height:13"), DSDN_E_INCOMPLETE, "may lack batches");
+        fails(audit_replay, VERIFYING(copies[k], .to = "height:13"), DSDN_E_INCOMPLETE,
+              "proofs end at height 12");
     }
 
     fails(audit_record, ON(offer(PEERS, SUCCESSOR_IS_FINAL - 1), .to = time, .output = "period"),

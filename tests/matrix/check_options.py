@@ -19,6 +19,7 @@ WITHOUT_EFFECT = {
     "--token-file": "likewise",
     "--timeout": "ends a run without a verdict",
     "--help": "runs nothing",
+    "capsule --published": "names where the page reads the days; the page compares its own verdict with the sender's",
     "--output": "says where the result goes",
     "--force": "allows a file to be replaced",
     "--json": "is another form of the decided verdict",

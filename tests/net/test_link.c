@@ -511,23 +511,14 @@ static void loopback_is_not_slowed_down(void **state)
     close_all(fds, LISTENER_STRANGERS_RATE + 1);
 }
 
-static void a_burst_of_plain_clients_is_served(void **state)
-{
-    (void)state;
-    int fds[128];
-    listen_on("127.0.0.1:0", true);
-    for (unsigned i = 0; i < 128; i++) fds[i] = say_from(2, "\0", 1);
-    UNTIL(taken_cnt == 128);
-    close_all(fds, 128);
-}
-
 static void it_recovers_from_a_lack_of_descriptors(void **state)
 {
     (void)state;
     struct rlimit before;
     listen_on("127.0.0.1:0", false);
     turn();
-    int fd = say_from(1, "\0", 1);
+    struct connection *c;
+    assert_int_equal(connection_dial(&address, CONNECTION_RPC, client, &c, NULL), 0);
     assert_int_equal(poll(&(struct pollfd){uv_backend_fd(&loop), POLLIN, 0}, 1, 60000), 1);
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){1, before.rlim_max}), 0);
@@ -535,8 +526,8 @@ static void it_recovers_from_a_lack_of_descriptors(void **state)
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
     assert_int_equal(taken_cnt, 0);
     assert_int_equal(poll(&(struct pollfd){uv_backend_fd(&loop), POLLIN, 0}, 1, 0), 0); /* it does not spin */
-    UNTIL(taken);
-    close(fd);
+    UNTIL(connection_open(c) == CONNECTION_OPEN && taken);
+    connection_close(c);
 }
 
 static int setup(void **state)
@@ -678,14 +669,13 @@ static void a_socket_knows_the_address_at_which_it_was_reached(void **state)
     struct ip_port at;
     (void)state;
     listen_on("127.0.0.1:0", false);
-    int fd = dial_from(2);
-    assert_int_equal(write(fd, "", 1), 1);
+    struct connection *c = dial(CONNECTION_RPC, CONNECTION_OPEN);
     UNTIL(taken);
     for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {
         assert_true(ip_parse(hosts[i], 1, &at));
         assert_int_equal(listener_reached_at(connection_fd(taken), &at), i < 3);
     }
-    close(fd);
+    connection_close(c);
 }
 
 static void a_listener_refuses_what_it_cannot_serve(void **state)
@@ -758,7 +748,6 @@ int main(void)
         cmocka_unit_test_teardown(many_addresses_of_one_group_displace_only_each_other, close_listener),
         cmocka_unit_test_teardown(a_stalled_listener_completes_handshakes, close_listener),
         cmocka_unit_test_teardown(loopback_is_not_slowed_down, close_listener),
-        cmocka_unit_test_teardown(a_burst_of_plain_clients_is_served, close_listener),
         cmocka_unit_test_teardown(it_recovers_from_a_lack_of_descriptors, close_listener),
         cmocka_unit_test_teardown(private_and_known_addresses_have_no_group_rate, close_listener),
         cmocka_unit_test_teardown(another_address_does_not_restore_a_spent_burst, close_listener),

@@ -4,6 +4,7 @@
 
 #include "views/market/market.h"
 #include "views/explorer/explorer.h"
+#include "views/explorer/files.h"
 
 #define EIGHT_MORE       "{},{},{},{},{},{},{},{},"
 #define TWENTY_FOUR_MORE EIGHT_MORE EIGHT_MORE EIGHT_MORE
@@ -196,7 +197,9 @@ static void the_chunks_of_a_file_are_paged_by_their_index(void **unused)
     json_has(get("file", "#F", "500"), "{'list':[{'chunk':'#z','size':2000,'replicas':[{'node':{'id':'#K'},'"
                                        "state':'suspect'}]}],'next':null}");
     json_has(get("file", "#F", "4294967296"), "{'list':[]}");
+    succeeds(files_record(explorer, NULL)); /* as after a batch */
     json_has(get("search", "#z", NULL), "{'results':[{'kind':'file','id':'#F'}]}");
+    json_has(get("search", "7a7a7a7a7a7a7a7a", NULL), "{'results':[{'kind':'file','id':'#F'}]}");
 }
 
 static void the_market_is_not_searched_while_it_is_for_listed_accounts(void **unused)

@@ -266,7 +266,7 @@ static void a_node_is_told_why_it_gets_no_work(void **unused)
         rig_put(dsdn_TABLE_node, &n);
         assert_true(report_money(report(), KEY_OF('N')));
         mentions(cases[i].text);
-        mentions("--table earning --key #N\n");
+        mentions("--table earning --key #N --require authorised\n");
         writes(cases[i].json);
     }
     omits("it is active");
@@ -410,7 +410,7 @@ static void a_lease_says_how_long_it_lasts(void **unused)
     mentions("0.00864010 tokens are paid in, and 0.00864000 of them are unused\n");
     mentions("nodes are paid for 262144 bytes, counting every replica and at least 256 KiB per chunk: 0.00086400 tokens a day\n");
     mentions("the rent lasts until 2027-01-25 08:00:00 UTC; then all files are deleted\n");
-    mentions("--table lease --key #P\n");
+    mentions("--table lease --key #P --require authorised\n");
     writes("{'type':'owner','owner':'#P','funds':'864010','left':'864000','bytes':'262144','price':'10616832000','until_ms':'1800864000000',"
            "'declared':'262144','debt':'0','arrears_ms':'1800863900000','deletion_ms':'1800864000000','over':false}");
     put_lease(111); /* one unit more than the deposit is left */

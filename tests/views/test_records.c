@@ -495,18 +495,20 @@ static void the_25_authors_with_most_rejections_are_shown(void **state)
     static uint8_t keys[EVENTS][32];
     static struct dsdn_prepared_bundle bundles[EVENTS];
     static dsdn_outcome outcomes[EVENTS];
+    static struct dsdn_op ops[EVENTS];
     struct picture *p = picture_new();
     for (uint32_t i = 0; i < EVENTS; i++) {
         memset(keys[i], 'A', 32);
         if (i && i < AUTHORS) dsdn_store32_be(keys[i], i);
         bundles[i] = (struct dsdn_prepared_bundle){.bundle = {.kind = DSDN_BUNDLE_POOL, .author = keys[i]},
                                                    .first_op = i};
+        ops[i] = (struct dsdn_op){.event = dsdn_EVENT_node_deregistered, .version = 1, .payload = keys[i], .len = 32};
         outcomes[i] = DSDN_OUTCOME(i == AUTHORS ? 1 : 2, 0);
     }
     succeeds(
         picture_batch(p, rig.chain.log.engine,
                       &(struct dsdn_prepared){
-                          .bundles = bundles, .bundle_cnt = EVENTS, .outcomes = outcomes, .op_cnt = EVENTS},
+                          .bundles = bundles, .bundle_cnt = EVENTS, .ops = ops, .outcomes = outcomes, .op_cnt = EVENTS},
                       1, NULL));
     picture_members(p, object(), &dsdn_catalogue);
     writes("{'author_cnt':300,'authors':[{'author':'#A','events':3,'reasons':[{'events':2},{'events':1}]},"

@@ -261,16 +261,21 @@ void reader_close(struct reader *r, struct question **left)
     dsdn_buffer_free(&r->looked_buffer);
 }
 
+static int make_workers(struct reader *r, struct dsdn_error *error)
+{
+    return r->workers ? DSDN_OK : workers_new(THREADS, r->wake, r->self, &r->workers, error);
+}
+
 int reader_start(struct reader *r, struct dsdn_error *error)
 {
-    int rc = r->workers ? DSDN_OK : workers_new(THREADS, r->wake, r->self, &r->workers, error);
+    int rc = make_workers(r, error);
     if (!rc) start_job(r);
     return rc;
 }
 
 int reader_ask(struct reader *r, struct question *q, struct dsdn_error *error)
 {
-    int rc = r->workers ? DSDN_OK : reader_start(r, error);
+    int rc = make_workers(r, error);
     if (rc) return rc;
     q->next = NULL;
     append(&r->asked, q);

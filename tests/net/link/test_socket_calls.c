@@ -145,11 +145,12 @@ ssize_t __wrap_sendmsg(int fd, const struct msghdr *message, int flags)
 static struct identity *const unused_identity = (struct identity *)&own_fd;
 
 /* Without TLS, the test sees the bytes that a way passes on. */
-__typeof__(connection_over) __wrap_connection_over;
+__typeof__(connection_over) __wrap_connection_over, __real_connection_over;
 struct connection *__wrap_connection_over(const struct connection_stream *stream,
                                           enum connection_protocol protocol, struct identity *identity)
 {
-    assert_true(protocol == CONNECTION_RPC && identity == unused_identity);
+    if (identity != unused_identity) return __real_connection_over(stream, protocol, identity);
+    assert_int_equal(protocol, CONNECTION_RPC);
     return connection_accept(stream, NULL, 0);
 }
 

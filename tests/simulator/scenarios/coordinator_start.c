@@ -123,10 +123,7 @@ static void keys_must_be_public_keys(void)
     struct genesis_options o = desk_genesis();
     o.level = 1;
     SIM_CHECK(accounts_add(&o.accounts, desk_format("%064d=400000000", 0)), "cannot add the account");
-    init(o); /* as in earlier releases */
-    o.profile = "devnet";
     refuse_init(o, "--account: 00000000... is not a public key");
-    o.profile = NULL;
     SIM_CHECK(accounts_add_validator(&o.accounts, desk_format("%064d", 0)), "cannot add the validator");
     refuse_init(o, "--staked: 00000000... is not a public key");
     accounts_free(&o.accounts);
