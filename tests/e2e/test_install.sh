@@ -83,7 +83,7 @@ done || fail "a header does not compile alone"
 [ ! -e moved/include/dsdn/log/machine.h ] || fail "a header that packaging/headers.txt does not list is installed"
 
 # ---- nothing is packed without the browser verifier; the installation is left out, so that nothing need be built
-succeeds cmake -G Ninja -S "$source_dir" -B partial -DCMAKE_BUILD_TYPE=Release -DDSDN_TESTS=OFF -DDSDN_WASI_CLANG=false
+succeeds cmake -G Ninja -S "$source_dir" -B partial -DCMAKE_BUILD_TYPE=Release -DDSDN_TESTS=OFF -DDSDN_VERIFIER_CLANG=false
 refuses 1 "lacks the browser verifier" cmake -P partial/packaging/archive.cmake
 : >partial/cmake_install.cmake
 refuses 1 "lacks the browser verifier" cpack --config partial/CPackConfig.cmake -B "$work/refused"
