@@ -20,8 +20,8 @@ bool derivation_recall(struct answer *a, struct input *in, const struct anchor *
     (void)snprintf(key, sizeof key, "%llu %llu %d %llu %s", (unsigned long long)files.bytes,
                    (unsigned long long)files.changes, (int)anchor->kind,
                    (unsigned long long)anchor->header.height, header);
-    const char *checkpoint = in->plan.from.kind == PLACE_CHECKPOINT ? in->plan.from.path : NULL;
-    const char *const parts[] = {key, in->name, o->to, o->require, checkpoint};
+    const char *from = in->plan.from.kind & (PLACE_CHECKPOINT | PLACE_HEIGHT) ? o->from : NULL;
+    const char *const parts[] = {key, in->name, o->to, o->require, from};
     if (!answer_find(a, in, UINT64_MAX, "proofs", parts, sizeof parts / sizeof *parts)) return false;
     const struct derived *found = (const void *)a->text.bytes;
     struct da_facts *da = a->text.len < sizeof *found ? NULL : malloc(sizeof *da);

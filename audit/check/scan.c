@@ -40,7 +40,7 @@ int scan_check(struct scan *s, const struct dsdn_record *record, struct dsdn_err
 int scan_next(struct scan *s, struct dsdn_record *record, struct dsdn_error *error)
 {
     int rc = dsdn_source_next(s->input->source, &s->buffer, record, error);
-    if (rc == DSDN_E_AGAIN) return dsdn_fail_at(error, DSDN_E_INCOMPLETE, s->input->name, DSDN_NO_OFFSET, "the source ends early");
+    if (rc == DSDN_E_AGAIN) return dsdn_fail_at(error, DSDN_E_INCOMPLETE, input_shown(s->input), DSDN_NO_OFFSET, "the source ends early");
     return rc ? rc : scan_check(s, record, error);
 }
 

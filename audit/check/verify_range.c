@@ -89,7 +89,7 @@ static int verify(struct run *run, const struct range_request *request, struct r
     if (!failed && rc != DSDN_E_INTERRUPTED && run->finding_cnt) return *error = run->findings[0], error->code;
     if (failed || rc) return failed ? failed : rc;
     if (range->done.next < run->end)
-        return dsdn_fail_at(error, DSDN_E_INCOMPLETE, run->input.name, DSDN_NO_OFFSET, "the source ends before batch %llu",
+        return dsdn_fail_at(error, DSDN_E_INCOMPLETE, input_shown(&run->input), DSDN_NO_OFFSET, "the source ends before batch %llu",
                             (unsigned long long)range->done.next);
     return save(run, request->save, error);
 }

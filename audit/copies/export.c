@@ -108,7 +108,7 @@ static int next_batch(struct copy *c, struct dsdn_record *record, struct dsdn_ba
 
 static int not_there(struct copy *c, uint64_t sequence, struct dsdn_error *error)
 {
-    return dsdn_fail_at(error, DSDN_E_NOT_FOUND, c->input.name, DSDN_NO_OFFSET,
+    return dsdn_fail_at(error, DSDN_E_NOT_FOUND, input_shown(&c->input), DSDN_NO_OFFSET,
                         "batch %llu is not in the source", (unsigned long long)sequence);
 }
 

@@ -72,9 +72,10 @@ int pins_check_compared(const struct pins *pins, uint32_t given, struct dsdn_err
     const uint32_t open = given & ~with_result(pins, PIN_AGREES);
     if (!open) return DSDN_OK;
     const enum pin pin = (enum pin)__builtin_ctz(open);
-    const char *obstacle = *pins->obstacles[pin] ? pins->obstacles[pin]
-                           : PIN_SET(pin) & PINS_OF_CHAIN
-                               ? "the source proves no Celestia header to compare it with"
-                               : "the audit did not get as far";
+    const char *obstacle =
+        *pins->obstacles[pin] ? pins->obstacles[pin]
+        : PIN_SET(pin) & PINS_OF_CHAIN
+            ? "the source proves no Celestia header to compare it with; `record` makes a copy with proofs"
+            : "the audit did not get as far";
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s was not compared: %s", pin_option(pin), obstacle);
 }

@@ -24,6 +24,7 @@ struct da_facts {
     uint64_t closed_end;    /* the batch before it is the last of --to, and became final at `complete`; 0: the
                                period is open */
     uint64_t closed_height; /* by which the batch after a period by time was final too; 0: there is none */
+    uint64_t opened_next;   /* `next` before the height of --from, plus 1; 0: that height was not followed */
     uint64_t rollbacks, refused;
     /* The batches of an archive or a directory that the proofs do not show.  `gap` says why. */
     struct unproven {

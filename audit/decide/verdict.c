@@ -187,7 +187,9 @@ static void add_start_gap(const struct asked *asked, const struct proven *source
     if (asked->pins & PIN_SET(PIN_COSIGNERS))
         gaps_add(&v->gaps, 0, last, "too few cosigners confirmed the checkpoint's root");
     else if (!has_followed_root(source->da, a))
-        gaps_add(&v->gaps, 0, last, "the checkpoint's root is not linked to a trusted root (--expect-root)");
+        gaps_add(
+            &v->gaps, 0, last,
+            "the checkpoint's root is not linked to a trusted root; give that of the last batch as --expect-root");
 }
 
 static void find_gaps(const struct proven *source, const struct found *found, struct gaps *gaps)

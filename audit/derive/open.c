@@ -119,12 +119,13 @@ static bool is_time(const char *text)
     return text && !options_place("to", text, PLACE_TIME, &place, NULL);
 }
 
-/* Proofs are read beside the batches, and a signed root may need a second replay.  So does a checkpoint that
- * is a pin. */
+/* Proofs are read or copied beside the batches, and a signed root may need a second replay.  So does a
+ * checkpoint that is a pin. */
 static bool may_be_read_twice(const struct input *in)
 {
     struct dsdn_genesis genesis;
-    const bool wants_proofs = in->plan.reads_proofs || in->plan.from.kind == PLACE_CHECKPOINT;
+    const bool exports = in->plan.errand.kind == ERRAND_COPY && in->options->output;
+    const bool wants_proofs = in->plan.reads_proofs || exports || in->plan.from.kind == PLACE_CHECKPOINT;
     if (dsdn_genesis_decode(&genesis, in->source->genesis.bytes, in->source->genesis.len, NULL))
         return wants_proofs;
     const bool twice = (wants_proofs && genesis.event.da_chain_id.len) ||
@@ -223,9 +224,9 @@ static int open_genesis(struct input *in, const char *given, struct dsdn_error *
                      : dsdn_fail(error, DSDN_E_NOT_FOUND,
                                  "the source contains no genesis; pass it with --genesis");
     const bool blames_source = rc && (own.len || !given);
-    if (!rc) rc = require_genesis(in->options, in->genesis.hash, in->name, error);
+    if (!rc) rc = require_genesis(in->options, in->genesis.hash, input_shown(in), error);
     in->untouched = rc && !blames_source && rc != DSDN_E_WRONG_GENESIS;
-    if (rc) dsdn_error_at(error, in->untouched ? given : in->name, DSDN_NO_OFFSET);
+    if (rc) dsdn_error_at(error, in->untouched ? given : input_shown(in), DSDN_NO_OFFSET);
     return rc;
 }
 
@@ -237,7 +238,7 @@ static int check_known(const struct input *in, struct dsdn_error *error)
     if (in->catalogue != catalogue_default() || profile.len < strlen(phantom) ||
         memcmp(profile.bytes, phantom, strlen(phantom)) != 0)
         return DSDN_OK;
-    return dsdn_fail_at(error, DSDN_E_UPGRADE_REQUIRED, in->name, DSDN_NO_OFFSET,
+    return dsdn_fail_at(error, DSDN_E_UPGRADE_REQUIRED, input_shown(in), DSDN_NO_OFFSET,
                         "this is a Phantom log, and this program was built without Phantom");
 }
 

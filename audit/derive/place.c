@@ -29,6 +29,14 @@ static bool is_proven_height(const struct input *in, const struct place *to)
     return to->kind == PLACE_HEIGHT && proven_whole(in->da) && in->da->complete >= to->number;
 }
 
+/* As the start, it means all that was not posted before it, so that adjacent periods leave no gap.  Up to the
+ * first proven height, the origins show the same. */
+static bool starts_at_proven_height(const struct input *in, const struct place *from)
+{
+    return from->kind == PLACE_HEIGHT && proven_whole(in->da) && from->number > in->da->start &&
+           (in->da->opened_next || !in->plan.reads_stored);
+}
+
 /* The bar, which the caller checks, keeps a source without proofs from passing by this. */
 static bool takes_signed(const struct input *in)
 {
@@ -85,6 +93,7 @@ static bool covers_start(const struct input *in, const struct place *from, uint6
     uint64_t mark;
     if (!first || from->kind == PLACE_NONE || from->kind == PLACE_CHECKPOINT) return true;
     if (!needs_search(from)) return first <= from->number;
+    if (starts_at_proven_height(in, from)) return first < in->da->opened_next;
     return !read_mark(in, first - 1, from->kind, &mark, NULL) && mark < from->number;
 }
 
@@ -196,7 +205,7 @@ static int no_batches(const struct input *in, const struct place *place, bool en
 {
     char time[48];
     if (place->kind == PLACE_HEIGHT)
-        return dsdn_fail_at(error, DSDN_E_NOT_FOUND, in->name, DSDN_NO_OFFSET,
+        return dsdn_fail_at(error, DSDN_E_NOT_FOUND, input_shown(in), DSDN_NO_OFFSET,
                             "no batch has an origin at height %" PRIu64 " or %s", place->number,
                             end ? "below" : "above");
     event_batch_time(in->catalogue, place->number, time, sizeof time);
@@ -242,6 +251,14 @@ static int resolve(struct input *in, struct place *place, bool end, bool must_co
     }
     if (end && is_proven_height(in, place)) {
         *place = (struct place){in->da->next ? PLACE_SEQUENCE : PLACE_NONE, in->da->next - 1, NULL};
+        return DSDN_OK;
+    }
+    if (!end && starts_at_proven_height(in, place)) {
+        if (!in->da->opened_next || in->da->opened_next > source_end(in))
+            return dsdn_fail(error, DSDN_E_NOT_FOUND,
+                             "the range has no batch that the proofs show at height %" PRIu64 " or above",
+                             place->number);
+        *place = (struct place){PLACE_SEQUENCE, in->da->opened_next - 1, NULL};
         return DSDN_OK;
     }
     if (in->source->count == UINT64_MAX)

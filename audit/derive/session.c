@@ -98,7 +98,7 @@ static int seek(struct session *s, struct dsdn_error *error)
     const uint64_t next = session_next(s);
     if (source->first > next)
         return dsdn_fail_at(
-            error, DSDN_E_INCOMPLETE, s->input->name, DSDN_NO_OFFSET,
+            error, DSDN_E_INCOMPLETE, input_shown(s->input), DSDN_NO_OFFSET,
             "the source starts at batch %llu; pass a checkpoint of the preceding state with --from checkpoint:FILE",
             (unsigned long long)source->first);
     bool behind = source->count != UINT64_MAX && next >= source->first + source->count;
@@ -207,7 +207,7 @@ int session_reaches(const struct session *s, uint64_t end, struct dsdn_error *er
         return dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->checkpoint, DSDN_NO_OFFSET,
                             "batch %llu is before the checkpoint, which has the state after batch %llu", (unsigned long long)(end - 1),
                             (unsigned long long)(s->begin - 1));
-    return dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->input->name, DSDN_NO_OFFSET,
+    return dsdn_fail_at(error, DSDN_E_NOT_FOUND, input_shown(s->input), DSDN_NO_OFFSET,
                         "batch %llu is not in the source, which starts at batch %llu",
                         (unsigned long long)(end - 1), (unsigned long long)s->begin);
 }
@@ -215,7 +215,7 @@ int session_reaches(const struct session *s, uint64_t end, struct dsdn_error *er
 int session_arrived(const struct session *s, uint64_t end, struct dsdn_error *error)
 {
     if (end == UINT64_MAX || session_next(s) >= end) return DSDN_OK;
-    return dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->input->name, DSDN_NO_OFFSET,
+    return dsdn_fail_at(error, DSDN_E_NOT_FOUND, input_shown(s->input), DSDN_NO_OFFSET,
                         "batch %llu is not in the source, which ends before batch %llu",
                         (unsigned long long)(end - 1), (unsigned long long)session_next(s));
 }

@@ -85,6 +85,12 @@ struct input {
 typedef int input_derivation(const char *argument, const char *directory, struct dsdn_error *error);
 void input_add_derivation(const char *prefix, input_derivation *derive);
 
+/* For messages.  A ticket may be secret. */
+static inline const char *input_shown(const struct input *in)
+{
+    return in->plan.source == SOURCE_TICKET ? "the ticket" : in->name;
+}
+
 /* ---- open.c ---- */
 
 enum source_kind source_kind_of(const char *name);

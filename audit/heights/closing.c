@@ -26,6 +26,8 @@ int closing_begin(struct closing *c, const struct input *in, struct dsdn_follow 
     dsdn_follow_status(follow, &log);
     *c = (struct closing){.end = UINT64_MAX, .first = log.first, .settled = log.settled};
     if (!in->temporary) c->saved = finality_open(in->dir, log.settled);
+    if (in->plan.from.kind == PLACE_HEIGHT && in->plan.from.number > dsdn_follow_want(follow))
+        c->from_height = in->plan.from.number;
     if (in->plan.to.kind != PLACE_HEIGHT) c->to = in->plan.to; /* the source ends at a height by itself */
     if (c->to.kind == PLACE_SEQUENCE && c->to.number < UINT64_MAX) c->end = c->to.number + 1;
     return must_find_end(c) && log.next > log.first ? search_saved_log(c, follow, log.next, error) : DSDN_OK;
@@ -44,9 +46,14 @@ void closing_event(struct closing *c, const struct dsdn_follow_event *e)
     if (e->kind == DSDN_FOLLOW_ROLLED_BACK) c->end = UINT64_MAX;
 }
 
-void closing_height(struct closing *c, const struct dsdn_follow *follow, const struct da_facts *facts)
+void closing_height(struct closing *c, const struct dsdn_follow *follow, struct da_facts *facts)
 {
     struct dsdn_follow_status now;
+    if (c->from_height && dsdn_follow_want(follow) >= c->from_height) {
+        dsdn_follow_status(follow, &now);
+        facts->opened_next = now.next + 1;
+        c->from_height = 0;
+    }
     if ((!c->to.kind && !c->saved) || dsdn_follow_settled(follow) == c->settled) return;
     dsdn_follow_status(follow, &now);
     const struct finality f = {.first = c->settled,

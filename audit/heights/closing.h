@@ -12,6 +12,7 @@
 
 struct closing {
     struct place to;      /* a sequence or a time; NONE: the period stays open */
+    uint64_t from_height; /* of --from, until the follower has come to it; otherwise 0 */
     uint64_t end;         /* the first batch after the period; UINT64_MAX: none has been seen */
     uint64_t first;       /* of the follower's log */
     uint64_t settled;     /* as of the last height */
@@ -27,7 +28,7 @@ void closing_end(struct closing *c);
 
 /* For each event of the follower, and then for the height. */
 void closing_event(struct closing *c, const struct dsdn_follow_event *event);
-void closing_height(struct closing *c, const struct dsdn_follow *follow, const struct da_facts *facts);
+void closing_height(struct closing *c, const struct dsdn_follow *follow, struct da_facts *facts);
 
 /* Whether following may stop. */
 bool closing_is_done(const struct closing *c);

@@ -58,7 +58,7 @@ static void choose_route(const struct input *in, struct dsdn_follow *follow,
     struct trust saved;
     struct dsdn_origin start;
     struct dsdn_follow_status log;
-    const struct place to = in->plan.to;
+    const struct place from = in->plan.from, to = in->plan.to;
     dsdn_follow_status(follow, &log);
     dsdn_follow_anchor(follow, &start.height, start.hash);
     const enum trust_file_state record = trust_file_load(in->dir, &saved);
@@ -73,6 +73,8 @@ static void choose_route(const struct input *in, struct dsdn_follow *follow,
     d->has_last_resort = to.kind != PLACE_HEIGHT || last + 1 >= log.want;
     if (!o->follow && to.kind == PLACE_HEIGHT && (last < followed || !d->has_last_resort))
         turn(d, ROUTE_ASIDE, "goes beyond --to");
+    else if (!o->follow && from.kind == PLACE_HEIGHT && from.number > log.start && from.number <= log.want)
+        turn(d, ROUTE_ASIDE, "does not record which batches precede the height of --from");
     else if (audits_once && o->trusted_state && !starts_from(follow, log.first, o->trusted_state))
         turn(d, ROUTE_ASIDE, "does not start from this --trusted-state");
     else if (!recalled && had_record)

@@ -115,7 +115,7 @@ static void choose_skip(const struct audit_options *o, struct audit_plan *p)
     const bool shows_period =
         p->errand.sees_batches || o->receipts || o->reexecute || o->events_out || o->fingerprint;
     p->can_resume = !takes_nothing_on_trust && !o->key && o->repeat <= 1 && !o->preconfirmation &&
-                    !o->receipts && !o->reexecute && !o->follow;
+                    !o->receipts && !o->reexecute && !o->follow && p->from.kind != PLACE_HEIGHT;
     if (o->verify && !takes_nothing_on_trust && !needs_every_state && p->from.kind != PLACE_CHECKPOINT)
         p->skip = shows_period ? SKIP_TO_PERIOD : SKIP_ALL;
 }
@@ -161,6 +161,7 @@ static bool gains_from_head_start(const struct audit_options *o, const struct au
     const bool has_period = p->from.kind > PLACE_GENESIS || o->to;
     const bool adds_replay = !has_period && !p->errand.needs_replay && (p->skip != SKIP_ALL || o->root_every);
     if (o->follow || o->resume || o->given || p->errand.brings_ranges) return false;
+    if (p->from.kind == PLACE_HEIGHT) return false; /* one follower must pass that height */
     return jobs > (adds_replay ? 2 : 1) && source_is_network(p->source) && p->source != SOURCE_NODE;
 }
 

@@ -262,12 +262,12 @@ static void tell_source(const struct why *w, struct dsdn_text *t, const struct d
         const uint8_t *receipt = event ? op->payload : c->key + SUBJECT_AT;
         why_money_receipt(dsdn_engine_state(w->q.session.engine), receipt, t);
         dsdn_hex_encode(receipt, 32, hex);
-        dsdn_text_format(t, "    for this receipt:  dsdn-replay why '%s' --table receipt --key %s%s%s\n", o->arguments.items[0], hex, option, level);
+        dsdn_text_format(t, "    for this receipt:  dsdn-replay why '%s' --table receipt --key %s%s%s\n", input_shown(&w->q.input), hex, option, level);
     } else if (event && (op->event == dsdn_EVENT_rent_collected || op->event == dsdn_EVENT_reward_collected) &&
                w->q.row.table == dsdn_TABLE_receipt) {
         dsdn_hex_encode(p->bundles[bundle].bundle.author, 32, hex);
         dsdn_text_format(t, "    earned by these:   dsdn-replay inspect '%s' --where 'type == ReplicaAdded && author == %s'%s%s\n",
-                         o->arguments.items[0], hex, option, level);
+                         input_shown(&w->q.input), hex, option, level);
     }
 }
 

@@ -223,6 +223,43 @@ static void only_a_final_successor_closes_a_period(void **state)
     succeeds(audit_replay, VERIFYING("period", .to = time));
 }
 
+static void periods_by_height_leave_no_gap(void **state)
+{
+    static const enum kind kinds[] = {NODE, PEERS, DAYS, RECORDING, DATA};
+    (void)state;
+    for (size_t k = 0; k < COUNT(kinds); k++)
+        for (unsigned height = 8; height < LAST; height += 7) {
+            const char *source = offer(kinds[k], HEAD);
+            succeeds(audit_replay, VERIFYING(source, .to = formatted("height:%u", height)));
+            const json_int_t last_seq = json_integer_value(member("last_seq"));
+            for (int run = 0; run < 2; run++) { /* the second one finds saved progress */
+                succeeds(audit_replay, VERIFYING(source, .from = formatted("height:%u", height + 1),
+                                                 .state = formatted("heights%zu", k)));
+                has_number("first_seq", last_seq + 1);
+                succeeds(audit_inspect,
+                         ON(source, .genesis = "genesis", .from = formatted("height:%u", height + 1),
+                            .format = "json", .state = formatted("index%zu", k)));
+                assert_true(strtoll(json_string_value(member("0.seq")), NULL, 10) > last_seq);
+            }
+        }
+}
+
+static void an_export_of_a_pipe_keeps_its_proofs(void **state)
+{
+    (void)state;
+    succeeds(audit_export, ON(piped(DSDN_SOURCE_DIR "/tests/released/recorded.dsdn"), .output = "from-pipe"));
+    succeeds(audit_replay,
+             ON("from-pipe", .verify = true, .genesis = DSDN_SOURCE_DIR "/tests/released/genesis.json"));
+    says("canonical");
+}
+
+static void no_message_shows_a_ticket(void **state)
+{
+    (void)state;
+    fails(audit_query, ASKING(offer(PEERS, HEAD), .at = "seq:9999"), DSDN_E_NOT_FOUND, "");
+    assert_string_equal(last.error.file, "the ticket");
+}
+
 /* The clock is one block after TOP, and three days are 36 blocks. */
 static void a_live_source_that_has_stopped_is_incomplete(void **state)
 {
@@ -343,6 +380,9 @@ int main(void)
         cmocka_unit_test(without_proofs_nothing_is_answered_unasked),
         cmocka_unit_test(pruned_proofs_are_followed_from_a_checkpoint),
         cmocka_unit_test(only_a_final_successor_closes_a_period),
+        cmocka_unit_test(periods_by_height_leave_no_gap),
+        cmocka_unit_test(an_export_of_a_pipe_keeps_its_proofs),
+        cmocka_unit_test(no_message_shows_a_ticket),
         cmocka_unit_test(a_live_source_that_has_stopped_is_incomplete),
         cmocka_unit_test(any_source_far_behind_a_witness_is_incomplete),
         cmocka_unit_test(a_hash_names_the_network_of_each_source_that_has_a_genesis),

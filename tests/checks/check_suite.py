@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -36,7 +37,7 @@ class Suite(unittest.TestCase):
         self.work = Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, self.work)
         self.tree, self.trace, self.rows = self.work / "tree", self.work / "trace", {}
-        self.env = {"PATH": "/usr/bin:" + os.environ["PATH"], "HOME": str(self.work), "TRACE": str(self.trace)}
+        self.env = {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": str(self.work), "TRACE": str(self.trace)}
         shutil.copytree(ROOT / "scripts/suite", self.tree / "scripts/suite")
         scripts = [f"scripts/{name}" for name in ("test", "build", "jobs", "toolchains")]
         for path in ".ci/run", ".gitignore", *scripts, "tests/tiers.cmake", "tests/support/scratch.sh":

@@ -27,5 +27,5 @@ succeeds "$small" fixture check "$source_dir/replay-fixtures"
 
 refuses 1 "left out of this build" "$small" serve log.dsdn
 refuses 1 "left out of this build" "$small" query log.dsdn --table node --format sqlite -o nodes.db
-refuses 1 "left out of this build" "$small" --verify quorum:127.0.0.1:1
+refuses 1 "left out of this build" "$small" --verify quorum:127.0.0.1:1 --genesis "$source_dir/tests/released/genesis.json"
 refuses 1 "left out of this build" "$small" --verify dsdnticketaaaa

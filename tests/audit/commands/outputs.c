@@ -619,8 +619,7 @@ static void each_command_reports_how_far_it_is(void **state)
         if (step.total != BATCHES || rows[i].function == audit_whatif) continue;
         o.arguments.items[rows[i].function == audit_audit] = piped("log");
         succeeds(rows[i].function, o);
-        const bool is_copy = rows[i].function == audit_export || rows[i].function == audit_diff;
-        assert_int_equal(step.total, is_copy ? 0 : BATCHES); /* the others copy the pipe, to look for proofs */
+        assert_int_equal(step.total, rows[i].function == audit_diff ? 0 : BATCHES); /* or the pipe is copied first */
     }
 }
 
