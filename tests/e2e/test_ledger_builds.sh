@@ -21,7 +21,9 @@ replay() { # ARGUMENT...: on the log of $build, whose rules only the native one 
     [ "$build" != native ] || module=(--catalogue native-2.so)
     dsdn-replay "$@" "$build.dsdn" "${module[@]}" --jobs 1 --quiet 2>err || fail "$build: dsdn-replay $*: $(cat err)" >&2
 }
-outcomes() { replay inspect --where 'type != "RulesPublished"' --format ndjson "$@"; }
+# A transaction's ID depends on the genesis, and so on the module.
+without_ids() { sed -E 's/,"transaction_id":[^,}]*//; s/,[0-9a-f]{64}(,[^,]*,,,,)$/,\1/'; }
+outcomes() { replay inspect --where 'type != "RulesPublished"' --format ndjson "$@" | without_ids; }
 same() { cmp -s "$1" "$2" || fail "$1 and $2 differ: $(diff "$1" "$2" | head -c 1000)"; }
 
 play_with_restarts() {
@@ -43,7 +45,7 @@ for build in "${builds[@]}"; do
     replay --verify --json --require authorised >"$build.report"
     jq '{events, rejected, invariants, root: .roles.market}' "$build.report" >"$build.summary"
     outcomes >"$build.outcomes"
-    replay statement --require authorised --account "$(head -1 "$build.outcomes" | jq -r .author)" --format csv >"$build.statement"
+    replay statement --require authorised --account "$(head -1 "$build.outcomes" | jq -r .author)" --format csv | without_ids >"$build.statement"
     # The last cell names the build's own module, file and root.
     says "expect-root $(jq -r .root "$build.report")" "$build.statement"
     sed -i '$s/; rules 2, module .*//' "$build.statement"
