@@ -251,8 +251,7 @@ static void a_checkpoint_must_be_confirmed(void **state)
     PASSES(AUTHORISED, from_a_checkpoint(), without_celestia(), source.base.kind = BASE_TRUSTED_STATE);
     FAILS(INCOMPLETE, NONE, "as --expect-root", from_a_checkpoint(), without_celestia());
     FAILS(INCOMPLETE, NONE, "as --expect-root", from_a_checkpoint(), unproven_are_read_from(NEXT - 1));
-    FAILS(INCOMPLETE, NONE, "as --expect-root", from_a_checkpoint(), da.closed_end = NEXT,
-          da.root[0] = 0);
+    FAILS(INCOMPLETE, NONE, "as --expect-root", from_a_checkpoint(), da.closed_end = NEXT, da.root[0] = 0);
     FAILS(INCOMPLETE, NONE, "as --expect-root", from_a_checkpoint(), da.next++);
     FAILS(UNVERIFIED, NONE, "INCOMPLETE", from_a_checkpoint(), cosigners_say(DSDN_E_UNVERIFIED));
     FAILS(IO, NONE, "NOT CHECKED", from_a_checkpoint(), asked.pins = PIN_SET(PIN_COSIGNERS),

@@ -227,11 +227,13 @@ static void periods_by_height_leave_no_gap(void **state)
 {
     static const enum kind kinds[] = {NODE, PEERS, DAYS, RECORDING, DATA};
     (void)state;
-    for (size_t k = 0; k < COUNT(kinds); k++)
+    for (size_t k = 0; k < COUNT(kinds); k++) {
+        const char *source = offer(kinds[k], HEAD);
         for (unsigned height = 8; height < LAST; height += 7) {
-            const char *source = offer(kinds[k], HEAD);
             succeeds(audit_replay, VERIFYING(source, .to = formatted("height:%u", height)));
             const json_int_t last_seq = json_integer_value(member("last_seq"));
+            succeeds(audit_inspect, ON(source, .genesis = "genesis", .to = formatted("height:%u", height),
+                                       .state = formatted("index%zu", k)));
             for (int run = 0; run < 2; run++) { /* the second one finds saved progress */
                 succeeds(audit_replay, VERIFYING(source, .from = formatted("height:%u", height + 1),
                                                  .state = formatted("heights%zu", k)));
@@ -242,6 +244,7 @@ static void periods_by_height_leave_no_gap(void **state)
                 assert_true(strtoll(json_string_value(member("0.seq")), NULL, 10) > last_seq);
             }
         }
+    }
 }
 
 static void an_export_of_a_pipe_keeps_its_proofs(void **state)

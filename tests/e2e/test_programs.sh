@@ -45,7 +45,7 @@ int main(void)
     for (;;) continue;
 }
 END
-cc -O1 -static -o tool tool.c || fail "compiling"
+cc -O1 -static -s -o tool tool.c || fail "compiling"
 cc -O1 -o dynamic tool.c || fail "compiling"
 for word in "add 20 22" "crash" "loop" "fork" "write" "wait 4"; do echo "$word" >"${word%% *}"; done
 
