@@ -22,7 +22,7 @@ replay() { # ARGUMENT...: on the log of $build, whose rules only the native one 
     dsdn-replay "$@" "$build.dsdn" "${module[@]}" --jobs 1 --quiet 2>err || fail "$build: dsdn-replay $*: $(cat err)" >&2
 }
 # A transaction's ID depends on the genesis, and so on the module.
-without_ids() { sed -E 's/,"transaction_id":[^,}]*//; s/,[0-9a-f]{64}(,[^,]*,,,,)$/,\1/'; }
+without_ids() { sed -E 's/,"transaction_id":[^,}]*//; s/,[0-9a-f]{64}(,[^,]*,[^,]*,[^,]*,[^,]*,[^,]*)$/,\1/'; }
 outcomes() { replay inspect --where 'type != "RulesPublished"' --format ndjson "$@" | without_ids; }
 same() { cmp -s "$1" "$2" || fail "$1 and $2 differ: $(diff "$1" "$2" | head -c 1000)"; }
 
