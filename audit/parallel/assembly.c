@@ -51,7 +51,9 @@ int assembly_open(struct assembly *a, const struct division *d, enum anchor_kind
     a->evidence = (struct evidence_file){.dir = d->log_dir, .conduct = &a->cases, .headers = &a->headers};
     memcpy(a->evidence.genesis, in->genesis.hash, 32);
     if (module) memcpy(a->evidence.module, module->hash, 32);
-    a->snapshots = (struct series){.rules = {&in->genesis, in->catalogue, DSDN_CHECK_ALL}, .dir = d->log_dir};
+    a->snapshots = (struct series){
+        .rules = {.genesis = &in->genesis, .catalogue = in->catalogue, .checks = DSDN_CHECK_ALL},
+        .dir = d->log_dir};
     int rc = open_log(a, error);
     if (!rc && module) rc = dsdn_follow_module_set(&dsdn_io_system, d->log_dir, module->hash, error);
     if (!rc) a->finality = finality_open(d->log_dir, 0);
