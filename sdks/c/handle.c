@@ -143,11 +143,12 @@ const char *dsdn_sdk_version(void)
 static bool start_thread(struct dsdn_sdk *sdk)
 {
     pthread_attr_t attributes;
-    sigset_t all;
+    sigset_t all, before;
     if (pthread_attr_init(&attributes)) return false;
     sigfillset(&all);
-    bool started = !pthread_attr_setstacksize(&attributes, STACK_BYTES) && !pthread_attr_setsigmask_np(&attributes, &all) &&
-                   !pthread_create(&sdk->thread, &attributes, serve, sdk);
+    pthread_sigmask(SIG_SETMASK, &all, &before); /* sanitizers ignore a mask in the attributes */
+    bool started = !pthread_attr_setstacksize(&attributes, STACK_BYTES) && !pthread_create(&sdk->thread, &attributes, serve, sdk);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
     pthread_attr_destroy(&attributes);
     return started;
 }
