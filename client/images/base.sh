@@ -172,8 +172,8 @@ make_wasi() {
     libc=$(sed -n '/\/libc\.so/p' <<<"$needed")
     while read -r file; do
         case $file in
-        */../*) install -D "$file" "root${libc%/*}/${file##*/}" ;; # found by a relative run path, which leads elsewhere in the base
-        ?*) install -D "$file" "root$file" ;;
+        */ld-linux*) install -D "$file" "root$file" ;;
+        ?*) install -D "$file" "root${libc%/*}/${file##*/}" ;; # the base has neither this machine's run paths nor its ld.so.conf
         esac
     done <<<"$needed"
 }
