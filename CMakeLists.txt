@@ -93,7 +93,7 @@ if(DSDN_PROGRAMS OR DSDN_REPLAY_ONLY) # for wabt's type checker and toml++, and 
   set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
   set(CMAKE_CXX_STANDARD_REQUIRED ON)
   if(NOT DSDN_SANITIZE) # the compiler's library can be newer than that of the system on which a package is installed
-    add_link_options($<$<LINK_LANGUAGE:CXX>:-static-libstdc++>)
+    add_link_options($<$<AND:$<LINK_LANGUAGE:CXX>,$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>>:-static-libstdc++>)
   endif()
 endif()
 
