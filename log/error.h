@@ -30,6 +30,8 @@
       "A log directory can have only one writer. Stop the other process. Reading needs no lock.")                  \
     X(7, AGAIN, 2, "not available yet; the same call may succeed later", "Wait for more input and retry.")         \
     X(8, EXISTS, 2, "the output already exists", "Choose another name or remove the file.")                        \
+    X(9, ROLLED_BACK, 2, "the log was rolled back while it was being read",                                        \
+      "Its writer replaced batches that were not final yet. Nothing is damaged. Run the command again.")           \
     X(20, MALFORMED, 4, "the data cannot be parsed",                                                               \
       "The data at the given offset violates the format (docs/formats/). Restore the file from its source. If "    \
       "all its checksums are correct, the batch was written this way and is invalid.")                             \

@@ -1,7 +1,7 @@
 /* Signing keys whose secret is outside the process, such as in a hardware security module.
  *
  * An external key is a struct dsdn_sign_key like any other, and can be copied.  The first 32 bytes of its `secret` are not the seed
- * but a local secret: it can make choices unpredictable, but cannot sign or decrypt.  The other 32 bytes identify the signer. */
+ * but a local secret: it can make choices unpredictable, but cannot sign or decrypt. */
 #ifndef DSDN_LOG_EXTERNAL_KEY_H
 #define DSDN_LOG_EXTERNAL_KEY_H
 
@@ -15,9 +15,6 @@ struct dsdn_external_signer {
 
 void dsdn_external_key_init(struct dsdn_sign_key *key, const uint8_t public_key[32], const uint8_t local_secret[32],
                             struct dsdn_external_signer *signer);
-
-/* Returns NULL for a key that has its seed. */
-struct dsdn_external_signer *dsdn_external_signer_of(const struct dsdn_sign_key *key);
 
 /* Returns USAGE for an external key.  Call it before any use of the seed; `purpose` completes "it cannot ...". */
 int dsdn_key_require_seed(const struct dsdn_sign_key *key, const char *purpose, struct dsdn_error *error);

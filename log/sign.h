@@ -18,10 +18,13 @@
 #define DSDN_KEY_LEN       32u
 #define DSDN_SIGNATURE_LEN 64u
 
+struct dsdn_external_signer;
+
 /* A signing key: 32-byte seed (RFC 8032) with its expanded form.  Wipe with dsdn_sign_wipe. */
 struct dsdn_sign_key {
     uint8_t public_key[32];
     uint8_t secret[64]; /* seed || public key, libsodium's layout */
+    struct dsdn_external_signer *signer; /* if not NULL, it holds the seed, and `secret` begins with a local secret */
 };
 
 /* dsdn_sign_self_test checks libsodium and the back ends in use against known verdicts (edge vectors, the P +

@@ -25,7 +25,7 @@ static bool derive_key(const struct dsdn_sign_key *user, struct dsdn_sign_key *k
 {
     static const uint8_t tag[] = "DSDN-workloads-v1";
     uint8_t seed[32];
-    if (dsdn_external_signer_of(user)) return false;
+    if (user->signer) return false;
     crypto_generichash(seed, sizeof seed, tag, sizeof tag - 1, user->secret, 32);
     dsdn_sign_key_from_seed(key, seed);
     sodium_memzero(seed, sizeof seed);

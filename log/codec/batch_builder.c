@@ -92,7 +92,7 @@ int dsdn_batch_builder_event(struct dsdn_batch_builder *b, uint16_t type, uint8_
 /* Only an external key can fail.  The others go through dsdn_sign, which simulations replace with something faster. */
 static int sign(const struct dsdn_sign_key *key, const uint8_t digest[32], uint8_t signature[64], struct dsdn_error *error)
 {
-    if (dsdn_external_signer_of(key)) return dsdn_sign_message(key, digest, 32, signature, error);
+    if (key->signer) return dsdn_sign_message(key, digest, 32, signature, error);
     dsdn_sign(key, digest, signature);
     return DSDN_OK;
 }

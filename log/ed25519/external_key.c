@@ -3,43 +3,25 @@
 #include <sodium.h>
 #include <string.h>
 
-/* The second half of `secret`, where other keys repeat their public key.  The layout of struct dsdn_sign_key is released. */
-struct reference {
-    char tag[24];
-    struct dsdn_external_signer *signer;
-};
-_Static_assert(sizeof(struct reference) <= 32, "it must fit into half of dsdn_sign_key.secret");
-
-#define TAG "dsdn/external-signer/1"
-
 static void (*on_failure)(const struct dsdn_error *error);
 
 void dsdn_external_key_init(struct dsdn_sign_key *key, const uint8_t public_key[32], const uint8_t local_secret[32],
                             struct dsdn_external_signer *signer)
 {
-    const struct reference reference = {TAG, signer};
-    memset(key, 0, sizeof *key);
+    *key = (struct dsdn_sign_key){.signer = signer};
     memcpy(key->public_key, public_key, 32);
     memcpy(key->secret, local_secret, 32);
-    memcpy(key->secret + 32, &reference, sizeof reference);
-}
-
-struct dsdn_external_signer *dsdn_external_signer_of(const struct dsdn_sign_key *key)
-{
-    struct reference reference;
-    memcpy(&reference, key->secret + 32, sizeof reference);
-    return memcmp(reference.tag, TAG, sizeof TAG) == 0 ? reference.signer : NULL;
 }
 
 int dsdn_key_require_seed(const struct dsdn_sign_key *key, const char *purpose, struct dsdn_error *error)
 {
-    if (!dsdn_external_signer_of(key)) return DSDN_OK;
+    if (!key->signer) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "the key is held by an external signer, which only signs: it cannot %s", purpose);
 }
 
 int dsdn_sign_message(const struct dsdn_sign_key *key, const void *message, size_t len, uint8_t signature[64], struct dsdn_error *error)
 {
-    struct dsdn_external_signer *signer = dsdn_external_signer_of(key);
+    struct dsdn_external_signer *signer = key->signer;
     if (!signer) {
         (void)crypto_sign_detached(signature, NULL, message, len, key->secret);
         return DSDN_OK;

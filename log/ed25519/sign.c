@@ -203,6 +203,7 @@ bool dsdn_verify(struct dsdn_key_cache *cache, const uint8_t public_key[32], con
 void dsdn_sign_key_from_seed(struct dsdn_sign_key *key, const uint8_t seed[32])
 {
     crypto_sign_seed_keypair(key->public_key, key->secret, seed);
+    key->signer = NULL;
 }
 
 void dsdn_sign_wipe(struct dsdn_sign_key *key)

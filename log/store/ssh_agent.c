@@ -287,7 +287,7 @@ int dsdn_agent_key(const char *socket_path, const uint8_t public_key[32], const 
 
 const char *dsdn_agent_socket_of(const struct dsdn_sign_key *key)
 {
-    const struct dsdn_external_signer *signer = dsdn_external_signer_of(key);
+    const struct dsdn_external_signer *signer = key->signer;
     return signer && signer->sign == sign ? ((const struct agent *)signer)->address.sun_path : NULL;
 }
 

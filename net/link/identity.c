@@ -43,7 +43,7 @@ static bool set_parameters(SSL_CTX *context)
 static bool set_certificate(SSL_CTX *context, const struct dsdn_sign_key *key, const uint8_t der[CERTIFICATE_LEN])
 {
     EVP_PKEY *secret =
-        dsdn_external_signer_of(key) ? external_tls_key(key) : EVP_PKEY_new_raw_private_key_ex(library, "ED25519", NULL, key->secret, 32);
+        key->signer ? external_tls_key(key) : EVP_PKEY_new_raw_private_key_ex(library, "ED25519", NULL, key->secret, 32);
     bool ok = secret && SSL_CTX_use_certificate_ASN1(context, CERTIFICATE_LEN, der) && SSL_CTX_use_PrivateKey(context, secret);
     EVP_PKEY_free(secret);
     return ok;

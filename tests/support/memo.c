@@ -58,6 +58,7 @@ WRAP(void, dsdn_sign_key_from_seed, (struct dsdn_sign_key *key, const uint8_t se
     memcpy(call.in, seed, 32);
     if (recall(&call, key->secret, 64)) {
         memcpy(key->public_key, key->secret + 32, 32);
+        key->signer = NULL;
         return;
     }
     __real_dsdn_sign_key_from_seed(key, seed);
