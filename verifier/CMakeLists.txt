@@ -114,12 +114,10 @@ endforeach()
 set(link ${clang} -mexec-model=reactor -Wl,--stack-first,-z,stack-size=2097152,--max-memory=4294967296,--fatal-warnings,--error-limit=0
          -Wl,--export=malloc,--export=free,--allow-undefined-file=${CMAKE_CURRENT_SOURCE_DIR}/absent.txt)
 set(stripped -Wl,--strip-all,--compress-relocations)
-# Programs that were written for two modules may name verifier-ledgers.wasm.
-add_custom_command(OUTPUT dist/verifier.wasm dist/verifier-ledgers.wasm DEPENDS ${objects} absent.txt VERBATIM
+add_custom_command(OUTPUT dist/verifier.wasm DEPENDS ${objects} absent.txt VERBATIM
                    COMMAND ${CMAKE_COMMAND} -E make_directory dist
                    COMMAND ${link} ${objects} -Wl,--strip-debug -o named.wasm
-                   COMMAND ${link} ${objects} ${stripped} -o dist/verifier.wasm
-                   COMMAND ${CMAKE_COMMAND} -E copy dist/verifier.wasm dist/verifier-ledgers.wasm)
+                   COMMAND ${link} ${objects} ${stripped} -o dist/verifier.wasm)
 
 set(api index.js index.d.ts node.js verify.js package.json)
 list(TRANSFORM api PREPEND ${root}/sdks/node/browser/)

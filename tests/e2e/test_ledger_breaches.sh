@@ -8,6 +8,6 @@ needs wasi python3
 work=$(in_memory) dist=$(realpath "$1")/../verifier/dist
 trap clean_up EXIT
 
-can_run "the browser verifier" node "$dist/verifier-ledgers.wasm" || dist=
+can_run "the browser verifier" node "$dist/verifier.wasm" || dist=
 VERIFIER=$dist python3 -B "$tests_folder/matrix/breaches.py" "$1" "$work" "${@:2}" || fail "a history has failed"
 exit $failed

@@ -69,7 +69,7 @@ ends 0 dsdn-replay fixture fuzz --catalogue c-1.wasm --catalogue c-2.wasm --seed
 says 'migration to rules 2'
 
 dist=$bin/../verifier/dist
-can_run "the browser verifier" node "$dist/verifier-ledgers.wasm" || exit $failed
+can_run "the browser verifier" node "$dist/verifier.wasm" || exit $failed
 untimed() { jq 'del(.seconds, .events_per_second, .peak_rss_bytes, .apply_cpu_seconds)'; }
 succeeds archive_cut short-c.dsdn short-forged.dsdn 0 0 2
 succeeds ledger_log short-mixed.dsdn "$seed" 5000 8 c-1.wasm "${builds[-1]}-2.wasm"
