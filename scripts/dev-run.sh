@@ -50,12 +50,12 @@ else
     bin=$(realpath "$DSDN_BIN")
 fi
 
-# The genesis decides whether there are validators.  They need protocol 4.0.0, and the short periods of a devnet.
+# The genesis decides whether there are validators.  They need the short periods of a devnet.
 has_economy() {
     if [ -s "$dev/genesis.json" ]; then
         [ -e "$dev/faucet.key" ]
     else
-        [[ ${DSDN_ECONOMY:-0} != 0 && ${DSDN_PROTOCOL:-} != [1-3].* && $chain_id = devnet-1 && (-z ${DSDN_BIN:-} || -x $bin/dsdn-validator) ]]
+        [[ ${DSDN_ECONOMY:-0} != 0 && $chain_id = devnet-1 && (-z ${DSDN_BIN:-} || -x $bin/dsdn-validator) ]]
     fi
 }
 validators=
@@ -191,7 +191,7 @@ genesis() { # genesis OPTION...: the network, with its first accounts
     # The log knows a workload for claim_ms: as long as its node keeps the result.
     [[ ${DSDN_PARAMETERS:-} == *claim_ms=* ]] || set -- "$@" --parameter claim_ms=259200000
     # A short bring_ms would mean small chunks, and higher fees than on a public network.
-    [[ ${DSDN_PARAMETERS:-} == *bring_ms=* || ${DSDN_PROTOCOL:-} == [1-5].* ]] || set -- "$@" --parameter bring_ms=259200000
+    [[ ${DSDN_PARAMETERS:-} == *bring_ms=* ]] || set -- "$@" --parameter bring_ms=259200000
     [ -z "${DSDN_PROTOCOL:-}" ] || set -- "$@" --protocol "$DSDN_PROTOCOL"
     for k in ${DSDN_VALIDATOR:-}; do set -- "$@" --validator "$k"; done
     for parameter in ${DSDN_PARAMETERS:-}; do set -- "$@" --parameter "$parameter"; done

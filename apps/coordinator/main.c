@@ -4,6 +4,7 @@
 #include "apps/coordinator/commands.h"
 #include "log/text/env_file.h"
 #include "roles/dsdn.h"
+#include "roles/protocol.h"
 #include "services/coordinator/ceremony.h"
 #include "services/coordinator/description.h"
 #include "services/coordinator/implied.h"
@@ -268,7 +269,7 @@ int main(int argc, char **argv)
         .da_timeout_ms = 30000,
         .host = "127.0.0.1",
         .port = 45831,
-        .network = {.protocol = PROFILE_PROTOCOL_NEWEST, .level = GENESIS_LEVEL_DEFAULT},
+        .network = {.protocol = DSDN_PROTOCOL_NEWEST, .level = GENESIS_LEVEL_DEFAULT},
         .sample.per_bundle = 50,
         .url = "http://127.0.0.1:45831",
         .capacity_gb = 100,

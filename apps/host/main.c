@@ -6,6 +6,7 @@
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
+#include "roles/protocol.h"
 #include "services/host/p2p/peering.h"
 #include "views/operators.h"
 #include "views/tokens.h"
@@ -229,7 +230,7 @@ int main(int argc, char **argv)
                                .power = 10000000 * TOKEN,
                                .expires_ms = UINT64_C(24) * 3600000,
                                .network = {.profile = "mainnet",
-                                           .protocol = PROFILE_PROTOCOL_NEWEST,
+                                           .protocol = DSDN_PROTOCOL_NEWEST,
                                            .level = GENESIS_LEVEL_DEFAULT}};
     (void)signal(SIGPIPE, SIG_IGN);
     return cli_main(&cli, argc, argv, &o);

@@ -190,7 +190,7 @@ static void enlarge_stakes(struct allocation *a, struct genesis_account *rest)
 {
     uint32_t cnt = a->all.validator_cnt;
     uint64_t usual = profile_stake(a->profile, a->base);
-    if (!profile_is_public(a->profile) || dsdn_genesis_version(a->base) < PROFILE_PROTOCOL_GUARDED) return;
+    if (!profile_is_public(a->profile)) return;
     if (cnt <= 5 || a->usual_cnt != cnt || usual >= LARGE_STAKE) return;
     uint64_t most = rest->units / 2 / cnt, more = LARGE_STAKE - usual < most ? LARGE_STAKE - usual : most;
     for (uint32_t i = 0; i < cnt; i++) a->all.validators[i].units += more;

@@ -32,7 +32,7 @@ static void write_draft(const struct genesis_draft *d, struct dsdn_text *out)
     dsdn_text_open(out, '{');
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++) {
         int64_t value = dsdn_genesis_parameter(g, i);
-        if (value != parameters_initial(i, d->profile, dsdn_genesis_version(g), g->chain_profile == DSDN_PROFILE_DEVNET))
+        if (value != parameters_initial(i, d->profile, g->chain_profile == DSDN_PROFILE_DEVNET))
             dsdn_text_member_decimal(out, dsdn_parameters[i].name, (uint64_t)value);
     }
     dsdn_text_close(out, '}');

@@ -6,6 +6,7 @@
 #include "log/key_file.h"
 #include "log/timing/block_time.h"
 #include "roles/dsdn.h"
+#include "roles/protocol.h"
 #include "services/coordinator/entries.h"
 #include "services/coordinator/first_operators.h"
 #include "services/coordinator/resilience.h"
@@ -320,17 +321,22 @@ static int encode(const struct genesis_options *o, const struct profile *profile
     return rc ? rc : accounts_declare(&o->accounts, profile, !o->draft, &g, genesis, error);
 }
 
+int genesis_check_protocol(uint64_t protocol, struct dsdn_error *error)
+{
+    if (!dsdn_protocol_is_outdated(protocol)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "a new network needs protocol %u.0.0 or later, because this release stores no new files on an older one",
+                     (unsigned)(DSDN_PROTOCOL_OLDEST_FULL >> 32));
+}
+
 static int check_profile(const struct genesis_options *o, const struct profile *profile, struct dsdn_error *error)
 {
     const char *wrong = NULL;
     if (o->faucet && !(profile && profile->faucet))
         wrong = "--faucet needs --profile testnet or devnet; on another network, fund a faucet with --account";
-    else if (o->parameters.token_nano_usd && !parameters_follow_tariff(profile, o->protocol))
-        wrong = "--token-usd needs a --profile other than devnet, and protocol version 6.0.0 or later";
+    else if (o->parameters.token_nano_usd && !profile_is_public(profile))
+        wrong = "--token-usd needs a --profile other than devnet";
     else if (!profile)
         wrong = o->draft ? "--draft needs --profile" : NULL;
-    else if (o->protocol < PROFILE_PROTOCOL)
-        wrong = "--profile needs protocol version 4.0.0 or later";
     else if (!level_of(o))
         wrong = "--profile needs --feature-level 1 or 2: level 0 has no tokens";
     else if (profile->chain_profile == DSDN_PROFILE_DEVNET && o->chain_id && profile_of(o->chain_id) != DSDN_PROFILE_DEVNET)
@@ -342,8 +348,6 @@ static int check(const struct genesis_options *o, const struct profile *profile,
 {
     int rc = check_profile(o, profile, error);
     if (rc) return rc;
-    if (level_of(o) == 2 && o->protocol < DSDN_PROTOCOL(2, 0, 0))
-        return dsdn_fail(error, DSDN_E_USAGE, "--feature-level 2 needs protocol version 2");
     if ((o->accounts.balance_cnt || o->accounts.validator_cnt) && !level_of(o))
         return dsdn_fail(error, DSDN_E_USAGE, "%s needs --feature-level 1 or 2: level 0 has no tokens",
                          o->accounts.balance_cnt ? "--account" : "--staked");
@@ -373,6 +377,7 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     struct lists *d = calloc(1, sizeof *d);
     if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     int rc = dsdn_catalogue_version(&dsdn_catalogue, o->protocol, error);
+    if (!rc) rc = genesis_check_protocol(o->protocol, error);
     if (!rc && o->profile) rc = profile_find(o->profile, &profile, error);
     if (!rc && o->committee) rc = roster_read(o->committee, &d->roster, error);
     if (!rc && recovers && profile_is_public(profile) && quorum_size(o, &d->roster.members) < RESILIENCE_MEMBERS_MIN)

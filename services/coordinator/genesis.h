@@ -73,6 +73,9 @@ struct genesis_primary {
 /* Connects to the options' node and reads its newest header, on the node's word: whoever makes a network decides where it begins. */
 int genesis_open_primary(const struct genesis_options *options, struct genesis_primary *primary, struct dsdn_error *error);
 
+/* Refuses an outdated protocol version (roles/protocol.h) for a new storage network. */
+int genesis_check_protocol(uint64_t protocol, struct dsdn_error *error);
+
 /* Refuses unsafe parameter values (sinks/safety/safety.h). */
 int genesis_check_safety(const struct genesis_options *options, const struct dsdn_ev_genesis_declared *g, struct dsdn_error *error);
 

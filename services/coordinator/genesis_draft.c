@@ -3,6 +3,7 @@
 
 #include "log/hash.h"
 #include "log/typed.h"
+#include "services/coordinator/genesis.h"
 #include "sinks/files/output.h"
 
 #include <stdlib.h>
@@ -35,9 +36,12 @@ int genesis_draft_parse(struct genesis_draft *draft, const char *text, size_t le
     if (!rc) rc = dsdn_genesis_parse(&genesis, end, len - line, error); /* with the newline, so that line numbers are right */
     if (rc) return rc;
     const struct dsdn_ev_genesis_declared *g = &genesis.event;
-    if (g->chain_profile != profile->chain_profile || !g->feature_level || dsdn_genesis_version(g) < PROFILE_PROTOCOL) {
+    rc = genesis_check_protocol(dsdn_genesis_version(g), error);
+    if (!rc && (g->chain_profile != profile->chain_profile || !g->feature_level))
+        rc = dsdn_fail(error, DSDN_E_MALFORMED, "the draft's chain_profile or feature_level does not fit the profile %s", name);
+    if (rc) {
         dsdn_genesis_free(&genesis);
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the draft's chain_profile, feature_level or version does not fit the profile %s", name);
+        return rc;
     }
     genesis_draft_init(draft, profile, &genesis);
     return DSDN_OK;

@@ -25,9 +25,6 @@ bool parameters_add(struct parameters *p, const char *text)
 
 #define DAY_MS INT64_C(86400000)
 
-/* Before protocol 6.0.0 a network may have coordinators that do not repair endangered chunks early, so leave_ms is not a day. */
-enum { EAGER_LEAVE_MS = 1200000 };
-
 enum { TOKEN_NANO_USD = 50000000, ROW_PRICE = 1000000 /* 0.01 tokens */, SUBSIDY_CAP_BPS = 2800 };
 
 /* With the prices that follow the tariff.  The tariff raises rent by at most a fifth in each rent_grace_ms. */
@@ -49,23 +46,18 @@ enum { PUBLIC_CHALLENGE_MS = 3 * 3600000 };
 /* The delegation to a validator that replaces a lost one counts after up to two epochs. */
 enum { PUBLIC_EPOCH_MS = 300000 };
 
-static int64_t recommended(const struct dsdn_parameter_desc *rule, uint64_t protocol, bool devnet)
+static int64_t recommended(const struct dsdn_parameter_desc *rule, bool devnet)
 {
     if (devnet) return rule->devnet;
     if (rule == &dsdn_parameters[DSDN_PARAMETER_gas_price_min]) return DSDN_GAS_PRICE_PUBLIC;
     if (rule == &dsdn_parameters[DSDN_PARAMETER_publisher_reward_bps]) return DSDN_PUBLISHER_REWARD_BPS_PUBLIC;
-    if (rule == &dsdn_parameters[DSDN_PARAMETER_committee_seats] && protocol >= DSDN_PROTOCOL(3, 0, 0)) return PUBLIC_SEATS;
+    if (rule == &dsdn_parameters[DSDN_PARAMETER_committee_seats]) return PUBLIC_SEATS;
     bool disputes = rule == &dsdn_parameters[DSDN_PARAMETER_challenge_ms] || rule == &dsdn_parameters[DSDN_PARAMETER_turn_ms];
-    if (disputes && protocol >= DSDN_PROTOCOL(3, 0, 0)) return PUBLIC_CHALLENGE_MS;
-    if (rule == &dsdn_parameters[DSDN_PARAMETER_validator_epoch_ms] && protocol >= DSDN_PROTOCOL(7, 0, 0)) return PUBLIC_EPOCH_MS;
-    if (rule == &dsdn_parameters[DSDN_PARAMETER_leave_ms]) return protocol >= DSDN_PROTOCOL(6, 0, 0) ? DAY_MS : EAGER_LEAVE_MS;
-    if (rule == &dsdn_parameters[DSDN_PARAMETER_subsidy_cap_bps] && protocol >= rule->since) return SUBSIDY_CAP_BPS;
+    if (disputes) return PUBLIC_CHALLENGE_MS;
+    if (rule == &dsdn_parameters[DSDN_PARAMETER_validator_epoch_ms]) return PUBLIC_EPOCH_MS;
+    if (rule == &dsdn_parameters[DSDN_PARAMETER_leave_ms]) return DAY_MS;
+    if (rule == &dsdn_parameters[DSDN_PARAMETER_subsidy_cap_bps]) return SUBSIDY_CAP_BPS;
     return rule->value;
-}
-
-bool parameters_follow_tariff(const struct profile *profile, uint64_t protocol)
-{
-    return profile_is_public(profile) && protocol >= DSDN_PROTOCOL(6, 0, 0);
 }
 
 static void override(const struct parameters *p, int64_t values[DSDN_PARAMETER_CNT])
@@ -116,23 +108,22 @@ static void follow_block_time(const struct parameters *p, int64_t values[DSDN_PA
     if (was_covered && values[lag] > values[window]) values[lag] = values[window] = values[p->chosen[lag] ? lag : window];
 }
 
-static void resolve(const struct parameters *p, const struct profile *profile, uint64_t protocol, bool devnet,
-                    int64_t values[DSDN_PARAMETER_CNT])
+static void resolve(const struct parameters *p, const struct profile *profile, bool devnet, int64_t values[DSDN_PARAMETER_CNT])
 {
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++)
-        if (!profile_setting(profile, i, &values[i])) values[i] = recommended(&dsdn_parameters[i], protocol, devnet);
-    if (!devnet && protocol >= PROFILE_PROTOCOL_GUARDED) limit_costs(profile, values);
-    if (!devnet && profile && protocol >= PROFILE_PROTOCOL_GUARDED) shorten_repairs(values);
-    if (parameters_follow_tariff(profile, protocol)) follow_tariff(p, values);
+        if (!profile_setting(profile, i, &values[i])) values[i] = recommended(&dsdn_parameters[i], devnet);
+    if (!devnet) limit_costs(profile, values);
+    if (!devnet && profile) shorten_repairs(values);
+    if (profile_is_public(profile)) follow_tariff(p, values);
     override(p, values);
     if (!devnet) follow_block_time(p, values);
 }
 
-int64_t parameters_initial(uint32_t index, const struct profile *profile, uint64_t protocol, bool devnet)
+int64_t parameters_initial(uint32_t index, const struct profile *profile, bool devnet)
 {
     const struct parameters none = {.token_nano_usd = 0};
     int64_t values[DSDN_PARAMETER_CNT];
-    resolve(&none, profile, protocol, devnet, values);
+    resolve(&none, profile, devnet, values);
     return values[index];
 }
 
@@ -142,11 +133,11 @@ struct dsdn_list parameters_list(struct parameters *p, const struct profile *pro
     uint8_t *at = p->bytes;
     uint32_t cnt = 0;
     int64_t values[DSDN_PARAMETER_CNT];
-    resolve(p, profile, protocol, devnet, values);
+    resolve(p, profile, devnet, values);
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++) {
         const struct dsdn_parameter_desc *rule = &dsdn_parameters[i];
         int64_t value = values[i];
-        bool is_pinned = i == DSDN_PARAMETER_max_validators && p->chosen[i] && protocol >= PROFILE_PROTOCOL_GUARDED;
+        bool is_pinned = i == DSDN_PARAMETER_max_validators && p->chosen[i];
         is_pinned |= i == DSDN_PARAMETER_gate_pilot && p->asks_for_daily_cost;
         if ((value == rule->value && !is_pinned) || (rule->since > protocol && !p->chosen[i])) continue;
         size_t len = strlen(rule->name);

@@ -18,11 +18,8 @@ struct parameters {
 /* parameters_add reads NAME=VALUE; false: there is none of this name, or it may not have this value. */
 bool parameters_add(struct parameters *p, const char *text);
 
-/* Whether the fixed prices of such a network start at the targets of its USD tariff. */
-bool parameters_follow_tariff(const struct profile *profile, uint64_t protocol);
-
 /* parameters_initial is the value of a parameter that the command line does not set; profile may be NULL. */
-int64_t parameters_initial(uint32_t index, const struct profile *profile, uint64_t protocol, bool devnet);
+int64_t parameters_initial(uint32_t index, const struct profile *profile, bool devnet);
 
 /* parameters_list is the field `params` of a genesis with this protocol version; it points into *p.  It leaves out default values, except a
  * chosen max_validators: a draft must show that resilience_guard is not to set it. */

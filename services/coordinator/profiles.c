@@ -113,7 +113,7 @@ static void write_parameters(const struct profile *p, struct dsdn_text *out)
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++) {
         int64_t value;
         if (!profile_setting(p, i, &value)) {
-            value = parameters_initial(i, p, PROFILE_PROTOCOL_NEWEST, p->chain_profile == DSDN_PROFILE_DEVNET);
+            value = parameters_initial(i, p, p->chain_profile == DSDN_PROFILE_DEVNET);
             if (value == dsdn_parameters[i].value) continue;
         }
         dsdn_text_member_decimal(out, dsdn_parameters[i].name, (uint64_t)value);

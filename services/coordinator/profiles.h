@@ -5,10 +5,7 @@
 
 #include "log/genesis.h"
 
-#define PROFILE_PROTOCOL DSDN_PROTOCOL(4, 0, 0) /* the first version that has the parameters of the profiles */
-#define PROFILE_PROTOCOL_NEWEST DSDN_PROTOCOL(7, 0, 0) /* that of a new network */
-#define PROFILE_PROTOCOL_GUARDED DSDN_PROTOCOL(7, 0, 0) /* from it on, a genesis keeps small stakes out and limits costs */
-#define PROFILE_NAMES    "mainnet pilot computechain testnet devnet"
+#define PROFILE_NAMES "mainnet pilot computechain testnet devnet"
 
 enum { PROFILE_POOLS_MAX = 3 };
 

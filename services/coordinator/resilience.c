@@ -83,7 +83,7 @@ static bool lists_limit(const struct dsdn_ev_genesis_declared *g)
 /* Only founders who decide alone can open it again. */
 static bool can_close_staking(const struct dsdn_ev_genesis_declared *g, const struct profile *profile)
 {
-    int64_t usual = parameters_initial(DSDN_PARAMETER_stake_min_validator, profile, dsdn_genesis_version(g), false);
+    int64_t usual = parameters_initial(DSDN_PARAMETER_stake_min_validator, profile, false);
     return !g->validators.count && g->founder_m && dsdn_genesis_parameter(g, DSDN_PARAMETER_governance_start) == DSDN_MODE_BOOTSTRAP &&
            dsdn_genesis_parameter(g, DSDN_PARAMETER_stake_min_validator) == usual;
 }
@@ -92,7 +92,7 @@ int resilience_guard(struct dsdn_genesis *genesis, const struct profile *profile
 {
     struct dsdn_ev_genesis_declared g = genesis->event;
     struct parameters p = {.token_nano_usd = 0};
-    if (g.chain_profile == DSDN_PROFILE_DEVNET || !g.feature_level || dsdn_genesis_version(&g) < PROFILE_PROTOCOL_GUARDED) return DSDN_OK;
+    if (g.chain_profile == DSDN_PROFILE_DEVNET || !g.feature_level) return DSDN_OK;
     bool closes = !keeps_minimum && can_close_staking(&g, profile);
     if (!closes && !profile) return DSDN_OK;
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++) {

@@ -2,6 +2,7 @@
 
 #include "roles/amount.h"
 #include "roles/duties/margin.h"
+#include "roles/protocol.h"
 #include "roles/rent/queries.h"
 #include "services/coordinator/coordinator.h"
 #include "services/coordinator/parameters.h"
@@ -41,7 +42,7 @@ static void advise_parameters(const struct coordinator *c, const struct dsdn_sta
                   "%s is still %" PRId64 ", so %s; new public networks have %" PRId64
                   " (docs/reference/profiles.md, \"Upgraded networks\")",
                   dsdn_parameters[a->parameter].name, value, a->harm,
-                  parameters_initial(a->parameter, mainnet, dsdn_head(s)->version, false));
+                  parameters_initial(a->parameter, mainnet, false));
     }
 }
 
@@ -71,9 +72,10 @@ void tuning_turn(struct coordinator *c)
     const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
     if (c->advised || !c->host.has_state || g->chain_profile == DSDN_PROFILE_DEVNET) return;
     const struct dsdn_state *s = host_state(&c->host);
-    if (!dsdn_state_v6(s) || publish_lags(c)) return;
+    if (dsdn_protocol_is_outdated(dsdn_head(s)->version) || publish_lags(c)) return;
     c->advised = true;
+    /* An upgrade changes no parameter, so a network keeps the values with which its first version began. */
     if (dsdn_genesis_version(g) < DSDN_PROTOCOL(6, 0, 0)) advise_parameters(c, s);
-    if (dsdn_genesis_version(g) < PROFILE_PROTOCOL_GUARDED) advise_stake(c, s);
+    if (dsdn_genesis_version(g) < DSDN_PROTOCOL(7, 0, 0)) advise_stake(c, s);
     if (g->chain_profile == DSDN_PROFILE_MAINNET) advise_delay(c, s);
 }

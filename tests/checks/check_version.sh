@@ -23,10 +23,10 @@ check sdks/rust/Cargo.toml '^version = "'
 check sdks/rust/Cargo.lock '^name = "dsdn"\nversion = "'
 
 # Measurements and the pages about earlier protocols may name any.
-protocol=$(sed -n 's/^ *\.version = DSDN_PROTOCOL(\([0-9]*\), \([0-9]*\), \([0-9]*\)),$/\1.\2.\3/p' roles/dsdn.c)
+protocol=$(sed -n 's/^#define DSDN_PROTOCOL_NEWEST *DSDN_PROTOCOL(\([0-9]*\), \([0-9]*\), \([0-9]*\))$/\1.\2.\3/p' roles/protocol.h)
 find README.md scripts/demo docs -type f \( -name '*.md' -o -name '*.1' -o -name demo \) \
     -not \( -name 'benchmarks*' -o -name 'earlier*' -o -name 'upgrad*' -o -path 'docs/formats/*' \) \
-    -exec awk -v newest="${protocol:?roles/dsdn.c names no protocol}" '
+    -exec awk -v newest="${protocol:?roles/protocol.h names no protocol}" '
     function report(what) { print FILENAME ":" FNR ": " what ", but the newest is " newest; bad = 1 }
     match($0, /(--protocol[ =]|DSDN_PROTOCOL=)[0-9]+\.[0-9]+\.[0-9]+|^protocol +[0-9]+\.[0-9]+\.[0-9]+$/) {
         named = substr($0, RSTART, RLENGTH); sub(/.*[ =]/, "", named)

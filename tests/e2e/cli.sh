@@ -34,6 +34,20 @@ file_has() { # TEXT FILE: the file is there and has the text
     return 1
 }
 
+# old_programs MAJOR PROGRAMS DIR: makes DIR a folder of PROGRAMS whose `dsdn-coordinator init -o FILE` writes a genesis of protocol
+# MAJOR.0.0.  As DSDN_BIN, it lets scripts/dev-run.sh start an outdated network.
+old_programs() {
+    mkdir "$3" && ln -s "$2"/* "$3" && rm "$3/dsdn-coordinator" || return
+    cat >"$3/dsdn-coordinator" <<END
+#!/bin/bash
+[ "\$1" = init ] || exec "$2/dsdn-coordinator" "\$@"
+"$2/dsdn-coordinator" "\$@" || exit
+while [ \$# -gt 0 ] && [ "\$1" != -o ]; do shift; done
+exec "$2/old_genesis" $1 "\$2"
+END
+    chmod +x "$3/dsdn-coordinator"
+}
+
 # says TEXT [FILE]: the file, or out, has the text.
 says() {
     file_has "$1" "${2:-out}" || fail "no \"$1\" in ${2:-out}: $(head -c 600 "${2:-out}")"

@@ -12,6 +12,9 @@ foreach(tool committee_liar sign_again)
   add_executable(${tool} ${tool}.c)
   target_link_libraries(${tool} PRIVATE dsdn_build dsdn_sinks dsdn_roles dsdn_statemachine dsdn_log)
 endforeach()
+# For the tests of upgrades: a genesis of a protocol version that `init` no longer creates.
+add_executable(old_genesis old_genesis.c)
+target_link_libraries(old_genesis PRIVATE dsdn_sinks)
 # For scripts/determinism: the engine alone.
 add_executable(replay_root replay_root.c)
 target_link_libraries(replay_root PRIVATE dsdn_roles)

@@ -2,6 +2,7 @@
 #include "tests/support/chain_util.h"
 
 #include "log/key_file.h"
+#include "roles/protocol.h"
 #include "services/coordinator/entries.h"
 #include "services/coordinator/parameters.h"
 #include "services/coordinator/resilience.h"
@@ -67,11 +68,11 @@ static struct dsdn_ev_genesis_declared base_of(const struct profile *p)
     return (struct dsdn_ev_genesis_declared){.network_id = {(const uint8_t *)"test", 4},
                                              .da_namespace = zero,
                                              .da_start_hash = zero,
-                                             .version_major = 5,
+                                             .version_major = DSDN_PROTOCOL_NEWEST >> 32,
                                              .chain_profile = DSDN_PROFILE_MAINNET,
                                              .feature_level = 2,
                                              .genesis_time = T0,
-                                             .params = parameters_list(&parameters, p, DSDN_PROTOCOL(5, 0, 0), false),
+                                             .params = parameters_list(&parameters, p, DSDN_PROTOCOL_NEWEST, false),
                                              .coordinator = sequencer.public_key,
                                              .tss_transcript = zero};
 }
@@ -577,10 +578,14 @@ static void a_draft_must_fit_its_profile(void **state)
         base.params = (struct dsdn_list){NULL, 0, 0};
         if (fault == 0) base.chain_profile = DSDN_PROFILE_TESTNET;
         if (fault == 1) base.feature_level = 0;
-        if (fault == 2) base.version_major = 3;
+        if (fault == 2) base.version_major = 6;
         accepted(declare_on(&base, NULL, false, ""));
         accepted(genesis_save(in_dir("draft"), &genesis, profile("mainnet"), &why));
-        refused(genesis_draft_load(&loaded, in_dir("draft"), &why), DSDN_E_MALFORMED, "does not fit the profile mainnet");
+        int rc = genesis_draft_load(&loaded, in_dir("draft"), &why);
+        if (fault == 2)
+            refused(rc, DSDN_E_USAGE, "a new network needs protocol 7.0.0");
+        else
+            refused(rc, DSDN_E_MALFORMED, "does not fit the profile mainnet");
         assert_int_equal(unlink(in_dir("draft")), 0);
     }
 }
@@ -669,7 +674,7 @@ static void an_entry_has_the_stake_of_the_profile_by_default(void **state)
     memset(&parameters, 0, sizeof parameters);
     assert_true(parameters_add(&parameters, "max_validators=101"));
     base.chain_profile = DSDN_PROFILE_DEVNET;
-    base.params = parameters_list(&parameters, p, DSDN_PROTOCOL(5, 0, 0), true);
+    base.params = parameters_list(&parameters, p, DSDN_PROTOCOL_NEWEST, true);
     accepted(declare_on(&base, p, false, ""));
     accepted(genesis_save(in_dir("draft"), &genesis, p, &why));
     accepted(sign(ALICE, "a", (struct entry_options){.name = "alice", .balance = "rest"}));
@@ -736,13 +741,12 @@ static void validators_become_the_quorum_set_and_the_founders(void **state)
 }
 
 /* Makes `genesis` as `init` does, with at most one --parameter, and returns its max_validators. */
-static int64_t guard(uint16_t major, const char *name, const char *words, const char *parameter)
+static int64_t guard(const char *name, const char *words, const char *parameter)
 {
     struct parameters chosen = {.token_nano_usd = 0};
     struct dsdn_ev_genesis_declared base = base_of(profile(name));
     assert_true(!parameter || parameters_add(&chosen, parameter));
-    base.version_major = major;
-    base.params = parameters_list(&chosen, profile(name), DSDN_PROTOCOL(major, 0, 0), false);
+    base.params = parameters_list(&chosen, profile(name), DSDN_PROTOCOL_NEWEST, false);
     accepted(declare_on(&base, profile(name), true, words));
     accepted(resilience_complete(&genesis, false, &why));
     accepted(resilience_guard(&genesis, profile(name), chosen.chosen[DSDN_PARAMETER_stake_min_validator], &why));
@@ -755,34 +759,31 @@ static void a_public_genesis_keeps_small_stakes_out(void **state)
 {
     const uint64_t token = 100000000;
     (void)state;
-    assert_int_equal(guard(7, "mainnet", "1=rest +2 +3 +4 +5 +6", NULL), 5);
+    assert_int_equal(guard("mainnet", "1=rest +2 +3 +4 +5 +6", NULL), 5);
     expect_validator(0, 0x22, 55000 * token, "");
     DECLARES(stake_min_validator, 50000 * token);
     DECLARES(batch_gas, 50000000);
     DECLARES(bench_every_ms, 2419200000);
     DECLARES(ceremony_ms, 300000);
     DECLARES(jail_ms, 3600000);
-    assert_int_equal(guard(7, "mainnet", "1=rest +2 +3 +4 +5", "max_validators=100"), 100);
-    assert_int_equal(guard(7, "testnet", "1=rest +2", NULL), 4);
+    assert_int_equal(guard("mainnet", "1=rest +2 +3 +4 +5", "max_validators=100"), 100);
+    assert_int_equal(guard("testnet", "1=rest +2", NULL), 4);
 
-    assert_int_equal(guard(7, "mainnet", "1=rest +2 +3 +4 +5 +6 +7", NULL), 6);
+    assert_int_equal(guard("mainnet", "1=rest +2 +3 +4 +5 +6 +7", NULL), 6);
     expect_validator(5, 0x77, 10000000 * token, "");
     expect_balance(0, 0x11, 340000000 * token, 1, 0, 0);
-    guard(7, "mainnet", "1=rest 8=399669988 +2 +3 +4 +5 +6 +7", NULL);
+    guard("mainnet", "1=rest 8=399669988 +2 +3 +4 +5 +6 +7", NULL);
     expect_validator(5, 0x77, 55001 * token, "");
-    guard(7, "mainnet", "1=rest +2=60000 +3 +4 +5 +6 +7", NULL);
+    guard("mainnet", "1=rest +2=60000 +3 +4 +5 +6 +7", NULL);
     expect_validator(5, 0x77, 55000 * token, "");
-    assert_int_equal(guard(6, "mainnet", "1=rest +2 +3 +4 +5 +6 +7", NULL), 100);
-    expect_validator(5, 0x77, 55000 * token, "");
-    DECLARES(batch_gas, 0);
 
-    assert_int_equal(guard(7, NULL, "1=1000000", NULL), 4);
+    assert_int_equal(guard(NULL, "1=1000000", NULL), 4);
     DECLARES(stake_min_validator, INT64_MAX);
     DECLARES(row_fee, token / 100);
     DECLARES(row_deposit, token / 100);
-    guard(7, NULL, "1=1000000", "stake_min_validator=5000000000000");
+    guard(NULL, "1=1000000", "stake_min_validator=5000000000000");
     DECLARES(stake_min_validator, 50000 * token);
-    guard(7, NULL, "1=1000000", "governance_start=3"); /* nobody could lower it */
+    guard(NULL, "1=1000000", "governance_start=3"); /* nobody could lower it */
     DECLARES(stake_min_validator, 50000 * token);
 }
 

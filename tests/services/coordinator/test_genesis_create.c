@@ -5,6 +5,7 @@
 
 #include "adapters/primary.h"
 #include "log/key_file.h"
+#include "roles/protocol.h"
 #include "services/coordinator/genesis.h"
 #include "services/coordinator/roster.h"
 
@@ -46,7 +47,7 @@ static int begin(void **unused)
     reset_stubs();
     da.token_readable = da.token_exposed = false;
     options = (struct genesis_options){.network = "test",
-                                       .protocol = DSDN_PROTOCOL(2, 0, 0),
+                                       .protocol = DSDN_PROTOCOL_NEWEST,
                                        .chain_id = GENESIS_DEVNET_CHAIN,
                                        .ns = ns,
                                        .token_file = "token",
@@ -94,6 +95,15 @@ static void an_unsafe_token_is_reported(void **unused)
     da.token_readable = false, da.token_exposed = true;
     assert_int_equal(create(), DSDN_OK);
     assert_has(calls, "!warning: ");
+}
+
+static void a_new_network_has_no_outdated_protocol(void **unused)
+{
+    for (uint16_t major = 1; major < 7; major++) {
+        options.protocol = DSDN_PROTOCOL(major, 0, 0);
+        assert_int_equal(create(), DSDN_E_USAGE);
+        assert_has(error.message, "a new network needs protocol 7.0.0 or later");
+    }
 }
 
 static void a_stake_needs_tokens(void **unused)
@@ -204,7 +214,7 @@ static void a_staked_member_counts_once_towards_the_four_that_recovery_needs(voi
     memcpy(r.members.list[2].key, staked.key, 32);
     assert_int_equal(roster_write(file.text, &r, NULL), DSDN_OK);
     options.committee = file.text, options.quorum_threshold = 70, options.profile = "testnet";
-    options.protocol = DSDN_PROTOCOL(6, 0, 0), options.level = 2, options.stake = 50;
+    options.level = 2, options.stake = 50;
     options.accounts.validator_cnt = 1;
     options.accounts.validators = &staked;
     assert_int_equal(genesis_create(&options, &created, NULL), DSDN_E_INTERRUPTED);
@@ -220,6 +230,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(only_a_temporary_failure_is_waited_for, begin),
         cmocka_unit_test_setup(an_unsafe_token_is_reported, begin),
+        cmocka_unit_test_setup(a_new_network_has_no_outdated_protocol, begin),
         cmocka_unit_test_setup(a_stake_needs_tokens, begin),
         cmocka_unit_test_setup(the_chain_decides_the_profile_and_the_founders, begin),
         cmocka_unit_test_setup(keys_are_sorted_and_a_majority_of_founders_decides, begin),

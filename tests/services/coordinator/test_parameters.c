@@ -1,9 +1,8 @@
 /* `dsdn-coordinator init --parameter NAME=VALUE`.  A genesis cannot be corrected, so a value is taken exactly or not at all. */
 #include "tests/support/scratch.h"
 
+#include "roles/protocol.h"
 #include "services/coordinator/parameters.h"
-
-#define LATEST DSDN_PROTOCOL(5, 0, 0)
 
 static struct parameters p;
 static const struct profile *profile;
@@ -16,9 +15,9 @@ static bool add(const char *name, int64_t value)
 }
 
 /* -1: the genesis does not list it. */
-static int64_t listed(const char *name, uint64_t protocol, bool devnet)
+static int64_t listed(const char *name, bool devnet)
 {
-    struct dsdn_list list = parameters_list(&p, profile, protocol, devnet);
+    struct dsdn_list list = parameters_list(&p, profile, DSDN_PROTOCOL_NEWEST, devnet);
     const uint8_t *at = list.items;
     for (uint32_t i = 0; i < list.count; i++, at += 1 + *at + 8)
         if (*at == strlen(name) && memcmp(at + 1, name, *at) == 0) return (int64_t)dsdn_load64(at + 1 + *at);
@@ -53,46 +52,37 @@ static void a_choice_overrides_the_recommendation(void **state)
 {
     (void)state;
     memset(&p, 0, sizeof p);
-    assert_int_equal(listed("leave_ms", LATEST, false), 1200000);
-    assert_int_equal(listed("committee_seats", DSDN_PROTOCOL(3, 0, 0), false), 13);
-    assert_int_equal(listed("challenge_ms", DSDN_PROTOCOL(3, 0, 0), false), 3 * 3600000);
-    assert_int_equal(listed("turn_ms", DSDN_PROTOCOL(3, 0, 0), false), 3 * 3600000);
-    assert_int_equal(listed("committee_seats", DSDN_PROTOCOL(2, 0, 0), false), -1);
-    assert_true(listed("gas_price_min", LATEST, false) > 0);
-    assert_int_equal(listed("gas_price_min", DSDN_PROTOCOL(1, 0, 0), false), -1);
+    assert_int_equal(listed("leave_ms", false), 86400000);
+    assert_int_equal(listed("committee_seats", false), 13);
+    assert_int_equal(listed("challenge_ms", false), 3 * 3600000);
+    assert_int_equal(listed("turn_ms", false), 3 * 3600000);
+    assert_true(listed("gas_price_min", false) > 0);
     assert_true(add("leave_ms", 600000) && add("committee_seats", dsdn_parameters[DSDN_PARAMETER_committee_seats].value));
-    assert_int_equal(listed("leave_ms", LATEST, false), 600000);
-    assert_int_equal(listed("leave_ms", LATEST, true), 600000);
-    assert_int_equal(listed("committee_seats", LATEST, false), -1);
-    assert_true(add("gas_price_min", 7)); /* a choice is never dropped silently */
-    assert_int_equal(listed("gas_price_min", DSDN_PROTOCOL(1, 0, 0), false), 7);
-    assert_int_equal(listed("challenge_ms", DSDN_PROTOCOL(2, 0, 0), false), -1);
-    assert_true(listed("publisher_reward_bps", LATEST, false) > 0);
+    assert_int_equal(listed("leave_ms", false), 600000);
+    assert_int_equal(listed("leave_ms", true), 600000);
+    assert_int_equal(listed("committee_seats", false), -1);
+    assert_true(listed("publisher_reward_bps", false) > 0);
 }
 
 static void public_profiles_start_at_the_tariff(void **state)
 {
-    const uint64_t v6 = DSDN_PROTOCOL(6, 0, 0);
     (void)state;
     memset(&p, 0, sizeof p);
-    assert_int_equal(listed("leave_ms", v6, false), 86400000);
-    assert_int_equal(listed("storage_price", v6, false), -1);
+    assert_int_equal(listed("storage_price", false), -1);
     assert_int_equal(profile_find("devnet", &profile, NULL), 0);
-    assert_int_equal(listed("network_price", v6, true), -1);
+    assert_int_equal(listed("network_price", true), -1);
     assert_int_equal(profile_find("mainnet", &profile, NULL), 0);
-    assert_int_equal(listed("storage_price", DSDN_PROTOCOL(5, 0, 0), false), -1);
-    assert_int_equal(listed("storage_price", v6, false), 66666666);
-    assert_int_equal(listed("network_price", v6, false), 20000000);
-    assert_int_equal(listed("row_deposit", v6, false), 1000000);
-    assert_int_equal(listed("subsidy_cap_bps", v6, false), 2800);
-    assert_int_equal(listed("validator_epoch_ms", v6, false), -1);
-    assert_int_equal(listed("validator_epoch_ms", DSDN_PROTOCOL(7, 0, 0), false), 300000);
+    assert_int_equal(listed("storage_price", false), 66666666);
+    assert_int_equal(listed("network_price", false), 20000000);
+    assert_int_equal(listed("row_deposit", false), 1000000);
+    assert_int_equal(listed("subsidy_cap_bps", false), 2800);
+    assert_int_equal(listed("validator_epoch_ms", false), 300000);
     p.token_nano_usd = 100000000;
     assert_true(add("usd_network", 30000000) && add("cycle_price", 7));
-    assert_int_equal(listed("price_emergency", v6, false), 100000000);
-    assert_int_equal(listed("storage_price", v6, false), 33333333);
-    assert_int_equal(listed("network_price", v6, false), 30000000);
-    assert_int_equal(listed("cycle_price", v6, false), 7);
+    assert_int_equal(listed("price_emergency", false), 100000000);
+    assert_int_equal(listed("storage_price", false), 33333333);
+    assert_int_equal(listed("network_price", false), 30000000);
+    assert_int_equal(listed("cycle_price", false), 7);
 }
 
 int main(void)

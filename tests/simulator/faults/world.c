@@ -167,7 +167,7 @@ static void create_hosts(const struct plan *plan)
 static void create_separate_daemons(const struct plan *plan, const char *parameters)
 {
     char all[300];
-    bool has_profile = protocol_of(plan->version) >= PROFILE_PROTOCOL;
+    bool has_profile = protocol_of(plan->version) >= DSDN_PROTOCOL(4, 0, 0);
     (void)snprintf(all, sizeof all, "%s %s %s %s", plan->mainnet ? "" : SHORT_WINDOWS,
                    plan->mainnet || plan->version == 1 ? "" : SHORT_PROOFS,
                    plan->mainnet || !has_profile ? "" : SHORT_DUTIES, parameters ? parameters : "");

@@ -2,11 +2,13 @@
 #include "tests/simulator/platform/network.h"
 
 #include "log/key_file.h"
+#include "roles/protocol.h"
 #include "roles/tables.h"
 #include "services/coordinator/ceremony.h"
 #include "services/coordinator/genesis.h"
 #include "tests/simulator/platform/hosts.h"
 #include "tests/simulator/platform/private.h"
+#include "tests/support/old_genesis.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -321,7 +323,7 @@ static void add_parameters(struct genesis_options *genesis)
 {
     char list[PLAN_PARAMETERS_CAP], *rest = list;
     /* Scenarios without a profile compute with the protocol's default prices. */
-    const char *prices = !genesis->profile && genesis->protocol >= PROFILE_PROTOCOL_GUARDED ? "row_fee=10000 row_deposit=0" : "";
+    const char *prices = genesis->profile ? "" : "row_fee=10000 row_deposit=0";
     (void)snprintf(list, sizeof list, "%s %s", prices, network.plan.parameters ? network.plan.parameters : "");
     for (const char *word; (word = strsep(&rest, " "));)
         SIM_CHECK(!*word || parameters_add(&genesis->parameters, word), "\"%s\" is not a parameter with a valid value", word);
@@ -331,8 +333,10 @@ static int write_genesis(void *options, struct dsdn_error *error)
 {
     struct genesis_created created;
     int rc = genesis_create(options, &created, error);
-    if (!rc) memcpy(network.genesis, created.hash, 32);
-    return rc;
+    if (rc) return rc;
+    memcpy(network.genesis, created.hash, 32);
+    if (protocol_of(network.plan.version) == DSDN_PROTOCOL_NEWEST) return DSDN_OK;
+    return old_genesis_rewrite(GENESIS_FILE, (uint16_t)network.plan.version, network.genesis, error);
 }
 
 void network_create(uint64_t seed, struct network_plan plan)
@@ -349,7 +353,7 @@ void network_create(uint64_t seed, struct network_plan plan)
     struct genesis_options genesis = {.output = GENESIS_FILE,
                                       .network = "simulated",
                                       .profile = plan.profile,
-                                      .protocol = protocol_of(plan.version),
+                                      .protocol = DSDN_PROTOCOL_NEWEST,
                                       .no_recovery = !plan.recovery,
                                       .level = plan.version == 1 ? 1 : 2,
                                       .da = CELESTIA_URL,

@@ -3,6 +3,7 @@
 
 #include "log/timing/block_time.h"
 #include "roles/dsdn.h"
+#include "roles/protocol.h"
 #include "roles/tables.h"
 #include "tests/simulator/scenarios/desk.h"
 
@@ -18,7 +19,7 @@ static void read_world(struct world *w)
 {
     struct dsdn_genesis genesis;
     SIM_CHECK(!dsdn_genesis_load(&genesis, &dsdn_io_system, GENESIS_FILE, NULL), "cannot read the genesis");
-    SIM_CHECK(dsdn_genesis_version(&genesis.event) == PROFILE_PROTOCOL_NEWEST, "the protocol is old");
+    SIM_CHECK(dsdn_genesis_version(&genesis.event) == DSDN_PROTOCOL_NEWEST, "the protocol is old");
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++)
         w->values[i] = dsdn_genesis_parameter(&genesis.event, i);
     w->window_ms = (int64_t)celestia.retention_ms;
