@@ -28,6 +28,8 @@ static const struct {
             "Jaringan belum siap menjawab.", "Tunggu sebentar, lalu coba lagi."),
     EXPLAIN(EXISTS, "Something with this name exists already.", "Choose another name. Some commands replace it with --force.",
             "Sudah ada sesuatu dengan nama ini.", "Pilih nama lain. Beberapa perintah dapat menimpanya dengan --force."),
+    EXPLAIN(ROLLED_BACK, "The newest part of the network's history was replaced while it was being read.", "Nothing is damaged. Try again.",
+            "Bagian terbaru riwayat jaringan diganti ketika sedang dibaca.", "Tidak ada yang rusak. Coba lagi."),
     EXPLAIN(MALFORMED, "The data is not in the expected form.",
             "Check that this is the right file, and get it again from its source. A program may need other build options.",
             "Bentuk datanya tidak seperti yang diharapkan.",

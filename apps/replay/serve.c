@@ -24,7 +24,6 @@ struct serve {
     struct scan checks;     /* and this */
     struct dsdn_error fault; /* of a batch; the loop may read it once `has_fault` is set */
     atomic_bool has_fault;
-    uint64_t broken_at;     /* 1 + the batch that broke the chain last; if it does so again, that was no rollback */
     bool fresh;             /* the input was opened and nobody has it yet */
     struct loop loop;
     struct dsdn_server *server;
@@ -59,9 +58,7 @@ static int check_batch(void *self, const struct dsdn_record *record, struct dsdn
 {
     struct serve *s = self;
     const int rc = scan_judge(&s->checks, s->session.engine, record, error);
-    const bool may_be_rollback = rc == DSDN_E_CHAIN && s->input.kind == INPUT_LOG && s->broken_at != record->sequence + 1;
-    if (rc == DSDN_E_CHAIN) s->broken_at = record->sequence + 1;
-    if (dsdn_error_exit(rc) < 3 || may_be_rollback || s->has_fault) return rc;
+    if (dsdn_error_exit(rc) < 3 || s->has_fault) return rc;
     s->fault = *error;
     s->has_fault = true;
     (void)uv_async_send(&s->loop.wake);

@@ -1,7 +1,6 @@
 /* more.c: --follow: a source that grows. */
 #include "audit/heights/kept.h"
 #include "audit/derive/session.h"
-#include "log/rollback.h"
 
 /* A session that stood at the end of its source goes on when there is more. */
 static int replay_once(struct session *s, const struct dsdn_replay_options *replay, struct dsdn_error *error)
@@ -9,7 +8,7 @@ static int replay_once(struct session *s, const struct dsdn_replay_options *repl
     struct dsdn_replay_result result;
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = s->exhausted ? dsdn_source_seek(s->input->source, session_next(s), &why) : DSDN_OK;
-    if (rc == DSDN_E_CHAIN && s->input->options->follow) return *error = why, rc;
+    if ((rc == DSDN_E_ROLLED_BACK || rc == DSDN_E_CHAIN) && s->input->options->follow) return *error = why, rc;
     s->exhausted = rc != DSDN_OK;
     if (s->exhausted || session_next(s) >= replay->end) return DSDN_OK;
     return dsdn_replay(s->engine, s->input->source, replay, &result, error);
@@ -45,10 +44,10 @@ static int keep_replaying(struct session *s, const struct dsdn_replay_options *r
         /* A signal is the normal end, but not for an audit that has yet to catch up. */
         if (rc == DSDN_E_INTERRUPTED && !(first && options->verify)) return DSDN_OK;
         /* Nothing is wrong with a log whose unsettled end gave way to another. */
-        if (rc && dsdn_error_is_rollback(error)) {
+        if (rc == DSDN_E_ROLLED_BACK) {
             in->rolled_back = !rejoin(s);
             if (!in->rolled_back) continue;
-            return dsdn_fail(error, DSDN_E_AGAIN, "the latest batches were rolled back; run the command again");
+            return dsdn_fail(error, DSDN_E_ROLLED_BACK, "the latest batches were rolled back; run the command again");
         }
         in->rolled_back = !rc && !first && !past && !in->unanswered && in->da && session_next(s) < in->da->next;
         if (in->rolled_back) return dsdn_fail(error, DSDN_E_AGAIN, "the log in --state was replaced; run the command again");

@@ -1,7 +1,7 @@
 /* The log directory as a source of batches (source.h). */
 #include "log/store.h"
 
-#include "log/rollback.h"
+#include "log/batch.h"
 #include "log/store/segments.h"
 
 #include <fcntl.h>
@@ -70,8 +70,8 @@ static int explain(struct log_source *s, int rc, struct dsdn_error *error)
         return rc == DSDN_E_NOT_FOUND ? explain_missing(s, error) : rc;
     uint64_t first = s->segments.durable.first_sequence;
     if (!cut) return rc == DSDN_E_NOT_FOUND && s->cursor.sequence < first ? trimmed(s, first, error) : rc;
-    return dsdn_fail_at(error, DSDN_E_CHAIN, s->segments.dir, DSDN_NO_OFFSET,
-                        "the log was " DSDN_ROLLED_BACK " while it was being read; open it again");
+    return dsdn_fail_at(error, DSDN_E_ROLLED_BACK, s->segments.dir, DSDN_NO_OFFSET,
+                        "the log was rolled back while it was being read; open it again");
 }
 
 /* Make sure that there are bytes at the cursor: enter the next segment, or look whether more became durable.
@@ -89,7 +89,7 @@ static int settle(struct log_source *s, struct dsdn_error *error)
         } else {
             bool changed, cut;
             rc = dsdn_segments_refresh(&s->segments, &changed, &cut, error);
-            if (!rc && cut) rc = explain(s, DSDN_E_CHAIN, error);
+            if (!rc && cut) rc = explain(s, DSDN_E_ROLLED_BACK, error);
             if (!rc && !changed) rc = dsdn_fail(error, DSDN_E_AGAIN, "no more batches are durable yet");
             if (rc) return rc;
         }
@@ -113,6 +113,12 @@ static void jump_to_mark(struct log_source *s, uint64_t sequence)
         memcpy(&s->cursor, s->marks.bytes + number * sizeof s->cursor, sizeof s->cursor);
 }
 
+static bool follows(const struct dsdn_record *record, const uint8_t hash[32])
+{
+    struct dsdn_header header;
+    return !dsdn_header_decode(record->batch, record->len, &header, NULL) && dsdn_equal32(header.prev, hash);
+}
+
 /* One read a record: all of it, and the header of the record behind it. */
 static int source_next(struct dsdn_source *base, struct dsdn_buffer *buffer, struct dsdn_record *record,
                        struct dsdn_error *error)
@@ -126,6 +132,8 @@ static int source_next(struct dsdn_source *base, struct dsdn_buffer *buffer, str
     const struct dsdn_io *io = s->segments.io;
     const struct dsdn_segment_info *info = here(s);
     struct dsdn_segment_record head;
+    const struct dsdn_segment_cursor before = s->cursor;
+    const bool was_read_ahead = s->has_head;
     uint64_t offset = s->cursor.offset, left = info->bytes - offset;
     if (left < DSDN_RECORD_HEADER_LEN)
         rc = dsdn_fail_at(error, DSDN_E_TRUNCATED, info->path, info->bytes,
@@ -152,7 +160,8 @@ static int source_next(struct dsdn_source *base, struct dsdn_buffer *buffer, str
     mark(s);
     dsdn_segment_advance(&s->cursor, &head);
     rc = dsdn_segment_describe(&head, buffer->bytes, info->path, offset, record, error);
-    return rc ? explain(s, rc, error) : DSDN_OK;
+    /* A header that did not come with the record before it may be of a branch that has replaced that record. */
+    return rc || (!was_read_ahead && !follows(record, before.head)) ? explain(s, rc, error) : DSDN_OK;
 }
 
 /* Use the index's word on where sequence stands, if the record there agrees. */
@@ -184,7 +193,7 @@ static int source_seek(struct dsdn_source *base, uint64_t sequence, struct dsdn_
     if (!error) error = &local;
     bool changed, cut = false;
     int rc = dsdn_segments_refresh(&s->segments, &changed, &cut, error);
-    if (rc || cut) return explain(s, rc ? rc : DSDN_E_CHAIN, error);
+    if (rc || cut) return explain(s, rc ? rc : DSDN_E_ROLLED_BACK, error);
     if (sequence >= base->first && sequence < s->segments.durable.first_sequence)
         return trimmed(s, s->segments.durable.first_sequence, error);
     if (sequence < s->segments.durable.first_sequence || sequence > s->segments.durable.next_sequence) {

@@ -45,8 +45,8 @@ int feed_seek(struct feed *f, uint64_t next, struct dsdn_error *error);
 /* feed_reach does the same, with the engine that it has if that is on the log's branch and not past `next`. */
 int feed_reach(struct feed *f, uint64_t next, struct dsdn_error *error);
 
-/* feed_apply applies what there is below `end`, and calls `applied` behind each batch.  CHAIN also when the log was rolled
- * back meanwhile: open it again. */
+/* feed_apply applies what there is below `end`, and calls `applied` behind each batch.  After ROLLED_BACK, open the
+ * feed again. */
 int feed_apply(struct feed *f, uint64_t end,
                int (*applied)(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p,
                             const struct dsdn_record *record, struct dsdn_error *error),

@@ -1,7 +1,6 @@
 /* mirror.c: when the mirror's steps run, what follows from their failures, and its health. */
 #include "services/mirror/private.h"
 
-#include "log/rollback.h"
 #include "log/typed.h"
 #include "net/backoff.h"
 #include "views/catalogues.h"
@@ -164,7 +163,7 @@ static int recover(struct mirror *p, bool worked, struct dsdn_error *error)
     int rc = why.code == DSDN_E_LOCKED ? DSDN_E_AGAIN : why.code; /* LOCKED: another mirror */
     mirror_disconnect(p);
     if (rc == DSDN_E_INTERRUPTED) return DSDN_OK;
-    if (dsdn_error_is_rollback(&why) && ++p->forks < FORKS_MOST) return DSDN_OK;
+    if (rc == DSDN_E_ROLLED_BACK && ++p->forks < FORKS_MOST) return DSDN_OK;
     if (why.code == DSDN_E_AGAIN && worked) { /* a new connection cures it, or finds the cause */
         dsdn_line(&p->host.lines, DSDN_INFO, "database", "reconnecting: %s", why.message);
         return DSDN_OK;

@@ -1,7 +1,6 @@
 /* nats.c: when the publisher runs, what follows from its failures, and its health. */
 #include "services/mirror/private.h"
 
-#include "log/rollback.h"
 #include "net/backoff.h"
 
 enum { PAUSE_LEAST_MS = 250, PAUSE_MOST_MS = 30000, STALE_MS = 10000 };
@@ -32,7 +31,7 @@ static int recover(struct mirror *m, bool worked, struct dsdn_error *error)
     const struct dsdn_error *why = &n->failed;
     const char *advice = why->code == DSDN_E_NO_SPACE ? MIRROR_NO_ROOM : n->publisher.stream.advice;
     if (why->code == DSDN_E_INTERRUPTED) return DSDN_OK;
-    if (dsdn_error_is_rollback(why) && !advice && ++n->forks < FORKS_MOST) return DSDN_OK;
+    if (why->code == DSDN_E_ROLLED_BACK && !advice && ++n->forks < FORKS_MOST) return DSDN_OK;
     if (!advice) return *error = *why, why->code;
     if (worked && why->code != DSDN_E_NO_SPACE) {
         dsdn_line(&m->host.lines, DSDN_INFO, "nats", "reconnecting: %s", why->message);

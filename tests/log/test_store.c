@@ -223,8 +223,8 @@ static void test_readers_follow(void **state)
     for (int i = 0; i < 2; i++) {
         struct dsdn_buffer buffer = {0};
         struct dsdn_record record;
-        assert_int_equal(dsdn_source_next(readers[i], &buffer, &record, NULL), DSDN_E_CHAIN);
-        assert_int_equal(dsdn_source_seek(readers[i], 3, NULL), DSDN_E_CHAIN);
+        assert_int_equal(dsdn_source_next(readers[i], &buffer, &record, NULL), DSDN_E_ROLLED_BACK);
+        assert_int_equal(dsdn_source_seek(readers[i], 3, NULL), DSDN_E_ROLLED_BACK);
         dsdn_buffer_free(&buffer);
         dsdn_source_close(readers[i]);
         dsdn_store_close(stores[i]);
@@ -249,8 +249,31 @@ static void test_cut_under_reader(void **state)
     must(dsdn_source_next(reader, &buffer, &record, test_error()));
     must(dsdn_store_cut(store, 1, test_error()));
     log_fill(store, 1, 4, 1, 100);
-    assert_int_equal(dsdn_source_next(reader, &buffer, &record, test_error()), DSDN_E_CHAIN);
+    assert_int_equal(dsdn_source_next(reader, &buffer, &record, test_error()), DSDN_E_ROLLED_BACK);
     assert_non_null(strstr(test_error()->message, "rolled back"));
+    dsdn_buffer_free(&buffer);
+    dsdn_source_close(reader);
+    dsdn_store_close(store);
+    scratch_remove(&dir);
+}
+
+/* After a seek, a reader knows no header yet, and the other branch has a sound record in the same place. */
+static void test_cut_after_seek(void **state)
+{
+    (void)state;
+    struct path dir = scratch_make();
+    struct path log = sub(&dir, "log");
+    struct dsdn_source *reader;
+    struct dsdn_buffer buffer = {0};
+    struct dsdn_record record;
+    log_create(&log);
+    struct dsdn_store *store = log_open(&log, true, 0, true, NULL);
+    log_fill(store, 0, 4, 0, 100);
+    must(dsdn_store_source(store, &reader, test_error()));
+    must(dsdn_source_seek(reader, 2, test_error()));
+    must(dsdn_store_cut(store, 1, test_error()));
+    log_fill(store, 1, 4, 1, 100);
+    assert_int_equal(dsdn_source_next(reader, &buffer, &record, test_error()), DSDN_E_ROLLED_BACK);
     dsdn_buffer_free(&buffer);
     dsdn_source_close(reader);
     dsdn_store_close(store);
@@ -846,6 +869,7 @@ int main(void)
         cmocka_unit_test(test_seek),
         cmocka_unit_test(test_readers_follow),
         cmocka_unit_test(test_cut_under_reader),
+        cmocka_unit_test(test_cut_after_seek),
         cmocka_unit_test(test_cut),
         cmocka_unit_test(test_names_are_durable),
         cmocka_unit_test(test_segment_length),

@@ -128,8 +128,8 @@ static void cut(uint64_t cnt)
     plain.cnt = plain.durable = cnt;
     plain.branch++;
     if (!follower) return;
-    assert_int_equal(dsdn_source_next(follower, &buffer, &record, NULL), DSDN_E_CHAIN);
-    assert_int_equal(dsdn_source_seek(follower, SEQUENCE(0), NULL), DSDN_E_CHAIN);
+    assert_int_equal(dsdn_source_next(follower, &buffer, &record, NULL), DSDN_E_ROLLED_BACK);
+    assert_int_equal(dsdn_source_seek(follower, SEQUENCE(0), NULL), DSDN_E_ROLLED_BACK);
     dsdn_source_close(follower);
     follower = NULL;
 }

@@ -60,7 +60,7 @@ static int source_next(struct dsdn_source *base, struct dsdn_buffer *buffer, str
     enum fault fault = s->next == FAULTY ? s->fault : NONE;
     if (s->next == BATCHES) return dsdn_fail(error, DSDN_E_AGAIN, "the end");
     if (fault == UNREADABLE) return dsdn_fail(error, DSDN_E_MALFORMED, "damaged");
-    if (fault == ROLLED_BACK) return dsdn_fail(error, DSDN_E_CHAIN, "rolled back");
+    if (fault == ROLLED_BACK) return dsdn_fail(error, DSDN_E_ROLLED_BACK, "rolled back");
     buffer->len = 0;
     assert_int_equal(dsdn_buffer_add(buffer, batches[s->next], batch_len, error), DSDN_OK);
     buffer->bytes[DSDN_HEADER_LEN] ^= fault == BAD_SIGNATURE || fault == MARKED_CHECKED;
@@ -133,7 +133,7 @@ static void test_where_a_replay_stops(void **state)
         {{.rooted = refuse_root, .root_every = 3}, NONE, DSDN_OK, BATCHES},
         {{.end = FAULTY}, UNREADABLE, DSDN_OK, FAULTY},
         {{.end = FAULTY + 1}, UNREADABLE, DSDN_E_MALFORMED, FAULTY},
-        {{.end = FAULTY}, ROLLED_BACK, DSDN_E_CHAIN, FAULTY},
+        {{.end = FAULTY}, ROLLED_BACK, DSDN_E_ROLLED_BACK, FAULTY},
         {{.skip = DSDN_CHECK_ALL}, BAD_CRC, DSDN_E_CHECKSUM, FAULTY},
         {{.skip = DSDN_CHECK_ALL}, MISNUMBERED, DSDN_E_CHAIN, FAULTY},
         {{.skip = DSDN_CHECK_ALL}, NUMBER_REPEATED, DSDN_E_CHAIN, FAULTY},

@@ -41,15 +41,22 @@ static int begin(struct reader *r, struct dsdn_error *error)
     return rc;
 }
 
-static int read_batch(struct reader *r, struct dsdn_error *error)
+static int read_record(struct reader *r, struct dsdn_record *record, struct dsdn_error *error)
 {
-    struct dsdn_record record;
     int rc = r->moved ? dsdn_source_seek(r->source, dsdn_head(dsdn_engine_state(r->engine))->sequence, error)
                       : DSDN_OK;
     if (rc == DSDN_E_NOT_FOUND) return DSDN_E_AGAIN; /* an archive has no place behind its end */
     if (rc) return rc;
     r->moved = false;
-    rc = dsdn_source_next(r->source, &r->buffer, &record, error);
+    return dsdn_source_next(r->source, &r->buffer, record, error);
+}
+
+/* ROLLED_BACK: the log must be opened again. */
+static int read_batch(struct reader *r, struct dsdn_error *error)
+{
+    struct dsdn_record record;
+    int rc = read_record(r, &record, error);
+    if (rc == DSDN_E_CHAIN && r->history->point_cnt) return DSDN_E_ROLLED_BACK; /* it was pruned beyond its reader */
     if (!rc) rc = dsdn_record_check(&record, error);
     if (!rc && r->log.check) rc = r->log.check(r->log.self, &record, error);
     if (!rc)
@@ -73,7 +80,7 @@ static bool read_on(struct reader *r)
         if (!r->moved) r->trouble.code = 0; /* the log was read to its end */
         return false;
     }
-    if (rc == DSDN_E_CHAIN && r->history && r->history->point_cnt) { /* it was rolled back: another log now */
+    if (rc == DSDN_E_ROLLED_BACK) {
         shut(r);
         return false;
     }

@@ -557,7 +557,7 @@ static void a_rollback_while_following_is_not_a_broken_chain(void **state)
     succeeds(audit_export, ON("log", .output = "growing/", .to = "seq:3"));
     grown_to = 4;
     rolls_back = shrinks = true;
-    fails(audit_inspect, SIGNED("growing", .follow = true), DSDN_E_AGAIN, "the latest batches were rolled back");
+    fails(audit_inspect, SIGNED("growing", .follow = true), DSDN_E_ROLLED_BACK, "the latest batches were rolled back");
     shrinks = true;
     succeeds(audit_replay, SIGNED("growing", .follow = true, .verify = true, .json = true, .events_out = "rollbacks.ndjson"));
     const char *told = strstr(last.err, "rolled back; following the new ones");

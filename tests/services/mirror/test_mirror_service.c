@@ -408,10 +408,10 @@ SCENARIO(five_rollbacks_without_a_commit_end_it)
         fake.now_ms += POLL_MS;
         need(tick());
         fake.host->generation++;
-        dsdn_fail(&db.refusal, DSDN_E_CHAIN, "the log was rolled back");
+        dsdn_fail(&db.refusal, DSDN_E_ROLLED_BACK, "another branch");
         for (int i = 0; i < 4; i++) need(tick());
     }
-    assert_int_equal(tick(), DSDN_E_CHAIN);
+    assert_int_equal(tick(), DSDN_E_ROLLED_BACK);
 }
 
 SCENARIO(the_tables_follow_the_follower_once_they_have_reached_it)

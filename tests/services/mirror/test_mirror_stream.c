@@ -90,9 +90,9 @@ static void failures_of_the_log_are_told_apart(void **state)
     dsdn_fail(&step_failure, DSDN_E_NO_SPACE, "full");
     need(tick());
     assert_true(mirror.nats.trouble.on && logged("free some space"));
-    dsdn_fail(&step_failure, DSDN_E_CHAIN, "the log was rolled back");
+    dsdn_fail(&step_failure, DSDN_E_ROLLED_BACK, "another branch");
     for (int i = 0; i < 4; i++) need(tick());
-    assert_int_equal(tick(), DSDN_E_CHAIN);
+    assert_int_equal(tick(), DSDN_E_ROLLED_BACK);
     step_failure.code = 0;
 }
 
