@@ -79,10 +79,11 @@ static int ask_ledger(struct sending *s, struct dsdn_error *error)
     if (rc) return rc;
     const char *genesis = ledger_answer_text(&s->servers, "genesis");
     s->server_ms = ledger_answer_number(&s->servers, "now_ms");
-    if (!s->server_ms) s->server_ms = clock_time(); /* release 0.3.0 does not report it */
     s->server_ticks = clock_ticks();
     if (strcmp(ledger_answer_text(&s->servers, "catalogue"), s->draft.catalogue->name) != 0)
         return dsdn_fail(error, DSDN_E_CATALOGUE, "the coordinator at %.200s does not run the catalogue %s", s->servers.url, s->draft.catalogue->name);
+    if (!ledger_answer_number(&s->servers, "api"))
+        return dsdn_fail(error, DSDN_E_USAGE, "%.200s is no ledger server of release 0.5.0 or later: upgrade it", s->servers.url);
     if (dsdn_typed_hex("genesis", genesis, strlen(genesis), s->draft.genesis, 32, NULL) ||
         !dsdn_typed_protocol(ledger_answer_text(&s->servers, "protocol"), &s->protocol))
         return dsdn_fail(error, DSDN_E_MALFORMED, "the coordinator's answer to GET /ledger is malformed");

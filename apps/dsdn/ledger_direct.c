@@ -60,7 +60,7 @@ static int post_with_server(struct sending *s, uint64_t last_nonce, struct dsdn_
     if (rc) return rc;
     rc = post(s, &without_log, last_nonce, error);
     dsdn_da_close(without_log.da);
-    if (!rc) sending_poll_outcome(s, s->servers.end_ms);
+    if (!rc) sending_poll_outcome(s);
     return rc;
 }
 

@@ -45,8 +45,8 @@ uint64_t sending_choose_expiry(const struct sending *s);
 
 /* Signs and submits the events.  It fails only if they have had no effect; otherwise see outcome.is_known. */
 int sending_submit(struct sending *s, struct dsdn_error *error);
-/* Asks the servers until the outcome is known, or until end_ms by clock_ticks. */
-void sending_poll_outcome(struct sending *s, uint64_t end_ms);
+/* Asks the servers until the outcome is known, or until the timeout. */
+void sending_poll_outcome(struct sending *s);
 
 /* Without a server, it needs the genesis. */
 int sending_post_directly(struct sending *s, bool has_server, struct dsdn_error *error);

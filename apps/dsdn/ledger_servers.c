@@ -8,12 +8,6 @@ enum { SILENT_MS = 5000, ROUTE_CAP = 128 };
 
 /* ---- responses ---- */
 
-static const char *text_of(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-    return text ? text : "";
-}
-
 uint64_t ledger_answer_number(const struct ledger_servers *s, const char *name)
 {
     return (uint64_t)json_integer_value(json_object_get(s->response.json.root, name));
@@ -21,24 +15,15 @@ uint64_t ledger_answer_number(const struct ledger_servers *s, const char *name)
 
 const char *ledger_answer_text(const struct ledger_servers *s, const char *name)
 {
-    return text_of(s->response.json.root, name);
-}
-
-static const json_t *first_refusal(const struct ledger_servers *s)
-{
-    return json_array_get(json_object_get(s->response.json.root, "refused"), 0);
-}
-
-const char *ledger_refusal(const struct ledger_servers *s, const char *name)
-{
-    return text_of(first_refusal(s) ? first_refusal(s) : s->response.json.root, name);
+    const char *text = json_string_value(json_object_get(s->response.json.root, name));
+    return text ? text : "";
 }
 
 int ledger_refused(const struct ledger_servers *s, int code, struct dsdn_error *error)
 {
-    const char *name = ledger_refusal(s, "code");
+    const char *name = ledger_answer_text(s, "code");
     return dsdn_fail(error, code, "the sequencer refused the transaction: %.40s: %.250s%s", name,
-                     ledger_refusal(s, "message"),
+                     ledger_answer_text(s, "message"),
                      strcmp(name, "TYPE_DISABLED") == 0 ? "; the sequencer needs the new module and --upgrade"
                                                         : "");
 }
@@ -67,7 +52,6 @@ static int request(struct ledger_servers *s, const char *path, struct dsdn_error
     response_free(&s->response);
     const int rc = request_json(s->url, path, NULL, &s->response, error);
     if (rc != DSDN_E_IO) s->silent_end_ms = s->end_ms;
-    if (!rc && strcmp(path, "/ledger") == 0) s->is_old = !ledger_answer_number(s, "api");
     return rc;
 }
 
@@ -75,8 +59,7 @@ int ledger_post(struct ledger_servers *s, const char *path, const struct dsdn_te
                 const struct wanted_line *wanted, struct dsdn_error *error)
 {
     response_free(&s->response);
-    return wanted ? request_line(s->url, path, body, wanted, &s->response, error)
-                  : request_json(s->url, path, body, &s->response, error);
+    return request_line(s->url, path, body, wanted, &s->response, error);
 }
 
 /* IO: another server is better.  A stale one without an alternative is used, since it publishes what it has

@@ -6,13 +6,7 @@
 
 #include "apps/cli/request.h"
 
-enum {
-    HTTP_OK = 200,
-    HTTP_ACCEPTED = 202,
-    HTTP_NOT_FOUND = 404,
-    HTTP_TOO_MANY = 429,
-    HTTP_SERVER_ERROR = 500
-};
+enum { HTTP_OK = 200, HTTP_NOT_FOUND = 404, HTTP_TOO_MANY = 429, HTTP_SERVER_ERROR = 500 };
 enum { LEDGER_POLL_MS = 100 };
 
 struct ledger_servers {
@@ -20,7 +14,6 @@ struct ledger_servers {
     char url[1024];
     uint8_t genesis[32];            /* zero: not known yet */
     uint64_t end_ms, silent_end_ms; /* by clock_ticks: when to give up; the same while nothing has answered */
-    bool is_old;                    /* the server in use is of 0.4.0 or earlier, by its last GET /ledger */
     struct response response;
 };
 
@@ -28,15 +21,14 @@ void ledger_servers_begin(struct ledger_servers *s, const char *urls, uint64_t t
 
 /* Requests ROUTE followed by NAME, and repeats that while the servers restart or are busy. */
 int ledger_ask(struct ledger_servers *s, const char *route, const char *name, struct dsdn_error *error);
-/* One attempt at the server in use.  `wanted` is that of request_line, or NULL. */
+/* One attempt at the server in use.  `wanted` is that of request_line. */
 int ledger_post(struct ledger_servers *s, const char *path, const struct dsdn_text *body,
                 const struct wanted_line *wanted, struct dsdn_error *error);
 void ledger_use_next(struct ledger_servers *s);
 
-/* Members of the last response, and of its first refusal; 0 or "" if they are absent. */
+/* Members of the last response; 0 or "" if they are absent. */
 uint64_t ledger_answer_number(const struct ledger_servers *s, const char *name);
 const char *ledger_answer_text(const struct ledger_servers *s, const char *name);
-const char *ledger_refusal(const struct ledger_servers *s, const char *name);
 int ledger_refused(const struct ledger_servers *s, int code, struct dsdn_error *error);
 
 #endif

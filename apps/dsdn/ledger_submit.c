@@ -1,8 +1,7 @@
 /* ledger_submit.c: submits a transaction to a ledger's pool until it has an answer.
  *
  * The events count once, because of one rule: a transaction is in doubt from the moment that it may have been
- * accepted anywhere, and it is then signed again only after a server has said "never".  A server of 0.4.0
- * cannot say that. */
+ * accepted anywhere, and it is then signed again only after a server has said "never". */
 #include "apps/dsdn/ledger_sending.h"
 
 #include "net/clock.h"
@@ -11,7 +10,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
-enum { WAIT_MAX_S = 10, RESEND_MS = 2000, PAUSE_MS = 250, GAP_BITS_MAX = 12, PATH_CAP = 64 };
+enum { WAIT_MAX_S = 10, PAUSE_MS = 250, GAP_BITS_MAX = 12, PATH_CAP = 64 };
 
 /* What one attempt has shown. */
 enum attempt {
@@ -24,7 +23,7 @@ enum attempt {
 
 static bool has_code(const struct sending *s, const char *code)
 {
-    return strcmp(ledger_refusal(&s->servers, "code"), code) == 0;
+    return strcmp(ledger_answer_text(&s->servers, "code"), code) == 0;
 }
 
 static bool is_conflict(const struct sending *s)
@@ -35,7 +34,7 @@ static bool is_conflict(const struct sending *s)
 /* Waiting does not help against the daily cost within a command's timeout. */
 static bool may_pass(const struct sending *s)
 {
-    if (has_code(s, "POOL_FULL")) return !strstr(ledger_refusal(&s->servers, "message"), "--daily-cost");
+    if (has_code(s, "POOL_FULL")) return !strstr(ledger_answer_text(&s->servers, "message"), "--daily-cost");
     return has_code(s, "AUTHOR_FULL");
 }
 
@@ -56,12 +55,12 @@ static bool read_outcome(struct sending *s)
     return out->is_known;
 }
 
-void sending_poll_outcome(struct sending *s, uint64_t end_ms)
+void sending_poll_outcome(struct sending *s)
 {
     struct ledger_servers *servers = &s->servers;
     for (; !ledger_ask(servers, "/transaction/", s->id, NULL); clock_sleep(LEDGER_POLL_MS)) {
         if (servers->response.status == HTTP_OK) (void)read_outcome(s);
-        if (servers->response.status != HTTP_NOT_FOUND || clock_ticks() >= end_ms) return;
+        if (servers->response.status != HTTP_NOT_FOUND || clock_ticks() >= servers->end_ms) return;
     }
 }
 
@@ -97,21 +96,6 @@ static enum attempt post_transaction(struct sending *s, struct dsdn_error *error
     if (strcmp(state, "unknown") == 0) return s->in_doubt ? SERVER_FAILED : REFUSED;
     s->in_doubt = true;
     return read_outcome(s) ? ANSWERED : PENDING;
-}
-
-/* Only another submission shows whether an old server still has the transaction. */
-static enum attempt post_bundle(struct sending *s, struct dsdn_error *error)
-{
-    if (ledger_post(&s->servers, "/bundles", &s->bundle, NULL, error)) {
-        s->in_doubt = true;
-        return SERVER_FAILED;
-    }
-    if (s->servers.response.status != HTTP_ACCEPTED && !(s->in_doubt && is_conflict(s)))
-        return judge_refusal(s);
-    s->in_doubt = true;
-    const uint64_t resend_ms = clock_ticks() + RESEND_MS;
-    sending_poll_outcome(s, resend_ms < s->servers.end_ms ? resend_ms : s->servers.end_ms);
-    return s->outcome.is_known ? ANSWERED : PENDING;
 }
 
 /* ---- signing ---- */
@@ -175,7 +159,7 @@ static int attempt_until_answered(struct sending *s, struct dsdn_error *error)
     for (uint32_t conflicts = 0;;) {
         const uint64_t begun_ms = clock_ticks();
         const bool was_in_doubt = s->in_doubt;
-        const enum attempt attempt = servers->is_old ? post_bundle(s, error) : post_transaction(s, error);
+        const enum attempt attempt = post_transaction(s, error);
         if (attempt == ANSWERED) return DSDN_OK;
         if (attempt == NEVER) s->in_doubt = false;
 

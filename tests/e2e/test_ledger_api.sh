@@ -26,6 +26,8 @@ send() { # ADD OPTION...
         dsdn send - --catalogue v1.so --key user.key --coordinator "${address[a]}" "${merged[@]}"
 }
 new_key user >/dev/null
+ends 1 dsdn send /dev/null --catalogue v1.so --key user.key --coordinator "$(text url scripted.out)/0.4.0"
+says "is no ledger server of release 0.5.0 or later" err
 call devnet.Fault '[{"kind":"status","method":"blob.Submit","value":503}]' >/dev/null
 ends 6 send 1 --timeout 1
 reference=$(grep -oP -- '--reference \K[0-9a-f]{64}' err) || fail "no way to repeat it: $(cat err)"

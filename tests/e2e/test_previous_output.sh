@@ -11,7 +11,7 @@ after_failure() { exit 1; }
 needs python3 wat2wasm
 bin=$(realpath "$1") lists=$tests_folder/previous_output stored=$tests_folder/released
 "$bin/dsdn-replay" --version || fail "the new program does not run"
-use_release "$previous_release" dsdn-replay
+use_previous_release dsdn-replay
 
 work=$(in_memory) devnet=
 trap 'clean_up $devnet' EXIT

@@ -8,7 +8,7 @@ year=$(realpath "$(dirname "$0")/../../bench/year") bin=$(realpath "$1")
 needs namespaces ip jq curl "$bin/bench-old-network"
 # shellcheck source=tests/e2e/previous_release.sh
 . "$tests_folder/e2e/previous_release.sh"
-use_release "$previous_release" dsdn dsdn-replay dsdn-coordinator
+use_previous_release dsdn dsdn-replay dsdn-coordinator
 work=$(in_memory)
 trap clean_up EXIT
 cd "$work" || exit 1

@@ -8,5 +8,5 @@ after_failure() { exit 1; }
 "$1/dsdn" --version || fail "the new programs do not run"
 # shellcheck source=tests/e2e/previous_release.sh
 . "$tests_folder/e2e/previous_release.sh"
-use_release "$previous_release"
+use_previous_release
 "$tests_folder/e2e/rolling-upgrade" "$old" "$1"

@@ -24,7 +24,7 @@ export const invalid = (place, problem) => new LedgerError('INVALID', `${place} 
 
 /** @param {any} answer */
 export function refusal(answer) {
-  const {code, message} = answer?.refused?.[0] ?? answer ?? {};
+  const {code, message} = answer ?? {};
   return new LedgerError(code ?? 'MALFORMED', message ?? "the server is not a ledger's sequencer");
 }
 

@@ -170,7 +170,7 @@ class Ledger {
   async* watch(table, options) {
     const {signal, ...selection} = known(options, [...SELECTION_OPTIONS, 'signal']);
     const query = selectionQuery(selection);
-    if (!this.#order(table, query)) this.schema = await loadSchema(this.#servers, query);
+    if (!this.#order(table, query)) this.schema = await loadSchema(this.#servers);
     const order = this.#order(table, query);
     if (!order) throw new LedgerError('NOT_FOUND', `the schema has no table ${table}${'index' in query ? ` with an index ${query.index}` : ''}`);
     while (!signal?.aborted) {
@@ -223,10 +223,9 @@ class Ledger {
   }
 }
 
-/** With a selection, it comes from a server that can answer that.
- * @param {Servers} servers @param {Record<string, string>} [selection] @returns {Promise<Schema>} */
-async function loadSchema(servers, selection, anyAge = false) {
-  const schema = await servers.get('/schema', selection, {anyAge});
+/** @param {Servers} servers @returns {Promise<Schema>} */
+async function loadSchema(servers, anyAge = false) {
+  const schema = await servers.get('/schema', {}, {anyAge});
   if (!Array.isArray(schema?.events)) throw refusal(null);
   servers.genesis = schema.genesis;
   return schema;
@@ -240,7 +239,7 @@ async function connect(urls, options) {
   if (!all.length || !all.every((url) => /^https?:\/\//i.test(url))) throw invalid('each URL', 'must begin with http:// or https://');
   if (!(Number.isFinite(timeout) && timeout > 0)) throw invalid('timeout', 'must be a positive number of seconds');
   const servers = new Servers(all, 1000 * timeout, genesis, flag(allowStale, 'allowStale'));
-  return new Ledger(servers, await loadSchema(servers, {}, true));
+  return new Ledger(servers, await loadSchema(servers, true));
 }
 
 export {Key, LedgerError, connect};

@@ -9,12 +9,10 @@
 import {join} from './encoding.js';
 import {refusal} from './errors.js';
 import {post} from './posting.js';
-import {mayPass, nextTurn, pauseMs, readAnswer, readLines, sleep} from './servers.js';
+import {mayPass, nextTurn, readAnswer, readLines} from './servers.js';
 
 const ANSWERS_SILENT_MS = 12000; // the response has a line every 5 seconds
 const SERVER_WAIT_MAX_S = 3600;
-const RESEND_MS = 2000;
-const POLLS_AT_ONCE = 4;
 const UNSETTLED = ['preconfirmed', 'included'];
 
 /** @typedef {object} Line
@@ -43,14 +41,13 @@ export const hadNoEffect = (failure) => failure instanceof NothingAccepted || fa
  * @param {api.Transaction[]} transactions @param {number} status @param {any} answer @returns {Line[]} */
 function refuseAll(transactions, status, answer) {
   const {code, message} = answer?.code ? answer : {code: status === 413 ? 'TOO_LARGE' : undefined, message: `HTTP status ${status}`};
-  if (code === 'NO_AUTHORITY' || code === 'HALTED' || (status === 404 && !answer?.refused)) throw new NothingAccepted(message);
+  if (code === 'NO_AUTHORITY' || code === 'HALTED' || status === 404) throw new NothingAccepted(message);
   if (mayPass(status) || status < 400) throw new Error(message);
   return transactions.map(({id}) => ({id, state: 'refused', code: code ?? refusal(null).code, message}));
 }
 
 /** One response stays open for the answers, and later requests join it.  So any number of calls needs two connections. */
 export class Link {
-  isOld = false;
   #servers;
   #listener;
   /** @type {Set<AbortController>} */
@@ -84,7 +81,7 @@ export class Link {
     try {
       const response = await post(`${this.url}/transactions?${query}`, body, connection.signal, preconfirm);
       const answer = response.status === 200 ? null : await readAnswer(response);
-      this.#servers.identify(this.url, response, answer);
+      this.#servers.identify(this.url, response);
       if (response.status !== 200 || !response.body) return refuseAll(transactions, response.status, answer);
       return await this.#readFirstLines(transactions, this.#lines(response.body, connection), connection, joined);
     } finally {
@@ -163,76 +160,5 @@ export class Link {
     } catch (failure) {
       if (this.#open === open) this.#listener.failure(failure);
     }
-  }
-}
-
-/** A server of 0.4.0 or earlier takes transactions at /bundles, and must be polled.  It forgets outcomes, so there is no `never`. */
-export class OldLink {
-  isOld = true;
-  #servers;
-  #listener;
-  /** @type {Map<string, number>} When each transaction without an outcome was submitted. */
-  #submitted = new Map();
-  #isPolling = false;
-
-  /** @param {Servers} servers @param {Listener} listener */
-  constructor(servers, listener) {
-    this.#servers = servers;
-    this.#listener = listener;
-    this.url = servers.url;
-  }
-
-  close() {
-    this.#submitted.clear();
-    this.#listener = {line() {}, failure() {}};
-  }
-
-  /** @param {api.Transaction[]} transactions @returns {Promise<Line[]>} */
-  async post(transactions) {
-    const {response, answer} = await this.#servers.request(this.url, '/bundles', {}, join(transactions.map(({bytes}) => bytes)));
-    this.#servers.identify(this.url, response, answer);
-    if (!answer?.refused) return refuseAll(transactions, response.status, answer);
-    for (const {id} of transactions) this.#submitted.set(id, performance.now());
-    if (!this.#isPolling) this.#poll();
-    return answer.refused.map((/** @type {{index: number, code: string, message: string}} */ {index, code, message}) => {
-      const {id} = transactions[index], waits = ['NONCE_USED', 'NONCE_TAKEN', 'EXPIRED'].includes(code);
-      if (!waits) this.#submitted.delete(id);
-      return {id, state: 'refused', code, message, waits};
-    });
-  }
-
-  async #poll() {
-    this.#isPolling = true;
-    try {
-      while (this.#submitted.size) {
-        await sleep(pauseMs(0));
-        const ids = [...this.#submitted.keys()];
-        while (ids.length && this.#submitted.size) await Promise.all(ids.splice(0, POLLS_AT_ONCE).map((id) => this.#ask(id)));
-        this.#giveBack();
-      }
-    } catch (failure) {
-      this.#listener.failure(failure);
-    }
-    this.#isPolling = false;
-  }
-
-  /** @param {string} id */
-  async #ask(id) {
-    const {response, answer} = await this.#servers.request(this.url, `/transaction/${id}`);
-    const stamp = this.#servers.identify(this.url, response, answer);
-    if (stamp.api) throw new Error('it has been upgraded');
-    if (!this.#servers.note(stamp)) throw new Error('its state may be out of date');
-    if (response.status === 404) return;
-    if (!response.ok || !answer) throw refusal(answer);
-    this.#submitted.delete(id);
-    this.#listener.line({state: 'included', ...answer, id});
-  }
-
-  /** Only another submission shows whether the server still has them.  They go back together, and so keep their order. */
-  #giveBack() {
-    const [oldest = Infinity] = this.#submitted.values();
-    if (performance.now() - oldest < RESEND_MS) return;
-    for (const id of this.#submitted.keys()) this.#listener.line({id, state: 'lost'});
-    this.#submitted.clear();
   }
 }

@@ -16,7 +16,7 @@
 /** @import {Preconfirmations} from './preconfirmations.js' */
 /** @import {Servers} from './servers.js' */
 import {LedgerError} from './errors.js';
-import {Link, OldLink, hadNoEffect} from './links.js';
+import {Link, hadNoEffect} from './links.js';
 import {describe, nextTurn, pauseMs} from './servers.js';
 
 const REQUEST_CALLS_MAX = 1024;
@@ -118,7 +118,7 @@ export class Outbox {
   #submitted = new Map();
   /** @type {Map<Author, Lane>} */
   #lanes = new Map();
-  /** @type {Link | OldLink | null} */
+  /** @type {Link | null} */
   #link = null;
   /** @type {{since: number, reasons: Map<string, string>} | null} Since the last request that went well. */
   #trouble = null;
@@ -230,7 +230,7 @@ export class Outbox {
   async #run() {
     for (;;) {
       await this.#pause();
-      this.#gatherUntil = performance.now() + (this.#link?.isOld ? 0 : REQUEST_EVERY_MS);
+      this.#gatherUntil = performance.now() + REQUEST_EVERY_MS;
       const calls = this.#take();
       this.#isHurried &&= this.#queue.some(wantsPreconfirmation);
       if (!calls.length) break;
@@ -247,7 +247,7 @@ export class Outbox {
   #take() {
     if (!this.#isSorted) this.#queue = inSendingOrder(this.#queue.filter((call) => this.#calls.has(call)));
     this.#isSorted = true;
-    const now = performance.now(), isOld = this.#link?.isOld ?? this.#servers.isOld;
+    const now = performance.now();
     /** @type {Map<Lane, number>} */
     const room = new Map();
     const taken = [], passed = [];
@@ -261,9 +261,9 @@ export class Outbox {
         continue;
       }
       bytes += sizeOf(call);
-      if (needsSignature(call) && (isOld || (!room.has(lane) && lane.author.askedAt === -Infinity))) nonceRequests++;
+      if (needsSignature(call) && !room.has(lane) && lane.author.askedAt === -Infinity) nonceRequests++;
       if (taken.length && (bytes > REQUEST_BYTES_MAX || nonceRequests > NONCE_REQUESTS_MAX)) break;
-      room.set(lane, isOld && !call.inDoubt ? 0 : left - 1); // an old server would accept the next although it refused this one
+      room.set(lane, left - 1);
       taken.push(call);
     }
     this.#queue = passed.concat(this.#queue.slice(end));
@@ -272,10 +272,10 @@ export class Outbox {
 
   /** @param {Call[]} calls */
   async #post(calls) {
-    const since = Math.min(...calls.map((call) => this.#startOf(call))), plannedForOld = this.#link?.isOld ?? this.#servers.isOld;
+    const since = Math.min(...calls.map((call) => this.#startOf(call)));
     const earlierLink = this.#link;
     try {
-      await this.#sign(calls, since, plannedForOld);
+      await this.#sign(calls, since);
       if (!this.#link && !this.#servers.isAnswering) await this.#servers.get('/ledger', {}, {anyAge: true, since});
     } catch (failure) {
       return this.#handleSilence(calls, /** @type {LedgerError} */ (failure));
@@ -283,7 +283,7 @@ export class Outbox {
     if (earlierLink !== this.#link || !this.#isSorted) return; // older transactions have come back, and must go first
     const link = this.#link ??= this.#openLink();
     const signed = calls.filter((call) => this.#calls.has(call));
-    if (link.isOld !== plannedForOld || !signed.length) return;
+    if (!signed.length) return;
     const transactions = signed.flatMap(({transaction}) => transaction ?? []);
     signed.forEach((call, i) => this.#inFlight.set(transactions[i].id, call));
     try {
@@ -295,11 +295,11 @@ export class Outbox {
     }
   }
 
-  /** @param {Call[]} calls @param {number} since @param {boolean} isOld An old server cannot say "never", so a conflict must be rare. */
-  async #sign(calls, since, isOld) {
+  /** @param {Call[]} calls @param {number} since */
+  async #sign(calls, since) {
     const unsigned = calls.filter(needsSignature);
     const authors = [...new Set(unsigned.map(({lane}) => lane.author))];
-    await Promise.all(authors.filter(({askedAt}) => isOld || askedAt === -Infinity).map((author) => this.#authors.ask(author, since)));
+    await Promise.all(authors.filter(({askedAt}) => askedAt === -Infinity).map((author) => this.#authors.ask(author, since)));
     await Promise.all(unsigned.map(async (call) => {
       const {author} = call.lane;
       if (call.inDoubt || !call.unsigned) throw new Error('a transaction that may have been accepted was about to be signed again');
@@ -314,8 +314,8 @@ export class Outbox {
   }
 
   #openLink() {
-    /** @type {Link | OldLink} */
-    const link = new (this.#servers.isOld ? OldLink : Link)(this.#servers, {
+    /** @type {Link} */
+    const link = new Link(this.#servers, {
       line: (line) => {
         const call = link === this.#link && this.#inFlight.get(line.id);
         if (!call) return;
@@ -344,7 +344,7 @@ export class Outbox {
     if (!isFirst) this.#nextRequestAt = performance.now() + pauseMs(performance.now() - this.#trouble.since);
   }
 
-  /** @param {Link | OldLink} link @param {any} failure */
+  /** @param {Link} link @param {any} failure */
   #leave(link, failure) {
     if (link !== this.#link) return;
     this.#link = null;

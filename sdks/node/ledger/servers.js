@@ -5,13 +5,13 @@
 /** @import * as api from '../ledger.js' */
 /** @import {Body, Reply} from './posting.js' */
 import {LedgerError, refusal} from './errors.js';
-import {selects} from './selection.js';
 
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 2000;
 const SILENT_MS = 45000; // the stream has a line every 15 seconds
 const HEARTBEAT = ': state ';
 const MESSAGE = 'data: ';
+const TOO_OLD = 'is no ledger server of release 0.5.0 or later: upgrade it, or let its proxy pass the header x-dsdn-state';
 
 /** @param {number} ms */
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -52,20 +52,14 @@ export async function* readLines(body, cutOff, silentMs) {
 
 /** @typedef {Partial<api.Stamp> & {url: string}} Stamp */
 
-/** A server of 0.3.0 has only some of it, and not in a header.
- * @param {string} url @param {Reply} response @param {any} answer @returns {Stamp} */
-function stampOf(url, {headers}, answer) {
-  const stated = JSON.parse(headers.get('x-dsdn-state') ?? 'null') ?? answer ?? {};
-  const {api, genesis, cursor, next, final, height, stale = headers.has('x-dsdn-stale') ? 'READING' : null} = stated;
-  return {url, api, genesis, cursor, next, final, height, stale, now_ms: stated.now_ms ?? (Date.parse(headers.get('Date') ?? '') || undefined)};
-}
+/** @param {string} url @param {Reply} response @returns {Stamp} */
+const stampOf = (url, {headers}) => ({...JSON.parse(headers.get('x-dsdn-state') ?? '{}'), url});
 
 /** A rollback lowers `next`, so the height of Celestia says which state is newer.  @param {Stamp} stamp @param {Stamp} [seen] */
-function isBehind({url, cursor, next, height}, seen) {
+function isBehind({cursor, next, height = 0}, seen) {
   if (next === undefined || seen?.next === undefined || cursor === seen.cursor) return false;
   if (next < (seen.final ?? 0)) return true;
-  if (height === undefined || seen.height === undefined) return url !== seen.url && next < seen.next;
-  return height === seen.height ? next <= seen.next : height < seen.height;
+  return height === seen.height ? next <= seen.next : height < (seen.height ?? 0);
 }
 
 /** @typedef {{sequence: number, bundle: number}} Place Of a transaction. */
@@ -79,17 +73,8 @@ function lacks({next, preconfirmed}, {sequence, bundle}) {
 /** Asking this server again will not help. */
 class WrongServer extends LedgerError {}
 
-/** A server of 0.4.0 was asked for several selections, and would have ignored them. */
-export class CannotShare extends LedgerError {}
-
 /** Some caches ignore Cache-Control, so no URL is used twice.  @param {string} path @param {Record<string, string>} query */
 const uncached = (path, query) => `${path}?${new URLSearchParams({...query, _: Math.random().toString(36).slice(2)})}`;
-
-/** A server of 0.3.0 sends everything.  @param {string | undefined} table @param {api.Batch | api.Rollback} message */
-function only(table, message) {
-  if (table === undefined || message.type !== 'batch') return message;
-  return {...message, events: [], changes: message.changes.filter((change) => change.table === table)};
-}
 
 /** Repeats requests while a server restarts, is busy or is behind, at each of the URLs in turn. */
 export class Servers {
@@ -99,8 +84,6 @@ export class Servers {
   #promised;
   /** @type {Set<string>} */
   #answering = new Set();
-  /** @type {Set<string>} Those of 0.4.0 and earlier. */
-  #old = new Set();
   /** @type {number | undefined} The time of the server that answered last, less performance.now(). */
   #clockOffset;
 
@@ -128,13 +111,9 @@ export class Servers {
     return this.#newest?.height ?? 0;
   }
 
-  /** Whether the server in use has answered since it last failed, so that its release is known. */
+  /** Whether the server in use has answered since it last failed, so that it is known to have this ledger. */
   get isAnswering() {
     return this.#answering.has(this.url);
-  }
-
-  get isOld() {
-    return this.#old.has(this.url);
   }
 
   /** Goes on to the next URL.  @param {string} url */
@@ -143,14 +122,13 @@ export class Servers {
     this.url = this.urls[(this.urls.indexOf(url) + 1) % this.urls.length];
   }
 
-  /** Checks whose response this is, and learns that server's release and time.  @param {string} url @param {Reply} response @param {any} answer */
-  identify(url, response, answer) {
-    const stamp = stampOf(url, response, answer);
-    this.#check(stamp, {selection: false, anyAge: true});
+  /** Checks whose response this is, and learns that server's time.  @param {string} url @param {Reply} response */
+  identify(url, response) {
+    const stamp = stampOf(url, response);
     if (!response.ok && stamp.genesis === undefined) return stamp; // it may be a proxy's
+    this.#check(stamp, {anyAge: true});
+    if (!stamp.api) throw new WrongServer('UNSUPPORTED', `${url} ${TOO_OLD}`);
     this.#answering.add(url);
-    if (stamp.api) this.#old.delete(url);
-    else this.#old.add(url);
     if (stamp.now_ms) this.#clockOffset = stamp.now_ms - performance.now();
     return stamp;
   }
@@ -169,11 +147,10 @@ export class Servers {
   }
 
   /** Throws unless the answer with this stamp may be believed.  `seen` was the newest state when the request began.
-   * @param {Stamp} stamp @param {{seen?: Stamp, selection: boolean, anyAge?: boolean}} needs */
-  #check(stamp, {seen, selection, anyAge}) {
+   * @param {Stamp} stamp @param {{seen?: Stamp, anyAge?: boolean}} needs */
+  #check(stamp, {seen, anyAge}) {
     const {url, genesis = this.genesis} = stamp;
     if (this.genesis !== undefined && genesis !== this.genesis) throw new WrongServer('WRONG_GENESIS', `${url} has the ledger ${genesis}`);
-    if (selection && stamp.height === undefined) throw new WrongServer('UNSUPPORTED', `${url} is too old for index, prefix, from and to`);
     if (anyAge) return;
     if (stamp.stale && !this.allowStale) throw new Error(`its state may be out of date (${stamp.stale})`);
     if (isBehind(stamp, seen)) throw new Error(`it has the state ${stamp.cursor}, but this client has already seen ${seen?.cursor}`);
@@ -192,19 +169,11 @@ export class Servers {
     await sleep(pauseMs(waited));
   }
 
-  /** One attempt.  @param {string} url @param {string} path @param {Record<string, string>} [query] @param {Uint8Array} [body] */
-  async request(url, path, query = {}, body) {
-    const signal = AbortSignal.timeout(this.attemptMs);
-    const response = await (body ? fetch(url + path, {method: 'POST', body: body.slice(), signal}) : fetch(url + uncached(path, query), {signal}));
-    return {response, answer: await readAnswer(response)};
-  }
-
   /** Throws if the request is to be repeated.
-   * @param {string} url @param {Response} response @param {any} answer @param {{seen?: Stamp, query: Record<string, string>, anyAge?: boolean}} needs */
-  #admit(url, response, answer, {seen, query, anyAge}) {
-    const stamp = this.identify(url, response, answer), busy = mayPass(response.status);
-    this.#check(stamp, {seen, selection: selects(query) && !busy, anyAge: anyAge && response.ok});
-    if (busy) throw new Error(refusal(answer).message);
+   * @param {string} url @param {Response} response @param {any} answer @param {{seen?: Stamp, anyAge?: boolean}} needs */
+  #admit(url, response, answer, {seen, anyAge}) {
+    this.#check(this.identify(url, response), {seen, anyAge: anyAge && response.ok});
+    if (mayPass(response.status)) throw new Error(refusal(answer).message);
   }
 
   /** `anyAge`: a success counts even if it comes from an old state.  `since`: when the timeout began.
@@ -213,17 +182,18 @@ export class Servers {
     const attempts = {since, failures: new Map()}, seen = this.#newest, promised = query.state === 'preconfirmed' && this.#promised;
     for (;;) {
       const {url} = this;
-      let reply;
+      let response, answer;
       try {
-        reply = await this.request(url, path, query);
-        this.#admit(url, reply.response, reply.answer, {seen, query, anyAge});
-        if (promised && reply.response.ok && lacks(reply.answer, promised)) throw new Error(`it lacks a preconfirmed transaction of batch ${promised.sequence}`);
+        response = await fetch(url + uncached(path, query), {signal: AbortSignal.timeout(this.attemptMs)});
+        answer = await readAnswer(response);
+        this.#admit(url, response, answer, {seen, anyAge});
+        if (promised && response.ok && lacks(answer, promised)) throw new Error(`it lacks a preconfirmed transaction of batch ${promised.sequence}`);
       } catch (failure) {
         await this.#recover(url, failure, attempts);
         continue;
       }
-      if (!reply.response.ok || !reply.answer) throw refusal(reply.answer);
-      return reply.answer;
+      if (!response.ok || !answer) throw refusal(answer);
+      return answer;
     }
   }
 
@@ -238,17 +208,16 @@ export class Servers {
       const response = await fetch(url + uncached('/changes', query), {signal: connection.signal}).finally(() => clearTimeout(timer));
       if (!response.ok || !response.body) {
         const answer = await response.json().catch(() => null);
-        this.#admit(url, response, answer, {seen, query});
+        this.#admit(url, response, answer, {seen});
         throw refusal(answer);
       }
-      const {api} = this.identify(url, response, null);
-      if ('select' in query && !api) throw new CannotShare('UNSUPPORTED', `${url} is too old for several selections in one stream`);
+      const stamp = this.identify(url, response);
       for await (const lines of readLines(response.body, cutOff, SILENT_MS)) {
         for (const line of lines) {
           if (line.startsWith('id:')) continue;
           if (this.#newest?.url !== url) seen = this.#newest; // this server's own answers can overtake its stream
           const heartbeat = line.startsWith(HEARTBEAT) ? {...JSON.parse(line.slice(HEARTBEAT.length)), url} : null;
-          if (heartbeat || !checked) this.#check(heartbeat ?? stampOf(url, response, null), {seen, selection: selects(query)});
+          if (heartbeat || !checked) this.#check(heartbeat ?? stamp, {seen});
           checked = true;
           yield line;
         }
@@ -272,7 +241,7 @@ export class Servers {
           if (!line.startsWith(MESSAGE) || signal?.aborted) continue;
           const message = JSON.parse(line.slice(MESSAGE.length));
           at = message.cursor;
-          yield only(query.table, message);
+          yield message;
         }
       } catch (failure) {
         if (failure instanceof LedgerError && !(failure instanceof WrongServer)) throw failure;

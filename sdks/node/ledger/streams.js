@@ -7,7 +7,6 @@
 /** @import * as api from '../ledger.js' */
 /** @import {Servers} from './servers.js' */
 import {LedgerError} from './errors.js';
-import {CannotShare} from './servers.js';
 
 const BACKLOG_MAX = 8; // messages that a subscriber has not taken
 const SELECT_LENGTH_MAX = 7500; // nginx refuses a request line over 8 KiB
@@ -110,7 +109,7 @@ export class Streams {
     this.#isDue = true;
     queueMicrotask(() => {
       this.#isDue = false;
-      if (!this.#servers.isOld) this.#merge();
+      this.#merge();
       for (const stream of this.#streams) {
         if (isAwaited(stream) && !stream.connection?.isBusy) this.#read(stream);
       }
@@ -173,7 +172,6 @@ export class Streams {
   /** @param {Stream} stream @param {Subscriber[]} asked @param {any} failure */
   #handleFailure(stream, asked, failure) {
     disconnect(stream);
-    if (failure instanceof CannotShare) return this.#split(stream, stream.subscribers);
     const [, number] = /^\w+: selection (\d+): /.exec(failure.message) ?? [];
     const culprit = asked[Number(number)];
     for (const subscriber of culprit ? [culprit] : stream.subscribers) this.#fail(subscriber, failure);

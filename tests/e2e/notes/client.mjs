@@ -1,4 +1,4 @@
-// The JavaScript client of a ledger.  Usage: node client.mjs node|browser|scripted|old-server LEDGER_URL
+// The JavaScript client of a ledger.  Usage: node client.mjs node|browser|scripted LEDGER_URL
 import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
 import {once} from 'node:events';
@@ -103,11 +103,11 @@ async function refusesMistakes(ledger, key) {
   for (const mistake of mistakes) await assert.rejects(mistake, {code: 'INVALID'}, String(mistake));
 }
 
-/** The last call undoes the first, and another program has taken the first nonces.  By default they need two requests. */
-async function keepsOrder(ledger, key, length = 1100) {
+/** The last call undoes the first, and another program has taken the first nonces.  They need two requests. */
+async function keepsOrder(ledger, key) {
   await ledger.send(key, written('before'));
   for (let i = 0; i < 2; i++) await (await connect(url)).send(key, written('before'));
-  await Promise.all([written('in turn'), ...Array(length).fill(written('between')), erased('in turn')].map((event) => ledger.send(key, event)));
+  await Promise.all([written('in turn'), ...Array(1100).fill(written('between')), erased('in turn')].map((event) => ledger.send(key, event)));
   assert.equal(await ledger.row('note', ['in turn', 0]), null);
 }
 
@@ -120,7 +120,7 @@ async function sharesRequests(ledger, key) {
 }
 
 /** `idle` falls behind, and must neither hold up the others nor lose a message. */
-async function sharesStream(ledger, key, streams) {
+async function sharesStream(ledger, key) {
   const {cursor} = await ledger.page('note', {limit: 1}), topics = ['x', 'y', 'z'];
   const watchers = topics.map((prefix) => ledger.watch('note', {prefix})), idle = ledger.subscribe({cursor});
   const counts = async () => (await Promise.all(watchers.map((each) => each.next()))).map(({value}) => value.map(({count}) => count)).join();
@@ -136,26 +136,14 @@ async function sharesStream(ledger, key, streams) {
     for (let missed = 2; missed <= 10; missed++) assert.equal(await nextCount(), String(missed));
     await idle.return();
   }
-  assert.equal(requests.filter(({address, signal}) => address.includes('/changes') && !signal.aborted).length, streams);
+  assert.equal(requests.filter(({address, signal}) => address.includes('/changes') && !signal.aborted).length, 1);
   await Promise.all(watchers.map((each) => each.return()));
 }
 
 async function inNode() {
   assert.deepEqual(await tour(localModule, url, 'a/b %41+&é', samples), expected);
   const ledger = await connect(url);
-  for (const part of [refusesMistakes, waitsForCelestia, keepsOrder, sharesRequests]) await part(ledger, await Key.generate());
-  await sharesStream(ledger, await Key.generate(), 1);
-}
-
-async function withOldServer() {
-  const ledger = await connect(url), key = await Key.generate();
-  const stored = await ledger.prepare(key, written('old script')), loser = await ledger.sign(key, written('old script', 100), {nonce: 1});
-  assert.deepEqual(await ledger.submit(stored), await ledger.submit(stored));
-  const connectBriefly = () => connect(url, {timeout: 1}).catch(connectBriefly); // a busy machine may need several attempts
-  await assert.rejects((await connectBriefly()).submit(loser), {code: 'OUTCOME_UNKNOWN', outcome: 'unknown', transaction: loser});
-  await waitsForCelestia(ledger, key);
-  await keepsOrder(ledger, key, 4);
-  await sharesStream(ledger, key, 3);
+  for (const part of [refusesMistakes, waitsForCelestia, keepsOrder, sharesRequests, sharesStream]) await part(ledger, await Key.generate());
 }
 
 /** The page has another origin than the sequencer. */
@@ -199,8 +187,7 @@ async function scripted() {
   }
   await assert.rejects(sign({a: 1, c: 1}), /E.b is missing/);
 
-  await assert.rejects(ledger.page('t', {prefix: 'x'}), {code: 'UNSUPPORTED'});
-  await assert.rejects(ledger.subscribe({cursor: '8a', table: 't', prefix: 'x'}).next(), {code: 'UNSUPPORTED'});
+  for (const release of ['0.3.0', '0.4.0']) await assert.rejects(connect(`${url}/${release}`), {code: 'UNSUPPORTED', message: /0\.5\.0 or later/});
   const both = await connect([`${url}/a`, `${url}/b`]), readsGood = async () => assert.equal((await both.row('t', 1)).v, 'good');
   await readsGood();
   await assert.rejects(both.row('t', 1), {code: 'WRONG_GENESIS'});
@@ -218,4 +205,4 @@ async function scripted() {
   assert.equal((await current.submit(stored)).sequence, 2);
 }
 
-await {node: inNode, browser: inBrowser, scripted, 'old-server': withOldServer}[mode]();
+await {node: inNode, browser: inBrowser, scripted}[mode]();

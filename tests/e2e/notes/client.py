@@ -8,7 +8,7 @@ import time
 import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
 from unittest import mock
 from urllib.parse import quote
@@ -128,13 +128,13 @@ def stored_transactions():
     fails("INVALID", ledger.subscribe, final="false")
 
 
-def calls_keep_their_order(between=1100):
-    """The last call undoes the first, and another program has taken the first nonces. By default they need two requests."""
+def calls_keep_their_order():
+    """The last call undoes the first, and another program has taken the first nonces. They need two requests."""
     payer = Key.generate()
     ledger.send(payer, written("before"))
     for _ in range(2):
         connect(url).send(payer, written("before"))
-    for call in [ledger.send_async(payer, event) for event in [written("in turn"), *[written("between")] * between, erased("in turn")]]:
+    for call in [ledger.send_async(payer, event) for event in [written("in turn"), *[written("between")] * 1100, erased("in turn")]]:
         call.result()
     assert ledger.row("note", ["in turn", 0]) is None
 
@@ -150,7 +150,7 @@ def calls_share_requests():
     assert os.waitpid(child, 0)[1] == 0 and ledger.row("note", ["crowd", 0])["count"] == "301"
 
 
-def selections_share_a_stream(streams=1):
+def selections_share_a_stream():
     cursor, topics = get("/ledger")["cursor"], [f"shared {number}" for number in range(8)]
     with requests_made() as made:
         client = connect(url, timeout=patience)
@@ -171,7 +171,7 @@ def selections_share_a_stream(streams=1):
         idle.close()
         ledger.send(key, [written(topic) for topic in topics])
         assert all(next(watcher) for watcher in watchers)
-    assert sum("/changes" in asked and not response.closed for asked, response in made) == streams
+    assert sum("/changes" in asked and not response.closed for asked, response in made) == 1
 
 
 def waits_for_celestia():
@@ -181,32 +181,6 @@ def waits_for_celestia():
         ledger.read("note", ["patient py", 0], state="preconfirmed"),
     )
     assert (sent.state, sent.preconfirmation, reading.state, reading.row["count"]) == ("included", None, "included", "1")
-
-
-def old_server():
-    payer = Key.generate()
-    stored, loser = ledger.prepare(payer, written("old")), ledger.sign(payer, written("old", add=100), nonce=1)
-    assert ledger.submit(stored) == ledger.submit(stored)
-    failure = fails("OUTCOME_UNKNOWN", connect_briefly().submit, loser)
-    assert (failure.outcome, failure.transaction) == ("unknown", loser)
-    Path("stored").write_text(f"{stored.bytes.hex()} {loser.bytes.hex()}")
-    waits_for_celestia()
-    calls_keep_their_order(between=4)
-    selections_share_a_stream(streams=8)
-
-
-def connect_briefly():
-    """On a busy machine a second may not even be enough to connect."""
-    while True:
-        with suppress(LedgerError):
-            return connect(url, timeout=1)
-
-
-def upgraded_server():
-    stored, loser = Path("stored").read_text().split()
-    ledger.submit(stored)
-    fails("NEVER", ledger.submit, loser)
-    assert ledger.row("note", ["old", 0])["count"] == "1"
 
 
 def rows_and_changes():
@@ -352,8 +326,8 @@ def scripted():
         assert ledger.sign(key, {"type": "E", "payload": payload}, nonce=1).bytes.endswith(bytes(end))  # version, length, fields
     assert "E.b is missing" in fails("INVALID", ledger.sign, key, {"type": "E", "payload": {"a": 1, "c": 1}}, nonce=1).message
 
-    fails("UNSUPPORTED", ledger.page, "t", prefix="x")
-    fails("UNSUPPORTED", next, ledger.subscribe(cursor="8a", table="t", prefix="x"))
+    for release in "0.3.0", "0.4.0":
+        assert "0.5.0 or later" in fails("UNSUPPORTED", connect, f"{url}/{release}").message
     both, good = connect([url + "/a", url + "/b"]), {"v": "good"}
     assert both.row("t", 1) == good
     fails("WRONG_GENESIS", both.row, "t", 1)
@@ -370,5 +344,5 @@ def scripted():
     assert both.submit(stored).sequence == 2
 
 
-parts = sending, first, restarted, busy, scripted, old_server, upgraded_server
-{part.__name__.replace("_", "-"): part for part in parts}[sys.argv[1]]()
+parts = sending, first, restarted, busy, scripted
+{part.__name__: part for part in parts}[sys.argv[1]]()

@@ -105,8 +105,7 @@ class Handler(BaseHTTPRequestHandler):
     def answer(self, status, lines):
         self.send_response(status)
         self.send_header("Content-Type", "application/json")
-        if self.command == "POST":
-            self.send_header("x-dsdn-state", json.dumps(self.stamp()))
+        self.send_header("x-dsdn-state", json.dumps(self.stamp() | {"genesis": lines[0].get("genesis", GENESIS)}))
         self.end_headers()
         self.write(lines)
 

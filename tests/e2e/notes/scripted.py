@@ -22,20 +22,16 @@ def message(cursor, kind="batch", **rows):
     return f"data: {json.dumps({'type': kind, 'cursor': cursor, 'next': int(cursor[0]), 'changes': entries(rows)})}\n\n"
 
 
-def refused(code):
-    return {"refused": [{"index": 0, "code": code, "message": ""}]}
-
-
 def stamp(cursor, height, **others):
-    return {"genesis": SCHEMA["genesis"], "cursor": cursor, "next": int(cursor[0]), "final": 2, "height": height, "now_ms": NOW_MS} | others
+    state = {"cursor": cursor, "next": int(cursor[0]), "final": 2, "height": height}
+    return {"api": 2, "genesis": SCHEMA["genesis"], "now_ms": NOW_MS} | state | others
 
 
 def heartbeat(*state, **others):
     return f": state {json.dumps(stamp(*state, **others))}\n\n"
 
 
-NEW = stamp("3a", 10, api=2)
-ACCEPTED = {"accepted": ["ID"], "refused": []}
+NEW = stamp("3a", 10)
 FINAL = {"state": "final", "sequence": 2, "rejected_events": 0}
 
 
@@ -50,7 +46,7 @@ def refusal(code, waits=False, message=""):
     return {"state": "refused", "index": 0, "code": code, "waits": waits, "message": message}
 
 
-# A part of the expected request, the status, the response, and its stamp unless the server is of 0.3.0.
+# A part of the expected request, the status, the response, and its stamp if that is not NEW.
 script = [
     ("/schema", 503, {}),
     ("/schema", 200, SCHEMA),
@@ -68,32 +64,29 @@ script = [
     ("/rows/t", 200, page("9a", a="gone")),
     # Another program has the nonce.  Then a response is lost, and the events must not be signed again.
     ("/nonce/", 200, {"nonce": 4}),
-    ("/bundles nonce 5", 409, refused("NONCE_TAKEN")),
+    ("/transactions nonce 5", 200, answers([refusal("NONCE_TAKEN")])),
     ("/nonce/", 200, {"nonce": 4}),
-    ("/bundles nonce 6", 502, "a proxy has failed"),
-    ("/ledger", 200, {"genesis": SCHEMA["genesis"]}),
-    ("/bundles nonce 6", 409, refused("NONCE_USED")),
-    ("/transaction/", 200, {"rejected_events": 0, "sequence": 7}),
-    ("/nonce/", 200, {"nonce": 9}),
-    ("/bundles nonce 10", 403, refused("AUTHOR_UNKNOWN")),
+    ("/transactions nonce 6", 502, "a proxy has failed", None),
+    ("/ledger", 200, NEW),
+    ("/transactions nonce 6", 200, answers([refusal("NONCE_USED", waits=True)], [FINAL | {"sequence": 7}])),
+    ("/transactions nonce 7", 200, answers([refusal("AUTHOR_UNKNOWN")])),
     ("/schema", 200, SCHEMA),
-    # An old server ignores a selection.
-    ("prefix=x", 200, page("9a", a="unselected")),
-    ("prefix=x", 200, message("9a", a="unselected")),
+    # Earlier releases have no stamp, or one without "api".
+    ("/0.3.0/schema", 200, SCHEMA, None),
+    ("/0.4.0/schema", 200, SCHEMA, {name: value for name, value in NEW.items() if name != "api"}),
     # From here on the client has the URLs /a and /b.  One has another ledger, then both.
-    ("/a/schema", 200, SCHEMA, stamp("3a", 10)),
+    ("/a/schema", 200, SCHEMA),
     ("/a/row/", 404, {"code": "NOT_FOUND"}, stamp("9a", 99, genesis=OTHER)),
-    ("/b/row/", 200, GOOD, stamp("3a", 10)),
+    ("/b/row/", 200, GOOD),
     ("/b/row/", 200, BAD, stamp("9a", 99, genesis=OTHER)),
     ("/a/row/", 200, BAD, stamp("9a", 99, genesis=OTHER)),
     # The standby's clock is slow, and the sequencer's is used instead.
     ("/b/nonce/", 200, {"nonce": 0}, stamp("3a", 10, now_ms=1)),
-    ("/b/bundles nonce 1 era 0", 503, {"code": "NO_AUTHORITY", "message": ""}, stamp("3a", 10)),
-    ("/a/ledger", 200, {"epoch": 0}, stamp("3a", 10)),
-    ("/a/bundles nonce 1 era 0", 400, refused("EXPIRED"), stamp("3a", 10)),
-    ("/a/nonce/", 200, {"nonce": 0}, stamp("3a", 10)),
-    ("/a/bundles nonce 2 era 5", 202, ACCEPTED, stamp("3a", 10)),
-    ("/a/transaction/", 200, {"rejected_events": 0, "sequence": 4}, stamp("5a", 12)),
+    ("/b/transactions nonce 1 era 0", 503, {"code": "NO_AUTHORITY", "message": ""}),
+    ("/a/ledger", 200, {"epoch": 0}),
+    ("/a/transactions nonce 1 era 0", 200, answers([refusal("EXPIRED")])),
+    ("/a/nonce/", 200, {"nonce": 0}),
+    ("/a/transactions nonce 2 era 5", 200, answers(later=[stamp("5a", 12, type="state"), FINAL | {"sequence": 4}])),
     # Behind that write, cut off, without a final batch, on another chain.  At last a rollback, and a server that has missed it.
     ("/a/row/", 200, BAD, stamp("4a", 11)),
     ("/b/row/", 200, BAD, stamp("5a", 12, stale="NODE_SILENT")),
@@ -109,30 +102,30 @@ script = [
     ("/a/changes", 200, heartbeat("5b", 15) + message("5b")),
     ("/a/row/", 200, BAD, stamp("4b", 14)),
     ("/b/row/", 200, GOOD, stamp("5b", 15)),
-    # From here on the servers are /c and /d, which have POST /transactions.  A response is cut off, so only "never" allows a new signature.
-    ("/c/schema", 200, SCHEMA, NEW),
-    ("/c/nonce/", 200, {"nonce": 1, "pending": 2}, NEW),
-    ("/c/transactions nonce 3", 200, answers(ends=False), NEW),
-    ("/d/ledger", 200, NEW, NEW),
-    ("/d/transactions nonce 3", 200, answers([refusal("NO_AUTHORITY")]), NEW),
-    ("/c/ledger", 200, NEW, NEW),
-    ("/c/transactions nonce 3", 200, answers([refusal("POOL_FULL")]), NEW),
-    ("/c/transactions nonce 3", 200, answers([refusal("NONCE_TAKEN", waits=True)], [NEW | {"type": "state", "stale": "READING"}]), NEW),
-    ("/d/ledger", 200, NEW, NEW),
-    ("/d/transactions nonce 3", 200, answers([{"state": "never", "code": "NONCE_USED"}]), NEW),
-    ("/d/nonce/", 200, {"nonce": 3}, NEW),
-    ("/d/transactions nonce 4", 200, answers(later=[FINAL]), NEW),
+    # From here on the servers are /c and /d.  A response is cut off, so only "never" allows a new signature.
+    ("/c/schema", 200, SCHEMA),
+    ("/c/nonce/", 200, {"nonce": 1, "pending": 2}),
+    ("/c/transactions nonce 3", 200, answers(ends=False)),
+    ("/d/ledger", 200, NEW),
+    ("/d/transactions nonce 3", 200, answers([refusal("NO_AUTHORITY")])),
+    ("/c/ledger", 200, NEW),
+    ("/c/transactions nonce 3", 200, answers([refusal("POOL_FULL")])),
+    ("/c/transactions nonce 3", 200, answers([refusal("NONCE_TAKEN", waits=True)], [NEW | {"type": "state", "stale": "READING"}])),
+    ("/d/ledger", 200, NEW),
+    ("/d/transactions nonce 3", 200, answers([{"state": "never", "code": "NONCE_USED"}])),
+    ("/d/nonce/", 200, {"nonce": 3}),
+    ("/d/transactions nonce 4", 200, answers(later=[FINAL])),
     # The nonce is counted.  A full pool is waited for, but not the daily cost.
-    ("/d/transactions nonce 5", 200, answers([refusal("POOL_FULL")]), NEW),
-    ("/d/transactions nonce 5", 200, answers([refusal("POOL_FULL", message="--daily-cost")]), NEW),
+    ("/d/transactions nonce 5", 200, answers([refusal("POOL_FULL")])),
+    ("/d/transactions nonce 5", 200, answers([refusal("POOL_FULL", message="--daily-cost")])),
     # A stored transaction: a refusal, two servers that cannot tell, and an outcome from a server that is cut off.
-    ("/d/transactions nonce 9", 200, answers([refusal("POOL_FULL")]), NEW),
-    ("/d/transactions nonce 9", 200, answers([{"state": "unknown", "code": "INDEX_INCOMPLETE"}]), NEW),
-    ("/c/ledger", 200, NEW, NEW),
-    ("/c/transactions nonce 9", 200, answers([{"state": "unknown", "code": "INDEX_INCOMPLETE"}]), NEW),
-    ("/c/transactions nonce 9", 200, answers([FINAL | {"state": "included", "sequence": 1}], stale="READING"), NEW),
-    ("/d/ledger", 200, NEW, NEW),
-    ("/d/transactions nonce 9", 200, answers([FINAL]), NEW),
+    ("/d/transactions nonce 9", 200, answers([refusal("POOL_FULL")])),
+    ("/d/transactions nonce 9", 200, answers([{"state": "unknown", "code": "INDEX_INCOMPLETE"}])),
+    ("/c/ledger", 200, NEW),
+    ("/c/transactions nonce 9", 200, answers([{"state": "unknown", "code": "INDEX_INCOMPLETE"}])),
+    ("/c/transactions nonce 9", 200, answers([FINAL | {"state": "included", "sequence": 1}], stale="READING")),
+    ("/d/ledger", 200, NEW),
+    ("/d/transactions nonce 9", 200, answers([FINAL])),
 ]
 asked_before = set()
 posted = []  # the IDs
@@ -141,6 +134,11 @@ turn = threading.Lock()  # Node opens connections that it does not use, so each 
 
 class Handler(BaseHTTPRequestHandler):
     def answer(self):
+        if self.path == "/0.4.0/ledger":  # for `dsdn send`
+            self.send_response(200)
+            self.end_headers()
+            self.wfile.write(json.dumps({"catalogue": "notes", "genesis": OTHER, "protocol": "7.0.0"}).encode())
+            return
         with turn:
             self.answer_in_turn(self.rfile.read(int(self.headers.get("Content-Length", 0))))
 
@@ -148,22 +146,15 @@ class Handler(BaseHTTPRequestHandler):
         asked = f"{self.path.split('?')[0]} nonce {body[34]} era {body[46]}" if body else self.path  # the era is valid_until >> 32
         if body:
             posted.append(hashlib.sha256(b"\x0ddsdn/bundle/1" + bytes(32) + body[1:56] + body[120:]).hexdigest())
-        # An old server is polled, and gets transactions again, at times that depend on the machine.
-        awaits_poll = "/transaction/" in script[0][0]
-        if "/transaction/" in asked and not (awaits_poll and posted[-1] in asked):
-            expected, status, response, *stamps = "", 404, {"code": "NOT_FOUND"}
-        elif body and awaits_poll and posted[-1] == posted[-2]:
-            expected, status, response, *stamps = "", 202, ACCEPTED
-        else:
-            expected, status, response, *stamps = script.pop(0)
+        expected, status, response, state, *_ = *script.pop(0), NEW
         if expected not in asked:
             status, response = 400, {"code": "UNEXPECTED", "message": f"{asked} instead of {expected}"}
         if not body and asked in asked_before:
             status, response = 400, {"code": "CACHED", "message": f"a cache could have answered {asked}"}
         asked_before.add(asked)
         self.send_response(status)
-        for each in stamps:
-            self.send_header("x-dsdn-state", json.dumps(each))
+        if state:
+            self.send_header("x-dsdn-state", json.dumps(state))
         self.send_header("Content-Type", "text/event-stream" if isinstance(response, str) else "application/json")
         self.end_headers()
         text = response if isinstance(response, str) else json.dumps(response)
