@@ -10,7 +10,7 @@ endforeach()
 add_executable(dsdn-guest ${sources} ${shared})
 target_compile_options(dsdn-guest PRIVATE -O2 -ffunction-sections)
 target_link_options(dsdn-guest PRIVATE -static LINKER:--gc-sections)
-target_link_libraries(dsdn-guest PRIVATE dsdn_build Threads::Threads ${SODIUM_LDFLAGS}) # for SipHash
-target_include_directories(dsdn-guest PRIVATE ${SODIUM_INCLUDE_DIRS})
+target_link_libraries(dsdn-guest PRIVATE dsdn_build dsdn_filters Threads::Threads ${SECCOMP_LDFLAGS} ${SODIUM_LDFLAGS}) # libsodium for SipHash
+target_include_directories(dsdn-guest PRIVATE ${SECCOMP_INCLUDE_DIRS} ${SODIUM_INCLUDE_DIRS})
 add_dependencies(dsdn dsdn-guest)
 add_dependencies(dsdn-node dsdn-guest)

@@ -32,7 +32,7 @@ if(TARGET dsdn_mirror)
 endif()
 target_link_libraries(dsdn_service_s3 PRIVATE OpenSSL::Crypto)
 
-# The child process for mDNS and port mapping.  Nothing else links these libraries, and it links no other of ours.
+# The child process for mDNS and port mapping.  Nothing else links these libraries, and of ours it links only the filters.
 pkg_check_modules(LAN IMPORTED_TARGET avahi-core miniupnpc)
 find_library(NATPMP_LIBRARY natpmp)
 if(LAN_FOUND AND NATPMP_LIBRARY)
@@ -41,7 +41,7 @@ if(LAN_FOUND AND NATPMP_LIBRARY)
   if(DSDN_SANITIZE)
     target_compile_definitions(dsdn-lan PRIVATE DSDN_SANITIZED)
   endif()
-  target_link_libraries(dsdn-lan PRIVATE dsdn_build PkgConfig::LAN ${NATPMP_LIBRARY})
+  target_link_libraries(dsdn-lan PRIVATE dsdn_build dsdn_filters PkgConfig::LAN ${NATPMP_LIBRARY})
 else()
   message(STATUS "avahi-core, miniupnpc or libnatpmp is missing: building without mDNS and port mapping")
 endif()

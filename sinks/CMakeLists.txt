@@ -34,6 +34,8 @@ target_link_libraries(dsdn_exec PRIVATE dsdn_sinks)
 dsdn_split(dsdn_sinks INCLUDE audit buckets/names join patterns rows validator/outbox "fallback/(admit|petition|shelf)" "publish/(genuine|journal|pool.*)"
            "files/(cipher|descriptor|format|output|output_attributes|output_content|unicode)")
 dsdn_split(dsdn_exec EXCLUDE "exec/(image|matrix|qemu|vm|program.*|wasi/run)")
+add_subdirectory(exec/filters)
+target_link_libraries(dsdn_exec PRIVATE dsdn_filters)
 
 # Runs the handlers of web apps, and so needs both.
 file(GLOB handler_sources CONFIGURE_DEPENDS handler/*.c)

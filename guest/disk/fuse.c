@@ -3,19 +3,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
 #include <malloc.h>
 #include <pthread.h>
 #include <sched.h>
+#include <seccomp.h>
 #include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/mount.h>
-#include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #define DRIVE       "/dev/vda"
@@ -125,20 +122,32 @@ static void start_threads(struct guest *g)
     for (int cnt = 0; cnt < THREADS + 1;) cnt += sem_wait(&started) == 0;
 }
 
-/* A process's limits can be set through any of its threads, and the sandbox's filter knows only number 1. */
+/* The kernel ignores the upper half of the argument, and libseccomp compares a half only for equality.  So
+ * each rule takes an aligned block of numbers. */
+static int refuse_limits(scmp_filter_ctx filter, uint32_t last)
+{
+    int rc = 0;
+    for (uint32_t from = 1, size; !rc && from <= last; from += size) {
+        for (size = from & -from; from + size - 1 > last;) size /= 2;
+        rc = seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), SCMP_SYS(prlimit64), 1,
+                              SCMP_A0(SCMP_CMP_MASKED_EQ, -size, from));
+    }
+    return rc;
+}
+
+/* A process's limits can be set through any of its threads, and the sandbox's filter knows only number 1.
+ * Theirs are not known during the build.  The calls of other processors are left to that filter. */
 bool disk_guard_threads(void)
 {
-    struct sock_filter rules[] = {
-        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_prlimit64, 0, 4),
-        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[0])),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 0, 2, 0),
-        BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, (uint32_t)last_thread, 1, 0),
-        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
-        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
-    };
-    return !last_thread ||
-           prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){COUNT(rules), rules}, 0, 0) == 0;
+    if (!last_thread) return true;
+    scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);
+    int rc = filter ? seccomp_attr_set(filter, SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_ALLOW) : -ENOMEM;
+    if (!rc) rc = seccomp_attr_set(filter, SCMP_FLTATR_API_SYSRAWRC, 1);
+    if (!rc) rc = refuse_limits(filter, (uint32_t)last_thread);
+    if (!rc) rc = seccomp_load(filter);
+    seccomp_release(filter);
+    errno = -rc;
+    return !rc;
 }
 
 /* The host's file is sparse, and should stay so.  It grows when the limit is raised. */

@@ -1,13 +1,17 @@
-/* link: --wrap=prctl */
+/* link: dsdn_filters --wrap=prctl */
 /* What dsdn-lan can still do once it has confined itself.  It belongs to no library, so its source is
  * included. */
 #define DSDN_SANITIZED
 #include "services/lan/confine.c" /* NOLINT(bugprone-suspicious-include) */
 #include "tests/support/fail_call.h"
 
+#include <fcntl.h>
+#include <linux/netlink.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <sys/ioctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include <cmocka.h>
