@@ -30,7 +30,7 @@ target_link_libraries(dsdn_service_gateway PUBLIC dsdn_handler)
 if(TARGET dsdn_mirror)
   target_link_libraries(dsdn_service_mirror PUBLIC dsdn_mirror dsdn_nats)
 endif()
-target_link_libraries(dsdn_service_s3 PRIVATE OpenSSL::Crypto)
+target_link_libraries(dsdn_service_s3 PUBLIC dsdn_jwt PRIVATE OpenSSL::Crypto)
 
 # The child process for mDNS and port mapping.  Nothing else links these libraries, and of ours it links only the filters.
 pkg_check_modules(LAN IMPORTED_TARGET avahi-core miniupnpc)

@@ -19,7 +19,7 @@ if(DSDN_REPLAY_ONLY)
 endif()
 
 file(GLOB sources CONFIGURE_DEPENDS */*.c)
-list(FILTER sources EXCLUDE REGEX "/(mirror|nats|exec|handler)/[^/]*$")
+list(FILTER sources EXCLUDE REGEX "/(mirror|nats|exec|handler)/[^/]*$|/s3/jwt\\.c$")
 pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
@@ -36,6 +36,15 @@ dsdn_split(dsdn_sinks INCLUDE audit buckets/names join patterns rows validator/o
 dsdn_split(dsdn_exec EXCLUDE "exec/(image|matrix|qemu|vm|program.*|wasi/run)")
 add_subdirectory(exec/filters)
 target_link_libraries(dsdn_exec PRIVATE dsdn_filters)
+
+# A library of its own, because libjose starts OpenSSL's random generator when it is loaded.  Only dsdn-s3 calls it, and `dsdn`, which has
+# other parts of that daemon, must not load it.
+pkg_check_modules(JOSE REQUIRED jose>=11)
+list(JOIN JOSE_LINK_LIBRARIES "," jose_libraries)
+add_library(dsdn_jwt STATIC s3/jwt.c)
+target_link_libraries(dsdn_jwt PUBLIC dsdn_build dsdn_log PkgConfig::JANSSON
+                               PRIVATE -Wl,--push-state,--as-needed,${jose_libraries},--pop-state OpenSSL::Crypto PkgConfig::SODIUM)
+target_include_directories(dsdn_jwt SYSTEM PRIVATE ${JOSE_INCLUDE_DIRS})
 
 # Runs the handlers of web apps, and so needs both.
 file(GLOB handler_sources CONFIGURE_DEPENDS handler/*.c)

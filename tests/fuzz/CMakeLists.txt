@@ -8,7 +8,7 @@ if(DSDN_FUZZ)
   if(DSDN_FUZZ_COMPARISONS)
     set(feedback -fsanitize=fuzzer-no-link)
   endif()
-  foreach(library dsdn_log dsdn_statemachine dsdn_roles dsdn_net dsdn_adapters dsdn_sinks dsdn_exec ed25519_checked
+  foreach(library dsdn_log dsdn_statemachine dsdn_roles dsdn_net dsdn_adapters dsdn_sinks dsdn_jwt dsdn_exec ed25519_checked
                   dsdn_net_core dsdn_adapters_core dsdn_sinks_core dsdn_exec_core)
     target_compile_options(${library} PRIVATE ${feedback})
   endforeach()
@@ -90,6 +90,7 @@ set_property(SOURCE ../../audit/check/cosignature.c TARGET_DIRECTORY dsdn_audit 
 target_link_libraries(fuzz-shard PRIVATE dsdn_audit)
 set_property(SOURCE ../../audit/shard/sealed.c ../../audit/shard/plan_file.c ../../audit/shard/result.c ../../audit/shard/heights_file.c
              TARGET_DIRECTORY dsdn_audit APPEND PROPERTY COMPILE_OPTIONS ${feedback})
+target_link_libraries(fuzz-s3_oidc PRIVATE dsdn_jwt)
 target_link_libraries(fuzz-s3_request PRIVATE dsdn_service_s3)
 set_property(SOURCE ../../services/s3/conditions.c ../../services/s3/tags.c ../../services/host/bucket_writer.c
              TARGET_DIRECTORY dsdn_service_host APPEND PROPERTY COMPILE_OPTIONS ${feedback})

@@ -1,3 +1,4 @@
+/* link: dsdn_jwt */
 /* Tokens of an OpenID Connect issuer, and the roles that they map to. */
 #include "tests/support/scratch.h"
 
@@ -245,7 +246,14 @@ static void rsa_and_p256_keys_verify_their_signatures(void **state)
         {0, "RS256", RSA("AQAB") ",'alg':'RS256','use':'sig'", RS256},
         {0, "RS256", RSA("AAAAAAABAAE="), RS256},
         {DSDN_E_NOT_FOUND, "RS256", RSA("AAAAAAAAAQAB"), RS256},
+        {0, "RS256", RSA("AQAB") ",'keys':[],'p':'!'", RS256}, /* libjose would read these members */
         {DSDN_E_NOT_FOUND, "RS256", RSA("AQAC"), RS256},
+        {DSDN_E_NOT_FOUND, "RS256", RSA("AAAB"), RS256},
+        {DSDN_E_NOT_FOUND, "RS256", RSA(""), RS256},
+        {DSDN_E_NOT_FOUND, "RS256", P256(P256_X, P256_Y), ES256},
+        {DSDN_E_SIGNATURE, "PS256", RSA("AQAB"), RS256},
+        {DSDN_E_SIGNATURE, "RS256", RSA("AQAB"), ES256},
+        {DSDN_E_SIGNATURE, "RS256", RSA("AQAB"), ""},
         {DSDN_E_NOT_FOUND, "RS256", RSA("AQAB!"), RS256},
         {DSDN_E_NOT_FOUND, "RS256", "'kty':'RSA','e':'AQAB'", RS256},
         {0, "ES256", P256(P256_X, P256_Y), ES256},
