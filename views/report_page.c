@@ -5,19 +5,9 @@
 
 #include "log/hash.h"
 
-extern const char page_html[]; /* made of report_page.html by the build */
+#include <sodium.h>
 
-static void base64(const uint8_t hash[32], char out[45])
-{
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    for (int i = 0; i < 11; i++) {
-        uint32_t three =
-            (uint32_t)hash[3 * i] << 16 | (uint32_t)hash[3 * i + 1] << 8 | (i < 10 ? hash[3 * i + 2] : 0);
-        for (int k = 0; k < 4; k++) out[4 * i + k] = digits[three >> (18 - 6 * k) & 63];
-    }
-    out[43] = '=';
-    out[44] = 0;
-}
+extern const char page_html[]; /* made of report_page.html by the build */
 
 /* The hash by which the page's own policy lets its script, or its style, be. */
 static void content_hash(const char *open, const char *close, char out[45])
@@ -28,7 +18,7 @@ static void content_hash(const char *open, const char *close, char out[45])
     if (!to) return;
     from += strlen(open);
     dsdn_sha256(from, (size_t)(to - from), hash);
-    base64(hash, out);
+    (void)sodium_bin2base64(out, 45, hash, sizeof hash, sodium_base64_VARIANT_ORIGINAL);
 }
 
 const char *page_write_up_to(struct output *out, const char *from, const char *mark, int *rc,

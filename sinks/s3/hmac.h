@@ -1,25 +1,17 @@
-/* hmac.h: HMAC-SHA256 (RFC 2104) without the allocations of OpenSSL's, which cost more than the hashing of a short message. */
+/* hmac.h: libsodium's HMAC-SHA256 in one call, for a key of any length.  OpenSSL's is no faster for messages
+ * as short as those of a signature, because it allocates. */
 #ifndef DSDN_SINKS_S3_HMAC_H
 #define DSDN_SINKS_S3_HMAC_H
 
-#include "log/hash.h"
+#include <sodium.h>
 
 /* `out` may be the key. */
 static inline void s3_hmac(const void *key, size_t key_len, const void *bytes, size_t len, uint8_t out[32])
 {
-    uint8_t pad[64] = {0};
-    struct dsdn_sha256 sha;
-    if (key_len > sizeof pad)
-        dsdn_sha256(key, key_len, pad);
-    else
-        memcpy(pad, key, key_len);
-    for (int outer = 0; outer < 2; outer++) {
-        for (size_t i = 0; i < sizeof pad; i++) pad[i] ^= outer ? 0x36 ^ 0x5c : 0x36;
-        dsdn_sha256_init(&sha);
-        dsdn_sha256_update(&sha, pad, sizeof pad);
-        dsdn_sha256_update(&sha, outer ? out : bytes, outer ? 32 : len);
-        dsdn_sha256_final(&sha, out);
-    }
+    crypto_auth_hmacsha256_state state;
+    (void)crypto_auth_hmacsha256_init(&state, key, key_len); /* these never fail */
+    (void)crypto_auth_hmacsha256_update(&state, bytes, len);
+    (void)crypto_auth_hmacsha256_final(&state, out);
 }
 
 #endif

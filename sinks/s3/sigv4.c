@@ -1,5 +1,6 @@
 #include "sinks/s3/sigv4.h"
 
+#include "log/hash.h"
 #include "log/text/number.h"
 #include "sinks/s3/dates.h"
 #include "sinks/s3/hmac.h"
