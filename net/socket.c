@@ -1,9 +1,9 @@
 #include "net/socket_private.h"
 
+#include "net/link/upgrade.h"
 #include "net/private.h"
 
 #include <errno.h>
-#include <openssl/evp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -169,16 +169,6 @@ bool dsdn_request_is_socket(const struct dsdn_request *r)
            key_of(r);
 }
 
-/* What proves to the client that the server means this protocol (RFC 6455, section 4.2.2). */
-static bool accept_key(const char *key, char out[32])
-{
-    char text[KEY_MAX + 40];
-    uint8_t digest[20];
-    int len = snprintf(text, sizeof text, "%s258EAFA5-E914-47DA-95CA-C5AB0DC85B11", key);
-    return EVP_Digest(text, (size_t)len, digest, NULL, EVP_sha1(), NULL) == 1 &&
-           EVP_EncodeBlock((uint8_t *)out, digest, sizeof digest) > 0;
-}
-
 struct dsdn_socket *dsdn_answer_socket(struct dsdn_request *open, const struct dsdn_socket_use *use,
                                        void *self)
 {
@@ -186,11 +176,11 @@ struct dsdn_socket *dsdn_answer_socket(struct dsdn_request *open, const struct d
         .recv_callback = on_recv, .send_callback = on_send, .on_msg_recv_callback = on_message};
     struct request *r = (struct request *)open;
     struct dsdn_socket *s = calloc(1, sizeof *s);
-    char accept[32];
+    char accept[UPGRADE_ACCEPT_CAP];
     if (s)
         *s = (struct dsdn_socket){
             .server = open->server, .use = *use, .self = self, .poll = malloc(sizeof *s->poll)};
-    if (!s || !s->poll || !accept_key(key_of(open), accept) ||
+    if (!s || !s->poll || !upgrade_accept(key_of(open), accept) ||
         wslay_event_context_server_init(&s->frames, &callbacks, s) != 0) {
         if (s) free(s->poll);
         free(s);

@@ -1,7 +1,10 @@
 #include "net/link/readiness.h"
 
+#include "net/proxy/message.h"
+
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -15,23 +18,10 @@ static bool matches_so_far(const char *request, size_t len)
     return false;
 }
 
-/* Cuts the request into its parts. */
-static struct dsdn_envelope_choice choice_of(char *request)
-{
-    static const char name[] = "\nAccept:";
-    char *target = request + strcspn(request, "/"), *accept = strcasestr(request, name);
-    if (accept) {
-        accept += strlen(name);
-        accept[strcspn(accept, "\r\n")] = 0;
-    }
-    target[strcspn(target, " \r\n")] = 0;
-    return dsdn_envelope_choose(target, accept);
-}
-
-static void respond(int fd, const char *code, char *request, struct dsdn_envelope envelope)
+static void respond(int fd, const char *code, const struct dsdn_http_head *request, struct dsdn_envelope envelope)
 {
     char plain[96] = "{\"ready\":true,\"reason\":null}\n", response[RESPONSE_MAX];
-    const struct dsdn_envelope_choice choice = choice_of(request);
+    const struct dsdn_envelope_choice choice = dsdn_envelope_choose(request->target, message_field(request, "Accept"));
     struct dsdn_text wrapped = {.bytes = NULL};
     if (code) (void)snprintf(plain, sizeof plain, "{\"ready\":false,\"reason\":{\"code\":\"%.40s\"}}\n", code);
     envelope.level = choice.level;
@@ -40,7 +30,7 @@ static void respond(int fd, const char *code, char *request, struct dsdn_envelop
     const char *body = wrapped.bytes && !wrapped.failed ? wrapped.bytes : plain;
     (void)snprintf(response, sizeof response,
                    "HTTP/1.1 %s\r\nConnection: close\r\nCache-Control: no-store\r\nContent-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
-                   code ? "503 Service Unavailable" : "200 OK", strlen(body), request[0] == 'G' ? body : "");
+                   code ? "503 Service Unavailable" : "200 OK", strlen(body), request->method[0] == 'G' ? body : "");
     (void)send(fd, response, strlen(response), MSG_NOSIGNAL);
     dsdn_text_free(&wrapped);
 }
@@ -48,13 +38,16 @@ static void respond(int fd, const char *code, char *request, struct dsdn_envelop
 /* It waits for the whole request, because unread input would turn the close into a reset. */
 enum readiness_result readiness_answer(int fd, const char *code, struct dsdn_envelope envelope)
 {
-    char request[REQUEST_MAX + 1];
+    char request[REQUEST_MAX];
+    const char *why;
     ssize_t len = recv(fd, request, REQUEST_MAX, MSG_PEEK);
     if (len <= 0 || len == REQUEST_MAX || !matches_so_far(request, (size_t)len)) return READINESS_OTHER_REQUEST;
-    request[len] = 0;
-    if (!strstr(request, "\n\r\n") && !strstr(request, "\n\n")) return READINESS_INCOMPLETE;
+    struct dsdn_view head = {(const uint8_t *)request, (size_t)len};
+    if (!(head.len = message_head_len(head, &(size_t){0}))) return READINESS_INCOMPLETE;
+    struct message *m = message_parse(head, true, &why);
+    if (!m) return READINESS_OTHER_REQUEST;
     (void)recv(fd, request, REQUEST_MAX, 0);
-    request[len] = 0; /* more may have arrived */
-    respond(fd, code, request, envelope);
+    respond(fd, code, &m->head, envelope);
+    free(m);
     return READINESS_ANSWERED;
 }

@@ -5,7 +5,7 @@
 #include "log/error.h"
 #include "net/link/ip.h"
 
-enum { UPGRADE_HEAD_MAX = 8192, UPGRADE_TEXT_CAP = 512, UPGRADE_KEY_CAP = 25, UPGRADE_PEEK_LEN = 9 };
+enum { UPGRADE_HEAD_MAX = 8192, UPGRADE_TEXT_CAP = 512, UPGRADE_KEY_CAP = 25, UPGRADE_ACCEPT_CAP = 29, UPGRADE_PEEK_LEN = 9 };
 
 /* What the WebSocket carries. */
 enum upgrade_protocol { UPGRADE_TLS, UPGRADE_GUEST };
@@ -21,6 +21,9 @@ bool upgrade_matches(struct dsdn_view first);
 /* upgrade_answer reads the head of a request and writes the whole response.  protocols has a bit for each one that is served.
  * False: the response is a refusal. */
 bool upgrade_answer(struct dsdn_view head, unsigned protocols, struct upgrade_request *request, char response[UPGRADE_TEXT_CAP]);
+
+/* upgrade_accept writes the Sec-WebSocket-Accept for a key (RFC 6455, section 4.2.2).  False: the key is too long, or no memory. */
+bool upgrade_accept(const char *key, char out[UPGRADE_ACCEPT_CAP]);
 
 /* upgrade_ask writes a request for UPGRADE_TLS, and the key that upgrade_check needs. */
 void upgrade_ask(const struct ip_port *to, char key[UPGRADE_KEY_CAP], char request[UPGRADE_TEXT_CAP]);

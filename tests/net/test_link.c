@@ -317,6 +317,7 @@ static void readiness_is_public_and_nothing_else(void **state)
                  {NULL, "GET /ready?level=0 HTTP/1.0\n\n", "200",
                   "{\"summary\":{\"ok\":true,\"http_status\":200,\"error\":null,\"ready\":true,\"reason\":null},"
                   "\"details\":{\"ready\":true,\"reason\":null},\"audit\":{}}\n"},
+                 {NULL, "GET /ready HTTP/1.1\r\nno header\r\n\r\n", "403", "HTTP is not served at this address.\n"},
                  {"DISK", "HEAD /ready HTTP/1.1\r\n\r\n", "503", ""},
                  {NULL, "GET /ready/../status HTTP/1.1\r\n\r\n", "403", "HTTP is not served at this address.\n"}};
     static const char *code;

@@ -186,6 +186,8 @@ static void wrong_requests_are_told_why(void **state)
         {LINE UPGRADE VERSION "\r\n", "400", "16 bytes"},
         {LINE UPGRADE VERSION "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ!!\r\n\r\n", "400", "16 bytes"},
         {ASK "\r\n", "400", "must name"},
+        {ASK "Sec-WebSocket-Protocol : dsdn-guest.1\r\n\r\n", "400", "a header is malformed"},
+        {ASK "Sec-WebSocket-Protocol: dsdn-guest.1\r\n folded\r\n\r\n", "400", "a header is malformed"},
         {ASK "Sec-WebSocket-Protocol: dsdn-tls.1\r\nOrigin: https://other.example\r\n\r\n", "403", "only be a guest"},
         {ASK "Sec-WebSocket-Protocol: dsdn-tls.1\r\nOrigin:\r\n\r\n", "403", "only be a guest"},
         {"GET /p2p/../status HTTP/1.1\r\n\r\n", "403", "not served"},
