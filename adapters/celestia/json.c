@@ -2,17 +2,6 @@
 
 #include "adapters/celestia/base64.h"
 
-static bool blank(uint8_t c)
-{
-    return c == ' ' || c == '\n' || c == '\r' || c == '\t';
-}
-
-static const uint8_t *blanks(const uint8_t *p, const uint8_t *end)
-{
-    while (p < end && blank(*p)) p++;
-    return p;
-}
-
 static bool digit(uint8_t c)
 {
     return c >= '0' && c <= '9';
@@ -118,13 +107,13 @@ static int wrong(struct dsdn_error *error, const uint8_t *start, const uint8_t *
 static const uint8_t *check_name(const uint8_t *p, const uint8_t *end)
 {
     if (p == end || *p != '"' || !(p = check_string(p, end))) return NULL;
-    p = blanks(p, end);
-    return p < end && *p == ':' ? blanks(p + 1, end) : NULL;
+    p = dsdn_span_skip_blanks(p, end);
+    return p < end && *p == ':' ? dsdn_span_skip_blanks(p + 1, end) : NULL;
 }
 
 int dsdn_span_check(const void *text, size_t len, struct dsdn_view *value, struct dsdn_error *error)
 {
-    const uint8_t *start = text, *end = len ? start + len : start, *p = blanks(start, end), *next;
+    const uint8_t *start = text, *end = len ? start + len : start, *p = dsdn_span_skip_blanks(start, end), *next;
     uint32_t depth = 0, objects = 0; /* objects: bit d is set when the container at depth d + 1 is one */
     *value = (struct dsdn_view){p, 0};
     for (;;) {
@@ -135,7 +124,7 @@ int dsdn_span_check(const void *text, size_t len, struct dsdn_view *value, struc
             if (depth == DSDN_SPAN_DEPTH_MAX) return wrong(error, start, p, "it is nested too deeply");
             objects = object ? objects | 1u << depth : objects & ~(1u << depth);
             depth++;
-            next = blanks(p + 1, end);
+            next = dsdn_span_skip_blanks(p + 1, end);
             if (next == end || *next != (object ? '}' : ']')) {
                 p = object ? check_name(next, end) : next;
                 if (!p) return wrong(error, start, next, "a name is expected");
@@ -149,16 +138,16 @@ int dsdn_span_check(const void *text, size_t len, struct dsdn_view *value, struc
         for (p = next;; p++, depth--) {
             if (depth == 0) {
                 value->len = (size_t)(p - value->bytes);
-                p = blanks(p, end);
+                p = dsdn_span_skip_blanks(p, end);
                 return p == end ? DSDN_OK : wrong(error, start, p, "something follows the value");
             }
-            p = blanks(p, end);
+            p = dsdn_span_skip_blanks(p, end);
             if (p == end) return wrong(error, start, p, "it ends too early");
             object = objects >> (depth - 1) & 1;
             if (*p != (object ? '}' : ']')) break;
         }
         if (*p != ',') return wrong(error, start, p, "a comma is expected");
-        next = blanks(p + 1, end);
+        next = dsdn_span_skip_blanks(p + 1, end);
         p = object ? check_name(next, end) : next;
         if (!p) return wrong(error, start, next, "a name is expected");
     }
@@ -166,78 +155,10 @@ int dsdn_span_check(const void *text, size_t len, struct dsdn_view *value, struc
 
 /* ---- walking a checked text --------------------------------------------------------------------- */
 
-/* The end of a string whose quote is at p. */
-static const uint8_t *skip_string(const uint8_t *p, const uint8_t *end)
-{
-    for (const uint8_t *from = ++p; p < end;) {
-        const uint8_t *quote = memchr(p, '"', (size_t)(end - p)), *back = quote;
-        if (!quote) break;
-        while (back > from && back[-1] == '\\') back--;
-        if ((quote - back) % 2 == 0) return quote + 1;
-        p = quote + 1;
-    }
-    return end;
-}
-
-/* The end of the value at p. */
-static const uint8_t *skip(const uint8_t *p, const uint8_t *end)
-{
-    if (p < end && *p == '"') return skip_string(p, end);
-    if (p < end && *p != '{' && *p != '[') {
-        while (p < end && !blank(*p) && *p != ',' && *p != ']' && *p != '}') p++;
-        return p;
-    }
-    for (uint32_t depth = 0; p < end;) {
-        if (*p == '"') {
-            p = skip_string(p, end);
-            continue;
-        }
-        if (*p == '{' || *p == '[') depth++;
-        if ((*p == '}' || *p == ']') && --depth == 0) return p + 1;
-        p++;
-    }
-    return p;
-}
-
-char dsdn_span_kind(struct dsdn_view value)
-{
-    if (!value.len) return 0;
-    char c = (char)value.bytes[0];
-    return c == '-' || digit((uint8_t)c) ? '0' : c;
-}
-
 bool dsdn_span_none(struct dsdn_view value)
 {
     char kind = dsdn_span_kind(value);
     return !kind || kind == 'n';
-}
-
-void dsdn_span_walk_start(struct dsdn_span_walk *walk, struct dsdn_view value)
-{
-    char kind = dsdn_span_kind(value);
-    *walk = (struct dsdn_span_walk){.at = NULL, .end = NULL, .object = kind == '{'};
-    if (kind != '{' && kind != '[') return;
-    walk->at = value.bytes + 1;
-    walk->end = value.bytes + value.len;
-}
-
-bool dsdn_span_walk_next(struct dsdn_span_walk *walk, struct dsdn_view *name, struct dsdn_view *value)
-{
-    const uint8_t *end = walk->end, *p = blanks(walk->at, end), *from;
-    if (p == end || *p == ']' || *p == '}') return false;
-    *name = (struct dsdn_view){NULL, 0};
-    if (walk->object) {
-        from = p;
-        p = skip_string(p, end);
-        *name = (struct dsdn_view){from + 1, (size_t)(p - from) - 2};
-        p = blanks(blanks(p, end) + 1, end); /* behind the colon */
-    }
-    from = p;
-    p = skip(p, end);
-    *value = (struct dsdn_view){from, (size_t)(p - from)};
-    p = blanks(p, end);
-    walk->at = p < end && *p == ',' ? p + 1 : p;
-    return true;
 }
 
 uint32_t dsdn_span_count(struct dsdn_view array, uint32_t limit)

@@ -2,7 +2,7 @@
  *
  * An answer can be 45 MB of base64 in 65,536 strings (anybody can make a block full for its fee), and whoever
  * answers may be hostile.  So no tree is built: the text is checked once, as a whole, against RFC 8259, and
- * from then on a value is a span - the view of its characters in the text - that is walked, searched for
+ * from then on a value is a span (net/span.h) that is walked, searched for
  * members, and read.  Nothing allocates, so nothing fails for lack of memory (log/json_value.h says what
  * libjansson does then); a tree would take several times the text, and eighty times one that is made for it
  * ("[{},{},...").  The small answers go through here too: two readers would be two ideas of what is
@@ -16,6 +16,7 @@
 
 #include "adapters/celestia/header.h"
 #include "log/json.h"
+#include "net/span.h"
 
 #define DSDN_SPAN_DEPTH_MAX   32u
 #define DSDN_SPAN_MEMBERS_MAX 64u /* of an object that is read; the API's largest has 15 */
@@ -24,21 +25,8 @@
  * value.  MALFORMED with the offset.  The functions below take only values of a checked text. */
 int dsdn_span_check(const void *text, size_t len, struct dsdn_view *value, struct dsdn_error *error);
 
-/* What a value is: '{' '[' '"' 't' (true) 'f' (false) 'n' (null) '0' (a number); 0 for an empty view, which
- * stands for a missing member. */
-char dsdn_span_kind(struct dsdn_view value);
-
 /* True for a missing member and for null. */
 bool dsdn_span_none(struct dsdn_view value);
-
-/* Elements of an array, or values of an object with their names (a view without the quotes; empty in an
- * array), in order.  A value of another kind has none. */
-struct dsdn_span_walk {
-    const uint8_t *at, *end;
-    bool object;
-};
-void dsdn_span_walk_start(struct dsdn_span_walk *walk, struct dsdn_view value);
-bool dsdn_span_walk_next(struct dsdn_span_walk *walk, struct dsdn_view *name, struct dsdn_view *value);
 
 /* dsdn_span_count is the number of elements of an array, counted up to limit + 1. */
 uint32_t dsdn_span_count(struct dsdn_view array, uint32_t limit);

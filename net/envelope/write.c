@@ -1,20 +1,41 @@
 /* write.c: the three parts, from a plain response. */
 #include "net/envelope.h"
-#include "net/envelope/members.h"
+#include "net/span.h"
 
 #include <string.h>
 
 enum {
     FACTS_MAX = 8,       /* values that a summary repeats, and lists that it counts */
-    FACT_LEN_MAX = 80,   /* bytes of such a value, and of its key */
+    FACT_LEN_MAX = 80,   /* bytes of such a value */
+    KEY_LEN_MAX = 78, /* of its key, without the quotes */
     MERGED_MAX = 64,     /* members of an object that is merged into another, which takes quadratic time */
     ADDED_MAX = 1 << 16, /* bytes that the envelope adds */
     ESCAPED_LEN = 6,     /* of one byte in a string, at most */
 };
 
+#define TEXT(literal) ((struct dsdn_view){(const uint8_t *)(literal), sizeof(literal) - 1})
+
+/* A walk, and the member at which it stands. */
+struct member {
+    struct dsdn_span_walk walk;
+    struct dsdn_view key, value;
+};
+
 struct parts {
     struct dsdn_text summary, details, audit; /* each is a complete object between two steps */
 };
+
+static struct member members_of(struct dsdn_view container)
+{
+    struct member m = {0};
+    dsdn_span_walk_start(&m.walk, container);
+    return m;
+}
+
+static bool next(struct member *m)
+{
+    return dsdn_span_walk_next(&m->walk, &m->key, &m->value);
+}
 
 /* ---- objects that grow ---- */
 
@@ -24,35 +45,36 @@ static void begin_object(struct dsdn_text *t, size_t max)
     dsdn_text_open(t, '{');
 }
 
-static struct json_span span_of(const struct dsdn_text *t)
+static struct dsdn_view span_of(const struct dsdn_text *t)
 {
-    return (struct json_span){t->bytes, t->failed ? 0 : t->len};
+    return (struct dsdn_view){(const uint8_t *)t->bytes, t->failed ? 0 : t->len};
 }
 
 /* False: the object has that key already, or there is no value. */
-static bool add(struct dsdn_text *object, struct json_span key, struct json_span value)
+static bool add(struct dsdn_text *object, struct dsdn_view key, struct dsdn_view value)
 {
-    struct json_member first = {0};
-    if (object->failed || !value.len || json_span_find(span_of(object), key).len) return false;
-    bool has_members = json_span_next(span_of(object), &first);
+    struct member first = members_of(span_of(object));
+    if (object->failed || !value.len || dsdn_span_find(span_of(object), key).len) return false;
+    bool has_members = next(&first);
     object->len--;
     if (has_members) dsdn_text_put(object, ",", 1);
-    dsdn_text_put(object, key.at, key.len);
-    dsdn_text_put(object, ":", 1);
-    dsdn_text_put(object, value.at, value.len);
+    dsdn_text_put(object, "\"", 1);
+    dsdn_text_put(object, key.bytes, key.len);
+    dsdn_text_put(object, "\":", 2);
+    dsdn_text_put(object, value.bytes, value.len);
     dsdn_text_put(object, "}", 1);
     return true;
 }
 
 /* Frees `value`. */
-static void add_text(struct dsdn_text *object, struct json_span key, struct dsdn_text *value)
+static void add_text(struct dsdn_text *object, struct dsdn_view key, struct dsdn_text *value)
 {
     if (value->failed) object->failed = value->failed;
     add(object, key, span_of(value));
     dsdn_text_free(value);
 }
 
-static void add_number(struct dsdn_text *object, struct json_span key, uint64_t number)
+static void add_number(struct dsdn_text *object, struct dsdn_view key, uint64_t number)
 {
     struct dsdn_text t;
     dsdn_text_init(&t, FACT_LEN_MAX, 0);
@@ -68,75 +90,74 @@ static struct dsdn_text empty_object(size_t max)
     return t;
 }
 
-static size_t count(struct json_span container)
+static size_t count(struct dsdn_view container)
 {
     size_t cnt = 0;
-    for (struct json_member m = {0}; json_span_next(container, &m);) cnt++;
+    for (struct member m = members_of(container); next(&m);) cnt++;
     return cnt;
 }
 
 /* ---- the summary ---- */
 
 /* A readiness check has its cause in `reason`, and a submission in the first item of `refused`. */
-static struct json_span cause_of(struct json_span plain)
+static struct dsdn_view cause_of(struct dsdn_view plain)
 {
-    struct json_member first = {0};
-    const struct json_span reason = json_span_find(plain, JSON_KEY("reason"));
-    if (json_span_find(plain, JSON_KEY("code")).len) return plain;
+    struct member first = members_of(dsdn_span_find(plain, TEXT("refused")));
+    const struct dsdn_view reason = dsdn_span_find(plain, TEXT("reason"));
+    if (dsdn_span_find(plain, TEXT("code")).len) return plain;
     if (reason.len) return reason;
-    return json_span_next(json_span_find(plain, JSON_KEY("refused")), &first) ? first.value : plain;
+    return next(&first) ? first.value : plain;
 }
 
 /* The error always has a code and a message. */
-static void add_error(struct dsdn_text *summary, struct json_span plain)
+static void add_error(struct dsdn_text *summary, struct dsdn_view plain)
 {
-    const struct json_span keys[] = {JSON_KEY("code"), JSON_KEY("message"), JSON_KEY("message_en"),
-                                     JSON_KEY("message_id")};
-    const struct json_span cause = cause_of(plain);
+    const struct dsdn_view keys[] = {TEXT("code"), TEXT("message"), TEXT("message_en"),
+                                     TEXT("message_id")};
+    const struct dsdn_view cause = cause_of(plain);
     struct dsdn_text error = empty_object(summary->max);
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
-        add(&error, keys[i], json_span_find(cause, keys[i]));
-    add(&error, JSON_KEY("message"), json_span_find(cause, JSON_KEY("message_en")));
-    add(&error, JSON_KEY("code"), JSON_KEY("FAILED"));
-    add(&error, JSON_KEY("message"), json_span_is(cause, '"') ? cause : JSON_KEY("see details"));
-    add_text(summary, JSON_KEY("error"), &error);
+        add(&error, keys[i], dsdn_span_find(cause, keys[i]));
+    add(&error, TEXT("message"), dsdn_span_find(cause, TEXT("message_en")));
+    add(&error, TEXT("code"), TEXT("\"FAILED\""));
+    add(&error, TEXT("message"), dsdn_span_kind(cause) == '"' ? cause : TEXT("\"see details\""));
+    add_text(summary, TEXT("error"), &error);
 }
 
-static bool add_fact(struct dsdn_text *summary, struct json_member m)
+static bool add_fact(struct dsdn_text *summary, struct dsdn_view key, struct dsdn_view value)
 {
-    bool is_simple = !json_span_is(m.value, '{') && !json_span_is(m.value, '[');
-    return is_simple && m.key.len <= FACT_LEN_MAX && m.value.len <= FACT_LEN_MAX &&
-           add(summary, m.key, m.value);
+    bool is_simple = dsdn_span_kind(value) != '{' && dsdn_span_kind(value) != '[';
+    return is_simple && key.len <= KEY_LEN_MAX && value.len <= FACT_LEN_MAX && add(summary, key, value);
 }
 
 /* Adds an object's verdict, its first short values and the lengths of its lists.  False: it has none
  * of them. */
-static bool add_facts(struct dsdn_text *summary, struct json_span object)
+static bool add_facts(struct dsdn_text *summary, struct dsdn_view object)
 {
-    const struct json_span verdicts[] = {JSON_KEY("ready"), JSON_KEY("state"), JSON_KEY("status")};
+    const struct dsdn_view verdicts[] = {TEXT("ready"), TEXT("state"), TEXT("status")};
     struct dsdn_text counts = empty_object(ADDED_MAX);
     size_t fact_cnt = 0, list_cnt = 0;
     for (size_t i = 0; i < sizeof verdicts / sizeof *verdicts; i++)
-        fact_cnt += add_fact(summary, (struct json_member){verdicts[i], json_span_find(object, verdicts[i])});
-    for (struct json_member m = {0}; json_span_next(object, &m);) {
-        if (fact_cnt < FACTS_MAX) fact_cnt += add_fact(summary, m);
-        if (json_span_is(m.value, '[') && m.key.len <= FACT_LEN_MAX && list_cnt++ < FACTS_MAX)
+        fact_cnt += add_fact(summary, verdicts[i], dsdn_span_find(object, verdicts[i]));
+    for (struct member m = members_of(object); next(&m);) {
+        if (fact_cnt < FACTS_MAX) fact_cnt += add_fact(summary, m.key, m.value);
+        if (dsdn_span_kind(m.value) == '[' && m.key.len <= KEY_LEN_MAX && list_cnt++ < FACTS_MAX)
             add_number(&counts, m.key, count(m.value));
     }
     if (list_cnt)
-        add_text(summary, JSON_KEY("counts"), &counts);
+        add_text(summary, TEXT("counts"), &counts);
     else
         dsdn_text_free(&counts);
     return fact_cnt || list_cnt;
 }
 
 /* Of a response that consists of objects, the last one is the subject; the others are context. */
-static void summarize(struct dsdn_text *summary, struct json_span details)
+static void summarize(struct dsdn_text *summary, struct dsdn_view details)
 {
-    struct json_span last = {NULL, 0};
+    struct dsdn_view last = {NULL, 0};
     if (add_facts(summary, details)) return;
-    for (struct json_member m = {0}; json_span_next(details, &m);)
-        if (json_span_is(m.value, '{')) last = m.value;
+    for (struct member m = members_of(details); next(&m);)
+        if (dsdn_span_kind(m.value) == '{') last = m.value;
     add_facts(summary, last);
 }
 
@@ -167,39 +188,39 @@ static struct parts begin_parts(const struct dsdn_envelope *e, size_t max)
     return p;
 }
 
-static bool can_merge(struct json_span value)
+static bool can_merge(struct dsdn_view value)
 {
-    return json_span_is(value, '{') && count(value) <= MERGED_MAX;
+    return dsdn_span_kind(value) == '{' && count(value) <= MERGED_MAX;
 }
 
 /* For a response that has the three parts already.  Its further members go to the details, or to the summary
  * if their name is taken.  False: it is of another kind. */
-static bool merge_parts(const struct dsdn_envelope *e, struct json_span plain, struct parts *p)
+static bool merge_parts(const struct dsdn_envelope *e, struct dsdn_view plain, struct parts *p)
 {
-    const struct json_span summary = json_span_find(plain, JSON_KEY("summary"));
+    const struct dsdn_view summary = dsdn_span_find(plain, TEXT("summary"));
     if (!can_merge(summary) || !can_merge(plain)) return false;
-    const struct json_span details = json_span_find(plain, JSON_KEY("details")),
-                           audit = json_span_find(plain, JSON_KEY("audit"));
-    if (!json_span_is(details, '{') || !can_merge(audit)) return false;
-    dsdn_text_put(&p->details, details.at, details.len);
-    for (struct json_member m = {0}; json_span_next(summary, &m);) add(&p->summary, m.key, m.value);
-    for (struct json_member m = {0}; e->level >= DSDN_LEVEL_REFERENCES && json_span_next(audit, &m);)
+    const struct dsdn_view details = dsdn_span_find(plain, TEXT("details")),
+                           audit = dsdn_span_find(plain, TEXT("audit"));
+    if (dsdn_span_kind(details) != '{' || !can_merge(audit)) return false;
+    dsdn_text_put(&p->details, details.bytes, details.len);
+    for (struct member m = members_of(summary); next(&m);) add(&p->summary, m.key, m.value);
+    for (struct member m = members_of(audit); e->level >= DSDN_LEVEL_REFERENCES && next(&m);)
         add(&p->audit, m.key, m.value);
-    for (struct json_member m = {0}; json_span_next(plain, &m);) {
-        if (m.value.at == summary.at || m.value.at == details.at || m.value.at == audit.at) continue;
+    for (struct member m = members_of(plain); next(&m);) {
+        if (m.value.bytes == summary.bytes || m.value.bytes == details.bytes || m.value.bytes == audit.bytes) continue;
         if (!add(&p->details, m.key, m.value)) add(&p->summary, m.key, m.value);
     }
     return true;
 }
 
 /* A response that another server made may be no JSON at all. */
-static void write_details(struct dsdn_text *t, struct json_span value, const char *plain, size_t len)
+static void write_details(struct dsdn_text *t, struct dsdn_view value, const char *plain, size_t len)
 {
-    if (json_span_is(value, '{')) {
-        dsdn_text_put(t, value.at, value.len);
-    } else if (json_span_is(value, '[')) {
+    if (dsdn_span_kind(value) == '{') {
+        dsdn_text_put(t, value.bytes, value.len);
+    } else if (dsdn_span_kind(value) == '[') {
         dsdn_text_format(t, "{}");
-        add(t, JSON_KEY("items"), value);
+        add(t, TEXT("items"), value);
     } else {
         dsdn_text_open(t, '{');
         dsdn_text_key(t, "text");
@@ -219,13 +240,13 @@ static void put_part(struct dsdn_text *out, const char *before, struct dsdn_text
 
 void dsdn_envelope_write(const struct dsdn_envelope *e, const char *plain, size_t len, struct dsdn_text *out)
 {
-    const struct json_span value = json_span_of(plain, len);
+    const struct dsdn_view value = dsdn_span_of(plain, len);
     dsdn_text_init(out, ESCAPED_LEN * len + ADDED_MAX, 0);
     struct parts p = begin_parts(e, out->max);
     if (is_failure(e)) add_error(&p.summary, value);
     if (!merge_parts(e, value, &p)) {
         write_details(&p.details, value, plain, len);
-        if (!is_failure(e) || !json_span_find(value, JSON_KEY("code")).len)
+        if (!is_failure(e) || !dsdn_span_find(value, TEXT("code")).len)
             summarize(&p.summary, span_of(&p.details));
     }
     put_part(out, "{\"summary\":", &p.summary);
@@ -238,7 +259,7 @@ void dsdn_envelope_open(const struct dsdn_envelope *e, uint64_t len, struct dsdn
 {
     struct parts p = begin_parts(e, ADDED_MAX);
     dsdn_text_init(out, ADDED_MAX, 0);
-    add_number(&p.summary, JSON_KEY("bytes"), len);
+    add_number(&p.summary, TEXT("bytes"), len);
     put_part(out, "{\"summary\":", &p.summary);
     put_part(out, ",\"audit\":", &p.audit);
     put_part(out, ",\"details\":", &p.details);
