@@ -1,12 +1,14 @@
 #include "adapters/p2p/word.h"
 
+#include "log/text/base32.h"
+
 #include <sodium.h>
 
 enum { VERSION = 1, HEAD_LEN = 3 /* version and length */, CHECKSUM_LEN = 4, BYTES_MAX = HEAD_LEN + WORD_CONTENT_MAX + CHECKSUM_LEN };
 
-static const char alphabet[] = "abcdefghijklmnopqrstuvwxyz234567", spaces[] = " \t\r\n";
+static const char alphabet[] = BASE32_DIGITS, spaces[] = " \t\r\n";
 
-_Static_assert(WORD_PREFIX_MAX + (BYTES_MAX * 8 + 4) / 5 < WORD_TEXT_CAP, "the longest word fits");
+_Static_assert(WORD_PREFIX_MAX + BASE32_LEN(BYTES_MAX) < WORD_TEXT_CAP, "the longest word fits");
 
 static char lower(char c)
 {
@@ -22,14 +24,12 @@ static void checksum(const uint8_t *bytes, size_t len, uint8_t out[CHECKSUM_LEN]
 
 void word_format(const struct word_kind *kind, struct dsdn_view content, char out[WORD_TEXT_CAP])
 {
-    uint8_t bytes[BYTES_MAX + 1] = {VERSION};
+    uint8_t bytes[BYTES_MAX] = {VERSION};
     size_t len = HEAD_LEN + content.len + CHECKSUM_LEN;
     dsdn_store16(bytes + 1, (uint16_t)len);
     memcpy(bytes + HEAD_LEN, content.bytes, content.len);
     checksum(bytes, len - CHECKSUM_LEN, bytes + len - CHECKSUM_LEN);
-    char *at = stpcpy(out, kind->prefix);
-    for (size_t bit = 0; bit < 8 * len; bit += 5) *at++ = alphabet[(bytes[bit / 8] << 8 | bytes[bit / 8 + 1]) >> (11 - bit % 8) & 31];
-    *at = 0;
+    base32_encode(bytes, len, stpcpy(out, kind->prefix));
 }
 
 /* The length of a space or a quotation mark, also of a typographic one; 0: none is here. */
@@ -94,7 +94,7 @@ int word_parse(const struct word_kind *kind, const char *text, uint8_t content[W
         return dsdn_fail(error, DSDN_E_USAGE, "the beginning of the %s is missing or wrong: it must be \"%s\"", kind->noun, kind->prefix);
     int rc = read_digits(kind, text, bytes, &cnt, error);
     if (rc) return rc;
-    size_t len = dsdn_load16(bytes + 1), expected = (8 * len + 4) / 5;
+    size_t len = dsdn_load16(bytes + 1), expected = BASE32_LEN(len);
     bool plausible = len > HEAD_LEN + CHECKSUM_LEN && len <= BYTES_MAX;
     if (5 * cnt < 8 * HEAD_LEN || (plausible && cnt < expected))
         return dsdn_fail(error, DSDN_E_USAGE,

@@ -1,7 +1,7 @@
 #include "sinks/car/cid.h"
 
 #include "log/hash.h"
-#include "sinks/files/base32.h"
+#include "log/text/base32.h"
 
 #include <inttypes.h>
 #include <sodium.h>

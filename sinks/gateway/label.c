@@ -1,6 +1,6 @@
 #include "sinks/gateway/label.h"
 
-#include "sinks/files/base32.h"
+#include "log/text/base32.h"
 
 #include <ctype.h>
 

@@ -1,6 +1,6 @@
 /* base32.h: base32 of RFC 4648 in lower case and without padding. */
-#ifndef DSDN_SINKS_FILES_BASE32_H
-#define DSDN_SINKS_FILES_BASE32_H
+#ifndef DSDN_LOG_TEXT_BASE32_H
+#define DSDN_LOG_TEXT_BASE32_H
 
 #include <stddef.h>
 #include <stdint.h>
